@@ -40,10 +40,9 @@ show_hubs(const struct options *o)
 int
 dry_run(const struct options *o)
 {
-	struct builder builder;
+	struct builder builder = {.o = o};
 	int status;
 
-	builder_init(&builder, o);
 	status = bk_tally(&o->feed.input, "messages", check, &builder);
 	builder_fini(&builder);
 	if (status == EX_OK)

@@ -13,16 +13,6 @@ struct build_state {
 };
 
 void
-builder_init(struct builder *k, const struct options *o)
-{
-	memset(k, 0, sizeof(*k));
-	k->o = o;
-	bk_buf_init(&k->decoded);
-	bk_buf_init(&k->map);
-	bk_buf_init(&k->header);
-}
-
-void
 builder_fini(struct builder *k)
 {
 	bk_buf_fini(&k->decoded);
@@ -60,9 +50,7 @@ build_header(struct builder *k)
 	if (bk_headers_parse(k->headers, &k->map) == -1)
 		return (-1);
 	if (bk_buf_len(&k->map) > 0 &&
-	    bk_hub_header_put(&k->header,
-		(struct bk_bytes){bk_buf_head(&k->map), bk_buf_len(&k->map)}) ==
-		-1)
+	    bk_hub_header_put(&k->header, bk_buf_content(&k->map)) == -1)
 		return (-1);
 	return (
 	    k->o->seal == NULL ? 0 : bk_hub_header_put_encrypted(&k->header));
@@ -88,10 +76,9 @@ message_build(struct builder *k, struct bk_bytes item, struct message *m,
     const char **why)
 {
 	const char *topic = k->o->topic;
-	struct build_state g;
+	struct build_state g = {k, m};
 
 	*m = (struct message){.body = item};
-	g = (struct build_state){k, m};
 	k->headers = (struct bk_bytes){NULL, 0};
 	if (k->o->line != NULL) {
 		m->body.len = 0;
@@ -100,8 +87,7 @@ message_build(struct builder *k, struct bk_bytes item, struct message *m,
 			return (-1);
 	}
 	if (topic != NULL)
-		m->topic =
-		    (struct bk_bytes){(const uint8_t *)topic, strlen(topic)};
+		m->topic = bk_text_bytes(topic);
 	if (build_header(k) == -1) {
 		*why = errno == EINVAL ?
 		    "a header is not in the form NAME=VALUE" :

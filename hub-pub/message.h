@@ -12,7 +12,10 @@ struct message {
 	struct bk_bytes header; /* an encoded MessageHeader, or empty */
 };
 
-/* Reusable buffers for building one message at a time. */
+/*
+ * Reusable buffers for building one message at a time. Start with o set and the
+ * other fields zeroed.
+ */
 struct builder {
 	const struct options *o;
 	struct bk_buf decoded, map, header;
@@ -20,7 +23,6 @@ struct builder {
 	bool has_fixed;          /* header contains only the -H headers */
 };
 
-void builder_init(struct builder *k, const struct options *o);
 void builder_fini(struct builder *k);
 /*
  * Build the message for an item. It is valid until the next call, and only as

@@ -156,7 +156,7 @@ parse_headers(struct bk_buf *map)
 {
 	for (size_t i = 0; i < given.headers.n; i++) {
 		const char *text = given.headers.values[i];
-		struct bk_bytes bytes = {(const uint8_t *)text, strlen(text)};
+		struct bk_bytes bytes = bk_text_bytes(text);
 
 		if (bk_header_parse(bytes, map) == -1)
 			bk_usage("option --header: '%s' is not in the form "
@@ -262,7 +262,6 @@ options_parse(struct options *o, int argc, char **argv)
 	int first = bk_opt_parse(&program, argc, argv);
 
 	memset(o, 0, sizeof(*o));
-	bk_buf_init(&o->headers);
 	parse_task(o);
 	parse_input_format(o);
 	parse_headers(&o->headers);

@@ -50,7 +50,7 @@ on_ready(void *arg, enum bk_status status,
 	struct probe *p = arg;
 	struct message m = {
 	    .topic = p->topic,
-	    .body = {(const uint8_t *)p->text, strlen(p->text)},
+	    .body = bk_text_bytes(p->text),
 	    .header = {p->header.data, bk_buf_len(&p->header)},
 	};
 
@@ -70,8 +70,7 @@ on_message(void *arg, const struct bk_hub_response *delivery)
 	struct bk_hub_message m = delivery->message;
 
 	if (bk_hub_decrypt(p->o->seal, p->topic, &m) == BK_OK &&
-	    m.body.len == strlen(p->text) &&
-	    memcmp(m.body.data, p->text, m.body.len) == 0) {
+	    bk_bytes_equal(bk_text_bytes(p->text), m.body)) {
 		p->received = bk_clock_now();
 		finish(p, BK_OK);
 	}
@@ -96,7 +95,7 @@ run(struct probe *p)
 {
 	const struct bk_hub_sub_params params = {
 	    .topic = p->topic,
-	    .subscriber = {(const uint8_t *)p->text, strlen(p->text)},
+	    .subscriber = bk_text_bytes(p->text),
 	    .mode = BK_HUB_CREATE_OR_ATTACH,
 	    .flags = BK_SUB_LIVE,
 	};
@@ -124,8 +123,7 @@ probe(const struct options *o)
 	randombytes_buf(random, sizeof(random));
 	(void)sodium_bin2hex(hex, sizeof(hex), random, sizeof(random));
 	(void)snprintf(p.text, sizeof(p.text), "probe %s", hex);
-	p.topic =
-	    (struct bk_bytes){(const uint8_t *)o->topic, strlen(o->topic)};
+	p.topic = bk_text_bytes(o->topic);
 	status = bk_hubs_open(&o->hubs, &events, &p, &p.hubs);
 	if (status != BK_OK)
 		return (bk_status_exit(status));

@@ -115,9 +115,7 @@ format_token(void *arg, char letter, struct bk_value *v)
 	case 'h':
 		p->headers.start = p->headers.end = 0;
 		if (bk_headers_put_text(p->printed.header, &p->headers) == 0)
-			bk_value_bytes(v,
-			    (struct bk_bytes){p->headers.data,
-				bk_buf_len(&p->headers)});
+			bk_value_bytes(v, bk_buf_content(&p->headers));
 		break;
 	}
 }
@@ -165,7 +163,7 @@ on_published(void *arg, void *tag, enum bk_status status, uint64_t id)
 }
 
 static void
-on_room(void *arg)
+on_ready(void *arg)
 {
 	struct publish *p = arg;
 
@@ -177,7 +175,7 @@ run(struct publish *p)
 {
 	const struct bk_hub_events events = {
 	    .published = on_published,
-	    .room = on_room,
+	    .room = on_ready,
 	};
 	enum bk_status status = bk_hubs_open(&p->o->hubs, &events, p, &p->hubs);
 
@@ -193,13 +191,11 @@ run(struct publish *p)
 int
 publish(const struct options *o)
 {
-	struct publish p = {.o = o};
+	struct publish p = {.o = o, .builder.o = o, .printed_builder.o = o};
 	int signo, status = bk_ingest_new(&o->feed, &feed_ops, &p, &p.feed);
 
 	if (status != 0)
 		return (status);
-	builder_init(&p.builder, o);
-	builder_init(&p.printed_builder, o);
 	run(&p);
 	status = bk_ingest_finish(p.feed);
 	if (status == EX_TEMPFAIL && p.failed && !p.sent && p.npending == 0)

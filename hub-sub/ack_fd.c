@@ -33,7 +33,7 @@ struct topic_entry {
 struct ack_fd {
 	int fd;
 	struct bk_fd *watch;
-	struct bk_splitter *cutter;
+	struct bk_splitter *splitter;
 	struct topic_entry *known; /* hash table of topics by name */
 	struct topic *only;        /* the topic, if there is exactly one */
 	size_t out;
@@ -121,7 +121,7 @@ parse_lines(struct ack_fd *a)
 	struct bk_split_entry cut;
 	enum bk_status status;
 
-	while ((status = bk_splitter_next(a->cutter, &cut)) == BK_OK)
+	while ((status = bk_splitter_next(a->splitter, &cut)) == BK_OK)
 		if (!parse_line(a, cut.payload))
 			bk_log_ratelimited(&a->bad, bk_clock_now(),
 			    BK_LOG_WARNING,
@@ -139,15 +139,15 @@ static void
 read_some(struct ack_fd *a)
 {
 	size_t room;
-	uint8_t *to = bk_splitter_reserve(a->cutter, &room);
+	uint8_t *to = bk_splitter_reserve(a->splitter, &room);
 	ssize_t n = to == NULL ? -1 : read(a->fd, to, room);
 
 	if (n == -1 && (errno == EINTR || errno == EAGAIN))
 		return;
 	if (n > 0)
-		bk_splitter_commit(a->cutter, (size_t)n);
+		bk_splitter_commit(a->splitter, (size_t)n);
 	else
-		bk_splitter_eof(a->cutter);
+		bk_splitter_eof(a->splitter);
 	parse_lines(a);
 	a->ended |= n <= 0;
 	if (a->ended)
@@ -194,12 +194,12 @@ ack_fd_new(struct run *r, int fd, void (*changed)(void *arg), void *arg)
 	a->fd = fd;
 	a->changed = changed;
 	a->arg = arg;
-	a->cutter = bk_splitter_new(&lines);
-	if (a->cutter != NULL)
+	a->splitter = bk_splitter_new(&lines);
+	if (a->splitter != NULL)
 		a->watch =
 		    bk_fd_new(r->hubs->loop, fd, BK_READABLE, on_readable, a);
 	if (a->watch == NULL) {
-		bk_splitter_free(a->cutter);
+		bk_splitter_free(a->splitter);
 		free(a);
 		return (NULL);
 	}
@@ -218,7 +218,7 @@ ack_fd_free(struct ack_fd *a)
 		free(k);
 	}
 	bk_fd_free(a->watch);
-	bk_splitter_free(a->cutter);
+	bk_splitter_free(a->splitter);
 	free(a);
 }
 

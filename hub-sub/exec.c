@@ -211,25 +211,21 @@ encode_dead_letter_header(struct job *j, struct bk_buf *header)
 {
 	struct bk_bytes properties = bk_hub_properties(j->input.header);
 	char id[24];
-	struct bk_buf map;
+	struct bk_buf map = {0};
 	int r;
 
 	(void)snprintf(id, sizeof(id), "%llu", (unsigned long long)j->input.id);
 	if (properties.len + BK_TOPIC_MAX + 100 > BK_HUB_HEADER_MAX)
 		properties.len = 0;
-	bk_buf_init(&map);
 	r = bk_buf_put(&map, properties.data, properties.len);
 	if (r == 0)
-		r = bk_hub_map_put(&map,
-		    (struct bk_bytes){(const uint8_t *)"dead-topic", 10},
+		r = bk_hub_map_put(&map, bk_text_bytes("dead-topic"),
 		    j->input.topic);
 	if (r == 0)
-		r = bk_hub_map_put(&map,
-		    (struct bk_bytes){(const uint8_t *)"dead-id", 7},
-		    (struct bk_bytes){(uint8_t *)id, strlen(id)});
+		r = bk_hub_map_put(&map, bk_text_bytes("dead-id"),
+		    bk_text_bytes(id));
 	if (r == 0)
-		r = bk_hub_header_put(header,
-		    (struct bk_bytes){bk_buf_head(&map), bk_buf_len(&map)});
+		r = bk_hub_header_put(header, bk_buf_content(&map));
 	if (r == 0 && options_of(j->e)->seal != NULL)
 		r = bk_hub_header_put_encrypted(header);
 	bk_buf_fini(&map);
@@ -240,15 +236,13 @@ static int
 publish_dead_letter(struct job *j)
 {
 	const struct options *o = options_of(j->e);
-	struct bk_bytes topic = {(const uint8_t *)o->dead_letter,
-	    strlen(o->dead_letter)};
+	struct bk_bytes topic = bk_text_bytes(o->dead_letter);
 	struct bk_bytes body = j->body, all;
-	struct bk_buf header;
+	struct bk_buf header = {0};
 	int r;
 
-	bk_buf_init(&header);
 	r = encode_dead_letter_header(j, &header);
-	all = (struct bk_bytes){bk_buf_head(&header), bk_buf_len(&header)};
+	all = bk_buf_content(&header);
 	if (r == 0 && o->seal != NULL)
 		r = bk_hub_encrypt(o->seal, topic, all, &body);
 	if (r == 0)
@@ -301,10 +295,12 @@ start_dead_letter(struct job *j)
 }
 
 void
-exec_published(void *tag, enum bk_status status)
+exec_published(void *arg, void *tag, enum bk_status status, uint64_t id)
 {
 	struct job *j = tag;
 
+	(void)arg;
+	(void)id;
 	if (status == BK_OK)
 		acknowledge(j);
 	else
@@ -333,8 +329,7 @@ may_dead_letter(const struct job *j)
 	const char *dead = options_of(j->e)->dead_letter;
 
 	return (dead != NULL &&
-	    (j->topic->len != strlen(dead) ||
-		memcmp(j->topic->name, dead, j->topic->len) != 0));
+	    !bk_bytes_equal(topic_name(j->topic), bk_text_bytes(dead)));
 }
 
 /* Handle the wait status of a job's command. */
@@ -422,14 +417,12 @@ accept_message(struct sink *s, struct topic *t,
 {
 	struct exec *e = (struct exec *)s;
 	const struct options *o = options_of(e);
-	struct bk_buf text;
+	struct bk_buf text = {0};
 	struct job *j = NULL;
 
-	bk_buf_init(&text);
 	if (print_message(o, t, delivery, &text) == 0 &&
 	    ack_tracker_add(&t->tracker, delivery->message.id) == 0)
-		j = job_new(e, t, delivery,
-		    (struct bk_bytes){text.data, bk_buf_len(&text)});
+		j = job_new(e, t, delivery, bk_buf_content(&text));
 	bk_buf_fini(&text);
 	if (j == NULL) {
 		bk_log(BK_LOG_ERROR, "%s", strerror(ENOMEM));

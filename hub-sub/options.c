@@ -202,7 +202,6 @@ static void
 parse_where(struct options *o)
 {
 	struct bk_hub_prefs *p = &o->prefs;
-	struct bk_bytes text;
 
 	if (given.where.n == 0)
 		return;
@@ -213,9 +212,8 @@ parse_where(struct options *o)
 	if (given.where.n == 1 && given.where.values[0][0] == '\0')
 		return;
 	for (size_t i = 0; i < given.where.n; i++) {
-		text.data = (const uint8_t *)given.where.values[i];
-		text.len = strlen(given.where.values[i]);
-		if (bk_header_parse(text, &o->wanted) == -1)
+		if (bk_header_parse(bk_text_bytes(given.where.values[i]),
+			&o->wanted) == -1)
 			bk_usage("option --where: '%s' is not in the form "
 				 "NAME=VALUE",
 			    given.where.values[i]);
@@ -226,10 +224,8 @@ parse_where(struct options *o)
 			    "other messages are skipped",
 			    given.where.values[i]);
 	}
-	p->filter = (struct bk_bytes){(const uint8_t *)BK_HUB_FILTER,
-	    strlen(BK_HUB_FILTER)};
-	p->options =
-	    (struct bk_bytes){bk_buf_head(&o->wanted), bk_buf_len(&o->wanted)};
+	p->filter = bk_text_bytes(BK_HUB_FILTER);
+	p->options = bk_buf_content(&o->wanted);
 }
 
 static void
@@ -376,7 +372,6 @@ options_parse(struct options *o, int argc, char **argv)
 	int first;
 
 	memset(o, 0, sizeof(*o));
-	bk_buf_init(&o->wanted);
 	argc = split_command(o, argc, argv);
 	first = bk_opt_parse(&program, argc, argv);
 	o->topics = (const char *const *)(argv + first);

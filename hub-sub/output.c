@@ -38,10 +38,10 @@ struct pending_message {
 struct output {
 	struct sink sink; /* must be the first member */
 	enum ack ack;
-	struct bk_async_stdout *outlet;
+	struct bk_async_stdout *stream;
 	struct ack_fd *acks; /* only with ACK_FD */
-	struct pending_message
-	    *ring; /* pending messages; with ACK_FD, unwritten ones */
+	/* Unacknowledged messages; with ACK_FD, only the unwritten ones. */
+	struct pending_message *ring;
 	size_t first, count, cap; /* cap is a power of two, or 0 */
 	uint64_t put;             /* total bytes queued for output */
 	size_t withdrawn;         /* messages taken back before being written */
@@ -62,18 +62,6 @@ run_of(const struct output *o)
 /* Tracking unacknowledged messages. */
 
 static int
-grow(struct output *o)
-{
-	struct pending_message *ring =
-	    bk_ring_grow(o->ring, sizeof(*ring), &o->first, &o->cap, 256);
-
-	if (ring == NULL)
-		return (-1);
-	o->ring = ring;
-	return (0);
-}
-
-static int
 track_message(struct output *o, struct topic *t, uint64_t id, size_t len)
 {
 	o->put += len;
@@ -81,8 +69,14 @@ track_message(struct output *o, struct topic *t, uint64_t id, size_t len)
 		return (0);
 	if (o->ack == ACK_FD && ack_fd_expect(o->acks, t, id) == -1)
 		return (-1);
-	if (o->count == o->cap && grow(o) == -1)
-		return (-1);
+	if (o->count == o->cap) {
+		struct pending_message *ring = bk_ring_grow(o->ring,
+		    sizeof(*ring), &o->first, &o->cap, 256);
+
+		if (ring == NULL)
+			return (-1);
+		o->ring = ring;
+	}
 	o->ring[(o->first + o->count++) & (o->cap - 1)] =
 	    (struct pending_message){t, id, o->put - len, o->put};
 	return (0);
@@ -96,12 +90,12 @@ static bool
 acknowledge_complete(struct output *o)
 {
 	int64_t taken = o->ack == ACK_READ ?
-	    bk_async_stdout_consumed(o->outlet) :
-	    bk_async_stdout_written(o->outlet);
+	    bk_async_stdout_consumed(o->stream) :
+	    bk_async_stdout_written(o->stream);
 	size_t before = o->count;
 
 	if (taken == -1 ||
-	    (o->ack == ACK_SYNC && bk_async_stdout_sync(o->outlet) == -1)) {
+	    (o->ack == ACK_SYNC && bk_async_stdout_sync(o->stream) == -1)) {
 		bk_log(BK_LOG_ERROR, "standard output: %s", strerror(errno));
 		o->failed = true;
 		run_end(run_of(o), EX_IOERR);
@@ -124,7 +118,7 @@ acknowledge_complete(struct output *o)
 static void
 withdraw_unwritten(struct output *o)
 {
-	struct bk_buf *out = bk_async_stdout_buf(o->outlet);
+	struct bk_buf *out = bk_async_stdout_buf(o->stream);
 	const struct pending_message *last;
 
 	for (; o->count > 0; o->count--, o->withdrawn++) {
@@ -146,7 +140,7 @@ static bool
 all_done(const struct output *o)
 {
 	return (o->failed ||
-	    (o->count == 0 && bk_async_stdout_empty(o->outlet) &&
+	    (o->count == 0 && bk_async_stdout_empty(o->stream) &&
 		!awaits_ids(o)));
 }
 
@@ -167,7 +161,7 @@ on_poll(void *arg)
 {
 	struct output *o = arg;
 
-	bk_async_stdout_flush(o->outlet);
+	bk_async_stdout_flush(o->stream);
 	if (o->failed)
 		return;
 	o->pause = acknowledge_complete(o) ? POLL_MIN : 2 * o->pause;
@@ -185,28 +179,24 @@ accept_message(struct sink *s, struct topic *t,
     const struct bk_hub_response *delivery)
 {
 	struct output *o = (struct output *)s;
-	struct bk_buf *out = bk_async_stdout_buf(o->outlet);
+	struct bk_buf *out = bk_async_stdout_buf(o->stream);
 	size_t before = bk_buf_len(out);
 
 	if (o->failed)
 		return (false);
-	if (print_message(s->run->o, t, delivery, out) == -1) {
-		bk_log(BK_LOG_ERROR, "%s", strerror(ENOMEM));
-		run_end(s->run, EX_OSERR);
-		return (false);
-	}
-	if (track_message(o, t, delivery->message.id,
+	if (print_message(s->run->o, t, delivery, out) == -1 ||
+	    track_message(o, t, delivery->message.id,
 		bk_buf_len(out) - before) == -1) {
 		bk_log(BK_LOG_ERROR, "%s", strerror(ENOMEM));
 		run_end(s->run, EX_OSERR);
 		return (false);
 	}
-	bk_async_stdout_schedule(o->outlet);
+	bk_async_stdout_schedule(o->stream);
 	if (o->pause != 0) {
 		o->pause = 0;
 		bk_timer_set(o->poll_timer, 0);
 	}
-	if (!bk_async_stdout_full(o->outlet))
+	if (!bk_async_stdout_full(o->stream))
 		return (true);
 	TAILQ_INSERT_TAIL(&o->full, t, waits);
 	return (false);
@@ -231,7 +221,7 @@ output_free(struct sink *s)
 	struct output *o = (struct output *)s;
 
 	bk_timer_free(o->poll_timer);
-	bk_async_stdout_free(o->outlet);
+	bk_async_stdout_free(o->stream);
 	ack_fd_free(o->acks);
 	free(o->ring);
 	free(o);
@@ -251,7 +241,7 @@ on_drained(void *arg)
 	struct output *o = arg;
 	struct topic *t;
 
-	while (!bk_async_stdout_full(o->outlet) &&
+	while (!bk_async_stdout_full(o->stream) &&
 	    (t = TAILQ_FIRST(&o->full)) != NULL) {
 		TAILQ_REMOVE(&o->full, t, waits);
 		topic_resume(t);
@@ -266,8 +256,8 @@ on_failed(void *arg, int error)
 	if (o->failed)
 		return;
 	(void)acknowledge_complete(o);
-	if (o->ack == ACK_READ && bk_async_stdout_was_reset(o->outlet) &&
-	    bk_async_stdout_consumed(o->outlet) > 0 && output_is_remote())
+	if (o->ack == ACK_READ && bk_async_stdout_was_reset(o->stream) &&
+	    bk_async_stdout_consumed(o->stream) > 0 && output_is_remote())
 		bk_log(BK_LOG_ERROR,
 		    "standard output: connection reset; the peer may not have "
 		    "read all acknowledged messages; use --ack=fd:N");
@@ -330,11 +320,11 @@ output_new(struct run *r)
 	 */
 	(void)signal(SIGPIPE, SIG_IGN);
 	o->poll_timer = bk_timer_new(r->hubs->loop, on_poll, o);
-	o->outlet = bk_async_stdout_new(r->hubs->loop, STDOUT_FILENO,
+	o->stream = bk_async_stdout_new(r->hubs->loop, STDOUT_FILENO,
 	    HIGH_WATER, &events, o);
 	if (o->ack == ACK_FD)
 		o->acks = ack_fd_new(r, r->o->ack_fd, on_acks, o);
-	if (o->poll_timer != NULL && o->outlet != NULL &&
+	if (o->poll_timer != NULL && o->stream != NULL &&
 	    (o->ack != ACK_FD || o->acks != NULL))
 		return (&o->sink);
 	output_free(&o->sink);

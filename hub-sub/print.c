@@ -51,8 +51,7 @@ value_of(void *arg, char letter, struct bk_value *v)
 	case 'h':
 		p->headers.start = p->headers.end = 0;
 		if (bk_headers_put_text(m->header, &p->headers) == 0)
-			bk_value_bytes(v,
-			    (struct bk_bytes){p->headers.data, p->headers.end});
+			bk_value_bytes(v, bk_buf_content(&p->headers));
 		break;
 	}
 }
@@ -108,9 +107,8 @@ print_message(const struct options *o, const struct topic *t,
 void
 print_lag(const struct options *o, const struct topic *t, uint64_t lag)
 {
-	struct bk_buf out;
+	struct bk_buf out = {0};
 
-	bk_buf_init(&out);
 	if (o->printer.json) {
 		(void)put_text("{\"topic\":", topic_name(t), &out);
 		(void)put_text(",\"subscriber\":", bk_text_bytes(o->subscriber),

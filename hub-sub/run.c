@@ -21,8 +21,8 @@
 #define PENDING_MAX 16384 /* limit on topics being opened or closed */
 #define RETRY_INTERVAL (250 * BK_MS)  /* retry interval of --wait */
 #define CLOSE_TIMEOUT (5 * BK_SECOND) /* timeout for the next CLOSE response */
-#define BROKEN_PIPE_TIMEOUT \
-	(60 * BK_MS) /* total close timeout after a broken pipe */
+/* Total time for closing the subscriptions after a broken pipe. */
+#define BROKEN_PIPE_TIMEOUT (60 * BK_MS)
 
 struct run_state {
 	struct run r; /* must be the first member */
@@ -65,8 +65,10 @@ close_some(struct run_state *w)
 
 /* Give up on storing the positions. Those messages may be delivered again. */
 static void
-abandon_close(struct run_state *w)
+abandon_close(void *arg)
 {
+	struct run_state *w = arg;
+
 	if (w->signo != SIGPIPE)
 		bk_log(BK_LOG_WARNING,
 		    "no hub confirmed the latest acknowledgements; those "
@@ -111,12 +113,6 @@ run_finished(struct run *r)
 }
 
 static void
-on_close_timeout(void *arg)
-{
-	abandon_close(arg);
-}
-
-static void
 finish(struct run *r, bool all)
 {
 	r->ending = true;
@@ -135,7 +131,10 @@ run_end(struct run *r, int status)
 		finish(r, r->exit == 0);
 }
 
-/* Start no new message, even if the sink is already finishing for --count. */
+/*
+ * Stop handling further messages, even if the sink is already finishing because
+ * of --count.
+ */
 static void
 interrupt(struct run_state *w)
 {
@@ -278,14 +277,6 @@ retry_topics(void *arg)
 /* Setup and teardown. */
 
 static void
-on_published(void *arg, void *tag, enum bk_status status, uint64_t id)
-{
-	(void)arg;
-	(void)id;
-	exec_published(tag, status);
-}
-
-static void
 make_names(struct run_state *w)
 {
 	const char *name = w->r.o->subscriber;
@@ -293,10 +284,9 @@ make_names(struct run_state *w)
 
 	randombytes_buf(random, sizeof(random));
 	(void)sodium_bin2hex(w->self, sizeof(w->self), random, sizeof(random));
-	w->r.self = (struct bk_bytes){(uint8_t *)w->self, strlen(w->self)};
+	w->r.self = bk_text_bytes(w->self);
 	if (name != NULL)
-		w->r.subscriber =
-		    (struct bk_bytes){(const uint8_t *)name, strlen(name)};
+		w->r.subscriber = bk_text_bytes(name);
 }
 
 /*
@@ -334,7 +324,7 @@ set_up(struct run_state *w)
 	    BK_FOREVER :
 	    bk_clock_now() + o->wait_for;
 	w->timer = bk_timer_new(loop, retry_topics, w);
-	w->limit = bk_timer_new(loop, on_close_timeout, w);
+	w->limit = bk_timer_new(loop, abandon_close, w);
 	w->term = bk_signal_new(loop, SIGTERM, on_signal, w);
 	w->interrupt = bk_signal_new(loop, SIGINT, on_signal, w);
 	w->list = topic_list_new(o, loop, start_topics, w);
@@ -387,7 +377,7 @@ check_command(const struct options *o)
 int
 run_topics(const struct options *o)
 {
-	const struct bk_hub_events events = {.published = on_published};
+	const struct bk_hub_events events = {.published = exec_published};
 	struct run_state w = {.r = {.o = o, .left = o->count}};
 	enum bk_status status;
 	int status_of_output, status_of_command = check_command(o);

@@ -110,6 +110,6 @@ void run_output_closed(struct run *r);
 /* Report that the sink has completed its finish() operation. */
 void run_finished(struct run *r);
 /* Handle the result of a publish to the dead-letter topic. */
-void exec_published(void *tag, enum bk_status status);
+void exec_published(void *arg, void *tag, enum bk_status status, uint64_t id);
 
 #endif

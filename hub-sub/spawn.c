@@ -232,12 +232,11 @@ spawn_exit_status(int error)
 pid_t
 spawn(char *const *command, const struct command_input *e)
 {
-	struct bk_buf texts;
+	struct bk_buf texts = {0};
 	char **env = NULL;
 	int input = make_input(e->text), error = errno;
 	pid_t pid = -1;
 
-	bk_buf_init(&texts);
 	if (input != -1 && put_message(&texts, e) == 0)
 		env = make_environment(&texts);
 	if (env != NULL)

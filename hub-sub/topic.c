@@ -344,7 +344,7 @@ on_ended(void *arg, enum bk_status status)
 	fail(t, status);
 }
 
-/* --peek must not wait for a last message that has been lost. */
+/* End --peek early if the last message that it waits for has been lost. */
 static void
 on_skipped(void *arg, uint64_t received, uint64_t last)
 {

@@ -105,9 +105,7 @@ topic_list_next(struct topic_list *l, struct bk_bytes *topic)
 	char *line;
 
 	if (l->next < l->o->ntopics) {
-		const char *name = l->o->topics[l->next++];
-
-		*topic = (struct bk_bytes){(const uint8_t *)name, strlen(name)};
+		*topic = bk_text_bytes(l->o->topics[l->next++]);
 		return (LIST_TOPIC);
 	}
 	if (l->input == NULL)

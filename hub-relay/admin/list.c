@@ -55,8 +55,8 @@ put_end(const struct options *o, uint64_t part, uint64_t all,
 	(void)bk_buf_put(out, "\n", 1);
 }
 
-static void
-put(struct bk_buf *out)
+void
+list_print(struct bk_buf *out)
 {
 	if (bk_buf_len(out) > 0)
 		(void)fwrite(bk_buf_head(out), 1, bk_buf_len(out), stdout);
@@ -80,7 +80,7 @@ put_hub(const struct options *o, const struct bk_hub_info *h, uint32_t shards,
 		(void)bk_buf_printf(out, "%s\t%s\t%" PRId64 "\t%s\t%" PRIu32,
 		    address, h->host, h->pid, h->id, shards);
 		put_end(o, shards, nshards, out);
-		put(out);
+		list_print(out);
 		return;
 	}
 	(void)bk_buf_printf(out, "{\"hub\":\"%s\",\"address\":", h->id);
@@ -89,7 +89,7 @@ put_hub(const struct options *o, const struct bk_hub_info *h, uint32_t shards,
 	(void)bk_json_string(out, bk_text_bytes(h->host));
 	(void)bk_buf_printf(out,
 	    ",\"pid\":%" PRId64 ",\"shards\":%" PRIu32 "}\n", h->pid, shards);
-	put(out);
+	list_print(out);
 }
 
 /* The owner of each shard, according to its node in the metadata store. */
@@ -166,10 +166,9 @@ put_hubs(const struct options *o, const struct bk_hub_list *hubs,
     const struct owners *owners)
 {
 	const struct bk_hub_info *h;
-	struct bk_buf out;
+	struct bk_buf out = {0};
 	size_t i;
 
-	bk_buf_init(&out);
 	list_header(o, "address\thost\tpid\thub\tshards\tload");
 	for (i = 0; i < bk_hub_list_count(hubs); i++) {
 		h = bk_hub_list_at(hubs, i);
@@ -205,8 +204,9 @@ list_hubs(const struct options *o)
 	bk_hub_list_free(hubs);
 	bk_session_close(s);
 	free(owners.of);
-	return (status == BK_OK ? EX_OK :
-				  bk_session_fail(status, "cannot list hubs"));
+	return (status == BK_OK ?
+		EX_OK :
+		bk_session_fail(status, "cannot read the list of hubs"));
 }
 
 /* Querying hubs. */
@@ -235,13 +235,6 @@ list_query(struct query *a, const char *address, const struct bk_hub_request *r)
 	return (bk_await(&a->wait, a->hubs->loop));
 }
 
-struct bk_bytes
-list_response(const struct query *a)
-{
-	return (
-	    (struct bk_bytes){bk_buf_head(&a->answer), bk_buf_len(&a->answer)});
-}
-
 static void
 put_topic(const struct options *o, struct bk_bytes name, struct bk_buf *out)
 {
@@ -264,15 +257,15 @@ list_hub_topics(const struct options *o, struct query *a, const char *address,
 	    .ask = BK_QUERY_TOPICS};
 	struct bk_hub_topics_page page;
 	struct bk_cursor names;
-	struct bk_buf out;
+	struct bk_buf out = {0};
 	enum bk_status status;
 
 	(void)arg;
-	bk_buf_init(&out);
 	do {
-		if ((status = list_query(a, address, &r)) == BK_OK)
-			status =
-			    bk_hub_topics_page_decode(list_response(a), &page);
+		if ((status = list_query(a, address, &r)) != BK_OK)
+			break;
+		status = bk_hub_topics_page_decode(bk_buf_content(&a->answer),
+		    &page);
 		if (status != BK_OK)
 			break;
 		bk_cursor_init(&names, page.names.data, page.names.len);
@@ -280,7 +273,7 @@ list_hub_topics(const struct options *o, struct query *a, const char *address,
 			put_topic(o,
 			    bk_cursor_bytes(&names, bk_cursor_u16(&names)),
 			    &out);
-		put(&out);
+		list_print(&out);
 		r.shard = page.shard;
 		r.cursor = page.next;
 	} while (page.next != 0);
@@ -298,9 +291,11 @@ list_each(const struct options *o, struct query *a, list_hub_fn *fn, void *arg)
 	char *hubs, *line, *rest;
 
 	if (status == BK_OK)
-		status = bk_hub_owners_decode(list_response(a), &owners);
+		status =
+		    bk_hub_owners_decode(bk_buf_content(&a->answer), &owners);
 	if (status != BK_OK)
-		return (bk_session_fail(status, "cannot list hubs"));
+		return (
+		    bk_session_fail(status, "cannot read the list of hubs"));
 	hubs = strndup((const char *)owners.hubs.data, owners.hubs.len);
 	for (rest = hubs;
 	     status == BK_OK && (line = strsep(&rest, "\n")) != NULL;)
@@ -348,7 +343,8 @@ put_owner(struct query *a, uint32_t shard, struct bk_buf *out)
 	uint16_t i = 0;
 
 	if (list_query(a, NULL, &r) == BK_OK &&
-	    bk_hub_owners_decode(list_response(a), &owners) == BK_OK &&
+	    bk_hub_owners_decode(bk_buf_content(&a->answer), &owners) ==
+		BK_OK &&
 	    shard < owners.nshards) {
 		i = bk_be16_get(owners.owners.data + 2 * (size_t)shard);
 		hubs = strndup((const char *)owners.hubs.data, owners.hubs.len);
@@ -372,7 +368,7 @@ list_topic(const struct options *o, struct query *a)
 	struct bk_hub_topic_state t;
 	struct bk_hub_sub_state s;
 	struct bk_cursor subs;
-	struct bk_buf out;
+	struct bk_buf out = {0};
 	enum bk_status status = list_query(a, NULL, &r);
 	bool first = true;
 
@@ -381,10 +377,10 @@ list_topic(const struct options *o, struct query *a)
 		return (EX_NOINPUT);
 	}
 	if (status == BK_OK)
-		status = bk_hub_topic_state_decode(list_response(a), &t);
+		status =
+		    bk_hub_topic_state_decode(bk_buf_content(&a->answer), &t);
 	if (status != BK_OK)
 		return (bk_session_fail(status, "%s", o->topic));
-	bk_buf_init(&out);
 	if (o->json) {
 		(void)bk_buf_printf(&out, "{\"topic\":");
 		(void)bk_json_string(&out, r.topic);
@@ -402,7 +398,7 @@ list_topic(const struct options *o, struct query *a)
 		put_owner(a, t.shard, &out);
 		(void)bk_buf_printf(&out, "}\n");
 	}
-	put(&out);
+	list_print(&out);
 	bk_buf_fini(&out);
 	return (EX_OK);
 }
@@ -424,7 +420,6 @@ list(const struct options *o)
 		opened = bk_hubs_open(&config, &events, NULL, &a.hubs);
 		if (opened != BK_OK)
 			return (bk_status_exit(opened));
-		bk_buf_init(&a.answer);
 		if (o->topic != NULL)
 			status = list_topic(o, &a);
 		else if (strcmp(o->list, "regions") == 0)

@@ -17,13 +17,14 @@ struct query {
 void list_header(const struct options *o, const char *text);
 
 /*
- * Send a request to the hub at address and wait for the response, which is
- * valid until the next query. If address is NULL, the topic's owner or any hub
- * is used.
+ * Send a request to the hub at address and wait for the response, which stays
+ * in a->answer until the next query. If address is NULL, the topic's owner or
+ * any hub is used.
  */
 enum bk_status list_query(struct query *a, const char *address,
     const struct bk_hub_request *r);
-struct bk_bytes list_response(const struct query *a);
+/* Write out to standard output and empty it. */
+void list_print(struct bk_buf *out);
 
 /*
  * Call fn for each hub of the region until one call fails. Return the exit

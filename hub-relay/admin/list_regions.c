@@ -34,8 +34,7 @@ find(struct region_totals *s, struct bk_bytes name)
 	size_t i;
 
 	for (i = 0; i < s->n; i++)
-		if (strlen(s->of[i].name) == name.len &&
-		    memcmp(s->of[i].name, name.data, name.len) == 0)
+		if (bk_bytes_equal(bk_text_bytes(s->of[i].name), name))
 			return (&s->of[i]);
 	if (s->n == REMOTES_MAX || name.len > BK_REGION_NAME_MAX)
 		return (NULL);
@@ -68,7 +67,7 @@ query_hub(const struct options *o, struct query *a, const char *address,
 	    .ask = BK_QUERY_REGIONS};
 	enum bk_status status = list_query(a, address, &r);
 	struct region_status state;
-	struct bk_bytes answer = list_response(a);
+	struct bk_bytes answer = bk_buf_content(&a->answer);
 	struct bk_cursor all;
 	struct region_total *to;
 
@@ -94,32 +93,28 @@ put(const struct options *o, const struct region_total *s, struct bk_buf *out)
 		return;
 	}
 	(void)bk_buf_printf(out, "{\"region\":");
-	(void)bk_json_string(out,
-	    (struct bk_bytes){(const uint8_t *)s->name, strlen(s->name)});
+	(void)bk_json_string(out, bk_text_bytes(s->name));
 	(void)bk_buf_printf(out, ",\"state\":");
-	(void)bk_json_string(out,
-	    (struct bk_bytes){(const uint8_t *)s->state, strlen(s->state)});
+	(void)bk_json_string(out, bk_text_bytes(s->state));
 	(void)bk_buf_printf(out,
 	    ",\"shards\":%" PRIu32 ",\"followed\":%" PRIu32
 	    ",\"received\":%" PRIu64 ",\"sent\":%" PRIu64 ",\"lag_ms\":%" PRId64
 	    ",\"repeated\":%" PRIu64 ",\"lost\":%" PRIu64 "}\n",
 	    a->shards, a->followed, a->received, a->sent, a->lag_ms,
 	    a->repeated, a->lost);
-	(void)fwrite(bk_buf_head(out), 1, bk_buf_len(out), stdout);
-	bk_buf_consume(out, bk_buf_len(out));
+	list_print(out);
 }
 
 int
 list_regions(const struct options *o, struct query *a)
 {
 	struct region_totals *totals = calloc(1, sizeof(*totals));
-	struct bk_buf out;
+	struct bk_buf out = {0};
 	int status;
 	size_t i;
 
 	if (totals == NULL)
 		return (EX_OSERR);
-	bk_buf_init(&out);
 	status = list_each(o, a, query_hub, totals);
 	if (status == EX_OK)
 		list_header(o,

@@ -136,6 +136,6 @@ client_respond_code(struct client *c, uint64_t txn_id, enum bk_hub_code code,
 	struct bk_hub_response r = {.code = code, .txn_id = txn_id};
 
 	if (text != NULL)
-		r.text = (struct bk_bytes){(const uint8_t *)text, strlen(text)};
+		r.text = bk_text_bytes(text);
 	client_respond(c, &r);
 }

@@ -29,8 +29,8 @@ struct hub_counters {
 };
 
 struct hub_latency { /* histograms, in ns */
-	struct bk_hist
-	    store; /* from an entry's first record until it is stored */
+	/* From an entry's first record until the entry is stored. */
+	struct bk_hist store;
 	struct bk_hist lag; /* from publish to delivery, with ms resolution */
 };
 

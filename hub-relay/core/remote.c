@@ -13,8 +13,7 @@ find(const struct remotes *rs, struct bk_bytes name)
 	struct remote *r;
 
 	LIST_FOREACH(r, &rs->all, next)
-		if (strlen(r->name) == name.len &&
-		    memcmp(r->name, name.data, name.len) == 0)
+		if (bk_bytes_equal(bk_text_bytes(r->name), name))
 			break;
 	return (r);
 }

@@ -11,9 +11,8 @@ static void
 put_server(struct bk_metrics *m, struct server *server)
 {
 	const struct bk_conn_set *conns = server_conns(server);
-	struct server_counters c;
+	const struct server_counters *c = server_counters(server);
 
-	server_counters(server, &c);
 	bk_metrics_gauge(m, "connections", "Connections of clients now.",
 	    server_clients(server));
 	bk_metrics_counter(m, "accepts", "Connections accepted.",
@@ -21,9 +20,9 @@ put_server(struct bk_metrics *m, struct server *server)
 	bk_metrics_counter(m, "broken_connections",
 	    "Connections ended for what came by them.", conns->broken);
 	bk_metrics_counter(m, "redirects", "Requests sent on to another hub.",
-	    c.redirects);
+	    c->redirects);
 	bk_metrics_counter(m, "held",
-	    "Requests that waited while their shard changed hands.", c.queued);
+	    "Requests that waited while their shard changed hands.", c->queued);
 }
 
 static void
@@ -125,9 +124,8 @@ put_each(struct bk_metrics *m, const struct bk_buf *all,
 static void
 put_regions(struct bk_metrics *m, const struct links *links)
 {
-	struct bk_buf all;
+	struct bk_buf all = {0};
 
-	bk_buf_init(&all);
 	if (links_put_status(links, &all) == -1 || bk_buf_len(&all) == 0)
 		goto out;
 	bk_metrics_labeled_gauge(m, "region_cut_off_shards",

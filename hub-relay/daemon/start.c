@@ -38,7 +38,7 @@
  */
 #define SHARD_KEY "bk topics shards"
 #define REGION_LIMIT (10 * BK_SECOND)
-/* Descriptors reserved for uses other than clients. */
+/* File descriptors that are not available to client connections. */
 #define DESCRIPTORS_KEPT 256
 
 static int
@@ -270,18 +270,16 @@ renew_region(struct relay *r)
 	static struct bk_await w;
 	struct bk_session *session = r->hub.session;
 	char path[BK_PATH_MAX + 1];
-	struct bk_buf record;
+	struct bk_buf record = {0};
 	enum bk_status status;
 
 	if (!r->options->restored)
 		return (0);
 	generate_instance(&r->hub.region);
 	(void)bk_region_path(&session->tree, path);
-	bk_buf_init(&record);
 	if (bk_region_encode(&r->hub.region, &record) == -1)
 		return (fail("cannot encode the region's metadata"));
-	bk_meta_set(session->tree.meta, path,
-	    (struct bk_bytes){bk_buf_head(&record), bk_buf_len(&record)},
+	bk_meta_set(session->tree.meta, path, bk_buf_content(&record),
 	    BK_ANY_VERSION, bk_await_reply, &w);
 	bk_buf_fini(&record);
 	if ((status = await_store(r, &w)) != BK_OK)
@@ -347,13 +345,13 @@ find_address(struct relay *r)
 static int
 set_peer_address(struct relay *r)
 {
-	const char *told = r->options->peer_address;
+	const char *address = r->options->peer_address;
 	char host[256];
 	uint16_t port = 0;
 
-	if (told == NULL ||
-	    (bk_advertise_parse(told, host, sizeof(host), &port) == 0 &&
-		strlcpy(r->self.outside, told, sizeof(r->self.outside)) <
+	if (address == NULL ||
+	    (bk_advertise_parse(address, host, sizeof(host), &port) == 0 &&
+		strlcpy(r->self.outside, address, sizeof(r->self.outside)) <
 		    sizeof(r->self.outside)))
 		return (0);
 	bk_log(BK_LOG_ERROR, "--peer-address: expected HOST:PORT");
@@ -409,9 +407,8 @@ serve(struct relay *r)
 	if (hub->names == NULL || hub->cache == NULL || r->server == NULL)
 		return (fail("cannot start the hub"));
 	hub->ownership = ownership_new(hub, &r->self, &relay_own_events, r);
-	if (hub->ownership == NULL || (hub->links = links_new(hub)) == NULL)
-		return (fail("cannot start the hub"));
-	if (bk_conn_set_listen(server_conns(r->server), &r->sockets) == -1)
+	if (hub->ownership == NULL || (hub->links = links_new(hub)) == NULL ||
+	    bk_conn_set_listen(server_conns(r->server), &r->sockets) == -1)
 		return (fail("cannot start the hub"));
 	return (0);
 }

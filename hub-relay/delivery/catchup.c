@@ -60,8 +60,7 @@ catchup_stop(struct sub_session *a)
 {
 	struct catchup *c = a->catchup;
 
-	if (c->read != NULL)
-		log_read_cancel(c->read);
+	log_read_cancel(c->read);
 	index_walk_free(c->walk);
 	free(c->hits);
 	free(c);

@@ -37,7 +37,7 @@ enum session_state {
  */
 struct sparse {
 	uint64_t *ids;
-	uint32_t first, n, size; /* ring buffer; size is a power of 2 */
+	size_t first, n, size; /* ring buffer; size is a power of 2 */
 };
 
 struct catchup;
@@ -91,7 +91,7 @@ struct deliver {
 	 * The pool of sessions, indexed by session number. Numbers start at 1.
 	 */
 	struct sub_session **chunks;
-	/* Unused is the head of the free list. */
+	/* used is the highest number allocated; unused heads the free list. */
 	uint32_t nchunks, used, unused;
 	uint32_t *buckets; /* hash table by topic and subscriber */
 	uint32_t nbuckets;

@@ -12,10 +12,8 @@ struct filter {
 bool
 filter_known(struct bk_bytes name)
 {
-	struct bk_bytes is_native = {(const uint8_t *)BK_HUB_FILTER,
-	    strlen(BK_HUB_FILTER)};
-
-	return (name.len == 0 || bk_bytes_equal(name, is_native));
+	return (name.len == 0 ||
+	    bk_bytes_equal(name, bk_text_bytes(BK_HUB_FILTER)));
 }
 
 struct filter *

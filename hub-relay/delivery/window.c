@@ -6,6 +6,8 @@
  */
 #include "hub-relay/delivery/deliver_impl.h"
 
+#include "base/ring.h"
+
 #include <stdlib.h>
 
 #define SPARSE_FIRST 16
@@ -25,16 +27,13 @@ window_open(const struct sub_session *a)
 static int
 push(struct sparse *s, uint64_t id)
 {
-	uint32_t size = s->size == 0 ? SPARSE_FIRST : s->size * 2, i;
-	uint64_t *ids;
-
 	if (s->n == s->size) {
-		if ((ids = calloc(size, sizeof(*ids))) == NULL)
+		uint64_t *ids = bk_ring_grow(s->ids, sizeof(*ids), &s->first,
+		    &s->size, SPARSE_FIRST);
+
+		if (ids == NULL)
 			return (-1);
-		for (i = 0; i < s->n; i++)
-			ids[i] = s->ids[(s->first + i) & (s->size - 1)];
-		free(s->ids);
-		*s = (struct sparse){.ids = ids, .n = s->n, .size = size};
+		s->ids = ids;
 	}
 	s->ids[(s->first + s->n++) & (s->size - 1)] = id;
 	return (0);
@@ -93,7 +92,7 @@ window_consumed(struct sub_session *a, uint64_t id)
 		s->first = (s->first + 1) & (s->size - 1);
 		s->n--;
 	}
-	a->outstanding = s->n;
+	a->outstanding = (uint32_t)s->n;
 	if (s->n == 0 && a->filter == NULL)
 		window_free(a);
 }

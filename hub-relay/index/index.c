@@ -170,14 +170,12 @@ int
 index_put(struct index *ix, struct bk_buf *out)
 {
 	struct record r = {.type = REC_INDEX};
-	struct bk_buf body;
+	struct bk_buf body = {0};
 	int rc;
 
-	bk_buf_init(&body);
 	rc = write_body(ix, &body);
 	if (rc == 0) {
-		r.body =
-		    (struct bk_bytes){bk_buf_head(&body), bk_buf_len(&body)};
+		r.body = bk_buf_content(&body);
 		log_end_entry(ix->log);
 		(void)log_out(ix->log);
 		rc = record_put(&r, out);
@@ -221,7 +219,7 @@ close_items(struct index *ix, struct bk_shard_position end, uint32_t number)
 			continue;
 		}
 		t->recent = item->before;
-		if (i < covered && t->segment != number)
+		if (i < covered)
 			t->segment = number;
 	}
 	ix->n = ix->bytes = 0;

@@ -29,7 +29,7 @@ struct index_walk {
 	uint32_t done;     /* last segment already reported */
 	uint32_t back;     /* next segment of the backward phase, or 0 */
 	uint32_t *pending; /* stack of segments to report, oldest on top */
-	size_t npending, pending_size;
+	size_t npending;
 	struct log_read *read;
 	uint32_t reading; /* segment whose record is being read */
 	struct index_scan scan;
@@ -70,8 +70,7 @@ add_hit(struct index_walk *w, const struct index_hit *hit)
 static int
 push_pending(struct index_walk *w, uint32_t number)
 {
-	if (BK_ARRAY_RESERVE(w->pending, w->pending_size, w->npending + 1) ==
-	    -1)
+	if (BK_ARRAY_GROW(w->pending, w->npending) == -1)
 		return (-1);
 	w->pending[w->npending++] = number;
 	return (0);

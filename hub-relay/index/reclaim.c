@@ -58,7 +58,7 @@ delete_next(struct reclaim *r)
 {
 	if (r->nobsolete > 0)
 		bk_ledger_remove(r->client->tree, r->obsolete[r->nobsolete - 1],
-		    ledger_removed, bk_weakref_acquire(r->guard));
+		    ledger_removed, bk_weakref_acquire(r->weakref));
 	else
 		r->then(r);
 }
@@ -356,9 +356,9 @@ reclaim_new(struct bk_client *c, struct claim *claim, struct log *log,
 	r->index = ix;
 	r->watermark = watermark;
 	r->watermark_arg = arg;
-	r->guard = bk_weakref_new(r);
+	r->weakref = bk_weakref_new(r);
 	r->begin = c->env->ops->timer_new(c->env, begin, r);
-	if (r->guard == NULL || r->begin == NULL) {
+	if (r->weakref == NULL || r->begin == NULL) {
 		reclaim_free(r);
 		return (NULL);
 	}
@@ -373,7 +373,7 @@ reclaim_free(struct reclaim *r)
 	claim_cancel(r->claim, r);
 	survey_fini(&r->survey);
 	copier_free(r->copier);
-	bk_weakref_invalidate(r->guard);
+	bk_weakref_invalidate(r->weakref);
 	if (r->begin != NULL)
 		r->client->env->ops->timer_free(r->begin);
 	free(r->obsolete);

@@ -83,7 +83,7 @@ filter_index(const struct reclaim *r, const struct record *rec,
 	struct segment s, left;
 	struct segment_writer w;
 	struct segment_row row;
-	struct bk_buf body;
+	struct bk_buf body = {0};
 	uint32_t n;
 	int rc;
 
@@ -96,12 +96,11 @@ filter_index(const struct reclaim *r, const struct record *rec,
 		    segment_row_at(&s, i, &row) && count_live(r, row, &n);
 	left.bytes = (uint32_t)((uint64_t)s.bytes * left.ntopics /
 	    (s.ntopics > 0 ? s.ntopics : 1));
-	bk_buf_init(&body);
 	rc = segment_begin(&w, &left, &body);
 	for (uint32_t i = 0; i < s.ntopics && rc == 0; i++)
 		if (segment_row_at(&s, i, &row))
 			rc = put_row(r, &s, row, &w);
-	kept.body = (struct bk_bytes){bk_buf_head(&body), bk_buf_len(&body)};
+	kept.body = bk_buf_content(&body);
 	if (rc == 0)
 		rc = record_put(&kept, out);
 	bk_buf_fini(&body);
@@ -246,7 +245,7 @@ static void
 on_created(void *arg, enum bk_status status, struct bk_writer *w)
 {
 	struct reclaim *r = bk_weakref_release(arg);
-	struct bk_buf table;
+	struct bk_buf table = {0};
 	struct copier *c;
 	int64_t entry;
 
@@ -256,7 +255,6 @@ on_created(void *arg, enum bk_status status, struct bk_writer *w)
 	}
 	c = r->copier;
 	c->writer = w;
-	bk_buf_init(&table);
 	if (status == BK_OK &&
 	    (copy_table_encode(&c->positions, &table) != 0 ||
 		bk_writer_add(w, bk_buf_head(&table), bk_buf_len(&table),
@@ -285,7 +283,7 @@ copier_start(struct reclaim *r, const struct copy_table *positions)
 	c->reclaim = r;
 	c->positions = *positions;
 	ledger_create(r->client, claim_shard(r->claim), &events, c, on_created,
-	    bk_weakref_acquire(r->guard));
+	    bk_weakref_acquire(r->weakref));
 }
 
 void

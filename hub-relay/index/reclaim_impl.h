@@ -39,7 +39,7 @@ struct reclaim {
 	struct index *index;
 	reclaim_watermark_fn *watermark;
 	void *watermark_arg;
-	struct bk_weakref *guard;
+	struct bk_weakref *weakref;
 	struct bk_timer *begin;
 	bk_done_cb *done; /* set while a pass is running */
 	void *done_arg;

@@ -23,26 +23,20 @@
 
 #define REDIRECTS_MAX 2
 
+/*
+ * Send the response to a query and free answer. encoded is the result of the
+ * call that filled answer: 0, or -1 when out of memory.
+ */
 static void
-respond(struct client *c, uint64_t txn_id, const struct bk_buf *answer)
+respond(struct client *c, uint64_t txn_id, int encoded, struct bk_buf *answer)
 {
-	client_respond(c,
-	    &(struct bk_hub_response){.txn_id = txn_id,
-		.answer = {bk_buf_head(answer), bk_buf_len(answer)}});
-}
-
-static void
-serve_owners(struct client *c, const struct bk_hub_request *r)
-{
-	struct bk_buf answer;
-
-	bk_buf_init(&answer);
-	if (ownership_map(c->server->hub->ownership, r->relay.len > 0,
-		&answer) == -1)
-		client_respond_code(c, r->txn_id, BK_HUB_DOWN, "out of memory");
+	if (encoded == -1)
+		client_respond_code(c, txn_id, BK_HUB_DOWN, "out of memory");
 	else
-		respond(c, r->txn_id, &answer);
-	bk_buf_fini(&answer);
+		client_respond(c,
+		    &(struct bk_hub_response){.txn_id = txn_id,
+			.answer = bk_buf_content(answer)});
+	bk_buf_fini(answer);
 }
 
 void
@@ -56,8 +50,8 @@ request_send_hub_state(struct client *c, uint64_t txn_id)
 }
 
 /*
- * Serve another hub's report that it took a shard, or its heartbeat (epoch 0).
- * The response carries this hub's id.
+ * Serve another hub's report that it took a shard, or its heartbeat, which is
+ * such a report with epoch 0. The response carries this hub's id.
  */
 static void
 serve_lost(struct client *c, const struct bk_hub_request *r)
@@ -81,7 +75,7 @@ serve_topics(struct client *c, struct bk_hub_request *r)
 	const struct bk_hub_topics_page none = {0};
 	struct shard *ours;
 	const char *address;
-	struct bk_buf answer;
+	struct bk_buf answer = {0};
 
 	for (; r->shard < hub->region.nshards; r->shard++, r->cursor = 0)
 		if (ownership_find(hub->ownership, r->shard, &ours, &address) ==
@@ -89,12 +83,7 @@ serve_topics(struct client *c, struct bk_hub_request *r)
 			shard_request(ours, c, r);
 			return;
 		}
-	bk_buf_init(&answer);
-	if (bk_hub_topics_page_put(&none, &answer) == -1)
-		client_respond_code(c, r->txn_id, BK_HUB_DOWN, "out of memory");
-	else
-		respond(c, r->txn_id, &answer);
-	bk_buf_fini(&answer);
+	respond(c, r->txn_id, bk_hub_topics_page_put(&none, &answer), &answer);
 }
 
 /*
@@ -126,8 +115,8 @@ redirect(struct client *c, const struct bk_hub_request *r, const char *address)
 
 /* Handle a request for a topic that another hub owns. */
 static void
-serve_theirs(struct client *c, const struct bk_hub_request *r, uint32_t shard,
-    const char *address, struct bk_bytes frame, bool was_queued)
+serve_foreign_topic(struct client *c, const struct bk_hub_request *r,
+    uint32_t shard, const char *address, struct bk_bytes frame, bool was_queued)
 {
 	struct server *s = c->server;
 
@@ -148,16 +137,6 @@ serve_theirs(struct client *c, const struct bk_hub_request *r, uint32_t shard,
 }
 
 static void
-serve_ours(struct client *c, const struct bk_hub_request *r,
-    struct shard *shard)
-{
-	shard_request(shard, c, r);
-	if (r->op != BK_HUB_CONSUME && shard_full(shard))
-		bk_server_conn_pause(&c->server_conn, PAUSED_BACKPRESSURE,
-		    true);
-}
-
-static void
 serve_topic(struct client *c, const struct bk_hub_request *r,
     struct bk_bytes frame, bool was_queued)
 {
@@ -172,10 +151,13 @@ serve_topic(struct client *c, const struct bk_hub_request *r,
 		state = OWNER_CHANGING;
 	switch (state) {
 	case OWNER_SELF:
-		serve_ours(c, r, ours);
+		shard_request(ours, c, r);
+		if (r->op != BK_HUB_CONSUME && shard_full(ours))
+			bk_server_conn_pause(&c->server_conn,
+			    PAUSED_BACKPRESSURE, true);
 		break;
 	case OWNER_OTHER:
-		serve_theirs(c, r, shard, address, frame, was_queued);
+		serve_foreign_topic(c, r, shard, address, frame, was_queued);
 		break;
 	case OWNER_CHANGING:
 		handover_enqueue(s->handover, shard, c, r, frame);
@@ -214,27 +196,14 @@ is_permitted(struct client *c, const struct bk_hub_request *r)
 static void
 forbid(struct client *c, const struct bk_hub_request *r)
 {
-	static const char text[] = "not permitted";
+	static const char text[] = "permission denied";
 
 	if (r->op != BK_HUB_CONSUME)
 		client_respond(c,
 		    &(struct bk_hub_response){.code = BK_HUB_MALFORMED,
 			.txn_id = r->txn_id,
-			.text = {(const uint8_t *)text, strlen(text)},
+			.text = bk_text_bytes(text),
 			.forbidden = true});
-}
-
-static void
-serve_regions(struct client *c, const struct bk_hub_request *r)
-{
-	struct bk_buf answer;
-
-	bk_buf_init(&answer);
-	if (links_put_status(c->server->hub->links, &answer) == -1)
-		client_respond_code(c, r->txn_id, BK_HUB_DOWN, "out of memory");
-	else
-		respond(c, r->txn_id, &answer);
-	bk_buf_fini(&answer);
 }
 
 /*
@@ -269,8 +238,8 @@ serve_region(struct client *c, const struct bk_hub_request *r)
 
 	if (r->ask == BK_QUERY_FOLLOW && !is_region(c, r->relay)) {
 		client_respond_code(c, r->txn_id, BK_HUB_UNEXPECTED,
-		    "the peers file there says another key of this region, or "
-		    "none");
+		    "the remote hub's peers file has a different key, or "
+		    "no key, for this region");
 		return;
 	}
 	client_mark_hub(c);
@@ -287,13 +256,18 @@ static void
 serve(struct client *c, struct bk_hub_request *r, struct bk_bytes frame,
     bool was_queued)
 {
+	struct hub *hub = c->server->hub;
+	struct bk_buf answer = {0};
+
 	if (!is_permitted(c, r)) {
 		forbid(c, r);
 		return;
 	}
 	switch (r->ask) {
 	case BK_QUERY_OWNERS:
-		serve_owners(c, r);
+		respond(c, r->txn_id,
+		    ownership_map(hub->ownership, r->relay.len > 0, &answer),
+		    &answer);
 		break;
 	case BK_QUERY_LOST:
 		serve_lost(c, r);
@@ -307,7 +281,8 @@ serve(struct client *c, struct bk_hub_request *r, struct bk_bytes frame,
 		serve_region(c, r);
 		break;
 	case BK_QUERY_REGIONS:
-		serve_regions(c, r);
+		respond(c, r->txn_id, links_put_status(hub->links, &answer),
+		    &answer);
 		break;
 	default:
 		serve_topic(c, r, frame, was_queued);

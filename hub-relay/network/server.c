@@ -30,8 +30,10 @@
  * full.
  */
 static void
-resume(struct client *c)
+resume(void *arg)
 {
+	struct client *c = arg;
+
 	if (client_full(c))
 		return;
 	bk_server_conn_pause(&c->server_conn, PAUSED_OUTPUT, false);
@@ -122,12 +124,6 @@ on_input_over(void *arg, enum bk_conn_end why, const char *what)
 }
 
 static void
-on_drained(void *arg)
-{
-	resume(arg);
-}
-
-static void
 on_end(void *arg, enum bk_conn_end why, const char *what)
 {
 	struct client *c = arg;
@@ -140,7 +136,7 @@ static const struct bk_conn_events events = {
     .frame = on_frame,
     .input_over = on_input_over,
     .batch_end = on_batch_end,
-    .drained = on_drained,
+    .drained = resume,
     .end = on_end,
 };
 
@@ -291,8 +287,8 @@ server_clients(const struct server *s)
 	return (s->conns.n - s->nhubs);
 }
 
-void
-server_counters(const struct server *s, struct server_counters *counters)
+const struct server_counters *
+server_counters(const struct server *s)
 {
-	*counters = s->counters;
+	return (&s->counters);
 }

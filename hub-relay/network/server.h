@@ -57,6 +57,6 @@ void server_stop(struct server *s, int64_t limit, void (*stopped)(void *arg),
  * Return the number of client connections, not counting those from other hubs.
  */
 size_t server_clients(const struct server *s);
-void server_counters(const struct server *s, struct server_counters *counters);
+const struct server_counters *server_counters(const struct server *s);
 
 #endif

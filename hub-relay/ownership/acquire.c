@@ -19,9 +19,6 @@
 #define AFTER_LOSS (30 * BK_SECOND)
 #define ERROR_LIFETIME (30 * BK_SECOND)
 
-static void on_current(void *arg, enum bk_status status,
-    const struct bk_meta_reply *reply);
-
 /* End an attempt to acquire a shard, and read its node again. */
 static void
 abort_acquire(struct slot *s)
@@ -141,7 +138,6 @@ on_claimed(void *arg, enum bk_status status, struct claim *c)
 {
 	struct slot *s = arg;
 	struct ownership *o = s->ownership;
-	char former[BK_HUB_ID + 1];
 
 	if (status != BK_OK) {
 		s->claim = NULL;
@@ -151,20 +147,17 @@ on_claimed(void *arg, enum bk_status status, struct claim *c)
 			failed(s, status);
 		return;
 	}
-	(void)strlcpy(former, s->owner, sizeof(former));
-	if (strcmp(former, o->self.id) == 0)
-		former[0] = '\0';
-	(void)strlcpy(s->former, former, sizeof(s->former));
+	(void)strlcpy(s->former,
+	    strcmp(s->owner, o->self.id) == 0 ? "" : s->owner,
+	    sizeof(s->former));
 	slot_set_owner(s, o->self.id, claim_at(c)->epoch);
-	s->claim = c;
+	s->claim = NULL;
 	s->shard = shard_open(o->hub, c, &shard_events, s);
 	if (s->shard == NULL) {
 		claim_free(c);
-		s->claim = NULL;
 		failed(s, BK_ENOMEM);
 		return;
 	}
-	s->claim = NULL;
 	s->state = SLOT_OPENING;
 	notify_former_owner(s);
 }
@@ -211,7 +204,7 @@ read_current(struct slot *s)
 	char path[BK_PATH_MAX + 1];
 
 	(void)bk_shard_path(s->ownership->tree, slot_number(s), path);
-	ownership_begin_call(s->ownership);
+	bk_pin(&s->ownership->pins);
 	bk_meta_get(s->ownership->tree->meta, path, BK_NO_WATCH, on_current, s);
 }
 
@@ -249,7 +242,7 @@ slot_take(struct slot *s)
 		return;
 	}
 	(void)bk_hub_path(o->tree, s->owner, path);
-	ownership_begin_call(o);
+	bk_pin(&o->pins);
 	bk_meta_exists(o->tree->meta, path, BK_NO_WATCH, on_owner, s);
 }
 

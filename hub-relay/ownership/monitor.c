@@ -36,7 +36,7 @@ probe(struct ownership *o)
 		return;
 	o->probing = true;
 	(void)bk_region_path(o->tree, path);
-	ownership_begin_call(o);
+	bk_pin(&o->pins);
 	bk_meta_exists(o->tree->meta, path, BK_NO_WATCH, on_probe, o);
 }
 

@@ -150,14 +150,13 @@ ownership_map(struct ownership *o, bool outside, struct bk_buf *answer)
 	if (put_owners(o, &owners) == 0 && put_hubs(o, outside, &hubs) == 0)
 		r = bk_hub_owners_put(
 		    &(struct bk_hub_owners){
-			.region = {(const uint8_t *)region->name,
-			    strlen(region->name)},
+			.region = bk_text_bytes(region->name),
 			.key = {region->key, sizeof(region->key)},
 			.nshards = region->nshards,
 			.version = version(o),
 			.self = self == NOBODY ? 0 : self + 1U,
-			.owners = {bk_buf_head(&owners), bk_buf_len(&owners)},
-			.hubs = {bk_buf_head(&hubs), bk_buf_len(&hubs)},
+			.owners = bk_buf_content(&owners),
+			.hubs = bk_buf_content(&hubs),
 		    },
 		    answer);
 	bk_buf_fini(&owners);

@@ -261,7 +261,7 @@ notify_former_owner(struct slot *s)
 	struct ownership *o = s->ownership;
 
 	if (s->former[0] != '\0')
-		(void)peers_notify_lost(o->peers, s->former, slot_number(s),
+		peers_notify_lost(o->peers, s->former, slot_number(s),
 		    s->epoch);
 }
 
@@ -365,7 +365,8 @@ ownership_new(struct hub *hub, const struct bk_hub_info *self,
 {
 	static const struct peers_events callbacks = {on_peer_changed,
 	    on_peer_connected, on_peer_confirmed};
-	struct ownership *o = calloc(1, sizeof(*o));
+	struct ownership *o =
+	    calloc(1, sizeof(*o) + hub->region.nshards * sizeof(*o->slots));
 	uint32_t i;
 
 	if (o == NULL)
@@ -377,12 +378,11 @@ ownership_new(struct hub *hub, const struct bk_hub_info *self,
 	o->arg = arg;
 	o->nunchecked = hub->region.nshards;
 	o->list_changed = bk_clock_now();
-	o->slots = calloc(hub->region.nshards, sizeof(*o->slots));
 	o->timer = bk_timer_new(hub->session->loop, ownership_tick, o);
 	o->peers = peers_new(hub, self->id, &callbacks, o);
-	for (i = 0; o->slots != NULL && i < hub->region.nshards; i++)
+	for (i = 0; i < hub->region.nshards; i++)
 		o->slots[i].ownership = o;
-	if (o->slots != NULL && o->timer != NULL && o->peers != NULL)
+	if (o->timer != NULL && o->peers != NULL)
 		o->list = bk_hub_list_new(o->tree, on_list_ready, on_list, o);
 	if (o->list == NULL) {
 		ownership_free(o);
@@ -407,8 +407,8 @@ const char *
 ownership_problem(const struct ownership *o)
 {
 	if (o->is_cut_off)
-		return ("neither the store nor another hub is heard");
-	return (o->is_stalled ? "bookies do not answer" : NULL);
+		return ("cannot reach the metadata store or any other hub");
+	return (o->is_stalled ? "bookies are not responding" : NULL);
 }
 
 void

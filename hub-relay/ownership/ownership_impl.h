@@ -11,6 +11,7 @@
 #ifndef HUB_OWNERSHIP_IMPL_H
 #define HUB_OWNERSHIP_IMPL_H
 
+#include "base/pin.h"
 #include "hub-relay/ownership/ownership.h"
 #include "hub-relay/ownership/peers.h"
 #include "tool/report/log_ratelimit.h"
@@ -38,9 +39,8 @@ struct slot {
 
 	struct claim *claim; /* set until the shard takes it over */
 	struct shard *shard;
-	char
-	    /* Previous owner that has yet to be notified, or "". */
-	    former[BK_HUB_ID + 1];
+	/* Previous owner that has yet to be notified, or "". */
+	char former[BK_HUB_ID + 1];
 	char released_by[BK_HUB_ID + 1]; /* hub that last released the shard */
 	/* When the shard became free (monotonic ns), or 0. */
 	int64_t free_since;
@@ -62,8 +62,7 @@ struct ownership {
 	struct bk_hub_list *list;
 	struct peers *peers;
 	struct bk_timer *timer;
-	struct slot *slots; /* one per shard */
-	size_t ntaking;     /* shards being claimed or opened */
+	size_t ntaking; /* shards being claimed or opened */
 	size_t nunchecked;
 	/* When the list of hubs last changed, in monotonic ns. */
 	int64_t list_changed;
@@ -88,13 +87,13 @@ struct ownership {
 	bool second_batch_due; /* see ownership_balance() */
 	bool is_warned;        /* check_address() has logged its warning */
 	bool probing;
-	struct bk_log_ratelimit
-	    unreadable; /* rate limit for errors about nodes */
-	size_t calls;   /* pending calls to the metadata store */
-	bool dead;      /* freed; the memory stays until those calls complete */
-	bk_done_cb *left; /* set by ownership_leave() */
+	/* Rate limit for errors about unreadable nodes. */
+	struct bk_log_ratelimit unreadable;
+	struct bk_pins pins; /* pending calls to the metadata store */
+	bk_done_cb *left;    /* set by ownership_leave() */
 	void *left_arg;
 	char address[sizeof(((struct bk_hub_info *)0)->unix_path) + 8];
+	struct slot slots[]; /* one per shard */
 };
 
 static inline uint32_t
@@ -104,13 +103,15 @@ slot_number(const struct slot *s)
 }
 
 /*
- * Call ownership_begin_call() before each call to the metadata store, and
- * ownership_end_call() first in its callback. If that returns false, the
- * ownership state was freed or the store was closed, and the callback must
- * return at once.
+ * Pin o->pins before each call to the metadata store, and call this function
+ * first in its callback. If it returns false, the ownership state was freed or
+ * the store was closed, and the callback must return at once.
  */
-void ownership_begin_call(struct ownership *o);
-bool ownership_end_call(struct ownership *o, enum bk_status status);
+static inline bool
+ownership_end_call(struct ownership *o, enum bk_status status)
+{
+	return (bk_unpin(&o->pins, o) && status != BK_ECANCELED);
+}
 
 #define OWNERSHIP_TICK BK_SECOND
 /* Silent ticks after which the hub considers itself cut off. */

@@ -130,8 +130,7 @@ on_frame(void *arg, uint8_t *payload, size_t len)
 
 	if (bk_hub_response_decode(payload, len, &r) != BK_OK)
 		return (false);
-	if (r.text.len != strlen(p->info.id) ||
-	    memcmp(r.text.data, p->info.id, r.text.len) != 0) {
+	if (!bk_bytes_equal(bk_text_bytes(p->info.id), r.text)) {
 		set_state(p, PEER_DEAD);
 		return (false);
 	}
@@ -313,16 +312,14 @@ peers_state(const struct peers *ps, const char *id)
 	return (p != NULL ? p->state : PEER_UNKNOWN);
 }
 
-bool
+void
 peers_notify_lost(struct peers *ps, const char *id, uint32_t shard,
     uint64_t epoch)
 {
 	struct peer *p = find(ps, id);
 
-	if (p == NULL || p->conn == NULL)
-		return (false);
-	send_lost(p, shard, shard, epoch);
-	return (true);
+	if (p != NULL && p->conn != NULL)
+		send_lost(p, shard, shard, epoch);
 }
 
 bool

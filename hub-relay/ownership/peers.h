@@ -57,9 +57,9 @@ void peers_update(struct peers *p, const struct bk_hub_list *list);
 enum peer_state peers_state(const struct peers *p, const char *id);
 /*
  * Tell a peer that this hub has owned a shard since epoch. confirmed() follows
- * when the peer responds. Return false if there is no connection to the peer.
+ * when the peer responds. Do nothing if there is no connection to the peer.
  */
-bool peers_notify_lost(struct peers *p, const char *id, uint32_t shard,
+void peers_notify_lost(struct peers *p, const char *id, uint32_t shard,
     uint64_t epoch);
 /*
  * peers_any() returns true if any registered peer is not dead. peers_heard()

@@ -14,24 +14,6 @@
 #define PAUSE (200 * BK_MS)
 
 static void
-destroy(struct ownership *o)
-{
-	free(o->slots);
-	free(o);
-}
-
-bool
-ownership_end_call(struct ownership *o, enum bk_status status)
-{
-	bool dead = o->dead || status == BK_ECANCELED;
-
-	o->calls--;
-	if (o->dead && o->calls == 0)
-		destroy(o);
-	return (!dead);
-}
-
-static void
 on_paused(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
 	struct ownership *o = arg;
@@ -53,7 +35,7 @@ on_registered(void *arg, enum bk_status status,
 	if (!ownership_end_call(o, status))
 		return;
 	if (status != BK_OK && status != BK_EEXIST) {
-		ownership_begin_call(o);
+		bk_pin(&o->pins);
 		bk_meta_pause(o->tree->meta, PAUSE, on_paused, o);
 		return;
 	}
@@ -66,12 +48,11 @@ void
 ownership_register(struct ownership *o)
 {
 	char path[BK_PATH_MAX + 1];
-	struct bk_buf text;
+	struct bk_buf text = {0};
 
 	if (o->registering || o->left != NULL)
 		return;
 	o->registering = true;
-	bk_buf_init(&text);
 	/*
 	 * If encoding fails, the node is empty. All hubs ignore it, and this
 	 * hub registers again.
@@ -79,9 +60,8 @@ ownership_register(struct ownership *o)
 	if (bk_hub_info_encode(&o->self, &text) == -1)
 		bk_log(BK_LOG_ERROR, "hub %s: out of memory", o->self.id);
 	(void)bk_hub_path(o->tree, o->self.id, path);
-	ownership_begin_call(o);
-	bk_meta_create_path(o->tree->meta, path,
-	    (struct bk_bytes){bk_buf_head(&text), bk_buf_len(&text)},
+	bk_pin(&o->pins);
+	bk_meta_create_path(o->tree->meta, path, bk_buf_content(&text),
 	    BK_NODE_EPHEMERAL, BK_ACL_CONF, on_registered, o);
 	bk_buf_fini(&text);
 }
@@ -106,7 +86,7 @@ ownership_unregister(struct ownership *o)
 		return;
 	o->unregistering = true;
 	(void)bk_hub_path(o->tree, o->self.id, path);
-	ownership_begin_call(o);
+	bk_pin(&o->pins);
 	bk_meta_remove(o->tree->meta, path, BK_ANY_VERSION, on_unregistered, o);
 }
 
@@ -117,12 +97,10 @@ ownership_free(struct ownership *o)
 
 	if (o == NULL)
 		return;
-	for (i = 0; o->slots != NULL && i < o->hub->region.nshards; i++)
+	for (i = 0; i < o->hub->region.nshards; i++)
 		slot_drop(&o->slots[i]);
 	bk_hub_list_free(o->list);
 	peers_free(o->peers);
 	bk_timer_free(o->timer);
-	o->dead = true;
-	if (o->calls == 0)
-		destroy(o);
+	bk_free_when_unpinned(&o->pins, o);
 }

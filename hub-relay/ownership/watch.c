@@ -6,15 +6,6 @@
 
 #define PAUSE (200 * BK_MS)
 
-static void on_node(void *arg, enum bk_status status,
-    const struct bk_meta_reply *reply);
-
-void
-ownership_begin_call(struct ownership *o)
-{
-	o->calls++;
-}
-
 static void
 on_event(void *arg, enum bk_watch_event event, const char *path)
 {
@@ -126,19 +117,6 @@ on_exists(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 }
 
 static void
-read_node(struct slot *s)
-{
-	char path[BK_PATH_MAX + 1];
-	struct bk_watch watch =
-	    s->watched ? BK_NO_WATCH : (struct bk_watch){on_event, s};
-
-	s->sets_watch = !s->watched;
-	(void)bk_shard_path(s->ownership->tree, slot_number(s), path);
-	ownership_begin_call(s->ownership);
-	bk_meta_get(s->ownership->tree->meta, path, watch, on_node, s);
-}
-
-static void
 on_node(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
 	struct slot *s = arg;
@@ -150,15 +128,15 @@ on_node(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		return;
 	if (status == BK_ENONODE) {
 		(void)bk_shard_path(o->tree, slot_number(s), path);
-		ownership_begin_call(o);
+		bk_pin(&o->pins);
 		bk_meta_exists(o->tree->meta, path,
 		    (struct bk_watch){on_event, s}, on_exists, s);
 		return;
 	}
 	if (status == BK_OK) {
 		/*
-		 * Do not set the flag blindly: an earlier watch may have fired
-		 * during this read.
+		 * Only a read that set a watch may set the flag, because an
+		 * earlier watch may have fired during this read.
 		 */
 		s->watched |= s->sets_watch;
 		status = bk_shard_decode(reply->data, &shard);
@@ -169,12 +147,12 @@ on_node(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		    "store: %s",
 		    slot_number(s), bk_status_text(status));
 		slot_set_error(s, status, "");
+		/* Do not delay the startup; the other shards can be served. */
 		if (o->registered)
-			slot_mark_checked(
-			    s); /* The other shards can be served. */
+			slot_mark_checked(s);
 	}
 	if (status != BK_OK) {
-		ownership_begin_call(o);
+		bk_pin(&o->pins);
 		bk_meta_pause(o->tree->meta, PAUSE, on_paused, s);
 		return;
 	}
@@ -186,11 +164,18 @@ on_node(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 void
 slot_read(struct slot *s)
 {
+	char path[BK_PATH_MAX + 1];
+
 	if (s->reading) {
 		s->again = true;
 		return;
 	}
 	s->reading = true;
 	s->again = false;
-	read_node(s);
+	s->sets_watch = !s->watched;
+	(void)bk_shard_path(s->ownership->tree, slot_number(s), path);
+	bk_pin(&s->ownership->pins);
+	bk_meta_get(s->ownership->tree->meta, path,
+	    s->sets_watch ? (struct bk_watch){on_event, s} : BK_NO_WATCH,
+	    on_node, s);
 }

@@ -33,7 +33,8 @@ struct change {
 struct claim {
 	const struct bk_tree *tree;
 	uint32_t shard;
-	int32_t version; /* -1 if the node does not exist yet */
+	char path[BK_PATH_MAX + 1]; /* path of the shard's node */
+	int32_t version;            /* -1 if the node does not exist yet */
 	struct bk_shard at;
 	struct bk_shard next; /* the value being written */
 	STAILQ_HEAD(, change) changes;
@@ -195,25 +196,18 @@ static void
 on_synced(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
 	struct claim *c = arg;
-	char path[BK_PATH_MAX + 1];
 
 	(void)status; /* the read may succeed even if the sync failed */
 	(void)reply;
 	if (!check_alive(c))
 		return;
-	/* A failure leaves an empty path, which the store rejects. */
-	(void)bk_shard_path(c->tree, c->shard, path);
-	bk_meta_get(c->tree->meta, path, BK_NO_WATCH, on_reread, c);
+	bk_meta_get(c->tree->meta, c->path, BK_NO_WATCH, on_reread, c);
 }
 
 static void
 reread_node(struct claim *c)
 {
-	char path[BK_PATH_MAX + 1];
-
-	/* A failure leaves an empty path, which the store rejects. */
-	(void)bk_shard_path(c->tree, c->shard, path);
-	bk_meta_sync(c->tree->meta, path, on_synced, c);
+	bk_meta_sync(c->tree->meta, c->path, on_synced, c);
 }
 
 static void
@@ -287,25 +281,21 @@ on_encode_failed(void *arg, enum bk_status status,
 static void
 write_next(struct claim *c)
 {
-	char path[BK_PATH_MAX + 1];
 	struct bk_bytes node;
-	struct bk_buf text;
+	struct bk_buf text = {0};
 
-	bk_buf_init(&text);
 	if (bk_shard_encode(&c->next, &text) != 0) {
 		bk_buf_fini(&text);
 		bk_meta_pause(c->tree->meta, 0, on_encode_failed, c);
 		return;
 	}
-	node = (struct bk_bytes){bk_buf_head(&text), bk_buf_len(&text)};
-	/* A failure leaves an empty path, which the store rejects. */
-	(void)bk_shard_path(c->tree, c->shard, path);
+	node = bk_buf_content(&text);
 	if (c->version == -1)
-		bk_meta_create_path(c->tree->meta, path, node,
+		bk_meta_create_path(c->tree->meta, c->path, node,
 		    BK_NODE_PERSISTENT, BK_ACL_CONF, on_written, c);
 	else
-		bk_meta_set(c->tree->meta, path, node, c->version, on_written,
-		    c);
+		bk_meta_set(c->tree->meta, c->path, node, c->version,
+		    on_written, c);
 	bk_buf_fini(&text);
 }
 
@@ -385,6 +375,8 @@ claim_take(const struct bk_tree *t, uint32_t shard, const struct bk_shard *at,
 	}
 	c->tree = t;
 	c->shard = shard;
+	/* A failure leaves an empty path, which the store rejects. */
+	(void)bk_shard_path(t, shard, c->path);
 	c->version = version;
 	c->began_ms = bk_wall_ms();
 	c->taken = cb;

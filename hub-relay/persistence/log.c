@@ -219,13 +219,6 @@ notify_closed(struct log *l)
 	closed(l->closed_arg, l->status);
 }
 
-static void
-notify_failed(struct log *l)
-{
-	l->end_reported = true;
-	l->events.failed(l->arg, l->status);
-}
-
 /*
  * Complete finished reads, send entries, and report a close or a failure. Any
  * callback may free the log, so each step checks for that first.
@@ -249,7 +242,8 @@ on_wake(void *arg)
 		if (l->status != BK_OK || (idle && !log_ledgers_open(l)))
 			notify_closed(l);
 	} else if (!l->pins.freed && l->status != BK_OK && !l->end_reported) {
-		notify_failed(l);
+		l->end_reported = true;
+		l->events.failed(l->arg, l->status);
 	}
 	(void)bk_unpin(&l->pins, l);
 }

@@ -53,11 +53,10 @@ struct log_entry {
 
 struct log_events {
 	/*
-	 * All records up to and including ticket are stored, and entry holds
+	 * All records up to and including ticket are stored, and e holds
 	 * the last of them. This is called once for each entry, in order.
 	 */
-	void (
-	    *stored)(void *arg, uint64_t ticket, const struct log_entry *entry);
+	void (*stored)(void *arg, uint64_t ticket, const struct log_entry *e);
 	/* Called when backpressure ends, after log_full() was true. */
 	void (*drained)(void *arg);
 	/*

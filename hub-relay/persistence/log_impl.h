@@ -96,8 +96,10 @@ void log_ledgers_free(struct log *l);
 void log_acked(struct log *l, int64_t last_entry);
 
 /* log_damage.c */
-/* Return the last entry of the given-up run that contains entry, or -1. The lost
- * end of a ledger extends to UINT32_MAX. */
+/*
+ * If entry was declared lost with --lose-entries, return the last entry of that
+ * lost run, and otherwise -1. The lost end of a ledger extends to UINT32_MAX.
+ */
 int64_t log_lost_through(const struct bk_reader *reader, int64_t entry);
 /* Set the text that log_error() returns. */
 void log_set_error(struct log *l, int64_t ledger_id, enum bk_status status);

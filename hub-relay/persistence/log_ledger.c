@@ -45,23 +45,18 @@ on_writer_ready(void *arg)
 	log_wake(g->log);
 }
 
-/*
- * A fenced ledger was recovered either by the shard's next owner or by an
- * operator's tool. Only the shard's node can tell which, so report BK_ECLOSED.
- */
-static enum bk_status
-map_writer_error(enum bk_status status)
-{
-	return (status == BK_EFENCED ? BK_ECLOSED : status);
-}
-
 static void
 on_writer_failed(void *arg, enum bk_status status)
 {
 	struct log_ledger *g = arg;
 
+	/*
+ * A fenced ledger was recovered either by the shard's next owner or by
+ * an operator's tool. Only the shard's node can tell which, so report
+ * BK_ECLOSED.
+ */
 	if (g->state != LEDGER_CLOSING)
-		log_fail(g->log, map_writer_error(status));
+		log_fail(g->log, status == BK_EFENCED ? BK_ECLOSED : status);
 }
 
 static const struct bk_writer_events events = {

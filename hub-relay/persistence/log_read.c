@@ -43,7 +43,7 @@ RB_HEAD(read_tree, log_read);
 struct source {
 	LIST_ENTRY(source) link; /* most recently used first */
 	struct log *log;
-	struct bk_weakref *guard;
+	struct bk_weakref *weakref;
 	int64_t ledger_id;
 	struct bk_reader *reader;
 	bool copy;
@@ -144,7 +144,7 @@ source_free(struct source *s)
 	}
 	LIST_REMOVE(s, link);
 	bk_reader_free(s->reader);
-	bk_weakref_invalidate(s->guard);
+	bk_weakref_invalidate(s->weakref);
 	copy_table_fini(&s->table);
 	free(s);
 }
@@ -331,7 +331,10 @@ insert_read(struct log_read *r)
 		complete_read(r, BK_ENOENTRY, NULL);
 		return;
 	}
-	/* Reading a given-up entry would put the ledger into limbo again. */
+	/*
+	 * Do not request an entry that was declared lost, because that would
+	 * put the ledger into limbo on the bookies again.
+	 */
 	if (r->entry_id <= bk_reader_lac(s->reader) &&
 	    log_lost_through(s->reader, r->entry_id) >= 0) {
 		complete_read(r, LOG_LOST, NULL);
@@ -403,7 +406,7 @@ source_new(struct log *l, const struct bk_shard_ledger *g)
 
 	if (s == NULL)
 		return (NULL);
-	if ((s->guard = bk_weakref_new(s)) == NULL) {
+	if ((s->weakref = bk_weakref_new(s)) == NULL) {
 		free(s);
 		return (NULL);
 	}
@@ -414,7 +417,7 @@ source_new(struct log *l, const struct bk_shard_ledger *g)
 	RB_INIT(&s->reads);
 	LIST_INSERT_HEAD(&l->sources, s, link);
 	bk_reader_open(l->client, g->ledger_id, NULL, on_opened,
-	    bk_weakref_acquire(s->guard));
+	    bk_weakref_acquire(s->weakref));
 	return (s);
 }
 

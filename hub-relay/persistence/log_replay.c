@@ -30,11 +30,11 @@ struct replay {
 	int64_t length; /* ledger length through the last entry read */
 	struct bk_recovery *recovery;
 	struct bk_reader *reader;
-	struct bk_weakref *guard;
+	struct bk_weakref *weakref;
 	struct bk_timer *begin;
 };
 
-static void next_ledger(struct replay *r);
+static void next_ledger(void *arg);
 static void read_ledger(struct replay *r);
 
 void
@@ -47,7 +47,7 @@ log_replay_free(struct log *l)
 	l->replay = NULL;
 	bk_recover_abort(r->recovery);
 	bk_reader_free(r->reader);
-	bk_weakref_invalidate(r->guard);
+	bk_weakref_invalidate(r->weakref);
 	if (r->begin != NULL)
 		l->client->env->ops->timer_free(r->begin);
 	free(r);
@@ -211,12 +211,13 @@ on_recovered(void *arg, enum bk_status status, int64_t last_entry,
 		finish(r, status);
 	else
 		bk_reader_open(r->log->client, ledger_of(r)->ledger_id, NULL,
-		    on_opened, bk_weakref_acquire(r->guard));
+		    on_opened, bk_weakref_acquire(r->weakref));
 }
 
 static void
-next_ledger(struct replay *r)
+next_ledger(void *arg)
 {
+	struct replay *r = arg;
 	size_t n = claim_at(r->log->claim)->nledgers;
 
 	while (r->i < n &&
@@ -235,12 +236,6 @@ next_ledger(struct replay *r)
 	    on_recovered, r);
 	if (r->recovery == NULL)
 		finish(r, BK_ENOMEM);
-}
-
-static void
-begin(void *arg)
-{
-	next_ledger(arg);
 }
 
 void
@@ -266,9 +261,9 @@ log_replay_from(struct log *l, struct bk_shard_position from,
 	r->each = each;
 	r->done = done;
 	r->arg = arg;
-	r->guard = bk_weakref_new(r);
-	r->begin = env->ops->timer_new(env, begin, r);
-	if (r->guard == NULL || r->begin == NULL) {
+	r->weakref = bk_weakref_new(r);
+	r->begin = env->ops->timer_new(env, next_ledger, r);
+	if (r->weakref == NULL || r->begin == NULL) {
 		log_replay_free(l);
 		done(arg, BK_ENOMEM);
 		return;

@@ -87,7 +87,7 @@ flush_stream(void *arg)
 	    .ledger = (uint32_t)(s->pos >> 32),
 	    .entry = (uint32_t)s->pos,
 	};
-	struct bk_buf out;
+	struct bk_buf out = {0};
 
 	s->is_due = false;
 	if (s->sink == NULL)
@@ -97,16 +97,13 @@ flush_stream(void *arg)
 		relay.instance = bk_text_bytes(s->bridge->instance);
 	} else {
 		relay.number = s->number;
-		relay.items = (struct bk_bytes){bk_buf_head(&s->items),
-		    bk_buf_len(&s->items)};
+		relay.items = bk_buf_content(&s->items);
 	}
 	s->follow_pending = false;
-	bk_buf_init(&out);
 	if (region_msg_put(&relay, &out) == 0) {
 		bk_buf_consume(&s->items, bk_buf_len(&s->items));
 		(void)repl_sink_receive(s->sink,
-		    &(struct bk_hub_response){
-			.answer = {bk_buf_head(&out), bk_buf_len(&out)}});
+		    &(struct bk_hub_response){.answer = bk_buf_content(&out)});
 	}
 	bk_buf_fini(&out);
 }
@@ -130,19 +127,17 @@ queue_message(struct remote_topic *t, const struct bk_hub_message *m)
 {
 	struct stream *s = t->stream;
 	struct unconfirmed *o = malloc(sizeof(*o));
-	struct bk_buf message;
+	struct bk_buf message = {0};
 	int status;
 
 	if (o == NULL)
 		return (-1);
-	bk_buf_init(&message);
 	status = bk_hub_message_put(m, &message);
 	if (status == 0)
 		status =
 		    region_item_put(&(struct region_item){.topic = {t->name,
 							      t->len},
-					.message = {bk_buf_head(&message),
-					    bk_buf_len(&message)}},
+					.message = bk_buf_content(&message)},
 			&s->items);
 	bk_buf_fini(&message);
 	if (status == -1) {
@@ -167,8 +162,7 @@ on_message(void *arg, const struct bk_hub_response *delivery)
 	struct bk_hub_message m = delivery->message;
 
 	m.vector = (struct bk_bytes){NULL, 0};
-	if (m.region.len != strlen(j->remote->name) ||
-	    memcmp(m.region.data, j->remote->name, m.region.len) != 0) {
+	if (!bk_bytes_equal(bk_text_bytes(j->remote->name), m.region)) {
 		bk_log_ratelimited(&j->misnamed, bk_clock_now(), BK_LOG_ERROR,
 		    "region %s: its hubs report the region name %.*s; "
 		    "use that name in --peer",

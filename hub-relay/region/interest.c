@@ -74,18 +74,6 @@ interest_free(struct interest *in)
 	free(in);
 }
 
-/*
- * Make room for one more topic, and for its index on the stack of free indexes.
- */
-static int
-grow(struct interest *in)
-{
-	if (BK_ARRAY_GROW(in->topics, in->n) == -1 ||
-	    BK_ARRAY_GROW(in->unused, in->n) == -1)
-		return (-1);
-	return (0);
-}
-
 int
 interest_add(struct interest *in, struct bk_bytes topic, uint64_t sent)
 {
@@ -97,9 +85,13 @@ interest_add(struct interest *in, struct bk_bytes topic, uint64_t sent)
 		*known = sent > *known ? sent : *known;
 		return (0);
 	}
-	if ((in->nunused == 0 && grow(in) == -1) ||
-	    (w = malloc(offsetof(struct wanted_topic, name) + topic.len)) ==
-		NULL)
+	/* The stack grows too, so that a removal never has to allocate. */
+	if (in->nunused == 0 &&
+	    (BK_ARRAY_GROW(in->topics, in->n) == -1 ||
+		BK_ARRAY_GROW(in->unused, in->n) == -1))
+		return (-1);
+	if ((w = malloc(offsetof(struct wanted_topic, name) + topic.len)) ==
+	    NULL)
 		return (-1);
 	w->sent = sent;
 	w->len = (uint16_t)topic.len;

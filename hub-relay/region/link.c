@@ -63,9 +63,10 @@ on_end(void *arg, enum bk_conn_end why, const char *what)
 	struct link *k = arg;
 
 	if (k->is_refused)
-		what = "serves only peers that it knows";
+		what = "permission denied: the hub serves only "
+		       "authenticated peers";
 	else if (why == BK_CONN_CLOSED)
-		what = "sent what is no answer";
+		what = "sent a malformed response";
 	lost(k, what);
 }
 
@@ -74,18 +75,15 @@ static const struct bk_conn_events events = {.frame = on_frame, .end = on_end};
 static void
 query_owners(struct link *k, int64_t now)
 {
-	const char *self = k->rl->links->hub->region.name;
 	const struct region_msg us = {
-	    .region = {(const uint8_t *)self, strlen(self)}};
+	    .region = bk_text_bytes(k->rl->links->hub->region.name)};
 	struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
 	    .ask = BK_QUERY_OWNERS};
-	struct bk_buf relay;
+	struct bk_buf relay = {0};
 
 	k->queried = now;
-	bk_buf_init(&relay);
 	if (region_msg_put(&us, &relay) == 0) {
-		r.relay =
-		    (struct bk_bytes){bk_buf_head(&relay), bk_buf_len(&relay)};
+		r.relay = bk_buf_content(&relay);
 		link_send(k, &r);
 	}
 	bk_buf_fini(&relay);
@@ -129,7 +127,7 @@ dial(struct link *k)
 		     sizeof(host), &port) == 0)
 		k->dial = bk_dial(loop, host, port, DIAL_LIMIT, on_dialed, k);
 	if (k->dial == NULL)
-		lost(k, "no such address");
+		lost(k, "invalid address, or cannot start connecting");
 }
 
 void
@@ -141,7 +139,7 @@ link_tick(struct link *k, int64_t now, bool wanted)
 	} else if (!wanted) {
 		lost(k, NULL);
 	} else if (now - k->heard > SILENCE && !k->is_paused) {
-		lost(k, "does not answer");
+		lost(k, "the hub is not responding");
 	} else if (now - k->queried >= QUERY_INTERVAL) {
 		query_owners(k, now);
 	}
@@ -166,8 +164,7 @@ link_get(struct region_links *rl, struct bk_bytes address)
 	struct link *k;
 
 	TAILQ_FOREACH(k, &rl->hubs, next)
-		if (strlen(k->address) == address.len &&
-		    memcmp(k->address, address.data, address.len) == 0)
+		if (bk_bytes_equal(bk_text_bytes(k->address), address))
 			return (k);
 	if ((k = calloc(1, sizeof(*k))) == NULL)
 		return (NULL);

@@ -24,10 +24,13 @@
 #define RETRY_DELAY BK_SECOND          /* after a temporary error */
 #define REFUSED_DELAY (10 * BK_SECOND) /* after a refusal */
 /*
- * Outdated maps in a row that mean that the region was recreated or restored.
+ * After this many outdated owner maps in a row, the remote region is assumed to
+ * have been recreated or restored, and its map is accepted.
  */
 #define OLDER_MAX 5
-/* Keeps transaction ids above those in peers.h. */
+/*
+ * Stream ids start here, so that their transaction ids exceed PEERS_HEARTBEAT.
+ */
 #define FIRST_STREAM_ID (UINT64_C(1) << 20)
 #define SHARD_BITS 16
 
@@ -169,7 +172,8 @@ region_tick(struct region_links *rl, int64_t now)
 }
 
 static void
-complain(struct region_links *rl, const struct link *k, const char *why)
+report_unreachable(struct region_links *rl, const struct link *k,
+    const char *why)
 {
 	if (rl->bridge != NULL)
 		return;
@@ -193,7 +197,7 @@ links_down(struct link *k, const char *why)
 	uint32_t i;
 
 	if (why != NULL)
-		complain(rl, k, why);
+		report_unreachable(rl, k, why);
 	for (i = 0; i < rl->links->hub->region.nshards; i++)
 		if (rl->streams[i].link == k)
 			drop(&rl->streams[i]);
@@ -210,12 +214,12 @@ check_region(const struct region_links *rl, const struct bk_hub_owners *o)
 {
 	const struct bk_region *self = &rl->links->hub->region;
 
-	if (o->region.len != strlen(rl->remote->name) ||
-	    memcmp(o->region.data, rl->remote->name, o->region.len) != 0)
-		return ("the region there has another name");
+	if (!bk_bytes_equal(bk_text_bytes(rl->remote->name), o->region))
+		return ("the remote region's name does not match --peer");
 	if (o->nshards != self->nshards ||
 	    memcmp(o->key.data, self->key, sizeof(self->key)) != 0)
-		return ("its topics are spread otherwise over its shards");
+		return ("the remote region assigns topics to shards "
+			"differently");
 	return (NULL);
 }
 
@@ -526,7 +530,7 @@ links_put_status(const struct links *l, struct bk_buf *out)
 	LIST_FOREACH(rl, &l->regions, next) {
 		const struct remote *r = rl->remote;
 		struct region_status state = {
-		    .name = {(const uint8_t *)r->name, strlen(r->name)},
+		    .name = bk_text_bytes(r->name),
 		    .received = r->received,
 		    .repeated = r->repeated,
 		    .sent = r->sent,
@@ -540,8 +544,7 @@ links_put_status(const struct links *l, struct bk_buf *out)
 			how = "up";
 		else if (how[0] == '\0')
 			how = "not reached yet";
-		state.state =
-		    (struct bk_bytes){(const uint8_t *)how, strlen(how)};
+		state.state = bk_text_bytes(how);
 		if (region_status_put(&state, out) == -1)
 			return (-1);
 	}

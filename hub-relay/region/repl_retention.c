@@ -39,8 +39,8 @@ repl_log_region(struct replication *rp, struct region_state *f)
 }
 
 /*
- * Log the regions that the log does not mention yet, and note the ticket that
- * the message will get.
+ * Before a local message is appended, write a REC_REGION for each region that
+ * has none yet, and record the ticket that the message will get.
  */
 void
 repl_retention_publish(void *arg)
@@ -209,8 +209,7 @@ repl_retention_tick(struct replication *rp)
 	if (rp->hub->remotes == NULL)
 		return;
 	LIST_FOREACH(remote, &rp->hub->remotes->all, next) {
-		name = (struct bk_bytes){(const uint8_t *)remote->name,
-		    strlen(remote->name)};
+		name = bk_text_bytes(remote->name);
 		if (!remote->is_configured || regions_find(&rp->regions, name))
 			continue;
 		if ((f = regions_add(&rp->regions, name)) != NULL)
@@ -244,8 +243,8 @@ int64_t
 replication_lag_ms(const struct shard *shard, const char *region)
 {
 	const struct replication *rp = shard_observer_state(shard);
-	const struct region_state *f = regions_find(&rp->regions,
-	    (struct bk_bytes){(const uint8_t *)region, strlen(region)});
+	const struct region_state *f =
+	    regions_find(&rp->regions, bk_text_bytes(region));
 	int64_t lag;
 
 	if (f == NULL || retained_remote(rp, f) == NULL ||

@@ -42,7 +42,10 @@ struct repl_sink {
 	 */
 	uint64_t number; /* number of the last INTEREST */
 	bool is_sent;    /* the source has not applied it yet */
-	/* Received at the first change in that INTEREST, and in wanted. */
+	/*
+	 * The value of the received field when the first change was added to
+	 * the outstanding INTEREST (sent_at) and to wanted (wanted_at).
+	 */
 	struct bk_shard_position sent_at, wanted_at;
 	struct bk_buf wanted;
 
@@ -87,7 +90,7 @@ send_request(struct repl_sink *f, enum bk_hub_query what,
 		shard_fail(f->rp->shard, BK_ENOMEM);
 		return;
 	}
-	r.relay = (struct bk_bytes){bk_buf_head(out), bk_buf_len(out)};
+	r.relay = bk_buf_content(out);
 	f->events->send(f->arg, &r);
 }
 
@@ -214,7 +217,8 @@ handle_accept(struct repl_sink *f, const struct region_msg *r)
 {
 	if (!bk_bytes_equal(bk_text_bytes(f->remote->name), r->region) ||
 	    r->instance.len != sizeof(f->region->instance) - 1) {
-		end(f, BK_HUB_UNEXPECTED, "the region there has another name");
+		end(f, BK_HUB_UNEXPECTED,
+		    "the remote region's name does not match --peer");
 		return (false);
 	}
 	f->is_new_term =
@@ -290,7 +294,10 @@ store(struct repl_sink *f, const struct region_item *item)
 		0);
 }
 
-/* The remote region cannot know which topics the lost entries belonged to. */
+/*
+ * Warn all subscribers, because the topics of the entries that the remote
+ * region lost are unknown.
+ */
 static void
 report_gap(const struct repl_sink *f)
 {
@@ -352,7 +359,7 @@ repl_sink_receive(struct repl_sink *f, const struct bk_hub_response *r)
 	}
 	if (region_msg_decode(r->answer, &relay) != BK_OK ||
 	    (f->is_open && !receive_items(f, &relay))) {
-		end(f, BK_HUB_UNEXPECTED, "no region speaks like that");
+		end(f, BK_HUB_UNEXPECTED, "malformed replication message");
 		return (false);
 	}
 	return (f->is_open || handle_accept(f, &relay));
@@ -427,8 +434,9 @@ repl_sinks_tick(struct replication *rp)
 }
 
 /*
- * Log the position first. If the remote region has failed and is later restored
- * from a backup, this position reveals that it is missing messages.
+ * The sink's position is logged before it is freed. If the remote region has
+ * failed and is later restored from a backup, this position reveals that it is
+ * missing messages.
  */
 void
 repl_sink_free(struct repl_sink *f)

@@ -52,7 +52,7 @@ repl_source_send(struct repl_source *f, const struct region_msg *relay)
 	}
 	client_respond(f->client,
 	    &(struct bk_hub_response){.txn_id = f->txn_id,
-		.answer = {bk_buf_head(out), bk_buf_len(out)}});
+		.answer = bk_buf_content(out)});
 }
 
 /*
@@ -63,7 +63,7 @@ static void
 flush_items(struct repl_source *f, bool whole)
 {
 	struct region_msg relay = {
-	    .items = {bk_buf_head(&f->items), bk_buf_len(&f->items)},
+	    .items = bk_buf_content(&f->items),
 	};
 
 	if (pos_compare(f->at, f->rescan_end) < 0)
@@ -242,7 +242,8 @@ repl_sources_tick(struct replication *rp)
 			repl_source_resume(f);
 		else
 			repl_source_end(f, BK_HUB_UNEXPECTED,
-			    "no --peer of that name here");
+			    "the remote hub has no --peer option for "
+			    "this region");
 }
 
 void

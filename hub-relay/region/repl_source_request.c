@@ -13,10 +13,11 @@
 #include <string.h>
 
 #define RESTORED \
-	"it was restored, and lacks messages that were sent here: start a " \
-	"hub there with --restored"
-#define TOO_MANY "more topics are wanted than a hub lists for a region (1 GiB)"
-#define NONSENSE "no region speaks like that"
+	"the remote region was restored and lacks messages that it " \
+	"already sent; start a hub there with --restored"
+#define TOO_MANY \
+	"the list of topics to replicate exceeds the limit of 1 GiB per hub"
+#define MALFORMED "malformed replication message"
 
 static struct repl_source *
 find(const struct replication *rp, const struct client *c, uint64_t txn_id)
@@ -40,11 +41,12 @@ check_region(const struct replication *rp, const struct region_msg *req)
 
 	if (rp->hub->remotes == NULL ||
 	    remotes_find(rp->hub->remotes, req->region) == NULL)
-		return ("no --peer of that name here");
+		return ("the remote hub has no --peer option for this region");
 	if (req->nshards != self->nshards ||
 	    req->key.len != sizeof(self->key) ||
 	    memcmp(req->key.data, self->key, sizeof(self->key)) != 0)
-		return ("its topics are spread otherwise over its shards");
+		return ("the remote region assigns topics to shards "
+			"differently");
 	return (NULL);
 }
 
@@ -60,10 +62,8 @@ refuse(struct repl_source *f, const char *why)
 static bool
 is_same_instance(const struct replication *rp, const struct region_msg *req)
 {
-	const char *instance = rp->hub->region.instance;
-
-	return (req->source.len == strlen(instance) &&
-	    memcmp(req->source.data, instance, req->source.len) == 0);
+	return (bk_bytes_equal(bk_text_bytes(rp->hub->region.instance),
+	    req->source));
 }
 
 /*
@@ -148,9 +148,8 @@ send_accept(struct repl_source *f, bool gap)
 
 	repl_source_send(f,
 	    &(struct region_msg){
-		.region = {(const uint8_t *)self->name, strlen(self->name)},
-		.instance = {(const uint8_t *)self->instance,
-		    strlen(self->instance)},
+		.region = bk_text_bytes(self->name),
+		.instance = bk_text_bytes(self->instance),
 		.ledger = f->at.ledger,
 		.entry = f->at.entry,
 		.term = node->epoch,
@@ -256,7 +255,7 @@ handle_interest(struct repl_source *f, const struct region_msg *relay)
 		}
 	}
 	if (items.failed) {
-		client_end(f->client, NONSENSE);
+		client_end(f->client, MALFORMED);
 		return;
 	}
 	/*
@@ -286,7 +285,7 @@ repl_source_request(void *arg, struct client *c, const struct bk_hub_request *r)
 	struct region_msg relay;
 
 	if (region_msg_decode(r->relay, &relay) != BK_OK) {
-		client_end(c, NONSENSE);
+		client_end(c, MALFORMED);
 	} else if (r->ask == BK_QUERY_FOLLOW && f == NULL) {
 		handle_follow(rp, c, r->txn_id, &relay);
 	} else if (f != NULL && r->ask == BK_QUERY_INTEREST) {

@@ -14,13 +14,6 @@
 #define VECTOR_PIECE 65536 /* approximate size limit of a REC_VECTOR */
 #define TOPICS_SPARE 1024
 
-static bool
-is_text(const char *s, struct bk_bytes bytes)
-{
-	return (
-	    strlen(s) == bytes.len && memcmp(s, bytes.data, bytes.len) == 0);
-}
-
 void
 regions_fini(struct region_set *rs)
 {
@@ -39,7 +32,7 @@ regions_find(const struct region_set *rs, struct bk_bytes name)
 	struct region_state *f;
 
 	LIST_FOREACH(f, &rs->all, next)
-		if (is_text(f->name, name))
+		if (bk_bytes_equal(bk_text_bytes(f->name), name))
 			break;
 	return (f);
 }
@@ -176,22 +169,16 @@ regions_vector(const struct region_set *rs, uint32_t topic, struct bk_buf *out)
 
 /* Saving and loading log records. */
 
-static void
-clear_buf(struct bk_buf *b)
-{
-	bk_buf_consume(b, bk_buf_len(b));
-}
-
 static int
 put(const struct region_state *f, enum record_type type, struct bk_buf *body,
     region_put_fn *fn, void *arg)
 {
 	const struct record r = {.type = type,
 	    .name = bk_text_bytes(f->name),
-	    .body = {bk_buf_head(body), bk_buf_len(body)}};
+	    .body = bk_buf_content(body)};
 	int status = fn(arg, &r);
 
-	clear_buf(body);
+	bk_buf_consume(body, bk_buf_len(body));
 	return (status);
 }
 
@@ -201,7 +188,7 @@ region_save(const struct region_state *f, struct bk_buf *body,
 {
 	size_t len = strlen(f->instance);
 
-	clear_buf(body);
+	bk_buf_consume(body, bk_buf_len(body));
 	if (bk_buf_put_varint(body, len) == -1 ||
 	    bk_buf_put(body, f->instance, len) == -1 ||
 	    bk_buf_put_varint(body, f->from.ledger) == -1 ||
@@ -223,7 +210,7 @@ region_save_vector(const struct region_state *f, struct bk_buf *body,
 {
 	uint32_t i, before = 0;
 
-	clear_buf(body);
+	bk_buf_consume(body, bk_buf_len(body));
 	for (i = 0; i < f->nlast; i++) {
 		if (f->last[i] == 0)
 			continue;
@@ -241,7 +228,7 @@ region_save_vector(const struct region_state *f, struct bk_buf *body,
 }
 
 static struct bk_shard_position
-get_place(struct bk_cursor *c)
+get_position(struct bk_cursor *c)
 {
 	struct bk_shard_position pos;
 
@@ -257,10 +244,10 @@ load_state(struct region_state *f, struct bk_cursor *c)
 
 	if (instance.len >= sizeof(f->instance))
 		return (BK_EBADMETA);
-	if (!is_text(f->instance, instance))
+	if (!bk_bytes_equal(bk_text_bytes(f->instance), instance))
 		region_renew(f, instance);
-	f->from = get_place(c);
-	f->confirmed = get_place(c);
+	f->from = get_position(c);
+	f->confirmed = get_position(c);
 	f->behind_ms = (int64_t)bk_cursor_varint(c);
 	if (bk_cursor_left(c) > 0) {
 		f->newest_ms = (int64_t)bk_cursor_varint(c);

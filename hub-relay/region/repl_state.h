@@ -23,7 +23,7 @@ struct region_state {
 	/* Replication from the remote region to this one. */
 	char instance[33]; /* its instance id; "" before the first contact */
 	uint64_t id; /* producer id of its messages in the local log, or 0 */
-	/* Its log is stored here up to this position. */
+	/* The remote region's log is stored here up to this position. */
 	struct bk_shard_position from;
 	/* The remote shard's last known epoch and owner, or 0. */
 	uint64_t term, owner;
@@ -35,13 +35,13 @@ struct region_state {
 	uint32_t nlast;
 
 	/* Replication from this region to the remote one. */
-	/* It has stored the local log up to this position. */
+	/* The remote region has stored the local log up to this position. */
 	struct bk_shard_position confirmed;
 	int64_t behind_ms; /* Unix time in ms since which it has lagged, or 0 */
 	uint64_t mark; /* count of local messages when it was last up to date */
 	/*
-	 * It has messages that this log lacks; stays set until the shard is
-	 * reopened.
+	 * The remote region has messages that this log lacks. The flag stays
+	 * set until the shard is reopened.
 	 */
 	bool is_ahead;
 	bool is_logged; /* the log has a REC_REGION for it */

@@ -56,7 +56,7 @@ void repl_sources_end(struct replication *rp, const char *why);
 
 /* repl_sink.c */
 void repl_sinks_changed(void *arg, uint32_t topic, bool wanted);
-/* Confirm the positions whose records are now stored to the remote regions. */
+/* Send a CONFIRM for each sink whose position record is now stored. */
 void repl_sinks_stored(struct replication *rp, uint64_t ticket);
 /* Append the position of each sink that has advanced to the log. */
 void repl_sinks_tick(struct replication *rp);

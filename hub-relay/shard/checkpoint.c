@@ -72,8 +72,7 @@ write_snapshot(struct shard *s)
 		shard_fail(s, BK_ENOMEM);
 		return;
 	}
-	what.extra = (struct bk_bytes){bk_buf_head(&s->scratch2),
-	    bk_buf_len(&s->scratch2)};
+	what.extra = bk_buf_content(&s->scratch2);
 	if (snapshot_write(&what, put_piece, s) == -1 ||
 	    s->observer->save(s->observer_arg) == -1)
 		shard_fail(s, BK_ENOMEM);
@@ -81,8 +80,8 @@ write_snapshot(struct shard *s)
 	bk_buf_fini(&s->scratch2);
 }
 
-static void
-advance(struct shard *s)
+void
+checkpoint_advance(struct shard *s)
 {
 	struct checkpoint *cp = &s->checkpoint;
 	void (*done)(struct shard *) = cp->done;
@@ -123,7 +122,7 @@ on_committed(void *arg, enum bk_status status)
 		return;
 	}
 	s->watermarks.due = true;
-	advance(s);
+	checkpoint_advance(s);
 }
 
 static void
@@ -157,18 +156,12 @@ checkpoint_stored(struct shard *s, uint64_t ticket,
 	} else if (cp->index == 0 && index_due(s->index)) {
 		write_index(s);
 	}
-	advance(s);
-}
-
-void
-checkpoint_tick(struct shard *s)
-{
-	advance(s);
+	checkpoint_advance(s);
 }
 
 void
 checkpoint_last(struct shard *s, void (*done)(struct shard *s))
 {
 	s->checkpoint.done = done;
-	advance(s);
+	checkpoint_advance(s);
 }

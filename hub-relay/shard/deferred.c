@@ -54,7 +54,6 @@ deferred_new(struct shard *s, struct client *c, const struct bk_hub_request *r)
 
 	if (s->ndeferred >= DEFERRED_MAX || (h = calloc(1, sizeof(*h))) == NULL)
 		return (NULL);
-	bk_buf_init(&h->frame);
 	if (bk_hub_request_encode(r, &h->frame) == -1) {
 		free(h);
 		return (NULL);
@@ -123,8 +122,10 @@ defer_busy(struct shard *s, struct client *c, const struct bk_hub_request *r,
 		    "the subscription is in use by another connection");
 }
 
-/* Both steps are invertible, so keys are unique. No subscriber has number 0, so
- * no key is 0. */
+/*
+ * Hash a subscription into a table key. The hash is invertible, so keys are
+ * unique. No subscriber has number 0, so no key is 0.
+ */
 static uint64_t
 reservation_key(uint32_t topic, uint32_t subscriber)
 {
@@ -160,9 +161,11 @@ is_reserved(const struct shard *s, uint32_t topic, uint32_t subscriber)
 	    (slot != NULL && now < (int64_t)slot->value));
 }
 
-/* A client warns about a hub that is silent for two seconds. Clients that send an
- * id repeat a busy request for longer than a reservation lasts, so they get that
- * response meanwhile. */
+/*
+ * A client warns about a hub that is silent for two seconds, so a client that
+ * sends its id gets BK_HUB_BUSY after RESERVED_TIMEOUT. Such a client repeats
+ * the request for longer than a reservation lasts.
+ */
 void
 defer_reserved(struct shard *s, struct client *c,
     const struct bk_hub_request *r, const struct deferral *deferral)

@@ -40,14 +40,14 @@ health_update(struct shard *s)
 bool
 health_tick(struct shard *s)
 {
-	bool was_stuck = s->is_read_only;
+	bool was_read_only = s->is_read_only;
 	bool stalled =
 	    has_unstored_records(s) && log_stored(s->log) == s->stored;
 
 	s->stalled = stalled ? s->stalled + 1 : 0;
 	s->stored = log_stored(s->log);
 	health_update(s);
-	if (!was_stuck || !s->is_read_only || !has_unstored_records(s))
+	if (!was_read_only || !s->is_read_only || !has_unstored_records(s))
 		return (true);
 	/*
 	 * The records in flight may or may not be stored. Fail the shard, so

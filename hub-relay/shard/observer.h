@@ -96,8 +96,11 @@ struct shard_observer {
 	 */
 	struct bk_shard_position (*retention_floor)(void *arg);
 	/*
-	 * The shard is being released or has failed; why is a text for peers. This
-	 * is called a second time if the release fails.
+	 * The shard is being released or has failed; why is a text for peers.
+	 * This is called a second time if the release fails. A release still
+	 * writes a final snapshot, so stored(), save(), topic_removed() and
+	 * retention_floor() may follow, but they must not use the claim or the
+	 * log directly.
 	 */
 	void (*ended)(void *arg, const char *why);
 };

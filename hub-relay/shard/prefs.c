@@ -7,12 +7,12 @@
 #include "hub-relay/shard/shard_impl.h"
 
 static bool
-map_has(struct bk_bytes scratch2, struct bk_bytes key)
+map_has(struct bk_bytes map, struct bk_bytes key)
 {
 	struct bk_bytes k, v;
 	struct bk_cursor at;
 
-	bk_cursor_init(&at, scratch2.data, scratch2.len);
+	bk_cursor_init(&at, map.data, map.len);
 	while (bk_hub_map_next(&at, &k, &v))
 		if (bk_bytes_equal(k, key))
 			return (true);
@@ -36,12 +36,6 @@ merge_options(struct bk_bytes old, struct bk_bytes given, struct bk_buf *out)
 	return (bk_buf_put(out, given.data, given.len));
 }
 
-static void
-clear_buf(struct bk_buf *b)
-{
-	bk_buf_consume(b, bk_buf_len(b));
-}
-
 bool
 prefs_merge(struct shard *s, struct bk_bytes old,
     const struct bk_hub_prefs *given, struct bk_hub_prefs *merged)
@@ -51,15 +45,14 @@ prefs_merge(struct shard *s, struct bk_bytes old,
 	if (given->has_filter)
 		merged->has_options = false;
 	if (given->has_options && given->options.len > 0) {
-		clear_buf(&s->scratch2);
+		bk_buf_consume(&s->scratch2, bk_buf_len(&s->scratch2));
 		if (!merged->has_options)
 			merged->options.len = 0;
 		if (merge_options(merged->options, given->options,
 			&s->scratch2) == -1)
 			return (false);
 		merged->has_options = true;
-		merged->options = (struct bk_bytes){bk_buf_head(&s->scratch2),
-		    bk_buf_len(&s->scratch2)};
+		merged->options = bk_buf_content(&s->scratch2);
 	}
 	if (given->has_bound) {
 		merged->has_bound = true;
@@ -73,6 +66,6 @@ prefs_merge(struct shard *s, struct bk_bytes old,
 		merged->has_window = true;
 		merged->window = given->window;
 	}
-	clear_buf(&s->scratch);
+	bk_buf_consume(&s->scratch, bk_buf_len(&s->scratch));
 	return (bk_hub_prefs_put(merged, &s->scratch) == 0);
 }

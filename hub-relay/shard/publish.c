@@ -45,8 +45,7 @@ encode(struct shard *s, uint32_t topic, struct bk_hub_message *m)
 	bk_buf_consume(&s->scratch2, bk_buf_len(&s->scratch2));
 	if (s->observer->put_vector(s->observer_arg, topic, &s->scratch2) == -1)
 		return (-1);
-	m->vector = (struct bk_bytes){bk_buf_head(&s->scratch2),
-	    bk_buf_len(&s->scratch2)};
+	m->vector = bk_buf_content(&s->scratch2);
 	return (bk_hub_message_put(m, &s->scratch));
 }
 
@@ -60,8 +59,7 @@ shard_put_message(struct shard *s, struct record *r, struct bk_hub_message *m)
 	r->time_ms = shard_clock_ms(s);
 	if (encode(s, r->topic, m) == -1)
 		return (-1);
-	r->body = (struct bk_bytes){bk_buf_head(&s->scratch),
-	    bk_buf_len(&s->scratch)};
+	r->body = bk_buf_content(&s->scratch);
 	if (shard_put(s, r) == 0)
 		return (-1);
 	t->last = r->id;
@@ -85,7 +83,7 @@ put_local(struct shard *s, const struct bk_hub_request *q, struct record *r)
 	const char *region = s->hub->region.name;
 	struct bk_hub_message m = {
 	    .body = q->message.body,
-	    .region = {(const uint8_t *)region, strlen(region)},
+	    .region = bk_text_bytes(region),
 	    .header = q->message.header,
 	    .time_ms = shard_clock_ms(s),
 	};
@@ -102,24 +100,23 @@ put_local(struct shard *s, const struct bk_hub_request *q, struct record *r)
 	return (0);
 }
 
-/* Refuse a publish on a read-only shard, but still acknowledge a duplicate. */
-static void
-refuse(struct shard *s, struct client *c, const struct bk_hub_request *r)
-{
-	uint32_t topic = topics_find(s->topics, r->topic);
-
-	if (topic == TOPIC_NONE || !respond_if_duplicate(s, c, r, topic))
-		client_respond_code(c, r->txn_id, BK_HUB_DOWN, NOT_WRITABLE);
-}
-
-static void
-store(struct shard *s, struct client *c, const struct bk_hub_request *r)
+void
+publish(struct shard *s, struct client *c, const struct bk_hub_request *r)
 {
 	struct record m = {.type = REC_MSG,
-	    .topic = shard_topic(s, r->topic),
 	    .producer = r->producer,
 	    .number = r->number};
 
+	if (s->is_read_only) {
+		/* A duplicate needs no write, so it is still acknowledged. */
+		m.topic = topics_find(s->topics, r->topic);
+		if (m.topic == TOPIC_NONE ||
+		    !respond_if_duplicate(s, c, r, m.topic))
+			client_respond_code(c, r->txn_id, BK_HUB_DOWN,
+			    NOT_WRITABLE);
+		return;
+	}
+	m.topic = shard_topic(s, r->topic);
 	if (s->observer->reserves_producer(s->observer_arg, r->producer)) {
 		client_respond_code(c, r->txn_id, BK_HUB_MALFORMED,
 		    "the producer id is reserved for a remote region");
@@ -143,13 +140,4 @@ store(struct shard *s, struct client *c, const struct bk_hub_request *r)
 	s->hub->counters.published++;
 	s->hub->counters.publish_bytes += r->message.body.len;
 	respond_published(s, c, r->txn_id, m.id);
-}
-
-void
-publish(struct shard *s, struct client *c, const struct bk_hub_request *r)
-{
-	if (s->is_read_only)
-		refuse(s, c, r);
-	else
-		store(s, c, r);
 }

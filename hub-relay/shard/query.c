@@ -20,19 +20,11 @@ respond_scratch(struct shard *s, struct client *c,
     const struct bk_hub_request *r, const char *text)
 {
 	struct bk_hub_response answer = {.txn_id = r->txn_id,
-	    .answer = {bk_buf_head(&s->scratch), bk_buf_len(&s->scratch)}};
+	    .answer = bk_buf_content(&s->scratch)};
 
 	if (text != NULL)
-		answer.text =
-		    (struct bk_bytes){(const uint8_t *)text, strlen(text)};
+		answer.text = bk_text_bytes(text);
 	respond_when_stored(s, c, &answer);
-}
-
-static void
-refuse(struct shard *s, struct client *c, const struct bk_hub_request *r,
-    enum bk_hub_code code, const char *text)
-{
-	respond_code(s, c, r->txn_id, code, text);
 }
 
 /*
@@ -77,7 +69,7 @@ query_topic(struct shard *s, struct client *c, const struct bk_hub_request *r,
 	bool all;
 
 	if (topic == TOPIC_NONE) {
-		refuse(s, c, r, BK_HUB_NO_TOPIC, "no such topic");
+		respond_code(s, c, r->txn_id, BK_HUB_NO_TOPIC, "no such topic");
 		return;
 	}
 	if (deferral == NULL || !deferral->has_first) {
@@ -88,7 +80,8 @@ query_topic(struct shard *s, struct client *c, const struct bk_hub_request *r,
 	bk_buf_consume(&s->scratch, bk_buf_len(&s->scratch));
 	bk_buf_consume(&s->scratch2, bk_buf_len(&s->scratch2));
 	if (!put_subs(s, topic, &all)) {
-		refuse(s, c, r, BK_HUB_DOWN, "the hub is out of memory");
+		respond_code(s, c, r->txn_id, BK_HUB_DOWN,
+		    "the hub is out of memory");
 		return;
 	}
 	state = (struct bk_hub_topic_state){
@@ -96,10 +89,11 @@ query_topic(struct shard *s, struct client *c, const struct bk_hub_request *r,
 	    .first = deferral->first,
 	    .last = topics_at(s->topics, topic)->last,
 	    .keep = {keep.age_ms, keep.bytes, keep.count},
-	    .subs = {bk_buf_head(&s->scratch2), bk_buf_len(&s->scratch2)},
+	    .subs = bk_buf_content(&s->scratch2),
 	};
 	if (bk_hub_topic_state_put(&state, &s->scratch) == -1)
-		refuse(s, c, r, BK_HUB_DOWN, "the hub is out of memory");
+		respond_code(s, c, r->txn_id, BK_HUB_DOWN,
+		    "the hub is out of memory");
 	else
 		respond_scratch(s, c, r,
 		    all ? NULL :
@@ -136,10 +130,10 @@ query_topics(struct shard *s, struct client *c, const struct bk_hub_request *r)
 		page.shard++;
 		page.next = 1;
 	}
-	page.names = (struct bk_bytes){bk_buf_head(&s->scratch2),
-	    bk_buf_len(&s->scratch2)};
+	page.names = bk_buf_content(&s->scratch2);
 	if (!ok || bk_hub_topics_page_put(&page, &s->scratch) == -1)
-		refuse(s, c, r, BK_HUB_DOWN, "the hub is out of memory");
+		respond_code(s, c, r->txn_id, BK_HUB_DOWN,
+		    "the hub is out of memory");
 	else
 		respond_scratch(s, c, r, NULL);
 }
@@ -152,7 +146,7 @@ set_retention(struct shard *s, struct client *c, const struct bk_hub_request *r)
 	uint32_t topic;
 
 	if (keep.age_ms < 0 || keep.bytes < 0 || keep.count < 0) {
-		refuse(s, c, r, BK_HUB_MALFORMED,
+		respond_code(s, c, r->txn_id, BK_HUB_MALFORMED,
 		    "invalid retention policy: limits must not be "
 		    "negative");
 		return;
@@ -173,9 +167,10 @@ set_retention(struct shard *s, struct client *c, const struct bk_hub_request *r)
 		    .keep_age_ms = keep.age_ms,
 		    .keep_bytes = keep.bytes,
 		    .keep_count = keep.count}) == 0)
-		refuse(s, c, r, BK_HUB_DOWN, "the hub is out of memory");
+		respond_code(s, c, r->txn_id, BK_HUB_DOWN,
+		    "the hub is out of memory");
 	else
-		refuse(s, c, r, BK_HUB_OK, NULL);
+		respond_code(s, c, r->txn_id, BK_HUB_OK, NULL);
 }
 
 void
@@ -193,7 +188,7 @@ serve_query(struct shard *s, struct client *c, const struct bk_hub_request *r,
 		set_retention(s, c, r);
 		break;
 	default:
-		refuse(s, c, r, BK_HUB_MALFORMED,
+		respond_code(s, c, r->txn_id, BK_HUB_MALFORMED,
 		    "this query is not supported for a topic");
 		break;
 	}

@@ -48,26 +48,20 @@ responses_full(const struct shard *s)
 	return (queued_bytes(&s->responses) >= QUEUED_MAX);
 }
 
-static int
-grow(struct response_queue *q)
-{
-	struct response *ring = bk_ring_grow(q->ring, sizeof(*ring), &q->first,
-	    &q->size, FIRST_SIZE);
-
-	if (ring == NULL)
-		return (-1);
-	q->ring = ring;
-	return (0);
-}
-
 static void
 push(struct shard *s, struct client *c, uint64_t txn_id, uint64_t what)
 {
 	struct response_queue *q = &s->responses;
 
-	if (q->n == q->size && grow(q) == -1) {
-		shard_fail(s, BK_ENOMEM);
-		return;
+	if (q->n == q->size) {
+		struct response *ring = bk_ring_grow(q->ring, sizeof(*ring),
+		    &q->first, &q->size, FIRST_SIZE);
+
+		if (ring == NULL) {
+			shard_fail(s, BK_ENOMEM);
+			return;
+		}
+		q->ring = ring;
 	}
 	q->ring[(q->first + q->n++) & (q->size - 1)] =
 	    (struct response){log_tickets(s->log), c, txn_id, what};
@@ -108,14 +102,14 @@ respond_code(struct shard *s, struct client *c, uint64_t txn_id,
 	struct bk_hub_response r = {.code = code, .txn_id = txn_id};
 
 	if (text != NULL)
-		r.text = (struct bk_bytes){(const uint8_t *)text, strlen(text)};
+		r.text = bk_text_bytes(text);
 	respond_when_stored(s, c, &r);
 }
 
 void
-start_when_stored(struct shard *s, uint32_t attach, uint64_t generation)
+start_when_stored(struct shard *s, uint32_t session, uint64_t generation)
 {
-	push(s, NULL, attach, START | generation);
+	push(s, NULL, session, START | generation);
 }
 
 static void

@@ -30,9 +30,9 @@
 /* What the replay knows about a topic number. Offsets are replay.offset values. */
 struct topic_history {
 	uint64_t last_known; /* the last id before the topic's first gap */
-	uint64_t
-	    idle_from; /* the earliest offset at which it may have become idle */
-	bool unseen;   /* no record has mentioned it since the last gap */
+	/* The earliest offset at which the topic may have become idle. */
+	uint64_t idle_from;
+	bool unseen;    /* no record has mentioned it since the last gap */
 	bool ambiguous; /* the number may belong to another topic now */
 };
 
@@ -101,7 +101,10 @@ salvage_gap(struct shard *s, const struct log_entry *gap)
 	uint64_t end = p->offset + gap->lost;
 	bool first = p->lost.ledger == 0;
 
-	/* A handover ends a ledger with a snapshot, however recent the last one is. */
+	/*
+	 * A gap in a later ledger may hide one more snapshot, because a
+	 * handover writes one regardless of SNAPSHOT_DISTANCE.
+	 */
 	if (!first && p->lost.ledger != gap->pos.ledger)
 		end += SNAPSHOT_DISTANCE;
 	p->lost = gap->pos;

@@ -53,8 +53,10 @@ shard_fail(struct shard *s, enum bk_status why)
 }
 
 void
-shard_drained(struct shard *s)
+shard_drained(void *arg)
 {
+	struct shard *s = arg;
+
 	if (s->events.drained != NULL)
 		s->events.drained(s->arg);
 }
@@ -249,12 +251,6 @@ on_stored(void *arg, uint64_t ticket, const struct log_entry *entry)
 }
 
 static void
-on_log_drained(void *arg)
-{
-	shard_drained(arg);
-}
-
-static void
 log_failed(void *arg, enum bk_status status)
 {
 	shard_fail(arg, status);
@@ -319,7 +315,7 @@ on_searched(void *arg, enum bk_status status)
 static bool
 create_parts(struct shard *s)
 {
-	static const struct log_events events = {on_stored, on_log_drained,
+	static const struct log_events events = {on_stored, shard_drained,
 	    log_failed};
 	static const struct deliver_events deliver_events = {clock_ms,
 	    position_moved, deferred_wake};
@@ -494,15 +490,13 @@ shard_end_subscribers(struct shard *s, const char *why)
 void
 shard_tick(struct shard *s)
 {
-	if (s->state != SHARD_SERVING)
-		return;
-	if (!health_tick(s))
+	if (s->state != SHARD_SERVING || !health_tick(s))
 		return;
 	producers_expire(s->producers, shard_clock_ms(s));
 	deliver_tick(s->deliver);
 	if (!s->is_read_only) {
 		positions_tick(s);
-		checkpoint_tick(s);
+		checkpoint_advance(s);
 	}
 	s->observer->tick(s->observer_arg);
 	watermark_tick(s);

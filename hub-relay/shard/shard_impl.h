@@ -98,8 +98,8 @@ struct replay {
 	struct bk_shard_position lost; /* the last lost entry; ledger 0: none */
 	/* Upper bound of the bytes replayed, including lost ones. */
 	uint64_t offset;
-	struct topic_history
-	    *history; /* indexed by topic number; allocated at the first gap */
+	/* Indexed by topic number; allocated at the first gap. */
+	struct topic_history *history;
 	size_t nhistory;
 	enum bk_status status;
 };
@@ -200,8 +200,8 @@ void shard_serve(struct shard *s, struct client *c,
     const struct bk_hub_request *r, const struct deferral *deferral);
 /* Return the error text that clients get after the shard has failed. */
 const char *shard_end_text(const struct shard *s);
-/* Tell the shard's user that backpressure has ended. */
-void shard_drained(struct shard *s);
+/* Tell the shard's user that backpressure has ended. arg is the shard. */
+void shard_drained(void *arg);
 
 /*
  * Return a topic's number, creating the topic if needed, or TOPIC_NONE when out
@@ -227,10 +227,12 @@ void replay_fini(struct shard *s);
 
 /* Replay callback that leaves the newest complete snapshot in s->start. */
 void salvage_search(void *arg, const struct log_entry *entry);
-/* Account for a run of lost entries. Returns BK_OK or ENOMEM. */
+/* Account for a run of lost entries. Return BK_OK or BK_ENOMEM. */
 enum bk_status salvage_gap(struct shard *s, const struct log_entry *gap);
-/* After a gap, recreate what a record depends on. Returns BK_OK, ENOMEM, or
- * ENOENTRY if the record must be ignored. */
+/*
+ * After a gap, recreate the topic or subscription that a record depends on.
+ * Return BK_OK, BK_ENOMEM, or BK_ENOENTRY if the record must be ignored.
+ */
 enum bk_status salvage_record(struct shard *s, const struct record *r);
 /* Warn a client whose SUBSCRIBE names a subscription that may have been lost. */
 void salvage_warn(struct shard *s, struct client *c,
@@ -251,7 +253,7 @@ void respond_code(struct shard *s, struct client *c, uint64_t txn_id,
 void respond_when_stored(struct shard *s, struct client *c,
     const struct bk_hub_response *r);
 /* Start delivery to a session, after all responses that are queued so far. */
-void start_when_stored(struct shard *s, uint32_t attach, uint64_t generation);
+void start_when_stored(struct shard *s, uint32_t session, uint64_t generation);
 /* Return true if so many responses are queued that backpressure is needed. */
 bool responses_full(const struct shard *s);
 /* Send the responses that depend only on records up to ticket. */
@@ -270,6 +272,7 @@ struct deferral {
 	bool has_first;
 	uint64_t first; /* the topic's oldest retained id, if has_first */
 };
+/* subscribe.c */
 void subscribe(struct shard *s, struct client *c,
     const struct bk_hub_request *r, const struct deferral *deferral);
 void unsubscribe(struct shard *s, struct client *c,
@@ -314,8 +317,8 @@ void serve_query(struct shard *s, struct client *c,
 void defer_busy(struct shard *s, struct client *c,
     const struct bk_hub_request *r, const struct deferral *deferral);
 /*
- * Reserve a contested subscription for its subscriber, in case that
- * disconnects.
+ * Reserve a subscription that a second client wants for its current subscriber,
+ * so that this subscriber has priority if it has to reconnect.
  */
 void reserve_subscription(struct shard *s, uint32_t topic, uint32_t subscriber);
 bool is_reserved(const struct shard *s, uint32_t topic, uint32_t subscriber);
@@ -327,6 +330,7 @@ void defer_reserved(struct shard *s, struct client *c,
  */
 void defer_for_first_id(struct shard *s, struct client *c,
     const struct bk_hub_request *r, uint32_t topic);
+/* Schedule a retry of all deferred requests, because a session has ended. */
 void deferred_wake(void *arg);
 void deferred_retry(void *arg);
 /* Refuse all deferred requests with BK_HUB_DOWN. */
@@ -348,7 +352,8 @@ bool health_tick(struct shard *s);
 /* checkpoint.c */
 void checkpoint_stored(struct shard *s, uint64_t ticket,
     const struct log_entry *entry);
-void checkpoint_tick(struct shard *s);
+/* Start a snapshot if one is due and no other checkpoint work is in flight. */
+void checkpoint_advance(struct shard *s);
 /*
  * Write a final snapshot if the log has changed, and call done() once the
  * shard's node points to it.

@@ -44,10 +44,6 @@ is_remote_subscriber(struct bk_bytes subscriber)
 	return (subscriber.len > 2 && memcmp(subscriber.data, "__", 2) == 0);
 }
 
-/*
- * The subscriptions of remote regions, whose names start with "__", do not
- * count.
- */
 bool
 shard_has_local_subscribers(const struct shard *s, uint32_t topic)
 {
@@ -316,10 +312,8 @@ merge_prefs(const struct request *q, struct bk_bytes *prefs, bool *same)
 		old = topics_prefs(q->s->topics, q->sub);
 	if (!prefs_merge(q->s, old, &q->r->prefs, &merged))
 		return (false);
-	*prefs = (struct bk_bytes){bk_buf_head(&q->s->scratch),
-	    bk_buf_len(&q->s->scratch)};
-	*same = prefs->len == old.len &&
-	    (old.len == 0 || memcmp(prefs->data, old.data, old.len) == 0);
+	*prefs = bk_buf_content(&q->s->scratch);
+	*same = bk_bytes_equal(*prefs, old);
 	return (true);
 }
 
@@ -499,7 +493,8 @@ apply_subscribe(struct request *q)
 
 /*
  * Return true if a subscription of this region keeps every message until it is
- * consumed. For a client that may not create one, a retention policy is enough.
+ * consumed. If the client has no permission to subscribe, a retention policy
+ * also counts.
  */
 static bool
 is_retained(const struct request *q)
@@ -594,7 +589,7 @@ unsubscribe(struct shard *s, struct client *c, const struct bk_hub_request *r)
 	s->hub->counters.unsubscribed++;
 	if (!shard_has_local_subscribers(s, q.topic))
 		s->observer->interest_changed(s->observer_arg, q.topic, false);
-	refuse(&q, BK_HUB_OK, NULL);
+	respond_code(s, c, r->txn_id, BK_HUB_OK, NULL);
 }
 
 /*
@@ -629,5 +624,5 @@ close_subscription(struct shard *s, struct client *c,
 	if (s->is_read_only && q.sub != NULL && (q.sub->flags & SUB_DIRTY) != 0)
 		client_respond_code(c, r->txn_id, BK_HUB_DOWN, NOT_WRITABLE);
 	else
-		refuse(&q, BK_HUB_OK, NULL);
+		respond_code(s, c, r->txn_id, BK_HUB_OK, NULL);
 }

@@ -26,7 +26,10 @@
  */
 #define TICKS_IDLE 60
 
-/* Return the lowest id that a subscription has not consumed, at most first. */
+/*
+ * Return the lowest id that any subscription has not consumed, or first if that
+ * is lower.
+ */
 static uint64_t
 first_unconsumed(const struct shard *s, uint32_t topic, uint64_t first)
 {

@@ -303,10 +303,9 @@ int
 producers_each(const struct producers *p, producers_each_fn *fn, void *arg)
 {
 	const struct producer *q;
-	struct bk_buf body;
+	struct bk_buf body = {0};
 	int r = 0;
 
-	bk_buf_init(&body);
 	for (uint32_t i = 0; i < p->n && r == 0; i++) {
 		q = &p->items[i];
 		bk_buf_consume(&body, bk_buf_len(&body));
@@ -314,9 +313,7 @@ producers_each(const struct producers *p, producers_each_fn *fn, void *arg)
 		if (r == 0)
 			r = seq_map_put(&q->numbers, &body);
 		if (r == 0)
-			r = fn(arg, q->topic, q->id,
-			    (struct bk_bytes){bk_buf_head(&body),
-				bk_buf_len(&body)});
+			r = fn(arg, q->topic, q->id, bk_buf_content(&body));
 	}
 	bk_buf_fini(&body);
 	return (r);

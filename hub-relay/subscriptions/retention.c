@@ -95,8 +95,10 @@ add(struct retention *k, uint32_t topic)
 	return (&k->items[i]);
 }
 
-/* Append a mark. When there are too many, the oldest and every second one stay.
- * Returns 0, or -1 when out of memory. */
+/*
+ * Append a mark. If the array is full, first drop every second mark but keep
+ * the oldest. Return 0, or -1 when out of memory.
+ */
 static int
 push_mark(struct topic_marks *q, const struct mark *m)
 {
@@ -172,8 +174,9 @@ retention_forget(struct retention *k, uint32_t topic)
 }
 
 /*
- * Count the leading marks that have expired by age. A recent mark protects all
- * later ones, whatever their times. A mark in the future decides nothing.
+ * Count the leading marks that have expired by age. Counting stops at the first
+ * unexpired mark, even if later marks have older times. Marks with a time in
+ * the future do not stop it.
  */
 static uint32_t
 count_expired(const struct topic_marks *q, int64_t age_ms, int64_t now_ms)

@@ -12,12 +12,11 @@
 #define HUB_SNAPSHOT_FORMAT_H
 
 enum snapshot_item {
-	ITEM_HEAD =
-	    /*
+	/*
 	 * Id floor for new topics; then size hints: topics, subscriptions,
 	 * bytes of topic names.
 	 */
-	1,
+	ITEM_HEAD = 1,
 	ITEM_NAME,  /* slot, subscriber name */
 	ITEM_PREFS, /* slot (0 is reserved for none), encoded preferences */
 	ITEM_TOPIC, /* number, last id, newest finished segment, name */

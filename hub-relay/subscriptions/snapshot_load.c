@@ -28,12 +28,13 @@ struct snapshot_loader {
 	bool done;
 	uint32_t names[NAME_SLOTS]; /* interned name in each slot, or 0 */
 	/* The loader still holds the slot's reference. */
-	bool is_unused[NAME_SLOTS];
+	bool holds_ref[NAME_SLOTS];
 	uint16_t prefs[PREFS_SLOTS];
 	bool has_prefs[PREFS_SLOTS];
 	uint32_t topic; /* the topic being loaded, or TOPIC_NONE */
 	/*
-	 * Its subscriptions; each holds references to its name and preferences.
+	 * That topic's subscriptions; each holds references to its name and
+	 * preferences.
 	 */
 	struct loaded_sub *subs;
 	size_t nsubs, nput, subs_cap;
@@ -70,7 +71,7 @@ snapshot_loader_free(struct snapshot_loader *l)
 		topics_prefs_unref(l->topics, l->subs[l->nput].prefs);
 	}
 	for (size_t i = 0; i < NAME_SLOTS; i++)
-		if (l->is_unused[i])
+		if (l->holds_ref[i])
 			intern_unref(names, l->names[i]);
 	for (size_t i = 0; i < PREFS_SLOTS; i++)
 		topics_prefs_unref(l->topics, l->prefs[i]);
@@ -180,10 +181,10 @@ load_name(struct snapshot_loader *l, struct bk_cursor *c)
 
 	if (c->failed)
 		return (BK_EBADMETA);
-	if (l->is_unused[slot])
+	if (l->holds_ref[slot])
 		intern_unref(names, l->names[slot]);
 	l->names[slot] = intern_string(names, text);
-	l->is_unused[slot] = l->names[slot] != 0;
+	l->holds_ref[slot] = l->names[slot] != 0;
 	return (l->names[slot] == 0 ? BK_ENOMEM : BK_OK);
 }
 
@@ -266,9 +267,9 @@ load_sub(struct snapshot_loader *l, struct bk_cursor *c)
 		return (BK_EBADMETA);
 	if (BK_ARRAY_RESERVE(l->subs, l->subs_cap, l->nsubs + 1) == -1)
 		return (BK_ENOMEM);
-	if (!l->is_unused[slot])
+	if (!l->holds_ref[slot])
 		intern_ref(topics_names(l->topics), name);
-	l->is_unused[slot] = false;
+	l->holds_ref[slot] = false;
 	topics_prefs_ref(l->topics, l->prefs[prefs]);
 	l->subs[l->nsubs++] = (struct loaded_sub){
 	    .name = name,
@@ -346,6 +347,5 @@ snapshot_load(struct snapshot_loader *l, const struct record *piece)
 	l->done = true;
 	if ((status = put_subs(l)) != BK_OK)
 		return (status);
-	return (l->extra(l->arg,
-	    (struct bk_bytes){bk_buf_head(&l->saved), bk_buf_len(&l->saved)}));
+	return (l->extra(l->arg, bk_buf_content(&l->saved)));
 }

@@ -35,7 +35,7 @@ put_piece(struct writer *w, bool last)
 	    .type = REC_SNAP,
 	    .id = w->npieces++,
 	    .last = last,
-	    .body = {bk_buf_head(&w->out), bk_buf_len(&w->out)},
+	    .body = bk_buf_content(&w->out),
 	};
 
 	if (w->put(w->arg, &piece) != 0)

@@ -165,7 +165,7 @@ struct id_range topics_skipped(const struct topics *t, uint32_t number);
 /* Record skipped ids. A topic has one range, which a second loss extends, so counts
  * can only err towards keeping more. Returns 0, or -1 when out of memory. */
 int topics_skip(struct topics *t, uint32_t number, struct id_range range);
-/* Remove id from and all higher ones from the skipped range. */
+/* Shorten the topic's skipped range so that it ends before the id from. */
 void topics_unskip(struct topics *t, uint32_t number, uint64_t from);
 /* Return the first of the topic's newest count ids that were not skipped, or 0 if
  * it has no more than count. */

@@ -51,7 +51,7 @@ struct topics {
 
 	/* Hash tables for data that few topics or subscriptions have. */
 	struct far_position *far; /* positions too far from topic.base */
-	struct policy_entry *has_policy;
+	struct policy_entry *policies;
 	struct skipped_ids *skipped;
 };
 

@@ -107,7 +107,7 @@ find_policy(const struct topics *t, uint32_t number)
 {
 	struct policy_entry *k;
 
-	HASH_FIND(hh, t->has_policy, &number, sizeof(number), k);
+	HASH_FIND(hh, t->policies, &number, sizeof(number), k);
 	return (k);
 }
 
@@ -127,7 +127,7 @@ drop_policy(struct topics *t, uint32_t number)
 	if (!t->items[number].has_policy)
 		return;
 	k = find_policy(t, number);
-	HASH_DEL(t->has_policy, k);
+	HASH_DEL(t->policies, k);
 	free(k);
 	t->items[number].has_policy = false;
 }
@@ -150,7 +150,7 @@ topics_set_policy(struct topics *t, uint32_t number,
 		return (-1);
 	k->topic = number;
 	k->keep = *keep;
-	HASH_ADD(hh, t->has_policy, topic, sizeof(k->topic), k);
+	HASH_ADD(hh, t->policies, topic, sizeof(k->topic), k);
 	if (k->hh.tbl == NULL) {
 		free(k);
 		return (-1);
@@ -242,8 +242,8 @@ topics_free_sparse(struct topics *t)
 		HASH_DEL(t->far, f);
 		free(f);
 	}
-	HASH_ITER(hh, t->has_policy, k, next_k) {
-		HASH_DEL(t->has_policy, k);
+	HASH_ITER(hh, t->policies, k, next_k) {
+		HASH_DEL(t->policies, k);
 		free(k);
 	}
 }
@@ -251,9 +251,9 @@ topics_free_sparse(struct topics *t)
 size_t
 topics_sparse_bytes(const struct topics *t)
 {
-	return (HASH_OVERHEAD(hh, t->far) + HASH_OVERHEAD(hh, t->has_policy) +
+	return (HASH_OVERHEAD(hh, t->far) + HASH_OVERHEAD(hh, t->policies) +
 	    HASH_OVERHEAD(hh, t->skipped) +
 	    HASH_COUNT(t->skipped) * sizeof(*t->skipped) +
 	    HASH_COUNT(t->far) * sizeof(*t->far) +
-	    HASH_COUNT(t->has_policy) * sizeof(*t->has_policy));
+	    HASH_COUNT(t->policies) * sizeof(*t->policies));
 }
