@@ -5,6 +5,9 @@
  * Each response must be equivalent to the captured one, or appear with a reason
  * in the list of intended differences. Error texts are not compared.
  *
+ * Most of the time goes into checking that the hub sends nothing. The sections
+ * of the capture therefore run concurrently, each in its own process and cluster.
+ *
  * limit: 300 s
  */
 #include "t/lib/golden.h"
@@ -18,20 +21,24 @@
 #include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
 #include <sys/socket.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #define BOOKIES 3
 #define HUBS 2
-#define REGIONS 0       /* as a number of hubs, selects two regions */
+#define REGIONS 0       /* a value of nhubs that selects two regions */
 #define FIRST_PORT 4080 /* port of the first hub in the captures */
 /* Port of the first hub in the captures of two regions. */
 #define REGIONS_PORT 4101
 #define CONNS 64      /* maximum connections per hub */
 #define TIMEOUT 30000 /* ms to wait for an expected response */
-/* Ms to wait in a case where no response is expected. */
+/* Time in ms to wait in a case where no response is expected. */
 #define SILENCE_TIMEOUT 3000
-#define STEPS 128 /* maximum steps per case */
+#define STEPS 128       /* maximum steps per case */
+#define DIFFERENCES 256 /* maximum lines in the list of differences */
 #define PERHAPS "perhaps "
 
 /*
@@ -44,6 +51,23 @@ struct step {
 	bool is_end, seen;
 };
 
+/* The outcome of one section, in memory that its process shares with main(). */
+struct result {
+	int same, intended; /* cases that match, and that differ as listed */
+	bool linked;        /* the two regions replicate from each other */
+	bool used[DIFFERENCES]; /* the listed differences that occurred */
+	char unexpected[16384]; /* one line for each other difference */
+};
+
+static const struct section {
+	const char *name;
+	int nhubs;
+} sections[] = {{"simple", 1}, {"mux", 1}, {"dup", 1}, {"mdup", 1}, {"two", 2},
+    {"mtwo", 2}, {"moved1", 1}, {"moved0", 1}, {"mmoved1", 1},
+    {"region", REGIONS}, {"raw", 1}, {"proxy", 1}};
+
+#define SECTIONS (sizeof(sections) / sizeof(*sections))
+
 static struct {
 	char dir[PATH_MAX - 128];
 	struct bookie_process bookies[BOOKIES], hubs[HUBS];
@@ -53,8 +77,7 @@ static struct {
 	bool are_regions;
 	bool is_quiet; /* a wait has timed out, and nothing was sent since */
 	char **differences; /* "SECTION | CASE | OURS | REASON" */
-	bool used[256];
-	int same, intended;
+	struct result *result;
 } t;
 
 /* Start the hubs so that the last one owns all topics, as in the captures. */
@@ -385,17 +408,21 @@ check_case(const char *section, const char *name, const char *ours)
 	const char *list = listed(section, name, &at);
 
 	if (list != NULL && strncmp(list, PERHAPS, strlen(PERHAPS)) == 0) {
-		t.used[at] = true;
+		t.result->used[at] = true;
 		list += strlen(PERHAPS);
 	}
 	if (len == 0) {
-		t.same++;
+		t.result->same++;
 	} else if (list != NULL && strncmp(list, ours, len) == 0 &&
 	    strncmp(list + len, " | ", 3) == 0) {
-		t.used[at] = true;
-		t.intended++;
+		t.result->used[at] = true;
+		t.result->intended++;
 	} else {
-		ok(false, "%s | %s | %s | ?", section, name, ours);
+		char *text = t.result->unexpected;
+
+		len = strlen(text);
+		(void)snprintf(text + len, sizeof(t.result->unexpected) - len,
+		    "%s | %s | %s | ?\n", section, name, ours);
 	}
 }
 
@@ -457,20 +484,18 @@ replay_section(char **lines, const char *section, int nhubs)
 {
 	char head[64], **line;
 
-	tap_case("responses match the Hedwig capture \"%s\"", section);
 	(void)snprintf(head, sizeof(head), "== %s:", section);
 	while (*lines != NULL && strncmp(*lines, head, strlen(head)) != 0)
 		lines++;
 	if (*lines == NULL)
 		errx(1, "no section %s", section);
-	t.same = t.intended = 0;
 	test_dir_make(t.dir, sizeof(t.dir));
 	memset(t.conns, 0xff, sizeof(t.conns));
 	memset(t.of_hubs, 0, sizeof(t.of_hubs));
 	t.are_regions = nhubs == REGIONS;
 	if (t.are_regions)
-		ok(region_processes_start(t.dir, t.bookies, t.hubs),
-		    "the two regions replicate from each other");
+		t.result->linked =
+		    region_processes_start(t.dir, t.bookies, t.hubs);
 	else
 		start_hubs(nhubs);
 	for (line = lines + 1; *line != NULL && **line != '\0'; line++)
@@ -478,20 +503,59 @@ replay_section(char **lines, const char *section, int nhubs)
 	for (lines++; *lines != NULL && **lines != '\0';)
 		lines = replay_case(section, lines);
 	stop_hubs();
-	ok(t.same > 0, "%s: %d cases match, and %d differ as intended", section,
-	    t.same, t.intended);
+}
+
+/* Replay a section in a child process, and return its process id. */
+static pid_t
+start_section(char **lines, const struct section *s, struct result *result)
+{
+	pid_t pid = fork();
+
+	if (pid == -1)
+		err(1, "section %s", s->name);
+	if (pid > 0)
+		return (pid);
+	(void)prctl(PR_SET_PDEATHSIG, SIGKILL);
+	t.result = result;
+	replay_section(lines, s->name, s->nhubs);
+	_exit(0);
+}
+
+static void
+test_section(const struct section *s, pid_t pid, const struct result *r)
+{
+	int status;
+
+	tap_case("responses match the Hedwig capture \"%s\"", s->name);
+	if (waitpid(pid, &status, 0) == -1)
+		err(1, "section %s", s->name);
+	is_int(status, 0, "the replay runs to its end");
+	if (s->nhubs == REGIONS)
+		ok(r->linked, "the two regions replicate from each other");
+	is_str(r->unexpected, "", "every difference is listed");
+	ok(r->same > 0, "%d cases match, and %d differ as intended", r->same,
+	    r->intended);
+}
+
+static bool
+has_occurred(const struct result *results, size_t difference)
+{
+	for (size_t i = 0; i < SECTIONS; i++)
+		if (results[i].used[difference])
+			return (true);
+	return (false);
 }
 
 /* Fail if the list has an entry for a difference that did not occur. */
 static void
-test_no_stale_differences(void)
+test_no_stale_differences(const struct result *results)
 {
 	int stale = 0;
 
 	tap_case("the list of intended differences has no stale entry");
 	for (size_t i = 0; t.differences[i] != NULL; i++)
 		if (t.differences[i][0] != '#' && t.differences[i][0] != '\0' &&
-		    !t.used[i]) {
+		    !has_occurred(results, i)) {
 			printf("# no difference: %s\n", t.differences[i]);
 			stale++;
 		}
@@ -501,18 +565,19 @@ test_no_stale_differences(void)
 int
 main(void)
 {
-	static const struct {
-		const char *name;
-		int nhubs;
-	} sections[] = {{"simple", 1}, {"mux", 1}, {"dup", 1}, {"mdup", 1},
-	    {"two", 2}, {"mtwo", 2}, {"moved1", 1}, {"moved0", 1},
-	    {"mmoved1", 1}, {"region", REGIONS}, {"raw", 1}, {"proxy", 1}};
+	struct result *results = mmap(NULL, SECTIONS * sizeof(*results),
+	    PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	pid_t pids[SECTIONS];
 	char **lines = golden_lines("peer/hedwig.txt");
 
+	if (results == MAP_FAILED)
+		err(1, "mmap");
 	t.differences = golden_lines("peer/hedwig-differences.txt");
-	for (size_t i = 0; i < sizeof(sections) / sizeof(*sections); i++)
-		replay_section(lines, sections[i].name, sections[i].nhubs);
-	test_no_stale_differences();
+	for (size_t i = 0; i < SECTIONS; i++)
+		pids[i] = start_section(lines, &sections[i], &results[i]);
+	for (size_t i = 0; i < SECTIONS; i++)
+		test_section(&sections[i], pids[i], &results[i]);
+	test_no_stale_differences(results);
 	golden_free(t.differences);
 	golden_free(lines);
 	return (tap_done());
