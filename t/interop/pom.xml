@@ -1,13 +1,12 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <!--
-Apache's own BookKeeper, as a peer in our tests. Maven finds the artifacts,
-compiles what is in java/ against them, and writes down their class path; see
-run, which does all that and starts the tests.
+Maven project for the interoperability tests. The script "run" uses it to fetch
+Apache BookKeeper, compile the sources in java/ and write the class path.
 
-A profile is a version of BookKeeper; "bk-4.17.3" is the one that we follow.
-It has all packages but old and hedwig, the others have only old and harness;
-4.3.2 has hedwig, too, with Apache's hubs and their client, and nothing that is
-named Later.
+Each profile selects a BookKeeper version. Profile bk-4.17.3, the reference
+version, compiles every package except old and hedwig. The other profiles
+compile only old and harness. Profile bk-4.3.2 adds hedwig, with Apache's hub and
+its client, and omits the classes whose names start with "Later".
 -->
 <project xmlns="http://maven.apache.org/POM/4.0.0"
     xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
@@ -84,7 +83,7 @@ named Later.
         <bookkeeper>4.10.0</bookkeeper>
         <others>%regex[^(?!old/|harness/).*]</others>
       </properties>
-      <!-- That of 3.4 never connects on Java 17. -->
+      <!-- The default ZooKeeper 3.4 client cannot connect on Java 17. -->
       <dependencies>
         <dependency>
           <groupId>org.apache.zookeeper</groupId>

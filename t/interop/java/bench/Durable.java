@@ -21,18 +21,19 @@ import org.apache.bookkeeper.client.LedgerHandle;
 import peer.Clients;
 
 /**
- * One measurement: durable adds of 128 bytes to 400 ledgers on one bookie, 2000
- * outstanding. The bookie is then killed and started again, and what was
- * acknowledged is counted there. Prints adds a second.
+ * Measures durable adds of 128 bytes to 400 ledgers on one bookie, with 2000
+ * adds outstanding, and prints adds per second. Afterwards it kills and restarts
+ * the bookie and checks that all acknowledged entries survived.
  *
- * <p>Arguments: whose bookie, whose client, java or ours; v2 or v3; seconds.
+ * <p>Arguments: the bookie and the client (each "java" or "ours"), the protocol
+ * ("v2" or "v3"), and the duration in seconds.
  */
 public final class Durable {
     private static final String LEDGERS = "400";
     private static final String OUTSTANDING = "2000";
     private static final String SIZE = "128";
 
-    /** How many adds a second, and how many in all. */
+    /** Adds per second, and the total number of adds. */
     private record Result(long rate, long count) {
     }
 
@@ -48,17 +49,18 @@ public final class Durable {
             e.printStackTrace();
         }
         Processes.killAll();
-        // Threads of clients do not hold us.
+        // Halt, because client threads would keep the JVM running.
         System.out.flush();
         Runtime.getRuntime().halt(status);
     }
 
     private static void measure(String[] args) throws Exception {
-        // BenchThroughputLatency knows no other root.
-        Cluster cluster = Cluster.madeByJava().at("/ledgers");
+        // BenchThroughputLatency supports only this root node.
+        Cluster cluster = Cluster.initializedByJava().at("/ledgers");
         cluster.begin();
         Bookie bookie = args[0].equals("ours") ? cluster.ours()
             : cluster.java(JavaBookie.Storage.SORTED, "journalPreAllocSizeMB=16",
+                "journalSyncData=true", "journalFlushWhenQueueEmpty=false",
                 "entryLogFilePreallocationEnabled=true").with(Java.fast(1024));
         bookie.start();
         boolean isOurs = args[1].equals("ours");
@@ -66,7 +68,7 @@ public final class Durable {
         Result result = isOurs ? ours(bookie, args[2], seconds)
             : java(cluster, args[2], seconds);
         bookie.kill();
-        cluster.awaitGone(bookie.id());
+        cluster.awaitUnregistered(bookie.id());
         bookie.start();
         if (isOurs) {
             adds(bookie, args[2], "-R", "-n", Long.toString(result.count()));
@@ -81,7 +83,7 @@ public final class Durable {
         cluster.end();
     }
 
-    /** Java's BenchThroughputLatency. */
+    /** Generates the load with Apache's BenchThroughputLatency. */
     private static Result java(Cluster cluster, String protocol, int seconds)
             throws Exception {
         Path folder = Processes.folder("benchmark");
@@ -99,17 +101,17 @@ public final class Durable {
             "org.apache.bookkeeper.benchmark.BenchThroughputLatency",
             arguments.toArray(String[]::new));
         int status = child.await(seconds + 120);
-        Matcher said = Pattern.compile("(\\d+) completions in \\d+ milliseconds: "
+        Matcher summary = Pattern.compile("(\\d+) completions in \\d+ milliseconds: "
             + "(\\d+) ops/sec").matcher(child.messages());
-        if (status != 0 || !said.find()) {
+        if (status != 0 || !summary.find()) {
             throw new AssertionError("BenchThroughputLatency: status " + status
-                + "\n" + String.join("\n", child.lastWords(20)));
+                + "\n" + String.join("\n", child.lastMessages(20)));
         }
-        return new Result(Long.parseLong(said.group(2)),
-            Long.parseLong(said.group(1)));
+        return new Result(Long.parseLong(summary.group(2)),
+            Long.parseLong(summary.group(1)));
     }
 
-    /** Our adds, with as many as last about as long. */
+    /** Generates the load with t/bench/adds. A trial run sets the add count. */
     private static Result ours(Bookie bookie, String protocol, int seconds)
             throws Exception {
         double rate = first(adds(bookie, protocol, "-n", "50000", "-b", "100000"));
@@ -140,7 +142,7 @@ public final class Durable {
         return new String(child.output());
     }
 
-    /** How many entries of all ledgers can be read, each ledger to its end. */
+    /** Reads every ledger to its end and returns the total number of entries. */
     private static long kept(Cluster cluster) throws Exception {
         BookKeeper client = Clients.connect(cluster, "v3",
             settings -> settings.setReadEntryTimeout(60));
@@ -157,7 +159,7 @@ public final class Durable {
         return kept;
     }
 
-    /** Of one ledger, which is recovered for that. */
+    /** Recovers and reads one ledger, and returns its number of entries. */
     private static long count(BookKeeper client, long id) throws Exception {
         LedgerHandle ledger = client.openLedger(id, DigestType.CRC32,
             "benchPasswd".getBytes());

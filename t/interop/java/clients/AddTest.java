@@ -18,16 +18,16 @@ import org.junit.ClassRule;
 import org.junit.Test;
 import peer.Entries;
 
-/** Entries of all sizes and digests, one at a time and thousands. */
+/** Tests adds with various sizes, digests and numbers of outstanding requests. */
 public class AddTest extends ClientTest {
     @ClassRule
-    public static final Cluster CLUSTER = Cluster.madeByUs().withOurs(3);
+    public static final Cluster CLUSTER = Cluster.initializedByUs().withOurBookies(3);
 
     /**
-     * The longest entry, digest and all, that our bookies take: one whose
-     * answer in v3 fits a frame of 5 MiB whatever the ids are.
+     * The largest entry that our bookies accept, including header and digest.
+     * Its v3 read response fits in a 5 MiB frame for any ledger and entry ID.
      */
-    private static final int LONGEST = 5 * 1024 * 1024 - 80;
+    private static final int MAX_ENTRY = 5 * 1024 * 1024 - 80;
     private static final int HEADER = 32;
 
     @Override
@@ -36,7 +36,7 @@ public class AddTest extends ClientTest {
     }
 
     @Test
-    public void thousandsOutstandingAreAcknowledgedInOrder() throws Exception {
+    public void thousandsOfOutstandingAddsAreAcknowledgedInOrder() throws Exception {
         final int count = 10000;
         LedgerHandle writer = create(3, 3, 2);
         CountDownLatch left = new CountDownLatch(count);
@@ -61,7 +61,7 @@ public class AddTest extends ClientTest {
     }
 
     @Test
-    public void everyDigestWithEveryPassword() throws Exception {
+    public void everyDigestWorksWithEmptyTextAndBinaryPasswords() throws Exception {
         List<byte[]> passwords = List.of(new byte[0], Entries.bytes("secret"),
             new byte[] {0, (byte) 0xff, 10, 0});
         for (DigestType digest : DigestType.values()) {
@@ -79,9 +79,9 @@ public class AddTest extends ClientTest {
     }
 
     @Test
-    public void everySize() throws Exception {
+    public void entriesFromEmptyToMaximumSizeAreReadUnchanged() throws Exception {
         int[] sizes = {0, 1, 7, 8, 9, 4095, 4096, 4097, 65535, 65536, 1 << 20,
-            (1 << 22) + 1, LONGEST - HEADER - 4};
+            (1 << 22) + 1, MAX_ENTRY - HEADER - 4};
         LedgerHandle writer = create(3, 3, 3);
         for (int size : sizes) {
             writer.addEntry(Entries.ofSize(size));
@@ -95,9 +95,9 @@ public class AddTest extends ClientTest {
     }
 
     @Test
-    public void longestEntryOfEveryDigestAndNotAByteMore() throws Exception {
+    public void maximumEntrySizeIsEnforcedForEveryDigest() throws Exception {
         for (DigestType digest : DigestType.values()) {
-            int most = LONGEST - HEADER - sizeOf(digest);
+            int most = MAX_ENTRY - HEADER - sizeOf(digest);
             LedgerHandle writer = client.createLedger(3, 3, 2, digest, PASSWORD);
             assertEquals(0, writer.addEntry(Entries.ofSize(most)));
             assertThrows(BKException.class,

@@ -11,10 +11,10 @@ import org.apache.bookkeeper.net.BookieId;
 import org.junit.ClassRule;
 import org.junit.Test;
 
-/** What bookies tell about themselves. */
+/** Tests the GET_BOOKIE_INFO request. */
 public class AdminTest extends ClientTest {
     @ClassRule
-    public static final Cluster CLUSTER = Cluster.madeByUs().withOurs(3);
+    public static final Cluster CLUSTER = Cluster.initializedByUs().withOurBookies(3);
 
     @Override
     protected Cluster cluster() {
@@ -22,11 +22,11 @@ public class AdminTest extends ClientTest {
     }
 
     @Test
-    public void spaceOfEveryBookie() throws Exception {
-        Map<BookieId, BookieInfo> told = client.getBookieInfo();
-        assertEquals(3, told.size());
+    public void everyBookieReportsItsDiskSpace() throws Exception {
+        Map<BookieId, BookieInfo> infos = client.getBookieInfo();
+        assertEquals(3, infos.size());
         for (Bookie bookie : CLUSTER.bookies()) {
-            BookieInfo info = told.get(BookieId.parse(bookie.id()));
+            BookieInfo info = infos.get(BookieId.parse(bookie.id()));
             long size = bookie.folder().toFile().getTotalSpace();
             assertEquals(size, info.getTotalDiskSpace());
             assertTrue(info.toString(), info.getFreeDiskSpace() > 0

@@ -15,12 +15,12 @@ import org.junit.ClassRule;
 import org.junit.Test;
 import peer.Entries;
 
-/** Writers that number entries, and ledgers, themselves. */
+/** Tests writers that choose their own entry IDs and ledger IDs. */
 public class AdvancedTest extends ClientTest {
     private static final int COUNT = 50;
 
     @ClassRule
-    public static final Cluster CLUSTER = Cluster.madeByUs().withOurs(3);
+    public static final Cluster CLUSTER = Cluster.initializedByUs().withOurBookies(3);
 
     @Override
     protected Cluster cluster() {
@@ -28,7 +28,7 @@ public class AdvancedTest extends ClientTest {
     }
 
     @Test
-    public void entriesInAnyOrder() throws Exception {
+    public void entriesCanBeAddedInReverseOrder() throws Exception {
         LedgerHandle writer = client.createLedgerAdv(3, 3, 2, DIGEST, PASSWORD);
         CountDownLatch left = new CountDownLatch(COUNT);
         AtomicInteger failed = new AtomicInteger();
@@ -46,7 +46,7 @@ public class AdvancedTest extends ClientTest {
         Entries.check(open(writer.getId()), 0, COUNT - 1);
     }
 
-    /** What came after the gap was not acknowledged. */
+    /** Entries after a gap were never acknowledged, so recovery omits them. */
     @Test
     public void recoveryEndsBeforeAGap() throws Exception {
         LedgerHandle writer = client.createLedgerAdv(3, 3, 2, DIGEST, PASSWORD);
@@ -61,8 +61,9 @@ public class AdvancedTest extends ClientTest {
     }
 
     @Test
-    public void ledgerIdsUpTo63Bits() throws Exception {
-        // An id is used once, even if its ledger is deleted.
+    public void clientCanChooseLedgerIdsUpTo63Bits() throws Exception {
+        // Each protocol uses its own IDs, because the ID of a deleted ledger cannot
+        // be reused.
         int own = protocol.equals("v2") ? 0 : 1;
         for (long id : new long[] {9999999998L + own, 10000000000L + own,
             (1L << 40) + own, Long.MAX_VALUE - 1 + own}) {

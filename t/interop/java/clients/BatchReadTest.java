@@ -19,7 +19,7 @@ import peer.Entries;
 /** Batch reads, which the Java client sends in v2 only. */
 public class BatchReadTest extends ClientTest {
     @ClassRule
-    public static final Cluster CLUSTER = Cluster.madeByUs().withOurs(3);
+    public static final Cluster CLUSTER = Cluster.initializedByUs().withOurBookies(3);
 
     @Parameters(name = "{0}")
     public static Collection<String> protocols() {
@@ -32,7 +32,7 @@ public class BatchReadTest extends ClientTest {
     }
 
     @Test
-    public void asManyAsWereAskedFor() throws Exception {
+    public void batchRespectsTheCountLimit() throws Exception {
         LedgerHandle reader = written(100);
         Entries.check(reader.batchReadEntries(0, 30, 1 << 20), 0, 29);
         Entries.check(reader.batchReadEntries(95, 30, 1 << 20), 95, 99);
@@ -40,7 +40,7 @@ public class BatchReadTest extends ClientTest {
     }
 
     @Test
-    public void asManyAsFit() throws Exception {
+    public void batchRespectsTheSizeLimit() throws Exception {
         LedgerHandle reader = written(100);
         List<LedgerEntry> some = Collections.list(
             reader.batchReadEntries(0, 100, 1000));
@@ -51,7 +51,7 @@ public class BatchReadTest extends ClientTest {
     }
 
     @Test
-    public void withoutLimitsUpToAFrame() throws Exception {
+    public void batchWithoutLimitsFillsAtMostOneFrame() throws Exception {
         Entries.check(written(100).batchReadEntries(0, 0, 0), 0, 99);
         LedgerHandle writer = create(3, 3, 2);
         for (int i = 0; i < 12; i++) {
@@ -70,7 +70,7 @@ public class BatchReadTest extends ClientTest {
     }
 
     @Test
-    public void unconfirmedEntries() throws Exception {
+    public void batchCanIncludeUnconfirmedEntries() throws Exception {
         LedgerHandle writer = create(3, 3, 2);
         Entries.add(writer, 0, 9);
         LedgerHandle reader = openNoRecovery(writer.getId());

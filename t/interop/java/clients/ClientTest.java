@@ -17,7 +17,7 @@ import org.junit.runners.Parameterized.Parameters;
 import peer.Clients;
 import peer.Entries;
 
-/** What is shown with a Java client on our bookies, once in each protocol. */
+/** Base class for Java client tests on our bookies, run once per protocol. */
 @RunWith(Parameterized.class)
 public abstract class ClientTest {
     protected static final DigestType DIGEST = DigestType.CRC32C;
@@ -48,7 +48,7 @@ public abstract class ClientTest {
         Clients.closeLater(client);
     }
 
-    /** A ledger of E, Qw, Qa with the usual digest and password. */
+    /** Creates a ledger with the default digest and password. */
     protected LedgerHandle create(int ensemble, int write, int ack)
             throws Exception {
         return client.createLedger(ensemble, write, ack, DIGEST, PASSWORD);

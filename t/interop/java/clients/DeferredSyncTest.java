@@ -13,10 +13,10 @@ import org.junit.ClassRule;
 import org.junit.Test;
 import peer.Entries;
 
-/** Adds that are acknowledged before they are on disk, and force. */
+/** Tests adds that are acknowledged before they are synced, and FORCE_LEDGER. */
 public class DeferredSyncTest extends V3Test {
     @ClassRule
-    public static final Cluster CLUSTER = Cluster.madeByUs().withOurs(3);
+    public static final Cluster CLUSTER = Cluster.initializedByUs().withOurBookies(3);
 
     @Override
     protected Cluster cluster() {
@@ -24,7 +24,7 @@ public class DeferredSyncTest extends V3Test {
     }
 
     @Test
-    public void forceConfirmsAndKeeps() throws Exception {
+    public void forcedEntriesAreConfirmedAndSurviveABookieCrash() throws Exception {
         WriteHandle writer = client.newCreateLedgerOp().withEnsembleSize(3)
             .withWriteQuorumSize(3).withAckQuorumSize(2)
             .withDigestType(DigestType.CRC32C).withPassword(PASSWORD)

@@ -17,10 +17,10 @@ import org.junit.ClassRule;
 import org.junit.Test;
 import peer.Entries;
 
-/** A bookie is killed while its ledger is written. */
+/** Tests that a writer replaces a bookie that is killed during writes. */
 public class EnsembleChangeTest extends ClientTest {
     @ClassRule
-    public static final Cluster CLUSTER = Cluster.madeByUs().withOurs(4);
+    public static final Cluster CLUSTER = Cluster.initializedByUs().withOurBookies(4);
 
     private Bookie victim;
 
@@ -35,17 +35,17 @@ public class EnsembleChangeTest extends ClientTest {
     }
 
     @Test
-    public void everyReplicaNeeded() throws Exception {
+    public void bookieIsReplacedWhenAckQuorumEqualsWriteQuorum() throws Exception {
         loseOneWhileWriting(3, 3, 3);
     }
 
     @Test
-    public void oneReplicaToSpare() throws Exception {
+    public void bookieIsReplacedWhenAckQuorumIsSmaller() throws Exception {
         loseOneWhileWriting(3, 3, 2);
     }
 
     @Test
-    public void striped() throws Exception {
+    public void bookieIsReplacedInAStripedLedger() throws Exception {
         loseOneWhileWriting(3, 2, 2);
     }
 
@@ -61,7 +61,7 @@ public class EnsembleChangeTest extends ClientTest {
             () -> writer.getLedgerMetadata().getAllEnsembles().size() > 1);
         adds.await(adds.acknowledged() + 500);
         long count = adds.stop();
-        assertEquals(0, adds.refusal());
+        assertEquals(0, adds.firstError());
         writer.close();
         LedgerHandle reader = open(writer.getId());
         NavigableMap<Long, ? extends List<BookieId>> ensembles =

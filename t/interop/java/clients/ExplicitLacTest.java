@@ -9,10 +9,10 @@ import org.junit.Test;
 import peer.Clients;
 import peer.Entries;
 
-/** Last confirmed entries that the writer tells by themselves. */
+/** Tests the last add confirmed (LAC) that a writer sends with WRITE_LAC. */
 public class ExplicitLacTest extends ClientTest {
     @ClassRule
-    public static final Cluster CLUSTER = Cluster.madeByUs().withOurs(3);
+    public static final Cluster CLUSTER = Cluster.initializedByUs().withOurBookies(3);
 
     @Override
     protected Cluster cluster() {
@@ -20,24 +20,24 @@ public class ExplicitLacTest extends ClientTest {
     }
 
     @Test
-    public void lastEntryIsConfirmedWithoutAnother() throws Exception {
-        BookKeeper telling = Clients.connect(CLUSTER, protocol,
+    public void lastEntryIsConfirmedWithoutALaterAdd() throws Exception {
+        BookKeeper lacClient = Clients.connect(CLUSTER, protocol,
             settings -> settings.setExplictLacInterval(50));
         try {
-            LedgerHandle writer = telling.createLedger(3, 3, 2, DIGEST, PASSWORD);
+            LedgerHandle writer = lacClient.createLedger(3, 3, 2, DIGEST, PASSWORD);
             Entries.add(writer, 0, 1);
             LedgerHandle reader = openNoRecovery(writer.getId());
             Wait.until(60, "the last entry is confirmed",
                 () -> reader.readExplicitLastConfirmed() == 1);
             Entries.check(reader, 0, 1);
-            // What is told later than what entries say stands.
+            // A newer explicit LAC takes precedence over the LAC in the entries.
             Entries.add(writer, 2, 9);
             Wait.until(60, "the last entry is confirmed again",
                 () -> reader.readExplicitLastConfirmed() == 9);
             Entries.check(reader, 0, 9);
             writer.close();
         } finally {
-            Clients.closeLater(telling);
+            Clients.closeLater(lacClient);
         }
     }
 }

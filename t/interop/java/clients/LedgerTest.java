@@ -20,10 +20,10 @@ import org.junit.Test;
 import peer.Clients;
 import peer.Entries;
 
-/** The life of a ledger: written, read, opened, fenced, closed, deleted. */
+/** Tests the ledger life cycle: write, read, open, fence, close and delete. */
 public class LedgerTest extends ClientTest {
     @ClassRule
-    public static final Cluster CLUSTER = Cluster.madeByUs().withOurs(3);
+    public static final Cluster CLUSTER = Cluster.initializedByUs().withOurBookies(3);
 
     private BookKeeper another;
 
@@ -32,8 +32,8 @@ public class LedgerTest extends ClientTest {
         return CLUSTER;
     }
 
-    /** A client besides the one of the test. */
-    private BookKeeper somebodyElse() throws Exception {
+    /** Connects a second client, which is closed after the test. */
+    private BookKeeper secondClient() throws Exception {
         another = Clients.connect(CLUSTER, protocol);
         return another;
     }
@@ -46,7 +46,7 @@ public class LedgerTest extends ClientTest {
     }
 
     @Test
-    public void whatWasAddedIsReadAfterClose() throws Exception {
+    public void closedLedgerReturnsAllEntries() throws Exception {
         LedgerHandle writer = create(3, 3, 2);
         Entries.add(writer, 0, 99);
         writer.close();
@@ -58,7 +58,7 @@ public class LedgerTest extends ClientTest {
     }
 
     @Test
-    public void stripedLedgerIsReadWhole() throws Exception {
+    public void stripedLedgerReturnsAllEntries() throws Exception {
         LedgerHandle writer = create(3, 2, 2);
         Entries.add(writer, 0, 20);
         writer.close();
@@ -104,27 +104,27 @@ public class LedgerTest extends ClientTest {
     }
 
     @Test
-    public void recoveryKeepsAllThatWasAcknowledged() throws Exception {
+    public void recoveryKeepsAllAcknowledgedEntries() throws Exception {
         LedgerHandle writer = create(3, 3, 2);
         Entries.add(writer, 0, 49);
-        LedgerHandle recovered = somebodyElse().openLedger(writer.getId(),
+        LedgerHandle recovered = secondClient().openLedger(writer.getId(),
             DIGEST, PASSWORD);
         assertEquals(49, recovered.getLastAddConfirmed());
         assertTrue(client.isClosed(writer.getId()));
         Entries.check(recovered, 0, 49);
     }
 
-    /** Adds go on, hundreds outstanding, while somebody else recovers. */
+    /** A second client recovers the ledger while 300 adds are outstanding. */
     @Test
     public void liveWriterIsFenced() throws Exception {
         LedgerHandle writer = create(3, 3, 2);
         AddLoop adds = new AddLoop(writer, Entries::entry).start(300);
         adds.await(1000);
-        LedgerHandle recovered = somebodyElse().openLedger(writer.getId(),
+        LedgerHandle recovered = secondClient().openLedger(writer.getId(),
             DIGEST, PASSWORD);
-        Wait.until(60, "the writer is refused", () -> adds.refusal() != 0);
+        Wait.until(60, "the writer is refused", () -> adds.firstError() != 0);
         adds.stop();
-        assertEquals(Code.LedgerFencedException, adds.refusal());
+        assertEquals(Code.LedgerFencedException, adds.firstError());
         assertTrue(adds.acknowledged() + " acknowledged, closed at "
             + recovered.getLastAddConfirmed(),
             adds.acknowledged() <= recovered.getLastAddConfirmed());
@@ -133,7 +133,7 @@ public class LedgerTest extends ClientTest {
     }
 
     @Test
-    public void wrongPasswordOpensNothing() throws Exception {
+    public void wrongPasswordIsRejectedWithoutFencingTheWriter() throws Exception {
         LedgerHandle writer = create(3, 3, 2);
         Entries.add(writer, 0, 3);
         assertThrows(BKException.BKUnauthorizedAccessException.class,
@@ -143,7 +143,7 @@ public class LedgerTest extends ClientTest {
     }
 
     @Test
-    public void deletedLedgerIsGone() throws Exception {
+    public void deletedLedgerCannotBeOpened() throws Exception {
         LedgerHandle writer = create(3, 3, 2);
         Entries.add(writer, 0, 3);
         writer.close();

@@ -16,10 +16,10 @@ import org.junit.ClassRule;
 import org.junit.Test;
 import peer.Entries;
 
-/** Which entries of a ledger a bookie has, as checkers ask it. */
+/** Tests GET_LIST_OF_ENTRIES_OF_LEDGER, which Apache's auditor uses. */
 public class ListOfEntriesTest extends V3Test {
     @ClassRule
-    public static final Cluster CLUSTER = Cluster.madeByUs().withOurs(3);
+    public static final Cluster CLUSTER = Cluster.initializedByUs().withOurBookies(3);
 
     @Override
     protected Cluster cluster() {
@@ -27,49 +27,49 @@ public class ListOfEntriesTest extends V3Test {
     }
 
     @Test
-    public void thoseOfItsStripe() throws Exception {
+    public void bookieListsExactlyTheEntriesOfItsStripe() throws Exception {
         LedgerHandle writer = create(3, 2, 2);
         Entries.add(writer, 0, 999);
         writer.close();
         List<BookieId> ensemble =
             writer.getLedgerMetadata().getAllEnsembles().get(0L);
         for (int index = 0; index < 3; index++) {
-            AvailabilityOfEntriesOfLedger there =
-                ask(ensemble.get(index), writer.getId());
+            AvailabilityOfEntriesOfLedger available =
+                listEntries(ensemble.get(index), writer.getId());
             long count = 0;
             for (int entry = 0; entry < 1000; entry++) {
                 boolean wanted = (index - entry % 3 + 3) % 3 < 2;
                 assertEquals("entry " + entry + " on " + index, wanted,
-                    there.isEntryAvailable(entry));
+                    available.isEntryAvailable(entry));
                 count += wanted ? 1 : 0;
             }
-            assertEquals(count, there.getTotalNumOfAvailableEntries());
+            assertEquals(count, available.getTotalNumOfAvailableEntries());
         }
     }
 
     @Test
-    public void withGaps() throws Exception {
+    public void listIncludesAnEntryAfterAGap() throws Exception {
         LedgerHandle writer = client.createLedgerAdv(3, 3, 3, DIGEST, PASSWORD);
         for (int i = 0; i < 10; i++) {
             writer.addEntry(i, Entries.entry(i));
         }
         writer.asyncAddEntry(500, Entries.entry(500), (rc, h, e, x) -> { }, null);
         BookieId bookie = BookieId.parse(CLUSTER.bookies().get(0).id());
-        harness.Wait.until(60, "entry 500 is there", () ->
-            ask(bookie, writer.getId()).isEntryAvailable(500));
-        assertEquals(11, ask(bookie, writer.getId()).getTotalNumOfAvailableEntries());
+        harness.Wait.until(60, "entry 500 is listed", () ->
+            listEntries(bookie, writer.getId()).isEntryAvailable(500));
+        assertEquals(11, listEntries(bookie, writer.getId()).getTotalNumOfAvailableEntries());
     }
 
     @Test
-    public void noneOfAnUnknownLedger() {
+    public void listingAnUnknownLedgerFails() {
         BookieId bookie = BookieId.parse(CLUSTER.bookies().get(0).id());
         ExecutionException refused = assertThrows(ExecutionException.class,
-            () -> ask(bookie, 987654));
+            () -> listEntries(bookie, 987654));
         assertEquals(BKException.BKNoSuchLedgerExistsException.class,
             refused.getCause().getClass());
     }
 
-    private AvailabilityOfEntriesOfLedger ask(BookieId bookie, long ledger)
+    private AvailabilityOfEntriesOfLedger listEntries(BookieId bookie, long ledger)
             throws Exception {
         return new BookKeeperAdmin(client).asyncGetListOfEntriesOfLedger(bookie,
             ledger).get(60, TimeUnit.SECONDS);

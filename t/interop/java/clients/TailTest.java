@@ -16,10 +16,10 @@ import org.junit.Test;
 import peer.Clients;
 import peer.Entries;
 
-/** Following a writer by long poll. */
+/** Tests readers that follow a writer with long polls. */
 public class TailTest extends V3Test {
     @ClassRule
-    public static final Cluster CLUSTER = Cluster.madeByUs().withOurs(3);
+    public static final Cluster CLUSTER = Cluster.initializedByUs().withOurBookies(3);
 
     @Override
     protected Cluster cluster() {
@@ -27,7 +27,7 @@ public class TailTest extends V3Test {
     }
 
     @Test
-    public void readerBehindGetsItsEntryAtOnce() throws Exception {
+    public void pollForAConfirmedEntryReturnsThatEntry() throws Exception {
         LedgerHandle writer = create(3, 3, 2);
         Entries.add(writer, 0, 9);
         LedgerHandle reader = openNoRecovery(writer.getId());
@@ -35,7 +35,7 @@ public class TailTest extends V3Test {
         writer.close();
     }
 
-    /** With a limit far over the one of the test: it is woken. */
+    /** The poll timeout exceeds the test timeout, so only a wake-up can pass. */
     @Test
     public void waitingReaderIsWokenByAnAdd() throws Exception {
         for (boolean parallel : new boolean[] {false, true}) {
@@ -44,7 +44,8 @@ public class TailTest extends V3Test {
             LedgerHandle reader = openNoRecovery(writer.getId());
             CompletableFuture<LastConfirmedAndEntry> waiting =
                 reader.readLastAddConfirmedAndEntryAsync(1, 600000, parallel);
-            // A later request of the same connection shows that it is there.
+            // A round trip on the same connection ensures that the bookie has
+            // received the poll.
             reader.tryReadLastConfirmed();
             assertFalse(waiting.isDone());
             Entries.add(writer, 2, 2);
@@ -58,7 +59,7 @@ public class TailTest extends V3Test {
     }
 
     @Test
-    public void pollEndsWithItsTimeAndNothingNew() throws Exception {
+    public void pollTimesOutWithoutAnEntry() throws Exception {
         LedgerHandle writer = create(3, 3, 2);
         Entries.add(writer, 0, 1);
         LedgerHandle reader = openNoRecovery(writer.getId());
@@ -70,21 +71,21 @@ public class TailTest extends V3Test {
 
     @Test
     public void waitingReaderIsWokenByAnExplicitLac() throws Exception {
-        BookKeeper telling = Clients.connect(CLUSTER, protocol,
+        BookKeeper lacClient = Clients.connect(CLUSTER, protocol,
             settings -> settings.setExplictLacInterval(50));
         try {
-            LedgerHandle writer = telling.createLedger(3, 3, 2, DIGEST, PASSWORD);
+            LedgerHandle writer = lacClient.createLedger(3, 3, 2, DIGEST, PASSWORD);
             Entries.add(writer, 0, 1);
             LedgerHandle reader = openNoRecovery(writer.getId());
             assertEquals(1, next(reader, 1, 600000, false));
             writer.close();
         } finally {
-            Clients.closeLater(telling);
+            Clients.closeLater(lacClient);
         }
     }
 
     @Test
-    public void everyEntryArrivesInOrderWhileItIsWritten() throws Exception {
+    public void pollingReaderReceivesEntriesInOrderDuringWrites() throws Exception {
         LedgerHandle writer = create(3, 3, 2);
         Entries.add(writer, 0, 0);
         LedgerHandle reader = openNoRecovery(writer.getId());
@@ -108,10 +109,10 @@ public class TailTest extends V3Test {
         }
         writing.get(60, TimeUnit.SECONDS);
         Entries.check(open(writer.getId()), 0, 499);
-        assertTrue(wanted + " by long poll", wanted > 0);
+        assertTrue(wanted + " entries were read by long poll", wanted > 0);
     }
 
-    /** The entry that a long poll brought, its bytes checked, or -1. */
+    /** Long-polls, checks the payload, and returns the entry ID or -1 for none. */
     private static long next(LedgerHandle reader, long entry, long millis,
             boolean parallel) throws Exception {
         try (LastConfirmedAndEntry got = reader.readLastAddConfirmedAndEntryAsync(

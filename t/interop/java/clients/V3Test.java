@@ -4,7 +4,7 @@ import java.util.Arrays;
 import java.util.Collection;
 import org.junit.runners.Parameterized.Parameters;
 
-/** What the Java client has in protocol v3 only. */
+/** Base class for features that the Java client supports only in protocol v3. */
 public abstract class V3Test extends ClientTest {
     @Parameters(name = "{0}")
     public static Collection<String> protocols() {

@@ -9,11 +9,11 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Writes recordings to files: what a Java client and a bookie said, to compare
- * another version of either with. Two recordings of the same versions differ
- * in times and disk space, and where answers overtook each other.
+ * Records the traffic between a Java client and a bookie in files, for
+ * comparison with another version of either. Two recordings of the same versions
+ * differ only in timestamps, disk space and the order of concurrent responses.
  *
- * <p>Arguments: the folder, and whose bookie: java or ours.
+ * <p>Arguments: the output directory, and the bookie ("java" or "ours").
  */
 public final class Record {
     private Record() {
@@ -23,8 +23,8 @@ public final class Record {
         Path folder = Files.createDirectories(Path.of(args[0]));
         boolean isOurs = args[1].equals("ours");
         for (String protocol : List.of("v2", "v3")) {
-            Cluster bookies = Cluster.madeByUs();
-            Cluster clients = Cluster.madeByUs();
+            Cluster bookies = Cluster.initializedByUs();
+            Cluster clients = Cluster.initializedByUs();
             bookies.begin();
             clients.begin();
             Bookie bookie = isOurs ? bookies.ours()
@@ -37,7 +37,7 @@ public final class Record {
             bookies.end();
         }
         Processes.killAll();
-        // Threads of clients do not hold us.
+        // Halt, because client threads would keep the JVM running.
         Runtime.getRuntime().halt(0);
     }
 }

@@ -17,37 +17,37 @@ import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooKeeper;
 
-/** What a client and a bookie said while the script ran. */
+/** Records the frames that a client and a bookie exchange while Script runs. */
 final class Recording {
-    /** How every v3 message begins: a header of version 3. */
+    /** The first byte of every v3 message: the protobuf tag of its header. */
     private static final String V3 = "0a";
 
     private Recording() {
     }
 
     /**
-     * Records the script, in v2 or v3. The client knows the bookie, which is
-     * of some cluster, by the listener in between, registered in the other
-     * cluster, of which this is the only bookie.
+     * Runs the script in protocol v2 or v3 and returns the recording. The client
+     * uses the cluster "clients", in which a proxy for the bookie is registered
+     * as the only bookie. The bookie itself belongs to another cluster.
      */
     static List<String> make(Bookie bookie, Cluster clients,
             String protocol) throws Exception {
         countRequestsFromOne();
         ZooKeeper zookeeper = Cluster.session();
-        try (Wire wire = new Wire(bookie.port())) {
-            String node = clients.root() + "/available/" + wire.id();
+        try (RecordingProxy proxy = new RecordingProxy(bookie.port())) {
+            String node = clients.root() + "/available/" + proxy.id();
             zookeeper.create(node, new byte[0], ZooDefs.Ids.OPEN_ACL_UNSAFE,
                 CreateMode.PERSISTENT);
-            try (Script script = new Script(clients, protocol, wire)) {
+            try (Script script = new Script(clients, protocol, proxy)) {
                 script.run();
             } finally {
                 zookeeper.delete(node, -1);
             }
-            return wire.take();
+            return proxy.take();
         }
     }
 
-    /** All clients of a process draw their requests' ids from one counter. */
+    /** Resets the transaction ID counter that all clients in a JVM share. */
     private static void countRequestsFromOne() throws Exception {
         Field counter = PerChannelBookieClient.class
             .getDeclaredField("txnIdGenerator");
@@ -56,8 +56,9 @@ final class Recording {
     }
 
     /**
-     * A recording as cases by title and result, without what no two bookies share:
-     * times, disk space, the order of what overtakes each other in a case.
+     * Groups a recording by case (title and result) and removes what differs
+     * between any two runs: timestamps, disk space and the order of frames
+     * within a case.
      */
     static Map<String, List<String>> comparable(List<String> lines)
             throws IOException {
@@ -76,24 +77,24 @@ final class Recording {
     }
 
     /**
-     * An answer in v3 with its fields in the order of their numbers, which is
-     * not fixed: ours has an entry's bytes last.
+     * Re-encodes a v3 response with its fields in numerical order. Protobuf
+     * allows any order, and our bookie sends the entry's bytes last.
      */
     private static String inOrder(String line) throws IOException {
         if (!line.startsWith(V3, line.indexOf("< ") + 10) || !line.contains("< ")) {
             return line;
         }
         int start = line.indexOf("< ") + 10;
-        Response.Builder answer = Response.newBuilder().mergeFrom(
+        Response.Builder response = Response.newBuilder().mergeFrom(
             HexFormat.of().parseHex(line.substring(start)));
-        if (answer.hasReadResponse()) {
-            answer.getReadResponseBuilder().clearLacUpdateTimestamp();
+        if (response.hasReadResponse()) {
+            response.getReadResponseBuilder().clearLacUpdateTimestamp();
         }
-        if (answer.hasGetBookieInfoResponse()) {
-            answer.getGetBookieInfoResponseBuilder().clearFreeDiskSpace()
+        if (response.hasGetBookieInfoResponse()) {
+            response.getGetBookieInfoResponseBuilder().clearFreeDiskSpace()
                 .clearTotalDiskCapacity();
         }
         return line.substring(0, start - 8)
-            + HexFormat.of().formatHex(answer.build().toByteArray());
+            + HexFormat.of().formatHex(response.build().toByteArray());
     }
 }

@@ -15,15 +15,16 @@ import org.junit.runners.Parameterized;
 import org.junit.runners.Parameterized.Parameter;
 import org.junit.runners.Parameterized.Parameters;
 
-/** The same script with a Java bookie and with ours: the same bytes. */
+/** Runs one script against a Java bookie and ours, and compares the frames. */
 @RunWith(Parameterized.class)
 public class RecordingTest {
     @ClassRule
-    public static final Cluster BOOKIES = Cluster.madeByUs().withOurs(2).withJava(2);
+    public static final Cluster BOOKIES =
+        Cluster.initializedByUs().withOurBookies(2).withJavaBookies(2);
     @Rule
-    public final Cluster first = Cluster.madeByUs();
+    public final Cluster first = Cluster.initializedByUs();
     @Rule
-    public final Cluster second = Cluster.madeByUs();
+    public final Cluster second = Cluster.initializedByUs();
     @Rule
     public final Timeout limit = Timeout.seconds(120);
 
@@ -36,7 +37,7 @@ public class RecordingTest {
     }
 
     @Test
-    public void oursAnswersAsJavas() throws Exception {
+    public void ourBookieSendsTheSameResponsesAsTheJavaBookie() throws Exception {
         int pair = protocols().indexOf(protocol);
         Map<String, List<String>> ours = Recording.comparable(Recording.make(
             BOOKIES.bookies().get(pair), first, protocol));

@@ -32,20 +32,20 @@ import peer.Clients;
 import peer.Entries;
 
 /**
- * What one client says to one bookie, case by case: the same requests in the
- * same order each time, so that two recordings differ only where the bookies
- * do. The cases are those of t/data/peer/bookie-v2.txt and bookie-v3.txt.
+ * A fixed sequence of requests from one client to one bookie, divided into
+ * cases. Two recordings therefore differ only where the bookies do. The cases
+ * match t/data/peer/bookie-v2.txt and bookie-v3.txt.
  */
 final class Script implements AutoCloseable {
     private static final byte[] PASSWORD = Entries.bytes("secret");
     private static final DigestType DIGEST = DigestType.CRC32C;
     private static final long UNKNOWN = 987654;
-    /** How an answer in v3 to WRITE_LAC begins, after its length. */
+    /** The first bytes of a v3 WRITE_LAC response, after the length prefix. */
     private static final String WRITE_LAC = "0a0608031006";
-    /** Long enough that two adds have no tick of the timer between. */
+    /** Milliseconds; long enough that the timer does not fire between two adds. */
     private static final int LAC_INTERVAL = 1000;
 
-    /** A case, which tells what the client reported. */
+    /** One case of the script. It returns the result that the client reported. */
     private interface Case {
         Object run() throws Exception;
     }
@@ -53,21 +53,21 @@ final class Script implements AutoCloseable {
     private final Cluster cluster;
     private final String protocol;
     private final boolean isV2;
-    private final Wire wire;
+    private final RecordingProxy proxy;
     private final BookKeeper client;
     private final BookieClient single;
     private final BookieId bookie;
     private LedgerHandle ledger;
 
-    /** In a cluster whose only bookie is behind the wire. */
-    Script(Cluster cluster, String protocol, Wire wire) throws Exception {
+    /** The proxy must be the only bookie that is registered in the cluster. */
+    Script(Cluster cluster, String protocol, RecordingProxy proxy) throws Exception {
         this.cluster = cluster;
         this.protocol = protocol;
         this.isV2 = protocol.equals("v2");
-        this.wire = wire;
+        this.proxy = proxy;
         this.client = Clients.connect(cluster, protocol, this::oneConnection);
         this.single = client.getClientCtx().getBookieClient();
-        this.bookie = BookieId.parse(wire.id());
+        this.bookie = BookieId.parse(proxy.id());
     }
 
     private void oneConnection(ClientConfiguration settings) {
@@ -79,9 +79,9 @@ final class Script implements AutoCloseable {
         Clients.closeLater(client);
     }
 
-    /** Says it all; the frames are in the wire, a title before each case's. */
+    /** Runs all cases. The proxy records each case's title and then its frames. */
     void run() throws Exception {
-        life();
+        lifeCycle();
         batches();
         tail();
         variants();
@@ -91,9 +91,9 @@ final class Script implements AutoCloseable {
         administration();
     }
 
-    private void is(String title, Case what) throws Exception {
-        wire.note("");
-        int line = wire.note("# " + title);
+    private void record(String title, Case what) throws Exception {
+        proxy.note("");
+        int line = proxy.note("# " + title);
         String result;
         try {
             result = String.valueOf(what.run());
@@ -102,69 +102,69 @@ final class Script implements AutoCloseable {
         } catch (ExecutionException e) {
             result = e.getCause().getClass().getSimpleName();
         }
-        wire.append(line, " => " + result);
+        proxy.append(line, " => " + result);
     }
 
-    private void life() throws Exception {
-        is("create", () -> {
+    private void lifeCycle() throws Exception {
+        record("create", () -> {
             ledger = create();
             return ledger.getId();
         });
-        is("add first", () -> ledger.addEntry(Entries.bytes("hello")));
-        is("add empty body", () -> ledger.addEntry(new byte[0]));
-        is("add third", () -> ledger.addEntry(Entries.bytes("third")));
-        is("open without recovery", () -> client.openLedgerNoRecovery(
+        record("add first", () -> ledger.addEntry(Entries.bytes("hello")));
+        record("add empty body", () -> ledger.addEntry(new byte[0]));
+        record("add third", () -> ledger.addEntry(Entries.bytes("third")));
+        record("open without recovery", () -> client.openLedgerNoRecovery(
             ledger.getId(), DIGEST, PASSWORD).getLastAddConfirmed());
-        is("read entry 0", () -> told(ledger.readEntries(0, 0)));
-        is("read last confirmed", () -> ledger.readLastConfirmed());
-        is("open with recovery", () -> client.openLedger(ledger.getId(), DIGEST,
+        record("read entry 0", () -> describe(ledger.readEntries(0, 0)));
+        record("read last confirmed", () -> ledger.readLastConfirmed());
+        record("open with recovery", () -> client.openLedger(ledger.getId(), DIGEST,
             PASSWORD).getLastAddConfirmed());
-        is("late add by the old writer",
+        record("late add by the old writer",
             () -> ledger.addEntry(Entries.bytes("late")));
-        is("ledger of six entries", () -> {
+        record("ledger of six entries", () -> {
             ledger = create();
             Entries.add(ledger, 0, 5);
             return ledger.getLastAddConfirmed();
         });
-        is("read entries 0 to 3, one after the other", () -> {
+        record("read entries 0 to 3, one after the other", () -> {
             StringBuilder all = new StringBuilder();
             for (int i = 0; i <= 3; i++) {
-                all.append(told(ledger.readEntries(i, i)));
+                all.append(describe(ledger.readEntries(i, i)));
             }
             return all;
         });
-        is("read unconfirmed 4", () -> told(ledger.readUnconfirmedEntries(4, 4)));
-        is("read unconfirmed, no such entry 9",
-            () -> told(ledger.readUnconfirmedEntries(9, 9)));
-        is("try read last confirmed", () -> ledger.tryReadLastConfirmed());
-        is("read explicit last confirmed", () -> ledger.readExplicitLastConfirmed());
-        is("read last entry", () -> ledger.readLastEntry().getEntryId());
+        record("read unconfirmed 4", () -> describe(ledger.readUnconfirmedEntries(4, 4)));
+        record("read unconfirmed, no such entry 9",
+            () -> describe(ledger.readUnconfirmedEntries(9, 9)));
+        record("try read last confirmed", () -> ledger.tryReadLastConfirmed());
+        record("read explicit last confirmed", () -> ledger.readExplicitLastConfirmed());
+        record("read last entry", () -> ledger.readLastEntry().getEntryId());
     }
 
     private void batches() throws Exception {
         if (!isV2) {
-            return; // The client sends nothing, and never answers.
+            return; // In v3 the client neither sends nor completes a batch read.
         }
-        is("batch read from 0, at most 3 entries",
-            () -> told(ledger.batchReadEntries(0, 3, 0)));
-        is("batch read from 0, at most 100 bytes",
-            () -> told(ledger.batchReadEntries(0, 100, 100)));
-        is("batch read from 0, no limits",
-            () -> told(ledger.batchReadEntries(0, 0, 0)));
+        record("batch read from 0, at most 3 entries",
+            () -> describe(ledger.batchReadEntries(0, 3, 0)));
+        record("batch read from 0, at most 100 bytes",
+            () -> describe(ledger.batchReadEntries(0, 100, 100)));
+        record("batch read from 0, no limits",
+            () -> describe(ledger.batchReadEntries(0, 0, 0)));
     }
 
     private void tail() throws Exception {
         LedgerHandle reader = client.openLedgerNoRecovery(ledger.getId(), DIGEST,
             PASSWORD);
-        is("long poll, reader behind", () -> poll(reader, 3, 60000));
-        is("long poll, nothing for 300 ms", () -> poll(reader, 5, 300));
+        record("long poll, reader behind", () -> poll(reader, 3, 60000));
+        record("long poll, nothing for 300 ms", () -> poll(reader, 5, 300));
         if (isV2) {
-            return; // It has no long poll in v2: it reads the last entry.
+            return; // In v2 the client reads the last entry instead of polling.
         }
-        is("long poll while an add comes", () -> {
+        record("long poll while an add comes", () -> {
             CompletableFuture<LastConfirmedAndEntry> waiting =
                 reader.readLastAddConfirmedAndEntryAsync(5, 60000, false);
-            // The bookie has taken the poll before the add.
+            // This round trip ensures that the poll arrives before the add.
             reader.tryReadLastConfirmed();
             ledger.addEntry(Entries.entry(6));
             try (LastConfirmedAndEntry got = waiting.get(60, TimeUnit.SECONDS)) {
@@ -182,8 +182,8 @@ final class Script implements AutoCloseable {
     }
 
     private void variants() throws Exception {
-        is("explicit LAC by the client's timer", this::explicitLac);
-        is("deferred sync: create, add two, force, close", () -> {
+        record("explicit LAC by the client's timer", this::explicitLac);
+        record("deferred sync: create, add two, force, close", () -> {
             WriteHandle writer = client.newCreateLedgerOp().withEnsembleSize(1)
                 .withWriteQuorumSize(1).withAckQuorumSize(1)
                 .withDigestType(org.apache.bookkeeper.client.api.DigestType.CRC32C)
@@ -196,7 +196,7 @@ final class Script implements AutoCloseable {
             writer.close();
             return before + " " + writer.getLastAddConfirmed();
         });
-        is("advanced handle: entries 0 and 1", () -> {
+        record("advanced handle: entries 0 and 1", () -> {
             LedgerHandle writer = client.createLedgerAdv(1, 1, 1, DIGEST, PASSWORD);
             writer.addEntry(0, Entries.bytes("adv-0"));
             writer.addEntry(1, Entries.bytes("adv-1"));
@@ -204,40 +204,40 @@ final class Script implements AutoCloseable {
             return writer.getLastAddConfirmed();
         });
         for (DigestType digest : DigestType.values()) {
-            is("digest " + digest, () -> {
+            record("digest " + digest, () -> {
                 LedgerHandle writer = client.createLedger(1, 1, 1, digest,
                     new byte[0]);
                 writer.addEntry(Entries.bytes("digest"));
                 writer.close();
-                return told(writer.readEntries(0, 0));
+                return describe(writer.readEntries(0, 0));
             });
         }
     }
 
     private long explicitLac() throws Exception {
-        BookKeeper telling = Clients.connect(cluster, protocol, settings -> {
+        BookKeeper lacClient = Clients.connect(cluster, protocol, settings -> {
             oneConnection(settings);
             settings.setExplictLacInterval(LAC_INTERVAL);
         });
         try {
-            LedgerHandle writer = telling.createLedger(1, 1, 1, DIGEST, PASSWORD);
+            LedgerHandle writer = lacClient.createLedger(1, 1, 1, DIGEST, PASSWORD);
             writer.addEntry(Entries.bytes("a"));
             writer.addEntry(Entries.bytes("b"));
-            Wait.until(60, "the LAC is told", () -> wire.hasAnswer(WRITE_LAC));
+            Wait.until(60, "the explicit LAC is acknowledged", () -> proxy.hasResponse(WRITE_LAC));
             return writer.readExplicitLastConfirmed();
         } finally {
-            Clients.closeLater(telling);
+            Clients.closeLater(lacClient);
         }
     }
 
     private void lists() throws Exception {
         if (isV2) {
-            return; // The connection is taken for v2 and ends.
+            return; // The bookie would treat the connection as v2 and close it.
         }
         BookKeeperAdmin admin = new BookKeeperAdmin(client);
-        is("list of entries", () -> admin.asyncGetListOfEntriesOfLedger(bookie,
+        record("list of entries", () -> admin.asyncGetListOfEntriesOfLedger(bookie,
             ledger.getId()).get().getTotalNumOfAvailableEntries());
-        is("list of entries with gaps", () -> {
+        record("list of entries with gaps", () -> {
             LedgerHandle writer = client.createLedgerAdv(1, 1, 1, DIGEST, PASSWORD);
             for (long entry : new long[] {0, 1, 2, 5, 7, 9}) {
                 addSingle(writer.getId(), entry, "gap", 0);
@@ -245,62 +245,62 @@ final class Script implements AutoCloseable {
             return admin.asyncGetListOfEntriesOfLedger(bookie, writer.getId())
                 .get().getTotalNumOfAvailableEntries();
         });
-        is("list of entries, no such ledger", () ->
+        record("list of entries, no such ledger", () ->
             admin.asyncGetListOfEntriesOfLedger(bookie, UNKNOWN).get());
     }
 
     private void errors() throws Exception {
         byte[] wrong = new byte[20];
         long id = ledger.getId();
-        is("read, no such ledger", () -> readSingle(UNKNOWN, 0, 0, null));
-        is("read -1, no such ledger", () -> readSingle(UNKNOWN, -1, 0, null));
-        is("read, no such entry", () -> readSingle(id, 99, 0, null));
-        is("fencing read with wrong key", () -> readSingle(id, 0,
+        record("read, no such ledger", () -> readSingle(UNKNOWN, 0, 0, null));
+        record("read -1, no such ledger", () -> readSingle(UNKNOWN, -1, 0, null));
+        record("read, no such entry", () -> readSingle(id, 99, 0, null));
+        record("fencing read with wrong key", () -> readSingle(id, 0,
             BookieProtocol.FLAG_DO_FENCING, wrong));
-        is("add with wrong key", () -> addWithKey(id, 20, "wrong", wrong, 0));
-        is("fencing read of unknown ledger", () -> readSingle(UNKNOWN + 1, -1,
+        record("add with wrong key", () -> addWithKey(id, 20, "wrong", wrong, 0));
+        record("fencing read of unknown ledger", () -> readSingle(UNKNOWN + 1, -1,
             BookieProtocol.FLAG_DO_FENCING, key()));
-        is("read -1 of that ledger", () -> readSingle(UNKNOWN + 1, -1, 0, null));
-        is("duplicate add of entry 1, other body",
+        record("read -1 of that ledger", () -> readSingle(UNKNOWN + 1, -1, 0, null));
+        record("duplicate add of entry 1, other body",
             () -> addSingle(id, 1, "other", 0));
-        is("read it", () -> readSingle(id, 1, 0, null));
+        record("read it", () -> readSingle(id, 1, 0, null));
     }
 
     private void fences() throws Exception {
         long id = ledger.getId();
-        is("fencing read with right key", () -> readSingle(id, -1,
+        record("fencing read with right key", () -> readSingle(id, -1,
             BookieProtocol.FLAG_DO_FENCING, key()));
-        is("add on fenced ledger", () -> addSingle(id, 20, "no", 0));
-        is("recovery add on fenced ledger, high priority",
+        record("add on fenced ledger", () -> addSingle(id, 20, "no", 0));
+        record("recovery add on fenced ledger, high priority",
             () -> addSingle(id, 20, "recovered",
                 BookieProtocol.FLAG_RECOVERY_ADD | BookieProtocol.FLAG_HIGH_PRIORITY));
-        is("recovery add on fenced ledger", () -> addSingle(id, 21, "replicated",
+        record("recovery add on fenced ledger", () -> addSingle(id, 21, "replicated",
             BookieProtocol.FLAG_RECOVERY_ADD));
     }
 
     private void administration() throws Exception {
-        is("bookie info", () -> client.getBookieInfo().size());
-        is("delete ledger", () -> {
+        record("bookie info", () -> client.getBookieInfo().size());
+        record("delete ledger", () -> {
             client.deleteLedger(ledger.getId());
             return "ok";
         });
         if (isV2) {
             return;
         }
-        is("read LAC, no such ledger", () -> {
+        record("read LAC, no such ledger", () -> {
             CompletableFuture<Integer> done = new CompletableFuture<>();
             single.readLac(bookie, UNKNOWN, (rc, id, lac, last, ctx) ->
                 done.complete(rc), null);
             return done.get(60, TimeUnit.SECONDS);
         });
-        is("write LAC with wrong key", () -> {
+        record("write LAC with wrong key", () -> {
             CompletableFuture<Integer> done = new CompletableFuture<>();
             single.writeLac(bookie, ledger.getId(), new byte[20], 3,
                 digests(ledger.getId()).computeDigestAndPackageForSendingLac(3),
                 (rc, id, address, ctx) -> done.complete(rc), null);
             return done.get(60, TimeUnit.SECONDS);
         });
-        is("force, no such ledger", () -> {
+        record("force, no such ledger", () -> {
             CompletableFuture<Integer> done = new CompletableFuture<>();
             single.forceLedger(bookie, UNKNOWN, (rc, id, address, ctx) ->
                 done.complete(rc), null);
@@ -348,7 +348,7 @@ final class Script implements AutoCloseable {
         return done.get(60, TimeUnit.SECONDS);
     }
 
-    private static String told(Enumeration<LedgerEntry> entries) {
+    private static String describe(Enumeration<LedgerEntry> entries) {
         List<String> all = new ArrayList<>();
         for (LedgerEntry entry : Collections.list(entries)) {
             all.add(entry.getEntryId() + "='" + new String(entry.getEntry()) + "'/len"

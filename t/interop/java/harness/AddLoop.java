@@ -6,35 +6,36 @@ import java.util.function.LongFunction;
 import org.apache.bookkeeper.client.LedgerHandle;
 
 /**
- * Adds entry after entry with so many outstanding, until it is told to stop or
- * an add fails. The next add is made where the last one is answered: made in
- * another thread while the ensemble changes, Java's client may never answer it
- * (it keeps the old ensemble and sends nothing to the new bookie).
+ * Adds entries continuously, with a fixed number outstanding, until stop() is
+ * called or an add fails. Each add is submitted from the callback of an earlier
+ * one. If another thread submitted it during an ensemble change, the Java client
+ * could keep the old ensemble, send nothing to the new bookie and never complete
+ * the add.
  */
 public final class AddLoop {
     private final LedgerHandle writer;
     private final LongFunction<byte[]> entries;
-    private final AtomicLong begun = new AtomicLong();
-    private final AtomicLong answered = new AtomicLong();
+    private final AtomicLong submitted = new AtomicLong();
+    private final AtomicLong completed = new AtomicLong();
     private final AtomicLong acknowledged = new AtomicLong(-1);
-    private final AtomicInteger refusal = new AtomicInteger();
+    private final AtomicInteger firstError = new AtomicInteger();
     private volatile boolean isStopped;
-    private int more; // adds that the next answer brings
+    private int nextBatch; // Number of adds that the next callback submits.
 
     public AddLoop(LedgerHandle writer, LongFunction<byte[]> entries) {
         this.writer = writer;
         this.entries = entries;
     }
 
-    /** Begins with one; its answer brings those that are to be outstanding. */
+    /** Submits one add, whose callback submits the outstanding adds. */
     public AddLoop start(int outstanding) {
-        more = outstanding;
+        nextBatch = outstanding;
         add();
         return this;
     }
 
     private void add() {
-        byte[] entry = entries.apply(begun.getAndIncrement());
+        byte[] entry = entries.apply(submitted.getAndIncrement());
         writer.asyncAddEntry(entry, (rc, handle, id, x) -> done(rc, id), null);
     }
 
@@ -42,13 +43,13 @@ public final class AddLoop {
         if (rc == 0) {
             acknowledged.accumulateAndGet(id, Math::max);
         } else {
-            refusal.compareAndSet(0, rc);
+            firstError.compareAndSet(0, rc);
         }
-        for (; more > 0 && !isStopped && refusal.get() == 0; more--) {
+        for (; nextBatch > 0 && !isStopped && firstError.get() == 0; nextBatch--) {
             add();
         }
-        more = 1;
-        answered.incrementAndGet();
+        nextBatch = 1;
+        completed.incrementAndGet();
     }
 
     /** The last entry that was acknowledged, or -1. */
@@ -57,20 +58,20 @@ public final class AddLoop {
     }
 
     /** The code of the first add that failed, or 0. */
-    public int refusal() {
-        return refusal.get();
+    public int firstError() {
+        return firstError.get();
     }
 
-    /** Waits until so many are acknowledged. */
+    /** Waits until count entries are acknowledged or an add fails. */
     public void await(long count) {
         Wait.until(90, count + " adds", () -> acknowledged.get() >= count - 1
-            || refusal.get() != 0);
+            || firstError.get() != 0);
     }
 
-    /** Stops, waits for all answers, and returns how many were added. */
+    /** Stops, waits for outstanding adds, and returns the number submitted. */
     public long stop() {
         isStopped = true;
-        Wait.until(90, "all adds are answered", () -> answered.get() == begun.get());
-        return begun.get();
+        Wait.until(90, "all adds complete", () -> completed.get() == submitted.get());
+        return submitted.get();
     }
 }

@@ -1,18 +1,20 @@
 package harness;
 
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
+import org.apache.bookkeeper.client.BookKeeperAdmin;
+import org.apache.bookkeeper.conf.ServerConfiguration;
+import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.ZooKeeper;
 import org.junit.rules.ExternalResource;
 
 /**
- * A cluster that nobody used before: a root of its own in the ZooKeeper server
- * of this run, and the bookies that are started on it. As a rule of JUnit it
- * is made anew before each test or class of them, and its bookies end after.
+ * A new cluster, with its own root node in the shared ZooKeeper server, and the
+ * bookies and hubs that run in it. When used as a JUnit rule, the cluster is
+ * created before each test or test class and its servers are killed afterwards.
  */
 public final class Cluster extends ExternalResource {
     private static final AtomicInteger COUNT = new AtomicInteger();
@@ -31,35 +33,35 @@ public final class Cluster extends ExternalResource {
         this.byJava = byJava;
     }
 
-    /** One that bk-ledger makes. */
-    public static Cluster madeByUs() {
+    /** Returns a cluster that "bk-ledger cluster init" initializes. */
+    public static Cluster initializedByUs() {
         return new Cluster(false);
     }
 
-    /** One that Apache's shell makes. */
-    public static Cluster madeByJava() {
+    /** Returns a cluster that Apache's code initializes. */
+    public static Cluster initializedByJava() {
         return new Cluster(true);
     }
 
-    /** Itself, under a root that a program insists on. */
+    /** Sets the root node, for a program that accepts only one. */
     public Cluster at(String root) {
         fixedRoot = root;
         return this;
     }
 
-    /** Itself, with so many of our bookies from the start. */
-    public Cluster withOurs(int n) {
+    /** Makes the rule start n bk-bookied processes. */
+    public Cluster withOurBookies(int n) {
         ours = n;
         return this;
     }
 
-    /** Itself, with so many Java bookies from the start, sorted storage. */
-    public Cluster withJava(int n) {
+    /** Makes the rule start n Java bookies with sorted ledger storage. */
+    public Cluster withJavaBookies(int n) {
         javas = n;
         return this;
     }
 
-    /** Itself, with so many hubs of ours from the start. */
+    /** Makes the rule start n hub-relay processes. */
     public Cluster withHubs(int n) {
         relays = n;
         return this;
@@ -86,18 +88,18 @@ public final class Cluster extends ExternalResource {
         end();
     }
 
-    /** Makes it, without bookies; for those who cannot use it as a rule. */
+    /** Initializes the cluster without servers. Call this if it is not a rule. */
     public void begin() throws Exception {
         root = fixedRoot != null ? fixedRoot
             : "/cluster" + COUNT.incrementAndGet();
         if (byJava) {
-            initialiseByJava();
+            initializeByJava();
         } else {
             Programs.run(uri(), null, "bk-ledger", "cluster", "init").ok();
         }
     }
 
-    /** Kills its hubs and bookies. */
+    /** Kills all hubs and bookies of the cluster. */
     public void end() {
         Stream.of(hubs, bookies).flatMap(List::stream)
             .filter(Server::isAlive).forEach(Server::kill);
@@ -105,40 +107,41 @@ public final class Cluster extends ExternalResource {
         bookies.clear();
     }
 
-    private void initialiseByJava() throws IOException {
-        Path folder = Processes.folder("shell");
-        Path file = folder.resolve("shell.conf");
-        java.nio.file.Files.writeString(file,
-            "metadataServiceUri=" + javaUri() + "\n");
-        Processes.Child shell = Java.start("shell", folder, 64,
-            "org.apache.bookkeeper.bookie.BookieShell", "-conf",
-            file.toString(), "initnewcluster");
-        if (shell.await(60) != 0) {
-            throw new AssertionError("initnewcluster: " + shell.messages());
+    /**
+     * Calls the method behind "bookkeeper shell initnewcluster". This needs
+     * reflection because the harness also compiles against 4.3.2, which lacks it.
+     */
+    private void initializeByJava() throws Exception {
+        ServerConfiguration settings = new ServerConfiguration();
+        settings.setProperty("metadataServiceUri", javaUri());
+        Object created = BookKeeperAdmin.class
+            .getMethod("initNewCluster", ServerConfiguration.class)
+            .invoke(null, settings);
+        if (!created.equals(true)) {
+            throw new AssertionError("cannot initialize the cluster " + javaUri());
         }
-        shell.forget();
     }
 
-    /** A new bookie of ours, not started. */
+    /** Returns a new bk-bookied, which is not started yet. */
     public OurBookie ours(String... options) {
         OurBookie bookie = new OurBookie(this, options);
         bookies.add(bookie);
         return bookie;
     }
 
-    /** A new Java bookie, not started; settings are lines KEY=VALUE. */
+    /** Returns a new Java bookie, not started yet. Settings are KEY=VALUE. */
     public JavaBookie java(JavaBookie.Storage storage, String... settings) {
         JavaBookie bookie = new JavaBookie(this, storage, settings);
         bookies.add(bookie);
         return bookie;
     }
 
-    /** A new hub of ours, not started. */
+    /** Returns a new hub-relay, which is not started yet. */
     public Hub hub(String... options) {
         return add(new Hub(this, options));
     }
 
-    /** Has another kind of hub end with the cluster. */
+    /** Registers a hub so that it is killed when the cluster ends. */
     public <T extends Server> T add(T hub) {
         hubs.add(hub);
         return hub;
@@ -169,12 +172,12 @@ public final class Cluster extends ExternalResource {
         return root;
     }
 
-    /** How our programs name the cluster. */
+    /** The cluster URI in the form that our programs accept. */
     public String uri() throws IOException {
         return "zk://" + zookeeper() + root;
     }
 
-    /** How Apache's do. */
+    /** The cluster URI in the form that Apache's programs accept. */
     public String javaUri() throws IOException {
         return "zk+hierarchical://" + zookeeper() + root;
     }
@@ -191,9 +194,21 @@ public final class Cluster extends ExternalResource {
         return session().exists(root + "/available/" + id, false) != null;
     }
 
-    /** Waits until a bookie that ended is no longer registered. */
-    public void awaitGone(String id) {
+    /** Waits until the registration of a stopped bookie has disappeared. */
+    public void awaitUnregistered(String id) {
         Wait.until(60, id + " is no longer registered", () -> !isRegistered(id));
+    }
+
+    /**
+     * Deletes the registration of a killed bookie now. ZooKeeper would do the
+     * same several seconds later, when the bookie's session expires.
+     */
+    public void unregister(String id) throws Exception {
+        try {
+            session().delete(root + "/available/" + id, -1);
+        } catch (KeeperException.NoNodeException e) {
+            // The session has already expired.
+        }
     }
 
     /** Runs one of our programs on this cluster. */

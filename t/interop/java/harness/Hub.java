@@ -5,7 +5,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** hub-relay of the build. */
+/** A hub-relay process from the build under test. */
 public final class Hub extends Server {
     private final List<String> options;
 

@@ -6,31 +6,34 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** Programs in Java, each a process with the class path of this one. */
+/** Starts Java programs as child processes with the class path of this JVM. */
 public final class Java {
     private Java() {
     }
 
-    /** Options to start soon, with so many megabytes of heap and besides. */
+    /**
+     * JVM options for a quick start. The size limits heap and direct memory
+     * each.
+     */
     public static List<String> small(int megabytes) {
         return List.of("-Xmx" + megabytes + "m",
             "-XX:MaxDirectMemorySize=" + megabytes + "m",
             "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1");
     }
 
-    /** Options to run fast, with so many megabytes of heap and besides. */
+    /** JVM options for throughput. The size limits heap and direct memory each. */
     public static List<String> fast(int megabytes) {
         return List.of("-Xms" + megabytes + "m", "-Xmx" + megabytes + "m",
             "-XX:MaxDirectMemorySize=" + megabytes + "m");
     }
 
-    /** Starts a class with so many megabytes of heap, and as many besides. */
+    /** Runs a main class with the JVM options of small(). */
     public static Processes.Child start(String name, Path folder, int megabytes,
             String type, String... args) throws IOException {
         return start(name, folder, small(megabytes), type, args);
     }
 
-    /** Starts a class with options of the virtual machine. */
+    /** Runs a main class with the given JVM options. */
     public static Processes.Child start(String name, Path folder,
             List<String> options, String type, String... args)
             throws IOException {

@@ -7,13 +7,13 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** Apache's bookie, of the version of this class path. */
+/** A process of Apache's bookie, in the version on the class path. */
 public final class JavaBookie extends Bookie {
-    /** How it stores entries. */
+    /** The bookie's ledger storage implementation. */
     public enum Storage {
         /** The default. */
         SORTED("org.apache.bookkeeper.bookie.SortedLedgerStorage"),
-        /** That of Pulsar, on RocksDB. */
+        /** The RocksDB-based storage that Pulsar uses. */
         DB("org.apache.bookkeeper.bookie.storage.ldb.DbLedgerStorage");
 
         private final String type;
@@ -33,17 +33,17 @@ public final class JavaBookie extends Bookie {
         this.settings = Arrays.asList(settings);
     }
 
-    /** Itself, with other options of the virtual machine. */
-    public JavaBookie with(List<String> machine) {
-        options = machine;
+    /** Replaces the JVM options and returns this bookie. */
+    public JavaBookie with(List<String> jvmOptions) {
+        options = jvmOptions;
         return this;
     }
 
-    /** The file of its settings, written anew. */
+    /** Writes the bookie's configuration file and returns its path. */
     public Path settings() throws IOException {
         Path file = folder.resolve("bookie.conf");
         List<String> keys = settings.stream().map(JavaBookie::key).toList();
-        String small = "bookiePort=" + port + "\n"
+        String defaults = "bookiePort=" + port + "\n"
             + "advertisedAddress=127.0.0.1\n"
             + "allowLoopback=true\n"
             + "metadataServiceUri=" + cluster.javaUri() + "\n"
@@ -54,11 +54,14 @@ public final class JavaBookie extends Bookie {
             + "httpServerEnabled=false\n"
             + "diskUsageThreshold=0.99\n"
             + "diskUsageWarnThreshold=0.98\n"
+            // Tests kill processes only, so the page cache always survives.
+            + "journalSyncData=false\n"
+            + "journalFlushWhenQueueEmpty=true\n"
             + "journalPreAllocSizeMB=4\n"
             + "entryLogFilePreallocationEnabled=false\n"
             + "dbStorage_writeCacheMaxSizeMb=16\n"
             + "dbStorage_readAheadCacheMaxSizeMb=16\n";
-        List<String> lines = new ArrayList<>(small.lines()
+        List<String> lines = new ArrayList<>(defaults.lines()
             .filter(line -> !keys.contains(key(line))).toList());
         lines.addAll(settings);
         Files.write(file, lines);
@@ -78,10 +81,10 @@ public final class JavaBookie extends Bookie {
 
     @Override
     protected boolean isReady() throws Exception {
-        return cluster.isRegistered(id()) && answers();
+        return cluster.isRegistered(id()) && acceptsConnections();
     }
 
-    private boolean answers() throws IOException {
+    private boolean acceptsConnections() throws IOException {
         try (java.net.Socket socket = new java.net.Socket("127.0.0.1", port)) {
             return socket.isConnected();
         }

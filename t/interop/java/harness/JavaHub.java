@@ -5,7 +5,7 @@ import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** Apache's hub, of 4.3.2, over the bookies of the cluster. */
+/** A process of the Apache Hedwig 4.3.2 hub, which uses the cluster's bookies. */
 public final class JavaHub extends Server {
     private final int tls = Processes.freePort();
 

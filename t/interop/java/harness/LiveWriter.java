@@ -10,9 +10,9 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * bk-add on a pipe that stays open: it stores what is given, when it is given,
- * and goes on until it is stopped or killed. It prints a line "ENTRY TEXT" for
- * each line that is acknowledged.
+ * A bk-add process that reads from a pipe that stays open. It stores each line
+ * as it arrives and runs until it is stopped or killed. It prints "ENTRY TEXT"
+ * for each acknowledged line.
  */
 public final class LiveWriter implements AutoCloseable {
     private final Processes.Child process;
@@ -30,12 +30,12 @@ public final class LiveWriter implements AutoCloseable {
         command.add(target);
         process = Processes.start("bk-add", folder, null,
             command.toArray(String[]::new));
-        Wait.until(60, "the pipe is there", () -> fifo.toFile().exists());
+        Wait.until(60, "the FIFO exists", () -> fifo.toFile().exists());
         pipe = new FileOutputStream(fifo.toFile());
     }
 
-    /** Gives it lines; returns as soon as they are in the pipe. */
-    public void give(String... lines) throws IOException {
+    /** Writes lines to the pipe without waiting for acknowledgements. */
+    public void send(String... lines) throws IOException {
         pipe.write((String.join("\n", lines) + "\n")
             .getBytes(StandardCharsets.UTF_8));
     }
@@ -47,7 +47,7 @@ public final class LiveWriter implements AutoCloseable {
         return whole.isEmpty() ? List.of() : Arrays.asList(whole.split("\n"));
     }
 
-    /** Waits until so many lines are acknowledged. */
+    /** Waits until at least n lines are acknowledged. */
     public void awaitAcknowledged(int n) {
         Wait.until(60, n + " lines are acknowledged by " + process, () -> {
             if (!process.isAlive() && acknowledged().size() < n) {

@@ -5,7 +5,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** bk-bookied of the build. */
+/** A bk-bookied process from the build under test. */
 public final class OurBookie extends Bookie {
     private final List<String> options;
 

@@ -15,8 +15,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Real processes that tests start: each in a folder of its own, its output and
- * messages in files there, and none left when the tests end.
+ * Starts and tracks the child processes of tests. Each process runs in its own
+ * directory, where files capture its standard output and standard error. All
+ * remaining processes are killed when the JVM exits.
  */
 public final class Processes {
     private static final List<Child> ALL = new CopyOnWriteArrayList<>();
@@ -29,7 +30,7 @@ public final class Processes {
     private Processes() {
     }
 
-    /** A new empty folder under the one of this run, NAME and a number. */
+    /** Creates an empty directory NAME-NUMBER in the run's temporary directory. */
     public static Path folder(String name) {
         try {
             return Files.createDirectories(Path.of(
@@ -40,7 +41,7 @@ public final class Processes {
         }
     }
 
-    /** Starts a command in a folder; input is what it reads, or null. */
+    /** Starts a command in a directory. Input is a file, or null for /dev/null. */
     public static Child start(String name, Path folder, Path input,
             String... command) throws IOException {
         ProcessBuilder builder = new ProcessBuilder(command)
@@ -58,7 +59,7 @@ public final class Processes {
         return child;
     }
 
-    /** Those started and not yet forgotten. */
+    /** Returns the processes that are still tracked. */
     public static List<Child> all() {
         return ALL;
     }
@@ -87,7 +88,7 @@ public final class Processes {
         }
     }
 
-    /** One process. */
+    /** A child process and its output files. */
     public static final class Child {
         private final String name;
         private final Path folder;
@@ -107,13 +108,13 @@ public final class Processes {
             return process.pid();
         }
 
-        /** SIGKILL; returns once it is gone. */
+        /** Sends SIGKILL and waits for the process to exit. */
         public void kill() {
             process.destroyForcibly();
             forget();
         }
 
-        /** SIGTERM; returns its exit status once it is gone. */
+        /** Sends SIGTERM, waits for the process and returns its exit status. */
         public int stop() {
             process.destroy();
             int status = await(60);
@@ -121,18 +122,18 @@ public final class Processes {
             return status;
         }
 
-        /** A signal by its name, such as STOP or CONT. */
+        /** Sends the named signal, such as STOP or CONT. */
         public void signal(String signal) throws IOException, InterruptedException {
             new ProcessBuilder("kill", "-" + signal, Long.toString(pid()))
                 .inheritIO().start().waitFor();
         }
 
-        /** Its exit status, for which it has so many seconds. */
+        /** Returns the exit status. Fails if the process does not exit in time. */
         public int await(int seconds) {
             try {
                 if (!process.waitFor(seconds, TimeUnit.SECONDS)) {
-                    throw new AssertionError(this + " not ended in " + seconds
-                        + " s: " + String.join("\n", lastWords(20)));
+                    throw new AssertionError(this + " did not exit within " + seconds
+                        + " s: " + String.join("\n", lastMessages(20)));
                 }
             } catch (InterruptedException e) {
                 throw new AssertionError(e);
@@ -140,18 +141,20 @@ public final class Processes {
             return process.exitValue();
         }
 
-        /** Waits until it is gone, and shows it no more. */
+        /**
+         * Waits for the process to exit and omits it from later failure reports.
+         */
         public void forget() {
             await(60);
             ALL.remove(this);
         }
 
-        /** All that it wrote to standard output. */
+        /** Returns everything that the process wrote to standard output. */
         public byte[] output() throws IOException {
             return Files.readAllBytes(folder.resolve(name + ".out"));
         }
 
-        /** All that it wrote to standard error. */
+        /** Returns everything that the process wrote to standard error. */
         public String messages() {
             try {
                 return new String(Files.readAllBytes(folder.resolve(name + ".log")),
@@ -161,7 +164,7 @@ public final class Processes {
             }
         }
 
-        public List<String> lastWords(int n) {
+        public List<String> lastMessages(int n) {
             List<String> lines = new ArrayList<>(
                 Arrays.asList(messages().split("\n")));
             return lines.subList(Math.max(0, lines.size() - n), lines.size());

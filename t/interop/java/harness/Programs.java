@@ -8,15 +8,15 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** Our programs, run on a cluster: bk-add, hub-pub and others. */
+/** Runs our programs, such as bk-add and hub-pub, against a cluster. */
 public final class Programs {
-    /** How a program ended, and what it wrote. */
+    /** The exit status, standard output and standard error of a program. */
     public record Result(int status, byte[] output, String messages) {
         public String text() {
             return new String(output, StandardCharsets.UTF_8);
         }
 
-        /** Itself, if the program succeeded. */
+        /** Returns this result. Fails unless the exit status is 0. */
         public Result ok() {
             if (status != 0) {
                 throw new AssertionError("exit status " + status + ": " + messages);
@@ -28,12 +28,12 @@ public final class Programs {
     private Programs() {
     }
 
-    /** The path of a program of the build. */
+    /** Returns the path of a program in the build under test. */
     public static String path(String program) {
         return Path.of(System.getProperty("bin"), program).toString();
     }
 
-    /** Starts a program, its standard input a file, or null. */
+    /** Starts a program. Input is a file, or null for /dev/null. */
     public static Processes.Child start(String cluster, Path input,
             String program, String... args) throws IOException {
         List<String> command = new ArrayList<>(List.of("env",
@@ -43,7 +43,7 @@ public final class Programs {
             command.toArray(String[]::new));
     }
 
-    /** Starts a server, which tells in its folder once it serves. */
+    /** Starts a server that reports readiness to the file "ready" in folder. */
     public static Processes.Child serve(Path folder, String program,
             List<String> options) throws IOException {
         Files.deleteIfExists(folder.resolve("ready"));
@@ -55,13 +55,13 @@ public final class Programs {
             command.toArray(String[]::new));
     }
 
-    /** Whether the server in this folder serves. */
+    /** Returns whether the server in this directory has reported readiness. */
     public static boolean isServing(Path folder) throws IOException {
         Path ready = folder.resolve("ready");
         return Files.exists(ready) && Files.size(ready) > 0;
     }
 
-    /** Runs a program to its end, for which it has 60 s. */
+    /** Runs a program to completion. Fails if it runs for more than 60 s. */
     public static Result run(String cluster, byte[] input, String program,
             String... args) throws IOException {
         Path file = null;

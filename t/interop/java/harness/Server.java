@@ -3,7 +3,7 @@ package harness;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** A bookie or a hub, in a process of its own, on one port and folder for life. */
+/** A bookie or hub process. It keeps its port and directory across restarts. */
 public abstract class Server {
     protected final Cluster cluster;
     protected final Path folder;
@@ -15,18 +15,18 @@ public abstract class Server {
         this.folder = Processes.folder(kind);
     }
 
-    /** Starts the process; it need not be ready. */
+    /** Starts the process without waiting for it to become ready. */
     protected abstract Processes.Child launch() throws IOException;
 
-    /** True once it takes requests. */
+    /** Returns whether the server accepts requests. */
     protected abstract boolean isReady() throws Exception;
 
-    /** Starts it without waiting. */
+    /** Starts the server without waiting for it to become ready. */
     public void begin() throws IOException {
         process = launch();
     }
 
-    /** Waits until it takes requests. */
+    /** Waits until the server accepts requests. */
     public void await() {
         Wait.until(180, this + " is ready", () -> {
             if (!process.isAlive()) {
@@ -37,18 +37,18 @@ public abstract class Server {
         });
     }
 
-    /** Starts it and waits until it takes requests. */
+    /** Starts the server and waits until it accepts requests. */
     public void start() throws IOException {
         begin();
         await();
     }
 
-    /** SIGKILL. Its registration stays until its session expires. */
+    /** Sends SIGKILL. The server stays registered until its session expires. */
     public void kill() {
         process.kill();
     }
 
-    /** SIGTERM, and the exit status. */
+    /** Sends SIGTERM, waits for the server and returns its exit status. */
     public int stop() {
         return process.stop();
     }
@@ -69,7 +69,7 @@ public abstract class Server {
         return port;
     }
 
-    /** HOST:PORT; a bookie is registered under it. */
+    /** Returns HOST:PORT, which is also the ID under which a bookie registers. */
     public String id() {
         return "127.0.0.1:" + port;
     }

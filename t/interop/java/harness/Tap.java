@@ -18,12 +18,13 @@ import org.junit.runner.notification.Failure;
 import org.junit.runner.notification.RunListener;
 
 /**
- * Runs the JUnit tests of a package and tells about them in TAP. A method's
- * name is the claim: keepsWhatItWas becomes "keeps what it was". What failed
- * is followed by the reason and by what the processes of the test said.
+ * Runs the JUnit tests of a package and reports the results in TAP. A test's
+ * name is derived from its method name: readerSeesAllEntries becomes "reader
+ * sees all entries". A failure is followed by its stack trace and the last log
+ * lines of every tracked child process.
  *
- * <p>Arguments: the folder of classes, the package, and, to run less, names of
- * classes, each with or without #METHOD.
+ * <p>Arguments: the class directory, the package, and optionally the tests to
+ * run, each as CLASS or CLASS#METHOD.
  */
 public final class Tap extends RunListener {
     private final PrintStream out = System.out;
@@ -37,7 +38,7 @@ public final class Tap extends RunListener {
 
     public static void main(String[] args) throws Exception {
         Tap tap = new Tap();
-        // What libraries print must not be taken for a result.
+        // Keep the output of libraries out of the TAP stream.
         System.setOut(System.err);
         List<Request> requests = args.length > 2
             ? named(args) : all(Path.of(args[0]), args[1]);
@@ -49,7 +50,8 @@ public final class Tap extends RunListener {
         Processes.killAll();
         tap.out.println("1.." + tap.count);
         tap.out.flush();
-        // Threads of a client that a failed test left open do not hold us.
+        // Halt, because a client that a failed test left open would keep the JVM
+        // running.
         Runtime.getRuntime().halt(tap.anyFailed || tap.count == 0 ? 1 : 0);
     }
 
@@ -100,10 +102,11 @@ public final class Tap extends RunListener {
 
     @Override
     public void testFailure(Failure failure) {
-        // A class whose set-up fails has no testFinished.
+        // Report here, because JUnit does not call testFinished() when the setup of
+        // a class fails.
         failed = true;
         anyFailed = true;
-        out.println("not ok " + ++count + " - " + claim(failure.getDescription()));
+        out.println("not ok " + ++count + " - " + testName(failure.getDescription()));
         explain(failure.getException());
     }
 
@@ -116,26 +119,30 @@ public final class Tap extends RunListener {
     public void testIgnored(Description test) {
         failed = true;
         anyFailed = true;
-        out.println("not ok " + ++count + " - " + claim(test) + " (ignored)");
+        out.println("not ok " + ++count + " - " + testName(test) + " (ignored)");
     }
 
     @Override
     public void testFinished(Description test) {
         if (!failed) {
-            out.printf("ok %d - %s (%.1f s)%n", ++count, claim(test),
+            out.printf("ok %d - %s (%.1f s)%n", ++count, testName(test),
                 (System.nanoTime() - began) / 1e9);
         }
         out.flush();
     }
 
-    private static String claim(Description test) {
+    private static String testName(Description test) {
         String method = test.getMethodName();
         String type = test.getTestClass() == null
             ? test.getDisplayName() : test.getTestClass().getSimpleName();
-        return type + (method == null ? ""
-            : ": " + method.replaceAll("(?<=[a-z0-9])(?=[A-Z])"
-                + "|(?<=[A-Z])(?=[A-Z])|(?<=[a-z])(?=[0-9]+[A-Z])", " ")
-                .toLowerCase());
+        if (method == null) {
+            return type;
+        }
+        // JUnit appends the parameter value in brackets.
+        String[] parts = method.split("(?=\\[)", 2);
+        String words = parts[0].replaceAll("(?<=[a-z0-9])(?=[A-Z])"
+            + "|(?<=[A-Z])(?=[A-Z])|(?<=[a-z])(?=[0-9]+[A-Z])", " ").toLowerCase();
+        return type + ": " + words + (parts.length > 1 ? " " + parts[1] : "");
     }
 
     private void explain(Throwable reason) {
@@ -147,12 +154,12 @@ public final class Tap extends RunListener {
             .limit(40).forEach(line -> out.println("#   " + line));
         for (Processes.Child child : Processes.all()) {
             out.println("# --- " + child);
-            child.lastWords(15).forEach(line -> out.println("#   " + line));
+            child.lastMessages(15).forEach(line -> out.println("#   " + line));
         }
         out.flush();
     }
 
-    /** Methods of that name, with any parameters. */
+    /** Selects the test method with the given name, for all parameter values. */
     private static final class MethodFilter
             extends org.junit.runner.manipulation.Filter {
         private final String name;

@@ -2,12 +2,15 @@ package harness;
 
 import java.util.concurrent.Callable;
 
-/** Waiting for a condition, with a limit, and never for a time. */
+/** Polls for a condition, so that tests need no fixed delays. */
 public final class Wait {
     private Wait() {
     }
 
-    /** Returns once the condition holds; fails after so many seconds. */
+    /**
+     * Returns once the condition holds, and fails after the timeout. An
+     * exception from the condition counts as false.
+     */
     public static void until(int seconds, String what, Callable<Boolean> holds) {
         long end = System.nanoTime() + seconds * 1_000_000_000L;
         Exception last = null;
@@ -25,7 +28,8 @@ public final class Wait {
                 pause();
             }
         } while (System.nanoTime() < end);
-        throw new AssertionError("not in " + seconds + " s: " + what, last);
+        throw new AssertionError("timed out after " + seconds + " s waiting for: "
+            + what, last);
     }
 
     private static void pause() {

@@ -7,14 +7,14 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** The ZooKeeper server of this run, Debian's, started when first asked for. */
+/** The ZooKeeper server (Debian's package) that all tests of a run share. */
 public final class ZooKeeperServer {
     private static int port;
 
     private ZooKeeperServer() {
     }
 
-    /** HOST:PORT. */
+    /** Returns the server's HOST:PORT, and starts the server on first use. */
     public static synchronized String address() throws IOException {
         if (port == 0) {
             start();
@@ -47,12 +47,12 @@ public final class ZooKeeperServer {
                     + new String(server.output(), StandardCharsets.UTF_8)
                     + server.messages());
             }
-            return ask(wanted, "ruok").equals("imok");
+            return command(wanted, "ruok").equals("imok");
         });
         port = wanted;
     }
 
-    private static String ask(int port, String word) throws IOException {
+    private static String command(int port, String word) throws IOException {
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
             socket.setSoTimeout(5000);
             socket.getOutputStream().write(word.getBytes(StandardCharsets.US_ASCII));

@@ -20,8 +20,8 @@ import org.apache.hedwig.server.regions.HedwigHubClient;
 import org.apache.hedwig.util.Callback;
 
 /**
- * Apache's Hedwig client, in one of its two modes. What is asked of it has 60 s,
- * since it may wait for ever itself.
+ * Wraps Apache's Hedwig client in simple or multiplex mode. Every blocking call
+ * fails after 60 s, because the client itself can wait forever.
  */
 final class Client implements AutoCloseable {
     private final org.apache.hedwig.client.api.Client client;
@@ -35,7 +35,7 @@ final class Client implements AutoCloseable {
         this.client = client;
     }
 
-    /** The one that hubs use for other regions. */
+    /** Returns the kind of client that Apache's hubs use to reach other regions. */
     static Client ofRegion(String server, boolean multiplex) {
         return new Client(new HedwigHubClient(settings(server, multiplex)));
     }
@@ -65,8 +65,8 @@ final class Client implements AutoCloseable {
         return SubscriptionOptions.newBuilder().setCreateOrAttach(how);
     }
 
-    /** An answer on its way. */
-    private static final class Answer<T> implements Callback<T> {
+    /** Adapts a Hedwig callback to a future. */
+    private static final class Response<T> implements Callback<T> {
         private final CompletableFuture<T> future = new CompletableFuture<>();
 
         @Override
@@ -80,13 +80,13 @@ final class Client implements AutoCloseable {
         }
     }
 
-    private static <T> T await(CompletableFuture<T> answer) throws PubSubException {
+    private static <T> T await(CompletableFuture<T> response) throws PubSubException {
         try {
-            return answer.get(60, TimeUnit.SECONDS);
+            return response.get(60, TimeUnit.SECONDS);
         } catch (ExecutionException e) {
             throw (PubSubException) e.getCause();
         } catch (TimeoutException | InterruptedException e) {
-            throw new AssertionError("no answer in 60 s", e);
+            throw new AssertionError("no response within 60 s", e);
         }
     }
 
@@ -98,12 +98,12 @@ final class Client implements AutoCloseable {
         return client.getSubscriber();
     }
 
-    /** Publishes without waiting; the answer is the local id. */
+    /** Starts a publish. The future yields the message's local sequence ID. */
     CompletableFuture<Long> begin(ByteString topic, Message message) {
-        Answer<PublishResponse> answer = new Answer<>();
-        publisher().asyncPublishWithResponse(topic, message, answer, null);
-        return answer.future.thenApply(
-            response -> response.getPublishedMsgId().getLocalComponent());
+        Response<PublishResponse> response = new Response<>();
+        publisher().asyncPublishWithResponse(topic, message, response, null);
+        return response.future.thenApply(
+            published -> published.getPublishedMsgId().getLocalComponent());
     }
 
     long publish(ByteString topic, Message message) throws PubSubException {
@@ -115,8 +115,9 @@ final class Client implements AutoCloseable {
     }
 
     /**
-     * Publishes PREFIX and each number from first to last. The first one finds the
-     * hub; the client could send the others in any order before it has.
+     * Publishes prefix + N for each N from first to last. The first publish is
+     * synchronous, because the client can reorder messages until it has found
+     * the topic's owner.
      */
     void publish(String topic, String prefix, int first, int last)
             throws PubSubException {
@@ -128,9 +129,9 @@ final class Client implements AutoCloseable {
 
     void subscribe(ByteString topic, ByteString subscriber,
             SubscriptionOptions options) throws PubSubException {
-        Answer<Void> answer = new Answer<>();
-        subscriber().asyncSubscribe(topic, subscriber, options, answer, null);
-        await(answer.future);
+        Response<Void> response = new Response<>();
+        subscriber().asyncSubscribe(topic, subscriber, options, response, null);
+        await(response.future);
     }
 
     void subscribe(String topic, String subscriber, CreateOrAttach how)
@@ -138,7 +139,7 @@ final class Client implements AutoCloseable {
         subscribe(bytes(topic), bytes(subscriber), options(how).build());
     }
 
-    /** Subscribes, creating it if need be, and puts what comes into a new inbox. */
+    /** Creates or attaches to a subscription and delivers it to a new inbox. */
     Inbox receive(String topic, String subscriber) throws Exception {
         return receive(topic, subscriber, options(CreateOrAttach.CREATE_OR_ATTACH));
     }
@@ -160,16 +161,16 @@ final class Client implements AutoCloseable {
     }
 
     void close(String topic, String subscriber) throws PubSubException {
-        Answer<Void> answer = new Answer<>();
+        Response<Void> response = new Response<>();
         subscriber().asyncCloseSubscription(bytes(topic), bytes(subscriber),
-            answer, null);
-        await(answer.future);
+            response, null);
+        await(response.future);
     }
 
     void unsubscribe(String topic, String subscriber) throws PubSubException {
-        Answer<Void> answer = new Answer<>();
-        subscriber().asyncUnsubscribe(bytes(topic), bytes(subscriber), answer, null);
-        await(answer.future);
+        Response<Void> response = new Response<>();
+        subscriber().asyncUnsubscribe(bytes(topic), bytes(subscriber), response, null);
+        await(response.future);
     }
 
     @Override
@@ -177,7 +178,7 @@ final class Client implements AutoCloseable {
         client.close();
     }
 
-    /** Closes without waiting, since that takes a while. */
+    /** Closes the client in the background, because closing is slow. */
     void beginClose() {
         Thread closing = new Thread(this::close);
         closing.setDaemon(true);

@@ -24,10 +24,10 @@ import org.apache.hedwig.protocol.PubSubProtocol.SubscriptionPreferences;
 import org.junit.ClassRule;
 import org.junit.Test;
 
-/** What a subscription may ask for, and several who want the same one. */
+/** Tests subscription preferences and clients that compete for a subscription. */
 public class DeliveryTest extends HedwigTest {
     @ClassRule
-    public static final Cluster CLUSTER = Cluster.madeByUs().withOurs(3).withHubs(1);
+    public static final Cluster CLUSTER = Cluster.initializedByUs().withOurBookies(3).withHubs(1);
 
     private static final String MANUAL = "auto_send_consume_message_enabled=false";
 
@@ -36,7 +36,7 @@ public class DeliveryTest extends HedwigTest {
         return CLUSTER;
     }
 
-    private static SubscriptionOptions.Builder both() {
+    private static SubscriptionOptions.Builder createOrAttach() {
         return Client.options(CreateOrAttach.CREATE_OR_ATTACH);
     }
 
@@ -46,9 +46,9 @@ public class DeliveryTest extends HedwigTest {
     }
 
     @Test
-    public void withABoundTheNewestAreKept() throws Exception {
+    public void messageBoundKeepsOnlyTheNewestMessages() throws Exception {
         Client client = client();
-        SubscriptionOptions.Builder bounded = both().setMessageBound(3);
+        SubscriptionOptions.Builder bounded = createOrAttach().setMessageBound(3);
         client.receive(topic, "s", bounded);
         client.close(topic, "s");
         client.publish(topic, "m", 1, 10);
@@ -56,18 +56,18 @@ public class DeliveryTest extends HedwigTest {
     }
 
     @Test
-    public void aBoundOfNothingIsNone() throws Exception {
+    public void messageBoundOfZeroMeansUnlimited() throws Exception {
         Client client = client();
-        client.receive(topic, "s", both().setMessageBound(0));
+        client.receive(topic, "s", createOrAttach().setMessageBound(0));
         client.close(topic, "s");
         client.publish(topic, "m", 1, 10);
         assertEquals(series("m", 1, 10), client.receive(topic, "s").await(10));
     }
 
     @Test
-    public void aWindowHoldsBackWhatIsBeyondIt() throws Exception {
+    public void windowLimitsUnacknowledgedMessages() throws Exception {
         Client client = client(MANUAL);
-        Inbox inbox = client.receive(topic, "s", both().setMessageWindowSize(10));
+        Inbox inbox = client.receive(topic, "s", createOrAttach().setMessageWindowSize(10));
         Inbox witness = client().receive(topic, "free");
         client.publish(topic, "m", 1, 25);
         witness.await(25);
@@ -79,22 +79,22 @@ public class DeliveryTest extends HedwigTest {
     }
 
     @Test
-    public void aWindowBelowWhatTheClientTellsOfAtOnceDoesNotStall()
+    public void windowBelowTheConsumeBatchSizeDoesNotStall()
             throws Exception {
         Client client = client();
-        Inbox inbox = client.receive(topic, "s", both().setMessageWindowSize(4));
+        Inbox inbox = client.receive(topic, "s", createOrAttach().setMessageWindowSize(4));
         client.publish(topic, "m", 1, 20);
         assertEquals(series("m", 1, 20), inbox.await(20));
     }
 
-    /** Lets pass what has the body that an option of the subscription names. */
-    private static final class Wanted implements ClientMessageFilter {
+    /** Accepts messages whose body equals the value of a subscription option. */
+    private static final class OptionFilter implements ClientMessageFilter {
         private SubscriptionPreferences preferences;
 
         @Override
         public MessageFilterBase setSubscriptionPreferences(ByteString topic,
-                ByteString subscriber, SubscriptionPreferences told) {
-            preferences = told;
+                ByteString subscriber, SubscriptionPreferences received) {
+            preferences = received;
             return this;
         }
 
@@ -106,16 +106,16 @@ public class DeliveryTest extends HedwigTest {
     }
 
     @Test
-    public void optionsAreMergedAndStay() throws Exception {
+    public void subscriptionOptionsAreMergedAndKept() throws Exception {
         Client client = client();
-        client.receive(topic, "s", both().setOptions(map("a", "one")));
+        client.receive(topic, "s", createOrAttach().setOptions(map("a", "one")));
         client.close(topic, "s");
-        client.receive(topic, "s", both().setOptions(map("b", "two")));
+        client.receive(topic, "s", createOrAttach().setOptions(map("b", "two")));
         client.close(topic, "s");
         client.subscribe(topic, "s", CreateOrAttach.ATTACH);
         Inbox inbox = new Inbox();
         client.subscriber().startDeliveryWithFilter(Client.bytes(topic),
-            Client.bytes("s"), inbox, new Wanted());
+            Client.bytes("s"), inbox, new OptionFilter());
         for (String body : List.of("three", "two", "one")) {
             client.publish(topic, body);
         }
@@ -123,42 +123,42 @@ public class DeliveryTest extends HedwigTest {
     }
 
     @Test
-    public void anUnknownFilterIsRefusedAndLeavesNothing() throws Exception {
+    public void unknownFilterIsRejectedAndCreatesNoSubscription() throws Exception {
         Client client = client();
         assertRefused(StatusCode.INVALID_MESSAGE_FILTER, () -> client.receive(topic,
-            "s", both().setMessageFilter("no.such.Filter")));
+            "s", createOrAttach().setMessageFilter("no.such.Filter")));
         assertRefused(StatusCode.CLIENT_NOT_SUBSCRIBED,
             () -> client.subscribe(topic, "s", CreateOrAttach.ATTACH));
     }
 
     @Test
-    public void aServedSubscriptionIsGivenAwayByForceOnly() throws Exception {
+    public void attachedSubscriptionCanBeTakenOnlyByForce() throws Exception {
         List<SubscriptionEvent> events = new CopyOnWriteArrayList<>();
         Client first = client();
         first.subscriber().addSubscriptionListener(
             (name, subscriber, event) -> events.add(event));
-        first.receive(topic, "s", both().setEnableResubscribe(false));
+        first.receive(topic, "s", createOrAttach().setEnableResubscribe(false));
         Client second = client();
         assertRefused(StatusCode.TOPIC_BUSY, () -> second.receive(topic, "s"));
-        Inbox inbox = second.receive(topic, "s", both().setForceAttach(true));
+        Inbox inbox = second.receive(topic, "s", createOrAttach().setForceAttach(true));
         second.publish(topic, "x");
         assertEquals(List.of("x"), inbox.await(1));
-        Wait.until(60, "the first is told", () -> !events.isEmpty());
+        Wait.until(60, "the first client gets an event", () -> !events.isEmpty());
         assertEquals(List.of(SubscriptionEvent.SUBSCRIPTION_FORCED_CLOSED), events);
     }
 
     @Test
-    public void takenByForceItStaysThoughTheOtherWantsItBack() throws Exception {
+    public void displacedSubscriberCannotTakeTheSubscriptionBack() throws Exception {
         Client first = client("subscribe_reconnect_retry_wait_time=100");
         first.receive(topic, "s");
         Client second = client();
-        Inbox inbox = second.receive(topic, "s", both().setForceAttach(true));
+        Inbox inbox = second.receive(topic, "s", createOrAttach().setForceAttach(true));
         second.publish(topic, "m", 1, 200);
         assertEquals(series("m", 1, 200), inbox.await(200));
     }
 
     @Test
-    public void whoReadsNothingHoldsNobodyUp() throws Exception {
+    public void stalledSubscriberDoesNotBlockOthers() throws Exception {
         String body = "x".repeat(100_000);
         Inbox stalled = new Inbox().stall();
         Client slow = client();
@@ -173,7 +173,7 @@ public class DeliveryTest extends HedwigTest {
     }
 
     @Test
-    public void connectionsThatSayNothingAreNoFault() throws Exception {
+    public void connectionsClosedWithoutARequestAreNotLogged() throws Exception {
         Server hub = CLUSTER.hubs().get(0);
         String before = hub.process().messages();
         for (int i = 0; i < 200; i++) {

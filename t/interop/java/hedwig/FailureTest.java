@@ -16,24 +16,24 @@ import org.junit.BeforeClass;
 import org.junit.ClassRule;
 import org.junit.Test;
 
-/** Topics go from hub to hub while they are used; no subscription is lost. */
+/** Tests that no message or subscription is lost when topics change hubs. */
 public class FailureTest extends HedwigTest {
     @ClassRule
-    public static final Cluster CLUSTER = Cluster.madeByUs().withOurs(3).withHubs(3);
+    public static final Cluster CLUSTER = Cluster.initializedByUs().withOurBookies(3).withHubs(3);
 
     private static final int TOPICS = 8;
 
-    /** Clients that may have to be restarted in a test; most tests need none. */
-    private static final int MOST_RESTARTS = 2;
+    /** The number of client restarts that a test tolerates. Most runs need none. */
+    private static final int MAX_RESTARTS = 2;
 
-    private static Front front;
+    private static LoadBalancer balancer;
 
     private final List<Traffic> traffic = new ArrayList<>();
     private Receiver receiver;
 
     @BeforeClass
-    public static void openFront() throws Exception {
-        front = new Front(CLUSTER.hubs());
+    public static void startLoadBalancer() throws Exception {
+        balancer = new LoadBalancer(CLUSTER.hubs());
     }
 
     @Override
@@ -43,12 +43,13 @@ public class FailureTest extends HedwigTest {
 
     @Override
     protected String server() {
-        return front.address();
+        return balancer.address();
     }
 
     private void startTraffic() throws Exception {
-        // A request that it sends while the connection breaks is lost in the client
-        // until its own time-out; a hub may hold one for 10 s.
+        // The client loses a request that it sends while the connection breaks, and
+        // notices only when its timeout expires. The timeout must exceed the 10 s
+        // for which a hub may defer a request.
         Callable<Client> publishers = () -> client("server_ack_response_timeout=12000",
             "timeout_thread_run_interval=1000");
         receiver = new Receiver(
@@ -57,12 +58,12 @@ public class FailureTest extends HedwigTest {
             traffic.add(new Traffic(publishers, receiver, topic + "-" + i,
                 i % 2 == 0 ? CreateOrAttach.CREATE : CreateOrAttach.CREATE_OR_ATTACH));
         }
-        awaitNews();
+        awaitProgress();
     }
 
-    private void awaitNews() throws Exception {
+    private void awaitProgress() throws Exception {
         for (Traffic each : traffic) {
-            each.awaitNews();
+            each.awaitProgress();
         }
     }
 
@@ -72,7 +73,7 @@ public class FailureTest extends HedwigTest {
         }
         int restarts = receiver.restarts()
             + traffic.stream().mapToInt(Traffic::restarts).sum();
-        assertTrue(restarts + " clients were restarted", restarts <= MOST_RESTARTS);
+        assertTrue(restarts + " clients were restarted", restarts <= MAX_RESTARTS);
     }
 
     @Test
@@ -80,14 +81,14 @@ public class FailureTest extends HedwigTest {
         startTraffic();
         for (Server hub : CLUSTER.hubs()) {
             hub.kill();
-            awaitNews();
+            awaitProgress();
             hub.start();
         }
         endTraffic();
     }
 
     @Test
-    public void whoSubscribesAgainItselfIsToldThatItHasTo() throws Exception {
+    public void clientWithoutResubscribeReceivesTopicMoved() throws Exception {
         List<SubscriptionEvent> events = new CopyOnWriteArrayList<>();
         Client client = client();
         client.subscriber().addSubscriptionListener(
@@ -99,20 +100,20 @@ public class FailureTest extends HedwigTest {
             hub.kill();
             hub.start();
         }
-        Wait.until(60, "the client is told", () -> !events.isEmpty());
+        Wait.until(60, "the client gets an event", () -> !events.isEmpty());
         assertEquals(List.of(SubscriptionEvent.TOPIC_MOVED), events);
         Inbox inbox = client().receive(topic, "s");
         assertEquals(List.of("x"), inbox.await(1));
     }
 
     @Test
-    public void nothingIsLostWhenHubsComeAndGo() throws Exception {
+    public void nothingIsLostWhenHubsAreStoppedAndRestarted() throws Exception {
         startTraffic();
         for (Server hub : CLUSTER.hubs()) {
             assertEquals(0, hub.stop());
-            awaitNews();
+            awaitProgress();
             hub.start();
-            awaitNews();
+            awaitProgress();
         }
         endTraffic();
     }

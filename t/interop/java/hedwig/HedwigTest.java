@@ -19,7 +19,7 @@ import org.junit.runners.Parameterized;
 import org.junit.runners.Parameterized.Parameter;
 import org.junit.runners.Parameterized.Parameters;
 
-/** What is shown in both modes of the client. */
+/** Base class for Hedwig client tests, run in simple and multiplex mode. */
 @RunWith(Parameterized.class)
 public abstract class HedwigTest {
     private static final AtomicInteger TOPICS = new AtomicInteger();
@@ -30,7 +30,7 @@ public abstract class HedwigTest {
     @Parameter
     public String mode;
 
-    /** A topic that nobody used before. */
+    /** A topic name that is unique to this test. */
     protected final String topic = "topic" + TOPICS.incrementAndGet();
 
     private final List<Client> clients = new CopyOnWriteArrayList<>();
@@ -42,7 +42,7 @@ public abstract class HedwigTest {
 
     protected abstract Cluster cluster();
 
-    /** HOST:PORT that clients are to know: the first hub. */
+    /** Returns the HOST:PORT that clients connect to first. */
     protected String server() {
         return cluster().hubs().get(0).id();
     }
@@ -67,20 +67,23 @@ public abstract class HedwigTest {
     }
 
     /**
-     * Waits until the hub knows that so many messages are not consumed. A client
-     * that closes at once may not have sent what it consumed.
+     * Waits until the hub reports count unconsumed messages. A client that is
+     * closed immediately may not have sent its consume requests yet.
      */
     protected void awaitLag(String subscriber, int count) {
         Wait.until(60, "a lag of " + count, () -> cluster().run(null, "hub-sub",
             "-s", subscriber, "--lag", topic).ok().text().equals(count + "\n"));
     }
 
-    /** PREFIX and each number from first to last. */
+    /** Returns prefix + N for each N from first to last. */
     protected static List<String> series(String prefix, int first, int last) {
         return IntStream.rangeClosed(first, last).mapToObj(i -> prefix + i).toList();
     }
 
-    /** The client has that code itself, or tells that it was the hub's answer. */
+    /**
+     * Checks that the call fails with the status code, which the client reports
+     * either as the code of an exception or at the end of its message.
+     */
     protected static void assertRefused(StatusCode code, ThrowingRunnable call) {
         PubSubException reason = assertThrows(PubSubException.class, call);
         for (Throwable at = reason; at != null; at = at.getCause()) {
@@ -89,6 +92,6 @@ public abstract class HedwigTest {
                 return;
             }
         }
-        throw new AssertionError("not " + code, reason);
+        throw new AssertionError("expected status " + code, reason);
     }
 }

@@ -8,35 +8,35 @@ import org.apache.hedwig.client.api.MessageHandler;
 import org.apache.hedwig.protocol.PubSubProtocol.Message;
 import org.apache.hedwig.util.Callback;
 
-/** What a subscription got, in the order in which it came. */
+/** Collects the messages of a subscription in order of arrival. */
 final class Inbox implements MessageHandler {
     private final List<Message> messages = new ArrayList<>();
-    private final List<Runnable> undone = new ArrayList<>();
+    private final List<Runnable> unacknowledged = new ArrayList<>();
     private boolean isBusy;
-    private long lastCame = System.nanoTime();
+    private long lastArrival = System.nanoTime();
 
     @Override
     public synchronized void deliver(ByteString topic, ByteString subscriber,
             Message message, Callback<Void> done, Object context) {
         messages.add(message);
-        lastCame = System.nanoTime();
-        undone.add(() -> done.operationFinished(context, null));
+        lastArrival = System.nanoTime();
+        unacknowledged.add(() -> done.operationFinished(context, null));
         if (!isBusy) {
             finish();
         }
     }
 
-    /** From now on nothing is done with what comes, until finish(). */
+    /** Stops acknowledging messages until finish() is called. */
     synchronized Inbox stall() {
         isBusy = true;
         return this;
     }
 
-    /** Does all that waits, and what comes from now on. */
+    /** Acknowledges all pending messages and resumes acknowledging new ones. */
     synchronized void finish() {
         isBusy = false;
-        List<Runnable> now = List.copyOf(undone);
-        undone.clear();
+        List<Runnable> now = List.copyOf(unacknowledged);
+        unacknowledged.clear();
         now.forEach(Runnable::run);
     }
 
@@ -53,12 +53,12 @@ final class Inbox implements MessageHandler {
             .toList();
     }
 
-    /** When the last one came, or when it was made, by System.nanoTime(). */
-    synchronized long lastCame() {
-        return lastCame;
+    /** The System.nanoTime() of the last delivery, or of the inbox's creation. */
+    synchronized long lastArrival() {
+        return lastArrival;
     }
 
-    /** Waits for so many, and returns all that came. */
+    /** Waits for at least count messages and returns all bodies received. */
     List<String> await(int count) {
         Wait.until(60, count + " messages", () -> messages().size() >= count);
         return bodies();

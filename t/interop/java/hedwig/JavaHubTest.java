@@ -21,10 +21,10 @@ import org.junit.Rule;
 import org.junit.Test;
 import org.junit.rules.Timeout;
 
-/** Two of Apache's hubs: hub-pub and hub-sub with them, and a move to ours. */
+/** Tests hub-pub and hub-sub on two Apache hubs, and migration to hub-relay. */
 public class JavaHubTest {
     @ClassRule
-    public static final Cluster CLUSTER = Cluster.madeByUs().withOurs(3);
+    public static final Cluster CLUSTER = Cluster.initializedByUs().withOurBookies(3);
 
     @Rule
     public final Timeout limit = Timeout.seconds(150);
@@ -47,7 +47,7 @@ public class JavaHubTest {
     }
 
     @Test
-    public void whatIsPublishedAtOneIsReadAtTheOtherAndConsumed() throws Exception {
+    public void ourToolsPublishAndConsumeThroughEitherJavaHub() throws Exception {
         for (int i = 0; i < 6; i++) {
             String topic = "topic" + i;
             run(0, "", "hub-sub", "-s", "s", "-c", "0", topic);
@@ -86,9 +86,9 @@ public class JavaHubTest {
         return got;
     }
 
-    /** The steps of bk-operate(7), "From Hedwig". */
+    /** Follows the procedure for migrating from Hedwig in bk-operate(7). */
     @Test
-    public void whoMovesToOurHubsGetsEachMessageOnce() throws Exception {
+    public void migrationToOurHubsDeliversEachMessageOnce() throws Exception {
         Server theirs = CLUSTER.hubs().get(0);
         receive(theirs, CreateOrAttach.CREATE, 0);
         publish(theirs, "old", 1, 3);

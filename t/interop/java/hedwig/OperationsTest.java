@@ -21,10 +21,10 @@ import org.apache.hedwig.protocol.PubSubProtocol.SubscribeRequest.CreateOrAttach
 import org.junit.ClassRule;
 import org.junit.Test;
 
-/** Every operation, the client knowing one of two hubs. */
+/** Tests every Hedwig operation with a client that knows one of two hubs. */
 public class OperationsTest extends HedwigTest {
     @ClassRule
-    public static final Cluster CLUSTER = Cluster.madeByUs().withOurs(3).withHubs(2);
+    public static final Cluster CLUSTER = Cluster.initializedByUs().withOurBookies(3).withHubs(2);
 
     private static final String MANUAL = "auto_send_consume_message_enabled=false";
 
@@ -34,7 +34,7 @@ public class OperationsTest extends HedwigTest {
     }
 
     @Test
-    public void publishesOneByOneAndManyAtOnceWithIdsFromOneOn() throws Exception {
+    public void syncAndAsyncPublishesGetConsecutiveIdsFromOne() throws Exception {
         Client client = client();
         Inbox inbox = client.receive(topic, "s");
         for (long id = 1; id <= 3; id++) {
@@ -53,7 +53,7 @@ public class OperationsTest extends HedwigTest {
     }
 
     @Test
-    public void deliversBodyAndHeaderAsTheyWere() throws Exception {
+    public void bodyAndHeaderAreDeliveredUnchanged() throws Exception {
         Client client = client();
         Inbox inbox = client.receive(topic, "s");
         MessageHeader header = MessageHeader.newBuilder().setMessageType("text")
@@ -70,7 +70,7 @@ public class OperationsTest extends HedwigTest {
     }
 
     @Test
-    public void oneRedirectIsEnough() throws Exception {
+    public void clientReachesTheTopicOwnerWithOneRedirect() throws Exception {
         Client client = client("max_server_redirects=1");
         for (int i = 0; i < 16; i++) {
             Inbox inbox = client.receive(topic + "-" + i, "s");
@@ -80,7 +80,7 @@ public class OperationsTest extends HedwigTest {
     }
 
     @Test
-    public void newSubscriptionsBeginWithWhatComesAfterThem() throws Exception {
+    public void newSubscriptionSkipsEarlierMessages() throws Exception {
         Client client = client();
         client.publish(topic, "old", 1, 3);
         Inbox inbox = client.receive(topic, "s");
@@ -89,7 +89,7 @@ public class OperationsTest extends HedwigTest {
     }
 
     @Test
-    public void createAndAttachAreToldApart() throws Exception {
+    public void createNeedsANewSubscriptionAndAttachAnExistingOne() throws Exception {
         Client client = client();
         assertRefused(StatusCode.CLIENT_NOT_SUBSCRIBED,
             () -> client.subscribe(topic, "s", CreateOrAttach.ATTACH));
@@ -103,7 +103,7 @@ public class OperationsTest extends HedwigTest {
     }
 
     @Test
-    public void closedAndAttachedAtOnceItBeginsWithTheFirstUndone()
+    public void reattachingResumesAtTheFirstUnconsumedMessage()
             throws Exception {
         Client client = client(MANUAL);
         client.subscribe(topic, "s", CreateOrAttach.CREATE);
@@ -115,7 +115,7 @@ public class OperationsTest extends HedwigTest {
     }
 
     @Test
-    public void whatTheClientDidNotYetTellComesAgain() throws Exception {
+    public void messagesWithoutAConsumeRequestAreRedelivered() throws Exception {
         Client client = client();
         Inbox inbox = client.receive(topic, "s");
         client.publish(topic, "m", 1, 7);
@@ -126,7 +126,7 @@ public class OperationsTest extends HedwigTest {
     }
 
     @Test
-    public void consumedIsTheHighestOfWhatWasPublished() throws Exception {
+    public void consumeNeverMovesBackOrPastTheLastMessage() throws Exception {
         Client client = client(MANUAL);
         Inbox inbox = client.receive(topic, "s");
         client.publish(topic, "m", 1, 4);
@@ -144,7 +144,7 @@ public class OperationsTest extends HedwigTest {
     }
 
     @Test
-    public void unsubscribedByAnotherItCanBeMadeAnew() throws Exception {
+    public void anotherClientCanDeleteAndRecreateASubscription() throws Exception {
         Client client = client();
         client.subscribe(topic, "s", CreateOrAttach.CREATE);
         client.publish(topic, "old");
@@ -159,7 +159,7 @@ public class OperationsTest extends HedwigTest {
     }
 
     @Test
-    public void namesMayHoldAnyBytes() throws Exception {
+    public void topicAndSubscriberNamesMayContainAnyBytes() throws Exception {
         Client client = client();
         List<ByteString> names = new ArrayList<>();
         for (String name : List.of("/", "/a", "a/", "a//b", "a/hub", ".", "..",
@@ -182,7 +182,7 @@ public class OperationsTest extends HedwigTest {
     }
 
     @Test
-    public void namesOfHubsAreForHubs() throws Exception {
+    public void onlyHubClientsMayUseReservedSubscriberNames() throws Exception {
         Client client = client();
         assertThrows(InvalidSubscriberIdException.class,
             () -> client.subscriber().subscribe(Client.bytes(topic),

@@ -10,10 +10,10 @@ import org.apache.hedwig.protocol.PubSubProtocol.SubscribeRequest.CreateOrAttach
 import org.junit.ClassRule;
 import org.junit.Test;
 
-/** hub-pub and hub-sub with the client on the same topics. */
+/** Tests hub-pub and hub-sub together with the Java client on the same topics. */
 public class ProgramsTest extends HedwigTest {
     @ClassRule
-    public static final Cluster CLUSTER = Cluster.madeByUs().withOurs(3).withHubs(2);
+    public static final Cluster CLUSTER = Cluster.initializedByUs().withOurBookies(3).withHubs(2);
 
     @Override
     protected Cluster cluster() {
@@ -26,9 +26,8 @@ public class ProgramsTest extends HedwigTest {
             .ok().text();
     }
 
-
     @Test
-    public void eachGetsWhatTheOtherPublishes() throws Exception {
+    public void javaClientAndOurToolsExchangeMessages() throws Exception {
         Client client = client();
         Inbox inbox = client.receive(topic, "java");
         run("", "hub-sub", "-s", "shell", "-c", "0", topic);
@@ -43,7 +42,7 @@ public class ProgramsTest extends HedwigTest {
     }
 
     @Test
-    public void oneGoesOnWhereTheOtherEnded() throws Exception {
+    public void javaClientAndHubSubShareTheConsumePosition() throws Exception {
         Client client = client("auto_send_consume_message_enabled=false");
         Inbox inbox = client.receive(topic, "s");
         run("1\n2\n3\n4\n5\n6\n", "hub-pub", topic);

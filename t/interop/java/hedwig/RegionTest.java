@@ -23,14 +23,14 @@ import org.junit.Test;
 import org.junit.rules.Timeout;
 import org.junit.runners.MethodSorters;
 
-/** Two regions that publish to each other: west has our hub, east one of Apache's. */
+/** Tests replication between region west (hub-relay) and east (Apache's hub). */
 @FixMethodOrder(MethodSorters.NAME_ASCENDING)
 public class RegionTest {
     @ClassRule
-    public static final Cluster WEST = Cluster.madeByUs().withOurs(3);
+    public static final Cluster WEST = Cluster.initializedByUs().withOurBookies(3);
 
     @ClassRule
-    public static final Cluster EAST = Cluster.madeByUs().withOurs(3);
+    public static final Cluster EAST = Cluster.initializedByUs().withOurBookies(3);
 
     @Rule
     public final Timeout limit = Timeout.seconds(150);
@@ -73,8 +73,9 @@ public class RegionTest {
     }
 
     /**
-     * Subscribes in the west, and waits until the east has heard of it: what is
-     * published there before stays there.
+     * Subscribes in the west and publishes probe messages in the east until one
+     * arrives. Messages published before the east knows of the subscription are
+     * not replicated.
      */
     private static void subscribe(String topic) throws Exception {
         inWest("", "hub-sub", "-s", "s", "-c", "0", topic);
@@ -84,24 +85,24 @@ public class RegionTest {
         });
     }
 
-    /** What comes up to that message, without the first ones. */
+    /** Reads up to the message "last" and returns the output without the probes. */
     private static String receive(String topic, String last) throws Exception {
         StringBuilder got = new StringBuilder();
-        Wait.until(60, last + " comes", () -> got.append(inWest("", "hub-sub",
+        Wait.until(60, last + " is delivered", () -> got.append(inWest("", "hub-sub",
             "-s", "s", "-c", "1", "--ack=write", "-o", "%r %s\\n", topic))
             .toString().endsWith(" " + last + "\n"));
         return got.toString().replace("east first\n", "");
     }
 
     @Test
-    public void messagesOfApachesHubsComeToOurs() throws Exception {
+    public void ourRegionReceivesMessagesFromTheApacheRegion() throws Exception {
         subscribe("fromEast");
         inEast("1\n2\n3\n", "hub-pub", "fromEast");
         assertEquals("east 1\neast 2\neast 3\n", receive("fromEast", "3"));
     }
 
     @Test
-    public void whatOurHubMissesComesOnceWhenItIsBack() throws Exception {
+    public void restartedHubReceivesMissedMessagesExactlyOnce() throws Exception {
         subscribe("missed");
         inEast("1\n2\n3\n", "hub-pub", "missed");
         west.kill();
@@ -113,7 +114,7 @@ public class RegionTest {
     }
 
     @Test
-    public void messagesOfOursComeToApachesAndNoneComesBack() throws Exception {
+    public void apacheRegionReceivesOurMessagesWithoutEchoingThem() throws Exception {
         inEast("", "hub-sub", "-s", "s", "-c", "0", "fromWest");
         inWest("", "hub-sub", "-s", "s", "-c", "0", "fromWest");
         inWest("1\n2\n3\n", "hub-pub", "fromWest");
@@ -125,16 +126,16 @@ public class RegionTest {
         assertEquals("0\n", inWest("", "hub-sub", "-s", "s", "--lag", "fromWest"));
     }
 
-    /** The last one: there are no hubs of Apache's any more. */
+    /** This test removes Apache's hub, so its name must sort last. */
     @Test
-    public void whenOursTakeTheirPlaceTheyAreFollowed() throws Exception {
+    public void switchingTheRemoteRegionToOurHubKeepsReplicating() throws Exception {
         subscribe("replaced");
         Server theirs = EAST.hubs().get(0);
         theirs.kill();
         Hub ours = EAST.hub("--listen", theirs.id(), "--region", "east",
             "--peers-file", peers.toString(), "--peer", "west=tcp://" + west.id());
         ours.start();
-        Wait.until(60, "a message of ours comes", () -> {
+        Wait.until(60, "a message from the new hub is delivered", () -> {
             at(ours, EAST, "ours\n", "hub-pub", "replaced");
             return inWest("", "hub-sub", "-s", "s", "--peek", "replaced")
                 .contains("ours\n");

@@ -8,8 +8,9 @@ import org.apache.hedwig.exceptions.PubSubException;
 import org.apache.hedwig.protocol.PubSubProtocol.SubscribeRequest.CreateOrAttach;
 
 /**
- * Publishes 1, 2 and so on to a topic, each again until it is stored, as the
- * client itself never does; and a subscription to it.
+ * Publishes the numbers 1, 2, ... to a topic and checks that a subscriber
+ * receives them. It retries each publish until it succeeds, because Apache's
+ * client never retries.
  */
 final class Traffic {
     private final Callable<Client> publishers;
@@ -47,8 +48,9 @@ final class Traffic {
     }
 
     /**
-     * A client that has no answer may be writing to a connection that ended: it is
-     * restarted. A hub that does not answer the new one either has failed.
+     * Publishes once and returns whether that succeeded. A client that times out
+     * may be writing to a closed connection, so it is replaced. The test fails
+     * if the hub does not respond to the new client either.
      */
     private boolean isStored(String body) throws Exception {
         try {
@@ -60,8 +62,8 @@ final class Traffic {
         }
         restarts++;
         publisher = publishers.call();
-        Wait.until(Receiver.AT_ONCE, "a new client publishes " + body + " to " + topic,
-            () -> publish(body));
+        Wait.until(Receiver.RETRY_TIMEOUT,
+            "a new client publishes " + body + " to " + topic, () -> publish(body));
         return true;
     }
 
@@ -70,7 +72,7 @@ final class Traffic {
         return true;
     }
 
-    /** How often the publisher was restarted. */
+    /** Returns the number of times that the publisher was replaced. */
     int restarts() {
         return restarts;
     }
@@ -82,14 +84,16 @@ final class Traffic {
         return stored >= last;
     }
 
-    /** Waits until something that is published from now on has come. */
-    void awaitNews() throws Exception {
-        int news = stored + 2;
-        Wait.until(60, news + " is stored in " + topic, () -> hasStored(news));
-        receiver.await(topic, Integer.toString(news));
+    /** Waits until a message that is published after this call is delivered. */
+    void awaitProgress() throws Exception {
+        int next = stored + 2;
+        Wait.until(60, next + " is stored in " + topic, () -> hasStored(next));
+        receiver.await(topic, Integer.toString(next));
     }
 
-    /** Stops, and fails unless all came, and in order when it came first. */
+    /**
+     * Stops, and checks that all messages arrived in order, ignoring duplicates.
+     */
     void check() throws Exception {
         isStopped = true;
         thread.join();

@@ -5,9 +5,9 @@ import harness.Cluster;
 import harness.JavaBookie.Storage;
 import org.junit.rules.ExternalResource;
 
-/** Two bookies of ours, a Java bookie on each kind of storage. */
+/** A cluster of two bk-bookied and one Java bookie for each storage type. */
 public final class MixedCluster extends ExternalResource {
-    private final Cluster cluster = Cluster.madeByJava();
+    private final Cluster cluster = Cluster.initializedByJava();
 
     @Override
     protected void before() throws Exception {

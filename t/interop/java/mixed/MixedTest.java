@@ -7,7 +7,6 @@ import static org.junit.Assert.assertTrue;
 
 import harness.Bookie;
 import harness.Cluster;
-import harness.JavaBookie.Storage;
 import harness.LiveWriter;
 import harness.Processes;
 import harness.Programs;
@@ -27,18 +26,18 @@ import org.apache.bookkeeper.client.BookKeeper;
 import org.apache.bookkeeper.client.BookKeeper.DigestType;
 import org.apache.bookkeeper.client.LedgerEntry;
 import org.apache.bookkeeper.client.LedgerHandle;
-import org.apache.bookkeeper.conf.ClientConfiguration;
 import org.junit.After;
 import org.junit.Before;
 import org.junit.ClassRule;
 import org.junit.Rule;
 import org.junit.Test;
 import org.junit.rules.Timeout;
+import peer.Clients;
 
 /**
- * Two of our bookies and two of Apache's in one ensemble, writers and readers
- * of both kinds: what one leaves open, closed or half written, the other reads,
- * recovers and deletes, and nobody ever sees two different contents.
+ * Tests our clients and the Java client on ensembles that mix our bookies and
+ * Apache's. Each client must read, recover and delete ledgers that the other
+ * left open, closed or partly written, and both must read the same contents.
  */
 public class MixedTest {
     @ClassRule
@@ -54,16 +53,15 @@ public class MixedTest {
 
     @Before
     public void connect() throws Exception {
-        ClientConfiguration configuration = new ClientConfiguration();
-        configuration.setMetadataServiceUri(cluster().javaUri());
-        configuration.setAddEntryTimeout(5);
-        configuration.setReadEntryTimeout(5);
-        client = new BookKeeper(configuration);
+        client = Clients.connect(cluster(), "v3", settings -> {
+            settings.setAddEntryTimeout(5);
+            settings.setReadEntryTimeout(5);
+        });
     }
 
     @After
-    public void disconnect() throws Exception {
-        client.close();
+    public void disconnect() {
+        Clients.closeLater(client);
     }
 
     private static Cluster cluster() {
@@ -74,7 +72,7 @@ public class MixedTest {
         return client.createLedger(4, 3, 2, DigestType.CRC32C, PASSWORD);
     }
 
-    /** All four bookies, so that every write quorum is mixed. */
+    /** Creates a ledger on all four bookies, so every write quorum is mixed. */
     private static String createByUs() throws Exception {
         return cluster().run(null, "bk-ledger", "create", "-E", "4", "-W", "3",
             "-A", "2").ok().text().trim();
@@ -84,7 +82,7 @@ public class MixedTest {
         return cluster().run(null, "bk-read", Long.toString(id)).ok().output();
     }
 
-    /** What Java reads of a closed ledger, an entry a line. */
+    /** Reads a ledger with the Java client and returns one line per entry. */
     private byte[] readByJava(long id) throws Exception {
         ByteArrayOutputStream all = new ByteArrayOutputStream();
         try (LedgerHandle reader = client.openLedger(id, DigestType.CRC32C,
@@ -123,7 +121,7 @@ public class MixedTest {
     }
 
     @Test
-    public void javaWritesWeRead() throws Exception {
+    public void bkReadReadsALedgerWrittenByJava() throws Exception {
         LedgerHandle writer = create();
         for (int i = 0; i < 500; i++) {
             writer.addEntry(bytes(line(i)));
@@ -135,14 +133,14 @@ public class MixedTest {
     }
 
     @Test
-    public void weWriteJavaReads() throws Exception {
+    public void javaReadsALedgerWrittenByBkAdd() throws Exception {
         String id = createByUs();
         cluster().run(lines(500), "bk-add", id).ok();
         assertArrayEquals(lines(500), readByJava(Long.parseLong(id)));
     }
 
     @Test
-    public void weRecoverWhatJavaLeftOpen() throws Exception {
+    public void bkLedgerRecoversALedgerThatJavaLeftOpen() throws Exception {
         LedgerHandle writer = create();
         for (int i = 0; i < 100; i++) {
             writer.addEntry(bytes(line(i)));
@@ -155,11 +153,11 @@ public class MixedTest {
     }
 
     @Test
-    public void javaRecoversWhatWeLeftOpen() throws Exception {
+    public void javaRecoversALedgerThatBkAddLeftOpen() throws Exception {
         String id = createByUs();
         try (LiveWriter writer = new LiveWriter(cluster(), id)) {
             for (int i = 0; i < 100; i++) {
-                writer.give(line(i));
+                writer.send(line(i));
             }
             writer.awaitAcknowledged(100);
             writer.process().kill();
@@ -169,10 +167,10 @@ public class MixedTest {
     }
 
     @Test
-    public void javasRecoveryFencesOurWriter() throws Exception {
+    public void recoveryByJavaFencesBkAdd() throws Exception {
         String id = createByUs();
         try (LiveWriter writer = new LiveWriter(cluster(), id)) {
-            writer.give(line(0));
+            writer.send(line(0));
             writer.awaitAcknowledged(1);
             assertArrayEquals(lines(1), readByJava(Long.parseLong(id)));
             assertEquals(77, writer.process().await(60));
@@ -181,7 +179,7 @@ public class MixedTest {
     }
 
     @Test
-    public void eitherDeletesTheOthers() throws Exception {
+    public void eachClientDeletesALedgerCreatedByTheOther() throws Exception {
         long ours = Long.parseLong(createByUs());
         cluster().run(lines(10), "bk-add", Long.toString(ours)).ok();
         client.deleteLedger(ours);
@@ -196,9 +194,9 @@ public class MixedTest {
             () -> readByJava(javas.getId()));
     }
 
-    /** bk-add is killed at any time; Java and we recover at once. */
+    /** Kills bk-add at a random point, then recovers with both clients at once. */
     @Test
-    public void whatOursLeftHalfWrittenIsTheSameForAll() throws Exception {
+    public void concurrentRecoveriesAgreeAfterBkAddIsKilled() throws Exception {
         Path input = Processes.folder("input").resolve("lines");
         Files.write(input, lines(20000));
         for (int round = 0; round < 4; round++) {
@@ -211,13 +209,13 @@ public class MixedTest {
             writer.kill();
             long acknowledged = text(writer.output()).lines().count();
             recoverByBoth(Long.parseLong(id));
-            assertSameForAll(Long.parseLong(id), acknowledged, 20000);
+            assertReadersAgree(Long.parseLong(id), acknowledged, 20000);
         }
     }
 
-    /** A Java writer is cut off with thousands of adds under way. */
+    /** Fences a Java writer that has thousands of adds outstanding. */
     @Test
-    public void whatJavaLeftHalfWrittenIsTheSameForAll() throws Exception {
+    public void concurrentRecoveriesAgreeWhileJavaIsWriting() throws Exception {
         for (int round = 0; round < 4; round++) {
             LedgerHandle writer = create();
             AtomicLong acknowledged = new AtomicLong();
@@ -233,11 +231,11 @@ public class MixedTest {
                 () -> acknowledged.get() >= goal);
             long before = acknowledged.get();
             recoverByBoth(writer.getId());
-            assertSameForAll(writer.getId(), before, 5000);
+            assertReadersAgree(writer.getId(), before, 5000);
         }
     }
 
-    /** Two recoveries that begin together. */
+    /** Recovers a ledger with the Java client and bk-ledger concurrently. */
     private void recoverByBoth(long id) throws Exception {
         CompletableFuture<Void> java = CompletableFuture.runAsync(() -> {
             try {
@@ -252,18 +250,21 @@ public class MixedTest {
         ours.ok();
     }
 
-    /** All that was acknowledged, in order, nothing else but what came next. */
-    private void assertSameForAll(long id, long acknowledged, int given)
+    /**
+     * Checks that both clients read the same prefix of the input and that it
+     * includes every acknowledged entry.
+     */
+    private void assertReadersAgree(long id, long acknowledged, int given)
             throws Exception {
         byte[] seen = readByJava(id);
-        assertArrayEquals("we read what Java reads", seen, readByUs(id));
+        assertArrayEquals("bk-read and Java read the same entries", seen, readByUs(id));
         long n = text(seen).lines().count();
         assertTrue(n + " entries, " + acknowledged + " acknowledged",
             n >= acknowledged && n <= given);
-        assertArrayEquals("it is what was written", lines((int) n), seen);
+        assertArrayEquals("the entries are a prefix of the input", lines((int) n), seen);
     }
 
-    /** An ensemble change by each kind of writer, away from each kind. */
+    /** Both clients keep writing while a bookie of each kind is killed. */
     @Test
     public void aKilledBookieOfEitherKindIsReplaced() throws Exception {
         for (Bookie victim : List.of(cluster().bookies().get(0),
@@ -275,13 +276,13 @@ public class MixedTest {
             try (LiveWriter ours = new LiveWriter(cluster(), id)) {
                 for (int i = 0; i < 50; i++) {
                     writer.addEntry(bytes(line(i)));
-                    ours.give(line(i));
+                    ours.send(line(i));
                 }
                 ours.awaitAcknowledged(50);
                 victim.kill();
                 for (int i = 50; i < 100; i++) {
                     writer.addEntry(bytes(line(i)));
-                    ours.give(line(i));
+                    ours.send(line(i));
                 }
                 ours.awaitAcknowledged(100);
                 assertEquals(ours.process().messages(), 0, ours.process().stop());
@@ -289,7 +290,7 @@ public class MixedTest {
             writer.close();
             assertArrayEquals(lines(100), readByUs(writer.getId()));
             assertArrayEquals(lines(100), readByJava(Long.parseLong(id)));
-            cluster().awaitGone(victim.id());
+            cluster().unregister(victim.id());
             victim.start();
         }
     }

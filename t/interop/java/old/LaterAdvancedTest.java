@@ -9,12 +9,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.bookkeeper.client.LedgerHandle;
 import org.junit.Test;
 
-/** Writers that number entries themselves, which 4.3.2 does not have. */
+/** Tests writers that choose their own entry IDs, which 4.3.2 does not support. */
 public class LaterAdvancedTest extends OldTest {
     private static final int COUNT = 50;
 
     @Test
-    public void entriesInAnyOrder() throws Exception {
+    public void entriesCanBeAddedInReverseOrder() throws Exception {
         LedgerHandle writer = client.createLedgerAdv(3, 3, 2, DIGEST, PASSWORD);
         CountDownLatch left = new CountDownLatch(COUNT);
         AtomicInteger failed = new AtomicInteger();

@@ -16,7 +16,7 @@ import org.apache.bookkeeper.client.api.WriteHandle;
 import org.junit.Test;
 import org.junit.runners.Parameterized.Parameters;
 
-/** What came between 4.3.2 and 4.8.2, in protocol v3 only. */
+/** Tests the protocol v3 features that were added between 4.3.2 and 4.8.2. */
 public class LaterV3Test extends OldTest {
     @Parameters(name = "{0}")
     public static List<String> protocols() {
@@ -28,7 +28,7 @@ public class LaterV3Test extends OldTest {
         return 50;
     }
 
-    /** The poll would wait far longer than the test: it is woken. */
+    /** The poll timeout exceeds the test timeout, so only a wake-up can pass. */
     @Test
     public void explicitLacIsReadAndWakesALongPoll() throws Exception {
         LedgerHandle writer = create(3, 3, 2);
@@ -79,7 +79,7 @@ public class LaterV3Test extends OldTest {
     }
 
     @Test
-    public void spaceOfEveryBookie() throws Exception {
+    public void everyBookieReportsItsDiskSpace() throws Exception {
         assertEquals(5, client.getBookieInfo().size());
     }
 }

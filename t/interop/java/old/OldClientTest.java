@@ -13,10 +13,10 @@ import org.apache.bookkeeper.client.BookKeeper.DigestType;
 import org.apache.bookkeeper.client.LedgerHandle;
 import org.junit.Test;
 
-/** The life of a ledger. */
+/** Tests the ledger life cycle with an old Java client. */
 public class OldClientTest extends OldTest {
     @Test
-    public void whatWasAddedIsRead() throws Exception {
+    public void entriesAreReadWithEveryDigestAndPassword() throws Exception {
         for (DigestType digest : DigestType.values()) {
             for (byte[] password : new byte[][] {new byte[0], PASSWORD}) {
                 LedgerHandle writer = client.createLedger(3, 2, 2, digest, password);
@@ -54,7 +54,7 @@ public class OldClientTest extends OldTest {
     }
 
     @Test
-    public void entriesOfManySizes() throws Exception {
+    public void entriesFromEmptyToMaximumSizeAreReadUnchanged() throws Exception {
         int[] sizes = {0, 1, 4096, 65537, 1 << 20, frame() - 80 - 32 - 8};
         LedgerHandle writer = create(3, 3, 3);
         for (int size : sizes) {
@@ -68,7 +68,7 @@ public class OldClientTest extends OldTest {
         }
     }
 
-    /** Thousands of adds, one bookie of the ensemble killed on the way. */
+    /** Kills a bookie in the course of several thousand adds. */
     @Test
     public void killedBookieIsReplaced() throws Exception {
         LedgerHandle writer = create(4, 3, 3);
@@ -78,7 +78,7 @@ public class OldClientTest extends OldTest {
         victim.kill();
         adds.await(adds.acknowledged() + 2000);
         int count = (int) adds.stop();
-        assertEquals(0, adds.refusal());
+        assertEquals(0, adds.firstError());
         writer.close();
         LedgerHandle reader = client.openLedger(writer.getId(), DIGEST, PASSWORD);
         assertEquals(count - 1, reader.getLastAddConfirmed());
@@ -86,7 +86,7 @@ public class OldClientTest extends OldTest {
         victim.start();
     }
 
-    /** The longest frame that the client reads. */
+    /** Returns the size of the largest frame that this client version accepts. */
     private static int frame() {
         return protocols().contains("v2") ? 5 * 1024 * 1024 : 2 * 1024 * 1024;
     }

@@ -25,14 +25,14 @@ import org.junit.runners.Parameterized.Parameter;
 import org.junit.runners.Parameterized.Parameters;
 
 /**
- * What is shown with a client of an earlier version on our bookies, in the
- * protocols that it has. This and the tests that are not named Later are
- * compiled with 4.3.2 too, and use what that had.
+ * Base class for tests of old Java clients on our bookies, run once for each
+ * protocol that the client supports. This class and all tests whose names do not
+ * start with "Later" must also compile against 4.3.2.
  */
 @RunWith(Parameterized.class)
 public abstract class OldTest {
     @ClassRule
-    public static final Cluster CLUSTER = Cluster.madeByUs().withOurs(5);
+    public static final Cluster CLUSTER = Cluster.initializedByUs().withOurBookies(5);
 
     protected static final DigestType DIGEST = DigestType.CRC32;
     protected static final byte[] PASSWORD = "secret".getBytes(StandardCharsets.UTF_8);
@@ -52,7 +52,7 @@ public abstract class OldTest {
             ClientConfiguration.class.getMethod("getUseV2WireProtocol");
             protocols.add("v2");
         } catch (NoSuchMethodException e) {
-            // 4.3.2 has one only.
+            // Version 4.3.2 supports only protocol v3.
         }
         return protocols;
     }
@@ -78,7 +78,7 @@ public abstract class OldTest {
             try {
                 client.close();
             } catch (Exception e) {
-                // The test has said what it had to.
+                // The test is over, so the error does not affect its result.
             }
         });
         closing.setDaemon(true);

@@ -8,15 +8,16 @@ import java.util.function.Consumer;
 import org.apache.bookkeeper.client.BookKeeper;
 import org.apache.bookkeeper.conf.ClientConfiguration;
 
-/** Java clients of a cluster. */
+/** Creates and closes Java BookKeeper clients. */
 public final class Clients {
-    // With a group of its own, a client takes 2 s to close.
+    // Clients share one event loop group, because a client with its own group takes
+    // 2 s to close.
     private static final EventLoopGroup LOOPS = new NioEventLoopGroup(2);
 
     private Clients() {
     }
 
-    /** Settings for a protocol, "v2" or "v3", and otherwise as they come. */
+    /** Returns the default client settings for protocol "v2" or "v3". */
     public static ClientConfiguration settings(Cluster cluster, String protocol)
             throws IOException {
         ClientConfiguration settings = new ClientConfiguration();
@@ -30,7 +31,7 @@ public final class Clients {
         return connect(cluster, protocol, settings -> { });
     }
 
-    /** A client with settings changed before it starts. */
+    /** Connects a client after applying change to the default settings. */
     public static BookKeeper connect(Cluster cluster, String protocol,
             Consumer<ClientConfiguration> change) throws Exception {
         ClientConfiguration settings = settings(cluster, protocol);
@@ -38,13 +39,13 @@ public final class Clients {
         return BookKeeper.forConfig(settings).eventLoopGroup(LOOPS).build();
     }
 
-    /** Closes a client that is not needed any more, which may take seconds. */
+    /** Closes a client in the background, because closing can take seconds. */
     public static void closeLater(BookKeeper client) {
         Thread closing = new Thread(() -> {
             try {
                 client.close();
             } catch (Exception e) {
-                // The test has said what it had to.
+                // The test is over, so the error does not affect its result.
             }
         });
         closing.setDaemon(true);

@@ -10,7 +10,7 @@ import java.util.Random;
 import org.apache.bookkeeper.client.LedgerEntry;
 import org.apache.bookkeeper.client.LedgerHandle;
 
-/** Entries whose bytes follow from their number, and a ledger full of them. */
+/** Generates deterministic entries, adds them to ledgers and verifies them. */
 public final class Entries {
     private Entries() {
     }
@@ -19,12 +19,12 @@ public final class Entries {
         return text.getBytes(StandardCharsets.UTF_8);
     }
 
-    /** A short text, of another length for each of a few numbers. */
+    /** Returns a short payload whose text and length depend on the entry ID. */
     public static byte[] entry(long number) {
         return bytes("entry " + number + " " + "x".repeat((int) (number % 7)));
     }
 
-    /** So many bytes that look like chance, the same each time. */
+    /** Returns size pseudo-random bytes, which depend only on size. */
     public static byte[] ofSize(int size) {
         byte[] body = new byte[size];
         new Random(size).nextBytes(body);
@@ -39,7 +39,7 @@ public final class Entries {
         }
     }
 
-    /** Fails unless the ledger holds just these, from first to last. */
+    /** Fails unless entries first to last have the payloads of entry(). */
     public static void check(LedgerHandle reader, long first, long last)
             throws Exception {
         check(reader.readEntries(first, last), first, last);
@@ -52,6 +52,6 @@ public final class Entries {
             assertEquals(i, entry.getEntryId());
             assertArrayEquals(entry(i), entry.getEntry());
         }
-        assertFalse("more than was asked for", entries.hasMoreElements());
+        assertFalse("more entries were returned than requested", entries.hasMoreElements());
     }
 }

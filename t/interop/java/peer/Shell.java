@@ -21,11 +21,11 @@ import org.apache.logging.log4j.core.config.LoggerConfig;
 import org.apache.logging.log4j.core.config.Property;
 
 /**
- * Apache's shell, run in this process. Most of its results go to its log, the
- * rest to standard output; both are collected.
+ * Runs Apache's bookie shell in this JVM. The shell writes most results to its
+ * log and the rest to standard output, so both are captured.
  */
 public final class Shell {
-    private static final String[] TALKING = {
+    private static final String[] LOGGERS = {
         "org.apache.bookkeeper.bookie.BookieShell",
         "org.apache.bookkeeper.tools.cli"};
 
@@ -35,7 +35,7 @@ public final class Shell {
         this.cluster = cluster;
     }
 
-    /** What a command tells; fails if the command does. */
+    /** Runs a shell command and returns its output. Fails if the command fails. */
     public synchronized String run(String... command) throws Exception {
         ServerConfiguration settings = new ServerConfiguration();
         settings.setMetadataServiceUri(cluster.javaUri());
@@ -44,9 +44,9 @@ public final class Shell {
         settings.setLedgerDirNames(new String[] {folder.toString()});
         CompositeConfiguration all = new CompositeConfiguration();
         all.addConfiguration(settings);
-        ByteArrayOutputStream told = new ByteArrayOutputStream();
+        ByteArrayOutputStream output = new ByteArrayOutputStream();
         PrintStream out = System.out;
-        PrintStream collected = new PrintStream(told, true, StandardCharsets.UTF_8);
+        PrintStream collected = new PrintStream(output, true, StandardCharsets.UTF_8);
         Collector collector = new Collector(collected);
         listen(collector, true);
         System.setOut(collected);
@@ -61,7 +61,7 @@ public final class Shell {
             System.setOut(out);
             listen(collector, false);
         }
-        String text = told.toString(StandardCharsets.UTF_8);
+        String text = output.toString(StandardCharsets.UTF_8);
         if (status != 0) {
             throw new AssertionError(String.join(" ", command) + ": status "
                 + status + "\n" + text);
@@ -72,7 +72,7 @@ public final class Shell {
     private static void listen(Collector collector, boolean on) {
         LoggerContext context = (LoggerContext) LogManager.getContext(false);
         Configuration configuration = context.getConfiguration();
-        for (String name : TALKING) {
+        for (String name : LOGGERS) {
             configuration.removeLogger(name);
             if (on) {
                 LoggerConfig logger = new LoggerConfig(name, Level.INFO, false);
@@ -83,7 +83,7 @@ public final class Shell {
         context.updateLoggers();
     }
 
-    /** Takes what is logged as lines. */
+    /** A log appender that prints each message as a line. */
     private static final class Collector extends AbstractAppender {
         private final PrintStream out;
 

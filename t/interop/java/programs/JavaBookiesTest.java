@@ -31,7 +31,7 @@ import org.junit.runners.Parameterized.BeforeParam;
 import org.junit.runners.Parameterized.Parameter;
 import org.junit.runners.Parameterized.Parameters;
 
-/** Our programs on Java bookies, once on each kind of storage that they have. */
+/** Tests our client programs on Java bookies, once for each storage type. */
 @RunWith(Parameterized.class)
 public class JavaBookiesTest {
     private static Cluster cluster;
@@ -49,7 +49,7 @@ public class JavaBookiesTest {
 
     @BeforeParam
     public static void startCluster(Storage storage) throws Exception {
-        cluster = Cluster.madeByJava();
+        cluster = Cluster.initializedByJava();
         cluster.begin();
         for (int i = 0; i < 3; i++) {
             cluster.java(storage).begin();
@@ -72,7 +72,7 @@ public class JavaBookiesTest {
     }
 
     @Test
-    public void aNameGrowsLedgerByLedger() throws Exception {
+    public void eachWriterAppendsALedgerToANamedLog() throws Exception {
         cluster.run(numbers(0, 1000), "bk-add", "numbers").ok();
         cluster.run(numbers(1000, 2000), "bk-add", "numbers").ok();
         assertArrayEquals(numbers(0, 2000), read("numbers"));
@@ -84,7 +84,7 @@ public class JavaBookiesTest {
     }
 
     @Test
-    public void everyDigestAndAPassword() throws Exception {
+    public void everyDigestWorksAndAWrongPasswordIsRejected() throws Exception {
         Path password = Processes.folder("password").resolve("file");
         Path wrong = password.resolveSibling("wrong");
         Files.writeString(password, "secret");
@@ -105,7 +105,7 @@ public class JavaBookiesTest {
     }
 
     @Test
-    public void anyBytesOfAnySize() throws Exception {
+    public void largeAndBinaryEntriesAreReadUnchanged() throws Exception {
         byte[] bytes = new byte[3 << 20];
         new java.util.Random(1).nextBytes(bytes);
         cluster.run(bytes, "bk-add", "--raw=1M", "bytes").ok();
@@ -117,7 +117,7 @@ public class JavaBookiesTest {
     }
 
     @Test
-    public void aBookieKilledMeanwhileLosesNothing() throws Exception {
+    public void noEntryIsLostWhenABookieIsKilledDuringWrites() throws Exception {
         byte[] lines = numbers(0, 50000);
         Path input = Processes.folder("input").resolve("lines");
         Files.write(input, lines);
@@ -129,7 +129,7 @@ public class JavaBookiesTest {
         victim.kill();
         assertEquals(writer.messages(), 0, writer.await(90));
         assertArrayEquals(lines, read("killed"));
-        cluster.awaitGone(victim.id());
+        cluster.unregister(victim.id());
         victim.start();
     }
 
@@ -166,7 +166,7 @@ public class JavaBookiesTest {
         Path data = bookie.folder().resolve("data");
         Path unused = bookie.folder().resolve("unused");
         bookie.stop();
-        cluster.awaitGone(bookie.id());
+        cluster.awaitUnregistered(bookie.id());
         try {
             Map<Path, String> before = listing(bookie.folder());
             assertRefused(bookie, journal, data);
@@ -180,9 +180,9 @@ public class JavaBookiesTest {
     }
 
     @Test
-    public void aDeadWritersLedgerIsRecovered() throws Exception {
+    public void ledgerOfAKilledWriterIsRecovered() throws Exception {
         LiveWriter writer = new LiveWriter(cluster, "dead");
-        writer.give("one", "two", "three");
+        writer.send("one", "two", "three");
         writer.awaitAcknowledged(3);
         writer.process().kill();
         cluster.run(null, "bk-ledger", "close", "dead").ok();
@@ -195,16 +195,16 @@ public class JavaBookiesTest {
     }
 
     @Test
-    public void aFollowerSeesWhatIsAddedAndTheEnd() throws Exception {
+    public void followerReadsNewEntriesAndExitsWhenTheLedgerCloses() throws Exception {
         try (LiveWriter writer = new LiveWriter(cluster, "followed")) {
-            writer.give("one");
+            writer.send("one");
             writer.awaitAcknowledged(1);
             Processes.Child reader = Programs.start(cluster.uri(), null,
                 "bk-read", "-f", "followed");
-            Wait.until(60, "the first line is followed",
+            Wait.until(60, "the first line is printed",
                 () -> new String(reader.output()).equals("one\n"));
-            writer.give("two");
-            Wait.until(60, "the second line is followed",
+            writer.send("two");
+            Wait.until(60, "the second line is printed",
                 () -> new String(reader.output()).equals("one\ntwo\n"));
             assertEquals(0, writer.process().stop());
             assertEquals(0, reader.await(60));
@@ -212,11 +212,11 @@ public class JavaBookiesTest {
     }
 
     @Test
-    public void aTakeOverFencesTheWriter() throws Exception {
+    public void takeoverFencesThePreviousWriter() throws Exception {
         try (LiveWriter writer = new LiveWriter(cluster, "taken")) {
-            writer.give("one");
+            writer.send("one");
             writer.awaitAcknowledged(1);
-            assertEquals("the name is held", 75, cluster.run(numbers(0, 1),
+            assertEquals("a second writer is refused", 75, cluster.run(numbers(0, 1),
                 "bk-add", "taken").status());
             cluster.run("two\n".getBytes(StandardCharsets.UTF_8), "bk-add",
                 "--fence", "taken").ok();
@@ -227,7 +227,7 @@ public class JavaBookiesTest {
     }
 
     @Test
-    public void deletedIsGone() throws Exception {
+    public void deletedLogIsNeitherReadableNorListed() throws Exception {
         cluster.run(numbers(0, 10), "bk-add", "doomed").ok();
         cluster.run(null, "bk-ledger", "delete", "-y", "doomed").ok();
         assertEquals(66, cluster.run(null, "bk-read", "doomed").status());
@@ -236,7 +236,7 @@ public class JavaBookiesTest {
     }
 
     @Test
-    public void bookiesShowUpWithTheirSpace() throws Exception {
+    public void javaBookiesAreListedAsUpAndWritable() throws Exception {
         String list = cluster.run(null, "bk-ledger", "bookies").ok().text();
         for (Bookie bookie : cluster.bookies()) {
             assertTrue(list, list.lines().anyMatch(line ->

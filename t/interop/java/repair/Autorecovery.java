@@ -6,12 +6,12 @@ import harness.JavaBookie;
 import harness.Processes;
 import java.io.IOException;
 
-/** Apache's auditor and worker, in a process of their own. */
+/** Runs Apache's auditor and replication worker in a separate process. */
 final class Autorecovery {
     private Autorecovery() {
     }
 
-    /** Started for a Java bookie, as its machine would. It acts at once. */
+    /** Starts autorecovery with the configuration file of a Java bookie. */
     static Processes.Child start(Cluster cluster, JavaBookie bookie)
             throws IOException {
         return Java.start("autorecovery", Processes.folder("autorecovery"), 192,
@@ -19,7 +19,7 @@ final class Autorecovery {
             bookie.settings().toString());
     }
 
-    /** Lines for the settings of a bookie. */
+    /** Bookie settings that make autorecovery act without long delays. */
     static String[] settings() {
         return new String[] {
             "lostBookieRecoveryDelay=0",

@@ -19,13 +19,12 @@ import org.apache.bookkeeper.client.BookKeeper.DigestType;
 import org.apache.bookkeeper.client.LedgerHandle;
 import org.apache.zookeeper.KeeperException;
 import org.junit.After;
-import org.junit.Before;
 import org.junit.Rule;
 import org.junit.Test;
 import org.junit.rules.Timeout;
 import peer.Clients;
 
-/** What a bookie held is copied again when it is lost, by Apache or by us. */
+/** Apache's autorecovery and bk-ledger both restore a lost bookie's replicas. */
 public class RepairTest {
     private static final int ENTRIES = 200;
     private static final byte[] PASSWORD = new byte[0];
@@ -33,20 +32,19 @@ public class RepairTest {
     @Rule
     public final Timeout limit = Timeout.seconds(150);
 
-    private final Cluster cluster = Cluster.madeByJava();
+    private final Cluster cluster = Cluster.initializedByJava();
     private final List<Long> ledgers = new ArrayList<>();
     private BookKeeper client;
     private JavaBookie survivor;
     private Processes.Child autorecovery;
 
-    /** Two of ours, two of Apache's: ensembles of three leave one spare. */
-    @Before
-    public void start() throws Exception {
+    /** Starts two bookies of each kind, so an ensemble of three leaves a spare. */
+    private void start(Storage survivorStorage) throws Exception {
         cluster.begin();
         cluster.ours().begin();
         cluster.ours().begin();
         cluster.java(Storage.SORTED).begin();
-        survivor = cluster.java(Storage.DB, Autorecovery.settings());
+        survivor = cluster.java(survivorStorage, Autorecovery.settings());
         survivor.begin();
         cluster.bookies().forEach(Bookie::await);
         client = Clients.connect(cluster, "v3");
@@ -62,36 +60,44 @@ public class RepairTest {
     }
 
     @Test
-    public void apacheRepairsWhatOursHeld() throws Exception {
+    public void autorecoveryReplacesOurLostBookie() throws Exception {
+        start(Storage.DB);
         write();
         lose(cluster.bookies().get(0));
         autorecovery = Autorecovery.start(cluster, survivor);
-        awaitWhole(cluster.bookies().get(0));
+        awaitRepaired(cluster.bookies().get(0));
     }
 
     @Test
-    public void weRepairWhatApachesHeld() throws Exception {
+    public void bkLedgerReplacesALostJavaBookie() throws Exception {
+        // This is the only bk-ledger case with DbLedgerStorage, because that
+        // storage makes the repair take about 15 s instead of 1 s.
+        start(Storage.DB);
         write();
         lose(cluster.bookies().get(2));
         cluster.run(null, "bk-ledger", "replicate", "--grace", "1s").ok();
-        awaitWhole(cluster.bookies().get(2));
+        awaitRepaired(cluster.bookies().get(2));
     }
 
-    /** With the same marks, locks and election, at the same time. */
+    /**
+     * Both share the under-replication marks, the locks and the auditor
+     * election.
+     */
     @Test
-    public void bothRepairTogether() throws Exception {
+    public void autorecoveryAndBkLedgerRepairConcurrently() throws Exception {
+        start(Storage.SORTED);
         write();
         autorecovery = Autorecovery.start(cluster, survivor);
         Processes.Child ours = Programs.start(cluster.uri(), null, "bk-ledger",
             "replicate", "--follow", "--grace", "1s");
         lose(cluster.bookies().get(0));
-        awaitWhole(cluster.bookies().get(0));
-        assertTrue(autorecovery + " goes on", autorecovery.isAlive());
-        assertTrue(ours + " goes on: " + ours.messages(), ours.isAlive());
+        awaitRepaired(cluster.bookies().get(0));
+        assertTrue(autorecovery + " is still running", autorecovery.isAlive());
+        assertTrue(ours + " is still running: " + ours.messages(), ours.isAlive());
         ours.stop();
     }
 
-    /** Ledgers by both kinds of writers, the last of each left open. */
+    /** Writes four ledgers with each client and leaves the last of each open. */
     private void write() throws Exception {
         for (int i = 0; i < 4; i++) {
             LedgerHandle writer = client.createLedger(3, 3, 2,
@@ -109,7 +115,7 @@ public class RepairTest {
                 "3", "-A", "2").ok().text().trim();
             try (LiveWriter writer = new LiveWriter(cluster, id)) {
                 for (int entry = 0; entry < ENTRIES; entry++) {
-                    writer.give(new String(line(entry)));
+                    writer.send(new String(line(entry)));
                 }
                 writer.awaitAcknowledged(ENTRIES);
                 if (i < 3) {
@@ -134,13 +140,16 @@ public class RepairTest {
         return all.toString().getBytes();
     }
 
-    private void lose(Bookie bookie) {
+    private void lose(Bookie bookie) throws Exception {
         bookie.kill();
-        cluster.awaitGone(bookie.id());
+        cluster.unregister(bookie.id());
     }
 
-    /** No ledger needs the lost bookie, nothing is marked, all is there. */
-    private void awaitWhole(Bookie lost) throws Exception {
+    /**
+     * Waits until no ledger uses the lost bookie and no mark or lock remains,
+     * then checks the contents of every ledger.
+     */
+    private void awaitRepaired(Bookie lost) throws Exception {
         Wait.until(90, "no ledger is on " + lost, () -> cluster.run(null,
             "bk-ledger", "list", "--bookie", lost.id()).ok().output().length == 0);
         Wait.until(60, "no mark or lock is left",
@@ -160,7 +169,7 @@ public class RepairTest {
         }
     }
 
-    /** Children of a node of the cluster; none if it is not there. */
+    /** Returns the number of children of a node, or 0 if it does not exist. */
     private int count(String node) throws Exception {
         try {
             return Cluster.session().getChildren(cluster.root() + node, false)

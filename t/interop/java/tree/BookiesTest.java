@@ -21,27 +21,29 @@ import org.junit.runners.Parameterized.Parameter;
 import org.junit.runners.Parameterized.Parameters;
 import peer.Shell;
 
-/** Bookies of both kinds in one tree, whoever made it. */
+/** Tests both kinds of bookie in a cluster that either side initialized. */
 @RunWith(Parameterized.class)
 public class BookiesTest {
     @ClassRule
-    public static final Cluster OURS = Cluster.madeByUs().withOurs(1).withJava(1);
+    public static final Cluster OURS =
+        Cluster.initializedByUs().withOurBookies(1).withJavaBookies(1);
     @ClassRule
-    public static final Cluster JAVAS = Cluster.madeByJava().withOurs(1).withJava(1);
+    public static final Cluster JAVAS =
+        Cluster.initializedByJava().withOurBookies(1).withJavaBookies(1);
 
     @Rule
     public final Timeout limit = Timeout.seconds(120);
 
     @Parameter
-    public String maker;
+    public String creator;
 
-    @Parameters(name = "tree of {0}")
-    public static Collection<String> makers() {
-        return Arrays.asList("ours", "Java");
+    @Parameters(name = "initialized by {0}")
+    public static Collection<String> creators() {
+        return Arrays.asList("bk-ledger", "Java");
     }
 
     private Cluster cluster() {
-        return maker.equals("ours") ? OURS : JAVAS;
+        return creator.equals("bk-ledger") ? OURS : JAVAS;
     }
 
     private Bookie ours() {
@@ -53,22 +55,22 @@ public class BookiesTest {
     }
 
     @Test
-    public void bothSidesSeeBoth() throws Exception {
+    public void bothToolsShowBookiesAndCookiesOfBothKinds() throws Exception {
         Shell shell = new Shell(cluster());
         String instance = program("bk-ledger", "cluster", "-o", "%I");
-        assertHas(shell.run("whatisinstanceid"), instance);
+        assertContains(shell.run("whatisinstanceid"), instance);
         for (Bookie bookie : cluster().bookies()) {
-            assertHas(shell.run("listbookies", "-rw"), bookie.id());
-            assertHas(shell.run("cookie_get", bookie.id()), instance);
+            assertContains(shell.run("listbookies", "-rw"), bookie.id());
+            assertContains(shell.run("cookie_get", bookie.id()), instance);
             awaitListed(bookie, "up\twritable");
-            assertHas(program("bk-ledger", "bookie", bookie.id()), bookie.id());
-            assertHas(program("bk-ledger", "bookie", "--cookie", "show",
+            assertContains(program("bk-ledger", "bookie", bookie.id()), bookie.id());
+            assertContains(program("bk-ledger", "bookie", "--cookie", "show",
                 bookie.id()), instance);
         }
     }
 
     @Test
-    public void killedBookiesComeBack() throws Exception {
+    public void killedBookiesRegisterAgainAfterARestart() throws Exception {
         for (Bookie bookie : cluster().bookies()) {
             bookie.kill();
             bookie.start();
@@ -76,23 +78,23 @@ public class BookiesTest {
         }
     }
 
-    /** Cookies protect what was stored under an id, from either kind. */
+    /** The cookie of either kind of bookie protects its ID from the other kind. */
     @Test
-    public void nobodyTakesAnothersId() throws Exception {
+    public void bookieCannotStartWithTheIdOfTheOtherKind() throws Exception {
         Bookie impostor = cluster().java(Storage.SORTED, "bookieId=" + ours().id());
         impostor.begin();
         assertNotEquals(0, impostor.process().await(60));
-        assertHas(impostor.process().messages(), "Cookie");
+        assertContains(impostor.process().messages(), "Cookie");
         impostor.kill();
         impostor = cluster().ours("--id", java().id());
         impostor.begin();
         assertNotEquals(0, impostor.process().await(60));
-        assertHas(impostor.process().messages(), java().id());
+        assertContains(impostor.process().messages(), java().id());
         impostor.kill();
     }
 
     @Test
-    public void readOnlyIsReadOnlyToTheOtherSide() throws Exception {
+    public void bothToolsListReadOnlyBookiesOfBothKinds() throws Exception {
         Bookie ours = cluster().ours("--read-only");
         Bookie java = cluster().java(Storage.SORTED, "forceReadOnlyBookie=true");
         ours.begin();
@@ -103,7 +105,7 @@ public class BookiesTest {
                 && cluster().isRegistered("readonly/" + java.id()));
         String shown = new Shell(cluster()).run("listbookies", "-ro");
         for (Bookie bookie : new Bookie[] {ours, java}) {
-            assertHas(shown, bookie.id());
+            assertContains(shown, bookie.id());
             awaitListed(bookie, "up\tread-only");
         }
         ours.kill();
@@ -111,19 +113,19 @@ public class BookiesTest {
     }
 
     @Test
-    public void clusterIsNotMadeAgain() throws Exception {
+    public void existingClusterIsNotInitializedAgain() throws Exception {
         String instance = program("bk-ledger", "cluster", "-o", "%I");
         assertNotEquals(0, cluster().run(null, "bk-ledger", "cluster", "init")
             .status());
         try {
             new Shell(cluster()).run("initnewcluster");
         } catch (AssertionError refused) {
-            // As it should be.
+            // The shell may fail; the instance ID is checked below.
         }
         assertEquals(instance, program("bk-ledger", "cluster", "-o", "%I"));
     }
 
-    /** A busy bookie can be silent when it is asked. */
+    /** Polls the listing, because a busy bookie can miss the status query. */
     private void awaitListed(Bookie bookie, String as) throws Exception {
         Wait.until(60, bookie + " is listed as " + as, () ->
             program("bk-ledger", "bookies").contains(bookie.id() + "\t" + as + "\t"));
@@ -134,7 +136,7 @@ public class BookiesTest {
         return result.text();
     }
 
-    private static void assertHas(String text, String part) {
-        assertTrue("no \"" + part + "\" in:\n" + text, text.contains(part));
+    private static void assertContains(String text, String part) {
+        assertTrue("\"" + part + "\" not found in:\n" + text, text.contains(part));
     }
 }

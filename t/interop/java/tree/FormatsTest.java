@@ -28,13 +28,13 @@ import org.junit.runners.Parameterized.Parameters;
 import peer.Clients;
 import peer.Entries;
 
-/** Ledger records of Java, in each format that it can write, taken by ours. */
+/** Tests our programs on every ledger metadata format that Java can write. */
 @RunWith(Parameterized.class)
 public class FormatsTest {
     private static final byte[] PASSWORD = Entries.bytes("secret");
 
     @ClassRule
-    public static final Cluster CLUSTER = Cluster.madeByJava().withOurs(3);
+    public static final Cluster CLUSTER = Cluster.initializedByJava().withOurBookies(3);
 
     @Rule
     public final Timeout limit = Timeout.seconds(120);
@@ -67,19 +67,19 @@ public class FormatsTest {
         LedgerHandle writer = written();
         writer.close();
         String shown = show(writer.getId());
-        assertHas(shown, "\"state\":\"CLOSED\"");
-        assertHas(shown, "\"last\":9");
-        assertHas(shown, "\"length\":" + writer.getLength());
-        assertHas(shown, "\"ensemble\":3,\"write\":2,\"ack\":2");
+        assertContains(shown, "\"state\":\"CLOSED\"");
+        assertContains(shown, "\"last\":9");
+        assertContains(shown, "\"length\":" + writer.getLength());
+        assertContains(shown, "\"ensemble\":3,\"write\":2,\"ack\":2");
         for (String bookie : CLUSTER.bookies().stream().map(Object::toString)
                 .map(text -> text.replaceAll(".* ", "")).toList()) {
-            assertHas(shown, bookie);
+            assertContains(shown, bookie);
         }
-        assertHas(shown, "\"digest\":\"crc32\"");
-        assertHas(shown, "\"format\":" + format);
+        assertContains(shown, "\"digest\":\"crc32\"");
+        assertContains(shown, "\"format\":" + format);
         if (format > 1) {
-            assertHas(shown, "\"password\":true");
-            assertHas(shown, "\"purpose\":\"tree\"");
+            assertContains(shown, "\"password\":true");
+            assertContains(shown, "\"purpose\":\"tree\"");
         }
         String read = CLUSTER.run(null, "bk-read", "-o", "%e %s\\n",
             "" + writer.getId()).ok().text();
@@ -92,9 +92,9 @@ public class FormatsTest {
     }
 
     @Test
-    public void openLedgerThatOursClosesKeepsItsFormat() throws Exception {
+    public void closingALedgerPreservesItsMetadataFormat() throws Exception {
         LedgerHandle writer = written();
-        assertHas(show(writer.getId()), "\"state\":\"OPEN\"");
+        assertContains(show(writer.getId()), "\"state\":\"OPEN\"");
         Path password = Processes.folder("password").resolve("secret");
         Files.write(password, PASSWORD);
         CLUSTER.run(null, "bk-ledger", "close", "--password-file",
@@ -123,7 +123,7 @@ public class FormatsTest {
         return CLUSTER.run(null, "bk-ledger", "show", "-J", "" + ledger).ok().text();
     }
 
-    private static void assertHas(String text, String part) {
-        assertTrue("no " + part + " in " + text, text.contains(part));
+    private static void assertContains(String text, String part) {
+        assertTrue(part + " not found in " + text, text.contains(part));
     }
 }

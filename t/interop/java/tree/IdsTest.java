@@ -26,13 +26,13 @@ import org.junit.rules.Timeout;
 import peer.Clients;
 import peer.Entries;
 
-/** Ids that ours and Java's give out, side by side, up to 63 bits. */
+/** Tests ledger IDs of up to 63 bits with our tools and the Java client. */
 public class IdsTest {
     private static final DigestType DIGEST = DigestType.CRC32C;
     private static final byte[] NONE = new byte[0];
 
     @ClassRule
-    public static final Cluster CLUSTER = Cluster.madeByUs().withOurs(3);
+    public static final Cluster CLUSTER = Cluster.initializedByUs().withOurBookies(3);
 
     @Rule
     public final Timeout limit = Timeout.seconds(120);
@@ -50,7 +50,7 @@ public class IdsTest {
     }
 
     @Test
-    public void noIdIsGivenTwice() throws Exception {
+    public void concurrentClientsNeverGetTheSameLedgerId() throws Exception {
         Set<Long> ids = Collections.synchronizedSet(new TreeSet<>());
         createOnBothSides(ids, 20);
         assertEquals(40, ids.size());
@@ -58,9 +58,9 @@ public class IdsTest {
         assertTrue(listedByOurs().containsAll(ids));
     }
 
-    /** Once the 31-bit ids are used up, or said to be, on both sides. */
+    /** The node /idgen-long tells both clients that the 31-bit IDs are used up. */
     @Test
-    public void longIdsAreGivenByBoth() throws Exception {
+    public void bothClientsAllocateLongLedgerIds() throws Exception {
         for (String node : List.of("", "/HOB-0000000003")) {
             Cluster.session().create(CLUSTER.root() + "/idgen-long" + node, NONE,
                 ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
@@ -78,7 +78,7 @@ public class IdsTest {
     }
 
     @Test
-    public void largestIdOfOursIsReadByJava() throws Exception {
+    public void javaReadsOurLedgersWithLargeIds() throws Exception {
         long[] ids = {2147483647L, 4294967296L, 99999999999L, Long.MAX_VALUE};
         for (long id : ids) {
             CLUSTER.run(null, "bk-ledger", "create", "--id", "" + id).ok();
@@ -95,7 +95,7 @@ public class IdsTest {
     }
 
     @Test
-    public void largeIdsOfJavaAreReadByOurs() throws Exception {
+    public void ourToolsReadJavaLedgersWithLargeIds() throws Exception {
         long[] ids = {2147483648L, 9999999999L, 10000000000L, 1L << 62,
             Long.MAX_VALUE - 1};
         for (long id : ids) {

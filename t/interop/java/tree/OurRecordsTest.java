@@ -24,14 +24,14 @@ import org.junit.rules.Timeout;
 import peer.Clients;
 import peer.Entries;
 
-/** Ledgers that our programs make, opened by a Java client. */
+/** Tests the Java client on ledgers that our programs create. */
 public class OurRecordsTest {
     private static final Map<String, DigestType> DIGESTS = Map.of(
         "crc32c", DigestType.CRC32C, "crc32", DigestType.CRC32,
         "hmac", DigestType.MAC, "dummy", DigestType.DUMMY);
 
     @ClassRule
-    public static final Cluster CLUSTER = Cluster.madeByUs().withOurs(3);
+    public static final Cluster CLUSTER = Cluster.initializedByUs().withOurBookies(3);
 
     @Rule
     public final Timeout limit = Timeout.seconds(120);
@@ -49,14 +49,14 @@ public class OurRecordsTest {
     }
 
     @Test
-    public void everyDigestWithAPassword() throws Exception {
+    public void javaReadsEveryDigestWithAPassword() throws Exception {
         for (String digest : DIGESTS.keySet()) {
             checkLedger(digest, "secret");
         }
     }
 
     @Test
-    public void everyDigestWithoutAPassword() throws Exception {
+    public void javaReadsEveryDigestWithoutAPassword() throws Exception {
         for (String digest : DIGESTS.keySet()) {
             checkLedger(digest, "");
         }

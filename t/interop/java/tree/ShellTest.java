@@ -14,10 +14,10 @@ import org.junit.Test;
 import org.junit.rules.Timeout;
 import peer.Shell;
 
-/** Apache's shell on a cluster, bookies and ledgers that are all ours. */
+/** Tests Apache's shell on a cluster, bookies and ledgers that we created. */
 public class ShellTest {
     @ClassRule
-    public static final Cluster CLUSTER = Cluster.madeByUs().withOurs(3);
+    public static final Cluster CLUSTER = Cluster.initializedByUs().withOurBookies(3);
 
     private static long ledger;
 
@@ -34,9 +34,9 @@ public class ShellTest {
     }
 
     @Test
-    public void clusterIsWhatOursSays() throws Exception {
+    public void shellAndBkLedgerReportTheSameInstanceId() throws Exception {
         String id = CLUSTER.run(null, "bk-ledger", "cluster", "-o", "%I").ok().text();
-        assertHas(shell.run("whatisinstanceid"), "InstanceId: " + id);
+        assertContains(shell.run("whatisinstanceid"), "InstanceId: " + id);
     }
 
     @Test
@@ -44,52 +44,52 @@ public class ShellTest {
         for (String option : List.of("-rw", "-a")) {
             String listed = shell.run("listbookies", option);
             for (Bookie bookie : CLUSTER.bookies()) {
-                assertHas(listed, bookie.id());
+                assertContains(listed, bookie.id());
             }
         }
-        assertHas(shell.run("listbookies", "-ro"), "No bookie exists!");
+        assertContains(shell.run("listbookies", "-ro"), "No bookie exists!");
         String space = shell.run("bookieinfo");
         for (Bookie bookie : CLUSTER.bookies()) {
-            assertHas(space, bookie.id());
+            assertContains(space, bookie.id());
         }
     }
 
     @Test
-    public void bookieTellsItsEndpointAndCookie() throws Exception {
+    public void bookieEndpointAndCookieAreShown() throws Exception {
         Bookie bookie = CLUSTER.bookies().get(0);
         String endpoint = shell.run("endpointinfo", "-b", bookie.id());
-        assertHas(endpoint, "bookie-rpc");
-        assertHas(endpoint, bookie.id().split(":")[1]);
+        assertContains(endpoint, "bookie-rpc");
+        assertContains(endpoint, bookie.id().split(":")[1]);
         String cookie = shell.run("cookie_get", bookie.id());
-        assertHas(cookie, "bookieHost: \"" + bookie.id() + "\"");
-        assertHas(cookie, "instanceId");
+        assertContains(cookie, "bookieHost: \"" + bookie.id() + "\"");
+        assertContains(cookie, "instanceId");
     }
 
     @Test
     public void ledgersAreListedWithTheirMetadata() throws Exception {
-        assertHas(shell.run("listledgers"), "ledgerID: " + ledger);
-        assertHas(shell.run("listledgers", "-bookieid",
+        assertContains(shell.run("listledgers"), "ledgerID: " + ledger);
+        assertContains(shell.run("listledgers", "-bookieid",
             CLUSTER.bookies().get(0).id()), "ledgerID: ");
         String metadata = shell.run("ledgermetadata", "-ledgerid", "" + ledger);
-        assertHas(metadata, "state=CLOSED");
-        assertHas(metadata, "lastEntryId=9");
-        assertHas(metadata, "formatVersion=3");
+        assertContains(metadata, "state=CLOSED");
+        assertContains(metadata, "lastEntryId=9");
+        assertContains(metadata, "formatVersion=3");
     }
 
     @Test
     public void entriesAreRead() throws Exception {
         String read = shell.run("readledger", "-ledgerid", "" + ledger, "-msg");
         for (int i = 0; i < 10; i++) {
-            assertHas(read, "Eid=" + i);
-            assertHas(read, "line " + i);
+            assertContains(read, "Eid=" + i);
+            assertContains(read, "line " + i);
         }
     }
 
     @Test
     public void simpleTestPasses() throws Exception {
-        String told = shell.run("simpletest", "-ensemble", "3", "-writeQuorum",
+        String output = shell.run("simpletest", "-ensemble", "3", "-writeQuorum",
             "2", "-ackQuorum", "2", "-numEntries", "100");
-        assertHas(told, "100 entries written");
+        assertContains(output, "100 entries written");
     }
 
     @Test
@@ -99,8 +99,8 @@ public class ShellTest {
         assertEquals(66, CLUSTER.run(null, "bk-ledger", "show", id).status());
     }
 
-    private static void assertHas(String text, String part) {
-        assertTrue("no \"" + part + "\" in:\n" + text, text.contains(part));
+    private static void assertContains(String text, String part) {
+        assertTrue("\"" + part + "\" not found in:\n" + text, text.contains(part));
     }
 
     private static byte[] lines(int first, int last) {

@@ -11,30 +11,30 @@ import java.util.HexFormat;
 import java.util.List;
 
 /**
- * A listener between a client and one bookie, which writes down every frame in
- * the form of t/data/peer: b1cM for connection M, the direction, the bytes with
- * their length prefix.
+ * A TCP proxy for one bookie that records every frame in the format of
+ * t/data/peer: "b1cM" for connection M, the direction, and the bytes in
+ * hexadecimal, including the length prefix.
  */
-final class Wire implements AutoCloseable {
-    private static final int LONGEST = 6 * 1024 * 1024;
+final class RecordingProxy implements AutoCloseable {
+    private static final int MAX_FRAME = 6 * 1024 * 1024;
 
     private final ServerSocket listener;
     private final int bookiePort;
     private final List<String> lines = new ArrayList<>();
     private int connections;
 
-    Wire(int bookiePort) throws IOException {
+    RecordingProxy(int bookiePort) throws IOException {
         this.bookiePort = bookiePort;
         this.listener = new ServerSocket(0, 16, InetAddress.getLoopbackAddress());
         begin(this::accept);
     }
 
-    /** The id under which the bookie is to be registered: this listener's. */
+    /** Returns the proxy's address, to be registered as the bookie ID. */
     String id() {
         return "127.0.0.1:" + listener.getLocalPort();
     }
 
-    /** Adds a line, also of another kind: the title of a case; its number. */
+    /** Records a line, such as a frame or a case title, and returns its index. */
     synchronized int note(String line) {
         lines.add(line);
         return lines.size() - 1;
@@ -45,13 +45,13 @@ final class Wire implements AutoCloseable {
         lines.set(number, lines.get(number) + text);
     }
 
-    /** Whether a frame from the bookie begins so after its length. */
-    synchronized boolean hasAnswer(String beginning) {
+    /** Returns whether any response starts with these bytes after its length. */
+    synchronized boolean hasResponse(String beginning) {
         return lines.stream().anyMatch(line -> line.contains("< ")
             && line.startsWith(beginning, line.indexOf("< ") + 10));
     }
 
-    /** The lines so far, taken away. */
+    /** Removes and returns the lines recorded so far. */
     synchronized List<String> take() {
         List<String> taken = new ArrayList<>(lines);
         lines.clear();
@@ -75,14 +75,14 @@ final class Wire implements AutoCloseable {
         }
     }
 
-    /** Frames from one side to the other, each written down before it goes. */
+    /** Forwards frames in one direction, and records each before sending it. */
     private void pump(Socket from, Socket to, String mark) throws IOException {
         try (from; to) {
             DataInputStream in = new DataInputStream(from.getInputStream());
             while (true) {
                 int length = in.readInt();
-                if (length < 0 || length > LONGEST) {
-                    throw new IOException("a frame of " + length);
+                if (length < 0 || length > MAX_FRAME) {
+                    throw new IOException("invalid frame length " + length);
                 }
                 byte[] frame = new byte[4 + length];
                 frame[0] = (byte) (length >>> 24);
@@ -94,7 +94,7 @@ final class Wire implements AutoCloseable {
                 to.getOutputStream().write(frame);
             }
         } catch (EOFException e) {
-            // It closed, and so do we.
+            // The sender closed its connection, and both sockets are now closed.
         }
     }
 
@@ -107,7 +107,7 @@ final class Wire implements AutoCloseable {
             try {
                 work.run();
             } catch (IOException e) {
-                // The connection, or the listener, is gone.
+                // The connection or the listener was closed, which ends the thread.
             }
         });
         thread.setDaemon(true);

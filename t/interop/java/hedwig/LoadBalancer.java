@@ -10,15 +10,15 @@ import java.net.Socket;
 import java.util.List;
 
 /**
- * One address for several hubs, as clients expect it: each connection goes to the
- * next hub that takes it.
+ * A TCP load balancer that gives several hubs the single address that Hedwig
+ * clients expect. It assigns connections in round-robin order.
  */
-final class Front {
+final class LoadBalancer {
     private final ServerSocket listener;
     private final List<Server> hubs;
     private int next;
 
-    Front(List<Server> hubs) throws IOException {
+    LoadBalancer(List<Server> hubs) throws IOException {
         this.hubs = hubs;
         listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
         start(this::serve);
@@ -37,7 +37,7 @@ final class Front {
             try {
                 task.run();
             } catch (IOException e) {
-                // One side is gone: the other is told by the end.
+                // One side disconnected; copy() has closed the other side.
             }
         });
         thread.setDaemon(true);
@@ -57,14 +57,14 @@ final class Front {
         }
     }
 
-    /** Null if no hub takes it. */
+    /** Connects to the next reachable hub. Returns null if there is none. */
     private Socket dial() {
         for (int tries = hubs.size(); tries > 0; tries--) {
             next = (next + 1) % hubs.size();
             try {
                 return new Socket("127.0.0.1", hubs.get(next).port());
             } catch (IOException e) {
-                // The next one, then.
+                // This hub is down; try the next.
             }
         }
         return null;
