@@ -1,4 +1,4 @@
-/* What musl 1.2.3 of Debian 12 lacks and 1.2.5 has. */
+/* Declares preadv2(), which musl 1.2.5 has but Debian 12's musl 1.2.3 lacks. */
 #include <sys/uio.h>
 
 #ifndef RWF_NOWAIT
