@@ -1,19 +1,21 @@
 /*
- * adds.c - durable adds to running bookies, as many in flight as asked for;
- * then how many a second, and how long they took.
- *
+ * adds.c - measures the throughput and latency of durable adds to running
+ * bookies.
  *	adds [-s SIZE] [-l LEDGERS] [-o OUTSTANDING] [-n ADDS] [-r RATE]
  *	    [-A ACKS] [-v 2|3] [-b FIRST_LEDGER] [-k KEY_FILE -K PEERS_FILE]
  *	    [-R [-p N]] ADDRESS...
  *
- * Each add goes to all addresses ("host:port" or "unix:path") and counts when
- * ACKS of them have answered. Ledgers are written in turn, each from entry 0.
- * Prints one line: adds a second, p50, p99, p99.9 and the longest in
- * microseconds. With -r there are RATE adds a second, and each one's time counts
- * from when it was due, whether or not it could be sent then. With -R it reads
- * instead: every entry that such a run has left, from each bookie, and
- * its digest is checked; prints reads a second. -p N makes it go through the
- * ledgers one after the other, N entries of each.
+ * Each add goes to every address ("host:port" or "unix:path") and completes
+ * when ACKS bookies have responded. Ledgers are written in round-robin order,
+ * each from entry 0. The output is one line: adds per second, then the p50,
+ * p99, p99.9 and maximum latency in microseconds.
+ *
+ * With -r, RATE adds are scheduled per second. Latency counts from the
+ * scheduled time, even if the add could not be sent then.
+ *
+ * With -R, the program instead reads the entries of such a run from every
+ * bookie, verifies their digests and reports reads per second. With -p, it
+ * reads N entries of each ledger before moving to the next.
  */
 #include "base/hist.h"
 #include "crypto/digest.h"
@@ -30,13 +32,15 @@
 
 #define BOOKIES_MAX 8
 #define TIMEOUT (60 * BK_SECOND)
-#define SLOTS_PER_OUTSTANDING 8 /* adds confirmed but not answered by all */
-#define TICK (BK_SECOND / 1000) /* adds due in the same one are sent together */
+/* Allows for completed adds that still await a slow bookie. */
+#define SLOTS_PER_OUTSTANDING 8
+/* Adds that are due in the same tick are sent together. */
+#define TICK (BK_SECOND / 1000)
 
 struct op {
-	int64_t number; /* which add of the run */
+	int64_t number; /* Position of the add in the run. */
 	int64_t started;
-	int answers, oks;
+	int responses, oks;
 	bool counted;
 	struct op *next_free;
 };
@@ -117,7 +121,7 @@ finish_one(struct op *op)
 	}
 }
 
-/* Gather the answers of one turn before sending more. */
+/* Send more requests after all responses of this loop iteration are handled. */
 static void
 pump_later(void)
 {
@@ -137,13 +141,13 @@ check_entry(const struct op *op, const struct bk_response *resp)
 	if (resp->status == BK_OK &&
 	    bk_entry_verify(&run.digester, resp->body, ledger_of(op->number),
 		entry_of(op->number), &h, &payload) != BK_OK)
-		errx(1, "ledger %lld entry %lld: digest",
+		errx(1, "ledger %lld entry %lld: digest mismatch",
 		    (long long)ledger_of(op->number),
 		    (long long)entry_of(op->number));
 }
 
 static void
-answered(void *arg, const struct bk_response *resp)
+on_response(void *arg, const struct bk_response *resp)
 {
 	struct op *op = arg;
 
@@ -154,7 +158,7 @@ answered(void *arg, const struct bk_response *resp)
 		    bk_status_text(resp->status));
 	if (opt.read)
 		check_entry(op, resp);
-	op->answers++;
+	op->responses++;
 	if (++op->oks >= opt.acks && !op->counted) {
 		op->counted = true;
 		run.confirmed++;
@@ -162,7 +166,7 @@ answered(void *arg, const struct bk_response *resp)
 		bk_hist_add(&run.latency,
 		    (uint64_t)(bk_clock_now() - op->started));
 	}
-	if (op->answers == opt.nbookies)
+	if (op->responses == opt.nbookies)
 		finish_one(op);
 	pump_later();
 }
@@ -192,7 +196,7 @@ make_request(int64_t number, struct bk_request *req)
 	req->body = (struct bk_bytes){start, overhead + opt.size};
 }
 
-/* How many adds are due at this time. */
+/* Return the total number of adds that should have been sent by now. */
 static int64_t
 due(int64_t now)
 {
@@ -229,7 +233,7 @@ pump(void *arg)
 		make_request(op->number, &req);
 		for (i = 0; i < opt.nbookies; i++)
 			if (run.env->ops->send(run.env, run.peer[i], &req,
-				TIMEOUT, answered, op) == 0)
+				TIMEOUT, on_response, op) == 0)
 				err(1, "%s", opt.address[i]);
 	}
 	if (end < opt.adds)
@@ -286,7 +290,7 @@ parse(int argc, char **argv)
 	for (; optind < argc && opt.nbookies < BOOKIES_MAX; optind++)
 		opt.address[opt.nbookies++] = argv[optind];
 	if (opt.nbookies == 0)
-		errx(64, "no address");
+		errx(64, "at least one bookie address is required");
 	if (opt.read)
 		opt.acks = opt.nbookies;
 }

@@ -1,6 +1,7 @@
 /*
- * cipher.c - bytes a second that a channel seals, and that libsodium's stream
- * does by itself, in batches of 16 KiB, alternated; the median of each.
+ * cipher.c - compares the encryption throughput of bk_channel with that of
+ * libsodium's secretstream alone, on 16 KiB batches. The two are measured
+ * alternately. Prints the median bytes per second of each.
  */
 #include "crypto/channel.h"
 #include "loop/core/loop.h"
@@ -16,7 +17,9 @@
 
 static uint8_t batch[BK_BATCH_HEAD + SIZE + BK_BATCH_TAIL];
 
-/* A channel that sends: the responder's, after a handshake with ourselves. */
+/*
+ * Run a handshake in memory and return the responder's channel, ready to send.
+ */
 static struct bk_channel *
 open_channel(void)
 {

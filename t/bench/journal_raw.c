@@ -1,14 +1,14 @@
 /*
- * journal_raw.c - the ceiling over measurement 2: group commit and nothing
- * else. Records are copied into a batch, each with its CRC32C; the batch is
- * written by one aligned pwrite into a file written once before, and synced.
- * Prints records a second at the best of a few batch sizes.
- *
+ * journal_raw.c - a baseline for journal throughput that does only group
+ * commit. It copies records with their CRC32C into a batch, writes the batch to
+ * a prewritten file with one aligned pwrite(), and syncs it. It prints the
+ * records per second for the best of several batch sizes.
  *	journal_raw FILE SIZE [RECORDS [RATE]]
  *
- * With a rate there are so many records a second, and a batch is what is due
- * when the one before is synced; prints what adds prints: records a second, p50,
- * p99, p99.9 and the longest in microseconds, from when a record was due.
+ * With RATE, that many records are scheduled per second, and each batch holds
+ * the records that are due when the previous sync ends. The output then matches
+ * that of adds.c: records per second, and the p50, p99, p99.9 and maximum
+ * latency in microseconds, counted from the scheduled time.
  */
 #include "base/hist.h"
 
@@ -29,7 +29,8 @@
 #define SIZE_MAX_RECORD 65536
 #define CRC_SIZE 4
 
-#define TICK_NS 1000000 /* what is due in the same one is written together */
+/* Records that are due in the same tick share a batch. */
+#define TICK_NS 1000000
 #define NS 1e9
 
 static uint8_t batch[BATCH_MAX] __attribute__((aligned(BLOCK)));
@@ -44,7 +45,7 @@ now(void)
 	return ((double)ts.tv_sec + (double)ts.tv_nsec / 1e9);
 }
 
-/* Write the whole file once, so that syncs move no metadata. */
+/* Write the whole file first, so that later syncs update no file metadata. */
 static int
 prepare(const char *path)
 {
@@ -78,7 +79,7 @@ fill(size_t size, long count)
 	return (((size_t)(p - batch) + BLOCK - 1) / BLOCK * BLOCK);
 }
 
-/* Write and sync these bytes of the batch, behind the last ones. */
+/* Write len bytes of the batch after the previous batch, and sync them. */
 static void
 sync_batch(int fd, size_t len)
 {
@@ -103,7 +104,7 @@ commit(int fd, size_t size, long records, long group)
 	return ((double)done / (now() - began));
 }
 
-/* Commit `records` records, `rate` a second; returns how many there were. */
+/* Commit records at the given rate per second. Return the rate achieved. */
 static double
 keep_pace(int fd, size_t size, long records, long rate, struct bk_hist *h)
 {

@@ -1,11 +1,10 @@
 /*
- * nats_load.c - what nats-server does of the same kind, by its text protocol:
- * plain subscriptions made, or messages to one subject for all its subscribers.
- *
+ * nats_load.c - a load generator for nats-server, for comparison with the hub.
  *	nats_load [-n N] [-c CONNECTIONS] [-b BYTES] subscribe|deliver PORT
  *
- * N subscriptions, or N messages; each connection is one subscriber of those.
- * Prints how many a second: subscriptions, or messages delivered.
+ * "subscribe" creates N subscriptions and prints subscriptions per second.
+ * "deliver" publishes N messages to one subject, to which every connection
+ * subscribes, and prints deliveries per second.
  */
 #include "loop/core/loop.h"
 
@@ -42,7 +41,7 @@ put(int fd, const void *data, size_t len)
 			err(1, "nats-server");
 }
 
-/* The next line, with its end. */
+/* Read one line, including its terminator. */
 static void
 take_line(int fd, char *line, size_t size)
 {
@@ -50,12 +49,17 @@ take_line(int fd, char *line, size_t size)
 
 	do
 		if (len == size - 1 || read(fd, line + len, 1) != 1)
-			errx(1, "nats-server: no answer");
+			errx(1,
+			    "nats-server: missing or overlong response "
+			    "line");
 	while (line[len++] != '\n');
 	line[len] = '\0';
 }
 
-/* Everything sent before has been dealt with. It may ask the same of us. */
+/*
+ * Wait until the server has processed everything sent so far. Skip any PING
+ * that the server sends.
+ */
 static void
 ping(int fd)
 {
@@ -89,7 +93,7 @@ connect_one(void)
 	return (fd);
 }
 
-/* Each connection has its part of the topics; all are filled in turn. */
+/* Create the subscriptions, in round-robin batches across the connections. */
 static unsigned long
 subscribe(const int *fds)
 {
@@ -110,7 +114,9 @@ subscribe(const int *fds)
 	return (opt.n);
 }
 
-/* Bytes of so many equal messages, as they are published or delivered. */
+/*
+ * Return an allocated buffer with n identical messages, and its size in *len.
+ */
 static uint8_t *
 repeat(const char *head, size_t n, size_t *len)
 {
@@ -128,7 +134,10 @@ repeat(const char *head, size_t n, size_t *len)
 	return (all);
 }
 
-/* All messages are alike, so that bytes tell how many have come. */
+/*
+ * Publish the messages and wait for all deliveries. All messages have the same
+ * size, so counting bytes is enough.
+ */
 static unsigned long
 deliver(const int *fds)
 {
@@ -192,7 +201,9 @@ main(int argc, char **argv)
 				   &opt.size) = strtoul(optarg, NULL, 10);
 	if (argc - optind != 2 || opt.n == 0 || opt.connections == 0 ||
 	    opt.connections > CONNECTIONS_MAX)
-		errx(64, "usage: see nats_load.c");
+		errx(64,
+		    "usage: nats_load [-n N] [-c CONNECTIONS] [-b BYTES] "
+		    "subscribe|deliver PORT");
 	opt.port = (uint16_t)strtoul(argv[optind + 1], NULL, 10);
 	for (i = 0; i < opt.connections; i++)
 		fds[i] = connect_one();

@@ -1,9 +1,8 @@
 /*
- * raw_echo.c - the floor under measurement 3: 128 bytes in over loopback, one
- * aligned 4 KiB write and fdatasync into a file written once before, 24 bytes
- * back, one at a time. Prints the latencies of N round trips in microseconds:
- * p50 p99.
- *
+ * raw_echo.c - a baseline for the latency of one durable add. For each request,
+ * a server reads 128 bytes over loopback, writes one aligned 4 KiB block to a
+ * prewritten file, calls fdatasync() and returns 24 bytes. Prints the p50 and
+ * p99 latency of N sequential round trips in microseconds.
  *	raw_echo FILE [N]
  */
 #include "base/hist.h"
@@ -23,7 +22,7 @@
 #include <unistd.h>
 
 #define REQUEST 128
-#define ANSWER 24
+#define RESPONSE 24
 #define BLOCK 4096
 #define FILE_BLOCKS 4096
 
@@ -51,7 +50,7 @@ transfer(int fd, uint8_t *p, size_t len, int out)
 	return (0);
 }
 
-/* Write the whole file once, so that syncs move no metadata. */
+/* Write the whole file first, so that later syncs update no file metadata. */
 static int
 prepare(const char *path, uint8_t *block)
 {
@@ -78,7 +77,7 @@ serve(int conn, int file, uint8_t *block)
 		    fdatasync(file) != 0)
 			err(1, "write");
 		at = (at + BLOCK) % (BLOCK * FILE_BLOCKS);
-		if (transfer(conn, block, ANSWER, 1) != 0)
+		if (transfer(conn, block, RESPONSE, 1) != 0)
 			break;
 	}
 	_exit(0);
@@ -126,8 +125,8 @@ main(int argc, char **argv)
 	for (i = 0; i < n; i++) {
 		start = now();
 		if (transfer(client, block, REQUEST, 1) != 0 ||
-		    transfer(client, block, ANSWER, 0) != 0)
-			errx(1, "the server has gone");
+		    transfer(client, block, RESPONSE, 0) != 0)
+			errx(1, "the server process closed the connection");
 		bk_hist_add(&hist, (uint64_t)(now() - start));
 	}
 	(void)close(client);

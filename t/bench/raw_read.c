@@ -1,8 +1,7 @@
 /*
- * raw_read.c - the floor under measurement 7: the first BYTES of a file, not in
- * the page cache, read in order with pread in 1 MiB pieces, CRC-32C over each.
- * Prints bytes a second.
- *
+ * raw_read.c - a baseline for sequential read throughput. It evicts a file from
+ * the page cache, reads its first BYTES in 1 MiB blocks and computes their
+ * CRC32C. Prints bytes per second and the checksum.
  *	raw_read FILE BYTES
  */
 #include "loop/core/loop.h"

@@ -1,11 +1,11 @@
 /*
- * bookie_frames.c - any bytes, in any pieces, on several connections of one
- * bookie: the whole way from the socket to the store and back, over a store in
- * memory. What is answered is one frame for each request, up to the first bytes
- * that are none; and the same bytes in smaller pieces are answered the same.
+ * bookie_frames.c - fuzzes the bookie's server, from the socket to a fake
+ * in-memory store and back, on several connections. Each request before the
+ * first invalid frame must get one response. The responses must not depend on
+ * how the input is split into writes.
  *
- * The input is a list of pieces: a byte that says on which connection it goes
- * and what the store is like meanwhile, its length in two bytes, its bytes.
+ * The input is a sequence of chunks. Each has a control byte that selects the
+ * connection and the state of the store, a 16-bit length, and the data.
  */
 #include "t/lib/fixtures/fakestore.h"
 
@@ -19,32 +19,35 @@
 
 #define LIMIT (5 * BK_SECOND)
 #define CONNS 4
-#define PIECES_MAX 64 /* a longer input adds nothing but time */
+#define PIECES_MAX 64 /* Longer inputs only slow the fuzzer down. */
 #define REQUESTS_MAX 2000
 
-/* The first byte of a piece: two bits of the connection, and these. */
+/* Flags in the control byte. Its low two bits select the connection. */
 enum {
-	ANEW = 1 << 2,     /* hang up first, and dial again */
-	UNSYNCED = 1 << 3, /* the disk takes longer than the piece */
-	SLOW = 1 << 4,     /* and so do reads */
-	FULL = 1 << 5,     /* no room for adds */
+	RECONNECT = 1 << 2, /* Reconnect before sending. */
+	UNSYNCED = 1 << 3,  /* Do not complete the journal sync yet. */
+	SLOW = 1 << 4,      /* Do not complete disk reads yet. */
+	FULL = 1 << 5,      /* The store has no capacity for adds. */
 	READONLY = 1 << 6,
-	DOUBT = 1 << 7, /* what is not found may be missing */
+	DOUBT = 1 << 7, /* Ledgers are in limbo: entries may be lost. */
 };
 
-/* One connection, as its peer sees it. */
+/* The client side of one connection. */
 struct peer {
 	int fd;
-	bool ended; /* the bookie closed */
+	bool ended; /* The bookie has closed the connection. */
 	struct bk_buf sent, got;
 };
 
-/* One course of the whole input. */
-struct course {
+/* One pass over the whole input. */
+struct pass {
 	struct peer peers[CONNS];
-	size_t step;  /* pieces are sent in parts of this many bytes */
-	bool is_free; /* something else than the input had a say, too: time, as
-	                 a poll waited; room in a socket */
+	size_t step; /* Maximum number of bytes per write. */
+	/*
+	 * The output may depend on timing, because a long poll waited or a
+	 * socket buffer was full.
+	 */
+	bool timing_dependent;
 };
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -90,7 +93,7 @@ hang_up(struct peer *p)
 }
 
 static void
-hear(struct peer *p)
+receive(struct peer *p)
 {
 	static uint8_t bytes[65536];
 	ssize_t n = 1;
@@ -104,20 +107,20 @@ hear(struct peer *p)
 	}
 }
 
-/* Turns of the loop until what is at hand is done. */
+/* Run the loop until pending work is done, then collect the responses. */
 static void
-turns(struct course *c)
+run_loop(struct pass *c)
 {
 	for (int i = 0; i < 4; i++) {
 		(void)bk_loop_run_until(loop, &never, bk_clock_now());
-		c->is_free |= server_polls(server) > 0;
+		c->timing_dependent |= server_polls(server) > 0;
 	}
 	for (int i = 0; i < CONNS; i++)
-		hear(&c->peers[i]);
+		receive(&c->peers[i]);
 }
 
 static void
-say(struct course *c, struct peer *p, const uint8_t *bytes, size_t len)
+send_chunk(struct pass *c, struct peer *p, const uint8_t *bytes, size_t len)
 {
 	size_t part;
 	ssize_t n;
@@ -126,19 +129,19 @@ say(struct course *c, struct peer *p, const uint8_t *bytes, size_t len)
 		part = len < c->step ? len : c->step;
 		n = send(p->fd, bytes, part, MSG_NOSIGNAL);
 		if (n == -1) {
-			c->is_free |= errno == EAGAIN;
+			c->timing_dependent |= errno == EAGAIN;
 			return;
 		}
 		part = (size_t)n;
 		require(bk_buf_put(&p->sent, bytes, part) == 0);
-		turns(c);
+		run_loop(c);
 	}
 }
 
 /* The store. */
 
 static void
-be(unsigned how)
+set_store_state(unsigned how)
 {
 	fake.full = (how & FULL) != 0;
 	fake.slow = (how & SLOW) != 0;
@@ -146,26 +149,26 @@ be(unsigned how)
 	fake.in_limbo = (how & DOUBT) != 0;
 }
 
-/* What waited for the store is done, and what that leads to. */
+/* Complete the store operations that the flags allow, and run the server. */
 static void
-catch_up(struct course *c, unsigned how)
+catch_up(struct pass *c, unsigned how)
 {
 	if ((how & FULL) == 0)
 		server_capacity(server);
-	turns(c);
+	run_loop(c);
 	if ((how & UNSYNCED) == 0) {
 		fake.synced = fake.filling++;
 		server_synced(server, fake.synced);
 	}
 	if ((how & SLOW) == 0)
 		fake_reads_done();
-	turns(c);
+	run_loop(c);
 }
 
-/* Courses. */
+/* Passes over the input. */
 
 static void
-begin(struct course *c, size_t step)
+begin(struct pass *c, size_t step)
 {
 	static const struct server_config config = {
 	    .max_connections = 100,
@@ -174,7 +177,7 @@ begin(struct course *c, size_t step)
 	    .write_timeout = LIMIT,
 	};
 
-	*c = (struct course){.step = step};
+	*c = (struct pass){.step = step};
 	fake = (struct store){.filling = 1, .moved = moved};
 	server = server_new(loop, &fake, &config);
 	require(server != NULL);
@@ -183,7 +186,7 @@ begin(struct course *c, size_t step)
 }
 
 static void
-send_all(struct course *c, const uint8_t *data, size_t size)
+send_all(struct pass *c, const uint8_t *data, size_t size)
 {
 	const uint8_t *end = data + size;
 	struct peer *p;
@@ -197,19 +200,19 @@ send_all(struct course *c, const uint8_t *data, size_t size)
 		if (len > (size_t)(end - data))
 			len = (size_t)(end - data);
 		p = &c->peers[how % CONNS];
-		if ((how & ANEW) != 0) {
+		if ((how & RECONNECT) != 0) {
 			hang_up(p);
 			dial(p);
 		}
-		be(how);
-		say(c, p, data, len);
+		set_store_state(how);
+		send_chunk(c, p, data, len);
 		catch_up(c, how);
 		data += len;
 	}
 }
 
 static bool
-all_ended(const struct course *c)
+all_ended(const struct pass *c)
 {
 	for (int i = 0; i < CONNS; i++)
 		if (!c->peers[i].ended)
@@ -217,13 +220,13 @@ all_ended(const struct course *c)
 	return (true);
 }
 
-/* Nothing more will be sent: the rest is answered, and all come to an end. */
+/* Complete all pending requests and wait until every connection is closed. */
 static void
-end(struct course *c)
+end(struct pass *c)
 {
 	int64_t deadline = bk_clock_now() + LIMIT;
 
-	be(0);
+	set_store_state(0);
 	do
 		catch_up(c, 0);
 	while (fake.nwaiting > 0);
@@ -233,12 +236,12 @@ end(struct course *c)
 		require(bk_clock_now() < deadline);
 		catch_up(c, 0);
 	}
-	turns(c); /* the gone are freed */
+	run_loop(c); /* Let the server free the closed connections. */
 	server_free(server);
 	fake_fini();
 }
 
-/* Judging. */
+/* Checks of the responses. */
 
 static void
 stream(struct bk_cursor *r, const struct bk_buf *b)
@@ -249,7 +252,7 @@ stream(struct bk_cursor *r, const struct bk_buf *b)
 	    bk_buf_len(b));
 }
 
-/* The next frame of a stream, without its length; false at its end. */
+/* Get the payload of the next complete frame. Return false if there is none. */
 static bool
 next_frame(struct bk_cursor *r, struct bk_bytes *payload)
 {
@@ -265,10 +268,9 @@ next_frame(struct bk_cursor *r, struct bk_bytes *payload)
 	return (true);
 }
 
-/* How many of the frames sent are requests, before one that ends the
- * connection. */
+/* Count the requests sent before the first frame that closes the connection. */
 static size_t
-requests_of(const struct peer *p, bool *has_poll)
+count_requests(const struct peer *p, bool *has_poll)
 {
 	struct bk_request req;
 	struct bk_bytes payload;
@@ -288,7 +290,7 @@ requests_of(const struct peer *p, bool *has_poll)
 }
 
 static size_t
-answers_of(const struct peer *p)
+count_responses(const struct peer *p)
 {
 	struct bk_response resp;
 	struct bk_bytes payload;
@@ -304,14 +306,15 @@ answers_of(const struct peer *p)
 	return (n);
 }
 
-/* Every request has its answer; only a poll may have been given up. */
+/* Check that every request has a response. Only long polls may be dropped. */
 static void
-judge(const struct peer *p)
+check_responses(const struct peer *p)
 {
 	bool has_poll = false;
-	size_t requests = requests_of(p, &has_poll), answers = answers_of(p);
+	size_t requests = count_requests(p, &has_poll),
+	       responses = count_responses(p);
 
-	require(answers == requests || (has_poll && answers < requests));
+	require(responses == requests || (has_poll && responses < requests));
 }
 
 static void
@@ -327,7 +330,7 @@ same(const struct peer *a, const struct peer *b)
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	struct course whole, parts;
+	struct pass whole, parts;
 
 	if (loop == NULL) {
 		bk_log_init("bookie_frames", BK_LOG_ERROR, true);
@@ -341,9 +344,9 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	send_all(&parts, data, size);
 	end(&parts);
 	for (int i = 0; i < CONNS; i++) {
-		judge(&whole.peers[i]);
-		judge(&parts.peers[i]);
-		if (!whole.is_free && !parts.is_free)
+		check_responses(&whole.peers[i]);
+		check_responses(&parts.peers[i]);
+		if (!whole.timing_dependent && !parts.timing_dependent)
 			same(&whole.peers[i], &parts.peers[i]);
 		hang_up(&whole.peers[i]);
 		hang_up(&parts.peers[i]);

@@ -1,5 +1,7 @@
-/* bookie_request.c - any frame to a bookie: decoded, and if it is a message,
- * encoded and decoded to the same again. */
+/*
+ * bookie_request.c - fuzzes the bookie request decoder. A valid request must
+ * survive encoding and decoding again.
+ */
 #include "wire/bookie_msg.h"
 
 #include <stdlib.h>

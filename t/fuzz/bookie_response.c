@@ -1,11 +1,16 @@
-/* bookie_response.c - any frame from a bookie, and any list of entries. */
+/*
+ * bookie_response.c - fuzzes the decoders for bookie responses and entry lists.
+ */
 #include "wire/bookie_msg.h"
 
 #include <stdlib.h>
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-/* Each run begins after the one before, and ends within 63 bits. */
+/*
+ * Check that each range of entries follows the previous one and fits in 63
+ * bits.
+ */
 static void
 take_run(void *arg, int64_t first, int64_t count)
 {

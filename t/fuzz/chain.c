@@ -1,5 +1,8 @@
-/* chain.c - any bytes as a chain's record, as a page, and as a name: what is
- * read is written and read to the same again. */
+/*
+ * chain.c - fuzzes the metadata of named logs: the root record, the pages of
+ * the ledger list, and name validation. Valid metadata must survive encoding
+ * and decoding again.
+ */
 #include "meta/chain/chain.h"
 
 #include <stdlib.h>

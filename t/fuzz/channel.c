@@ -1,9 +1,10 @@
 /*
- * channel.c - any bytes from a peer that should prove who it is: no frame of it
- * comes through before it has. The first byte says who began the connection, and
- * for what.
+ * channel.c - fuzzes the handshake of an encrypted connection. No frame may be
+ * delivered before the peer is authenticated. The first input byte selects the
+ * side (connecting or accepting) and the protocol (bookie or hub).
  *
- * Random bytes count up, so that a whole handshake fits as an input.
+ * The random source is a counter, so that a fixed input can contain a complete
+ * handshake.
  */
 #include "loop/conn/secure.h"
 
@@ -44,8 +45,10 @@ static struct randombytes_implementation chosen = {
     .buf = random_bytes,
 };
 
-/* One known peer, whose secret key is 32 bytes 11; our own is the first 32 random
- * bytes. */
+/*
+ * Create a trust configuration with one peer, whose secret key is 32 bytes of
+ * 0x11. The local key is the first 32 bytes from the random source.
+ */
 static struct bk_trust *
 make_trust(void)
 {
@@ -107,9 +110,9 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	    (data[0] & 2) != 0 ? &bk_hub_envelope : &bk_bookie_envelope;
 	bk_inq_init(&in, MAX_FRAME);
 	if (bk_secure_new(&how, &s) == -1 || s == NULL ||
-	    bk_buf_put(&in.kept, data + 1, size - 1) == -1)
+	    bk_buf_put(&in.buffered, data + 1, size - 1) == -1)
 		abort();
-	(void)bk_secure_take(s, &in, -1, on_frame, &s);
+	(void)bk_secure_read(s, &in, -1, on_frame, &s);
 	bk_inq_fini(&in);
 	bk_secure_free(s);
 	return (0);

@@ -1,6 +1,7 @@
 /*
- * cluster_uri.c - any text as the name of a cluster: what is taken is made of
- * parts that are valid, and says the same when it is put together again.
+ * cluster_uri.c - fuzzes the cluster URI parser. An accepted URI must have
+ * valid components, and must parse to the same components after it is
+ * reassembled.
  */
 #include "meta/store/meta.h"
 

@@ -1,5 +1,8 @@
-/* config.c - any text as a config file. It includes nothing: the folder it is
- * relative to does not exist, and other paths are cut off. */
+/*
+ * config.c - fuzzes the configuration file parser. The input cannot include
+ * real files: its base directory does not exist, and inputs that could include
+ * another path are skipped.
+ */
 #include "tool/opt/config.h"
 
 #include <stdlib.h>

@@ -1,5 +1,7 @@
-/* cookie.c - any bytes as a cookie: what is read is written, and still
- * matches. */
+/*
+ * cookie.c - fuzzes the cookie decoder. A valid cookie must still match itself
+ * after encoding and decoding again.
+ */
 #include "meta/bookie/registry.h"
 
 #include <stdlib.h>

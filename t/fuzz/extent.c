@@ -1,6 +1,7 @@
 /*
- * extent.c - any bytes where an extent may stand. The sums, which no chance
- * finds, are made right: what is then taken for an extent is walked.
+ * extent.c - fuzzes the parser for entry log extents. The target fills in the
+ * checksums, which the fuzzer could not guess, and then visits every entry of
+ * an extent that passes validation.
  */
 #include "bk-bookied/files/extent.h"
 
@@ -26,7 +27,7 @@ make_sums(uint8_t *bytes, const struct index_entry *r)
 	    seeded_crc32c(SEED, bytes + table, tail - table));
 }
 
-/* Its entries lie within it, and their ids rise. */
+/* Check that all entries lie within the extent and have increasing IDs. */
 static void
 walk(struct bk_bytes extent, const struct index_entry *r)
 {

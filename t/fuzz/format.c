@@ -1,5 +1,8 @@
-/* format.c - any format string over any payload, printed and taken apart; what is
- * JSON must be lossless or say that it is not. */
+/*
+ * format.c - fuzzes format strings by printing and scanning a payload with
+ * them. It also checks that JSON string output is valid, and lossless for valid
+ * UTF-8.
+ */
 #include "tool/format/format.h"
 
 #include <jansson.h>

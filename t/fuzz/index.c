@@ -1,6 +1,6 @@
 /*
- * index.c - any bytes as an index file: opened or refused, and if it opens,
- * walked to its end and asked for a ledger.
+ * index.c - fuzzes the index file reader. If the input opens as an index, the
+ * target iterates over all of it and looks up one ledger.
  */
 #include "bk-bookied/files/index.h"
 #include "bk-bookied/io/filenames.h"

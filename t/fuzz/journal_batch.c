@@ -1,6 +1,6 @@
 /*
- * journal_batch.c - any bytes where a batch may stand, and damage to a batch
- * that is genuine: it is judged, and a valid one's records are walked.
+ * journal_batch.c - fuzzes journal batch validation, both with arbitrary bytes
+ * and with a valid batch that has one corrupted byte.
  */
 #include "bk-bookied/journal/batch.h"
 
@@ -25,8 +25,11 @@ walk(const uint8_t *bytes, const struct batch_info *found)
 		abort();
 }
 
-/* The input is the record of a batch, of which the bytes named by its first
- * two are then turned over: only whole ones may pass. */
+/*
+ * Build a batch with the input as its only record, and check that it is valid.
+ * Then corrupt the byte that the first two input bytes select, and check that
+ * the batch is rejected.
+ */
 static void
 damage(const uint8_t *data, size_t size, const struct batch_location *place)
 {

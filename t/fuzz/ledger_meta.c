@@ -1,5 +1,7 @@
-/* ledger_meta.c - any bytes as a ledger's record: what is read is written, and
- * read again to the same bytes. */
+/*
+ * ledger_meta.c - fuzzes the ledger metadata decoder. The encoding of valid
+ * metadata must decode and encode to the same bytes again.
+ */
 #include "meta/codec/ledger_meta.h"
 
 #include <stdlib.h>

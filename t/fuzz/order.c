@@ -1,5 +1,7 @@
-/* order.c - any bytes as an order to a bookie: what is read is written, and
- * read again the same. */
+/*
+ * order.c - fuzzes the decoder for bookie admin commands. A valid command must
+ * survive encoding and decoding again.
+ */
 #include "meta/bookie/admin_cmd.h"
 
 #include <stdlib.h>
@@ -22,7 +24,10 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		&again) != BK_OK ||
 	    again.state != o.state)
 		abort();
-	/* Control characters have become blanks: from here on all is kept. */
+	/*
+	 * The first encoding replaced control characters with spaces, so a
+	 * second round trip must change nothing.
+	 */
 	bk_buf_consume(&out, bk_buf_len(&out));
 	if (bk_admin_cmd_encode(&again, &out) != 0 ||
 	    bk_admin_cmd_decode((struct bk_bytes){bk_buf_head(&out),

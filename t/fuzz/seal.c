@@ -1,5 +1,7 @@
-/* seal.c - any bytes as a key file, and as what its keys have sealed: the first
- * is read or refused, the second is never opened, since nobody sealed it. */
+/*
+ * seal.c - fuzzes end-to-end encryption. The input is parsed as a key file and
+ * is also used as ciphertext, which must never decrypt successfully.
+ */
 #include "crypto/encrypt.h"
 
 #include <sodium.h>
@@ -17,7 +19,9 @@ try_open(struct bk_keyring *s, struct bk_bytes sealed)
 		abort();
 }
 
-/* The key's id stands where it is looked for, so that the cipher is asked, too. */
+/*
+ * The key ID is copied from the input, so that decryption reaches the cipher.
+ */
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

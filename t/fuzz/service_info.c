@@ -1,5 +1,8 @@
-/* service_info.c - any bytes as what a bookie says of itself, and any text as
- * the id of an old one: what is read is written and read to the same again. */
+/*
+ * service_info.c - fuzzes the decoder for bookie registrations. The input is
+ * used both as the node's data and as the ID of an old bookie that stores no
+ * data. A valid registration must survive encoding and decoding again.
+ */
 #include "meta/bookie/registry.h"
 
 #include <stdlib.h>

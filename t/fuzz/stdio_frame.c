@@ -1,5 +1,7 @@
-/* stdio_frame.c - any stream under any framing: what is cut, put together
- * again, is the stream. */
+/*
+ * stdio_frame.c - fuzzes the framing of standard input in every mode. Joining
+ * the records again must reproduce the input stream.
+ */
 #include "tool/format/stdio_frame.h"
 
 #include <stdlib.h>

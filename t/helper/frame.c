@@ -1,15 +1,14 @@
 /*
- * frame ADDRESS STEP...: a raw client of the bookie protocol. On one
- * connection to HOST:PORT or unix:PATH it takes the steps in turn:
+ * frame ADDRESS STEP... - a raw bookie protocol client for tests. It opens one
+ * connection to HOST:PORT or unix:PATH and runs the steps in order:
+ *	send HEX   send these bytes; white space in HEX is ignored
+ *	recv N     wait for N frames and print each as a line of hex
+ *	shut       shut down the sending direction
+ *	end        wait for the peer to close; print "end" or "reset"
+ *	quiet MS   fail if data arrives or the peer closes within MS ms
+ *	limit MS   set the timeout of later steps (default 60 s)
  *
- *	send HEX   bytes; blanks in HEX are ignored
- *	recv N     wait for N frames and print each as hex, a line each
- *	shut       close our half
- *	end        wait for the end; print "end", or "reset"
- *	quiet MS   fail if anything comes within that time
- *
- * Exit status 1 when a step does not succeed within its time: 60 s, or that of
- * "limit MS" before it.
+ * It exits 1 if a step fails or times out.
  */
 #include "base/buf.h"
 #include "loop/core/addr.h"
@@ -39,10 +38,10 @@ dial_tcp(const char *address)
 	int fd = -1;
 
 	if (bk_addr_split(address, host, sizeof(host), &port) == -1)
-		errx(64, "%s: no address", address);
+		errx(64, "%s: expected HOST:PORT or unix:PATH", address);
 	(void)snprintf(service, sizeof(service), "%u", port);
 	if (getaddrinfo(host, service, &hints, &list) != 0)
-		errx(1, "%s: unknown", address);
+		errx(1, "%s: cannot resolve the host", address);
 	for (struct addrinfo *a = list; a != NULL && fd == -1; a = a->ai_next) {
 		fd = socket(a->ai_family, SOCK_STREAM, 0);
 		if (fd != -1 && connect(fd, a->ai_addr, a->ai_addrlen) == -1) {
@@ -91,7 +90,10 @@ send_hex(const char *hex)
 	bk_buf_fini(&out);
 }
 
-/* More bytes: 1; 0 at the end, -1 with errno, ETIMEDOUT after ms. */
+/*
+ * Read more input. Return 1 if data arrived, 0 at EOF, or -1 with errno set
+ * (ETIMEDOUT after ms milliseconds).
+ */
 static int
 more(int ms)
 {
@@ -137,7 +139,10 @@ recv_frames(long count)
 		while (!has_frame()) {
 			r = more(limit_ms);
 			if (r == 0)
-				errx(1, "%ld frames missing at the end", count);
+				errx(1,
+				    "connection closed with %ld frames "
+				    "missing",
+				    count);
 			if (r == -1)
 				err(1, "%ld frames missing", count);
 		}
@@ -151,7 +156,7 @@ await_end(void)
 	int r = more(limit_ms);
 
 	if (r == 1)
-		errx(1, "more bytes where the end should be");
+		errx(1, "expected the connection to close, but received data");
 	if (r == -1 && errno != ECONNRESET)
 		err(1, "end");
 	(void)printf(r == 0 ? "end\n" : "reset\n");
@@ -161,7 +166,9 @@ static void
 be_quiet(int ms)
 {
 	if (more(ms) != -1 || errno != ETIMEDOUT)
-		errx(1, "not quiet");
+		errx(1,
+		    "expected silence, but the peer sent data or closed "
+		    "the connection");
 }
 
 int

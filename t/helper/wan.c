@@ -1,15 +1,16 @@
 /*
- * wan [-d MS] [-s PERCENT] LISTEN TARGET...: the line between two places, as far
- * as connections notice it. What is sent to 127.0.0.1:LISTEN arrives at port TARGET
- * of 127.0.0.1 MS later, and back; LISTEN and TARGET may be followed by more
- * pairs. So many PERCENT of the segments are lost: they, and all behind them, come
- * when they are sent again, 200 to 400 ms later.
+ * wan [-d MS] [-s PERCENT] LISTEN TARGET... - a TCP proxy that simulates a wide
+ * area link. For each pair of ports, it forwards connections from
+ * 127.0.0.1:LISTEN to 127.0.0.1:TARGET and delays data by MS milliseconds in
+ * each direction. PERCENT of the segments are treated as lost and
+ * retransmitted: they and all later data arrive another 200 to 400 ms late.
  *
- *	USR1	the line is dead: nothing passes, and nobody is told
- *	USR2	it is alive again, and what waited arrives
- *	HUP	all connections are cut
+ * Signals control the link:
+ *	USR1  stop forwarding, without closing any connection
+ *	USR2  resume forwarding, and deliver the data that waited
+ *	HUP   close all connections
  *
- * It prints a line when it listens.
+ * The proxy prints "listening" when it is ready.
  */
 #include <err.h>
 #include <errno.h>
@@ -29,7 +30,7 @@
 #define PAIRS_MAX 16
 #define CONNECTIONS_MAX 512
 #define SEGMENT 16384
-#define WINDOW ((size_t)4 << 20) /* on its way at most */
+#define WINDOW ((size_t)4 << 20) /* Maximum bytes in transit. */
 
 struct segment {
 	struct segment *next;
@@ -38,19 +39,19 @@ struct segment {
 	char bytes[];
 };
 
-/* From one socket to another. */
-struct way {
+/* One direction of a proxied connection. */
+struct direction {
 	int from, to;
 	struct segment *first, **last;
 	size_t bytes;
-	int64_t due;  /* of the last */
-	bool is_over; /* its sender has ended */
-	bool is_shut; /* and that has arrived */
+	int64_t due;  /* Delivery time of the last segment. */
+	bool is_over; /* The sender has reached EOF. */
+	bool is_shut; /* The EOF has been forwarded. */
 };
 
 struct connection {
 	bool used;
-	struct way ways[2];
+	struct direction directions[2];
 };
 
 static struct {
@@ -111,12 +112,12 @@ close_connection(struct connection *c)
 	struct segment *s;
 
 	for (int i = 0; i < 2; i++)
-		while ((s = c->ways[i].first) != NULL) {
-			c->ways[i].first = s->next;
+		while ((s = c->directions[i].first) != NULL) {
+			c->directions[i].first = s->next;
 			free(s);
 		}
-	(void)close(c->ways[0].from);
-	(void)close(c->ways[1].from);
+	(void)close(c->directions[0].from);
+	(void)close(c->directions[1].from);
 	c->used = false;
 }
 
@@ -139,14 +140,15 @@ accept_one(int listener, uint16_t target)
 	(void)fcntl(near, F_SETFL, O_NONBLOCK);
 	(void)fcntl(far, F_SETFL, O_NONBLOCK);
 	*c = (struct connection){.used = true,
-	    .ways = {{.from = near, .to = far}, {.from = far, .to = near}}};
+	    .directions = {{.from = near, .to = far},
+		{.from = far, .to = near}}};
 	for (int i = 0; i < 2; i++)
-		c->ways[i].last = &c->ways[i].first;
+		c->directions[i].last = &c->directions[i].first;
 }
 
-/* Take what is there; false when the connection is broken. */
+/* Read and queue one segment. Return false if the connection has failed. */
 static bool
-take(struct way *w, int64_t now)
+receive_segment(struct direction *w, int64_t now)
 {
 	struct segment *s = malloc(sizeof(*s) + SEGMENT);
 	ssize_t n;
@@ -174,9 +176,9 @@ take(struct way *w, int64_t now)
 	return (true);
 }
 
-/* Hand over what is due; false when the connection is broken. */
+/* Send the segments that are due. Return false if the connection has failed. */
 static bool
-give(struct way *w, int64_t now)
+send_due(struct direction *w, int64_t now)
 {
 	struct segment *s;
 	ssize_t n;
@@ -203,18 +205,22 @@ give(struct way *w, int64_t now)
 static void
 pass(struct connection *c, int64_t now)
 {
-	bool sound = true;
+	bool healthy = true;
 
-	for (int i = 0; i < 2 && sound; i++) {
-		if (!c->ways[i].is_over && c->ways[i].bytes < WINDOW)
-			sound = take(&c->ways[i], now);
-		sound = sound && give(&c->ways[i], now);
+	for (int i = 0; i < 2 && healthy; i++) {
+		if (!c->directions[i].is_over &&
+		    c->directions[i].bytes < WINDOW)
+			healthy = receive_segment(&c->directions[i], now);
+		healthy = healthy && send_due(&c->directions[i], now);
 	}
-	if (!sound || (c->ways[0].is_shut && c->ways[1].is_shut))
+	if (!healthy || (c->directions[0].is_shut && c->directions[1].is_shut))
 		close_connection(c);
 }
 
-/* Wait for input anywhere, or a little, since segments are due at their time. */
+/*
+ * Wait for input, with a short timeout while segments are queued, and accept
+ * new connections.
+ */
 static void
 wait_some(void)
 {
@@ -226,7 +232,8 @@ wait_some(void)
 		fds[n++] = (struct pollfd){.fd = pairs[i].fd, .events = POLLIN};
 	for (size_t i = 0; i < CONNECTIONS_MAX && !is_dead; i++)
 		for (int k = 0; k < 2 && connections[i].used; k++) {
-			const struct way *w = &connections[i].ways[k];
+			const struct direction *w =
+			    &connections[i].directions[k];
 
 			busy = busy || w->first != NULL;
 			if (!w->is_over && w->bytes < WINDOW)

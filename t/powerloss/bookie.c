@@ -1,6 +1,7 @@
 /*
- * bookie.c - the bookie: three lives, of which one ends by kill -9, the others
- * in order, so that there are cuts under load, in replay, and while it leaves.
+ * bookie.c - the power failure test of bk-bookied. The recording covers three
+ * runs: the first ends with SIGKILL and the others with SIGTERM. Power failures
+ * therefore fall under load, during journal replay and during shutdown.
  */
 #include "t/powerloss/check.h"
 #include "t/powerloss/load.h"
@@ -21,7 +22,7 @@ struct paths {
 };
 
 static void
-find_paths(const struct scene *s, struct paths *p)
+find_paths(const struct workspace *s, struct paths *p)
 {
 	const char *root = s->root;
 
@@ -37,7 +38,7 @@ find_paths(const struct scene *s, struct paths *p)
 }
 
 static pid_t
-start(const struct scene *s, bool recorded)
+start(const struct workspace *s, bool recorded)
 {
 	struct paths p;
 	const char *args[] = {"bin/bk-bookied", "--cluster", p.cluster,
@@ -46,11 +47,11 @@ start(const struct scene *s, bool recorded)
 	    "1M", NULL};
 
 	find_paths(s, &p);
-	return (scene_spawn(s, args, recorded));
+	return (workspace_spawn(s, args, recorded));
 }
 
 static void
-live(struct scene *s, int64_t first_ledger, uint64_t seed, int signo)
+record_run(struct workspace *s, int64_t first_ledger, uint64_t seed, int signo)
 {
 	struct wire_client c;
 	struct paths p;
@@ -60,106 +61,112 @@ live(struct scene *s, int64_t first_ledger, uint64_t seed, int signo)
 	find_paths(s, &p);
 	if (!wire_open(&c, p.socket) ||
 	    !load_bookie(&c, s->recording, first_ledger, seed, REQUESTS,
-		&s->promises))
-		errx(1, "the bookie does not serve: see %s/log", s->dir);
-	status = scene_end(pid, signo);
+		&s->acks))
+		errx(1, "the bookie failed to serve the load; see %s/log",
+		    s->dir);
+	status = process_stop(pid, signo);
 	wire_close(&c);
 	if (signo == SIGTERM && status != 0)
-		errx(1, "the bookie ends with 0x%x", (unsigned)status);
+		errx(1, "the bookie exited with wait status 0x%x",
+		    (unsigned)status);
 }
 
 static void
-write_notes(const struct scene *s)
+save_acks(const struct workspace *s)
 {
-	FILE *f = fopen(s->notes, "w");
+	FILE *f = fopen(s->acks_path, "w");
 
 	if (f == NULL ||
-	    fwrite(s->promises.list, sizeof(struct promise), s->promises.n,
-		f) != s->promises.n ||
+	    fwrite(s->acks.list, sizeof(struct ack), s->acks.n, f) !=
+		s->acks.n ||
 	    fclose(f) != 0)
-		err(1, "%s", s->notes);
+		err(1, "%s", s->acks_path);
 }
 
 static void
-record(struct scene *s, uint64_t seed)
+record(struct workspace *s, uint64_t seed)
 {
-	live(s, 0, seed * 3, SIGKILL);
-	live(s, 1000, seed * 3 + 1, SIGTERM);
-	live(s, 2000, seed * 3 + 2, SIGTERM);
-	write_notes(s);
+	record_run(s, 0, seed * 3, SIGKILL);
+	record_run(s, 1000, seed * 3 + 1, SIGTERM);
+	record_run(s, 2000, seed * 3 + 2, SIGTERM);
+	save_acks(s);
 }
 
 static void
-know(struct scene *s)
+load_acks(struct workspace *s)
 {
-	FILE *f = fopen(s->notes, "r");
-	struct promise p;
+	FILE *f = fopen(s->acks_path, "r");
+	struct ack p;
 
 	if (f == NULL)
-		err(1, "%s", s->notes);
+		err(1, "%s", s->acks_path);
 	while (fread(&p, sizeof(p), 1, f) == 1)
-		promises_add(&s->promises, &p);
+		acks_add(&s->acks, &p);
 	(void)fclose(f);
 }
 
-struct question {
-	const struct scene *scene;
+struct check_args {
+	const struct workspace *workspace;
 	size_t size;
 };
 
 static void
-ask_store(void *arg)
+run_store_check(void *arg)
 {
-	const struct question *q = arg;
+	const struct check_args *q = arg;
 	struct bookie_dirs dirs;
 	struct paths p;
 
-	find_paths(q->scene, &p);
+	find_paths(q->workspace, &p);
 	dirs.journal = p.journal_current;
 	dirs.ledgers = p.data_current;
-	/* A start makes what is not there yet. */
+	/* Create any missing directories, as bk-bookied does at startup. */
 	(void)mkdir(p.journal, 0700);
 	(void)mkdir(p.journal_current, 0700);
 	(void)mkdir(p.data, 0700);
 	(void)mkdir(p.data_current, 0700);
-	check_store(&dirs, &q->scene->promises, q->size);
+	check_store(&dirs, &q->workspace->acks, q->size);
 }
 
 static void
-ask_program(void *arg)
+run_daemon_check(void *arg)
 {
-	const struct question *q = arg;
+	const struct check_args *q = arg;
 	struct paths p;
 
-	find_paths(q->scene, &p);
-	check_served(p.socket, &q->scene->promises, q->size);
+	find_paths(q->workspace, &p);
+	check_served(p.socket, &q->workspace->acks, q->size);
 }
 
 static const char *
-check_program(const struct question *q)
+check_program(const struct check_args *q)
 {
-	pid_t pid = start(q->scene, false);
-	const char *why = check_apart(ask_program, (void *)(uintptr_t)q);
-	int status = scene_end(pid, SIGTERM);
+	pid_t pid = start(q->workspace, false);
+	const char *why =
+	    check_in_child(run_daemon_check, (void *)(uintptr_t)q);
+	int status = process_stop(pid, SIGTERM);
 
 	if (why[0] == '\0' && status != 0)
-		return ("the program does not end in order");
+		return ("the bookie did not exit cleanly on SIGTERM");
 	return (why);
 }
 
-/* The program first: the store in this process changes the files. */
+/*
+ * Check a disk state. Run the daemon first, because the in-process check
+ * modifies the files.
+ */
 static const char *
-check(struct scene *s, const struct recording *r, const struct cut *cut,
+check(struct workspace *s, const struct recording *r, const struct cut *cut,
     bool thorough)
 {
-	struct question q = {s, recording_bytes(r, cut->at)};
+	struct check_args q = {s, recording_bytes(r, cut->at)};
 	const char *why = "";
 
 	if (thorough)
 		why = check_program(&q);
 	if (why[0] == '\0')
-		why = check_apart(ask_store, &q);
+		why = check_in_child(run_store_check, &q);
 	return (why);
 }
 
-const struct subject subject_bookie = {record, know, check, 40};
+const struct subject subject_bookie = {record, load_acks, check, 40};

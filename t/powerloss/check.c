@@ -1,4 +1,7 @@
-/* check.c - see check.h. */
+/*
+ * check.c - verifies a bookie's data after a simulated power failure, either
+ * through the storage API or through a running daemon.
+ */
 #include "t/powerloss/check.h"
 #include "base/log.h"
 #include "bk-bookied/store/store.h"
@@ -17,10 +20,12 @@
 #define NEW_LEDGER INT64_C(1000000)
 #define NEW_ENTRIES 20
 
-static int said[2];
+static int result_pipe[2];
 
-/* Nothing that a child checks has to outlive this machine: its syncs do
- * nothing. */
+/*
+ * Set in checking processes. Their data is disposable, so fsync() and
+ * fdatasync() do nothing there.
+ */
 static bool is_child;
 
 static int
@@ -47,29 +52,30 @@ fsync(int fd)
 }
 
 const char *
-check_apart(void (*fn)(void *arg), void *arg)
+check_in_child(void (*fn)(void *arg), void *arg)
 {
 	static char text[400];
 	int status;
 	ssize_t n;
 	pid_t pid;
 
-	if (pipe(said) == -1 || (pid = fork()) == -1)
-		return ("no child");
+	if (pipe(result_pipe) == -1 || (pid = fork()) == -1)
+		return ("cannot start the checking process");
 	if (pid == 0) {
 		is_child = true;
-		(void)close(said[0]);
+		(void)close(result_pipe[0]);
 		(void)alarm(120);
 		fn(arg);
 		_exit(0);
 	}
-	(void)close(said[1]);
-	n = read(said[0], text, sizeof(text) - 1);
-	(void)close(said[0]);
+	(void)close(result_pipe[1]);
+	n = read(result_pipe[0], text, sizeof(text) - 1);
+	(void)close(result_pipe[0]);
 	text[n > 0 ? n : 0] = '\0';
 	(void)waitpid(pid, &status, 0);
 	if (text[0] == '\0' && status != 0)
-		(void)snprintf(text, sizeof(text), "ends with status 0x%x",
+		(void)snprintf(text, sizeof(text),
+		    "the checking process ended with wait status 0x%x",
 		    (unsigned)status);
 	return (text);
 }
@@ -84,11 +90,11 @@ check_failed(const char *fmt, ...)
 	va_start(ap, fmt);
 	n = vsnprintf(text, sizeof(text), fmt, ap);
 	va_end(ap);
-	(void)!write(said[1], text, (size_t)n);
+	(void)!write(result_pipe[1], text, (size_t)n);
 	_exit(1);
 }
 
-/* The store in this process. */
+/* Checks through the ledger storage API. */
 
 struct opened {
 	struct bk_loop *loop;
@@ -127,7 +133,7 @@ static void
 on_failed(void *arg, const char *what)
 {
 	(void)arg;
-	check_failed("the store failed: %s", what);
+	check_failed("ledger storage failed: %s", what);
 }
 
 static void
@@ -161,7 +167,7 @@ open_store(struct opened *o, const struct bookie_dirs *dirs)
 	if (o->loop == NULL ||
 	    store_open(o->loop, &config, &events, o, &o->store, &replay,
 		&why) != BK_OK)
-		check_failed("the store does not open: %s", why);
+		check_failed("cannot open ledger storage: %s", why);
 }
 
 struct reading {
@@ -178,7 +184,10 @@ have_read(void *arg, struct store_entry *entry)
 	r->done = true;
 }
 
-/* What is read must be there if it must be, and be right if it is. */
+/*
+ * Check that an entry is intact if it exists, and that it exists if must is
+ * set.
+ */
 static void
 check_entry(struct opened *o, int64_t ledger_id, int64_t entry_id, bool must)
 {
@@ -190,24 +199,27 @@ check_entry(struct opened *o, int64_t ledger_id, int64_t entry_id, bool must)
 		    bk_clock_now() + LIMIT);
 	if (r.entry.status == BK_OK &&
 	    !load_is_entry(r.entry.bytes, ledger_id, entry_id))
-		check_failed("entry %" PRId64 " of %" PRId64 " has other bytes",
+		check_failed("entry %" PRId64 " of ledger %" PRId64
+			     " has the wrong "
+			     "contents",
 		    entry_id, ledger_id);
 	if (must && r.entry.status != BK_OK)
-		check_failed("entry %" PRId64 " of %" PRId64 ": %s", entry_id,
-		    ledger_id, bk_status_name(r.entry.status));
+		check_failed("cannot read back entry %" PRId64 " of ledger "
+			     "%" PRId64 ": %s",
+		    entry_id, ledger_id, bk_status_name(r.entry.status));
 	store_entry_release(&r.entry);
 }
 
 static void
-check_state(struct opened *o, const struct promise *p)
+check_state(struct opened *o, const struct ack *p)
 {
 	uint8_t packet[BK_LAC_PACKET_MAX];
 	struct store_ledger l;
 
 	store_ledger(o->store, p->ledger_id, &l);
-	if (p->kind == PROMISE_FENCE && !l.fenced)
+	if (p->kind == ACK_FENCE && !l.fenced)
 		check_failed("ledger %" PRId64 " is not fenced", p->ledger_id);
-	if (p->kind != PROMISE_LAC)
+	if (p->kind != ACK_LAC)
 		return;
 	if (store_explicit_lac(o->store, p->ledger_id, packet) == 0 ||
 	    (int64_t)bk_be64_get(packet + 8) < p->id)
@@ -216,14 +228,14 @@ check_state(struct opened *o, const struct promise *p)
 }
 
 static void
-check_promises(struct opened *o, const struct promises *p, size_t size)
+check_acks(struct opened *o, const struct acks *p, size_t size)
 {
 	size_t i;
 
 	for (i = 0; i < p->n; i++) {
-		const struct promise *at = &p->list[i];
+		const struct ack *at = &p->list[i];
 
-		if (at->kind == PROMISE_ENTRY)
+		if (at->kind == ACK_ENTRY)
 			check_entry(o, at->ledger_id, at->id, at->at <= size);
 		else if (at->at <= size)
 			check_state(o, at);
@@ -242,11 +254,12 @@ add_entry(struct opened *o, int64_t entry_id)
 	o->waits = o->done = false;
 	status = store_add(o->store, &add, &o->position);
 	if (status != BK_OK)
-		check_failed("a new entry: %s", bk_status_name(status));
+		check_failed("cannot add a new entry: %s",
+		    bk_status_name(status));
 	o->waits = true;
 	o->done = o->position <= o->synced;
 	if (!bk_loop_run_until(o->loop, &o->done, bk_clock_now() + LIMIT))
-		check_failed("a new entry is never synced");
+		check_failed("timed out waiting for the sync of a new entry");
 }
 
 static void
@@ -258,30 +271,29 @@ drop_line(void *arg, enum bk_severity severity, const char *line)
 }
 
 void
-check_store(const struct bookie_dirs *dirs, const struct promises *p,
-    size_t size)
+check_store(const struct bookie_dirs *dirs, const struct acks *p, size_t size)
 {
 	struct opened o;
 	int64_t e;
 
 	bk_log_to(drop_line, NULL);
 	open_store(&o, dirs);
-	check_promises(&o, p, size);
+	check_acks(&o, p, size);
 	for (e = 0; e < NEW_ENTRIES; e++)
 		add_entry(&o, e);
 	store_close(o.store);
 	bk_loop_free(o.loop);
 	open_store(&o, dirs);
-	check_promises(&o, p, size);
+	check_acks(&o, p, size);
 	for (e = 0; e < NEW_ENTRIES; e++)
 		check_entry(&o, NEW_LEDGER, e, true);
 	_exit(0);
 }
 
-/* The program. */
+/* Checks through the daemon's socket. */
 
 static void
-check_read(struct wire_client *c, const struct promise *p)
+check_read(struct wire_client *c, const struct ack *p)
 {
 	struct bk_request req = {.op = BK_OP_READ,
 	    .version = 3,
@@ -289,16 +301,17 @@ check_read(struct wire_client *c, const struct promise *p)
 	    .entry_id = p->id};
 	struct bk_response resp;
 
-	if (!wire_send(c, &req) || !wire_take(c, &resp))
-		check_failed("no answer to a read");
+	if (!wire_send(c, &req) || !wire_receive(c, &resp))
+		check_failed("no response to a read");
 	if (resp.status != BK_OK ||
 	    !load_is_entry(resp.body, p->ledger_id, p->id))
-		check_failed("entry %" PRId64 " of %" PRId64 ": %s", p->id,
-		    p->ledger_id, bk_status_name(resp.status));
+		check_failed("cannot read back entry %" PRId64 " of ledger "
+			     "%" PRId64 ": %s",
+		    p->id, p->ledger_id, bk_status_name(resp.status));
 }
 
 static void
-check_fenced(struct wire_client *c, const struct promise *p)
+check_fenced(struct wire_client *c, const struct ack *p)
 {
 	static uint8_t entry[LOAD_ENTRY_MAX];
 	struct bk_request req = {.op = BK_OP_ADD,
@@ -311,26 +324,26 @@ check_fenced(struct wire_client *c, const struct promise *p)
 
 	req.body.data = entry;
 	req.body.len = load_entry(p->ledger_id, req.entry_id, entry);
-	if (!wire_send(c, &req) || !wire_take(c, &resp))
-		check_failed("no answer to an add");
+	if (!wire_send(c, &req) || !wire_receive(c, &resp))
+		check_failed("no response to an add");
 	if (resp.status != BK_EFENCED)
-		check_failed("an add to ledger %" PRId64
-			     ", which is fenced: %s",
+		check_failed("an add to fenced ledger %" PRId64 " returned %s "
+			     "instead of EFENCED",
 		    p->ledger_id, bk_status_name(resp.status));
 }
 
 void
-check_served(const char *socket, const struct promises *p, size_t size)
+check_served(const char *socket, const struct acks *p, size_t size)
 {
 	struct wire_client c;
 	size_t i;
 
 	if (!wire_open(&c, socket))
-		check_failed("the program does not serve");
+		check_failed("cannot connect to the bookie");
 	for (i = 0; i < p->n && p->list[i].at <= size; i++) {
-		if (p->list[i].kind == PROMISE_ENTRY)
+		if (p->list[i].kind == ACK_ENTRY)
 			check_read(&c, &p->list[i]);
-		else if (p->list[i].kind == PROMISE_FENCE)
+		else if (p->list[i].kind == ACK_FENCE)
 			check_fenced(&c, &p->list[i]);
 	}
 	wire_close(&c);

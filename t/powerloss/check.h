@@ -1,30 +1,35 @@
 /*
- * check.h - whether a directory that a power cut left behind serves: each check
- * runs in a process of its own, so that what breaks there breaks alone.
+ * check.h - checks the files that remain after a power failure. Each check runs
+ * in a child process, so that a crash fails only that check.
  */
 #ifndef T_POWERLOSS_CHECK_H
 #define T_POWERLOSS_CHECK_H
 
-#include "t/powerloss/promise.h"
+#include "t/powerloss/ack.h"
 
-/* Run fn(arg) in a child; "" if it returns, else what it said with
- * check_failed(), or how it ended. Static. */
-const char *check_apart(void (*fn)(void *arg), void *arg);
-/* From within: it does not hold. Does not return. */
+/*
+ * Run fn(arg) in a child process. Return "" on success, or else a static string
+ * with the check_failed() message or the child's wait status.
+ */
+const char *check_in_child(void (*fn)(void *arg), void *arg);
+/* Report a failure from the function that check_in_child() runs, and exit. */
 void check_failed(const char *fmt, ...)
     __attribute__((format(printf, 1, 2), noreturn));
 
 /* Where a bookie's files are. */
 struct bookie_dirs {
-	const char *journal, *ledgers; /* their "current" */
+	const char *journal, *ledgers; /* Their "current" subdirectories. */
 };
 
-/* In this process: the store opens, has all of the promises up to size bytes
- * of recording, never another entry's bytes, takes new ones, and has all of
- * it again after another start. */
-void check_store(const struct bookie_dirs *dirs, const struct promises *p,
+/*
+ * Open ledger storage in this process. Check that it has everything
+ * acknowledged within the first size bytes of the recording, returns no wrong
+ * data, accepts new entries, and still has all of them after reopening. Exits
+ * the process.
+ */
+void check_store(const struct bookie_dirs *dirs, const struct acks *p,
     size_t size);
-/* With the program itself, by way of its socket. */
-void check_served(const char *socket, const struct promises *p, size_t size);
+/* Check the acknowledged entries and fences through a bookie's Unix socket. */
+void check_served(const char *socket, const struct acks *p, size_t size);
 
 #endif

@@ -1,4 +1,6 @@
-/* load.c - see load.h. */
+/*
+ * load.c - sends random requests to a bookie and records each acknowledgement.
+ */
 #include "t/powerloss/load.h"
 #include "crypto/digest.h"
 #include "t/sim/sim.h"
@@ -13,14 +15,14 @@
 const struct bk_bytes load_key = {(const uint8_t *)"01234567890123456789", 20};
 
 void
-promises_add(struct promises *p, const struct promise *promise)
+acks_add(struct acks *p, const struct ack *ack)
 {
-	if (p->n == p->room) {
-		p->room = p->room * 2 + 256;
+	if (p->n == p->capacity) {
+		p->capacity = p->capacity * 2 + 256;
 		p->list =
-		    sim_need(realloc(p->list, p->room * sizeof(*p->list)));
+		    sim_need(realloc(p->list, p->capacity * sizeof(*p->list)));
 	}
-	p->list[p->n++] = *promise;
+	p->list[p->n++] = *ack;
 }
 
 size_t
@@ -82,12 +84,13 @@ load_is_entry(struct bk_bytes bytes, int64_t ledger_id, int64_t entry_id)
 struct load {
 	struct wire_client *c;
 	const char *recording;
-	struct sim *dice;
-	struct promises *p;
-	int64_t ledgers[LEDGERS]; /* in use */
+	struct sim *rng;
+	struct acks *p;
+	int64_t ledgers[LEDGERS]; /* IDs of the ledgers being written. */
 	int64_t next_entry[LEDGERS];
 	int64_t next_ledger;
-	int64_t lacs[WINDOW]; /* of requests on their way */
+	/* LACs of pending requests, by txn_id % WINDOW. */
+	int64_t lacs[WINDOW];
 	int waiting;
 };
 
@@ -149,12 +152,12 @@ send_lac(struct load *l, size_t i)
 static bool
 send_one(struct load *l)
 {
-	size_t i = (size_t)sim_random(l->dice, LEDGERS);
+	size_t i = (size_t)sim_random(l->rng, LEDGERS);
 
 	l->waiting++;
-	if (sim_chance(l->dice, 10))
+	if (sim_chance(l->rng, 10))
 		return (send_fence(l, i));
-	if (l->next_entry[i] > 0 && sim_chance(l->dice, 20))
+	if (l->next_entry[i] > 0 && sim_chance(l->rng, 20))
 		return (send_lac(l, i));
 	return (send_add(l, i));
 }
@@ -163,50 +166,50 @@ static bool
 take_one(struct load *l)
 {
 	struct bk_response resp;
-	struct promise p = {0};
+	struct ack p = {0};
 
-	if (!wire_take(l->c, &resp))
+	if (!wire_receive(l->c, &resp))
 		return (false);
 	l->waiting--;
 	p.ledger_id = resp.ledger_id;
 	p.id = resp.entry_id;
 	p.at = recording_size(l->recording);
 	if (resp.op == BK_OP_ADD && resp.status == BK_OK)
-		p.kind = PROMISE_ENTRY;
+		p.kind = ACK_ENTRY;
 	else if (resp.op == BK_OP_READ &&
 	    (resp.status == BK_OK || resp.status == BK_ENOENTRY))
-		p.kind = PROMISE_FENCE;
+		p.kind = ACK_FENCE;
 	else if (resp.op == BK_OP_WRITE_LAC && resp.status == BK_OK)
-		p = (struct promise){PROMISE_LAC, p.ledger_id,
+		p = (struct ack){ACK_LAC, p.ledger_id,
 		    l->lacs[resp.txn_id % WINDOW], p.at};
 	else
 		return (false);
-	promises_add(l->p, &p);
+	acks_add(l->p, &p);
 	return (true);
 }
 
 bool
 load_bookie(struct wire_client *c, const char *recording, int64_t first,
-    uint64_t seed, int requests, struct promises *p)
+    uint64_t seed, int requests, struct acks *p)
 {
 	struct load l = {.c = c,
 	    .recording = recording,
-	    .dice = sim_new(seed),
+	    .rng = sim_new(seed),
 	    .p = p,
 	    .next_ledger = first};
-	bool well = true;
+	bool success = true;
 	size_t i;
 
 	for (i = 0; i < LEDGERS; i++)
 		new_ledger(&l, i);
-	while (well && (requests > 0 || l.waiting > 0)) {
+	while (success && (requests > 0 || l.waiting > 0)) {
 		if (requests > 0 && l.waiting < WINDOW) {
-			well = send_one(&l);
+			success = send_one(&l);
 			requests--;
 		} else {
-			well = take_one(&l);
+			success = take_one(&l);
 		}
 	}
-	sim_free(l.dice);
-	return (well);
+	sim_free(l.rng);
+	return (success);
 }

@@ -1,11 +1,11 @@
 /*
- * log.h - the recording of what a program does to its files: one record a call,
- * in the order of the calls, each followed by its paths and bytes. Written by
- * shim.c inside the program, read by rebuild.c.
+ * log.h - the format of a recording of a program's file operations. shim.c
+ * writes it inside the program, and rebuild.c reads it. There is one record for
+ * each call, in call order, followed by the call's paths and data.
  *
- * A write is recorded before it is made, since from then on the disk may have
- * it. A sync is recorded twice: what was written before it began is on disk
- * when it has ended.
+ * A write is recorded before it is made, because it may reach the disk from
+ * then on. A sync is recorded at both its start and its end: data written
+ * before the start is durable after the end.
  */
 #ifndef T_POWERLOSS_LOG_H
 #define T_POWERLOSS_LOG_H
@@ -15,13 +15,16 @@
 enum log_kind {
 	LOG_OPEN = 1, /* path; file; flags */
 	LOG_WRITE,    /* file, offset, bytes; flags: LOG_DURABLE */
-	LOG_GROW,     /* file, offset: the size it has at least */
-	LOG_TRUNCATE, /* file, offset: the size */
-	LOG_SYNC,     /* file, or path of a directory; offset: number */
-	LOG_SYNCED,   /* the same */
-	LOG_RENAME,   /* path, path2 */
-	LOG_UNLINK,   /* path */
-	LOG_MKDIR,    /* path */
+	LOG_GROW,     /* file; offset is the minimum size */
+	LOG_TRUNCATE, /* file; offset is the new size */
+	/*
+	 * Start of a sync of file or directory path; offset numbers the sync.
+	 */
+	LOG_SYNC,
+	LOG_SYNCED, /* End of a sync, with the same fields. */
+	LOG_RENAME, /* path, path2 */
+	LOG_UNLINK, /* path */
+	LOG_MKDIR,  /* path */
 };
 
 /* Flags. */
@@ -30,13 +33,14 @@ enum { LOG_TRUNCATES = 1, LOG_DURABLE = 2 };
 struct log_record {
 	uint32_t kind;
 	uint32_t flags;
-	uint64_t file; /* its inode */
+	uint64_t file; /* Inode number. */
 	uint64_t offset;
-	uint32_t path_len, path2_len; /* without a NUL; below the root */
-	uint64_t len;                 /* of bytes */
+	/* Paths are relative to the root and have no NUL. */
+	uint32_t path_len, path2_len;
+	uint64_t len; /* Length of the data. */
 };
 
-/* In the program's environment: where it is written, and what is recorded. */
+/* Environment variables that name the recording and the recorded directory. */
 #define LOG_FILE "POWERLOSS_LOG"
 #define LOG_ROOT "POWERLOSS_ROOT"
 

@@ -1,12 +1,16 @@
 /*
- * powerloss - a program is recorded under load, then the power is cut at any
- * point: what was not synced is dropped, torn at 512 bytes and reordered, a
- * directory is made of what is left, and the next start must have everything
- * that was promised before the cut, without a hand.
+ * powerloss - checks that acknowledged data survives a power failure.
  *
- *	powerloss bookie|meta [STATES [SEED]]	so many states, by chance
- *	powerloss bookie|meta all		every cut, 4 ways each
- *	powerloss bookie|meta AT:DICE FILES	one again, of a recording kept
+ * The test records the file operations of a program under load. It then picks
+ * points in the recording, rebuilds the files as of each point with unsynced
+ * writes dropped, reordered or torn at 512 bytes, and starts the program on
+ * them. The program must recover everything that it had acknowledged, without
+ * manual repair.
+ *
+ * Usage:
+ *	powerloss bookie|meta [STATES [SEED]]  check random disk states
+ *	powerloss bookie|meta all              check 4 states at every point
+ *	powerloss bookie|meta AT:SEED DIR      recheck one saved failure
  *
  * limit: 1200 s
  */
@@ -30,12 +34,12 @@ subject_named(const char *name)
 		return (&subject_bookie);
 	if (strcmp(name, "meta") == 0)
 		return (&subject_meta);
-	errx(64, "%s: neither bookie nor meta", name);
+	errx(64, "%s: expected bookie or meta", name);
 }
 
 struct run {
 	const struct subject *subject;
-	struct scene scene;
+	struct workspace workspace;
 	struct recording *recording;
 	size_t tried, failed;
 };
@@ -45,28 +49,28 @@ try_cut(struct run *r, const struct cut *cut)
 {
 	const char *why;
 
-	rebuild(r->recording, cut, r->scene.root);
-	why = r->subject->check(&r->scene, r->recording, cut,
+	rebuild(r->recording, cut, r->workspace.root);
+	why = r->subject->check(&r->workspace, r->recording, cut,
 	    r->tried++ % r->subject->every == 0);
 	if (why[0] == '\0')
 		return;
 	r->failed++;
-	ok(false, "cut %zu:%" PRIu64 ": %s", cut->at, cut->dice, why);
+	ok(false, "disk state %zu:%" PRIu64 ": %s", cut->at, cut->seed, why);
 }
 
 static void
 try_some(struct run *r, size_t states, uint64_t seed)
 {
 	size_t n = recording_count(r->recording), i;
-	struct sim *dice = sim_new(seed);
+	struct sim *rng = sim_new(seed);
 
 	for (i = 0; i < states; i++) {
-		struct cut cut = {.at = (size_t)sim_random(dice, n + 1),
-		    .dice = i % WAYS < 2 ? i % WAYS : 2 + sim_random(dice, n)};
+		struct cut cut = {.at = (size_t)sim_random(rng, n + 1),
+		    .seed = i % WAYS < 2 ? i % WAYS : 2 + sim_random(rng, n)};
 
 		try_cut(r, &cut);
 	}
-	sim_free(dice);
+	sim_free(rng);
 }
 
 static void
@@ -76,21 +80,22 @@ try_all(struct run *r)
 	struct cut cut;
 
 	for (cut.at = 0; cut.at <= n; cut.at++)
-		for (cut.dice = 0; cut.dice < WAYS; cut.dice++)
+		for (cut.seed = 0; cut.seed < WAYS; cut.seed++)
 			try_cut(r, &cut);
 }
 
-/* Did syncs do nothing, it would show: so what holds is not for nothing. */
+/* Check that the test can fail: ignoring all syncs must lose data. */
 static void
-try_in_vain(struct run *r)
+try_without_syncs(struct run *r)
 {
 	struct cut cut = {.at = recording_count(r->recording) / 2,
-	    .in_vain = true};
+	    .ignore_syncs = true};
 	const char *why;
 
-	rebuild(r->recording, &cut, r->scene.root);
-	why = r->subject->check(&r->scene, r->recording, &cut, false);
-	ok(why[0] != '\0', "without its syncs it loses: %s", why);
+	tap_case("the check detects data loss if syncs are ignored");
+	rebuild(r->recording, &cut, r->workspace.root);
+	why = r->subject->check(&r->workspace, r->recording, &cut, false);
+	ok(why[0] != '\0', "ignoring syncs must lose acknowledged data");
 }
 
 static uint64_t
@@ -105,12 +110,12 @@ number(const char *text)
 }
 
 static void
-again(struct run *r, const char *what)
+try_saved(struct run *r, const char *what)
 {
 	struct cut cut;
 
-	if (sscanf(what, "%zu:%" SCNu64, &cut.at, &cut.dice) != 2)
-		errx(64, "%s: not AT:DICE", what);
+	if (sscanf(what, "%zu:%" SCNu64, &cut.at, &cut.seed) != 2)
+		errx(64, "%s: expected AT:SEED", what);
 	try_cut(r, &cut);
 }
 
@@ -124,29 +129,31 @@ main(int argc, char **argv)
 	if (argc < 2 || (one && argc != 4))
 		errx(64,
 		    "usage: powerloss bookie|meta [STATES [SEED] | all | "
-		    "AT:DICE FILES]");
-	/* What records for us runs us again. */
+		    "AT:SEED DIR]");
+	/* The metadata test runs this program again as the recorded process. */
 	if (strcmp(argv[1], "meta-load") == 0 && argc == 4)
 		return (meta_load(argv[2], argv[3]));
 	r.subject = subject_named(argv[1]);
-	scene_open(&r.scene, argv[0], one ? argv[3] : NULL);
+	tap_case("%s: acknowledged data survives a power failure", argv[1]);
+	workspace_open(&r.workspace, argv[0], one ? argv[3] : NULL);
 	if (!one)
-		r.subject->record(&r.scene, argc > 3 ? number(argv[3]) : 1);
+		r.subject->record(&r.workspace, argc > 3 ? number(argv[3]) : 1);
 	else
-		r.subject->know(&r.scene);
-	r.recording = recording_read(r.scene.recording);
+		r.subject->load_acks(&r.workspace);
+	r.recording = recording_read(r.workspace.recording);
 	if (all)
 		try_all(&r);
 	else if (one)
-		again(&r, argv[2]);
+		try_saved(&r, argv[2]);
 	else
 		try_some(&r, argc > 2 ? number(argv[2]) : STATES,
 		    argc > 3 ? number(argv[3]) : 1);
-	ok(r.failed == 0, "%s: of %zu records, %zu states serve", argv[1],
-	    recording_count(r.recording), r.tried);
+	printf("# checked %zu disk states of a recording with %zu records\n",
+	    r.tried, recording_count(r.recording));
+	is_int(r.failed, 0, "disk states that fail the check");
 	if (!one)
-		try_in_vain(&r);
+		try_without_syncs(&r);
 	recording_free(r.recording);
-	scene_close(&r.scene, r.failed > 0);
+	workspace_close(&r.workspace, r.failed > 0);
 	return (tap_done());
 }

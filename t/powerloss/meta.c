@@ -1,7 +1,8 @@
 /*
- * meta.c - the embedded metadata store: a program makes one change after the
- * other, and notes each one when it is answered. After a cut the store must be
- * as it was after the last one noted by then, or after the next.
+ * meta.c - the power failure test of the embedded metadata store. The workload
+ * makes one change at a time and logs each acknowledgement. After a power
+ * failure, the store must be in its state after the last acknowledged change or
+ * after the following one.
  */
 #include "t/lib/meta_client.h"
 #include "t/powerloss/check.h"
@@ -19,10 +20,12 @@
 #define NODES 24
 #define TEXT 3000
 
-/* What a node holds after a number of changes: a text, or nothing. Each change
- * concerns one node, or two in one multi. */
+/*
+ * One change of the workload. It writes or removes one node, or two nodes in
+ * one transaction.
+ */
 struct change {
-	int node, other; /* other -1: none */
+	int node, other; /* other is -1 if only one node changes. */
 	bool removes;
 };
 
@@ -56,7 +59,7 @@ text_of(int i, int node, char out[TEXT])
 	out[len] = '\0';
 }
 
-/* The last change, of the first n, that concerns a node; -1 if none. */
+/* Return the last of the first n changes that affects a node, or -1. */
 static int
 last_change(int node, int n)
 {
@@ -71,7 +74,7 @@ last_change(int node, int n)
 }
 
 static bool
-is_there(int node, int n)
+node_exists(int node, int n)
 {
 	struct change c;
 	int i = last_change(node, n);
@@ -86,7 +89,7 @@ static void
 put_op(struct bk_meta_op *op, int i, int node, bool removes, char path[32],
     char text[TEXT])
 {
-	bool there = is_there(node, i);
+	bool there = node_exists(node, i);
 
 	path_of(node, path);
 	text_of(i, node, text);
@@ -96,7 +99,7 @@ put_op(struct bk_meta_op *op, int i, int node, bool removes, char path[32],
 	op->kind = !there ? BK_OP_CREATE : removes ? BK_OP_DELETE : BK_OP_SET;
 }
 
-/* A node that is not there cannot be removed: then nothing is to be done. */
+/* Apply change i. Removals of nodes that do not exist are skipped. */
 static bool
 make_change(struct meta_client *m, int i)
 {
@@ -110,7 +113,7 @@ make_change(struct meta_client *m, int i)
 	nodes[0] = c.node;
 	nodes[1] = c.other;
 	for (n = 0; n < 2 && nodes[n] != -1; n++) {
-		if (c.removes && !is_there(nodes[n], i))
+		if (c.removes && !node_exists(nodes[n], i))
 			continue;
 		put_op(&ops[nops], i, nodes[n], c.removes, paths[n], texts[n]);
 		nops++;
@@ -130,14 +133,15 @@ open_meta(struct meta_client *m, const char *dir)
 	meta_client_open(m, bk_loop_new(), cluster, &config);
 }
 
-/* In the recorded process. */
+/* The workload, which runs in the recorded child process. */
 int
-meta_load(const char *dir, const char *notes)
+meta_load(const char *dir, const char *acks_path)
 {
 	const char *recording = getenv("POWERLOSS_LOG");
 	struct meta_client m;
 	size_t at;
-	int fd = open(notes, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
+	int fd =
+	    open(acks_path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
 	int i;
 
 	open_meta(&m, dir);
@@ -150,47 +154,48 @@ meta_load(const char *dir, const char *notes)
 			    bk_status_name(m.result.status));
 		at = recording_size(recording);
 		if (write(fd, &at, sizeof(at)) != sizeof(at))
-			err(1, "%s", notes);
+			err(1, "%s", acks_path);
 	}
-	/* As by kill -9: the end must not tidy up. */
+	/* Exit by SIGKILL, so that the store is not closed cleanly. */
 	(void)kill(getpid(), SIGKILL);
 	return (1);
 }
 
 static void
-know(struct scene *s)
+load_acks(struct workspace *s)
 {
-	struct promise p = {0};
-	int fd = open(s->notes, O_RDONLY | O_CLOEXEC);
+	struct ack p = {0};
+	int fd = open(s->acks_path, O_RDONLY | O_CLOEXEC);
 
 	if (fd == -1)
-		err(1, "%s", s->notes);
+		err(1, "%s", s->acks_path);
 	while (read(fd, &p.at, sizeof(p.at)) == sizeof(p.at))
-		promises_add(&s->promises, &p);
+		acks_add(&s->acks, &p);
 	(void)close(fd);
 }
 
 static void
-record(struct scene *s, uint64_t seed)
+record(struct workspace *s, uint64_t seed)
 {
 	char dir[PATH_MAX + 16];
-	const char *args[] = {"t/powerloss", "meta-load", dir, s->notes, NULL};
+	const char *args[] = {"t/powerloss", "meta-load", dir, s->acks_path,
+	    NULL};
 
 	(void)seed;
 	(void)snprintf(dir, sizeof(dir), "%s/meta", s->root);
-	(void)scene_end(scene_spawn(s, args, true), 0);
-	know(s);
-	if (s->promises.n != CHANGES)
-		errx(1, "only %zu changes were made: see %s/log", s->promises.n,
+	(void)process_stop(workspace_spawn(s, args, true), 0);
+	load_acks(s);
+	if (s->acks.n != CHANGES)
+		errx(1, "only %zu changes were made: see %s/log", s->acks.n,
 		    s->dir);
 }
 
-struct question {
-	const struct scene *scene;
+struct check_args {
+	const struct workspace *workspace;
 	size_t size;
 };
 
-/* Whether all nodes are as after n changes; else the one that is not. */
+/* Return a node that differs from its state after n changes, or -1 if none. */
 static int
 differs(struct meta_client *m, int n)
 {
@@ -200,50 +205,50 @@ differs(struct meta_client *m, int n)
 	for (node = 0; node < NODES; node++) {
 		path_of(node, path);
 		if (meta_get(m, path, (struct bk_watch){0}) != BK_OK) {
-			if (is_there(node, n))
+			if (node_exists(node, n))
 				return (node);
 			continue;
 		}
 		text_of(last_change(node, n), node, text);
-		if (!is_there(node, n) || strcmp(meta_text(m), text) != 0)
+		if (!node_exists(node, n) || strcmp(meta_text(m), text) != 0)
 			return (node);
 	}
 	return (-1);
 }
 
 static void
-ask(void *arg)
+run_check(void *arg)
 {
-	const struct question *q = arg;
+	const struct check_args *q = arg;
 	char dir[PATH_MAX + 16];
 	struct meta_client m;
 	int n = 0;
 
-	while (n < CHANGES && q->scene->promises.list[n].at <= q->size)
+	while (n < CHANGES && q->workspace->acks.list[n].at <= q->size)
 		n++;
-	(void)snprintf(dir, sizeof(dir), "%s/meta", q->scene->root);
+	(void)snprintf(dir, sizeof(dir), "%s/meta", q->workspace->root);
 	open_meta(&m, dir);
 	if (m.meta == NULL)
-		check_failed("the store does not open: %s", m.why);
+		check_failed("cannot open the metadata store: %s", m.why);
 	if (differs(&m, n) != -1 && differs(&m, n + 1) != -1)
-		check_failed("after %d changes node %d is another", n,
-		    differs(&m, n));
+		check_failed("after %d changes, node %d has the wrong contents",
+		    n, differs(&m, n));
 	if (meta_verify(&m) != BK_OK)
-		check_failed("the store is not sound");
+		check_failed("the metadata store fails verification");
 	if (!make_change(&m, CHANGES) &&
 	    meta_create(&m, "/more", "", BK_NODE_PERSISTENT) != BK_OK)
-		check_failed("no further change is taken");
+		check_failed("the metadata store rejects new changes");
 	_exit(0);
 }
 
 static const char *
-check(struct scene *s, const struct recording *r, const struct cut *cut,
+check(struct workspace *s, const struct recording *r, const struct cut *cut,
     bool thorough)
 {
-	struct question q = {s, recording_bytes(r, cut->at)};
+	struct check_args q = {s, recording_bytes(r, cut->at)};
 
 	(void)thorough;
-	return (check_apart(ask, &q));
+	return (check_in_child(run_check, &q));
 }
 
-const struct subject subject_meta = {record, know, check, 1};
+const struct subject subject_meta = {record, load_acks, check, 1};

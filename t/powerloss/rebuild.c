@@ -1,4 +1,7 @@
-/* rebuild.c - a recording becomes a disk, and the disk a directory. */
+/*
+ * rebuild.c - replays a recording on a simulated disk, cuts the power, and
+ * copies the surviving files to a real directory.
+ */
 #include "t/powerloss/rebuild.h"
 #include "t/lib/test_dir.h"
 #include "t/powerloss/log.h"
@@ -21,11 +24,11 @@
 struct recording {
 	uint8_t *bytes;
 	size_t len;
-	size_t *starts; /* of the records, and the end */
+	size_t *starts; /* Offset of each record, and of the end. */
 	size_t n;
 };
 
-/* Nothing of it is aligned. */
+/* Return a copy of the record at an offset, because records are not aligned. */
 static struct log_record
 record_at(const struct recording *r, size_t at)
 {
@@ -41,18 +44,18 @@ size_of(const struct log_record *rec)
 	return (sizeof(*rec) + rec->path_len + rec->path2_len + rec->len);
 }
 
-/* Records one after the other; a last one that is cut short never was. */
+/* Find the offset of each record. Ignore a truncated last record. */
 static void
 find_records(struct recording *r)
 {
-	size_t at = 0, room = 0;
+	size_t at = 0, capacity = 0;
 	struct log_record rec;
 
 	for (;;) {
-		if (r->n == room) {
-			room = room * 2 + 1024;
-			r->starts = sim_need(
-			    realloc(r->starts, (room + 1) * sizeof(size_t)));
+		if (r->n == capacity) {
+			capacity = capacity * 2 + 1024;
+			r->starts = sim_need(realloc(r->starts,
+			    (capacity + 1) * sizeof(size_t)));
 		}
 		r->starts[r->n] = at;
 		if (at + sizeof(rec) > r->len)
@@ -103,7 +106,7 @@ recording_bytes(const struct recording *r, size_t n)
 	return (r->starts[n]);
 }
 
-/* The disk. */
+/* Replay on the simulated disk. */
 
 struct machine {
 	struct image *disk;
@@ -112,7 +115,7 @@ struct machine {
 		struct file *file;
 	} files[FILES];
 	size_t nfiles;
-	uint64_t *marks; /* of syncs, by their numbers */
+	uint64_t *marks; /* The image_mark() of each sync, by number. */
 	size_t nmarks;
 };
 
@@ -124,12 +127,14 @@ file_of(const struct machine *m, uint64_t inode)
 	for (i = m->nfiles; i > 0; i--)
 		if (m->files[i - 1].inode == inode)
 			return (m->files[i - 1].file);
-	errx(1, "recording: a file that nobody opened");
+	errx(1, "recording: operation on a file that was never opened");
 }
 
-/* The number may have been another file's before. */
+/*
+ * Map an inode number to a file. The number may be reused from a deleted file.
+ */
 static void
-know_file(struct machine *m, uint64_t inode, struct file *f)
+map_inode(struct machine *m, uint64_t inode, struct file *f)
 {
 	size_t i;
 
@@ -190,7 +195,7 @@ play(struct machine *m, const struct log_record *rec, const char *text)
 	    text + rec->path_len);
 	switch ((enum log_kind)rec->kind) {
 	case LOG_OPEN:
-		know_file(m, rec->file,
+		map_inode(m, rec->file,
 		    image_open(m->disk, path, true,
 			(rec->flags & LOG_TRUNCATES) != 0));
 		break;
@@ -223,7 +228,7 @@ play(struct machine *m, const struct log_record *rec, const char *text)
 	}
 }
 
-/* The directory. */
+/* Export to a real directory. */
 
 static void
 make_dir(void *arg, const char *path)
@@ -235,7 +240,7 @@ make_dir(void *arg, const char *path)
 		err(1, "%s", full);
 }
 
-/* Zeros stay holes. */
+/* Copy a file to fd, and leave holes for blocks of zeros. */
 static void
 copy_out(struct file *f, int fd)
 {
@@ -272,21 +277,21 @@ void
 rebuild(const struct recording *r, const struct cut *cut, const char *dir)
 {
 	struct machine m = {0};
-	struct sim *dice = sim_new(cut->dice);
+	struct sim *rng = sim_new(cut->seed);
 	struct log_record rec;
 	size_t i;
 
-	m.disk = image_new(dice, CAPACITY);
+	m.disk = image_new(rng, CAPACITY);
 	for (i = 0; i < cut->at; i++) {
 		rec = record_at(r, r->starts[i]);
-		if (!cut->in_vain || rec.kind != LOG_SYNCED)
+		if (!cut->ignore_syncs || rec.kind != LOG_SYNCED)
 			play(&m, &rec,
 			    (const char *)r->bytes + r->starts[i] +
 				sizeof(rec));
 	}
-	if (cut->dice != 1)
+	if (cut->seed != 1)
 		image_cut(m.disk,
-		    cut->dice == 0 ? IMAGE_LOSE_ALL : IMAGE_LOSE_SOME);
+		    cut->seed == 0 ? IMAGE_LOSE_ALL : IMAGE_LOSE_SOME);
 	test_dir_remove(dir);
 	if (mkdir(dir, 0700) == -1)
 		err(1, "%s", dir);
@@ -295,6 +300,6 @@ rebuild(const struct recording *r, const struct cut *cut, const char *dir)
 	for (i = 0; i < m.nfiles; i++)
 		image_close(m.disk, m.files[i].file);
 	image_free(m.disk);
-	sim_free(dice);
+	sim_free(rng);
 	free(m.marks);
 }

@@ -1,6 +1,6 @@
 /*
- * rebuild.h - what a disk may hold after the power was cut at some point of a
- * recording.
+ * rebuild.h - reconstructs the files that a disk may hold after a power failure
+ * at a given point in a recording.
  */
 #ifndef T_POWERLOSS_REBUILD_H
 #define T_POWERLOSS_REBUILD_H
@@ -14,19 +14,22 @@ struct recording;
 /* Read a recording; ends the program if it cannot be read. */
 struct recording *recording_read(const char *path);
 void recording_free(struct recording *r);
-/* How many records there are, and the bytes that the first n of them take. */
+/* Return the number of records, or the size in bytes of the first n. */
 size_t recording_count(const struct recording *r);
 size_t recording_bytes(const struct recording *r, size_t n);
 
-/* How the power is cut. */
+/* The position and effect of a power failure. */
 struct cut {
-	size_t at;     /* records before it */
-	uint64_t dice; /* what is lost of what was not synced; 0: all of it,
-	                  1: nothing, as by kill -9 */
-	bool in_vain;  /* no sync ever did anything */
+	size_t at; /* Number of records before the failure. */
+	/*
+	 * Selects which unsynced changes are lost. 0 loses all of them, 1 loses
+	 * none (like SIGKILL), and any other value seeds a random choice.
+	 */
+	uint64_t seed;
+	bool ignore_syncs; /* Treat every sync as ineffective. */
 };
 
-/* Put the files that are left into a directory, which is emptied first. */
+/* Replace the contents of dir with the files that survive the power failure. */
 void rebuild(const struct recording *r, const struct cut *cut, const char *dir);
 
 #endif

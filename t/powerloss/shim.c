@@ -1,7 +1,7 @@
 /*
- * shim.c - loaded before a program by LD_PRELOAD: records what it does to files
- * under $POWERLOSS_ROOT in $POWERLOSS_LOG. Reads are nobody's business, and
- * neither are maps: LMDB's, which only locks are written through.
+ * shim.c - an LD_PRELOAD library that records a program's changes to files
+ * under $POWERLOSS_ROOT in the file $POWERLOSS_LOG. It does not record reads or
+ * memory mappings; LMDB writes only its lock file through a mapping.
  */
 #include "t/powerloss/log.h"
 
@@ -25,7 +25,7 @@ static struct {
 	bool tracked;
 	bool durable; /* O_DSYNC */
 	uint64_t file;
-	char *dir; /* of a directory: its path */
+	char *dir; /* The path, if it is a directory. */
 } table[DESCRIPTORS];
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
@@ -47,7 +47,7 @@ begin(void)
 	    O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
 }
 
-/* The path below the root, or NULL if it is none of ours. */
+/* Return path relative to the recorded root, or NULL if it is outside. */
 static const char *
 below(const char *path)
 {
@@ -58,7 +58,7 @@ below(const char *path)
 	return (path[root_len] == '/' ? path + root_len : NULL);
 }
 
-/* The absolute path of a name in a directory that is open. */
+/* Resolve a path that is relative to the open directory at. */
 static const char *
 resolve(int at, const char *path, char full[PATH_MAX])
 {
@@ -113,7 +113,7 @@ opened(int fd, const char *path, int flags)
 	if (fd < 0 || fd >= DESCRIPTORS)
 		return;
 	forget(fd);
-	/* LMDB's table of readers is mapped, and made anew by the next one. */
+	/* Skip LMDB's lock file, which is mapped and rebuilt on each open. */
 	if (own == NULL || strstr(own, "lock.mdb") != NULL ||
 	    fstat(fd, &st) == -1)
 		return;
@@ -130,7 +130,7 @@ opened(int fd, const char *path, int flags)
 	    own, NULL, NULL);
 }
 
-/* Calls. */
+/* The intercepted calls. */
 
 static int
 open_any(const char *path, int flags, mode_t mode)
@@ -154,7 +154,7 @@ open(const char *path, int flags, ...)
 	return (open_any(path, flags, mode));
 }
 
-#ifndef open64 /* a macro where there is one name */
+#ifndef open64 /* Some C libraries define this as an alias. */
 int
 open64(const char *path, int flags, ...)
 {
@@ -211,7 +211,7 @@ pwrite(int fd, const void *data, size_t len, off_t offset)
 	return (syscall(SYS_pwrite64, fd, data, len, offset));
 }
 
-#ifndef pwrite64 /* a macro where there is one name */
+#ifndef pwrite64 /* Some C libraries define this as an alias. */
 ssize_t
 pwrite64(int fd, const void *data, size_t len, off_t offset)
 {
@@ -289,7 +289,7 @@ ftruncate(int fd, off_t size)
 	return ((int)syscall(SYS_ftruncate, fd, size));
 }
 
-#ifndef ftruncate64 /* a macro where there is one name */
+#ifndef ftruncate64 /* Some C libraries define this as an alias. */
 int
 ftruncate64(int fd, off_t size)
 {
@@ -329,7 +329,7 @@ fsync(int fd)
 	return (sync_any(fd, SYS_fsync));
 }
 
-/* Names. A change is recorded once it is made: it failed, if it is not. */
+/* Changes to names are recorded after the call, and only if it succeeded. */
 
 static int
 name_changed(int rc, enum log_kind kind, const char *path, const char *path2)

@@ -1,11 +1,11 @@
 /*
- * subject.h - what is recorded and checked: a bookie, or the embedded metadata
- * store.
+ * subject.h - the interface to a program under test (a bookie or the embedded
+ * metadata store), and the workspace in which it runs.
  */
 #ifndef T_POWERLOSS_SUBJECT_H
 #define T_POWERLOSS_SUBJECT_H
 
-#include "t/powerloss/promise.h"
+#include "t/powerloss/ack.h"
 #include "t/powerloss/rebuild.h"
 #include "t/sim/sim.h"
 
@@ -13,39 +13,47 @@
 #include <sys/types.h>
 
 /* The files of one run. */
-struct scene {
-	char self[PATH_MAX]; /* this program */
+struct workspace {
+	char self[PATH_MAX]; /* Path of the test program. */
 	char dir[PATH_MAX];
-	char root[PATH_MAX]; /* what is recorded, and rebuilt */
+	char root[PATH_MAX]; /* The directory to record and rebuild. */
 	char recording[PATH_MAX];
-	char notes[PATH_MAX]; /* what was promised */
-	struct promises promises;
+	char acks_path[PATH_MAX]; /* The file of acknowledgements. */
+	struct acks acks;
 };
 
-/* files: those of an earlier run, or NULL. */
-void scene_open(struct scene *s, const char *self, const char *files);
-/* keep: say where the recording is. */
-void scene_close(struct scene *s, bool keep);
-/* Start a program whose files are recorded; of its build, "bin/bk-bookied". */
-pid_t scene_spawn(const struct scene *s, const char *const *args,
+/* Create a workspace. files is the directory of a saved recording, or NULL. */
+void workspace_open(struct workspace *s, const char *self, const char *files);
+/* Remove a workspace. If keep is set, save the recording and print its path. */
+void workspace_close(struct workspace *s, bool keep);
+/*
+ * Start a program, optionally with recording. args[0] is relative to the build
+ * directory, for example "bin/bk-bookied".
+ */
+pid_t workspace_spawn(const struct workspace *s, const char *const *args,
     bool recorded);
-/* Signal it and wait for its end; its wait status. */
-int scene_end(pid_t pid, int signo);
+/*
+ * Send signo unless it is 0, wait for the process and return its wait status.
+ */
+int process_stop(pid_t pid, int signo);
 
 struct subject {
-	/* Record; what was promised is in the scene. */
-	void (*record)(struct scene *s, uint64_t seed);
-	/* The same from the notes of an earlier run. */
-	void (*know)(struct scene *s);
-	/* "" if what is under the root keeps the promises. thorough: also in a
-	 * way that takes longer, asked for every so many states. */
-	const char *(*check)(struct scene *s, const struct recording *r,
+	/* Run and record the workload, and fill in s->acks. */
+	void (*record)(struct workspace *s, uint64_t seed);
+	/* Load s->acks from the file of a saved recording. */
+	void (*load_acks)(struct workspace *s);
+	/*
+	 * Return "" if the files under s->root contain all acknowledged data,
+	 * or else the failure. thorough requests an additional, slower check,
+	 * and is set for one in "every" states.
+	 */
+	const char *(*check)(struct workspace *s, const struct recording *r,
 	    const struct cut *cut, bool thorough);
 	size_t every;
 };
 
 extern const struct subject subject_bookie, subject_meta;
 
-int meta_load(const char *dir, const char *notes);
+int meta_load(const char *dir, const char *acks_path);
 
 #endif

@@ -1,4 +1,6 @@
-/* wire_client.c - see wire_client.h. */
+/*
+ * wire_client.c - sends and receives bookie frames on a blocking Unix socket.
+ */
 #include "t/powerloss/wire_client.h"
 
 #include <errno.h>
@@ -66,7 +68,7 @@ wire_send(struct wire_client *c, struct bk_request *req)
 	return (sent);
 }
 
-/* Whether that many bytes are there. */
+/* Read until want bytes are buffered. Return false on EOF or error. */
 static bool
 fill(struct wire_client *c, size_t want)
 {
@@ -84,7 +86,7 @@ fill(struct wire_client *c, size_t want)
 }
 
 bool
-wire_take(struct wire_client *c, struct bk_response *resp)
+wire_receive(struct wire_client *c, struct bk_response *resp)
 {
 	size_t len;
 

@@ -1,6 +1,6 @@
 /*
- * wire_client.h - a client of one bookie that blocks: requests as they come,
- * answers as they come.
+ * wire_client.h - a blocking client for one bookie. The caller may send several
+ * requests before it reads their responses.
  */
 #ifndef T_POWERLOSS_WIRE_CLIENT_H
 #define T_POWERLOSS_WIRE_CLIENT_H
@@ -9,17 +9,20 @@
 
 struct wire_client {
 	int fd;
-	struct bk_buf in; /* with the frame of the last answer at its head */
-	size_t taken;     /* bytes of that frame */
+	struct bk_buf in; /* Starts with the last response frame. */
+	size_t taken;     /* Size of the last response frame. */
 	uint64_t txn_id;
 };
 
 /* Connect to a Unix socket, trying for some seconds; false if it fails. */
 bool wire_open(struct wire_client *c, const char *path);
 void wire_close(struct wire_client *c);
-/* txn_id is set. False: the connection is over. */
+/* Assign req->txn_id and send the request. Return false on failure. */
 bool wire_send(struct wire_client *c, struct bk_request *req);
-/* The next answer; it lives until the next call. False as before. */
-bool wire_take(struct wire_client *c, struct bk_response *resp);
+/*
+ * Receive the next response, which is valid until the next call. Return false
+ * if the connection has ended or the frame is invalid.
+ */
+bool wire_receive(struct wire_client *c, struct bk_response *resp);
 
 #endif

@@ -1,4 +1,7 @@
-/* image.c - names and directories of an image, and its power cut. */
+/*
+ * image.c - the file names and directories of a disk image, and the effect of a
+ * power failure on them.
+ */
 #include "t/sim/image_impl.h"
 
 #include <errno.h>
@@ -83,7 +86,9 @@ name_free(struct image *d, struct name *n)
 	free(n);
 }
 
-/* The name stands for another file, or none. */
+/*
+ * Point a name at file f, or at no file if f is NULL. This is not yet durable.
+ */
 static void
 name_set(struct image *d, struct name *n, struct file *f)
 {
@@ -239,12 +244,15 @@ image_full(struct image *d, bool full)
 	d->full = full;
 }
 
-/* A power cut. */
+/* Power failure. */
 
-/* Whether a change of a name is lost; those of a group are, or none of it. */
+/*
+ * Decide whether an unsynced name change is lost. The changes of one rename are
+ * kept or lost together.
+ */
 static bool
 is_lost(struct image *d, const struct name *n, enum image_loss loss,
-    uint64_t dice)
+    uint64_t rename_bits)
 {
 	if (!n->changed)
 		return (false);
@@ -252,7 +260,7 @@ is_lost(struct image *d, const struct name *n, enum image_loss loss,
 		return (true);
 	if (n->group == 0)
 		return (sim_chance(d->sim, 500));
-	return ((dice >> n->group % 64 & 1) != 0);
+	return ((rename_bits >> n->group % 64 & 1) != 0);
 }
 
 static void
@@ -283,8 +291,7 @@ has_parent(const struct image *d, const struct dir *dir)
 	return (false);
 }
 
-/* Directories that nobody synced the parent of may be gone, with all that is in
- * them. */
+/* A directory whose parent was not synced may be lost with all its contents. */
 static void
 cut_dirs(struct image *d, enum image_loss loss)
 {
@@ -312,7 +319,7 @@ cut_dirs(struct image *d, enum image_loss loss)
 void
 image_cut(struct image *d, enum image_loss loss)
 {
-	uint64_t dice = sim_random(d->sim, UINT64_MAX);
+	uint64_t rename_bits = sim_random(d->sim, UINT64_MAX);
 	struct name *n, *next;
 
 	LIST_FOREACH(n, &d->names, link) {
@@ -320,7 +327,7 @@ image_cut(struct image *d, enum image_loss loss)
 		image_file_cut(d, n->durable, loss);
 	}
 	LIST_FOREACH_SAFE(n, &d->names, link, next) {
-		if (is_lost(d, n, loss, dice))
+		if (is_lost(d, n, loss, rename_bits))
 			name_set(d, n, n->durable);
 		name_settle(d, n);
 	}

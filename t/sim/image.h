@@ -1,11 +1,12 @@
 /*
- * image.h - the disk of a simulated machine: files in flat directories, what of
- * them is durable, and what a power cut leaves of the rest.
+ * image.h - a simulated disk that tracks which changes are durable and can lose
+ * the others in a power failure.
  *
- * What is written is in the page cache until the file is synced; a name made,
- * changed or removed is so until its directory is. A cut keeps of all that
- * waits any part: writes in any order and torn at 512 bytes, names one by one
- * (those of a rename together).
+ * Written data stays in the page cache until the file is synced. Creating,
+ * renaming or removing a name becomes durable when its directory is synced. A
+ * power failure keeps an arbitrary subset of the unsynced changes: writes may
+ * be reordered and torn at 512-byte boundaries, and names are kept or lost
+ * individually, except that a rename is atomic.
  */
 #ifndef T_IMAGE_H
 #define T_IMAGE_H
@@ -20,21 +21,27 @@ struct file;
 struct image *image_new(struct sim *s, uint64_t capacity);
 void image_free(struct image *d);
 
-/* The file of a name, made if asked for; NULL with errno set. */
+/* Open or create a file. Return NULL and set errno on failure. */
 struct file *image_open(struct image *d, const char *path, bool create,
     bool truncate);
 void image_close(struct image *d, struct file *f);
 ssize_t image_read(struct file *f, void *data, size_t len, uint64_t offset);
-/* -1 with errno ENOSPC when it would need room that is not there. */
+/* Return -1 with ENOSPC if the file would have to grow and the disk is full. */
 ssize_t image_write(struct image *d, struct file *f, const void *data,
     size_t len, uint64_t offset);
 int image_allocate(struct image *d, struct file *f, uint64_t size);
-/* Now; what has changed before a mark is covered by a sync that began at it. */
+/*
+ * Return a mark for the current moment. A sync that is given this mark covers
+ * all earlier changes.
+ */
 uint64_t image_mark(const struct image *d);
 void image_sync(struct file *f, uint64_t mark);
-/* The last write to the file is on disk, as through O_DSYNC. */
+/* Make only the latest write to the file durable, as O_DSYNC does. */
 void image_sync_last(struct file *f);
-/* At once: nobody who cuts files here needs what was in them. */
+/*
+ * Truncate a file. This is durable at once, because no program under test needs
+ * the old contents of a file that it truncates.
+ */
 void image_truncate(struct image *d, struct file *f, uint64_t size);
 uint64_t image_size(const struct file *f);
 
@@ -43,26 +50,31 @@ bool image_is_dir(const struct image *d, const char *path, uint64_t *number);
 void image_sync_dir(struct image *d, const char *dir, uint64_t mark);
 int image_rename(struct image *d, const char *from, const char *to);
 int image_unlink(struct image *d, const char *path);
-/* The name after that one in a directory, in order; NULL at the end. */
+/*
+ * Return the next name in sorted order (the first if after is NULL), or NULL.
+ */
 const char *image_next(const struct image *d, const char *dir,
     const char *after);
 void image_usage(const struct image *d, uint64_t *total, uint64_t *avail);
-/* Whether there is no room left, whatever is used. */
+/* Make the disk appear full regardless of its usage, or undo that. */
 void image_full(struct image *d, bool full);
 
-/* Descriptors of its files that are open: syscalls.c. */
+/* Count the disk's open descriptors. Defined in cluster/syscalls.c. */
 size_t open_descriptors(const struct image *d);
 
-/* The power is cut: what is not synced is lost, or any part of it. */
+/*
+ * Simulate a power failure that loses all or a random part of the unsynced
+ * changes.
+ */
 enum image_loss { IMAGE_LOSE_ALL, IMAGE_LOSE_SOME };
 void image_cut(struct image *d, enum image_loss loss);
-/* All files are given: path, bytes. */
+/* Call fn for every file. */
 void image_each(const struct image *d,
     void (*fn)(void *arg, const char *path, struct file *f), void *arg);
-/* All directories, parents first. */
+/* Call fn for every directory, parents first. */
 void image_each_dir(const struct image *d,
     void (*fn)(void *arg, const char *path), void *arg);
-/* All is gone. */
+/* Remove all files. Directories remain. */
 void image_wipe(struct image *d);
 
 #endif

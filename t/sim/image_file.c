@@ -1,9 +1,9 @@
 /*
- * image_file.c - the bytes of a file, as the page cache has them.
+ * image_file.c - the contents of a simulated file, as seen in the page cache.
  *
- * For each write since the last sync there is a record of what was there before
- * and what came. A cut takes all of them back, youngest first, and makes those
- * that are kept again.
+ * Each unsynced write has a record of the old and the new bytes. A power
+ * failure undoes all such writes, newest first, and then reapplies those that
+ * survive.
  */
 #include "t/sim/image_impl.h"
 
@@ -32,7 +32,9 @@ page_of(struct file *f, uint64_t offset)
 	return (f->pages[i] + offset % PAGE);
 }
 
-/* Bytes from offset to the end of its page, at most len. */
+/*
+ * Return the number of bytes from offset to the end of its page, at most len.
+ */
 static size_t
 in_page(uint64_t offset, size_t len)
 {
@@ -160,7 +162,7 @@ is_zero(const uint8_t *data, size_t len)
 	    len == 0 || (data[0] == 0 && memcmp(data, data + 1, len - 1) == 0));
 }
 
-/* Whether nothing but zeros was ever written there. */
+/* Return whether the range has no allocated pages and so reads as zeros. */
 static bool
 is_hole(const struct file *f, uint64_t offset, size_t len)
 {
@@ -246,7 +248,7 @@ image_sync_last(struct file *f)
 		change_free(f, c);
 }
 
-/* What is kept of a write: all, nothing, a beginning, or some of its sectors. */
+/* Reapply a random part of a write: all, none, a prefix or some sectors. */
 static void
 keep_some(struct image *d, struct file *f, const struct change *c)
 {
@@ -255,7 +257,10 @@ keep_some(struct image *d, struct file *f, const struct change *c)
 	size_t most = how == 2 ? (size_t)sim_random(d->sim, sectors) : sectors;
 
 	if (how == 0 || c->len == 0)
-		return; /* of mere zeros only the size is lost */
+		/*
+		 * A change without data loses only its effect on the file size.
+		 */
+		return;
 	for (i = 0; i < most; i++) {
 		size_t at = i * SECTOR;
 		size_t n = c->len - at < SECTOR ? c->len - at : SECTOR;

@@ -1,4 +1,4 @@
-/* image_impl.h - what the two files of an image share. */
+/* image_impl.h - structures that image.c and image_file.c share. */
 #ifndef T_IMAGE_IMPL_H
 #define T_IMAGE_IMPL_H
 
@@ -12,16 +12,16 @@ struct change {
 	uint64_t offset;
 	size_t len;
 	uint64_t size_before;
-	uint8_t *before; /* NULL: zeros */
+	uint8_t *before; /* NULL stands for zero bytes. */
 	uint8_t *after;
 };
 TAILQ_HEAD(changes, change);
 
 struct file {
 	LIST_ENTRY(file) link;
-	unsigned users; /* names and descriptors */
+	unsigned users; /* References from names and descriptors. */
 	uint64_t size;
-	uint8_t **pages; /* NULL: zeros */
+	uint8_t **pages; /* NULL stands for zero bytes. */
 	size_t npages;
 	struct changes changes;
 };
@@ -29,20 +29,20 @@ struct file {
 struct name {
 	LIST_ENTRY(name) link;
 	char *path;
-	uint32_t hash; /* of path, to find it sooner */
+	uint32_t hash; /* Hash of path, for faster lookup. */
 	const struct dir *dir;
-	struct file *file; /* NULL: none, by now */
+	struct file *file; /* NULL if the name has been removed. */
 	struct file *durable;
 	bool changed;
-	uint64_t when;  /* it changed last */
-	uint64_t group; /* of a rename: kept or lost together */
+	uint64_t when;  /* Change counter at the last change. */
+	uint64_t group; /* Shared by both names of a rename. */
 };
 
 struct dir {
 	LIST_ENTRY(dir) link;
 	char *path;
 	bool durable;
-	uint64_t when; /* it was made */
+	uint64_t when; /* Change counter at creation. */
 	uint64_t number;
 };
 
@@ -51,16 +51,16 @@ struct image {
 	uint64_t capacity;
 	bool full;
 	uint64_t used;
-	uint64_t numbers; /* of directories */
-	uint64_t now;     /* counts changes */
+	uint64_t numbers; /* The last directory number assigned. */
+	uint64_t now;     /* Change counter. */
 	LIST_HEAD(, name) names;
 	LIST_HEAD(, dir) dirs;
 	uint64_t groups;
 };
 
-/* One user less; NULL is fine. The last one's going frees it. */
+/* Drop a reference, and free the file with the last one. f may be NULL. */
 void image_file_unref(struct image *d, struct file *f);
-/* What a power cut does to it; NULL is fine. */
+/* Apply a power failure to the contents of a file. f may be NULL. */
 void image_file_cut(struct image *d, struct file *f, enum image_loss loss);
 
 #endif

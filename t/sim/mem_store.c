@@ -1,8 +1,8 @@
 /*
- * mem_store.c - the server side of the simulated store. A call travels to the
- * server, is done there, and its answer travels back; each client's calls are
- * done in the order they were made, and its answers and watches arrive in the
- * order they left.
+ * mem_store.c - the server side of the simulated metadata store. A request
+ * travels to the server and is executed there, and its response travels back.
+ * The requests of each client execute in order, and its responses and watch
+ * notifications arrive in the order in which they were sent.
  */
 #include "t/sim/mem_store.h"
 
@@ -159,7 +159,7 @@ set_watch(struct event *e)
 	TAILQ_INSERT_TAIL(&e->client->store->watchers, w, entry);
 }
 
-/* What the server does. */
+/* Execution of requests on the server. */
 
 static void
 do_read(struct mem_tree *t, struct event *e)
@@ -252,7 +252,7 @@ arrive(struct event *e)
 	mem_send_back(e, e->plan.answer_delay);
 }
 
-/* What the client sees. */
+/* Delivery to the client. */
 
 void
 mem_deliver(struct event *e)
@@ -278,7 +278,10 @@ mem_deliver(struct event *e)
 	mem_event_free(e);
 }
 
-/* An answer arrives while its client is out of touch. */
+/*
+ * Handle a response or notification for a disconnected client. A write fails
+ * with BK_ESTORE; anything else waits until the client reconnects.
+ */
 static void
 miss(struct event *e)
 {
@@ -323,7 +326,7 @@ run_due(void *arg)
 	arm(s);
 }
 
-/* The store. */
+/* Creating, running and inspecting the store. */
 
 struct mem_store *
 mem_store_new(struct bk_env *env)
@@ -419,7 +422,7 @@ void
 mem_put(struct mem_store *s, const char *path, const char *text)
 {
 	struct bk_bytes data = {(const uint8_t *)text, strlen(text)};
-	char part[BK_PATH_MAX + 1], made[MEM_PATH_ROOM];
+	char part[BK_PATH_MAX + 1], made[MEM_PATH_SIZE];
 	struct bk_node_stat stat;
 	const char *slash = path;
 

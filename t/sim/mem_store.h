@@ -1,6 +1,6 @@
 /*
- * mem_store.h - events, calls and clients of the simulated store; private to
- * mem_store.c and meta_mem.c.
+ * mem_store.h - the events and clients of the simulated metadata store. Only
+ * mem_store.c and meta_mem.c use this header.
  */
 #ifndef T_MEM_STORE_H
 #define T_MEM_STORE_H
@@ -19,31 +19,31 @@ enum call_kind {
 	CALL_MULTI,
 	CALL_SYNC,
 	CALL_PAUSE,
-	CALL_WATCH,  /* not a call: a watch on its way to the client */
-	CALL_STATE,  /* not a call: a change of the connection */
-	CALL_EXPIRY, /* not a call: a dead client's session ends */
+	CALL_WATCH,  /* Notification that a watch has fired. */
+	CALL_STATE,  /* Notification of a connection state. */
+	CALL_EXPIRY, /* Expiry of a crashed client's session. */
 };
 
-/* A call, or something else that happens at a time. */
+/* A scheduled request, response or notification. */
 struct event {
 	TAILQ_ENTRY(event) entry;
 	struct client *client;
 	enum call_kind kind;
 	int64_t due;
-	bool answered; /* done by the server, on its way back */
+	bool answered; /* Executed; the response is in transit. */
 	struct mem_plan plan;
 
 	/* The request. */
-	struct bk_meta_op op; /* with a path and bytes of its own */
+	struct bk_meta_op op; /* Owns its path and data. */
 	struct bk_watch watch;
 	struct bk_meta_op *ops;
 	size_t nops;
 	bk_meta_cb *cb;
 	void *arg;
 
-	/* The answer. */
+	/* The response. */
 	enum bk_status status;
-	char made[MEM_PATH_ROOM];
+	char made[MEM_PATH_SIZE];
 	uint8_t *data;
 	char **children;
 	struct bk_meta_reply reply;
@@ -56,7 +56,7 @@ TAILQ_HEAD(events, event);
 struct watcher {
 	TAILQ_ENTRY(watcher) entry;
 	struct client *client;
-	enum call_kind kind; /* that set it */
+	enum call_kind kind; /* The request that set the watch. */
 	char path[BK_PATH_MAX + 1];
 	struct bk_watch watch;
 };
@@ -69,7 +69,7 @@ struct client {
 	int64_t last_request;
 	int64_t last_answer;
 	bool cut;
-	struct events waiting; /* while cut */
+	struct events waiting; /* Events delayed while disconnected. */
 	TAILQ_ENTRY(client) entry;
 };
 
@@ -86,19 +86,21 @@ struct mem_store {
 	void *plan_arg;
 };
 
-/* What must not be NULL; the test ends if it is. */
+/* Return memory, or exit if it is NULL. */
 void *mem_need(void *memory);
 int64_t mem_store_now(const struct mem_store *s);
 
 struct event *mem_event_new(struct client *c, enum call_kind kind);
 void mem_event_free(struct event *e);
-/* Put an event behind all that are due no later. */
+/*
+ * Schedule an event after all events that are due at the same time or earlier.
+ */
 void mem_schedule(struct mem_store *s, struct event *e, int64_t due);
-/* Send something to the client, behind what is on its way already. */
+/* Send an event to its client, after all events that are already in transit. */
 void mem_send_back(struct event *e, int64_t delay);
-/* Tell a watcher, which is gone then. */
+/* Send a watch notification and free the watcher. */
 void mem_fire(struct watcher *w, enum bk_watch_event event);
-/* Let the client see an answer, a watch or a state; frees the event. */
+/* Call the client's callback for the event, and free the event. */
 void mem_deliver(struct event *e);
 bool mem_is_write(const struct event *e);
 

@@ -1,4 +1,4 @@
-/* mem_tree.c - nodes in memory, each with its children in order. */
+/* mem_tree.c - an in-memory tree of nodes with ZooKeeper's semantics. */
 #include "t/sim/mem_tree.h"
 #include "t/sim/mutant.h"
 
@@ -15,7 +15,7 @@ struct node {
 	uint8_t *data;
 	size_t len;
 	struct bk_node_stat stat;
-	int32_t sequence; /* children ever made */
+	int32_t sequence; /* Number of children ever created. */
 };
 
 struct mem_tree {
@@ -26,8 +26,10 @@ struct mem_tree {
 	void *trace_arg;
 };
 
-/* How to take back one operation of a multi, and what to tell of it when all
- * of them stand. */
+/*
+ * The state needed to roll back one operation, or to send its notifications
+ * when the transaction commits.
+ */
 struct undo {
 	enum { UNDO_NONE, UNDO_CREATE, UNDO_SET, UNDO_DELETE } kind;
 	struct node *node;
@@ -69,9 +71,9 @@ node_free(struct node *n)
 	free(n);
 }
 
-/* Where the child of a name is, or belongs. */
+/* Return the index at which the named child is or would be inserted. */
 static uint32_t
-place_of(const struct node *parent, const char *name)
+child_index(const struct node *parent, const char *name)
 {
 	uint32_t low = 0, high = parent->stat.nchildren, mid;
 
@@ -88,7 +90,7 @@ place_of(const struct node *parent, const char *name)
 static struct node *
 child_of(struct node *parent, const char *name)
 {
-	uint32_t at = place_of(parent, name);
+	uint32_t at = child_index(parent, name);
 
 	if (at == parent->stat.nchildren ||
 	    strcmp(parent->children[at]->name, name) != 0)
@@ -99,7 +101,7 @@ child_of(struct node *parent, const char *name)
 static struct node *
 find(struct mem_tree *t, const char *path)
 {
-	char copy[MEM_PATH_ROOM], *rest = copy, *name;
+	char copy[MEM_PATH_SIZE], *rest = copy, *name;
 	struct node *n = t->root;
 
 	(void)snprintf(copy, sizeof(copy), "%s", path);
@@ -109,11 +111,14 @@ find(struct mem_tree *t, const char *path)
 	return (n);
 }
 
-/* The parent of a path that may not exist, and its last component. */
+/*
+ * Return the parent node of path, or NULL, and set *name to the last component.
+ * The path itself need not exist.
+ */
 static struct node *
 find_parent(struct mem_tree *t, const char *path, const char **name)
 {
-	char parent[MEM_PATH_ROOM];
+	char parent[MEM_PATH_SIZE];
 	const char *slash = strrchr(path, '/');
 
 	(void)snprintf(parent, sizeof(parent), "%.*s", (int)(slash - path),
@@ -122,31 +127,32 @@ find_parent(struct mem_tree *t, const char *path, const char **name)
 	return (find(t, parent));
 }
 
-/* The path of a node below the root, and its length. */
+/* Write the path of a node other than the root and return its length. */
 static size_t
-put_path(const struct node *n, char path[MEM_PATH_ROOM])
+put_path(const struct node *n, char path[MEM_PATH_SIZE])
 {
 	size_t len = 0;
 
 	if (n->parent->parent != NULL)
 		len = put_path(n->parent, path);
 	return (len +
-	    (size_t)snprintf(path + len, MEM_PATH_ROOM - len, "/%s", n->name));
+	    (size_t)snprintf(path + len, MEM_PATH_SIZE - len, "/%s", n->name));
 }
 
 static void
-path_of(const struct node *n, char path[MEM_PATH_ROOM])
+path_of(const struct node *n, char path[MEM_PATH_SIZE])
 {
 	if (n->parent != NULL)
 		(void)put_path(n, path);
 	else
-		(void)snprintf(path, MEM_PATH_ROOM, "/");
+		(void)snprintf(path, MEM_PATH_SIZE, "/");
 }
 
 static void
 attach(struct node *parent, struct node *n)
 {
-	uint32_t at = place_of(parent, n->name), count = parent->stat.nchildren;
+	uint32_t at = child_index(parent, n->name),
+		 count = parent->stat.nchildren;
 
 	n->parent = parent;
 	parent->children = need(
@@ -162,7 +168,7 @@ static void
 detach(struct node *n)
 {
 	struct node *parent = n->parent;
-	uint32_t at = place_of(parent, n->name);
+	uint32_t at = child_index(parent, n->name);
 
 	memmove(&parent->children[at], &parent->children[at + 1],
 	    (parent->stat.nchildren - at - 1) * sizeof(struct node *));
@@ -170,7 +176,7 @@ detach(struct node *n)
 	parent->stat.cversion++;
 }
 
-/* Telling. */
+/* Watch notifications and tracing. */
 
 static void
 trace(struct mem_tree *t, const char *op, const char *path, const char *kind,
@@ -193,16 +199,16 @@ trace(struct mem_tree *t, const char *op, const char *path, const char *kind,
 static void
 parent_changed(struct mem_tree *t, const struct node *n)
 {
-	char path[MEM_PATH_ROOM];
+	char path[MEM_PATH_SIZE];
 
 	path_of(n->parent, path);
 	t->changed(t->arg, BK_WATCH_CHILDREN, path);
 }
 
 static void
-tell_created(struct mem_tree *t, const struct node *n, const char *prefix)
+notify_created(struct mem_tree *t, const struct node *n, const char *prefix)
 {
-	char path[MEM_PATH_ROOM], op[32];
+	char path[MEM_PATH_SIZE], op[32];
 
 	path_of(n, path);
 	(void)snprintf(op, sizeof(op), "%screate", prefix);
@@ -213,9 +219,9 @@ tell_created(struct mem_tree *t, const struct node *n, const char *prefix)
 }
 
 static void
-tell_set(struct mem_tree *t, const struct node *n, const char *prefix)
+notify_set(struct mem_tree *t, const struct node *n, const char *prefix)
 {
-	char path[MEM_PATH_ROOM], op[32];
+	char path[MEM_PATH_SIZE], op[32];
 
 	path_of(n, path);
 	(void)snprintf(op, sizeof(op), "%sset:v%" PRId32, prefix,
@@ -224,11 +230,11 @@ tell_set(struct mem_tree *t, const struct node *n, const char *prefix)
 	t->changed(t->arg, BK_WATCH_CHANGED, path);
 }
 
-/* n is detached, and still knows its parent. */
+/* Report a deletion. n is already detached, but n->parent is still valid. */
 static void
-tell_removed(struct mem_tree *t, const struct node *n, const char *prefix)
+notify_removed(struct mem_tree *t, const struct node *n, const char *prefix)
 {
-	char path[MEM_PATH_ROOM], op[32];
+	char path[MEM_PATH_SIZE], op[32];
 
 	path_of(n, path);
 	(void)snprintf(op, sizeof(op), "%sdelete", prefix);
@@ -237,7 +243,7 @@ tell_removed(struct mem_tree *t, const struct node *n, const char *prefix)
 	parent_changed(t, n);
 }
 
-/* Doing: each leaves in *u how to take it back. */
+/* Operations. Each stores in *u how to roll it back. */
 
 static enum bk_status
 do_create(struct mem_tree *t, const struct bk_meta_op *op, uint64_t session,
@@ -245,7 +251,7 @@ do_create(struct mem_tree *t, const struct bk_meta_op *op, uint64_t session,
 {
 	bool sequential = op->node == BK_NODE_SEQUENTIAL ||
 	    op->node == BK_NODE_EPHEMERAL_SEQUENTIAL;
-	char full[MEM_PATH_ROOM];
+	char full[MEM_PATH_SIZE];
 	struct node *parent;
 	const char *name;
 
@@ -267,7 +273,7 @@ do_create(struct mem_tree *t, const struct bk_meta_op *op, uint64_t session,
 	if (op->node == BK_NODE_EPHEMERAL ||
 	    op->node == BK_NODE_EPHEMERAL_SEQUENTIAL)
 		u->node->stat.owner = session;
-	/* As ZooKeeper's, the number wraps to negative ones. */
+	/* As in ZooKeeper, the counter wraps to negative numbers. */
 	parent->sequence = (int32_t)((uint32_t)parent->sequence + 1);
 	attach(parent, u->node);
 	return (BK_OK);
@@ -343,7 +349,7 @@ do_op(struct mem_tree *t, const struct bk_meta_op *op, uint64_t session,
 }
 
 static void
-take_back(struct undo *u)
+roll_back(struct undo *u)
 {
 	struct node *parent = u->node != NULL ? u->node->parent : NULL;
 
@@ -368,28 +374,28 @@ take_back(struct undo *u)
 	parent->sequence = u->parent_sequence;
 }
 
-/* It stands: tell of it and drop what undoing would have needed. */
+/* Commit an operation: send its notifications and free its undo state. */
 static void
-settle(struct mem_tree *t, struct undo *u, const char *prefix)
+commit(struct mem_tree *t, struct undo *u, const char *prefix)
 {
 	switch (u->kind) {
 	case UNDO_NONE:
 		return;
 	case UNDO_CREATE:
-		tell_created(t, u->node, prefix);
+		notify_created(t, u->node, prefix);
 		return;
 	case UNDO_SET:
 		free(u->data);
-		tell_set(t, u->node, prefix);
+		notify_set(t, u->node, prefix);
 		return;
 	case UNDO_DELETE:
-		tell_removed(t, u->node, prefix);
+		notify_removed(t, u->node, prefix);
 		node_free(u->node);
 		return;
 	}
 }
 
-/* The face. */
+/* Public functions. */
 
 struct mem_tree *
 mem_tree_new(mem_change_fn *changed, void *arg)
@@ -419,13 +425,13 @@ mem_tree_trace(struct mem_tree *t, mem_trace_fn *fn, void *arg)
 enum bk_status
 mem_tree_create(struct mem_tree *t, const char *path, struct bk_bytes data,
     enum bk_node_kind kind, uint64_t session, int64_t now_ms,
-    char made[MEM_PATH_ROOM])
+    char made[MEM_PATH_SIZE])
 {
 	struct bk_meta_op op = {.kind = BK_OP_CREATE,
 	    .path = path,
 	    .data = data,
 	    .node = kind};
-	char full[MEM_PATH_ROOM];
+	char full[MEM_PATH_SIZE];
 	enum bk_status status;
 	struct undo u;
 
@@ -433,12 +439,12 @@ mem_tree_create(struct mem_tree *t, const char *path, struct bk_bytes data,
 	if (status != BK_OK)
 		return (status);
 	path_of(u.node, full);
-	(void)snprintf(made, MEM_PATH_ROOM, "%s", full);
-	settle(t, &u, "");
+	(void)snprintf(made, MEM_PATH_SIZE, "%s", full);
+	commit(t, &u, "");
 	return (BK_OK);
 }
 
-/* The node looks set to who asked. */
+/* Report a successful update without changing the node (MUTANT_LOST_SET). */
 static enum bk_status
 pretend_set(struct mem_tree *t, const struct bk_meta_op *op,
     struct bk_node_stat *stat)
@@ -470,7 +476,7 @@ mem_tree_set(struct mem_tree *t, const char *path, struct bk_bytes data,
 	if ((status = do_op(t, &op, 0, 0, &u)) != BK_OK)
 		return (status);
 	*stat = u.node->stat;
-	settle(t, &u, "");
+	commit(t, &u, "");
 	return (BK_OK);
 }
 
@@ -484,7 +490,7 @@ mem_tree_remove(struct mem_tree *t, const char *path, int32_t version)
 	struct undo u;
 
 	if ((status = do_op(t, &op, 0, 0, &u)) == BK_OK)
-		settle(t, &u, "");
+		commit(t, &u, "");
 	return (status);
 }
 
@@ -501,10 +507,10 @@ mem_tree_multi(struct mem_tree *t, const struct bk_meta_op *ops, size_t nops,
 	if (status != BK_OK) {
 		*failed = done - 1;
 		while (done-- > 0)
-			take_back(&undo[done]);
+			roll_back(&undo[done]);
 	} else {
 		for (size_t i = 0; i < nops; i++)
-			settle(t, &undo[i], "multi:");
+			commit(t, &undo[i], "multi:");
 	}
 	free(undo);
 	return (status);
@@ -545,11 +551,11 @@ mem_tree_set_sequence(struct mem_tree *t, const char *path, int64_t next)
 	struct node *n = find(t, path);
 
 	if (n == NULL)
-		errx(1, "simulated store: no %s", path);
+		errx(1, "simulated store: node %s does not exist", path);
 	n->sequence = (int32_t)next;
 }
 
-/* An ephemeral node of the session below n, or NULL. */
+/* Return an ephemeral node below n that the session owns, or NULL. */
 static struct node *
 ephemeral_of(struct node *n, uint64_t session)
 {
@@ -574,6 +580,6 @@ mem_tree_end_session(struct mem_tree *t, uint64_t session)
 		struct undo u = {.kind = UNDO_DELETE, .node = n};
 
 		detach(n);
-		settle(t, &u, "");
+		commit(t, &u, "");
 	}
 }

@@ -1,5 +1,4 @@
-/* meta_mem.c - clients of the simulated store: their calls, and how they come
- * and go. */
+/* meta_mem.c - the client side of the simulated metadata store. */
 #include "t/sim/mem_store.h"
 
 #include <stdlib.h>
@@ -14,7 +13,7 @@ later_of(int64_t a, int64_t b)
 	return (a > b ? a : b);
 }
 
-/* The face's calls. */
+/* The bk_meta operations. */
 
 static struct bk_bytes
 copy_data(struct bk_bytes data)
@@ -199,9 +198,9 @@ mem_now(struct bk_meta *m)
 	return (mem_store_now(((struct client *)m)->store));
 }
 
-/* Clients come and go. */
+/* Creating, disconnecting and closing clients. */
 
-/* The first of the client's events in a list, taken out; NULL if none. */
+/* Remove and return the client's first event in a list, or NULL. */
 static struct event *
 take_event(struct events *list, const struct client *c)
 {
@@ -286,7 +285,7 @@ mem_client_new(struct mem_store *s, bk_meta_state_cb *on_state, void *arg)
 }
 
 static void
-tell_state(struct client *c, enum bk_meta_state state)
+notify_state(struct client *c, enum bk_meta_state state)
 {
 	struct event *e = mem_event_new(c, CALL_STATE);
 
@@ -294,7 +293,10 @@ tell_state(struct client *c, enum bk_meta_state state)
 	mem_send_back(e, 0);
 }
 
-/* Writes under way are refused, reads go to the new session. */
+/*
+ * On session expiry, fail the pending writes. Reads continue in the new
+ * session.
+ */
 static void
 expire_calls(struct client *c, struct events *list)
 {
@@ -317,7 +319,7 @@ mem_client_expire(struct bk_meta *client)
 	TAILQ_FOREACH_SAFE(w, &c->store->watchers, entry, next)
 		if (w->client == c)
 			mem_fire(w, BK_WATCH_SESSION);
-	tell_state(c, BK_META_NEW_SESSION);
+	notify_state(c, BK_META_NEW_SESSION);
 }
 
 void
@@ -326,7 +328,7 @@ mem_client_cut(struct bk_meta *client)
 	struct client *c = (struct client *)client;
 
 	c->cut = true;
-	tell_state(c, BK_META_CONNECTING);
+	notify_state(c, BK_META_CONNECTING);
 }
 
 void
@@ -336,7 +338,7 @@ mem_client_heal(struct bk_meta *client)
 	struct event *e;
 
 	c->cut = false;
-	tell_state(c, BK_META_CONNECTED);
+	notify_state(c, BK_META_CONNECTED);
 	while ((e = TAILQ_FIRST(&c->waiting)) != NULL) {
 		TAILQ_REMOVE(&c->waiting, e, entry);
 		mem_schedule(c->store, e, mem_store_now(c->store));

@@ -1,10 +1,12 @@
 /*
- * meta_mem.h - a metadata store in memory behind lib/meta/store/meta.h, for unit
- * tests and the simulator: one server, any number of clients with a session
- * each, and everything that may go wrong on the way, as the test decides.
+ * meta_mem.h - an in-memory implementation of lib/meta/store/meta.h for unit
+ * tests and the simulator. It has one server and any number of clients, each
+ * with its own session. The test decides which requests are delayed, lost or
+ * rejected.
  *
- * It is deterministic. Time is that of the env it was given, or its own, which
- * stands still but for mem_store_run() and jumps to whatever is due next.
+ * The store is deterministic. It uses the clock of the given env, or else its
+ * own clock, which advances only in the mem_store_run*() and mem_store_step()
+ * functions by jumping to the next event.
  */
 #ifndef T_META_MEM_H
 #define T_META_MEM_H
@@ -15,67 +17,83 @@
 
 struct mem_store;
 
-/* env NULL: a clock of its own. */
+/* Create a store. If env is NULL, the store uses its own clock. */
 struct mem_store *mem_store_new(struct bk_env *env);
-/* All clients must be gone. */
+/* Free the store. All of its clients must have been closed. */
 void mem_store_free(struct mem_store *s);
 
-/* A client with a session, connected; bk_meta_close() ends both. on_state may
- * be NULL. */
+/*
+ * Create a connected client with a new session. bk_meta_close() ends the
+ * session and frees the client. on_state may be NULL.
+ */
 struct bk_meta *mem_client_new(struct mem_store *s, bk_meta_state_cb *on_state,
     void *arg);
 
-/* Of a store with its own clock: until nothing is left to do, until *done, or
- * for a time. Returns whether *done. */
+/*
+ * Run a store that has its own clock until no event remains, until *done (whose
+ * value is returned), or for ns nanoseconds.
+ */
 void mem_store_run(struct mem_store *s);
 bool mem_store_run_until(struct mem_store *s, const bool *done);
 void mem_store_run_for(struct mem_store *s, int64_t ns);
-/* The next event; false when there is none. */
+/* Run the next event. Return false if there is none. */
 bool mem_store_step(struct mem_store *s);
 
-/* What becomes of a call. */
+/* The faults and delays to apply to one request. */
 struct mem_plan {
 	enum {
 		MEM_DO,
-		MEM_LOSE_REQUEST, /* a write: not done, ESTORE */
-		MEM_LOSE_ANSWER,  /* a write: done, ESTORE */
+		MEM_LOSE_REQUEST, /* Skip a write; return ESTORE. */
+		MEM_LOSE_ANSWER,  /* Apply a write; return ESTORE. */
 	} fate;
-	enum bk_status refuse; /* not BK_OK: not done, this is the answer */
-	int64_t request_delay; /* ns until the server does it */
-	int64_t answer_delay;  /* ns from there to the callback */
+	/* If not BK_OK, skip the request and return this status. */
+	enum bk_status refuse;
+	int64_t request_delay; /* ns until the server executes it. */
+	int64_t answer_delay;  /* ns from execution to the callback. */
 };
 
 struct mem_call {
 	struct bk_meta *client;
 	const char *op;   /* "create", "get", "exists", "set", "remove",
 	                     "children", "multi", "sync" */
-	const char *path; /* of a multi: its first */
+	const char *path; /* For "multi", the first operation's path. */
 };
 
-/* Asked at each call; NULL: all is done at once. Lost reads are repeated by
- * the face, so for them a loss is only a delay. */
+/*
+ * Set a function that chooses the plan for each request. Without one, all
+ * requests execute without delay. Only writes can be lost, because real
+ * backends retry reads.
+ */
 typedef struct mem_plan mem_plan_fn(void *arg, const struct mem_call *call);
 void mem_store_plan(struct mem_store *s, mem_plan_fn *fn, void *arg);
 
-/* Changes as lines of t/data/peer/metadata.txt. */
+/* Call fn for every change; see mem_trace_fn for the format. */
 void mem_store_trace(struct mem_store *s, mem_trace_fn *fn, void *arg);
 
-/* The session ends, and a new one begins at once. */
+/* Expire the client's session and start a new one immediately. */
 void mem_client_expire(struct bk_meta *client);
-/* Out of touch: writes get ESTORE, reads and watches wait. And back. */
+/*
+ * Disconnect or reconnect a client. While it is disconnected, writes fail with
+ * BK_ESTORE, and reads and watch notifications wait.
+ */
 void mem_client_cut(struct bk_meta *client);
 void mem_client_heal(struct bk_meta *client);
-/* The program is dead: no callback any more, the client is freed, and its
- * session ends after a time. */
+/*
+ * Simulate a crash: free the client without calling any callback. Its session
+ * expires after session_ns.
+ */
 void mem_client_crash(struct bk_meta *client, int64_t session_ns);
 
-/* For setting up and looking, without a client: a node with its parents made,
- * or set; a node's bytes, valid until the next change (false: none there). */
+/*
+ * Direct access for test setup and checks. mem_put() creates or updates a node
+ * and creates its parents. mem_get() returns false if the node does not exist;
+ * *data is valid until the next change.
+ */
 void mem_put(struct mem_store *s, const char *path, const char *text);
 bool mem_get(struct mem_store *s, const char *path, struct bk_bytes *data,
     struct bk_node_stat *stat);
 void mem_remove(struct mem_store *s, const char *path);
-/* The number that the next sequential child of a node gets. */
+/* Set the number that the node's next sequential child gets. */
 void mem_set_sequence(struct mem_store *s, const char *path, int64_t next);
 
 #endif

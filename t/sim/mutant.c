@@ -1,4 +1,4 @@
-/* mutant.c - see mutant.h. */
+/* mutant.c - the active mutant and the descriptions of all mutants. */
 #include "t/sim/mutant.h"
 
 enum mutant mutant = MUTANT_NONE;
@@ -8,17 +8,18 @@ mutant_name(enum mutant m)
 {
 	static const char *const names[MUTANTS] = {
 	    [MUTANT_NONE] = "nothing is broken",
-	    [MUTANT_SYNC_LIES] = "disks that say synced, and did nothing",
-	    [MUTANT_ANSWERS_EARLY] = "bookies that answer before the sync",
-	    [MUTANT_WIPED] = "bookies that come back empty",
-	    [MUTANT_FENCE_IGNORED] = "bookies that do not fence",
-	    [MUTANT_FENCE_PASSED] = "fenced bookies that take adds",
-	    [MUTANT_HAS_NOTHING] =
-		"bookies in trouble that say they have nothing",
-	    [MUTANT_ABSENT] = "silence taken for absence",
-	    [MUTANT_PHANTOM] = "failed adds taken for stored",
-	    [MUTANT_BLIND_SET] = "a store that sets any version",
-	    [MUTANT_LOST_SET] = "a store that loses what it set",
+	    [MUTANT_SYNC_LIES] = "a disk that ignores syncs",
+	    [MUTANT_ACKS_EARLY] = "a bookie that responds before the sync",
+	    [MUTANT_WIPED] = "a bookie that restarts with an empty disk",
+	    [MUTANT_FENCE_IGNORED] = "a bookie that ignores fencing reads",
+	    [MUTANT_FENCE_PASSED] = "a fenced bookie that accepts adds",
+	    [MUTANT_ERROR_AS_MISSING] =
+		"a failing bookie that reports entries as missing",
+	    [MUTANT_TIMEOUT_AS_MISSING] =
+		"an unanswered read reported as a missing entry",
+	    [MUTANT_PHANTOM] = "a failed add reported as stored",
+	    [MUTANT_BLIND_SET] = "a metadata store that ignores versions",
+	    [MUTANT_LOST_SET] = "a metadata store that loses updates",
 	};
 
 	return (names[m]);

@@ -1,7 +1,8 @@
 /*
- * mutant.h - rules broken on purpose, one at a time, to show that the oracles
- * would see it. All of them are broken outside of the code under test: the
- * disk, the network, the store or a bookie does what it must not.
+ * mutant.h - deliberate bugs (mutants) that show that the invariant checks can
+ * fail. At most one is active at a time. Each is injected into the simulated
+ * disk, network, metadata store or bookie wrapper, never into the code under
+ * test.
  */
 #ifndef T_MUTANT_H
 #define T_MUTANT_H
@@ -11,16 +12,16 @@
 
 enum mutant {
 	MUTANT_NONE,
-	MUTANT_SYNC_LIES,     /* a disk says synced, and did nothing */
-	MUTANT_ANSWERS_EARLY, /* a bookie answers before the sync */
-	MUTANT_WIPED,         /* a bookie comes back with an empty disk */
-	MUTANT_FENCE_IGNORED, /* a bookie does not see the fence flag */
-	MUTANT_FENCE_PASSED,  /* a fenced bookie takes adds of the old writer */
-	MUTANT_HAS_NOTHING,   /* a bookie in trouble says it has nothing */
-	MUTANT_ABSENT,        /* silence is told as "I do not have it" */
-	MUTANT_PHANTOM,       /* an add that failed is told as stored */
-	MUTANT_BLIND_SET,     /* the store sets whatever the version was */
-	MUTANT_LOST_SET,      /* the store answers a set, and does nothing */
+	MUTANT_SYNC_LIES,          /* A sync succeeds but does nothing. */
+	MUTANT_ACKS_EARLY,         /* A bookie responds before the sync. */
+	MUTANT_WIPED,              /* A bookie restarts with an empty disk. */
+	MUTANT_FENCE_IGNORED,      /* A bookie ignores the fence flag. */
+	MUTANT_FENCE_PASSED,       /* A fenced bookie accepts adds. */
+	MUTANT_ERROR_AS_MISSING,   /* A failing bookie returns ENOENTRY. */
+	MUTANT_TIMEOUT_AS_MISSING, /* An unanswered read yields ENOENTRY. */
+	MUTANT_PHANTOM,            /* An unanswered add yields success. */
+	MUTANT_BLIND_SET,          /* Metadata updates ignore the version. */
+	MUTANT_LOST_SET,           /* Some metadata updates are dropped. */
 	MUTANTS,
 };
 
@@ -32,7 +33,7 @@ mutant_is(enum mutant m)
 	return (mutant == m);
 }
 
-/* What it does, for people. */
+/* Return a description of the mutant for test output. */
 const char *mutant_name(enum mutant m);
 
 #endif

@@ -1,4 +1,4 @@
-/* sim.c - the queue of events, the clock and the dice. */
+/* sim.c - the event queue, simulated clock and random number generator. */
 #include "t/sim/sim.h"
 
 #include <err.h>
@@ -10,7 +10,7 @@ struct sim {
 	struct sim_queue queue;
 	int64_t now;
 	uint64_t order;
-	uint64_t dice;
+	uint64_t rng;
 	uint64_t history;
 };
 
@@ -46,7 +46,7 @@ sim_new(uint64_t seed)
 
 	RB_INIT(&s->queue);
 	s->now = 1000 * INT64_C(1000000000);
-	s->dice = seed * UINT64_C(0x9e3779b97f4a7c15) + 1;
+	s->rng = seed * UINT64_C(0x9e3779b97f4a7c15) + 1;
 	return (s);
 }
 
@@ -78,16 +78,16 @@ sim_now(const struct sim *s)
 	return (s->now);
 }
 
-/* xorshift, scrambled: plenty for tests. */
+/* The xorshift* generator, which is good enough for tests. */
 uint64_t
 sim_random(struct sim *s, uint64_t bound)
 {
-	uint64_t x = s->dice;
+	uint64_t x = s->rng;
 
 	x ^= x >> 12;
 	x ^= x << 25;
 	x ^= x >> 27;
-	s->dice = x;
+	s->rng = x;
 	x *= UINT64_C(0x2545f4914f6cdd1d);
 	return (bound == 0 ? 0 : (x >> 11) % bound);
 }

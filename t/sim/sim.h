@@ -1,7 +1,7 @@
 /*
- * sim.h - simulated time and chance: everything that happens is an event with
- * a time, and all chance comes from one seed, so that a seed is a history that
- * can be run again.
+ * sim.h - a deterministic discrete-event simulator. Events run in the order of
+ * their simulated time, and all randomness comes from one seed, so the same
+ * seed reproduces a run exactly. Times are in nanoseconds.
  */
 #ifndef T_SIM_H
 #define T_SIM_H
@@ -13,12 +13,12 @@
 
 struct sim;
 
-/* Embedded where something may happen later; zeroed at first. */
+/* A schedulable event. Embed it in its owner and initialize it to zero. */
 struct sim_event {
 	RB_ENTRY(sim_event) entry;
 	struct sim *sim;
 	int64_t due;
-	uint64_t order; /* among those due at the same time */
+	uint64_t order; /* Orders events that are due at the same time. */
 	bool queued;
 	void (*fn)(void *arg);
 	void *arg;
@@ -28,29 +28,34 @@ struct sim *sim_new(uint64_t seed);
 void sim_free(struct sim *s);
 
 int64_t sim_now(const struct sim *s);
-/* Below bound; 0 when bound is 0. */
+/* Return a random number below bound, or 0 if bound is 0. */
 uint64_t sim_random(struct sim *s, uint64_t bound);
-/* From min to max, both included. */
+/* Return a random number from min to max inclusive. */
 int64_t sim_between(struct sim *s, int64_t min, int64_t max);
-/* True in n of 1000 cases. */
+/* Return true with probability n/1000. */
 bool sim_chance(struct sim *s, unsigned n);
 
-/* Let it happen, in place of when it was to happen; or not at all. */
+/*
+ * sim_event_set() schedules fn(arg) after a delay and replaces any earlier
+ * schedule of e. sim_event_stop() cancels the event.
+ */
 void sim_event_set(struct sim *s, struct sim_event *e, int64_t delay,
     void (*fn)(void *arg), void *arg);
 void sim_event_stop(struct sim_event *e);
-/* Something that happens once and is nobody's. */
+/* Schedule fn(arg) once, after a delay. The call cannot be cancelled. */
 void sim_later(struct sim *s, int64_t delay, void (*fn)(void *arg), void *arg);
 
-/* Run until *done or until the given time; whether *done. */
+/* Run events until *done is true or the given time is reached. Return *done. */
 bool sim_run(struct sim *s, const bool *done, int64_t until);
 
-/* What happened, as a number: equal histories have equal ones. Anyone may put
- * in what he did. */
+/*
+ * sim_mark() mixes a value and the current time into the history hash, which
+ * sim_history() returns. Identical runs have the same hash.
+ */
 void sim_mark(struct sim *s, uint64_t what);
 uint64_t sim_history(const struct sim *s);
 
-/* What must not be NULL; the test ends if it is. */
+/* Return memory, or exit if it is NULL. */
 void *sim_need(void *memory);
 
 #endif

@@ -1,4 +1,7 @@
-/* sim_actor.c - see sim_actor.h. */
+/*
+ * sim_actor.c - drives the client library as a writer, recovery or reader, and
+ * checks every result that the library reports.
+ */
 #include "t/sim/sim_actor.h"
 
 #include <bsd/string.h>
@@ -50,7 +53,7 @@ sim_payload_sum(uint64_t key, int64_t entry_id, size_t max)
 /* Writers. */
 
 static void
-write_on(void *arg)
+write_more(void *arg)
 {
 	struct sim_writer *a = arg;
 	uint8_t payload[SIM_PAYLOAD_MAX];
@@ -78,7 +81,7 @@ write_on(void *arg)
 	}
 	if (a->pace > 0)
 		sim_event_set(a->process->cluster->sim, &a->next, a->pace,
-		    write_on, a);
+		    write_more, a);
 }
 
 static void
@@ -89,7 +92,7 @@ writer_closed(void *arg, enum bk_status status)
 	int32_t version;
 
 	if (a->closed)
-		sim_blame(a->process->cluster, "close() came back twice");
+		sim_blame(a->process->cluster, "the close callback ran twice");
 	sim_say(a->process->cluster, "writer: closed: %s, acked %" PRId64,
 	    bk_status_name(status), a->acked);
 	a->closed = true;
@@ -97,16 +100,18 @@ writer_closed(void *arg, enum bk_status status)
 	a->close_status = status;
 	if (status != BK_OK)
 		return;
-	/* I7: it is in the store as the writer believes. */
+	/* The stored metadata must match the writer's view of the ledger. */
 	if (!sim_cluster_record(a->process->cluster, a->ledger_id, &m,
 		&version)) {
-		sim_blame(a->process->cluster, "closed and not there");
+		sim_blame(a->process->cluster,
+		    "the closed ledger has no metadata");
 		return;
 	}
 	if (m.state != BK_LEDGER_CLOSED || m.last_entry != a->acked ||
 	    m.length != bk_writer_length(a->w))
 		sim_blame(a->process->cluster,
-		    "I7: writer closed at %" PRId64 ", the store says %" PRId64,
+		    "finality: the writer closed at entry %" PRId64 ", but "
+		    "the metadata has %" PRId64,
 		    a->acked, m.last_entry);
 	bk_ledger_meta_fini(&m);
 }
@@ -131,9 +136,13 @@ acked(void *arg, int64_t last)
 	sim_mark(a->process->cluster->sim, (uint64_t)last);
 	if (last <= a->acked || last > bk_writer_pushed(a->w))
 		sim_blame(a->process->cluster,
-		    "I4: acked %" PRId64 " after %" PRId64, last, a->acked);
+		    "ack order: entry %" PRId64 " was acknowledged after "
+		    "entry %" PRId64,
+		    last, a->acked);
 	if (a->failed || a->closed)
-		sim_blame(a->process->cluster, "I4: acked after the end");
+		sim_blame(a->process->cluster,
+		    "ack order: an entry was acknowledged after the "
+		    "writer failed or closed");
 	first = a->acked + 1;
 	a->acked = last;
 	if (a->on_acked != NULL)
@@ -147,7 +156,7 @@ room(void *arg)
 	struct sim_writer *a = arg;
 
 	if (a->pace == 0)
-		write_on(a);
+		write_more(a);
 }
 
 static void
@@ -156,12 +165,14 @@ failed(void *arg, enum bk_status status)
 	struct sim_writer *a = arg;
 
 	if (a->failed || a->closed)
-		sim_blame(a->process->cluster, "failed() after the end");
+		sim_blame(a->process->cluster,
+		    "the failure callback ran after the writer failed or "
+		    "closed");
 	sim_say(a->process->cluster, "writer: failed: %s, acked %" PRId64,
 	    bk_status_name(status), a->acked);
 	a->failed = true;
 	a->failure = status;
-	a->process->barred = true;
+	a->process->writer_failed = true;
 	close_if_done(a);
 }
 
@@ -194,7 +205,7 @@ created(void *arg, enum bk_status status, struct bk_writer *w)
 		return;
 	}
 	a->ledger_id = bk_writer_ledger(w);
-	write_on(a);
+	write_more(a);
 	close_if_done(a);
 }
 
@@ -218,7 +229,7 @@ void
 sim_writer_more(struct sim_writer *a, int64_t entries)
 {
 	a->entries = entries;
-	write_on(a);
+	write_more(a);
 }
 
 void
@@ -258,7 +269,7 @@ recovered(void *arg, enum bk_status status, int64_t last_entry, int64_t length)
 	    bk_status_name(status), last_entry);
 	a->rec = NULL;
 	a->ended = true;
-	a->told = true;
+	a->reported = true;
 	a->status = status;
 	a->last_entry = last_entry;
 	a->length = length;
@@ -282,9 +293,12 @@ sim_recovery_stop(struct sim_recovery *a)
 
 /* Readers. */
 
-static void read_on(struct sim_reader *a);
+static void read_more(struct sim_reader *a);
 
-/* I8: nobody learns a LAC before it is confirmed, by the writer or an end. */
+/*
+ * Check that a reader's LAC covers only entries that were acknowledged to the
+ * writer or lie within the closed ledger.
+ */
 static void
 check_lac(const struct sim_reader *a)
 {
@@ -298,8 +312,8 @@ check_lac(const struct sim_reader *a)
 	    sim_cluster_record(a->process->cluster, a->ledger_id, &m, &version);
 	if (!closed || m.state != BK_LEDGER_CLOSED || a->lac > m.last_entry)
 		sim_blame(a->process->cluster,
-		    "I8: a reader has LAC %" PRId64 ", %" PRId64
-		    " is acknowledged",
+		    "safe LAC: a reader has LAC %" PRId64 ", but the last "
+		    "acknowledged entry is %" PRId64,
 		    a->lac, a->writer->acked);
 	if (closed)
 		bk_ledger_meta_fini(&m);
@@ -312,7 +326,8 @@ watch_lac(struct sim_reader *a)
 
 	if (lac < a->lac)
 		sim_blame(a->process->cluster,
-		    "I8: a reader's LAC went from %" PRId64 " to %" PRId64,
+		    "safe LAC: a reader's LAC fell from %" PRId64 " to "
+		    "%" PRId64,
 		    a->lac, lac);
 	a->lac = lac;
 	check_lac(a);
@@ -329,12 +344,12 @@ each(void *arg, const struct bk_read_entry *entry)
 	sim_mark(a->process->cluster->sim, (uint64_t)entry->entry_id);
 	if (entry->entry_id != a->next)
 		sim_blame(a->process->cluster,
-		    "I3: read %" PRId64 " where %" PRId64 " was due",
+		    "read order: got entry %" PRId64 ", expected %" PRId64,
 		    entry->entry_id, a->next);
 	if (entry->payload.len != len ||
 	    (len > 0 && memcmp(entry->payload.data, want, len) != 0))
 		sim_blame(a->process->cluster,
-		    "I3: entry %" PRId64 " has another content",
+		    "durability: entry %" PRId64 " has the wrong payload",
 		    entry->entry_id);
 	a->from = entry->bookie;
 	a->next = entry->entry_id + 1;
@@ -343,14 +358,14 @@ each(void *arg, const struct bk_read_entry *entry)
 }
 
 static void
-go_on(void *arg)
+resume_reader(void *arg)
 {
 	struct sim_reader *a = arg;
 
 	if (a->r != NULL && !a->ended) {
 		bk_reader_resume(a->r);
 		sim_event_set(a->process->cluster->sim, &a->resume, 5 * BK_MS,
-		    go_on, a);
+		    resume_reader, a);
 	}
 }
 
@@ -361,7 +376,7 @@ waited(void *arg, enum bk_status status)
 
 	watch_lac(a);
 	if (status == BK_OK || status == BK_ETIMEOUT) {
-		read_on(a);
+		read_more(a);
 		return;
 	}
 	a->ended = true;
@@ -383,7 +398,7 @@ have_read(void *arg, enum bk_status status)
 }
 
 static void
-read_on(struct sim_reader *a)
+read_more(struct sim_reader *a)
 {
 	struct bk_read_options options = {
 	    .unconfirmed = a->unconfirmed,
@@ -416,8 +431,8 @@ void
 sim_reader_go(struct sim_reader *a)
 {
 	if (a->pause_every > 0)
-		go_on(a);
-	read_on(a);
+		resume_reader(a);
+	read_more(a);
 }
 
 void

@@ -1,7 +1,7 @@
 /*
- * sim_actor.h - who acts in a simulation: a writer, a reader, a recovery, each
- * run by a script and watched by the invariants of client-protocol.md 7.1 that
- * concern it alone. What does not hold is blamed on the cluster.
+ * sim_actor.h - scripted clients for a simulated cluster: writers, recoveries
+ * and readers. Each checks the invariants (see sim_oracle.h) that can be
+ * decided from its own results, and reports violations with sim_blame().
  */
 #ifndef T_SIM_ACTOR_H
 #define T_SIM_ACTOR_H
@@ -13,52 +13,62 @@
 
 #define SIM_PAYLOAD_MAX 4096
 
-/* What a writer writes: payload of an entry, by the writer's key. Up to max
- * bytes; returns how many. */
+/*
+ * Generate the payload of an entry from the writer's key and the entry ID.
+ * Return its length, which is at most max.
+ */
 size_t sim_payload(uint64_t key, int64_t entry_id, size_t max,
     uint8_t out[SIM_PAYLOAD_MAX]);
-/* Its length field: payload bytes of entries 0 to entry_id. */
+/* Return the total payload size of entries 0 to entry_id. */
 int64_t sim_payload_sum(uint64_t key, int64_t entry_id, size_t max);
 
 struct sim_writer {
-	/* The script. */
+	/* Parameters, which the test sets. */
 	struct sim_process *process;
 	struct bk_ledger_params params;
 	uint64_t key;
 	size_t size_max;
-	int64_t entries; /* to write */
-	int64_t pace;    /* ns between bursts; 0: as the window allows */
+	int64_t entries; /* Number of entries to write. */
+	int64_t pace;    /* ns between bursts; 0 for no delay. */
 	int burst;
-	bool close; /* when all are acknowledged or it has failed */
-	/* Entries from first to acked are acknowledged; may be NULL. */
+	bool close; /* Close the ledger after the last ack or a failure. */
+	/*
+	 * Called when entries first to w->acked are acknowledged. May be NULL.
+	 */
 	void (*on_acked)(void *arg, const struct sim_writer *w, int64_t first);
 	void *on_acked_arg;
 
-	/* What came of it. */
+	/* State and results. */
 	struct bk_writer *w;
 	struct sim_event next;
-	bool created; /* or not: told either way */
+	bool created; /* Creation has completed or failed. */
 	enum bk_status create_status;
 	int64_t ledger_id;
-	int64_t pushed; /* ids given */
+	int64_t pushed; /* Number of entries submitted. */
 	int64_t acked;
 	bool failed;
 	enum bk_status failure;
-	bool closed; /* close() has come back */
+	bool closed; /* The close callback has run. */
 	enum bk_status close_status;
-	bool ended;                 /* nothing more will happen */
-	unsigned replaced, without; /* with and without a spare */
+	bool ended; /* The writer has finished. */
+	/* Bookie failures with and without a replacement. */
+	unsigned replaced, without;
 	int64_t replaced_at;
 	char lost[64], spare[64];
 };
 
-/* All but the script zeroed. */
+/*
+ * Create the ledger and start writing. All fields but the parameters must be 0.
+ */
 void sim_writer_start(struct sim_writer *a);
-/* Write more: raises entries. */
+/* Raise the total number of entries to write, and continue writing. */
 void sim_writer_more(struct sim_writer *a, int64_t entries);
-/* As by kill -9. */
+/* Stop the writer without closing its ledger, as SIGKILL would. */
 void sim_writer_stop(struct sim_writer *a);
-/* The bookie at a position of its ledger's last segment, by the record. */
+/*
+ * Return the index of the bookie at a position in the ledger's last ensemble,
+ * according to the stored metadata, or -1.
+ */
 int sim_writer_member(const struct sim_writer *a, int position);
 
 struct sim_recovery {
@@ -69,7 +79,7 @@ struct sim_recovery {
 
 	struct bk_recovery *rec;
 	bool ended;
-	bool told; /* the status, and the end if that is OK */
+	bool reported; /* The callback has set the fields below. */
 	enum bk_status status;
 	int64_t last_entry, length;
 };
@@ -78,27 +88,27 @@ void sim_recovery_stop(struct sim_recovery *a);
 
 struct sim_reader {
 	struct sim_process *process;
-	const struct sim_writer *writer; /* whose ledger */
+	const struct sim_writer *writer; /* Writer of the ledger. */
 	int64_t ledger_id;
-	bool follow; /* until it is closed */
+	bool follow; /* Keep reading until the ledger is closed. */
 	bool unconfirmed;
 	const char *bookie;
-	int pause_every; /* entries; 0: never */
+	int pause_every; /* Pause after this many entries; 0 for never. */
 	int64_t first;
-	bool hold; /* do not begin to read */
+	bool hold; /* Wait for sim_reader_go() before reading. */
 
 	struct bk_reader *r;
 	struct sim_event resume;
 	bool opened;
 	enum bk_status open_status;
-	int64_t next; /* entry expected */
-	int64_t lac;  /* highest ever told */
+	int64_t next; /* The next entry ID expected. */
+	int64_t lac;  /* The highest LAC seen. */
 	bool ended;
 	enum bk_status status;
-	const char *from; /* bookie of the last entry */
+	const char *from; /* The bookie that served the last entry. */
 };
 void sim_reader_start(struct sim_reader *a);
-/* Begin to read, after hold. */
+/* Start reading with a reader that was opened with hold set. */
 void sim_reader_go(struct sim_reader *a);
 void sim_reader_stop(struct sim_reader *a);
 

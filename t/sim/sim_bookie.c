@@ -1,8 +1,8 @@
 /*
- * sim_bookie.c - the course of a simulated bookie, and what it holds.
+ * sim_bookie.c - starts, stops and inspects the in-memory model of a bookie.
  *
- * A power cut chooses a number between the last durable change and the last
- * one, and takes back all above it.
+ * Every change has a sequence number. A power failure picks a number between
+ * the last durable change and the latest change, and undoes all later ones.
  */
 #include "t/sim/sim_bookie_impl.h"
 
@@ -17,9 +17,9 @@ sim_bookie_new(struct sim *s, struct sim_net *n, const char *id)
 	b->sim = s;
 	b->net = n;
 	b->id = sim_need(strdup(id));
-	b->mood.sync_min = 200 * 1000;
-	b->mood.sync_max = 200 * 1000;
-	TAILQ_INIT(&b->owed);
+	b->faults.sync_min = 200 * 1000;
+	b->faults.sync_max = 200 * 1000;
+	TAILQ_INIT(&b->pending_response);
 	sim_bookie_start(b);
 	return (b);
 }
@@ -45,7 +45,7 @@ sim_bookie_serves(const struct sim_bookie *b)
 struct sim_bookie_mood *
 sim_bookie_mood(struct sim_bookie *b)
 {
-	return (&b->mood);
+	return (&b->faults);
 }
 
 void
@@ -61,7 +61,7 @@ sim_bookie_pause(struct sim_bookie *b, int64_t until)
 	b->paused_until = until;
 }
 
-/* What is stored. */
+/* Access to the stored entries. */
 
 bool
 sim_bookie_holds(const struct sim_bookie *b, int64_t ledger_id,
@@ -77,7 +77,7 @@ sim_bookie_holds(const struct sim_bookie *b, int64_t ledger_id,
 }
 
 bool
-sim_bookie_promised(const struct sim_bookie *b, int64_t ledger_id,
+sim_bookie_acked(const struct sim_bookie *b, int64_t ledger_id,
     int64_t entry_id)
 {
 	const struct sim_entry *s =
@@ -124,7 +124,7 @@ sim_bookie_move(struct sim_bookie *from, struct sim_bookie *to,
 	SLIST_INSERT_HEAD(&to->ledgers.list, l, link);
 }
 
-/* Coming and going. */
+/* Starting and stopping. */
 
 void
 sim_bookie_start(struct sim_bookie *b)

@@ -1,4 +1,4 @@
-/* sim_bookie_impl.h - what the files of a simulated bookie share. */
+/* sim_bookie_impl.h - private state of the in-memory bookie model. */
 #ifndef T_SIM_BOOKIE_IMPL_H
 #define T_SIM_BOOKIE_IMPL_H
 
@@ -7,16 +7,16 @@
 
 #include <bsd/sys/queue.h>
 
-/* An answer that waits for a sync. */
-struct owed {
-	TAILQ_ENTRY(owed) link;
+/* A response that is sent when the change with this number is durable. */
+struct pending_response {
+	TAILQ_ENTRY(pending_response) link;
 	uint64_t number;
 	struct sim_origin to;
 	struct bk_response resp;
 	uint8_t *body;
 };
 
-/* A long poll, or a request to a bookie that stands still. */
+/* A waiting long poll, or a request to a paused bookie. */
 struct parked {
 	LIST_ENTRY(parked) link;
 	struct sim_bookie *bookie;
@@ -33,18 +33,19 @@ struct sim_bookie {
 	char *id;
 	bool running;
 	int64_t paused_until;
-	struct sim_bookie_mood mood;
+	struct sim_bookie_mood faults;
 	struct sim_ledgers ledgers;
-	uint64_t durable, syncing; /* numbers of changes */
+	/* Last change that is durable, or being synced. */
+	uint64_t durable, syncing;
 	struct sim_event sync;
-	TAILQ_HEAD(, owed) owed;
+	TAILQ_HEAD(, pending_response) pending_response;
 	LIST_HEAD(, parked) parked;
 };
 
-/* Take a request for a struct sim_bookie. */
+/* Handle a request. This is a sim_serve_fn whose arg is the bookie. */
 void sim_requests_serve(void *arg, const struct sim_origin *from,
     struct bk_bytes payload);
-/* Forget all that is not answered yet. */
+/* Drop all pending requests without responding. */
 void sim_requests_drop(struct sim_bookie *b);
 
 #endif

@@ -1,4 +1,7 @@
-/* sim_cluster.c - see sim_cluster.h. */
+/*
+ * sim_cluster.c - connects simulated bookies, clients and the metadata store,
+ * and maintains the bookie registrations.
+ */
 #include "t/sim/sim_cluster.h"
 
 #include <bsd/string.h>
@@ -19,17 +22,17 @@ static void register_later(struct sim_cluster *c, int bookie, bool registered);
 
 static void end_process(struct sim_process *p);
 
-/* I20: who learnt that a ledger is another's leaves its record alone. */
+/* Check that a writer that has failed never updates ledger metadata again. */
 static void
-check_barred(struct sim_cluster *c, const struct mem_call *call)
+check_failed_writer(struct sim_cluster *c, const struct mem_call *call)
 {
 	int i;
 
 	for (i = 0; i < c->nprocesses; i++)
-		if (c->processes[i].living && c->processes[i].barred &&
+		if (c->processes[i].living && c->processes[i].writer_failed &&
 		    c->processes[i].tree.meta == call->client &&
 		    strcmp(call->op, "set") == 0)
-			sim_blame(c, "I20: a failed writer sets %s",
+			sim_blame(c, "metadata: a failed writer updates %s",
 			    call->path);
 }
 
@@ -39,7 +42,7 @@ plan(void *arg, const struct mem_call *call)
 	struct sim_cluster *c = arg;
 	struct mem_plan p = {.fate = MEM_DO, .refuse = BK_OK};
 
-	check_barred(c, call);
+	check_failed_writer(c, call);
 	p.request_delay =
 	    sim_between(c->sim, c->meta_delay_min, c->meta_delay_max);
 	p.answer_delay =
@@ -51,7 +54,9 @@ plan(void *arg, const struct mem_call *call)
 	return (p);
 }
 
-/* I12: no bookie gets data of a ledger that has no record yet. */
+/*
+ * Check that no bookie receives an entry before the ledger's metadata exists.
+ */
 static void
 asked(void *arg, int64_t ledger_id)
 {
@@ -60,7 +65,9 @@ asked(void *arg, int64_t ledger_id)
 	int32_t version;
 
 	if (!sim_cluster_record(c, ledger_id, &m, &version))
-		sim_blame(c, "I12: ledger %" PRId64 " has no record",
+		sim_blame(c,
+		    "metadata: a bookie received an entry of ledger "
+		    "%" PRId64 ", which has no metadata",
 		    ledger_id);
 	else
 		bk_ledger_meta_fini(&m);
@@ -72,7 +79,7 @@ ended(void *arg, struct sim_bookie *b)
 	struct sim_cluster *c = arg;
 	int i = sim_cluster_find(c, sim_bookie_id(b));
 
-	sim_say(c, "b%d ends by itself", i);
+	sim_say(c, "b%d exits after a disk failure", i);
 	register_later(c, i, false);
 }
 
@@ -82,7 +89,7 @@ broke(void *arg, struct sim_bookie *b, const char *what)
 	sim_blame(arg, "%s: %s", sim_bookie_id(b), what);
 }
 
-/* In the store, for those who read it there. */
+/* Update a bookie's registration and cookie nodes in the metadata store. */
 static void
 list_bookie(struct sim_cluster *c, int bookie, bool registered)
 {
@@ -219,7 +226,7 @@ sim_process_new(struct sim_cluster *c, unsigned version)
 static void
 end_process(struct sim_process *p)
 {
-	sim_event_stop(&p->news);
+	sim_event_stop(&p->bookies_changed);
 	bk_meta_close(p->tree.meta);
 	sim_env_free(p->env);
 	p->living = false;
@@ -247,14 +254,14 @@ sim_process_pause(struct sim_process *p, int64_t ns, int64_t cut_ns)
 /* Bookies. */
 
 static void
-tell_news(void *arg)
+notify_client(void *arg)
 {
 	struct sim_process *p = arg;
 
 	bk_client_bookies_changed(&p->client);
 }
 
-/* Its registration comes or goes, and clients are told. */
+/* Add or remove a bookie's registration and notify all clients. */
 static void
 set_registered(struct sim_cluster *c, int bookie, bool registered)
 {
@@ -263,8 +270,8 @@ set_registered(struct sim_cluster *c, int bookie, bool registered)
 	list_bookie(c, bookie, registered);
 	for (i = 0; i < c->nprocesses; i++)
 		if (c->processes[i].living)
-			sim_event_set(c->sim, &c->processes[i].news,
-			    sim_between(c->sim, 0, 10 * BK_MS), tell_news,
+			sim_event_set(c->sim, &c->processes[i].bookies_changed,
+			    sim_between(c->sim, 0, 10 * BK_MS), notify_client,
 			    &c->processes[i]);
 }
 
@@ -308,7 +315,7 @@ sim_cluster_start(struct sim_cluster *c, int bookie)
 	register_later(c, bookie, true);
 }
 
-/* The store. */
+/* Metadata access, reporting and running. */
 
 bool
 sim_cluster_record(const struct sim_cluster *c, int64_t ledger_id,

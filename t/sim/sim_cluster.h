@@ -1,6 +1,7 @@
 /*
- * sim_cluster.h - a cluster in one process: bookies, a metadata store, and any
- * number of client processes, each with its env, its session and its client.
+ * sim_cluster.h - a simulated cluster within one process. It consists of
+ * bookies, a metadata store and client processes. Each client process has its
+ * own env, metadata session and bk_client.
  */
 #ifndef T_SIM_CLUSTER_H
 #define T_SIM_CLUSTER_H
@@ -16,7 +17,7 @@
 
 struct sim_cluster;
 
-/* Changes of registrations that are still to come. */
+/* Scheduled changes to bookie registrations. */
 struct change;
 LIST_HEAD(sim_changes, change);
 
@@ -25,15 +26,17 @@ struct sim_process {
 	struct bk_env *env;
 	struct bk_tree tree;
 	struct bk_client client;
-	struct sim_event news; /* of a change of the bookies */
+	struct sim_event
+	    bookies_changed; /* Reports a change of the bookie list. */
 	bool living;
-	bool barred; /* must not write a record any more (I20) */
+	bool
+	    writer_failed; /* Its writer failed and must not update metadata. */
 };
 
 struct sim_cluster {
 	struct sim *sim;
 	struct sim_net *net;
-	struct bk_env *world; /* the store's */
+	struct bk_env *world; /* The env of the metadata store. */
 	struct mem_store *store;
 	int nbookies;
 	struct sim_bookie *bookies[SIM_BOOKIES_MAX];
@@ -41,48 +44,57 @@ struct sim_cluster {
 	struct sim_event registration[SIM_BOOKIES_MAX];
 	struct sim_process processes[SIM_PROCESSES_MAX];
 	int nprocesses;
-	unsigned needed; /* calls for help by writers */
-	bool loud;       /* print what happens */
+	unsigned needed; /* How often writers asked for more bookies. */
+	bool loud;       /* Print the event trace. */
 	struct sim_changes changes;
-	char fault[200]; /* the first thing that does not hold, or "" */
+	char fault[200]; /* The first invariant violation, or "". */
 
-	/* The store's weather. */
+	/* Faults and delays of the metadata store. */
 	int64_t meta_delay_min, meta_delay_max;
-	unsigned lose_request, lose_answer; /* of 1000 writes */
-	bool meta_down;                     /* every write gets ESTORE */
-	int64_t registration_lag; /* until the lists know of a death or birth */
+	unsigned lose_request, lose_answer; /* Losses per 1000 writes. */
+	bool meta_down;                     /* Every write fails with ESTORE. */
+	/* ns from a bookie's start or death until its registration changes. */
+	int64_t registration_lag;
 };
 
 struct sim_cluster *sim_cluster_new(uint64_t seed, int nbookies);
-/* All clients' objects must be gone. */
+/* Free the cluster. All writers, readers and recoveries must be freed first. */
 void sim_cluster_free(struct sim_cluster *c);
 
-/* A client process; its objects must be gone before it ends. */
+/* Create a client process that uses the given wire protocol version. */
 struct sim_process *sim_process_new(struct sim_cluster *c, unsigned version);
-/* As by SIGSTOP; the store's connection comes back some time after. */
+/*
+ * Suspend a process for ns, as SIGSTOP would. It reconnects to the metadata
+ * store cut_ns after it resumes.
+ */
 void sim_process_pause(struct sim_process *p, int64_t ns, int64_t cut_ns);
 
-/* A bookie dies or comes back, and the lists know it after a while. */
+/*
+ * Kill (see sim_bookie_kill()) or start a bookie. Its registration follows
+ * after registration_lag.
+ */
 void sim_cluster_kill(struct sim_cluster *c, int bookie, bool lose,
     bool silent);
 void sim_cluster_start(struct sim_cluster *c, int bookie);
-/* The bookie of that id; -1 if none. */
+/* Return the index of the bookie with this ID, or -1. */
 int sim_cluster_find(const struct sim_cluster *c, const char *id);
 
-/* The record of a ledger as it is in the store, into an uninitialised m; false
- * when there is none. */
+/*
+ * Decode a ledger's stored metadata into the uninitialized *m. Return false if
+ * the ledger has no valid metadata.
+ */
 bool sim_cluster_record(const struct sim_cluster *c, int64_t ledger_id,
     struct bk_ledger_meta *m, int32_t *version);
 
-/* Something does not hold. */
+/* Record an invariant violation in c->fault. Only the first one is kept. */
 void sim_blame(struct sim_cluster *c, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
 
-/* Something happens; printed, as a comment, if it is wanted. */
+/* Print an event as a TAP comment if the event trace is enabled. */
 void sim_say(const struct sim_cluster *c, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
 
-/* Run until *done, or for ns; whether *done. */
+/* Run the simulation until *done is true or ns have passed. Return *done. */
 bool sim_cluster_run(struct sim_cluster *c, const bool *done, int64_t ns);
 void sim_cluster_pass(struct sim_cluster *c, int64_t ns);
 

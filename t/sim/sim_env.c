@@ -1,9 +1,9 @@
 /*
- * sim_env.c - processes: their timers, and what they ask of bookies.
+ * sim_env.c - the timers and bookie requests of simulated client processes.
  *
- * A request is a struct request at its process until it is answered, timed out
- * or cancelled, and up to two struct frame on their way. An answer is a frame
- * back, for whatever process and ticket are still there then.
+ * A struct request exists in its process until it is answered, times out or is
+ * cancelled. The network carries up to two copies of it as struct frame. A
+ * response frame is discarded if its process or request no longer exists.
  */
 #include "t/sim/mutant.h"
 #include "t/sim/sim_env_impl.h"
@@ -33,7 +33,7 @@ sim_peer_of(struct process *p, struct site *site)
 	return (peer);
 }
 
-/* The end of a request. */
+/* Completion of requests. */
 
 void
 sim_request_answer(struct request *r, const struct bk_response *resp)
@@ -61,7 +61,7 @@ sim_process_pauses(const struct process *p, struct sim_event *e)
 }
 
 static void
-gave_up(void *arg)
+request_failed(void *arg)
 {
 	struct request *r = arg;
 	struct bk_response resp = {
@@ -71,7 +71,7 @@ gave_up(void *arg)
 	    .entry_id = r->entry_id,
 	};
 
-	if (mutant_is(MUTANT_ABSENT) && r->op == BK_OP_READ)
+	if (mutant_is(MUTANT_TIMEOUT_AS_MISSING) && r->op == BK_OP_READ)
 		resp.status = BK_ENOENTRY;
 	if (mutant_is(MUTANT_PHANTOM) && r->op == BK_OP_ADD)
 		resp.status = BK_OK;
@@ -84,7 +84,7 @@ sim_request_refuse(struct request *r)
 {
 	r->status = BK_EUNREACHABLE;
 	sim_event_set(r->process->net->sim, &r->event,
-	    sim_net_delay(r->process->net), gave_up, r);
+	    sim_net_delay(r->process->net), request_failed, r);
 }
 
 struct request *
@@ -217,9 +217,9 @@ env_send(struct bk_env *env, struct bk_peer *peer, const struct bk_request *req,
 	    .arg = arg,
 	};
 	LIST_INSERT_HEAD(&p->requests, r, link);
-	sim_event_set(p->net->sim, &r->event, timeout_ns, gave_up, r);
+	sim_event_set(p->net->sim, &r->event, timeout_ns, request_failed, r);
 	sim_net_post(p->net, about, bk_buf_head(&b), bk_buf_len(&b));
-	if (sim_chance(p->net->sim, p->net->weather.reset))
+	if (sim_chance(p->net->sim, p->net->conditions.reset))
 		sim_request_refuse(r);
 	bk_buf_fini(&b);
 	return (r->ticket);

@@ -1,7 +1,7 @@
 /*
- * sim_env.h - a client process's env in a simulation, and the network between
- * processes and bookies: frames that take their time, get lost, come twice or
- * overtake each other. Messages pass through the real codecs.
+ * sim_env.h - the bk_env of a simulated client process, and the network between
+ * clients and bookies. The network can delay, drop, duplicate and reorder
+ * frames. All messages pass through the real encoders and decoders.
  */
 #ifndef T_SIM_ENV_H
 #define T_SIM_ENV_H
@@ -9,55 +9,67 @@
 #include "env/env.h"
 #include "t/sim/sim.h"
 
-/* How the network is now. */
-struct sim_weather {
-	int64_t delay_min, delay_max; /* ns, one way */
-	unsigned drop;                /* of 1000 frames */
-	unsigned twice;
-	unsigned reset; /* requests that meet a lost connection */
+/* The current delays and fault rates of the network. */
+struct sim_net_conditions {
+	int64_t delay_min, delay_max; /* One-way delay in ns. */
+	unsigned drop;                /* Drops per 1000 frames. */
+	unsigned duplicate;           /* Duplicates per 1000 frames. */
+	unsigned reset;               /* Connection resets per 1000 requests. */
 };
 
 struct sim_net;
 
-/* Where an answer has to go. */
+/* Identifies a request, so that its response can be routed back. */
 struct sim_origin {
 	uint64_t process;
 	uint64_t ticket;
-	const char *bookie; /* who answers */
+	const char *bookie; /* ID of the responding bookie. */
 };
 
-/* A bookie: takes the payload of a request's frame, which dies with the call;
- * answers now or later or never. */
+/*
+ * A bookie's request handler. The payload is valid only during the call. The
+ * handler may respond immediately, later or never.
+ */
 typedef void sim_serve_fn(void *arg, const struct sim_origin *from,
     struct bk_bytes payload);
 
 struct sim_net *sim_net_new(struct sim *s);
 void sim_net_free(struct sim_net *n);
-struct sim_weather *sim_net_weather(struct sim_net *n);
+struct sim_net_conditions *sim_net_conditions(struct sim_net *n);
 
-/* The bookie listens under id (kept by reference) until the next call; serve
- * NULL: its host is up and refuses; sim_net_vanish(): it is silent. */
+/*
+ * Set the request handler for a bookie ID. If serve is NULL, connections are
+ * refused. After sim_net_vanish(), requests are dropped silently instead.
+ */
 void sim_net_listen(struct sim_net *n, const char *id, sim_serve_fn *serve,
     void *arg);
 void sim_net_vanish(struct sim_net *n, const char *id);
-/* Every connection to the bookie breaks. */
+/* Break all connections to a bookie, which fails its pending requests. */
 void sim_net_break(struct sim_net *n, const char *id);
 void sim_net_answer(struct sim_net *n, const struct sim_origin *to,
     const struct bk_response *resp);
-/* The same with a frame as a server made it; ticket 0: the request is found as
- * by a client, by its transaction or, in v2, by what it asked for. */
+/*
+ * Send an encoded response frame. If to->ticket is 0, the response is matched
+ * to its request as a real client would: by transaction ID, or in v2 by
+ * operation, ledger and entry.
+ */
 void sim_net_send_back(struct sim_net *n, const struct sim_origin *to,
     const uint8_t *frame, size_t len);
 
-/* A process. What it sent stays on its way after it is gone. version: what
- * requests of version 0 are sent in. */
+/*
+ * Create the env of a client process. Requests with version 0 are sent in the
+ * given protocol version. Frames in transit outlive the process.
+ */
 struct bk_env *sim_env_new(struct sim_net *n, unsigned version);
 void sim_env_free(struct bk_env *env);
-/* It stands still until a time: timers and answers wait. */
+/* Suspend the timers and responses of a process until the given time. */
 void sim_env_pause(struct bk_env *env, int64_t until);
-/* Frames between the process and a bookie are lost, or no more. */
+/* Start or stop dropping all frames between a process and a bookie. */
 void sim_env_cut(struct bk_env *env, const char *id, bool cut);
-/* Bytes under way to one bookie above which send says EAGAIN; 0: no limit. */
+/*
+ * Limit the bytes in transit to each bookie. Beyond the limit, sending fails
+ * with EAGAIN. 0 means no limit.
+ */
 void sim_env_queue_max(struct bk_env *env, size_t bytes);
 
 #endif

@@ -1,4 +1,4 @@
-/* sim_env_impl.h - what the network and its processes know of each other. */
+/* sim_env_impl.h - structures that sim_env.c and sim_net.c share. */
 #ifndef T_SIM_ENV_IMPL_H
 #define T_SIM_ENV_IMPL_H
 
@@ -19,8 +19,8 @@ struct request {
 	struct process *process;
 	struct bk_peer *peer;
 	uint64_t ticket;
-	struct sim_event event; /* its time-out, or a failure under way */
-	enum bk_status status;  /* what the event tells */
+	struct sim_event event; /* The timeout or a pending failure. */
+	enum bk_status status;  /* The status that event reports. */
 	enum bk_op op;
 	int64_t ledger_id, entry_id;
 	bk_reply_cb *cb;
@@ -40,7 +40,7 @@ struct process {
 	SLIST_HEAD(, bk_peer) peers;
 };
 
-/* Where a bookie listens, or not. */
+/* The network address of a bookie, which may or may not be listening. */
 struct site {
 	SLIST_ENTRY(site) link;
 	char *id;
@@ -63,7 +63,7 @@ struct frame {
 
 struct sim_net {
 	struct sim *sim;
-	struct sim_weather weather;
+	struct sim_net_conditions conditions;
 	uint64_t processes;
 	LIST_HEAD(, process) living;
 	SLIST_HEAD(, site) sites;
@@ -73,22 +73,29 @@ struct sim_net {
 /* sim_net.c */
 
 struct site *sim_site_of(struct sim_net *n, const char *id);
-/* Put bytes on the way, or not. */
+/* Send a frame, which the network may drop or duplicate. */
 void sim_net_post(struct sim_net *n, struct frame about, const uint8_t *bytes,
     size_t len);
-/* How long a frame takes now, in ns. */
+/* Return a random one-way delay in ns for the current network conditions. */
 int64_t sim_net_delay(struct sim_net *n);
 
 /* sim_env.c */
 
 struct bk_peer *sim_peer_of(struct process *p, struct site *site);
-/* Whether a process stands still: then the event comes again when it goes on. */
+/*
+ * If the process is suspended, reschedule e for its resumption and return true.
+ */
 bool sim_process_pauses(const struct process *p, struct sim_event *e);
 struct request *sim_request_of(struct process *p, uint64_t ticket);
-/* The request that an answer without a ticket is for. */
+/*
+ * Return the pending request that matches a response without a ticket, or NULL.
+ */
 struct request *sim_request_asked(struct process *p, const struct site *site,
     const struct bk_response *resp);
-/* It ends, answered, or later as by a connection refused. */
+/*
+ * sim_request_answer() completes and frees a request. sim_request_refuse()
+ * makes it fail with BK_EUNREACHABLE after a network delay.
+ */
 void sim_request_answer(struct request *r, const struct bk_response *resp);
 void sim_request_refuse(struct request *r);
 

@@ -1,4 +1,4 @@
-/* sim_ledger.c - see sim_ledger.h. */
+/* sim_ledger.c - stores the ledgers of the bookie model in sorted arrays. */
 #include "t/sim/sim_ledger.h"
 #include "t/sim/sim.h"
 
@@ -16,9 +16,9 @@ sim_ledger_of(const struct sim_ledgers *s, int64_t ledger_id)
 	return (NULL);
 }
 
-/* Where an entry is, or would be. */
+/* Return the index at which an entry is or would be inserted. */
 static size_t
-place(const struct sim_ledger *l, int64_t entry_id)
+entry_index(const struct sim_ledger *l, int64_t entry_id)
 {
 	size_t low = 0, high = l->count;
 
@@ -42,7 +42,7 @@ sim_entry_of(const struct sim_ledger *l, int64_t entry_id)
 		return (NULL);
 	if (entry_id == -1)
 		return (&l->entries[l->count - 1]);
-	i = place(l, entry_id);
+	i = entry_index(l, entry_id);
 	if (i == l->count || l->entries[i].entry_id != entry_id)
 		return (NULL);
 	return (&l->entries[i]);
@@ -75,15 +75,15 @@ void
 sim_entry_put(struct sim_ledgers *s, struct sim_ledger *l, int64_t entry_id,
     struct bk_bytes entry)
 {
-	size_t i = place(l, entry_id);
+	size_t i = entry_index(l, entry_id);
 
 	s->last++;
 	if (i < l->count && l->entries[i].entry_id == entry_id)
 		return;
-	if (l->count == l->room) {
-		l->room = l->room * 2 + 16;
+	if (l->count == l->capacity) {
+		l->capacity = l->capacity * 2 + 16;
 		l->entries = sim_need(
-		    realloc(l->entries, l->room * sizeof(*l->entries)));
+		    realloc(l->entries, l->capacity * sizeof(*l->entries)));
 	}
 	memmove(&l->entries[i + 1], &l->entries[i],
 	    (l->count - i) * sizeof(*l->entries));
@@ -96,7 +96,7 @@ sim_entry_put(struct sim_ledgers *s, struct sim_ledger *l, int64_t entry_id,
 bool
 sim_entry_drop(struct sim_ledger *l, int64_t entry_id)
 {
-	size_t i = place(l, entry_id);
+	size_t i = entry_index(l, entry_id);
 
 	if (i == l->count || l->entries[i].entry_id != entry_id)
 		return (false);

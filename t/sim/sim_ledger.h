@@ -1,6 +1,7 @@
 /*
- * sim_ledger.h - what a simulated bookie has stored, synced or not. Every
- * change has a number, by which a power cut takes back the last ones.
+ * sim_ledger.h - the ledgers and entries that the in-memory bookie model has
+ * stored, synced or not. Every change has a sequence number, so that a power
+ * failure can undo the most recent changes.
  */
 #ifndef T_SIM_LEDGER_H
 #define T_SIM_LEDGER_H
@@ -20,41 +21,49 @@ struct sim_entry {
 struct sim_ledger {
 	SLIST_ENTRY(sim_ledger) link;
 	int64_t ledger_id;
-	uint64_t number; /* of its making */
+	uint64_t number; /* Number of the change that created it. */
 	uint8_t key[64];
 	size_t key_len;
-	uint64_t fence; /* number, or 0 */
+	uint64_t fence; /* Number of the change that fenced it, or 0. */
 	int64_t lac;
 	uint8_t packet[BK_LAC_PACKET_MAX];
 	size_t packet_len;
-	struct sim_entry *entries; /* by id */
-	size_t count, room;
+	struct sim_entry *entries; /* Sorted by entry ID. */
+	size_t count, capacity;
 };
 
-/* Empty when all is 0. */
+/* A zeroed structure is empty. */
 struct sim_ledgers {
 	SLIST_HEAD(, sim_ledger) list;
 	uint64_t last; /* number of the last change */
 };
 
 void sim_ledgers_free(struct sim_ledgers *s);
-/* Take back what has a number above cut. */
+/* Undo all changes whose number is greater than cut. */
 void sim_ledgers_cut(struct sim_ledgers *s, uint64_t cut);
-/* LACs are known from the entries alone, after a restart. */
+/*
+ * Simulate a restart: drop explicit LACs and recompute each LAC from the
+ * entries.
+ */
 void sim_ledgers_restart(struct sim_ledgers *s);
 
 struct sim_ledger *sim_ledger_of(const struct sim_ledgers *s,
     int64_t ledger_id);
-/* The ledger of a request, made with its key if need be; NULL: another key. */
+/*
+ * Return the request's ledger, and create it with the request's master key if
+ * it is new. Return NULL if it exists with a different key.
+ */
 struct sim_ledger *sim_ledger_with_key(struct sim_ledgers *s,
     const struct bk_request *req);
 
-/* An entry, -1 for the last; NULL if it is not there, or l is NULL. */
+/* Return an entry (the last if entry_id is -1), or NULL. l may be NULL. */
 struct sim_entry *sim_entry_of(const struct sim_ledger *l, int64_t entry_id);
-/* The first copy stays, as in Java's sorted storage. */
+/*
+ * Store an entry. An existing copy is kept, as in Java's SortedLedgerStorage.
+ */
 void sim_entry_put(struct sim_ledgers *s, struct sim_ledger *l,
     int64_t entry_id, struct bk_bytes entry);
-/* False if it was not there. */
+/* Delete an entry. Return false if it did not exist. */
 bool sim_entry_drop(struct sim_ledger *l, int64_t entry_id);
 
 #endif

@@ -1,4 +1,4 @@
-/* sim_net.c - frames on their way, and the bookies that listen. */
+/* sim_net.c - delivers frames between simulated clients and bookies. */
 #include "t/sim/sim_env_impl.h"
 
 #include <stdlib.h>
@@ -10,8 +10,8 @@ sim_net_new(struct sim *s)
 	struct sim_net *n = sim_need(calloc(1, sizeof(*n)));
 
 	n->sim = s;
-	n->weather.delay_min = 100 * 1000;
-	n->weather.delay_max = 100 * 1000;
+	n->conditions.delay_min = 100 * 1000;
+	n->conditions.delay_max = 100 * 1000;
 	return (n);
 }
 
@@ -40,10 +40,10 @@ sim_net_free(struct sim_net *n)
 	free(n);
 }
 
-struct sim_weather *
-sim_net_weather(struct sim_net *n)
+struct sim_net_conditions *
+sim_net_conditions(struct sim_net *n)
 {
-	return (&n->weather);
+	return (&n->conditions);
 }
 
 static struct process *
@@ -74,8 +74,8 @@ sim_site_of(struct sim_net *n, const char *id)
 int64_t
 sim_net_delay(struct sim_net *n)
 {
-	return (
-	    sim_between(n->sim, n->weather.delay_min, n->weather.delay_max));
+	return (sim_between(n->sim, n->conditions.delay_min,
+	    n->conditions.delay_max));
 }
 
 /* Frames. */
@@ -97,7 +97,7 @@ deliver_answer(struct frame *f)
 		r = f->ticket != 0 ? sim_request_of(p, f->ticket) :
 				     sim_request_asked(p, f->site, &resp);
 	if (r != NULL) {
-		/* What a v2 answer or a failed one does not repeat. */
+		/* A v2 or error response may omit these fields. */
 		resp.op = r->op;
 		resp.ledger_id = r->ledger_id;
 		frame_free(f);
@@ -149,9 +149,9 @@ void
 sim_net_post(struct sim_net *n, struct frame about, const uint8_t *bytes,
     size_t len)
 {
-	int copies = 1 + sim_chance(n->sim, n->weather.twice);
+	int copies = 1 + sim_chance(n->sim, n->conditions.duplicate);
 
-	if (sim_chance(n->sim, n->weather.drop))
+	if (sim_chance(n->sim, n->conditions.drop))
 		copies--;
 	for (; copies > 0; copies--) {
 		struct frame *f = sim_need(malloc(sizeof(*f)));

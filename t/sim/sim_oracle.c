@@ -1,4 +1,7 @@
-/* sim_oracle.c - see sim_oracle.h. */
+/*
+ * sim_oracle.c - compares ledger metadata, acknowledgements and the contents of
+ * bookies with the invariants listed in sim_oracle.h.
+ */
 #include "t/sim/sim_oracle.h"
 
 #include "quorum/quorum.h"
@@ -22,7 +25,10 @@ same_list(const struct bk_ledger_meta *m, const struct bk_fragment *a,
 	return (true);
 }
 
-/* I10: keys rise from 0, members are distinct. */
+/*
+ * Check that segments start at entry 0, are in increasing order, list no bookie
+ * twice and do not start beyond the end of a closed ledger.
+ */
 static void
 check_shape(struct sim_cluster *c, const struct bk_ledger_meta *m)
 {
@@ -30,25 +36,32 @@ check_shape(struct sim_cluster *c, const struct bk_ledger_meta *m)
 	int i, j;
 
 	if (m->nfragments == 0 || m->fragments[0].first_entry != 0)
-		sim_blame(c, "I10: no segment at 0");
+		sim_blame(c, "metadata: no segment starts at entry 0");
 	for (s = 0; s < m->nfragments; s++) {
 		const struct bk_fragment *at = &m->fragments[s];
 
 		if (s > 0 && at->first_entry <= at[-1].first_entry)
-			sim_blame(c, "I10: keys do not rise");
+			sim_blame(c,
+			    "metadata: segments are not in increasing "
+			    "order");
 		for (i = 0; i < m->ensemble_size; i++)
 			for (j = 0; j < i; j++)
 				if (strcmp(at->bookies[i], at->bookies[j]) == 0)
-					sim_blame(c, "I10: %s twice",
+					sim_blame(c,
+					    "metadata: an ensemble lists %s twice",
 					    at->bookies[i]);
 	}
 	if (m->state == BK_LEDGER_CLOSED &&
 	    m->fragments[m->nfragments - 1].first_entry > m->last_entry + 1)
-		sim_blame(c, "I10: a segment beyond the end");
+		sim_blame(c,
+		    "metadata: a segment starts beyond the end of the "
+		    "ledger");
 }
 
-/* I11: only the last segment changes, or further ones come; but repair may
- * replace members anywhere. */
+/*
+ * Check that an update only changes the last segment or appends segments.
+ * Repair may also replace bookies in earlier segments.
+ */
 static void
 check_segments(struct sim_cluster *c, bool repairs,
     const struct bk_ledger_meta *was, const struct bk_ledger_meta *is)
@@ -56,17 +69,21 @@ check_segments(struct sim_cluster *c, bool repairs,
 	size_t s;
 
 	if (is->nfragments < was->nfragments)
-		sim_blame(c, "I11: a segment is gone");
+		sim_blame(c, "metadata: a segment was removed");
 	for (s = 0; s < was->nfragments && s < is->nfragments; s++) {
 		const struct bk_fragment *a = &was->fragments[s];
 		const struct bk_fragment *b = &is->fragments[s];
 
 		if (a->first_entry != b->first_entry)
-			sim_blame(c, "I11: key %" PRId64 " became %" PRId64,
+			sim_blame(c,
+			    "metadata: the start of a segment moved from "
+			    "%" PRId64 " to %" PRId64,
 			    a->first_entry, b->first_entry);
 		if (!repairs && s + 1 < was->nfragments &&
 		    !same_list(was, a, b))
-			sim_blame(c, "I11: an earlier segment changed");
+			sim_blame(c,
+			    "metadata: a segment before the last one "
+			    "changed");
 	}
 }
 
@@ -75,16 +92,19 @@ check_change(struct sim_cluster *c, bool repairs,
     const struct bk_ledger_meta *was, const struct bk_ledger_meta *is)
 {
 	if (is->state < was->state)
-		sim_blame(c, "I6: %s became %s",
+		sim_blame(c,
+		    "finality: the ledger state went back from %s to %s",
 		    bk_ledger_state_name(was->state),
 		    bk_ledger_state_name(is->state));
 	if (was->state == BK_LEDGER_CLOSED &&
 	    (is->last_entry != was->last_entry || is->length != was->length))
-		sim_blame(c, "I6: a closed end moved");
+		sim_blame(c,
+		    "finality: the last entry or length of a closed "
+		    "ledger changed");
 	check_segments(c, repairs, was, is);
 }
 
-/* Writers and their ledgers' ends. */
+/* Checks that involve a ledger's writer. */
 
 static struct sim_writer *
 writer_of(const struct sim_oracle *o, int64_t ledger_id)
@@ -97,9 +117,9 @@ writer_of(const struct sim_oracle *o, int64_t ledger_id)
 	return (NULL);
 }
 
-/* Members of an entry's write set that have said they stored it. */
+/* Count the bookies in an entry's write set that have acknowledged it. */
 static int
-promised(const struct sim_oracle *o, const struct bk_ledger_meta *m,
+count_acks(const struct sim_oracle *o, const struct bk_ledger_meta *m,
     int64_t ledger_id, int64_t entry_id)
 {
 	struct bk_quorum q = {m->ensemble_size, m->write_quorum, m->ack_quorum};
@@ -111,24 +131,25 @@ promised(const struct sim_oracle *o, const struct bk_ledger_meta *m,
 		b = sim_cluster_find(o->c,
 		    s->bookies[bk_quorum_position(&q, entry_id, i)]);
 		n += b >= 0 &&
-		    sim_bookie_promised(o->c->bookies[b], ledger_id, entry_id);
+		    sim_bookie_acked(o->c->bookies[b], ledger_id, entry_id);
 	}
 	return (n);
 }
 
 static void
-check_promised(const struct sim_oracle *o, const struct bk_ledger_meta *m,
+check_ack_quorum(const struct sim_oracle *o, const struct bk_ledger_meta *m,
     int64_t ledger_id, int64_t first, int64_t last, const char *which)
 {
 	int64_t e;
 	int n;
 
 	for (e = first; e <= last; e++) {
-		n = promised(o, m, ledger_id, e);
+		n = count_acks(o, m, ledger_id, e);
 		if (n < m->ack_quorum)
 			sim_blame(o->c,
-			    "%s: entry %" PRId64 " is stored %d times", which,
-			    e, n);
+			    "%s: entry %" PRId64 " was acknowledged by "
+			    "only %d bookies",
+			    which, e, n);
 	}
 }
 
@@ -138,12 +159,17 @@ check_end(const struct sim_oracle *o, const struct bk_ledger_meta *m,
 {
 	if (w->acked > m->last_entry)
 		sim_blame(o->c,
-		    "I5: %" PRId64 " acknowledged, closed at %" PRId64,
+		    "durability: entry %" PRId64 " was acknowledged, but "
+		    "the ledger was closed at %" PRId64,
 		    w->acked, m->last_entry);
 	if (m->last_entry >= w->pushed)
-		sim_blame(o->c, "closed above what was ever written");
+		sim_blame(o->c,
+		    "finality: the ledger ends at an entry that was "
+		    "never written");
 	if (m->length != sim_payload_sum(w->key, m->last_entry, w->size_max))
-		sim_blame(o->c, "I14: length %" PRId64 " for 0 to %" PRId64,
+		sim_blame(o->c,
+		    "finality: length %" PRId64 " is not the total size of "
+		    "entries 0 to %" PRId64,
 		    m->length, m->last_entry);
 }
 
@@ -158,9 +184,9 @@ seen_of(const struct sim_oracle *o, int64_t ledger_id)
 	return (NULL);
 }
 
-/* A ledger's record has changed, or is new. */
+/* Check ledger metadata that was just created or updated. */
 static void
-look(struct sim_oracle *o, int64_t id, const struct bk_ledger_meta *m)
+check_metadata(struct sim_oracle *o, int64_t id, const struct bk_ledger_meta *m)
 {
 	const struct sim_seen *seen = seen_of(o, id);
 	const struct sim_writer *w = writer_of(o, id);
@@ -172,7 +198,7 @@ look(struct sim_oracle *o, int64_t id, const struct bk_ledger_meta *m)
 	if (w == NULL || m->state != BK_LEDGER_CLOSED || was_closed)
 		return;
 	check_end(o, m, w);
-	check_promised(o, m, id, 0, m->last_entry, "I2");
+	check_ack_quorum(o, m, id, 0, m->last_entry, "durability after close");
 }
 
 static void
@@ -190,7 +216,7 @@ keep(struct sim_oracle *o, int64_t id, const struct bk_ledger_meta *m)
 	seen->meta = *m;
 }
 
-/* Whether a path is a ledger's: then its digits are the id. */
+/* If path is a ledger's metadata node, store the ID in *id and return true. */
 static bool
 is_ledger(const struct bk_tree *tree, const char *path, int64_t *id)
 {
@@ -225,7 +251,7 @@ traced(void *arg, const char *line)
 	    id, version, bk_ledger_state_name(m.state), m.nfragments,
 	    m.fragments[m.nfragments - 1].first_entry, m.last_entry);
 	sim_mark(o->c->sim, (uint64_t)version);
-	look(o, id, &m);
+	check_metadata(o, id, &m);
 	keep(o, id, &m);
 }
 
@@ -252,7 +278,7 @@ sim_oracle_fini(struct sim_oracle *o)
 	}
 }
 
-/* Entries from first to the writer's last acknowledged one are so since now. */
+/* Check the entries from first to w->acked, which were just acknowledged. */
 static void
 acked(void *arg, const struct sim_writer *w, int64_t first)
 {
@@ -260,15 +286,19 @@ acked(void *arg, const struct sim_writer *w, int64_t first)
 	const struct sim_seen *seen = seen_of(o, w->ledger_id);
 
 	if (seen == NULL) {
-		sim_blame(o->c, "acknowledged without a record");
+		sim_blame(o->c,
+		    "metadata: an entry was acknowledged before the "
+		    "ledger's metadata existed");
 		return;
 	}
 	if (seen->meta.state == BK_LEDGER_CLOSED &&
 	    w->acked > seen->meta.last_entry)
 		sim_blame(o->c,
-		    "I5: %" PRId64 " acknowledged after the end at %" PRId64,
+		    "fencing: entry %" PRId64 " was acknowledged after the "
+		    "ledger was closed at %" PRId64,
 		    w->acked, seen->meta.last_entry);
-	check_promised(o, &seen->meta, w->ledger_id, first, w->acked, "I1");
+	check_ack_quorum(o, &seen->meta, w->ledger_id, first, w->acked,
+	    "durability");
 }
 
 void
@@ -280,7 +310,9 @@ sim_oracle_start(struct sim_oracle *o, struct sim_writer *w)
 	sim_writer_start(w);
 }
 
-/* Whether a bookie has a good copy. */
+/*
+ * Return whether a bookie stores the entry with the right digest and payload.
+ */
 static bool
 has_good_copy(const struct sim_oracle *o, const struct sim_writer *w,
     const struct bk_digester *d, const char *bookie, int64_t entry_id)
@@ -302,7 +334,9 @@ has_good_copy(const struct sim_oracle *o, const struct sim_writer *w,
 	    h.length == sim_payload_sum(w->key, entry_id, w->size_max));
 }
 
-/* On members of the write set by the record: so many. */
+/*
+ * Check that every entry has at least copies intact replicas in its write set.
+ */
 static void
 check_copies(const struct sim_oracle *o, const struct bk_ledger_meta *m,
     const struct sim_writer *w, int copies, const char *which)
@@ -322,8 +356,8 @@ check_copies(const struct sim_oracle *o, const struct bk_ledger_meta *m,
 			    s->bookies[bk_quorum_position(&q, e, i)], e);
 		if (n < copies)
 			sim_blame(o->c,
-			    "%s: entry %" PRId64 " of 0 to %" PRId64
-			    " has %d copies",
+			    "%s: entry %" PRId64 " of 0 to %" PRId64 " has "
+			    "only %d replicas",
 			    which, e, m->last_entry, n);
 	}
 }
@@ -334,24 +368,26 @@ sim_oracle_judge(struct sim_oracle *o, const struct sim_writer *w)
 	const struct sim_seen *seen = seen_of(o, w->ledger_id);
 
 	if (seen == NULL || seen->meta.state != BK_LEDGER_CLOSED) {
-		sim_blame(o->c, "I16: the ledger is not closed");
+		sim_blame(o->c, "liveness: the ledger is not closed");
 		return;
 	}
 	check_end(o, &seen->meta, w);
-	check_copies(o, &seen->meta, w, seen->meta.ack_quorum, "I2");
+	check_copies(o, &seen->meta, w, seen->meta.ack_quorum,
+	    "durability after close");
 }
 
 void
-sim_oracle_judge_copies(struct sim_oracle *o, const struct sim_writer *w)
+sim_oracle_check_repair(struct sim_oracle *o, const struct sim_writer *w)
 {
 	const struct sim_seen *seen = seen_of(o, w->ledger_id);
 
 	if (seen != NULL && seen->meta.state == BK_LEDGER_CLOSED)
-		check_copies(o, &seen->meta, w, seen->meta.write_quorum, "I17");
+		check_copies(o, &seen->meta, w, seen->meta.write_quorum,
+		    "repair");
 }
 
 bool
-sim_oracle_names(const struct sim_oracle *o, int64_t ledger_id,
+sim_oracle_lists_bookie(const struct sim_oracle *o, int64_t ledger_id,
     const char *bookie)
 {
 	const struct sim_seen *seen = seen_of(o, ledger_id);

@@ -1,8 +1,8 @@
 /*
- * sim_requests.c - what a simulated bookie answers, and when.
+ * sim_requests.c - request handling in the in-memory bookie model.
  *
- * A sync that begins at the change of number n makes all up to n durable when
- * it ends, and answers what waited for them.
+ * A sync that starts after change n makes all changes up to n durable when it
+ * ends, and then sends the responses that were waiting for them.
  */
 #include "t/sim/sim_bookie_impl.h"
 
@@ -12,24 +12,24 @@
 #include <string.h>
 
 static void
-tell(struct sim_bookie *b, const struct sim_origin *to,
+respond(struct sim_bookie *b, const struct sim_origin *to,
     const struct bk_response *resp)
 {
 	struct sim_origin from_here = *to;
 
 	from_here.bookie = b->id;
-	if (!sim_chance(b->sim, b->mood.deaf))
+	if (!sim_chance(b->sim, b->faults.drop_response))
 		sim_net_answer(b->net, &from_here, resp);
 }
 
 static void
-tell_status(struct sim_bookie *b, const struct sim_origin *to,
+respond_status(struct sim_bookie *b, const struct sim_origin *to,
     const struct bk_request *req, enum bk_status status)
 {
 	struct bk_response resp;
 
 	bk_response_to(req, status, &resp);
-	tell(b, to, &resp);
+	respond(b, to, &resp);
 }
 
 static void synced(void *arg);
@@ -41,15 +41,16 @@ sync_later(struct sim_bookie *b)
 		return;
 	b->syncing = b->ledgers.last;
 	sim_event_set(b->sim, &b->sync,
-	    sim_between(b->sim, b->mood.sync_min, b->mood.sync_max), synced, b);
+	    sim_between(b->sim, b->faults.sync_min, b->faults.sync_max), synced,
+	    b);
 }
 
-/* Answer once all that has been written so far is durable. */
+/* Send a response once all changes made so far are durable. */
 static void
-tell_when_synced(struct sim_bookie *b, const struct sim_origin *to,
+respond_when_synced(struct sim_bookie *b, const struct sim_origin *to,
     const struct bk_response *resp)
 {
-	struct owed *o = sim_need(calloc(1, sizeof(*o)));
+	struct pending_response *o = sim_need(calloc(1, sizeof(*o)));
 
 	o->number = b->ledgers.last;
 	o->to = *to;
@@ -59,14 +60,14 @@ tell_when_synced(struct sim_bookie *b, const struct sim_origin *to,
 		memcpy(o->body, resp->body.data, resp->body.len);
 		o->resp.body.data = o->body;
 	}
-	TAILQ_INSERT_TAIL(&b->owed, o, link);
+	TAILQ_INSERT_TAIL(&b->pending_response, o, link);
 	sync_later(b);
 }
 
 static void
-owed_free(struct sim_bookie *b, struct owed *o)
+pending_response_free(struct sim_bookie *b, struct pending_response *o)
 {
-	TAILQ_REMOVE(&b->owed, o, link);
+	TAILQ_REMOVE(&b->pending_response, o, link);
 	free(o->body);
 	free(o);
 }
@@ -75,7 +76,7 @@ static void
 synced(void *arg)
 {
 	struct sim_bookie *b = arg;
-	struct owed *o;
+	struct pending_response *o;
 
 	if (b->paused_until > sim_now(b->sim)) {
 		sim_event_set(b->sim, &b->sync,
@@ -83,9 +84,10 @@ synced(void *arg)
 		return;
 	}
 	b->durable = b->syncing;
-	while ((o = TAILQ_FIRST(&b->owed)) != NULL && o->number <= b->durable) {
-		tell(b, &o->to, &o->resp);
-		owed_free(b, o);
+	while ((o = TAILQ_FIRST(&b->pending_response)) != NULL &&
+	    o->number <= b->durable) {
+		respond(b, &o->to, &o->resp);
+		pending_response_free(b, o);
 	}
 	if (o != NULL)
 		sync_later(b);
@@ -146,9 +148,9 @@ answer_read(struct sim_bookie *b, const struct sim_origin *from,
 		resp.present |= BK_RESP_MAX_LAC;
 	}
 	if (l != NULL && (req->flags & BK_REQ_FENCE) != 0)
-		tell_when_synced(b, from, &resp);
+		respond_when_synced(b, from, &resp);
 	else
-		tell(b, from, &resp);
+		respond(b, from, &resp);
 }
 
 static void
@@ -160,7 +162,9 @@ poll_over(void *arg)
 	parked_free(p);
 }
 
-/* Wake those who wait for a higher LAC; all when fenced. */
+/*
+ * Complete the ledger's long polls whose LAC has been passed, or all of them.
+ */
 static void
 wake(struct sim_bookie *b, const struct sim_ledger *l, bool all)
 {
@@ -192,26 +196,26 @@ add(struct sim_bookie *b, const struct sim_origin *from,
 	struct bk_response resp;
 	struct sim_ledger *l;
 
-	if (b->mood.readonly && (req->flags & BK_REQ_HIGH_PRIORITY) == 0) {
-		tell_status(b, from, req, BK_EREADONLY);
+	if (b->faults.readonly && (req->flags & BK_REQ_HIGH_PRIORITY) == 0) {
+		respond_status(b, from, req, BK_EREADONLY);
 		return;
 	}
 	if (bk_entry_header_get(req->body, &h) != 0) {
-		tell_status(b, from, req, BK_EBADREQ);
+		respond_status(b, from, req, BK_EBADREQ);
 		return;
 	}
 	if ((l = sim_ledger_with_key(&b->ledgers, req)) == NULL) {
-		tell_status(b, from, req, BK_EUA);
+		respond_status(b, from, req, BK_EUA);
 		return;
 	}
 	if (l->fence != 0 && !recovery) {
-		tell_status(b, from, req, BK_EFENCED);
+		respond_status(b, from, req, BK_EFENCED);
 		return;
 	}
 	sim_entry_put(&b->ledgers, l, req->entry_id, req->body);
 	raise_lac(b, l, h.lac);
 	bk_response_to(req, BK_OK, &resp);
-	tell_when_synced(b, from, &resp);
+	respond_when_synced(b, from, &resp);
 }
 
 static bool
@@ -222,7 +226,7 @@ fence(struct sim_bookie *b, const struct sim_origin *from,
 
 	if ((req->flags & BK_REQ_KEY) == 0 ||
 	    (l = sim_ledger_with_key(&b->ledgers, req)) == NULL) {
-		tell_status(b, from, req, BK_EUA);
+		respond_status(b, from, req, BK_EUA);
 		return (false);
 	}
 	if (l->fence == 0) {
@@ -276,7 +280,7 @@ read_lac(struct sim_bookie *b, const struct sim_origin *from,
 		resp.lac_body = (struct bk_bytes){l->packet, l->packet_len};
 		resp.present |= BK_RESP_LAC_BODY;
 	}
-	tell(b, from, &resp);
+	respond(b, from, &resp);
 }
 
 static void
@@ -288,7 +292,7 @@ write_lac(struct sim_bookie *b, const struct sim_origin *from,
 
 	if (l == NULL || req->body.len < 16 ||
 	    req->body.len > sizeof(l->packet)) {
-		tell_status(b, from, req, l == NULL ? BK_EUA : BK_EBADREQ);
+		respond_status(b, from, req, l == NULL ? BK_EUA : BK_EBADREQ);
 		return;
 	}
 	b->ledgers.last++;
@@ -296,7 +300,7 @@ write_lac(struct sim_bookie *b, const struct sim_origin *from,
 	l->packet_len = req->body.len;
 	raise_lac(b, l, (int64_t)bk_be64_get(l->packet + 8));
 	bk_response_to(req, BK_OK, &resp);
-	tell_when_synced(b, from, &resp);
+	respond_when_synced(b, from, &resp);
 }
 
 static void
@@ -309,7 +313,7 @@ list(struct sim_bookie *b, const struct sim_origin *from,
 	size_t i;
 
 	if (l == NULL) {
-		tell_status(b, from, req, BK_ENOLEDGER);
+		respond_status(b, from, req, BK_ENOLEDGER);
 		return;
 	}
 	if (bk_availability_init(&entries) != 0)
@@ -321,7 +325,7 @@ list(struct sim_bookie *b, const struct sim_origin *from,
 	bk_response_to(req, BK_OK, &resp);
 	resp.body = bk_availability_finish(&entries);
 	resp.present |= BK_RESP_BODY;
-	tell(b, from, &resp);
+	respond(b, from, &resp);
 	bk_availability_fini(&entries);
 }
 
@@ -329,12 +333,12 @@ static void
 handle(struct sim_bookie *b, const struct sim_origin *from,
     const struct bk_request *req)
 {
-	if (sim_chance(b->sim, b->mood.busy)) {
-		tell_status(b, from, req, BK_ETOOMANY);
+	if (sim_chance(b->sim, b->faults.busy)) {
+		respond_status(b, from, req, BK_ETOOMANY);
 		return;
 	}
-	if (sim_chance(b->sim, b->mood.broken)) {
-		tell_status(b, from, req, BK_EIO);
+	if (sim_chance(b->sim, b->faults.broken)) {
+		respond_status(b, from, req, BK_EIO);
 		return;
 	}
 	switch (req->op) {
@@ -354,7 +358,7 @@ handle(struct sim_bookie *b, const struct sim_origin *from,
 		list(b, from, req);
 		break;
 	default:
-		tell_status(b, from, req, BK_EBADREQ);
+		respond_status(b, from, req, BK_EBADREQ);
 		break;
 	}
 }
@@ -398,11 +402,11 @@ void
 sim_requests_drop(struct sim_bookie *b)
 {
 	struct parked *p;
-	struct owed *o;
+	struct pending_response *o;
 
 	while ((p = LIST_FIRST(&b->parked)) != NULL)
 		parked_free(p);
-	while ((o = TAILQ_FIRST(&b->owed)) != NULL)
-		owed_free(b, o);
+	while ((o = TAILQ_FIRST(&b->pending_response)) != NULL)
+		pending_response_free(b, o);
 	sim_event_stop(&b->sync);
 }

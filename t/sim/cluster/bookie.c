@@ -1,18 +1,19 @@
 /*
- * bookie.c - sim_bookie.h by bk-bookied itself: its server, store and journal
- * run unchanged in a node, on a machine whose disk outlives them.
+ * bookie.c - implements sim_bookie.h with the real bk-bookied code. The server,
+ * ledger storage and journal run unchanged in a simulated process, on a
+ * simulated disk that survives restarts.
  *
- * What is missing of the daemon is its main: options, sockets, and its session
- * with the metadata store; registrations are sim_cluster's.
+ * The daemon's option parsing, sockets and metadata session are not included.
+ * sim_cluster.c registers the bookie instead.
  */
 #include "t/sim/sim_bookie.h"
 
 #include "base/log.h"
 #include "bk-bookied/server/serve.h"
 #include "bk-bookied/store/store.h"
-#include "t/sim/cluster/chance.h"
+#include "t/sim/cluster/acks.h"
 #include "t/sim/cluster/node_conn.h"
-#include "t/sim/cluster/promises.h"
+#include "t/sim/cluster/seeded_sodium.h"
 #include "t/sim/image.h"
 #include "t/sim/mutant.h"
 
@@ -32,11 +33,11 @@ struct sim_bookie {
 	char *id;
 	struct image *disk;
 	struct sim_bookie_watch watch;
-	struct sim_bookie_mood mood;
-	struct promises promises;
-	struct bk_buf held; /* of sim_bookie_holds() */
+	struct sim_bookie_mood faults;
+	struct acks acks;
+	struct bk_buf held; /* The entry that sim_bookie_holds() returned. */
 
-	/* While it runs. */
+	/* Valid only while the bookie is running. */
 	struct node *node;
 	struct bk_loop *loop;
 	struct links *links;
@@ -44,7 +45,8 @@ struct sim_bookie {
 	struct server *server;
 	bool readonly;
 	bool serves;
-	struct sim_event death; /* by its own hand */
+	/* Ends the process after a fatal storage error. */
+	struct sim_event death;
 	struct loop_task probe;
 	int64_t probe_ledger, probe_entry;
 	bool probe_done, probe_found;
@@ -53,7 +55,7 @@ struct sim_bookie {
 static void serve(void *arg, const struct sim_origin *from,
     struct bk_bytes payload);
 
-/* What the store tells. */
+/* Ledger storage callbacks. */
 
 static void
 on_synced(void *arg, uint64_t position)
@@ -62,7 +64,7 @@ on_synced(void *arg, uint64_t position)
 
 	if (b->server != NULL && !b->node->dead)
 		server_synced(b->server,
-		    mutant_is(MUTANT_ANSWERS_EARLY) ? UINT64_MAX : position);
+		    mutant_is(MUTANT_ACKS_EARLY) ? UINT64_MAX : position);
 }
 
 static void
@@ -92,7 +94,7 @@ die(void *arg)
 		b->watch.ended(b->watch.arg, b);
 }
 
-/* The program would be gone at once. */
+/* The real daemon exits on a fatal storage error, so stop the process. */
 static void
 on_failed(void *arg, const char *what)
 {
@@ -130,12 +132,12 @@ on_accept(void *arg, int fd)
 	(void)bk_conn_set_adopt(server_connections(b->server), fd);
 }
 
-/* A bit of what was read comes back wrong. */
+/* Flip one bit of a read response, with the configured probability. */
 static void
-spoil(struct sim_bookie *b, struct bk_response *resp)
+corrupt_response(struct sim_bookie *b, struct bk_response *resp)
 {
 	if (resp->op == BK_OP_READ && resp->body.len > 0 &&
-	    sim_chance(b->sim, b->mood.rot))
+	    sim_chance(b->sim, b->faults.corrupt_read))
 		((uint8_t *)(uintptr_t)
 			resp->body.data)[sim_random(b->sim, resp->body.len)] ^=
 		    (uint8_t)(1 << sim_random(b->sim, 8));
@@ -152,21 +154,21 @@ on_send(void *arg, uint64_t process, const uint8_t *frame, size_t len)
 		return;
 	if (bk_response_decode(frame + 4, len - 4, &resp) != BK_OK)
 		return;
-	promises_answered(&b->promises, process, &resp);
-	if (sim_chance(b->sim, b->mood.deaf))
+	acks_on_response(&b->acks, process, &resp);
+	if (sim_chance(b->sim, b->faults.drop_response))
 		return;
-	if (b->mood.rot == 0) {
+	if (b->faults.corrupt_read == 0) {
 		sim_net_send_back(b->net, &to, frame, len);
 		return;
 	}
 	to.ticket = resp.v2 ? 0 : resp.txn_id;
-	spoil(b, &resp);
+	corrupt_response(b, &resp);
 	sim_net_answer(b->net, &to, &resp);
 }
 
 static const struct links_events links_events = {on_accept, on_send};
 
-/* An answer that the server does not give. */
+/* Send an injected error response without involving the server. */
 static void
 refuse(struct sim_bookie *b, const struct sim_origin *from,
     const struct bk_request *req, enum bk_status status)
@@ -180,14 +182,14 @@ refuse(struct sim_bookie *b, const struct sim_origin *from,
 }
 
 static void
-take_changed(struct sim_bookie *b, uint64_t process,
+forward_modified(struct sim_bookie *b, uint64_t process,
     const struct bk_request *req)
 {
 	struct bk_buf frame;
 
 	bk_buf_init(&frame);
 	if (bk_request_encode(req, &frame) == 0)
-		links_take(b->links, process,
+		links_receive(b->links, process,
 		    (struct bk_bytes){bk_buf_head(&frame) + 4,
 			bk_buf_len(&frame) - 4});
 	bk_buf_fini(&frame);
@@ -203,43 +205,43 @@ serve(void *arg, const struct sim_origin *from, struct bk_bytes payload)
 		return;
 	if (req.op == BK_OP_ADD && b->watch.asked != NULL)
 		b->watch.asked(b->watch.arg, req.ledger_id);
-	if (sim_chance(b->sim, b->mood.busy)) {
+	if (sim_chance(b->sim, b->faults.busy)) {
 		refuse(b, from, &req, BK_ETOOMANY);
 		return;
 	}
-	if (mutant_is(MUTANT_HAS_NOTHING) && b->mood.broken > 0 &&
+	if (mutant_is(MUTANT_ERROR_AS_MISSING) && b->faults.broken > 0 &&
 	    req.op == BK_OP_READ) {
 		refuse(b, from, &req, BK_ENOENTRY);
 		return;
 	}
-	if (sim_chance(b->sim, b->mood.broken)) {
+	if (sim_chance(b->sim, b->faults.broken)) {
 		refuse(b, from, &req, BK_EIO);
 		return;
 	}
-	if (b->mood.readonly != b->readonly) {
-		b->readonly = b->mood.readonly;
+	if (b->faults.readonly != b->readonly) {
+		b->readonly = b->faults.readonly;
 		store_set_readonly(b->store, b->readonly);
 	}
-	b->node->sync_min = b->mood.sync_min;
-	b->node->sync_max = b->mood.sync_max;
-	b->node->sync_fails = b->mood.sync_fails;
-	b->node->full = b->mood.full;
-	promises_asked(&b->promises, from->process, &req);
+	b->node->sync_min = b->faults.sync_min;
+	b->node->sync_max = b->faults.sync_max;
+	b->node->sync_fails = b->faults.sync_fails;
+	b->node->full = b->faults.full;
+	acks_on_request(&b->acks, from->process, &req);
 	if (mutant_is(MUTANT_FENCE_IGNORED) && req.op == BK_OP_READ)
 		req.flags &= ~(unsigned)BK_REQ_FENCE;
 	else if (mutant_is(MUTANT_FENCE_PASSED) && req.op == BK_OP_ADD)
 		req.flags |= BK_REQ_RECOVERY;
 	else {
-		links_take(b->links, from->process, payload);
+		links_receive(b->links, from->process, payload);
 		return;
 	}
-	take_changed(b, from->process, &req);
+	forward_modified(b, from->process, &req);
 }
 
-/* Whether it still has what it promised. */
+/* After each start, verify that all acknowledged data has survived. */
 
 static void
-broke(struct sim_bookie *b, const char *what, int64_t ledger_id,
+report_violation(struct sim_bookie *b, const char *what, int64_t ledger_id,
     int64_t entry_id)
 {
 	char text[120];
@@ -251,11 +253,14 @@ broke(struct sim_bookie *b, const char *what, int64_t ledger_id,
 	b->watch.broke(b->watch.arg, b, text);
 }
 
-/* A read that the disk must answer; it outlives who waits, if the node dies. */
+/*
+ * A pending disk read. If the process is killed first, the waiting code
+ * abandons it and the read callback frees it.
+ */
 struct waiter {
 	struct store_entry entry;
 	bool done;
-	bool is_left;
+	bool abandoned;
 };
 
 static void
@@ -265,13 +270,16 @@ have_read(void *arg, struct store_entry *entry)
 
 	w->entry = *entry;
 	w->done = true;
-	if (!w->is_left)
+	if (!w->abandoned)
 		return;
 	store_entry_release(&w->entry);
 	free(w);
 }
 
-/* From within a task of the loop, which goes on meanwhile. */
+/*
+ * Read an entry synchronously from within a loop task, by running the loop
+ * recursively. If out is not NULL, append the entry to it.
+ */
 static enum bk_status
 read_one(struct sim_bookie *b, int64_t ledger_id, int64_t entry_id,
     struct bk_buf *out)
@@ -282,9 +290,9 @@ read_one(struct sim_bookie *b, int64_t ledger_id, int64_t entry_id,
 	if (store_read(b->store, ledger_id, entry_id, true, &w->entry,
 		have_read, w))
 		w->done = true;
-	node_loop_turn(b->loop, &w->done);
+	node_loop_run_until(b->loop, &w->done);
 	if (!w->done) {
-		w->is_left = true;
+		w->abandoned = true;
 		return (BK_ECANCELED);
 	}
 	status = w->entry.status;
@@ -296,26 +304,29 @@ read_one(struct sim_bookie *b, int64_t ledger_id, int64_t entry_id,
 }
 
 static void
-keeps_promises(struct sim_bookie *b)
+verify_acks(struct sim_bookie *b)
 {
 	struct store_ledger l;
-	struct promise *p;
+	struct ledger_acks *p;
 	size_t i;
 
-	for (p = b->promises.first; p != NULL; p = p->next) {
+	for (p = b->acks.first; p != NULL; p = p->next) {
 		store_ledger(b->store, p->ledger_id, &l);
 		if (p->fenced && !l.fenced)
-			broke(b, "a fence is gone", p->ledger_id, -1);
+			report_violation(b,
+			    "lost the acknowledged fence of ledger:entry",
+			    p->ledger_id, -1);
 		for (i = 0; i < p->capacity && !b->node->dead; i++)
 			if (p->entries[i] != 0 &&
 			    read_one(b, p->ledger_id, (int64_t)i, NULL) !=
 				BK_OK)
-				broke(b, "an entry is gone", p->ledger_id,
+				report_violation(b,
+				    "lost the acknowledged entry", p->ledger_id,
 				    (int64_t)i);
 	}
 }
 
-/* Its course. */
+/* Starting and stopping. */
 
 static bool
 open_store(struct sim_bookie *b)
@@ -337,7 +348,7 @@ open_store(struct sim_bookie *b)
 	status = store_open(b->loop, &config, &store_events, b, &b->store,
 	    &replay, &why);
 	if (status != BK_OK)
-		broke(b, why, 0, 0);
+		report_violation(b, why, 0, 0);
 	return (status == BK_OK);
 }
 
@@ -358,15 +369,15 @@ run(void *arg)
 {
 	struct sim_bookie *b = arg;
 
-	b->node->full = b->mood.full;
+	b->node->full = b->faults.full;
 	if (!open_store(b) || !open_server(b)) {
 		on_failed(b, "start");
 	} else {
-		keeps_promises(b);
-		if (mutant_is(MUTANT_ANSWERS_EARLY))
+		verify_acks(b);
+		if (mutant_is(MUTANT_ACKS_EARLY))
 			server_synced(b->server, UINT64_MAX);
 		if (!b->node->dead) {
-			bk_log(BK_LOG_WARNING, "%s serves", b->id);
+			bk_log(BK_LOG_WARNING, "%s is serving requests", b->id);
 			sim_net_listen(b->net, b->id, serve, b);
 			b->serves = true;
 		}
@@ -412,7 +423,7 @@ sim_bookie_kill(struct sim_bookie *b, bool lose, bool silent)
 	b->serves = false;
 	if (open_descriptors(b->disk) > 0)
 		errx(1, "%zu descriptors left open", open_descriptors(b->disk));
-	promises_unasked(&b->promises);
+	acks_drop_pending(&b->acks);
 	if (lose)
 		image_cut(b->disk, IMAGE_LOSE_SOME);
 }
@@ -422,11 +433,11 @@ sim_bookie_new(struct sim *s, struct sim_net *n, const char *id)
 {
 	struct sim_bookie *b = sim_need(calloc(1, sizeof(*b)));
 
-	chance_of(s);
+	sodium_use_sim(s);
 	b->sim = s;
 	b->net = n;
 	b->id = sim_need(strdup(id));
-	b->mood.sync_min = b->mood.sync_max = 200 * 1000;
+	b->faults.sync_min = b->faults.sync_max = 200 * 1000;
 	b->disk = image_new(s, CAPACITY);
 	(void)image_make_dir(b->disk, JOURNAL);
 	(void)image_make_dir(b->disk, LEDGERS);
@@ -442,7 +453,7 @@ sim_bookie_free(struct sim_bookie *b)
 {
 	sim_bookie_kill(b, false, true);
 	image_free(b->disk);
-	promises_free(&b->promises);
+	acks_free(&b->acks);
 	bk_buf_fini(&b->held);
 	free(b->id);
 	free(b);
@@ -479,23 +490,23 @@ sim_bookie_pause(struct sim_bookie *b, int64_t until)
 		node_pause(b->node, until);
 	/* A healed bookie's syncs must stop failing before its next request. */
 	if (b->node != NULL && until == 0)
-		b->node->sync_fails = b->mood.sync_fails;
+		b->node->sync_fails = b->faults.sync_fails;
 }
 
 struct sim_bookie_mood *
 sim_bookie_mood(struct sim_bookie *b)
 {
-	return (&b->mood);
+	return (&b->faults);
 }
 
 bool
-sim_bookie_promised(const struct sim_bookie *b, int64_t ledger_id,
+sim_bookie_acked(const struct sim_bookie *b, int64_t ledger_id,
     int64_t entry_id)
 {
-	return (promises_has(&b->promises, ledger_id, entry_id));
+	return (acks_has(&b->acks, ledger_id, entry_id));
 }
 
-/* Looking into it, between events. */
+/* Inspection of a running bookie by the invariant checks. */
 
 static void
 probe(void *arg)

@@ -1,18 +1,18 @@
-/* faults.c - what may befall a cluster, and its end. */
-#include "t/sim/cluster/story.h"
+/* faults.c - injects random faults into a scenario and finally clears them. */
+#include "t/sim/cluster/scenario.h"
 
 #include <inttypes.h>
 
-/* What may befall a bookie. */
+/* Bookie faults. */
 
 static int
-any_bookie(struct story *s)
+any_bookie(struct scenario *s)
 {
 	return ((int)sim_random(s->c->sim, (uint64_t)s->c->nbookies));
 }
 
 static void
-kill_or_start(struct story *s)
+kill_or_start(struct scenario *s)
 {
 	int b = any_bookie(s);
 
@@ -21,13 +21,13 @@ kill_or_start(struct story *s)
 		sim_cluster_start(s->c, b);
 		return;
 	}
-	sim_say(s->c, "b%d dies", b);
+	sim_say(s->c, "b%d is killed", b);
 	sim_cluster_kill(s->c, b, sim_chance(s->c->sim, 500),
 	    sim_chance(s->c->sim, 300));
 }
 
 static void
-pause_bookie(struct story *s)
+pause_bookie(struct scenario *s)
 {
 	int b = any_bookie(s);
 	int64_t ns = sim_between(s->c->sim, BK_MS, 3 * BK_SECOND);
@@ -37,13 +37,13 @@ pause_bookie(struct story *s)
 }
 
 static void
-change_mood(struct story *s)
+change_bookie_faults(struct scenario *s)
 {
 	int b = any_bookie(s);
 	struct sim_bookie_mood *m = sim_bookie_mood(s->c->bookies[b]);
 	struct sim *sim = s->c->sim;
 
-	sim_say(s->c, "b%d has another mood", b);
+	sim_say(s->c, "b%d gets new fault settings", b);
 	*m = (struct sim_bookie_mood){
 	    .sync_min = 100 * 1000,
 	    .sync_max = sim_between(sim, BK_MS, 100 * BK_MS),
@@ -59,13 +59,13 @@ change_mood(struct story *s)
 		m->broken = (unsigned)sim_random(sim, 400);
 		break;
 	case 3:
-		m->deaf = (unsigned)sim_random(sim, 100);
+		m->drop_response = (unsigned)sim_random(sim, 100);
 		break;
 	case 4:
 		m->sync_max = sim_between(sim, BK_MS, 3 * BK_SECOND);
 		break;
 	case 5:
-		m->rot = (unsigned)sim_random(sim, 100);
+		m->corrupt_read = (unsigned)sim_random(sim, 100);
 		break;
 	case 6:
 		m->full = 1 + (unsigned)sim_random(sim, SIM_FULL_ALL);
@@ -78,29 +78,29 @@ change_mood(struct story *s)
 	}
 }
 
-/* What may befall the network and the store. */
+/* Faults of the network, the metadata store and client processes. */
 
 static void
-change_weather(struct story *s)
+change_network(struct scenario *s)
 {
-	struct sim_weather *w = sim_net_weather(s->c->net);
+	struct sim_net_conditions *w = sim_net_conditions(s->c->net);
 	struct sim *sim = s->c->sim;
 
-	sim_say(s->c, "the weather changes");
-	*w = (struct sim_weather){
+	sim_say(s->c, "the network conditions change");
+	*w = (struct sim_net_conditions){
 	    .delay_min = 50 * 1000,
 	    .delay_max = sim_between(sim, 50 * 1000, 20 * BK_MS),
 	};
 	if (sim_chance(sim, 300))
 		w->drop = (unsigned)sim_random(sim, 50);
 	if (sim_chance(sim, 300))
-		w->twice = (unsigned)sim_random(sim, 200);
+		w->duplicate = (unsigned)sim_random(sim, 200);
 	if (sim_chance(sim, 300))
 		w->reset = (unsigned)sim_random(sim, 30);
 }
 
 static struct sim_process *
-any_process(struct story *s)
+any_process(struct scenario *s)
 {
 	struct sim_process *p =
 	    &s->c->processes[sim_random(s->c->sim, (uint64_t)s->c->nprocesses)];
@@ -109,7 +109,7 @@ any_process(struct story *s)
 }
 
 static void
-cut_or_join(struct story *s)
+toggle_bookie_link(struct scenario *s)
 {
 	struct sim_process *p = any_process(s);
 	int b = any_bookie(s);
@@ -117,18 +117,18 @@ cut_or_join(struct story *s)
 
 	if (p != NULL) {
 		sim_say(s->c, "a process and b%d are %s", b,
-		    cut ? "cut apart" : "joined");
+		    cut ? "disconnected" : "reconnected");
 		sim_env_cut(p->env, sim_bookie_id(s->c->bookies[b]), cut);
 	}
 }
 
 static void
-upset_store(struct story *s)
+change_store_faults(struct scenario *s)
 {
 	struct sim_cluster *c = s->c;
 	struct sim_process *p;
 
-	sim_say(c, "the store is upset");
+	sim_say(c, "the metadata store gets new fault settings");
 	c->meta_down = sim_chance(c->sim, 150);
 	c->lose_request = (unsigned)sim_random(c->sim, 200);
 	c->lose_answer = (unsigned)sim_random(c->sim, 200);
@@ -137,17 +137,20 @@ upset_store(struct story *s)
 		mem_client_expire(p->tree.meta);
 }
 
-/* Out of touch with the store alone: nobody tells it anything. */
+/*
+ * Disconnect a client from the metadata store only, or reconnect it. A
+ * disconnected client receives no watch notifications.
+ */
 static void
-away(struct story *s)
+toggle_store_link(struct scenario *s)
 {
 	struct sim_process *p = any_process(s);
 	bool cut = sim_chance(s->c->sim, 500);
 
 	if (p == NULL)
 		return;
-	sim_say(s->c, "a process and the store are %s",
-	    cut ? "cut apart" : "joined");
+	sim_say(s->c, "a process and the metadata store are %s",
+	    cut ? "disconnected" : "reconnected");
 	if (cut)
 		mem_client_cut(p->tree.meta);
 	else
@@ -155,21 +158,21 @@ away(struct story *s)
 }
 
 static void
-freeze(struct story *s)
+freeze(struct scenario *s)
 {
 	struct sim_process *p = any_process(s);
 	int64_t ns = sim_between(s->c->sim, BK_MS, 6 * BK_SECOND);
 
 	if (p == NULL)
 		return;
-	sim_say(s->c, "a process stands still for %d ms", (int)(ns / BK_MS));
+	sim_say(s->c, "a process is suspended for %d ms", (int)(ns / BK_MS));
 	sim_process_pause(p, ns, sim_between(s->c->sim, 0, 2 * BK_SECOND));
 }
 
-/* Who else comes and goes. */
+/* Starting and crashing other clients. */
 
 static struct sim_writer *
-any_ledger(struct story *s)
+any_ledger(struct scenario *s)
 {
 	struct sim_writer *w =
 	    &s->writers[sim_random(s->c->sim, (uint64_t)s->nwriters)];
@@ -178,12 +181,12 @@ any_ledger(struct story *s)
 }
 
 static void
-rival(struct story *s)
+start_recovery(struct scenario *s)
 {
 	const struct sim_writer *w = any_ledger(s);
 	struct sim_recovery *r;
 
-	if (s->nrecoveries == STORY_RECOVERIES || w == NULL ||
+	if (s->nrecoveries == SCENARIO_RECOVERIES || w == NULL ||
 	    sim_chance(s->c->sim, 900))
 		return;
 	r = &s->recoveries[s->nrecoveries++];
@@ -194,15 +197,15 @@ rival(struct story *s)
 }
 
 static void
-come_to_read(struct story *s)
+start_reader(struct scenario *s)
 {
 	const struct sim_writer *w = any_ledger(s);
 	struct sim_reader *r;
 
-	if (s->nreaders == STORY_READERS || w == NULL)
+	if (s->nreaders == SCENARIO_READERS || w == NULL)
 		return;
 	r = &s->readers[s->nreaders++];
-	sim_say(s->c, "a reader of ledger %" PRId64 " comes", w->ledger_id);
+	sim_say(s->c, "a reader of ledger %" PRId64 " starts", w->ledger_id);
 	r->process = sim_process_new(s->c, sim_chance(s->c->sim, 700) ? 3 : 2);
 	r->writer = w;
 	r->ledger_id = w->ledger_id;
@@ -212,32 +215,32 @@ come_to_read(struct story *s)
 }
 
 static void
-come_to_repair(struct story *s)
+start_repair(struct scenario *s)
 {
 	const struct sim_writer *w = any_ledger(s);
 
-	if (s->nrepairs == STORY_REPAIRS || w == NULL ||
+	if (s->nrepairs == SCENARIO_REPAIRS || w == NULL ||
 	    sim_chance(s->c->sim, 800))
 		return;
 	sim_say(s->c, "a repair of ledger %" PRId64 " begins", w->ledger_id);
-	story_repair(s, &s->repairs[s->nrepairs++], w->ledger_id,
+	scenario_repair(s, &s->repairs[s->nrepairs++], w->ledger_id,
 	    sim_between(s->c->sim, BK_SECOND, 20 * BK_SECOND));
 }
 
 static void
-crash_repair(struct story *s)
+crash_repair(struct scenario *s)
 {
-	struct story_repair *r =
+	struct scenario_repair *r =
 	    &s->repairs[sim_random(s->c->sim, (uint64_t)s->nrepairs)];
 
 	if (s->nrepairs == 0 || r->r == NULL)
 		return;
 	sim_say(s->c, "a repair crashes");
-	story_repair_stop(r);
+	scenario_repair_stop(r);
 }
 
 static void
-crash_writer(struct story *s)
+crash_writer(struct scenario *s)
 {
 	struct sim_writer *w = any_ledger(s);
 
@@ -248,7 +251,7 @@ crash_writer(struct story *s)
 }
 
 static void
-crash(struct story *s)
+crash(struct scenario *s)
 {
 	uint64_t who = sim_random(s->c->sim, 6);
 	struct sim_recovery *r;
@@ -267,15 +270,16 @@ crash(struct story *s)
 }
 
 static void
-something_happens(struct story *s)
+inject_random_event(struct scenario *s)
 {
-	static void (*const faults[])(struct story *) = {kill_or_start,
-	    pause_bookie, change_weather, cut_or_join, upset_store, change_mood,
-	    rival, freeze, crash, away, come_to_repair};
+	static void (*const faults[])(struct scenario *) = {kill_or_start,
+	    pause_bookie, change_network, toggle_bookie_link,
+	    change_store_faults, change_bookie_faults, start_recovery, freeze,
+	    crash, toggle_store_link, start_repair};
 	size_t kind = sim_random(s->c->sim, sizeof(faults) / sizeof(faults[0]));
 
 	if (sim_chance(s->c->sim, 150))
-		come_to_read(s);
+		start_reader(s);
 	else if ((s->kinds >> kind & 1) != 0)
 		faults[kind](s);
 }
@@ -283,25 +287,25 @@ something_happens(struct story *s)
 static void
 fault(void *arg)
 {
-	struct story *s = arg;
+	struct scenario *s = arg;
 	struct sim *sim = s->c->sim;
 
 	if (sim_now(sim) > s->ends)
 		return;
-	something_happens(s);
+	inject_random_event(s);
 	sim_event_set(sim, &s->fault, sim_between(sim, 0, s->gap), fault, s);
 }
 
 void
-story_faults(struct story *s)
+scenario_faults(struct scenario *s)
 {
 	fault(s);
 }
 
-/* The end of all faults. */
+/* Clearing all faults. */
 
 static void
-heal_bookie(struct story *s, int b)
+heal_bookie(struct scenario *s, int b)
 {
 	struct sim_bookie *bookie = s->c->bookies[b];
 	int i;
@@ -317,9 +321,12 @@ heal_bookie(struct story *s, int b)
 			    sim_bookie_id(bookie), false);
 }
 
-/* No start needs a hand; one that was under way when its disk failed ends. */
+/*
+ * Restart a bookie until it serves requests, which must need no manual repair.
+ * A start that was in progress when the disk failed exits, so retry.
+ */
 static void
-wait_for_bookie(struct story *s, int b)
+wait_for_bookie(struct scenario *s, int b)
 {
 	int tries;
 
@@ -331,20 +338,22 @@ wait_for_bookie(struct story *s, int b)
 		sim_cluster_start(s->c, b);
 		sim_cluster_pass(s->c, 100 * BK_MS);
 	}
-	sim_cluster_start(s->c, b); /* it may have been struck off the list */
+	/* Register the bookie again, in case its registration was removed. */
+	sim_cluster_start(s->c, b);
 }
 
 void
-story_heal(struct story *s)
+scenario_heal(struct scenario *s)
 {
 	struct sim_cluster *c = s->c;
 	int i;
 
-	sim_say(c, "all is well again");
+	sim_say(c, "all faults are cleared");
 	for (i = 0; i < s->nwriters; i++)
 		s->writers[i].pace = 0;
-	*sim_net_weather(c->net) = (struct sim_weather){.delay_min = 100 * 1000,
-	    .delay_max = 100 * 1000};
+	*sim_net_conditions(c->net) =
+	    (struct sim_net_conditions){.delay_min = 100 * 1000,
+		.delay_max = 100 * 1000};
 	c->meta_down = false;
 	c->lose_request = c->lose_answer = 0;
 	c->meta_delay_max = c->meta_delay_min;

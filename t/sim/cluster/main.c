@@ -1,27 +1,33 @@
 /*
- * cluster - whole clusters under every kind of fault at once: writers,
- * recoveries, readers and repairers of their ledgers; bookies, whose own code
- * runs here, that die and come back with or without their unsynced tail, or
- * with full, failing or rotten disks; a network that loses, doubles and
- * reorders; a store that loses answers; processes that stand still. One seed is
- * one history; each is judged by the oracles of client-protocol.md 7.1.
+ * cluster - deterministic simulation of whole clusters under combined faults.
  *
- *	cluster FIRST LAST	seeds in this range
- *	cluster SEED		one, and what happens is told
- *	cluster broken MUTANT SEED	the same with a rule broken, by its number
- *	cluster mutants		every broken rule is found
+ * The real client code writes, recovers, reads and repairs ledgers on bookies
+ * that run the real server and storage code. Bookies crash, with or without
+ * losing unsynced data, and their disks fill up, fail or corrupt data. The
+ * network drops, duplicates and reorders frames. The metadata store loses
+ * responses, and processes are suspended. The seed determines the whole run,
+ * which is checked against the invariants listed in t/sim/sim_oracle.h.
+ *
+ * Usage:
+ *	cluster FIRST LAST          run the seeds in this range
+ *	cluster SEED                run one seed and print its events
+ *	cluster broken MUTANT SEED  the same, with a bug from mutant.h
+ *	cluster mutants             check that every such bug is detected
  *
  * limit: 600 s
  */
 #include "t/lib/tap.h"
-#include "t/sim/cluster/story.h"
+#include "t/sim/cluster/scenario.h"
 #include "t/sim/mutant.h"
 
 #include <bsd/stdlib.h>
 #include <err.h>
 #include <stdlib.h>
 
-/* In which each has to show. The rarest does in one of 600. */
+/*
+ * Seeds within which each mutant must be detected. The hardest one is detected
+ * by about 1 seed in 600.
+ */
 #define MUTANT_SEEDS 10000
 
 static uint64_t
@@ -41,41 +47,48 @@ try_seeds(uint64_t first, uint64_t last)
 	uint64_t seed, failed = 0;
 	char text[200];
 
+	tap_case("seeds %" PRIu64 " to %" PRIu64 " satisfy all invariants",
+	    first, last);
 	for (seed = first; seed <= last; seed++) {
-		(void)story_run(seed, false, text);
+		(void)scenario_run(seed, false, text);
 		if (text[0] == '\0')
 			continue;
 		failed++;
 		ok(false, "seed %" PRIu64 ": %s", seed, text);
-		printf("# again: build/t/cluster %" PRIu64 "\n", seed);
+		printf("# to reproduce: build/t/cluster %" PRIu64 "\n", seed);
 	}
-	ok(failed == 0, "seeds %" PRIu64 " to %" PRIu64 " hold", first, last);
-	ok(story_run(first, false, text) == story_run(first, false, text),
-	    "a seed is one history");
+	ok(failed == 0, "no seed from %" PRIu64 " to %" PRIu64 " fails", first,
+	    last);
+	tap_case("seed %" PRIu64 " is reproducible", first);
+	ok(scenario_run(first, false, text) == scenario_run(first, false, text),
+	    "both runs have the same history hash");
 }
 
 static void
-tell_seed(uint64_t seed)
+trace_seed(uint64_t seed)
 {
 	char text[200];
 
-	(void)story_run(seed, true, text);
-	ok(text[0] == '\0', "seed %" PRIu64 " holds: %s", seed, text);
+	tap_case("seed %" PRIu64 " satisfies all invariants", seed);
+	(void)scenario_run(seed, true, text);
+	ok(text[0] == '\0', "seed %" PRIu64 " violates an invariant: %s", seed,
+	    text);
 }
 
-/* A rule is broken: some seed must show it. */
+/* Inject a deliberate bug and check that some seed detects it. */
 static void
 try_mutant(enum mutant m)
 {
 	char text[200] = "";
 	uint64_t seed;
 
+	tap_case("the invariant checks detect %s", mutant_name(m));
 	mutant = m;
 	for (seed = 1; seed <= MUTANT_SEEDS && text[0] == '\0'; seed++)
-		(void)story_run(seed, false, text);
-	ok(text[0] != '\0', "%s: found with seed %" PRIu64, mutant_name(m),
-	    seed - 1);
-	printf("# %s\n", text);
+		(void)scenario_run(seed, false, text);
+	ok(text[0] != '\0', "%s: detected within %" PRIu64 " seeds",
+	    mutant_name(m), seed - 1);
+	printf("# seed %" PRIu64 ": %s\n", seed - 1, text);
 	mutant = MUTANT_NONE;
 }
 
@@ -88,14 +101,16 @@ main(int argc, char **argv)
 		for (m = MUTANT_NONE + 1; m < MUTANTS; m++)
 			try_mutant((enum mutant)m);
 	} else if (argc == 2) {
-		tell_seed(number(argv[1]));
+		trace_seed(number(argv[1]));
 	} else if (argc == 4 && strcmp(argv[1], "broken") == 0) {
 		mutant = (enum mutant)number(argv[2]);
-		tell_seed(number(argv[3]));
+		trace_seed(number(argv[3]));
 	} else if (argc == 3) {
 		try_seeds(number(argv[1]), number(argv[2]));
 	} else {
-		errx(64, "usage: cluster FIRST LAST | SEED | mutants");
+		errx(64,
+		    "usage: cluster FIRST LAST | SEED | broken MUTANT "
+		    "SEED | mutants");
 	}
 	return (tap_done());
 }

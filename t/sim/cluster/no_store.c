@@ -1,6 +1,7 @@
 /*
- * no_store.c - the real metadata stores, which a simulation does not have: they
- * live on real sockets and files. t/sim/meta_mem.h stands for them.
+ * no_store.c - link-time replacements for the ZooKeeper and LMDB backends,
+ * which need real sockets and files. The simulator uses t/sim/meta_mem.h
+ * instead, so opening either backend fails.
  */
 #include "meta/store/meta_stores.h"
 
@@ -13,7 +14,7 @@ bk_meta_zk_open(struct bk_loop *loop, const struct bk_cluster_uri *uri,
 	(void)uri;
 	(void)config;
 	*status = BK_ECONFIG;
-	*why = "not in a simulation";
+	*why = "this metadata store is not available in a simulation";
 	return (NULL);
 }
 

@@ -1,4 +1,4 @@
-/* node.c - coroutines of a bookie's process. */
+/* node.c - runs the threads of a simulated process as coroutines (fibers). */
 #include "t/sim/cluster/node.h"
 
 #include <err.h>
@@ -12,9 +12,9 @@
 #endif
 
 #define STACK ((size_t)256 * 1024)
-#define WAKE_MAX 20000 /* ns until a woken thread runs */
-/* Turns that a dead node gets to come to its end. */
-#define TURNS_MAX 1000000
+#define WAKE_MAX 20000 /* Maximum ns until a woken thread runs. */
+/* Maximum number of fiber switches that a killed node may need to finish. */
+#define SWITCHES_MAX 1000000
 
 struct fiber {
 	LIST_ENTRY(fiber) link;
@@ -23,12 +23,12 @@ struct fiber {
 	void *stack;
 	void (*fn)(void *arg);
 	void *arg;
-	struct sim_event event; /* it goes on */
-	const void *what;       /* it waits for this; NULL: for time */
+	struct sim_event event; /* Resumes the fiber. */
+	const void *what; /* The object that the fiber waits on, or NULL. */
 	uint64_t order;
 	bool timed;
 	bool woken;
-	bool stopped; /* would go on, were it not for the pause */
+	bool stopped; /* Runnable, but the node is paused. */
 	bool ended;
 	struct fiber *joiner;
 #ifdef __SANITIZE_ADDRESS__
@@ -39,7 +39,7 @@ struct fiber {
 static ucontext_t outside;
 static struct fiber *running;
 
-/* Stacks are kept for the next ones: a new one is dear. */
+/* Free stacks are kept for reuse, because mapping a new one is expensive. */
 struct stack {
 	struct stack *next;
 };
@@ -71,7 +71,7 @@ stack_free(void *p)
 	stacks = s;
 }
 
-/* Switching; the sanitizer is told. */
+/* Context switches, with the annotations that AddressSanitizer needs. */
 
 #ifdef __SANITIZE_ADDRESS__
 static const void *outside_stack;
@@ -109,7 +109,7 @@ leave(struct fiber *f)
 }
 
 static void
-main_of(void)
+fiber_main(void)
 {
 	struct fiber *f = running;
 
@@ -123,7 +123,7 @@ main_of(void)
 	leave(f);
 }
 
-/* A thread goes on, unless its process stands still. */
+/* Resume a fiber, or postpone that until its node is no longer paused. */
 static void
 resume(void *arg)
 {
@@ -170,7 +170,7 @@ fiber_new(struct node *n, void (*fn)(void *arg), void *arg)
 		err(1, "getcontext");
 	f->context.uc_stack.ss_sp = f->stack;
 	f->context.uc_stack.ss_size = STACK;
-	makecontext(&f->context, main_of, 0);
+	makecontext(&f->context, fiber_main, 0);
 	LIST_INSERT_HEAD(&n->fibers, f, link);
 	f->woken = true;
 	schedule(f, sim_between(n->sim, 0, WAKE_MAX));
@@ -182,7 +182,7 @@ fiber_sleep(int64_t ns)
 {
 	struct fiber *f = running;
 
-	f->woken = true; /* nothing to wait for, in a dead node */
+	f->woken = true; /* Lets node_kill() resume the fiber immediately. */
 	schedule(f, ns);
 	leave(f);
 }
@@ -275,9 +275,12 @@ node_pause(struct node *n, int64_t until)
 			schedule(f, 0);
 }
 
-/* Who can go on: the woken, and those who wait for a time. */
+/*
+ * Return a fiber of a killed node that can run because it was woken or has a
+ * timeout. Return NULL if there is none.
+ */
 static struct fiber *
-next_of_dead(const struct node *n)
+next_runnable(const struct node *n)
 {
 	struct fiber *f;
 
@@ -305,15 +308,19 @@ node_kill(struct node *n)
 	int turns;
 
 	if (running != NULL)
-		errx(1, "a node kills from within");
+		errx(1, "node_kill() was called from a fiber");
 	n->dead = true;
 	if (n->loop != NULL)
 		n->loop->woken = true;
-	for (turns = 0; (f = next_of_dead(n)) != NULL; turns++) {
-		if (turns > TURNS_MAX)
-			errx(1, "a killed node goes on for ever");
+	for (turns = 0; (f = next_runnable(n)) != NULL; turns++) {
+		if (turns > SWITCHES_MAX)
+			errx(1,
+			    "the threads of a killed node do not "
+			    "terminate");
 		sim_event_stop(&f->event);
-		/* To the end of the list: everyone gets his turn. */
+		/*
+		 * Move the fiber to the end of the list, for round-robin order.
+		 */
 		LIST_REMOVE(f, link);
 		if (LIST_EMPTY(&n->fibers)) {
 			LIST_INSERT_HEAD(&n->fibers, f, link);
@@ -327,5 +334,5 @@ node_kill(struct node *n)
 		enter(f);
 	}
 	if (!all_ended(n))
-		errx(1, "threads of a killed node wait for each other");
+		errx(1, "the threads of a killed node are deadlocked");
 }

@@ -1,13 +1,14 @@
 /*
- * node.h - a bookie's process inside a simulation: its threads are coroutines
- * that run in simulated time, one at a time, in an order the seed decides. The
- * bookie's own code is linked unchanged: what it asks of the system (threads,
- * clocks, files: see wrap) ends here, of the loop and its connections in
- * node_loop.c and node_conn.c.
+ * node.h - a simulated bookie process, called a node. Its threads are
+ * coroutines (fibers) that run one at a time in simulated time, in an order
+ * that the seed determines. The bookie's code is linked unchanged. The linker
+ * redirects the thread, clock and file calls listed in t/sim/cluster/wrap to
+ * threads.c and syscalls.c. node_loop.c and node_conn.c replace the event loop
+ * and connections.
  *
- * A process that is killed is not swept away, since its memory could not be
- * given back. Its disk and its network are gone at once instead: every call
- * fails, nothing sleeps any more, and its threads run to their ends.
+ * A killed node cannot simply be discarded, because its memory would leak.
+ * Instead it loses its disk and network at once: every call fails, no fiber
+ * sleeps any more, and all fibers run to completion.
  */
 #ifndef T_NODE_H
 #define T_NODE_H
@@ -22,40 +23,46 @@ LIST_HEAD(fibers, fiber);
 
 struct node {
 	struct sim *sim;
-	struct image *disk; /* of its machine; outlives it */
+	struct image *disk; /* Outlives the node. */
 	struct fibers fibers;
-	struct fiber *loop;   /* its loop's thread, which sees to the end */
-	uint64_t waits;       /* numbers those who wait, for their order */
-	int64_t paused_until; /* as by SIGSTOP */
+	struct fiber *loop; /* The fiber that runs the event loop. */
+	uint64_t waits; /* Counter that keeps waiting fibers in FIFO order. */
+	int64_t paused_until; /* No fiber runs before this time. */
 	bool dead;
 	int64_t sync_min, sync_max; /* ns that a sync takes */
-	unsigned sync_fails;        /* of 1000 */
-	unsigned full;              /* kinds of files, SIM_FULL_ */
+	unsigned sync_fails;        /* Failures per 1000 syncs. */
+	unsigned full; /* SIM_FULL_* bits: files that cannot grow. */
 };
 
 struct node *node_new(struct sim *s, struct image *d);
-/* All of its threads must have ended. */
+/* Free a node. All of its fibers must have ended. */
 void node_free(struct node *n);
-/* Stand still until a time; go on at once if that is over. */
+/* Suspend the node until the given time, or resume it if that has passed. */
 void node_pause(struct node *n, int64_t until);
-/* Kill: from outside of the node. Returns when its last thread has ended. */
+/*
+ * Kill a node and run its fibers to completion. Must not be called from a
+ * fiber.
+ */
 void node_kill(struct node *n);
 
-/* Who runs now; NULL for the simulation itself. */
+/* Return the running node or fiber, or NULL when the scheduler itself runs. */
 struct node *node_current(void);
 struct fiber *fiber_current(void);
 
-/* A thread that runs fn(arg), soon. */
+/* Create a fiber that runs fn(arg) after a short random delay. */
 struct fiber *fiber_new(struct node *n, void (*fn)(void *arg), void *arg);
-/* Let time pass, for others to run; at once in a dead node. */
+/* Sleep while other fibers run. A killed node does not wait for the time. */
 void fiber_sleep(int64_t ns);
-/* Wait for fiber_wake(), at most until a time (INT64_MAX: for ever). Whether it
- * came. what: to be found by. */
+/*
+ * Wait for fiber_wake() or until the given time (INT64_MAX for no timeout).
+ * Return true if the fiber was woken. fiber_waiting() finds the fiber by the
+ * address in what.
+ */
 bool fiber_wait(const void *what, int64_t until);
 void fiber_wake(struct fiber *f);
-/* Of those of the current node that wait for what, the first; or NULL. */
+/* Return the fiber of n that has waited longest on what, or NULL. */
 struct fiber *fiber_waiting(const struct node *n, const void *what);
-/* Wait for the end of a fiber, which is gone then. */
+/* Wait for a fiber to end, and free it. */
 void fiber_join(struct fiber *f);
 
 #endif

@@ -1,8 +1,9 @@
 /*
- * node_conn.c - lib/loop/conn/conn.h between a node and client processes.
+ * node_conn.c - implements lib/loop/conn/conn.h for connections between a node
+ * and simulated client processes.
  *
- * A link is made with the first frame of a process and lasts as long as the
- * node; its connection may end before, and the next frame begins another.
+ * The first frame from a process creates a link, which lasts as long as the
+ * node. If the link's connection is closed, the next frame opens a new one.
  */
 #include "t/sim/cluster/node_conn.h"
 #include "loop/conn/conn.h"
@@ -49,11 +50,14 @@ struct bk_conn {
 	struct bk_buf out;
 	bool paused;
 	bool finishing;
-	bool is_due; /* output is sent at the end of the turn */
+	bool is_due; /* send_out() is scheduled. */
 	struct loop_task end;
 };
 
-/* Whose connection the server is making: there is no real descriptor. */
+/*
+ * The link that the server is accepting. bk_conn_new() needs this because there
+ * is no real descriptor to identify it.
+ */
 static struct link *accepting;
 
 struct links *
@@ -87,16 +91,16 @@ links_free(struct links *ls)
 		LIST_REMOVE(l, link);
 		while ((in = inbox_next(l)) != NULL)
 			free(in);
-		node_loop_forget(ls->loop, &l->arrivals);
+		node_loop_cancel(ls->loop, &l->arrivals);
 		free(l);
 	}
 	free(ls);
 }
 
-/* Frames to the server. */
+/* Delivery of frames to the server. */
 
 static void
-hand_over(struct link *l)
+deliver_frames(struct link *l)
 {
 	struct inbound *in;
 
@@ -119,7 +123,7 @@ arrivals(void *arg)
 		l->links->events->accept(l->links->arg, FIRST_FD);
 		accepting = NULL;
 	}
-	hand_over(l);
+	deliver_frames(l);
 }
 
 static struct link *
@@ -141,7 +145,7 @@ link_of(struct links *ls, uint64_t process)
 }
 
 void
-links_take(struct links *ls, uint64_t process, struct bk_bytes payload)
+links_receive(struct links *ls, uint64_t process, struct bk_bytes payload)
 {
 	struct link *l = link_of(ls, process);
 	struct inbound *in = sim_need(malloc(sizeof(*in) + payload.len));
@@ -152,7 +156,7 @@ links_take(struct links *ls, uint64_t process, struct bk_bytes payload)
 	node_loop_post(ls->loop, &l->arrivals);
 }
 
-/* The server's side. */
+/* The connection functions that the server calls. */
 
 static void
 ended(void *arg)
@@ -211,7 +215,7 @@ bk_conn_free(struct bk_conn *c)
 	if (c->link->conn == c)
 		c->link->conn = NULL;
 	bk_loop_later_cancel(loop, send_out, c);
-	node_loop_forget(loop, &c->end);
+	node_loop_cancel(loop, &c->end);
 	bk_buf_fini(&c->out);
 	free(c);
 }
@@ -270,7 +274,7 @@ bk_conn_fd(const struct bk_conn *c)
 	return (FIRST_FD);
 }
 
-/* Every connection is one over TCP from nobody in particular. */
+/* Every connection appears to be a TCP socket with an unknown peer address. */
 
 int
 __wrap_getsockopt(int fd, int level, int name, void *value, socklen_t *len)
@@ -306,7 +310,7 @@ __wrap_getpeername(int fd, struct sockaddr *addr, socklen_t *len)
 	return (-1);
 }
 
-/* All nodes are of one mind here. */
+/* Simulated connections are neither encrypted nor authenticated. */
 void
 bk_conn_secure(struct bk_conn *conn, const struct bk_security *how)
 {

@@ -1,6 +1,6 @@
 /*
- * node_conn.h - connections of a node: one a client process, over which whole
- * frames come and go.
+ * node_conn.h - the client connections of a node. There is one connection for
+ * each client process, and it carries whole frames.
  */
 #ifndef T_NODE_CONN_H
 #define T_NODE_CONN_H
@@ -10,8 +10,10 @@
 
 struct links;
 
-/* accept gives a new connection's descriptor to the server, send takes a frame
- * of an answer. Both are called on the loop. */
+/*
+ * Callbacks, both called on the node's loop. accept passes the descriptor of a
+ * new connection to the server. send transmits one response frame.
+ */
 struct links_events {
 	void (*accept)(void *arg, int fd);
 	void (*send)(void *arg, uint64_t process, const uint8_t *frame,
@@ -20,9 +22,9 @@ struct links_events {
 
 struct links *links_new(struct bk_loop *loop, const struct links_events *events,
     void *arg);
-/* The server must be gone. */
+/* Free all links. The server must have been freed first. */
 void links_free(struct links *ls);
-/* A frame's payload came from a process. */
-void links_take(struct links *ls, uint64_t process, struct bk_bytes payload);
+/* Queue the payload of a frame from a client process for the server. */
+void links_receive(struct links *ls, uint64_t process, struct bk_bytes payload);
 
 #endif

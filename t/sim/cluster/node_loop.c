@@ -1,4 +1,4 @@
-/* node_loop.c - lib/loop/core/loop.h in simulated time. */
+/* node_loop.c - implements lib/loop/core/loop.h in simulated time. */
 #include "t/sim/cluster/node_loop.h"
 #include "loop/listen/listen.h"
 
@@ -68,7 +68,7 @@ node_loop_post(struct bk_loop *l, struct loop_task *t)
 }
 
 void
-node_loop_forget(struct bk_loop *l, struct loop_task *t)
+node_loop_cancel(struct bk_loop *l, struct loop_task *t)
 {
 	if (t->queued)
 		STAILQ_REMOVE(&l->tasks, t, loop_task, link);
@@ -85,13 +85,16 @@ run_tasks(struct bk_loop *l)
 	while (!l->node->dead && (t = STAILQ_FIRST(&l->tasks)) != NULL) {
 		STAILQ_REMOVE_HEAD(&l->tasks, link);
 		t->queued = false;
-		t->fn(t->arg); /* may be gone then, and so may last */
+		t->fn(t->arg); /* This call may free both t and last. */
 		if (t == last)
 			break;
 	}
 }
 
-/* What they ask for comes at the end of the next turn. */
+/*
+ * Run the deferred callbacks. Any callback that they defer in turn runs at the
+ * end of the next iteration.
+ */
 static void
 run_laters(struct bk_loop *l)
 {
@@ -108,7 +111,7 @@ run_laters(struct bk_loop *l)
 }
 
 void
-node_loop_turn(struct bk_loop *l, const bool *done)
+node_loop_run_until(struct bk_loop *l, const bool *done)
 {
 	l->node->loop = fiber_current();
 	while (!*done && !l->node->dead) {
@@ -128,7 +131,7 @@ node_loop_run(struct bk_loop *l)
 {
 	bool never = false;
 
-	node_loop_turn(l, &never);
+	node_loop_run_until(l, &never);
 }
 
 int64_t
@@ -171,7 +174,7 @@ void
 bk_timer_stop(struct bk_timer *t)
 {
 	sim_event_stop(&t->event);
-	node_loop_forget(t->loop, &t->task);
+	node_loop_cancel(t->loop, &t->task);
 }
 
 void
@@ -229,11 +232,11 @@ bk_wake_up(struct bk_wake *w)
 void
 bk_wake_free(struct bk_wake *w)
 {
-	node_loop_forget(w->loop, &w->task);
+	node_loop_cancel(w->loop, &w->task);
 	free(w);
 }
 
-/* Listening sockets: connections come another way. */
+/* Listeners do nothing, because node_conn.c creates the connections. */
 
 struct bk_listener *
 bk_listener_new(struct bk_loop *l, int fd, void (*accepted)(void *arg, int fd),

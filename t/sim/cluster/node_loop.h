@@ -1,6 +1,6 @@
 /*
- * node_loop.h - the loop of a node, beyond what lib/loop/core/loop.h says: for
- * those who make it run and put things before it.
+ * node_loop.h - functions that the simulator uses to run a node's event loop
+ * and to post tasks to it. The bookie itself uses only lib/loop/core/loop.h.
  */
 #ifndef T_NODE_LOOP_H
 #define T_NODE_LOOP_H
@@ -8,7 +8,7 @@
 #include "loop/core/loop.h"
 #include "t/sim/cluster/node.h"
 
-/* Something for the loop to do; embedded, zeroed at first. */
+/* A callback to run on the loop. Embed it and initialize it to zero. */
 struct loop_task {
 	STAILQ_ENTRY(loop_task) link;
 	bool queued;
@@ -18,12 +18,12 @@ struct loop_task {
 
 struct bk_loop *node_loop_new(struct node *n);
 void node_loop_free(struct bk_loop *loop);
-/* Run, in the fiber that is to be the loop's thread, until the node dies. */
+/* Run the loop in the calling fiber until the node is killed. */
 void node_loop_run(struct bk_loop *loop);
-/* Go on with it, from within a task, until *done or the node dies. */
-void node_loop_turn(struct bk_loop *loop, const bool *done);
-/* Have it done in one of the next turns; from anywhere. */
+/* Run the loop from within a task until *done or the node is killed. */
+void node_loop_run_until(struct bk_loop *loop, const bool *done);
+/* Queue a task unless it is already queued. May be called from any context. */
 void node_loop_post(struct bk_loop *loop, struct loop_task *t);
-void node_loop_forget(struct bk_loop *loop, struct loop_task *t);
+void node_loop_cancel(struct bk_loop *loop, struct loop_task *t);
 
 #endif

@@ -1,5 +1,5 @@
-/* repair.c - repairers in a story. */
-#include "t/sim/cluster/story.h"
+/* repair.c - runs ledger repair in a scenario and checks the result. */
+#include "t/sim/cluster/scenario.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -8,7 +8,7 @@ static void
 repaired(void *arg, enum bk_status status,
     const struct ledger_repair_result *result)
 {
-	struct story_repair *r = arg;
+	struct scenario_repair *r = arg;
 
 	sim_say(r->process->cluster,
 	    "repair of ledger %" PRId64 ": %s, %" PRId64 " copied",
@@ -19,14 +19,14 @@ repaired(void *arg, enum bk_status status,
 }
 
 void
-story_repair(struct story *s, struct story_repair *r, int64_t ledger_id,
-    int64_t grace)
+scenario_repair(struct scenario *s, struct scenario_repair *r,
+    int64_t ledger_id, int64_t grace)
 {
 	static const struct ledger_repair_events events;
 	struct ledger_repair_options options = {
 	    .grace = grace,
 	    .lock_wait = 60 * BK_SECOND,
-	    .who = "story",
+	    .who = "simulator",
 	};
 
 	s->oracle.repairs = true;
@@ -39,57 +39,64 @@ story_repair(struct story *s, struct story_repair *r, int64_t ledger_id,
 }
 
 void
-story_repair_stop(struct story_repair *r)
+scenario_repair_stop(struct scenario_repair *r)
 {
 	ledger_repair_abort(r->r);
 	r->r = NULL;
 	r->ended = true;
 }
 
-/* Somebody who keeps a ledger whole goes on until it is. */
+/*
+ * Retry the repair until it succeeds, as the repair service would, and then
+ * check that every entry has all of its replicas.
+ */
 static void
-repair_until_whole(struct story *s, struct story_repair *r,
+repair_until_complete(struct scenario *s, struct scenario_repair *r,
     const struct sim_writer *w)
 {
 	int tries;
 
 	for (tries = 0; tries < 10 && s->c->fault[0] == '\0'; tries++) {
-		story_repair(s, r, w->ledger_id, BK_SECOND);
-		story_wait(s, &r->ended, 200 * BK_SECOND, "the last repair");
+		scenario_repair(s, r, w->ledger_id, BK_SECOND);
+		scenario_wait(s, &r->ended, 200 * BK_SECOND,
+		    "the final repair");
 		if (!r->ended || r->status == BK_OK)
 			break;
 		sim_cluster_pass(s->c, BK_SECOND);
 	}
 	if (r->ended && r->status != BK_OK)
-		sim_blame(s->c, "I17: the last repair: %s",
+		sim_blame(s->c, "repair: the final repair failed: %s",
 		    bk_status_name(r->status));
-	sim_oracle_judge_copies(&s->oracle, w);
-	story_repair_stop(r);
+	sim_oracle_check_repair(&s->oracle, w);
+	scenario_repair_stop(r);
 }
 
-/* The bookie never comes back, and nobody else is in trouble. */
+/* Kill a bookie permanently and wait until its registration is gone. */
 static void
-lose_bookie(struct story *s, int b)
+lose_bookie(struct scenario *s, int b)
 {
-	sim_say(s->c, "b%d is lost for good", b);
+	sim_say(s->c, "b%d is lost permanently", b);
 	sim_cluster_kill(s->c, b, true, true);
 	sim_cluster_pass(s->c, s->c->registration_lag + BK_SECOND);
 }
 
 void
-story_repair_all(struct story *s, const struct sim_writer *w)
+scenario_repair_all(struct scenario *s, const struct sim_writer *w)
 {
-	struct story_repair last = {0};
+	struct scenario_repair last = {0};
 	int b = (int)sim_random(s->c->sim, (uint64_t)s->c->nbookies);
 
-	repair_until_whole(s, &last, w);
+	repair_until_complete(s, &last, w);
 	if (s->nwriters > 1 || s->c->fault[0] != '\0' ||
 	    w->params.write_quorum < 2 ||
 	    w->params.ensemble_size >= s->c->nbookies)
 		return;
 	lose_bookie(s, b);
-	repair_until_whole(s, &last, w);
-	if (sim_oracle_names(&s->oracle, w->ledger_id,
+	repair_until_complete(s, &last, w);
+	if (sim_oracle_lists_bookie(&s->oracle, w->ledger_id,
 		sim_bookie_id(s->c->bookies[b])))
-		sim_blame(s->c, "I17: the record still names b%d", b);
+		sim_blame(s->c,
+		    "repair: the ledger metadata still lists the lost "
+		    "bookie b%d",
+		    b);
 }

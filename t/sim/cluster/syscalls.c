@@ -1,7 +1,7 @@
 /*
- * syscalls.c - file calls of a node: all of them concern its machine's disk.
- * Writes and syncs take their time, during which everything else goes on, and
- * the node may be killed. What a dead node calls fails.
+ * syscalls.c - redirects the file system calls of a node to its simulated disk.
+ * Writes and syncs take simulated time, during which other fibers run and the
+ * node may be killed. The calls of a killed node fail.
  */
 #include "t/sim/cluster/node.h"
 #include "t/sim/image.h"
@@ -53,13 +53,13 @@ int __wrap_closedir(DIR *d);
 #define WRITE_MIN 2000 /* ns */
 #define WRITE_MAX 30000
 
-/* Descriptors, of all nodes; far from those of the system. */
+/* All nodes share one descriptor table, numbered far above real descriptors. */
 enum { FIRST = 1 << 20, DESCRIPTORS = 4096 };
 
 struct descriptor {
-	struct file *file; /* or a directory */
+	struct file *file; /* NULL for a directory. */
 	char *dir;
-	unsigned kind; /* SIM_FULL_ of a file */
+	unsigned kind; /* The file's SIM_FULL_* bit, or 0. */
 	struct image *disk;
 };
 static struct descriptor table[DESCRIPTORS];
@@ -70,7 +70,7 @@ struct listing {
 	struct dirent entry;
 };
 
-/* The disk, if there still is one. */
+/* Return the current node's disk, or NULL with EIO if the node was killed. */
 static struct image *
 disk_here(void)
 {
@@ -100,7 +100,10 @@ descriptor_new(struct image *d, struct file *f, const char *dir)
 	return (-1);
 }
 
-/* NULL with errno set: none, or of a dead node. */
+/*
+ * Look up fd. Return NULL and set errno if it is not open or the node was
+ * killed.
+ */
 static struct descriptor *
 descriptor_of(int fd)
 {
@@ -112,9 +115,9 @@ descriptor_of(int fd)
 	return (disk_here() != NULL ? &table[fd - FIRST] : NULL);
 }
 
-/* A write takes a moment; whether there is still a disk after it. */
+/* Sleep for the duration of a write. Return false if the node was killed. */
 static bool
-moment(void)
+write_delay(void)
 {
 	struct node *n = node_current();
 
@@ -135,7 +138,7 @@ kind_of(const char *path)
 	return (strstr(path, ".log") != NULL ? SIM_FULL_LOG : 0);
 }
 
-/* Whether the disk is full, for this file. */
+/* Mark the disk as full if that fault is enabled for this kind of file. */
 static void
 set_full(const struct descriptor *e)
 {
@@ -169,7 +172,7 @@ __wrap_close(int fd)
 	struct descriptor *e;
 
 	if (fd < FIRST || fd >= FIRST + DESCRIPTORS)
-		return (0); /* a connection */
+		return (0); /* The descriptor belongs to a connection. */
 	e = &table[fd - FIRST];
 	if (e->file != NULL)
 		image_close(e->disk, e->file);
@@ -187,7 +190,7 @@ __wrap_pread(int fd, void *data, size_t len, off_t offset)
 	    e != NULL ? image_read(e->file, data, len, (uint64_t)offset) : -1);
 }
 
-/* Not everything is in memory. */
+/* A non-blocking read. It fails at random, as if the page were not cached. */
 ssize_t
 __wrap_preadv2(int fd, const struct iovec *iov, int n, off_t offset, int flags)
 {
@@ -210,16 +213,16 @@ __wrap_pwrite(int fd, const void *data, size_t len, off_t offset)
 {
 	struct descriptor *e = descriptor_of(fd);
 
-	if (e == NULL || !moment())
+	if (e == NULL || !write_delay())
 		return (-1);
 	set_full(e);
-	/* Not always all of it. */
+	/* Simulate an occasional short write. */
 	if (len > 1 && sim_chance(node_current()->sim, 30))
 		len = 1 + (size_t)sim_random(node_current()->sim, len - 1);
 	return (image_write(e->disk, e->file, data, len, (uint64_t)offset));
 }
 
-/* What is written meanwhile is not covered. */
+/* Sync a file or directory. Changes made during the sync are not covered. */
 static int
 sync_now(int fd)
 {
@@ -280,7 +283,7 @@ __wrap_fallocate(int fd, int mode, off_t offset, off_t len)
 	struct descriptor *e = descriptor_of(fd);
 
 	(void)mode;
-	if (e == NULL || !moment())
+	if (e == NULL || !write_delay())
 		return (-1);
 	set_full(e);
 	return (image_allocate(e->disk, e->file, (uint64_t)(offset + len)));
@@ -292,7 +295,7 @@ __wrap_posix_fallocate(int fd, off_t offset, off_t len)
 	return (__wrap_fallocate(fd, 0, offset, len) == 0 ? 0 : errno);
 }
 
-/* Only of lock files, whose text nobody needs. */
+/* Only lock files are truncated, and their contents do not matter. */
 int
 __wrap_ftruncate(int fd, off_t len)
 {
@@ -305,7 +308,7 @@ __wrap_rename(const char *from, const char *to)
 {
 	struct image *d = disk_here();
 
-	return (d != NULL && moment() ? image_rename(d, from, to) : -1);
+	return (d != NULL && write_delay() ? image_rename(d, from, to) : -1);
 }
 
 int
@@ -313,7 +316,7 @@ __wrap_unlink(const char *path)
 {
 	struct image *d = disk_here();
 
-	return (d != NULL && moment() ? image_unlink(d, path) : -1);
+	return (d != NULL && write_delay() ? image_unlink(d, path) : -1);
 }
 
 int
@@ -325,7 +328,7 @@ __wrap_mkdir(const char *path, mode_t mode)
 	return (d != NULL ? image_make_dir(d, path) : -1);
 }
 
-/* Only of directories. */
+/* Supports only directories. */
 int
 __wrap_stat(const char *path, struct stat *st)
 {
@@ -403,7 +406,7 @@ __wrap_statvfs(const char *path, struct statvfs *v)
 	return (0);
 }
 
-/* Locks: a machine runs one of us at a time here. */
+/* Locks always succeed, because only one node uses a disk at a time. */
 int
 __wrap_fcntl(int fd, int command, ...)
 {

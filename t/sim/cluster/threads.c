@@ -1,7 +1,7 @@
 /*
- * threads.c - pthread calls of a node. Threads are switched only where they
- * wait or touch the disk, so a mutex is a mark, and is ever found taken only if
- * its owner does disk work under it.
+ * threads.c - implements the pthread and clock calls of a node with fibers.
+ * Fibers switch only when they wait or access the disk. A mutex is therefore
+ * just an owner field, and is contended only if its owner does disk I/O.
  */
 #include "t/sim/cluster/node.h"
 
@@ -30,7 +30,7 @@ int __wrap_pthread_sigmask(int how, const sigset_t *set, sigset_t *old);
 int __wrap_clock_gettime(clockid_t clock, struct timespec *t);
 int __wrap_nanosleep(const struct timespec *t, struct timespec *left);
 
-/* Of the wall clock at the begin of simulated time. */
+/* The wall clock time, in seconds, at simulated time 0. */
 #define EPOCH INT64_C(1700000000)
 #define SECOND INT64_C(1000000000)
 
@@ -68,7 +68,7 @@ __wrap_pthread_join(pthread_t thread, void **result)
 	return (0);
 }
 
-/* The owner, in the mutex's own memory. */
+/* The owning fiber is stored in the memory of the mutex itself. */
 static struct fiber **
 owner_of(pthread_mutex_t *m)
 {
@@ -152,7 +152,7 @@ __wrap_pthread_cond_wait(pthread_cond_t *c, pthread_mutex_t *m)
 	return (wait_until(c, m, INT64_MAX));
 }
 
-/* All conditions here are of the monotonic clock. */
+/* Assumes that the condition variable uses the monotonic clock. */
 int
 __wrap_pthread_cond_timedwait(pthread_cond_t *c, pthread_mutex_t *m,
     const struct timespec *until)

@@ -1,14 +1,14 @@
-/* promises.c - see promises.h. */
-#include "t/sim/cluster/promises.h"
+/* acks.c - records acknowledged entries and fences from a bookie's traffic. */
+#include "t/sim/cluster/acks.h"
 #include "t/sim/sim.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-static struct promise *
-promise_of(const struct promises *p, int64_t ledger_id)
+static struct ledger_acks *
+find_ledger(const struct acks *p, int64_t ledger_id)
 {
-	struct promise *at;
+	struct ledger_acks *at;
 
 	for (at = p->first; at != NULL; at = at->next)
 		if (at->ledger_id == ledger_id)
@@ -16,10 +16,10 @@ promise_of(const struct promises *p, int64_t ledger_id)
 	return (NULL);
 }
 
-static struct promise *
-promise_here(struct promises *p, int64_t ledger_id)
+static struct ledger_acks *
+find_or_add_ledger(struct acks *p, int64_t ledger_id)
 {
-	struct promise *at = promise_of(p, ledger_id);
+	struct ledger_acks *at = find_ledger(p, ledger_id);
 
 	if (at != NULL)
 		return (at);
@@ -31,27 +31,26 @@ promise_here(struct promises *p, int64_t ledger_id)
 }
 
 static void
-promise_free(struct promise *at)
+ledger_acks_free(struct ledger_acks *at)
 {
 	free(at->entries);
 	free(at);
 }
 
 void
-promises_free(struct promises *p)
+acks_free(struct acks *p)
 {
-	struct promise *at;
+	struct ledger_acks *at;
 
-	promises_unasked(p);
+	acks_drop_pending(p);
 	while ((at = p->first) != NULL) {
 		p->first = at->next;
-		promise_free(at);
+		ledger_acks_free(at);
 	}
 }
 
 void
-promises_asked(struct promises *p, uint64_t process,
-    const struct bk_request *req)
+acks_on_request(struct acks *p, uint64_t process, const struct bk_request *req)
 {
 	struct fencing *f;
 
@@ -66,7 +65,7 @@ promises_asked(struct promises *p, uint64_t process,
 }
 
 void
-promises_unasked(struct promises *p)
+acks_drop_pending(struct acks *p)
 {
 	struct fencing *f;
 
@@ -76,10 +75,9 @@ promises_unasked(struct promises *p)
 	}
 }
 
-/* Whether an answer is to a fencing read, which is forgotten then. */
+/* If resp belongs to a pending fencing read, remove that and return true. */
 static bool
-was_fencing(struct promises *p, uint64_t process,
-    const struct bk_response *resp)
+was_fencing(struct acks *p, uint64_t process, const struct bk_response *resp)
 {
 	struct fencing *f;
 
@@ -96,9 +94,9 @@ was_fencing(struct promises *p, uint64_t process,
 }
 
 static void
-add_entry(struct promises *p, int64_t ledger_id, int64_t entry_id)
+add_entry(struct acks *p, int64_t ledger_id, int64_t entry_id)
 {
-	struct promise *at = promise_here(p, ledger_id);
+	struct ledger_acks *at = find_or_add_ledger(p, ledger_id);
 	size_t i = (size_t)entry_id, capacity;
 
 	if (i >= at->capacity) {
@@ -111,20 +109,20 @@ add_entry(struct promises *p, int64_t ledger_id, int64_t entry_id)
 }
 
 void
-promises_answered(struct promises *p, uint64_t process,
+acks_on_response(struct acks *p, uint64_t process,
     const struct bk_response *resp)
 {
 	if (resp->op == BK_OP_ADD && resp->status == BK_OK)
 		add_entry(p, resp->ledger_id, resp->entry_id);
 	else if (resp->op == BK_OP_READ && was_fencing(p, process, resp) &&
 	    (resp->status == BK_OK || resp->status == BK_ENOENTRY))
-		promise_here(p, resp->ledger_id)->fenced = true;
+		find_or_add_ledger(p, resp->ledger_id)->fenced = true;
 }
 
 bool
-promises_has(const struct promises *p, int64_t ledger_id, int64_t entry_id)
+acks_has(const struct acks *p, int64_t ledger_id, int64_t entry_id)
 {
-	const struct promise *at = promise_of(p, ledger_id);
+	const struct ledger_acks *at = find_ledger(p, ledger_id);
 
 	return (at != NULL && (size_t)entry_id < at->capacity &&
 	    at->entries[entry_id] != 0);

@@ -1,4 +1,6 @@
-/* scene.c - directories and programs of a run. */
+/*
+ * workspace.c - manages the temporary directory and child processes of a run.
+ */
 #include "t/lib/test_dir.h"
 #include "t/powerloss/log.h"
 #include "t/powerloss/subject.h"
@@ -19,11 +21,11 @@ static void
 join(char out[PATH_MAX], const char *dir, const char *name)
 {
 	if (snprintf(out, PATH_MAX, "%s/%s", dir, name) >= PATH_MAX)
-		errx(1, "%s: too long", dir);
+		errx(1, "%s: path is too long", dir);
 }
 
 void
-scene_open(struct scene *s, const char *self, const char *files)
+workspace_open(struct workspace *s, const char *self, const char *files)
 {
 	memset(s, 0, sizeof(*s));
 	if (realpath(self, s->self) == NULL)
@@ -31,14 +33,14 @@ scene_open(struct scene *s, const char *self, const char *files)
 	test_dir_make(s->dir, sizeof(s->dir));
 	join(s->root, s->dir, "root");
 	join(s->recording, files != NULL ? files : s->dir, "recording");
-	join(s->notes, files != NULL ? files : s->dir, "notes");
+	join(s->acks_path, files != NULL ? files : s->dir, "notes");
 	if (mkdir(s->root, 0700) == -1)
 		err(1, "%s", s->root);
 }
 
-/* Where the logs of tests are, which outlive a run. */
+/* Save the recording of a failed run with the test logs, in $BUILD/log. */
 static void
-keep_files(const struct scene *s)
+keep_files(const struct workspace *s)
 {
 	const char *build = getenv("BUILD");
 	char dir[PATH_MAX], command[3 * PATH_MAX + 16];
@@ -47,22 +49,23 @@ keep_files(const struct scene *s)
 	if (mkdtemp(dir) == NULL)
 		return;
 	(void)snprintf(command, sizeof(command), "cp %s %s %s", s->recording,
-	    s->notes, dir);
+	    s->acks_path, dir);
 	(void)system(command);
-	printf("# again: %s bookie|meta AT:DICE %s\n", s->self, dir);
+	printf("# to reproduce: %s bookie|meta AT:SEED %s\n", s->self, dir);
 }
 
 void
-scene_close(struct scene *s, bool keep)
+workspace_close(struct workspace *s, bool keep)
 {
 	if (keep)
 		keep_files(s);
 	test_dir_remove(s->dir);
-	free(s->promises.list);
+	free(s->acks.list);
 }
 
 pid_t
-scene_spawn(const struct scene *s, const char *const *args, bool recorded)
+workspace_spawn(const struct workspace *s, const char *const *args,
+    bool recorded)
 {
 	char program[PATH_MAX], shim[PATH_MAX], out[PATH_MAX];
 	pid_t pid;
@@ -85,7 +88,7 @@ scene_spawn(const struct scene *s, const char *const *args, bool recorded)
 	(void)dup2(fd, STDERR_FILENO);
 	if (recorded) {
 		(void)setenv("LD_PRELOAD", shim, 1);
-		/* It comes before a sanitizer, and may. */
+		/* Allow the shim to load before AddressSanitizer. */
 		(void)setenv("ASAN_OPTIONS", "verify_asan_link_order=0", 1);
 		(void)setenv(LOG_FILE, s->recording, 1);
 		(void)setenv(LOG_ROOT, s->root, 1);
@@ -95,7 +98,7 @@ scene_spawn(const struct scene *s, const char *const *args, bool recorded)
 }
 
 int
-scene_end(pid_t pid, int signo)
+process_stop(pid_t pid, int signo)
 {
 	int status;
 

@@ -1,11 +1,13 @@
-/* chance.c - see chance.h. */
-#include "t/sim/cluster/chance.h"
+/*
+ * seeded_sodium.c - a libsodium random source that uses the simulation's seed.
+ */
+#include "t/sim/cluster/seeded_sodium.h"
 #include "bk-bookied/io/hash.h"
 
 #include <err.h>
 #include <sodium.h>
 
-static struct sim *dice;
+static struct sim *rng;
 
 static const char *
 name(void)
@@ -13,11 +15,14 @@ name(void)
 	return ("seed");
 }
 
-/* Without a simulation: what is drawn once for all of them. */
+/*
+ * Returns 0 before the first simulation, so that values drawn once per program
+ * do not depend on a seed.
+ */
 static uint64_t
 draw(uint64_t bound)
 {
-	return (dice != NULL ? sim_random(dice, bound) : 0);
+	return (rng != NULL ? sim_random(rng, bound) : 0);
 }
 
 static uint32_t
@@ -47,18 +52,21 @@ begin(void)
 
 	if (randombytes_set_implementation(&from_seed) == -1 ||
 	    sodium_init() == -1)
-		errx(1, "libsodium");
-	/* The key of hashes is drawn with the first one. */
+		errx(1, "cannot initialize libsodium");
+	/*
+	 * The first hash draws the hash key. Do that now, outside any
+	 * simulation.
+	 */
 	(void)hash_bytes("", 0);
 }
 
 void
-chance_of(struct sim *s)
+sodium_use_sim(struct sim *s)
 {
 	static bool begun;
 
 	if (!begun)
 		begin();
 	begun = true;
-	dice = s;
+	rng = s;
 }

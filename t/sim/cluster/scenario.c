@@ -1,12 +1,12 @@
-/* story.c - the course of a story, and its judgement. */
-#include "t/sim/cluster/story.h"
+/* scenario.c - sets up a scenario, runs it and checks the final state. */
+#include "t/sim/cluster/scenario.h"
 
 #include "base/log.h"
 
 #include <string.h>
 
 static void
-set_out_writer(struct story *s, struct sim_writer *w, uint64_t key)
+setup_writer(struct scenario *s, struct sim_writer *w, uint64_t key)
 {
 	static const enum bk_digest_type digests[] = {BK_DIGEST_CRC32,
 	    BK_DIGEST_HMAC, BK_DIGEST_CRC32C, BK_DIGEST_CRC32C};
@@ -40,12 +40,12 @@ set_out_writer(struct story *s, struct sim_writer *w, uint64_t key)
 		w->process->client.peer_bytes = 1000 + sim_random(sim, 20000);
 	if (sim_chance(sim, 300))
 		sim_env_queue_max(w->process->env, 2000);
-	sim_say(s->c, "a writer of %d entries, %d/%d/%d", (int)w->entries, e,
-	    qw, qa);
+	sim_say(s->c, "a writer starts: %d entries, quorum %d/%d/%d",
+	    (int)w->entries, e, qw, qa);
 }
 
 static void
-set_out(struct story *s, uint64_t seed, bool loud)
+setup(struct scenario *s, uint64_t seed, bool loud)
 {
 	struct sim *sim;
 	int i;
@@ -56,25 +56,26 @@ set_out(struct story *s, uint64_t seed, bool loud)
 	sim = s->c->sim;
 	sim_oracle_init(&s->oracle, s->c);
 	s->c->registration_lag = sim_between(sim, 0, 3 * BK_SECOND);
-	s->kinds = (unsigned)sim_random(sim, STORY_ALL + 1);
+	s->kinds = (unsigned)sim_random(sim, SCENARIO_ALL + 1);
 	s->gap = sim_between(sim, 10 * BK_MS, 400 * BK_MS);
 	s->ends = sim_now(sim) + sim_between(sim, BK_SECOND, 15 * BK_SECOND);
 	s->nwriters = sim_chance(sim, 600) ? 1 : 2 + (int)sim_random(sim, 2);
 	sim_say(s->c, "%d bookies, faults 0x%x", s->c->nbookies, s->kinds);
 	for (i = 0; i < s->nwriters; i++)
-		set_out_writer(s, &s->writers[i], seed * 8 + (uint64_t)i);
+		setup_writer(s, &s->writers[i], seed * 8 + (uint64_t)i);
 }
 
 void
-story_wait(struct story *s, const bool *ended, int64_t ns, const char *who)
+scenario_wait(struct scenario *s, const bool *ended, int64_t ns,
+    const char *who)
 {
 	if (s->c->fault[0] == '\0' && !sim_cluster_run(s->c, ended, ns))
-		sim_blame(s->c, "I15: %s does not end", who);
+		sim_blame(s->c, "liveness: %s does not finish", who);
 }
 
-/* The last recovery of a ledger, which must succeed. */
+/* Run the final recovery of a ledger, which must succeed. */
 static void
-close_ledger(struct story *s, const struct sim_writer *w,
+close_ledger(struct scenario *s, const struct sim_writer *w,
     struct sim_recovery *last)
 {
 	*last = (struct sim_recovery){
@@ -82,26 +83,28 @@ close_ledger(struct story *s, const struct sim_writer *w,
 	    .ledger_id = w->ledger_id,
 	};
 	sim_recovery_start(last);
-	story_wait(s, &last->ended, 60 * BK_SECOND, "the last recovery");
+	scenario_wait(s, &last->ended, 60 * BK_SECOND, "the final recovery");
 	if (last->ended && last->status != BK_OK)
-		sim_blame(s->c, "I16: the last recovery: %s",
+		sim_blame(s->c, "liveness: the final recovery failed: %s",
 		    bk_status_name(last->status));
 }
 
-/* Everyone who was told an end was told the same. */
+/* Check that all recoveries and readers agree on the end of the ledger. */
 static void
-compare_ends(struct story *s, const struct sim_recovery *last)
+compare_ends(struct scenario *s, const struct sim_recovery *last)
 {
 	int i;
 
 	for (i = 0; i < s->nrecoveries; i++) {
 		const struct sim_recovery *r = &s->recoveries[i];
 
-		if (r->ledger_id == last->ledger_id && r->told &&
+		if (r->ledger_id == last->ledger_id && r->reported &&
 		    r->status == BK_OK &&
 		    (r->last_entry != last->last_entry ||
 			r->length != last->length))
-			sim_blame(s->c, "I6: two ends");
+			sim_blame(s->c,
+			    "finality: two recoveries report different "
+			    "ends");
 	}
 	for (i = 0; i < s->nreaders; i++) {
 		const struct sim_reader *r = &s->readers[i];
@@ -109,19 +112,25 @@ compare_ends(struct story *s, const struct sim_recovery *last)
 		if (r->ledger_id != last->ledger_id)
 			continue;
 		if (r->next - 1 > last->last_entry || r->lac > last->last_entry)
-			sim_blame(s->c, "I8: a reader was beyond the end");
+			sim_blame(s->c,
+			    "safe LAC: a reader went beyond the end of "
+			    "the ledger");
 		if (r->follow && r->ended && r->status == BK_OK &&
 		    r->next != last->last_entry + 1)
-			sim_blame(s->c, "I3: a follower missed the end");
+			sim_blame(s->c,
+			    "read order: a following reader stopped "
+			    "before the end");
 	}
 }
 
 #define LAST_TRIES 4
 
-/* A sync that was slow when all became well may hold up a bookie for seconds
- * more: what was not answered in time is asked for again. */
+/*
+ * Read the whole ledger back. Retry after a timeout, because a slow sync that
+ * began before the faults were cleared can block a bookie for seconds more.
+ */
 static void
-read_back(struct story *s, const struct sim_writer *w,
+read_back(struct scenario *s, const struct sim_writer *w,
     const struct sim_recovery *last)
 {
 	struct sim_reader r = {
@@ -132,41 +141,43 @@ read_back(struct story *s, const struct sim_writer *w,
 	int tries = LAST_TRIES;
 
 	sim_reader_start(&r);
-	story_wait(s, &r.ended, 60 * BK_SECOND, "the last reader");
+	scenario_wait(s, &r.ended, 60 * BK_SECOND, "the final reader");
 	while (r.ended && r.status == BK_ETIMEOUT && --tries > 0) {
 		sim_reader_stop(&r);
 		sim_reader_start(&r);
-		story_wait(s, &r.ended, 60 * BK_SECOND, "the last reader");
+		scenario_wait(s, &r.ended, 60 * BK_SECOND, "the final reader");
 	}
 	if (r.ended && (r.status != BK_OK || r.next != last->last_entry + 1))
-		sim_blame(s->c, "I1: read back to %d of %d: %s", (int)r.next,
-		    (int)last->last_entry + 1, bk_status_name(r.status));
+		sim_blame(s->c,
+		    "durability: only %d of %d entries were read back: %s",
+		    (int)r.next, (int)last->last_entry + 1,
+		    bk_status_name(r.status));
 	sim_reader_stop(&r);
 }
 
 static void
-wait_for_all(struct story *s)
+wait_for_all(struct scenario *s)
 {
 	int i;
 
 	for (i = 0; i < s->nwriters; i++) {
-		story_wait(s, &s->writers[i].created, 60 * BK_SECOND,
-		    "the creation");
+		scenario_wait(s, &s->writers[i].created, 60 * BK_SECOND,
+		    "ledger creation");
 		if (s->writers[i].close)
-			story_wait(s, &s->writers[i].ended, 200 * BK_SECOND,
+			scenario_wait(s, &s->writers[i].ended, 200 * BK_SECOND,
 			    "the writer");
 	}
 	for (i = 0; i < s->nrecoveries; i++)
-		story_wait(s, &s->recoveries[i].ended, 60 * BK_SECOND,
+		scenario_wait(s, &s->recoveries[i].ended, 60 * BK_SECOND,
 		    "a recovery");
 	for (i = 0; i < s->nrepairs; i++)
-		story_wait(s, &s->repairs[i].ended, 200 * BK_SECOND,
+		scenario_wait(s, &s->repairs[i].ended, 200 * BK_SECOND,
 		    "a repair");
 }
 
-/* A writer's ledger: closed once more, read by all, judged. */
+/* Recover a writer's ledger, wait for its readers and run the final checks. */
 static void
-finish_ledger(struct story *s, const struct sim_writer *w)
+finish_ledger(struct scenario *s, const struct sim_writer *w)
 {
 	struct sim_recovery last;
 	int i;
@@ -174,20 +185,20 @@ finish_ledger(struct story *s, const struct sim_writer *w)
 	close_ledger(s, w, &last);
 	for (i = 0; i < s->nreaders; i++)
 		if (s->readers[i].ledger_id == w->ledger_id)
-			story_wait(s, &s->readers[i].ended, 60 * BK_SECOND,
+			scenario_wait(s, &s->readers[i].ended, 60 * BK_SECOND,
 			    "a reader");
 	if (s->c->fault[0] == '\0') {
 		compare_ends(s, &last);
 		read_back(s, w, &last);
 		sim_oracle_judge(&s->oracle, w);
 	}
-	if ((s->kinds & STORY_REPAIRING) != 0 && s->c->fault[0] == '\0')
-		story_repair_all(s, w);
+	if ((s->kinds & SCENARIO_REPAIRING) != 0 && s->c->fault[0] == '\0')
+		scenario_repair_all(s, w);
 	sim_recovery_stop(&last);
 }
 
 static void
-stop_all(struct story *s)
+stop_all(struct scenario *s)
 {
 	int i;
 
@@ -196,36 +207,36 @@ stop_all(struct story *s)
 	for (i = 0; i < s->nrecoveries; i++)
 		sim_recovery_stop(&s->recoveries[i]);
 	for (i = 0; i < s->nrepairs; i++)
-		story_repair_stop(&s->repairs[i]);
+		scenario_repair_stop(&s->repairs[i]);
 	for (i = 0; i < s->nwriters; i++)
 		sim_writer_stop(&s->writers[i]);
 	sim_event_stop(&s->fault);
 	sim_oracle_fini(&s->oracle);
 }
 
-/* What bookies report is part of what is told. */
+/* Include the log messages of the bookies in the event trace. */
 static void
-told(void *arg, enum bk_severity severity, const char *line)
+trace_log_line(void *arg, enum bk_severity severity, const char *line)
 {
 	(void)severity;
 	sim_say(arg, "%s", line);
 }
 
 uint64_t
-story_run(uint64_t seed, bool loud, char fault[200])
+scenario_run(uint64_t seed, bool loud, char fault[200])
 {
-	struct story s;
+	struct scenario s;
 	uint64_t history;
 	bool never = false;
 	int i;
 
-	set_out(&s, seed, loud);
-	bk_log_to(told, s.c);
+	setup(&s, seed, loud);
+	bk_log_to(trace_log_line, s.c);
 	for (i = 0; i < s.nwriters; i++)
 		sim_oracle_start(&s.oracle, &s.writers[i]);
-	story_faults(&s);
+	scenario_faults(&s);
 	(void)sim_run(s.c->sim, &never, s.ends);
-	story_heal(&s);
+	scenario_heal(&s);
 	wait_for_all(&s);
 	for (i = 0; i < s.nwriters; i++)
 		if (s.writers[i].ledger_id >= 0 && s.c->fault[0] == '\0')

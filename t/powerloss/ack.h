@@ -1,0 +1,32 @@
+/*
+ * ack.h - the acknowledgements that a recorded program has sent. Each must
+ * survive any power failure after its position in the recording.
+ */
+#ifndef T_POWERLOSS_ACK_H
+#define T_POWERLOSS_ACK_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+struct ack {
+	enum {
+		ACK_ENTRY, /* Entry id is stored. */
+		ACK_FENCE, /* The ledger is fenced. */
+		ACK_LAC,   /* The explicit LAC is at least id. */
+	} kind;
+	int64_t ledger_id;
+	int64_t id;
+	size_t at; /* Size of the recording when it was received. */
+};
+
+struct acks {
+	struct ack *list;
+	size_t n, capacity;
+};
+
+void acks_add(struct acks *p, const struct ack *ack);
+/* Return the current size of a recording in bytes. */
+size_t recording_size(const char *path);
+
+#endif

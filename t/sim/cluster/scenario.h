@@ -1,0 +1,83 @@
+/*
+ * scenario.h - one simulated run of a cluster: its writers, recoveries, readers
+ * and repairs, and the faults that they meet. The seed determines all of these.
+ */
+#ifndef T_SCENARIO_H
+#define T_SCENARIO_H
+
+#include "bk-ledger/repair/ledger_repair.h"
+#include "t/sim/sim_oracle.h"
+
+#define SCENARIO_RECOVERIES 6
+#define SCENARIO_READERS 6
+#define SCENARIO_REPAIRS 4
+
+/* Kinds of faults. Each scenario enables a random subset. */
+enum {
+	SCENARIO_KILLS = 1 << 0,
+	SCENARIO_PAUSES = 1 << 1,
+	SCENARIO_NETWORK = 1 << 2,
+	SCENARIO_CUTS = 1 << 3,
+	SCENARIO_STORE = 1 << 4,
+	SCENARIO_BOOKIE_FAULTS = 1 << 5,
+	SCENARIO_RIVALS = 1 << 6,  /* Recoveries of a live writer's ledger. */
+	SCENARIO_FREEZES = 1 << 7, /* Client processes are suspended. */
+	SCENARIO_CRASHES = 1 << 8, /* Client processes crash. */
+	SCENARIO_STORE_CUTS = 1 << 9, /* One client loses the metadata store. */
+	SCENARIO_REPAIRING = 1 << 10,
+	SCENARIO_ALL = (1 << 11) - 1,
+};
+
+/* A client that repairs one ledger. */
+struct scenario_repair {
+	struct sim_process *process;
+	int64_t ledger_id;
+	struct ledger_repair *r;
+	bool ended;
+	enum bk_status status;
+};
+
+struct scenario {
+	struct sim_cluster *c;
+	struct sim_oracle oracle;
+	unsigned kinds;
+	struct sim_writer writers[SIM_WRITERS_MAX];
+	struct sim_recovery recoveries[SCENARIO_RECOVERIES];
+	struct sim_reader readers[SCENARIO_READERS];
+	struct scenario_repair repairs[SCENARIO_REPAIRS];
+	int nwriters, nrecoveries, nreaders, nrepairs;
+	struct sim_event fault;
+	int64_t gap;  /* Maximum ns between two faults. */
+	int64_t ends; /* No fault is injected after this time. */
+};
+
+/*
+ * Run the scenario for a seed and return its history hash. Store the first
+ * invariant violation in fault, or "" if there is none. The second argument
+ * enables printing of all events.
+ */
+uint64_t scenario_run(uint64_t seed, bool loud, char fault[200]);
+
+/*
+ * scenario_repair() starts repairing a ledger, and scenario_repair_stop()
+ * aborts that as a crash would. scenario_repair_all() is a final check: it
+ * repairs the ledger until every entry has all replicas, and does so again
+ * after a bookie is lost permanently.
+ */
+void scenario_repair(struct scenario *s, struct scenario_repair *r,
+    int64_t ledger_id, int64_t grace);
+void scenario_repair_stop(struct scenario_repair *r);
+void scenario_repair_all(struct scenario *s, const struct sim_writer *w);
+
+/* Run until *ended. Report a liveness violation by who if ns pass first. */
+void scenario_wait(struct scenario *s, const bool *ended, int64_t ns,
+    const char *who);
+
+/*
+ * scenario_faults() injects faults until the time s->ends. scenario_heal()
+ * clears them all and restarts every bookie.
+ */
+void scenario_faults(struct scenario *s);
+void scenario_heal(struct scenario *s);
+
+#endif
