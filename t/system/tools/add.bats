@@ -344,11 +344,11 @@ find_victim() {
 	await add
 	[ "$status" -eq 0 ]
 	cat log
-	grep -q "^bk-add: million: bookie $victim lost at entry [0-9]*; \
+	grep -q "^bk-add: million: bookie $victim failed at entry [0-9]*; \
 replaced by " log
 	[ "$(grep -cF "bookie $victim lost" log)" -eq 1 ]
 	# On a slow disk the writer may also replace another bookie.
-	run ! grep -v "^bk-add: million: bookie .* lost at entry " log
+	run ! grep -v "^bk-add: million: bookie .* failed at entry " log
 	bk-read million | cmp - <(seq 1 20000)
 }
 
@@ -385,7 +385,7 @@ ensemble_changed() {
 	cat log
 	[ -z "$(grep -o ' [^ ]* lost at' log | sort | uniq -d)" ]
 	[ "$(grep -c 'lost at' log)" -le 4 ]
-	[ "$(grep -c 'lost again' log)" -le $((SECONDS / 60)) ]
+	[ "$(grep -c 'failed again' log)" -le $((SECONDS / 60)) ]
 	[ "$(grep -c 'writes are stable again after [0-9]* bookie failures' log)" -eq 1 ]
 	bk-read t | head -n 11 | cmp - <(echo one && seq 1 10)
 }
