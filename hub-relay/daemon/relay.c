@@ -196,9 +196,7 @@ not_ready_reason(void *arg)
 		return ("ending");
 	if (r->is_ready)
 		return (ownership_problem(r->hub.ownership));
-	return (r->bookies.warned ?
-		"too few bookies accept requests from this hub" :
-		"starting");
+	return (r->bookies.warned ? "too few bookies serve it" : "starting");
 }
 
 const struct bk_web_pages relay_pages = {relay_metrics, not_ready_reason};

@@ -196,7 +196,7 @@ is_permitted(struct client *c, const struct bk_hub_request *r)
 static void
 forbid(struct client *c, const struct bk_hub_request *r)
 {
-	static const char text[] = "permission denied";
+	static const char text[] = "not permitted";
 
 	if (r->op != BK_HUB_CONSUME)
 		client_respond(c,
@@ -238,8 +238,8 @@ serve_region(struct client *c, const struct bk_hub_request *r)
 
 	if (r->ask == BK_QUERY_FOLLOW && !is_region(c, r->relay)) {
 		client_respond_code(c, r->txn_id, BK_HUB_UNEXPECTED,
-		    "the remote hub's peers file has a different key, or "
-		    "no key, for this region");
+		    "the peers file there says another key of this "
+		    "region, or none");
 		return;
 	}
 	client_mark_hub(c);

@@ -407,8 +407,8 @@ const char *
 ownership_problem(const struct ownership *o)
 {
 	if (o->is_cut_off)
-		return ("cannot reach the metadata store or any other hub");
-	return (o->is_stalled ? "bookies are not responding" : NULL);
+		return ("neither the store nor another hub is heard");
+	return (o->is_stalled ? "bookies do not answer" : NULL);
 }
 
 void

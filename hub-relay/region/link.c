@@ -63,10 +63,9 @@ on_end(void *arg, enum bk_conn_end why, const char *what)
 	struct link *k = arg;
 
 	if (k->is_refused)
-		what = "permission denied: the hub serves only "
-		       "authenticated peers";
+		what = "serves only peers that it knows";
 	else if (why == BK_CONN_CLOSED)
-		what = "sent a malformed response";
+		what = "sent what is no answer";
 	lost(k, what);
 }
 
@@ -127,7 +126,7 @@ dial(struct link *k)
 		     sizeof(host), &port) == 0)
 		k->dial = bk_dial(loop, host, port, DIAL_LIMIT, on_dialed, k);
 	if (k->dial == NULL)
-		lost(k, "invalid address, or cannot start connecting");
+		lost(k, "no such address");
 }
 
 void
@@ -139,7 +138,7 @@ link_tick(struct link *k, int64_t now, bool wanted)
 	} else if (!wanted) {
 		lost(k, NULL);
 	} else if (now - k->heard > SILENCE && !k->is_paused) {
-		lost(k, "the hub is not responding");
+		lost(k, "does not answer");
 	} else if (now - k->queried >= QUERY_INTERVAL) {
 		query_owners(k, now);
 	}

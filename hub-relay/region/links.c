@@ -215,11 +215,10 @@ check_region(const struct region_links *rl, const struct bk_hub_owners *o)
 	const struct bk_region *self = &rl->links->hub->region;
 
 	if (!bk_bytes_equal(bk_text_bytes(rl->remote->name), o->region))
-		return ("the remote region's name does not match --peer");
+		return ("the region there has another name");
 	if (o->nshards != self->nshards ||
 	    memcmp(o->key.data, self->key, sizeof(self->key)) != 0)
-		return ("the remote region assigns topics to shards "
-			"differently");
+		return ("its topics are spread otherwise over its shards");
 	return (NULL);
 }
 

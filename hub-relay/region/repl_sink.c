@@ -217,8 +217,7 @@ handle_accept(struct repl_sink *f, const struct region_msg *r)
 {
 	if (!bk_bytes_equal(bk_text_bytes(f->remote->name), r->region) ||
 	    r->instance.len != sizeof(f->region->instance) - 1) {
-		end(f, BK_HUB_UNEXPECTED,
-		    "the remote region's name does not match --peer");
+		end(f, BK_HUB_UNEXPECTED, "the region there has another name");
 		return (false);
 	}
 	f->is_new_term =
@@ -359,7 +358,7 @@ repl_sink_receive(struct repl_sink *f, const struct bk_hub_response *r)
 	}
 	if (region_msg_decode(r->answer, &relay) != BK_OK ||
 	    (f->is_open && !receive_items(f, &relay))) {
-		end(f, BK_HUB_UNEXPECTED, "malformed replication message");
+		end(f, BK_HUB_UNEXPECTED, "no region speaks like that");
 		return (false);
 	}
 	return (f->is_open || handle_accept(f, &relay));

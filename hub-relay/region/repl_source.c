@@ -242,8 +242,7 @@ repl_sources_tick(struct replication *rp)
 			repl_source_resume(f);
 		else
 			repl_source_end(f, BK_HUB_UNEXPECTED,
-			    "the remote hub has no --peer option for "
-			    "this region");
+			    "no --peer of that name here");
 }
 
 void

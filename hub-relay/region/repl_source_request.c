@@ -13,11 +13,10 @@
 #include <string.h>
 
 #define RESTORED \
-	"the remote region was restored and lacks messages that it " \
-	"already sent; start a hub there with --restored"
-#define TOO_MANY \
-	"the list of topics to replicate exceeds the limit of 1 GiB per hub"
-#define MALFORMED "malformed replication message"
+	"it was restored, and lacks messages that were sent here: " \
+	"start a hub there with --restored"
+#define TOO_MANY "more topics are wanted than a hub lists for a region (1 GiB)"
+#define MALFORMED "no region speaks like that"
 
 static struct repl_source *
 find(const struct replication *rp, const struct client *c, uint64_t txn_id)
@@ -41,12 +40,11 @@ check_region(const struct replication *rp, const struct region_msg *req)
 
 	if (rp->hub->remotes == NULL ||
 	    remotes_find(rp->hub->remotes, req->region) == NULL)
-		return ("the remote hub has no --peer option for this region");
+		return ("no --peer of that name here");
 	if (req->nshards != self->nshards ||
 	    req->key.len != sizeof(self->key) ||
 	    memcmp(req->key.data, self->key, sizeof(self->key)) != 0)
-		return ("the remote region assigns topics to shards "
-			"differently");
+		return ("its topics are spread otherwise over its shards");
 	return (NULL);
 }
 
