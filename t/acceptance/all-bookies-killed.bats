@@ -23,6 +23,6 @@ load ../lib/shell/acceptance
 	exec 7>&-
 	await add
 	[ "$status" -eq 75 ]
-	grep -qx "bk-add: t: first unacknowledged line 101" log
+	grep -qx "bk-add: t: unacknowledged input starts at line 101" log
 	cat acked rest | cmp - <(seq 1 200)
 }

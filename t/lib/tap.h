@@ -84,8 +84,10 @@ tap_case(const char *fmt, ...)
 static inline bool __attribute__((format(printf, 4, 0)))
 tap_assert(const char *file, int line, bool holds, const char *fmt, va_list ap)
 {
-	if (tap_count == 0)
-		tap_case("TRANSITION: assertions before the first tap_case()");
+	if (tap_count == 0) {
+		tap_case("every assertion follows a tap_case()");
+		holds = false;
+	}
 	tap_current.assertions++;
 	if (holds)
 		return (true);

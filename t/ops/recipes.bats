@@ -262,9 +262,7 @@ arrives_by_tls() {
 
 # Both regions run on this machine, and local addresses replace the host names.
 @test "Two regions: a message reaches a subscriber in the other region" {
-	found ams fra
-	at ams h1; ams=$address
-	at fra h1; fra=$address
+	two_regions
 	mv plain peers
 	recipe >printed
 	for region in ams fra; do

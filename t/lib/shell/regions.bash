@@ -9,8 +9,8 @@ declare -gA port
 # start_wan, and a folder of wrapper scripts that in_region puts first in PATH.
 declare -gA cluster wan_hubs wrappers
 
-# found NAME...: creates regions, each with a cluster and one bookie but no hub.
-found() {
+# create_regions NAME...: creates regions, each with a cluster and one bookie but no hub.
+create_regions() {
 	local name
 	printf 'ensemble 1\nwrite-quorum 1\nack-quorum 1\n' >config
 	echo '* plain' >plain
@@ -44,9 +44,9 @@ start_region_hub() {
 	    --shards 16 --peers-file plain "$@"
 }
 
-# at REGION HUB: sets $address to the hub's address, even before the hub is
+# locate_hub REGION HUB: sets $address to the hub's address, even before the hub is
 # started.
-at() {
+locate_hub() {
 	[ -n "${port[$1-$2]:-}" ] || port[$1-$2]=$(free_port)
 	address=tcp://127.0.0.1:${port[$1-$2]}
 }
@@ -54,10 +54,10 @@ at() {
 # two_regions: creates the regions ams and fra, and sets $ams and $fra to the
 # addresses that their hubs h1 will have.
 two_regions() {
-	found ams fra
-	at ams h1
+	create_regions ams fra
+	locate_hub ams h1
 	ams=$address
-	at fra h1
+	locate_hub fra h1
 	fra=$address
 }
 
@@ -75,7 +75,7 @@ start_wan() {
 	local region=$1 hub end pairs=() ends=()
 	shift
 	for hub in h1 h2; do
-		at "$region" $hub
+		locate_hub "$region" $hub
 		end=$region-$hub-wan
 		port[$end]=$(free_port)
 		pairs+=("${port[$end]}" "${port[$region-$hub]}")

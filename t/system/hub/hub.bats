@@ -382,7 +382,7 @@ one_is_served() {
 	lib=$(ls /usr/lib/*/faketime/libfaketimeMT.so.1)
 	run --separate-stderr -69 env LD_PRELOAD="$lib" FAKETIME='+0 x60' \
 	    hub-relay --list topics --hub "tcp://127.0.0.1:${port[h1]}"
-	[[ $stderr = *$'\nhub-relay: error: cannot list hubs: server not reachable' ]]
+	[[ $stderr = *$'\nhub-relay: error: cannot read the list of hubs: server not reachable' ]]
 }
 
 # activate OPTION...: starts systemd-socket-activate, which execs the hub h1

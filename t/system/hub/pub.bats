@@ -246,7 +246,7 @@ missing separator after %t" ]
 	wait_until 60 grep -qx one acked
 	stop pub INT
 	[ "$status" -eq 130 ]
-	grep -qx "hub-pub: t: first unacknowledged line 2" log
+	grep -qx "hub-pub: t: unacknowledged input starts at line 2" log
 }
 
 @test "unwritable standard output exits 74, but the message is stored" {

@@ -24,7 +24,7 @@ declare -gA key
 
 # bats test_tags=slow
 @test "replication keeps all messages in order when hubs are killed and links are cut" {
-	found ams fra
+	create_regions ams fra
 	start_wan ams -d 25
 	start_wan fra -d 100 -s 1
 	for hub in h1 h2; do
@@ -273,7 +273,7 @@ fra old from fra" ]
 }
 
 @test "subscribers that stay running during a restore receive all new messages" {
-	found ams
+	create_regions ams
 	start_ams() {
 		in_region ams start_bookie ams-b
 		start_region_hub ams h1 "$@"

@@ -146,7 +146,7 @@ use_zookeeper() {
 	wait_until 170 has_ended "${pid[writer]}"
 	await writer
 	[ "$status" -eq 75 ]
-	grep -qx 'bk-add: t: first unacknowledged line 101' add.log
+	grep -qx 'bk-add: t: unacknowledged input starts at line 101' add.log
 	cat acked rest | cmp - <(seq 1 200)
 }
 

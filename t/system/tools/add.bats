@@ -346,7 +346,7 @@ find_victim() {
 	cat log
 	grep -q "^bk-add: million: bookie $victim failed at entry [0-9]*; \
 replaced by " log
-	[ "$(grep -cF "bookie $victim lost" log)" -eq 1 ]
+	[ "$(grep -cF "bookie $victim failed" log)" -eq 1 ]
 	# On a slow disk the writer may also replace another bookie.
 	run ! grep -v "^bk-add: million: bookie .* failed at entry " log
 	bk-read million | cmp - <(seq 1 20000)
@@ -383,8 +383,8 @@ ensemble_changed() {
 	await add
 	[ "$status" -eq 0 ]
 	cat log
-	[ -z "$(grep -o ' [^ ]* lost at' log | sort | uniq -d)" ]
-	[ "$(grep -c 'lost at' log)" -le 4 ]
+	[ -z "$(grep -o ' [^ ]* failed at' log | sort | uniq -d)" ]
+	[ "$(grep -c 'failed at' log)" -le 4 ]
 	[ "$(grep -c 'failed again' log)" -le $((SECONDS / 60)) ]
 	[ "$(grep -c 'writes are stable again after [0-9]* bookie failures' log)" -eq 1 ]
 	bk-read t | head -n 11 | cmp - <(echo one && seq 1 10)
@@ -487,7 +487,7 @@ interrupt_saving() {
 	stop add
 	kill -CONT "${pid[b1]}" "${pid[b2]}" "${pid[b3]}"
 	[ "$status" -eq 75 ]
-	grep -q "^bk-add: t: first unacknowledged line [0-9]*$" add.log
+	grep -q "^bk-add: t: unacknowledged input starts at line [0-9]*$" add.log
 }
 
 has_seen_signals() {
@@ -540,7 +540,7 @@ handles_sigterm() {
 	wait_until 60 grep -qx one acked
 	stop add INT
 	[ "$status" -eq 130 ]
-	grep -qx "bk-add: t: first unacknowledged line 2" log
+	grep -qx "bk-add: t: unacknowledged input starts at line 2" log
 	[ "$(bk-read t)" = one ]
 	bk-ledger show t -J | jq -e '.state == "ended"'
 }

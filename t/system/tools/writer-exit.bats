@@ -52,7 +52,7 @@ start_idle() {
 			start_writer input $program --window 8 "t$operand" $operand
 			stop w
 			[ "$status" -eq 75 ]
-			grep -q "first unack.* line $(($(wc -l <w.out) + 1))$" w.log
+			grep -q "unacknowledged input starts at .*line $(($(wc -l <w.out) + 1))$" w.log
 			covers_input
 		done
 	done
@@ -231,7 +231,7 @@ signal_again() {
 	run -141 bash -c 'bk-add -T --window 1 --unacked rest t input 2>w.log |
 	    head -1 >first; exit ${PIPESTATUS[0]}'
 	# The only message allowed is the warning about a slow bookie.
-	run -1 grep -v '^bk-add: t: bookie .* lost \(again \)\?at entry ' w.log
+	run -1 grep -v '^bk-add: t: bookie .* failed \(again \)\?at entry ' w.log
 	bk-read t | cat - rest | uniq | cmp - input
 }
 
