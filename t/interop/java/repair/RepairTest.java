@@ -71,11 +71,12 @@ public class RepairTest {
     @Test
     public void bkLedgerReplacesALostJavaBookie() throws Exception {
         // This is the only bk-ledger case with DbLedgerStorage, because that
-        // storage makes the repair take about 15 s instead of 1 s.
+        // storage makes the repair take about 15 s instead of 1 s. With -j 8,
+        // all ledgers spend that time concurrently.
         start(Storage.DB);
         write();
         lose(cluster.bookies().get(2));
-        cluster.run(null, "bk-ledger", "replicate", "--grace", "1s").ok();
+        cluster.run(null, "bk-ledger", "replicate", "--grace", "1s", "-j", "8").ok();
         awaitRepaired(cluster.bookies().get(2));
     }
 

@@ -11,6 +11,7 @@ import harness.Programs;
 import harness.Wait;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.List;
 import org.junit.ClassRule;
 import org.junit.Rule;
 import org.junit.Test;
@@ -59,7 +60,7 @@ public class BookiesTest {
         Shell shell = new Shell(cluster());
         String instance = program("bk-ledger", "cluster", "-o", "%I");
         assertContains(shell.run("whatisinstanceid"), instance);
-        for (Bookie bookie : cluster().bookies()) {
+        for (Bookie bookie : List.of(ours(), java())) {
             assertContains(shell.run("listbookies", "-rw"), bookie.id());
             assertContains(shell.run("cookie_get", bookie.id()), instance);
             awaitListed(bookie, "up\twritable");
@@ -71,7 +72,7 @@ public class BookiesTest {
 
     @Test
     public void killedBookiesRegisterAgainAfterARestart() throws Exception {
-        for (Bookie bookie : cluster().bookies()) {
+        for (Bookie bookie : List.of(ours(), java())) {
             bookie.kill();
             bookie.start();
             awaitListed(bookie, "up");
