@@ -30,6 +30,7 @@ struct check {
 	size_t ndirs;
 	size_t nwith;        /* Number of directories with a cookie. */
 	const char *without; /* A directory without a cookie, or NULL. */
+	bool is_empty;       /* That directory holds no data either. */
 	const char *data;    /* A directory that holds data, or NULL. */
 };
 
@@ -249,8 +250,10 @@ check_file(struct check *k, const char *dir)
 		status = handle_mismatch(k, dir, &f.cookie, why);
 	if (f.exists)
 		k->nwith++;
-	else if (k->without == NULL)
+	else if (k->without == NULL) {
 		k->without = dir;
+		k->is_empty = !f.has_data;
+	}
 	if (f.has_data && k->data == NULL)
 		k->data = dir;
 	cookiefile_fini(&f);
@@ -379,7 +382,17 @@ check_complete(struct check *k)
 	}
 	if (!k->stored && k->data == NULL)
 		return (create_cookies(k));
-	if (k->without != NULL && (k->stored || k->nwith > 0))
+	if (k->is_empty && k->stored)
+		bk_log(BK_LOG_ERROR,
+		    "%s/current/VERSION: the cookie is missing and the "
+		    "directory has no data, but bookie %s has used it; mount "
+		    "its disk; if the disk is lost, either run 'bk-ledger "
+		    "bookie --retire --wait %s' and use a new id, or create "
+		    "%s/current, write the output of 'bk-ledger bookie "
+		    "--cookie show %s' to that file and start once with "
+		    "--accept-damage",
+		    k->without, id, id, k->without, id);
+	else if (k->without != NULL && (k->stored || k->nwith > 0))
 		bk_log(BK_LOG_ERROR,
 		    "%s/current/VERSION: the cookie is missing, but "
 		    "bookie %s has used the directory; mount its disk, "

@@ -11,6 +11,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 void
 loaded_extent_unref(struct loaded_extent *x)
@@ -278,4 +279,23 @@ lookup_is_repaired(const struct fileset *set, struct logs *logs,
 	index_entries_fini(&found);
 	errno = saved;
 	return (copies >= damaged->count);
+}
+
+const char *
+lookup_log_fault(struct logs *logs, const struct index_entry *damaged)
+{
+	const char *fault = NULL;
+	struct log_handle use;
+	struct stat st;
+	int saved = errno;
+
+	if (logs_acquire(logs, damaged->log, true, &use) == 0) {
+		if (fstat(use.fd, &st) == 0 &&
+		    st.st_size < (off_t)damaged->offset + damaged->length)
+			fault = "the file is shortened";
+		logs_release(logs, &use);
+	} else if (errno == EBADMSG)
+		fault = "the header of the file is missing or damaged";
+	errno = saved;
+	return (fault);
 }

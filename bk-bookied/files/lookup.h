@@ -75,6 +75,14 @@ int lookup_load_table(struct logs *logs, const struct index_entry *location,
 bool lookup_is_repaired(const struct fileset *set, struct logs *logs,
     const struct index_entry *damaged);
 
+/*
+ * Explain why an extent failed with EBADMSG, if the cause affects the whole
+ * rest of its log: the file ends too early, or its header is invalid. Return
+ * NULL for any other cause. errno is preserved.
+ */
+const char *lookup_log_fault(struct logs *logs,
+    const struct index_entry *damaged);
+
 /* Return whether error indicates bad data rather than a lack of resources. */
 bool lookup_is_damage(int error);
 

@@ -41,11 +41,19 @@ add_damage(struct scrub *s, int64_t low, int64_t high)
 
 /* Checking a log's extents through the index. */
 
+/* What check_extents() learns from the extents that have been repaired. */
+struct repairs {
+	bool any;
+	/* The log is shortened or has no valid header, so a scan cannot resume. */
+	bool is_cut_off;
+};
+
 static int
 check_extents(struct scrub *s, const struct index_entries *locations,
-    bool *repaired)
+    struct repairs *repairs)
 {
 	const struct index_entry *r;
+	const char *fault;
 	struct loaded_extent *x;
 
 	for (size_t i = 0; i < locations->n; i++) {
@@ -53,6 +61,8 @@ check_extents(struct scrub *s, const struct index_entries *locations,
 			return (-1);
 		r = &locations->items[i];
 		s->bytes += r->length;
+		if (tombstones_hide(s->tombstones, r->ledger_id, r->log))
+			continue;
 		if (lookup_load(s->logs, r, true, &x) == 0) {
 			loaded_extent_unref(x);
 			continue;
@@ -61,8 +71,10 @@ check_extents(struct scrub *s, const struct index_entries *locations,
 			return (0);
 		if (!lookup_is_damage(errno))
 			return (-1);
+		fault = errno == EBADMSG ? lookup_log_fault(s->logs, r) : NULL;
 		if (lookup_is_repaired(s->set, s->logs, r)) {
-			*repaired = true;
+			repairs->any = true;
+			repairs->is_cut_off |= fault != NULL;
 			continue;
 		}
 		bk_log(BK_LOG_ERROR,
@@ -70,7 +82,7 @@ check_extents(struct scrub *s, const struct index_entries *locations,
 		    "cannot read ledger %" PRId64 " entries %" PRId64 " to "
 		    "%" PRId64 ": %s",
 		    r->log, r->offset, r->ledger_id, r->first, r->last,
-		    error_text(errno));
+		    fault != NULL ? fault : error_text(errno));
 		add_damage(s, r->ledger_id, r->ledger_id);
 	}
 	return (0);
@@ -83,7 +95,7 @@ scrub_by_index(struct scrub *s, uint64_t offset, bool missing)
 {
 	struct index_entries locations = {0};
 	uint64_t before = s->ndamaged, resume = offset;
-	bool repaired = false;
+	struct repairs repairs = {0};
 	int r = 0;
 
 	for (size_t i = 0; r == 0 && i < s->set->n; i++)
@@ -96,18 +108,21 @@ scrub_by_index(struct scrub *s, uint64_t offset, bool missing)
 			r = -1;
 	index_entries_sort_by_offset(&locations);
 	if (r == 0)
-		r = check_extents(s, &locations, &repaired);
-	for (size_t i = 0; repaired && i < locations.n; i++)
+		r = check_extents(s, &locations, &repairs);
+	for (size_t i = 0; repairs.any && i < locations.n; i++)
 		if (locations.items[i].offset == resume)
 			resume += locations.items[i].length;
 	index_entries_fini(&locations);
 	if (r != 0 || s->ndamaged != before)
 		return (r);
+	/* All live extents are intact or repaired, if the index is complete. */
+	if (repairs.is_cut_off && !s->is_preserved)
+		return (0);
 	if (resume > offset) {
 		s->offset = resume;
 		return (1);
 	}
-	if (!missing || !repaired) {
+	if (!missing || !repairs.any) {
 		/*
 		 * Only dead extents, or states that the index also has, are
 		 * damaged.

@@ -8,6 +8,7 @@
 #include "bk-bookied/files/fileset.h"
 #include "bk-bookied/files/logs.h"
 #include "bk-bookied/jobs/pause.h"
+#include "bk-bookied/table/tombstones.h"
 
 #include <stdbool.h>
 
@@ -17,8 +18,10 @@
 struct scrub {
 	const struct fileset *set;
 	struct logs *logs;
+	const struct tombstones *tombstones;
 	struct pause pause;
 	uint32_t log;             /* The log to check, if file is NULL. */
+	bool is_preserved;        /* The index may lack extents of that log. */
 	const struct index *file; /* The index file to check, or NULL. */
 	uint64_t offset;          /* Where to resume; updated by each call. */
 	/* Results of the last call. */

@@ -12,6 +12,7 @@
 #include "bk-bookied/files/entrylog.h"
 #include "bk-bookied/files/lookup.h"
 #include "bk-bookied/files/walk.h"
+#include "bk-bookied/io/disk.h"
 #include "bk-bookied/io/filenames.h"
 #include "bk-bookied/jobs/verify.h"
 #include "bk-bookied/journal/segment.h"
@@ -23,6 +24,7 @@
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sysexits.h>
 
 /* A log that failed its scan. It is reported after its extents are checked. */
@@ -31,6 +33,8 @@ struct bad_log {
 	uint32_t number;
 	uint64_t offset;
 	int error;
+	bool is_shortened; /* It is shorter than the manifest says. */
+	bool is_preserved; /* The index may lack some of its extents. */
 };
 
 struct check {
@@ -88,6 +92,47 @@ has_other_damage(const struct check *c, struct bad_log *log)
 	return (true);
 }
 
+/*
+ * Return whether the log is shortened or has no valid header, and its repair has
+ * begun. check_extents() has then reported every extent that still needs repair.
+ */
+static bool
+is_cut_off_and_repaired(const struct check *c, const struct bad_log *log)
+{
+	for (size_t i = 0; !log->is_preserved && i < c->repaired.n; i++)
+		if (c->repaired.items[i].log == log->number &&
+		    lookup_log_fault(c->logs, &c->repaired.items[i]) != NULL)
+			return (true);
+	return (false);
+}
+
+static void
+compare_with_record(struct bad_log *log, const struct manifest_file *f)
+{
+	char path[PATH_MAX], name[FILENAME_SIZE];
+	struct stat st;
+
+	filename_log(name, log->number);
+	log->is_preserved = f->is_damaged;
+	log->is_shortened = disk_path(path, log->dir, name) == 0 &&
+	    stat(path, &st) == 0 && st.st_size < (off_t)f->size;
+}
+
+/* An unreadable manifest is skipped here; check_listed() reports it. */
+static void
+compare_with_manifest(struct check *c, const char *dir)
+{
+	struct manifest *m = manifest_open(dir);
+	struct manifest_file f = {0};
+
+	while (manifest_next(m, &f))
+		for (size_t i = 0; i < c->nbad_logs; i++)
+			if (f.kind == MANIFEST_LOG &&
+			    f.number == c->bad_logs[i].number)
+				compare_with_record(&c->bad_logs[i], &f);
+	manifest_close(m);
+}
+
 static void
 report_bad_logs(struct check *c)
 {
@@ -98,9 +143,13 @@ report_bad_logs(struct check *c)
 		struct bad_log *log = &c->bad_logs[i];
 
 		filename_log(name, log->number);
-		if (has_other_damage(c, log))
-			report_damage(c, log->dir, name, log->offset,
-			    error_text(log->error));
+		if (is_cut_off_and_repaired(c, log) ||
+		    !has_other_damage(c, log))
+			continue;
+		report_damage(c, log->dir, name, log->offset,
+		    log->is_shortened && log->error == EBADMSG ?
+			"damaged; the file is shortened" :
+			error_text(log->error));
 	}
 }
 
@@ -111,7 +160,10 @@ check_log(struct check *c, const char *dir, uint32_t number)
 
 	if (entrylog_scan_file(dir, number, &scan) == -1)
 		add_bad_log(c,
-		    (struct bad_log){dir, number, scan.offset, errno});
+		    (struct bad_log){.dir = dir,
+			.number = number,
+			.offset = scan.offset,
+			.error = errno});
 	if (logs_add(c->logs, dir, number, 0) == -1)
 		c->status = EX_OSERR;
 }
@@ -205,6 +257,7 @@ check_extent(struct check *c, const struct fileset *set,
     const struct index_entry *r)
 {
 	struct loaded_extent *x;
+	const char *fault = NULL;
 
 	if (tombstones_hide(&c->tombstones, r->ledger_id, r->log) ||
 	    logs_is_replaced(c->logs, r->log))
@@ -218,11 +271,15 @@ check_extent(struct check *c, const struct fileset *set,
 			c->status = EX_OSERR;
 		return;
 	}
+	if (errno == ENOENT)
+		fault = "the file is missing";
+	else if (errno == EBADMSG)
+		fault = lookup_log_fault(c->logs, r);
 	bk_log(BK_LOG_ERROR,
 	    "ledger %" PRId64 " entries %" PRId64 " to %" PRId64 ": entry log "
 	    "%08" PRIx32 ": offset %" PRIu32 ": %s",
 	    r->ledger_id, r->first, r->last, r->log, r->offset,
-	    errno == ENOENT ? "the file is missing" : error_text(errno));
+	    fault != NULL ? fault : error_text(errno));
 	c->status = 1;
 }
 
@@ -354,6 +411,7 @@ check_run(const struct paths *p)
 		if (!paths_is_data(p, p->journal[i]))
 			check_dir(&c, p->journal_current[i]);
 	check_index_against_logs(&c);
+	compare_with_manifest(&c, p->data_current[0]);
 	report_bad_logs(&c);
 	for (size_t i = 0; c.status != EX_NOINPUT && i < p->ndata; i++)
 		check_cookie(&c, p->data[i]);

@@ -290,7 +290,8 @@ check_log(struct loader *st, const struct manifest_file *f,
 	if (status == BK_EDAMAGE && is_covered(st, &missing)) {
 		bk_log(BK_LOG_ERROR,
 		    "%s; its ledgers are in limbo until 'bk-ledger "
-		    "replicate' has repaired them",
+		    "replicate' has repaired them; if it already has, the bookie "
+		    "verifies them and no action is needed",
 		    s->verify.why);
 		if (log != NULL)
 			log->is_lost = true;

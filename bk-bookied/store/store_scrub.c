@@ -6,7 +6,7 @@
  * the next pass. Steps are sized so that a periodic pass takes half of the
  * scrub period. A pass that an operator requested uses the largest step size.
  */
-#include "bk-bookied/store/store_impl.h"
+#include "bk-bookied/store/store_tasks.h"
 
 #include "base/log.h"
 #include "bk-bookied/jobs/scrub.h"
@@ -28,6 +28,7 @@ struct store_scrub {
 	struct store *s;
 	struct bk_timer *timer;
 	struct fileset *set; /* Index files of the pass; NULL between passes. */
+	struct tombstones tombstones; /* Ledgers deleted before the pass. */
 	struct log_info *logs;
 	size_t nlogs, at; /* at counts the logs first, then the index files. */
 	struct scrub part;
@@ -56,10 +57,12 @@ select_file(struct store_scrub *c)
 {
 	c->part = (struct scrub){.set = c->set,
 	    .logs = c->s->logs,
+	    .tombstones = &c->tombstones,
 	    .pause = c->s->pause};
-	if (c->at < c->nlogs)
+	if (c->at < c->nlogs) {
 		c->part.log = c->logs[c->at].number;
-	else if (c->at < c->nlogs + c->set->n)
+		c->part.is_preserved = c->logs[c->at].is_preserved;
+	} else if (c->at < c->nlogs + c->set->n)
 		c->part.file = c->set->files[c->at - c->nlogs];
 }
 
@@ -85,8 +88,12 @@ begin_pass(struct store_scrub *c)
 {
 	struct store *s = c->s;
 
-	if (logs_list(s->logs, &c->logs, &c->nlogs) == -1)
+	if (task_list_tombstones(s, &c->tombstones) == -1)
 		return (-1);
+	if (logs_list(s->logs, &c->logs, &c->nlogs) == -1) {
+		tombstones_fini(&c->tombstones);
+		return (-1);
+	}
 	c->set = fileset_ref(s->set);
 	c->at = 0;
 	c->awaited = 0;
@@ -106,6 +113,7 @@ static void
 end_pass(struct store_scrub *c)
 {
 	fileset_unref(c->set);
+	tombstones_fini(&c->tombstones);
 	free(c->logs);
 	c->set = NULL;
 	c->logs = NULL;

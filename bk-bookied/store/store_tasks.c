@@ -39,23 +39,34 @@ add_tombstone(void *arg, struct ledger *l)
 }
 
 int
-task_init(struct task *c, struct store *s, void (*run)(struct bk_job *job),
-    void (*done)(struct bk_job *job))
+task_list_tombstones(struct store *s, struct tombstones *list)
 {
-	struct listing listing = {.s = s, .tombstones = &c->tombstones};
+	struct listing listing = {.s = s,
+	    .tombstones = list,
+	    .synced = journal_synced(s->journal)};
 
-	c->job = (struct bk_job){.run = run, .done = done};
-	c->s = s;
-	c->set = fileset_ref(s->set);
-	listing.synced = journal_synced(s->journal);
 	ledgers_each(s->ledgers, add_tombstone, &listing);
 	if (listing.failed) {
-		task_fini(c);
+		tombstones_fini(list);
 		errno = ENOMEM;
 		return (-1);
 	}
-	c->is_partial = listing.is_partial;
-	tombstones_sort(&c->tombstones);
+	tombstones_sort(list);
+	return (listing.is_partial);
+}
+
+int
+task_init(struct task *c, struct store *s, void (*run)(struct bk_job *job),
+    void (*done)(struct bk_job *job))
+{
+	int r = task_list_tombstones(s, &c->tombstones);
+
+	if (r == -1)
+		return (-1);
+	c->job = (struct bk_job){.run = run, .done = done};
+	c->s = s;
+	c->set = fileset_ref(s->set);
+	c->is_partial = r == 1;
 	return (0);
 }
 

@@ -57,6 +57,11 @@ struct task {
 	int error; /* The errno of a failure, or 0. */
 };
 
+/*
+ * Fill the empty list with the tombstones of all durable deletions. Return 1 if
+ * other deletions are not durable yet, 0 if not, or -1 on ENOMEM.
+ */
+int task_list_tombstones(struct store *s, struct tombstones *list);
 /* Initialize a zeroed task and take its snapshot. Return -1 on ENOMEM. */
 int task_init(struct task *c, struct store *s, void (*run)(struct bk_job *job),
     void (*done)(struct bk_job *job));

@@ -275,7 +275,11 @@ read_failed(struct slot *s)
 		 */
 		if (!s->may_exist && is_transient(s->error))
 			s->error = BK_ENOENTRY;
-		p->result.entry = s->entry;
+		/* Name the lowest entry that fits the failure to be reported. */
+		if (p->result.entry < 0 ||
+		    (s->entry < p->result.entry &&
+			is_transient(s->error) == is_transient(p->failure)))
+			p->result.entry = s->entry;
 		fail(p, s->error);
 	}
 	slot_done(s);

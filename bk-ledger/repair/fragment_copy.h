@@ -31,7 +31,7 @@ struct fragment_copy_config {
 
 struct fragment_copy_result {
 	int64_t copied, bytes;
-	int64_t entry;       /* An entry that could not be read, or -1. */
+	int64_t entry;       /* The first unreadable entry, or -1. */
 	const char *target;  /* A bookie that failed a write, or NULL. */
 	struct bk_runs lost; /* With lose: entries without any replica. */
 };

@@ -50,6 +50,59 @@ one_bad_copy() {
 	bk-read log | cmp - <(numbered 1 500)
 }
 
+# empty_disk: replaces the directories of b1 by an empty disk, and checks that
+# the bookie refuses to start. Its message is then in b1.log.
+empty_disk() {
+	stop b1
+	rm -r b1
+	launch_bookie b1
+	await b1
+	[ "$status" -eq 78 ]
+}
+
+@test "a bookie with an empty disk can be retired" {
+	one_bad_copy
+	empty_disk
+	grep "'bk-ledger bookie --retire --wait $b1'" b1.log
+	start_bookie b3
+	bk-ledger bookie --retire --wait "$b1"
+	stop b2
+	bk-read log | cmp - <(numbered 1 500)
+}
+
+@test "a bookie with an empty disk can keep its id and be refilled" {
+	one_bad_copy
+	empty_disk
+	grep "create $dir/b1/journal/current.*--cookie show $b1.*--accept-damage" b1.log
+	for current in b1/{journal,data}/current; do
+		mkdir -p "$current"
+		bk-ledger bookie --cookie show "$b1" >"$current/VERSION"
+	done
+	start_bookie b1 --accept-damage
+	bk-ledger replicate
+	bk-read --bookie "$b1" log | cmp - <(numbered 1 500)
+}
+
+@test "retiring a bookie ends its scrub report about entries given up as lost" {
+	one_bad_copy
+	corrupt b2 line0000250
+	give_up
+	run -1 bk-ledger bookie --scrub "$b1"
+	[[ $output == *"1 corrupt location,"*"'bk-ledger bookie --retire --wait $b1'" ]]
+	start_bookie b3
+	bk-ledger bookie --retire --wait "$b1"
+	bk-ledger bookie --scrub "127.0.0.1:${port[b3]}"
+	bk-ledger check --deep
+}
+
+@test "replicate names the first entry that has no intact replica" {
+	one_bad_copy
+	corrupt b1 line0000001
+	corrupt b2 line0000001
+	run -1 bk-ledger replicate --deep
+	[[ $output == *"ledger $id entry 0: "* ]]
+}
+
 @test "--lose-entries gives up only the entries that are damaged in every copy" {
 	one_bad_copy
 	corrupt b2 'line0000250|line0000450'

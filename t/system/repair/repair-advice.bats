@@ -51,6 +51,69 @@ repair_clears() {
 	check_files
 }
 
+# repair_clears_after PATTERN COMMAND...: applies COMMAND to the second entry log
+# of b1, $log. Checks that --check reports PATTERN, and that --check and --scrub
+# fail before a repair and succeed after it. The log also holds a deleted ledger.
+repair_clears_after() {
+	new_cluster
+	start_bookies 3
+	b1=127.0.0.1:${port[b1]}
+	log=b1/data/current/00000002.log
+	numbered 1 10 | bk-add -E 3 -W 2 -A 2 first
+	stop b1
+	start_bookie b1
+	for name in log deleted last; do
+		numbered 1 500 | bk-add -E 3 -W 2 -A 2 "$name"
+	done
+	stop b1
+	"${@:2}" "$log"
+	run -1 check_files
+	[[ $output == *"$log: "$1* ]]
+	start_bookie b1
+	run -1 bk-ledger bookie --scrub "$b1"
+	bk-ledger delete -y deleted
+	# b1 removes the ledger in two passes, even if it cannot compact the log.
+	run bk-ledger compact
+	run bk-ledger compact
+	bk-ledger replicate --deep "$(bk-read -c 1 -o '%l\n' log)"
+	run -1 bk-ledger bookie --scrub "$b1"
+	bk-ledger replicate --deep
+	bk-ledger bookie --scrub "$b1"
+	stop b1
+	check_files
+	start_bookie b1
+	await_text b1.log 'no longer in limbo'
+}
+
+@test "a repair clears --scrub and --check after an entry log was shortened" {
+	repair_clears_after '*the file is shortened' truncate -s 5000
+}
+
+@test "a repair clears --scrub and --check after an entry log was emptied" {
+	repair_clears_after '*the file is shortened' truncate -s 0
+}
+
+@test "a repair clears --scrub and --check after an entry log was replaced" {
+	repair_clears_after '*damaged' cp b1/data/current/00000001.log
+}
+
+@test "a shortened entry log with an incomplete index is still reported" {
+	new_cluster
+	start_bookies 2
+	numbered 1 500 | bk-add -E 2 -W 2 -A 2 log
+	stop b1
+	truncate -s 300000 b1/data/current/00000001.log
+	rm b1/data/current/*.index
+	start_bookie b1
+	stop b1
+	truncate -s 5000 b1/data/current/00000001.log
+	start_bookie b1
+	bk-ledger replicate --deep
+	run -1 bk-ledger bookie --scrub "127.0.0.1:${port[b1]}"
+	stop b1
+	run -1 check_files
+}
+
 # bookie_is_down PID: all its threads have exited, and it is not registered. A
 # dying bookie can lose its registration while its socket is still open.
 bookie_is_down() {
