@@ -5,6 +5,7 @@
  * rename(2), so a crash leaves either the old or the new file.
  *
  * A position that no entry precedes is stored as "SOURCE/start CHAIN POSITION".
+ * If the first entry to read does not exist yet, the suffix is "/origin".
  * No source contains a slash, so a version of bk-read that knows only the first
  * form preserves such a line and ignores it.
  *
@@ -30,7 +31,13 @@
 #include <unistd.h>
 
 #define LINE_BYTES (BK_NAME_MAX + 64)
-#define START_SUFFIX "/start"
+
+static const char *const suffixes[] = {
+    [CURSOR_NONE] = "",
+    [CURSOR_AFTER] = "",
+    [CURSOR_START] = "/start",
+    [CURSOR_ORIGIN] = "/origin",
+};
 
 static int
 fail(const char *path)
@@ -54,10 +61,13 @@ parse(char *text, struct line *l)
 		return (false);
 	*at++ = '\0';
 	l->cursor = (struct cursor){.kind = CURSOR_AFTER};
-	if ((end = strchr(text, '/')) != NULL &&
-	    strcmp(end, START_SUFFIX) == 0) {
-		l->cursor.kind = CURSOR_START;
-		*end = '\0';
+	if ((end = strchr(text, '/')) != NULL) {
+		if (strcmp(end, suffixes[CURSOR_START]) == 0)
+			l->cursor.kind = CURSOR_START;
+		else if (strcmp(end, suffixes[CURSOR_ORIGIN]) == 0)
+			l->cursor.kind = CURSOR_ORIGIN;
+		if (l->cursor.kind != CURSOR_AFTER)
+			*end = '\0';
 	}
 	if (strlcpy(l->source, text, sizeof(l->source)) >= sizeof(l->source))
 		return (false);
@@ -74,9 +84,8 @@ parse(char *text, struct line *l)
 static void
 put_line(FILE *out, const char *source, const struct cursor *c)
 {
-	(void)fprintf(out, "%s%s %lld %lld\n", source,
-	    c->kind == CURSOR_START ? START_SUFFIX : "", (long long)c->id,
-	    (long long)c->index);
+	(void)fprintf(out, "%s%s %lld %lld\n", source, suffixes[c->kind],
+	    (long long)c->id, (long long)c->index);
 	if (c->successor > 0)
 		(void)fprintf(out, " %lld %lld\n", (long long)c->chain,
 		    (long long)c->successor);

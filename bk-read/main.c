@@ -87,6 +87,13 @@ read_sources(struct reading *r)
 		bk_log(BK_LOG_ERROR, "standard output: %s", strerror(code));
 		return (EX_IOERR);
 	}
+	if (r->o->cursor == NULL || r->o->verify || r->left != 0)
+		return (status);
+	/* Without a position, the next run could not detect a truncation. */
+	for (; i < r->o->nsources; i++) {
+		code = save_unread_source(r, r->o->sources[i]);
+		status = code != EX_OK ? code : status;
+	}
 	return (status);
 }
 
@@ -114,7 +121,7 @@ main(int argc, char **argv)
 	if (status != BK_OK)
 		return (bk_status_exit(status));
 	r.left = o.count;
-	/* With -c 0, the only work is to save the position that -n selects. */
+	/* With -c 0, a source is walked only to save the position of -n N. */
 	r.stop = o.count == 0 && (o.cursor == NULL || o.last < 0);
 	code = read_sources(&r);
 	bk_session_close(r.s);

@@ -94,10 +94,13 @@ parse_range(struct options *o)
 	*colon++ = '\0';
 	if ((text[0] != '\0' &&
 		bk_parse_int(text, 0, INT64_MAX, &o->from) != 0) ||
-	    (*colon != '\0' &&
-		bk_parse_int(colon, 0, INT64_MAX, &o->to) != 0) ||
-	    o->from > o->to)
-		bk_usage("range '%s' is not FROM:TO", given.range);
+	    (*colon != '\0' && bk_parse_int(colon, 0, INT64_MAX, &o->to) != 0))
+		bk_usage(
+		    "range '%s' is not FROM:TO; each bound must be a whole number, 0 or more",
+		    given.range);
+	if (o->from > o->to)
+		bk_usage("range '%s' is empty: FROM is greater than TO",
+		    given.range);
 }
 
 static void

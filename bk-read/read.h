@@ -70,14 +70,19 @@ int output_close(struct output *out);
 
 /* cursor.c: the saved position at which the next run resumes. */
 struct cursor {
-	enum { CURSOR_NONE, CURSOR_AFTER, CURSOR_START } kind;
+	enum { CURSOR_NONE, CURSOR_AFTER, CURSOR_START, CURSOR_ORIGIN } kind;
 	/* AFTER: a ledger id and the last entry that was consumed.
-	 * START: a chain id and the position of the next ledger to read. */
+	 * START: a chain id and the position of the next ledger to read.
+	 * ORIGIN: the first entry to read does not exist yet, so -n and --range
+	 * still apply. The chain id and the position of the oldest ledger serve
+	 * only to detect truncation. */
 	int64_t id, index;
 	/* At the end of a closed ledger: the chain id and the position
 	 * of the following ledger. Otherwise both are 0. */
 	int64_t chain, successor;
 };
+/* The chain id in the CURSOR_ORIGIN of a source that did not exist. */
+#define ANY_CHAIN INT64_MAX
 /*
  * The entry id that stands for the lost end of a ledger, once it is reported.
  */
@@ -120,6 +125,9 @@ struct reading {
 
 /* walk.c: reads one source to its end and returns an exit status. */
 int walk_source(struct reading *r, const char *source);
+/* Saves the starting position of a source that --count left unread, unless the
+ * cursor file already has one. Returns an exit status. */
+int save_unread_source(struct reading *r, const char *source);
 /* Runs the loop until reading_done() is called, and returns that status. */
 enum bk_status reading_wait(struct reading *r);
 /* Like reading_wait(), but returns BK_ECANCELED once reading is stopped. */
@@ -177,6 +185,9 @@ enum bk_status list_ledgers(struct reading *r, struct ledger_list *p);
  */
 enum bk_status find_start(struct reading *r, struct ledger_list *p,
     const struct cursor *at, int64_t last, struct start *b);
+/* Finds the position that -n or --range selects for a source with no cursor. */
+enum bk_status find_first_position(struct reading *r,
+    const struct ledger_list *p, struct cursor *at);
 /*
  * Returns the number of entries that will be read from b on, or 0 if unknown.
  */

@@ -64,11 +64,44 @@ chain_id(const struct reading *r)
 	return (r->chain != NULL ? bk_named_log_reader_chain(r->chain)->id : 0);
 }
 
+/* The position before an entry of ledger i. p may be empty if both are 0. */
+static struct cursor
+position_before(const struct reading *r, const struct ledger_list *p, size_t i,
+    int64_t entry)
+{
+	if (entry > 0)
+		return ((struct cursor){CURSOR_AFTER,
+		    .id = p->items[i].ledger_id, .index = entry - 1});
+	return ((struct cursor){CURSOR_START, .id = chain_id(r),
+	    .index = p->n > 0 ? (int64_t)p->items[i].position : 0});
+}
+
+/*
+ * The position after the first `skip` entries of the source. If there are fewer
+ * entries, or they cannot be counted, the result is a CURSOR_ORIGIN.
+ */
+static struct cursor
+position_after(struct reading *r, const struct ledger_list *p, int64_t skip)
+{
+	struct cursor origin = position_before(r, p, 0, 0);
+	int64_t n;
+
+	if (skip == 0)
+		return (origin);
+	for (size_t i = 0; i < p->n && count_entries(r, p, i, &n) == BK_OK;
+	     i++) {
+		if (skip < n || (skip == n && i + 1 == p->n))
+			return (position_before(r, p, i, skip));
+		skip -= n;
+	}
+	origin.kind = CURSOR_ORIGIN;
+	return (origin);
+}
+
 static enum bk_status
 start_at_last(struct reading *r, const struct ledger_list *p, int64_t wanted,
     struct start *b)
 {
-	struct cursor start = {CURSOR_START, .id = chain_id(r)};
 	enum bk_status status;
 	int64_t n;
 
@@ -77,18 +110,29 @@ start_at_last(struct reading *r, const struct ledger_list *p, int64_t wanted,
 			return (status);
 		b->ledger = i;
 		b->entry = n > wanted ? n - wanted : 0;
-		start.index = (int64_t)p->items[i].position;
-		if (b->entry > 0)
-			start = (struct cursor){CURSOR_AFTER,
-			    .id = p->items[i].ledger_id, .index = b->entry - 1};
 		if (n >= wanted)
 			break;
 	}
 	/* The next run must continue here even if this one prints nothing. */
-	checkpoint_advance(r->checkpoint, start);
+	checkpoint_advance(r->checkpoint,
+	    position_before(r, p, b->ledger, b->entry));
 	if (r->checkpoint != NULL)
 		(void)checkpoint_save(r->checkpoint);
 	return (BK_OK);
+}
+
+enum bk_status
+find_first_position(struct reading *r, const struct ledger_list *p,
+    struct cursor *at)
+{
+	struct start b = {0};
+	enum bk_status status = BK_OK;
+
+	if (r->o->last < 0)
+		*at = position_after(r, p, r->o->from);
+	else if ((status = start_at_last(r, p, r->o->last, &b)) == BK_OK)
+		*at = position_before(r, p, b.ledger, b.entry);
+	return (status);
 }
 
 int64_t
@@ -162,7 +206,7 @@ start_at_cursor(struct reading *r, const struct ledger_list *p,
 			return (status);
 		b->counted += n;
 	}
-	if (at->kind == CURSOR_START)
+	if (at->kind != CURSOR_AFTER)
 		return (BK_OK);
 	if ((status = check_cursor(r, at)) != BK_ENOENTRY) {
 		b->entry = at->index + 1;
@@ -174,10 +218,19 @@ start_at_cursor(struct reading *r, const struct ledger_list *p,
 	    r->source, r->o->cursor, (long long)at->index, (long long)at->id);
 	r->gap = true;
 	/* Replace the cursor even if the ledger is empty: it may still grow. */
-	checkpoint_advance(r->checkpoint,
-	    (struct cursor){CURSOR_START, .id = chain_id(r),
-		.index = (int64_t)p->items[b->ledger].position});
+	checkpoint_advance(r->checkpoint, position_before(r, p, b->ledger, 0));
 	return (BK_OK);
+}
+
+/* Whether the cursor is a CURSOR_ORIGIN and nothing was truncated since. */
+static bool
+is_intact_origin(const struct reading *r, const struct ledger_list *p,
+    const struct cursor *at)
+{
+	struct cursor oldest = position_before(r, p, 0, 0);
+
+	return (at->kind == CURSOR_ORIGIN && at->index == oldest.index &&
+	    (at->id == oldest.id || at->id == ANY_CHAIN));
 }
 
 enum bk_status
@@ -193,16 +246,16 @@ find_start(struct reading *r, struct ledger_list *p, const struct cursor *at,
 	if (!r->o->follow && p->n > 0 &&
 	    count_entries(r, p, p->n - 1, &n) == BK_OK)
 		p->last_size = n;
-	if (at->kind != CURSOR_NONE)
+	if (at->kind != CURSOR_NONE && !is_intact_origin(r, p, at))
 		return (start_at_cursor(r, p, at, b));
 	if (last >= 0)
 		return (start_at_last(r, p, last, b));
 	b->from = r->o->from;
 	/* Without a position, the next run could not detect a truncation. */
-	if (r->checkpoint != NULL && b->from == 0 &&
-	    (p->n == 0 || (count_entries(r, p, 0, &n) == BK_OK && n == 0)))
+	if (r->checkpoint != NULL &&
+	    (b->from > 0 || p->n == 0 ||
+		(count_entries(r, p, 0, &n) == BK_OK && n == 0)))
 		checkpoint_advance(r->checkpoint,
-		    (struct cursor){CURSOR_START, .id = chain_id(r),
-			.index = p->n > 0 ? (int64_t)p->items[0].position : 0});
+		    position_after(r, p, b->from));
 	return (BK_OK);
 }

@@ -503,3 +503,30 @@ walk_source(struct reading *r, const char *source)
 	saved = save_at_end(r);
 	return (code != EX_OK ? code : saved);
 }
+
+int
+save_unread_source(struct reading *r, const char *source)
+{
+	struct ledger_list p = {.last_size = -1};
+	struct cursor at;
+	enum bk_status status;
+	int code;
+
+	parse_source(r, source);
+	r->next = 0;
+	code = cursor_read(r->o->cursor, source, &at);
+	if (code != EX_OK || at.kind != CURSOR_NONE)
+		return (code);
+	if (is_missing(status = open_source(r))) {
+		at = (struct cursor){CURSOR_ORIGIN, .id = ANY_CHAIN};
+		status = BK_OK;
+	} else if (status == BK_OK && (status = list_ledgers(r, &p)) == BK_OK) {
+		status = find_first_position(r, &p, &at);
+	}
+	code = status == BK_OK ? cursor_write(r->o->cursor, source, &at) :
+				 report_error(r, status);
+	free(p.items);
+	bk_named_log_reader_free(r->chain);
+	r->chain = NULL;
+	return (code);
+}

@@ -377,3 +377,32 @@ ledger() {
 	[ "$status" -eq 0 ]
 	cmp expected received
 }
+
+@test "an operand that -c leaves unread detects truncation, even if it is new" {
+	bk-add -E 1 -W 1 -A 1 -m m other
+	bk-read --cursor absent -c 1 other log
+	cp absent prompt
+	add -m 1
+	bk-read --cursor piped -c 1 other log | head -n 1
+	prints_nothing bk-read --cursor zero -c 0 log
+	add -m 2
+	run -0 bk-read --cursor prompt other log
+	[ "$output" = $'1\n2' ]
+	bk-ledger truncate -y --count 1 log
+	for cursor in absent piped zero; do
+		run -1 --separate-stderr bk-read --cursor $cursor log
+		[ "$output" = 2 ]
+		prints_nothing bk-read --cursor $cursor log
+	done
+}
+
+@test "--recover does not fence an operand that -c leaves unread" {
+	bk-add -E 1 -W 1 -A 1 -m m other
+	open_writer 1
+	bk-read --recover --cursor cursor -c 1 other log
+	grep -q ^log cursor
+	echo 2 >&6
+	exec 6>&-
+	await writer
+	[ "$status" -eq 0 ]
+}

@@ -180,3 +180,46 @@ check_model() {
 	oldest=5
 	check_model
 }
+
+# The first run of each reader prints at most -c entries from "other", which has
+# two, and then from "log". Later runs must continue without a silent gap.
+# shellcheck disable=SC2086 # options are split into words
+@test "every operand has a position, even if -c ends the run before it" {
+	local r limit skip starts=('' '-n 1' '-n +0' '-n +1' '-n +5' '-n +7'
+	    '--range 6:' '-n +11' '-n +12')
+	local firsts=(0 10 0 1 5 7 6 11 12) others=(2 1 2 1 0 0 0 0 0)
+	printf 'a\nb\n' | bk-add -E 1 -W 1 -A 1 other
+	add_closed 5
+	add_closed 6
+	for ((r = 0; r < 3 * ${#starts[@]}; r++)); do
+		# The limit is 0, ends the run in "other", or is random.
+		draw 8
+		limit=$((r % 3 == 2 ? n : r % 3))
+		options[r]=${starts[r / 3]} first[r]=${firsts[r / 3]}
+		bk-read --cursor "cursor$r" ${options[r]} -c $limit other log >got
+		skip=${others[r / 3]}
+		stop[r]=$((first[r] + limit - skip))
+		seq "${first[r]}" $((stop[r] < total ? stop[r] - 1 : total - 1)) >expected
+		sed '/[ab]/d' got | diff expected -
+		first[r]=$((first[r] + $(wc -l <expected)))
+		cp "cursor$r" "late$r"
+	done
+	add_closed 3
+	for r in "${!first[@]}"; do
+		echo "reader $r: ${options[r]}; next entry ${first[r]}"
+		run -0 bk-read --cursor "cursor$r" ${options[r]} log
+		[ "$output" = "$(seq "${first[r]}" 13)" ]
+	done
+	bk-ledger truncate -y --count 2 log
+	for r in "${!first[@]}"; do
+		echo "late reader $r: ${options[r]}; next entry ${first[r]}"
+		# Entry 12 did not exist yet, and was counted from a deleted ledger.
+		if ((first[r] < 5 || first[r] == 12)); then
+			run -1 --separate-stderr bk-read --cursor "late$r" ${options[r]} log
+			[ "$output" = "$(seq 5 13)" ]
+		else
+			run -0 bk-read --cursor "late$r" ${options[r]} log
+			[ "$output" = "$(seq "${first[r]}" 13)" ]
+		fi
+	done
+}
