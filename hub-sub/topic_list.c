@@ -10,6 +10,7 @@
 #include <sysexits.h>
 
 #define LINE_MAX_BYTES 65536
+#define SUSPECTS_NAMED 5 /* Limit on the warnings about single lines. */
 
 struct topic_list {
 	const struct options *o;
@@ -17,7 +18,7 @@ struct topic_list {
 	struct bk_input_spec spec;
 	struct bk_input *input; /* reads the --topics file; may be NULL */
 	struct bk_text text;
-	bool warned;
+	size_t suspects; /* Number of topics that look like comments. */
 	int exit;
 };
 
@@ -87,15 +88,26 @@ parse_line(struct topic_list *l, char *line, struct bk_bytes *topic)
 	if (topic->len == 0 || topic->len > BK_TOPIC_MAX)
 		return (
 		    refuse(l, "the topic name must be 1 to 1000 bytes long"));
-	if (!l->warned && name == line &&
-	    (*name == '#' || strstr(name, " #") != NULL)) {
-		l->warned = true;
+	if (name == line && (*name == '#' || strstr(name, " #") != NULL) &&
+	    ++l->suspects <= SUSPECTS_NAMED) {
 		bk_log(BK_LOG_WARNING,
 		    "%s:%u: '%s' is read as a topic; quote it, or put a "
 		    "space after # to start a comment",
 		    file_name(l), l->text.number, name);
 	}
 	return (LIST_TOPIC);
+}
+
+static enum list_result
+end_list(struct topic_list *l)
+{
+	if (l->suspects > SUSPECTS_NAMED)
+		bk_log(BK_LOG_WARNING,
+		    "%s: %zu lines that look like comments were read as topics; "
+		    "only the first %d are shown",
+		    file_name(l), l->suspects, SUSPECTS_NAMED);
+	l->suspects = 0;
+	return (LIST_END);
 }
 
 enum list_result
@@ -114,7 +126,7 @@ topic_list_next(struct topic_list *l, struct bk_bytes *topic)
 		if (l->text.why != NULL)
 			return (refuse(l, l->text.why));
 		if (!l->text.more)
-			return (LIST_END);
+			return (end_list(l));
 		switch (bk_input_next(l->input, &item)) {
 		case BK_INPUT_ITEM:
 			l->text.input = item.cut.payload;

@@ -1,6 +1,7 @@
 /* config_check.c - validates values with the parsers that the programs use. */
 #include "bk-ledger/cluster/config_check.h"
 
+#include "base/log.h"
 #include "client/hub/hub.h"
 #include "crypto/digest.h"
 #include "daemon/advertise.h"
@@ -11,6 +12,7 @@
 #include "tool/format/framing.h"
 
 #include <string.h>
+#include <strings.h>
 
 static const char *
 check_address(const char *text, uint16_t default_port)
@@ -101,6 +103,14 @@ check_text(const char *name, const char *text)
 	return (NULL);
 }
 
+/* Whether text is a displayed default that is not a value, such as "none". */
+static bool
+is_default_description(const struct bk_setting *s, const char *text)
+{
+	return (strcasecmp(text, s->builtin) == 0 &&
+	    (strcmp(s->builtin, "none") == 0 || strchr(text, ' ') != NULL));
+}
+
 const char *
 config_check(const struct bk_setting *s, const struct bk_config_line *line,
     int64_t *number)
@@ -117,5 +127,14 @@ config_check(const struct bk_setting *s, const struct bk_config_line *line,
 	}
 	if (bk_config_set(&o, line, BK_FROM_FILE, &why) == -1)
 		return (why);
-	return (text != NULL ? check_text(s->name, text) : NULL);
+	if (text == NULL)
+		return (NULL);
+	if ((why = check_text(s->name, text)) != NULL)
+		return (bk_setting_refusal(s, text, why));
+	if (is_default_description(s, text))
+		bk_log(BK_LOG_WARNING,
+		    "%s: %s: '%s' is taken literally; to get the "
+		    "default, omit the setting",
+		    line->where, s->name, text);
+	return (NULL);
 }

@@ -172,23 +172,45 @@ undelete_chain(struct bk_session *s, const char *path, struct node *n)
 	return (status);
 }
 
+/* Whether the stored chain has lost ledgers that the dumped chain contains. */
+static bool
+was_truncated(const struct node *n)
+{
+	struct bk_chain dumped;
+
+	return (bk_chain_decode((struct bk_bytes){n->data, n->len}, &dumped) ==
+		BK_OK &&
+	    n->old.first > dumped.first);
+}
+
 /* Report a node that exists with other content. */
 static int
-report_conflict(struct bk_session *s, const char *kind, const char *key)
+report_conflict(struct bk_session *s, const char *kind, const char *key,
+    const struct node *n)
 {
 	const char *name = NULL;
 
 	if (strcmp(kind, "chain") == 0 || strcmp(kind, "page") == 0)
 		name = ownership_chain_name(s, strtoll(key, NULL, 10));
-	if (name != NULL)
+	if (strcmp(kind, "name") == 0)
 		bk_log(BK_LOG_ERROR,
-		    "named log %s (%s %s): changed since the dump and not "
-		    "restored; truncated ledgers do not rejoin the log; see "
+		    "named log %s: the name now belongs to a different log than "
+		    "in the dump and was not restored",
+		    key);
+	else if (name != NULL && was_truncated(n))
+		bk_log(BK_LOG_ERROR,
+		    "named log %s (%s %s): truncated after the dump and not "
+		    "restored; its removed ledgers can be read only by id; see "
 		    "bk-operate(7)",
+		    name, kind, key);
+	else if (name != NULL)
+		bk_log(BK_LOG_ERROR,
+		    "named log %s (%s %s): differs from the dump and was not "
+		    "restored; the cluster keeps its current version",
 		    name, kind, key);
 	else
 		bk_log(BK_LOG_ERROR,
-		    "%s %s: changed since the dump and not restored; the "
+		    "%s %s: differs from the dump and was not restored; the "
 		    "cluster keeps its current version",
 		    kind, key);
 	return (EX_CANTCREAT);
@@ -235,8 +257,9 @@ load_node(struct bk_session *s, struct loading *l, const char *kind,
 	if (status == BK_OK || status == BK_ENONODE)
 		return (EX_OK);
 	if (status == BK_EEXIST)
-		return (report_conflict(s, kind, key));
-	return (bk_session_fail(status, "%s %s", kind, key));
+		return (report_conflict(s, kind, key, &n));
+	return (bk_session_fail(status, "%s %s",
+	    strcmp(kind, "name") == 0 ? "named log" : kind, key));
 }
 
 /* Find out whether any bookie has joined the cluster. */

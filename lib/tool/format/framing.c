@@ -76,11 +76,18 @@ bk_window_parse(const char *text, size_t *items, size_t *bytes)
 
 	(void)snprintf(number, sizeof(number), "%.*s",
 	    (int)(len < sizeof(number) ? len : sizeof(number) - 1), text);
+	if (comma != NULL && strchr(comma + 1, ',') != NULL)
+		return ("has more than one comma; write N or N,BYTES, with no "
+			"comma inside a number");
 	if (comma != NULL && bk_parse_size(comma + 1, &size, &why) == -1)
 		return (why);
-	if (bk_parse_count(number, &n, &why) == -1 || n < 1 ||
-	    n > WINDOW_ITEMS_MAX || size < 1)
+	if (bk_parse_count(number, &n, &why) == -1)
 		return ("is not N or N,BYTES");
+	if (n < 1 || n > WINDOW_ITEMS_MAX)
+		return ("needs a count from 1 to 1000000");
+	if (size < 1)
+		return ("has a byte limit of 0; write N or N,BYTES, with no "
+			"comma inside a number");
 	*items = (size_t)n;
 	if (comma != NULL)
 		*bytes = (size_t)size;

@@ -91,5 +91,11 @@ struct bk_setting {
 extern const struct bk_setting bk_settings[];
 /* Finds a setting by any spelling of its name, or returns NULL. */
 const struct bk_setting *bk_setting_find(const char *name);
+/*
+ * Returns the reason to report for a refused value: why, unless the value is
+ * the text that "bk-ledger config" shows as the default. s may be NULL.
+ */
+const char *bk_setting_refusal(const struct bk_setting *s, const char *value,
+    const char *why);
 
 #endif

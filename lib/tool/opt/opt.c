@@ -16,6 +16,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <sysexits.h>
 #include <unistd.h>
 
@@ -120,8 +121,11 @@ set_number(struct bk_opt *o, const char *text, const char **why)
 		r = bk_parse_size(text, &n, why);
 	else
 		r = bk_parse_time(text, &n, why);
-	if (r == -1)
+	if (r == -1) {
+		if ((o->flags & BK_OPT_CONFIG) != 0)
+			*why = bk_setting_refusal(s, text, *why);
 		return (-1);
+	}
 	if (n < min || n > max) {
 		*why = reason;
 		print_number(limit, o->kind, n < min ? min : max);
@@ -147,6 +151,10 @@ set_value(struct bk_opt *o, const char *text, bool again, const char **why)
 		*(const char **)o->value = text != NULL ? text : "";
 		return (0);
 	case BK_OPT_TEXT:
+		/* "none" cannot be an address, because it has no port. */
+		if (strcmp(o->name, "metrics") == 0 && text != NULL &&
+		    strcasecmp(text, "none") == 0)
+			text = NULL;
 		*(const char **)o->value = text;
 		return (0);
 	case BK_OPT_LIST:

@@ -85,7 +85,8 @@ read_term(const char **text, struct term *t, const char **why)
 	if (*at == ',' && isdigit((unsigned char)at[1]))
 		return (refuse(why,
 		    "is ambiguous: a comma can mark decimals or "
-		    "thousands; write 1.5 or 1500"));
+		    "thousands; use a point for decimals and no "
+		    "separator for thousands"));
 	at += bk_text_blanks(at);
 	t->unit = at;
 	while (*at != '\0' && !isdigit((unsigned char)*at) &&

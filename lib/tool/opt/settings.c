@@ -10,6 +10,8 @@
 #include "env/env.h"
 #include "meta/hub/hub_tree.h"
 
+#include <strings.h>
+
 #define MIB (INT64_C(1) << 20)
 
 const struct bk_setting bk_settings[] = {
@@ -120,4 +122,14 @@ bk_setting_find(const char *name)
 		if (bk_text_same_name(s->name, name))
 			return (s);
 	return (NULL);
+}
+
+const char *
+bk_setting_refusal(const struct bk_setting *s, const char *value,
+    const char *why)
+{
+	if (s == NULL || strcasecmp(value, s->builtin) != 0)
+		return (why);
+	return ("is only a description of the default; to get the default, "
+		"omit the setting");
 }

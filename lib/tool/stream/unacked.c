@@ -244,8 +244,9 @@ keep_old(const struct bk_unacked *u)
 
 	if (error == 0)
 		bk_log(BK_LOG_ERROR,
-		    "%s: the previous content is kept in %s; if it was the "
-		    "input of this run, resend that file instead",
+		    "%s: its content from before this run is kept in %s; "
+		    "if this run was resending that content, retry with "
+		    "the copy as the input",
 		    u->path, name);
 	else
 		bk_log(BK_LOG_ERROR,

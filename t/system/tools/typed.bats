@@ -305,3 +305,57 @@ serve() {
 		[[ $output != *window* ]]
 	done
 }
+
+@test "a default that bk-ledger config shows is accepted or explained" {
+	bk-ledger config -o '%n "%v"\n' >defaults
+	while read -r line; do
+		echo "$line" >config
+		run --separate-stderr bk-ledger config -C config
+		[[ $status$stderr = 0 || $stderr = *'omit the setting' ]] ||
+		    fail "$line: $stderr"
+	done <defaults
+	refused 'roll-size Never' 'omit the setting'
+	run -78 bk-add -C config -m one log
+	[[ $output = *'omit the setting' ]]
+	printf 'metrics ?!\nmetrics none\n' >config
+	bk-bookied -t -C config
+	echo 'rack none' >config
+	run --separate-stderr -0 bk-ledger config -C config
+	[[ $stderr = *"rack: 'none' is taken literally"* ]]
+}
+
+@test "topics that look like comments are named up to a limit, and counted" {
+	new_cluster
+	start_bookies 3
+	start_hub h
+	seq -f '#t%g' 12 >list
+	run --separate-stderr -0 hub-sub -s s -c 0 --topics list
+	[ "${#stderr_lines[@]}" -eq 6 ]
+	[[ ${stderr_lines[4]} = *"list:5: '#t5' is read as a topic"* ]]
+	[[ ${stderr_lines[5]} = *'list: 12 lines that look like comments'* ]]
+}
+
+@test "a refused range or window names the actual fault" {
+	run -64 bk-read --range 6:4 log
+	[[ $output = *'FROM is greater than TO'* ]]
+	refused 'window 1,000,000' 'more than one comma'
+	refused 'window 1,000' 'byte limit of 0'
+	refused 'window 2000000' 'from 1 to 1000000'
+}
+
+@test "load mentions truncation only for a log that was truncated" {
+	new_cluster
+	start_bookies 3
+	for name in grown cut cut replaced; do
+		bk-add -m old $name
+	done
+	bk-ledger dump >saved
+	bk-ledger truncate -y --count 1 cut
+	bk-ledger delete -y replaced
+	bk-add -m new grown
+	bk-add -m new replaced
+	run -73 bk-ledger load <saved
+	grep 'named log grown .*differs from the dump' <<<"$output"
+	grep 'named log replaced: the name now belongs' <<<"$output"
+	[[ $(grep truncat <<<"$output") = 'bk-ledger: named log cut '* ]]
+}
