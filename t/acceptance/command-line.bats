@@ -229,7 +229,7 @@ check_status() {
 	wait_until 60 grep -q 'received a signal; stopping' pub.log
 	stop pub
 	[ "$status" -eq 75 ]
-	stand_still b1 b2 b3
+	suspend_process b1 b2 b3
 	run -75 timeout 60 bk-read numbers
 	kill -CONT "${pid[b1]}" "${pid[b2]}" "${pid[b3]}"
 }

@@ -85,7 +85,7 @@ on_claim(void *arg, enum bk_status status, struct claim *claim)
 		r->status = status;
 		return;
 	}
-	r->shard = sim_need(shard_open(&r->hub, claim, &events, r));
+	r->shard = sim_checked(shard_open(&r->hub, claim, &events, r));
 	r->claim = NULL;
 	if (r->release_at_once)
 		shard_release(r->shard, on_released, r);
@@ -102,7 +102,7 @@ rig_begin(struct rig *r, struct sim_cluster *c, const char *id)
 	bk_log_level(BK_LOG_ERROR); /* warnings about timeouts are expected */
 	r->c = c;
 	r->process = sim_process_new(c, 3);
-	r->session = sim_need(calloc(1, sizeof(*r->session)));
+	r->session = sim_checked(calloc(1, sizeof(*r->session)));
 	r->session->env = r->process->env;
 	r->session->tree = r->process->tree;
 	r->session->client = r->process->client;
@@ -116,12 +116,12 @@ rig_begin(struct rig *r, struct sim_cluster *c, const char *id)
 	r->hub.region.nshards = 1;
 	(void)snprintf(r->hub.id, sizeof(r->hub.id), "%016lx",
 	    strtoul(id, NULL, 16));
-	r->hub.names = sim_need(intern_new());
-	r->hub.cache = sim_need(cache_new(1 << 20));
+	r->hub.names = sim_checked(intern_new());
+	r->hub.cache = sim_checked(cache_new(1 << 20));
 	(void)bk_shard_path(&r->session->tree, r->number, path);
 	if (mem_get(c->store, path, &text, &stat) &&
 	    bk_shard_decode(text, &at) != BK_OK)
-		sim_blame(c, "the shard's node is damaged");
+		sim_fail(c, "the shard's node is damaged");
 	r->claim = claim_take(&r->session->tree, r->number, &at, stat.version,
 	    r->hub.id, on_claim, r);
 	bk_shard_fini(&at);
@@ -151,7 +151,7 @@ rig_kill(struct rig *r)
 void
 rig_finish(struct sim_cluster *c)
 {
-	sim_cluster_pass(c, MINUTE);
+	sim_cluster_advance(c, MINUTE);
 	while (ndead > 0)
 		free(dead[--ndead]);
 	sim_cluster_free(c);
@@ -168,7 +168,7 @@ rig_release(struct rig *r)
 void
 rig_advance(const struct rig *r, int64_t ns)
 {
-	sim_cluster_pass(r->c, ns);
+	sim_cluster_advance(r->c, ns);
 }
 
 /*
@@ -283,7 +283,7 @@ client_respond_code(struct client *c, uint64_t txn_id, enum bk_hub_code code,
 struct client *
 rig_connect(struct rig *r)
 {
-	struct client *c = sim_need(calloc(1, sizeof(*c)));
+	struct client *c = sim_checked(calloc(1, sizeof(*c)));
 
 	c->rig = r;
 	c->refs = 1;
@@ -320,7 +320,7 @@ rig_send(struct client *c, struct bk_hub_request r)
 	 * the payload.
 	 */
 	len = bk_buf_len(&frame) - sizeof(uint32_t);
-	payload = sim_need(malloc(len));
+	payload = sim_checked(malloc(len));
 	memcpy(payload, bk_buf_head(&frame) + sizeof(uint32_t), len);
 	bk_buf_fini(&frame);
 	status = bk_hub_request_decode(payload, len, &decoded);
@@ -342,11 +342,11 @@ rig_read(struct client *c)
 	while (bk_buf_len(&c->out) > 0) {
 		len = bk_be32_get(bk_buf_head(&c->out));
 		bk_buf_consume(&c->out, sizeof(uint32_t));
-		f = sim_need(calloc(1, sizeof(*f) + len));
+		f = sim_checked(calloc(1, sizeof(*f) + len));
 		memcpy(f->bytes, bk_buf_head(&c->out), len);
 		bk_buf_consume(&c->out, len);
 		if (bk_hub_response_decode(f->bytes, len, &f->r) != BK_OK)
-			sim_blame(c->rig->c,
+			sim_fail(c->rig->c,
 			    "the hub sent a frame that is not a valid "
 			    "response");
 		*c->last = f;

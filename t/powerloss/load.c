@@ -19,8 +19,8 @@ acks_add(struct acks *p, const struct ack *ack)
 {
 	if (p->n == p->capacity) {
 		p->capacity = p->capacity * 2 + 256;
-		p->list =
-		    sim_need(realloc(p->list, p->capacity * sizeof(*p->list)));
+		p->list = sim_checked(
+		    realloc(p->list, p->capacity * sizeof(*p->list)));
 	}
 	p->list[p->n++] = *ack;
 }

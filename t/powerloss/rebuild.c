@@ -54,7 +54,7 @@ find_records(struct recording *r)
 	for (;;) {
 		if (r->n == capacity) {
 			capacity = capacity * 2 + 1024;
-			r->starts = sim_need(realloc(r->starts,
+			r->starts = sim_checked(realloc(r->starts,
 			    (capacity + 1) * sizeof(size_t)));
 		}
 		r->starts[r->n] = at;
@@ -71,7 +71,7 @@ find_records(struct recording *r)
 struct recording *
 recording_read(const char *path)
 {
-	struct recording *r = sim_need(calloc(1, sizeof(*r)));
+	struct recording *r = sim_checked(calloc(1, sizeof(*r)));
 	int fd = open(path, O_RDONLY | O_CLOEXEC);
 	struct stat st;
 
@@ -155,7 +155,7 @@ static void
 begin_sync(struct machine *m, uint64_t number)
 {
 	if (number >= m->nmarks) {
-		m->marks = sim_need(
+		m->marks = sim_checked(
 		    realloc(m->marks, (number + 1) * 2 * sizeof(*m->marks)));
 		m->nmarks = (size_t)(number + 1) * 2;
 	}

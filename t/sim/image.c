@@ -11,7 +11,7 @@
 struct image *
 image_new(struct sim *s, uint64_t capacity)
 {
-	struct image *d = sim_need(calloc(1, sizeof(*d)));
+	struct image *d = sim_checked(calloc(1, sizeof(*d)));
 
 	d->sim = s;
 	d->capacity = capacity;
@@ -65,9 +65,9 @@ name_of(const struct image *d, const char *path)
 static struct name *
 name_new(struct image *d, const char *path)
 {
-	struct name *n = sim_need(calloc(1, sizeof(*n)));
+	struct name *n = sim_checked(calloc(1, sizeof(*n)));
 
-	n->path = sim_need(strdup(path));
+	n->path = sim_checked(strdup(path));
 	n->hash = hash_of(path);
 	LIST_FOREACH(n->dir, &d->dirs, link)
 		if (is_in(path, n->dir->path))
@@ -116,7 +116,7 @@ image_open(struct image *d, const char *path, bool create, bool truncate)
 	}
 	if (n == NULL)
 		n = name_new(d, path);
-	f = sim_need(calloc(1, sizeof(*f)));
+	f = sim_checked(calloc(1, sizeof(*f)));
 	TAILQ_INIT(&f->changes);
 	name_set(d, n, f);
 	f->users++;
@@ -223,8 +223,8 @@ image_make_dir(struct image *d, const char *path)
 		errno = EEXIST;
 		return (-1);
 	}
-	dir = sim_need(calloc(1, sizeof(*dir)));
-	dir->path = sim_need(strdup(path));
+	dir = sim_checked(calloc(1, sizeof(*dir)));
+	dir->path = sim_checked(strdup(path));
 	dir->number = ++d->numbers;
 	dir->when = d->now++;
 	LIST_INSERT_HEAD(&d->dirs, dir, link);

@@ -22,13 +22,14 @@ page_of(struct file *f, uint64_t offset)
 	if (i >= f->npages) {
 		size_t n = i * 2 + 16;
 
-		f->pages = sim_need(realloc(f->pages, n * sizeof(*f->pages)));
+		f->pages =
+		    sim_checked(realloc(f->pages, n * sizeof(*f->pages)));
 		memset(f->pages + f->npages, 0,
 		    (n - f->npages) * sizeof(*f->pages));
 		f->npages = n;
 	}
 	if (f->pages[i] == NULL)
-		f->pages[i] = sim_need(calloc(1, PAGE));
+		f->pages[i] = sim_checked(calloc(1, PAGE));
 	return (f->pages[i] + offset % PAGE);
 }
 
@@ -145,7 +146,7 @@ grow(struct image *d, struct file *f, uint64_t size)
 static struct change *
 change_new(struct image *d, struct file *f, uint64_t offset, size_t len)
 {
-	struct change *c = sim_need(calloc(1, sizeof(*c)));
+	struct change *c = sim_checked(calloc(1, sizeof(*c)));
 
 	c->when = d->now++;
 	c->offset = offset;
@@ -189,8 +190,8 @@ image_write(struct image *d, struct file *f, const void *data, size_t len,
 	}
 	c = change_new(d, f, offset, len);
 	c->size_before = before;
-	c->before = sim_need(malloc(len + 1));
-	c->after = sim_need(malloc(len + 1));
+	c->before = sim_checked(malloc(len + 1));
+	c->after = sim_checked(malloc(len + 1));
 	get(f, offset, c->before, len);
 	memcpy(c->after, data, len);
 	put(f, offset, data, len);

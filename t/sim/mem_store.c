@@ -13,7 +13,7 @@
 #include <string.h>
 
 void *
-mem_need(void *memory)
+mem_checked(void *memory)
 {
 	if (memory == NULL)
 		err(1, "simulated store");
@@ -37,7 +37,7 @@ later_of(int64_t a, int64_t b)
 struct event *
 mem_event_new(struct client *c, enum call_kind kind)
 {
-	struct event *e = mem_need(calloc(1, sizeof(*e)));
+	struct event *e = mem_checked(calloc(1, sizeof(*e)));
 
 	e->client = c;
 	e->kind = kind;
@@ -127,7 +127,7 @@ mem_fire(struct watcher *w, enum bk_watch_event event)
 
 	e->what = event;
 	e->watch = w->watch;
-	e->op.path = mem_need(strdup(w->path));
+	e->op.path = mem_checked(strdup(w->path));
 	TAILQ_REMOVE(&w->client->store->watchers, w, entry);
 	free(w);
 	mem_send_back(e, 0);
@@ -151,7 +151,7 @@ set_watch(struct event *e)
 
 	if (e->watch.fn == NULL)
 		return;
-	w = mem_need(calloc(1, sizeof(*w)));
+	w = mem_checked(calloc(1, sizeof(*w)));
 	w->client = e->client;
 	w->kind = e->kind;
 	w->watch = e->watch;
@@ -168,7 +168,7 @@ do_read(struct mem_tree *t, struct event *e)
 
 	e->status = mem_tree_get(t, e->op.path, &data, &e->reply.stat);
 	if (e->status == BK_OK && e->kind == CALL_GET) {
-		e->data = mem_need(malloc(data.len + 1));
+		e->data = mem_checked(malloc(data.len + 1));
 		memcpy(e->data, data.data, data.len);
 		e->reply.data = (struct bk_bytes){e->data, data.len};
 	}
@@ -247,9 +247,9 @@ arrive(struct event *e)
 		e->status = BK_ESTORE;
 	else
 		do_call(e);
-	if (mem_is_write(e) && e->plan.fate == MEM_LOSE_ANSWER)
+	if (mem_is_write(e) && e->plan.fate == MEM_LOSE_RESPONSE)
 		e->status = BK_ESTORE;
-	mem_send_back(e, e->plan.answer_delay);
+	mem_send_back(e, e->plan.response_delay);
 }
 
 /* Delivery to the client. */
@@ -331,7 +331,7 @@ run_due(void *arg)
 struct mem_store *
 mem_store_new(struct bk_env *env)
 {
-	struct mem_store *s = mem_need(calloc(1, sizeof(*s)));
+	struct mem_store *s = mem_checked(calloc(1, sizeof(*s)));
 
 	s->env = env;
 	s->clock = BK_SECOND;
@@ -340,7 +340,7 @@ mem_store_new(struct bk_env *env)
 	TAILQ_INIT(&s->watchers);
 	TAILQ_INIT(&s->clients);
 	if (env != NULL)
-		s->timer = mem_need(env->ops->timer_new(env, run_due, s));
+		s->timer = mem_checked(env->ops->timer_new(env, run_due, s));
 	return (s);
 }
 

@@ -87,7 +87,7 @@ struct mem_store {
 };
 
 /* Return memory, or exit if it is NULL. */
-void *mem_need(void *memory);
+void *mem_checked(void *memory);
 int64_t mem_store_now(const struct mem_store *s);
 
 struct event *mem_event_new(struct client *c, enum call_kind kind);

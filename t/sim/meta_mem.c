@@ -22,7 +22,7 @@ copy_data(struct bk_bytes data)
 
 	if (data.len == 0)
 		return ((struct bk_bytes){NULL, 0});
-	copy = mem_need(malloc(data.len));
+	copy = mem_checked(malloc(data.len));
 	memcpy(copy, data.data, data.len);
 	return ((struct bk_bytes){copy, data.len});
 }
@@ -32,7 +32,7 @@ copy_op(const struct bk_meta_op *op)
 {
 	struct bk_meta_op copy = *op;
 
-	copy.path = mem_need(strdup(op->path));
+	copy.path = mem_checked(strdup(op->path));
 	copy.data = copy_data(op->data);
 	return (copy);
 }
@@ -135,7 +135,7 @@ mem_multi(struct bk_meta *m, const struct bk_meta_op *ops, size_t nops,
 	struct bk_meta_op op = {.path = nops > 0 ? ops[0].path : "/"};
 	struct event *e = call_new(m, CALL_MULTI, &op, cb, arg);
 
-	e->ops = mem_need(calloc(nops + 1, sizeof(*e->ops)));
+	e->ops = mem_checked(calloc(nops + 1, sizeof(*e->ops)));
 	e->nops = nops;
 	for (size_t i = 0; i < nops; i++)
 		e->ops[i] = copy_op(&ops[i]);
@@ -274,7 +274,7 @@ static const struct bk_meta_ops mem_ops = {
 struct bk_meta *
 mem_client_new(struct mem_store *s, bk_meta_state_cb *on_state, void *arg)
 {
-	struct client *c = mem_need(calloc(1, sizeof(*c)));
+	struct client *c = mem_checked(calloc(1, sizeof(*c)));
 
 	c->base = (struct bk_meta){&mem_ops, "simulated", on_state, arg};
 	c->store = s;

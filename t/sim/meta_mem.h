@@ -43,13 +43,13 @@ bool mem_store_step(struct mem_store *s);
 struct mem_plan {
 	enum {
 		MEM_DO,
-		MEM_LOSE_REQUEST, /* Skip a write; return ESTORE. */
-		MEM_LOSE_ANSWER,  /* Apply a write; return ESTORE. */
+		MEM_LOSE_REQUEST,  /* Skip a write; return ESTORE. */
+		MEM_LOSE_RESPONSE, /* Apply a write; return ESTORE. */
 	} fate;
 	/* If not BK_OK, skip the request and return this status. */
 	enum bk_status refuse;
-	int64_t request_delay; /* ns until the server executes it. */
-	int64_t answer_delay;  /* ns from execution to the callback. */
+	int64_t request_delay;  /* ns until the server executes it. */
+	int64_t response_delay; /* ns from execution to the callback. */
 };
 
 struct mem_call {

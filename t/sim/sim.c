@@ -32,7 +32,7 @@ compare(const struct sim_event *a, const struct sim_event *b)
 RB_GENERATE_INTERNAL(sim_queue, sim_event, entry, compare, QUIETLY)
 
 void *
-sim_need(void *memory)
+sim_checked(void *memory)
 {
 	if (memory == NULL)
 		err(1, "simulation");
@@ -42,7 +42,7 @@ sim_need(void *memory)
 struct sim *
 sim_new(uint64_t seed)
 {
-	struct sim *s = sim_need(calloc(1, sizeof(*s)));
+	struct sim *s = sim_checked(calloc(1, sizeof(*s)));
 
 	RB_INIT(&s->queue);
 	s->now = 1000 * INT64_C(1000000000);
@@ -129,7 +129,7 @@ sim_event_set(struct sim *s, struct sim_event *e, int64_t delay,
 void
 sim_later(struct sim *s, int64_t delay, void (*fn)(void *arg), void *arg)
 {
-	struct once *o = sim_need(calloc(1, sizeof(*o)));
+	struct once *o = sim_checked(calloc(1, sizeof(*o)));
 
 	o->fn = fn;
 	o->arg = arg;

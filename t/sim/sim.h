@@ -56,6 +56,6 @@ void sim_mark(struct sim *s, uint64_t what);
 uint64_t sim_history(const struct sim *s);
 
 /* Return memory, or exit if it is NULL. */
-void *sim_need(void *memory);
+void *sim_checked(void *memory);
 
 #endif

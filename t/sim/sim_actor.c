@@ -70,13 +70,13 @@ write_more(void *arg)
 			break;
 		if (bk_writer_add(a->w, payload, len, &id) != 0) {
 			if (errno != EAGAIN && errno != EPIPE)
-				sim_blame(a->process->cluster, "add: %s",
+				sim_fail(a->process->cluster, "add: %s",
 				    strerror(errno));
 			break;
 		}
 		a->pushed = id + 1;
 		if (id != e)
-			sim_blame(a->process->cluster,
+			sim_fail(a->process->cluster,
 			    "entry %" PRId64 " got id %" PRId64, e, id);
 	}
 	if (a->pace > 0)
@@ -92,8 +92,8 @@ writer_closed(void *arg, enum bk_status status)
 	int32_t version;
 
 	if (a->closed)
-		sim_blame(a->process->cluster, "the close callback ran twice");
-	sim_say(a->process->cluster, "writer: closed: %s, acked %" PRId64,
+		sim_fail(a->process->cluster, "the close callback ran twice");
+	sim_trace(a->process->cluster, "writer: closed: %s, acked %" PRId64,
 	    bk_status_name(status), a->acked);
 	a->closed = true;
 	a->ended = true;
@@ -101,15 +101,15 @@ writer_closed(void *arg, enum bk_status status)
 	if (status != BK_OK)
 		return;
 	/* The stored metadata must match the writer's view of the ledger. */
-	if (!sim_cluster_record(a->process->cluster, a->ledger_id, &m,
+	if (!sim_cluster_metadata(a->process->cluster, a->ledger_id, &m,
 		&version)) {
-		sim_blame(a->process->cluster,
+		sim_fail(a->process->cluster,
 		    "the closed ledger has no metadata");
 		return;
 	}
 	if (m.state != BK_LEDGER_CLOSED || m.last_entry != a->acked ||
 	    m.length != bk_writer_length(a->w))
-		sim_blame(a->process->cluster,
+		sim_fail(a->process->cluster,
 		    "finality: the writer closed at entry %" PRId64 ", but "
 		    "the metadata has %" PRId64,
 		    a->acked, m.last_entry);
@@ -135,12 +135,12 @@ acked(void *arg, int64_t last)
 
 	sim_mark(a->process->cluster->sim, (uint64_t)last);
 	if (last <= a->acked || last > bk_writer_pushed(a->w))
-		sim_blame(a->process->cluster,
+		sim_fail(a->process->cluster,
 		    "ack order: entry %" PRId64 " was acknowledged after "
 		    "entry %" PRId64,
 		    last, a->acked);
 	if (a->failed || a->closed)
-		sim_blame(a->process->cluster,
+		sim_fail(a->process->cluster,
 		    "ack order: an entry was acknowledged after the "
 		    "writer failed or closed");
 	first = a->acked + 1;
@@ -165,10 +165,10 @@ failed(void *arg, enum bk_status status)
 	struct sim_writer *a = arg;
 
 	if (a->failed || a->closed)
-		sim_blame(a->process->cluster,
+		sim_fail(a->process->cluster,
 		    "the failure callback ran after the writer failed or "
 		    "closed");
-	sim_say(a->process->cluster, "writer: failed: %s, acked %" PRId64,
+	sim_trace(a->process->cluster, "writer: failed: %s, acked %" PRId64,
 	    bk_status_name(status), a->acked);
 	a->failed = true;
 	a->failure = status;
@@ -181,7 +181,7 @@ replaced(void *arg, const char *lost, const char *spare, int64_t entry)
 {
 	struct sim_writer *a = arg;
 
-	sim_say(a->process->cluster, "writer: %s -> %s from %" PRId64, lost,
+	sim_trace(a->process->cluster, "writer: %s -> %s from %" PRId64, lost,
 	    spare != NULL ? spare : "none", entry);
 	if (spare != NULL)
 		a->replaced++;
@@ -249,7 +249,7 @@ sim_writer_member(const struct sim_writer *a, int position)
 	int32_t version;
 	int i;
 
-	if (!sim_cluster_record(c, a->ledger_id, &m, &version))
+	if (!sim_cluster_metadata(c, a->ledger_id, &m, &version))
 		return (-1);
 	i = sim_cluster_find(c,
 	    m.fragments[m.nfragments - 1].bookies[position]);
@@ -265,7 +265,7 @@ recovered(void *arg, enum bk_status status, int64_t last_entry, int64_t length)
 	struct sim_recovery *a = arg;
 
 	sim_mark(a->process->cluster->sim, (uint64_t)last_entry);
-	sim_say(a->process->cluster, "recovery: %s, end %" PRId64,
+	sim_trace(a->process->cluster, "recovery: %s, end %" PRId64,
 	    bk_status_name(status), last_entry);
 	a->rec = NULL;
 	a->ended = true;
@@ -279,7 +279,7 @@ void
 sim_recovery_start(struct sim_recovery *a)
 {
 	a->ended = false;
-	a->rec = sim_need(bk_recover(&a->process->client, a->ledger_id,
+	a->rec = sim_checked(bk_recover(&a->process->client, a->ledger_id,
 	    a->with_password ? &a->password : NULL, recovered, a));
 }
 
@@ -308,10 +308,10 @@ check_lac(const struct sim_reader *a)
 
 	if (a->lac <= a->writer->acked)
 		return;
-	closed =
-	    sim_cluster_record(a->process->cluster, a->ledger_id, &m, &version);
+	closed = sim_cluster_metadata(a->process->cluster, a->ledger_id, &m,
+	    &version);
 	if (!closed || m.state != BK_LEDGER_CLOSED || a->lac > m.last_entry)
-		sim_blame(a->process->cluster,
+		sim_fail(a->process->cluster,
 		    "safe LAC: a reader has LAC %" PRId64 ", but the last "
 		    "acknowledged entry is %" PRId64,
 		    a->lac, a->writer->acked);
@@ -325,7 +325,7 @@ watch_lac(struct sim_reader *a)
 	int64_t lac = bk_reader_lac(a->r);
 
 	if (lac < a->lac)
-		sim_blame(a->process->cluster,
+		sim_fail(a->process->cluster,
 		    "safe LAC: a reader's LAC fell from %" PRId64 " to "
 		    "%" PRId64,
 		    a->lac, lac);
@@ -343,12 +343,12 @@ each(void *arg, const struct bk_read_entry *entry)
 
 	sim_mark(a->process->cluster->sim, (uint64_t)entry->entry_id);
 	if (entry->entry_id != a->next)
-		sim_blame(a->process->cluster,
+		sim_fail(a->process->cluster,
 		    "read order: got entry %" PRId64 ", expected %" PRId64,
 		    entry->entry_id, a->next);
 	if (entry->payload.len != len ||
 	    (len > 0 && memcmp(entry->payload.data, want, len) != 0))
-		sim_blame(a->process->cluster,
+		sim_fail(a->process->cluster,
 		    "durability: entry %" PRId64 " has the wrong payload",
 		    entry->entry_id);
 	a->from = entry->bookie;

@@ -1,7 +1,7 @@
 /*
  * sim_actor.h - scripted clients for a simulated cluster: writers, recoveries
  * and readers. Each checks the invariants (see sim_oracle.h) that can be
- * decided from its own results, and reports violations with sim_blame().
+ * decided from its own results, and reports violations with sim_fail().
  */
 #ifndef T_SIM_ACTOR_H
 #define T_SIM_ACTOR_H

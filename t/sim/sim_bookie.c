@@ -12,11 +12,11 @@
 struct sim_bookie *
 sim_bookie_new(struct sim *s, struct sim_net *n, const char *id)
 {
-	struct sim_bookie *b = sim_need(calloc(1, sizeof(*b)));
+	struct sim_bookie *b = sim_checked(calloc(1, sizeof(*b)));
 
 	b->sim = s;
 	b->net = n;
-	b->id = sim_need(strdup(id));
+	b->id = sim_checked(strdup(id));
 	b->faults.sync_min = 200 * 1000;
 	b->faults.sync_max = 200 * 1000;
 	TAILQ_INIT(&b->pending_response);
@@ -42,8 +42,8 @@ sim_bookie_serves(const struct sim_bookie *b)
 	return (b->running);
 }
 
-struct sim_bookie_mood *
-sim_bookie_mood(struct sim_bookie *b)
+struct sim_bookie_faults *
+sim_bookie_faults(struct sim_bookie *b)
 {
 	return (&b->faults);
 }
@@ -95,7 +95,7 @@ sim_bookie_fenced(const struct sim_bookie *b, int64_t ledger_id)
 }
 
 bool
-sim_bookie_spoil(struct sim_bookie *b, int64_t ledger_id, int64_t entry_id)
+sim_bookie_corrupt(struct sim_bookie *b, int64_t ledger_id, int64_t entry_id)
 {
 	struct sim_entry *s =
 	    sim_entry_of(sim_ledger_of(&b->ledgers, ledger_id), entry_id);

@@ -53,7 +53,7 @@ enum {
 };
 
 /* The faults and delays that are injected into a bookie. */
-struct sim_bookie_mood {
+struct sim_bookie_faults {
 	int64_t sync_min, sync_max; /* Duration of a sync, in ns. */
 	bool readonly;
 	unsigned busy;          /* ETOOMANY responses per 1000 requests. */
@@ -64,7 +64,7 @@ struct sim_bookie_mood {
 	unsigned corrupt_read; /* Bit flips per 1000 read responses. */
 	unsigned full;         /* SIM_FULL_* bits. */
 };
-struct sim_bookie_mood *sim_bookie_mood(struct sim_bookie *b);
+struct sim_bookie_faults *sim_bookie_faults(struct sim_bookie *b);
 
 /*
  * Look up an entry, synced or not, and return whether it exists. *entry is
@@ -77,7 +77,7 @@ bool sim_bookie_fenced(const struct sim_bookie *b, int64_t ledger_id);
 bool sim_bookie_acked(const struct sim_bookie *b, int64_t ledger_id,
     int64_t entry_id);
 /* Flip a bit in the last byte of a stored entry. Model only. */
-bool sim_bookie_spoil(struct sim_bookie *b, int64_t ledger_id,
+bool sim_bookie_corrupt(struct sim_bookie *b, int64_t ledger_id,
     int64_t entry_id);
 /* Delete a stored entry, and return whether it existed. Model only. */
 bool sim_bookie_drop(struct sim_bookie *b, int64_t ledger_id, int64_t entry_id);

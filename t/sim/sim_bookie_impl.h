@@ -33,7 +33,7 @@ struct sim_bookie {
 	char *id;
 	bool running;
 	int64_t paused_until;
-	struct sim_bookie_mood faults;
+	struct sim_bookie_faults faults;
 	struct sim_ledgers ledgers;
 	/* Last change that is durable, or being synced. */
 	uint64_t durable, syncing;

@@ -32,7 +32,7 @@ check_failed_writer(struct sim_cluster *c, const struct mem_call *call)
 		if (c->processes[i].living && c->processes[i].writer_failed &&
 		    c->processes[i].tree.meta == call->client &&
 		    strcmp(call->op, "set") == 0)
-			sim_blame(c, "metadata: a failed writer updates %s",
+			sim_fail(c, "metadata: a failed writer updates %s",
 			    call->path);
 }
 
@@ -45,12 +45,12 @@ plan(void *arg, const struct mem_call *call)
 	check_failed_writer(c, call);
 	p.request_delay =
 	    sim_between(c->sim, c->meta_delay_min, c->meta_delay_max);
-	p.answer_delay =
+	p.response_delay =
 	    sim_between(c->sim, c->meta_delay_min, c->meta_delay_max);
 	if (c->meta_down || sim_chance(c->sim, c->lose_request))
 		p.fate = MEM_LOSE_REQUEST;
-	else if (sim_chance(c->sim, c->lose_answer))
-		p.fate = MEM_LOSE_ANSWER;
+	else if (sim_chance(c->sim, c->lose_response))
+		p.fate = MEM_LOSE_RESPONSE;
 	return (p);
 }
 
@@ -64,8 +64,8 @@ asked(void *arg, int64_t ledger_id)
 	struct bk_ledger_meta m;
 	int32_t version;
 
-	if (!sim_cluster_record(c, ledger_id, &m, &version))
-		sim_blame(c,
+	if (!sim_cluster_metadata(c, ledger_id, &m, &version))
+		sim_fail(c,
 		    "metadata: a bookie received an entry of ledger "
 		    "%" PRId64 ", which has no metadata",
 		    ledger_id);
@@ -79,14 +79,14 @@ ended(void *arg, struct sim_bookie *b)
 	struct sim_cluster *c = arg;
 	int i = sim_cluster_find(c, sim_bookie_id(b));
 
-	sim_say(c, "b%d exits after a disk failure", i);
+	sim_trace(c, "b%d exits after a disk failure", i);
 	register_later(c, i, false);
 }
 
 static void
 broke(void *arg, struct sim_bookie *b, const char *what)
 {
-	sim_blame(arg, "%s: %s", sim_bookie_id(b), what);
+	sim_fail(arg, "%s: %s", sim_bookie_id(b), what);
 }
 
 /* Update a bookie's registration and cookie nodes in the metadata store. */
@@ -109,7 +109,7 @@ list_bookie(struct sim_cluster *c, int bookie, bool registered)
 struct sim_cluster *
 sim_cluster_new(uint64_t seed, int nbookies)
 {
-	struct sim_cluster *c = sim_need(calloc(1, sizeof(*c)));
+	struct sim_cluster *c = sim_checked(calloc(1, sizeof(*c)));
 	struct sim_bookie_watch watch = {asked, ended, broke, c};
 	char id[32];
 	int i;
@@ -177,7 +177,7 @@ writable(void *arg, const char **ids, size_t max)
 
 	for (i = 0; i < c->nbookies && n < max; i++)
 		if (c->registered[i] &&
-		    !sim_bookie_mood(c->bookies[i])->readonly)
+		    !sim_bookie_faults(c->bookies[i])->readonly)
 			ids[n++] = sim_bookie_id(c->bookies[i]);
 	return (n);
 }
@@ -291,7 +291,7 @@ registration_changes(void *arg)
 static void
 register_later(struct sim_cluster *c, int bookie, bool registered)
 {
-	struct change *change = sim_need(malloc(sizeof(*change)));
+	struct change *change = sim_checked(malloc(sizeof(*change)));
 
 	*change = (struct change){.cluster = c,
 	    .bookie = bookie,
@@ -318,7 +318,7 @@ sim_cluster_start(struct sim_cluster *c, int bookie)
 /* Metadata access, reporting and running. */
 
 bool
-sim_cluster_record(const struct sim_cluster *c, int64_t ledger_id,
+sim_cluster_metadata(const struct sim_cluster *c, int64_t ledger_id,
     struct bk_ledger_meta *m, int32_t *version)
 {
 	struct bk_tree tree = {.root = "/ledgers",
@@ -337,7 +337,7 @@ sim_cluster_record(const struct sim_cluster *c, int64_t ledger_id,
 }
 
 void
-sim_blame(struct sim_cluster *c, const char *fmt, ...)
+sim_fail(struct sim_cluster *c, const char *fmt, ...)
 {
 	va_list ap;
 
@@ -349,11 +349,11 @@ sim_blame(struct sim_cluster *c, const char *fmt, ...)
 }
 
 void
-sim_say(const struct sim_cluster *c, const char *fmt, ...)
+sim_trace(const struct sim_cluster *c, const char *fmt, ...)
 {
 	va_list ap;
 
-	if (!c->loud)
+	if (!c->verbose)
 		return;
 	printf("# %10.6f ",
 	    (double)(sim_now(c->sim) % (1000 * BK_SECOND)) / 1e9);
@@ -370,7 +370,7 @@ sim_cluster_run(struct sim_cluster *c, const bool *done, int64_t ns)
 }
 
 void
-sim_cluster_pass(struct sim_cluster *c, int64_t ns)
+sim_cluster_advance(struct sim_cluster *c, int64_t ns)
 {
 	const bool never = false;
 

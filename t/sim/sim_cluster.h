@@ -45,14 +45,14 @@ struct sim_cluster {
 	struct sim_process processes[SIM_PROCESSES_MAX];
 	int nprocesses;
 	unsigned needed; /* How often writers asked for more bookies. */
-	bool loud;       /* Print the event trace. */
+	bool verbose;    /* Print the event trace. */
 	struct sim_changes changes;
 	char fault[200]; /* The first invariant violation, or "". */
 
 	/* Faults and delays of the metadata store. */
 	int64_t meta_delay_min, meta_delay_max;
-	unsigned lose_request, lose_answer; /* Losses per 1000 writes. */
-	bool meta_down;                     /* Every write fails with ESTORE. */
+	unsigned lose_request, lose_response; /* Losses per 1000 writes. */
+	bool meta_down; /* Every write fails with ESTORE. */
 	/* ns from a bookie's start or death until its registration changes. */
 	int64_t registration_lag;
 };
@@ -83,19 +83,19 @@ int sim_cluster_find(const struct sim_cluster *c, const char *id);
  * Decode a ledger's stored metadata into the uninitialized *m. Return false if
  * the ledger has no valid metadata.
  */
-bool sim_cluster_record(const struct sim_cluster *c, int64_t ledger_id,
+bool sim_cluster_metadata(const struct sim_cluster *c, int64_t ledger_id,
     struct bk_ledger_meta *m, int32_t *version);
 
 /* Record an invariant violation in c->fault. Only the first one is kept. */
-void sim_blame(struct sim_cluster *c, const char *fmt, ...)
+void sim_fail(struct sim_cluster *c, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
 
 /* Print an event as a TAP comment if the event trace is enabled. */
-void sim_say(const struct sim_cluster *c, const char *fmt, ...)
+void sim_trace(const struct sim_cluster *c, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
 
 /* Run the simulation until *done is true or ns have passed. Return *done. */
 bool sim_cluster_run(struct sim_cluster *c, const bool *done, int64_t ns);
-void sim_cluster_pass(struct sim_cluster *c, int64_t ns);
+void sim_cluster_advance(struct sim_cluster *c, int64_t ns);
 
 #endif

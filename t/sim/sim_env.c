@@ -26,7 +26,7 @@ sim_peer_of(struct process *p, struct site *site)
 	SLIST_FOREACH(peer, &p->peers, link)
 		if (peer->site == site)
 			return (peer);
-	peer = sim_need(calloc(1, sizeof(*peer)));
+	peer = sim_checked(calloc(1, sizeof(*peer)));
 	peer->process = p;
 	peer->site = site;
 	SLIST_INSERT_HEAD(&p->peers, peer, link);
@@ -36,7 +36,7 @@ sim_peer_of(struct process *p, struct site *site)
 /* Completion of requests. */
 
 void
-sim_request_answer(struct request *r, const struct bk_response *resp)
+sim_request_complete(struct request *r, const struct bk_response *resp)
 {
 	bk_reply_cb *cb = r->cb;
 	void *arg = r->arg;
@@ -76,7 +76,7 @@ request_failed(void *arg)
 	if (mutant_is(MUTANT_PHANTOM) && r->op == BK_OP_ADD)
 		resp.status = BK_OK;
 	if (!sim_process_pauses(r->process, &r->event))
-		sim_request_answer(r, &resp);
+		sim_request_complete(r, &resp);
 }
 
 void
@@ -133,7 +133,7 @@ env_random(struct bk_env *env, void *out, size_t len)
 static struct bk_timer *
 env_timer_new(struct bk_env *env, bk_timer_cb *cb, void *arg)
 {
-	struct bk_timer *t = sim_need(calloc(1, sizeof(*t)));
+	struct bk_timer *t = sim_checked(calloc(1, sizeof(*t)));
 
 	t->process = (struct process *)env;
 	t->cb = cb;
@@ -204,7 +204,7 @@ env_send(struct bk_env *env, struct bk_peer *peer, const struct bk_request *req,
 		errno = EAGAIN;
 		return (0);
 	}
-	r = sim_need(calloc(1, sizeof(*r)));
+	r = sim_checked(calloc(1, sizeof(*r)));
 	*r = (struct request){
 	    .process = p,
 	    .peer = peer,
@@ -267,7 +267,7 @@ static const struct bk_env_ops ops = {
 struct bk_env *
 sim_env_new(struct sim_net *n, unsigned version)
 {
-	struct process *p = sim_need(calloc(1, sizeof(*p)));
+	struct process *p = sim_checked(calloc(1, sizeof(*p)));
 
 	p->env.ops = &ops;
 	p->net = n;

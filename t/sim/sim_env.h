@@ -46,7 +46,7 @@ void sim_net_listen(struct sim_net *n, const char *id, sim_serve_fn *serve,
 void sim_net_vanish(struct sim_net *n, const char *id);
 /* Break all connections to a bookie, which fails its pending requests. */
 void sim_net_break(struct sim_net *n, const char *id);
-void sim_net_answer(struct sim_net *n, const struct sim_origin *to,
+void sim_net_respond(struct sim_net *n, const struct sim_origin *to,
     const struct bk_response *resp);
 /*
  * Send an encoded response frame. If to->ticket is 0, the response is matched

@@ -93,10 +93,10 @@ struct request *sim_request_of(struct process *p, uint64_t ticket);
 struct request *sim_request_asked(struct process *p, const struct site *site,
     const struct bk_response *resp);
 /*
- * sim_request_answer() completes and frees a request. sim_request_refuse()
+ * sim_request_complete() completes and frees a request. sim_request_refuse()
  * makes it fail with BK_EUNREACHABLE after a network delay.
  */
-void sim_request_answer(struct request *r, const struct bk_response *resp);
+void sim_request_complete(struct request *r, const struct bk_response *resp);
 void sim_request_refuse(struct request *r);
 
 #endif

@@ -59,7 +59,7 @@ sim_ledger_with_key(struct sim_ledgers *s, const struct bk_request *req)
 				0 ?
 			l :
 			NULL);
-	l = sim_need(calloc(1, sizeof(*l)));
+	l = sim_checked(calloc(1, sizeof(*l)));
 	l->ledger_id = req->ledger_id;
 	l->number = ++s->last;
 	l->lac = -1;
@@ -82,14 +82,14 @@ sim_entry_put(struct sim_ledgers *s, struct sim_ledger *l, int64_t entry_id,
 		return;
 	if (l->count == l->capacity) {
 		l->capacity = l->capacity * 2 + 16;
-		l->entries = sim_need(
+		l->entries = sim_checked(
 		    realloc(l->entries, l->capacity * sizeof(*l->entries)));
 	}
 	memmove(&l->entries[i + 1], &l->entries[i],
 	    (l->count - i) * sizeof(*l->entries));
 	l->count++;
 	l->entries[i] = (struct sim_entry){entry_id, s->last,
-	    sim_need(malloc(entry.len + 1)), entry.len};
+	    sim_checked(malloc(entry.len + 1)), entry.len};
 	memcpy(l->entries[i].bytes, entry.data, entry.len);
 }
 

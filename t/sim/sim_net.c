@@ -7,7 +7,7 @@
 struct sim_net *
 sim_net_new(struct sim *s)
 {
-	struct sim_net *n = sim_need(calloc(1, sizeof(*n)));
+	struct sim_net *n = sim_checked(calloc(1, sizeof(*n)));
 
 	n->sim = s;
 	n->conditions.delay_min = 100 * 1000;
@@ -65,8 +65,8 @@ sim_site_of(struct sim_net *n, const char *id)
 	SLIST_FOREACH(site, &n->sites, link)
 		if (strcmp(site->id, id) == 0)
 			return (site);
-	site = sim_need(calloc(1, sizeof(*site)));
-	site->id = sim_need(strdup(id));
+	site = sim_checked(calloc(1, sizeof(*site)));
+	site->id = sim_checked(strdup(id));
 	SLIST_INSERT_HEAD(&n->sites, site, link);
 	return (site);
 }
@@ -101,7 +101,7 @@ deliver_answer(struct frame *f)
 		resp.op = r->op;
 		resp.ledger_id = r->ledger_id;
 		frame_free(f);
-		sim_request_answer(r, &resp);
+		sim_request_complete(r, &resp);
 	} else {
 		frame_free(f);
 	}
@@ -154,13 +154,13 @@ sim_net_post(struct sim_net *n, struct frame about, const uint8_t *bytes,
 	if (sim_chance(n->sim, n->conditions.drop))
 		copies--;
 	for (; copies > 0; copies--) {
-		struct frame *f = sim_need(malloc(sizeof(*f)));
+		struct frame *f = sim_checked(malloc(sizeof(*f)));
 		struct process *p = process_of(n, about.process);
 
 		*f = about;
 		f->net = n;
 		f->len = len;
-		f->bytes = sim_need(malloc(len));
+		f->bytes = sim_checked(malloc(len));
 		memcpy(f->bytes, bytes, len);
 		LIST_INSERT_HEAD(&n->frames, f, link);
 		if (!f->answer && p != NULL)
@@ -218,7 +218,7 @@ sim_net_send_back(struct sim_net *n, const struct sim_origin *to,
 }
 
 void
-sim_net_answer(struct sim_net *n, const struct sim_origin *to,
+sim_net_respond(struct sim_net *n, const struct sim_origin *to,
     const struct bk_response *resp)
 {
 	struct bk_buf b;

@@ -36,24 +36,24 @@ check_shape(struct sim_cluster *c, const struct bk_ledger_meta *m)
 	int i, j;
 
 	if (m->nfragments == 0 || m->fragments[0].first_entry != 0)
-		sim_blame(c, "metadata: no segment starts at entry 0");
+		sim_fail(c, "metadata: no segment starts at entry 0");
 	for (s = 0; s < m->nfragments; s++) {
 		const struct bk_fragment *at = &m->fragments[s];
 
 		if (s > 0 && at->first_entry <= at[-1].first_entry)
-			sim_blame(c,
+			sim_fail(c,
 			    "metadata: segments are not in increasing "
 			    "order");
 		for (i = 0; i < m->ensemble_size; i++)
 			for (j = 0; j < i; j++)
 				if (strcmp(at->bookies[i], at->bookies[j]) == 0)
-					sim_blame(c,
+					sim_fail(c,
 					    "metadata: an ensemble lists %s twice",
 					    at->bookies[i]);
 	}
 	if (m->state == BK_LEDGER_CLOSED &&
 	    m->fragments[m->nfragments - 1].first_entry > m->last_entry + 1)
-		sim_blame(c,
+		sim_fail(c,
 		    "metadata: a segment starts beyond the end of the "
 		    "ledger");
 }
@@ -69,19 +69,19 @@ check_segments(struct sim_cluster *c, bool repairs,
 	size_t s;
 
 	if (is->nfragments < was->nfragments)
-		sim_blame(c, "metadata: a segment was removed");
+		sim_fail(c, "metadata: a segment was removed");
 	for (s = 0; s < was->nfragments && s < is->nfragments; s++) {
 		const struct bk_fragment *a = &was->fragments[s];
 		const struct bk_fragment *b = &is->fragments[s];
 
 		if (a->first_entry != b->first_entry)
-			sim_blame(c,
+			sim_fail(c,
 			    "metadata: the start of a segment moved from "
 			    "%" PRId64 " to %" PRId64,
 			    a->first_entry, b->first_entry);
 		if (!repairs && s + 1 < was->nfragments &&
 		    !same_list(was, a, b))
-			sim_blame(c,
+			sim_fail(c,
 			    "metadata: a segment before the last one "
 			    "changed");
 	}
@@ -92,13 +92,13 @@ check_change(struct sim_cluster *c, bool repairs,
     const struct bk_ledger_meta *was, const struct bk_ledger_meta *is)
 {
 	if (is->state < was->state)
-		sim_blame(c,
+		sim_fail(c,
 		    "finality: the ledger state went back from %s to %s",
 		    bk_ledger_state_name(was->state),
 		    bk_ledger_state_name(is->state));
 	if (was->state == BK_LEDGER_CLOSED &&
 	    (is->last_entry != was->last_entry || is->length != was->length))
-		sim_blame(c,
+		sim_fail(c,
 		    "finality: the last entry or length of a closed "
 		    "ledger changed");
 	check_segments(c, repairs, was, is);
@@ -146,7 +146,7 @@ check_ack_quorum(const struct sim_oracle *o, const struct bk_ledger_meta *m,
 	for (e = first; e <= last; e++) {
 		n = count_acks(o, m, ledger_id, e);
 		if (n < m->ack_quorum)
-			sim_blame(o->c,
+			sim_fail(o->c,
 			    "%s: entry %" PRId64 " was acknowledged by "
 			    "only %d bookies",
 			    which, e, n);
@@ -158,16 +158,16 @@ check_end(const struct sim_oracle *o, const struct bk_ledger_meta *m,
     const struct sim_writer *w)
 {
 	if (w->acked > m->last_entry)
-		sim_blame(o->c,
+		sim_fail(o->c,
 		    "durability: entry %" PRId64 " was acknowledged, but "
 		    "the ledger was closed at %" PRId64,
 		    w->acked, m->last_entry);
 	if (m->last_entry >= w->pushed)
-		sim_blame(o->c,
+		sim_fail(o->c,
 		    "finality: the ledger ends at an entry that was "
 		    "never written");
 	if (m->length != sim_payload_sum(w->key, m->last_entry, w->size_max))
-		sim_blame(o->c,
+		sim_fail(o->c,
 		    "finality: length %" PRId64 " is not the total size of "
 		    "entries 0 to %" PRId64,
 		    m->length, m->last_entry);
@@ -207,7 +207,7 @@ keep(struct sim_oracle *o, int64_t id, const struct bk_ledger_meta *m)
 	struct sim_seen *seen = seen_of(o, id);
 
 	if (seen == NULL) {
-		seen = sim_need(calloc(1, sizeof(*seen)));
+		seen = sim_checked(calloc(1, sizeof(*seen)));
 		seen->ledger_id = id;
 		bk_ledger_meta_init(&seen->meta);
 		SLIST_INSERT_HEAD(&o->seen, seen, link);
@@ -243,9 +243,9 @@ traced(void *arg, const char *line)
 
 	if (sscanf(line, "%*s %500s", path) != 1 ||
 	    !is_ledger(&o->tree, path, &id) ||
-	    !sim_cluster_record(o->c, id, &m, &version))
+	    !sim_cluster_metadata(o->c, id, &m, &version))
 		return;
-	sim_say(o->c,
+	sim_trace(o->c,
 	    "store: ledger %" PRId64 " v%d %s, %zu segments from %" PRId64
 	    ", end %" PRId64,
 	    id, version, bk_ledger_state_name(m.state), m.nfragments,
@@ -286,14 +286,14 @@ acked(void *arg, const struct sim_writer *w, int64_t first)
 	const struct sim_seen *seen = seen_of(o, w->ledger_id);
 
 	if (seen == NULL) {
-		sim_blame(o->c,
+		sim_fail(o->c,
 		    "metadata: an entry was acknowledged before the "
 		    "ledger's metadata existed");
 		return;
 	}
 	if (seen->meta.state == BK_LEDGER_CLOSED &&
 	    w->acked > seen->meta.last_entry)
-		sim_blame(o->c,
+		sim_fail(o->c,
 		    "fencing: entry %" PRId64 " was acknowledged after the "
 		    "ledger was closed at %" PRId64,
 		    w->acked, seen->meta.last_entry);
@@ -355,7 +355,7 @@ check_copies(const struct sim_oracle *o, const struct bk_ledger_meta *m,
 			n += has_good_copy(o, w, &d,
 			    s->bookies[bk_quorum_position(&q, e, i)], e);
 		if (n < copies)
-			sim_blame(o->c,
+			sim_fail(o->c,
 			    "%s: entry %" PRId64 " of 0 to %" PRId64 " has "
 			    "only %d replicas",
 			    which, e, m->last_entry, n);
@@ -363,12 +363,12 @@ check_copies(const struct sim_oracle *o, const struct bk_ledger_meta *m,
 }
 
 void
-sim_oracle_judge(struct sim_oracle *o, const struct sim_writer *w)
+sim_oracle_check_final(struct sim_oracle *o, const struct sim_writer *w)
 {
 	const struct sim_seen *seen = seen_of(o, w->ledger_id);
 
 	if (seen == NULL || seen->meta.state != BK_LEDGER_CLOSED) {
-		sim_blame(o->c, "liveness: the ledger is not closed");
+		sim_fail(o->c, "liveness: the ledger is not closed");
 		return;
 	}
 	check_end(o, &seen->meta, w);

@@ -63,7 +63,7 @@ void sim_oracle_start(struct sim_oracle *o, struct sim_writer *w);
  * includes every acknowledged entry, and has an ack quorum of intact replicas
  * of each entry.
  */
-void sim_oracle_judge(struct sim_oracle *o, const struct sim_writer *w);
+void sim_oracle_check_final(struct sim_oracle *o, const struct sim_writer *w);
 /* After repair, check that each entry has a full write quorum of replicas. */
 void sim_oracle_check_repair(struct sim_oracle *o, const struct sim_writer *w);
 /* Return whether any non-empty segment of the ledger lists the bookie. */

@@ -19,7 +19,7 @@ respond(struct sim_bookie *b, const struct sim_origin *to,
 
 	from_here.bookie = b->id;
 	if (!sim_chance(b->sim, b->faults.drop_response))
-		sim_net_answer(b->net, &from_here, resp);
+		sim_net_respond(b->net, &from_here, resp);
 }
 
 static void
@@ -50,13 +50,13 @@ static void
 respond_when_synced(struct sim_bookie *b, const struct sim_origin *to,
     const struct bk_response *resp)
 {
-	struct pending_response *o = sim_need(calloc(1, sizeof(*o)));
+	struct pending_response *o = sim_checked(calloc(1, sizeof(*o)));
 
 	o->number = b->ledgers.last;
 	o->to = *to;
 	o->resp = *resp;
 	if (resp->body.len > 0) {
-		o->body = sim_need(malloc(resp->body.len));
+		o->body = sim_checked(malloc(resp->body.len));
 		memcpy(o->body, resp->body.data, resp->body.len);
 		o->resp.body.data = o->body;
 	}
@@ -99,13 +99,13 @@ static struct parked *
 park(struct sim_bookie *b, const struct sim_origin *from,
     const struct bk_request *req)
 {
-	struct parked *p = sim_need(calloc(1, sizeof(*p)));
+	struct parked *p = sim_checked(calloc(1, sizeof(*p)));
 	size_t key = req->master_key.len, body = req->body.len;
 
 	p->bookie = b;
 	p->from = *from;
 	p->req = *req;
-	p->bytes = sim_need(malloc(key + body + 1));
+	p->bytes = sim_checked(malloc(key + body + 1));
 	if (key > 0)
 		memcpy(p->bytes, req->master_key.data, key);
 	if (body > 0)

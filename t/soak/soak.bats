@@ -116,7 +116,7 @@ inject_random_fault() {
 		restart_bookie $b
 		;;
 	1)
-		stand_still $b
+		suspend_process $b
 		sleep $((RANDOM % 3))
 		kill -CONT "${pid[$b]}" || true
 		;;

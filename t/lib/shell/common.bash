@@ -136,16 +136,16 @@ await() {
 	unset "pid[$1]"
 }
 
-# stand_still NAME...: stops the processes until kill -CONT. It picks a moment when
+# suspend_process NAME...: stops the processes until kill -CONT. It picks a moment when
 # they do not hold the embedded store's lock, which would block all other programs.
-stand_still() {
+suspend_process() {
 	local name
 	for name; do
-		wait_until 60 stopped_well "${pid[$name]}" || return
+		wait_until 60 stop_outside_store "${pid[$name]}" || return
 	done
 }
 
-stopped_well() {
+stop_outside_store() {
 	kill -STOP "$1" || return 0
 	wait_until 60 is_stopped "$1" || return
 	holds_store "$1" || return 0

@@ -23,7 +23,7 @@ find_or_add_ledger(struct acks *p, int64_t ledger_id)
 
 	if (at != NULL)
 		return (at);
-	at = sim_need(calloc(1, sizeof(*at)));
+	at = sim_checked(calloc(1, sizeof(*at)));
 	at->ledger_id = ledger_id;
 	at->next = p->first;
 	p->first = at;
@@ -56,7 +56,7 @@ acks_on_request(struct acks *p, uint64_t process, const struct bk_request *req)
 
 	if (req->op != BK_OP_READ || (req->flags & BK_REQ_FENCE) == 0)
 		return;
-	f = sim_need(calloc(1, sizeof(*f)));
+	f = sim_checked(calloc(1, sizeof(*f)));
 	*f = (struct fencing){.process = process,
 	    .txn_id = req->txn_id,
 	    .ledger_id = req->ledger_id,
@@ -101,7 +101,7 @@ add_entry(struct acks *p, int64_t ledger_id, int64_t entry_id)
 
 	if (i >= at->capacity) {
 		capacity = i * 2 + 64;
-		at->entries = sim_need(realloc(at->entries, capacity));
+		at->entries = sim_checked(realloc(at->entries, capacity));
 		memset(at->entries + at->capacity, 0, capacity - at->capacity);
 		at->capacity = capacity;
 	}

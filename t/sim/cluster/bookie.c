@@ -33,7 +33,7 @@ struct sim_bookie {
 	char *id;
 	struct image *disk;
 	struct sim_bookie_watch watch;
-	struct sim_bookie_mood faults;
+	struct sim_bookie_faults faults;
 	struct acks acks;
 	struct bk_buf held; /* The entry that sim_bookie_holds() returned. */
 
@@ -163,7 +163,7 @@ on_send(void *arg, uint64_t process, const uint8_t *frame, size_t len)
 	}
 	to.ticket = resp.v2 ? 0 : resp.txn_id;
 	corrupt_response(b, &resp);
-	sim_net_answer(b->net, &to, &resp);
+	sim_net_respond(b->net, &to, &resp);
 }
 
 static const struct links_events links_events = {on_accept, on_send};
@@ -178,7 +178,7 @@ refuse(struct sim_bookie *b, const struct sim_origin *from,
 
 	to.bookie = b->id;
 	bk_response_to(req, status, &resp);
-	sim_net_answer(b->net, &to, &resp);
+	sim_net_respond(b->net, &to, &resp);
 }
 
 static void
@@ -284,7 +284,7 @@ static enum bk_status
 read_one(struct sim_bookie *b, int64_t ledger_id, int64_t entry_id,
     struct bk_buf *out)
 {
-	struct waiter *w = sim_need(calloc(1, sizeof(*w)));
+	struct waiter *w = sim_checked(calloc(1, sizeof(*w)));
 	enum bk_status status;
 
 	if (store_read(b->store, ledger_id, entry_id, true, &w->entry,
@@ -431,12 +431,12 @@ sim_bookie_kill(struct sim_bookie *b, bool lose, bool silent)
 struct sim_bookie *
 sim_bookie_new(struct sim *s, struct sim_net *n, const char *id)
 {
-	struct sim_bookie *b = sim_need(calloc(1, sizeof(*b)));
+	struct sim_bookie *b = sim_checked(calloc(1, sizeof(*b)));
 
 	sodium_use_sim(s);
 	b->sim = s;
 	b->net = n;
-	b->id = sim_need(strdup(id));
+	b->id = sim_checked(strdup(id));
 	b->faults.sync_min = b->faults.sync_max = 200 * 1000;
 	b->disk = image_new(s, CAPACITY);
 	(void)image_make_dir(b->disk, JOURNAL);
@@ -493,8 +493,8 @@ sim_bookie_pause(struct sim_bookie *b, int64_t until)
 		b->node->sync_fails = b->faults.sync_fails;
 }
 
-struct sim_bookie_mood *
-sim_bookie_mood(struct sim_bookie *b)
+struct sim_bookie_faults *
+sim_bookie_faults(struct sim_bookie *b)
 {
 	return (&b->faults);
 }

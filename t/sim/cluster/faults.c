@@ -17,11 +17,11 @@ kill_or_start(struct scenario *s)
 	int b = any_bookie(s);
 
 	if (!sim_bookie_running(s->c->bookies[b])) {
-		sim_say(s->c, "b%d starts", b);
+		sim_trace(s->c, "b%d starts", b);
 		sim_cluster_start(s->c, b);
 		return;
 	}
-	sim_say(s->c, "b%d is killed", b);
+	sim_trace(s->c, "b%d is killed", b);
 	sim_cluster_kill(s->c, b, sim_chance(s->c->sim, 500),
 	    sim_chance(s->c->sim, 300));
 }
@@ -32,7 +32,7 @@ pause_bookie(struct scenario *s)
 	int b = any_bookie(s);
 	int64_t ns = sim_between(s->c->sim, BK_MS, 3 * BK_SECOND);
 
-	sim_say(s->c, "b%d pauses for %d ms", b, (int)(ns / BK_MS));
+	sim_trace(s->c, "b%d pauses for %d ms", b, (int)(ns / BK_MS));
 	sim_bookie_pause(s->c->bookies[b], sim_now(s->c->sim) + ns);
 }
 
@@ -40,11 +40,11 @@ static void
 change_bookie_faults(struct scenario *s)
 {
 	int b = any_bookie(s);
-	struct sim_bookie_mood *m = sim_bookie_mood(s->c->bookies[b]);
+	struct sim_bookie_faults *m = sim_bookie_faults(s->c->bookies[b]);
 	struct sim *sim = s->c->sim;
 
-	sim_say(s->c, "b%d gets new fault settings", b);
-	*m = (struct sim_bookie_mood){
+	sim_trace(s->c, "b%d gets new fault settings", b);
+	*m = (struct sim_bookie_faults){
 	    .sync_min = 100 * 1000,
 	    .sync_max = sim_between(sim, BK_MS, 100 * BK_MS),
 	};
@@ -86,7 +86,7 @@ change_network(struct scenario *s)
 	struct sim_net_conditions *w = sim_net_conditions(s->c->net);
 	struct sim *sim = s->c->sim;
 
-	sim_say(s->c, "the network conditions change");
+	sim_trace(s->c, "the network conditions change");
 	*w = (struct sim_net_conditions){
 	    .delay_min = 50 * 1000,
 	    .delay_max = sim_between(sim, 50 * 1000, 20 * BK_MS),
@@ -116,7 +116,7 @@ toggle_bookie_link(struct scenario *s)
 	bool cut = sim_chance(s->c->sim, 400);
 
 	if (p != NULL) {
-		sim_say(s->c, "a process and b%d are %s", b,
+		sim_trace(s->c, "a process and b%d are %s", b,
 		    cut ? "disconnected" : "reconnected");
 		sim_env_cut(p->env, sim_bookie_id(s->c->bookies[b]), cut);
 	}
@@ -128,10 +128,10 @@ change_store_faults(struct scenario *s)
 	struct sim_cluster *c = s->c;
 	struct sim_process *p;
 
-	sim_say(c, "the metadata store gets new fault settings");
+	sim_trace(c, "the metadata store gets new fault settings");
 	c->meta_down = sim_chance(c->sim, 150);
 	c->lose_request = (unsigned)sim_random(c->sim, 200);
-	c->lose_answer = (unsigned)sim_random(c->sim, 200);
+	c->lose_response = (unsigned)sim_random(c->sim, 200);
 	c->meta_delay_max = sim_between(c->sim, BK_MS, 200 * BK_MS);
 	if (sim_chance(c->sim, 200) && (p = any_process(s)) != NULL)
 		mem_client_expire(p->tree.meta);
@@ -149,7 +149,7 @@ toggle_store_link(struct scenario *s)
 
 	if (p == NULL)
 		return;
-	sim_say(s->c, "a process and the metadata store are %s",
+	sim_trace(s->c, "a process and the metadata store are %s",
 	    cut ? "disconnected" : "reconnected");
 	if (cut)
 		mem_client_cut(p->tree.meta);
@@ -165,7 +165,7 @@ freeze(struct scenario *s)
 
 	if (p == NULL)
 		return;
-	sim_say(s->c, "a process is suspended for %d ms", (int)(ns / BK_MS));
+	sim_trace(s->c, "a process is suspended for %d ms", (int)(ns / BK_MS));
 	sim_process_pause(p, ns, sim_between(s->c->sim, 0, 2 * BK_SECOND));
 }
 
@@ -190,7 +190,8 @@ start_recovery(struct scenario *s)
 	    sim_chance(s->c->sim, 900))
 		return;
 	r = &s->recoveries[s->nrecoveries++];
-	sim_say(s->c, "a recovery of ledger %" PRId64 " begins", w->ledger_id);
+	sim_trace(s->c, "a recovery of ledger %" PRId64 " begins",
+	    w->ledger_id);
 	r->process = sim_process_new(s->c, sim_chance(s->c->sim, 500) ? 3 : 2);
 	r->ledger_id = w->ledger_id;
 	sim_recovery_start(r);
@@ -205,7 +206,7 @@ start_reader(struct scenario *s)
 	if (s->nreaders == SCENARIO_READERS || w == NULL)
 		return;
 	r = &s->readers[s->nreaders++];
-	sim_say(s->c, "a reader of ledger %" PRId64 " starts", w->ledger_id);
+	sim_trace(s->c, "a reader of ledger %" PRId64 " starts", w->ledger_id);
 	r->process = sim_process_new(s->c, sim_chance(s->c->sim, 700) ? 3 : 2);
 	r->writer = w;
 	r->ledger_id = w->ledger_id;
@@ -222,7 +223,7 @@ start_repair(struct scenario *s)
 	if (s->nrepairs == SCENARIO_REPAIRS || w == NULL ||
 	    sim_chance(s->c->sim, 800))
 		return;
-	sim_say(s->c, "a repair of ledger %" PRId64 " begins", w->ledger_id);
+	sim_trace(s->c, "a repair of ledger %" PRId64 " begins", w->ledger_id);
 	scenario_repair(s, &s->repairs[s->nrepairs++], w->ledger_id,
 	    sim_between(s->c->sim, BK_SECOND, 20 * BK_SECOND));
 }
@@ -235,7 +236,7 @@ crash_repair(struct scenario *s)
 
 	if (s->nrepairs == 0 || r->r == NULL)
 		return;
-	sim_say(s->c, "a repair crashes");
+	sim_trace(s->c, "a repair crashes");
 	scenario_repair_stop(r);
 }
 
@@ -246,7 +247,8 @@ crash_writer(struct scenario *s)
 
 	if (w == NULL || w->ended || sim_chance(s->c->sim, 800))
 		return;
-	sim_say(s->c, "the writer of ledger %" PRId64 " crashes", w->ledger_id);
+	sim_trace(s->c, "the writer of ledger %" PRId64 " crashes",
+	    w->ledger_id);
 	sim_writer_stop(w);
 }
 
@@ -265,7 +267,7 @@ crash(struct scenario *s)
 	r = &s->recoveries[who % (unsigned)s->nrecoveries];
 	if (r->rec == NULL)
 		return;
-	sim_say(s->c, "a recovery crashes");
+	sim_trace(s->c, "a recovery crashes");
 	sim_recovery_stop(r);
 }
 
@@ -310,7 +312,7 @@ heal_bookie(struct scenario *s, int b)
 	struct sim_bookie *bookie = s->c->bookies[b];
 	int i;
 
-	*sim_bookie_mood(bookie) = (struct sim_bookie_mood){
+	*sim_bookie_faults(bookie) = (struct sim_bookie_faults){
 	    .sync_min = 200 * 1000,
 	    .sync_max = 200 * 1000,
 	};
@@ -332,11 +334,11 @@ wait_for_bookie(struct scenario *s, int b)
 
 	for (tries = 0; !sim_bookie_serves(s->c->bookies[b]); tries++) {
 		if (tries == 600) {
-			sim_blame(s->c, "b%d does not start", b);
+			sim_fail(s->c, "b%d does not start", b);
 			return;
 		}
 		sim_cluster_start(s->c, b);
-		sim_cluster_pass(s->c, 100 * BK_MS);
+		sim_cluster_advance(s->c, 100 * BK_MS);
 	}
 	/* Register the bookie again, in case its registration was removed. */
 	sim_cluster_start(s->c, b);
@@ -348,14 +350,14 @@ scenario_heal(struct scenario *s)
 	struct sim_cluster *c = s->c;
 	int i;
 
-	sim_say(c, "all faults are cleared");
+	sim_trace(c, "all faults are cleared");
 	for (i = 0; i < s->nwriters; i++)
 		s->writers[i].pace = 0;
 	*sim_net_conditions(c->net) =
 	    (struct sim_net_conditions){.delay_min = 100 * 1000,
 		.delay_max = 100 * 1000};
 	c->meta_down = false;
-	c->lose_request = c->lose_answer = 0;
+	c->lose_request = c->lose_response = 0;
 	c->meta_delay_max = c->meta_delay_min;
 	for (i = 0; i < c->nprocesses; i++)
 		if (c->processes[i].living)
@@ -363,7 +365,7 @@ scenario_heal(struct scenario *s)
 	for (i = 0; i < c->nbookies; i++)
 		heal_bookie(s, i);
 	/* A paused bookie whose sync has failed exits as soon as it resumes. */
-	sim_cluster_pass(c, BK_MS);
+	sim_cluster_advance(c, BK_MS);
 	for (i = 0; i < c->nbookies; i++)
 		wait_for_bookie(s, i);
 }

@@ -160,7 +160,7 @@ schedule(struct fiber *f, int64_t delay)
 struct fiber *
 fiber_new(struct node *n, void (*fn)(void *arg), void *arg)
 {
-	struct fiber *f = sim_need(calloc(1, sizeof(*f)));
+	struct fiber *f = sim_checked(calloc(1, sizeof(*f)));
 
 	f->node = n;
 	f->fn = fn;
@@ -244,7 +244,7 @@ fiber_join(struct fiber *f)
 struct node *
 node_new(struct sim *s, struct image *d)
 {
-	struct node *n = sim_need(calloc(1, sizeof(*n)));
+	struct node *n = sim_checked(calloc(1, sizeof(*n)));
 
 	n->sim = s;
 	n->disk = d;

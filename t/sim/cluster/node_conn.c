@@ -63,7 +63,7 @@ static struct link *accepting;
 struct links *
 links_new(struct bk_loop *loop, const struct links_events *events, void *arg)
 {
-	struct links *ls = sim_need(calloc(1, sizeof(*ls)));
+	struct links *ls = sim_checked(calloc(1, sizeof(*ls)));
 
 	ls->loop = loop;
 	ls->events = events;
@@ -134,7 +134,7 @@ link_of(struct links *ls, uint64_t process)
 	LIST_FOREACH(l, &ls->all, link)
 		if (l->process == process)
 			return (l);
-	l = sim_need(calloc(1, sizeof(*l)));
+	l = sim_checked(calloc(1, sizeof(*l)));
 	l->links = ls;
 	l->process = process;
 	STAILQ_INIT(&l->inbox);
@@ -148,7 +148,7 @@ void
 links_receive(struct links *ls, uint64_t process, struct bk_bytes payload)
 {
 	struct link *l = link_of(ls, process);
-	struct inbound *in = sim_need(malloc(sizeof(*in) + payload.len));
+	struct inbound *in = sim_checked(malloc(sizeof(*in) + payload.len));
 
 	in->len = payload.len;
 	memcpy(in->bytes, payload.data, payload.len);
@@ -172,7 +172,7 @@ bk_conn_new(struct bk_loop *loop, int fd, bool connecting,
     const struct bk_conn_config *config, const struct bk_conn_events *events,
     void *arg)
 {
-	struct bk_conn *c = sim_need(calloc(1, sizeof(*c)));
+	struct bk_conn *c = sim_checked(calloc(1, sizeof(*c)));
 
 	(void)loop;
 	(void)fd;

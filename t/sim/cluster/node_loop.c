@@ -34,7 +34,7 @@ struct bk_wake {
 struct bk_loop *
 node_loop_new(struct node *n)
 {
-	struct bk_loop *l = sim_need(calloc(1, sizeof(*l)));
+	struct bk_loop *l = sim_checked(calloc(1, sizeof(*l)));
 
 	l->node = n;
 	STAILQ_INIT(&l->tasks);
@@ -147,7 +147,7 @@ bk_clock_now(void)
 struct bk_timer *
 bk_timer_new(struct bk_loop *l, bk_timer_cb *cb, void *arg)
 {
-	struct bk_timer *t = sim_need(calloc(1, sizeof(*t)));
+	struct bk_timer *t = sim_checked(calloc(1, sizeof(*t)));
 
 	t->loop = l;
 	t->task.fn = cb;
@@ -189,7 +189,7 @@ bk_timer_free(struct bk_timer *t)
 int
 bk_loop_later(struct bk_loop *l, bk_timer_cb *cb, void *arg)
 {
-	struct later *later = sim_need(calloc(1, sizeof(*later)));
+	struct later *later = sim_checked(calloc(1, sizeof(*later)));
 
 	later->cb = cb;
 	later->arg = arg;
@@ -215,7 +215,7 @@ bk_loop_later_cancel(struct bk_loop *l, bk_timer_cb *cb, const void *arg)
 struct bk_wake *
 bk_wake_new(struct bk_loop *l, bk_timer_cb *cb, void *arg)
 {
-	struct bk_wake *w = sim_need(calloc(1, sizeof(*w)));
+	struct bk_wake *w = sim_checked(calloc(1, sizeof(*w)));
 
 	w->loop = l;
 	w->task.fn = cb;

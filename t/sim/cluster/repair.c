@@ -10,7 +10,7 @@ repaired(void *arg, enum bk_status status,
 {
 	struct scenario_repair *r = arg;
 
-	sim_say(r->process->cluster,
+	sim_trace(r->process->cluster,
 	    "repair of ledger %" PRId64 ": %s, %" PRId64 " copied",
 	    r->ledger_id, bk_status_name(status), result->copied);
 	r->r = NULL;
@@ -34,7 +34,7 @@ scenario_repair(struct scenario *s, struct scenario_repair *r,
 		r->process = sim_process_new(s->c, 3);
 	r->ledger_id = ledger_id;
 	r->ended = false;
-	r->r = sim_need(ledger_repair_start(&r->process->client, ledger_id,
+	r->r = sim_checked(ledger_repair_start(&r->process->client, ledger_id,
 	    &options, &events, repaired, r));
 }
 
@@ -62,10 +62,10 @@ repair_until_complete(struct scenario *s, struct scenario_repair *r,
 		    "the final repair");
 		if (!r->ended || r->status == BK_OK)
 			break;
-		sim_cluster_pass(s->c, BK_SECOND);
+		sim_cluster_advance(s->c, BK_SECOND);
 	}
 	if (r->ended && r->status != BK_OK)
-		sim_blame(s->c, "repair: the final repair failed: %s",
+		sim_fail(s->c, "repair: the final repair failed: %s",
 		    bk_status_name(r->status));
 	sim_oracle_check_repair(&s->oracle, w);
 	scenario_repair_stop(r);
@@ -75,9 +75,9 @@ repair_until_complete(struct scenario *s, struct scenario_repair *r,
 static void
 lose_bookie(struct scenario *s, int b)
 {
-	sim_say(s->c, "b%d is lost permanently", b);
+	sim_trace(s->c, "b%d is lost permanently", b);
 	sim_cluster_kill(s->c, b, true, true);
-	sim_cluster_pass(s->c, s->c->registration_lag + BK_SECOND);
+	sim_cluster_advance(s->c, s->c->registration_lag + BK_SECOND);
 }
 
 void
@@ -95,7 +95,7 @@ scenario_repair_all(struct scenario *s, const struct sim_writer *w)
 	repair_until_complete(s, &last, w);
 	if (sim_oracle_lists_bookie(&s->oracle, w->ledger_id,
 		sim_bookie_id(s->c->bookies[b])))
-		sim_blame(s->c,
+		sim_fail(s->c,
 		    "repair: the ledger metadata still lists the lost "
 		    "bookie b%d",
 		    b);

@@ -40,19 +40,19 @@ setup_writer(struct scenario *s, struct sim_writer *w, uint64_t key)
 		w->process->client.peer_bytes = 1000 + sim_random(sim, 20000);
 	if (sim_chance(sim, 300))
 		sim_env_queue_max(w->process->env, 2000);
-	sim_say(s->c, "a writer starts: %d entries, quorum %d/%d/%d",
+	sim_trace(s->c, "a writer starts: %d entries, quorum %d/%d/%d",
 	    (int)w->entries, e, qw, qa);
 }
 
 static void
-setup(struct scenario *s, uint64_t seed, bool loud)
+setup(struct scenario *s, uint64_t seed, bool verbose)
 {
 	struct sim *sim;
 	int i;
 
 	memset(s, 0, sizeof(*s));
 	s->c = sim_cluster_new(seed, 3 + (int)(seed % 5));
-	s->c->loud = loud;
+	s->c->verbose = verbose;
 	sim = s->c->sim;
 	sim_oracle_init(&s->oracle, s->c);
 	s->c->registration_lag = sim_between(sim, 0, 3 * BK_SECOND);
@@ -60,7 +60,7 @@ setup(struct scenario *s, uint64_t seed, bool loud)
 	s->gap = sim_between(sim, 10 * BK_MS, 400 * BK_MS);
 	s->ends = sim_now(sim) + sim_between(sim, BK_SECOND, 15 * BK_SECOND);
 	s->nwriters = sim_chance(sim, 600) ? 1 : 2 + (int)sim_random(sim, 2);
-	sim_say(s->c, "%d bookies, faults 0x%x", s->c->nbookies, s->kinds);
+	sim_trace(s->c, "%d bookies, faults 0x%x", s->c->nbookies, s->kinds);
 	for (i = 0; i < s->nwriters; i++)
 		setup_writer(s, &s->writers[i], seed * 8 + (uint64_t)i);
 }
@@ -70,7 +70,7 @@ scenario_wait(struct scenario *s, const bool *ended, int64_t ns,
     const char *who)
 {
 	if (s->c->fault[0] == '\0' && !sim_cluster_run(s->c, ended, ns))
-		sim_blame(s->c, "liveness: %s does not finish", who);
+		sim_fail(s->c, "liveness: %s does not finish", who);
 }
 
 /* Run the final recovery of a ledger, which must succeed. */
@@ -85,7 +85,7 @@ close_ledger(struct scenario *s, const struct sim_writer *w,
 	sim_recovery_start(last);
 	scenario_wait(s, &last->ended, 60 * BK_SECOND, "the final recovery");
 	if (last->ended && last->status != BK_OK)
-		sim_blame(s->c, "liveness: the final recovery failed: %s",
+		sim_fail(s->c, "liveness: the final recovery failed: %s",
 		    bk_status_name(last->status));
 }
 
@@ -102,7 +102,7 @@ compare_ends(struct scenario *s, const struct sim_recovery *last)
 		    r->status == BK_OK &&
 		    (r->last_entry != last->last_entry ||
 			r->length != last->length))
-			sim_blame(s->c,
+			sim_fail(s->c,
 			    "finality: two recoveries report different "
 			    "ends");
 	}
@@ -112,12 +112,12 @@ compare_ends(struct scenario *s, const struct sim_recovery *last)
 		if (r->ledger_id != last->ledger_id)
 			continue;
 		if (r->next - 1 > last->last_entry || r->lac > last->last_entry)
-			sim_blame(s->c,
+			sim_fail(s->c,
 			    "safe LAC: a reader went beyond the end of "
 			    "the ledger");
 		if (r->follow && r->ended && r->status == BK_OK &&
 		    r->next != last->last_entry + 1)
-			sim_blame(s->c,
+			sim_fail(s->c,
 			    "read order: a following reader stopped "
 			    "before the end");
 	}
@@ -148,7 +148,7 @@ read_back(struct scenario *s, const struct sim_writer *w,
 		scenario_wait(s, &r.ended, 60 * BK_SECOND, "the final reader");
 	}
 	if (r.ended && (r.status != BK_OK || r.next != last->last_entry + 1))
-		sim_blame(s->c,
+		sim_fail(s->c,
 		    "durability: only %d of %d entries were read back: %s",
 		    (int)r.next, (int)last->last_entry + 1,
 		    bk_status_name(r.status));
@@ -190,7 +190,7 @@ finish_ledger(struct scenario *s, const struct sim_writer *w)
 	if (s->c->fault[0] == '\0') {
 		compare_ends(s, &last);
 		read_back(s, w, &last);
-		sim_oracle_judge(&s->oracle, w);
+		sim_oracle_check_final(&s->oracle, w);
 	}
 	if ((s->kinds & SCENARIO_REPAIRING) != 0 && s->c->fault[0] == '\0')
 		scenario_repair_all(s, w);
@@ -219,18 +219,18 @@ static void
 trace_log_line(void *arg, enum bk_severity severity, const char *line)
 {
 	(void)severity;
-	sim_say(arg, "%s", line);
+	sim_trace(arg, "%s", line);
 }
 
 uint64_t
-scenario_run(uint64_t seed, bool loud, char fault[200])
+scenario_run(uint64_t seed, bool verbose, char fault[200])
 {
 	struct scenario s;
 	uint64_t history;
 	bool never = false;
 	int i;
 
-	setup(&s, seed, loud);
+	setup(&s, seed, verbose);
 	bk_log_to(trace_log_line, s.c);
 	for (i = 0; i < s.nwriters; i++)
 		sim_oracle_start(&s.oracle, &s.writers[i]);

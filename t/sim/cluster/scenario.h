@@ -56,7 +56,7 @@ struct scenario {
  * invariant violation in fault, or "" if there is none. The second argument
  * enables printing of all events.
  */
-uint64_t scenario_run(uint64_t seed, bool loud, char fault[200]);
+uint64_t scenario_run(uint64_t seed, bool verbose, char fault[200]);
 
 /*
  * scenario_repair() starts repairing a ledger, and scenario_repair_stop()

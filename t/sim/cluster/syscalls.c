@@ -92,7 +92,7 @@ descriptor_new(struct image *d, struct file *f, const char *dir)
 		if (table[i].disk != NULL)
 			continue;
 		table[i] = (struct descriptor){.file = f,
-		    .dir = dir != NULL ? sim_need(strdup(dir)) : NULL,
+		    .dir = dir != NULL ? sim_checked(strdup(dir)) : NULL,
 		    .disk = d};
 		return (FIRST + i);
 	}
@@ -426,7 +426,7 @@ __wrap_opendir(const char *path)
 	errno = ENOENT;
 	if (!image_is_dir(d, path, &number))
 		return (NULL);
-	l = sim_need(calloc(1, sizeof(*l)));
+	l = sim_checked(calloc(1, sizeof(*l)));
 	l->fd = descriptor_new(d, NULL, path);
 	return ((DIR *)(void *)l);
 }

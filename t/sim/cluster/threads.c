@@ -52,7 +52,7 @@ int
 __wrap_pthread_create(pthread_t *thread, const pthread_attr_t *attr,
     void *(*fn)(void *arg), void *arg)
 {
-	struct start *start = sim_need(malloc(sizeof(*start)));
+	struct start *start = sim_checked(malloc(sizeof(*start)));
 
 	(void)attr;
 	*start = (struct start){fn, arg};

@@ -103,7 +103,7 @@ is_below() {
 	log=$(find b1/data/current -name '*.log' | head -n 1)
 	printf XXXX | dd of="$log" bs=1 seek=200000 conv=notrunc status=none
 	run --separate-stderr -1 bk-ledger bookie --scrub "$id"
-	[[ $stderr == "bk-ledger: bookie $id: the scrub found 1 corrupt locations"* ]]
+	[[ $stderr == "bk-ledger: bookie $id: the scrub found 1 corrupt location,"* ]]
 	grep -q \
 	    "scrub: entry log 0*1: offset [0-9]*: cannot read ledger [0-9]* entries" b1.log
 	# The reader prints only correct entries and then fails.

@@ -45,7 +45,7 @@ fill() {
 	start_bookie b1 "${options[@]}"
 	echo second | add second
 	wait_until 60 has_spares
-	stand_still b1
+	suspend_process b1
 	cp -a b1 old
 	kill -CONT "${pid[b1]}"
 	seq -f '%01000g' 1200 | add third

@@ -37,7 +37,7 @@ restore_is_refused() {
 
 @test "a copy taken from a running bookie is refused after a clean stop" {
 	start_bookie b1 --ballast 0 --stay-listed
-	stand_still b1
+	suspend_process b1
 	cp -a b1 backup
 	kill -CONT "${pid[b1]}"
 	seq 100 | bk-add -E 1 -W 1 -A 1 numbers

@@ -67,7 +67,7 @@ begin_load_with_spares() {
 
 @test "a suspended bookie is replaced, and its late responses are ignored" {
 	begin_load_with_spares 1 still -E 3 -W 3 -A 3
-	stand_still b1
+	suspend_process b1
 	await_progress
 	await_progress
 	kill -CONT "${pid[b1]}"
@@ -101,7 +101,7 @@ begin_load_with_spares() {
 	start_bookies 3
 	wait_until 60 has_bookies 3
 	begin_load stood -E 3 -W 3 -A 2
-	stand_still add
+	suspend_process add
 	bk-ledger close --fence stood
 	bk-read stood >before
 	kill -CONT "${pid[add]}"
@@ -144,7 +144,7 @@ begin_load_with_spares() {
 	wait_until 60 has_bookies 3
 	begin_load zombie -E 3 -W 3 -A 2
 	kill_writer
-	stand_still b1
+	suspend_process b1
 	bk-ledger close zombie
 	check_log zombie
 	kill -CONT "${pid[b1]}"

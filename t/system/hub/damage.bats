@@ -109,7 +109,7 @@ SECOND_INDEX='\x01\0\0\0\0\0\0\x02\0\0\0\x01\0\0\0.\0\0..\0[\x10-\x20]'
 	start sub hub-sub -s a -o '%i\n' ROTTEN
 	publish_large ROTTEN survivor
 	await_text sub.out '^1$'
-	stand_still sub
+	suspend_process sub
 	crash_hub
 	corrupt b1 ROTTEN
 	give_up

@@ -165,7 +165,7 @@ owner_of_t1() {
 	region
 	publish_to_all one
 	owner=$(owner_of_t1)
-	stand_still "$owner"
+	suspend_process "$owner"
 	if [ "$store" = zk ]; then
 		# Its ZooKeeper session expires, and the other hubs take its
 		# shards.

@@ -159,7 +159,7 @@ flood() {
 	local b
 	region
 	echo hi | hub-pub t1
-	stand_still b1 b2 b3
+	suspend_process b1 b2 b3
 	start flood flood
 	wait_until 60 log_is_full
 	for b in b1 b2 b3; do
@@ -377,7 +377,7 @@ one_is_served() {
 
 @test "--list exits 69 if the hub does not respond" {
 	region
-	stand_still h1
+	suspend_process h1
 	local lib
 	lib=$(ls /usr/lib/*/faketime/libfaketimeMT.so.1)
 	run --separate-stderr -69 env LD_PRELOAD="$lib" FAKETIME='+0 x60' \

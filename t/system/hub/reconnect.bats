@@ -108,7 +108,7 @@ others_own_all_shards() {
 	await_thousand_messages
 	# Shards are assigned at random, so h1 may own none of the topics.
 	[ "$(metric h1 topics)" -gt 0 ] || hub=h2
-	stand_still "$hub"
+	suspend_process "$hub"
 	if [ "$store" = zk ]; then
 		wait_until 60 others_own_all_shards
 	else

@@ -129,7 +129,7 @@ is_linked_except_one_shard() {
 	in_region fra hub-sub -s desk -c 0 news
 	# Suspend the bookie first. Otherwise it could be suspended while it
 	# holds the metadata store's lock to remove the killed hub's session.
-	in_region fra stand_still fra-b
+	in_region fra suspend_process fra-b
 	stop fra-h1 KILL
 	in_region fra launch_hub fra-h1 --region fra --peers-file plain \
 	    --peer "ams=$ams"
@@ -235,7 +235,7 @@ is_caught_up() {
 
 	# Publish while fra is suspended, so that new messages reuse the ids of
 	# the lost ones.
-	in_region fra stand_still fra-h1
+	in_region fra suspend_process fra-h1
 	start_ams
 	printf 'next from ams\n%.0s' 1 2 3 4 5 | in_region ams hub-pub news
 	kill -CONT "${pid[fra-h1]}"

@@ -165,7 +165,7 @@ connect_tcp() {
 	publish_backlog 1
 	start old hub-sub -s x t
 	wait_until 60 lag_is 0
-	stand_still old
+	suspend_process old
 	stop h1
 	start_hub h1
 	start new hub-sub -s x --wait t
@@ -187,7 +187,7 @@ connect_tcp() {
 	echo +70 >clock.new
 	mv clock.new clock
 	wait_until 60 grep -q 'timed out waiting for a hub' consumer.log
-	stand_still consumer
+	suspend_process consumer
 	start_hub h1
 	hub-pub -m meanwhile t
 	kill -CONT "${pid[consumer]}"

@@ -274,7 +274,7 @@ restore_old_ensemble() {
 	seq 2 >&7
 	wait_until 60 grep -qx 2 writer.out
 	# No listed bookie stores the third entry, as if a replacement had taken it.
-	stand_still $first
+	suspend_process $first
 	printf '%s\n' missing survivor >&7
 	wait_until 60 grep -rq survivor b1/journal b2/journal
 	stop writer KILL

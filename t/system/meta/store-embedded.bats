@@ -50,7 +50,7 @@ holds_writer_lock() {
 	wait_until 60 grep -qx one first.out
 	# The next writer must first recover the open ledger, and no bookie
 	# responds.
-	stand_still b1 b2
+	suspend_process b1 b2
 	stop first KILL
 	start add bk-add -m two t
 	wait_until 60 holds_writer_lock

@@ -372,7 +372,7 @@ ensemble_changed() {
 	echo one >&7
 	wait_until 60 grep -qx one acked
 	touch before
-	stand_still b1 b2 b3 b4
+	suspend_process b1 b2 b3 b4
 	seq 1 10 >&7
 	for _ in 1 2 3 4 5; do
 		wait_until 60 ensemble_changed
@@ -479,7 +479,7 @@ interrupt_saving() {
 	start yes sh -c 'exec yes >pipe'
 	start add sh -c 'exec bk-add -v -o "%e\n" t <pipe'
 	wait_until 60 grep -qx 100 add.out
-	stand_still b1 b2 b3
+	suspend_process b1 b2 b3
 	for n in 1 2; do
 		kill -TERM "${pid[add]}"
 		wait_until 60 has_seen_signals $n
@@ -515,7 +515,7 @@ handles_sigterm() {
 	stop first KILL
 	echo two >&7
 	# The next writer must recover the open ledger, and no bookie responds.
-	stand_still b1 b2 b3
+	suspend_process b1 b2 b3
 	start add sh -c 'exec bk-add -v t <pipe'
 	wait_until 60 handles_sigterm add
 	stop add

@@ -109,7 +109,7 @@ feed() {
 shows_progress() {
 	local pattern=$1
 	shift
-	stand_still "${!pid[@]}"
+	suspend_process "${!pid[@]}"
 	run -0 on_terminal "expect -re {$pattern}
 	    exec kill -CONT ${pid[*]}" "$@"
 	[[ $output == *$'\r\e[K' ]]

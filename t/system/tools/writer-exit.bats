@@ -84,7 +84,7 @@ pipe_is_empty() {
 # terminate_in_flight: the writer handles SIGTERM while "two" is in flight and its
 # input is idle. Then "three" arrives. The bookies are left stopped.
 terminate_in_flight() {
-	stand_still b1 b2 b3
+	suspend_process b1 b2 b3
 	echo two >&7
 	wait_until 60 pipe_is_empty
 	kill "${pid[w]}"
@@ -183,7 +183,7 @@ leaves_rest_in_pipe() {
 @test "SIGHUP saves the rest of a pipe, including an unfinished line" {
 	cluster
 	start_idle t
-	stand_still w
+	suspend_process w
 	printf 'two\nthr' >&7
 	kill -HUP "${pid[w]}"
 	stop w CONT
@@ -200,7 +200,7 @@ signal_again() {
 	cluster
 	make_input
 	start_writer input bk-add t
-	stand_still b1 b2 b3
+	suspend_process b1 b2 b3
 	wait_until 60 signal_again
 	await w
 	[ "$status" -eq 75 ]
@@ -260,7 +260,7 @@ rest_is_saved() {
 	printf b >b
 	mkfifo last
 	start_idle --window 9 t - a b last
-	stand_still b1 b2 b3
+	suspend_process b1 b2 b3
 	exec 7>&-
 	timeout 60 sh -c 'echo c >last'
 	wait_until 60 signal_again

@@ -181,9 +181,9 @@ start_service(struct world *w, struct service *s)
 	*s = (struct service){.process = sim_process_new(w->c, 3)};
 	bk_underrep_open(&s->process->tree, done, w);
 	(void)wait_done(w);
-	s->auditor = sim_need(
+	s->auditor = sim_checked(
 	    auditor_new(&s->process->client, &options, &auditor_events, s));
-	s->worker = sim_need(
+	s->worker = sim_checked(
 	    repair_worker_new(&s->process->client, &work, &worker_events, s));
 }
 
@@ -232,7 +232,7 @@ setup(struct world *w, int nbookies)
 		};
 		sim_writer_start(&w->a[i]);
 	}
-	sim_cluster_pass(w->c, 5 * BK_SECOND);
+	sim_cluster_advance(w->c, 5 * BK_SECOND);
 	start_service(w, &w->one);
 }
 
@@ -243,7 +243,7 @@ teardown(struct world *w, const char *what)
 
 	stop_service(&w->one);
 	stop_service(&w->two);
-	sim_cluster_pass(w->c, BK_SECOND);
+	sim_cluster_advance(w->c, BK_SECOND);
 	is_str(w->c->fault, "", "%s: the simulator found no protocol violation",
 	    what);
 	for (i = 0; i < LEDGERS; i++)
@@ -260,7 +260,8 @@ ledgers_on(const struct world *w, int bookie)
 	int i, n = 0;
 
 	for (i = 0; i < LEDGERS; i++) {
-		if (!sim_cluster_record(w->c, w->a[i].ledger_id, &m, &version))
+		if (!sim_cluster_metadata(w->c, w->a[i].ledger_id, &m,
+			&version))
 			continue;
 		n += bk_ledger_meta_has_bookie(&m,
 		    sim_bookie_id(w->c->bookies[bookie]));
@@ -308,7 +309,7 @@ test_lost_bookie(void)
 	tap_case(
 	    "the ledgers of a lost bookie are repaired after the lost-delay");
 	setup(&w, 5);
-	sim_cluster_pass(w.c, MINUTE);
+	sim_cluster_advance(w.c, MINUTE);
 	ok(w.one.elected, "the only service is elected auditor");
 	is_int(w.one.audits, 1, "it runs one audit");
 	is_int(w.one.checks, 1, "it runs the first full check");
@@ -316,13 +317,13 @@ test_lost_bookie(void)
 	dead = busiest(&w);
 	ok(ledgers_on(&w, dead) > 0, "a bookie is in use");
 	sim_cluster_kill(w.c, dead, false, true);
-	sim_cluster_pass(w.c, BK_SECOND);
+	sim_cluster_advance(w.c, BK_SECOND);
 	notify_auditors(&w);
-	sim_cluster_pass(w.c, 15 * BK_SECOND);
+	sim_cluster_advance(w.c, 15 * BK_SECOND);
 	is_int((int64_t)w.one.bookies_down, 1,
 	    "the auditor counts one bookie as down");
 	is_int(w.one.audits, 1, "no audit runs before the lost-delay");
-	sim_cluster_pass(w.c, MINUTE);
+	sim_cluster_advance(w.c, MINUTE);
 	is_int(w.one.audits, 2, "an audit runs after the lost-delay");
 	is_int(ledgers_on(&w, dead), 0, "no ledger uses the lost bookie");
 	is_int(count_marks(&w), 0, "no mark is left");
@@ -339,16 +340,16 @@ test_bookie_returns(void)
 	tap_case(
 	    "a bookie that returns within the lost-delay causes no repair");
 	setup(&w, 5);
-	sim_cluster_pass(w.c, MINUTE);
+	sim_cluster_advance(w.c, MINUTE);
 	dead = busiest(&w);
 	sim_cluster_kill(w.c, dead, false, false);
-	sim_cluster_pass(w.c, BK_SECOND);
+	sim_cluster_advance(w.c, BK_SECOND);
 	notify_auditors(&w);
-	sim_cluster_pass(w.c, 10 * BK_SECOND);
+	sim_cluster_advance(w.c, 10 * BK_SECOND);
 	sim_cluster_start(w.c, dead);
-	sim_cluster_pass(w.c, BK_SECOND);
+	sim_cluster_advance(w.c, BK_SECOND);
 	notify_auditors(&w);
-	sim_cluster_pass(w.c, 5 * MINUTE);
+	sim_cluster_advance(w.c, 5 * MINUTE);
 	is_int(w.one.audits, 1, "no further audit runs");
 	is_int(w.one.fragment_repaired, 0, "nothing is copied");
 	teardown(&w, "a restarted bookie");
@@ -363,18 +364,18 @@ test_several_services(void)
 	tap_case("another service takes over when the auditor exits");
 	setup(&w, 6);
 	start_service(&w, &w.two);
-	sim_cluster_pass(w.c, MINUTE);
+	sim_cluster_advance(w.c, MINUTE);
 	ok(w.one.elected && !w.two.elected, "one of two is the auditor");
 	stop_service(&w.one);
-	sim_cluster_pass(w.c, 2 * BK_SECOND);
+	sim_cluster_advance(w.c, 2 * BK_SECOND);
 	ok(w.two.elected, "the second service takes over");
 	start_service(&w, &w.one);
-	sim_cluster_pass(w.c, MINUTE);
+	sim_cluster_advance(w.c, MINUTE);
 	dead = busiest(&w);
 	sim_cluster_kill(w.c, dead, false, true);
-	sim_cluster_pass(w.c, BK_SECOND);
+	sim_cluster_advance(w.c, BK_SECOND);
 	notify_auditors(&w);
-	sim_cluster_pass(w.c, 2 * MINUTE);
+	sim_cluster_advance(w.c, 2 * MINUTE);
 	is_int(ledgers_on(&w, dead), 0, "no ledger uses the lost bookie");
 	is_int(count_marks(&w), 0, "no mark is left");
 	teardown(&w, "several services");
@@ -388,17 +389,17 @@ test_repair_switch(void)
 
 	tap_case("nothing is repaired while repair is switched off");
 	setup(&w, 5);
-	sim_cluster_pass(w.c, MINUTE);
+	sim_cluster_advance(w.c, MINUTE);
 	bk_underrep_set_switch(&w.one.process->tree, wall() + 600000, done, &w);
 	is_int(wait_done(&w), BK_OK, "repair is off for ten minutes");
 	dead = busiest(&w);
 	sim_cluster_kill(w.c, dead, false, true);
-	sim_cluster_pass(w.c, BK_SECOND);
+	sim_cluster_advance(w.c, BK_SECOND);
 	notify_auditors(&w);
-	sim_cluster_pass(w.c, 9 * MINUTE);
+	sim_cluster_advance(w.c, 9 * MINUTE);
 	ok(w.one.off && ledgers_on(&w, dead) > 0,
 	    "nothing is repaired while repair is off");
-	sim_cluster_pass(w.c, 3 * MINUTE);
+	sim_cluster_advance(w.c, 3 * MINUTE);
 	ok(!w.one.off, "repair resumes after ten minutes");
 	is_int(ledgers_on(&w, dead), 0, "no ledger uses the lost bookie");
 	teardown(&w, "the switch");
@@ -412,14 +413,14 @@ test_audit_request(void)
 
 	tap_case("rewriting the lost-delay setting triggers an audit");
 	setup(&w, 5);
-	sim_cluster_pass(w.c, MINUTE);
+	sim_cluster_advance(w.c, MINUTE);
 	bk_underrep_set_delay(&w.one.process->tree, 40, done, &w);
 	is_int(wait_done(&w), BK_OK, "the delay is set");
-	sim_cluster_pass(w.c, 10 * BK_SECOND);
+	sim_cluster_advance(w.c, 10 * BK_SECOND);
 	is_int(w.one.audits, 1, "a new value does not trigger an audit");
 	bk_underrep_set_delay(&w.one.process->tree, 40, done, &w);
 	is_int(wait_done(&w), BK_OK, "the same delay is written again");
-	sim_cluster_pass(w.c, 10 * BK_SECOND);
+	sim_cluster_advance(w.c, 10 * BK_SECOND);
 	is_int(w.one.audits, 2, "rewriting the value triggers an audit");
 	teardown(&w, "on request");
 }
@@ -434,12 +435,12 @@ test_full_check(void)
 
 	tap_case("the weekly full check finds a missing entry");
 	setup(&w, 5);
-	sim_cluster_pass(w.c, MINUTE);
-	(void)sim_cluster_record(w.c, w.a[0].ledger_id, &m, &version);
+	sim_cluster_advance(w.c, MINUTE);
+	(void)sim_cluster_metadata(w.c, w.a[0].ledger_id, &m, &version);
 	which = sim_cluster_find(w.c, m.fragments[0].bookies[1]);
 	bk_ledger_meta_fini(&m);
 	(void)sim_bookie_drop(w.c->bookies[which], w.a[0].ledger_id, 50);
-	sim_cluster_pass(w.c, 7 * 86400 * BK_SECOND);
+	sim_cluster_advance(w.c, 7 * 86400 * BK_SECOND);
 	ok(w.one.checks == 2 && w.one.audits >= 7,
 	    "after a week: %d full checks, %d audits", w.one.checks,
 	    w.one.audits);
@@ -455,9 +456,9 @@ test_retiring_bookie(void)
 
 	tap_case("ledgers are moved off a retiring bookie");
 	setup(&w, 5);
-	sim_cluster_pass(w.c, MINUTE);
+	sim_cluster_advance(w.c, MINUTE);
 	which = busiest(&w);
-	sim_bookie_mood(w.c->bookies[which])->readonly = true;
+	sim_bookie_faults(w.c->bookies[which])->readonly = true;
 	bk_admin_flag_set(&w.one.process->tree,
 	    sim_bookie_id(w.c->bookies[which]), BK_ADMIN_FLAG_RETIRE, true,
 	    done, &w);
@@ -467,7 +468,7 @@ test_retiring_bookie(void)
 	bk_underrep_set_delay(&w.one.process->tree, 0, done, &w);
 	is_int(wait_done(&w), BK_OK,
 	    "the delay is written again to request an audit");
-	sim_cluster_pass(w.c, MINUTE);
+	sim_cluster_advance(w.c, MINUTE);
 	is_int(ledgers_on(&w, which), 0, "no ledger uses the retiring bookie");
 	ok(sim_bookie_running(w.c->bookies[which]),
 	    "the bookie is still running");

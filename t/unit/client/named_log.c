@@ -116,7 +116,7 @@ writer_add(struct log_writer *a, int n)
 		if (errno != EAGAIN)
 			break;
 		waits++;
-		sim_cluster_pass(a->c, BK_MS);
+		sim_cluster_advance(a->c, BK_MS);
 	}
 	return (i);
 }
@@ -172,7 +172,7 @@ count_ledger(struct found *f, const struct sim_cluster *c)
 	int32_t version;
 
 	f->ledgers++;
-	if (sim_cluster_record(c, f->place.ledger_id, &m, &version)) {
+	if (sim_cluster_metadata(c, f->place.ledger_id, &m, &version)) {
 		f->entries += m.last_entry + 1;
 		bk_ledger_meta_fini(&m);
 	}
@@ -255,7 +255,7 @@ test_takeover(void)
 	tap_case("a second writer is refused unless it takes over");
 	(void)writer_open(&a, c, "log");
 	(void)writer_add(&a, 20);
-	sim_cluster_pass(c, BK_SECOND);
+	sim_cluster_advance(c, BK_SECOND);
 	is_int(writer_open(&b, c, "log"), BK_EHELD,
 	    "a second writer is refused");
 	ok(b.holder[0] != '\0', "the second writer learns the lock owner");
@@ -343,7 +343,7 @@ count_ledgers(const struct sim_cluster *c)
 	int n = 0;
 
 	for (int64_t id = 0; id < 100; id++) {
-		if (!sim_cluster_record(c, id, &m, &version))
+		if (!sim_cluster_metadata(c, id, &m, &version))
 			continue;
 		bk_ledger_meta_fini(&m);
 		n++;
@@ -368,7 +368,7 @@ test_lost_truncation(void)
 			(void)writer_add(&a, 1);
 			(void)writer_close(&a);
 		}
-		c->lose_answer = 300;
+		c->lose_response = 300;
 		memset(&f, 0, sizeof(f));
 		bk_named_log_truncate(&a.p->client, "log", 2, done, &f);
 		(void)sim_cluster_run(c, &f.done, MINUTE);
@@ -486,7 +486,7 @@ test_lost_session(void)
 	(void)writer_open(&a, c, "log");
 	(void)writer_add(&a, 5);
 	mem_client_expire(a.p->tree.meta);
-	sim_cluster_pass(c, 10 * BK_SECOND);
+	sim_cluster_advance(c, 10 * BK_SECOND);
 	is_int(writer_open(&b, c, "log"), BK_EHELD,
 	    "the writer has its lock again");
 	is_int(writer_add(&a, 20), 20,
@@ -522,7 +522,7 @@ test_lost_session_rolling(void)
 		mem_client_expire(a.p->tree.meta);
 		(void)writer_add(&a, 20);
 		c->lose_request = 0;
-		sim_cluster_pass(c, 10 * BK_SECOND);
+		sim_cluster_advance(c, 10 * BK_SECOND);
 		held += writer_open(&b, c, "log") == BK_EHELD;
 		bk_named_log_writer_free(a.w);
 		sim_cluster_free(c);
@@ -542,13 +542,13 @@ test_lost_responses(void)
 	tap_case("lost metadata responses lose no acknowledged entry");
 	for (seed = 1; seed <= 40; seed++) {
 		c = sim_cluster_new((uint64_t)seed, 3);
-		c->lose_answer = c->lose_request = 100;
+		c->lose_response = c->lose_request = 100;
 		memset(&a, 0, sizeof(a));
 		a.params.roll_bytes = 50;
 		if (writer_open(&a, c, "log") == BK_OK) {
 			(void)writer_add(&a, 30);
 			(void)writer_close(&a);
-			c->lose_answer = c->lose_request = 0;
+			c->lose_response = c->lose_request = 0;
 			right += scan_log(&f, a.p, "log") == BK_OK &&
 			    f.entries >= a.acked;
 		}

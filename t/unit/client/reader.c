@@ -22,7 +22,7 @@ write_ledger(struct world *w, unsigned version, bool closed)
 	if (closed)
 		(void)sim_cluster_run(w->c, &w->a.ended, MINUTE);
 	else
-		sim_cluster_pass(w->c, BK_SECOND);
+		sim_cluster_advance(w->c, BK_SECOND);
 	w->r = (struct sim_reader){
 	    .process = sim_process_new(w->c, version),
 	    .writer = &w->a,
@@ -191,14 +191,14 @@ test_bad_digests(void)
 
 	tap_case("a replica with a bad digest is skipped");
 	begin(&w, 3, 3, 3, 2, 100, true);
-	(void)sim_bookie_spoil(w.c->bookies[sim_writer_member(&w.a, 0)],
+	(void)sim_bookie_corrupt(w.c->bookies[sim_writer_member(&w.a, 0)],
 	    w.a.ledger_id, 50);
-	(void)sim_bookie_spoil(w.c->bookies[sim_writer_member(&w.a, 1)],
+	(void)sim_bookie_corrupt(w.c->bookies[sim_writer_member(&w.a, 1)],
 	    w.a.ledger_id, 50);
 	ok(read_all(&w) && w.r.status == BK_OK && w.r.next == 100,
 	    "the one intact replica is used");
 	sim_reader_stop(&w.r);
-	(void)sim_bookie_spoil(w.c->bookies[sim_writer_member(&w.a, 2)],
+	(void)sim_bookie_corrupt(w.c->bookies[sim_writer_member(&w.a, 2)],
 	    w.a.ledger_id, 50);
 	ok(read_all(&w) && w.r.status == BK_EDIGEST && w.r.next == 50,
 	    "with no intact replica, the read stops there with EDIGEST");
@@ -236,14 +236,14 @@ test_corrupt_ciphertext(void)
 	    .close = true,
 	};
 	write_ledger(&w, 3, true);
-	(void)sim_bookie_spoil(w.c->bookies[sim_writer_member(&w.a, 0)],
+	(void)sim_bookie_corrupt(w.c->bookies[sim_writer_member(&w.a, 0)],
 	    w.a.ledger_id, 50);
-	(void)sim_bookie_spoil(w.c->bookies[sim_writer_member(&w.a, 1)],
+	(void)sim_bookie_corrupt(w.c->bookies[sim_writer_member(&w.a, 1)],
 	    w.a.ledger_id, 50);
 	ok(read_all(&w) && w.r.status == BK_OK && w.r.next == 100,
 	    "the one replica that decrypts is used");
 	sim_reader_stop(&w.r);
-	(void)sim_bookie_spoil(w.c->bookies[sim_writer_member(&w.a, 2)],
+	(void)sim_bookie_corrupt(w.c->bookies[sim_writer_member(&w.a, 2)],
 	    w.a.ledger_id, 50);
 	ok(read_all(&w) && w.r.status == BK_ESEAL && w.r.next == 50,
 	    "with no intact replica, the read stops there with ESEAL");
@@ -297,7 +297,7 @@ test_stale_metadata(void)
 		    w.c->bookies[sim_cluster_find(w.c, ids[i])], w.a.ledger_id);
 	bk_ledger_update(&w.a.process->tree, w.a.ledger_id, NULL, 0, moved,
 	    have_moved, ids);
-	sim_cluster_pass(w.c, BK_SECOND);
+	sim_cluster_advance(w.c, BK_SECOND);
 	sim_reader_go(&w.r);
 	ok(sim_cluster_run(w.c, &w.r.ended, MINUTE) && w.r.status == BK_OK &&
 		w.r.next == 20,
@@ -314,16 +314,16 @@ test_follow(unsigned version)
 	begin(&w, version, 3, 3, 2, 300, false);
 	w.r.follow = true;
 	sim_reader_start(&w.r);
-	sim_cluster_pass(w.c, BK_SECOND);
+	sim_cluster_advance(w.c, BK_SECOND);
 	ok(!w.r.ended, "v%u: a follower waits for more", version);
 	w.a.pace = 20 * BK_MS;
 	w.a.burst = 3;
 	sim_writer_more(&w.a, 600);
-	sim_cluster_pass(w.c, BK_SECOND);
+	sim_cluster_advance(w.c, BK_SECOND);
 	ok(w.r.next > 400 && w.r.next < 600,
 	    "new entries are delivered as they are written: %d", (int)w.r.next);
 	sim_cluster_kill(w.c, sim_writer_member(&w.a, 1), false, false);
-	sim_cluster_pass(w.c, BK_SECOND);
+	sim_cluster_advance(w.c, BK_SECOND);
 	w.a.close = true;
 	sim_writer_more(&w.a, 700);
 	ok(sim_cluster_run(w.c, &w.r.ended, MINUTE) && w.r.status == BK_OK,
@@ -343,7 +343,7 @@ test_follow_recovery(void)
 	begin(&w, 3, 3, 3, 2, 300, false);
 	w.r.follow = true;
 	sim_reader_start(&w.r);
-	sim_cluster_pass(w.c, BK_SECOND);
+	sim_cluster_advance(w.c, BK_SECOND);
 	sim_writer_stop(&w.a);
 	rec.process = sim_process_new(w.c, 3);
 	rec.ledger_id = w.a.ledger_id;
@@ -373,7 +373,7 @@ test_wait_timeout(void)
 	began = sim_now(w.c->sim);
 	bk_reader_wait(w.r.r, 100, 2 * BK_SECOND, timed_out, &status);
 	while (status == BK_OK)
-		sim_cluster_pass(w.c, 10 * BK_MS);
+		sim_cluster_advance(w.c, 10 * BK_MS);
 	is_int(status, BK_ETIMEOUT, "the wait times out");
 	ok(sim_now(w.c->sim) - began >= 2 * BK_SECOND,
 	    "the wait lasts for the whole timeout");
@@ -395,7 +395,7 @@ open_with(struct world *w, int64_t ledger_id, const char *password)
 
 	bk_reader_open(&w->r.process->client, ledger_id, &pw, opened, &status);
 	while (status == BK_NSTATUS)
-		sim_cluster_pass(w->c, BK_MS);
+		sim_cluster_advance(w->c, BK_MS);
 	return (status);
 }
 
@@ -474,7 +474,7 @@ all_busy(struct world *w, unsigned refused)
 	int i;
 
 	for (i = 0; i < w->c->nbookies; i++)
-		sim_bookie_mood(w->c->bookies[i])->busy = refused;
+		sim_bookie_faults(w->c->bookies[i])->busy = refused;
 }
 
 static void

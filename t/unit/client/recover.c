@@ -35,7 +35,7 @@ begin(struct world *w, int nbookies, int e, int qw, int qa, int64_t entries)
 	    .entries = entries,
 	};
 	sim_writer_start(&w->a);
-	sim_cluster_pass(w->c, BK_SECOND);
+	sim_cluster_advance(w->c, BK_SECOND);
 	w->r = (struct sim_recovery){
 	    .process = sim_process_new(w->c, 3),
 	    .ledger_id = w->a.ledger_id,
@@ -67,7 +67,7 @@ state(const struct world *w)
 	enum bk_ledger_state s;
 	int32_t version;
 
-	if (!sim_cluster_record(w->c, w->a.ledger_id, &m, &version))
+	if (!sim_cluster_metadata(w->c, w->a.ledger_id, &m, &version))
 		return (BK_LEDGER_OPEN);
 	s = m.state;
 	bk_ledger_meta_fini(&m);
@@ -86,7 +86,7 @@ count_under_replicated(const struct world *w, int copies)
 	int64_t e;
 	int wrong = 0;
 
-	if (!sim_cluster_record(w->c, w->a.ledger_id, &m, &version))
+	if (!sim_cluster_metadata(w->c, w->a.ledger_id, &m, &version))
 		return (-1);
 	for (e = 0; e <= m.last_entry; e++) {
 		struct bk_quorum q = {m.ensemble_size, m.write_quorum,
@@ -151,7 +151,7 @@ test_all_confirmed(void)
 
 	tap_case("the length is exact when no entry has to be written back");
 	begin(&w, 3, 3, 3, 2, 100);
-	sim_cluster_pass(w.c, BK_SECOND);
+	sim_cluster_advance(w.c, BK_SECOND);
 	sim_writer_stop(&w.a);
 	ok(recovers(&w) && w.r.last_entry == 99, "all entries are kept");
 	is_int(w.r.length, sim_payload_sum(KEY, 99, SIZE),
@@ -244,12 +244,12 @@ test_few_replicas(void)
 	first = sim_writer_member(&w.a, 0);
 	for (i = 0; i < 3; i++)
 		if (i != first)
-			sim_bookie_mood(w.c->bookies[i])->broken = 1000;
+			sim_bookie_faults(w.c->bookies[i])->broken = 1000;
 	sim_writer_more(&w.a, 11);
-	sim_cluster_pass(w.c, 100 * BK_MS);
+	sim_cluster_advance(w.c, 100 * BK_MS);
 	sim_writer_stop(&w.a);
 	for (i = 0; i < 3; i++)
-		sim_bookie_mood(w.c->bookies[i])->broken = 0;
+		sim_bookie_faults(w.c->bookies[i])->broken = 0;
 	ok(recovers(&w) && w.r.last_entry == 10, "the entry is kept");
 	is_int(count_under_replicated(&w, 2), 0,
 	    "the entry is copied to an ack quorum");
@@ -259,7 +259,7 @@ test_few_replicas(void)
 	begin(&w, 3, 3, 3, 2, 10);
 	sim_writer_stop(&w.a);
 	sim_cluster_kill(w.c, sim_writer_member(&w.a, 0), false, false);
-	(void)sim_bookie_spoil(w.c->bookies[sim_writer_member(&w.a, 1)],
+	(void)sim_bookie_corrupt(w.c->bookies[sim_writer_member(&w.a, 1)],
 	    w.a.ledger_id, 9);
 	ok(recovers(&w) && w.r.last_entry == 9,
 	    "the remaining replica supplies the entry");
@@ -269,9 +269,9 @@ test_few_replicas(void)
 	begin(&w, 3, 3, 3, 2, 10);
 	sim_writer_stop(&w.a);
 	sim_cluster_kill(w.c, sim_writer_member(&w.a, 0), false, false);
-	(void)sim_bookie_spoil(w.c->bookies[sim_writer_member(&w.a, 1)],
+	(void)sim_bookie_corrupt(w.c->bookies[sim_writer_member(&w.a, 1)],
 	    w.a.ledger_id, 5);
-	(void)sim_bookie_spoil(w.c->bookies[sim_writer_member(&w.a, 2)],
+	(void)sim_bookie_corrupt(w.c->bookies[sim_writer_member(&w.a, 2)],
 	    w.a.ledger_id, 5);
 	w.r.process->client.replace_timeout = BK_SECOND;
 	(void)recovers(&w);
@@ -309,7 +309,7 @@ test_interrupted(void)
 	sim_writer_stop(&w.a);
 	for (steps = BK_MS / 2; tries < 20; steps += BK_MS / 4, tries++) {
 		sim_recovery_start(&w.r);
-		sim_cluster_pass(w.c, steps);
+		sim_cluster_advance(w.c, steps);
 		if (w.r.ended)
 			break;
 		sim_recovery_stop(&w.r);
@@ -335,7 +335,7 @@ test_concurrent(void)
 		other = w.r;
 		other.process = sim_process_new(w.c, 3);
 		sim_recovery_start(&other);
-		sim_cluster_pass(w.c, head * BK_MS / 2);
+		sim_cluster_advance(w.c, head * BK_MS / 2);
 		(void)recovers(&w);
 		(void)sim_cluster_run(w.c, &other.ended, MINUTE);
 		ok(w.r.status == BK_OK && other.status == BK_OK &&
@@ -361,9 +361,9 @@ test_empty_fragment(void)
 	sim_cluster_kill(w.c, first, false, false);
 	sim_writer_more(&w.a, 101);
 	while (sim_writer_member(&w.a, 0) == first)
-		sim_cluster_pass(w.c, BK_MS / 10);
+		sim_cluster_advance(w.c, BK_MS / 10);
 	sim_writer_stop(&w.a);
-	ok(sim_cluster_record(w.c, w.a.ledger_id, &m, &version) &&
+	ok(sim_cluster_metadata(w.c, w.a.ledger_id, &m, &version) &&
 		m.nfragments == 2 && m.fragments[1].first_entry == 100,
 	    "the writer stopped right after an ensemble change");
 	bk_ledger_meta_fini(&m);

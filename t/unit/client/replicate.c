@@ -104,7 +104,7 @@ setup(struct world *w, int nbookies, int e, int qw, int qa, int64_t entries,
 	    .close = close,
 	};
 	sim_writer_start(&w->a);
-	sim_cluster_pass(w->c, 2 * BK_SECOND);
+	sim_cluster_advance(w->c, 2 * BK_SECOND);
 	w->one.process = sim_process_new(w->c, 3);
 	w->two.process = sim_process_new(w->c, 2);
 	w->options = (struct ledger_repair_options){
@@ -119,8 +119,8 @@ start(struct world *w, struct repair *r)
 {
 	r->ended = false;
 	r->fragment_repaired = 0;
-	r->r = sim_need(ledger_repair_start(&r->process->client, w->a.ledger_id,
-	    &w->options, &events, repaired, r));
+	r->r = sim_checked(ledger_repair_start(&r->process->client,
+	    w->a.ledger_id, &w->options, &events, repaired, r));
 }
 
 static enum bk_status
@@ -155,7 +155,7 @@ read_metadata(const struct world *w, struct bk_ledger_meta *m)
 {
 	int32_t version;
 
-	if (!sim_cluster_record(w->c, w->a.ledger_id, m, &version))
+	if (!sim_cluster_metadata(w->c, w->a.ledger_id, m, &version))
 		abort();
 }
 
@@ -240,7 +240,7 @@ test_lost_bookie(int e, int qw, int qa)
 	is_int(w.one.result.copied, 0, "nothing is copied");
 	dead = sim_writer_member(&w.a, 1);
 	sim_cluster_kill(w.c, dead, false, true);
-	sim_cluster_pass(w.c, BK_SECOND);
+	sim_cluster_advance(w.c, BK_SECOND);
 	mark(&w);
 	is_int(run(&w, &w.one), BK_OK,
 	    "the repair succeeds after a bookie is lost");
@@ -250,7 +250,7 @@ test_lost_bookie(int e, int qw, int qa)
 	ok(!is_member(&w, dead), "the lost bookie is in no ensemble");
 	is_int(count_underreplicated(&w), 0, "every entry is fully replicated");
 	ok(!is_marked(&w), "the mark is gone");
-	sim_oracle_judge(&w.oracle, &w.a);
+	sim_oracle_check_final(&w.oracle, &w.a);
 	teardown(&w, "a lost bookie");
 }
 
@@ -264,9 +264,9 @@ test_retiring_bookie(void)
 	tap_case("a retiring bookie is read from and then replaced");
 	setup(&w, 4, 2, 2, 2, 300, true);
 	which = sim_writer_member(&w.a, 0);
-	sim_bookie_mood(w.c->bookies[which])->readonly = true;
+	sim_bookie_faults(w.c->bookies[which])->readonly = true;
 	sim_cluster_kill(w.c, sim_writer_member(&w.a, 1), false, false);
-	sim_cluster_pass(w.c, BK_SECOND);
+	sim_cluster_advance(w.c, BK_SECOND);
 	avoid[0] = sim_bookie_id(w.c->bookies[which]);
 	w.options.check.avoid = avoid;
 	w.options.check.navoid = 1;
@@ -308,7 +308,7 @@ test_corrupt_entry(void)
 	tap_case("only a deep repair finds a corrupt entry in mid-ledger");
 	setup(&w, 4, 3, 3, 2, 500, true);
 	which = sim_writer_member(&w.a, 0);
-	(void)sim_bookie_spoil(w.c->bookies[which], w.a.ledger_id, 77);
+	(void)sim_bookie_corrupt(w.c->bookies[which], w.a.ledger_id, 77);
 	is_int(run(&w, &w.one), BK_OK, "the default repair succeeds");
 	is_int(w.one.result.copied, 0,
 	    "the default repair does not notice the corrupt entry");
@@ -339,9 +339,9 @@ test_open_ledger(bool alive)
 		sim_writer_stop(&w.a);
 	dead = sim_writer_member(&w.a, 0);
 	sim_cluster_kill(w.c, dead, false, false);
-	sim_cluster_pass(w.c, BK_SECOND);
+	sim_cluster_advance(w.c, BK_SECOND);
 	start(&w, &w.one);
-	sim_cluster_pass(w.c, BK_SECOND);
+	sim_cluster_advance(w.c, BK_SECOND);
 	ok(!w.one.ended && w.one.waiting == 1,
 	    "the repair waits for the writer");
 	if (alive)
@@ -356,7 +356,7 @@ test_open_ledger(bool alive)
 		is_int(w.one.result.recovered, 0,
 		    "the repair did not recover the ledger");
 		sim_writer_more(&w.a, 600);
-		sim_cluster_pass(w.c, BK_SECOND);
+		sim_cluster_advance(w.c, BK_SECOND);
 		is_int(w.a.acked, 599, "all later entries are acknowledged");
 	} else {
 		is_int(m.state, BK_LEDGER_CLOSED, "the ledger is closed");
@@ -380,7 +380,7 @@ test_concurrent_repairs(void)
 	setup(&w, 6, 4, 3, 2, 2000, true);
 	sim_cluster_kill(w.c, sim_writer_member(&w.a, 3), false, true);
 	sim_cluster_kill(w.c, sim_writer_member(&w.a, 0), false, false);
-	sim_cluster_pass(w.c, BK_SECOND);
+	sim_cluster_advance(w.c, BK_SECOND);
 	start(&w, &w.one);
 	start(&w, &w.two);
 	(void)sim_cluster_run(w.c, &w.one.ended, 5 * MINUTE);
@@ -410,14 +410,14 @@ test_killed_repair(void)
 		setup(&w, 5, 3, 3, 2, 3000, true);
 		dead = sim_writer_member(&w.a, 0);
 		sim_cluster_kill(w.c, dead, false, true);
-		sim_cluster_pass(w.c, BK_SECOND);
+		sim_cluster_advance(w.c, BK_SECOND);
 		mark(&w);
 		start(&w, &w.one);
-		sim_cluster_pass(w.c, i * 15 * BK_MS);
+		sim_cluster_advance(w.c, i * 15 * BK_MS);
 		ledger_repair_abort(w.one.r);
 		w.one.r = NULL;
 		mem_client_expire(w.one.process->tree.meta);
-		sim_cluster_pass(w.c, BK_SECOND);
+		sim_cluster_advance(w.c, BK_SECOND);
 		ok(is_marked(&w) || !is_member(&w, dead),
 		    "killed after %d ms: the mark stays unless the "
 		    "repair was complete",
@@ -427,7 +427,7 @@ test_killed_repair(void)
 		    "the lost bookie is replaced and the mark is removed");
 		is_int(count_underreplicated(&w), 0,
 		    "every entry is fully replicated");
-		sim_oracle_judge(&w.oracle, &w.a);
+		sim_oracle_check_final(&w.oracle, &w.a);
 		teardown(&w, "killed halfway");
 	}
 }
@@ -444,9 +444,9 @@ test_lost_lock(void)
 	setup(&w, 5, 3, 3, 2, 3000, true);
 	dead = sim_writer_member(&w.a, 0);
 	sim_cluster_kill(w.c, dead, false, false);
-	sim_cluster_pass(w.c, BK_SECOND);
+	sim_cluster_advance(w.c, BK_SECOND);
 	start(&w, &w.one);
-	sim_cluster_pass(w.c, 30 * BK_MS);
+	sim_cluster_advance(w.c, 30 * BK_MS);
 	mem_client_expire(w.one.process->tree.meta);
 	(void)sim_cluster_run(w.c, &w.one.ended, MINUTE);
 	is_int(w.one.status, BK_ESESSION,
@@ -469,13 +469,13 @@ test_no_spare(void)
 	setup(&w, 3, 3, 3, 2, 300, true);
 	dead = sim_writer_member(&w.a, 0);
 	sim_cluster_kill(w.c, dead, false, false);
-	sim_cluster_pass(w.c, BK_SECOND);
+	sim_cluster_advance(w.c, BK_SECOND);
 	mark(&w);
 	is_int(run(&w, &w.one), BK_ENOTENOUGH,
 	    "the repair reports that there is no spare");
 	ok(is_marked(&w), "the mark stays");
 	start(&w, &w.one);
-	sim_cluster_pass(w.c, 2 * BK_SECOND);
+	sim_cluster_advance(w.c, 2 * BK_SECOND);
 	sim_cluster_start(w.c, dead);
 	(void)sim_cluster_run(w.c, &w.one.ended, MINUTE);
 	is_int(w.one.status, BK_OK,
@@ -496,7 +496,7 @@ test_unresponsive_bookie(void)
 	which = sim_writer_member(&w.a, 0);
 	sim_bookie_kill(w.c->bookies[which], false, true);
 	start(&w, &w.one);
-	sim_cluster_pass(w.c, 4 * BK_SECOND);
+	sim_cluster_advance(w.c, 4 * BK_SECOND);
 	ok(!w.one.ended && is_member(&w, which),
 	    "the repair waits for the unresponsive bookie");
 	(void)sim_cluster_run(w.c, &w.one.ended, MINUTE);
@@ -521,7 +521,7 @@ test_no_replica_left(void)
 	b = sim_writer_member(&w.a, 1);
 	sim_cluster_kill(w.c, a, false, true);
 	sim_cluster_kill(w.c, b, false, true);
-	sim_cluster_pass(w.c, BK_SECOND);
+	sim_cluster_advance(w.c, BK_SECOND);
 	ok(run(&w, &w.one) != BK_OK, "the repair fails: %s",
 	    bk_status_name(w.one.status));
 	is_int(w.one.result.entry % 3, 0,
@@ -562,7 +562,7 @@ test_unreachable_replica(void)
 	b = sim_writer_member(&w.a, 1);
 	sim_cluster_kill(w.c, a, false, true);
 	sim_bookie_kill(w.c->bookies[b], false, true);
-	sim_cluster_pass(w.c, BK_SECOND);
+	sim_cluster_advance(w.c, BK_SECOND);
 	w.options.lose = true;
 	ok(run(&w, &w.one) != BK_OK,
 	    "the repair fails while a registered bookie is unresponsive: "
@@ -570,7 +570,7 @@ test_unreachable_replica(void)
 	    bk_status_name(w.one.status));
 	is_int(w.one.lost.n, 0, "no entry is given up");
 	sim_cluster_start(w.c, b);
-	sim_cluster_pass(w.c, BK_SECOND);
+	sim_cluster_advance(w.c, BK_SECOND);
 	is_int(run(&w, &w.one), BK_OK,
 	    "the repair succeeds when the bookie returns");
 	is_int(w.one.lost.n, 0, "no entry was lost");
@@ -602,11 +602,11 @@ test_busy_bookies(void)
 	setup(&w, 4, 3, 3, 2, 300, true);
 	sim_cluster_kill(w.c, sim_writer_member(&w.a, 0), true, true);
 	for (i = 0; i < w.c->nbookies; i++)
-		sim_bookie_mood(w.c->bookies[i])->busy = 500;
+		sim_bookie_faults(w.c->bookies[i])->busy = 500;
 	w.options.check.deep = true;
 	is_int(run(&w, &w.one), BK_OK, "the repair succeeds");
 	for (i = 0; i < w.c->nbookies; i++)
-		sim_bookie_mood(w.c->bookies[i])->busy = 0;
+		sim_bookie_faults(w.c->bookies[i])->busy = 0;
 	is_int(count_underreplicated(&w), 0, "every entry is fully replicated");
 	teardown(&w, "busy");
 }

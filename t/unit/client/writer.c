@@ -27,7 +27,7 @@ test_write_and_close(void)
 	ok(sim_cluster_run(w.c, &w.a.ended, MINUTE), "a ledger is written");
 	is_int(w.a.close_status, BK_OK, "the close succeeds");
 	is_int(w.a.acked, 999, "all entries are acknowledged");
-	ok(sim_cluster_record(w.c, w.a.ledger_id, &m, &version) &&
+	ok(sim_cluster_metadata(w.c, w.a.ledger_id, &m, &version) &&
 		m.state == BK_LEDGER_CLOSED && m.last_entry == 999,
 	    "the metadata shows the ledger closed at its last entry");
 	is_int(m.length, sim_payload_sum(42, 999, 300),
@@ -142,8 +142,8 @@ test_overload(void)
 
 	tap_case("overloaded bookies are retried and not replaced");
 	begin(&w, 4, 3, 3, 3);
-	sim_bookie_mood(w.c->bookies[0])->busy = 300;
-	sim_bookie_mood(w.c->bookies[1])->busy = 300;
+	sim_bookie_faults(w.c->bookies[0])->busy = 300;
+	sim_bookie_faults(w.c->bookies[1])->busy = 300;
 	w.a.entries = 500;
 	w.p->client.window_entries = 50;
 	sim_writer_start(&w.a);
@@ -327,7 +327,7 @@ test_close_with_pending_adds(void)
 	(void)sim_cluster_run(w.c, &h.closed, MINUTE);
 	is_int(h.close_status, BK_OK, "the close succeeds");
 	is_int(h.acked, added - 1, "all entries are acknowledged");
-	ok(sim_cluster_record(w.c, bk_writer_ledger(h.w), &m, &version) &&
+	ok(sim_cluster_metadata(w.c, bk_writer_ledger(h.w), &m, &version) &&
 		m.state == BK_LEDGER_CLOSED && m.last_entry == added - 1,
 	    "the metadata includes all entries");
 	bk_ledger_meta_fini(&m);
@@ -344,7 +344,7 @@ test_lost_responses(void)
 	begin(&w, 4, 3, 3, 2);
 	w.a.entries = 300;
 	w.a.close = true;
-	w.c->lose_answer = 400;
+	w.c->lose_response = 400;
 	sim_writer_start(&w.a);
 	(void)sim_cluster_run(w.c, &w.a.created, MINUTE);
 	is_int(w.a.create_status, BK_OK, "the ledger is created");

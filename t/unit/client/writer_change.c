@@ -21,7 +21,7 @@ test_spare(void)
 	sim_writer_more(&w.a, 300);
 	ok(all_acked(&w, MINUTE),
 	    "200 more are acknowledged after a bookie dies");
-	sim_cluster_pass(w.c, BK_SECOND);
+	sim_cluster_advance(w.c, BK_SECOND);
 	is_int(w.a.replaced, 1, "one bookie is replaced");
 	is_str(w.a.lost, sim_bookie_id(w.c->bookies[victim]),
 	    "the dead bookie is the one replaced");
@@ -110,7 +110,7 @@ test_without_spare(void)
 	is_int(w.a.without, 1, "the missing bookie is reported once");
 	ok(w.c->needed > 0, "the writer requests that bookies be started");
 	sim_cluster_start(w.c, victim);
-	sim_cluster_pass(w.c, 5 * BK_SECOND);
+	sim_cluster_advance(w.c, 5 * BK_SECOND);
 	sim_writer_more(&w.a, 3100);
 	ok(all_acked(&w, MINUTE),
 	    "entries are acknowledged after the bookie returns");
@@ -178,7 +178,7 @@ test_slow(void)
 	sim_writer_more(&w.a, 300);
 	ok(all_acked(&w, BK_SECOND),
 	    "entries are acknowledged while one bookie pauses");
-	sim_cluster_pass(w.c, 3 * BK_SECOND);
+	sim_cluster_advance(w.c, 3 * BK_SECOND);
 	is_int(w.a.replaced, 1, "that bookie is replaced");
 	end(&w, "slow");
 
@@ -204,12 +204,12 @@ test_read_only(void)
 	w.a.entries = 100;
 	sim_writer_start(&w.a);
 	(void)all_acked(&w, MINUTE);
-	sim_bookie_mood(w.c->bookies[sim_writer_member(&w.a, 0)])->readonly =
+	sim_bookie_faults(w.c->bookies[sim_writer_member(&w.a, 0)])->readonly =
 	    true;
 	sim_writer_more(&w.a, 200);
 	ok(all_acked(&w, MINUTE),
 	    "entries are acknowledged after a bookie becomes read-only");
-	sim_cluster_pass(w.c, BK_SECOND);
+	sim_cluster_advance(w.c, BK_SECOND);
 	is_int(w.a.replaced, 1, "that bookie is replaced");
 	end(&w, "read-only");
 }
@@ -231,7 +231,7 @@ test_two_failures(void)
 	sim_cluster_kill(w.c, sim_writer_member(&w.a, 0), true, false);
 	sim_cluster_kill(w.c, sim_writer_member(&w.a, 1), true, true);
 	ok(all_acked(&w, MINUTE), "all entries are acknowledged");
-	ok(sim_cluster_record(w.c, w.a.ledger_id, &m, &version),
+	ok(sim_cluster_metadata(w.c, w.a.ledger_id, &m, &version),
 	    "the metadata is readable");
 	for (e = 0; e <= w.a.acked; e++) {
 		struct bk_bytes entry;

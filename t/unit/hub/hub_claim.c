@@ -12,8 +12,8 @@ add_one(void *arg, struct bk_shard *s)
 	struct owner *o = arg;
 	struct bk_shard_ledger *grown;
 
-	grown =
-	    sim_need(reallocarray(s->ledgers, s->nledgers + 1, sizeof(*grown)));
+	grown = sim_checked(
+	    reallocarray(s->ledgers, s->nledgers + 1, sizeof(*grown)));
 	s->ledgers = grown;
 	grown[s->nledgers++] = (struct bk_shard_ledger){.first = s->next,
 	    .last = s->next,
@@ -163,14 +163,14 @@ test_lost_responses(void)
 	tap_case("each change is applied once although responses are lost");
 	for (uint64_t seed = 1; seed <= 50; seed++) {
 		c = sim_cluster_new(seed, 1);
-		c->lose_answer = c->lose_request = 200;
+		c->lose_response = c->lose_request = 200;
 		memset(&a, 0, sizeof(a));
 		for (tries = 0; tries < 10; tries++)
 			if (owner_claim(&a, c, "a") == BK_OK)
 				break;
 		for (int i = 0; i < 10; i++)
 			(void)change(&a);
-		c->lose_answer = c->lose_request = 0;
+		c->lose_response = c->lose_request = 0;
 		(void)owner_look(&a);
 		good += tries == 0 && a.at.nledgers == 10 && a.put == 10 &&
 		    a.at.epoch == 1;

@@ -316,7 +316,7 @@ test_confirm_on_full_disks(void)
 	}
 	ok(pos.ledger > first, "the stream reaches a later ledger");
 	for (int i = 0; i < cluster->nbookies; i++)
-		sim_bookie_mood(cluster->bookies[i])->readonly = true;
+		sim_bookie_faults(cluster->bookies[i])->readonly = true;
 	rig_advance(&r, 3 * BK_SECOND);
 	ok(shard_is_read_only(r.shard), "the shard becomes read-only");
 	ask(c, 1, BK_QUERY_CONFIRM, &pos);

@@ -99,7 +99,7 @@ static void
 index_and_snapshot(void)
 {
 	struct sim_cluster *c = sim_cluster_new(1, 3);
-	struct indexed_log *s = sim_need(calloc(1, sizeof(*s)));
+	struct indexed_log *s = sim_checked(calloc(1, sizeof(*s)));
 	struct retention *retention;
 	struct bk_buf b, extra;
 
@@ -107,7 +107,7 @@ index_and_snapshot(void)
 	bk_buf_init(&extra);
 	if (indexed_log_open(s, c, "a") != BK_OK)
 		errx(1, "a shard");
-	retention = sim_need(retention_new(s->topics));
+	retention = sim_checked(retention_new(s->topics));
 	fill(s, retention);
 	format_put("index of a shard's log", index_put(s->index, &b), &b);
 	if (retention_save(retention, &extra) == -1 ||

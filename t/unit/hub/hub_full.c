@@ -11,7 +11,7 @@ static void
 set_readonly(struct sim_cluster *c, bool readonly)
 {
 	for (int i = 0; i < c->nbookies; i++)
-		sim_bookie_mood(c->bookies[i])->readonly = readonly;
+		sim_bookie_faults(c->bookies[i])->readonly = readonly;
 }
 
 /*

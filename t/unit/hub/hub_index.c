@@ -9,7 +9,7 @@ static void
 test_walks(void)
 {
 	struct sim_cluster *c = sim_cluster_new(11, 3);
-	struct indexed_log *s = sim_need(calloc(1, sizeof(*s)));
+	struct indexed_log *s = sim_checked(calloc(1, sizeof(*s)));
 
 	tap_case("walks find every message across segments and takeovers");
 	is_int(indexed_log_open(s, c, "a"), BK_OK, "the shard opens");
@@ -36,7 +36,7 @@ static void
 test_snapshot(void)
 {
 	struct sim_cluster *c = sim_cluster_new(12, 3);
-	struct indexed_log *s = sim_need(calloc(1, sizeof(*s)));
+	struct indexed_log *s = sim_checked(calloc(1, sizeof(*s)));
 	struct bk_buf saved;
 	struct index *ix;
 
@@ -47,7 +47,7 @@ test_snapshot(void)
 	bk_buf_init(&saved);
 	is_int(index_save(s->index, &saved), 0, "the index is saved");
 	for (size_t len = 0; len < 16; len += 5) {
-		ix = sim_need(index_new(s->topics, s->o.log));
+		ix = sim_checked(index_new(s->topics, s->o.log));
 		is_int(index_load(ix,
 			   (struct bk_bytes){bk_buf_head(&saved), len}),
 		    BK_EBADMETA, "a saved index cut to %zu bytes is rejected",
@@ -72,7 +72,7 @@ static void
 test_reused_number(void)
 {
 	struct sim_cluster *c = sim_cluster_new(13, 3);
-	struct indexed_log *s = sim_need(calloc(1, sizeof(*s)));
+	struct indexed_log *s = sim_checked(calloc(1, sizeof(*s)));
 	uint64_t first;
 
 	tap_case("a topic that reuses a number does not see the old topic's "

@@ -80,7 +80,7 @@ test_roll(void)
 	    s->nledgers);
 	owner_rest(&o, BK_SECOND);
 	for (size_t i = 0; i < s->nledgers; i++)
-		if (sim_cluster_record(c, s->ledgers[i].ledger_id, &m,
+		if (sim_cluster_metadata(c, s->ledgers[i].ledger_id, &m,
 			&version)) {
 			closed += m.state == BK_LEDGER_CLOSED;
 			bk_ledger_meta_fini(&m);
@@ -216,7 +216,7 @@ run_takeovers(uint64_t seed)
 	bool good = true;
 	enum bk_status status;
 
-	c->lose_answer = c->lose_request = 50;
+	c->lose_response = c->lose_request = 50;
 	for (int life = 0; life < 8 && good; life++) {
 		struct owner *old = now;
 		char id[16];
@@ -226,7 +226,8 @@ run_takeovers(uint64_t seed)
 			owner_drop(now);
 		(void)snprintf(id, sizeof(id), "%d", life + 1);
 		while ((status = owner_open(now, c, id)) != BK_OK) {
-			sim_say(c, "life %d: %s", life, bk_status_name(status));
+			sim_trace(c, "life %d: %s", life,
+			    bk_status_name(status));
 			owner_drop(now);
 			owner_rest(now, BK_SECOND);
 		}

@@ -80,16 +80,16 @@ learn(struct run *r, int topic, uint64_t id, int publisher, uint64_t number)
 	struct message *m = &r->got[topic][id];
 
 	if (id == 0 || id > PUBLISHERS * MESSAGES) {
-		sim_blame(r->c, "topic %s: id %" PRIu64, topics[topic], id);
+		sim_fail(r->c, "topic %s: id %" PRIu64, topics[topic], id);
 		return;
 	}
 	if (m->number != 0 &&
 	    (m->number != number || m->publisher != publisher))
-		sim_blame(r->c, "topic %s: two messages are %" PRIu64,
+		sim_fail(r->c, "topic %s: two messages are %" PRIu64,
 		    topics[topic], id);
 	if (r->ids[topic][publisher][number] != 0 &&
 	    r->ids[topic][publisher][number] != id)
-		sim_blame(r->c,
+		sim_fail(r->c,
 		    "topic %s: message %" PRIu64 " of %d is stored "
 		    "twice",
 		    topics[topic], number, publisher);
@@ -210,16 +210,16 @@ take_message(struct run *r, struct subscriber *s, const struct rig_frame *f)
 	const char *body = (const char *)f->r.message.body.data;
 
 	if (sscanf(body, "%" SCNu64 " %" SCNu64, &publisher, &number) != 2)
-		sim_blame(r->c, "a message that nobody sent: %s", body);
+		sim_fail(r->c, "a message that nobody sent: %s", body);
 	else
 		learn(r, s->topic, id, (int)publisher, number);
 	if (!s->stands)
-		sim_blame(r->c, "%s: a delivery before the answer", s->name);
+		sim_fail(r->c, "%s: a delivery before the answer", s->name);
 	if (s->last != 0 && id != s->last + 1)
-		sim_blame(r->c, "%s: %" PRIu64 " after %" PRIu64, s->name, id,
+		sim_fail(r->c, "%s: %" PRIu64 " after %" PRIu64, s->name, id,
 		    s->last);
 	if (id > s->seen + 1)
-		sim_blame(r->c, "%s: lost %" PRIu64, s->name, s->seen + 1);
+		sim_fail(r->c, "%s: lost %" PRIu64, s->name, s->seen + 1);
 	s->last = id;
 	if (id > s->seen)
 		s->seen = id;
@@ -246,7 +246,7 @@ subscriber_acts(struct run *r, struct subscriber *s)
 				s->stands = true;
 				s->last = f->r.consumed;
 				if (f->r.consumed > s->seen)
-					sim_blame(r->c, "%s: skips", s->name);
+					sim_fail(r->c, "%s: skips", s->name);
 			} else {
 				s->again = now + 50 * BK_MS;
 			}
@@ -291,7 +291,7 @@ start_hub(struct run *r)
 	if (r->nhubs == HUBS)
 		return;
 	(void)snprintf(id, sizeof(id), "%x", r->nhubs + 1);
-	sim_say(r->c, "hub%d begins", r->nhubs);
+	sim_trace(r->c, "hub%d begins", r->nhubs);
 	rig_begin(&r->hubs[r->nhubs++], r->c, id);
 	r->takeovers++;
 }
@@ -307,14 +307,14 @@ hubs_act(struct run *r)
 		if (h->c == NULL)
 			continue;
 		if (h->lost || (h->told && h->status != BK_OK)) {
-			sim_say(r->c, "hub%d is over: %s", i,
+			sim_trace(r->c, "hub%d is over: %s", i,
 			    bk_status_name(h->lost ? h->why : h->status));
 			kill_hub(r, i);
 			continue;
 		}
 		living++;
 		if (h->told && i > r->serving) {
-			sim_say(r->c, "hub%d serves", i);
+			sim_trace(r->c, "hub%d serves", i);
 			r->serving = i;
 		}
 	}
@@ -323,7 +323,7 @@ hubs_act(struct run *r)
 	if (r->calm || r->nhubs > HUBS - 4)
 		return;
 	if (r->serving >= 0 && sim_chance(r->c->sim, 2)) {
-		sim_say(r->c, "hub%d dies", r->serving);
+		sim_trace(r->c, "hub%d dies", r->serving);
 		kill_hub(r, r->serving);
 	} else if (sim_chance(r->c->sim, 2)) {
 		start_hub(r);
@@ -374,7 +374,7 @@ act(struct run *r)
 {
 	int i;
 
-	sim_cluster_pass(r->c, STEP);
+	sim_cluster_advance(r->c, STEP);
 	cluster_acts(r);
 	hubs_act(r);
 	for (i = 0; i < PUBLISHERS; i++)
@@ -384,9 +384,9 @@ act(struct run *r)
 }
 
 static bool
-run_history(uint64_t seed, bool loud)
+run_history(uint64_t seed, bool verbose)
 {
-	struct run *r = sim_need(calloc(1, sizeof(*r)));
+	struct run *r = sim_checked(calloc(1, sizeof(*r)));
 	bool good;
 	int i;
 
@@ -394,7 +394,7 @@ run_history(uint64_t seed, bool loud)
 		 "%" PRIu64 ")",
 	    seed);
 	r->c = sim_cluster_new(seed, 4);
-	r->c->loud = loud;
+	r->c->verbose = verbose;
 	r->c->registration_lag = 100 * BK_MS;
 	r->serving = -1;
 	r->size = seed % 4 == 0 ? BIG : 100;

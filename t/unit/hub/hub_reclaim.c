@@ -44,7 +44,7 @@ consume(struct indexed_log *s)
 static struct reclaim *
 new_reclaim(struct indexed_log *s)
 {
-	return (sim_need(reclaim_new(&s->o.p->client, s->o.claim, s->o.log,
+	return (sim_checked(reclaim_new(&s->o.p->client, s->o.claim, s->o.log,
 	    s->index, wanted, s)));
 }
 
@@ -71,7 +71,7 @@ count_ledgers(struct indexed_log *s, int *orphans, int64_t *bytes)
 	*orphans = 0;
 	*bytes = 0;
 	for (int64_t id = 0; id < LEDGERS; id++) {
-		if (!sim_cluster_record(s->o.c, id, &m, &version))
+		if (!sim_cluster_metadata(s->o.c, id, &m, &version))
 			continue;
 		n++;
 		*bytes += m.length;
@@ -88,7 +88,7 @@ static void
 test_space(void)
 {
 	struct sim_cluster *c = sim_cluster_new(21, 3);
-	struct indexed_log *s = sim_need(calloc(1, sizeof(*s)));
+	struct indexed_log *s = sim_checked(calloc(1, sizeof(*s)));
 	struct reclaim *r;
 	int before, after, orphans, copies = 0;
 	int64_t full, left;
@@ -157,7 +157,7 @@ static void
 test_failed_deletion(void)
 {
 	struct sim_cluster *c = sim_cluster_new(22, 3);
-	struct indexed_log *s = sim_need(calloc(1, sizeof(*s)));
+	struct indexed_log *s = sim_checked(calloc(1, sizeof(*s)));
 	struct reclaim *r;
 	int orphans, refused = 0;
 	int64_t bytes;
@@ -199,7 +199,7 @@ lose_one(void *arg, const struct mem_call *call)
 
 	if (strcmp(call->op, "set") == 0 &&
 	    strstr(call->path, "/shards/") != NULL && --loss->n == 0) {
-		p.fate = MEM_LOSE_ANSWER;
+		p.fate = MEM_LOSE_RESPONSE;
 		loss->is_lost = true;
 	}
 	return (p);
@@ -214,7 +214,7 @@ static int
 taken_after(int n, int *missing)
 {
 	struct sim_cluster *c = sim_cluster_new(23, 3);
-	struct indexed_log *s = sim_need(calloc(1, sizeof(*s)));
+	struct indexed_log *s = sim_checked(calloc(1, sizeof(*s)));
 	struct owner other = {0};
 	struct loss loss = {.n = n};
 	struct reclaim *r;
@@ -237,7 +237,7 @@ taken_after(int n, int *missing)
 	owner_rest(&s->o, MINUTE);
 	for (size_t i = 0; i < claim_at(other.claim)->nledgers; i++) {
 		copies += claim_at(other.claim)->ledgers[i].copy;
-		if (sim_cluster_record(c,
+		if (sim_cluster_metadata(c,
 			claim_at(other.claim)->ledgers[i].ledger_id, &m,
 			&version))
 			bk_ledger_meta_fini(&m);
@@ -273,12 +273,12 @@ static bool
 run_crashes(uint64_t seed)
 {
 	struct sim_cluster *c = sim_cluster_new(seed, 4);
-	struct indexed_log *s = sim_need(calloc(1, sizeof(*s)));
+	struct indexed_log *s = sim_checked(calloc(1, sizeof(*s)));
 	struct reclaim *r;
 	bool good = true, never = false;
 	char id[16];
 
-	c->lose_answer = c->lose_request = 20;
+	c->lose_response = c->lose_request = 20;
 	s->roll = 200000;
 	for (int life = 1; life < 7 && good; life++) {
 		(void)snprintf(id, sizeof(id), "%d", life);

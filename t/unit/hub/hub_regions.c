@@ -90,7 +90,7 @@ on_ended(void *arg, enum bk_hub_code code, const char *why)
 	if (run->is_restored && strstr(why, "restored") != NULL)
 		run->refused++;
 	else if (code == BK_HUB_UNEXPECTED)
-		sim_blame(run->cluster, "refused: %s", why);
+		sim_fail(run->cluster, "refused: %s", why);
 }
 
 static void
@@ -189,7 +189,7 @@ open_hub(struct run *run, struct side *s, const char *name, uint32_t number)
 		status = rig_open(r, run->cluster, id);
 	}
 	if (status != BK_OK)
-		sim_blame(run->cluster, "hub %d of %s does not open: %s", s->n,
+		sim_fail(run->cluster, "hub %d of %s does not open: %s", s->n,
 		    name, bk_status_text(status));
 	s->c = rig_connect(r);
 }
@@ -276,7 +276,7 @@ subscribe_here(struct run *run, int topic)
 		return;
 	r.sub_flags = BK_SUB_QUIET;
 	if (request_code(run->here.c, r) != BK_HUB_OK)
-		sim_blame(run->cluster, "no subscription");
+		sim_fail(run->cluster, "no subscription");
 	t->before = t->n;
 }
 
@@ -291,7 +291,7 @@ unsubscribe_here(struct run *run, int topic)
 	if (request_code(run->here.c,
 		make_request(BK_HUB_UNSUBSCRIBE, topics[topic], "x")) !=
 	    BK_HUB_OK)
-		sim_blame(run->cluster, "no end of a subscription");
+		sim_fail(run->cluster, "no end of a subscription");
 	t->before = UINT32_MAX;
 }
 
@@ -352,11 +352,11 @@ check(struct run *run, int topic)
 		    (const char *)m->body.data);
 		number = (uint32_t)strtoul(text, NULL, 10);
 		if (m->region.len == 5 && number <= last)
-			sim_blame(run->cluster, "%s: %u after %u",
-			    topics[topic], number, last);
+			sim_fail(run->cluster, "%s: %u after %u", topics[topic],
+			    number, last);
 		for (i = last + 1; m->region.len == 5 && i < number; i++)
 			if (t->acked[i] && i > t->before)
-				sim_blame(run->cluster, "%s: %u is lost",
+				sim_fail(run->cluster, "%s: %u is lost",
 				    topics[topic], i);
 		if (m->region.len == 5)
 			last = number;
@@ -365,7 +365,7 @@ check(struct run *run, int topic)
 	}
 	for (i = last + 1; i <= t->n; i++)
 		if (t->acked[i] && i > t->before)
-			sim_blame(run->cluster, "%s: %u never came",
+			sim_fail(run->cluster, "%s: %u never came",
 			    topics[topic], i);
 }
 
@@ -380,12 +380,12 @@ name_other(struct side *s, const char *self, const char *peer)
 }
 
 static struct run *
-begin(uint64_t seed, bool loud)
+begin(uint64_t seed, bool verbose)
 {
-	struct run *run = sim_need(calloc(1, sizeof(*run)));
+	struct run *run = sim_checked(calloc(1, sizeof(*run)));
 
 	run->cluster = sim_cluster_new(seed, 3);
-	run->cluster->loud = loud;
+	run->cluster->verbose = verbose;
 	bk_buf_init(&run->up);
 	name_other(&run->there, "there", "here=unix:x");
 	name_other(&run->here, "here", "there=unix:x");
@@ -412,9 +412,9 @@ finish(struct run *run)
 }
 
 static bool
-run_history(uint64_t seed, bool loud)
+run_history(uint64_t seed, bool verbose)
 {
-	struct run *run = begin(seed, loud);
+	struct run *run = begin(seed, verbose);
 	const struct remote *came;
 	bool good;
 	int i;
@@ -450,7 +450,7 @@ backup(struct run *run, char path[BK_PATH_MAX + 1])
 	(void)bk_shard_path(&hub(&run->there)->session->tree, 0, path);
 	if (!mem_get(run->cluster->store, path, &text, &stat))
 		abort();
-	return (sim_need(strndup((const char *)text.data, text.len)));
+	return (sim_checked(strndup((const char *)text.data, text.len)));
 }
 
 static void

@@ -175,7 +175,7 @@ state(struct run *r)
 static bool
 run_history(uint64_t seed)
 {
-	struct run *r = sim_need(calloc(1, sizeof(*r)));
+	struct run *r = sim_checked(calloc(1, sizeof(*r)));
 	uint64_t before;
 	int i, mute = 0;
 	bool same;

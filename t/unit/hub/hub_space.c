@@ -227,7 +227,7 @@ test_reclaim_on_full_disks(void)
 	rig_advance(&hub, 5 * BK_SECOND);
 	before = ledgers(&hub);
 	for (int i = 0; i < c->nbookies; i++)
-		sim_bookie_mood(c->bookies[i])->readonly = true;
+		sim_bookie_faults(c->bookies[i])->readonly = true;
 	rig_advance(&hub, 60 * BK_SECOND);
 	ok(before > 8 && ledgers(&hub) == before,
 	    "all %zu unconsumed ledgers stay on full disks", before);

@@ -219,7 +219,7 @@ test_lost_responses(void)
 	struct bookie b;
 	struct sender g;
 	struct fixture_loss loss = {"set", "/orders/", 2,
-	    {.fate = MEM_LOSE_ANSWER}};
+	    {.fate = MEM_LOSE_RESPONSE}};
 
 	tap_case("a command survives lost store requests and responses");
 	fixture_init(&f);

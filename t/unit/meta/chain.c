@@ -329,8 +329,8 @@ test_create_with_lost_responses(void)
 {
 	struct fixture_loss losses[] = {
 	    {"multi", "", 2, {.fate = MEM_LOSE_REQUEST}},
-	    {"multi", "", 1, {.fate = MEM_LOSE_ANSWER}},
-	    {"create", "/names", 1, {.fate = MEM_LOSE_ANSWER}},
+	    {"multi", "", 1, {.fate = MEM_LOSE_RESPONSE}},
+	    {"create", "/names", 1, {.fate = MEM_LOSE_RESPONSE}},
 	    {"create", "/chains", 1, {.fate = MEM_LOSE_REQUEST}},
 	};
 	struct chains c;
@@ -510,7 +510,8 @@ test_torn_reads(void)
 static void
 test_lost_commit_response(void)
 {
-	struct fixture_loss loss = {"multi", "", 1, {.fate = MEM_LOSE_ANSWER}};
+	struct fixture_loss loss = {"multi", "", 1,
+	    {.fate = MEM_LOSE_RESPONSE}};
 	struct bk_chain_snapshot next;
 	struct chains c;
 

@@ -172,7 +172,7 @@ test_store(void)
 {
 	struct fixture_loss losses[] = {
 	    {"create", "/b:1", 1, {.fate = MEM_LOSE_REQUEST}},
-	    {"create", "/b:1", 2, {.fate = MEM_LOSE_ANSWER}},
+	    {"create", "/b:1", 2, {.fate = MEM_LOSE_RESPONSE}},
 	    {"create", "/b:1", 1, {.refuse = BK_EACCESS}},
 	};
 	struct fixture f;

@@ -225,7 +225,7 @@ static void
 test_create_region(void)
 {
 	struct fixture_loss losses[] = {
-	    {"create", "/region", 1, {.fate = MEM_LOSE_ANSWER}},
+	    {"create", "/region", 1, {.fate = MEM_LOSE_RESPONSE}},
 	    {"create", "/region", 1, {.fate = MEM_LOSE_REQUEST}},
 	};
 	struct bk_region other = home;

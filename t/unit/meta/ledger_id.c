@@ -78,7 +78,7 @@ static void
 test_lost_responses(void)
 {
 	struct fixture_loss loss = {"create", "/ID-", 2,
-	    {.fate = MEM_LOSE_ANSWER}};
+	    {.fate = MEM_LOSE_RESPONSE}};
 	struct fixture f;
 
 	tap_case("id generation retries after lost responses");

@@ -43,9 +43,9 @@ test_create_with_losses(void)
 	static const int64_t ids[] = {-1, 5};
 	struct fixture_loss losses[] = {
 	    {"create", "/L", 1, {.fate = MEM_LOSE_REQUEST}},
-	    {"create", "/L", 1, {.fate = MEM_LOSE_ANSWER}},
+	    {"create", "/L", 1, {.fate = MEM_LOSE_RESPONSE}},
 	    {"create", "/L", 1, {.refuse = BK_ESESSION}},
-	    {"create", "/00", 4, {.fate = MEM_LOSE_ANSWER}},
+	    {"create", "/00", 4, {.fate = MEM_LOSE_RESPONSE}},
 	};
 	struct fixture f;
 
@@ -202,7 +202,7 @@ test_update_with_losses(void)
 {
 	struct fixture_loss losses[] = {
 	    {"set", "/L", 1, {.fate = MEM_LOSE_REQUEST}},
-	    {"set", "/L", 1, {.fate = MEM_LOSE_ANSWER}},
+	    {"set", "/L", 1, {.fate = MEM_LOSE_RESPONSE}},
 	    {"set", "/L", 2, {.refuse = BK_ESESSION}},
 	    {"set", "/L", 1000, {.fate = MEM_LOSE_REQUEST}},
 	};
@@ -243,7 +243,7 @@ test_delete(void)
 	    "delete /ledgers/922 - -",
 	};
 	struct fixture_loss loss = {"remove", "/L", 2,
-	    {.fate = MEM_LOSE_ANSWER}};
+	    {.fate = MEM_LOSE_RESPONSE}};
 	struct fixture f;
 
 	tap_case("deleting a ledger prunes its empty parent nodes");

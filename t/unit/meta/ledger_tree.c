@@ -167,10 +167,10 @@ test_init_with_losses(void)
 {
 	struct fixture_loss losses[] = {
 	    {"multi", "", 1, {.fate = MEM_LOSE_REQUEST}},
-	    {"multi", "", 1, {.fate = MEM_LOSE_ANSWER}},
+	    {"multi", "", 1, {.fate = MEM_LOSE_RESPONSE}},
 	    {"multi", "", 3, {.fate = MEM_LOSE_REQUEST}},
 	    {"create", "LAYOUT", 1, {.fate = MEM_LOSE_REQUEST}},
-	    {"create", "LAYOUT", 1, {.fate = MEM_LOSE_ANSWER}},
+	    {"create", "LAYOUT", 1, {.fate = MEM_LOSE_RESPONSE}},
 	};
 	struct fixture f;
 

@@ -126,11 +126,11 @@ test_lost_responses(void)
 {
 	struct fixture_loss losses[] = {
 	    {"create", "/b", 2, {.fate = MEM_LOSE_REQUEST}},
-	    {"create", "/b", 1, {.fate = MEM_LOSE_ANSWER}},
+	    {"create", "/b", 1, {.fate = MEM_LOSE_RESPONSE}},
 	    {"create", "/b", 1, {.refuse = BK_ESESSION}},
 	    {"exists", "/b", 1, {.refuse = BK_ESTORE}},
 	    {"remove", "/b", 2, {.fate = MEM_LOSE_REQUEST}},
-	    {"remove", "/b", 1, {.fate = MEM_LOSE_ANSWER}},
+	    {"remove", "/b", 1, {.fate = MEM_LOSE_RESPONSE}},
 	};
 	struct own o;
 

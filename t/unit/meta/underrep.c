@@ -171,7 +171,7 @@ static void
 test_lost_responses(void)
 {
 	struct fixture_loss loss = {"create", "urL", 1,
-	    {.fate = MEM_LOSE_ANSWER}};
+	    {.fate = MEM_LOSE_RESPONSE}};
 	struct fixture f;
 
 	tap_case("marks and locks survive lost responses");
@@ -179,11 +179,11 @@ test_lost_responses(void)
 	fixture_lose(&f, &loss);
 	is_int(mark(&f, 80, "b:1", NULL, 1), BK_OK, "create a mark");
 	loss = (struct fixture_loss){"create", "urL", 1,
-	    {.fate = MEM_LOSE_ANSWER}};
+	    {.fate = MEM_LOSE_RESPONSE}};
 	bk_underrep_lock(&f.tree, 80, "me", fixture_on_done, &f);
 	is_int(fixture_wait(&f), BK_OK, "take a lock");
 	loss = (struct fixture_loss){"remove", "urL", 1,
-	    {.fate = MEM_LOSE_ANSWER}};
+	    {.fate = MEM_LOSE_RESPONSE}};
 	bk_underrep_unmark(&f.tree, 80, 0, fixture_on_done, &f);
 	is_int(fixture_wait(&f), BK_OK, "delete a mark");
 	fixture_fini(&f);
@@ -318,7 +318,7 @@ static void
 test_election(void)
 {
 	struct fixture_loss loss = {"create", "V_", 1,
-	    {.fate = MEM_LOSE_ANSWER}};
+	    {.fate = MEM_LOSE_RESPONSE}};
 	struct bk_tree one, two;
 	struct bk_election *a, *b;
 	bool first = false, second = false;
@@ -348,7 +348,7 @@ test_election(void)
 	    "the auditor's name can be read");
 	/* Renew the election while a read of the votes is still pending. */
 	loss = (struct fixture_loss){"children", "auditorelection", 1,
-	    {.answer_delay = BK_SECOND}};
+	    {.response_delay = BK_SECOND}};
 	fixture_lose(&f, &loss);
 	mem_client_expire(two.meta);
 	mem_store_run_for(f.store, BK_SECOND / 2);
