@@ -29,10 +29,8 @@ struct bookie_failures {
 /* Report that a bookie failed. spare is its replacement, or NULL. */
 void bookie_failures_report(struct bookie_failures *l, int64_t now,
     const char *target, const char *failed, const char *spare, int64_t entry);
-/*
- * Call this when entries are acknowledged. It ends the episode if no bookie has
- * failed recently.
- */
+/* Call this when entries are acknowledged. It ends the episode if no bookie has
+ * failed recently. */
 void bookie_failures_on_ack(struct bookie_failures *l, int64_t now,
     const char *target);
 void bookie_failures_fini(struct bookie_failures *l);

@@ -95,10 +95,8 @@ static const struct bk_program program = {
     .opts = table,
 };
 
-/*
- * Validate the quorum sizes that were given against each other. The session
- * fills in the missing ones later.
- */
+/* Validate the quorum sizes that were given against each other. The session
+ * fills in the missing ones later. */
 static void
 parse_quorum(struct bk_ledger_params *p)
 {
@@ -144,9 +142,8 @@ read_password(struct bk_ledger_params *p)
 	exit(status == BK_ESYS ? EX_NOINPUT : bk_status_exit(status));
 }
 
-/*
- * Parse the target operand: a number is a ledger id, anything else a log name.
- */
+/* Parse the target operand: a number is a ledger id, anything else a log
+ * name. */
 static void
 parse_target(struct options *o, const char *target)
 {
@@ -159,11 +156,9 @@ parse_target(struct options *o, const char *target)
 		bk_usage("'%s' is not a valid ledger id or log name", target);
 }
 
-/*
- * Reject command-line options that cannot apply to an existing ledger. The same
+/* Reject command-line options that cannot apply to an existing ledger. The same
  * settings in a configuration file are ignored, because they are for new
- * ledgers.
- */
+ * ledgers. */
 static void
 reject_new_ledger_options(const struct options *o)
 {

@@ -33,10 +33,8 @@ int sink_add(struct sink *k, struct bk_bytes payload, int64_t *ledger_id,
 /* Wait for the pending entries and close. This is also valid after failed(). */
 void sink_close(struct sink *k, bk_done_cb *cb, void *arg);
 
-/*
- * Claim a ledger that is open, empty and unowned (claim.c). cb receives the
- * ledger metadata and its version, or an error that has already been logged.
- */
+/* Claim a ledger that is open, empty and unowned (claim.c). cb receives the
+ * ledger metadata and its version, or an error that has already been logged. */
 void claim_ledger(struct bk_session *s, const struct options *o,
     bk_ledger_meta_cb *cb, void *arg);
 

@@ -114,12 +114,10 @@ run_without_command(int argc, char **argv)
 	bk_usage("unknown command '%s'", first);
 }
 
-/*
- * Prepare a shell completion request. If the first word is being completed,
+/* Prepare a shell completion request. If the first word is being completed,
  * offer the subcommands and exit. Otherwise rewrite "--complete -- COMMAND
  * WORD..." to "COMMAND --complete -- WORD...", so that the subcommand handles
- * it.
- */
+ * it. */
 static void
 route_completion(int argc, char **argv)
 {

@@ -91,10 +91,8 @@ put_line(FILE *out, const char *source, const struct cursor *c)
 		    (long long)c->successor);
 }
 
-/*
- * Finds the position of a source in the file. The lines of all other sources
- * are copied to out, unless it is NULL.
- */
+/* Finds the position of a source in the file. The lines of all other sources
+ * are copied to out, unless it is NULL. */
 static int
 scan(FILE *in, const char *path, const char *source, struct cursor *c,
     FILE *out)
@@ -158,11 +156,9 @@ is_same_file(int fd, const char *path)
 	    ours.st_dev == there.st_dev && ours.st_ino == there.st_ino);
 }
 
-/*
- * Opens and locks the temporary file, because other processes may be saving
+/* Opens and locks the temporary file, because other processes may be saving
  * their sources to the same cursor. Returns the descriptor, or -1 with errno
- * set, even if the only problem is a file system without locks.
- */
+ * set, even if the only problem is a file system without locks. */
 static int
 lock_temporary(const char *path)
 {
@@ -172,10 +168,8 @@ lock_temporary(const char *path)
 		error = flock(fd, LOCK_EX) == 0 ? 0 : errno;
 		if (error == 0 && is_same_file(fd, path))
 			return (fd);
-		/*
-		 * Another process may have renamed the file while this one
-		 * waited.
-		 */
+		/* Another process may have renamed the file while this one
+		 * waited. */
 		(void)close(fd);
 		if (error != 0 && error != EINTR) {
 			errno = error;

@@ -133,10 +133,8 @@ read_run(struct reading *r, int64_t last)
 	return (reading_wait_or_stop(r));
 }
 
-/*
- * Whether reading has passed the limit or the end of a closed ledger. The
- * ledger may have grown and been closed during the last read.
- */
+/* Whether reading has passed the limit or the end of a closed ledger. The
+ * ledger may have grown and been closed during the last read. */
 static bool
 is_finished(const struct reading *r, int64_t limit)
 {

@@ -21,11 +21,9 @@ drained(void *arg)
 		bk_reader_resume(r->reader);
 }
 
-/*
- * A consumer that exits early may have discarded the data that it read last.
+/* A consumer that exits early may have discarded the data that it read last.
  * Its exit therefore advances the cursor only if it has read all available
- * entries.
- */
+ * entries. */
 static void
 failed(void *arg)
 {

@@ -52,10 +52,9 @@ struct output *output_open(struct bk_loop *loop, const struct options *o,
 /* Queue an entry. Returns false if the caller must pause until drained(). */
 bool output_put(struct output *out, const struct bk_read_entry *e,
     int64_t ledger_id, const char *name, int64_t lac);
-/*
- * Offsets in the output stream: the bytes formatted, the bytes written, and a
- * lower bound of the bytes that the consumer has taken from a pipe or socket.
- */
+/* Offsets in the output stream: the bytes formatted, the bytes written, and a
+ * lower bound of the bytes that the consumer has taken from a pipe or
+ * socket. */
 int64_t output_queued(const struct output *out);
 int64_t output_written(const struct output *out);
 int64_t output_consumed(const struct output *out);
@@ -83,14 +82,11 @@ struct cursor {
 };
 /* The chain id in the CURSOR_ORIGIN of a source that did not exist. */
 #define ANY_CHAIN INT64_MAX
-/*
- * The entry id that stands for the lost end of a ledger, once it is reported.
- */
+/* The entry id that stands for the lost end of a ledger, once it is
+ * reported. */
 #define LOST_END_ENTRY (INT64_MAX - 1)
-/*
- * Reads the position of a source; a missing file means CURSOR_NONE. Both this
- * and cursor_write() report errors and return an exit status.
- */
+/* Reads the position of a source; a missing file means CURSOR_NONE. Both this
+ * and cursor_write() report errors and return an exit status. */
 int cursor_read(const char *path, const char *source, struct cursor *c);
 /* Atomically replaces the position of a source and keeps the other sources. */
 int cursor_write(const char *path, const char *source, const struct cursor *c);
@@ -141,10 +137,8 @@ void reading_close(struct reading *r);
 /* Whether to repeat a request that failed with this status. May start local
  * bookies or pause first. */
 bool reading_retry(struct reading *r, enum bk_status status);
-/*
- * Finds the first ledger of the named log at or after a position. Returns
- * BK_ENOENTRY if there is none.
- */
+/* Finds the first ledger of the named log at or after a position. Returns
+ * BK_ENOENTRY if there is none. */
 enum bk_status reading_ledger_at(struct reading *r, uint64_t position,
     struct source_ledger *ledger);
 
@@ -178,19 +172,16 @@ struct start {
 	int64_t from;    /* Entries of the source to skip. */
 };
 enum bk_status list_ledgers(struct reading *r, struct ledger_list *p);
-/*
- * Determines where the source ends and where reading starts. Reading starts
+/* Determines where the source ends and where reading starts. Reading starts
  * after the cursor if there is one. Otherwise it starts `last` entries before
- * the end or, if last is -1, at the start of --range.
- */
+ * the end or, if last is -1, at the start of --range. */
 enum bk_status find_start(struct reading *r, struct ledger_list *p,
     const struct cursor *at, int64_t last, struct start *b);
 /* Finds the position that -n or --range selects for a source with no cursor. */
 enum bk_status find_first_position(struct reading *r,
     const struct ledger_list *p, struct cursor *at);
-/*
- * Returns the number of entries that will be read from b on, or 0 if unknown.
- */
+/* Returns the number of entries that will be read from b on, or 0 if
+ * unknown. */
 int64_t count_remaining(struct reading *r, const struct ledger_list *p,
     const struct start *b);
 
@@ -204,10 +195,9 @@ int checkpoint_save(struct checkpoint *c);
 /* Like checkpoint_save(), but first waits for the output to be consumed. */
 int checkpoint_finish(struct checkpoint *c);
 
-/*
- * verify.c: compares all replicas of entries first to last and logs any fault.
- * Returns 0, 1 if a replica is faulty, or another exit status after an error.
- */
+/* verify.c: compares all replicas of entries first to last and logs any fault.
+ * Returns 0, 1 if a replica is faulty, or another exit status after an
+ * error. */
 int verify_entries(struct reading *r, int64_t first, int64_t last);
 
 #endif

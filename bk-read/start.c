@@ -35,11 +35,9 @@ list_ledgers(struct reading *r, struct ledger_list *p)
 	return (status == BK_ENOENTRY ? BK_OK : status);
 }
 
-/*
- * Counts the entries of ledger i. The last ledger is counted only once, so
+/* Counts the entries of ledger i. The last ledger is counted only once, so
  * entries added later are not read. A deleted ledger counts as empty; walk.c
- * reports it.
- */
+ * reports it. */
 static enum bk_status
 count_entries(struct reading *r, const struct ledger_list *p, size_t i,
     int64_t *n)
@@ -76,10 +74,8 @@ position_before(const struct reading *r, const struct ledger_list *p, size_t i,
 	    .index = p->n > 0 ? (int64_t)p->items[i].position : 0});
 }
 
-/*
- * The position after the first `skip` entries of the source. If there are fewer
- * entries, or they cannot be counted, the result is a CURSOR_ORIGIN.
- */
+/* The position after the first `skip` entries of the source. If there are fewer
+ * entries, or they cannot be counted, the result is a CURSOR_ORIGIN. */
 static struct cursor
 position_after(struct reading *r, const struct ledger_list *p, int64_t skip)
 {

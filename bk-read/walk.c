@@ -41,10 +41,8 @@ reading_stop(struct reading *r)
 	bk_loop_stop(r->s->loop);
 }
 
-/*
- * This wait ignores reading_stop(), because the request may return a reader
- * that the caller must free.
- */
+/* This wait ignores reading_stop(), because the request may return a reader
+ * that the caller must free. */
 enum bk_status
 reading_wait(struct reading *r)
 {
@@ -91,10 +89,8 @@ restart_local_bookies(struct reading *r)
 	return (reading_wait(r) == BK_OK);
 }
 
-/*
- * Lets a follower survive a restart of its bookies. Pauses and returns true
- * until they have been unreachable for FOLLOW_RETRY_LIMIT.
- */
+/* Lets a follower survive a restart of its bookies. Pauses and returns true
+ * until they have been unreachable for FOLLOW_RETRY_LIMIT. */
 static bool
 wait_for_bookies(struct reading *r)
 {
@@ -259,10 +255,8 @@ reopen_name(struct reading *r)
 	return (await_source(r, BK_FOREVER));
 }
 
-/*
- * Waits for the ledger at a position of the chain, and reports ledgers that
- * were dropped unread. Returns BK_ENOENTRY when following has ended.
- */
+/* Waits for the ledger at a position of the chain, and reports ledgers that
+ * were dropped unread. Returns BK_ENOENTRY when following has ended. */
 static enum bk_status
 next_ledger(struct reading *r, uint64_t position, struct source_ledger *ledger)
 {
@@ -459,9 +453,8 @@ walk(struct reading *r, const struct cursor *at)
 		status = find_start(r, &p, at, last, &b);
 	if (status == BK_OK && r->o->follow)
 		bk_log(BK_LOG_INFO, "%s: following", r->source);
-	/*
-	 * Counting opens every ledger, so do it only if progress is displayed.
-	 */
+	/* Counting opens every ledger, so do it only if progress is
+	 * displayed. */
 	if (status == BK_OK && !r->o->follow && r->o->nsources == 1 &&
 	    bk_progress_is_visible(r->progress))
 		r->ntotal = count_remaining(r, &p, &b);

@@ -12,10 +12,8 @@ struct message {
 	struct bk_bytes header; /* an encoded MessageHeader, or empty */
 };
 
-/*
- * Reusable buffers for building one message at a time. Start with o set and the
- * other fields zeroed.
- */
+/* Reusable buffers for building one message at a time. Start with o set and the
+ * other fields zeroed. */
 struct builder {
 	const struct options *o;
 	struct bk_buf decoded, map, header;
@@ -24,17 +22,13 @@ struct builder {
 };
 
 void builder_fini(struct builder *k);
-/*
- * Build the message for an item. It is valid until the next call, and only as
- * long as the item is. Return 0, or -1 with the reason in *why.
- */
+/* Build the message for an item. It is valid until the next call, and only as
+ * long as the item is. Return 0, or -1 with the reason in *why. */
 int message_build(struct builder *k, struct bk_bytes item, struct message *m,
     const char **why);
 
-/*
- * Encrypt the body if --seal was given. The result is valid until the next
- * call. Return 0, or -1 if out of memory.
- */
+/* Encrypt the body if --seal was given. The result is valid until the next
+ * call. Return 0, or -1 if out of memory. */
 int message_encrypt(const struct options *o, struct message *m);
 
 #endif

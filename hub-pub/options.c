@@ -181,10 +181,8 @@ parse_input_format(struct options *o)
 		bk_usage("option --input: %s", why);
 }
 
-/*
- * Take the topic from the first operand, unless -i gives each line its own.
- * Return the index of the next operand.
- */
+/* Take the topic from the first operand, unless -i gives each line its own.
+ * Return the index of the next operand. */
 static int
 parse_topic(struct options *o, int first, int argc, char **argv)
 {
@@ -226,9 +224,8 @@ parse_hubs(struct bk_hubs_config *h)
 		return;
 	bk_window_configure(given.window, &h->window_messages,
 	    &h->window_bytes);
-	/*
-	 * A larger value is not an error: a config file may set it for bk-add.
-	 */
+	/* A larger value is not an error: a config file may set it for
+	 * bk-add. */
 	if (h->window_messages > WINDOW_MAX)
 		h->window_messages = WINDOW_MAX;
 }

@@ -21,9 +21,8 @@ struct publish {
 	bk_done_cb *done; /* called after the last response, or NULL */
 	void *done_arg;
 
-	/*
-	 * The message that -o is printing, rebuilt from the first pending item.
-	 */
+	/* The message that -o is printing, rebuilt from the first pending
+	 * item. */
 	struct builder printed_builder;
 	struct message printed;
 	uint64_t printed_number; /* its number, from 1; 0 if none */

@@ -11,10 +11,8 @@
 int publish(const struct options *o);
 /* Parse and count the input and list the hubs, without publishing. */
 int dry_run(const struct options *o);
-/*
- * Publish a test message and print the milliseconds until its delivery. Return
- * 1 if it does not arrive.
- */
+/* Publish a test message and print the milliseconds until its delivery. Return
+ * 1 if it does not arrive. */
 int probe(const struct options *o);
 /* Set the topic's retention policy. */
 int keep(const struct options *o);

@@ -19,10 +19,8 @@
 #include <uthash.h>
 
 #define LINE_MAX_BYTES (BK_TOPIC_MAX + 24)
-/*
- * How long to wait for final ids, because a program may close its input before
- * it writes the last of its output.
- */
+/* How long to wait for final ids, because a program may close its input before
+ * it writes the last of its output. */
 #define DRAIN_TIMEOUT (30 * BK_MS)
 
 struct topic_entry {
@@ -85,10 +83,8 @@ find(const struct ack_fd *a, struct bk_bytes name)
 
 /* Lines. */
 
-/*
- * Process a line "ID" or "ID TOPIC". Return false if it is malformed or names
- * no outstanding message.
- */
+/* Process a line "ID" or "ID TOPIC". Return false if it is malformed or names
+ * no outstanding message. */
 static bool
 parse_line(struct ack_fd *a, struct bk_bytes line)
 {
@@ -174,9 +170,8 @@ ack_fd_drain(struct ack_fd *a)
 	for (; a->out > 0 && !a->ended && now < end; now = bk_clock_now())
 		if (poll(&p, 1, (int)((end - now) / BK_MS)) == 1)
 			read_some(a);
-	/*
-	 * Stop watching: any input that the loop saw as readable has been read.
-	 */
+	/* Stop watching: any input that the loop saw as readable has been
+	 * read. */
 	bk_fd_want(a->watch, 0);
 }
 

@@ -11,19 +11,15 @@
 
 struct ack_fd;
 
-/*
- * Start reading ids from fd. changed() is called after ids arrive and at end of
- * file. Return NULL with errno on failure.
- */
+/* Start reading ids from fd. changed() is called after ids arrive and at end of
+ * file. Return NULL with errno on failure. */
 struct ack_fd *ack_fd_new(struct run *r, int fd, void (*changed)(void *arg),
     void *arg);
 void ack_fd_free(struct ack_fd *a);
 /* Record that a message awaits its id. Return 0, or -1 if out of memory. */
 int ack_fd_expect(struct ack_fd *a, struct topic *t, uint64_t id);
-/*
- * Read the last ids after the consumer has closed standard output, waiting
- * briefly for them, and then stop reading. Does not call changed().
- */
+/* Read the last ids after the consumer has closed standard output, waiting
+ * briefly for them, and then stop reading. Does not call changed(). */
 void ack_fd_drain(struct ack_fd *a);
 /* Return the number of messages that await their ids. */
 size_t ack_fd_pending(const struct ack_fd *a);

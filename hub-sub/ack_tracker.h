@@ -14,15 +14,12 @@
 
 struct ack_tracker; /* a NULL pointer is an empty tracker */
 
-/*
- * Add an outstanding message. Ids must ascend. Return 0, or -1 if out of
- * memory.
- */
+/* Add an outstanding message. Ids must ascend. Return 0, or -1 if out of
+ * memory. */
 int ack_tracker_add(struct ack_tracker **m, uint64_t id);
-/*
- * Mark a message as finished. Return false if it was not outstanding. Set
- * *position to the new id to acknowledge up to, or to 0 if that has not moved.
- */
+/* Mark a message as finished. Return false if it was not outstanding. Set
+ * *position to the new id to acknowledge up to, or to 0 if that has not
+ * moved. */
 bool ack_tracker_finish(struct ack_tracker **m, uint64_t id,
     uint64_t *position);
 void ack_tracker_free(struct ack_tracker *m);

@@ -187,10 +187,8 @@ try_later(struct job *j)
 		j->timer =
 		    bk_timer_new(e->sink.run->hubs->loop, on_retry_timer, j);
 	if (e->dropping || j->timer == NULL) {
-		/*
-		 * The message is unacknowledged, so the next consumer will get
-		 * it.
-		 */
+		/* The message is unacknowledged, so the next consumer will get
+		 * it. */
 		job_free(j);
 		check_finished(e);
 		return;
@@ -200,11 +198,9 @@ try_later(struct job *j)
 	j->pause = j->pause > PAUSE_MAX / 2 ? PAUSE_MAX : 2 * j->pause;
 }
 
-/*
- * Encode the header of a dead letter: the original properties, the original
+/* Encode the header of a dead letter: the original properties, the original
  * topic and id, and the encryption mark if --seal was given. The original
- * properties are dropped if the header might otherwise exceed its limit.
- */
+ * properties are dropped if the header might otherwise exceed its limit. */
 
 static int
 encode_dead_letter_header(struct job *j, struct bk_buf *header)
@@ -319,10 +315,8 @@ log_failure(struct job *j, const char *what, int number)
 	    number, (double)j->pause / (double)BK_SECOND);
 }
 
-/*
- * Return whether a message may go to the dead-letter topic. One that came from
- * that topic may not, because it would loop forever.
- */
+/* Return whether a message may go to the dead-letter topic. One that came from
+ * that topic may not, because it would loop forever. */
 static bool
 may_dead_letter(const struct job *j)
 {

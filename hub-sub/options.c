@@ -182,10 +182,8 @@ parse_seek(struct options *o)
 		parse_id("seek", s, BK_SEEK_ID, o);
 }
 
-/*
- * Return whether a valid NAME=VALUE has padding, quotes or a list of pairs.
- * Headers may contain any bytes, so these forms can only be warned about.
- */
+/* Return whether a valid NAME=VALUE has padding, quotes or a list of pairs.
+ * Headers may contain any bytes, so these forms can only be warned about. */
 static bool
 looks_mistyped(const char *pair)
 {
@@ -300,11 +298,9 @@ parse_command(struct options *o)
 		o->count = 1;
 }
 
-/*
- * Set the preferences that the hub stores with the subscription. With a
+/* Set the preferences that the hub stores with the subscription. With a
  * command, the default window is twice the number of jobs, so that the next
- * message is fetched while the command runs.
- */
+ * message is fetched while the command runs. */
 static void
 parse_prefs(struct options *o)
 {
@@ -348,10 +344,8 @@ parse_wait(struct options *o)
 		bk_opt_invalid("wait", given.wait, why);
 }
 
-/*
- * Split off the command that follows "--", and return the new argc. The
- * arguments of a shell completion request are left intact.
- */
+/* Split off the command that follows "--", and return the new argc. The
+ * arguments of a shell completion request are left intact. */
 static int
 split_command(struct options *o, int argc, char **argv)
 {

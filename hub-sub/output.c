@@ -82,10 +82,8 @@ track_message(struct output *o, struct topic *t, uint64_t id, size_t len)
 	return (0);
 }
 
-/*
- * Acknowledge the messages that have been written, read or synced, as --ack
- * requires. Return whether there were any.
- */
+/* Acknowledge the messages that have been written, read or synced, as --ack
+ * requires. Return whether there were any. */
 static bool
 acknowledge_complete(struct output *o)
 {
@@ -111,10 +109,8 @@ acknowledge_complete(struct output *o)
 	return (o->count < before);
 }
 
-/*
- * Remove the messages of which no byte has been written from the output buffer.
- * The next consumer will get them.
- */
+/* Remove the messages of which no byte has been written from the output buffer.
+ * The next consumer will get them. */
 static void
 withdraw_unwritten(struct output *o)
 {
@@ -265,10 +261,8 @@ on_failed(void *arg, int error)
 		ack_fd_drain(o->acks);
 	o->failed = true;
 	if (error == EPIPE || error == ECONNRESET) {
-		/*
-		 * It is not an error if the consumer exits after the last
-		 * message.
-		 */
+		/* It is not an error if the consumer exits after the last
+		 * message. */
 		if (o->finishing && o->count == 0 && !awaits_ids(o))
 			check_finished(o);
 		else
@@ -314,10 +308,8 @@ output_new(struct run *r)
 	o->ack = r->o->subscriber != NULL ? r->o->ack : ACK_NONE;
 	o->pause = POLL_MAX;
 	TAILQ_INIT(&o->full);
-	/*
-	 * Survive a closed pipe, in order to acknowledge what the consumer
-	 * read.
-	 */
+	/* Survive a closed pipe, in order to acknowledge what the consumer
+	 * read. */
 	(void)signal(SIGPIPE, SIG_IGN);
 	o->poll_timer = bk_timer_new(r->hubs->loop, on_poll, o);
 	o->stream = bk_async_stdout_new(r->hubs->loop, STDOUT_FILENO,

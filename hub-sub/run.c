@@ -131,10 +131,8 @@ run_end(struct run *r, int status)
 		finish(r, r->exit == 0);
 }
 
-/*
- * Stop handling further messages, even if the sink is already finishing because
- * of --count.
- */
+/* Stop handling further messages, even if the sink is already finishing because
+ * of --count. */
 static void
 interrupt(struct run_state *w)
 {
@@ -289,10 +287,8 @@ make_names(struct run_state *w)
 		w->r.subscriber = bk_text_bytes(name);
 }
 
-/*
- * Fill in the progress display. It shows a total only while hub-sub works
- * through the initial backlog, because new messages have no known end.
- */
+/* Fill in the progress display. It shows a total only while hub-sub works
+ * through the initial backlog, because new messages have no known end. */
 static void
 get_progress(void *arg, struct bk_progress_state *now)
 {
@@ -358,10 +354,8 @@ tear_down(struct run_state *w)
 	bk_hubs_close(w->r.hubs);
 }
 
-/*
- * Check that the command can be run, before subscribing. Return 0 or an exit
- * status.
- */
+/* Check that the command can be run, before subscribing. Return 0 or an exit
+ * status. */
 static int
 check_command(const struct options *o)
 {
@@ -400,10 +394,8 @@ run_topics(const struct options *o)
 	tear_down(&w);
 	if (w.signo != 0)
 		bk_end_by_signal(w.signo);
-	/*
-	 * Flush what tasks without a sink, such as --lag, printed through
-	 * stdio.
-	 */
+	/* Flush what tasks without a sink, such as --lag, printed through
+	 * stdio. */
 	status_of_output = bk_close_stdout();
 	return (status_of_output != 0 ? status_of_output : w.r.exit);
 }

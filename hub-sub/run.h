@@ -20,10 +20,8 @@
 struct run;
 struct sink;
 
-/*
- * A topic. It is freed only at the end of the run, so sinks may keep pointers
- * to it.
- */
+/* A topic. It is freed only at the end of the run, so sinks may keep pointers
+ * to it. */
 struct topic {
 	struct run *run;
 	struct bk_hub_sub *sub; /* NULL while not subscribed */
@@ -53,18 +51,14 @@ topic_name(const struct topic *t)
 
 /* The operations of a sink, which is the destination of the messages. */
 struct sink_ops {
-	/*
-	 * Accept a message, which is valid only during the call. Return false
-	 * to pause the topic until the sink calls topic_resume().
-	 */
+	/* Accept a message, which is valid only during the call. Return false
+	 * to pause the topic until the sink calls topic_resume(). */
 	bool (*take)(struct sink *s, struct topic *t,
 	    const struct bk_hub_response *delivery);
-	/*
-	 * No more messages will arrive. The sink calls run_finished() once it
+	/* No more messages will arrive. The sink calls run_finished() once it
 	 * has none pending. If all is true, it completes every accepted message
 	 * however long that takes. Called again with all false if the run is
-	 * interrupted meanwhile.
-	 */
+	 * interrupted meanwhile. */
 	void (*finish)(struct sink *s, bool all);
 	void (*free)(struct sink *s);
 };
@@ -102,10 +96,8 @@ void topic_consume(struct topic *t, uint64_t id);
 void topic_resume(struct topic *t);
 /* End the run with this exit status, after the sink has finished. */
 void run_end(struct run *r, int status);
-/*
- * The consumer has closed the output. Store the acknowledged positions, then
- * exit by SIGPIPE.
- */
+/* The consumer has closed the output. Store the acknowledged positions, then
+ * exit by SIGPIPE. */
 void run_output_closed(struct run *r);
 /* Report that the sink has completed its finish() operation. */
 void run_finished(struct run *r);

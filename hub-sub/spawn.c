@@ -22,10 +22,8 @@
 
 extern char **environ;
 
-/*
- * Append the NUL-terminated string PREFIXNAME=VALUE to out. A value that
- * contains a NUL cannot be in an environment, so its variable is omitted.
- */
+/* Append the NUL-terminated string PREFIXNAME=VALUE to out. A value that
+ * contains a NUL cannot be in an environment, so its variable is omitted. */
 static int
 put_variable(struct bk_buf *out, const char *prefix, struct bk_bytes name,
     struct bk_bytes value)
@@ -74,10 +72,8 @@ compare(const void *a, const void *b)
 	return (order != 0 ? order : x < y ? -1 : x > y);
 }
 
-/*
- * Remove duplicate variables and return the number left. As elsewhere, the
- * first of several headers with the same name wins.
- */
+/* Remove duplicate variables and return the number left. As elsewhere, the
+ * first of several headers with the same name wins. */
 static size_t
 drop_repeated(char **env, size_t n)
 {
@@ -92,10 +88,8 @@ drop_repeated(char **env, size_t n)
 	return (kept);
 }
 
-/*
- * Return this process's environment plus the variables in texts. Inherited HUB_
- * variables are dropped, because they may describe another message.
- */
+/* Return this process's environment plus the variables in texts. Inherited HUB_
+ * variables are dropped, because they may describe another message. */
 static char **
 make_environment(const struct bk_buf *texts)
 {
@@ -120,10 +114,8 @@ make_environment(const struct bk_buf *texts)
 	return (env);
 }
 
-/*
- * Return an in-memory file that contains text. Unlike a pipe, it cannot block
- * hub-sub if the command does not read its input.
- */
+/* Return an in-memory file that contains text. Unlike a pipe, it cannot block
+ * hub-sub if the command does not read its input. */
 static int
 make_input(struct bk_bytes text)
 {
@@ -146,10 +138,8 @@ make_input(struct bk_bytes text)
 	return (-1);
 }
 
-/*
- * Spawn the command with no signals blocked, and with the default actions for
- * SIGPIPE and SIGUSR1. Return 0 or an errno value.
- */
+/* Spawn the command with no signals blocked, and with the default actions for
+ * SIGPIPE and SIGUSR1. Return 0 or an errno value. */
 static int
 start(char *const *command, int input, char *const *env, pid_t *pid)
 {

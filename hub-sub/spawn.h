@@ -22,10 +22,8 @@ pid_t spawn(char *const *command, const struct command_input *e);
 
 /* Search for a program as spawn() does. Return 0, or -1 with errno. */
 int spawn_find(const char *program);
-/*
- * Return the exit status for a permanent error of spawn() or spawn_find(), or 0
- * if a retry may succeed.
- */
+/* Return the exit status for a permanent error of spawn() or spawn_find(), or 0
+ * if a retry may succeed. */
 int spawn_exit_status(int error);
 
 #endif

@@ -178,10 +178,8 @@ topic_begin(struct topic *t)
 
 /* Events. */
 
-/*
- * Copy the subscription's filter, so that --peek shows only the messages that
- * the subscriber would get.
- */
+/* Copy the subscription's filter, so that --peek shows only the messages that
+ * the subscriber would get. */
 static int
 copy_filter(struct topic *t, const struct bk_hub_prefs *prefs)
 {
@@ -257,10 +255,8 @@ on_ready(void *arg, enum bk_status status,
 		end_topic(t, 0);
 }
 
-/*
- * Decrypt a message, or end the run if that fails. The message then stays
- * unacknowledged until a consumer has the key or seeks past it.
- */
+/* Decrypt a message, or end the run if that fails. The message then stays
+ * unacknowledged until a consumer has the key or seeks past it. */
 static bool
 decrypt(struct topic *t, struct bk_hub_message *m)
 {

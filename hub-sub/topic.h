@@ -8,25 +8,19 @@
 struct topic *topic_new(struct run *r, struct bk_bytes name);
 void topic_free(struct topic *t);
 
-/*
- * Start the task. The topic calls run_topic_started() after the first response,
- * and run_topic_ended() when nothing is left to do.
- */
+/* Start the task. The topic calls run_topic_started() after the first response,
+ * and run_topic_ended() when nothing is left to do. */
 void topic_begin(struct topic *t);
-/*
- * Stop delivery and have the hub store the position. Return true if
- * run_closed() will follow, or false if there is nothing to close.
- */
+/* Stop delivery and have the hub store the position. Return true if
+ * run_closed() will follow, or false if there is nothing to close. */
 bool topic_close(struct topic *t);
 
 /* Functions of run.c that topics call. */
 void run_topic_started(struct topic *t);
 /* Report that a topic has ended, with an exit status or 0. */
 void run_topic_ended(struct run *r, int status);
-/*
- * Schedule a retry for a subscription that is in use or does not exist. Return
- * false if --wait was not given or has expired.
- */
+/* Schedule a retry for a subscription that is in use or does not exist. Return
+ * false if --wait was not given or has expired. */
 bool run_retry_topic(struct topic *t);
 void run_closed(struct run *r, enum bk_status status);
 

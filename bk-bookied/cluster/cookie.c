@@ -87,10 +87,8 @@ build_expected(struct check *k)
 	return (BK_OK);
 }
 
-/*
- * Return whether each name in a cookie's list denotes the corresponding
- * configured directory; see bk_config_means_dir().
- */
+/* Return whether each name in a cookie's list denotes the corresponding
+ * configured directory; see bk_config_means_dir(). */
 static bool
 list_matches_dirs(const char *list, const char *separator,
     const char *const *dirs, size_t n)
@@ -98,10 +96,8 @@ list_matches_dirs(const char *list, const char *separator,
 	for (size_t i = 0; i < n; i++) {
 		struct bk_bytes name = {(const uint8_t *)list, 0};
 
-		/*
-		 * The name may start with "=" and a tab, if it was misread from
-		 * a line "data = DIR". That tab is not a separator.
-		 */
+		/* The name may start with "=" and a tab, if it was misread from
+		 * a line "data = DIR". That tab is not a separator. */
 		name.len = strspn(list, "=: \t");
 		name.len +=
 		    strcspn(list + name.len, i + 1 < n ? separator : "");
@@ -113,11 +109,9 @@ list_matches_dirs(const char *list, const char *separator,
 	return (true);
 }
 
-/*
- * Compare a cookie with the expected one. If a configuration line was once
+/* Compare a cookie with the expected one. If a configuration line was once
  * misread as a path such as "= /srv/bk" and the data was then moved to /srv/bk,
- * the cookie still has the old path, which is accepted.
- */
+ * the cookie still has the old path, which is accepted. */
 static bool
 matches(const struct check *k, const struct bk_cookie *c, const char **why)
 {
@@ -203,10 +197,8 @@ write_file(const char *dir, const struct bk_cookie *c)
 	return (status);
 }
 
-/*
- * Handle a directory whose cookie does not match. Rewrite the cookie if the
- * bookie was renamed, and otherwise report the mismatch.
- */
+/* Handle a directory whose cookie does not match. Rewrite the cookie if the
+ * bookie was renamed, and otherwise report the mismatch. */
 static enum bk_status
 handle_mismatch(const struct check *k, const char *dir,
     const struct bk_cookie *c, const char *why)
@@ -297,9 +289,8 @@ check_stored(struct check *k)
 	return (status);
 }
 
-/*
- * Remove the rename record that an earlier bookie with this id may have left.
- */
+/* Remove the rename record that an earlier bookie with this id may have
+ * left. */
 static enum bk_status
 forget_renamed(struct check *k)
 {
@@ -365,10 +356,8 @@ create_cookies(struct check *k)
 	return (status);
 }
 
-/*
- * All existing cookies match. Decide whether the bookie is complete, new or
- * missing a cookie.
- */
+/* All existing cookies match. Decide whether the bookie is complete, new or
+ * missing a cookie. */
 static enum bk_status
 check_complete(struct check *k)
 {

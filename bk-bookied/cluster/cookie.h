@@ -28,11 +28,9 @@ struct cookie_subject {
 	bool must_be_new;        /* Fail with BK_EEXIST if the bookie exists. */
 };
 
-/*
- * Validate the cookies, or create the directories and cookies of a new bookie.
+/* Validate the cookies, or create the directories and cookies of a new bookie.
  * This runs the event loop while it waits for the metadata store. Return BK_OK,
- * BK_ECONFIG for an inconsistency, or another error. Failures are logged.
- */
+ * BK_ECONFIG for an inconsistency, or another error. Failures are logged. */
 enum bk_status cookie_check(struct bk_loop *loop, const struct bk_tree *tree,
     const struct cookie_subject *subject);
 

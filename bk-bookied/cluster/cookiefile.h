@@ -15,10 +15,8 @@ struct cookiefile {
 	struct bk_cookie cookie;
 };
 
-/*
- * Examine dir without changing it. Return BK_OK, BK_ECONFIG if VERSION is not a
- * valid cookie, or BK_ESYS with errno set.
- */
+/* Examine dir without changing it. Return BK_OK, BK_ECONFIG if VERSION is not a
+ * valid cookie, or BK_ESYS with errno set. */
 enum bk_status cookiefile_read(const char *dir, struct cookiefile *f);
 void cookiefile_fini(struct cookiefile *f);
 /*

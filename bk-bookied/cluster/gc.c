@@ -87,10 +87,8 @@ ids_have(const struct ids *s, int64_t id)
 	    s->n > 0 && bsearch(&id, s->id, s->n, sizeof(id), compare) != NULL);
 }
 
-/*
- * Call gc_run()'s callback, or start another pass if the request came during
- * this one.
- */
+/* Call gc_run()'s callback, or start another pass if the request came during
+ * this one. */
 static void
 pass_report(struct gc *g)
 {

@@ -16,10 +16,8 @@ enum bk_status generation_read(struct bk_loop *loop, const struct bk_tree *tree,
  * response arrives, and logs a failure. */
 enum bk_status generation_write(struct bk_loop *loop,
     const struct bk_tree *tree, const char *bookie_id, uint64_t generation);
-/*
- * Update the stored generation without waiting. A failure leaves a lower
- * generation, which is safe: only a higher one makes a start report a loss.
- */
+/* Update the stored generation without waiting. A failure leaves a lower
+ * generation, which is safe: only a higher one makes a start report a loss. */
 void generation_update(const struct bk_tree *tree, const char *bookie_id,
     uint64_t generation);
 

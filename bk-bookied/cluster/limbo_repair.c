@@ -121,10 +121,8 @@ mark_underreplicated(struct limbo_repair *s)
 
 /* Reading the entries that this bookie should have. */
 
-/*
- * Advance s->entry to the next entry assigned to this bookie, starting at the
- * current one. Return false at the end of the ledger.
- */
+/* Advance s->entry to the next entry assigned to this bookie, starting at the
+ * current one. Return false at the end of the ledger. */
 static bool
 find_entry(struct limbo_repair *s)
 {
@@ -153,10 +151,8 @@ find_entry(struct limbo_repair *s)
 	return (false);
 }
 
-/*
- * Process the result of a read. Return false if the entry is missing, in which
- * case the ledger is marked as under-replicated.
- */
+/* Process the result of a read. Return false if the entry is missing, in which
+ * case the ledger is marked as under-replicated. */
 static bool
 check_entry(struct limbo_repair *s, struct store_entry *entry)
 {
@@ -226,10 +222,8 @@ on_metadata(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 		end_pass(s);
 		return;
 	}
-	/*
-	 * Garbage collection handles deleted ledgers, and open ones are retried
-	 * later.
-	 */
+	/* Garbage collection handles deleted ledgers, and open ones are retried
+	 * later. */
 	if (status != BK_OK || m->state != BK_LEDGER_CLOSED ||
 	    bk_ledger_meta_copy(&s->meta, m) != 0) {
 		s->at++;

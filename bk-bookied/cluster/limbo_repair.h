@@ -19,21 +19,17 @@ struct limbo_repair_config {
 	const char *bookie_id;
 };
 
-/*
- * Start a pass now, and repeat it while any ledger is in limbo. The objects
+/* Start a pass now, and repeat it while any ledger is in limbo. The objects
  * that config points to must outlive the result. Return NULL if memory runs
- * out.
- */
+ * out. */
 struct limbo_repair *limbo_repair_new(struct bk_loop *loop,
     const struct limbo_repair_config *config);
 /* Schedule a pass because more ledgers entered limbo. s may be NULL. */
 void limbo_repair_wake(struct limbo_repair *s);
 /* Stop using the ledger storage. s may be NULL. */
 void limbo_repair_stop(struct limbo_repair *s);
-/*
- * Call this only after the metadata store is closed, so that no callback is
- * outstanding. s may be NULL.
- */
+/* Call this only after the metadata store is closed, so that no callback is
+ * outstanding. s may be NULL. */
 void limbo_repair_free(struct limbo_repair *s);
 
 #endif

@@ -12,23 +12,17 @@
 
 struct persistent_reg;
 
-/*
- * Create or take over a persistent node in the list of writable or read-only
+/* Create or take over a persistent node in the list of writable or read-only
  * bookies. state(arg, status) reports each outcome. The payload is copied.
- * Return NULL if memory runs out.
- */
+ * Return NULL if memory runs out. */
 struct persistent_reg *persistent_reg_new(const struct bk_tree *tree,
     const char *bookie_id, struct bk_bytes payload, bool readonly,
     bk_done_cb *state, void *arg);
-/*
- * Move to the other list. The new node is created before the old one is
- * removed.
- */
+/* Move to the other list. The new node is created before the old one is
+ * removed. */
 void persistent_reg_mode(struct persistent_reg *l, bool readonly);
-/*
- * Free l, which may be NULL, and leave the node in place. Call this only after
- * the metadata store is closed, so that no callback is outstanding.
- */
+/* Free l, which may be NULL, and leave the node in place. Call this only after
+ * the metadata store is closed, so that no callback is outstanding. */
 void persistent_reg_free(struct persistent_reg *l);
 
 #endif

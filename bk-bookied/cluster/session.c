@@ -349,10 +349,8 @@ session_register(struct session *s, const char *bookie_id,
 
 	if (status == BK_OK)
 		status = bk_await(&s->registered, s->loop);
-	/*
-	 * The previous run's node lists the bookie until the new one replaces
-	 * it.
-	 */
+	/* The previous run's node lists the bookie until the new one replaces
+	 * it. */
 	if (status == BK_EEXIST)
 		status = BK_OK;
 	if (is_transient(status)) {

@@ -24,16 +24,13 @@ struct session_config {
 	void *arg;
 };
 
-/*
- * Connect and open the cluster's tree, which is created if an embedded store
+/* Connect and open the cluster's tree, which is created if an embedded store
  * has none. This runs the event loop until it is done. Return BK_OK,
- * BK_ECANCELED if the loop was stopped, or an error that has been logged.
- */
+ * BK_ECANCELED if the loop was stopped, or an error that has been logged. */
 enum bk_status session_open(struct bk_loop *loop,
     const struct session_config *config, struct session **session);
-/*
- * Close the session, which removes its ephemeral registration. s may be NULL.
- */
+/* Close the session, which removes its ephemeral registration. s may be
+ * NULL. */
 void session_close(struct session *s);
 
 const struct bk_tree *session_tree(const struct session *s);
@@ -47,12 +44,10 @@ const char *session_store_dir(const struct session *s);
 /* Return whether the metadata store is currently reachable. */
 bool session_is_connected(const struct session *s);
 
-/*
- * Register the bookie, and register it again whenever the session expires. If
+/* Register the bookie, and register it again whenever the session expires. If
  * stays is true, the registration outlives the session. This runs the event
  * loop until the bookie is listed, possibly by a node that its previous run
- * left. The result is as for session_open().
- */
+ * left. The result is as for session_open(). */
 enum bk_status session_register(struct session *s, const char *bookie_id,
     const struct bk_service_info *info, bool readonly, bool stays);
 /* Move the bookie between the lists of writable and read-only bookies. */

@@ -20,10 +20,8 @@ struct identity_subject {
 	const char *rack;         /* Rack name, or NULL. */
 	const char *const *names; /* Bound addresses, including "unix:PATH". */
 	size_t nnames;
-	/*
-	 * With the embedded metadata store, loopback addresses are acceptable,
-	 * and the Unix socket and the pid are advertised too.
-	 */
+	/* With the embedded metadata store, loopback addresses are acceptable,
+	 * and the Unix socket and the pid are advertised too. */
 	bool is_local;
 };
 

@@ -32,10 +32,8 @@ static const struct options defaults = {
 static int argument_count;
 static char **arguments;
 
-/*
- * Parse into o, which holds the defaults; again is true for a reload. The table
- * is static because later usage errors refer to it.
- */
+/* Parse into o, which holds the defaults; again is true for a reload. The table
+ * is static because later usage errors refer to it. */
 static int
 parse(struct options *o, bool again)
 {

@@ -31,10 +31,8 @@ struct options {
 
 	const char *keygen; /* Key file to create. */
 	bool test;
-	/*
-	 * Offline commands, which run instead of the server. At most one is
-	 * set.
-	 */
+	/* Offline commands, which run instead of the server. At most one is
+	 * set. */
 	bool inspect, check, rebuild_index, wipe, init, upgrade;
 	const char *add_dir;
 	bool json, live; /* Modifiers of --inspect. */

@@ -130,10 +130,8 @@ resolve_configured(struct paths *p, const struct options *o)
 {
 	if (o->data.n == 0 && o->journal.n == 0)
 		bk_usage("--cluster requires --data");
-	/*
-	 * An unregistered bookie gets no connections, so nothing would restart
-	 * it.
-	 */
+	/* An unregistered bookie gets no connections, so nothing would restart
+	 * it. */
 	if (o->idle_exit > 0 && !o->stay_listed &&
 	    strncmp(bk_common.cluster, "local:", 6) != 0)
 		bk_usage("--idle-exit requires --stay-listed with a ZooKeeper "

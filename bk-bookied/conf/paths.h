@@ -29,10 +29,8 @@ void paths_fini(struct paths *p);
 /* Return whether dir is spelled exactly like one of the data directories. */
 bool paths_is_data(const struct paths *p, const char *dir);
 
-/*
- * Return the result of bk_local_dir(), which the caller frees, or NULL after
- * logging the error.
- */
+/* Return the result of bk_local_dir(), which the caller frees, or NULL after
+ * logging the error. */
 char *paths_state_dir(void);
 /* Return "a/b", which the caller frees, or NULL if memory runs out. */
 char *paths_join(const char *a, const char *b);

@@ -17,21 +17,17 @@ struct admin_commands_config {
 	const char *bookie_id;
 	struct store *store;
 	struct gc *gc;
-	/*
-	 * Called when the admin flags (BK_ADMIN_FLAG_READ_ONLY and others)
-	 * change.
-	 */
+	/* Called when the admin flags (BK_ADMIN_FLAG_READ_ONLY and others)
+	 * change. */
 	void (*flags_changed)(void *arg, unsigned flags);
 	/* Called when the bookie has been retired and must shut down. */
 	void (*retired)(void *arg);
 	void *arg;
 };
 
-/*
- * Start to execute admin commands. ready(ready_arg, status) is called once the
+/* Start to execute admin commands. ready(ready_arg, status) is called once the
  * admin flags that are already set have been applied. Return NULL if memory
- * runs out.
- */
+ * runs out. */
 struct admin_commands *admin_commands_new(struct bk_loop *loop,
     const struct admin_commands_config *config, bk_done_cb *ready,
     void *ready_arg);

@@ -22,19 +22,15 @@ struct admin_socket_events {
 	void (*leave)(void *arg);
 };
 
-/*
- * Bind dir/admin. The caller must hold the directory's lock. Return NULL with
- * errno set on failure.
- */
+/* Bind dir/admin. The caller must hold the directory's lock. Return NULL with
+ * errno set on failure. */
 struct admin_socket *admin_socket_new(struct bk_loop *loop, const char *dir,
     const struct admin_socket_events *events, void *arg);
 /* Close and remove the socket. a may be NULL. */
 void admin_socket_free(struct admin_socket *a);
 
-/*
- * Send a message to the bookie that runs on dir. Return 0, or -1 with errno
- * set; ECONNREFUSED and ENOENT mean that no bookie is running.
- */
+/* Send a message to the bookie that runs on dir. Return 0, or -1 with errno
+ * set; ECONNREFUSED and ENOENT mean that no bookie is running. */
 int admin_send_connection(const char *dir, int fd);
 int admin_send_exit(const char *dir);
 

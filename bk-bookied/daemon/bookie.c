@@ -136,10 +136,8 @@ on_mode(void *arg, bool readonly, const char *why)
 	update_mode(b);
 }
 
-/*
- * No response may be sent after a storage failure, so skip the orderly
- * shutdown.
- */
+/* No response may be sent after a storage failure, so skip the orderly
+ * shutdown. */
 static void
 on_store_failed(void *arg, const char *what)
 {
@@ -262,10 +260,8 @@ set_readonly(struct bookie *b, bool readonly, const char *why)
 	update_mode(b);
 }
 
-/*
- * Retirement cannot be undone, because clients no longer look here for the
- * entries that were copied away.
- */
+/* Retirement cannot be undone, because clients no longer look here for the
+ * entries that were copied away. */
 void
 bookie_set_admin_flags(void *arg, unsigned which)
 {
@@ -330,10 +326,8 @@ bookie_signal(void *arg, int signo)
 		    "set by SIGUSR2");
 		break;
 	default:
-		/*
-		 * A second signal exits immediately. The next start replays the
-		 * journal.
-		 */
+		/* A second signal exits immediately. The next start replays the
+		 * journal. */
 		if (b->is_stopping)
 			_exit(EX_OK);
 		bk_log(BK_LOG_INFO, "received signal %d; shutting down", signo);
@@ -389,11 +383,9 @@ bookie_run(struct options *o, const struct bk_inherited *in)
 		}
 		status = b->exit_status;
 	} else if (b->is_stopping) {
-		/*
-		 * Startup was interrupted. Exit without cleanup, because
+		/* Startup was interrupted. Exit without cleanup, because
 		 * outstanding callbacks may refer to stack frames that no
-		 * longer exist.
-		 */
+		 * longer exist. */
 		bk_sockets_close(&b->sockets);
 		bk_sockets_close(&b->web_sockets);
 		_exit(status);

@@ -43,12 +43,10 @@ struct bookie {
 	int exit_status;
 };
 
-/*
- * Bind the sockets, drop privileges, connect to the cluster, check the cookies,
+/* Bind the sockets, drop privileges, connect to the cluster, check the cookies,
  * replay the journal, start serving, register and report readiness. Return 0,
  * or an exit status after logging the error. If a signal interrupts the
- * startup, the result is 0 and is_stopping is set.
- */
+ * startup, the result is 0 and is_stopping is set. */
 int bookie_start(struct bookie *b);
 /* Run only the startup steps that create a new bookie's cookies. */
 int bookie_create(struct bookie *b);

@@ -110,10 +110,9 @@ is_bookie(const struct idle *i, uint64_t session)
 	return (false);
 }
 
-/*
- * Return whether some session file belongs to a client rather than a bookie. A
- * file that is not yet named after its session belongs to a connecting client.
- */
+/* Return whether some session file belongs to a client rather than a bookie. A
+ * file that is not yet named after its session belongs to a connecting
+ * client. */
 static bool
 has_client_session(const struct idle *i)
 {
@@ -134,10 +133,9 @@ has_client_session(const struct idle *i)
 	return (found || r == -1);
 }
 
-/*
- * Try to take start.lock, next to the store's directory, without blocking. If
- * the file cannot be created, clients cannot start bookies either, so go ahead.
- */
+/* Try to take start.lock, next to the store's directory, without blocking. If
+ * the file cannot be created, clients cannot start bookies either, so go
+ * ahead. */
 static bool
 take_lock(struct idle *i)
 {

@@ -27,17 +27,14 @@ struct idle_config {
 	void *arg;
 };
 
-/*
- * The objects that config points to must outlive the result. Return NULL if
- * memory runs out.
- */
+/* The objects that config points to must outlive the result. Return NULL if
+ * memory runs out. */
 struct idle *idle_new(struct bk_loop *loop, const struct idle_config *config);
 /* Stop the periodic checks. */
 void idle_stop(struct idle *i);
-/*
- * Call this only after the metadata store is closed. i may be NULL. start.lock
- * stays locked until the process exits, so that no client connects in between.
- */
+/* Call this only after the metadata store is closed. i may be NULL. start.lock
+ * stays locked until the process exits, so that no client connects in
+ * between. */
 void idle_free(struct idle *i);
 
 #endif

@@ -118,9 +118,8 @@ fail:
 	return (-1);
 }
 
-/*
- * Wait until the child reports readiness or exits. Return whether it is ready.
- */
+/* Wait until the child reports readiness or exits. Return whether it is
+ * ready. */
 static bool
 is_ready(struct child *c)
 {
@@ -188,9 +187,8 @@ start_all(const struct options *o, const char *cluster, const char *state)
 	return (0);
 }
 
-/*
- * Return DIR for "local:DIR/store". The bookies' directories are created there.
- */
+/* Return DIR for "local:DIR/store". The bookies' directories are created
+ * there. */
 static char *
 state_dir_of(const char *cluster)
 {

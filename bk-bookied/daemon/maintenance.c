@@ -121,9 +121,8 @@ start_compaction(struct maintenance *u, uint64_t id, bool confirmed)
 		gc_confirm(u->gc);
 	if (u->phase == COLLECTING)
 		return;
-	/*
-	 * Collect again even during a compaction; more ledgers may be deleted.
-	 */
+	/* Collect again even during a compaction; more ledgers may be
+	 * deleted. */
 	u->phase = COLLECTING;
 	bk_timer_stop(u->compact_timer);
 	gc_run(u->gc, on_collected, u);

@@ -30,10 +30,8 @@ struct maintenance *maintenance_new(struct bk_loop *loop, struct store *store,
 void maintenance_stop(struct maintenance *u);
 void maintenance_free(struct maintenance *u);
 
-/*
- * Execute a "compact" or "scrub" command. The reply goes to inbox, which must
- * be the same in all calls.
- */
+/* Execute a "compact" or "scrub" command. The reply goes to inbox, which must
+ * be the same in all calls. */
 void maintenance_compact(struct maintenance *u, struct bk_admin_inbox *inbox,
     uint64_t id, const char *arg);
 void maintenance_scrub(struct maintenance *u, struct bk_admin_inbox *inbox,

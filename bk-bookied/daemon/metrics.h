@@ -4,9 +4,8 @@
 
 #include "tool/report/metrics.h"
 
-/*
- * A bk_metrics_cb for a struct bookie. It adds nothing until the bookie serves.
- */
+/* A bk_metrics_cb for a struct bookie. It adds nothing until the bookie
+ * serves. */
 void bookie_metrics(void *bookie, struct bk_metrics *m);
 
 #endif

@@ -55,10 +55,8 @@ watch_signals(struct bookie *b)
 	return (0);
 }
 
-/*
- * With --idle-exit, two garbage collection passes must fit in the idle timeout,
- * because removing a ledger takes two.
- */
+/* With --idle-exit, two garbage collection passes must fit in the idle timeout,
+ * because removing a ledger takes two. */
 int64_t
 bookie_gc_interval(const struct options *o)
 {
@@ -92,10 +90,8 @@ create_loop(struct bookie *b)
 	return (0);
 }
 
-/*
- * Return whether a listening socket is inside the first data directory, which
- * is the default with the embedded metadata store.
- */
+/* Return whether a listening socket is inside the first data directory, which
+ * is the default with the embedded metadata store. */
 static bool
 socket_in_data_dir(const struct bookie *b)
 {
@@ -206,11 +202,9 @@ read_generation(struct bookie *b)
 	    b->identity.id, &b->generation)));
 }
 
-/*
- * Store the new generation before serving, so that a later start can detect any
+/* Store the new generation before serving, so that a later start can detect any
  * older copy of the directories. Continue if the embedded store is full or
- * locked, so that clients can still read.
- */
+ * locked, so that clients can still read. */
 static int
 write_generation(struct bookie *b)
 {
@@ -245,10 +239,8 @@ ballast(const struct bookie *b)
 	return (session_is_local(b->session) ? MIB : 64 * MIB);
 }
 
-/*
- * Return the number of descriptors for entry logs. The same number is reserved
- * for other files, and connections get the rest.
- */
+/* Return the number of descriptors for entry logs. The same number is reserved
+ * for other files, and connections get the rest. */
 static size_t
 log_descriptors(long all)
 {
@@ -331,10 +323,8 @@ start_server(struct bookie *b)
 	return (0);
 }
 
-/*
- * This precedes registration, because the admin flags decide whether the bookie
- * registers as read-only.
- */
+/* This precedes registration, because the admin flags decide whether the bookie
+ * registers as read-only. */
 static int
 start_admin_commands(struct bookie *b)
 {
@@ -411,9 +401,8 @@ start_background_work(struct bookie *b)
 	return (EX_OSERR);
 }
 
-/*
- * Start the idle timer last, so that the startup does not count as idle time.
- */
+/* Start the idle timer last, so that the startup does not count as idle
+ * time. */
 static int
 start_idle_timer(struct bookie *b)
 {

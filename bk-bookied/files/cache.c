@@ -6,20 +6,17 @@
 #include <sodium.h>
 #include <stdlib.h>
 
-/*
- * Bounds on the extents cached per ledger. A reader needs two. The limit stops
- * one busy ledger from evicting all others, and keeps its linear search short.
- */
+/* Bounds on the extents cached per ledger. A reader needs two. The limit stops
+ * one busy ledger from evicting all others, and keeps its linear search
+ * short. */
 #define LEDGER_MIN 8
 #define LEDGER_MAX 64
 /* Within those bounds, a ledger gets 1/16 of the cache. */
 #define LEDGER_SHARE 16
 
-/*
- * The minimum size charged for an extent, and the cache size per hash chain.
+/* The minimum size charged for an extent, and the cache size per hash chain.
  * Emptying a cache of many tiny extents would block the event loop, and tiny
- * extents are cheap to read again.
- */
+ * extents are cheap to read again. */
 #define MIN_CHARGE 4096
 
 TAILQ_HEAD(loaded_queue, loaded_extent);
@@ -94,9 +91,8 @@ evict(struct cache *c, struct loaded_extent *x)
 	loaded_extent_unref(x);
 }
 
-/*
- * Evict a ledger's extents, except the given number of most recently used ones.
- */
+/* Evict a ledger's extents, except the given number of most recently used
+ * ones. */
 static void
 evict_older(struct cache *c, int64_t ledger_id, unsigned kept)
 {

@@ -225,9 +225,8 @@ entrylog_state(struct entrylog *w, struct bk_bytes state)
 	return (0);
 }
 
-/*
- * Report ENOSPC from a sync as EIO, because a failed sync must not be retried.
- */
+/* Report ENOSPC from a sync as EIO, because a failed sync must not be
+ * retried. */
 static int
 failed_sync(void)
 {
@@ -355,9 +354,8 @@ struct window {
 
 #define WINDOW (8 * 1024 * 1024)
 
-/*
- * Return at least len bytes from offset at. A log that is too short is EBADMSG.
- */
+/* Return at least len bytes from offset at. A log that is too short is
+ * EBADMSG. */
 static int
 window_at(struct window *v, uint64_t at, size_t len, struct bk_bytes *bytes)
 {
@@ -397,9 +395,8 @@ scan_extent(struct window *v, struct bk_bytes bytes, struct entrylog_scan *scan)
 		-1);
 }
 
-/*
- * Verify the block at offset, and return its contents and its number of states.
- */
+/* Verify the block at offset, and return its contents and its number of
+ * states. */
 static int
 check_block(struct window *v, uint64_t offset, struct bk_bytes bytes,
     struct bk_bytes *content, uint32_t *n)

@@ -21,23 +21,17 @@
 
 struct entrylog;
 
-/*
- * Create a log in dir under a temporary name. Return NULL with errno set on
- * failure.
- */
+/* Create a log in dir under a temporary name. Return NULL with errno set on
+ * failure. */
 struct entrylog *entrylog_new(const char *dir, uint32_t number);
 /* Remove an unfinished log and free w, which may be NULL. */
 void entrylog_abort(struct entrylog *w);
-/*
- * Remove a finished log whose index did not fit on the disk, so that it can be
- * written again, possibly in another directory. errno is preserved.
- */
+/* Remove a finished log whose index did not fit on the disk, so that it can be
+ * written again, possibly in another directory. errno is preserved. */
 void entrylog_drop(const char *dir, uint32_t number);
-/*
- * Append one extent of the n items; n and size come from extent_fit(). The
+/* Append one extent of the n items; n and size come from extent_fit(). The
  * caller sets location->ledger_id, and this function sets the other fields.
- * Return 0, or -1 with errno set (EFBIG if the log is full).
- */
+ * Return 0, or -1 with errno set (EFBIG if the log is full). */
 int entrylog_extent(struct entrylog *w, const struct extent_item *items,
     size_t n, size_t size, struct index_entry *location);
 /* Append an encoded ledger state. No extent may be appended after it. */
@@ -52,11 +46,9 @@ struct entrylog_trailer {
 };
 #define ENTRYLOG_REPLACED 1024
 
-/*
- * Write the trailer, sync the log, give it its final name and store its size in
+/* Write the trailer, sync the log, give it its final name and store its size in
  * *bytes. On failure, remove it and return -1 with errno set. w is always
- * freed.
- */
+ * freed. */
 int entrylog_finish(struct entrylog *w, const struct entrylog_trailer *end,
     uint64_t *bytes);
 /* Return the size of the log so far. */
@@ -70,19 +62,15 @@ int entrylog_read_header(int fd, uint32_t number, uint32_t *seed);
 /* Apply entrylog_read_header() to the log with this number in dir. */
 int entrylog_seed(const char *dir, uint32_t number, uint32_t *seed);
 
-/*
- * Examine the log at offset. Return 1 and set *location if an extent seems to
+/* Examine the log at offset. Return 1 and set *location if an extent seems to
  * start there; its checksums are not verified. Return 0 if a valid state block
  * or trailer starts there. Otherwise return -1 with errno set (EBADMSG for
- * damage).
- */
+ * damage). */
 int entrylog_peek(int fd, uint32_t number, uint32_t seed, uint32_t offset,
     struct index_entry *location);
 
-/*
- * The callbacks and progress of a sequential scan. Each callback may be NULL,
- * and may return false to end the scan with ECANCELED.
- */
+/* The callbacks and progress of a sequential scan. Each callback may be NULL,
+ * and may return false to end the scan with ECANCELED. */
 struct entrylog_scan {
 	bool (*extent)(void *arg, const struct index_entry *location);
 	bool (*state)(void *arg, struct bk_bytes encoded);
@@ -92,10 +80,8 @@ struct entrylog_scan {
 	/* Journal position in the trailer; 0 until it is read. */
 	uint64_t position;
 };
-/*
- * Read a whole log and verify all checksums. Return 0, or -1 with errno set.
- * EBADMSG means that the log is damaged at scan->offset.
- */
+/* Read a whole log and verify all checksums. Return 0, or -1 with errno set.
+ * EBADMSG means that the log is damaged at scan->offset. */
 int entrylog_scan(int fd, uint32_t number, struct entrylog_scan *scan);
 /*
  * Scan about the given number of bytes from scan->offset, which is 0 or the

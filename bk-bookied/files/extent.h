@@ -20,9 +20,8 @@
 #define EXTENT_HEADER 48
 #define EXTENT_SLOT 8 /* Table bytes per entry. */
 #define EXTENT_TAIL 4
-/*
- * The size of the largest extent, which holds one entry of BK_ENTRY_MAX bytes.
- */
+/* The size of the largest extent, which holds one entry of BK_ENTRY_MAX
+ * bytes. */
 #define EXTENT_LIMIT (EXTENT_HEADER + EXTENT_SLOT + BK_ENTRY_MAX + EXTENT_TAIL)
 
 /* An entry of an extent. */
@@ -31,31 +30,23 @@ struct extent_item {
 	struct bk_bytes bytes;
 };
 
-/*
- * Return how many of the leading items fit in one extent, and store its size in
- * *size. The result is at least 1 unless n is 0.
- */
+/* Return how many of the leading items fit in one extent, and store its size in
+ * *size. The result is at least 1 unless n is 0. */
 size_t extent_fit(const struct extent_item *items, size_t n, size_t *size);
-/*
- * Encode n items with ascending ids as one extent, with checksums that start
+/* Encode n items with ascending ids as one extent, with checksums that start
  * from seed. The caller sets the ledger_id, log and offset of *location, and
- * this function sets the other fields.
- */
+ * this function sets the other fields. */
 void extent_encode(const struct extent_item *items, size_t n, uint32_t seed,
     uint8_t *out, size_t size, struct index_entry *location);
 
-/*
- * Decode an extent's header into *location, whose log and offset must be set.
- * Return false if the header is implausible. Checksums are not verified.
- */
+/* Decode an extent's header into *location, whose log and offset must be set.
+ * Return false if the header is implausible. Checksums are not verified. */
 bool extent_peek(const uint8_t head[EXTENT_HEADER],
     struct index_entry *location);
 /* Return the combined size of the extent's header and table. */
 size_t extent_table_size(const struct index_entry *location);
-/*
- * Return whether the extent is intact and matches its index entry.
- * extent_check_table() needs and verifies only the header and the table.
- */
+/* Return whether the extent is intact and matches its index entry.
+ * extent_check_table() needs and verifies only the header and the table. */
 bool extent_check_table(struct bk_bytes extent, uint32_t seed,
     const struct index_entry *location);
 bool extent_check(struct bk_bytes extent, uint32_t seed,

@@ -331,9 +331,8 @@ index_damage_add(struct index_damage *range, bool *is_set, int64_t low,
 
 /* Searching. */
 
-/*
- * Return the last page whose first key is at most (ledger_id, entry_id), or -1.
- */
+/* Return the last page whose first key is at most (ledger_id, entry_id), or
+ * -1. */
 static ssize_t
 page_for(const struct index *ix, int64_t ledger_id, int64_t entry_id)
 {

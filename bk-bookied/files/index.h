@@ -22,40 +22,30 @@
 struct index;
 struct index_writer;
 
-/*
- * Create an index file in dir under a temporary name. tier is the number of
+/* Create an index file in dir under a temporary name. tier is the number of
  * merge levels behind it. This file and older ones cover the journal up to
  * position. nledgers is an upper bound on its number of ledgers. Return NULL
- * with errno set on failure.
- */
+ * with errno set on failure. */
 struct index_writer *index_writer_new(const char *dir, uint32_t low,
     uint32_t high, uint32_t tier, uint64_t position, size_t nledgers);
-/*
- * Add index entries in the order of index_entry_compare(), and encoded states
+/* Add index entries in the order of index_entry_compare(), and encoded states
  * in order of ledger id. The two kinds may be interleaved. Return 0, or -1 with
- * errno set.
- */
+ * errno set. */
 int index_writer_entry(struct index_writer *w,
     const struct index_entry *location);
 int index_writer_state(struct index_writer *w, struct bk_bytes state);
-/*
- * Record that compaction replaced the given log by a log that this index
- * covers.
- */
+/* Record that compaction replaced the given log by a log that this index
+ * covers. */
 int index_writer_replaced(struct index_writer *w, uint32_t log);
-/*
- * Complete and sync the file, give it its final name and open it. Return NULL
- * with errno set on failure. w is always freed.
- */
+/* Complete and sync the file, give it its final name and open it. Return NULL
+ * with errno set on failure. w is always freed. */
 struct index *index_writer_finish(struct index_writer *w);
 /* Remove an unfinished file and free w, which may be NULL. */
 void index_writer_abort(struct index_writer *w);
 
-/*
- * Open the index of logs low to high in dir, which must outlive it. Return NULL
+/* Open the index of logs low to high in dir, which must outlive it. Return NULL
  * with errno set on failure: EBADMSG if the file is damaged, ENOTSUP if its
- * version is newer.
- */
+ * version is newer. */
 struct index *index_open(const char *dir, uint32_t low, uint32_t high);
 struct index *index_ref(struct index *ix);
 /* Release a reference, and close the file with the last one. ix may be NULL. */
@@ -68,10 +58,8 @@ uint32_t index_tier(const struct index *ix);
 uint64_t index_position(const struct index *ix);
 uint64_t index_ledgers(const struct index *ix); /* Ledgers with extents. */
 uint32_t index_pages(const struct index *ix);
-/*
- * Return the logs that this file marks as replaced. Their contents are
- * obsolete.
- */
+/* Return the logs that this file marks as replaced. Their contents are
+ * obsolete. */
 const uint32_t *index_replaced(const struct index *ix, size_t *n);
 
 /* A growable array of index entries. */
@@ -86,10 +74,8 @@ void index_entries_sort_by_offset(struct index_entries *locations);
 bool index_entries_have_offset(const struct index_entries *entries,
     uint32_t offset);
 void index_entries_fini(struct index_entries *r);
-/*
- * Append the index entries of one log to found. Return 0, or -1 with errno set
- * (EBADMSG for damage).
- */
+/* Append the index entries of one log to found. Return 0, or -1 with errno set
+ * (EBADMSG for damage). */
 int index_entries_of_log(const struct index *ix, uint32_t log,
     struct index_entries *found);
 /* Sort the entries, and pass each one to index_writer_entry(). */
@@ -102,7 +88,8 @@ struct index_damage {
 	int64_t low, high;
 };
 
-/* Widen *range to include low to high. *is_set is false until the first call. */
+/* Widen *range to include low to high. *is_set is false until the first
+ * call. */
 void index_damage_add(struct index_damage *range, bool *is_set, int64_t low,
     int64_t high);
 
@@ -118,17 +105,13 @@ int index_find(const struct index *ix, int64_t ledger_id, int64_t first,
     int64_t last, uint32_t min_log, bool may_wait, struct index_entries *found,
     struct index_damage *damage);
 
-/*
- * Verify up to n pages, starting at page from. Return 0, or -1 with errno
- * (EBADMSG for damage) and *damaged_page set.
- */
+/* Verify up to n pages, starting at page from. Return 0, or -1 with errno
+ * (EBADMSG for damage) and *damaged_page set. */
 int index_check(const struct index *ix, uint32_t from, uint32_t n,
     uint32_t *damaged_page);
 
-/*
- * Get the range of ledgers on a page. It is empty (low > high) if the page
- * holds no index entries.
- */
+/* Get the range of ledgers on a page. It is empty (low > high) if the page
+ * holds no index entries. */
 void index_page_ledgers(const struct index *ix, uint32_t page,
     struct index_damage *damage);
 
@@ -139,10 +122,8 @@ enum index_kind { INDEX_ENTRIES = 1, INDEX_STATES = 2, INDEX_REPLACED = 3 };
 struct index_cursor *index_cursor_new(const struct index *ix,
     enum index_kind kind);
 void index_cursor_free(struct index_cursor *c);
-/*
- * Read the next item. Return 1, 0 at the end, or -1 with errno set (EBADMSG for
- * damage). The bytes of a state are valid until the next call.
- */
+/* Read the next item. Return 1, 0 at the end, or -1 with errno set (EBADMSG for
+ * damage). The bytes of a state are valid until the next call. */
 int index_cursor_entry(struct index_cursor *c, struct index_entry *location);
 int index_cursor_state(struct index_cursor *c, struct ledger_state *state,
     struct bk_bytes *encoded);

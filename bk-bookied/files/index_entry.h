@@ -38,9 +38,8 @@ index_entry_is_dense(const struct index_entry *r)
 	return ((uint64_t)(r->last - r->first) + 1 == r->count);
 }
 
-/*
- * The order within an index file: by ledger, by first entry, then newest first.
- */
+/* The order within an index file: by ledger, by first entry, then newest
+ * first. */
 int index_entry_compare(const struct index_entry *a,
     const struct index_entry *b);
 

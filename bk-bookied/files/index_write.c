@@ -42,11 +42,9 @@ struct index_writer {
 	size_t filter_size;
 	uint64_t nentries, nledgers;
 	struct page locations, states, replaced;
-	/*
-	 * The pages written for the current ledger, each with the highest entry
+	/* The pages written for the current ledger, each with the highest entry
 	 * id that it covers. reach_at skips the pages that cannot overlap any
-	 * later page.
-	 */
+	 * later page. */
 	int64_t ledger_id;
 	struct bk_buf reaches; /* Pairs of u32 page and u64 entry id. */
 	size_t reach_at;
@@ -145,11 +143,9 @@ write_buffer(struct index_writer *w)
 	return (0);
 }
 
-/*
- * Return the first page with an extent of the ledger that ends at or after
+/* Return the first page with an extent of the ledger that ends at or after
  * first, or the current page if there is none. Calls come in ascending order,
- * so pages that end earlier are skipped permanently.
- */
+ * so pages that end earlier are skipped permanently. */
 static uint32_t
 first_overlapping_page(struct index_writer *w, int64_t ledger_id, int64_t first)
 {

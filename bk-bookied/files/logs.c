@@ -231,9 +231,8 @@ logs_bytes(struct logs *logs)
 	return (bytes);
 }
 
-/*
- * Return the index of the first replaced log whose number is at least number.
- */
+/* Return the index of the first replaced log whose number is at least
+ * number. */
 static size_t
 replaced_lower_bound(const struct logs *logs, uint32_t number)
 {

@@ -15,10 +15,8 @@ struct report_limit;
 
 #define LOGS_OPEN_MAX 256
 
-/*
- * Create a set that keeps at most open_max idle logs open. Directory names
- * passed to the set must outlive it. Return NULL if memory runs out.
- */
+/* Create a set that keeps at most open_max idle logs open. Directory names
+ * passed to the set must outlive it. Return NULL if memory runs out. */
 struct logs *logs_new(size_t open_max);
 void logs_free(struct logs *logs);
 
@@ -33,21 +31,15 @@ void logs_close_idle(struct logs *logs, uint32_t number);
 /* Add a finished log of the given size. Return -1 if memory runs out. */
 int logs_add(struct logs *logs, const char *dir, uint32_t number,
     uint64_t bytes);
-/*
- * Remove a log from the manifest, the set and the disk. Current users can keep
- * reading it. Return 0, or -1 with errno set.
- */
+/* Remove a log from the manifest, the set and the disk. Current users can keep
+ * reading it. Return 0, or -1 with errno set. */
 int logs_remove(struct logs *logs, uint32_t number);
 bool logs_has(struct logs *logs, uint32_t number);
-/*
- * Mark a log as replaced by compaction. Its contents are then obsolete, and its
- * absence is not an error. Return -1 if memory runs out.
- */
+/* Mark a log as replaced by compaction. Its contents are then obsolete, and its
+ * absence is not an error. Return -1 if memory runs out. */
 int logs_mark_replaced(struct logs *logs, uint32_t number);
-/*
- * Atomically add a finished log and mark other logs as replaced. Return -1 with
- * nothing changed if memory runs out.
- */
+/* Atomically add a finished log and mark other logs as replaced. Return -1 with
+ * nothing changed if memory runs out. */
 int logs_add_replacement(struct logs *logs, const char *dir, uint32_t number,
     uint64_t bytes, const uint32_t *replaced, size_t nreplaced);
 bool logs_is_replaced(struct logs *logs, uint32_t number);

@@ -194,10 +194,8 @@ search_file(struct lookup *l, const struct index *file,
 	return (LOOKUP_ABSENT);
 }
 
-/*
- * Return whether another extent in the first nfiles files may supersede entries
- * of extent r. Return true if the index cannot be read.
- */
+/* Return whether another extent in the first nfiles files may supersede entries
+ * of extent r. Return true if the index cannot be read. */
 static bool
 is_overlapped(const struct lookup *l, size_t nfiles,
     const struct index_entry *r, struct index_entries *locations)

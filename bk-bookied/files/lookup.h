@@ -37,10 +37,8 @@ struct lookup {
 	uint32_t min_log; /* Ignore extents in lower-numbered logs. */
 	bool may_wait;    /* If false, use only the page cache. */
 
-	/*
-	 * Set if unreadable data was found, with the ledgers that it may
-	 * affect. A miss then does not prove that the entry is absent.
-	 */
+	/* Set if unreadable data was found, with the ledgers that it may
+	 * affect. A miss then does not prove that the entry is absent. */
 	bool is_damaged;
 	struct index_damage damage;
 };
@@ -52,17 +50,13 @@ enum lookup_result {
 	LOOKUP_FAILED, /* Out of memory or descriptors; see errno. */
 };
 
-/*
- * Look up an entry and log any damage. After LOOKUP_FOUND, the caller owns one
- * reference to the extent *found.
- */
+/* Look up an entry and log any damage. After LOOKUP_FOUND, the caller owns one
+ * reference to the extent *found. */
 enum lookup_result lookup_entry(struct lookup *l, struct loaded_extent **found);
 
-/*
- * Read and verify one extent. Return 0, or -1 with errno set to EAGAIN (would
+/* Read and verify one extent. Return 0, or -1 with errno set to EAGAIN (would
  * block), EBADMSG (damaged), ENOENT (no such log), ESTALE (the log was
- * replaced) or another system error.
- */
+ * replaced) or another system error. */
 int lookup_load(struct logs *logs, const struct index_entry *location,
     bool may_wait, struct loaded_extent **loaded);
 /* Like lookup_load(), but read only the header and table, for extent_id(). */
@@ -75,11 +69,9 @@ int lookup_load_table(struct logs *logs, const struct index_entry *location,
 bool lookup_is_repaired(const struct fileset *set, struct logs *logs,
     const struct index_entry *damaged);
 
-/*
- * Explain why an extent failed with EBADMSG, if the cause affects the whole
+/* Explain why an extent failed with EBADMSG, if the cause affects the whole
  * rest of its log: the file ends too early, or its header is invalid. Return
- * NULL for any other cause. errno is preserved.
- */
+ * NULL for any other cause. errno is preserved. */
 const char *lookup_log_fault(struct logs *logs,
     const struct index_entry *damaged);
 

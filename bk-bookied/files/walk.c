@@ -58,7 +58,8 @@ is_before(const struct walk *w, const struct source *a, const struct source *b)
 	return ((uint64_t)a->state.ledger_id < (uint64_t)b->state.ledger_id);
 }
 
-/* Find the source whose next item sorts first. Return 1, 0 at the end, or -1. */
+/* Find the source whose next item sorts first. Return 1, 0 at the end, or
+ * -1. */
 static int
 find_least(struct walk *w, struct source **least)
 {

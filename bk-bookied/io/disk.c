@@ -183,10 +183,8 @@ disk_fill(int fd, uint64_t size, const atomic_bool *cancel)
 		}
 		if (write_direct(fd, zeros, n, at) == -1)
 			return (-1);
-		/*
-		 * If O_DIRECT is unsupported, this limits the number of dirty
-		 * pages. Durability still comes from the caller's sync.
-		 */
+		/* If O_DIRECT is unsupported, this limits the number of dirty
+		 * pages. Durability still comes from the caller's sync. */
 		(void)sync_file_range(fd, (off_t)at, (off_t)n,
 		    SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER);
 	}

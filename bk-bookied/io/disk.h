@@ -20,34 +20,26 @@ enum { DISK_BLOCK = 4096 };
 
 /* Open a file with O_CLOEXEC added. Close it with disk_close(). */
 int disk_open(const char *path, int flags, mode_t mode);
-/*
- * Close fd unless it is -1. Errors are ignored, because only disk_sync()
- * guarantees that data is stored.
- */
+/* Close fd unless it is -1. Errors are ignored, because only disk_sync()
+ * guarantees that data is stored. */
 void disk_close(int fd);
 
 /* Read len bytes. The result is less than len only at the end of the file. */
 ssize_t disk_read(int fd, void *data, size_t len, uint64_t offset);
 /* Write all len bytes. After a failure, any part may have been written. */
 int disk_write(int fd, const void *data, size_t len, uint64_t offset);
-/*
- * Like disk_write(), but bypass the page cache if the file system allows it.
+/* Like disk_write(), but bypass the page cache if the file system allows it.
  * This suits data that is written once and is unlikely to be read soon. The
  * buffer address, len and offset must be multiples of DISK_BLOCK, and no other
- * thread may use fd during the call.
- */
+ * thread may use fd during the call. */
 int disk_write_direct(int fd, const void *data, size_t len, uint64_t offset);
-/*
- * Make the file's data and size durable. Never retry after a failure: the
- * kernel may have dropped the data and report success the second time.
- */
+/* Make the file's data and size durable. Never retry after a failure: the
+ * kernel may have dropped the data and report success the second time. */
 int disk_sync(int fd);
 
-/*
- * Allocate size bytes and fill them with zeros, without syncing. Writing one
+/* Allocate size bytes and fill them with zeros, without syncing. Writing one
  * MiB at a time keeps the disk's queue short. Fail with ECANCELED once *cancel
- * is true; cancel may be NULL.
- */
+ * is true; cancel may be NULL. */
 int disk_fill(int fd, uint64_t size, const atomic_bool *cancel);
 
 /* Write "dir/name" to path. Fail with ENAMETOOLONG if it exceeds PATH_MAX. */
@@ -59,18 +51,14 @@ int disk_rename(const char *dir, const char *from, const char *to);
 /* Remove a file from dir, and sync dir. */
 int disk_remove(const char *dir, const char *name);
 
-/*
- * Return 1 if dir's file system overwrites data in place, or 0 if it allocates
- * new blocks, as btrfs and ZFS do.
- */
+/* Return 1 if dir's file system overwrites data in place, or 0 if it allocates
+ * new blocks, as btrfs and ZFS do. */
 int disk_overwrites_in_place(const char *dir);
 /* Return the size of dir's file system in bytes, or UINT64_MAX if unknown. */
 uint64_t disk_size(const char *dir);
 
-/*
- * Classify an errno value: the disk is full, or the system is out of memory or
- * file descriptors. These are the only errors that are worth retrying.
- */
+/* Classify an errno value: the disk is full, or the system is out of memory or
+ * file descriptors. These are the only errors that are worth retrying. */
 bool disk_is_full(int error);
 bool disk_is_exhausted(int error);
 /* Set errno to EBADMSG, which means damaged data here, and return -1. */
@@ -81,11 +69,9 @@ disk_damaged(void)
 	return (-1);
 }
 
-/*
- * A test can install a hook that runs before each call and makes it fail by
+/* A test can install a hook that runs before each call and makes it fail by
  * returning an errno value. Each operation below lists the fields of struct
- * disk_call that it sets.
- */
+ * disk_call that it sets. */
 enum disk_op {
 	DISK_OPEN,     /* path */
 	DISK_READ,     /* fd, len, offset */

@@ -9,15 +9,13 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-/*
- * Like disk_read(), but fail with EAGAIN unless all data is in the page cache.
- */
+/* Like disk_read(), but fail with EAGAIN unless all data is in the page
+ * cache. */
 ssize_t disk_read_cached(int fd, void *data, size_t len, uint64_t offset);
 
-/*
- * Start writing a range of the file to disk without waiting, so that a later
- * sync has less to do. This guarantees nothing. Return 0, or -1 with errno set.
- */
+/* Start writing a range of the file to disk without waiting, so that a later
+ * sync has less to do. This guarantees nothing. Return 0, or -1 with errno
+ * set. */
 int disk_start_writeback(int fd, uint64_t offset, uint64_t len);
 
 #endif

@@ -27,10 +27,8 @@ filename_temporary(char temporary[FILENAME_SIZE], const char *name)
 	(void)strlcat(temporary, FILENAME_TEMPORARY, FILENAME_SIZE);
 }
 
-/*
- * Parse up to eight hexadecimal digits. The callers detect malformed names by
- * formatting the result again and comparing.
- */
+/* Parse up to eight hexadecimal digits. The callers detect malformed names by
+ * formatting the result again and comparing. */
 static uint32_t
 parse_number(const char *s)
 {

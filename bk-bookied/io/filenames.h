@@ -19,10 +19,8 @@
 
 /* Format the name of an entry log, such as "0000002a.log". */
 void filename_log(char name[FILENAME_SIZE], uint32_t number);
-/*
- * Format the name of the index of logs low to high, such as
- * "00000001-0000002a.index".
- */
+/* Format the name of the index of logs low to high, such as
+ * "00000001-0000002a.index". */
 void filename_index(char name[FILENAME_SIZE], uint32_t low, uint32_t high);
 /* Append FILENAME_TEMPORARY to name. */
 void filename_temporary(char temporary[FILENAME_SIZE], const char *name);

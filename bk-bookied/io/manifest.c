@@ -41,10 +41,8 @@ struct manifest {
 	struct header header;
 	struct manifest_file *files; /* Indexed by slot. */
 	uint32_t nfiles;
-	/*
-	 * The lowest slot that may be free, and the highest file number of each
-	 * kind. They avoid searches while many files are added in order.
-	 */
+	/* The lowest slot that may be free, and the highest file number of each
+	 * kind. They avoid searches while many files are added in order. */
 	uint32_t first_free;
 	uint64_t highest[MANIFEST_LOG + 1];
 };
@@ -116,9 +114,8 @@ fail(int error)
 	return (-1);
 }
 
-/*
- * Extend the table in memory by the block of free slots that starts at first.
- */
+/* Extend the table in memory by the block of free slots that starts at
+ * first. */
 static int
 extend_table(struct manifest *m, uint32_t first)
 {
@@ -395,10 +392,8 @@ manifest_remove(struct manifest *m, enum manifest_kind kind, uint64_t number)
 	return (unlock(m, 0));
 }
 
-/*
- * Every call writes the same one of the slot's two records, because f->sequence
- * is not advanced. The other record, which was synced, stays intact.
- */
+/* Every call writes the same one of the slot's two records, because f->sequence
+ * is not advanced. The other record, which was synced, stays intact. */
 int
 manifest_note_batch(struct manifest *m, const struct manifest_file *f,
     uint64_t offset)

@@ -25,12 +25,10 @@ int window_init(struct window *w, size_t cap);
 void window_fini(struct window *w);
 /* Switch the window to a file of the given size. */
 void window_open(struct window *w, int fd, uint64_t size);
-/*
- * Return the file's bytes at offset, and store their number in *len. That is at
+/* Return the file's bytes at offset, and store their number in *len. That is at
  * least want, which must not exceed the capacity, unless the file ends first.
  * The bytes are valid until the next call. An unreadable block is returned as
- * zeros and sets w->unreadable.
- */
+ * zeros and sets w->unreadable. */
 const uint8_t *window_at(struct window *w, uint64_t offset, size_t want,
     size_t *len);
 

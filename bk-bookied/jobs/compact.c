@@ -34,9 +34,8 @@ struct source {
 	    next; /* The extent at offset, unless at_end is set. */
 };
 
-/*
- * Entries that will be written as one extent, and the extents that hold them.
- */
+/* Entries that will be written as one extent, and the extents that hold
+ * them. */
 struct pending {
 	int64_t ledger_id;
 	struct extent_item *items;
@@ -60,10 +59,8 @@ struct compact {
 
 /* Damage. */
 
-/*
- * Exclude an unreadable log from the compaction and return 0. Return -1 instead
- * if errno shows a lack of memory or descriptors.
- */
+/* Exclude an unreadable log from the compaction and return 0. Return -1 instead
+ * if errno shows a lack of memory or descriptors. */
 static int
 exclude_log(struct compact *c, struct source *s)
 {
@@ -80,9 +77,8 @@ exclude_log(struct compact *c, struct source *s)
 	return (0);
 }
 
-/*
- * Report a damaged index page, which makes it unknown which extents are live.
- */
+/* Report a damaged index page, which makes it unknown which extents are
+ * live. */
 static void
 note_damage(struct compact *c, const struct index_damage *damage)
 {
@@ -150,10 +146,9 @@ is_newer(const struct index_entry *a, const struct index_entry *b)
 	return (a->log > b->log || (a->log == b->log && a->offset > b->offset));
 }
 
-/*
- * Return 1 if the extent is live and 0 if not, and fill c->newer with the newer
- * extents that overlap it. Return -1 with errno set if the index is unreadable.
- */
+/* Return 1 if the extent is live and 0 if not, and fill c->newer with the newer
+ * extents that overlap it. Return -1 with errno set if the index is
+ * unreadable. */
 static int
 find_newer(struct compact *c, const struct index_entry *r)
 {
@@ -242,10 +237,8 @@ fits_pending(const struct pending *p, const struct loaded_extent *x)
 		p->bytes + x->location.length <= EXTENT_MAX));
 }
 
-/*
- * Add the live entries of x to the pending extent. This consumes the reference
- * to x.
- */
+/* Add the live entries of x to the pending extent. This consumes the reference
+ * to x. */
 static int
 add_live_entries(struct compact *c, struct loaded_extent *x)
 {

@@ -34,10 +34,8 @@ struct compact_config {
 	const uint32_t *old; /* Input logs, in ascending order. */
 	size_t nold;
 	const char *dir; /* Directory for the new log. */
-	/*
-	 * Number of the new log. It must be above all logs in the set and below
-	 * those of all unflushed memtables.
-	 */
+	/* Number of the new log. It must be above all logs in the set and below
+	 * those of all unflushed memtables. */
 	uint32_t number;
 	struct pause pause;
 };
@@ -54,23 +52,17 @@ struct compacted {
 	struct index_damage damage;
 };
 
-/*
- * Everything that config points to must outlive the compaction. Return NULL
- * with errno set on failure.
- */
+/* Everything that config points to must outlive the compaction. Return NULL
+ * with errno set on failure. */
 struct compact *compact_new(const struct compact_config *config);
-/*
- * Read and write about *bytes bytes in total, and store the actual amount in
+/* Read and write about *bytes bytes in total, and store the actual amount in
  * *bytes. Return 1 if more remains, 0 when finished, or -1 with errno set (for
- * example ECANCELED or ENOSPC).
- */
+ * example ECANCELED or ENOSPC). */
 int compact_step(struct compact *c, uint64_t *bytes);
 /* Get the result after compact_step() returned 0. The caller owns its index. */
 void compact_take(struct compact *c, struct compacted *result);
-/*
- * Free c, which may be NULL, and remove its unfinished files. A completed log
- * stays on disk, where it is harmless.
- */
+/* Free c, which may be NULL, and remove its unfinished files. A completed log
+ * stays on disk, where it is harmless. */
 void compact_free(struct compact *c);
 
 #endif

@@ -8,16 +8,14 @@
 struct merging {
 	const struct merge *m;
 	struct index_writer *out;
-	/*
-	 * The gapless extent written so far that has the highest last entry id.
-	 */
+	/* The gapless extent written so far that has the highest last entry
+	 * id. */
 	struct index_entry cover;
 	struct pause pause;
 };
 
-/*
- * Return whether a newer extent that was already written has all entries of r.
- */
+/* Return whether a newer extent that was already written has all entries of
+ * r. */
 static bool
 is_covered(const struct merging *g, const struct index_entry *r)
 {
@@ -54,10 +52,8 @@ merge_entries(struct merging *g)
 	return (r);
 }
 
-/*
- * A tombstone can be dropped once no older file can hold extents of the ledger
- * and its fence, if any, has expired.
- */
+/* A tombstone can be dropped once no older file can hold extents of the ledger
+ * and its fence, if any, has expired. */
 static bool
 is_expired(const struct merging *g, const struct ledger_state *state)
 {

@@ -22,10 +22,8 @@ struct merge {
 	bool is_oldest; /* The inputs include the oldest index file. */
 };
 
-/*
- * Merge the files; any thread may call this. Return the new, durable file, or
- * NULL with errno set.
- */
+/* Merge the files; any thread may call this. Return the new, durable file, or
+ * NULL with errno set. */
 struct index *merge_files(const struct merge *m, struct pause pause);
 
 #endif

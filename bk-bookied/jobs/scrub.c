@@ -44,7 +44,8 @@ add_damage(struct scrub *s, int64_t low, int64_t high)
 /* What check_extents() learns from the extents that have been repaired. */
 struct repairs {
 	bool any;
-	/* The log is shortened or has no valid header, so a scan cannot resume. */
+	/* The log is shortened or has no valid header, so a scan cannot
+	 * resume. */
 	bool is_cut_off;
 };
 
@@ -99,7 +100,8 @@ scrub_by_index(struct scrub *s, uint64_t offset, bool missing)
 	int r = 0;
 
 	for (size_t i = 0; r == 0 && i < s->set->n; i++)
-		/* Damage to the index is reported when the index is scrubbed. */
+		/* Damage to the index is reported when the index is
+		 * scrubbed. */
 		if (index_low(s->set->files[i]) <= s->log &&
 		    index_high(s->set->files[i]) >= s->log &&
 		    index_entries_of_log(s->set->files[i], s->log,
@@ -123,10 +125,8 @@ scrub_by_index(struct scrub *s, uint64_t offset, bool missing)
 		return (1);
 	}
 	if (!missing || !repairs.any) {
-		/*
-		 * Only dead extents, or states that the index also has, are
-		 * damaged.
-		 */
+		/* Only dead extents, or states that the index also has, are
+		 * damaged. */
 		bk_log(BK_LOG_ERROR,
 		    "scrub: entry log %08" PRIx32 ": damaged at offset "
 		    "%" PRIu64 ", but no live entry is affected",

@@ -32,11 +32,9 @@ struct scrub {
 	uint64_t ndamaged;
 };
 
-/*
- * Check about the given number of bytes. Return 1 if more of the file remains,
+/* Check about the given number of bytes. Return 1 if more of the file remains,
  * or 0 if it is finished or was removed. Damage is logged and is not an error.
- * Return -1 with errno set if the job is cancelled or lacks resources.
- */
+ * Return -1 with errno set if the job is cancelled or lacks resources. */
 int scrub_part(struct scrub *s, uint64_t bytes);
 
 #endif

@@ -100,10 +100,8 @@ count_states(struct counting *c)
 	return (r);
 }
 
-/*
- * Logs above the newest file of the set were created later and are left out. So
- * are preserved logs, which must be neither reclaimed nor compacted.
- */
+/* Logs above the newest file of the set were created later and are left out. So
+ * are preserved logs, which must be neither reclaimed nor compacted. */
 static int
 list_logs(struct usage *u, const struct fileset *set, struct logs *logs)
 {

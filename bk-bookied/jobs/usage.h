@@ -26,10 +26,8 @@ struct usage {
 	uint64_t live; /* Live bytes in all logs. */
 };
 
-/*
- * Compute the usage of the logs that set covers; any thread may call this.
- * Return 0, or -1 with errno set.
- */
+/* Compute the usage of the logs that set covers; any thread may call this.
+ * Return 0, or -1 with errno set. */
 int usage_count(struct usage *u, const struct fileset *set, struct logs *logs,
     const struct tombstones *tombstones, struct pause pause);
 void usage_fini(struct usage *u);

@@ -34,10 +34,8 @@ enum {
 	BATCH_KEY = 16,
 };
 
-/*
- * Record flags. A record that does not fit in a batch is split, and continues
- * as the first record of the next batch.
- */
+/* Record flags. A record that does not fit in a batch is split, and continues
+ * as the first record of the next batch. */
 enum {
 	BATCH_CONTINUES = 1,  /* The record began in the previous batch. */
 	BATCH_UNFINISHED = 2, /* The record continues in the next batch. */
@@ -66,11 +64,9 @@ batch_padded(size_t len)
 }
 
 void batch_init(struct batch *b, uint8_t *bytes);
-/*
- * Start a record and return the address of its payload, which the caller fills
+/* Start a record and return the address of its payload, which the caller fills
  * in before calling batch_close_record(). The batch must have space for
- * BATCH_RECORD + len more bytes.
- */
+ * BATCH_RECORD + len more bytes. */
 uint8_t *batch_open_record(struct batch *b, size_t len);
 void batch_close_record(struct batch *b, size_t len, uint8_t kind,
     uint8_t flags);
@@ -89,17 +85,13 @@ struct batch_info {
 	uint32_t records;
 };
 
-/*
- * Return the length of the batch whose BATCH_HEADER bytes of header are at
+/* Return the length of the batch whose BATCH_HEADER bytes of header are at
  * bytes. Return 0 unless the header's MAC is valid and its epoch and offset
- * match the given location. The batch number is not checked.
- */
+ * match the given location. The batch number is not checked. */
 size_t batch_length(const uint8_t *bytes,
     const struct batch_location *location);
-/*
- * Validate the len bytes read from the given location; len must be at least
- * BATCH_HEADER. Set *found if they start with a valid batch.
- */
+/* Validate the len bytes read from the given location; len must be at least
+ * BATCH_HEADER. Set *found if they start with a valid batch. */
 enum batch_verdict batch_check(const uint8_t *bytes, size_t len,
     const struct batch_location *location, struct batch_info *found);
 
@@ -109,10 +101,8 @@ struct batch_record {
 	struct bk_bytes payload;
 };
 
-/*
- * Decode the next record of a valid batch, or return false at its end. The
- * cursor must initially cover bytes BATCH_HEADER to found.len.
- */
+/* Decode the next record of a valid batch, or return false at its end. The
+ * cursor must initially cover bytes BATCH_HEADER to found.len. */
 bool batch_next(struct bk_cursor *c, struct batch_record *record);
 
 #endif

@@ -51,7 +51,8 @@ journal_deliver(struct journal *j)
 	const char *what = thread_error(j);
 	uint64_t synced = syncer_synced(j->syncer);
 
-	/* reported <= synced < next, even if numbers read from disk wrap around. */
+	/* reported <= synced < next, even if numbers read from disk wrap
+	 * around. */
 	assert(synced - j->reported < j->next - j->reported);
 	if (j->failed)
 		return;

@@ -49,18 +49,14 @@ struct journal_record {
 };
 
 struct journal_config {
-	/*
-	 * One or more existing directories. New segments are created in them in
-	 * rotation.
-	 */
+	/* One or more existing directories. New segments are created in them in
+	 * rotation. */
 	const char *const *dirs;
 	size_t ndirs;
 	size_t segment_min; /* Initial segment size in bytes. */
 	size_t segment_max; /* Maximum segment size in bytes. */
-	/*
-	 * The last position whose records the ledger storage has flushed, or 0
-	 * if unknown. Replay reports damage if any later batch is missing.
-	 */
+	/* The last position whose records the ledger storage has flushed, or 0
+	 * if unknown. Replay reports damage if any later batch is missing. */
 	uint64_t checkpoint;
 	/* Minimum time between syncs under load, in ns; 0 selects 0.5 ms. */
 	int64_t sync_gap;
@@ -69,11 +65,9 @@ struct journal_config {
 };
 
 struct journal_events {
-	/*
-	 * All batches up to and including position are durable. This is called
+	/* All batches up to and including position are durable. This is called
 	 * on the event loop thread, possibly from within
-	 * journal_end_iteration().
-	 */
+	 * journal_end_iteration(). */
 	void (*synced)(void *arg, uint64_t position);
 	/* A write or sync failed. No further request may be acknowledged. */
 	void (*failed)(void *arg, const char *what);
@@ -110,11 +104,10 @@ enum bk_status journal_open(struct bk_loop *loop,
     void *arg, bool (*each)(void *arg, const struct journal_record *record),
     struct journal **journal, struct journal_replay_info *found,
     const char **why);
-/*
- * Sync the pending records, stop the threads and free j, which may be NULL. No
+/* Sync the pending records, stop the threads and free j, which may be NULL. No
  * events are delivered. If the last checkpoint covers all records, the journal
- * is left empty. Return 0, or -1 with errno set if some record is not durable.
- */
+ * is left empty. Return 0, or -1 with errno set if some record is not
+ * durable. */
 int journal_close(struct journal *j);
 
 /*
@@ -131,25 +124,19 @@ int journal_close(struct journal *j);
  */
 uint64_t journal_append(struct journal *j, enum journal_kind kind,
     const struct bk_bytes *pieces, size_t npieces, bool reserve);
-/*
- * Submit the open batch for writing. Call this once at the end of each loop
- * iteration in which records were appended.
- */
+/* Submit the open batch for writing. Call this once at the end of each loop
+ * iteration in which records were appended. */
 void journal_end_iteration(struct journal *j);
 
 /* Return the last durable position. */
 uint64_t journal_synced(const struct journal *j);
-/*
- * Return the lowest position that a new record could get. No existing record
+/* Return the lowest position that a new record could get. No existing record
  * has a higher one, so a memtable that is frozen now contains all records up to
- * journal_filling() - 1.
- */
+ * journal_filling() - 1. */
 uint64_t journal_filling(const struct journal *j);
-/*
- * Declare that all records up to and including position have been flushed.
+/* Declare that all records up to and including position have been flushed.
  * Segments that hold only such records are recycled in the background.
- * Replaying a flushed record is harmless.
- */
+ * Replaying a flushed record is harmless. */
 void journal_checkpoint(struct journal *j, uint64_t position);
 /* Release all replayed segments, and wait until a restart would not read them.
  * A full disk can postpone the release. Call this before the first append, once

@@ -111,9 +111,8 @@ begin_batch(struct journal *j, bool reserve)
 	return (0);
 }
 
-/*
- * Return the free bytes in the current segment after the open batch's records.
- */
+/* Return the free bytes in the current segment after the open batch's
+ * records. */
 static uint64_t
 segment_capacity(const struct journal *j)
 {
@@ -124,10 +123,8 @@ segment_capacity(const struct journal *j)
 	return (s != NULL ? s->size - s->end : 0);
 }
 
-/*
- * Return whether the current segment and the ready spares can hold a record of
- * len bytes. If not, request more spares.
- */
+/* Return whether the current segment and the ready spares can hold a record of
+ * len bytes. If not, request more spares. */
 static bool
 spares_can_hold(struct journal *j, size_t len, bool reserve)
 {
@@ -215,9 +212,8 @@ put_part(struct journal *j, enum journal_kind kind, struct source *from,
 	batch_close_record(b, len, (uint8_t)kind, flags);
 }
 
-/*
- * Keep all segments of a split record until a checkpoint covers its last part.
- */
+/* Keep all segments of a split record until a checkpoint covers its last
+ * part. */
 static void
 retain_segments(struct journal *j, struct segment *first)
 {

@@ -24,10 +24,8 @@ struct replay {
 	struct journal_replay_info *found;
 	char *why;
 	struct window window;
-	/*
-	 * The number that the next batch must have, or 0 for any. The first
-	 * batch may also have a lower number.
-	 */
+	/* The number that the next batch must have, or 0 for any. The first
+	 * batch may also have a lower number. */
 	uint64_t expected;
 
 	/* The parts read so far of a record that is split across batches. */
@@ -97,9 +95,8 @@ deliver_record(struct replay *r, uint8_t kind, struct bk_bytes bytes)
 	return (no_memory(r));
 }
 
-/*
- * Keep all segments of a split record until a checkpoint covers its last part.
- */
+/* Keep all segments of a split record until a checkpoint covers its last
+ * part. */
 static void
 retain_segments(struct segment *first, struct segment *until, uint64_t position)
 {
@@ -177,9 +174,8 @@ replay_read_batch(struct window *w, const struct segment *s, uint64_t offset,
 	return (batch_check(*bytes, len, &location, b));
 }
 
-/*
- * Advance *offset to the next valid batch in s. Return false if there is none.
- */
+/* Advance *offset to the next valid batch in s. Return false if there is
+ * none. */
 static bool
 find_next_batch(struct replay *r, const struct segment *s, uint64_t *offset)
 {
@@ -193,10 +189,8 @@ find_next_batch(struct replay *r, const struct segment *s, uint64_t *offset)
 	return (false);
 }
 
-/*
- * Check the sequence of batch numbers. Batches that the checkpoint covers may
- * be missing. Without a checkpoint, the first batch may have any number.
- */
+/* Check the sequence of batch numbers. Batches that the checkpoint covers may
+ * be missing. Without a checkpoint, the first batch may have any number. */
 static enum bk_status
 check_number(struct replay *r, struct segment *s, uint64_t offset,
     uint64_t number)
@@ -270,10 +264,8 @@ note_torn(struct replay *r, const struct segment *s, uint64_t offset)
 	f->torn_bytes = len > 0 ? batch_padded(len) : BATCH_BLOCK;
 }
 
-/*
- * Decide whether the invalid block at *offset is the end of the segment or
- * damage. Advance *offset to the next valid batch or to the end of the file.
- */
+/* Decide whether the invalid block at *offset is the end of the segment or
+ * damage. Advance *offset to the next valid batch or to the end of the file. */
 static enum bk_status
 skip_invalid(struct replay *r, struct segment *s, enum batch_verdict verdict,
     uint64_t *offset)
@@ -327,9 +319,8 @@ replay_segment(struct replay *r, struct segment *s)
 	return (status);
 }
 
-/*
- * Rewrite the last batch in place, followed by a block of zeros, and sync it.
- */
+/* Rewrite the last batch in place, followed by a block of zeros, and sync
+ * it. */
 static enum bk_status
 rewrite_tail(struct replay *r)
 {

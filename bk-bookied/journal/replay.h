@@ -16,10 +16,8 @@ struct replay_config {
 	void *arg;
 };
 
-/*
- * Validate the batch at offset in segment s, on which w must be open. If it is
- * valid, set *b and *bytes. The bytes are valid until the next call.
- */
+/* Validate the batch at offset in segment s, on which w must be open. If it is
+ * valid, set *b and *bytes. The bytes are valid until the next call. */
 enum batch_verdict replay_read_batch(struct window *w, const struct segment *s,
     uint64_t offset, const uint8_t **bytes, struct batch_info *b);
 

@@ -127,10 +127,8 @@ begin_epoch(struct segment *s, uint64_t epoch, uint64_t base)
 	randombytes_buf(s->key, sizeof(s->key));
 }
 
-/*
- * Write both header copies and sync. one_by_one adds a sync between them, which
- * is unnecessary while the file has a temporary name.
- */
+/* Write both header copies and sync. one_by_one adds a sync between them, which
+ * is unnecessary while the file has a temporary name. */
 static int
 write_header(const struct segment *s, bool one_by_one)
 {

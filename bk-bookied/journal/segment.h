@@ -28,11 +28,9 @@ enum {
 #define SEGMENT_SIZE_MIN ((uint64_t)64 * 1024)
 #define SEGMENT_SIZE_MAX ((uint64_t)1024 * 1024 * 1024)
 
-/*
- * Both format versions have the same layout. A LISTED segment shows that the
+/* Both format versions have the same layout. A LISTED segment shows that the
  * bookie has a manifest. Programs that would not update the manifest refuse
- * this version.
- */
+ * this version. */
 enum { SEGMENT_VERSION_UNLISTED = 1, SEGMENT_VERSION_LISTED = 2 };
 
 enum segment_state {
@@ -54,24 +52,19 @@ struct segment {
 	bool is_damaged;             /* It must not be recycled or deleted. */
 	enum segment_state state;
 	uint64_t end; /* Offset of the next batch. */
-	/*
-	 * Position of the newest record stored here even in part, or 0 if none.
-	 */
+	/* Position of the newest record stored here even in part, or 0 if
+	 * none. */
 	uint64_t last;
 };
 TAILQ_HEAD(segment_list, segment);
 
-/*
- * Create, fill and durably name a segment. Return NULL with errno set on
- * failure. The error is ECANCELED once *cancel is true; cancel may be NULL.
- */
+/* Create, fill and durably name a segment. Return NULL with errno set on
+ * failure. The error is ECANCELED once *cancel is true; cancel may be NULL. */
 struct segment *segment_create(const char *dir, uint64_t size, uint64_t epoch,
     uint64_t base, uint32_t version, const atomic_bool *cancel);
-/*
- * Durably give a segment a new epoch, name and key. A crash leaves it either
+/* Durably give a segment a new epoch, name and key. A crash leaves it either
  * unchanged or empty. Return 0, or -1 with errno set, after which the segment
- * must not be used.
- */
+ * must not be used. */
 int segment_recycle(struct segment *s, uint64_t epoch, uint64_t base);
 /* Remove the file, durably, and free the segment. A damaged file is renamed to
  * end in ".bad" instead. */
@@ -80,20 +73,16 @@ int segment_remove(struct segment *s);
 void segment_free(struct segment *s);
 void segment_name(uint64_t epoch, char name[SEGMENT_NAME]);
 
-/*
- * Open one segment read-only. The caller must free *s. The result is as for
- * segment_scan().
- */
+/* Open one segment read-only. The caller must free *s. The result is as for
+ * segment_scan(). */
 enum bk_status segment_open(const char *dir, uint64_t epoch, struct segment **s,
     char why[SEGMENT_WHY]);
 /* Return whether name is a segment's file name, and extract its epoch. */
 bool segment_is_name(const char *name, uint64_t *epoch);
 
-/*
- * Open all segments in dir and insert them into list, sorted by epoch. Remove
+/* Open all segments in dir and insert them into list, sorted by epoch. Remove
  * segments whose creation a crash interrupted. Return BK_OK, BK_ECONFIG (newer
- * format or duplicate epoch), BK_ESYS or BK_ENOMEM; why describes a failure.
- */
+ * format or duplicate epoch), BK_ESYS or BK_ENOMEM; why describes a failure. */
 enum bk_status segment_scan(const char *dir, struct segment_list *list,
     char why[SEGMENT_WHY]);
 void segment_list_free(struct segment_list *list);

@@ -80,10 +80,8 @@ spares_free(struct spares *p)
 	free(p);
 }
 
-/*
- * Return how many segments can be taken now. The first segment after startup
- * may come from the reserve, which is then refilled unless the disk is full.
- */
+/* Return how many segments can be taken now. The first segment after startup
+ * may come from the reserve, which is then refilled unless the disk is full. */
 static size_t
 usable(const struct spares *p, bool reserve)
 {
@@ -144,10 +142,8 @@ list_segment(struct spares *p, struct segment *s)
 	return (manifest_put(p->config.manifest, &s->listed));
 }
 
-/*
- * Add an empty segment to the manifest and return it. On failure, free it and
- * return NULL.
- */
+/* Add an empty segment to the manifest and return it. On failure, free it and
+ * return NULL. */
 static struct segment *
 commit(struct spares *p, struct segment *s)
 {
@@ -233,10 +229,8 @@ create(struct spares *p, uint64_t size, uint64_t number)
 	return (s);
 }
 
-/*
- * Remove a segment from the manifest. On a full copy-on-write file system this
- * can fail and succeed later; any other failure is final.
- */
+/* Remove a segment from the manifest. On a full copy-on-write file system this
+ * can fail and succeed later; any other failure is final. */
 static int
 unlist_segment(struct spares *p, const struct segment *s)
 {
@@ -247,10 +241,8 @@ unlist_segment(struct spares *p, const struct segment *s)
 	return (r);
 }
 
-/*
- * Recycle s if that is worthwhile and return it. Otherwise remove it and return
- * NULL.
- */
+/* Recycle s if that is worthwhile and return it. Otherwise remove it and return
+ * NULL. */
 static struct segment *
 recycle_or_remove(struct spares *p, struct segment *s, uint64_t number,
     bool keep)
@@ -286,10 +278,8 @@ has_enough(const struct spares *p, size_t count)
 	    ready_bytes(p, usable(p, false)) >= p->wanted);
 }
 
-/*
- * Recycle, remove or create one segment. Return false if nothing was needed or
- * possible. The lock is held on entry and on return.
- */
+/* Recycle, remove or create one segment. Return false if nothing was needed or
+ * possible. The lock is held on entry and on return. */
 static bool
 work_once(struct spares *p)
 {

@@ -21,10 +21,8 @@ struct spares_config {
 	uint64_t size;       /* Size of the next new segment. */
 	uint64_t next_epoch; /* Higher than every epoch used so far. */
 	uint64_t number;     /* Number of the next batch. */
-	/*
-	 * Called on the background thread when a segment becomes ready or none
-	 * can be created.
-	 */
+	/* Called on the background thread when a segment becomes ready or none
+	 * can be created. */
 	void (*changed)(void *arg);
 	void *arg;
 };
@@ -37,44 +35,31 @@ struct spares *spares_new(const struct spares_config *config);
 /* Bring the manifest in line with the segments that replay found. Call this
  * before spares_start(). Return 0, or -1 with errno set. */
 int spares_adopt(struct spares *p, struct segment_list *found);
-/*
- * Prepare one segment synchronously and start the thread. Return 0, even if the
- * disk is full, or -1 with errno set.
- */
+/* Prepare one segment synchronously and start the thread. Return 0, even if the
+ * disk is full, or -1 with errno set. */
 int spares_start(struct spares *p);
-/*
- * Process the released segments and stop the thread. Afterwards, only
- * spares_empty() and spares_free() may be called.
- */
+/* Process the released segments and stop the thread. Afterwards, only
+ * spares_empty() and spares_free() may be called. */
 void spares_stop(struct spares *p);
-/*
- * Wait until the segments passed to spares_release() are recycled or removed. A
- * full disk can postpone that work. The result is that of spares_start().
- */
+/* Wait until the segments passed to spares_release() are recycled or removed. A
+ * full disk can postpone that work. The result is that of spares_start(). */
 int spares_drain(struct spares *p);
 void spares_free(struct spares *p);
 
-/*
- * Hand over a segment whose records are no longer needed. Pass the oldest
+/* Hand over a segment whose records are no longer needed. Pass the oldest
  * first: segments are emptied in the same order, so that replay never sees a
- * gap.
- */
+ * gap. */
 void spares_release(struct spares *p, struct segment *s);
-/*
- * Take ownership of a ready segment whose first batch will have the given
+/* Take ownership of a ready segment whose first batch will have the given
  * number. On failure, return NULL with errno set to ENOSPC (the disk is full
  * and only the reserve is left), EAGAIN (a segment is being prepared) or EIO
- * (see spares_error()).
- */
+ * (see spares_error()). */
 struct segment *spares_take(struct spares *p, bool reserve, uint64_t number);
-/*
- * Return the capacity in bytes of the segments that could be taken now, and
- * store their number in *n.
- */
+/* Return the capacity in bytes of the segments that could be taken now, and
+ * store their number in *n. */
 uint64_t spares_capacity(struct spares *p, bool reserve, size_t *n);
-/*
- * From now on, keep at least this many bytes ready in addition to the reserve.
- */
+/* From now on, keep at least this many bytes ready in addition to the
+ * reserve. */
 void spares_request(struct spares *p, uint64_t bytes);
 /* Return whether the last attempt to create a segment lacked resources. */
 bool spares_exhausted(struct spares *p);

@@ -207,10 +207,8 @@ sleep_until(struct syncer *y, int64_t when)
 	y->waits_for_work = false;
 }
 
-/*
- * Return the next batch to write. If there is none, return NULL and set *when
- * to the time to check again, or to 0 to wait for a signal.
- */
+/* Return the next batch to write. If there is none, return NULL and set *when
+ * to the time to check again, or to 0 to wait for a signal. */
 static struct slot *
 next_slot(struct syncer *y, int64_t *when)
 {
@@ -233,10 +231,8 @@ next_slot(struct syncer *y, int64_t *when)
 	return (slot);
 }
 
-/*
- * Write one batch, or requeue it and pause if the disk is full. The lock is
- * held on entry and on return, but not during the I/O.
- */
+/* Write one batch, or requeue it and pause if the disk is full. The lock is
+ * held on entry and on return, but not during the I/O. */
 static void
 write_or_requeue(struct syncer *y, struct slot *slot)
 {

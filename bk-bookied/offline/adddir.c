@@ -62,9 +62,8 @@ refuse(const char *what, const char *why, int status)
 	return (status);
 }
 
-/*
- * Find a cookie that does not list the new directory yet. Fail if all list it.
- */
+/* Find a cookie that does not list the new directory yet. Fail if all list
+ * it. */
 static int
 find_old(struct adding *a)
 {
@@ -179,10 +178,8 @@ write_all(const struct adding *a, struct offline_meta *m)
 	if (bk_cookie_encode(&a->new, &b) == -1)
 		return (refuse("cookie", "out of memory", EX_OSERR));
 	text = (struct bk_bytes){bk_buf_head(&b), bk_buf_len(&b)};
-	/*
-	 * Update a data directory last, so that find_old() succeeds until the
-	 * command is complete.
-	 */
+	/* Update a data directory last, so that find_old() succeeds until the
+	 * command is complete. */
 	status = offline_meta_set_cookie(m, a->old.bookie_id, text);
 	if (status == EX_OK)
 		status = write_files(a, text);

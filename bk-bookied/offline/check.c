@@ -92,10 +92,9 @@ has_other_damage(const struct check *c, struct bad_log *log)
 	return (true);
 }
 
-/*
- * Return whether the log is shortened or has no valid header, and its repair has
- * begun. check_extents() has then reported every extent that still needs repair.
- */
+/* Return whether the log is shortened or has no valid header, and its repair
+ * has begun. check_extents() has then reported every extent that still needs
+ * repair. */
 static bool
 is_cut_off_and_repaired(const struct check *c, const struct bad_log *log)
 {
@@ -329,10 +328,8 @@ check_cookie(struct check *c, const char *dir)
 	cookiefile_fini(&f);
 }
 
-/*
- * Report a log in the manifest that no index covers. A crash cannot cause that,
- * because the index is written before the manifest is updated.
- */
+/* Report a log in the manifest that no index covers. A crash cannot cause that,
+ * because the index is written before the manifest is updated. */
 static void
 check_indexed(struct check *c, const char *dir, uint32_t log)
 {
@@ -362,9 +359,8 @@ has_repairs(const struct check *c, const struct manifest_file *f)
 	return (false);
 }
 
-/*
- * Check each listed file. Unless c is NULL, also check that logs are indexed.
- */
+/* Check each listed file. Unless c is NULL, also check that logs are
+ * indexed. */
 static int
 check_listed(const struct paths *p, struct check *c)
 {

@@ -17,17 +17,13 @@ struct inspect {
 	bool live; /* Print only the extents that the index lists. */
 };
 
-/*
- * List all of the bookie's files, or print one file. Return the exit status,
- * which is 1 if the file is damaged.
- */
+/* List all of the bookie's files, or print one file. Return the exit status,
+ * which is 1 if the file is damaged. */
 int inspect_all(const struct inspect *i);
 int inspect_file(const struct inspect *i, const char *path);
 
-/*
- * Print one file in dir, identified by its numbers. The result is as for
- * inspect_file().
- */
+/* Print one file in dir, identified by its numbers. The result is as for
+ * inspect_file(). */
 int inspect_log(const struct inspect *i, const char *dir, uint32_t number);
 int inspect_index(const struct inspect *i, const char *dir, uint32_t low,
     uint32_t high);

@@ -9,10 +9,8 @@
 #include <sysexits.h>
 #include <unistd.h>
 
-/*
- * Return whether dir is the same directory as one of the first k data
- * directories.
- */
+/* Return whether dir is the same directory as one of the first k data
+ * directories. */
 static bool
 is_seen(const struct paths *p, size_t k, const char *dir)
 {

@@ -13,10 +13,8 @@ struct offline_locks {
 	size_t n;
 };
 
-/*
- * Lock every journal and data directory that exists. Return 0, or an exit
- * status with no lock held. If a directory is in use, log the owner's pid.
- */
+/* Lock every journal and data directory that exists. Return 0, or an exit
+ * status with no lock held. If a directory is in use, log the owner's pid. */
 int offline_lock(const struct paths *p, struct offline_locks *locks);
 void offline_unlock(struct offline_locks *locks);
 

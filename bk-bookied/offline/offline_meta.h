@@ -17,26 +17,21 @@ struct offline_meta {
 	struct session *session;
 };
 
-/*
- * These functions return 0, or an exit status after logging the error. Call
- * offline_meta_close() even if opening failed.
- */
+/* These functions return 0, or an exit status after logging the error. Call
+ * offline_meta_close() even if opening failed. */
 int offline_meta_open(struct offline_meta *m, const struct paths *p,
     const struct options *o);
 void offline_meta_close(struct offline_meta *m);
 
-/*
- * Read a bookie's cookie, which the caller frees. Return EX_NOINPUT without
- * logging if there is none.
- */
+/* Read a bookie's cookie, which the caller frees. Return EX_NOINPUT without
+ * logging if there is none. */
 int offline_meta_cookie(struct offline_meta *m, const char *bookie_id,
     struct bk_cookie *c);
 int offline_meta_set_cookie(struct offline_meta *m, const char *bookie_id,
     struct bk_bytes text);
 int offline_meta_remove_cookie(struct offline_meta *m, const char *bookie_id);
-/*
- * Count the ledgers that have the bookie in an ensemble. *one is one of them.
- */
+/* Count the ledgers that have the bookie in an ensemble. *one is one of
+ * them. */
 int offline_meta_count(struct offline_meta *m, const char *bookie_id, size_t *n,
     int64_t *one);
 

@@ -39,9 +39,8 @@ row_text(struct row *r, const char *name, const char *value)
 		(void)printf("\t%s", value);
 }
 
-/*
- * In text output, a flag is printed as its name if set, and otherwise omitted.
- */
+/* In text output, a flag is printed as its name if set, and otherwise
+ * omitted. */
 void
 row_flag(struct row *r, const char *name, bool value)
 {

@@ -71,10 +71,8 @@ check_unneeded(struct offline_meta *m, const char *id)
 	return (EX_NOPERM);
 }
 
-/*
- * Remove the cookie if cookie_only is set, and otherwise all other files except
- * dot files.
- */
+/* Remove the cookie if cookie_only is set, and otherwise all other files except
+ * dot files. */
 static int
 wipe_dir(const char *dir, bool cookie_only)
 {

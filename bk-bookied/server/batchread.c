@@ -59,9 +59,8 @@ batchread_respond(struct batchread *b)
 	batchread_free(b);
 }
 
-/*
- * Append an entry to the batch and release it. Return whether to read another.
- */
+/* Append an entry to the batch and release it. Return whether to read
+ * another. */
 static bool
 batchread_append(struct batchread *b, struct store_entry *entry)
 {

@@ -151,9 +151,8 @@ enqueue_deferred(struct client *c, struct client_list *list)
 	TAILQ_INSERT_TAIL(list, c, waiting);
 }
 
-/*
- * Copy a request for a later retry, and stop reading the connection until then.
- */
+/* Copy a request for a later retry, and stop reading the connection until
+ * then. */
 static void
 defer_request(struct client *c, const uint8_t *payload, size_t len,
     struct client_list *list)

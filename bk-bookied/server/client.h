@@ -38,10 +38,8 @@ struct client {
 	TAILQ_ENTRY(client) all; /* In server.all or server.closed. */
 	TAILQ_ENTRY(client) with_pending; /* In server.with_pending. */
 	TAILQ_ENTRY(client) waiting; /* In the list that waits points to. */
-	/*
-	 * &server.waiting or &server.awaiting_name while a request is deferred,
-	 * else NULL.
-	 */
+	/* &server.waiting or &server.awaiting_name while a request is deferred,
+	 * else NULL. */
 	struct client_list *waits;
 	bool has_pending;
 	bool is_broken;    /* No more responses can be sent. */
@@ -67,33 +65,25 @@ struct server {
 	bool free_scheduled; /* free_closed() is scheduled. */
 };
 
-/*
- * A connection is not read while it has more unsent response bytes than this.
- */
+/* A connection is not read while it has more unsent response bytes than
+ * this. */
 #define CLIENT_QUEUED_MAX (1024 * 1024)
 
 /* The connection callbacks, and the function that serves a new connection. */
 extern const struct bk_conn_events client_events;
 int client_serve(void *server, int fd);
-/*
- * Close and free a client immediately. It must have no disk read in progress.
- */
+/* Close and free a client immediately. It must have no disk read in
+ * progress. */
 void client_free(struct client *c);
-/*
- * Retry the deferred request. Return false if it still waits for the same
- * reason.
- */
+/* Retry the deferred request. Return false if it still waits for the same
+ * reason. */
 bool client_retry_deferred(struct client *c);
-/*
- * Schedule a closed client that nothing refers to for freeing at the end of the
- * loop iteration.
- */
+/* Schedule a closed client that nothing refers to for freeing at the end of the
+ * loop iteration. */
 void server_schedule_free(struct client *c);
 
-/*
- * Update the queued byte counts and the backpressure after responses were
- * queued, sent or dropped.
- */
+/* Update the queued byte counts and the backpressure after responses were
+ * queued, sent or dropped. */
 void client_account(struct client *c);
 /* Return whether so many response bytes are queued that reads are refused. */
 static inline bool
@@ -101,10 +91,8 @@ server_is_overloaded(const struct server *s)
 {
 	return (s->queued_bytes > s->max_queued_bytes);
 }
-/*
- * Replace the result of a disk read by BK_ETOOMANY if the server has become
- * overloaded in the meantime.
- */
+/* Replace the result of a disk read by BK_ETOOMANY if the server has become
+ * overloaded in the meantime. */
 void client_limit_read(const struct client *c, struct store_entry *entry);
 /* Return whether a response can still be sent to the client. */
 static inline bool
@@ -113,11 +101,9 @@ client_can_respond(const struct client *c)
 	return (c->peer.conn != NULL && !c->is_broken);
 }
 
-/*
- * Check that the peer has the given right on the ledger. Return BK_OK or the
+/* Check that the peer has the given right on the ledger. Return BK_OK or the
  * status of the response. BK_ECANCELED means that the ledger's name is still
- * being looked up; see ledger_name().
- */
+ * being looked up; see ledger_name(). */
 enum bk_status client_may_by_name(struct client *c, enum bk_right right,
     int64_t ledger_id);
 static inline enum bk_status
@@ -129,18 +115,14 @@ client_may(struct client *c, enum bk_right right, int64_t ledger_id)
 	return (client_may_by_name(c, right, ledger_id));
 }
 
-/*
- * Stop reading requests, and close the connection once all outstanding
+/* Stop reading requests, and close the connection once all outstanding
  * responses have been sent. why describes the peer's protocol error, or is
- * NULL. The client stays valid until the end of the loop iteration.
- */
+ * NULL. The client stays valid until the end of the loop iteration. */
 void client_end(struct client *c, const char *why);
 /* Log a local error, drop the pending responses and close the connection. */
 void client_break(struct client *c, const char *why);
-/*
- * Count the start and the end of a disk read. Call client_check_close() after
- * client_read_finished(); the client stays valid until then.
- */
+/* Count the start and the end of a disk read. Call client_check_close() after
+ * client_read_finished(); the client stays valid until then. */
 void client_read_started(struct client *c);
 void client_read_finished(struct client *c);
 /* Continue closing the client if it no longer waits for reads or for a sync. */

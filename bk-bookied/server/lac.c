@@ -27,11 +27,9 @@ write_lac(struct client *c, const struct bk_request *req)
 	return (SERVED);
 }
 
-/*
- * Respond with the explicit LAC and the last entry, or whichever exists. If
+/* Respond with the explicit LAC and the last entry, or whichever exists. If
  * both are known to be absent, respond with BK_ENOENTRY. An unreadable entry is
- * never reported as absent.
- */
+ * never reported as absent. */
 static void
 read_lac_done(const struct fetch *f, struct store_entry *last)
 {

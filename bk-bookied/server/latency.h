@@ -27,10 +27,9 @@ void latency_batch_end(struct latency *t);
 /* Record the completion of a read that arrived at the given time. */
 void latency_read(struct latency *t, int64_t arrival);
 
-/*
- * A group of adds that are acknowledged together: the sum of their arrival
- * times modulo 2^64, and their number. Each is recorded with the mean latency.
- */
+/* A group of adds that are acknowledged together: the sum of their arrival
+ * times modulo 2^64, and their number. Each is recorded with the mean
+ * latency. */
 struct add_latency {
 	uint64_t arrival;
 	uint32_t n;

@@ -12,10 +12,8 @@
 
 struct ledger_names;
 
-/*
- * known(arg) is called from the event loop whenever a lookup completes. Return
- * NULL if memory runs out.
- */
+/* known(arg) is called from the event loop whenever a lookup completes. Return
+ * NULL if memory runs out. */
 struct ledger_names *ledger_names_new(const struct bk_tree *tree,
     void (*known)(void *arg), void *arg);
 /* Call this only after the metadata store is closed. n may be NULL. */

@@ -136,10 +136,8 @@ longpolls_drop(struct client *c)
 		poll_free(c->server->polls, p);
 }
 
-/*
- * Return BK_OK if the ledger has an entry or an explicit LAC, and otherwise the
- * error status. A ledger in limbo is never reported as absent.
- */
+/* Return BK_OK if the ledger has an entry or an explicit LAC, and otherwise the
+ * error status. A ledger in limbo is never reported as absent. */
 static enum bk_status
 status_of(const struct store_ledger *ledger)
 {
@@ -201,10 +199,8 @@ on_next_entry(const struct fetch *f, struct store_entry *entry)
 	respond_entry(c, &resp, entry, response_position(c, &f->req));
 }
 
-/*
- * Respond to a poll, after checking the peer's permission again. lac_time_ms is
- * the time of the change that woke the poll, or 0 if no change did.
- */
+/* Respond to a poll, after checking the peer's permission again. lac_time_ms is
+ * the time of the change that woke the poll, or 0 if no change did. */
 static void
 respond_poll(struct client *c, const struct bk_request *req,
     int64_t lac_time_ms)

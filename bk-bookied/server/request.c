@@ -57,10 +57,8 @@ refuse_tls(struct client *c, const struct bk_request *req)
 	return (SERVED);
 }
 
-/*
- * Close the connection after an unsupported operation. That is the only failure
- * from which clients that send one recover.
- */
+/* Close the connection after an unsupported operation. That is the only failure
+ * from which clients that send one recover. */
 static enum served
 unsupported(struct client *c, const struct bk_request *req)
 {
@@ -94,9 +92,8 @@ static const struct operation {
     [BK_OP_UNSUPPORTED] = {unsupported, 0},
 };
 
-/*
- * Check permissions. Fencing stops the writer, so it requires the right to add.
- */
+/* Check permissions. Fencing stops the writer, so it requires the right to
+ * add. */
 static enum bk_status
 check_permission(struct client *c, const struct bk_request *req,
     const struct operation *op)
@@ -110,10 +107,8 @@ check_permission(struct client *c, const struct bk_request *req,
 	return (status);
 }
 
-/*
- * Refuse a request. In protocol v3, a permission error is sent as a bare
- * header, so that clients can tell it from a wrong ledger password.
- */
+/* Refuse a request. In protocol v3, a permission error is sent as a bare
+ * header, so that clients can tell it from a wrong ledger password. */
 static enum served
 reject(struct client *c, const struct bk_request *req, enum bk_status status)
 {

@@ -28,11 +28,9 @@ enum served write_lac(struct client *c, const struct bk_request *req);
 enum served read_lac(struct client *c, const struct bk_request *req);
 enum served list_entries(struct client *c, const struct bk_request *req);
 
-/*
- * A read of one entry on behalf of a request. fetch() calls done() immediately
+/* A read of one entry on behalf of a request. fetch() calls done() immediately
  * or after the disk read, and done() must release the entry. done() is not
- * called if the client disconnects during the read.
- */
+ * called if the client disconnects during the read. */
 struct fetch {
 	struct client *client;
 	struct bk_request req; /* Its byte slices are invalid in done(). */
@@ -44,15 +42,12 @@ struct fetch {
 };
 void fetch(const struct fetch *f);
 
-/*
- * Fence the ledger if the request has BK_REQ_FENCE set. Return BK_OK or an
- * error status; either way, the response must wait for *position.
- */
+/* Fence the ledger if the request has BK_REQ_FENCE set. Return BK_OK or an
+ * error status; either way, the response must wait for *position. */
 enum bk_status fence_if_requested(struct client *c,
     const struct bk_request *req, uint64_t *position);
-/*
- * Read the requested entry, and send a READ response once position is durable.
- */
+/* Read the requested entry, and send a READ response once position is
+ * durable. */
 void read_and_respond(struct client *c, const struct bk_request *req,
     uint64_t position);
 

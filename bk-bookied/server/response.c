@@ -209,9 +209,8 @@ respond_add(struct client *c, const struct bk_request *req,
 	adds->arrival += (uint64_t)arrival;
 }
 
-/*
- * Append the header and the body. Set *lent if the body is queued by reference.
- */
+/* Append the header and the body. Set *lent if the body is queued by
+ * reference. */
 static int
 put_with_body(struct client *c, const struct bk_response *resp,
     uint64_t position, bool *lent, void (*release)(void *arg), void *arg)

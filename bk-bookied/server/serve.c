@@ -7,9 +7,8 @@
 
 #include <stdlib.h>
 
-/*
- * Retry all requests that wait for a name; any of them may be the one resolved.
- */
+/* Retry all requests that wait for a name; any of them may be the one
+ * resolved. */
 static void
 name_known(void *arg)
 {

@@ -21,10 +21,8 @@ struct server_config {
 	struct bk_trust *trust; /* Trusted peers; NULL disables encryption. */
 	const struct bk_tree *tree; /* Used to look up the names of ledgers. */
 	size_t max_connections;
-	/*
-	 * Reads fail with BK_ETOOMANY while more response bytes than this are
-	 * unsent.
-	 */
+	/* Reads fail with BK_ETOOMANY while more response bytes than this are
+	 * unsent. */
 	size_t max_queued_bytes;
 	int64_t frame_timeout; /* Time to receive a started frame, in ns. */
 	int64_t write_timeout; /* Time that output may stall, in ns. */
@@ -50,10 +48,8 @@ void server_capacity(struct server *s);
 void server_ledger_changed(struct server *s, int64_t ledger_id, bool fenced,
     bool deleted);
 
-/*
- * Stop accepting connections and reading requests. stopped(arg) is called from
- * the event loop once all outstanding responses are sent, or after limit ns.
- */
+/* Stop accepting connections and reading requests. stopped(arg) is called from
+ * the event loop once all outstanding responses are sent, or after limit ns. */
 void server_stop(struct server *s, int64_t limit, void (*stopped)(void *arg),
     void *arg);
 

@@ -57,10 +57,9 @@ duplicate_compare(struct bk_bytes stored, struct bk_bytes added)
 	/* The stored copy is corrupt and the new one is intact. */
 	if (added_at != 0)
 		return (DUPLICATE_REPLACES);
-	/*
-	 * The entries may differ only in the header and its HMAC. That cannot
-	 * be proven, so the bookie has to keep the bytes that it acknowledges.
-	 */
+	/* The entries may differ only in the header and its HMAC. That cannot
+	 * be proven, so the bookie has to keep the bytes that it
+	 * acknowledges. */
 	if (equal_from(stored, added, BK_ENTRY_HEADER) ||
 	    (equal_from(stored, added, BK_ENTRY_OVERHEAD_MAX) &&
 		memcmp(stored.data, added.data, BK_ENTRY_HEADER) != 0))

@@ -130,9 +130,8 @@ find_ballast(const struct space *sp, struct dir_state *p)
 		(void)unlink(path);
 }
 
-/*
- * Failure is tolerated: the bookie then has no reserve when the disk fills up.
- */
+/* Failure is tolerated: the bookie then has no reserve when the disk fills
+ * up. */
 static void
 make_ballast(const struct space *sp, struct dir_state *p)
 {
@@ -156,12 +155,10 @@ make_ballast(const struct space *sp, struct dir_state *p)
 	disk_close(fd);
 }
 
-/*
- * Return whether the directory would have enough space even with its ballast
+/* Return whether the directory would have enough space even with its ballast
  * restored. Otherwise removing the ballast would make the bookie writable
  * again. The flush allowance is capped, because a small disk may never have
- * that much.
- */
+ * that much. */
 static bool
 has_space(const struct space *sp, const struct dir_state *p)
 {

@@ -29,12 +29,10 @@ struct space_config {
 	double low_mark;
 };
 
-/*
- * Create and lock all directories, and create the ballast files. Check the disk
+/* Create and lock all directories, and create the ballast files. Check the disk
  * usage now and every few seconds, and call checked() after each check. Return
  * BK_OK, BK_ECONFIG if another process uses a directory, BK_ESYS or BK_ENOMEM;
- * why describes a failure.
- */
+ * why describes a failure. */
 enum bk_status space_open(struct bk_loop *loop,
     const struct space_config *config, void (*checked)(void *arg), void *arg,
     struct space **space, char *why, size_t why_size);
@@ -42,30 +40,24 @@ void space_close(struct space *sp);
 
 size_t space_ndirs(const struct space *sp);
 const char *space_dir(const struct space *sp, size_t i);
-/*
- * Choose the data directory for a new file. Directories that are not full are
- * used in rotation. If all are full, choose the one with the most free space.
- */
+/* Choose the data directory for a new file. Directories that are not full are
+ * used in rotation. If all are full, choose the one with the most free
+ * space. */
 const char *space_choose(struct space *sp);
-/*
- * Report that a write to dir found the disk full. This removes its ballast and
- * marks it as full until space is available again.
- */
+/* Report that a write to dir found the disk full. This removes its ballast and
+ * marks it as full until space is available again. */
 void space_full(struct space *sp, const char *dir);
 
-/*
- * Return whether all data directories are full; space_why() gives the details.
- */
+/* Return whether all data directories are full; space_why() gives the
+ * details. */
 bool space_readonly(const struct space *sp);
 const char *space_why(const struct space *sp);
 /* Return whether some data directory is full or above the low usage mark. */
 bool space_is_tight(const struct space *sp);
 /* Return the free bytes in dir as of the last check. */
 uint64_t space_avail(const struct space *sp, const char *dir);
-/*
- * Get the total and free bytes of the data directories, counting each file
- * system once. Return 0, or -1 with errno set.
- */
+/* Get the total and free bytes of the data directories, counting each file
+ * system once. Return 0, or -1 with errno set. */
 int space_usage(const struct space *sp, int64_t *total, int64_t *free_bytes);
 
 #endif

@@ -68,9 +68,8 @@ why_full(const struct store *s)
 	return (journal_full(s->journal) ? "no room for the journal" : NULL);
 }
 
-/*
- * Deliver the mode() event if the disks have become full or have space again.
- */
+/* Deliver the mode() event if the disks have become full or have space
+ * again. */
 static void
 report_mode(struct store *s)
 {
@@ -116,11 +115,9 @@ on_journal_capacity(void *arg)
 	store_notify_capacity(arg);
 }
 
-/*
- * The journal itself may be what fills the disk. If most of the memtable
+/* The journal itself may be what fills the disk. If most of the memtable
  * belongs to deleted ledgers, flush the rest so that journal segments can be
- * released.
- */
+ * released. */
 static void
 flush_to_free_journal(struct store *s)
 {
@@ -434,10 +431,8 @@ store_open(struct bk_loop *loop, const struct store_config *config,
 static void
 flush_all(struct store *s)
 {
-	/*
-	 * Flush the older memtable first. If that fails, the journal keeps
-	 * both.
-	 */
+	/* Flush the older memtable first. If that fails, the journal keeps
+	 * both. */
 	if (s->frozen != NULL &&
 	    store_flush_now(s, s->frozen, s->frozen_position) != 0)
 		return;

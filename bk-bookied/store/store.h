@@ -49,27 +49,21 @@ struct store_events {
 	void (*synced)(void *arg, uint64_t position);
 	/* A change that failed with BK_ECANCELED may now be retried. */
 	void (*capacity)(void *arg);
-	/*
-	 * The disks became full or have space again; why describes the change.
-	 */
+	/* The disks became full or have space again; why describes the
+	 * change. */
 	void (*mode)(void *arg, bool readonly, const char *why);
-	/*
-	 * The journal or the storage failed permanently. The bookie must exit
-	 * immediately, without sending another response.
-	 */
+	/* The journal or the storage failed permanently. The bookie must exit
+	 * immediately, without sending another response. */
 	void (*failed)(void *arg, const char *what);
-	/*
-	 * A ledger's LAC advanced, or the ledger was fenced or deleted. Long
-	 * polls on the ledger must be checked again.
-	 */
+	/* A ledger's LAC advanced, or the ledger was fenced or deleted. Long
+	 * polls on the ledger must be checked again. */
 	void (*ledger_changed)(void *arg, int64_t ledger_id, bool fenced,
 	    bool deleted);
 	/* Ledgers in the range low to high entered limbo. May be NULL. */
 	void (*entered_limbo)(void *arg, int64_t low, int64_t high);
-	/*
-	 * The manifest has a new, durable generation. This is also called from
-	 * store_open() and store_close(). If NULL, the generation is constant.
-	 */
+	/* The manifest has a new, durable generation. This is also called from
+	 * store_open() and store_close(). If NULL, the generation is
+	 * constant. */
 	void (*advanced)(void *arg, uint64_t generation);
 };
 
@@ -81,19 +75,16 @@ struct store_replay { /* Summary of the journal replay. */
 	uint64_t torn_offset;
 };
 
-/*
- * Lock the directories, load the index files and replay the journal. This
+/* Lock the directories, load the index files and replay the journal. This
  * blocks until it is done. Return BK_OK, BK_ECONFIG (a directory is in use or
  * has a newer format), BK_EDAMAGE, BK_ESYS or BK_ENOMEM. After a failure, *why
- * points to a thread-local description.
- */
+ * points to a thread-local description. */
 enum bk_status store_open(struct bk_loop *loop,
     const struct store_config *config, const struct store_events *events,
     void *arg, struct store **store, struct store_replay *replay,
     const char **why);
-/*
- * Flush the memtables, close and free. A successful flush empties the journal.
- */
+/* Flush the memtables, close and free. A successful flush empties the
+ * journal. */
 void store_close(struct store *s);
 
 /* The parameters of an add. */
@@ -119,19 +110,15 @@ struct store_add {
 enum bk_status store_add(struct store *s, const struct store_add *add,
     uint64_t *position);
 
-/*
- * Fence a ledger, creating it if it is unknown. Return BK_OK, BK_EUA, BK_EIO,
+/* Fence a ledger, creating it if it is unknown. Return BK_OK, BK_EUA, BK_EIO,
  * BK_EBADREQ for a negative id, or BK_ENOLEDGER if the ledger was fenced and
- * then deleted. The response must wait until *position is durable.
- */
+ * then deleted. The response must wait until *position is durable. */
 enum bk_status store_fence(struct store *s, int64_t ledger_id,
     struct bk_bytes master_key, uint64_t *position);
 
-/*
- * Store an explicit-LAC packet, which starts with the 8-byte ledger id and the
+/* Store an explicit-LAC packet, which starts with the 8-byte ledger id and the
  * 8-byte LAC. The result is as for store_add(), or BK_ENOLEDGER if the ledger
- * was fenced and then deleted.
- */
+ * was fenced and then deleted. */
 enum bk_status store_write_lac(struct store *s, struct bk_bytes master_key,
     struct bk_bytes packet, uint64_t *position);
 
@@ -153,17 +140,13 @@ void store_ledger(struct store *s, int64_t ledger_id, struct store_ledger *l);
 size_t store_explicit_lac(struct store *s, int64_t ledger_id,
     uint8_t packet[BK_LAC_PACKET_MAX]);
 
-/*
- * The result of a read. The bytes are valid until store_entry_release(), which
+/* The result of a read. The bytes are valid until store_entry_release(), which
  * must be called on the event loop thread. Until then, the entry may keep an
- * extent of up to 64 KiB in memory.
- */
+ * extent of up to 64 KiB in memory. */
 struct store_entry {
-	/*
-	 * BK_OK, BK_ENOLEDGER, BK_ENOENTRY, BK_EBADREQ, BK_EIO,
+	/* BK_OK, BK_ENOLEDGER, BK_ENOENTRY, BK_EBADREQ, BK_EIO,
 	 * BK_EUNKNOWNSTATE (not found, but the ledger is in limbo) or
-	 * BK_ETOOMANY (too many queued reads).
-	 */
+	 * BK_ETOOMANY (too many queued reads). */
 	enum bk_status status;
 	struct bk_bytes bytes;
 	void *owner; /* Private to the storage. */
@@ -171,57 +154,43 @@ struct store_entry {
 void store_entry_release(struct store_entry *e);
 typedef void store_read_cb(void *arg, struct store_entry *entry);
 
-/*
- * Read an entry; entry_id -1 selects the highest stored id. Return true if
+/* Read an entry; entry_id -1 selects the highest stored id. Return true if
  * *entry was filled immediately, or false if cb will be called from the event
- * loop. Urgent reads, used for fencing and recovery, run before other reads.
- */
+ * loop. Urgent reads, used for fencing and recovery, run before other reads. */
 bool store_read(struct store *s, int64_t ledger_id, int64_t entry_id,
     bool urgent, struct store_entry *entry, store_read_cb *cb, void *arg);
 /* A range of consecutive entry ids. */
 struct store_run {
 	int64_t first, last;
 };
-/*
- * List a ledger's stored entries as ascending, disjoint ranges, which are valid
+/* List a ledger's stored entries as ascending, disjoint ranges, which are valid
  * only during the callback. The status is BK_OK, BK_ENOLEDGER, BK_EIO (also for
  * a ledger in limbo) or BK_ENOMEM. cb is called later from the event loop, or
- * immediately if memory runs out.
- */
+ * immediately if memory runs out. */
 typedef void store_list_cb(void *arg, enum bk_status status,
     const struct store_run *runs, size_t n);
 void store_list(struct store *s, int64_t ledger_id, store_list_cb *cb,
     void *arg);
 
-/*
- * List the ids of all stored ledgers in ascending order. The caller frees *ids.
- * Return -1 if memory runs out.
- */
+/* List the ids of all stored ledgers in ascending order. The caller frees *ids.
+ * Return -1 if memory runs out. */
 int store_ledgers(struct store *s, int64_t **ids, size_t *n);
 /* Like store_ledgers(), but include removed ledgers that have a tombstone. */
 int store_used_ids(struct store *s, int64_t **ids, size_t *n);
-/*
- * Remove a ledger whose metadata was deleted. A fenced ledger stays fenced for
- * 7 days after its last use, so that its old writer cannot resume.
- */
+/* Remove a ledger whose metadata was deleted. A fenced ledger stays fenced for
+ * 7 days after its last use, so that its old writer cannot resume. */
 enum bk_status store_remove(struct store *s, int64_t ledger_id);
 
-/*
- * List the ledgers in limbo, which are those that may have lost entries. *all
+/* List the ledgers in limbo, which are those that may have lost entries. *all
  * is set if unknown ledgers are in limbo too. The caller frees *ids. Return -1
- * if memory runs out.
- */
+ * if memory runs out. */
 int store_limbo_list(const struct store *s, int64_t **ids, size_t *n,
     bool *all);
-/*
- * End the limbo that applies to all ledgers. Only the stored ledgers and those
- * in ids stay in limbo. Return -1 if the call must be retried.
- */
+/* End the limbo that applies to all ledgers. Only the stored ledgers and those
+ * in ids stay in limbo. Return -1 if the call must be retried. */
 int store_limbo_narrow(struct store *s, const int64_t *ids, size_t n);
-/*
- * End the limbo of a closed ledger after verifying that this bookie has all the
- * entries it should have. Return -1 if the call must be retried.
- */
+/* End the limbo of a closed ledger after verifying that this bookie has all the
+ * entries it should have. Return -1 if the call must be retried. */
 int store_limbo_end(struct store *s, int64_t ledger_id);
 
 void store_set_readonly(struct store *s, bool readonly); /* Manual override. */
@@ -229,10 +198,8 @@ bool store_readonly(const struct store *s, const char **why);
 /* Get the total and free bytes of the data directories' file systems. */
 int store_space(struct store *s, int64_t *total, int64_t *free);
 
-/*
- * Start compaction now. Compaction also starts automatically for logs that are
- * mostly dead; this request includes logs with less dead data.
- */
+/* Start compaction now. Compaction also starts automatically for logs that are
+ * mostly dead; this request includes logs with less dead data. */
 void store_compact(struct store *s);
 /* Pause compaction for ns nanoseconds, or resume it if ns is 0. */
 void store_compact_pause(struct store *s, int64_t ns);
@@ -250,10 +217,8 @@ struct store_compaction {
 };
 void store_compaction(const struct store *s, struct store_compaction *f);
 
-/*
- * Set the period in which all files are read and verified once, or disable
- * scrubbing with 0. Damage is logged and puts the affected ledgers in limbo.
- */
+/* Set the period in which all files are read and verified once, or disable
+ * scrubbing with 0. Damage is logged and puts the affected ledgers in limbo. */
 void store_scrub_every(struct store *s, int64_t ns);
 /* Start a scrub now and run it at full speed. */
 void store_scrub(struct store *s);

@@ -84,10 +84,8 @@ no_memory(struct store *s)
 
 /* Creating ledgers and checking their keys. */
 
-/*
- * Return whether l is a deleted ledger that is still fenced. If so, extend the
- * fence to 7 days from now.
- */
+/* Return whether l is a deleted ledger that is still fenced. If so, extend the
+ * fence to 7 days from now. */
 static bool
 is_fenced_tombstone(struct store *s, struct ledger *l)
 {
@@ -109,10 +107,9 @@ is_fenced_tombstone(struct store *s, struct ledger *l)
 	return (true);
 }
 
-/*
- * Set the master key of a ledger that is new (*found is NULL), was deleted or
- * has lost its key. Return BK_OK and set *found, or return the response status.
- */
+/* Set the master key of a ledger that is new (*found is NULL), was deleted or
+ * has lost its key. Return BK_OK and set *found, or return the response
+ * status. */
 static enum bk_status
 adopt_key(struct store *s, int64_t ledger_id, struct bk_bytes key,
     bool recovery, struct ledger **found)
@@ -139,9 +136,8 @@ adopt_key(struct store *s, int64_t ledger_id, struct bk_bytes key,
 	}
 	if (l->deleted)
 		store_revive(s, l);
-	/*
-	 * While all ledgers are in limbo, this one may have lost entries too.
-	 */
+	/* While all ledgers are in limbo, this one may have lost entries
+	 * too. */
 	if (s->limbo_all)
 		l->limbo = 1;
 	l->key = number & KEYS_MAX;
@@ -151,12 +147,10 @@ adopt_key(struct store *s, int64_t ledger_id, struct bk_bytes key,
 	return (BK_OK);
 }
 
-/*
- * Find the ledger for a change and check its master key, or adopt the key if it
+/* Find the ledger for a change and check its master key, or adopt the key if it
  * has none. Only a recovery may recreate a ledger that may have been lost, or
  * replace a lost key. Return BK_OK, or the status to send once *position is
- * durable.
- */
+ * durable. */
 static enum bk_status
 authorize_ledger(struct store *s, int64_t ledger_id, struct bk_bytes key,
     bool recovery, enum bk_status tombstone_status, struct ledger **found,
@@ -193,11 +187,9 @@ check_entry(const struct store_add *add)
 	return (BK_OK);
 }
 
-/*
- * Check whether the storage can accept an add now. A high-priority add is
+/* Check whether the storage can accept an add now. A high-priority add is
  * allowed on a full disk, because the journal reserves segments for it, unless
- * the memtables are full and cannot be flushed.
- */
+ * the memtables are full and cannot be flushed. */
 static enum bk_status
 check_mode(struct store *s, const struct store_add *add)
 {
@@ -211,9 +203,8 @@ check_mode(struct store *s, const struct store_add *add)
 	return (BK_ECANCELED);
 }
 
-/*
- * Check that the ledger is neither fenced nor in limbo, except for a recovery.
- */
+/* Check that the ledger is neither fenced nor in limbo, except for a
+ * recovery. */
 static enum bk_status
 check_ledger(struct store *s, const struct store_add *add,
     const struct ledger *l)
@@ -225,11 +216,10 @@ check_ledger(struct store *s, const struct store_add *add,
 	return (store_in_limbo(s, l) ? BK_EIO : BK_OK);
 }
 
-/*
- * Compare an add with the stored entry of the same id, if there is one. Return
+/* Compare an add with the stored entry of the same id, if there is one. Return
  * OK or the response. Set *is_stored if nothing needs to be written. An equal
- * entry that was flushed is written again, because the cache may hide damage.
- */
+ * entry that was flushed is written again, because the cache may hide
+ * damage. */
 static enum bk_status
 check_duplicate(struct store *s, const struct store_add *add,
     const struct ledger *l, int64_t entry_id, bool *is_stored)
@@ -327,10 +317,8 @@ store_add(struct store *s, const struct store_add *add, uint64_t *position)
 
 	*position = 0;
 	status = check_entry(add);
-	/*
-	 * With many ledgers, both tables miss the CPU cache. Prefetch the
-	 * memtable slot while the ledger is looked up.
-	 */
+	/* With many ledgers, both tables miss the CPU cache. Prefetch the
+	 * memtable slot while the ledger is looked up. */
 	if (status == BK_OK)
 		memtable_prefetch(s->active,
 		    (int64_t)bk_be64_get(add->entry.data),

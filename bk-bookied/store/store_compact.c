@@ -24,10 +24,8 @@
 
 #define MIB (UINT64_C(1024) * 1024)
 
-/*
- * The percentage of dead bytes at which a log is compacted: normally, when the
- * disks are nearly full, and on request.
- */
+/* The percentage of dead bytes at which a log is compacted: normally, when the
+ * disks are nearly full, and on request. */
 #define DEAD_PERCENT_AUTO 50
 #define DEAD_PERCENT_TIGHT 10
 #define DEAD_PERCENT_REQUESTED 5
@@ -39,10 +37,8 @@
 #define SMALL MIB
 #define SMALL_MANY 16
 
-/*
- * A compaction blocks other tasks, so its size is limited to TARGET_SECONDS of
- * work at the configured rate.
- */
+/* A compaction blocks other tasks, so its size is limited to TARGET_SECONDS of
+ * work at the configured rate. */
 #define TARGET_SECONDS 8
 #define TARGET_MIN (8 * MIB)
 #define TARGET_MAX (256 * MIB)
@@ -124,9 +120,8 @@ dead_threshold(const struct store *s)
 	    space_is_tight(s->space) ? DEAD_PERCENT_TIGHT : DEAD_PERCENT_AUTO);
 }
 
-/*
- * Return whether l can be compacted. A size of 0 marks a log already compacted.
- */
+/* Return whether l can be compacted. A size of 0 marks a log already
+ * compacted. */
 static bool
 is_candidate(const struct store_tasks *t, const struct log_usage *l)
 {
@@ -170,10 +165,8 @@ list_candidates(const struct store *s, bool small, size_t *n)
 	return (list);
 }
 
-/*
- * Return the minimum number of bytes that a compaction must free. The minimum
- * is low on a nearly full disk, where at first only a small compaction fits.
- */
+/* Return the minimum number of bytes that a compaction must free. The minimum
+ * is low on a nearly full disk, where at first only a small compaction fits. */
 static uint64_t
 minimum_gain(const struct store *s)
 {
@@ -203,9 +196,8 @@ by_number(const void *a, const void *b)
 	return (*x < *y ? -1 : *x > *y);
 }
 
-/*
- * Choose the input logs of one compaction. Return false if none is worthwhile.
- */
+/* Choose the input logs of one compaction. Return false if none is
+ * worthwhile. */
 static bool
 choose_logs(struct store *s, struct compacting *c)
 {
@@ -325,9 +317,8 @@ compact_failed(struct store *s, struct compacting *c)
 	end_compaction(s, c);
 }
 
-/*
- * Exclude the given logs from later compactions, and return their total size.
- */
+/* Exclude the given logs from later compactions, and return their total
+ * size. */
 static uint64_t
 mark_compacted(struct store_tasks *t, const uint32_t *logs, size_t n)
 {
@@ -345,10 +336,8 @@ mark_compacted(struct store_tasks *t, const uint32_t *logs, size_t n)
 	return (bytes);
 }
 
-/*
- * Atomically switch readers from the input logs to the output log. Return -1 if
- * memory runs out.
- */
+/* Atomically switch readers from the input logs to the output log. Return -1 if
+ * memory runs out. */
 static int
 install_output(struct store *s, const struct compacting *c)
 {
@@ -391,10 +380,8 @@ compact_finish(struct store *s, struct compacting *c)
 	size_t n = c->result.nreplaced;
 
 	if (c->result.index != NULL && install_output(s, c) == -1) {
-		/*
-		 * The new files exist, so no other task may run before this
-		 * succeeds.
-		 */
+		/* The new files exist, so no other task may run before this
+		 * succeeds. */
 		bk_timer_set(s->tasks->compact, BK_SECOND);
 		return;
 	}
@@ -452,9 +439,8 @@ task_compact_due(void *arg)
 		next_step(t->s, c);
 }
 
-/*
- * Return whether compaction is paused or backing off, and if so set its timer.
- */
+/* Return whether compaction is paused or backing off, and if so set its
+ * timer. */
 static bool
 is_postponed(struct store_tasks *t)
 {
@@ -503,10 +489,8 @@ task_start_compact(struct store *s)
 		return (false);
 	c->config.dir = space_choose(s->space);
 	if (t->usage.n == 0 || !choose_logs(s, c)) {
-		/*
-		 * The request is complete, unless a usage count is still
-		 * pending.
-		 */
+		/* The request is complete, unless a usage count is still
+		 * pending. */
 		t->is_requested = t->is_requested && t->count_requested;
 		free(c);
 		return (false);

@@ -36,10 +36,8 @@ struct store_flush {
 	int error;    /* The errno of the last attempt, or 0. */
 	size_t nfull; /* Consecutive attempts that found a disk full. */
 
-	/*
-	 * For each ledger deleted since the memtable was frozen, the reference
-	 * of its newest entry in that memtable.
-	 */
+	/* For each ledger deleted since the memtable was frozen, the reference
+	 * of its newest entry in that memtable. */
 	uint32_t *removed;
 	size_t nremoved, cap;
 	uint64_t removed_position; /* Journal position of the last deletion. */
@@ -65,11 +63,10 @@ install_flushed(struct store *s, uint32_t number, const char *dir,
 	return (0);
 }
 
-/*
- * Flush a memtable and add its log to the manifest. The first flush after
+/* Flush a memtable and add its log to the manifest. The first flush after
  * replay stores the ledgers' limbo state, so the manifest's limbo flag can then
- * be cleared. After a failure, *dir is the directory that could not be written.
- */
+ * be cleared. After a failure, *dir is the directory that could not be
+ * written. */
 static int
 write_files(struct store *s, const struct memtable *m, const char **dir,
     uint64_t position, struct flushed *flushed)
@@ -80,10 +77,8 @@ write_files(struct store *s, const struct memtable *m, const char **dir,
 		*dir = s->dirs[0];
 		return (-1);
 	}
-	/*
-	 * If this fails, the next start puts all ledgers in limbo again, which
-	 * is safe.
-	 */
+	/* If this fails, the next start puts all ledgers in limbo again, which
+	 * is safe. */
 	if (s->journal != NULL)
 		(void)manifest_set_limbo(s->manifest, false);
 	return (0);
@@ -157,10 +152,8 @@ store_flush_exclude(struct store *s, uint32_t ref)
 	f->removed_position = s->last_position;
 }
 
-/*
- * Discard the frozen entries of durably deleted ledgers. The writer thread must
- * not be using the memtable.
- */
+/* Discard the frozen entries of durably deleted ledgers. The writer thread must
+ * not be using the memtable. */
 static void
 discard_removed(struct store_flush *f)
 {
@@ -214,10 +207,8 @@ store_flush_free(struct store_flush *f)
 	free(f);
 }
 
-/*
- * The flush is stuck once it has found every directory full, and a retry after
- * removing the ballast has failed too.
- */
+/* The flush is stuck once it has found every directory full, and a retry after
+ * removing the ballast has failed too. */
 bool
 store_flush_is_stuck(const struct store *s)
 {
@@ -235,12 +226,10 @@ clear_stale_ref(void *arg, struct ledger *l)
 		l->newest = 0;
 }
 
-/*
- * Create the successor of the active memtable. When references restart, they
+/* Create the successor of the active memtable. When references restart, they
  * will eventually be reused, so ledgers must drop stale ones. References
  * outside the active memtable are cleared at the restart. The rest are cleared
- * one switch later, when that memtable has been flushed.
- */
+ * one switch later, when that memtable has been flushed. */
 static struct memtable *
 next_memtable(struct store *s)
 {

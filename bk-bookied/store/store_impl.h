@@ -19,9 +19,8 @@
 #include "bk-bookied/table/state.h"
 #include "loop/core/worker.h"
 
-/*
- * A deleted ledger that was fenced stays fenced for 7 days after its last use.
- */
+/* A deleted ledger that was fenced stays fenced for 7 days after its last
+ * use. */
 #define STORE_FENCE_RETENTION (INT64_C(7) * 24 * 3600)
 
 /* The size of a buffer for a one-line error description. */
@@ -103,66 +102,51 @@ struct store {
 
 /* Return the lowest log number whose extents can belong to the ledger. */
 uint32_t store_min_log(const struct store *s, const struct ledger *l);
-/*
- * Return whether the ledger has been deleted since store_min_log() returned
+/* Return whether the ledger has been deleted since store_min_log() returned
  * min_log, even if it was recreated afterwards. l is NULL if it no longer
- * exists.
- */
+ * exists. */
 bool store_was_removed(const struct store *s, const struct ledger *l,
     uint32_t min_log);
 /* Reserve memtable space for one ledger state. Return -1 if memory runs out. */
 int store_prepare_state(struct store *s);
-/*
- * Write the ledger's current state, or the given state, to the active memtable.
- * Call store_prepare_state() just before.
- */
+/* Write the ledger's current state, or the given state, to the active memtable.
+ * Call store_prepare_state() just before. */
 void store_save_state(struct store *s, const struct ledger *l);
 void store_put_state(struct store *s, const struct ledger_state *state);
 /* Set the ledger's explicit LAC, and then call store_save_state(). */
 void store_save_packet(struct store *s, struct ledger *l,
     struct ledger_extra *extra, struct bk_bytes packet);
-/*
- * Load a state from an index file. The ledger must not be in the table yet.
- * Return -1 if memory runs out.
- */
+/* Load a state from an index file. The ledger must not be in the table yet.
+ * Return -1 if memory runs out. */
 int store_load_state(struct store *s, const struct ledger_state *state);
 /* Turn a tombstone back into an empty, unfenced ledger. */
 void store_revive(struct store *s, struct ledger *l);
-/*
- * Replace a ledger by a tombstone that hides all its flushed extents. It stays
+/* Replace a ledger by a tombstone that hides all its flushed extents. It stays
  * fenced until the Unix time until, or not at all if that is 0. Call
- * store_prepare_state() just before.
- */
+ * store_prepare_state() just before. */
 void store_make_tombstone(struct store *s, struct ledger *l,
     struct ledger_extra *extra, int64_t until);
 
 /* store_limbo.c */
 
-/*
- * Return whether the ledger may have lost entries. l is NULL if it is unknown.
- */
+/* Return whether the ledger may have lost entries. l is NULL if it is
+ * unknown. */
 bool store_in_limbo(const struct store *s, const struct ledger *l);
-/*
- * Set or clear the limbo flag of a ledger, or of all ledgers with STATE_ALL.
+/* Set or clear the limbo flag of a ledger, or of all ledgers with STATE_ALL.
  * Setting it creates an unknown ledger. The change becomes durable through the
  * journal or, during replay, with the next flush. Return 0, or -1 with errno
- * set.
- */
+ * set. */
 int store_set_limbo(struct store *s, int64_t ledger_id, bool limbo);
 /* Put the stored ledgers with ids from low to high in limbo. */
 void store_limbo_range(struct store *s, int64_t low, int64_t high);
-/*
- * After replay, put ledgers without a master key in limbo, and write all limbo
- * flags to the memtable. Return false if memory runs out.
- */
+/* After replay, put ledgers without a master key in limbo, and write all limbo
+ * flags to the memtable. Return false if memory runs out. */
 bool store_save_limbo(struct store *s);
 
 /* store_change.c */
 
-/*
- * Append a journal record that consists of the ledger id followed by rest. The
- * result is as for journal_append().
- */
+/* Append a journal record that consists of the ledger id followed by rest. The
+ * result is as for journal_append(). */
 uint64_t store_append(struct store *s, enum journal_kind kind,
     int64_t ledger_id, struct bk_bytes rest, bool reserve);
 
@@ -174,10 +158,8 @@ void store_insert(struct store *s, struct ledger *l,
 /* store_replay.c: apply a replayed journal record. Return false on ENOMEM. */
 bool store_replay_record(void *arg, const struct journal_record *record);
 
-/*
- * store_load.c: open the files in the data directories, and load each ledger's
- * state and last entry id. The result is as for store_open().
- */
+/* store_load.c: open the files in the data directories, and load each ledger's
+ * state and last entry id. The result is as for store_open(). */
 enum bk_status store_load(struct store *s, char why[STORE_WHY]);
 
 /* store_manifest.c */
@@ -190,10 +172,9 @@ enum bk_status store_manifest_open(struct store *s, uint64_t min_generation,
 int store_manifest_prepare(struct store *s);
 /* Describe errno as a failure of the manifest, and return BK_ESYS. */
 enum bk_status store_manifest_error(const struct store *s, char why[STORE_WHY]);
-/*
- * Handle a failure of s->verify. If it is a loss that the operator accepts, put
- * all ledgers in limbo and return BK_OK. Otherwise fill why and return status.
- */
+/* Handle a failure of s->verify. If it is a loss that the operator accepts, put
+ * all ledgers in limbo and return BK_OK. Otherwise fill why and return
+ * status. */
 enum bk_status store_accept_loss(struct store *s, enum bk_status status,
     char why[STORE_WHY]);
 /* Apply manifest_stage() to an entry log. */
@@ -213,31 +194,21 @@ void store_advance_if_due(struct store *s);
 /* Return NULL if memory runs out. */
 struct store_flush *store_flush_new(struct store *s);
 void store_flush_free(struct store_flush *f);
-/*
- * Make sure that the active memtable has space, freezing it if it is full.
- * Return false if the previous flush is still running or memory runs out.
- */
+/* Make sure that the active memtable has space, freezing it if it is full.
+ * Return false if the previous flush is still running or memory runs out. */
 bool store_ensure_capacity(struct store *s);
-/*
- * Return whether full disks block the flush, so that waiting for memtable space
- * is pointless.
- */
+/* Return whether full disks block the flush, so that waiting for memtable space
+ * is pointless. */
 bool store_flush_is_stuck(const struct store *s);
-/*
- * Note that a deleted ledger's newest entry in the frozen memtable is ref. If
+/* Note that a deleted ledger's newest entry in the frozen memtable is ref. If
  * the flush is retried after the deletion is durable, it skips that ledger's
- * entries.
- */
+ * entries. */
 void store_flush_exclude(struct store *s, uint32_t ref);
-/*
- * Freeze the active memtable and start to flush it, even if it is not full. No
- * other flush may be in progress. Return false if memory runs out.
- */
+/* Freeze the active memtable and start to flush it, even if it is not full. No
+ * other flush may be in progress. Return false if memory runs out. */
 bool store_freeze(struct store *s);
-/*
- * Flush a memtable on the calling thread; position is as for flush_memtable().
- * Return 0, 1 if the disks are full, or -1. Both failures are logged.
- */
+/* Flush a memtable on the calling thread; position is as for flush_memtable().
+ * Return 0, 1 if the disks are full, or -1. Both failures are logged. */
 int store_flush_now(struct store *s, const struct memtable *m,
     uint64_t position);
 /* During startup, flush the active memtable with store_flush_now() and replace
@@ -267,9 +238,8 @@ void store_reads_free(struct store_reads *r);
  * next change. */
 void store_find(struct store *s, const struct ledger *l, int64_t entry_id,
     struct store_entry *entry);
-/*
- * Empty the extent cache, because a flush may have superseded cached entries.
- */
+/* Empty the extent cache, because a flush may have superseded cached
+ * entries. */
 void store_reads_flushed(struct store *s);
 /* Evict a deleted ledger's extents from the cache. */
 void store_reads_forget(struct store *s, int64_t ledger_id);

@@ -191,10 +191,8 @@ store_limbo_narrow(struct store *s, const int64_t *ids, size_t n)
 	return (r == 0 ? store_set_limbo(s, STATE_ALL, false) : -1);
 }
 
-/*
- * Fence the ledger, because its fence may have been lost. A ledger without a
- * master key has no data here, and is removed.
- */
+/* Fence the ledger, because its fence may have been lost. A ledger without a
+ * master key has no data here, and is removed. */
 int
 store_limbo_end(struct store *s, int64_t ledger_id)
 {

@@ -76,10 +76,8 @@ runs_normalize(struct runs *r)
 	r->n = kept + 1;
 }
 
-/*
- * Add the entries in m on the chain from *ref. Leave *ref at the first
- * reference outside m.
- */
+/* Add the entries in m on the chain from *ref. Leave *ref at the first
+ * reference outside m. */
 static int
 add_memtable(const struct memtable *m, uint32_t *ref, struct runs *runs)
 {

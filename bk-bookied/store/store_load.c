@@ -163,10 +163,8 @@ quarantine_index(struct loader *st, const struct found_file *f)
 	return (BK_OK);
 }
 
-/*
- * Register the logs that ix marks as replaced, which older files may still
- * list.
- */
+/* Register the logs that ix marks as replaced, which older files may still
+ * list. */
 static int
 mark_replaced(struct loader *st, const struct index *ix)
 {
@@ -366,11 +364,9 @@ rebuild(struct loader *st, struct found_file *log)
 	return (mark_replaced(st, ix) == 0 ? BK_OK : fail_errno(st, log->dir));
 }
 
-/*
- * Scan the part of a log after its last indexed extent, unless the log's
+/* Scan the part of a log after its last indexed extent, unless the log's
  * manifest record can be trusted. An index that was rebuilt from a damaged log
- * ends before the damage, and only the manifest records that.
- */
+ * ends before the damage, and only the manifest records that. */
 static int
 check_unindexed(const struct store *s, struct found_file *log)
 {
@@ -407,10 +403,8 @@ adopt_log(struct store *s, struct found_file *log)
 	    log->is_damaged));
 }
 
-/*
- * Add to the manifest the logs that it lacks, because of a crash or because an
- * older version wrote them. On a full disk, this is left to a later start.
- */
+/* Add to the manifest the logs that it lacks, because of a crash or because an
+ * older version wrote them. On a full disk, this is left to a later start. */
 static enum bk_status
 adopt_logs(struct loader *st)
 {
@@ -433,10 +427,8 @@ adopt_logs(struct loader *st)
 	return (BK_OK);
 }
 
-/*
- * Register all logs and rebuild missing indexes. Newer logs come first, so that
- * no index is rebuilt for a log that they replace.
- */
+/* Register all logs and rebuild missing indexes. Newer logs come first, so that
+ * no index is rebuilt for a log that they replace. */
 static enum bk_status
 register_logs(struct loader *st)
 {

@@ -45,10 +45,8 @@ store_accept_loss(struct store *s, enum bk_status status, char why[STORE_WHY])
 	return (BK_OK);
 }
 
-/*
- * Verify the journal segments in the manifest. If the operator accepts the loss
- * of one, mark it as damaged, so that it is never recycled.
- */
+/* Verify the journal segments in the manifest. If the operator accepts the loss
+ * of one, mark it as damaged, so that it is never recycled. */
 static enum bk_status
 check_segments(struct store *s, char why[STORE_WHY])
 {
@@ -75,10 +73,8 @@ store_manifest_open(struct store *s, uint64_t min_generation,
 	struct verify *v = &s->verify;
 	enum bk_status status = verify_open(v, &s->manifest);
 
-	/*
-	 * Sync the manifest and its directory, because the previous process may
-	 * have been killed before it did.
-	 */
+	/* Sync the manifest and its directory, because the previous process may
+	 * have been killed before it did. */
 	if (s->manifest != NULL &&
 	    (manifest_sync(s->manifest) == -1 ||
 		disk_sync_dir(s->dirs[0]) == -1))

@@ -56,11 +56,9 @@ merge_run(struct bk_job *job)
 		remove_inputs(&m->merge);
 }
 
-/*
- * After a merge that included the oldest file, no index refers to the extents
+/* After a merge that included the oldest file, no index refers to the extents
  * of earlier deletions. Drop expired tombstones, and clear the min_log of
- * recreated ledgers.
- */
+ * recreated ledgers. */
 static void
 drop_tombstones(struct store *s, const struct merging *m)
 {
@@ -138,10 +136,8 @@ merge_done(struct bk_job *job)
 		task_start_next(s);
 }
 
-/*
- * Find the oldest TIER adjacent files of one tier. Return the index of the
- * newest of them, or set->n if there is no such run.
- */
+/* Find the oldest TIER adjacent files of one tier. Return the index of the
+ * newest of them, or set->n if there is no such run. */
 static size_t
 find_run(const struct store *s)
 {

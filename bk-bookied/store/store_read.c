@@ -29,10 +29,8 @@ struct waiter {
 };
 STAILQ_HEAD(waiter_list, waiter);
 
-/*
- * The disk read in progress for one ledger, and the reads queued behind it.
- * Urgent reads have a separate queue.
- */
+/* The disk read in progress for one ledger, and the reads queued behind it.
+ * Urgent reads have a separate queue. */
 struct read_job {
 	struct bk_job job;
 	struct store *s;
@@ -150,14 +148,11 @@ store_entry_release(struct store_entry *entry)
 	entry->owner = NULL;
 }
 
-/*
- * The sources of an entry, in search order. Each from_*() function returns true
- * if it has filled in *entry.
- */
+/* The sources of an entry, in search order. Each from_*() function returns true
+ * if it has filled in *entry. */
 
-/*
- * Handle the cases that the ledger table decides. Resolve an *entry_id of -1.
- */
+/* Handle the cases that the ledger table decides. Resolve an *entry_id of
+ * -1. */
 static bool
 from_ledger(const struct store *s, const struct ledger *l, int64_t *entry_id,
     struct store_entry *entry)
@@ -279,9 +274,8 @@ from_files(struct store *s, const struct ledger *l, int64_t entry_id,
 	return (true);
 }
 
-/*
- * Try to read the entry without blocking. Return whether *entry is filled in.
- */
+/* Try to read the entry without blocking. Return whether *entry is filled
+ * in. */
 static bool
 from_any_source(struct store *s, int64_t ledger_id, int64_t *entry_id,
     struct store_entry *entry)
@@ -362,10 +356,8 @@ read_job_free(struct read_job *g)
 	free(g);
 }
 
-/*
- * Complete the first waiter, unless its miss may be due to an outdated file
- * set.
- */
+/* Complete the first waiter, unless its miss may be due to an outdated file
+ * set. */
 static void
 serve_first(struct read_job *g)
 {
@@ -407,10 +399,8 @@ serve_others(struct read_job *g)
 	read_job_free(g);
 }
 
-/*
- * Return whether the loaded extent may be cached: the file set is unchanged and
- * the ledger has not been deleted.
- */
+/* Return whether the loaded extent may be cached: the file set is unchanged and
+ * the ledger has not been deleted. */
 static bool
 is_cacheable(const struct read_job *g)
 {

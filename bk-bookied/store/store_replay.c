@@ -9,9 +9,8 @@
 #define ENTRY_HEAD 24
 #define PACKET_HEAD 16
 
-/*
- * Return the ledger, creating or reviving it if necessary, or NULL on ENOMEM.
- */
+/* Return the ledger, creating or reviving it if necessary, or NULL on
+ * ENOMEM. */
 static struct ledger *
 find_or_create_ledger(struct store *s, int64_t ledger_id)
 {

@@ -132,10 +132,8 @@ store_revive(struct store *s, struct ledger *l)
 
 /* Removal. */
 
-/*
- * Discard the ledger's entries in the active memtable. Those in the frozen
- * memtable are discarded if its flush is retried.
- */
+/* Discard the ledger's entries in the active memtable. Those in the frozen
+ * memtable are discarded if its flush is retried. */
 static void
 discard_entries(struct store *s, const struct ledger *l)
 {

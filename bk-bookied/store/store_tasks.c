@@ -92,10 +92,8 @@ task_end(struct task *c)
 	c->s->tasks->is_busy = false;
 }
 
-/*
- * Tasks run one at a time, because no merge may span the log number that a
- * running compaction has reserved.
- */
+/* Tasks run one at a time, because no merge may span the log number that a
+ * running compaction has reserved. */
 void
 task_start_next(struct store *s)
 {

@@ -18,10 +18,8 @@ struct store_tasks {
 	struct store *s;
 	bool is_busy; /* A task is in progress. */
 	/* Merging. */
-	/*
-	 * Index files up to this log number are not merged until the next
-	 * start, because one of them is damaged.
-	 */
+	/* Index files up to this log number are not merged until the next
+	 * start, because one of them is damaged. */
 	uint32_t bad_high;
 	/* Counting live data and removing unused logs. */
 	struct bk_timer *count;
@@ -43,10 +41,8 @@ struct store_tasks {
 	struct store_compaction stats;
 };
 
-/*
- * The common part of all tasks, which must be the first member of each task's
- * struct. It holds a snapshot of the index files and tombstones.
- */
+/* The common part of all tasks, which must be the first member of each task's
+ * struct. It holds a snapshot of the index files and tombstones. */
 struct task {
 	struct bk_job job;
 	struct store *s;
@@ -57,10 +53,8 @@ struct task {
 	int error; /* The errno of a failure, or 0. */
 };
 
-/*
- * Fill the empty list with the tombstones of all durable deletions. Return 1 if
- * other deletions are not durable yet, 0 if not, or -1 on ENOMEM.
- */
+/* Fill the empty list with the tombstones of all durable deletions. Return 1 if
+ * other deletions are not durable yet, 0 if not, or -1 on ENOMEM. */
 int task_list_tombstones(struct store *s, struct tombstones *list);
 /* Initialize a zeroed task and take its snapshot. Return -1 on ENOMEM. */
 int task_init(struct task *c, struct store *s, void (*run)(struct bk_job *job),
@@ -71,16 +65,13 @@ int task_submit(struct task *c);
 /* Mark the task as finished, so that another one may start. */
 void task_end(struct task *c);
 
-/*
- * Start a task of one kind if one is due, and return whether it was started. No
- * other task may be in progress.
- */
+/* Start a task of one kind if one is due, and return whether it was started. No
+ * other task may be in progress. */
 bool task_start_merge(struct store *s);
 bool task_start_count(struct store *s);
 bool task_start_compact(struct store *s);
-/*
- * The compaction timer's callback, and the destructor of the compaction state.
- */
+/* The compaction timer's callback, and the destructor of the compaction
+ * state. */
 void task_compact_due(void *arg);
 void task_compact_free(struct store_tasks *t);
 /* Start a task that removes the given logs. Return whether it was started. */

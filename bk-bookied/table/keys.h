@@ -21,10 +21,8 @@ struct keys;
 struct keys *keys_new(void);
 void keys_free(struct keys *k);
 
-/*
- * Add a reference to the key, copying it if it is new. Return its number, which
- * is at least 1, or 0 if memory runs out.
- */
+/* Add a reference to the key, copying it if it is new. Return its number, which
+ * is at least 1, or 0 if memory runs out. */
 uint32_t keys_ref(struct keys *k, struct bk_bytes key);
 /* Release a reference. The number 0 is ignored. */
 void keys_unref(struct keys *k, uint32_t number);

@@ -354,9 +354,8 @@ ledgers_lac(const struct ledgers *t, const struct ledger *l)
 	return (extra != NULL ? extra->lac : -1);
 }
 
-/*
- * Store lac relative to last_entry, or in the extra state if it does not fit.
- */
+/* Store lac relative to last_entry, or in the extra state if it does not
+ * fit. */
 static void
 put_lac(struct ledgers *t, struct ledger *l, int64_t lac)
 {

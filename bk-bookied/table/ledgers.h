@@ -17,22 +17,17 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/*
- * The state of one ledger. A deleted ledger remains as a tombstone until no
- * index file refers to its extents, and for at least 7 days if it was fenced.
- */
+/* The state of one ledger. A deleted ledger remains as a tombstone until no
+ * index file refers to its extents, and for at least 7 days if it was
+ * fenced. */
 struct ledger {
 	int64_t id;         /* -1 marks a free slot. */
 	int64_t last_entry; /* Highest stored entry id, or -1. */
-	/*
-	 * last_entry minus the last add confirmed (LAC), unless the LAC is in
-	 * struct ledger_extra.
-	 */
+	/* last_entry minus the last add confirmed (LAC), unless the LAC is in
+	 * struct ledger_extra. */
 	int32_t lac_gap;
-	/*
-	 * Low 32 bits of the journal position of the last change; see
-	 * ledger_changed_at().
-	 */
+	/* Low 32 bits of the journal position of the last change; see
+	 * ledger_changed_at(). */
 	uint32_t changed;
 	uint32_t newest; /* Memtable reference of its newest entry. */
 	/* Master key number (see keys.h), or 0 if unknown. */
@@ -50,10 +45,8 @@ struct ledger_extra {
 	int64_t lac; /* The LAC, if it does not fit in lac_gap. */
 	/* Unix time until which a deleted ledger stays fenced. */
 	int64_t fenced_until;
-	/*
-	 * Extents in lower-numbered logs belong to a deleted ledger with the
-	 * same id.
-	 */
+	/* Extents in lower-numbered logs belong to a deleted ledger with the
+	 * same id. */
 	uint32_t min_log;
 	uint8_t packet_len; /* Length of the explicit-LAC packet, or 0. */
 	uint8_t packet[BK_LAC_PACKET_MAX];
@@ -66,42 +59,32 @@ struct ledgers;
 struct ledgers *ledgers_new(void);
 void ledgers_free(struct ledgers *t);
 
-/*
- * Return the ledger or its tombstone, or NULL. The next ledgers_add() or
- * ledgers_drop() invalidates all pointers to ledgers.
- */
+/* Return the ledger or its tombstone, or NULL. The next ledgers_add() or
+ * ledgers_drop() invalidates all pointers to ledgers. */
 struct ledger *ledgers_find(const struct ledgers *t, int64_t id);
-/*
- * Add an empty ledger, whose id must not be in the table yet. Return NULL with
- * errno ENOMEM on failure.
- */
+/* Add an empty ledger, whose id must not be in the table yet. Return NULL with
+ * errno ENOMEM on failure. */
 struct ledger *ledgers_add(struct ledgers *t, int64_t id);
 /* Remove a ledger, free its extra state and release its key. */
 void ledgers_drop(struct ledgers *t, struct ledger *l);
 
 /* Return the number of ledgers, including tombstones. */
 size_t ledgers_count(const struct ledgers *t);
-/*
- * Call fn for each ledger, in no particular order. fn may modify the ledger,
- * but must not add or drop any.
- */
+/* Call fn for each ledger, in no particular order. fn may modify the ledger,
+ * but must not add or drop any. */
 void ledgers_each(const struct ledgers *t,
     void (*fn)(void *arg, struct ledger *l), void *arg);
 
 /* Return the set of master keys to which the ledgers refer. */
 struct keys *ledgers_keys(const struct ledgers *t);
-/*
- * Replace the ledger's master key. Return -1 with nothing changed if memory
- * runs out.
- */
+/* Replace the ledger's master key. Return -1 with nothing changed if memory
+ * runs out. */
 int ledgers_set_key(struct ledgers *t, struct ledger *l, struct bk_bytes key);
 void ledgers_drop_key(struct ledgers *t, struct ledger *l);
 
-/*
- * Return the ledger's extra state. If it has none, ledgers_extra() returns
+/* Return the ledger's extra state. If it has none, ledgers_extra() returns
  * NULL, while ledgers_extra_create() allocates it and returns NULL only on
- * ENOMEM.
- */
+ * ENOMEM. */
 struct ledger_extra *ledgers_extra(const struct ledgers *t,
     const struct ledger *l);
 struct ledger_extra *ledgers_extra_create(struct ledgers *t, struct ledger *l);
@@ -110,26 +93,20 @@ void ledgers_extra_trim(struct ledgers *t, struct ledger *l);
 
 /* Return the highest LAC seen for the ledger, or -1. */
 int64_t ledgers_lac(const struct ledgers *t, const struct ledger *l);
-/*
- * Raise the LAC to lac, and return whether that was higher. If memory runs out,
- * the stored LAC may end up too low, which is safe.
- */
+/* Raise the LAC to lac, and return whether that was higher. If memory runs out,
+ * the stored LAC may end up too low, which is safe. */
 bool ledgers_raise_lac(struct ledgers *t, struct ledger *l, int64_t lac);
 /* Raise last_entry to entry_id, if that is higher. */
 void ledgers_raise_last(struct ledgers *t, struct ledger *l, int64_t entry_id);
 
-/*
- * Move the changed field of all durable ledgers up to synced, so that its 32
+/* Move the changed field of all durable ledgers up to synced, so that its 32
  * bits stay unambiguous. Call this once the journal is open, and then at least
- * every 2^31 positions.
- */
+ * every 2^31 positions. */
 void ledgers_age(struct ledgers *t, uint64_t filling, uint64_t synced);
 
-/*
- * Return the journal position of the ledger's last change. If that change is
+/* Return the journal position of the ledger's last change. If that change is
  * durable, the result may be any durable position. filling is the current value
- * of journal_filling().
- */
+ * of journal_filling(). */
 static inline uint64_t
 ledger_changed_at(const struct ledger *l, uint64_t filling)
 {

@@ -470,10 +470,8 @@ memtable_discard(struct memtable *m, uint32_t ref)
 
 /* Sorted listings for the flush. */
 
-/*
- * List the cells whose flags equal bits. Small cells are listed in insertion
- * order.
- */
+/* List the cells whose flags equal bits. Small cells are listed in insertion
+ * order. */
 static size_t
 collect(const struct memtable *m, uint32_t bits, struct memtable_item *items)
 {

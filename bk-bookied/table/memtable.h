@@ -22,18 +22,14 @@
 struct memtable;
 struct memtable_pool;
 
-/*
- * Create a pool that keeps arena chunks for reuse by later memtables. Return
- * NULL if memory runs out.
- */
+/* Create a pool that keeps arena chunks for reuse by later memtables. Return
+ * NULL if memory runs out. */
 struct memtable_pool *memtable_pool_new(void);
 void memtable_pool_free(struct memtable_pool *pool);
 
-/*
- * Create a memtable that will be flushed to the entry log with this number. Its
+/* Create a memtable that will be flushed to the entry log with this number. Its
  * references start at base, which is either memtable_end() of its predecessor
- * or memtable_base_first(). Return NULL with errno ENOMEM on failure.
- */
+ * or memtable_base_first(). Return NULL with errno ENOMEM on failure. */
 struct memtable *memtable_new(struct memtable_pool *pool, uint32_t number,
     uint32_t base);
 uint32_t memtable_base_first(void);
@@ -45,11 +41,9 @@ uint32_t memtable_number(const struct memtable *m);
 void memtable_renumber(struct memtable *m, uint32_t number);
 /* Return the base for the next memtable's references. */
 uint32_t memtable_end(const struct memtable *m);
-/*
- * Return the bytes in use, and the number of entries and states. The unused
+/* Return the bytes in use, and the number of entries and states. The unused
  * part of the last 1 MiB chunk is not counted, so that a memtable with one
- * entry does not appear full.
- */
+ * entry does not appear full. */
 size_t memtable_bytes(const struct memtable *m);
 size_t memtable_count(const struct memtable *m);
 /* Return the bytes occupied by entries that memtable_discard() removed. */
@@ -63,17 +57,14 @@ struct memtable_slot {
 
 enum memtable_status { MEMTABLE_FREE, MEMTABLE_EXISTS, MEMTABLE_ENOMEM };
 
-/*
- * Reserve memory for an entry of len bytes and find its slot, which is valid
- * until the next call. Return MEMTABLE_EXISTS if the entry is already stored.
- */
+/* Reserve memory for an entry of len bytes and find its slot, which is valid
+ * until the next call. Return MEMTABLE_EXISTS if the entry is already
+ * stored. */
 enum memtable_status memtable_prepare(struct memtable *m, int64_t ledger_id,
     int64_t entry_id, size_t len, struct memtable_slot *target);
-/*
- * Copy a prepared entry, which starts with its ledger id and entry id, and
+/* Copy a prepared entry, which starts with its ledger id and entry id, and
  * return its reference. previous is the reference of the ledger's newest entry
- * so far.
- */
+ * so far. */
 uint32_t memtable_put(struct memtable *m, const struct memtable_slot *target,
     struct bk_bytes entry, uint32_t previous);
 /* Replace the entry that memtable_prepare() found, if the lengths are equal. */
@@ -96,10 +87,8 @@ bool memtable_holds(const struct memtable *m, uint32_t ref);
 struct bk_bytes memtable_at(const struct memtable *m, uint32_t ref);
 /* Return the reference of the same ledger's previously added entry. */
 uint32_t memtable_previous(const struct memtable *m, uint32_t ref);
-/*
- * Discard an entry of a deleted ledger. The writer thread must not be reading
- * the memtable.
- */
+/* Discard an entry of a deleted ledger. The writer thread must not be reading
+ * the memtable. */
 void memtable_discard(struct memtable *m, uint32_t ref);
 
 /* The sort key and reference of an entry or a ledger state. */
@@ -109,11 +98,9 @@ struct memtable_item {
 	uint32_t ref; /* See memtable_at(). */
 };
 
-/*
- * List all entries, sorted by ledger id and entry id, or the newest state of
+/* List all entries, sorted by ledger id and entry id, or the newest state of
  * each ledger, sorted by ledger id. The caller frees *items. Return -1 if
- * memory runs out.
- */
+ * memory runs out. */
 int memtable_entries(const struct memtable *m, struct memtable_item **items,
     size_t *n);
 int memtable_states(const struct memtable *m, struct memtable_item **items,

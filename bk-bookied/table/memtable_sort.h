@@ -4,10 +4,8 @@
 
 #include "bk-bookied/table/memtable.h"
 
-/*
- * Stably sort the n items in a by ledger id and entry id, using b as scratch
- * space of the same size. Return a or b, whichever holds the result.
- */
+/* Stably sort the n items in a by ledger id and entry id, using b as scratch
+ * space of the same size. Return a or b, whichever holds the result. */
 struct memtable_item *memtable_sort(struct memtable_item *a,
     struct memtable_item *b, size_t n);
 

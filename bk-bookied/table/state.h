@@ -38,10 +38,8 @@ struct ledger_state {
 /* Return the encoded size, which is at most STATE_MAX. */
 size_t state_size(const struct ledger_state *s);
 void state_encode(const struct ledger_state *s, uint8_t *out);
-/*
- * Decode one state from the cursor, or return false if it is malformed. The key
- * and packet point into the cursor's buffer.
- */
+/* Decode one state from the cursor, or return false if it is malformed. The key
+ * and packet point into the cursor's buffer. */
 bool state_decode(struct bk_cursor *r, struct ledger_state *s);
 /* Change the log number in an encoded state. */
 void state_set_log(uint8_t *encoded, uint32_t log);

@@ -27,7 +27,8 @@ void tombstones_sort(struct tombstones *t);
 /* Return the ledger's tombstone, or NULL. */
 const struct tombstone *tombstones_find(const struct tombstones *t,
     int64_t ledger_id);
-/* Return whether the ledger's extents in this log belong to a deleted ledger. */
+/* Return whether the ledger's extents in this log belong to a deleted
+ * ledger. */
 bool tombstones_hide(const struct tombstones *t, int64_t ledger_id,
     uint32_t log);
 void tombstones_fini(struct tombstones *t);

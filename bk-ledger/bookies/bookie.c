@@ -76,10 +76,8 @@ delete_cookie(struct bk_session *s, const char *id)
 	return (EX_OK);
 }
 
-/*
- * Return whether the bookie is registered or has a cookie. This keeps a
- * mistyped id from receiving admin flags.
- */
+/* Return whether the bookie is registered or has a cookie. This keeps a
+ * mistyped id from receiving admin flags. */
 static bool
 is_known(struct bk_session *s, const char *id)
 {
@@ -91,10 +89,8 @@ is_known(struct bk_session *s, const char *id)
 	return (bk_await(&w, s->loop) != BK_ENONODE);
 }
 
-/*
- * Set or clear the read-only flag, and wait for a running bookie to apply it. A
- * bookie that is down applies the flag when it starts.
- */
+/* Set or clear the read-only flag, and wait for a running bookie to apply it. A
+ * bookie that is down applies the flag when it starts. */
 static int
 set_mode(struct bk_session *s, const char *id, bool readonly)
 {

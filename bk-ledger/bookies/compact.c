@@ -66,9 +66,8 @@ put_row(struct bk_rows *o, const char *bookie, const char *text)
 	bk_rows_emit(o);
 }
 
-/*
- * Report problems in a bookie's reply. Return exit status 1 if there are any.
- */
+/* Report problems in a bookie's reply. Return exit status 1 if there are
+ * any. */
 static int
 report_problems(const char *bookie, const char *text)
 {
@@ -156,10 +155,8 @@ compact_bookies(struct bk_session *s, const char *const *ids, size_t n,
 	return (status);
 }
 
-/*
- * Return the ids of the registered bookies. The caller frees them and the
- * array.
- */
+/* Return the ids of the registered bookies. The caller frees them and the
+ * array. */
 static char **
 list_bookie_ids(struct bk_session *s, size_t *n)
 {
@@ -187,10 +184,9 @@ compact_all(struct bk_session *s, struct bk_rows *o)
 	return (status);
 }
 
-/*
- * Apply the retention policy of every named log. This runs before compaction,
- * so that the bookies reclaim the space of the deleted ledgers in the same run.
- */
+/* Apply the retention policy of every named log. This runs before compaction,
+ * so that the bookies reclaim the space of the deleted ledgers in the same
+ * run. */
 static int
 apply_retention(struct bk_session *s)
 {

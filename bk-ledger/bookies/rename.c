@@ -37,10 +37,8 @@ await_call(struct renaming *r)
 	return (bk_await(&r->wait, r->session->loop));
 }
 
-/*
- * Read the rename record of the old id. *noted is set if there is one, and
- * *same if it has the requested new id.
- */
+/* Read the rename record of the old id. *noted is set if there is one, and
+ * *same if it has the requested new id. */
 static enum bk_status
 read_rename_record(struct renaming *r, bool *noted, bool *same)
 {
@@ -106,10 +104,8 @@ move_cookie(struct renaming *r, bool resumed)
 	return (await_call(r));
 }
 
-/*
- * Move the bookie's cookie to the new id. Return BK_EEXIST if that id is in use
- * or the bookie was already renamed to a different id.
- */
+/* Move the bookie's cookie to the new id. Return BK_EEXIST if that id is in use
+ * or the bookie was already renamed to a different id. */
 static enum bk_status
 change_identity(struct renaming *r)
 {

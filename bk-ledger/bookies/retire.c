@@ -177,10 +177,9 @@ remove_identity(struct bk_session *s, const char *bookie)
 	return (EX_OK);
 }
 
-/*
- * Tell the bookie to exit, wait for that, and delete its cookie and admin
- * flags. The operator must stop a bookie that does not accept admin commands.
- */
+/* Tell the bookie to exit, wait for that, and delete its cookie and admin
+ * flags. The operator must stop a bookie that does not accept admin
+ * commands. */
 static int
 stop_and_remove(struct bk_session *s, const char *bookie)
 {

@@ -4,9 +4,8 @@
 
 #include "tool/connect/session.h"
 
-/*
- * Run a scrub to completion. Return an exit status, which is 1 for corruption.
- */
+/* Run a scrub to completion. Return an exit status, which is 1 for
+ * corruption. */
 int scrub_bookie(struct bk_session *s, const char *bookie);
 
 #endif

@@ -63,10 +63,8 @@ layout_name(enum bk_layout layout)
 	return ("unknown");
 }
 
-/*
- * Verify the checksum over all nodes of the embedded metadata store. The store
- * itself logs any mismatch.
- */
+/* Verify the checksum over all nodes of the embedded metadata store. The store
+ * itself logs any mismatch. */
 static int
 verify(struct bk_session *s)
 {
@@ -123,10 +121,8 @@ show(struct bk_session *s)
 	return (bk_rows_close(o, EX_OK));
 }
 
-/*
- * "cluster init" opens the metadata store directly, because bk_session_open()
- * requires a cluster that already exists.
- */
+/* "cluster init" opens the metadata store directly, because bk_session_open()
+ * requires a cluster that already exists. */
 struct store {
 	struct bk_await wait;
 	struct bk_loop *loop;

@@ -135,9 +135,8 @@ variable_of(const char *setting)
 	return (NULL);
 }
 
-/*
- * Print a default value. The default cluster is in the user's state directory.
- */
+/* Print a default value. The default cluster is in the user's state
+ * directory. */
 static void
 put_builtin(struct bk_rows *o, const struct bk_setting *s)
 {
@@ -164,10 +163,8 @@ read_file(const char *path)
 	}
 }
 
-/*
- * Return the value of a setting on the command line, or NULL. All settings that
- * this command accepts as options are strings.
- */
+/* Return the value of a setting on the command line, or NULL. All settings that
+ * this command accepts as options are strings. */
 static const char *
 command_line_value(const struct bk_program *p, const char *name)
 {

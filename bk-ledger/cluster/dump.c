@@ -106,9 +106,8 @@ dump_children(struct bk_session *s, const char *dir, const char *kind)
 	return (status == BK_ENONODE ? BK_OK : status);
 }
 
-/*
- * Dump the instance id and the cookies, which tie the bookies to the cluster.
- */
+/* Dump the instance id and the cookies, which tie the bookies to the
+ * cluster. */
 static enum bk_status
 dump_identity(struct bk_session *s)
 {
@@ -252,9 +251,8 @@ command_dump(int argc, char **argv)
 		status = dump_names(s);
 	if (status == BK_OK)
 		status = dump_hubs(s);
-	/*
-	 * Named logs and shards may refer to ledgers created during the dump.
-	 */
+	/* Named logs and shards may refer to ledgers created during the
+	 * dump. */
 	if (status == BK_OK)
 		status = dump_ledgers(s, &seen, &nseen);
 	free(seen);

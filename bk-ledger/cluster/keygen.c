@@ -30,9 +30,8 @@ fail(const char *path, int status)
 	return (status);
 }
 
-/*
- * Write the key file's contents: a comment line, then the key in hexadecimal.
- */
+/* Write the key file's contents: a comment line, then the key in
+ * hexadecimal. */
 static void
 put_key(FILE *f, const struct bk_encrypt_key *k)
 {
@@ -49,10 +48,8 @@ put_key(FILE *f, const struct bk_encrypt_key *k)
 	sodium_memzero(hex, sizeof(hex));
 }
 
-/*
- * Create the key file and sync it, so that no data is encrypted with a key that
- * a crash could lose.
- */
+/* Create the key file and sync it, so that no data is encrypted with a key that
+ * a crash could lose. */
 static int
 write_key(const char *path, const struct bk_encrypt_key *k)
 {

@@ -28,10 +28,8 @@
 #include <string.h>
 #include <sysexits.h>
 
-/*
- * Limit on the malformed lines that are reported, in case the input is not a
- * dump.
- */
+/* Limit on the malformed lines that are reported, in case the input is not a
+ * dump. */
 #define BAD_LINES_REPORTED 3
 
 static struct {
@@ -68,9 +66,8 @@ struct node {
 	int32_t version;
 };
 
-/*
- * Build the node path for a line's kind and key. Return -1 if they are invalid.
- */
+/* Build the node path for a line's kind and key. Return -1 if they are
+ * invalid. */
 static int
 node_path(const struct bk_session *s, const char *kind, const char *key,
     char path[BK_PATH_MAX + 1])
@@ -143,10 +140,9 @@ compare_stored(void *arg, enum bk_status status, const struct bk_meta_reply *r)
 	bk_await_done(&n->wait, status);
 }
 
-/*
- * Restore a deleted named log, whose chain node remains as a tombstone. The
- * higher epoch is kept, so that writers from before the deletion stay fenced.
- */
+/* Restore a deleted named log, whose chain node remains as a tombstone. The
+ * higher epoch is kept, so that writers from before the deletion stay
+ * fenced. */
 static enum bk_status
 undelete_chain(struct bk_session *s, const char *path, struct node *n)
 {
@@ -229,10 +225,8 @@ load_node(struct bk_session *s, struct loading *l, const char *kind,
 	    corrupt_metadata_replace(s, kind, path,
 		(struct bk_bytes){data, len}, opt.dry_run) == BK_OK)
 		return (EX_OK);
-	/*
-	 * Running hubs update their shards constantly, so a difference is not a
-	 * conflict.
-	 */
+	/* Running hubs update their shards constantly, so a difference is not a
+	 * conflict. */
 	if (status == BK_OK && (n.same || strcmp(kind, "shard") == 0))
 		return (EX_OK);
 	if (status == BK_OK &&
@@ -277,10 +271,8 @@ has_cookies(struct bk_session *s, bool *found)
 	return (status == BK_ENONODE ? BK_OK : status);
 }
 
-/*
- * Adopt the dump's instance id, unless a bookie has already joined this
- * cluster.
- */
+/* Adopt the dump's instance id, unless a bookie has already joined this
+ * cluster. */
 static int
 load_instance(struct bk_session *s, struct loading *l, const uint8_t *data,
     size_t len)
@@ -331,11 +323,9 @@ note_id(const struct bk_session *s, struct loading *l, const char *kind,
 		l->highest = id;
 }
 
-/*
- * Whether the record of a line without a line ending is provably complete.
+/* Whether the record of a line without a line ending is provably complete.
  * Base64 padding appears only at the end, and ledger format 3 states its own
- * length.
- */
+ * length. */
 static bool
 is_complete(const char *kind, struct bk_bytes data)
 {
@@ -477,10 +467,8 @@ load_line(struct bk_session *s, struct loading *l, const struct line *p)
 	l->number = p->number;
 	if (strcmp(p->kind, "instance") == 0) {
 		code = load_instance(s, l, data.data, data.len);
-		/*
-		 * Stop, because the ids of a dump from another cluster denote
-		 * different logs.
-		 */
+		/* Stop, because the ids of a dump from another cluster denote
+		 * different logs. */
 		l->stopped = code != EX_OK;
 		return (code);
 	}

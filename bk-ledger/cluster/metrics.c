@@ -106,11 +106,9 @@ gather(struct bk_session *s, struct bk_buf *out)
 	return (status);
 }
 
-/*
- * Read and discard the HTTP request; every path gets the same response. Closing
+/* Read and discard the HTTP request; every path gets the same response. Closing
  * the socket with unread data would reset the connection. SIGALRM ends the
- * process if the client sends no complete request.
- */
+ * process if the client sends no complete request. */
 static void
 read_request(void)
 {

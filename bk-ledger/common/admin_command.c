@@ -112,10 +112,8 @@ admin_flags_read(struct bk_session *s, const char *bookie, unsigned *which)
 	return (status);
 }
 
-/*
- * Run the loop briefly, so that the registry can receive updates. Return false
- * instead if the deadline end has passed.
- */
+/* Run the loop briefly, so that the registry can receive updates. Return false
+ * instead if the deadline end has passed. */
 static bool
 poll_until(struct bk_session *s, int64_t end)
 {

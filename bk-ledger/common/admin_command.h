@@ -36,10 +36,8 @@ enum bk_status admin_flags_set(struct bk_session *s, const char *bookie,
 enum bk_status admin_flags_read(struct bk_session *s, const char *bookie,
     unsigned *which);
 
-/*
- * Wait up to 10 seconds for the bookie to be registered in the given mode, or
- * up to a minute for it to be unregistered. Return false on timeout.
- */
+/* Wait up to 10 seconds for the bookie to be registered in the given mode, or
+ * up to a minute for it to be unregistered. Return false on timeout. */
 bool admin_await_mode(struct bk_session *s, const char *bookie, bool readonly);
 bool admin_await_exit(struct bk_session *s, const char *bookie);
 

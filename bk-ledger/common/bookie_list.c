@@ -58,9 +58,8 @@ find_or_add(struct bookie_list *l, const char *id)
 	return (b);
 }
 
-/*
- * Every bookie that has joined the cluster has a cookie, even while it is down.
- */
+/* Every bookie that has joined the cluster has a cookie, even while it is
+ * down. */
 static void
 got_cookies(void *arg, enum bk_status status, const struct bk_meta_reply *r)
 {

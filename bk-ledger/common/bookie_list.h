@@ -26,11 +26,9 @@ struct bookie_list {
 	size_t n;
 };
 
-/*
- * Build the list, which the caller frees with bookie_list_fini(). On failure,
+/* Build the list, which the caller frees with bookie_list_fini(). On failure,
  * return BK_ENOMEM or the error of the metadata store, and leave the list
- * empty.
- */
+ * empty. */
 enum bk_status bookie_list_read(struct bk_session *s, struct bookie_list *l);
 void bookie_list_fini(struct bookie_list *l);
 /* Return the bookie with this id, or NULL. */
@@ -38,9 +36,8 @@ struct bookie_item *bookie_list_find(const struct bookie_list *l,
     const char *id);
 /* Report that no bookie has this id, and return the exit status. */
 int bookie_report_unknown(const char *id);
-/*
- * Return "up", "down", or "silent" if the bookie is registered but timed out.
- */
+/* Return "up", "down", or "silent" if the bookie is registered but timed
+ * out. */
 const char *bookie_state(const struct bookie_item *b);
 
 #endif

@@ -21,24 +21,18 @@ enum cluster_need {
 	NEED_WRITABLE_CLUSTER,
 };
 
-/*
- * Connect to the cluster that the common options select, or report the error
+/* Connect to the cluster that the common options select, or report the error
  * and exit. Return NULL if no cluster was specified and the default local
- * cluster does not exist yet.
- */
+ * cluster does not exist yet. */
 struct bk_session *connect_cluster(enum cluster_need need);
 
-/*
- * Finish a subcommand after connect_cluster() returned NULL. Report each
+/* Finish a subcommand after connect_cluster() returned NULL. Report each
  * operand as not found and return EX_NOINPUT. Having no operands is not an
- * error.
- */
+ * error. */
 int finish_without_cluster(int noperands, char **operands);
 
-/*
- * Close the session and standard output. Return status, or EX_IOERR if standard
- * output could not be written.
- */
+/* Close the session and standard output. Return status, or EX_IOERR if standard
+ * output could not be written. */
 int finish_command(struct bk_session *s, int status);
 
 #endif

@@ -21,10 +21,8 @@ struct node {
 	int32_t version;
 };
 
-/*
- * The decoder rejects both corrupt metadata and a newer format, so check the
- * format version in the header separately.
- */
+/* The decoder rejects both corrupt metadata and a newer format, so check the
+ * format version in the header separately. */
 static bool
 is_damaged_ledger(struct bk_bytes data)
 {

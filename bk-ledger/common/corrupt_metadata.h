@@ -4,16 +4,12 @@
 
 #include "tool/connect/session.h"
 
-/*
- * Report each named log and shard whose metadata cannot be read. Returns an
- * exit status.
- */
+/* Report each named log and shard whose metadata cannot be read. Returns an
+ * exit status. */
 int corrupt_metadata_report(struct bk_session *s);
-/*
- * Overwrite a corrupt node with data from a dump line of the given kind. Return
+/* Overwrite a corrupt node with data from a dump line of the given kind. Return
  * BK_EEXIST, and change nothing, if the stored node is intact or the new data
- * is corrupt too.
- */
+ * is corrupt too. */
 enum bk_status corrupt_metadata_replace(struct bk_session *s, const char *kind,
     const char *path, struct bk_bytes data, bool dry_run);
 

@@ -38,10 +38,8 @@ id_counter_advance(struct bk_session *s, int64_t id)
 {
 	struct value_await r = {0};
 
-	/*
-	 * The same backup may be restored more than once. Choosing the block of
-	 * ids by the clock keeps those restores from issuing the same ids.
-	 */
+	/* The same backup may be restored more than once. Choosing the block of
+	 * ids by the clock keeps those restores from issuing the same ids. */
 	if (bk_idgen_is_long(&s->tree) && id < SPREAD_END)
 		id += (bk_wall_ms() % BLOCKS) << 32;
 	bk_id_counter_advance(&s->tree, id, await_number, &r);

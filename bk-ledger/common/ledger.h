@@ -11,10 +11,8 @@
 /* List all ledger ids in ascending order. The caller frees *ids. */
 enum bk_status ledger_list_all(struct bk_session *s, int64_t **ids, size_t *n);
 
-/*
- * Read a ledger's metadata and, unless version is NULL, the version of its
- * node. On success, the caller frees m with bk_ledger_meta_fini().
- */
+/* Read a ledger's metadata and, unless version is NULL, the version of its
+ * node. On success, the caller frees m with bk_ledger_meta_fini(). */
 enum bk_status ledger_read(struct bk_session *s, int64_t ledger_id,
     struct bk_ledger_meta *m, int32_t *version);
 
@@ -22,17 +20,13 @@ enum bk_status ledger_read(struct bk_session *s, int64_t ledger_id,
 typedef void ledger_visitor(void *arg, int64_t id,
     const struct bk_ledger_meta *m);
 
-/*
- * Read the metadata of many ledgers in batches, and call fn for each in order.
- * Skip deleted ledgers, report unreadable ones, and return an exit status.
- */
+/* Read the metadata of many ledgers in batches, and call fn for each in order.
+ * Skip deleted ledgers, report unreadable ones, and return an exit status. */
 int ledger_read_each(struct bk_session *s, const int64_t *ids, size_t n,
     ledger_visitor *fn, void *arg);
 
-/*
- * Fence and close a ledger, and store its last entry id and its length. If
- * password is NULL, use the one in the ledger metadata.
- */
+/* Fence and close a ledger, and store its last entry id and its length. If
+ * password is NULL, use the one in the ledger metadata. */
 enum bk_status ledger_recover(struct bk_session *s, int64_t ledger_id,
     const struct bk_password *password, int64_t *last, int64_t *length);
 

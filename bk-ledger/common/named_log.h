@@ -23,21 +23,17 @@ enum bk_status named_log_ledgers(struct bk_session *s, const char *name,
 enum bk_status named_log_ledger_ids(struct bk_session *s, const char *name,
     int64_t **ids, size_t *n);
 
-/*
- * Find the position of the oldest ledger that the retention limits keep. If
- * limits is NULL, use the log's own limits.
- */
+/* Find the position of the oldest ledger that the retention limits keep. If
+ * limits is NULL, use the log's own limits. */
 enum bk_status named_log_retention_start(struct bk_session *s, const char *name,
     const struct bk_retention *limits, bool dry_run, uint64_t *position);
 
 /* Return "writing" or "ended". */
 const char *named_log_state(const struct bk_chain *chain);
 
-/*
- * Describe the owner of a log's writer lock as "process 12 on HOST", followed
+/* Describe the owner of a log's writer lock as "process 12 on HOST", followed
  * by ", gone" if it is known to have exited. The text is "" if there is no
- * owner.
- */
+ * owner. */
 #define LOCK_OWNER_TEXT (BK_LOCK_OWNER_TEXT + 8)
 void named_log_lock_owner(const char *holder, char out[LOCK_OWNER_TEXT]);
 

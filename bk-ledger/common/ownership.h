@@ -11,24 +11,19 @@
 
 #include "tool/connect/session.h"
 
-/*
- * Set *owner to the log name or a description of the owner, or to NULL if the
+/* Set *owner to the log name or a description of the owner, or to NULL if the
  * ledger is unused. The text is valid until the next call. Fail only if the
- * ledger's own metadata cannot be read.
- */
+ * ledger's own metadata cannot be read. */
 enum bk_status ownership_find(struct bk_session *s, int64_t ledger_id,
     const char **owner);
 
-/*
- * Describe the hub shard that uses the ledger with metadata m, or return NULL.
- */
+/* Describe the hub shard that uses the ledger with metadata m, or return
+ * NULL. */
 const char *ownership_find_shard(struct bk_session *s, int64_t ledger_id,
     const struct bk_ledger_meta *m);
 
-/*
- * Return the name of the log with this chain id, or NULL. The first call reads
- * all names. The string stays valid until the process exits.
- */
+/* Return the name of the log with this chain id, or NULL. The first call reads
+ * all names. The string stays valid until the process exits. */
 const char *ownership_chain_name(struct bk_session *s, int64_t chain_id);
 
 /* Return true only if all names are readable and none refers to this chain. */

@@ -11,9 +11,8 @@
 
 #define REPLY_FIELD_SIZE 32
 
-/*
- * Copy the value of a field. Return false if it is missing, empty or too long.
- */
+/* Copy the value of a field. Return false if it is missing, empty or too
+ * long. */
 bool reply_field(const char *text, const char *key,
     char value[REPLY_FIELD_SIZE]);
 /* Return the value of a field as a number, or 0 if it is missing or invalid. */

@@ -43,10 +43,8 @@ is_closed(struct bk_session *s, int64_t id)
 	return (result);
 }
 
-/*
- * Close the ledger by normal recovery. If too few bookies remain for that,
- * close it at the last entry that they have and print the loss.
- */
+/* Close the ledger by normal recovery. If too few bookies remain for that,
+ * close it at the last entry that they have and print the loss. */
 static enum bk_status
 close_with_loss(struct bk_session *s, int64_t id, bool *gave_up)
 {
@@ -81,10 +79,8 @@ accept_loss(struct bk_session *s, int64_t ledger_id, bool by_name)
 	enum bk_status status = BK_OK;
 	int code;
 
-	/*
-	 * The user may have closed a restored ledger because it was never
-	 * written.
-	 */
+	/* The user may have closed a restored ledger because it was never
+	 * written. */
 	if (!by_name || !is_closed(s, ledger_id))
 		status = close_with_loss(s, ledger_id, &gave_up);
 	if (status != BK_OK)

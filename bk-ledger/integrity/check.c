@@ -125,9 +125,8 @@ misplaced(const struct check_result *c, const struct fragment *f)
 	return (false);
 }
 
-/*
- * Return whether a bookie that is down or unresponsive may still have replicas.
- */
+/* Return whether a bookie that is down or unresponsive may still have
+ * replicas. */
 static bool
 may_come_back(const struct check_result *c, const struct fragment *f)
 {
@@ -191,11 +190,9 @@ may_be_collected(const struct check_result *c)
 	    c->empty && c->nfragments == 0 && bk_is_restored_open(&c->meta));
 }
 
-/*
- * A replica check cannot count the replicas in the last fragment of an open
+/* A replica check cannot count the replicas in the last fragment of an open
  * ledger. Still report an entry without any intact replica there, because it
- * blocks readers.
- */
+ * blocks readers. */
 static int
 check_open_fragment(struct checking *k, const struct slot *slot)
 {
@@ -215,9 +212,8 @@ check_open_fragment(struct checking *k, const struct slot *slot)
 		    "--lose-entries %" PRId64 "', or 'bk-ledger "
 		    "close %" PRId64 "' if it was never written",
 		    id, id, id);
-	/*
-	 * Users create standalone ledgers in advance, so empty ones are common.
-	 */
+	/* Users create standalone ledgers in advance, so empty ones are
+	 * common. */
 	if (collected && ledger_chain_id(&slot->result->meta) < 0 &&
 	    ledger_custom_id(&slot->result->meta, BK_SHARD_KEY) < 0)
 		return (EX_OK);
@@ -394,10 +390,8 @@ check_operands(struct bk_session *s, char **operands, int n, bool deep,
 	return (bk_rows_close(k.out, status));
 }
 
-/*
- * Request an audit by rewriting the lost-delay setting with its current value.
- * Both this auditor and Apache's treat that as a request.
- */
+/* Request an audit by rewriting the lost-delay setting with its current value.
+ * Both this auditor and Apache's treat that as a request. */
 static int
 request_audit(struct bk_session *s)
 {

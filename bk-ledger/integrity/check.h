@@ -8,11 +8,9 @@
 #include "tool/connect/session.h"
 #include "tool/format/rows.h"
 
-/*
- * Print the under-replicated fragments of the given ledgers and named logs, or
+/* Print the under-replicated fragments of the given ledgers and named logs, or
  * of all ledgers if n is 0, and close standard output. Return an exit status,
- * which is 1 if any fragment is under-replicated.
- */
+ * which is 1 if any fragment is under-replicated. */
 int check_operands(struct bk_session *s, char **operands, int n, bool deep,
     const struct bk_rows_style *style);
 

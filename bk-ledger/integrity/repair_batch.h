@@ -20,17 +20,14 @@ struct repair_batch_options {
 	bool *gave_up;
 };
 
-/*
- * Repair the ledgers and return an exit status. With -v, log each repaired
+/* Repair the ledgers and return an exit status. With -v, log each repaired
  * fragment. Each range of entries that is given up is printed on standard
- * output as a line of ledger id, range and "lost".
- */
+ * output as a line of ledger id, range and "lost". */
 int repair_batch_run(struct bk_session *s, const int64_t *ids, size_t n,
     const struct repair_batch_options *options);
 
-/*
- * Return "HOST pid PID", in a static buffer, to identify this process in locks.
- */
+/* Return "HOST pid PID", in a static buffer, to identify this process in
+ * locks. */
 const char *repair_process_name(void);
 
 #endif

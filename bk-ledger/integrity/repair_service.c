@@ -197,9 +197,8 @@ on_signal(void *arg, int signo)
 	bk_loop_stop(s->session->loop);
 }
 
-/*
- * Stop the auditor and worker. Closing the session removes any remaining locks.
- */
+/* Stop the auditor and worker. Closing the session removes any remaining
+ * locks. */
 static void
 stop_service(struct service *s)
 {

@@ -14,11 +14,9 @@ struct repair_service_options {
 	int ready_fd; /* Descriptor to signal readiness on, or -1. */
 };
 
-/*
- * Detect lost bookies and repair the ledgers that are marked as
+/* Detect lost bookies and repair the ledgers that are marked as
  * under-replicated. Return 0 after a signal, or another exit status if the
- * metadata store fails permanently.
- */
+ * metadata store fails permanently. */
 int repair_service_run(struct bk_session *s,
     const struct repair_service_options *o);
 

@@ -45,10 +45,8 @@ delete_ledger(struct bk_session *s, int64_t id)
 	return (EX_OK);
 }
 
-/*
- * Without readable metadata the ledgers of a named log are unknown. Only the
- * name is removed, and they become orphans.
- */
+/* Without readable metadata the ledgers of a named log are unknown. Only the
+ * name is removed, and they become orphans. */
 static int
 delete_corrupt_log(struct bk_session *s, const char *name)
 {
@@ -107,10 +105,8 @@ delete_operand(struct bk_session *s, const char *operand)
 	return (delete_one(s, &t));
 }
 
-/*
- * Parses the first column of a line, so that "list | delete -y -" works.
- * Returns why the line is invalid, or NULL.
- */
+/* Parses the first column of a line, so that "list | delete -y -" works.
+ * Returns why the line is invalid, or NULL. */
 static const char *
 parse_first_column(char *line, bool has_ending, struct operand *t)
 {
@@ -121,20 +117,17 @@ parse_first_column(char *line, bool has_ending, struct operand *t)
 		return ("no line ending, so the id or name may be truncated; "
 			"end the line");
 	line[len] = '\0';
-	/*
-	 * A valid name is taken literally: it may contain typographic quotes.
-	 */
+	/* A valid name is taken literally: it may contain typographic
+	 * quotes. */
 	if (operand_parse(line, t))
 		return (NULL);
 	line = bk_text_unquote(line, &why);
 	return (line != NULL && operand_parse(line, t) ? NULL : why);
 }
 
-/*
- * Delete the ledgers and named logs listed on standard input, one per line.
+/* Delete the ledgers and named logs listed on standard input, one per line.
  * Stop at the first invalid line, because the rest may not be an intended list
- * either.
- */
+ * either. */
 static int
 delete_stdin(struct bk_session *s)
 {

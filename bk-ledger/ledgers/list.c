@@ -60,10 +60,8 @@ age_ns(const struct bk_ledger_meta *m)
 	return ((bk_wall_ms() - m->ctime_ms) * BK_MS);
 }
 
-/*
- * Return whether the ledger was created for a named log that no longer exists,
- * or for a hub shard that no longer lists it.
- */
+/* Return whether the ledger was created for a named log that no longer exists,
+ * or for a hub shard that no longer lists it. */
 static bool
 is_orphan(struct bk_session *s, int64_t id, const struct bk_ledger_meta *m)
 {

@@ -9,9 +9,8 @@
 
 #include "tool/connect/session.h"
 
-/*
- * Query the bookies and print the map. Report errors and return an exit status.
- */
+/* Query the bookies and print the map. Report errors and return an exit
+ * status. */
 int map_show(struct bk_session *s, const struct operand *t);
 
 #endif

@@ -5,10 +5,9 @@
 #include "meta/chain/chain.h"
 #include "tool/opt/opt.h"
 
-/*
- * Rollover and retention limits. Sizes are in bytes, times in nanoseconds and
- * the count in ledgers. 0 means no limit, and -1 that the option was not given.
- */
+/* Rollover and retention limits. Sizes are in bytes, times in nanoseconds and
+ * the count in ledgers. 0 means no limit, and -1 that the option was not
+ * given. */
 struct log_settings {
 	int64_t roll_size, roll_time, keep_size, keep_time, keep_count;
 };

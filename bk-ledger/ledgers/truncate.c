@@ -73,11 +73,9 @@ limits_from_options(void)
 	});
 }
 
-/*
- * List the ledgers of a named log, and count in *drop the oldest ones that
+/* List the ledgers of a named log, and count in *drop the oldest ones that
  * exceed the limits in keep (the log's own limits if NULL). On success the
- * caller frees *places.
- */
+ * caller frees *places. */
 static enum bk_status
 find_excess(struct bk_session *s, const char *name,
     const struct bk_retention *keep, bool dry_run,

@@ -155,10 +155,8 @@ marked(void *arg, enum bk_status status)
 {
 	struct ledger_scan *l = arg;
 
-	/*
-	 * An existing mark that cannot be decoded still marks the ledger. Leave
-	 * it for the operator to inspect.
-	 */
+	/* An existing mark that cannot be decoded still marks the ledger. Leave
+	 * it for the operator to inspect. */
 	if (status == BK_EBADMETA)
 		status = BK_OK;
 	if (status == BK_OK && l->weakref->owner != NULL)

@@ -14,15 +14,12 @@
 #include "client/core/client.h"
 
 struct audit_options {
-	/*
-	 * If not NULL, treat exactly this bookie as lost, even if it is
-	 * running.
-	 */
+	/* If not NULL, treat exactly this bookie as lost, even if it is
+	 * running. */
 	const char *only;
 	int64_t now_ms; /* Wall-clock time to record in the marks. */
-	/*
-	 * Called for each ledger whose metadata cannot be decoded. May be NULL.
-	 */
+	/* Called for each ledger whose metadata cannot be decoded. May be
+	 * NULL. */
 	void (*unreadable)(void *arg, int64_t ledger_id);
 };
 
@@ -31,17 +28,14 @@ struct audit_result {
 	size_t marked;  /* Ledgers marked as under-replicated. */
 };
 
-/*
- * Called when the audit ends. BK_OK means that every ledger was scanned. After
- * an error, the marks that were already written remain.
- */
+/* Called when the audit ends. BK_OK means that every ledger was scanned. After
+ * an error, the marks that were already written remain. */
 typedef void audit_cb(void *arg, enum bk_status status,
     const struct audit_result *result);
 
-/*
- * Start an audit. The under-replication tree must have been opened. Return a
- * handle that is valid until the callback is called, or NULL if out of memory.
- */
+/* Start an audit. The under-replication tree must have been opened. Return a
+ * handle that is valid until the callback is called, or NULL if out of
+ * memory. */
 struct audit;
 struct audit *audit_start(struct bk_client *c,
     const struct audit_options *options, audit_cb *cb, void *arg);

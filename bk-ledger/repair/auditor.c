@@ -45,9 +45,8 @@ struct auditor {
 
 static void run_next(struct auditor *a);
 
-/*
- * Finish an operation. Start the next one now, or after a delay if it failed.
- */
+/* Finish an operation. Start the next one now, or after a delay if it
+ * failed. */
 static void
 operation_done(struct auditor *a, enum bk_status status)
 {
@@ -133,10 +132,8 @@ start_full_check(struct auditor *a)
 		operation_done(a, BK_ENOMEM);
 }
 
-/*
- * Schedule the next full check from the wall-clock time of the last one. Clock
- * skew only shifts the schedule.
- */
+/* Schedule the next full check from the wall-clock time of the last one. Clock
+ * skew only shifts the schedule. */
 static void
 got_checked(void *arg, enum bk_status status, int64_t then_ms)
 {
@@ -186,10 +183,8 @@ got_cookies(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	a->recount = false;
 	if (down != a->bookies_down)
 		a->events->bookies_down(a->arg, down);
-	/*
-	 * Restart the delay when another bookie goes down. Cancel the audit
-	 * when all bookies are back.
-	 */
+	/* Restart the delay when another bookie goes down. Cancel the audit
+	 * when all bookies are back. */
 	if (down > a->bookies_down)
 		a->due = bk_now(a->c->env) + a->delay;
 	else if (down == 0)
@@ -198,18 +193,14 @@ got_cookies(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	operation_done(a, BK_OK);
 }
 
-/*
- * The lost-delay setting. Writing its current value again, or writing 0,
- * requests an immediate audit.
- */
+/* The lost-delay setting. Writing its current value again, or writing 0,
+ * requests an immediate audit. */
 
 static void on_delay_watch(void *arg, enum bk_watch_event event,
     const char *path);
 
-/*
- * Called after storing the default lost-delay. As in Apache BookKeeper, the
- * first auditor creates the setting.
- */
+/* Called after storing the default lost-delay. As in Apache BookKeeper, the
+ * first auditor creates the setting. */
 static void
 default_delay_stored(void *arg, enum bk_status status)
 {
@@ -257,9 +248,8 @@ on_delay_watch(void *arg, enum bk_watch_event event, const char *path)
 	struct auditor *a = arg;
 
 	(void)path;
-	/*
-	 * Rereading the setting in a new session must not count as a request.
-	 */
+	/* Rereading the setting in a new session must not count as a
+	 * request. */
 	if (event == BK_WATCH_SESSION)
 		a->delay_s = -1;
 	a->delay_known = false;
@@ -342,11 +332,9 @@ auditor_bookies_changed(struct auditor *a)
 		a->c->env->ops->timer_set(a->timer, 0);
 }
 
-/*
- * Handle the result of the election. A new auditor schedules an audit, because
+/* Handle the result of the election. A new auditor schedules an audit, because
  * the previous one may have stopped long ago. It waits for the default delay
- * first, so that bookies starting at the same time are not taken for lost.
- */
+ * first, so that bookies starting at the same time are not taken for lost. */
 static void
 on_election(void *arg, bool auditor)
 {

@@ -34,18 +34,15 @@ struct auditor_events {
 };
 
 struct auditor;
-/*
- * Join the election and run until freed. options and events must outlive the
- * auditor. Return NULL if out of memory.
- */
+/* Join the election and run until freed. options and events must outlive the
+ * auditor. Return NULL if out of memory. */
 struct auditor *auditor_new(struct bk_client *c,
     const struct auditor_options *options, const struct auditor_events *events,
     void *arg);
 /* Call this when the set of registered bookies changes. */
 void auditor_bookies_changed(struct auditor *a);
-/*
- * Call this when the metadata store has a new session, to rejoin the election.
- */
+/* Call this when the metadata store has a new session, to rejoin the
+ * election. */
 void auditor_renew(struct auditor *a);
 /* Leave the election and free a, which may be NULL. The store must be open. */
 void auditor_free(struct auditor *a);

@@ -101,10 +101,8 @@ slot_done(struct slot *s)
 	schedule_step(s->copy);
 }
 
-/*
- * Return whether the target at this position needs the entry. A replacement
- * bookie needs every entry that is striped to the position.
- */
+/* Return whether the target at this position needs the entry. A replacement
+ * bookie needs every entry that is striped to the position. */
 static bool
 needs(const struct fragment_copy *p, int position, int64_t entry)
 {
@@ -224,9 +222,8 @@ write_to(struct slot *s, int position)
 	    .body = {s->data, s->len},
 	};
 
-	/*
-	 * High priority lets a read-only member accept its own missing entries.
-	 */
+	/* High priority lets a read-only member accept its own missing
+	 * entries. */
 	if (p->targets[position] == p->members[position])
 		req.flags |= BK_REQ_HIGH_PRIORITY;
 	to->slot = s;
@@ -269,13 +266,12 @@ read_failed(struct slot *s)
 		if (bk_runs_add(&p->result.lost, s->entry, s->entry) != 0)
 			fail(p, BK_ENOMEM);
 	} else {
-		/*
-		 * Only unregistered bookies were unreachable, so report the
-		 * entry as missing.
-		 */
+		/* Only unregistered bookies were unreachable, so report the
+		 * entry as missing. */
 		if (!s->may_exist && is_transient(s->error))
 			s->error = BK_ENOENTRY;
-		/* Name the lowest entry that fits the failure to be reported. */
+		/* Name the lowest entry that fits the failure to be
+		 * reported. */
 		if (p->result.entry < 0 ||
 		    (s->entry < p->result.entry &&
 			is_transient(s->error) == is_transient(p->failure)))
@@ -374,11 +370,9 @@ read_next(struct slot *s)
 		read_failed(s);
 }
 
-/*
- * Order the replicas to read from: first the healthy members, then unresponsive
+/* Order the replicas to read from: first the healthy members, then unresponsive
  * or lost ones, and last those whose replica the check found missing or
- * corrupt.
- */
+ * corrupt. */
 static void
 choose_replicas(struct slot *s)
 {
@@ -423,9 +417,8 @@ begin_entry(struct fragment_copy *p, int64_t entry)
 	read_next(s);
 }
 
-/*
- * Return the next entry that a target needs, or -1 if the next SCAN have none.
- */
+/* Return the next entry that a target needs, or -1 if the next SCAN have
+ * none. */
 static int64_t
 next_needed(struct fragment_copy *p)
 {

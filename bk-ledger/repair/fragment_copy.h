@@ -20,10 +20,8 @@ struct fragment_copy_config {
 	const struct bk_ledger_keys *ledger;
 	const struct check_result *checked;
 	const struct fragment *fragment;
-	/*
-	 * Per ensemble position: the bookie that receives its missing entries,
-	 * or NULL.
-	 */
+	/* Per ensemble position: the bookie that receives its missing entries,
+	 * or NULL. */
 	const char *const *targets;
 	bool lose;
 	int64_t rate;
@@ -36,30 +34,23 @@ struct fragment_copy_result {
 	struct bk_runs lost; /* With lose: entries without any replica. */
 };
 
-/*
- * Called when the copy ends. BK_OK means that every entry was copied, except
- * those in result->lost. The result is valid only during the call.
- */
+/* Called when the copy ends. BK_OK means that every entry was copied, except
+ * those in result->lost. The result is valid only during the call. */
 typedef void fragment_copy_cb(void *arg, enum bk_status status,
     const struct fragment_copy_result *result);
 
-/*
- * Start copying. Everything that config points to must outlive the copy. Return
- * NULL if out of memory.
- */
+/* Start copying. Everything that config points to must outlive the copy. Return
+ * NULL if out of memory. */
 struct fragment_copy;
 struct fragment_copy *fragment_copy_new(const struct fragment_copy_config
 					    *config,
     fragment_copy_cb *cb, void *arg);
-/*
- * Return the totals so far, and set *next to the first entry not yet started.
- */
+/* Return the totals so far, and set *next to the first entry not yet
+ * started. */
 const struct fragment_copy_result *fragment_copy_progress(
     const struct fragment_copy *p, int64_t *next);
-/*
- * Cancel any pending requests and free p, which may be NULL. This is also
- * needed after the callback, but must not be called from within it.
- */
+/* Cancel any pending requests and free p, which may be NULL. This is also
+ * needed after the callback, but must not be called from within it. */
 void fragment_copy_free(struct fragment_copy *p);
 
 #endif

@@ -9,17 +9,13 @@
 #include "client/core/client.h"
 
 struct full_check;
-/*
- * Called when the check ends. BK_OK means that all ledgers were visited; those
- * with unreadable metadata are skipped.
- */
+/* Called when the check ends. BK_OK means that all ledgers were visited; those
+ * with unreadable metadata are skipped. */
 typedef void full_check_cb(void *arg, enum bk_status status, size_t ledgers,
     size_t marked);
 
-/*
- * Start a full check. now_ms is the wall-clock time to record in the marks.
- * Return NULL if out of memory.
- */
+/* Start a full check. now_ms is the wall-clock time to record in the marks.
+ * Return NULL if out of memory. */
 struct full_check *full_check_start(struct bk_client *c, int64_t now_ms,
     full_check_cb *cb, void *arg);
 /* Cancel the check without calling its callback. k may be NULL. */

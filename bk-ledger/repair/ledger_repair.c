@@ -105,10 +105,8 @@ mark_removed(void *arg, enum bk_status status)
 
 	if (r == NULL)
 		return;
-	/*
-	 * BK_EVERSION means that the ledger was marked again, for a later
-	 * repair.
-	 */
+	/* BK_EVERSION means that the ledger was marked again, for a later
+	 * repair. */
 	if (status != BK_OK && status != BK_EVERSION && r->end == BK_OK)
 		r->end = status;
 	bk_underrep_unlock(r->c->tree, r->ledger_id, unlocked,
@@ -161,10 +159,8 @@ notify_waiting(struct ledger_repair *r, enum bk_status why, const char *who)
 
 static void read_mark(struct ledger_repair *r);
 
-/*
- * A pending lock request. It has its own copy of what is needed to unlock,
- * because the repair may be aborted before the lock is granted.
- */
+/* A pending lock request. It has its own copy of what is needed to unlock,
+ * because the repair may be aborted before the lock is granted. */
 struct lock_request {
 	struct bk_weakref *weakref;
 	const struct bk_tree *tree;
@@ -283,10 +279,8 @@ checked(void *arg, enum bk_status status, struct check_result *found)
 		finish(r, status == BK_ENOLEDGER ? BK_OK : status);
 }
 
-/*
- * Start the check after a sync, so that it does not read stale metadata from a
- * ZooKeeper follower.
- */
+/* Start the check after a sync, so that it does not read stale metadata from a
+ * ZooKeeper follower. */
 static void
 synced(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
@@ -431,10 +425,8 @@ recheck_later(struct ledger_repair *r, enum bk_status why, int64_t left)
 	    left < RECHECK_INTERVAL ? left : RECHECK_INTERVAL);
 }
 
-/*
- * If the round lacked a spare bookie, request one and wait for it to start.
- * Return false if there is no reason or no time left to wait.
- */
+/* If the round lacked a spare bookie, request one and wait for it to start.
+ * Return false if there is no reason or no time left to wait. */
 static bool
 wait_for_spare(struct ledger_repair *r)
 {
@@ -469,12 +461,10 @@ conclude_round(struct ledger_repair *r)
 	}
 }
 
-/*
- * Examine the last fragment of an open ledger. The writer gets the grace period
+/* Examine the last fragment of an open ledger. The writer gets the grace period
  * to replace a lost member before the ledger is recovered. An unresponsive
  * member may still be reachable for the writer, so it does not cause recovery.
- * Corrupt entries can be repaired only after the ledger is closed.
- */
+ * Corrupt entries can be repaired only after the ledger is closed. */
 static void
 examine_open_fragment(struct ledger_repair *r)
 {

@@ -35,10 +35,8 @@ struct ledger_repair_options {
 };
 
 struct ledger_repair_events {
-	/*
-	 * One ensemble position of a fragment has all its replicas again. from
-	 * and to are equal unless the bookie was replaced.
-	 */
+	/* One ensemble position of a fragment has all its replicas again. from
+	 * and to are equal unless the bookie was replaced. */
 	void (*fragment_repaired)(void *arg, int64_t first, int64_t last,
 	    const char *from, const char *to);
 	/* Entries were given up, and the loss is recorded in the metadata. */
@@ -79,19 +77,15 @@ struct ledger_repair_result {
 typedef void ledger_repair_cb(void *arg, enum bk_status status,
     const struct ledger_repair_result *result);
 
-/*
- * Start a repair. The under-replication tree must have been opened. events must
+/* Start a repair. The under-replication tree must have been opened. events must
  * outlive the repair, and any of its members may be NULL. Return a handle that
- * is valid until the callback is called, or NULL if out of memory.
- */
+ * is valid until the callback is called, or NULL if out of memory. */
 struct ledger_repair;
 struct ledger_repair *ledger_repair_start(struct bk_client *c,
     int64_t ledger_id, const struct ledger_repair_options *options,
     const struct ledger_repair_events *events, ledger_repair_cb *cb, void *arg);
-/*
- * Return the repaired fraction of the faulty fragments, from 0 to 1, and set
- * *bytes to the number of bytes copied.
- */
+/* Return the repaired fraction of the faulty fragments, from 0 to 1, and set
+ * *bytes to the number of bytes copied. */
 double ledger_repair_progress(const struct ledger_repair *r, int64_t *bytes);
 /* Stop at once and release the lock, without a callback. r may be NULL. */
 void ledger_repair_abort(struct ledger_repair *r);

@@ -54,10 +54,8 @@ struct ledger_repair {
 	bool retry_spare;  /* A target failed, so retry with another spare. */
 	struct bk_recovery *recovery;
 
-	/*
-	 * The current fragment. targets has the receiving bookie of each
-	 * position.
-	 */
+	/* The current fragment. targets has the receiving bookie of each
+	 * position. */
 	char *targets[BK_ENSEMBLE_MAX];
 	struct fragment_copy *copy;
 	struct bk_runs lost;
@@ -66,15 +64,12 @@ struct ledger_repair {
 /* Continue with the current phase in the next loop iteration. */
 void ledger_repair_continue(struct ledger_repair *r);
 const struct fragment *ledger_repair_fragment(const struct ledger_repair *r);
-/*
- * Return the bookie at this position of the current fragment, as last checked.
- */
+/* Return the bookie at this position of the current fragment, as last
+ * checked. */
 const char *ledger_repair_member(const struct ledger_repair *r, int position);
 
-/*
- * Choose the targets for the current fragment. Return false if there is nothing
- * to copy.
- */
+/* Choose the targets for the current fragment. Return false if there is nothing
+ * to copy. */
 bool ledger_repair_plan(struct ledger_repair *r);
 void ledger_repair_clear_plan(struct ledger_repair *r);
 

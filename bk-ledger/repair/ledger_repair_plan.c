@@ -85,10 +85,8 @@ find_spares(struct ledger_repair *r, uint64_t replace)
 	return (any);
 }
 
-/*
- * Choose a spare in another rack for a healthy member. Finding none is not an
- * error.
- */
+/* Choose a spare in another rack for a healthy member. Finding none is not an
+ * error. */
 static bool
 find_spare_in_other_rack(struct ledger_repair *r, int position)
 {
@@ -134,10 +132,8 @@ ledger_repair_plan(struct ledger_repair *r)
 	}
 	if (replace != 0)
 		any = find_spares(r, replace) || any;
-	/*
-	 * Recording a loss is irreversible, so do not do it if the repair
-	 * cannot succeed.
-	 */
+	/* Recording a loss is irreversible, so do not do it if the repair
+	 * cannot succeed. */
 	if (r->options.lose && r->failure == BK_ENOTENOUGH)
 		return (false);
 	return (any);

@@ -87,10 +87,8 @@ find_backoff(struct repair_worker *w, int64_t ledger_id)
 	return (NULL);
 }
 
-/*
- * Allocate a backoff entry. If the table is full, reuse the one that expires
- * first.
- */
+/* Allocate a backoff entry. If the table is full, reuse the one that expires
+ * first. */
 static struct backoff *
 new_backoff(struct repair_worker *w)
 {

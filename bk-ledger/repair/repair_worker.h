@@ -12,9 +12,8 @@
 #include "bk-ledger/repair/ledger_repair.h"
 
 struct repair_worker_options {
-	/*
-	 * The worker itself sets check.avoid (retiring bookies) and lock_wait.
-	 */
+	/* The worker itself sets check.avoid (retiring bookies) and
+	 * lock_wait. */
 	struct ledger_repair_options replicate;
 	int jobs;         /* Concurrent repairs, 1 to REPAIR_WORKER_JOBS_MAX. */
 	int64_t interval; /* Nanoseconds between scans for marks. */
@@ -35,10 +34,8 @@ struct repair_worker_events {
 };
 
 struct repair_worker;
-/*
- * Start a worker that runs until freed. events must outlive it. Return NULL if
- * out of memory.
- */
+/* Start a worker that runs until freed. events must outlive it. Return NULL if
+ * out of memory. */
 struct repair_worker *repair_worker_new(struct bk_client *c,
     const struct repair_worker_options *options,
     const struct repair_worker_events *events, void *arg);

@@ -69,10 +69,8 @@ count_replicas(const struct bk_quorum *q, const struct fragment *f,
 	return (n);
 }
 
-/*
- * It is enough to examine one full cycle of the striping pattern, plus every
- * entry that is individually listed as missing.
- */
+/* It is enough to examine one full cycle of the striping pattern, plus every
+ * entry that is individually listed as missing. */
 int
 fragment_min_replicas(const struct check_result *c, const struct fragment *f)
 {
@@ -140,9 +138,8 @@ mark_faulty_members(const struct check_result *r, struct fragment *f)
 	}
 }
 
-/*
- * Flag members of a fully replicated fragment that should be in another rack.
- */
+/* Flag members of a fully replicated fragment that should be in another
+ * rack. */
 static void
 mark_misplaced_members(const struct replica_check *k, struct fragment *f)
 {
@@ -323,10 +320,8 @@ step(void *arg)
 		query_bookies(k);
 }
 
-/*
- * Record the LAC of an open ledger. If the query fails, the check covers only
- * the entries before the last fragment.
- */
+/* Record the LAC of an open ledger. If the query fails, the check covers only
+ * the entries before the last fragment. */
 static void
 got_lac(void *arg, enum bk_status status, const struct bk_lac_result *result)
 {

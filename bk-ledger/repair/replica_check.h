@@ -79,19 +79,15 @@ int fragment_min_replicas(const struct check_result *c,
 
 void check_result_free(struct check_result *c);
 
-/*
- * Called when the check ends. With BK_OK, the callback owns the result and must
+/* Called when the check ends. With BK_OK, the callback owns the result and must
  * free it. Otherwise result is NULL, and status is BK_ENOLEDGER if the ledger
- * does not exist or gives the reason why the check could not run.
- */
+ * does not exist or gives the reason why the check could not run. */
 typedef void replica_check_cb(void *arg, enum bk_status status,
     struct check_result *result);
 
-/*
- * Start checking a ledger. The bookie ids in options must outlive the check.
+/* Start checking a ledger. The bookie ids in options must outlive the check.
  * Return a handle that is valid until the callback is called, or NULL if out of
- * memory.
- */
+ * memory. */
 struct replica_check;
 struct replica_check *replica_check_start(struct bk_client *c,
     int64_t ledger_id, const struct replica_check_options *options,

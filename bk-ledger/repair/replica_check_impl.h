@@ -53,10 +53,8 @@ struct replica_check {
 	struct check_result *result;
 	struct replica_check_bookie *bookies;
 	size_t nbookies;
-	/*
-	 * Index into bookies for fragment s and position p, at s * ensemble
-	 * size + p.
-	 */
+	/* Index into bookies for fragment s and position p, at s * ensemble
+	 * size + p. */
 	size_t *bookie_index;
 	size_t listing; /* Number of pending list requests. */
 	bool reading;
@@ -84,10 +82,8 @@ void replica_check_record_missing(struct replica_check *k, size_t segment,
 void replica_check_list(struct replica_check *k);
 void replica_check_list_stop(struct replica_check *k);
 
-/*
- * Send as many reads as the window allows, and finish the check when none
- * remain. This is called again after each response.
- */
+/* Send as many reads as the window allows, and finish the check when none
+ * remain. This is called again after each response. */
 void replica_check_read(struct replica_check *k);
 void replica_check_read_stop(struct replica_check *k);
 

@@ -14,10 +14,8 @@ add_run(void *arg, int64_t first, int64_t count)
 		b->check->failure = BK_ENOMEM;
 }
 
-/*
- * Store a bookie's entry list. A "not found" response counts as an empty list.
- * Return false if there is no usable list.
- */
+/* Store a bookie's entry list. A "not found" response counts as an empty list.
+ * Return false if there is no usable list. */
 static bool
 store_list(struct replica_check_bookie *b, const struct bk_response *resp)
 {
@@ -27,9 +25,8 @@ store_list(struct replica_check_bookie *b, const struct bk_response *resp)
 	    bk_availability_read(resp->body, add_run, b) == 0);
 }
 
-/*
- * The bookie lacks entries first to last. Record those that are striped to it.
- */
+/* The bookie lacks entries first to last. Record those that are striped to
+ * it. */
 static void
 record_gap(struct replica_check *k, size_t segment, int position, int64_t first,
     int64_t last)

@@ -47,11 +47,9 @@ next_deep(struct replica_check *k, struct replica_check_probe *probe)
 	return (false);
 }
 
-/*
- * Return the next entry to read from the current member, or -1. That is its
+/* Return the next entry to read from the current member, or -1. That is its
  * first and then its last entry, or each entry if the bookie may have lost
- * some.
- */
+ * some. */
 static int64_t
 next_entry_of_member(const struct replica_check *k, const struct fragment *f)
 {
@@ -128,10 +126,8 @@ record_result(struct replica_check *k, const struct replica_check_probe *p,
 
 static void send_read(void *arg);
 
-/*
- * Schedule a retry after a "too busy" response. The retry limit restarts
- * whenever the bookie serves another read. Return false to give up.
- */
+/* Schedule a retry after a "too busy" response. The retry limit restarts
+ * whenever the bookie serves another read. Return false to give up. */
 static bool
 schedule_retry(struct replica_check_probe *p)
 {
@@ -222,9 +218,8 @@ find_idle_probe(struct replica_check *k)
 	return (NULL);
 }
 
-/*
- * Treat a bookie that failed to respond to any request as lacking all entries.
- */
+/* Treat a bookie that failed to respond to any request as lacking all
+ * entries. */
 static void
 mark_unresponsive(struct replica_check *k)
 {

@@ -21,10 +21,8 @@
 #include <sysexits.h>
 #include <unistd.h>
 
-/*
- * Return true if the output goes to a terminal as a table, with a header and
- * bars.
- */
+/* Return true if the output goes to a terminal as a table, with a header and
+ * bars. */
 static bool
 is_terminal_table(const struct options *o)
 {
@@ -38,10 +36,8 @@ list_header(const struct options *o, const char *text)
 		(void)printf("%s\n", text);
 }
 
-/*
- * End a line. On a terminal, first add a bar that shows part as a fraction of
- * all.
- */
+/* End a line. On a terminal, first add a bar that shows part as a fraction of
+ * all. */
 static void
 put_end(const struct options *o, uint64_t part, uint64_t all,
     struct bk_buf *out)
@@ -134,10 +130,8 @@ on_region(void *arg, enum bk_status status, const struct bk_region *region)
 	    (all->of = calloc(region->nshards, sizeof(*all->of))) == NULL)
 		status = BK_ENOMEM;
 	if (status != BK_OK) {
-		/*
-		 * A cluster has no region until its first hub starts, which is
-		 * not an error.
-		 */
+		/* A cluster has no region until its first hub starts, which is
+		 * not an error. */
 		bk_await_done(&all->wait,
 		    status == BK_ENONODE ? BK_OK : status);
 		return;
@@ -329,10 +323,8 @@ put_sub(const struct options *o, const struct bk_hub_topic_state *t,
 	    s->connected ? "true" : "false");
 }
 
-/*
- * Append the address of a shard's owner as a JSON string, or null if it has
- * none.
- */
+/* Append the address of a shard's owner as a JSON string, or null if it has
+ * none. */
 static void
 put_owner(struct query *a, uint32_t shard, struct bk_buf *out)
 {

@@ -6,11 +6,9 @@
 
 #include "hub-relay/core/options.h"
 
-/*
- * Print the list that o->list selects to standard output. Each line has
+/* Print the list that o->list selects to standard output. Each line has
  * tab-separated fields, with a header on a terminal, or is a JSON object.
- * Return the exit status.
- */
+ * Return the exit status. */
 int list(const struct options *o);
 
 #endif

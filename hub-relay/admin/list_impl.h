@@ -16,20 +16,16 @@ struct query {
 /* Print a table's header line if the output is a table on a terminal. */
 void list_header(const struct options *o, const char *text);
 
-/*
- * Send a request to the hub at address and wait for the response, which stays
+/* Send a request to the hub at address and wait for the response, which stays
  * in a->answer until the next query. If address is NULL, the topic's owner or
- * any hub is used.
- */
+ * any hub is used. */
 enum bk_status list_query(struct query *a, const char *address,
     const struct bk_hub_request *r);
 /* Write out to standard output and empty it. */
 void list_print(struct bk_buf *out);
 
-/*
- * Call fn for each hub of the region until one call fails. Return the exit
- * status.
- */
+/* Call fn for each hub of the region until one call fails. Return the exit
+ * status. */
 typedef enum bk_status list_hub_fn(const struct options *o, struct query *a,
     const char *address, void *arg);
 int list_each(const struct options *o, struct query *a, list_hub_fn *fn,

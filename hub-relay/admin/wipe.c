@@ -18,7 +18,8 @@
 #include <stdio.h>
 #include <sysexits.h>
 
-/* Return EX_OK if no hub is registered, or the exit status after logging why not. */
+/* Return EX_OK if no hub is registered, or the exit status after logging why
+ * not. */
 static int
 check_no_hubs(struct bk_session *s)
 {

@@ -4,10 +4,8 @@
 
 #include "hub-relay/core/options.h"
 
-/*
- * Ask for confirmation, delete the region and print its name. Return the exit
- * status.
- */
+/* Ask for confirmation, delete the region and print its name. Return the exit
+ * status. */
 int wipe(const struct options *o);
 
 #endif

@@ -13,10 +13,8 @@
 #include <string.h>
 #include <sys/socket.h>
 
-/*
- * Above this many queued bytes, write at once, while the data is still in the
- * CPU cache.
- */
+/* Above this many queued bytes, write at once, while the data is still in the
+ * CPU cache. */
 #define PUSH_THRESHOLD ((size_t)128 * 1024)
 
 void
@@ -25,10 +23,8 @@ client_ref(struct client *c)
 	c->refs++;
 }
 
-/*
- * End a half-closed connection once all of its pending responses have been
- * sent.
- */
+/* End a half-closed connection once all of its pending responses have been
+ * sent. */
 static void
 end_if_done(struct client *c)
 {

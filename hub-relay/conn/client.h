@@ -46,48 +46,35 @@ client_streams_empty(const struct client_streams *l)
 	return (TAILQ_EMPTY(&l->served) && TAILQ_EMPTY(&l->waiting));
 }
 
-/*
- * Take or drop a reference. A reference keeps the struct valid while a response
- * is pending, but does not keep the connection open.
- */
+/* Take or drop a reference. A reference keeps the struct valid while a response
+ * is pending, but does not keep the connection open. */
 void client_ref(struct client *c);
 void client_unref(struct client *c);
 
-/*
- * Return the output buffer, or NULL if the connection has ended. The caller
- * appends frames and then calls client_flush().
- */
+/* Return the output buffer, or NULL if the connection has ended. The caller
+ * appends frames and then calls client_flush(). */
 struct bk_buf *client_out(struct client *c);
 void client_flush(struct client *c);
-/*
- * Return true if the output buffer is full. Delivery must then wait for
- * deliver_client_drained(), but responses may always be sent.
- */
+/* Return true if the output buffer is full. Delivery must then wait for
+ * deliver_client_drained(), but responses may always be sent. */
 bool client_full(const struct client *c);
-/*
- * Return the subscriber sessions and replication streams that use this
- * connection.
- */
+/* Return the subscriber sessions and replication streams that use this
+ * connection. */
 struct client_streams *client_streams(struct client *c);
-/*
- * Send the queued output and close the connection. why is logged unless it is
- * NULL.
- */
+/* Send the queued output and close the connection. why is logged unless it is
+ * NULL. */
 void client_end(struct client *c, const char *why);
 
-/*
- * Probe the connection, so that a peer that vanished without closing it is
+/* Probe the connection, so that a peer that vanished without closing it is
  * detected within seconds. This is used when another client wants its
- * subscription.
- */
+ * subscription. */
 void client_probe(struct client *c);
 
 /* Return true if the peers file allows the client to subscribe to the topic. */
 bool client_may_subscribe(struct client *c, struct bk_bytes topic);
 
-/*
- * Send a response that consists of a status code and a text, which may be NULL.
- */
+/* Send a response that consists of a status code and a text, which may be
+ * NULL. */
 void client_respond_code(struct client *c, uint64_t txn_id,
     enum bk_hub_code code, const char *text);
 void client_respond(struct client *c, const struct bk_hub_response *r);

@@ -35,12 +35,10 @@ TAILQ_HEAD(client_list, client);
 struct server {
 	struct hub *hub;
 	struct handover_queue *handover;
-	/*
-	 * conns.config.out_high limits the unsent output of each connection.
+	/* conns.config.out_high limits the unsent output of each connection.
 	 * Above it, a connection gets no more messages, and above twice that
 	 * its requests are not read. The limit shrinks as the number of
-	 * connections grows.
-	 */
+	 * connections grows. */
 	struct bk_conn_set conns;
 	struct client_list all;
 	size_t nhubs; /* connections from other hubs */

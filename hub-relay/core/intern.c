@@ -148,10 +148,8 @@ free_cell(struct intern_table *n, uint32_t number, uint32_t nunits)
 	n->free[nunits] = number;
 }
 
-/*
- * Allocate another chunk. The rest of the previous chunk becomes a free cell.
- * The first chunk starts at unit 1, because 0 is not a valid string number.
- */
+/* Allocate another chunk. The rest of the previous chunk becomes a free cell.
+ * The first chunk starts at unit 1, because 0 is not a valid string number. */
 static int
 add_chunk(struct intern_table *n)
 {
@@ -170,9 +168,8 @@ add_chunk(struct intern_table *n)
 	return (0);
 }
 
-/*
- * Allocate a cell of nunits units. Return its number, or 0 when out of memory.
- */
+/* Allocate a cell of nunits units. Return its number, or 0 when out of
+ * memory. */
 static uint32_t
 alloc_cell(struct intern_table *n, uint32_t nunits)
 {
@@ -277,9 +274,8 @@ find_overflow(const struct intern_table *n, uint32_t number)
 	return (m);
 }
 
-/*
- * Add CARRY references to the overflow table. Return false when out of memory.
- */
+/* Add CARRY references to the overflow table. Return false when out of
+ * memory. */
 static bool
 carry(struct intern_table *n, uint32_t number)
 {
@@ -299,9 +295,8 @@ carry(struct intern_table *n, uint32_t number)
 	return (true);
 }
 
-/*
- * Take CARRY references from the overflow table. Return false if it has none.
- */
+/* Take CARRY references from the overflow table. Return false if it has
+ * none. */
 static bool
 borrow(struct intern_table *n, uint32_t number)
 {

@@ -17,23 +17,17 @@ struct intern_table;
 /* Return an empty table, or NULL when out of memory. */
 struct intern_table *intern_new(void);
 void intern_free(struct intern_table *n);
-/*
- * Intern a string and take a reference. Return its number, or 0 when out of
- * memory.
- */
+/* Intern a string and take a reference. Return its number, or 0 when out of
+ * memory. */
 uint32_t intern_string(struct intern_table *n, struct bk_bytes text);
 /* Take or drop one reference to an interned string. */
 void intern_ref(struct intern_table *n, uint32_t number);
 void intern_unref(struct intern_table *n, uint32_t number);
-/*
- * Return a string's number without taking a reference, or 0 if it is not
- * interned.
- */
+/* Return a string's number without taking a reference, or 0 if it is not
+ * interned. */
 uint32_t intern_find(const struct intern_table *n, struct bk_bytes text);
-/*
- * Return a string's bytes, which stay valid until its last reference is
- * dropped.
- */
+/* Return a string's bytes, which stay valid until its last reference is
+ * dropped. */
 struct bk_bytes intern_text(const struct intern_table *n, uint32_t number);
 /* Return the table's memory use in bytes. */
 size_t intern_bytes(const struct intern_table *n);

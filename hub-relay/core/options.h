@@ -38,13 +38,11 @@ struct options {
 	struct bk_daemon_options run;
 };
 
-/*
- * Parse the options. Exit where bk_opt_parse() does, and on invalid operands.
- */
+/* Parse the options. Exit where bk_opt_parse() does, and on invalid
+ * operands. */
 void options_parse(struct options *o, int argc, char **argv);
-/*
- * Read the config files again into o. Return 0, or -1 after logging the error.
- */
+/* Read the config files again into o. Return 0, or -1 after logging the
+ * error. */
 int options_reload(struct options *o);
 
 #endif

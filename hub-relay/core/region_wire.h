@@ -35,19 +35,14 @@ struct region_msg {
 	struct bk_bytes source;
 	/* A position in the source's log. Ledger 0 means no position. */
 	uint32_t ledger, entry;
-	/*
-	 * FOLLOW and its response: the epoch and owner of the source shard when
-	 * the position was read, or 0 if unknown.
-	 */
+	/* FOLLOW and its response: the epoch and owner of the source shard when
+	 * the position was read, or 0 if unknown. */
 	uint64_t term, owner;
-	/*
-	 * The number of this INTEREST; in the stream, of the last one applied.
-	 */
+	/* The number of this INTEREST; in the stream, of the last one
+	 * applied. */
 	uint64_t number;
-	/*
-	 * In an INTEREST: the list continues in the next request. In the
-	 * stream: log entries were lost at this point.
-	 */
+	/* In an INTEREST: the list continues in the next request. In the
+	 * stream: log entries were lost at this point. */
 	bool more;
 	struct bk_bytes items; /* concatenated encoded items */
 };
@@ -57,22 +52,18 @@ enum bk_status region_msg_decode(struct bk_bytes bytes, struct region_msg *r);
 struct region_item {
 	struct bk_bytes topic;
 	struct bk_bytes message; /* stream: an encoded Message */
-	/*
-	 * INTEREST: the source's id of the last message that the sink stored.
-	 */
+	/* INTEREST: the source's id of the last message that the sink
+	 * stored. */
 	uint64_t last;
 	bool gone; /* INTEREST: remove the topic */
 };
-/*
- * Append or decode one item. region_item_next() returns false after the last
- * item, and also sets items->failed if the input is malformed.
- */
+/* Append or decode one item. region_item_next() returns false after the last
+ * item, and also sets items->failed if the input is malformed. */
 int region_item_put(const struct region_item *item, struct bk_buf *items);
 bool region_item_next(struct bk_cursor *items, struct region_item *item);
 
-/*
- * The status of one remote region. BK_QUERY_REGIONS returns a sequence of these.
- */
+/* The status of one remote region. BK_QUERY_REGIONS returns a sequence of
+ * these. */
 struct region_status {
 	struct bk_bytes name;
 	struct bk_bytes state; /* "up", or a description of the problem */

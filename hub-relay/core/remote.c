@@ -26,10 +26,8 @@ remotes_find(const struct remotes *rs, struct bk_bytes name)
 	return (r != NULL && r->is_configured ? r : NULL);
 }
 
-/*
- * Check the syntax "NAME=ADDR,..." and set *name to the length of NAME. Return
- * a description of the error, or NULL if the value is valid.
- */
+/* Check the syntax "NAME=ADDR,..." and set *name to the length of NAME. Return
+ * a description of the error, or NULL if the value is valid. */
 static const char *
 validate_peer(const char *peer, const char *self, size_t *name)
 {
@@ -55,10 +53,8 @@ validate_peer(const char *peer, const char *self, size_t *name)
 	return (NULL);
 }
 
-/*
- * Mark a region as configured, creating it if necessary, and add addresses to
- * it.
- */
+/* Mark a region as configured, creating it if necessary, and add addresses to
+ * it. */
 static int
 add_addresses(struct remotes *rs, struct bk_bytes name, const char *addresses)
 {

@@ -16,10 +16,8 @@ struct bk_opt_list;
 
 #define REMOTES_MAX 32
 
-/*
- * Limit on the memory that a hub uses for the list of topics that one remote
- * region wants. Each topic counts as the length of its name plus 48 bytes.
- */
+/* Limit on the memory that a hub uses for the list of topics that one remote
+ * region wants. Each topic counts as the length of its name plus 48 bytes. */
 #define REMOTE_INTEREST_MAX ((size_t)1 << 30)
 
 struct remote {
@@ -43,11 +41,9 @@ struct remotes {
 	uint64_t keep_bytes; /* retention limit per shard; 0 means no limit */
 };
 
-/*
- * Replace the configured regions. Each value is "NAME=ADDR[,ADDR...]", where
+/* Replace the configured regions. Each value is "NAME=ADDR[,ADDR...]", where
  * ADDR is "tcp://HOST:PORT" or "unix:PATH". Return 0, or -1 with the reason in
- * *why. An invalid value leaves the list unchanged.
- */
+ * *why. An invalid value leaves the list unchanged. */
 int remotes_set(struct remotes *rs, const struct bk_opt_list *peers,
     const char *self, const char **why);
 void remotes_fini(struct remotes *rs);

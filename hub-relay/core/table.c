@@ -20,10 +20,8 @@ struct probe {
 	uint8_t tag;
 };
 
-/*
- * Return the slot where the search for a string starts. The slot, the part and
- * the tag come from different bits of the hash.
- */
+/* Return the slot where the search for a string starts. The slot, the part and
+ * the tag come from different bits of the hash. */
 static struct probe
 probe_start(const struct table *t, struct bk_bytes text)
 {
@@ -101,10 +99,9 @@ insert_at(struct probe p, uint32_t number)
 	p.part->count++;
 }
 
-/*
- * Insert the entries of old into the part that replaces it. Strings are fetched
- * in batches, because each fetch is a cache miss and the CPU can overlap them.
- */
+/* Insert the entries of old into the part that replaces it. Strings are fetched
+ * in batches, because each fetch is a cache miss and the CPU can overlap
+ * them. */
 static void
 rehash(const struct table *t, const struct table_part *old)
 {

@@ -35,24 +35,19 @@ struct table {
 	const void *owner;
 };
 
-/*
- * Return 0, or -1 when out of memory, in which case there is nothing to free.
- */
+/* Return 0, or -1 when out of memory, in which case there is nothing to
+ * free. */
 int table_init(struct table *t, uint32_t nparts, const uint8_t key[16],
     table_text_fn *text, const void *owner);
 void table_fini(struct table *t);
 
-/*
- * Preallocate an empty table for count strings. Return 0, or -1 when out of
- * memory.
- */
+/* Preallocate an empty table for count strings. Return 0, or -1 when out of
+ * memory. */
 int table_reserve(struct table *t, uint32_t count);
 /* Return the number of a string, or TABLE_NONE. */
 uint32_t table_find(const struct table *t, struct bk_bytes text);
-/*
- * Add a string that is not yet in the table. Return 0, or -1 when out of
- * memory.
- */
+/* Add a string that is not yet in the table. Return 0, or -1 when out of
+ * memory. */
 int table_add(struct table *t, struct bk_bytes text, uint32_t number);
 /* Remove a string, which must be in the table. */
 void table_remove(struct table *t, struct bk_bytes text, uint32_t number);

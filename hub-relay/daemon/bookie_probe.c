@@ -26,10 +26,8 @@ on_response(void *arg, const struct bk_response *resp)
 	case BK_ESASL:
 	case BK_EACCESS:
 		return;
-	/*
-	 * Any other error counts as access; older Apache bookies do not know
-	 * the request.
-	 */
+	/* Any other error counts as access; older Apache bookies do not know
+	 * the request. */
 	default:
 		break;
 	}

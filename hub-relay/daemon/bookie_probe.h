@@ -18,11 +18,9 @@ struct bookie_probe {
 	bool warned;  /* the lack of bookies has been logged */
 };
 
-/*
- * Probe all bookies repeatedly until an ack quorum of them accepts this hub,
+/* Probe all bookies repeatedly until an ack quorum of them accepts this hub,
  * and then call serve(arg) once from the event loop. b must stay valid as long
- * as the hub's session. Return 0, or -1 when out of memory.
- */
+ * as the hub's session. Return 0, or -1 when out of memory. */
 int bookie_probe_start(struct bookie_probe *b, struct hub *hub,
     void (*serve)(void *arg), void *arg);
 /* Stop probing. This is also safe on a zeroed struct. */

@@ -4,10 +4,8 @@
 
 #include "tool/report/metrics.h"
 
-/*
- * Add all metrics of a struct relay to m, or none before the hub has started.
- * This is a bk_metrics_cb.
- */
+/* Add all metrics of a struct relay to m, or none before the hub has started.
+ * This is a bk_metrics_cb. */
 void relay_metrics(void *relay, struct bk_metrics *m);
 
 #endif

@@ -113,11 +113,9 @@ copy_until_closed(int hub)
 	}
 }
 
-/*
- * Return true if the client may be forwarded to this address. A hub trusts
+/* Return true if the client may be forwarded to this address. A hub trusts
  * every client of its Unix socket, so a network client must not be forwarded
- * there if a peers file restricts access.
- */
+ * there if a peers file restricts access. */
 static bool
 is_allowed(const char *address)
 {

@@ -4,10 +4,8 @@
 
 #include "hub-relay/core/options.h"
 
-/*
- * Forward descriptor 0 to o->hub, or to any hub of the cluster, until the
- * connection ends. Return the exit status.
- */
+/* Forward descriptor 0 to o->hub, or to any hub of the cluster, until the
+ * connection ends. Return the exit status. */
 int proxy_run(const struct options *o);
 
 #endif

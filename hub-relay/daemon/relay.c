@@ -76,10 +76,8 @@ stop(struct relay *r)
 	server_notify_hubs(r->server);
 }
 
-/*
- * Shut down after --idle-exit without clients, unless a connection has just
- * arrived.
- */
+/* Shut down after --idle-exit without clients, unless a connection has just
+ * arrived. */
 void
 relay_check_idle(void *arg)
 {
@@ -228,11 +226,9 @@ apply_options(struct relay *r, const struct options *fresh)
 	bk_log(BK_LOG_INFO, "configuration reloaded");
 }
 
-/*
- * Reload the configuration, and keep the old one if the new one is invalid. The
+/* Reload the configuration, and keep the old one if the new one is invalid. The
  * peers file is read last, so that permissions do not change when an option is
- * rejected.
- */
+ * rejected. */
 static void
 reload(struct relay *r)
 {
@@ -247,10 +243,8 @@ reload(struct relay *r)
 		bk_notify("READY=1");
 }
 
-/*
- * Toggle draining, which moves the shards to other hubs before machine
- * maintenance.
- */
+/* Toggle draining, which moves the shards to other hubs before machine
+ * maintenance. */
 static void
 drain(struct relay *r)
 {
@@ -280,10 +274,8 @@ relay_signal(void *arg, int signo)
 		drain(r);
 		break;
 	default:
-		/*
-		 * A second signal exits at once, with the same effect on the
-		 * shards as a crash.
-		 */
+		/* A second signal exits at once, with the same effect on the
+		 * shards as a crash. */
 		if (r->is_stopping)
 			_exit(EX_OK);
 		bk_log(BK_LOG_INFO, "received signal %d; shutting down", signo);

@@ -35,27 +35,19 @@ struct relay {
 	int exit_status;
 };
 
-/*
- * Start the hub (start.c). Return 0, or the exit status after logging the
- * error.
- */
+/* Start the hub (start.c). Return 0, or the exit status after logging the
+ * error. */
 int relay_start(struct relay *r);
-/*
- * Set the ensemble and quorum sizes of the session's client from the options,
+/* Set the ensemble and quorum sizes of the session's client from the options,
  * with the session's defaults for the rest. Return 0, or the exit status after
- * logging the error.
- */
+ * logging the error. */
 int relay_quorum(const struct options *o, struct bk_session *s);
-/*
- * Return the connection limit that --max-connections and the descriptor limit
- * allow.
- */
+/* Return the connection limit that --max-connections and the descriptor limit
+ * allow. */
 size_t relay_connections(const struct options *o);
 
-/*
- * Apply the --peer options. Return 0, or the exit status after logging the
- * error.
- */
+/* Apply the --peer options. Return 0, or the exit status after logging the
+ * error. */
 int relay_set_remotes(struct relay *r, const struct options *o);
 
 /* relay.c */

@@ -31,11 +31,9 @@
 #define REGION "standalone" /* Hedwig's default region name */
 #define PORT "4080"
 
-/*
- * The key that hashes topics to shards in a new region. It is not secret, since
+/* The key that hashes topics to shards in a new region. It is not secret, since
  * every client receives it. Regions must share the key to replicate from each
- * other.
- */
+ * other. */
 #define SHARD_KEY "bk topics shards"
 #define REGION_LIMIT (10 * BK_SECOND)
 /* File descriptors that are not available to client connections. */
@@ -48,11 +46,9 @@ fail(const char *what)
 	return (EX_OSERR);
 }
 
-/*
- * Create the hub's directory in an embedded cluster, and return the socket
+/* Create the hub's directory in an embedded cluster, and return the socket
  * address where clients look for the hub. On failure, log the error, set
- * *status and return NULL.
- */
+ * *status and return NULL. */
 static char *
 local_address(int *status)
 {
@@ -258,11 +254,9 @@ find_region(struct relay *r)
 	return (0);
 }
 
-/*
- * With --restored, give the region a new instance id. Remote regions may have
+/* With --restored, give the region a new instance id. Remote regions may have
  * messages that the backup lacks, and must see that this is not the log that
- * they know.
- */
+ * they know. */
 static int
 renew_region(struct relay *r)
 {

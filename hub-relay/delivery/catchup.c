@@ -85,10 +85,8 @@ failed(struct sub_session *a, enum bk_status status)
 	retry_later(a);
 }
 
-/*
- * Start a walk at a->next, skipping any messages outside the topic's message
- * bound.
- */
+/* Start a walk at a->next, skipping any messages outside the topic's message
+ * bound. */
 static int
 start_walk(struct sub_session *a)
 {
@@ -171,10 +169,8 @@ deliver_tick(struct deliver *d)
 	}
 }
 
-/*
- * Also send a message that was just read to other lagging sessions that need it
- * next.
- */
+/* Also send a message that was just read to other lagging sessions that need it
+ * next. */
 static void
 share_message(const struct deliver *d, const struct record *m)
 {
@@ -188,10 +184,8 @@ share_message(const struct deliver *d, const struct record *m)
 	}
 }
 
-/*
- * Send a session its messages from one entry. Return false if it becomes
- * blocked.
- */
+/* Send a session its messages from one entry. Return false if it becomes
+ * blocked. */
 static bool
 send_entry(struct sub_session *a, struct entry_reader *reader)
 {
@@ -238,9 +232,10 @@ read_next(struct sub_session *a)
 	}
 }
 
-/* The index has no further messages. A gap is normally reported with the message
- * that follows it; report one at the end of the topic here. Messages that are
- * still being stored are not in the index either, and are not a gap. */
+/* The index has no further messages. A gap is normally reported with the
+ * message that follows it; report one at the end of the topic here. Messages
+ * that are still being stored are not in the index either, and are not a
+ * gap. */
 static void
 finish(struct sub_session *a)
 {

@@ -131,10 +131,8 @@ release_resources(struct sub_session *a)
 	a->filter = NULL;
 }
 
-/*
- * Attaching counts as a delivery attempt. Undo that if the subscriber detaches
- * with no unacknowledged messages, because it never received the next one.
- */
+/* Attaching counts as a delivery attempt. Undo that if the subscriber detaches
+ * with no unacknowledged messages, because it never received the next one. */
 static void
 undo_delivery_attempt(const struct sub_session *a)
 {
@@ -168,10 +166,8 @@ deliver_detach(struct sub_session *a)
 		client_wake(c, 1);
 }
 
-/*
- * A new session serves as the eviction marker, because a queued session cannot
- * be taken out of the catch-up queue and reused.
- */
+/* A new session serves as the eviction marker, because a queued session cannot
+ * be taken out of the catch-up queue and reused. */
 void
 deliver_evict(struct sub_session *a)
 {
@@ -233,10 +229,8 @@ session_block(struct sub_session *a)
 		client_wake(a->client, 1);
 }
 
-/*
- * Resume a blocked session if nothing else blocks it. If its connection is
- * full, make it wait for that.
- */
+/* Resume a blocked session if nothing else blocks it. If its connection is
+ * full, make it wait for that. */
 static void
 unblock(struct sub_session *a)
 {
@@ -304,10 +298,8 @@ offer(struct sub_session *a, const struct record *m)
 		session_block(a);
 }
 
-/*
- * Prefetch the next session of each topic into the CPU cache, and return how
- * many topics have one.
- */
+/* Prefetch the next session of each topic into the CPU cache, and return how
+ * many topics have one. */
 static size_t
 prefetch_sessions(const struct deliver *d, const uint32_t *next, size_t n)
 {
@@ -325,10 +317,9 @@ prefetch_sessions(const struct deliver *d, const uint32_t *next, size_t n)
 	return (found);
 }
 
-/*
- * Walk the session lists of all messages in lockstep, so that their cache
- * misses overlap. Two messages of one topic still reach each session in order.
- */
+/* Walk the session lists of all messages in lockstep, so that their cache
+ * misses overlap. Two messages of one topic still reach each session in
+ * order. */
 void
 deliver_messages(struct deliver *d, const struct record *m, size_t n)
 {

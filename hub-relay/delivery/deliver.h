@@ -12,11 +12,9 @@
 #include "hub-relay/conn/client.h"
 #include "hub-relay/index/index.h"
 
-/*
- * These limits bound the redelivery after a hub crash. Delivery to a subscriber
+/* These limits bound the redelivery after a hub crash. Delivery to a subscriber
  * pauses when it has consumed UNSTORED_MAX messages beyond its stored position,
- * or when its position has been unstored for UNSTORED_AGE.
- */
+ * or when its position has been unstored for UNSTORED_AGE. */
 #define UNSTORED_MAX 10000
 #define UNSTORED_AGE (2 * BK_SECOND)
 
@@ -24,31 +22,24 @@ struct deliver;     /* the delivery state of one shard */
 struct sub_session; /* one connected subscriber of one topic */
 
 struct deliver_events {
-	/*
-	 * Return the current time in ms, by the clock that timestamps messages.
-	 */
+	/* Return the current time in ms, by the clock that timestamps
+	 * messages. */
 	int64_t (*clock)(void *arg);
-	/*
-	 * Skipped messages have advanced a subscription's position. This is not
+	/* Skipped messages have advanced a subscription's position. This is not
 	 * called again for that session until deliver_position() has been
-	 * called.
-	 */
+	 * called. */
 	void (*moved)(void *arg, uint32_t topic, uint32_t subscriber);
 	/* A session ended because its connection closed. */
 	void (*gone)(void *arg);
 };
 
-/*
- * Create a shard's delivery state. events is copied. Return NULL when out of
- * memory.
- */
+/* Create a shard's delivery state. events is copied. Return NULL when out of
+ * memory. */
 struct deliver *deliver_new(struct hub *hub, struct topics *topics,
     struct log *log, struct index *ix, const struct deliver_events *events,
     void *arg);
-/*
- * Detach all sessions without closing their connections, and free d, which may
- * be NULL.
- */
+/* Detach all sessions without closing their connections, and free d, which may
+ * be NULL. */
 void deliver_free(struct deliver *d);
 
 struct session_params {
@@ -59,7 +50,8 @@ struct session_params {
 	uint64_t consumed;   /* delivery starts after this id */
 	uint32_t window; /* limit on unconsumed messages; 0 means no limit */
 	uint8_t tries;   /* earlier delivery attempts of the first message */
-	/* The client is hub-sub or this library, not Apache's (BK_SUB_EXTENDED). */
+	/* The client is hub-sub or this library, not Apache's
+	 * (BK_SUB_EXTENDED). */
 	bool is_native;
 	bool is_transient; /* has no stored subscription (BK_SUB_LIVE) */
 	bool filtered;
@@ -69,92 +61,67 @@ struct session_params {
 	struct bk_bytes options;
 	uint64_t generation; /* the value that deliver_start() must be given */
 };
-/*
- * Return the session of a subscriber on a topic, or NULL if it is not
- * connected.
- */
+/* Return the session of a subscriber on a topic, or NULL if it is not
+ * connected. */
 struct sub_session *deliver_find(const struct deliver *d, uint32_t topic,
     uint32_t subscriber);
 struct client *session_client(const struct sub_session *a);
 uint32_t session_client_id(const struct sub_session *a);
 bool session_is_native(const struct sub_session *a);
 bool session_is_transient(const struct sub_session *a);
-/*
- * Create a session for a subscriber that has none. Return NULL when out of
- * memory.
- */
+/* Create a session for a subscriber that has none. Return NULL when out of
+ * memory. */
 struct sub_session *deliver_attach(struct deliver *d,
     const struct session_params *p);
 uint32_t session_number(const struct sub_session *a);
-/*
- * Start delivery to a session, after the response to its SUBSCRIBE has been
+/* Start delivery to a session, after the response to its SUBSCRIBE has been
  * sent. Do nothing if the session has ended, which the generation detects even
- * if its number was reused. No message is sent before this function returns.
- */
+ * if its number was reused. No message is sent before this function returns. */
 void deliver_start(struct deliver *d, uint32_t number, uint64_t generation);
-/* Stop delivery but keep the subscription. The client resumes by attaching again. */
+/* Stop delivery but keep the subscription. The client resumes by attaching
+ * again. */
 void deliver_pause(struct sub_session *a);
 void deliver_detach(struct sub_session *a);
-/*
- * deliver_evict() detaches a session because another connection took over the
+/* deliver_evict() detaches a session because another connection took over the
  * subscription. The eviction is remembered while the old connection is open.
- * deliver_evicted() returns true, once, if that connection was evicted.
- */
+ * deliver_evicted() returns true, once, if that connection was evicted. */
 void deliver_evict(struct sub_session *a);
 bool deliver_evicted(struct deliver *d, uint32_t topic, uint32_t subscriber,
     const struct client *c);
 
-/*
- * Record that a session has consumed all messages up to id, which opens its
+/* Record that a session has consumed all messages up to id, which opens its
  * window. Return the position to store. That may be beyond id, because filtered
- * messages count as consumed.
- */
+ * messages count as consumed. */
 uint64_t deliver_consumed(struct sub_session *a, uint64_t id);
 uint64_t deliver_position(struct sub_session *a);
-/*
- * Return how many messages a session has consumed since its position was last
- * logged.
- */
+/* Return how many messages a session has consumed since its position was last
+ * logged. */
 uint32_t deliver_unlogged(const struct sub_session *a);
-/*
- * Call deliver_logged() when a session's position is appended to the log, and
- * deliver_saved() when that record is stored.
- */
+/* Call deliver_logged() when a session's position is appended to the log, and
+ * deliver_saved() when that record is stored. */
 void deliver_logged(struct sub_session *a);
 void deliver_saved(struct sub_session *a);
-/*
- * Pause or resume delivery to sessions with an unstored position, if the log is
- * slow.
- */
+/* Pause or resume delivery to sessions with an unstored position, if the log is
+ * slow. */
 void deliver_throttle(struct deliver *d, bool throttled);
 
-/*
- * Suspend or restore the limits on unstored positions, while the log is
- * read-only.
- */
+/* Suspend or restore the limits on unstored positions, while the log is
+ * read-only. */
 void deliver_waive_limit(struct deliver *d, bool limit_waived);
 
-/*
- * Deliver stored and indexed messages to the sessions that keep up. m holds n
- * REC_MSG records in log order, and n is at most DELIVER_MAX.
- */
+/* Deliver stored and indexed messages to the sessions that keep up. m holds n
+ * REC_MSG records in log order, and n is at most DELIVER_MAX. */
 #define DELIVER_MAX 8
 void deliver_messages(struct deliver *d, const struct record *m, size_t n);
-/*
- * Report that a connection's output buffer has drained, or that the connection
- * closed.
- */
+/* Report that a connection's output buffer has drained, or that the connection
+ * closed. */
 void deliver_client_drained(struct client *c);
 void deliver_client_gone(struct client *c);
-/*
- * Detach all sessions and close their connections, when the shard leaves this
- * hub.
- */
+/* Detach all sessions and close their connections, when the shard leaves this
+ * hub. */
 void deliver_end_all(struct deliver *d, const char *why);
-/*
- * Return true if an Apache client has a session here on a connection that also
- * carries another session, of any shard.
- */
+/* Return true if an Apache client has a session here on a connection that also
+ * carries another session, of any shard. */
 bool deliver_shares_conn(const struct deliver *d);
 /* Send a warning to every connected subscriber that understands notices. */
 void deliver_notice_all(struct deliver *d, const char *text);

@@ -31,10 +31,8 @@ enum session_state {
 	SESSION_DETACHED, /* detached, but still in the catch-up queue */
 };
 
-/*
- * The ids that a session was sent and has not consumed. They are tracked only
- * if they have gaps and the session has a window.
- */
+/* The ids that a session was sent and has not consumed. They are tracked only
+ * if they have gaps and the session has a window. */
 struct sparse {
 	uint64_t *ids;
 	size_t first, n, size; /* ring buffer; size is a power of 2 */
@@ -87,9 +85,8 @@ struct deliver {
 	void *arg;
 	int64_t now_ms; /* cached result of events.clock() */
 
-	/*
-	 * The pool of sessions, indexed by session number. Numbers start at 1.
-	 */
+	/* The pool of sessions, indexed by session number. Numbers start at
+	 * 1. */
 	struct sub_session **chunks;
 	/* used is the highest number allocated; unused heads the free list. */
 	uint32_t nchunks, used, unused;
@@ -98,10 +95,8 @@ struct deliver {
 	/* Sessions in the table, and eviction markers among them. */
 	size_t count, evicted;
 
-	/*
-	 * The catch-up queue and the counts of sessions that are reading or
-	 * retrying.
-	 */
+	/* The catch-up queue and the counts of sessions that are reading or
+	 * retrying. */
 	struct bk_timer *catchup_timer;
 	uint32_t queue_first, queue_last;
 	unsigned reading, retries;
@@ -117,10 +112,8 @@ session_at(const struct deliver *d, uint32_t number)
 	return (&d->chunks[number / POOL_CHUNK][number % POOL_CHUNK]);
 }
 
-/*
- * Return true if a session's state means that it may need messages from the
- * log.
- */
+/* Return true if a session's state means that it may need messages from the
+ * log. */
 static inline bool
 session_is_behind(const struct sub_session *a)
 {
@@ -142,10 +135,8 @@ struct sub_session *session_table_alloc(struct deliver *d);
 void session_table_release(struct sub_session *a);
 int session_table_add(struct sub_session *a);
 void session_table_remove(struct sub_session *a);
-/*
- * Return a subscriber's current session if evicted is NULL, and otherwise the
- * eviction marker for that connection. Return NULL if there is none.
- */
+/* Return a subscriber's current session if evicted is NULL, and otherwise the
+ * eviction marker for that connection. Return NULL if there is none. */
 struct sub_session *session_table_find(const struct deliver *d, uint32_t topic,
     uint32_t subscriber, const struct client *evicted);
 void session_table_fini(struct deliver *d);
@@ -156,29 +147,22 @@ void session_table_fini(struct deliver *d);
 bool window_open(const struct sub_session *a);
 /* Account for a sent message. Return 0, or -1 when out of memory. */
 int window_sent(struct sub_session *a, uint64_t id);
-/*
- * Skip ahead so that id is the next message. Return 0, or -1 when out of
- * memory.
- */
+/* Skip ahead so that id is the next message. Return 0, or -1 when out of
+ * memory. */
 int window_jump(struct sub_session *a, uint64_t id);
 void window_consumed(struct sub_session *a, uint64_t id);
 void window_free(struct sub_session *a);
 
 /* deliver.c */
 
-/*
- * Send one message to a session, or skip it if the session's filter rejects it.
- */
+/* Send one message to a session, or skip it if the session's filter rejects
+ * it. */
 void session_send(struct sub_session *a, const struct record *m);
-/*
- * Report that skipped messages before a->next may have advanced the consume
- * position.
- */
+/* Report that skipped messages before a->next may have advanced the consume
+ * position. */
 void session_skipped(struct sub_session *a);
-/*
- * Stop sending to a session. It will read the messages that it misses from the
- * log.
- */
+/* Stop sending to a session. It will read the messages that it misses from the
+ * log. */
 void session_block(struct sub_session *a);
 /* Make a session live, or queue it for catch-up if it is behind. */
 void session_resume(struct sub_session *a);
@@ -197,15 +181,11 @@ void notice_gap(struct sub_session *a, uint64_t last);
 
 void client_join(struct sub_session *a);
 void client_leave(struct sub_session *a);
-/*
- * Make a blocked session wait until client_wake() resumes it for its
- * connection.
- */
+/* Make a blocked session wait until client_wake() resumes it for its
+ * connection. */
 void client_wait(struct sub_session *a);
-/*
- * Resume up to n sessions that wait for a connection. Each of them resumes
- * another one when it finishes its catch-up.
- */
+/* Resume up to n sessions that wait for a connection. Each of them resumes
+ * another one when it finishes its catch-up. */
 void client_wake(struct client *c, unsigned n);
 
 /* catchup.c */

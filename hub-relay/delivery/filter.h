@@ -13,10 +13,8 @@ struct filter;
 
 /* Return true if name is BK_HUB_FILTER, or is empty, which means no filter. */
 bool filter_known(struct bk_bytes name);
-/*
- * Create a filter from an encoded Map, which is copied. Return NULL when out of
- * memory.
- */
+/* Create a filter from an encoded Map, which is copied. Return NULL when out of
+ * memory. */
 struct filter *filter_new(struct bk_bytes wanted);
 void filter_free(struct filter *f);
 /* Return true if an encoded Message passes the filter. */

@@ -59,7 +59,8 @@ notice_gap(struct sub_session *a, uint64_t last)
 	/* Messages that were not sent to a closed connection are not a gap. */
 	if (last < a->next || client_out(a->client) == NULL)
 		return;
-	/* A subscriber with a message bound has asked for old messages to be dropped. */
+	/* A subscriber with a message bound has asked for old messages to be
+	 * dropped. */
 	if (last >= bound_first(d->topics, a->topic)) {
 		(void)snprintf(why, sizeof(why),
 		    "any messages with ids %" PRIu64 " to %" PRIu64

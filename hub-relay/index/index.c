@@ -91,10 +91,8 @@ sort_pass(const struct head *from, struct head *to, size_t n, int shift)
 		to[at[(from[i].topic >> shift) & (RADIX - 1)]++] = from[i];
 }
 
-/*
- * Collect the newest item of each topic in heads, sorted by topic, and return
- * their number. heads must have space for twice the number of items.
- */
+/* Collect the newest item of each topic in heads, sorted by topic, and return
+ * their number. heads must have space for twice the number of items. */
 static size_t
 find_heads(const struct index *ix, struct head *heads)
 {
@@ -197,11 +195,9 @@ add_segment(struct index *ix, const struct index_segment *s)
 	return (0);
 }
 
-/*
- * Remove the items up to position end, which now belong to the finished segment
+/* Remove the items up to position end, which now belong to the finished segment
  * number. Unlinking all items from newest to oldest reveals which ones belong
- * to removed topics. The remaining items after end are then linked again.
- */
+ * to removed topics. The remaining items after end are then linked again. */
 static void
 close_items(struct index *ix, struct bk_shard_position end, uint32_t number)
 {
@@ -287,10 +283,8 @@ save_item(const struct item *item, struct bk_buf *out)
 	return (bk_buf_put(out, bytes, (size_t)(p - bytes)));
 }
 
-/*
- * Save the items that are reachable from a topic. One pass from newest to
- * oldest finds them, because each item links to its predecessor.
- */
+/* Save the items that are reachable from a topic. One pass from newest to
+ * oldest finds them, because each item links to its predecessor. */
 static int
 save_items(const struct index *ix, struct bk_buf *out)
 {

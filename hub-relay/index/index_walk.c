@@ -42,10 +42,8 @@ struct index_walk {
 
 static void advance(struct index_walk *w);
 
-/*
- * Call the walk's callback. This must be the last step, because it may free the
- * walk.
- */
+/* Call the walk's callback. This must be the last step, because it may free the
+ * walk. */
 static void
 complete(struct index_walk *w, enum bk_status status)
 {
@@ -98,9 +96,8 @@ collect_row(struct index_walk *w, struct segment_row *row)
 	deliver_hits(w);
 }
 
-/*
- * Return true if the segments before this row have nothing that the walk needs.
- */
+/* Return true if the segments before this row have nothing that the walk
+ * needs. */
 static bool
 far_enough(const struct index_walk *w, struct segment_row row)
 {
@@ -183,10 +180,8 @@ on_record(void *arg, enum bk_status status, const struct log_entry *entry)
 	} else if (!found && searching) {
 		search_older(w);
 	} else if (!found) {
-		/*
-		 * Reclamation omits the rows of unneeded messages when it
-		 * copies an index.
-		 */
+		/* Reclamation omits the rows of unneeded messages when it
+		 * copies an index. */
 		skip_through(w, w->reading);
 		advance(w);
 	} else if (w->back == 0 || far_enough(w, row)) {
@@ -200,9 +195,8 @@ on_record(void *arg, enum bk_status status, const struct log_entry *entry)
 	}
 }
 
-/*
- * Start reading the next segment's index record. Return false if there is none.
- */
+/* Start reading the next segment's index record. Return false if there is
+ * none. */
 static bool
 read_next(struct index_walk *w)
 {
@@ -257,10 +251,8 @@ collect_open(struct index_walk *w)
 	complete(w, w->nhits > 0 ? BK_OK : BK_ENOENTRY);
 }
 
-/*
- * Return true if the open segment reaches back to the next id that the walk
- * needs.
- */
+/* Return true if the open segment reaches back to the next id that the walk
+ * needs. */
 static bool
 open_suffices(const struct index_walk *w, uint32_t recent)
 {
@@ -291,10 +283,8 @@ advance(struct index_walk *w)
 		collect_open(w);
 }
 
-/*
- * Walks that become due during these callbacks wait for the next loop
- * iteration.
- */
+/* Walks that become due during these callbacks wait for the next loop
+ * iteration. */
 void
 index_walks_run(void *arg)
 {

@@ -48,10 +48,8 @@ finish_ok(struct reclaim *r)
 	finish(r, BK_OK);
 }
 
-/*
- * Deleting the ledgers that were removed from the node. If a deletion fails,
- * the next pass retries it.
- */
+/* Deleting the ledgers that were removed from the node. If a deletion fails,
+ * the next pass retries it. */
 
 static void
 delete_next(struct reclaim *r)
@@ -134,11 +132,9 @@ on_replaced(void *arg, enum bk_status status)
 {
 	struct reclaim *r = arg;
 
-	/*
-	 * After these errors the node may list the copy and belong to another
+	/* After these errors the node may list the copy and belong to another
 	 * hub. Delete nothing, because it is unknown which ledgers are still in
-	 * use.
-	 */
+	 * use. */
 	if (status != BK_OK && status != BK_ENOMEM && status != BK_ETOOBIG)
 		r->copy.ledger_id = 0;
 	if (status != BK_OK)
@@ -159,10 +155,8 @@ add_obsolete(struct reclaim *r, int64_t ledger_id)
 
 /* Evaluating ledgers with the results of a survey. */
 
-/*
- * Return the index of the first live position in the given ledger or a later
- * one.
- */
+/* Return the index of the first live position in the given ledger or a later
+ * one. */
 static size_t
 first_live_index(const struct survey *s, uint32_t ledger)
 {
@@ -209,10 +203,8 @@ is_worth_copying(const struct run *run)
 	    (run->n >= MANY || (run->dead >= run->live && run->dead >= HALF)));
 }
 
-/*
- * Return a run of just this ledger, or an empty run if the ledger should not be
- * copied.
- */
+/* Return a run of just this ledger, or an empty run if the ledger should not be
+ * copied. */
 static struct run
 candidate(const struct survey *s, const struct bk_shard_ledger *g)
 {
@@ -231,10 +223,8 @@ fit_together(const struct run *a, const struct run *b)
 	    a->nlive + b->nlive <= COPY_ENTRIES_MAX);
 }
 
-/*
- * Return the first run that is worth copying, or an empty run. The ledgers of a
- * run are small or mostly dead, and their live data fits into one ledger.
- */
+/* Return the first run that is worth copying, or an empty run. The ledgers of a
+ * run are small or mostly dead, and their live data fits into one ledger. */
 static struct run
 find_run(const struct reclaim *r)
 {

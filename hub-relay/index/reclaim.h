@@ -19,28 +19,22 @@
 
 struct reclaim;
 
-/*
- * Return a topic's low watermark: the lowest message id that is still needed,
+/* Return a topic's low watermark: the lowest message id that is still needed,
  * or UINT64_MAX if none is. This is also called for the numbers of removed
- * topics.
- */
+ * topics. */
 typedef uint64_t reclaim_watermark_fn(void *arg, uint32_t topic);
 
 /* Create the reclamation state of a shard. Return NULL when out of memory. */
 struct reclaim *reclaim_new(struct bk_client *c, struct claim *claim,
     struct log *log, struct index *ix, reclaim_watermark_fn *watermark,
     void *arg);
-/*
- * Cancel any running pass and free r, which may be NULL. Call this before
- * freeing the index, the log and the claim.
- */
+/* Cancel any running pass and free r, which may be NULL. Call this before
+ * freeing the index, the log and the claim. */
 void reclaim_free(struct reclaim *r);
-/*
- * Start a pass, which examines a bounded number of segments and writes at most
+/* Start a pass, which examines a bounded number of segments and writes at most
  * one copy ledger. Ledgers with the given number or a higher one are left
  * alone. done() is called from the event loop. Only one pass may run at a time.
- * A failed pass loses no message.
- */
+ * A failed pass loses no message. */
 void reclaim_run(struct reclaim *r, uint32_t ledger, bk_done_cb *done,
     void *arg);
 

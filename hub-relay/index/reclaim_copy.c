@@ -45,9 +45,8 @@ end(struct copier *c, enum bk_status status)
 
 /* Removing dead records from an entry. */
 
-/*
- * Count the live hits of a topic's row in *kept. Return true if there are any.
- */
+/* Count the live hits of a topic's row in *kept. Return true if there are
+ * any. */
 static bool
 count_live(const struct reclaim *r, struct segment_row row, uint32_t *kept)
 {
@@ -169,11 +168,9 @@ on_closed(void *arg, enum bk_status status)
 	end(arg, status);
 }
 
-/*
- * Write the next entry and return 1. Return 0 if its read is incomplete, or if
+/* Write the next entry and return 1. Return 0 if its read is incomplete, or if
  * the writer is full or has failed; a callback then follows. Return -1 when out
- * of memory.
- */
+ * of memory. */
 static int
 write_next(struct copier *c)
 {

@@ -50,22 +50,18 @@ struct reclaim {
 	struct copier *copier;
 	bool copied_loss; /* a copy has a marker for a lost entry */
 
-	/*
-	 * Ids of the ledgers to remove from the shard's node and then delete.
-	 */
+	/* Ids of the ledgers to remove from the shard's node and then
+	 * delete. */
 	int64_t *obsolete;
 	size_t nobsolete, obsolete_size;
 	void (*then)(struct reclaim *r); /* next step after the deletions */
-	/*
-	 * The ledger that replaces the obsolete ones; first is 0 if there is
-	 * none.
-	 */
+	/* The ledger that replaces the obsolete ones; first is 0 if there is
+	 * none. */
 	struct bk_shard_ledger copy;
 };
 
-/*
- * Return the first ledger that must stay, either for replay or for the caller.
- */
+/* Return the first ledger that must stay, either for replay or for the
+ * caller. */
 static inline uint32_t
 reclaim_end(const struct reclaim *r)
 {
@@ -79,9 +75,8 @@ reclaim_end(const struct reclaim *r)
 void survey_begin(struct reclaim *r);
 void survey_fini(struct survey *s);
 void reclaim_surveyed(struct reclaim *r, enum bk_status status);
-/*
- * Return true if any message of a hit is at or above the topic's low watermark.
- */
+/* Return true if any message of a hit is at or above the topic's low
+ * watermark. */
 static inline bool
 is_live(const struct reclaim *r, uint32_t topic, const struct index_hit *hit)
 {
@@ -89,10 +84,8 @@ is_live(const struct reclaim *r, uint32_t topic, const struct index_hit *hit)
 }
 
 /* reclaim_copy.c */
-/*
- * Copy the live data at the given positions to a new ledger, and then call
- * reclaim_copied(). The positions must stay valid until then.
- */
+/* Copy the live data at the given positions to a new ledger, and then call
+ * reclaim_copied(). The positions must stay valid until then. */
 void copier_start(struct reclaim *r, const struct copy_table *positions);
 void copier_free(struct copier *c);
 void reclaim_copied(struct reclaim *r, enum bk_status status,

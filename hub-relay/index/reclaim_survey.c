@@ -145,11 +145,9 @@ on_scanned_record(void *arg, const struct record *rec,
 	return (add_live_pos(&r->survey, pos));
 }
 
-/*
- * A scanned segment is kept as long as an older segment exists. Walks stop at a
+/* A scanned segment is kept as long as an older segment exists. Walks stop at a
  * reclaimed segment, and its lost messages may be a topic's only link to older
- * ones.
- */
+ * ones. */
 static void
 on_scanned(void *arg, enum bk_status status)
 {
@@ -186,10 +184,8 @@ on_index(void *arg, enum bk_status status, const struct log_entry *entry)
 			return;
 		status = BK_ENOMEM;
 	} else if (status == BK_ENOENTRY) {
-		/*
-		 * An earlier owner reclaimed the segment but wrote no snapshot
-		 * afterwards.
-		 */
+		/* An earlier owner reclaimed the segment but wrote no snapshot
+		 * afterwards. */
 		index_reclaimed(r->index, number);
 	} else if (status == BK_OK && !segment_in_entry(entry, number, &st)) {
 		status = BK_EBADMETA;

@@ -31,21 +31,16 @@ struct segment {
 	struct bk_bytes rows;
 };
 
-/*
- * Decode a REC_INDEX body, into which s then points. Return BK_OK, BK_EBADMETA
- * or BK_ENEWER.
- */
+/* Decode a REC_INDEX body, into which s then points. Return BK_OK, BK_EBADMETA
+ * or BK_ENEWER. */
 enum bk_status segment_open(struct bk_bytes body, struct segment *s);
-/*
- * Find the index of segment number in a log entry. Return false if it is not
- * there.
- */
+/* Find the index of segment number in a log entry. Return false if it is not
+ * there. */
 bool segment_in_entry(const struct log_entry *entry, uint32_t number,
     struct segment *s);
 
-/*
- * An iterator over the log entries that hold one topic's messages in a segment.
- */
+/* An iterator over the log entries that hold one topic's messages in a
+ * segment. */
 struct segment_row {
 	uint32_t topic;
 	uint32_t before; /* the topic's previous segment, or 0 */
@@ -53,24 +48,19 @@ struct segment_row {
 	struct bk_cursor at;
 	struct index_hit hit; /* the entry decoded last */
 };
-/*
- * Open a row by its index (i < ntopics) or by its topic. Return false if the
- * row does not exist or is malformed.
- */
+/* Open a row by its index (i < ntopics) or by its topic. Return false if the
+ * row does not exist or is malformed. */
 bool segment_row_at(const struct segment *s, uint32_t i,
     struct segment_row *row);
 bool segment_find(const struct segment *s, uint32_t topic,
     struct segment_row *row);
-/*
- * Decode the row's next entry into row->hit. Return false after the last entry.
- */
+/* Decode the row's next entry into row->hit. Return false after the last
+ * entry. */
 bool segment_next(struct segment_row *row);
 
-/*
- * An encoder that appends a REC_INDEX body to out. The caller adds topics in
+/* An encoder that appends a REC_INDEX body to out. The caller adds topics in
  * ascending order, each followed by its hits in log order, and must not change
- * out in between. The functions return 0, or -1 when out of memory.
- */
+ * out in between. The functions return 0, or -1 when out of memory. */
 struct segment_writer {
 	struct bk_buf *out;
 	size_t start; /* offset of the body in out */

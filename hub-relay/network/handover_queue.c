@@ -46,10 +46,8 @@ set_timer(struct handover_queue *m)
 		bk_timer_set(m->timer, h->until - bk_clock_now());
 }
 
-/*
- * Remove a request from the queues. The caller must still drop its client
- * reference.
- */
+/* Remove a request from the queues. The caller must still drop its client
+ * reference. */
 static void
 dequeue(struct handover_queue *m, struct queued_request *h)
 {
@@ -130,10 +128,8 @@ handover_has(const struct handover_queue *m, uint32_t shard)
 	return (!TAILQ_EMPTY(&m->shards[shard]));
 }
 
-/*
- * Fail the queued requests of a damaged shard at once, because waiting will not
- * help.
- */
+/* Fail the queued requests of a damaged shard at once, because waiting will not
+ * help. */
 static void
 refuse_if_damaged(struct handover_queue *m, uint32_t shard)
 {
@@ -195,10 +191,8 @@ handover_flush(struct handover_queue *m, uint32_t shard)
 		refuse_if_damaged(m, shard);
 		return;
 	}
-	/*
-	 * Empty the queue first, or the requests that are served would be
-	 * queued behind it again.
-	 */
+	/* Empty the queue first, or the requests that are served would be
+	 * queued behind it again. */
 	while ((h = TAILQ_FIRST(list)) != NULL) {
 		dequeue(m, h);
 		TAILQ_INSERT_TAIL(&ready, h, of_shard);

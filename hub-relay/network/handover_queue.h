@@ -16,15 +16,12 @@ struct handover_queue;
 struct handover_queue *handover_new(struct hub *hub);
 void handover_free(struct handover_queue *m);
 
-/*
- * Return true if a shard has queued requests. Later ones must then be queued
- * too.
- */
+/* Return true if a shard has queued requests. Later ones must then be queued
+ * too. */
 bool handover_has(const struct handover_queue *m, uint32_t shard);
-/*
- * Queue a copy of a request's frame. The client gets BK_HUB_DOWN if the queue
- * is full or the request times out, except that a CONSUME is dropped silently.
- */
+/* Queue a copy of a request's frame. The client gets BK_HUB_DOWN if the queue
+ * is full or the request times out, except that a CONSUME is dropped
+ * silently. */
 void handover_enqueue(struct handover_queue *m, uint32_t shard,
     struct client *c, const struct bk_hub_request *r, struct bk_bytes frame);
 /* Serve a shard's queued requests, unless its owner is still unknown. */

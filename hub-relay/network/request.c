@@ -23,10 +23,8 @@
 
 #define REDIRECTS_MAX 2
 
-/*
- * Send the response to a query and free answer. encoded is the result of the
- * call that filled answer: 0, or -1 when out of memory.
- */
+/* Send the response to a query and free answer. encoded is the result of the
+ * call that filled answer: 0, or -1 when out of memory. */
 static void
 respond(struct client *c, uint64_t txn_id, int encoded, struct bk_buf *answer)
 {
@@ -49,10 +47,8 @@ request_send_hub_state(struct client *c, uint64_t txn_id)
 	    hub->id);
 }
 
-/*
- * Serve another hub's report that it took a shard, or its heartbeat, which is
- * such a report with epoch 0. The response carries this hub's id.
- */
+/* Serve another hub's report that it took a shard, or its heartbeat, which is
+ * such a report with epoch 0. The response carries this hub's id. */
 static void
 serve_lost(struct client *c, const struct bk_hub_request *r)
 {
@@ -64,10 +60,8 @@ serve_lost(struct client *c, const struct bk_hub_request *r)
 	request_send_hub_state(c, r->txn_id);
 }
 
-/*
- * List the topics of the first owned shard whose number is at least the
- * requested one.
- */
+/* List the topics of the first owned shard whose number is at least the
+ * requested one. */
 static void
 serve_topics(struct client *c, struct bk_hub_request *r)
 {
@@ -86,10 +80,8 @@ serve_topics(struct client *c, struct bk_hub_request *r)
 	respond(c, r->txn_id, bk_hub_topics_page_put(&none, &answer), &answer);
 }
 
-/*
- * Return true if the client has already tried this address ("HOST:PORT:-1"), or
- * would give up at another redirect.
- */
+/* Return true if the client has already tried this address ("HOST:PORT:-1"), or
+ * would give up at another redirect. */
 static bool
 is_tried(const struct bk_hub_request *r, const char *address)
 {
@@ -165,10 +157,8 @@ serve_topic(struct client *c, const struct bk_hub_request *r,
 	}
 }
 
-/*
- * Return true if the peers file permits the request. Every client may read the
- * owner map.
- */
+/* Return true if the peers file permits the request. Every client may read the
+ * owner map. */
 static bool
 is_permitted(struct client *c, const struct bk_hub_request *r)
 {
@@ -206,11 +196,9 @@ forbid(struct client *c, const struct bk_hub_request *r)
 			.forbidden = true});
 }
 
-/*
- * Return true if the connection belongs to the region that the request names.
+/* Return true if the connection belongs to the region that the request names.
  * The proof is its key. The name is accepted without proof on a local
- * connection, or if the peers file allows plain connections for that region.
- */
+ * connection, or if the peers file allows plain connections for that region. */
 static bool
 is_region(const struct client *c, struct bk_bytes relay)
 {

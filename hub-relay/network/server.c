@@ -16,19 +16,15 @@
 /* Time limit for receiving the rest of a frame. */
 #define FRAME_LIMIT (30 * BK_SECOND)
 
-/*
- * Limits on unsent output. The limit per connection shrinks from OUT_HIGH to as
+/* Limits on unsent output. The limit per connection shrinks from OUT_HIGH to as
  * little as OUT_LOW, so that subscribers that do not read use about OUT_ALL in
- * total.
- */
+ * total. */
 #define OUT_HIGH ((size_t)8 << 20)
 #define OUT_LOW ((size_t)16 * 1024)
 #define OUT_ALL ((size_t)256 << 20)
 
-/*
- * Resume reading, delivery and replication on a connection, unless it is still
- * full.
- */
+/* Resume reading, delivery and replication on a connection, unless it is still
+ * full. */
 static void
 resume(void *arg)
 {
@@ -41,11 +37,9 @@ resume(void *arg)
 	repl_source_client_drained(c);
 }
 
-/*
- * Adjust the output limit to the number of connections. If the limit rises,
+/* Adjust the output limit to the number of connections. If the limit rises,
  * resume the connections that are no longer full, because no other event would
- * do that.
- */
+ * do that. */
 static void
 update_output_limit(struct server *s)
 {
@@ -60,10 +54,8 @@ update_output_limit(struct server *s)
 			resume(c);
 }
 
-/*
- * Close a connection at once and detach its sessions. Pending responses are
- * discarded.
- */
+/* Close a connection at once and detach its sessions. Pending responses are
+ * discarded. */
 static void
 drop(struct client *c)
 {
@@ -106,10 +98,8 @@ on_batch_end(void *arg)
 		c->server->conns.active = bk_clock_now();
 }
 
-/*
- * After the end of input, keep the connection open until the pending responses
- * are sent, even if the last frame was invalid.
- */
+/* After the end of input, keep the connection open until the pending responses
+ * are sent, even if the last frame was invalid. */
 static bool
 on_input_over(void *arg, enum bk_conn_end why, const char *what)
 {
@@ -161,10 +151,8 @@ on_accept(void *arg, int fd)
 
 /* The server as a whole. */
 
-/*
- * There is no write timeout, because a subscriber may stop reading for as long
- * as it takes to process a message.
- */
+/* There is no write timeout, because a subscriber may stop reading for as long
+ * as it takes to process a message. */
 struct server *
 server_new(struct hub *hub, size_t max_connections)
 {

@@ -12,50 +12,38 @@
 
 struct server;
 
-/*
- * Create a server. Connections beyond max_connections wait in the listen
- * backlog. Return NULL with errno set to ENOMEM when out of memory.
- */
+/* Create a server. Connections beyond max_connections wait in the listen
+ * backlog. Return NULL with errno set to ENOMEM when out of memory. */
 struct server *server_new(struct hub *hub, size_t max_connections);
 /* Close all connections at once and free the server, which may be NULL. */
 void server_free(struct server *s);
 
-/*
- * Return the set of connections, which holds the listening sockets, the
- * connection counts and the time of the last client activity.
- */
+/* Return the set of connections, which holds the listening sockets, the
+ * connection counts and the time of the last client activity. */
 struct bk_conn_set *server_conns(struct server *s);
 
-/*
- * Retry the queued requests of a shard whose owner has changed or been read
- * again.
- */
+/* Retry the queued requests of a shard whose owner has changed or been read
+ * again. */
 void server_settled(struct server *s, uint32_t shard);
-/*
- * Resume reading from the clients that were paused by a shard's backpressure.
- */
+/* Resume reading from the clients that were paused by a shard's
+ * backpressure. */
 void server_resume(struct server *s);
 /* Tell all connected hubs whether this hub accepts shards. */
 void server_notify_hubs(struct server *s);
-/*
- * Apply a reloaded peers file. If it has changed, close the connections of all
+/* Apply a reloaded peers file. If it has changed, close the connections of all
  * clients with restricted permissions, so that they are checked again when they
- * reconnect.
- */
+ * reconnect. */
 void server_reload_peers(struct server *s);
 /* Close every connection that has a subscriber session. */
 void server_end_subscribers(struct server *s, const char *why);
 
-/*
- * Stop accepting and reading. stopped(arg) is called from the event loop once
- * all queued output has been sent, or after limit ns.
- */
+/* Stop accepting and reading. stopped(arg) is called from the event loop once
+ * all queued output has been sent, or after limit ns. */
 void server_stop(struct server *s, int64_t limit, void (*stopped)(void *arg),
     void *arg);
 
-/*
- * Return the number of client connections, not counting those from other hubs.
- */
+/* Return the number of client connections, not counting those from other
+ * hubs. */
 size_t server_clients(const struct server *s);
 const struct server_counters *server_counters(const struct server *s);
 

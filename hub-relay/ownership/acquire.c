@@ -101,10 +101,8 @@ on_lost(void *arg, enum bk_status status)
 	shard_free(s->shard);
 	s->shard = NULL;
 	o->hub->counters.lost++;
-	/*
-	 * A lack of writable bookies affects all shards, and monitor.c logs it
-	 * once.
-	 */
+	/* A lack of writable bookies affects all shards, and monitor.c logs it
+	 * once. */
 	bk_log(status == BK_ENOTENOUGH ? BK_LOG_DEBUG : BK_LOG_WARNING,
 	    "shard %u: this hub lost ownership: %s", slot_number(s),
 	    bk_status_text(status));
@@ -208,10 +206,8 @@ read_current(struct slot *s)
 	bk_meta_get(s->ownership->tree->meta, path, BK_NO_WATCH, on_current, s);
 }
 
-/*
- * A hub registers before it acquires any shard. If the owner's registration
- * exists, the owner is alive and this hub's list of hubs is out of date.
- */
+/* A hub registers before it acquires any shard. If the owner's registration
+ * exists, the owner is alive and this hub's list of hubs is out of date. */
 static void
 on_owner(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
@@ -275,10 +271,8 @@ slot_release(struct slot *s)
 	shard_release(s->shard, on_released, s);
 }
 
-/*
- * The shard's next write would fail anyway, but releasing it now redirects
- * clients sooner.
- */
+/* The shard's next write would fail anyway, but releasing it now redirects
+ * clients sooner. */
 void
 slot_lose(struct slot *s)
 {

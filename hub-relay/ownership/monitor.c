@@ -5,11 +5,13 @@
 #include "base/log.h"
 #include "hub-relay/ownership/ownership_impl.h"
 
-/* Ticks before warning that shards are read-only; bookies may return quickly. */
+/* Ticks before warning that shards are read-only; bookies may return
+ * quickly. */
 #define READ_ONLY_TICKS 3
 /* Ticks without a bookie response before the hub accepts no more shards. */
 #define SLOW_TICKS 3
-/* Ticks before a stalled shard is abandoned; enough to replace a dead bookie. */
+/* Ticks before a stalled shard is abandoned; enough to replace a dead
+ * bookie. */
 #define STALLED_TICKS 10
 
 static void
@@ -40,11 +42,9 @@ probe(struct ownership *o)
 	bk_meta_exists(o->tree->meta, path, BK_NO_WATCH, on_probe, o);
 }
 
-/*
- * Detect that the hub is cut off. Silence is counted in ticks rather than by
+/* Detect that the hub is cut off. Silence is counted in ticks rather than by
  * the clock, so that peers get time to respond after this process was itself
- * suspended.
- */
+ * suspended. */
 static void
 check_connectivity(struct ownership *o)
 {
@@ -69,9 +69,8 @@ check_connectivity(struct ownership *o)
 	}
 }
 
-/*
- * Log once when shards become read-only, and once when all are writable again.
- */
+/* Log once when shards become read-only, and once when all are writable
+ * again. */
 static void
 check_writable(struct ownership *o)
 {
@@ -102,11 +101,9 @@ check_writable(struct ownership *o)
 	}
 }
 
-/*
- * Abandon shards whose writes have stalled for a long time, if another hub
+/* Abandon shards whose writes have stalled for a long time, if another hub
  * accepts shards. A hub with stalled shards accepts none, so that hub either
- * reaches the bookies or will soon find out that it does not.
- */
+ * reaches the bookies or will soon find out that it does not. */
 static void
 check_bookies(struct ownership *o)
 {

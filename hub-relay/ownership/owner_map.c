@@ -8,10 +8,8 @@
 
 #define NOBODY 0xffff
 
-/*
- * Return a shard's owner if it is registered and responsive, and otherwise
- * NULL.
- */
+/* Return a shard's owner if it is registered and responsive, and otherwise
+ * NULL. */
 static const struct bk_hub_info *
 reachable_owner(const struct slot *s)
 {
@@ -39,10 +37,8 @@ ownership_find(struct ownership *o, uint32_t shard, struct shard **ours,
 	    strcmp(s->owner, o->self.id) == 0 ||
 	    (info = reachable_owner(s)) == NULL)
 		return (OWNER_CHANGING);
-	/*
-	 * Apache's client splits the address at every colon, so it cannot use
-	 * IPv6.
-	 */
+	/* Apache's client splits the address at every colon, so it cannot use
+	 * IPv6. */
 	if (info->tcp[0] != '\0' && info->tcp[0] != '[')
 		(void)snprintf(o->address, sizeof(o->address), "%s:-1",
 		    info->tcp);
@@ -61,11 +57,9 @@ ownership_refresh(struct ownership *o, uint32_t shard)
 	slot_read(&o->slots[shard]);
 }
 
-/*
- * Return the version of the owner map. It is the same on all hubs that have
+/* Return the version of the owner map. It is the same on all hubs that have
  * read the same nodes, and grows by one whenever a shard is acquired or
- * released.
- */
+ * released. */
 static uint64_t
 version(const struct ownership *o)
 {
@@ -108,11 +102,9 @@ hub_index(const struct ownership *o, const char *id)
 	return (NOBODY);
 }
 
-/*
- * Return the index of a shard's owner, or NOBODY. A shard that this hub has
+/* Return the index of a shard's owner, or NOBODY. A shard that this hub has
  * lost has no owner until its node is read again. Clients of a shard that
- * cannot be opened are directed here, so that they learn the reason.
- */
+ * cannot be opened are directed here, so that they learn the reason. */
 static uint16_t
 owner_index(const struct slot *s)
 {

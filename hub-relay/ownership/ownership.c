@@ -99,10 +99,8 @@ slot_changed(struct slot *s)
 	s->free_since = 0;
 }
 
-/*
- * Return true if another hub is expected to acquire a shard that this hub
- * released. Until then, this hub stays up and queues the shard's requests.
- */
+/* Return true if another hub is expected to acquire a shard that this hub
+ * released. Until then, this hub stays up and queues the shard's requests. */
 static bool
 awaits_successor(const struct slot *s)
 {
@@ -114,10 +112,8 @@ awaits_successor(const struct slot *s)
 	    bk_clock_now() - o->leaving_since < SUCCESSOR_TIMEOUT);
 }
 
-/*
- * Advance the shutdown: release all shards, including any that were just
- * acquired, and unregister the hub once none is left.
- */
+/* Advance the shutdown: release all shards, including any that were just
+ * acquired, and unregister the hub once none is left. */
 static void
 leave(struct ownership *o)
 {
@@ -202,10 +198,8 @@ release_to_others(struct ownership *o, bool all)
 		if (s->state != SLOT_OURS || rank(s) == 0 ||
 		    (!all && shard_shares_conn(s->shard)))
 			continue;
-		/*
-		 * Releasing a read-only shard would lose its unstored consume
-		 * positions.
-		 */
+		/* Releasing a read-only shard would lose its unstored consume
+		 * positions. */
 		if (shard_is_read_only(s->shard) && !o->is_drained)
 			continue;
 		slot_release(s);
@@ -214,12 +208,10 @@ release_to_others(struct ownership *o, bool all)
 	return (n);
 }
 
-/*
- * Release the shards that belong to other hubs in two batches. Shards whose
+/* Release the shards that belong to other hubs in two batches. Shards whose
  * subscribers share a connection with other topics go second. Releasing one
  * closes the whole connection, and its client then finds the other topics
- * already at their new hubs.
- */
+ * already at their new hubs. */
 void
 ownership_balance(struct ownership *o, int64_t now)
 {
@@ -308,10 +300,9 @@ ownership_hint(struct ownership *o, uint32_t shard, uint64_t epoch)
 		    "another hub may own the topic");
 }
 
-/*
- * Warn if this hub advertises a loopback address while hubs run on several
- * machines. Remote clients and hubs would connect to their own machine instead.
- */
+/* Warn if this hub advertises a loopback address while hubs run on several
+ * machines. Remote clients and hubs would connect to their own machine
+ * instead. */
 static void
 check_address(struct ownership *o)
 {

@@ -27,91 +27,64 @@ enum ownership_state {
 };
 
 struct ownership_events {
-	/*
-	 * Called once, when this hub is registered, has checked every shard,
-	 * and serves the shards that it acquired.
-	 */
+	/* Called once, when this hub is registered, has checked every shard,
+	 * and serves the shards that it acquired. */
 	void (*ready)(void *arg);
-	/*
-	 * A shard's owner may be known now, so its queued requests should be
-	 * retried.
-	 */
+	/* A shard's owner may be known now, so its queued requests should be
+	 * retried. */
 	void (*settled)(void *arg, uint32_t shard);
 	/* Backpressure has ended on one of this hub's shards. */
 	void (*drained)(void *arg);
-	/*
-	 * The hub reaches neither the metadata store nor any other hub. Its
+	/* The hub reaches neither the metadata store nor any other hub. Its
 	 * shards may have new owners, so subscribers should reconnect
-	 * elsewhere.
-	 */
+	 * elsewhere. */
 	void (*cut_off)(void *arg);
 };
 
-/*
- * Register this hub and start acquiring shards. self and events are copied.
- * Return NULL when out of memory.
- */
+/* Register this hub and start acquiring shards. self and events are copied.
+ * Return NULL when out of memory. */
 struct ownership *ownership_new(struct hub *hub, const struct bk_hub_info *self,
     const struct ownership_events *events, void *arg);
-/*
- * Free all shards without releasing them. Call this before the metadata store
- * is closed. o may be NULL.
- */
+/* Free all shards without releasing them. Call this before the metadata store
+ * is closed. o may be NULL. */
 void ownership_free(struct ownership *o);
 
-/*
- * Look up a shard's owner. For OWNER_SELF, set *ours. For OWNER_OTHER, set
+/* Look up a shard's owner. For OWNER_SELF, set *ours. For OWNER_OTHER, set
  * *address to the text of a redirect, which is valid until the next loop
  * iteration: "HOST:PORT:-1", "unix:PATH" if the owner has no usable port, or ""
- * if it has neither.
- */
+ * if it has neither. */
 enum ownership_state ownership_find(struct ownership *o, uint32_t shard,
     struct shard **ours, const char **address);
-/* If this hub recently failed to read or recover a shard's log, return the reason
- * as text for clients; otherwise NULL. */
+/* If this hub recently failed to read or recover a shard's log, return the
+ * reason as text for clients; otherwise NULL. */
 const char *ownership_error(const struct ownership *o, uint32_t shard);
-/*
- * Read a shard's node again. settled() follows if another hub owns the shard.
- */
+/* Read a shard's node again. settled() follows if another hub owns the
+ * shard. */
 void ownership_refresh(struct ownership *o, uint32_t shard);
-/*
- * Append the encoded owner map to answer. outside selects the addresses for
- * remote regions. Return 0, or -1 when out of memory.
- */
+/* Append the encoded owner map to answer. outside selects the addresses for
+ * remote regions. Return 0, or -1 when out of memory. */
 int ownership_map(struct ownership *o, bool outside, struct bk_buf *answer);
-/*
- * Handle another hub's report that it has owned a shard since epoch. Only the
+/* Handle another hub's report that it has owned a shard since epoch. Only the
  * metadata store is trusted, so the node is read again. If the store is
  * unreachable, the shard's subscribers are also disconnected; they return if
- * the report was wrong.
- */
+ * the report was wrong. */
 void ownership_hint(struct ownership *o, uint32_t shard, uint64_t epoch);
-/*
- * Register again and read all shards' nodes, after the metadata session was
- * replaced.
- */
+/* Register again and read all shards' nodes, after the metadata session was
+ * replaced. */
 void ownership_renew(struct ownership *o);
-/*
- * Release all shards, unregister the hub and then call done(). Requests are
- * still served or redirected in the meantime.
- */
+/* Release all shards, unregister the hub and then call done(). Requests are
+ * still served or redirected in the meantime. */
 void ownership_leave(struct ownership *o, bk_done_cb *done, void *arg);
-/*
- * Start or stop draining. A drained hub hands all shards to the other hubs, and
- * acquires none as long as one of them accepts shards.
- */
+/* Start or stop draining. A drained hub hands all shards to the other hubs, and
+ * acquires none as long as one of them accepts shards. */
 void ownership_drain(struct ownership *o, bool drain);
-/*
- * Return true if this hub accepts shards. It does not while it is shutting
+/* Return true if this hub accepts shards. It does not while it is shutting
  * down, drained or stalled, nor for a minute after it failed to open a shard or
- * lost contact with the bookies.
- */
+ * lost contact with the bookies. */
 bool ownership_takes_shards(const struct ownership *o);
 
-/*
- * Return a short reason why the hub cannot serve its shards now, or NULL if it
- * can.
- */
+/* Return a short reason why the hub cannot serve its shards now, or NULL if it
+ * can. */
 const char *ownership_problem(const struct ownership *o);
 
 struct ownership_stats {

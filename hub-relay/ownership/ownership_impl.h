@@ -102,11 +102,9 @@ slot_number(const struct slot *s)
 	return ((uint32_t)(s - s->ownership->slots));
 }
 
-/*
- * Pin o->pins before each call to the metadata store, and call this function
+/* Pin o->pins before each call to the metadata store, and call this function
  * first in its callback. If it returns false, the ownership state was freed or
- * the store was closed, and the callback must return at once.
- */
+ * the store was closed, and the callback must return at once. */
 static inline bool
 ownership_end_call(struct ownership *o, enum bk_status status)
 {
@@ -118,33 +116,26 @@ ownership_end_call(struct ownership *o, enum bk_status status)
 #define CUT_OFF_TICKS 3
 
 /* ownership.c */
-/*
- * Start acquiring a shard if it is free and this hub's delay for it has passed.
- */
+/* Start acquiring a shard if it is free and this hub's delay for it has
+ * passed. */
 void slot_decide(struct slot *s);
 void ownership_decide_all(struct ownership *o);
 /* Restart a shard's takeover delay, because its owner has changed. */
 void slot_changed(struct slot *s);
-/*
- * Mark a shard's initial check as done, and call ready() after the last shard.
- */
+/* Mark a shard's initial check as done, and call ready() after the last
+ * shard. */
 void slot_mark_checked(struct slot *s);
 
-/*
- * Release shards that belong to other hubs, if a rebalancing is due. Call this
+/* Release shards that belong to other hubs, if a rebalancing is due. Call this
  * only just after the metadata store has responded, because no hub could
- * acquire them otherwise.
- */
+ * acquire them otherwise. */
 void ownership_balance(struct ownership *o, int64_t now);
-/*
- * Call settled() for the shards of the hub owner, or for all shards if owner is
- * NULL.
- */
+/* Call settled() for the shards of the hub owner, or for all shards if owner is
+ * NULL. */
 void ownership_notify_all(struct ownership *o, const char *owner);
 
-/*
- * Tell a shard's previous owner that it has lost the shard, if it is connected.
- */
+/* Tell a shard's previous owner that it has lost the shard, if it is
+ * connected. */
 void notify_former_owner(struct slot *s);
 
 /*
@@ -165,9 +156,8 @@ void slot_set_error(struct slot *s, enum bk_status status, const char *text);
 void slot_lose(struct slot *s);
 /* Start the orderly release of a shard. */
 void slot_release(struct slot *s);
-/*
- * Cancel a slot's watch, and free its claim and shard without releasing them.
- */
+/* Cancel a slot's watch, and free its claim and shard without releasing
+ * them. */
 void slot_drop(struct slot *s);
 
 /* monitor.c */

@@ -2,8 +2,8 @@
  * peers.c - connects to the other hubs and sends them a heartbeat once a
  * second.
  *
- * A heartbeat is a BK_QUERY_LOST request with epoch 0, which reports no loss. The
- * response carries the responding hub's id, and has the code BK_HUB_DOWN if
+ * A heartbeat is a BK_QUERY_LOST request with epoch 0, which reports no loss.
+ * The response carries the responding hub's id, and has the code BK_HUB_DOWN if
  * that hub accepts no shards. A hub also sends this response unsolicited when
  * it starts or stops accepting shards.
  */
@@ -112,10 +112,8 @@ send_lost(struct peer *p, uint64_t txn_id, uint32_t shard, uint64_t epoch)
 	    .shard = shard,
 	    .epoch = epoch};
 
-	/*
-	 * When out of memory, skip the request; the next heartbeat follows in a
-	 * second.
-	 */
+	/* When out of memory, skip the request; the next heartbeat follows in a
+	 * second. */
 	if (bk_hub_request_encode(&r, bk_conn_out(p->conn)) == 0)
 		bk_conn_flush(p->conn);
 }
@@ -145,11 +143,9 @@ on_frame(void *arg, uint8_t *payload, size_t len)
 	return (true);
 }
 
-/*
- * Reconnect at once, because a refused connection proves that the peer is dead.
+/* Reconnect at once, because a refused connection proves that the peer is dead.
  * If authentication failed or the peer hung up without responding, wait for the
- * next tick instead.
- */
+ * next tick instead. */
 static void
 on_end(void *arg, enum bk_conn_end why, const char *what)
 {

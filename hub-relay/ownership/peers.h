@@ -20,10 +20,8 @@ struct peers;
 struct peers_events {
 	/* A peer's state has changed; see peers_state(). */
 	void (*changed)(void *arg, const char *id);
-	/*
-	 * A peer has responded on a new connection, so pending notifications
-	 * can be sent.
-	 */
+	/* A peer has responded on a new connection, so pending notifications
+	 * can be sent. */
 	void (*connected)(void *arg, const char *id);
 	/* A peer has acknowledged that it lost a shard. */
 	void (*confirmed)(void *arg, const char *id, uint32_t shard);
@@ -32,39 +30,29 @@ struct peers_events {
 enum peer_state {
 	PEER_UNKNOWN, /* unknown id, or no response yet */
 	PEER_ALIVE,
-	/*
-	 * Accepts no shards: it is shutting down, drained or unable to open
-	 * them.
-	 */
+	/* Accepts no shards: it is shutting down, drained or unable to open
+	 * them. */
 	PEER_LEAVING,
 	PEER_SILENT,
 	PEER_DEAD,
 };
 
-/*
- * Create an empty set of peers. events is copied. Return NULL when out of
- * memory.
- */
+/* Create an empty set of peers. events is copied. Return NULL when out of
+ * memory. */
 struct peers *peers_new(const struct hub *hub, const char *self_id,
     const struct peers_events *events, void *arg);
 void peers_free(struct peers *p);
-/*
- * Update the peers from the list of registered hubs. A hub that is no longer
- * registered is kept until it is dead, but for at most ten minutes.
- */
+/* Update the peers from the list of registered hubs. A hub that is no longer
+ * registered is kept until it is dead, but for at most ten minutes. */
 void peers_update(struct peers *p, const struct bk_hub_list *list);
 
 enum peer_state peers_state(const struct peers *p, const char *id);
-/*
- * Tell a peer that this hub has owned a shard since epoch. confirmed() follows
- * when the peer responds. Do nothing if there is no connection to the peer.
- */
+/* Tell a peer that this hub has owned a shard since epoch. confirmed() follows
+ * when the peer responds. Do nothing if there is no connection to the peer. */
 void peers_notify_lost(struct peers *p, const char *id, uint32_t shard,
     uint64_t epoch);
-/*
- * peers_any() returns true if any registered peer is not dead. peers_heard()
- * returns true if any peer has responded since its previous call.
- */
+/* peers_any() returns true if any registered peer is not dead. peers_heard()
+ * returns true if any peer has responded since its previous call. */
 bool peers_any(const struct peers *p);
 bool peers_heard(struct peers *p);
 /* Return true if any registered peer accepts shards. */

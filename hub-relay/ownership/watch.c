@@ -28,10 +28,8 @@ slot_set_owner(struct slot *s, const char *owner, uint64_t epoch)
 {
 	bool changed = strcmp(s->owner, owner) != 0 || s->epoch != epoch;
 
-	/*
-	 * If the epoch changed, there was an owner that this hub never saw, so
-	 * it is unknown which hub released the shard.
-	 */
+	/* If the epoch changed, there was an owner that this hub never saw, so
+	 * it is unknown which hub released the shard. */
 	if (owner[0] != '\0' || epoch != s->epoch)
 		s->released_by[0] = '\0';
 	else if (s->owner[0] != '\0')
@@ -42,9 +40,8 @@ slot_set_owner(struct slot *s, const char *owner, uint64_t epoch)
 		slot_changed(s);
 }
 
-/*
- * Apply a node that was read, unless this hub has since written a newer epoch.
- */
+/* Apply a node that was read, unless this hub has since written a newer
+ * epoch. */
 static void
 apply_node(struct slot *s, const char *owner, uint64_t epoch)
 {
@@ -96,10 +93,8 @@ finish_read(struct slot *s)
 		s->ownership->events.settled(s->ownership->arg, slot_number(s));
 }
 
-/*
- * Handle the check that follows a missing node. It sets a watch whether or not
- * the node has appeared since.
- */
+/* Handle the check that follows a missing node. It sets a watch whether or not
+ * the node has appeared since. */
 static void
 on_exists(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
@@ -134,10 +129,8 @@ on_node(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		return;
 	}
 	if (status == BK_OK) {
-		/*
-		 * Only a read that set a watch may set the flag, because an
-		 * earlier watch may have fired during this read.
-		 */
+		/* Only a read that set a watch may set the flag, because an
+		 * earlier watch may have fired during this read. */
 		s->watched |= s->sets_watch;
 		status = bk_shard_decode(reply->data, &shard);
 	}

@@ -49,10 +49,8 @@ entry_size(const struct cached_entry *k)
 	return (sizeof(*k) + k->entry.payload.len);
 }
 
-/*
- * Positions are sequential and clients cannot choose them, so a multiplicative
- * hash is enough. Its high bits depend on all input bits.
- */
+/* Positions are sequential and clients cannot choose them, so a multiplicative
+ * hash is enough. Its high bits depend on all input bits. */
 static struct cached_entry **
 bucket(const struct cache *c, uint32_t shard, struct bk_shard_position pos)
 {

@@ -24,25 +24,19 @@ struct cached_entry {
 	TAILQ_ENTRY(cached_entry) lru_link;
 };
 
-/*
- * Return an entry with one reference that takes ownership of data, which must
+/* Return an entry with one reference that takes ownership of data, which must
  * come from malloc(). Return NULL when out of memory; the caller then still
- * owns data.
- */
+ * owns data. */
 struct cached_entry *cached_new(uint32_t shard, uint8_t *data, size_t len);
 struct cached_entry *cached_ref(struct cached_entry *k);
 /* Drop a reference. k may be NULL. */
 void cached_unref(struct cached_entry *k);
 
-/*
- * Add an entry, unless its position is already cached or the entry exceeds a
- * quarter of the cache size.
- */
+/* Add an entry, unless its position is already cached or the entry exceeds a
+ * quarter of the cache size. */
 void cache_add(struct cache *c, struct cached_entry *k);
-/*
- * Return the cached entry at a position, or NULL. To keep the entry beyond the
- * current loop iteration, the caller must take a reference.
- */
+/* Return the cached entry at a position, or NULL. To keep the entry beyond the
+ * current loop iteration, the caller must take a reference. */
 struct cached_entry *cache_find(struct cache *c, uint32_t shard,
     struct bk_shard_position pos);
 

@@ -71,10 +71,8 @@ destroy(struct claim *c)
 	free(c);
 }
 
-/*
- * Every metadata callback calls this first. If the claim was freed in the
- * meantime, destroy it and return false.
- */
+/* Every metadata callback calls this first. If the claim was freed in the
+ * meantime, destroy it and return false. */
 static bool
 check_alive(struct claim *c)
 {
@@ -121,10 +119,8 @@ end_release(struct claim *c, enum bk_status status)
 	released(arg, status == BK_EFENCED ? BK_OK : status);
 }
 
-/*
- * Report the result of the current step to its caller, then schedule the next
- * step.
- */
+/* Report the result of the current step to its caller, then schedule the next
+ * step. */
 static void
 finish_step(struct claim *c, enum bk_status status)
 {
@@ -221,9 +217,8 @@ on_paused(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	if (status != BK_OK)
 		finish_step(c, status);
 	else if (c->releasing)
-		/*
-		 * If the store rejects this retry, the shard is no longer ours.
-		 */
+		/* If the store rejects this retry, the shard is no longer
+		 * ours. */
 		write_next(c);
 	else
 		reread_node(c);
@@ -299,9 +294,8 @@ write_next(struct claim *c)
 	bk_buf_fini(&text);
 }
 
-/*
- * Changes run in the order of submission, and a release runs after all of them.
- */
+/* Changes run in the order of submission, and a release runs after all of
+ * them. */
 
 static void
 begin_release(struct claim *c)

@@ -32,30 +32,23 @@ typedef void claim_cb(void *arg, enum bk_status status, struct claim *c);
 struct claim *claim_take(const struct bk_tree *t, uint32_t shard,
     const struct bk_shard *at, int32_t version, const char *hub_id,
     claim_cb *cb, void *arg);
-/*
- * Free the claim without releasing the shard. No callback follows. c may be
- * NULL.
- */
+/* Free the claim without releasing the shard. No callback follows. c may be
+ * NULL. */
 void claim_free(struct claim *c);
 
 uint32_t claim_shard(const struct claim *c);
-/*
- * Return the current node. The pointer is valid until the next loop iteration.
- */
+/* Return the current node. The pointer is valid until the next loop
+ * iteration. */
 const struct bk_shard *claim_at(const struct claim *c);
 
-/*
- * Return how many milliseconds the metadata store's clock is provably ahead of
+/* Return how many milliseconds the metadata store's clock is provably ahead of
  * the local clock (negative if behind). Call this right after the shard is
- * acquired.
- */
+ * acquired. */
 int64_t claim_clock_offset(const struct claim *c);
 
-/*
- * Record the last log entry that earlier owners wrote (ledger 0 if there is
+/* Record the last log entry that earlier owners wrote (ledger 0 if there is
  * none). It is stored with the next change of the node, which always precedes
- * this owner's first entry.
- */
+ * this owner's first entry. */
 void claim_set_term_start(struct claim *c, struct bk_shard_position before);
 
 /*
@@ -71,17 +64,13 @@ void claim_set_term_start(struct claim *c, struct bk_shard_position before);
 typedef bool claim_change_fn(void *arg, struct bk_shard *s);
 void claim_change(struct claim *c, claim_change_fn *change, bk_done_cb *cb,
     void *arg);
-/*
- * Cancel the callbacks of all changes that were queued with this arg. A write
- * that is already in progress may still take effect.
- */
+/* Cancel the callbacks of all changes that were queued with this arg. A write
+ * that is already in progress may still take effect. */
 void claim_cancel(struct claim *c, const void *arg);
-/*
- * Clear the owner in the node, free the claim, and then call cb. The result is
+/* Clear the owner in the node, free the claim, and then call cb. The result is
  * BK_OK even if another hub already owns the shard. It is BK_ESTORE if the
  * metadata store does not respond for several seconds; the expiry of the
- * session then releases the shard.
- */
+ * session then releases the shard. */
 void claim_release(struct claim *c, bk_done_cb *cb, void *arg);
 
 #endif

@@ -28,10 +28,8 @@ void copy_table_fini(struct copy_table *t);
 
 /* Append the encoded table to out. Return 0, or -1 when out of memory. */
 int copy_table_encode(const struct copy_table *t, struct bk_buf *out);
-/*
- * Decode a table. Return BK_OK, BK_EBADMETA, BK_ENEWER or BK_ENOMEM. The caller
- * must call copy_table_fini() only after BK_OK.
- */
+/* Decode a table. Return BK_OK, BK_EBADMETA, BK_ENEWER or BK_ENOMEM. The caller
+ * must call copy_table_fini() only after BK_OK. */
 enum bk_status copy_table_decode(struct bk_bytes entry, struct copy_table *t);
 /* Return the entry id that a log position has in the copy ledger, or -1. */
 int64_t copy_table_find(const struct copy_table *t,

@@ -4,10 +4,8 @@
 
 #include "client/ledger/writer.h"
 
-/*
- * Create a ledger with the client's quorum sizes and with the shard's number in
- * its custom metadata. The other arguments are those of bk_writer_create().
- */
+/* Create a ledger with the client's quorum sizes and with the shard's number in
+ * its custom metadata. The other arguments are those of bk_writer_create(). */
 void ledger_create(struct bk_client *c, uint32_t shard,
     const struct bk_writer_events *events, void *arg, bk_writer_cb *cb,
     void *cb_arg);

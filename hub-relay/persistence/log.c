@@ -114,10 +114,8 @@ log_full(const struct log *l)
 
 /* Sending entries. */
 
-/*
- * Pass the first waiting entry to a ledger. Return false if the writer is full
- * or has failed.
- */
+/* Pass the first waiting entry to a ledger. Return false if the writer is full
+ * or has failed. */
 static bool
 send_one(struct log *l, struct log_ledger *to)
 {
@@ -130,9 +128,8 @@ send_one(struct log *l, struct log_ledger *to)
 			log_fail(l, BK_ETOOBIG);
 		else if (errno == ENOMEM)
 			log_fail(l, BK_ENOMEM);
-		/*
-		 * After EPIPE, the writer's failed() callback gives the reason.
-		 */
+		/* After EPIPE, the writer's failed() callback gives the
+		 * reason. */
 		return (false);
 	}
 	if (to->since == 0)
@@ -161,10 +158,8 @@ send_due(struct log *l)
 	}
 }
 
-/*
- * Cache a stored entry and call stored(). Return false if the callback freed
- * the log.
- */
+/* Cache a stored entry and call stored(). Return false if the callback freed
+ * the log. */
 static bool
 notify_stored(struct log *l, struct cached_entry *k)
 {
@@ -219,10 +214,8 @@ notify_closed(struct log *l)
 	closed(l->closed_arg, l->status);
 }
 
-/*
- * Complete finished reads, send entries, and report a close or a failure. Any
- * callback may free the log, so each step checks for that first.
- */
+/* Complete finished reads, send entries, and report a close or a failure. Any
+ * callback may free the log, so each step checks for that first. */
 static void
 on_wake(void *arg)
 {

@@ -30,8 +30,8 @@
 #define LOG_LEDGER_SIZE (32 << 20)
 #define LOG_LEDGER_AGE (600 * BK_SECOND)
 
-/* The result of reading an entry that was given up with --lose-entries, or whose
- * ledger was deleted while the shard still needed it. */
+/* The result of reading an entry that was given up with --lose-entries, or
+ * whose ledger was deleted while the shard still needed it. */
 #define LOG_LOST BK_EDAMAGE
 
 struct log;
@@ -43,51 +43,39 @@ struct log_entry {
 	struct bk_bytes payload; /* see record.h for the format */
 	/* When this hub appended the first record, in monotonic ns. */
 	int64_t since;
-	/*
-	 * In a replay, this is nonzero for a run of lost entries that ends at
+	/* In a replay, this is nonzero for a run of lost entries that ends at
 	 * this entry's position. It is an upper bound of their size in bytes,
-	 * and the payload is empty.
-	 */
+	 * and the payload is empty. */
 	uint64_t lost;
 };
 
 struct log_events {
-	/*
-	 * All records up to and including ticket are stored, and e holds
-	 * the last of them. This is called once for each entry, in order.
-	 */
+	/* All records up to and including ticket are stored, and e holds the
+	 * last of them. This is called once for each entry, in order. */
 	void (*stored)(void *arg, uint64_t ticket, const struct log_entry *e);
 	/* Called when backpressure ends, after log_full() was true. */
 	void (*drained)(void *arg);
-	/*
-	 * The log has failed for good. BK_EFENCED means that the shard has
+	/* The log has failed for good. BK_EFENCED means that the shard has
 	 * another owner. BK_ECLOSED means that another process, possibly a new
-	 * owner, closed the current ledger.
-	 */
+	 * owner, closed the current ledger. */
 	void (*failed)(void *arg, enum bk_status status);
 };
 
-/*
- * Create the log of a claimed shard. The caller keeps ownership of claim and
- * cache, and events is copied. Return NULL when out of memory.
- */
+/* Create the log of a claimed shard. The caller keeps ownership of claim and
+ * cache, and events is copied. Return NULL when out of memory. */
 struct log *log_new(struct bk_client *c, struct claim *claim,
     struct cache *cache, const struct log_events *events, void *arg);
-/*
- * Free the log without flushing it. No callback follows. Call this before the
- * claim is freed. l may be NULL.
- */
+/* Free the log without flushing it. No callback follows. Call this before the
+ * claim is freed. l may be NULL. */
 void log_free(struct log *l);
 struct bk_env *log_env(const struct log *l);
 /* Set the ledger size at which the log rolls over. */
 void log_roll_at(struct log *l, size_t bytes);
 
-/*
- * Recover the ledgers and pass each entry to each(), in order, from the
+/* Recover the ledgers and pass each entry to each(), in order, from the
  * snapshot position (or the start of the log) to the end. This must precede all
  * other use of the log. An unreadable entry is an error unless it is lost
- * (LOG_LOST).
- */
+ * (LOG_LOST). */
 typedef void log_entry_cb(void *arg, const struct log_entry *entry);
 void log_replay(struct log *l, log_entry_cb *each, bk_done_cb *done, void *arg);
 /* Replay from any position. Ledgers that were reclaimed or replaced by a copy
@@ -95,28 +83,22 @@ void log_replay(struct log *l, log_entry_cb *each, bk_done_cb *done, void *arg);
 void log_replay_from(struct log *l, struct bk_shard_position from,
     log_entry_cb *each, bk_done_cb *done, void *arg);
 
-/*
- * To append a record, encode it into log_out() with record_put() and then call
+/* To append a record, encode it into log_out() with record_put() and then call
  * log_put(), which returns its ticket. Tickets start at 1 and increase by one.
  * Records from one loop iteration share an entry as far as they fit. A record
- * may have up to BK_HUB_FRAME_MAX bytes.
- */
+ * may have up to BK_HUB_FRAME_MAX bytes. */
 struct bk_buf *log_out(struct log *l);
 uint64_t log_put(struct log *l);
 /* Finish the current entry, so that the next record starts a new one. */
 void log_end_entry(struct log *l);
 uint64_t log_tickets(const struct log *l); /* records appended */
 uint64_t log_stored(const struct log *l);  /* records stored */
-/*
- * Return true if so much is unsent that the caller should stop reading
- * publishers.
- */
+/* Return true if so much is unsent that the caller should stop reading
+ * publishers. */
 bool log_full(const struct log *l);
-/*
- * Return true if the bookie registry suggests that a write would succeed:
+/* Return true if the bookie registry suggests that a write would succeed:
  * enough bookies are writable for a new ledger, or the open ledger keeps its
- * ack quorum.
- */
+ * ack quorum. */
 bool log_is_writable(const struct log *l);
 
 /*
@@ -139,24 +121,19 @@ void log_read_cancel(struct log_read *r);
 /* Return the position that follows the given one in a sequential scan. */
 struct bk_shard_position log_next_pos(const struct log *l,
     struct bk_shard_position pos);
-/* Describe the last failed read or replay: the ledger, the reason and the remedy.
- * Empty if none has failed. */
+/* Describe the last failed read or replay: the ledger, the reason and the
+ * remedy. Empty if none has failed. */
 const char *log_error(const struct log *l);
-/*
- * Return true if a failed read or replay needs an operator rather than a retry.
- */
+/* Return true if a failed read or replay needs an operator rather than a
+ * retry. */
 bool log_is_damage(enum bk_status status);
 
-/*
- * Wait until all records are stored, then close the ledger. The caller must not
- * append more records. A failure is reported to cb instead of failed().
- */
+/* Wait until all records are stored, then close the ledger. The caller must not
+ * append more records. A failure is reported to cb instead of failed(). */
 void log_close(struct log *l, bk_done_cb *cb, void *arg);
 
-/*
- * Create a cache of recently used entries, limited to the given number of
- * bytes.
- */
+/* Create a cache of recently used entries, limited to the given number of
+ * bytes. */
 struct cache *cache_new(size_t bytes);
 void cache_resize(struct cache *c, size_t bytes);
 void cache_free(struct cache *c);

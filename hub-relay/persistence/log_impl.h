@@ -39,9 +39,8 @@ struct log {
 	uint32_t shard;
 	size_t ledger_size;
 
-	/*
-	 * The entry being built: space for its header, followed by the records.
-	 */
+	/* The entry being built: space for its header, followed by the
+	 * records. */
 	struct bk_buf out;
 	uint32_t nrecords;
 	int64_t since; /* when its first record was appended */
@@ -80,15 +79,11 @@ void log_wake(struct log *l);
 void log_fail(struct log *l, enum bk_status status);
 
 /* log_ledger.c */
-/*
- * Return the ledger for the next entry. Return NULL if none is ready yet, or if
- * the entries of the previous ledger must be stored first.
- */
+/* Return the ledger for the next entry. Return NULL if none is ready yet, or if
+ * the entries of the previous ledger must be stored first. */
 struct log_ledger *log_ledger(struct log *l);
-/*
- * Start closing all open ledgers. log_ledgers_open() is true until that is
- * done.
- */
+/* Start closing all open ledgers. log_ledgers_open() is true until that is
+ * done. */
 void log_ledgers_close(struct log *l);
 bool log_ledgers_open(const struct log *l);
 void log_ledgers_free(struct log *l);
@@ -96,10 +91,9 @@ void log_ledgers_free(struct log *l);
 void log_acked(struct log *l, int64_t last_entry);
 
 /* log_damage.c */
-/*
- * If entry was declared lost with --lose-entries, return the last entry of that
- * lost run, and otherwise -1. The lost end of a ledger extends to UINT32_MAX.
- */
+/* If entry was declared lost with --lose-entries, return the last entry of that
+ * lost run, and otherwise -1. The lost end of a ledger extends to
+ * UINT32_MAX. */
 int64_t log_lost_through(const struct bk_reader *reader, int64_t entry);
 /* Set the text that log_error() returns. */
 void log_set_error(struct log *l, int64_t ledger_id, enum bk_status status);

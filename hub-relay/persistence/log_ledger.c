@@ -23,10 +23,8 @@ ledger_free(struct log_ledger *g)
 	free(g);
 }
 
-/*
- * Callbacks of the ledger writers. Only the current ledger has entries in
- * flight.
- */
+/* Callbacks of the ledger writers. Only the current ledger has entries in
+ * flight. */
 
 static void
 on_acked(void *arg, int64_t last_entry)
@@ -50,11 +48,9 @@ on_writer_failed(void *arg, enum bk_status status)
 {
 	struct log_ledger *g = arg;
 
-	/*
- * A fenced ledger was recovered either by the shard's next owner or by
- * an operator's tool. Only the shard's node can tell which, so report
- * BK_ECLOSED.
- */
+	/* A fenced ledger was recovered either by the shard's next owner or by
+	 * an operator's tool. Only the shard's node can tell which, so report
+	 * BK_ECLOSED. */
 	if (g->state != LEDGER_CLOSING)
 		log_fail(g->log, status == BK_EFENCED ? BK_ECLOSED : status);
 }
@@ -67,10 +63,8 @@ static const struct bk_writer_events events = {
 
 /* Creating a ledger. */
 
-/*
- * A failed creation is retried later. It fails the log only if the shard is
- * fenced, or if an entry is waiting and there is no current ledger.
- */
+/* A failed creation is retried later. It fails the log only if the shard is
+ * fenced, or if an entry is waiting and there is no current ledger. */
 static void
 create_failed(struct log *l, enum bk_status status)
 {
@@ -159,10 +153,8 @@ on_closed(void *arg, enum bk_status status)
 	struct log_ledger *g = arg;
 	struct log *l = g->log;
 
-	/*
-	 * A failed close is harmless: all entries are stored, and a replay
-	 * recovers the ledger.
-	 */
+	/* A failed close is harmless: all entries are stored, and a replay
+	 * recovers the ledger. */
 	(void)status;
 	LIST_REMOVE(g, link);
 	ledger_free(g);
@@ -228,10 +220,8 @@ is_among(const char *id, const char *const *ids, size_t n)
 	return (false);
 }
 
-/*
- * Return true if a bookie of the ledger's ensemble is registered as read-only.
- * An unregistered bookie does not count, because it may be back in a moment.
- */
+/* Return true if a bookie of the ledger's ensemble is registered as read-only.
+ * An unregistered bookie does not count, because it may be back in a moment. */
 static bool
 has_readonly(const struct log_ledger *g, const char *const *writable, size_t n)
 {
@@ -270,9 +260,8 @@ is_old(const struct log *l, const struct log_ledger *g)
 	    bk_now(l->client->env) - g->since >= LOG_LEDGER_AGE);
 }
 
-/*
- * Return true if there is no current ledger, or if it is old or has size bytes.
- */
+/* Return true if there is no current ledger, or if it is old or has size
+ * bytes. */
 static bool
 needs_rollover(const struct log *l, size_t size)
 {

@@ -107,10 +107,8 @@ call_back(struct log_read *r)
 	cached_unref(k);
 }
 
-/*
- * Call back the reads that are complete now. Reads that complete during these
- * callbacks wait for the next loop iteration.
- */
+/* Call back the reads that are complete now. Reads that complete during these
+ * callbacks wait for the next loop iteration. */
 void
 log_reads_complete(struct log *l)
 {
@@ -169,10 +167,8 @@ drop_idle(struct log *l)
 	}
 }
 
-/*
- * Handle a ledger that cannot be read. If it was deleted, look up its reads in
- * the shard's node again; otherwise fail them.
- */
+/* Handle a ledger that cannot be read. If it was deleted, look up its reads in
+ * the shard's node again; otherwise fail them. */
 static void
 source_failed(struct source *s, enum bk_status status)
 {
@@ -291,10 +287,8 @@ on_end(void *arg, enum bk_status status)
 static void
 read_next_run(struct source *s)
 {
-	/*
-	 * The requested entries are known to be stored, so ignore the last add
-	 * confirmed that the bookies report for an open ledger.
-	 */
+	/* The requested entries are known to be stored, so ignore the last add
+	 * confirmed that the bookies report for an open ledger. */
 	static const struct bk_read_options options = {.unconfirmed = true};
 	struct log_read *r, from = {.entry_id = s->next};
 	int64_t first;
@@ -315,10 +309,8 @@ read_next_run(struct source *s)
 	    s);
 }
 
-/*
- * Translate a read's position to an entry id, and add the read to the source's
- * tree.
- */
+/* Translate a read's position to an entry id, and add the read to the source's
+ * tree. */
 static void
 insert_read(struct log_read *r)
 {
@@ -331,10 +323,8 @@ insert_read(struct log_read *r)
 		complete_read(r, BK_ENOENTRY, NULL);
 		return;
 	}
-	/*
-	 * Do not request an entry that was declared lost, because that would
-	 * put the ledger into limbo on the bookies again.
-	 */
+	/* Do not request an entry that was declared lost, because that would
+	 * put the ledger into limbo on the bookies again. */
 	if (r->entry_id <= bk_reader_lac(s->reader) &&
 	    log_lost_through(s->reader, r->entry_id) >= 0) {
 		complete_read(r, LOG_LOST, NULL);
@@ -452,10 +442,8 @@ log_next_pos(const struct log *l, struct bk_shard_position pos)
 	return (next);
 }
 
-/*
- * Start a read on the ledger that now holds its position. missing_ledger is the
- * id of a ledger that was just found to be deleted, or -1.
- */
+/* Start a read on the ledger that now holds its position. missing_ledger is the
+ * id of a ledger that was just found to be deleted, or -1. */
 static void
 submit(struct log_read *r, int64_t missing_ledger)
 {

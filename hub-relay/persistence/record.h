@@ -21,9 +21,8 @@
 enum record_type {
 	REC_TOPIC = 1, /* new topic: topic, name, id (last assigned), keep_* */
 	REC_FORGET,    /* removed topic: topic */
-	/*
-	 * Subscription: topic, name, id (consumed), body (preferences), open.
-	 */
+	/* Subscription: topic, name, id (consumed), body (preferences),
+	 * open. */
 	REC_SUB,
 	REC_UNSUB, /* removed subscription: topic, name */
 	REC_OPEN,  /* subscriber attached or closed: topic, name, open, tries */
@@ -60,20 +59,16 @@ int record_put(const struct record *r, struct bk_buf *out);
 /* Write the header of an entry to the ENTRY_HEAD bytes at p. */
 void entry_head(uint8_t *p, uint32_t nrecords, uint64_t epoch);
 
-/*
- * An iterator over the records of an entry. entry_open() returns BK_OK,
- * BK_EBADMETA, or BK_ENEWER for an unknown format version.
- */
+/* An iterator over the records of an entry. entry_open() returns BK_OK,
+ * BK_EBADMETA, or BK_ENEWER for an unknown format version. */
 struct entry_reader {
 	struct bk_cursor at;
 	uint32_t left;
 	uint64_t epoch;
 };
 enum bk_status entry_open(struct entry_reader *e, struct bk_bytes payload);
-/*
- * Decode the next record, whose name and body point into the payload. Return
- * BK_OK, BK_ENOENTRY after the last record, or BK_EBADMETA.
- */
+/* Decode the next record, whose name and body point into the payload. Return
+ * BK_OK, BK_ENOENTRY after the last record, or BK_EBADMETA. */
 enum bk_status entry_next(struct entry_reader *e, struct record *r);
 
 #endif

@@ -74,10 +74,8 @@ struct hedwig_bridge {
 	struct bk_log_ratelimit misnamed;
 };
 
-/*
- * Responses to the sink. They are sent at the end of the loop iteration, so
- * that the sink is never called back from inside one of its own requests.
- */
+/* Responses to the sink. They are sent at the end of the loop iteration, so
+ * that the sink is never called back from inside one of its own requests. */
 
 static void
 flush_stream(void *arg)
@@ -118,10 +116,8 @@ schedule_flush(struct stream *s)
 
 /* Receiving messages. */
 
-/*
- * Add a message to the stream and to the unconfirmed list. Return 0, or -1 when
- * out of memory.
- */
+/* Add a message to the stream and to the unconfirmed list. Return 0, or -1 when
+ * out of memory. */
 static int
 queue_message(struct remote_topic *t, const struct bk_hub_message *m)
 {
@@ -149,11 +145,9 @@ queue_message(struct remote_topic *t, const struct bk_hub_message *m)
 	return (0);
 }
 
-/*
- * Accept a delivered message. When out of memory, or if the message's region
+/* Accept a delivered message. When out of memory, or if the message's region
  * name differs from the one in --peer, drop the subscription and leave the
- * message unconsumed.
- */
+ * message unconsumed. */
 static bool
 on_message(void *arg, const struct bk_hub_response *delivery)
 {
@@ -180,10 +174,8 @@ on_message(void *arg, const struct bk_hub_response *delivery)
 	return (!t->is_paused);
 }
 
-/*
- * BK_EBADREQ means that the remote hub is a hub-relay, which refuses this
- * subscription (see subscribe.c). Apache's hubs never do.
- */
+/* BK_EBADREQ means that the remote hub is a hub-relay, which refuses this
+ * subscription (see subscribe.c). Apache's hubs never do. */
 static void
 on_sub_ended(void *arg, enum bk_status status)
 {
@@ -207,10 +199,8 @@ static const struct bk_hub_sub_events sub_events = {on_ready, on_message,
 
 /* Managing remote subscriptions. */
 
-/*
- * Close a remote subscription. Its unconfirmed messages will be delivered
- * again.
- */
+/* Close a remote subscription. Its unconfirmed messages will be delivered
+ * again. */
 static void
 forget_sub(struct remote_topic *t)
 {
@@ -240,10 +230,8 @@ subscribe(struct remote_topic *t)
 	t->sub = bk_hub_subscribe(j->client, &p, &sub_events, t);
 }
 
-/*
- * Return true if ZooKeeper accepts a topic name. Other names crash Apache's
- * hubs.
- */
+/* Return true if ZooKeeper accepts a topic name. Other names crash Apache's
+ * hubs. */
 static bool
 is_valid_zk_name(struct bk_bytes name)
 {
@@ -349,10 +337,8 @@ clear(struct stream *s)
 	struct remote_topic *t, *next;
 	struct unconfirmed *o;
 
-	/*
-	 * Free the unconfirmed list first, because dropping each topic scans
-	 * it.
-	 */
+	/* Free the unconfirmed list first, because dropping each topic scans
+	 * it. */
 	while ((o = STAILQ_FIRST(&s->unconfirmed)) != NULL) {
 		STAILQ_REMOVE_HEAD(&s->unconfirmed, next);
 		free(o);

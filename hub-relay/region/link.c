@@ -26,10 +26,8 @@ static const struct bk_conn_config config = {
     .write_timeout = 2 * SILENCE,
 };
 
-/*
- * Close the connection and schedule a reconnect. what is copied first, because
- * it may point into the connection.
- */
+/* Close the connection and schedule a reconnect. what is copied first, because
+ * it may point into the connection. */
 static void
 lost(struct link *k, const char *what)
 {
@@ -147,10 +145,8 @@ link_tick(struct link *k, int64_t now, bool wanted)
 void
 link_send(struct link *k, const struct bk_hub_request *r)
 {
-	/*
-	 * When out of memory, close the connection rather than silently lose a
-	 * request.
-	 */
+	/* When out of memory, close the connection rather than silently lose a
+	 * request. */
 	if (bk_hub_request_encode(r, bk_conn_out(k->conn)) == -1)
 		bk_conn_finish(k->conn);
 	else

@@ -23,14 +23,11 @@
 #define TICK (200 * BK_MS)
 #define RETRY_DELAY BK_SECOND          /* after a temporary error */
 #define REFUSED_DELAY (10 * BK_SECOND) /* after a refusal */
-/*
- * After this many outdated owner maps in a row, the remote region is assumed to
- * have been recreated or restored, and its map is accepted.
- */
+/* After this many outdated owner maps in a row, the remote region is assumed to
+ * have been recreated or restored, and its map is accepted. */
 #define OLDER_MAX 5
-/*
- * Stream ids start here, so that their transaction ids exceed PEERS_HEARTBEAT.
- */
+/* Stream ids start here, so that their transaction ids exceed
+ * PEERS_HEARTBEAT. */
 #define FIRST_STREAM_ID (UINT64_C(1) << 20)
 #define SHARD_BITS 16
 
@@ -97,11 +94,9 @@ check_stream(struct stream *s, struct shard *ours, int64_t now)
 
 /* Connections. */
 
-/*
- * Choose the link that is kept open to fetch the owner map. Prefer one that is
+/* Choose the link that is kept open to fetch the owner map. Prefer one that is
  * connected or connecting, and otherwise take the one whose retry is due first.
- * A link to an unsuitable hub is kept only if there is no other to try.
- */
+ * A link to an unsuitable hub is kept only if there is no other to try. */
 static struct link *
 pick_link(const struct region_links *rl)
 {
@@ -205,10 +200,8 @@ links_down(struct link *k, const char *why)
 
 /* Responses. */
 
-/*
- * Return why this region cannot replicate from the one that sent a map, or NULL
- * if it can.
- */
+/* Return why this region cannot replicate from the one that sent a map, or NULL
+ * if it can. */
 static const char *
 check_region(const struct region_links *rl, const struct bk_hub_owners *o)
 {
@@ -250,11 +243,9 @@ is_owner(const struct link *k)
 	return (false);
 }
 
-/*
- * Free the links that are disconnected and own no shard, since remote hubs come
+/* Free the links that are disconnected and own no shard, since remote hubs come
  * and go with different addresses. Links to configured addresses are recreated
- * at the next tick.
- */
+ * at the next tick. */
 static void
 drop_unused_links(struct region_links *rl)
 {
@@ -265,11 +256,9 @@ drop_unused_links(struct region_links *rl)
 			link_free(k);
 }
 
-/*
- * Apply an owner map unless it is outdated. A map omits the owner of a shard
+/* Apply an owner map unless it is outdated. A map omits the owner of a shard
  * that is still being opened, so a later map with the same version may fill in
- * missing owners.
- */
+ * missing owners. */
 static void
 update_owners(struct region_links *rl, const struct bk_hub_owners *o)
 {
@@ -291,10 +280,8 @@ update_owners(struct region_links *rl, const struct bk_hub_owners *o)
 		drop_unused_links(rl);
 }
 
-/*
- * Return true if a response to BK_QUERY_OWNERS shows that the hub runs Apache
- * Hedwig, which does not know that request.
- */
+/* Return true if a response to BK_QUERY_OWNERS shows that the hub runs Apache
+ * Hedwig, which does not know that request. */
 static bool
 is_apache(const struct bk_hub_response *r)
 {
@@ -397,10 +384,8 @@ region_links_find(const struct links *l, const struct remote *remote)
 	return (rl);
 }
 
-/*
- * Create the state for a remote region. When out of memory, return NULL; the
- * next tick retries.
- */
+/* Create the state for a remote region. When out of memory, return NULL; the
+ * next tick retries. */
 static struct region_links *
 region_links_new(struct links *l, struct remote *remote)
 {

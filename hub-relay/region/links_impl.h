@@ -70,31 +70,23 @@ struct links {
 
 /* link.c */
 
-/*
- * Return the link to an address, creating it if needed, or NULL when out of
- * memory.
- */
+/* Return the link to an address, creating it if needed, or NULL when out of
+ * memory. */
 struct link *link_get(struct region_links *rl, struct bk_bytes address);
 void link_free(struct link *k);
-/*
- * Connect or disconnect as wanted, request the owner map, and detect a silent
- * peer. Call this several times a second.
- */
+/* Connect or disconnect as wanted, request the owner map, and detect a silent
+ * peer. Call this several times a second. */
 void link_tick(struct link *k, int64_t now, bool wanted);
 /* Send a request on a connected link. */
 void link_send(struct link *k, const struct bk_hub_request *r);
 
 /* links.c */
 
-/*
- * Handle a response from a link. Return false if the connection should be
- * closed.
- */
+/* Handle a response from a link. Return false if the connection should be
+ * closed. */
 bool links_receive(struct link *k, const struct bk_hub_response *r);
-/*
- * Drop the streams of a link that has closed. why is NULL if the link was not
- * needed.
- */
+/* Drop the streams of a link that has closed. why is NULL if the link was not
+ * needed. */
 void links_down(struct link *k, const char *why);
 
 #endif

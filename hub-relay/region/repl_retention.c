@@ -38,10 +38,8 @@ repl_log_region(struct replication *rp, struct region_state *f)
 		shard_fail(rp->shard, BK_ENOMEM);
 }
 
-/*
- * Before a local message is appended, write a REC_REGION for each region that
- * has none yet, and record the ticket that the message will get.
- */
+/* Before a local message is appended, write a REC_REGION for each region that
+ * has none yet, and record the ticket that the message will get. */
 void
 repl_retention_publish(void *arg)
 {
@@ -87,10 +85,8 @@ find(const struct replication *rp, const struct region_state *f)
 		NULL);
 }
 
-/*
- * Return true if a region runs Apache Hedwig. Its subscriptions here retain its
- * messages.
- */
+/* Return true if a region runs Apache Hedwig. Its subscriptions here retain its
+ * messages. */
 static bool
 is_apache(const struct replication *rp, const struct region_state *f)
 {
@@ -99,10 +95,8 @@ is_apache(const struct replication *rp, const struct region_state *f)
 	return (r != NULL && r->is_apache);
 }
 
-/*
- * Return a region's configuration if the log must be retained for it, or else
- * NULL.
- */
+/* Return a region's configuration if the log must be retained for it, or else
+ * NULL. */
 static struct remote *
 retained_remote(const struct replication *rp, const struct region_state *f)
 {
@@ -220,10 +214,8 @@ repl_retention_tick(struct replication *rp)
 		check_region(rp, f, shard_clock_ms(rp->shard));
 }
 
-/*
- * The region records directly follow a snapshot, which is not used until they
- * are stored.
- */
+/* The region records directly follow a snapshot, which is not used until they
+ * are stored. */
 int
 repl_retention_save(void *arg)
 {

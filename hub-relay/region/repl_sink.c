@@ -36,16 +36,12 @@ struct repl_sink {
 	bool is_new_term;
 	struct bk_shard_position received;
 
-	/*
-	 * Only one INTEREST is outstanding at a time. Later changes accumulate
-	 * in wanted.
-	 */
+	/* Only one INTEREST is outstanding at a time. Later changes accumulate
+	 * in wanted. */
 	uint64_t number; /* number of the last INTEREST */
 	bool is_sent;    /* the source has not applied it yet */
-	/*
-	 * The value of the received field when the first change was added to
-	 * the outstanding INTEREST (sent_at) and to wanted (wanted_at).
-	 */
+	/* The value of the received field when the first change was added to
+	 * the outstanding INTEREST (sent_at) and to wanted (wanted_at). */
 	struct bk_shard_position sent_at, wanted_at;
 	struct bk_buf wanted;
 
@@ -60,10 +56,8 @@ release(struct repl_sink *f)
 	free(f);
 }
 
-/*
- * Free the sink and call its ended() callback. why must not point into the
- * sink.
- */
+/* Free the sink and call its ended() callback. why must not point into the
+ * sink. */
 static void
 end(struct repl_sink *f, enum bk_hub_code code, const char *why)
 {
@@ -94,10 +88,8 @@ send_request(struct repl_sink *f, enum bk_hub_query what,
 	f->events->send(f->arg, &r);
 }
 
-/*
- * Return the size of the leading whole items of wanted that go into one
- * request.
- */
+/* Return the size of the leading whole items of wanted that go into one
+ * request. */
 static size_t
 chunk_size(const struct bk_buf *wanted)
 {
@@ -112,10 +104,8 @@ chunk_size(const struct bk_buf *wanted)
 	return ((size_t)(c.p - start));
 }
 
-/*
- * Send the accumulated changes as one INTEREST, split into several requests if
- * needed.
- */
+/* Send the accumulated changes as one INTEREST, split into several requests if
+ * needed. */
 static void
 send_interest(struct repl_sink *f)
 {
@@ -151,9 +141,8 @@ put_interest(struct repl_sink *f, uint32_t topic, bool wanted)
 		shard_fail(f->rp->shard, BK_ENOMEM);
 }
 
-/*
- * Send the first INTEREST, which lists every topic that has a local subscriber.
- */
+/* Send the first INTEREST, which lists every topic that has a local
+ * subscriber. */
 static void
 send_all_interest(struct repl_sink *f)
 {
@@ -208,10 +197,8 @@ repl_sink_new(struct shard *shard, struct remote *remote,
 
 /* Handling responses. */
 
-/*
- * Handle the response to FOLLOW, which gives the start of the stream. Return
- * false if the sink has ended.
- */
+/* Handle the response to FOLLOW, which gives the start of the stream. Return
+ * false if the sink has ended. */
 static bool
 handle_accept(struct repl_sink *f, const struct region_msg *r)
 {
@@ -241,10 +228,8 @@ handle_accept(struct repl_sink *f, const struct region_msg *r)
 	return (true);
 }
 
-/*
- * Append a remote message to the log, unless it is invalid, unwanted or a
- * duplicate. Return 0, or -1 when out of memory.
- */
+/* Append a remote message to the log, unless it is invalid, unwanted or a
+ * duplicate. Return 0, or -1 when out of memory. */
 static int
 store(struct repl_sink *f, const struct region_item *item)
 {
@@ -293,10 +278,8 @@ store(struct repl_sink *f, const struct region_item *item)
 		0);
 }
 
-/*
- * Warn all subscribers, because the topics of the entries that the remote
- * region lost are unknown.
- */
+/* Warn all subscribers, because the topics of the entries that the remote
+ * region lost are unknown. */
 static void
 report_gap(const struct repl_sink *f)
 {
@@ -391,10 +374,8 @@ repl_sinks_changed(void *arg, uint32_t topic, bool wanted)
 	}
 }
 
-/*
- * Return the remote position up to which the source will not have to resend
- * anything.
- */
+/* Return the remote position up to which the source will not have to resend
+ * anything. */
 static struct bk_shard_position
 safe_position(const struct repl_sink *f)
 {
@@ -407,9 +388,8 @@ safe_position(const struct repl_sink *f)
 	return (pos);
 }
 
-/*
- * Append the sink's position to the log. Return false if it has not advanced.
- */
+/* Append the sink's position to the log. Return false if it has not
+ * advanced. */
 static bool
 log_position(struct repl_sink *f)
 {
@@ -432,11 +412,9 @@ repl_sinks_tick(struct replication *rp)
 			f->ticket = log_tickets(rp->log);
 }
 
-/*
- * The sink's position is logged before it is freed. If the remote region has
+/* The sink's position is logged before it is freed. If the remote region has
  * failed and is later restored from a backup, this position reveals that it is
- * missing messages.
- */
+ * missing messages. */
 void
 repl_sink_free(struct repl_sink *f)
 {

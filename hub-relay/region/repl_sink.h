@@ -17,43 +17,31 @@ struct remote;
 struct shard;
 
 struct repl_sink_events {
-	/*
-	 * Send a request to the source. The callback fills in txn_id, with the
+	/* Send a request to the source. The callback fills in txn_id, with the
 	 * same value every time. It is first called from inside
-	 * repl_sink_new().
-	 */
+	 * repl_sink_new(). */
 	void (*send)(void *arg, struct bk_hub_request *r);
-	/*
-	 * The sink has ended and has been freed. code is BK_HUB_OK if the local
+	/* The sink has ended and has been freed. code is BK_HUB_OK if the local
 	 * shard has stopped serving, BK_HUB_DOWN for a temporary error, and any
-	 * other value if the source refused.
-	 */
+	 * other value if the source refused. */
 	void (*ended)(void *arg, enum bk_hub_code code, const char *why);
 };
 
-/*
- * Create a sink and send its FOLLOW request. events must outlive the sink.
+/* Create a sink and send its FOLLOW request. events must outlive the sink.
  * Return NULL if the shard is not serving or is read-only, or when out of
- * memory.
- */
+ * memory. */
 struct repl_sink *repl_sink_new(struct shard *s, struct remote *remote,
     const struct repl_sink_events *events, void *arg);
-/*
- * Free a sink without calling ended(), after its connection closed. f may be
- * NULL.
- */
+/* Free a sink without calling ended(), after its connection closed. f may be
+ * NULL. */
 void repl_sink_free(struct repl_sink *f);
-/*
- * Handle a response with the sink's transaction id. Return false if the sink
- * has ended.
- */
+/* Handle a response with the sink's transaction id. Return false if the sink
+ * has ended. */
 bool repl_sink_receive(struct repl_sink *f, const struct bk_hub_response *r);
 /* Return true if the source has accepted the FOLLOW request. */
 bool repl_sink_is_open(const struct repl_sink *f);
-/*
- * Return true if the caller should stop reading until shard_events.drained() is
- * called.
- */
+/* Return true if the caller should stop reading until shard_events.drained() is
+ * called. */
 bool repl_sink_is_full(const struct repl_sink *f);
 
 #endif

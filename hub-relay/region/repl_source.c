@@ -55,10 +55,8 @@ repl_source_send(struct repl_source *f, const struct region_msg *relay)
 		.answer = bk_buf_content(out)});
 }
 
-/*
- * Send the batched messages. If whole is true, also report the position up to
- * which the stream is complete, unless a rescan is in progress.
- */
+/* Send the batched messages. If whole is true, also report the position up to
+ * which the stream is complete, unless a rescan is in progress. */
 static void
 flush_items(struct repl_source *f, bool whole)
 {
@@ -80,10 +78,8 @@ flush_items(struct repl_source *f, bool whole)
 	bk_buf_consume(&f->items, bk_buf_len(&f->items));
 }
 
-/*
- * Add a message to the batch if it is local, wanted and not sent yet. Return 0,
- * or -1 when out of memory.
- */
+/* Add a message to the batch if it is local, wanted and not sent yet. Return 0,
+ * or -1 when out of memory. */
 static int
 add_message(struct repl_source *f, const struct record *r)
 {
@@ -122,10 +118,9 @@ scan_entry(struct repl_source *f, const struct log_entry *entry)
 	return (status == BK_ENOENTRY ? BK_OK : status);
 }
 
-/*
- * Return true if a frame is needed even without messages, to acknowledge an
- * INTEREST or to report a position that the remote region has yet to confirm.
- */
+/* Return true if a frame is needed even without messages, to acknowledge an
+ * INTEREST or to report a position that the remote region has yet to
+ * confirm. */
 static bool
 has_progress(const struct repl_source *f)
 {
@@ -171,10 +166,8 @@ report_gap(struct repl_source *f)
 	repl_source_send(f, &(struct region_msg){.more = true});
 }
 
-/*
- * End the stream with the read error. The remote region logs it and retries
- * after a pause.
- */
+/* End the stream with the read error. The remote region logs it and retries
+ * after a pause. */
 static void
 report_damage(struct repl_source *f)
 {

@@ -11,10 +11,8 @@
 
 #include "hub-relay/conn/client.h"
 
-/*
- * Resume a connection's sources after its output drained, or free them after it
- * closed.
- */
+/* Resume a connection's sources after its output drained, or free them after it
+ * closed. */
 void repl_source_client_drained(struct client *c);
 void repl_source_client_gone(struct client *c);
 

@@ -35,17 +35,13 @@ struct repl_source {
 	struct bk_buf items;
 };
 
-/*
- * Send the remote region a final response with this code and text, and free the
- * source.
- */
+/* Send the remote region a final response with this code and text, and free the
+ * source. */
 void repl_source_end(struct repl_source *f, enum bk_hub_code code,
     const char *why);
 void repl_source_send(struct repl_source *f, const struct region_msg *relay);
-/*
- * Continue reading the log if the connection has capacity. This may free the
- * source.
- */
+/* Continue reading the log if the connection has capacity. This may free the
+ * source. */
 void repl_source_resume(struct repl_source *f);
 
 #endif

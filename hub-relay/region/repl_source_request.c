@@ -29,10 +29,8 @@ find(const struct replication *rp, const struct client *c, uint64_t txn_id)
 	return (f);
 }
 
-/*
- * Return why a remote region may not replicate from this shard, or NULL if it
- * may.
- */
+/* Return why a remote region may not replicate from this shard, or NULL if it
+ * may. */
 static const char *
 check_region(const struct replication *rp, const struct region_msg *req)
 {
@@ -54,9 +52,8 @@ refuse(struct repl_source *f, const char *why)
 	repl_source_end(f, BK_HUB_UNEXPECTED, why);
 }
 
-/*
- * Return true if the request's position refers to this instance of the region.
- */
+/* Return true if the request's position refers to this instance of the
+ * region. */
 static bool
 is_same_instance(const struct replication *rp, const struct region_msg *req)
 {
@@ -92,12 +89,10 @@ has_same_history(const struct replication *rp, const struct region_msg *req)
 	return (true);
 }
 
-/*
- * Return the position after which a remote region's stream starts. A region
+/* Return the position after which a remote region's stream starts. A region
  * that was restored may ask again for entries that it had confirmed. They are
  * sent as far back as the topic numbers are still valid, and *gap is set if
- * that is not far enough.
- */
+ * that is not far enough. */
 static struct bk_shard_position
 start_position(const struct replication *rp, const struct region_state *region,
     const struct region_msg *req, bool *gap)
@@ -116,10 +111,8 @@ start_position(const struct replication *rp, const struct region_state *region,
 		rp->marks->topics_valid);
 }
 
-/*
- * End the region's existing sources, because its shard has a new owner. Return
- * false if an existing source has a higher epoch than the request.
- */
+/* End the region's existing sources, because its shard has a new owner. Return
+ * false if an existing source has a higher epoch than the request. */
 static bool
 supersede(struct replication *rp, const struct region_state *region,
     uint64_t epoch)
@@ -200,10 +193,8 @@ handle_follow(struct replication *rp, struct client *c, uint64_t txn_id,
 		send_accept(f, gap);
 }
 
-/*
- * Return true if this region has assigned the last id that the remote region
- * has stored.
- */
+/* Return true if this region has assigned the last id that the remote region
+ * has stored. */
 static bool
 has_messages_up_to(const struct replication *rp, const struct region_item *item)
 {
@@ -214,10 +205,8 @@ has_messages_up_to(const struct replication *rp, const struct region_item *item)
 				      topics_at(rp->topics, topic)->last));
 }
 
-/*
- * Refuse a region that wants too many topics. The limit is per hub, so adding
- * hubs helps.
- */
+/* Refuse a region that wants too many topics. The limit is per hub, so adding
+ * hubs helps. */
 static void
 refuse_topics(struct repl_source *f)
 {
@@ -256,10 +245,8 @@ handle_interest(struct repl_source *f, const struct region_msg *relay)
 		client_end(f->client, MALFORMED);
 		return;
 	}
-	/*
-	 * Send nothing until the last part of the INTEREST has given its
-	 * starting position.
-	 */
+	/* Send nothing until the last part of the INTEREST has given its
+	 * starting position. */
 	f->is_partial = relay->more;
 	if (relay->more)
 		return;

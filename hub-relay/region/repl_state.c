@@ -62,10 +62,8 @@ regions_by_producer(const struct region_set *rs, uint64_t producer)
 	return (f);
 }
 
-/*
- * Return true if producer is the id that older versions of the hub derived for
- * a region: the first 8 bytes of its instance id.
- */
+/* Return true if producer is the id that older versions of the hub derived for
+ * a region: the first 8 bytes of its instance id. */
 static bool
 is_former_id(const struct region_state *f, uint64_t producer)
 {
@@ -89,10 +87,9 @@ regions_source(const struct region_set *rs, const struct record *m)
 	return (f);
 }
 
-/*
- * Set a region's instance and derive its producer id. The hash includes the
- * name, so that a region cannot impersonate another by claiming its instance.
- */
+/* Set a region's instance and derive its producer id. The hash includes the
+ * name, so that a region cannot impersonate another by claiming its
+ * instance. */
 static void
 set_instance(struct region_state *f, struct bk_bytes instance)
 {

@@ -39,10 +39,8 @@ struct region_state {
 	struct bk_shard_position confirmed;
 	int64_t behind_ms; /* Unix time in ms since which it has lagged, or 0 */
 	uint64_t mark; /* count of local messages when it was last up to date */
-	/*
-	 * The remote region has messages that this log lacks. The flag stays
-	 * set until the shard is reopened.
-	 */
+	/* The remote region has messages that this log lacks. The flag stays
+	 * set until the shard is reopened. */
 	bool is_ahead;
 	bool is_logged; /* the log has a REC_REGION for it */
 	bool is_dirty;  /* the state has changed since it was logged */
@@ -55,26 +53,20 @@ struct region_set {
 void regions_fini(struct region_set *rs);
 struct region_state *regions_find(const struct region_set *rs,
     struct bk_bytes name);
-/*
- * Add a region with empty state. Return NULL when out of memory or if the name
- * is too long.
- */
+/* Add a region with empty state. Return NULL when out of memory or if the name
+ * is too long. */
 struct region_state *regions_add(struct region_set *rs, struct bk_bytes name);
 /* Return the region that has this producer id, or NULL. */
 struct region_state *regions_by_producer(const struct region_set *rs,
     uint64_t producer);
-/*
- * Return the region that a logged REC_MSG came from, or NULL if it was
+/* Return the region that a logged REC_MSG came from, or NULL if it was
  * published locally. This also recognizes records that older versions of the
- * hub wrote.
- */
+ * hub wrote. */
 struct region_state *regions_source(const struct region_set *rs,
     const struct record *m);
-/*
- * Switch to a new instance of a region, after its restore from a backup. Its
+/* Switch to a new instance of a region, after its restore from a backup. Its
  * ids and positions are reset, and messages no newer than those already stored
- * count as duplicates.
- */
+ * count as duplicates. */
 void region_renew(struct region_state *f, struct bk_bytes instance);
 
 /* Return the remote id of a topic's newest message from a region, or 0. */
@@ -82,10 +74,8 @@ uint64_t region_last(const struct region_state *f, uint32_t topic);
 /* Record a stored message's remote id. Return 0, or -1 when out of memory. */
 int region_record(struct region_state *f, uint32_t topic, uint64_t id);
 void regions_forget_topic(struct region_set *rs, uint32_t topic);
-/*
- * Append the newest id of a topic from each region to out, encoded as the
- * vector of a Message. Return 0, or -1 when out of memory.
- */
+/* Append the newest id of a topic from each region to out, encoded as the
+ * vector of a Message. Return 0, or -1 when out of memory. */
 int regions_vector(const struct region_set *rs, uint32_t topic,
     struct bk_buf *out);
 

@@ -73,7 +73,8 @@ opened(void *arg)
 	struct replication *rp = arg;
 	const struct region_state *f;
 
-	/* A new topic must not inherit the remote ids of a topic that was lost. */
+	/* A new topic must not inherit the remote ids of a topic that was
+	 * lost. */
 	LIST_FOREACH(f, &rp->regions.all, next)
 		for (uint32_t i = 0; i < f->nlast; i++)
 			if (!topics_has(rp->topics, i))
@@ -135,7 +136,8 @@ ended(void *arg, const char *why)
 {
 	struct replication *rp = arg;
 
-	/* In an orderly release, save the sinks' positions for the next owner. */
+	/* In an orderly release, save the sinks' positions for the next
+	 * owner. */
 	if (shard_is_serving(rp->shard) && !shard_is_read_only(rp->shard))
 		repl_sinks_tick(rp);
 	repl_sinks_end(rp);

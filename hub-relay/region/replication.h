@@ -15,10 +15,8 @@
 /* The value for hub.observer. */
 extern const struct shard_observer replication_observer;
 
-/*
- * Return for how many ms a remote region has been missing messages that were
- * published in this shard, or 0 if it has confirmed all of them.
- */
+/* Return for how many ms a remote region has been missing messages that were
+ * published in this shard, or 0 if it has confirmed all of them. */
 int64_t replication_lag_ms(const struct shard *s, const char *region);
 
 #endif

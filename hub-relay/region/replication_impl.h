@@ -34,7 +34,8 @@ struct replication {
 	struct bk_shard_position previous_end;
 	/* The last stored entry that may hold a locally published message. */
 	struct bk_shard_position published;
-	/* The range of tickets of local messages that are not stored yet, or 0. */
+	/* The range of tickets of local messages that are not stored yet, or
+	 * 0. */
 	uint64_t oldest_pending, newest_pending;
 	uint64_t npublished; /* local messages published or replayed */
 	unsigned ticks;      /* calls of repl_retention_tick() */
@@ -49,7 +50,8 @@ void repl_source_request(void *arg, struct client *c,
 /* Pass a new entry to the sources that have read the log up to before. */
 void repl_sources_stored(struct replication *rp,
     struct bk_shard_position before, const struct log_entry *entry);
-/* Resume reading, and end the sources of regions that are no longer configured. */
+/* Resume reading, and end the sources of regions that are no longer
+ * configured. */
 void repl_sources_tick(struct replication *rp);
 /* End all sources with a temporary error, so that their regions try again. */
 void repl_sources_end(struct replication *rp, const char *why);
@@ -72,7 +74,8 @@ void repl_retention_stored(struct replication *rp, uint64_t ticket);
 /* Account for a replayed message that was published in this region. */
 void repl_retention_replayed(struct replication *rp,
     struct bk_shard_position pos, int64_t time_ms);
-/* Append a region's state to the log, or postpone that while the log is read-only. */
+/* Append a region's state to the log, or postpone that while the log is
+ * read-only. */
 void repl_log_region(struct replication *rp, struct region_state *f);
 /* Add newly configured regions and enforce the retention limits. */
 void repl_retention_tick(struct replication *rp);

@@ -16,10 +16,8 @@
 
 #define LOGGED_FACTOR 4 /* log bytes between snapshots, per byte of snapshot */
 
-/*
- * Remove topics that have no subscriber and no retention policy, and that were
- * not used between two snapshots.
- */
+/* Remove topics that have no subscriber and no retention policy, and that were
+ * not used between two snapshots. */
 static void
 forget_idle(struct shard *s)
 {

@@ -122,10 +122,8 @@ defer_busy(struct shard *s, struct client *c, const struct bk_hub_request *r,
 		    "the subscription is in use by another connection");
 }
 
-/*
- * Hash a subscription into a table key. The hash is invertible, so keys are
- * unique. No subscriber has number 0, so no key is 0.
- */
+/* Hash a subscription into a table key. The hash is invertible, so keys are
+ * unique. No subscriber has number 0, so no key is 0. */
 static uint64_t
 reservation_key(uint32_t topic, uint32_t subscriber)
 {
@@ -161,11 +159,9 @@ is_reserved(const struct shard *s, uint32_t topic, uint32_t subscriber)
 	    (slot != NULL && now < (int64_t)slot->value));
 }
 
-/*
- * A client warns about a hub that is silent for two seconds, so a client that
+/* A client warns about a hub that is silent for two seconds, so a client that
  * sends its id gets BK_HUB_BUSY after RESERVED_TIMEOUT. Such a client repeats
- * the request for longer than a reservation lasts.
- */
+ * the request for longer than a reservation lasts. */
 void
 defer_reserved(struct shard *s, struct client *c,
     const struct bk_hub_request *r, const struct deferral *deferral)
@@ -256,10 +252,8 @@ deferred_retry(void *arg)
 	struct deferred *h, *next;
 	struct deferred_list all;
 
-	/*
-	 * Work on a detached list, because requests that are deferred again
-	 * rejoin s->deferred.
-	 */
+	/* Work on a detached list, because requests that are deferred again
+	 * rejoin s->deferred. */
 	LIST_INIT(&all);
 	LIST_SWAP(&all, &s->deferred, deferred, link);
 	for (h = LIST_FIRST(&all); h != NULL; h = next) {

@@ -49,10 +49,8 @@ health_tick(struct shard *s)
 	health_update(s);
 	if (!was_read_only || !s->is_read_only || !has_unstored_records(s))
 		return (true);
-	/*
-	 * The records in flight may or may not be stored. Fail the shard, so
-	 * that a new replay finds out and starts with no pending writes.
-	 */
+	/* The records in flight may or may not be stored. Fail the shard, so
+	 * that a new replay finds out and starts with no pending writes. */
 	shard_fail(s, BK_ENOTENOUGH);
 	return (false);
 }

@@ -24,10 +24,8 @@ struct shard_marks {
 	struct bk_shard_position topics_valid;
 };
 
-/*
- * The parts of a shard that its observer may use. claim and log become invalid
- * after ended(); the others stay valid until destroy().
- */
+/* The parts of a shard that its observer may use. claim and log become invalid
+ * after ended(); the others stay valid until destroy(). */
 struct shard_parts {
 	struct hub *hub;
 	struct claim *claim;
@@ -40,22 +38,19 @@ struct shard_parts {
 #define RETAIN_NOTHING ((struct bk_shard_position){UINT32_MAX, UINT32_MAX})
 
 struct shard_observer {
-	/*
-	 * Return the observer's state, which is the arg of all other callbacks,
-	 * or NULL when out of memory.
-	 */
+	/* Return the observer's state, which is the arg of all other callbacks,
+	 * or NULL when out of memory. */
 	void *(*create)(struct shard *s, struct shard_parts parts);
 	void (*destroy)(void *arg);
 
 	/* Apply a replayed REC_REGION or REC_VECTOR. */
 	enum bk_status (*replay_state)(void *arg, const struct record *r);
-	/*
-	 * Account for a replayed REC_MSG. Return 1 if it came from a remote
-	 * region, 0 if it was published locally, or -1 when out of memory.
-	 */
+	/* Account for a replayed REC_MSG. Return 1 if it came from a remote
+	 * region, 0 if it was published locally, or -1 when out of memory. */
 	int (*replay_message)(void *arg, const struct record *r,
 	    struct bk_shard_position pos);
-	/* The replay skipped an entry that may hold locally published messages. */
+	/* The replay skipped an entry that may hold locally published
+	 * messages. */
 	void (*replay_skipped)(void *arg, struct bk_shard_position pos);
 	/* The replay is complete and the shard now serves requests. */
 	void (*opened)(void *arg);
@@ -65,35 +60,28 @@ struct shard_observer {
 	    const struct bk_hub_request *r);
 	/* Return true if a client must not publish under this producer id. */
 	bool (*reserves_producer)(void *arg, uint64_t producer);
-	/* The shard is about to append a locally published message to the log. */
+	/* The shard is about to append a locally published message to the
+	 * log. */
 	void (*publishing)(void *arg);
-	/*
-	 * Append the vector of remote message ids for a topic's next message to
-	 * out. Return 0, or -1 when out of memory.
-	 */
+	/* Append the vector of remote message ids for a topic's next message to
+	 * out. Return 0, or -1 when out of memory. */
 	int (*put_vector)(void *arg, uint32_t topic, struct bk_buf *out);
 	/* The result of shard_has_local_subscribers() changed for a topic. */
 	void (*interest_changed)(void *arg, uint32_t topic, bool wanted);
 	/* A topic was removed, and its number may be reused. */
 	void (*topic_removed)(void *arg, uint32_t topic);
 
-	/*
-	 * An entry was stored and is now the head of the log. previous is the old
-	 * head, and ticket is that of the entry's last record.
-	 */
+	/* An entry was stored and is now the head of the log. previous is the
+	 * old head, and ticket is that of the entry's last record. */
 	void (*stored)(void *arg, uint64_t ticket,
 	    struct bk_shard_position previous, const struct log_entry *entry);
 	/* Called once a second while the shard serves requests. */
 	void (*tick)(void *arg);
-	/*
-	 * Append the observer's state to the log, directly after a snapshot.
-	 * Return 0, or -1 when out of memory.
-	 */
+	/* Append the observer's state to the log, directly after a snapshot.
+	 * Return 0, or -1 when out of memory. */
 	int (*save)(void *arg);
-	/*
-	 * Return the position after which the observer still needs the log, or
-	 * RETAIN_NOTHING.
-	 */
+	/* Return the position after which the observer still needs the log, or
+	 * RETAIN_NOTHING. */
 	struct bk_shard_position (*retention_floor)(void *arg);
 	/*
 	 * The shard is being released or has failed; why is a text for peers.
@@ -111,24 +99,19 @@ void *shard_observer_state(const struct shard *s);
 bool shard_is_serving(const struct shard *s);
 /* Return the time in ms since the Unix epoch that new messages are given. */
 int64_t shard_clock_ms(const struct shard *s);
-/*
- * Append a record to the log and return its ticket. When out of memory, return
- * 0 and fail the shard, because its state would no longer match the log.
- */
+/* Append a record to the log and return its ticket. When out of memory, return
+ * 0 and fail the shard, because its state would no longer match the log. */
 uint64_t shard_put(struct shard *s, const struct record *r);
-/*
- * Append a message to the log as the next one of its topic. The caller sets the
+/* Append a message to the log as the next one of its topic. The caller sets the
  * topic, producer and number in r, and the content in m. This function assigns
- * the message id in both. Return 0, or -1 when out of memory.
- */
+ * the message id in both. Return 0, or -1 when out of memory. */
 int shard_put_message(struct shard *s, struct record *r,
     struct bk_hub_message *m);
-/* Stop serving. Clients and the shard's user are notified from the event loop. */
+/* Stop serving. Clients and the shard's user are notified from the event
+ * loop. */
 void shard_fail(struct shard *s, enum bk_status why);
-/*
- * Return true if a topic has a subscriber in this region. The subscriptions of
- * remote Apache Hedwig hubs do not count.
- */
+/* Return true if a topic has a subscriber in this region. The subscriptions of
+ * remote Apache Hedwig hubs do not count. */
 bool shard_has_local_subscribers(const struct shard *s, uint32_t topic);
 /* Send a warning to every connected subscriber that understands notices. */
 void shard_notify_subscribers(struct shard *s, const char *text);

@@ -24,10 +24,8 @@ sub_of(struct shard *s, struct sub_key m)
 	return (topics_sub_find(s->topics, m.topic, m.subscriber));
 }
 
-/*
- * Return the session of a subscription, or NULL. A transient session with the
- * same subscriber name does not count.
- */
+/* Return the session of a subscription, or NULL. A transient session with the
+ * same subscriber name does not count. */
 static struct sub_session *
 session_of(const struct shard *s, struct sub_key m)
 {
@@ -152,10 +150,8 @@ position_set(struct shard *s, uint32_t topic, struct sub *sub, uint64_t id)
 		.id = id});
 }
 
-/*
- * A CONSUME has no response and is only advisory. It may be late, out of order,
- * beyond the last message, or for a subscription that no longer exists.
- */
+/* A CONSUME has no response and is only advisory. It may be late, out of order,
+ * beyond the last message, or for a subscription that no longer exists. */
 void
 consume(struct shard *s, const struct bk_hub_request *r)
 {
@@ -209,10 +205,8 @@ positions_stored(struct shard *s, uint64_t ticket)
 	deliver_throttle(s->deliver, false);
 }
 
-/*
- * Log the dirty positions. Throttle delivery if earlier ones are still not
- * stored.
- */
+/* Log the dirty positions. Throttle delivery if earlier ones are still not
+ * stored. */
 void
 positions_tick(struct shard *s)
 {

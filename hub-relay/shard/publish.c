@@ -23,10 +23,8 @@ respond_if_duplicate(struct shard *s, struct client *c,
 	return (true);
 }
 
-/*
- * Return true if the producer pipelined this message after one that was
- * refused. Storing it would reorder the producer's messages.
- */
+/* Return true if the producer pipelined this message after one that was
+ * refused. Storing it would reorder the producer's messages. */
 static bool
 overtakes(const struct shard *s, const struct bk_hub_request *r, uint32_t topic)
 {
@@ -73,10 +71,8 @@ shard_put_message(struct shard *s, struct record *r, struct bk_hub_message *m)
 	return (0);
 }
 
-/*
- * Log a message that was published in this region, and record it for
- * deduplication.
- */
+/* Log a message that was published in this region, and record it for
+ * deduplication. */
 static int
 put_local(struct shard *s, const struct bk_hub_request *q, struct record *r)
 {

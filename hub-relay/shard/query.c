@@ -9,10 +9,8 @@
 #include <string.h>
 
 #define PAGE_BYTES 65536
-/*
- * Byte limit for the subscription list in a response. It leaves space for one
- * more subscription and the enclosing fields.
- */
+/* Byte limit for the subscription list in a response. It leaves space for one
+ * more subscription and the enclosing fields. */
 #define SUBS_MAX (BK_HUB_FRAME_MAX - BK_HUB_PREFS_MAX - 4096)
 
 static void
@@ -27,10 +25,8 @@ respond_scratch(struct shard *s, struct client *c,
 	respond_when_stored(s, c, &answer);
 }
 
-/*
- * Encode as many of a topic's subscriptions as fit into a response, and set
- * *all if none is left out. Return false when out of memory.
- */
+/* Encode as many of a topic's subscriptions as fit into a response, and set
+ * *all if none is left out. Return false when out of memory. */
 static bool
 put_subs(struct shard *s, uint32_t topic, bool *all)
 {
@@ -101,11 +97,9 @@ query_topic(struct shard *s, struct client *c, const struct bk_hub_request *r,
 			  "response size limit");
 }
 
-/*
- * Send one page of topic names. The cursor is the next topic number plus 1,
+/* Send one page of topic names. The cursor is the next topic number plus 1,
  * because 0 marks the end. After the last topic, it points to the next shard,
- * whichever hub owns that.
- */
+ * whichever hub owns that. */
 static void
 query_topics(struct shard *s, struct client *c, const struct bk_hub_request *r)
 {

@@ -61,10 +61,8 @@ add_early(struct replay *p, const struct record *r,
 	return (BK_OK);
 }
 
-/*
- * After the last piece of the snapshot, index the early messages and count
- * subscriptions.
- */
+/* After the last piece of the snapshot, index the early messages and count
+ * subscriptions. */
 static enum bk_status
 on_snapshot_loaded(struct shard *s)
 {

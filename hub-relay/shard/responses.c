@@ -14,14 +14,11 @@
 #include <string.h>
 
 #define FIRST_SIZE 64
-/*
- * Queued bytes that cause backpressure. The log's own limit is not enough,
- * because refusals fill this queue but not the log.
- */
+/* Queued bytes that cause backpressure. The log's own limit is not enough,
+ * because refusals fill this queue but not the log. */
 #define QUEUED_MAX ((size_t)8 << 20)
-/*
- * The two highest bits of response.what give its kind, and the rest is a value.
- */
+/* The two highest bits of response.what give its kind, and the rest is a
+ * value. */
 #define KIND UINT64_C(0xc000000000000000)
 #define PUBLISHED UINT64_C(0) /* the value is a message id */
 /* The value is the size of an encoded response. */

@@ -1,14 +1,16 @@
 /*
- * salvage.c - keeps a shard's state consistent when its replay meets lost entries.
+ * salvage.c - keeps a shard's state consistent when its replay meets lost
+ * entries.
  *
  * The lost records are unknown, so every topic skips as many ids as they could
  * have used. A later message of a topic reveals its true last id again. Later
  * records also reveal topics and subscriptions whose creation was lost. The
  * result depends only on the log, so a repeated replay reaches the same state.
  *
- * Records identify a topic by its number, which is reused after the topic has been
- * idle from one snapshot to the next. If the lost entries could hide such a reuse,
- * a later record with that number turns the topic into a lost+found topic.
+ * Records identify a topic by its number, which is reused after the topic has
+ * been idle from one snapshot to the next. If the lost entries could hide such
+ * a reuse, a later record with that number turns the topic into a lost+found
+ * topic.
  */
 #include "hub-relay/shard/shard_impl.h"
 
@@ -27,7 +29,8 @@
 	"subscription not found after the hub lost entries; if it existed, " \
 	"its position and unread messages are lost"
 
-/* What the replay knows about a topic number. Offsets are replay.offset values. */
+/* What the replay knows about a topic number. Offsets are replay.offset
+ * values. */
 struct topic_history {
 	uint64_t last_known; /* the last id before the topic's first gap */
 	/* The earliest offset at which the topic may have become idle. */
@@ -75,9 +78,9 @@ start_history(struct replay *p, uint32_t topic, uint64_t last)
 	return (BK_OK);
 }
 
-/* Decide whether a gap that extends to offset end could hide the reuse of a number.
- * A topic that was in use needs two further snapshots for that, and the second is
- * written only after the shard's node refers to the first. */
+/* Decide whether a gap that extends to offset end could hide the reuse of a
+ * number. A topic that was in use needs two further snapshots for that, and the
+ * second is written only after the shard's node refers to the first. */
 static void
 check_reuse(struct shard *s, uint32_t topic, uint64_t end)
 {
@@ -101,10 +104,8 @@ salvage_gap(struct shard *s, const struct log_entry *gap)
 	uint64_t end = p->offset + gap->lost;
 	bool first = p->lost.ledger == 0;
 
-	/*
-	 * A gap in a later ledger may hide one more snapshot, because a
-	 * handover writes one regardless of SNAPSHOT_DISTANCE.
-	 */
+	/* A gap in a later ledger may hide one more snapshot, because a
+	 * handover writes one regardless of SNAPSHOT_DISTANCE. */
 	if (!first && p->lost.ledger != gap->pos.ledger)
 		end += SNAPSHOT_DISTANCE;
 	p->lost = gap->pos;
@@ -175,7 +176,8 @@ forget_stale(struct shard *s, uint32_t topic)
 	shard_forget_topic(s, topic);
 }
 
-/* Replace an ambiguous topic by a lost+found topic that has the same messages. */
+/* Replace an ambiguous topic by a lost+found topic that has the same
+ * messages. */
 static enum bk_status
 quarantine(struct shard *s, uint32_t topic)
 {

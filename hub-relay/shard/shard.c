@@ -87,10 +87,8 @@ on_given_up(void *arg, enum bk_status status)
 		s->events.opened(s->arg, s->why);
 }
 
-/*
- * Release the claim after a failure, because another hub may be able to reach
- * the bookies.
- */
+/* Release the claim after a failure, because another hub may be able to reach
+ * the bookies. */
 static void
 give_up(struct shard *s)
 {
@@ -109,20 +107,16 @@ shard_end_text(const struct shard *s)
 					  "the hub no longer owns the topic");
 }
 
-/*
- * Return true if an error means that registered bookies do not respond to this
- * hub.
- */
+/* Return true if an error means that registered bookies do not respond to this
+ * hub. */
 static bool
 is_out_of_reach(enum bk_status why)
 {
 	return (why == BK_EOUTCOME || why == BK_ETIMEOUT);
 }
 
-/*
- * Notify clients and the shard's user of a failure. This runs from a timer,
- * because the user may free the shard.
- */
+/* Notify clients and the shard's user of a failure. This runs from a timer,
+ * because the user may free the shard. */
 static void
 report_failure(void *arg)
 {
@@ -195,10 +189,8 @@ index_and_deliver(struct shard *s, const struct log_entry *entry,
 	return (BK_OK);
 }
 
-/*
- * Index and deliver the messages of a stored entry in batches, and apply its
- * index record.
- */
+/* Index and deliver the messages of a stored entry in batches, and apply its
+ * index record. */
 static enum bk_status
 dispatch_entry(struct shard *s, const struct log_entry *entry)
 {
@@ -294,7 +286,8 @@ on_replayed(void *arg, enum bk_status status)
 	s->events.opened(s->arg, BK_OK);
 }
 
-/* Discard the partly loaded snapshot, and replay from the one that was found. */
+/* Discard the partly loaded snapshot, and replay from the one that was
+ * found. */
 static void
 on_searched(void *arg, enum bk_status status)
 {
@@ -374,10 +367,8 @@ shard_open(struct hub *hub, struct claim *claim,
 	return (s);
 }
 
-/*
- * Free each part before those that it uses: the log after its users, and the
- * claim last.
- */
+/* Free each part before those that it uses: the log after its users, and the
+ * claim last. */
 void
 shard_free(struct shard *s)
 {

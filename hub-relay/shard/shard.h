@@ -15,10 +15,8 @@
 struct shard;
 
 struct shard_events {
-	/*
-	 * Called once, when the shard starts serving (BK_OK) or has failed to
-	 * open. After a failure its claim has been released.
-	 */
+	/* Called once, when the shard starts serving (BK_OK) or has failed to
+	 * open. After a failure its claim has been released. */
 	void (*opened)(void *arg, enum bk_status status);
 	/*
 	 * The shard has stopped serving and must be freed. BK_EFENCED means
@@ -29,65 +27,46 @@ struct shard_events {
 	 * BK_HUB_DOWN.
 	 */
 	void (*lost)(void *arg, enum bk_status status);
-	/*
-	 * Called when backpressure ends, and when the shard fails, so that
-	 * paused clients can resume. May be NULL.
-	 */
+	/* Called when backpressure ends, and when the shard fails, so that
+	 * paused clients can resume. May be NULL. */
 	void (*drained)(void *arg);
 };
 
-/*
- * Start recovering and replaying a claimed shard, which takes ownership of the
- * claim. Return NULL when out of memory; the caller then still owns the claim.
- */
+/* Start recovering and replaying a claimed shard, which takes ownership of the
+ * claim. Return NULL when out of memory; the caller then still owns the
+ * claim. */
 struct shard *shard_open(struct hub *hub, struct claim *claim,
     const struct shard_events *events, void *arg);
-/*
- * Free a shard without responding to its clients or releasing it. s may be
- * NULL.
- */
+/* Free a shard without responding to its clients or releasing it. s may be
+ * NULL. */
 void shard_free(struct shard *s);
-/*
- * Return the reason and the remedy if the log could not be replayed, and
- * otherwise "".
- */
+/* Return the reason and the remedy if the log could not be replayed, and
+ * otherwise "". */
 const char *shard_error(const struct shard *s);
 
-/*
- * Serve a request for one of the shard's topics. The response may be sent
- * later, but the request need not stay valid after the call.
- */
+/* Serve a request for one of the shard's topics. The response may be sent
+ * later, but the request need not stay valid after the call. */
 void shard_request(struct shard *s, struct client *c,
     const struct bk_hub_request *r);
-/*
- * Return true if so much waits for the log that the caller should stop reading
- * requests.
- */
+/* Return true if so much waits for the log that the caller should stop reading
+ * requests. */
 bool shard_full(const struct shard *s);
 
-/*
- * Return true if too few bookies are writable, for example because their disks
+/* Return true if too few bookies are writable, for example because their disks
  * are full. Stored messages are still delivered, but requests that need a log
  * write are refused. Consume positions are kept in memory without limit, and
- * are logged once bookies are writable again.
- */
+ * are logged once bookies are writable again. */
 bool shard_is_read_only(const struct shard *s);
 
-/*
- * Return for how many ticks in a row the bookies have stored none of the
- * pending records.
- */
+/* Return for how many ticks in a row the bookies have stored none of the
+ * pending records. */
 unsigned shard_stalled_ticks(const struct shard *s);
-/*
- * Give up a stalled shard so that another hub can try. lost() follows with
- * BK_ETIMEOUT.
- */
+/* Give up a stalled shard so that another hub can try. lost() follows with
+ * BK_ETIMEOUT. */
 void shard_abandon(struct shard *s);
 
-/*
- * Return true if an Apache client subscribes to one of the shard's topics on a
- * connection that also carries another subscription.
- */
+/* Return true if an Apache client subscribes to one of the shard's topics on a
+ * connection that also carries another subscription. */
 bool shard_shares_conn(const struct shard *s);
 
 /* Close the connections of all of the shard's subscribers. */
@@ -95,11 +74,9 @@ void shard_end_subscribers(struct shard *s, const char *why);
 
 /* Log positions, write snapshots and reclaim space. Call this once a second. */
 void shard_tick(struct shard *s);
-/*
- * Release the shard in an orderly way: log positions, disconnect subscribers,
+/* Release the shard in an orderly way: log positions, disconnect subscribers,
  * write a snapshot, close the log and release the claim. The caller must free
- * the shard once done() has been called.
- */
+ * the shard once done() has been called. */
 void shard_release(struct shard *s, bk_done_cb *done, void *arg);
 
 struct shard_stats {

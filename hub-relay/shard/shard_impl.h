@@ -25,7 +25,8 @@
 #include "hub-relay/subscriptions/retention.h"
 #include "hub-relay/subscriptions/snapshot.h"
 
-/* The minimum number of log bytes between two snapshots, except at a handover. */
+/* The minimum number of log bytes between two snapshots, except at a
+ * handover. */
 #define SNAPSHOT_DISTANCE (1 << 20)
 
 enum shard_state {
@@ -45,9 +46,8 @@ struct response_queue {
 	bool was_full;
 };
 
-/*
- * Identifies a subscription by its topic number and interned subscriber name.
- */
+/* Identifies a subscription by its topic number and interned subscriber
+ * name. */
 struct sub_key {
 	uint32_t topic, subscriber;
 };
@@ -80,10 +80,8 @@ struct checkpoint {
 	void (*done)(struct shard *s); /* set by checkpoint_last() */
 };
 
-/*
- * A message that was in flight when the snapshot was taken. It precedes the
- * snapshot in the log, but is missing from the snapshot's index.
- */
+/* A message that was in flight when the snapshot was taken. It precedes the
+ * snapshot in the log, but is missing from the snapshot's index. */
 struct early_message {
 	uint32_t topic;
 	uint64_t id;
@@ -116,10 +114,8 @@ struct snapshot_search {
 	struct replay_start candidate;
 };
 
-/*
- * The low watermarks for a reclamation pass. first is indexed by topic number
- * and holds the oldest message id that is still needed.
- */
+/* The low watermarks for a reclamation pass. first is indexed by topic number
+ * and holds the oldest message id that is still needed. */
 struct watermarks {
 	struct reclaim *reclaim;
 	uint64_t *first;
@@ -167,10 +163,8 @@ struct shard {
 	struct replay replay;
 	struct replay_start start;
 	struct snapshot_search search;
-	/*
-	 * When entries were last found lost; stored in the node with the next
-	 * snapshot.
-	 */
+	/* When entries were last found lost; stored in the node with the next
+	 * snapshot. */
 	int64_t loss_ms;
 	char error[128]; /* see shard_error() */
 	struct watermarks watermarks;
@@ -186,10 +180,8 @@ struct shard {
 
 struct deferral;
 
-/*
- * The error text for a request that needs a log write while the shard is
- * read-only.
- */
+/* The error text for a request that needs a log write while the shard is
+ * read-only. */
 #define NOT_WRITABLE \
 	"too few writable bookies; check whether their disks are full"
 
@@ -203,10 +195,8 @@ const char *shard_end_text(const struct shard *s);
 /* Tell the shard's user that backpressure has ended. arg is the shard. */
 void shard_drained(void *arg);
 
-/*
- * Return a topic's number, creating the topic if needed, or TOPIC_NONE when out
- * of memory.
- */
+/* Return a topic's number, creating the topic if needed, or TOPIC_NONE when out
+ * of memory. */
 uint32_t shard_topic(struct shard *s, struct bk_bytes name);
 /* Remove a topic and all state that refers to its number. */
 void shard_forget_topic(struct shard *s, uint32_t topic);
@@ -216,10 +206,8 @@ void shard_forget_topic(struct shard *s, uint32_t topic);
 /* Prepare for the first entry. Return 0, or -1 when out of memory. */
 int replay_begin(struct shard *s);
 void replay_entry(void *arg, const struct log_entry *entry);
-/*
- * Finish the replay and return its result. LOG_LOST means that entries were
- * lost before the snapshot was complete.
- */
+/* Finish the replay and return its result. LOG_LOST means that entries were
+ * lost before the snapshot was complete. */
 enum bk_status replay_end(struct shard *s);
 void replay_fini(struct shard *s);
 
@@ -229,12 +217,11 @@ void replay_fini(struct shard *s);
 void salvage_search(void *arg, const struct log_entry *entry);
 /* Account for a run of lost entries. Return BK_OK or BK_ENOMEM. */
 enum bk_status salvage_gap(struct shard *s, const struct log_entry *gap);
-/*
- * After a gap, recreate the topic or subscription that a record depends on.
- * Return BK_OK, BK_ENOMEM, or BK_ENOENTRY if the record must be ignored.
- */
+/* After a gap, recreate the topic or subscription that a record depends on.
+ * Return BK_OK, BK_ENOMEM, or BK_ENOENTRY if the record must be ignored. */
 enum bk_status salvage_record(struct shard *s, const struct record *r);
-/* Warn a client whose SUBSCRIBE names a subscription that may have been lost. */
+/* Warn a client whose SUBSCRIBE names a subscription that may have been
+ * lost. */
 void salvage_warn(struct shard *s, struct client *c,
     const struct bk_hub_request *r);
 
@@ -258,10 +245,8 @@ void start_when_stored(struct shard *s, uint32_t session, uint64_t generation);
 bool responses_full(const struct shard *s);
 /* Send the responses that depend only on records up to ticket. */
 void responses_stored(struct shard *s, uint64_t ticket);
-/*
- * Replace all queued responses with BK_HUB_DOWN, because their records may be
- * lost.
- */
+/* Replace all queued responses with BK_HUB_DOWN, because their records may be
+ * lost. */
 void responses_fail(struct shard *s);
 void responses_fini(struct shard *s);
 
@@ -282,18 +267,15 @@ void close_subscription(struct shard *s, struct client *c,
 
 /* prefs.c */
 
-/*
- * Merge the given preferences into the old ones, and encode the result in
- * s->scratch. Return false when out of memory.
- */
+/* Merge the given preferences into the old ones, and encode the result in
+ * s->scratch. Return false when out of memory. */
 bool prefs_merge(struct shard *s, struct bk_bytes old,
     const struct bk_hub_prefs *given, struct bk_hub_prefs *merged);
 
 /* positions.c */
 void consume(struct shard *s, const struct bk_hub_request *r);
-/*
- * Move a subscription's position forwards or backwards, and log it immediately.
- */
+/* Move a subscription's position forwards or backwards, and log it
+ * immediately. */
 void position_set(struct shard *s, uint32_t topic, struct sub *sub,
     uint64_t id);
 void position_moved(void *arg, uint32_t topic, uint32_t subscriber);
@@ -310,24 +292,19 @@ void serve_query(struct shard *s, struct client *c,
 
 /* deferred.c */
 
-/*
- * Defer a request for a subscription that is in use, or refuse it after
- * BUSY_TIMEOUT.
- */
+/* Defer a request for a subscription that is in use, or refuse it after
+ * BUSY_TIMEOUT. */
 void defer_busy(struct shard *s, struct client *c,
     const struct bk_hub_request *r, const struct deferral *deferral);
-/*
- * Reserve a subscription that a second client wants for its current subscriber,
- * so that this subscriber has priority if it has to reconnect.
- */
+/* Reserve a subscription that a second client wants for its current subscriber,
+ * so that this subscriber has priority if it has to reconnect. */
 void reserve_subscription(struct shard *s, uint32_t topic, uint32_t subscriber);
 bool is_reserved(const struct shard *s, uint32_t topic, uint32_t subscriber);
 /* Defer a request for a reserved subscription, or make the client repeat it. */
 void defer_reserved(struct shard *s, struct client *c,
     const struct bk_hub_request *r, const struct deferral *deferral);
-/*
- * Look up the oldest retained id of a topic, and then serve the request again.
- */
+/* Look up the oldest retained id of a topic, and then serve the request
+ * again. */
 void defer_for_first_id(struct shard *s, struct client *c,
     const struct bk_hub_request *r, uint32_t topic);
 /* Schedule a retry of all deferred requests, because a session has ended. */
@@ -343,10 +320,8 @@ void deferred_fini(struct shard *s);
 bool has_unstored_records(const struct shard *s);
 /* Update is_read_only from the bookie registry. */
 void health_update(struct shard *s);
-/*
- * Update the stall count and is_read_only once a second. Return false if the
- * shard has failed and must be acquired again.
- */
+/* Update the stall count and is_read_only once a second. Return false if the
+ * shard has failed and must be acquired again. */
 bool health_tick(struct shard *s);
 
 /* checkpoint.c */
@@ -354,10 +329,8 @@ void checkpoint_stored(struct shard *s, uint64_t ticket,
     const struct log_entry *entry);
 /* Start a snapshot if one is due and no other checkpoint work is in flight. */
 void checkpoint_advance(struct shard *s);
-/*
- * Write a final snapshot if the log has changed, and call done() once the
- * shard's node points to it.
- */
+/* Write a final snapshot if the log has changed, and call done() once the
+ * shard's node points to it. */
 void checkpoint_last(struct shard *s, void (*done)(struct shard *s));
 
 /* watermark.c */
@@ -365,8 +338,9 @@ uint64_t watermark_of(void *arg, uint32_t topic);
 void watermark_tick(struct shard *s);
 void watermark_stored(struct shard *s, uint64_t ticket);
 void watermark_fini(struct shard *s);
-/* Return the oldest id that the topic's subscriptions and retention marks refer to,
- * or limit if that is lower. Such an id cannot belong to an earlier topic. */
+/* Return the oldest id that the topic's subscriptions and retention marks refer
+ * to, or limit if that is lower. Such an id cannot belong to an earlier
+ * topic. */
 uint64_t watermark_oldest_id(const struct shard *s, uint32_t topic,
     uint64_t limit);
 

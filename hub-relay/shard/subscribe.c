@@ -29,10 +29,8 @@ struct request {
 	const struct deferral *deferral;
 	uint32_t topic;      /* TOPIC_NONE if the topic does not exist yet */
 	uint32_t subscriber; /* interned name, or 0 if it is not interned */
-	/*
-	 * NULL if there is none; invalid once subscriptions are added or
-	 * removed.
-	 */
+	/* NULL if there is none; invalid once subscriptions are added or
+	 * removed. */
 	struct sub *sub;
 	bool is_transient, quiet, is_native;
 	uint64_t consumed; /* the position to start from */
@@ -90,10 +88,8 @@ current_session(const struct request *q)
 	return (deliver_find(q->s->deliver, q->topic, q->subscriber));
 }
 
-/*
- * Return true if merging the request's options would exceed the size limit.
- * Each SUBSCRIBE can add options to the stored ones.
- */
+/* Return true if merging the request's options would exceed the size limit.
+ * Each SUBSCRIBE can add options to the stored ones. */
 static bool
 has_too_many_options(const struct request *q)
 {
@@ -105,11 +101,9 @@ has_too_many_options(const struct request *q)
 	    !bk_hub_prefs_fit(&merged));
 }
 
-/*
- * Return true if the subscriber is a hub-relay in a configured remote region
+/* Return true if the subscriber is a hub-relay in a configured remote region
  * that mistakes this region for Apache Hedwig. It can replicate the log
- * instead, which needs no subscription to retain messages.
- */
+ * instead, which needs no subscription to retain messages. */
 static bool
 should_use_replication(const struct request *q)
 {
@@ -170,10 +164,8 @@ validate(const struct request *q)
 	return (true);
 }
 
-/*
- * Set q->consumed to the starting position. Return false if the topic's oldest
- * id must be looked up first.
- */
+/* Set q->consumed to the starting position. Return false if the topic's oldest
+ * id must be looked up first. */
 static bool
 choose_position(struct request *q)
 {
@@ -226,10 +218,8 @@ send_event(const struct request *q, struct client *c, enum bk_hub_code code,
 		.event = event});
 }
 
-/*
- * Return true if the client was the previous subscriber. A client without an id
- * does not say so, but it always reconnects in ATTACH mode.
- */
+/* Return true if the client was the previous subscriber. A client without an id
+ * does not say so, but it always reconnects in ATTACH mode. */
 static bool
 is_resuming(const struct bk_hub_request *r)
 {
@@ -238,10 +228,8 @@ is_resuming(const struct bk_hub_request *r)
 	return ((r->sub_flags & BK_SUB_RESUME) != 0);
 }
 
-/*
- * Return true if the request must wait for a previous subscriber that may be
- * reconnecting.
- */
+/* Return true if the request must wait for a previous subscriber that may be
+ * reconnecting. */
 static bool
 must_yield(const struct request *q)
 {
@@ -251,11 +239,9 @@ must_yield(const struct request *q)
 	    is_reserved(q->s, q->topic, q->subscriber));
 }
 
-/*
- * Make sure that no other session has the subscription, evicting one if the
+/* Make sure that no other session has the subscription, evicting one if the
  * request forces that. Return false if the request was deferred or refused. A
- * quiet request without a seek leaves the current session alone.
- */
+ * quiet request without a seek leaves the current session alone. */
 static bool
 claim_exclusive(const struct request *q)
 {
@@ -297,11 +283,9 @@ claim_exclusive(const struct request *q)
 	return (true);
 }
 
-/*
- * Set *prefs to the merged preferences, which point into the shard's scratch
+/* Set *prefs to the merged preferences, which point into the shard's scratch
  * buffer, and *same to whether they are unchanged. Return false when out of
- * memory.
- */
+ * memory. */
 static bool
 merge_prefs(const struct request *q, struct bk_bytes *prefs, bool *same)
 {
@@ -317,10 +301,8 @@ merge_prefs(const struct request *q, struct bk_bytes *prefs, bool *same)
 	return (true);
 }
 
-/*
- * Return true if the request needs a log write. Attaching to an unchanged
- * subscription does not.
- */
+/* Return true if the request needs a log write. Attaching to an unchanged
+ * subscription does not. */
 static bool
 needs_write(const struct request *q)
 {
@@ -334,10 +316,8 @@ needs_write(const struct request *q)
 		!merge_prefs(q, &prefs, &same) || !same));
 }
 
-/*
- * Create or update the subscription and log it. Return false when out of
- * memory.
- */
+/* Create or update the subscription and log it. Return false when out of
+ * memory. */
 static bool
 store(struct request *q)
 {
@@ -374,12 +354,10 @@ store(struct request *q)
 	return (true);
 }
 
-/*
- * Count a delivery attempt and log that the subscription is open; a new
+/* Count a delivery attempt and log that the subscription is open; a new
  * subscription's REC_SUB already says so. On a read-only shard the flag is not
  * set. That is safe, because a client that only attaches does not need it to
- * attach again.
- */
+ * attach again. */
 static void
 mark_open(const struct request *q, bool created)
 {
@@ -397,10 +375,8 @@ mark_open(const struct request *q, bool created)
 			.tries = q->sub->tries});
 }
 
-/*
- * Queue the success response, with the effective consume position and the
- * topic's last id.
- */
+/* Queue the success response, with the effective consume position and the
+ * topic's last id. */
 static void
 respond_subscribed(const struct request *q, const struct bk_hub_prefs *prefs)
 {
@@ -451,10 +427,8 @@ start_session(const struct request *q, const struct bk_hub_prefs *prefs,
 	return (true);
 }
 
-/*
- * Carry out a SUBSCRIBE that has passed all checks. Return false when out of
- * memory.
- */
+/* Carry out a SUBSCRIBE that has passed all checks. Return false when out of
+ * memory. */
 static bool
 apply_subscribe(struct request *q)
 {
@@ -471,10 +445,8 @@ apply_subscribe(struct request *q)
 		    bk_hub_prefs_decode(topics_prefs(q->s->topics, q->sub),
 			&prefs) != BK_OK)
 			return (false);
-		/*
-		 * With no unconsumed message, there was no earlier delivery
-		 * attempt.
-		 */
+		/* With no unconsumed message, there was no earlier delivery
+		 * attempt. */
 		if (q->consumed >= topics_at(q->s->topics, q->topic)->last)
 			q->sub->tries = 0;
 		tries = q->sub->tries;
@@ -491,11 +463,9 @@ apply_subscribe(struct request *q)
 	return (true);
 }
 
-/*
- * Return true if a subscription of this region keeps every message until it is
+/* Return true if a subscription of this region keeps every message until it is
  * consumed. If the client has no permission to subscribe, a retention policy
- * also counts.
- */
+ * also counts. */
 static bool
 is_retained(const struct request *q)
 {
@@ -532,11 +502,9 @@ subscribe(struct shard *s, struct client *c, const struct bk_hub_request *r,
 		return;
 	}
 	q.deferral = deferral;
-	/*
-	 * An evicted Apache client retries on the same connection, and would
+	/* An evicted Apache client retries on the same connection, and would
 	 * close that connection if the retry succeeded. Refuse it and
-	 * disconnect instead.
-	 */
+	 * disconnect instead. */
 	if (q.topic != TOPIC_NONE && q.subscriber != 0 &&
 	    deliver_evicted(s->deliver, q.topic, q.subscriber, c) &&
 	    !q.is_native) {
@@ -592,10 +560,8 @@ unsubscribe(struct shard *s, struct client *c, const struct bk_hub_request *r)
 	respond_code(s, c, r->txn_id, BK_HUB_OK, NULL);
 }
 
-/*
- * A CLOSESUBSCRIPTION from a replaced client must not stop delivery to its
- * successor.
- */
+/* A CLOSESUBSCRIPTION from a replaced client must not stop delivery to its
+ * successor. */
 void
 close_subscription(struct shard *s, struct client *c,
     const struct bk_hub_request *r)

@@ -20,16 +20,12 @@
 #include <stdlib.h>
 
 #define TICKS 10 /* minimum seconds between two passes */
-/*
- * Seconds between passes without a new snapshot, since messages also expire by
- * age.
- */
+/* Seconds between passes without a new snapshot, since messages also expire by
+ * age. */
 #define TICKS_IDLE 60
 
-/*
- * Return the lowest id that any subscription has not consumed, or first if that
- * is lower.
- */
+/* Return the lowest id that any subscription has not consumed, or first if that
+ * is lower. */
 static uint64_t
 first_unconsumed(const struct shard *s, uint32_t topic, uint64_t first)
 {
@@ -52,10 +48,8 @@ watermark_oldest_id(const struct shard *s, uint32_t topic, uint64_t limit)
 	return (first_unconsumed(s, topic, marked < limit ? marked : limit));
 }
 
-/*
- * Return the oldest id that the topic's subscriptions or retention policy need,
- * or the last id plus 1 if they need none.
- */
+/* Return the oldest id that the topic's subscriptions or retention policy need,
+ * or the last id plus 1 if they need none. */
 static uint64_t
 first_of_topic(const struct shard *s, uint32_t topic)
 {
@@ -75,10 +69,8 @@ first_of_topic(const struct shard *s, uint32_t topic)
 	return (first);
 }
 
-/*
- * A topic that was created after the watermarks were computed has higher ids
- * than the watermark of its number, so its messages count as live.
- */
+/* A topic that was created after the watermarks were computed has higher ids
+ * than the watermark of its number, so its messages count as live. */
 uint64_t
 watermark_of(void *arg, uint32_t topic)
 {
@@ -113,10 +105,8 @@ on_reclaimed(void *arg, enum bk_status status)
 	struct shard *s = arg;
 
 	s->watermarks.running = false;
-	/*
-	 * BK_ENOTENOUGH only means that no copy can be written now; a later
-	 * pass retries.
-	 */
+	/* BK_ENOTENOUGH only means that no copy can be written now; a later
+	 * pass retries. */
 	if (status != BK_OK && status != BK_ENOTENOUGH)
 		bk_log(BK_LOG_WARNING, "shard %u: cannot reclaim log space: %s",
 		    claim_shard(s->claim), bk_status_text(status));
@@ -141,10 +131,8 @@ watermark_tick(struct shard *s)
 {
 	struct watermarks *w = &s->watermarks;
 
-	/*
-	 * The open ledger is never reclaimed, so a pass needs at least two
-	 * ledgers.
-	 */
+	/* The open ledger is never reclaimed, so a pass needs at least two
+	 * ledgers. */
 	if (++w->ticks < (w->due || s->is_read_only ? TICKS : TICKS_IDLE) ||
 	    w->running || w->waits || claim_at(s->claim)->nledgers < 2)
 		return;

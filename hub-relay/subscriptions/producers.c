@@ -12,10 +12,8 @@
 #include <stdlib.h>
 
 #define PER_TOPIC 16 /* producers per topic before eviction starts */
-/*
- * A producer seen within this many seconds is not evicted, because its next
- * message may depend on its last.
- */
+/* A producer seen within this many seconds is not evicted, because its next
+ * message may depend on its last. */
 #define ACTIVE_S 10
 #define PER_TOPIC_MAX 1024 /* hard limit on producers per topic */
 #define EXPIRY_S 600       /* seconds that an idle producer is remembered */
@@ -107,10 +105,8 @@ link_in(struct producers *p, uint32_t i, int chain)
 	*head = i;
 }
 
-/*
- * Return the link that points to producer i: a list head or its predecessor's
- * next.
- */
+/* Return the link that points to producer i: a list head or its predecessor's
+ * next. */
 static uint32_t *
 link_to(struct producers *p, uint32_t i, int chain)
 {
@@ -169,10 +165,8 @@ evict_if_full(struct producers *p, uint32_t topic, uint32_t now_s)
 		remove_at(p, oldest);
 }
 
-/*
- * Resize the hash table to the smallest power of two that is at least the
- * capacity.
- */
+/* Resize the hash table to the smallest power of two that is at least the
+ * capacity. */
 static int
 fit_buckets(struct producers *p)
 {
@@ -211,10 +205,8 @@ resize(struct producers *p, uint32_t cap)
 	return (-1);
 }
 
-/*
- * Add a producer, whose sequence map the caller must initialize. Return NULL
- * when out of memory.
- */
+/* Add a producer, whose sequence map the caller must initialize. Return NULL
+ * when out of memory. */
 static struct producer *
 add(struct producers *p, uint32_t topic, uint64_t producer, uint32_t now_s)
 {
@@ -294,10 +286,8 @@ producers_expire(struct producers *p, int64_t now_ms)
 		(void)resize(p, p->n + CAPACITY_MIN);
 }
 
-/*
- * In a snapshot, a producer is a u32 time of its last message in seconds,
- * followed by its sequence map.
- */
+/* In a snapshot, a producer is a u32 time of its last message in seconds,
+ * followed by its sequence map. */
 
 int
 producers_each(const struct producers *p, producers_each_fn *fn, void *arg)

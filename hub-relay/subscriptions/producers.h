@@ -23,10 +23,8 @@ struct producers;
 
 struct producers *producers_new(void);
 void producers_free(struct producers *p);
-/*
- * Return true if this sequence number was already stored. *id is then its
- * message id, or 0 if the number is too old for the id to be known.
- */
+/* Return true if this sequence number was already stored. *id is then its
+ * message id, or 0 if the number is too old for the id to be known. */
 bool producers_seen(const struct producers *p, uint32_t topic,
     uint64_t producer, uint64_t number, uint64_t *id);
 /* Record the id of a stored message. Return 0, or -1 when out of memory. */
@@ -35,10 +33,8 @@ int producers_record(struct producers *p, uint32_t topic, uint64_t producer,
 void producers_forget_topic(struct producers *p, uint32_t topic);
 /* Remove expired producers incrementally. A full sweep takes 60 calls. */
 void producers_expire(struct producers *p, int64_t now_ms);
-/*
- * Save and load snapshots: producers_each() passes each producer's encoded
- * state to fn, and producers_load() restores it.
- */
+/* Save and load snapshots: producers_each() passes each producer's encoded
+ * state to fn, and producers_load() restores it. */
 typedef int producers_each_fn(void *arg, uint32_t topic, uint64_t producer,
     struct bk_bytes body);
 int producers_each(const struct producers *p, producers_each_fn *fn, void *arg);

@@ -12,10 +12,8 @@
 #define MARKS 32
 #define STEPS 16 /* approximate marks per retention period or size */
 
-/*
- * A sample of a topic's history: at time_ms, it had received the messages up to
- * id, with this total size.
- */
+/* A sample of a topic's history: at time_ms, it had received the messages up to
+ * id, with this total size. */
 struct mark {
 	uint64_t id, bytes;
 	int64_t time_ms;
@@ -95,10 +93,8 @@ add(struct retention *k, uint32_t topic)
 	return (&k->items[i]);
 }
 
-/*
- * Append a mark. If the array is full, first drop every second mark but keep
- * the oldest. Return 0, or -1 when out of memory.
- */
+/* Append a mark. If the array is full, first drop every second mark but keep
+ * the oldest. Return 0, or -1 when out of memory. */
 static int
 push_mark(struct topic_marks *q, const struct mark *m)
 {
@@ -154,10 +150,8 @@ retention_oldest_id(const struct retention *k, uint32_t topic)
 
 	if (q == NULL || q->n == 0)
 		return (UINT64_MAX);
-	/*
-	 * A mark with no bytes was made when the policy was set, before its
-	 * first message.
-	 */
+	/* A mark with no bytes was made when the policy was set, before its
+	 * first message. */
 	return (q->marks[0].id + (q->marks[0].bytes == 0));
 }
 
@@ -173,11 +167,9 @@ retention_forget(struct retention *k, uint32_t topic)
 	memmove(q, q + 1, (size_t)(&k->items[k->n] - q) * sizeof(*k->items));
 }
 
-/*
- * Count the leading marks that have expired by age. Counting stops at the first
+/* Count the leading marks that have expired by age. Counting stops at the first
  * unexpired mark, even if later marks have older times. Marks with a time in
- * the future do not stop it.
- */
+ * the future do not stop it. */
 static uint32_t
 count_expired(const struct topic_marks *q, int64_t age_ms, int64_t now_ms)
 {
@@ -216,10 +208,8 @@ retention_first_id(struct retention *k, uint32_t topic, int64_t now_ms)
 		return (first);
 	if (q->marks[i - 1].id + 1 > first)
 		first = q->marks[i - 1].id + 1;
-	/*
-	 * Keep the last expired mark, which shows where the retained messages
-	 * start.
-	 */
+	/* Keep the last expired mark, which shows where the retained messages
+	 * start. */
 	q->n -= i - 1;
 	memmove(q->marks, &q->marks[i - 1], q->n * sizeof(*q->marks));
 	return (first);

@@ -176,11 +176,9 @@ seq_map_add(struct seq_map *n, uint64_t number, uint64_t id)
 	return (0);
 }
 
-/*
- * Runs are encoded oldest first, as three varints each: the distance of the
+/* Runs are encoded oldest first, as three varints each: the distance of the
  * first number from the previous run's last number, the distance of the id from
- * the id that would continue the previous run, and the count.
- */
+ * the id that would continue the previous run, and the count. */
 
 static int
 put_run(struct bk_buf *out, struct run *before, struct run r)
@@ -212,9 +210,8 @@ seq_map_put(const struct seq_map *n, struct bk_buf *out)
 	return (put_run(out, &before, newest(n)));
 }
 
-/*
- * Decode a run. Return false if it is malformed or overlaps the previous run.
- */
+/* Decode a run. Return false if it is malformed or overlaps the previous
+ * run. */
 static bool
 get_run(struct bk_cursor *c, struct run *before, bool is_first)
 {

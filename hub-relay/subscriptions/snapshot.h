@@ -14,27 +14,22 @@
 
 #define SNAPSHOT_PIECE (256 << 10)
 
-/*
- * The content of a snapshot. extra is opaque data for the caller's other state.
- */
+/* The content of a snapshot. extra is opaque data for the caller's other
+ * state. */
 struct snapshot {
 	struct topics *topics;
 	struct producers *producers;
 	struct bk_bytes extra;
 };
 
-/*
- * Encode a snapshot and pass each piece to put(). Return 0, or -1 when out of
- * memory or when put() fails.
- */
+/* Encode a snapshot and pass each piece to put(). Return 0, or -1 when out of
+ * memory or when put() fails. */
 typedef int snapshot_put_fn(void *arg, const struct record *piece);
 int snapshot_write(const struct snapshot *s, snapshot_put_fn *put, void *arg);
 
-/*
- * A loader fills empty tables from the pieces, which must be given in order.
+/* A loader fills empty tables from the pieces, which must be given in order.
  * After the last piece it passes the caller's data to extra(). snapshot_load()
- * returns BK_OK, BK_EBADMETA for a malformed piece, or BK_ENOMEM.
- */
+ * returns BK_OK, BK_EBADMETA for a malformed piece, or BK_ENOMEM. */
 struct snapshot_loader;
 struct snapshot_loader *snapshot_loader_new(struct topics *topics,
     struct producers *producers,

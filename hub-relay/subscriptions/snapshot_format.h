@@ -12,20 +12,16 @@
 #define HUB_SNAPSHOT_FORMAT_H
 
 enum snapshot_item {
-	/*
-	 * Id floor for new topics; then size hints: topics, subscriptions,
-	 * bytes of topic names.
-	 */
+	/* Id floor for new topics; then size hints: topics, subscriptions,
+	 * bytes of topic names. */
 	ITEM_HEAD = 1,
 	ITEM_NAME,  /* slot, subscriber name */
 	ITEM_PREFS, /* slot (0 is reserved for none), encoded preferences */
 	ITEM_TOPIC, /* number, last id, newest finished segment, name */
 	/* Age, bytes and count of the preceding topic's retention policy. */
 	ITEM_KEEP,
-	/*
-	 * Subscription to the preceding topic: name slot, last id minus consume
-	 * position, preferences slot, tries * 2 plus 1 if open.
-	 */
+	/* Subscription to the preceding topic: name slot, last id minus consume
+	 * position, preferences slot, tries * 2 plus 1 if open. */
 	ITEM_SUB,
 	ITEM_PRODUCER, /* topic, producer id, encoded state (see producers.h) */
 	ITEM_EXTRA,    /* a part of the caller's extra data */

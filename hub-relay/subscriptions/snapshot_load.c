@@ -32,10 +32,8 @@ struct snapshot_loader {
 	uint16_t prefs[PREFS_SLOTS];
 	bool has_prefs[PREFS_SLOTS];
 	uint32_t topic; /* the topic being loaded, or TOPIC_NONE */
-	/*
-	 * That topic's subscriptions; each holds references to its name and
-	 * preferences.
-	 */
+	/* That topic's subscriptions; each holds references to its name and
+	 * preferences. */
 	struct loaded_sub *subs;
 	size_t nsubs, nput, subs_cap;
 	struct bk_buf saved; /* data for extra() */
@@ -88,10 +86,8 @@ by_name(const void *a, const void *b)
 	return ((x->name > y->name) - (x->name < y->name));
 }
 
-/*
- * Sort the subscriptions by interned name. They were saved in that order, but
- * the names may have different numbers in this process.
- */
+/* Sort the subscriptions by interned name. They were saved in that order, but
+ * the names may have different numbers in this process. */
 static void
 sort_subs(struct snapshot_loader *l)
 {
@@ -126,9 +122,8 @@ put_subs(struct snapshot_loader *l)
 	return (BK_OK);
 }
 
-/*
- * Item decoders. Each reads its fields from c, which fails if they are missing.
- */
+/* Item decoders. Each reads its fields from c, which fails if they are
+ * missing. */
 
 static struct bk_bytes
 get_bytes(struct bk_cursor *c)

@@ -20,10 +20,8 @@ struct writer {
 	void *arg;
 	uint64_t npieces;
 	struct bk_buf out;
-	/*
-	 * The string that the loader will have in each slot, or 0 for an empty
-	 * slot.
-	 */
+	/* The string that the loader will have in each slot, or 0 for an empty
+	 * slot. */
 	uint32_t names[NAME_SLOTS];
 	uint16_t prefs[PREFS_SLOTS];
 };
@@ -44,10 +42,8 @@ put_piece(struct writer *w, bool last)
 	return (0);
 }
 
-/*
- * Append an item with n numbers, followed by length-prefixed bytes unless bytes
- * is NULL.
- */
+/* Append an item with n numbers, followed by length-prefixed bytes unless bytes
+ * is NULL. */
 static int
 put_item(struct writer *w, enum snapshot_item kind, const uint64_t *numbers,
     size_t n, const struct bk_bytes *bytes)
@@ -75,10 +71,8 @@ put_item(struct writer *w, enum snapshot_item kind, const uint64_t *numbers,
 	return (0);
 }
 
-/*
- * Set *slot to the slot of a name, and write the name first if the slot lacks
- * it.
- */
+/* Set *slot to the slot of a name, and write the name first if the slot lacks
+ * it. */
 static int
 put_name(struct writer *w, uint32_t name, uint64_t *slot)
 {

@@ -54,19 +54,15 @@ enum {
 
 struct topics;
 
-/*
- * Return an empty set of topics, or NULL when out of memory. key is a random
- * hash key, which prevents clients from choosing names that collide.
- */
+/* Return an empty set of topics, or NULL when out of memory. key is a random
+ * hash key, which prevents clients from choosing names that collide. */
 struct topics *topics_new(struct intern_table *names, const uint8_t key[16]);
 void topics_free(struct topics *t);
 struct intern_table *topics_names(const struct topics *t);
 
-/*
- * The sizes of the arrays. topics_used() reports them, and topics_reserve()
+/* The sizes of the arrays. topics_used() reports them, and topics_reserve()
  * preallocates them in an empty set to speed up loading. topics_reserve()
- * returns 0, or -1 when out of memory.
- */
+ * returns 0, or -1 when out of memory. */
 struct topics_capacity {
 	uint32_t numbers; /* topic numbers */
 	uint32_t subs;
@@ -75,63 +71,48 @@ struct topics_capacity {
 struct topics_capacity topics_used(const struct topics *t);
 int topics_reserve(struct topics *t, const struct topics_capacity *capacity);
 size_t topics_count(const struct topics *t);
-/*
- * Return the lowest topic number in use that is at least number, or TOPIC_NONE.
- */
+/* Return the lowest topic number in use that is at least number, or
+ * TOPIC_NONE. */
 uint32_t topics_next(const struct topics *t, uint32_t number);
 bool topics_has(const struct topics *t, uint32_t number);
 uint32_t topics_find(const struct topics *t, struct bk_bytes name);
-/*
- * Add a topic whose first message will have id last + 1, and give it the lowest
- * free number. Return that number, or TOPIC_NONE when out of memory.
- */
+/* Add a topic whose first message will have id last + 1, and give it the lowest
+ * free number. Return that number, or TOPIC_NONE when out of memory. */
 uint32_t topics_add(struct topics *t, struct bk_bytes name, uint64_t last);
-/*
- * Like topics_add(), but with the number that a log record specifies. Return 0,
+/* Like topics_add(), but with the number that a log record specifies. Return 0,
  * or -1 with errno set to ENOMEM, or to EINVAL if the number or name is in use
- * or the number is not below TOPICS_MAX.
- */
+ * or the number is not below TOPICS_MAX. */
 int topics_put(struct topics *t, uint32_t number, struct bk_bytes name,
     uint64_t last);
-/*
- * Remove a topic and its subscriptions, and raise topics_floor() to its last
- * id.
- */
+/* Remove a topic and its subscriptions, and raise topics_floor() to its last
+ * id. */
 void topics_forget(struct topics *t, uint32_t number);
 struct topic *topics_at(const struct topics *t, uint32_t number);
 struct bk_bytes topics_name(const struct topics *t, uint32_t number);
-/*
- * The floor is the highest message id of any removed topic. A new topic starts
- * above it, so that a topic that is recreated never reuses an id.
- */
+/* The floor is the highest message id of any removed topic. A new topic starts
+ * above it, so that a topic that is recreated never reuses an id. */
 uint64_t topics_floor(const struct topics *t);
 void topics_raise_floor(struct topics *t, uint64_t id);
 
-/*
- * Return a topic's subscriptions, sorted by interned name. topics_sub_find()
- * looks one up by that name, and returns NULL if it does not exist.
- */
+/* Return a topic's subscriptions, sorted by interned name. topics_sub_find()
+ * looks one up by that name, and returns NULL if it does not exist. */
 struct sub *topics_subs(const struct topics *t, uint32_t number);
 struct sub *topics_sub_find(const struct topics *t, uint32_t number,
     uint32_t name);
-/*
- * Add a subscription, or update the position and preferences of an existing
+/* Add a subscription, or update the position and preferences of an existing
  * one. prefs is an encoded SubscriptionPreferences; equal values are stored
  * once. Return NULL and change nothing when out of memory, or if the shard
- * would have more than 65535 distinct preferences.
- */
+ * would have more than 65535 distinct preferences. */
 struct sub *topics_sub_add(struct topics *t, uint32_t number,
     struct bk_bytes name, uint64_t consumed, struct bk_bytes prefs);
 void topics_sub_remove(struct topics *t, uint32_t number, uint32_t name);
 int topics_set_prefs(struct topics *t, struct sub *s, struct bk_bytes prefs);
 struct bk_bytes topics_prefs(const struct topics *t, const struct sub *s);
 
-/*
- * Variants for loading snapshots, which refer to strings by number.
+/* Variants for loading snapshots, which refer to strings by number.
  * topics_prefs_intern() takes a reference and returns the value for sub.prefs,
  * or -1 when out of memory. topics_sub_put() adds a new subscription. It takes
- * over one reference to name and one to prefs, even if it fails.
- */
+ * over one reference to name and one to prefs, even if it fails. */
 int32_t topics_prefs_intern(struct topics *t, struct bk_bytes prefs);
 void topics_prefs_ref(struct topics *t, uint16_t prefs);
 void topics_prefs_unref(struct topics *t, uint16_t prefs);
@@ -140,16 +121,13 @@ struct sub *topics_sub_put(struct topics *t, uint32_t number, uint32_t name,
 
 uint64_t topics_consumed(const struct topics *t, uint32_t number,
     const struct sub *s);
-/*
- * Set a subscription's consume position, without changing its tries or flags.
- * Return 0, or -1 when out of memory.
- */
+/* Set a subscription's consume position, without changing its tries or flags.
+ * Return 0, or -1 when out of memory. */
 int topics_set_consumed(struct topics *t, uint32_t number, struct sub *s,
     uint64_t id);
 
-/*
- * A topic's retention policy. A limit of 0 is unset; all zeros mean no policy.
- */
+/* A topic's retention policy. A limit of 0 is unset; all zeros mean no
+ * policy. */
 struct retention_policy {
 	int64_t age_ms, bytes, count;
 };
@@ -162,13 +140,14 @@ struct id_range {
 	uint64_t first, last;
 };
 struct id_range topics_skipped(const struct topics *t, uint32_t number);
-/* Record skipped ids. A topic has one range, which a second loss extends, so counts
- * can only err towards keeping more. Returns 0, or -1 when out of memory. */
+/* Record skipped ids. A topic has one range, which a second loss extends, so
+ * counts can only err towards keeping more. Returns 0, or -1 when out of
+ * memory. */
 int topics_skip(struct topics *t, uint32_t number, struct id_range range);
 /* Shorten the topic's skipped range so that it ends before the id from. */
 void topics_unskip(struct topics *t, uint32_t number, uint64_t from);
-/* Return the first of the topic's newest count ids that were not skipped, or 0 if
- * it has no more than count. */
+/* Return the first of the topic's newest count ids that were not skipped, or 0
+ * if it has no more than count. */
 uint64_t topics_count_back(const struct topics *t, uint32_t number,
     uint64_t count);
 

@@ -61,26 +61,21 @@ topics_part_of(const struct topics *t, uint32_t number)
 	return (&t->parts[number / PART_TOPICS]);
 }
 
-/*
- * Return the capacity for an array that has live items and needs space for need
- * more, or 0 if that does not fit into 32 bits.
- */
+/* Return the capacity for an array that has live items and needs space for need
+ * more, or 0 if that does not fit into 32 bits. */
 uint32_t topics_next_capacity(uint32_t live, uint32_t need);
 
-/*
- * topics_put_text() stores a topic's name and sets *at to its offset.
+/* topics_put_text() stores a topic's name and sets *at to its offset.
  * topics_reserve_text() compacts a part and leaves space for need more bytes.
  * Both return 0, or -1 when out of memory. topics_drop_text() accounts for a
- * removed name.
- */
+ * removed name. */
 int topics_put_text(struct topics *t, uint32_t number, struct bk_bytes name,
     uint32_t *at);
 int topics_reserve_text(struct topics *t, uint32_t part, uint32_t need);
 void topics_drop_text(struct topics *t, uint32_t number, size_t len);
 
-/*
- * Compact a part and leave space for need more subscriptions. Return 0 or -1.
- */
+/* Compact a part and leave space for need more subscriptions. Return 0 or
+ * -1. */
 int topics_reserve_subs(struct topics *t, uint32_t part, uint32_t need);
 /* Remove all subscriptions of a topic. */
 void topics_drop_subs(struct topics *t, uint32_t number);

@@ -7,10 +7,8 @@
 
 #include <stdlib.h>
 
-/*
- * When out of memory, uthash then sets the element's hh.tbl to NULL instead of
- * exiting.
- */
+/* When out of memory, uthash then sets the element's hh.tbl to NULL instead of
+ * exiting. */
 #define HASH_NONFATAL_OOM 1
 #include <uthash.h>
 

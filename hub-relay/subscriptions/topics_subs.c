@@ -14,9 +14,8 @@
 #define SHRINK_MIN 1024
 #define NSUBS_MAX ((1U << 28) - 1) /* limit of the topic.nsubs bit field */
 
-/*
- * Return the number of array slots that a topic with n subscriptions occupies.
- */
+/* Return the number of array slots that a topic with n subscriptions
+ * occupies. */
 static uint32_t
 slots_for(uint32_t n)
 {
@@ -69,10 +68,8 @@ topics_sub_find(const struct topics *t, uint32_t number, uint32_t name)
 	return (s->name == name ? s : NULL);
 }
 
-/*
- * Copy a topic's subscriptions to index at of a new array. Return the next free
- * index.
- */
+/* Copy a topic's subscriptions to index at of a new array. Return the next free
+ * index. */
 static uint32_t
 copy_subs(const struct topics *t, uint32_t number, struct sub *to, uint32_t at)
 {
@@ -85,11 +82,9 @@ copy_subs(const struct topics *t, uint32_t number, struct sub *to, uint32_t at)
 	return (at + slots_for(topic->nsubs));
 }
 
-/*
- * Compact a part's subscriptions into a new array with space for need more.
+/* Compact a part's subscriptions into a new array with space for need more.
  * Unless grows is TOPIC_NONE, that topic is put last so that it can grow in
- * place.
- */
+ * place. */
 static int
 move_subs(struct topics *t, uint32_t part, uint32_t grows, uint32_t need)
 {
@@ -118,10 +113,8 @@ topics_reserve_subs(struct topics *t, uint32_t part, uint32_t need)
 	return (move_subs(t, part, TOPIC_NONE, need));
 }
 
-/*
- * Make room for one more subscription of a topic. Grow in place if the topic is
- * last in the array; otherwise move its subscriptions to the end.
- */
+/* Make room for one more subscription of a topic. Grow in place if the topic is
+ * last in the array; otherwise move its subscriptions to the end. */
 static int
 reserve(struct topics *t, uint32_t number)
 {
@@ -176,10 +169,8 @@ topics_sub_put(struct topics *t, uint32_t number, uint32_t name,
 	return (NULL);
 }
 
-/*
- * Update the position and preferences of an existing subscription. On failure,
- * change neither and return NULL.
- */
+/* Update the position and preferences of an existing subscription. On failure,
+ * change neither and return NULL. */
 static struct sub *
 update_sub(struct topics *t, uint32_t number, struct sub *s, uint64_t consumed,
     uint16_t prefs)
@@ -223,10 +214,8 @@ release_sub(struct topics *t, uint32_t number, struct sub *s)
 	intern_unref(t->names, s->name);
 }
 
-/*
- * Account for slots that a topic no longer needs, and compact its part if more
- * than half of the array is unused.
- */
+/* Account for slots that a topic no longer needs, and compact its part if more
+ * than half of the array is unused. */
 static void
 shrink(struct topics *t, uint32_t number, uint32_t fewer)
 {

@@ -15,12 +15,10 @@
 #define BK_ARRAY_RESERVE(array, capacity, need) \
 	bk_array_reserve(&(array), &(capacity), (need), BK_ELEMENT_SIZE(array))
 
-/*
- * Make room for one more element in an array of count elements that has no
+/* Make room for one more element in an array of count elements that has no
  * capacity variable. The capacity is implied by count, so the array must only
  * ever be allocated by this macro. Elements may be removed. The result is that
- * of BK_ARRAY_RESERVE().
- */
+ * of BK_ARRAY_RESERVE(). */
 #define BK_ARRAY_GROW(array, count) \
 	bk_array_grow(&(array), (count), BK_ELEMENT_SIZE(array))
 

@@ -73,10 +73,8 @@ bk_be64_put(uint8_t *p, uint64_t v)
 	bk_be32_put(p + 4, (uint32_t)v);
 }
 
-/*
- * Write a protobuf varint to p, which must have space for 10 bytes. Returns the
- * number of bytes written.
- */
+/* Write a protobuf varint to p, which must have space for 10 bytes. Returns the
+ * number of bytes written. */
 static inline size_t
 bk_varint_put(uint8_t *p, uint64_t v)
 {
@@ -90,11 +88,9 @@ bk_varint_put(uint8_t *p, uint64_t v)
 	return (n);
 }
 
-/*
- * A read position in a byte slice. A read past the end returns 0 (or an empty
+/* A read position in a byte slice. A read past the end returns 0 (or an empty
  * slice) and sets failed, which stays set. A decoder therefore needs only one
- * check, bk_cursor_done(), at its end.
- */
+ * check, bk_cursor_done(), at its end. */
 struct bk_cursor {
 	const uint8_t *p;
 	const uint8_t *end;
@@ -114,10 +110,8 @@ uint64_t bk_cursor_varint(struct bk_cursor *c);
 /* Return true if no read failed and all input was consumed. */
 bool bk_cursor_done(const struct bk_cursor *c);
 
-/*
- * A growable byte queue. Bytes are appended at the end and consumed from the
- * front. The content is data[start..end).
- */
+/* A growable byte queue. Bytes are appended at the end and consumed from the
+ * front. The content is data[start..end). */
 struct bk_buf {
 	uint8_t *data;
 	size_t start;
@@ -128,17 +122,13 @@ struct bk_buf {
 void bk_buf_init(struct bk_buf *b);
 /* Free the memory. The buffer is then empty and can be used again. */
 void bk_buf_fini(struct bk_buf *b);
-/*
- * Return a pointer to at least need free bytes at the end of the buffer, or
+/* Return a pointer to at least need free bytes at the end of the buffer, or
  * NULL with errno ENOMEM. Bytes written there become content only after
- * bk_buf_commit(). The existing content may move.
- */
+ * bk_buf_commit(). The existing content may move. */
 uint8_t *bk_buf_reserve(struct bk_buf *b, size_t need);
 void bk_buf_commit(struct bk_buf *b, size_t len);
-/*
- * Append to the buffer. Return 0, or -1 with errno ENOMEM and the buffer
- * unchanged.
- */
+/* Append to the buffer. Return 0, or -1 with errno ENOMEM and the buffer
+ * unchanged. */
 int bk_buf_put(struct bk_buf *b, const void *data, size_t len);
 int bk_buf_put_u8(struct bk_buf *b, uint8_t v);
 int bk_buf_put_u16(struct bk_buf *b, uint16_t v);
@@ -147,10 +137,8 @@ int bk_buf_put_u64(struct bk_buf *b, uint64_t v);
 int bk_buf_put_varint(struct bk_buf *b, uint64_t v);
 int bk_buf_printf(struct bk_buf *b, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
-/*
- * Remove up to len bytes from the front. A buffer that becomes empty frees its
- * memory if that is more than 256 KiB.
- */
+/* Remove up to len bytes from the front. A buffer that becomes empty frees its
+ * memory if that is more than 256 KiB. */
 void bk_buf_consume(struct bk_buf *b, size_t len);
 
 static inline size_t

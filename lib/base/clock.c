@@ -19,10 +19,8 @@ bk_host_ms(void)
 {
 	struct timespec now = {0, 0};
 
-	/*
-	 * The raw system call writes two longs, and struct timespec has a
-	 * different layout on some platforms.
-	 */
+	/* The raw system call writes two longs, and struct timespec has a
+	 * different layout on some platforms. */
 	if (sizeof(now.tv_sec) != sizeof(long) ||
 	    syscall(SYS_clock_gettime, CLOCK_REALTIME, &now) != 0)
 		return (bk_wall_ms());

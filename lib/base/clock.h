@@ -9,11 +9,9 @@
 
 /* Return the milliseconds since the Unix epoch. */
 int64_t bk_wall_ms(void);
-/*
- * Like bk_wall_ms(), but reads the time directly from the kernel. All processes
+/* Like bk_wall_ms(), but reads the time directly from the kernel. All processes
  * of a host then agree, even if a preloaded library shifts the clock of one of
- * them.
- */
+ * them. */
 int64_t bk_host_ms(void);
 
 #endif

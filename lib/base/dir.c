@@ -31,11 +31,9 @@ bk_dir_sync_parent(const char *path)
 	return (r);
 }
 
-/*
- * Create one directory and sync its parent. The parent is synced even if the
+/* Create one directory and sync its parent. The parent is synced even if the
  * directory exists, because its creator may have been killed before the sync.
- * In that case a failed sync is ignored.
- */
+ * In that case a failed sync is ignored. */
 static int
 make_one(const char *path, mode_t mode, bool *made)
 {

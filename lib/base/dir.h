@@ -17,17 +17,13 @@
  */
 int bk_dir_make(const char *path, bool *made);
 
-/*
- * Syncs the directory that contains an existing path. Returns 0, or -1 with
- * errno, for example if that directory is writable but not readable.
- */
+/* Syncs the directory that contains an existing path. Returns 0, or -1 with
+ * errno, for example if that directory is writable but not readable. */
 int bk_dir_sync_parent(const char *path);
 
-/*
- * Read the next directory entry. Returns 1 and sets *name, which is valid until
+/* Read the next directory entry. Returns 1 and sets *name, which is valid until
  * the next call. Returns 0 at the end, or -1 with errno if the listing is
- * incomplete.
- */
+ * incomplete. */
 int bk_dir_next(DIR *d, const char **name);
 
 #endif

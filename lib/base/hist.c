@@ -3,11 +3,9 @@
 
 #define STEPS (UINT64_C(1) << BK_HIST_STEP_BITS)
 
-/*
- * Each value below STEPS has its own bucket. For a larger value, the
+/* Each value below STEPS has its own bucket. For a larger value, the
  * BK_HIST_STEP_BITS bits after the leading 1 bit select a bucket within its
- * power of two.
- */
+ * power of two. */
 static unsigned
 bucket_of(uint64_t value)
 {

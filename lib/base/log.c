@@ -48,10 +48,8 @@ bk_log_to(bk_log_fn *fn, void *arg)
 	state.arg = arg;
 }
 
-/*
- * Use one write(2) per line, so that the lines of several processes do not
- * interleave.
- */
+/* Use one write(2) per line, so that the lines of several processes do not
+ * interleave. */
 static void
 to_stderr(enum bk_severity severity, const char *line)
 {
@@ -73,10 +71,8 @@ to_stderr(enum bk_severity severity, const char *line)
 		return;
 }
 
-/*
- * Replace control characters. A logged name can contain any byte, and must not
- * split the line or send escape sequences to a terminal.
- */
+/* Replace control characters. A logged name can contain any byte, and must not
+ * split the line or send escape sequences to a terminal. */
 static void
 replace_controls(char *line)
 {

@@ -20,15 +20,12 @@ enum bk_severity {
 	BK_LOG_DEBUG, /* shown with -vv */
 };
 
-/*
- * Receives one complete line of at most 1000 bytes, without control characters.
- */
+/* Receives one complete line of at most 1000 bytes, without control
+ * characters. */
 typedef void bk_log_fn(void *arg, enum bk_severity severity, const char *line);
 
-/*
- * Set the program name and the most verbose severity that is logged. With
- * show_severity, each line includes its severity. The name is not copied.
- */
+/* Set the program name and the most verbose severity that is logged. With
+ * show_severity, each line includes its severity. The name is not copied. */
 void bk_log_init(const char *program, enum bk_severity max, bool show_severity);
 
 /* Return the program name that was passed to bk_log_init(). */

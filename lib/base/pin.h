@@ -28,10 +28,8 @@ bk_pin(struct bk_pins *pins)
 	pins->count++;
 }
 
-/*
- * Remove one pin. Return false if the object has been freed, in which case the
- * caller must not touch it again.
- */
+/* Remove one pin. Return false if the object has been freed, in which case the
+ * caller must not touch it again. */
 static inline bool
 bk_unpin(struct bk_pins *pins, void *object)
 {

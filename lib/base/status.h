@@ -17,10 +17,8 @@ enum bk_status {
 	BK_ENOLEDGER, /* The bookie has no data for this ledger. */
 	BK_ENOENTRY,  /* The bookie has the ledger but not the entry. */
 	BK_EBADREQ,   /* The request is malformed. */
-	/*
-	 * The bookie's storage failed, or it cannot be sure that the entry is
-	 * absent.
-	 */
+	/* The bookie's storage failed, or it cannot be sure that the entry is
+	 * absent. */
 	BK_EIO,
 	BK_EUA,         /* Unauthorized: the master key (password) is wrong. */
 	BK_EBADVERSION, /* The protocol version is not supported. */
@@ -75,20 +73,16 @@ enum bk_status {
 /* Return the symbolic name, such as "ENOENTRY", as a static string. */
 const char *bk_status_name(enum bk_status status);
 
-/*
- * Return the message, such as "no such entry", as a static string in lower case
- * without a full stop. An invalid status also has a message.
- */
+/* Return the message, such as "no such entry", as a static string in lower case
+ * without a full stop. An invalid status also has a message. */
 const char *bk_status_text(enum bk_status status);
 
 /* Return the exit status for this result: 0, or 64 to 78. */
 int bk_status_exit(enum bk_status status);
 
-/*
- * Return whether the status is a bookie's definite statement that it does not
+/* Return whether the status is a bookie's definite statement that it does not
  * have an entry: BK_ENOENTRY or BK_ENOLEDGER. No other status may be treated as
- * proof of absence.
- */
+ * proof of absence. */
 int bk_status_is_absent(enum bk_status status);
 
 #endif

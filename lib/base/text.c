@@ -47,10 +47,8 @@ code_unit(const struct bk_text *t, const uint8_t *p)
 					     (uint32_t)(p[1] << 8 | p[0]));
 }
 
-/*
- * Consumes one byte. Returns true if *c is then a UTF-8 byte or a complete
- * UTF-16 character.
- */
+/* Consumes one byte. Returns true if *c is then a UTF-8 byte or a complete
+ * UTF-16 character. */
 static bool
 decode(struct bk_text *t, uint32_t *c)
 {
@@ -198,11 +196,9 @@ same_bytes(struct bk_bytes a, struct bk_bytes b)
 static struct bk_text
 secret_reader(struct bk_bytes secret)
 {
-	/*
-	 * bk_password_read() strips the final LF byte of a password file. In
+	/* bk_password_read() strips the final LF byte of a password file. In
 	 * big-endian UTF-16 that leaves half a character, which is dropped
-	 * here.
-	 */
+	 * here. */
 	if (secret.len % 2 == 1 && secret.data[0] == 0xfe &&
 	    secret.data[secret.len - 1] == 0)
 		secret.len--;

@@ -20,9 +20,8 @@
 enum bk_comments {
 	BK_COMMENTS_NONE,     /* No comments; blanks are preserved too. */
 	BK_COMMENTS_ANYWHERE, /* Any "#" starts a comment. */
-	/*
-	 * A comment starts at a word that begins with "#" or ";", or is "//".
-	 */
+	/* A comment starts at a word that begins with "#" or ";", or is
+	 * "//". */
 	BK_COMMENTS_CONFIG,
 	BK_COMMENTS_SPACED, /* A comment starts at a word made of "#" only. */
 };
@@ -48,34 +47,26 @@ struct bk_text {
 	bool in_line, after_cr;
 };
 
-/*
- * Returns the next line that is not blank, without its comment and outer
+/* Returns the next line that is not blank, without its comment and outer
  * blanks. The caller may change it until the next call. Returns NULL when the
  * input is used up, or on failure, which sets why. The caller may set why to
- * stop.
- */
+ * stop. */
 char *bk_text_next(struct bk_text *t);
-/*
- * Like bk_text_next(), but takes the input from a stream. Afterwards, t->more
- * is false if the line has no line ending.
- */
+/* Like bk_text_next(), but takes the input from a stream. Afterwards, t->more
+ * is false if the line has no line ending. */
 char *bk_text_read(struct bk_text *t, FILE *stream);
 /* Wipes and frees the line buffer. */
 void bk_text_fini(struct bk_text *t);
 
-/*
- * Reads fd to its end into file, which need not be initialized, and closes it.
+/* Reads fd to its end into file, which need not be initialized, and closes it.
  * An fd of -1 fails with errno unchanged. Returns 0, or -1 with errno (EFBIG
- * above max bytes) and nothing to free.
- */
+ * above max bytes) and nothing to free. */
 int bk_text_load(int fd, size_t max, struct bk_buf *file);
 /* Wipes and frees a loaded file. */
 void bk_text_unload(struct bk_buf *file);
 
-/*
- * Whether two secrets are equal, or are the same single line of text in
- * different encodings or with different line endings.
- */
+/* Whether two secrets are equal, or are the same single line of text in
+ * different encodings or with different line endings. */
 bool bk_text_same_secret(struct bk_bytes a, struct bk_bytes b);
 
 /* The following functions split a line in place (text_field.c). */
@@ -93,10 +84,9 @@ char *bk_text_unquote(char *text, const char **why);
  * separators. Advances *rest past blanks and one separator, which is stored in
  * *found (0 if there is none). Returns NULL if a quote is not closed. */
 char *bk_text_word(char **rest, const char *separators, char *found);
-/*
- * Splits "name value", "name = value" or "name: value" and returns the name.
- * *value is NULL if the name stands alone. Returns NULL with *why on failure.
- */
+/* Splits "name value", "name = value" or "name: value" and returns the name.
+ * *value is NULL if the name stands alone. Returns NULL with *why on
+ * failure. */
 char *bk_text_setting(char *line, char **value, const char **why);
 /* Compares names, ignoring letter case, "-" and "_". */
 bool bk_text_same_name(const char *a, const char *b);

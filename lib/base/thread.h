@@ -4,10 +4,8 @@
 
 #include <pthread.h>
 
-/*
- * Start a thread with all signals blocked, so that only the event loop's thread
- * receives them. Returns 0 or an errno value.
- */
+/* Start a thread with all signals blocked, so that only the event loop's thread
+ * receives them. Returns 0 or an errno value. */
 int bk_thread_start(pthread_t *thread, void *(*run)(void *arg), void *arg);
 
 /* Initialize a condition variable whose timed waits use CLOCK_MONOTONIC. */

@@ -166,10 +166,8 @@ write_next(struct bk_channel *c, uint8_t out[BK_HANDSHAKE_MAX])
 	return (bk_noise_write(&c->noise, id, out));
 }
 
-/*
- * Check that the Ed25519 key in the payload corresponds to the X25519 key that
- * Noise authenticated.
- */
+/* Check that the Ed25519 key in the payload corresponds to the X25519 key that
+ * Noise authenticated. */
 static int
 verify_identity(struct bk_channel *c, size_t len)
 {
@@ -200,10 +198,8 @@ read_next(struct bk_channel *c, struct bk_bytes message)
 	return (verify_identity(c, len));
 }
 
-/*
- * After the Noise handshake, derive the keys of both directions and start the
- * sending stream.
- */
+/* After the Noise handshake, derive the keys of both directions and start the
+ * sending stream. */
 static size_t
 split(struct bk_channel *c, uint8_t out[START])
 {

@@ -39,46 +39,35 @@
 
 struct bk_channel;
 
-/*
- * Create a channel, which uses less than 1 KiB. self is not copied. protocol
+/* Create a channel, which uses less than 1 KiB. self is not copied. protocol
  * names the application protocol and must be the same on both sides. Returns
- * NULL when out of memory.
- */
+ * NULL when out of memory. */
 struct bk_channel *bk_channel_new(bool initiator,
     const struct bk_identity *self, const char *protocol);
 /* Wipe and free the channel. c may be NULL. */
 void bk_channel_free(struct bk_channel *c);
 
-/*
- * Process the peer's next handshake message, which is empty for the initiator's
+/* Process the peer's next handshake message, which is empty for the initiator's
  * first call. Writes *len bytes of response to out; *len is 0 if there is
  * nothing to send. Returns BK_OK, or BK_EPROTO if the message was modified or
- * belongs to another handshake. The caller must then close the connection.
- */
+ * belongs to another handshake. The caller must then close the connection. */
 enum bk_status bk_channel_handshake(struct bk_channel *c,
     struct bk_bytes message, uint8_t out[BK_HANDSHAKE_MAX], size_t *len);
-/*
- * Return the peer's authenticated public key, or NULL if it is not known yet.
- */
+/* Return the peer's authenticated public key, or NULL if it is not known
+ * yet. */
 const uint8_t *bk_channel_peer(const struct bk_channel *c);
-/*
- * Return whether the handshake has advanced far enough to send, or to receive,
- * batches.
- */
+/* Return whether the handshake has advanced far enough to send, or to receive,
+ * batches. */
 bool bk_channel_can_send(const struct bk_channel *c);
 bool bk_channel_can_receive(const struct bk_channel *c);
 
-/*
- * Encrypt 1 to BK_BATCH_MAX bytes in place. The plaintext must start at batch +
+/* Encrypt 1 to BK_BATCH_MAX bytes in place. The plaintext must start at batch +
  * BK_BATCH_HEAD and be followed by BK_BATCH_TAIL free bytes. Returns the size
- * of the complete batch to send.
- */
+ * of the complete batch to send. */
 size_t bk_channel_encrypt(struct bk_channel *c, uint8_t *batch, size_t len);
-/*
- * Decrypt a batch, without its length prefix, in place. Returns BK_OK, or
+/* Decrypt a batch, without its length prefix, in place. Returns BK_OK, or
  * BK_EPROTO if this is not the peer's next batch. The caller must then close
- * the connection.
- */
+ * the connection. */
 enum bk_status bk_channel_decrypt(struct bk_channel *c, uint8_t *ciphertext,
     size_t len, struct bk_bytes *plain);
 

@@ -90,10 +90,8 @@ bk_digester_init(struct bk_digester *d, enum bk_digest_type type,
 	return (0);
 }
 
-/*
- * Compute HMAC-SHA1 (RFC 2104) of head followed by tail. The key is shorter
- * than a block, so it needs no hashing.
- */
+/* Compute HMAC-SHA1 (RFC 2104) of head followed by tail. The key is shorter
+ * than a block, so it needs no hashing. */
 static void
 hmac_sha1(const uint8_t key[BK_KEY_SIZE], struct bk_bytes head,
     struct bk_bytes tail, uint8_t out[BK_KEY_SIZE])
@@ -119,10 +117,8 @@ hmac_sha1(const uint8_t key[BK_KEY_SIZE], struct bk_bytes head,
 	SHA1Final(out, &ctx);
 }
 
-/*
- * ISA-L's crc32_iscsi() leaves the initial and final inversion of CRC32C to the
- * caller.
- */
+/* ISA-L's crc32_iscsi() leaves the initial and final inversion of CRC32C to the
+ * caller. */
 static uint32_t
 crc32c(struct bk_bytes head, struct bk_bytes tail)
 {

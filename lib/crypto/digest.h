@@ -30,10 +30,8 @@ enum bk_digest_type {
 #define BK_ENTRY_OVERHEAD_MAX (BK_ENTRY_HEADER + BK_DIGEST_MAX)
 #define BK_LAC_PACKET_MAX (16 + BK_DIGEST_MAX)
 #define BK_FRAME_MAX 5242880 /* Frame limit, including the length prefix. */
-/*
- * The most that a v3 read response adds to an entry. BK_ENTRY_MAX leaves this
- * much space, so that every accepted entry can be read back in one frame.
- */
+/* The most that a v3 read response adds to an entry. BK_ENTRY_MAX leaves this
+ * much space, so that every accepted entry can be read back in one frame. */
 #define BK_READ_RESPONSE_OVERHEAD 80
 #define BK_ENTRY_MAX (BK_FRAME_MAX - BK_READ_RESPONSE_OVERHEAD)
 /* The largest payload that fits into an entry with any digest type. */
@@ -54,54 +52,40 @@ struct bk_entry_header {
 	int64_t length; /* Total payload bytes from entry 0 to this one. */
 };
 
-/*
- * Parse "crc32c", "crc32", "hmac", "mac" or "dummy", ignoring case. Returns 0,
- * or -1 for any other name.
- */
+/* Parse "crc32c", "crc32", "hmac", "mac" or "dummy", ignoring case. Returns 0,
+ * or -1 for any other name. */
 int bk_digest_parse(const char *name, enum bk_digest_type *type);
 const char *bk_digest_name(enum bk_digest_type type);
 
-/*
- * Derive the master key, SHA-1 of "ledger" followed by the password. Bookies
- * compare this key to authorize writes.
- */
+/* Derive the master key, SHA-1 of "ledger" followed by the password. Bookies
+ * compare this key to authorize writes. */
 void bk_master_key(const void *password, size_t len, uint8_t key[BK_KEY_SIZE]);
 
-/*
- * Initialize d for a digest type and password. Returns 0, or -1 for an unknown
- * type.
- */
+/* Initialize d for a digest type and password. Returns 0, or -1 for an unknown
+ * type. */
 int bk_digester_init(struct bk_digester *d, enum bk_digest_type type,
     const void *password, size_t len);
 
-/*
- * Write an entry's header and digest to out, which must have space for
+/* Write an entry's header and digest to out, which must have space for
  * BK_ENTRY_HEADER + d->size bytes. On the wire and on disk, the payload follows
- * unchanged. Returns the number of bytes written.
- */
+ * unchanged. Returns the number of bytes written. */
 size_t bk_entry_encode(const struct bk_digester *d,
     const struct bk_entry_header *h, struct bk_bytes payload, uint8_t *out);
 
-/*
- * Decode an entry's header without verifying the digest. Returns 0, or -1 if
- * the entry is shorter than a header.
- */
+/* Decode an entry's header without verifying the digest. Returns 0, or -1 if
+ * the entry is shorter than a header. */
 int bk_entry_header_get(struct bk_bytes entry, struct bk_entry_header *h);
 
-/*
- * Verify an entry's size, digest, ledger id and entry id; an entry_id of -1
+/* Verify an entry's size, digest, ledger id and entry id; an entry_id of -1
  * matches any entry. On success, returns BK_OK and sets *h and *payload, which
  * points into entry. Otherwise returns BK_EDIGEST. The digest is compared in
- * constant time.
- */
+ * constant time. */
 enum bk_status bk_entry_verify(const struct bk_digester *d,
     struct bk_bytes entry, int64_t ledger_id, int64_t entry_id,
     struct bk_entry_header *h, struct bk_bytes *payload);
 
-/*
- * Encode an explicit LAC packet and return its size, or verify one and return
- * BK_OK or BK_EDIGEST.
- */
+/* Encode an explicit LAC packet and return its size, or verify one and return
+ * BK_OK or BK_EDIGEST. */
 size_t bk_lac_encode(const struct bk_digester *d, int64_t ledger_id,
     int64_t lac, uint8_t out[BK_LAC_PACKET_MAX]);
 enum bk_status bk_lac_verify(const struct bk_digester *d,

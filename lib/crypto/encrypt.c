@@ -20,10 +20,8 @@ _Static_assert(NONCE_SIZE == crypto_aead_xchacha20poly1305_ietf_NPUBBYTES &&
 	    TEXT_AT + crypto_aead_xchacha20poly1305_ietf_ABYTES,
     "the field sizes must match the cipher");
 
-/*
- * The associated data of entries and messages has different prefixes, so that
- * neither can be decrypted as the other.
- */
+/* The associated data of entries and messages has different prefixes, so that
+ * neither can be decrypted as the other. */
 
 #define ENTRY_AD_SIZE 24
 

@@ -50,21 +50,17 @@ struct bk_keyring {
 void bk_encrypt_key_init(struct bk_encrypt_key *k,
     const uint8_t secret[BK_ENCRYPT_KEY_SIZE]);
 
-/*
- * Initialize s from the content of a key file. Each line is "bk-seal-1 HEX",
+/* Initialize s from the content of a key file. Each line is "bk-seal-1 HEX",
  * the newest key comes first, and "#" starts a comment. Returns 0, or -1 with
  * the reason in *why and the line number in *line (0 if the error concerns the
- * whole file).
- */
+ * whole file). */
 int bk_keyring_init(struct bk_keyring *s, struct bk_bytes file,
     const char **why, unsigned *line);
 /* Wipe the keys and free the buffers. */
 void bk_keyring_fini(struct bk_keyring *s);
 
-/*
- * Encrypt an entry into out, which must have space for payload.len +
- * BK_ENCRYPT_OVERHEAD bytes.
- */
+/* Encrypt an entry into out, which must have space for payload.len +
+ * BK_ENCRYPT_OVERHEAD bytes. */
 void bk_encrypt_entry(struct bk_keyring *s, int64_t ledger_id, int64_t entry_id,
     struct bk_bytes payload, uint8_t *out);
 /*
@@ -79,12 +75,10 @@ void bk_encrypt_entry(struct bk_keyring *s, int64_t ledger_id, int64_t entry_id,
 enum bk_status bk_decrypt_entry(struct bk_keyring *s, int64_t ledger_id,
     int64_t entry_id, struct bk_bytes ciphertext, struct bk_bytes *payload);
 
-/*
- * Encrypt or decrypt the body of a message. The headers, an encoded Map, stay
+/* Encrypt or decrypt the body of a message. The headers, an encoded Map, stay
  * readable but are authenticated. The result is valid until s is used again.
  * Encryption returns 0, or -1 when out of memory. Decryption has the errors of
- * bk_decrypt_entry().
- */
+ * bk_decrypt_entry(). */
 int bk_encrypt_message(struct bk_keyring *s, struct bk_bytes topic,
     struct bk_bytes headers, struct bk_bytes body, struct bk_bytes *ciphertext);
 enum bk_status bk_decrypt_message(struct bk_keyring *s, struct bk_bytes topic,

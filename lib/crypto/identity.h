@@ -26,22 +26,17 @@ void bk_identity_from(struct bk_identity *id, const uint8_t seed[32]);
 /* Wipe the keys from memory. */
 void bk_identity_fini(struct bk_identity *id);
 
-/*
- * Generate an identity, write it to a new file of mode 0600 and sync the file.
- * Returns BK_OK, BK_EEXIST if the file exists, or BK_ESYS with errno.
- */
+/* Generate an identity, write it to a new file of mode 0600 and sync the file.
+ * Returns BK_OK, BK_EEXIST if the file exists, or BK_ESYS with errno. */
 enum bk_status bk_identity_create(const char *path, struct bk_identity *id);
-/*
- * Read a key file. Returns BK_OK, BK_ESYS with errno, BK_EACCESS if other users
- * have access to the file, or BK_ECONFIG if it contains no valid key.
- */
+/* Read a key file. Returns BK_OK, BK_ESYS with errno, BK_EACCESS if other users
+ * have access to the file, or BK_ECONFIG if it contains no valid key. */
 enum bk_status bk_identity_read(const char *path, struct bk_identity *id);
 
-/*
- * Check the permissions of an open file that contains secrets, as ssh does.
+/* Check the permissions of an open file that contains secrets, as ssh does.
  * Returns the file's mode if this user owns it and other users have access, and
- * 0 otherwise. Files of other owners, such as systemd credentials, always pass.
- */
+ * 0 otherwise. Files of other owners, such as systemd credentials, always
+ * pass. */
 unsigned bk_secret_exposed(int fd);
 
 void bk_public_key_print(const uint8_t key[BK_PUBLIC_KEY],

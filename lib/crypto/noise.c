@@ -13,10 +13,8 @@
 #define HASH crypto_hash_sha256_BYTES
 #define MAC crypto_aead_chacha20poly1305_ietf_ABYTES
 
-/*
- * The protocol name is exactly HASH bytes long, so Noise uses it directly as
- * the initial hash.
- */
+/* The protocol name is exactly HASH bytes long, so Noise uses it directly as
+ * the initial hash. */
 static const char name[HASH + 1] = "Noise_XX_25519_ChaChaPoly_SHA256";
 
 _Static_assert(BK_NOISE_KEY == HASH, "one size for keys and hashes");
@@ -61,10 +59,8 @@ derive(const uint8_t chain[HASH], const uint8_t *data, size_t len,
 	sodium_memzero(block, sizeof(block));
 }
 
-/*
- * Mix a Diffie-Hellman result into the keys. Returns -1 if the peer's key is a
- * low-order point, which would make the result predictable.
- */
+/* Mix a Diffie-Hellman result into the keys. Returns -1 if the peer's key is a
+ * low-order point, which would make the result predictable. */
 static int
 mix_key(struct bk_noise *n, const uint8_t *secret, const uint8_t *public)
 {
@@ -90,10 +86,8 @@ next_nonce(struct bk_noise *n, uint8_t nonce[12])
 	n->nonce++;
 }
 
-/*
- * Write data to out, encrypted if a key is established. Returns the number of
- * bytes written.
- */
+/* Write data to out, encrypted if a key is established. Returns the number of
+ * bytes written. */
 static size_t
 encrypt_and_hash(struct bk_noise *n, const uint8_t *data, size_t len,
     uint8_t *out)
@@ -113,9 +107,8 @@ encrypt_and_hash(struct bk_noise *n, const uint8_t *data, size_t len,
 	return (len);
 }
 
-/*
- * Consume one field of a message and write its len bytes of plaintext to out.
- */
+/* Consume one field of a message and write its len bytes of plaintext to
+ * out. */
 static int
 decrypt_and_hash(struct bk_noise *n, struct bk_bytes *from, size_t len,
     uint8_t *out)

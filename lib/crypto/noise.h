@@ -50,18 +50,15 @@ void bk_noise_fini(struct bk_noise *n);
 /* Return whether all three messages have been processed. */
 bool bk_noise_is_done(const struct bk_noise *n);
 
-/*
- * Write the next message to out, which must have space for the payload plus
+/* Write the next message to out, which must have space for the payload plus
  * BK_NOISE_EXTRA bytes. Returns the message size, or 0 if the peer's key is
- * invalid.
- */
+ * invalid. */
 size_t bk_noise_write(struct bk_noise *n, struct bk_bytes payload,
     uint8_t *out);
-/*
- * Process the peer's next message and write its payload to out, which must be
+/* Process the peer's next message and write its payload to out, which must be
  * as large as the message. Returns 0, or -1 if the message was modified or
- * belongs to another handshake. The handshake cannot continue after a failure.
- */
+ * belongs to another handshake. The handshake cannot continue after a
+ * failure. */
 int bk_noise_read(struct bk_noise *n, struct bk_bytes message, uint8_t *out,
     size_t *len);
 

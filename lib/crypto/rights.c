@@ -61,9 +61,8 @@ parse_right(struct bk_rights *r, char **rest)
 	if ((word = bk_text_word(rest, "=,", &separator)) != NULL)
 		grant.right = find_right(word);
 	if (word != NULL && separator == '=') {
-		/*
-		 * In "add= read", the pattern is empty and "read" is a right.
-		 */
+		/* In "add= read", the pattern is empty and "read" is a
+		 * right. */
 		if (equals == word + strlen(word) && *rest > equals + 1)
 			pattern = "";
 		else if ((pattern = parse_pattern(rest)) == NULL)
@@ -112,10 +111,8 @@ bk_name_matches(const char *pattern, const char *name)
 	return (strcmp(pattern, name) == 0 || fnmatch(pattern, name, 0) == 0);
 }
 
-/*
- * Return whether a grant covers a name. A name that is empty, too long or
- * contains a NUL matches no pattern.
- */
+/* Return whether a grant covers a name. A name that is empty, too long or
+ * contains a NUL matches no pattern. */
 static bool
 covers(const struct bk_grant *g, struct bk_bytes name)
 {

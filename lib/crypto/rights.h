@@ -33,24 +33,18 @@ struct bk_rights {
 	size_t n;
 };
 
-/*
- * Parse a list of rights, modifying text. Returns 0, or -1 with errno. EINVAL
- * means an unknown right, or a pattern on a right that takes none.
- */
+/* Parse a list of rights, modifying text. Returns 0, or -1 with errno. EINVAL
+ * means an unknown right, or a pattern on a right that takes none. */
 int bk_rights_parse(struct bk_rights *r, char *text);
 void bk_rights_fini(struct bk_rights *r);
-/*
- * Return whether r grants a right for a topic or named log. An empty name asks
- * whether the right is granted for all names.
- */
+/* Return whether r grants a right for a topic or named log. An empty name asks
+ * whether the right is granted for all names. */
 bool bk_rights_allow(const struct bk_rights *r, enum bk_right right,
     struct bk_bytes name);
 /* Return whether r has a grant of this right that is limited by a pattern. */
 bool bk_rights_by_name(const struct bk_rights *r, enum bk_right right);
-/*
- * Return whether name equals pattern or matches it as a shell pattern. The test
- * for equality is needed because "[::1]:3181" does not match itself.
- */
+/* Return whether name equals pattern or matches it as a shell pattern. The test
+ * for equality is needed because "[::1]:3181" does not match itself. */
 bool bk_name_matches(const char *pattern, const char *name);
 
 #endif

@@ -53,10 +53,8 @@ lines_fini(struct lines *l)
 	*l = (struct lines){.n = 0};
 }
 
-/*
- * Cuts off the name and the key. Returns the name, or NULL if either is
- * missing.
- */
+/* Cuts off the name and the key. Returns the name, or NULL if either is
+ * missing. */
 static char *
 parse_peer(char **rest, const char *separators, struct bk_peer_line *line)
 {
@@ -75,10 +73,8 @@ parse_peer(char **rest, const char *separators, struct bk_peer_line *line)
 		NULL);
 }
 
-/*
- * Parse one line and append it to l. Returns 0, or -1 with errno. For EINVAL,
- * *missing describes the expected syntax.
- */
+/* Parse one line and append it to l. Returns 0, or -1 with errno. For EINVAL,
+ * *missing describes the expected syntax. */
 static int
 parse_line(struct lines *l, char *rest, const char **missing)
 {
@@ -88,9 +84,8 @@ parse_line(struct lines *l, char *rest, const char **missing)
 
 	if (copy == NULL)
 		return (-1);
-	/*
-	 * An "=" ends the name only if the key follows it: "CN=web1" is a name.
-	 */
+	/* An "=" ends the name only if the key follows it: "CN=web1" is a
+	 * name. */
 	separators = parse_peer(&at, "=", &line) != NULL ? "=" : "";
 	free(copy);
 	*missing = "expected NAME followed by a public key or 'plain'";
@@ -137,10 +132,8 @@ read_lines(const char *path, struct lines *l, char why[BK_TRUST_WHY])
 	return (t.why != NULL ? -1 : 0);
 }
 
-/*
- * Read the peers file, if there is one. Fails if the file lists public keys but
- * this program has no key file.
- */
+/* Read the peers file, if there is one. Fails if the file lists public keys but
+ * this program has no key file. */
 static int
 read_peers(const struct bk_trust *t, struct lines *l, char why[BK_TRUST_WHY])
 {
@@ -288,10 +281,8 @@ bk_trust_file(const struct bk_trust *t)
 	return (t->file);
 }
 
-/*
- * Return whether a line matches a client's address, with or without the port. A
- * client's source port is usually arbitrary.
- */
+/* Return whether a line matches a client's address, with or without the port. A
+ * client's source port is usually arbitrary. */
 static bool
 matches_address(const struct bk_peer_line *line, const char *address)
 {

@@ -29,30 +29,22 @@ struct bk_peer_line {
 	struct bk_rights rights;
 };
 
-/*
- * Read the key file and the peers file; either may be NULL. Without a key file,
+/* Read the key file and the peers file; either may be NULL. Without a key file,
  * a temporary identity is generated. That suffices to learn the keys of peers,
  * but a peers file that lists keys requires a key file. Returns NULL, with a
- * message in why, if a file is missing or invalid.
- */
+ * message in why, if a file is missing or invalid. */
 #define BK_TRUST_WHY 512
 struct bk_trust *bk_trust_open(const char *key_file, const char *peers_file,
     char why[BK_TRUST_WHY]);
-/*
- * Reload the peers file. Returns 0, or -1 with a message in why and the
- * previous peers still in effect.
- */
+/* Reload the peers file. Returns 0, or -1 with a message in why and the
+ * previous peers still in effect. */
 int bk_trust_reload(struct bk_trust *t, char why[BK_TRUST_WHY]);
-/*
- * Return a counter that increases whenever a reload finds changes, which
- * invalidates all pointers to lines. Returns 0 if t is NULL.
- */
+/* Return a counter that increases whenever a reload finds changes, which
+ * invalidates all pointers to lines. Returns 0 if t is NULL. */
 uint64_t bk_trust_generation(const struct bk_trust *t);
-/*
- * A callback that bk_trust_reload() calls when the peers have changed. The
+/* A callback that bk_trust_reload() calls when the peers have changed. The
  * callback must not remove another watch. The caller owns the struct and zeroes
- * it before use. bk_trust_unwatch() ignores a watch that is not registered.
- */
+ * it before use. bk_trust_unwatch() ignores a watch that is not registered. */
 struct bk_trust_watch {
 	LIST_ENTRY(bk_trust_watch) next;
 	void (*changed)(void *arg); /* NULL if not registered. */
@@ -70,10 +62,8 @@ bool bk_trust_has_key(const struct bk_trust *t);
 /* Return the path of the peers file, or NULL if there is none. */
 const char *bk_trust_file(const struct bk_trust *t);
 
-/*
- * What the peers file specifies for connections to a named peer: nothing, no
- * encryption, or encryption with a listed key.
- */
+/* What the peers file specifies for connections to a named peer: nothing, no
+ * encryption, or encryption with a listed key. */
 enum bk_transport {
 	BK_TRANSPORT_UNLISTED,
 	BK_TRANSPORT_PLAIN,
@@ -85,11 +75,9 @@ enum bk_transport bk_trust_transport(const struct bk_trust *t,
 bool bk_trust_expects(const struct bk_trust *t, const char *name,
     const uint8_t key[BK_PUBLIC_KEY]);
 
-/*
- * Return the first line that lists this key. If key is NULL, return the first
+/* Return the first line that lists this key. If key is NULL, return the first
  * "plain" line that matches the address "HOST:PORT" or its host. Returns NULL
- * for an unknown peer. The line is valid until the next reload.
- */
+ * for an unknown peer. The line is valid until the next reload. */
 const struct bk_peer_line *bk_trust_find(const struct bk_trust *t,
     const char *address, const uint8_t *key);
 

@@ -27,10 +27,8 @@ is_wildcard(const char *host)
 	    strcmp(host, "::") == 0);
 }
 
-/*
- * If sa is an IPv4 address other than loopback, format it into host and return
- * true.
- */
+/* If sa is an IPv4 address other than loopback, format it into host and return
+ * true. */
 static bool
 format_public_address(const struct sockaddr *sa, char *host, size_t len)
 {

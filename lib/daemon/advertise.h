@@ -14,11 +14,9 @@ struct bk_advertise {
 	bool is_local; /* The store is embedded, so loopback is acceptable. */
 };
 
-/*
- * Determine the host (without brackets) and port to advertise. Returns 1 on
+/* Determine the host (without brackets) and port to advertise. Returns 1 on
  * success, 0 with an empty host if there is no TCP address, or -1 with a static
- * message in *why.
- */
+ * message in *why. */
 int bk_advertise_find(const struct bk_advertise *s, char *host, size_t len,
     uint16_t *port, const char **why);
 /*
@@ -28,10 +26,8 @@ int bk_advertise_find(const struct bk_advertise *s, char *host, size_t len,
  */
 int bk_advertise_parse(const char *text, char *host, size_t len,
     uint16_t *port);
-/*
- * Check the value of --advertise, which may be NULL, for the --test option.
- * Returns 0, or EX_CONFIG after logging an error.
- */
+/* Check the value of --advertise, which may be NULL, for the --test option.
+ * Returns 0, or EX_CONFIG after logging an error. */
 int bk_advertise_test(const char *asked);
 
 #endif

@@ -9,10 +9,8 @@
 #include <errno.h>
 #include <unistd.h>
 
-/*
- * Finish the shutdown, because all connections have closed or the timeout has
- * expired. Responses that are still unsent are lost.
- */
+/* Finish the shutdown, because all connections have closed or the timeout has
+ * expired. Responses that are still unsent are lost. */
 static void
 finish_shutdown(void *arg)
 {

@@ -21,10 +21,8 @@ struct bk_conn_set {
 	const struct bk_envelope *envelope;
 	struct bk_conn_config config;
 	const struct bk_conn_events *events;
-	/*
-	 * Called for each new socket, and must call bk_server_conn_init().
-	 * Returns 0, or -1 with errno and without closing fd.
-	 */
+	/* Called for each new socket, and must call bk_server_conn_init().
+	 * Returns 0, or -1 with errno and without closing fd. */
 	int (*serve)(void *arg, int fd);
 	void *arg;
 	size_t max; /* Connection limit; further clients wait in the backlog. */
@@ -51,36 +49,26 @@ struct bk_conn_set {
 
 /* Initialize the private state. Returns 0, or -1 when out of memory. */
 int bk_conn_set_init(struct bk_conn_set *set);
-/*
- * Free the listeners and the timer. The owner must have freed all connections.
- * May also be called after bk_conn_set_init() has failed.
- */
+/* Free the listeners and the timer. The owner must have freed all connections.
+ * May also be called after bk_conn_set_init() has failed. */
 void bk_conn_set_fini(struct bk_conn_set *set);
 
-/*
- * Accept connections on these sockets, which the caller still owns. Returns 0,
- * or -1 with errno.
- */
+/* Accept connections on these sockets, which the caller still owns. Returns 0,
+ * or -1 with errno. */
 int bk_conn_set_listen(struct bk_conn_set *set, const struct bk_sockets *s);
 /* Immediately accept all connections that wait in the backlog. */
 void bk_conn_set_drain(struct bk_conn_set *set);
-/*
- * Serve a connection that was accepted elsewhere, for example by inetd. Takes
- * ownership of fd, even on failure. Returns 0, or -1 with errno.
- */
+/* Serve a connection that was accepted elsewhere, for example by inetd. Takes
+ * ownership of fd, even on failure. Returns 0, or -1 with errno. */
 int bk_conn_set_adopt(struct bk_conn_set *set, int fd);
 /* Change the connection limit. Existing connections stay open. */
 void bk_conn_set_limit(struct bk_conn_set *set, size_t max);
-/*
- * Remove one connection from the count, after it has ended and nothing refers
- * to it.
- */
+/* Remove one connection from the count, after it has ended and nothing refers
+ * to it. */
 void bk_conn_set_remove(struct bk_conn_set *set);
 
-/*
- * Stop accepting. The loop calls stopped(arg) once the owner has closed all
- * connections, or after limit nanoseconds.
- */
+/* Stop accepting. The loop calls stopped(arg) once the owner has closed all
+ * connections, or after limit nanoseconds. */
 void bk_conn_set_stop(struct bk_conn_set *set, int64_t limit,
     void (*stopped)(void *arg), void *arg);
 

@@ -8,11 +8,10 @@
 
 #include <stdbool.h>
 
-/*
- * Return whether standard input is a socket. If it is, enable keepalive on it
+/* Return whether standard input is a socket. If it is, enable keepalive on it
  * to detect a dead peer. If standard error is the same socket and keep is
- * false, also redirect the log to syslog, so that the peer receives only data.
- */
+ * false, also redirect the log to syslog, so that the peer receives only
+ * data. */
 bool bk_inetd_begin(bool keep);
 
 #endif

@@ -7,24 +7,18 @@
 
 #define BK_PEER_NAME (INET6_ADDRSTRLEN + 10)
 
-/*
- * Return whether the peer may connect. A Unix socket admits only this user and
+/* Return whether the peer may connect. A Unix socket admits only this user and
  * root. The socket file's mode is not relied on, because its directory may be
- * shared. Other sockets admit every peer.
- */
+ * shared. Other sockets admit every peer. */
 bool bk_peer_is_allowed(int fd);
 /* Enable TCP keepalive, which detects a dead peer after about 2 minutes. */
 void bk_peer_keep_alive(int fd);
-/*
- * Shorten the keepalive so that a dead peer is detected within seconds. Returns
+/* Shorten the keepalive so that a dead peer is detected within seconds. Returns
  * false if the peer already appears dead, because it has not acknowledged
- * retransmitted data.
- */
+ * retransmitted data. */
 bool bk_peer_probe(int fd);
-/*
- * Format the peer's address: "10.0.0.1:4711", "[fe80::1]:4711" or "a local
- * process".
- */
+/* Format the peer's address: "10.0.0.1:4711", "[fe80::1]:4711" or "a local
+ * process". */
 void bk_peer_name(int fd, char name[BK_PEER_NAME]);
 
 #endif

@@ -23,10 +23,8 @@
 /* Pipe to the waiting parent process, or -1 if there is none. */
 static int parent = -1;
 
-/*
- * Exit with status 0 when the child reports readiness, or with the child's
- * status if it exits first.
- */
+/* Exit with status 0 when the child reports readiness, or with the child's
+ * status if it exits first. */
 static void
 wait_for_child(pid_t child, int from)
 {

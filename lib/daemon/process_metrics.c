@@ -68,11 +68,9 @@ out:
 		(void)closedir(d);
 }
 
-/*
- * Return the start time of the process in seconds since the epoch, or 0 if it
+/* Return the start time of the process in seconds since the epoch, or 0 if it
  * is unknown. The result is cached, so that it stays constant if the clock is
- * set.
- */
+ * set. */
 static uint64_t
 start_time(void)
 {

@@ -21,48 +21,35 @@ struct bk_server_conn {
 	struct bk_security security;
 	bool is_local; /* The connection uses a Unix socket. */
 	const struct bk_peer_line *line;
-	/*
-	 * Generation of the peers file that line points into; 0 before the
-	 * first lookup.
-	 */
+	/* Generation of the peers file that line points into; 0 before the
+	 * first lookup. */
 	uint64_t generation;
 };
 
-/*
- * Start serving a connected socket. arg is passed to the connection's event
+/* Start serving a connected socket. arg is passed to the connection's event
  * callbacks. Returns 0, or -1 with errno, in which case the caller still owns
- * fd.
- */
+ * fd. */
 int bk_server_conn_init(struct bk_server_conn *c, struct bk_conn_set *all,
     int fd, void *arg);
 
-/*
- * Set or clear one reason to pause. The connection is read only while no reason
- * is set.
- */
+/* Set or clear one reason to pause. The connection is read only while no reason
+ * is set. */
 void bk_server_conn_pause(struct bk_server_conn *c, unsigned reason,
     bool pause);
-/*
- * Count and log a protocol error by the peer. The caller closes the connection.
- */
+/* Count and log a protocol error by the peer. The caller closes the
+ * connection. */
 void bk_server_conn_protocol_error(struct bk_server_conn *c, const char *why);
-/*
- * Call this from the connection's end callback. It counts and logs a connection
- * that stalled or was rejected.
- */
+/* Call this from the connection's end callback. It counts and logs a connection
+ * that stalled or was rejected. */
 void bk_server_conn_log_end(struct bk_server_conn *c, enum bk_conn_end why,
     const char *what);
 
-/*
- * Return whether the peer has a right for a topic or named log. An empty name
- * asks about all names.
- */
+/* Return whether the peer has a right for a topic or named log. An empty name
+ * asks about all names. */
 bool bk_server_conn_has_right(struct bk_server_conn *c, enum bk_right right,
     struct bk_bytes name);
-/*
- * For a peer that lacks a right for all names, return whether it has that right
- * for some.
- */
+/* For a peer that lacks a right for all names, return whether it has that right
+ * for some. */
 bool bk_server_conn_has_named_right(struct bk_server_conn *c,
     enum bk_right right);
 /* Return whether the peer has all rights. */

@@ -19,28 +19,21 @@ struct bk_sockets {
 	bool is_bound;
 };
 
-/*
- * Use the inherited sockets if there are any. Otherwise bind the requested
+/* Use the inherited sockets if there are any. Otherwise bind the requested
  * addresses, or fallback if that list is empty. Returns 0, or an exit status
- * after logging an error and closing all sockets.
- */
+ * after logging an error and closing all sockets. */
 int bk_sockets_open(struct bk_sockets *s, const struct bk_opt_list *requested,
     const struct bk_inherited *in, const char *fallback);
-/*
- * Like bk_sockets_open(), for the HTTP server (web.h). Uses the inherited
+/* Like bk_sockets_open(), for the HTTP server (web.h). Uses the inherited
  * sockets named "metrics", or else binds the requested address unless it is
- * NULL.
- */
+ * NULL. */
 int bk_sockets_open_web(struct bk_sockets *s, const char *requested,
     const struct bk_inherited *in);
-/*
- * Close the sockets, and remove the Unix socket files that the daemon created.
- */
+/* Close the sockets, and remove the Unix socket files that the daemon
+ * created. */
 void bk_sockets_close(struct bk_sockets *s);
-/*
- * Atomically write the addresses to a file, one per line. Returns 0, or an exit
- * status after logging an error.
- */
+/* Atomically write the addresses to a file, one per line. Returns 0, or an exit
+ * status after logging an error. */
 int bk_sockets_write_file(const struct bk_sockets *s, const char *path);
 
 #endif

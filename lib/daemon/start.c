@@ -12,16 +12,12 @@
 #include <sysexits.h>
 #include <unistd.h>
 
-/*
- * Delay before exiting. inetd disables a service that it has to start too often
- * per minute.
- */
+/* Delay before exiting. inetd disables a service that it has to start too often
+ * per minute. */
 #define PAUSE_SECONDS 5
 
-/*
- * True while a daemon started by inetd in wait mode parses its options. If it
- * exited with connections pending, inetd would restart it immediately.
- */
+/* True while a daemon started by inetd in wait mode parses its options. If it
+ * exited with connections pending, inetd would restart it immediately. */
 static bool reject_at_exit;
 
 void
@@ -54,10 +50,8 @@ bk_daemon_preinit(const char *program, struct bk_inherited *in)
 		bk_log(BK_LOG_ERROR, "inherited sockets: %s", why);
 		exit(EX_CONFIG);
 	}
-	/*
-	 * Under inetd, standard error is the listening socket, so printing a
-	 * usage error must not raise SIGPIPE.
-	 */
+	/* Under inetd, standard error is the listening socket, so printing a
+	 * usage error must not raise SIGPIPE. */
 	if (in->how == BK_START_INETD_WAIT) {
 		bk_daemon_ignore_signals();
 		reject_at_exit = atexit(at_exit) == 0;

@@ -56,42 +56,32 @@ struct bk_daemon_options {
 	    .value = &(o)->syslog, .help = "log to syslog"}
 /* clang-format on */
 
-/*
- * Find the inherited sockets, and exit with EX_CONFIG if they are invalid.
+/* Find the inherited sockets, and exit with EX_CONFIG if they are invalid.
  * Under inetd in wait mode, any exit before bk_daemon_init() first calls
- * bk_inetd_reject_pending().
- */
+ * bk_inetd_reject_pending(). */
 void bk_daemon_preinit(const char *program, struct bk_inherited *in);
 /* Set up logging according to the parsed options. */
 void bk_daemon_init(const struct bk_daemon_options *o,
     const struct bk_inherited *in);
 
-/*
- * Check the syntax of the listening addresses, for --test. Returns 0, or an
- * exit status after logging an error.
- */
+/* Check the syntax of the listening addresses, for --test. Returns 0, or an
+ * exit status after logging an error. */
 int bk_daemon_test(const struct bk_daemon_options *o);
-/*
- * Open the client sockets (s) and the HTTP sockets (web), lock the pid file and
+/* Open the client sockets (s) and the HTTP sockets (web), lock the pid file and
  * switch the user. fallback is the default listening address. Returns 0, or an
- * exit status after logging an error.
- */
+ * exit status after logging an error. */
 int bk_daemon_bind(const struct bk_daemon_options *o,
     const struct bk_inherited *in, const char *fallback, struct bk_sockets *s,
     struct bk_sockets *web);
-/*
- * Announce readiness: write the ports file, notify the supervisor and release a
+/* Announce readiness: write the ports file, notify the supervisor and release a
  * waiting parent process. who is the daemon's name in the log. Returns 0, or an
- * exit status after logging an error.
- */
+ * exit status after logging an error. */
 int bk_daemon_announce(const struct bk_daemon_options *o,
     const struct bk_sockets *s, const char *who);
 
-/*
- * Close the connections that wait on descriptor 0, then sleep for a few
+/* Close the connections that wait on descriptor 0, then sleep for a few
  * seconds. A daemon that cannot serve calls this so that inetd does not restart
- * it immediately.
- */
+ * it immediately. */
 void bk_inetd_reject_pending(void);
 
 #endif

@@ -23,10 +23,8 @@ ping(void *arg)
 	bk_timer_set(w->timer, w->interval);
 }
 
-/*
- * Return the watchdog timeout in microseconds, or 0 if the watchdog is not
- * enabled for this process.
- */
+/* Return the watchdog timeout in microseconds, or 0 if the watchdog is not
+ * enabled for this process. */
 static int64_t
 timeout_us(void)
 {

@@ -18,18 +18,14 @@ struct bk_web;
 
 struct bk_web_pages {
 	bk_metrics_cb *metrics;
-	/*
-	 * Returns NULL if the daemon is ready. Otherwise returns a short
-	 * reason, which is valid until the next call.
-	 */
+	/* Returns NULL if the daemon is ready. Otherwise returns a short
+	 * reason, which is valid until the next call. */
 	const char *(*unready)(void *arg);
 };
 
-/*
- * Serve HTTP on the sockets in s, which the caller must keep open. pages is
+/* Serve HTTP on the sockets in s, which the caller must keep open. pages is
  * copied. Returns NULL with errno ENOMEM on failure, or with errno 0 if s is
- * empty.
- */
+ * empty. */
 struct bk_web *bk_web_new(struct bk_loop *loop, const struct bk_sockets *s,
     const struct bk_web_pages *pages, void *arg);
 /* Stop the HTTP server and free web, which may be NULL. */

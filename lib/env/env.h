@@ -27,12 +27,10 @@ struct bk_timer;
 
 typedef void bk_timer_cb(void *arg);
 
-/*
- * Receives the result of a request. resp->status is the bookie's status. If
+/* Receives the result of a request. resp->status is the bookie's status. If
  * there was no response, it is BK_EUNREACHABLE, BK_ETIMEOUT, BK_EPROTO,
  * BK_ETLS, BK_ESASL or BK_EACCESS, and only status, op, ledger_id and entry_id
- * are set. resp and its slices are valid only during the callback.
- */
+ * are set. resp and its slices are valid only during the callback. */
 typedef void bk_reply_cb(void *arg, const struct bk_response *resp);
 
 struct bk_env_ops {
@@ -40,21 +38,17 @@ struct bk_env_ops {
 	int64_t (*now)(struct bk_env *env);
 	void (*random)(struct bk_env *env, void *out, size_t len);
 
-	/*
-	 * timer_new() returns a stopped timer, or NULL when out of memory.
+	/* timer_new() returns a stopped timer, or NULL when out of memory.
 	 * timer_set() makes it fire once after delay_ns, replacing any earlier
-	 * time. A stopped or freed timer never calls its callback.
-	 */
+	 * time. A stopped or freed timer never calls its callback. */
 	struct bk_timer *(
 	    *timer_new)(struct bk_env *env, bk_timer_cb *cb, void *arg);
 	void (*timer_set)(struct bk_timer *timer, int64_t delay_ns);
 	void (*timer_stop)(struct bk_timer *timer);
 	void (*timer_free)(struct bk_timer *timer);
 
-	/*
-	 * Return the peer with this bookie id, creating it on first use.
-	 * Returns NULL when out of memory or if the id is malformed.
-	 */
+	/* Return the peer with this bookie id, creating it on first use.
+	 * Returns NULL when out of memory or if the id is malformed. */
 	struct bk_peer *(*peer)(struct bk_env *env, const char *bookie_id);
 	/*
 	 * Send a request. The request and its body are copied before the call
@@ -68,15 +62,11 @@ struct bk_env_ops {
 	uint64_t (*send)(struct bk_env *env, struct bk_peer *peer,
 	    const struct bk_request *req, int64_t timeout_ns, bk_reply_cb *cb,
 	    void *arg);
-	/*
-	 * Cancel a request, so that its callback is not called. A stale ticket
-	 * is ignored.
-	 */
+	/* Cancel a request, so that its callback is not called. A stale ticket
+	 * is ignored. */
 	void (*cancel)(struct bk_env *env, uint64_t ticket);
-	/*
-	 * Return the bytes queued for a peer and not yet written to the socket.
-	 * Callers use this to limit the backlog of a slow bookie.
-	 */
+	/* Return the bytes queued for a peer and not yet written to the socket.
+	 * Callers use this to limit the backlog of a slow bookie. */
 	size_t (*queued)(struct bk_env *env, struct bk_peer *peer);
 	/* Return the peer's bookie id, which lives as long as the env. */
 	const char *(*peer_id)(struct bk_peer *peer);
@@ -92,10 +82,8 @@ bk_now(struct bk_env *env)
 	return (env->ops->now(env));
 }
 
-/*
- * Return a random number below bound. The modulo bias is negligible for small
- * bounds.
- */
+/* Return a random number below bound. The modulo bias is negligible for small
+ * bounds. */
 uint64_t bk_random_below(struct bk_env *env, uint64_t bound);
 
 /* Cancel the request in *ticket, unless that is 0, and set *ticket to 0. */

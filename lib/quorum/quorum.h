@@ -31,11 +31,9 @@ int bk_quorum_position(const struct bk_quorum *q, int64_t entry_id, int i);
 uint64_t bk_quorum_write_set(const struct bk_quorum *q, int64_t entry_id);
 /* Return whether the positions that stored an entry form an ack quorum. */
 bool bk_quorum_acked(const struct bk_quorum *q, uint64_t positions);
-/*
- * Return whether the positions in known intersect every possible ack quorum,
+/* Return whether the positions in known intersect every possible ack quorum,
  * that is, whether each write set has fewer than Qa other positions. Once such
- * a set is fenced, the writer cannot get another entry acknowledged.
- */
+ * a set is fenced, the writer cannot get another entry acknowledged. */
 bool bk_quorum_covered(const struct bk_quorum *q, uint64_t known);
 
 /* What ledger recovery concludes from its reads of one entry. */
@@ -46,28 +44,22 @@ enum bk_verdict {
 	BK_VERDICT_UNDECIDED /* all replicas responded, but too many failed */
 };
 
-/*
- * Decide from the number of replicas that returned the entry (positive), that
+/* Decide from the number of replicas that returned the entry (positive), that
  * reported it missing (negative), and whose read has ended in any way
- * (responded).
- */
+ * (responded). */
 enum bk_verdict bk_quorum_verdict(const struct bk_quorum *q, int positive,
     int negative, int responded);
 
-/*
- * Return the first or the last entry in [from, to] whose write set includes the
- * position, or -1 if there is none.
- */
+/* Return the first or the last entry in [from, to] whose write set includes the
+ * position, or -1 if there is none. */
 int64_t bk_quorum_first_on(const struct bk_quorum *q, int position,
     int64_t from, int64_t to);
 int64_t bk_quorum_last_on(const struct bk_quorum *q, int position, int64_t from,
     int64_t to);
 
-/*
- * Choose up to n distinct candidates at random, skipping those in exclude.
+/* Choose up to n distinct candidates at random, skipping those in exclude.
  * random(arg, bound) must return a number below bound. Store the indices of the
- * chosen candidates in out and return their number.
- */
+ * chosen candidates in out and return their number. */
 size_t bk_ensemble_choose(const char *const *candidates, size_t count,
     const char *const *exclude, size_t nexclude, size_t n,
     uint64_t (*random)(void *arg, uint64_t bound), void *arg, size_t *out);

@@ -90,11 +90,9 @@ bk_availability_fini(struct bk_availability *a)
 	bk_buf_fini(&a->buf);
 }
 
-/*
- * Decode one group: ranges of size entries that start at first, first + period,
+/* Decode one group: ranges of size entries that start at first, first + period,
  * and so on up to last. *end is the highest id so far, and ids must increase.
- * *runs counts down the ranges still allowed.
- */
+ * *runs counts down the ranges still allowed. */
 static int
 read_group(struct bk_cursor *c, int64_t *runs, int64_t *end,
     void (*fn)(void *arg, int64_t first, int64_t count), void *arg)

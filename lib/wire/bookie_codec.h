@@ -7,11 +7,9 @@
 
 #include "wire/bookie_msg.h"
 
-/*
- * These follow the contracts of bk_request_decode() and related functions in
+/* These follow the contracts of bk_request_decode() and related functions in
  * bookie_msg.h. With body_last, an encoder writes all other fields and leaves
- * the body for the caller to send.
- */
+ * the body for the caller to send. */
 enum bk_status bk_v2_request_decode(const uint8_t *p, size_t len,
     struct bk_request *req);
 enum bk_status bk_v2_response_decode(const uint8_t *p, size_t len,
@@ -28,19 +26,15 @@ int bk_v3_request_encode(const struct bk_request *req, struct bk_buf *out);
 int bk_v3_response_encode(const struct bk_response *resp, bool body_last,
     struct bk_buf *out);
 
-/*
- * Decode an AuthMessage, which both protocol versions use. The plugin name and
- * the payload are required. Return BK_OK or BK_EPROTO.
- */
+/* Decode an AuthMessage, which both protocol versions use. The plugin name and
+ * the payload are required. Return BK_OK or BK_EPROTO. */
 enum bk_status bk_auth_message_decode(struct bk_bytes bytes,
     struct bk_bytes *plugin, struct bk_bytes *payload);
 
-/*
- * Start a frame whose payload is inline_len bytes in out, followed by extra
+/* Start a frame whose payload is inline_len bytes in out, followed by extra
  * bytes that the caller sends separately. Return a pointer to the payload, or
  * NULL with errno set to ENOMEM or EMSGSIZE. After filling it, call
- * bk_buf_commit(out, 4 + inline_len).
- */
+ * bk_buf_commit(out, 4 + inline_len). */
 uint8_t *bk_frame_begin(struct bk_buf *out, size_t inline_len, size_t extra);
 
 #endif

@@ -64,10 +64,8 @@ struct bk_request {
 	int64_t requested_info; /* BOOKIE_INFO: BK_INFO_* bits */
 	struct bk_bytes auth_plugin;
 	struct bk_bytes auth_payload;
-	/*
-	 * The encoded v3 header, which responses to AUTH and to unsupported
-	 * operations must echo unchanged.
-	 */
+	/* The encoded v3 header, which responses to AUTH and to unsupported
+	 * operations must echo unchanged. */
 	struct bk_bytes raw_header;
 	int32_t raw_op; /* the operation's number on the wire */
 };
@@ -91,10 +89,9 @@ struct bk_response {
 	enum bk_status status; /* BK_OK or the bookie's error code */
 	int64_t ledger_id;
 	int64_t entry_id; /* v2: exactly as requested, -1 included */
-	/*
-	 * READ: the entry. READ_LAC: the last entry. LIST: the availability
-	 * list. BATCH_READ: the entries, each preceded by its size as an i32.
-	 */
+	/* READ: the entry. READ_LAC: the last entry. LIST: the availability
+	 * list. BATCH_READ: the entries, each preceded by its size as an
+	 * i32. */
 	struct bk_bytes body;
 	int64_t max_lac;
 	int64_t lac_time_ms; /* Unix time of the last LAC update */
@@ -126,31 +123,26 @@ enum bk_status bk_request_decode(const uint8_t *payload, size_t len,
 enum bk_status bk_response_decode(const uint8_t *payload, size_t len,
     struct bk_response *resp);
 
-/*
- * Append a complete frame, including its length, to out. Return 0, or -1 with
+/* Append a complete frame, including its length, to out. Return 0, or -1 with
  * errno set to ENOMEM, EMSGSIZE (larger than BK_FRAME_MAX) or EINVAL (the
  * protocol version lacks this operation). Protocol v2 sends BK_EUNKNOWNSTATE as
- * BK_EIO.
- */
+ * BK_EIO. */
 int bk_request_encode(const struct bk_request *req, struct bk_buf *out);
 int bk_response_encode(const struct bk_response *resp, struct bk_buf *out);
 
-/*
- * Append a read response without its entry body, which the caller must send
+/* Append a read response without its entry body, which the caller must send
  * next. This avoids copying the body. In v3, fields that normally follow the
- * body, such as maxLAC, are written before it; protobuf allows any field order.
- */
+ * body, such as maxLAC, are written before it; protobuf allows any field
+ * order. */
 int bk_read_response_head(const struct bk_response *resp, struct bk_buf *out);
 
 /* Initialize a response with status and the fields that echo the request. */
 void bk_response_to(const struct bk_request *req, enum bk_status status,
     struct bk_response *resp);
 
-/*
- * Builds the availability list of a LIST response: the entry ids that a bookie
+/* Builds the availability list of a LIST response: the entry ids that a bookie
  * stores for a ledger. Add ranges of ids in ascending order. The functions that
- * return int return -1 when out of memory.
- */
+ * return int return -1 when out of memory. */
 struct bk_availability {
 	struct bk_buf buf;
 	int64_t first; /* start of the range being extended, or -1 */
@@ -162,11 +154,9 @@ int bk_availability_add(struct bk_availability *a, int64_t first, int64_t last);
 /* Return the encoded list, which is valid until bk_availability_fini(). */
 struct bk_bytes bk_availability_finish(struct bk_availability *a);
 void bk_availability_fini(struct bk_availability *a);
-/*
- * Decode an availability list and call fn for each range of ids, in ascending
+/* Decode an availability list and call fn for each range of ids, in ascending
  * order and without overlap. Return -1 if the list is malformed; fn may have
- * been called for earlier ranges.
- */
+ * been called for earlier ranges. */
 int bk_availability_read(struct bk_bytes bytes,
     void (*fn)(void *arg, int64_t first, int64_t count), void *arg);
 

@@ -15,37 +15,27 @@
 struct bk_envelope {
 	/* The protocol name. The handshake verifies that both sides agree. */
 	const char *protocol;
-	/*
-	 * Append a request frame that carries message. Return 0, or -1
-	 * (ENOMEM).
-	 */
+	/* Append a request frame that carries message. Return 0, or -1
+	 * (ENOMEM). */
 	int (*wrap_request)(struct bk_bytes message, struct bk_buf *out);
-	/*
-	 * Extract the handshake message from a request. Return false if it is
-	 * another kind of request.
-	 */
+	/* Extract the handshake message from a request. Return false if it is
+	 * another kind of request. */
 	bool (*unwrap_request)(struct bk_bytes frame, struct bk_bytes *message);
-	/*
-	 * Append the response to a request frame. An empty message rejects the
-	 * peer, whether it sent a handshake or a plaintext request.
-	 */
+	/* Append the response to a request frame. An empty message rejects the
+	 * peer, whether it sent a handshake or a plaintext request. */
 	int (*wrap_response)(struct bk_bytes frame, struct bk_bytes message,
 	    struct bk_buf *out);
-	/*
-	 * Extract the handshake message from a response. Return false if the
-	 * peer does not support encryption or rejected us.
-	 */
+	/* Extract the handshake message from a response. Return false if the
+	 * peer does not support encryption or rejected us. */
 	bool (
 	    *unwrap_response)(struct bk_bytes frame, struct bk_bytes *message);
 };
 
-/*
- * The bookie protocol uses AUTH messages with the plugin name "bk-channel-1".
- */
+/* The bookie protocol uses AUTH messages with the plugin name
+ * "bk-channel-1". */
 extern const struct bk_envelope bk_bookie_envelope;
-/*
- * The hub protocol uses extension fields in an empty PUBLISH and its response.
- */
+/* The hub protocol uses extension fields in an empty PUBLISH and its
+ * response. */
 extern const struct bk_envelope bk_hub_envelope;
 
 #endif

@@ -50,10 +50,8 @@ enum bk_hub_code {
 	BK_HUB_UNEXPECTED = 600,
 };
 
-/*
- * A Hedwig Message. header is an encoded MessageHeader, and vector holds the
- * encoded remoteComponents. A slice whose data is NULL is absent.
- */
+/* A Hedwig Message. header is an encoded MessageHeader, and vector holds the
+ * encoded remoteComponents. A slice whose data is NULL is absent. */
 struct bk_hub_message {
 	struct bk_bytes body;
 	struct bk_bytes region; /* srcRegion */
@@ -77,26 +75,20 @@ bool bk_hub_message_from_region(struct bk_bytes bytes, const char *region);
 int bk_hub_vector_put(struct bk_buf *vector, struct bk_bytes region,
     uint64_t id);
 
-/*
- * Message properties and subscription options are Hedwig Maps.
+/* Message properties and subscription options are Hedwig Maps.
  * bk_hub_properties() returns the encoded Map in a MessageHeader, which is
  * empty if there is none. bk_hub_map_next() reads the next entry of a Map and
- * returns false at the end.
- */
+ * returns false at the end. */
 struct bk_bytes bk_hub_properties(struct bk_bytes header);
 bool bk_hub_map_next(struct bk_cursor *map, struct bk_bytes *key,
     struct bk_bytes *value);
-/*
- * Append an entry to an encoded Map, or append a MessageHeader that holds a
- * Map.
- */
+/* Append an entry to an encoded Map, or append a MessageHeader that holds a
+ * Map. */
 int bk_hub_map_put(struct bk_buf *map, struct bk_bytes key,
     struct bk_bytes value);
 int bk_hub_header_put(struct bk_buf *out, struct bk_bytes map);
-/*
- * Append or test the MessageHeader extension field that marks the body as
- * end-to-end encrypted.
- */
+/* Append or test the MessageHeader extension field that marks the body as
+ * end-to-end encrypted. */
 int bk_hub_header_put_encrypted(struct bk_buf *out);
 bool bk_hub_header_encrypted(struct bk_bytes header);
 
@@ -108,10 +100,8 @@ bool bk_hub_header_encrypted(struct bk_bytes header);
  * other name fails with BK_HUB_BAD_FILTER.
  */
 #define BK_HUB_FILTER "bk.equal"
-/*
- * Return whether a message with this encoded MessageHeader passes
- * BK_HUB_FILTER. options is an encoded Map.
- */
+/* Return whether a message with this encoded MessageHeader passes
+ * BK_HUB_FILTER. options is an encoded Map. */
 bool bk_hub_filter_passes(struct bk_bytes options, struct bk_bytes header);
 
 /* SubscriptionPreferences. options is an encoded Map. */
@@ -130,11 +120,9 @@ enum bk_status bk_hub_prefs_decode(struct bk_bytes bytes,
 
 enum bk_hub_mode { BK_HUB_CREATE, BK_HUB_ATTACH, BK_HUB_CREATE_OR_ATTACH };
 
-/*
- * An extension of SUBSCRIBE that sets where delivery starts. By default, a new
+/* An extension of SUBSCRIBE that sets where delivery starts. By default, a new
  * subscription starts at the end of the topic, and an existing one after its
- * last consumed message.
- */
+ * last consumed message. */
 enum bk_hub_seek {
 	BK_SEEK_NONE,
 	BK_SEEK_ID,    /* seek_to is the first message wanted */
@@ -161,29 +149,22 @@ enum {
 	BK_SUB_EXTENDED = 4,
 	/* CLOSE: only stop delivery. The connection keeps the subscription. */
 	BK_SUB_PAUSE = 8,
-	/*
-	 * SUBSCRIBE: this client was the consumer before a pause or reconnect.
-	 */
+	/* SUBSCRIBE: this client was the consumer before a pause or
+	 * reconnect. */
 	BK_SUB_RESUME = 16,
-	/*
-	 * SUBSCRIBE: change nothing, and succeed if any subscription retains
+	/* SUBSCRIBE: change nothing, and succeed if any subscription retains
 	 * every message of the topic. This needs only the permission to
 	 * publish. For a client that may not subscribe, a retention policy also
-	 * counts.
-	 */
+	 * counts. */
 	BK_SUB_CHECK = 32,
 };
 
-/*
- * Admin and replication queries, an extension. A query is sent as a PUBLISH
- * without a message, which Apache's hubs reject as malformed.
- */
+/* Admin and replication queries, an extension. A query is sent as a PUBLISH
+ * without a message, which Apache's hubs reject as malformed. */
 enum bk_hub_query {
 	BK_QUERY_NONE,
-	/*
-	 * The shard owners. If relay is set, use the addresses for other
-	 * regions.
-	 */
+	/* The shard owners. If relay is set, use the addresses for other
+	 * regions. */
 	BK_QUERY_OWNERS,
 	BK_QUERY_TOPIC,         /* one topic's state and subscriptions */
 	BK_QUERY_TOPICS,        /* one page of the topics that this hub owns */
@@ -214,11 +195,9 @@ struct bk_hub_request {
 	struct bk_hub_message message;
 	uint64_t producer; /* extension: client id, or 0; also in SUBSCRIBE */
 	uint64_t number;   /* extension: counts from 1 per producer and topic */
-	/*
-	 * Extension: the previous message (number - 1) is still unacknowledged.
+	/* Extension: the previous message (number - 1) is still unacknowledged.
 	 * A hub that has not seen it responds with BK_HUB_DOWN, which preserves
-	 * the order when one of several pipelined messages is rejected.
-	 */
+	 * the order when one of several pipelined messages is rejected. */
 	bool follows;
 
 	/* Fields for SUBSCRIBE. */
@@ -233,10 +212,8 @@ struct bk_hub_request {
 
 	enum bk_hub_query ask;
 	struct bk_hub_retention keep; /* for BK_QUERY_SET_RETENTION */
-	/*
-	 * The shard in BK_QUERY_LOST and replication queries, or the shard at
-	 * which BK_QUERY_TOPICS continues.
-	 */
+	/* The shard in BK_QUERY_LOST and replication queries, or the shard at
+	 * which BK_QUERY_TOPICS continues. */
 	uint32_t shard;
 	uint64_t epoch;  /* for BK_QUERY_LOST */
 	uint64_t cursor; /* BK_QUERY_TOPICS: the previous page's next, or 0 */
@@ -277,10 +254,8 @@ struct bk_hub_response {
 	uint64_t id;
 	struct bk_bytes vector;
 
-	/*
-	 * Fields for SUBSCRIBE. has_prefs means that a subscribeResponse is
-	 * present.
-	 */
+	/* Fields for SUBSCRIBE. has_prefs means that a subscribeResponse is
+	 * present. */
 	bool has_prefs;
 	struct bk_hub_prefs prefs;
 	uint64_t consumed, last; /* extension: last id consumed and published */
@@ -292,10 +267,8 @@ enum bk_status bk_hub_response_decode(const uint8_t *payload, size_t len,
     struct bk_hub_response *r);
 int bk_hub_response_encode(const struct bk_hub_response *r, struct bk_buf *out);
 
-/*
- * Append a delivery frame for a Message that is already encoded. This is the
- * hub's hottest path.
- */
+/* Append a delivery frame for a Message that is already encoded. This is the
+ * hub's hottest path. */
 int bk_hub_delivery_put(struct bk_bytes message, struct bk_bytes topic,
     struct bk_bytes subscriber, uint32_t delivery, struct bk_buf *out);
 
@@ -323,9 +296,8 @@ int bk_hub_owners_put(const struct bk_hub_owners *o, struct bk_buf *out);
 enum bk_status bk_hub_owners_decode(struct bk_bytes result,
     struct bk_hub_owners *o);
 
-/*
- * The result of BK_QUERY_TOPIC. subs is a sequence of encoded bk_hub_sub_state.
- */
+/* The result of BK_QUERY_TOPIC. subs is a sequence of encoded
+ * bk_hub_sub_state. */
 struct bk_hub_topic_state {
 	uint32_t shard;
 	uint64_t first, last; /* oldest retained id; last assigned id */
@@ -345,10 +317,9 @@ enum bk_status bk_hub_topic_state_decode(struct bk_bytes result,
 int bk_hub_sub_state_put(const struct bk_hub_sub_state *s, struct bk_buf *subs);
 bool bk_hub_sub_state_next(struct bk_cursor *subs, struct bk_hub_sub_state *s);
 
-/*
- * The result of BK_QUERY_TOPICS. Each name in names is preceded by a u16
- * length. next is the cursor for the following page, or 0 after the last page.
- */
+/* The result of BK_QUERY_TOPICS. Each name in names is preceded by a u16
+ * length. next is the cursor for the following page, or 0 after the last
+ * page. */
 struct bk_hub_topics_page {
 	uint32_t shard; /* the shard to query with the cursor next */
 	uint64_t next;

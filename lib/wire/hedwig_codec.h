@@ -10,10 +10,8 @@
 #include "wire/hedwig.h"
 #include "wire/pb.h"
 
-/*
- * An upper bound on the bytes of a frame other than the contents of its byte
- * fields: all integers, tags and lengths.
- */
+/* An upper bound on the bytes of a frame other than the contents of its byte
+ * fields: all integers, tags and lengths. */
 #define BK_HUB_SMALL 512
 
 size_t bk_hub_message_max_size(const struct bk_hub_message *m);
@@ -22,20 +20,16 @@ uint8_t *bk_hub_message_write(const struct bk_hub_message *m, uint8_t *p);
 size_t bk_hub_prefs_max_size(const struct bk_hub_prefs *p);
 uint8_t *bk_hub_prefs_write(const struct bk_hub_prefs *prefs, uint8_t *p);
 
-/*
- * Encode or decode a MessageSeqId. The decoder returns false if it is
- * malformed.
- */
+/* Encode or decode a MessageSeqId. The decoder returns false if it is
+ * malformed. */
 uint8_t *bk_hub_id_write(uint8_t *p, uint32_t number, uint64_t id,
     struct bk_bytes vector);
 bool bk_hub_id_decode(struct bk_bytes bytes, uint64_t *id,
     struct bk_bytes *vector);
 
-/*
- * Return whether an encoded Map is entirely well-formed. A hub forwards maps
+/* Return whether an encoded Map is entirely well-formed. A hub forwards maps
  * unchanged, and a subscriber that cannot parse one would disconnect at every
- * redelivery.
- */
+ * redelivery. */
 bool bk_hub_map_valid(struct bk_bytes map);
 
 static inline uint8_t *
@@ -58,10 +52,8 @@ bk_hub_put_bytes(uint8_t *p, uint32_t number, struct bk_bytes v)
 	return (v.data != NULL ? p + bk_pb_put_bytes(p, number, v) : p);
 }
 
-/*
- * Finish a frame: store its length in the four bytes before payload, and commit
- * it to out. Return 0, or -1 with errno set to EMSGSIZE.
- */
+/* Finish a frame: store its length in the four bytes before payload, and commit
+ * it to out. Return 0, or -1 with errno set to EMSGSIZE. */
 int bk_hub_frame_end(struct bk_buf *out, uint8_t *payload, const uint8_t *end);
 
 #endif

@@ -24,10 +24,8 @@ remote_valid(struct bk_bytes bytes)
 	return (bk_cursor_done(&c) && region && id);
 }
 
-/*
- * The vector is one slice over adjacent remoteComponents fields. If other
- * fields separate them, which no known peer does, only the last run is used.
- */
+/* The vector is one slice over adjacent remoteComponents fields. If other
+ * fields separate them, which no known peer does, only the last run is used. */
 bool
 bk_hub_id_decode(struct bk_bytes bytes, uint64_t *id, struct bk_bytes *vector)
 {

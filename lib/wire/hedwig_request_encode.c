@@ -7,10 +7,8 @@
 
 #include <errno.h>
 
-/*
- * The placeholder for a query that has no topic. Apache's hub looks up the
- * topic's owner before anything else, and an empty name would make it exit.
- */
+/* The placeholder for a query that has no topic. Apache's hub looks up the
+ * topic's owner before anything else, and an empty name would make it exit. */
 static const struct bk_bytes no_topic = {(const uint8_t *)"-", 1};
 
 static uint8_t *
@@ -101,10 +99,8 @@ part_write(const struct bk_hub_request *r, uint8_t *p)
 	return (p);
 }
 
-/*
- * Apache's clients send shouldClaim in requests that can assign a topic to a
- * hub.
- */
+/* Apache's clients send shouldClaim in requests that can assign a topic to a
+ * hub. */
 static bool
 sends_claim(enum bk_hub_op op)
 {

@@ -8,10 +8,8 @@
 #include <errno.h>
 #include <string.h>
 
-/*
- * The fixed start of a delivery: protocolVersion 1, statusCode SUCCESS, txnId
- * 0.
- */
+/* The fixed start of a delivery: protocolVersion 1, statusCode SUCCESS, txnId
+ * 0. */
 static const uint8_t delivery_head[] = {0x08, 1, 0x10, 0, 0x18, 0};
 
 /* Return whether code is a value of Hedwig's StatusCode enum. */
@@ -23,10 +21,8 @@ is_known(uint64_t code)
 	    code == 600 || code == 700);
 }
 
-/*
- * Find the only relevant field of a ResponseBody sub-message. found->number is
- * 0 if it is absent. Return false if the sub-message is malformed.
- */
+/* Find the only relevant field of a ResponseBody sub-message. found->number is
+ * 0 if it is absent. Return false if the sub-message is malformed. */
 static bool
 only_field(struct bk_bytes part, uint32_t number, int wire,
     struct bk_pb_field *found)

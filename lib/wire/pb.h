@@ -28,10 +28,9 @@ struct bk_pb_field {
 	struct bk_bytes bytes; /* wire types 1, 2, 5 */
 };
 
-/*
- * Read the next field. Return false at the end or on malformed data, which
- * includes groups and field number 0. bk_cursor_done() distinguishes the two.
- */
+/* Read the next field. Return false at the end or on malformed data, which
+ * includes groups and field number 0. bk_cursor_done() distinguishes the
+ * two. */
 bool bk_pb_next(struct bk_cursor *c, struct bk_pb_field *f);
 
 /* Whether f is the field with this number and wire type. */

@@ -57,17 +57,13 @@ struct bk_v3_header {
 	uint64_t txn_id;
 	uint32_t priority;
 };
-/*
- * Decode a header. Return BK_OK, or BK_EPROTO if a required field is missing or
- * has an unknown enum value.
- */
+/* Decode a header. Return BK_OK, or BK_EPROTO if a required field is missing or
+ * has an unknown enum value. */
 enum bk_status bk_v3_header_decode(struct bk_bytes bytes,
     struct bk_v3_header *h);
 
-/*
- * The outer Request or Response: its header, optional status and sub-messages.
- * The decoder returns BK_EPROTO if it is malformed or has no header.
- */
+/* The outer Request or Response: its header, optional status and sub-messages.
+ * The decoder returns BK_EPROTO if it is malformed or has no header. */
 struct bk_v3_envelope {
 	struct bk_bytes header;
 	struct bk_bytes
@@ -77,19 +73,15 @@ struct bk_v3_envelope {
 };
 enum bk_status bk_v3_envelope_decode(const uint8_t *p, size_t len,
     struct bk_v3_envelope *e);
-/*
- * Get the sub-message for op, whose data is NULL if it is absent. Return false
- * if the protocol defines no sub-message for op.
- */
+/* Get the sub-message for op, whose data is NULL if it is absent. Return false
+ * if the protocol defines no sub-message for op. */
 bool bk_v3_envelope_message(const struct bk_v3_envelope *e, enum bk_op op,
     struct bk_bytes *message);
 
-/*
- * A sub-message being encoded: the fields before the body, a reference to the
+/* A sub-message being encoded: the fields before the body, a reference to the
  * body, and the fields after it. The other fields are copied into fixed
  * buffers, so a key or LAC packet larger than about BK_V3_SMALL bytes fails
- * with EINVAL.
- */
+ * with EINVAL. */
 #define BK_V3_SMALL 512
 struct bk_v3_parts {
 	uint8_t pre[BK_V3_SMALL + 64];
@@ -105,12 +97,10 @@ void bk_v3_put_int(struct bk_v3_parts *m, uint32_t number, int64_t v);
 void bk_v3_put_bytes(struct bk_v3_parts *m, uint32_t number, struct bk_bytes v);
 void bk_v3_put_body(struct bk_v3_parts *m, uint32_t number, struct bk_bytes v);
 
-/*
- * The outer fields for bk_v3_frame_put(), which appends a frame. It uses
+/* The outer fields for bk_v3_frame_put(), which appends a frame. It uses
  * raw_header if that is set, and otherwise builds a header. A negative
  * status_code omits the status, and field 0 omits the sub-message. With
- * body_last, all other fields precede the body, which the caller sends.
- */
+ * body_last, all other fields precede the body, which the caller sends. */
 struct bk_v3_frame {
 	struct bk_bytes raw_header;
 	int32_t operation;

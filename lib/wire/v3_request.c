@@ -120,10 +120,8 @@ decode_write_lac(struct bk_bytes bytes, struct bk_request *req)
 	return (finish(&c, seen, SEEN(1) | SEEN(2) | SEEN(3) | SEEN(4)));
 }
 
-/*
- * Decode a message with one integer field: the ledger id of FORCE, READ_LAC or
- * LIST, or the optional bit mask of BOOKIE_INFO.
- */
+/* Decode a message with one integer field: the ledger id of FORCE, READ_LAC or
+ * LIST, or the optional bit mask of BOOKIE_INFO. */
 static enum bk_status
 decode_number(struct bk_bytes bytes, bool required, int64_t *number)
 {

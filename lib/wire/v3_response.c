@@ -4,10 +4,8 @@
 
 #include <string.h>
 
-/*
- * Decode a field that depends on the operation. The caller handles the common
- * fields: 1 (status), 2 (ledger id) and 3 (entry id).
- */
+/* Decode a field that depends on the operation. The caller handles the common
+ * fields: 1 (status), 2 (ledger id) and 3 (entry id). */
 static void
 decode_optional(struct bk_response *resp, const struct bk_pb_field *f)
 {
@@ -97,10 +95,8 @@ bk_v3_response_decode(const uint8_t *p, size_t len, struct bk_response *resp)
 	resp->txn_id = h.txn_id;
 	if (!bk_v3_envelope_message(&e, resp->op, &message))
 		return (BK_OK);
-	/*
-	 * An error needs no sub-message. A success without one decodes as an
-	 * empty response, which then fails the digest check.
-	 */
+	/* An error needs no sub-message. A success without one decodes as an
+	 * empty response, which then fails the digest check. */
 	if (message.data == NULL)
 		return (BK_OK);
 	if (decode_message(message, resp, &inner) != BK_OK)
@@ -160,11 +156,9 @@ encode_message(const struct bk_response *resp, struct bk_v3_parts *m)
 		bk_v3_put_body(m, 3, resp->body);
 }
 
-/*
- * Responses to AUTH and to operations without a sub-message echo the request's
+/* Responses to AUTH and to operations without a sub-message echo the request's
  * header unchanged; the others get a new header. A rejected START_TLS has no
- * sub-message.
- */
+ * sub-message. */
 int
 bk_v3_response_encode(const struct bk_response *resp, bool body_last,
     struct bk_buf *out)

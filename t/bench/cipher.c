@@ -17,9 +17,8 @@
 
 static uint8_t batch[BK_BATCH_HEAD + SIZE + BK_BATCH_TAIL];
 
-/*
- * Run a handshake in memory and return the responder's channel, ready to send.
- */
+/* Run a handshake in memory and return the responder's channel, ready to
+ * send. */
 static struct bk_channel *
 open_channel(void)
 {

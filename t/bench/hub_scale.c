@@ -367,10 +367,8 @@ attach(void)
 	return (carry_out(&p));
 }
 
-/*
- * Consume the remaining messages and close the subscriptions, so that a later
- * run gets no redeliveries.
- */
+/* Consume the remaining messages and close the subscriptions, so that a later
+ * run gets no redeliveries. */
 static void
 leave(void)
 {

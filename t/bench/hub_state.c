@@ -41,10 +41,8 @@ static const uint8_t key[16] = "a benchmark's";
 static struct intern_table *names;
 static struct shard_state *shards;
 
-/*
- * Return the CPU time in seconds, which does not depend on the load of the
- * machine.
- */
+/* Return the CPU time in seconds, which does not depend on the load of the
+ * machine. */
 static double
 now(void)
 {

@@ -80,10 +80,8 @@ publish_more(void *arg)
 		if (bk_hub_publish(run.hub, topic(text, run.next),
 			(struct bk_bytes){body, sizeof(body)},
 			(struct bk_bytes){NULL, 0}, NULL) == -1)
-			/*
-			 * The client is full, and its callback resumes
-			 * publishing.
-			 */
+			/* The client is full, and its callback resumes
+			 * publishing. */
 			return;
 }
 

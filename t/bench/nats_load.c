@@ -56,10 +56,8 @@ take_line(int fd, char *line, size_t size)
 	line[len] = '\0';
 }
 
-/*
- * Wait until the server has processed everything sent so far. Skip any PING
- * that the server sends.
- */
+/* Wait until the server has processed everything sent so far. Skip any PING
+ * that the server sends. */
 static void
 ping(int fd)
 {
@@ -114,9 +112,8 @@ subscribe(const int *fds)
 	return (opt.n);
 }
 
-/*
- * Return an allocated buffer with n identical messages, and its size in *len.
- */
+/* Return an allocated buffer with n identical messages, and its size in
+ * *len. */
 static uint8_t *
 repeat(const char *head, size_t n, size_t *len)
 {
@@ -134,10 +131,8 @@ repeat(const char *head, size_t n, size_t *len)
 	return (all);
 }
 
-/*
- * Publish the messages and wait for all deliveries. All messages have the same
- * size, so counting bytes is enough.
- */
+/* Publish the messages and wait for all deliveries. All messages have the same
+ * size, so counting bytes is enough. */
 static unsigned long
 deliver(const int *fds)
 {

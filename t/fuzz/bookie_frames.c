@@ -43,10 +43,8 @@ struct peer {
 struct pass {
 	struct peer peers[CONNS];
 	size_t step; /* Maximum number of bytes per write. */
-	/*
-	 * The output may depend on timing, because a long poll waited or a
-	 * socket buffer was full.
-	 */
+	/* The output may depend on timing, because a long poll waited or a
+	 * socket buffer was full. */
 	bool timing_dependent;
 };
 

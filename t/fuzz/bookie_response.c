@@ -7,10 +7,8 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-/*
- * Check that each range of entries follows the previous one and fits in 63
- * bits.
- */
+/* Check that each range of entries follows the previous one and fits in 63
+ * bits. */
 static void
 take_run(void *arg, int64_t first, int64_t count)
 {

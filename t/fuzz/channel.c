@@ -45,10 +45,8 @@ static struct randombytes_implementation chosen = {
     .buf = random_bytes,
 };
 
-/*
- * Create a trust configuration with one peer, whose secret key is 32 bytes of
- * 0x11. The local key is the first 32 bytes from the random source.
- */
+/* Create a trust configuration with one peer, whose secret key is 32 bytes of
+ * 0x11. The local key is the first 32 bytes from the random source. */
 static struct bk_trust *
 make_trust(void)
 {

@@ -25,11 +25,9 @@ walk(const uint8_t *bytes, const struct batch_info *found)
 		abort();
 }
 
-/*
- * Build a batch with the input as its only record, and check that it is valid.
+/* Build a batch with the input as its only record, and check that it is valid.
  * Then corrupt the byte that the first two input bytes select, and check that
- * the batch is rejected.
- */
+ * the batch is rejected. */
 static void
 damage(const uint8_t *data, size_t size, const struct batch_location *place)
 {

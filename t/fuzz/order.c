@@ -24,10 +24,8 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		&again) != BK_OK ||
 	    again.state != o.state)
 		abort();
-	/*
-	 * The first encoding replaced control characters with spaces, so a
-	 * second round trip must change nothing.
-	 */
+	/* The first encoding replaced control characters with spaces, so a
+	 * second round trip must change nothing. */
 	bk_buf_consume(&out, bk_buf_len(&out));
 	if (bk_admin_cmd_encode(&again, &out) != 0 ||
 	    bk_admin_cmd_decode((struct bk_bytes){bk_buf_head(&out),

@@ -19,9 +19,8 @@ try_open(struct bk_keyring *s, struct bk_bytes sealed)
 		abort();
 }
 
-/*
- * The key ID is copied from the input, so that decryption reaches the cipher.
- */
+/* The key ID is copied from the input, so that decryption reaches the
+ * cipher. */
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

@@ -90,10 +90,8 @@ send_hex(const char *hex)
 	bk_buf_fini(&out);
 }
 
-/*
- * Read more input. Return 1 if data arrived, 0 at EOF, or -1 with errno set
- * (ETIMEDOUT after ms milliseconds).
- */
+/* Read more input. Return 1 if data arrived, 0 at EOF, or -1 with errno set
+ * (ETIMEDOUT after ms milliseconds). */
 static int
 more(int ms)
 {

@@ -446,9 +446,8 @@ on_registered(void *arg, enum bk_status s)
 	(void)fflush(stdout);
 }
 
-/*
- * Each command gets its argument as text and as a number (0 if it is absent).
- */
+/* Each command gets its argument as text and as a number (0 if it is
+ * absent). */
 
 static void
 command_all(const char *argument, int64_t number)

@@ -217,10 +217,8 @@ pass(struct connection *c, int64_t now)
 		close_connection(c);
 }
 
-/*
- * Wait for input, with a short timeout while segments are queued, and accept
- * new connections.
- */
+/* Wait for input, with a short timeout while segments are queued, and accept
+ * new connections. */
 static void
 wait_some(void)
 {

@@ -24,9 +24,8 @@ void disk_fault_watch(void);
 /* Activate a fault, replacing the previous one. */
 void disk_fault_arm(const struct disk_fault *fault);
 void disk_fault_disarm(void);
-/*
- * Return how many calls matched the latest fault, and how many of them failed.
- */
+/* Return how many calls matched the latest fault, and how many of them
+ * failed. */
 int disk_fault_seen(void);
 int disk_fault_failed(void);
 /* Return the number of calls of this operation since disk_fault_watch(). */

@@ -7,23 +7,18 @@
 
 #include "base/buf.h"
 
-/*
- * Return the lines of t/data/NAME, without newlines, as a NULL-terminated
- * array. Free it with golden_free().
- */
+/* Return the lines of t/data/NAME, without newlines, as a NULL-terminated
+ * array. Free it with golden_free(). */
 char **golden_lines(const char *name);
 void golden_free(char **lines);
 
-/*
- * Store in block at most max lines that follow the line beginning with start,
+/* Store in block at most max lines that follow the line beginning with start,
  * up to an empty line, and return their count. Annotations (" # ...") are cut
- * off.
- */
+ * off. */
 size_t golden_block(char **lines, const char *start, char **block, size_t max);
 
-/*
- * Decode hex into allocated bytes. Spaces are ignored, and "-" means no bytes.
- */
+/* Decode hex into allocated bytes. Spaces are ignored, and "-" means no
+ * bytes. */
 uint8_t *golden_bytes(const char *hex, size_t *len);
 
 #endif

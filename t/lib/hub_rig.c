@@ -171,10 +171,8 @@ rig_advance(const struct rig *r, int64_t ns)
 	sim_cluster_advance(r->c, ns);
 }
 
-/*
- * The hub's side of a connection. These functions replace
- * hub-relay/conn/client.c.
- */
+/* The hub's side of a connection. These functions replace
+ * hub-relay/conn/client.c. */
 
 void
 client_ref(struct client *c)
@@ -315,10 +313,8 @@ rig_send(struct client *c, struct bk_hub_request r)
 	bk_buf_init(&frame);
 	if (bk_hub_request_encode(&r, &frame) == -1)
 		abort();
-	/*
-	 * Use a short-lived copy, so that sanitizers catch a shard that keeps
-	 * the payload.
-	 */
+	/* Use a short-lived copy, so that sanitizers catch a shard that keeps
+	 * the payload. */
 	len = bk_buf_len(&frame) - sizeof(uint32_t);
 	payload = sim_checked(malloc(len));
 	memcpy(payload, bk_buf_head(&frame) + sizeof(uint32_t), len);

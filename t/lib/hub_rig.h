@@ -34,29 +34,21 @@ struct rig {
 	enum bk_status why;
 };
 
-/*
- * Claim and open the shard as the hub with this hexadecimal id, and run the
+/* Claim and open the shard as the hub with this hexadecimal id, and run the
  * simulation until that has finished. r must be zeroed except for its input
- * fields.
- */
+ * fields. */
 enum bk_status rig_open(struct rig *r, struct sim_cluster *c, const char *id);
-/*
- * Like rig_open(), but return at once. r->told is set when opening has
- * finished.
- */
+/* Like rig_open(), but return at once. r->told is set when opening has
+ * finished. */
 void rig_begin(struct rig *r, struct sim_cluster *c, const char *id);
-/*
- * Stop the hub as if by SIGKILL. All of its connections must be closed first.
- */
+/* Stop the hub as if by SIGKILL. All of its connections must be closed
+ * first. */
 void rig_kill(struct rig *r);
-/*
- * Release the shard in an orderly way. The caller must still call rig_kill().
- */
+/* Release the shard in an orderly way. The caller must still call
+ * rig_kill(). */
 enum bk_status rig_release(struct rig *r);
-/*
- * Free the cluster. It first runs until the pending operations of killed hubs
- * have finished, because the opening of a ledger cannot be cancelled.
- */
+/* Free the cluster. It first runs until the pending operations of killed hubs
+ * have finished, because the opening of a ledger cannot be cancelled. */
 void rig_finish(struct sim_cluster *c);
 void rig_advance(const struct rig *r, int64_t ns);
 
@@ -87,15 +79,11 @@ struct client *rig_connect(struct rig *r);
 void rig_close(struct client *c);
 /* Send a request with a new transaction id, and return that id. */
 uint64_t rig_send(struct client *c, struct bk_hub_request r);
-/*
- * Decode the frames in the output buffer, and notify the hub if the buffer was
- * full.
- */
+/* Decode the frames in the output buffer, and notify the hub if the buffer was
+ * full. */
 void rig_read(struct client *c);
-/*
- * Return the next frame, which the caller must free, or NULL after 10 simulated
- * seconds.
- */
+/* Return the next frame, which the caller must free, or NULL after 10 simulated
+ * seconds. */
 struct rig_frame *rig_next(struct client *c);
 /* Return true if no frame arrives for 2 simulated seconds. */
 bool rig_silent(struct client *c);

@@ -5,10 +5,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/*
- * Describe a complete frame, omitting error texts. The caller must free the
- * result. A frame that is not a response terminates the test.
- */
+/* Describe a complete frame, omitting error texts. The caller must free the
+ * result. A frame that is not a response terminates the test. */
 char *hub_text(const uint8_t *frame, size_t len);
 
 #endif

@@ -45,19 +45,15 @@ enum bk_status journal_fixture_open(struct journal_fixture *f);
 /* Close the journal, and return the result of journal_close(). */
 int journal_fixture_close(struct journal_fixture *f);
 
-/*
- * Append text, padded to len bytes with its last byte. Return the position or
- * 0.
- */
+/* Append text, padded to len bytes with its last byte. Return the position or
+ * 0. */
 uint64_t journal_fixture_put(struct journal_fixture *f, const char *text,
     size_t len);
 /* Like journal_fixture_put(), but retry on EAGAIN and wait for the sync. */
 uint64_t journal_fixture_add(struct journal_fixture *f, const char *text,
     size_t len);
-/*
- * Submit the open batch and run the loop until position is durable. Return
- * false if the journal fails or 30 seconds pass.
- */
+/* Submit the open batch and run the loop until position is durable. Return
+ * false if the journal fails or 30 seconds pass. */
 bool journal_fixture_wait(struct journal_fixture *f, uint64_t position);
 
 #endif

@@ -31,10 +31,8 @@ void fixture_clear(struct fixture *f);
 /* Count the trace lines that begin with start. */
 size_t fixture_count(const struct fixture *f, const char *start);
 
-/*
- * Return a tree that uses a new client, with its own session, of the same
- * store.
- */
+/* Return a tree that uses a new client, with its own session, of the same
+ * store. */
 struct bk_tree fixture_tree(struct fixture *f);
 
 /* Callbacks that record a result. Their argument is the fixture. */
@@ -45,10 +43,8 @@ void fixture_on_meta(void *arg, enum bk_status status,
 void fixture_on_reply(void *arg, enum bk_status status,
     const struct bk_meta_reply *reply);
 
-/*
- * Run the store until a fixture callback has been called, and return its
- * status.
- */
+/* Run the store until a fixture callback has been called, and return its
+ * status. */
 enum bk_status fixture_wait(struct fixture *f);
 
 /* Initialize ledger metadata with one bookie. The caller must free it. */
@@ -56,10 +52,8 @@ void fixture_record(struct bk_ledger_meta *m);
 /* Create a ledger with one bookie. If id is -1, the id is generated. */
 enum bk_status fixture_create(struct fixture *f, int64_t id);
 
-/*
- * A fault to inject: apply plan to the next calls (at most times of them) whose
- * operation is op and whose path contains path.
- */
+/* A fault to inject: apply plan to the next calls (at most times of them) whose
+ * operation is op and whose path contains path. */
 struct fixture_loss {
 	const char *op;
 	const char *path;

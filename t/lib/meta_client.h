@@ -59,10 +59,8 @@ void meta_client_open(struct meta_client *c, struct bk_loop *loop,
 void meta_client_close(struct meta_client *c);
 void meta_result_fini(struct meta_result *a);
 
-/*
- * Run the loop until the count is reached or *done is set. Return false on
- * timeout.
- */
+/* Run the loop until the count is reached or *done is set. Return false on
+ * timeout. */
 bool meta_await_events(struct meta_client *c, size_t n);
 bool meta_await_state(struct meta_client *c, enum bk_meta_state state,
     size_t times);
@@ -98,27 +96,21 @@ const char *meta_text(const struct meta_client *c);
 /* Poll until the node exists or is missing, as requested. False on timeout. */
 bool meta_await_node(struct meta_client *c, const char *path, bool exists);
 
-/*
- * For asynchronous calls: clear a result with meta_begin(), then pass it as the
- * argument of the callback meta_on_result().
- */
+/* For asynchronous calls: clear a result with meta_begin(), then pass it as the
+ * argument of the callback meta_on_result(). */
 void meta_begin(struct meta_result *a);
 void meta_on_result(void *arg, enum bk_status status,
     const struct bk_meta_reply *reply);
 
 struct bk_bytes meta_bytes(const char *text);
 
-/*
- * Run this program as a child with the NULL-terminated args. Return its pid
- * once it has printed a line, or -1.
- */
+/* Run this program as a child with the NULL-terminated args. Return its pid
+ * once it has printed a line, or -1. */
 pid_t meta_spawn(const char *const *args);
 /* In the child, print the line that meta_spawn() waits for. */
 void meta_say_ready(void);
-/*
- * In the child, create an ephemeral node, report readiness and run until
- * killed. Return an exit status.
- */
+/* In the child, create an ephemeral node, report readiness and run until
+ * killed. Return an exit status. */
 int meta_hold(struct meta_client *c, const char *path);
 /* Send a signal to a child and wait for it to exit. */
 void meta_kill(pid_t pid, int signo);

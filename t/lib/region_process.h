@@ -9,11 +9,9 @@
 
 #include <stdbool.h>
 
-/*
- * Start a bookie and a hub for each region under dir, and wait until each
+/* Start a bookie and a hub for each region under dir, and wait until each
  * region replicates from the other. Return false if that takes more than a
- * minute.
- */
+ * minute. */
 bool region_processes_start(const char *dir, struct bookie_process bookies[2],
     struct bookie_process hubs[2]);
 

@@ -92,10 +92,8 @@ connection(struct replay *r, const struct step *s)
 	return (fd);
 }
 
-/*
- * Rebuild a frame that the capture truncated. Use the full copy in r->whole if
- * there is one, and otherwise pad with zeros.
- */
+/* Rebuild a frame that the capture truncated. Use the full copy in r->whole if
+ * there is one, and otherwise pad with zeros. */
 static uint8_t *
 completed(const struct replay *r, const char *prefix, size_t total, size_t *len)
 {
@@ -114,10 +112,8 @@ completed(const struct replay *r, const char *prefix, size_t total, size_t *len)
 	return (all);
 }
 
-/*
- * Decode a step's bytes. If the capture truncated them, set *total to the
- * original length, and otherwise to 0.
- */
+/* Decode a step's bytes. If the capture truncated them, set *total to the
+ * original length, and otherwise to 0. */
 static uint8_t *
 step_bytes(const struct replay *r, const struct step *s, size_t *len,
     size_t *total)
@@ -196,10 +192,8 @@ receive_frame(int fd, struct frame *f, int timeout_ms)
 	return (a);
 }
 
-/*
- * Re-encode a response with fixed values for the fields that vary between
- * bookies. Return false if it cannot be decoded.
- */
+/* Re-encode a response with fixed values for the fields that vary between
+ * bookies. Return false if it cannot be decoded. */
 static bool
 normalize(const uint8_t *frame, size_t len, struct bk_buf *out)
 {
@@ -252,10 +246,9 @@ is_frame_step(const struct step *s)
 	    strncmp(s->text, "nothing", 7) != 0);
 }
 
-/*
- * Return whether the frame is the response to the request that s belongs to,
- * even if its content differs. Version 3 identifies requests by transaction id.
- */
+/* Return whether the frame is the response to the request that s belongs to,
+ * even if its content differs. Version 3 identifies requests by transaction
+ * id. */
 static bool
 answers_step(const struct replay *r, const struct frame *f,
     const struct step *s)

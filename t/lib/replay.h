@@ -28,12 +28,10 @@ void replay_init(struct replay *r, const struct bookie_process *bookies,
     char **whole);
 void replay_close_all(struct replay *r);
 
-/*
- * Run the steps of a case, up to the next "#" line or NULL, and return the
+/* Run the steps of a case, up to the next "#" line or NULL, and return the
  * position of that line. *verdict, which the caller frees, has one word for
  * each "<" step: "=" for a match, or else "closed", "open" or the received
- * frame in hex. LAC timestamps and disk space are ignored in the comparison.
- */
+ * frame in hex. LAC timestamps and disk space are ignored in the comparison. */
 char **replay_case(struct replay *r, char **lines, char **verdict);
 
 #endif

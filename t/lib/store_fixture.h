@@ -45,32 +45,26 @@ void st_close(struct store_fixture *f);
 /* Close and reopen the storage. A failure ends the test. */
 void st_reopen(struct store_fixture *f);
 
-/*
- * Run the loop until position is durable. Return false if the storage fails or
- * 30 seconds pass.
- */
+/* Run the loop until position is durable. Return false if the storage fails or
+ * 30 seconds pass. */
 bool st_wait(struct store_fixture *f, uint64_t position);
 /* Run the loop for ns nanoseconds. */
 void st_run_for(struct store_fixture *f, int64_t ns);
 
-/*
- * Write a test entry to out and return its size. It has a 32-byte header, no
- * digest, and len bytes derived from the ids and the seed.
- */
+/* Write a test entry to out and return its size. It has a 32-byte header, no
+ * digest, and len bytes derived from the ids and the seed. */
 size_t st_entry(uint8_t *out, int64_t ledger_id, int64_t entry_id, int64_t lac,
     size_t len, unsigned seed);
-/*
- * Return whether bytes is the entry that st_entry() creates, ignoring the LAC.
- */
+/* Return whether bytes is the entry that st_entry() creates, ignoring the
+ * LAC. */
 bool st_is_entry(struct bk_bytes bytes, int64_t ledger_id, int64_t entry_id,
     size_t len, unsigned seed);
 
 /* The default master key of all test ledgers. */
 extern const struct bk_bytes st_key;
 
-/*
- * Add a 100-byte entry with seed 0 and LAC entry_id - 1, and wait for the sync.
- */
+/* Add a 100-byte entry with seed 0 and LAC entry_id - 1, and wait for the
+ * sync. */
 enum bk_status st_add(struct store_fixture *f, int64_t ledger_id,
     int64_t entry_id);
 enum bk_status st_recovery_add(struct store_fixture *f, int64_t ledger_id,
@@ -81,16 +75,12 @@ enum bk_status st_fence(struct store_fixture *f, int64_t ledger_id);
 /* Read an entry and wait for the result, which the caller must release. */
 struct store_entry st_read(struct store_fixture *f, int64_t ledger_id,
     int64_t entry_id);
-/*
- * Read an entry and compare it with what st_add() writes. Return the status of
- * the read, or BK_EDIGEST if the contents differ.
- */
+/* Read an entry and compare it with what st_add() writes. Return the status of
+ * the read, or BK_EDIGEST if the contents differ. */
 enum bk_status st_check(struct store_fixture *f, int64_t ledger_id,
     int64_t entry_id);
-/*
- * Return a ledger's entry ids as "0-3 5 8-9", or the name of an error such as
- * "ENOLEDGER". The buffer is static.
- */
+/* Return a ledger's entry ids as "0-3 5 8-9", or the name of an error such as
+ * "ENOLEDGER". The buffer is static. */
 const char *st_list(struct store_fixture *f, int64_t ledger_id);
 
 /* Request a compaction and wait for it. Return whether it finished. */
@@ -109,10 +99,8 @@ void st_restore(const struct store_fixture *f);
 
 /* Count the files in the data directories whose names end in suffix. */
 size_t st_files(const struct store_fixture *f, const char *suffix);
-/*
- * Corrupt one byte of, or remove, the i-th such file in name order. A negative
- * offset counts from the end of the file.
- */
+/* Corrupt one byte of, or remove, the i-th such file in name order. A negative
+ * offset counts from the end of the file. */
 bool st_damage(const struct store_fixture *f, const char *suffix, size_t i,
     long offset);
 bool st_remove(const struct store_fixture *f, const char *suffix, size_t i);

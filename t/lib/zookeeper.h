@@ -16,11 +16,9 @@ struct zookeeper {
 	char address[40]; /* "127.0.0.1:PORT" */
 };
 
-/*
- * Start a server in a new directory on a free port. lines is appended to its
+/* Start a server in a new directory on a free port. lines is appended to its
  * configuration. If Java is missing or the server does not respond within a
- * minute, print a diagnostic and return false.
- */
+ * minute, print a diagnostic and return false. */
 bool zookeeper_start(struct zookeeper *z, const char *lines);
 /* Start a killed server again with its existing data. */
 bool zookeeper_restart(struct zookeeper *z);

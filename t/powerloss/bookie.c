@@ -151,10 +151,8 @@ check_program(const struct check_args *q)
 	return (why);
 }
 
-/*
- * Check a disk state. Run the daemon first, because the in-process check
- * modifies the files.
- */
+/* Check a disk state. Run the daemon first, because the in-process check
+ * modifies the files. */
 static const char *
 check(struct workspace *s, const struct recording *r, const struct cut *cut,
     bool thorough)

@@ -22,10 +22,8 @@
 
 static int result_pipe[2];
 
-/*
- * Set in checking processes. Their data is disposable, so fsync() and
- * fdatasync() do nothing there.
- */
+/* Set in checking processes. Their data is disposable, so fsync() and
+ * fdatasync() do nothing there. */
 static bool is_child;
 
 static int
@@ -184,10 +182,8 @@ have_read(void *arg, struct store_entry *entry)
 	r->done = true;
 }
 
-/*
- * Check that an entry is intact if it exists, and that it exists if must is
- * set.
- */
+/* Check that an entry is intact if it exists, and that it exists if must is
+ * set. */
 static void
 check_entry(struct opened *o, int64_t ledger_id, int64_t entry_id, bool must)
 {

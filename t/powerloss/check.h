@@ -7,10 +7,8 @@
 
 #include "t/powerloss/ack.h"
 
-/*
- * Run fn(arg) in a child process. Return "" on success, or else a static string
- * with the check_failed() message or the child's wait status.
- */
+/* Run fn(arg) in a child process. Return "" on success, or else a static string
+ * with the check_failed() message or the child's wait status. */
 const char *check_in_child(void (*fn)(void *arg), void *arg);
 /* Report a failure from the function that check_in_child() runs, and exit. */
 void check_failed(const char *fmt, ...)
@@ -21,12 +19,10 @@ struct bookie_dirs {
 	const char *journal, *ledgers; /* Their "current" subdirectories. */
 };
 
-/*
- * Open ledger storage in this process. Check that it has everything
+/* Open ledger storage in this process. Check that it has everything
  * acknowledged within the first size bytes of the recording, returns no wrong
  * data, accepts new entries, and still has all of them after reopening. Exits
- * the process.
- */
+ * the process. */
 void check_store(const struct bookie_dirs *dirs, const struct acks *p,
     size_t size);
 /* Check the acknowledged entries and fences through a bookie's Unix socket. */

@@ -20,10 +20,8 @@
 #define NODES 24
 #define TEXT 3000
 
-/*
- * One change of the workload. It writes or removes one node, or two nodes in
- * one transaction.
- */
+/* One change of the workload. It writes or removes one node, or two nodes in
+ * one transaction. */
 struct change {
 	int node, other; /* other is -1 if only one node changes. */
 	bool removes;

@@ -130,9 +130,8 @@ file_of(const struct machine *m, uint64_t inode)
 	errx(1, "recording: operation on a file that was never opened");
 }
 
-/*
- * Map an inode number to a file. The number may be reused from a deleted file.
- */
+/* Map an inode number to a file. The number may be reused from a deleted
+ * file. */
 static void
 map_inode(struct machine *m, uint64_t inode, struct file *f)
 {

@@ -21,10 +21,8 @@ size_t recording_bytes(const struct recording *r, size_t n);
 /* The position and effect of a power failure. */
 struct cut {
 	size_t at; /* Number of records before the failure. */
-	/*
-	 * Selects which unsynced changes are lost. 0 loses all of them, 1 loses
-	 * none (like SIGKILL), and any other value seeds a random choice.
-	 */
+	/* Selects which unsynced changes are lost. 0 loses all of them, 1 loses
+	 * none (like SIGKILL), and any other value seeds a random choice. */
 	uint64_t seed;
 	bool ignore_syncs; /* Treat every sync as ineffective. */
 };

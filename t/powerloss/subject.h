@@ -26,15 +26,12 @@ struct workspace {
 void workspace_open(struct workspace *s, const char *self, const char *files);
 /* Remove a workspace. If keep is set, save the recording and print its path. */
 void workspace_close(struct workspace *s, bool keep);
-/*
- * Start a program, optionally with recording. args[0] is relative to the build
- * directory, for example "bin/bk-bookied".
- */
+/* Start a program, optionally with recording. args[0] is relative to the build
+ * directory, for example "bin/bk-bookied". */
 pid_t workspace_spawn(const struct workspace *s, const char *const *args,
     bool recorded);
-/*
- * Send signo unless it is 0, wait for the process and return its wait status.
- */
+/* Send signo unless it is 0, wait for the process and return its wait
+ * status. */
 int process_stop(pid_t pid, int signo);
 
 struct subject {
@@ -42,11 +39,9 @@ struct subject {
 	void (*record)(struct workspace *s, uint64_t seed);
 	/* Load s->acks from the file of a saved recording. */
 	void (*load_acks)(struct workspace *s);
-	/*
-	 * Return "" if the files under s->root contain all acknowledged data,
+	/* Return "" if the files under s->root contain all acknowledged data,
 	 * or else the failure. thorough requests an additional, slower check,
-	 * and is set for one in "every" states.
-	 */
+	 * and is set for one in "every" states. */
 	const char *(*check)(struct workspace *s, const struct recording *r,
 	    const struct cut *cut, bool thorough);
 	size_t every;

@@ -19,10 +19,8 @@ bool wire_open(struct wire_client *c, const char *path);
 void wire_close(struct wire_client *c);
 /* Assign req->txn_id and send the request. Return false on failure. */
 bool wire_send(struct wire_client *c, struct bk_request *req);
-/*
- * Receive the next response, which is valid until the next call. Return false
- * if the connection has ended or the frame is invalid.
- */
+/* Receive the next response, which is valid until the next call. Return false
+ * if the connection has ended or the frame is invalid. */
 bool wire_receive(struct wire_client *c, struct bk_response *resp);
 
 #endif

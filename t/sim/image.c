@@ -86,9 +86,8 @@ name_free(struct image *d, struct name *n)
 	free(n);
 }
 
-/*
- * Point a name at file f, or at no file if f is NULL. This is not yet durable.
- */
+/* Point a name at file f, or at no file if f is NULL. This is not yet
+ * durable. */
 static void
 name_set(struct image *d, struct name *n, struct file *f)
 {
@@ -246,10 +245,8 @@ image_full(struct image *d, bool full)
 
 /* Power failure. */
 
-/*
- * Decide whether an unsynced name change is lost. The changes of one rename are
- * kept or lost together.
- */
+/* Decide whether an unsynced name change is lost. The changes of one rename are
+ * kept or lost together. */
 static bool
 is_lost(struct image *d, const struct name *n, enum image_loss loss,
     uint64_t rename_bits)

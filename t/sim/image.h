@@ -30,18 +30,14 @@ ssize_t image_read(struct file *f, void *data, size_t len, uint64_t offset);
 ssize_t image_write(struct image *d, struct file *f, const void *data,
     size_t len, uint64_t offset);
 int image_allocate(struct image *d, struct file *f, uint64_t size);
-/*
- * Return a mark for the current moment. A sync that is given this mark covers
- * all earlier changes.
- */
+/* Return a mark for the current moment. A sync that is given this mark covers
+ * all earlier changes. */
 uint64_t image_mark(const struct image *d);
 void image_sync(struct file *f, uint64_t mark);
 /* Make only the latest write to the file durable, as O_DSYNC does. */
 void image_sync_last(struct file *f);
-/*
- * Truncate a file. This is durable at once, because no program under test needs
- * the old contents of a file that it truncates.
- */
+/* Truncate a file. This is durable at once, because no program under test needs
+ * the old contents of a file that it truncates. */
 void image_truncate(struct image *d, struct file *f, uint64_t size);
 uint64_t image_size(const struct file *f);
 
@@ -50,9 +46,8 @@ bool image_is_dir(const struct image *d, const char *path, uint64_t *number);
 void image_sync_dir(struct image *d, const char *dir, uint64_t mark);
 int image_rename(struct image *d, const char *from, const char *to);
 int image_unlink(struct image *d, const char *path);
-/*
- * Return the next name in sorted order (the first if after is NULL), or NULL.
- */
+/* Return the next name in sorted order (the first if after is NULL), or
+ * NULL. */
 const char *image_next(const struct image *d, const char *dir,
     const char *after);
 void image_usage(const struct image *d, uint64_t *total, uint64_t *avail);
@@ -62,10 +57,8 @@ void image_full(struct image *d, bool full);
 /* Count the disk's open descriptors. Defined in cluster/syscalls.c. */
 size_t open_descriptors(const struct image *d);
 
-/*
- * Simulate a power failure that loses all or a random part of the unsynced
- * changes.
- */
+/* Simulate a power failure that loses all or a random part of the unsynced
+ * changes. */
 enum image_loss { IMAGE_LOSE_ALL, IMAGE_LOSE_SOME };
 void image_cut(struct image *d, enum image_loss loss);
 /* Call fn for every file. */

@@ -33,9 +33,8 @@ page_of(struct file *f, uint64_t offset)
 	return (f->pages[i] + offset % PAGE);
 }
 
-/*
- * Return the number of bytes from offset to the end of its page, at most len.
- */
+/* Return the number of bytes from offset to the end of its page, at most
+ * len. */
 static size_t
 in_page(uint64_t offset, size_t len)
 {
@@ -258,9 +257,8 @@ keep_some(struct image *d, struct file *f, const struct change *c)
 	size_t most = how == 2 ? (size_t)sim_random(d->sim, sectors) : sectors;
 
 	if (how == 0 || c->len == 0)
-		/*
-		 * A change without data loses only its effect on the file size.
-		 */
+		/* A change without data loses only its effect on the file
+		 * size. */
 		return;
 	for (i = 0; i < most; i++) {
 		size_t at = i * SECTOR;

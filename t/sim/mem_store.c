@@ -278,10 +278,8 @@ mem_deliver(struct event *e)
 	mem_event_free(e);
 }
 
-/*
- * Handle a response or notification for a disconnected client. A write fails
- * with BK_ESTORE; anything else waits until the client reconnects.
- */
+/* Handle a response or notification for a disconnected client. A write fails
+ * with BK_ESTORE; anything else waits until the client reconnects. */
 static void
 miss(struct event *e)
 {

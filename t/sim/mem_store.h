@@ -92,9 +92,8 @@ int64_t mem_store_now(const struct mem_store *s);
 
 struct event *mem_event_new(struct client *c, enum call_kind kind);
 void mem_event_free(struct event *e);
-/*
- * Schedule an event after all events that are due at the same time or earlier.
- */
+/* Schedule an event after all events that are due at the same time or
+ * earlier. */
 void mem_schedule(struct mem_store *s, struct event *e, int64_t due);
 /* Send an event to its client, after all events that are already in transit. */
 void mem_send_back(struct event *e, int64_t delay);

@@ -26,10 +26,8 @@ struct mem_tree {
 	void *trace_arg;
 };
 
-/*
- * The state needed to roll back one operation, or to send its notifications
- * when the transaction commits.
- */
+/* The state needed to roll back one operation, or to send its notifications
+ * when the transaction commits. */
 struct undo {
 	enum { UNDO_NONE, UNDO_CREATE, UNDO_SET, UNDO_DELETE } kind;
 	struct node *node;
@@ -111,10 +109,8 @@ find(struct mem_tree *t, const char *path)
 	return (n);
 }
 
-/*
- * Return the parent node of path, or NULL, and set *name to the last component.
- * The path itself need not exist.
- */
+/* Return the parent node of path, or NULL, and set *name to the last component.
+ * The path itself need not exist. */
 static struct node *
 find_parent(struct mem_tree *t, const char *path, const char **name)
 {

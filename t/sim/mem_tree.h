@@ -16,21 +16,17 @@ struct mem_tree;
 /* Called for each committed change that can trigger a watch. */
 typedef void mem_change_fn(void *arg, enum bk_watch_event event,
     const char *path);
-/*
- * Called for each change with a line in the format of t/data/peer/metadata.txt:
+/* Called for each change with a line in the format of t/data/peer/metadata.txt:
  * "create PATH KIND HEX", "set:vN PATH - HEX" or "delete PATH - -". The
- * operations of a transaction have the prefix "multi:".
- */
+ * operations of a transaction have the prefix "multi:". */
 typedef void mem_trace_fn(void *arg, const char *line);
 
 struct mem_tree *mem_tree_new(mem_change_fn *changed, void *arg);
 void mem_tree_free(struct mem_tree *t);
 void mem_tree_trace(struct mem_tree *t, mem_trace_fn *fn, void *arg);
 
-/*
- * Create a node with creation time now_ms. Store its path, including any
- * sequence number, in made.
- */
+/* Create a node with creation time now_ms. Store its path, including any
+ * sequence number, in made. */
 enum bk_status mem_tree_create(struct mem_tree *t, const char *path,
     struct bk_bytes data, enum bk_node_kind kind, uint64_t session,
     int64_t now_ms, char made[MEM_PATH_SIZE]);
@@ -38,10 +34,8 @@ enum bk_status mem_tree_set(struct mem_tree *t, const char *path,
     struct bk_bytes data, int32_t version, struct bk_node_stat *stat);
 enum bk_status mem_tree_remove(struct mem_tree *t, const char *path,
     int32_t version);
-/*
- * Apply all operations or none. On error, *failed is the index of the one that
- * failed.
- */
+/* Apply all operations or none. On error, *failed is the index of the one that
+ * failed. */
 enum bk_status mem_tree_multi(struct mem_tree *t, const struct bk_meta_op *ops,
     size_t nops, uint64_t session, int64_t now_ms, size_t *failed);
 /* Read a node. *data is valid until the tree next changes. */

@@ -293,10 +293,8 @@ notify_state(struct client *c, enum bk_meta_state state)
 	mem_send_back(e, 0);
 }
 
-/*
- * On session expiry, fail the pending writes. Reads continue in the new
- * session.
- */
+/* On session expiry, fail the pending writes. Reads continue in the new
+ * session. */
 static void
 expire_calls(struct client *c, struct events *list)
 {

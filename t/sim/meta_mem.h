@@ -22,17 +22,13 @@ struct mem_store *mem_store_new(struct bk_env *env);
 /* Free the store. All of its clients must have been closed. */
 void mem_store_free(struct mem_store *s);
 
-/*
- * Create a connected client with a new session. bk_meta_close() ends the
- * session and frees the client. on_state may be NULL.
- */
+/* Create a connected client with a new session. bk_meta_close() ends the
+ * session and frees the client. on_state may be NULL. */
 struct bk_meta *mem_client_new(struct mem_store *s, bk_meta_state_cb *on_state,
     void *arg);
 
-/*
- * Run a store that has its own clock until no event remains, until *done (whose
- * value is returned), or for ns nanoseconds.
- */
+/* Run a store that has its own clock until no event remains, until *done (whose
+ * value is returned), or for ns nanoseconds. */
 void mem_store_run(struct mem_store *s);
 bool mem_store_run_until(struct mem_store *s, const bool *done);
 void mem_store_run_for(struct mem_store *s, int64_t ns);
@@ -59,11 +55,9 @@ struct mem_call {
 	const char *path; /* For "multi", the first operation's path. */
 };
 
-/*
- * Set a function that chooses the plan for each request. Without one, all
+/* Set a function that chooses the plan for each request. Without one, all
  * requests execute without delay. Only writes can be lost, because real
- * backends retry reads.
- */
+ * backends retry reads. */
 typedef struct mem_plan mem_plan_fn(void *arg, const struct mem_call *call);
 void mem_store_plan(struct mem_store *s, mem_plan_fn *fn, void *arg);
 
@@ -72,23 +66,17 @@ void mem_store_trace(struct mem_store *s, mem_trace_fn *fn, void *arg);
 
 /* Expire the client's session and start a new one immediately. */
 void mem_client_expire(struct bk_meta *client);
-/*
- * Disconnect or reconnect a client. While it is disconnected, writes fail with
- * BK_ESTORE, and reads and watch notifications wait.
- */
+/* Disconnect or reconnect a client. While it is disconnected, writes fail with
+ * BK_ESTORE, and reads and watch notifications wait. */
 void mem_client_cut(struct bk_meta *client);
 void mem_client_heal(struct bk_meta *client);
-/*
- * Simulate a crash: free the client without calling any callback. Its session
- * expires after session_ns.
- */
+/* Simulate a crash: free the client without calling any callback. Its session
+ * expires after session_ns. */
 void mem_client_crash(struct bk_meta *client, int64_t session_ns);
 
-/*
- * Direct access for test setup and checks. mem_put() creates or updates a node
+/* Direct access for test setup and checks. mem_put() creates or updates a node
  * and creates its parents. mem_get() returns false if the node does not exist;
- * *data is valid until the next change.
- */
+ * *data is valid until the next change. */
 void mem_put(struct mem_store *s, const char *path, const char *text);
 bool mem_get(struct mem_store *s, const char *path, struct bk_bytes *data,
     struct bk_node_stat *stat);

@@ -35,10 +35,8 @@ int64_t sim_between(struct sim *s, int64_t min, int64_t max);
 /* Return true with probability n/1000. */
 bool sim_chance(struct sim *s, unsigned n);
 
-/*
- * sim_event_set() schedules fn(arg) after a delay and replaces any earlier
- * schedule of e. sim_event_stop() cancels the event.
- */
+/* sim_event_set() schedules fn(arg) after a delay and replaces any earlier
+ * schedule of e. sim_event_stop() cancels the event. */
 void sim_event_set(struct sim *s, struct sim_event *e, int64_t delay,
     void (*fn)(void *arg), void *arg);
 void sim_event_stop(struct sim_event *e);
@@ -48,10 +46,8 @@ void sim_later(struct sim *s, int64_t delay, void (*fn)(void *arg), void *arg);
 /* Run events until *done is true or the given time is reached. Return *done. */
 bool sim_run(struct sim *s, const bool *done, int64_t until);
 
-/*
- * sim_mark() mixes a value and the current time into the history hash, which
- * sim_history() returns. Identical runs have the same hash.
- */
+/* sim_mark() mixes a value and the current time into the history hash, which
+ * sim_history() returns. Identical runs have the same hash. */
 void sim_mark(struct sim *s, uint64_t what);
 uint64_t sim_history(const struct sim *s);
 

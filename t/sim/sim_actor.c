@@ -295,10 +295,8 @@ sim_recovery_stop(struct sim_recovery *a)
 
 static void read_more(struct sim_reader *a);
 
-/*
- * Check that a reader's LAC covers only entries that were acknowledged to the
- * writer or lie within the closed ledger.
- */
+/* Check that a reader's LAC covers only entries that were acknowledged to the
+ * writer or lie within the closed ledger. */
 static void
 check_lac(const struct sim_reader *a)
 {

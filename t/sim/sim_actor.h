@@ -13,10 +13,8 @@
 
 #define SIM_PAYLOAD_MAX 4096
 
-/*
- * Generate the payload of an entry from the writer's key and the entry ID.
- * Return its length, which is at most max.
- */
+/* Generate the payload of an entry from the writer's key and the entry ID.
+ * Return its length, which is at most max. */
 size_t sim_payload(uint64_t key, int64_t entry_id, size_t max,
     uint8_t out[SIM_PAYLOAD_MAX]);
 /* Return the total payload size of entries 0 to entry_id. */
@@ -32,9 +30,8 @@ struct sim_writer {
 	int64_t pace;    /* ns between bursts; 0 for no delay. */
 	int burst;
 	bool close; /* Close the ledger after the last ack or a failure. */
-	/*
-	 * Called when entries first to w->acked are acknowledged. May be NULL.
-	 */
+	/* Called when entries first to w->acked are acknowledged. May be
+	 * NULL. */
 	void (*on_acked)(void *arg, const struct sim_writer *w, int64_t first);
 	void *on_acked_arg;
 
@@ -57,18 +54,15 @@ struct sim_writer {
 	char lost[64], spare[64];
 };
 
-/*
- * Create the ledger and start writing. All fields but the parameters must be 0.
- */
+/* Create the ledger and start writing. All fields but the parameters must be
+ * 0. */
 void sim_writer_start(struct sim_writer *a);
 /* Raise the total number of entries to write, and continue writing. */
 void sim_writer_more(struct sim_writer *a, int64_t entries);
 /* Stop the writer without closing its ledger, as SIGKILL would. */
 void sim_writer_stop(struct sim_writer *a);
-/*
- * Return the index of the bookie at a position in the ledger's last ensemble,
- * according to the stored metadata, or -1.
- */
+/* Return the index of the bookie at a position in the ledger's last ensemble,
+ * according to the stored metadata, or -1. */
 int sim_writer_member(const struct sim_writer *a, int position);
 
 struct sim_recovery {

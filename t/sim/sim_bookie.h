@@ -31,11 +31,9 @@ struct sim_bookie_watch {
 void sim_bookie_watch(struct sim_bookie *b, const struct sim_bookie_watch *w);
 const char *sim_bookie_id(const struct sim_bookie *b);
 
-/*
- * Kill the bookie. If lose is set, part of its unsynced data is lost, as in a
+/* Kill the bookie. If lose is set, part of its unsynced data is lost, as in a
  * power failure. If silent is set, requests to it time out instead of being
- * refused.
- */
+ * refused. */
 void sim_bookie_kill(struct sim_bookie *b, bool lose, bool silent);
 void sim_bookie_start(struct sim_bookie *b);
 bool sim_bookie_running(const struct sim_bookie *b);
@@ -66,10 +64,8 @@ struct sim_bookie_faults {
 };
 struct sim_bookie_faults *sim_bookie_faults(struct sim_bookie *b);
 
-/*
- * Look up an entry, synced or not, and return whether it exists. *entry is
- * valid until the next lookup or change.
- */
+/* Look up an entry, synced or not, and return whether it exists. *entry is
+ * valid until the next lookup or change. */
 bool sim_bookie_holds(const struct sim_bookie *b, int64_t ledger_id,
     int64_t entry_id, struct bk_bytes *entry);
 bool sim_bookie_fenced(const struct sim_bookie *b, int64_t ledger_id);

@@ -54,9 +54,8 @@ plan(void *arg, const struct mem_call *call)
 	return (p);
 }
 
-/*
- * Check that no bookie receives an entry before the ledger's metadata exists.
- */
+/* Check that no bookie receives an entry before the ledger's metadata
+ * exists. */
 static void
 asked(void *arg, int64_t ledger_id)
 {

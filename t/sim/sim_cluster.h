@@ -63,26 +63,20 @@ void sim_cluster_free(struct sim_cluster *c);
 
 /* Create a client process that uses the given wire protocol version. */
 struct sim_process *sim_process_new(struct sim_cluster *c, unsigned version);
-/*
- * Suspend a process for ns, as SIGSTOP would. It reconnects to the metadata
- * store cut_ns after it resumes.
- */
+/* Suspend a process for ns, as SIGSTOP would. It reconnects to the metadata
+ * store cut_ns after it resumes. */
 void sim_process_pause(struct sim_process *p, int64_t ns, int64_t cut_ns);
 
-/*
- * Kill (see sim_bookie_kill()) or start a bookie. Its registration follows
- * after registration_lag.
- */
+/* Kill (see sim_bookie_kill()) or start a bookie. Its registration follows
+ * after registration_lag. */
 void sim_cluster_kill(struct sim_cluster *c, int bookie, bool lose,
     bool silent);
 void sim_cluster_start(struct sim_cluster *c, int bookie);
 /* Return the index of the bookie with this ID, or -1. */
 int sim_cluster_find(const struct sim_cluster *c, const char *id);
 
-/*
- * Decode a ledger's stored metadata into the uninitialized *m. Return false if
- * the ledger has no valid metadata.
- */
+/* Decode a ledger's stored metadata into the uninitialized *m. Return false if
+ * the ledger has no valid metadata. */
 bool sim_cluster_metadata(const struct sim_cluster *c, int64_t ledger_id,
     struct bk_ledger_meta *m, int32_t *version);
 

@@ -26,10 +26,8 @@ struct sim_origin {
 	const char *bookie; /* ID of the responding bookie. */
 };
 
-/*
- * A bookie's request handler. The payload is valid only during the call. The
- * handler may respond immediately, later or never.
- */
+/* A bookie's request handler. The payload is valid only during the call. The
+ * handler may respond immediately, later or never. */
 typedef void sim_serve_fn(void *arg, const struct sim_origin *from,
     struct bk_bytes payload);
 
@@ -37,10 +35,8 @@ struct sim_net *sim_net_new(struct sim *s);
 void sim_net_free(struct sim_net *n);
 struct sim_net_conditions *sim_net_conditions(struct sim_net *n);
 
-/*
- * Set the request handler for a bookie ID. If serve is NULL, connections are
- * refused. After sim_net_vanish(), requests are dropped silently instead.
- */
+/* Set the request handler for a bookie ID. If serve is NULL, connections are
+ * refused. After sim_net_vanish(), requests are dropped silently instead. */
 void sim_net_listen(struct sim_net *n, const char *id, sim_serve_fn *serve,
     void *arg);
 void sim_net_vanish(struct sim_net *n, const char *id);
@@ -48,28 +44,22 @@ void sim_net_vanish(struct sim_net *n, const char *id);
 void sim_net_break(struct sim_net *n, const char *id);
 void sim_net_respond(struct sim_net *n, const struct sim_origin *to,
     const struct bk_response *resp);
-/*
- * Send an encoded response frame. If to->ticket is 0, the response is matched
+/* Send an encoded response frame. If to->ticket is 0, the response is matched
  * to its request as a real client would: by transaction ID, or in v2 by
- * operation, ledger and entry.
- */
+ * operation, ledger and entry. */
 void sim_net_send_back(struct sim_net *n, const struct sim_origin *to,
     const uint8_t *frame, size_t len);
 
-/*
- * Create the env of a client process. Requests with version 0 are sent in the
- * given protocol version. Frames in transit outlive the process.
- */
+/* Create the env of a client process. Requests with version 0 are sent in the
+ * given protocol version. Frames in transit outlive the process. */
 struct bk_env *sim_env_new(struct sim_net *n, unsigned version);
 void sim_env_free(struct bk_env *env);
 /* Suspend the timers and responses of a process until the given time. */
 void sim_env_pause(struct bk_env *env, int64_t until);
 /* Start or stop dropping all frames between a process and a bookie. */
 void sim_env_cut(struct bk_env *env, const char *id, bool cut);
-/*
- * Limit the bytes in transit to each bookie. Beyond the limit, sending fails
- * with EAGAIN. 0 means no limit.
- */
+/* Limit the bytes in transit to each bookie. Beyond the limit, sending fails
+ * with EAGAIN. 0 means no limit. */
 void sim_env_queue_max(struct bk_env *env, size_t bytes);
 
 #endif

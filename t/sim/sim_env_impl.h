@@ -82,20 +82,16 @@ int64_t sim_net_delay(struct sim_net *n);
 /* sim_env.c */
 
 struct bk_peer *sim_peer_of(struct process *p, struct site *site);
-/*
- * If the process is suspended, reschedule e for its resumption and return true.
- */
+/* If the process is suspended, reschedule e for its resumption and return
+ * true. */
 bool sim_process_pauses(const struct process *p, struct sim_event *e);
 struct request *sim_request_of(struct process *p, uint64_t ticket);
-/*
- * Return the pending request that matches a response without a ticket, or NULL.
- */
+/* Return the pending request that matches a response without a ticket, or
+ * NULL. */
 struct request *sim_request_asked(struct process *p, const struct site *site,
     const struct bk_response *resp);
-/*
- * sim_request_complete() completes and frees a request. sim_request_refuse()
- * makes it fail with BK_EUNREACHABLE after a network delay.
- */
+/* sim_request_complete() completes and frees a request. sim_request_refuse()
+ * makes it fail with BK_EUNREACHABLE after a network delay. */
 void sim_request_complete(struct request *r, const struct bk_response *resp);
 void sim_request_refuse(struct request *r);
 

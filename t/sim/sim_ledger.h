@@ -41,26 +41,21 @@ struct sim_ledgers {
 void sim_ledgers_free(struct sim_ledgers *s);
 /* Undo all changes whose number is greater than cut. */
 void sim_ledgers_cut(struct sim_ledgers *s, uint64_t cut);
-/*
- * Simulate a restart: drop explicit LACs and recompute each LAC from the
- * entries.
- */
+/* Simulate a restart: drop explicit LACs and recompute each LAC from the
+ * entries. */
 void sim_ledgers_restart(struct sim_ledgers *s);
 
 struct sim_ledger *sim_ledger_of(const struct sim_ledgers *s,
     int64_t ledger_id);
-/*
- * Return the request's ledger, and create it with the request's master key if
- * it is new. Return NULL if it exists with a different key.
- */
+/* Return the request's ledger, and create it with the request's master key if
+ * it is new. Return NULL if it exists with a different key. */
 struct sim_ledger *sim_ledger_with_key(struct sim_ledgers *s,
     const struct bk_request *req);
 
 /* Return an entry (the last if entry_id is -1), or NULL. l may be NULL. */
 struct sim_entry *sim_entry_of(const struct sim_ledger *l, int64_t entry_id);
-/*
- * Store an entry. An existing copy is kept, as in Java's SortedLedgerStorage.
- */
+/* Store an entry. An existing copy is kept, as in Java's
+ * SortedLedgerStorage. */
 void sim_entry_put(struct sim_ledgers *s, struct sim_ledger *l,
     int64_t entry_id, struct bk_bytes entry);
 /* Delete an entry. Return false if it did not exist. */

@@ -25,10 +25,8 @@ same_list(const struct bk_ledger_meta *m, const struct bk_fragment *a,
 	return (true);
 }
 
-/*
- * Check that segments start at entry 0, are in increasing order, list no bookie
- * twice and do not start beyond the end of a closed ledger.
- */
+/* Check that segments start at entry 0, are in increasing order, list no bookie
+ * twice and do not start beyond the end of a closed ledger. */
 static void
 check_shape(struct sim_cluster *c, const struct bk_ledger_meta *m)
 {
@@ -58,10 +56,8 @@ check_shape(struct sim_cluster *c, const struct bk_ledger_meta *m)
 		    "ledger");
 }
 
-/*
- * Check that an update only changes the last segment or appends segments.
- * Repair may also replace bookies in earlier segments.
- */
+/* Check that an update only changes the last segment or appends segments.
+ * Repair may also replace bookies in earlier segments. */
 static void
 check_segments(struct sim_cluster *c, bool repairs,
     const struct bk_ledger_meta *was, const struct bk_ledger_meta *is)
@@ -310,9 +306,8 @@ sim_oracle_start(struct sim_oracle *o, struct sim_writer *w)
 	sim_writer_start(w);
 }
 
-/*
- * Return whether a bookie stores the entry with the right digest and payload.
- */
+/* Return whether a bookie stores the entry with the right digest and
+ * payload. */
 static bool
 has_good_copy(const struct sim_oracle *o, const struct sim_writer *w,
     const struct bk_digester *d, const char *bookie, int64_t entry_id)
@@ -334,9 +329,8 @@ has_good_copy(const struct sim_oracle *o, const struct sim_writer *w,
 	    h.length == sim_payload_sum(w->key, entry_id, w->size_max));
 }
 
-/*
- * Check that every entry has at least copies intact replicas in its write set.
- */
+/* Check that every entry has at least copies intact replicas in its write
+ * set. */
 static void
 check_copies(const struct sim_oracle *o, const struct bk_ledger_meta *m,
     const struct sim_writer *w, int copies, const char *which)

@@ -44,25 +44,19 @@ struct sim_oracle {
 	bool repairs; /* Repair may replace bookies in any segment. */
 };
 
-/*
- * Start checking every change to ledger metadata. When the ledger of a watched
- * writer is closed, also check its end, length and replicas.
- */
+/* Start checking every change to ledger metadata. When the ledger of a watched
+ * writer is closed, also check its end, length and replicas. */
 void sim_oracle_init(struct sim_oracle *o, struct sim_cluster *c);
 void sim_oracle_fini(struct sim_oracle *o);
 
-/*
- * Start and watch a writer. When it acknowledges an entry, an ack quorum of the
+/* Start and watch a writer. When it acknowledges an entry, an ack quorum of the
  * write set in the stored metadata must have that entry, and the entry must not
- * lie beyond the end of a closed ledger.
- */
+ * lie beyond the end of a closed ledger. */
 void sim_oracle_start(struct sim_oracle *o, struct sim_writer *w);
 
-/*
- * Run the final checks after all faults are cleared: the ledger is closed,
+/* Run the final checks after all faults are cleared: the ledger is closed,
  * includes every acknowledged entry, and has an ack quorum of intact replicas
- * of each entry.
- */
+ * of each entry. */
 void sim_oracle_check_final(struct sim_oracle *o, const struct sim_writer *w);
 /* After repair, check that each entry has a full write quorum of replicas. */
 void sim_oracle_check_repair(struct sim_oracle *o, const struct sim_writer *w);

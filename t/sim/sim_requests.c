@@ -162,9 +162,8 @@ poll_over(void *arg)
 	parked_free(p);
 }
 
-/*
- * Complete the ledger's long polls whose LAC has been passed, or all of them.
- */
+/* Complete the ledger's long polls whose LAC has been passed, or all of
+ * them. */
 static void
 wake(struct sim_bookie *b, const struct sim_ledger *l, bool all)
 {

@@ -187,10 +187,8 @@ has_ack_quorum(const struct bk_pipeline *p, const struct bk_pipeline_slot *s)
 	    s->acked & ~(p->replacing | p->unverified)));
 }
 
-/*
- * Move head past an entry that has its ack quorum. Return the members that are
- * up but lag so far behind that the entry was never sent to them.
- */
+/* Move head past an entry that has its ack quorum. Return the members that are
+ * up but lag so far behind that the entry was never sent to them. */
 static uint64_t
 acknowledge_head(struct bk_pipeline *p, struct bk_pipeline_slot *s)
 {
@@ -305,10 +303,8 @@ replace_member(struct bk_pipeline_member *m, char *id, struct bk_peer *peer)
 	p->unverified &= ~bk_pipeline_bit(m);
 }
 
-/*
- * Free the acknowledged entries that were kept for a replacement bookie. By now
- * they have been sent to it, or never will be.
- */
+/* Free the acknowledged entries that were kept for a replacement bookie. By now
+ * they have been sent to it, or never will be. */
 static void
 release_kept(struct bk_pipeline *p)
 {

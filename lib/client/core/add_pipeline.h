@@ -69,21 +69,17 @@ struct bk_pipeline_events {
 	void (*advanced)(void *arg);
 	/* One or more members went down. */
 	void (*lost)(void *arg);
-	/*
-	 * A bookie rejected an add permanently (EFENCED or EUA), or an entry
+	/* A bookie rejected an add permanently (EFENCED or EUA), or an entry
 	 * exceeded add_timeout (ETIMEOUT). The owner must call
-	 * bk_pipeline_stop().
-	 */
+	 * bk_pipeline_stop(). */
 	void (*fatal)(void *arg, enum bk_status status);
 	/* The ring is empty: no response is outstanding. */
 	void (*idle)(void *arg);
 	/* Called at each tick while the ring is in use or a member is down. */
 	void (*tick)(void *arg);
-	/*
-	 * A member responded on a new connection, which may lead to a different
+	/* A member responded on a new connection, which may lead to a different
 	 * bookie. Its acknowledgements do not count until
-	 * bk_pipeline_verified(). If this is NULL, they count immediately.
-	 */
+	 * bk_pipeline_verified(). If this is NULL, they count immediately. */
 	void (*unverified)(void *arg);
 };
 
@@ -144,31 +140,25 @@ int bk_pipeline_init(struct bk_pipeline *p,
 /* Cancel all requests and free all entries. Do not call this from an event. */
 void bk_pipeline_fini(struct bk_pipeline *p);
 
-/*
- * Append an encoded entry, whose id must be p->next, and send it. On success
+/* Append an encoded entry, whose id must be p->next, and send it. On success
  * the pipeline takes ownership of entry, which must come from malloc(). Return
- * 0, or -1 if out of memory.
- */
+ * 0, or -1 if out of memory. */
 int bk_pipeline_push(struct bk_pipeline *p, uint8_t *entry, size_t len,
     size_t payload);
 
 /* Cancel all requests and stop all events. Acknowledgements remain valid. */
 void bk_pipeline_stop(struct bk_pipeline *p);
 
-/*
- * Announce that these positions are about to be replaced. Their responses do
+/* Announce that these positions are about to be replaced. Their responses do
  * not count towards an ack quorum until bk_pipeline_set_ensemble(). Writing
  * continues without a stall if the other members, which are in both the old and
- * the new ensemble, form an ack quorum.
- */
+ * the new ensemble, form an ack quorum. */
 void bk_pipeline_replacing(struct bk_pipeline *p, uint64_t positions);
 
-/*
- * Switch to a new ensemble. Discard the acknowledgements of each replaced
+/* Switch to a new ensemble. Discard the acknowledgements of each replaced
  * member, and send the entries still in the ring to its replacement only. Then
  * advance head if possible, even if no member changed. Return 0, or -1 if out
- * of memory, which leaves the pipeline unusable.
- */
+ * of memory, which leaves the pipeline unusable. */
 int bk_pipeline_set_ensemble(struct bk_pipeline *p, char *const *bookies);
 
 /* The ledger was still open at this time (monotonic ns). Count the
@@ -181,29 +171,21 @@ void bk_pipeline_connect(struct bk_pipeline *p);
 /* Probe the members that are down now, without waiting for their backoff. */
 void bk_pipeline_retry(struct bk_pipeline *p);
 
-/*
- * Return whether some pending entry cannot reach its ack quorum with the
- * members that are neither down nor being replaced.
- */
+/* Return whether some pending entry cannot reach its ack quorum with the
+ * members that are neither down nor being replaced. */
 bool bk_pipeline_blocked(const struct bk_pipeline *p);
-/*
- * Return whether the pipeline has been blocked without progress for
- * replace_timeout. The owner must call this at every tick.
- */
+/* Return whether the pipeline has been blocked without progress for
+ * replace_timeout. The owner must call this at every tick. */
 bool bk_pipeline_starved(struct bk_pipeline *p);
 
-/*
- * Fill ids with the ensemble, using spare bookies in place of the members that
+/* Fill ids with the ensemble, using spare bookies in place of the members that
  * are down, as far as spares exist. Return the positions that got a spare. The
- * ids are valid until the ensemble changes or control returns to the loop.
- */
+ * ids are valid until the ensemble changes or control returns to the loop. */
 uint64_t bk_pipeline_choose_spares(const struct bk_pipeline *p,
     const char **ids);
 
-/*
- * Request that local bookies be started because a member is down and there is
- * no spare. Calls candidates.need() at most once a second.
- */
+/* Request that local bookies be started because a member is down and there is
+ * no spare. Calls candidates.need() at most once a second. */
 void bk_pipeline_request_bookies(struct bk_pipeline *p);
 
 static inline size_t

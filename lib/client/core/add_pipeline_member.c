@@ -76,10 +76,9 @@ bk_pipeline_cancel(struct bk_pipeline_member *m, int64_t from, int64_t to)
 	}
 }
 
-/*
- * Record that a member stored an entry. This matters even if the entry has its
- * ack quorum already, because an ensemble change may discard other responses.
- */
+/* Record that a member stored an entry. This matters even if the entry has its
+ * ack quorum already, because an ensemble change may discard other
+ * responses. */
 static void
 handle_stored(struct bk_pipeline_member *m, struct bk_pipeline_slot *s,
     int64_t entry_id)
@@ -273,12 +272,10 @@ bk_pipeline_resume(void *arg)
 	}
 }
 
-/*
- * Cancel a member's long-overdue adds so that they are sent again. The bookie
+/* Cancel a member's long-overdue adds so that they are sent again. The bookie
  * has responded to a probe, so those requests or their responses were probably
  * lost. The timeout doubles each time, which lets a bookie that is merely slow
- * succeed eventually.
- */
+ * succeed eventually. */
 static void
 cancel_overdue_adds(struct bk_pipeline_member *m)
 {
@@ -325,10 +322,8 @@ on_probe_response(void *arg, const struct bk_response *resp)
 	    (m->failures < PROBE_TICKS_MAX ? m->failures : PROBE_TICKS_MAX);
 }
 
-/*
- * Check that a bookie is alive by reading an entry that does not exist yet. The
- * read is expected to fail; what matters is that the bookie responds.
- */
+/* Check that a bookie is alive by reading an entry that does not exist yet. The
+ * read is expected to fail; what matters is that the bookie responds. */
 static void
 send_probe(struct bk_pipeline_member *m)
 {
@@ -383,10 +378,8 @@ age(const struct bk_pipeline_member *m, const struct bk_pipeline_slot *s)
 	return (m->pipeline->tick - later_tick(s->tick, m->joined));
 }
 
-/*
- * Return the positions with a response overdue by at least limit ticks. Store
- * the oldest overdue entry in *oldest and its age in *oldest_age.
- */
+/* Return the positions with a response overdue by at least limit ticks. Store
+ * the oldest overdue entry in *oldest and its age in *oldest_age. */
 static uint64_t
 late_positions(const struct bk_pipeline *p, uint32_t limit, int64_t *oldest,
     uint32_t *oldest_age)

@@ -19,23 +19,17 @@
 /* Callbacks that describe the currently registered bookies. */
 struct bk_candidates {
 	void *arg;
-	/*
-	 * Store up to max ids of writable bookies and return the number of
+	/* Store up to max ids of writable bookies and return the number of
 	 * writable bookies. The ids are valid until control returns to the
-	 * event loop.
-	 */
+	 * event loop. */
 	size_t (*writable)(void *arg, const char **ids, size_t max);
 	/* Return whether the bookie is registered, as writable or read-only. */
 	bool (*known)(void *arg, const char *id);
-	/*
-	 * Called about once a second while a writer or a recovery lacks a
-	 * bookie, so that local bookies can be restarted. May be NULL.
-	 */
+	/* Called about once a second while a writer or a recovery lacks a
+	 * bookie, so that local bookies can be restarted. May be NULL. */
 	void (*need)(void *arg);
-	/*
-	 * Return the rack that the bookie advertises, or NULL or "" if it is
-	 * unknown. The function pointer may be NULL.
-	 */
+	/* Return the rack that the bookie advertises, or NULL or "" if it is
+	 * unknown. The function pointer may be NULL. */
 	const char *(*rack)(void *arg, const char *id);
 };
 
@@ -61,10 +55,8 @@ struct bk_client {
 	size_t window_bytes;     /* pending bytes per writer; default 16 MiB */
 	size_t peer_bytes;     /* bytes in flight per bookie; default 32 MiB */
 	unsigned wire_version; /* 2 or 3; 0 leaves the choice to env */
-	/*
-	 * Quorum sizes for a named log if neither the log nor its writer sets
-	 * them. The default is 3/3/2.
-	 */
+	/* Quorum sizes for a named log if neither the log nor its writer sets
+	 * them. The default is 3/3/2. */
 	int ensemble_size, write_quorum, ack_quorum;
 
 	/* The library maintains the remaining fields. */
@@ -79,16 +71,12 @@ struct bk_password {
 	size_t len;
 };
 
-/*
- * Set the limits that are 0 to their defaults. Writers, readers and recoveries
- * call this when they are created.
- */
+/* Set the limits that are 0 to their defaults. Writers, readers and recoveries
+ * call this when they are created. */
 void bk_client_defaults(struct bk_client *c);
 
-/*
- * Call this whenever the list of registered bookies changes. Each writer with a
- * failed ensemble member then tries again to reach or replace that member.
- */
+/* Call this whenever the list of registered bookies changes. Each writer with a
+ * failed ensemble member then tries again to reach or replace that member. */
 void bk_client_bookies_changed(struct bk_client *c);
 
 #endif

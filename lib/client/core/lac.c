@@ -80,11 +80,9 @@ report(struct bk_lac_query *q, enum bk_status status)
 		cb(q->arg, status, &q->result);
 }
 
-/*
- * Record one member's response and report the result as soon as the responses
+/* Record one member's response and report the result as soon as the responses
  * cover every ack quorum. A member whose entry has a bad digest counts too,
- * because it has been fenced all the same.
- */
+ * because it has been fenced all the same. */
 static void
 record_response(struct bk_lac_query *q, int position, enum bk_status status,
     enum bk_status digest)
@@ -121,10 +119,8 @@ on_response(void *arg, const struct bk_response *resp)
 	m->ticket = 0;
 	if (q->cb == NULL)
 		return;
-	/*
-	 * An Apache bookie that has an explicit LAC but no entry returns the
-	 * LAC with the status EIO.
-	 */
+	/* An Apache bookie that has an explicit LAC but no entry returns the
+	 * LAC with the status EIO. */
 	if (status == BK_EIO && (resp->present & BK_RESP_LAC_BODY) != 0)
 		status = BK_OK;
 	if (status == BK_OK)

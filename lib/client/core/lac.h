@@ -33,29 +33,23 @@ struct bk_lac_result {
 	bool lossy;       /* a member that failed was treated as empty */
 };
 
-/*
- * The status is BK_OK once the responses cover every ack quorum, or EUA as soon
+/* The status is BK_OK once the responses cover every ack quorum, or EUA as soon
  * as a bookie rejects the fencing key. If all requests end without coverage, it
- * is the most informative of their errors.
- */
+ * is the most informative of their errors. */
 typedef void bk_lac_cb(void *arg, enum bk_status status,
     const struct bk_lac_result *result);
 
-/*
- * Start a query. Return NULL if out of memory. The callback runs once, from the
+/* Start a query. Return NULL if out of memory. The callback runs once, from the
  * event loop, and must not free the query. Requests that are still pending then
- * continue, so that slow bookies are fenced too.
- */
+ * continue, so that slow bookies are fenced too. */
 struct bk_lac_query *bk_lac_query_new(const struct bk_lac_config *config,
     bk_lac_cb *cb, void *arg);
 /* Cancel the pending requests and free the query. Accepts NULL. */
 void bk_lac_query_free(struct bk_lac_query *q);
 
-/*
- * Return the highest LAC with a valid digest in a response to READ_LAC or to a
+/* Return the highest LAC with a valid digest in a response to READ_LAC or to a
  * READ of the last entry. If there is none, return -1 and set *status to
- * EDIGEST. Update result too, unless it is NULL.
- */
+ * EDIGEST. Update result too, unless it is NULL. */
 int64_t bk_lac_of(const struct bk_response *resp,
     const struct bk_digester *digester, int64_t ledger_id,
     enum bk_status *status, struct bk_lac_result *result);

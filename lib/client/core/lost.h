@@ -20,17 +20,13 @@
 
 /* Whether a restore reopened the ledger and it has not been closed since. */
 bool bk_is_restored_open(const struct bk_ledger_meta *m);
-/*
- * Whether a restored ledger was closed without entries and has no recorded
+/* Whether a restored ledger was closed without entries and has no recorded
  * loss. Either it was never written, or it was deleted and garbage-collected
- * after the backup.
- */
+ * after the backup. */
 bool bk_lost_is_suspected(const struct bk_ledger_meta *m);
 
-/*
- * Add the recorded ranges to lost, skipping malformed ones. Return 0, or -1 if
- * out of memory.
- */
+/* Add the recorded ranges to lost, skipping malformed ones. Return 0, or -1 if
+ * out of memory. */
 int bk_lost_read(const struct bk_ledger_meta *m, struct bk_runs *lost);
 /* Merge lost into the record. Return 0, or -1 with errno ENOMEM or E2BIG. */
 int bk_lost_write(struct bk_ledger_meta *m, const struct bk_runs *lost);

@@ -101,10 +101,8 @@ choose_in_new_rack(struct bk_client *c, const char *const *fit, size_t nfit,
 	int step;
 
 	for (step = 0; step < 3; step++) {
-		/*
-		 * Step 0 avoids the racks of all members, step 1 only the rack
-		 * of the last member, and step 2 accepts any rack.
-		 */
+		/* Step 0 avoids the racks of all members, step 1 only the rack
+		 * of the last member, and step 2 accepts any rack. */
 		size_t from = step == 0 ? 0 : last;
 
 		for (i = n = 0; i < nfit; i++)
@@ -138,9 +136,8 @@ choose_across_racks(struct bk_client *c, const char *const *fit, size_t nfit,
 	return (found);
 }
 
-/*
- * Choose among the bookies that have not failed in the last grace nanoseconds.
- */
+/* Choose among the bookies that have not failed in the last grace
+ * nanoseconds. */
 static size_t
 choose(struct bk_client *c, const char *const *all, size_t count, int64_t grace,
     const char *const *exclude, size_t nexclude, size_t n, const char **out)
@@ -236,10 +233,8 @@ bk_placement_other_rack(struct bk_client *c, const char *member,
 	return (all[bk_random_below(c->env, found)]);
 }
 
-/*
- * Return whether the write set that starts at position first lies in a single
- * rack and has no position in leaving, the set already chosen to move.
- */
+/* Return whether the write set that starts at position first lies in a single
+ * rack and has no position in leaving, the set already chosen to move. */
 static bool
 in_one_rack(const struct bk_client *c, const struct bk_quorum *q,
     const char *const *members, int first, uint64_t leaving)

@@ -41,20 +41,16 @@ bk_hub_set_response_error(struct bk_hub_link *link,
 	text[n] = '\0';
 	bk_hub_set_error(link->hub, link,
 	    n > 0 ? text : "the request was refused without a reason");
-	/*
-	 * This code means that the hub cannot open the shard. Report that
-	 * reason even if a less specific warning has already been given.
-	 */
+	/* This code means that the hub cannot open the shard. Report that
+	 * reason even if a less specific warning has already been given. */
 	if (r->code == BK_HUB_UNEXPECTED && !link->hub->explained) {
 		link->hub->explained = true;
 		link->hub->troubled = false;
 	}
 }
 
-/*
- * Each forbidden request fails with EACCESS, which does not name the hub. The
- * warning does, and is given once per hub.
- */
+/* Each forbidden request fails with EACCESS, which does not name the hub. The
+ * warning does, and is given once per hub. */
 void
 bk_hub_forbidden(struct bk_hub_link *link, const struct bk_hub_response *r)
 {
@@ -139,10 +135,8 @@ request_hub(struct bk_hub *h, int64_t now)
 	h->events.need(h->arg);
 }
 
-/*
- * Report the start or the end of an outage. An outage ends only when a hub is
- * connected, not when all waiting requests have timed out.
- */
+/* Report the start or the end of an outage. An outage ends only when a hub is
+ * connected, not when all waiting requests have timed out. */
 static void
 report_outage(struct bk_hub *h, bool stuck)
 {

@@ -23,23 +23,18 @@ struct bk_hub;
 struct bk_hub_sub;
 struct bk_trust;
 
-/*
- * Receives the result of a request. The response is NULL if none arrived, and
- * is valid only during the call.
- */
+/* Receives the result of a request. The response is NULL if none arrived, and
+ * is valid only during the call. */
 typedef void bk_hub_done_cb(void *arg, enum bk_status status,
     const struct bk_hub_response *response);
 
 struct bk_hub_config {
-	/*
-	 * Initial hub addresses, "tcp://HOST:PORT" or "unix:PATH". They are
-	 * copied. The client learns further addresses from the hubs.
-	 */
+	/* Initial hub addresses, "tcp://HOST:PORT" or "unix:PATH". They are
+	 * copied. The client learns further addresses from the hubs. */
 	const char *const *addresses;
 	size_t naddresses;
-	/*
-	 * Keys of the trusted hubs by "HOST:PORT", or NULL for plaintext only.
-	 */
+	/* Keys of the trusted hubs by "HOST:PORT", or NULL for plaintext
+	 * only. */
 	struct bk_trust *trust;
 	/* Nanoseconds without progress until requests fail; 0 selects 60 s. */
 	int64_t timeout;
@@ -63,42 +58,33 @@ struct bk_hub_events {
 	    uint64_t id);
 	/* The window has free capacity after bk_hub_publish() gave EAGAIN. */
 	void (*room)(void *arg);
-	/*
-	 * Reports that hubs have stopped responding or, if over is true, have
+	/* Reports that hubs have stopped responding or, if over is true, have
 	 * resumed. what is a message for the user. Also called once for each
-	 * hub that denies this client a permission. May be NULL.
-	 */
+	 * hub that denies this client a permission. May be NULL. */
 	void (*trouble)(void *arg, bool over, const char *what);
-	/*
-	 * No known hub is reachable. The callback may start a hub, or find
+	/* No known hub is reachable. The callback may start a hub, or find
 	 * others and pass them to bk_hub_addresses(). Called repeatedly during
-	 * the outage. May be NULL.
-	 */
+	 * the outage. May be NULL. */
 	void (*need)(void *arg);
 };
 
-/*
- * Create a client. config and events are copied. Return NULL if out of memory.
- */
+/* Create a client. config and events are copied. Return NULL if out of
+ * memory. */
 struct bk_hub *bk_hub_new(struct bk_loop *loop,
     const struct bk_hub_config *config, const struct bk_hub_events *events,
     void *arg);
-/*
- * Free a client, after all of its subscriptions. No callback runs afterwards.
- * Accepts NULL.
- */
+/* Free a client, after all of its subscriptions. No callback runs afterwards.
+ * Accepts NULL. */
 void bk_hub_free(struct bk_hub *h);
 /* Return whether address has the form "tcp://HOST:PORT" or "unix:PATH". */
 bool bk_hub_address_valid(struct bk_bytes address);
 /* Add hub addresses, and retry those that are in backoff without delay. */
 void bk_hub_addresses(struct bk_hub *h, const char *const *addresses, size_t n);
 
-/*
- * Publish a message. header is an encoded MessageHeader or empty. The data is
+/* Publish a message. header is an encoded MessageHeader or empty. The data is
  * copied, and tag is passed to published(). Return 0, or -1 with errno EAGAIN
  * (the window is full; wait for room()), EMSGSIZE (a limit in hedwig.h is
- * exceeded) or ENOMEM.
- */
+ * exceeded) or ENOMEM. */
 int bk_hub_publish(struct bk_hub *h, struct bk_bytes topic,
     struct bk_bytes body, struct bk_bytes header, void *tag);
 
@@ -126,23 +112,18 @@ struct bk_hub_sub_events {
 	 */
 	void (*ready)(void *arg, enum bk_status status,
 	    const struct bk_hub_response *response);
-	/*
-	 * Delivers a message. Return false to pause until bk_hub_sub_resume().
+	/* Delivers a message. Return false to pause until bk_hub_sub_resume().
 	 * Ids ascend. After a reconnect the hub restarts at the consumed
-	 * position, and the client drops the messages it has already delivered.
-	 */
+	 * position, and the client drops the messages it has already
+	 * delivered. */
 	bool (*message)(void *arg, const struct bk_hub_response *delivery);
-	/*
-	 * Delivery has ended: another client took over (EFENCED), the
+	/* Delivery has ended: another client took over (EFENCED), the
 	 * subscription was deleted (ENOENTRY), or no hub responded in time
-	 * (EUNREACHABLE).
-	 */
+	 * (EUNREACHABLE). */
 	void (*ended)(void *arg, enum bk_status status);
-	/*
-	 * The hub skipped lost messages: those with ids above received, up to
+	/* The hub skipped lost messages: those with ids above received, up to
 	 * and including last, will not be delivered. The client logs the loss.
-	 * May be NULL.
-	 */
+	 * May be NULL. */
 	void (*skipped)(void *arg, uint64_t received, uint64_t last);
 };
 
@@ -157,48 +138,35 @@ struct bk_hub_sub *bk_hub_subscribe(struct bk_hub *h,
     const struct bk_hub_sub_params *params,
     const struct bk_hub_sub_events *events, void *arg);
 void bk_hub_sub_resume(struct bk_hub_sub *s);
-/*
- * Attach the subscription again. Call this from ended() after EUNREACHABLE to
- * keep reconnecting. A pending bk_hub_sub_resume() must be repeated.
- */
+/* Attach the subscription again. Call this from ended() after EUNREACHABLE to
+ * keep reconnecting. A pending bk_hub_sub_resume() must be repeated. */
 void bk_hub_sub_retry(struct bk_hub_sub *s);
-/*
- * Acknowledge all messages up to and including id. The client sends one CONSUME
- * per loop iteration, and sends it again after a reconnect.
- */
+/* Acknowledge all messages up to and including id. The client sends one CONSUME
+ * per loop iteration, and sends it again after a reconnect. */
 void bk_hub_consume(struct bk_hub_sub *s, uint64_t id);
-/*
- * Stop delivery and have the hub store the consumed position. done, unless
+/* Stop delivery and have the hub store the consumed position. done, unless
  * NULL, gets BK_OK or EUNREACHABLE. The caller must still free the
  * subscription, and may do so before done runs. Return 0, or -1 if out of
- * memory, in which case done never runs.
- */
+ * memory, in which case done never runs. */
 int bk_hub_sub_close(struct bk_hub_sub *s, bk_hub_done_cb *done, void *arg);
-/*
- * Free a subscription object. If it is attached, send CLOSE without waiting for
- * a response. Accepts NULL.
- */
+/* Free a subscription object. If it is attached, send CLOSE without waiting for
+ * a response. Accepts NULL. */
 void bk_hub_sub_free(struct bk_hub_sub *s);
 
-/*
- * Delete a subscription. cb gets BK_OK, or an error such as ENOENTRY or
- * EUNREACHABLE. Return 0, or -1 with errno.
- */
+/* Delete a subscription. cb gets BK_OK, or an error such as ENOENTRY or
+ * EUNREACHABLE. Return 0, or -1 with errno. */
 int bk_hub_unsubscribe(struct bk_hub *h, struct bk_bytes topic,
     struct bk_bytes subscriber, bk_hub_done_cb *cb, void *arg);
-/*
- * Make sure that a topic retains messages until they are consumed, by creating
+/* Make sure that a topic retains messages until they are consumed, by creating
  * the named subscription unless another subscription already retains them. If
  * the client may not subscribe, a retention policy on the topic is accepted
- * instead. cb gets BK_OK or the error. Return 0, or -1 with errno.
- */
+ * instead. cb gets BK_OK or the error. Return 0, or -1 with errno. */
 int bk_hub_retain(struct bk_hub *h, struct bk_bytes topic,
     struct bk_bytes subscriber, bk_hub_done_cb *cb, void *arg);
-/*
- * Send an administrative query. BK_QUERY_TOPIC and BK_QUERY_SET_RETENTION go to
+/* Send an administrative query. BK_QUERY_TOPIC and BK_QUERY_SET_RETENTION go to
  * the owner of the request's topic. Other queries go to the hub at address, or
- * to any hub if address is NULL. Return 0, or -1 with errno EMSGSIZE or ENOMEM.
- */
+ * to any hub if address is NULL. Return 0, or -1 with errno EMSGSIZE or
+ * ENOMEM. */
 int bk_hub_send_query(struct bk_hub *h, const char *address,
     const struct bk_hub_request *request, bk_hub_done_cb *cb, void *arg);
 

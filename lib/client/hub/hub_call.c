@@ -89,11 +89,9 @@ bk_hub_call_topic(const struct bk_hub_call *c)
 	return ((struct bk_bytes){bk_buf_head(&c->content), c->topic_len});
 }
 
-/*
- * Failures are reported later from the event loop, so that no callback runs
+/* Failures are reported later from the event loop, so that no callback runs
  * inside a function that the caller called, or while routes and links are being
- * iterated.
- */
+ * iterated. */
 
 static void
 report_failures(void *arg)
@@ -159,10 +157,8 @@ bk_hub_call_send(struct bk_hub_call *c, struct bk_hub_link *link)
 	return (r);
 }
 
-/*
- * Treat "no such subscription" as success for a resent UNSUBSCRIBE, because the
- * first attempt may have deleted the subscription.
- */
+/* Treat "no such subscription" as success for a resent UNSUBSCRIBE, because the
+ * first attempt may have deleted the subscription. */
 static enum bk_status
 status_after_resend(const struct bk_hub_call *c, enum bk_status status)
 {
@@ -180,16 +176,13 @@ handle_refusal(struct bk_hub_call *c, const struct bk_hub_response *r)
 	if (r->code == BK_HUB_REDIRECT) {
 		bk_hub_redirected(route, c->link, r);
 	} else {
-		/*
-		 * The request may have taken effect, unless hub-relay reports
-		 * that it could not open the shard.
-		 */
+		/* The request may have taken effect, unless hub-relay reports
+		 * that it could not open the shard. */
 		if (r->code != BK_HUB_UNEXPECTED ||
 		    route->hub->region != BK_REGION_NATIVE)
 			c->tried = true;
-		/*
-		 * Record only the first refusal; the later ones result from it.
-		 */
+		/* Record only the first refusal; the later ones result from
+		 * it. */
 		if (route->state == BK_ROUTE_ACTIVE)
 			bk_hub_set_response_error(c->link, r);
 	}
@@ -231,10 +224,8 @@ bk_hub_handle_response(struct bk_hub_link *link,
 		bk_hub_other_done(h, c, status_after_resend(c, status), r);
 }
 
-/*
- * BK_HUB_DOWN and BK_HUB_UNEXPECTED are retried: they report a problem with the
- * hub's storage or with other hubs, not with the request.
- */
+/* BK_HUB_DOWN and BK_HUB_UNEXPECTED are retried: they report a problem with the
+ * hub's storage or with other hubs, not with the request. */
 bool
 bk_hub_is_final(const struct bk_hub_response *r, enum bk_status *status)
 {

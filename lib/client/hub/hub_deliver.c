@@ -139,10 +139,8 @@ bk_hub_deliver(struct bk_hub_link *link, const struct bk_hub_response *r,
 	struct bk_hub_sub *s =
 	    bk_hub_sub_find(link->hub, r->topic, r->subscriber);
 
-	/*
-	 * Drop duplicates, and messages for a subscription that is not
-	 * attached.
-	 */
+	/* Drop duplicates, and messages for a subscription that is not
+	 * attached. */
 	if (s == NULL || s->state != BK_SUB_ATTACHED ||
 	    s->route->link != link ||
 	    (r->message.has_id && r->message.id <= s->seen))
@@ -159,10 +157,8 @@ bk_hub_deliver(struct bk_hub_link *link, const struct bk_hub_response *r,
 
 /* Work deferred to the end of the loop iteration. */
 
-/*
- * Deliver the buffered messages. The buffer is detached first, so that it stays
- * valid if the callback frees the subscription.
- */
+/* Deliver the buffered messages. The buffer is detached first, so that it stays
+ * valid if the callback frees the subscription. */
 static void
 deliver_buffered(struct bk_hub_sub *s)
 {
@@ -198,9 +194,8 @@ bk_hub_sub_consume_now(struct bk_hub_sub *s)
 {
 	struct bk_hub_request *r = &s->hub->consume;
 
-	/*
-	 * A detached subscription sends its position once it is attached again.
-	 */
+	/* A detached subscription sends its position once it is attached
+	 * again. */
 	if (s->state != BK_SUB_ATTACHED && s->state != BK_SUB_SUSPENDED)
 		return;
 	r->topic = bk_hub_sub_topic(s);
@@ -210,10 +205,8 @@ bk_hub_sub_consume_now(struct bk_hub_sub *s)
 		bk_hub_sub_schedule_consume(s);
 }
 
-/*
- * Process the queued subscriptions. Those queued meanwhile wait for the next
- * loop iteration.
- */
+/* Process the queued subscriptions. Those queued meanwhile wait for the next
+ * loop iteration. */
 static void
 run_deferred(void *arg)
 {
@@ -252,10 +245,8 @@ bk_hub_sub_schedule_consume(struct bk_hub_sub *s)
 void
 bk_hub_consume(struct bk_hub_sub *s, uint64_t id)
 {
-	/*
-	 * An id above seen dates from before the region was restored or wiped;
-	 * see handle_id_rollback().
-	 */
+	/* An id above seen dates from before the region was restored or wiped;
+	 * see handle_id_rollback(). */
 	if (id <= s->consumed || id > s->seen || s->state == BK_SUB_ENDED)
 		return;
 	s->consumed = id;

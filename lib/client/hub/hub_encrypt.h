@@ -14,11 +14,9 @@
 /* The largest body that can be encrypted. */
 #define BK_HUB_ENCRYPTED_MAX (BK_HUB_BODY_MAX - BK_ENCRYPT_OVERHEAD)
 
-/*
- * Encrypt *body for a topic. header is the encoded MessageHeader that will be
+/* Encrypt *body for a topic. header is the encoded MessageHeader that will be
  * published with it. The new *body is valid until the keys are next used.
- * Return 0, or -1 if out of memory.
- */
+ * Return 0, or -1 if out of memory. */
 int bk_hub_encrypt(struct bk_keyring *seal, struct bk_bytes topic,
     struct bk_bytes header, struct bk_bytes *body);
 

@@ -251,20 +251,16 @@ struct bk_hub_call *bk_hub_call_alloc(struct bk_hub *h, enum bk_hub_kind kind);
 void bk_hub_call_free(struct bk_hub *h, struct bk_hub_call *c);
 void bk_hub_calls_fini(struct bk_hub *h);
 struct bk_bytes bk_hub_call_topic(const struct bk_hub_call *c);
-/*
- * Remove a call from its route, and report the error at the end of the loop
- * iteration.
- */
+/* Remove a call from its route, and report the error at the end of the loop
+ * iteration. */
 void bk_hub_call_fail(struct bk_hub *h, struct bk_hub_call *c,
     enum bk_status status);
 /* Encode a call into the link's output. Return 0, or -1 if out of memory. */
 int bk_hub_call_send(struct bk_hub_call *c, struct bk_hub_link *link);
 void bk_hub_handle_response(struct bk_hub_link *link,
     const struct bk_hub_response *r);
-/*
- * Convert a response code to *status. Return false instead if the request
- * should be retried.
- */
+/* Convert a response code to *status. Return false instead if the request
+ * should be retried. */
 bool bk_hub_is_final(const struct bk_hub_response *r, enum bk_status *status);
 
 /* hub_publish.c */
@@ -305,43 +301,35 @@ void bk_hub_route_send(struct bk_hub_route *r);
 void bk_hub_route_remove(struct bk_hub_call *c);
 /* Record that a final response arrived, which resets the route's timeout. */
 void bk_hub_route_progressed(struct bk_hub_route *r);
-/*
- * Back off and retry after a hub refused a call, or a SUBSCRIBE if c is NULL.
- */
+/* Back off and retry after a hub refused a call, or a SUBSCRIBE if c is
+ * NULL. */
 void bk_hub_route_refused(struct bk_hub_route *r, struct bk_hub_call *c);
 /* End a route's backoff and resend its calls. */
 void bk_hub_route_resume(struct bk_hub_route *r);
-/*
- * Point a route at a new owner or a new connection. Resend the pending calls
- * and attach the subscriptions again.
- */
+/* Point a route at a new owner or a new connection. Resend the pending calls
+ * and attach the subscriptions again. */
 void bk_hub_route_set_owner(struct bk_hub_route *r, struct bk_hub_link *link);
 /* Set a route's link without resending anything. */
 void bk_hub_route_link(struct bk_hub_route *r, struct bk_hub_link *link);
 /* Fail all pending calls and unsent subscriptions of a route. */
 void bk_hub_route_fail(struct bk_hub_route *r);
-/*
- * Move a route to a wait queue, or remove it from its queue if queue is NULL.
- */
+/* Move a route to a wait queue, or remove it from its queue if queue is
+ * NULL. */
 void bk_hub_route_set_queue(struct bk_hub_route *r,
     struct bk_hub_routes *queue);
 /* Resume the throttled routes once enough SUBSCRIBE requests have completed. */
 void bk_hub_route_unthrottle(struct bk_hub *h);
 
 /* hub_region.c */
-/*
- * Return a topic's route, or NULL if out of memory. With hub-relay, *hash is
- * set to the topic's hash under the region's key, and otherwise to 0.
- */
+/* Return a topic's route, or NULL if out of memory. With hub-relay, *hash is
+ * set to the topic's hash under the region's key, and otherwise to 0. */
 struct bk_hub_route *bk_hub_route_of(struct bk_hub *h, struct bk_bytes topic,
     uint64_t *hash);
 typedef void bk_hub_route_fn(struct bk_hub_route *r, void *arg);
 /* Call fn for every route. fn must not create a route for a new topic. */
 void bk_hub_each_route(struct bk_hub *h, bk_hub_route_fn *fn, void *arg);
-/*
- * Switch to the hub-relay region that o describes, and move all calls and
- * subscriptions to its routes. Return 0, or -1 if out of memory.
- */
+/* Switch to the hub-relay region that o describes, and move all calls and
+ * subscriptions to its routes. Return 0, or -1 if out of memory. */
 int bk_hub_region_ours(struct bk_hub *h, const struct bk_hub_owners *o);
 void bk_hub_region_java(struct bk_hub *h);
 void bk_hub_region_fini(struct bk_hub *h);
@@ -362,25 +350,19 @@ struct bk_hub_route *bk_hub_topic_route(struct bk_hub *h,
 /* Record that a hub redirected a request of this route to another hub. */
 void bk_hub_redirected(struct bk_hub_route *r, struct bk_hub_link *from,
     const struct bk_hub_response *response);
-/*
- * Follow the recorded redirect; no call may be in flight. Return false if there
- * is no valid target or there were too many redirects in a row.
- */
+/* Follow the recorded redirect; no call may be in flight. Return false if there
+ * is no valid target or there were too many redirects in a row. */
 bool bk_hub_redirect_follow(struct bk_hub_route *r);
-/*
- * After a redirect, set a request's claim flag and list of tried hubs, as
- * Apache's clients do.
- */
+/* After a redirect, set a request's claim flag and list of tried hubs, as
+ * Apache's clients do. */
 void bk_hub_redirect_annotate(const struct bk_hub_route *r,
     struct bk_hub_request *request);
 
 /* hub_link.c */
 /* Find or create the link to an address. Return NULL if out of memory. */
 struct bk_hub_link *bk_hub_link_get(struct bk_hub *h, struct bk_bytes address);
-/*
- * Return the link to use for address, which the hub connected through from
- * lists as its own. This avoids a second connection to the same hub.
- */
+/* Return the link to use for address, which the hub connected through from
+ * lists as its own. This avoids a second connection to the same hub. */
 struct bk_hub_link *bk_hub_link_self(struct bk_hub_link *from,
     struct bk_bytes address);
 void bk_hub_link_free(struct bk_hub_link *link);
@@ -389,9 +371,8 @@ void bk_hub_link_connect(struct bk_hub_link *link);
 void bk_hub_link_due(struct bk_hub_link *link, int64_t now);
 /* Connect to one more hub, the one whose backoff ends first. */
 void bk_hub_link_connect_any(struct bk_hub *h, int64_t now);
-/*
- * Return the link's output buffer, which is sent at the end of the iteration.
- */
+/* Return the link's output buffer, which is sent at the end of the
+ * iteration. */
 struct bk_buf *bk_hub_link_out(struct bk_hub_link *link);
 
 /* hub_sub.c */
@@ -400,9 +381,8 @@ struct bk_bytes bk_hub_sub_topic(const struct bk_hub_sub *s);
 struct bk_bytes bk_hub_sub_name(const struct bk_hub_sub *s);
 struct bk_hub_sub *bk_hub_sub_find(const struct bk_hub *h,
     struct bk_bytes topic, struct bk_bytes subscriber);
-/*
- * Change a subscription's state and move it to the matching list of its route.
- */
+/* Change a subscription's state and move it to the matching list of its
+ * route. */
 void bk_hub_sub_set_state(struct bk_hub_sub *s, enum bk_sub_state state);
 void bk_hub_sub_move(struct bk_hub_sub *s, struct bk_hub_route *to);
 /* Free the subscription's pending SUBSCRIBE call, if it has one. */

@@ -37,10 +37,8 @@ bk_hub_topic_route(struct bk_hub *h, struct bk_bytes topic)
 	return (r);
 }
 
-/*
- * Return the link for a redirect target, "HOST:PORT" or "HOST:PORT:TLSPORT".
- * Return NULL if the target is malformed.
- */
+/* Return the link for a redirect target, "HOST:PORT" or "HOST:PORT:TLSPORT".
+ * Return NULL if the target is malformed. */
 static struct bk_hub_link *
 link_of(struct bk_hub *h, struct bk_bytes text)
 {
@@ -62,9 +60,8 @@ link_of(struct bk_hub *h, struct bk_bytes text)
 	    (struct bk_bytes){(uint8_t *)address, strlen(TCP) + len}));
 }
 
-/*
- * Every request in flight gets the same redirect; only the first is recorded.
- */
+/* Every request in flight gets the same redirect; only the first is
+ * recorded. */
 void
 bk_hub_redirected(struct bk_hub_route *r, struct bk_hub_link *from,
     const struct bk_hub_response *response)

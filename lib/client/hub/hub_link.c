@@ -112,9 +112,8 @@ bk_hub_link_self(struct bk_hub_link *from, struct bk_bytes address)
 	if (link != NULL && link->state == BK_LINK_IS_UP)
 		return (link);
 	free(from->alias);
-	/*
-	 * If this runs out of memory, the hub merely gets a second connection.
-	 */
+	/* If this runs out of memory, the hub merely gets a second
+	 * connection. */
 	from->alias = strndup((const char *)address.data, address.len);
 	return (from);
 }
@@ -138,10 +137,8 @@ bk_hub_link_out(struct bk_hub_link *link)
 	return (bk_conn_out(link->conn));
 }
 
-/*
- * Handle a failed or closed connection. If it had been working, reconnecting
- * may start at once; otherwise the link backs off.
- */
+/* Handle a failed or closed connection. If it had been working, reconnecting
+ * may start at once; otherwise the link backs off. */
 
 static void
 link_down(struct bk_hub_link *link, const char *what)
@@ -223,10 +220,8 @@ static const struct bk_conn_events conn_events = {
 
 /* Connecting. */
 
-/*
- * Enable TCP keepalive. An idle subscriber sends nothing, so it would otherwise
- * never notice that the hub's machine has died.
- */
+/* Enable TCP keepalive. An idle subscriber sends nothing, so it would otherwise
+ * never notice that the hub's machine has died. */
 static void
 keep_alive(int fd)
 {

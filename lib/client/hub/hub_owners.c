@@ -22,10 +22,8 @@ same_region(const struct bk_hub *h, const struct bk_hub_owners *o)
 	    memcmp(h->region_key, o->key.data, sizeof(h->region_key)) == 0);
 }
 
-/*
- * Return the links of the hubs that the map lists, in order, or NULL if out of
- * memory. The responding hub keeps the link on which it was reached.
- */
+/* Return the links of the hubs that the map lists, in order, or NULL if out of
+ * memory. The responding hub keeps the link on which it was reached. */
 static struct bk_hub_link **
 listed_links(struct bk_hub_link *from, const struct bk_hub_owners *o,
     size_t *nlinks)
@@ -71,11 +69,9 @@ apply_map(struct bk_hub_link *from, const struct bk_hub_owners *o)
 	free(links);
 }
 
-/*
- * Return whether to ignore a map with an older version, which may come from a
+/* Return whether to ignore a map with an older version, which may come from a
  * partitioned hub. The second such map in a row is accepted, because the
- * region's metadata store may have been restored from a backup.
- */
+ * region's metadata store may have been restored from a backup. */
 static bool
 is_outdated(struct bk_hub *h, const struct bk_hub_owners *o)
 {
@@ -114,10 +110,8 @@ schedule_next_query(struct bk_hub *h)
 		return;
 	}
 	h->owners_due = now + bk_hub_backoff(h->owners_level);
-	/*
-	 * If the connected hubs keep returning an unusable map, connect to
-	 * another hub. They may be cut off from the metadata store.
-	 */
+	/* If the connected hubs keep returning an unusable map, connect to
+	 * another hub. They may be cut off from the metadata store. */
 	if (h->owners_level < LEVEL_MAX)
 		h->owners_level++;
 	else
@@ -167,10 +161,8 @@ bk_hub_owners_schedule(struct bk_hub *h)
 	bk_hub_wake(h, h->owners_due);
 }
 
-/*
- * Choose the topic to put in the query. A Java hub looks up the topic's owner
- * before it rejects the query, so use a topic that the client needs anyway.
- */
+/* Choose the topic to put in the query. A Java hub looks up the topic's owner
+ * before it rejects the query, so use a topic that the client needs anyway. */
 static struct bk_bytes
 query_topic(const struct bk_hub *h)
 {
@@ -203,10 +195,8 @@ send_query(struct bk_hub_link *link)
 	link->owners_query = c;
 }
 
-/*
- * Return the least recently queried hub that is connected and has no query
- * pending, or NULL.
- */
+/* Return the least recently queried hub that is connected and has no query
+ * pending, or NULL. */
 static struct bk_hub_link *
 next_to_query(struct bk_hub *h)
 {
@@ -224,10 +214,8 @@ next_to_query(struct bk_hub *h)
 	return (NULL);
 }
 
-/*
- * A hub that does not respond may be hung, and other hubs may have taken over
- * its shards. The query therefore goes to the next hub after a timeout.
- */
+/* A hub that does not respond may be hung, and other hubs may have taken over
+ * its shards. The query therefore goes to the next hub after a timeout. */
 void
 bk_hub_owners_due(struct bk_hub *h, int64_t now)
 {

@@ -162,10 +162,8 @@ bk_hub_published(struct bk_hub *h, struct bk_hub_call *c, enum bk_status status,
 	h->pending_bytes -= bk_buf_len(&c->content);
 	if (c->publish.number != 0) {
 		slot = bk_hub_table_find(&h->numbers, c->publish.hash, NULL);
-		/*
-		 * The table is reset when the region changes, so the slot may
-		 * be gone.
-		 */
+		/* The table is reset when the region changes, so the slot may
+		 * be gone. */
 		if (slot != NULL && (slot->value & PENDING_MASK) > 0)
 			slot->value--;
 	}

@@ -42,10 +42,8 @@ bk_hub_each_route(struct bk_hub *h, bk_hub_route_fn *fn, void *arg)
 
 /* Rerouting when the region is first identified or changes. */
 
-/*
- * Move all calls to their new routes. A call that cannot be moved for lack of
- * memory fails. No callback runs from here.
- */
+/* Move all calls to their new routes. A call that cannot be moved for lack of
+ * memory fails. No callback runs from here. */
 static void
 move_calls(struct bk_hub_route *from)
 {

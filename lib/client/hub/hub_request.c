@@ -33,11 +33,9 @@ call_new(struct bk_hub *h, const struct bk_hub_request *request,
 	return (c);
 }
 
-/*
- * Put a CONSUME in front of a CLOSE request. The hub must have the position
+/* Put a CONSUME in front of a CLOSE request. The hub must have the position
  * before it closes the subscription, and an earlier CONSUME may have been lost
- * with a connection.
- */
+ * with a connection. */
 static int
 encode_consume(const struct bk_hub_request *close, struct bk_buf *out)
 {
@@ -151,10 +149,8 @@ bk_hub_unsubscribe(struct bk_hub *h, struct bk_bytes topic,
 	return (bk_hub_request_topic(h, &r, cb, arg) != NULL ? 0 : -1);
 }
 
-/*
- * A hub that does not support BK_SUB_CHECK looks only for the named
- * subscription.
- */
+/* A hub that does not support BK_SUB_CHECK looks only for the named
+ * subscription. */
 int
 bk_hub_retain(struct bk_hub *h, struct bk_bytes topic,
     struct bk_bytes subscriber, bk_hub_done_cb *cb, void *arg)

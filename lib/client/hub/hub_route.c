@@ -213,11 +213,9 @@ bk_hub_route_refused(struct bk_hub_route *r, struct bk_hub_call *c)
 
 /* Changes of owner. */
 
-/*
- * Mark the calls in flight as unsent. A publish without a sequence number fails
+/* Mark the calls in flight as unsent. A publish without a sequence number fails
  * with EOUTCOME instead: a Java hub may have stored it, and would store it
- * again.
- */
+ * again. */
 static void
 requeue_calls(struct bk_hub_route *r)
 {
@@ -277,10 +275,8 @@ bk_hub_route_fail(struct bk_hub_route *r)
 		    c->tried || c->link != NULL ? BK_EOUTCOME : status);
 	TAILQ_FOREACH(s, &r->queued, next)
 		n++;
-	/*
-	 * End only the n subscriptions counted above, not those that the
-	 * callbacks create meanwhile.
-	 */
+	/* End only the n subscriptions counted above, not those that the
+	 * callbacks create meanwhile. */
 	for (; n > 0 && (s = TAILQ_FIRST(&r->queued)) != NULL; n--)
 		bk_hub_sub_end(s, status, NULL);
 	r->since = bk_clock_coarse();

@@ -75,10 +75,8 @@ bk_hub_sub_find(const struct bk_hub *h, struct bk_bytes topic,
 	return (slot != NULL ? slot->item : NULL);
 }
 
-/*
- * State changes. A QUEUED subscription is in its route's queued list, an ENDED
- * one is in no list, and all others are in the route's active list.
- */
+/* State changes. A QUEUED subscription is in its route's queued list, an ENDED
+ * one is in no list, and all others are in the route's active list. */
 
 static void
 unlist(struct bk_hub_sub *s)
@@ -93,10 +91,8 @@ unlist(struct bk_hub_sub *s)
 	s->state = BK_SUB_ENDED;
 }
 
-/*
- * Queueing a subscription again after an unsuccessful SUBSCRIBE does not
- * restart the route's timeout.
- */
+/* Queueing a subscription again after an unsuccessful SUBSCRIBE does not
+ * restart the route's timeout. */
 void
 bk_hub_sub_set_state(struct bk_hub_sub *s, enum bk_sub_state state)
 {
@@ -134,9 +130,8 @@ bk_hub_sub_requeue(struct bk_hub_sub *s)
 void
 bk_hub_sub_lost(struct bk_hub_sub *s)
 {
-	/*
-	 * Another consumer may get the buffered messages before the reconnect.
-	 */
+	/* Another consumer may get the buffered messages before the
+	 * reconnect. */
 	if ((s->flags & BK_SUB_LIVE) == 0)
 		bk_hub_sub_rewind(s);
 	bk_hub_sub_requeue(s);
@@ -162,9 +157,8 @@ bk_hub_sub_move(struct bk_hub_sub *s, struct bk_hub_route *to)
 
 /* Creation and destruction. */
 
-/*
- * Allocate a subscription, its names and its encoded preferences in one block.
- */
+/* Allocate a subscription, its names and its encoded preferences in one
+ * block. */
 static struct bk_hub_sub *
 sub_new(struct bk_hub *h, const struct bk_hub_sub_params *params)
 {

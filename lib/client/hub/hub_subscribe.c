@@ -6,20 +6,16 @@
 
 #include "base/log.h"
 
-/*
- * A hub reports a subscription as busy until it notices that the previous
+/* A hub reports a subscription as busy until it notices that the previous
  * connection has closed. A first SUBSCRIBE is retried BUSY_TRIES times. A
  * subscription that was attached before is retried for the client's whole
- * timeout.
- */
+ * timeout. */
 #define BUSY_TRIES 5
 #define BUSY_PAUSE (200 * BK_MS)
 
-/*
- * Set the mode and start position of a SUBSCRIBE. After the first success the
+/* Set the mode and start position of a SUBSCRIBE. After the first success the
  * request only attaches. The hub stores nothing for a live subscriber, which
- * therefore resumes after the last message it saw.
- */
+ * therefore resumes after the last message it saw. */
 static void
 set_start(const struct bk_hub_sub *s, struct bk_hub_request *r)
 {
@@ -28,18 +24,15 @@ set_start(const struct bk_hub_sub *s, struct bk_hub_request *r)
 	r->seek = (enum bk_hub_seek)s->seek;
 	r->seek_to = s->seek_to;
 	if (!s->ready && s->seek == BK_SEEK_SKIP) {
-		/*
-		 * A resent relative seek would skip twice. Query the position
-		 * first, and then seek to an absolute id.
-		 */
+		/* A resent relative seek would skip twice. Query the position
+		 * first, and then seek to an absolute id. */
 		r->seek = BK_SEEK_NONE;
 		r->sub_flags |= BK_SUB_QUIET;
 	} else if (!s->ready && s->requested && s->mode == BK_HUB_CREATE &&
 	    s->hub->region == BK_REGION_JAVA) {
-		/*
-		 * The first request may have created the subscription. Unlike
-		 * hub-relay, a Java hub cannot recognize the repeated request.
-		 */
+		/* The first request may have created the subscription. Unlike
+		 * hub-relay, a Java hub cannot recognize the repeated
+		 * request. */
 		r->mode = BK_HUB_CREATE_OR_ATTACH;
 	}
 	if (!s->ready)
@@ -122,10 +115,8 @@ resolve_skip(struct bk_hub_sub *s, const struct bk_hub_response *r)
 	bk_hub_sub_retry(s);
 }
 
-/*
- * If the topic's last id is below the last id seen, the region was restored or
- * wiped. Move back, because those ids will be reused for new messages.
- */
+/* If the topic's last id is below the last id seen, the region was restored or
+ * wiped. Move back, because those ids will be reused for new messages. */
 static void
 handle_id_rollback(struct bk_hub_sub *s, uint64_t last)
 {
@@ -237,12 +228,10 @@ bk_hub_subs_retry_busy(struct bk_hub *h, int64_t now)
 
 /* Events. */
 
-/*
- * Handle a hub's notice that messages or the subscription were lost. A closing
+/* Handle a hub's notice that messages or the subscription were lost. A closing
  * subscriber is warned too, because its position may move past the gap. The hub
  * repeats a gap when it redelivers after a pause, but the warning is given only
- * once.
- */
+ * once. */
 static void
 on_notice(struct bk_hub_sub *s, const struct bk_hub_response *r)
 {
@@ -253,10 +242,8 @@ on_notice(struct bk_hub_sub *s, const struct bk_hub_response *r)
 			return;
 		s->lost = true;
 		if (s->ready) {
-			/*
-			 * The hub will refuse the attach, so send a SUBSCRIBE
-			 * that creates the subscription instead.
-			 */
+			/* The hub will refuse the attach, so send a SUBSCRIBE
+			 * that creates the subscription instead. */
 			bk_hub_sub_retry(s);
 		}
 	}

@@ -28,10 +28,8 @@ report_open(struct bk_reader *r)
 	cb(arg, status, NULL);
 }
 
-/*
- * Run the caller's pending callbacks. This is a timer callback, so that they
- * never run from inside a function that the caller called.
- */
+/* Run the caller's pending callbacks. This is a timer callback, so that they
+ * never run from inside a function that the caller called. */
 static void
 run_callbacks(void *arg)
 {
@@ -121,10 +119,8 @@ bk_reader_adopt_meta(struct bk_reader *r, const struct bk_ledger_meta *m,
 		r->lac = m->last_entry;
 		return (0);
 	}
-	/*
-	 * A fragment starts at the writer's LAC + 1, so all entries before the
-	 * last fragment are confirmed.
-	 */
+	/* A fragment starts at the writer's LAC + 1, so all entries before the
+	 * last fragment are confirmed. */
 	bk_reader_raise_lac(r, m->fragments[m->nfragments - 1].first_entry - 1);
 	return (0);
 }

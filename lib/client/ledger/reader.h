@@ -27,10 +27,8 @@ typedef void bk_reader_cb(void *arg, enum bk_status status,
  */
 void bk_reader_open(struct bk_client *c, int64_t ledger_id,
     const struct bk_password *password, bk_reader_cb *cb, void *arg);
-/*
- * Cancel all operations and free the reader. No callback runs afterwards.
- * Accepts NULL.
- */
+/* Cancel all operations and free the reader. No callback runs afterwards.
+ * Accepts NULL. */
 void bk_reader_free(struct bk_reader *r);
 
 /* Return the highest entry known to be confirmed, or -1 if there is none. */
@@ -46,21 +44,17 @@ struct bk_read_entry {
 	const char *bookie;
 };
 
-/*
- * Called from the event loop for each entry, in ascending order. Return false
+/* Called from the event loop for each entry, in ascending order. Return false
  * to pause delivery until bk_reader_resume(); entries already fetched are kept.
- * The callback may free the reader, in which case its result is ignored.
- */
+ * The callback may free the reader, in which case its result is ignored. */
 typedef bool bk_entry_cb(void *arg, const struct bk_read_entry *entry);
 
 struct bk_read_options {
 	bool unconfirmed;   /* also read above the LAC of an open ledger */
 	const char *bookie; /* read only from this bookie; may be NULL */
-	/*
-	 * Keys to decrypt entries with, or NULL to deliver them as stored. A
+	/* Keys to decrypt entries with, or NULL to deliver them as stored. A
 	 * replica that fails authentication is treated like one with a bad
-	 * digest.
-	 */
+	 * digest. */
 	struct bk_keyring *seal;
 	size_t window_entries; /* entries to read ahead; 0 selects 512 */
 	/* Bytes to read ahead; 0 selects 4 MiB. One entry is always allowed. */
@@ -99,10 +93,9 @@ void bk_reader_resume(struct bk_reader *r);
 void bk_reader_wait(struct bk_reader *r, int64_t known, int64_t timeout_ns,
     bk_done_cb *cb, void *arg);
 
-/*
- * Read one entry from one specific bookie, to check that replica. cb gets the
- * status of the response and, if the digest is valid, the header and payload.
- */
+/* Read one entry from one specific bookie, to check that replica. cb gets the
+ * status of the response and, if the digest is valid, the header and
+ * payload. */
 typedef void bk_single_read_cb(void *arg, enum bk_status status,
     const struct bk_read_entry *entry);
 void bk_reader_read_from(struct bk_reader *r, const char *bookie,

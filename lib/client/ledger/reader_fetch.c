@@ -80,11 +80,9 @@ is_suspect(const struct bk_reader *r, const struct bk_replica *rep)
 	    (c->known != NULL && !c->known(c->arg, rep->id)));
 }
 
-/*
- * Order the replicas of an entry: in write set order, with suspect bookies
+/* Order the replicas of an entry: in write set order, with suspect bookies
  * last. If every bookie has every entry (E = Qw), all fetches start at the same
- * bookie, so that it can read its disk sequentially.
- */
+ * bookie, so that it can read its disk sequentially. */
 static int
 order_replicas(struct bk_fetch *f)
 {
@@ -162,10 +160,8 @@ accept_entry(struct bk_fetch *f, struct bk_replica *rep, struct bk_bytes entry)
 
 static bool try_next_replica(struct bk_fetch *f);
 
-/*
- * Handle a fetch that failed on every replica. Return true if the failure is
- * final, or false if the fetch will be retried because of overload.
- */
+/* Handle a fetch that failed on every replica. Return true if the failure is
+ * final, or false if the fetch will be retried because of overload. */
 static bool
 handle_all_failed(struct bk_fetch *f)
 {
@@ -174,10 +170,8 @@ handle_all_failed(struct bk_fetch *f)
 	return (f->state == BK_FETCH_FAILED);
 }
 
-/*
- * Verify and, if requested, decrypt the entry in a response. On success, *body
- * is the buffer that contains the payload.
- */
+/* Verify and, if requested, decrypt the entry in a response. On success, *body
+ * is the buffer that contains the payload. */
 static enum bk_status
 verify_entry(struct bk_fetch *f, struct bk_bytes *body)
 {
@@ -193,10 +187,8 @@ verify_entry(struct bk_fetch *f, struct bk_bytes *body)
 	return (status);
 }
 
-/*
- * Handle the response to a read. One replica may lack an entry in normal
- * operation, so that does not mark the bookie as failing.
- */
+/* Handle the response to a read. One replica may lack an entry in normal
+ * operation, so that does not mark the bookie as failing. */
 static void
 on_response(void *arg, const struct bk_response *resp)
 {
@@ -283,10 +275,8 @@ bk_fetch_start(struct bk_fetch *f, int64_t entry_id, struct bk_replica *only)
 		fail(f, BK_EUNREACHABLE);
 }
 
-/*
- * The next replica is not tried while the current one is still delivering other
- * entries, because that one is only working through earlier requests.
- */
+/* The next replica is not tried while the current one is still delivering other
+ * entries, because that one is only working through earlier requests. */
 void
 bk_fetch_tick(struct bk_fetch *f)
 {

@@ -144,10 +144,8 @@ struct bk_reader {
 };
 
 /* reader.c */
-/*
- * Update the reader's fragments, closed state and LAC from metadata that was
- * just read. An older version is ignored. Return 0, or -1 if out of memory.
- */
+/* Update the reader's fragments, closed state and LAC from metadata that was
+ * just read. An older version is ignored. Return 0, or -1 if out of memory. */
 int bk_reader_adopt_meta(struct bk_reader *r, const struct bk_ledger_meta *m,
     int32_t version);
 /* Raise the reader's LAC. The value must come from verified data. */
@@ -161,10 +159,8 @@ void bk_replicas_free(struct bk_reader *r);
 /* Start or restart a fetch, from the replica only or, if NULL, from any. */
 void bk_fetch_start(struct bk_fetch *f, int64_t entry_id,
     struct bk_replica *only);
-/*
- * Try the next replica if no request is pending or the pending one is slow. The
- * fetch may be in state BK_FETCH_FAILED afterwards.
- */
+/* Try the next replica if no request is pending or the pending one is slow. The
+ * fetch may be in state BK_FETCH_FAILED afterwards. */
 void bk_fetch_tick(struct bk_fetch *f);
 /* Return whether the metadata now lists a replica that was not tried. */
 bool bk_fetch_moved(struct bk_fetch *f);

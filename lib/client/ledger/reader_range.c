@@ -125,12 +125,10 @@ deliver(struct bk_reader *r, const struct bk_fetch *f)
 
 static void refresh_metadata(struct bk_reader *r);
 
-/*
- * Handle a failed fetch of the next entry to deliver. In an open-ended read, a
+/* Handle a failed fetch of the next entry to deliver. In an open-ended read, a
  * missing entry above the LAC is the normal end. ENOLEDGER from a bookie is
  * reported as ENOENTRY, because the reread metadata shows that the ledger
- * exists.
- */
+ * exists. */
 static void
 head_failed(struct bk_reader *r, const struct bk_fetch *f)
 {
@@ -145,10 +143,8 @@ head_failed(struct bk_reader *r, const struct bk_fetch *f)
 		finish(r, absent ? BK_ENOENTRY : f->status);
 }
 
-/*
- * Deliver the entries that are ready and start more fetches. The reader may be
- * freed on return, so the caller must not touch it afterwards.
- */
+/* Deliver the entries that are ready and start more fetches. The reader may be
+ * freed on return, so the caller must not touch it afterwards. */
 static void
 advance(struct bk_reader *r)
 {

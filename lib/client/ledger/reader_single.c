@@ -68,10 +68,8 @@ on_response(void *arg, const struct bk_response *resp)
 	finish(single, status, &entry);
 }
 
-/*
- * Send the read. This is a timer callback, so that an immediate failure is not
- * reported from inside bk_reader_read_from().
- */
+/* Send the read. This is a timer callback, so that an immediate failure is not
+ * reported from inside bk_reader_read_from(). */
 static void
 send_read(void *arg)
 {

@@ -127,11 +127,9 @@ retry_or_fail(struct bk_recovery *rec)
 	rec->c->env->ops->timer_set(rec->begin, RETRY_DELAY);
 }
 
-/*
- * Start reading after the highest entry known to be confirmed. A fragment
+/* Start reading after the highest entry known to be confirmed. A fragment
  * starts at the writer's LAC + 1, so all entries before the last fragment are
- * confirmed even if no bookie reported such a LAC.
- */
+ * confirmed even if no bookie reported such a LAC. */
 static void
 start_reading(struct bk_recovery *rec)
 {

@@ -11,10 +11,8 @@
 
 #include "client/core/client.h"
 
-/*
- * Receives the end of the closed ledger, whether this recovery or another
- * client closed it. After an error, last_entry is -1 and length is 0.
- */
+/* Receives the end of the closed ledger, whether this recovery or another
+ * client closed it. After an error, last_entry is -1 and length is 0. */
 typedef void bk_recover_cb(void *arg, enum bk_status status, int64_t last_entry,
     int64_t length);
 

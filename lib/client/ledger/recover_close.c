@@ -120,11 +120,9 @@ on_length_response(void *arg, const struct bk_response *resp)
 	store_close(rec);
 }
 
-/*
- * Read entry confirmed_lac from its next replica to get the ledger length. The
+/* Read entry confirmed_lac from its next replica to get the ledger length. The
  * entry may be in an earlier fragment. If no replica responds in time, close
- * with the length from the fencing responses, as Apache's client does.
- */
+ * with the length from the fencing responses, as Apache's client does. */
 void
 bk_recover_read_length(struct bk_recovery *rec)
 {
@@ -163,10 +161,8 @@ bk_recover_read_length(struct bk_recovery *rec)
 	env->ops->timer_set(rec->step, RETRY_DELAY);
 }
 
-/*
- * The ledger length comes from the header of the last entry. If the recovery
- * wrote no entry, the last one is confirmed_lac, which may have to be read.
- */
+/* The ledger length comes from the header of the last entry. If the recovery
+ * wrote no entry, the last one is confirmed_lac, which may have to be read. */
 void
 bk_recover_close(struct bk_recovery *rec)
 {

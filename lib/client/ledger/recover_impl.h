@@ -59,9 +59,8 @@ struct bk_recovery {
 	struct bk_timer *ticker; /* runs while reads are pending */
 	struct bk_timer *grace;
 
-	/*
-	 * The remaining fields describe one attempt and are reset for the next.
-	 */
+	/* The remaining fields describe one attempt and are reset for the
+	 * next. */
 	enum bk_recover_phase phase;
 	enum bk_status failure; /* error that ends the attempt */
 	struct bk_ledger_keys ledger;
@@ -100,10 +99,8 @@ struct bk_recovery {
 void bk_recover_step(struct bk_recovery *rec);
 /* Fail the current attempt. The next step retries or reports the error. */
 void bk_recover_fail(struct bk_recovery *rec, enum bk_status status);
-/*
- * Free the recovery and run its callback. Do not call this from a callback of
- * the add pipeline or the LAC query.
- */
+/* Free the recovery and run its callback. Do not call this from a callback of
+ * the add pipeline or the LAC query. */
 void bk_recover_finish(struct bk_recovery *rec, enum bk_status status,
     int64_t last_entry, int64_t length);
 const struct bk_fragment *bk_recover_last_fragment(
@@ -120,10 +117,8 @@ void bk_recover_grace_over(void *arg);
 int bk_recover_add_start(struct bk_recovery *rec, int64_t first);
 /* Replace the members that are down, as far as spares are available. */
 void bk_recover_replace_members(struct bk_recovery *rec);
-/*
- * Return whether every entry has its ack quorum, and the slower bookies have
- * either responded or had a second to do so.
- */
+/* Return whether every entry has its ack quorum, and the slower bookies have
+ * either responded or had a second to do so. */
 bool bk_recover_add_done(struct bk_recovery *rec);
 void bk_recover_add_stop(struct bk_recovery *rec);
 

@@ -30,10 +30,9 @@
 #define WINDOW_BYTES ((size_t)16 * 1024 * 1024)
 #define SPECULATE (2 * BK_SECOND)
 #define GRACE (300 * BK_MS)
-/*
- * A damaged bookie never reports an entry as missing, so a lossy recovery
- * assumes the end of the ledger after this many consecutive unreadable entries.
- */
+/* A damaged bookie never reports an entry as missing, so a lossy recovery
+ * assumes the end of the ledger after this many consecutive unreadable
+ * entries. */
 #define DAMAGED_MAX 16384
 
 static struct bk_recover_fetch *
@@ -100,11 +99,9 @@ bk_recover_read_stop(struct bk_recovery *rec)
 	rec->ticking = false;
 }
 
-/*
- * Re-encode a verified entry for writing back, with the same payload and length
+/* Re-encode a verified entry for writing back, with the same payload and length
  * but with the LAC that the recovery started from. A higher LAC must not reach
- * readers, because a concurrent recovery may close the ledger before it.
- */
+ * readers, because a concurrent recovery may close the ledger before it. */
 static int
 reencode_entry(struct bk_recover_fetch *f, const struct bk_entry_header *found,
     struct bk_bytes payload)
@@ -230,10 +227,8 @@ try_all_replicas(struct bk_recover_fetch *f)
 		try_next_replica(f);
 }
 
-/*
- * Start reading an entry. Replicas are tried in write set order, except that
- * those that failed or were slow before come last.
- */
+/* Start reading an entry. Replicas are tried in write set order, except that
+ * those that failed or were slow before come last. */
 static void
 start_fetch(struct bk_recovery *rec, int64_t entry_id)
 {
@@ -307,11 +302,9 @@ write_back_head(struct bk_recovery *rec, struct bk_recover_fetch *f)
 			return;
 		}
 		rec->lossy = true;
-		/*
-		 * Some entries were skipped, so restart the pipeline here. The
+		/* Some entries were skipped, so restart the pipeline here. The
 		 * repair that follows a lossy recovery copies the earlier
-		 * entries.
-		 */
+		 * entries. */
 		bk_recover_add_stop(rec);
 		if (bk_recover_add_start(rec, rec->head) != 0) {
 			bk_recover_fail(rec, BK_ENOMEM);
@@ -329,10 +322,8 @@ write_back_head(struct bk_recovery *rec, struct bk_recover_fetch *f)
 	rec->head++;
 }
 
-/*
- * Return whether the verdict "absent" is final: all replicas have responded, or
- * their grace period has ended. Starts the grace period if necessary.
- */
+/* Return whether the verdict "absent" is final: all replicas have responded, or
+ * their grace period has ended. Starts the grace period if necessary. */
 static bool
 is_absence_final(struct bk_recovery *rec, const struct bk_recover_fetch *f)
 {
@@ -363,10 +354,8 @@ end_reading(struct bk_recovery *rec)
 	bk_recover_step(rec);
 }
 
-/*
- * In a lossy recovery, skip an undecided entry if every replica reported it as
- * damaged or missing. Return false if reading has ended or failed instead.
- */
+/* In a lossy recovery, skip an undecided entry if every replica reported it as
+ * damaged or missing. Return false if reading has ended or failed instead. */
 static bool
 skip_damaged(struct bk_recovery *rec, const struct bk_recover_fetch *f)
 {
@@ -383,10 +372,8 @@ skip_damaged(struct bk_recovery *rec, const struct bk_recover_fetch *f)
 	return (false);
 }
 
-/*
- * Return whether a restored ledger may continue after the absent entry at head,
- * on a bookie that has not yet reported an entry missing.
- */
+/* Return whether a restored ledger may continue after the absent entry at head,
+ * on a bookie that has not yet reported an entry missing. */
 static bool
 may_be_hole(const struct bk_recovery *rec)
 {

@@ -25,11 +25,9 @@ has_capacity(const struct bk_writer *w)
 		w->pipeline.bytes <= w->c->window_bytes / 4 * 3));
 }
 
-/*
- * Run the caller's pending callbacks from the event loop, in this order: one
+/* Run the caller's pending callbacks from the event loop, in this order: one
  * acked() for the whole loop iteration, room(), failed(), and the close
- * callback. Each of them may free the writer.
- */
+ * callback. Each of them may free the writer. */
 static void
 run_callbacks(void *arg)
 {
@@ -159,10 +157,8 @@ bk_writer_adopt_meta(struct bk_writer *w, const struct bk_ledger_meta *m,
 		bk_writer_fail(w, BK_ENOMEM);
 }
 
-/*
- * While the writer's own ensemble change is in progress, newer metadata is not
- * adopted here. The change's compare-and-set sees it and adopts it.
- */
+/* While the writer's own ensemble change is in progress, newer metadata is not
+ * adopted here. The change's compare-and-set sees it and adopts it. */
 void
 bk_writer_check_meta(void *arg, enum bk_status status,
     const struct bk_ledger_meta *m, int32_t version)
@@ -202,10 +198,8 @@ pipeline_init(struct bk_writer *w, const struct bk_password *password)
 	struct bk_bytes secret = {password->data, password->len};
 	struct bk_bytes stored = {m->password, m->password_len};
 
-	/*
-	 * Two passwords can match without being byte-identical. Readers derive
-	 * their keys from the stored one, so the writer must too.
-	 */
+	/* Two passwords can match without being byte-identical. Readers derive
+	 * their keys from the stored one, so the writer must too. */
 	if (stored.len > 0 && bk_text_same_secret(secret, stored))
 		secret = stored;
 	bk_master_key(secret.data, secret.len, key);
@@ -293,10 +287,9 @@ bk_writer_encrypt(struct bk_writer *w, struct bk_keyring *seal)
 	w->seal = seal;
 }
 
-/*
- * Encode, and if requested encrypt, the next entry. Every replica and every
- * retry gets these same bytes. stored is the payload length after encryption.
- */
+/* Encode, and if requested encrypt, the next entry. Every replica and every
+ * retry gets these same bytes. stored is the payload length after
+ * encryption. */
 static uint8_t *
 encode_entry(const struct bk_writer *w, struct bk_bytes payload, size_t stored)
 {

@@ -27,16 +27,12 @@ struct bk_ledger_params {
 	struct bk_keyring *seal;
 };
 
-/*
- * All callbacks except replaced() run from the event loop, never from inside a
+/* All callbacks except replaced() run from the event loop, never from inside a
  * writer function, and may free the writer. replaced() may run from inside
- * bk_writer_add() and must not free the writer.
- */
+ * bk_writer_add() and must not free the writer. */
 struct bk_writer_events {
-	/*
-	 * All entries up to and including last_entry are acknowledged. One call
-	 * may cover many entries.
-	 */
+	/* All entries up to and including last_entry are acknowledged. One call
+	 * may cover many entries. */
 	void (*acked)(void *arg, int64_t last_entry);
 	/* The window has free capacity after bk_writer_add() gave EAGAIN. */
 	void (*room)(void *arg);
@@ -53,11 +49,9 @@ struct bk_writer_events {
 	 * - EUA, ETLS, ESASL, EACCESS: bookies rejected this client.
 	 */
 	void (*failed)(void *arg, enum bk_status status);
-	/*
-	 * The bookie lost was replaced by spare, starting at entry. spare is
+	/* The bookie lost was replaced by spare, starting at entry. spare is
 	 * NULL if the writer continues without a replacement. Meant for logging
-	 * a warning. May be NULL.
-	 */
+	 * a warning. May be NULL. */
 	void (*replaced)(void *arg, const char *lost, const char *spare,
 	    int64_t entry);
 };
@@ -65,17 +59,13 @@ struct bk_writer_events {
 typedef void bk_writer_cb(void *arg, enum bk_status status,
     struct bk_writer *w);
 
-/*
- * Return BK_OK if E >= Qw >= Qa >= 1 and all sizes are within their limits, or
- * else EINVAL.
- */
+/* Return BK_OK if E >= Qw >= Qa >= 1 and all sizes are within their limits, or
+ * else EINVAL. */
 enum bk_status bk_ledger_params_check(const struct bk_ledger_params *p);
 
-/*
- * Choose an ensemble, create a ledger and pass its writer to cb. If too few
+/* Choose an ensemble, create a ledger and pass its writer to cb. If too few
  * bookies are writable, cb gets ENOTENOUGH and nothing is created. p and events
- * are copied.
- */
+ * are copied. */
 void bk_writer_create(struct bk_client *c, const struct bk_ledger_params *p,
     const struct bk_writer_events *events, void *arg, bk_writer_cb *cb,
     void *cb_arg);
@@ -91,10 +81,8 @@ struct bk_writer *bk_writer_adopt(struct bk_client *c, int64_t ledger_id,
     const struct bk_password *password, const struct bk_writer_events *events,
     void *arg);
 
-/*
- * Encrypt the entries of an adopted ledger. Call this before the first add. The
- * ledger's metadata must already mark it as encrypted.
- */
+/* Encrypt the entries of an adopted ledger. Call this before the first add. The
+ * ledger's metadata must already mark it as encrypted. */
 void bk_writer_encrypt(struct bk_writer *w, struct bk_keyring *seal);
 
 /*
@@ -120,10 +108,8 @@ int bk_writer_add(struct bk_writer *w, const void *payload, size_t len,
  * - ESTORE: the metadata store did not respond.
  */
 void bk_writer_close(struct bk_writer *w, bk_done_cb *cb, void *arg);
-/*
- * Free the writer without closing the ledger, as a crash would. No callback
- * runs afterwards. Accepts NULL.
- */
+/* Free the writer without closing the ledger, as a crash would. No callback
+ * runs afterwards. Accepts NULL. */
 void bk_writer_free(struct bk_writer *w);
 
 int64_t bk_writer_ledger(const struct bk_writer *w);

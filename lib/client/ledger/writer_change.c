@@ -50,11 +50,9 @@ bk_change_fini(struct bk_writer *w)
 	free(w->change.spare);
 }
 
-/*
- * Fill list with the last ensemble of m, with spares in place of the failed
+/* Fill list with the last ensemble of m, with spares in place of the failed
  * bookies. Return false if nothing is left to replace, because another client
- * or an earlier attempt whose response was lost has made the change.
- */
+ * or an earlier attempt whose response was lost has made the change. */
 static bool
 substitute(const struct bk_writer *w, const struct bk_ledger_meta *m,
     const char **list)
@@ -143,10 +141,8 @@ on_change_stored(void *arg, enum bk_status status,
 	}
 }
 
-/*
- * Store the chosen spares in the metadata. If fresh is true, start from the
- * writer's cached metadata instead of reading it first.
- */
+/* Store the chosen spares in the metadata. If fresh is true, start from the
+ * writer's cached metadata instead of reading it first. */
 static void
 store_change(struct bk_writer *w, bool fresh)
 {
@@ -177,10 +173,8 @@ choose_spares(struct bk_writer *w)
 	return (chosen);
 }
 
-/*
- * Report each failed member that has no spare, once, and request that local
- * bookies be started.
- */
+/* Report each failed member that has no spare, once, and request that local
+ * bookies be started. */
 static void
 continue_without_spare(struct bk_writer *w)
 {
@@ -199,10 +193,8 @@ continue_without_spare(struct bk_writer *w)
 	bk_pipeline_request_bookies(&w->pipeline);
 }
 
-/*
- * Return the error of a member that rejects this client's authentication or
- * transport, which waiting cannot fix. Return BK_OK if there is none.
- */
+/* Return the error of a member that rejects this client's authentication or
+ * transport, which waiting cannot fix. Return BK_OK if there is none. */
 static enum bk_status
 permanent_error(const struct bk_writer *w)
 {

@@ -22,10 +22,8 @@ mark_closed(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 	*status = BK_ECANCELED;
 	if (w == NULL || w->status != BK_OK)
 		return (BK_UPDATE_STOP);
-	/*
-	 * The ledger may already be closed at the right entry, by a recovery or
-	 * by an earlier attempt whose response was lost.
-	 */
+	/* The ledger may already be closed at the right entry, by a recovery or
+	 * by an earlier attempt whose response was lost. */
 	if (m->state == BK_LEDGER_CLOSED && m->last_entry == bk_writer_lac(w) &&
 	    m->length == bk_writer_length(w))
 		return (BK_UPDATE_DONE);
@@ -70,11 +68,9 @@ linger(struct bk_writer *w)
 	bk_writer_notify(w);
 }
 
-/*
- * The close waits for an ensemble change whose request is pending. It need not
+/* The close waits for an ensemble change whose request is pending. It need not
  * wait for one whose outcome is unknown, because in that case it rereads the
- * metadata before its compare-and-set.
- */
+ * metadata before its compare-and-set. */
 void
 bk_writer_close_step(struct bk_writer *w)
 {

@@ -67,15 +67,12 @@ struct bk_writer {
 void bk_writer_fail(struct bk_writer *w, enum bk_status status);
 /* Schedule the caller's callbacks to run from the event loop. */
 void bk_writer_notify(struct bk_writer *w);
-/*
- * Adopt m as the writer's metadata and write to its last ensemble from now on.
- */
+/* Adopt m as the writer's metadata and write to its last ensemble from now
+ * on. */
 void bk_writer_adopt_meta(struct bk_writer *w, const struct bk_ledger_meta *m,
     int32_t version);
-/*
- * Return BK_OK if m shows that the ledger is open and still belongs to this
- * writer, or else the error with which the writer must fail.
- */
+/* Return BK_OK if m shows that the ledger is open and still belongs to this
+ * writer, or else the error with which the writer must fail. */
 enum bk_status bk_writer_check_owned(const struct bk_writer *w,
     const struct bk_ledger_meta *m);
 /* Adopt freshly read metadata, or fail if the writer has lost the ledger. */

@@ -19,10 +19,8 @@
 
 struct bk_named_log_params {
 	const char *name;
-	/*
-	 * Parameters of each ledger. Quorum sizes of 0 select the log's
-	 * settings, or else the client's defaults.
-	 */
+	/* Parameters of each ledger. Quorum sizes of 0 select the log's
+	 * settings, or else the client's defaults. */
 	struct bk_ledger_params ledger;
 	bool fence;         /* take the lock even from a live owner */
 	int64_t roll_bytes; /* payload per ledger; 0: the log's setting */
@@ -32,11 +30,9 @@ struct bk_named_log_params {
 struct bk_named_log_writer;
 
 struct bk_named_log_events {
-	/*
-	 * All entries up to and including this one are acknowledged. Called in
+	/* All entries up to and including this one are acknowledged. Called in
 	 * order, and at least once for each ledger that has entries. The other
-	 * events are those of struct bk_writer_events.
-	 */
+	 * events are those of struct bk_writer_events. */
 	void (*acked)(void *arg, int64_t ledger_id, int64_t entry_id);
 	void (*room)(void *arg);
 	void (*failed)(void *arg, enum bk_status status);
@@ -44,11 +40,9 @@ struct bk_named_log_events {
 	    int64_t entry);
 };
 
-/*
- * With EHELD, lock_owner identifies the current writer, or is NULL if the
+/* With EHELD, lock_owner identifies the current writer, or is NULL if the
  * embedded metadata store is locked instead. ESEALED means that the log's last
- * ledger is encrypted and params->ledger has no keys.
- */
+ * ledger is encrypted and params->ledger has no keys. */
 typedef void bk_named_log_writer_cb(void *arg, enum bk_status status,
     const char *lock_owner, struct bk_named_log_writer *w);
 
@@ -64,16 +58,12 @@ struct bk_named_log_writer *bk_named_log_writer_open(struct bk_client *c,
     const struct bk_named_log_params *params,
     const struct bk_named_log_events *events, void *arg,
     bk_named_log_writer_cb *cb, void *cb_arg);
-/*
- * Like bk_writer_add(), for the current ledger. Also fails with EAGAIN during a
- * rollover.
- */
+/* Like bk_writer_add(), for the current ledger. Also fails with EAGAIN during a
+ * rollover. */
 int bk_named_log_writer_add(struct bk_named_log_writer *w, const void *payload,
     size_t len, int64_t *ledger_id, int64_t *entry_id);
-/*
- * Wait for the pending adds, close the ledger, mark the log as ended and
- * release the lock. The caller must still free the writer.
- */
+/* Wait for the pending adds, close the ledger, mark the log as ended and
+ * release the lock. The caller must still free the writer. */
 void bk_named_log_writer_close(struct bk_named_log_writer *w, bk_done_cb *cb,
     void *arg);
 void bk_named_log_writer_free(struct bk_named_log_writer *w);
@@ -97,28 +87,22 @@ void bk_named_log_reader_free(struct bk_named_log_reader *r);
 const struct bk_chain *bk_named_log_reader_chain(
     const struct bk_named_log_reader *r);
 
-/*
- * Find the first remaining ledger at or after a position. cb gets ENOENTRY if
- * there is none yet, and may run before the function returns.
- */
+/* Find the first remaining ledger at or after a position. cb gets ENOENTRY if
+ * there is none yet, and may run before the function returns. */
 typedef void bk_named_log_ledger_cb(void *arg, enum bk_status status,
     const struct bk_named_log_ledger *ledger);
 void bk_named_log_reader_at(struct bk_named_log_reader *r, uint64_t position,
     bk_named_log_ledger_cb *cb, void *arg);
-/*
- * Call cb once the chain differs from the version last read, for example after
+/* Call cb once the chain differs from the version last read, for example after
  * a rollover, a truncation or the end of the log. The reader has the new chain
- * by then. A second call replaces a pending wait.
- */
+ * by then. A second call replaces a pending wait. */
 void bk_named_log_reader_wait(struct bk_named_log_reader *r, bk_done_cb *cb,
     void *arg);
 
 /* Administration. */
 
-/*
- * A retention policy. A ledger is kept only if every limit allows it. A value
- * of 0 means no limit.
- */
+/* A retention policy. A ledger is kept only if every limit allows it. A value
+ * of 0 means no limit. */
 struct bk_retention {
 	int64_t age_ms; /* drop ledgers whose entries are all older */
 	int64_t bytes;  /* keep the newest ledgers that total this size */
@@ -136,22 +120,16 @@ typedef void bk_named_log_expired_cb(void *arg, enum bk_status status,
 void bk_named_log_find_expired(struct bk_client *c, const char *name,
     const struct bk_retention *limits, bool dry_run,
     bk_named_log_expired_cb *cb, void *arg);
-/*
- * Remove the ledgers before position from the chain, then delete them. The last
- * ledger is never removed.
- */
+/* Remove the ledgers before position from the chain, then delete them. The last
+ * ledger is never removed. */
 void bk_named_log_truncate(struct bk_client *c, const char *name,
     uint64_t position, bk_done_cb *cb, void *arg);
-/*
- * Delete a named log and its ledgers, leaving the chain node as a tombstone. cb
- * gets EHELD if a live process has the writer lock.
- */
+/* Delete a named log and its ledgers, leaving the chain node as a tombstone. cb
+ * gets EHELD if a live process has the writer lock. */
 void bk_named_log_delete(struct bk_client *c, const char *name, bk_done_cb *cb,
     void *arg);
-/*
- * Change a log's quorum, rollover and retention settings by compare-and-set.
- * Fields of settings that are -1 are left unchanged.
- */
+/* Change a log's quorum, rollover and retention settings by compare-and-set.
+ * Fields of settings that are -1 are left unchanged. */
 void bk_named_log_set(struct bk_client *c, const char *name,
     const struct bk_chain *settings, bk_done_cb *cb, void *arg);
 

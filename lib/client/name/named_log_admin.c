@@ -42,10 +42,8 @@ finish(struct change *c, enum bk_status status)
 	free(c);
 }
 
-/*
- * Deleting the ledgers at positions [from, to), and the chain pages that become
- * empty.
- */
+/* Deleting the ledgers at positions [from, to), and the chain pages that become
+ * empty. */
 
 static void remove_page(struct change *c);
 
@@ -99,10 +97,8 @@ ledger_removed(void *arg, enum bk_status status)
 		return;
 	}
 	c->from++;
-	/*
-	 * Remove a page once its last ledger is deleted. DELETE also removes
-	 * the final, partly filled page.
-	 */
+	/* Remove a page once its last ledger is deleted. DELETE also removes
+	 * the final, partly filled page. */
 	if (c->from % BK_CHAIN_PAGE == 0 ||
 	    (c->kind == DELETE && c->from == c->to))
 		remove_page(c);
@@ -250,12 +246,10 @@ on_lock_node_read(void *arg, enum bk_status status,
 		commit(c);
 }
 
-/*
- * Handle a chain that was deleted after the name lookup. A DELETE goes on to
+/* Handle a chain that was deleted after the name lookup. A DELETE goes on to
  * delete the ledgers, because its own commit may have succeeded without a
  * response. If another client deleted the chain, both delete the same ledgers,
- * which is harmless.
- */
+ * which is harmless. */
 static void
 handle_deleted_chain(struct change *c)
 {
@@ -278,10 +272,9 @@ chain_read(void *arg, enum bk_status status, const struct bk_chain_snapshot *at)
 		return;
 	}
 	c->at = *at;
-	/*
-	 * Keep the starting position of the first attempt. If that attempt
-	 * committed without a response, its ledgers still have to be deleted.
-	 */
+	/* Keep the starting position of the first attempt. If that attempt
+	 * committed without a response, its ledgers still have to be
+	 * deleted. */
 	if (!c->was_read)
 		c->from = at->chain.first;
 	c->was_read = true;

@@ -90,10 +90,8 @@ finish_lookup(struct bk_named_log_reader *r, enum bk_status status,
 	cb(r->found_arg, status, status == BK_OK ? &ledger : NULL);
 }
 
-/*
- * Continue a lookup whose page was missing. If the chain has changed, a
- * truncation removed the page; otherwise the metadata is corrupt.
- */
+/* Continue a lookup whose page was missing. If the chain has changed, a
+ * truncation removed the page; otherwise the metadata is corrupt. */
 static void
 chain_reread(void *arg, enum bk_status status,
     const struct bk_chain_snapshot *at)

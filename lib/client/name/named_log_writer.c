@@ -104,11 +104,9 @@ on_open_aborted(void *arg, enum bk_status status)
 	opening_failed(w, w->status, NULL);
 }
 
-/*
- * Fail an open and release the lock. A log that had ended is marked as ended
+/* Fail an open and release the lock. A log that had ended is marked as ended
  * again, so that its readers do not wait for this writer. If the metadata store
- * is unreachable, the release is skipped because it would only time out.
- */
+ * is unreachable, the release is skipped because it would only time out. */
 static void
 abort_open(struct bk_named_log_writer *w, enum bk_status status)
 {
@@ -349,10 +347,8 @@ on_last_ledger_read(void *arg, enum bk_status status,
 		recover(w);
 }
 
-/*
- * Check that a ledger could be created, before the log is created or its lock
- * is taken.
- */
+/* Check that a ledger could be created, before the log is created or its lock
+ * is taken. */
 static enum bk_status
 check_enough_bookies(void *arg, const struct bk_chain *c)
 {
@@ -419,10 +415,8 @@ on_roll_timer(void *arg)
 {
 	struct bk_named_log_writer *w = arg;
 
-	/*
-	 * An add in state PAUSED retries the ledger creation through this
-	 * timer, so that no event is delivered from inside the add.
-	 */
+	/* An add in state PAUSED retries the ledger creation through this
+	 * timer, so that no event is delivered from inside the add. */
 	if (w->step == ROLLING) {
 		create_ledger(w);
 		return;
@@ -446,10 +440,8 @@ report_closed(struct bk_named_log_writer *w)
 	closed(w->closed_arg, w->status);
 }
 
-/*
- * Complete the close. It waits for a running truncation, unless the metadata
- * store is unreachable.
- */
+/* Complete the close. It waits for a running truncation, unless the metadata
+ * store is unreachable. */
 static void
 finish_close(void *arg, enum bk_status status)
 {
@@ -467,10 +459,8 @@ ledger_closed(void *arg, enum bk_status status)
 {
 	struct bk_named_log_writer *w = arg;
 
-	/*
-	 * If the metadata store timed out, releasing the lock would time out
-	 * too. The lock then ends with the session.
-	 */
+	/* If the metadata store timed out, releasing the lock would time out
+	 * too. The lock then ends with the session. */
 	if (bk_response_lost(status)) {
 		finish_close(w, status);
 		return;
@@ -479,11 +469,9 @@ ledger_closed(void *arg, enum bk_status status)
 	bk_writer_lock_release(w->lock, status == BK_OK, finish_close, w);
 }
 
-/*
- * Start the close; no rollover may be in progress. A failed writer only
+/* Start the close; no rollover may be in progress. A failed writer only
  * releases the lock, so that the next writer need not wait for this process to
- * exit.
- */
+ * exit. */
 static void
 close_now(struct bk_named_log_writer *w)
 {

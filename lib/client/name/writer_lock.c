@@ -43,10 +43,8 @@ bk_writer_lock_delete_node(struct bk_writer_lock *lock)
 	    .version = BK_ANY_VERSION});
 }
 
-/*
- * Return whether this process still holds the lock on a chain that was just
- * reread. Truncation and changes of settings do not affect the lock.
- */
+/* Return whether this process still holds the lock on a chain that was just
+ * reread. Truncation and changes of settings do not affect the lock. */
 static bool
 still_owned(const struct bk_writer_lock *lock,
     const struct bk_chain_snapshot *at)
@@ -154,9 +152,8 @@ bk_writer_lock_watch(struct bk_writer_lock *lock)
 static void
 retry_while_held(struct bk_writer_lock *lock)
 {
-	/*
-	 * Set the watch first: the append may fail at once and free the lock.
-	 */
+	/* Set the watch first: the append may fail at once and free the
+	 * lock. */
 	bk_writer_lock_watch(lock);
 	if (lock->changed != NULL && lock->state == HELD)
 		append(lock); /* deferred while the node was recreated */
@@ -191,12 +188,10 @@ change_done(struct bk_writer_lock *lock, enum bk_status status,
 	    bk_writer_lock_is_conflict(status) ? BK_EFENCED : status);
 }
 
-/*
- * Resolve an append that got a version conflict or no response. It succeeded if
+/* Resolve an append that got a version conflict or no response. It succeeded if
  * the chain is still locked and has the new length. If it was rejected although
  * the chain is unchanged, then the ledger's metadata changed, which means that
- * the ledger was fenced.
- */
+ * the ledger was fenced. */
 static void
 append_reread(void *arg, enum bk_status status,
     const struct bk_chain_snapshot *at)
@@ -278,11 +273,9 @@ bk_writer_lock_append(struct bk_writer_lock *lock, int64_t ledger_id,
 		bk_writer_lock_retry(lock);
 }
 
-/*
- * Complete a release. A conflict or a lost response counts as success: the
+/* Complete a release. A conflict or a lost response counts as success: the
  * entries are safe either way, and after a takeover it is up to the new lock
- * owner to end the log.
- */
+ * owner to end the log. */
 static void
 finish_release(struct bk_writer_lock *lock, enum bk_status status)
 {

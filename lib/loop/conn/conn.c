@@ -84,10 +84,8 @@ release_resources(struct bk_conn *c)
 	c->state = CLOSED;
 }
 
-/*
- * Close the socket and call the end callback. The callback may free c, so the
- * caller must not use c afterwards.
- */
+/* Close the socket and call the end callback. The callback may free c, so the
+ * caller must not use c afterwards. */
 static void
 terminate(struct bk_conn *c, enum bk_conn_end why, const char *what)
 {
@@ -106,10 +104,8 @@ terminate_errno(struct bk_conn *c, int error)
 	terminate(c, BK_CONN_ERROR, strerror(error));
 }
 
-/*
- * Return the number of input bytes buffered, including those in the encryption
- * layer.
- */
+/* Return the number of input bytes buffered, including those in the encryption
+ * layer. */
 
 static size_t
 buffered(const struct bk_conn *c)
@@ -201,10 +197,8 @@ bk_conn_flush(struct bk_conn *c)
 	}
 }
 
-/*
- * Continue a graceful close after all output is written: send FIN and wait for
- * the peer to close.
- */
+/* Continue a graceful close after all output is written: send FIN and wait for
+ * the peer to close. */
 static void
 flushed(struct bk_conn *c)
 {
@@ -220,10 +214,8 @@ flushed(struct bk_conn *c)
 
 static enum bk_inq_result process_input(struct bk_conn *c, bool buffered_only);
 
-/*
- * Handle a write error. Frames that the peer sent before the error are still
- * delivered.
- */
+/* Handle a write error. Frames that the peer sent before the error are still
+ * delivered. */
 static void
 on_write_error(struct bk_conn *c, int error)
 {
@@ -297,10 +289,8 @@ on_frame(void *arg, uint8_t *payload, size_t len)
 	return (!c->paused && !c->finishing);
 }
 
-/*
- * Process input through the encryption layer. The handshake produces its own
- * output and has its own timeout.
- */
+/* Process input through the encryption layer. The handshake produces its own
+ * output and has its own timeout. */
 static enum bk_inq_result
 process_secure_input(struct bk_conn *c, bool buffered_only)
 {
@@ -322,10 +312,8 @@ process_secure_input(struct bk_conn *c, bool buffered_only)
 	return (r);
 }
 
-/*
- * Deliver frames to the owner. If buffered_only is true, use only the buffered
- * input; otherwise read from the socket once.
- */
+/* Deliver frames to the owner. If buffered_only is true, use only the buffered
+ * input; otherwise read from the socket once. */
 static enum bk_inq_result
 process_input(struct bk_conn *c, bool buffered_only)
 {
@@ -348,10 +336,8 @@ process_input(struct bk_conn *c, bool buffered_only)
 	return (c->finishing ? BK_INQ_OK : r);
 }
 
-/*
- * Tell the owner that input has ended. Returns true if the owner keeps the
- * connection open to send more output.
- */
+/* Tell the owner that input has ended. Returns true if the owner keeps the
+ * connection open to send more output. */
 static bool
 owner_keeps_open(struct bk_conn *c, enum bk_conn_end why, const char *what)
 {
@@ -362,10 +348,8 @@ owner_keeps_open(struct bk_conn *c, enum bk_conn_end why, const char *what)
 	return (true);
 }
 
-/*
- * Handle an oversized length prefix, which often means that the peer uses
- * another protocol.
- */
+/* Handle an oversized length prefix, which often means that the peer uses
+ * another protocol. */
 static void
 on_oversize(struct bk_conn *c)
 {
@@ -395,10 +379,8 @@ on_eof(struct bk_conn *c)
 		begin_finish(c, BK_CONN_EOF, what);
 }
 
-/*
- * Act on the result of reading. Returns false if input has ended, in which case
- * c may have been freed.
- */
+/* Act on the result of reading. Returns false if input has ended, in which case
+ * c may have been freed. */
 static bool
 handle_input_result(struct bk_conn *c, enum bk_inq_result r)
 {
@@ -427,10 +409,8 @@ handle_input_result(struct bk_conn *c, enum bk_inq_result r)
 
 /* Event callbacks. */
 
-/*
- * At the end of a loop iteration, deliver the input that was buffered during a
- * pause, then write the output.
- */
+/* At the end of a loop iteration, deliver the input that was buffered during a
+ * pause, then write the output. */
 static void
 on_iteration_end(void *arg)
 {
@@ -527,10 +507,8 @@ on_handshake_timeout(void *arg)
 	    "timed out waiting for the encryption handshake");
 }
 
-/*
- * After a reload of the peers file, disconnect a peer that is no longer listed
- * and discard its queued output.
- */
+/* After a reload of the peers file, disconnect a peer that is no longer listed
+ * and discard its queued output. */
 static void
 peers_changed(void *arg)
 {
@@ -557,9 +535,8 @@ bk_conn_secure(struct bk_conn *c, const struct bk_security *how)
 		return;
 	c->handshake = bk_timer_new(c->loop, on_handshake_timeout, c);
 	if (r == -1 || c->handshake == NULL) {
-		/*
-		 * Never fall back to unencrypted traffic in either direction.
-		 */
+		/* Never fall back to unencrypted traffic in either
+		 * direction. */
 		(void)shutdown(c->fd, SHUT_RDWR);
 		begin_finish(c, BK_CONN_ERROR, "out of memory");
 		return;

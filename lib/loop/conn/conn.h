@@ -28,10 +28,8 @@ enum bk_conn_end {
 	BK_CONN_TLS,      /* The peer sent a TLS record instead of a frame. */
 	/* Reading a frame, writing or the handshake timed out. */
 	BK_CONN_STALLED,
-	/*
-	 * Authentication failed, the peer is no longer trusted, or encrypted
-	 * data was modified.
-	 */
+	/* Authentication failed, the peer is no longer trusted, or encrypted
+	 * data was modified. */
 	BK_CONN_REFUSED,
 	BK_CONN_CLOSED, /* bk_conn_finish() has completed. */
 };
@@ -47,12 +45,10 @@ struct bk_conn_config {
 };
 
 struct bk_conn_events {
-	/*
-	 * Required. Receives the payload of one frame, which is valid during
+	/* Required. Receives the payload of one frame, which is valid during
 	 * the call. Returning false has the effect of bk_conn_finish(). The
 	 * callback may queue output and call bk_conn_finish() or
-	 * bk_conn_pause(), but must not free the connection.
-	 */
+	 * bk_conn_pause(), but must not free the connection. */
 	bool (*frame)(void *arg, uint8_t *payload, size_t len);
 	/*
 	 * Called when the peer has closed its side or sent an invalid frame;
@@ -64,33 +60,25 @@ struct bk_conn_events {
 	bool (*input_over)(void *arg, enum bk_conn_end why, const char *what);
 	/* Called after all frames from one read have been delivered. */
 	void (*batch_end)(void *arg);
-	/*
-	 * Called when the queued output falls below out_high / 2 after it has
-	 * exceeded out_high.
-	 */
+	/* Called when the queued output falls below out_high / 2 after it has
+	 * exceeded out_high. */
 	void (*drained)(void *arg);
-	/*
-	 * Called exactly once, after the connection has ended and its socket is
+	/* Called exactly once, after the connection has ended and its socket is
 	 * closed. It runs from the loop, never inside a call by the owner. The
 	 * owner may free the connection here or later. what is a message, such
-	 * as "connection closed by the peer", that is valid during the call.
-	 */
+	 * as "connection closed by the peer", that is valid during the call. */
 	void (*end)(void *arg, enum bk_conn_end why, const char *what);
 };
 
-/*
- * Create a connection that owns the non-blocking socket fd. Set connecting if
+/* Create a connection that owns the non-blocking socket fd. Set connecting if
  * connect(2) is still in progress. config and events are not copied, and NULL
  * callbacks are skipped. On failure, returns NULL with errno, and the caller
- * still owns fd.
- */
+ * still owns fd. */
 struct bk_conn *bk_conn_new(struct bk_loop *loop, int fd, bool connecting,
     const struct bk_conn_config *config, const struct bk_conn_events *events,
     void *arg);
-/*
- * Close and free the connection immediately, without calling end(). conn may be
- * NULL. Must not be called from frame() or batch_end().
- */
+/* Close and free the connection immediately, without calling end(). conn may be
+ * NULL. Must not be called from frame() or batch_end(). */
 void bk_conn_free(struct bk_conn *conn);
 
 /*
@@ -106,38 +94,27 @@ void bk_conn_secure(struct bk_conn *conn, const struct bk_security *how);
 /* Return the peer's authenticated public key, or NULL if there is none. */
 const uint8_t *bk_conn_peer_key(const struct bk_conn *conn);
 
-/*
- * Return the output buffer. Append complete frames to it, then call
- * bk_conn_flush().
- */
+/* Return the output buffer. Append complete frames to it, then call
+ * bk_conn_flush(). */
 struct bk_buf *bk_conn_out(struct bk_conn *conn);
-/*
- * Schedule the queued output to be written at the end of this loop iteration.
- */
+/* Schedule the queued output to be written at the end of this loop
+ * iteration. */
 void bk_conn_flush(struct bk_conn *conn);
-/*
- * Write as much as the socket accepts now, to keep the queue short. Errors are
- * reported later, from the loop.
- */
+/* Write as much as the socket accepts now, to keep the queue short. Errors are
+ * reported later, from the loop. */
 void bk_conn_push(struct bk_conn *conn);
 size_t bk_conn_queued(const struct bk_conn *conn);
-/*
- * Queue body after the current output without copying it. release(arg) is
+/* Queue body after the current output without copying it. release(arg) is
  * called once the bytes have been sent or the connection has ended. Returns 0,
- * or -1 with errno ENOMEM.
- */
+ * or -1 with errno ENOMEM. */
 int bk_conn_out_ref(struct bk_conn *conn, struct bk_bytes body,
     void (*release)(void *arg), void *arg);
 
-/*
- * Pause or resume reading, for backpressure. Frames that were already read stay
- * buffered during the pause.
- */
+/* Pause or resume reading, for backpressure. Frames that were already read stay
+ * buffered during the pause. */
 void bk_conn_pause(struct bk_conn *conn, bool pause);
-/*
- * Close gracefully: write the queued output, send FIN, and discard input for a
- * short time to avoid a reset. Then end() is called with BK_CONN_CLOSED.
- */
+/* Close gracefully: write the queued output, send FIN, and discard input for a
+ * short time to avoid a reset. Then end() is called with BK_CONN_CLOSED. */
 void bk_conn_finish(struct bk_conn *conn);
 int bk_conn_fd(const struct bk_conn *conn);
 

@@ -38,10 +38,8 @@ is_valid_length(const struct bk_inq *q, const uint8_t *head)
 	return (bk_be32_get(head) <= q->max_frame - FRAME_HEAD);
 }
 
-/*
- * Deliver the complete frames in data until the callback returns false, which
- * also clears *wanted. Returns the number of bytes consumed.
- */
+/* Deliver the complete frames in data until the callback returns false, which
+ * also clears *wanted. Returns the number of bytes consumed. */
 static size_t
 deliver_frames(struct bk_inq *q, uint8_t *data, size_t len, bool *wanted,
     bk_inq_frame_fn *frame, void *arg)
@@ -61,11 +59,9 @@ deliver_frames(struct bk_inq *q, uint8_t *data, size_t len, bool *wanted,
 	return (used);
 }
 
-/*
- * Deliver the frames in the queue's buffer and then those in data, and buffer
+/* Deliver the frames in the queue's buffer and then those in data, and buffer
  * the rest. If the callback stops the delivery, the next length prefix is not
- * checked yet.
- */
+ * checked yet. */
 static enum bk_inq_result
 deliver_and_buffer(struct bk_inq *q, uint8_t *data, size_t len,
     bk_inq_frame_fn *frame, void *arg)
@@ -97,10 +93,8 @@ bk_inq_resume(struct bk_inq *q, bk_inq_frame_fn *frame, void *arg)
 	return (deliver_and_buffer(q, NULL, 0, frame, arg));
 }
 
-/*
- * Return how many bytes the buffered partial frame still needs. While its
- * length prefix is incomplete, only the rest of the prefix counts.
- */
+/* Return how many bytes the buffered partial frame still needs. While its
+ * length prefix is incomplete, only the rest of the prefix counts. */
 static size_t
 missing(const struct bk_inq *q)
 {
@@ -130,12 +124,10 @@ bk_inq_feed(struct bk_inq *q, uint8_t *data, size_t len, bk_inq_frame_fn *frame,
 	return (deliver_and_buffer(q, data, len, frame, arg));
 }
 
-/*
- * Return how many bytes to read into the buffer of the partial frame. *ends is
+/* Return how many bytes to read into the buffer of the partial frame. *ends is
  * set if that completes the frame, so that the same readv() may continue into
  * the shared buffer. The buffer grows with the bytes received, not with the
- * length that the peer announced.
- */
+ * length that the peer announced. */
 static size_t
 partial_read_size(const struct bk_inq *q, bool *ends)
 {

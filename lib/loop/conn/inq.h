@@ -27,27 +27,21 @@ enum bk_inq_result {
 	BK_INQ_REFUSED,  /* The encryption layer rejected the peer. */
 };
 
-/*
- * Receives the payload of one frame, which is valid during the call. Return
+/* Receives the payload of one frame, which is valid during the call. Return
  * false to stop the delivery and leave the remaining input for bk_inq_resume().
- * The callback must not modify the queue.
- */
+ * The callback must not modify the queue. */
 typedef bool bk_inq_frame_fn(void *arg, uint8_t *payload, size_t len);
 
 void bk_inq_init(struct bk_inq *q, size_t max_frame);
 /* Discard the buffered input. The queue can then be used again. */
 void bk_inq_fini(struct bk_inq *q);
 
-/*
- * Read from fd once and deliver the complete frames. Must not be called while
- * complete frames are buffered.
- */
+/* Read from fd once and deliver the complete frames. Must not be called while
+ * complete frames are buffered. */
 enum bk_inq_result bk_inq_read(struct bk_inq *q, int fd, bk_inq_frame_fn *frame,
     void *arg);
-/*
- * Like bk_inq_read(), but takes the input from data, which the callback may
- * modify.
- */
+/* Like bk_inq_read(), but takes the input from data, which the callback may
+ * modify. */
 enum bk_inq_result bk_inq_feed(struct bk_inq *q, uint8_t *data, size_t len,
     bk_inq_frame_fn *frame, void *arg);
 /* Deliver the complete frames that are buffered. */

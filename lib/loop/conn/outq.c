@@ -82,10 +82,8 @@ piece(const uint8_t *data, size_t len)
 	return ((struct iovec){.iov_base = (void *)data, .iov_len = len});
 }
 
-/*
- * Fill iov with the start of the queued output. Returns the number of iovecs
- * used.
- */
+/* Fill iov with the start of the queued output. Returns the number of iovecs
+ * used. */
 static size_t
 gather(const struct bk_outq *q, struct iovec iov[IOVECS])
 {

@@ -25,28 +25,20 @@ struct bk_outq {
 	size_t ref_bytes; /* Unsent bytes in all references. */
 };
 
-/*
- * Discard the queued output and release all references. The queue can then be
- * used again.
- */
+/* Discard the queued output and release all references. The queue can then be
+ * used again. */
 void bk_outq_fini(struct bk_outq *q);
-/*
- * Queue body without copying it. release(arg), if not NULL, is called once body
+/* Queue body without copying it. release(arg), if not NULL, is called once body
  * has been sent or discarded. Returns 0, or -1 with errno ENOMEM and without
- * calling release.
- */
+ * calling release. */
 int bk_outq_ref(struct bk_outq *q, struct bk_bytes body,
     void (*release)(void *arg), void *arg);
 size_t bk_outq_len(const struct bk_outq *q);
-/*
- * Move up to max bytes from the front of the queue into a buffer. Returns the
- * number of bytes moved.
- */
+/* Move up to max bytes from the front of the queue into a buffer. Returns the
+ * number of bytes moved. */
 size_t bk_outq_take(struct bk_outq *q, uint8_t *to, size_t max);
-/*
- * Send queued output with one sendmsg(2) call. Returns the number of bytes
- * sent, or -1 with errno.
- */
+/* Send queued output with one sendmsg(2) call. Returns the number of bytes
+ * sent, or -1 with errno. */
 ssize_t bk_outq_write(struct bk_outq *q, int fd);
 
 #endif

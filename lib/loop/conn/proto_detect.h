@@ -10,10 +10,8 @@
 
 #define BK_PROTO_DETECT_TEXT 64
 
-/*
- * Write an error message for the 4 bytes received in place of a valid length
- * prefix. Returns whether they are the start of a TLS record.
- */
+/* Write an error message for the 4 bytes received in place of a valid length
+ * prefix. Returns whether they are the start of a TLS record. */
 bool bk_proto_detect(const uint8_t head[4], char text[BK_PROTO_DETECT_TEXT]);
 
 #endif

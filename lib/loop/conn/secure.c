@@ -57,10 +57,8 @@ needs_channel(const struct bk_security *how)
 	return (how->strict || bk_trust_file(how->trust) != NULL);
 }
 
-/*
- * Return whether a server has a key or a peers file. With neither, it accepts
- * every client without encryption.
- */
+/* Return whether a server has a key or a peers file. With neither, it accepts
+ * every client without encryption. */
 static bool
 may_use_encryption(const struct bk_trust *t)
 {
@@ -157,10 +155,8 @@ explain_plain(struct bk_secure *s)
 	    file(s));
 }
 
-/*
- * On the accepting side, handle a frame before the channel is open. Returns
- * whether the next frame may be delivered.
- */
+/* On the accepting side, handle a frame before the channel is open. Returns
+ * whether the next frame may be delivered. */
 static bool
 on_client_frame(struct bk_secure *s, struct bk_bytes frame)
 {
@@ -203,10 +199,8 @@ handshake_declined(struct bk_secure *s)
 	if (bk_channel_peer(s->channel) == NULL &&
 	    bk_trust_transport(s->how->trust, s->how->name) ==
 		BK_TRANSPORT_ENCRYPTED) {
-		/*
-		 * A "plain" line would not help, because the key takes
-		 * precedence.
-		 */
+		/* A "plain" line would not help, because the key takes
+		 * precedence. */
 		(void)snprintf(s->why, sizeof(s->why),
 		    "the peer does not offer encryption, although %s "
 		    "lists a key for it",
@@ -226,10 +220,9 @@ handshake_declined(struct bk_secure *s)
 	return (refuse(s, NULL));
 }
 
-/*
- * On the connecting side, handle a handshake response. The next request reveals
- * this program's identity, so it is sent only if the server's key is trusted.
- */
+/* On the connecting side, handle a handshake response. The next request reveals
+ * this program's identity, so it is sent only if the server's key is
+ * trusted. */
 static bool
 on_server_frame(struct bk_secure *s, struct bk_bytes frame)
 {
@@ -295,10 +288,8 @@ on_batch(void *arg, uint8_t *payload, size_t len)
 	return (s->wanted && s->result == BK_INQ_OK);
 }
 
-/*
- * Move the input that followed the last handshake frame to the queue of
- * encrypted batches.
- */
+/* Move the input that followed the last handshake frame to the queue of
+ * encrypted batches. */
 static void
 switch_to_batches(struct bk_secure *s)
 {
@@ -336,10 +327,8 @@ read_handshake(struct bk_secure *s, int fd)
 	r = fd == -1 ? bk_inq_resume(s->in, on_first_frames, s) :
 		       bk_inq_read(s->in, fd, on_first_frames, s);
 	s->in->max_frame = max_frame;
-	/*
-	 * A valid frame above FIRST_MAX cannot be a handshake. Reject it as
-	 * unencrypted without waiting for the rest.
-	 */
+	/* A valid frame above FIRST_MAX cannot be a handshake. Reject it as
+	 * unencrypted without waiting for the rest. */
 	if (r == BK_INQ_OVERSIZE && s->stage == START &&
 	    bk_be32_get(bk_buf_head(&s->in->buffered)) < max_frame) {
 		explain_plain(s);
@@ -404,10 +393,8 @@ write_some(int fd, const uint8_t *data, size_t len)
 	return (n);
 }
 
-/*
- * Encrypt queued output into the shared buffer. Returns the total size of the
- * batches.
- */
+/* Encrypt queued output into the shared buffer. Returns the total size of the
+ * batches. */
 static size_t
 encrypt_batches(struct bk_secure *s, struct bk_outq *out)
 {

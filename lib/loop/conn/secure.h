@@ -17,75 +17,56 @@
 struct bk_security {
 	struct bk_trust *trust;
 	const struct bk_envelope *envelope;
-	/*
-	 * On the connecting side, the server's name in the peers file. On the
-	 * accepting side, the client's address.
-	 */
+	/* On the connecting side, the server's name in the peers file. On the
+	 * accepting side, the client's address. */
 	const char *name;
 	bool accepts;
-	/*
-	 * If true, an unencrypted connection needs a "plain" line in the peers
-	 * file. If false, it is also allowed when there is no peers file.
-	 */
+	/* If true, an unencrypted connection needs a "plain" line in the peers
+	 * file. If false, it is also allowed when there is no peers file. */
 	bool strict;
 };
 
 struct bk_secure;
 
-/*
- * Create the encryption layer, or set *secure to NULL if the connection needs
+/* Create the encryption layer, or set *secure to NULL if the connection needs
  * none. how and the objects that it points to are not copied. Returns 0, or -1
- * when out of memory.
- */
+ * when out of memory. */
 int bk_secure_new(const struct bk_security *how, struct bk_secure **secure);
 void bk_secure_free(struct bk_secure *s);
 
-/*
- * Return whether the peer is still allowed after a reload of the peers file. s
+/* Return whether the peer is still allowed after a reload of the peers file. s
  * is NULL for an unencrypted connection. During a handshake the result is true,
- * because the handshake makes its own check.
- */
+ * because the handshake makes its own check. */
 bool bk_secure_is_allowed(const struct bk_security *how,
     const struct bk_secure *s);
 
-/*
- * Return whether the handshake timeout applies: a handshake has started, or the
- * peer is required to start one.
- */
+/* Return whether the handshake timeout applies: a handshake has started, or the
+ * peer is required to start one. */
 bool bk_secure_is_handshaking(const struct bk_secure *s);
-/*
- * Return whether the peer was accepted without encryption, so that this layer
- * can be freed.
- */
+/* Return whether the peer was accepted without encryption, so that this layer
+ * can be freed. */
 bool bk_secure_is_plain(const struct bk_secure *s);
 /* Return the peer's authenticated public key, or NULL. */
 const uint8_t *bk_secure_peer(const struct bk_secure *s);
 /* Return the message for BK_INQ_REFUSED. It lives as long as s. */
 const char *bk_secure_why(const struct bk_secure *s);
 
-/*
- * Like bk_inq_read(), or like bk_inq_resume() if fd is -1. Decrypted frames are
- * assembled in the queue in.
- */
+/* Like bk_inq_read(), or like bk_inq_resume() if fd is -1. Decrypted frames are
+ * assembled in the queue in. */
 enum bk_inq_result bk_secure_read(struct bk_secure *s, struct bk_inq *in,
     int fd, bk_inq_frame_fn *frame, void *arg);
 /* Return the number of encrypted input bytes that are buffered. */
 size_t bk_secure_buffered(const struct bk_secure *s);
 
-/*
- * Return whether the handshake has advanced far enough to send application
- * data.
- */
+/* Return whether the handshake has advanced far enough to send application
+ * data. */
 bool bk_secure_can_send(const struct bk_secure *s);
-/*
- * Return the number of encrypted or handshake bytes that are not yet written.
- */
+/* Return the number of encrypted or handshake bytes that are not yet
+ * written. */
 size_t bk_secure_unsent(const struct bk_secure *s);
-/*
- * Send this layer's unsent bytes or, if there are none, encrypt and send output
+/* Send this layer's unsent bytes or, if there are none, encrypt and send output
  * from out. Calls send(2) once. Returns the number of bytes written, or -1 with
- * errno.
- */
+ * errno. */
 ssize_t bk_secure_write(struct bk_secure *s, struct bk_outq *out, int fd);
 
 #endif

@@ -50,10 +50,8 @@ bk_addr_split(const char *text, char *host, size_t hostlen, uint16_t *port)
 	return (0);
 }
 
-/*
- * A path that does not fit into sun_path is reached through a descriptor of its
- * directory, as /proc/self/fd/N/NAME.
- */
+/* A path that does not fit into sun_path is reached through a descriptor of its
+ * directory, as /proc/self/fd/N/NAME. */
 
 typedef int on_address(int fd, const struct sockaddr *sa, socklen_t len);
 

@@ -14,10 +14,8 @@
 #include <stdint.h>
 #include <string.h>
 
-/*
- * Split "host:port", "[v6]:port", ":port" or "port". A missing host becomes "",
- * and the port must be 0 to 65535. Returns 0, or -1 if the text is invalid.
- */
+/* Split "host:port", "[v6]:port", ":port" or "port". A missing host becomes "",
+ * and the port must be 0 to 65535. Returns 0, or -1 if the text is invalid. */
 int bk_addr_split(const char *text, char *host, size_t hostlen, uint16_t *port);
 
 /*
@@ -51,10 +49,8 @@ bk_addr_unix_path(const char *text)
 
 /* Return whether fd is a Unix domain socket. */
 bool bk_addr_is_unix(int fd);
-/*
- * Bind or connect a Unix socket to a path that may be longer than 107 bytes.
- * Return 0, or -1 with errno.
- */
+/* Bind or connect a Unix socket to a path that may be longer than 107 bytes.
+ * Return 0, or -1 with errno. */
 int bk_unix_bind(int fd, const char *path);
 int bk_unix_connect(int fd, const char *path);
 

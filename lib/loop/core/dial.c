@@ -96,10 +96,8 @@ on_writable(void *arg, int fd, int what)
 		try_next(d);
 }
 
-/*
- * Start connecting to one address. Returns 0 if connected, EINPROGRESS if the
- * result is pending, or another errno value.
- */
+/* Start connecting to one address. Returns 0 if connected, EINPROGRESS if the
+ * result is pending, or another errno value. */
 static int
 try_address(struct bk_dial *d, const struct addrinfo *ai)
 {
@@ -121,10 +119,8 @@ try_address(struct bk_dial *d, const struct addrinfo *ai)
 	return (d->watch != NULL ? EINPROGRESS : errno);
 }
 
-/*
- * Return the timeout for the current address: the remaining time, divided
- * equally among it and the untried addresses.
- */
+/* Return the timeout for the current address: the remaining time, divided
+ * equally among it and the untried addresses. */
 static int64_t
 address_timeout(const struct bk_dial *d)
 {

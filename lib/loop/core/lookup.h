@@ -12,17 +12,13 @@ struct bk_lookup;
 /* The file that lists the name servers. Tests change it to use their own. */
 extern const char *bk_resolv_conf;
 
-/*
- * Receives the addresses, which it must free with evutil_freeaddrinfo(). On
+/* Receives the addresses, which it must free with evutil_freeaddrinfo(). On
  * failure, found is NULL and error is as for bk_dial(). The lookup has already
- * been freed.
- */
+ * been freed. */
 typedef void bk_lookup_cb(void *arg, struct addrinfo *found, int error);
 
-/*
- * Start a lookup, using the current resolver configuration and hosts file. The
- * loop calls cb with the result. Returns NULL when out of memory.
- */
+/* Start a lookup, using the current resolver configuration and hosts file. The
+ * loop calls cb with the result. Returns NULL when out of memory. */
 struct bk_lookup *bk_lookup_new(struct bk_loop *loop, const char *host,
     uint16_t port, bk_lookup_cb *cb, void *arg);
 /* Cancel a lookup whose callback has not run yet. l may be NULL. */

@@ -72,11 +72,9 @@ struct bk_signal {
 	void *arg;
 };
 
-/*
- * Log libevent's messages at debug level, because its return values already
+/* Log libevent's messages at debug level, because its return values already
  * report failures. The exception is EVENT_LOG_ERR, after which libevent exits,
- * for example if no descriptor is left for signal handling.
- */
+ * for example if no descriptor is left for signal handling. */
 static void
 on_log(int severity, const char *text)
 {
@@ -171,10 +169,8 @@ bk_loop_free(struct bk_loop *loop)
 {
 	if (loop == NULL)
 		return;
-	/*
-	 * Run the callbacks that libevent still has pending for canceled
-	 * operations.
-	 */
+	/* Run the callbacks that libevent still has pending for canceled
+	 * operations. */
 	loop->stop = true;
 	(void)iterate(loop);
 	event_base_free(loop->base);
@@ -346,10 +342,8 @@ timer_arm(struct bk_timer *t, int64_t delay)
 	(void)evtimer_add(t->event, &tv);
 }
 
-/*
- * libevent's clock is coarse, so a timer can fire a few milliseconds early. In
- * that case, rearm it for the remaining time.
- */
+/* libevent's clock is coarse, so a timer can fire a few milliseconds early. In
+ * that case, rearm it for the remaining time. */
 static void
 timer_event(evutil_socket_t fd, short what, void *arg)
 {
@@ -457,10 +451,8 @@ bk_wake_up(struct bk_wake *w)
 
 	if (atomic_exchange(&w->pending, true))
 		return;
-	/*
-	 * The write fails only if the counter is full, and then the eventfd is
-	 * readable anyway.
-	 */
+	/* The write fails only if the counter is full, and then the eventfd is
+	 * readable anyway. */
 	if (write(w->fd, &one, sizeof(one)) == -1)
 		return;
 }
@@ -513,10 +505,8 @@ bk_signal_free(struct bk_signal *s)
 
 	if (s == NULL)
 		return;
-	/*
-	 * Block the signal, so that it cannot arrive between libevent restoring
-	 * the old action and this function ignoring the signal.
-	 */
+	/* Block the signal, so that it cannot arrive between libevent restoring
+	 * the old action and this function ignoring the signal. */
 	(void)sigemptyset(&set);
 	(void)sigaddset(&set, s->signo);
 	(void)sigprocmask(SIG_BLOCK, &set, &before);

@@ -21,16 +21,12 @@ struct bk_stall_timer {
 	bool running;
 };
 
-/*
- * Create the timer, which calls due(arg) when it fires. The caller must free
- * its timer member. Returns 0, or -1 with errno.
- */
+/* Create the timer, which calls due(arg) when it fires. The caller must free
+ * its timer member. Returns 0, or -1 with errno. */
 int bk_stall_timer_init(struct bk_stall_timer *stall, struct bk_loop *loop,
     int64_t timeout, bk_timer_cb *due, void *arg);
-/*
- * Record the progress counter and start the timer, unless it is running or
- * disabled.
- */
+/* Record the progress counter and start the timer, unless it is running or
+ * disabled. */
 void bk_stall_timer_start(struct bk_stall_timer *stall, uint64_t progress);
 
 #endif

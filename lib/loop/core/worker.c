@@ -73,9 +73,8 @@ dequeue(struct bk_worker_thread *w, bool also_normal)
 	return (job);
 }
 
-/*
- * Run a job. The caller holds the lock, which is released while the job runs.
- */
+/* Run a job. The caller holds the lock, which is released while the job
+ * runs. */
 static void
 run(struct bk_worker_thread *w, struct bk_job *job)
 {

@@ -13,10 +13,8 @@
 
 struct bk_worker_thread;
 
-/*
- * A job, usually embedded in a larger struct. It must stay valid until done()
- * is called.
- */
+/* A job, usually embedded in a larger struct. It must stay valid until done()
+ * is called. */
 struct bk_job {
 	void (*run)(struct bk_job *job);  /* Runs on the worker thread. */
 	void (*done)(struct bk_job *job); /* Runs once, on the loop's thread. */
@@ -24,29 +22,21 @@ struct bk_job {
 	STAILQ_ENTRY(bk_job) link;
 };
 
-/*
- * Create a worker. Its thread starts with the first job. Returns NULL with
- * errno on failure.
- */
+/* Create a worker. Its thread starts with the first job. Returns NULL with
+ * errno on failure. */
 struct bk_worker_thread *bk_worker_thread_new(struct bk_loop *loop);
-/*
- * Wait for the running job, call done() for all remaining jobs before
- * returning, and free w, which may be NULL. Queued jobs are not run.
- */
+/* Wait for the running job, call done() for all remaining jobs before
+ * returning, and free w, which may be NULL. Queued jobs are not run. */
 void bk_worker_thread_free(struct bk_worker_thread *w);
 
-/*
- * Queue a job. Urgent jobs run before normal ones, and each kind runs in FIFO
- * order. Returns 0, or -1 with errno if the thread cannot be started.
- */
+/* Queue a job. Urgent jobs run before normal ones, and each kind runs in FIFO
+ * order. Returns 0, or -1 with errno if the thread cannot be started. */
 int bk_worker_thread_submit(struct bk_worker_thread *w, struct bk_job *job,
     bool urgent);
 
-/*
- * Run the urgent jobs that are waiting. A long job calls this periodically.
+/* Run the urgent jobs that are waiting. A long job calls this periodically.
  * Returns false if the worker is stopping, in which case the job should return
- * early.
- */
+ * early. */
 bool bk_worker_thread_yield(struct bk_worker_thread *w);
 
 #endif

@@ -39,10 +39,8 @@ wait_for_descriptors(struct bk_listener *l, int error)
 	int64_t now = bk_clock_now();
 	char name[NAME_MAX_BYTES];
 
-	/*
-	 * The shortage recurs whenever a freed descriptor is reused, so limit
-	 * the rate of warnings.
-	 */
+	/* The shortage recurs whenever a freed descriptor is reused, so limit
+	 * the rate of warnings. */
 	if ((l->last_warning == 0 || now - l->last_warning >= LOG_INTERVAL) &&
 	    bk_listen_name(l->fd, name, sizeof(name)) == 0) {
 		bk_log(BK_LOG_WARNING,
@@ -54,11 +52,9 @@ wait_for_descriptors(struct bk_listener *l, int error)
 	bk_timer_set(l->timer, RETRY_DELAY);
 }
 
-/*
- * Accept one connection. Returns false if none is waiting or resources are
+/* Accept one connection. Returns false if none is waiting or resources are
  * short. Returns true if the caller should continue, even if this client has
- * already disconnected.
- */
+ * already disconnected. */
 static bool
 accept_one(struct bk_listener *l)
 {

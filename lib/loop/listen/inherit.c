@@ -36,11 +36,9 @@ is_listening(int fd)
 	    getsockopt(fd, SOL_SOCKET, SO_ACCEPTCONN, &on, &len) == 0 && on);
 }
 
-/*
- * Return whether fd is a connection that a server such as inetd accepted. An
+/* Return whether fd is a connection that a server such as inetd accepted. An
  * unnamed Unix socket does not count: it is half of a socket pair, which ssh
- * and other programs use as ordinary standard input.
- */
+ * and other programs use as ordinary standard input. */
 static bool
 is_accepted(int fd)
 {
@@ -66,9 +64,8 @@ close_on_exec(int fd)
 	return (fcntl(fd, F_SETFD, flags | FD_CLOEXEC));
 }
 
-/*
- * Copy the colon-separated names of LISTEN_FDNAMES. Missing names stay empty.
- */
+/* Copy the colon-separated names of LISTEN_FDNAMES. Missing names stay
+ * empty. */
 static void
 copy_names(struct bk_inherited *in, const char *names)
 {
@@ -191,9 +188,8 @@ bk_notify_ready(int ready_fd)
 		return;
 	notified = true;
 	if (ready_fd != -1) {
-		/*
-		 * The reader may have exited, which does not affect the daemon.
-		 */
+		/* The reader may have exited, which does not affect the
+		 * daemon. */
 		if (write(ready_fd, "\n", 1) == -1)
 			(void)ready_fd;
 		(void)close(ready_fd);

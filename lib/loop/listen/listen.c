@@ -79,10 +79,8 @@ close_all(const struct binding *b)
 
 /* Unix sockets. */
 
-/*
- * Return whether a process listens on path. *owner is set to its pid, or to 0
- * if that is unknown.
- */
+/* Return whether a process listens on path. *owner is set to its pid, or to 0
+ * if that is unknown. */
 static bool
 is_alive(const char *path, pid_t *owner)
 {
@@ -165,10 +163,8 @@ port_of(union address *a)
 	return (&a->sin.sin_port);
 }
 
-/*
- * Return a listening socket for one address, or -1. only6 stops an IPv6
- * wildcard from also accepting IPv4.
- */
+/* Return a listening socket for one address, or -1. only6 stops an IPv6
+ * wildcard from also accepting IPv4. */
 static int
 bind_address(const struct sockaddr *sa, socklen_t len, bool only6)
 {
@@ -230,9 +226,8 @@ seen_before(const struct addrinfo *list, const struct addrinfo *ai)
 	return (false);
 }
 
-/*
- * Return the port that fd is bound to, in network byte order, or 0 on failure.
- */
+/* Return the port that fd is bound to, in network byte order, or 0 on
+ * failure. */
 static in_port_t
 chosen_port(int fd)
 {
@@ -244,10 +239,8 @@ chosen_port(int fd)
 	return (*port_of(&a));
 }
 
-/*
- * Bind every address in the list. With port 0, all sockets use the port of the
- * first.
- */
+/* Bind every address in the list. With port 0, all sockets use the port of the
+ * first. */
 static int
 bind_list(const struct binding *b, const struct addrinfo *list)
 {

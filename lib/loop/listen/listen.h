@@ -26,11 +26,9 @@ struct bk_inherited {
 	char names[BK_LISTEN_MAX][64];
 };
 
-/*
- * Find inherited sockets by examining descriptor 0 and the variables
+/* Find inherited sockets by examining descriptor 0 and the variables
  * LISTEN_FDS, LISTEN_PID and LISTEN_FDNAMES. Sets close-on-exec on listening
- * sockets and unsets the variables. Returns 0, or -1 with a message in *why.
- */
+ * sockets and unsets the variables. Returns 0, or -1 with a message in *why. */
 int bk_inherited_find(struct bk_inherited *in, const char **why);
 
 /*
@@ -45,11 +43,9 @@ int bk_listen_bind(const char *text, int fds[BK_LISTEN_MAX], size_t *n,
     char *why, size_t whylen);
 /* Return whether text is a syntactically valid address for bk_listen_bind(). */
 bool bk_listen_is_address(const char *text);
-/*
- * Format the address of a socket as "127.0.0.1:41234", "[::1]:41234" or
+/* Format the address of a socket as "127.0.0.1:41234", "[::1]:41234" or
  * "unix:/path". A path of more than 107 bytes appears in the /proc/self/fd form
- * that it was bound with. Returns 0, or -1 with errno.
- */
+ * that it was bound with. Returns 0, or -1 with errno. */
 int bk_listen_name(int fd, char *out, size_t len);
 
 /*
@@ -63,18 +59,14 @@ struct bk_listener;
 struct bk_listener *bk_listener_new(struct bk_loop *loop, int fd,
     void (*accepted)(void *arg, int fd), void *arg);
 void bk_listener_free(struct bk_listener *l); /* does not close fd */
-/*
- * Immediately accept all waiting connections, for example before an idle daemon
- * exits.
- */
+/* Immediately accept all waiting connections, for example before an idle daemon
+ * exits. */
 void bk_listener_drain(struct bk_listener *l);
 /* Pause or resume accepting, to enforce a connection limit. */
 void bk_listener_pause(struct bk_listener *l, bool pause);
 
-/*
- * Report readiness: write a newline to ready_fd and close it, unless it is -1,
- * and send "READY=1" to NOTIFY_SOCKET. Only the first call has an effect.
- */
+/* Report readiness: write a newline to ready_fd and close it, unless it is -1,
+ * and send "READY=1" to NOTIFY_SOCKET. Only the first call has an effect. */
 void bk_notify_ready(int ready_fd);
 /* Send a state such as "STOPPING=1" to systemd, if NOTIFY_SOCKET is set. */
 void bk_notify(const char *state);

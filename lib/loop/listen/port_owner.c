@@ -14,10 +14,8 @@
 
 #define TCP_LISTEN 0x0a
 
-/*
- * Return the inode of the socket that listens on port according to a /proc/net
- * table, or 0.
- */
+/* Return the inode of the socket that listens on port according to a /proc/net
+ * table, or 0. */
 static uint64_t
 listening_inode(const char *table, uint16_t port)
 {

@@ -8,10 +8,8 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-/*
- * Return the process that listens on a local TCP port. Returns 0 if /proc does
- * not show it, for example because it belongs to another user or namespace.
- */
+/* Return the process that listens on a local TCP port. Returns 0 if /proc does
+ * not show it, for example because it belongs to another user or namespace. */
 pid_t bk_port_owner(uint16_t port);
 
 #endif

@@ -158,9 +158,8 @@ int
 bk_calls_set_timeout(struct bk_calls *calls, struct bk_rpc_call *call,
     int64_t timeout, int64_t now)
 {
-	/*
-	 * Cap the timeout at ten years, so that the deadline cannot overflow.
-	 */
+	/* Cap the timeout at ten years, so that the deadline cannot
+	 * overflow. */
 	const int64_t most = 10 * 365 * 86400 * BK_SECOND;
 
 	if (timeout > most)

@@ -49,10 +49,8 @@ struct bk_calls {
 void bk_calls_init(struct bk_calls *calls);
 void bk_calls_fini(struct bk_calls *calls);
 
-/*
- * Allocate a call with a new ticket. The caller fills in the request fields,
- * which may hold old values. Returns NULL when out of memory.
- */
+/* Allocate a call with a new ticket. The caller fills in the request fields,
+ * which may hold old values. Returns NULL when out of memory. */
 struct bk_rpc_call *bk_calls_alloc(struct bk_calls *calls);
 /* Remove a call from its queue and its timeout queue, and free its slot. */
 void bk_calls_release(struct bk_calls *calls, struct bk_rpc_call *call);
@@ -64,16 +62,13 @@ void bk_rpc_call_enqueue(struct bk_rpc_call *call,
     struct bk_rpc_call_queue *queue);
 void bk_rpc_call_dequeue(struct bk_rpc_call *call);
 
-/*
- * Timeouts. Calls with the same timeout expire in the order in which they were
+/* Timeouts. Calls with the same timeout expire in the order in which they were
  * made, so each distinct timeout has a FIFO queue and nothing is sorted. To
- * limit the number of queues, timeouts are rounded up by at most a sixteenth.
- */
+ * limit the number of queues, timeouts are rounded up by at most a
+ * sixteenth. */
 
-/*
- * Set a call's deadline to timeout nanoseconds after now. Returns 0, or -1 when
- * out of memory.
- */
+/* Set a call's deadline to timeout nanoseconds after now. Returns 0, or -1 when
+ * out of memory. */
 int bk_calls_set_timeout(struct bk_calls *calls, struct bk_rpc_call *call,
     int64_t timeout, int64_t now);
 /* Return a call whose deadline has passed, or NULL. */

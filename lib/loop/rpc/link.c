@@ -19,17 +19,13 @@
 
 #define BACKOFF_MIN (20 * BK_MS)
 #define BACKOFF_DOUBLINGS 8 /* The longest backoff is about 5 s. */
-/*
- * Write early above this many queued bytes, while they are still in the CPU
- * cache.
- */
+/* Write early above this many queued bytes, while they are still in the CPU
+ * cache. */
 #define EARLY_WRITE_BYTES ((size_t)128 * 1024)
 
-/*
- * A Java bookie does not check the size of its responses. If an entry of the
+/* A Java bookie does not check the size of its responses. If an entry of the
  * maximum size was added with v2, the v3 read response slightly exceeds the
- * frame limit.
- */
+ * frame limit. */
 #define FRAME_SLACK 1024
 
 static const struct bk_conn_config conn_config = {
@@ -72,10 +68,8 @@ fail_calls(struct bk_link *link, enum bk_status status)
 		bk_rpc_fail(rpc_of(link), call, status);
 }
 
-/*
- * Return the reconnect delay. It doubles with each failure and has 50% jitter,
- * so that clients do not all reconnect at once.
- */
+/* Return the reconnect delay. It doubles with each failure and has 50% jitter,
+ * so that clients do not all reconnect at once. */
 static int64_t
 backoff_delay(unsigned failures)
 {
@@ -89,10 +83,8 @@ backoff_delay(unsigned failures)
 	    pause / 2 + randombytes_uniform((uint32_t)(pause / BK_MS)) * BK_MS);
 }
 
-/*
- * Handle a failed or lost connection and fail its calls. If a lost connection
- * had delivered a response, reconnecting needs no backoff.
- */
+/* Handle a failed or lost connection and fail its calls. If a lost connection
+ * had delivered a response, reconnecting needs no backoff. */
 static void
 link_failed(struct bk_link *link, enum bk_status status, const char *what)
 {
@@ -131,12 +123,10 @@ match_response(const struct bk_link *link, const struct bk_response *resp)
 	return (call);
 }
 
-/*
- * Distinguish an authentication failure from a wrong ledger password. A bookie
+/* Distinguish an authentication failure from a wrong ledger password. A bookie
  * that requires authentication responds with EUA to every request, even one
  * that needs no password. In v3 that response also omits the message that
- * repeats the ids.
- */
+ * repeats the ids. */
 static bool
 is_auth_failure(const struct bk_rpc_call *call, const struct bk_response *resp)
 {
@@ -146,11 +136,9 @@ is_auth_failure(const struct bk_rpc_call *call, const struct bk_response *resp)
 	    (resp->version == 3 && resp->ledger_id != call->ledger_id));
 }
 
-/*
- * Return the status for a denied request, and log it only once, because every
+/* Return the status for a denied request, and log it only once, because every
  * request will fail. If the connection is authenticated, the key lacks a right;
- * otherwise the bookie requires authentication.
- */
+ * otherwise the bookie requires authentication. */
 static enum bk_status
 denial_status(struct bk_link *link)
 {
@@ -272,10 +260,8 @@ on_dialed(void *arg, int fd, int error)
 	bk_conn_flush(link->conn);
 }
 
-/*
- * Start connecting. Returns 0, or -1 if the bookie is not registered or memory
- * is short.
- */
+/* Start connecting. Returns 0, or -1 if the bookie is not registered or memory
+ * is short. */
 static int
 dial(struct bk_link *link)
 {
@@ -297,10 +283,8 @@ dial(struct bk_link *link)
 	return (0);
 }
 
-/*
- * Return whether requests can be queued. Starts connecting if the link is down
- * and its backoff has expired.
- */
+/* Return whether requests can be queued. Starts connecting if the link is down
+ * and its backoff has expired. */
 static bool
 is_usable(struct bk_link *link)
 {

@@ -82,10 +82,8 @@ complete_with_error(struct bk_rpc *rpc, struct bk_rpc_call *call,
 	bk_rpc_complete(rpc, call, &resp);
 }
 
-/*
- * Run the callbacks of the failed calls. Calls that fail during these callbacks
- * are reported in the next loop iteration.
- */
+/* Run the callbacks of the failed calls. Calls that fail during these callbacks
+ * are reported in the next loop iteration. */
 static void
 report_failed_calls(void *arg)
 {

@@ -16,11 +16,9 @@ struct bk_target {
 	uint16_t port;
 };
 
-/*
- * Looks up a bookie's address before each connection attempt. The host string
+/* Looks up a bookie's address before each connection attempt. The host string
  * must stay valid until the next loop iteration. Returns -1 if the bookie is
- * not registered, which fails the request with BK_EUNREACHABLE.
- */
+ * not registered, which fails the request with BK_EUNREACHABLE. */
 typedef int bk_resolve_fn(void *arg, const char *bookie_id,
     struct bk_target *target);
 
@@ -37,32 +35,24 @@ typedef int bk_resolve_fn(void *arg, const char *bookie_id,
 struct bk_trust;
 
 struct bk_rpc_config {
-	/*
-	 * Default protocol version for ADD and READ: v2 if this is 2, otherwise
-	 * v3. A request can override it.
-	 */
+	/* Default protocol version for ADD and READ: v2 if this is 2, otherwise
+	 * v3. A request can override it. */
 	unsigned version;
 	int64_t connect_timeout; /* In nanoseconds. */
 	struct bk_trust *trust;  /* Trusted peers; NULL disables encryption. */
-	/*
-	 * Sending fails with EAGAIN once this many bytes are queued for a
-	 * bookie. 0 means no limit.
-	 */
+	/* Sending fails with EAGAIN once this many bytes are queued for a
+	 * bookie. 0 means no limit. */
 	size_t out_max;
 };
 
-/*
- * Create the env, or return NULL with errno. Request timeouts can fire up to a
+/* Create the env, or return NULL with errno. Request timeouts can fire up to a
  * sixteenth late. bk_rpc_free() cancels all requests without calling their
- * callbacks, and must not be called from a callback.
- */
+ * callbacks, and must not be called from a callback. */
 struct bk_env *bk_rpc_new(struct bk_loop *loop,
     const struct bk_rpc_config *config, bk_resolve_fn *resolve, void *arg);
 void bk_rpc_free(struct bk_env *env);
-/*
- * Reset the reconnect backoff of a bookie, because it has registered again or
- * changed its address.
- */
+/* Reset the reconnect backoff of a bookie, because it has registered again or
+ * changed its address. */
 void bk_rpc_reset_backoff(struct bk_env *env, const char *bookie_id);
 
 #endif

@@ -15,10 +15,8 @@
 
 LIST_HEAD(bk_rpc_call_list, bk_rpc_call);
 
-/*
- * A hash table of a link's v2 calls. A v2 response has no transaction id, so it
- * is matched by ledger, entry and operation.
- */
+/* A hash table of a link's v2 calls. A v2 response has no transaction id, so it
+ * is matched by ledger, entry and operation. */
 struct bk_rpc_call_index {
 	struct bk_rpc_call_list *buckets;
 	size_t nbuckets; /* a power of two */
@@ -76,9 +74,8 @@ struct bk_rpc {
 	int64_t timer_deadline; /* BK_FOREVER if the timer is stopped. */
 };
 
-/*
- * Complete a call with a response. The call is freed before its callback runs.
- */
+/* Complete a call with a response. The call is freed before its callback
+ * runs. */
 void bk_rpc_complete(struct bk_rpc *rpc, struct bk_rpc_call *call,
     const struct bk_response *resp);
 /* Fail a call. Its callback runs at the end of the loop iteration. */
@@ -90,12 +87,10 @@ void bk_rpc_discard(struct bk_rpc *rpc, struct bk_rpc_call *call);
 void bk_link_init(struct bk_link *link, struct bk_peer *peer);
 /* Close the link and free its calls, without calling their callbacks. */
 void bk_link_fini(struct bk_link *link);
-/*
- * Queue a request, whose version and txn_id must be set, and register its call.
+/* Queue a request, whose version and txn_id must be set, and register its call.
  * Returns 0, or -1 with the errno of bk_request_encode() and the call not
  * registered. If the link cannot connect now, the call fails through its
- * callback and the result is 0.
- */
+ * callback and the result is 0. */
 int bk_link_send(struct bk_link *link, struct bk_rpc_call *call,
     const struct bk_request *req);
 size_t bk_link_queued(const struct bk_link *link);

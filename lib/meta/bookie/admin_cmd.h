@@ -47,10 +47,8 @@ struct bk_admin_cmd {
 	    1]; /* progress or response; one line */
 };
 
-/*
- * Append the encoded command to out, with control characters replaced by
- * spaces. Return 0, or -1 with errno set to ENOMEM.
- */
+/* Append the encoded command to out, with control characters replaced by
+ * spaces. Return 0, or -1 with errno set to ENOMEM. */
 int bk_admin_cmd_encode(const struct bk_admin_cmd *o, struct bk_buf *out);
 /* Decode a command. Return BK_OK or BK_EBADMETA. */
 enum bk_status bk_admin_cmd_decode(struct bk_bytes data,
@@ -58,9 +56,8 @@ enum bk_status bk_admin_cmd_decode(struct bk_bytes data,
 
 /* Functions for the sender. */
 
-/*
- * Receives a bookie's status and text. The text is valid only during the call.
- */
+/* Receives a bookie's status and text. The text is valid only during the
+ * call. */
 typedef void bk_admin_cmd_cb(void *arg, enum bk_status status,
     const char *text);
 
@@ -77,10 +74,8 @@ void bk_admin_cmd_send(const struct bk_tree *tree, const char *bookie_id,
     const char *verb, const char *cmd_arg, int64_t start_timeout,
     bk_admin_cmd_cb *progress, bk_admin_cmd_cb *cb, void *arg);
 
-/*
- * Set or clear an admin flag. This is idempotent, and the bookie need not be
- * running.
- */
+/* Set or clear an admin flag. This is idempotent, and the bookie need not be
+ * running. */
 void bk_admin_flag_set(const struct bk_tree *tree, const char *bookie_id,
     unsigned which, bool on, bk_done_cb *cb, void *arg);
 /* Read the admin flags of a bookie as a bit mask, which is 0 if none is set. */
@@ -101,38 +96,31 @@ void bk_admin_remove_bookie(const struct bk_tree *tree, const char *bookie_id,
 struct bk_admin_inbox;
 
 struct bk_admin_inbox_events {
-	/*
-	 * Called once for each command. Respond with bk_admin_cmd_respond(),
-	 * during the callback or later.
-	 */
+	/* Called once for each command. Respond with bk_admin_cmd_respond(),
+	 * during the callback or later. */
 	void (*command)(void *arg, uint64_t id, const char *verb,
 	    const char *cmd_arg);
 	/* Called when the admin flags change. They are initially 0. */
 	void (*flags)(void *arg, unsigned which);
 };
 
-/*
- * Start receiving the commands and flags of a bookie. ready is called once:
+/* Start receiving the commands and flags of a bookie. ready is called once:
  * after the initial flags have been reported, or with the first error from the
  * store. Errors are retried in either case. events is not copied. Return NULL
- * when out of memory.
- */
+ * when out of memory. */
 struct bk_admin_inbox *bk_admin_inbox_new(const struct bk_tree *tree,
     const char *bookie_id, const struct bk_admin_inbox_events *events,
     bk_done_cb *ready, void *arg);
-/*
- * Report the progress or the result of a command. These do nothing if the
- * sender has withdrawn it.
- */
+/* Report the progress or the result of a command. These do nothing if the
+ * sender has withdrawn it. */
 void bk_admin_cmd_progress(struct bk_admin_inbox *o, uint64_t id,
     const char *text);
 void bk_admin_cmd_respond(struct bk_admin_inbox *o, uint64_t id,
     enum bk_status status, const char *text);
 /* Stop receiving. No event callback runs after this call. */
 void bk_admin_inbox_stop(struct bk_admin_inbox *o);
-/*
- * Free o. Close the store first, so that no request is pending. Accepts NULL.
- */
+/* Free o. Close the store first, so that no request is pending. Accepts
+ * NULL. */
 void bk_admin_inbox_free(struct bk_admin_inbox *o);
 
 #endif

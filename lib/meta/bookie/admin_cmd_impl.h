@@ -7,10 +7,8 @@
 
 #include "meta/bookie/admin_cmd.h"
 
-/*
- * Build the path of a bookie's command node, or of its child if name is not
- * empty. The path is "" if it would be too long.
- */
+/* Build the path of a bookie's command node, or of its child if name is not
+ * empty. The path is "" if it would be too long. */
 void bk_admin_cmd_path(const struct bk_tree *tree, const char *bookie_id,
     const char *name, char path[BK_PATH_MAX + 1]);
 /* Return whether a child name denotes a command rather than a flag. */

@@ -141,9 +141,8 @@ on_marked(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		end_round(o, BK_ECANCELED);
 		return;
 	}
-	/*
-	 * BK_EVERSION: an earlier write succeeded, but its response was lost.
-	 */
+	/* BK_EVERSION: an earlier write succeeded, but its response was
+	 * lost. */
 	if (status == BK_OK || status == BK_EVERSION) {
 		t->dispatched = true;
 		o->events->command(o->arg, t->id, t->command.verb,

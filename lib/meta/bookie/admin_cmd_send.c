@@ -91,10 +91,8 @@ finish(struct send_op *g, enum bk_status status)
 	bk_meta_remove(g->tree->meta, g->path, BK_ANY_VERSION, on_removed, g);
 }
 
-/*
- * Account for a completed store request. Return false if the command has
- * already ended, in which case g may have been freed.
- */
+/* Account for a completed store request. Return false if the command has
+ * already ended, in which case g may have been freed. */
 static bool
 request_done(struct send_op *g, enum bk_status status)
 {

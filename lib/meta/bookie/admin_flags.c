@@ -91,10 +91,8 @@ list_inboxes(const struct bk_tree *tree, bk_ids_cb *cb, void *arg)
 	bk_meta_children(tree->meta, path, BK_NO_WATCH, on_bookies, r);
 }
 
-/*
- * The state of bk_admin_remove_bookie(), which deletes the flags and then the
- * bookie's command node. That node stays if it still holds a command.
- */
+/* The state of bk_admin_remove_bookie(), which deletes the flags and then the
+ * bookie's command node. That node stays if it still holds a command. */
 
 struct remove_op {
 	struct bk_tree_call call;

@@ -243,10 +243,8 @@ struct cookie_call {
 
 static bk_step_fn create;
 
-/*
- * The cookie exists after a lost response. If its text is the one that was
- * sent, the earlier attempt created it.
- */
+/* The cookie exists after a lost response. If its text is the one that was
+ * sent, the earlier attempt created it. */
 static void
 on_existing(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {

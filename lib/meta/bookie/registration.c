@@ -118,10 +118,8 @@ unregister(struct bk_registration *r)
 		destroy(r, BK_OK);
 }
 
-/*
- * Handle the closing of the store, which also deleted the session's nodes. The
- * store must not be called again.
- */
+/* Handle the closing of the store, which also deleted the session's nodes. The
+ * store must not be called again. */
 static void
 on_store_closed(struct bk_registration *r)
 {
@@ -166,9 +164,8 @@ on_paused(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	end_round(r);
 }
 
-/*
- * Handle a failed request: retry a temporary error after a delay, or give up.
- */
+/* Handle a failed request: retry a temporary error after a delay, or give
+ * up. */
 static void
 retry_or_fail(struct bk_registration *r, enum bk_status status)
 {
@@ -263,10 +260,8 @@ on_replaced(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	}
 }
 
-/*
- * Atomically replace a persistent node, which an earlier process left in order
- * to stay listed, with this session's ephemeral node.
- */
+/* Atomically replace a persistent node, which an earlier process left in order
+ * to stay listed, with this session's ephemeral node. */
 static void
 replace_persistent(struct bk_registration *r, int32_t version)
 {

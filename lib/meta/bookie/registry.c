@@ -46,10 +46,8 @@ struct bk_registry {
 	void *arg;
 };
 
-/*
- * A pending read of a service info. It stores the id, not a pointer, because
- * the bookie may unregister before the response arrives.
- */
+/* A pending read of a service info. It stores the id, not a pointer, because
+ * the bookie may unregister before the response arrives. */
 struct fetch {
 	struct bk_registry *registry;
 	bool readonly; /* read from the read-only list */
@@ -81,10 +79,8 @@ destroy_unless_busy(struct bk_registry *r)
 		destroy(r);
 }
 
-/*
- * Call ready() or changed() if no read is pending any more. The callback may
- * free the registry, so the caller must not use it afterwards.
- */
+/* Call ready() or changed() if no read is pending any more. The callback may
+ * free the registry, so the caller must not use it afterwards. */
 static void
 report_if_idle(struct bk_registry *r, enum bk_status status)
 {
@@ -253,10 +249,8 @@ on_service(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		report_if_idle(r, BK_OK);
 }
 
-/*
- * Read and watch a bookie's service info. If it is not in the writable list,
- * on_service() tries the read-only list.
- */
+/* Read and watch a bookie's service info. If it is not in the writable list,
+ * on_service() tries the read-only list. */
 static void
 fetch_service(struct bk_registry *r, const char *id, bool readonly)
 {

@@ -16,10 +16,8 @@
 struct bk_endpoint {
 	char id[64];       /* "bookie" */
 	char protocol[32]; /* "bookie-rpc" */
-	/*
-	 * A host name or address. For the protocol "bookie-unix", an extension
-	 * used with the embedded store, it is the path of a Unix socket.
-	 */
+	/* A host name or address. For the protocol "bookie-unix", an extension
+	 * used with the embedded store, it is the path of a Unix socket. */
 	char host[1024];
 	uint16_t port;
 };
@@ -28,26 +26,21 @@ struct bk_endpoint {
 struct bk_service_info {
 	struct bk_endpoint endpoints[BK_ENDPOINTS_MAX];
 	size_t nendpoints;
-	/*
-	 * Extension properties. Apache's clients tolerate unknown properties.
-	 */
+	/* Extension properties. Apache's clients tolerate unknown
+	 * properties. */
 	int64_t pid;    /* property "pid" on the embedded store; 0 unknown */
 	char rack[128]; /* property "rack": network location; "" unknown */
 };
 
-/*
- * The encoder appends to out and returns 0, or -1 when out of memory. The
+/* The encoder appends to out and returns 0, or -1 when out of memory. The
  * decoder returns BK_OK or BK_EBADMETA. If data is empty, it parses bookie_id
- * as host:port.
- */
+ * as host:port. */
 int bk_service_info_encode(const struct bk_service_info *info,
     struct bk_buf *out);
 enum bk_status bk_service_info_decode(struct bk_bytes data,
     const char *bookie_id, struct bk_service_info *info);
-/*
- * Choose the endpoint to connect to: the first "bookie-unix" socket that exists
- * on this host, or else the first "bookie-rpc" endpoint, or else NULL.
- */
+/* Choose the endpoint to connect to: the first "bookie-unix" socket that exists
+ * on this host, or else the first "bookie-rpc" endpoint, or else NULL. */
 const struct bk_endpoint *bk_service_endpoint(
     const struct bk_service_info *info);
 
@@ -63,30 +56,23 @@ struct bk_cookie {
 void bk_cookie_fini(struct bk_cookie *c);
 /* Append the cookie in version 5. Return 0, or -1 with errno set to ENOMEM. */
 int bk_cookie_encode(const struct bk_cookie *c, struct bk_buf *out);
-/*
- * Decode a cookie of version 3 (plain lines) or later (protobuf text) into an
+/* Decode a cookie of version 3 (plain lines) or later (protobuf text) into an
  * uninitialized c. Return BK_OK, BK_EBADMETA or BK_ENOMEM. After BK_OK, free c
- * with bk_cookie_fini().
- */
+ * with bk_cookie_fini(). */
 enum bk_status bk_cookie_decode(struct bk_bytes text, struct bk_cookie *c);
-/*
- * Return whether both cookies have the same bookie id, directories and instance
- * id. If not, *why names the field that differs.
- */
+/* Return whether both cookies have the same bookie id, directories and instance
+ * id. If not, *why names the field that differs. */
 bool bk_cookie_matches(const struct bk_cookie *stored,
     const struct bk_cookie *ours, const char **why);
 
-/*
- * List the ids of all bookies that have a cookie, running or not, as the
- * children in the reply. Report BK_ENONODE if no cookie was ever created.
- */
+/* List the ids of all bookies that have a cookie, running or not, as the
+ * children in the reply. Report BK_ENONODE if no cookie was ever created. */
 void bk_cookie_list(const struct bk_tree *tree, bk_meta_cb *cb, void *arg);
 /* Read a bookie's encoded cookie. Report BK_ENONODE if it has none. */
 void bk_cookie_read(const struct bk_tree *tree, const char *bookie_id,
     bk_meta_cb *cb, void *arg);
-/*
- * Create a cookie and its parent node. Report BK_EEXIST if the cookie exists.
- */
+/* Create a cookie and its parent node. Report BK_EEXIST if the cookie
+ * exists. */
 void bk_cookie_create(const struct bk_tree *tree, const char *bookie_id,
     struct bk_bytes text, bk_done_cb *cb, void *arg);
 /* Overwrite an existing cookie. Report BK_ENONODE if there is none. */
@@ -96,10 +82,8 @@ void bk_cookie_set(const struct bk_tree *tree, const char *bookie_id,
 void bk_cookie_remove(const struct bk_tree *tree, const char *bookie_id,
     bk_meta_cb *cb, void *arg);
 
-/*
- * A client's view of the registered bookies. It watches both lists and caches
- * each bookie's service info. A program needs only one.
- */
+/* A client's view of the registered bookies. It watches both lists and caches
+ * each bookie's service info. A program needs only one. */
 struct bk_registry;
 
 struct bk_bookie_info {
@@ -121,10 +105,8 @@ struct bk_registry *bk_registry_new(const struct bk_tree *tree,
     bk_done_cb *ready, void (*changed)(void *arg), void *arg);
 /* Free r before closing the store. No callback follows. Accepts NULL. */
 void bk_registry_free(struct bk_registry *r);
-/*
- * Access the registered bookies, sorted by id. The pointers are valid until
- * control returns to the event loop.
- */
+/* Access the registered bookies, sorted by id. The pointers are valid until
+ * control returns to the event loop. */
 size_t bk_registry_count(const struct bk_registry *r);
 const struct bk_bookie_info *bk_registry_at(const struct bk_registry *r,
     size_t index);
@@ -151,12 +133,10 @@ struct bk_registration *bk_registration_new(const struct bk_tree *tree,
 void bk_registration_mode(struct bk_registration *r, bool readonly);
 /* Register again. Call this after BK_META_NEW_SESSION. */
 void bk_registration_renew(struct bk_registration *r);
-/*
- * Delete the nodes that this session registered, call done (which may be NULL)
+/* Delete the nodes that this session registered, call done (which may be NULL)
  * and free r. done may run inside this call, and always does if r is NULL. Call
  * this before closing the store; closing it ends the deletion with
- * BK_ECANCELED.
- */
+ * BK_ECANCELED. */
 void bk_registration_free(struct bk_registration *r, bk_done_cb *done,
     void *arg);
 

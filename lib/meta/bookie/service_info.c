@@ -47,10 +47,8 @@ fill_property(Bk__BookieServiceInfoFormat__Property *p, const char *key,
 	p->value = borrow_text(value);
 }
 
-/*
- * Fill p with the properties that are set, and return their count. number is
- * the buffer for the formatted pid.
- */
+/* Fill p with the properties that are set, and return their count. number is
+ * the buffer for the formatted pid. */
 static size_t
 fill_properties(const struct bk_service_info *info,
     Bk__BookieServiceInfoFormat__Property *p, char number[NUMBER_SIZE])
@@ -97,9 +95,8 @@ bk_service_info_encode(const struct bk_service_info *info, struct bk_buf *out)
 	return (0);
 }
 
-/*
- * Copy text into a fixed-size string. Return false if too long or it has a NUL.
- */
+/* Copy text into a fixed-size string. Return false if too long or it has a
+ * NUL. */
 static bool
 copy_text(const ProtobufCBinaryData *text, char *field, size_t size)
 {
@@ -141,10 +138,8 @@ decode_property(const Bk__BookieServiceInfoFormat__Property *from,
 	info->pid = pid > 0 ? pid : 0;
 }
 
-/*
- * Skip endpoints that are invalid or exceed our limits instead of rejecting the
- * registration, because Apache's clients accept it.
- */
+/* Skip endpoints that are invalid or exceed our limits instead of rejecting the
+ * registration, because Apache's clients accept it. */
 static void
 from_message(const Bk__BookieServiceInfoFormat *from,
     struct bk_service_info *info)
@@ -158,11 +153,9 @@ from_message(const Bk__BookieServiceInfoFormat *from,
 		decode_property(from->properties[i], info);
 }
 
-/*
- * Derive the endpoint from an id of the form host:port, for Apache bookies
+/* Derive the endpoint from an id of the form host:port, for Apache bookies
  * before 4.11, which register no service info. Like Apache's client, ignore
- * anything after a second colon.
- */
+ * anything after a second colon. */
 static enum bk_status
 endpoint_from_id(const char *id, struct bk_service_info *info)
 {

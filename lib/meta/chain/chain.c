@@ -44,10 +44,8 @@ read_finish(struct chain_read *op, enum bk_status status)
 	free(op);
 }
 
-/*
- * Read the chain again because it changed between the two reads. That change
- * fires the watch from the first read, so no new watch is needed.
- */
+/* Read the chain again because it changed between the two reads. That change
+ * fires the watch from the first read, so no new watch is needed. */
 static void
 read_again(struct chain_read *op)
 {

@@ -27,11 +27,9 @@ enum bk_chain_state {
 	BK_CHAIN_DELETED = 3
 };
 
-/*
- * The record of a chain. It is stored as the line "bkchain 1" followed by "key
+/* The record of a chain. It is stored as the line "bkchain 1" followed by "key
  * value" lines. Keys whose value is 0 or empty may be omitted, and unknown keys
- * are ignored.
- */
+ * are ignored. */
 struct bk_chain {
 	int64_t id;
 	uint64_t epoch; /* incremented each time a writer opens the log */
@@ -46,19 +44,15 @@ struct bk_chain {
 	int64_t roll_bytes, roll_age_ms;
 };
 
-/*
- * Append the encoded record to out. Return 0, or -1 with errno set to ENOMEM,
- * or to EINVAL if the holder contains control characters.
- */
+/* Append the encoded record to out. Return 0, or -1 with errno set to ENOMEM,
+ * or to EINVAL if the holder contains control characters. */
 int bk_chain_encode(const struct bk_chain *c, struct bk_buf *out);
 /* Return BK_OK, BK_EBADMETA, or BK_ENEWER for an unsupported format version. */
 enum bk_status bk_chain_decode(struct bk_bytes data, struct bk_chain *c);
 
-/*
- * Page p holds the ledger ids at positions 1000 * p to 1000 * p + 999. It is
+/* Page p holds the ledger ids at positions 1000 * p to 1000 * p + 999. It is
  * stored as the line "bkpage 1" followed by one id per line. A ledger removed
- * by truncation is "-" in the text and -1 in this struct.
- */
+ * by truncation is "-" in the text and -1 in this struct. */
 struct bk_chain_page {
 	int64_t ledgers[BK_CHAIN_PAGE];
 	size_t n;
@@ -67,17 +61,13 @@ int bk_chain_page_encode(const struct bk_chain_page *p, struct bk_buf *out);
 enum bk_status bk_chain_page_decode(struct bk_bytes data,
     struct bk_chain_page *p);
 
-/*
- * Return whether name is valid for a log: 1 to BK_NAME_MAX bytes of
+/* Return whether name is valid for a log: 1 to BK_NAME_MAX bytes of
  * [A-Za-z0-9._-] and non-ASCII UTF-8. It must not start with "." or "-", and
- * must not be all digits, because that denotes a ledger id.
- */
+ * must not be all digits, because that denotes a ledger id. */
 bool bk_named_log_valid(const char *name);
 
-/*
- * Build node paths. Return 0, or -1 if the path is too long. It is then "",
- * which the store rejects, so callers may ignore the result.
- */
+/* Build node paths. Return 0, or -1 if the path is too long. It is then "",
+ * which the store rejects, so callers may ignore the result. */
 int bk_chain_root(const struct bk_tree *t, char path[BK_PATH_MAX + 1]);
 int bk_named_log_path(const struct bk_tree *t, const char *name,
     char path[BK_PATH_MAX + 1]);
@@ -90,15 +80,12 @@ int bk_chain_lock_path(const struct bk_tree *t, int64_t chain_id,
 
 /* The custom metadata key that holds the id of a ledger's chain. */
 #define BK_CHAIN_KEY "bk.chain"
-/*
- * The custom metadata key that holds the name of the log for which a ledger was
- * created. A peer's permissions can be limited by this name.
- */
+/* The custom metadata key that holds the name of the log for which a ledger was
+ * created. A peer's permissions can be limited by this name. */
 #define BK_NAME_KEY "bk.name"
 
-/*
- * A snapshot of a chain, with the node versions that bk_chain_commit() needs.
- */
+/* A snapshot of a chain, with the node versions that bk_chain_commit()
+ * needs. */
 struct bk_chain_snapshot {
 	struct bk_chain chain;
 	int32_t version;
@@ -109,16 +96,12 @@ struct bk_chain_snapshot {
 typedef void bk_chain_cb(void *arg, enum bk_status status,
     const struct bk_chain_snapshot *at);
 
-/*
- * Read a consistent snapshot of a chain and its last page, or report
- * BK_ENONODE. If the chain exists, the watch w is set on its node.
- */
+/* Read a consistent snapshot of a chain and its last page, or report
+ * BK_ENONODE. If the chain exists, the watch w is set on its node. */
 void bk_chain_read(const struct bk_tree *t, int64_t chain_id, struct bk_watch w,
     bk_chain_cb *cb, void *arg);
-/*
- * Read one page. Report BK_ENONODE if it does not exist, which includes a page
- * whose ledgers were all removed by truncation.
- */
+/* Read one page. Report BK_ENONODE if it does not exist, which includes a page
+ * whose ledgers were all removed by truncation. */
 typedef void bk_chain_page_cb(void *arg, enum bk_status status,
     const struct bk_chain_page *page, int32_t version);
 void bk_chain_page_read(const struct bk_tree *t, int64_t chain_id,
@@ -126,12 +109,10 @@ void bk_chain_page_read(const struct bk_tree *t, int64_t chain_id,
 /* Look up the chain id of a named log, or report BK_ENONODE. */
 void bk_named_log_lookup(const struct bk_tree *t, const char *name,
     bk_id_cb *cb, void *arg);
-/*
- * Create a named log with an empty chain, or report BK_EEXIST. Only the
+/* Create a named log with an empty chain, or report BK_EEXIST. Only the
  * quorums, limits and state are taken from settings. State 0 means
  * BK_CHAIN_WRITING, so that a reader that follows the log waits for its first
- * writer.
- */
+ * writer. */
 void bk_named_log_create(const struct bk_tree *t, const char *name,
     const struct bk_chain *settings, bk_id_cb *cb, void *arg);
 

@@ -139,9 +139,8 @@ on_names_made(void *arg, enum bk_status status,
 	    BK_NODE_PERSISTENT, BK_ACL_CONF, on_chains_made, op);
 }
 
-/*
- * Create the parent nodes, which are missing until a cluster has a named log.
- */
+/* Create the parent nodes, which are missing until a cluster has a named
+ * log. */
 static void
 create_parents(struct new_name *op)
 {

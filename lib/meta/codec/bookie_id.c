@@ -11,10 +11,8 @@ is_alnum(char c)
 	    (c >= 'A' && c <= 'Z'));
 }
 
-/*
- * Apache's regular expression contains ":-_", which matches the whole range
- * from ':' to '_' rather than three characters. Accept the same set.
- */
+/* Apache's regular expression contains ":-_", which matches the whole range
+ * from ':' to '_' rather than three characters. Accept the same set. */
 static bool
 is_accepted(char c)
 {

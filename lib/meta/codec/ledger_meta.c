@@ -144,10 +144,8 @@ bk_ledger_meta_find_fragment(const struct bk_ledger_meta *m, int64_t entry)
 {
 	size_t low = 0, high = m->nfragments, mid;
 
-	/*
-	 * Fragments before low start at or before the entry. Fragments from
-	 * high on start after it.
-	 */
+	/* Fragments before low start at or before the entry. Fragments from
+	 * high on start after it. */
 	while (low < high) {
 		mid = low + (high - low) / 2;
 		if (m->fragments[mid].first_entry <= entry)
@@ -193,10 +191,8 @@ bk_ledger_meta_custom(const struct bk_ledger_meta *m, const char *key)
 	return (NULL);
 }
 
-/*
- * Append a custom metadata key with no value. Return NULL and set errno on
- * error.
- */
+/* Append a custom metadata key with no value. Return NULL and set errno on
+ * error. */
 static struct bk_custom *
 add_custom(struct bk_ledger_meta *m, const char *key)
 {

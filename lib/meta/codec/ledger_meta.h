@@ -59,64 +59,50 @@ struct bk_ledger_meta {
 	size_t ncustom;
 };
 
-/*
- * Initialize the metadata of an open ledger in format 3, with no fragments,
- * CRC32C and an empty password. New metadata always has a password field.
- */
+/* Initialize the metadata of an open ledger in format 3, with no fragments,
+ * CRC32C and an empty password. New metadata always has a password field. */
 void bk_ledger_meta_init(struct bk_ledger_meta *m);
 /* Free the memory that m owns, and initialize it again. */
 void bk_ledger_meta_fini(struct bk_ledger_meta *m);
-/*
- * Make a deep copy in an uninitialized dst. Return 0, or -1 when out of memory.
- */
+/* Make a deep copy in an uninitialized dst. Return 0, or -1 when out of
+ * memory. */
 int bk_ledger_meta_copy(struct bk_ledger_meta *dst,
     const struct bk_ledger_meta *src);
 
-/*
- * Decode a node's data into an uninitialized m, and apply the checks that
+/* Decode a node's data into an uninitialized m, and apply the checks that
  * Apache's client makes when it opens a ledger. Return BK_OK, BK_ENOMEM, or
  * BK_EBADMETA with a static message in *why (if why is not NULL). m is
- * initialized in every case.
- */
+ * initialized in every case. */
 enum bk_status bk_ledger_meta_decode(struct bk_bytes data,
     struct bk_ledger_meta *m, const char **why);
-/*
- * Append m to out in m->format. Like Apache's client, omit fields that the
+/* Append m to out in m->format. Like Apache's client, omit fields that the
  * format lacks. The creation token is written as it is, so a caller that
  * updates a ledger must clear it. Return 0, or -1 with errno set to ENOMEM, or
- * to EINVAL for an unknown format.
- */
+ * to EINVAL for an unknown format. */
 int bk_ledger_meta_encode(const struct bk_ledger_meta *m, struct bk_buf *out);
 
-/*
- * Append a fragment with copies of ensemble_size bookie ids. Return 0, or -1
+/* Append a fragment with copies of ensemble_size bookie ids. Return 0, or -1
  * with errno set to ENOMEM, or to EINVAL if first_entry is not greater than
- * that of the last fragment.
- */
+ * that of the last fragment. */
 int bk_ledger_meta_append(struct bk_ledger_meta *m, int64_t first_entry,
     const char *const *bookies);
 /* Replace one bookie of a fragment. Return 0, or -1 when out of memory. */
 int bk_ledger_meta_replace(struct bk_ledger_meta *m, size_t fragment,
     int position, const char *bookie);
-/*
- * Return the index of the last fragment that starts at or before entry, or 0.
- */
+/* Return the index of the last fragment that starts at or before entry, or
+ * 0. */
 size_t bk_ledger_meta_find_fragment(const struct bk_ledger_meta *m,
     int64_t entry);
-/*
- * Return whether a fragment can hold entries. Only an empty last fragment of a
- * closed ledger cannot, so its bookies are not needed.
- */
+/* Return whether a fragment can hold entries. Only an empty last fragment of a
+ * closed ledger cannot, so its bookies are not needed. */
 bool bk_fragment_needed(const struct bk_ledger_meta *m, size_t fragment);
 /* Return whether a bookie is in the ensemble of one fragment, or of any. */
 bool bk_fragment_has_bookie(const struct bk_ledger_meta *m,
     const struct bk_fragment *s, const char *bookie);
 bool bk_ledger_meta_has_bookie(const struct bk_ledger_meta *m,
     const char *bookie);
-/*
- * Add or replace a custom metadata key. Return 0, or -1 with errno set to
- * ENOMEM, or to E2BIG if there would be more than BK_CUSTOM_MAX keys.
- */
+/* Add or replace a custom metadata key. Return 0, or -1 with errno set to
+ * ENOMEM, or to E2BIG if there would be more than BK_CUSTOM_MAX keys. */
 int bk_ledger_meta_set_custom(struct bk_ledger_meta *m, const char *key,
     const void *value, size_t len);
 /* Remove a custom metadata key, if present. */
@@ -124,10 +110,8 @@ void bk_ledger_meta_remove_custom(struct bk_ledger_meta *m, const char *key);
 /* Return the custom metadata with this key, or NULL. */
 const struct bk_custom *bk_ledger_meta_custom(const struct bk_ledger_meta *m,
     const char *key);
-/*
- * Copy a password into m. Return 0, or -1 with errno set to ENOMEM, or to E2BIG
- * if it is longer than BK_PASSWORD_MAX.
- */
+/* Copy a password into m. Return 0, or -1 with errno set to ENOMEM, or to E2BIG
+ * if it is longer than BK_PASSWORD_MAX. */
 int bk_ledger_meta_set_password(struct bk_ledger_meta *m, const void *password,
     size_t len);
 /* Return the static string "OPEN", "IN_RECOVERY" or "CLOSED". */
@@ -135,10 +119,8 @@ const char *bk_ledger_state_name(enum bk_ledger_state state);
 
 /* Return whether Apache BookKeeper accepts id as a bookie id. */
 bool bk_bookie_id_valid(const char *id);
-/*
- * Return whether id also meets the stricter rule for new bookies: only
- * [A-Za-z0-9._:-], and neither "." nor "..".
- */
+/* Return whether id also meets the stricter rule for new bookies: only
+ * [A-Za-z0-9._:-], and neither "." nor "..". */
 bool bk_bookie_id_strict(const char *id);
 
 #endif

@@ -11,10 +11,8 @@
 #define HEADER_LEN (sizeof(HEADER) - 1)
 #define VERSION_DIGITS_MAX 9
 
-/*
- * Split data into the format version and the body. Return -1 if it is
- * malformed.
- */
+/* Split data into the format version and the body. Return -1 if it is
+ * malformed. */
 static int
 split_header(struct bk_bytes data, int *version, struct bk_bytes *body)
 {
@@ -69,10 +67,8 @@ validate_fragments(const struct bk_ledger_meta *m)
 	return (NULL);
 }
 
-/*
- * Return the reason why m is invalid, or NULL. The decoders have already
- * checked the number of bookies in each fragment.
- */
+/* Return the reason why m is invalid, or NULL. The decoders have already
+ * checked the number of bookies in each fragment. */
 static const char *
 validate(const struct bk_ledger_meta *m)
 {

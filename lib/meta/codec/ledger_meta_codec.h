@@ -11,9 +11,8 @@
 /* The last entry id with which format 1 marks a ledger as IN_RECOVERY. */
 #define BK_META_V1_IN_RECOVERY (-102)
 
-/*
- * The decoders return BK_OK, BK_ENOMEM, or BK_EBADMETA with a message in *why.
- */
+/* The decoders return BK_OK, BK_ENOMEM, or BK_EBADMETA with a message in
+ * *why. */
 enum bk_status bk_ledger_meta_v1_decode(struct bk_bytes body,
     struct bk_ledger_meta *m, const char **why);
 enum bk_status bk_ledger_meta_v2_decode(struct bk_bytes body,
@@ -29,10 +28,8 @@ int bk_ledger_meta_v2_encode(const struct bk_ledger_meta *m,
 int bk_ledger_meta_v3_encode(const struct bk_ledger_meta *m,
     struct bk_buf *out);
 
-/*
- * Append a fragment with n NULL bookie ids for the caller to fill in, without
- * validation. Return NULL when out of memory.
- */
+/* Append a fragment with n NULL bookie ids for the caller to fill in, without
+ * validation. Return NULL when out of memory. */
 struct bk_fragment *bk_ledger_meta_add_fragment(struct bk_ledger_meta *m,
     int64_t first_entry, size_t n);
 

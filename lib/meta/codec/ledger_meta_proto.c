@@ -195,10 +195,8 @@ bk_ledger_meta_v3_decode(struct bk_bytes body, struct bk_ledger_meta *m,
 	return (status);
 }
 
-/*
- * A protobuf message for encoding. It owns the arrays below, but its strings
- * point into the struct bk_ledger_meta.
- */
+/* A protobuf message for encoding. It owns the arrays below, but its strings
+ * point into the struct bk_ledger_meta. */
 struct borrowed {
 	Bk__LedgerMetadataFormat message;
 	Bk__LedgerMetadataFormat__Segment *fragments;

@@ -19,10 +19,8 @@ bad(const char **why, const char *what)
 	return (BK_EBADMETA);
 }
 
-/*
- * Move the bytes before the next stop byte (or all that remain) from text to
- * part, and consume the stop byte. Return false if text is empty.
- */
+/* Move the bytes before the next stop byte (or all that remain) from text to
+ * part, and consume the stop byte. Return false if text is empty. */
 static bool
 take_until(struct bk_bytes *text, uint8_t stop, struct bk_bytes *part)
 {
@@ -117,9 +115,8 @@ parse_end(int64_t number, struct bk_ledger_meta *m)
 	m->last_entry = number;
 }
 
-/*
- * Parse the fragment lines and the optional "CLOSED" line. Ignore what follows.
- */
+/* Parse the fragment lines and the optional "CLOSED" line. Ignore what
+ * follows. */
 static enum bk_status
 parse_fragments(struct bk_bytes text, struct bk_ledger_meta *m,
     const char **why)

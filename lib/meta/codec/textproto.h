@@ -19,11 +19,9 @@
 
 #include <protobuf-c/protobuf-c.h>
 
-/*
- * Parse text into a new message *m, which the caller frees with
+/* Parse text into a new message *m, which the caller frees with
  * protobuf_c_message_free_unpacked(). Return BK_OK, BK_ENOMEM, or BK_EBADMETA
- * with a static message in *why (if why is not NULL).
- */
+ * with a static message in *why (if why is not NULL). */
 enum bk_status bk_text_decode(struct bk_bytes text,
     const ProtobufCMessageDescriptor *type, ProtobufCMessage **m,
     const char **why);

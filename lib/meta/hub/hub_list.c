@@ -43,10 +43,8 @@ destroy(struct bk_hub_list *l)
 	free(l);
 }
 
-/*
- * Call ready() or changed() if no read is pending any more. The callback may
- * free the list, so the caller must not use it afterwards.
- */
+/* Call ready() or changed() if no read is pending any more. The callback may
+ * free the list, so the caller must not use it afterwards. */
 static void
 report_if_idle(struct bk_hub_list *l, enum bk_status status)
 {

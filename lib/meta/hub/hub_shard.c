@@ -87,10 +87,8 @@ bk_shard_find(const struct bk_shard *s, uint32_t number)
 	return (&s->ledgers[low]);
 }
 
-/*
- * Check the invariants of a shard: ledger numbers ascend without overlap and
- * are below next, and the snapshot is in one of the ledgers.
- */
+/* Check the invariants of a shard: ledger numbers ascend without overlap and
+ * are below next, and the snapshot is in one of the ledgers. */
 static bool
 valid(const struct bk_shard *s)
 {

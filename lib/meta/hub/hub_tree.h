@@ -37,21 +37,17 @@ struct bk_region {
 /* The shard of a topic: SipHash-2-4 of its name under the key, as a big-endian
  * number, modulo nshards. */
 uint32_t bk_region_shard(const struct bk_region *r, struct bk_bytes topic);
-/*
- * The encoders in this file append to out and return 0, or -1 with errno set to
+/* The encoders in this file append to out and return 0, or -1 with errno set to
  * ENOMEM, or to EINVAL for a value that the decoder would reject. The decoders
- * return BK_OK, BK_EBADMETA or BK_ENEWER.
- */
+ * return BK_OK, BK_EBADMETA or BK_ENEWER. */
 int bk_region_encode(const struct bk_region *r, struct bk_buf *out);
 enum bk_status bk_region_decode(struct bk_bytes text, struct bk_region *r);
 
 typedef void bk_region_cb(void *arg, enum bk_status status,
     const struct bk_region *r);
-/*
- * Read the region record. If it is missing, create it from make, or report
+/* Read the region record. If it is missing, create it from make, or report
  * BK_ENONODE if make is NULL. If several hubs race, all get the first record
- * created. Lost responses are retried as described in ledger_tree.h.
- */
+ * created. Lost responses are retried as described in ledger_tree.h. */
 void bk_region_open(const struct bk_tree *t, const struct bk_region *make,
     bk_region_cb *cb, void *arg);
 
@@ -66,11 +62,9 @@ struct bk_hub_info {
 int bk_hub_info_encode(const struct bk_hub_info *h, struct bk_buf *out);
 enum bk_status bk_hub_info_decode(struct bk_bytes text, struct bk_hub_info *h);
 
-/*
- * One ledger of a shard's log. Ledgers are numbered from 1 in order of
+/* One ledger of a shard's log. Ledgers are numbered from 1 in order of
  * creation. A ledger that holds the live data copied from several others covers
- * all their numbers, first to last.
- */
+ * all their numbers, first to last. */
 struct bk_shard_ledger {
 	uint32_t first, last;
 	int64_t ledger_id;
@@ -83,11 +77,9 @@ struct bk_shard_position {
 	uint32_t entry;
 };
 
-/*
- * The period during which one hub owned a shard. If two histories of a shard
+/* The period during which one hub owned a shard. If two histories of a shard
  * differ in a term, they diverged there, because one was restored from a
- * backup.
- */
+ * backup. */
 struct bk_shard_term {
 	uint64_t epoch;
 	uint64_t owner; /* the hub id as a number */
@@ -123,10 +115,8 @@ void bk_shard_next_term(struct bk_shard *s, const char *owner);
 const struct bk_shard_ledger *bk_shard_find(const struct bk_shard *s,
     uint32_t number);
 
-/*
- * Build node paths. Return 0, or -1 if the path is too long. It is then "",
- * which the store rejects, so callers may ignore the result.
- */
+/* Build node paths. Return 0, or -1 if the path is too long. It is then "",
+ * which the store rejects, so callers may ignore the result. */
 int bk_region_path(const struct bk_tree *t, char path[BK_PATH_MAX + 1]);
 int bk_hubs_path(const struct bk_tree *t, char path[BK_PATH_MAX + 1]);
 int bk_hub_path(const struct bk_tree *t, const char *id,
@@ -147,10 +137,8 @@ struct bk_hub_list *bk_hub_list_new(const struct bk_tree *t, bk_done_cb *ready,
     void (*changed)(void *arg), void *arg);
 void bk_hub_list_free(struct bk_hub_list *l);
 size_t bk_hub_list_count(const struct bk_hub_list *l);
-/*
- * Hubs are sorted by id. The pointers are valid until control returns to the
- * event loop.
- */
+/* Hubs are sorted by id. The pointers are valid until control returns to the
+ * event loop. */
 const struct bk_hub_info *bk_hub_list_at(const struct bk_hub_list *l, size_t i);
 const struct bk_hub_info *bk_hub_list_find(const struct bk_hub_list *l,
     const char *id);

@@ -79,10 +79,8 @@ check_root(void *arg)
 	    bk_tree_call_then(op, create_layout), op);
 }
 
-/*
- * A corrupt store can hide a node that exists, so verify the store before
- * creating a LAYOUT node that appears to be missing.
- */
+/* A corrupt store can hide a node that exists, so verify the store before
+ * creating a LAYOUT node that appears to be missing. */
 static void
 on_layout(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
@@ -133,10 +131,8 @@ bk_tree_open(struct bk_tree *tree, const char *required_layout, bk_done_cb *cb,
 		    bk_tree_call_then(op, read_layout), op);
 }
 
-/*
- * Generate the instance id of a new cluster. After a lost response, the stored
- * id shows whether this process created the cluster.
- */
+/* Generate the instance id of a new cluster. After a lost response, the stored
+ * id shows whether this process created the cluster. */
 
 static void
 random_uuid(char text[UUID_LEN + 1])

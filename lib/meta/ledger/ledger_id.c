@@ -119,10 +119,8 @@ create_high(struct new_id *op, int64_t high)
 	    on_high_created, op);
 }
 
-/*
- * Delete all HOB-N nodes except the last HIGH_KEPT in the sorted list. A node
- * that is in use has children, so its deletion fails harmlessly.
- */
+/* Delete all HOB-N nodes except the last HIGH_KEPT in the sorted list. A node
+ * that is in use has children, so its deletion fails harmlessly. */
 static void
 delete_old_highs(const struct bk_tree *tree, const struct bk_meta_reply *reply)
 {
@@ -167,10 +165,8 @@ list_high(struct new_id *op)
 	    op);
 }
 
-/*
- * Ignore errors from creating idgen-long: if the node is still missing, the
- * next request reports the cause.
- */
+/* Ignore errors from creating idgen-long: if the node is still missing, the
+ * next request reports the cause. */
 static void
 on_switched(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
@@ -198,9 +194,8 @@ overflow(struct new_id *op)
 	}
 }
 
-/*
- * Return the sequence number after "ID-", or -1 if it is negative or invalid.
- */
+/* Return the sequence number after "ID-", or -1 if it is negative or
+ * invalid. */
 static int64_t
 sequence_number(const char *path)
 {
@@ -263,10 +258,8 @@ on_long_ids_checked(void *arg, enum bk_status status,
 		bk_tree_call_finish(op, status);
 }
 
-/*
- * Apache's client caches the absence of idgen-long. This function checks on
- * every call, so that it notices the switch to long ids immediately.
- */
+/* Apache's client caches the absence of idgen-long. This function checks on
+ * every call, so that it notices the switch to long ids immediately. */
 void
 bk_ledger_new_id(const struct bk_tree *tree, bk_id_cb *cb, void *arg)
 {

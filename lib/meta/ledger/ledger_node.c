@@ -197,9 +197,8 @@ bk_ledger_read(const struct bk_tree *tree, int64_t ledger_id, struct bk_watch w,
 	bk_meta_get(tree->meta, path, w, on_read, op);
 }
 
-/*
- * The state of a deletion, which removes the ledger's node and empty parents.
- */
+/* The state of a deletion, which removes the ledger's node and empty
+ * parents. */
 
 struct removal {
 	struct bk_tree_call call;
@@ -233,10 +232,8 @@ on_directory(void *arg, enum bk_status status,
 		bk_tree_call_finish(op, BK_OK);
 }
 
-/*
- * Delete the parent of op->path if it is empty. Errors are ignored, because
- * they only leave an empty node behind.
- */
+/* Delete the parent of op->path if it is empty. Errors are ignored, because
+ * they only leave an empty node behind. */
 static void
 prune(struct removal *op)
 {

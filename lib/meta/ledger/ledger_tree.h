@@ -33,24 +33,19 @@ struct bk_tree {
 	int64_t retry_timeout; /* retry timeout in ns; 0 means 30 s */
 };
 
-/*
- * Build the path of a ledger's node. Return 0, or -1 if the path is too long or
+/* Build the path of a ledger's node. Return 0, or -1 if the path is too long or
  * the layout does not support the id. On failure, path is "", which the store
- * rejects with BK_EINVAL, so callers may ignore the result.
- */
+ * rejects with BK_EINVAL, so callers may ignore the result. */
 int bk_ledger_path(const struct bk_tree *tree, int64_t ledger_id,
     char path[BK_PATH_MAX + 1]);
 
-/*
- * Convert between a layout and the content of the LAYOUT node. The text is
+/* Convert between a layout and the content of the LAYOUT node. The text is
  * static. The parser accepts format versions 1 and 2, and returns 0, or -1 for
- * an unknown layout.
- */
+ * an unknown layout. */
 const char *bk_layout_text(enum bk_layout layout);
 int bk_layout_parse(struct bk_bytes text, enum bk_layout *layout);
-/*
- * Look up a layout by its name in a URI, such as "flat". Return -1 if unknown.
- */
+/* Look up a layout by its name in a URI, such as "flat". Return -1 if
+ * unknown. */
 int bk_layout_by_name(const char *name, enum bk_layout *layout);
 
 typedef void bk_done_cb(void *arg, enum bk_status status);
@@ -65,16 +60,12 @@ typedef void bk_done_cb(void *arg, enum bk_status status);
  */
 void bk_tree_open(struct bk_tree *tree, const char *required_layout,
     bk_done_cb *cb, void *arg);
-/*
- * Create a cluster with tree->layout, as Apache's initnewcluster does: four
+/* Create a cluster with tree->layout, as Apache's initnewcluster does: four
  * nodes in one multi, then LAYOUT. Missing parents of the root are created.
- * Report BK_EEXIST if the root exists.
- */
+ * Report BK_EEXIST if the root exists. */
 void bk_tree_init(struct bk_tree *tree, bk_done_cb *cb, void *arg);
-/*
- * Read the cluster's instance id, or report BK_ENONODE. The text is valid only
- * during the callback.
- */
+/* Read the cluster's instance id, or report BK_ENONODE. The text is valid only
+ * during the callback. */
 typedef void bk_text_cb(void *arg, enum bk_status status, const char *text);
 void bk_tree_instance(const struct bk_tree *tree, bk_text_cb *cb, void *arg);
 
@@ -84,35 +75,27 @@ void bk_ledger_new_id(const struct bk_tree *tree, bk_id_cb *cb, void *arg);
 
 /* Read the id that would be issued next, without consuming it. */
 void bk_id_counter_read(const struct bk_tree *tree, bk_id_cb *cb, void *arg);
-/*
- * Move the counter past the id `used`, with a margin for later ids that the
+/* Move the counter past the id `used`, with a margin for later ids that the
  * caller does not know of. The callback gets the new value. If the layout has
  * too few ids left, it gets BK_ETOOBIG before this function returns. The
- * counter never moves back.
- */
+ * counter never moves back. */
 void bk_id_counter_advance(const struct bk_tree *tree, int64_t used,
     bk_id_cb *cb, void *arg);
-/*
- * Return the highest id that the cluster can plausibly have issued before a
+/* Return the highest id that the cluster can plausibly have issued before a
  * restore reset its counter to this value. A higher id is assumed to have been
- * chosen by a user, and advancing the counter past it could exhaust the ids.
- */
+ * chosen by a user, and advancing the counter past it could exhaust the ids. */
 int64_t bk_id_counter_reach(const struct bk_tree *tree, int64_t counter);
 
-/*
- * Create the node of a new ledger at version 0, and pass its id to cb. If
+/* Create the node of a new ledger at version 0, and pass its id to cb. If
  * ledger_id is -1, ids are generated until one is unused. An explicit id that
  * is in use fails with BK_EEXIST. m is copied, and the copy gets a random
- * creation token, which identifies the node as ours after a lost response.
- */
+ * creation token, which identifies the node as ours after a lost response. */
 void bk_ledger_create_node(const struct bk_tree *tree, int64_t ledger_id,
     const struct bk_ledger_meta *m, bk_id_cb *cb, void *arg);
 
-/*
- * Read the metadata of a ledger, and optionally watch its node. m is valid only
+/* Read the metadata of a ledger, and optionally watch its node. m is valid only
  * during the callback. Report BK_ENOLEDGER if the ledger does not exist, and
- * BK_EBADMETA if its metadata is invalid.
- */
+ * BK_EBADMETA if its metadata is invalid. */
 typedef void bk_ledger_meta_cb(void *arg, enum bk_status status,
     const struct bk_ledger_meta *m, int32_t version);
 void bk_ledger_read(const struct bk_tree *tree, int64_t ledger_id,
@@ -144,10 +127,8 @@ void bk_ledger_update(const struct bk_tree *tree, int64_t ledger_id,
     const struct bk_ledger_meta *m, int32_t version, bk_update_fn *decide,
     bk_ledger_meta_cb *cb, void *arg);
 
-/*
- * Delete a ledger's node at any version, and the parent nodes that become
- * empty. Deleting a missing ledger succeeds.
- */
+/* Delete a ledger's node at any version, and the parent nodes that become
+ * empty. Deleting a missing ledger succeeds. */
 void bk_ledger_remove(const struct bk_tree *tree, int64_t ledger_id,
     bk_done_cb *cb, void *arg);
 

@@ -161,8 +161,7 @@ bk_ledger_update(const struct bk_tree *tree, int64_t ledger_id,
 		finish(op, BK_ENOMEM, NULL);
 		return;
 	}
-	/*
-	 * Defer the first decision, so that no callback runs inside this call.
-	 */
+	/* Defer the first decision, so that no callback runs inside this
+	 * call. */
 	bk_meta_pause(tree->meta, 0, bk_tree_call_then(op, decide), op);
 }

@@ -14,9 +14,8 @@
 #define LEVELS_MAX 5
 #define SUFFIX_MAX 32 /* space needed for a ledger path below the root */
 
-/*
- * The number of digits in each path component. The last one has the prefix L.
- */
+/* The number of digits in each path component. The last one has the prefix
+ * L. */
 struct shape {
 	int levels;
 	int digits[LEVELS_MAX];
@@ -148,11 +147,9 @@ save_level(struct walk *w, const struct bk_meta_reply *reply)
 	return (BK_OK);
 }
 
-/*
- * Return whether the current directory is the proper place for this id. A node
+/* Return whether the current directory is the proper place for this id. A node
  * is not a ledger if its id is out of range, or if it has a long path where the
- * layout uses a short one, or the reverse.
- */
+ * layout uses a short one, or the reverse. */
 static bool
 is_canonical_path(const struct walk *w, int64_t id)
 {

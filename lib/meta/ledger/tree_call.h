@@ -8,30 +8,22 @@
 
 #include "meta/ledger/ledger_tree.h"
 
-/*
- * Build a path from the root and a formatted suffix. If it is too long, path is
- * set to "", which the store rejects.
- */
+/* Build a path from the root and a formatted suffix. If it is too long, path is
+ * set to "", which the store rejects. */
 void bk_tree_path(const struct bk_tree *tree, char path[BK_PATH_MAX + 1],
     const char *fmt, ...) __attribute__((format(printf, 3, 4)));
 
-/*
- * Parse a string of one or more decimal digits. Return -1 if it contains
- * anything else or exceeds INT64_MAX.
- */
+/* Parse a string of one or more decimal digits. Return -1 if it contains
+ * anything else or exceeds INT64_MAX. */
 int64_t bk_digits_value(const char *text);
 
 /* Whether the layout has 63-bit ledger ids. */
 bool bk_idgen_is_long(const struct bk_tree *tree);
-/*
- * Return the largest N among the children "HOB-N" of the idgen-long node, or 0.
- * N is the high 32 bits of an id.
- */
+/* Return the largest N among the children "HOB-N" of the idgen-long node, or 0.
+ * N is the high 32 bits of an id. */
 int64_t bk_idgen_high(const struct bk_meta_reply *reply);
-/*
- * Build the path of the parent of the sequential nodes for ids whose high 32
- * bits are high, and append suffix.
- */
+/* Build the path of the parent of the sequential nodes for ids whose high 32
+ * bits are high, and append suffix. */
 void bk_idgen_path(const struct bk_tree *tree, int64_t high, const char *suffix,
     char path[BK_PATH_MAX + 1]);
 
@@ -41,18 +33,14 @@ struct bk_retry {
 	int64_t pause;
 };
 
-/*
- * Call cb after a delay that doubles with each attempt, up to about a second.
- * If the tree's retry timeout has expired, return false and do not call cb.
- */
+/* Call cb after a delay that doubles with each attempt, up to about a second.
+ * If the tree's retry timeout has expired, return false and do not call cb. */
 bool bk_retry_later(const struct bk_tree *tree, struct bk_retry *r,
     bk_meta_cb *cb, void *arg);
 
-/*
- * The common part of an asynchronous operation with several steps. It must be
+/* The common part of an asynchronous operation with several steps. It must be
  * the first member of the operation's struct. The op argument of the functions
- * below, and the argument of each step, points to that struct.
- */
+ * below, and the argument of each step, points to that struct. */
 typedef void bk_step_fn(void *op);
 struct bk_tree_call {
 	const struct bk_tree *tree;
@@ -62,42 +50,32 @@ struct bk_tree_call {
 	void *arg;
 };
 
-/*
- * Allocate a zeroed operation of size bytes that ends by calling cb. When out
- * of memory, call cb with BK_ENOMEM and return NULL.
- */
+/* Allocate a zeroed operation of size bytes that ends by calling cb. When out
+ * of memory, call cb with BK_ENOMEM and return NULL. */
 void *bk_tree_call_new(size_t size, const struct bk_tree *tree, bk_done_cb *cb,
     void *arg);
 
-/*
- * Allocate a zeroed operation that ends by calling report(op, status). Use this
+/* Allocate a zeroed operation that ends by calling report(op, status). Use this
  * if the user's callback has another type or the operation owns other memory.
- * When out of memory, return NULL without calling report.
- */
+ * When out of memory, return NULL without calling report. */
 void *bk_tree_call_alloc(size_t size, const struct bk_tree *tree,
     bk_done_cb *report);
 
 /* Report the result of an operation and free it. */
 void bk_tree_call_finish(void *op, enum bk_status status);
 
-/*
- * Return a callback for a store request whose argument is op. The callback runs
- * next if the request succeeds, and otherwise finishes op with the error.
- */
+/* Return a callback for a store request whose argument is op. The callback runs
+ * next if the request succeeds, and otherwise finishes op with the error. */
 bk_meta_cb *bk_tree_call_then(void *op, bk_step_fn *next);
 
-/*
- * If status means that a response was lost and the retry timeout has not
- * expired, schedule next to run after a delay and return true.
- */
+/* If status means that a response was lost and the retry timeout has not
+ * expired, schedule next to run after a delay and return true. */
 bool bk_tree_call_retry(void *op, enum bk_status status, bk_step_fn *next);
 
-/*
- * Create (with missing parents), set or delete one node, and repeat the request
+/* Create (with missing parents), set or delete one node, and repeat the request
  * while its response is lost. The status also_ok is reported as BK_OK; a
  * repeated create, for example, may get BK_EEXIST. The path and data are
- * copied.
- */
+ * copied. */
 void bk_tree_write(const struct bk_tree *tree, const struct bk_meta_op *request,
     enum bk_status also_ok, bk_done_cb *cb, void *arg);
 

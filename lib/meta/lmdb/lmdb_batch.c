@@ -86,10 +86,8 @@ apply(struct bk_lmdb_txn *tx, struct bk_meta_call *call, uint64_t session,
 	}
 }
 
-/*
- * Apply the calls of a batch. If a multi fails partway, make its result final
- * and set *again, so that the transaction is repeated without it.
- */
+/* Apply the calls of a batch. If a multi fails partway, make its result final
+ * and set *again, so that the transaction is repeated without it. */
 static enum bk_status
 apply_calls(struct bk_lmdb_txn *tx, struct bk_lmdb_batch *batch, bool *again)
 {

@@ -25,10 +25,8 @@ struct bk_lmdb_batch {
 	enum bk_status status; /* result of the batch as a whole */
 };
 
-/*
- * Run a batch and store a result in each call. If the whole batch fails, its
- * calls get that error. The caller must hold the writer lock.
- */
+/* Run a batch and store a result in each call. If the whole batch fails, its
+ * calls get that error. The caller must hold the writer lock. */
 void bk_lmdb_batch_run(struct bk_lmdb_batch *batch);
 
 #endif

@@ -29,9 +29,8 @@
 #define MAP_SIZE_MIN ((size_t)1 << 26)
 /* The size of LMDB's lock file with the default of 126 reader slots. */
 #define LOCK_FILE_SIZE 8192
-/*
- * A write error is attributed to a full disk if fewer bytes than this are free.
- */
+/* A write error is attributed to a full disk if fewer bytes than this are
+ * free. */
 #define FREE_BYTES_MIN (1U << 20)
 
 static _Thread_local char why_text[512];
@@ -138,10 +137,8 @@ bk_lmdb_open_file(struct bk_lmdb *s, const char *name, int flags, int *fd,
 	return (*fd == -1 ? bk_lmdb_refuse_errno(why, s->dir, name) : BK_OK);
 }
 
-/*
- * LMDB writes its lock file through a memory map. If the file were sparse, a
- * full disk would cause SIGBUS.
- */
+/* LMDB writes its lock file through a memory map. If the file were sparse, a
+ * full disk would cause SIGBUS. */
 enum bk_status
 bk_lmdb_fill_lock_file(struct bk_lmdb *s, const char **why)
 {
@@ -163,10 +160,8 @@ bk_lmdb_fill_lock_file(struct bk_lmdb *s, const char **why)
 	return (BK_OK);
 }
 
-/*
- * Abort on an LMDB assertion before LMDB prints its own message. The handler in
- * lmdb_guard.c then reports the corruption.
- */
+/* Abort on an LMDB assertion before LMDB prints its own message. The handler in
+ * lmdb_guard.c then reports the corruption. */
 static void
 on_assert(MDB_env *env, const char *text)
 {
@@ -184,11 +179,9 @@ small_map_fits(void)
 	return (map != MAP_FAILED && munmap(map, MAP_SIZE_MIN) == 0);
 }
 
-/*
- * Open the environment, with smaller maps if the address space is limited. LMDB
+/* Open the environment, with smaller maps if the address space is limited. LMDB
  * maps at least the size recorded in the store, so if ENOMEM persists although
- * a small map would fit, that recorded size is corrupt.
- */
+ * a small map would fit, that recorded size is corrupt. */
 static int
 open_env(struct bk_lmdb *s)
 {

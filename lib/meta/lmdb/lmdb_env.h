@@ -17,16 +17,14 @@ enum bk_status bk_lmdb_refuse_errno(const char **why, const char *dir,
 
 enum bk_status bk_lmdb_open_file(struct bk_lmdb *s, const char *name, int flags,
     int *fd, const char **why);
-/*
- * Allocate disk space for LMDB's lock file. Call this before bk_lmdb_start().
- */
+/* Allocate disk space for LMDB's lock file. Call this before
+ * bk_lmdb_start(). */
 enum bk_status bk_lmdb_fill_lock_file(struct bk_lmdb *s, const char **why);
 /* Open the LMDB environment and its database. */
 enum bk_status bk_lmdb_start(struct bk_lmdb *s, const char **why);
 enum bk_status bk_lmdb_check_format(struct bk_lmdb *s, const char **why);
-/*
- * Create a store, or finish an interrupted creation, and open its environment.
- */
+/* Create a store, or finish an interrupted creation, and open its
+ * environment. */
 enum bk_status bk_lmdb_init(struct bk_lmdb *s, const char **why);
 
 #endif

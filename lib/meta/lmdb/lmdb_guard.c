@@ -19,9 +19,8 @@ static const int signals[] = {SIGSEGV, SIGBUS, SIGABRT};
 static _Thread_local const char *volatile active_dir;
 static struct sigaction previous[NSIGNALS];
 
-/*
- * Handle a fatal signal. Logging is safe, because LMDB holds no lock it needs.
- */
+/* Handle a fatal signal. Logging is safe, because LMDB holds no lock it
+ * needs. */
 static void
 on_fatal_signal(int signo)
 {

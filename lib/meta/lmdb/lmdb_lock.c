@@ -20,11 +20,9 @@
 #define SLEEP_MIN (50 * (BK_MS / 1000))
 #define SLEEP_MAX (2 * BK_MS)
 
-/*
- * The locked bytes of the file "writer". A writer must hold QUEUE_BYTE while it
+/* The locked bytes of the file "writer". A writer must hold QUEUE_BYTE while it
  * waits for WRITE_BYTE. Without this, a process that writes continuously would
- * starve the others.
- */
+ * starve the others. */
 enum { WRITE_BYTE, QUEUE_BYTE };
 
 static int

@@ -27,10 +27,8 @@
 #define LAYOUT 1
 #define FLAG_EXTERNAL 1
 #define HEADER 80
-/*
- * Larger data is stored separately, because a node's record is rewritten
- * whenever a child is created or deleted.
- */
+/* Larger data is stored separately, because a node's record is rewritten
+ * whenever a child is created or deleted. */
 #define INLINE_MAX 1024
 
 static void
@@ -124,10 +122,8 @@ bk_lmdb_node_data(struct bk_lmdb_txn *tx, const char *path,
 	return (BK_OK);
 }
 
-/*
- * Move large data into a separate record, or delete that record if the data has
- * become small.
- */
+/* Move large data into a separate record, or delete that record if the data has
+ * become small. */
 static enum bk_status
 place_data(struct bk_lmdb_txn *tx, const char *path, struct bk_lmdb_node *node)
 {

@@ -87,10 +87,8 @@ run_read(struct meta_lmdb *m, struct bk_lmdb_txn *tx, struct bk_meta_call *call)
 	}
 }
 
-/*
- * Move reads from the head of the queue to m->reading. Set *watches if any of
- * them sets a watch, and *syncs if any is a sync.
- */
+/* Move reads from the head of the queue to m->reading. Set *watches if any of
+ * them sets a watch, and *syncs if any is a sync. */
 static void
 dequeue_reads(struct meta_lmdb *m, bool *watches, bool *syncs)
 {

@@ -22,9 +22,8 @@ enum {
 	BK_LMDB_CHANGE = 'c',
 };
 
-/*
- * Build a key: a table letter, then text, an id and path, or a depth and path.
- */
+/* Build a key: a table letter, then text, an id and path, or a depth and
+ * path. */
 void bk_lmdb_key_text(struct bk_lmdb_key *key, int table, const char *text,
     size_t len);
 void bk_lmdb_key_id(struct bk_lmdb_key *key, int table, uint64_t id,
@@ -35,10 +34,8 @@ void bk_lmdb_key_node(struct bk_lmdb_key *key, const char *path);
 uint32_t bk_lmdb_checksum(const struct bk_lmdb_key *key, const void *data,
     size_t len);
 
-/*
- * Read, write or delete a record. A missing key gives BK_ENONODE. An LMDB error
- * is also recorded in tx.
- */
+/* Read, write or delete a record. A missing key gives BK_ENONODE. An LMDB error
+ * is also recorded in tx. */
 enum bk_status bk_lmdb_get(struct bk_lmdb_txn *tx,
     const struct bk_lmdb_key *key, struct bk_bytes *value);
 enum bk_status bk_lmdb_put(struct bk_lmdb_txn *tx,
@@ -46,20 +43,16 @@ enum bk_status bk_lmdb_put(struct bk_lmdb_txn *tx,
 enum bk_status bk_lmdb_del(struct bk_lmdb_txn *tx,
     const struct bk_lmdb_key *key);
 
-/*
- * Read or write a small value that is prefixed by its checksum. A checksum
- * mismatch gives BK_EBADMETA.
- */
+/* Read or write a small value that is prefixed by its checksum. A checksum
+ * mismatch gives BK_EBADMETA. */
 #define BK_LMDB_CHECKED_MAX 1024
 enum bk_status bk_lmdb_get_checked(struct bk_lmdb_txn *tx,
     const struct bk_lmdb_key *key, struct bk_bytes *value);
 enum bk_status bk_lmdb_put_checked(struct bk_lmdb_txn *tx,
     const struct bk_lmdb_key *key, const void *data, size_t len);
 
-/*
- * Find the first record at or after key in the same table, and return its key
- * and value. Return BK_ENONODE if there is none.
- */
+/* Find the first record at or after key in the same table, and return its key
+ * and value. Return BK_ENONODE if there is none. */
 enum bk_status bk_lmdb_seek(struct bk_lmdb_txn *tx,
     const struct bk_lmdb_key *key, struct bk_lmdb_key *found,
     struct bk_bytes *value);
@@ -79,9 +72,8 @@ enum bk_status bk_lmdb_node_decode(const struct bk_lmdb_key *key,
 /* Return a node's contribution to the checksum of the whole tree. */
 uint64_t bk_lmdb_node_hash(const char *path, int32_t version,
     struct bk_bytes data);
-/*
- * Add an event to the transaction's change log, from which watches are fired.
- */
+/* Add an event to the transaction's change log, from which watches are
+ * fired. */
 enum bk_status bk_lmdb_log_event(struct bk_lmdb_txn *tx, const char *path,
     enum bk_watch_event event);
 

@@ -35,10 +35,9 @@ file_name(char *name, size_t size, uint64_t id)
 	(void)snprintf(name, size, "%016" PRIx64, id);
 }
 
-/*
- * Take an open file description lock. Unlike a POSIX record lock, it can be
- * tested through another descriptor in the same process without being released.
- */
+/* Take an open file description lock. Unlike a POSIX record lock, it can be
+ * tested through another descriptor in the same process without being
+ * released. */
 
 static int
 lock_file(int fd)
@@ -148,10 +147,8 @@ bk_lmdb_session_drop(struct bk_lmdb *store, struct bk_lmdb_session *s)
 	s->id = 0;
 }
 
-/*
- * Return whether an iteration over the sessions must stop. It continues past a
- * corrupt session record, but not after an LMDB error or the last session.
- */
+/* Return whether an iteration over the sessions must stop. It continues past a
+ * corrupt session record, but not after an LMDB error or the last session. */
 static bool
 scan_must_stop(const struct bk_lmdb_txn *tx, enum bk_status status)
 {
@@ -200,11 +197,9 @@ bk_lmdb_reap(struct bk_lmdb_txn *tx)
 	}
 }
 
-/*
- * Return whether a session file may be removed if it is unlocked. A file must
+/* Return whether a session file may be removed if it is unlocked. A file must
  * stay while its session has a record. A temporary file can always be removed,
- * because its creator notices and tries again.
- */
+ * because its creator notices and tries again. */
 static bool
 is_orphan(struct bk_lmdb_txn *tx, const char *name)
 {

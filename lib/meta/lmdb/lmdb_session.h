@@ -30,11 +30,9 @@ void bk_lmdb_session_init(struct bk_lmdb_session *s, const char *label);
 /* Create and lock the session's file under a temporary name. */
 enum bk_status bk_lmdb_session_prepare(struct bk_lmdb *store,
     struct bk_lmdb_session *s);
-/*
- * Assign the session id, rename the file and write the record. The caller
+/* Assign the session id, rename the file and write the record. The caller
  * commits tx. Return BK_ECONFIG if the store is in use from another pid
- * namespace.
- */
+ * namespace. */
 enum bk_status bk_lmdb_session_begin(struct bk_lmdb_txn *tx,
     struct bk_lmdb_session *s);
 /* Remove the session's file, which releases its lock. */
@@ -42,16 +40,13 @@ void bk_lmdb_session_drop(struct bk_lmdb *store, struct bk_lmdb_session *s);
 
 /* Return whether any session's process has exited. tx may be read-only. */
 bool bk_lmdb_any_dead(struct bk_lmdb_txn *tx);
-/*
- * End the sessions of processes that have exited. After committing tx, call
- * bk_lmdb_sweep_files() to remove their files and any that crashes left behind.
- */
+/* End the sessions of processes that have exited. After committing tx, call
+ * bk_lmdb_sweep_files() to remove their files and any that crashes left
+ * behind. */
 enum bk_status bk_lmdb_reap(struct bk_lmdb_txn *tx);
 void bk_lmdb_sweep_files(struct bk_lmdb *store);
-/*
- * Return whether a live session belongs to another pid namespace. Its pid could
- * collide with ours in LMDB's reader table.
- */
+/* Return whether a live session belongs to another pid namespace. Its pid could
+ * collide with ours in LMDB's reader table. */
 bool bk_lmdb_foreign_namespace(struct bk_lmdb_txn *tx);
 
 #endif

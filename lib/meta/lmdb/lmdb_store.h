@@ -43,26 +43,20 @@ struct bk_lmdb {
 	sigset_t mask;         /* signal mask to restore on unlock */
 };
 
-/*
- * Open the store in dir. If there is none, create it if create is set, and
+/* Open the store in dir. If there is none, create it if create is set, and
  * otherwise return BK_ENONODE. On any error, *why is a static or thread-local
- * message.
- */
+ * message. */
 enum bk_status bk_lmdb_open(const char *dir, bool create,
     struct bk_lmdb **store, const char **why);
 void bk_lmdb_close(struct bk_lmdb *store);
 
-/*
- * Take the writer lock, either without waiting or within limit ns, and return
+/* Take the writer lock, either without waiting or within limit ns, and return
  * whether that succeeded. SIGTSTP, SIGINT and SIGTERM are blocked in the thread
- * that holds it.
- */
+ * that holds it. */
 bool bk_lmdb_try_lock(struct bk_lmdb *store);
 bool bk_lmdb_wait_lock(struct bk_lmdb *store, int64_t limit);
-/*
- * How long to wait for the writer lock before reporting BK_EHELD. A disk can
- * stall for seconds while another writer syncs.
- */
+/* How long to wait for the writer lock before reporting BK_EHELD. A disk can
+ * stall for seconds while another writer syncs. */
 #define BK_LMDB_LOCK_TIMEOUT (8 * BK_SECOND)
 void bk_lmdb_unlock(struct bk_lmdb *store);
 /* Describe the writer lock's owner in thread-local text: "pid 7 (stopped)". */

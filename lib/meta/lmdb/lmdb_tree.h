@@ -51,10 +51,8 @@ int bk_lmdb_read_format(struct bk_lmdb *store, uint32_t *version);
 /* Write the format version and the root node into an empty database. */
 enum bk_status bk_lmdb_format(struct bk_lmdb *store);
 
-/*
- * Begin a transaction. To write, the caller must hold the writer lock. After
- * BK_OK, end it with a commit or an abort. A failed commit changes nothing.
- */
+/* Begin a transaction. To write, the caller must hold the writer lock. After
+ * BK_OK, end it with a commit or an abort. A failed commit changes nothing. */
 enum bk_status bk_lmdb_begin(struct bk_lmdb_txn *tx, struct bk_lmdb *store,
     bool write);
 enum bk_status bk_lmdb_commit(struct bk_lmdb_txn *tx);
@@ -79,10 +77,8 @@ struct bk_lmdb_node {
 	struct bk_bytes data; /* inline data; valid until the next write */
 };
 
-/*
- * Read a node. Return BK_OK, BK_ENONODE, BK_EBADMETA or an error recorded in
- * tx.
- */
+/* Read a node. Return BK_OK, BK_ENONODE, BK_EBADMETA or an error recorded in
+ * tx. */
 enum bk_status bk_lmdb_node(struct bk_lmdb_txn *tx, const char *path,
     struct bk_lmdb_node *node);
 /* Get a node's data, whether it is inline or in a separate record. */
@@ -98,11 +94,9 @@ enum bk_status bk_lmdb_children(struct bk_lmdb_txn *tx, const char *path,
 /* Read every node, and check the node count and all checksums. */
 enum bk_status bk_lmdb_verify(struct bk_lmdb_txn *tx);
 
-/*
- * Modify the tree as change number tx->zxid. A failure that leaves tx->error at
+/* Modify the tree as change number tx->zxid. A failure that leaves tx->error at
  * 0 has changed nothing. bk_lmdb_create() stores the final path in made, which
- * must hold BK_PATH_MAX + 1 bytes.
- */
+ * must hold BK_PATH_MAX + 1 bytes. */
 enum bk_status bk_lmdb_create(struct bk_lmdb_txn *tx, const char *path,
     struct bk_bytes data, enum bk_node_kind kind, uint64_t session, char *made);
 enum bk_status bk_lmdb_set(struct bk_lmdb_txn *tx, const char *path,

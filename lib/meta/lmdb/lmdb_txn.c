@@ -12,10 +12,8 @@
 #include <errno.h>
 #include <string.h>
 
-/*
- * The number of changes kept in the change log. A client that is further behind
- * compares each watched node with its earlier state instead.
- */
+/* The number of changes kept in the change log. A client that is further behind
+ * compares each watched node with its earlier state instead. */
 #define CHANGES_KEPT 4096
 
 static const char magic[] = "bk metadata store";
@@ -81,10 +79,8 @@ save_state(struct bk_lmdb_txn *tx)
 	return (bk_lmdb_put_checked(tx, &key, value, sizeof(value)));
 }
 
-/*
- * Begin a transaction. LMDB frees the reader slots of dead processes only on
- * request, so request that if the reader table is full.
- */
+/* Begin a transaction. LMDB frees the reader slots of dead processes only on
+ * request, so request that if the reader table is full. */
 static int
 begin_txn(struct bk_lmdb_txn *tx, unsigned flags)
 {
@@ -322,10 +318,8 @@ bk_lmdb_session_delete(struct bk_lmdb_txn *tx, uint64_t id)
 	return (status == BK_ENONODE ? BK_OK : status);
 }
 
-/*
- * A change log record is a sequence of events, each encoded as one event byte
- * and a NUL-terminated path.
- */
+/* A change log record is a sequence of events, each encoded as one event byte
+ * and a NUL-terminated path. */
 
 enum bk_status
 bk_lmdb_log_event(struct bk_lmdb_txn *tx, const char *path,
@@ -357,10 +351,8 @@ fire_record(struct bk_bytes record, struct bk_watches *watches)
 	}
 }
 
-/*
- * Compare a node with its state when the watch was set. Return the event that
- * the watch missed, or -1.
- */
+/* Compare a node with its state when the watch was set. Return the event that
+ * the watch missed, or -1. */
 static int
 missed_event(void *arg, const struct bk_watch_entry *entry)
 {

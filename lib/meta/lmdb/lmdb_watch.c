@@ -20,10 +20,8 @@
 #define TICK_SESSION BK_SECOND
 #define SWEEP_INTERVAL (5 * BK_SECOND)
 #define CHECK_INTERVAL (60 * BK_SECOND)
-/*
- * inotify reports the close of a session file before its lock is released, so
- * the lock is tested repeatedly, at intervals that double within this range.
- */
+/* inotify reports the close of a session file before its lock is released, so
+ * the lock is tested repeatedly, at intervals that double within this range. */
 #define PROBE_FIRST BK_MS
 #define PROBE_LAST BK_SECOND
 /* If a commit stays invisible for more ticks than this, its writer has died. */
@@ -61,11 +59,9 @@ bk_lmdb_check_watches(struct meta_lmdb *m)
 	bk_meta_leave(&m->q);
 }
 
-/*
- * Return the id of the last durable transaction. If its writer was killed at
+/* Return the id of the last durable transaction. If its writer was killed at
  * the very end of the commit, readers cannot see it until another write
- * transaction begins.
- */
+ * transaction begins. */
 
 static size_t
 last_txn(struct meta_lmdb *m)
@@ -94,9 +90,8 @@ bk_lmdb_reveal_commit(struct meta_lmdb *m)
 {
 	MDB_txn *txn;
 
-	/*
-	 * If the writer lock is held, its owner is about to finish the commit.
-	 */
+	/* If the writer lock is held, its owner is about to finish the
+	 * commit. */
 	if (last_txn(m) <= visible_txn(m) || !bk_lmdb_try_lock(m->store))
 		return;
 	if (mdb_txn_begin(m->store->env, NULL, 0, &txn) == 0)

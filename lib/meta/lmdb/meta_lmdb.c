@@ -18,10 +18,8 @@
 /* The interval between attempts on the writer lock, and the length of each. */
 #define WRITER_RETRY BK_MS
 #define WRITER_SPIN BK_MS
-/*
- * The retry interval for starting a session, and the lock timeout for ending
- * one. The timeout is short because other processes can clean up instead.
- */
+/* The retry interval for starting a session, and the lock timeout for ending
+ * one. The timeout is short because other processes can clean up instead. */
 #define SESSION_RETRY BK_SECOND
 #define END_LOCK_TIMEOUT (BK_SECOND / 2)
 
@@ -102,9 +100,8 @@ batch_reason(struct meta_lmdb *m)
 	return (reason);
 }
 
-/*
- * Report a failure to start a session. On a full disk, reads work without one.
- */
+/* Report a failure to start a session. On a full disk, reads work without
+ * one. */
 static void
 on_session_failed(struct meta_lmdb *m)
 {
@@ -123,9 +120,8 @@ on_session_failed(struct meta_lmdb *m)
 		    batch_reason(m));
 }
 
-/*
- * Report that the first session, or a replacement for a lost one, has started.
- */
+/* Report that the first session, or a replacement for a lost one, has
+ * started. */
 static void
 on_session_started(struct meta_lmdb *m)
 {
@@ -209,10 +205,8 @@ run_job(struct bk_job *job)
 	}
 }
 
-/*
- * If the store is closing, a submitted batch is still committed, but
- * lmdb_close() completes its calls with BK_ECANCELED.
- */
+/* If the store is closing, a submitted batch is still committed, but
+ * lmdb_close() completes its calls with BK_ECANCELED. */
 static void
 on_job_done(struct bk_job *job)
 {
@@ -224,10 +218,8 @@ on_job_done(struct bk_job *job)
 		batch_done(m);
 }
 
-/*
- * Run the batch on the loop's thread. If the writer lock is busy, try again
- * from a timer, so that the loop is not blocked.
- */
+/* Run the batch on the loop's thread. If the writer lock is busy, try again
+ * from a timer, so that the loop is not blocked. */
 static void
 try_batch(struct meta_lmdb *m)
 {

@@ -59,10 +59,8 @@ void bk_lmdb_run_reads(struct meta_lmdb *m);
 
 /* The remaining functions are in lmdb_watch.c. */
 
-/*
- * Start the periodic checks for changes and dead sessions. Return BK_ECONFIG if
- * the store is in use from another pid namespace.
- */
+/* Start the periodic checks for changes and dead sessions. Return BK_ECONFIG if
+ * the store is in use from another pid namespace. */
 enum bk_status bk_lmdb_watch_start(struct meta_lmdb *m, const char **why);
 /* Enable inotify and fast polling. Call this before setting a watch. */
 void bk_lmdb_watch_begin(struct meta_lmdb *m);
@@ -71,9 +69,8 @@ void bk_lmdb_watch_end(struct meta_lmdb *m);
 bool bk_lmdb_wants_session(const struct meta_lmdb *m);
 /* Queue the watches that match the changes visible in tx. */
 void bk_lmdb_queue_events(struct meta_lmdb *m, struct bk_lmdb_txn *tx);
-/*
- * Check for new changes in a fresh transaction, and call the matching watches.
- */
+/* Check for new changes in a fresh transaction, and call the matching
+ * watches. */
 void bk_lmdb_check_watches(struct meta_lmdb *m);
 /* Make a durable commit visible if its writer died before publishing it. */
 void bk_lmdb_reveal_commit(struct meta_lmdb *m);

@@ -24,10 +24,8 @@ struct bk_children {
 
 static void read_children(struct bk_children *c);
 
-/*
- * Mark the pending request as complete. If the user has freed the watcher in
- * the meantime, release it and return false.
- */
+/* Mark the pending request as complete. If the user has freed the watcher in
+ * the meantime, release it and return false. */
 static bool
 request_done(struct bk_children *c)
 {
@@ -63,10 +61,8 @@ on_retry_delay(void *arg, enum bk_status status,
 		read_children(c);
 }
 
-/*
- * Start the next read or retry delay, then call the user's callback. The
- * callback comes last because it may free c.
- */
+/* Start the next read or retry delay, then call the user's callback. The
+ * callback comes last because it may free c. */
 static void
 report_and_continue(struct bk_children *c, enum bk_status status,
     const struct bk_meta_reply *reply)

@@ -21,14 +21,12 @@ struct bk_children;
  */
 struct bk_children *bk_children_new(struct bk_meta *meta, const char *path,
     bk_meta_cb *cb, void *arg);
-/*
- * Stop watching; no callback follows. Accepts NULL and may be called from cb.
- */
+/* Stop watching; no callback follows. Accepts NULL and may be called from
+ * cb. */
 void bk_children_free(struct bk_children *c);
 
-/*
- * Return whether a read is pending, so that the last list may be out of date.
- */
+/* Return whether a read is pending, so that the last list may be out of
+ * date. */
 bool bk_children_reading(const struct bk_children *c);
 
 #endif

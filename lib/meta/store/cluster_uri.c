@@ -76,10 +76,8 @@ port_valid(const char *port, size_t len)
 	    atoi(port) > 0 && atoi(port) <= 65535);
 }
 
-/*
- * Parse "host", "host:port", "[v6]" or "[v6]:port" and append it to hosts,
- * adding the default port if it has none.
- */
+/* Parse "host", "host:port", "[v6]" or "[v6]:port" and append it to hosts,
+ * adding the default port if it has none. */
 static int
 parse_host(const char *text, size_t len, struct bk_buf *hosts, const char **why)
 {

@@ -26,11 +26,9 @@ is_dots(const char *name, size_t len)
 	    (len == 2 && name[0] == '.' && name[1] == '.'));
 }
 
-/*
- * Return the length of the UTF-8 character at the start of the string p, or 0
+/* Return the length of the UTF-8 character at the start of the string p, or 0
  * if it is malformed, overlong, a control character or not allowed in
- * ZooKeeper.
- */
+ * ZooKeeper. */
 static size_t
 utf8_len(const unsigned char *p)
 {
@@ -306,10 +304,8 @@ bk_meta_verify(struct bk_meta *m, bk_meta_cb *cb, void *arg)
 		m->ops->sync(m, "/", cb, arg);
 }
 
-/*
- * The state of bk_meta_create_path(). It tries the node first, moves up the
- * path while parents are missing, and then creates the nodes downwards.
- */
+/* The state of bk_meta_create_path(). It tries the node first, moves up the
+ * path while parents are missing, and then creates the nodes downwards. */
 struct create_path {
 	struct bk_meta *m;
 	enum bk_node_kind kind;

@@ -61,10 +61,8 @@ struct bk_node_stat {
 	uint32_t nchildren;
 };
 
-/*
- * The result of a call. It is valid only until the callback returns. Fields
- * that do not apply to the call are zero.
- */
+/* The result of a call. It is valid only until the callback returns. Fields
+ * that do not apply to the call are zero. */
 struct bk_meta_reply {
 	const char *path;            /* create: the full path created */
 	struct bk_bytes data;        /* set by get */
@@ -99,18 +97,14 @@ struct bk_watch {
 enum bk_meta_state {
 	BK_META_CONNECTING, /* not connected, but still trying */
 	BK_META_CONNECTED,
-	/*
-	 * Reconnected with a new session. The ephemeral nodes and watches of
-	 * the old session are gone.
-	 */
+	/* Reconnected with a new session. The ephemeral nodes and watches of
+	 * the old session are gone. */
 	BK_META_NEW_SESSION,
 	BK_META_FAILED, /* permanent failure; no more connection attempts */
 };
 
-/*
- * Called when the connection state changes. status classifies a failure, and
- * reason describes it for a diagnostic.
- */
+/* Called when the connection state changes. status classifies a failure, and
+ * reason describes it for a diagnostic. */
 typedef void bk_meta_state_cb(void *arg, enum bk_meta_state state,
     enum bk_status status, const char *reason);
 
@@ -125,10 +119,8 @@ struct bk_meta_op {
 
 struct bk_meta_ops {
 	void (*close)(struct bk_meta *m);
-	/*
-	 * A backend reports errors as BK_ENONODE, BK_EEXIST, BK_EVERSION,
-	 * BK_ENOTEMPTY, BK_EACCESS, BK_ESTORE or BK_ESESSION.
-	 */
+	/* A backend reports errors as BK_ENONODE, BK_EEXIST, BK_EVERSION,
+	 * BK_ENOTEMPTY, BK_EACCESS, BK_ESTORE or BK_ESESSION. */
 	void (*create)(struct bk_meta *m, const char *path,
 	    struct bk_bytes data, enum bk_node_kind kind, enum bk_node_acl acl,
 	    bk_meta_cb *cb, void *arg);
@@ -145,34 +137,27 @@ struct bk_meta_ops {
 	    bk_meta_cb *cb, void *arg);
 	void (*multi)(struct bk_meta *m, const struct bk_meta_op *ops,
 	    size_t nops, bk_meta_cb *cb, void *arg);
-	/*
-	 * Reads issued after the callback see every write that completed before
-	 * the sync was requested.
-	 */
+	/* Reads issued after the callback see every write that completed before
+	 * the sync was requested. */
 	void (*sync)(struct bk_meta *m, const char *path, bk_meta_cb *cb,
 	    void *arg);
 	/* Drop every watch set with this fn and arg. */
 	void (*unwatch)(struct bk_meta *m, bk_watch_cb *fn, void *arg);
 	uint64_t (*session)(struct bk_meta *m); /* 0 before the first session */
-	/*
-	 * Call cb with BK_OK after delay ns, independently of other pending
-	 * calls. Closing the store cancels the delay.
-	 */
+	/* Call cb with BK_OK after delay ns, independently of other pending
+	 * calls. Closing the store cancels the delay. */
 	void (*pause)(struct bk_meta *m, int64_t delay, bk_meta_cb *cb,
 	    void *arg);
 	/* Return the monotonic time in ns by the clock that pause() uses. */
 	int64_t (*now)(struct bk_meta *m);
-	/*
-	 * Check all nodes against the stored count and checksum, and report
-	 * BK_OK or BK_EBADMETA. NULL if the backend checks its own integrity.
-	 */
+	/* Check all nodes against the stored count and checksum, and report
+	 * BK_OK or BK_EBADMETA. NULL if the backend checks its own
+	 * integrity. */
 	void (*verify)(struct bk_meta *m, bk_meta_cb *cb, void *arg);
 };
 
-/*
- * The common part of all backends. It is the first member of a backend's
- * struct.
- */
+/* The common part of all backends. It is the first member of a backend's
+ * struct. */
 struct bk_meta {
 	const struct bk_meta_ops *ops;
 	const char *kind;           /* "zookeeper", "embedded", "simulated" */
@@ -180,9 +165,8 @@ struct bk_meta {
 	void *state_arg;
 };
 
-/*
- * The location of a cluster's metadata, parsed from a URI such as BK_CLUSTER.
- */
+/* The location of a cluster's metadata, parsed from a URI such as
+ * BK_CLUSTER. */
 struct bk_cluster_uri {
 	enum { BK_CLUSTER_ZK, BK_CLUSTER_LOCAL } kind;
 	char *hosts;  /* zk: "h1:2181,h2:2181" */
@@ -191,11 +175,9 @@ struct bk_cluster_uri {
 	char *layout; /* required by "zk+LAYOUT:"; NULL accepts any layout */
 };
 
-/*
- * Parse "zk://h1,h2:2181/ledgers", "zk+hierarchical://h1;h2/ledgers" or
+/* Parse "zk://h1,h2:2181/ledgers", "zk+hierarchical://h1;h2/ledgers" or
  * "local:DIR". Return 0, or -1 with a static error message in *why. Free the
- * result with bk_cluster_uri_fini().
- */
+ * result with bk_cluster_uri_fini(). */
 int bk_cluster_uri_parse(const char *text, struct bk_cluster_uri *uri,
     const char **why);
 void bk_cluster_uri_fini(struct bk_cluster_uri *uri);
@@ -204,10 +186,8 @@ struct bk_meta_config {
 	int64_t session_timeout; /* ns; ZooKeeper only; default 10 s */
 	int64_t connect_timeout; /* ns to wait for the first connection */
 	const char *auth_file;   /* ZooKeeper digest "user:password", or NULL */
-	/*
-	 * Embedded store: commit on a worker thread, as the daemons do, instead
-	 * of on the loop's thread.
-	 */
+	/* Embedded store: commit on a worker thread, as the daemons do, instead
+	 * of on the loop's thread. */
 	bool own_thread;
 	bool read_only;    /* embedded: open no session, only read */
 	bool create;       /* embedded: create the store if missing */
@@ -225,9 +205,8 @@ struct bk_meta *bk_meta_open(struct bk_loop *loop,
     const struct bk_cluster_uri *uri, const struct bk_meta_config *config,
     bk_meta_state_cb *on_state, void *arg, enum bk_status *status,
     const char **why);
-/*
- * End the session, which deletes its ephemeral nodes, and free m. Accepts NULL.
- */
+/* End the session, which deletes its ephemeral nodes, and free m. Accepts
+ * NULL. */
 void bk_meta_close(struct bk_meta *m);
 
 /* These validate paths and sizes, then call the backend; see bk_meta_ops. */
@@ -256,10 +235,8 @@ void bk_meta_verify(struct bk_meta *m, bk_meta_cb *cb, void *arg);
 /* Return whether a path follows the rules at the top of this file. */
 bool bk_meta_path_valid(const char *path);
 
-/*
- * Create a node, and any missing parents as empty persistent nodes. Retry if
- * another client deletes a parent in the meantime.
- */
+/* Create a node, and any missing parents as empty persistent nodes. Retry if
+ * another client deletes a parent in the meantime. */
 void bk_meta_create_path(struct bk_meta *m, const char *path,
     struct bk_bytes data, enum bk_node_kind kind, enum bk_node_acl acl,
     bk_meta_cb *cb, void *arg);

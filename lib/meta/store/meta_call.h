@@ -52,9 +52,8 @@ struct bk_meta_call {
 };
 STAILQ_HEAD(bk_meta_calls, bk_meta_call);
 
-/*
- * Allocate a call with copies of its arguments. Return NULL when out of memory.
- */
+/* Allocate a call with copies of its arguments. Return NULL when out of
+ * memory. */
 struct bk_meta_call *bk_meta_call_new(enum bk_meta_call_kind kind,
     const char *path, struct bk_bytes data, bk_meta_cb *cb, void *arg);
 struct bk_meta_call *bk_meta_call_new_multi(const struct bk_meta_op *ops,

@@ -26,11 +26,9 @@ struct bk_meta_queue {
 
 void bk_meta_queue_init(struct bk_meta_queue *q, struct bk_loop *loop);
 
-/*
- * A user callback may close the store, so code that runs callbacks must be
+/* A user callback may close the store, so code that runs callbacks must be
  * enclosed by these two calls. The outermost bk_meta_leave() frees a closed
- * store.
- */
+ * store. */
 void bk_meta_enter(struct bk_meta_queue *q);
 void bk_meta_leave(struct bk_meta_queue *q);
 

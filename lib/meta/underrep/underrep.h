@@ -11,10 +11,8 @@
 
 #include "meta/ledger/ledger_tree.h"
 
-/*
- * Create the base nodes of the tree. Call this once before the other functions.
- * Report BK_ECONFIG if the tree exists with an unsupported layout.
- */
+/* Create the base nodes of the tree. Call this once before the other functions.
+ * Report BK_ECONFIG if the tree exists with an unsupported layout. */
 void bk_underrep_open(const struct bk_tree *tree, bk_done_cb *cb, void *arg);
 
 /* The record that marks a ledger as under-replicated. */
@@ -26,44 +24,34 @@ struct bk_mark {
 	int32_t version;
 };
 
-/*
- * Mark a ledger as under-replicated, or add bookies to its existing mark. The
+/* Mark a ledger as under-replicated, or add bookies to its existing mark. The
  * ids are copied. now_ms is the wall clock time, stored for display. Report
- * BK_EBADMETA if the existing mark is invalid.
- */
+ * BK_EBADMETA if the existing mark is invalid. */
 void bk_underrep_mark(const struct bk_tree *tree, int64_t ledger_id,
     const char *const *missing, size_t nmissing, int64_t now_ms, bk_done_cb *cb,
     void *arg);
-/*
- * Read a mark, which is valid only during cb. Report BK_ENONODE if it is
- * absent.
- */
+/* Read a mark, which is valid only during cb. Report BK_ENONODE if it is
+ * absent. */
 typedef void bk_mark_cb(void *arg, enum bk_status status,
     const struct bk_mark *mark);
 void bk_underrep_read(const struct bk_tree *tree, int64_t ledger_id,
     bk_mark_cb *cb, void *arg);
-/*
- * After a repair, delete the ledger's mark if it still has this version, and
+/* After a repair, delete the ledger's mark if it still has this version, and
  * prune empty parent nodes. Report BK_EVERSION if the ledger was marked again.
- * A missing mark counts as success.
- */
+ * A missing mark counts as success. */
 void bk_underrep_unmark(const struct bk_tree *tree, int64_t ledger_id,
     int32_t version, bk_done_cb *cb, void *arg);
 /* List the marked ledgers like bk_ledger_walk(), but in no particular order. */
 void bk_underrep_walk(const struct bk_tree *tree, bk_each_ledger_cb *each,
     bk_done_cb *cb, void *arg);
 
-/*
- * Take the repair lock of a ledger, or report BK_EHELD if another session has
+/* Take the repair lock of a ledger, or report BK_EHELD if another session has
  * it. The lock is an ephemeral node. While it exists, bookies do not
- * garbage-collect replicas of the ledger. who names the owner for display.
- */
+ * garbage-collect replicas of the ledger. who names the owner for display. */
 void bk_underrep_lock(const struct bk_tree *tree, int64_t ledger_id,
     const char *who, bk_done_cb *cb, void *arg);
-/*
- * Check the repair lock. Report BK_OK if this session owns it, BK_EHELD if
- * another session does, and BK_ENONODE if it is free.
- */
+/* Check the repair lock. Report BK_OK if this session owns it, BK_EHELD if
+ * another session does, and BK_ENONODE if it is free. */
 void bk_underrep_check_lock(const struct bk_tree *tree, int64_t ledger_id,
     bk_done_cb *cb, void *arg);
 void bk_underrep_unlock(const struct bk_tree *tree, int64_t ledger_id,
@@ -92,11 +80,9 @@ void bk_underrep_switch(const struct bk_tree *tree, int64_t now_ms,
 void bk_underrep_set_switch(const struct bk_tree *tree, int64_t until_ms,
     bk_done_cb *cb, void *arg);
 
-/*
- * Read or set the delay in seconds before the loss of a single bookie is
+/* Read or set the delay in seconds before the loss of a single bookie is
  * repaired. The read reports BK_ENONODE if it was never set. Setting the same
- * value again makes the auditor start an audit immediately.
- */
+ * value again makes the auditor start an audit immediately. */
 typedef void bk_underrep_delay_cb(void *arg, enum bk_status status,
     int64_t seconds);
 void bk_underrep_delay(const struct bk_tree *tree, struct bk_watch w,
@@ -104,27 +90,22 @@ void bk_underrep_delay(const struct bk_tree *tree, struct bk_watch w,
 void bk_underrep_set_delay(const struct bk_tree *tree, int64_t seconds,
     bk_done_cb *cb, void *arg);
 
-/*
- * Read or set the time in ms of the last full check of all ledgers. The read
- * reports BK_ENONODE if there has been none.
- */
+/* Read or set the time in ms of the last full check of all ledgers. The read
+ * reports BK_ENONODE if there has been none. */
 void bk_underrep_last_check(const struct bk_tree *tree, bk_id_cb *cb,
     void *arg);
 void bk_underrep_set_last_check(const struct bk_tree *tree, int64_t now_ms,
     bk_done_cb *cb, void *arg);
 
-/*
- * Take part in the auditor election, in which Apache's autorecovery may also be
+/* Take part in the auditor election, in which Apache's autorecovery may also be
  * a candidate. chosen() is called with true when this process becomes the
  * auditor, and with false when it stops being the auditor. Freeing the election
- * withdraws the vote, and no callback follows.
- */
+ * withdraws the vote, and no callback follows. */
 struct bk_election;
 struct bk_election *bk_election_new(const struct bk_tree *tree, const char *who,
     void (*chosen)(void *arg, bool auditor), void *arg);
-/*
- * Vote again. Call this after BK_META_NEW_SESSION, which deletes the old vote.
- */
+/* Vote again. Call this after BK_META_NEW_SESSION, which deletes the old
+ * vote. */
 void bk_election_renew(struct bk_election *e);
 void bk_election_free(struct bk_election *e);
 /* Read the name of the auditor. Report BK_ENONODE if there is none. */

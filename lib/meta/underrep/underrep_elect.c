@@ -168,9 +168,8 @@ on_predecessor(void *arg, enum bk_status status,
 	end_round(e, status);
 }
 
-/*
- * Return the vote before ours, or ours if it is first, or NULL if ours is gone.
- */
+/* Return the vote before ours, or ours if it is first, or NULL if ours is
+ * gone. */
 static const char *
 preceding_vote(const struct bk_election *e, const struct bk_meta_reply *reply)
 {
@@ -229,10 +228,8 @@ count_votes(struct bk_election *e)
 	bk_meta_children(e->tree->meta, path, BK_NO_WATCH, on_votes, e);
 }
 
-/*
- * After a lost response, search for a vote that this session owns. Otherwise
- * this process could wait forever behind its own orphaned vote.
- */
+/* After a lost response, search for a vote that this session owns. Otherwise
+ * this process could wait forever behind its own orphaned vote. */
 
 static void find_own_vote(struct bk_election *e);
 

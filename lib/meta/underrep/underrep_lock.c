@@ -90,10 +90,8 @@ bk_underrep_lock(const struct bk_tree *tree, int64_t ledger_id, const char *who,
 	bk_buf_fini(&text);
 }
 
-/*
- * Delete the lock only if this session owns it. After a session expiry, another
- * process may have taken it.
- */
+/* Delete the lock only if this session owns it. After a session expiry, another
+ * process may have taken it. */
 static void
 unlock_if_owner(void *arg, enum bk_status status)
 {

@@ -15,10 +15,8 @@
 /* Levels of directory nodes above a mark. Each is named by four hex digits. */
 #define LEVELS 4
 
-/*
- * Build the path of a ledger's mark. With fewer than LEVELS + 1 components,
- * build the path of one of its parent nodes.
- */
+/* Build the path of a ledger's mark. With fewer than LEVELS + 1 components,
+ * build the path of one of its parent nodes. */
 static void
 mark_path(const struct bk_tree *tree, int64_t id, int components,
     char path[BK_PATH_MAX + 1])
@@ -164,10 +162,8 @@ lists_bookie(const struct decoded *d, const char *id)
 	return (false);
 }
 
-/*
- * Add the bookies that the stored mark lacks, and set *changed if there were
- * any.
- */
+/* Add the bookies that the stored mark lacks, and set *changed if there were
+ * any. */
 static int
 merge(struct decoded *d, const struct mark_op *op, bool *changed)
 {
@@ -433,9 +429,8 @@ walk_push(struct walk *w, const char *above, const char *name)
 	return (0);
 }
 
-/*
- * Pass the ledger id of each mark to each(). Ignore children with other names.
- */
+/* Pass the ledger id of each mark to each(). Ignore children with other
+ * names. */
 static enum bk_status
 report_marks(struct walk *w, const struct bk_meta_reply *reply)
 {

@@ -9,10 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/*
- * Apache's lock and vote messages have the same fields, so one type serves
- * both.
- */
+/* Apache's lock and vote messages have the same fields, so one type serves
+ * both. */
 int
 bk_underrep_owner_encode(const char *who, struct bk_buf *out)
 {

@@ -181,11 +181,9 @@ bk_underrep_switch(const struct bk_tree *tree, int64_t now_ms,
 	bk_meta_exists(tree->meta, path, BK_NO_WATCH, on_disable, op);
 }
 
-/*
- * The second write of a switch change. To disable repair, the expiry is written
+/* The second write of a switch change. To disable repair, the expiry is written
  * first; to enable it, the expiry is deleted last. A crash in between therefore
- * cannot leave repair disabled indefinitely.
- */
+ * cannot leave repair disabled indefinitely. */
 static void
 write_second_node(void *arg, enum bk_status status)
 {

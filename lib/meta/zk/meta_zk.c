@@ -26,10 +26,8 @@ bk_zk_deliver_events(struct meta_zk *m)
 	bk_meta_leave(&m->q);
 }
 
-/*
- * Set the deadline of a new call. It may wait for a connection for one session
- * timeout, and at least until the first connection attempt has timed out.
- */
+/* Set the deadline of a new call. It may wait for a connection for one session
+ * timeout, and at least until the first connection attempt has timed out. */
 static void
 on_enqueued(struct bk_meta_queue *q, struct bk_meta_call *call)
 {
@@ -71,10 +69,8 @@ zk_session(struct bk_meta *m)
 	return (to_zk(m)->session);
 }
 
-/*
- * Free the backend. This runs outside the client library. Closing the client
- * completes the requests in flight, which frees their calls.
- */
+/* Free the backend. This runs outside the client library. Closing the client
+ * completes the requests in flight, which frees their calls. */
 static void
 destroy(struct bk_meta_queue *q)
 {

@@ -83,10 +83,9 @@ void bk_zk_unschedule(struct meta_zk *m);
 void bk_zk_drive_timer(void *arg);
 /* Stop polling the client's socket. */
 void bk_zk_forget_fd(struct meta_zk *m);
-/*
- * Shut down a connection on which the server has not responded for 10 seconds,
- * so that the client tries the next server. Call this only while disconnected.
- */
+/* Shut down a connection on which the server has not responded for 10 seconds,
+ * so that the client tries the next server. Call this only while
+ * disconnected. */
 void bk_zk_drop_silent(struct meta_zk *m, int64_t now);
 
 /* Functions in zk_session.c. */
@@ -97,10 +96,8 @@ enum bk_status bk_zk_start(struct meta_zk *m, const char *hosts);
 void bk_zk_update_state(struct meta_zk *m);
 /* Replace an expired session with a new one. */
 void bk_zk_renew(struct meta_zk *m);
-/*
- * After a failed connection attempt, probe the servers to find the cause,
- * unless there has already been a session.
- */
+/* After a failed connection attempt, probe the servers to find the cause,
+ * unless there has already been a session. */
 void bk_zk_diagnose(struct meta_zk *m);
 /* Fail the store permanently. Queued and later calls complete with status. */
 void bk_zk_fail(struct meta_zk *m, enum bk_status status, const char *reason);

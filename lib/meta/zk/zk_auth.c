@@ -31,10 +31,9 @@ check_file(const struct stat *st, const char *line)
 	return (NULL);
 }
 
-/*
- * Version 0.1.0 logged in with the literal first line, including a byte order
- * mark and blanks. Nodes that it created are accessible only with that login.
- */
+/* Version 0.1.0 logged in with the literal first line, including a byte order
+ * mark and blanks. Nodes that it created are accessible only with that
+ * login. */
 static char *
 list_logins(const char *login, struct bk_bytes file)
 {

@@ -29,10 +29,8 @@ is_usable(const struct meta_zk *m)
 	    !m->q.closed && !m->expired && m->failed == BK_OK && m->zh != NULL);
 }
 
-/*
- * The client may close its socket at any time, and a new socket often reuses
- * the descriptor number. The loop therefore polls a duplicate that we own.
- */
+/* The client may close its socket at any time, and a new socket often reuses
+ * the descriptor number. The loop therefore polls a duplicate that we own. */
 
 void
 bk_zk_forget_fd(struct meta_zk *m)
@@ -87,10 +85,8 @@ watch_fd(struct meta_zk *m, int fd, int what)
 	}
 }
 
-/*
- * A server that is starting may accept a connection and never serve it. The
- * client itself would wait for two thirds of the session timeout.
- */
+/* A server that is starting may accept a connection and never serve it. The
+ * client itself would wait for two thirds of the session timeout. */
 void
 bk_zk_drop_silent(struct meta_zk *m, int64_t now)
 {
@@ -117,10 +113,8 @@ process(struct meta_zk *m, int events)
 		bk_zk_diagnose(m);
 }
 
-/*
- * Return whether input is waiting after a slow loop iteration. The client must
- * read it first, or it would time out a healthy connection.
- */
+/* Return whether input is waiting after a slow loop iteration. The client must
+ * read it first, or it would time out a healthy connection. */
 static bool
 has_input(const struct meta_zk *m)
 {
@@ -130,10 +124,8 @@ has_input(const struct meta_zk *m)
 	    bk_clock_now() - m->last_run > m->lease / 6 && poll(&p, 1, 0) > 0);
 }
 
-/*
- * Ask the client which events and timeout to wait for. The outputs of
- * zookeeper_interest() are valid only if it succeeds.
- */
+/* Ask the client which events and timeout to wait for. The outputs of
+ * zookeeper_interest() are valid only if it succeeds. */
 static void
 update_interest(struct meta_zk *m)
 {

@@ -11,14 +11,11 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/*
- * Limit on the bytes of ephemeral paths: a quarter of the default
- * jute.maxbuffer.
- */
+/* Limit on the bytes of ephemeral paths: a quarter of the default
+ * jute.maxbuffer. */
 #define BK_ZK_EPHEMERAL_BYTES (256U << 10)
-/*
- * Limit on the bytes of watched paths, which a reconnect sends in one packet.
- */
+/* Limit on the bytes of watched paths, which a reconnect sends in one
+ * packet. */
 #define BK_ZK_WATCH_BYTES (500U << 10)
 
 struct bk_zk_ephemeral;
@@ -28,11 +25,9 @@ struct bk_zk_ephemerals {
 	size_t bytes;                  /* including pending creates */
 };
 
-/*
- * Reserve space before sending a create; false means that the limit is reached.
+/* Reserve space before sending a create; false means that the limit is reached.
  * Release it when the response arrives, and add the path if the node was
- * created.
- */
+ * created. */
 bool bk_zk_ephemerals_reserve(struct bk_zk_ephemerals *e, size_t pathlen);
 void bk_zk_ephemerals_release(struct bk_zk_ephemerals *e, size_t pathlen);
 

@@ -14,19 +14,16 @@
 #define REMEMBERED 16
 #define INTERVAL (60 * BK_SECOND)
 
-/*
- * A recently logged message. The log callback has no context argument, so all
- * handles in a thread share one table of these.
- */
+/* A recently logged message. The log callback has no context argument, so all
+ * handles in a thread share one table of these. */
 struct recent_message {
 	uint64_t hash;       /* 0 if the slot is unused */
 	int64_t since;       /* when the message was last logged */
 	unsigned suppressed; /* repetitions suppressed since then */
 };
 
-/*
- * An FNV-1a hash that treats all digits as equal, since ports and times vary.
- */
+/* An FNV-1a hash that treats all digits as equal, since ports and times
+ * vary. */
 static uint64_t
 hash_text(const char *text, size_t len)
 {
@@ -56,9 +53,8 @@ find_slot(uint64_t hash)
 	return (oldest);
 }
 
-/*
- * The input has the form "date time,ms:pid:ZOO_LEVEL@function@line: message".
- */
+/* The input has the form "date time,ms:pid:ZOO_LEVEL@function@line:
+ * message". */
 void
 bk_zk_log(const char *line)
 {

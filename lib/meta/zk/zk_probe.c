@@ -64,10 +64,8 @@ bk_zk_probe_cancel(struct bk_zk_probe *p)
 	free(p);
 }
 
-/*
- * Record the result for one host and continue. The first reason is kept, unless
- * a later server requires TLS.
- */
+/* Record the result for one host and continue. The first reason is kept, unless
+ * a later server requires TLS. */
 static void
 found(struct bk_zk_probe *p, enum bk_status status, const char *text)
 {

@@ -115,10 +115,8 @@ submit(struct meta_zk *m, struct bk_meta_call *call)
 	return (ZBADARGUMENTS);
 }
 
-/*
- * Enforce the limits in zk_limits.h. Exceeding them could make the server drop
- * the connections of all its clients.
- */
+/* Enforce the limits in zk_limits.h. Exceeding them could make the server drop
+ * the connections of all its clients. */
 static enum bk_status
 check_limits(struct meta_zk *m, const struct bk_meta_call *call)
 {

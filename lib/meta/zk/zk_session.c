@@ -75,9 +75,8 @@ set_lost(struct meta_zk *m)
 	    "the connection to ZooKeeper was lost");
 }
 
-/*
- * The client may skip or repeat connection events, so poll its state instead.
- */
+/* The client may skip or repeat connection events, so poll its state
+ * instead. */
 void
 bk_zk_update_state(struct meta_zk *m)
 {
@@ -227,10 +226,8 @@ check_session_timeout(struct meta_zk *m, int64_t now)
 	bk_meta_report_state(&m->q, BK_META_CONNECTING, BK_ESESSION, reason);
 }
 
-/*
- * Close the client after a permanent failure and fail the queued calls. This
- * runs from the timer, outside the client, and again for calls made later.
- */
+/* Close the client after a permanent failure and fail the queued calls. This
+ * runs from the timer, outside the client, and again for calls made later. */
 static void
 end_failed(struct meta_zk *m)
 {

@@ -30,16 +30,12 @@ struct bk_await {
 	struct bk_buf data;    /* See bk_await_data(). */
 };
 
-/*
- * Run the loop until the call completes, and return the status of the call.
- * Return BK_ECANCELED if the loop is stopped or fails first.
- */
+/* Run the loop until the call completes, and return the status of the call.
+ * Return BK_ECANCELED if the loop is stopped or fails first. */
 enum bk_status bk_await(struct bk_await *w, struct bk_loop *loop);
 
-/*
- * Like bk_await(), but return BK_ETIMEOUT if the deadline passes first. The
- * deadline is a time of bk_clock_now(), or BK_FOREVER.
- */
+/* Like bk_await(), but return BK_ETIMEOUT if the deadline passes first. The
+ * deadline is a time of bk_clock_now(), or BK_FOREVER. */
 enum bk_status bk_await_until(struct bk_await *w, struct bk_loop *loop,
     int64_t deadline);
 
@@ -51,10 +47,8 @@ void bk_await_done(void *arg, enum bk_status status);
 void bk_await_reply(void *arg, enum bk_status status,
     const struct bk_meta_reply *reply);
 
-/*
- * Callbacks that also keep a copy of the node's data or of the text, replacing
- * any earlier copy. The caller must free the copy with bk_await_fini().
- */
+/* Callbacks that also keep a copy of the node's data or of the text, replacing
+ * any earlier copy. The caller must free the copy with bk_await_fini(). */
 void bk_await_copy_reply(void *arg, enum bk_status status,
     const struct bk_meta_reply *reply);
 void bk_await_copy_text(void *arg, enum bk_status status, const char *text);

@@ -46,10 +46,8 @@ clear_addresses(struct addresses *a)
 		free(a->texts[--a->n]);
 }
 
-/*
- * Append an address and take ownership of text. Addresses beyond ADDRESSES_MAX
- * are dropped.
- */
+/* Append an address and take ownership of text. Addresses beyond ADDRESSES_MAX
+ * are dropped. */
 static enum bk_status
 add(struct addresses *a, char *text)
 {
@@ -195,10 +193,8 @@ start(struct hubs *h)
 	return (h->starter != NULL ? BK_OK : BK_ENOMEM);
 }
 
-/*
- * Find the local hub without starting it. It is not an error if none is
- * running.
- */
+/* Find the local hub without starting it. It is not an error if none is
+ * running. */
 static enum bk_status
 find_local_hub(struct hubs *h)
 {
@@ -240,10 +236,9 @@ open_local_hub(struct hubs *h)
 	return (h->status);
 }
 
-/*
- * Called when no hub responds. Restarts the local hub, if one is in use. A
- * cluster needs no action, because the watch on its hub list reports new hubs.
- */
+/* Called when no hub responds. Restarts the local hub, if one is in use. A
+ * cluster needs no action, because the watch on its hub list reports new
+ * hubs. */
 static void
 on_need(void *arg)
 {

@@ -11,10 +11,8 @@
 
 #include "client/hub/hub.h"
 
-/*
- * The option table entry for --hub. text is a const char * variable that is
- * initially NULL.
- */
+/* The option table entry for --hub. text is a const char * variable that is
+ * initially NULL. */
 /* clang-format off */
 #define BK_HUBS_OPT(text) \
 	{0, "hub", BK_OPT_TEXT, BK_OPT_CONFIG, .value = &(text), \
@@ -57,10 +55,8 @@ struct bk_hubs {
  */
 enum bk_status bk_hubs_open(const struct bk_hubs_config *config,
     const struct bk_hub_events *events, void *arg, struct bk_hubs **hubs);
-/*
- * Free the hub client and the loop. All objects that use them must have been
- * freed. h may be NULL.
- */
+/* Free the hub client and the loop. All objects that use them must have been
+ * freed. h may be NULL. */
 void bk_hubs_close(struct bk_hubs *h);
 
 #endif

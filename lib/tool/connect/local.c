@@ -91,10 +91,8 @@ check_dir(struct bk_local *l, bool make)
 	return (BK_EACCESS);
 }
 
-/*
- * Wait for the shared lock. A process that starts or stops daemons holds the
- * lock exclusively, but only for a few seconds.
- */
+/* Wait for the shared lock. A process that starts or stops daemons holds the
+ * lock exclusively, but only for a few seconds. */
 static enum bk_status
 take_lock(struct bk_local *l)
 {

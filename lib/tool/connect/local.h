@@ -30,17 +30,13 @@ struct bk_local {
 	bool is_new; /* bk_local_open() created the directory. */
 };
 
-/*
- * Return the state directory, which the caller frees: $XDG_STATE_HOME/bk, or
+/* Return the state directory, which the caller frees: $XDG_STATE_HOME/bk, or
  * else /var/lib/bk for root and ~/.local/state/bk for other users. Returns NULL
- * when out of memory, or with errno 0 if there is no home directory.
- */
+ * when out of memory, or with errno 0 if there is no home directory. */
 char *bk_local_dir(void);
 
-/*
- * Return "unix:DIR/hub/socket", which the caller frees, or NULL when out of
- * memory.
- */
+/* Return "unix:DIR/hub/socket", which the caller frees, or NULL when out of
+ * memory. */
 char *bk_local_hub_address(const char *dir);
 
 /*
@@ -54,42 +50,32 @@ char *bk_local_hub_address(const char *dir);
  * - BK_EHELD: the wait for the lock timed out.
  */
 enum bk_status bk_local_open(struct bk_local *l, bool make);
-/*
- * Release the shared lock. Call this once the metadata session is open, because
- * the session then keeps the bookies running.
- */
+/* Release the shared lock. Call this once the metadata session is open, because
+ * the session then keeps the bookies running. */
 void bk_local_unlock(struct bk_local *l);
-/*
- * Release the resources of l. It may be zeroed, or left from a failed
- * bk_local_open().
- */
+/* Release the resources of l. It may be zeroed, or left from a failed
+ * bk_local_open(). */
 void bk_local_close(struct bk_local *l);
 
 /* Return whether the bookie or hub with this number listens on its socket. */
 bool bk_local_is_up(const struct bk_local *l, int number);
 
-/*
- * A starter starts the bookies, or the hub, that are not running. The loop then
+/* A starter starts the bookies, or the hub, that are not running. The loop then
  * frees the starter and calls done with BK_OK, or with BK_EUNREACHABLE after
  * logging that no daemon started. bk_starter_new() returns NULL when out of
- * memory.
- */
+ * memory. */
 struct bk_starter;
 struct bk_starter *bk_starter_new(struct bk_loop *loop, struct bk_local *l,
     bk_done_cb *done, void *arg);
-/*
- * Free a starter without calling its callback. Daemons that are already
- * starting continue to do so. st may be NULL.
- */
+/* Free a starter without calling its callback. Daemons that are already
+ * starting continue to do so. st may be NULL. */
 void bk_starter_free(struct bk_starter *st);
 
 /* Return the name of a daemon, such as "b1" or "hub". */
 const char *bk_local_name(int number, char name[16]);
-/*
- * Fork a helper process that starts one daemon. *report becomes a pipe that
+/* Fork a helper process that starts one daemon. *report becomes a pipe that
  * delivers one byte: 0 when the daemon is ready, or else its exit status.
- * Returns the helper's pid, or -1 with errno.
- */
+ * Returns the helper's pid, or -1 with errno. */
 pid_t bk_local_spawn(const char *dir, int number, int *report);
 
 #endif

@@ -25,10 +25,8 @@
 #define READY_FD 3
 #define LOG_MAX (1 << 20) /* A larger log is truncated at the next start. */
 
-/*
- * Execute argv[0] from this program's directory, from ../sbin relative to it,
- * or from PATH.
- */
+/* Execute argv[0] from this program's directory, from ../sbin relative to it,
+ * or from PATH. */
 static void
 exec_found(char *const *argv)
 {
@@ -51,11 +49,9 @@ exec_found(char *const *argv)
 	(void)execvp(argv[0], argv);
 }
 
-/*
- * Execute a bookie without any config file. Those files describe a single
+/* Execute a bookie without any config file. Those files describe a single
  * bookie: three cannot share one metrics address, and relative paths would be
- * wrong after the change of directory.
- */
+ * wrong after the change of directory. */
 static void
 exec_bookie(const char *dir, int number)
 {
@@ -73,10 +69,8 @@ exec_bookie(const char *dir, int number)
 	exec_found((char *const *)(uintptr_t)argv);
 }
 
-/*
- * Execute the hub without any configuration, so that it starts the local
- * bookies itself and listens on the default local socket.
- */
+/* Execute the hub without any configuration, so that it starts the local
+ * bookies itself and listens on the default local socket. */
 static void
 exec_hub(void)
 {
@@ -111,10 +105,8 @@ dup_above(int fd)
 	return (fd == -1 ? -1 : fcntl(fd, F_DUPFD_CLOEXEC, READY_FD + 1));
 }
 
-/*
- * Create the daemon's directory, because the daemon binds its socket there
- * before it creates anything.
- */
+/* Create the daemon's directory, because the daemon binds its socket there
+ * before it creates anything. */
 static int
 make_home(const char *dir, int number)
 {
@@ -125,10 +117,8 @@ make_home(const char *dir, int number)
 	return (bk_dir_make(path, NULL));
 }
 
-/*
- * Detach from the calling program. This resets the signals, session, umask,
- * working directory and descriptors, and keeps only the environment.
- */
+/* Detach from the calling program. This resets the signals, session, umask,
+ * working directory and descriptors, and keeps only the environment. */
 static int
 detach(const char *dir, int number, int report)
 {
@@ -141,10 +131,8 @@ detach(const char *dir, int number, int report)
 	(void)sigprocmask(SIG_SETMASK, &none, NULL);
 	(void)setsid();
 	(void)umask(077);
-	/*
-	 * Descriptors 0 to 3 may be closed and thus reused here, so move these
-	 * above that range before calling dup2().
-	 */
+	/* Descriptors 0 to 3 may be closed and thus reused here, so move these
+	 * above that range before calling dup2(). */
 	report = dup_above(report);
 	log = dup_above(open_log(dir, number));
 	null = dup_above(open("/dev/null", O_RDONLY | O_CLOEXEC));
@@ -156,10 +144,8 @@ detach(const char *dir, int number, int report)
 	return (0);
 }
 
-/*
- * Start the daemon and wait. Returns 0 when it is ready, or a nonzero exit
- * status if it exits first.
- */
+/* Start the daemon and wait. Returns 0 when it is ready, or a nonzero exit
+ * status if it exits first. */
 static int
 run_daemon(const char *dir, int number)
 {

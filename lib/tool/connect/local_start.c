@@ -102,10 +102,8 @@ finish(struct bk_starter *st)
 	done(arg, up != 0 ? BK_OK : BK_EUNREACHABLE);
 }
 
-/*
- * Once no attempt is in progress, retry the failed daemons after a delay, or
- * finish if none may be retried.
- */
+/* Once no attempt is in progress, retry the failed daemons after a delay, or
+ * finish if none may be retried. */
 static void
 retry_or_finish(struct bk_starter *st)
 {

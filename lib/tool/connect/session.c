@@ -38,11 +38,9 @@ connected(struct bk_session_impl *in, enum bk_status status)
 	bk_await_done(&in->connected, status);
 }
 
-/*
- * Handle a lost or failed connection to the store. While the session is
+/* Handle a lost or failed connection to the store. While the session is
  * opening, the reason is saved for the error message. Later it is logged once
- * per outage.
- */
+ * per outage. */
 static void
 not_connected(struct bk_session_impl *in, enum bk_status status,
     const char *reason, bool for_good)
@@ -89,10 +87,8 @@ fail(const struct bk_session_impl *in, enum bk_status status, const char *why)
 	return (status);
 }
 
-/*
- * Select the embedded store in the state directory, because no cluster is
- * configured.
- */
+/* Select the embedded store in the state directory, because no cluster is
+ * configured. */
 static enum bk_status
 find_local(struct bk_session_impl *in)
 {
@@ -226,10 +222,8 @@ bk_session_open(const struct bk_session_config *config,
 		status = open_store(in);
 	if (status == BK_OK)
 		status = open_tree(in);
-	/*
-	 * A configured cluster that does not exist may be a typing error, so do
-	 * not treat it as empty.
-	 */
+	/* A configured cluster that does not exist may be a typing error, so do
+	 * not treat it as empty. */
 	if (status == BK_ENONODE && config->cluster != NULL) {
 		bk_log(BK_LOG_ERROR, "cluster %s: does not exist",
 		    config->cluster);
@@ -259,10 +253,8 @@ bk_session_close(struct bk_session *s)
 		return;
 	in = bk_session_of(s);
 	bk_session_close_bookies(in);
-	/*
-	 * Close the store before the env, because the canceled operations may
-	 * still free timers of the env.
-	 */
+	/* Close the store before the env, because the canceled operations may
+	 * still free timers of the env. */
 	bk_meta_close(s->meta);
 	if (s->env != NULL)
 		bk_rpc_free(s->env);

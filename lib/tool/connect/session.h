@@ -15,18 +15,14 @@ struct bk_session_config {
 	const char *cluster;   /* Cluster URI, or NULL for the local cluster. */
 	const char *auth_file; /* File with ZooKeeper credentials, or NULL. */
 	bool bookies;          /* Read and watch the bookie registry. */
-	/*
-	 * The next three select which local bookies are started if no cluster
-	 * is configured.
-	 */
+	/* The next three select which local bookies are started if no cluster
+	 * is configured. */
 	bool need_bookies; /* For writers: start every missing bookie. */
 	bool need_any; /* For readers: start all bookies if none is running. */
 	/* For repair: like need_bookies, but does not imply create. */
 	bool need_all;
-	/*
-	 * Create a missing embedded store. need_bookies implies this if no
-	 * cluster is configured.
-	 */
+	/* Create a missing embedded store. need_bookies implies this if no
+	 * cluster is configured. */
 	bool create;
 	int64_t timeout; /* Timeout (ns) for the store; 0 means 10 s. */
 	/* ZooKeeper session timeout (ns); 0 means 10 s. */
@@ -74,43 +70,31 @@ struct bk_session {
  */
 enum bk_status bk_session_open(const struct bk_session_config *config,
     struct bk_session **session);
-/*
- * Free the session, which may be NULL. Readers, writers and metadata operations
- * must have ended or be prepared for BK_ECANCELED.
- */
+/* Free the session, which may be NULL. Readers, writers and metadata operations
+ * must have ended or be prepared for BK_ECANCELED. */
 void bk_session_close(struct bk_session *s);
 
-/*
- * Restart the local bookies after all have become unreachable. The loop calls
+/* Restart the local bookies after all have become unreachable. The loop calls
  * cb with BK_OK once they run, or with BK_EUNREACHABLE if none can be started.
- * Only one such call may be in progress.
- */
+ * Only one such call may be in progress. */
 void bk_session_restart_bookies(struct bk_session *s, bk_done_cb *cb,
     void *arg);
 
-/*
- * Replace each ensemble or quorum size in p that is 0 with the default,
+/* Replace each ensemble or quorum size in p that is 0 with the default,
  * adjusted to be consistent with the given sizes. The defaults are 2/2/2 with
- * the embedded store and 3/3/2 otherwise.
- */
+ * the embedded store and 3/3/2 otherwise. */
 void bk_session_quorum(const struct bk_session *s, struct bk_ledger_params *p);
 
-/*
- * Like bk_status_text(), but adds the numbers of required and writable bookies
- * to BK_ENOTENOUGH. The result is valid until the next call.
- */
+/* Like bk_status_text(), but adds the numbers of required and writable bookies
+ * to BK_ENOTENOUGH. The result is valid until the next call. */
 const char *bk_session_status_text(const struct bk_session *s,
     enum bk_status status);
-/*
- * Log the formatted object name followed by the status message, and return the
- * exit status for it.
- */
+/* Log the formatted object name followed by the status message, and return the
+ * exit status for it. */
 int bk_session_fail(enum bk_status status, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
-/*
- * Log that an object does not exist because bk_session_open() returned
- * BK_ENONODE, and return the exit status.
- */
+/* Log that an object does not exist because bk_session_open() returned
+ * BK_ENONODE, and return the exit status. */
 int bk_session_fail_no_store(const char *object);
 
 #endif

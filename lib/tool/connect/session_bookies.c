@@ -120,10 +120,8 @@ bk_session_restart_bookies(struct bk_session *s, bk_done_cb *cb, void *arg)
 		refused(in);
 }
 
-/*
- * Start the missing local bookies. A writer calls this repeatedly while it has
- * too few bookies.
- */
+/* Start the missing local bookies. A writer calls this repeatedly while it has
+ * too few bookies. */
 static void
 need(void *arg)
 {

@@ -50,10 +50,8 @@ bk_put_base64(struct bk_buf *out, struct bk_bytes bytes)
 	return (0);
 }
 
-/*
- * Return the length of the UTF-8 sequence at p, or 0 if it is invalid. Overlong
- * forms, surrogates and code points above U+10FFFF are invalid (RFC 3629).
- */
+/* Return the length of the UTF-8 sequence at p, or 0 if it is invalid. Overlong
+ * forms, surrogates and code points above U+10FFFF are invalid (RFC 3629). */
 static size_t
 utf8_length(const uint8_t *p, size_t left)
 {
@@ -92,10 +90,8 @@ bk_utf8_valid(struct bk_bytes text)
 	return (true);
 }
 
-/*
- * Append the escape for a byte that is not allowed in a JSON string. Invalid
- * UTF-8 becomes U+FFFD.
- */
+/* Append the escape for a byte that is not allowed in a JSON string. Invalid
+ * UTF-8 becomes U+FFFD. */
 static int
 put_escape(struct bk_buf *out, uint8_t byte)
 {

@@ -25,17 +25,13 @@ void bk_value_text(struct bk_value *v, const char *text);
 
 struct bk_format;
 
-/*
- * Compile a format. tokens lists the allowed letters, such as "seSRlncb". On
- * failure, returns NULL with a thread-local message in *why.
- */
+/* Compile a format. tokens lists the allowed letters, such as "seSRlncb". On
+ * failure, returns NULL with a thread-local message in *why. */
 struct bk_format *bk_format_parse(const char *text, const char *tokens,
     const char **why);
 void bk_format_free(struct bk_format *f);
-/*
- * Return whether the format contains a token. Callers use this to avoid keeping
- * data that is never printed.
- */
+/* Return whether the format contains a token. Callers use this to avoid keeping
+ * data that is never printed. */
 bool bk_format_uses(const struct bk_format *f, char letter);
 
 /*
@@ -64,24 +60,18 @@ int bk_format_put(const struct bk_format *f, bk_value_fn *value, void *arg,
 typedef void bk_scan_fn(void *arg, char letter, struct bk_bytes value);
 int bk_format_scan(const struct bk_format *f, struct bk_bytes line,
     bk_scan_fn *value, void *arg, struct bk_buf *scratch, const char **why);
-/*
- * Return whether bk_format_scan() can use a format: its tokens must be
+/* Return whether bk_format_scan() can use a format: its tokens must be
  * distinct, separated by text, and in encodings that can be decoded. If not,
- * *why gives the reason.
- */
+ * *why gives the reason. */
 bool bk_format_is_scannable(const struct bk_format *f, const char **why);
 
-/*
- * Parse one of the escapes \n \t \r \0 \\ \xNN. *text points just after the
+/* Parse one of the escapes \n \t \r \0 \\ \xNN. *text points just after the
  * backslash and is advanced past the escape. Returns the byte, or -1 for an
- * unknown escape.
- */
+ * unknown escape. */
 int bk_escape_parse(const char **text);
 
-/*
- * The following functions append to out. They return 0, or -1 when out of
- * memory.
- */
+/* The following functions append to out. They return 0, or -1 when out of
+ * memory. */
 int bk_put_number(struct bk_buf *out, int64_t n);
 /* Append a time, given in milliseconds since the epoch, as {iso} does. */
 int bk_put_time(struct bk_buf *out, int64_t ms);
@@ -89,10 +79,8 @@ int bk_put_hex(struct bk_buf *out, struct bk_bytes bytes);
 int bk_put_base64(struct bk_buf *out, struct bk_bytes bytes);
 /* Append a quoted JSON string. Invalid UTF-8 becomes U+FFFD. */
 int bk_json_string(struct bk_buf *out, struct bk_bytes text);
-/*
- * Append "payload":"TEXT" if the payload is valid UTF-8, and
- * "payload_b64":"BASE64" otherwise.
- */
+/* Append "payload":"TEXT" if the payload is valid UTF-8, and
+ * "payload_b64":"BASE64" otherwise. */
 int bk_json_payload(struct bk_buf *out, struct bk_bytes payload);
 bool bk_utf8_valid(struct bk_bytes text);
 

@@ -41,10 +41,8 @@ bk_format_is_scannable(const struct bk_format *f, const char **why)
 	return (true);
 }
 
-/*
- * Decode *v into the space already reserved in scratch, and point *v at the
- * result.
- */
+/* Decode *v into the space already reserved in scratch, and point *v at the
+ * result. */
 static int
 decode(enum bk_encoding encoding, struct bk_buf *scratch, struct bk_bytes *v)
 {
@@ -66,10 +64,8 @@ decode(enum bk_encoding encoding, struct bk_buf *scratch, struct bk_bytes *v)
 	return (0);
 }
 
-/*
- * Return the length of a token's value, which ends at the first occurrence of
- * the separator. Returns -1 if the separator is missing.
- */
+/* Return the length of a token's value, which ends at the first occurrence of
+ * the separator. Returns -1 if the separator is missing. */
 static ssize_t
 find_end(struct bk_bytes line, struct bk_bytes separator)
 {

@@ -14,22 +14,16 @@ struct bk_framing_opts {
 	bool null, framed, whole, split, skip_empty;
 };
 
-/*
- * Convert the options into a framing spec for items of at most max bytes. Exits
- * on a usage error.
- */
+/* Convert the options into a framing spec for items of at most max bytes. Exits
+ * on a usage error. */
 void bk_framing_configure(const struct bk_framing_opts *given, size_t max,
     struct bk_framing_spec *f);
 
-/*
- * Parse the value of --window, N[,BYTES]. *bytes is unchanged if BYTES is
- * omitted. Exits if the value is invalid.
- */
+/* Parse the value of --window, N[,BYTES]. *bytes is unchanged if BYTES is
+ * omitted. Exits if the value is invalid. */
 void bk_window_configure(const char *text, size_t *items, size_t *bytes);
-/*
- * Like bk_window_configure(), but returns the reason if the value is invalid,
- * and NULL otherwise.
- */
+/* Like bk_window_configure(), but returns the reason if the value is invalid,
+ * and NULL otherwise. */
 const char *bk_window_parse(const char *text, size_t *items, size_t *bytes);
 
 #endif

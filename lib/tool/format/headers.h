@@ -7,20 +7,16 @@
 
 #include "wire/hedwig.h"
 
-/*
- * Parse headers and append them to an encoded Map. bk_headers_parse() takes a
+/* Parse headers and append them to an encoded Map. bk_headers_parse() takes a
  * comma-separated list, which may be empty. bk_header_parse() takes one
  * "name=value", whose value may contain commas. Both return 0, or -1 with errno
- * ENOMEM, or EINVAL if a name or "=" is missing.
- */
+ * ENOMEM, or EINVAL if a name or "=" is missing. */
 int bk_headers_parse(struct bk_bytes text, struct bk_buf *map);
 int bk_header_parse(struct bk_bytes text, struct bk_buf *map);
 
-/*
- * Append the properties of an encoded MessageHeader as "a=1,b=2" or as a JSON
+/* Append the properties of an encoded MessageHeader as "a=1,b=2" or as a JSON
  * object. In JSON, a value that is not UTF-8 is written in base64, and "_b64"
- * is appended to its name. Return 0, or -1 when out of memory.
- */
+ * is appended to its name. Return 0, or -1 when out of memory. */
 int bk_headers_put_text(struct bk_bytes header, struct bk_buf *out);
 int bk_headers_put_json(struct bk_bytes header, struct bk_buf *out);
 

@@ -20,17 +20,13 @@ struct bk_printer {
 	struct bk_format *format; /* The compiled -o format, or NULL. */
 	bool json;
 	bk_value_fn *value; /* Supplies the values of the format's tokens. */
-	/*
-	 * Appends the JSON members that precede the payload, each followed by a
-	 * comma. Returns 0, or -1 when out of memory.
-	 */
+	/* Appends the JSON members that precede the payload, each followed by a
+	 * comma. Returns 0, or -1 when out of memory. */
 	int (*members)(void *arg, struct bk_buf *out);
 };
 
-/*
- * Initialize p from the options, except for value and members, which the caller
- * sets. tokens lists the allowed format letters. Exits on a usage error.
- */
+/* Initialize p from the options, except for value and members, which the caller
+ * sets. tokens lists the allowed format letters. Exits on a usage error. */
 void bk_printer_configure(const struct bk_printer_opts *given,
     const char *tokens, struct bk_printer *p);
 void bk_printer_fini(struct bk_printer *p);

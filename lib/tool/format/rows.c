@@ -66,10 +66,8 @@ bk_rows_is_table(const struct bk_rows_style *style)
 	return (!style->json && style->format == NULL && isatty(STDOUT_FILENO));
 }
 
-/*
- * The year of any 64-bit millisecond count fits into struct tm, so these calls
- * cannot fail.
- */
+/* The year of any 64-bit millisecond count fits into struct tm, so these calls
+ * cannot fail. */
 void
 bk_rows_time(int64_t ms, char text[BK_ROWS_TIME])
 {
@@ -255,10 +253,8 @@ bk_rows_emit(struct bk_rows *o)
 		flush(o);
 }
 
-/*
- * Count the UTF-8 continuation bytes of a text, which take no column on the
- * screen.
- */
+/* Count the UTF-8 continuation bytes of a text, which take no column on the
+ * screen. */
 static size_t
 continuation_bytes(const char *text)
 {

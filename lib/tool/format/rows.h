@@ -43,33 +43,25 @@ struct bk_rows_style {
 /* Return whether rows will be printed as an aligned table on a terminal. */
 bool bk_rows_is_table(const struct bk_rows_style *style);
 
-/*
- * bk_rows_time() formats milliseconds since the epoch as
- * "2009-02-13T23:31:30Z".
- */
+/* bk_rows_time() formats milliseconds since the epoch as
+ * "2009-02-13T23:31:30Z". */
 #define BK_ROWS_TIME 32
 void bk_rows_time(int64_t ms, char text[BK_ROWS_TIME]);
 
 struct bk_rows;
 
-/*
- * Start printing rows. columns is not copied. An invalid format string exits
- * with EX_USAGE.
- */
+/* Start printing rows. columns is not copied. An invalid format string exits
+ * with EX_USAGE. */
 struct bk_rows *bk_rows_open(const struct bk_rows_column *columns, size_t n,
     const struct bk_rows_style *style);
-/*
- * Set a cell of the current row by its column letter. Text is copied. An unset
- * cell is empty, or null in JSON.
- */
+/* Set a cell of the current row by its column letter. Text is copied. An unset
+ * cell is empty, or null in JSON. */
 void bk_rows_int(struct bk_rows *o, char letter, int64_t value);
 void bk_rows_text(struct bk_rows *o, char letter, const char *text);
 /* Output the current row and start a new one. */
 void bk_rows_emit(struct bk_rows *o);
-/*
- * Print the buffered rows, close standard output and free o. Returns status, or
- * EX_IOERR if standard output could not be written.
- */
+/* Print the buffered rows, close standard output and free o. Returns status, or
+ * EX_IOERR if standard output could not be written. */
 int bk_rows_close(struct bk_rows *o, int status);
 
 #endif

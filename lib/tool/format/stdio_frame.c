@@ -102,11 +102,9 @@ bk_splitter_eof(struct bk_splitter *c)
 	c->eof = true;
 }
 
-/*
- * Return the next len bytes as an entry, skipping head bytes of framing before
+/* Return the next len bytes as an entry, skipping head bytes of framing before
  * it and tail bytes after it. The slice stays valid, because consuming it moves
- * no data.
- */
+ * no data. */
 static enum bk_status
 emit_entry(struct bk_splitter *c, struct bk_split_entry *cut, size_t head,
     size_t len, size_t tail, bool ended)
@@ -130,10 +128,8 @@ is_skipped(const struct bk_splitter *c, size_t len)
 	return (c->spec.skip_empty && len == 0 && !c->begun);
 }
 
-/*
- * Handle an oversized entry: return its next piece if splitting is enabled, and
- * fail otherwise.
- */
+/* Handle an oversized entry: return its next piece if splitting is enabled, and
+ * fail otherwise. */
 static enum bk_status
 too_big(struct bk_splitter *c, struct bk_split_entry *cut)
 {
@@ -143,10 +139,8 @@ too_big(struct bk_splitter *c, struct bk_split_entry *cut)
 	return (BK_ETOOBIG);
 }
 
-/*
- * Return the next delimiter. If there is none, remember how much was searched
- * and return NULL.
- */
+/* Return the next delimiter. If there is none, remember how much was searched
+ * and return NULL. */
 static const uint8_t *
 find_delim(struct bk_splitter *c)
 {
@@ -179,10 +173,8 @@ next_delim(struct bk_splitter *c, struct bk_split_entry *cut)
 		len = bk_buf_len(&c->buf);
 		if (end != NULL)
 			len = (size_t)(end - bk_buf_head(&c->buf));
-		/*
-		 * Trailing bytes that could start a delimiter do not count
-		 * toward the limit yet.
-		 */
+		/* Trailing bytes that could start a delimiter do not count
+		 * toward the limit yet. */
 		if (len >
 		    s->max + (end != NULL || c->eof ? 0 : s->delim_len - 1))
 			return (too_big(c, cut));

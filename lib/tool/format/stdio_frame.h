@@ -32,10 +32,8 @@ struct bk_framing_spec {
 	bool skip_empty;
 };
 
-/*
- * Parse a delimiter, which may contain the escapes \n \t \r \0 \\ \xNN. Returns
- * 0, or -1 if it is empty, too long or has an unknown escape.
- */
+/* Parse a delimiter, which may contain the escapes \n \t \r \0 \\ \xNN. Returns
+ * 0, or -1 if it is empty, too long or has an unknown escape. */
 int bk_delim_parse(const char *text, char out[BK_DELIM_MAX], size_t *len);
 
 /* One entry from the input stream. */
@@ -43,36 +41,28 @@ struct bk_split_entry {
 	struct bk_bytes
 	    payload;     /* Valid until the next bk_splitter_reserve(). */
 	uint64_t number; /* Its line or frame number, starting at 1. */
-	/*
-	 * False for a last line without a delimiter, and for all but the last
-	 * piece of a split entry.
-	 */
+	/* False for a last line without a delimiter, and for all but the last
+	 * piece of a split entry. */
 	bool ended;
 };
 
-/*
- * Append an entry with its framing. A delimiter is added only if ended is true.
- * Returns 0, or -1 when out of memory.
- */
+/* Append an entry with its framing. A delimiter is added only if ended is true.
+ * Returns 0, or -1 when out of memory. */
 int bk_frame_put(const struct bk_framing_spec *spec, struct bk_bytes payload,
     bool ended, struct bk_buf *out);
 
-/*
- * Splits a stream into entries. Read into the space from bk_splitter_reserve(),
+/* Splits a stream into entries. Read into the space from bk_splitter_reserve(),
  * call bk_splitter_commit(), and then call bk_splitter_next() until it needs
  * more input. At the end of the input, call bk_splitter_eof() and fetch the
- * remaining entries.
- */
+ * remaining entries. */
 struct bk_splitter;
 
 /* Returns NULL when out of memory. spec is copied. */
 struct bk_splitter *bk_splitter_new(const struct bk_framing_spec *spec);
 void bk_splitter_free(struct bk_splitter *c);
-/*
- * Return the space for the next read and set *len to its size, which is at
+/* Return the space for the next read and set *len to its size, which is at
  * least 1. Returns NULL when out of memory. Between reads, at most one partial
- * entry of up to spec->max bytes stays buffered.
- */
+ * entry of up to spec->max bytes stays buffered. */
 uint8_t *bk_splitter_reserve(struct bk_splitter *c, size_t *len);
 void bk_splitter_commit(struct bk_splitter *c, size_t len);
 /* Mark the end of the input. */
@@ -91,11 +81,9 @@ enum bk_status bk_splitter_next(struct bk_splitter *c,
     struct bk_split_entry *cut);
 /* Return the buffered input, starting at the incomplete or rejected entry. */
 struct bk_bytes bk_splitter_rest(const struct bk_splitter *c);
-/*
- * Return how many bytes can be read toward completing the current entry without
+/* Return how many bytes can be read toward completing the current entry without
  * reading into the next, or 0 if no entry has started. This lets a program
- * leave the rest of its input to another process.
- */
+ * leave the rest of its input to another process. */
 size_t bk_splitter_needs(const struct bk_splitter *c);
 
 #endif

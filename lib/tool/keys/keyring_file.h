@@ -7,29 +7,23 @@
 
 #include "crypto/encrypt.h"
 
-/*
- * The option table entry for --seal. path is a const char * variable that is
- * initially NULL, and what is the help text.
- */
+/* The option table entry for --seal. path is a const char * variable that is
+ * initially NULL, and what is the help text. */
 /* clang-format off */
 #define BK_SEAL_OPT(path, what) \
 	{0, "seal", BK_OPT_TEXT, BK_OPT_HIDDEN, &(path), .arg = "FILE", \
 	    .help = what}
 /* clang-format on */
 
-/*
- * Load a key file, whose keys live until the program exits. Returns NULL if
+/* Load a key file, whose keys live until the program exits. Returns NULL if
  * path is NULL. On failure, logs an error and exits with EX_NOINPUT if the file
  * is unreadable, EX_NOPERM if other users have access to it, or EX_CONFIG if
- * its content is invalid.
- */
+ * its content is invalid. */
 struct bk_keyring *bk_keyring_load(const char *path);
 
-/*
- * Return the message for an entry or message that could not be read or
+/* Return the message for an entry or message that could not be read or
  * decrypted. seal is the key set that was used, or NULL. The result is valid
- * until the next call.
- */
+ * until the next call. */
 const char *bk_decrypt_status_text(const struct bk_keyring *seal,
     enum bk_status status);
 

@@ -7,10 +7,8 @@
 
 #include "client/core/client.h"
 
-/*
- * The option table entry for --password-file. path is a const char * variable
- * that is initially NULL.
- */
+/* The option table entry for --password-file. path is a const char * variable
+ * that is initially NULL. */
 /* clang-format off */
 #define BK_PASSWORD_OPT(path) \
 	{0, "password-file", BK_OPT_TEXT, BK_OPT_CONFIG, .value = &(path), \

@@ -7,22 +7,16 @@
 
 #include "crypto/trust.h"
 
-/*
- * Load the files on the first call, and set *trust, which lives until the
+/* Load the files on the first call, and set *trust, which lives until the
  * program exits. Returns 0, or -1 after logging an error; the caller should
- * then exit with EX_CONFIG.
- */
+ * then exit with EX_CONFIG. */
 int bk_trust_config_open(struct bk_trust **trust);
-/*
- * Reload the peers file. Returns 0, or -1 after logging an error, with the
- * previous peers still in effect.
- */
+/* Reload the peers file. Returns 0, or -1 after logging an error, with the
+ * previous peers still in effect. */
 int bk_trust_config_reload(void);
 
-/*
- * Create a key file and print its public key, for --keygen. Returns the exit
- * status.
- */
+/* Create a key file and print its public key, for --keygen. Returns the exit
+ * status. */
 int bk_keygen(const char *path);
 
 #endif

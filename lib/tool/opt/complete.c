@@ -30,11 +30,9 @@ static bk_complete_source_fn *cluster_source;
 static const char *prefix;
 static struct bk_buf output;
 
-/*
- * Maps the placeholders in option tables and usage lines to kinds of
+/* Maps the placeholders in option tables and usage lines to kinds of
  * candidates. NAME and LEDGER count only as operands, because options use them
- * with other meanings.
- */
+ * with other meanings. */
 static const struct {
 	const char *word;
 	bool operand_only;
@@ -79,10 +77,8 @@ bk_complete_begin(const char *typed)
 	(void)alarm(TIMEOUT_SECONDS);
 }
 
-/*
- * The candidates are printed together at the end, so that a timeout cannot
- * leave a misleading partial list.
- */
+/* The candidates are printed together at the end, so that a timeout cannot
+ * leave a misleading partial list. */
 void
 bk_complete_end(void)
 {
@@ -100,10 +96,8 @@ is_literal(const char *word)
 	    word[strspn(word, "abcdefghijklmnopqrstuvwxyz-")] == '\0');
 }
 
-/*
- * Process alternatives such as "NAME|LEDGER". Offers the keywords among them,
- * and returns the kinds of the placeholders.
- */
+/* Process alternatives such as "NAME|LEDGER". Offers the keywords among them,
+ * and returns the kinds of the placeholders. */
 static unsigned
 kinds_of(const char *text, bool operand)
 {
@@ -122,11 +116,9 @@ kinds_of(const char *text, bool operand)
 	return (found);
 }
 
-/*
- * Find the placeholder for operand n, counted from 0, in a usage line. For
+/* Find the placeholder for operand n, counted from 0, in a usage line. For
  * "[OPTION]... NAME|LEDGER [FILE]...", that is "NAME|LEDGER" for operand 0 and
- * "FILE" for all later ones.
- */
+ * "FILE" for all later ones. */
 static bool
 operand_word(const char *usage, int n, char word[WORD_MAX_BYTES])
 {
@@ -188,10 +180,8 @@ long_option(const struct bk_program *p, const char *word, const char **value)
 	return (bk_opt_find(p, name));
 }
 
-/*
- * Return the option that takes a value in a group of letters such as "-qd", or
- * NULL if there is none.
- */
+/* Return the option that takes a value in a group of letters such as "-qd", or
+ * NULL if there is none. */
 static struct bk_opt *
 short_option(const struct bk_program *p, const char *word, const char **value)
 {
@@ -253,10 +243,8 @@ offer_operand(const struct bk_program *p, const struct typed *t)
 	return (kinds_of(word, true));
 }
 
-/*
- * If a log name is also valid, offer ledger ids only after the user has typed a
- * digit, because a long list of ids is not helpful.
- */
+/* If a log name is also valid, offer ledger ids only after the user has typed a
+ * digit, because a long list of ids is not helpful. */
 static unsigned
 filter_kinds(unsigned wanted)
 {

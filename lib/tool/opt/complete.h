@@ -24,10 +24,8 @@ enum {
 	BK_COMPLETE_TOPICS = 8,
 };
 
-/*
- * A source of candidates. It calls bk_complete_offer() for each candidate of
- * the given kinds, and prints nothing itself.
- */
+/* A source of candidates. It calls bk_complete_offer() for each candidate of
+ * the given kinds, and prints nothing itself. */
 typedef void bk_complete_source_fn(const struct bk_program *p, unsigned kinds);
 
 /* Offers named logs, ledgers and bookies from the metadata store. */
@@ -35,26 +33,20 @@ bk_complete_source_fn bk_complete_from_store;
 /* Offers topics from the running hubs. */
 bk_complete_source_fn bk_complete_from_hubs;
 
-/*
- * Set the source of candidates from the cluster; by default there is none. Call
- * this before bk_opt_parse().
- */
+/* Set the source of candidates from the cluster; by default there is none. Call
+ * this before bk_opt_parse(). */
 void bk_complete_set_source(bk_complete_source_fn *words);
 
-/*
- * Offer a candidate, which is ignored unless it starts with the typed prefix.
- * help may be empty.
- */
+/* Offer a candidate, which is ignored unless it starts with the typed prefix.
+ * help may be empty. */
 void bk_complete_offer(const char *word, const char *help);
 
 /* Print the candidates for the last of n > 0 words, and exit. */
 void bk_complete(const struct bk_program *p, int n, char **words)
     __attribute__((noreturn));
-/*
- * Complete a subcommand name: call bk_complete_begin() with the typed prefix,
+/* Complete a subcommand name: call bk_complete_begin() with the typed prefix,
  * bk_complete_offer() for each command, and then bk_complete_end(), which
- * prints the candidates and exits.
- */
+ * prints the candidates and exits. */
 void bk_complete_begin(const char *typed);
 void bk_complete_end(void) __attribute__((noreturn));
 

@@ -12,10 +12,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/*
- * The state for reading one file. An included file inherits the callback and
- * the error buffer.
- */
+/* The state for reading one file. An included file inherits the callback and
+ * the error buffer. */
 struct source {
 	const char *name;
 	unsigned depth; /* Nesting depth of includes, starting at 1. */
@@ -74,11 +72,9 @@ is_ascii_blank(char c)
 	return (c == ' ' || c == '\t' || c == '\r');
 }
 
-/*
- * Returns a copy of the uninterpreted value: everything after the first word,
+/* Returns a copy of the uninterpreted value: everything after the first word,
  * up to an LF or a "#" comment. Version 0.1.0 uses this text as a directory
- * name, so data may be stored under it.
- */
+ * name, so data may be stored under it. */
 static char *
 literal_value(const char *at, const char *end)
 {

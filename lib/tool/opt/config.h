@@ -27,24 +27,18 @@ struct bk_config_line {
 	const char *where;   /* "FILE:LINE", or the name of the variable */
 };
 
-/*
- * Receives one setting, which is valid during the call. Returns 0, or -1 with
- * *why (static or thread-local text).
- */
+/* Receives one setting, which is valid during the call. Returns 0, or -1 with
+ * *why (static or thread-local text). */
 typedef int bk_config_fn(void *arg, const struct bk_config_line *line,
     const char **why);
 
-/*
- * Pass each setting of a file to set(), in order. Returns 0, or -1 with a
+/* Pass each setting of a file to set(), in order. Returns 0, or -1 with a
  * message in why that names the file and line. errno is ENOENT only if the file
- * itself, not an included one, is missing.
- */
+ * itself, not an included one, is missing. */
 int bk_config_read(const char *path, bk_config_fn *set, void *arg, char *why,
     size_t whylen);
-/*
- * Like bk_config_read(), but parses text in memory, for tests. name is used in
- * messages and to resolve relative includes.
- */
+/* Like bk_config_read(), but parses text in memory, for tests. name is used in
+ * messages and to resolve relative includes. */
 int bk_config_text(const char *text, size_t len, const char *name,
     bk_config_fn *set, void *arg, char *why, size_t whylen);
 
@@ -56,15 +50,13 @@ int bk_config_set(struct bk_opt *o, const struct bk_config_line *line,
 /* Whether a literal value, such as "= /srv/bk", means the directory dir. */
 bool bk_config_means_dir(struct bk_bytes literal, const char *dir);
 
-/*
- * Get the path of the user's config file, or "" if there is no home directory.
- */
+/* Get the path of the user's config file, or "" if there is no home
+ * directory. */
 void bk_config_user(char path[PATH_MAX]);
 
-/*
- * Set a program's options from the applicable config files, ignoring the
- * settings of other programs. Returns 0, or -1 after logging the first error.
- */
+/* Set a program's options from the applicable config files, ignoring the
+ * settings of other programs. Returns 0, or -1 after logging the first
+ * error. */
 int bk_config_apply(const struct bk_program *p);
 
 /* A setting that at least one program accepts in a config file (settings.c). */
@@ -76,25 +68,19 @@ struct bk_setting {
 	enum bk_opt_kind kind;
 	int64_t min, max; /* Numeric range; a max of 0 means no limit. */
 };
-/*
- * The number of settings is capped deliberately, because administrators have to
- * consider each one.
- */
+/* The number of settings is capped deliberately, because administrators have to
+ * consider each one. */
 #define BK_SETTINGS_MAX 40
-/*
- * The smallest "memory" setting for a bookie. The lower minimum in bk_settings
- * applies to hubs.
- */
+/* The smallest "memory" setting for a bookie. The lower minimum in bk_settings
+ * applies to hubs. */
 #define BK_BOOKIE_MEMORY_MIN (2 << 20)
 
 /* All settings, sorted by name and terminated by a NULL name. */
 extern const struct bk_setting bk_settings[];
 /* Finds a setting by any spelling of its name, or returns NULL. */
 const struct bk_setting *bk_setting_find(const char *name);
-/*
- * Returns the reason to report for a refused value: why, unless the value is
- * the text that "bk-ledger config" shows as the default. s may be NULL.
- */
+/* Returns the reason to report for a refused value: why, unless the value is
+ * the text that "bk-ledger config" shows as the default. s may be NULL. */
 const char *bk_setting_refusal(const struct bk_setting *s, const char *value,
     const char *why);
 

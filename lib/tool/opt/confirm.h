@@ -7,10 +7,8 @@
 
 #include <stdbool.h>
 
-/*
- * Unless yes is true, prompt with the formatted text and "? [y/N]". Exits with
- * EX_USAGE if there is no terminal, or with 1 if the user declines.
- */
+/* Unless yes is true, prompt with the formatted text and "? [y/N]". Exits with
+ * EX_USAGE if there is no terminal, or with 1 if the user declines. */
 void bk_confirm(bool yes, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
 

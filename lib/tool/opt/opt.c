@@ -20,10 +20,8 @@
 #include <sysexits.h>
 #include <unistd.h>
 
-/*
- * getopt_long(3) returns LONG_BASE plus the table index for a long option,
- * which cannot collide with a letter.
- */
+/* getopt_long(3) returns LONG_BASE plus the table index for a long option,
+ * which cannot collide with a letter. */
 #define LONG_BASE 256
 
 struct bk_opt *
@@ -59,9 +57,8 @@ set_count(int *value, const char *text, bool again)
 	return (0);
 }
 
-/*
- * The value array of a list option. Like all option values, it is never freed.
- */
+/* The value array of a list option. Like all option values, it is never
+ * freed. */
 struct kept {
 	struct kept *next;
 	const char *values[];
@@ -96,10 +93,8 @@ print_number(char out[32], enum bk_opt_kind kind, int64_t n)
 		(void)snprintf(out, 32, "%lld", (long long)n);
 }
 
-/*
- * Parse and range-check an integer, size or time. On failure, *why gives the
- * reason.
- */
+/* Parse and range-check an integer, size or time. On failure, *why gives the
+ * reason. */
 static int
 set_number(struct bk_opt *o, const char *text, const char **why)
 {
@@ -207,10 +202,8 @@ long_options(const struct bk_program *p)
 	return (options);
 }
 
-/*
- * Build the option string for getopt. The leading ":" distinguishes a missing
- * value from an unknown option.
- */
+/* Build the option string for getopt. The leading ":" distinguishes a missing
+ * value from an unknown option. */
 static void
 short_options(const struct bk_program *p, char text[2 * 256 + 2])
 {
@@ -306,11 +299,9 @@ bk_opt_fill(const struct bk_program *p)
 	return (parse_environment(p) == -1 ? -1 : bk_config_apply(p));
 }
 
-/*
- * Open /dev/null on each closed standard descriptor, so that no other file gets
+/* Open /dev/null on each closed standard descriptor, so that no other file gets
  * its number. The access mode is the opposite of the normal use, so that I/O
- * still fails as on a closed descriptor.
- */
+ * still fails as on a closed descriptor. */
 static void
 reserve_standard_descriptors(void)
 {
@@ -328,10 +319,8 @@ bk_opt_parse(const struct bk_program *p, int argc, char **argv)
 	int operands;
 
 	reserve_standard_descriptors();
-	/*
-	 * SIGUSR1 requests a progress report. It must not kill the program
-	 * before the handler is installed.
-	 */
+	/* SIGUSR1 requests a progress report. It must not kill the program
+	 * before the handler is installed. */
 	(void)signal(SIGUSR1, SIG_IGN);
 	bk_log_init(p->name, BK_LOG_WARNING, false);
 	bk_opt_help_init(p);

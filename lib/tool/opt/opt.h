@@ -20,10 +20,8 @@ enum bk_opt_kind {
 	BK_OPT_INT,   /* int64_t within min..max */
 	BK_OPT_SIZE,  /* int64_t bytes: 64k 1M 2G */
 	BK_OPT_TIME,  /* int64_t ns: 100ms 5s 10m 30d; no unit means seconds */
-	/*
-	 * const char *, for an optional value as in --raw[=SIZE]. It is "" if
-	 * the value is omitted. Such an option has no letter.
-	 */
+	/* const char *, for an optional value as in --raw[=SIZE]. It is "" if
+	 * the value is omitted. Such an option has no letter. */
 	BK_OPT_OPTTEXT,
 	BK_OPT_LIST, /* struct bk_opt_list: may be repeated */
 };
@@ -57,11 +55,9 @@ struct bk_opt {
 	const char *arg;  /* Placeholder such as "FILE"; NULL for flags. */
 	const char *help; /* Short description for --help. */
 	const char *env;  /* environment variable, or NULL */
-	/*
-	 * The range of an integer, size or time. If both are 0, a config
+	/* The range of an integer, size or time. If both are 0, a config
 	 * setting uses its range in settings.c, and any other option must not
-	 * be negative.
-	 */
+	 * be negative. */
 	int64_t min, max;
 	/* Where the value came from; set by the parser. */
 	enum bk_opt_origin origin;
@@ -80,10 +76,8 @@ struct bk_program {
 	const char *usage;           /* "[-0rw] [-d DELIM] NAME [FILE...]" */
 	const char *purpose;         /* One-line description for --help. */
 	const char *const *examples; /* Three examples, followed by NULL. */
-	/*
-	 * The option table, which ends with BK_COMMON_OPTS (common.h) and
-	 * BK_OPT_END.
-	 */
+	/* The option table, which ends with BK_COMMON_OPTS (common.h) and
+	 * BK_OPT_END. */
 	struct bk_opt *opts;
 };
 
@@ -102,64 +96,50 @@ struct bk_program {
  */
 int bk_opt_parse(const struct bk_program *p, int argc, char **argv);
 
-/*
- * Parse the options again into a fresh table, to reload the configuration. argv
+/* Parse the options again into a fresh table, to reload the configuration. argv
  * must be one that bk_opt_parse() accepted. Returns 0, or -1 after logging an
- * error in a config file, in which case the new values must not be used.
- */
+ * error in a config file, in which case the new values must not be used. */
 int bk_opt_reload(const struct bk_program *p, int argc, char **argv);
 
 /* Log a usage error, suggest --help, and exit with EX_USAGE. */
 void bk_usage(const char *fmt, ...)
     __attribute__((format(printf, 1, 2), noreturn));
 
-/*
- * Report an option value that proves invalid after bk_opt_parse(). Exits with
+/* Report an option value that proves invalid after bk_opt_parse(). Exits with
  * EX_CONFIG if the value came from a config file, and with EX_USAGE if it came
- * from the command line or the environment.
- */
+ * from the command line or the environment. */
 void bk_opt_invalid(const char *option, const char *value, const char *why)
     __attribute__((noreturn));
 
-/*
- * Flush and close standard output. Every program calls this before exiting, to
+/* Flush and close standard output. Every program calls this before exiting, to
  * detect errors such as a full disk. Returns 0, or EX_IOERR after logging the
- * error.
- */
+ * error. */
 int bk_close_stdout(void);
 
 /* Return the option with this long name, or NULL. */
 struct bk_opt *bk_opt_find(const struct bk_program *p, const char *name);
 
-/*
- * Set an option from text, unless a source with higher precedence has already
- * set it. where is not copied. Returns 0, or -1 with the reason in *why.
- */
+/* Set an option from text, unless a source with higher precedence has already
+ * set it. where is not copied. Returns 0, or -1 with the reason in *why. */
 int bk_opt_set(struct bk_opt *o, const char *text, enum bk_opt_origin origin,
     const char *where, const char **why);
 
-/*
- * Parsers for option values. Each returns 0, or -1 with a static reason in *why
+/* Parsers for option values. Each returns 0, or -1 with a static reason in *why
  * that is worded to follow the value in a message. Sizes ("64k", "1.5 GB") use
  * powers of 1024. A time ("5s", "1h30m", "30 days") without a unit is in
- * seconds.
- */
+ * seconds. */
 int bk_parse_size(const char *text, int64_t *bytes, const char **why);
 int bk_parse_time(const char *text, int64_t *ns, const char **why);
 int bk_parse_bool(const char *text, bool *value, const char **why);
 int bk_parse_count(const char *text, int64_t *n, const char **why);
-/*
- * Format a size or time exactly, in the largest unit that divides it: "64k",
- * "1s".
- */
+/* Format a size or time exactly, in the largest unit that divides it: "64k",
+ * "1s". */
 void bk_print_size(char *out, size_t size, int64_t bytes);
 void bk_print_time(char *out, size_t size, int64_t ns);
 /* Format a rounded size for display: "1.5G", "71M". */
 void bk_human_size(int64_t bytes, char out[16]);
-/*
- * Parse a decimal or 0x-prefixed integer from min to max. Returns 0, or -1 if
- * it is invalid.
- */
+/* Parse a decimal or 0x-prefixed integer from min to max. Returns 0, or -1 if
+ * it is invalid. */
 int bk_parse_int(const char *text, int64_t min, int64_t max, int64_t *out);
 
 #endif

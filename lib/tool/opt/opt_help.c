@@ -62,10 +62,8 @@ bk_opt_invalid(const char *option, const char *value, const char *why)
 int
 bk_close_stdout(void)
 {
-	/*
-	 * A standard output that was closed at startup is an error only if
-	 * something was written to it.
-	 */
+	/* A standard output that was closed at startup is an error only if
+	 * something was written to it. */
 	if (fflush(stdout) == 0 && !ferror(stdout) &&
 	    (fclose(stdout) == 0 || errno == EBADF))
 		return (0);

@@ -6,42 +6,33 @@
 
 /* Set the program that usage errors refer to. */
 void bk_opt_help_init(const struct bk_program *p);
-/*
- * Print the help, the version or the option table to standard output, and exit.
- */
+/* Print the help, the version or the option table to standard output, and
+ * exit. */
 void bk_opt_help(const struct bk_program *p) __attribute__((noreturn));
 void bk_opt_version(const struct bk_program *p) __attribute__((noreturn));
 void bk_opt_table(const struct bk_program *p) __attribute__((noreturn));
 
-/*
- * Set the options that the command line did not set, from the environment and
- * the config files. Returns 0, or -1 after logging an error.
- */
+/* Set the options that the command line did not set, from the environment and
+ * the config files. Returns 0, or -1 after logging an error. */
 int bk_opt_fill(const struct bk_program *p);
 
 /* Returns a copy that is never freed, or NULL if text is NULL. */
 char *bk_opt_keep(const char *text);
 /* Expands a leading "~" or "~USER". */
 const char *bk_opt_expand_home(const char *path);
-/*
- * Like bk_opt_set(), but first resolves a path or an address list. literal is
+/* Like bk_opt_set(), but first resolves a path or an address list. literal is
  * the value as written in a file or variable, and NULL for the command line.
  * Also fails if a directory name is ambiguous, or if data is stored under its
- * literal spelling.
- */
+ * literal spelling. */
 int bk_opt_set_typed(struct bk_opt *o, const char *value, const char *literal,
     enum bk_opt_origin origin, const char *where, const char **why);
 
-/*
- * Return whether an option is for internal use and must not be suggested to
- * users.
- */
+/* Return whether an option is for internal use and must not be suggested to
+ * users. */
 bool bk_opt_internal(const struct bk_opt *o);
 
-/*
- * Return the option whose long name is most similar to text, or NULL if none is
- * close.
- */
+/* Return the option whose long name is most similar to text, or NULL if none is
+ * close. */
 const struct bk_opt *bk_opt_nearest(const struct bk_program *p,
     const char *text);
 

@@ -264,10 +264,8 @@ bk_parse_int(const char *text, int64_t min, int64_t max, int64_t *out)
 		base = 16;
 		digits += 2;
 	}
-	/*
-	 * Check the digits first, because strtoll(3) also accepts blanks and a
-	 * plus sign.
-	 */
+	/* Check the digits first, because strtoll(3) also accepts blanks and a
+	 * plus sign. */
 	if (strspn(digits,
 		base == 16 ? "0123456789abcdefABCDEF" : "0123456789") !=
 		strlen(digits) ||

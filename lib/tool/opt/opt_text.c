@@ -65,12 +65,10 @@ has_file(const char *dir, const char *name, struct stat *st)
 	    stat(path, st) == 0);
 }
 
-/*
- * Return an error message if data exists under the literal spelling of dir, and
+/* Return an error message if data exists under the literal spelling of dir, and
  * NULL otherwise. Version 0.1.0 treats "=", quotes and "~" as part of a
  * directory name. Such a name is relative to the working directory, which for a
- * service is the root.
- */
+ * service is the root. */
 static const char *
 find_misplaced(const char *dir, const char *literal, const char *marker)
 {
@@ -98,10 +96,8 @@ find_misplaced(const char *dir, const char *literal, const char *marker)
 	return (NULL);
 }
 
-/*
- * Whether the path has a comma that is not part of an existing directory's
- * name.
- */
+/* Whether the path has a comma that is not part of an existing directory's
+ * name. */
 static bool
 has_new_comma(const char *dir)
 {
@@ -113,11 +109,9 @@ has_new_comma(const char *dir)
 	return (access(path, F_OK) == -1);
 }
 
-/*
- * Return an error message if a directory does not exist and its name looks like
+/* Return an error message if a directory does not exist and its name looks like
  * a mistake, and NULL otherwise. Directories are created on demand, so the
- * mistake would go unnoticed.
- */
+ * mistake would go unnoticed. */
 static const char *
 find_ambiguity(const char *dir)
 {
@@ -142,10 +136,8 @@ find_ambiguity(const char *dir)
 	return (NULL);
 }
 
-/*
- * Expand and check a directory name. marker names a file that such a directory
- * contains once it is in use. Returns NULL with *why on failure.
- */
+/* Expand and check a directory name. marker names a file that such a directory
+ * contains once it is in use. Returns NULL with *why on failure. */
 static const char *
 resolve_dir(const char *value, const char *literal, const char *marker,
     const char **why)

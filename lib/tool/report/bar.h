@@ -6,10 +6,8 @@
 
 #define BK_BAR_SIZE 11 /* Buffer size, including the NUL. */
 
-/*
- * Draw a bar, such as "######----" for 6 of 10. The bar is empty only if part
- * is 0, and full only if part has reached all.
- */
+/* Draw a bar, such as "######----" for 6 of 10. The bar is empty only if part
+ * is 0, and full only if part has reached all. */
 void bk_bar(int64_t part, int64_t all, char out[BK_BAR_SIZE]);
 
 #endif

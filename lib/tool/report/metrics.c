@@ -18,10 +18,8 @@ struct bk_metrics {
 	bool failed;
 };
 
-/*
- * Upper bounds of the histogram buckets, in microseconds. They range from a
- * sync on flash storage to a subscriber that lags by an hour.
- */
+/* Upper bounds of the histogram buckets, in microseconds. They range from a
+ * sync on flash storage to a subscriber that lags by an hour. */
 static const uint64_t bounds[] = {100, 250, 500, 1000, 2500, 5000, 10000, 25000,
     50000, 100000, 250000, 500000, 1000000, 2500000, 5000000, 10000000,
     60000000, 600000000, 3600000000};

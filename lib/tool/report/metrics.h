@@ -26,18 +26,15 @@ typedef void bk_metrics_cb(void *arg, struct bk_metrics *m);
  * -1 when out of memory.
  */
 int bk_metrics_text(bk_metrics_cb *list, void *arg, struct bk_buf *out);
-/*
- * Return the metrics as one line of JSON, which the caller frees, or NULL when
- * out of memory.
- */
+/* Return the metrics as one line of JSON, which the caller frees, or NULL when
+ * out of memory. */
 char *bk_metrics_json(bk_metrics_cb *list, void *arg);
 
 /* Set the prefix for the following metrics. The string is not copied. */
 void bk_metrics_prefix(struct bk_metrics *m, const char *prefix);
 
-/*
- * Report a counter, which only increases, or a gauge, which can also decrease.
- */
+/* Report a counter, which only increases, or a gauge, which can also
+ * decrease. */
 void bk_metrics_counter(struct bk_metrics *m, const char *name,
     const char *help, uint64_t value);
 void bk_metrics_gauge(struct bk_metrics *m, const char *name, const char *help,
@@ -45,24 +42,18 @@ void bk_metrics_gauge(struct bk_metrics *m, const char *name, const char *help,
 /* Report a counter of accumulated time. The name must end in "seconds". */
 void bk_metrics_time_counter(struct bk_metrics *m, const char *name,
     const char *help, int64_t ns);
-/*
- * Report a histogram of durations that were recorded in nanoseconds. The name
- * must end in "seconds".
- */
+/* Report a histogram of durations that were recorded in nanoseconds. The name
+ * must end in "seconds". */
 void bk_metrics_histogram(struct bk_metrics *m, const char *name,
     const char *help, const struct bk_hist *times);
-/*
- * Report a string. The text format has a gauge NAME_info with the value 1 and
- * the string as its label NAME.
- */
+/* Report a string. The text format has a gauge NAME_info with the value 1 and
+ * the string as its label NAME. */
 void bk_metrics_info(struct bk_metrics *m, const char *name, const char *help,
     const char *text);
 
-/*
- * Report a gauge or counter with several labeled values. Declare the metric
+/* Report a gauge or counter with several labeled values. Declare the metric
  * with one of the first two functions, then call bk_metrics_sample() for each
- * value.
- */
+ * value. */
 void bk_metrics_labeled_gauge(struct bk_metrics *m, const char *name,
     const char *help);
 void bk_metrics_labeled_counter(struct bk_metrics *m, const char *name,

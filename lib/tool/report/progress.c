@@ -38,10 +38,8 @@ struct bk_progress {
 	bool drawn;
 };
 
-/*
- * The fields of a progress line. The table below lists their combinations from
- * widest to narrowest.
- */
+/* The fields of a progress line. The table below lists their combinations from
+ * widest to narrowest. */
 enum { TARGET = 1, COUNT = 2, SIZE = 4, PERCENT = 8, RATE = 16, LEFT = 32 };
 static const unsigned shapes[] = {
     TARGET | COUNT | SIZE | RATE | LEFT,
@@ -215,10 +213,8 @@ bk_progress_hide(struct bk_progress *p)
 	p->drawn = false;
 }
 
-/*
- * Draw the widest line that fits. The last column stays empty, because many
- * terminals wrap after writing to it.
- */
+/* Draw the widest line that fits. The last column stays empty, because many
+ * terminals wrap after writing to it. */
 static void
 draw(struct bk_progress *p, const struct view *v)
 {
@@ -257,10 +253,8 @@ on_timer(void *arg)
 	bk_timer_set(p->timer, PERIOD);
 }
 
-/*
- * Print a log message in place of the progress line. The next timer tick
- * redraws the line below it.
- */
+/* Print a log message in place of the progress line. The next timer tick
+ * redraws the line below it. */
 static void
 log_above(void *arg, enum bk_severity severity, const char *text)
 {

@@ -17,19 +17,16 @@
 struct bk_progress_state {
 	uint64_t n, total; /* Items done, and their total. */
 	double part;       /* Progress of unfinished items, in items. */
-	/*
-	 * Bytes done, and their total. If known, these determine the time
-	 * estimate.
-	 */
+	/* Bytes done, and their total. If known, these determine the time
+	 * estimate. */
 	uint64_t bytes, all_bytes;
 	bool resting; /* The operation is idle, so the line is hidden. */
 };
 /* Fills in the current progress before each display. *now starts zeroed. */
 typedef void bk_progress_fn(void *arg, struct bk_progress_state *now);
 
-/*
- * A bk_progress_fn that copies the struct bk_progress_state that arg points to.
- */
+/* A bk_progress_fn that copies the struct bk_progress_state that arg points
+ * to. */
 void bk_progress_copy(void *arg, struct bk_progress_state *now);
 
 /* Describes the operation. The strings are not copied. */
@@ -38,25 +35,19 @@ struct bk_progress_work {
 	const char *what;   /* What is counted, such as "entries stored". */
 	bk_progress_fn *look;
 	void *arg;
-	/*
-	 * The operation writes data to standard output. The line is then drawn
+	/* The operation writes data to standard output. The line is then drawn
 	 * only if that is a regular file, because the data could otherwise
-	 * reach the same terminal.
-	 */
+	 * reach the same terminal. */
 	bool prints;
 };
 
-/*
- * bk_progress_new() returns NULL when out of memory. The other functions accept
- * NULL and then show nothing.
- */
+/* bk_progress_new() returns NULL when out of memory. The other functions accept
+ * NULL and then show nothing. */
 struct bk_progress;
 struct bk_progress *bk_progress_new(struct bk_loop *loop,
     const struct bk_progress_work *work);
-/*
- * Return whether a progress line is drawn. If not, the caller can skip the work
- * of computing totals.
- */
+/* Return whether a progress line is drawn. If not, the caller can skip the work
+ * of computing totals. */
 bool bk_progress_is_visible(const struct bk_progress *p);
 /* Erase the progress line before printing other output. It is redrawn later. */
 void bk_progress_hide(struct bk_progress *p);

@@ -22,10 +22,8 @@ struct bk_async_stdout {
 	int fd;
 	int own;     /* A private non-blocking descriptor for a pipe, or -1. */
 	mode_t mode; /* file type of fd */
-	/*
-	 * An epoll descriptor that becomes readable when the reader closes its
-	 * end, or -1.
-	 */
+	/* An epoll descriptor that becomes readable when the reader closes its
+	 * end, or -1. */
 	int hangup;
 	struct bk_fd *hangup_watch;
 	struct bk_fd *writable; /* Waits until fd is writable. */
@@ -82,11 +80,9 @@ on_iteration_end(void *arg)
 	bk_async_stdout_flush(o);
 }
 
-/*
- * Detect that the reader has closed its end. epoll always reports errors and
+/* Detect that the reader has closed its end. epoll always reports errors and
  * hang-ups, so an epoll descriptor with an empty event mask reports only those.
- * Regular files cannot be watched and do not need to be.
- */
+ * Regular files cannot be watched and do not need to be. */
 static void
 watch_reader(struct bk_async_stdout *o)
 {
@@ -104,10 +100,8 @@ watch_reader(struct bk_async_stdout *o)
 	}
 }
 
-/*
- * Reopen a pipe to get a private open file description. Setting O_NONBLOCK on
- * the inherited one would affect other processes.
- */
+/* Reopen a pipe to get a private open file description. Setting O_NONBLOCK on
+ * the inherited one would affect other processes. */
 static void
 reopen_pipe(struct bk_async_stdout *o)
 {
@@ -265,11 +259,9 @@ bk_async_stdout_written(const struct bk_async_stdout *o)
 	return (o->written);
 }
 
-/*
- * Closing a Unix socket discards its unread data, which then looks as if it had
+/* Closing a Unix socket discards its unread data, which then looks as if it had
  * been read. The kernel sets ECONNRESET before it discards anything, so the
- * error must be checked after the queue length.
- */
+ * error must be checked after the queue length. */
 int64_t
 bk_async_stdout_consumed(struct bk_async_stdout *o)
 {

@@ -17,42 +17,33 @@
 struct bk_async_stdout;
 
 struct bk_async_stdout_events {
-	/*
-	 * Called when the buffer, after being full, falls below half of high.
-	 */
+	/* Called when the buffer, after being full, falls below half of
+	 * high. */
 	void (*drained)(void *arg);
-	/*
-	 * Called with the errno of a failed write, or with EPIPE if the reader
-	 * has exited (see bk_end_by_sigpipe()). Nothing is written
-	 * afterwards. It runs from the loop or inside bk_async_stdout_flush().
-	 */
+	/* Called with the errno of a failed write, or with EPIPE if the reader
+	 * has exited (see bk_end_by_sigpipe()). Nothing is written afterwards.
+	 * It runs from the loop or inside bk_async_stdout_flush(). */
 	void (*failed)(void *arg, int error);
 };
 
-/*
- * Start writing to fd, which the caller still owns. The buffer counts as full
- * from high bytes on. Returns NULL with errno on failure.
- */
+/* Start writing to fd, which the caller still owns. The buffer counts as full
+ * from high bytes on. Returns NULL with errno on failure. */
 struct bk_async_stdout *bk_async_stdout_new(struct bk_loop *loop, int fd,
     size_t high, const struct bk_async_stdout_events *events, void *arg);
 /* Free o, which may be NULL, and discard any unwritten output. */
 void bk_async_stdout_free(struct bk_async_stdout *o);
 
-/*
- * Append output to this buffer and then call bk_async_stdout_schedule(). The
+/* Append output to this buffer and then call bk_async_stdout_schedule(). The
  * output is written in the next loop iteration, or as soon as the reader
- * accepts it.
- */
+ * accepts it. */
 struct bk_buf *bk_async_stdout_buf(struct bk_async_stdout *o);
 void bk_async_stdout_schedule(struct bk_async_stdout *o);
 /* Write as much as possible now, without blocking. */
 void bk_async_stdout_flush(struct bk_async_stdout *o);
 bool bk_async_stdout_full(const struct bk_async_stdout *o);
 bool bk_async_stdout_empty(const struct bk_async_stdout *o);
-/*
- * Write all buffered output, blocking if necessary. Returns 0, or the errno of
- * this or an earlier failure.
- */
+/* Write all buffered output, blocking if necessary. Returns 0, or the errno of
+ * this or an earlier failure. */
 int bk_async_stdout_finish(struct bk_async_stdout *o);
 
 /* Returns the number of bytes written so far. */
@@ -67,18 +58,14 @@ int64_t bk_async_stdout_written(const struct bk_async_stdout *o);
  *   other files  bytes written
  */
 int64_t bk_async_stdout_consumed(struct bk_async_stdout *o);
-/*
- * Whether a write or bk_async_stdout_consumed() found that the reader had
- * closed its socket with data unread.
- */
+/* Whether a write or bk_async_stdout_consumed() found that the reader had
+ * closed its socket with data unread. */
 bool bk_async_stdout_was_reset(const struct bk_async_stdout *o);
 /* Syncs the written bytes of a regular file. Returns 0, or -1 with errno. */
 int bk_async_stdout_sync(struct bk_async_stdout *o);
 
-/*
- * Terminate the program with a signal, even if that signal is ignored or
- * blocked.
- */
+/* Terminate the program with a signal, even if that signal is ignored or
+ * blocked. */
 void bk_end_by_signal(int signo) __attribute__((noreturn));
 /* Terminate with SIGPIPE, as a filter does when its reader exits. */
 void bk_end_by_sigpipe(void) __attribute__((noreturn));

@@ -19,9 +19,8 @@
 #include <unistd.h>
 
 #define OUTPUT_MAX 1048576 /* Buffered output at which input pauses. */
-/*
- * Time limit for items in flight after a signal other than SIGTERM or SIGINT.
- */
+/* Time limit for items in flight after a signal other than SIGTERM or
+ * SIGINT. */
 #define SIGNAL_GRACE (5 * BK_SECOND)
 /* Time limit for the close after repeated signals. */
 #define CLOSE_GRACE BK_SECOND
@@ -51,10 +50,8 @@ begin_close(struct bk_ingest *f)
 static void
 add_failed(struct bk_ingest *f, int error)
 {
-	/*
-	 * After EAGAIN the target calls bk_ingest_resume(), and after EPIPE it
-	 * calls bk_ingest_failed().
-	 */
+	/* After EAGAIN the target calls bk_ingest_resume(), and after EPIPE it
+	 * calls bk_ingest_failed(). */
 	if (error == EAGAIN || error == EPIPE)
 		return;
 	if (error == EBADMSG)
@@ -65,20 +62,16 @@ add_failed(struct bk_ingest *f, int error)
 	begin_close(f);
 }
 
-/*
- * Pass items to the target until the input, the target or standard output would
- * block.
- */
+/* Pass items to the target until the input, the target or standard output would
+ * block. */
 static void
 pump(void *arg)
 {
 	struct bk_ingest *f = arg;
 	int64_t ledger_id = 0, id = 0;
 
-	/*
-	 * After a signal, ignore a full output buffer, because only the input
-	 * already read can add to it.
-	 */
+	/* After a signal, ignore a full output buffer, because only the input
+	 * already read can add to it. */
 	while (!f->closing &&
 	    (f->out == NULL || f->signo != 0 ||
 		!bk_async_stdout_full(f->out))) {
@@ -182,10 +175,8 @@ bk_ingest_pop(struct bk_ingest *f)
 	bk_pending_pop(f->pending);
 }
 
-/*
- * Report the progress. If all inputs are regular files, their total size is
- * known, so progress is measured in input bytes.
- */
+/* Report the progress. If all inputs are regular files, their total size is
+ * known, so progress is measured in input bytes. */
 static void
 look(void *arg, struct bk_progress_state *now)
 {
@@ -211,19 +202,15 @@ limit_wait(struct bk_ingest *f, int64_t delay)
 		bk_loop_stop(f->loop);
 }
 
-/*
- * A first SIGTERM waits for the item being read. Any other signal waits only
- * for the items in flight, and a further signal ends that wait too.
- */
+/* A first SIGTERM waits for the item being read. Any other signal waits only
+ * for the items in flight, and a further signal ends that wait too. */
 static void
 on_signal(struct bk_ingest *f, int signo)
 {
 	bool again = f->signo != 0;
 
-	/*
-	 * Any failed write can raise SIGPIPE or SIGXFSZ, even a write to the
-	 * log, so these never count as a repeated request to stop.
-	 */
+	/* Any failed write can raise SIGPIPE or SIGXFSZ, even a write to the
+	 * log, so these never count as a repeated request to stop. */
 	if (signo == SIGPIPE || signo == SIGXFSZ) {
 		again = false;
 	} else {
@@ -319,11 +306,9 @@ prepare(struct bk_ingest *f)
 	if (f->input == NULL || f->pending == NULL)
 		return (system_error(spec));
 	if (spec->unacked != NULL) {
-		/*
-		 * Catch signals before creating the file, so that a signal
+		/* Catch signals before creating the file, so that a signal
 		 * cannot leave it empty. A FIFO is the exception: opening it
-		 * can block, and a signal must be able to end that.
-		 */
+		 * can block, and a signal must be able to end that. */
 		if (stat(spec->unacked, &st) == -1 || !S_ISFIFO(st.st_mode))
 			(void)bk_interrupt_catch();
 		f->reads_pipe = bk_input_has_pipe(&spec->input);

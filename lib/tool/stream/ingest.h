@@ -40,11 +40,9 @@ struct bk_ingest_opts {
 	bool tee;
 };
 
-/*
- * Complete spec from the options. The caller has already set target, what,
+/* Complete spec from the options. The caller has already set target, what,
  * input.item and the input files. max is the size limit of an item, and tokens
- * lists the allowed format letters. Exits on a usage error.
- */
+ * lists the allowed format letters. Exits on a usage error. */
 void bk_ingest_configure(const struct bk_ingest_opts *given, size_t max,
     const char *tokens, struct bk_ingest_spec *spec);
 
@@ -61,10 +59,8 @@ struct bk_ingest_ops {
 	 */
 	int (*add)(void *arg, const struct bk_input_item *item,
 	    int64_t *ledger_id, int64_t *id);
-	/*
-	 * Called when no more items will be added, even after a failure. The
-	 * target calls done() once no item is in flight.
-	 */
+	/* Called when no more items will be added, even after a failure. The
+	 * target calls done() once no item is in flight. */
 	void (*close)(void *arg, bk_done_cb *done, void *done_arg);
 	/* Supplies the format's token values for the oldest pending item. */
 	bk_value_fn *value;
@@ -72,12 +68,10 @@ struct bk_ingest_ops {
 
 struct bk_ingest;
 
-/*
- * Create the state of a run, and catch signals. Until bk_ingest_start() or
+/* Create the state of a run, and catch signals. Until bk_ingest_start() or
  * bk_ingest_opened(), a signal saves the input and ends the process. spec is
  * kept by reference and ops is copied. Returns 0, or an exit status after
- * logging an error.
- */
+ * logging an error. */
 int bk_ingest_new(const struct bk_ingest_spec *spec,
     const struct bk_ingest_ops *ops, void *arg, struct bk_ingest **ingest);
 void bk_ingest_free(struct bk_ingest *f);
@@ -88,39 +82,29 @@ void bk_ingest_save_at_exit(const struct bk_ingest_spec *spec);
 
 /* Attach the run to the loop. Returns 0, or -1 with errno. */
 int bk_ingest_start(struct bk_ingest *f, struct bk_loop *loop);
-/*
- * Report the result of opening the target. With BK_OK, items start to flow.
- * Otherwise the run ends, and the caller must have logged the error.
- */
+/* Report the result of opening the target. With BK_OK, items start to flow.
+ * Otherwise the run ends, and the caller must have logged the error. */
 void bk_ingest_opened(struct bk_ingest *f, enum bk_status status);
 /* Report that the target has capacity again, so that add() is retried. */
 void bk_ingest_resume(struct bk_ingest *f);
-/*
- * Report that the target has failed; the caller has logged the error. The first
- * failure determines the exit status.
- */
+/* Report that the target has failed; the caller has logged the error. The first
+ * failure determines the exit status. */
 void bk_ingest_failed(struct bk_ingest *f, enum bk_status status);
 
-/*
- * Log why an item is invalid, with its position in the input. Returns -1 with
- * errno EBADMSG, for add() to return.
- */
+/* Log why an item is invalid, with its position in the input. Returns -1 with
+ * errno EBADMSG, for add() to return. */
 int bk_ingest_reject(const struct bk_ingest *f,
     const struct bk_input_item *item, const char *why);
 
 /* Return the queue of items that were added and not yet popped. */
 struct bk_pending_items *bk_ingest_pending(const struct bk_ingest *f);
-/*
- * Print the oldest pending item, if requested, and remove it, because it is
+/* Print the oldest pending item, if requested, and remove it, because it is
  * stored. For an item that is stored out of order, the caller only sets its
- * stored flag.
- */
+ * stored flag. */
 void bk_ingest_pop(struct bk_ingest *f);
 
-/*
- * Run the loop until the target has closed or a deadline set by a signal has
- * passed.
- */
+/* Run the loop until the target has closed or a deadline set by a signal has
+ * passed. */
 void bk_ingest_run(struct bk_ingest *f);
 /*
  * Log the first input that is not stored, save the unstored input to the

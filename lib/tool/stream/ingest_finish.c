@@ -141,10 +141,8 @@ drain_wait(void *arg, int fd)
 	int64_t idle = BK_FOREVER, now;
 	struct stat st;
 
-	/*
-	 * An idle stream may never end, so make the input saved so far visible
-	 * in the --unacked file.
-	 */
+	/* An idle stream may never end, so make the input saved so far visible
+	 * in the --unacked file. */
 	if (f->signo == 0 &&
 	    !bk_interrupt_wait(fd, POLLIN, bk_clock_now() + DRAIN_IDLE))
 		bk_unacked_publish(f->unacked);
@@ -229,10 +227,8 @@ bk_ingest_finish(struct bk_ingest *f)
 	if (f->output_error != 0 && f->output_error != EPIPE)
 		bk_log(BK_LOG_ERROR, "standard output: %s",
 		    strerror(f->output_error));
-	/*
-	 * A failure of standard output during that wait turns a successful run
-	 * into a failed one, which must also save the unread input.
-	 */
+	/* A failure of standard output during that wait turns a successful run
+	 * into a failed one, which must also save the unread input. */
 	return (saved && save_unread(f) ? exit_status(f) : EX_IOERR);
 }
 

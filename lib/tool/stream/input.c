@@ -89,10 +89,8 @@ stat_source(const char *file, struct stat *st)
 	    strcmp(file, "-") == 0 ? fstat(STDIN_FILENO, st) : stat(file, st));
 }
 
-/*
- * Return the number of unread bytes of a regular file, or -1 for any other
- * source.
- */
+/* Return the number of unread bytes of a regular file, or -1 for any other
+ * source. */
 static off_t
 size_of(const char *file)
 {
@@ -215,11 +213,9 @@ load_message(struct bk_input *in)
 	return (0);
 }
 
-/*
- * Open a file, or return standard input for "-". The open does not block on a
+/* Open a file, or return standard input for "-". The open does not block on a
  * FIFO that has no writer yet. That wait happens in the event loop instead,
- * where signals are handled.
- */
+ * where signals are handled. */
 static int
 open_file(const char *path)
 {
@@ -246,9 +242,8 @@ open_source(struct bk_input *in)
 		return (EX_NOINPUT);
 	if (in->loop == NULL)
 		return (0);
-	/*
-	 * A regular file cannot be polled (EPERM), so a timer drives its reads.
-	 */
+	/* A regular file cannot be polled (EPERM), so a timer drives its
+	 * reads. */
 	in->watch = bk_fd_new(in->loop, in->fd, BK_READABLE, on_readable, in);
 	if (in->watch != NULL)
 		bk_fd_want(in->watch, 0);
@@ -257,10 +252,8 @@ open_source(struct bk_input *in)
 	return (0);
 }
 
-/*
- * Return how many bytes to read. While stopping, read no further than the end
- * of the current item.
- */
+/* Return how many bytes to read. While stopping, read no further than the end
+ * of the current item. */
 static size_t
 limit(const struct bk_input *in, size_t space)
 {
@@ -464,12 +457,10 @@ is_stdin(const struct stat *st)
 	    in.st_ino == st->st_ino);
 }
 
-/*
- * Whether a stream may have input that no successor can read. That applies to a
+/* Whether a stream may have input that no successor can read. That applies to a
  * FIFO whose producer has left, because closing it discards its content, and to
  * the pipe of a process substitution, <(command). fd is -1 if the stream is not
- * open.
- */
+ * open. */
 static bool
 stream_has_rest(const char *file, int fd, const struct stat *st)
 {
@@ -568,11 +559,9 @@ stream_has_ended(int fd)
 	    poll(&p, 1, 0) == 1 && (ioctl(fd, FIONREAD, &n) == -1 || n == 0));
 }
 
-/*
- * Try to leave the rest of the current source to a successor process, and log
+/* Try to leave the rest of the current source to a successor process, and log
  * the outcome. Returns false if the rest must be copied because no other
- * process can read it.
- */
+ * process can read it. */
 static bool
 try_hand_over(const struct bk_input *in)
 {

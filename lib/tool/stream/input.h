@@ -52,26 +52,20 @@ int bk_input_start(struct bk_input *in, struct bk_loop *loop,
 /* Get the next item. Its payload is valid until the next call of ready(). */
 enum bk_input_result bk_input_next(struct bk_input *in,
     struct bk_input_item *item);
-/*
- * Return the total size of the input, which is 0 unless all sources are regular
- * files, and the number of bytes read so far.
- */
+/* Return the total size of the input, which is 0 unless all sources are regular
+ * files, and the number of bytes read so far. */
 uint64_t bk_input_size(const struct bk_input *in);
 uint64_t bk_input_read(const struct bk_input *in);
 /* Return the exit status for the error after BK_INPUT_BAD, or 0. */
 int bk_input_exit(const struct bk_input *in);
-/*
- * Read only as much as completes the current item, and leave the rest of the
- * input for a successor process.
- */
+/* Read only as much as completes the current item, and leave the rest of the
+ * input for a successor process. */
 void bk_input_stop(struct bk_input *in);
 /* Stop reading, and return no more items, even from buffered input. */
 void bk_input_abort(struct bk_input *in);
 
-/*
- * Describe an input position, such as "line 42" or "FILE: frame 3". The result
- * is valid until the next call.
- */
+/* Describe an input position, such as "line 42" or "FILE: frame 3". The result
+ * is valid until the next call. */
 const char *bk_input_position(const struct bk_input *in, size_t source,
     uint64_t number);
 /* Return whether input remains that was not given out as an item, and where it
@@ -88,12 +82,10 @@ struct bk_input_drain_ops {
 	bool (*wait)(void *arg, int fd);
 };
 
-/*
- * Pass all input that was not returned as an item to ops->put(), unchanged. A
+/* Pass all input that was not returned as an item to ops->put(), unchanged. A
  * source that cannot be read is logged, sets bk_input_exit() and is skipped. If
  * hand_over is true, streams that a successor can continue are skipped with a
- * warning.
- */
+ * warning. */
 void bk_input_drain(struct bk_input *in, bool hand_over,
     const struct bk_input_drain_ops *ops, void *arg);
 

@@ -93,9 +93,8 @@ bk_interrupt_next(void)
 {
 	int signo = dequeue();
 
-	/*
-	 * The main thread may queue UNWATCH while the watcher handles a signal.
-	 */
+	/* The main thread may queue UNWATCH while the watcher handles a
+	 * signal. */
 	return (signo == UNWATCH ? dequeue() : signo);
 }
 

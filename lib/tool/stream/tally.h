@@ -8,10 +8,8 @@
 typedef int bk_tally_fn(void *arg, const struct bk_input_item *item,
     const char **why);
 
-/*
- * Read all input and print the lines "WHAT N", "bytes N" and "largest N". check
- * may be NULL. Returns the exit status; invalid input has been logged.
- */
+/* Read all input and print the lines "WHAT N", "bytes N" and "largest N". check
+ * may be NULL. Returns the exit status; invalid input has been logged. */
 int bk_tally(const struct bk_input_spec *spec, const char *what,
     bk_tally_fn *check, void *arg);
 

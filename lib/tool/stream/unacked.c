@@ -28,7 +28,8 @@ struct bk_unacked {
 	int old_fd;            /* Descriptor for the old content, or -1. */
 	struct stat old;       /* the file at the start of the run */
 	char target[PATH_MAX]; /* path without symbolic links */
-	/* The temporary file that fd writes to, or "" if fd is the file itself. */
+	/* The temporary file that fd writes to, or "" if fd is the file
+	 * itself. */
 	char temporary[TEMPORARY_MAX];
 	bool renamable; /* temporary has the file's directory, owner and mode */
 	bool regular;
@@ -103,10 +104,8 @@ open_in_tmpdir(char name[TEMPORARY_MAX])
 	    "/unacked.XXXXXX"));
 }
 
-/*
- * Open the file that receives the new content. The path is looked up again
- * because the file may have been moved or deleted during a long run.
- */
+/* Open the file that receives the new content. The path is looked up again
+ * because the file may have been moved or deleted during a long run. */
 static int
 open_output(struct bk_unacked *u)
 {
@@ -213,10 +212,8 @@ bk_unacked_publish(struct bk_unacked *u)
 	(void)bk_dir_sync_parent(u->target);
 }
 
-/*
- * Copy the content of one descriptor to another, then sync and close the
- * latter. Returns 0 or an errno; if "to" is -1, that is the current errno.
- */
+/* Copy the content of one descriptor to another, then sync and close the
+ * latter. Returns 0 or an errno; if "to" is -1, that is the current errno. */
 static int
 copy_file(int from, int to)
 {

@@ -19,16 +19,13 @@ int bk_unacked_put(struct bk_unacked *u, size_t source, struct bk_bytes bytes);
 /* Append an item with its delimiter or length prefix. */
 void bk_unacked_put_item(struct bk_unacked *u, size_t source,
     struct bk_bytes payload, bool ended);
-/*
- * Make the new content visible under the file's name if a rename can do that,
- * which does not disturb a reader of the old content. Appending may continue.
- */
+/* Make the new content visible under the file's name if a rename can do that,
+ * which does not disturb a reader of the old content. Appending may
+ * continue. */
 void bk_unacked_publish(struct bk_unacked *u);
-/*
- * Replace the file's old content with what was appended, sync it and free u,
+/* Replace the file's old content with what was appended, sync it and free u,
  * which may be NULL. With keep_previous, the old content is first copied to a
- * new file. Returns 0, or -1 after logging that the file is incomplete.
- */
+ * new file. Returns 0, or -1 after logging that the file is incomplete. */
 int bk_unacked_close(struct bk_unacked *u, bool keep_previous);
 
 #endif

@@ -253,10 +253,8 @@ report_violation(struct sim_bookie *b, const char *what, int64_t ledger_id,
 	b->watch.broke(b->watch.arg, b, text);
 }
 
-/*
- * A pending disk read. If the process is killed first, the waiting code
- * abandons it and the read callback frees it.
- */
+/* A pending disk read. If the process is killed first, the waiting code
+ * abandons it and the read callback frees it. */
 struct waiter {
 	struct store_entry entry;
 	bool done;
@@ -276,10 +274,8 @@ have_read(void *arg, struct store_entry *entry)
 	free(w);
 }
 
-/*
- * Read an entry synchronously from within a loop task, by running the loop
- * recursively. If out is not NULL, append the entry to it.
- */
+/* Read an entry synchronously from within a loop task, by running the loop
+ * recursively. If out is not NULL, append the entry to it. */
 static enum bk_status
 read_one(struct sim_bookie *b, int64_t ledger_id, int64_t entry_id,
     struct bk_buf *out)

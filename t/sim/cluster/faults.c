@@ -137,10 +137,8 @@ change_store_faults(struct scenario *s)
 		mem_client_expire(p->tree.meta);
 }
 
-/*
- * Disconnect a client from the metadata store only, or reconnect it. A
- * disconnected client receives no watch notifications.
- */
+/* Disconnect a client from the metadata store only, or reconnect it. A
+ * disconnected client receives no watch notifications. */
 static void
 toggle_store_link(struct scenario *s)
 {
@@ -323,10 +321,8 @@ heal_bookie(struct scenario *s, int b)
 			    sim_bookie_id(bookie), false);
 }
 
-/*
- * Restart a bookie until it serves requests, which must need no manual repair.
- * A start that was in progress when the disk failed exits, so retry.
- */
+/* Restart a bookie until it serves requests, which must need no manual repair.
+ * A start that was in progress when the disk failed exits, so retry. */
 static void
 wait_for_bookie(struct scenario *s, int b)
 {

@@ -24,10 +24,8 @@
 #include <err.h>
 #include <stdlib.h>
 
-/*
- * Seeds within which each mutant must be detected. The hardest one is detected
- * by about 1 seed in 600.
- */
+/* Seeds within which each mutant must be detected. The hardest one is detected
+ * by about 1 seed in 600. */
 #define MUTANT_SEEDS 10000
 
 static uint64_t

@@ -275,10 +275,8 @@ node_pause(struct node *n, int64_t until)
 			schedule(f, 0);
 }
 
-/*
- * Return a fiber of a killed node that can run because it was woken or has a
- * timeout. Return NULL if there is none.
- */
+/* Return a fiber of a killed node that can run because it was woken or has a
+ * timeout. Return NULL if there is none. */
 static struct fiber *
 next_runnable(const struct node *n)
 {
@@ -318,9 +316,8 @@ node_kill(struct node *n)
 			    "the threads of a killed node do not "
 			    "terminate");
 		sim_event_stop(&f->event);
-		/*
-		 * Move the fiber to the end of the list, for round-robin order.
-		 */
+		/* Move the fiber to the end of the list, for round-robin
+		 * order. */
 		LIST_REMOVE(f, link);
 		if (LIST_EMPTY(&n->fibers)) {
 			LIST_INSERT_HEAD(&n->fibers, f, link);

@@ -39,10 +39,8 @@ struct node *node_new(struct sim *s, struct image *d);
 void node_free(struct node *n);
 /* Suspend the node until the given time, or resume it if that has passed. */
 void node_pause(struct node *n, int64_t until);
-/*
- * Kill a node and run its fibers to completion. Must not be called from a
- * fiber.
- */
+/* Kill a node and run its fibers to completion. Must not be called from a
+ * fiber. */
 void node_kill(struct node *n);
 
 /* Return the running node or fiber, or NULL when the scheduler itself runs. */
@@ -53,11 +51,9 @@ struct fiber *fiber_current(void);
 struct fiber *fiber_new(struct node *n, void (*fn)(void *arg), void *arg);
 /* Sleep while other fibers run. A killed node does not wait for the time. */
 void fiber_sleep(int64_t ns);
-/*
- * Wait for fiber_wake() or until the given time (INT64_MAX for no timeout).
+/* Wait for fiber_wake() or until the given time (INT64_MAX for no timeout).
  * Return true if the fiber was woken. fiber_waiting() finds the fiber by the
- * address in what.
- */
+ * address in what. */
 bool fiber_wait(const void *what, int64_t until);
 void fiber_wake(struct fiber *f);
 /* Return the fiber of n that has waited longest on what, or NULL. */

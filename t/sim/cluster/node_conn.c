@@ -54,10 +54,8 @@ struct bk_conn {
 	struct loop_task end;
 };
 
-/*
- * The link that the server is accepting. bk_conn_new() needs this because there
- * is no real descriptor to identify it.
- */
+/* The link that the server is accepting. bk_conn_new() needs this because there
+ * is no real descriptor to identify it. */
 static struct link *accepting;
 
 struct links *

@@ -10,10 +10,8 @@
 
 struct links;
 
-/*
- * Callbacks, both called on the node's loop. accept passes the descriptor of a
- * new connection to the server. send transmits one response frame.
- */
+/* Callbacks, both called on the node's loop. accept passes the descriptor of a
+ * new connection to the server. send transmits one response frame. */
 struct links_events {
 	void (*accept)(void *arg, int fd);
 	void (*send)(void *arg, uint64_t process, const uint8_t *frame,

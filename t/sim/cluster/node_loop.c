@@ -91,10 +91,8 @@ run_tasks(struct bk_loop *l)
 	}
 }
 
-/*
- * Run the deferred callbacks. Any callback that they defer in turn runs at the
- * end of the next iteration.
- */
+/* Run the deferred callbacks. Any callback that they defer in turn runs at the
+ * end of the next iteration. */
 static void
 run_laters(struct bk_loop *l)
 {

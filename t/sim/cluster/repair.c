@@ -46,10 +46,8 @@ scenario_repair_stop(struct scenario_repair *r)
 	r->ended = true;
 }
 
-/*
- * Retry the repair until it succeeds, as the repair service would, and then
- * check that every entry has all of its replicas.
- */
+/* Retry the repair until it succeeds, as the repair service would, and then
+ * check that every entry has all of its replicas. */
 static void
 repair_until_complete(struct scenario *s, struct scenario_repair *r,
     const struct sim_writer *w)

@@ -125,10 +125,8 @@ compare_ends(struct scenario *s, const struct sim_recovery *last)
 
 #define LAST_TRIES 4
 
-/*
- * Read the whole ledger back. Retry after a timeout, because a slow sync that
- * began before the faults were cleared can block a bookie for seconds more.
- */
+/* Read the whole ledger back. Retry after a timeout, because a slow sync that
+ * began before the faults were cleared can block a bookie for seconds more. */
 static void
 read_back(struct scenario *s, const struct sim_writer *w,
     const struct sim_recovery *last)

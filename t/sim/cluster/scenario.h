@@ -51,19 +51,15 @@ struct scenario {
 	int64_t ends; /* No fault is injected after this time. */
 };
 
-/*
- * Run the scenario for a seed and return its history hash. Store the first
+/* Run the scenario for a seed and return its history hash. Store the first
  * invariant violation in fault, or "" if there is none. The second argument
- * enables printing of all events.
- */
+ * enables printing of all events. */
 uint64_t scenario_run(uint64_t seed, bool verbose, char fault[200]);
 
-/*
- * scenario_repair() starts repairing a ledger, and scenario_repair_stop()
+/* scenario_repair() starts repairing a ledger, and scenario_repair_stop()
  * aborts that as a crash would. scenario_repair_all() is a final check: it
  * repairs the ledger until every entry has all replicas, and does so again
- * after a bookie is lost permanently.
- */
+ * after a bookie is lost permanently. */
 void scenario_repair(struct scenario *s, struct scenario_repair *r,
     int64_t ledger_id, int64_t grace);
 void scenario_repair_stop(struct scenario_repair *r);
@@ -73,10 +69,8 @@ void scenario_repair_all(struct scenario *s, const struct sim_writer *w);
 void scenario_wait(struct scenario *s, const bool *ended, int64_t ns,
     const char *who);
 
-/*
- * scenario_faults() injects faults until the time s->ends. scenario_heal()
- * clears them all and restarts every bookie.
- */
+/* scenario_faults() injects faults until the time s->ends. scenario_heal()
+ * clears them all and restarts every bookie. */
 void scenario_faults(struct scenario *s);
 void scenario_heal(struct scenario *s);
 

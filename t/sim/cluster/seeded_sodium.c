@@ -15,10 +15,8 @@ name(void)
 	return ("seed");
 }
 
-/*
- * Returns 0 before the first simulation, so that values drawn once per program
- * do not depend on a seed.
- */
+/* Returns 0 before the first simulation, so that values drawn once per program
+ * do not depend on a seed. */
 static uint64_t
 draw(uint64_t bound)
 {
@@ -53,10 +51,8 @@ begin(void)
 	if (randombytes_set_implementation(&from_seed) == -1 ||
 	    sodium_init() == -1)
 		errx(1, "cannot initialize libsodium");
-	/*
-	 * The first hash draws the hash key. Do that now, outside any
-	 * simulation.
-	 */
+	/* The first hash draws the hash key. Do that now, outside any
+	 * simulation. */
 	(void)hash_bytes("", 0);
 }
 

@@ -100,10 +100,8 @@ descriptor_new(struct image *d, struct file *f, const char *dir)
 	return (-1);
 }
 
-/*
- * Look up fd. Return NULL and set errno if it is not open or the node was
- * killed.
- */
+/* Look up fd. Return NULL and set errno if it is not open or the node was
+ * killed. */
 static struct descriptor *
 descriptor_of(int fd)
 {

@@ -11,10 +11,8 @@
 
 #define TEXT "a ledger entry nobody else reads"
 
-/*
- * A deterministic random source: it returns the bytes in given, and then a
- * counter.
- */
+/* A deterministic random source: it returns the bytes in given, and then a
+ * counter. */
 
 static const uint8_t *given;
 static size_t given_len;
@@ -75,10 +73,8 @@ set_pair(char **lines, const char *name, struct bk_noise_pair *pair)
 	free(secret);
 }
 
-/*
- * Check that one side writes the published message and that the other side
- * reads it.
- */
+/* Check that one side writes the published message and that the other side
+ * reads it. */
 static void
 check_message(char **lines, size_t nth, struct bk_noise *from,
     struct bk_noise *to)
@@ -103,10 +99,8 @@ check_message(char **lines, size_t nth, struct bk_noise *from,
 	free(fresh);
 }
 
-/*
- * Check a derived key by encrypting a transport message of the vector as Noise
- * specifies.
- */
+/* Check a derived key by encrypting a transport message of the vector as Noise
+ * specifies. */
 static void
 check_key(char **lines, size_t nth, const uint8_t key[BK_NOISE_KEY])
 {
@@ -186,10 +180,8 @@ ends_fini(struct ends *e)
 	bk_channel_free(e->c[1]);
 }
 
-/*
- * Run the handshake, flipping a bit in byte "at" of message number "bad".
- * Returns how many of the four messages were accepted.
- */
+/* Run the handshake, flipping a bit in byte "at" of message number "bad".
+ * Returns how many of the four messages were accepted. */
 static unsigned
 handshake(struct ends *e, unsigned bad, size_t at)
 {
@@ -233,10 +225,8 @@ test_authentication(void)
 	ends_fini(&e);
 }
 
-/*
- * The first message is not authenticated, so a change to it is detected only in
- * the second.
- */
+/* The first message is not authenticated, so a change to it is detected only in
+ * the second. */
 static void
 test_modified_handshake(void)
 {
@@ -338,10 +328,8 @@ test_batch_order(void)
 	ends_fini(&e);
 }
 
-/*
- * Read a test vector from bk-wire(7). It is a line "NAME HEX", possibly
- * continued on indented lines. Returns its length in bytes.
- */
+/* Read a test vector from bk-wire(7). It is a line "NAME HEX", possibly
+ * continued on indented lines. Returns its length in bytes. */
 static size_t
 manual_bytes(char **lines, const char *name, uint8_t *out, size_t max)
 {

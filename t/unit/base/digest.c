@@ -65,9 +65,8 @@ same_entry(const struct bk_digester *d, int64_t ledger, const char *line)
 	return (same);
 }
 
-/*
- * Parse a line of the form: # ledger N password "P" masterKey HEX digest TYPE
- */
+/* Parse a line of the form: # ledger N password "P" masterKey HEX digest
+ * TYPE */
 static void
 set_up(const char *line, int64_t *ledger, struct bk_digester *d)
 {

@@ -152,10 +152,8 @@ test_messages(void)
 	bk_keyring_fini(&reader);
 }
 
-/*
- * Nonces of one run differ in their counter, and those of different runs in
- * their sender id.
- */
+/* Nonces of one run differ in their counter, and those of different runs in
+ * their sender id. */
 static void
 test_nonces(void)
 {

@@ -5,10 +5,8 @@
 #include "quorum/quorum.h"
 #include "t/lib/tap.h"
 
-/*
- * Return whether the positions outside known can form an ack quorum for some
- * entry, by trying every entry and every set of positions.
- */
+/* Return whether the positions outside known can form an ack quorum for some
+ * entry, by trying every entry and every set of positions. */
 static bool
 writer_could_confirm(const struct bk_quorum *q, uint64_t known)
 {
@@ -36,10 +34,8 @@ wrong_coverage(const struct bk_quorum *q)
 	return (wrong);
 }
 
-/*
- * Count the results of bk_quorum_first_on() and bk_quorum_last_on() that differ
- * from a linear search.
- */
+/* Count the results of bk_quorum_first_on() and bk_quorum_last_on() that differ
+ * from a linear search. */
 static int
 wrong_striping(const struct bk_quorum *q)
 {

@@ -88,10 +88,8 @@ test_field_order(void)
 {
 	struct bk_request a, b;
 	size_t na, nb;
-	/*
-	 * A fencing read with ascending field numbers, and in Apache 4.18's
-	 * order.
-	 */
+	/* A fencing read with ascending field numbers, and in Apache 4.18's
+	 * order. */
 	uint8_t *pa = golden_bytes(
 	    "0a06080310011805a20626080110ffffffffffffff"
 	    "ffff011a14e793cbc379107648537183605cd361d3bb789a39a00601",

@@ -8,9 +8,8 @@
 
 #include <stdlib.h>
 
-/*
- * Decode a payload and encode it into out. Return false if either step fails.
- */
+/* Decode a payload and encode it into out. Return false if either step
+ * fails. */
 static bool
 reencode(const uint8_t *payload, size_t len, bool request, struct bk_buf *out)
 {
@@ -24,9 +23,8 @@ reencode(const uint8_t *payload, size_t len, bool request, struct bk_buf *out)
 	    bk_response_encode(&resp, out) == 0);
 }
 
-/*
- * Parse a line such as "b1c1> HEX # annotation". Return false if not a frame.
- */
+/* Parse a line such as "b1c1> HEX # annotation". Return false if not a
+ * frame. */
 static bool
 parse_line(const char *line, bool *request, const char **hex, size_t *len)
 {

@@ -48,10 +48,8 @@ field_is(const char **line, const char *want)
 	return (true);
 }
 
-/*
- * Return the OURS and REASON fields of a case's listed difference, or NULL. A
- * title may be listed several times, and each line is used once.
- */
+/* Return the OURS and REASON fields of a case's listed difference, or NULL. A
+ * title may be listed several times, and each line is used once. */
 static const char *
 listed(const struct place *p)
 {
@@ -76,10 +74,8 @@ all_equal(const char *verdict)
 	return (true);
 }
 
-/*
- * Check the verdict of one replayed case, and count it as identical or as an
- * intended difference.
- */
+/* Check the verdict of one replayed case, and count it as identical or as an
+ * intended difference. */
 static void
 judge(const struct place *p, const char *verdict, int counts[2])
 {
@@ -102,10 +98,8 @@ judge(const struct place *p, const char *verdict, int counts[2])
 		printf("# expected difference: %s\n", ours);
 }
 
-/*
- * Return whether the section is listed as needing a feature that bk-bookied
- * lacks.
- */
+/* Return whether the section is listed as needing a feature that bk-bookied
+ * lacks. */
 static bool
 skipped(struct place *p)
 {
@@ -238,10 +232,8 @@ prepare(const struct place *p)
 	}
 }
 
-/*
- * Replay t/data/peer/NAME.txt. If keep_open is false, each case uses new
- * connections.
- */
+/* Replay t/data/peer/NAME.txt. If keep_open is false, each case uses new
+ * connections. */
 static void
 replay_file(const char *name, int bookies, bool keep_open)
 {

@@ -272,9 +272,8 @@ add_large(int64_t ledger_id)
 	sync_all();
 }
 
-/*
- * Send many reads before any completes. The limit on queued responses is 1 MB.
- */
+/* Send many reads before any completes. The limit on queued responses is 1
+ * MB. */
 static void
 test_overload(const char *request, const char *claim)
 {

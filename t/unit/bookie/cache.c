@@ -139,9 +139,8 @@ test_many_readers(void)
 	cache_free(c);
 }
 
-/*
- * Emptying the cache blocks the event loop, so its item count must be bounded.
- */
+/* Emptying the cache blocks the event loop, so its item count must be
+ * bounded. */
 static void
 test_tiny_extents(void)
 {

@@ -31,9 +31,8 @@ write_lac(struct store_fixture *f, int64_t ledger_id, int64_t lac)
 	return (st_wait(f, position) ? (int)status : -1);
 }
 
-/*
- * The seed varies the LAC and digest, as a recovery may. The payload is empty.
- */
+/* The seed varies the LAC and digest, as a recovery may. The payload is
+ * empty. */
 static enum bk_status
 add_seed(struct store_fixture *f, int64_t ledger_id, int64_t entry_id,
     unsigned seed)
@@ -62,11 +61,9 @@ has_seed(struct store_fixture *f, int64_t ledger_id, int64_t entry_id,
 	return (has);
 }
 
-/*
- * Write five logs. Ledgers 1 and 2 stay, 3 is to be deleted, 4 is fenced, 5 has
+/* Write five logs. Ledgers 1 and 2 stay, 3 is to be deleted, 4 is fenced, 5 has
  * gaps and an explicit LAC, 6 has a rewritten entry, and 7 is deleted and
- * recreated.
- */
+ * recreated. */
 static void
 fill(struct store_fixture *f)
 {
@@ -241,10 +238,8 @@ test_damaged_log(struct store_fixture *f)
 	ok(st_check(f, 31, RUN * 2) == BK_EIO, "a damaged entry is EIO");
 }
 
-/*
- * An eighth of each log is dead, which triggers compaction only on a nearly
- * full disk. A low mark of 0 makes every disk count as nearly full.
- */
+/* An eighth of each log is dead, which triggers compaction only on a nearly
+ * full disk. A low mark of 0 makes every disk count as nearly full. */
 static void
 test_nearly_full_disk(void)
 {
@@ -270,10 +265,8 @@ test_nearly_full_disk(void)
 	st_fini(&f);
 }
 
-/*
- * Return the peak memory use in MiB, or 0 under a sanitizer, which delays
- * frees.
- */
+/* Return the peak memory use in MiB, or 0 under a sanitizer, which delays
+ * frees. */
 static long
 peak(void)
 {
@@ -287,10 +280,8 @@ peak(void)
 #endif
 }
 
-/*
- * Every entry of ledger 1 is written twice. Compaction must neither copy the
- * older copies nor keep them in memory.
- */
+/* Every entry of ledger 1 is written twice. Compaction must neither copy the
+ * older copies nor keep them in memory. */
 static void
 test_superseded_entries(void)
 {
@@ -334,10 +325,8 @@ crash_at(void *arg, const struct disk_call *call)
 	return (0);
 }
 
-/*
- * Compact in a child that exits at the n-th modifying disk call. Return whether
- * it reached that call.
- */
+/* Compact in a child that exits at the n-th modifying disk call. Return whether
+ * it reached that call. */
 static bool
 crash(struct store_fixture *f, int n)
 {

@@ -63,9 +63,8 @@ hear(void *arg, enum bk_severity severity, const char *line)
 		fprintf(stderr, "# %s\n", line);
 }
 
-/*
- * Write two logs and some unflushed journal records, then exit without closing.
- */
+/* Write two logs and some unflushed journal records, then exit without
+ * closing. */
 static void
 fill(struct store_fixture *f)
 {
@@ -143,10 +142,8 @@ check_entries(struct store_fixture *f)
 	    now.let_in || st_add(f, 4, 1) == BK_OK || st_add(f, 6, 1) == BK_OK;
 }
 
-/*
- * Open the storage, accepting the damage if necessary, and check all entries.
- * Then restart and check them again.
- */
+/* Open the storage, accepting the damage if necessary, and check all entries.
+ * Then restart and check them again. */
 static void
 try(struct store_fixture *f)
 {
@@ -184,9 +181,8 @@ try(struct store_fixture *f)
 		    now.was_told ? now.said : "nothing");
 }
 
-/*
- * Flip a bit at every step-th byte of a file, and zero every fourth such block.
- */
+/* Flip a bit at every step-th byte of a file, and zero every fourth such
+ * block. */
 static void
 try_file(struct store_fixture *f, const char *path, long size, long step)
 {

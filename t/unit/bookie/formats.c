@@ -33,9 +33,8 @@ needs(bool good, const char *what)
 		err(1, "%s", what);
 }
 
-/*
- * Apply format_is() to the first 64 KiB of a file in dir, and remove the file.
- */
+/* Apply format_is() to the first 64 KiB of a file in dir, and remove the
+ * file. */
 static void
 file_is(const char *name, const char *file)
 {

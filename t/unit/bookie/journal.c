@@ -15,10 +15,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/*
- * Count the segment files in a directory, and sum their sizes. Spare segments
- * may appear and disappear during the count.
- */
+/* Count the segment files in a directory, and sum their sizes. Spare segments
+ * may appear and disappear during the count. */
 static size_t
 count_segments(struct journal_fixture *f, size_t dir, uint64_t *bytes)
 {

@@ -15,9 +15,8 @@
 #define FIRST "journal.0000000000000001"
 #define BIG ((size_t)3 << 20) /* Four such records need over three batches. */
 
-/*
- * Create a journal with one durable record, "before", and return its position.
- */
+/* Create a journal with one durable record, "before", and return its
+ * position. */
 static uint64_t
 open_new(struct journal_fixture *f)
 {
@@ -60,10 +59,8 @@ is_final(struct journal_fixture *f, uint64_t durable, const char *what)
 	    what);
 }
 
-/*
- * Check that the durable record is replayed. The failed batch may or may not
- * be.
- */
+/* Check that the durable record is replayed. The failed batch may or may not
+ * be. */
 static void
 is_replayed(struct journal_fixture *f, const char *what)
 {

@@ -173,9 +173,8 @@ on_list(void *arg, enum bk_status status, const struct store_run *runs,
 	*(struct listing *)arg = (struct listing){status, n, true};
 }
 
-/*
- * The merge clears the min_log of a recreated ledger while a listing is queued.
- */
+/* The merge clears the min_log of a recreated ledger while a listing is
+ * queued. */
 static void
 test_list_during_merge(void)
 {
@@ -276,9 +275,8 @@ remove_one(struct store_fixture *f, int64_t ledger_id)
 		st_run_for(f, BK_MS);
 }
 
-/*
- * The extents on a damaged index page may be live, so their logs must be kept.
- */
+/* The extents on a damaged index page may be live, so their logs must be
+ * kept. */
 static void
 test_damaged_index_page(void)
 {

@@ -285,9 +285,8 @@ test_full_manifest_disk(void)
 	st_reopen(&f);
 	st_add_run(&f, 1, 0, 9);
 	fill_manifest(f.store->manifest);
-	/*
-	 * Directories are used in rotation; make the flush use the second one.
-	 */
+	/* Directories are used in rotation; make the flush use the second
+	 * one. */
 	while (space_choose(f.store->space) != space_dir(f.store->space, 0))
 		;
 	st_close(&f);

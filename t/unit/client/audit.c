@@ -196,10 +196,8 @@ stop_service(struct service *s)
 	s->auditor = NULL;
 }
 
-/*
- * Pass a registration change to the auditors; the simulator informs only
- * writers.
- */
+/* Pass a registration change to the auditors; the simulator informs only
+ * writers. */
 static void
 notify_auditors(struct world *w)
 {

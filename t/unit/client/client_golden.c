@@ -393,11 +393,9 @@ close_world(struct world *w)
 	bk_loop_free(w->loop);
 }
 
-/*
- * Return the name of the equivalent Java exception, without "BK" and
+/* Return the name of the equivalent Java exception, without "BK" and
  * "Exception". After most add errors a writer looks for a replacement bookie,
- * and there is none here.
- */
+ * and there is none here. */
 static const char *
 java_name(enum bk_op op, enum bk_status status)
 {

@@ -122,10 +122,8 @@ is_served(const void *arg)
 	return (fake_sub(&topics[0], text("r"))->peer != NULL);
 }
 
-/*
- * With Java hubs, a publish on a dead connection is not resent and would leave
- * a gap. The test therefore waits for the client to reconnect first.
- */
+/* With Java hubs, a publish on a dead connection is not resent and would leave
+ * a gap. The test therefore waits for the client to reconnect first. */
 static void
 test_reconnect(bool java)
 {

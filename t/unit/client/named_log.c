@@ -460,9 +460,8 @@ test_retention(void)
 	memset(&limits, -1, sizeof(limits));
 	limits.keep_bytes = 120;
 	write_limited(&f, &limits);
-	/*
-	 * The policy may be applied before or after the last ledger is closed.
-	 */
+	/* The policy may be applied before or after the last ledger is
+	 * closed. */
 	ok(f.entries * 5 >= 120 && f.entries * 5 <= 120 + 50 + 25,
 	    "120 bytes remain, rounded up to whole ledgers (%d entries)",
 	    (int)f.entries);
@@ -498,10 +497,8 @@ test_lost_session(void)
 	sim_cluster_free(c);
 }
 
-/*
- * The log rolls over while the lock node is being recreated, and the metadata
- * store drops half of the requests.
- */
+/* The log rolls over while the lock node is being recreated, and the metadata
+ * store drops half of the requests. */
 static void
 test_lost_session_rolling(void)
 {

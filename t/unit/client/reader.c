@@ -30,9 +30,8 @@ write_ledger(struct world *w, unsigned version, bool closed)
 	};
 }
 
-/*
- * Create a cluster and write a ledger, which is left open unless closed is set.
- */
+/* Create a cluster and write a ledger, which is left open unless closed is
+ * set. */
 static void
 begin(struct world *w, unsigned version, int e, int qw, int qa, int64_t entries,
     bool closed)

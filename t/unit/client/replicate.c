@@ -172,10 +172,8 @@ is_member(const struct world *w, int bookie)
 	return (named);
 }
 
-/*
- * Count the entries with fewer intact replicas on running bookies than the
- * write quorum.
- */
+/* Count the entries with fewer intact replicas on running bookies than the
+ * write quorum. */
 static int
 count_underreplicated(const struct world *w)
 {
@@ -314,10 +312,8 @@ test_corrupt_entry(void)
 	    "the default repair does not notice the corrupt entry");
 	w.options.check.deep = true;
 	is_int(run(&w, &w.one), BK_OK, "the deep repair succeeds");
-	/*
-	 * The simulated bookie never overwrites an entry, as a Java bookie may
-	 * not.
-	 */
+	/* The simulated bookie never overwrites an entry, as a Java bookie may
+	 * not. */
 	ok(!is_member(&w, which),
 	    "the bookie that keeps the corrupt replica is replaced");
 	is_int(count_underreplicated(&w), 0, "every entry is fully replicated");

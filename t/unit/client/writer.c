@@ -250,9 +250,8 @@ test_deleted(void)
 	end(&w, "deleted");
 }
 
-/*
- * The callback results of a writer that is closed with its adds still pending.
- */
+/* The callback results of a writer that is closed with its adds still
+ * pending. */
 struct early_close {
 	struct bk_writer *w;
 	bool created, closed;

@@ -1,4 +1,6 @@
-/* writer_verify.c - a writer verifies connections made during ledger creation. */
+/*
+ * writer_verify.c - a writer verifies connections made during ledger creation.
+ */
 #include "t/lib/fixtures/writer_world.h"
 
 #define CALLS_MAX 100

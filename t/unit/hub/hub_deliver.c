@@ -256,10 +256,8 @@ test_catch_up(void)
 	world_end(&w);
 }
 
-/*
- * Read and consume for steps periods of step ns. Return the number of messages
- * received.
- */
+/* Read and consume for steps periods of step ns. Return the number of messages
+ * received. */
 static int
 work(struct client *c, int64_t step, int steps)
 {
@@ -281,10 +279,8 @@ work(struct client *c, int64_t step, int steps)
 	return (n);
 }
 
-/*
- * While the log cannot be written, a subscriber must receive no more than most
- * messages, which bounds what a hub crash would redeliver.
- */
+/* While the log cannot be written, a subscriber must receive no more than most
+ * messages, which bounds what a hub crash would redeliver. */
 static void
 test_unstored_limit(int64_t step, int most)
 {

@@ -42,10 +42,8 @@ ask(struct client *c, uint64_t txn_id, enum bk_hub_query what,
 	bk_buf_fini(&out);
 }
 
-/*
- * Send an INTEREST for a topic whose messages up to id last are already
- * replicated.
- */
+/* Send an INTEREST for a topic whose messages up to id last are already
+ * replicated. */
 static void
 want(struct client *c, uint64_t txn_id, const char *topic, uint64_t last,
     uint64_t number)
@@ -64,10 +62,8 @@ want(struct client *c, uint64_t txn_id, const char *topic, uint64_t last,
 	bk_buf_fini(&items);
 }
 
-/*
- * Decode the next frame of the stream. Return false if it is missing or is a
- * refusal.
- */
+/* Decode the next frame of the stream. Return false if it is missing or is a
+ * refusal. */
 static bool
 next(struct client *c, struct region_msg *relay, struct rig_frame **f)
 {
@@ -90,10 +86,8 @@ is_followed(struct client *c, uint64_t txn_id, const struct region_msg *who,
 	return (good);
 }
 
-/*
- * Count the messages up to the next frame that reports a position, and store
- * that frame in *place. Return -1 if the stream ends first.
- */
+/* Count the messages up to the next frame that reports a position, and store
+ * that frame in *place. Return -1 if the stream ends first. */
 static int
 count(struct client *c, struct region_msg *pos)
 {
@@ -193,10 +187,8 @@ test_time_limit(struct rig *r)
 	rig_close(here);
 }
 
-/*
- * The remote region has messages that this one lacks, as after a restore from a
- * backup.
- */
+/* The remote region has messages that this one lacks, as after a restore from a
+ * backup. */
 static void
 test_remote_ahead(struct rig *r)
 {
@@ -285,10 +277,8 @@ test_size_limit(void)
 	rig_kill(&r);
 }
 
-/*
- * Confirming a whole ledger normally writes a record, which must wait while
- * disks are full.
- */
+/* Confirming a whole ledger normally writes a record, which must wait while
+ * disks are full. */
 static void
 test_confirm_on_full_disks(void)
 {

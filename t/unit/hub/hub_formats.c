@@ -73,10 +73,8 @@ region(void)
 	free(f.last);
 }
 
-/*
- * Create a topic with a policy, a subscription, a producer and an indexed
- * message.
- */
+/* Create a topic with a policy, a subscription, a producer and an indexed
+ * message. */
 static void
 fill(struct indexed_log *s, struct retention *retention)
 {

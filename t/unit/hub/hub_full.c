@@ -14,10 +14,8 @@ set_readonly(struct sim_cluster *c, bool readonly)
 		sim_bookie_faults(c->bookies[i])->readonly = readonly;
 }
 
-/*
- * Read and consume the backlog. Return how many messages arrived in order from
- * id 1.
- */
+/* Read and consume the backlog. Return how many messages arrived in order from
+ * id 1. */
 static int
 read_backlog(struct client *c)
 {

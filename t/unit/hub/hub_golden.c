@@ -6,7 +6,8 @@
  * in the list of intended differences. Error texts are not compared.
  *
  * Most of the time goes into checking that the hub sends nothing. The sections
- * of the capture therefore run concurrently, each in its own process and cluster.
+ * of the capture therefore run concurrently, each in its own process and
+ * cluster.
  *
  * limit: 300 s
  */
@@ -41,10 +42,8 @@
 #define DIFFERENCES 256 /* maximum lines in the list of differences */
 #define PERHAPS "perhaps "
 
-/*
- * One line of a capture: "CASE DIRECTION CONNECTION HEX READING". With several
- * hubs, the connection includes the port, as in "4081/c2".
- */
+/* One line of a capture: "CASE DIRECTION CONNECTION HEX READING". With several
+ * hubs, the connection includes the port, as in "4081/c2". */
 struct step {
 	char name[64], sign, hex[4096];
 	int conn; /* hub index * CONNS + connection number */
@@ -124,10 +123,8 @@ stop_hubs(void)
 
 /* Normalizing responses. */
 
-/*
- * Remove a word and the value that follows it from text, except for the first
- * keep bytes.
- */
+/* Remove a word and the value that follows it from text, except for the first
+ * keep bytes. */
 static void
 cut(char *text, const char *word, size_t keep)
 {
@@ -140,11 +137,9 @@ cut(char *text, const char *word, size_t keep)
 	memmove(at + keep, end, strlen(end) + 1);
 }
 
-/*
- * Remove the fields that legitimately differ: the region name with one region,
+/* Remove the fields that legitimately differ: the region name with one region,
  * and the message ids with two, because ids depend on which early messages were
- * replicated.
- */
+ * replicated. */
 static void
 cut_what_differs(char *text)
 {
@@ -156,10 +151,8 @@ cut_what_differs(char *text)
 	cut(text, " id ", strlen(" id "));
 }
 
-/*
- * Return true for a message that was published before the other region
- * subscribed. Such a message may or may not be replicated.
- */
+/* Return true for a message that was published before the other region
+ * subscribed. Such a message may or may not be replicated. */
 static bool
 is_early(const char *answer)
 {
@@ -172,10 +165,8 @@ is_early(const char *answer)
 	return (false);
 }
 
-/*
- * Describe a response as text. The address in a redirect becomes the number of
- * the hub.
- */
+/* Describe a response as text. The address in a redirect becomes the number of
+ * the hub. */
 static char *
 describe(const uint8_t *frame, size_t len)
 {
@@ -217,10 +208,8 @@ send_step(const struct step *s)
 		ssize_t n = send(t.conns[s->conn], all + done, whole - done,
 		    MSG_NOSIGNAL);
 		if (n == -1)
-			/*
-			 * The hub closed the connection, which the next step
-			 * detects.
-			 */
+			/* The hub closed the connection, which the next step
+			 * detects. */
 			break;
 		done += (size_t)n;
 	}
@@ -229,10 +218,8 @@ send_step(const struct step *s)
 	free(hex);
 }
 
-/*
- * Return a description of the next response, or "closed", or "nothing" after a
- * timeout.
- */
+/* Return a description of the next response, or "closed", or "nothing" after a
+ * timeout. */
 static char *
 receive(int fd, int timeout)
 {
@@ -289,10 +276,8 @@ captured_response(const struct step *s)
 	return (text);
 }
 
-/*
- * Mark a connection as coming from a remote hub if its subscriber name starts
- * with "__".
- */
+/* Mark a connection as coming from a remote hub if its subscriber name starts
+ * with "__". */
 static void
 note_hub(const char *line)
 {
@@ -302,9 +287,8 @@ note_hub(const char *line)
 		t.of_hubs[s.conn] = true;
 }
 
-/*
- * Match a response against the remaining steps of its connection, in any order.
- */
+/* Match a response against the remaining steps of its connection, in any
+ * order. */
 static bool
 was_expected(struct step *steps, size_t from, size_t n, const char *got)
 {
@@ -324,10 +308,8 @@ was_expected(struct step *steps, size_t from, size_t n, const char *got)
 	return (false);
 }
 
-/*
- * Return true if a differing response takes the place of the captured one. An
- * extra delivery or the response to another request does not.
- */
+/* Return true if a differing response takes the place of the captured one. An
+ * extra delivery or the response to another request does not. */
 static bool
 replaces_response(const struct step *s, const char *got)
 {
@@ -363,10 +345,8 @@ await(struct step *steps, size_t i, size_t n, int timeout,
 	}
 }
 
-/*
- * Expect the hub to close the connection, unless the captured client closed it
- * too.
- */
+/* Expect the hub to close the connection, unless the captured client closed it
+ * too. */
 static void
 await_end(const struct step *steps, size_t i, size_t n, int timeout,
     struct bk_buf *differences)
@@ -383,11 +363,9 @@ await_end(const struct step *steps, size_t i, size_t n, int timeout,
 	free(got);
 }
 
-/*
- * Return a case's entry in the list of differences, or NULL. An entry is "OURS
+/* Return a case's entry in the list of differences, or NULL. An entry is "OURS
  * | REASON", or "perhaps OURS | REASON" if the difference does not always
- * occur.
- */
+ * occur. */
 static const char *
 listed(const char *section, const char *name, size_t *at)
 {

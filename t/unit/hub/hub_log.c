@@ -202,11 +202,9 @@ test_reads(void)
 	is_int(all.answers, 402, "no callback follows log_free()");
 }
 
-/*
- * Run a series of owners that each stop at a random moment, while bookies
+/* Run a series of owners that each stop at a random moment, while bookies
  * crash, metadata responses are lost and old owners keep writing. Return true
- * if no record is lost.
- */
+ * if no record is lost. */
 static bool
 run_takeovers(uint64_t seed)
 {

@@ -11,10 +11,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-/*
- * This hub and the functions below replace the list of hubs in the metadata
- * store.
- */
+/* This hub and the functions below replace the list of hubs in the metadata
+ * store. */
 static struct bk_hub_info there = {.id = "0123456789abcdef"};
 
 size_t
@@ -79,7 +77,8 @@ main(void)
 	ok(fd != -1 && ps != NULL,
 	    "the listener and the set of peers are created");
 	peers_update(ps, NULL);
-	/* An iteration lasts at least 1 ms, so a slow run needs fewer of them. */
+	/* An iteration lasts at least 1 ms, so a slow run needs fewer of
+	 * them. */
 	for (int i = 0; i < 10000 && n < 3; i++) {
 		(void)bk_loop_run_until(session.loop, &never,
 		    bk_clock_now() + BK_MS);

@@ -71,9 +71,8 @@ struct run {
 	unsigned repeats, takeovers;
 };
 
-/*
- * Record a message's id, and check that ids and messages correspond one to one.
- */
+/* Record a message's id, and check that ids and messages correspond one to
+ * one. */
 static void
 learn(struct run *r, int topic, uint64_t id, int publisher, uint64_t number)
 {
@@ -98,10 +97,8 @@ learn(struct run *r, int topic, uint64_t id, int publisher, uint64_t number)
 	m->publisher = publisher;
 }
 
-/*
- * Publishers behave like lib/client: they pipeline a few messages, and resend
- * from the first one that is refused.
- */
+/* Publishers behave like lib/client: they pipeline a few messages, and resend
+ * from the first one that is refused. */
 
 static void
 take_answers(struct run *r, int i)
@@ -129,9 +126,8 @@ take_answers(struct run *r, int i)
 	}
 }
 
-/*
- * Return a message body that names its publisher and number, padded with zeros.
- */
+/* Return a message body that names its publisher and number, padded with
+ * zeros. */
 static struct bk_bytes
 compose(struct run *r, const struct publisher *p, uint64_t number)
 {

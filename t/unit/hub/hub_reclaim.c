@@ -19,10 +19,8 @@ wanted(void *arg, uint32_t topic)
 	return (topic < TOPICS ? s->begin[topic] : UINT64_MAX);
 }
 
-/*
- * Consume part of each topic: all of the first 20 topics, a random amount of
- * the others, and nothing of every seventh.
- */
+/* Consume part of each topic: all of the first 20 topics, a random amount of
+ * the others, and nothing of every seventh. */
 static void
 consume(struct indexed_log *s)
 {
@@ -55,10 +53,9 @@ run(struct indexed_log *s, struct reclaim *r)
 	return (owner_wait(&s->o));
 }
 
-/*
- * Return the number of ledgers in the metadata store. Set *orphans to the
- * number that the shard's node does not list, and *bytes to their total length.
- */
+/* Return the number of ledgers in the metadata store. Set *orphans to the
+ * number that the shard's node does not list, and *bytes to their total
+ * length. */
 static int
 count_ledgers(struct indexed_log *s, int *orphans, int64_t *bytes)
 {
@@ -205,11 +202,9 @@ lose_one(void *arg, const struct mem_call *call)
 	return (p);
 }
 
-/*
- * Let another hub take the shard while the outcome of the n-th change is
+/* Let another hub take the shard while the outcome of the n-th change is
  * unknown. Return the number of copy ledgers in the node, and add the number of
- * listed but deleted ledgers to *missing.
- */
+ * listed but deleted ledgers to *missing. */
 static int
 taken_after(int n, int *missing)
 {
@@ -265,10 +260,8 @@ test_takeover(void)
 	is_int(missing, 0, "no ledger that the node lists is deleted");
 }
 
-/*
- * Run a series of owners that crash during a pass. Return true if no message is
- * lost.
- */
+/* Run a series of owners that crash during a pass. Return true if no message is
+ * lost. */
 static bool
 run_crashes(uint64_t seed)
 {

@@ -94,10 +94,8 @@ same(const struct record *a, const struct record *b)
 	    a->tries == b->tries && a->open == b->open && a->last == b->last);
 }
 
-/*
- * Return an entry that has these record bytes and claims to hold nrecords
- * records.
- */
+/* Return an entry that has these record bytes and claims to hold nrecords
+ * records. */
 static struct bk_bytes
 entry(struct bk_buf *b, uint32_t nrecords, struct bk_bytes records)
 {

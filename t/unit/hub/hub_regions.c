@@ -41,10 +41,8 @@ struct side {
 struct told {
 	uint32_t n;
 	bool acked[MESSAGES + 1];
-	/*
-	 * Messages published before the subscription; UINT32_MAX if not
-	 * subscribed.
-	 */
+	/* Messages published before the subscription; UINT32_MAX if not
+	 * subscribed. */
 	uint32_t before;
 };
 
@@ -124,9 +122,8 @@ pass_requests(struct run *run)
 	struct bk_hub_request r;
 	size_t len;
 
-	/*
-	 * Delay requests at random, so that much can happen before they arrive.
-	 */
+	/* Delay requests at random, so that much can happen before they
+	 * arrive. */
 	while (bk_buf_len(&run->up) > 0 && sim_chance(run->cluster->sim, 50)) {
 		len = bk_be32_get(bk_buf_head(&run->up));
 		if (bk_hub_request_decode(bk_buf_head(&run->up) + 4, len, &r) !=
@@ -165,10 +162,8 @@ rest(struct run *run, int64_t ns)
 
 /* Hubs. */
 
-/*
- * Open a new hub for a region. Retry if a late write of the old hub changes the
- * node.
- */
+/* Open a new hub for a region. Retry if a late write of the old hub changes the
+ * node. */
 static void
 open_hub(struct run *run, struct side *s, const char *name, uint32_t number)
 {
@@ -245,10 +240,8 @@ publish_some(struct run *run, int topic)
 	}
 }
 
-/*
- * Cut the connection, and publish so much on short-lived topics that the source
- * writes snapshots, reclaims ledgers and reuses topic numbers.
- */
+/* Cut the connection, and publish so much on short-lived topics that the source
+ * writes snapshots, reclaims ledgers and reuses topic numbers. */
 static void
 be_apart(struct run *run)
 {
@@ -328,10 +321,8 @@ step(struct run *run, struct sim *sim)
 		pass(run);
 }
 
-/*
- * Read a replicated topic, and check that no message is missing or out of
- * order.
- */
+/* Read a replicated topic, and check that no message is missing or out of
+ * order. */
 static void
 check(struct run *run, int topic)
 {

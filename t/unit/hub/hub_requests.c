@@ -95,10 +95,8 @@ any(const struct run *r)
 	return (q);
 }
 
-/*
- * Read a client's frames and count the responses, which have a nonzero
- * transaction id.
- */
+/* Read a client's frames and count the responses, which have a nonzero
+ * transaction id. */
 static void
 look(struct run *r, int i)
 {
@@ -137,10 +135,8 @@ act(struct run *r)
 		look(r, (int)chance(r, CLIENTS));
 }
 
-/*
- * Return an order-independent checksum of the topics' last ids and the
- * subscriptions.
- */
+/* Return an order-independent checksum of the topics' last ids and the
+ * subscriptions. */
 static uint64_t
 state(struct run *r)
 {

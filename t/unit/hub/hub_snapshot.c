@@ -180,10 +180,8 @@ add_sub(struct state *s, uint32_t topic, unsigned i, uint64_t consumed)
 	sub->flags = i % 2 ? SUB_OPEN | SUB_DIRTY : SUB_DIRTY;
 }
 
-/*
- * Create more subscriber names than a snapshot has slots, and topics with no
- * subscriptions and with many.
- */
+/* Create more subscriber names than a snapshot has slots, and topics with no
+ * subscriptions and with many. */
 static void
 fill(struct state *s)
 {

@@ -11,11 +11,9 @@
 
 static const uint8_t key[16];
 
-/*
- * Return the first retained id at time now_s, of 1000 messages of 100 bytes
+/* Return the first retained id at time now_s, of 1000 messages of 100 bytes
  * that arrived one per second. If again is true, the marks are saved and loaded
- * first.
- */
+ * first. */
 static uint64_t
 first_kept(const struct retention_policy *rule, int64_t now_s, bool again)
 {
@@ -204,10 +202,8 @@ test_reclaim_consumed(void)
 	rig_finish(c);
 }
 
-/*
- * On full disks no position can be stored, but consumed messages must still be
- * reclaimed.
- */
+/* On full disks no position can be stored, but consumed messages must still be
+ * reclaimed. */
 static void
 test_reclaim_on_full_disks(void)
 {

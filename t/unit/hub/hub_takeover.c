@@ -151,9 +151,8 @@ is_owned(const struct world *w)
 	return (owned);
 }
 
-/*
- * If left is true, the shard is abandoned before its log times out by itself.
- */
+/* If left is true, the shard is abandoned before its log times out by
+ * itself. */
 static void
 test_bookies_unreachable(bool left)
 {

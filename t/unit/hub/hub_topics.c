@@ -260,10 +260,8 @@ draw(struct run *r, unsigned below)
 	return ((unsigned)((r->state >> 33) % below));
 }
 
-/*
- * Return a random id that is usually near the others and sometimes far from
- * them.
- */
+/* Return a random id that is usually near the others and sometimes far from
+ * them. */
 static uint64_t
 draw_id(struct run *r)
 {

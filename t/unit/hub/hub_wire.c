@@ -44,11 +44,9 @@ again(struct bk_bytes frame, bool request, struct bk_buf *out)
 	return (bk_hub_response_encode(&res, out) == 0 ? BK_OK : BK_ESYS);
 }
 
-/*
- * Check that a frame of an Apache client or hub re-encodes to the same bytes. A
+/* Check that a frame of an Apache client or hub re-encodes to the same bytes. A
  * raw frame may omit fields that then get defaults, so its first and second
- * encodings are compared instead.
- */
+ * encodings are compared instead. */
 static void
 replay_frame(const char *where, const char *hex, bool request, bool raw)
 {
@@ -99,10 +97,8 @@ parse_line(char *line, char **name, bool *request, char **hex)
 	    *hex != NULL && strspn(*hex, "0123456789abcdef") == strlen(*hex));
 }
 
-/*
- * Return true for a captured request that is deliberately incomplete or
- * garbage.
- */
+/* Return true for a captured request that is deliberately incomplete or
+ * garbage. */
 static bool
 is_unfit(const char *name, bool request)
 {

@@ -204,11 +204,9 @@ test_bind_unix(void)
 	(void)rmdir(path);
 }
 
-/*
- * Call bk_inherited_find() in a child process with the given descriptors and
+/* Call bk_inherited_find() in a child process with the given descriptors and
  * variables. Returns the start mode that it found, 100 if it failed, or a
- * larger value if its result was wrong.
- */
+ * larger value if its result was wrong. */
 static int
 started_with(int stdin_fd, int fd3, const char *count, bool for_us,
     const char *names)

@@ -68,10 +68,8 @@ test_timers(struct bk_loop *loop)
 
 	tap_case("timers fire in order and never early");
 	clear();
-	/*
-	 * Set the timers in firing order, so that a delay between these calls
-	 * cannot reorder them.
-	 */
+	/* Set the timers in firing order, so that a delay between these calls
+	 * cannot reorder them. */
 	bk_timer_set(b, 1 * BK_MS);
 	bk_timer_set(a, 20 * BK_MS);
 	bk_timer_set(end, 30 * BK_MS);

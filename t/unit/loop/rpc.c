@@ -77,10 +77,8 @@ respond(struct client_conn *g, const struct bk_request *req,
 	bk_conn_flush(g->conn);
 }
 
-/*
- * Send Response {header {3, operation, txnId}, status EUA}, as a bookie that
- * requires authentication does.
- */
+/* Send Response {header {3, operation, txnId}, status EUA}, as a bookie that
+ * requires authentication does. */
 static void
 respond_bare(struct client_conn *g, const struct bk_request *req)
 {
@@ -473,10 +471,8 @@ test_timeout(unsigned version)
 	client_close(&a);
 }
 
-/*
- * Drop a connection with two outstanding requests, and send a third request
- * during the backoff. Repeat if the machine was too slow to do that in time.
- */
+/* Drop a connection with two outstanding requests, and send a third request
+ * during the backoff. Repeat if the machine was too slow to do that in time. */
 static bool
 disconnect_and_send(struct client *a)
 {

@@ -85,10 +85,8 @@ path(const char *name)
 	return (text[turn]);
 }
 
-/*
- * Write a peers file with one line for name. key is "plain", or the name of the
- * key file whose public key the line lists.
- */
+/* Write a peers file with one line for name. key is "plain", or the name of the
+ * key file whose public key the line lists. */
 static void
 write_peers(const char *file, const char *name, const char *key)
 {
@@ -199,10 +197,8 @@ test_trusted_peers(void)
 	end_fini(&b);
 }
 
-/*
- * Encrypted but unsent bytes count as queued, so an owner that pauses because
- * of them must get the drained callback.
- */
+/* Encrypted but unsent bytes count as queued, so an owner that pauses because
+ * of them must get the drained callback. */
 static void
 test_drained(void)
 {
@@ -317,10 +313,8 @@ test_peers_file(void)
 	    "a NUL byte cannot cut off the rights of a line: %s", why);
 }
 
-/*
- * Check that the connection is rejected and that the client's message contains
- * why.
- */
+/* Check that the connection is rejected and that the client's message contains
+ * why. */
 static void
 check_rejected(const char *key, const char *peers, const char *other_key,
     const char *other_peers, const char *why, const char *claim)
@@ -354,10 +348,8 @@ test_untrusted_peers(void)
 	    "add");
 }
 
-/*
- * Reload the peers file of one end. Returns whether the connection still
- * delivers frames.
- */
+/* Reload the peers file of one end. Returns whether the connection still
+ * delivers frames. */
 static bool
 survives_reload(struct end *a, struct end *b, struct end *reads)
 {
@@ -427,10 +419,8 @@ test_unencrypted_client(const char *peers, size_t len, bool may)
 	end_fini(&b);
 }
 
-/*
- * A forged response that declines the handshake must not make the client send
- * plaintext.
- */
+/* A forged response that declines the handshake must not make the client send
+ * plaintext. */
 static void
 test_downgrade(void)
 {

@@ -1,5 +1,6 @@
 /*
- * admin_cmd.c - tests of admin commands and admin flags, using the in-memory store.
+ * admin_cmd.c - tests of admin commands and admin flags, using the in-memory
+ * store.
  */
 #include "meta/bookie/admin_cmd.h"
 #include "t/lib/mem_fixture.h"

@@ -465,9 +465,8 @@ test_many_pages(void)
 	fixture_fini(&c.f);
 }
 
-/*
- * Simulate an append between the reads of the chain record and its last page.
- */
+/* Simulate an append between the reads of the chain record and its last
+ * page. */
 static struct mem_plan
 plan_between(void *arg, const struct mem_call *call)
 {

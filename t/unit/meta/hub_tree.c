@@ -183,11 +183,9 @@ test_region_codec(void)
 	ok(bk_region_encode(&r, &out) == -1 && errno == EINVAL,
 	    "a name with a newline is rejected");
 
-	/*
-	 * The SipHash-2-4 test vector for empty input and this key is
+	/* The SipHash-2-4 test vector for empty input and this key is
 	 * 310e0edd47db6f72. Every implementation must map a topic to the same
-	 * shard.
-	 */
+	 * shard. */
 	is_int(bk_region_shard(&home, text_bytes("")), 0x72,
 	    "the shard of the empty topic name");
 	for (int i = 0; i < 25600; i++) {

@@ -131,10 +131,8 @@ same_steps(struct steps *ours, struct steps *java)
 		is_str(ours->lines[i], java->lines[i], "step %zu", i);
 }
 
-/*
- * Java deletes its sequential node asynchronously, so the steps are sorted
- * before they are compared.
- */
+/* Java deletes its sequential node asynchronously, so the steps are sorted
+ * before they are compared. */
 static void
 test_generated_ids_match_java(void)
 {

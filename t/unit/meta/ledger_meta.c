@@ -90,10 +90,8 @@ reading_of(const struct bk_ledger_meta *m)
 	return (text);
 }
 
-/*
- * Check a line "op path kind HEX # annotation" of metadata.txt. Return false if
- * it does not hold ledger metadata.
- */
+/* Check a line "op path kind HEX # annotation" of metadata.txt. Return false if
+ * it does not hold ledger metadata. */
 static bool
 java_wrote(const char *line)
 {

@@ -87,9 +87,8 @@ test_newer_format(void)
 	refuses(cluster, &config, BK_ECONFIG, "has format 2");
 }
 
-/*
- * Corrupt every occurrence of text in the store's data file. Return the count.
- */
+/* Corrupt every occurrence of text in the store's data file. Return the
+ * count. */
 static int
 corrupt_text(const char *cluster, const char *text)
 {
@@ -176,9 +175,8 @@ test_node_count(void)
 	meta_client_close(&c);
 }
 
-/*
- * A file size limit simulates a full disk. LMDB reports a short write as EIO.
- */
+/* A file size limit simulates a full disk. LMDB reports a short write as
+ * EIO. */
 
 static bool
 is_full(enum bk_status status)

@@ -253,10 +253,8 @@ test_stopped_server(void)
 	meta_client_close(&c);
 }
 
-/*
- * Expire a client's session by attaching a second handle to it and closing
- * that.
- */
+/* Expire a client's session by attaching a second handle to it and closing
+ * that. */
 static void
 steal_session(struct meta_client *c)
 {
@@ -311,10 +309,9 @@ test_expired_session(void)
 	meta_client_close(&c);
 }
 
-/*
- * The sleep exceeds two thirds of the session timeout, after which ZooKeeper's
- * client considers the server dead unless it reads the waiting response first.
- */
+/* The sleep exceeds two thirds of the session timeout, after which ZooKeeper's
+ * client considers the server dead unless it reads the waiting response
+ * first. */
 static void
 test_slow_loop(void)
 {

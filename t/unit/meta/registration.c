@@ -42,10 +42,8 @@ own_fini(struct own *o)
 	fixture_fini(&o->f);
 }
 
-/*
- * Run the store for a simulated second, then return the lists that the bookie
- * is in: "w" (writable), "r" (read-only), "wr" or "".
- */
+/* Run the store for a simulated second, then return the lists that the bookie
+ * is in: "w" (writable), "r" (read-only), "wr" or "". */
 static const char *
 lists_of(struct own *o)
 {

@@ -9,9 +9,8 @@
 #include <bsd/string.h>
 #include <stdlib.h>
 
-/*
- * Encode a service info as a string. The values used here produce no NUL byte.
- */
+/* Encode a service info as a string. The values used here produce no NUL
+ * byte. */
 static char *
 payload(const char *host, uint16_t port, int64_t pid)
 {
@@ -76,9 +75,8 @@ view_fini(struct view *v)
 	fixture_fini(&v->f);
 }
 
-/*
- * Describe each bookie as "ID:", w and/or r for its lists, and its port or -1.
- */
+/* Describe each bookie as "ID:", w and/or r for its lists, and its port or
+ * -1. */
 static const char *
 summary(struct view *v)
 {

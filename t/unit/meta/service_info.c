@@ -11,9 +11,8 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-/*
- * Encode a service info as a string. The values used here produce no NUL byte.
- */
+/* Encode a service info as a string. The values used here produce no NUL
+ * byte. */
 static char *
 payload(const char *host, uint16_t port, int64_t pid)
 {

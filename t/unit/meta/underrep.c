@@ -1,6 +1,6 @@
 /*
- * underrep.c - tests of the under-replication tree, using the in-memory store. The
- * expected nodes are those that Java wrote in t/data/peer/metadata.txt.
+ * underrep.c - tests of the under-replication tree, using the in-memory store.
+ * The expected nodes are those that Java wrote in t/data/peer/metadata.txt.
  */
 #include "meta/underrep/underrep.h"
 #include "t/lib/mem_fixture.h"

@@ -16,10 +16,8 @@ static const struct bk_meta_config impatient = {
 
 enum { PEERS = 64 };
 
-/*
- * A fake server. The client reconnects repeatedly, so only the most recent
- * PEERS connections are kept.
- */
+/* A fake server. The client reconnects repeatedly, so only the most recent
+ * PEERS connections are kept. */
 static struct fake {
 	struct bk_fd *listener;
 	struct bk_fd *peers[PEERS];

@@ -31,10 +31,8 @@ end(void *arg, bk_done_cb *done, void *done_arg)
 
 static const struct bk_ingest_ops ops = {.add = add, .close = end};
 
-/*
- * The input is a pipe that stays open, so saving the unread input would never
- * finish.
- */
+/* The input is a pipe that stays open, so saving the unread input would never
+ * finish. */
 static void
 test_late_signal(void)
 {

@@ -62,10 +62,8 @@ parse(const char *const *argv)
 
 static char output[4096];
 
-/*
- * Parse a command line in a child process. Captures what it writes to fd in
- * output, and returns its exit status.
- */
+/* Parse a command line in a child process. Captures what it writes to fd in
+ * output, and returns its exit status. */
 static int
 child(int fd, const char *const *argv)
 {

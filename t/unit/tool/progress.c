@@ -42,10 +42,8 @@ resize(unsigned short width)
 		err(1, "window size");
 }
 
-/*
- * Return the terminal's output up to, but excluding, end. Returns "" on
- * timeout.
- */
+/* Return the terminal's output up to, but excluding, end. Returns "" on
+ * timeout. */
 static const char *
 screen(const char *end)
 {
@@ -55,9 +53,8 @@ screen(const char *end)
 	size_t len = 0;
 
 	while (bk_clock_now() < due) {
-		/*
-		 * Read single bytes, to leave later output for the next call.
-		 */
+		/* Read single bytes, to leave later output for the next
+		 * call. */
 		while (len < sizeof(text) - 1 &&
 		    read(terminal, text + len, 1) == 1) {
 			text[++len] = '\0';

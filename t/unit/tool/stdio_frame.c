@@ -12,10 +12,8 @@ static const struct bk_framing_spec lines = {.how = BK_FRAME_DELIM,
     .delim_len = 1,
     .max = 16};
 
-/*
- * Supply the input step bytes at a time. Returns each entry as
- * "NUMBER[PAYLOAD]", with "-" if it is unterminated, followed by any error.
- */
+/* Supply the input step bytes at a time. Returns each entry as
+ * "NUMBER[PAYLOAD]", with "-" if it is unterminated, followed by any error. */
 static const char *
 cut(const struct bk_framing_spec *spec, const char *in, size_t len, size_t step)
 {

@@ -10,9 +10,8 @@
 #define SECOND INT64_C(1000000000)
 #define BYTES(s) ((struct bk_bytes){(const uint8_t *)(s), sizeof(s) - 1})
 
-/*
- * Reads the input in chunks of each size. A "!" in want stands for a failure.
- */
+/* Reads the input in chunks of each size. A "!" in want stands for a
+ * failure. */
 static void
 reads(struct bk_bytes in, const char *want)
 {
