@@ -174,7 +174,7 @@ on_dialed(void *arg, int fd, int error)
 	}
 	if (fd == -1)
 		return;
-	p->conn = bk_conn_new(p->peers->loop, fd, false, &config, &events, p);
+	p->conn = bk_conn_new(p->peers->loop, fd, &config, &events, p);
 	if (p->conn == NULL) {
 		(void)close(fd);
 		return;

@@ -94,7 +94,7 @@ on_dialed(void *arg, int fd, int error)
 	k->dial = NULL;
 	if (error == 0) {
 		k->conn = bk_conn_new(k->rl->links->hub->session->loop, fd,
-		    false, &config, &events, k);
+		    &config, &events, k);
 		if (k->conn == NULL) {
 			error = errno;
 			(void)close(fd);

@@ -21,8 +21,7 @@ bk_server_conn_init(struct bk_server_conn *c, struct bk_conn_set *all, int fd,
 	    .is_local = bk_addr_is_unix(fd),
 	};
 	bk_peer_name(fd, c->name);
-	c->conn =
-	    bk_conn_new(all->loop, fd, false, &all->config, all->events, arg);
+	c->conn = bk_conn_new(all->loop, fd, &all->config, all->events, arg);
 	if (c->conn == NULL)
 		return (-1);
 	bk_conn_secure(c->conn, &c->security);

@@ -57,7 +57,7 @@ struct bk_env_ops {
 	 *
 	 * Returns a nonzero ticket, and then calls cb exactly once unless the
 	 * request is canceled. On failure, returns 0 and never calls cb; errno
-	 * is ENOMEM, EMSGSIZE, or EAGAIN if the peer's queue is full.
+	 * gives the reason, such as ENOMEM or EMSGSIZE.
 	 */
 	uint64_t (*send)(struct bk_env *env, struct bk_peer *peer,
 	    const struct bk_request *req, int64_t timeout_ns, bk_reply_cb *cb,
@@ -65,11 +65,6 @@ struct bk_env_ops {
 	/* Cancel a request, so that its callback is not called. A stale ticket
 	 * is ignored. */
 	void (*cancel)(struct bk_env *env, uint64_t ticket);
-	/* Return the bytes queued for a peer and not yet written to the socket.
-	 * Callers use this to limit the backlog of a slow bookie. */
-	size_t (*queued)(struct bk_env *env, struct bk_peer *peer);
-	/* Return the peer's bookie id, which lives as long as the env. */
-	const char *(*peer_id)(struct bk_peer *peer);
 };
 
 struct bk_env {

@@ -299,8 +299,7 @@ static void
 prepare(void)
 {
 	struct bk_rpc_config config = {.version = (unsigned)opt.version,
-	    .connect_timeout = 5 * BK_SECOND,
-	    .out_max = SIZE_MAX};
+	    .connect_timeout = 5 * BK_SECOND};
 	int64_t i, slots = opt.outstanding * SLOTS_PER_OUTSTANDING;
 	char why[BK_TRUST_WHY];
 

@@ -250,7 +250,7 @@ dialed(void *arg, int fd, int error)
 
 	if (fd == -1)
 		errx(1, "hub: %s", strerror(error));
-	l->conn = bk_conn_new(run.loop, fd, false, &config, &events, l);
+	l->conn = bk_conn_new(run.loop, fd, &config, &events, l);
 	if (l->conn == NULL)
 		err(1, NULL);
 	run.done = true;

@@ -237,19 +237,6 @@ env_cancel(struct bk_env *env, uint64_t ticket)
 	free(r);
 }
 
-static size_t
-env_queued(struct bk_env *env, struct bk_peer *peer)
-{
-	(void)env;
-	return (peer->queued);
-}
-
-static const char *
-env_peer_id(struct bk_peer *peer)
-{
-	return (peer->site->id);
-}
-
 static const struct bk_env_ops ops = {
     .now = env_now,
     .random = env_random,
@@ -260,8 +247,6 @@ static const struct bk_env_ops ops = {
     .peer = env_peer,
     .send = env_send,
     .cancel = env_cancel,
-    .queued = env_queued,
-    .peer_id = env_peer_id,
 };
 
 struct bk_env *

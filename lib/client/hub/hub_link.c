@@ -242,8 +242,8 @@ on_dialed(void *arg, int fd, int error)
 	link->dial = NULL;
 	if (error == 0) {
 		keep_alive(fd);
-		link->conn = bk_conn_new(link->hub->loop, fd, false,
-		    &conn_config, &conn_events, link);
+		link->conn = bk_conn_new(link->hub->loop, fd, &conn_config,
+		    &conn_events, link);
 		if (link->conn == NULL) {
 			error = errno;
 			(void)close(fd);

@@ -30,7 +30,7 @@
 #define LINGER (1 * BK_SECOND)
 #define HANDSHAKE_TIMEOUT (10 * BK_SECOND)
 
-enum state { CONNECTING, OPEN, LINGERING, CLOSED };
+enum state { OPEN, LINGERING, CLOSED };
 
 struct bk_conn {
 	struct bk_loop *loop;
@@ -176,9 +176,9 @@ watch(struct bk_conn *c)
 {
 	int want = 0;
 
-	if (c->state == CONNECTING || c->write_blocked)
+	if (c->write_blocked)
 		want |= BK_WRITABLE;
-	if (c->state != CONNECTING && !c->paused && !c->eof)
+	if (!c->paused && !c->eof)
 		want |= BK_READABLE;
 	bk_fd_want(c->watch, want);
 }
@@ -186,7 +186,7 @@ watch(struct bk_conn *c)
 void
 bk_conn_flush(struct bk_conn *c)
 {
-	if (c->flush_scheduled || c->state == CONNECTING || c->state == CLOSED)
+	if (c->flush_scheduled || c->state == CLOSED)
 		return;
 	if (bk_loop_later(c->loop, on_iteration_end, c) == 0)
 		c->flush_scheduled = true;
@@ -424,30 +424,12 @@ on_iteration_end(void *arg)
 }
 
 static void
-connected(struct bk_conn *c)
-{
-	int error = 0;
-	socklen_t len = sizeof(error);
-
-	if (getsockopt(c->fd, SOL_SOCKET, SO_ERROR, &error, &len) == -1)
-		error = errno;
-	if (error != 0) {
-		terminate_errno(c, error);
-		return;
-	}
-	c->state = OPEN;
-	write_out(c);
-}
-
-static void
 on_event(void *arg, int fd, int what)
 {
 	struct bk_conn *c = arg;
 
 	(void)fd;
-	if (c->state == CONNECTING)
-		connected(c);
-	else if (what == BK_WRITABLE)
+	if (what == BK_WRITABLE)
 		write_out(c);
 	else
 		(void)handle_input_result(c, process_input(c, false));
@@ -456,9 +438,8 @@ on_event(void *arg, int fd, int what)
 /* Public functions. */
 
 struct bk_conn *
-bk_conn_new(struct bk_loop *loop, int fd, bool connecting,
-    const struct bk_conn_config *config, const struct bk_conn_events *events,
-    void *arg)
+bk_conn_new(struct bk_loop *loop, int fd, const struct bk_conn_config *config,
+    const struct bk_conn_events *events, void *arg)
 {
 	struct bk_conn *c;
 	int saved;
@@ -471,10 +452,9 @@ bk_conn_new(struct bk_loop *loop, int fd, bool connecting,
 	c->events = events;
 	c->arg = arg;
 	c->fd = -1; /* The caller owns fd until this function succeeds. */
-	c->state = connecting ? CONNECTING : OPEN;
+	c->state = OPEN;
 	bk_inq_init(&c->in, config->max_frame);
-	c->watch = bk_fd_new(loop, fd, connecting ? BK_WRITABLE : BK_READABLE,
-	    on_event, c);
+	c->watch = bk_fd_new(loop, fd, BK_READABLE, on_event, c);
 	if (c->watch == NULL ||
 	    bk_stall_timer_init(&c->frame_stall, loop, config->frame_timeout,
 		on_frame_timeout, c) == -1 ||

@@ -70,11 +70,10 @@ struct bk_conn_events {
 	void (*end)(void *arg, enum bk_conn_end why, const char *what);
 };
 
-/* Create a connection that owns the non-blocking socket fd. Set connecting if
- * connect(2) is still in progress. config and events are not copied, and NULL
- * callbacks are skipped. On failure, returns NULL with errno, and the caller
- * still owns fd. */
-struct bk_conn *bk_conn_new(struct bk_loop *loop, int fd, bool connecting,
+/* Create a connection that owns fd, a connected non-blocking socket. config and
+ * events are not copied, and NULL callbacks are skipped. On failure, returns
+ * NULL with errno, and the caller still owns fd. */
+struct bk_conn *bk_conn_new(struct bk_loop *loop, int fd,
     const struct bk_conn_config *config, const struct bk_conn_events *events,
     void *arg);
 /* Close and free the connection immediately, without calling end(). conn may be

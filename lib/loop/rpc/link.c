@@ -241,8 +241,8 @@ on_dialed(void *arg, int fd, int error)
 
 	link->dial = NULL;
 	if (error == 0) {
-		link->conn = bk_conn_new(rpc_of(link)->loop, fd, false,
-		    &conn_config, &conn_events, link);
+		link->conn = bk_conn_new(rpc_of(link)->loop, fd, &conn_config,
+		    &conn_events, link);
 		if (link->conn == NULL) {
 			error = errno;
 			(void)close(fd);
@@ -323,14 +323,6 @@ bk_link_send(struct bk_link *link, struct bk_rpc_call *call,
 	if (bk_conn_queued(link->conn) > EARLY_WRITE_BYTES)
 		bk_conn_push(link->conn);
 	return (0);
-}
-
-size_t
-bk_link_queued(const struct bk_link *link)
-{
-	if (link->conn != NULL)
-		return (bk_conn_queued(link->conn));
-	return (bk_buf_len(&link->waiting));
 }
 
 void

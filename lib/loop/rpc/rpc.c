@@ -182,23 +182,6 @@ env_peer(struct bk_env *env, const char *bookie_id)
 	return (peer);
 }
 
-static const char *
-env_peer_id(struct bk_peer *peer)
-{
-	return (peer->id);
-}
-
-static size_t
-env_queued(struct bk_env *env, struct bk_peer *peer)
-{
-	size_t n = 0;
-
-	(void)env;
-	for (int i = 0; i < BK_NLINKS; i++)
-		n += bk_link_queued(&peer->links[i]);
-	return (n);
-}
-
 static uint8_t
 version_for(const struct bk_rpc *rpc, const struct bk_request *req)
 {
@@ -225,11 +208,6 @@ env_send(struct bk_env *env, struct bk_peer *peer,
 	struct bk_rpc_call *call;
 	int saved;
 
-	if (rpc->config.out_max > 0 &&
-	    env_queued(env, peer) >= rpc->config.out_max) {
-		errno = EAGAIN;
-		return (0);
-	}
 	call = bk_calls_alloc(&rpc->calls);
 	if (call == NULL)
 		return (0);
@@ -272,8 +250,6 @@ static const struct bk_env_ops ops = {
     .peer = env_peer,
     .send = env_send,
     .cancel = env_cancel,
-    .queued = env_queued,
-    .peer_id = env_peer_id,
 };
 
 struct bk_env *

@@ -40,9 +40,6 @@ struct bk_rpc_config {
 	unsigned version;
 	int64_t connect_timeout; /* In nanoseconds. */
 	struct bk_trust *trust;  /* Trusted peers; NULL disables encryption. */
-	/* Sending fails with EAGAIN once this many bytes are queued for a
-	 * bookie. 0 means no limit. */
-	size_t out_max;
 };
 
 /* Create the env, or return NULL with errno. Request timeouts can fire up to a

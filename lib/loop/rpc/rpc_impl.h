@@ -93,7 +93,6 @@ void bk_link_fini(struct bk_link *link);
  * callback and the result is 0. */
 int bk_link_send(struct bk_link *link, struct bk_rpc_call *call,
     const struct bk_request *req);
-size_t bk_link_queued(const struct bk_link *link);
 
 /* The hash table of v2 calls (call_index.c). */
 int bk_call_index_add(struct bk_link *link, struct bk_rpc_call *call);

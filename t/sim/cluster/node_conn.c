@@ -166,15 +166,13 @@ ended(void *arg)
 }
 
 struct bk_conn *
-bk_conn_new(struct bk_loop *loop, int fd, bool connecting,
-    const struct bk_conn_config *config, const struct bk_conn_events *events,
-    void *arg)
+bk_conn_new(struct bk_loop *loop, int fd, const struct bk_conn_config *config,
+    const struct bk_conn_events *events, void *arg)
 {
 	struct bk_conn *c = sim_checked(calloc(1, sizeof(*c)));
 
 	(void)loop;
 	(void)fd;
-	(void)connecting;
 	(void)config;
 	c->link = accepting;
 	c->link->conn = c;

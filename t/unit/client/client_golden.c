@@ -266,8 +266,7 @@ on_accepted(void *arg, int fd)
 	struct world *w = arg;
 
 	bk_conn_free(w->conn);
-	w->conn =
-	    bk_conn_new(w->loop, fd, false, &conn_config, &conn_events, w);
+	w->conn = bk_conn_new(w->loop, fd, &conn_config, &conn_events, w);
 }
 
 static void

@@ -208,7 +208,7 @@ test_tcp_close(struct bk_loop *loop)
 	(void)bk_buf_put(bk_conn_out(s.conn), body, BIG);
 	bk_conn_flush(s.conn);
 	bk_conn_finish(s.conn);
-	is_int(s.ended, false, "output can be queued while connecting");
+	is_int(s.ended, false, "finishing does not call end directly");
 	feed(&s, body, BIG);
 	read_all(&s, &got);
 	is_int(s.error, 0, "unread input does not reset the connection");

@@ -181,30 +181,6 @@ test_stall(struct bk_loop *loop)
 	side_fini(&s);
 }
 
-static void
-test_connect_error(struct bk_loop *loop)
-{
-	struct sockaddr_in sin = {.sin_family = AF_INET,
-	    .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-	socklen_t len = sizeof(sin);
-	int not_listening = socket(AF_INET, SOCK_STREAM, 0);
-	int fd = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0);
-	struct side s;
-
-	tap_case("a refused connection is reported with its errno");
-	if (bind(not_listening, (struct sockaddr *)&sin, len) == -1 ||
-	    getsockname(not_listening, (struct sockaddr *)&sin, &len) == -1)
-		abort();
-	side_init(&s, loop);
-	(void)connect(fd, (struct sockaddr *)&sin, sizeof(sin));
-	s.conn = bk_conn_new(loop, fd, true, &s.config, &events, &s);
-	run_until(&s, s.ended);
-	ok(s.why == BK_CONN_ERROR && s.error == ECONNREFUSED,
-	    "the error is ECONNREFUSED");
-	(void)close(not_listening);
-	side_fini(&s);
-}
-
 int
 main(void)
 {
@@ -219,7 +195,6 @@ main(void)
 	    false, BK_CONN_OVERSIZE);
 	test_peer_closes(loop);
 	test_stall(loop);
-	test_connect_error(loop);
 	bk_loop_free(loop);
 	return (tap_done());
 }

@@ -182,8 +182,7 @@ on_accepted(void *arg, int fd)
 
 	bk_conn_free(g->conn);
 	g->bookie = b;
-	g->conn =
-	    bk_conn_new(b->loop, fd, false, &conn_config, &conn_events, g);
+	g->conn = bk_conn_new(b->loop, fd, &conn_config, &conn_events, g);
 }
 
 static void
@@ -274,7 +273,6 @@ client_open(struct client *a, unsigned version, const char *listen_on)
 	const struct bk_rpc_config config = {
 	    .version = version,
 	    .connect_timeout = 5 * BK_SECOND,
-	    .out_max = 1000000,
 	};
 
 	memset(a, 0, sizeof(*a));
@@ -398,7 +396,6 @@ test_matching(unsigned version)
 	for (int i = 0; i < 2000; i++)
 		(void)send_op(&a, BK_OP_ADD, i);
 	ok(await_responses(&a, 2000), "2000 pipelined requests complete");
-	is_int(a.env->ops->queued(a.env, a.peer), 0, "nothing stays queued");
 	is_int(b->nconns, 1, "all requests use one connection");
 	client_close(&a);
 }
@@ -546,7 +543,6 @@ test_unreachable(void)
 	    "an unregistered bookie is unreachable");
 	ok(other == a.env->ops->peer(a.env, "other"),
 	    "a bookie id has one peer");
-	is_str(a.env->ops->peer_id(other), "other", "the peer has that id");
 	ok(a.env->ops->peer(a.env, "") == NULL &&
 		a.env->ops->peer(a.env, "a/b") == NULL &&
 		a.env->ops->peer(a.env, "a b") == NULL,
@@ -611,21 +607,15 @@ test_limits(void)
 	static uint8_t big[BK_FRAME_MAX];
 	struct bk_request req = request(BK_OP_ADD, 1);
 	struct client a;
-	int sent = 0;
 
-	tap_case("oversized requests and a full queue are rejected");
+	tap_case("an oversized request is rejected");
 	client_open(&a, 3, "127.0.0.1:0");
 	req.body = (struct bk_bytes){big, sizeof(big)};
 	errno = 0;
 	ok(send_request(&a, &req, LIMIT) == 0 && errno == EMSGSIZE,
 	    "an oversized entry fails with EMSGSIZE");
 	req.body.len = 100000;
-	errno = 0;
-	while (send_request(&a, &req, LIMIT) != 0 && sent < 100)
-		sent++;
-	ok(sent == 10 && errno == EAGAIN, "a full queue fails with EAGAIN");
-	is_int(a.env->ops->queued(a.env, a.peer) / 100000, 10,
-	    "the queued bytes are reported");
+	ok(send_request(&a, &req, LIMIT) != 0, "a smaller entry is queued");
 	a.responses = 0;
 	client_close(&a);
 	is_int(a.responses, 0, "freeing the env calls no callback");

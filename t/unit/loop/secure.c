@@ -155,10 +155,8 @@ join(struct end *caller, struct end *called)
 	int fds[2];
 
 	tcp_pair(fds);
-	caller->conn =
-	    bk_conn_new(loop, fds[0], false, &config, &events, caller);
-	called->conn =
-	    bk_conn_new(loop, fds[1], false, &config, &events, called);
+	caller->conn = bk_conn_new(loop, fds[0], &config, &events, caller);
+	called->conn = bk_conn_new(loop, fds[1], &config, &events, called);
 	bk_conn_secure(caller->conn, &caller->how);
 	bk_conn_secure(called->conn, &called->how);
 }
@@ -433,7 +431,7 @@ test_downgrade(void)
 	tap_case("a client never falls back to sending unencrypted data");
 	end_init(&a, "a", "knows-b", false);
 	tcp_pair(fds);
-	a.conn = bk_conn_new(loop, fds[0], false, &config, &events, &a);
+	a.conn = bk_conn_new(loop, fds[0], &config, &events, &a);
 	bk_conn_secure(a.conn, &a.how);
 	put_frame(&a, PLAIN_TEXT, strlen(PLAIN_TEXT));
 	(void)write(fds[1], answer, sizeof(answer));
