@@ -395,6 +395,13 @@ shard_free(struct shard *s)
 	free(s);
 }
 
+static bool
+is_replication_query(enum bk_hub_query query)
+{
+	return (query == BK_QUERY_FOLLOW || query == BK_QUERY_INTEREST ||
+	    query == BK_QUERY_CONFIRM);
+}
+
 void
 shard_request(struct shard *s, struct client *c, const struct bk_hub_request *r)
 {
@@ -413,7 +420,7 @@ shard_serve(struct shard *s, struct client *c, const struct bk_hub_request *r,
 	}
 	switch (r->op) {
 	case BK_HUB_PUBLISH:
-		if (r->ask >= BK_QUERY_FOLLOW)
+		if (is_replication_query(r->ask))
 			s->observer->request(s->observer_arg, c, r);
 		else if (r->ask != BK_QUERY_NONE)
 			serve_query(s, c, r, deferral);
