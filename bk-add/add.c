@@ -94,7 +94,7 @@ on_acked(void *arg, int64_t ledger_id, int64_t entry_id)
 }
 
 static void
-on_room(void *arg)
+on_writable(void *arg)
 {
 	struct add *a = arg;
 
@@ -112,7 +112,7 @@ on_failed(void *arg, enum bk_status status)
 static const struct sink_events sink_events = {
     .opened = on_opened,
     .acked = on_acked,
-    .room = on_room,
+    .writable = on_writable,
     .failed = on_failed,
 };
 

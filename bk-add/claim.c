@@ -86,7 +86,7 @@ add_writer_mark(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 		*status = BK_EACCESS;
 		return (BK_UPDATE_STOP);
 	}
-	if (c->o->params.seal == NULL &&
+	if (c->o->params.keyring == NULL &&
 	    bk_ledger_meta_custom(m, BK_ENCRYPT_MARK) != NULL) {
 		*status = BK_ESEALED;
 		return (BK_UPDATE_STOP);
@@ -94,7 +94,7 @@ add_writer_mark(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 	bk_ledger_meta_remove_custom(m, BK_RESTORED_KEY);
 	if (bk_ledger_meta_set_custom(m, WRITER_KEY, c->self,
 		strlen(c->self)) == 0 &&
-	    (c->o->params.seal == NULL ||
+	    (c->o->params.keyring == NULL ||
 		bk_ledger_meta_set_custom(m, BK_ENCRYPT_MARK,
 		    BK_ENCRYPT_MARK_VALUE, strlen(BK_ENCRYPT_MARK_VALUE)) == 0))
 		return (BK_UPDATE_WRITE);

@@ -19,7 +19,7 @@
 
 static struct {
 	struct bk_ingest_opts feed;
-	const char *window, *digest, *password_file, *seal;
+	const char *window, *digest, *password_file, *keyring_file;
 	bool dry_run, fence;
 	int64_t ensemble, write_quorum, ack_quorum, roll_size, roll_time;
 } given;
@@ -75,7 +75,7 @@ static struct bk_opt table[] = {
 	&given.password_file, .arg = "FILE",
 	.help = "read the ledger password from FILE",
 	.env = "BK_PASSWORD_FILE"},
-    BK_SEAL_OPT(given.seal, "encrypt entries with the key in FILE"),
+    BK_KEYRING_OPT(given.keyring_file, "encrypt entries with the key in FILE"),
     BK_COMMON_OPTS,
     BK_OPT_END,
 };
@@ -200,8 +200,8 @@ options_parse(struct options *o, int argc, char **argv)
 	    .input.nfiles = (size_t)(argc - first - 1),
 	};
 	bk_ingest_configure(&given.feed,
-	    given.seal != NULL ? BK_PAYLOAD_MAX - BK_ENCRYPT_OVERHEAD :
-				 BK_PAYLOAD_MAX,
+	    given.keyring_file != NULL ? BK_PAYLOAD_MAX - BK_ENCRYPT_OVERHEAD :
+					 BK_PAYLOAD_MAX,
 	    TOKENS, &o->feed);
 	o->fence = given.fence;
 	o->dry_run = given.dry_run;
@@ -213,7 +213,7 @@ options_parse(struct options *o, int argc, char **argv)
 	parse_ledger_params(&o->params);
 	bk_ingest_save_at_exit(o->dry_run ? NULL : &o->feed);
 	read_password(&o->params);
-	o->params.seal = bk_keyring_load(given.seal);
+	o->params.keyring = bk_keyring_load(given.keyring_file);
 	bk_ingest_save_at_exit(NULL);
 	check_target_options(o);
 }

@@ -47,11 +47,11 @@ on_acked(void *arg, int64_t entry_id)
 }
 
 static void
-on_room(void *arg)
+on_writable(void *arg)
 {
 	struct sink *k = arg;
 
-	k->events.room(k->arg);
+	k->events.writable(k->arg);
 }
 
 static void
@@ -80,28 +80,28 @@ on_replaced(void *arg, const char *lost, const char *spare, int64_t entry)
 
 static const struct bk_named_log_events name_events = {
     .acked = on_acked_name,
-    .room = on_room,
+    .writable = on_writable,
     .failed = on_failed,
     .replaced = on_replaced,
 };
 
 static const struct bk_writer_events ledger_events = {
     .acked = on_acked,
-    .room = on_room,
+    .writable = on_writable,
     .failed = on_failed,
     .replaced = on_replaced,
 };
 
 static void
-name_opened(void *arg, enum bk_status status, const char *holder,
+name_opened(void *arg, enum bk_status status, const char *lock_owner,
     struct bk_named_log_writer *w)
 {
 	struct sink *k = arg;
 	char who[BK_LOCK_OWNER_TEXT];
 
 	k->name = w;
-	if (status == BK_EHELD && holder != NULL) {
-		bk_lock_owner_text(holder, who);
+	if (status == BK_EHELD && lock_owner != NULL) {
+		bk_lock_owner_text(lock_owner, who);
 		bk_log(BK_LOG_ERROR, "%s: %s: %s; use --fence to take over",
 		    k->o->target, bk_status_text(status), who);
 	} else if (status != BK_OK)
@@ -126,7 +126,7 @@ ledger_claimed(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 			bk_log(BK_LOG_ERROR, "ledger %s: %s", k->o->target,
 			    bk_status_text(status));
 		} else
-			bk_writer_encrypt(k->ledger, k->o->params.seal);
+			bk_writer_encrypt(k->ledger, k->o->params.keyring);
 	}
 	k->events.opened(k->arg, status);
 }

@@ -18,7 +18,7 @@ struct sink_events {
 	/* All entries up to and including this one are stored. */
 	void (*acked)(void *arg, int64_t ledger_id, int64_t entry_id);
 	/* sink_add() can be retried after it failed with EAGAIN. */
-	void (*room)(void *arg);
+	void (*writable)(void *arg);
 	/* The writer has failed and stores no more entries. */
 	void (*failed)(void *arg, enum bk_status status);
 };

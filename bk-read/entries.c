@@ -76,11 +76,11 @@ static bool
 got_entry(void *arg, const struct bk_read_entry *e)
 {
 	struct reading *r = arg;
-	bool room;
+	bool has_capacity;
 
 	if (r->stop)
 		return (false);
-	room = output_put(r->out, e, r->ledger_id, r->name,
+	has_capacity = output_put(r->out, e, r->ledger_id, r->name,
 	    bk_reader_lac(r->reader));
 	advance(r, e->entry_id);
 	r->nread++;
@@ -91,7 +91,7 @@ got_entry(void *arg, const struct bk_read_entry *e)
 		reading_stop(r);
 		return (false);
 	}
-	return (room);
+	return (has_capacity);
 }
 
 /*
@@ -102,12 +102,12 @@ got_entry(void *arg, const struct bk_read_entry *e)
 static enum bk_status
 check_encryption(const struct reading *r)
 {
-	bool sealed = bk_ledger_meta_custom(bk_reader_meta(r->reader),
-			  BK_ENCRYPT_MARK) != NULL;
+	bool encrypted = bk_ledger_meta_custom(bk_reader_meta(r->reader),
+			     BK_ENCRYPT_MARK) != NULL;
 
-	if (r->o->seal != NULL)
-		return (sealed ? BK_OK : BK_EPLAIN);
-	return (sealed && !r->o->verify ? BK_ESEALED : BK_OK);
+	if (r->o->keyring != NULL)
+		return (encrypted ? BK_OK : BK_EPLAIN);
+	return (encrypted && !r->o->verify ? BK_ESEALED : BK_OK);
 }
 
 /* Prints or verifies the entries r->next to last. The caller has chosen last,
@@ -117,7 +117,7 @@ read_run(struct reading *r, int64_t last)
 {
 	struct bk_read_options options = {.unconfirmed = true,
 	    .bookie = r->o->bookie,
-	    .seal = r->o->seal};
+	    .keyring = r->o->keyring};
 	enum bk_status status = check_encryption(r);
 
 	if (status != BK_OK)

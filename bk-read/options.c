@@ -14,7 +14,7 @@
 static struct {
 	struct bk_printer_opts print;
 	const char *range, *number, *cursor, *bookie, *wait, *password_file,
-	    *seal;
+	    *keyring_file;
 	bool raw, follow, follow_name, verify, recover, unconfirmed;
 	int64_t count;
 } given = {.count = -1};
@@ -58,7 +58,7 @@ static struct bk_opt table[] = {
 	&given.password_file, .arg = "FILE",
 	.help = "read the ledger password from FILE",
 	.env = "BK_PASSWORD_FILE"},
-    BK_SEAL_OPT(given.seal, "decrypt entries with the keys in FILE"),
+    BK_KEYRING_OPT(given.keyring_file, "decrypt entries with the keys in FILE"),
     BK_COMMON_OPTS,
     BK_OPT_END,
 };
@@ -158,7 +158,7 @@ options_parse(struct options *o, int argc, char **argv)
 	parse_number(o);
 	parse_wait(o);
 	read_password(o);
-	o->seal = bk_keyring_load(given.seal);
+	o->keyring = bk_keyring_load(given.keyring_file);
 	o->follow = given.follow || given.follow_name;
 	o->follow_name = given.follow_name;
 	o->verify = given.verify;

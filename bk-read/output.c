@@ -15,7 +15,7 @@
 
 struct output {
 	struct bk_printer printer;
-	struct bk_async_stdout *outlet;
+	struct bk_async_stdout *async_stdout;
 	void (*drained)(void *arg);
 	void (*failed)(void *arg);
 	void *arg;
@@ -101,9 +101,9 @@ output_open(struct bk_loop *loop, const struct options *o,
 	out->drained = drained;
 	out->failed = failed;
 	out->arg = arg;
-	out->outlet = bk_async_stdout_new(loop, STDOUT_FILENO,
+	out->async_stdout = bk_async_stdout_new(loop, STDOUT_FILENO,
 	    o->cursor != NULL ? CURSOR_HIGH_WATER : HIGH_WATER, &events, out);
-	if (out->outlet == NULL) {
+	if (out->async_stdout == NULL) {
 		free(out);
 		return (NULL);
 	}
@@ -114,7 +114,7 @@ bool
 output_put(struct output *out, const struct bk_read_entry *e, int64_t ledger_id,
     const char *name, int64_t lac)
 {
-	struct bk_buf *b = bk_async_stdout_buf(out->outlet);
+	struct bk_buf *b = bk_async_stdout_buf(out->async_stdout);
 	size_t before = bk_buf_len(b);
 
 	out->entry = e;
@@ -127,27 +127,27 @@ output_put(struct output *out, const struct bk_read_entry *e, int64_t ledger_id,
 		out->failed(out->arg);
 		return (false);
 	}
-	bk_async_stdout_schedule(out->outlet);
-	return (!bk_async_stdout_full(out->outlet));
+	bk_async_stdout_schedule(out->async_stdout);
+	return (!bk_async_stdout_full(out->async_stdout));
 }
 
 int64_t
 output_queued(const struct output *out)
 {
 	return (output_written(out) +
-	    (int64_t)bk_buf_len(bk_async_stdout_buf(out->outlet)));
+	    (int64_t)bk_buf_len(bk_async_stdout_buf(out->async_stdout)));
 }
 
 int64_t
 output_written(const struct output *out)
 {
-	return (bk_async_stdout_written(out->outlet));
+	return (bk_async_stdout_written(out->async_stdout));
 }
 
 int64_t
 output_consumed(const struct output *out)
 {
-	int64_t n = bk_async_stdout_consumed(out->outlet);
+	int64_t n = bk_async_stdout_consumed(out->async_stdout);
 
 	/* Some kinds of socket do not report their queue length. */
 	return (n != -1 ? n : output_written(out));
@@ -158,17 +158,17 @@ output_end_at(struct output *out, int64_t offset, int64_t deadline)
 {
 	struct pollfd hangup = {.fd = STDOUT_FILENO};
 
-	bk_async_stdout_buf(out->outlet)->end -=
+	bk_async_stdout_buf(out->async_stdout)->end -=
 	    (size_t)(output_queued(out) - offset);
 	while (out->error == 0 && output_consumed(out) < offset &&
 	    bk_clock_now() < deadline && poll(&hangup, 1, 5) <= 0)
-		bk_async_stdout_flush(out->outlet);
+		bk_async_stdout_flush(out->async_stdout);
 }
 
 int
 output_sync(struct output *out)
 {
-	if (bk_async_stdout_sync(out->outlet) == 0 || errno == EINVAL)
+	if (bk_async_stdout_sync(out->async_stdout) == 0 || errno == EINVAL)
 		return (0);
 	out->error = errno;
 	return (-1);
@@ -183,14 +183,14 @@ output_error(const struct output *out)
 int
 output_close(struct output *out)
 {
-	int error = bk_async_stdout_finish(out->outlet);
+	int error = bk_async_stdout_finish(out->async_stdout);
 
 	if (out->error != 0)
 		error = out->error;
 	/* failed() has already accepted the consumer's exit. */
 	if (error == EPIPE)
 		error = 0;
-	bk_async_stdout_free(out->outlet);
+	bk_async_stdout_free(out->async_stdout);
 	bk_printer_fini(&out->printer);
 	free(out);
 	return (error);

@@ -30,7 +30,7 @@ struct options {
 	int64_t wait_for;   /* Limit of --wait in ns, or BK_FOREVER. */
 	struct bk_password password;
 	bool has_password;
-	struct bk_keyring *seal; /* Decryption keys from --seal, or NULL. */
+	struct bk_keyring *keyring; /* Decryption keys from --seal, or NULL. */
 	char **sources;
 	int nsources;
 };

@@ -65,11 +65,11 @@ got_replica(void *arg, enum bk_status status, const struct bk_read_entry *e)
 {
 	struct replica *c = arg;
 	struct verify *v = c->v;
-	struct bk_keyring *seal = v->r->o->seal;
+	struct bk_keyring *keyring = v->r->o->keyring;
 	struct bk_bytes opened;
 
-	if (status == BK_OK && seal != NULL)
-		status = bk_decrypt_entry(seal, v->r->ledger_id, e->entry_id,
+	if (status == BK_OK && keyring != NULL)
+		status = bk_decrypt_entry(keyring, v->r->ledger_id, e->entry_id,
 		    e->payload, &opened);
 	c->bookie = e->bookie;
 	c->why[0] = '\0';
@@ -78,7 +78,7 @@ got_replica(void *arg, enum bk_status status, const struct bk_read_entry *e)
 		(void)crypto_generichash(c->hash, sizeof(c->hash),
 		    e->payload.data, e->payload.len, NULL, 0);
 	} else
-		(void)strlcpy(c->why, bk_decrypt_status_text(seal, status),
+		(void)strlcpy(c->why, bk_decrypt_status_text(keyring, status),
 		    sizeof(c->why));
 	if (--v->missing[c->entry % WINDOW] == 0 && c->entry == v->compared)
 		reading_done(v->r, BK_OK);

@@ -403,7 +403,7 @@ report_error(const struct reading *r, enum bk_status status)
 			bk_log(BK_LOG_ERROR, "%s: ledger %lld entry %lld: %s",
 			    r->source, (long long)r->ledger_id,
 			    (long long)r->next,
-			    bk_decrypt_status_text(r->o->seal, status));
+			    bk_decrypt_status_text(r->o->keyring, status));
 			if (status == BK_EIO)
 				bk_log(BK_LOG_ERROR,
 				    "%s: no intact copy was read; for the "

@@ -52,8 +52,9 @@ build_header(struct builder *k)
 	if (bk_buf_len(&k->map) > 0 &&
 	    bk_hub_header_put(&k->header, bk_buf_content(&k->map)) == -1)
 		return (-1);
-	return (
-	    k->o->seal == NULL ? 0 : bk_hub_header_put_encrypted(&k->header));
+	return (k->o->keyring == NULL ?
+		0 :
+		bk_hub_header_put_encrypted(&k->header));
 }
 
 static const char *
@@ -97,14 +98,14 @@ message_build(struct builder *k, struct bk_bytes item, struct message *m,
 	m->header.len = bk_buf_len(&k->header);
 	if (m->header.len > 0)
 		m->header.data = bk_buf_head(&k->header);
-	*why = check_limits(m, k->o->seal != NULL);
+	*why = check_limits(m, k->o->keyring != NULL);
 	return (*why == NULL ? 0 : -1);
 }
 
 int
 message_encrypt(const struct options *o, struct message *m)
 {
-	return (o->seal == NULL ?
+	return (o->keyring == NULL ?
 		0 :
-		bk_hub_encrypt(o->seal, m->topic, m->header, &m->body));
+		bk_hub_encrypt(o->keyring, m->topic, m->header, &m->body));
 }

@@ -20,7 +20,7 @@
 static struct {
 	struct bk_ingest_opts feed;
 	struct bk_opt_list headers;
-	const char *line, *window, *keep, *hub, *seal;
+	const char *line, *window, *keep, *hub, *keyring_file;
 	bool dry_run, probe;
 } given;
 
@@ -63,7 +63,7 @@ static struct bk_opt table[] = {
     {0, "window", BK_OPT_TEXT, BK_OPT_CONFIG | BK_OPT_HIDDEN, &given.window,
 	.arg = "N[,BYTES]",
 	.help = "limit the unacknowledged messages and bytes"},
-    BK_SEAL_OPT(given.seal, "encrypt messages with the key in FILE"),
+    BK_KEYRING_OPT(given.keyring_file, "encrypt messages with the key in FILE"),
     BK_HUBS_OPT(given.hub),
     BK_COMMON_OPTS,
     BK_OPT_END,
@@ -236,7 +236,7 @@ parse_input(struct options *o, const char *const *files, size_t nfiles)
 	struct bk_ingest_spec *f = &o->feed;
 
 	size_t max =
-	    given.seal != NULL ? BK_HUB_ENCRYPTED_MAX : BK_HUB_BODY_MAX;
+	    given.keyring_file != NULL ? BK_HUB_ENCRYPTED_MAX : BK_HUB_BODY_MAX;
 
 	f->what = "messages stored";
 	f->input.item = "message";
@@ -267,7 +267,7 @@ options_parse(struct options *o, int argc, char **argv)
 	    (size_t)(argc - first));
 	parse_hubs(&o->hubs);
 	bk_ingest_save_at_exit(o->task == TASK_PUBLISH ? &o->feed : NULL);
-	o->seal = bk_keyring_load(given.seal);
+	o->keyring = bk_keyring_load(given.keyring_file);
 	bk_ingest_save_at_exit(NULL);
 }
 

@@ -69,7 +69,7 @@ on_message(void *arg, const struct bk_hub_response *delivery)
 	struct probe *p = arg;
 	struct bk_hub_message m = delivery->message;
 
-	if (bk_hub_decrypt(p->o->seal, p->topic, &m) == BK_OK &&
+	if (bk_hub_decrypt(p->o->keyring, p->topic, &m) == BK_OK &&
 	    bk_bytes_equal(bk_text_bytes(p->text), m.body)) {
 		p->received = bk_clock_now();
 		finish(p, BK_OK);
@@ -127,7 +127,7 @@ probe(const struct options *o)
 	status = bk_hubs_open(&o->hubs, &events, &p, &p.hubs);
 	if (status != BK_OK)
 		return (bk_status_exit(status));
-	if (o->seal != NULL && bk_hub_header_put_encrypted(&p.header) == -1)
+	if (o->keyring != NULL && bk_hub_header_put_encrypted(&p.header) == -1)
 		status = BK_ENOMEM;
 	else
 		status = run(&p);

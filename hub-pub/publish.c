@@ -174,7 +174,7 @@ run(struct publish *p)
 {
 	const struct bk_hub_events events = {
 	    .published = on_published,
-	    .room = on_ready,
+	    .writable = on_ready,
 	};
 	enum bk_status status = bk_hubs_open(&p->o->hubs, &events, p, &p->hubs);
 

@@ -20,7 +20,7 @@ keep(const struct options *o)
 {
 	const struct bk_hub_request request = {
 	    .topic = bk_text_bytes(o->topic),
-	    .ask = BK_QUERY_SET_RETENTION,
+	    .query = BK_QUERY_SET_RETENTION,
 	    .keep = o->keep,
 	};
 	const struct bk_hub_events events = {0};

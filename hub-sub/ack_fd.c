@@ -134,9 +134,9 @@ parse_lines(struct ack_fd *a)
 static void
 read_some(struct ack_fd *a)
 {
-	size_t room;
-	uint8_t *to = bk_splitter_reserve(a->splitter, &room);
-	ssize_t n = to == NULL ? -1 : read(a->fd, to, room);
+	size_t capacity;
+	uint8_t *to = bk_splitter_reserve(a->splitter, &capacity);
+	ssize_t n = to == NULL ? -1 : read(a->fd, to, capacity);
 
 	if (n == -1 && (errno == EINTR || errno == EAGAIN))
 		return;

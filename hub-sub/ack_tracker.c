@@ -48,12 +48,12 @@ reserve_one(struct ack_tracker *m)
 int
 ack_tracker_add(struct ack_tracker **m, uint64_t id)
 {
-	struct ack_tracker *room = reserve_one(*m);
+	struct ack_tracker *grown = reserve_one(*m);
 
-	if (room == NULL)
+	if (grown == NULL)
 		return (-1);
-	*m = room;
-	room->row[room->end++] = (struct tracked_id){id, false};
+	*m = grown;
+	grown->row[grown->end++] = (struct tracked_id){id, false};
 	return (0);
 }
 

@@ -222,7 +222,7 @@ encode_dead_letter_header(struct job *j, struct bk_buf *header)
 		    bk_text_bytes(id));
 	if (r == 0)
 		r = bk_hub_header_put(header, bk_buf_content(&map));
-	if (r == 0 && options_of(j->e)->seal != NULL)
+	if (r == 0 && options_of(j->e)->keyring != NULL)
 		r = bk_hub_header_put_encrypted(header);
 	bk_buf_fini(&map);
 	return (r);
@@ -239,8 +239,8 @@ publish_dead_letter(struct job *j)
 
 	r = encode_dead_letter_header(j, &header);
 	all = bk_buf_content(&header);
-	if (r == 0 && o->seal != NULL)
-		r = bk_hub_encrypt(o->seal, topic, all, &body);
+	if (r == 0 && o->keyring != NULL)
+		r = bk_hub_encrypt(o->keyring, topic, all, &body);
 	if (r == 0)
 		r = bk_hub_publish(j->e->sink.run->hubs->hub, topic, body, all,
 		    j);

@@ -19,7 +19,7 @@ static struct {
 	struct bk_printer_opts print;
 	struct bk_opt_list where;
 	const char *subscriber, *list, *seek, *from, *ack, *dead_letter, *wait,
-	    *hub, *seal;
+	    *hub, *keyring_file;
 	bool create, attach, force, raw, once, in_order;
 	bool peek, lag, unsubscribe, yes;
 	int64_t count, window, bound, jobs;
@@ -82,7 +82,8 @@ static struct bk_opt table[] = {
 	.max = INT32_MAX},
     {'y', "yes", BK_OPT_FLAG, BK_OPT_HIDDEN, &given.yes,
 	.help = "do not ask for confirmation"},
-    BK_SEAL_OPT(given.seal, "decrypt messages with the keys in FILE"),
+    BK_KEYRING_OPT(given.keyring_file,
+	"decrypt messages with the keys in FILE"),
     BK_HUBS_OPT(given.hub),
     BK_COMMON_OPTS,
     BK_OPT_END,
@@ -211,7 +212,7 @@ parse_where(struct options *o)
 		return;
 	for (size_t i = 0; i < given.where.n; i++) {
 		if (bk_header_parse(bk_text_bytes(given.where.values[i]),
-			&o->wanted) == -1)
+			&o->where) == -1)
 			bk_usage("option --where: '%s' is not in the form "
 				 "NAME=VALUE",
 			    given.where.values[i]);
@@ -223,7 +224,7 @@ parse_where(struct options *o)
 			    given.where.values[i]);
 	}
 	p->filter = bk_text_bytes(BK_HUB_FILTER);
-	p->options = bk_buf_content(&o->wanted);
+	p->options = bk_buf_content(&o->where);
 }
 
 static void
@@ -388,7 +389,7 @@ options_parse(struct options *o, int argc, char **argv)
 	parse_prefs(o);
 	parse_printer(o);
 	parse_wait(o);
-	o->seal = bk_keyring_load(given.seal);
+	o->keyring = bk_keyring_load(given.keyring_file);
 	o->hubs = (struct bk_hubs_config){.hub = given.hub,
 	    .cluster = bk_common.cluster,
 	    .auth_file = bk_common.auth_file};
@@ -402,5 +403,5 @@ void
 options_fini(struct options *o)
 {
 	bk_printer_fini(&o->printer);
-	bk_buf_fini(&o->wanted);
+	bk_buf_fini(&o->where);
 }

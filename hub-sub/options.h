@@ -32,8 +32,8 @@ struct options {
 	const char *subscriber; /* -s, or NULL for no durable subscription */
 	enum bk_hub_mode mode;
 	bool force;
-	struct bk_hub_prefs prefs; /* prefs.options points into wanted */
-	struct bk_buf wanted;      /* headers of --where, as an encoded Map */
+	struct bk_hub_prefs prefs; /* prefs.options points into where */
+	struct bk_buf where;       /* headers of --where, as an encoded Map */
 	enum bk_hub_seek seek;
 	uint64_t seek_to;
 
@@ -47,8 +47,8 @@ struct options {
 	char *const *command; /* or NULL */
 	int64_t jobs;
 	bool once, in_order;
-	const char *dead_letter; /* topic, or NULL */
-	struct bk_keyring *seal; /* keys of --seal, or NULL */
+	const char *dead_letter;    /* topic, or NULL */
+	struct bk_keyring *keyring; /* keys of --seal, or NULL */
 	struct bk_hubs_config hubs;
 };
 

@@ -260,13 +260,13 @@ on_ready(void *arg, enum bk_status status,
 static bool
 decrypt(struct topic *t, struct bk_hub_message *m)
 {
-	struct bk_keyring *seal = t->run->o->seal;
-	enum bk_status status = bk_hub_decrypt(seal, topic_name(t), m);
+	struct bk_keyring *keyring = t->run->o->keyring;
+	enum bk_status status = bk_hub_decrypt(keyring, topic_name(t), m);
 
 	if (status == BK_OK)
 		return (true);
 	bk_log(BK_LOG_ERROR, "%.*s: message %" PRIu64 ": %s", (int)t->len,
-	    (char *)t->name, m->id, bk_decrypt_status_text(seal, status));
+	    (char *)t->name, m->id, bk_decrypt_status_text(keyring, status));
 	run_end(t->run, bk_status_exit(status));
 	return (false);
 }
@@ -298,7 +298,7 @@ on_message(void *arg, const struct bk_hub_response *delivery)
 		t->seen = id;
 		return (!end_if_peek_complete(t));
 	}
-	if (r->o->seal != NULL ||
+	if (r->o->keyring != NULL ||
 	    bk_hub_header_encrypted(delivery->message.header)) {
 		opened = *delivery;
 		if (!decrypt(t, &opened.message))

@@ -128,18 +128,18 @@ named_log_state(const struct bk_chain *chain)
 }
 
 void
-named_log_lock_owner(const char *holder, char out[LOCK_OWNER_TEXT])
+named_log_lock_owner(const char *lock_owner, char out[LOCK_OWNER_TEXT])
 {
-	bk_lock_owner_text(holder, out);
-	if (bk_lock_owner_dead(holder))
+	bk_lock_owner_text(lock_owner, out);
+	if (bk_lock_owner_dead(lock_owner))
 		(void)strlcat(out, ", gone", LOCK_OWNER_TEXT);
 }
 
 int
-named_log_report_locked(const char *name, const char *holder)
+named_log_report_locked(const char *name, const char *lock_owner)
 {
 	char who[BK_LOCK_OWNER_TEXT];
 
-	bk_lock_owner_text(holder, who);
+	bk_lock_owner_text(lock_owner, who);
 	return (bk_session_fail(BK_EHELD, "%s: %s", name, who));
 }

@@ -35,9 +35,9 @@ const char *named_log_state(const struct bk_chain *chain);
  * by ", gone" if it is known to have exited. The text is "" if there is no
  * owner. */
 #define LOCK_OWNER_TEXT (BK_LOCK_OWNER_TEXT + 8)
-void named_log_lock_owner(const char *holder, char out[LOCK_OWNER_TEXT]);
+void named_log_lock_owner(const char *lock_owner, char out[LOCK_OWNER_TEXT]);
 
 /* Report that another process holds the writer lock. Return EX_TEMPFAIL. */
-int named_log_report_locked(const char *name, const char *holder);
+int named_log_report_locked(const char *name, const char *lock_owner);
 
 #endif

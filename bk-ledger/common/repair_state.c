@@ -110,7 +110,7 @@ struct mark {
 	char missing[1024];
 	int64_t ctime_ms;
 	/* Owner of the repair lock, or "" if it is unlocked. */
-	char holder[256];
+	char lock_owner[256];
 };
 
 static void
@@ -129,13 +129,13 @@ got_mark(void *arg, enum bk_status status, const struct bk_mark *mark)
 }
 
 static void
-got_holder(void *arg, enum bk_status status, const char *text)
+got_lock_owner(void *arg, enum bk_status status, const char *text)
 {
 	struct mark *m = arg;
 
 	if (status == BK_OK)
-		(void)strlcpy(m->holder, text[0] != '\0' ? text : "someone",
-		    sizeof(m->holder));
+		(void)strlcpy(m->lock_owner, text[0] != '\0' ? text : "someone",
+		    sizeof(m->lock_owner));
 	bk_await_done(&m->wait, status);
 }
 
@@ -149,7 +149,7 @@ read_mark(struct bk_session *s, int64_t id, struct mark *m)
 	bk_underrep_read(&s->tree, id, got_mark, m);
 	if ((status = bk_await(&m->wait, s->loop)) != BK_OK)
 		return (status);
-	bk_underrep_lock_owner(&s->tree, id, got_holder, m);
+	bk_underrep_lock_owner(&s->tree, id, got_lock_owner, m);
 	status = bk_await(&m->wait, s->loop);
 	return (status == BK_ENONODE ? BK_OK : status);
 }
@@ -176,8 +176,8 @@ print_mark(int64_t id, const struct mark *m)
 
 	time_text(m->ctime_ms, text);
 	(void)printf("ledger\t%" PRId64 "\t%s%s\t%s\t%s\n", id,
-	    m->holder[0] != '\0' ? "by " : "waiting", m->holder, m->missing,
-	    text);
+	    m->lock_owner[0] != '\0' ? "by " : "waiting", m->lock_owner,
+	    m->missing, text);
 }
 
 static json_t *
@@ -192,7 +192,7 @@ static json_t *
 mark_json(int64_t id, const struct mark *m)
 {
 	return (json_pack("{s:I, s:s, s:s, s:I}", "ledger", (json_int_t)id,
-	    "by", m->holder, "missing", m->missing, "since",
+	    "by", m->lock_owner, "missing", m->missing, "since",
 	    (json_int_t)m->ctime_ms));
 }
 

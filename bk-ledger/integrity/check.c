@@ -108,7 +108,7 @@ put_lacking(struct bk_rows *out, const struct check_result *c,
 		if ((f->bad >> i & 1) != 0)
 			(void)bk_buf_printf(&bookies, "%s%s",
 			    bk_buf_len(&bookies) > 0 ? "," : "",
-			    c->meta.fragments[f->segment].bookies[i]);
+			    c->meta.fragments[f->fragment_index].bookies[i]);
 	if (bk_buf_put(&bookies, "", 1) == 0)
 		bk_rows_text(out, 'b', (const char *)bk_buf_head(&bookies));
 	bk_buf_fini(&bookies);

@@ -81,7 +81,7 @@ ignore_acked(void *arg, int64_t last)
 }
 
 static void
-ignore_room(void *arg)
+ignore_writable(void *arg)
 {
 	(void)arg;
 }
@@ -97,7 +97,7 @@ static int
 create_ledger(struct bk_session *s, struct bk_ledger_params *p)
 {
 	static const struct bk_writer_events events = {.acked = ignore_acked,
-	    .room = ignore_room,
+	    .writable = ignore_writable,
 	    .failed = ignore_failed};
 	struct create_wait m = {0};
 	enum bk_status status;

@@ -81,7 +81,7 @@ delete_named_log(struct bk_session *s, const char *name)
 		status = bk_await(&w, s->loop);
 	}
 	if (status == BK_EHELD)
-		return (named_log_report_locked(name, chain.holder));
+		return (named_log_report_locked(name, chain.lock_owner));
 	if (status != BK_OK)
 		return (bk_session_fail(status, "%s", name));
 	(void)printf("%s\n", name);

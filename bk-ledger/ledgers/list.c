@@ -186,7 +186,7 @@ list_log_ledgers(struct bk_session *s, const char *name)
 static int
 list_named_logs(struct bk_session *s)
 {
-	char **names, holder[LOCK_OWNER_TEXT];
+	char **names, lock_owner[LOCK_OWNER_TEXT];
 	struct bk_chain chain;
 	enum bk_status status;
 	struct bk_rows *o;
@@ -201,8 +201,8 @@ list_named_logs(struct bk_session *s)
 			bk_rows_text(o, 'S', named_log_state(&chain));
 			bk_rows_int(o, 'N',
 			    (int64_t)(chain.count - chain.first));
-			named_log_lock_owner(chain.holder, holder);
-			bk_rows_text(o, 'h', holder);
+			named_log_lock_owner(chain.lock_owner, lock_owner);
+			bk_rows_text(o, 'h', lock_owner);
 			bk_rows_emit(o);
 		}
 	}

@@ -191,10 +191,10 @@ measure(struct map *m)
 
 /* Return the check's findings for a fragment, or NULL if it is healthy. */
 static const struct fragment *
-fault_of(const struct check_result *c, size_t segment)
+fault_of(const struct check_result *c, size_t fragment_index)
 {
 	for (size_t i = 0; i < c->nfragments; i++)
-		if (c->fragments[i].segment == segment)
+		if (c->fragments[i].fragment_index == fragment_index)
 			return (&c->fragments[i]);
 	return (NULL);
 }
@@ -212,15 +212,16 @@ lacks_range(const struct member_check *k, int64_t first, int64_t last)
 
 /* Draw entries first to last of a fragment into one column. */
 static void
-draw_cell(struct map *m, const struct check_result *c, size_t segment,
+draw_cell(struct map *m, const struct check_result *c, size_t fragment_index,
     int column, int64_t first, int64_t last)
 {
-	const struct fragment *f = fault_of(c, segment);
+	const struct fragment *f = fault_of(c, fragment_index);
 	int copies = c->quorum.write_quorum;
 
 	for (int p = 0; p < c->meta.ensemble_size; p++) {
-		char *cell = &find_row(m, c->meta.fragments[segment].bookies[p])
-				  ->cells[column];
+		char *cell =
+		    &find_row(m, c->meta.fragments[fragment_index].bookies[p])
+			 ->cells[column];
 
 		if (f != NULL && lacks_range(&f->members[p], first, last)) {
 			*cell = CELL_MISSING;

@@ -267,17 +267,17 @@ show_ledger(struct bk_session *s, int64_t id)
 
 static void
 print_named_log(const char *name, const struct bk_chain *c,
-    const struct bk_named_log_ledger *places, size_t n)
+    const struct bk_named_log_ledger *ledgers, size_t n)
 {
-	char holder[LOCK_OWNER_TEXT];
+	char lock_owner[LOCK_OWNER_TEXT];
 	size_t i;
 
 	print_text("name", name);
 	print_number("chain", c->id);
 	print_text("state", named_log_state(c));
-	if (c->holder[0] != '\0') {
-		named_log_lock_owner(c->holder, holder);
-		print_text("holder", holder);
+	if (c->lock_owner[0] != '\0') {
+		named_log_lock_owner(c->lock_owner, lock_owner);
+		print_text("holder", lock_owner);
 	}
 	if (c->ensemble_size > 0)
 		(void)printf("quorum\t%d/%d/%d\n", c->ensemble_size,
@@ -289,12 +289,12 @@ print_named_log(const char *name, const struct bk_chain *c,
 	print_number("keep-count", c->keep_count);
 	for (i = 0; i < n; i++)
 		(void)printf("ledger\t%" PRIu64 "\t%" PRId64 "\n",
-		    places[i].position, places[i].ledger_id);
+		    ledgers[i].position, ledgers[i].ledger_id);
 }
 
 static void
 json_named_log(const char *name, const struct bk_chain *c,
-    const struct bk_named_log_ledger *places, size_t n)
+    const struct bk_named_log_ledger *ledgers, size_t n)
 {
 	size_t i;
 
@@ -303,7 +303,7 @@ json_named_log(const char *name, const struct bk_chain *c,
 	(void)printf(",\"chain\":%" PRId64 ",", c->id);
 	json_text("state", named_log_state(c));
 	(void)printf(",");
-	json_text("holder", c->holder);
+	json_text("holder", c->lock_owner);
 	(void)printf(",\"ensemble\":%d,\"write\":%d,\"ack\":%d,"
 		     "\"roll_size\":%" PRId64 ",\"roll_time_ms\":%" PRId64
 		     ",\"keep_size\":%" PRId64 ",\"keep_time_ms\":%" PRId64
@@ -314,26 +314,26 @@ json_named_log(const char *name, const struct bk_chain *c,
 	    c->first);
 	for (i = 0; i < n; i++)
 		(void)printf("%s%" PRId64, i == 0 ? "" : ",",
-		    places[i].ledger_id);
+		    ledgers[i].ledger_id);
 	(void)printf("]}\n");
 }
 
 static int
 show_named_log(struct bk_session *s, const char *name)
 {
-	struct bk_named_log_ledger *places;
+	struct bk_named_log_ledger *ledgers;
 	struct bk_chain chain;
 	enum bk_status status;
 	size_t n;
 
 	if ((status = named_log_chain(s, name, &chain)) != BK_OK ||
-	    (status = named_log_ledgers(s, name, &places, &n)) != BK_OK)
+	    (status = named_log_ledgers(s, name, &ledgers, &n)) != BK_OK)
 		return (bk_session_fail(status, "%s", name));
 	if (opt.json)
-		json_named_log(name, &chain, places, n);
+		json_named_log(name, &chain, ledgers, n);
 	else
-		print_named_log(name, &chain, places, n);
-	free(places);
+		print_named_log(name, &chain, ledgers, n);
+	free(ledgers);
 	return (EX_OK);
 }
 

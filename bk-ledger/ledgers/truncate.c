@@ -47,12 +47,12 @@ before_ledger(void)
  * -1 if that ledger is not in the log.
  */
 static int
-count_before(const struct bk_named_log_ledger *places, size_t n, size_t *drop)
+count_before(const struct bk_named_log_ledger *ledgers, size_t n, size_t *drop)
 {
 	int64_t id = before_ledger();
 	size_t i;
 
-	for (i = 0; i < n && places[i].ledger_id != id; i++)
+	for (i = 0; i < n && ledgers[i].ledger_id != id; i++)
 		;
 	if (i == n)
 		return (-1);
@@ -75,13 +75,13 @@ limits_from_options(void)
 
 /* List the ledgers of a named log, and count in *drop the oldest ones that
  * exceed the limits in keep (the log's own limits if NULL). On success the
- * caller frees *places. */
+ * caller frees *ledgers. */
 static enum bk_status
 find_excess(struct bk_session *s, const char *name,
     const struct bk_retention *keep, bool dry_run,
-    struct bk_named_log_ledger **places, size_t *n, size_t *drop)
+    struct bk_named_log_ledger **ledgers, size_t *n, size_t *drop)
 {
-	enum bk_status status = named_log_ledgers(s, name, places, n);
+	enum bk_status status = named_log_ledgers(s, name, ledgers, n);
 	uint64_t position = 0;
 
 	*drop = 0;
@@ -89,9 +89,9 @@ find_excess(struct bk_session *s, const char *name,
 		return (status);
 	if ((status = named_log_retention_start(s, name, keep, dry_run,
 		 &position)) != BK_OK)
-		free(*places);
+		free(*ledgers);
 	while (status == BK_OK && *drop + 1 < *n &&
-	    (*places)[*drop].position < position)
+	    (*ledgers)[*drop].position < position)
 		(*drop)++;
 	return (status);
 }
@@ -109,42 +109,42 @@ static int
 truncate_log(struct bk_session *s, const char *name)
 {
 	struct bk_retention keep = limits_from_options();
-	struct bk_named_log_ledger *places;
+	struct bk_named_log_ledger *ledgers;
 	enum bk_status status;
 	size_t n, drop;
 
-	status = find_excess(s, name, &keep, opt.dry_run, &places, &n, &drop);
+	status = find_excess(s, name, &keep, opt.dry_run, &ledgers, &n, &drop);
 	if (status != BK_OK)
 		return (bk_session_fail(status, "%s", name));
-	if (opt.before != NULL && count_before(places, n, &drop) != 0) {
-		free(places);
+	if (opt.before != NULL && count_before(ledgers, n, &drop) != 0) {
+		free(ledgers);
 		return (
 		    bk_session_fail(BK_ENOLEDGER, "%s: %s", name, opt.before));
 	}
 	if (drop > 0 && !opt.dry_run)
-		status = drop_before(s, name, places[drop].position);
+		status = drop_before(s, name, ledgers[drop].position);
 	for (size_t i = 0; status == BK_OK && i < drop; i++)
-		(void)printf("%lld\n", (long long)places[i].ledger_id);
-	free(places);
+		(void)printf("%lld\n", (long long)ledgers[i].ledger_id);
+	free(ledgers);
 	return (status == BK_OK ? EX_OK : bk_session_fail(status, "%s", name));
 }
 
 int
 truncate_to_limits(struct bk_session *s, const char *name, bool dry_run)
 {
-	struct bk_named_log_ledger *places;
+	struct bk_named_log_ledger *ledgers;
 	enum bk_status status;
 	size_t n, drop;
 
-	status = find_excess(s, name, NULL, dry_run, &places, &n, &drop);
+	status = find_excess(s, name, NULL, dry_run, &ledgers, &n, &drop);
 	if (status != BK_OK)
 		return (bk_session_fail(status, "%s", name));
 	for (size_t i = 0; dry_run && i < drop; i++)
 		(void)printf("%s\t%lld\n", name,
-		    (long long)places[i].ledger_id);
+		    (long long)ledgers[i].ledger_id);
 	if (drop > 0 && !dry_run)
-		status = drop_before(s, name, places[drop].position);
-	free(places);
+		status = drop_before(s, name, ledgers[drop].position);
+	free(ledgers);
 	return (status == BK_OK ? EX_OK : bk_session_fail(status, "%s", name));
 }
 

@@ -59,7 +59,7 @@ struct fragment_copy {
 	struct bk_timer *step;
 	struct bk_peer **members; /* The fragment's ensemble. */
 	struct bk_peer **targets; /* One per ensemble position. */
-	uint64_t wanted;          /* Bit mask of the positions with a target. */
+	uint64_t target_mask;     /* Bit mask of the positions with a target. */
 	uint64_t fresh;           /* Positions whose target is a new bookie. */
 	struct slot slots[WINDOW];
 	int64_t next;
@@ -108,7 +108,7 @@ needs(const struct fragment_copy *p, int position, int64_t entry)
 {
 	const struct bk_quorum *q = &p->config.checked->quorum;
 
-	if ((p->wanted >> position & 1) == 0)
+	if ((p->target_mask >> position & 1) == 0)
 		return (false);
 	if ((p->fresh >> position & 1) != 0)
 		return ((bk_quorum_write_set(q, entry) >> position & 1) != 0);
@@ -312,9 +312,9 @@ note_failure(struct slot *s, int position, enum bk_status status)
 {
 	const struct fragment_copy *p = s->copy;
 	const struct bk_candidates *candidates = &p->config.c->candidates;
-	const char *id =
-	    p->config.checked->meta.fragments[p->config.fragment->segment]
-		.bookies[position];
+	const char *id = p->config.checked->meta
+			     .fragments[p->config.fragment->fragment_index]
+			     .bookies[position];
 
 	s->error = bk_error_most_informative(s->error, status);
 	if (status == BK_ETOOMANY)
@@ -428,7 +428,8 @@ next_needed(struct fragment_copy *p)
 
 	for (; p->next <= p->config.fragment->last && p->next < end;
 	     p->next++) {
-		left = bk_quorum_write_set(&c->quorum, p->next) & p->wanted;
+		left =
+		    bk_quorum_write_set(&c->quorum, p->next) & p->target_mask;
 		for (; left != 0; left &= left - 1)
 			if (needs(p, __builtin_ctzll(left), p->next) &&
 			    !bk_runs_contain(&c->lost, p->next))
@@ -491,13 +492,14 @@ make_peers(struct fragment_copy *p)
 		return (-1);
 	for (i = 0; i < e; i++) {
 		p->members[i] = peer_of(p,
-		    c->meta.fragments[p->config.fragment->segment].bookies[i]);
+		    c->meta.fragments[p->config.fragment->fragment_index]
+			.bookies[i]);
 		if (p->config.targets[i] == NULL)
 			continue;
 		p->targets[i] = peer_of(p, p->config.targets[i]);
 		if (p->targets[i] == NULL)
 			return (-1);
-		p->wanted |= UINT64_C(1) << i;
+		p->target_mask |= UINT64_C(1) << i;
 		if (p->targets[i] != p->members[i])
 			p->fresh |= UINT64_C(1) << i;
 	}

@@ -75,7 +75,7 @@ collect_faulty_bookies(const struct check_result *c, const char **ids,
 
 		for (p = 0; p < c->quorum.ensemble_size; p++) {
 			const char *id =
-			    c->meta.fragments[at->segment].bookies[p];
+			    c->meta.fragments[at->fragment_index].bookies[p];
 
 			if ((at->bad >> p & 1) == 0)
 				continue;

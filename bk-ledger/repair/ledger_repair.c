@@ -45,8 +45,9 @@ ledger_repair_fragment(const struct ledger_repair *r)
 const char *
 ledger_repair_member(const struct ledger_repair *r, int position)
 {
-	return (r->found->meta.fragments[ledger_repair_fragment(r)->segment]
-		    .bookies[position]);
+	return (
+	    r->found->meta.fragments[ledger_repair_fragment(r)->fragment_index]
+		.bookies[position]);
 }
 
 /* Finishing a repair. */

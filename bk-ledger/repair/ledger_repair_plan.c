@@ -65,7 +65,8 @@ static bool
 find_spares(struct ledger_repair *r, uint64_t replace)
 {
 	const struct bk_fragment *s =
-	    &r->found->meta.fragments[ledger_repair_fragment(r)->segment];
+	    &r->found->meta
+		 .fragments[ledger_repair_fragment(r)->fragment_index];
 	size_t e = (size_t)r->found->quorum.ensemble_size, n, used = 0;
 	const char *spares[BK_ENSEMBLE_MAX];
 	bool any = false;
@@ -91,7 +92,8 @@ static bool
 find_spare_in_other_rack(struct ledger_repair *r, int position)
 {
 	const struct bk_fragment *s =
-	    &r->found->meta.fragments[ledger_repair_fragment(r)->segment];
+	    &r->found->meta
+		 .fragments[ledger_repair_fragment(r)->fragment_index];
 	const char *taken[2 * BK_ENSEMBLE_MAX], *spare;
 	size_t n = 0;
 	int i;

@@ -19,26 +19,26 @@
 #include <string.h>
 
 static bool
-is_last(const struct check_result *r, size_t segment)
+is_last(const struct check_result *r, size_t fragment_index)
 {
-	return (segment + 1 == r->meta.nfragments);
+	return (fragment_index + 1 == r->meta.nfragments);
 }
 
 struct replica_check_bookie *
-replica_check_bookie_at(const struct replica_check *k, size_t segment,
+replica_check_bookie_at(const struct replica_check *k, size_t fragment_index,
     int position)
 {
-	return (&k->bookies[k->bookie_index[segment *
+	return (&k->bookies[k->bookie_index[fragment_index *
 		(size_t)k->result->quorum.ensemble_size +
 	    (size_t)position]]);
 }
 
 void
-replica_check_record_missing(struct replica_check *k, size_t segment,
+replica_check_record_missing(struct replica_check *k, size_t fragment_index,
     int position, int64_t entry, enum member_fault fault)
 {
 	struct member_check *m =
-	    &k->result->fragments[segment].members[position];
+	    &k->result->fragments[fragment_index].members[position];
 
 	if (fault > m->fault)
 		m->fault = fault;
@@ -149,7 +149,7 @@ mark_misplaced_members(const struct replica_check *k, struct fragment *f)
 	if (f->bad != 0 || !f->closed || f->last < f->first)
 		return;
 	f->bad = bk_placement_misplaced(k->c, &r->quorum,
-	    (const char *const *)r->meta.fragments[f->segment].bookies);
+	    (const char *const *)r->meta.fragments[f->fragment_index].bookies);
 	for (p = 0; p < r->meta.ensemble_size; p++)
 		if ((f->bad >> p & 1) != 0)
 			f->members[p].fault = FAULT_MISPLACED;
@@ -251,15 +251,16 @@ find_or_add_bookie(struct replica_check *k, const char *id)
 }
 
 static void
-init_member(struct replica_check *k, size_t segment, int position)
+init_member(struct replica_check *k, size_t fragment_index, int position)
 {
 	struct check_result *r = k->result;
 	size_t slot =
-	    segment * (size_t)r->meta.ensemble_size + (size_t)position;
-	struct member_check *m = &r->fragments[segment].members[position];
+	    fragment_index * (size_t)r->meta.ensemble_size + (size_t)position;
+	struct member_check *m =
+	    &r->fragments[fragment_index].members[position];
 
-	k->bookie_index[slot] =
-	    find_or_add_bookie(k, r->meta.fragments[segment].bookies[position]);
+	k->bookie_index[slot] = find_or_add_bookie(k,
+	    r->meta.fragments[fragment_index].bookies[position]);
 	if (k->bookies[k->bookie_index[slot]].lost) {
 		m->fault = FAULT_LOST;
 		m->all = true;
@@ -285,7 +286,7 @@ init_fragments(struct replica_check *k)
 		f->members = calloc(e, sizeof(*f->members));
 		if (f->members == NULL)
 			return (-1);
-		f->segment = i;
+		f->fragment_index = i;
 		f->key = f->first = r->meta.fragments[i].first_entry;
 		f->closed = !is_last(r, i) || r->meta.state == BK_LEDGER_CLOSED;
 		f->last = is_last(r, i) ?
@@ -340,11 +341,11 @@ query_lac(struct replica_check *k)
 	    .c = k->c,
 	    .ledger_id = k->ledger_id,
 	    .quorum = r->quorum,
-	    .segment = &r->meta.fragments[r->meta.nfragments - 1],
+	    .fragment = &r->meta.fragments[r->meta.nfragments - 1],
 	    .digester = &k->ledger.digester,
 	};
 
-	r->lac = config.segment->first_entry - 1;
+	r->lac = config.fragment->first_entry - 1;
 	if ((k->lac_query = bk_lac_query_new(&config, got_lac, k)) == NULL)
 		replica_check_finish(k, BK_ENOMEM);
 }
@@ -419,9 +420,9 @@ replica_check_progress(const struct replica_check *k)
 	const struct check_result *r = k->result;
 	const struct fragment *f;
 
-	if (!k->reading || k->segment >= r->nfragments)
+	if (!k->reading || k->fragment_index >= r->nfragments)
 		return (k->reading ? 1 : 0);
-	f = &r->fragments[k->segment];
+	f = &r->fragments[k->fragment_index];
 	return ((double)(k->entry < f->first ? f->first : k->entry) /
 	    (double)(r->fragments[r->nfragments - 1].last + 1));
 }

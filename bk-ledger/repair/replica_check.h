@@ -41,7 +41,7 @@ struct member_check {
 };
 
 struct fragment {
-	size_t segment;      /* Index in the ledger metadata. */
+	size_t fragment_index; /* Index in the ledger metadata. */
 	int64_t key;         /* First entry id, which identifies the segment. */
 	int64_t first, last; /* Entry range; empty if last < first. */
 	bool closed;         /* No writer can add to it, so it may be copied. */

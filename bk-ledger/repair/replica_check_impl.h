@@ -28,7 +28,7 @@ struct replica_check_probe {
 	struct replica_check *check;
 	bool busy;
 	uint64_t ticket;
-	size_t segment;
+	size_t fragment_index;
 	int position;
 	int64_t entry;
 	int tries; /* Retries since the bookie last made progress. */
@@ -60,7 +60,7 @@ struct replica_check {
 	bool reading;
 
 	/* The read phase: the next replica to read, and the pending reads. */
-	size_t segment;
+	size_t fragment_index;
 	int64_t entry; /* Lower bound of the next entry to read. */
 	int member; /* Ensemble position, or replica number in a deep check. */
 	struct replica_check_probe probes[CHECK_WINDOW];
@@ -73,10 +73,11 @@ struct replica_check {
 void replica_check_finish(struct replica_check *k, enum bk_status status);
 struct replica_check_bookie *replica_check_bookie_at(const struct replica_check
 							 *k,
-    size_t segment, int position);
+    size_t fragment_index, int position);
 /* Record that the member at this position lacks the entry, and why. */
-void replica_check_record_missing(struct replica_check *k, size_t segment,
-    int position, int64_t entry, enum member_fault fault);
+void replica_check_record_missing(struct replica_check *k,
+    size_t fragment_index, int position, int64_t entry,
+    enum member_fault fault);
 
 /* Request the entry list of each bookie, or cancel those requests. */
 void replica_check_list(struct replica_check *k);

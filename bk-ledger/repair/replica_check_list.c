@@ -28,8 +28,8 @@ store_list(struct replica_check_bookie *b, const struct bk_response *resp)
 /* The bookie lacks entries first to last. Record those that are striped to
  * it. */
 static void
-record_gap(struct replica_check *k, size_t segment, int position, int64_t first,
-    int64_t last)
+record_gap(struct replica_check *k, size_t fragment_index, int position,
+    int64_t first, int64_t last)
 {
 	const struct check_result *r = k->result;
 	int64_t e;
@@ -37,28 +37,29 @@ record_gap(struct replica_check *k, size_t segment, int position, int64_t first,
 	for (e = first; e <= last; e++)
 		if ((bk_quorum_write_set(&r->quorum, e) >> position & 1) != 0 &&
 		    !bk_runs_contain(&r->lost, e))
-			replica_check_record_missing(k, segment, position, e,
-			    FAULT_MISSING_ENTRIES);
+			replica_check_record_missing(k, fragment_index,
+			    position, e, FAULT_MISSING_ENTRIES);
 }
 
 static void
-compare(struct replica_check *k, size_t segment, int position)
+compare(struct replica_check *k, size_t fragment_index, int position)
 {
-	const struct fragment *f = &k->result->fragments[segment];
+	const struct fragment *f = &k->result->fragments[fragment_index];
 	const struct bk_runs *have =
-	    &replica_check_bookie_at(k, segment, position)->have;
+	    &replica_check_bookie_at(k, fragment_index, position)->have;
 	int64_t at = f->first;
 	size_t i;
 
 	for (i = 0; i < have->n && have->run[i].first <= f->last; i++) {
 		if (have->run[i].last < at)
 			continue;
-		record_gap(k, segment, position, at, have->run[i].first - 1);
+		record_gap(k, fragment_index, position, at,
+		    have->run[i].first - 1);
 		if (have->run[i].last >= f->last)
 			return;
 		at = have->run[i].last + 1;
 	}
-	record_gap(k, segment, position, at, f->last);
+	record_gap(k, fragment_index, position, at, f->last);
 }
 
 static void

@@ -9,12 +9,12 @@
 
 /* Return false if the replica is already known to be missing or unreachable. */
 static bool
-should_read(const struct replica_check *k, size_t segment, int position,
+should_read(const struct replica_check *k, size_t fragment_index, int position,
     int64_t entry)
 {
-	const struct fragment *f = &k->result->fragments[segment];
+	const struct fragment *f = &k->result->fragments[fragment_index];
 	const struct replica_check_bookie *b =
-	    replica_check_bookie_at(k, segment, position);
+	    replica_check_bookie_at(k, fragment_index, position);
 
 	return (!b->lost && !b->unresponsive &&
 	    !fragment_lacks(&k->result->quorum, f, position, entry) &&
@@ -27,19 +27,19 @@ next_deep(struct replica_check *k, struct replica_check_probe *probe)
 {
 	const struct check_result *r = k->result;
 
-	for (; k->segment < r->nfragments; k->segment++) {
-		const struct fragment *f = &r->fragments[k->segment];
+	for (; k->fragment_index < r->nfragments; k->fragment_index++) {
+		const struct fragment *f = &r->fragments[k->fragment_index];
 
 		if (k->entry < f->first)
 			k->entry = f->first;
 		for (; k->entry <= f->last; k->entry++, k->member = 0) {
 			while (k->member < r->quorum.write_quorum) {
-				probe->segment = k->segment;
+				probe->fragment_index = k->fragment_index;
 				probe->entry = k->entry;
 				probe->position = bk_quorum_position(&r->quorum,
 				    k->entry, k->member++);
-				if (should_read(k, k->segment, probe->position,
-					k->entry))
+				if (should_read(k, k->fragment_index,
+					probe->position, k->entry))
 					return (true);
 			}
 		}
@@ -58,7 +58,7 @@ next_entry_of_member(const struct replica_check *k, const struct fragment *f)
 	bool begins = from == f->first;
 
 	if (begins ||
-	    replica_check_bookie_at(k, k->segment, k->member)->in_limbo)
+	    replica_check_bookie_at(k, k->fragment_index, k->member)->in_limbo)
 		return (bk_quorum_first_on(q, k->member, from, f->last));
 	return (bk_quorum_last_on(q, k->member, from, f->last));
 }
@@ -68,17 +68,18 @@ next_sample(struct replica_check *k, struct replica_check_probe *probe)
 {
 	const struct check_result *r = k->result;
 
-	for (; k->segment < r->nfragments; k->segment++, k->member = 0) {
-		const struct fragment *f = &r->fragments[k->segment];
+	for (; k->fragment_index < r->nfragments;
+	     k->fragment_index++, k->member = 0) {
+		const struct fragment *f = &r->fragments[k->fragment_index];
 
 		for (; f->closed && k->member < r->quorum.ensemble_size;
 		     k->member++, k->entry = 0) {
 			while (
 			    (probe->entry = next_entry_of_member(k, f)) >= 0) {
 				k->entry = probe->entry + 1;
-				probe->segment = k->segment;
+				probe->fragment_index = k->fragment_index;
 				probe->position = k->member;
-				if (should_read(k, k->segment, k->member,
+				if (should_read(k, k->fragment_index, k->member,
 					probe->entry))
 					return (true);
 			}
@@ -91,16 +92,16 @@ static void
 record_result(struct replica_check *k, const struct replica_check_probe *p,
     enum bk_status status)
 {
-	const struct fragment *f = &k->result->fragments[p->segment];
+	const struct fragment *f = &k->result->fragments[p->fragment_index];
 	struct replica_check_bookie *b =
-	    replica_check_bookie_at(k, p->segment, p->position);
+	    replica_check_bookie_at(k, p->fragment_index, p->position);
 
 	switch (status) {
 	case BK_OK:
 		k->result->entries++;
 		break;
 	case BK_EDIGEST:
-		replica_check_record_missing(k, p->segment, p->position,
+		replica_check_record_missing(k, p->fragment_index, p->position,
 		    p->entry, FAULT_BAD_DIGEST);
 		break;
 	case BK_ENOENTRY:
@@ -110,10 +111,10 @@ record_result(struct replica_check *k, const struct replica_check_probe *p,
 		/* In an open fragment, the add may still be in flight. */
 		if (!f->closed)
 			break;
-		replica_check_record_missing(k, p->segment, p->position,
+		replica_check_record_missing(k, p->fragment_index, p->position,
 		    p->entry, FAULT_MISSING_ENTRIES);
 		if (!b->listed && !b->in_limbo)
-			k->result->fragments[p->segment]
+			k->result->fragments[p->fragment_index]
 			    .members[p->position]
 			    .all = true;
 		break;
@@ -134,7 +135,8 @@ schedule_retry(struct replica_check_probe *p)
 	struct replica_check *k = p->check;
 	struct bk_env *env = k->c->env;
 	uint64_t responses =
-	    replica_check_bookie_at(k, p->segment, p->position)->responses;
+	    replica_check_bookie_at(k, p->fragment_index, p->position)
+		->responses;
 
 	bk_aimd_decrease(&k->limit);
 	if (p->responses != responses)
@@ -159,7 +161,7 @@ probe_done(struct replica_check_probe *p, enum bk_status status)
 	if (status == BK_ETOOMANY && schedule_retry(p))
 		return;
 	if (status != BK_ETOOMANY) {
-		replica_check_bookie_at(k, p->segment, p->position)
+		replica_check_bookie_at(k, p->fragment_index, p->position)
 		    ->responses++;
 		bk_aimd_increase(&k->limit);
 	}
@@ -192,7 +194,7 @@ send_read(void *arg)
 	struct replica_check *k = p->check;
 	struct bk_env *env = k->c->env;
 	struct bk_peer *peer =
-	    replica_check_bookie_at(k, p->segment, p->position)->peer;
+	    replica_check_bookie_at(k, p->fragment_index, p->position)->peer;
 	struct bk_request req = {
 	    .op = BK_OP_READ,
 	    .version = (uint8_t)k->c->wire_version,

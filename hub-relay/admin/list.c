@@ -214,8 +214,8 @@ on_response(void *arg, enum bk_status status, const struct bk_hub_response *r)
 	if (status == BK_EOUTCOME)
 		status = BK_EUNREACHABLE;
 	a->code = r != NULL ? r->code : BK_HUB_OK;
-	if (r != NULL && r->answer.len > 0 &&
-	    bk_buf_put(&a->answer, r->answer.data, r->answer.len) == -1)
+	if (r != NULL && r->result.len > 0 &&
+	    bk_buf_put(&a->result, r->result.data, r->result.len) == -1)
 		status = BK_ENOMEM;
 	bk_await_done(&a->wait, status);
 }
@@ -223,7 +223,7 @@ on_response(void *arg, enum bk_status status, const struct bk_hub_response *r)
 enum bk_status
 list_query(struct query *a, const char *address, const struct bk_hub_request *r)
 {
-	bk_buf_consume(&a->answer, bk_buf_len(&a->answer));
+	bk_buf_consume(&a->result, bk_buf_len(&a->result));
 	if (bk_hub_send_query(a->hubs->hub, address, r, on_response, a) == -1)
 		return (BK_ENOMEM);
 	return (bk_await(&a->wait, a->hubs->loop));
@@ -248,7 +248,7 @@ list_hub_topics(const struct options *o, struct query *a, const char *address,
     void *arg)
 {
 	struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
-	    .ask = BK_QUERY_TOPICS};
+	    .query = BK_QUERY_TOPICS};
 	struct bk_hub_topics_page page;
 	struct bk_cursor names;
 	struct bk_buf out = {0};
@@ -258,7 +258,7 @@ list_hub_topics(const struct options *o, struct query *a, const char *address,
 	do {
 		if ((status = list_query(a, address, &r)) != BK_OK)
 			break;
-		status = bk_hub_topics_page_decode(bk_buf_content(&a->answer),
+		status = bk_hub_topics_page_decode(bk_buf_content(&a->result),
 		    &page);
 		if (status != BK_OK)
 			break;
@@ -279,14 +279,14 @@ int
 list_each(const struct options *o, struct query *a, list_hub_fn *fn, void *arg)
 {
 	struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
-	    .ask = BK_QUERY_OWNERS};
+	    .query = BK_QUERY_OWNERS};
 	struct bk_hub_owners owners;
 	enum bk_status status = list_query(a, NULL, &r);
 	char *hubs, *line, *rest;
 
 	if (status == BK_OK)
 		status =
-		    bk_hub_owners_decode(bk_buf_content(&a->answer), &owners);
+		    bk_hub_owners_decode(bk_buf_content(&a->result), &owners);
 	if (status != BK_OK)
 		return (
 		    bk_session_fail(status, "cannot read the list of hubs"));
@@ -329,13 +329,13 @@ static void
 put_owner(struct query *a, uint32_t shard, struct bk_buf *out)
 {
 	struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
-	    .ask = BK_QUERY_OWNERS};
+	    .query = BK_QUERY_OWNERS};
 	char *hubs = NULL, *line, *rest;
 	struct bk_hub_owners owners;
 	uint16_t i = 0;
 
 	if (list_query(a, NULL, &r) == BK_OK &&
-	    bk_hub_owners_decode(bk_buf_content(&a->answer), &owners) ==
+	    bk_hub_owners_decode(bk_buf_content(&a->result), &owners) ==
 		BK_OK &&
 	    shard < owners.nshards) {
 		i = bk_be16_get(owners.owners.data + 2 * (size_t)shard);
@@ -355,7 +355,7 @@ static int
 list_topic(const struct options *o, struct query *a)
 {
 	struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
-	    .ask = BK_QUERY_TOPIC,
+	    .query = BK_QUERY_TOPIC,
 	    .topic = bk_text_bytes(o->topic)};
 	struct bk_hub_topic_state t;
 	struct bk_hub_sub_state s;
@@ -370,7 +370,7 @@ list_topic(const struct options *o, struct query *a)
 	}
 	if (status == BK_OK)
 		status =
-		    bk_hub_topic_state_decode(bk_buf_content(&a->answer), &t);
+		    bk_hub_topic_state_decode(bk_buf_content(&a->result), &t);
 	if (status != BK_OK)
 		return (bk_session_fail(status, "%s", o->topic));
 	if (o->json) {
@@ -418,7 +418,7 @@ list(const struct options *o)
 			status = list_regions(o, &a);
 		else
 			status = list_each(o, &a, list_hub_topics, NULL);
-		bk_buf_fini(&a.answer);
+		bk_buf_fini(&a.result);
 		bk_hubs_close(a.hubs);
 	}
 	closed = bk_close_stdout();

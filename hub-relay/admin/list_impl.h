@@ -8,7 +8,7 @@
 
 struct query {
 	struct bk_hubs *hubs;
-	struct bk_buf answer;
+	struct bk_buf result;
 	struct bk_await wait;
 	enum bk_hub_code code;
 };
@@ -17,7 +17,7 @@ struct query {
 void list_header(const struct options *o, const char *text);
 
 /* Send a request to the hub at address and wait for the response, which stays
- * in a->answer until the next query. If address is NULL, the topic's owner or
+ * in a->result until the next query. If address is NULL, the topic's owner or
  * any hub is used. */
 enum bk_status list_query(struct query *a, const char *address,
     const struct bk_hub_request *r);

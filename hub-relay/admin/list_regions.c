@@ -64,15 +64,15 @@ query_hub(const struct options *o, struct query *a, const char *address,
     void *arg)
 {
 	const struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
-	    .ask = BK_QUERY_REGIONS};
+	    .query = BK_QUERY_REGIONS};
 	enum bk_status status = list_query(a, address, &r);
 	struct region_status state;
-	struct bk_bytes answer = bk_buf_content(&a->answer);
+	struct bk_bytes result = bk_buf_content(&a->result);
 	struct bk_cursor all;
 	struct region_total *to;
 
 	(void)o;
-	bk_cursor_init(&all, answer.data, answer.len);
+	bk_cursor_init(&all, result.data, result.len);
 	while (status == BK_OK && region_status_next(&all, &state))
 		if ((to = find(arg, state.name)) != NULL)
 			add(to, &state);

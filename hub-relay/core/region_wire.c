@@ -128,7 +128,7 @@ region_item_put(const struct region_item *item, struct bk_buf *items)
 	p = bk_hub_put_bytes(p, F_ITEM_TOPIC, item->topic);
 	p = bk_hub_put_bytes(p, F_ITEM_MESSAGE, item->message);
 	p = bk_hub_put_nonzero(p, F_ITEM_LAST, item->last);
-	p = bk_hub_put_nonzero(p, F_ITEM_GONE, item->gone);
+	p = bk_hub_put_nonzero(p, F_ITEM_REMOVED, item->removed);
 	p = bk_pb_end(&part, p);
 	bk_buf_commit(items, (size_t)(p - start));
 	return (0);
@@ -149,8 +149,8 @@ item_decode(struct bk_bytes bytes, struct region_item *item)
 			item->message = f.bytes;
 		else if (bk_pb_is(&f, F_ITEM_LAST, BK_PB_VARINT))
 			item->last = f.varint;
-		else if (bk_pb_is(&f, F_ITEM_GONE, BK_PB_VARINT))
-			item->gone = f.varint != 0;
+		else if (bk_pb_is(&f, F_ITEM_REMOVED, BK_PB_VARINT))
+			item->removed = f.varint != 0;
 	}
 	return (bk_cursor_done(&c) && item->topic.len > 0 &&
 	    item->topic.len <= BK_TOPIC_MAX);

@@ -15,7 +15,7 @@
  * - CONFIRM reports that the sink has stored everything up to a position.
  *
  * INTEREST and CONFIRM have no response. Every message is a struct region_msg,
- * carried in the relay field of a request or the answer field of a response.
+ * carried in the relay field of a request or the result field of a response.
  * Decoded structs point into the input. The put functions append to a buffer
  * and return 0, or -1 when out of memory.
  */
@@ -55,7 +55,7 @@ struct region_item {
 	/* INTEREST: the source's id of the last message that the sink
 	 * stored. */
 	uint64_t last;
-	bool gone; /* INTEREST: remove the topic */
+	bool removed; /* INTEREST: remove the topic */
 };
 /* Append or decode one item. region_item_next() returns false after the last
  * item, and also sets items->failed if the input is malformed. */

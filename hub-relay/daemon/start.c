@@ -310,7 +310,7 @@ static int
 find_address(struct relay *r)
 {
 	struct bk_advertise advertise = {
-	    .asked = r->options->advertise,
+	    .configured = r->options->advertise,
 	    .names = (const char *const *)r->sockets.names,
 	    .nnames = r->sockets.n,
 	    .is_local = r->hub.session->local,

@@ -30,7 +30,7 @@ struct deliver_events {
 	 * called. */
 	void (*moved)(void *arg, uint32_t topic, uint32_t subscriber);
 	/* A session ended because its connection closed. */
-	void (*gone)(void *arg);
+	void (*disconnected)(void *arg);
 };
 
 /* Create a shard's delivery state. events is copied. Return NULL when out of
@@ -116,7 +116,7 @@ void deliver_messages(struct deliver *d, const struct record *m, size_t n);
 /* Report that a connection's output buffer has drained, or that the connection
  * closed. */
 void deliver_client_drained(struct client *c);
-void deliver_client_gone(struct client *c);
+void deliver_client_closed(struct client *c);
 /* Detach all sessions and close their connections, when the shard leaves this
  * hub. */
 void deliver_end_all(struct deliver *d, const char *why);

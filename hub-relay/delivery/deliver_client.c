@@ -77,12 +77,12 @@ detach_all(struct session_queue *q)
 	while ((a = TAILQ_FIRST(q)) != NULL) {
 		d = a->deliver;
 		deliver_detach(a);
-		d->events.gone(d->arg);
+		d->events.disconnected(d->arg);
 	}
 }
 
 void
-deliver_client_gone(struct client *c)
+deliver_client_closed(struct client *c)
 {
 	detach_all(&client_streams(c)->waiting);
 	detach_all(&client_streams(c)->served);

@@ -394,18 +394,18 @@ index_segment(const struct index *ix, uint32_t number)
 void
 index_reclaimed(struct index *ix, uint32_t number)
 {
-	size_t gone = 0;
+	size_t dropped = 0;
 
 	if (number < ix->first || number >= index_end(ix))
 		return;
 	ix->segments[number - ix->first].pos.ledger = 0;
-	while (gone < ix->nsegments && ix->segments[gone].pos.ledger == 0)
-		gone++;
-	if (gone == 0)
+	while (dropped < ix->nsegments && ix->segments[dropped].pos.ledger == 0)
+		dropped++;
+	if (dropped == 0)
 		return;
-	ix->nsegments -= gone;
-	ix->first += (uint32_t)gone;
-	memmove(ix->segments, ix->segments + gone,
+	ix->nsegments -= dropped;
+	ix->first += (uint32_t)dropped;
+	memmove(ix->segments, ix->segments + dropped,
 	    ix->nsegments * sizeof(*ix->segments));
 }
 

@@ -268,7 +268,7 @@ void
 copier_start(struct reclaim *r, const struct copy_table *positions)
 {
 	static const struct bk_writer_events events = {.acked = on_acked,
-	    .room = on_writer_ready,
+	    .writable = on_writer_ready,
 	    .failed = on_writer_failed};
 	struct copier *c = calloc(1, sizeof(*c));
 

@@ -23,18 +23,18 @@
 
 #define REDIRECTS_MAX 2
 
-/* Send the response to a query and free answer. encoded is the result of the
- * call that filled answer: 0, or -1 when out of memory. */
+/* Send the response to a query and free result. encoded is the return value of the
+ * call that filled result: 0, or -1 when out of memory. */
 static void
-respond(struct client *c, uint64_t txn_id, int encoded, struct bk_buf *answer)
+respond(struct client *c, uint64_t txn_id, int encoded, struct bk_buf *result)
 {
 	if (encoded == -1)
 		client_respond_code(c, txn_id, BK_HUB_DOWN, "out of memory");
 	else
 		client_respond(c,
 		    &(struct bk_hub_response){.txn_id = txn_id,
-			.answer = bk_buf_content(answer)});
-	bk_buf_fini(answer);
+			.result = bk_buf_content(result)});
+	bk_buf_fini(result);
 }
 
 void
@@ -69,7 +69,7 @@ serve_topics(struct client *c, struct bk_hub_request *r)
 	const struct bk_hub_topics_page none = {0};
 	struct shard *ours;
 	const char *address;
-	struct bk_buf answer = {0};
+	struct bk_buf result = {0};
 
 	for (; r->shard < hub->region.nshards; r->shard++, r->cursor = 0)
 		if (ownership_find(hub->ownership, r->shard, &ours, &address) ==
@@ -77,7 +77,7 @@ serve_topics(struct client *c, struct bk_hub_request *r)
 			shard_request(ours, c, r);
 			return;
 		}
-	respond(c, r->txn_id, bk_hub_topics_page_put(&none, &answer), &answer);
+	respond(c, r->txn_id, bk_hub_topics_page_put(&none, &result), &result);
 }
 
 /* Return true if the client has already tried this address ("HOST:PORT:-1"), or
@@ -165,7 +165,7 @@ is_permitted(struct client *c, const struct bk_hub_request *r)
 	bool publishes = r->op == BK_HUB_PUBLISH ||
 	    (r->op == BK_HUB_SUBSCRIBE && (r->sub_flags & BK_SUB_CHECK) != 0);
 
-	switch (r->ask) {
+	switch (r->query) {
 	case BK_QUERY_NONE:
 		return (bk_server_conn_has_right(&c->server_conn,
 		    publishes ? BK_MAY_PUBLISH : BK_MAY_SUBSCRIBE, r->topic));
@@ -224,7 +224,7 @@ serve_region(struct client *c, const struct bk_hub_request *r)
 	struct shard *ours;
 	const char *address;
 
-	if (r->ask == BK_QUERY_FOLLOW && !is_region(c, r->relay)) {
+	if (r->query == BK_QUERY_FOLLOW && !is_region(c, r->relay)) {
 		client_respond_code(c, r->txn_id, BK_HUB_UNEXPECTED,
 		    "the peers file there says another key of this "
 		    "region, or none");
@@ -235,7 +235,7 @@ serve_region(struct client *c, const struct bk_hub_request *r)
 	    ownership_find(hub->ownership, r->shard, &ours, &address) ==
 		OWNER_SELF)
 		shard_request(ours, c, r);
-	else if (r->ask == BK_QUERY_FOLLOW)
+	else if (r->query == BK_QUERY_FOLLOW)
 		client_respond_code(c, r->txn_id, BK_HUB_DOWN,
 		    "another hub owns the shard");
 }
@@ -245,17 +245,17 @@ serve(struct client *c, struct bk_hub_request *r, struct bk_bytes frame,
     bool was_queued)
 {
 	struct hub *hub = c->server->hub;
-	struct bk_buf answer = {0};
+	struct bk_buf result = {0};
 
 	if (!is_permitted(c, r)) {
 		forbid(c, r);
 		return;
 	}
-	switch (r->ask) {
+	switch (r->query) {
 	case BK_QUERY_OWNERS:
 		respond(c, r->txn_id,
-		    ownership_map(hub->ownership, r->relay.len > 0, &answer),
-		    &answer);
+		    ownership_map(hub->ownership, r->relay.len > 0, &result),
+		    &result);
 		break;
 	case BK_QUERY_LOST:
 		serve_lost(c, r);
@@ -269,8 +269,8 @@ serve(struct client *c, struct bk_hub_request *r, struct bk_bytes frame,
 		serve_region(c, r);
 		break;
 	case BK_QUERY_REGIONS:
-		respond(c, r->txn_id, links_put_status(hub->links, &answer),
-		    &answer);
+		respond(c, r->txn_id, links_put_status(hub->links, &result),
+		    &result);
 		break;
 	default:
 		serve_topic(c, r, frame, was_queued);

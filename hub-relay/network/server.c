@@ -61,8 +61,8 @@ drop(struct client *c)
 {
 	struct server *s = c->server;
 
-	deliver_client_gone(c);
-	repl_source_client_gone(c);
+	deliver_client_closed(c);
+	repl_source_client_closed(c);
 	bk_conn_free(c->server_conn.conn);
 	c->server_conn.conn = NULL;
 	TAILQ_REMOVE(&s->all, c, all);
@@ -107,8 +107,8 @@ on_input_over(void *arg, enum bk_conn_end why, const char *what)
 
 	if (why != BK_CONN_EOF)
 		bk_server_conn_protocol_error(&c->server_conn, what);
-	deliver_client_gone(c);
-	repl_source_client_gone(c);
+	deliver_client_closed(c);
+	repl_source_client_closed(c);
 	c->input_closed = true;
 	return (c->refs > 1);
 }

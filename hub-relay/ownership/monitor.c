@@ -25,7 +25,7 @@ on_probe(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	o->probing = false;
 	if (status != BK_OK && status != BK_ENONODE)
 		return;
-	o->store_heard = true;
+	o->store_responded = true;
 	ownership_balance(o, bk_clock_now());
 }
 
@@ -48,11 +48,12 @@ probe(struct ownership *o)
 static void
 check_connectivity(struct ownership *o)
 {
-	bool heard = peers_heard(o->peers) || o->store_heard, cut_off;
+	bool responded = peers_responded(o->peers) || o->store_responded,
+	     cut_off;
 
-	o->silence = heard || !peers_any(o->peers) ? 0 : o->silence + 1;
-	o->store_silence = o->store_heard ? 0 : o->store_silence + 1;
-	o->store_heard = false;
+	o->silence = responded || !peers_any(o->peers) ? 0 : o->silence + 1;
+	o->store_silence = o->store_responded ? 0 : o->store_silence + 1;
+	o->store_responded = false;
 	cut_off = o->silence >= CUT_OFF_TICKS;
 	if (cut_off == o->is_cut_off)
 		return;

@@ -130,7 +130,7 @@ put_owners(const struct ownership *o, struct bk_buf *owners)
 }
 
 int
-ownership_map(struct ownership *o, bool outside, struct bk_buf *answer)
+ownership_map(struct ownership *o, bool outside, struct bk_buf *result)
 {
 	const struct bk_region *region = &o->hub->region;
 	uint16_t self = hub_index(o, o->self.id);
@@ -150,7 +150,7 @@ ownership_map(struct ownership *o, bool outside, struct bk_buf *answer)
 			.owners = bk_buf_content(&owners),
 			.hubs = bk_buf_content(&hubs),
 		    },
-		    answer);
+		    result);
 	bk_buf_fini(&owners);
 	bk_buf_fini(&hubs);
 	return (r);

@@ -61,9 +61,9 @@ const char *ownership_error(const struct ownership *o, uint32_t shard);
 /* Read a shard's node again. settled() follows if another hub owns the
  * shard. */
 void ownership_refresh(struct ownership *o, uint32_t shard);
-/* Append the encoded owner map to answer. outside selects the addresses for
+/* Append the encoded owner map to result. outside selects the addresses for
  * remote regions. Return 0, or -1 when out of memory. */
-int ownership_map(struct ownership *o, bool outside, struct bk_buf *answer);
+int ownership_map(struct ownership *o, bool outside, struct bk_buf *result);
 /* Handle another hub's report that it has owned a shard since epoch. Only the
  * metadata store is trusted, so the node is read again. If the store is
  * unreachable, the shard's subscribers are also disconnected; they return if

@@ -75,7 +75,7 @@ struct ownership {
 	unsigned read_only; /* consecutive ticks with a read-only shard */
 	/* Ticks without contact to the metadata store. */
 	unsigned store_silence;
-	bool store_heard; /* the metadata store responded in this tick */
+	bool store_responded; /* the metadata store responded in this tick */
 	bool list_known;
 	bool registering;
 	bool registered;

@@ -50,7 +50,7 @@ struct peers {
 	void *arg;
 	TAILQ_HEAD(, peer) all;
 	struct bk_timer *timer;
-	bool heard; /* a peer responded since the last peers_heard() */
+	bool responded; /* a peer responded since the last peers_responded() */
 };
 
 static const struct bk_conn_config config = {
@@ -108,7 +108,7 @@ send_lost(struct peer *p, uint64_t txn_id, uint32_t shard, uint64_t epoch)
 {
 	struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
 	    .txn_id = txn_id,
-	    .ask = BK_QUERY_LOST,
+	    .query = BK_QUERY_LOST,
 	    .shard = shard,
 	    .epoch = epoch};
 
@@ -132,7 +132,7 @@ on_frame(void *arg, uint8_t *payload, size_t len)
 		set_state(p, PEER_DEAD);
 		return (false);
 	}
-	ps->heard = true;
+	ps->responded = true;
 	p->unanswered = 0;
 	p->is_new = false;
 	set_state(p, r.code == BK_HUB_OK ? PEER_ALIVE : PEER_LEAVING);
@@ -341,10 +341,10 @@ peers_accept_shards(const struct peers *ps)
 }
 
 bool
-peers_heard(struct peers *ps)
+peers_responded(struct peers *ps)
 {
-	bool heard = ps->heard;
+	bool responded = ps->responded;
 
-	ps->heard = false;
-	return (heard);
+	ps->responded = false;
+	return (responded);
 }

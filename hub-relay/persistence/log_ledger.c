@@ -57,7 +57,7 @@ on_writer_failed(void *arg, enum bk_status status)
 
 static const struct bk_writer_events events = {
     .acked = on_acked,
-    .room = on_writer_ready,
+    .writable = on_writer_ready,
     .failed = on_writer_failed,
 };
 

@@ -69,7 +69,7 @@ struct hedwig_bridge {
 	struct stream *streams; /* one per shard */
 	char subscriber[BK_REGION_NAME_MAX + 3];
 	char instance[33];
-	char trouble[200];
+	char outage[200];
 	bool is_over;
 	struct bk_log_ratelimit misnamed;
 };
@@ -101,7 +101,7 @@ flush_stream(void *arg)
 	if (region_msg_put(&relay, &out) == 0) {
 		bk_buf_consume(&s->items, bk_buf_len(&s->items));
 		(void)repl_sink_receive(s->sink,
-		    &(struct bk_hub_response){.answer = bk_buf_content(&out)});
+		    &(struct bk_hub_response){.result = bk_buf_content(&out)});
 	}
 	bk_buf_fini(&out);
 }
@@ -187,9 +187,10 @@ on_sub_ended(void *arg, enum bk_status status)
 }
 
 static void
-on_ready(void *arg, enum bk_status status, const struct bk_hub_response *answer)
+on_ready(void *arg, enum bk_status status,
+    const struct bk_hub_response *response)
 {
-	(void)answer;
+	(void)response;
 	if (status != BK_OK)
 		on_sub_ended(arg, status);
 }
@@ -313,17 +314,17 @@ on_send(void *arg, struct bk_hub_request *r)
 	if (region_msg_decode(r->relay, &relay) != BK_OK)
 		return;
 	pos = (uint64_t)relay.ledger << 32 | relay.entry;
-	if (r->ask == BK_QUERY_CONFIRM) {
+	if (r->query == BK_QUERY_CONFIRM) {
 		confirm(s, pos);
 		return;
 	}
-	if (r->ask == BK_QUERY_FOLLOW) {
+	if (r->query == BK_QUERY_FOLLOW) {
 		s->follow_pending = true;
 		s->pos = pos == 0 ? UINT64_C(1) << 32 : pos;
 	}
 	bk_cursor_init(&items, relay.items.data, relay.items.len);
 	while (region_item_next(&items, &item))
-		if (item.gone)
+		if (item.removed)
 			remove_topic(s, item.topic);
 		else
 			add_topic(s, item.topic);
@@ -403,11 +404,11 @@ bridge_tick(struct hedwig_bridge *j)
 }
 
 static void
-on_trouble(void *arg, bool over, const char *what)
+on_outage(void *arg, bool over, const char *what)
 {
 	struct hedwig_bridge *j = arg;
 
-	(void)strlcpy(j->trouble, over ? "" : what, sizeof(j->trouble));
+	(void)strlcpy(j->outage, over ? "" : what, sizeof(j->outage));
 	if (over)
 		bk_log(BK_LOG_INFO, "region %s: reachable again",
 		    j->remote->name);
@@ -418,7 +419,7 @@ on_trouble(void *arg, bool over, const char *what)
 static struct bk_hub *
 open_hubs(struct hedwig_bridge *j)
 {
-	static const struct bk_hub_events events = {.trouble = on_trouble};
+	static const struct bk_hub_events events = {.outage = on_outage};
 	char *all = strdup(j->remote->addresses), *rest = all;
 	const char *addresses[ADDRESSES_MAX];
 	struct bk_hub_config config = {
@@ -487,7 +488,7 @@ bridge_free(struct hedwig_bridge *j)
 const char *
 bridge_problem(const struct hedwig_bridge *j)
 {
-	return (j->trouble);
+	return (j->outage);
 }
 
 bool
@@ -501,5 +502,5 @@ bridge_is_receiving(const struct hedwig_bridge *j, uint32_t shard)
 {
 	const struct repl_sink *f = j->streams[shard].sink;
 
-	return (f != NULL && repl_sink_is_open(f) && j->trouble[0] == '\0');
+	return (f != NULL && repl_sink_is_open(f) && j->outage[0] == '\0');
 }

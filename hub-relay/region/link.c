@@ -49,7 +49,7 @@ on_frame(void *arg, uint8_t *payload, size_t len)
 	struct link *k = arg;
 	struct bk_hub_response r;
 
-	k->heard = bk_clock_now();
+	k->last_received = bk_clock_now();
 	k->failures = 0;
 	return (bk_hub_response_decode(payload, len, &r) == BK_OK &&
 	    links_receive(k, &r));
@@ -75,7 +75,7 @@ query_owners(struct link *k, int64_t now)
 	const struct region_msg us = {
 	    .region = bk_text_bytes(k->rl->links->hub->region.name)};
 	struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
-	    .ask = BK_QUERY_OWNERS};
+	    .query = BK_QUERY_OWNERS};
 	struct bk_buf relay = {0};
 
 	k->queried = now;
@@ -106,8 +106,8 @@ on_dialed(void *arg, int fd, int error)
 	}
 	bk_conn_secure(k->conn, &k->security);
 	k->is_wrong = k->is_refused = false;
-	k->heard = bk_clock_now();
-	query_owners(k, k->heard);
+	k->last_received = bk_clock_now();
+	query_owners(k, k->last_received);
 }
 
 static void
@@ -135,7 +135,7 @@ link_tick(struct link *k, int64_t now, bool wanted)
 			dial(k);
 	} else if (!wanted) {
 		lost(k, NULL);
-	} else if (now - k->heard > SILENCE && !k->is_paused) {
+	} else if (now - k->last_received > SILENCE && !k->is_paused) {
 		lost(k, "does not answer");
 	} else if (now - k->queried >= QUERY_INTERVAL) {
 		query_owners(k, now);

@@ -304,7 +304,7 @@ receive_owners(struct link *k, const struct bk_hub_response *r)
 	k->is_refused = r->forbidden;
 	if (r->code != BK_HUB_OK)
 		return (!k->is_refused);
-	if (bk_hub_owners_decode(r->answer, &o) != BK_OK)
+	if (bk_hub_owners_decode(r->result, &o) != BK_OK)
 		return (false);
 	error = check_region(rl, &o);
 	k->is_wrong = error != NULL;
@@ -350,7 +350,7 @@ links_resume(struct links *l)
 		TAILQ_FOREACH(k, &rl->hubs, next)
 			if (k->is_paused) {
 				k->is_paused = false;
-				k->heard = bk_clock_now();
+				k->last_received = bk_clock_now();
 				bk_conn_pause(k->conn, false);
 			}
 }

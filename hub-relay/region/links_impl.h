@@ -23,9 +23,9 @@ struct link {
 	struct bk_dial *dial;
 	struct bk_conn *conn;
 	struct bk_security security;
-	int64_t due;     /* earliest time to reconnect */
-	int64_t heard;   /* when a frame last arrived */
-	int64_t queried; /* when the owner map was last requested */
+	int64_t due;           /* earliest time to reconnect */
+	int64_t last_received; /* when a frame last arrived */
+	int64_t queried;       /* when the owner map was last requested */
 	unsigned failures;
 	unsigned shards; /* local shards that replicate from this hub */
 	/* The hub is in another region or has a different shard layout. */

@@ -75,7 +75,7 @@ send_request(struct repl_sink *f, enum bk_hub_query what,
     const struct region_msg *relay)
 {
 	struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
-	    .ask = what,
+	    .query = what,
 	    .shard = claim_shard(f->rp->claim)};
 	struct bk_buf *out = &f->rp->scratch;
 
@@ -132,7 +132,7 @@ put_interest(struct repl_sink *f, uint32_t topic, bool wanted)
 	const struct region_item item = {
 	    .topic = topics_name(f->rp->topics, topic),
 	    .last = region_last(f->region, topic),
-	    .gone = !wanted,
+	    .removed = !wanted,
 	};
 
 	if (bk_buf_len(&f->wanted) == 0)
@@ -339,7 +339,7 @@ repl_sink_receive(struct repl_sink *f, const struct bk_hub_response *r)
 		    "messages");
 		return (false);
 	}
-	if (region_msg_decode(r->answer, &relay) != BK_OK ||
+	if (region_msg_decode(r->result, &relay) != BK_OK ||
 	    (f->is_open && !receive_items(f, &relay))) {
 		end(f, BK_HUB_UNEXPECTED, "no region speaks like that");
 		return (false);

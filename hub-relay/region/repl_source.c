@@ -52,7 +52,7 @@ repl_source_send(struct repl_source *f, const struct region_msg *relay)
 	}
 	client_respond(f->client,
 	    &(struct bk_hub_response){.txn_id = f->txn_id,
-		.answer = bk_buf_content(out)});
+		.result = bk_buf_content(out)});
 }
 
 /* Send the batched messages. If whole is true, also report the position up to
@@ -255,7 +255,7 @@ repl_source_client_drained(struct client *c)
 }
 
 void
-repl_source_client_gone(struct client *c)
+repl_source_client_closed(struct client *c)
 {
 	struct repl_source_list *sources = &client_streams(c)->sources;
 

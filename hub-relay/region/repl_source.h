@@ -14,6 +14,6 @@
 /* Resume a connection's sources after its output drained, or free them after it
  * closed. */
 void repl_source_client_drained(struct client *c);
-void repl_source_client_gone(struct client *c);
+void repl_source_client_closed(struct client *c);
 
 #endif

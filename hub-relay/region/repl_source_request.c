@@ -225,7 +225,7 @@ handle_interest(struct repl_source *f, const struct region_msg *relay)
 
 	bk_cursor_init(&items, relay->items.data, relay->items.len);
 	while (region_item_next(&items, &item)) {
-		if (item.gone) {
+		if (item.removed) {
 			interest_remove(f->interest, item.topic);
 		} else if (!has_messages_up_to(f->rp, &item)) {
 			f->region->is_ahead = true;
@@ -271,11 +271,11 @@ repl_source_request(void *arg, struct client *c, const struct bk_hub_request *r)
 
 	if (region_msg_decode(r->relay, &relay) != BK_OK) {
 		client_end(c, MALFORMED);
-	} else if (r->ask == BK_QUERY_FOLLOW && f == NULL) {
+	} else if (r->query == BK_QUERY_FOLLOW && f == NULL) {
 		handle_follow(rp, c, r->txn_id, &relay);
-	} else if (f != NULL && r->ask == BK_QUERY_INTEREST) {
+	} else if (f != NULL && r->query == BK_QUERY_INTEREST) {
 		handle_interest(f, &relay);
-	} else if (f != NULL && r->ask == BK_QUERY_CONFIRM) {
+	} else if (f != NULL && r->query == BK_QUERY_CONFIRM) {
 		repl_retention_confirm(rp, f->region,
 		    (struct bk_shard_position){relay.ledger, relay.entry});
 	}

@@ -17,12 +17,12 @@ static void
 respond_scratch(struct shard *s, struct client *c,
     const struct bk_hub_request *r, const char *text)
 {
-	struct bk_hub_response answer = {.txn_id = r->txn_id,
-	    .answer = bk_buf_content(&s->scratch)};
+	struct bk_hub_response response = {.txn_id = r->txn_id,
+	    .result = bk_buf_content(&s->scratch)};
 
 	if (text != NULL)
-		answer.text = bk_text_bytes(text);
-	respond_when_stored(s, c, &answer);
+		response.text = bk_text_bytes(text);
+	respond_when_stored(s, c, &response);
 }
 
 /* Encode as many of a topic's subscriptions as fit into a response, and set
@@ -171,7 +171,7 @@ void
 serve_query(struct shard *s, struct client *c, const struct bk_hub_request *r,
     const struct deferral *deferral)
 {
-	switch (r->ask) {
+	switch (r->query) {
 	case BK_QUERY_TOPIC:
 		query_topic(s, c, r, deferral);
 		break;

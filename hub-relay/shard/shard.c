@@ -420,9 +420,9 @@ shard_serve(struct shard *s, struct client *c, const struct bk_hub_request *r,
 	}
 	switch (r->op) {
 	case BK_HUB_PUBLISH:
-		if (is_replication_query(r->ask))
+		if (is_replication_query(r->query))
 			s->observer->request(s->observer_arg, c, r);
-		else if (r->ask != BK_QUERY_NONE)
+		else if (r->query != BK_QUERY_NONE)
 			serve_query(s, c, r, deferral);
 		else
 			publish(s, c, r);

@@ -31,7 +31,7 @@ struct bk_trust {
 };
 
 static void __attribute__((format(printf, 2, 3)))
-say(char why[BK_TRUST_WHY], const char *fmt, ...)
+set_reason(char why[BK_TRUST_WHY], const char *fmt, ...)
 {
 	va_list ap;
 
@@ -116,7 +116,7 @@ read_lines(const char *path, struct lines *l, char why[BK_TRUST_WHY])
 
 	if (bk_text_load(open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY),
 		FILE_MAX_BYTES, &file) == -1) {
-		say(why, "%s: %s", path, strerror(errno));
+		set_reason(why, "%s: %s", path, strerror(errno));
 		return (-1);
 	}
 	t.input = bk_buf_content(&file);
@@ -126,7 +126,7 @@ read_lines(const char *path, struct lines *l, char why[BK_TRUST_WHY])
 		if (parse_line(l, line, &missing) == -1)
 			t.why = errno == EINVAL ? missing : strerror(errno);
 	if (t.why != NULL)
-		say(why, "%s:%u: %s", path, t.number, t.why);
+		set_reason(why, "%s:%u: %s", path, t.number, t.why);
 	bk_text_fini(&t);
 	bk_text_unload(&file);
 	return (t.why != NULL ? -1 : 0);
@@ -143,7 +143,7 @@ read_peers(const struct bk_trust *t, struct lines *l, char why[BK_TRUST_WHY])
 		return (-1);
 	for (size_t i = 0; i < l->n && !t->has_key; i++)
 		if (!l->all[i].is_plain) {
-			say(why,
+			set_reason(why,
 			    "%s: the peers file lists public keys, so "
 			    "this program needs its own key; set "
 			    "--key-file",
@@ -169,15 +169,15 @@ read_key(const char *path, struct bk_identity *self, char why[BK_TRUST_WHY])
 	if (status == BK_OK)
 		return (0);
 	if (status == BK_ESYS)
-		say(why, "%s: %s", path, strerror(errno));
+		set_reason(why, "%s: %s", path, strerror(errno));
 	else if (status == BK_EACCESS)
-		say(why,
+		set_reason(why,
 		    "%s: the key file is accessible to other users; run "
 		    "chmod 600 on it",
 		    path);
 	else
-		say(why, "%s: not a valid key file; create one with --keygen",
-		    path);
+		set_reason(why,
+		    "%s: not a valid key file; create one with --keygen", path);
 	return (-1);
 }
 
@@ -192,7 +192,7 @@ bk_trust_open(const char *key_file, const char *peers_file,
 	if (t != NULL && peers_file != NULL)
 		t->file = strdup(peers_file);
 	if (t == NULL || (peers_file != NULL && t->file == NULL)) {
-		say(why, "%s", strerror(errno));
+		set_reason(why, "%s", strerror(errno));
 	} else {
 		t->generation = 1;
 		t->has_key = key_file != NULL;

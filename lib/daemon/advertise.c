@@ -141,14 +141,14 @@ bk_advertise_find(const struct bk_advertise *s, char *host, size_t len,
 		       "set --advertise";
 		return (-1);
 	}
-	if (s->asked == NULL) {
+	if (s->configured == NULL) {
 		if (bound == NULL)
 			return (0);
 		if (is_wildcard(host))
 			return (find_host(s, host, len, why) == 0 ? 1 : -1);
 		return (1);
 	}
-	if (bk_advertise_parse(s->asked, host, len, port) == -1) {
+	if (bk_advertise_parse(s->configured, host, len, port) == -1) {
 		*why = "invalid --advertise address: expected HOST:PORT";
 		return (-1);
 	}
@@ -156,13 +156,13 @@ bk_advertise_find(const struct bk_advertise *s, char *host, size_t len,
 }
 
 int
-bk_advertise_test(const char *asked)
+bk_advertise_test(const char *configured)
 {
 	char host[256];
 	uint16_t port = 1; /* A placeholder: no port is bound yet. */
 
-	if (asked == NULL ||
-	    bk_advertise_parse(asked, host, sizeof(host), &port) == 0)
+	if (configured == NULL ||
+	    bk_advertise_parse(configured, host, sizeof(host), &port) == 0)
 		return (0);
 	bk_log(BK_LOG_ERROR, "invalid --advertise address: expected HOST:PORT");
 	return (EX_CONFIG);

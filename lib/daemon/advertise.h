@@ -8,7 +8,7 @@
 
 struct bk_advertise {
 	/* --advertise: HOST, HOST:PORT, [V6]:PORT or NULL. */
-	const char *asked;
+	const char *configured;
 	const char *const *names; /* Bound addresses, including "unix:PATH". */
 	size_t nnames;
 	bool is_local; /* The store is embedded, so loopback is acceptable. */
@@ -28,6 +28,6 @@ int bk_advertise_parse(const char *text, char *host, size_t len,
     uint16_t *port);
 /* Check the value of --advertise, which may be NULL, for the --test option.
  * Returns 0, or EX_CONFIG after logging an error. */
-int bk_advertise_test(const char *asked);
+int bk_advertise_test(const char *configured);
 
 #endif

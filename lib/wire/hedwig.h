@@ -210,7 +210,7 @@ struct bk_hub_request {
 
 	uint64_t consumed; /* CONSUME: the last message id consumed */
 
-	enum bk_hub_query ask;
+	enum bk_hub_query query;
 	struct bk_hub_retention keep; /* for BK_QUERY_SET_RETENTION */
 	/* The shard in BK_QUERY_LOST and replication queries, or the shard at
 	 * which BK_QUERY_TOPICS continues. */
@@ -260,7 +260,7 @@ struct bk_hub_response {
 	struct bk_hub_prefs prefs;
 	uint64_t consumed, last; /* extension: last id consumed and published */
 
-	struct bk_bytes answer; /* extension: encoded result of a query */
+	struct bk_bytes result; /* extension: encoded result of a query */
 	bool forbidden;         /* extension: permission denied */
 };
 enum bk_status bk_hub_response_decode(const uint8_t *payload, size_t len,
@@ -272,7 +272,7 @@ int bk_hub_response_encode(const struct bk_hub_response *r, struct bk_buf *out);
 int bk_hub_delivery_put(struct bk_bytes message, struct bk_bytes topic,
     struct bk_bytes subscriber, uint32_t delivery, struct bk_buf *out);
 
-/* The results of queries, which are encoded in bk_hub_response.answer. */
+/* The results of queries, which are encoded in bk_hub_response.result. */
 
 /*
  * The result of BK_QUERY_OWNERS.

@@ -171,7 +171,7 @@ enum { /* the content of one F_RELAY_ITEM field */
 	F_ITEM_TOPIC = 1,
 	F_ITEM_MESSAGE = 2,
 	F_ITEM_LAST = 3,
-	F_ITEM_GONE = 4,
+	F_ITEM_REMOVED = 4,
 };
 
 enum { /* result of BK_QUERY_REGIONS: one F_REGIONS_ONE field per region */

@@ -9,7 +9,7 @@
 /* Fields of the outer PubSubRequest that are checked after it has been read. */
 struct outer {
 	bool has_version, has_type, has_txn;
-	uint64_t ask;
+	uint64_t query;
 	uint64_t seek;
 	struct bk_bytes parts[PARTS];
 };
@@ -53,7 +53,7 @@ set_varint_field(struct bk_hub_request *r, struct outer *o, uint32_t number,
 		r->follows = v != 0;
 		break;
 	case F_REQ_QUERY:
-		o->ask = v;
+		o->query = v;
 		break;
 	case F_REQ_SEEK:
 		o->seek = v;
@@ -225,11 +225,11 @@ bk_hub_request_decode(const uint8_t *payload, size_t len,
 	part = o.parts[part_of[r->op] - F_REQ_PUBLISH];
 	if (part.data != NULL)
 		status = part_decode(part, r);
-	else if (r->op != BK_HUB_PUBLISH || o.ask == BK_QUERY_NONE ||
-	    o.ask > BK_QUERY_REGIONS)
+	else if (r->op != BK_HUB_PUBLISH || o.query == BK_QUERY_NONE ||
+	    o.query > BK_QUERY_REGIONS)
 		status = BK_EBADREQ;
 	else
-		r->ask = (enum bk_hub_query)o.ask;
+		r->query = (enum bk_hub_query)o.query;
 	if (status == BK_OK &&
 	    (r->topic.len == 0 || r->topic.len > BK_TOPIC_MAX ||
 		o.seek > BK_SEEK_SKIP))

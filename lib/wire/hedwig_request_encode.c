@@ -65,7 +65,7 @@ subscriber_write(const struct bk_hub_request *r, uint32_t number, uint8_t *p)
 static uint8_t *
 query_write(const struct bk_hub_request *r, uint8_t *p)
 {
-	p = bk_hub_put_uint(p, F_REQ_QUERY, r->ask);
+	p = bk_hub_put_uint(p, F_REQ_QUERY, r->query);
 	p = bk_hub_put_nonzero(p, F_REQ_KEEP_AGE, (uint64_t)r->keep.age_ms);
 	p = bk_hub_put_nonzero(p, F_REQ_KEEP_BYTES, (uint64_t)r->keep.bytes);
 	p = bk_hub_put_nonzero(p, F_REQ_KEEP_COUNT, (uint64_t)r->keep.count);
@@ -80,8 +80,8 @@ part_write(const struct bk_hub_request *r, uint8_t *p)
 {
 	switch (r->op) {
 	case BK_HUB_PUBLISH:
-		return (r->ask == BK_QUERY_NONE ? publish_write(r, p) :
-						  query_write(r, p));
+		return (r->query == BK_QUERY_NONE ? publish_write(r, p) :
+						    query_write(r, p));
 	case BK_HUB_SUBSCRIBE:
 		return (subscribe_write(r, p));
 	case BK_HUB_CONSUME:
@@ -112,7 +112,7 @@ static bool
 within_limits(const struct bk_hub_request *r)
 {
 	if (r->topic.len > BK_TOPIC_MAX ||
-	    (r->topic.len == 0 && r->ask == BK_QUERY_NONE))
+	    (r->topic.len == 0 && r->query == BK_QUERY_NONE))
 		return (false);
 	if (r->op == BK_HUB_PUBLISH)
 		return (r->message.body.len <= BK_HUB_BODY_MAX &&

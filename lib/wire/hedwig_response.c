@@ -92,7 +92,7 @@ set_bytes_field(struct bk_hub_response *r, uint32_t number,
 	case F_RES_BODY:
 		return (body_decode(bytes, r));
 	case F_RES_RESULT:
-		r->answer = bytes;
+		r->result = bytes;
 		return (true);
 	default:
 		return (true);
@@ -196,7 +196,7 @@ bk_hub_response_encode(const struct bk_hub_response *r, struct bk_buf *out)
 	p = bk_buf_reserve(out,
 	    bk_hub_message_max_size(&r->message) +
 		bk_hub_prefs_max_size(&r->prefs) + r->text.len + r->topic.len +
-		r->subscriber.len + r->vector.len + r->answer.len);
+		r->subscriber.len + r->vector.len + r->result.len);
 	if (p == NULL)
 		return (-1);
 	payload = p += 4;
@@ -211,7 +211,7 @@ bk_hub_response_encode(const struct bk_hub_response *r, struct bk_buf *out)
 	p = bk_hub_put_nonzero(p, F_RES_DELIVERY, r->delivery);
 	p = bk_hub_put_nonzero(p, F_RES_CONSUMED, r->consumed);
 	p = bk_hub_put_nonzero(p, F_RES_LAST, r->last);
-	p = bk_hub_put_bytes(p, F_RES_RESULT, r->answer);
+	p = bk_hub_put_bytes(p, F_RES_RESULT, r->result);
 	p = bk_hub_put_nonzero(p, F_RES_FORBIDDEN, r->forbidden);
 	return (bk_hub_frame_end(out, payload, p));
 }

@@ -118,7 +118,7 @@ open_log(struct cache *cache, uint32_t shard, const struct bk_shard *at,
 }
 
 static void
-say(const char *what, uint64_t n, int64_t since)
+print_rate(const char *what, uint64_t n, int64_t since)
 {
 	double seconds = (double)(bk_clock_now() - since) / 1e9;
 
@@ -159,7 +159,7 @@ main(int argc, char **argv)
 	since = bk_clock_now();
 	put_some(NULL);
 	wait_for("storing");
-	say("put", run.all, since);
+	print_rate("put", run.all, since);
 
 	if (bk_shard_copy(claim_at(run.claim), &at) != 0)
 		errx(1, "out of memory");
@@ -169,7 +169,7 @@ main(int argc, char **argv)
 	since = bk_clock_now();
 	log_replay(run.log, replayed, finish, NULL);
 	wait_for("the replay");
-	say("replayed", run.replayed, since);
+	print_rate("replayed", run.replayed, since);
 	(void)putchar('\n');
 	if (run.replayed != run.all)
 		errx(1, "%llu of %llu are there",

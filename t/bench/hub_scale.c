@@ -26,7 +26,7 @@
 #include <unistd.h>
 
 #define CONNECTIONS_MAX 64
-#define PATIENCE (300 * BK_SECOND)
+#define TIMEOUT (300 * BK_SECOND)
 #define CONSUME_EVERY 10 /* messages per CONSUME of a subscription */
 #define DIGITS 7
 #define TOPIC "sensor/"
@@ -47,7 +47,7 @@ struct link {
 /* A sequence of requests, each of which is derived from its index. */
 struct phase {
 	void (*make)(uint64_t number, struct bk_hub_request *r);
-	void (*answered)(uint64_t number, const struct bk_hub_response *r);
+	void (*on_response)(uint64_t number, const struct bk_hub_response *r);
 	uint64_t total;
 };
 
@@ -55,7 +55,7 @@ static struct {
 	struct bk_loop *loop;
 	struct link links[CONNECTIONS_MAX];
 	struct phase phase;
-	uint64_t sent, answers;
+	uint64_t sent, responses;
 	bool pumping, done;
 	uint64_t *stored; /* last acknowledged id of each topic */
 	uint64_t *had;    /* last delivered id of each topic and subscriber */
@@ -115,7 +115,7 @@ pump(void *arg)
 	(void)arg;
 	run.pumping = false;
 	while (run.sent < run.phase.total &&
-	    run.sent - run.answers < opt.outstanding) {
+	    run.sent - run.responses < opt.outstanding) {
 		r = (struct bk_hub_request){.txn_id = run.sent + 1};
 		run.phase.make(run.sent++, &r);
 		topic = name_number(r.topic);
@@ -141,7 +141,7 @@ static void
 look_whether_done(void)
 {
 	run.done =
-	    run.answers == run.phase.total && run.delivered == run.expected;
+	    run.responses == run.phase.total && run.delivered == run.expected;
 	if (run.done)
 		bk_loop_stop(run.loop);
 }
@@ -153,12 +153,12 @@ carry_out(const struct phase *p)
 	int64_t began = bk_clock_now();
 
 	run.phase = *p;
-	run.sent = run.answers = 0;
+	run.sent = run.responses = 0;
 	run.done = false;
 	pump(NULL);
-	if (!bk_loop_run_until(run.loop, &run.done, began + PATIENCE))
+	if (!bk_loop_run_until(run.loop, &run.done, began + TIMEOUT))
 		errx(1, "%llu of %llu answers, %llu of %llu deliveries",
-		    (unsigned long long)run.answers,
+		    (unsigned long long)run.responses,
 		    (unsigned long long)p->total,
 		    (unsigned long long)run.delivered,
 		    (unsigned long long)run.expected);
@@ -212,8 +212,8 @@ on_frame(void *arg, uint8_t *payload, size_t len)
 		errx(1, "code %d: %.*s", (int)r.code, (int)r.text.len,
 		    (const char *)r.text.data);
 	} else {
-		run.phase.answered(r.txn_id - 1, &r);
-		run.answers++;
+		run.phase.on_response(r.txn_id - 1, &r);
+		run.responses++;
 	}
 	return (true);
 }

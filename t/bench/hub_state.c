@@ -213,7 +213,7 @@ load_all(void)
 }
 
 static void
-say_bytes(double before)
+print_bytes(double before)
 {
 	printf("bytes a topic: %.0f resident, %.0f counted\n",
 	    (resident() - before) / opt.topics, counted() / opt.topics);
@@ -266,7 +266,7 @@ main(int argc, char **argv)
 	before = resident();
 	begin();
 	make_all();
-	say_bytes(before);
+	print_bytes(before);
 	write_all();
 	end();
 #ifdef __GLIBC__
@@ -275,7 +275,7 @@ main(int argc, char **argv)
 	before = resident();
 	begin();
 	load_all();
-	say_bytes(before);
+	print_bytes(before);
 	end();
 	return (0);
 }

@@ -19,7 +19,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define PATIENCE (120 * BK_SECOND)
+#define TIMEOUT (120 * BK_SECOND)
 
 static struct {
 	unsigned topics, every, subscribers;
@@ -54,7 +54,7 @@ await(const uint64_t *what, uint64_t wanted, const char *name)
 	run.wanted = wanted;
 	run.done = *what == wanted;
 	if (!run.done &&
-	    !bk_loop_run_until(run.loop, &run.done, bk_clock_now() + PATIENCE))
+	    !bk_loop_run_until(run.loop, &run.done, bk_clock_now() + TIMEOUT))
 		errx(1, "%llu of %llu %s", (unsigned long long)*what,
 		    (unsigned long long)wanted, name);
 }
@@ -108,10 +108,10 @@ publish_to_all(void)
 /* Subscribing. */
 
 static void
-ready(void *arg, enum bk_status status, const struct bk_hub_response *answer)
+ready(void *arg, enum bk_status status, const struct bk_hub_response *response)
 {
 	(void)arg;
-	(void)answer;
+	(void)response;
 	if (status != BK_OK)
 		errx(1, "subscribe: %s", bk_status_text(status));
 	count(&run.connected);
@@ -191,7 +191,7 @@ int
 main(int argc, char **argv)
 {
 	static const struct bk_hub_events events = {.published = published,
-	    .room = publish_more};
+	    .writable = publish_more};
 	char address[256];
 	const char *list[] = {address};
 	struct bk_hub_config config = {.addresses = list, .naddresses = 1};

@@ -29,7 +29,7 @@ enum {
 	SLOW = 1 << 4,      /* Do not complete disk reads yet. */
 	FULL = 1 << 5,      /* The store has no capacity for adds. */
 	READONLY = 1 << 6,
-	DOUBT = 1 << 7, /* Ledgers are in limbo: entries may be lost. */
+	LIMBO = 1 << 7, /* Ledgers are in limbo: entries may be lost. */
 };
 
 /* The client side of one connection. */
@@ -62,9 +62,9 @@ require(bool holds)
 }
 
 static void
-moved(int64_t ledger_id, bool fenced, bool gone)
+moved(int64_t ledger_id, bool fenced, bool deleted)
 {
-	server_ledger_changed(server, ledger_id, fenced, gone);
+	server_ledger_changed(server, ledger_id, fenced, deleted);
 }
 
 /* Peers. */
@@ -144,7 +144,7 @@ set_store_state(unsigned how)
 	fake.full = (how & FULL) != 0;
 	fake.slow = (how & SLOW) != 0;
 	fake.readonly = (how & READONLY) != 0;
-	fake.in_limbo = (how & DOUBT) != 0;
+	fake.in_limbo = (how & LIMBO) != 0;
 }
 
 /* Complete the store operations that the flags allow, and run the server. */

@@ -28,7 +28,8 @@ check_record(struct bk_bytes data)
 	if (bk_chain_encode(&c, &out) != 0 ||
 	    bk_chain_decode(bytes_of(&out), &again) != BK_OK ||
 	    again.id != c.id || again.count != c.count ||
-	    again.state != c.state || strcmp(again.holder, c.holder) != 0)
+	    again.state != c.state ||
+	    strcmp(again.lock_owner, c.lock_owner) != 0)
 		abort();
 	bk_buf_fini(&out);
 }

@@ -87,7 +87,7 @@ relay(struct bk_bytes bytes)
 }
 
 static void
-answer(struct bk_bytes bytes)
+decode_result(struct bk_bytes bytes)
 {
 	struct bk_hub_owners owners;
 	struct bk_hub_topic_state topic;
@@ -115,6 +115,6 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	else if (data[0] % 3 == 1)
 		response(data + 1, size - 1);
 	else
-		answer((struct bk_bytes){data + 1, size - 1});
+		decode_result((struct bk_bytes){data + 1, size - 1});
 	return (0);
 }

@@ -10,12 +10,12 @@
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 static void
-try_open(struct bk_keyring *s, struct bk_bytes sealed)
+try_open(struct bk_keyring *s, struct bk_bytes encrypted)
 {
 	struct bk_bytes text, none = {NULL, 0};
 
-	if (bk_decrypt_entry(s, 1, 2, sealed, &text) == BK_OK ||
-	    bk_decrypt_message(s, none, none, sealed, &text) == BK_OK)
+	if (bk_decrypt_entry(s, 1, 2, encrypted, &text) == BK_OK ||
+	    bk_decrypt_message(s, none, none, encrypted, &text) == BK_OK)
 		abort();
 }
 

@@ -13,21 +13,21 @@ static void
 read_some(struct bk_splitter *c, const uint8_t **data, size_t *size,
     size_t step)
 {
-	size_t room;
-	uint8_t *to = bk_splitter_reserve(c, &room);
+	size_t capacity;
+	uint8_t *to = bk_splitter_reserve(c, &capacity);
 
-	if (room > step)
-		room = step;
-	if (room > *size)
-		room = *size;
-	if (room == 0) {
+	if (capacity > step)
+		capacity = step;
+	if (capacity > *size)
+		capacity = *size;
+	if (capacity == 0) {
 		bk_splitter_eof(c);
 		return;
 	}
-	memcpy(to, *data, room);
-	bk_splitter_commit(c, room);
-	*data += room;
-	*size -= room;
+	memcpy(to, *data, capacity);
+	bk_splitter_commit(c, capacity);
+	*data += capacity;
+	*size -= capacity;
 }
 
 static void

@@ -96,15 +96,15 @@ static int
 more(int ms)
 {
 	struct pollfd p = {.fd = sock, .events = POLLIN};
-	uint8_t *room = bk_buf_reserve(&in, 65536);
+	uint8_t *dest = bk_buf_reserve(&in, 65536);
 	ssize_t n;
 	int r = poll(&p, 1, ms);
 
 	if (r == 0)
 		errno = ETIMEDOUT;
-	if (r <= 0 || room == NULL)
+	if (r <= 0 || dest == NULL)
 		return (-1);
-	n = recv(sock, room, 65536, 0);
+	n = recv(sock, dest, 65536, 0);
 	if (n > 0)
 		bk_buf_commit(&in, (size_t)n);
 	return (n > 0 ? 1 : (int)n);

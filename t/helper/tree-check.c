@@ -293,9 +293,9 @@ check_chain(void)
 {
 	static const struct bk_chain settings;
 	struct bk_chain_snapshot at, next;
-	char holder_path[BK_PATH_MAX + 1];
-	struct bk_meta_op holder = {.kind = BK_OP_CREATE,
-	    .path = holder_path,
+	char lock_path[BK_PATH_MAX + 1];
+	struct bk_meta_op lock_owner = {.kind = BK_OP_CREATE,
+	    .path = lock_path,
 	    .node = BK_NODE_EPHEMERAL};
 
 	tap_case("a named log is created and its chain is changed");
@@ -310,17 +310,17 @@ check_chain(void)
 	bk_chain_read(&tree, id, BK_NO_WATCH, on_chain, NULL);
 	is_int(wait_done(), BK_OK, "read its chain");
 	next = at = chain;
-	(void)bk_chain_lock_path(&tree, id, holder_path);
+	(void)bk_chain_lock_path(&tree, id, lock_path);
 	next.chain.epoch++;
 	next.chain.count = 1;
 	next.last_page.n = 1;
 	next.last_page.ledgers[0] = 77;
-	bk_chain_commit(&tree, &at, &next, &holder, 1, on_chain, NULL);
+	bk_chain_commit(&tree, &at, &next, &lock_owner, 1, on_chain, NULL);
 	is_int(wait_done(), BK_OK, "append a ledger and take the lock");
 	bk_chain_commit(&tree, &at, &next, NULL, 0, on_chain, NULL);
 	is_int(wait_done(), BK_EVERSION, "a stale version is rejected");
 	at = chain;
-	bk_chain_commit(&tree, &at, &at, &holder, 1, on_chain, NULL);
+	bk_chain_commit(&tree, &at, &at, &lock_owner, 1, on_chain, NULL);
 	is_int(wait_done(), BK_EEXIST, "a second lock is rejected");
 	bk_chain_read(&tree, id, BK_NO_WATCH, on_chain, NULL);
 	is_int(wait_done(), BK_OK, "read the chain again");

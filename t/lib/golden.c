@@ -10,7 +10,7 @@ char **
 golden_lines(const char *name)
 {
 	char path[256], *line = NULL, **lines = NULL;
-	size_t n = 0, room = 0;
+	size_t n = 0, capacity = 0;
 	ssize_t len;
 	FILE *f;
 
@@ -21,7 +21,7 @@ golden_lines(const char *name)
 		lines = reallocarray(lines, n + 1, sizeof(*lines));
 		if (lines == NULL)
 			err(1, "%s", path);
-		len = getline(&line, &room, f);
+		len = getline(&line, &capacity, f);
 		if (len > 0 && line[len - 1] == '\n')
 			line[len - 1] = '\0';
 		lines[n++] = len < 0 ? NULL : strdup(line);

@@ -211,7 +211,8 @@ client_flush(struct client *c)
 bool
 client_full(const struct client *c)
 {
-	return (c->was_full || (c->room != 0 && bk_buf_len(&c->out) > c->room));
+	return (c->was_full ||
+	    (c->output_limit != 0 && bk_buf_len(&c->out) > c->output_limit));
 }
 
 struct client_streams *
@@ -226,8 +227,8 @@ hang_up(void *arg)
 	struct client *c = arg;
 
 	if (!c->gone) {
-		deliver_client_gone(c);
-		repl_source_client_gone(c);
+		deliver_client_closed(c);
+		repl_source_client_closed(c);
 	}
 	c->gone = true;
 }

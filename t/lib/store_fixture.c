@@ -64,13 +64,13 @@ on_failed(void *arg, const char *what)
 }
 
 static void
-on_ledger_changed(void *arg, int64_t ledger_id, bool fenced, bool gone)
+on_ledger_changed(void *arg, int64_t ledger_id, bool fenced, bool deleted)
 {
 	struct store_fixture *f = arg;
 
 	f->ledger_changed = ledger_id;
 	f->moved_fenced = fenced;
-	f->moved_deleted = gone;
+	f->moved_deleted = deleted;
 }
 
 static const struct store_events events = {

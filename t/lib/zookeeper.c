@@ -26,7 +26,7 @@ responds(const struct zookeeper *z)
 {
 	struct sockaddr_in sin = {.sin_family = AF_INET};
 	struct timeval limit = {2, 0};
-	char answer[4] = "";
+	char response[4] = "";
 	bool yes;
 	int fd;
 
@@ -38,8 +38,8 @@ responds(const struct zookeeper *z)
 	(void)setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof(limit));
 	yes = connect(fd, (struct sockaddr *)&sin, sizeof(sin)) == 0 &&
 	    send(fd, "ruok", 4, MSG_NOSIGNAL) == 4 &&
-	    recv(fd, answer, 4, MSG_WAITALL) == 4 &&
-	    memcmp(answer, "imok", 4) == 0;
+	    recv(fd, response, 4, MSG_WAITALL) == 4 &&
+	    memcmp(response, "imok", 4) == 0;
 	(void)close(fd);
 	return (yes);
 }

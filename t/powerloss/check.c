@@ -114,7 +114,7 @@ on_synced(void *arg, uint64_t position)
 }
 
 static void
-on_room(void *arg)
+on_capacity(void *arg)
 {
 	(void)arg;
 }
@@ -135,19 +135,19 @@ on_failed(void *arg, const char *what)
 }
 
 static void
-on_moved(void *arg, int64_t ledger_id, bool fenced, bool gone)
+on_moved(void *arg, int64_t ledger_id, bool fenced, bool deleted)
 {
 	(void)arg;
 	(void)ledger_id;
 	(void)fenced;
-	(void)gone;
+	(void)deleted;
 }
 
 static void
 open_store(struct opened *o, const struct bookie_dirs *dirs)
 {
-	static const struct store_events events = {on_synced, on_room, on_mode,
-	    on_failed, on_moved, NULL, NULL};
+	static const struct store_events events = {on_synced, on_capacity,
+	    on_mode, on_failed, on_moved, NULL, NULL};
 	struct store_config config = {
 	    .journal_dirs = &dirs->journal,
 	    .njournal_dirs = 1,

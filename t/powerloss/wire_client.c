@@ -73,8 +73,8 @@ static bool
 fill(struct wire_client *c, size_t want)
 {
 	while (bk_buf_len(&c->in) < want) {
-		uint8_t *room = bk_buf_reserve(&c->in, READ_SIZE);
-		ssize_t n = room != NULL ? recv(c->fd, room, READ_SIZE, 0) : -1;
+		uint8_t *dest = bk_buf_reserve(&c->in, READ_SIZE);
+		ssize_t n = dest != NULL ? recv(c->fd, dest, READ_SIZE, 0) : -1;
 
 		if (n == -1 && errno == EINTR)
 			continue;

@@ -96,9 +96,9 @@ mem_send_back(struct event *e, int64_t delay)
 {
 	struct client *c = e->client;
 
-	c->last_answer =
-	    later_of(c->last_answer, mem_store_now(c->store) + delay);
-	mem_schedule(c->store, e, c->last_answer);
+	c->last_response =
+	    later_of(c->last_response, mem_store_now(c->store) + delay);
+	mem_schedule(c->store, e, c->last_response);
 }
 
 /* Watches. */
@@ -239,7 +239,7 @@ arrive(struct event *e)
 		TAILQ_INSERT_TAIL(&c->waiting, e, entry);
 		return;
 	}
-	e->answered = true;
+	e->responded = true;
 	if (e->plan.refuse != BK_OK)
 		e->status = e->plan.refuse;
 	else if (c->cut ||
@@ -294,7 +294,7 @@ miss(struct event *e)
 static void
 happen(struct mem_store *s, struct event *e)
 {
-	bool comes = e->answered || e->kind == CALL_WATCH;
+	bool comes = e->responded || e->kind == CALL_WATCH;
 
 	if (e->kind == CALL_EXPIRY) {
 		mem_tree_end_session(s->tree, e->session);

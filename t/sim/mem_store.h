@@ -30,7 +30,7 @@ struct event {
 	struct client *client;
 	enum call_kind kind;
 	int64_t due;
-	bool answered; /* Executed; the response is in transit. */
+	bool responded; /* Executed; the response is in transit. */
 	struct mem_plan plan;
 
 	/* The request. */
@@ -67,7 +67,7 @@ struct client {
 	struct mem_store *store;
 	uint64_t session;
 	int64_t last_request;
-	int64_t last_answer;
+	int64_t last_response;
 	bool cut;
 	struct events waiting; /* Events delayed while disconnected. */
 	TAILQ_ENTRY(client) entry;

@@ -301,7 +301,7 @@ expire_calls(struct client *c, struct events *list)
 	struct event *e;
 
 	TAILQ_FOREACH(e, list, entry)
-		if (e->client == c && mem_is_write(e) && !e->answered)
+		if (e->client == c && mem_is_write(e) && !e->responded)
 			e->plan.refuse = BK_ESESSION;
 }
 

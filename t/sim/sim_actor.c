@@ -151,7 +151,7 @@ acked(void *arg, int64_t last)
 }
 
 static void
-room(void *arg)
+writable(void *arg)
 {
 	struct sim_writer *a = arg;
 
@@ -214,7 +214,7 @@ sim_writer_start(struct sim_writer *a)
 {
 	static const struct bk_writer_events events = {
 	    .acked = acked,
-	    .room = room,
+	    .writable = writable,
 	    .failed = failed,
 	    .replaced = replaced,
 	};
@@ -401,7 +401,7 @@ read_more(struct sim_reader *a)
 	struct bk_read_options options = {
 	    .unconfirmed = a->unconfirmed,
 	    .bookie = a->bookie,
-	    .seal = a->writer->params.seal,
+	    .keyring = a->writer->params.keyring,
 	};
 
 	bk_reader_read(a->r, a->next, INT64_MAX, &options, each, have_read, a);

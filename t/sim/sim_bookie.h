@@ -21,7 +21,7 @@ void sim_bookie_free(struct sim_bookie *b);
 /* Observer callbacks, each of which may be NULL. The model never calls them. */
 struct sim_bookie_watch {
 	/* An add request has arrived, whatever its outcome will be. */
-	void (*asked)(void *arg, int64_t ledger_id);
+	void (*requested)(void *arg, int64_t ledger_id);
 	/* The bookie has exited because its disk failed. */
 	void (*ended)(void *arg, struct sim_bookie *b);
 	/* The bookie has lost acknowledged data or cannot open its storage. */

@@ -57,7 +57,7 @@ plan(void *arg, const struct mem_call *call)
 /* Check that no bookie receives an entry before the ledger's metadata
  * exists. */
 static void
-asked(void *arg, int64_t ledger_id)
+requested(void *arg, int64_t ledger_id)
 {
 	struct sim_cluster *c = arg;
 	struct bk_ledger_meta m;
@@ -109,7 +109,7 @@ struct sim_cluster *
 sim_cluster_new(uint64_t seed, int nbookies)
 {
 	struct sim_cluster *c = sim_checked(calloc(1, sizeof(*c)));
-	struct sim_bookie_watch watch = {asked, ended, broke, c};
+	struct sim_bookie_watch watch = {requested, ended, broke, c};
 	char id[32];
 	int i;
 

@@ -56,7 +56,7 @@ struct frame {
 	struct site *site;
 	uint64_t process;
 	uint64_t ticket;
-	bool answer;
+	bool is_response;
 	size_t len;
 	uint8_t *bytes;
 };

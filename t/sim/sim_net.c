@@ -81,7 +81,7 @@ sim_net_delay(struct sim_net *n)
 /* Frames. */
 
 static void
-deliver_answer(struct frame *f)
+deliver_response(struct frame *f)
 {
 	struct process *p = process_of(f->net, f->process);
 	struct request *r = NULL;
@@ -139,8 +139,8 @@ arrive(void *arg)
 {
 	struct frame *f = arg;
 
-	if (f->answer)
-		deliver_answer(f);
+	if (f->is_response)
+		deliver_response(f);
 	else
 		deliver_request(f);
 }
@@ -163,7 +163,7 @@ sim_net_post(struct sim_net *n, struct frame about, const uint8_t *bytes,
 		f->bytes = sim_checked(malloc(len));
 		memcpy(f->bytes, bytes, len);
 		LIST_INSERT_HEAD(&n->frames, f, link);
-		if (!f->answer && p != NULL)
+		if (!f->is_response && p != NULL)
 			sim_peer_of(p, f->site)->queued += f->len;
 		sim_event_set(n->sim, &f->event, sim_net_delay(n), arrive, f);
 	}
@@ -211,7 +211,7 @@ sim_net_send_back(struct sim_net *n, const struct sim_origin *to,
 	    .site = sim_site_of(n, to->bookie),
 	    .process = to->process,
 	    .ticket = to->ticket,
-	    .answer = true,
+	    .is_response = true,
 	};
 
 	sim_net_post(n, about, frame, len);

@@ -126,7 +126,7 @@ parked_free(struct parked *p)
 }
 
 static void
-answer_read(struct sim_bookie *b, const struct sim_origin *from,
+respond_to_read(struct sim_bookie *b, const struct sim_origin *from,
     const struct bk_request *req)
 {
 	struct sim_ledger *l = sim_ledger_of(&b->ledgers, req->ledger_id);
@@ -158,7 +158,7 @@ poll_over(void *arg)
 {
 	struct parked *p = arg;
 
-	answer_read(p->bookie, &p->from, &p->req);
+	respond_to_read(p->bookie, &p->from, &p->req);
 	parked_free(p);
 }
 
@@ -244,14 +244,14 @@ read_entry(struct sim_bookie *b, const struct sim_origin *from,
 
 	if ((req->flags & BK_REQ_FENCE) != 0) {
 		if (fence(b, from, req))
-			answer_read(b, from, req);
+			respond_to_read(b, from, req);
 		return;
 	}
 	l = sim_ledger_of(&b->ledgers, req->ledger_id);
 	if (l == NULL || (req->flags & BK_REQ_PREVIOUS_LAC) == 0 ||
 	    (req->flags & BK_REQ_TIMEOUT) == 0 || req->timeout_ms <= 0 ||
 	    l->lac > req->previous_lac) {
-		answer_read(b, from, req);
+		respond_to_read(b, from, req);
 		return;
 	}
 	p = park(b, from, req);

@@ -190,10 +190,10 @@ bk_lac_query_new(const struct bk_lac_config *config, bk_lac_cb *cb, void *arg)
 		q->members[i].query = q;
 		q->members[i].position = (int)i;
 		q->members[i].peer =
-		    env->ops->peer(env, config->segment->bookies[i]);
+		    env->ops->peer(env, config->fragment->bookies[i]);
 		if (config->lose &&
 		    !q->c->candidates.known(q->c->candidates.arg,
-			config->segment->bookies[i]))
+			config->fragment->bookies[i]))
 			q->given_up |= UINT64_C(1) << i;
 	}
 	if ((q->begin = env->ops->timer_new(env, begin, q)) == NULL) {

@@ -19,7 +19,7 @@ struct bk_lac_config {
 	struct bk_client *c;
 	int64_t ledger_id;
 	struct bk_quorum quorum;
-	const struct bk_fragment *segment;
+	const struct bk_fragment *fragment;
 	const struct bk_digester *digester; /* copied */
 	const uint8_t *fence_key; /* master key to fence with, or NULL */
 	bool lose; /* treat unregistered or damaged members as empty */

@@ -57,8 +57,8 @@ bk_hub_forbidden(struct bk_hub_link *link, const struct bk_hub_response *r)
 	struct bk_hub *h = link->hub;
 
 	bk_hub_set_response_error(link, r);
-	if (!link->forbids && h->events.trouble != NULL)
-		h->events.trouble(h->arg, false, h->why);
+	if (!link->forbids && h->events.outage != NULL)
+		h->events.outage(h->arg, false, h->why);
 	link->forbids = true;
 }
 
@@ -147,13 +147,13 @@ report_outage(struct bk_hub *h, bool stuck)
 		return;
 	h->troubled = stuck;
 	h->explained = h->explained && stuck;
-	if (h->events.trouble == NULL)
+	if (h->events.outage == NULL)
 		return;
 	if (stuck)
-		h->events.trouble(h->arg, false,
+		h->events.outage(h->arg, false,
 		    h->why[0] != '\0' ? h->why : "no hub is responding");
 	else
-		h->events.trouble(h->arg, true, "hubs are responding again");
+		h->events.outage(h->arg, true, "hubs are responding again");
 }
 
 static void
@@ -217,7 +217,7 @@ bk_hub_addresses(struct bk_hub *h, const char *const *addresses, size_t n)
 			continue;
 		link->failures = 0;
 		link->due = 0;
-		if (link->wanted)
+		if (link->connect_pending)
 			bk_hub_wake(h, 0);
 	}
 	if (h->any->link == NULL && !TAILQ_EMPTY(&h->links))

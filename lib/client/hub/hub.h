@@ -57,11 +57,11 @@ struct bk_hub_events {
 	void (*published)(void *arg, void *tag, enum bk_status status,
 	    uint64_t id);
 	/* The window has free capacity after bk_hub_publish() gave EAGAIN. */
-	void (*room)(void *arg);
+	void (*writable)(void *arg);
 	/* Reports that hubs have stopped responding or, if over is true, have
 	 * resumed. what is a message for the user. Also called once for each
 	 * hub that denies this client a permission. May be NULL. */
-	void (*trouble)(void *arg, bool over, const char *what);
+	void (*outage)(void *arg, bool over, const char *what);
 	/* No known hub is reachable. The callback may start a hub, or find
 	 * others and pass them to bk_hub_addresses(). Called repeatedly during
 	 * the outage. May be NULL. */
@@ -83,7 +83,7 @@ void bk_hub_addresses(struct bk_hub *h, const char *const *addresses, size_t n);
 
 /* Publish a message. header is an encoded MessageHeader or empty. The data is
  * copied, and tag is passed to published(). Return 0, or -1 with errno EAGAIN
- * (the window is full; wait for room()), EMSGSIZE (a limit in hedwig.h is
+ * (the window is full; wait for writable()), EMSGSIZE (a limit in hedwig.h is
  * exceeded) or ENOMEM. */
 int bk_hub_publish(struct bk_hub *h, struct bk_bytes topic,
     struct bk_bytes body, struct bk_bytes header, void *tag);

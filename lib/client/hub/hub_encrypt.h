@@ -17,7 +17,7 @@
 /* Encrypt *body for a topic. header is the encoded MessageHeader that will be
  * published with it. The new *body is valid until the keys are next used.
  * Return 0, or -1 if out of memory. */
-int bk_hub_encrypt(struct bk_keyring *seal, struct bk_bytes topic,
+int bk_hub_encrypt(struct bk_keyring *keyring, struct bk_bytes topic,
     struct bk_bytes header, struct bk_bytes *body);
 
 /*
@@ -27,7 +27,7 @@ int bk_hub_encrypt(struct bk_keyring *seal, struct bk_bytes topic,
  * ESEALED (no keys), EPLAIN (not encrypted), ENOKEY, ESEAL, EBADVERSION or
  * ENOMEM.
  */
-enum bk_status bk_hub_decrypt(struct bk_keyring *seal, struct bk_bytes topic,
+enum bk_status bk_hub_decrypt(struct bk_keyring *keyring, struct bk_bytes topic,
     struct bk_hub_message *m);
 
 #endif

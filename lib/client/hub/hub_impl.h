@@ -139,10 +139,10 @@ struct bk_hub_link {
 	char *address;
 	char *alias; /* another address of the same hub, or NULL */
 	enum { BK_LINK_IS_DOWN, BK_LINK_IS_DIALING, BK_LINK_IS_UP } state;
-	bool wanted;    /* connect once the backoff ends */
-	int64_t since;  /* when the connection was established */
-	bool responded; /* this connection has delivered a valid frame */
-	bool forbids;   /* a permission error has been reported */
+	bool connect_pending; /* connect once the backoff ends */
+	int64_t since;        /* when the connection was established */
+	bool responded;       /* this connection has delivered a valid frame */
+	bool forbids;         /* a permission error has been reported */
 	struct bk_dial *dial;
 	struct bk_conn *conn;
 	struct bk_security security;
@@ -176,7 +176,7 @@ struct bk_hub {
 
 	/* Publishing. */
 	size_t pending, pending_bytes;
-	bool starved; /* a publish got EAGAIN, so room() is due */
+	bool starved; /* a publish got EAGAIN, so writable() is due */
 	uint64_t producer;
 	struct bk_hub_table numbers;   /* sequence numbers by topic hash */
 	struct bk_hub_request publish; /* template for all publishes */
@@ -237,10 +237,10 @@ int64_t bk_hub_backoff(unsigned level);
 void bk_hub_wake(struct bk_hub *h, int64_t due);
 /* Start checking for stalled routes once a second. */
 void bk_hub_tick_start(struct bk_hub *h, int64_t now);
-/* Record an error of a hub, for the next trouble() callback. */
+/* Record an error of a hub, for the next outage() callback. */
 void bk_hub_set_error(struct bk_hub *h, const struct bk_hub_link *link,
     const char *what);
-/* Record that a hub denied a permission, and call trouble() the first time. */
+/* Record that a hub denied a permission, and call outage() the first time. */
 void bk_hub_forbidden(struct bk_hub_link *link,
     const struct bk_hub_response *r);
 void bk_hub_set_response_error(struct bk_hub_link *link,
@@ -276,7 +276,7 @@ void bk_hub_publish_reset(struct bk_hub *h);
 /* Free a publish that has left its route, and report its result. */
 void bk_hub_published(struct bk_hub *h, struct bk_hub_call *c,
     enum bk_status status, uint64_t id);
-/* Call room() if a publish got EAGAIN and the window has drained enough. */
+/* Call writable() if a publish got EAGAIN and the window has drained enough. */
 void bk_hub_publish_notify_capacity(struct bk_hub *h);
 
 /* hub_request.c */

@@ -284,7 +284,7 @@ dial(struct bk_hub_link *link, int64_t now)
 	link->dial = dial_address(link);
 	if (link->dial != NULL) {
 		link->state = BK_LINK_IS_DIALING;
-		link->wanted = false;
+		link->connect_pending = false;
 		return;
 	}
 	bk_hub_set_error(link->hub, link, strerror(errno));
@@ -296,16 +296,16 @@ dial(struct bk_hub_link *link, int64_t now)
 void
 bk_hub_link_connect(struct bk_hub_link *link)
 {
-	if (link->state != BK_LINK_IS_DOWN || link->wanted)
+	if (link->state != BK_LINK_IS_DOWN || link->connect_pending)
 		return;
-	link->wanted = true;
+	link->connect_pending = true;
 	bk_hub_wake(link->hub, link->due);
 }
 
 void
 bk_hub_link_due(struct bk_hub_link *link, int64_t now)
 {
-	if (link->state != BK_LINK_IS_DOWN || !link->wanted)
+	if (link->state != BK_LINK_IS_DOWN || !link->connect_pending)
 		return;
 	if (link->due <= now)
 		dial(link, now);

@@ -127,7 +127,7 @@ bk_hub_owners_handle_response(struct bk_hub_link *link,
 	struct bk_hub_owners o;
 
 	if (r->code == BK_HUB_OK &&
-	    bk_hub_owners_decode(r->answer, &o) == BK_OK) {
+	    bk_hub_owners_decode(r->result, &o) == BK_OK) {
 		if ((same_region(h, &o) || bk_hub_region_ours(h, &o) == 0) &&
 		    !is_outdated(h, &o))
 			apply_map(link, &o);
@@ -179,7 +179,7 @@ send_query(struct bk_hub_link *link)
 	struct bk_hub *h = link->hub;
 	struct bk_hub_request r = {
 	    .op = BK_HUB_PUBLISH,
-	    .ask = BK_QUERY_OWNERS,
+	    .query = BK_QUERY_OWNERS,
 	    .topic = query_topic(h),
 	};
 	struct bk_hub_call *c = bk_hub_call_alloc(h, BK_CALL_OWNERS);

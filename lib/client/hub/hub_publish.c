@@ -179,5 +179,5 @@ bk_hub_publish_notify_capacity(struct bk_hub *h)
 	    h->pending_bytes > h->window_bytes / 4 * 3)
 		return;
 	h->starved = false;
-	h->events.room(h->arg);
+	h->events.writable(h->arg);
 }

@@ -195,8 +195,8 @@ bk_hub_send_query(struct bk_hub *h, const char *address,
 {
 	struct bk_hub_call *c = NULL;
 
-	if (request->ask != BK_QUERY_TOPIC &&
-	    request->ask != BK_QUERY_SET_RETENTION)
+	if (request->query != BK_QUERY_TOPIC &&
+	    request->query != BK_QUERY_SET_RETENTION)
 		c = submit(h, route_to(h, address), request, cb, arg);
 	else if (request->topic.len > 0 && request->topic.len <= BK_TOPIC_MAX)
 		c = bk_hub_request_topic(h, request, cb, arg);

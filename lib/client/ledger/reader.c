@@ -142,7 +142,7 @@ query_lac(struct bk_reader *r)
 	    .c = r->c,
 	    .ledger_id = r->ledger_id,
 	    .quorum = r->quorum,
-	    .segment = &r->meta.fragments[r->meta.nfragments - 1],
+	    .fragment = &r->meta.fragments[r->meta.nfragments - 1],
 	    .digester = &r->digester,
 	};
 

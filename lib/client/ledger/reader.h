@@ -55,7 +55,7 @@ struct bk_read_options {
 	/* Keys to decrypt entries with, or NULL to deliver them as stored. A
 	 * replica that fails authentication is treated like one with a bad
 	 * digest. */
-	struct bk_keyring *seal;
+	struct bk_keyring *keyring;
 	size_t window_entries; /* entries to read ahead; 0 selects 512 */
 	/* Bytes to read ahead; 0 selects 4 MiB. One entry is always allowed. */
 	size_t window_bytes;

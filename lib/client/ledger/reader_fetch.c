@@ -179,9 +179,9 @@ verify_entry(struct bk_fetch *f, struct bk_bytes *body)
 	enum bk_status status = bk_entry_verify(&r->digester, *body,
 	    r->ledger_id, f->entry_id, &f->header, &f->payload);
 
-	if (status != BK_OK || r->range.seal == NULL)
+	if (status != BK_OK || r->range.keyring == NULL)
 		return (status);
-	status = bk_decrypt_entry(r->range.seal, r->ledger_id, f->entry_id,
+	status = bk_decrypt_entry(r->range.keyring, r->ledger_id, f->entry_id,
 	    f->payload, &f->payload);
 	*body = f->payload;
 	return (status);

@@ -69,8 +69,8 @@ struct bk_range {
 	bool stuck; /* bookies are overloaded and no entry has arrived */
 	uint32_t stuck_since; /* tick at which stuck was set */
 	struct bk_replica *only;
-	struct bk_keyring *seal; /* decryption keys, or NULL */
-	struct bk_fetch *ring;   /* indexed by entry id modulo window */
+	struct bk_keyring *keyring; /* decryption keys, or NULL */
+	struct bk_fetch *ring;      /* indexed by entry id modulo window */
 	struct bk_fetch_request *requests;
 	enum bk_status status; /* error that prevents the read from starting */
 	bk_entry_cb *each;

@@ -206,7 +206,7 @@ fence(struct bk_recovery *rec)
 	    .c = rec->c,
 	    .ledger_id = rec->ledger_id,
 	    .quorum = rec->ledger.quorum,
-	    .segment = bk_recover_last_fragment(rec),
+	    .fragment = bk_recover_last_fragment(rec),
 	    .digester = &rec->ledger.digester,
 	    .fence_key = rec->ledger.key,
 	    .lose = rec->lose,

@@ -14,7 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Return whether the window has drained enough to call room() after EAGAIN. */
+/* Return whether the window has drained enough to call writable() after EAGAIN. */
 static bool
 has_capacity(const struct bk_writer *w)
 {
@@ -26,7 +26,7 @@ has_capacity(const struct bk_writer *w)
 }
 
 /* Run the caller's pending callbacks from the event loop, in this order: one
- * acked() for the whole loop iteration, room(), failed(), and the close
+ * acked() for the whole loop iteration, writable(), failed(), and the close
  * callback. Each of them may free the writer. */
 static void
 run_callbacks(void *arg)
@@ -41,7 +41,7 @@ run_callbacks(void *arg)
 	if (!w->pins.freed && w->wants_capacity && w->status == BK_OK &&
 	    !w->closing && has_capacity(w)) {
 		w->wants_capacity = false;
-		w->events.room(w->arg);
+		w->events.writable(w->arg);
 	}
 	if (!w->pins.freed && w->status != BK_OK && !w->reported_failure) {
 		w->reported_failure = true;
@@ -282,9 +282,9 @@ bk_writer_free(struct bk_writer *w)
 }
 
 void
-bk_writer_encrypt(struct bk_writer *w, struct bk_keyring *seal)
+bk_writer_encrypt(struct bk_writer *w, struct bk_keyring *keyring)
 {
-	w->seal = seal;
+	w->keyring = keyring;
 }
 
 /* Encode, and if requested encrypt, the next entry. Every replica and every
@@ -304,8 +304,8 @@ encode_entry(const struct bk_writer *w, struct bk_bytes payload, size_t stored)
 
 	if ((entry = malloc(head + stored)) == NULL)
 		return (NULL);
-	if (w->seal != NULL)
-		bk_encrypt_entry(w->seal, h.ledger_id, h.entry_id, payload,
+	if (w->keyring != NULL)
+		bk_encrypt_entry(w->keyring, h.ledger_id, h.entry_id, payload,
 		    entry + head);
 	else if (payload.len > 0)
 		memcpy(entry + head, payload.data, payload.len);
@@ -320,7 +320,7 @@ bk_writer_add(struct bk_writer *w, const void *payload, size_t len,
 {
 	uint8_t *entry;
 	size_t pending = bk_pipeline_pending(&w->pipeline);
-	size_t stored = w->seal == NULL ? len : len + BK_ENCRYPT_OVERHEAD;
+	size_t stored = w->keyring == NULL ? len : len + BK_ENCRYPT_OVERHEAD;
 
 	if (w->status != BK_OK || w->closing) {
 		errno = EPIPE;

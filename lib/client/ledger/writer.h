@@ -24,7 +24,7 @@ struct bk_ledger_params {
 	const struct bk_custom *custom; /* copied */
 	size_t ncustom;
 	/* Keys to encrypt entries with, or NULL. Must outlive the writer. */
-	struct bk_keyring *seal;
+	struct bk_keyring *keyring;
 };
 
 /* All callbacks except replaced() run from the event loop, never from inside a
@@ -35,7 +35,7 @@ struct bk_writer_events {
 	 * may cover many entries. */
 	void (*acked)(void *arg, int64_t last_entry);
 	/* The window has free capacity after bk_writer_add() gave EAGAIN. */
-	void (*room)(void *arg);
+	void (*writable)(void *arg);
 	/*
 	 * The writer has failed. Entries after the last acknowledged one may or
 	 * may not be stored. Called once, and acked() is not called afterwards.
@@ -83,13 +83,13 @@ struct bk_writer *bk_writer_adopt(struct bk_client *c, int64_t ledger_id,
 
 /* Encrypt the entries of an adopted ledger. Call this before the first add. The
  * ledger's metadata must already mark it as encrypted. */
-void bk_writer_encrypt(struct bk_writer *w, struct bk_keyring *seal);
+void bk_writer_encrypt(struct bk_writer *w, struct bk_keyring *keyring);
 
 /*
  * Add an entry, copying the payload. Return 0 and store its id in *entry_id, or
  * return -1 without using an id and set errno:
  *
- * - EAGAIN: the window is full; wait for room().
+ * - EAGAIN: the window is full; wait for writable().
  * - EMSGSIZE: the payload, after encryption, exceeds BK_PAYLOAD_MAX.
  * - EPIPE: the writer has failed or is closing.
  * - ENOMEM.

@@ -26,7 +26,7 @@ struct creation {
 	int64_t began;     /* a time before the metadata was written */
 	int attempts;
 	struct bk_ledger_meta meta;
-	struct bk_keyring *seal;
+	struct bk_keyring *keyring;
 	struct bk_writer_events events;
 	void *arg;
 	bk_writer_cb *cb;
@@ -106,7 +106,7 @@ on_probed(void *arg, enum bk_status status)
 		if (w == NULL)
 			status = BK_ENOMEM;
 		else
-			bk_writer_encrypt(w, cr->seal);
+			bk_writer_encrypt(w, cr->keyring);
 	}
 	/* The probe's connections are newer than the metadata, so the writer
 	 * has to verify them; see writer_verify.c. */
@@ -167,7 +167,7 @@ init_metadata(struct bk_ledger_meta *m, const struct bk_ledger_params *p)
 		if (bk_ledger_meta_set_custom(m, p->custom[i].key,
 			p->custom[i].value, p->custom[i].len) != 0)
 			return (-1);
-	if (p->seal == NULL)
+	if (p->keyring == NULL)
 		return (0);
 	return (bk_ledger_meta_set_custom(m, BK_ENCRYPT_MARK,
 	    BK_ENCRYPT_MARK_VALUE, strlen(BK_ENCRYPT_MARK_VALUE)));
@@ -187,7 +187,7 @@ bk_writer_create(struct bk_client *c, const struct bk_ledger_params *p,
 	}
 	cr->c = c;
 	cr->ledger_id = p->ledger_id;
-	cr->seal = p->seal;
+	cr->keyring = p->keyring;
 	cr->events = *events;
 	cr->arg = arg;
 	cr->cb = cb;

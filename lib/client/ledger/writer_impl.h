@@ -28,7 +28,7 @@ struct bk_writer {
 	struct bk_ledger_meta meta;
 	int32_t version;
 	struct bk_digester digester;
-	struct bk_keyring *seal; /* encryption keys, or NULL */
+	struct bk_keyring *keyring; /* encryption keys, or NULL */
 	struct bk_pipeline pipeline;
 	struct bk_ledger_watch *watch;
 	struct bk_change change;

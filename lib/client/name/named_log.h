@@ -34,7 +34,7 @@ struct bk_named_log_events {
 	 * order, and at least once for each ledger that has entries. The other
 	 * events are those of struct bk_writer_events. */
 	void (*acked)(void *arg, int64_t ledger_id, int64_t entry_id);
-	void (*room)(void *arg);
+	void (*writable)(void *arg);
 	void (*failed)(void *arg, enum bk_status status);
 	void (*replaced)(void *arg, const char *lost, const char *spare,
 	    int64_t entry);

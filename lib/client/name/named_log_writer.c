@@ -207,7 +207,7 @@ appended(void *arg, enum bk_status status)
 	else if (w->closed != NULL)
 		close_now(w);
 	else
-		w->events.room(w->arg);
+		w->events.writable(w->arg);
 }
 
 /* Step 3: creating a ledger, and forwarding the events of its writer. */
@@ -221,12 +221,12 @@ writer_acked(void *arg, int64_t last_entry)
 }
 
 static void
-writer_room(void *arg)
+writer_writable(void *arg)
 {
 	struct bk_named_log_writer *w = arg;
 
 	if (w->step == WRITING)
-		w->events.room(w->arg);
+		w->events.writable(w->arg);
 }
 
 /* During a close or rollover, the close callback reports the same error. */
@@ -250,7 +250,7 @@ writer_replaced(void *arg, const char *lost, const char *spare, int64_t entry)
 
 static const struct bk_writer_events writer_events = {
     .acked = writer_acked,
-    .room = writer_room,
+    .writable = writer_writable,
     .failed = writer_failed,
     .replaced = writer_replaced,
 };
@@ -376,7 +376,7 @@ on_lock_acquired(void *arg, enum bk_status status, const char *lock_owner)
 		create_ledger(w);
 		return;
 	}
-	if (w->params.ledger.seal != NULL) {
+	if (w->params.ledger.keyring != NULL) {
 		recover(w);
 		return;
 	}

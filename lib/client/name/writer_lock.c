@@ -333,7 +333,7 @@ release(struct bk_writer_lock *lock)
 
 	lock->state = RELEASED;
 	lock->next = lock->at;
-	lock->next.chain.holder[0] = '\0';
+	lock->next.chain.lock_owner[0] = '\0';
 	if (lock->release_ended)
 		lock->next.chain.state = BK_CHAIN_ENDED;
 	bk_pin(&lock->pins);

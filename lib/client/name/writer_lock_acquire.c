@@ -54,7 +54,7 @@ try_acquire(struct bk_writer_lock *lock)
 	size_t n = 0;
 
 	if (strcmp(lock->lock_owner, lock->self) == 0 &&
-	    strcmp(lock->at.chain.holder, lock->self) == 0) {
+	    strcmp(lock->at.chain.lock_owner, lock->self) == 0) {
 		/* An earlier attempt succeeded, but its response was lost. */
 		bk_writer_lock_watch(lock);
 		finish_acquire(lock, BK_OK, NULL);
@@ -76,8 +76,8 @@ try_acquire(struct bk_writer_lock *lock)
 	lock->next = lock->at;
 	lock->next.chain.epoch++;
 	lock->next.chain.state = BK_CHAIN_WRITING;
-	(void)strlcpy(lock->next.chain.holder, lock->self,
-	    sizeof(lock->next.chain.holder));
+	(void)strlcpy(lock->next.chain.lock_owner, lock->self,
+	    sizeof(lock->next.chain.lock_owner));
 	bk_pin(&lock->pins);
 	bk_chain_commit(lock->client->tree, &lock->at, &lock->next, ops, n,
 	    on_committed, lock);

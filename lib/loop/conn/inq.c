@@ -39,21 +39,21 @@ is_valid_length(const struct bk_inq *q, const uint8_t *head)
 }
 
 /* Deliver the complete frames in data until the callback returns false, which
- * also clears *wanted. Returns the number of bytes consumed. */
+ * also clears *keep_reading. Returns the number of bytes consumed. */
 static size_t
-deliver_frames(struct bk_inq *q, uint8_t *data, size_t len, bool *wanted,
+deliver_frames(struct bk_inq *q, uint8_t *data, size_t len, bool *keep_reading,
     bk_inq_frame_fn *frame, void *arg)
 {
 	size_t used = 0;
 	size_t n;
 
-	while (*wanted && len - used >= FRAME_HEAD &&
+	while (*keep_reading && len - used >= FRAME_HEAD &&
 	    is_valid_length(q, data + used)) {
 		n = bk_be32_get(data + used);
 		if (len - used - FRAME_HEAD < n)
 			break;
 		q->frames++;
-		*wanted = frame(arg, data + used + FRAME_HEAD, n);
+		*keep_reading = frame(arg, data + used + FRAME_HEAD, n);
 		used += FRAME_HEAD + n;
 	}
 	return (used);
@@ -66,22 +66,22 @@ static enum bk_inq_result
 deliver_and_buffer(struct bk_inq *q, uint8_t *data, size_t len,
     bk_inq_frame_fn *frame, void *arg)
 {
-	bool wanted = true;
+	bool keep_reading = true;
 	size_t used;
 
 	if (bk_buf_len(&q->buffered) > 0) {
 		used = deliver_frames(q, bk_buf_head(&q->buffered),
-		    bk_buf_len(&q->buffered), &wanted, frame, arg);
+		    bk_buf_len(&q->buffered), &keep_reading, frame, arg);
 		bk_buf_consume(&q->buffered, used);
 	}
 	if (bk_buf_len(&q->buffered) == 0 && len > 0) {
-		used = deliver_frames(q, data, len, &wanted, frame, arg);
+		used = deliver_frames(q, data, len, &keep_reading, frame, arg);
 		data += used;
 		len -= used;
 	}
 	if (len > 0 && bk_buf_put(&q->buffered, data, len) == -1)
 		return (BK_INQ_FAILED);
-	if (wanted && bk_buf_len(&q->buffered) >= FRAME_HEAD &&
+	if (keep_reading && bk_buf_len(&q->buffered) >= FRAME_HEAD &&
 	    !is_valid_length(q, bk_buf_head(&q->buffered)))
 		return (BK_INQ_OVERSIZE);
 	return (BK_INQ_OK);
@@ -159,24 +159,25 @@ enum bk_inq_result
 bk_inq_read(struct bk_inq *q, int fd, bk_inq_frame_fn *frame, void *arg)
 {
 	struct iovec iov[2] = {{NULL, 0}, {shared, sizeof(shared)}};
-	size_t room;
+	size_t capacity;
 	ssize_t n;
 	bool ends;
 
-	room = partial_read_size(q, &ends);
-	if (room > 0) {
-		iov[0].iov_base = bk_buf_reserve(&q->buffered, room);
-		iov[0].iov_len = room;
+	capacity = partial_read_size(q, &ends);
+	if (capacity > 0) {
+		iov[0].iov_base = bk_buf_reserve(&q->buffered, capacity);
+		iov[0].iov_len = capacity;
 		if (iov[0].iov_base == NULL)
 			return (BK_INQ_FAILED);
 	}
 	n = readv(fd, iov, ends ? 2 : 1);
 	if (n <= 0)
 		return (result_of(n));
-	if ((size_t)n < room)
-		room = (size_t)n;
-	bk_buf_commit(&q->buffered, room);
-	return (deliver_and_buffer(q, shared, (size_t)n - room, frame, arg));
+	if ((size_t)n < capacity)
+		capacity = (size_t)n;
+	bk_buf_commit(&q->buffered, capacity);
+	return (
+	    deliver_and_buffer(q, shared, (size_t)n - capacity, frame, arg));
 }
 
 enum bk_inq_result

@@ -37,7 +37,7 @@ struct bk_secure {
 	struct bk_inq *in;
 	bk_inq_frame_fn *frame;
 	void *arg;
-	bool wanted;
+	bool keep_reading;
 	enum bk_inq_result result;
 };
 
@@ -269,8 +269,8 @@ on_frame(void *arg, uint8_t *payload, size_t len)
 {
 	struct bk_secure *s = arg;
 
-	s->wanted = s->frame(s->arg, payload, len);
-	return (s->wanted);
+	s->keep_reading = s->frame(s->arg, payload, len);
+	return (s->keep_reading);
 }
 
 static bool
@@ -285,7 +285,7 @@ on_batch(void *arg, uint8_t *payload, size_t len)
 		    "in transit"));
 	s->result =
 	    bk_inq_feed(s->in, (uint8_t *)plain.data, plain.len, on_frame, s);
-	return (s->wanted && s->result == BK_INQ_OK);
+	return (s->keep_reading && s->result == BK_INQ_OK);
 }
 
 /* Move the input that followed the last handshake frame to the queue of
@@ -304,7 +304,7 @@ read_batches(struct bk_secure *s, int fd)
 
 	if (fd == -1 && bk_buf_len(&s->in->buffered) > 0) {
 		r = bk_inq_resume(s->in, on_frame, s);
-		if (r != BK_INQ_OK || !s->wanted)
+		if (r != BK_INQ_OK || !s->keep_reading)
 			return (r);
 	}
 	r = fd == -1 ? bk_inq_resume(&s->wire, on_batch, s) :
@@ -346,7 +346,7 @@ bk_secure_read(struct bk_secure *s, struct bk_inq *in, int fd,
 	s->in = in;
 	s->frame = frame;
 	s->arg = arg;
-	s->wanted = true;
+	s->keep_reading = true;
 	s->result = BK_INQ_OK;
 	if (s->stage == OPEN) {
 		r = read_batches(s, fd);

@@ -39,12 +39,12 @@ struct binding {
 	size_t whylen;
 };
 
-static void complain(const struct binding *b, const char *fmt, ...)
+static void report_error(const struct binding *b, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
 
 /* Store the error message "ADDRESS: ..." in b->why. Preserves errno. */
 static void
-complain(const struct binding *b, const char *fmt, ...)
+report_error(const struct binding *b, const char *fmt, ...)
 {
 	char text[256];
 	int saved = errno;
@@ -58,12 +58,12 @@ complain(const struct binding *b, const char *fmt, ...)
 }
 
 static void
-complain_in_use(const struct binding *b, pid_t owner)
+report_in_use(const struct binding *b, pid_t owner)
 {
 	if (owner > 0)
-		complain(b, "address in use by process %ld", (long)owner);
+		report_error(b, "address in use by process %ld", (long)owner);
 	else
-		complain(b, "address in use");
+		report_error(b, "address in use");
 }
 
 static int
@@ -117,13 +117,13 @@ bind_path(const struct binding *b, int fd, const char *path)
 	    S_ISSOCK(st.st_mode)) {
 		if (is_alive(path, &owner)) {
 			errno = EADDRINUSE;
-			complain_in_use(b, owner);
+			report_in_use(b, owner);
 			return (-1);
 		}
 		if (unlink(path) == 0 && bk_unix_bind(fd, path) == 0)
 			return (0);
 	}
-	complain(b, "%s", strerror(errno));
+	report_error(b, "%s", strerror(errno));
 	return (-1);
 }
 
@@ -134,14 +134,14 @@ listen_path(const struct binding *b, const char *path)
 
 	fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 	if (fd == -1) {
-		complain(b, "%s", strerror(errno));
+		report_error(b, "%s", strerror(errno));
 		return (-1);
 	}
 	b->fds[(*b->n)++] = fd;
 	if (bind_path(b, fd, path) == -1)
 		return (close_all(b));
 	if (listen(fd, BACKLOG) == -1) {
-		complain(b, "%s", strerror(errno));
+		report_error(b, "%s", strerror(errno));
 		return (close_all(b));
 	}
 	return (0);
@@ -277,7 +277,7 @@ bind_host(const struct binding *b, const char *host, uint16_t port)
 	(void)snprintf(service, sizeof(service), "%u", port);
 	r = getaddrinfo(host, service, &hints, &list);
 	if (r != 0) {
-		complain(b, "%s", gai_strerror(r));
+		report_error(b, "%s", gai_strerror(r));
 		errno = EADDRNOTAVAIL;
 		return (-1);
 	}
@@ -315,7 +315,7 @@ bk_listen_bind(const char *text, int fds[BK_LISTEN_MAX], size_t *n, char *why,
 	if (bk_addr_unix_path(text) != NULL)
 		return (listen_path(&b, bk_addr_unix_path(text)));
 	if (bk_addr_split(text, host, sizeof(host), &port) == -1) {
-		complain(&b,
+		report_error(&b,
 		    "invalid address; expected PORT, HOST:PORT or "
 		    "unix:PATH");
 		errno = EINVAL;
@@ -323,10 +323,10 @@ bk_listen_bind(const char *text, int fds[BK_LISTEN_MAX], size_t *n, char *why,
 	}
 	r = *host == '\0' ? bind_any(&b, port) : bind_host(&b, host, port);
 	if (r == -1 && errno == EADDRINUSE) {
-		complain_in_use(&b, bk_port_owner(port));
+		report_in_use(&b, bk_port_owner(port));
 		errno = EADDRINUSE;
 	} else if (r == -1 && *why == '\0') {
-		complain(&b, "%s", strerror(errno));
+		report_error(&b, "%s", strerror(errno));
 	}
 	return (r);
 }

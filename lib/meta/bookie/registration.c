@@ -208,7 +208,7 @@ report_registered(struct bk_registration *r)
 }
 
 static void
-on_other_gone(void *arg, enum bk_status status,
+on_other_deleted(void *arg, enum bk_status status,
     const struct bk_meta_reply *reply)
 {
 	struct bk_registration *r = arg;
@@ -228,7 +228,8 @@ remove_other(struct bk_registration *r)
 	r->created = true;
 	r->wait_reported = false;
 	node_path(r, !r->readonly, path);
-	bk_meta_remove(r->tree->meta, path, BK_ANY_VERSION, on_other_gone, r);
+	bk_meta_remove(r->tree->meta, path, BK_ANY_VERSION, on_other_deleted,
+	    r);
 }
 
 static void

@@ -34,9 +34,9 @@ struct bk_chain {
 	int64_t id;
 	uint64_t epoch; /* incremented each time a writer opens the log */
 	enum bk_chain_state state;
-	uint64_t first;   /* position of the oldest ledger kept */
-	uint64_t count;   /* ledgers ever added; also the next position */
-	char holder[128]; /* lock owner: host, pid, boot id, start time */
+	uint64_t first;       /* position of the oldest ledger kept */
+	uint64_t count;       /* ledgers ever added; also the next position */
+	char lock_owner[128]; /* lock owner: host, pid, boot id, start time */
 	int32_t ensemble_size, write_quorum, ack_quorum; /* for new ledgers */
 	int64_t deleted_ms; /* wall clock time of deletion, or 0 */
 	/* The retention and rollover limits of the log; 0 means not set. */
@@ -45,7 +45,7 @@ struct bk_chain {
 };
 
 /* Append the encoded record to out. Return 0, or -1 with errno set to ENOMEM,
- * or to EINVAL if the holder contains control characters. */
+ * or to EINVAL if lock_owner contains control characters. */
 int bk_chain_encode(const struct bk_chain *c, struct bk_buf *out);
 /* Return BK_OK, BK_EBADMETA, or BK_ENEWER for an unsupported format version. */
 enum bk_status bk_chain_decode(struct bk_bytes data, struct bk_chain *c);

@@ -48,10 +48,10 @@ static const char *const states[] = {
 };
 
 static bool
-holder_valid(const char *holder)
+lock_owner_valid(const char *lock_owner)
 {
-	for (; *holder != '\0'; holder++)
-		if ((unsigned char)*holder < ' ' || *holder == 0x7f)
+	for (; *lock_owner != '\0'; lock_owner++)
+		if ((unsigned char)*lock_owner < ' ' || *lock_owner == 0x7f)
 			return (false);
 	return (true);
 }
@@ -78,9 +78,9 @@ put_chain(const struct bk_chain *c, struct bk_buf *out)
 	for (size_t i = 0; i < NFIELDS; i++)
 		if (put_field(c, &fields[i], out) != 0)
 			return (-1);
-	if (c->holder[0] == '\0')
+	if (c->lock_owner[0] == '\0')
 		return (0);
-	return (bk_buf_printf(out, "holder %s\n", c->holder));
+	return (bk_buf_printf(out, "holder %s\n", c->lock_owner));
 }
 
 int
@@ -88,7 +88,7 @@ bk_chain_encode(const struct bk_chain *c, struct bk_buf *out)
 {
 	size_t before = bk_buf_len(out);
 
-	if (!holder_valid(c->holder)) {
+	if (!lock_owner_valid(c->lock_owner)) {
 		errno = EINVAL;
 		return (-1);
 	}
@@ -131,9 +131,9 @@ parse_field(struct bk_chain *c, const char *key, const char *value)
 	if (strcmp(key, "state") == 0)
 		return (parse_state(c, value));
 	if (strcmp(key, "holder") == 0)
-		return (holder_valid(value) &&
-		    strlcpy(c->holder, value, sizeof(c->holder)) <
-			sizeof(c->holder));
+		return (lock_owner_valid(value) &&
+		    strlcpy(c->lock_owner, value, sizeof(c->lock_owner)) <
+			sizeof(c->lock_owner));
 	for (size_t i = 0; i < NFIELDS; i++)
 		if (strcmp(key, fields[i].key) == 0)
 			return (parse_number(c, &fields[i], value));

@@ -224,7 +224,7 @@ bk_named_log_create(const struct bk_tree *t, const char *name,
 	}
 	op->chain = *settings;
 	op->chain.epoch = op->chain.first = op->chain.count = 0;
-	op->chain.holder[0] = '\0';
+	op->chain.lock_owner[0] = '\0';
 	op->chain.deleted_ms = 0;
 	if (op->chain.state == 0)
 		op->chain.state = BK_CHAIN_WRITING;

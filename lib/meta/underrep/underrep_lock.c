@@ -127,7 +127,8 @@ struct owner_read {
 };
 
 static void
-on_holder(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+on_lock_owner(void *arg, enum bk_status status,
+    const struct bk_meta_reply *reply)
 {
 	struct owner_read a = *(struct owner_read *)arg;
 	char who[256] = "";
@@ -152,5 +153,5 @@ bk_underrep_lock_owner(const struct bk_tree *tree, int64_t ledger_id,
 	}
 	*a = (struct owner_read){cb, arg};
 	lock_path(tree, ledger_id, path);
-	bk_meta_get(tree->meta, path, BK_NO_WATCH, on_holder, a);
+	bk_meta_get(tree->meta, path, BK_NO_WATCH, on_lock_owner, a);
 }

@@ -23,8 +23,8 @@ on_response(void *arg, enum bk_status status, const struct bk_hub_response *r)
 {
 	struct query *q = arg;
 
-	if (status == BK_OK && r->answer.len > 0)
-		(void)bk_buf_put(&q->wait.data, r->answer.data, r->answer.len);
+	if (status == BK_OK && r->result.len > 0)
+		(void)bk_buf_put(&q->wait.data, r->result.data, r->result.len);
 	bk_await_done(&q->wait, status);
 }
 
@@ -60,7 +60,7 @@ static void
 offer_hub_topics(struct query *q, const char *address)
 {
 	struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
-	    .ask = BK_QUERY_TOPICS};
+	    .query = BK_QUERY_TOPICS};
 	struct bk_hub_topics_page page;
 
 	do {
@@ -77,7 +77,7 @@ static void
 offer_topics(struct query *q)
 {
 	struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
-	    .ask = BK_QUERY_OWNERS};
+	    .query = BK_QUERY_OWNERS};
 	struct bk_hub_owners owners;
 	char *hubs, *rest, *address;
 

@@ -260,21 +260,21 @@ on_published(void *arg, void *tag, enum bk_status status, uint64_t id)
 }
 
 static void
-on_room(void *arg)
+on_writable(void *arg)
 {
 	struct hubs *h = arg;
 
-	if (h->events.room != NULL)
-		h->events.room(h->arg);
+	if (h->events.writable != NULL)
+		h->events.writable(h->arg);
 }
 
 static void
-on_trouble(void *arg, bool over, const char *what)
+on_outage(void *arg, bool over, const char *what)
 {
 	struct hubs *h = arg;
 
-	if (h->events.trouble != NULL)
-		h->events.trouble(h->arg, over, what);
+	if (h->events.outage != NULL)
+		h->events.outage(h->arg, over, what);
 	else
 		bk_log(over ? BK_LOG_INFO : BK_LOG_WARNING, "%s", what);
 }
@@ -284,8 +284,8 @@ open_hub(struct hubs *h)
 {
 	const struct bk_hub_events events = {
 	    .published = on_published,
-	    .room = on_room,
-	    .trouble = on_trouble,
+	    .writable = on_writable,
+	    .outage = on_outage,
 	    .need = on_need,
 	};
 	struct bk_hub_config config = {

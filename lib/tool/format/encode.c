@@ -25,11 +25,11 @@ bk_put_number(struct bk_buf *out, int64_t n)
 int
 bk_put_hex(struct bk_buf *out, struct bk_bytes bytes)
 {
-	uint8_t *room = bk_buf_reserve(out, 2 * bytes.len + 1);
+	uint8_t *dest = bk_buf_reserve(out, 2 * bytes.len + 1);
 
-	if (room == NULL)
+	if (dest == NULL)
 		return (-1);
-	(void)sodium_bin2hex((char *)room, 2 * bytes.len + 1, bytes.data,
+	(void)sodium_bin2hex((char *)dest, 2 * bytes.len + 1, bytes.data,
 	    bytes.len);
 	bk_buf_commit(out, 2 * bytes.len);
 	return (0);
@@ -40,11 +40,11 @@ bk_put_base64(struct bk_buf *out, struct bk_bytes bytes)
 {
 	size_t size = sodium_base64_ENCODED_LEN(bytes.len,
 	    sodium_base64_VARIANT_ORIGINAL);
-	uint8_t *room = bk_buf_reserve(out, size);
+	uint8_t *dest = bk_buf_reserve(out, size);
 
-	if (room == NULL)
+	if (dest == NULL)
 		return (-1);
-	(void)sodium_bin2base64((char *)room, size, bytes.data, bytes.len,
+	(void)sodium_bin2base64((char *)dest, size, bytes.data, bytes.len,
 	    sodium_base64_VARIANT_ORIGINAL);
 	bk_buf_commit(out, size - 1);
 	return (0);

@@ -48,15 +48,15 @@ decode(enum bk_encoding encoding, struct bk_buf *scratch, struct bk_bytes *v)
 {
 	uint8_t *out = scratch->data + scratch->end;
 	const char *text = (const char *)v->data;
-	size_t room = scratch->cap - scratch->end, len = 0;
+	size_t capacity = scratch->cap - scratch->end, len = 0;
 
 	if (encoding == BK_PLAIN || v->len == 0)
 		return (0);
 	if (encoding == BK_HEX &&
-	    sodium_hex2bin(out, room, text, v->len, NULL, &len, NULL) != 0)
+	    sodium_hex2bin(out, capacity, text, v->len, NULL, &len, NULL) != 0)
 		return (-1);
 	if (encoding == BK_BASE64 &&
-	    sodium_base642bin(out, room, text, v->len, NULL, &len, NULL,
+	    sodium_base642bin(out, capacity, text, v->len, NULL, &len, NULL,
 		sodium_base64_VARIANT_ORIGINAL) != 0)
 		return (-1);
 	bk_buf_commit(scratch, len);

@@ -47,7 +47,7 @@ read_file(const char *path, struct bk_buf *file)
 struct bk_keyring *
 bk_keyring_load(const char *path)
 {
-	static struct bk_keyring seal;
+	static struct bk_keyring keyring;
 	struct bk_buf file;
 	const char *why;
 	unsigned line;
@@ -61,10 +61,10 @@ bk_keyring_load(const char *path)
 		exit(EX_OSERR);
 	}
 	read_file(path, &file);
-	r = bk_keyring_init(&seal, bk_buf_content(&file), &why, &line);
+	r = bk_keyring_init(&keyring, bk_buf_content(&file), &why, &line);
 	bk_text_unload(&file);
 	if (r == 0)
-		return (&seal);
+		return (&keyring);
 	if (line > 0)
 		bk_log(BK_LOG_ERROR, "key file %s:%u: %s", path, line, why);
 	else
@@ -73,17 +73,17 @@ bk_keyring_load(const char *path)
 }
 
 const char *
-bk_decrypt_status_text(const struct bk_keyring *seal, enum bk_status status)
+bk_decrypt_status_text(const struct bk_keyring *keyring, enum bk_status status)
 {
 	static char why[80];
 
 	if (status == BK_EBADVERSION)
 		return ("the data is encrypted in a format that this version "
 			"does not support");
-	if (status != BK_ENOKEY || seal == NULL)
+	if (status != BK_ENOKEY || keyring == NULL)
 		return (bk_status_text(status));
 	(void)snprintf(why, sizeof(why),
 	    "encrypted with key %08" PRIx32 ", which is not in the key file",
-	    seal->missing_id);
+	    keyring->missing_id);
 	return (why);
 }

@@ -10,7 +10,7 @@
 /* The option table entry for --seal. path is a const char * variable that is
  * initially NULL, and what is the help text. */
 /* clang-format off */
-#define BK_SEAL_OPT(path, what) \
+#define BK_KEYRING_OPT(path, what) \
 	{0, "seal", BK_OPT_TEXT, BK_OPT_HIDDEN, &(path), .arg = "FILE", \
 	    .help = what}
 /* clang-format on */
@@ -22,9 +22,9 @@
 struct bk_keyring *bk_keyring_load(const char *path);
 
 /* Return the message for an entry or message that could not be read or
- * decrypted. seal is the key set that was used, or NULL. The result is valid
+ * decrypted. keyring is the key set that was used, or NULL. The result is valid
  * until the next call. */
-const char *bk_decrypt_status_text(const struct bk_keyring *seal,
+const char *bk_decrypt_status_text(const struct bk_keyring *keyring,
     enum bk_status status);
 
 #endif

@@ -68,7 +68,7 @@ on_synced(void *arg, uint64_t position)
 }
 
 static void
-on_room(void *arg)
+on_capacity(void *arg)
 {
 	struct sim_bookie *b = arg;
 
@@ -106,17 +106,17 @@ on_failed(void *arg, const char *what)
 }
 
 static void
-on_moved(void *arg, int64_t ledger_id, bool fenced, bool gone)
+on_moved(void *arg, int64_t ledger_id, bool fenced, bool deleted)
 {
 	struct sim_bookie *b = arg;
 
 	if (b->server != NULL)
-		server_ledger_changed(b->server, ledger_id, fenced, gone);
+		server_ledger_changed(b->server, ledger_id, fenced, deleted);
 }
 
 static const struct store_events store_events = {
     .synced = on_synced,
-    .capacity = on_room,
+    .capacity = on_capacity,
     .mode = on_mode,
     .failed = on_failed,
     .ledger_changed = on_moved,
@@ -203,8 +203,8 @@ serve(void *arg, const struct sim_origin *from, struct bk_bytes payload)
 
 	if (bk_request_decode(payload.data, payload.len, &req) != BK_OK)
 		return;
-	if (req.op == BK_OP_ADD && b->watch.asked != NULL)
-		b->watch.asked(b->watch.arg, req.ledger_id);
+	if (req.op == BK_OP_ADD && b->watch.requested != NULL)
+		b->watch.requested(b->watch.arg, req.ledger_id);
 	if (sim_chance(b->sim, b->faults.busy)) {
 		refuse(b, from, &req, BK_ETOOMANY);
 		return;

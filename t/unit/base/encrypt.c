@@ -61,7 +61,7 @@ test_examples(void)
 {
 	char **page = golden_lines("../../man/bk-wire.7");
 	struct bk_keyring s = keys(OLD "\n");
-	struct bk_bytes sealed;
+	struct bk_bytes encrypted;
 	uint8_t out[BK_ENCRYPT_OVERHEAD + 5], *want;
 	size_t len;
 
@@ -76,9 +76,9 @@ test_examples(void)
 	ok(bk_encrypt_message(&s, bytes("news"),
 	       bytes("\x0a\x06\x0a\x01\x61\x12"
 		     "\x01\x62"),
-	       bytes("hello"), &sealed) == 0,
+	       bytes("hello"), &encrypted) == 0,
 	    "the message is encrypted");
-	is_mem(sealed.data, sealed.len, want, len,
+	is_mem(encrypted.data, encrypted.len, want, len,
 	    "the encrypted message matches");
 	free(want);
 	bk_keyring_fini(&s);
@@ -90,7 +90,7 @@ test_entries(void)
 {
 	struct bk_keyring s = keys(OLD "\n");
 	uint8_t text[TEXT_MAX], out[TEXT_MAX + BK_ENCRYPT_OVERHEAD];
-	struct bk_bytes got, sealed = {out, 0};
+	struct bk_bytes got, encrypted = {out, 0};
 	int wrong = 0, passed = 0;
 
 	tap_case(
@@ -99,29 +99,29 @@ test_entries(void)
 	for (size_t n = 0; n <= TEXT_MAX; n++) {
 		bk_encrypt_entry(&s, 5, (int64_t)n, (struct bk_bytes){text, n},
 		    out);
-		sealed.len = n + BK_ENCRYPT_OVERHEAD;
-		wrong += bk_decrypt_entry(&s, 5, (int64_t)n, sealed, &got) !=
+		encrypted.len = n + BK_ENCRYPT_OVERHEAD;
+		wrong += bk_decrypt_entry(&s, 5, (int64_t)n, encrypted, &got) !=
 			BK_OK ||
 		    got.len != n || memcmp(got.data, text, n) != 0;
 	}
 	is_int(wrong, 0, "entries of 0 to %d bytes decrypt correctly",
 	    TEXT_MAX);
-	for (size_t i = 0; i < sealed.len * 8; i++) {
+	for (size_t i = 0; i < encrypted.len * 8; i++) {
 		out[i / 8] ^= (uint8_t)(1 << i % 8);
 		passed +=
-		    bk_decrypt_entry(&s, 5, TEXT_MAX, sealed, &got) == BK_OK;
+		    bk_decrypt_entry(&s, 5, TEXT_MAX, encrypted, &got) == BK_OK;
 		out[i / 8] ^= (uint8_t)(1 << i % 8);
 	}
 	is_int(passed, 0, "no flipped bit passes");
-	for (size_t n = 0; n < sealed.len; n++)
+	for (size_t n = 0; n < encrypted.len; n++)
 		passed += bk_decrypt_entry(&s, 5, TEXT_MAX,
 			      (struct bk_bytes){out, n}, &got) == BK_OK;
 	is_int(passed, 0, "no truncated entry passes");
-	is_int(bk_decrypt_entry(&s, 5, TEXT_MAX - 1, sealed, &got), BK_ESEAL,
+	is_int(bk_decrypt_entry(&s, 5, TEXT_MAX - 1, encrypted, &got), BK_ESEAL,
 	    "a wrong entry id is rejected");
-	is_int(bk_decrypt_entry(&s, 6, TEXT_MAX, sealed, &got), BK_ESEAL,
+	is_int(bk_decrypt_entry(&s, 6, TEXT_MAX, encrypted, &got), BK_ESEAL,
 	    "a wrong ledger id is rejected");
-	is_int(bk_decrypt_entry(&s, 5, TEXT_MAX, sealed, &got), BK_OK,
+	is_int(bk_decrypt_entry(&s, 5, TEXT_MAX, encrypted, &got), BK_OK,
 	    "the original entry still decrypts");
 	bk_keyring_fini(&s);
 }
@@ -130,23 +130,25 @@ static void
 test_messages(void)
 {
 	struct bk_keyring s = keys(OLD "\n"), reader = keys(OLD "\n");
-	struct bk_bytes sealed, got, map = bytes("\x0a\x02\x0a\x00"),
-				     none = {NULL, 0};
+	struct bk_bytes encrypted, got, map = bytes("\x0a\x02\x0a\x00"),
+					none = {NULL, 0};
 
 	tap_case("a message decrypts only with its own topic and headers");
-	(void)bk_encrypt_message(&s, bytes("news"), map, bytes("hi"), &sealed);
-	is_int(bk_decrypt_message(&reader, bytes("news"), map, sealed, &got),
+	(void)bk_encrypt_message(&s, bytes("news"), map, bytes("hi"),
+	    &encrypted);
+	is_int(bk_decrypt_message(&reader, bytes("news"), map, encrypted, &got),
 	    BK_OK, "the message decrypts");
 	ok(holds(got, "hi"), "the body matches");
-	is_int(bk_decrypt_message(&reader, bytes("olds"), map, sealed, &got),
+	is_int(bk_decrypt_message(&reader, bytes("olds"), map, encrypted, &got),
 	    BK_ESEAL, "a wrong topic is rejected");
-	is_int(bk_decrypt_message(&reader, bytes("news"), none, sealed, &got),
+	is_int(bk_decrypt_message(&reader, bytes("news"), none, encrypted,
+		   &got),
 	    BK_ESEAL, "missing headers are rejected");
 	is_int(bk_decrypt_message(&reader, bytes("new"),
-		   bytes("s\x0a\x02\x0a\x00"), sealed, &got),
+		   bytes("s\x0a\x02\x0a\x00"), encrypted, &got),
 	    BK_ESEAL,
 	    "moving a byte from the topic to the headers is rejected");
-	is_int(bk_decrypt_entry(&reader, 0, 0, sealed, &got), BK_ESEAL,
+	is_int(bk_decrypt_entry(&reader, 0, 0, encrypted, &got), BK_ESEAL,
 	    "a message does not decrypt as an entry");
 	bk_keyring_fini(&s);
 	bk_keyring_fini(&reader);
@@ -181,18 +183,18 @@ test_rotation(void)
 			  fresh = keys("# both\n" NEW "\n" OLD),
 			  only = keys(NEW);
 	uint8_t out[BK_ENCRYPT_OVERHEAD + 2];
-	struct bk_bytes got, sealed = {out, sizeof(out)};
+	struct bk_bytes got, encrypted = {out, sizeof(out)};
 
 	tap_case("keys can be rotated");
 	bk_encrypt_entry(&old, 1, 1, bytes("ab"), out);
-	is_int(bk_decrypt_entry(&fresh, 1, 1, sealed, &got), BK_OK,
+	is_int(bk_decrypt_entry(&fresh, 1, 1, encrypted, &got), BK_OK,
 	    "a file with both keys decrypts old data");
-	is_int(bk_decrypt_entry(&only, 1, 1, sealed, &got), BK_ENOKEY,
+	is_int(bk_decrypt_entry(&only, 1, 1, encrypted, &got), BK_ENOKEY,
 	    "the new key alone does not");
 	is_int(only.missing_id, old.keys[0].id,
 	    "the id of the missing key is reported");
 	bk_encrypt_entry(&fresh, 1, 1, bytes("cd"), out);
-	is_int(bk_decrypt_entry(&only, 1, 1, sealed, &got), BK_OK,
+	is_int(bk_decrypt_entry(&only, 1, 1, encrypted, &got), BK_OK,
 	    "the first key of a file encrypts");
 	bk_keyring_fini(&old);
 	bk_keyring_fini(&fresh);

@@ -188,17 +188,18 @@ takes_adds(const struct bookie_process *b)
 	    "0000003c 02010000 e793cbc379107648537183605cd361d3bb789a39"
 	    "00000000000f4240 0000000000000000 ffffffffffffffff"
 	    "0000000000000000 00000000";
-	uint8_t answer[28] = {0}, *bytes;
+	uint8_t response[28] = {0}, *bytes;
 	int fd = bookie_process_dial(b);
 	size_t len;
 
 	bytes = golden_bytes(add, &len);
 	if (send(fd, bytes, len, MSG_NOSIGNAL) != (ssize_t)len ||
-	    recv(fd, answer, sizeof(answer), MSG_WAITALL) != sizeof(answer))
+	    recv(fd, response, sizeof(response), MSG_WAITALL) !=
+		sizeof(response))
 		errx(1, "no response to an add");
 	free(bytes);
 	(void)close(fd);
-	return (bk_be32_get(answer + 8) == 0);
+	return (bk_be32_get(response + 8) == 0);
 }
 
 static void

@@ -45,20 +45,20 @@ static struct {
 	long offset;
 	enum kind kind;
 	/* The outcome of the current trial. */
-	bool was_told; /* The damage was reported. */
-	char said[256];
+	bool was_reported; /* The damage was reported. */
+	char message[256];
 	unsigned lost, absent, wrong;
 	bool let_in;
 } now;
 
 static void
-hear(void *arg, enum bk_severity severity, const char *line)
+on_log(void *arg, enum bk_severity severity, const char *line)
 {
 	(void)arg;
 	if (severity > BK_LOG_WARNING)
 		return;
-	now.was_told = true;
-	(void)snprintf(now.said, sizeof(now.said), "%s", line);
+	now.was_reported = true;
+	(void)snprintf(now.message, sizeof(now.message), "%s", line);
 	if (getenv("STORE_FIXTURE_LOG") != NULL)
 		fprintf(stderr, "# %s\n", line);
 }
@@ -153,8 +153,8 @@ try(struct store_fixture *f)
 	f->config.accept_damage = false;
 	status = st_open(f);
 	if (status == BK_EDAMAGE) {
-		now.was_told = strstr(f->why, "journal.") != NULL;
-		(void)snprintf(now.said, sizeof(now.said), "%s", f->why);
+		now.was_reported = strstr(f->why, "journal.") != NULL;
+		(void)snprintf(now.message, sizeof(now.message), "%s", f->why);
 		f->config.accept_damage = true;
 		status = st_open(f);
 	}
@@ -172,13 +172,13 @@ try(struct store_fixture *f)
 		now.wrong++;
 	st_close(f);
 	if (now.absent + now.wrong > 0 || now.let_in ||
-	    (now.lost > 0 && !now.was_told))
+	    (now.lost > 0 && !now.was_reported))
 		ok(false,
 		    "%s of %s at %ld: %u lost, %u absent, %u wrong%s, "
 		    "reported: %s",
 		    what, now.path, now.offset, now.lost, now.absent, now.wrong,
 		    now.let_in ? ", a fence was lost" : "",
-		    now.was_told ? now.said : "nothing");
+		    now.was_reported ? now.message : "nothing");
 }
 
 /* Flip a bit at every step-th byte of a file, and zero every fourth such
@@ -270,7 +270,7 @@ main(void)
 
 	tap_case("undamaged files hold all acknowledged entries");
 	st_init(&f, 1);
-	bk_log_to(hear, NULL);
+	bk_log_to(on_log, NULL);
 	f.config.journal_max = 1 << 20;
 	f.config.ballast_bytes = 0;
 	fill(&f);

@@ -226,19 +226,19 @@ nodes_of_hubs(void)
 }
 
 static void
-sealed_entry(void)
+encrypted_entry(void)
 {
 	static const char file[] = "bk-seal-1 000102030405060708090a0b0c0d0e0f"
 				   "101112131415161718191a1b1c1d1e1f\n";
-	uint8_t sealed[5 + BK_ENCRYPT_OVERHEAD];
+	uint8_t encrypted[5 + BK_ENCRYPT_OVERHEAD];
 	struct bk_keyring *s = need(calloc(1, sizeof(*s)));
 	const char *why;
 	unsigned line;
 
 	needs(bk_keyring_init(s, bk_text_bytes(file), &why, &line) == 0,
 	    "a key");
-	bk_encrypt_entry(s, 7, 8, bk_text_bytes("hello"), sealed);
-	format_is("sealed entry", sealed, sizeof(sealed));
+	bk_encrypt_entry(s, 7, 8, bk_text_bytes("hello"), encrypted);
+	format_is("sealed entry", encrypted, sizeof(encrypted));
 	bk_keyring_fini(s);
 	free(s);
 }
@@ -267,7 +267,7 @@ main(int argc, char **argv)
 	embedded_store();
 	chains_and_orders();
 	nodes_of_hubs();
-	sealed_entry();
+	encrypted_entry();
 	remove_all();
 	return (formats_end());
 }

@@ -13,7 +13,7 @@ static enum bk_status told; /* Status of the last lookup. */
 static char name[BK_NAME_MAX + 1];
 
 static enum bk_status
-ask(int64_t ledger_id)
+look_up(int64_t ledger_id)
 {
 	struct bk_bytes n = {NULL, 0};
 
@@ -28,14 +28,14 @@ static void
 known(void *arg)
 {
 	(void)arg;
-	(void)ask(wanted);
+	(void)look_up(wanted);
 }
 
 /* Look up a ledger's name, and wait for the final status. */
 static enum bk_status
 learn(int64_t ledger_id)
 {
-	if (ask(ledger_id) == BK_ECANCELED)
+	if (look_up(ledger_id) == BK_ECANCELED)
 		mem_store_run(f.store);
 	return (told);
 }
@@ -65,10 +65,10 @@ main(void)
 	make(1, "orders");
 	make(2, NULL);
 	tap_case("a ledger's name is looked up and cached");
-	is_int(ask(1), BK_ECANCELED, "the first call starts a lookup");
+	is_int(look_up(1), BK_ECANCELED, "the first call starts a lookup");
 	is_int(learn(1), BK_OK, "the lookup succeeds");
 	is_str(name, "orders", "the name comes from the ledger's metadata");
-	is_int(ask(1), BK_OK, "the name is cached");
+	is_int(look_up(1), BK_OK, "the name is cached");
 	is_int(learn(2), BK_OK, "the lookup of an unnamed ledger succeeds");
 	is_str(name, "", "an unnamed ledger has an empty name");
 

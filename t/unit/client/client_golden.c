@@ -118,7 +118,7 @@ put_frame(struct bk_buf *out, const struct bk_buf *header, const void *rest,
 
 /* Build a handwritten v3 response if the rule has one, or return false. */
 static bool
-answer_v3(const struct world *w, const struct bk_request *req,
+respond_v3(const struct world *w, const struct bk_request *req,
     struct bk_buf *out)
 {
 	static const struct {
@@ -187,7 +187,7 @@ corrupt_v3(const struct world *w, uint8_t *frame, size_t *len)
 
 /* Build an uncorrupted response. maxLAC comes last, as in Apache's bookie. */
 static void
-answer(struct world *w, const struct bk_request *req, struct bk_buf *out)
+respond(struct world *w, const struct bk_request *req, struct bk_buf *out)
 {
 	struct bk_response resp;
 
@@ -218,8 +218,8 @@ on_request(void *arg, uint8_t *payload, size_t len)
 	if (rule_is(w, "closebatch") && req.op == BK_OP_BATCH_READ)
 		return (false);
 	bk_buf_init(&out);
-	if (!answer_v3(w, &req, &out)) {
-		answer(w, &req, &out);
+	if (!respond_v3(w, &req, &out)) {
+		respond(w, &req, &out);
 		(void)bk_buf_reserve(&out, 16);
 		frame = bk_buf_head(&out);
 		len = bk_buf_len(&out);
@@ -335,7 +335,7 @@ on_reply(void *arg, const struct bk_response *resp)
 }
 
 static enum bk_status
-ask(struct world *w, enum bk_op op, int64_t entry_id, unsigned version)
+round_trip(struct world *w, enum bk_op op, int64_t entry_id, unsigned version)
 {
 	static const uint8_t key[BK_KEY_SIZE];
 	struct bk_request req = {.op = op,
@@ -480,10 +480,11 @@ run_case(struct world *w, const char *line)
 	    line + 1);
 	op = op_of(what + 2, &entry_id);
 	java_result(line, name);
-	is_str(java_name(op, ask(w, op, entry_id, 0)),
+	is_str(java_name(op, round_trip(w, op, entry_id, 0)),
 	    want != NULL ? want : name, "%s", line);
 	w->rule[0] = '\0';
-	is_int(ask(w, BK_OP_READ, 1, 0), BK_OK, "the next request succeeds");
+	is_int(round_trip(w, BK_OP_READ, 1, 0), BK_OK,
+	    "the next request succeeds");
 }
 
 int

@@ -173,7 +173,7 @@ test_refusal_reason(void)
 	for (int i = 0; i < HUBS; i++)
 		hubs[i].refuse = UINT_MAX;
 	publish(1, 100, 10);
-	ok(until(is_troubled, NULL) && strstr(trouble, ": no log") != NULL,
+	ok(until(is_troubled, NULL) && strstr(outage_text, ": no log") != NULL,
 	    "the report gives the reason for the first refusal");
 	end();
 }

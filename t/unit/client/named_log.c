@@ -17,7 +17,7 @@ struct log_writer {
 	struct bk_named_log_params params;
 	struct bk_named_log_writer *w;
 	enum bk_status open_status, end_status, failed_status;
-	char holder[128];
+	char lock_owner[128];
 	bool opened, closed, failed;
 	int64_t acked_ledger, acked_entry, acked;
 	int rooms;
@@ -35,7 +35,7 @@ acked(void *arg, int64_t ledger_id, int64_t entry_id)
 }
 
 static void
-room(void *arg)
+writable(void *arg)
 {
 	struct log_writer *a = arg;
 
@@ -52,11 +52,11 @@ failed(void *arg, enum bk_status status)
 }
 
 static const struct bk_named_log_events events = {.acked = acked,
-    .room = room,
+    .writable = writable,
     .failed = failed};
 
 static void
-opened(void *arg, enum bk_status status, const char *holder,
+opened(void *arg, enum bk_status status, const char *lock_owner,
     struct bk_named_log_writer *w)
 {
 	struct log_writer *a = arg;
@@ -64,8 +64,8 @@ opened(void *arg, enum bk_status status, const char *holder,
 	a->opened = true;
 	a->open_status = status;
 	a->w = w;
-	(void)snprintf(a->holder, sizeof(a->holder), "%s",
-	    holder == NULL ? "" : holder);
+	(void)snprintf(a->lock_owner, sizeof(a->lock_owner), "%s",
+	    lock_owner == NULL ? "" : lock_owner);
 }
 
 static void
@@ -258,7 +258,7 @@ test_takeover(void)
 	sim_cluster_advance(c, BK_SECOND);
 	is_int(writer_open(&b, c, "log"), BK_EHELD,
 	    "a second writer is refused");
-	ok(b.holder[0] != '\0', "the second writer learns the lock owner");
+	ok(b.lock_owner[0] != '\0', "the second writer learns the lock owner");
 	b.params.fence = true;
 	is_int(writer_open(&b, c, "log"), BK_OK,
 	    "the second writer takes over with fence set");

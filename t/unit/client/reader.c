@@ -211,13 +211,13 @@ test_corrupt_ciphertext(void)
 	static const char file[] =
 	    "bk-seal-1 "
 	    "000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f";
-	struct bk_keyring seal;
+	struct bk_keyring keyring;
 	const char *why;
 	struct world w = {.c = sim_cluster_new(7, 6)};
 	unsigned line;
 
 	tap_case("a replica that fails decryption is skipped");
-	ok(bk_keyring_init(&seal,
+	ok(bk_keyring_init(&keyring,
 	       (struct bk_bytes){(const uint8_t *)file, strlen(file)}, &why,
 	       &line) == 0,
 	    "the key is loaded");
@@ -228,7 +228,7 @@ test_corrupt_ciphertext(void)
 		.write_quorum = 3,
 		.ack_quorum = 2,
 		.digest = BK_DIGEST_DUMMY,
-		.seal = &seal},
+		.keyring = &keyring},
 	    .key = 4711,
 	    .size_max = 500,
 	    .entries = 100,
@@ -247,7 +247,7 @@ test_corrupt_ciphertext(void)
 	ok(read_all(&w) && w.r.status == BK_ESEAL && w.r.next == 50,
 	    "with no intact replica, the read stops there with ESEAL");
 	end(&w, "corrupt ciphertext");
-	bk_keyring_fini(&seal);
+	bk_keyring_fini(&keyring);
 }
 
 /* Replace both bookies of the first fragment, as a repair would. */

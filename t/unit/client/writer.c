@@ -277,7 +277,7 @@ early_acked(void *arg, int64_t last)
 }
 
 static void
-early_room(void *arg)
+early_writable(void *arg)
 {
 	(void)arg;
 }
@@ -303,7 +303,7 @@ static void
 test_close_with_pending_adds(void)
 {
 	static const struct bk_writer_events events = {.acked = early_acked,
-	    .room = early_room,
+	    .writable = early_writable,
 	    .failed = early_failed};
 	struct early_close h = {.acked = -1};
 	struct bk_ledger_meta m;

@@ -169,7 +169,7 @@ test_full_connection(void)
 	(void)subscribe_to(c, "t", "slow");
 	(void)subscribe_to(c, "u", "slow");
 	(void)subscribe_to(d, "t", "fast");
-	c->room = 2000;
+	c->output_limit = 2000;
 	publish_many(w.pub, "t", 5000);
 	ok(bk_buf_len(&c->out) < 3000,
 	    "a full connection buffers little (%zu bytes)",
@@ -199,7 +199,7 @@ test_window_and_connection_full(void)
 	(void)subscribe_to(c, "u", "s");
 	publish_many(w.pub, "t", 10);
 	is_int(count_from(c, 1), 5, "the window is used up");
-	c->room = 100;
+	c->output_limit = 100;
 	publish_many(w.pub, "u", 10);
 	ok(client_full(c), "another topic fills the connection");
 	send_consume(c, "t", "s", 5);

@@ -26,7 +26,7 @@ us(void)
 
 /* Send a replication request with the given transaction id. */
 static void
-ask(struct client *c, uint64_t txn_id, enum bk_hub_query what,
+send_query(struct client *c, uint64_t txn_id, enum bk_hub_query what,
     const struct region_msg *relay)
 {
 	struct bk_buf out;
@@ -37,7 +37,7 @@ ask(struct client *c, uint64_t txn_id, enum bk_hub_query what,
 	c->txn_id = txn_id - 1;
 	(void)rig_send(c,
 	    (struct bk_hub_request){.op = BK_HUB_PUBLISH,
-		.ask = what,
+		.query = what,
 		.relay = {bk_buf_head(&out), bk_buf_len(&out)}});
 	bk_buf_fini(&out);
 }
@@ -58,7 +58,7 @@ want(struct client *c, uint64_t txn_id, const char *topic, uint64_t last,
 		abort();
 	relay.items =
 	    (struct bk_bytes){bk_buf_head(&items), bk_buf_len(&items)};
-	ask(c, txn_id, BK_QUERY_INTEREST, &relay);
+	send_query(c, txn_id, BK_QUERY_INTEREST, &relay);
 	bk_buf_fini(&items);
 }
 
@@ -69,19 +69,19 @@ next(struct client *c, struct region_msg *relay, struct rig_frame **f)
 {
 	*f = rig_next(c);
 	return (*f != NULL && (*f)->r.code == BK_HUB_OK &&
-	    region_msg_decode((*f)->r.answer, relay) == BK_OK);
+	    region_msg_decode((*f)->r.result, relay) == BK_OK);
 }
 
 static bool
 is_followed(struct client *c, uint64_t txn_id, const struct region_msg *who,
-    struct region_msg *answer)
+    struct region_msg *result)
 {
 	struct rig_frame *f;
 	bool good;
 
-	ask(c, txn_id, BK_QUERY_FOLLOW, who);
-	good = next(c, answer, &f);
-	answer->region = answer->instance = answer->items = rig_text("");
+	send_query(c, txn_id, BK_QUERY_FOLLOW, who);
+	good = next(c, result, &f);
+	result->region = result->instance = result->items = rig_text("");
 	free(f);
 	return (good);
 }
@@ -114,15 +114,15 @@ static void
 test_refusals(struct rig *r)
 {
 	struct client *c = rig_connect(r);
-	struct region_msg who = us(), answer;
+	struct region_msg who = us(), result;
 
 	tap_case("unknown and incompatible regions cannot replicate");
 	who.region = rig_text("rom");
-	ok(!is_followed(c, 1, &who, &answer),
+	ok(!is_followed(c, 1, &who, &result),
 	    "an unconfigured region is refused");
 	who = us();
 	who.nshards = 2;
-	ok(!is_followed(c, 2, &who, &answer),
+	ok(!is_followed(c, 2, &who, &result),
 	    "a region with a different shard count is refused");
 	rig_close(c);
 }
@@ -180,7 +180,7 @@ test_time_limit(struct rig *r)
 	want(c, 1, "a", 0, 1);
 	is_int(count(c, &pos), 1,
 	    "only the message published since then arrives");
-	ask(c, 1, BK_QUERY_CONFIRM, &pos);
+	send_query(c, 1, BK_QUERY_CONFIRM, &pos);
 	rig_advance(r, 2 * KEEP_MS * BK_MS);
 	is_int(remote->lost, 3, "a confirmed message does not count as lost");
 	rig_close(c);
@@ -297,7 +297,7 @@ test_confirm_on_full_disks(void)
 	ok(is_followed(c, 1, &who, &pos), "FOLLOW is accepted");
 	want(c, 1, "full", 0, 1);
 	(void)count(c, &pos);
-	ask(c, 1, BK_QUERY_CONFIRM, &pos);
+	send_query(c, 1, BK_QUERY_CONFIRM, &pos);
 	first = pos.ledger;
 	for (int i = 0; i < 100 && pos.ledger == first; i++) {
 		(void)publish_to(here, "full", text);
@@ -309,7 +309,7 @@ test_confirm_on_full_disks(void)
 		sim_bookie_faults(cluster->bookies[i])->readonly = true;
 	rig_advance(&r, 3 * BK_SECOND);
 	ok(shard_is_read_only(r.shard), "the shard becomes read-only");
-	ask(c, 1, BK_QUERY_CONFIRM, &pos);
+	send_query(c, 1, BK_QUERY_CONFIRM, &pos);
 	rig_advance(&r, 10 * BK_SECOND);
 	ok(!r.lost, "the shard survives the CONFIRM");
 	rig_close(c);

@@ -154,13 +154,13 @@ cut_what_differs(char *text)
 /* Return true for a message that was published before the other region
  * subscribed. Such a message may or may not be replicated. */
 static bool
-is_early(const char *answer)
+is_early(const char *response)
 {
 	static const char *const early[] = {"body=early@2 topic=rgr for=s1",
 	    "body=in1-0 topic=rgr for=s2", "body=in1-1 topic=rgr for=s2"};
 
 	for (size_t i = 0; i < sizeof(early) / sizeof(*early); i++)
-		if (strstr(answer, early[i]) != NULL)
+		if (strstr(response, early[i]) != NULL)
 			return (true);
 	return (false);
 }

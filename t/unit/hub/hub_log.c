@@ -131,7 +131,7 @@ test_fenced(void)
 }
 
 struct reads {
-	int answers, right, gone;
+	int responses, right, gone;
 };
 
 struct one {
@@ -144,7 +144,7 @@ on_read(void *arg, enum bk_status status, const struct log_entry *entry)
 {
 	struct one *one = arg;
 
-	one->all->answers++;
+	one->all->responses++;
 	one->all->gone += status == BK_ENOENTRY;
 	one->all->right += status == BK_OK &&
 	    entry->pos.ledger == one->pos.ledger &&
@@ -170,7 +170,7 @@ test_reads(void)
 	}
 	for (int i = 0; i < n; i++)
 		(void)log_read(o.log, ones[i].pos, on_read, &ones[i]);
-	is_int(all.answers, 0, "no callback runs before log_read() returns");
+	is_int(all.responses, 0, "no callback runs before log_read() returns");
 	owner_rest(&o, 0);
 	is_int(all.right, 200, "recent entries come from the cache");
 	owner_drop(&o);
@@ -186,7 +186,7 @@ test_reads(void)
 		log_read_cancel(r);
 	}
 	owner_rest(&o, MINUTE);
-	is_int(all.answers, 400,
+	is_int(all.responses, 400,
 	    "every uncached read that was not cancelled completes");
 	is_int(all.right, 400, "every read returns the right entry");
 	(void)log_read(o.log, (struct bk_shard_position){999, 0}, on_read,
@@ -199,7 +199,7 @@ test_reads(void)
 		(void)log_read(o.log, ones[i].pos, on_read, &ones[i]);
 	owner_drop(&o);
 	sim_cluster_free(c);
-	is_int(all.answers, 402, "no callback follows log_free()");
+	is_int(all.responses, 402, "no callback follows log_free()");
 }
 
 /* Run a series of owners that each stop at a random moment, while bookies

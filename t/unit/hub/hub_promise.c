@@ -27,7 +27,7 @@ static const char *const topics[TOPICS] = {"a", "b", "c"};
 struct stream {
 	uint64_t acked, sent; /* sequence numbers */
 	uint64_t first_txn;   /* transaction id of number acked + 1 */
-	unsigned answers;     /* responses still outstanding */
+	unsigned responses;   /* responses still outstanding */
 	bool refused;
 };
 
@@ -38,14 +38,14 @@ struct publisher {
 	struct {
 		uint8_t topic;
 		uint64_t number;
-	} asked[1 << 16]; /* indexed by transaction id */
+	} requested[1 << 16]; /* indexed by transaction id */
 };
 
 struct subscriber {
 	char name[16];
 	int topic;
 	struct client *c;
-	bool stands, asked;
+	bool stands, requested;
 	/* Highest id overall, and last id on this connection. */
 	uint64_t seen, last;
 	unsigned repeats;
@@ -101,7 +101,7 @@ learn(struct run *r, int topic, uint64_t id, int publisher, uint64_t number)
  * from the first one that is refused. */
 
 static void
-take_answers(struct run *r, int i)
+take_responses(struct run *r, int i)
 {
 	struct publisher *p = &r->pubs[i];
 	struct stream *s;
@@ -111,10 +111,10 @@ take_answers(struct run *r, int i)
 
 	for (rig_read(p->c); p->c->first != NULL; free(f)) {
 		f = rig_next(p->c);
-		topic = p->asked[f->r.txn_id].topic;
-		number = p->asked[f->r.txn_id].number;
+		topic = p->requested[f->r.txn_id].topic;
+		number = p->requested[f->r.txn_id].number;
 		s = &p->to[topic];
-		s->answers--;
+		s->responses--;
 		if (f->r.code != BK_HUB_OK) {
 			s->refused = true;
 			continue;
@@ -144,16 +144,16 @@ publish_more(struct run *r, struct publisher *p, int topic)
 	struct stream *s = &p->to[topic];
 
 	if (s->refused) {
-		if (s->answers > 0)
+		if (s->responses > 0)
 			return;
 		s->refused = false;
 		s->sent = s->acked;
 	}
 	while (s->sent < MESSAGES && s->sent < s->acked + WINDOW) {
 		s->sent++;
-		p->asked[p->c->txn_id + 1].topic = (uint8_t)topic;
-		p->asked[p->c->txn_id + 1].number = s->sent;
-		s->answers++;
+		p->requested[p->c->txn_id + 1].topic = (uint8_t)topic;
+		p->requested[p->c->txn_id + 1].number = s->sent;
+		s->responses++;
 		(void)rig_send(p->c,
 		    (struct bk_hub_request){.op = BK_HUB_PUBLISH,
 			.topic = rig_text(topics[topic]),
@@ -179,7 +179,7 @@ publisher_acts(struct run *r, int i)
 	int t;
 
 	if (p->c != NULL)
-		take_answers(r, i);
+		take_responses(r, i);
 	if (p->c != NULL && (p->c->gone || p->c->rig->lost))
 		hang_up(&p->c);
 	if (p->c == NULL) {
@@ -188,7 +188,7 @@ publisher_acts(struct run *r, int i)
 		p->c = rig_connect(&r->hubs[r->serving]);
 		for (t = 0; t < TOPICS; t++) {
 			p->to[t].sent = p->to[t].acked;
-			p->to[t].answers = 0;
+			p->to[t].responses = 0;
 			p->to[t].refused = false;
 		}
 	}
@@ -255,7 +255,7 @@ subscriber_acts(struct run *r, struct subscriber *s)
 		return;
 	s->c = rig_connect(&r->hubs[r->serving]);
 	if (sim_chance(r->c->sim, 300))
-		s->c->room = 500;
+		s->c->output_limit = 500;
 	(void)rig_send(s->c,
 	    make_request(BK_HUB_SUBSCRIBE, topics[s->topic], s->name));
 }

@@ -17,7 +17,7 @@ struct run {
 	struct sim_cluster *c;
 	struct rig hub;
 	struct client *clients[CLIENTS];
-	unsigned asked[CLIENTS], answered[CLIENTS];
+	unsigned requested[CLIENTS], responded[CLIENTS];
 };
 
 static uint64_t
@@ -60,7 +60,7 @@ any_subscribe(const struct run *r)
 static struct bk_hub_request
 any(const struct run *r)
 {
-	static const enum bk_hub_query asks[] = {BK_QUERY_TOPIC,
+	static const enum bk_hub_query queries[] = {BK_QUERY_TOPIC,
 	    BK_QUERY_TOPICS, BK_QUERY_SET_RETENTION};
 	struct bk_hub_request q =
 	    make_request(BK_HUB_PUBLISH, name(r, TOPICS), name(r, SUBSCRIBERS));
@@ -82,7 +82,7 @@ any(const struct run *r)
 		q.consumed = chance(r, 500);
 		break;
 	case 7:
-		q.ask = asks[chance(r, 3)];
+		q.query = queries[chance(r, 3)];
 		q.keep.count = (int64_t)chance(r, 3);
 		q.keep.age_ms = (int64_t)chance(r, 3) * 1000;
 		break;
@@ -105,7 +105,7 @@ look(struct run *r, int i)
 
 	for (rig_read(c); c->first != NULL; free(f)) {
 		f = rig_next(c);
-		r->answered[i] += f->r.txn_id != 0;
+		r->responded[i] += f->r.txn_id != 0;
 	}
 }
 
@@ -115,8 +115,8 @@ renew(struct run *r, int i)
 	if (r->clients[i] != NULL)
 		rig_close(r->clients[i]);
 	r->clients[i] = rig_connect(&r->hub);
-	r->clients[i]->room = chance(r, 2) * 300;
-	r->asked[i] = r->answered[i] = 0;
+	r->clients[i]->output_limit = chance(r, 2) * 300;
+	r->requested[i] = r->responded[i] = 0;
 }
 
 static void
@@ -128,7 +128,7 @@ act(struct run *r)
 	if (r->clients[i]->gone || chance(r, 100) == 0)
 		renew(r, i);
 	(void)rig_send(r->clients[i], q);
-	r->asked[i] += q.op != BK_HUB_CONSUME;
+	r->requested[i] += q.op != BK_HUB_CONSUME;
 	if (chance(r, 3) == 0)
 		rig_advance(&r->hub, (int64_t)chance(r, 20) * BK_MS);
 	if (chance(r, 3) == 0)
@@ -140,7 +140,8 @@ act(struct run *r)
 static uint64_t
 state(struct run *r)
 {
-	struct bk_hub_request q = {.op = BK_HUB_PUBLISH, .ask = BK_QUERY_TOPIC};
+	struct bk_hub_request q = {.op = BK_HUB_PUBLISH,
+	    .query = BK_QUERY_TOPIC};
 	struct client *c = rig_connect(&r->hub);
 	struct bk_hub_topic_state t;
 	struct bk_hub_sub_state s;
@@ -153,7 +154,7 @@ state(struct run *r)
 		(void)rig_send(c, q);
 		f = rig_next(c);
 		if (f == NULL || f->r.code != BK_HUB_OK ||
-		    bk_hub_topic_state_decode(f->r.answer, &t) != BK_OK) {
+		    bk_hub_topic_state_decode(f->r.result, &t) != BK_OK) {
 			free(f);
 			continue;
 		}
@@ -191,7 +192,8 @@ run_history(uint64_t seed)
 		rig_advance(&r->hub, 100 * BK_MS);
 	}
 	for (i = 0; i < CLIENTS; i++) {
-		mute += !r->clients[i]->gone && r->asked[i] != r->answered[i];
+		mute +=
+		    !r->clients[i]->gone && r->requested[i] != r->responded[i];
 		rig_close(r->clients[i]);
 	}
 	rig_advance(&r->hub, 2 * BK_SECOND);

@@ -347,7 +347,7 @@ test_queries(void)
 	struct world w;
 	struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
 	    .topic = rig_text("t"),
-	    .ask = BK_QUERY_TOPIC};
+	    .query = BK_QUERY_TOPIC};
 	struct bk_hub_topic_state t = {0};
 	struct bk_hub_topics_page page = {0};
 	struct bk_hub_sub_state s = {0};
@@ -358,16 +358,16 @@ test_queries(void)
 	world_begin(&w);
 	is_int(request_code(w.pub, r), BK_HUB_NO_TOPIC,
 	    "a query for an unknown topic fails");
-	r.ask = BK_QUERY_SET_RETENTION;
+	r.query = BK_QUERY_SET_RETENTION;
 	r.keep.count = 5;
 	is_int(request_code(w.pub, r), BK_HUB_OK,
 	    "setting a retention policy creates the topic");
 	(void)subscribe_to(w.pub, "t", "s");
 	(void)subscribe_to(w.pub, "u", "s");
-	r.ask = BK_QUERY_TOPIC;
+	r.query = BK_QUERY_TOPIC;
 	(void)rig_send(w.pub, r);
 	f = rig_next(w.pub);
-	ok(f != NULL && bk_hub_topic_state_decode(f->r.answer, &t) == BK_OK,
+	ok(f != NULL && bk_hub_topic_state_decode(f->r.result, &t) == BK_OK,
 	    "the topic's state is returned");
 	ok(t.first == 1 && t.last == 0 && t.keep.count == 5,
 	    "the state has the id range and the policy");
@@ -375,11 +375,11 @@ test_queries(void)
 	ok(bk_hub_sub_state_next(&subs, &s) && s.connected && s.name.len == 1,
 	    "the state lists the connected subscriber");
 	free(f);
-	r.ask = BK_QUERY_TOPICS;
+	r.query = BK_QUERY_TOPICS;
 	(void)rig_send(w.pub, r);
 	f = rig_next(w.pub);
 	ok(f != NULL &&
-		bk_hub_topics_page_decode(f->r.answer, &page) == BK_OK &&
+		bk_hub_topics_page_decode(f->r.result, &page) == BK_OK &&
 		page.next == 0,
 	    "the list of topics fits on one page");
 	is_mem(page.names.data, page.names.len, "\0\1t\0\1u", 6,

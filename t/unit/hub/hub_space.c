@@ -268,7 +268,7 @@ test_reclaim_idle(void)
 	is_int(request_code(pub,
 		   (struct bk_hub_request){.op = BK_HUB_PUBLISH,
 		       .topic = rig_text("t"),
-		       .ask = BK_QUERY_SET_RETENTION,
+		       .query = BK_QUERY_SET_RETENTION,
 		       .keep.age_ms = 100000}),
 	    BK_HUB_OK, "a retention of 100 s is set");
 	publish_big(pub, "t", 500);

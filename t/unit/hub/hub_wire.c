@@ -299,10 +299,10 @@ test_request_extensions(void)
 	};
 	const struct bk_hub_request keep = {
 	    .topic = BYTES("t"),
-	    .ask = BK_QUERY_SET_RETENTION,
+	    .query = BK_QUERY_SET_RETENTION,
 	    .keep = {.age_ms = 1, .bytes = 2, .count = 3},
 	};
-	const struct bk_hub_request lost = {.ask = BK_QUERY_LOST,
+	const struct bk_hub_request lost = {.query = BK_QUERY_LOST,
 	    .shard = 5,
 	    .epoch = 6,
 	    .cursor = 7};
@@ -328,14 +328,14 @@ test_request_extensions(void)
 	ok(bk_hub_request_encode(&keep, &out) == 0 &&
 		bk_hub_request_decode(bk_buf_head(&out) + 4,
 		    bk_buf_len(&out) - 4, &r) == BK_OK &&
-		r.ask == BK_QUERY_SET_RETENTION &&
+		r.query == BK_QUERY_SET_RETENTION &&
 		memcmp(&r.keep, &keep.keep, sizeof(r.keep)) == 0,
 	    "a retention policy keeps its limits");
 	bk_buf_consume(&out, SIZE_MAX);
 	ok(bk_hub_request_encode(&lost, &out) == 0 &&
 		bk_hub_request_decode(bk_buf_head(&out) + 4,
 		    bk_buf_len(&out) - 4, &r) == BK_OK &&
-		r.ask == BK_QUERY_LOST && r.shard == 5 && r.epoch == 6 &&
+		r.query == BK_QUERY_LOST && r.shard == 5 && r.epoch == 6 &&
 		r.cursor == 7 && r.topic.len > 0,
 	    "a query without a topic gets a placeholder topic");
 	bk_buf_fini(&out);
@@ -502,9 +502,9 @@ test_region_messages(void)
 				       "\x5a\x05\x0a\x01"
 				       "b"
 				       "\x12\x00";
-	const struct region_item gone = {.topic = BYTES("news"),
+	const struct region_item removed = {.topic = BYTES("news"),
 	    .last = 9,
-	    .gone = true};
+	    .removed = true};
 	const struct region_item empty = {.topic = BYTES("b"),
 	    .message = BYTES("")};
 	struct region_msg r = {.region = BYTES("fra"),
@@ -519,7 +519,7 @@ test_region_messages(void)
 	tap_case("messages between regions have the expected encoding");
 	bk_buf_init(&items);
 	bk_buf_init(&out);
-	ok(region_item_put(&gone, &items) == 0 &&
+	ok(region_item_put(&removed, &items) == 0 &&
 		region_item_put(&empty, &items) == 0,
 	    "two items are encoded");
 	r.items = content(&items);
@@ -533,8 +533,8 @@ test_region_messages(void)
 	bk_cursor_init(&c, r.items.data, r.items.len);
 	ok(region_item_next(&c, &item) &&
 		bk_bytes_equal(item.topic, BYTES("news")) && item.last == 9 &&
-		item.gone && region_item_next(&c, &item) &&
-		bk_bytes_equal(item.topic, BYTES("b")) && !item.gone &&
+		item.removed && region_item_next(&c, &item) &&
+		bk_bytes_equal(item.topic, BYTES("b")) && !item.removed &&
 		!region_item_next(&c, &item) && !c.failed,
 	    "both items are decoded");
 	for (len = 0; len < r.items.len; len++) {

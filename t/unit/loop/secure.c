@@ -422,7 +422,8 @@ test_unencrypted_client(const char *peers, size_t len, bool may)
 static void
 test_downgrade(void)
 {
-	static const char answer[] = {0, 0, 0, 6, 8, 1, 16, (char)0x91, 3, 24};
+	static const char response[] = {0, 0, 0, 6, 8, 1, 16, (char)0x91, 3,
+	    24};
 	struct end a;
 	char got[4096];
 	int fds[2];
@@ -434,7 +435,7 @@ test_downgrade(void)
 	a.conn = bk_conn_new(loop, fds[0], &config, &events, &a);
 	bk_conn_secure(a.conn, &a.how);
 	put_frame(&a, PLAIN_TEXT, strlen(PLAIN_TEXT));
-	(void)write(fds[1], answer, sizeof(answer));
+	(void)write(fds[1], response, sizeof(response));
 	(void)bk_loop_run_until(loop, &a.over, bk_clock_now() + LIMIT);
 	while ((n = read(fds[1], got + all, sizeof(got) - (size_t)all)) > 0)
 		all += n;

@@ -12,7 +12,7 @@
 
 struct bookie {
 	struct bk_tree tree;
-	struct bk_admin_inbox *orders;
+	struct bk_admin_inbox *inbox;
 	bool ready;
 	int taken;
 	uint64_t id;
@@ -23,7 +23,7 @@ struct bookie {
 };
 
 static void
-on_order(void *arg, uint64_t id, const char *verb, const char *cmd_arg)
+on_command(void *arg, uint64_t id, const char *verb, const char *cmd_arg)
 {
 	struct bookie *b = arg;
 
@@ -32,7 +32,7 @@ on_order(void *arg, uint64_t id, const char *verb, const char *cmd_arg)
 	(void)strlcpy(b->verb, verb, sizeof(b->verb));
 	(void)strlcpy(b->arg, cmd_arg, sizeof(b->arg));
 	if (b->prompt)
-		bk_admin_cmd_respond(b->orders, id, BK_OK, "freed 12 bytes");
+		bk_admin_cmd_respond(b->inbox, id, BK_OK, "freed 12 bytes");
 }
 
 static void
@@ -53,7 +53,7 @@ on_ready(void *arg, enum bk_status status)
 }
 
 static const struct bk_admin_inbox_events events = {
-    .command = on_order,
+    .command = on_command,
     .flags = on_standing,
 };
 
@@ -87,16 +87,16 @@ bookie_init(struct fixture *f, struct bookie *b)
 {
 	*b = (struct bookie){.tree = fixture_tree(f)};
 	mem_put(f->store, "/ledgers/available/b:1", "");
-	b->orders = bk_admin_inbox_new(&b->tree, "b:1", &events, on_ready, b);
+	b->inbox = bk_admin_inbox_new(&b->tree, "b:1", &events, on_ready, b);
 	(void)mem_store_run_until(f->store, &b->ready);
 }
 
 static void
 bookie_fini(struct bookie *b)
 {
-	bk_admin_inbox_stop(b->orders);
+	bk_admin_inbox_stop(b->inbox);
 	bk_meta_close(b->tree.meta);
-	bk_admin_inbox_free(b->orders);
+	bk_admin_inbox_free(b->inbox);
 }
 
 static void
@@ -126,18 +126,18 @@ test_command(void)
 	is_int(b.taken, 1, "the command arrives");
 	is_str(b.verb, "compact", "its verb");
 	is_str(b.arg, "now", "its argument");
-	bk_admin_cmd_progress(b.orders, b.id, "half\nway");
+	bk_admin_cmd_progress(b.inbox, b.id, "half\nway");
 	mem_store_run_for(f.store, BK_MS);
 	is_str(g.progress, "half way", "the progress text, on one line");
 	ok(!g.done, "the command is still running");
 	began = bk_meta_now(f.tree.meta);
-	bk_admin_cmd_respond(b.orders, b.id, BK_EIO, "a log is damaged");
+	bk_admin_cmd_respond(b.inbox, b.id, BK_EIO, "a log is damaged");
 	(void)mem_store_run_until(f.store, &g.done);
 	is_int(g.status, BK_EIO, "the bookie's status");
 	is_str(g.text, "a log is damaged", "the bookie's text");
 	ok(bk_meta_now(f.tree.meta) - began < 100 * BK_MS,
 	    "the response needs no polling");
-	bk_admin_cmd_respond(b.orders, b.id, BK_OK, "twice");
+	bk_admin_cmd_respond(b.inbox, b.id, BK_OK, "twice");
 	mem_store_run_for(f.store, 3 * BK_SECOND);
 	is_int(fixture_count(&f, "delete " NODE "/o-"), 1,
 	    "the command node is deleted");
@@ -196,7 +196,7 @@ test_restart(void)
 	bookie_init(&f, &b);
 	mem_store_run_for(f.store, BK_SECOND);
 	is_int(b.taken, 1, "the restarted bookie gets the command again");
-	bk_admin_cmd_respond(b.orders, b.id, BK_OK, "");
+	bk_admin_cmd_respond(b.inbox, b.id, BK_OK, "");
 	(void)mem_store_run_until(f.store, &g.done);
 	is_int(g.status, BK_OK, "its response arrives");
 	mem_client_expire(b.tree.meta);
@@ -208,7 +208,7 @@ test_restart(void)
 	(void)mem_store_run_until(f.store, &g.done);
 	is_int(g.status, BK_ESESSION, "the sender's expiry gives BK_ESESSION");
 	mem_store_run_for(f.store, BK_SECOND);
-	bk_admin_cmd_respond(b.orders, b.id, BK_OK, "");
+	bk_admin_cmd_respond(b.inbox, b.id, BK_OK, "");
 	bookie_fini(&b);
 	fixture_fini(&f);
 }

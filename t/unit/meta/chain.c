@@ -63,7 +63,7 @@ test_record_codec(void)
 	    BK_OK, "unknown keys are ignored");
 	ok(c.state == BK_CHAIN_ENDED && c.count == 0,
 	    "omitted keys default to 0");
-	(void)strlcpy(c.holder, "a\nb", sizeof(c.holder));
+	(void)strlcpy(c.lock_owner, "a\nb", sizeof(c.lock_owner));
 	bk_buf_init(&out);
 	ok(bk_chain_encode(&c, &out) == -1 && errno == EINVAL &&
 		bk_buf_len(&out) == 0,
@@ -241,7 +241,7 @@ make_name(struct chains *c, const char *name)
 	static const struct bk_chain settings = {.id = 99,
 	    .epoch = 99,
 	    .count = 99,
-	    .holder = "nobody",
+	    .lock_owner = "nobody",
 	    .ensemble_size = 3,
 	    .write_quorum = 2,
 	    .ack_quorum = 2};
@@ -303,7 +303,7 @@ test_create_named_log(void)
 	is_int(c.f.id, 2, "it has its own chain id");
 	is_int(read_chain(&c, 2), BK_OK, "read its chain");
 	ok(c.at.chain.state == BK_CHAIN_WRITING && c.at.chain.epoch == 0 &&
-		c.at.chain.count == 0 && c.at.chain.holder[0] == '\0' &&
+		c.at.chain.count == 0 && c.at.chain.lock_owner[0] == '\0' &&
 		c.at.chain.write_quorum == 2,
 	    "the chain is empty and has the given settings");
 	is_int(c.at.page_version, -1, "an empty chain has no page");
@@ -355,7 +355,7 @@ test_create_with_lost_responses(void)
 static void
 test_commit(void)
 {
-	struct bk_meta_op holder = {.kind = BK_OP_CREATE,
+	struct bk_meta_op lock_owner = {.kind = BK_OP_CREATE,
 	    .path = "/ledgers-bk/chains/0/holder",
 	    .node = BK_NODE_EPHEMERAL};
 	struct bk_chain_snapshot next;
@@ -367,11 +367,13 @@ test_commit(void)
 	is_int(read_chain(&c, 0), BK_OK, "read its chain");
 	next = c.at;
 	next.chain.epoch = 1;
-	(void)strlcpy(next.chain.holder, "me", sizeof(next.chain.holder));
-	is_int(commit(&c, &next, &holder, 1), BK_OK, "take the writer lock");
+	(void)strlcpy(next.chain.lock_owner, "me",
+	    sizeof(next.chain.lock_owner));
+	is_int(commit(&c, &next, &lock_owner, 1), BK_OK,
+	    "take the writer lock");
 	is_int(c.at.version, 1, "the version is incremented");
 	is_int(c.at.page_version, -1, "no page was created");
-	is_int(commit(&c, &c.at, &holder, 1), BK_EEXIST,
+	is_int(commit(&c, &c.at, &lock_owner, 1), BK_EEXIST,
 	    "a failed extra operation fails the commit");
 	next = appended(&c, 17);
 	is_int(commit(&c, &next, NULL, 0), BK_OK, "append a ledger");
@@ -424,10 +426,11 @@ test_invalid_commits(void)
 	next.chain.count = BK_CHAIN_PAGE + 1;
 	is_int(commit(&c, &next, NULL, 0), BK_EINVAL, "a skipped page");
 	next.chain.count = 1;
-	(void)strlcpy(next.chain.holder, "\n", sizeof(next.chain.holder));
+	(void)strlcpy(next.chain.lock_owner, "\n",
+	    sizeof(next.chain.lock_owner));
 	is_int(commit(&c, &next, NULL, 0), BK_EINVAL,
 	    "a holder with a newline");
-	next.chain.holder[0] = '\0';
+	next.chain.lock_owner[0] = '\0';
 	is_int(commit(&c, &next, NULL, 0), BK_OK, "a valid commit succeeds");
 	next = c.at;
 	next.chain.count = 0;

@@ -185,7 +185,7 @@ test_init_with_losses(void)
 	}
 }
 
-struct text_answer {
+struct text_result {
 	struct fixture *f;
 	char text[64];
 };
@@ -193,7 +193,7 @@ struct text_answer {
 static void
 on_text(void *arg, enum bk_status status, const char *text)
 {
-	struct text_answer *a = arg;
+	struct text_result *a = arg;
 
 	(void)strlcpy(a->text, text != NULL ? text : "", sizeof(a->text));
 	fixture_on_done(a->f, status);
@@ -210,7 +210,7 @@ static void
 test_open(void)
 {
 	struct fixture f;
-	struct text_answer instance = {&f, ""};
+	struct text_result instance = {&f, ""};
 	struct bk_node_stat stat;
 	struct bk_bytes data;
 

@@ -22,23 +22,23 @@ static struct fake {
 	struct bk_fd *listener;
 	struct bk_fd *peers[PEERS];
 	int fds[PEERS];
-	size_t npeers;      /* connections accepted so far */
-	const char *answer; /* NULL stays silent; "" disconnects */
+	size_t npeers;        /* connections accepted so far */
+	const char *response; /* NULL stays silent; "" disconnects */
 	size_t len;
 	char address[40];
 	int fd;
 } fake;
 
 static void
-fake_answer(void *arg, int fd, int what)
+fake_respond(void *arg, int fd, int what)
 {
 	char buf[200];
 
 	(void)what;
-	if (recv(fd, buf, sizeof(buf), 0) > 0 && fake.answer == NULL)
+	if (recv(fd, buf, sizeof(buf), 0) > 0 && fake.response == NULL)
 		return;
-	if (fake.answer != NULL && fake.len > 0)
-		(void)send(fd, fake.answer, fake.len, MSG_NOSIGNAL);
+	if (fake.response != NULL && fake.len > 0)
+		(void)send(fd, fake.response, fake.len, MSG_NOSIGNAL);
 	(void)shutdown(fd, SHUT_RDWR);
 	bk_fd_want(*(struct bk_fd **)arg, 0);
 }
@@ -68,18 +68,18 @@ fake_accept(void *arg, int fd, int what)
 	fake.npeers++;
 	fake.fds[i] = peer;
 	fake.peers[i] =
-	    bk_fd_new(loop, peer, BK_READABLE, fake_answer, &fake.peers[i]);
+	    bk_fd_new(loop, peer, BK_READABLE, fake_respond, &fake.peers[i]);
 }
 
 static const char *
-fake_start(const char *answer, size_t len)
+fake_start(const char *response, size_t len)
 {
 	struct sockaddr_in sin = {.sin_family = AF_INET};
 
 	sin.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
 	sin.sin_port = htons(free_port());
 	memset(&fake, 0, sizeof(fake));
-	fake.answer = answer;
+	fake.response = response;
 	fake.len = len;
 	fake.fd =
 	    socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);

@@ -21,20 +21,20 @@ cut(const struct bk_framing_spec *spec, const char *in, size_t len, size_t step)
 	struct bk_splitter *c = bk_splitter_new(spec);
 	enum bk_status status = BK_ENOENTRY;
 	struct bk_split_entry entry;
-	size_t at = 0, room, n = 0;
+	size_t at = 0, capacity, n = 0;
 
 	for (bool eof = false; !eof && status == BK_ENOENTRY;) {
-		uint8_t *to = bk_splitter_reserve(c, &room);
+		uint8_t *to = bk_splitter_reserve(c, &capacity);
 
-		if (room > step)
-			room = step;
-		if (room > len - at)
-			room = len - at;
-		if (room > 0)
-			memcpy(to, in + at, room);
-		bk_splitter_commit(c, room);
-		at += room;
-		if (room == 0) {
+		if (capacity > step)
+			capacity = step;
+		if (capacity > len - at)
+			capacity = len - at;
+		if (capacity > 0)
+			memcpy(to, in + at, capacity);
+		bk_splitter_commit(c, capacity);
+		at += capacity;
+		if (capacity == 0) {
 			eof = true;
 			bk_splitter_eof(c);
 		}
@@ -190,16 +190,16 @@ test_needs(void)
 	struct bk_framing_spec s = lines;
 	struct bk_splitter *c = bk_splitter_new(&s);
 	struct bk_split_entry entry;
-	size_t room;
+	size_t capacity;
 
 	tap_case("bk_cutter_needs() never reaches into the next entry");
 	is_int(bk_splitter_needs(c), 0, "no bytes are needed between entries");
-	memcpy(bk_splitter_reserve(c, &room), "a\nb", 3);
+	memcpy(bk_splitter_reserve(c, &capacity), "a\nb", 3);
 	bk_splitter_commit(c, 3);
 	while (bk_splitter_next(c, &entry) == BK_OK)
 		continue;
 	is_int(bk_splitter_needs(c), 1, "a partial line is read byte by byte");
-	memcpy(bk_splitter_reserve(c, &room), "\n", 1);
+	memcpy(bk_splitter_reserve(c, &capacity), "\n", 1);
 	bk_splitter_commit(c, 1);
 	is_int(bk_splitter_next(c, &entry), BK_OK, "the line ends");
 	is_int(bk_splitter_needs(c), 0, "then nothing is needed");
@@ -207,10 +207,10 @@ test_needs(void)
 
 	s.how = BK_FRAME_LENGTH;
 	c = bk_splitter_new(&s);
-	memcpy(bk_splitter_reserve(c, &room), "\0", 1);
+	memcpy(bk_splitter_reserve(c, &capacity), "\0", 1);
 	bk_splitter_commit(c, 1);
 	is_int(bk_splitter_needs(c), 3, "the rest of a length");
-	memcpy(bk_splitter_reserve(c, &room), "\0\0\11x", 4);
+	memcpy(bk_splitter_reserve(c, &capacity), "\0\0\11x", 4);
 	bk_splitter_commit(c, 4);
 	is_int(bk_splitter_needs(c), 8, "the rest of a frame");
 	bk_splitter_free(c);
