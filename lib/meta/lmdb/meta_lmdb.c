@@ -161,7 +161,7 @@ session_lost(struct meta_lmdb *m)
 static void
 batch_done(struct meta_lmdb *m)
 {
-	m->working = false;
+	m->working = m->on_worker = false;
 	bk_meta_enter(&m->q);
 	report_batch_state(m);
 	if (!m->q.closed)
@@ -253,17 +253,20 @@ start_batch(struct meta_lmdb *m)
 		dequeue_writes(m);
 	m->lock_deadline = bk_clock_now() + BK_LMDB_LOCK_TIMEOUT;
 	/* If the thread cannot be started, run this batch in the loop. */
-	if (m->worker == NULL ||
-	    bk_worker_thread_submit(m->worker, &m->job, false) != 0)
+	m->on_worker = m->worker != NULL &&
+	    bk_worker_thread_submit(m->worker, &m->job, false) == 0;
+	if (!m->on_worker)
 		try_batch(m);
 }
 
+/* Retry the writer lock for a batch that runs in the loop, or process the queue
+ * because bk_lmdb_schedule() was out of memory. */
 static void
 retry(void *arg)
 {
 	struct meta_lmdb *m = arg;
 
-	if (m->working)
+	if (m->working && !m->on_worker)
 		try_batch(m);
 	else
 		process_queue(m);

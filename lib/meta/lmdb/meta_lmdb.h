@@ -27,6 +27,7 @@ struct meta_lmdb {
 	struct bk_job job; /* runs the batch on the worker thread */
 	struct bk_worker_thread *worker; /* NULL: batches run in the loop */
 	bool working;                    /* a batch is in progress */
+	bool on_worker;                  /* the worker thread has that batch */
 	bool scheduled;
 	int64_t lock_deadline; /* deadline for taking the writer lock */
 	struct bk_timer *retry;

@@ -83,6 +83,39 @@ test_stopped_writer(const struct bk_meta_config *how)
 	meta_client_close(&c);
 }
 
+/* bk_lmdb_schedule() sets the retry timer when it is out of memory. */
+static void
+test_retry_during_worker_batch(void)
+{
+	const char *cluster = new_cluster();
+	const char *args[] = {"stop", cluster, NULL};
+	struct meta_result a = {0};
+	struct meta_client c;
+	struct meta_lmdb *m;
+	pid_t pid;
+
+	tap_case("the retry timer does not run a batch that the worker has");
+	open_with(&c, cluster, &threaded);
+	m = (struct meta_lmdb *)c.meta;
+	pid = meta_spawn(args);
+	is_int(waitpid(pid, NULL, WUNTRACED), pid,
+	    "a writer stops inside a transaction");
+	bk_meta_create(c.meta, "/a", meta_bytes(""), BK_NODE_PERSISTENT,
+	    BK_ACL_CONF, meta_on_result, &a);
+	ok(meta_pause(&c, BK_MS) == BK_OK && meta_await(&c, &m->working),
+	    "the worker has the batch");
+	/* An attempt on the loop's thread would now fail the batch. */
+	m->lock_deadline = 0;
+	bk_timer_set(m->retry, 0);
+	is_int(meta_pause(&c, 20 * BK_MS), BK_OK, "the loop runs the timer");
+	ok(!a.done, "the write is still waiting");
+	meta_kill(pid, SIGKILL);
+	ok(meta_await(&c, &a.done), "the write completes");
+	is_int(a.status, BK_OK, "it succeeds");
+	meta_result_fini(&a);
+	meta_client_close(&c);
+}
+
 static void
 close_client(void *arg)
 {
@@ -443,6 +476,7 @@ main(int argc, char **argv)
 	test_foreign_store();
 	test_stopped_writer(&config);
 	test_stopped_writer(&threaded);
+	test_retry_during_worker_batch();
 	test_close_with_submitted_batch();
 	test_locked_at_open();
 	test_killed_writers();
