@@ -23,8 +23,8 @@
 
 #define REDIRECTS_MAX 2
 
-/* Send the response to a query and free result. encoded is the return value of the
- * call that filled result: 0, or -1 when out of memory. */
+/* Send the response to a query and free result. encoded is the return value of
+ * the call that filled result: 0, or -1 when out of memory. */
 static void
 respond(struct client *c, uint64_t txn_id, int encoded, struct bk_buf *result)
 {

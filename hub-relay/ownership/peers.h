@@ -51,8 +51,9 @@ enum peer_state peers_state(const struct peers *p, const char *id);
  * when the peer responds. Do nothing if there is no connection to the peer. */
 void peers_notify_lost(struct peers *p, const char *id, uint32_t shard,
     uint64_t epoch);
-/* peers_any() returns true if any registered peer is not dead. peers_responded()
- * returns true if any peer has responded since its previous call. */
+/* peers_any() returns true if any registered peer is not dead.
+ * peers_responded() returns true if any peer has responded since its previous
+ * call. */
 bool peers_any(const struct peers *p);
 bool peers_responded(struct peers *p);
 /* Return true if any registered peer accepts shards. */

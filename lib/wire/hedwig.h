@@ -177,8 +177,8 @@ enum bk_hub_query {
 	BK_QUERY_REGIONS, /* the state of the links to other regions */
 };
 
-struct
-    bk_hub_retention { /* retention policy; the strictest nonzero limit applies */
+/* A retention policy. The strictest nonzero limit applies. */
+struct bk_hub_retention {
 	int64_t age_ms, bytes, count;
 };
 

@@ -65,8 +65,8 @@ struct client {
 	unsigned refs;
 	struct client_streams attached;
 	struct bk_buf out;
-	size_t
-	    output_limit; /* output bytes above which it is full; 0 means no limit */
+	/* The client is full above this many output bytes; 0 means no limit. */
+	size_t output_limit;
 	bool was_full;
 	bool ended, gone;
 	bool vanished; /* the peer is gone without closing the connection */

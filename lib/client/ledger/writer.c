@@ -14,7 +14,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Return whether the window has drained enough to call writable() after EAGAIN. */
+/* Return whether the window has drained enough to call writable() after
+ * EAGAIN. */
 static bool
 has_capacity(const struct bk_writer *w)
 {
