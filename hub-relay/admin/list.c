@@ -21,8 +21,8 @@
 #include <sysexits.h>
 #include <unistd.h>
 
-/* Return true if the output goes to a terminal as a table, with a header and
- * bars. */
+/* Return true if the output is a table on a terminal. Only then does it get a
+ * header line and bar graphs. */
 static bool
 is_terminal_table(const struct options *o)
 {
@@ -36,8 +36,8 @@ list_header(const struct options *o, const char *text)
 		(void)printf("%s\n", text);
 }
 
-/* End a line. On a terminal, first add a bar that shows part as a fraction of
- * all. */
+/* End a line. On a terminal, first add a bar graph that shows the ratio of
+ * `part` to `all`. */
 static void
 put_end(const struct options *o, uint64_t part, uint64_t all,
     struct bk_buf *out)
@@ -94,7 +94,7 @@ struct owners {
 	struct owner {
 		struct owners *all;
 		char id[BK_HUB_ID + 1]; /* "" if there is no owner */
-	} * of;                         /* one per shard */
+	} * of;                         /* one element per shard */
 	uint32_t nshards, unread;
 	enum bk_status status;
 	struct bk_await wait;
@@ -210,7 +210,8 @@ on_response(void *arg, enum bk_status status, const struct bk_hub_response *r)
 {
 	struct query *a = arg;
 
-	/* A query changes nothing, so its outcome is never in doubt. */
+	/* A query changes nothing, so report a lost response as an unreachable
+	 * hub rather than as an unknown outcome. */
 	if (status == BK_EOUTCOME)
 		status = BK_EUNREACHABLE;
 	a->code = r != NULL ? r->code : BK_HUB_OK;

@@ -21,17 +21,18 @@ void list_header(const struct options *o, const char *text);
  * any hub is used. */
 enum bk_status list_query(struct query *a, const char *address,
     const struct bk_hub_request *r);
-/* Write out to standard output and empty it. */
+/* Write the buffer `out` to standard output, and empty the buffer. */
 void list_print(struct bk_buf *out);
 
-/* Call fn for each hub of the region until one call fails. Return the exit
- * status. */
+/* Call `fn` for each hub of the region, and stop at the first failure. Return
+ * the exit status. */
 typedef enum bk_status list_hub_fn(const struct options *o, struct query *a,
     const char *address, void *arg);
 int list_each(const struct options *o, struct query *a, list_hub_fn *fn,
     void *arg);
 
-/* list_regions.c */
+/* Print the replication status of each remote region. Return the exit
+ * status. */
 int list_regions(const struct options *o, struct query *a);
 
 #endif

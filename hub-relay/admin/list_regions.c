@@ -18,7 +18,9 @@
 
 /* The status of one remote region, summed over the hubs queried so far. */
 struct region_total {
-	struct region_status all; /* the counters; the texts are copied below */
+	/* Summed counters. Its name and state are unused; see the fields
+	 * below. */
+	struct region_status all;
 	char name[BK_REGION_NAME_MAX + 1];
 	char state[256];
 };
@@ -42,7 +44,8 @@ find(struct region_totals *s, struct bk_bytes name)
 	return (&s->of[s->n++]);
 }
 
-/* Add one hub's report. A problem at any hub replaces the state "up". */
+/* Add one hub's report to a region's total. The total's state is "up" only if
+ * every hub reports "up". */
 static void
 add(struct region_total *to, const struct region_status *s)
 {

@@ -56,7 +56,8 @@ remove_node(struct bk_session *s, const char *path)
 	return (status == BK_ENONODE ? BK_OK : status);
 }
 
-/* Delete a shard's ledgers first, because only the shard's node lists them. */
+/* Delete a shard's ledgers and then its metadata node. The node goes last
+ * because it holds the only list of the ledgers. */
 static enum bk_status
 remove_shard(struct bk_session *s, uint32_t number)
 {
@@ -70,7 +71,8 @@ remove_shard(struct bk_session *s, uint32_t number)
 	if ((status = bk_await(&w, s->loop)) == BK_OK)
 		status = bk_shard_decode(bk_await_data(&w), &shard);
 	bk_await_fini(&w);
-	/* The ledgers of an unreadable node become orphans. */
+	/* The node cannot be decoded, so its ledgers are unknown. Delete only
+	 * the node, and leave the ledgers as orphans. */
 	if (status == BK_EBADMETA)
 		return (remove_node(s, path));
 	if (status != BK_OK)

@@ -13,8 +13,8 @@
 #include <string.h>
 #include <sys/socket.h>
 
-/* Above this many queued bytes, write at once, while the data is still in the
- * CPU cache. */
+/* With more queued output than this, write to the socket immediately, while the
+ * data is still in the CPU cache. */
 #define PUSH_THRESHOLD ((size_t)128 * 1024)
 
 void

@@ -1,9 +1,10 @@
 /*
- * client.h - one connection to the hub, as shards and delivery see it.
+ * client.h - the interface through which shards and message delivery use a
+ * client connection.
  *
- * A connection can close at any time and has a limited output buffer. Both its
- * closing and the draining of its buffer are reported from the event loop,
- * never from inside one of these functions.
+ * A connection can close at any time, and its output buffer is limited. The
+ * event loop reports when a connection has closed or its buffer has drained.
+ * The functions here never report either event themselves.
  */
 #ifndef HUB_CLIENT_H
 #define HUB_CLIENT_H
@@ -61,13 +62,13 @@ bool client_full(const struct client *c);
 /* Return the subscriber sessions and replication streams that use this
  * connection. */
 struct client_streams *client_streams(struct client *c);
-/* Send the queued output and close the connection. why is logged unless it is
- * NULL. */
+/* Send the queued output and close the connection. The reason `why` is logged
+ * unless it is NULL. */
 void client_end(struct client *c, const char *why);
 
 /* Probe the connection, so that a peer that vanished without closing it is
- * detected within seconds. This is used when another client wants its
- * subscription. */
+ * detected within seconds. Call this when a second client requests a
+ * subscription that this client holds. */
 void client_probe(struct client *c);
 
 /* Return true if the peers file allows the client to subscribe to the topic. */

@@ -15,7 +15,8 @@ struct handover_queue;
 enum {
 	PAUSED_OUTPUT = 1 << 0, /* the peer is not reading its responses */
 	PAUSED_BACKPRESSURE = 1 << 1, /* a shard has too much unstored data */
-	/* Too many of its requests wait for a shard handover. */
+	/* Too many of the client's requests wait for a shard to change
+	 * owner. */
 	PAUSED_HANDOVER = 1 << 2,
 };
 
@@ -23,8 +24,11 @@ struct client {
 	struct server *server;
 	struct bk_server_conn server_conn;
 	struct client_streams attached;
-	unsigned refs;     /* one for the server and one per pending response */
-	size_t queued;     /* bytes of its requests in the handover queue */
+	/* References: one for the server, and one per pending response. */
+	unsigned refs;
+	/* Bytes of this client's requests that wait for a shard to change
+	 * owner. */
+	size_t queued;
 	bool is_ended;     /* client_end() has been called */
 	bool input_closed; /* the peer closed its side and awaits responses */
 	bool is_hub;       /* the peer is another hub */
@@ -35,10 +39,10 @@ TAILQ_HEAD(client_list, client);
 struct server {
 	struct hub *hub;
 	struct handover_queue *handover;
-	/* conns.config.out_high limits the unsent output of each connection.
-	 * Above it, a connection gets no more messages, and above twice that
-	 * its requests are not read. The limit shrinks as the number of
-	 * connections grows. */
+	/* The open connections. conns.config.out_high limits the unsent output
+	 * of each one, and shrinks as their number grows. A connection above
+	 * the limit gets no more messages. Above twice the limit, the hub also
+	 * stops reading its requests. */
 	struct bk_conn_set conns;
 	struct client_list all;
 	size_t nhubs; /* connections from other hubs */

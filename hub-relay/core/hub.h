@@ -29,7 +29,8 @@ struct hub_counters {
 };
 
 struct hub_latency { /* histograms, in ns */
-	/* From an entry's first record until the entry is stored. */
+	/* Time from appending the first record of a log entry until the bookies
+	 * have stored the entry. */
 	struct bk_hist store;
 	struct bk_hist lag; /* from publish to delivery, with ms resolution */
 };
@@ -46,10 +47,12 @@ struct hub {
 	struct ownership *ownership;
 	struct remotes *remotes; /* remote regions, or NULL if there are none */
 	struct links *links;
-	const struct shard_observer *observer; /* attached to every shard */
+	/* Callbacks for the events of every shard. */
+	const struct shard_observer *observer;
 	/* Ledger rollover size in bytes; 0 means LOG_LEDGER_SIZE. */
 	size_t ledger_size;
-	/* Delivery window in messages; 0 means no limit. */
+	/* Default limit on a subscriber's unconsumed messages; 0 means no
+	 * limit. */
 	uint32_t default_window;
 	struct hub_counters counters;
 	struct hub_latency latency;

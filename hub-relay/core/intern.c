@@ -26,12 +26,17 @@
 
 #define UNIT 4
 #define CHUNK_UNITS 16384 /* units per 64 KiB chunk */
-/* Hash table parts; with 10^7 strings, one resize moves 10^4. */
+/* The hash table is split into this many parts, which are resized separately.
+ * With 10^7 strings, one resize then moves only 10^4 of them. */
 #define PARTS 1024
 #define CELL_HEAD 2
-#define LONG_TEXT 255 /* length byte of a separately allocated text */
-#define CARRY 128     /* references moved to the overflow table at once */
-/* Reference count after the overflow table ran out of memory. */
+/* A cell's length byte has this value if the text is allocated separately. */
+#define LONG_TEXT 255
+/* A cell's reference count has one byte. When the count overflows, this many
+ * references move to a separate hash table. */
+#define CARRY 128
+/* Reference count of a string whose true count was lost for lack of memory.
+ * Such a string is never freed. */
 #define UNCOUNTED 255
 #define CELL_UNITS_MAX ((CELL_HEAD + LONG_TEXT - 1 + UNIT - 1) / UNIT)
 
@@ -43,7 +48,8 @@ struct long_text {
 
 struct ref_overflow {
 	uint32_t number;
-	uint32_t carries; /* multiples of CARRY; at least 1 */
+	/* Additional references, in units of CARRY; at least 1. */
+	uint32_t carries;
 	UT_hash_handle hh;
 };
 
@@ -51,8 +57,10 @@ struct intern_table {
 	struct table table;
 	uint8_t **chunks;
 	uint32_t nchunks;
-	uint32_t next; /* first unit that was never used */
-	/* Free list for each cell size; 0 if empty. */
+	/* Offset of the never-used space in `chunks`, in units of 4 bytes. */
+	uint32_t next;
+	/* Head of the free list for each cell size, or 0 if that list is
+	 * empty. */
 	uint32_t free[CELL_UNITS_MAX + 1];
 	LIST_HEAD(, long_text) long_texts;
 	size_t long_bytes;
@@ -148,8 +156,9 @@ free_cell(struct intern_table *n, uint32_t number, uint32_t nunits)
 	n->free[nunits] = number;
 }
 
-/* Allocate another chunk. The rest of the previous chunk becomes a free cell.
- * The first chunk starts at unit 1, because 0 is not a valid string number. */
+/* Allocate another chunk of string storage. The unused end of the previous
+ * chunk goes on a free list. The first chunk is used from offset 1, because 0
+ * is not a valid string number. */
 static int
 add_chunk(struct intern_table *n)
 {
@@ -168,8 +177,8 @@ add_chunk(struct intern_table *n)
 	return (0);
 }
 
-/* Allocate a cell of nunits units. Return its number, or 0 when out of
- * memory. */
+/* Allocate storage for one string, `nunits` times 4 bytes. Return the string's
+ * number, or 0 when out of memory. */
 static uint32_t
 alloc_cell(struct intern_table *n, uint32_t nunits)
 {
@@ -274,8 +283,8 @@ find_overflow(const struct intern_table *n, uint32_t number)
 	return (m);
 }
 
-/* Add CARRY references to the overflow table. Return false when out of
- * memory. */
+/* Record CARRY more references to a string whose one-byte count is full. Return
+ * false when out of memory. */
 static bool
 carry(struct intern_table *n, uint32_t number)
 {
@@ -295,8 +304,8 @@ carry(struct intern_table *n, uint32_t number)
 	return (true);
 }
 
-/* Take CARRY references from the overflow table. Return false if it has
- * none. */
+/* Take back CARRY of the references that did not fit into a string's one-byte
+ * count. Return false if there are none. */
 static bool
 borrow(struct intern_table *n, uint32_t number)
 {

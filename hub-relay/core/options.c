@@ -47,8 +47,9 @@ parse_operands(struct options *o, char **operands, int n)
 		o->topic = operands[0];
 }
 
-/* Parse the options into o, which already holds the defaults. again is true for
- * a reload. The tables are static because later usage errors refer to them. */
+/* Parse the options into `o`, which already holds the defaults. `again` is true
+ * for a reload. The tables are static because later usage errors refer to
+ * them. */
 static int
 parse(struct options *o, bool again)
 {

@@ -13,9 +13,12 @@ struct options {
 	const char *advertise; /* HOST or HOST:PORT */
 	const char *region; /* region name; NULL accepts the cluster's region */
 	struct bk_opt_list peers; /* remote regions; see remote.h */
-	const char *peer_address; /* HOST:PORT for remote regions */
-	int64_t peer_keep; /* retention time for a lagging region, in ns */
-	/* Retention limit per shard in bytes; 0 means no limit. */
+	/* HOST:PORT at which remote regions reach this hub. */
+	const char *peer_address;
+	/* How long messages are kept for a lagging remote region, in ns. */
+	int64_t peer_keep;
+	/* Bytes per shard to keep for a lagging remote region; 0 means no
+	 * limit. */
 	int64_t peer_keep_size;
 	int64_t shards;      /* shards of a new region; 0 means the default */
 	int64_t memory;      /* cache size in bytes */
@@ -25,11 +28,16 @@ struct options {
 	int64_t session_timeout; /* in ns */
 	int64_t idle_exit;       /* in ns; 0 means never */
 	const char *keygen;      /* path of a key file to create */
-	bool restored;           /* give the region a new instance id */
+	/*
+	 * --restored: the data comes from a backup, so the region needs a new
+	 * instance id.
+	 */
+	bool restored;
 	bool test;
 	bool wipe, dry_run, yes;
 
-	/* "hubs", "topics", "regions" or "topic"; NULL runs a hub. */
+	/* The value of --list: "hubs", "topics", "regions" or "topic". If NULL,
+	 * the program runs as a hub. */
 	const char *list;
 	const char *topic;
 	const char *hub; /* address of the hub to query */
@@ -38,8 +46,10 @@ struct options {
 	struct bk_daemon_options run;
 };
 
-/* Parse the options. Exit where bk_opt_parse() does, and on invalid
- * operands. */
+/*
+ * Parse the command line and the config files into `o`. Exit after --help or
+ * --version, and on an invalid option or operand.
+ */
 void options_parse(struct options *o, int argc, char **argv);
 /* Read the config files again into o. Return 0, or -1 after logging the
  * error. */

@@ -25,24 +25,29 @@
 #include "wire/hedwig.h"
 
 struct region_msg {
-	/* OWNERS, FOLLOW and its response: the sender's region. */
+	/* Name of the sender's region. It is set in OWNERS and FOLLOW requests,
+	 * and in the response to FOLLOW. */
 	struct bk_bytes region;
 	struct bk_bytes instance; /* the region's instance id, 32 hex digits */
 	struct bk_bytes key; /* FOLLOW: the key that hashes topics to shards */
 	uint32_t nshards;
-	uint64_t epoch; /* FOLLOW: the sink's ownership epoch */
-	/* FOLLOW: the source instance that the sink last read. */
+	/* FOLLOW: the epoch in which the requesting hub owns its shard. */
+	uint64_t epoch;
+	/* In a FOLLOW: the source region's instance id when the requesting
+	 * region last read from it. */
 	struct bk_bytes source;
 	/* A position in the source's log. Ledger 0 means no position. */
 	uint32_t ledger, entry;
-	/* FOLLOW and its response: the epoch and owner of the source shard when
-	 * the position was read, or 0 if unknown. */
+	/* The epoch and owner of the source's shard, or 0 if unknown. The
+	 * response to FOLLOW has the current values. A FOLLOW repeats the last
+	 * values that the requester received. */
 	uint64_t term, owner;
-	/* The number of this INTEREST; in the stream, of the last one
-	 * applied. */
+	/* In an INTEREST request: its sequence number. In a stream frame: the
+	 * number of the last INTEREST that the source has applied. */
 	uint64_t number;
-	/* In an INTEREST: the list continues in the next request. In the
-	 * stream: log entries were lost at this point. */
+	/* In an INTEREST request: the topic list continues in the next request.
+	 * In a response: messages may be missing from the stream at this
+	 * point. */
 	bool more;
 	struct bk_bytes items; /* concatenated encoded items */
 };
@@ -51,11 +56,11 @@ enum bk_status region_msg_decode(struct bk_bytes bytes, struct region_msg *r);
 
 struct region_item {
 	struct bk_bytes topic;
-	struct bk_bytes message; /* stream: an encoded Message */
-	/* INTEREST: the source's id of the last message that the sink
-	 * stored. */
+	struct bk_bytes message; /* in a stream frame: an encoded Message */
+	/* In an INTEREST: the id, in the source region, of the topic's last
+	 * message that the requester has stored. */
 	uint64_t last;
-	bool removed; /* INTEREST: remove the topic */
+	bool removed; /* in an INTEREST: stop sending this topic */
 };
 /* Append or decode one item. region_item_next() returns false after the last
  * item, and also sets items->failed if the input is malformed. */
@@ -70,10 +75,12 @@ struct region_status {
 	uint32_t shards;       /* shards that this hub owns */
 	uint32_t followed;     /* owned shards that replicate from the region */
 	uint64_t received;     /* messages stored from the region */
-	uint64_t repeated;     /* duplicates received from it */
-	uint64_t sent;         /* messages sent to it */
-	int64_t lag_ms;        /* how long it has been missing local messages */
-	/* Upper bound of the messages dropped because it lagged too far. */
+	uint64_t repeated;     /* duplicate messages received from the region */
+	uint64_t sent;         /* messages sent to the region */
+	/* How long the region has lacked messages that were published here. */
+	int64_t lag_ms;
+	/* At most this many messages were never sent to the region, because it
+	 * lagged beyond the retention limits. */
 	uint64_t lost;
 };
 int region_status_put(const struct region_status *s, struct bk_buf *out);

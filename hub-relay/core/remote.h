@@ -27,18 +27,21 @@ struct remote {
 	bool is_apache;     /* runs Apache Hedwig; see hedwig_bridge.h */
 	bool is_configured; /* listed in the current --peer options */
 	uint64_t received;  /* messages stored from the region */
-	uint64_t repeated;  /* duplicates received from it */
-	uint64_t sent;      /* messages sent to it */
-	/* Upper bound of the messages dropped because it lagged too far. */
+	uint64_t repeated;  /* duplicate messages received from the region */
+	uint64_t sent;      /* messages sent to the region */
+	/* At most this many messages were never sent to the region, because it
+	 * lagged beyond the retention limits. */
 	uint64_t lost;
-	size_t interest_bytes; /* memory for its list of wanted topics */
+	/* Memory used for the list of topics that the region wants. */
+	size_t interest_bytes;
 	struct bk_log_ratelimit refused;
 };
 
 struct remotes {
 	LIST_HEAD(, remote) all;
-	int64_t keep_ms;     /* retention time for a lagging region */
-	uint64_t keep_bytes; /* retention limit per shard; 0 means no limit */
+	int64_t keep_ms; /* how long messages are kept for a lagging region */
+	/* Bytes per shard to keep for a lagging region; 0 means no limit. */
+	uint64_t keep_bytes;
 };
 
 /* Replace the configured regions. Each value is "NAME=ADDR[,ADDR...]", where

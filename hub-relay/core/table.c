@@ -8,7 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Tags from TAG_MIN up are a byte of the hash. */
+/* Each slot has a tag byte. The tag is FREE, DELETED or, from TAG_MIN up, a
+ * byte of the hash of the slot's string. */
 enum { FREE, DELETED, TAG_MIN };
 
 #define SLOTS_MIN 8
@@ -20,8 +21,8 @@ struct probe {
 	uint8_t tag;
 };
 
-/* Return the slot where the search for a string starts. The slot, the part and
- * the tag come from different bits of the hash. */
+/* Return the slot where the search for a string starts. Different bits of the
+ * hash select the part of the table, the slot in that part and the tag byte. */
 static struct probe
 probe_start(const struct table *t, struct bk_bytes text)
 {
@@ -99,9 +100,9 @@ insert_at(struct probe p, uint32_t number)
 	p.part->count++;
 }
 
-/* Insert the entries of old into the part that replaces it. Strings are fetched
- * in batches, because each fetch is a cache miss and the CPU can overlap
- * them. */
+/* Insert all entries of `old` into the table again, after a resize. Their
+ * strings are fetched in batches, so that the CPU can overlap the cache
+ * misses. */
 static void
 rehash(const struct table *t, const struct table_part *old)
 {
@@ -122,7 +123,8 @@ rehash(const struct table *t, const struct table_part *old)
 	} while (i < old->nslots);
 }
 
-/* Reallocate a part so that count strings leave a third of its slots free. */
+/* Reallocate one part of the table, so that a third of its slots are free when
+ * it holds `count` strings. */
 static int
 rebuild(const struct table *t, struct table_part *part, uint32_t count)
 {

@@ -21,7 +21,9 @@ typedef struct bk_bytes table_text_fn(const void *owner, uint32_t number);
 
 struct table_part {
 	uint32_t *numbers;
-	uint8_t *tags; /* in the same allocation, after numbers */
+	/* One hash byte per slot; stored after `numbers` in the same
+	 * allocation. */
+	uint8_t *tags;
 	uint32_t nslots;
 	uint32_t count;
 	uint32_t taken; /* slots that are used or marked deleted */
@@ -41,10 +43,10 @@ int table_init(struct table *t, uint32_t nparts, const uint8_t key[16],
     table_text_fn *text, const void *owner);
 void table_fini(struct table *t);
 
-/* Preallocate an empty table for count strings. Return 0, or -1 when out of
+/* Make room for `count` strings in an empty table. Return 0, or -1 when out of
  * memory. */
 int table_reserve(struct table *t, uint32_t count);
-/* Return the number of a string, or TABLE_NONE. */
+/* Return the number that a string maps to, or TABLE_NONE. */
 uint32_t table_find(const struct table *t, struct bk_bytes text);
 /* Add a string that is not yet in the table. Return 0, or -1 when out of
  * memory. */

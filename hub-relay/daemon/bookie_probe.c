@@ -10,7 +10,8 @@
 #include "base/log.h"
 
 #define TIMEOUT (4 * BK_SECOND) /* timeout of one request */
-/* The delay between rounds exceeds TIMEOUT, so that rounds do not overlap. */
+/* Delay before all bookies are probed again. It exceeds TIMEOUT, so that the
+ * previous probes have ended by then. */
 #define RETRY_DELAY (5 * BK_SECOND)
 
 static void
@@ -26,8 +27,8 @@ on_response(void *arg, const struct bk_response *resp)
 	case BK_ESASL:
 	case BK_EACCESS:
 		return;
-	/* Any other error counts as access; older Apache bookies do not know
-	 * the request. */
+	/* Any other error shows that the bookie grants access. For example,
+	 * older Apache bookies reject the request as unknown. */
 	default:
 		break;
 	}

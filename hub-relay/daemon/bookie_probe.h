@@ -14,13 +14,13 @@ struct bookie_probe {
 	void (*serve)(void *arg);
 	void *arg;
 	struct bk_timer *timer;
-	int nserving; /* bookies that passed in this round */
+	int nserving; /* bookies that accepted the latest probe */
 	bool warned;  /* the lack of bookies has been logged */
 };
 
-/* Probe all bookies repeatedly until an ack quorum of them accepts this hub,
- * and then call serve(arg) once from the event loop. b must stay valid as long
- * as the hub's session. Return 0, or -1 when out of memory. */
+/* Probe all bookies repeatedly until as many as the ack quorum accept this hub.
+ * Then call serve(arg) once from the event loop. `b` must stay valid as long as
+ * the hub's session. Return 0, or -1 when out of memory. */
 int bookie_probe_start(struct bookie_probe *b, struct hub *hub,
     void (*serve)(void *arg), void *arg);
 /* Stop probing. This is also safe on a zeroed struct. */

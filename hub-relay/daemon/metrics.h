@@ -4,8 +4,8 @@
 
 #include "tool/report/metrics.h"
 
-/* Add all metrics of a struct relay to m, or none before the hub has started.
- * This is a bk_metrics_cb. */
+/* Add the metrics of the struct relay `relay` to `m`. Add nothing if the hub
+ * has not started yet. This function is a bk_metrics_cb. */
 void relay_metrics(void *relay, struct bk_metrics *m);
 
 #endif

@@ -76,8 +76,9 @@ stop(struct relay *r)
 	server_notify_hubs(r->server);
 }
 
-/* Shut down after --idle-exit without clients, unless a connection has just
- * arrived. */
+/* Shut down if no client has been connected for the --idle-exit time.
+ * Connections in the listen backlog are accepted first, and prevent the
+ * shutdown. */
 void
 relay_check_idle(void *arg)
 {

@@ -36,7 +36,7 @@
  * other. */
 #define SHARD_KEY "bk topics shards"
 #define REGION_LIMIT (10 * BK_SECOND)
-/* File descriptors that are not available to client connections. */
+/* File descriptors reserved for uses other than client connections. */
 #define DESCRIPTORS_KEPT 256
 
 static int
@@ -226,7 +226,8 @@ default_region(const struct options *o, struct bk_region *r)
 static int
 find_region(struct relay *r)
 {
-	/* Static, because the call may complete after the timeout. */
+	/* Static, because the callback may still write to `w` after this
+	 * function has timed out and returned. */
 	static struct bk_region_await w;
 	const struct options *o = r->options;
 	struct bk_region make;
@@ -255,12 +256,13 @@ find_region(struct relay *r)
 }
 
 /* With --restored, give the region a new instance id. Remote regions may have
- * messages that the backup lacks, and must see that this is not the log that
- * they know. */
+ * replicated messages that the backup lacks. The new id tells them that their
+ * saved log positions are no longer valid. */
 static int
 renew_region(struct relay *r)
 {
-	/* Static, because the call may complete after the timeout. */
+	/* Static, because the callback may still write to `w` after this
+	 * function has timed out and returned. */
 	static struct bk_await w;
 	struct bk_session *session = r->hub.session;
 	char path[BK_PATH_MAX + 1];

@@ -19,14 +19,17 @@
 #include <string.h>
 
 #define READING_MAX 64
-#define SHARE_MAX 64 /* sessions of a topic that share_message() checks */
+/* Maximum number of sessions that share_message() checks per message. */
+#define SHARE_MAX 64
 
 struct catchup {
 	struct index_walk *walk;
 	struct log_read *read;
 	struct index_hit *hits;
 	size_t n, i, size;
-	uint64_t missing; /* last id in an entry that is lost or reclaimed */
+	/* Id of the last message whose log entry turned out to be lost or
+	 * deleted. */
+	uint64_t missing;
 };
 
 static index_walk_cb on_hits;
@@ -85,8 +88,8 @@ failed(struct sub_session *a, enum bk_status status)
 	retry_later(a);
 }
 
-/* Start a walk at a->next, skipping any messages outside the topic's message
- * bound. */
+/* Start looking up the session's messages in the index, from id a->next. Skip
+ * messages that are too old for the topic's message bound. */
 static int
 start_walk(struct sub_session *a)
 {
@@ -169,8 +172,8 @@ deliver_tick(struct deliver *d)
 	}
 }
 
-/* Also send a message that was just read to other lagging sessions that need it
- * next. */
+/* Send a message that was read for one session to the other lagging sessions
+ * that need it next. This saves them the read. */
 static void
 share_message(const struct deliver *d, const struct record *m)
 {
@@ -232,10 +235,10 @@ read_next(struct sub_session *a)
 	}
 }
 
-/* The index has no further messages. A gap is normally reported with the
- * message that follows it; report one at the end of the topic here. Messages
- * that are still being stored are not in the index either, and are not a
- * gap. */
+/* End a catch-up that has reached the end of the index. If the topic's newest
+ * messages were not found, report them as lost now, because no later message
+ * will reveal the gap. Messages that are still being written are not in the
+ * index yet, and must not be reported. */
 static void
 finish(struct sub_session *a)
 {

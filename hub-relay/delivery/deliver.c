@@ -166,8 +166,9 @@ deliver_detach(struct sub_session *a)
 		client_wake(c, 1);
 }
 
-/* A new session serves as the eviction marker, because a queued session cannot
- * be taken out of the catch-up queue and reused. */
+/* Record the eviction in a newly allocated session. The old session cannot be
+ * reused for that, because it may be in the catch-up queue, which does not
+ * support removal. */
 void
 deliver_evict(struct sub_session *a)
 {
@@ -229,8 +230,9 @@ session_block(struct sub_session *a)
 		client_wake(a->client, 1);
 }
 
-/* Resume a blocked session if nothing else blocks it. If its connection is
- * full, make it wait for that. */
+/* Resume a blocked session if flow control now allows sending. If the
+ * connection's output buffer is full, queue the session until the buffer
+ * drains. */
 static void
 unblock(struct sub_session *a)
 {
@@ -298,8 +300,8 @@ offer(struct sub_session *a, const struct record *m)
 		session_block(a);
 }
 
-/* Prefetch the next session of each topic into the CPU cache, and return how
- * many topics have one. */
+/* Prefetch the sessions numbered next[0] to next[n - 1] into the CPU cache.
+ * Number 0 means no session. Return how many sessions there were. */
 static size_t
 prefetch_sessions(const struct deliver *d, const uint32_t *next, size_t n)
 {
@@ -311,15 +313,16 @@ prefetch_sessions(const struct deliver *d, const uint32_t *next, size_t n)
 			continue;
 		a = session_at(d, next[i]);
 		__builtin_prefetch(a, 1);
-		__builtin_prefetch(&a->sent, 1); /* the second cache line */
+		/* The session's second cache line. */
+		__builtin_prefetch(&a->sent, 1);
 		found++;
 	}
 	return (found);
 }
 
-/* Walk the session lists of all messages in lockstep, so that their cache
- * misses overlap. Two messages of one topic still reach each session in
- * order. */
+/* Each message goes to the list of sessions of its topic. Walk all of these
+ * lists in lockstep, so that their CPU cache misses overlap. Two messages of
+ * one topic still reach each session in order. */
 void
 deliver_messages(struct deliver *d, const struct record *m, size_t n)
 {

@@ -12,9 +12,10 @@
 #include "hub-relay/conn/client.h"
 #include "hub-relay/index/index.h"
 
-/* These limits bound the redelivery after a hub crash. Delivery to a subscriber
- * pauses when it has consumed UNSTORED_MAX messages beyond its stored position,
- * or when its position has been unstored for UNSTORED_AGE. */
+/* These limits bound how many messages are delivered again after a hub crash.
+ * Delivery to a subscriber pauses when it has consumed UNSTORED_MAX messages
+ * beyond the consume position in the log. It also pauses when storing a newer
+ * position takes UNSTORED_AGE. */
 #define UNSTORED_MAX 10000
 #define UNSTORED_AGE (2 * BK_SECOND)
 
@@ -25,9 +26,9 @@ struct deliver_events {
 	/* Return the current time in ms, by the clock that timestamps
 	 * messages. */
 	int64_t (*clock)(void *arg);
-	/* Skipped messages have advanced a subscription's position. This is not
-	 * called again for that session until deliver_position() has been
-	 * called. */
+	/* Called when a subscription's consume position has advanced because
+	 * messages were skipped, for example by a filter. It is not called
+	 * again for that session until deliver_position() has been called. */
 	void (*moved)(void *arg, uint32_t topic, uint32_t subscriber);
 	/* A session ended because its connection closed. */
 	void (*disconnected)(void *arg);
@@ -44,22 +45,25 @@ void deliver_free(struct deliver *d);
 
 struct session_params {
 	struct client *client;
-	uint32_t client_id; /* constant across reconnects; 0: unknown */
+	/* Identifies the client across reconnects; 0 if unknown. */
+	uint32_t client_id;
 	uint32_t topic;
 	uint32_t subscriber; /* interned name; the session takes a reference */
 	uint64_t consumed;   /* delivery starts after this id */
 	uint32_t window; /* limit on unconsumed messages; 0 means no limit */
 	uint8_t tries;   /* earlier delivery attempts of the first message */
-	/* The client is hub-sub or this library, not Apache's
-	 * (BK_SUB_EXTENDED). */
+	/* The client understands this toolkit's protocol extensions
+	 * (BK_SUB_EXTENDED). Apache's client does not. */
 	bool is_native;
 	bool is_transient; /* has no stored subscription (BK_SUB_LIVE) */
 	bool filtered;
-	/* A remote region, which gets only locally published messages. */
+	/* The subscriber is a hub of a remote region, so it gets only locally
+	 * published messages. */
 	bool is_remote;
 	/* The filter's options as an encoded Map; copied. */
 	struct bk_bytes options;
-	uint64_t generation; /* the value that deliver_start() must be given */
+	/* Detects reuse of the session's number; pass it to deliver_start(). */
+	uint64_t generation;
 };
 /* Return the session of a subscriber on a topic, or NULL if it is not
  * connected. */
@@ -75,8 +79,9 @@ struct sub_session *deliver_attach(struct deliver *d,
     const struct session_params *p);
 uint32_t session_number(const struct sub_session *a);
 /* Start delivery to a session, after the response to its SUBSCRIBE has been
- * sent. Do nothing if the session has ended, which the generation detects even
- * if its number was reused. No message is sent before this function returns. */
+ * sent. Do nothing if the session has ended; `generation` detects that even if
+ * a new session has the same number. No message is sent before this function
+ * returns. */
 void deliver_start(struct deliver *d, uint32_t number, uint64_t generation);
 /* Stop delivery but keep the subscription. The client resumes by attaching
  * again. */
@@ -84,14 +89,15 @@ void deliver_pause(struct sub_session *a);
 void deliver_detach(struct sub_session *a);
 /* deliver_evict() detaches a session because another connection took over the
  * subscription. The eviction is remembered while the old connection is open.
- * deliver_evicted() returns true, once, if that connection was evicted. */
+ * deliver_evicted() returns true if connection `c` lost the subscription in
+ * this way, and then forgets the eviction. */
 void deliver_evict(struct sub_session *a);
 bool deliver_evicted(struct deliver *d, uint32_t topic, uint32_t subscriber,
     const struct client *c);
 
-/* Record that a session has consumed all messages up to id, which opens its
- * window. Return the position to store. That may be beyond id, because filtered
- * messages count as consumed. */
+/* Record that a session has consumed all messages up to `id`, so that more can
+ * be sent. Return the consume position to store. The position may exceed `id`,
+ * because messages that the filter rejected count as consumed. */
 uint64_t deliver_consumed(struct sub_session *a, uint64_t id);
 uint64_t deliver_position(struct sub_session *a);
 /* Return how many messages a session has consumed since its position was last
@@ -101,16 +107,18 @@ uint32_t deliver_unlogged(const struct sub_session *a);
  * deliver_saved() when that record is stored. */
 void deliver_logged(struct sub_session *a);
 void deliver_saved(struct sub_session *a);
-/* Pause or resume delivery to sessions with an unstored position, if the log is
- * slow. */
+/* While `throttled` is true, send nothing to sessions whose latest consume
+ * position is not stored yet. This is used when log writes are slow. */
 void deliver_throttle(struct deliver *d, bool throttled);
 
-/* Suspend or restore the limits on unstored positions, while the log is
- * read-only. */
+/* While `limit_waived` is true, keep delivering however far consume positions
+ * are ahead of the stored ones. A read-only shard needs this, because it cannot
+ * store positions. */
 void deliver_waive_limit(struct deliver *d, bool limit_waived);
 
-/* Deliver stored and indexed messages to the sessions that keep up. m holds n
- * REC_MSG records in log order, and n is at most DELIVER_MAX. */
+/* Deliver newly stored and indexed messages to the sessions that are up to
+ * date. `m` holds `n` REC_MSG records in log order, and `n` is at most
+ * DELIVER_MAX. */
 #define DELIVER_MAX 8
 void deliver_messages(struct deliver *d, const struct record *m, size_t n);
 /* Report that a connection's output buffer has drained, or that the connection
@@ -120,10 +128,11 @@ void deliver_client_closed(struct client *c);
 /* Detach all sessions and close their connections, when the shard leaves this
  * hub. */
 void deliver_end_all(struct deliver *d, const char *why);
-/* Return true if an Apache client has a session here on a connection that also
- * carries another session, of any shard. */
+/* Return true if an Apache client subscribes to this shard on a connection that
+ * also carries another subscription, of any shard. */
 bool deliver_shares_conn(const struct deliver *d);
-/* Send a warning to every connected subscriber that understands notices. */
+/* Send a warning text to every connected subscriber, except Apache clients,
+ * whose protocol has no such message. */
 void deliver_notice_all(struct deliver *d, const char *text);
 /* Retry the catch-up reads that failed. Call this once a second. */
 void deliver_tick(struct deliver *d);

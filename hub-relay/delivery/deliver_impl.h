@@ -23,16 +23,19 @@ enum session_state {
 	SESSION_FREE,
 	SESSION_WAITING, /* waiting for deliver_start() */
 	SESSION_LIVE,
-	SESSION_BLOCKED,  /* stopped by flow control */
-	SESSION_QUEUED,   /* waiting in the catch-up queue */
-	SESSION_READING,  /* catching up; has a struct catchup */
-	SESSION_RETRY,    /* a read failed; retried at the next tick */
-	SESSION_EVICTED,  /* marks a connection that lost the subscription */
+	SESSION_BLOCKED, /* stopped by flow control */
+	SESSION_QUEUED,  /* waiting in the catch-up queue */
+	SESSION_READING, /* catching up; has a struct catchup */
+	SESSION_RETRY,   /* a read failed; retried at the next tick */
+	/* Not a real session: records that another client took this
+	 * connection's subscription. */
+	SESSION_EVICTED,
 	SESSION_DETACHED, /* detached, but still in the catch-up queue */
 };
 
-/* The ids that a session was sent and has not consumed. They are tracked only
- * if they have gaps and the session has a window. */
+/* The ids of the messages that a session was sent and has not consumed. They
+ * are listed only if they are not consecutive and the session has a delivery
+ * window. */
 struct sparse {
 	uint64_t *ids;
 	size_t first, n, size; /* ring buffer; size is a power of 2 */
@@ -45,9 +48,10 @@ struct sub_session {
 	struct deliver *deliver;
 	struct client *client;
 	union {
-		uint64_t generation;     /* in SESSION_WAITING */
-		struct catchup *catchup; /* in SESSION_READING */
-		/* In SESSION_QUEUED and SESSION_DETACHED. */
+		uint64_t generation;     /* valid in SESSION_WAITING */
+		struct catchup *catchup; /* valid in SESSION_READING */
+		/* Next session in the catch-up queue; valid in SESSION_QUEUED
+		 * and SESSION_DETACHED. */
 		uint32_t queue_next;
 	};
 	struct filter *filter; /* NULL if there is no filter */
@@ -57,21 +61,26 @@ struct sub_session {
 
 	uint32_t number;
 	uint32_t topic, subscriber;
-	uint32_t window;      /* 0 means no limit */
+	uint32_t window;      /* limit on `outstanding`; 0 means no limit */
 	uint32_t outstanding; /* messages sent and not consumed */
-	uint32_t unstored;    /* messages consumed beyond the stored position */
-	uint32_t unlogged;    /* messages consumed beyond the logged position */
-	uint32_t client_id;   /* see session_params */
+	/* Messages consumed beyond the position that the bookies have
+	 * stored. */
+	uint32_t unstored;
+	/* Messages consumed beyond the position last appended to the log. */
+	uint32_t unlogged;
+	uint32_t client_id; /* see session_params */
 	uint32_t topic_next, topic_prev;
-	uint32_t chain;  /* next session in the hash bucket or free list */
-	uint16_t logged; /* position records in flight to the log */
-	/* Delivery count to send with the next message, or 0. */
+	uint32_t chain; /* next session in the hash bucket or free list */
+	/* Consume positions appended to the log but not stored yet. */
+	uint16_t logged;
+	/* The number of this delivery attempt, sent with the session's first
+	 * message only; 0 afterwards. */
 	uint16_t delivery;
 	uint8_t state;
 	uint8_t failures; /* failed reads since the last message */
 	bool behind : 1, moved : 1, is_transient : 1, is_native : 1,
 	    is_remote : 1, paused : 1;
-	bool waits; /* on its connection's waiting queue */
+	bool waits; /* waits for the output buffer of its connection to drain */
 };
 
 #define POOL_CHUNK 1024
@@ -88,11 +97,13 @@ struct deliver {
 	/* The pool of sessions, indexed by session number. Numbers start at
 	 * 1. */
 	struct sub_session **chunks;
-	/* used is the highest number allocated; unused heads the free list. */
+	/* `used` is the highest session number allocated so far. `unused` is
+	 * the head of the list of free sessions. */
 	uint32_t nchunks, used, unused;
 	uint32_t *buckets; /* hash table by topic and subscriber */
 	uint32_t nbuckets;
-	/* Sessions in the table, and eviction markers among them. */
+	/* `count` is the number of sessions in the hash table. `evicted` is how
+	 * many of them are in state SESSION_EVICTED. */
 	size_t count, evicted;
 
 	/* The catch-up queue and the counts of sessions that are reading or
@@ -135,8 +146,9 @@ struct sub_session *session_table_alloc(struct deliver *d);
 void session_table_release(struct sub_session *a);
 int session_table_add(struct sub_session *a);
 void session_table_remove(struct sub_session *a);
-/* Return a subscriber's current session if evicted is NULL, and otherwise the
- * eviction marker for that connection. Return NULL if there is none. */
+/* If `evicted` is NULL, return a subscriber's current session. Otherwise return
+ * the SESSION_EVICTED entry that records that the connection `evicted` lost the
+ * subscription. Return NULL if there is no match. */
 struct sub_session *session_table_find(const struct deliver *d, uint32_t topic,
     uint32_t subscriber, const struct client *evicted);
 void session_table_fini(struct deliver *d);
@@ -145,10 +157,11 @@ void session_table_fini(struct deliver *d);
 
 /* Return true if flow control allows sending a message to the session now. */
 bool window_open(const struct sub_session *a);
-/* Account for a sent message. Return 0, or -1 when out of memory. */
+/* Count a sent message against the session's window. Return 0, or -1 when out
+ * of memory. */
 int window_sent(struct sub_session *a, uint64_t id);
-/* Skip ahead so that id is the next message. Return 0, or -1 when out of
- * memory. */
+/* Skip messages, so that `id` is the next one to send. Return 0, or -1 when out
+ * of memory. */
 int window_jump(struct sub_session *a, uint64_t id);
 void window_consumed(struct sub_session *a, uint64_t id);
 void window_free(struct sub_session *a);
@@ -158,34 +171,37 @@ void window_free(struct sub_session *a);
 /* Send one message to a session, or skip it if the session's filter rejects
  * it. */
 void session_send(struct sub_session *a, const struct record *m);
-/* Report that skipped messages before a->next may have advanced the consume
- * position. */
+/* Call this after skipping messages. If no sent message is unconsumed, it tells
+ * the shard that the consume position has advanced. */
 void session_skipped(struct sub_session *a);
 /* Stop sending to a session. It will read the messages that it misses from the
  * log. */
 void session_block(struct sub_session *a);
-/* Make a session live, or queue it for catch-up if it is behind. */
+/* Resume delivery to a session. If it has missed messages, queue it to read
+ * them from the log first. */
 void session_resume(struct sub_session *a);
-/* Return a session that has reached the end of its topic to live delivery. */
+/* Switch a session that has read all missed messages back to receiving messages
+ * as they are stored. */
 void session_caught_up(struct sub_session *a);
 
 /* notice.c */
 
-/* Report that the next message cannot be read for now. */
+/* Log that the session's next message cannot be read. Also warn the subscriber
+ * if the error is permanent or keeps recurring. */
 void notice_unreadable(struct sub_session *a, enum bk_status status);
-/* Report that the messages up to id last will never be delivered, and move the
- * subscriber past them. Does nothing if it is past them already. */
+/* Report that the messages up to id `last` will never be delivered, and move
+ * the session past them. Do nothing if the session is already past them. */
 void notice_gap(struct sub_session *a, uint64_t last);
 
 /* deliver_client.c */
 
 void client_join(struct sub_session *a);
 void client_leave(struct sub_session *a);
-/* Make a blocked session wait until client_wake() resumes it for its
- * connection. */
+/* Queue a blocked session on its full connection. client_wake() resumes the
+ * session after the output has drained. */
 void client_wait(struct sub_session *a);
-/* Resume up to n sessions that wait for a connection. Each of them resumes
- * another one when it finishes its catch-up. */
+/* Resume up to `n` sessions that wait for the connection's output to drain.
+ * Each of them resumes one more session when it has caught up. */
 void client_wake(struct client *c, unsigned n);
 
 /* catchup.c */

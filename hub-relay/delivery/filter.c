@@ -5,7 +5,8 @@
 #include <string.h>
 
 struct filter {
-	struct bk_bytes wanted; /* points into map */
+	/* Encoded properties to match; points into `map`. */
+	struct bk_bytes wanted;
 	uint8_t map[];
 };
 

@@ -10,7 +10,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-/* Failed reads before a possibly transient error is sent to the subscriber. */
+/* After this many failed reads, warn the subscriber even if the error may be
+ * transient. */
 #define FAILURES_MAX 5
 
 static void
@@ -56,11 +57,12 @@ notice_gap(struct sub_session *a, uint64_t last)
 	struct bk_bytes topic = topics_name(d->topics, a->topic);
 	char why[200];
 
-	/* Messages that were not sent to a closed connection are not a gap. */
+	/* Report nothing if the session is already past the gap. A closed
+	 * connection also misses messages, but those are not lost. */
 	if (last < a->next || client_out(a->client) == NULL)
 		return;
-	/* A subscriber with a message bound has asked for old messages to be
-	 * dropped. */
+	/* Report the loss only if it affects messages within the topic's
+	 * message bound. Subscribers expect older messages to be dropped. */
 	if (last >= bound_first(d->topics, a->topic)) {
 		(void)snprintf(why, sizeof(why),
 		    "any messages with ids %" PRIu64 " to %" PRIu64

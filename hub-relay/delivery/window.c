@@ -39,7 +39,8 @@ push(struct sparse *s, uint64_t id)
 	return (0);
 }
 
-/* Start tracking the outstanding ids individually, because gaps will follow. */
+/* Start listing each id that was sent and not consumed. A count is no longer
+ * enough, because the ids will not be consecutive. */
 static int
 track_ids(struct sub_session *a)
 {

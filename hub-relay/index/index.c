@@ -46,7 +46,8 @@ index_add(struct index *ix, uint32_t topic, uint64_t id,
 	uint32_t weight = (uint32_t)bytes + MESSAGE_COST, recent;
 
 	if (!topics_has(ix->topics, topic))
-		/* The topic was removed while the message was in flight. */
+		/* The topic was removed while the message was being stored, so
+		 * there is nothing to index. */
 		return (0);
 	recent = topics_at(ix->topics, topic)->recent;
 	last = recent != 0 ? &ix->items[recent - 1] : NULL;
@@ -91,8 +92,9 @@ sort_pass(const struct head *from, struct head *to, size_t n, int shift)
 		to[at[(from[i].topic >> shift) & (RADIX - 1)]++] = from[i];
 }
 
-/* Collect the newest item of each topic in heads, sorted by topic, and return
- * their number. heads must have space for twice the number of items. */
+/* Store the newest element of ix->items for each topic in `heads`, sorted by
+ * topic. Return how many were stored. `heads` must have space for 2 * ix->n
+ * elements. */
 static size_t
 find_heads(const struct index *ix, struct head *heads)
 {
@@ -117,7 +119,8 @@ hit_of(const struct item *item)
 	    item->first + item->more});
 }
 
-/* Encode the items of one topic, oldest first. */
+/* Encode the list of log entries that hold one topic's messages, oldest
+ * first. */
 static int
 put_topic(const struct index *ix, struct segment_writer *w, struct head head,
     uint32_t number, uint32_t *chain)
@@ -195,9 +198,13 @@ add_segment(struct index *ix, const struct index_segment *s)
 	return (0);
 }
 
-/* Remove the items up to position end, which now belong to the finished segment
- * number. Unlinking all items from newest to oldest reveals which ones belong
- * to removed topics. The remaining items after end are then linked again. */
+/*
+ * Drop the in-memory index of the messages up to position `end`, because the
+ * finished segment `number` now covers them. All items are first unlinked from
+ * their topics, newest first. An item that no topic links to belongs to a
+ * removed topic and is discarded. The remaining items after `end` are then
+ * linked again.
+ */
 static void
 close_items(struct index *ix, struct bk_shard_position end, uint32_t number)
 {
@@ -283,8 +290,9 @@ save_item(const struct item *item, struct bk_buf *out)
 	return (bk_buf_put(out, bytes, (size_t)(p - bytes)));
 }
 
-/* Save the items that are reachable from a topic. One pass from newest to
- * oldest finds them, because each item links to its predecessor. */
+/* Save the in-memory index, without the items of removed topics. Each topic
+ * links to its newest item and each item to the previous one, so one backward
+ * pass finds the items to save. */
 static int
 save_items(const struct index *ix, struct bk_buf *out)
 {
@@ -369,7 +377,7 @@ index_load(struct index *ix, struct bk_bytes saved)
 	return (load_items(ix, &c));
 }
 
-/* The directory of finished segments. */
+/* Looking up finished segments. */
 
 uint32_t
 index_first(const struct index *ix)

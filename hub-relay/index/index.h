@@ -26,31 +26,37 @@ void index_free(struct index *ix);
  * must ascend. Return 0, or -1 when out of memory. */
 int index_add(struct index *ix, uint32_t topic, uint64_t id,
     struct bk_shard_position pos, size_t bytes);
-/* index_due() returns true when the open segment is large enough to finish.
- * index_put() then appends its REC_INDEX to out, the log's buffer, as the first
- * record of an entry; it returns 0, or -1 when out of memory. The segment stays
- * open until the stored record is passed to index_apply(). */
+/*
+ * index_due() returns true when enough messages are indexed in memory to write
+ * their index to the log. index_put() then appends that index as a REC_INDEX to
+ * `out`, which is the log's buffer. The record starts a new entry. index_put()
+ * returns 0, or -1 when out of memory. The index stays in memory until the
+ * stored record is passed to index_apply().
+ */
 bool index_due(const struct index *ix);
 int index_put(struct index *ix, struct bk_buf *out);
-/* Finish the segment that a stored or replayed REC_INDEX describes. */
+/* Apply a stored or replayed REC_INDEX: remember its log position, and drop the
+ * messages that it covers from the in-memory index. */
 enum bk_status index_apply(struct index *ix, const struct record *r,
     struct bk_shard_position pos);
-/* Call before index_apply() in a replay that skipped lost entries, the last of
- * them at position lost. Finishes the segments whose records were among them.
- * Returns 0, or -1 when out of memory. */
+/* Call this before index_apply() if the replay skipped lost entries. `lost` is
+ * the position of the last such entry. If REC_INDEX records before `r` were
+ * lost, their segments are marked as finished. Return 0, or -1 when out of
+ * memory. */
 int index_skip_lost(struct index *ix, const struct record *r,
     struct bk_shard_position lost);
-/* Save or load the directory and the open segment as part of a snapshot.
- * index_save() returns 0, or -1 when out of memory. index_load() requires that
- * the topics are loaded, and returns BK_OK, BK_EBADMETA, BK_ENEWER or
- * BK_ENOMEM. */
+/* Save or load the index as part of a snapshot: the list of finished segments,
+ * and the open segment. index_save() returns 0, or -1 when out of memory.
+ * index_load() requires that the topics are loaded, and returns BK_OK,
+ * BK_EBADMETA, BK_ENEWER or BK_ENOMEM. */
 int index_save(const struct index *ix, struct bk_buf *out);
 enum bk_status index_load(struct index *ix, struct bk_bytes saved);
 
-/* A finished segment. Their numbers run from index_first() to index_end() -
- * 1. */
+/* A range of the log whose index has been written as a REC_INDEX record. These
+ * segments are numbered from index_first() to index_end() - 1. */
 struct index_segment {
-	/* Position of its REC_INDEX; ledger 0 if reclaimed. */
+	/* Log position of the segment's REC_INDEX. The ledger is 0 if the
+	 * segment was reclaimed. */
 	struct bk_shard_position pos;
 	uint32_t low; /* ledger of its first message */
 };
@@ -60,11 +66,11 @@ struct index_segment index_segment(const struct index *ix, uint32_t number);
 /* Mark a segment as reclaimed, because none of its messages is needed any
  * more. */
 void index_reclaimed(struct index *ix, uint32_t number);
-/* Return the ledger of the oldest message in the open segment, or
- * UINT32_MAX. */
+/* Return the ledger of the oldest message that is indexed only in memory, or
+ * UINT32_MAX if there is none. */
 uint32_t index_open_ledger(const struct index *ix);
-/* Return the position of the newest message in the open segment (ledger 0 if
- * none). */
+/* Return the position of the newest message that is indexed only in memory. The
+ * ledger is 0 if there is none. */
 struct bk_shard_position index_open_end(const struct index *ix);
 
 /*
@@ -85,17 +91,19 @@ struct index_walk *index_walk_new(struct index *ix, uint32_t topic,
     uint64_t from);
 void index_walk_next(struct index_walk *w, index_walk_cb *cb, void *arg);
 void index_walk_free(struct index_walk *w);
-/* If the walk meets a lost index record, ignore messages below id. A walk that
- * starts below the topic's first id needs this, or it could find the messages
- * of an earlier topic with the same number. */
+/* Make the walk ignore messages below `id` if it has to scan a segment whose
+ * index record is lost. Topic numbers are reused, so a scan for lower ids could
+ * find the messages of an earlier topic with the same number. */
 void index_walk_limit(struct index_walk *w, uint64_t id);
 
 /*
- * Read the surviving records of a segment whose REC_INDEX is lost, and possibly
- * some records of its neighbours. each() returns 0, or -1 when out of memory.
- * index_scan() returns 0 and calls done() from the event loop, or returns -1
- * when out of memory. The caller sets the first three fields, and cancels with
- * log_read_cancel(read).
+ * A scan reads a segment of the log entry by entry, because its REC_INDEX is
+ * lost. It passes each surviving record to each(), possibly with some records
+ * of adjacent segments. each() returns 0, or -1 when out of memory.
+ *
+ * The caller sets the first three fields and calls index_scan(). That returns 0
+ * and later calls done() from the event loop, or returns -1 when out of memory.
+ * To cancel a scan, pass its `read` field to log_read_cancel().
  */
 struct index_scan {
 	int (*each)(void *arg, const struct record *r,

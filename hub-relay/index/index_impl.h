@@ -8,7 +8,8 @@
 
 #include <bsd/sys/queue.h>
 
-/* The messages of one topic in one entry of the open segment. */
+/* An element of the in-memory index. It describes the messages of one topic in
+ * one log entry. */
 struct item {
 	uint32_t topic;
 	uint32_t before; /* index + 1 of the topic's previous item, or 0 */
@@ -21,15 +22,20 @@ struct item {
 TAILQ_HEAD(walk_queue, index_walk);
 
 struct index {
-	/* topic.recent is the index + 1 of its newest item. */
+	/* The shard's topics. Each topic's `recent` field is 1 plus the
+	 * position of its newest element in `items`. */
 	struct topics *topics;
 	struct log *log;
-	struct item *items; /* the open segment, in log order */
+	/* Index of the messages since the last REC_INDEX, in log order. */
+	struct item *items;
 	size_t n, size;
 	size_t bytes;
-	bool put; /* the segment's REC_INDEX is in flight */
+	/* A REC_INDEX for `items` was appended to the log but is not stored
+	 * yet. */
+	bool put;
 
-	/* Finished segments, starting with number first. */
+	/* The segments whose REC_INDEX is stored. segments[0] has the number
+	 * `first`. */
 	struct index_segment *segments;
 	size_t nsegments, segments_size;
 	uint32_t first;
@@ -38,7 +44,8 @@ struct index {
 	struct bk_timer *walk_timer;
 };
 
-/* Advance the walks that are due. This is the callback of walk_timer. */
+/* Run the pending index_walk_next() calls. This is the callback of
+ * walk_timer. */
 void index_walks_run(void *arg);
 
 #endif

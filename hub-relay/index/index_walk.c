@@ -25,15 +25,21 @@ struct index_walk {
 	bool due; /* queued in ix->due */
 	uint32_t topic;
 	uint64_t from;
-	uint64_t limit;    /* see index_walk_limit() */
-	uint32_t done;     /* last segment already reported */
-	uint32_t back;     /* next segment of the backward phase, or 0 */
-	uint32_t *pending; /* stack of segments to report, oldest on top */
+	uint64_t limit; /* see index_walk_limit() */
+	/* Last segment whose messages were passed to the callback. */
+	uint32_t done;
+	/* Next older segment to check while searching for id `from`, or 0. */
+	uint32_t back;
+	/* Stack of segments whose messages are yet to be returned, oldest on
+	 * top. */
+	uint32_t *pending;
 	size_t npending;
 	struct log_read *read;
 	uint32_t reading; /* segment whose record is being read */
 	struct index_scan scan;
-	bool searching; /* back is a guess rather than a link */
+	/* `back` may lack the topic, because the link to the right segment was
+	 * lost. */
+	bool searching;
 	struct index_hit *hits;
 	size_t nhits, hits_size;
 	index_walk_cb *cb;
@@ -96,8 +102,8 @@ collect_row(struct index_walk *w, struct segment_row *row)
 	deliver_hits(w);
 }
 
-/* Return true if the segments before this row have nothing that the walk
- * needs. */
+/* Return true if the backward search can stop at this segment, because older
+ * segments hold no message that the walk needs. */
 static bool
 far_enough(const struct index_walk *w, struct segment_row row)
 {
@@ -105,7 +111,8 @@ far_enough(const struct index_walk *w, struct segment_row row)
 	    (segment_next(&row) && row.hit.first <= w->from));
 }
 
-/* Mark a segment and all older ones as done, and end the backward phase. */
+/* Stop searching backwards, and never visit segment `number` or an older one
+ * again. */
 static void
 skip_through(struct index_walk *w, uint32_t number)
 {
@@ -180,8 +187,8 @@ on_record(void *arg, enum bk_status status, const struct log_entry *entry)
 	} else if (!found && searching) {
 		search_older(w);
 	} else if (!found) {
-		/* Reclamation omits the rows of unneeded messages when it
-		 * copies an index. */
+		/* The topic is missing from this index, so its messages here
+		 * and in older segments were reclaimed. */
 		skip_through(w, w->reading);
 		advance(w);
 	} else if (w->back == 0 || far_enough(w, row)) {
@@ -251,8 +258,8 @@ collect_open(struct index_walk *w)
 	complete(w, w->nhits > 0 ? BK_OK : BK_ENOENTRY);
 }
 
-/* Return true if the open segment reaches back to the next id that the walk
- * needs. */
+/* Return true if the in-memory index reaches back to the next id that the walk
+ * needs. No index record must be read in that case. */
 static bool
 open_suffices(const struct index_walk *w, uint32_t recent)
 {
@@ -283,8 +290,8 @@ advance(struct index_walk *w)
 		collect_open(w);
 }
 
-/* Walks that become due during these callbacks wait for the next loop
- * iteration. */
+/* Advance the walks that are queued now. A walk that a callback queues during
+ * this call waits for the next loop iteration. */
 void
 index_walks_run(void *arg)
 {

@@ -17,13 +17,16 @@
 #include <stdlib.h>
 
 #define HALF (LOG_LEDGER_SIZE / 2)
-#define MANY 4 /* a run of this many ledgers is always worth merging */
+/* This many consecutive small ledgers are always worth merging. */
+#define MANY 4
 
-/* A run of consecutive ledgers in the shard's node. */
+/* A run of consecutive ledgers in the shard's list of ledgers. */
 struct run {
 	size_t first, n;
-	size_t live, dead; /* estimated bytes */
-	size_t first_live; /* index of its first position in survey.live */
+	/* Estimated bytes of needed and of unneeded messages. */
+	size_t live, dead;
+	/* Index in survey.live of the first needed entry of these ledgers. */
+	size_t first_live;
 	size_t nlive;
 };
 
@@ -48,8 +51,8 @@ finish_ok(struct reclaim *r)
 	finish(r, BK_OK);
 }
 
-/* Deleting the ledgers that were removed from the node. If a deletion fails,
- * the next pass retries it. */
+/* Deleting the ledgers that the shard's metadata no longer lists. If a deletion
+ * fails, the next pass retries it. */
 
 static void
 delete_next(struct reclaim *r)
@@ -116,7 +119,8 @@ ignore(void *arg, enum bk_status status)
 	(void)status;
 }
 
-/* End a failed pass, and delete the copy ledger if its id is set. */
+/* End a failed pass. If the pass created a ledger for copied entries, delete
+ * that ledger. */
 static void
 failed(struct reclaim *r, enum bk_status status)
 {
@@ -132,9 +136,9 @@ on_replaced(void *arg, enum bk_status status)
 {
 	struct reclaim *r = arg;
 
-	/* After these errors the node may list the copy and belong to another
-	 * hub. Delete nothing, because it is unknown which ledgers are still in
-	 * use. */
+	/* After any other error, the metadata update may have succeeded and
+	 * another hub may own the shard. Keep both the new ledger and the old
+	 * ones, because either could be in use. */
 	if (status != BK_OK && status != BK_ENOMEM && status != BK_ETOOBIG)
 		r->copy.ledger_id = 0;
 	if (status != BK_OK)
@@ -153,10 +157,10 @@ add_obsolete(struct reclaim *r, int64_t ledger_id)
 	return (0);
 }
 
-/* Evaluating ledgers with the results of a survey. */
+/* Measuring how much of each ledger is still needed. */
 
-/* Return the index of the first live position in the given ledger or a later
- * one. */
+/* Return the index in s->live of the first position that is in `ledger` or a
+ * later ledger. */
 static size_t
 first_live_index(const struct survey *s, uint32_t ledger)
 {
@@ -203,8 +207,8 @@ is_worth_copying(const struct run *run)
 	    (run->n >= MANY || (run->dead >= run->live && run->dead >= HALF)));
 }
 
-/* Return a run of just this ledger, or an empty run if the ledger should not be
- * copied. */
+/* Measure one ledger as a run of length 1. Return a run of length 0 if the
+ * ledger was not fully examined, or holds too much needed data to be copied. */
 static struct run
 candidate(const struct survey *s, const struct bk_shard_ledger *g)
 {
@@ -223,8 +227,9 @@ fit_together(const struct run *a, const struct run *b)
 	    a->nlive + b->nlive <= COPY_ENTRIES_MAX);
 }
 
-/* Return the first run that is worth copying, or an empty run. The ledgers of a
- * run are small or mostly dead, and their live data fits into one ledger. */
+/* Return the first run of consecutive ledgers that is worth merging, or a run
+ * of length 0. Each ledger of the run is small or mostly unneeded, and all of
+ * their needed data fits into one ledger. */
 static struct run
 find_run(const struct reclaim *r)
 {

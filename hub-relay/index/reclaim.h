@@ -31,10 +31,10 @@ struct reclaim *reclaim_new(struct bk_client *c, struct claim *claim,
 /* Cancel any running pass and free r, which may be NULL. Call this before
  * freeing the index, the log and the claim. */
 void reclaim_free(struct reclaim *r);
-/* Start a pass, which examines a bounded number of segments and writes at most
- * one copy ledger. Ledgers with the given number or a higher one are left
- * alone. done() is called from the event loop. Only one pass may run at a time.
- * A failed pass loses no message. */
+/* Start a pass that frees log space. It examines a bounded number of index
+ * segments and writes at most one new ledger. Ledgers numbered `ledger` or
+ * higher are left alone. done() is called from the event loop. Only one pass
+ * may run at a time. A failed pass loses no message. */
 void reclaim_run(struct reclaim *r, uint32_t ledger, bk_done_cb *done,
     void *arg);
 

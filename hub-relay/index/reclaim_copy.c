@@ -16,7 +16,8 @@
 /* An entry that is being read or is waiting to be written. */
 struct copy_slot {
 	struct copier *copier;
-	struct log_read *read; /* NULL once out holds the entry */
+	/* NULL once the entry has been read into `out`. */
+	struct log_read *read;
 	struct bk_buf out;
 };
 
@@ -24,7 +25,7 @@ struct copier {
 	struct reclaim *reclaim;
 	struct copy_table positions; /* owned by the caller */
 	struct bk_writer *writer;
-	/* Position i uses slot i % READ_AHEAD. */
+	/* The entry at positions[i] is buffered in ring[i % READ_AHEAD]. */
 	struct copy_slot ring[READ_AHEAD];
 	size_t read, written; /* reads started and entries written */
 	bool closing;
@@ -43,10 +44,10 @@ end(struct copier *c, enum bk_status status)
 	reclaim_copied(r, status, id);
 }
 
-/* Removing dead records from an entry. */
+/* Removing unneeded records from an entry. */
 
-/* Count the live hits of a topic's row in *kept. Return true if there are
- * any. */
+/* Set *kept to the number of log entries in `row` that hold needed messages.
+ * Return true if there are any. */
 static bool
 count_live(const struct reclaim *r, struct segment_row row, uint32_t *kept)
 {
@@ -73,7 +74,8 @@ put_row(const struct reclaim *r, const struct segment *s,
 	return (0);
 }
 
-/* Append a copy of a REC_INDEX that lists only the live messages. */
+/* Append a copy of a REC_INDEX that lists only the messages that are still
+ * needed. */
 static int
 filter_index(const struct reclaim *r, const struct record *rec,
     struct bk_buf *out)
@@ -168,9 +170,9 @@ on_closed(void *arg, enum bk_status status)
 	end(arg, status);
 }
 
-/* Write the next entry and return 1. Return 0 if its read is incomplete, or if
- * the writer is full or has failed; a callback then follows. Return -1 when out
- * of memory. */
+/* Write the next entry to the new ledger and return 1. Return 0 if the entry
+ * has not been read yet, or if the writer is full or has failed; a later
+ * callback continues or ends the copy. Return -1 when out of memory. */
 static int
 write_next(struct copier *c)
 {

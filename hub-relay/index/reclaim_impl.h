@@ -11,21 +11,24 @@
 struct surveyed {
 	uint32_t low; /* ledger of its first message */
 	size_t bytes; /* total size of its messages */
-	size_t live;  /* estimated size of its live messages */
+	size_t live;  /* estimated size of the messages that are still needed */
 };
 
-/* The findings of a pass about which parts of the log are live. */
+/* The result of searching the index for messages that are still needed
+ * ("live"). */
 struct survey {
 	uint32_t next; /* next segment to examine */
-	/* The ledgers strictly between these were examined completely. */
+	/* The ledgers with above < number < below were examined completely. */
 	uint32_t above, below;
-	unsigned nlive, nexamined; /* counts of live and of examined segments */
+	/* Segments with needed messages; segments examined. */
+	unsigned nlive, nexamined;
 	struct log_read *read;
 	struct index_scan scan; /* used for a segment whose index is lost */
 	struct surveyed scanned;
 	struct surveyed *segments;
 	size_t n, size;
-	/* Live positions; sorted when the survey ends. */
+	/* Positions of the log entries that are still needed; sorted when the
+	 * survey ends. */
 	struct copy_table live;
 	size_t live_size;
 };
@@ -48,20 +51,20 @@ struct reclaim {
 	uint32_t from;      /* segment where the next survey starts */
 	struct survey survey;
 	struct copier *copier;
-	bool copied_loss; /* a copy has a marker for a lost entry */
+	bool copied_loss; /* a lost entry was found while copying ledgers */
 
 	/* Ids of the ledgers to remove from the shard's node and then
 	 * delete. */
 	int64_t *obsolete;
 	size_t nobsolete, obsolete_size;
 	void (*then)(struct reclaim *r); /* next step after the deletions */
-	/* The ledger that replaces the obsolete ones; first is 0 if there is
-	 * none. */
+	/* The new ledger that replaces those in `obsolete`. copy.first is 0 if
+	 * they are deleted without a replacement. */
 	struct bk_shard_ledger copy;
 };
 
-/* Return the first ledger that must stay, either for replay or for the
- * caller. */
+/* Return the number of the first ledger that must not be reclaimed, because a
+ * replay or the caller of reclaim_run() needs it. */
 static inline uint32_t
 reclaim_end(const struct reclaim *r)
 {
@@ -71,12 +74,12 @@ reclaim_end(const struct reclaim *r)
 }
 
 /* reclaim_survey.c */
-/* Start a survey, which calls reclaim_surveyed() when it ends. */
+/* Start searching the index for messages that are still needed.
+ * reclaim_surveyed() is called at the end. */
 void survey_begin(struct reclaim *r);
 void survey_fini(struct survey *s);
 void reclaim_surveyed(struct reclaim *r, enum bk_status status);
-/* Return true if any message of a hit is at or above the topic's low
- * watermark. */
+/* Return true if the topic still needs any of the messages in `hit`. */
 static inline bool
 is_live(const struct reclaim *r, uint32_t topic, const struct index_hit *hit)
 {
@@ -84,8 +87,9 @@ is_live(const struct reclaim *r, uint32_t topic, const struct index_hit *hit)
 }
 
 /* reclaim_copy.c */
-/* Copy the live data at the given positions to a new ledger, and then call
- * reclaim_copied(). The positions must stay valid until then. */
+/* Copy the entries at the given log positions to a new ledger, without the
+ * records that are no longer needed. Then call reclaim_copied(). The positions
+ * must stay valid until then. */
 void copier_start(struct reclaim *r, const struct copy_table *positions);
 void copier_free(struct copier *c);
 void reclaim_copied(struct reclaim *r, enum bk_status status,

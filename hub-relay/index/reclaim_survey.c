@@ -13,8 +13,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define LIVE_MAX 128      /* live segments per survey */
-#define EXAMINED_MAX 4096 /* segments per survey */
+/* A survey stops after this many segments with needed messages. */
+#define LIVE_MAX 128
+#define EXAMINED_MAX 4096 /* a survey stops after this many segments in total */
 #define POSITIONS_MAX ((size_t)4 * COPY_ENTRIES_MAX)
 
 static void examine_next(struct reclaim *r);
@@ -90,7 +91,9 @@ add_result(struct survey *s, const struct surveyed *what)
 	return (0);
 }
 
-/* Record the result for the current segment, and keep or release its index. */
+/* Record how much of the current segment is still needed. If `needed` is true,
+ * keep the entry with the segment's index; otherwise mark the segment as
+ * reclaimed. */
 static int
 finish_segment(struct reclaim *r, bool needed, const struct surveyed *result)
 {
@@ -104,7 +107,7 @@ finish_segment(struct reclaim *r, bool needed, const struct surveyed *result)
 	return (add_result(s, result));
 }
 
-/* Collect the positions of a segment's live messages. */
+/* Collect the log positions of a segment's messages that are still needed. */
 static int
 examine_segment(struct reclaim *r, const struct segment *st)
 {
@@ -145,9 +148,10 @@ on_scanned_record(void *arg, const struct record *rec,
 	return (add_live_pos(&r->survey, pos));
 }
 
-/* A scanned segment is kept as long as an older segment exists. Walks stop at a
- * reclaimed segment, and its lost messages may be a topic's only link to older
- * ones. */
+/* Finish a segment that was scanned because its index is lost. Keep it as long
+ * as an older segment exists, even if it seems unneeded. A topic may reach its
+ * older messages only through this segment, and index lookups stop at a
+ * reclaimed segment. */
 static void
 on_scanned(void *arg, enum bk_status status)
 {
@@ -184,8 +188,9 @@ on_index(void *arg, enum bk_status status, const struct log_entry *entry)
 			return;
 		status = BK_ENOMEM;
 	} else if (status == BK_ENOENTRY) {
-		/* An earlier owner reclaimed the segment but wrote no snapshot
-		 * afterwards. */
+		/* The index record is already deleted. An earlier owner of the
+		 * shard reclaimed the segment, but did not record that in a
+		 * snapshot. */
 		index_reclaimed(r->index, number);
 	} else if (status == BK_OK && !segment_in_entry(entry, number, &st)) {
 		status = BK_EBADMETA;
@@ -223,7 +228,8 @@ examine_next(struct reclaim *r)
 		reclaim_surveyed(r, BK_ENOMEM);
 }
 
-/* Start again at the oldest segment if the previous survey reached the end. */
+/* Continue at the segment where the previous survey stopped. If that survey
+ * reached the end, start again at the oldest segment. */
 void
 survey_begin(struct reclaim *r)
 {

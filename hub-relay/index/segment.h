@@ -31,11 +31,11 @@ struct segment {
 	struct bk_bytes rows;
 };
 
-/* Decode a REC_INDEX body, into which s then points. Return BK_OK, BK_EBADMETA
- * or BK_ENEWER. */
+/* Decode the body of a REC_INDEX. `s` then points into `body`. Return BK_OK,
+ * BK_EBADMETA or BK_ENEWER. */
 enum bk_status segment_open(struct bk_bytes body, struct segment *s);
-/* Find the index of segment number in a log entry. Return false if it is not
- * there. */
+/* Find and decode the REC_INDEX of segment `number` in a log entry. Return
+ * false if the entry does not contain it. */
 bool segment_in_entry(const struct log_entry *entry, uint32_t number,
     struct segment *s);
 
@@ -48,8 +48,9 @@ struct segment_row {
 	struct bk_cursor at;
 	struct index_hit hit; /* the entry decoded last */
 };
-/* Open a row by its index (i < ntopics) or by its topic. Return false if the
- * row does not exist or is malformed. */
+/* Start iterating over one topic's entries in a segment. The topic is chosen by
+ * its position in the segment's table (i < ntopics) or by its number. Return
+ * false if the topic is absent or its data is malformed. */
 bool segment_row_at(const struct segment *s, uint32_t i,
     struct segment_row *row);
 bool segment_find(const struct segment *s, uint32_t topic,
@@ -58,12 +59,13 @@ bool segment_find(const struct segment *s, uint32_t topic,
  * entry. */
 bool segment_next(struct segment_row *row);
 
-/* An encoder that appends a REC_INDEX body to out. The caller adds topics in
- * ascending order, each followed by its hits in log order, and must not change
- * out in between. The functions return 0, or -1 when out of memory. */
+/* An encoder that appends a REC_INDEX body to `out`. The caller adds topics in
+ * ascending order. After each topic it adds the entries that hold the topic's
+ * messages, in log order. It must not change `out` in between. The functions
+ * return 0, or -1 when out of memory. */
 struct segment_writer {
 	struct bk_buf *out;
-	size_t start; /* offset of the body in out */
+	size_t start; /* offset of the body in `out` */
 	uint32_t low;
 	uint32_t ntopics, i;
 	struct index_hit last;

@@ -191,8 +191,8 @@ handover_flush(struct handover_queue *m, uint32_t shard)
 		refuse_if_damaged(m, shard);
 		return;
 	}
-	/* Empty the queue first, or the requests that are served would be
-	 * queued behind it again. */
+	/* Move the requests to a private list first. While the shard's queue is
+	 * not empty, serving a request would only queue it again. */
 	while ((h = TAILQ_FIRST(list)) != NULL) {
 		dequeue(m, h);
 		TAILQ_INSERT_TAIL(&ready, h, of_shard);

@@ -16,8 +16,8 @@ struct handover_queue;
 struct handover_queue *handover_new(struct hub *hub);
 void handover_free(struct handover_queue *m);
 
-/* Return true if a shard has queued requests. Later ones must then be queued
- * too. */
+/* Return true if a shard has queued requests. The caller must then queue later
+ * requests too, to keep them in order. */
 bool handover_has(const struct handover_queue *m, uint32_t shard);
 /* Queue a copy of a request's frame. The client gets BK_HUB_DOWN if the queue
  * is full or the request times out, except that a CONSUME is dropped

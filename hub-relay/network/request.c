@@ -23,8 +23,8 @@
 
 #define REDIRECTS_MAX 2
 
-/* Send the response to a query and free result. encoded is the return value of
- * the call that filled result: 0, or -1 when out of memory. */
+/* Send `result` as the response to a query, and free it. If `encoded` is -1,
+ * building the result ran out of memory, so send an error instead. */
 static void
 respond(struct client *c, uint64_t txn_id, int encoded, struct bk_buf *result)
 {
@@ -47,8 +47,8 @@ request_send_hub_state(struct client *c, uint64_t txn_id)
 	    hub->id);
 }
 
-/* Serve another hub's report that it took a shard, or its heartbeat, which is
- * such a report with epoch 0. The response carries this hub's id. */
+/* Handle another hub's report that it has taken over a shard. A report with
+ * epoch 0 is only a heartbeat. The response carries this hub's id. */
 static void
 serve_lost(struct client *c, const struct bk_hub_request *r)
 {
@@ -60,8 +60,8 @@ serve_lost(struct client *c, const struct bk_hub_request *r)
 	request_send_hub_state(c, r->txn_id);
 }
 
-/* List the topics of the first owned shard whose number is at least the
- * requested one. */
+/* List the topics of shard r->shard. If this hub does not own that shard, use
+ * the next higher shard that it owns. */
 static void
 serve_topics(struct client *c, struct bk_hub_request *r)
 {
@@ -157,8 +157,8 @@ serve_topic(struct client *c, const struct bk_hub_request *r,
 	}
 }
 
-/* Return true if the peers file permits the request. Every client may read the
- * owner map. */
+/* Return true if the peers file permits the request. Every client may ask which
+ * hub owns each shard. */
 static bool
 is_permitted(struct client *c, const struct bk_hub_request *r)
 {
@@ -196,9 +196,10 @@ forbid(struct client *c, const struct bk_hub_request *r)
 			.forbidden = true});
 }
 
-/* Return true if the connection belongs to the region that the request names.
- * The proof is its key. The name is accepted without proof on a local
- * connection, or if the peers file allows plain connections for that region. */
+/* Return true if the peer really is a hub of the region that the request names.
+ * The peer's public key must match the peers file. No key is needed on a local
+ * connection, or if the peers file allows plain connections from that
+ * region. */
 static bool
 is_region(const struct client *c, struct bk_bytes relay)
 {

@@ -149,7 +149,7 @@ on_accept(void *arg, int fd)
 	return (0);
 }
 
-/* The server as a whole. */
+/* Creating, controlling and freeing the server. */
 
 /* There is no write timeout, because a subscriber may stop reading for as long
  * as it takes to process a message. */

@@ -22,8 +22,8 @@ void server_free(struct server *s);
  * connection counts and the time of the last client activity. */
 struct bk_conn_set *server_conns(struct server *s);
 
-/* Retry the queued requests of a shard whose owner has changed or been read
- * again. */
+/* Retry the requests that wait for a shard. Call this when the shard's owner
+ * has changed, or has been read from the metadata store again. */
 void server_settled(struct server *s, uint32_t shard);
 /* Resume reading from the clients that were paused by a shard's
  * backpressure. */
@@ -37,8 +37,9 @@ void server_reload_peers(struct server *s);
 /* Close every connection that has a subscriber session. */
 void server_end_subscribers(struct server *s, const char *why);
 
-/* Stop accepting and reading. stopped(arg) is called from the event loop once
- * all queued output has been sent, or after limit ns. */
+/* Stop accepting connections and reading requests. stopped(arg) is called from
+ * the event loop once all queued output has been sent, or after `limit`
+ * nanoseconds. */
 void server_stop(struct server *s, int64_t limit, void (*stopped)(void *arg),
     void *arg);
 

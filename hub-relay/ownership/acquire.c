@@ -88,7 +88,8 @@ on_opened(void *arg, enum bk_status status)
 	slot_changed(s);
 	slot_mark_checked(s);
 	o->events.settled(o->arg, slot_number(s));
-	/* Other shards may have waited because of TAKING_MAX. */
+	/* At most TAKING_MAX shards are acquired at a time. This one is done,
+	 * so start any that had to wait. */
 	ownership_decide_all(o);
 }
 
@@ -101,8 +102,8 @@ on_lost(void *arg, enum bk_status status)
 	shard_free(s->shard);
 	s->shard = NULL;
 	o->hub->counters.lost++;
-	/* A lack of writable bookies affects all shards, and monitor.c logs it
-	 * once. */
+	/* Log a lack of writable bookies only at debug level. It affects all
+	 * shards, and monitor.c prints one warning for it. */
 	bk_log(status == BK_ENOTENOUGH ? BK_LOG_DEBUG : BK_LOG_WARNING,
 	    "shard %u: this hub lost ownership: %s", slot_number(s),
 	    bk_status_text(status));
@@ -206,8 +207,9 @@ read_current(struct slot *s)
 	bk_meta_get(s->ownership->tree->meta, path, BK_NO_WATCH, on_current, s);
 }
 
-/* A hub registers before it acquires any shard. If the owner's registration
- * exists, the owner is alive and this hub's list of hubs is out of date. */
+/* Handle the check whether the shard's owner is still registered. If it is, the
+ * owner is alive and this hub's list of hubs was out of date, so the shard must
+ * not be taken. */
 static void
 on_owner(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
@@ -271,8 +273,8 @@ slot_release(struct slot *s)
 	shard_release(s->shard, on_released, s);
 }
 
-/* The shard's next write would fail anyway, but releasing it now redirects
- * clients sooner. */
+/* Stop serving a shard that another hub has taken. The shard's next write would
+ * reveal the loss too, but stopping now redirects clients sooner. */
 void
 slot_lose(struct slot *s)
 {

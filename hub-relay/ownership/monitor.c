@@ -5,13 +5,14 @@
 #include "base/log.h"
 #include "hub-relay/ownership/ownership_impl.h"
 
-/* Ticks before warning that shards are read-only; bookies may return
- * quickly. */
+/* Seconds to wait before warning that shards are read-only, since bookies may
+ * return quickly. */
 #define READ_ONLY_TICKS 3
-/* Ticks without a bookie response before the hub accepts no more shards. */
+/* After this many seconds without a bookie response, the hub accepts no more
+ * shards. */
 #define SLOW_TICKS 3
-/* Ticks before a stalled shard is abandoned; enough to replace a dead
- * bookie. */
+/* Give up a shard after its writes have stalled for this many seconds. That
+ * leaves enough time to replace a dead bookie. */
 #define STALLED_TICKS 10
 
 static void
@@ -42,9 +43,9 @@ probe(struct ownership *o)
 	bk_meta_exists(o->tree->meta, path, BK_NO_WATCH, on_probe, o);
 }
 
-/* Detect that the hub is cut off. Silence is counted in ticks rather than by
- * the clock, so that peers get time to respond after this process was itself
- * suspended. */
+/* Detect that neither the metadata store nor any other hub responds. The
+ * silence is measured in calls of this function, not by the clock. A process
+ * that was suspended thus gives its peers time to respond. */
 static void
 check_connectivity(struct ownership *o)
 {
@@ -85,7 +86,8 @@ check_writable(struct ownership *o)
 		read_only += shard_is_read_only(o->slots[i].shard);
 	}
 	if (ours == 0)
-		/* The shards may be in the middle of being acquired again. */
+		/* The hub may be reopening its shards, so it is unknown whether
+		 * they are writable. */
 		return;
 	if (read_only > 0 && c->candidates.need != NULL)
 		c->candidates.need(c->candidates.arg);
@@ -102,9 +104,9 @@ check_writable(struct ownership *o)
 	}
 }
 
-/* Abandon shards whose writes have stalled for a long time, if another hub
- * accepts shards. A hub with stalled shards accepts none, so that hub either
- * reaches the bookies or will soon find out that it does not. */
+/* Give up shards whose writes have stalled for a long time, but only if another
+ * hub accepts shards. A hub stops accepting shards when its own writes stall,
+ * so the other hub can probably reach the bookies. */
 static void
 check_bookies(struct ownership *o)
 {

@@ -15,12 +15,14 @@
 #include <string.h>
 
 #define RANK_DELAY (3 * BK_SECOND)
-/* Concurrent acquisitions, each of which replays a log at full speed. */
+/* Maximum number of shards that are acquired at the same time. Each one replays
+ * its log at full speed. */
 #define TAKING_MAX 32
 #define SUCCESSOR_TIMEOUT (5 * BK_SECOND)
 #define BALANCE_EVERY (60 * BK_SECOND)
 #define AFTER_FAILURE (60 * BK_SECOND)
-#define BALANCE_DELAY (2 * BK_SECOND) /* wait after the list of hubs changes */
+/* Delay between a change in the list of hubs and a rebalancing. */
+#define BALANCE_DELAY (2 * BK_SECOND)
 
 /* Ranking the hubs for a shard. */
 
@@ -99,8 +101,9 @@ slot_changed(struct slot *s)
 	s->free_since = 0;
 }
 
-/* Return true if another hub is expected to acquire a shard that this hub
- * released. Until then, this hub stays up and queues the shard's requests. */
+/* Return true if this hub released a shard during its shutdown and expects
+ * another hub to acquire it soon. This hub keeps running until then, and queues
+ * the shard's requests. */
 static bool
 awaits_successor(const struct slot *s)
 {
@@ -112,8 +115,8 @@ awaits_successor(const struct slot *s)
 	    bk_clock_now() - o->leaving_since < SUCCESSOR_TIMEOUT);
 }
 
-/* Advance the shutdown: release all shards, including any that were just
- * acquired, and unregister the hub once none is left. */
+/* Continue the shutdown. Release all shards, including any that were just
+ * acquired. Unregister the hub once no shard is left. */
 static void
 leave(struct ownership *o)
 {
@@ -198,8 +201,8 @@ release_to_others(struct ownership *o, bool all)
 		if (s->state != SLOT_OURS || rank(s) == 0 ||
 		    (!all && shard_shares_conn(s->shard)))
 			continue;
-		/* Releasing a read-only shard would lose its unstored consume
-		 * positions. */
+		/* Keep a read-only shard unless the hub is drained. Its latest
+		 * consume positions exist only in memory and would be lost. */
 		if (shard_is_read_only(s->shard) && !o->is_drained)
 			continue;
 		slot_release(s);
@@ -208,10 +211,10 @@ release_to_others(struct ownership *o, bool all)
 	return (n);
 }
 
-/* Release the shards that belong to other hubs in two batches. Shards whose
- * subscribers share a connection with other topics go second. Releasing one
- * closes the whole connection, and its client then finds the other topics
- * already at their new hubs. */
+/* Release the shards for which another hub has priority, in two batches. The
+ * second batch has the shards whose subscribers share a connection with other
+ * topics. Releasing such a shard closes the whole connection. Going second lets
+ * the client move all of its topics with a single reconnect. */
 void
 ownership_balance(struct ownership *o, int64_t now)
 {

@@ -22,8 +22,10 @@ struct ownership;
 
 enum ownership_state {
 	OWNER_SELF,
-	OWNER_OTHER,    /* another hub, at the returned address */
-	OWNER_CHANGING, /* unknown; queue the request until settled() */
+	OWNER_OTHER, /* another hub, at the returned address */
+	/* The owner is unknown; queue the request until the settled()
+	 * callback. */
+	OWNER_CHANGING,
 };
 
 struct ownership_events {
@@ -58,16 +60,17 @@ enum ownership_state ownership_find(struct ownership *o, uint32_t shard,
 /* If this hub recently failed to read or recover a shard's log, return the
  * reason as text for clients; otherwise NULL. */
 const char *ownership_error(const struct ownership *o, uint32_t shard);
-/* Read a shard's node again. settled() follows if another hub owns the
- * shard. */
+/* Read a shard's owner from the metadata store again. If another hub owns the
+ * shard, the settled() callback follows. */
 void ownership_refresh(struct ownership *o, uint32_t shard);
-/* Append the encoded owner map to result. outside selects the addresses for
- * remote regions. Return 0, or -1 when out of memory. */
+/* Append the encoded list of shard owners to `result`. If `outside` is true,
+ * use the addresses that hubs advertise to remote regions. Return 0, or -1 when
+ * out of memory. */
 int ownership_map(struct ownership *o, bool outside, struct bk_buf *result);
-/* Handle another hub's report that it has owned a shard since epoch. Only the
- * metadata store is trusted, so the node is read again. If the store is
- * unreachable, the shard's subscribers are also disconnected; they return if
- * the report was wrong. */
+/* Handle another hub's report that it has owned a shard since `epoch`. The
+ * report is verified by reading the metadata store. If the store is
+ * unreachable, the shard's subscribers are disconnected as a precaution. They
+ * reconnect to this hub if the report was wrong. */
 void ownership_hint(struct ownership *o, uint32_t shard, uint64_t epoch);
 /* Register again and read all shards' nodes, after the metadata session was
  * replaced. */
@@ -75,12 +78,13 @@ void ownership_renew(struct ownership *o);
 /* Release all shards, unregister the hub and then call done(). Requests are
  * still served or redirected in the meantime. */
 void ownership_leave(struct ownership *o, bk_done_cb *done, void *arg);
-/* Start or stop draining. A drained hub hands all shards to the other hubs, and
- * acquires none as long as one of them accepts shards. */
+/* Start or stop draining. A drained hub hands all of its shards to other hubs.
+ * It takes over a shard only if no other hub accepts shards. */
 void ownership_drain(struct ownership *o, bool drain);
-/* Return true if this hub accepts shards. It does not while it is shutting
- * down, drained or stalled, nor for a minute after it failed to open a shard or
- * lost contact with the bookies. */
+/* Return true if this hub is willing to take over shards. It is unwilling while
+ * it is shutting down or drained, and while its writes are stalled. It is also
+ * unwilling for a minute after it failed to open a shard or lost contact with
+ * the bookies. */
 bool ownership_takes_shards(const struct ownership *o);
 
 /* Return a short reason why the hub cannot serve its shards now, or NULL if it

@@ -33,24 +33,31 @@ struct slot {
 	char owner[BK_HUB_ID + 1]; /* "" if there is no owner */
 	uint64_t epoch;
 	bool reading;
-	bool again; /* the node changed during the current read */
+	/* The shard's node changed during the current read and must be read
+	 * again. */
+	bool again;
 	bool watched;
 	bool sets_watch; /* the current read sets a watch */
 
-	struct claim *claim; /* set until the shard takes it over */
+	/* The claim being taken; NULL once `shard` owns it. */
+	struct claim *claim;
 	struct shard *shard;
-	/* Previous owner that has yet to be notified, or "". */
+	/* Id of the previous owner while it has yet to be told that it lost the
+	 * shard, or "". */
 	char former[BK_HUB_ID + 1];
 	char released_by[BK_HUB_ID + 1]; /* hub that last released the shard */
-	/* When the shard became free (monotonic ns), or 0. */
+	/* When the shard was first seen without a live owner (monotonic ns), or
+	 * 0. */
 	int64_t free_since;
 	int64_t not_before; /* earliest retry after a failure */
-	/* Earliest time to take it back from another hub. */
+	/* After losing the shard to another hub, the earliest time to take it
+	 * back. */
 	int64_t retake_after;
-	unsigned failures;   /* consecutive failures to acquire it */
-	bool checked;        /* the initial check at startup is done */
-	char error[160];     /* why the last attempt to open it failed */
-	int64_t error_until; /* monotonic ns at which error expires */
+	unsigned failures; /* consecutive failures to acquire the shard */
+	bool checked;    /* this shard no longer delays the ready() callback */
+	char error[160]; /* why the last attempt to open the shard failed */
+	/* `error` is reported until this time, in monotonic ns. */
+	int64_t error_until;
 };
 
 struct ownership {
@@ -70,12 +77,15 @@ struct ownership {
 	/* When a shard last failed to open or to reach its bookies, or 0. */
 	int64_t unable_since;
 	int64_t leaving_since; /* start of the shutdown, in monotonic ns */
-	/* Ticks without contact to any hub or the metadata store. */
+	/* Seconds without a response from any other hub or from the metadata
+	 * store. */
 	unsigned silence;
-	unsigned read_only; /* consecutive ticks with a read-only shard */
-	/* Ticks without contact to the metadata store. */
+	/* Consecutive seconds in which some shard was read-only. */
+	unsigned read_only;
+	/* Seconds without a response from the metadata store. */
 	unsigned store_silence;
-	bool store_responded; /* the metadata store responded in this tick */
+	/* The metadata store responded in the current second. */
+	bool store_responded;
 	bool list_known;
 	bool registering;
 	bool registered;
@@ -84,10 +94,12 @@ struct ownership {
 	bool read_only_logged;
 	bool is_stalled; /* the writes of a shard have stalled */
 	bool is_drained;
-	bool second_batch_due; /* see ownership_balance() */
-	bool is_warned;        /* check_address() has logged its warning */
+	/* A rebalancing has more shards to release; see ownership_balance(). */
+	bool second_batch_due;
+	bool is_warned; /* check_address() has logged its warning */
 	bool probing;
-	/* Rate limit for errors about unreadable nodes. */
+	/* Rate limit for log messages about shard metadata that cannot be
+	 * decoded. */
 	struct bk_log_ratelimit unreadable;
 	struct bk_pins pins; /* pending calls to the metadata store */
 	bk_done_cb *left;    /* set by ownership_leave() */
@@ -102,9 +114,9 @@ slot_number(const struct slot *s)
 	return ((uint32_t)(s - s->ownership->slots));
 }
 
-/* Pin o->pins before each call to the metadata store, and call this function
- * first in its callback. If it returns false, the ownership state was freed or
- * the store was closed, and the callback must return at once. */
+/* Call bk_pin(&o->pins) before each request to the metadata store, and call
+ * this function first in the request's callback. If it returns false, `o` was
+ * freed or the store was closed, and the callback must return immediately. */
 static inline bool
 ownership_end_call(struct ownership *o, enum bk_status status)
 {
@@ -112,30 +124,32 @@ ownership_end_call(struct ownership *o, enum bk_status status)
 }
 
 #define OWNERSHIP_TICK BK_SECOND
-/* Silent ticks after which the hub considers itself cut off. */
+/* After this many seconds without a response from the metadata store or any
+ * other hub, the hub considers itself cut off. */
 #define CUT_OFF_TICKS 3
 
 /* ownership.c */
-/* Start acquiring a shard if it is free and this hub's delay for it has
- * passed. */
+/* Start acquiring a shard if it has no live owner, and the hubs with higher
+ * priority have had their time to take it. */
 void slot_decide(struct slot *s);
 void ownership_decide_all(struct ownership *o);
-/* Restart a shard's takeover delay, because its owner has changed. */
+/* Call this when a shard's owner has changed. It restarts the time that this
+ * hub waits before taking over the shard. */
 void slot_changed(struct slot *s);
-/* Mark a shard's initial check as done, and call ready() after the last
- * shard. */
+/* Record that the startup no longer waits for this shard. Call ready() once
+ * that holds for all shards. */
 void slot_mark_checked(struct slot *s);
 
-/* Release shards that belong to other hubs, if a rebalancing is due. Call this
- * only just after the metadata store has responded, because no hub could
- * acquire them otherwise. */
+/* If a rebalancing is due, release the shards for which another hub has
+ * priority. Call this only just after the metadata store has responded. While
+ * the store is unreachable, no hub could acquire the released shards. */
 void ownership_balance(struct ownership *o, int64_t now);
-/* Call settled() for the shards of the hub owner, or for all shards if owner is
- * NULL. */
+/* Call settled() for each shard of the hub whose id is `owner`, so that queued
+ * requests are retried. If `owner` is NULL, call it for all shards. */
 void ownership_notify_all(struct ownership *o, const char *owner);
 
-/* Tell a shard's previous owner that it has lost the shard, if it is
- * connected. */
+/* Tell a shard's previous owner that it has lost the shard. Do nothing if there
+ * is no connection to that hub. */
 void notify_former_owner(struct slot *s);
 
 /*
@@ -156,8 +170,8 @@ void slot_set_error(struct slot *s, enum bk_status status, const char *text);
 void slot_lose(struct slot *s);
 /* Start the orderly release of a shard. */
 void slot_release(struct slot *s);
-/* Cancel a slot's watch, and free its claim and shard without releasing
- * them. */
+/* Stop watching a shard's node, and free the shard's state in memory. The
+ * metadata store still names the same owner. */
 void slot_drop(struct slot *s);
 
 /* monitor.c */

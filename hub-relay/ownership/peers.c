@@ -35,10 +35,11 @@ struct peer {
 	struct bk_dial *dial;
 	struct bk_conn *conn;
 	struct bk_security security;
-	int64_t unlisted; /* when its registration disappeared, or 0 */
+	/* When the peer disappeared from the list of hubs, or 0. */
+	int64_t unlisted;
 	struct bk_log_ratelimit refused;
 	enum peer_state state;
-	unsigned unanswered; /* heartbeats since its last response */
+	unsigned unanswered; /* heartbeats since the peer's last response */
 	bool is_new;         /* no response on this connection yet */
 };
 
@@ -143,9 +144,10 @@ on_frame(void *arg, uint8_t *payload, size_t len)
 	return (true);
 }
 
-/* Reconnect at once, because a refused connection proves that the peer is dead.
- * If authentication failed or the peer hung up without responding, wait for the
- * next tick instead. */
+/* A connection to a peer has ended. Reconnect immediately to test the peer: a
+ * refused connection proves that it is dead. Wait for the next heartbeat
+ * instead if authentication failed, or if the peer never responded on this
+ * connection. */
 static void
 on_end(void *arg, enum bk_conn_end why, const char *what)
 {
@@ -268,7 +270,8 @@ add(struct peers *ps, const struct bk_hub_info *info)
 	struct peer *p = calloc(1, sizeof(*p));
 
 	if (p == NULL)
-		return; /* retried when the list of hubs next changes */
+		/* The peer is added when the list of hubs next changes. */
+		return;
 	p->peers = ps;
 	p->info = *info;
 	p->security = (struct bk_security){

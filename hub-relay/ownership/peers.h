@@ -12,7 +12,8 @@
 
 #include "hub-relay/core/hub.h"
 
-/* The transaction id of a heartbeat. Lower ids are shard numbers. */
+/* The transaction id of a heartbeat. A notification that a shard was lost uses
+ * the shard's number as its id, which is always lower. */
 #define PEERS_HEARTBEAT (UINT64_C(1) << 32)
 
 struct peers;
@@ -30,8 +31,8 @@ struct peers_events {
 enum peer_state {
 	PEER_UNKNOWN, /* unknown id, or no response yet */
 	PEER_ALIVE,
-	/* Accepts no shards: it is shutting down, drained or unable to open
-	 * them. */
+	/* The peer is alive but accepts no shards. It is shutting down, is
+	 * drained or cannot open shards. */
 	PEER_LEAVING,
 	PEER_SILENT,
 	PEER_DEAD,
@@ -47,13 +48,14 @@ void peers_free(struct peers *p);
 void peers_update(struct peers *p, const struct bk_hub_list *list);
 
 enum peer_state peers_state(const struct peers *p, const char *id);
-/* Tell a peer that this hub has owned a shard since epoch. confirmed() follows
- * when the peer responds. Do nothing if there is no connection to the peer. */
+/* Tell a peer that this hub has owned a shard since `epoch`. confirmed()
+ * follows when the peer responds. Do nothing if there is no connection to the
+ * peer. */
 void peers_notify_lost(struct peers *p, const char *id, uint32_t shard,
     uint64_t epoch);
-/* peers_any() returns true if any registered peer is not dead.
- * peers_responded() returns true if any peer has responded since its previous
- * call. */
+/* peers_any() returns true if any registered peer is not known to be dead.
+ * peers_responded() returns true if any peer has responded since the last call
+ * of peers_responded(). */
 bool peers_any(const struct peers *p);
 bool peers_responded(struct peers *p);
 /* Return true if any registered peer accepts shards. */

@@ -28,8 +28,9 @@ slot_set_owner(struct slot *s, const char *owner, uint64_t epoch)
 {
 	bool changed = strcmp(s->owner, owner) != 0 || s->epoch != epoch;
 
-	/* If the epoch changed, there was an owner that this hub never saw, so
-	 * it is unknown which hub released the shard. */
+	/* Remember which hub released the shard, if the node shows a release. A
+	 * changed epoch means that the shard had another owner in between, so
+	 * the releasing hub is unknown. */
 	if (owner[0] != '\0' || epoch != s->epoch)
 		s->released_by[0] = '\0';
 	else if (s->owner[0] != '\0')
@@ -40,8 +41,8 @@ slot_set_owner(struct slot *s, const char *owner, uint64_t epoch)
 		slot_changed(s);
 }
 
-/* Apply a node that was read, unless this hub has since written a newer
- * epoch. */
+/* Update the slot with the owner and epoch that were read from the metadata
+ * store. Ignore them if this hub already knows a newer epoch. */
 static void
 apply_node(struct slot *s, const char *owner, uint64_t epoch)
 {
@@ -93,8 +94,9 @@ finish_read(struct slot *s)
 		s->ownership->events.settled(s->ownership->arg, slot_number(s));
 }
 
-/* Handle the check that follows a missing node. It sets a watch whether or not
- * the node has appeared since. */
+/* Handle the result of bk_meta_exists(), which is called when a shard's node
+ * was not found. Unlike a read, that call sets a watch even on a missing
+ * node. */
 static void
 on_exists(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
@@ -129,8 +131,8 @@ on_node(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		return;
 	}
 	if (status == BK_OK) {
-		/* Only a read that set a watch may set the flag, because an
-		 * earlier watch may have fired during this read. */
+		/* Set `watched` only if this read set a watch. A watch from an
+		 * earlier read may have fired in the meantime. */
 		s->watched |= s->sets_watch;
 		status = bk_shard_decode(reply->data, &shard);
 	}
@@ -140,7 +142,8 @@ on_node(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		    "store: %s",
 		    slot_number(s), bk_status_text(status));
 		slot_set_error(s, status, "");
-		/* Do not delay the startup; the other shards can be served. */
+		/* Do not let this unreadable shard delay the startup, because
+		 * the other shards can be served. */
 		if (o->registered)
 			slot_mark_checked(s);
 	}

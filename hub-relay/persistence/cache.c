@@ -6,7 +6,7 @@
 #define BUCKETS_MIN 1024
 
 struct cache {
-	struct cached_entry **buckets; /* the count is a power of two */
+	struct cached_entry **buckets; /* nbuckets is a power of two */
 	size_t nbuckets;
 	size_t n;
 	size_t bytes, max;
@@ -49,8 +49,9 @@ entry_size(const struct cached_entry *k)
 	return (sizeof(*k) + k->entry.payload.len);
 }
 
-/* Positions are sequential and clients cannot choose them, so a multiplicative
- * hash is enough. Its high bits depend on all input bits. */
+/* Return the hash bucket of a log position. Clients cannot choose positions to
+ * force collisions, so a multiplicative hash is enough. Use its high bits,
+ * which depend on all input bits. */
 static struct cached_entry **
 bucket(const struct cache *c, uint32_t shard, struct bk_shard_position pos)
 {

@@ -17,16 +17,17 @@ struct cached_entry {
 	uint8_t *data; /* the allocation that holds the payload */
 	unsigned refs;
 	uint32_t shard;
-	uint64_t ticket; /* ticket of the entry's last record */
+	/* Sequence number (see log_put()) of the entry's last record. */
+	uint64_t ticket;
 	STAILQ_ENTRY(cached_entry) queue; /* link in the log's write queues */
 
 	struct cached_entry *next; /* next entry in the hash bucket */
 	TAILQ_ENTRY(cached_entry) lru_link;
 };
 
-/* Return an entry with one reference that takes ownership of data, which must
- * come from malloc(). Return NULL when out of memory; the caller then still
- * owns data. */
+/* Return a new entry with one reference. The entry takes ownership of `data`,
+ * which must come from malloc(). Return NULL when out of memory; the caller
+ * then still owns `data`. */
 struct cached_entry *cached_new(uint32_t shard, uint8_t *data, size_t len);
 struct cached_entry *cached_ref(struct cached_entry *k);
 /* Drop a reference. k may be NULL. */

@@ -20,7 +20,8 @@
 #include <string.h>
 
 #define RETRY_DELAY (200 * BK_MS)
-/* After this, session expiry releases the shard. */
+/* Stop retrying a release after this time. The shard then becomes free when the
+ * metadata session expires. */
 #define RELEASE_TIMEOUT (5 * BK_SECOND)
 
 struct change {
@@ -38,20 +39,23 @@ struct claim {
 	struct bk_shard at;
 	struct bk_shard next; /* the value being written */
 	STAILQ_HEAD(, change) changes;
-	claim_cb *taken; /* set until the shard is acquired */
+	/* Callback of claim_take(); NULL once it has been called. */
+	claim_cb *taken;
 	void *taken_arg;
-	bk_done_cb *released; /* set once a release is requested */
+	bk_done_cb *released; /* callback of claim_release(), or NULL */
 	void *released_arg;
 	int64_t release_until;
 	int64_t began_ms; /* local time before the first write */
-	/* The metadata store's time of the last write; 0 if unknown. */
+	/* Time of the last write, by the metadata store's clock; 0 if
+	 * unknown. */
 	int64_t written_ms;
 	bool releasing;       /* the release is being written */
 	bool busy;            /* a request or a callback is in progress */
 	bool outcome_unknown; /* a response to the current write was lost */
 	bool fenced;
 	bool closed; /* the metadata store was closed */
-	bool freed;  /* destroy the claim once it is not busy */
+	/* claim_free() was called; free the claim once `busy` is false. */
+	bool freed;
 };
 
 static void write_next(struct claim *c);
@@ -119,8 +123,8 @@ end_release(struct claim *c, enum bk_status status)
 	released(arg, status == BK_EFENCED ? BK_OK : status);
 }
 
-/* Report the result of the current step to its caller, then schedule the next
- * step. */
+/* Report the result of the current operation (acquire, change or release) to
+ * its callback. Then schedule the next queued operation. */
 static void
 finish_step(struct claim *c, enum bk_status status)
 {
@@ -217,8 +221,9 @@ on_paused(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	if (status != BK_OK)
 		finish_step(c, status);
 	else if (c->releasing)
-		/* If the store rejects this retry, the shard is no longer
-		 * ours. */
+		/* Repeat a release without reading the node first. If the store
+		 * rejects the write, this hub no longer owns the shard
+		 * anyway. */
 		write_next(c);
 	else
 		reread_node(c);
@@ -252,7 +257,8 @@ on_written(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	else if (status != BK_OK)
 		finish_step(c, refused ? BK_EFENCED : status);
 	else if (c->version == -1)
-		reread_node(c); /* the response to a create has no timestamp */
+		/* Read the timestamp, which the response to a create lacks. */
+		reread_node(c);
 	else
 		commit_write(c, &reply->stat);
 }
@@ -294,8 +300,8 @@ write_next(struct claim *c)
 	bk_buf_fini(&text);
 }
 
-/* Changes run in the order of submission, and a release runs after all of
- * them. */
+/* Running the queued changes. They run in the order of submission, and a
+ * release runs after all of them. */
 
 static void
 begin_release(struct claim *c)
@@ -369,7 +375,8 @@ claim_take(const struct bk_tree *t, uint32_t shard, const struct bk_shard *at,
 	}
 	c->tree = t;
 	c->shard = shard;
-	/* A failure leaves an empty path, which the store rejects. */
+	/* The result can be ignored: a failure leaves an empty path, so the
+	 * first write fails. */
 	(void)bk_shard_path(t, shard, c->path);
 	c->version = version;
 	c->began_ms = bk_wall_ms();
@@ -422,7 +429,8 @@ void
 claim_set_term_start(struct claim *c, struct bk_shard_position before)
 {
 	c->at.terms[c->at.nterms - 1].before = before;
-	if (c->next.nterms > 0) /* a write is in progress */
+	/* Also update the value that is being written. */
+	if (c->next.nterms > 0)
 		c->next.terms[c->next.nterms - 1].before = before;
 }
 

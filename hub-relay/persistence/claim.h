@@ -21,13 +21,14 @@ struct claim;
 typedef void claim_cb(void *arg, enum bk_status status, struct claim *c);
 
 /*
- * Become the owner of a shard, with the old epoch plus one. at and version are
- * the node as the caller read it; version is -1 if there is no node. at is
- * copied. The caller decides whether the old owner may be replaced.
+ * Become the owner of a shard, and increase its epoch by one. `at` and
+ * `version` are the content and version of the shard's node as the caller read
+ * it. `version` is -1 if there is no node. `at` is copied. The caller decides
+ * whether the old owner may be replaced. `cb` gets BK_EVERSION if another hub
+ * changed the node first.
  *
- * cb gets BK_EVERSION if another hub changed the node first. The returned claim
- * can be passed to claim_free() to cancel. On an error, cb gets NULL and the
- * claim is freed.
+ * To cancel, pass the returned claim to claim_free(). On an error, `cb` gets
+ * NULL and the claim is freed.
  */
 struct claim *claim_take(const struct bk_tree *t, uint32_t shard,
     const struct bk_shard *at, int32_t version, const char *hub_id,
@@ -37,18 +38,19 @@ struct claim *claim_take(const struct bk_tree *t, uint32_t shard,
 void claim_free(struct claim *c);
 
 uint32_t claim_shard(const struct claim *c);
-/* Return the current node. The pointer is valid until the next loop
- * iteration. */
+/* Return the current content of the shard's metadata node. The pointer is valid
+ * until the next loop iteration. */
 const struct bk_shard *claim_at(const struct claim *c);
 
-/* Return how many milliseconds the metadata store's clock is provably ahead of
- * the local clock (negative if behind). Call this right after the shard is
- * acquired. */
+/* Return the minimum number of milliseconds by which the metadata store's clock
+ * is ahead of the local clock. The result is negative if the store's clock is
+ * behind. Call this right after the shard is acquired. */
 int64_t claim_clock_offset(const struct claim *c);
 
-/* Record the last log entry that earlier owners wrote (ledger 0 if there is
- * none). It is stored with the next change of the node, which always precedes
- * this owner's first entry. */
+/* Record the position of the last log entry that earlier owners wrote (ledger 0
+ * if there is none). The position is saved with the next change of the shard's
+ * node. Such a change always happens before this owner writes its first
+ * entry. */
 void claim_set_term_start(struct claim *c, struct bk_shard_position before);
 
 /*
@@ -67,10 +69,10 @@ void claim_change(struct claim *c, claim_change_fn *change, bk_done_cb *cb,
 /* Cancel the callbacks of all changes that were queued with this arg. A write
  * that is already in progress may still take effect. */
 void claim_cancel(struct claim *c, const void *arg);
-/* Clear the owner in the node, free the claim, and then call cb. The result is
- * BK_OK even if another hub already owns the shard. It is BK_ESTORE if the
- * metadata store does not respond for several seconds; the expiry of the
- * session then releases the shard. */
+/* Remove the owner from the shard's node, free the claim, and then call `cb`.
+ * The result is BK_OK even if another hub already owns the shard. It is
+ * BK_ESTORE if the metadata store does not respond for several seconds. The
+ * shard then becomes free when this hub's metadata session expires. */
 void claim_release(struct claim *c, bk_done_cb *cb, void *arg);
 
 #endif

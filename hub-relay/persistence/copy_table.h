@@ -31,11 +31,13 @@ int copy_table_encode(const struct copy_table *t, struct bk_buf *out);
 /* Decode a table. Return BK_OK, BK_EBADMETA, BK_ENEWER or BK_ENOMEM. The caller
  * must call copy_table_fini() only after BK_OK. */
 enum bk_status copy_table_decode(struct bk_bytes entry, struct copy_table *t);
-/* Return the entry id that a log position has in the copy ledger, or -1. */
+/* Return the id of the entry in the copy ledger that was copied from log
+ * position `pos`, or -1 if there is none. */
 int64_t copy_table_find(const struct copy_table *t,
     struct bk_shard_position pos);
-/* For a position that is not in the table, return the last entry of the same
- * ledger up to which all positions are absent. */
+/* `pos` must not be in the table. Return the entry id just before the table's
+ * next position in the same ledger, or UINT32_MAX if there is no such
+ * position. */
 uint32_t copy_table_gap_end(const struct copy_table *t,
     struct bk_shard_position pos);
 

@@ -13,9 +13,9 @@
 #include <errno.h>
 #include <stdlib.h>
 
-/* Unsent bytes at which log_full() is true. */
+/* log_full() is true when this many bytes wait to be sent to the bookies. */
 #define QUEUED_MAX ((size_t)1 << 20)
-/* Unused bytes at which an entry's buffer is shrunk. */
+/* Shrink a finished entry's buffer if more than this many bytes are unused. */
 #define SHRINK_ABOVE 4096
 
 static void send_due(struct log *l);

@@ -30,8 +30,9 @@
 #define LOG_LEDGER_SIZE (32 << 20)
 #define LOG_LEDGER_AGE (600 * BK_SECOND)
 
-/* The result of reading an entry that was given up with --lose-entries, or
- * whose ledger was deleted while the shard still needed it. */
+/* The status of reading an entry that is lost for good. Either an operator gave
+ * it up with --lose-entries, or its ledger was deleted while the shard still
+ * needed it. */
 #define LOG_LOST BK_EDAMAGE
 
 struct log;
@@ -43,15 +44,16 @@ struct log_entry {
 	struct bk_bytes payload; /* see record.h for the format */
 	/* When this hub appended the first record, in monotonic ns. */
 	int64_t since;
-	/* In a replay, this is nonzero for a run of lost entries that ends at
-	 * this entry's position. It is an upper bound of their size in bytes,
-	 * and the payload is empty. */
+	/* 0 for a real entry. A replay reports a run of lost entries as one
+	 * log_entry with an empty payload, at the position of the last lost
+	 * entry. This field is then an upper bound of their size in bytes. */
 	uint64_t lost;
 };
 
 struct log_events {
-	/* All records up to and including ticket are stored, and e holds the
-	 * last of them. This is called once for each entry, in order. */
+	/* Called once for each stored entry, in order. All records with
+	 * sequence numbers up to and including `ticket` are stored, and `e`
+	 * holds the last of them. */
 	void (*stored)(void *arg, uint64_t ticket, const struct log_entry *e);
 	/* Called when backpressure ends, after log_full() was true. */
 	void (*drained)(void *arg);
@@ -72,29 +74,29 @@ struct bk_env *log_env(const struct log *l);
 /* Set the ledger size at which the log rolls over. */
 void log_roll_at(struct log *l, size_t bytes);
 
-/* Recover the ledgers and pass each entry to each(), in order, from the
- * snapshot position (or the start of the log) to the end. This must precede all
- * other use of the log. An unreadable entry is an error unless it is lost
- * (LOG_LOST). */
+/* Recover the ledgers and pass each entry to each(), in order. The replay
+ * starts at the snapshot position, or at the start of the log if there is no
+ * snapshot. Call this before any other use of the log. An unreadable entry is
+ * an error, unless it is known to be lost (LOG_LOST). */
 typedef void log_entry_cb(void *arg, const struct log_entry *entry);
 void log_replay(struct log *l, log_entry_cb *each, bk_done_cb *done, void *arg);
-/* Replay from any position. Ledgers that were reclaimed or replaced by a copy
- * are reported as lost. */
+/* Like log_replay(), but start at position `from`. Ledgers that were deleted or
+ * compacted to free space are reported as lost. */
 void log_replay_from(struct log *l, struct bk_shard_position from,
     log_entry_cb *each, bk_done_cb *done, void *arg);
 
 /* To append a record, encode it into log_out() with record_put() and then call
- * log_put(), which returns its ticket. Tickets start at 1 and increase by one.
- * Records from one loop iteration share an entry as far as they fit. A record
- * may have up to BK_HUB_FRAME_MAX bytes. */
+ * log_put(). log_put() returns the record's ticket, a sequence number that
+ * starts at 1. Records from one loop iteration share an entry as far as they
+ * fit. A record may have up to BK_HUB_FRAME_MAX bytes. */
 struct bk_buf *log_out(struct log *l);
 uint64_t log_put(struct log *l);
 /* Finish the current entry, so that the next record starts a new one. */
 void log_end_entry(struct log *l);
 uint64_t log_tickets(const struct log *l); /* records appended */
 uint64_t log_stored(const struct log *l);  /* records stored */
-/* Return true if so much is unsent that the caller should stop reading
- * publishers. */
+/* Return true if so much data waits for the bookies that the caller should stop
+ * reading from publishers. */
 bool log_full(const struct log *l);
 /* Return true if the bookie registry suggests that a write would succeed:
  * enough bookies are writable for a new ledger, or the open ledger keeps its
@@ -103,13 +105,13 @@ bool log_is_writable(const struct log *l);
 
 /*
  * Read a stored entry from the cache or the bookies. The callback is always
- * called from the event loop, and the entry is valid until it returns. Return a
- * handle for log_read_cancel(), which is valid until the callback, or NULL when
- * out of memory.
+ * called from the event loop, and the entry is valid until the callback
+ * returns. Return a handle for log_read_cancel(), or NULL when out of memory.
+ * The handle is valid until the callback.
  *
  * BK_ENOENTRY means that the entry was reclaimed or never existed. With
- * BK_ENOENTRY and LOG_LOST, the entry has only a position: the last one to
- * which that result is known to apply.
+ * BK_ENOENTRY and LOG_LOST, only entry->pos is set. The same status applies to
+ * all positions from `pos` through entry->pos, so a scan can skip them.
  */
 struct log_read;
 typedef void log_read_cb(void *arg, enum bk_status status,
@@ -121,8 +123,8 @@ void log_read_cancel(struct log_read *r);
 /* Return the position that follows the given one in a sequential scan. */
 struct bk_shard_position log_next_pos(const struct log *l,
     struct bk_shard_position pos);
-/* Describe the last failed read or replay: the ledger, the reason and the
- * remedy. Empty if none has failed. */
+/* Return a text that gives the ledger, the reason and the remedy for the last
+ * failed read or replay. Return "" if none has failed. */
 const char *log_error(const struct log *l);
 /* Return true if a failed read or replay needs an operator rather than a
  * retry. */

@@ -12,11 +12,12 @@
 /* A ledger that this log has open for writing. */
 struct log_ledger {
 	LIST_ENTRY(log_ledger) link; /* in log.closing */
-	struct log *log; /* NULL if the log was freed during the creation */
+	/* NULL if the log was freed while this ledger was being created. */
+	struct log *log;
 	struct bk_writer *writer;
 	enum {
 		LEDGER_CREATING,
-		LEDGER_ADDING, /* being added to the shard's node */
+		LEDGER_ADDING, /* being added to the shard's list of ledgers */
 		LEDGER_READY,
 		LEDGER_CLOSING,
 	} state;
@@ -43,7 +44,7 @@ struct log {
 	 * records. */
 	struct bk_buf out;
 	uint32_t nrecords;
-	int64_t since; /* when its first record was appended */
+	int64_t since; /* when the first record was appended to `out` */
 	uint64_t tickets, stored;
 
 	struct entry_queue waiting; /* complete entries that are not sent yet */
@@ -60,8 +61,9 @@ struct log {
 	struct replay *replay;
 	LIST_HEAD(, source) sources; /* ledgers open for reading */
 	uint64_t nreads;             /* reads started so far */
-	struct read_queue completed; /* reads whose callback is due */
-	char error[128];             /* see log_error() */
+	/* Finished reads whose callback has not been called yet. */
+	struct read_queue completed;
+	char error[128]; /* see log_error() */
 
 	struct bk_timer *wake_timer; /* see log_wake() */
 	bool armed;
@@ -79,8 +81,9 @@ void log_wake(struct log *l);
 void log_fail(struct log *l, enum bk_status status);
 
 /* log_ledger.c */
-/* Return the ledger for the next entry. Return NULL if none is ready yet, or if
- * the entries of the previous ledger must be stored first. */
+/* Return the ledger to which the next entry must be written. Return NULL if no
+ * ledger is ready yet, or if a rollover is waiting for entries that are still
+ * in flight. */
 struct log_ledger *log_ledger(struct log *l);
 /* Start closing all open ledgers. log_ledgers_open() is true until that is
  * done. */
@@ -91,9 +94,9 @@ void log_ledgers_free(struct log *l);
 void log_acked(struct log *l, int64_t last_entry);
 
 /* log_damage.c */
-/* If entry was declared lost with --lose-entries, return the last entry of that
- * lost run, and otherwise -1. The lost end of a ledger extends to
- * UINT32_MAX. */
+/* If `entry` is in a range that was declared lost with --lose-entries, return
+ * the last entry id of that range. Otherwise return -1. If the end of the
+ * ledger was declared lost, the range ends at UINT32_MAX. */
 int64_t log_lost_through(const struct bk_reader *reader, int64_t entry);
 /* Set the text that log_error() returns. */
 void log_set_error(struct log *l, int64_t ledger_id, enum bk_status status);

@@ -48,9 +48,9 @@ on_writer_failed(void *arg, enum bk_status status)
 {
 	struct log_ledger *g = arg;
 
-	/* A fenced ledger was recovered either by the shard's next owner or by
-	 * an operator's tool. Only the shard's node can tell which, so report
-	 * BK_ECLOSED. */
+	/* The ledger may have been fenced by the shard's next owner or by an
+	 * operator's tool. BK_EFENCED would mean that the shard has a new
+	 * owner, which is not certain, so report BK_ECLOSED. */
 	if (g->state != LEDGER_CLOSING)
 		log_fail(g->log, status == BK_EFENCED ? BK_ECLOSED : status);
 }
@@ -63,8 +63,9 @@ static const struct bk_writer_events events = {
 
 /* Creating a ledger. */
 
-/* A failed creation is retried later. It fails the log only if the shard is
- * fenced, or if an entry is waiting and there is no current ledger. */
+/* Handle a failure to create the next ledger. Normally the creation is retried
+ * later. The log fails only if another hub owns the shard, or if an entry is
+ * waiting and there is no current ledger. */
 static void
 create_failed(struct log *l, enum bk_status status)
 {
@@ -252,7 +253,9 @@ log_is_writable(const struct log *l)
 
 /* Choosing the ledger for the next entry. */
 
-/* Return true if a ledger is old, and large enough to be worth reclaiming. */
+/* Return true if a ledger is old enough for a rollover. A nearly empty ledger
+ * never counts as old, because deleting it later would free too little
+ * space. */
 static bool
 is_old(const struct log *l, const struct log_ledger *g)
 {
@@ -260,8 +263,8 @@ is_old(const struct log *l, const struct log_ledger *g)
 	    bk_now(l->client->env) - g->since >= LOG_LEDGER_AGE);
 }
 
-/* Return true if there is no current ledger, or if it is old or has size
- * bytes. */
+/* Return true if there is no current ledger, or if the current ledger is old or
+ * has at least `size` bytes. */
 static bool
 needs_rollover(const struct log *l, size_t size)
 {

@@ -25,10 +25,13 @@ struct log_read {
 	log_read_cb *cb;
 	void *arg;
 	struct source *source; /* NULL once the read is complete */
-	bool sorted;           /* in source.reads rather than source.waiting */
-	int64_t ledger_id;     /* id of the source's ledger */
-	int64_t entry_id;      /* entry id in that ledger, once sorted */
-	uint64_t number;       /* submission order, starting at 1 */
+	/* The read is in the tree source.reads, not in the queue
+	 * source.waiting. */
+	bool sorted;
+	int64_t ledger_id; /* the ledger that is being read */
+	/* Entry id in that ledger; valid if `sorted` is true. */
+	int64_t entry_id;
+	uint64_t number; /* submission order, starting at 1 */
 	union {
 		TAILQ_ENTRY(log_read) queue;
 		RB_ENTRY(log_read) tree;
@@ -47,14 +50,18 @@ struct source {
 	int64_t ledger_id;
 	struct bk_reader *reader;
 	bool copy;
-	bool ready; /* the reader is open and the table is loaded */
-	struct copy_table table; /* only for a copy ledger */
+	/* The reader is open, and `table` is loaded if this is a copy
+	 * ledger. */
+	bool ready;
+	/* Original log positions of the entries of a copy ledger. */
+	struct copy_table table;
 	enum bk_status table_status;
-	struct read_queue waiting; /* reads submitted before it was ready */
-	struct read_tree reads;    /* pending reads, ordered by entry id */
+	/* Reads that wait for the ledger to be opened. */
+	struct read_queue waiting;
+	struct read_tree reads; /* pending reads, ordered by entry id */
 	bool reading;
 	int64_t next; /* next entry id to read */
-	int64_t last; /* last entry id of the current run */
+	int64_t last; /* last entry id of the range that is being read */
 };
 
 static int
@@ -83,7 +90,8 @@ complete_read(struct log_read *r, enum bk_status status, struct cached_entry *k)
 	log_wake(r->log);
 }
 
-/* Fail a read with a result that applies to the rest of its ledger. */
+/* Fail a read, and tell the caller that all later entries of the same ledger
+ * would fail in the same way. */
 static void
 fail_rest_of_ledger(struct log_read *r, enum bk_status status)
 {
@@ -107,8 +115,8 @@ call_back(struct log_read *r)
 	cached_unref(k);
 }
 
-/* Call back the reads that are complete now. Reads that complete during these
- * callbacks wait for the next loop iteration. */
+/* Call the callbacks of the reads that have completed. Reads that complete
+ * during these callbacks wait for the next loop iteration. */
 void
 log_reads_complete(struct log *l)
 {
@@ -153,7 +161,8 @@ is_idle(const struct source *s)
 	return (s->ready && !s->reading && RB_EMPTY(&s->reads));
 }
 
-/* Close the least recently used idle readers beyond SOURCES_IDLE. */
+/* Keep the SOURCES_IDLE most recently used idle readers, and close the other
+ * idle ones. */
 static void
 drop_idle(struct log *l)
 {
@@ -167,8 +176,9 @@ drop_idle(struct log *l)
 	}
 }
 
-/* Handle a ledger that cannot be read. If it was deleted, look up its reads in
- * the shard's node again; otherwise fail them. */
+/* Handle a ledger that cannot be read. If the ledger was deleted, its entries
+ * may have been copied to another one, so submit the pending reads again. After
+ * any other error, fail them. */
 static void
 source_failed(struct source *s, enum bk_status status)
 {
@@ -255,8 +265,9 @@ on_entry(void *arg, const struct bk_read_entry *e)
 	return (true);
 }
 
-/* Translate a failed read. A confirmed entry that no bookie has is damage, and
- * must not be mistaken for a reclaimed entry. */
+/* Return the status to report for a failed read. BK_ENOENTRY tells callers that
+ * the entry was deleted on purpose. If no bookie has a confirmed entry, the
+ * ledger is damaged, so return BK_EUNKNOWNSTATE instead. */
 static enum bk_status
 classify(const struct source *s, int64_t entry_id, enum bk_status status)
 {
@@ -309,8 +320,8 @@ read_next_run(struct source *s)
 	    s);
 }
 
-/* Translate a read's position to an entry id, and add the read to the source's
- * tree. */
+/* Translate a read's log position to an entry id, and add the read to the
+ * pending reads of its ledger. */
 static void
 insert_read(struct log_read *r)
 {
@@ -323,8 +334,9 @@ insert_read(struct log_read *r)
 		complete_read(r, BK_ENOENTRY, NULL);
 		return;
 	}
-	/* Do not request an entry that was declared lost, because that would
-	 * put the ledger into limbo on the bookies again. */
+	/* Do not request an entry that was declared lost. A bookie that is
+	 * asked for it would notice the missing entry and put the ledger into
+	 * limbo again. */
 	if (r->entry_id <= bk_reader_lac(s->reader) &&
 	    log_lost_through(s->reader, r->entry_id) >= 0) {
 		complete_read(r, LOG_LOST, NULL);

@@ -16,7 +16,8 @@
 #include <stdlib.h>
 
 #define WINDOW_ENTRIES 256
-/* Small, because many shards replay at once. */
+/* Read-ahead limit of a replay. It is small because many shards replay at the
+ * same time. */
 #define WINDOW_BYTES ((size_t)512 << 10)
 
 struct replay {
@@ -25,9 +26,13 @@ struct replay {
 	bk_done_cb *done;
 	void *arg;
 	size_t i; /* index of the current ledger in the shard's node */
-	struct bk_shard_position next; /* the first position not reported yet */
-	int64_t entry; /* entry being read; those from next up to it are lost */
-	int64_t length; /* ledger length through the last entry read */
+	/* The first position not yet passed to each(). */
+	struct bk_shard_position next;
+	/* Id of the entry being read. The entries from next.entry to just
+	 * before it are lost. */
+	int64_t entry;
+	/* Bytes in the ledger up to and including the last entry read. */
+	int64_t length;
 	struct bk_recovery *recovery;
 	struct bk_reader *reader;
 	struct bk_weakref *weakref;
@@ -74,7 +79,8 @@ finish(struct replay *r, enum bk_status status)
 	done(arg, status);
 }
 
-/* The report functions return false if the callback freed the log. */
+/* Pass an entry to the replay's callback. Like the other report functions,
+ * return false if the callback freed the log. */
 static bool
 report(struct replay *r, const struct log_entry *entry)
 {
@@ -85,8 +91,9 @@ report(struct replay *r, const struct log_entry *entry)
 	return (bk_unpin(&l->pins, l));
 }
 
-/* Report the loss of everything from r->next to the end of ledger number last.
- * The size is unknown, and a ledger can grow beyond its rollover size. */
+/* Report the loss of all entries from r->next to the end of ledger number
+ * `last`. Their size is unknown. Estimate it generously, because a ledger can
+ * grow beyond its rollover size. */
 static bool
 report_lost_ledgers(struct replay *r, uint32_t last)
 {
@@ -98,8 +105,9 @@ report_lost_ledgers(struct replay *r, uint32_t last)
 	return (report(r, &gap));
 }
 
-/* Report the entries skipped before r->entry, if any. length is the length of
- * the ledger through the last of them. */
+/* Report the lost entries that directly precede r->entry, if there are any.
+ * `length` is the ledger's length in bytes up to and including the last lost
+ * entry. */
 static bool
 report_lost_entries(struct replay *r, int64_t length)
 {

@@ -12,7 +12,7 @@
 #define ENTRY_VERSION 1
 #define VARINT_MAX 10
 #define NUMBERS_MAX 10 /* maximum numeric fields per record */
-#define FLAG_SET 1     /* the value of a true open or last field */
+#define FLAG_SET 1     /* encoding of true in the fields `open` and `last` */
 
 enum {
 	HAS_TOPIC = 1 << 0,

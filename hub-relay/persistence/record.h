@@ -19,22 +19,34 @@
 #define ENTRY_HEAD 16
 
 enum record_type {
-	REC_TOPIC = 1, /* new topic: topic, name, id (last assigned), keep_* */
-	REC_FORGET,    /* removed topic: topic */
-	/* Subscription: topic, name, id (consumed), body (preferences),
-	 * open. */
+	/* A new topic. Fields: topic, name, id (the last message id assigned)
+	 * and keep_*. */
+	REC_TOPIC = 1,
+	REC_FORGET, /* A topic was removed. Field: topic. */
+	/* A new or changed subscription. Fields: topic, name, id (the consume
+	 * position), body (the preferences) and open. */
 	REC_SUB,
-	REC_UNSUB, /* removed subscription: topic, name */
-	REC_OPEN,  /* subscriber attached or closed: topic, name, open, tries */
-	/* Consume position, which a seek may move back: topic, name, id. */
+	REC_UNSUB, /* A subscription was removed. Fields: topic and name. */
+	/* A subscriber attached to or closed its subscription. Fields: topic,
+	 * name, open and tries. */
+	REC_OPEN,
+	/* A new consume position, which is lower than the old one after a
+	 * backward seek. Fields: topic, name and id. */
 	REC_POS,
-	/* Message: topic, id, producer, number, time_ms, body (a Message). */
+	/* A message. Fields: topic, id, producer, number, time_ms and body (an
+	 * encoded Message). */
 	REC_MSG,
-	REC_KEEP,  /* retention policy: topic, keep_* */
-	REC_INDEX, /* index of a segment: body (see segment.h) */
-	REC_SNAP, /* snapshot piece: id (from 0), last, body (see snapshot.h) */
-	REC_REGION, /* replication state: name, body (see repl_state.h) */
-	/* Newest ids from a remote region: name, body (see repl_state.h). */
+	REC_KEEP, /* A topic's retention policy. Fields: topic and keep_*. */
+	/* The index of one segment of the log. Field: body (see segment.h). */
+	REC_INDEX,
+	/* One piece of a snapshot. Fields: id (the piece number, from 0), last
+	 * and body (see snapshot.h). */
+	REC_SNAP,
+	/* The replication state for a remote region. Fields: name and body (see
+	 * repl_state.h). */
+	REC_REGION,
+	/* For each topic, the newest message id received from a remote region.
+	 * Fields: name and body (see repl_state.h). */
 	REC_VECTOR,
 };
 
@@ -50,8 +62,8 @@ struct record {
 	int64_t time_ms;
 	int64_t keep_age_ms, keep_bytes, keep_count;
 	uint32_t tries;
-	bool open; /* REC_SUB, REC_OPEN */
-	bool last; /* REC_SNAP */
+	bool open; /* REC_SUB, REC_OPEN: a client has the subscription open */
+	bool last; /* REC_SNAP: this is the last piece */
 };
 
 /* Append an encoded record to out. Return 0, or -1 when out of memory. */

@@ -34,7 +34,7 @@ struct remote_topic {
 	struct stream *stream;
 	struct bk_hub_sub *sub; /* NULL while not subscribed */
 	int64_t due;            /* earliest time to subscribe again */
-	bool is_over;           /* sub has failed and must be replaced */
+	bool is_over;           /* `sub` has failed and must be replaced */
 	bool is_paused;
 	UT_hash_handle hh;
 	size_t len;
@@ -55,10 +55,13 @@ struct stream {
 	int64_t due;
 	struct remote_topic *topics;
 	STAILQ_HEAD(, unconfirmed) unconfirmed;
-	uint64_t pos; /* synthetic log position of the newest message */
+	/* Counts received messages; stands in for the log position that
+	 * Apache's hubs lack. */
+	uint64_t pos;
 	uint64_t number;
-	bool follow_pending; /* FOLLOW has no response yet */
-	bool is_due;         /* flush_stream() is scheduled */
+	/* The sink's FOLLOW request has not been answered yet. */
+	bool follow_pending;
+	bool is_due; /* flush_stream() is scheduled */
 	struct bk_buf items;
 };
 
@@ -74,8 +77,9 @@ struct hedwig_bridge {
 	struct bk_log_ratelimit misnamed;
 };
 
-/* Responses to the sink. They are sent at the end of the loop iteration, so
- * that the sink is never called back from inside one of its own requests. */
+/* Pass the pending response, with any received messages, to the local sink.
+ * This runs at the end of the loop iteration, so that the sink is never called
+ * from inside one of its own requests. */
 
 static void
 flush_stream(void *arg)
@@ -116,8 +120,8 @@ schedule_flush(struct stream *s)
 
 /* Receiving messages. */
 
-/* Add a message to the stream and to the unconfirmed list. Return 0, or -1 when
- * out of memory. */
+/* Queue a received message for the local shard, and remember to consume it
+ * remotely once it is stored. Return 0, or -1 when out of memory. */
 static int
 queue_message(struct remote_topic *t, const struct bk_hub_message *m)
 {
@@ -145,9 +149,9 @@ queue_message(struct remote_topic *t, const struct bk_hub_message *m)
 	return (0);
 }
 
-/* Accept a delivered message. When out of memory, or if the message's region
- * name differs from the one in --peer, drop the subscription and leave the
- * message unconsumed. */
+/* Accept a message from the remote hub. On an error, drop the subscription and
+ * leave the message unconsumed. The possible errors are lack of memory and a
+ * region name that differs from the one in --peer. */
 static bool
 on_message(void *arg, const struct bk_hub_response *delivery)
 {
@@ -174,8 +178,9 @@ on_message(void *arg, const struct bk_hub_response *delivery)
 	return (!t->is_paused);
 }
 
-/* BK_EBADREQ means that the remote hub is a hub-relay, which refuses this
- * subscription (see subscribe.c). Apache's hubs never do. */
+/* Mark a remote subscription as ended. BK_EBADREQ shows that the remote region
+ * now runs hub-relay, because Apache's hubs never refuse this subscription. The
+ * whole bridge is then obsolete. */
 static void
 on_sub_ended(void *arg, enum bk_status status)
 {
@@ -200,8 +205,8 @@ static const struct bk_hub_sub_events sub_events = {on_ready, on_message,
 
 /* Managing remote subscriptions. */
 
-/* Close a remote subscription. Its unconfirmed messages will be delivered
- * again. */
+/* Close a remote subscription. The remote hub will redeliver the messages that
+ * were not consumed. */
 static void
 forget_sub(struct remote_topic *t)
 {
@@ -363,7 +368,7 @@ on_ended(void *arg, enum bk_hub_code code, const char *why)
 
 static const struct repl_sink_events repl_sink_events = {on_send, on_ended};
 
-/* The bridge as a whole. */
+/* Creating, maintaining and freeing the bridge. */
 
 static void
 check_topics(struct stream *s, int64_t now)

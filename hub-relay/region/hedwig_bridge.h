@@ -17,8 +17,8 @@ struct remote;
 
 /* Create a bridge to a remote region. Return NULL when out of memory. */
 struct hedwig_bridge *bridge_new(struct hub *hub, struct remote *remote);
-/* Free a bridge, which may be NULL. The remote subscriptions remain, for the
- * next owners of this hub's shards. */
+/* Free a bridge, which may be NULL. Its subscriptions in the remote region
+ * remain, so that the next owners of this hub's shards can continue them. */
 void bridge_free(struct hedwig_bridge *j);
 /* Start replication for new shards and retry failures. Call this several times
  * a second. */
@@ -26,8 +26,8 @@ void bridge_tick(struct hedwig_bridge *j);
 /* Return a description of the current connection problem, or "" if there is
  * none. */
 const char *bridge_problem(const struct hedwig_bridge *j);
-/* Return true if the remote region now runs hub-relay, so that no bridge is
- * needed. */
+/* Return true if the remote region has switched from Apache Hedwig to
+ * hub-relay, so that its log can be replicated directly. */
 bool bridge_is_obsolete(const struct hedwig_bridge *j);
 /* Return true if a shard is currently replicating through the bridge. */
 bool bridge_is_receiving(const struct hedwig_bridge *j, uint32_t shard);

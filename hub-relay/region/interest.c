@@ -22,7 +22,7 @@ struct interest {
 	struct table table;
 	struct wanted_topic **topics;
 	uint32_t n;
-	uint32_t *unused; /* stack of free indexes in topics */
+	uint32_t *unused; /* stack of free indexes in `topics` */
 	uint32_t nunused;
 	size_t *taken;
 };
@@ -85,7 +85,8 @@ interest_add(struct interest *in, struct bk_bytes topic, uint64_t sent)
 		*known = sent > *known ? sent : *known;
 		return (0);
 	}
-	/* The stack grows too, so that a removal never has to allocate. */
+	/* Grow the stack of free indexes along with the array, so that a
+	 * removal never has to allocate. */
 	if (in->nunused == 0 &&
 	    (BK_ARRAY_GROW(in->topics, in->n) == -1 ||
 		BK_ARRAY_GROW(in->unused, in->n) == -1))

@@ -21,13 +21,15 @@
 
 static const struct bk_conn_config config = {
     .max_frame = BK_HUB_FRAME_MAX,
-    .out_high = SIZE_MAX, /* the number of local topics bounds the output */
+    /* No limit is needed, since the number of local topics bounds the
+     * output. */
+    .out_high = SIZE_MAX,
     .frame_timeout = 2 * SILENCE,
     .write_timeout = 2 * SILENCE,
 };
 
-/* Close the connection and schedule a reconnect. what is copied first, because
- * it may point into the connection. */
+/* Close the connection and schedule a reconnect. The reason `what` is copied
+ * first, because it may be freed with the connection. */
 static void
 lost(struct link *k, const char *what)
 {

@@ -23,11 +23,12 @@
 #define TICK (200 * BK_MS)
 #define RETRY_DELAY BK_SECOND          /* after a temporary error */
 #define REFUSED_DELAY (10 * BK_SECOND) /* after a refusal */
-/* After this many outdated owner maps in a row, the remote region is assumed to
- * have been recreated or restored, and its map is accepted. */
+/* A list of shard owners with a lower version than the current one is ignored.
+ * After this many in a row, the list is accepted, because the remote region was
+ * probably recreated or restored. */
 #define OLDER_MAX 5
-/* Stream ids start here, so that their transaction ids exceed
- * PEERS_HEARTBEAT. */
+/* The first stream id. It is large enough that no stream's transaction id can
+ * be mistaken for PEERS_HEARTBEAT or a shard number. */
 #define FIRST_STREAM_ID (UINT64_C(1) << 20)
 #define SHARD_BITS 16
 
@@ -94,9 +95,9 @@ check_stream(struct stream *s, struct shard *ours, int64_t now)
 
 /* Connections. */
 
-/* Choose the link that is kept open to fetch the owner map. Prefer one that is
- * connected or connecting, and otherwise take the one whose retry is due first.
- * A link to an unsuitable hub is kept only if there is no other to try. */
+/* Choose the one link that stays open to ask the remote region for its shard
+ * owners. Prefer a link that is connecting, or is connected to a usable hub.
+ * Otherwise choose the link whose retry is due first. */
 static struct link *
 pick_link(const struct region_links *rl)
 {
@@ -200,8 +201,8 @@ links_down(struct link *k, const char *why)
 
 /* Responses. */
 
-/* Return why this region cannot replicate from the one that sent a map, or NULL
- * if it can. */
+/* Check the region name and shard layout that a remote hub reported. Return why
+ * they prevent replication, or NULL if they match. */
 static const char *
 check_region(const struct region_links *rl, const struct bk_hub_owners *o)
 {
@@ -215,7 +216,8 @@ check_region(const struct region_links *rl, const struct bk_hub_owners *o)
 	return (NULL);
 }
 
-/* Return the link for an index in the owner map's list of hubs, or NULL. */
+/* Return the link to the address on line `index` (from 0) of `hubs`, creating
+ * the link if needed. Return NULL if there is no such line, or on an error. */
 static struct link *
 hub_at(struct region_links *rl, struct bk_bytes hubs, uint16_t index)
 {
@@ -243,9 +245,9 @@ is_owner(const struct link *k)
 	return (false);
 }
 
-/* Free the links that are disconnected and own no shard, since remote hubs come
- * and go with different addresses. Links to configured addresses are recreated
- * at the next tick. */
+/* Free the disconnected links to hubs that own no shard. Otherwise links would
+ * accumulate as remote hubs restart with new addresses. Links to configured
+ * addresses are recreated at the next tick. */
 static void
 drop_unused_links(struct region_links *rl)
 {
@@ -256,9 +258,9 @@ drop_unused_links(struct region_links *rl)
 			link_free(k);
 }
 
-/* Apply an owner map unless it is outdated. A map omits the owner of a shard
- * that is still being opened, so a later map with the same version may fill in
- * missing owners. */
+/* Record which remote hub owns each shard, unless the list is outdated. A list
+ * omits the owner of a shard that is still being opened, so a later list with
+ * the same version may add missing owners. */
 static void
 update_owners(struct region_links *rl, const struct bk_hub_owners *o)
 {
@@ -298,7 +300,9 @@ receive_owners(struct link *k, const struct bk_hub_response *r)
 
 	if (is_apache(r)) {
 		start_bridge(rl);
-		/* Close the link; the bridge has its own connections. */
+		/* Returning false closes this connection. It is no longer
+		 * needed, because the bridge connects to Apache's hubs with a
+		 * separate Hedwig client. */
 		return (false);
 	}
 	k->is_refused = r->forbidden;
@@ -331,7 +335,8 @@ links_receive(struct link *k, const struct bk_hub_response *r)
 	s = &rl->streams[shard];
 	if (s->sink == NULL || s->txn_id != r->txn_id ||
 	    !repl_sink_receive(s->sink, r))
-		/* The frame belongs to an old stream, or ended this one. */
+		/* Nothing more to do: the frame belongs to an old stream, or it
+		 * has ended the current one. */
 		return (true);
 	if (repl_sink_is_full(s->sink) && !k->is_paused) {
 		k->is_paused = true;

@@ -25,10 +25,11 @@ struct link {
 	struct bk_security security;
 	int64_t due;           /* earliest time to reconnect */
 	int64_t last_received; /* when a frame last arrived */
-	int64_t queried;       /* when the owner map was last requested */
+	int64_t queried; /* when the list of shard owners was last requested */
 	unsigned failures;
 	unsigned shards; /* local shards that replicate from this hub */
-	/* The hub is in another region or has a different shard layout. */
+	/* The remote hub is unusable: it reports an unexpected region name, or
+	 * maps topics to shards differently. */
 	bool is_wrong;
 	bool is_refused; /* the hub denied access */
 	bool is_paused;  /* paused by a local shard's backpressure */
@@ -38,8 +39,9 @@ TAILQ_HEAD(link_list, link);
 /* The replication of one local shard from one remote region. */
 struct stream {
 	struct region_links *rl;
-	struct link *owner;     /* the remote owner by the last map, or NULL */
-	struct link *link;      /* the link that sink uses */
+	/* Link to the remote hub that owns the shard, or NULL if unknown. */
+	struct link *owner;
+	struct link *link;      /* the link that `sink` uses */
 	struct repl_sink *sink; /* NULL while not replicating */
 	uint64_t txn_id;
 	int64_t due; /* earliest time to retry */
@@ -50,13 +52,17 @@ struct region_links {
 	LIST_ENTRY(region_links) next;
 	struct links *links;
 	struct remote *remote;
-	char *addresses; /* the configured addresses when this was created */
+	/* Copy of remote->addresses, to detect a configuration change. */
+	char *addresses;
 	struct link_list hubs;
 	struct hedwig_bridge *bridge; /* set if the region runs Apache Hedwig */
 	struct stream *streams;       /* one per shard */
-	uint64_t version;             /* version of the owner map */
-	unsigned older; /* consecutive maps with a lower version */
-	char why[200];  /* the last problem, for --list regions */
+	/* Version of the last accepted list of shard owners. */
+	uint64_t version;
+	/* How many lists of shard owners in a row were ignored as older than
+	 * `version`. */
+	unsigned older;
+	char why[200]; /* the last problem, for --list regions */
 	struct bk_log_ratelimit refused, unreachable;
 	char unreachable_reason[200]; /* the reason that was logged last */
 };
@@ -74,8 +80,9 @@ struct links {
  * memory. */
 struct link *link_get(struct region_links *rl, struct bk_bytes address);
 void link_free(struct link *k);
-/* Connect or disconnect as wanted, request the owner map, and detect a silent
- * peer. Call this several times a second. */
+/* Connect if `wanted` is true, and disconnect otherwise. While connected,
+ * regularly ask which hub owns each shard, and disconnect if the peer stays
+ * silent. Call this several times a second. */
 void link_tick(struct link *k, int64_t now, bool wanted);
 /* Send a request on a connected link. */
 void link_send(struct link *k, const struct bk_hub_request *r);
@@ -85,8 +92,8 @@ void link_send(struct link *k, const struct bk_hub_request *r);
 /* Handle a response from a link. Return false if the connection should be
  * closed. */
 bool links_receive(struct link *k, const struct bk_hub_response *r);
-/* Drop the streams of a link that has closed. why is NULL if the link was not
- * needed. */
+/* End the replication streams of a link that has closed. `why` is the error, or
+ * NULL if this hub closed the link because it was not needed. */
 void links_down(struct link *k, const char *why);
 
 #endif

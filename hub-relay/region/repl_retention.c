@@ -18,7 +18,8 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define SAVE_TICKS 60 /* seconds between saves of the confirmed positions */
+/* Seconds between saves of the positions that remote regions have confirmed. */
+#define SAVE_TICKS 60
 
 static int
 put(void *arg, const struct record *r)
@@ -38,8 +39,9 @@ repl_log_region(struct replication *rp, struct region_state *f)
 		shard_fail(rp->shard, BK_ENOMEM);
 }
 
-/* Before a local message is appended, write a REC_REGION for each region that
- * has none yet, and record the ticket that the message will get. */
+/* Called before a locally published message is appended to the log. Write a
+ * REC_REGION for each region that has none yet, and remember the log sequence
+ * number that the message will get. */
 void
 repl_retention_publish(void *arg)
 {
@@ -85,8 +87,9 @@ find(const struct replication *rp, const struct region_state *f)
 		NULL);
 }
 
-/* Return true if a region runs Apache Hedwig. Its subscriptions here retain its
- * messages. */
+/* Return true if a remote region runs Apache Hedwig. Such a region replicates
+ * through ordinary subscriptions, so the log need not be retained for it
+ * separately. */
 static bool
 is_apache(const struct replication *rp, const struct region_state *f)
 {
@@ -214,8 +217,8 @@ repl_retention_tick(struct replication *rp)
 		check_region(rp, f, shard_clock_ms(rp->shard));
 }
 
-/* The region records directly follow a snapshot, which is not used until they
- * are stored. */
+/* Append the state of each remote region to the log, directly after a snapshot.
+ * The snapshot is not used until these records are stored too. */
 int
 repl_retention_save(void *arg)
 {
@@ -243,6 +246,7 @@ replication_lag_ms(const struct shard *shard, const char *region)
 	    !repl_is_lagging(rp, f))
 		return (0);
 	lag = f->behind_ms == 0 ? 0 : shard_clock_ms(rp->shard) - f->behind_ms;
-	/* 0 would mean that the region is up to date. */
+	/* Return at least 1, because 0 would mean that the region is up to
+	 * date. */
 	return (lag < 1 ? 1 : lag);
 }

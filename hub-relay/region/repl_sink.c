@@ -32,20 +32,25 @@ struct repl_sink {
 	const struct repl_sink_events *events;
 	void *arg;
 	bool is_open; /* the source has accepted the FOLLOW */
-	/* The source's epoch has changed and is not logged yet. */
+	/* The remote shard has a new epoch or owner, which is not yet recorded
+	 * in the local log. */
 	bool is_new_term;
 	struct bk_shard_position received;
 
-	/* Only one INTEREST is outstanding at a time. Later changes accumulate
-	 * in wanted. */
+	/* Only one INTEREST request, which adds and removes wanted topics, is
+	 * outstanding at a time. Later changes accumulate in `wanted`. */
 	uint64_t number; /* number of the last INTEREST */
-	bool is_sent;    /* the source has not applied it yet */
-	/* The value of the received field when the first change was added to
-	 * the outstanding INTEREST (sent_at) and to wanted (wanted_at). */
+	bool is_sent;    /* the source has not yet applied the last INTEREST */
+	/* The stream position (`received`) at the first topic change in the
+	 * outstanding INTEREST, and at the first one in `wanted`. The source
+	 * reads its log again from there, to send the messages of the added
+	 * topics. */
 	struct bk_shard_position sent_at, wanted_at;
 	struct bk_buf wanted;
 
-	uint64_t ticket; /* ticket of the position record in flight, or 0 */
+	/* Log sequence number of the position record that is not stored yet, or
+	 * 0. */
+	uint64_t ticket;
 };
 
 static void
@@ -56,7 +61,7 @@ release(struct repl_sink *f)
 	free(f);
 }
 
-/* Free the sink and call its ended() callback. why must not point into the
+/* Free the sink and call its ended() callback. `why` must not point into the
  * sink. */
 static void
 end(struct repl_sink *f, enum bk_hub_code code, const char *why)
@@ -88,8 +93,8 @@ send_request(struct repl_sink *f, enum bk_hub_query what,
 	f->events->send(f->arg, &r);
 }
 
-/* Return the size of the leading whole items of wanted that go into one
- * request. */
+/* Return how many bytes from the start of `wanted` go into the next request:
+ * about CHUNK_SIZE, without splitting an item. */
 static size_t
 chunk_size(const struct bk_buf *wanted)
 {
@@ -104,8 +109,8 @@ chunk_size(const struct bk_buf *wanted)
 	return ((size_t)(c.p - start));
 }
 
-/* Send the accumulated changes as one INTEREST, split into several requests if
- * needed. */
+/* Send the accumulated changes to the set of wanted topics as one INTEREST,
+ * split into several requests if needed. */
 static void
 send_interest(struct repl_sink *f)
 {
@@ -167,7 +172,8 @@ repl_sink_new(struct shard *shard, struct remote *remote,
 	if (!shard_is_serving(rp->shard) || shard_is_read_only(rp->shard) ||
 	    (f = calloc(1, sizeof(*f))) == NULL)
 		return (NULL);
-	/* The region may have been configured since the last tick. */
+	/* Create the region's state now, in case it was configured after the
+	 * last periodic call. */
 	repl_retention_tick(rp);
 	f->region = regions_find(&rp->regions, bk_text_bytes(remote->name));
 	if (f->region == NULL) {
@@ -278,8 +284,8 @@ store(struct repl_sink *f, const struct region_item *item)
 		0);
 }
 
-/* Warn all subscribers, because the topics of the entries that the remote
- * region lost are unknown. */
+/* Report that the remote region lost log entries. Their topics are unknown, so
+ * warn all subscribers of the shard. */
 static void
 report_gap(const struct repl_sink *f)
 {
@@ -374,8 +380,9 @@ repl_sinks_changed(void *arg, uint32_t topic, bool wanted)
 	}
 }
 
-/* Return the remote position up to which the source will not have to resend
- * anything. */
+/* Return the position in the remote log up to which all wanted messages have
+ * arrived. It lags behind f->received while the source has yet to send the
+ * messages of newly wanted topics. */
 static struct bk_shard_position
 safe_position(const struct repl_sink *f)
 {
@@ -412,9 +419,9 @@ repl_sinks_tick(struct replication *rp)
 			f->ticket = log_tickets(rp->log);
 }
 
-/* The sink's position is logged before it is freed. If the remote region has
- * failed and is later restored from a backup, this position reveals that it is
- * missing messages. */
+/* Save the sink's position in the local log before freeing the sink. If the
+ * remote region is later restored from an older backup, the saved position
+ * reveals that the backup lacks messages. */
 void
 repl_sink_free(struct repl_sink *f)
 {

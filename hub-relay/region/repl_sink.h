@@ -17,9 +17,9 @@ struct remote;
 struct shard;
 
 struct repl_sink_events {
-	/* Send a request to the source. The callback fills in txn_id, with the
-	 * same value every time. It is first called from inside
-	 * repl_sink_new(). */
+	/* Send a request to the remote hub. The callback must set r->txn_id, to
+	 * the same value for all requests of this sink. The first call comes
+	 * from inside repl_sink_new(). */
 	void (*send)(void *arg, struct bk_hub_request *r);
 	/* The sink has ended and has been freed. code is BK_HUB_OK if the local
 	 * shard has stopped serving, BK_HUB_DOWN for a temporary error, and any
@@ -32,7 +32,7 @@ struct repl_sink_events {
  * memory. */
 struct repl_sink *repl_sink_new(struct shard *s, struct remote *remote,
     const struct repl_sink_events *events, void *arg);
-/* Free a sink without calling ended(), after its connection closed. f may be
+/* Free a sink whose connection has closed, without calling ended(). `f` may be
  * NULL. */
 void repl_sink_free(struct repl_sink *f);
 /* Handle a response with the sink's transaction id. Return false if the sink
@@ -40,8 +40,8 @@ void repl_sink_free(struct repl_sink *f);
 bool repl_sink_receive(struct repl_sink *f, const struct bk_hub_response *r);
 /* Return true if the source has accepted the FOLLOW request. */
 bool repl_sink_is_open(const struct repl_sink *f);
-/* Return true if the caller should stop reading until shard_events.drained() is
- * called. */
+/* Return true if the local shard is overloaded. The caller should then stop
+ * reading from the remote hub until shard_events.drained() is called. */
 bool repl_sink_is_full(const struct repl_sink *f);
 
 #endif

@@ -17,7 +17,8 @@
 
 #include <stdlib.h>
 
-#define FRAME ((size_t)64 << 10) /* batch size at which a frame is sent */
+/* Send a frame once this many bytes of messages are batched. */
+#define FRAME ((size_t)64 << 10)
 
 static void
 repl_source_free(struct repl_source *f)
@@ -55,8 +56,9 @@ repl_source_send(struct repl_source *f, const struct region_msg *relay)
 		.result = bk_buf_content(out)});
 }
 
-/* Send the batched messages. If whole is true, also report the position up to
- * which the stream is complete, unless a rescan is in progress. */
+/* Send the batched messages. If `whole` is true, also report the log position
+ * up to which all wanted messages have been sent. No position is reported while
+ * the log is being read again for newly wanted topics. */
 static void
 flush_items(struct repl_source *f, bool whole)
 {
@@ -78,8 +80,9 @@ flush_items(struct repl_source *f, bool whole)
 	bk_buf_consume(&f->items, bk_buf_len(&f->items));
 }
 
-/* Add a message to the batch if it is local, wanted and not sent yet. Return 0,
- * or -1 when out of memory. */
+/* Add a message to the batch if it was published in this region, the remote
+ * region wants its topic, and it has not been sent yet. Return 0, or -1 when
+ * out of memory. */
 static int
 add_message(struct repl_source *f, const struct record *r)
 {
@@ -179,7 +182,9 @@ report_damage(struct repl_source *f)
 	repl_source_end(f, BK_HUB_UNEXPECTED, error);
 }
 
-/* After a transient read error, the next tick retries the read. */
+/* Send the wanted messages of an entry that was read from the log, and read the
+ * next one. After a transient error, do nothing; repl_sources_tick() retries
+ * the read. */
 static void
 on_entry(void *arg, enum bk_status status, const struct log_entry *entry)
 {
@@ -187,7 +192,8 @@ on_entry(void *arg, enum bk_status status, const struct log_entry *entry)
 
 	f->read = NULL;
 	if (f->is_partial)
-		/* The entry is read again once the INTEREST is complete. */
+		/* Only part of a new list of wanted topics has arrived. Discard
+		 * the entry; it is read again once the list is complete. */
 		return;
 	if (log_is_damage(status)) {
 		report_damage(f);

@@ -11,8 +11,8 @@
 
 #include "hub-relay/conn/client.h"
 
-/* Resume a connection's sources after its output drained, or free them after it
- * closed. */
+/* Resume the replication streams on a connection whose output has drained, or
+ * free the streams of a connection that has closed. */
 void repl_source_client_drained(struct client *c);
 void repl_source_client_closed(struct client *c);
 

@@ -22,15 +22,22 @@ struct repl_source {
 	struct region_state *region;
 	struct remote *remote;
 	struct interest *interest;
-	bool is_partial;       /* the rest of an INTEREST has yet to arrive */
-	bool is_started;       /* the first INTEREST is complete */
+	/* An INTEREST (a list of wanted topics) has arrived only in part. */
+	bool is_partial;
+	/* The first INTEREST has arrived in full, so streaming has begun. */
+	bool is_started;
 	uint64_t number;       /* number of the last INTEREST received */
 	uint64_t acked_number; /* number of the last INTEREST acknowledged */
-	struct bk_shard_position at; /* last entry scanned */
-	/* Entries up to here are being scanned a second time. */
+	/* Position of the last log entry that was checked for messages to
+	 * send. */
+	struct bk_shard_position at;
+	/* Log entries up to this position are being read a second time, to send
+	 * the messages of newly wanted topics. */
 	struct bk_shard_position rescan_end;
 	struct bk_shard_position reported;
-	bool in_gap; /* the last entry read was lost */
+	/* The previous log read returned LOG_LOST, so this gap is already
+	 * reported. */
+	bool in_gap;
 	struct log_read *read;
 	struct bk_buf items;
 };
@@ -40,8 +47,8 @@ struct repl_source {
 void repl_source_end(struct repl_source *f, enum bk_hub_code code,
     const char *why);
 void repl_source_send(struct repl_source *f, const struct region_msg *relay);
-/* Continue reading the log if the connection has capacity. This may free the
- * source. */
+/* Continue reading and sending the log, unless the connection's output buffer
+ * is full. This may free `f`. */
 void repl_source_resume(struct repl_source *f);
 
 #endif

@@ -52,8 +52,8 @@ refuse(struct repl_source *f, const char *why)
 	repl_source_end(f, BK_HUB_UNEXPECTED, why);
 }
 
-/* Return true if the request's position refers to this instance of the
- * region. */
+/* Return true if the request's log position was read from the current instance
+ * of this region. A restore from a backup starts a new instance. */
 static bool
 is_same_instance(const struct replication *rp, const struct region_msg *req)
 {
@@ -62,11 +62,15 @@ is_same_instance(const struct replication *rp, const struct region_msg *req)
 }
 
 /*
- * Return true if the log still has the history that the remote region has read.
- * After a restore from a backup, the shard's sequence of owners (terms) differs
- * from the original one. If the remote region's term is no longer listed, only
- * its end is known: it ended before the next listed term. A request without a
- * term, from an older hub, is accepted.
+ * Return true if the local log still contains what the remote region has read
+ * from it. After a restore from a backup it may not, and the shard's list of
+ * past owners (terms) then shows the difference.
+ *
+ * The request names the term in which the remote region last connected. That
+ * term must have the same owner here, and the requested position must not be
+ * beyond the end of the term. If the term is no longer listed, only the
+ * position is checked, against the start of the next listed term. A request
+ * without a term comes from an older hub and is accepted.
  */
 static bool
 has_same_history(const struct replication *rp, const struct region_msg *req)
@@ -89,10 +93,13 @@ has_same_history(const struct replication *rp, const struct region_msg *req)
 	return (true);
 }
 
-/* Return the position after which a remote region's stream starts. A region
- * that was restored may ask again for entries that it had confirmed. They are
- * sent as far back as the topic numbers are still valid, and *gap is set if
- * that is not far enough. */
+/*
+ * Return the log position after which the stream to a remote region starts. A
+ * region that was restored from a backup may request entries that it had
+ * already confirmed. Old entries can be sent only if none of their topic
+ * numbers has been reused since. If that prevents starting at the requested
+ * position, set *gap.
+ */
 static struct bk_shard_position
 start_position(const struct replication *rp, const struct region_state *region,
     const struct region_msg *req, bool *gap)
@@ -111,8 +118,9 @@ start_position(const struct replication *rp, const struct region_state *region,
 		rp->marks->topics_valid);
 }
 
-/* End the region's existing sources, because its shard has a new owner. Return
- * false if an existing source has a higher epoch than the request. */
+/* End this shard's existing streams to a remote region, because a new request
+ * replaces them. Return false if an existing stream has a higher epoch, which
+ * means that the request comes from a former owner of the remote shard. */
 static bool
 supersede(struct replication *rp, const struct region_state *region,
     uint64_t epoch)
@@ -162,7 +170,8 @@ handle_follow(struct replication *rp, struct client *c, uint64_t txn_id,
 		client_respond_code(c, txn_id, BK_HUB_UNEXPECTED, error);
 		return;
 	}
-	/* The region may have been configured since the last tick. */
+	/* Create the region's state now, in case it was configured after the
+	 * last periodic call. */
 	repl_retention_tick(rp);
 	region = regions_find(&rp->regions, req->region);
 	if (region == NULL || !supersede(rp, region, req->epoch) ||
@@ -193,8 +202,9 @@ handle_follow(struct replication *rp, struct client *c, uint64_t txn_id,
 		send_accept(f, gap);
 }
 
-/* Return true if this region has assigned the last id that the remote region
- * has stored. */
+/* Return true if the topic here has reached the last message id that the remote
+ * region received from it. If not, this region has lost messages, for example
+ * in a restore. */
 static bool
 has_messages_up_to(const struct replication *rp, const struct region_item *item)
 {
@@ -245,8 +255,9 @@ handle_interest(struct repl_source *f, const struct region_msg *relay)
 		client_end(f->client, MALFORMED);
 		return;
 	}
-	/* Send nothing until the last part of the INTEREST has given its
-	 * starting position. */
+	/* An INTEREST may span several requests. Pause the stream until the
+	 * last one arrives, and only then go back to the position that it
+	 * gives. */
 	f->is_partial = relay->more;
 	if (relay->more)
 		return;

@@ -87,9 +87,9 @@ regions_source(const struct region_set *rs, const struct record *m)
 	return (f);
 }
 
-/* Set a region's instance and derive its producer id. The hash includes the
- * name, so that a region cannot impersonate another by claiming its
- * instance. */
+/* Set a region's instance id, and derive the producer id that marks its
+ * messages in the local log. The hash includes the region's name, so that a
+ * region cannot impersonate another by sending the same instance id. */
 static void
 set_instance(struct region_state *f, struct bk_bytes instance)
 {

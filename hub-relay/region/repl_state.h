@@ -21,28 +21,38 @@ struct region_state {
 	char name[BK_REGION_NAME_MAX + 1];
 
 	/* Replication from the remote region to this one. */
-	char instance[33]; /* its instance id; "" before the first contact */
-	uint64_t id; /* producer id of its messages in the local log, or 0 */
-	/* The remote region's log is stored here up to this position. */
+	/* The remote region's instance id; "" before the first contact. */
+	char instance[33];
+	/* Producer id that marks the region's messages in the local log, or
+	 * 0. */
+	uint64_t id;
+	/* The position in the remote log up to which this region has stored the
+	 * messages. */
 	struct bk_shard_position from;
 	/* The remote shard's last known epoch and owner, or 0. */
 	uint64_t term, owner;
-	int64_t newest_ms; /* remote timestamp of its newest message */
-	/* Messages up to this time came from an earlier instance. */
+	/* Timestamp of the newest message received from the region. */
+	int64_t newest_ms;
+	/* The value of newest_ms when the region was last restored from a
+	 * backup. Messages that are not newer are dropped as duplicates. */
 	int64_t former_ms;
-	/* Remote id of the newest stored message, by topic number. */
+	/* For each topic number, the id in the remote region of the newest
+	 * message stored here. */
 	uint64_t *last;
 	uint32_t nlast;
 
 	/* Replication from this region to the remote one. */
 	/* The remote region has stored the local log up to this position. */
 	struct bk_shard_position confirmed;
-	int64_t behind_ms; /* Unix time in ms since which it has lagged, or 0 */
-	uint64_t mark; /* count of local messages when it was last up to date */
-	/* The remote region has messages that this log lacks. The flag stays
-	 * set until the shard is reopened. */
+	/* When the remote region began to lag (Unix time in ms), or 0. */
+	int64_t behind_ms;
+	/* replication.npublished when the remote region was last up to date. */
+	uint64_t mark;
+	/* The remote region has received messages that the local log no longer
+	 * has, as after a restore from a backup. Replication to the region is
+	 * refused until the shard is reopened. */
 	bool is_ahead;
-	bool is_logged; /* the log has a REC_REGION for it */
+	bool is_logged; /* the log has a REC_REGION for this region */
 	bool is_dirty;  /* the state has changed since it was logged */
 };
 
@@ -64,18 +74,22 @@ struct region_state *regions_by_producer(const struct region_set *rs,
  * hub wrote. */
 struct region_state *regions_source(const struct region_set *rs,
     const struct record *m);
-/* Switch to a new instance of a region, after its restore from a backup. Its
- * ids and positions are reset, and messages no newer than those already stored
- * count as duplicates. */
+/* Record a remote region's new instance id, which it gets when it is restored
+ * from a backup. The saved message ids and the position in its log are reset.
+ * Duplicates from before the restore are then recognized by their
+ * timestamps. */
 void region_renew(struct region_state *f, struct bk_bytes instance);
 
-/* Return the remote id of a topic's newest message from a region, or 0. */
+/* Return the id, in the remote region, of the newest message that a topic has
+ * received from that region. Return 0 if there is none. */
 uint64_t region_last(const struct region_state *f, uint32_t topic);
-/* Record a stored message's remote id. Return 0, or -1 when out of memory. */
+/* Record the id that a newly stored message has in the remote region. Return 0,
+ * or -1 when out of memory. */
 int region_record(struct region_state *f, uint32_t topic, uint64_t id);
 void regions_forget_topic(struct region_set *rs, uint32_t topic);
-/* Append the newest id of a topic from each region to out, encoded as the
- * vector of a Message. Return 0, or -1 when out of memory. */
+/* For each remote region, append the id of the topic's newest message from that
+ * region to `out`. The encoding is that of the `vector` field of a Message.
+ * Return 0, or -1 when out of memory. */
 int regions_vector(const struct region_set *rs, uint32_t topic,
     struct bk_buf *out);
 

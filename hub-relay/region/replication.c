@@ -73,8 +73,9 @@ opened(void *arg)
 	struct replication *rp = arg;
 	const struct region_state *f;
 
-	/* A new topic must not inherit the remote ids of a topic that was
-	 * lost. */
+	/* The replay may have left remote message ids for topics that no longer
+	 * exist. Clear them, so that a new topic with the same number does not
+	 * inherit them. */
 	LIST_FOREACH(f, &rp->regions.all, next)
 		for (uint32_t i = 0; i < f->nlast; i++)
 			if (!topics_has(rp->topics, i))

@@ -34,8 +34,9 @@ struct replication {
 	struct bk_shard_position previous_end;
 	/* The last stored entry that may hold a locally published message. */
 	struct bk_shard_position published;
-	/* The range of tickets of local messages that are not stored yet, or
-	 * 0. */
+	/* Log sequence numbers of the oldest and newest locally published
+	 * messages that are not stored yet. oldest_pending is 0 if all are
+	 * stored. */
 	uint64_t oldest_pending, newest_pending;
 	uint64_t npublished; /* local messages published or replayed */
 	unsigned ticks;      /* calls of repl_retention_tick() */
@@ -47,10 +48,11 @@ void repl_source_request(void *arg, struct client *c,
     const struct bk_hub_request *r);
 
 /* repl_source.c */
-/* Pass a new entry to the sources that have read the log up to before. */
+/* Send the messages of a newly stored entry on each stream that is up to date.
+ * `before` is the position of the preceding entry. */
 void repl_sources_stored(struct replication *rp,
     struct bk_shard_position before, const struct log_entry *entry);
-/* Resume reading, and end the sources of regions that are no longer
+/* Resume each outgoing stream, or end it if its region is no longer
  * configured. */
 void repl_sources_tick(struct replication *rp);
 /* End all sources with a temporary error, so that their regions try again. */
@@ -58,9 +60,11 @@ void repl_sources_end(struct replication *rp, const char *why);
 
 /* repl_sink.c */
 void repl_sinks_changed(void *arg, uint32_t topic, bool wanted);
-/* Send a CONFIRM for each sink whose position record is now stored. */
+/* For each incoming stream whose position is now stored in the local log,
+ * confirm that position to the remote region. */
 void repl_sinks_stored(struct replication *rp, uint64_t ticket);
-/* Append the position of each sink that has advanced to the log. */
+/* For each incoming stream that has advanced, append its new position to the
+ * local log. */
 void repl_sinks_tick(struct replication *rp);
 /* Free all sinks, and call their ended() callbacks with BK_HUB_OK. */
 void repl_sinks_end(struct replication *rp);
@@ -71,18 +75,21 @@ int repl_retention_save(void *arg);
 struct bk_shard_position repl_retention_floor(void *arg);
 /* Advance rp->published if a new entry holds locally published messages. */
 void repl_retention_stored(struct replication *rp, uint64_t ticket);
-/* Account for a replayed message that was published in this region. */
+/* During a replay, record that a locally published message is at `pos`. Remote
+ * regions that have not confirmed that position count as lagging. */
 void repl_retention_replayed(struct replication *rp,
     struct bk_shard_position pos, int64_t time_ms);
 /* Append a region's state to the log, or postpone that while the log is
  * read-only. */
 void repl_log_region(struct replication *rp, struct region_state *f);
-/* Add newly configured regions and enforce the retention limits. */
+/* Start retaining the log for newly configured regions, and enforce --peer-keep
+ * and --peer-keep-size. */
 void repl_retention_tick(struct replication *rp);
 /* Record that a remote region has stored this log up to a position. */
 void repl_retention_confirm(struct replication *rp, struct region_state *f,
     struct bk_shard_position pos);
-/* Return true if a remote region has not confirmed every local message. */
+/* Return true if a remote region has yet to confirm some locally published
+ * message. */
 bool repl_is_lagging(const struct replication *rp,
     const struct region_state *f);
 

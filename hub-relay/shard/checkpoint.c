@@ -14,7 +14,9 @@
 
 #include "hub-relay/persistence/copy_table.h"
 
-#define LOGGED_FACTOR 4 /* log bytes between snapshots, per byte of snapshot */
+/* The log must grow by this multiple of a snapshot's size before the next
+ * one. */
+#define LOGGED_FACTOR 4
 
 /* Remove topics that have no subscriber and no retention policy, and that were
  * not used between two snapshots. */
@@ -24,7 +26,9 @@ forget_idle(struct shard *s)
 	uint32_t i = topics_next(s->topics, 0);
 	struct topic *t;
 
-	/* A lagging region still needs the topic numbers in old records. */
+	/* Remove nothing while a remote region has yet to receive records from
+	 * before the last snapshot. Those records identify topics by number, so
+	 * the numbers must not be reused. */
 	if (pos_compare(s->observer->retention_floor(s->observer_arg),
 		s->checkpoint.end) < 0)
 		return;

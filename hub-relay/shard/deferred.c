@@ -19,8 +19,10 @@
 
 #define BUSY_TIMEOUT (500 * BK_MS)
 #define RETRY_EVERY (20 * BK_MS)
-#define DEFERRED_MAX 1000            /* deferred requests per shard */
-#define RESERVE_TIME (3 * BK_SECOND) /* twice a client's longest backoff */
+#define DEFERRED_MAX 1000 /* maximum number of deferred requests per shard */
+/* How long a subscription stays reserved; twice a client's longest reconnect
+ * delay. */
+#define RESERVE_TIME (3 * BK_SECOND)
 #define RESERVED_TIMEOUT (1 * BK_SECOND)
 
 struct deferred {
@@ -31,7 +33,8 @@ struct deferred {
 	struct deferral deferral;
 	bool for_first;
 	uint32_t topic;
-	/* Last log ticket and topic id when the request arrived. */
+	/* The log's last record number and the topic's last message id when the
+	 * request arrived. */
 	uint64_t ticket, last;
 	struct index_walk *walk;
 };
@@ -67,7 +70,8 @@ deferred_new(struct shard *s, struct client *c, const struct bk_hub_request *r)
 	return (h);
 }
 
-/* Serve a deferred request again and free it. Serving may defer a new copy. */
+/* Serve a deferred request again and free it. If the request must still wait,
+ * serving it queues a new copy. */
 static void
 serve_again(struct deferred *h)
 {
@@ -159,9 +163,9 @@ is_reserved(const struct shard *s, uint32_t topic, uint32_t subscriber)
 	    (slot != NULL && now < (int64_t)slot->value));
 }
 
-/* A client warns about a hub that is silent for two seconds, so a client that
- * sends its id gets BK_HUB_BUSY after RESERVED_TIMEOUT. Such a client repeats
- * the request for longer than a reservation lasts. */
+/* Our clients, which send a producer id, warn if a hub is silent for two
+ * seconds. Such a client therefore gets BK_HUB_BUSY after RESERVED_TIMEOUT. It
+ * then keeps repeating the request until after the reservation has expired. */
 void
 defer_reserved(struct shard *s, struct client *c,
     const struct bk_hub_request *r, const struct deferral *deferral)
@@ -252,8 +256,8 @@ deferred_retry(void *arg)
 	struct deferred *h, *next;
 	struct deferred_list all;
 
-	/* Work on a detached list, because requests that are deferred again
-	 * rejoin s->deferred. */
+	/* Move the requests to a private list first, because a request that
+	 * must still wait is added to s->deferred again. */
 	LIST_INIT(&all);
 	LIST_SWAP(&all, &s->deferred, deferred, link);
 	for (h = LIST_FIRST(&all); h != NULL; h = next) {

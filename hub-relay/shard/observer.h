@@ -20,7 +20,8 @@
 /* Log positions that the shard keeps up to date for its observer. */
 struct shard_marks {
 	struct bk_shard_position head; /* the last stored entry */
-	/* Topic numbers before this position may have been reassigned since. */
+	/* Records before this position may use a topic number that now belongs
+	 * to a different topic. */
 	struct bk_shard_position topics_valid;
 };
 
@@ -34,7 +35,7 @@ struct shard_parts {
 	const struct shard_marks *marks;
 };
 
-/* The retention floor of an observer that needs no part of the log. */
+/* The result of retention_floor() if the observer needs no part of the log. */
 #define RETAIN_NOTHING ((struct bk_shard_position){UINT32_MAX, UINT32_MAX})
 
 struct shard_observer {
@@ -45,8 +46,9 @@ struct shard_observer {
 
 	/* Apply a replayed REC_REGION or REC_VECTOR. */
 	enum bk_status (*replay_state)(void *arg, const struct record *r);
-	/* Account for a replayed REC_MSG. Return 1 if it came from a remote
-	 * region, 0 if it was published locally, or -1 when out of memory. */
+	/* Called for each replayed REC_MSG. Return 1 if the message came from a
+	 * remote region, 0 if it was published locally, or -1 when out of
+	 * memory. */
 	int (*replay_message)(void *arg, const struct record *r,
 	    struct bk_shard_position pos);
 	/* The replay skipped an entry that may hold locally published
@@ -63,16 +65,19 @@ struct shard_observer {
 	/* The shard is about to append a locally published message to the
 	 * log. */
 	void (*publishing)(void *arg);
-	/* Append the vector of remote message ids for a topic's next message to
-	 * out. Return 0, or -1 when out of memory. */
+	/* Append the vector clock for a topic's next message to `out`: the
+	 * newest message id received from each remote region. Return 0, or -1
+	 * when out of memory. */
 	int (*put_vector)(void *arg, uint32_t topic, struct bk_buf *out);
-	/* The result of shard_has_local_subscribers() changed for a topic. */
+	/* A topic gained its first local subscriber (`wanted` is true) or lost
+	 * its last one. */
 	void (*interest_changed)(void *arg, uint32_t topic, bool wanted);
 	/* A topic was removed, and its number may be reused. */
 	void (*topic_removed)(void *arg, uint32_t topic);
 
-	/* An entry was stored and is now the head of the log. previous is the
-	 * old head, and ticket is that of the entry's last record. */
+	/* An entry was stored. `previous` is the position of the entry before
+	 * it, and `ticket` is the sequence number of the new entry's last
+	 * record. */
 	void (*stored)(void *arg, uint64_t ticket,
 	    struct bk_shard_position previous, const struct log_entry *entry);
 	/* Called once a second while the shard serves requests. */
@@ -84,11 +89,13 @@ struct shard_observer {
 	 * RETAIN_NOTHING. */
 	struct bk_shard_position (*retention_floor)(void *arg);
 	/*
-	 * The shard is being released or has failed; why is a text for peers.
-	 * This is called a second time if the release fails. A release still
-	 * writes a final snapshot, so stored(), save(), topic_removed() and
-	 * retention_floor() may follow, but they must not use the claim or the
-	 * log directly.
+	 * The shard is being released or has failed. `why` is the reason to
+	 * send to remote hubs. This is called a second time if the release
+	 * fails.
+	 *
+	 * A release still writes a final snapshot, so stored(), save(),
+	 * topic_removed() and retention_floor() may be called afterwards. Those
+	 * callbacks must then not use the claim or the log directly.
 	 */
 	void (*ended)(void *arg, const char *why);
 };
@@ -97,23 +104,27 @@ struct shard_observer {
 void *shard_observer_state(const struct shard *s);
 /* Return true from the end of the replay until a release or a failure. */
 bool shard_is_serving(const struct shard *s);
-/* Return the time in ms since the Unix epoch that new messages are given. */
+/* Return the current time by the clock that timestamps messages, in ms since
+ * the Unix epoch. */
 int64_t shard_clock_ms(const struct shard *s);
-/* Append a record to the log and return its ticket. When out of memory, return
- * 0 and fail the shard, because its state would no longer match the log. */
+/* Append a record to the log and return its sequence number (ticket). When out
+ * of memory, return 0 and fail the shard, because the state in memory would no
+ * longer match the log. */
 uint64_t shard_put(struct shard *s, const struct record *r);
 /* Append a message to the log as the next one of its topic. The caller sets the
- * topic, producer and number in r, and the content in m. This function assigns
- * the message id in both. Return 0, or -1 when out of memory. */
+ * topic, producer and number in `r`, and the content in `m`. This function
+ * stores the new message id in r->id and m->id. Return 0, or -1 when out of
+ * memory. */
 int shard_put_message(struct shard *s, struct record *r,
     struct bk_hub_message *m);
-/* Stop serving. Clients and the shard's user are notified from the event
- * loop. */
+/* Stop serving the shard because of an error. Clients and the caller of
+ * shard_open() are notified later, from the event loop. */
 void shard_fail(struct shard *s, enum bk_status why);
 /* Return true if a topic has a subscriber in this region. The subscriptions of
  * remote Apache Hedwig hubs do not count. */
 bool shard_has_local_subscribers(const struct shard *s, uint32_t topic);
-/* Send a warning to every connected subscriber that understands notices. */
+/* Send a warning text to every connected subscriber, except Apache clients,
+ * whose protocol has no such message. */
 void shard_notify_subscribers(struct shard *s, const char *text);
 
 #endif

@@ -24,8 +24,9 @@ sub_of(struct shard *s, struct sub_key m)
 	return (topics_sub_find(s->topics, m.topic, m.subscriber));
 }
 
-/* Return the session of a subscription, or NULL. A transient session with the
- * same subscriber name does not count. */
+/* Return the session that is attached to a stored subscription, or NULL. A
+ * session without a stored subscription (BK_SUB_LIVE) does not count, even if
+ * it has the same subscriber name. */
 static struct sub_session *
 session_of(const struct shard *s, struct sub_key m)
 {
@@ -60,7 +61,8 @@ position_moved(void *arg, uint32_t topic, uint32_t subscriber)
 		mark_dirty(arg, sub, m);
 }
 
-/* Remember a position record that is in flight, for positions_stored(). */
+/* Remember that a consume position was appended to the log, so that
+ * positions_stored() can notify the session once the record is stored. */
 static void
 add_pending(struct shard *s, uint64_t ticket, struct sub_key m)
 {
@@ -150,8 +152,9 @@ position_set(struct shard *s, uint32_t topic, struct sub *sub, uint64_t id)
 		.id = id});
 }
 
-/* A CONSUME has no response and is only advisory. It may be late, out of order,
- * beyond the last message, or for a subscription that no longer exists. */
+/* Serve a CONSUME request, which has no response. Tolerate one that is late,
+ * out of order, beyond the last message, or for a subscription that no longer
+ * exists. */
 void
 consume(struct shard *s, const struct bk_hub_request *r)
 {
@@ -205,8 +208,8 @@ positions_stored(struct shard *s, uint64_t ticket)
 	deliver_throttle(s->deliver, false);
 }
 
-/* Log the dirty positions. Throttle delivery if earlier ones are still not
- * stored. */
+/* Append the changed consume positions to the log. Throttle delivery if
+ * positions that were appended earlier are still not stored. */
 void
 positions_tick(struct shard *s)
 {

@@ -19,8 +19,8 @@ map_has(struct bk_bytes map, struct bk_bytes key)
 	return (false);
 }
 
-/* Append the old options whose keys are not in given, and then all given
- * options. */
+/* Append the merged options to `out`: first those of `old` whose keys are not
+ * in `given`, and then all of `given`. */
 static int
 merge_options(struct bk_bytes old, struct bk_bytes given, struct bk_buf *out)
 {

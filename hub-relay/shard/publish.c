@@ -35,7 +35,8 @@ overtakes(const struct shard *s, const struct bk_hub_request *r, uint32_t topic)
 		&id));
 }
 
-/* Encode a message, with its vector of remote ids, into s->scratch. */
+/* Encode a message into s->scratch. It includes the topic's newest message id
+ * from each remote region. */
 static int
 encode(struct shard *s, uint32_t topic, struct bk_hub_message *m)
 {
@@ -71,8 +72,8 @@ shard_put_message(struct shard *s, struct record *r, struct bk_hub_message *m)
 	return (0);
 }
 
-/* Log a message that was published in this region, and record it for
- * deduplication. */
+/* Append a locally published message to the log, and remember its sequence
+ * number to detect duplicates. */
 static int
 put_local(struct shard *s, const struct bk_hub_request *q, struct record *r)
 {

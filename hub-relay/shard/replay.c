@@ -14,7 +14,8 @@
 
 #include <stdlib.h>
 
-/* Load the snapshot's extra data: the retention marks and the index. */
+/* Load the snapshot's extra data: the state of the retention policies, and then
+ * the index. */
 static enum bk_status
 load_extra(void *arg, struct bk_bytes saved)
 {
@@ -61,8 +62,8 @@ add_early(struct replay *p, const struct record *r,
 	return (BK_OK);
 }
 
-/* After the last piece of the snapshot, index the early messages and count
- * subscriptions. */
+/* Finish loading a snapshot. Index the messages that precede it in the log but
+ * are missing from its index, and count the subscriptions. */
 static enum bk_status
 on_snapshot_loaded(struct shard *s)
 {
@@ -147,7 +148,8 @@ change_sub(struct shard *s, const struct record *r)
 	return (BK_OK);
 }
 
-/* Record the producer of a message, unless it came from a remote region. */
+/* Remember the producer and sequence number of a replayed message, to detect
+ * duplicates. The observer does this for messages from remote regions. */
 static int
 record_origin(struct shard *s, const struct record *r,
     struct bk_shard_position pos)
@@ -198,7 +200,8 @@ apply(struct shard *s, const struct record *r, struct bk_shard_position pos)
 	if (r->type == REC_INDEX)
 		return (index_apply(s->index, r, pos));
 	if (r->type == REC_SNAP)
-		/* Ignore a snapshot that the node does not point to. */
+		/* Only the snapshot that the replay started from is loaded.
+		 * Skip the pieces of any later one. */
 		return (BK_OK);
 	if (r->type == REC_TOPIC)
 		return (topics_put(s->topics, r->topic, r->name, r->id) == -1 ?

@@ -14,22 +14,25 @@
 #include <string.h>
 
 #define FIRST_SIZE 64
-/* Queued bytes that cause backpressure. The log's own limit is not enough,
- * because refusals fill this queue but not the log. */
+/* Stop reading requests when the queued responses use this many bytes. The
+ * log's own limit is not enough, because error responses fill this queue
+ * without adding to the log. */
 #define QUEUED_MAX ((size_t)8 << 20)
 /* The two highest bits of response.what give its kind, and the rest is a
  * value. */
 #define KIND UINT64_C(0xc000000000000000)
-#define PUBLISHED UINT64_C(0) /* the value is a message id */
-/* The value is the size of an encoded response. */
+/* A response to PUBLISH; the other bits are the message id. */
+#define PUBLISHED UINT64_C(0)
+/* An already encoded response. The other bits are its size in bytes. */
 #define FRAME UINT64_C(0x4000000000000000)
-/* The value is a session's generation. */
+/* Not a response, but the start of delivery to a session. The other bits are
+ * the session's generation. */
 #define START UINT64_C(0x8000000000000000)
 
 struct response {
 	uint64_t ticket;
-	struct client *client; /* NULL for START */
-	uint64_t txn_id;       /* for START, the session number */
+	struct client *client; /* NULL if the kind is START */
+	uint64_t txn_id; /* holds the session number if the kind is START */
 	uint64_t what;
 };
 

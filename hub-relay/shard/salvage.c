@@ -29,13 +29,15 @@
 	"subscription not found after the hub lost entries; if it existed, " \
 	"its position and unread messages are lost"
 
-/* What the replay knows about a topic number. Offsets are replay.offset
- * values. */
+/* What a replay that has met lost entries knows about one topic number. */
 struct topic_history {
-	uint64_t last_known; /* the last id before the topic's first gap */
-	/* The earliest offset at which the topic may have become idle. */
+	/* The topic's last message id before the first lost entry. */
+	uint64_t last_known;
+	/* The earliest point (a value of replay.offset) at which the topic may
+	 * have become unused. */
 	uint64_t idle_from;
-	bool unseen;    /* no record has mentioned it since the last gap */
+	/* No record has mentioned the topic since the last lost entry. */
+	bool unseen;
 	bool ambiguous; /* the number may belong to another topic now */
 };
 
@@ -78,9 +80,13 @@ start_history(struct replay *p, uint32_t topic, uint64_t last)
 	return (BK_OK);
 }
 
-/* Decide whether a gap that extends to offset end could hide the reuse of a
- * number. A topic that was in use needs two further snapshots for that, and the
- * second is written only after the shard's node refers to the first. */
+/*
+ * Decide whether the lost entries, which end at replay offset `end`, could have
+ * removed this topic and given its number to another. A topic is removed only
+ * after it was unused from one snapshot to the next, so the loss must span at
+ * least SNAPSHOT_DISTANCE bytes. For a topic that was in use, the shard's node
+ * must also have moved on to a snapshot that is now lost.
+ */
 static void
 check_reuse(struct shard *s, uint32_t topic, uint64_t end)
 {
@@ -104,8 +110,9 @@ salvage_gap(struct shard *s, const struct log_entry *gap)
 	uint64_t end = p->offset + gap->lost;
 	bool first = p->lost.ledger == 0;
 
-	/* A gap in a later ledger may hide one more snapshot, because a
-	 * handover writes one regardless of SNAPSHOT_DISTANCE. */
+	/* If this loss is in a later ledger than the previous one, the shard
+	 * may have changed owner in between. That writes a snapshot however
+	 * little was logged, so allow for one more snapshot. */
 	if (!first && p->lost.ledger != gap->pos.ledger)
 		end += SNAPSHOT_DISTANCE;
 	p->lost = gap->pos;
@@ -141,8 +148,9 @@ restore_subscription(struct shard *s, uint32_t topic, struct bk_bytes name,
 	return (BK_OK);
 }
 
-/* Give a topic whose name is unknown a name that maps to this shard, and a
- * subscription that retains its messages after id consumed. */
+/* Recreate a topic whose name is lost. Give it a "lost+found" name that hashes
+ * to this shard, and a subscription that retains the messages after id
+ * `consumed`. */
 static enum bk_status
 restore_topic(struct shard *s, uint32_t topic, uint64_t consumed)
 {
@@ -176,8 +184,8 @@ forget_stale(struct shard *s, uint32_t topic)
 	shard_forget_topic(s, topic);
 }
 
-/* Replace an ambiguous topic by a lost+found topic that has the same
- * messages. */
+/* Move a topic's messages to a lost+found topic. This is needed when lost
+ * entries may have given the topic's number to another topic. */
 static enum bk_status
 quarantine(struct shard *s, uint32_t topic)
 {
@@ -188,8 +196,9 @@ quarantine(struct shard *s, uint32_t topic)
 	enum bk_status status;
 
 	bk_log(BK_LOG_WARNING,
-	    "topic %.*s: cannot be distinguished from a newer topic after a loss; "
-	    "moving its messages to a lost+found topic",
+	    "topic %.*s: cannot be distinguished from a newer topic "
+	    "because log entries were lost; moving its messages to a "
+	    "lost+found topic",
 	    (int)name.len, (const char *)name.data);
 	forget_stale(s, topic);
 	if ((status = restore_topic(s, topic, first - 1)) != BK_OK)
@@ -201,7 +210,9 @@ quarantine(struct shard *s, uint32_t topic)
 	return (BK_OK);
 }
 
-/* Make sure that the topic of a record exists and is the right one. */
+/* After lost entries, check the topic number of a record. Create a lost+found
+ * topic for a message whose topic is unknown, or if the number may have been
+ * reused. Return BK_ENOENTRY if the record must be ignored. */
 static enum bk_status
 resolve_topic(struct shard *s, const struct record *r)
 {

@@ -31,7 +31,8 @@ clock_ms(void *arg)
 	return (shard_clock_ms(arg));
 }
 
-/* Successive owners of a shard share the metadata store's clock. */
+/* Base the shard's clock on that of the metadata store, so that message
+ * timestamps stay consistent when the shard moves to another hub. */
 static void
 set_clock(struct shard *s)
 {
@@ -87,8 +88,8 @@ on_given_up(void *arg, enum bk_status status)
 		s->events.opened(s->arg, s->why);
 }
 
-/* Release the claim after a failure, because another hub may be able to reach
- * the bookies. */
+/* Give up ownership of the shard after a failure, so that another hub can try.
+ * That hub may be able to reach the bookies. */
 static void
 give_up(struct shard *s)
 {
@@ -115,14 +116,15 @@ is_out_of_reach(enum bk_status why)
 	return (why == BK_EOUTCOME || why == BK_ETIMEOUT);
 }
 
-/* Notify clients and the shard's user of a failure. This runs from a timer,
- * because the user may free the shard. */
+/* Report the shard's failure to its clients and through its callbacks. This
+ * runs from a timer, because a callback may free the shard. */
 static void
 report_failure(void *arg)
 {
 	struct shard *s = arg;
 
-	shard_drained(s); /* the failed log will not end the backpressure */
+	/* Resume paused clients, since a failed log never drains. */
+	shard_drained(s);
 	deferred_fail(s);
 	responses_fail(s);
 	deliver_end_all(s->deliver, shard_end_text(s));
@@ -286,8 +288,8 @@ on_replayed(void *arg, enum bk_status status)
 	s->events.opened(s->arg, BK_OK);
 }
 
-/* Discard the partly loaded snapshot, and replay from the one that was
- * found. */
+/* The search for an older, complete snapshot has ended. Discard the topics that
+ * were loaded from the damaged snapshot, and replay from the older one. */
 static void
 on_searched(void *arg, enum bk_status status)
 {
@@ -367,8 +369,8 @@ shard_open(struct hub *hub, struct claim *claim,
 	return (s);
 }
 
-/* Free each part before those that it uses: the log after its users, and the
- * claim last. */
+/* The order matters: the log is freed after the parts that read it, and the
+ * claim after the log. */
 void
 shard_free(struct shard *s)
 {

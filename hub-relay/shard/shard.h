@@ -32,13 +32,13 @@ struct shard_events {
 	void (*drained)(void *arg);
 };
 
-/* Start recovering and replaying a claimed shard, which takes ownership of the
- * claim. Return NULL when out of memory; the caller then still owns the
- * claim. */
+/* Start recovering and replaying the log of a claimed shard. The shard takes
+ * ownership of `claim`. Return NULL when out of memory; the caller then still
+ * owns the claim. */
 struct shard *shard_open(struct hub *hub, struct claim *claim,
     const struct shard_events *events, void *arg);
-/* Free a shard without responding to its clients or releasing it. s may be
- * NULL. */
+/* Free a shard without responding to its clients and without giving up
+ * ownership in the metadata store. `s` may be NULL. */
 void shard_free(struct shard *s);
 /* Return the reason and the remedy if the log could not be replayed, and
  * otherwise "". */
@@ -48,8 +48,8 @@ const char *shard_error(const struct shard *s);
  * later, but the request need not stay valid after the call. */
 void shard_request(struct shard *s, struct client *c,
     const struct bk_hub_request *r);
-/* Return true if so much waits for the log that the caller should stop reading
- * requests. */
+/* Return true if so many records or responses wait for the bookies that the
+ * caller should stop reading requests. */
 bool shard_full(const struct shard *s);
 
 /* Return true if too few bookies are writable, for example because their disks
@@ -58,8 +58,8 @@ bool shard_full(const struct shard *s);
  * are logged once bookies are writable again. */
 bool shard_is_read_only(const struct shard *s);
 
-/* Return for how many ticks in a row the bookies have stored none of the
- * pending records. */
+/* Return for how many seconds in a row the bookies have stored none of the
+ * shard's pending records. */
 unsigned shard_stalled_ticks(const struct shard *s);
 /* Give up a stalled shard so that another hub can try. lost() follows with
  * BK_ETIMEOUT. */
@@ -72,11 +72,12 @@ bool shard_shares_conn(const struct shard *s);
 /* Close the connections of all of the shard's subscribers. */
 void shard_end_subscribers(struct shard *s, const char *why);
 
-/* Log positions, write snapshots and reclaim space. Call this once a second. */
+/* Save consume positions, write snapshots and reclaim log space. Call this once
+ * a second. */
 void shard_tick(struct shard *s);
-/* Release the shard in an orderly way: log positions, disconnect subscribers,
- * write a snapshot, close the log and release the claim. The caller must free
- * the shard once done() has been called. */
+/* Release the shard in an orderly way: save the consume positions, disconnect
+ * the subscribers, write a snapshot, close the log and give up ownership. The
+ * caller must free the shard once done() has been called. */
 void shard_release(struct shard *s, bk_done_cb *done, void *arg);
 
 struct shard_stats {

@@ -36,13 +36,16 @@ enum shard_state {
 	SHARD_OVER,
 };
 
-/* The queue of responses that wait for the log, in ticket order. */
+/* The responses that wait until the log has stored the records that they depend
+ * on, in log order. */
 struct response;
 struct response_queue {
 	struct response *ring;
 	size_t first, n, size; /* ring buffer; size is a power of 2 */
 	struct bk_buf frames;  /* encoded responses, in queue order */
-	uint64_t generations;  /* last generation given to a session */
+	/* Counter that gives each new subscriber session a unique
+	 * generation. */
+	uint64_t generations;
 	bool was_full;
 };
 
@@ -60,7 +63,8 @@ struct positions {
 	size_t nmoved, moved_size;
 	struct pending_position *ring;
 	size_t first, n, size;
-	/* When the ring last became non-empty or made progress. */
+	/* When `ring` last became non-empty, or a position in it was last
+	 * stored. This detects slow log writes. */
 	int64_t since;
 };
 
@@ -70,18 +74,23 @@ LIST_HEAD(deferred_list, deferred);
 struct checkpoint {
 	uint64_t logged; /* log bytes since the last snapshot */
 	uint64_t size;   /* size of the last snapshot */
-	uint64_t last; /* ticket that completes the snapshot in flight, or 0 */
-	/* Where a replay of that snapshot must start. */
+	/* Sequence number of the last record of the snapshot being stored, or
+	 * 0. */
+	uint64_t last;
+	/* The log position at which a replay from the newest snapshot must
+	 * start. */
 	struct bk_shard_position pos;
 	struct bk_shard_position end; /* last entry of the newest snapshot */
 	/* The snapshot's position is being written to the shard's node. */
 	bool committing;
-	uint64_t index; /* ticket of a REC_INDEX in flight, or 0 */
+	/* Sequence number of the REC_INDEX being stored, or 0. */
+	uint64_t index;
 	void (*done)(struct shard *s); /* set by checkpoint_last() */
 };
 
-/* A message that was in flight when the snapshot was taken. It precedes the
- * snapshot in the log, but is missing from the snapshot's index. */
+/* A message that was appended but not yet stored when a snapshot was taken. It
+ * precedes the snapshot in the log, but is missing from the snapshot's
+ * index. */
 struct early_message {
 	uint32_t topic;
 	uint64_t id;
@@ -89,42 +98,50 @@ struct early_message {
 	size_t bytes;
 };
 struct replay {
-	/* Set until the snapshot's last piece is read. */
+	/* Loads the snapshot; NULL once the last piece has been read, or if
+	 * there is no snapshot. */
 	struct snapshot_loader *loader;
 	struct early_message *early;
 	size_t n_early, size;
 	struct bk_shard_position lost; /* the last lost entry; ledger 0: none */
-	/* Upper bound of the bytes replayed, including lost ones. */
+	/* Bytes of the log replayed so far. Lost entries count with their
+	 * largest possible size. */
 	uint64_t offset;
-	/* Indexed by topic number; allocated at the first gap. */
+	/* What is known about each topic number after a loss. It is allocated
+	 * when the replay first meets lost entries. */
 	struct topic_history *history;
 	size_t nhistory;
 	enum bk_status status;
 };
 
-/* Where a replay starts, and the entry with the first piece of its snapshot.
- * Ledger 0 means the beginning of the log and no snapshot. */
+/* `from` is the position where a replay starts, and `snapshot` is the entry
+ * with the first piece of the snapshot to load. Ledger 0 means the start of the
+ * log in `from`, and no snapshot in `snapshot`. */
 struct replay_start {
 	struct bk_shard_position from, snapshot;
 };
-/* The search for the newest snapshot that has lost no piece. */
+/* The state of the search for the newest complete snapshot, which is needed if
+ * part of the current snapshot is lost. */
 struct snapshot_search {
 	bool started;
-	struct bk_shard_position indexed; /* earlier messages are in an index */
+	/* Messages before this position are covered by an index record or a
+	 * snapshot. */
+	struct bk_shard_position indexed;
 	struct replay_start candidate;
 };
 
-/* The low watermarks for a reclamation pass. first is indexed by topic number
- * and holds the oldest message id that is still needed. */
+/* The state of log space reclamation. first[topic] is the topic's low
+ * watermark, the oldest message id that is still needed. */
 struct watermarks {
 	struct reclaim *reclaim;
 	uint64_t *first;
 	uint32_t n;
-	bool waits; /* a pass starts once ticket is stored */
-	/* Last record appended when the watermarks were computed. */
+	bool waits; /* reclamation starts once the record `ticket` is stored */
+	/* Sequence number of the last record that was appended when `first` was
+	 * computed. */
 	uint64_t ticket;
 	bool running;
-	unsigned ticks; /* ticks since the last pass */
+	unsigned ticks; /* seconds since reclamation last started */
 	bool due;
 };
 
@@ -144,7 +161,8 @@ struct shard {
 	bool is_read_only; /* see shard_is_read_only(); updated once a second */
 	unsigned stalled;  /* see shard_stalled_ticks() */
 	uint64_t stored;   /* log_stored() at the last tick */
-	enum bk_status why; /* the reason for SHARD_OVER */
+	/* The error that ended the shard; valid in SHARD_OVER. */
+	enum bk_status why;
 	struct bk_timer *ending;
 	int64_t served_since; /* when the shard opened, in monotonic ns */
 	/* Offset from the monotonic clock to shard_clock_ms(). */
@@ -156,15 +174,16 @@ struct shard {
 	struct positions positions;
 	struct deferred_list deferred;
 	size_t ndeferred;
-	struct bk_hub_table reservations; /* expiry times, by subscription */
-	int64_t reserved_until;           /* the latest of those times */
+	/* For each reserved subscription, when the reservation expires. */
+	struct bk_hub_table reservations;
+	int64_t reserved_until; /* when the last reservation expires */
 	struct bk_timer *retry_timer;
 	struct checkpoint checkpoint;
 	struct replay replay;
 	struct replay_start start;
 	struct snapshot_search search;
-	/* When entries were last found lost; stored in the node with the next
-	 * snapshot. */
+	/* When a replay last found lost entries (Unix time in ms), or 0. The
+	 * next snapshot saves it in the shard's node. */
 	int64_t loss_ms;
 	char error[128]; /* see shard_error() */
 	struct watermarks watermarks;
@@ -192,7 +211,8 @@ void shard_serve(struct shard *s, struct client *c,
     const struct bk_hub_request *r, const struct deferral *deferral);
 /* Return the error text that clients get after the shard has failed. */
 const char *shard_end_text(const struct shard *s);
-/* Tell the shard's user that backpressure has ended. arg is the shard. */
+/* Call the shard's drained() callback, because backpressure has ended. `arg` is
+ * the shard. */
 void shard_drained(void *arg);
 
 /* Return a topic's number, creating the topic if needed, or TOPIC_NONE when out
@@ -203,7 +223,8 @@ void shard_forget_topic(struct shard *s, uint32_t topic);
 
 /* replay.c */
 
-/* Prepare for the first entry. Return 0, or -1 when out of memory. */
+/* Prepare a replay, before its first entry. Return 0, or -1 when out of
+ * memory. */
 int replay_begin(struct shard *s);
 void replay_entry(void *arg, const struct log_entry *entry);
 /* Finish the replay and return its result. LOG_LOST means that entries were
@@ -213,12 +234,15 @@ void replay_fini(struct shard *s);
 
 /* salvage.c */
 
-/* Replay callback that leaves the newest complete snapshot in s->start. */
+/* A log replay callback that searches for the newest complete snapshot, and
+ * stores its position in s->start. */
 void salvage_search(void *arg, const struct log_entry *entry);
-/* Account for a run of lost entries. Return BK_OK or BK_ENOMEM. */
+/* Handle a run of lost entries in a replay: every topic skips the message ids
+ * that those entries could have used. Return BK_OK or BK_ENOMEM. */
 enum bk_status salvage_gap(struct shard *s, const struct log_entry *gap);
-/* After a gap, recreate the topic or subscription that a record depends on.
- * Return BK_OK, BK_ENOMEM, or BK_ENOENTRY if the record must be ignored. */
+/* In a replay that has met lost entries, recreate the topic or subscription
+ * that a record refers to if it is missing. Return BK_OK, BK_ENOMEM, or
+ * BK_ENOENTRY if the record must be ignored. */
 enum bk_status salvage_record(struct shard *s, const struct record *r);
 /* Warn a client whose SUBSCRIBE names a subscription that may have been
  * lost. */
@@ -239,11 +263,13 @@ void respond_code(struct shard *s, struct client *c, uint64_t txn_id,
     enum bk_hub_code code, const char *text);
 void respond_when_stored(struct shard *s, struct client *c,
     const struct bk_hub_response *r);
-/* Start delivery to a session, after all responses that are queued so far. */
+/* Start delivery to a session once all responses that are queued now have been
+ * sent. */
 void start_when_stored(struct shard *s, uint32_t session, uint64_t generation);
 /* Return true if so many responses are queued that backpressure is needed. */
 bool responses_full(const struct shard *s);
-/* Send the responses that depend only on records up to ticket. */
+/* Send the queued responses that wait only for records with sequence numbers up
+ * to `ticket`. */
 void responses_stored(struct shard *s, uint64_t ticket);
 /* Replace all queued responses with BK_HUB_DOWN, because their records may be
  * lost. */
@@ -255,7 +281,9 @@ struct deferral {
 	int64_t since; /* when the request arrived */
 	uint64_t txn_id;
 	bool has_first;
-	uint64_t first; /* the topic's oldest retained id, if has_first */
+	/* The topic's oldest retained message id; valid if has_first is
+	 * true. */
+	uint64_t first;
 };
 /* subscribe.c */
 void subscribe(struct shard *s, struct client *c,
@@ -274,12 +302,12 @@ bool prefs_merge(struct shard *s, struct bk_bytes old,
 
 /* positions.c */
 void consume(struct shard *s, const struct bk_hub_request *r);
-/* Move a subscription's position forwards or backwards, and log it
- * immediately. */
+/* Move a subscription's consume position forwards or backwards, and append the
+ * change to the log immediately. */
 void position_set(struct shard *s, uint32_t topic, struct sub *sub,
     uint64_t id);
 void position_moved(void *arg, uint32_t topic, uint32_t subscriber);
-/* Log all positions that have changed. */
+/* Append all changed consume positions to the log. */
 void positions_flush(struct shard *s);
 void position_flush(struct shard *s, uint32_t topic, uint32_t subscriber);
 void positions_stored(struct shard *s, uint64_t ticket);
@@ -296,11 +324,14 @@ void serve_query(struct shard *s, struct client *c,
  * BUSY_TIMEOUT. */
 void defer_busy(struct shard *s, struct client *c,
     const struct bk_hub_request *r, const struct deferral *deferral);
-/* Reserve a subscription that a second client wants for its current subscriber,
- * so that this subscriber has priority if it has to reconnect. */
+/* Reserve a subscription for its current subscriber for a few seconds. Call
+ * this when a second client requests the subscription. The current subscriber
+ * then has priority if it has to reconnect. */
 void reserve_subscription(struct shard *s, uint32_t topic, uint32_t subscriber);
 bool is_reserved(const struct shard *s, uint32_t topic, uint32_t subscriber);
-/* Defer a request for a reserved subscription, or make the client repeat it. */
+/* Handle a request for a subscription that is reserved for another client.
+ * Either retry the request later, or send an error that makes the client repeat
+ * it. */
 void defer_reserved(struct shard *s, struct client *c,
     const struct bk_hub_request *r, const struct deferral *deferral);
 /* Look up the oldest retained id of a topic, and then serve the request
@@ -320,14 +351,16 @@ void deferred_fini(struct shard *s);
 bool has_unstored_records(const struct shard *s);
 /* Update is_read_only from the bookie registry. */
 void health_update(struct shard *s);
-/* Update the stall count and is_read_only once a second. Return false if the
- * shard has failed and must be acquired again. */
+/* Check whether writes are stalled and whether the shard is read-only. Call
+ * this once a second. Return false if the shard has failed and must be acquired
+ * again. */
 bool health_tick(struct shard *s);
 
 /* checkpoint.c */
 void checkpoint_stored(struct shard *s, uint64_t ticket,
     const struct log_entry *entry);
-/* Start a snapshot if one is due and no other checkpoint work is in flight. */
+/* Start writing a snapshot if one is due, unless a snapshot or an index record
+ * is still being stored. */
 void checkpoint_advance(struct shard *s);
 /* Write a final snapshot if the log has changed, and call done() once the
  * shard's node points to it. */
@@ -338,9 +371,9 @@ uint64_t watermark_of(void *arg, uint32_t topic);
 void watermark_tick(struct shard *s);
 void watermark_stored(struct shard *s, uint64_t ticket);
 void watermark_fini(struct shard *s);
-/* Return the oldest id that the topic's subscriptions and retention marks refer
- * to, or limit if that is lower. Such an id cannot belong to an earlier
- * topic. */
+/* Return the oldest message id that the topic's subscriptions or retention
+ * policy refer to, or `limit` if that is lower. The ids that they refer to
+ * cannot belong to an earlier topic with the same number. */
 uint64_t watermark_oldest_id(const struct shard *s, uint32_t topic,
     uint64_t limit);
 

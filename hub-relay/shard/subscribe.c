@@ -19,7 +19,8 @@
 
 #include <string.h>
 
-/* Apache's client sends a CONSUME only for every fifth message. */
+/* The smallest delivery window for Apache's client. That client sends a CONSUME
+ * only for every fifth message, so a smaller window would stall it. */
 #define WINDOW_MIN 5
 
 struct request {
@@ -27,10 +28,11 @@ struct request {
 	struct client *c;
 	const struct bk_hub_request *r;
 	const struct deferral *deferral;
-	uint32_t topic;      /* TOPIC_NONE if the topic does not exist yet */
-	uint32_t subscriber; /* interned name, or 0 if it is not interned */
-	/* NULL if there is none; invalid once subscriptions are added or
-	 * removed. */
+	uint32_t topic; /* TOPIC_NONE if the topic does not exist yet */
+	/* Interned subscriber name, or 0 if the hub does not know the name. */
+	uint32_t subscriber;
+	/* The stored subscription, or NULL. Adding or removing any subscription
+	 * invalidates the pointer. */
 	struct sub *sub;
 	bool is_transient, quiet, is_native;
 	uint64_t consumed; /* the position to start from */
@@ -101,9 +103,9 @@ has_too_many_options(const struct request *q)
 	    !bk_hub_prefs_fit(&merged));
 }
 
-/* Return true if the subscriber is a hub-relay in a configured remote region
- * that mistakes this region for Apache Hedwig. It can replicate the log
- * instead, which needs no subscription to retain messages. */
+/* Return true if the subscriber is a hub-relay of a configured remote region.
+ * Such a hub subscribes only if it believes that this region runs Apache
+ * Hedwig. It should replicate the log directly instead. */
 static bool
 should_use_replication(const struct request *q)
 {
@@ -118,13 +120,13 @@ should_use_replication(const struct request *q)
 }
 
 /*
- * Check a SUBSCRIBE against the existing subscription, or refuse it and return
- * false.
+ * Check a SUBSCRIBE against the existing subscription. If the check fails, send
+ * the error and return false.
  *
  * Apache's client repeats its CREATE unchanged after a lost connection. A
- * CREATE for an open subscription is therefore treated as an attach, unless
- * this connection already has it. A quiet request never leaves a subscription
- * open, so for it an existing subscription is always an error.
+ * CREATE for a subscription that was not closed is therefore treated as an
+ * attach, unless this connection is already attached. That exception does not
+ * apply to a request that starts no delivery (BK_SUB_QUIET).
  */
 static bool
 validate(const struct request *q)
@@ -218,8 +220,9 @@ send_event(const struct request *q, struct client *c, enum bk_hub_code code,
 		.event = event});
 }
 
-/* Return true if the client was the previous subscriber. A client without an id
- * does not say so, but it always reconnects in ATTACH mode. */
+/* Return true if the request comes from a subscriber that is reconnecting. A
+ * client with an id sets BK_SUB_RESUME. A client without an id has no such
+ * flag, but always reconnects in ATTACH mode. */
 static bool
 is_resuming(const struct bk_hub_request *r)
 {
@@ -239,9 +242,10 @@ must_yield(const struct request *q)
 	    is_reserved(q->s, q->topic, q->subscriber));
 }
 
-/* Make sure that no other session has the subscription, evicting one if the
- * request forces that. Return false if the request was deferred or refused. A
- * quiet request without a seek leaves the current session alone. */
+/* Make sure that no other session has the subscription. Evict the other session
+ * if the request has the force flag. Return false if the request was deferred
+ * or refused. A request that neither seeks nor starts delivery (BK_SUB_QUIET)
+ * leaves the current session alone. */
 static bool
 claim_exclusive(const struct request *q)
 {
@@ -269,7 +273,9 @@ claim_exclusive(const struct request *q)
 		send_event(q, other, BK_HUB_OK, BK_HUB_FORCED_CLOSED);
 	} else if ((q->r->sub_flags & BK_SUB_RESUME) != 0 &&
 	    session_client_id(a) != (uint32_t)q->r->producer) {
-		/* The client was replaced while it was disconnected. */
+		/* The client is reconnecting, but another client has taken its
+		 * subscription in the meantime. Tell the reconnecting client
+		 * that it was evicted. */
 		send_event(q, q->c, BK_HUB_OK, BK_HUB_FORCED_CLOSED);
 		refuse(q, BK_HUB_BUSY,
 		    "the subscription is in use by another connection");
@@ -283,9 +289,9 @@ claim_exclusive(const struct request *q)
 	return (true);
 }
 
-/* Set *prefs to the merged preferences, which point into the shard's scratch
- * buffer, and *same to whether they are unchanged. Return false when out of
- * memory. */
+/* Merge the request's preferences into the stored ones, and set *prefs to the
+ * result, which points into the shard's scratch buffer. Set *same to true if
+ * nothing changed. Return false when out of memory. */
 static bool
 merge_prefs(const struct request *q, struct bk_bytes *prefs, bool *same)
 {
@@ -354,10 +360,10 @@ store(struct request *q)
 	return (true);
 }
 
-/* Count a delivery attempt and log that the subscription is open; a new
- * subscription's REC_SUB already says so. On a read-only shard the flag is not
- * set. That is safe, because a client that only attaches does not need it to
- * attach again. */
+/* Count a delivery attempt, set SUB_OPEN and log that change. A newly created
+ * subscription needs no extra record, because its REC_SUB has the flag. A
+ * read-only shard does not set the flag. That is safe, because a client that
+ * attached to an existing subscription can attach again without it. */
 static void
 mark_open(const struct request *q, bool created)
 {
@@ -445,8 +451,8 @@ apply_subscribe(struct request *q)
 		    bk_hub_prefs_decode(topics_prefs(q->s->topics, q->sub),
 			&prefs) != BK_OK)
 			return (false);
-		/* With no unconsumed message, there was no earlier delivery
-		 * attempt. */
+		/* All messages are consumed, so the next one has had no
+		 * delivery attempt yet. */
 		if (q->consumed >= topics_at(q->s->topics, q->topic)->last)
 			q->sub->tries = 0;
 		tries = q->sub->tries;
@@ -463,9 +469,9 @@ apply_subscribe(struct request *q)
 	return (true);
 }
 
-/* Return true if a subscription of this region keeps every message until it is
- * consumed. If the client has no permission to subscribe, a retention policy
- * also counts. */
+/* Return true if the topic has a local subscription without a filter or message
+ * bound, which keeps every message until it is consumed. For a client that may
+ * not subscribe, also return true if the topic has a retention policy. */
 static bool
 is_retained(const struct request *q)
 {
@@ -502,9 +508,10 @@ subscribe(struct shard *s, struct client *c, const struct bk_hub_request *r,
 		return;
 	}
 	q.deferral = deferral;
-	/* An evicted Apache client retries on the same connection, and would
-	 * close that connection if the retry succeeded. Refuse it and
-	 * disconnect instead. */
+	/* After another client took its subscription, Apache's client
+	 * subscribes again on the same connection. If that succeeded, the
+	 * client would then close the connection. Refuse the request and
+	 * disconnect the client instead. */
 	if (q.topic != TOPIC_NONE && q.subscriber != 0 &&
 	    deliver_evicted(s->deliver, q.topic, q.subscriber, c) &&
 	    !q.is_native) {
@@ -560,8 +567,8 @@ unsubscribe(struct shard *s, struct client *c, const struct bk_hub_request *r)
 	respond_code(s, c, r->txn_id, BK_HUB_OK, NULL);
 }
 
-/* A CLOSESUBSCRIPTION from a replaced client must not stop delivery to its
- * successor. */
+/* Serve a CLOSESUBSCRIPTION. If another connection has taken over the
+ * subscription, the request must not stop delivery to that connection. */
 void
 close_subscription(struct shard *s, struct client *c,
     const struct bk_hub_request *r)

@@ -19,13 +19,13 @@
 
 #include <stdlib.h>
 
-#define TICKS 10 /* minimum seconds between two passes */
-/* Seconds between passes without a new snapshot, since messages also expire by
- * age. */
+#define TICKS 10 /* minimum seconds between two reclamation passes */
+/* Seconds between reclamation passes if no new snapshot triggers one. Passes
+ * are still needed then, because messages also expire by age. */
 #define TICKS_IDLE 60
 
-/* Return the lowest id that any subscription has not consumed, or first if that
- * is lower. */
+/* Return the lowest message id that some subscription has not consumed, or
+ * `first` if that is lower. */
 static uint64_t
 first_unconsumed(const struct shard *s, uint32_t topic, uint64_t first)
 {
@@ -60,7 +60,9 @@ first_of_topic(const struct shard *s, uint32_t topic)
 	if (first < bound)
 		first = bound;
 	if (t->has_policy) {
-		/* A message must be old by the local clock too. */
+		/* The shard's clock may be ahead of the local clock. Use the
+		 * earlier of the two, so that a message expires only if both
+		 * agree. */
 		id = retention_first_id(s->retention, topic,
 		    shard_clock_ms(s) - s->ahead_ms);
 		if (id < first)
@@ -69,8 +71,9 @@ first_of_topic(const struct shard *s, uint32_t topic)
 	return (first);
 }
 
-/* A topic that was created after the watermarks were computed has higher ids
- * than the watermark of its number, so its messages count as live. */
+/* Return the oldest message id that a topic still needs, as last computed. A
+ * topic that was created since then has only ids at or above the result, so
+ * none of its messages is reclaimed. */
 uint64_t
 watermark_of(void *arg, uint32_t topic)
 {
@@ -105,8 +108,8 @@ on_reclaimed(void *arg, enum bk_status status)
 	struct shard *s = arg;
 
 	s->watermarks.running = false;
-	/* BK_ENOTENOUGH only means that no copy can be written now; a later
-	 * pass retries. */
+	/* BK_ENOTENOUGH needs no warning. It means that too few bookies are
+	 * writable to compact ledgers now, and a later pass retries. */
 	if (status != BK_OK && status != BK_ENOTENOUGH)
 		bk_log(BK_LOG_WARNING, "shard %u: cannot reclaim log space: %s",
 		    claim_shard(s->claim), bk_status_text(status));

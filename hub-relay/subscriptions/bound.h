@@ -10,12 +10,13 @@
 
 #include "hub-relay/subscriptions/topics.h"
 
-/* Return the oldest message id within the topic's bound, or 0 if none is cut
- * off. */
+/* Return the oldest message id that the message bounds of the topic's
+ * subscriptions keep, or 0 if the bounds exclude no message. */
 uint64_t bound_first(const struct topics *t, uint32_t topic);
 
-/* Return a subscription's effective consume position, after skipping the
- * messages outside the bound. first is the topic's bound_first(). */
+/* Return a subscription's consume position after skipping the messages that the
+ * message bound excludes. `first` is the result of bound_first() for the
+ * topic. */
 uint64_t bound_consumed(uint64_t first, uint64_t consumed);
 
 #endif

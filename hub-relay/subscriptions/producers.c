@@ -12,8 +12,8 @@
 #include <stdlib.h>
 
 #define PER_TOPIC 16 /* producers per topic before eviction starts */
-/* A producer seen within this many seconds is not evicted, because its next
- * message may depend on its last. */
+/* A producer that published within this many seconds is not evicted. Its next
+ * pipelined message is accepted only if its previous one is remembered. */
 #define ACTIVE_S 10
 #define PER_TOPIC_MAX 1024 /* hard limit on producers per topic */
 #define EXPIRY_S 600       /* seconds that an idle producer is remembered */
@@ -33,7 +33,8 @@ struct producer {
 };
 
 struct producers {
-	struct producer *items; /* dense and unordered */
+	/* All producers, in no order and without holes. */
+	struct producer *items;
 	uint32_t n, cap;
 	uint32_t *heads; /* first producer of each topic, or NONE */
 	uint32_t nheads, heads_cap;
@@ -105,8 +106,8 @@ link_in(struct producers *p, uint32_t i, int chain)
 	*head = i;
 }
 
-/* Return the link that points to producer i: a list head or its predecessor's
- * next. */
+/* Return the list link that points to producer `i`. It is either the head of
+ * the list or the `next` field of the preceding producer. */
 static uint32_t *
 link_to(struct producers *p, uint32_t i, int chain)
 {
@@ -151,7 +152,8 @@ reserve_topic(struct producers *p, uint32_t topic)
 	return (0);
 }
 
-/* If a topic is at its limit, evict the producer that has been idle longest. */
+/* If a topic has too many producers, forget the one that has been idle
+ * longest. */
 static void
 evict_if_full(struct producers *p, uint32_t topic, uint32_t now_s)
 {
@@ -165,8 +167,8 @@ evict_if_full(struct producers *p, uint32_t topic, uint32_t now_s)
 		remove_at(p, oldest);
 }
 
-/* Resize the hash table to the smallest power of two that is at least the
- * capacity. */
+/* Set the number of hash buckets to the smallest power of two that is at least
+ * p->cap. */
 static int
 fit_buckets(struct producers *p)
 {

@@ -17,7 +17,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define DEDUP_WINDOW 16384 /* the largest publish window of a client */
+/* Sequence numbers remembered per producer; no client has more unacknowledged
+ * messages. */
+#define DEDUP_WINDOW 16384
 
 struct producers;
 
@@ -31,7 +33,8 @@ bool producers_seen(const struct producers *p, uint32_t topic,
 int producers_record(struct producers *p, uint32_t topic, uint64_t producer,
     uint64_t number, uint64_t id, int64_t now_ms);
 void producers_forget_topic(struct producers *p, uint32_t topic);
-/* Remove expired producers incrementally. A full sweep takes 60 calls. */
+/* Remove some of the producers that have been idle for too long. It takes 60
+ * calls to check all producers. */
 void producers_expire(struct producers *p, int64_t now_ms);
 /* Save and load snapshots: producers_each() passes each producer's encoded
  * state to fn, and producers_load() restores it. */

@@ -10,10 +10,11 @@
 #include <string.h>
 
 #define MARKS 32
-#define STEPS 16 /* approximate marks per retention period or size */
+/* Approximate number of samples within a policy's age or size limit. */
+#define STEPS 16
 
-/* A sample of a topic's history: at time_ms, it had received the messages up to
- * id, with this total size. */
+/* A sample of a topic's history. At time_ms, the topic had received the
+ * messages up to `id`, and `bytes` was their total size. */
 struct mark {
 	uint64_t id, bytes;
 	int64_t time_ms;
@@ -93,8 +94,9 @@ add(struct retention *k, uint32_t topic)
 	return (&k->items[i]);
 }
 
-/* Append a mark. If the array is full, first drop every second mark but keep
- * the oldest. Return 0, or -1 when out of memory. */
+/* Append a sample to a topic's history. If the history is full, first drop
+ * every second sample but keep the oldest. Return 0, or -1 when out of
+ * memory. */
 static int
 push_mark(struct topic_marks *q, const struct mark *m)
 {
@@ -128,7 +130,9 @@ retention_record(struct retention *k, uint32_t topic, uint64_t id,
 	if (q == NULL && (q = add(k, topic)) == NULL)
 		return (-1);
 	q->bytes += bytes;
-	/* The clock went back: record how recent the earlier messages are. */
+	/* The clock went backwards. Add a sample with the old, later time.
+	 * Otherwise the earlier messages would expire too soon, by the new
+	 * time. */
 	if (time_ms < q->newest_ms &&
 	    push_mark(q, &(struct mark){id, q->bytes, q->newest_ms}) == -1)
 		return (-1);
@@ -150,8 +154,8 @@ retention_oldest_id(const struct retention *k, uint32_t topic)
 
 	if (q == NULL || q->n == 0)
 		return (UINT64_MAX);
-	/* A mark with no bytes was made when the policy was set, before its
-	 * first message. */
+	/* A sample with 0 bytes was taken when the policy was set. The history
+	 * then starts with the message after the sample's id. */
 	return (q->marks[0].id + (q->marks[0].bytes == 0));
 }
 
@@ -167,9 +171,10 @@ retention_forget(struct retention *k, uint32_t topic)
 	memmove(q, q + 1, (size_t)(&k->items[k->n] - q) * sizeof(*k->items));
 }
 
-/* Count the leading marks that have expired by age. Counting stops at the first
- * unexpired mark, even if later marks have older times. Marks with a time in
- * the future do not stop it. */
+/* Return how many of a topic's oldest samples have expired by age. Counting
+ * stops at the first unexpired sample, even if later ones have older times. A
+ * sample whose time is in the future, after a clock change, does not stop the
+ * count. */
 static uint32_t
 count_expired(const struct topic_marks *q, int64_t age_ms, int64_t now_ms)
 {
@@ -208,8 +213,8 @@ retention_first_id(struct retention *k, uint32_t topic, int64_t now_ms)
 		return (first);
 	if (q->marks[i - 1].id + 1 > first)
 		first = q->marks[i - 1].id + 1;
-	/* Keep the last expired mark, which shows where the retained messages
-	 * start. */
+	/* Drop the expired samples except the last one, which shows where the
+	 * retained messages start. */
 	q->n -= i - 1;
 	memmove(q->marks, &q->marks[i - 1], q->n * sizeof(*q->marks));
 	return (first);

@@ -17,21 +17,22 @@ struct retention;
 
 struct retention *retention_new(const struct topics *topics);
 void retention_free(struct retention *k);
-/* Account for a new message of a topic that has a policy. After a change of the
- * policy, call this with the topic's last id and 0 bytes. Return 0, or -1 when
- * out of memory. */
+/* Record the time and size of a new message of a topic that has a retention
+ * policy. After a change of the policy, call this with the topic's last id and
+ * 0 bytes. Return 0, or -1 when out of memory. */
 int retention_record(struct retention *k, uint32_t topic, uint64_t id,
     int64_t time_ms, size_t bytes);
 void retention_forget(struct retention *k, uint32_t topic);
-/* Return the oldest message id that the topic's marks cover, or UINT64_MAX. A
- * policy by count has a mark only for this purpose. */
+/* Return the oldest message id in the topic's recorded history, or UINT64_MAX
+ * if there is no history. A policy that limits only the message count records
+ * one sample just for this function. */
 uint64_t retention_oldest_id(const struct retention *k, uint32_t topic);
 /* Return the oldest message id that the topic's policy retains. */
 uint64_t retention_first_id(struct retention *k, uint32_t topic,
     int64_t now_ms);
 
-/* Append all marks to a snapshot, or load them from one. The topics must be
- * loaded first. */
+/* Append the recorded history of all topics to a snapshot, or load it from one.
+ * The topics must be loaded first. */
 int retention_save(const struct retention *k, struct bk_buf *out);
 enum bk_status retention_load(struct retention *k, struct bk_cursor *saved);
 

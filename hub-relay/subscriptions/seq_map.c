@@ -56,7 +56,8 @@ is_outside_window(const struct seq_map *n, uint64_t number)
 	return (number < last && last - number >= DEDUP_WINDOW);
 }
 
-/* Return the index of the first older run that ends at or after number. */
+/* Return the index of the first run in `o` that ends at or after the sequence
+ * number `number`. */
 static uint32_t
 older_index(const struct older_runs *o, uint64_t number)
 {
@@ -176,9 +177,14 @@ seq_map_add(struct seq_map *n, uint64_t number, uint64_t id)
 	return (0);
 }
 
-/* Runs are encoded oldest first, as three varints each: the distance of the
- * first number from the previous run's last number, the distance of the id from
- * the id that would continue the previous run, and the count. */
+/*
+ * Encode a run relative to the previous run *before, and then update *before. A
+ * run is three varints:
+ *
+ * - its first sequence number minus the previous run's last one
+ * - its first message id minus the id that would continue the previous run
+ * - its length
+ */
 
 static int
 put_run(struct bk_buf *out, struct run *before, struct run r)
@@ -194,7 +200,8 @@ put_run(struct bk_buf *out, struct run *before, struct run r)
 		0);
 }
 
-/* The imaginary predecessor against which the first run is encoded. */
+/* Each run is encoded relative to the previous one. The first run is encoded
+ * relative to this dummy. */
 static const struct run initial_run = {.count = 1};
 
 int

@@ -17,8 +17,8 @@
 struct older_runs;
 
 struct seq_map {
-	/* The newest run maps number first + i to message id + i, for i <
-	 * count. */
+	/* The newest run of consecutive sequence numbers. Number `first` + i
+	 * has message id `id` + i, for each i below `count`. */
 	uint64_t first, id;
 	struct older_runs *older; /* NULL if there is only one run */
 	uint32_t count;           /* length of the newest run; at least 1 */
@@ -26,17 +26,18 @@ struct seq_map {
 
 void seq_map_init(struct seq_map *n, uint64_t first, uint64_t id);
 void seq_map_fini(struct seq_map *n);
-/* Return true if a number is in the map, and set *id as producers_seen()
- * does. */
+/* Return true if a sequence number is in the map or is too old to be
+ * remembered. *id is then its message id, or 0 if the number is too old. */
 bool seq_map_seen(const struct seq_map *n, uint64_t number, uint64_t *id);
 /* Add a number that is not in the map. Return 0, or -1 when out of memory. */
 int seq_map_add(struct seq_map *n, uint64_t number, uint64_t id);
-/* Free the runs that have left the deduplication window. */
+/* Forget the runs whose sequence numbers are all older than the last
+ * DEDUP_WINDOW numbers. */
 void seq_map_trim(struct seq_map *n);
 
-/* seq_map_put() appends the encoded map to out and returns 0, or -1 when out of
- * memory. seq_map_get() decodes the rest of c, and initializes n if it returns
- * BK_OK. */
+/* seq_map_put() appends the encoded map to `out` and returns 0, or -1 when out
+ * of memory. seq_map_get() decodes a map from all remaining bytes of `c`. It
+ * initializes `n` only if it returns BK_OK. */
 int seq_map_put(const struct seq_map *n, struct bk_buf *out);
 enum bk_status seq_map_get(struct seq_map *n, struct bk_cursor *c);
 

@@ -14,7 +14,7 @@
 
 #define SNAPSHOT_PIECE (256 << 10)
 
-/* The content of a snapshot. extra is opaque data for the caller's other
+/* The content of a snapshot. `extra` is opaque data for the caller's other
  * state. */
 struct snapshot {
 	struct topics *topics;
@@ -27,9 +27,13 @@ struct snapshot {
 typedef int snapshot_put_fn(void *arg, const struct record *piece);
 int snapshot_write(const struct snapshot *s, snapshot_put_fn *put, void *arg);
 
-/* A loader fills empty tables from the pieces, which must be given in order.
- * After the last piece it passes the caller's data to extra(). snapshot_load()
- * returns BK_OK, BK_EBADMETA for a malformed piece, or BK_ENOMEM. */
+/*
+ * A loader restores a snapshot into `topics` and `producers`, which must be
+ * empty. Pass the snapshot's records to snapshot_load() in order. After the
+ * last one, the loader passes the saved snapshot.extra to extra().
+ * snapshot_load() returns BK_OK, BK_EBADMETA for a malformed record, or
+ * BK_ENOMEM.
+ */
 struct snapshot_loader;
 struct snapshot_loader *snapshot_loader_new(struct topics *topics,
     struct producers *producers,

@@ -12,20 +12,32 @@
 #define HUB_SNAPSHOT_FORMAT_H
 
 enum snapshot_item {
-	/* Id floor for new topics; then size hints: topics, subscriptions,
-	 * bytes of topic names. */
+	/* Fields: the message id above which new topics start, and then three
+	 * hints for preallocation. The hints are the numbers of topics, of
+	 * subscriptions and of bytes in topic names. */
 	ITEM_HEAD = 1,
-	ITEM_NAME,  /* slot, subscriber name */
-	ITEM_PREFS, /* slot (0 is reserved for none), encoded preferences */
-	ITEM_TOPIC, /* number, last id, newest finished segment, name */
-	/* Age, bytes and count of the preceding topic's retention policy. */
+	/* Fields: a slot number, and the subscriber name that the slot now
+	 * stands for. */
+	ITEM_NAME,
+	/* Fields: a slot number, and the encoded preferences that the slot now
+	 * stands for. Slot 0 always means no preferences. */
+	ITEM_PREFS,
+	/* Fields: topic number, last message id, newest finished index segment
+	 * and name. */
+	ITEM_TOPIC,
+	/* Fields: the age, byte and count limits of the preceding topic's
+	 * retention policy. */
 	ITEM_KEEP,
-	/* Subscription to the preceding topic: name slot, last id minus consume
-	 * position, preferences slot, tries * 2 plus 1 if open. */
+	/* A subscription to the preceding topic. Fields: the slot of the
+	 * subscriber name, the topic's last id minus the consume position, the
+	 * slot of the preferences, and a state. The state is twice the number
+	 * of delivery attempts, plus 1 if the subscription is open. */
 	ITEM_SUB,
 	ITEM_PRODUCER, /* topic, producer id, encoded state (see producers.h) */
 	ITEM_EXTRA,    /* a part of the caller's extra data */
-	ITEM_SKIPPED,  /* first and last id that the preceding topic skipped */
+	/* Fields: the first and last message id that the preceding topic
+	 * skipped after entries were lost. */
+	ITEM_SKIPPED,
 };
 
 #define NAME_SLOT_BITS 14

@@ -27,13 +27,14 @@ struct snapshot_loader {
 	uint64_t npieces;
 	bool done;
 	uint32_t names[NAME_SLOTS]; /* interned name in each slot, or 0 */
-	/* The loader still holds the slot's reference. */
+	/* True if the loader owns a reference to names[slot]. The first
+	 * subscription that uses the name takes over that reference. */
 	bool holds_ref[NAME_SLOTS];
 	uint16_t prefs[PREFS_SLOTS];
 	bool has_prefs[PREFS_SLOTS];
 	uint32_t topic; /* the topic being loaded, or TOPIC_NONE */
-	/* That topic's subscriptions; each holds references to its name and
-	 * preferences. */
+	/* The subscriptions read so far for the topic being loaded. Each holds
+	 * references to its name and preferences. */
 	struct loaded_sub *subs;
 	size_t nsubs, nput, subs_cap;
 	struct bk_buf saved; /* data for extra() */
@@ -122,8 +123,8 @@ put_subs(struct snapshot_loader *l)
 	return (BK_OK);
 }
 
-/* Item decoders. Each reads its fields from c, which fails if they are
- * missing. */
+/* Item decoders. Each reads its fields from the cursor `c`. A missing field
+ * sets c->failed. */
 
 static struct bk_bytes
 get_bytes(struct bk_cursor *c)

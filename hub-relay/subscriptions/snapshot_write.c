@@ -8,10 +8,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define NUMBERS_MAX 5 /* varints per item, including a length */
+/* Maximum varints per item, including the length of a string. */
+#define NUMBERS_MAX 5
 #define VARINT_MAX 10
 #define EXTRA_MAX (64 << 10)
-/* Hash multiplier; name numbers are not evenly distributed. */
+/* Multiplier that hashes the numbers of interned names to slots. The numbers
+ * themselves are not evenly distributed. */
 #define SPREAD 2654435769U
 
 struct writer {
@@ -20,8 +22,9 @@ struct writer {
 	void *arg;
 	uint64_t npieces;
 	struct bk_buf out;
-	/* The string that the loader will have in each slot, or 0 for an empty
-	 * slot. */
+	/* The subscriber name and the preferences last written for each slot
+	 * number, or 0. A string that is already in its slot is not written
+	 * again. */
 	uint32_t names[NAME_SLOTS];
 	uint16_t prefs[PREFS_SLOTS];
 };
@@ -42,8 +45,8 @@ put_piece(struct writer *w, bool last)
 	return (0);
 }
 
-/* Append an item with n numbers, followed by length-prefixed bytes unless bytes
- * is NULL. */
+/* Append an item with `n` numbers. Unless `bytes` is NULL, its length and
+ * content follow the numbers. */
 static int
 put_item(struct writer *w, enum snapshot_item kind, const uint64_t *numbers,
     size_t n, const struct bk_bytes *bytes)
@@ -71,7 +74,8 @@ put_item(struct writer *w, enum snapshot_item kind, const uint64_t *numbers,
 	return (0);
 }
 
-/* Set *slot to the slot of a name, and write the name first if the slot lacks
+/* Set *slot to the slot number by which items refer to a subscriber name. If
+ * that slot does not hold the name yet, first write an ITEM_NAME that assigns
  * it. */
 static int
 put_name(struct writer *w, uint32_t name, uint64_t *slot)

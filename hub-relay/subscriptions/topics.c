@@ -7,10 +7,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Hash table parts; with 10^6 topics in 16 shards, one resize moves 4000. */
+/* The table of names is split into this many parts, which are resized
+ * separately. With 10^6 topics in 16 shards, one resize then moves only 4000
+ * names. */
 #define PARTS 16
 #define CAPACITY_MIN 32
-/* Distance from topic.base to the topic's initial last id. */
+/* Consume positions are stored as 32-bit offsets from topic.base. A new topic's
+ * base is this far below its last message id, so that the offsets cover both
+ * older and future messages. */
 #define REACH (1ULL << 31)
 
 uint32_t
@@ -157,7 +161,8 @@ int
 topics_reserve(struct topics *t, const struct topics_capacity *capacity)
 {
 	if (t->n > 0)
-		return (0); /* The table was used before; do not shrink it. */
+		/* The set has held topics before; keep its arrays. */
+		return (0);
 	if (reserve_numbers(t, capacity->numbers + CAPACITY_MIN) == -1 ||
 	    table_reserve(&t->table, capacity->numbers) == -1)
 		return (-1);

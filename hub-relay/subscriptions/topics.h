@@ -23,24 +23,29 @@
 
 struct topic {
 	uint64_t last; /* id of the last message appended to the log */
-	uint64_t base; /* origin of the offsets in sub.consumed */
-	uint32_t name; /* offset of the name in its part's text */
-	uint32_t subs; /* index of its first subscription in its part */
+	uint64_t base; /* message id that each sub.consumed is relative to */
+	uint32_t name; /* offset of the topic's name in topics_part.text */
+	/* Index of the topic's first subscription in topics_part.subs. */
+	uint32_t subs;
 	uint32_t nsubs : 28;
 	bool used : 1;
 	bool has_policy : 1; /* has a retention policy */
 	bool idle : 1;       /* unused since the last snapshot */
-	bool written : 1;    /* this owner of the shard has logged a message */
+	/* A message was appended since this hub opened the shard. */
+	bool written : 1;
 	/* Newest finished index segment with a message of this topic, or 0. */
 	uint32_t segment;
-	uint32_t recent;   /* newest item in the open index segment, or 0 */
+	/* 1 + position of the topic's newest element in index.items, or 0. */
+	uint32_t recent;
 	uint32_t attached; /* number of its first subscriber session, or 0 */
 };
 
 struct sub {
-	uint32_t name;     /* interned subscriber name */
-	uint32_t consumed; /* offset from topic.base; use topics_consumed() */
-	uint16_t prefs;    /* kind of preferences; use topics_prefs() */
+	uint32_t name; /* interned subscriber name */
+	/* Consume position minus topic.base; use topics_consumed(). */
+	uint32_t consumed;
+	/* Number of the interned preferences; use topics_prefs(). */
+	uint16_t prefs;
 	/* Delivery attempts of the next message; saturates at 255. */
 	uint8_t tries;
 	uint8_t flags;
@@ -60,24 +65,25 @@ struct topics *topics_new(struct intern_table *names, const uint8_t key[16]);
 void topics_free(struct topics *t);
 struct intern_table *topics_names(const struct topics *t);
 
-/* The sizes of the arrays. topics_used() reports them, and topics_reserve()
- * preallocates them in an empty set to speed up loading. topics_reserve()
- * returns 0, or -1 when out of memory. */
+/* The sizes of the arrays in a set of topics. topics_used() returns the current
+ * sizes. topics_reserve() preallocates the arrays of an empty set, to speed up
+ * loading a snapshot. It returns 0, or -1 when out of memory. */
 struct topics_capacity {
-	uint32_t numbers; /* topic numbers */
+	uint32_t numbers; /* length of the array of topics */
 	uint32_t subs;
 	uint32_t text; /* bytes of topic names */
 };
 struct topics_capacity topics_used(const struct topics *t);
 int topics_reserve(struct topics *t, const struct topics_capacity *capacity);
 size_t topics_count(const struct topics *t);
-/* Return the lowest topic number in use that is at least number, or
+/* Return the lowest topic number in use that is at least `number`, or
  * TOPIC_NONE. */
 uint32_t topics_next(const struct topics *t, uint32_t number);
 bool topics_has(const struct topics *t, uint32_t number);
 uint32_t topics_find(const struct topics *t, struct bk_bytes name);
-/* Add a topic whose first message will have id last + 1, and give it the lowest
- * free number. Return that number, or TOPIC_NONE when out of memory. */
+/* Add a topic with the lowest free topic number. Its first message will have
+ * the id `last` + 1. Return the topic number, or TOPIC_NONE when out of
+ * memory. */
 uint32_t topics_add(struct topics *t, struct bk_bytes name, uint64_t last);
 /* Like topics_add(), but with the number that a log record specifies. Return 0,
  * or -1 with errno set to ENOMEM, or to EINVAL if the number or name is in use
@@ -109,10 +115,13 @@ void topics_sub_remove(struct topics *t, uint32_t number, uint32_t name);
 int topics_set_prefs(struct topics *t, struct sub *s, struct bk_bytes prefs);
 struct bk_bytes topics_prefs(const struct topics *t, const struct sub *s);
 
-/* Variants for loading snapshots, which refer to strings by number.
- * topics_prefs_intern() takes a reference and returns the value for sub.prefs,
- * or -1 when out of memory. topics_sub_put() adds a new subscription. It takes
- * over one reference to name and one to prefs, even if it fails. */
+/*
+ * Functions for loading snapshots, which pass interned numbers instead of
+ * strings. topics_prefs_intern() takes a reference and returns the value for
+ * sub.prefs, or -1 when out of memory. topics_sub_put() adds a new
+ * subscription. It takes over one reference to `name` and one to `prefs`, even
+ * if it fails.
+ */
 int32_t topics_prefs_intern(struct topics *t, struct bk_bytes prefs);
 void topics_prefs_ref(struct topics *t, uint16_t prefs);
 void topics_prefs_unref(struct topics *t, uint16_t prefs);
@@ -135,19 +144,22 @@ struct retention_policy topics_policy(const struct topics *t, uint32_t number);
 int topics_set_policy(struct topics *t, uint32_t number,
     const struct retention_policy *k);
 
-/* The ids that a topic skipped after a loss; first is 0 if there are none. */
+/* The message ids that a topic skipped because lost log entries may have used
+ * them. `first` is 0 if there are none. */
 struct id_range {
 	uint64_t first, last;
 };
 struct id_range topics_skipped(const struct topics *t, uint32_t number);
-/* Record skipped ids. A topic has one range, which a second loss extends, so
- * counts can only err towards keeping more. Returns 0, or -1 when out of
- * memory. */
+/* Record that a topic skipped a range of message ids. Each topic has only one
+ * range, so a second call extends it, even over real messages in between.
+ * Limits by message count may then keep too many messages, but never too few.
+ * Return 0, or -1 when out of memory. */
 int topics_skip(struct topics *t, uint32_t number, struct id_range range);
-/* Shorten the topic's skipped range so that it ends before the id from. */
+/* Shorten the topic's range of skipped message ids, so that it ends before the
+ * id `from`. */
 void topics_unskip(struct topics *t, uint32_t number, uint64_t from);
-/* Return the first of the topic's newest count ids that were not skipped, or 0
- * if it has no more than count. */
+/* Return the id of the oldest of the topic's newest `count` messages, not
+ * counting skipped ids. Return 0 if the topic has at most `count` messages. */
 uint64_t topics_count_back(const struct topics *t, uint32_t number,
     uint64_t count);
 

@@ -8,7 +8,8 @@
 #define PREFS_MAX 65536
 
 struct prefs_kind {
-	/* Interned preferences; in a free slot, the next free slot or 0. */
+	/* The intern number of the encoded preferences. In an unused element,
+	 * this is instead the index of the next unused element, or 0. */
 	uint32_t name;
 	uint32_t uses;
 };
@@ -19,11 +20,10 @@ struct skipped_ids;
 
 /*
  * Topics are grouped into parts of PART_TOPICS consecutive numbers. Each part
- * has one array of names and one of subscriptions. A topic's data that grows is
- * appended again and leaves a hole. A full array is compacted into a new one
- * with an eighth of spare capacity. This needs no size classes, keeps the
- * amortized cost of an addition low, and bounds the time of any single
- * addition.
+ * has one array of names and one of subscriptions. When a topic's data grows,
+ * it moves to the end of the array and leaves a hole. A full array is compacted
+ * into a new one with an eighth of spare capacity. Additions are thus cheap on
+ * average, and a single addition copies at most one part.
  */
 #define PART_TOPICS 4096
 
@@ -37,9 +37,9 @@ struct topics_part {
 struct topics {
 	struct intern_table *names;
 	struct topic *items;
-	uint32_t n, cap; /* used length and capacity of items */
+	uint32_t n, cap; /* used length and capacity of `items` */
 	uint32_t count;
-	uint32_t lowest; /* no number below this is free */
+	uint32_t lowest; /* no topic number below this is free */
 	uint64_t floor;
 	struct topics_part *parts;
 	uint32_t nparts;
@@ -50,7 +50,8 @@ struct topics {
 	struct table kinds_table;
 
 	/* Hash tables for data that few topics or subscriptions have. */
-	struct far_position *far; /* positions too far from topic.base */
+	/* Consume positions that do not fit into sub.consumed. */
+	struct far_position *far;
 	struct policy_entry *policies;
 	struct skipped_ids *skipped;
 };
@@ -61,28 +62,29 @@ topics_part_of(const struct topics *t, uint32_t number)
 	return (&t->parts[number / PART_TOPICS]);
 }
 
-/* Return the capacity for an array that has live items and needs space for need
- * more, or 0 if that does not fit into 32 bits. */
+/* Return the new capacity for an array that holds `live` elements and needs
+ * space for `need` more. Return 0 if the capacity does not fit into 32 bits. */
 uint32_t topics_next_capacity(uint32_t live, uint32_t need);
 
 /* topics_put_text() stores a topic's name and sets *at to its offset.
- * topics_reserve_text() compacts a part and leaves space for need more bytes.
- * Both return 0, or -1 when out of memory. topics_drop_text() accounts for a
- * removed name. */
+ * topics_reserve_text() compacts the names in t->parts[part] and leaves space
+ * for `need` more bytes. Both return 0, or -1 when out of memory.
+ * topics_drop_text() counts the bytes of a removed name as unused. */
 int topics_put_text(struct topics *t, uint32_t number, struct bk_bytes name,
     uint32_t *at);
 int topics_reserve_text(struct topics *t, uint32_t part, uint32_t need);
 void topics_drop_text(struct topics *t, uint32_t number, size_t len);
 
-/* Compact a part and leave space for need more subscriptions. Return 0 or
- * -1. */
+/* Compact the subscriptions in t->parts[part] and leave space for `need` more.
+ * Return 0, or -1 when out of memory. */
 int topics_reserve_subs(struct topics *t, uint32_t part, uint32_t need);
 /* Remove all subscriptions of a topic. */
 void topics_drop_subs(struct topics *t, uint32_t number);
 void topics_free_prefs(struct topics *t);
 int topics_init_prefs(struct topics *t, const uint8_t key[16]);
 
-/* Free a subscription's entry in the table of far positions, if it has one. */
+/* If a subscription's consume position is stored in the hash table t->far, free
+ * that entry. */
 void topics_drop_position(struct topics *t, uint32_t number, struct sub *s);
 void topics_free_sparse(struct topics *t);
 size_t topics_sparse_bytes(const struct topics *t);

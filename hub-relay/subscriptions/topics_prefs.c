@@ -29,7 +29,8 @@ topics_free_prefs(struct topics *t)
 	free(t->kinds);
 }
 
-/* Double the array of kinds, and add the new slots to the free list. */
+/* Double the array of distinct preference values, and add the new elements to
+ * the free list. */
 static int
 grow(struct topics *t)
 {

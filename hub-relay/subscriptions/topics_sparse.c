@@ -7,12 +7,14 @@
 
 #include <stdlib.h>
 
-/* When out of memory, uthash then sets the element's hh.tbl to NULL instead of
- * exiting. */
+/* Make uthash report a failed allocation by setting the element's hh.tbl to
+ * NULL, instead of exiting. */
 #define HASH_NONFATAL_OOM 1
 #include <uthash.h>
 
-#define FAR UINT32_MAX /* sub.consumed of a far position */
+/* sub.consumed has this value if the position is in the hash table
+ * topics.far. */
+#define FAR UINT32_MAX
 
 struct far_position {
 	uint64_t key; /* topic number and subscriber name */

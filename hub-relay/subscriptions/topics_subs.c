@@ -36,7 +36,8 @@ topics_subs(const struct topics *t, uint32_t number)
 		topics_part_of(t, number)->subs + topic->subs);
 }
 
-/* Return the index of the first subscription whose name is at least name. */
+/* Return the index of the topic's first subscription whose interned name is not
+ * less than `name`. */
 static uint32_t
 index_of(const struct topics *t, uint32_t number, uint32_t name)
 {
@@ -68,8 +69,8 @@ topics_sub_find(const struct topics *t, uint32_t number, uint32_t name)
 	return (s->name == name ? s : NULL);
 }
 
-/* Copy a topic's subscriptions to index at of a new array. Return the next free
- * index. */
+/* Copy a topic's subscriptions into the new array `to`, starting at index `at`.
+ * Return the next free index. */
 static uint32_t
 copy_subs(const struct topics *t, uint32_t number, struct sub *to, uint32_t at)
 {
@@ -82,9 +83,9 @@ copy_subs(const struct topics *t, uint32_t number, struct sub *to, uint32_t at)
 	return (at + slots_for(topic->nsubs));
 }
 
-/* Compact a part's subscriptions into a new array with space for need more.
- * Unless grows is TOPIC_NONE, that topic is put last so that it can grow in
- * place. */
+/* Compact the subscriptions in t->parts[part] into a new array with space for
+ * `need` more. Unless `grows` is TOPIC_NONE, the subscriptions of topic `grows`
+ * are put last, so that they can grow in place. */
 static int
 move_subs(struct topics *t, uint32_t part, uint32_t grows, uint32_t need)
 {
@@ -214,8 +215,9 @@ release_sub(struct topics *t, uint32_t number, struct sub *s)
 	intern_unref(t->names, s->name);
 }
 
-/* Account for slots that a topic no longer needs, and compact its part if more
- * than half of the array is unused. */
+/* Record that a topic has freed `fewer` slots in the subscription array that it
+ * shares with other topics. Compact the array if more than half of it is
+ * unused. */
 static void
 shrink(struct topics *t, uint32_t number, uint32_t fewer)
 {
