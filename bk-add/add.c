@@ -1,5 +1,6 @@
 /*
- * add.c - connects the shared input loop to the sink that stores the entries.
+ * add.c - passes each item that is read from the input to the sink (sink.h),
+ * which stores it as an entry.
  */
 #include "bk-add/add.h"
 
@@ -19,7 +20,7 @@ struct add {
 	struct sink *sink;
 };
 
-/* Callbacks of the input loop. */
+/* Callbacks through which the input reader adds entries and closes the sink. */
 
 static int
 add_entry(void *arg, const struct bk_input_item *item, int64_t *ledger_id,
@@ -71,7 +72,7 @@ static const struct bk_ingest_ops feed_ops = {
     .value = format_value,
 };
 
-/* Callbacks of the sink. */
+/* Callbacks that pass the events of the ledger writer to the input reader. */
 
 static void
 on_opened(void *arg, enum bk_status status)

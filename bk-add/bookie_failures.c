@@ -9,10 +9,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* An episode ends after this long without a failure. */
+/* Writing counts as stable again after this long without a bookie failure. */
 #define QUIET_PERIOD (10 * BK_SECOND)
 
-/* Record a failed bookie. Return whether it already failed in this episode. */
+/* Remember the id of a failed bookie. Return true if the failure counts as a
+ * repeat: the id was already recorded, or the table is full. */
 static bool
 record_failure(struct bookie_failures *l, const char *id)
 {

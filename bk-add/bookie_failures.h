@@ -1,9 +1,10 @@
 /*
  * bookie_failures.h - rate-limited warnings about bookies that fail mid-write.
  *
- * The first failure of each bookie is logged at once. Repeated failures, which
- * occur when all bookies accept connections but none responds, are logged at
- * most once a minute with a count. A summary follows when the episode ends.
+ * The first failure of each bookie is logged immediately. Repeated failures are
+ * logged at most once a minute, with a count. They occur when all bookies
+ * accept connections but none responds. A summary is logged when the failures
+ * stop.
  */
 #ifndef ADD_BOOKIE_FAILURES_H
 #define ADD_BOOKIE_FAILURES_H
@@ -13,10 +14,11 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Number of bookie ids remembered. Other bookies' failures count as repeats. */
+/* Maximum number of failed bookies to remember. The failure of any further
+ * bookie is rate limited like a repeated failure. */
 enum { BOOKIE_FAILURES_MAX = 32 };
 
-/* The current episode of failures. The owner initializes it to zero. */
+/* The bookie failures since writing was last stable. Initialize it to zero. */
 struct bookie_failures {
 	char *known[BOOKIE_FAILURES_MAX]; /* Ids of the bookies that failed. */
 	size_t nknown;
@@ -26,11 +28,12 @@ struct bookie_failures {
 	int64_t latest;    /* Monotonic time of the latest failure. */
 };
 
-/* Report that a bookie failed. spare is its replacement, or NULL. */
+/* Log that the bookie `failed` has failed. `spare` is the bookie that replaces
+ * it, or NULL. */
 void bookie_failures_report(struct bookie_failures *l, int64_t now,
     const char *target, const char *failed, const char *spare, int64_t entry);
-/* Call this when entries are acknowledged. It ends the episode if no bookie has
- * failed recently. */
+/* Call this when entries are acknowledged. If no bookie has failed recently,
+ * forget the recorded failures and log a summary of any repeated ones. */
 void bookie_failures_on_ack(struct bookie_failures *l, int64_t now,
     const char *target);
 void bookie_failures_fini(struct bookie_failures *l);

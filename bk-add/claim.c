@@ -1,9 +1,10 @@
 /*
- * claim.c - claims a ledger from "bk-ledger create" for this writer.
+ * claim.c - makes this process the only writer of a ledger that "bk-ledger
+ * create" created.
  *
- * The claim first verifies that the ledger is empty, and then adds a writer
- * mark to its metadata with a compare-and-set. Only one of several concurrent
- * writers can succeed, and later writers find the mark.
+ * The ledger must be empty. The process records its identity in the ledger's
+ * custom metadata with a compare-and-set. Only one of several concurrent
+ * writers can succeed, and later writers see that the ledger is taken.
  */
 #include "bk-add/sink.h"
 
@@ -18,14 +19,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define WRITER_KEY "bk.writer" /* Custom metadata key of the writer mark. */
+#define WRITER_KEY "bk.writer" /* Custom metadata key naming the writer. */
 
 struct claim {
 	struct bk_session *s;
 	const struct options *o;
 	struct bk_reader *reader;
 	bool has_entries;
-	char self[128]; /* The value of this process's writer mark. */
+	char self[128]; /* This process's identity, stored under WRITER_KEY. */
 	bk_ledger_meta_cb *cb;
 	void *arg;
 };
@@ -74,7 +75,8 @@ add_writer_mark(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 	const struct bk_custom *mark = bk_ledger_meta_custom(m, WRITER_KEY);
 	struct claim *c = arg;
 
-	/* An earlier attempt succeeded, but its response was lost. */
+	/* If the metadata already names this process, an earlier update
+	 * succeeded but its response was lost. */
 	if (mark != NULL && mark->len == strlen(c->self) &&
 	    memcmp(mark->value, c->self, mark->len) == 0)
 		return (BK_UPDATE_DONE);

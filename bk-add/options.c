@@ -95,8 +95,8 @@ static const struct bk_program program = {
     .opts = table,
 };
 
-/* Validate the quorum sizes that were given against each other. The session
- * fills in the missing ones later. */
+/* Check that ensemble size >= write quorum >= ack quorum for the values that
+ * were given. Omitted values stay 0 and get their defaults later. */
 static void
 parse_quorum(struct bk_ledger_params *p)
 {

@@ -9,11 +9,11 @@ struct options {
 	const char *target; /* The log name or ledger id, as typed. */
 	bool is_name;
 	int64_t ledger_id; /* Valid unless is_name is set. */
-	/* Input framing and acknowledgement output. */
+	/* How to split the input into entries and print acknowledgements. */
 	struct bk_ingest_spec feed;
 	bool dry_run;
 
-	/* A quorum size that was not given is 0. */
+	/* Settings for new ledgers. An omitted ensemble or quorum size is 0. */
 	struct bk_ledger_params params;
 	bool fence;
 	int64_t roll_size, roll_time;

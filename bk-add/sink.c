@@ -17,7 +17,8 @@ struct sink {
 	void *arg;
 	struct bk_named_log_writer *name;
 	struct bk_writer *ledger;
-	/* Weak reference for the ledger claim, which cannot be cancelled. */
+	/* claim_ledger() cannot be cancelled, so its callback uses this weak
+	 * reference to detect that the sink was freed. */
 	struct bk_weakref *claim;
 	struct bookie_failures failures;
 	bool closing;
@@ -59,10 +60,11 @@ on_failed(void *arg, enum bk_status status)
 {
 	struct sink *k = arg;
 
-	/* The result of the close reports the same failure. */
+	/* During a close, the close callback reports this failure instead. */
 	if (k->closing)
 		return;
-	/* Another client can close the ledger only after fencing it. */
+	/* If another client closed the ledger, it fenced this writer first, so
+	 * report the fencing. */
 	if (status == BK_ECLOSED)
 		status = BK_EFENCED;
 	bk_log(BK_LOG_ERROR, "%s: %s", k->o->target, bk_status_text(status));

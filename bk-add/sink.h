@@ -1,8 +1,8 @@
 /*
  * sink.h - the destination of bk-add's entries.
  *
- * A sink writes either to a named log or to a single ledger, which it claims
- * first. It logs its own errors before it passes them to a callback.
+ * A sink writes either to a named log or to a single existing ledger. It logs
+ * its own errors before it passes them to a callback.
  */
 #ifndef ADD_SINK_H
 #define ADD_SINK_H
@@ -13,7 +13,7 @@
 struct sink;
 
 struct sink_events {
-	/* The open has finished. With BK_OK, entries may now be added. */
+	/* sink_open() has finished. With BK_OK, entries may now be added. */
 	void (*opened)(void *arg, enum bk_status status);
 	/* All entries up to and including this one are stored. */
 	void (*acked)(void *arg, int64_t ledger_id, int64_t entry_id);
@@ -23,18 +23,22 @@ struct sink_events {
 	void (*failed)(void *arg, enum bk_status status);
 };
 
-/* Start opening the sink; opened() follows. Return NULL if out of memory. */
+/* Start opening the log or ledger; events->opened reports the result. Return
+ * NULL if out of memory. */
 struct sink *sink_open(struct bk_session *s, const struct options *o,
     const struct sink_events *events, void *arg);
 void sink_free(struct sink *k);
-/* Queue an entry and store its ids. The result is that of bk_writer_add(). */
+/* Queue an entry and set *ledger_id and *entry_id to its position. The return
+ * value is that of bk_writer_add(). */
 int sink_add(struct sink *k, struct bk_bytes payload, int64_t *ledger_id,
     int64_t *entry_id);
-/* Wait for the pending entries and close. This is also valid after failed(). */
+/* Wait until the pending entries are stored, close the ledger and call cb. This
+ * may also be called after the writer has failed. */
 void sink_close(struct sink *k, bk_done_cb *cb, void *arg);
 
-/* Claim a ledger that is open, empty and unowned (claim.c). cb receives the
- * ledger metadata and its version, or an error that has already been logged. */
+/* Record this process as the only writer of a ledger, which must be open, empty
+ * and unowned. cb receives the ledger metadata and its version, or an error
+ * that has already been logged. */
 void claim_ledger(struct bk_session *s, const struct options *o,
     bk_ledger_meta_cb *cb, void *arg);
 

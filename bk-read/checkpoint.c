@@ -22,7 +22,7 @@
 #define SIGNAL_GRACE (2 * BK_SECOND)
 #define STALL_LIMIT (5 * BK_SECOND)
 #define POLL_MAX (100 * BK_MS)
-#define PRUNE_EVERY 4096 /* Queued positions between calls to prune(). */
+#define PRUNE_EVERY 4096 /* Call prune() after this many new positions. */
 
 static const int stop_signals[] = {SIGHUP, SIGINT, SIGTERM};
 #define NSIGNALS (sizeof(stop_signals) / sizeof(*stop_signals))
@@ -35,10 +35,10 @@ struct mark {
 struct checkpoint {
 	struct reading *r;
 	struct bk_buf marks;    /* Queue of struct mark, oldest first. */
-	struct cursor consumed; /* The last position that left the queue. */
-	bool dirty;             /* The consumed position is not saved yet. */
+	struct cursor consumed; /* Newest position that the consumer passed. */
+	bool dirty;             /* `consumed` is not saved yet. */
 	int status;             /* Exit status of the first failure. */
-	int64_t stall_offset;   /* Consumed offset at the last poll, or -1. */
+	int64_t stall_offset;   /* Bytes consumed at the last poll, or -1. */
 	int64_t stall_since;    /* When stall_offset was first seen. */
 	struct bk_timer *timer;
 	struct bk_signal *signals[NSIGNALS];
@@ -59,7 +59,8 @@ mark_at(const struct checkpoint *c, size_t i)
 	return (m);
 }
 
-/* Dequeues the positions whose output ends at or before the offset. */
+/* Removes the queued cursor positions of all entries that end at or before this
+ * output offset. The newest of them becomes the position to save. */
 static void
 prune(struct checkpoint *c, int64_t offset)
 {
@@ -101,7 +102,8 @@ is_stalled(struct checkpoint *c)
 	    now - c->stall_since >= STALL_LIMIT);
 }
 
-/* Outside a pipeline the wait is limited, because a parent process may read the
+/* Waits indefinitely if standard output feeds a shell pipeline. Otherwise the
+ * wait ends when the consumer stalls, because a parent process may read the
  * pipe only after bk-read has exited. */
 int
 checkpoint_finish(struct checkpoint *c)
@@ -143,7 +145,8 @@ on_timer(void *arg)
 		bk_timer_set(c->timer, SAVE_INTERVAL);
 }
 
-/* Completes a partly written entry, saves the position and ends the process. */
+/* Finishes writing any partly written entry, saves the cursor, and terminates
+ * the process with the same signal. */
 static void
 on_signal(void *arg, int signo)
 {
@@ -156,7 +159,8 @@ on_signal(void *arg, int signo)
 			break;
 		}
 	}
-	reading_stop(c->r); /* No entry may follow the discarded output. */
+	/* Queue no more entries, which would leave a gap. */
+	reading_stop(c->r);
 	output_end_at(c->r->out, end, bk_clock_now() + SIGNAL_GRACE);
 	(void)checkpoint_save(c);
 	bk_end_by_signal(signo);

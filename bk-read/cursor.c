@@ -1,17 +1,20 @@
 /*
  * cursor.c - reads and writes the cursor file.
  *
- * The file has a line "SOURCE LEDGER ENTRY" for each source. It is replaced by
- * rename(2), so a crash leaves either the old or the new file.
+ * The file has a line "SOURCE LEDGER ENTRY" for each source (a named log or
+ * ledger id). The line gives the last entry that was consumed. The file is
+ * replaced by rename(2), so a crash leaves either the old or the new file.
  *
- * A position that no entry precedes is stored as "SOURCE/start CHAIN POSITION".
- * If the first entry to read does not exist yet, the suffix is "/origin".
- * No source contains a slash, so a version of bk-read that knows only the first
- * form preserves such a line and ignores it.
+ * The start of a ledger is stored as "SOURCE/start CHAIN POSITION". CHAIN is
+ * the id of the named log, and POSITION the index of the ledger in that log. If
+ * the first entry to read does not exist yet, the suffix is "/origin".
  *
- * A position at the end of a closed ledger has a continuation line, " CHAIN
- * POSITION", for the following ledger. Such a version ignores that line too,
- * but may leave it below another source, whose chain id then does not match.
+ * At the end of a closed ledger, a continuation line " CHAIN POSITION"
+ * identifies the following ledger.
+ *
+ * A version of bk-read that knows only the first form preserves and ignores the
+ * other lines, because they match no source. It may leave a continuation line
+ * below another source. That is harmless, because the chain id does not match.
  */
 #include "bk-read/read.h"
 
@@ -91,8 +94,8 @@ put_line(FILE *out, const char *source, const struct cursor *c)
 		    (long long)c->successor);
 }
 
-/* Finds the position of a source in the file. The lines of all other sources
- * are copied to out, unless it is NULL. */
+/* Finds the position of a source in the cursor file. If `out` is not NULL,
+ * copies the lines of all other sources to it. */
 static int
 scan(FILE *in, const char *path, const char *source, struct cursor *c,
     FILE *out)
@@ -114,7 +117,8 @@ scan(FILE *in, const char *path, const char *source, struct cursor *c,
 			if (matches)
 				*c = l.cursor;
 		} else if (!after_source) {
-			/* This continuation line has no source line. */
+			/* Drop a continuation line that does not follow a
+			 * source's line. */
 			continue;
 		} else if (matches) {
 			c->chain = l.cursor.id;
@@ -156,9 +160,9 @@ is_same_file(int fd, const char *path)
 	    ours.st_dev == there.st_dev && ours.st_ino == there.st_ino);
 }
 
-/* Opens and locks the temporary file, because other processes may be saving
- * their sources to the same cursor. Returns the descriptor, or -1 with errno
- * set, even if the only problem is a file system without locks. */
+/* Opens and locks the temporary file, because other processes may be updating
+ * the same cursor file. Returns the descriptor, or -1 with errno set. It also
+ * fails on a file system without locks. */
 static int
 lock_temporary(const char *path)
 {
@@ -168,8 +172,8 @@ lock_temporary(const char *path)
 		error = flock(fd, LOCK_EX) == 0 ? 0 : errno;
 		if (error == 0 && is_same_file(fd, path))
 			return (fd);
-		/* Another process may have renamed the file while this one
-		 * waited. */
+		/* Open the file again, because another process may have renamed
+		 * it while this process waited for the lock. */
 		(void)close(fd);
 		if (error != 0 && error != EINTR) {
 			errno = error;

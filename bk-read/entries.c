@@ -34,8 +34,9 @@ reading_probe(struct reading *r, int64_t entry)
 	return (status);
 }
 
-/* The unconfirmed end is found by exponential search, which terminates however
- * fast the writer is. */
+/* With --unconfirmed, probes for entries beyond the LAC. The step doubles until
+ * an entry is missing and then halves, so the search ends even if the writer
+ * keeps adding entries. */
 enum bk_status
 reading_last(struct reading *r, int64_t *last)
 {
@@ -94,11 +95,9 @@ got_entry(void *arg, const struct bk_read_entry *e)
 	return (has_capacity);
 }
 
-/*
- * Requires --seal for encrypted ledgers and rejects it for plain ones, so that
- * the output is either the stored bytes or data from a holder of the key.
- * --verify can compare encrypted replicas without a key.
- */
+/* Requires --seal for an encrypted ledger and rejects it for an unencrypted
+ * one. With --seal, the output therefore comes only from a writer that had the
+ * key. --verify needs no key, because it can compare encrypted replicas. */
 static enum bk_status
 check_encryption(const struct reading *r)
 {
@@ -110,8 +109,9 @@ check_encryption(const struct reading *r)
 	return (encrypted && !r->o->verify ? BK_ESEALED : BK_OK);
 }
 
-/* Prints or verifies the entries r->next to last. The caller has chosen last,
- * which may be above the LAC that this reader knows. */
+/* Prints or verifies the entries from r->next to `last`. The range is not
+ * limited to the LAC, so the caller must choose a `last` that is safe to
+ * read. */
 static enum bk_status
 read_run(struct reading *r, int64_t last)
 {
@@ -133,8 +133,8 @@ read_run(struct reading *r, int64_t last)
 	return (reading_wait_or_stop(r));
 }
 
-/* Whether reading has passed the limit or the end of a closed ledger. The
- * ledger may have grown and been closed during the last read. */
+/* Returns whether the next entry is beyond `limit` or beyond the end of a
+ * closed ledger. That end may have moved during the previous read. */
 static bool
 is_finished(const struct reading *r, int64_t limit)
 {
@@ -143,7 +143,7 @@ is_finished(const struct reading *r, int64_t limit)
 		r->next > bk_reader_lac(r->reader)));
 }
 
-/* Reads up to last, reporting and skipping the runs of lost entries. */
+/* Reads up to the entry `last`. Entries in `lost` are reported and skipped. */
 static enum bk_status
 read_skipping_lost(struct reading *r, int64_t last, const struct bk_runs *lost)
 {
@@ -172,8 +172,8 @@ read_skipping_lost(struct reading *r, int64_t last, const struct bk_runs *lost)
 	return (status);
 }
 
-/* A failed read refreshes the ledger metadata, which may then list the entry as
- * lost. */
+/* After a failed read, the ledger metadata is read again. If it now lists the
+ * entry as lost, the entry is skipped and reading continues. */
 enum bk_status
 read_to(struct reading *r, int64_t last)
 {
@@ -190,7 +190,8 @@ read_to(struct reading *r, int64_t last)
 			break;
 	} while ((status = read_skipping_lost(r, last, &lost)) != BK_OK);
 	bk_runs_fini(&lost);
-	/* Unconfirmed entries end at the first one that no bookie has. */
+	/* Beyond the LAC, a missing entry is the end of the data, not an
+	 * error. */
 	if (status == BK_ENOENTRY && r->o->unconfirmed &&
 	    r->next > bk_reader_lac(r->reader))
 		return (BK_OK);
@@ -248,7 +249,8 @@ report_restored_end(struct reading *r)
 	if (r->o->unconfirmed ||
 	    !bk_is_restored_open(bk_reader_meta(r->reader)))
 		return;
-	/* A follower gets the remaining entries when the ledger is closed. */
+	/* With -f or -F nothing is missed, because the remaining entries are
+	 * printed when the ledger is closed. */
 	if (!r->o->follow) {
 		if (reading_probe(r, bk_reader_lac(r->reader) + 1) ==
 		    BK_ENOENTRY)

@@ -1,4 +1,7 @@
-/* main.c - the entry point of bk-read, which prints each source in turn. */
+/*
+ * main.c - the entry point of bk-read, which prints the entries of each named
+ * log or ledger on its command line.
+ */
 #include "bk-read/read.h"
 
 #include "base/log.h"
@@ -21,9 +24,9 @@ drained(void *arg)
 		bk_reader_resume(r->reader);
 }
 
-/* A consumer that exits early may have discarded the data that it read last.
- * Its exit therefore advances the cursor only if it has read all available
- * entries. */
+/* Handles a failed write to standard output. If the consumer has exited, the
+ * cursor is saved only if it had read all available entries. A consumer that
+ * exits earlier may have discarded the data that it read last. */
 static void
 failed(void *arg)
 {
@@ -87,7 +90,8 @@ read_sources(struct reading *r)
 	}
 	if (r->o->cursor == NULL || r->o->verify || r->left != 0)
 		return (status);
-	/* Without a position, the next run could not detect a truncation. */
+	/* Save a cursor position for the sources that --count left unread, so
+	 * that the next run can detect whether they were truncated. */
 	for (; i < r->o->nsources; i++) {
 		code = save_unread_source(r, r->o->sources[i]);
 		status = code != EX_OK ? code : status;
@@ -119,7 +123,10 @@ main(int argc, char **argv)
 	if (status != BK_OK)
 		return (bk_status_exit(status));
 	r.left = o.count;
-	/* With -c 0, a source is walked only to save the position of -n N. */
+	/*
+	 * -c 0 prints nothing, so stop now unless -n N and --cursor require a
+	 * starting position to be found and saved.
+	 */
 	r.stop = o.count == 0 && (o.cursor == NULL || o.last < 0);
 	code = read_sources(&r);
 	bk_session_close(r.s);

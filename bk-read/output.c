@@ -10,7 +10,8 @@
 #include <unistd.h>
 
 #define HIGH_WATER (1 << 20)
-/* With a cursor, each buffered entry also needs a queued position. */
+/* Smaller output buffer limit for --cursor, where each buffered entry also
+ * takes memory for its cursor position. */
 #define CURSOR_HIGH_WATER (1 << 17)
 
 struct output {
@@ -149,7 +150,8 @@ output_consumed(const struct output *out)
 {
 	int64_t n = bk_async_stdout_consumed(out->async_stdout);
 
-	/* Some kinds of socket do not report their queue length. */
+	/* Some sockets cannot report how much data is unread. Assume then that
+	 * everything written was consumed. */
 	return (n != -1 ? n : output_written(out));
 }
 
@@ -187,7 +189,8 @@ output_close(struct output *out)
 
 	if (out->error != 0)
 		error = out->error;
-	/* failed() has already accepted the consumer's exit. */
+	/* Ignore EPIPE. The failed() callback would already have ended the
+	 * process if the consumer had exited too early. */
 	if (error == EPIPE)
 		error = 0;
 	bk_async_stdout_free(out->async_stdout);

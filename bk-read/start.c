@@ -35,9 +35,9 @@ list_ledgers(struct reading *r, struct ledger_list *p)
 	return (status == BK_ENOENTRY ? BK_OK : status);
 }
 
-/* Counts the entries of ledger i. The last ledger is counted only once, so
- * entries added later are not read. A deleted ledger counts as empty; walk.c
- * reports it. */
+/* Sets *n to the number of entries in ledger `i` of the list. The count of the
+ * last ledger is cached, so entries added later are not read. A deleted ledger
+ * counts as empty; walk.c reports the deletion. */
 static enum bk_status
 count_entries(struct reading *r, const struct ledger_list *p, size_t i,
     int64_t *n)
@@ -62,7 +62,8 @@ chain_id(const struct reading *r)
 	return (r->chain != NULL ? bk_named_log_reader_chain(r->chain)->id : 0);
 }
 
-/* The position before an entry of ledger i. p may be empty if both are 0. */
+/* Returns the cursor that makes reading resume at `entry` of ledger `i`. The
+ * list `p` may be empty if `i` and `entry` are both 0. */
 static struct cursor
 position_before(const struct reading *r, const struct ledger_list *p, size_t i,
     int64_t entry)
@@ -74,8 +75,9 @@ position_before(const struct reading *r, const struct ledger_list *p, size_t i,
 	    .index = p->n > 0 ? (int64_t)p->items[i].position : 0});
 }
 
-/* The position after the first `skip` entries of the source. If there are fewer
- * entries, or they cannot be counted, the result is a CURSOR_ORIGIN. */
+/* Returns the cursor that skips the first `skip` entries of the source. If
+ * there are fewer entries, or they cannot be counted, returns a CURSOR_ORIGIN,
+ * so that the next run does the skipping. */
 static struct cursor
 position_after(struct reading *r, const struct ledger_list *p, int64_t skip)
 {
@@ -109,7 +111,8 @@ start_at_last(struct reading *r, const struct ledger_list *p, int64_t wanted,
 		if (n >= wanted)
 			break;
 	}
-	/* The next run must continue here even if this one prints nothing. */
+	/* Save the starting position now, so that the next run continues from
+	 * it even if this run prints nothing. */
 	checkpoint_advance(r->checkpoint,
 	    position_before(r, p, b->ledger, b->entry));
 	if (r->checkpoint != NULL)
@@ -148,8 +151,9 @@ count_remaining(struct reading *r, const struct ledger_list *p,
 	return (MAX(r->left >= 0 ? MIN(n, r->left) : n, 0));
 }
 
-/* Returns BK_ENOENTRY if the cursor is beyond the end of its ledger. The LAC of
- * an open ledger can lag behind an earlier run's, so the bookies are asked. */
+/* Returns BK_ENOENTRY if the cursor is beyond the end of its ledger. An earlier
+ * run may have seen a higher LAC than this reader, so a cursor above the LAC is
+ * checked by reading its entry. */
 static enum bk_status
 check_cursor(struct reading *r, const struct cursor *at)
 {
@@ -180,7 +184,8 @@ start_at_cursor(struct reading *r, const struct ledger_list *p,
 	enum bk_status status;
 	int64_t n;
 
-	/* Truncation has removed only ledgers that were read completely. */
+	/* If the log now starts with the ledger after the cursor, truncation
+	 * removed only entries that were already read. */
 	if (at->successor > 0 && at->chain == chain_id(r) && p->n > 0 &&
 	    p->items[0].position == (uint64_t)at->successor)
 		return (BK_OK);
@@ -213,12 +218,15 @@ start_at_cursor(struct reading *r, const struct ledger_list *p,
 	    "reading that ledger from its start",
 	    r->source, r->o->cursor, (long long)at->index, (long long)at->id);
 	r->gap = true;
-	/* Replace the cursor even if the ledger is empty: it may still grow. */
+	/* Reset the cursor now, even if the ledger is empty. Otherwise the
+	 * ledger could grow past the old cursor, and the next run would skip
+	 * entries. */
 	checkpoint_advance(r->checkpoint, position_before(r, p, b->ledger, 0));
 	return (BK_OK);
 }
 
-/* Whether the cursor is a CURSOR_ORIGIN and nothing was truncated since. */
+/* Returns true if the cursor was saved before the first entry to read existed,
+ * and the log has not been truncated since. */
 static bool
 is_intact_origin(const struct reading *r, const struct ledger_list *p,
     const struct cursor *at)
@@ -236,8 +244,9 @@ find_start(struct reading *r, struct ledger_list *p, const struct cursor *at,
 	int64_t n;
 
 	*b = (struct start){0};
-	/* An unreadable last ledger must not block the ledgers before it. The
-	 * walk reports the error if it gets that far. */
+	/* Ignore a failure to count the last ledger, so that the earlier
+	 * ledgers can still be printed. The error is reported when reading
+	 * reaches that ledger. */
 	p->last_size = -1;
 	if (!r->o->follow && p->n > 0 &&
 	    count_entries(r, p, p->n - 1, &n) == BK_OK)
@@ -247,7 +256,8 @@ find_start(struct reading *r, struct ledger_list *p, const struct cursor *at,
 	if (last >= 0)
 		return (start_at_last(r, p, last, b));
 	b->from = r->o->from;
-	/* Without a position, the next run could not detect a truncation. */
+	/* This run may print nothing. Record its starting position anyway, so
+	 * that the next run can detect a truncation. */
 	if (r->checkpoint != NULL &&
 	    (b->from > 0 || p->n == 0 ||
 		(count_entries(r, p, 0, &n) == BK_OK && n == 0)))

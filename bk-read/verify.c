@@ -103,7 +103,8 @@ read_replicas(struct verify *v, int64_t entry)
 	}
 }
 
-/* Logs a run of faults and removes it from the list. */
+/* Logs a range of entries that have the same fault on one bookie, and removes
+ * the range from v->faults. */
 static void
 report_fault(struct verify *v, struct fault *f)
 {
@@ -119,7 +120,8 @@ report_fault(struct verify *v, struct fault *f)
 	*f = v->faults[--v->nfaults];
 }
 
-/* Returns the unreported run of faults of a bookie, or NULL. */
+/* Returns the bookie's range of faulty entries that is not logged yet, or
+ * NULL. */
 static struct fault *
 fault_of(struct verify *v, const char *bookie)
 {
@@ -131,7 +133,8 @@ fault_of(struct verify *v, const char *bookie)
 	return (NULL);
 }
 
-/* Records the fault of a bookie's next replica; why is "" for a valid one. */
+/* Records the result for one replica. `why` describes its fault, or is "" if it
+ * is valid. Consecutive equal faults on one bookie are logged together. */
 static void
 record_fault(struct verify *v, const struct replica *c, const char *why)
 {

@@ -51,7 +51,8 @@ reading_wait(struct reading *r)
 	return (bk_await(&r->wait, r->s->loop));
 }
 
-/* The request may remain pending; freeing its reader cancels it. */
+/* After a stop, the request may still be pending. The caller cancels it by
+ * freeing the reader. */
 enum bk_status
 reading_wait_or_stop(struct reading *r)
 {
@@ -89,8 +90,9 @@ restart_local_bookies(struct reading *r)
 	return (reading_wait(r) == BK_OK);
 }
 
-/* Lets a follower survive a restart of its bookies. Pauses and returns true
- * until they have been unreachable for FOLLOW_RETRY_LIMIT. */
+/* With -f or -F, pauses and returns true so that the caller retries while the
+ * bookies restart. Returns false once they have been unreachable for
+ * FOLLOW_RETRY_LIMIT. */
 static bool
 wait_for_bookies(struct reading *r)
 {
@@ -116,8 +118,8 @@ reading_retry(struct reading *r, enum bk_status status)
 {
 	if (status == BK_OK)
 		r->retried = false;
-	/* Requests also time out while this process is suspended or waits for a
-	 * disk, so one timeout does not show that the bookies have failed. */
+	/* Retry once after a timeout. The cause may be that this process was
+	 * suspended or blocked on a disk, not that the bookies failed. */
 	if (status == BK_ETIMEOUT && !r->retried) {
 		r->retried = true;
 		return (true);
@@ -149,7 +151,7 @@ reading_close(struct reading *r)
 	r->reader = NULL;
 }
 
-/* Opening sources. */
+/* Opening the named log or ledger that an operand specifies. */
 
 static void
 got_chain(void *arg, enum bk_status status, struct bk_named_log_reader *chain)
@@ -255,8 +257,9 @@ reopen_name(struct reading *r)
 	return (await_source(r, BK_FOREVER));
 }
 
-/* Waits for the ledger at a position of the chain, and reports ledgers that
- * were dropped unread. Returns BK_ENOENTRY when following has ended. */
+/* With -f or -F, waits until the named log has a ledger at `position`, and
+ * reports any ledgers that were truncated before they were read. Returns
+ * BK_ENOENTRY if there is nothing more to follow. */
 static enum bk_status
 next_ledger(struct reading *r, uint64_t position, struct source_ledger *ledger)
 {
@@ -308,8 +311,11 @@ record_successor(struct reading *r, const struct source_ledger *ledger)
 		checkpoint_advance(r->checkpoint, at);
 }
 
-/* Reads the selected entries of one ledger and moves b to the next ledger. size
- * is the ledger's size when reading began, or -1 to read to its end. */
+/*
+ * Reads the selected entries of one ledger and advances `b` to the next ledger.
+ * `size` is the number of entries that the ledger had when bk-read started, or
+ * -1 to read to its end.
+ */
 static enum bk_status
 read_source_ledger(struct reading *r, const struct source_ledger *ledger,
     int64_t size, struct start *b)
@@ -335,7 +341,9 @@ read_source_ledger(struct reading *r, const struct source_ledger *ledger,
 		report_gap(r, lac);
 		status = BK_OK;
 	}
-	/* The range may end among unconfirmed entries, or before the cursor. */
+	/* Count this ledger's entries. If reading has passed the end of --range
+	 * in an open ledger, count up to that end instead, because the LAC may
+	 * be lower. */
 	b->counted += r->reader != NULL && !bk_reader_closed(r->reader) &&
 		r->next > limit ?
 	    limit + 1 :
@@ -441,7 +449,11 @@ walk(struct reading *r, const struct cursor *at)
 		bk_log(BK_LOG_INFO, "%s: waiting for it to be created",
 		    r->source);
 		status = await_source(r, r->o->wait_for);
-		/* All entries are newer than the follower, so -n skips none. */
+		/*
+		 * The source did not exist when bk-read started, so all its
+		 * entries are new. With -f or -F, print them all regardless of
+		 * -n.
+		 */
 		if (r->o->follow && last >= 0)
 			last = INT64_MAX;
 	}

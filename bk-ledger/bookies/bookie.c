@@ -76,8 +76,8 @@ delete_cookie(struct bk_session *s, const char *id)
 	return (EX_OK);
 }
 
-/* Return whether the bookie is registered or has a cookie. This keeps a
- * mistyped id from receiving admin flags. */
+/* Return whether the bookie is registered or has a cookie. Callers check this
+ * so that they do not store admin flags under a mistyped id. */
 static bool
 is_known(struct bk_session *s, const char *id)
 {

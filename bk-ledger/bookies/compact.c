@@ -77,8 +77,9 @@ report_problems(const char *bookie, const char *text)
 	if (held > 0)
 		bk_log(BK_LOG_ERROR,
 		    "bookie %s: kept %" PRId64 " ledgers that disappeared "
-		    "from the metadata store at once; if you deleted "
-		    "them, run 'bk-ledger compact --confirm --bookie %s'",
+		    "from the metadata store at the same time; if you "
+		    "deleted them, run 'bk-ledger compact --confirm "
+		    "--bookie %s'",
 		    bookie, held, bookie);
 	if (damaged > 0)
 		bk_log(BK_LOG_ERROR,
@@ -155,7 +156,7 @@ compact_bookies(struct bk_session *s, const char *const *ids, size_t n,
 	return (status);
 }
 
-/* Return the ids of the registered bookies. The caller frees them and the
+/* Return the ids of the registered bookies. The caller frees each id and the
  * array. */
 static char **
 list_bookie_ids(struct bk_session *s, size_t *n)

@@ -37,8 +37,9 @@ await_call(struct renaming *r)
 	return (bk_await(&r->wait, r->session->loop));
 }
 
-/* Read the rename record of the old id. *noted is set if there is one, and
- * *same if it has the requested new id. */
+/* Read the record that an earlier rename of this bookie left. Set *noted to
+ * whether the record exists, and *same to whether it maps the old id to
+ * r->new. */
 static enum bk_status
 read_rename_record(struct renaming *r, bool *noted, bool *same)
 {

@@ -4,9 +4,9 @@
 
 #include "tool/connect/session.h"
 
-/* Rename a stopped bookie, which must then be started with the new id. With
- * dry, only print the ledgers that refer to it. It is safe to repeat the call
- * after any failure. Return an exit status. */
+/* Rename a stopped bookie, which must then be started with the new id. If `dry`
+ * is true, only print the ledgers that refer to the bookie. It is safe to
+ * repeat the call after any failure. Return an exit status. */
 int rename_bookie(struct bk_session *s, const char *old, const char *new,
     bool dry);
 

@@ -1,8 +1,8 @@
 /*
  * retire.c - moves all ledgers off a bookie and removes it from the cluster.
  *
- * The cookie is deleted last. Until then it prevents a bookie with the same id
- * but without the old data from starting.
+ * The bookie's cookie is deleted last. While the cookie exists, no bookie with
+ * empty directories can start under the same id.
  */
 #include "bk-ledger/bookies/retire.h"
 
@@ -97,7 +97,8 @@ audited(void *arg, enum bk_status status, const struct audit_result *result)
 	bk_await_done(arg, status);
 }
 
-/* Mark the bookie's ledgers as under-replicated, for the repair services. */
+/* Mark the bookie's ledgers as under-replicated, so that running repair
+ * services copy them to other bookies. */
 static enum bk_status
 mark_all(struct bk_session *s, const char *bookie)
 {
@@ -177,9 +178,9 @@ remove_identity(struct bk_session *s, const char *bookie)
 	return (EX_OK);
 }
 
-/* Tell the bookie to exit, wait for that, and delete its cookie and admin
- * flags. The operator must stop a bookie that does not accept admin
- * commands. */
+/* Tell the bookie to exit, wait until it has, and delete its cookie and admin
+ * flags. A bookie that does not accept admin commands must be stopped by the
+ * operator. */
 static int
 stop_and_remove(struct bk_session *s, const char *bookie)
 {

@@ -8,9 +8,9 @@
  * Set the retire flag, which makes the bookie read-only, and mark all its
  * ledgers as under-replicated so that the repair services move them.
  *
- * With wait, also move the ledgers in this process, then stop the bookie and
- * delete its cookie. With dry, only print the ledgers that depend on the
- * bookie. Return an exit status.
+ * If `wait` is true, also move the ledgers in this process, then stop the
+ * bookie and delete its cookie. If `dry` is true, only print the ledgers that
+ * depend on the bookie. Return an exit status.
  */
 int retire_bookie(struct bk_session *s, const char *bookie, bool wait,
     bool dry);

@@ -4,8 +4,8 @@
 
 #include "tool/connect/session.h"
 
-/* Run a scrub to completion. Return an exit status, which is 1 for
- * corruption. */
+/* Make the bookie verify all its data, and wait until it finishes. Return an
+ * exit status, which is 1 if the bookie found corruption. */
 int scrub_bookie(struct bk_session *s, const char *bookie);
 
 #endif

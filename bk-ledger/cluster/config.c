@@ -32,7 +32,7 @@ static const struct bk_rows_column columns[] = {
 /* The effective value of each setting, in the order of bk_settings. */
 static struct effective_value {
 	char value[1024];
-	char where[1024]; /* The source, or "" for the default value. */
+	char where[1024]; /* Where it was set, or "" for the default value. */
 	int64_t number;
 } found[BK_SETTINGS_MAX];
 
@@ -95,7 +95,7 @@ check_order(const char *smaller, const char *larger)
 	exit_status = EX_CONFIG;
 }
 
-/* Checks the limits that depend on other settings. */
+/* Check the limits that depend on other settings. */
 static void
 check_combinations(void)
 {
@@ -106,7 +106,8 @@ check_combinations(void)
 	check_order("ack-quorum", "write-quorum");
 	check_order("ack-quorum", "ensemble");
 	check_order("write-quorum", "ensemble");
-	/* A smaller value is valid in a file that only hubs read. */
+	/* The memory minimum applies only to bookies, so only warn if the file
+	 * does not configure one. */
 	if (memory->number != 0 && memory->number < BK_BOOKIE_MEMORY_MIN) {
 		bk_log(has_bookie ? BK_LOG_ERROR : BK_LOG_WARNING,
 		    "%s: memory: a bookie needs at least %d MiB", memory->where,
@@ -135,8 +136,8 @@ variable_of(const char *setting)
 	return (NULL);
 }
 
-/* Print a default value. The default cluster is in the user's state
- * directory. */
+/* Print the default value of a setting. For "cluster", the default is computed
+ * from the user's state directory. */
 static void
 put_builtin(struct bk_rows *o, const struct bk_setting *s)
 {

@@ -103,7 +103,8 @@ check_text(const char *name, const char *text)
 	return (NULL);
 }
 
-/* Whether text is a displayed default that is not a value, such as "none". */
+/* Return whether `text` is a word that "bk-ledger config" prints to describe a
+ * default, such as "none", instead of a real value. */
 static bool
 is_default_description(const struct bk_setting *s, const char *text)
 {

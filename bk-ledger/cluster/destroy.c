@@ -93,7 +93,8 @@ remove_all(struct bk_session *s)
 	char path[BK_PATH_MAX + 32];
 	enum bk_status status;
 
-	/* On overflow the path is empty, which the store rejects. */
+	/* The result needs no check: a path that is too long is left empty, and
+	 * the metadata store rejects an empty path. */
 	(void)bk_chain_root(&s->tree, path);
 	if ((status = remove_tree(s, path)) != BK_OK ||
 	    (status = remove_below(s, s->tree.root)) != BK_OK)
@@ -105,7 +106,8 @@ remove_all(struct bk_session *s)
 	return (remove_identity(s));
 }
 
-/* Fail with an exit status if any bookie or hub is running. */
+/* Report an error and return a nonzero exit status if any bookie or hub is
+ * running. */
 static int
 refuse_if_running(struct bk_session *s)
 {

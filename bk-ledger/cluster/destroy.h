@@ -4,9 +4,9 @@
 
 #include "tool/connect/session.h"
 
-/* Delete the cluster's metadata and print its id. The cluster must have this id
- * and no running bookie or hub. Ask for confirmation unless yes or dry_run is
- * set. Return an exit status. */
+/* Delete the cluster's metadata and print its id. The cluster's id must equal
+ * `id`, and no bookie or hub may be running. Ask for confirmation unless `yes`
+ * or `dry_run` is true. Return an exit status. */
 int destroy_cluster(struct bk_session *s, const char *id, bool yes,
     bool dry_run);
 

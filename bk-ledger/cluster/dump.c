@@ -34,7 +34,8 @@ static bool damaged;
 
 /* The output is buffered because its first line contains the line count. */
 static struct {
-	/* The dump so far, without the kind and key of the instance line. */
+	/* The dump so far, without the first two fields of its first line,
+	 * which print_output() adds. */
 	struct bk_buf text;
 	uint64_t lines;
 	bool has_instance;
@@ -87,7 +88,7 @@ dump_node(struct bk_session *s, const char *path, const char *kind,
 	return (status == BK_ENONODE ? BK_OK : status);
 }
 
-/* Dump each child of the node whose path is the root followed by dir. */
+/* Dump each child of the node `dir`, a path relative to the cluster's root. */
 static enum bk_status
 dump_children(struct bk_session *s, const char *dir, const char *kind)
 {
@@ -126,15 +127,17 @@ dump_hubs(struct bk_session *s)
 	char path[BK_PATH_MAX + 1];
 	enum bk_status status;
 
-	/* On overflow the path is empty, which the store rejects. */
+	/* The result needs no check: a path that is too long is left empty, and
+	 * the metadata store rejects an empty path. */
 	(void)bk_region_path(&s->tree, path);
 	status = dump_node(s, path, "region", "-");
 	return (
 	    status == BK_OK ? dump_children(s, "-bk/shards", "shard") : status);
 }
 
-/* Dump the ledgers that are not in the ascending list *seen, and replace that
- * list with the current one. */
+/* Dump the ledgers that were not dumped yet. *seen holds the ids from the
+ * previous call in ascending order, and is replaced by the ids that exist
+ * now. */
 static enum bk_status
 dump_ledgers(struct bk_session *s, int64_t **seen, size_t *nseen)
 {
@@ -208,8 +211,8 @@ dump_names(struct bk_session *s)
 	return (status);
 }
 
-/* A dump that failed or omits damaged nodes announces an extra line, so that
- * load finds it incomplete. */
+/* Print the buffered dump. If it is incomplete (`failed`), make the line count
+ * in its first line too high by one, so that "bk-ledger load" notices. */
 static void
 print_output(bool failed)
 {
@@ -251,8 +254,8 @@ command_dump(int argc, char **argv)
 		status = dump_names(s);
 	if (status == BK_OK)
 		status = dump_hubs(s);
-	/* Named logs and shards may refer to ledgers created during the
-	 * dump. */
+	/* Dump any ledgers that were created in the meantime, because the named
+	 * logs and shards dumped above may refer to them. */
 	if (status == BK_OK)
 		status = dump_ledgers(s, &seen, &nseen);
 	free(seen);

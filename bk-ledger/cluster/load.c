@@ -28,8 +28,8 @@
 #include <string.h>
 #include <sysexits.h>
 
-/* Limit on the malformed lines that are reported, in case the input is not a
- * dump. */
+/* Report at most this many malformed lines, so that a file that is not a dump
+ * does not flood the terminal. */
 #define BAD_LINES_REPORTED 3
 
 static struct {
@@ -62,7 +62,7 @@ struct node {
 	size_t len;
 	bool same;
 	bool other_ledger;   /* The stored ledger has another creation time. */
-	struct bk_chain old; /* The stored chain; zeroed for other nodes. */
+	struct bk_chain old; /* Stored named log, if the node is one. */
 	int32_t version;
 };
 
@@ -104,7 +104,7 @@ node_path(const struct bk_session *s, const char *kind, const char *key,
 	return (-1);
 }
 
-/* The creation time in ledger metadata; -1 if the data has none. */
+/* Return the creation time in encoded ledger metadata, or -1 if it has none. */
 static int64_t
 creation_time(struct bk_bytes data)
 {
@@ -140,9 +140,9 @@ compare_stored(void *arg, enum bk_status status, const struct bk_meta_reply *r)
 	bk_await_done(&n->wait, status);
 }
 
-/* Restore a deleted named log, whose chain node remains as a tombstone. The
- * higher epoch is kept, so that writers from before the deletion stay
- * fenced. */
+/* Restore a deleted named log by overwriting the tombstone that its deletion
+ * left. Keep the higher of the stored and the dumped writer epoch, so that
+ * writers from before the deletion stay fenced. */
 static enum bk_status
 undelete_chain(struct bk_session *s, const char *path, struct node *n)
 {
@@ -168,7 +168,7 @@ undelete_chain(struct bk_session *s, const char *path, struct node *n)
 	return (status);
 }
 
-/* Whether the stored chain has lost ledgers that the dumped chain contains. */
+/* Return whether the named log was truncated after the dump was taken. */
 static bool
 was_truncated(const struct node *n)
 {
@@ -179,7 +179,7 @@ was_truncated(const struct node *n)
 	    n->old.first > dumped.first);
 }
 
-/* Report a node that exists with other content. */
+/* Report a node whose content in the metadata store differs from the dump. */
 static int
 report_conflict(struct bk_session *s, const char *kind, const char *key,
     const struct node *n)
@@ -225,8 +225,8 @@ load_node(struct bk_session *s, struct loading *l, const char *kind,
 	    corrupt_metadata_replace(s, kind, path,
 		(struct bk_bytes){data, len}, opt.dry_run) == BK_OK)
 		return (EX_OK);
-	/* Running hubs update their shards constantly, so a difference is not a
-	 * conflict. */
+	/* Running hubs update their shard nodes constantly, so a shard that
+	 * differs from the dump is not a conflict. */
 	if (status == BK_OK && (n.same || strcmp(kind, "shard") == 0))
 		return (EX_OK);
 	if (status == BK_OK &&
@@ -297,7 +297,8 @@ load_instance(struct bk_session *s, struct loading *l, const uint8_t *data,
 		return (EX_CANTCREAT);
 	}
 	if (status == BK_OK && !opt.dry_run) {
-		/* Bookies can join as soon as the instance id matches. */
+		/* Advance the id counter first, because bookies can join the
+		 * cluster as soon as the instance id is written. */
 		int code = id_counter_advance(s, l->counter);
 
 		if (code != EX_OK)
@@ -309,7 +310,8 @@ load_instance(struct bk_session *s, struct loading *l, const uint8_t *data,
 	return (status == BK_OK ? EX_OK : bk_session_fail(status, "instance"));
 }
 
-/* Ledgers and chains take their ids from the same counter. */
+/* Track the highest id in the dump, so that the id counter can be advanced past
+ * it. Ledgers and named logs share that counter. */
 static void
 note_id(const struct bk_session *s, struct loading *l, const char *kind,
     const char *key)
@@ -323,9 +325,9 @@ note_id(const struct bk_session *s, struct loading *l, const char *kind,
 		l->highest = id;
 }
 
-/* Whether the record of a line without a line ending is provably complete.
- * Base64 padding appears only at the end, and ledger format 3 states its own
- * length. */
+/* Return true if the data of a last line without a newline cannot have been
+ * truncated. That holds if its base64 text ends in padding, or if it decodes as
+ * ledger metadata of format 3, which includes its own length. */
 static bool
 is_complete(const char *kind, struct bk_bytes data)
 {
@@ -352,7 +354,8 @@ parse_line(struct bk_session *s, char *line, struct loading *l, uint8_t *data)
 	size_t len;
 
 	line[strcspn(line, "\n")] = '\0';
-	/* An editor may have added a byte order mark, blank lines or CRs. */
+	/* Tolerate a byte order mark, blank lines and carriage returns, which
+	 * an editor may have added. */
 	if (!binary && line[bk_text_blanks(line)] == '\0')
 		return (EX_OK);
 	if (key != NULL) {
@@ -427,8 +430,10 @@ read_input(struct bk_session *s, struct loading *l)
 	return (status);
 }
 
-/* Bookies that join a restored store delete the ledgers that it lacks. In a
- * cluster that already has bookies, a partial dump can only add ledgers. */
+/* Check that the dump has all its lines, and return an exit status. An
+ * incomplete dump is refused for a new metadata store, because the bookies that
+ * join it would delete the omitted ledgers. If the cluster already has bookies,
+ * loading only adds ledgers, so a warning is enough. */
 static int
 check_complete(struct bk_session *s, const struct loading *l)
 {
@@ -467,8 +472,8 @@ load_line(struct bk_session *s, struct loading *l, const struct line *p)
 	l->number = p->number;
 	if (strcmp(p->kind, "instance") == 0) {
 		code = load_instance(s, l, data.data, data.len);
-		/* Stop, because the ids of a dump from another cluster denote
-		 * different logs. */
+		/* If the dump may be from another cluster, load nothing more:
+		 * its ids would refer to unrelated ledgers and logs. */
 		l->stopped = code != EX_OK;
 		return (code);
 	}

@@ -1,4 +1,7 @@
-/* admin_command.c - sends admin commands and sets admin flags, and waits. */
+/*
+ * admin_command.c - sends admin commands to a bookie, sets its admin flags, and
+ * waits for the bookie to react.
+ */
 #include "bk-ledger/common/admin_command.h"
 
 #include "base/log.h"
@@ -9,7 +12,7 @@
 #include <sysexits.h>
 
 #define PICKUP_TIMEOUT (5 * BK_SECOND)
-/* Time for a bookie to re-register in a new mode. */
+/* How long to wait for a bookie to become read-only or writable. */
 #define MODE_TIMEOUT (10 * BK_SECOND)
 #define EXIT_TIMEOUT (60 * BK_SECOND)
 #define POLL_INTERVAL (20 * BK_MS)
@@ -112,8 +115,9 @@ admin_flags_read(struct bk_session *s, const char *bookie, unsigned *which)
 	return (status);
 }
 
-/* Run the loop briefly, so that the registry can receive updates. Return false
- * instead if the deadline end has passed. */
+/* Run the event loop briefly, so that the list of registered bookies is
+ * updated, and return true. Return false without waiting if the time `end` has
+ * passed. */
 static bool
 poll_until(struct bk_session *s, int64_t end)
 {

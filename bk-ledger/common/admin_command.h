@@ -14,8 +14,8 @@
 #include <stddef.h>
 
 /*
- * Send an admin command and wait for the reply, whose text is copied to text
- * (size bytes). With -v, log the progress reports of the bookie.
+ * Send an admin command, wait for the reply, and copy the reply to the buffer
+ * `text` of `size` bytes. With -v, log the progress reports of the bookie.
  *
  * Return the status that the bookie reports, or:
  *
@@ -30,14 +30,16 @@ enum bk_status admin_command_send(struct bk_session *s, const char *bookie,
 int admin_command_report(const char *bookie, enum bk_status status,
     const char *text);
 
-/* Set, clear or read the admin flags of a bookie. which is a bit mask. */
+/* Set, clear or read the admin flags of a bookie. `which` is a mask of
+ * BK_ADMIN_FLAG_* bits. */
 enum bk_status admin_flags_set(struct bk_session *s, const char *bookie,
     unsigned which, bool on);
 enum bk_status admin_flags_read(struct bk_session *s, const char *bookie,
     unsigned *which);
 
-/* Wait up to 10 seconds for the bookie to be registered in the given mode, or
- * up to a minute for it to be unregistered. Return false on timeout. */
+/* admin_await_mode() waits up to 10 seconds for the bookie to become read-only
+ * or writable. admin_await_exit() waits up to a minute for it to unregister.
+ * Both return false on timeout. */
 bool admin_await_mode(struct bk_session *s, const char *bookie, bool readonly);
 bool admin_await_exit(struct bk_session *s, const char *bookie);
 

@@ -7,7 +7,7 @@
 
 #include "tool/connect/await.h"
 
-/* The argument of both callbacks. Initialize it to zero. */
+/* The argument of await_number() and await_text(). Initialize it to zero. */
 struct value_await {
 	struct bk_await wait;
 	int64_t number; /* -1 if the call failed. */

@@ -14,7 +14,7 @@
 #include <string.h>
 #include <sysexits.h>
 
-/* Long enough for a busy bookie to respond. */
+/* Timeout of a disk space query, long enough for a busy bookie to respond. */
 #define QUERY_TIMEOUT (4 * BK_SECOND)
 
 struct list_builder {
@@ -58,8 +58,8 @@ find_or_add(struct bookie_list *l, const char *id)
 	return (b);
 }
 
-/* Every bookie that has joined the cluster has a cookie, even while it is
- * down. */
+/* Add each bookie that has a cookie to the list. This includes the bookies that
+ * are down. */
 static void
 got_cookies(void *arg, enum bk_status status, const struct bk_meta_reply *r)
 {

@@ -36,8 +36,8 @@ struct bookie_item *bookie_list_find(const struct bookie_list *l,
     const char *id);
 /* Report that no bookie has this id, and return the exit status. */
 int bookie_report_unknown(const char *id);
-/* Return "up", "down", or "silent" if the bookie is registered but timed
- * out. */
+/* Return the state to display: "up", "down", or "silent" for a registered
+ * bookie that did not respond in time. */
 const char *bookie_state(const struct bookie_item *b);
 
 #endif

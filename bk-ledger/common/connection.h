@@ -10,14 +10,16 @@
 #include "tool/connect/await.h"
 #include "tool/connect/session.h"
 
-/* What a subcommand needs. Only the default local cluster starts bookies. */
+/* The parts of the cluster that a subcommand needs. Bookies are started on
+ * demand only in the default local cluster. */
 enum cluster_need {
 	NEED_STORE,       /* The metadata store. */
 	NEED_NEW_STORE,   /* The store; create a missing local one. */
 	NEED_REGISTRY,    /* The store and the list of registered bookies. */
 	NEED_ANY_BOOKIE,  /* Also start the local bookies if none is running. */
 	NEED_ALL_BOOKIES, /* Also start every stopped local bookie. */
-	/* Also create the local store if it is missing. */
+	/* Enough bookies to write; create the local cluster if it is
+	 * missing. */
 	NEED_WRITABLE_CLUSTER,
 };
 
@@ -31,8 +33,8 @@ struct bk_session *connect_cluster(enum cluster_need need);
  * error. */
 int finish_without_cluster(int noperands, char **operands);
 
-/* Close the session and standard output. Return status, or EX_IOERR if standard
- * output could not be written. */
+/* Close the session and standard output. Return `status`, or EX_IOERR if
+ * standard output could not be written. */
 int finish_command(struct bk_session *s, int status);
 
 #endif

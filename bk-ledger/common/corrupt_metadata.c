@@ -21,8 +21,8 @@ struct node {
 	int32_t version;
 };
 
-/* The decoder rejects both corrupt metadata and a newer format, so check the
- * format version in the header separately. */
+/* Return whether ledger metadata is corrupt. The decoder also rejects intact
+ * metadata in a newer format, so the version in the header is checked too. */
 static bool
 is_damaged_ledger(struct bk_bytes data)
 {

@@ -8,7 +8,8 @@
 #include <sysexits.h>
 
 #define BLOCKS 16384 /* A restore skips up to this many blocks of 2^32 ids. */
-/* Above this id no blocks are skipped, because JSON is exact only to 2^53. */
+/* A restore skips large id ranges only below this id, so that ids stay under
+ * 2^53, the largest integer that JSON readers keep exact. */
 #define SPREAD_END (INT64_C(1) << 51)
 
 static int
@@ -38,8 +39,8 @@ id_counter_advance(struct bk_session *s, int64_t id)
 {
 	struct value_await r = {0};
 
-	/* The same backup may be restored more than once. Choosing the block of
-	 * ids by the clock keeps those restores from issuing the same ids. */
+	/* Skip a number of ids that depends on the clock. If the same backup is
+	 * restored twice, the two restores then issue different ids. */
 	if (bk_idgen_is_long(&s->tree) && id < SPREAD_END)
 		id += (bk_wall_ms() % BLOCKS) << 32;
 	bk_id_counter_advance(&s->tree, id, await_number, &r);

@@ -9,7 +9,8 @@
 #include "tool/connect/session.h"
 
 int id_counter_read(struct bk_session *s, int64_t *counter);
-/* Advance the counter well past id, so that a restore does not reuse ids. */
+/* Advance the counter well past `id`, so that a restored cluster does not reuse
+ * the ledger ids that were issued after its backup. */
 int id_counter_advance(struct bk_session *s, int64_t id);
 
 #endif

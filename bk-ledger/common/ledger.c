@@ -12,7 +12,7 @@
 #include <sys/param.h>
 #include <sysexits.h>
 
-#define BATCH 256 /* Metadata reads in flight. */
+#define BATCH 256 /* Maximum number of concurrent metadata reads. */
 
 struct ids_wait {
 	struct bk_await wait;
@@ -40,7 +40,8 @@ ledger_list_all(struct bk_session *s, int64_t **ids, size_t *n)
 	status = bk_await(&w.wait, s->loop);
 	*ids = w.ids;
 	*n = w.n;
-	/* The ledger tree existed when the session was opened. */
+	/* The parent node of the ledgers existed when the session was opened,
+	 * so its absence now means that the metadata is damaged. */
 	return (status == BK_ENONODE ? BK_EBADMETA : status);
 }
 

@@ -25,12 +25,12 @@ typedef void ledger_visitor(void *arg, int64_t id,
 int ledger_read_each(struct bk_session *s, const int64_t *ids, size_t n,
     ledger_visitor *fn, void *arg);
 
-/* Fence and close a ledger, and store its last entry id and its length. If
- * password is NULL, use the one in the ledger metadata. */
+/* Fence and close a ledger. Set *last to its last entry id and *length to its
+ * size. If `password` is NULL, use the password in the ledger metadata. */
 enum bk_status ledger_recover(struct bk_session *s, int64_t ledger_id,
     const struct bk_password *password, int64_t *last, int64_t *length);
 
-/* Delete a ledger's metadata. The bookies collect its entries later. */
+/* Delete a ledger's metadata. The bookies garbage collect its entries later. */
 enum bk_status ledger_remove(struct bk_session *s, int64_t ledger_id);
 
 /* Return the number stored under a key of the custom metadata, or -1. */

@@ -1,5 +1,5 @@
 /*
- * named_log.c - reads the chain, the ledgers and the lock owner of a named log.
+ * named_log.c - reads the settings, ledgers and current writer of a named log.
  */
 #include "bk-ledger/common/named_log.h"
 
@@ -9,7 +9,7 @@
 #include <bsd/string.h>
 #include <stdlib.h>
 
-/* A wait for any of the calls in this file. */
+/* Receives the result of an asynchronous call on a named log. */
 struct log_wait {
 	struct bk_await wait;
 	struct bk_named_log_reader *reader;

@@ -11,7 +11,7 @@
 #include "client/name/named_log.h"
 #include "tool/connect/session.h"
 
-/* Read the chain of a named log. */
+/* Read a named log's metadata (its chain) into *chain. */
 enum bk_status named_log_chain(struct bk_session *s, const char *name,
     struct bk_chain *chain);
 
@@ -23,12 +23,12 @@ enum bk_status named_log_ledgers(struct bk_session *s, const char *name,
 enum bk_status named_log_ledger_ids(struct bk_session *s, const char *name,
     int64_t **ids, size_t *n);
 
-/* Find the position of the oldest ledger that the retention limits keep. If
- * limits is NULL, use the log's own limits. */
+/* Set *position to the index, within the log, of the oldest ledger that the
+ * retention limits keep. If `limits` is NULL, use the log's own limits. */
 enum bk_status named_log_retention_start(struct bk_session *s, const char *name,
     const struct bk_retention *limits, bool dry_run, uint64_t *position);
 
-/* Return "writing" or "ended". */
+/* Return the state of a named log for display: "writing" or "ended". */
 const char *named_log_state(const struct bk_chain *chain);
 
 /* Describe the owner of a log's writer lock as "process 12 on HOST", followed

@@ -20,7 +20,7 @@ struct chain_name {
 	char name[BK_NAME_MAX + 1];
 };
 
-/* All log names with their chain ids, read on first use. */
+/* Cache of the name and chain id of every named log, filled on first use. */
 static struct {
 	bool read;
 	bool unsure; /* At least one name could not be read. */
@@ -74,7 +74,8 @@ ownership_chain_is_orphan(struct bk_session *s, int64_t chain_id)
 	return (ownership_chain_name(s, chain_id) == NULL && !names.unsure);
 }
 
-/* The shard that was read last. Consecutive ledgers often share a shard. */
+/* Cache of the hub shard that was read last. Consecutive ledgers often belong
+ * to the same shard. */
 static struct {
 	struct bk_await wait;
 	bool read;

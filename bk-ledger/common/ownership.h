@@ -26,7 +26,8 @@ const char *ownership_find_shard(struct bk_session *s, int64_t ledger_id,
  * all names. The string stays valid until the process exits. */
 const char *ownership_chain_name(struct bk_session *s, int64_t chain_id);
 
-/* Return true only if all names are readable and none refers to this chain. */
+/* Return true if no named log has this chain id. Return false if any log's name
+ * is unreadable, because that log might have the id. */
 bool ownership_chain_is_orphan(struct bk_session *s, int64_t chain_id);
 
 #endif

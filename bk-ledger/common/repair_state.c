@@ -139,7 +139,8 @@ got_lock_owner(void *arg, enum bk_status status, const char *text)
 	bk_await_done(&m->wait, status);
 }
 
-/* Read a mark. BK_ENONODE means that the ledger has been repaired since. */
+/* Read a ledger's under-replication mark and the owner of its repair lock.
+ * Return BK_ENONODE if the ledger is no longer marked. */
 static enum bk_status
 read_mark(struct bk_session *s, int64_t id, struct mark *m)
 {

@@ -14,7 +14,7 @@ struct repair_state {
 	/* Wall-clock time at which repair resumes, or 0 if none is set. */
 	int64_t until_ms;
 	char auditor[256];  /* The elected auditor, or "" if none. */
-	int64_t delay_s;    /* The lost-delay setting, or -1 if unset. */
+	int64_t delay_s;    /* Seconds before a down bookie is lost, or -1. */
 	int64_t checked_ms; /* Time of the last full check, or -1. */
 };
 

@@ -18,7 +18,8 @@ struct update {
 	bool gave_up;
 };
 
-/* Add or remove the mark of an open ledger. Return whether m was changed. */
+/* Add or remove the "restored from a backup" mark in the metadata of an open
+ * ledger. Return whether `m` was changed. */
 static bool
 set_mark(struct bk_ledger_meta *m, bool marked)
 {
@@ -75,7 +76,8 @@ restored_mark_all(struct bk_session *s)
 
 		bk_ledger_update(&s->tree, ids[i], NULL, 0, add_mark,
 		    on_updated, &w);
-		/* The check that follows a restore reports damaged metadata. */
+		/* Skip deleted ledgers and damaged metadata. "bk-ledger check"
+		 * reports the damage later. */
 		if (bk_await(&w, s->loop) != BK_ENOLEDGER &&
 		    w.status != BK_EBADMETA)
 			status = w.status;

@@ -1,22 +1,24 @@
 /*
- * restored.h - marks ledgers that a restore leaves open. Their metadata has no
- * last entry, so only the mark distinguishes a ledger that bookies may have
- * collected since the backup from one that a writer has just created.
+ * restored.h - marks the ledgers that are open in restored metadata.
+ *
+ * Such a ledger may have no entries on any bookie, because it was deleted and
+ * garbage collected after the backup. Without the mark, it would look like a
+ * new ledger that is still empty.
  */
 #ifndef LEDGER_RESTORED_H
 #define LEDGER_RESTORED_H
 
 #include "tool/connect/session.h"
 
-/* Return a node's data with the mark added or removed. Anything other than an
- * open ledger is returned unchanged. This initializes buf; the caller must free
- * it. */
+/* Return encoded ledger metadata with the "restored" mark added (if `marked`)
+ * or removed. Any data other than the metadata of an open ledger is returned
+ * unchanged. This initializes `buf`, which the caller must free. */
 struct bk_bytes restored_recode(struct bk_bytes data, bool marked,
     struct bk_buf *buf);
-/* Mark all open ledgers of the cluster. Returns an exit status. */
+/* Mark all open ledgers as restored from a backup. Return an exit status. */
 int restored_mark_all(struct bk_session *s);
-/* If the ledger is marked and was closed as empty, record and print the
- * loss. */
+/* If the ledger was restored from a backup and then closed as empty, record in
+ * its metadata that its entries are lost, and print the loss. */
 enum bk_status restored_give_up(struct bk_session *s, int64_t ledger_id);
 
 #endif

@@ -79,8 +79,9 @@ accept_loss(struct bk_session *s, int64_t ledger_id, bool by_name)
 	enum bk_status status = BK_OK;
 	int code;
 
-	/* The user may have closed a restored ledger because it was never
-	 * written. */
+	/* Record a loss for an already closed ledger only if the user gave its
+	 * id. The user may have closed a restored ledger as empty because it
+	 * was never written. */
 	if (!by_name || !is_closed(s, ledger_id))
 		status = close_with_loss(s, ledger_id, &gave_up);
 	if (status != BK_OK)
@@ -130,7 +131,7 @@ find_unreadable_entry(struct bk_session *s, int64_t ledger_id,
     const struct bk_ledger_meta *m)
 {
 	struct probe p = {
-	    /* A recovery needs the unconfirmed entries too. */
+	    /* Recovery needs the entries beyond the LAC too. */
 	    .options = {.unconfirmed = m->state == BK_LEDGER_IN_RECOVERY},
 	    .next = m->fragments[m->nfragments - 1].first_entry,
 	};

@@ -15,8 +15,8 @@
  * an exit status.
  */
 int accept_loss(struct bk_session *s, int64_t ledger_id, bool by_name);
-/* Read the last fragment of an open ledger whose metadata is m. Returns the
- * first entry that damage makes unreadable, or -1. */
+/* Read the last fragment of an open ledger whose metadata is `m`. Return the id
+ * of the first entry that is unreadable because of damage, or -1. */
 int64_t find_unreadable_entry(struct bk_session *s, int64_t ledger_id,
     const struct bk_ledger_meta *m);
 

@@ -48,7 +48,7 @@ static const struct bk_rows_column columns[] = {
     {'m', "mend", false, false},
 };
 
-/* The check of one ledger. */
+/* The state and result of the replica check of one ledger. */
 struct slot {
 	struct bk_await wait;
 	int64_t ledger_id;
@@ -56,7 +56,7 @@ struct slot {
 	struct check_result *result;
 };
 
-/* The check of a list of ledgers. */
+/* The state of checking a list of ledgers, several at a time. */
 struct checking {
 	struct bk_session *session;
 	struct bk_rows *out;
@@ -139,7 +139,9 @@ may_come_back(const struct check_result *c, const struct fragment *f)
 	return (false);
 }
 
-/* The recovery of a restored ledger needs all bookies of its last fragment. */
+/* Return whether an unavailable bookie of this fragment prevents closing a
+ * ledger that was restored from a backup. Closing such a ledger needs all
+ * bookies of its last fragment. */
 static bool
 blocks_recovery(const struct check_result *c, const struct fragment *f)
 {
@@ -182,7 +184,9 @@ report_fragment(struct checking *k, const struct slot *slot,
 	bk_rows_emit(k->out);
 }
 
-/* Whether no bookie has any entry of a ledger that a restore left open. */
+/* Return true if the ledger is open in restored metadata and no bookie has any
+ * of its entries. The bookies may have garbage collected it after the
+ * backup. */
 static bool
 may_be_collected(const struct check_result *c)
 {
@@ -190,9 +194,9 @@ may_be_collected(const struct check_result *c)
 	    c->empty && c->nfragments == 0 && bk_is_restored_open(&c->meta));
 }
 
-/* A replica check cannot count the replicas in the last fragment of an open
- * ledger. Still report an entry without any intact replica there, because it
- * blocks readers. */
+/* Report the first entry without any intact replica in the last fragment of an
+ * open ledger, because that entry blocks readers. The normal replica check
+ * skips this fragment. */
 static int
 check_open_fragment(struct checking *k, const struct slot *slot)
 {
@@ -212,8 +216,8 @@ check_open_fragment(struct checking *k, const struct slot *slot)
 		    "--lose-entries %" PRId64 "', or 'bk-ledger "
 		    "close %" PRId64 "' if it was never written",
 		    id, id, id);
-	/* Users create standalone ledgers in advance, so empty ones are
-	 * common. */
+	/* Do not list an empty ledger that belongs to no named log or hub.
+	 * Users often create such a ledger long before they write to it. */
 	if (collected && ledger_chain_id(&slot->result->meta) < 0 &&
 	    ledger_custom_id(&slot->result->meta, BK_SHARD_KEY) < 0)
 		return (EX_OK);

@@ -194,7 +194,8 @@ close_operands(struct bk_session *s, char **operands, int n)
 	};
 	int status = EX_OK, code;
 
-	/* --lose-entries shows the progress of its own repair instead. */
+	/* With --lose-entries, the repair displays its own progress, so do not
+	 * start a second display. */
 	if (!opt.lose && !opt.dry_run)
 		opt.progress = bk_progress_new(s->loop, &work);
 	for (int i = 0; i < n; i++, now.n++) {

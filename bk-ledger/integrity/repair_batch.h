@@ -16,7 +16,8 @@ struct repair_batch_options {
 	struct ledger_repair_options replicate;
 	int jobs;           /* Concurrent repairs, 1 to 64. */
 	const char *target; /* Label for the progress display. */
-	/* Set if entries are given up. Required with replicate.lose. */
+	/* *gave_up is set to true if any entry is recorded as lost. The pointer
+	 * must not be NULL if replicate.lose is true. */
 	bool *gave_up;
 };
 

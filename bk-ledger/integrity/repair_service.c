@@ -240,7 +240,8 @@ start_service(struct service *s, const struct repair_service_options *o)
 int
 repair_service_run(struct bk_session *s, const struct repair_service_options *o)
 {
-	/* Session callbacks may run after this function returns. */
+	/* This is static because session callbacks may use it after this
+	 * function returns. */
 	static struct service service;
 	struct bk_await w = {0};
 	struct bk_signal *term, *interrupt;

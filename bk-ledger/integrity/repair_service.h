@@ -9,7 +9,8 @@
 struct repair_service_options {
 	struct ledger_repair_options replicate;
 	int jobs;
-	/* Nanoseconds between full checks; 0 for none. */
+	/* Nanoseconds between replica checks of all ledgers; 0 disables
+	 * them. */
 	int64_t check_interval;
 	int ready_fd; /* Descriptor to signal readiness on, or -1. */
 };

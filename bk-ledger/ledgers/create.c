@@ -27,7 +27,8 @@ static struct {
 	bool dry_run;
 } opt = {.id = -1, .digest = "crc32c"};
 
-/* Convert the --property options to custom metadata; see free_properties(). */
+/* Convert the --property options to an array of custom metadata. The caller
+ * frees it with free_properties(). */
 static struct bk_custom *
 parse_properties(void)
 {

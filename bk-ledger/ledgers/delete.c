@@ -45,8 +45,8 @@ delete_ledger(struct bk_session *s, int64_t id)
 	return (EX_OK);
 }
 
-/* Without readable metadata the ledgers of a named log are unknown. Only the
- * name is removed, and they become orphans. */
+/* Delete a named log whose metadata is corrupt. Its ledgers cannot be listed,
+ * so only the name is removed and the ledgers remain as orphans. */
 static int
 delete_corrupt_log(struct bk_session *s, const char *name)
 {
@@ -105,8 +105,9 @@ delete_operand(struct bk_session *s, const char *operand)
 	return (delete_one(s, &t));
 }
 
-/* Parses the first column of a line, so that "list | delete -y -" works.
- * Returns why the line is invalid, or NULL. */
+/* Parse the first column of a line as a ledger id or log name, so that the
+ * output of "bk-ledger list" is valid input. Return why the line is invalid, or
+ * NULL. */
 static const char *
 parse_first_column(char *line, bool has_ending, struct operand *t)
 {
@@ -117,8 +118,8 @@ parse_first_column(char *line, bool has_ending, struct operand *t)
 		return ("no line ending, so the id or name may be truncated; "
 			"end the line");
 	line[len] = '\0';
-	/* A valid name is taken literally: it may contain typographic
-	 * quotes. */
+	/* Try the text unchanged before removing quotes, because a valid name
+	 * may contain typographic quotes. */
 	if (operand_parse(line, t))
 		return (NULL);
 	line = bk_text_unquote(line, &why);

@@ -50,7 +50,7 @@ struct map {
 	struct part *parts;
 	size_t nparts;
 	int64_t entries;
-	int label, width; /* Columns for the labels and for the cells. */
+	int label, width; /* Widths of the row labels and of the cells. */
 	struct row *rows;
 	size_t nrows;
 	int copies[WIDTH]; /* Lowest replica count per column, or -1. */
@@ -210,7 +210,8 @@ lacks_range(const struct member_check *k, int64_t first, int64_t last)
 	return (k->all || k->missing.n == 0 || (next != -1 && next <= last));
 }
 
-/* Draw entries first to last of a fragment into one column. */
+/* Draw the entry range [first, last] of a fragment into one column of the
+ * map. */
 static void
 draw_cell(struct map *m, const struct check_result *c, size_t fragment_index,
     int column, int64_t first, int64_t last)
@@ -235,7 +236,8 @@ draw_cell(struct map *m, const struct check_result *c, size_t fragment_index,
 		m->copies[column] = copies;
 }
 
-/* Return the first entry of a column, counted over all ledgers. */
+/* Return the index of the first entry that a column of the map covers. Entries
+ * are numbered consecutively across all ledgers. */
 static int64_t
 column_start(const struct map *m, int column)
 {
@@ -268,7 +270,8 @@ draw_part(struct map *m, const struct part *part)
 	}
 }
 
-/* Print a row label. A long one keeps its end, which has the port number. */
+/* Print a row label. A long label is cut at the front, so that the port number
+ * of a bookie id stays visible. */
 static void
 put_label(const struct map *m, const char *text)
 {

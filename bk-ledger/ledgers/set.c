@@ -47,7 +47,8 @@ is_anything_given(void)
 	    s->keep_size >= 0 || s->keep_time >= 0 || s->keep_count >= 0);
 }
 
-/* Copy -E, -W and -A into the chain. Either all three or none must be given. */
+/* Copy the options -E, -W and -A into the metadata of a named log. Either all
+ * three or none must be given. */
 static void
 parse_quorum(struct bk_chain *c)
 {

@@ -187,8 +187,9 @@ json_property(const struct bk_custom *c, bool is_text)
 	bk_buf_fini(&text);
 }
 
-/* Print the UTF-8 custom values (is_text) or the binary ones as a JSON member
- * called name. Print nothing if there are none. */
+/* Print custom metadata as the JSON member `name`: the UTF-8 values if
+ * `is_text` is true, and otherwise the binary values. Print nothing if there
+ * are none. */
 static void
 json_custom(const struct bk_ledger_meta *m, const char *name, bool is_text)
 {

@@ -73,9 +73,9 @@ limits_from_options(void)
 	});
 }
 
-/* List the ledgers of a named log, and count in *drop the oldest ones that
- * exceed the limits in keep (the log's own limits if NULL). On success the
- * caller frees *ledgers. */
+/* List the ledgers of a named log in *places, oldest first. Set *drop to the
+ * number that must be deleted to meet the limits `keep`, or the log's own
+ * limits if `keep` is NULL. On success the caller frees *places. */
 static enum bk_status
 find_excess(struct bk_session *s, const char *name,
     const struct bk_retention *keep, bool dry_run,

@@ -4,8 +4,9 @@
 
 #include "tool/connect/session.h"
 
-/* Delete the oldest ledgers that exceed the log's retention limits. With
- * dry_run, print the log name and id of each instead. Return an exit status. */
+/* Delete the oldest ledgers that exceed the log's retention limits. If
+ * `dry_run` is true, only print the log name and the id of each such ledger.
+ * Return an exit status. */
 int truncate_to_limits(struct bk_session *s, const char *name, bool dry_run);
 
 #endif

@@ -25,7 +25,8 @@ struct ids {
 	size_t n;
 };
 
-/* The pending read, and possibly marking, of one ledger. */
+/* The audit of one ledger: reading its metadata, and marking it as
+ * under-replicated if it uses a lost bookie. */
 struct ledger_scan {
 	struct audit *audit;
 	struct bk_weakref *weakref; /* Weak reference to the audit. */
@@ -155,8 +156,9 @@ marked(void *arg, enum bk_status status)
 {
 	struct ledger_scan *l = arg;
 
-	/* An existing mark that cannot be decoded still marks the ledger. Leave
-	 * it for the operator to inspect. */
+	/* The ledger already has an under-replication mark, but the mark is
+	 * corrupt. Count the ledger as marked, and leave the mark for the
+	 * operator to inspect. */
 	if (status == BK_EBADMETA)
 		status = BK_OK;
 	if (status == BK_OK && l->weakref->owner != NULL)
@@ -197,7 +199,8 @@ scan_more(struct audit *a)
 {
 	struct ledger_scan *l;
 
-	/* Keep the audit alive if a read below completes synchronously. */
+	/* Count this loop as a pending scan, so that a read that completes
+	 * synchronously cannot finish and free the audit. */
 	a->scanning++;
 	while (a->failure == BK_OK && a->next < a->nledgers &&
 	    a->scanning <= WINDOW) {

@@ -17,7 +17,7 @@ struct audit_options {
 	/* If not NULL, treat exactly this bookie as lost, even if it is
 	 * running. */
 	const char *only;
-	int64_t now_ms; /* Wall-clock time to record in the marks. */
+	int64_t now_ms; /* Wall-clock time for the under-replication marks. */
 	/* Called for each ledger whose metadata cannot be decoded. May be
 	 * NULL. */
 	void (*unreadable)(void *arg, int64_t ledger_id);
@@ -29,7 +29,8 @@ struct audit_result {
 };
 
 /* Called when the audit ends. BK_OK means that every ledger was scanned. After
- * an error, the marks that were already written remain. */
+ * an error, ledgers that were already marked as under-replicated stay
+ * marked. */
 typedef void audit_cb(void *arg, enum bk_status status,
     const struct audit_result *result);
 

@@ -31,14 +31,15 @@ struct auditor {
 	bool busy;              /* An operation is in progress. */
 	bool recount; /* The bookies that are down must be recounted. */
 
-	int64_t delay;   /* The effective lost-delay, in nanoseconds. */
-	int64_t delay_s; /* The stored lost-delay as last read, or -1. */
+	int64_t delay;   /* Nanoseconds before a down bookie counts as lost. */
+	int64_t delay_s; /* The lost-delay setting in seconds, or -1. */
 	bool delay_known;
 	size_t bookies_down;  /* Number of bookies that are down. */
-	int64_t due;          /* Time of the audit for those bookies, or 0. */
+	int64_t due;          /* When to audit because of down bookies, or 0. */
 	bool audit_requested; /* An immediate audit was requested. */
 	int64_t next_audit;
-	int64_t next_check; /* 0 until the time of the last check is read. */
+	/* Time of the next full check; 0 if not known yet. */
+	int64_t next_check;
 	struct audit *audit;
 	struct full_check *check;
 };
@@ -59,7 +60,7 @@ operation_done(struct auditor *a, enum bk_status status)
 		a->c->env->ops->timer_set(a->timer, RETRY_DELAY);
 }
 
-/* Audits. */
+/* Audits, which find the ledgers of lost bookies. */
 
 static void
 audited(void *arg, enum bk_status status, const struct audit_result *result)
@@ -97,7 +98,7 @@ start_audit(struct auditor *a)
 		operation_done(a, BK_ENOMEM);
 }
 
-/* Full checks. */
+/* Full checks, which ask the bookies about the replicas of every ledger. */
 
 static void
 check_time_stored(void *arg, enum bk_status status)
@@ -183,8 +184,8 @@ got_cookies(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	a->recount = false;
 	if (down != a->bookies_down)
 		a->events->bookies_down(a->arg, down);
-	/* Restart the delay when another bookie goes down. Cancel the audit
-	 * when all bookies are back. */
+	/* When another bookie goes down, postpone the audit by the full delay.
+	 * When all bookies are back, cancel the audit. */
 	if (down > a->bookies_down)
 		a->due = bk_now(a->c->env) + a->delay;
 	else if (down == 0)
@@ -193,8 +194,9 @@ got_cookies(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	operation_done(a, BK_OK);
 }
 
-/* The lost-delay setting. Writing its current value again, or writing 0,
- * requests an immediate audit. */
+/* Watching the cluster's lost-delay setting: the time that a bookie may be down
+ * before its ledgers are repaired. Writing the current value again, or writing
+ * 0, requests an immediate audit. */
 
 static void on_delay_watch(void *arg, enum bk_watch_event event,
     const char *path);
@@ -248,8 +250,8 @@ on_delay_watch(void *arg, enum bk_watch_event event, const char *path)
 	struct auditor *a = arg;
 
 	(void)path;
-	/* Rereading the setting in a new session must not count as a
-	 * request. */
+	/* Forget the old value when the session changes. Otherwise, reading the
+	 * same value again would look like a request for an audit. */
 	if (event == BK_WATCH_SESSION)
 		a->delay_s = -1;
 	a->delay_known = false;
@@ -257,7 +259,7 @@ on_delay_watch(void *arg, enum bk_watch_event event, const char *path)
 		a->c->env->ops->timer_set(a->timer, 0);
 }
 
-/* Scheduling. */
+/* Choosing and starting the auditor's next operation. */
 
 static void
 got_switch(void *arg, enum bk_status status, const struct bk_underrep_switch *s)
@@ -332,9 +334,10 @@ auditor_bookies_changed(struct auditor *a)
 		a->c->env->ops->timer_set(a->timer, 0);
 }
 
-/* Handle the result of the election. A new auditor schedules an audit, because
- * the previous one may have stopped long ago. It waits for the default delay
- * first, so that bookies starting at the same time are not taken for lost. */
+/* Handle the result of the election. A newly elected auditor schedules an
+ * audit, because the previous auditor may have stopped long ago. The audit
+ * waits for options->delay, so that bookies that are still starting do not
+ * count as lost. */
 static void
 on_election(void *arg, bool auditor)
 {

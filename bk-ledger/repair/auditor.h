@@ -14,7 +14,8 @@
 
 struct auditor_options {
 	const char *who; /* Identifies this process in the election. */
-	/* The lost-delay in nanoseconds, if the cluster has no such setting. */
+	/* Nanoseconds that a bookie may be down before it counts as lost. The
+	 * cluster's lost-delay setting overrides this. */
 	int64_t delay;
 	int64_t audit_interval; /* In nanoseconds. */
 	int64_t check_interval; /* In nanoseconds; 0 disables full checks. */
@@ -44,7 +45,8 @@ void auditor_bookies_changed(struct auditor *a);
 /* Call this when the metadata store has a new session, to rejoin the
  * election. */
 void auditor_renew(struct auditor *a);
-/* Leave the election and free a, which may be NULL. The store must be open. */
+/* Leave the election and free `a`, which may be NULL. Call this before closing
+ * the metadata store. */
 void auditor_free(struct auditor *a);
 
 #endif

@@ -1,9 +1,9 @@
 /*
- * fragment_copy.c - copies missing replicas through a window of slots.
+ * fragment_copy.c - copies the missing replicas of a fragment.
  *
- * Each slot reads one entry and then writes it to the targets. The window
- * shrinks when bookies are busy, and is also bounded by bytes and by the rate
- * limit.
+ * Each entry in flight occupies a slot, which reads the entry and then writes
+ * it to the bookies that need it. Fewer slots are used when bookies are busy.
+ * The buffered bytes and the copy rate are limited too.
  */
 #include "bk-ledger/repair/fragment_copy.h"
 
@@ -36,7 +36,8 @@ struct slot {
 	int nreplicas, ntried;
 	uint64_t ticket;
 	enum bk_status error; /* The most informative error so far. */
-	/* A registered bookie that failed to respond may have the entry. */
+	/* True if a registered bookie did not respond, so the entry may still
+	 * exist there. */
 	bool may_exist;
 
 	/* Writing the entry to the targets. */
@@ -59,8 +60,8 @@ struct fragment_copy {
 	struct bk_timer *step;
 	struct bk_peer **members; /* The fragment's ensemble. */
 	struct bk_peer **targets; /* One per ensemble position. */
-	uint64_t target_mask;     /* Bit mask of the positions with a target. */
-	uint64_t fresh;           /* Positions whose target is a new bookie. */
+	uint64_t target_mask;     /* Bit mask of the positions to copy to. */
+	uint64_t fresh; /* Bit mask of the positions being replaced. */
 	struct slot slots[WINDOW];
 	int64_t next;
 	size_t bytes;         /* Entry bytes buffered in the slots. */
@@ -101,8 +102,9 @@ slot_done(struct slot *s)
 	schedule_step(s->copy);
 }
 
-/* Return whether the target at this position needs the entry. A replacement
- * bookie needs every entry that is striped to the position. */
+/* Return whether the entry must be copied to the bookie at this ensemble
+ * position. A replacement bookie needs every entry that is striped to the
+ * position. */
 static bool
 needs(const struct fragment_copy *p, int position, int64_t entry)
 {
@@ -222,8 +224,8 @@ write_to(struct slot *s, int position)
 	    .body = {s->data, s->len},
 	};
 
-	/* High priority lets a read-only member accept its own missing
-	 * entries. */
+	/* A read-only bookie accepts only high-priority adds. Use that priority
+	 * to give a bookie its own missing entries back. */
 	if (p->targets[position] == p->members[position])
 		req.flags |= BK_REQ_HIGH_PRIORITY;
 	to->slot = s;
@@ -266,12 +268,13 @@ read_failed(struct slot *s)
 		if (bk_runs_add(&p->result.lost, s->entry, s->entry) != 0)
 			fail(p, BK_ENOMEM);
 	} else {
-		/* Only unregistered bookies were unreachable, so report the
-		 * entry as missing. */
+		/* Every bookie that did not respond has left the cluster, so
+		 * report the entry as missing instead of unreachable. */
 		if (!s->may_exist && is_transient(s->error))
 			s->error = BK_ENOENTRY;
-		/* Name the lowest entry that fits the failure to be
-		 * reported. */
+		/* Report the lowest unreadable entry whose error is of the same
+		 * kind, transient or permanent, as the error that fails the
+		 * copy. */
 		if (p->result.entry < 0 ||
 		    (s->entry < p->result.entry &&
 			is_transient(s->error) == is_transient(p->failure)))
@@ -417,8 +420,8 @@ begin_entry(struct fragment_copy *p, int64_t entry)
 	read_next(s);
 }
 
-/* Return the next entry that a target needs, or -1 if the next SCAN have
- * none. */
+/* Return the next entry that must be copied, or -1 if there is none among the
+ * next SCAN entries. */
 static int64_t
 next_needed(struct fragment_copy *p)
 {
@@ -518,7 +521,8 @@ fragment_copy_new(const struct fragment_copy_config *config,
 {
 	struct fragment_copy *p = calloc(1, sizeof(*p));
 
-	/* A writer could still add entries that the copy would miss. */
+	/* The fragment must be closed, or a writer could add entries that the
+	 * copy would miss. */
 	assert(config->fragment->closed);
 	if (p == NULL)
 		return (NULL);

@@ -31,7 +31,7 @@ struct fragment_copy_result {
 	int64_t copied, bytes;
 	int64_t entry;       /* The first unreadable entry, or -1. */
 	const char *target;  /* A bookie that failed a write, or NULL. */
-	struct bk_runs lost; /* With lose: entries without any replica. */
+	struct bk_runs lost; /* Entries with no replica, if config.lose. */
 };
 
 /* Called when the copy ends. BK_OK means that every entry was copied, except
@@ -49,8 +49,8 @@ struct fragment_copy *fragment_copy_new(const struct fragment_copy_config
  * started. */
 const struct fragment_copy_result *fragment_copy_progress(
     const struct fragment_copy *p, int64_t *next);
-/* Cancel any pending requests and free p, which may be NULL. This is also
- * needed after the callback, but must not be called from within it. */
+/* Cancel any pending requests and free `p`, which may be NULL. A finished copy
+ * must be freed too, but not from within its callback. */
 void fragment_copy_free(struct fragment_copy *p);
 
 #endif

@@ -14,8 +14,8 @@ struct full_check;
 typedef void full_check_cb(void *arg, enum bk_status status, size_t ledgers,
     size_t marked);
 
-/* Start a full check. now_ms is the wall-clock time to record in the marks.
- * Return NULL if out of memory. */
+/* Start checking all ledgers. now_ms is the wall-clock time to record when a
+ * ledger is marked as under-replicated. Return NULL if out of memory. */
 struct full_check *full_check_start(struct bk_client *c, int64_t now_ms,
     full_check_cb *cb, void *arg);
 /* Cancel the check without calling its callback. k may be NULL. */

@@ -94,7 +94,7 @@ unlocked(void *arg, enum bk_status status)
 {
 	struct ledger_repair *r = bk_weakref_release(arg);
 
-	(void)status; /* A lock that remains expires with the session. */
+	(void)status; /* If unlocking failed, the lock ends with the session. */
 	if (r != NULL)
 		complete(r);
 }
@@ -106,8 +106,8 @@ mark_removed(void *arg, enum bk_status status)
 
 	if (r == NULL)
 		return;
-	/* BK_EVERSION means that the ledger was marked again, for a later
-	 * repair. */
+	/* BK_EVERSION is not an error: the ledger was marked as
+	 * under-replicated again, and a later repair handles that. */
 	if (status != BK_OK && status != BK_EVERSION && r->end == BK_OK)
 		r->end = status;
 	bk_underrep_unlock(r->c->tree, r->ledger_id, unlocked,
@@ -416,7 +416,8 @@ start_recovery(struct ledger_repair *r)
 		finish(r, BK_ENOMEM);
 }
 
-/* Check the ledger again after a short delay, but no later than in left ns. */
+/* Check the ledger again after RECHECK_INTERVAL, or after `left` nanoseconds if
+ * that is sooner. */
 static void
 recheck_later(struct ledger_repair *r, enum bk_status why, int64_t left)
 {
@@ -426,8 +427,9 @@ recheck_later(struct ledger_repair *r, enum bk_status why, int64_t left)
 	    left < RECHECK_INTERVAL ? left : RECHECK_INTERVAL);
 }
 
-/* If the round lacked a spare bookie, request one and wait for it to start.
- * Return false if there is no reason or no time left to wait. */
+/* If the repair failed for lack of a replacement bookie, ask for one to be
+ * started and schedule another check. Return false if the failure had another
+ * cause or the time limit has passed. */
 static bool
 wait_for_spare(struct ledger_repair *r)
 {
@@ -442,7 +444,8 @@ wait_for_spare(struct ledger_repair *r)
 	return (true);
 }
 
-/* After all fragments of a round, check again, recover, wait or fail. */
+/* Choose the next step after one pass over the faulty fragments: check the
+ * ledger again, recover it, wait, or fail. */
 static void
 conclude_round(struct ledger_repair *r)
 {
@@ -462,10 +465,10 @@ conclude_round(struct ledger_repair *r)
 	}
 }
 
-/* Examine the last fragment of an open ledger. The writer gets the grace period
- * to replace a lost member before the ledger is recovered. An unresponsive
- * member may still be reachable for the writer, so it does not cause recovery.
- * Corrupt entries can be repaired only after the ledger is closed. */
+/* Record the faults in the last fragment of an open ledger. A lost bookie leads
+ * to ledger recovery, unless the writer replaces it within the grace period. An
+ * unresponsive bookie does not, because the writer may still reach it. Corrupt
+ * entries can be repaired only after the ledger is closed. */
 static void
 examine_open_fragment(struct ledger_repair *r)
 {

@@ -35,19 +35,21 @@ struct ledger_repair_options {
 };
 
 struct ledger_repair_events {
-	/* One ensemble position of a fragment has all its replicas again. from
-	 * and to are equal unless the bookie was replaced. */
+	/* The replicas that the bookie `from` lacked in entries [first, last]
+	 * are now stored on the bookie `to`. Both ids are the same unless the
+	 * bookie was replaced. */
 	void (*fragment_repaired)(void *arg, int64_t first, int64_t last,
 	    const char *from, const char *to);
-	/* Entries were given up, and the loss is recorded in the metadata. */
+	/* Entries [first, last] have no replica left, and are now recorded as
+	 * lost in the ledger metadata. */
 	void (*lost)(void *arg, int64_t first, int64_t last);
 	/*
 	 * The repair is waiting. Called at most once for each reason:
 	 *
-	 * - BK_EHELD: another process holds the lock
-	 * - BK_ENOTCLOSED: the writer is in its grace period
-	 * - BK_EUNREACHABLE: a bookie is in its grace period
-	 * - BK_ENOTENOUGH: no spare bookie is available yet
+	 * - BK_EHELD: for another process to release the repair lock
+	 * - BK_ENOTCLOSED: for the writer to replace a lost bookie
+	 * - BK_EUNREACHABLE: for an unresponsive bookie to respond
+	 * - BK_ENOTENOUGH: for a spare bookie to become available
 	 */
 	void (*waiting)(void *arg, enum bk_status why, const char *who);
 };
@@ -77,9 +79,9 @@ struct ledger_repair_result {
 typedef void ledger_repair_cb(void *arg, enum bk_status status,
     const struct ledger_repair_result *result);
 
-/* Start a repair. The under-replication tree must have been opened. events must
- * outlive the repair, and any of its members may be NULL. Return a handle that
- * is valid until the callback is called, or NULL if out of memory. */
+/* Start a repair. Call bk_underrep_open() first. `events` must outlive the
+ * repair, and any of its members may be NULL. Return a handle that is valid
+ * until the callback is called, or NULL if out of memory. */
 struct ledger_repair;
 struct ledger_repair *ledger_repair_start(struct bk_client *c,
     int64_t ledger_id, const struct ledger_repair_options *options,
@@ -87,7 +89,8 @@ struct ledger_repair *ledger_repair_start(struct bk_client *c,
 /* Return the repaired fraction of the faulty fragments, from 0 to 1, and set
  * *bytes to the number of bytes copied. */
 double ledger_repair_progress(const struct ledger_repair *r, int64_t *bytes);
-/* Stop at once and release the lock, without a callback. r may be NULL. */
+/* Stop the repair and release its lock without calling the callback. `r` may be
+ * NULL. */
 void ledger_repair_abort(struct ledger_repair *r);
 
 #endif

@@ -9,10 +9,10 @@
 #include "client/ledger/recover.h"
 
 enum repair_phase {
-	PHASE_MARK, /* Reading the mark and its version. */
+	PHASE_MARK, /* Reading the under-replication mark. */
 	PHASE_LOCK,
-	PHASE_CHECK, /* Starting a round. */
-	PHASE_PLAN,  /* Choosing targets for the next fragment. */
+	PHASE_CHECK, /* Checking which replicas are missing. */
+	PHASE_PLAN,  /* Choosing the bookies to copy a fragment to. */
 	PHASE_COPY,
 	PHASE_VERIFY_LOCK, /* Confirming that the lock is still held. */
 	PHASE_WRITE,       /* Updating the ledger metadata. */
@@ -32,30 +32,32 @@ struct ledger_repair {
 	struct bk_timer *step;
 	enum repair_phase phase;
 	int64_t began;
-	/* Time of the first check, at which the grace period starts. */
+	/* Time of the first replica check. options.grace counts from here. */
 	int64_t checked_at;
 	bool marked, locked;
 	int32_t mark_version;
-	/* One bit per status that was passed to the waiting event. */
+	/* One bit for each reason already passed to events->waiting, so that no
+	 * reason is reported twice. */
 	uint64_t reported_waits;
 	struct ledger_repair_result result;
 	enum bk_status failure; /* The most informative error of this round. */
 	enum bk_status end;
 
-	/* The current round. */
+	/* State of the current round, which is one replica check followed by
+	 * the repair of the faulty fragments. */
 	unsigned rounds; /* Completed rounds that attempted a copy. */
 	struct replica_check *check;
 	struct check_result *found;
 	struct bk_ledger_keys ledger;
-	size_t at;             /* Index of the current fragment in found. */
+	size_t at;             /* Current index in found->fragments. */
 	bool copied;           /* A fragment was copied in this round. */
-	bool open_member_lost; /* The open fragment has a lost member. */
-	bool unresponsive; /* A member is registered but does not respond. */
-	bool retry_spare;  /* A target failed, so retry with another spare. */
+	bool open_member_lost; /* The open last fragment has a lost bookie. */
+	bool unresponsive;     /* A registered bookie does not respond. */
+	bool retry_spare; /* A write failed, so try another spare bookie. */
 	struct bk_recovery *recovery;
 
-	/* The current fragment. targets has the receiving bookie of each
-	 * position. */
+	/* State of the fragment being repaired. targets[i] is the bookie that
+	 * receives the entries of ensemble position i, or NULL. */
 	char *targets[BK_ENSEMBLE_MAX];
 	struct fragment_copy *copy;
 	struct bk_runs lost;
@@ -68,12 +70,13 @@ const struct fragment *ledger_repair_fragment(const struct ledger_repair *r);
  * checked. */
 const char *ledger_repair_member(const struct ledger_repair *r, int position);
 
-/* Choose the targets for the current fragment. Return false if there is nothing
- * to copy. */
+/* Choose the bookies that receive the missing replicas of the current fragment.
+ * Return false if there is nothing to copy. */
 bool ledger_repair_plan(struct ledger_repair *r);
 void ledger_repair_clear_plan(struct ledger_repair *r);
 
-/* Write the targets to the ledger metadata, then plan the next fragment. */
+/* Record the replacement bookies in the ledger metadata, then continue with the
+ * next fragment. */
 void ledger_repair_write(struct ledger_repair *r);
 
 #endif

@@ -60,7 +60,8 @@ set_target(struct ledger_repair *r, int position, const char *id)
 	return (true);
 }
 
-/* Assign spares to as many positions in the bit mask replace as possible. */
+/* Choose a replacement bookie for as many as possible of the ensemble positions
+ * in the bit mask `replace`. */
 static bool
 find_spares(struct ledger_repair *r, uint64_t replace)
 {
@@ -86,8 +87,8 @@ find_spares(struct ledger_repair *r, uint64_t replace)
 	return (any);
 }
 
-/* Choose a spare in another rack for a healthy member. Finding none is not an
- * error. */
+/* Choose a bookie in another rack to replace the healthy bookie at this
+ * position. Finding none is not an error. */
 static bool
 find_spare_in_other_rack(struct ledger_repair *r, int position)
 {
@@ -134,8 +135,8 @@ ledger_repair_plan(struct ledger_repair *r)
 	}
 	if (replace != 0)
 		any = find_spares(r, replace) || any;
-	/* Recording a loss is irreversible, so do not do it if the repair
-	 * cannot succeed. */
+	/* Giving up entries is irreversible, so do not start if the repair will
+	 * fail anyway for lack of a spare bookie. */
 	if (r->options.lose && r->failure == BK_ENOTENOUGH)
 		return (false);
 	return (any);

@@ -22,8 +22,8 @@ find_segment(struct bk_ledger_meta *m, int64_t key, size_t *index)
 	return (NULL);
 }
 
-/* Put the spares into the ensemble, and set *changed if any position
- * changes. */
+/* Put the replacement bookies into the fragment's ensemble in `m`. Set *changed
+ * if any position changes. */
 static enum bk_status
 apply_targets(const struct ledger_repair *r, struct bk_ledger_meta *m,
     bool *changed)
@@ -115,9 +115,9 @@ updated(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 	(void)version;
 	if (r == NULL)
 		return;
-	/* BK_EVERSION means that another process added one of the spares to the
-	 * ensemble. The next round handles that, as well as a deleted
-	 * ledger. */
+	/* BK_EVERSION means that another process added one of the replacement
+	 * bookies to the ensemble. Neither that nor a deleted ledger is a
+	 * failure, because the ledger is checked again. */
 	if (status == BK_OK)
 		notify_repaired(r);
 	else if (status != BK_EVERSION && status != BK_ENOLEDGER)

@@ -1,8 +1,9 @@
 /*
  * repair_worker.c - polls for under-replicated ledgers and repairs them.
  *
- * Each scan reads the repair switch, the retiring bookies and all marks, and
- * then hands the marked ledgers to job slots as they become free.
+ * Each scan checks that automatic repair is enabled, and lists the retiring
+ * bookies and the under-replicated ledgers. It then starts a repair job for
+ * each ledger, a limited number at a time.
  */
 #include "bk-ledger/repair/repair_worker.h"
 
@@ -39,13 +40,14 @@ struct repair_worker {
 	void *arg;
 	struct bk_timer *timer;
 	bool scanning; /* A scan is in progress. */
-	bool walked;   /* The scan has listed all marks. */
+	bool walked;   /* The scan has listed all ledgers to repair. */
 	bool again;    /* Start the next scan without waiting. */
 	bool off;
 	struct job jobs[REPAIR_WORKER_JOBS_MAX];
 	int busy;
 
-	/* The marked ledgers and the retiring bookies of the current scan. */
+	/* The under-replicated ledgers and the retiring bookies that the
+	 * current scan found. */
 	int64_t *marks;
 	size_t nmarks, cap, next;
 	const char **avoid;
@@ -137,7 +139,8 @@ may_try(struct repair_worker *w, int64_t ledger_id)
 	return (f == NULL || f->until <= bk_now(w->c->env));
 }
 
-/* End the scan and schedule the next one. Its jobs may still be running. */
+/* End the scan for under-replicated ledgers and schedule the next scan. Repairs
+ * that it started may still be running. */
 static void
 scan_done(struct repair_worker *w)
 {
@@ -232,7 +235,7 @@ start_jobs(struct repair_worker *w)
 		scan_done(w);
 }
 
-/* Scanning for marked ledgers. */
+/* Scanning for under-replicated ledgers. */
 
 static bool
 each_mark(void *arg, int64_t ledger_id)

@@ -12,34 +12,34 @@
 #include "bk-ledger/repair/ledger_repair.h"
 
 struct repair_worker_options {
-	/* The worker itself sets check.avoid (retiring bookies) and
+	/* Options for each repair. The worker overrides check.avoid and
 	 * lock_wait. */
 	struct ledger_repair_options replicate;
 	int jobs;         /* Concurrent repairs, 1 to REPAIR_WORKER_JOBS_MAX. */
-	int64_t interval; /* Nanoseconds between scans for marks. */
+	int64_t interval; /* Nanoseconds between polls for ledgers to repair. */
 	int64_t (*wall)(void); /* Returns milliseconds since the epoch. */
 };
 #define REPAIR_WORKER_JOBS_MAX 64
 
 struct repair_worker_events {
-	/* The repair of a marked ledger has succeeded or failed. */
+	/* The repair of a ledger has succeeded or failed. */
 	void (*done)(void *arg, int64_t ledger_id, enum bk_status status,
 	    const struct ledger_repair_result *result);
 	void (*fragment_repaired)(void *arg, int64_t ledger_id, int64_t first,
 	    int64_t last, const char *from, const char *to);
 	/* Cluster-wide repair was switched off or on. */
 	void (*switched)(void *arg, bool off);
-	/* A scan failed. The worker will try again. */
+	/* Listing the under-replicated ledgers failed. The worker retries. */
 	void (*failed)(void *arg, enum bk_status status);
 };
 
 struct repair_worker;
-/* Start a worker that runs until freed. events must outlive it. Return NULL if
- * out of memory. */
+/* Start a worker that runs until it is freed. `events` must outlive the worker.
+ * Return NULL if out of memory. */
 struct repair_worker *repair_worker_new(struct bk_client *c,
     const struct repair_worker_options *options,
     const struct repair_worker_events *events, void *arg);
-/* Scan for marks as soon as possible instead of waiting for the interval. */
+/* Look for under-replicated ledgers now instead of after options.interval. */
 void repair_worker_wake(struct repair_worker *w);
 /* Abort all repairs, release their locks and free w, which may be NULL. */
 void repair_worker_free(struct repair_worker *w);

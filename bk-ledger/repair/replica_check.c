@@ -69,8 +69,9 @@ count_replicas(const struct bk_quorum *q, const struct fragment *f,
 	return (n);
 }
 
-/* It is enough to examine one full cycle of the striping pattern, plus every
- * entry that is individually listed as missing. */
+/* The assignment of entries to bookies repeats every ensemble_size entries. It
+ * is therefore enough to examine that many entries, plus each entry that is
+ * listed as missing. */
 int
 fragment_min_replicas(const struct check_result *c, const struct fragment *f)
 {
@@ -138,8 +139,8 @@ mark_faulty_members(const struct check_result *r, struct fragment *f)
 	}
 }
 
-/* Flag members of a fully replicated fragment that should be in another
- * rack. */
+/* If a fragment has all its replicas, flag the bookies that should be replaced
+ * to spread the replicas over more than one rack. */
 static void
 mark_misplaced_members(const struct replica_check *k, struct fragment *f)
 {

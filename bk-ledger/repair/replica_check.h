@@ -36,13 +36,14 @@ enum member_fault {
 
 struct member_check {
 	enum member_fault fault;
-	bool all;               /* The member lacks all its entries. */
-	struct bk_runs missing; /* The missing entries, if not all. */
+	bool all;               /* The bookie has none of its entries. */
+	struct bk_runs missing; /* The missing entries, unless `all` is set. */
 };
 
 struct fragment {
-	size_t fragment_index; /* Index in the ledger metadata. */
-	int64_t key;         /* First entry id, which identifies the segment. */
+	/* Index of the fragment in the ledger metadata. */
+	size_t fragment_index;
+	int64_t key;         /* First entry id; identifies the fragment. */
 	int64_t first, last; /* Entry range; empty if last < first. */
 	bool closed;         /* No writer can add to it, so it may be copied. */
 	uint64_t bad;        /* Bit mask of the faulty ensemble positions. */
@@ -70,7 +71,8 @@ struct replica_check_options {
 	size_t navoid;
 };
 
-/* Return whether the entry is striped to this position but missing there. */
+/* Return whether the bookie at this ensemble position should store the entry
+ * but does not. */
 bool fragment_lacks(const struct bk_quorum *q, const struct fragment *f,
     int position, int64_t entry);
 /* Return the lowest number of intact replicas of any entry in the fragment. */

@@ -15,12 +15,12 @@ struct replica_check_bookie {
 	struct replica_check *check;
 	struct bk_peer *peer;
 	bool lost;          /* Not registered, or being retired. */
-	bool unresponsive;  /* A request to it got no usable response. */
-	bool listed;        /* The list in have is valid. */
-	bool in_limbo;      /* It reports that it may have lost entries. */
+	bool unresponsive;  /* A request got no usable response. */
+	bool listed;        /* `have` holds the bookie's entry list. */
+	bool in_limbo;      /* The bookie may have lost entries. */
 	uint64_t responses; /* Number of responses other than "too busy". */
 	struct bk_runs have;
-	uint64_t ticket; /* The pending list request, or 0. */
+	uint64_t ticket; /* Handle of the pending entry list request, or 0. */
 };
 
 /* A read request for one replica of an entry. */
@@ -53,10 +53,10 @@ struct replica_check {
 	struct check_result *result;
 	struct replica_check_bookie *bookies;
 	size_t nbookies;
-	/* Index into bookies for fragment s and position p, at s * ensemble
-	 * size + p. */
+	/* Maps fragment s and ensemble position p to an index in `bookies`. The
+	 * element for that pair is at s * ensemble size + p. */
 	size_t *bookie_index;
-	size_t listing; /* Number of pending list requests. */
+	size_t listing; /* Number of pending entry list requests. */
 	bool reading;
 
 	/* The read phase: the next replica to read, and the pending reads. */
@@ -83,8 +83,8 @@ void replica_check_record_missing(struct replica_check *k,
 void replica_check_list(struct replica_check *k);
 void replica_check_list_stop(struct replica_check *k);
 
-/* Send as many reads as the window allows, and finish the check when none
- * remain. This is called again after each response. */
+/* Send read requests up to the concurrency limit, and finish the check when
+ * nothing is left to read. This is called again after each response. */
 void replica_check_read(struct replica_check *k);
 void replica_check_read_stop(struct replica_check *k);
 

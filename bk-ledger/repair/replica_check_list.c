@@ -25,8 +25,8 @@ store_list(struct replica_check_bookie *b, const struct bk_response *resp)
 	    bk_availability_read(resp->body, add_run, b) == 0);
 }
 
-/* The bookie lacks entries first to last. Record those that are striped to
- * it. */
+/* The bookie's entry list omits the range [first, last]. Record as missing the
+ * entries in that range that the bookie should store. */
 static void
 record_gap(struct replica_check *k, size_t fragment_index, int position,
     int64_t first, int64_t last)

@@ -47,9 +47,9 @@ next_deep(struct replica_check *k, struct replica_check_probe *probe)
 	return (false);
 }
 
-/* Return the next entry to read from the current member, or -1. That is its
- * first and then its last entry, or each entry if the bookie may have lost
- * some. */
+/* Return the next entry to read from the current bookie, or -1. Normally only
+ * the first and the last entry that it stores in the fragment are read. If the
+ * bookie may have lost entries, all of them are read. */
 static int64_t
 next_entry_of_member(const struct replica_check *k, const struct fragment *f)
 {
@@ -108,7 +108,8 @@ record_result(struct replica_check *k, const struct replica_check_probe *p,
 	case BK_ENOLEDGER:
 	case BK_EIO:
 	case BK_EUNKNOWNSTATE:
-		/* In an open fragment, the add may still be in flight. */
+		/* In an open fragment the entry does not count as missing,
+		 * because the writer may still be adding it. */
 		if (!f->closed)
 			break;
 		replica_check_record_missing(k, p->fragment_index, p->position,
@@ -119,7 +120,8 @@ record_result(struct replica_check *k, const struct replica_check_probe *p,
 			    .all = true;
 		break;
 	default:
-		/* This affects all fragments of the bookie. */
+		/* Any other error marks the bookie as unresponsive in every
+		 * fragment. */
 		b->unresponsive = true;
 		break;
 	}
@@ -220,7 +222,7 @@ find_idle_probe(struct replica_check *k)
 	return (NULL);
 }
 
-/* Treat a bookie that failed to respond to any request as lacking all
+/* Record each bookie that left a request unanswered as lacking all its
  * entries. */
 static void
 mark_unresponsive(struct replica_check *k)
