@@ -12,7 +12,7 @@
 #define HEADER_SIZE 64
 #define GROUP_SIZE 24
 #define VERSION 0
-#define RUNS_MAX (1 << 24) /* bounds the work that a hostile list causes */
+#define RUNS_MAX (1 << 24) /* most ranges decoded from an untrusted list */
 
 int
 bk_availability_init(struct bk_availability *a)
@@ -45,7 +45,8 @@ put_group(struct bk_availability *a, int64_t first, int64_t count)
 	return (0);
 }
 
-/* Write the pending range, split into groups of at most INT32_MAX entries. */
+/* Encode the pending range of entry ids, a->first to a->last. Each encoded
+ * group covers at most INT32_MAX entries. */
 static int
 close_run(struct bk_availability *a)
 {
@@ -90,9 +91,10 @@ bk_availability_fini(struct bk_availability *a)
 	bk_buf_fini(&a->buf);
 }
 
-/* Decode one group: ranges of size entries that start at first, first + period,
- * and so on up to last. *end is the highest id so far, and ids must increase.
- * *runs counts down the ranges still allowed. */
+/* Decode one group of an availability list, and call fn for each of its ranges
+ * of entry ids. Each range has `size` entries. The ranges start at `first`,
+ * `first + period` and so on, up to `last`. *end is the highest id so far, and
+ * ids must increase. *runs is the number of ranges still allowed. */
 static int
 read_group(struct bk_cursor *c, int64_t *runs, int64_t *end,
     void (*fn)(void *arg, int64_t first, int64_t count), void *arg)

@@ -8,8 +8,8 @@
 #include "wire/bookie_msg.h"
 
 /* These follow the contracts of bk_request_decode() and related functions in
- * bookie_msg.h. With body_last, an encoder writes all other fields and leaves
- * the body for the caller to send. */
+ * bookie_msg.h. If `body_last` is true, an encoder writes every field except
+ * the entry body, which the caller must send next. */
 enum bk_status bk_v2_request_decode(const uint8_t *p, size_t len,
     struct bk_request *req);
 enum bk_status bk_v2_response_decode(const uint8_t *p, size_t len,
@@ -31,10 +31,10 @@ int bk_v3_response_encode(const struct bk_response *resp, bool body_last,
 enum bk_status bk_auth_message_decode(struct bk_bytes bytes,
     struct bk_bytes *plugin, struct bk_bytes *payload);
 
-/* Start a frame whose payload is inline_len bytes in out, followed by extra
- * bytes that the caller sends separately. Return a pointer to the payload, or
- * NULL with errno set to ENOMEM or EMSGSIZE. After filling it, call
- * bk_buf_commit(out, 4 + inline_len). */
+/* Start a frame in `out`. Its payload consists of `inline_len` bytes in `out`,
+ * followed by `extra` bytes that the caller sends separately. Return a pointer
+ * to the payload, or NULL with errno set to ENOMEM or EMSGSIZE. After filling
+ * in the payload, call bk_buf_commit(out, 4 + inline_len). */
 uint8_t *bk_frame_begin(struct bk_buf *out, size_t inline_len, size_t extra);
 
 #endif

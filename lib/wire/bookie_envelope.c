@@ -49,8 +49,8 @@ wrap_response(struct bk_bytes frame, struct bk_bytes message,
 	bk_response_to(&req, message.len > 0 ? BK_OK : BK_EUA, &resp);
 	resp.auth_plugin = plugin;
 	resp.auth_payload = message;
-	/* Omit the sub-message, so that this does not look like a bad
-	 * password. */
+	/* Send the rejection without an AUTH sub-message, so that the peer does
+	 * not mistake it for a wrong password. */
 	if (message.len == 0 && req.version == 3)
 		resp.op = BK_OP_UNSUPPORTED;
 	return (bk_response_encode(&resp, out));

@@ -8,7 +8,8 @@
 #include <errno.h>
 #include <string.h>
 
-/* A protobuf Request or Response begins with field 1, wire type 2. */
+/* A v3 frame is a protobuf message, and its first byte is the tag of field 1
+ * with wire type 2. */
 #define V3_FIRST_BYTE 0x0a
 
 static int

@@ -27,7 +27,8 @@ enum bk_op {
 	BK_OP_START_TLS,
 	BK_OP_FORCE,
 	BK_OP_LIST,
-	/* v3 operations 3, 4 and 12, which have no message */
+	/* v3 operations 3, 4 and 12, for which the protocol defines no
+	 * sub-message. */
 	BK_OP_UNSUPPORTED,
 };
 
@@ -37,7 +38,7 @@ enum {
 	BK_REQ_RECOVERY = 1 << 1,      /* for ADD */
 	BK_REQ_HIGH_PRIORITY = 1 << 2, /* any operation */
 	BK_REQ_DEFERRED_SYNC = 1 << 3, /* for ADD in v3 */
-	BK_REQ_PIGGYBACK = 1 << 4,     /* READ, v3: long poll with entry */
+	BK_REQ_PIGGYBACK = 1 << 4,     /* v3 long poll: also return the entry */
 	BK_REQ_KEY = 1 << 5,           /* master_key is present */
 	BK_REQ_PREVIOUS_LAC = 1 << 6,  /* previous_lac is present: long poll */
 	BK_REQ_TIMEOUT = 1 << 7,       /* timeout_ms is present */
@@ -55,8 +56,11 @@ struct bk_request {
 	int64_t ledger_id;
 	int64_t entry_id; /* first entry of a batch; -1 means the last */
 	struct bk_bytes master_key;
-	struct bk_bytes body; /* ADD: the entry; WRITE_LAC: the packet */
-	int64_t lac;          /* WRITE_LAC, informational */
+	/* For ADD, the entry. For WRITE_LAC, the encoded LAC with its
+	 * digest. */
+	struct bk_bytes body;
+	/* For WRITE_LAC, an informational copy of the LAC in `body`. */
+	int64_t lac;
 	int64_t previous_lac;
 	int64_t timeout_ms;
 	int32_t max_count;      /* BATCH_READ: most entries to return */
@@ -88,7 +92,7 @@ struct bk_response {
 	uint64_t txn_id;
 	enum bk_status status; /* BK_OK or the bookie's error code */
 	int64_t ledger_id;
-	int64_t entry_id; /* v2: exactly as requested, -1 included */
+	int64_t entry_id; /* v2 echoes the requested id, even -1 */
 	/* READ: the entry. READ_LAC: the last entry. LIST: the availability
 	 * list. BATCH_READ: the entries, each preceded by its size as an
 	 * i32. */
@@ -141,8 +145,9 @@ void bk_response_to(const struct bk_request *req, enum bk_status status,
     struct bk_response *resp);
 
 /* Builds the availability list of a LIST response: the entry ids that a bookie
- * stores for a ledger. Add ranges of ids in ascending order. The functions that
- * return int return -1 when out of memory. */
+ * stores for a ledger. Add ranges of ids in ascending order.
+ * bk_availability_init() and bk_availability_add() return -1 when out of
+ * memory. */
 struct bk_availability {
 	struct bk_buf buf;
 	int64_t first; /* start of the range being extended, or -1 */

@@ -15,14 +15,15 @@
 struct bk_envelope {
 	/* The protocol name. The handshake verifies that both sides agree. */
 	const char *protocol;
-	/* Append a request frame that carries message. Return 0, or -1
-	 * (ENOMEM). */
+	/* Append a request frame that carries the handshake message `message`.
+	 * Return 0, or -1 when out of memory. */
 	int (*wrap_request)(struct bk_bytes message, struct bk_buf *out);
 	/* Extract the handshake message from a request. Return false if it is
 	 * another kind of request. */
 	bool (*unwrap_request)(struct bk_bytes frame, struct bk_bytes *message);
-	/* Append the response to a request frame. An empty message rejects the
-	 * peer, whether it sent a handshake or a plaintext request. */
+	/* Append the response to the request `frame`, carrying the handshake
+	 * message `message`. If `message` is empty, the response rejects the
+	 * peer, whether `frame` was a handshake or a plaintext request. */
 	int (*wrap_response)(struct bk_bytes frame, struct bk_bytes message,
 	    struct bk_buf *out);
 	/* Extract the handshake message from a response. Return false if the

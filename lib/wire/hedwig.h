@@ -19,7 +19,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define BK_HUB_FRAME_MAX 1258291 /* bytes with the length; Hedwig's default */
+#define BK_HUB_FRAME_MAX 1258291 /* with length prefix; Hedwig's default */
 #define BK_HUB_BODY_MAX 1048576  /* bytes in a message body */
 #define BK_HUB_HEADER_MAX 65536  /* bytes in an encoded message header */
 #define BK_HUB_PREFS_MAX 65536   /* bytes of options plus filter name */
@@ -44,14 +44,15 @@ enum bk_hub_code {
 	BK_HUB_SUBSCRIBED = 403,     /* CREATE of an existing subscription */
 	BK_HUB_NOT_SUBSCRIBED = 404, /* no such subscription */
 	BK_HUB_BUSY = 406,     /* subscription in use on another connection */
-	BK_HUB_REDIRECT = 501, /* redirect; text has the owner's address */
+	BK_HUB_REDIRECT = 501, /* `text` has the topic owner's address */
 	BK_HUB_DOWN = 502,     /* temporarily unavailable */
 	BK_HUB_BAD_FILTER = 504,
 	BK_HUB_UNEXPECTED = 600,
 };
 
-/* A Hedwig Message. header is an encoded MessageHeader, and vector holds the
- * encoded remoteComponents. A slice whose data is NULL is absent. */
+/* A Hedwig Message. `header` is an encoded MessageHeader, and `vector` holds
+ * the encoded remoteComponents. A byte slice whose data is NULL is an absent
+ * field. */
 struct bk_hub_message {
 	struct bk_bytes body;
 	struct bk_bytes region; /* srcRegion */
@@ -71,7 +72,8 @@ enum bk_status bk_hub_message_decode(struct bk_bytes bytes,
 
 /* Return whether an encoded Message was first published in the named region. */
 bool bk_hub_message_from_region(struct bk_bytes bytes, const char *region);
-/* Append a region's sequence id to a vector. Return 0, or -1 (ENOMEM). */
+/* Append one region's sequence id to `vector`, the encoded remoteComponents of
+ * a message id. Return 0, or -1 when out of memory. */
 int bk_hub_vector_put(struct bk_buf *vector, struct bk_bytes region,
     uint64_t id);
 
@@ -87,7 +89,7 @@ bool bk_hub_map_next(struct bk_cursor *map, struct bk_bytes *key,
 int bk_hub_map_put(struct bk_buf *map, struct bk_bytes key,
     struct bk_bytes value);
 int bk_hub_header_put(struct bk_buf *out, struct bk_bytes map);
-/* Append or test the MessageHeader extension field that marks the body as
+/* Append, or test for, the MessageHeader extension field that marks the body as
  * end-to-end encrypted. */
 int bk_hub_header_put_encrypted(struct bk_buf *out);
 bool bk_hub_header_encrypted(struct bk_bytes header);
@@ -104,7 +106,7 @@ bool bk_hub_header_encrypted(struct bk_bytes header);
  * BK_HUB_FILTER. options is an encoded Map. */
 bool bk_hub_filter_passes(struct bk_bytes options, struct bk_bytes header);
 
-/* SubscriptionPreferences. options is an encoded Map. */
+/* Hedwig's SubscriptionPreferences. `options` is an encoded Map. */
 struct bk_hub_prefs {
 	bool has_options, has_bound, has_filter, has_window;
 	struct bk_bytes options;
@@ -137,8 +139,8 @@ enum {
 	/*
 	 * The client supports our extensions, with these effects:
 	 *
-	 * - A window below 5 is honored, because the client acknowledges each
-	 *   message.
+	 * - The hub honors a window of fewer than 5 unacknowledged messages,
+	 *   because this client acknowledges each message.
 	 * - If another client removes the subscription, this client gets a
 	 *   response with BK_HUB_NOT_SUBSCRIBED, transaction 0, the topic and
 	 *   the subscriber.
@@ -149,13 +151,17 @@ enum {
 	BK_SUB_EXTENDED = 4,
 	/* CLOSE: only stop delivery. The connection keeps the subscription. */
 	BK_SUB_PAUSE = 8,
-	/* SUBSCRIBE: this client was the consumer before a pause or
-	 * reconnect. */
+	/* SUBSCRIBE: this client was the consumer before a pause or reconnect.
+	 * If another client has taken over since, this one gets a forced-close
+	 * event. */
 	BK_SUB_RESUME = 16,
-	/* SUBSCRIBE: change nothing, and succeed if any subscription retains
-	 * every message of the topic. This needs only the permission to
-	 * publish. For a client that may not subscribe, a retention policy also
-	 * counts. */
+	/*
+	 * SUBSCRIBE: do not subscribe; only check that the topic's messages are
+	 * retained. The request succeeds if some subscription retains every
+	 * message. It needs only the permission to publish. If the client lacks
+	 * the permission to subscribe, a retention policy on the topic is also
+	 * enough for success.
+	 */
 	BK_SUB_CHECK = 32,
 };
 
@@ -163,13 +169,15 @@ enum {
  * without a message, which Apache's hubs reject as malformed. */
 enum bk_hub_query {
 	BK_QUERY_NONE,
-	/* The shard owners. If relay is set, use the addresses for other
-	 * regions. */
+	/* List the hub that owns each shard. If the request's `relay` field is
+	 * set, list the addresses that other regions use. */
 	BK_QUERY_OWNERS,
 	BK_QUERY_TOPIC,         /* one topic's state and subscriptions */
 	BK_QUERY_TOPICS,        /* one page of the topics that this hub owns */
 	BK_QUERY_SET_RETENTION, /* set a topic's retention policy */
-	BK_QUERY_LOST, /* the sending hub has owned shard since epoch */
+	/* Tell a hub that it has lost `shard`, which the sending hub has owned
+	 * since `epoch`. With epoch 0, this is only a heartbeat. */
+	BK_QUERY_LOST,
 	/* Cross-region replication; see region_wire.h in hub-relay. */
 	BK_QUERY_FOLLOW,
 	BK_QUERY_INTEREST,
@@ -193,11 +201,16 @@ struct bk_hub_request {
 
 	/* Fields for PUBLISH. */
 	struct bk_hub_message message;
-	uint64_t producer; /* extension: client id, or 0; also in SUBSCRIBE */
-	uint64_t number;   /* extension: counts from 1 per producer and topic */
-	/* Extension: the previous message (number - 1) is still unacknowledged.
-	 * A hub that has not seen it responds with BK_HUB_DOWN, which preserves
-	 * the order when one of several pipelined messages is rejected. */
+	/* Extension: the sending client's id, or 0. SUBSCRIBE also carries
+	 * it. */
+	uint64_t producer;
+	/* Extension: the message's sequence number, counted from 1 for each
+	 * producer and topic. */
+	uint64_t number;
+	/* Extension: true if the producer's previous message (number - 1) is
+	 * still unacknowledged. A hub that has not seen the previous message
+	 * rejects this one with BK_HUB_DOWN. This keeps pipelined messages in
+	 * order when one of them is rejected. */
 	bool follows;
 
 	/* Fields for SUBSCRIBE. */
@@ -215,8 +228,10 @@ struct bk_hub_request {
 	/* The shard in BK_QUERY_LOST and replication queries, or the shard at
 	 * which BK_QUERY_TOPICS continues. */
 	uint32_t shard;
-	uint64_t epoch;  /* for BK_QUERY_LOST */
-	uint64_t cursor; /* BK_QUERY_TOPICS: the previous page's next, or 0 */
+	uint64_t epoch; /* for BK_QUERY_LOST */
+	/* For BK_QUERY_TOPICS: the `next` field of the previous page, or 0 for
+	 * the first page. */
+	uint64_t cursor;
 	/* Encoded cross-region data of OWNERS, FOLLOW, INTEREST and CONFIRM. */
 	struct bk_bytes relay;
 };
@@ -245,7 +260,9 @@ struct bk_hub_response {
 	bool has_message;
 	struct bk_hub_message message;
 	struct bk_bytes topic, subscriber; /* set in deliveries and events */
-	uint32_t delivery; /* extension: delivery attempt from 1; 0 if absent */
+	/* Extension: which attempt to deliver this message this is, counted
+	 * from 1. 0 if absent. */
+	uint32_t delivery;
 
 	enum bk_hub_event event;
 
@@ -275,14 +292,16 @@ int bk_hub_delivery_put(struct bk_bytes message, struct bk_bytes topic,
 /* The results of queries, which are encoded in bk_hub_response.result. */
 
 /*
- * The result of BK_QUERY_OWNERS.
+ * The result of BK_QUERY_OWNERS: which hub owns each shard.
  *
- * The shard of a topic is the SipHash-2-4 of its name under key, as a
- * big-endian number, modulo nshards (at most 65535). hubs lists addresses
- * ("tcp://HOST:PORT" or "unix:PATH"), each ending in a newline. owners has one
- * big-endian u16 per shard: an index into hubs, or 0xffff if it has no owner.
- * self is 1 plus the index of the responding hub, or 0 if unknown; it saves the
- * client a second connection to that hub under another address.
+ * - The shard of a topic is the SipHash-2-4 of its name with `key`, read as a
+ *   big-endian number, modulo `nshards` (at most 65535).
+ * - `hubs` lists addresses ("tcp://HOST:PORT" or "unix:PATH"), each ending in a
+ *   newline.
+ * - `owners` has one big-endian u16 per shard: an index into `hubs`, or 0xffff
+ *   if the shard has no owner.
+ * - `self` is 1 plus the index of the responding hub, or 0 if unknown. It keeps
+ *   the client from connecting to that hub again under another address.
  */
 struct bk_hub_owners {
 	struct bk_bytes region;
@@ -317,11 +336,11 @@ enum bk_status bk_hub_topic_state_decode(struct bk_bytes result,
 int bk_hub_sub_state_put(const struct bk_hub_sub_state *s, struct bk_buf *subs);
 bool bk_hub_sub_state_next(struct bk_cursor *subs, struct bk_hub_sub_state *s);
 
-/* The result of BK_QUERY_TOPICS. Each name in names is preceded by a u16
- * length. next is the cursor for the following page, or 0 after the last
+/* The result of BK_QUERY_TOPICS. Each topic name in `names` is preceded by a
+ * u16 length. `next` is the cursor for the following page, or 0 after the last
  * page. */
 struct bk_hub_topics_page {
-	uint32_t shard; /* the shard to query with the cursor next */
+	uint32_t shard; /* the shard at which the next page starts */
 	uint64_t next;
 	struct bk_bytes names;
 };

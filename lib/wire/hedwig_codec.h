@@ -52,8 +52,9 @@ bk_hub_put_bytes(uint8_t *p, uint32_t number, struct bk_bytes v)
 	return (v.data != NULL ? p + bk_pb_put_bytes(p, number, v) : p);
 }
 
-/* Finish a frame: store its length in the four bytes before payload, and commit
- * it to out. Return 0, or -1 with errno set to EMSGSIZE. */
+/* Finish a frame whose content runs from `payload` to `end`. Store its length
+ * in the four bytes before `payload`, and commit the frame to `out`. Return 0,
+ * or -1 with errno set to EMSGSIZE. */
 int bk_hub_frame_end(struct bk_buf *out, uint8_t *payload, const uint8_t *end);
 
 #endif

@@ -30,8 +30,8 @@ wrap_request(struct bk_bytes message, struct bk_buf *out)
 	return (bk_hub_frame_end(out, payload, p));
 }
 
-/* Find a bytes field by number. Return false if absent or the frame is
- * malformed. */
+/* Find a bytes field by number. Return false if the field is absent or the
+ * frame is malformed. */
 static bool
 find(struct bk_bytes frame, uint32_t number, struct bk_bytes *message)
 {

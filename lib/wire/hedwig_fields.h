@@ -5,7 +5,7 @@
 #ifndef BK_HEDWIG_FIELDS_H
 #define BK_HEDWIG_FIELDS_H
 
-#define BK_HUB_VERSION 1 /* the only protocolVersion */
+#define BK_HUB_VERSION 1 /* the only valid value of protocolVersion */
 
 enum { /* PubSubRequest */
 	F_REQ_VERSION = 1,
@@ -75,7 +75,7 @@ enum { /* PubSubResponse */
 	F_RES_CHANNEL = 1099, /* bytes: an encryption handshake message */
 };
 
-enum { /* ResponseBody, and the one field of each of its parts */
+enum { /* ResponseBody, then the only field of each of its sub-messages */
 	F_BODY_PUBLISH = 1,
 	F_BODY_SUBSCRIBE = 2,
 	F_BODY_EVENT = 3,
@@ -134,7 +134,7 @@ enum { /* result of BK_QUERY_TOPIC */
 	F_TOPIC_KEEP_AGE = 4,
 	F_TOPIC_KEEP_BYTES = 5,
 	F_TOPIC_KEEP_COUNT = 6,
-	F_TOPIC_SUBS = 7, /* bytes: F_TOPIC_SUB fields */
+	F_TOPIC_SUBS = 7, /* bytes: one F_TOPIC_SUB per subscription */
 };
 
 enum { /* one subscription of F_TOPIC_SUBS */

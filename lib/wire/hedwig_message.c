@@ -24,8 +24,9 @@ remote_valid(struct bk_bytes bytes)
 	return (bk_cursor_done(&c) && region && id);
 }
 
-/* The vector is one slice over adjacent remoteComponents fields. If other
- * fields separate them, which no known peer does, only the last run is used. */
+/* Decode a MessageSeqId. *vector is set to one slice that spans adjacent
+ * remoteComponents fields. If other fields come between them, only the last
+ * adjacent group is used; no known peer sends such an id. */
 bool
 bk_hub_id_decode(struct bk_bytes bytes, uint64_t *id, struct bk_bytes *vector)
 {

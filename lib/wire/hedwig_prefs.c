@@ -69,8 +69,8 @@ bk_hub_prefs_decode(struct bk_bytes bytes, struct bk_hub_prefs *p)
 	return (bk_cursor_done(&c) ? BK_OK : BK_EPROTO);
 }
 
-/* Test a property's value. As in Apache's code, the first duplicate key
- * wins. */
+/* Return whether the property `key` has this value. If the key occurs more than
+ * once, only the first occurrence counts, as in Apache's code. */
 static bool
 has_property(struct bk_bytes properties, struct bk_bytes key,
     struct bk_bytes value)

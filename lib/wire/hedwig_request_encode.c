@@ -7,8 +7,9 @@
 
 #include <errno.h>
 
-/* The placeholder for a query that has no topic. Apache's hub looks up the
- * topic's owner before anything else, and an empty name would make it exit. */
+/* The placeholder topic for a query that has none. Apache's hub looks up the
+ * topic's owner before anything else, and an empty topic name would make that
+ * hub exit. */
 static const struct bk_bytes no_topic = {(const uint8_t *)"-", 1};
 
 static uint8_t *

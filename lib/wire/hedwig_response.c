@@ -21,8 +21,9 @@ is_known(uint64_t code)
 	    code == 600 || code == 700);
 }
 
-/* Find the only relevant field of a ResponseBody sub-message. found->number is
- * 0 if it is absent. Return false if the sub-message is malformed. */
+/* Find the field with this number and wire type in a sub-message of
+ * ResponseBody. found->number is 0 if the field is absent. Return false if the
+ * sub-message is malformed. */
 static bool
 only_field(struct bk_bytes part, uint32_t number, int wire,
     struct bk_pb_field *found)

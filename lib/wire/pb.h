@@ -28,9 +28,9 @@ struct bk_pb_field {
 	struct bk_bytes bytes; /* wire types 1, 2, 5 */
 };
 
-/* Read the next field. Return false at the end or on malformed data, which
- * includes groups and field number 0. bk_cursor_done() distinguishes the
- * two. */
+/* Read the next field. Return false at the end of the message or on malformed
+ * data, which includes protobuf groups and field number 0. bk_cursor_done() is
+ * then true only in the first case. */
 bool bk_pb_next(struct bk_cursor *c, struct bk_pb_field *f);
 
 /* Whether f is the field with this number and wire type. */
@@ -51,8 +51,9 @@ size_t bk_pb_put_bytes(uint8_t *p, uint32_t number, struct bk_bytes bytes);
  * Write a nested message whose length is not yet known. bk_pb_begin() starts
  * the field at p and returns where to write the content. bk_pb_end() takes the
  * end of the content, fills in the length and returns the end of the field.
- * expect is an estimate of the length; if its varint has the wrong size, the
- * content is moved. Reserve 20 bytes in addition to the content.
+ * `expect` is an estimate of the length. If the actual length needs a different
+ * number of varint bytes, bk_pb_end() moves the content. Reserve 20 bytes in
+ * addition to the content.
  */
 struct bk_pb_part {
 	uint8_t *content;

@@ -105,7 +105,10 @@ opcode_of(enum bk_op op)
 	}
 }
 
-/* Split the header word. Return -1 if v2 has no message for the opcode. */
+/*
+ * Split the first four bytes of a frame into version, opcode and flags. Return
+ * -1 if protocol v2 has no such opcode.
+ */
 static int
 decode_word(uint32_t word, uint8_t *version, enum bk_op *op, int32_t *raw_op,
     unsigned *flags)
@@ -166,7 +169,8 @@ decode_add(struct bk_cursor *c, struct bk_request *req)
 	req->entry_id = (int64_t)bk_be64_get(req->body.data + 8);
 }
 
-/* Decode READ or BATCH_READ. In version 2, a fencing read ends with the key. */
+/* Decode READ or BATCH_READ. From protocol version 2 on, a fencing read ends
+ * with the ledger's master key. */
 static void
 decode_read(struct bk_cursor *c, struct bk_request *req)
 {
@@ -353,7 +357,8 @@ bk_v2_response_encode(const struct bk_response *resp, bool body_last,
 		errno = EINVAL;
 		return (-1);
 	}
-	/* Like Apache's bookie without authentication, respond in version 2. */
+	/* Always respond to AUTH with version 2 in the header, as Apache's
+	 * bookie does when it has no authentication configured. */
 	if (resp->op == BK_OP_AUTH)
 		return (encode_auth(encode_word(2, opcode, 0),
 		    resp->auth_plugin, resp->auth_payload, out));

@@ -78,10 +78,10 @@ enum bk_status bk_v3_envelope_decode(const uint8_t *p, size_t len,
 bool bk_v3_envelope_message(const struct bk_v3_envelope *e, enum bk_op op,
     struct bk_bytes *message);
 
-/* A sub-message being encoded: the fields before the body, a reference to the
- * body, and the fields after it. The other fields are copied into fixed
- * buffers, so a key or LAC packet larger than about BK_V3_SMALL bytes fails
- * with EINVAL. */
+/* A sub-message being encoded. The body, such as an entry, is only referenced.
+ * The fields before and after the body are copied into fixed buffers. Encoding
+ * therefore fails with EINVAL if a master key or an encoded LAC is larger than
+ * about BK_V3_SMALL bytes. */
 #define BK_V3_SMALL 512
 struct bk_v3_parts {
 	uint8_t pre[BK_V3_SMALL + 64];
@@ -97,10 +97,13 @@ void bk_v3_put_int(struct bk_v3_parts *m, uint32_t number, int64_t v);
 void bk_v3_put_bytes(struct bk_v3_parts *m, uint32_t number, struct bk_bytes v);
 void bk_v3_put_body(struct bk_v3_parts *m, uint32_t number, struct bk_bytes v);
 
-/* The outer fields for bk_v3_frame_put(), which appends a frame. It uses
- * raw_header if that is set, and otherwise builds a header. A negative
- * status_code omits the status, and field 0 omits the sub-message. With
- * body_last, all other fields precede the body, which the caller sends. */
+/*
+ * The outer fields for bk_v3_frame_put(), which appends a frame. The function
+ * uses `raw_header` if it is set, and otherwise builds a header. A negative
+ * `status_code` omits the status. If `field` is 0, the sub-message is omitted.
+ * If `body_last` is true, the body is left out, and the caller must send it
+ * next.
+ */
 struct bk_v3_frame {
 	struct bk_bytes raw_header;
 	int32_t operation;

@@ -43,8 +43,8 @@ struct bk_admin_cmd {
 	char arg[BK_ADMIN_CMD_ARG_MAX + 1];
 	enum bk_admin_cmd_state state;
 	enum bk_status status; /* valid in state DONE */
-	char text[BK_ADMIN_CMD_TEXT_MAX +
-	    1]; /* progress or response; one line */
+	/* The bookie's latest progress report or its response; one line. */
+	char text[BK_ADMIN_CMD_TEXT_MAX + 1];
 };
 
 /* Append the encoded command to out, with control characters replaced by
@@ -56,8 +56,8 @@ enum bk_status bk_admin_cmd_decode(struct bk_bytes data,
 
 /* Functions for the sender. */
 
-/* Receives a bookie's status and text. The text is valid only during the
- * call. */
+/* Receives the status and text with which a bookie responds to an admin command
+ * or reports its progress. The text is valid only during the call. */
 typedef void bk_admin_cmd_cb(void *arg, enum bk_status status,
     const char *text);
 
@@ -87,7 +87,8 @@ void bk_admin_flags_read(const struct bk_tree *tree, const char *bookie_id,
 typedef void bk_ids_cb(void *arg, enum bk_status status, const char *const *ids,
     size_t n);
 void bk_retiring_list(const struct bk_tree *tree, bk_ids_cb *cb, void *arg);
-/* Delete the admin flags and the command node of a decommissioned bookie. */
+/* Delete the admin flags of a decommissioned bookie, and the parent node under
+ * which it received commands. */
 void bk_admin_remove_bookie(const struct bk_tree *tree, const char *bookie_id,
     bk_done_cb *cb, void *arg);
 
@@ -100,27 +101,32 @@ struct bk_admin_inbox_events {
 	 * during the callback or later. */
 	void (*command)(void *arg, uint64_t id, const char *verb,
 	    const char *cmd_arg);
-	/* Called when the admin flags change. They are initially 0. */
+	/* Called when the bookie's admin flags change. `which` is the new mask
+	 * of BK_ADMIN_FLAG_* bits; the initial mask is 0. */
 	void (*flags)(void *arg, unsigned which);
 };
 
-/* Start receiving the commands and flags of a bookie. ready is called once:
- * after the initial flags have been reported, or with the first error from the
- * store. Errors are retried in either case. events is not copied. Return NULL
- * when out of memory. */
+/*
+ * Start receiving the admin commands and admin flags of a bookie. `ready` is
+ * called once: after the initial flags have been reported, or with the first
+ * error from the store. Failed store requests are retried, even after `ready`
+ * has reported an error. `events` is not copied. Return NULL when out of
+ * memory.
+ */
 struct bk_admin_inbox *bk_admin_inbox_new(const struct bk_tree *tree,
     const char *bookie_id, const struct bk_admin_inbox_events *events,
     bk_done_cb *ready, void *arg);
-/* Report the progress or the result of a command. These do nothing if the
- * sender has withdrawn it. */
+/* Report the progress or the result of an admin command to its sender. Both
+ * functions do nothing if the sender has withdrawn the command. */
 void bk_admin_cmd_progress(struct bk_admin_inbox *o, uint64_t id,
     const char *text);
 void bk_admin_cmd_respond(struct bk_admin_inbox *o, uint64_t id,
     enum bk_status status, const char *text);
-/* Stop receiving. No event callback runs after this call. */
+/* Stop receiving admin commands and flags. No event callback runs after this
+ * call. */
 void bk_admin_inbox_stop(struct bk_admin_inbox *o);
-/* Free o. Close the store first, so that no request is pending. Accepts
- * NULL. */
+/* Free the inbox. Close the metadata store first, so that no store request is
+ * pending. Accepts NULL. */
 void bk_admin_inbox_free(struct bk_admin_inbox *o);
 
 #endif

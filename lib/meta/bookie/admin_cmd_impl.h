@@ -7,13 +7,14 @@
 
 #include "meta/bookie/admin_cmd.h"
 
-/* Build the path of a bookie's command node, or of its child if name is not
- * empty. The path is "" if it would be too long. */
+/* Build the path of the node that holds a bookie's admin commands and flags. If
+ * `name` is not empty, build the path of that child instead. The path is "" if
+ * it would be too long. */
 void bk_admin_cmd_path(const struct bk_tree *tree, const char *bookie_id,
     const char *name, char path[BK_PATH_MAX + 1]);
-/* Return whether a child name denotes a command rather than a flag. */
+/* Return whether a node with this name is an admin command, not a flag. */
 bool bk_admin_cmd_is_command(const char *name);
-/* Return the admin flag that a child name denotes, or 0. */
+/* Return the BK_ADMIN_FLAG_* bit that a node with this name sets, or 0. */
 unsigned bk_admin_flag_by_name(const char *name);
 
 #endif

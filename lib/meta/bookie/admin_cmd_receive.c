@@ -1,10 +1,11 @@
 /*
  * admin_cmd_receive.c - receive admin commands and admin flags in a bookie.
  *
- * The work is done in rounds. A round creates the bookie's command node if
- * necessary and lists its children with a watch. It then reads each new
- * command, marks it as taken and passes it to the bookie. A watch event or
- * session expiry during a round starts another round afterwards.
+ * Commands and flags are children of one node per bookie. They are read in
+ * rounds. A round creates the parent node if necessary and lists its children
+ * with a watch. It then reads each new command, marks it as taken and passes it
+ * to the bookie. A watch event or session expiry during a round starts another
+ * round afterwards.
  */
 #include "meta/bookie/admin_cmd_impl.h"
 #include "meta/ledger/tree_call.h"
@@ -18,13 +19,13 @@
 
 #define RETRY_DELAY BK_SECOND
 
-/* A command that has been seen in the list of children. */
+/* An admin command whose node was found in the metadata store. */
 struct received_cmd {
 	LIST_ENTRY(received_cmd) link;
 	uint64_t id;
 	char name[32];
 	struct bk_admin_cmd command;
-	bool present;    /* listed in the current round */
+	bool present;    /* the latest listing has its node */
 	bool dispatched; /* passed to the bookie, or skipped */
 };
 
@@ -141,8 +142,8 @@ on_marked(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		end_round(o, BK_ECANCELED);
 		return;
 	}
-	/* BK_EVERSION: an earlier write succeeded, but its response was
-	 * lost. */
+	/* BK_EVERSION also counts as success: an earlier attempt marked the
+	 * command as taken, but the store's response was lost. */
 	if (status == BK_OK || status == BK_EVERSION) {
 		t->dispatched = true;
 		o->events->command(o->arg, t->id, t->command.verb,
@@ -303,7 +304,8 @@ begin_round(struct bk_admin_inbox *o)
 	    BK_ACL_CONF, on_inbox_created, o);
 }
 
-/* A progress report or response being written, with a copy of its command. */
+/* A pending write of a progress report or response to an admin command's node.
+ * It keeps a copy of the command for retries. */
 
 struct response {
 	struct bk_admin_inbox *inbox;
@@ -333,7 +335,8 @@ on_response_written(void *arg, enum bk_status status,
 	struct response *a = arg;
 
 	(void)reply;
-	/* Never retry a progress report: it could overwrite the response. */
+	/* Retry only the write of a final response. A repeated progress report
+	 * could overwrite the response. */
 	if (a->cmd.command.state != BK_ADMIN_CMD_DONE ||
 	    !bk_response_lost(status) ||
 	    !bk_retry_later(a->inbox->tree, &a->retry, on_response_retry, a))

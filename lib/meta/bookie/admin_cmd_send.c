@@ -48,7 +48,8 @@ destroy(struct send_op *g)
 	free(g);
 }
 
-/* Free g if its result has been reported and no request is pending. */
+/* Free the operation if its result has been reported and no store request is
+ * pending. */
 static void
 release(struct send_op *g)
 {
@@ -69,13 +70,14 @@ on_removed(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
 	struct send_op *g = arg;
 
-	(void)status; /* the node is ephemeral, so a failure is harmless */
+	(void)status; /* if not deleted, the node ends with the session */
 	(void)reply;
 	g->pending--;
 	report_result(g);
 }
 
-/* Delete the command node and report status. This may free g. */
+/* End the command: delete its node, then pass `status` to the sender's
+ * callback. This may free g. */
 static void
 finish(struct send_op *g, enum bk_status status)
 {
@@ -230,7 +232,8 @@ on_created(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	if (status == BK_OK) {
 		(void)strlcpy(g->path, reply->path, sizeof(g->path));
 		g->began = g->seen = bk_meta_now(g->tree->meta);
-		g->pending++; /* keep g alive: a request can fail at once */
+		/* Keep g allocated, in case a request fails inside its call. */
+		g->pending++;
 		read_node(g);
 		if (!g->ended)
 			check_registration(g);

@@ -75,7 +75,7 @@ on_bookies(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		r.ids(r.arg, status == BK_ENONODE ? BK_OK : status, NULL, 0);
 }
 
-/* List the bookies that have a command node. */
+/* List the bookies that have a parent node for admin commands and flags. */
 static void
 list_inboxes(const struct bk_tree *tree, bk_ids_cb *cb, void *arg)
 {
@@ -91,8 +91,9 @@ list_inboxes(const struct bk_tree *tree, bk_ids_cb *cb, void *arg)
 	bk_meta_children(tree->meta, path, BK_NO_WATCH, on_bookies, r);
 }
 
-/* The state of bk_admin_remove_bookie(), which deletes the flags and then the
- * bookie's command node. That node stays if it still holds a command. */
+/* The state of bk_admin_remove_bookie(), which deletes the bookie's two flag
+ * nodes and then their parent. The parent is kept if it still holds an admin
+ * command. */
 
 struct remove_op {
 	struct bk_tree_call call;

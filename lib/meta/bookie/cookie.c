@@ -12,7 +12,7 @@
 #include <string.h>
 
 #define LAYOUT_WRITTEN 5
-#define LAYOUT_LINES 3 /* the last version without protobuf */
+#define LAYOUT_LINES 3 /* last cookie version stored as plain lines */
 #define VERSION_SIZE 10
 
 void
@@ -243,8 +243,9 @@ struct cookie_call {
 
 static bk_step_fn create;
 
-/* The cookie exists after a lost response. If its text is the one that was
- * sent, the earlier attempt created it. */
+/* Handle a cookie that was found after the response to our create was lost. If
+ * it holds the text that we sent, our create succeeded. Otherwise report
+ * BK_EEXIST. */
 static void
 on_existing(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {

@@ -25,17 +25,20 @@ struct bk_registration {
 	char *id;
 	uint8_t *payload;
 	size_t len;
-	bool readonly;      /* the list to register in */
-	bool busy;          /* a round is in progress */
-	bool again;         /* another round must follow the current one */
-	bool created;       /* this bookie has created a node */
-	bool store_closed;  /* the store is closed */
-	bool wait_reported; /* the wait for an earlier session was reported */
-	bool unwritable;    /* a full or locked store was reported */
+	bool readonly;     /* register as read-only, not as writable */
+	bool busy;         /* a registration attempt is in progress */
+	bool again;        /* make another attempt after this one */
+	bool created;      /* a node was created; delete it on close */
+	bool store_closed; /* the store is closed */
+	/* The user was told that an earlier session still owns the node. */
+	bool wait_reported;
+	/* The user was told that the store is full or locked. */
+	bool unwritable;
 	bk_done_cb *state;
 	void *arg;
 	bool closing;
-	int unregister_step; /* 1: read-only list, 2: writable list */
+	/* The list being left: 1 is the read-only list, 2 the writable list. */
+	int unregister_step;
 	bk_done_cb *done;
 	void *done_arg;
 };
@@ -92,7 +95,9 @@ unregister_if_owner(void *arg, enum bk_status status,
 	bk_meta_remove(r->tree->meta, path, BK_ANY_VERSION, on_unregistered, r);
 }
 
-/* Delete this session's node from the next list, or finish after both lists. */
+/* Delete the bookie's node from the read-only list and, on the next call, from
+ * the writable list, if this session owns the node. The third call frees the
+ * registration. */
 static void
 unregister_next(struct bk_registration *r)
 {
@@ -107,7 +112,8 @@ unregister_next(struct bk_registration *r)
 	    r);
 }
 
-/* Start unregistering. No round may be in progress. */
+/* Start unregistering the bookie. No registration attempt may be in
+ * progress. */
 static void
 unregister(struct bk_registration *r)
 {
@@ -118,12 +124,12 @@ unregister(struct bk_registration *r)
 		destroy(r, BK_OK);
 }
 
-/* Handle the closing of the store, which also deleted the session's nodes. The
- * store must not be called again. */
+/* Handle a closed metadata store. Closing it ended the session and so deleted
+ * the bookie's nodes. No further store request may be made. */
 static void
 on_store_closed(struct bk_registration *r)
 {
-	r->busy = true; /* prevents further rounds */
+	r->busy = true; /* prevents further registration attempts */
 	if (r->closing) {
 		destroy(r, BK_ECANCELED);
 		return;
@@ -261,8 +267,9 @@ on_replaced(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	}
 }
 
-/* Atomically replace a persistent node, which an earlier process left in order
- * to stay listed, with this session's ephemeral node. */
+/* Atomically replace a persistent registration node with an ephemeral node of
+ * this session. An earlier bookie process left the persistent node so that the
+ * bookie would stay listed. */
 static void
 replace_persistent(struct bk_registration *r, int32_t version)
 {
@@ -305,7 +312,8 @@ on_owner_checked(void *arg, enum bk_status status,
 	}
 }
 
-/* Check which session owns the node, and replace the previous watch. */
+/* Check which session owns the bookie's registration node. Also watch that
+ * node, in place of any earlier watch. */
 static void
 check_owner(struct bk_registration *r)
 {
@@ -332,7 +340,8 @@ on_list_created(void *arg, enum bk_status status,
 	}
 }
 
-/* Create the read-only list on demand. This fails if the cluster is missing. */
+/* Create the missing parent node of the read-only registrations. This fails if
+ * the cluster does not exist. */
 static void
 create_readonly_list(struct bk_registration *r)
 {

@@ -36,9 +36,11 @@ struct bk_registry {
 	struct list lists[2];
 	struct bookie **bookies; /* sorted by id */
 	size_t n;
-	bool ready;    /* ready() was called */
-	bool changed;  /* a change has not been reported yet */
-	bool freed;    /* freed by the user; requests are pending */
+	bool ready;   /* ready() was called */
+	bool changed; /* a change has not been reported yet */
+	/* The user has freed the registry. Its memory is released when the last
+	 * pending request completes. */
+	bool freed;
 	size_t reads;  /* pending reads of service infos */
 	size_t pauses; /* pending retry delays */
 	bk_done_cb *on_ready;
@@ -79,8 +81,9 @@ destroy_unless_busy(struct bk_registry *r)
 		destroy(r);
 }
 
-/* Call ready() or changed() if no read is pending any more. The callback may
- * free the registry, so the caller must not use it afterwards. */
+/* Once no read is pending, call the user's on_ready callback the first time,
+ * and on_changed after later changes. The callback may free the registry, so
+ * the caller must not use the registry afterwards. */
 static void
 report_if_idle(struct bk_registry *r, enum bk_status status)
 {
@@ -146,7 +149,8 @@ add(struct bk_registry *r, const char *id)
 	return (b);
 }
 
-/* Drop the bookies that are in neither list. */
+/* Forget the bookies that are registered neither as writable nor as
+ * read-only. */
 static void
 drop_absent(struct bk_registry *r)
 {
@@ -195,7 +199,8 @@ update_service(struct bk_registry *r, const char *id, struct bk_bytes data)
 		set_service(r, b, NULL);
 }
 
-/* A bookie's node was changed or deleted, or the session expired. */
+/* Read a bookie's service info again, because its node was changed or deleted
+ * or the session expired. */
 static void
 on_bookie_event(void *arg, enum bk_watch_event event, const char *path)
 {
@@ -235,8 +240,9 @@ on_service(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	} else if (b != NULL && status == BK_ENONODE && !f->readonly) {
 		fetch_service(r, f->id, true);
 	} else if (b != NULL && status != BK_ECANCELED) {
-		/* ENONODE is retried too: the bookie may have registered again
-		 * between the reads, and a missing node leaves no watch. */
+		/* Retry after a delay, even if the node was in neither list.
+		 * The bookie may have registered again between the two reads,
+		 * and reading a missing node sets no watch. */
 		r->pauses++;
 		bk_meta_pause(r->tree->meta, RETRY_DELAY, on_fetch_again, f);
 		f = NULL;
@@ -249,8 +255,8 @@ on_service(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		report_if_idle(r, BK_OK);
 }
 
-/* Read and watch a bookie's service info. If it is not in the writable list,
- * on_service() tries the read-only list. */
+/* Read and watch a bookie's service info. If the bookie is not in the writable
+ * list, on_service() tries the read-only list. */
 static void
 fetch_service(struct bk_registry *r, const char *id, bool readonly)
 {
@@ -328,7 +334,8 @@ update_list(struct list *l, const struct bk_meta_reply *reply)
 	drop_absent(r);
 }
 
-/* A missing or unreadable read-only list is not reported as an error. */
+/* Handle a new listing of the writable or the read-only bookies. A missing or
+ * unreadable read-only list is not reported as an error. */
 static void
 on_list(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {

@@ -14,8 +14,8 @@
 
 /* An address at which a bookie can be reached, from its registration. */
 struct bk_endpoint {
-	char id[64];       /* "bookie" */
-	char protocol[32]; /* "bookie-rpc" */
+	char id[64];       /* endpoint name, such as "bookie" */
+	char protocol[32]; /* such as "bookie-rpc" */
 	/* A host name or address. For the protocol "bookie-unix", an extension
 	 * used with the embedded store, it is the path of a Unix socket. */
 	char host[1024];
@@ -28,7 +28,9 @@ struct bk_service_info {
 	size_t nendpoints;
 	/* Extension properties. Apache's clients tolerate unknown
 	 * properties. */
-	int64_t pid;    /* property "pid" on the embedded store; 0 unknown */
+	/* Property "pid": the bookie's process id, set only with the embedded
+	 * store. 0 if unknown. */
+	int64_t pid;
 	char rack[128]; /* property "rack": network location; "" unknown */
 };
 
@@ -44,12 +46,13 @@ enum bk_status bk_service_info_decode(struct bk_bytes data,
 const struct bk_endpoint *bk_service_endpoint(
     const struct bk_service_info *info);
 
-/* A bookie's cookie. The same text is in the store and in its VERSION files. */
+/* A bookie's cookie, which ties its id to its directories and its cluster. The
+ * same text is in the metadata store and in the bookie's VERSION files. */
 struct bk_cookie {
 	int layout_version; /* always written as 5 */
 	char *bookie_id;
 	char *journal_dirs; /* joined by "," */
-	char *ledger_dirs;  /* "N\tDIR\tDIR" with real TABs */
+	char *ledger_dirs;  /* the count, then the paths; TAB-separated */
 	char *index_dirs;   /* formatted like ledger_dirs, or NULL */
 	char *instance_id;  /* the cluster's instance id, or NULL */
 };
@@ -94,12 +97,15 @@ struct bk_bookie_info {
 };
 
 /*
- * Start watching the bookies. ready() is called once: after both lists and all
- * service infos have been read, or with the error from reading the writable
- * list (BK_ENONODE if there is no cluster). Watching continues in either case.
- * changed(), which may be NULL, is called after later changes, once for changes
- * that arrive together. Nodes whose names are not valid bookie ids are ignored.
- * Return NULL when out of memory.
+ * Start watching the registered bookies. Nodes whose names are not valid bookie
+ * ids are ignored. Return NULL when out of memory.
+ *
+ * ready() is called once, after the writable list, the read-only list and all
+ * service infos have been read. If the writable list cannot be read, ready()
+ * gets that error (BK_ENONODE if there is no cluster), and watching continues.
+ *
+ * changed(), which may be NULL, is called after later changes. Changes that
+ * arrive together cause one call.
  */
 struct bk_registry *bk_registry_new(const struct bk_tree *tree,
     bk_done_cb *ready, void (*changed)(void *arg), void *arg);
@@ -129,13 +135,15 @@ struct bk_registration;
 struct bk_registration *bk_registration_new(const struct bk_tree *tree,
     const char *bookie_id, struct bk_bytes payload, bool readonly,
     bk_done_cb *state, void *arg);
-/* Move to the other list. The new node is created before the old is deleted. */
+/* Register the bookie as read-only or as writable. The new node is created
+ * before the old one is deleted, so the bookie stays listed. */
 void bk_registration_mode(struct bk_registration *r, bool readonly);
-/* Register again. Call this after BK_META_NEW_SESSION. */
+/* Register the bookie again. Call this after BK_META_NEW_SESSION, because the
+ * node disappeared with the old session. */
 void bk_registration_renew(struct bk_registration *r);
-/* Delete the nodes that this session registered, call done (which may be NULL)
- * and free r. done may run inside this call, and always does if r is NULL. Call
- * this before closing the store; closing it ends the deletion with
+/* Unregister the bookie, call `done` (which may be NULL) and free r. `done` may
+ * run inside this call, and always does if r is NULL. Call this before closing
+ * the store. If the store is closed before the nodes are deleted, `done` gets
  * BK_ECANCELED. */
 void bk_registration_free(struct bk_registration *r, bk_done_cb *done,
     void *arg);

@@ -10,10 +10,12 @@
 
 #include "meta/ledger/ledger_tree.h"
 
-/* Record a rename. Report BK_EEXIST if old has any rename recorded already. */
+/* Record that the bookie id `old` was changed to `new`. Report BK_EEXIST if a
+ * rename of `old` is already recorded. */
 void bk_renamed_create(const struct bk_tree *tree, const char *old,
     const char *new, bk_meta_cb *cb, void *arg);
-/* Read the new id as the reply's data, or report BK_ENONODE. */
+/* Read the new id of the renamed bookie `old` into the reply's data. Report
+ * BK_ENONODE if no rename is recorded. */
 void bk_renamed_read(const struct bk_tree *tree, const char *old,
     bk_meta_cb *cb, void *arg);
 /* Delete the record of a rename. Report BK_ENONODE if there was none. */

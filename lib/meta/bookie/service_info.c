@@ -47,8 +47,8 @@ fill_property(Bk__BookieServiceInfoFormat__Property *p, const char *key,
 	p->value = borrow_text(value);
 }
 
-/* Fill p with the properties that are set, and return their count. number is
- * the buffer for the formatted pid. */
+/* Fill p with the pid and rack properties, if they are set, and return the
+ * number of properties. `number` is the buffer for the formatted pid. */
 static size_t
 fill_properties(const struct bk_service_info *info,
     Bk__BookieServiceInfoFormat__Property *p, char number[NUMBER_SIZE])
@@ -95,8 +95,8 @@ bk_service_info_encode(const struct bk_service_info *info, struct bk_buf *out)
 	return (0);
 }
 
-/* Copy text into a fixed-size string. Return false if too long or it has a
- * NUL. */
+/* Copy text into a fixed-size string. Return false if the text is too long or
+ * contains a NUL. */
 static bool
 copy_text(const ProtobufCBinaryData *text, char *field, size_t size)
 {
@@ -138,8 +138,9 @@ decode_property(const Bk__BookieServiceInfoFormat__Property *from,
 	info->pid = pid > 0 ? pid : 0;
 }
 
-/* Skip endpoints that are invalid or exceed our limits instead of rejecting the
- * registration, because Apache's clients accept it. */
+/* Copy the endpoints and properties from a decoded registration. An endpoint
+ * that is invalid or exceeds our limits is skipped. The registration as a whole
+ * is not rejected, because Apache's clients accept it. */
 static void
 from_message(const Bk__BookieServiceInfoFormat *from,
     struct bk_service_info *info)

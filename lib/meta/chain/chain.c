@@ -1,8 +1,10 @@
 /*
- * chain.c - read a chain of ledgers and commit changes to it.
+ * chain.c - read and change a chain, the list of ledgers that make up a named
+ * log.
  *
- * The chain record and its last page are separate nodes, but a page changes
- * only together with the record. Two reads are therefore consistent if the page
+ * The chain's record is one node, and its ledger ids are in separate page
+ * nodes. The last page changes only together with the record. A read of the
+ * record followed by a read of that page is therefore consistent if the page
  * has at least as many ledgers as the record requires.
  */
 #include "meta/chain/chain.h"
@@ -12,14 +14,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Return the number of the last page. The chain must not be empty. */
+/* Return the index of the page that holds the chain's newest ledger id. The
+ * chain must not be empty. */
 static uint64_t
 last_page_of(const struct bk_chain *c)
 {
 	return ((c->count - 1) / BK_CHAIN_PAGE);
 }
 
-/* Return the number of positions used on the last page. */
+/* Return how many ledger ids the chain's last page holds. */
 static size_t
 last_page_used(const struct bk_chain *c)
 {
@@ -29,7 +32,9 @@ last_page_used(const struct bk_chain *c)
 struct chain_read {
 	const struct bk_tree *tree;
 	int64_t id;
-	bool torn; /* the page did not match at.version; reading again */
+	/* This is a second read, because the last page did not match the chain
+	 * record. */
+	bool torn;
 	struct bk_chain_snapshot at;
 	bk_chain_cb *cb;
 	void *arg;
@@ -44,8 +49,9 @@ read_finish(struct chain_read *op, enum bk_status status)
 	free(op);
 }
 
-/* Read the chain again because it changed between the two reads. That change
- * fires the watch from the first read, so no new watch is needed. */
+/* Read the chain again, because it changed between the reads of its record and
+ * of its last page. That change fires the watch that the first read set, so no
+ * new watch is needed. */
 static void
 read_again(struct chain_read *op)
 {
@@ -101,7 +107,7 @@ on_chain(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		read_finish(op, BK_EBADMETA);
 	} else if (op->at.chain.count == 0 ||
 	    op->at.chain.state == BK_CHAIN_DELETED) {
-		/* Deleting a chain also removes its pages. */
+		/* An empty or deleted chain has no page to read. */
 		op->at.last_page.n = 0;
 		op->at.page_version = -1;
 		read_finish(op, BK_OK);
@@ -177,7 +183,8 @@ struct commit {
 	void *arg;
 };
 
-/* The operations of a commit, and the buffers that they point to. */
+/* The operations of the multi that changes a chain, and the buffers that they
+ * point to. */
 struct commit_ops {
 	struct bk_meta_op ops[2 + BK_CHAIN_EXTRA_OPS_MAX];
 	size_t n;

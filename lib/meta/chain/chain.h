@@ -27,15 +27,15 @@ enum bk_chain_state {
 	BK_CHAIN_DELETED = 3
 };
 
-/* The record of a chain. It is stored as the line "bkchain 1" followed by "key
- * value" lines. Keys whose value is 0 or empty may be omitted, and unknown keys
- * are ignored. */
+/* The record of a chain, the sequence of ledgers in a named log. It is stored
+ * as the line "bkchain 1" followed by "key value" lines. Keys whose value is 0
+ * or empty may be omitted, and unknown keys are ignored. */
 struct bk_chain {
 	int64_t id;
 	uint64_t epoch; /* incremented each time a writer opens the log */
 	enum bk_chain_state state;
 	uint64_t first;       /* position of the oldest ledger kept */
-	uint64_t count;       /* ledgers ever added; also the next position */
+	uint64_t count;       /* ledgers ever added; the next one's position */
 	char lock_owner[128]; /* lock owner: host, pid, boot id, start time */
 	int32_t ensemble_size, write_quorum, ack_quorum; /* for new ledgers */
 	int64_t deleted_ms; /* wall clock time of deletion, or 0 */
@@ -45,14 +45,16 @@ struct bk_chain {
 };
 
 /* Append the encoded record to out. Return 0, or -1 with errno set to ENOMEM,
- * or to EINVAL if lock_owner contains control characters. */
+ * or to EINVAL if c->holder contains control characters. */
 int bk_chain_encode(const struct bk_chain *c, struct bk_buf *out);
-/* Return BK_OK, BK_EBADMETA, or BK_ENEWER for an unsupported format version. */
+/* Decode a chain record. Return BK_OK, BK_EBADMETA, or BK_ENEWER for an
+ * unsupported format version. */
 enum bk_status bk_chain_decode(struct bk_bytes data, struct bk_chain *c);
 
-/* Page p holds the ledger ids at positions 1000 * p to 1000 * p + 999. It is
- * stored as the line "bkpage 1" followed by one id per line. A ledger removed
- * by truncation is "-" in the text and -1 in this struct. */
+/* One page of a named log's list of ledgers. Page p holds the ledger ids at
+ * positions 1000 * p to 1000 * p + 999. It is stored as the line "bkpage 1"
+ * followed by one id per line. A ledger removed by truncation is "-" in the
+ * text and -1 in this struct. */
 struct bk_chain_page {
 	int64_t ledgers[BK_CHAIN_PAGE];
 	size_t n;
@@ -66,8 +68,8 @@ enum bk_status bk_chain_page_decode(struct bk_bytes data,
  * must not be all digits, because that denotes a ledger id. */
 bool bk_named_log_valid(const char *name);
 
-/* Build node paths. Return 0, or -1 if the path is too long. It is then "",
- * which the store rejects, so callers may ignore the result. */
+/* Build node paths. Return 0, or -1 if the path is too long. The path is then
+ * "", which the store rejects, so callers may ignore the result. */
 int bk_chain_root(const struct bk_tree *t, char path[BK_PATH_MAX + 1]);
 int bk_named_log_path(const struct bk_tree *t, const char *name,
     char path[BK_PATH_MAX + 1]);
@@ -78,10 +80,12 @@ int bk_chain_page_path(const struct bk_tree *t, int64_t chain_id, uint64_t page,
 int bk_chain_lock_path(const struct bk_tree *t, int64_t chain_id,
     char path[BK_PATH_MAX + 1]);
 
-/* The custom metadata key that holds the id of a ledger's chain. */
+/* The key in a ledger's custom metadata that holds the chain id of the named
+ * log to which the ledger belongs. */
 #define BK_CHAIN_KEY "bk.chain"
-/* The custom metadata key that holds the name of the log for which a ledger was
- * created. A peer's permissions can be limited by this name. */
+/* The key in a ledger's custom metadata that holds the name of the log for
+ * which the ledger was created. A peer's permissions can be restricted to
+ * ledgers with certain log names. */
 #define BK_NAME_KEY "bk.name"
 
 /* A snapshot of a chain, with the node versions that bk_chain_commit()
@@ -89,7 +93,7 @@ int bk_chain_lock_path(const struct bk_tree *t, int64_t chain_id,
 struct bk_chain_snapshot {
 	struct bk_chain chain;
 	int32_t version;
-	struct bk_chain_page last_page; /* holds position count - 1 */
+	struct bk_chain_page last_page; /* has the newest ledger id */
 	int32_t page_version;           /* -1 if there is no page */
 };
 
@@ -100,8 +104,8 @@ typedef void bk_chain_cb(void *arg, enum bk_status status,
  * BK_ENONODE. If the chain exists, the watch w is set on its node. */
 void bk_chain_read(const struct bk_tree *t, int64_t chain_id, struct bk_watch w,
     bk_chain_cb *cb, void *arg);
-/* Read one page. Report BK_ENONODE if it does not exist, which includes a page
- * whose ledgers were all removed by truncation. */
+/* Read one page of a chain's ledger ids. Report BK_ENONODE if the page does not
+ * exist, for example because truncation removed all its ledgers. */
 typedef void bk_chain_page_cb(void *arg, enum bk_status status,
     const struct bk_chain_page *page, int32_t version);
 void bk_chain_page_read(const struct bk_tree *t, int64_t chain_id,
@@ -109,10 +113,9 @@ void bk_chain_page_read(const struct bk_tree *t, int64_t chain_id,
 /* Look up the chain id of a named log, or report BK_ENONODE. */
 void bk_named_log_lookup(const struct bk_tree *t, const char *name,
     bk_id_cb *cb, void *arg);
-/* Create a named log with an empty chain, or report BK_EEXIST. Only the
- * quorums, limits and state are taken from settings. State 0 means
- * BK_CHAIN_WRITING, so that a reader that follows the log waits for its first
- * writer. */
+/* Create a named log with no ledgers, or report BK_EEXIST. Only the quorums,
+ * limits and state are taken from `settings`. State 0 means BK_CHAIN_WRITING,
+ * so that a reader that follows the new log waits for the first writer. */
 void bk_named_log_create(const struct bk_tree *t, const char *name,
     const struct bk_chain *settings, bk_id_cb *cb, void *arg);
 
@@ -120,17 +123,18 @@ void bk_named_log_create(const struct bk_tree *t, const char *name,
 #define BK_CHAIN_EXTRA_OPS_MAX 4
 
 /*
- * Change a chain from the snapshot at to the state next, in one multi. The
- * multi sets the chain record at at->version (or checks the version if the
- * record is unchanged), and sets or creates the last page if that changed. It
- * also includes the operations in more, such as creating the writer lock,
- * checking a ledger's version or changing older pages.
+ * Change a chain from the snapshot `at` to the state `next`, in one multi. The
+ * multi writes the chain record if its version is still at->version; an
+ * unchanged record only has its version checked. The multi also writes the last
+ * page if that page changed. Finally, it includes the operations in `more`,
+ * such as creating the writer lock, checking a ledger's version or changing
+ * older pages.
  *
- * The versions in next are ignored, and next may advance by at most one page.
- * cb gets next with its new versions. BK_EVERSION means that a node changed
- * since it was read. Errors such as BK_EEXIST come from the extra operations.
- * After BK_ESTORE or BK_ESESSION, the caller must read the chain and compare
- * its epoch and count to learn whether the change took effect.
+ * The versions in `next` are ignored, and `next` may add at most one page. cb
+ * gets `next` with the new versions. BK_EVERSION means that a node changed
+ * since it was read. Errors such as BK_EEXIST come from the operations in
+ * `more`. After BK_ESTORE or BK_ESESSION, the caller must read the chain and
+ * compare its epoch and count to learn whether the change took effect.
  */
 void bk_chain_commit(const struct bk_tree *t,
     const struct bk_chain_snapshot *at, const struct bk_chain_snapshot *next,

@@ -98,7 +98,8 @@ on_creator_read(void *arg, enum bk_status status,
 		    parse_id(reply->data) == op->chain.id ? BK_OK : BK_EEXIST);
 }
 
-/* After a lost response, read the name node to learn who created it. */
+/* The response to creating the named log was lost. Read the name node: if it
+ * holds our chain id, the create succeeded. */
 static void
 check_creator(void *arg)
 {
@@ -139,8 +140,8 @@ on_names_made(void *arg, enum bk_status status,
 	    BK_NODE_PERSISTENT, BK_ACL_CONF, on_chains_made, op);
 }
 
-/* Create the parent nodes, which are missing until a cluster has a named
- * log. */
+/* Create the parent nodes "names" and "chains", which are missing until the
+ * cluster's first named log is created. */
 static void
 create_parents(struct new_name *op)
 {
@@ -163,7 +164,9 @@ on_nodes_created(void *arg, enum bk_status status,
 	if (status == BK_ENONODE)
 		create_parents(op);
 	else if (status == BK_EEXIST && chain_failed)
-		generate_id(op); /* id in use: the id counter was reset */
+		/* The chain id is in use because the id counter was reset. Try
+		 * another id. */
+		generate_id(op);
 	else
 		bk_tree_call_finish(op, status);
 }

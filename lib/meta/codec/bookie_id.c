@@ -11,8 +11,9 @@ is_alnum(char c)
 	    (c >= 'A' && c <= 'Z'));
 }
 
-/* Apache's regular expression contains ":-_", which matches the whole range
- * from ':' to '_' rather than three characters. Accept the same set. */
+/* Return whether Apache BookKeeper allows this character in a bookie id.
+ * Apache's regular expression contains ":-_", which matches the whole range
+ * from ':' to '_' rather than three characters. */
 static bool
 is_accepted(char c)
 {

@@ -144,8 +144,8 @@ bk_ledger_meta_find_fragment(const struct bk_ledger_meta *m, int64_t entry)
 {
 	size_t low = 0, high = m->nfragments, mid;
 
-	/* Fragments before low start at or before the entry. Fragments from
-	 * high on start after it. */
+	/* Binary search. Fragments at indexes below `low` start at or before
+	 * the entry. Fragments at `high` and above start after the entry. */
 	while (low < high) {
 		mid = low + (high - low) / 2;
 		if (m->fragments[mid].first_entry <= entry)

@@ -18,7 +18,7 @@
 
 #define BK_ENSEMBLE_MAX 64 /* largest supported ensemble */
 #define BK_PASSWORD_MAX 4096
-#define BK_CUSTOM_MAX 256 /* custom metadata pairs */
+#define BK_CUSTOM_MAX 256 /* most custom metadata keys in a ledger */
 
 enum bk_ledger_state {
 	BK_LEDGER_OPEN = 1,
@@ -52,7 +52,9 @@ struct bk_ledger_meta {
 	size_t password_len;
 	bool has_ctime;
 	int64_t ctime_ms;
-	int64_t ctoken; /* creation token (format 3); 0 after an update */
+	/* The creation token: a random number by which the ledger's creator
+	 * recognizes its own node. Format 3 only; 0 after an update. */
+	int64_t ctoken;
 	struct bk_fragment *fragments;
 	size_t nfragments;
 	struct bk_custom *custom;
@@ -76,8 +78,8 @@ int bk_ledger_meta_copy(struct bk_ledger_meta *dst,
 enum bk_status bk_ledger_meta_decode(struct bk_bytes data,
     struct bk_ledger_meta *m, const char **why);
 /* Append m to out in m->format. Like Apache's client, omit fields that the
- * format lacks. The creation token is written as it is, so a caller that
- * updates a ledger must clear it. Return 0, or -1 with errno set to ENOMEM, or
+ * format lacks. m->ctoken is written unchanged, so a caller that updates a
+ * ledger must first set it to 0. Return 0, or -1 with errno set to ENOMEM, or
  * to EINVAL for an unknown format. */
 int bk_ledger_meta_encode(const struct bk_ledger_meta *m, struct bk_buf *out);
 
@@ -93,8 +95,9 @@ int bk_ledger_meta_replace(struct bk_ledger_meta *m, size_t fragment,
  * 0. */
 size_t bk_ledger_meta_find_fragment(const struct bk_ledger_meta *m,
     int64_t entry);
-/* Return whether a fragment can hold entries. Only an empty last fragment of a
- * closed ledger cannot, so its bookies are not needed. */
+/* Return whether a fragment can hold entries. The result is false only for an
+ * empty last fragment of a closed ledger. The ledger does not depend on that
+ * fragment's bookies. */
 bool bk_fragment_needed(const struct bk_ledger_meta *m, size_t fragment);
 /* Return whether a bookie is in the ensemble of one fragment, or of any. */
 bool bk_fragment_has_bookie(const struct bk_ledger_meta *m,
@@ -119,8 +122,9 @@ const char *bk_ledger_state_name(enum bk_ledger_state state);
 
 /* Return whether Apache BookKeeper accepts id as a bookie id. */
 bool bk_bookie_id_valid(const char *id);
-/* Return whether id also meets the stricter rule for new bookies: only
- * [A-Za-z0-9._:-], and neither "." nor "..". */
+/* Return whether id is allowed for a new bookie. It must pass
+ * bk_bookie_id_valid(), contain only [A-Za-z0-9._:-], and be neither "." nor
+ * "..". */
 bool bk_bookie_id_strict(const char *id);
 
 #endif

@@ -11,8 +11,8 @@
 #define HEADER_LEN (sizeof(HEADER) - 1)
 #define VERSION_DIGITS_MAX 9
 
-/* Split data into the format version and the body. Return -1 if it is
- * malformed. */
+/* Split encoded ledger metadata into the format version and the body. Return -1
+ * if the version header is malformed. */
 static int
 split_header(struct bk_bytes data, int *version, struct bk_bytes *body)
 {

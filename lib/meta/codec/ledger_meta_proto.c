@@ -183,7 +183,8 @@ bk_ledger_meta_v3_decode(struct bk_bytes body, struct bk_ledger_meta *m,
 	len = bk_cursor_varint(&r);
 	if (r.failed)
 		return (bad(why, "the ledger metadata has no length prefix"));
-	/* Like Java, accept a length that is too large, and trailing bytes. */
+	/* Like Apache's client, accept a length prefix that exceeds the data,
+	 * and ignore any bytes after the message. */
 	if (len > bk_cursor_left(&r))
 		len = bk_cursor_left(&r);
 	message = bk__ledger_metadata_format__unpack(NULL, (size_t)len, r.p);

@@ -19,8 +19,9 @@ bad(const char **why, const char *what)
 	return (BK_EBADMETA);
 }
 
-/* Move the bytes before the next stop byte (or all that remain) from text to
- * part, and consume the stop byte. Return false if text is empty. */
+/* Set `part` to the bytes of `text` before the first `stop` byte, or to all of
+ * `text` if there is none. Advance `text` past those bytes and the `stop` byte.
+ * Return false if `text` is empty. */
 static bool
 take_until(struct bk_bytes *text, uint8_t stop, struct bk_bytes *part)
 {
@@ -115,8 +116,8 @@ parse_end(int64_t number, struct bk_ledger_meta *m)
 	m->last_entry = number;
 }
 
-/* Parse the fragment lines and the optional "CLOSED" line. Ignore what
- * follows. */
+/* Parse the fragment lines and the optional "CLOSED" line. Ignore any text
+ * after the "CLOSED" line. */
 static enum bk_status
 parse_fragments(struct bk_bytes text, struct bk_ledger_meta *m,
     const char **why)

@@ -11,17 +11,19 @@
 
 #include <stdbool.h>
 
-/* Copy the next line, without its newline, into line. Return false if there is
- * no complete line, or if it is too long or contains a NUL. */
+/* Consume the next line of `text` and copy it, without its newline, into
+ * `line`. Return false if there is no complete line, or if the line is too long
+ * or contains a NUL. */
 bool bk_line_take(struct bk_bytes *text, char *line, size_t size);
 
 /* The format version in the first line of a node. */
 #define BK_LINES_VERSION "1"
-/* Consume and check the first line. Return BK_OK, BK_EBADMETA for a different
- * kind of node, or BK_ENEWER for a different version. */
+/* Consume the first line of a node, which must be "KIND VERSION". Return BK_OK,
+ * BK_EBADMETA if KIND differs from `kind`, or BK_ENEWER if VERSION differs from
+ * BK_LINES_VERSION. */
 enum bk_status bk_lines_open(struct bk_bytes *text, const char *kind);
-/* Split the next line at its first space. Leave the key in line and return the
- * value, or return NULL if the line is malformed. */
+/* Consume the next "key value" line of `text`. Store the key in `line` and
+ * return the value, or return NULL if the line is malformed. */
 char *bk_line_value(struct bk_bytes *text, char *line, size_t size);
 
 #endif

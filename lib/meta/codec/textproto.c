@@ -152,7 +152,8 @@ digit_value(int c)
 	return (UINT8_MAX);
 }
 
-/* Read the 1 to max digits of a numeric escape in the given base. */
+/* Read the digits of a numeric escape in the given base: at least one and at
+ * most `max`. */
 static bool
 read_byte(struct scan *s, int base, int max, uint8_t *byte)
 {
@@ -392,7 +393,8 @@ check_required(struct scan *s, const ProtobufCMessageDescriptor *type,
 	return (true);
 }
 
-/* Parse fields up to the closing character, or to the end if closer is 0. */
+/* Parse fields up to the character `closer`, or to the end of the text if
+ * `closer` is 0. */
 static bool
 parse_fields(struct scan *s, ProtobufCMessage *m, char closer)
 {

@@ -22,7 +22,9 @@ struct bk_hub_list {
 	size_t fetches; /* pending reads of hub nodes */
 	bool ready;     /* ready() was called */
 	bool changed;   /* a change has not been reported yet */
-	bool freed;     /* freed by the user; reads are pending */
+	/* The user has freed the list. Its memory is released when the last
+	 * pending read completes. */
+	bool freed;
 	bk_done_cb *on_ready;
 	void (*on_changed)(void *arg);
 	void *arg;
@@ -43,8 +45,9 @@ destroy(struct bk_hub_list *l)
 	free(l);
 }
 
-/* Call ready() or changed() if no read is pending any more. The callback may
- * free the list, so the caller must not use it afterwards. */
+/* Once no read is pending, call the user's on_ready callback the first time,
+ * and on_changed after later changes. The callback may free the list, so the
+ * caller must not use the list afterwards. */
 static void
 report_if_idle(struct bk_hub_list *l, enum bk_status status)
 {
@@ -185,7 +188,8 @@ on_names(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 
 	if (status == BK_ECANCELED)
 		return;
-	/* The list node is missing until the first hub starts. */
+	/* The parent node is missing until the first hub starts. Treat that as
+	 * an empty list. */
 	if (status == BK_ENONODE)
 		status = BK_OK;
 	if (status == BK_OK)

@@ -11,8 +11,8 @@
 struct open_op {
 	struct bk_tree_call call;
 	struct bk_region region; /* the result */
-	struct bk_buf record;    /* record to create; empty to only read */
-	bool made;               /* a create succeeded or found the node */
+	struct bk_buf record;    /* to create if missing; may be empty */
+	bool made;               /* node exists; do not create it again */
 	char path[BK_PATH_MAX + 1];
 	bk_region_cb *cb;
 	void *arg;

@@ -87,8 +87,8 @@ bk_shard_find(const struct bk_shard *s, uint32_t number)
 	return (&s->ledgers[low]);
 }
 
-/* Check the invariants of a shard: ledger numbers ascend without overlap and
- * are below next, and the snapshot is in one of the ledgers. */
+/* Check the invariants of a shard. The ledger numbers ascend without overlap
+ * and are below s->next. The snapshot position is in one of the ledgers. */
 static bool
 valid(const struct bk_shard *s)
 {
@@ -163,7 +163,8 @@ bk_shard_encode(const struct bk_shard *s, struct bk_buf *out)
 	return (-1);
 }
 
-/* Parse a decimal number terminated by end, and advance *text past both. */
+/* Parse a decimal number that is followed by the character `end`, and advance
+ * *text past both. */
 static bool
 parse_u32(const char **text, char end, uint32_t *v)
 {

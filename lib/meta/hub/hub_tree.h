@@ -19,10 +19,11 @@
 #define BK_REGION_NAME_MAX 64
 #define BK_SHARDS_MAX 4096
 #define BK_SHARDS 256      /* default number of shards */
-#define BK_SHARDS_LOCAL 16 /* default with the embedded store */
+#define BK_SHARDS_LOCAL 16 /* default shards with the embedded store */
 #define BK_HUB_ID 16       /* hex digits in a hub id, random at each start */
 
-/* The custom metadata key that holds the shard of a hub's ledger. */
+/* The key in a ledger's custom metadata that names the hub shard to which the
+ * ledger belongs. */
 #define BK_SHARD_KEY "bk.shard"
 
 /* Return whether id consists of BK_HUB_ID lower-case hex digits. */
@@ -34,8 +35,8 @@ struct bk_region {
 	uint8_t key[16];   /* hash key that maps topics to shards */
 	uint32_t nshards;
 };
-/* The shard of a topic: SipHash-2-4 of its name under the key, as a big-endian
- * number, modulo nshards. */
+/* Return the shard of a topic: the SipHash-2-4 of its name with r->key, read as
+ * a big-endian number, modulo r->nshards. */
 uint32_t bk_region_shard(const struct bk_region *r, struct bk_bytes topic);
 /* The encoders in this file append to out and return 0, or -1 with errno set to
  * ENOMEM, or to EINVAL for a value that the decoder would reject. The decoders
@@ -45,8 +46,8 @@ enum bk_status bk_region_decode(struct bk_bytes text, struct bk_region *r);
 
 typedef void bk_region_cb(void *arg, enum bk_status status,
     const struct bk_region *r);
-/* Read the region record. If it is missing, create it from make, or report
- * BK_ENONODE if make is NULL. If several hubs race, all get the first record
+/* Read the region record. If it is missing, create it from `make`, or report
+ * BK_ENONODE if `make` is NULL. If several hubs race, all get the first record
  * created. Lost responses are retried as described in ledger_tree.h. */
 void bk_region_open(const struct bk_tree *t, const struct bk_region *make,
     bk_region_cb *cb, void *arg);
@@ -54,17 +55,19 @@ void bk_region_open(const struct bk_tree *t, const struct bk_region *make,
 struct bk_hub_info {
 	char id[BK_HUB_ID + 1];
 	char tcp[280];        /* "HOST:PORT" for redirects, or "" */
-	char outside[280];    /* address for other regions; "" uses tcp */
+	char outside[280];    /* address for other regions; if "", use `tcp` */
 	char unix_path[1024]; /* Unix socket path, or "" */
-	char host[64];        /* host name, for display and Unix sockets */
+	/* The hub's host name. It is displayed, and it identifies the host on
+	 * which unix_path is valid. */
+	char host[64];
 	int64_t pid;
 };
 int bk_hub_info_encode(const struct bk_hub_info *h, struct bk_buf *out);
 enum bk_status bk_hub_info_decode(struct bk_bytes text, struct bk_hub_info *h);
 
-/* One ledger of a shard's log. Ledgers are numbered from 1 in order of
- * creation. A ledger that holds the live data copied from several others covers
- * all their numbers, first to last. */
+/* One ledger of a shard's log. The shard numbers its ledgers from 1 in order of
+ * creation. When the live data of several ledgers is copied into a new one, the
+ * new ledger takes over their numbers, from `first` to `last`. */
 struct bk_shard_ledger {
 	uint32_t first, last;
 	int64_t ledger_id;
@@ -77,9 +80,9 @@ struct bk_shard_position {
 	uint32_t entry;
 };
 
-/* The period during which one hub owned a shard. If two histories of a shard
- * differ in a term, they diverged there, because one was restored from a
- * backup. */
+/* A term: the period during which one hub owned a shard. Comparing two lists of
+ * terms detects a restore from a backup: the shard's two histories diverge at
+ * the first term that differs. */
 struct bk_shard_term {
 	uint64_t epoch;
 	uint64_t owner; /* the hub id as a number */
@@ -95,8 +98,10 @@ struct bk_shard {
 	uint64_t epoch;                    /* incremented for each new owner */
 	struct bk_shard_position snapshot; /* start of the latest snapshot */
 	uint32_t next;                     /* number of the next ledger */
-	bool has_loss;   /* a loss is recorded, so use format version 2 */
-	int64_t loss_ms; /* when a replay last skipped lost entries; 0: never */
+	bool has_loss; /* entries were lost; needs format version 2 */
+	/* When a hub last skipped lost entries while replaying the shard's log,
+	 * or 0 if never. */
+	int64_t loss_ms;
 	struct bk_shard_ledger *ledgers;
 	size_t nledgers;
 	/* the most recent terms */
@@ -111,12 +116,13 @@ int bk_shard_encode(const struct bk_shard *s, struct bk_buf *out);
 enum bk_status bk_shard_decode(struct bk_bytes text, struct bk_shard *s);
 /* Set a new owner, increment the epoch and append a term. */
 void bk_shard_next_term(struct bk_shard *s, const char *owner);
-/* Return the ledger that covers a ledger number, or NULL. */
+/* Return the shard's ledger whose range from `first` to `last` includes
+ * `number`, or NULL. */
 const struct bk_shard_ledger *bk_shard_find(const struct bk_shard *s,
     uint32_t number);
 
-/* Build node paths. Return 0, or -1 if the path is too long. It is then "",
- * which the store rejects, so callers may ignore the result. */
+/* Build node paths. Return 0, or -1 if the path is too long. The path is then
+ * "", which the store rejects, so callers may ignore the result. */
 int bk_region_path(const struct bk_tree *t, char path[BK_PATH_MAX + 1]);
 int bk_hubs_path(const struct bk_tree *t, char path[BK_PATH_MAX + 1]);
 int bk_hub_path(const struct bk_tree *t, const char *id,

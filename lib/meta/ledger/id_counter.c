@@ -2,16 +2,17 @@
  * id_counter.c - read the ledger id counter, and advance it after a restore.
  *
  * The counter is the number of children ever created below one node (see
- * ledger_id.c), so it cannot be set. Layouts with 63-bit ids start a new upper
- * half instead. The other layouts create and delete children in batches.
- * Apache's clients follow both changes. The counter is read again after each
- * step, which makes lost responses and concurrent callers harmless.
+ * ledger_id.c), so it cannot be set directly. Layouts with 63-bit ids advance
+ * it by incrementing the high 32 bits of future ids. The other layouts advance
+ * it by creating and deleting children in batches. Apache's clients follow both
+ * kinds of change. The counter is read again after each step, which makes lost
+ * responses and concurrent callers harmless.
  */
 #include "meta/ledger/tree_call.h"
 
 #include <stdlib.h>
 
-#define MARGIN 100000 /* ids skipped in a 31-bit layout */
+#define MARGIN 100000 /* extra ids to skip in a layout with 31-bit ids */
 #define BATCH 500     /* ids skipped by one multi */
 #define REACH_31 (INT64_C(1) << 24)
 #define REACH_63 (INT64_C(1) << 52)
@@ -19,7 +20,7 @@
 struct counter {
 	const struct bk_tree *tree;
 	struct bk_retry retry;
-	int64_t target; /* the lowest acceptable value */
+	int64_t target; /* advance the counter to at least this value */
 	int64_t high;   /* current high 32 bits of the ids */
 	bk_id_cb *cb;
 	void *arg;
@@ -68,7 +69,8 @@ on_stat(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	struct counter *op = arg;
 	int64_t value = op->high << 32;
 
-	/* cversion counts both creations and deletions of children. */
+	/* Compute how many children were ever created. cversion is creations
+	 * plus deletions, and nchildren is creations minus deletions. */
 	if (status == BK_OK)
 		value +=
 		    ((uint32_t)reply->stat.cversion + reply->stat.nchildren) /

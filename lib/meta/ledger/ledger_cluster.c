@@ -15,7 +15,7 @@ static const struct bk_bytes no_data = {NULL, 0};
 
 struct cluster_call {
 	struct bk_tree_call call;
-	struct bk_tree *tree; /* call.tree, but writable */
+	struct bk_tree *tree; /* non-const alias of call.tree */
 	bool layout_required; /* the stored layout must equal tree->layout */
 	char instance[UUID_LEN + 1];
 };
@@ -23,7 +23,8 @@ struct cluster_call {
 static bk_step_fn read_layout;
 static void create_root(struct cluster_call *op);
 
-/* Read LAYOUT back, because another client may have created it first. */
+/* After creating the LAYOUT node, read it back. Another client may have created
+ * it first, with a different layout. */
 static void
 on_layout_created(void *arg, enum bk_status status,
     const struct bk_meta_reply *reply)

@@ -1,10 +1,9 @@
 /*
  * ledger_id.c - generate ledger ids as Apache BookKeeper does.
  *
- * An id is the number that the store appends to a sequential node below idgen.
- * Once any client has exhausted those 31 bits, the sequential nodes are created
- * below idgen-long/HOB-N instead, and N supplies the high 32 bits of the id
- * (the "upper half").
+ * An id is the 31-bit number that the store appends to a sequential node below
+ * "idgen". Once these numbers are exhausted, the sequential nodes are created
+ * below "idgen-long/HOB-N" instead, and N supplies the high 32 bits of the id.
  *
  * The sequential nodes are ephemeral. They are deleted immediately, without
  * waiting for the response.
@@ -24,7 +23,7 @@
 struct new_id {
 	struct bk_tree_call call;
 	int64_t id;    /* the result */
-	bool long_ids; /* generating below idgen-long */
+	bool long_ids; /* use 63-bit ids, from the node idgen-long */
 	int64_t high;  /* high 32 bits of the id, or 0 */
 	bk_id_cb *cb;
 	void *arg;
@@ -119,8 +118,9 @@ create_high(struct new_id *op, int64_t high)
 	    on_high_created, op);
 }
 
-/* Delete all HOB-N nodes except the last HIGH_KEPT in the sorted list. A node
- * that is in use has children, so its deletion fails harmlessly. */
+/* Delete the old "HOB-N" children of idgen-long, whose id ranges are used up.
+ * Keep the newest HIGH_KEPT. A node that a client is still using has children,
+ * so its deletion fails harmlessly. */
 static void
 delete_old_highs(const struct bk_tree *tree, const struct bk_meta_reply *reply)
 {
@@ -165,8 +165,9 @@ list_high(struct new_id *op)
 	    op);
 }
 
-/* Ignore errors from creating idgen-long: if the node is still missing, the
- * next request reports the cause. */
+/* Continue with 63-bit ids after trying to create the node idgen-long. Errors
+ * are ignored: if the node is still missing, the next request reports the
+ * cause. */
 static void
 on_switched(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
@@ -258,8 +259,9 @@ on_long_ids_checked(void *arg, enum bk_status status,
 		bk_tree_call_finish(op, status);
 }
 
-/* Apache's client caches the absence of idgen-long. This function checks on
- * every call, so that it notices the switch to long ids immediately. */
+/* The node idgen-long exists once the cluster has switched to 63-bit ids.
+ * Apache's client caches its absence. This function checks on every call, so
+ * that it notices the switch immediately. */
 void
 bk_ledger_new_id(const struct bk_tree *tree, bk_id_cb *cb, void *arg)
 {

@@ -32,7 +32,8 @@ report_created(void *arg, enum bk_status status)
 	bk_buf_fini(&op->encoded);
 }
 
-/* Handle an id that belongs to another client's ledger. */
+/* The ledger id belongs to another client's ledger. Generate another id, or
+ * fail with BK_EEXIST if the caller chose this one. */
 static void
 id_in_use(struct create *op)
 {
@@ -114,7 +115,8 @@ choose_id(struct create *op)
 	bk_ledger_new_id(op->call.tree, on_id, op);
 }
 
-/* Return a random creation token. It is never 0, the value after an update. */
+/* Return a random token by which the creator of a ledger recognizes its own
+ * node. The token is never 0, because updates of the metadata reset it to 0. */
 static int64_t
 random_token(void)
 {

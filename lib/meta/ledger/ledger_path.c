@@ -8,8 +8,9 @@
 #include <stdio.h>
 #include <string.h>
 
-/* The first id that has a long path in the hierarchical layout. It is also the
- * highest id that the flat and legacy layouts support. */
+/* The first ledger id for which the hierarchical layout uses a 19-digit path
+ * instead of a 10-digit one. It is also the highest id that the flat and legacy
+ * layouts support. */
 #define FIRST_LONG INT64_C(2147483647)
 
 #define DIGITS_SIZE 24

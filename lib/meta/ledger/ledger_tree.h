@@ -19,9 +19,9 @@
 bool bk_response_lost(enum bk_status status);
 
 enum bk_layout {
-	BK_LAYOUT_HIERARCHICAL, /* short paths for ids < 2^31 - 1, else long */
+	BK_LAYOUT_HIERARCHICAL, /* 10 digits if id < 2^31 - 1, else 19 */
 	BK_LAYOUT_LONG,
-	BK_LAYOUT_LEGACY, /* short paths only */
+	BK_LAYOUT_LEGACY, /* 10-digit paths only */
 	BK_LAYOUT_FLAT,
 };
 
@@ -39,9 +39,9 @@ struct bk_tree {
 int bk_ledger_path(const struct bk_tree *tree, int64_t ledger_id,
     char path[BK_PATH_MAX + 1]);
 
-/* Convert between a layout and the content of the LAYOUT node. The text is
- * static. The parser accepts format versions 1 and 2, and returns 0, or -1 for
- * an unknown layout. */
+/* Convert between a layout and the content of the LAYOUT node. bk_layout_text()
+ * returns a static string. bk_layout_parse() accepts format versions 1 and 2,
+ * and returns 0, or -1 for an unknown layout. */
 const char *bk_layout_text(enum bk_layout layout);
 int bk_layout_parse(struct bk_bytes text, enum bk_layout *layout);
 /* Look up a layout by its name in a URI, such as "flat". Return -1 if
@@ -51,18 +51,19 @@ int bk_layout_by_name(const char *name, enum bk_layout *layout);
 typedef void bk_done_cb(void *arg, enum bk_status status);
 
 /*
- * Sync, read the LAYOUT node and set tree->layout. The caller sets tree->meta
- * and tree->root first. required_layout is a layout name, or NULL to accept
- * any. If the root exists without LAYOUT, create that node with the required
- * layout or else the hierarchical one. The errors are BK_ECONFIG for a
- * different layout, BK_ENONODE for a missing root and BK_EBADMETA for an
- * invalid LAYOUT.
+ * Open an existing cluster: read its LAYOUT node, after a sync, and set
+ * tree->layout. The caller sets tree->meta and tree->root first.
+ * required_layout is a layout name, or NULL to accept any. If the root exists
+ * without LAYOUT, create that node with the required layout or else the
+ * hierarchical one. The errors are BK_ECONFIG for a different layout,
+ * BK_ENONODE for a missing root and BK_EBADMETA for an invalid LAYOUT.
  */
 void bk_tree_open(struct bk_tree *tree, const char *required_layout,
     bk_done_cb *cb, void *arg);
-/* Create a cluster with tree->layout, as Apache's initnewcluster does: four
- * nodes in one multi, then LAYOUT. Missing parents of the root are created.
- * Report BK_EEXIST if the root exists. */
+/* Create a cluster with tree->layout, as Apache's initnewcluster does. One
+ * multi creates the root, the two bookie lists and INSTANCEID; LAYOUT is
+ * created afterwards. Missing parents of the root are created too. Report
+ * BK_EEXIST if the root exists. */
 void bk_tree_init(struct bk_tree *tree, bk_done_cb *cb, void *arg);
 /* Read the cluster's instance id, or report BK_ENONODE. The text is valid only
  * during the callback. */
@@ -73,17 +74,18 @@ void bk_tree_instance(const struct bk_tree *tree, bk_text_cb *cb, void *arg);
 typedef void bk_id_cb(void *arg, enum bk_status status, int64_t id);
 void bk_ledger_new_id(const struct bk_tree *tree, bk_id_cb *cb, void *arg);
 
-/* Read the id that would be issued next, without consuming it. */
+/* Read the ledger id that would be generated next, without consuming it. */
 void bk_id_counter_read(const struct bk_tree *tree, bk_id_cb *cb, void *arg);
-/* Move the counter past the id `used`, with a margin for later ids that the
- * caller does not know of. The callback gets the new value. If the layout has
- * too few ids left, it gets BK_ETOOBIG before this function returns. The
- * counter never moves back. */
+/* Advance the ledger id counter past the id `used`, with a margin for later ids
+ * that the caller does not know of. The counter never moves back. cb gets the
+ * new value. If the layout has too few ids left, cb gets BK_ETOOBIG before this
+ * function returns. */
 void bk_id_counter_advance(const struct bk_tree *tree, int64_t used,
     bk_id_cb *cb, void *arg);
-/* Return the highest id that the cluster can plausibly have issued before a
- * restore reset its counter to this value. A higher id is assumed to have been
- * chosen by a user, and advancing the counter past it could exhaust the ids. */
+/* A restore from a backup has set the ledger id counter back to `counter`.
+ * Return the highest id that the cluster can plausibly have generated before
+ * the restore. A higher id is assumed to have been chosen by a user. Advancing
+ * the counter past such an id could exhaust the ids. */
 int64_t bk_id_counter_reach(const struct bk_tree *tree, int64_t counter);
 
 /* Create the node of a new ledger at version 0, and pass its id to cb. If

@@ -88,7 +88,8 @@ on_written(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	finish(op, BK_OK, &op->next);
 }
 
-/* Write the new metadata. Like Apache's client, clear the creation token. */
+/* Write the new metadata. Like Apache's client, reset the creation token
+ * (ctoken) to 0 on every update. */
 static void
 write_next(struct update *op)
 {

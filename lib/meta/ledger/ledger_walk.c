@@ -14,8 +14,8 @@
 #define LEVELS_MAX 5
 #define SUFFIX_MAX 32 /* space needed for a ledger path below the root */
 
-/* The number of digits in each path component. The last one has the prefix
- * L. */
+/* The shape of a ledger's path: how many components it has, and how many digits
+ * of the ledger id are in each. The last component starts with "L". */
 struct shape {
 	int levels;
 	int digits[LEVELS_MAX];
@@ -25,22 +25,23 @@ static const struct shape flat_shape = {1, {10}};
 static const struct shape short_shape = {3, {2, 4, 4}};
 static const struct shape long_shape = {5, {3, 4, 4, 4, 4}};
 
-/* The directories of one level that are still to be read. */
+/* The directory nodes at one depth of the ledger tree that are still to be
+ * read. */
 struct level {
 	char **names;
 	size_t n;
 	size_t next;
-	size_t path_len; /* path length of their parent */
-	uint64_t prefix; /* id digits in the parent's path (at most 19) */
+	size_t path_len; /* length of the parent directory's path */
+	uint64_t prefix; /* leading id digits, from the parent's path */
 };
 
 struct walk {
 	const struct bk_tree *tree;
 	const struct shape *shape;
-	const struct shape *then; /* shape to walk next, or NULL */
+	const struct shape *then; /* path shape to list next, or NULL */
 	struct level levels[LEVELS_MAX];
 	int depth;       /* depth of the directory being read */
-	uint64_t prefix; /* id digits in that directory's path */
+	uint64_t prefix; /* leading id digits, from that directory's path */
 	enum bk_status sync_status;
 	char path[BK_PATH_MAX + 1];
 	bk_each_ledger_cb *each;
@@ -125,7 +126,8 @@ next_directory(struct walk *w)
 	read_directory(w);
 }
 
-/* Keep the names of subdirectories for later. */
+/* Save the names of the subdirectories, so that the walk can read them one at a
+ * time. */
 static enum bk_status
 save_level(struct walk *w, const struct bk_meta_reply *reply)
 {
@@ -147,9 +149,9 @@ save_level(struct walk *w, const struct bk_meta_reply *reply)
 	return (BK_OK);
 }
 
-/* Return whether the current directory is the proper place for this id. A node
- * is not a ledger if its id is out of range, or if it has a long path where the
- * layout uses a short one, or the reverse. */
+/* Return whether the layout stores the ledger with this id in the current
+ * directory. If not, the node is not a ledger: either its id is out of range,
+ * or its path has the wrong number of digits for that id. */
 static bool
 is_canonical_path(const struct walk *w, int64_t id)
 {
@@ -206,7 +208,8 @@ on_synced(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	w->sync_status = status;
 }
 
-/* Responses arrive in order, so the sync completes before the list arrives. */
+/* Sync, then list the current directory. The list request need not wait for the
+ * sync, because the store handles requests in order. */
 static void
 read_directory(struct walk *w)
 {

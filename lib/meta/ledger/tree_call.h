@@ -8,8 +8,8 @@
 
 #include "meta/ledger/ledger_tree.h"
 
-/* Build a path from the root and a formatted suffix. If it is too long, path is
- * set to "", which the store rejects. */
+/* Build a path from the tree's root and a formatted suffix. If the result is
+ * too long, `path` is set to "", which the store rejects. */
 void bk_tree_path(const struct bk_tree *tree, char path[BK_PATH_MAX + 1],
     const char *fmt, ...) __attribute__((format(printf, 3, 4)));
 
@@ -19,11 +19,12 @@ int64_t bk_digits_value(const char *text);
 
 /* Whether the layout has 63-bit ledger ids. */
 bool bk_idgen_is_long(const struct bk_tree *tree);
-/* Return the largest N among the children "HOB-N" of the idgen-long node, or 0.
- * N is the high 32 bits of an id. */
+/* Return the high 32 bits of the ledger ids now being generated. `reply` lists
+ * the children of idgen-long; the result is the largest N among the names
+ * "HOB-N", or 0. */
 int64_t bk_idgen_high(const struct bk_meta_reply *reply);
-/* Build the path of the parent of the sequential nodes for ids whose high 32
- * bits are high, and append suffix. */
+/* Build the path of the node whose sequential children generate the ledger ids
+ * with `high` as their high 32 bits. Append `suffix` to the path. */
 void bk_idgen_path(const struct bk_tree *tree, int64_t high, const char *suffix,
     char path[BK_PATH_MAX + 1]);
 
@@ -50,40 +51,43 @@ struct bk_tree_call {
 	void *arg;
 };
 
-/* Allocate a zeroed operation of size bytes that ends by calling cb. When out
- * of memory, call cb with BK_ENOMEM and return NULL. */
+/* Allocate a zeroed operation of `size` bytes, which passes its result to cb.
+ * When out of memory, call cb with BK_ENOMEM and return NULL. */
 void *bk_tree_call_new(size_t size, const struct bk_tree *tree, bk_done_cb *cb,
     void *arg);
 
 /* Allocate a zeroed operation that ends by calling report(op, status). Use this
- * if the user's callback has another type or the operation owns other memory.
- * When out of memory, return NULL without calling report. */
+ * instead of bk_tree_call_new() if the user's callback is not a bk_done_cb, or
+ * if the operation has other memory to free. When out of memory, return NULL
+ * without calling `report`. */
 void *bk_tree_call_alloc(size_t size, const struct bk_tree *tree,
     bk_done_cb *report);
 
 /* Report the result of an operation and free it. */
 void bk_tree_call_finish(void *op, enum bk_status status);
 
-/* Return a callback for a store request whose argument is op. The callback runs
- * next if the request succeeds, and otherwise finishes op with the error. */
+/* Return a callback to pass to a store request, with op as its argument. The
+ * callback runs the step `next` if the request succeeds, and otherwise finishes
+ * op with the error. */
 bk_meta_cb *bk_tree_call_then(void *op, bk_step_fn *next);
 
-/* If status means that a response was lost and the retry timeout has not
- * expired, schedule next to run after a delay and return true. */
+/* If `status` means that a response was lost and the retry timeout has not
+ * expired, schedule the step `next` to run after a delay and return true. */
 bool bk_tree_call_retry(void *op, enum bk_status status, bk_step_fn *next);
 
-/* Create (with missing parents), set or delete one node, and repeat the request
- * while its response is lost. The status also_ok is reported as BK_OK; a
- * repeated create, for example, may get BK_EEXIST. The path and data are
- * copied. */
+/* Create (with missing parents), set or delete one node. The request is
+ * repeated each time its response is lost. The status `also_ok` is reported as
+ * BK_OK; a repeated create, for example, may get BK_EEXIST. The path and data
+ * are copied. */
 void bk_tree_write(const struct bk_tree *tree, const struct bk_meta_op *request,
     enum bk_status also_ok, bk_done_cb *cb, void *arg);
 
-/* Create a persistent node with bk_tree_write(). It may already exist. */
+/* Create a persistent node with bk_tree_write(). An existing node counts as
+ * success. */
 void bk_tree_ensure(const struct bk_tree *tree, const char *path,
     struct bk_bytes data, bk_done_cb *cb, void *arg);
 
-/* Delete a node with bk_tree_write(). It may already be missing. */
+/* Delete a node with bk_tree_write(). A missing node counts as success. */
 void bk_tree_delete(const struct bk_tree *tree, const char *path,
     int32_t version, bk_done_cb *cb, void *arg);
 

@@ -86,8 +86,9 @@ apply(struct bk_lmdb_txn *tx, struct bk_meta_call *call, uint64_t session,
 	}
 }
 
-/* Apply the calls of a batch. If a multi fails partway, make its result final
- * and set *again, so that the transaction is repeated without it. */
+/* Apply the calls of a batch. If a multi fails after making a change, keep its
+ * error as its final result and set *again. The caller must then abort the
+ * transaction and repeat it without that multi. */
 static enum bk_status
 apply_calls(struct bk_lmdb_txn *tx, struct bk_lmdb_batch *batch, bool *again)
 {

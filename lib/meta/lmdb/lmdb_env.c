@@ -137,8 +137,8 @@ bk_lmdb_open_file(struct bk_lmdb *s, const char *name, int flags, int *fd,
 	return (*fd == -1 ? bk_lmdb_refuse_errno(why, s->dir, name) : BK_OK);
 }
 
-/* LMDB writes its lock file through a memory map. If the file were sparse, a
- * full disk would cause SIGBUS. */
+/* Allocate disk blocks for LMDB's lock file. LMDB writes that file through a
+ * memory map, so a sparse file would cause SIGBUS on a full disk. */
 enum bk_status
 bk_lmdb_fill_lock_file(struct bk_lmdb *s, const char **why)
 {
@@ -179,9 +179,10 @@ small_map_fits(void)
 	return (map != MAP_FAILED && munmap(map, MAP_SIZE_MIN) == 0);
 }
 
-/* Open the environment, with smaller maps if the address space is limited. LMDB
- * maps at least the size recorded in the store, so if ENOMEM persists although
- * a small map would fit, that recorded size is corrupt. */
+/* Open the LMDB environment. After ENOMEM, retry with smaller maps, because the
+ * address space may be limited. LMDB always maps at least the size recorded in
+ * the store. If every attempt fails although a small map would fit, that
+ * recorded size is corrupt. */
 static int
 open_env(struct bk_lmdb *s)
 {

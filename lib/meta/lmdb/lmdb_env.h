@@ -11,7 +11,8 @@
 /* Format an error message into *why and return status. */
 enum bk_status bk_lmdb_refuse(const char **why, enum bk_status status,
     const char *fmt, ...) __attribute__((format(printf, 3, 4)));
-/* Report errno for the file what in dir, or for dir itself if what is "". */
+/* Describe errno in *why and return the matching status. The message names the
+ * file `what` in `dir`, or `dir` itself if `what` is "". */
 enum bk_status bk_lmdb_refuse_errno(const char **why, const char *dir,
     const char *what);
 

@@ -19,8 +19,9 @@ static const int signals[] = {SIGSEGV, SIGBUS, SIGABRT};
 static _Thread_local const char *volatile active_dir;
 static struct sigaction previous[NSIGNALS];
 
-/* Handle a fatal signal. Logging is safe, because LMDB holds no lock it
- * needs. */
+/* Handle a fatal signal. If this thread was accessing LMDB, report a corrupt
+ * store and exit. Logging is safe here, because LMDB holds no lock that the
+ * logger needs. */
 static void
 on_fatal_signal(int signo)
 {

@@ -7,8 +7,9 @@
 #ifndef BK_LMDB_GUARD_H
 #define BK_LMDB_GUARD_H
 
-/* Declare that this thread is accessing the store in dir, or no store if dir is
- * NULL. The string is not copied. */
+/* Declare that this thread is accessing the store in `dir`, so that a crash is
+ * reported as corruption of that store. Pass NULL when the access ends. The
+ * string is not copied. */
 void bk_lmdb_guard(const char *dir);
 
 #endif

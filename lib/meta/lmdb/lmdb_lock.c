@@ -20,9 +20,10 @@
 #define SLEEP_MIN (50 * (BK_MS / 1000))
 #define SLEEP_MAX (2 * BK_MS)
 
-/* The locked bytes of the file "writer". A writer must hold QUEUE_BYTE while it
- * waits for WRITE_BYTE. Without this, a process that writes continuously would
- * starve the others. */
+/* The two bytes of the file "writer" that are locked with fcntl(). WRITE_BYTE
+ * is the writer lock itself. A process must hold QUEUE_BYTE while it waits for
+ * WRITE_BYTE. Otherwise a process that writes continuously would starve the
+ * others. */
 enum { WRITE_BYTE, QUEUE_BYTE };
 
 static int
@@ -77,7 +78,8 @@ leave_queue(struct bk_lmdb *store)
 	(void)record_lock(store->writer_fd, QUEUE_BYTE, F_UNLCK);
 }
 
-/* Call try with growing sleeps until it succeeds or the deadline passes. */
+/* Call the function `try` until it succeeds or the deadline passes, with
+ * growing sleeps between the calls. */
 static bool
 try_until(struct bk_lmdb *store, bool (*try)(struct bk_lmdb *),
     int64_t deadline)
@@ -157,7 +159,8 @@ const char *
 bk_lmdb_lock_owner(struct bk_lmdb *store)
 {
 	static _Thread_local char text[64];
-	/* The whole file is tested, so the owner of either byte is found. */
+	/* Test the whole file, to find the owner of WRITE_BYTE or of
+	 * QUEUE_BYTE. */
 	struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
 	char state;
 

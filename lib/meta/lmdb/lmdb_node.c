@@ -27,8 +27,9 @@
 #define LAYOUT 1
 #define FLAG_EXTERNAL 1
 #define HEADER 80
-/* Larger data is stored separately, because a node's record is rewritten
- * whenever a child is created or deleted. */
+/* The most data bytes kept in a node's own record. Larger data gets a separate
+ * record, because the node's record is rewritten whenever a child is created or
+ * deleted. */
 #define INLINE_MAX 1024
 
 static void

@@ -14,8 +14,9 @@
 
 struct bk_lmdb_notify;
 
-/* Call changed after a commit, and died when a session's file is closed. Return
- * NULL if inotify is unavailable. */
+/* Call `changed` after each commit to the store. Call `died` when a session's
+ * file is closed, because its process may have exited. Return NULL if inotify
+ * is unavailable. */
 struct bk_lmdb_notify *bk_lmdb_notify_new(struct bk_loop *loop,
     struct bk_lmdb *store, bk_timer_cb *changed, bk_timer_cb *died, void *arg);
 void bk_lmdb_notify_free(struct bk_lmdb_notify *n);

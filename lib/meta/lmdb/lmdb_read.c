@@ -114,7 +114,9 @@ bk_lmdb_run_reads(struct meta_lmdb *m)
 
 	dequeue_reads(m, &watches, &syncs);
 	if (watches)
-		bk_lmdb_watch_begin(m); /* first, so that no change is missed */
+		/* Start change notifications before the read, so that no change
+		 * is missed. */
+		bk_lmdb_watch_begin(m);
 	if (syncs)
 		bk_lmdb_reveal_commit(m);
 	status = bk_lmdb_begin(&tx, m->store, false);

@@ -22,7 +22,8 @@ enum {
 	BK_LMDB_CHANGE = 'c',
 };
 
-/* Build a key: a table letter, then text, an id and path, or a depth and
+/* Build a key. It starts with a letter that selects the table. The rest is, for
+ * the three functions in turn: text; an id and a path; a node's depth and
  * path. */
 void bk_lmdb_key_text(struct bk_lmdb_key *key, int table, const char *text,
     size_t len);
@@ -30,7 +31,7 @@ void bk_lmdb_key_id(struct bk_lmdb_key *key, int table, uint64_t id,
     const char *path);
 void bk_lmdb_key_node(struct bk_lmdb_key *key, const char *path);
 
-/* Return the CRC-32C of a key followed by a value. */
+/* Return the CRC-32C of the concatenation of a key and a value. */
 uint32_t bk_lmdb_checksum(const struct bk_lmdb_key *key, const void *data,
     size_t len);
 
@@ -63,7 +64,7 @@ uint64_t bk_lmdb_key_number(const struct bk_lmdb_key *key);
 /* Write a node with new data. Large data goes into a separate record. */
 enum bk_status bk_lmdb_node_put(struct bk_lmdb_txn *tx, const char *path,
     struct bk_lmdb_node *node);
-/* Write a node whose data has not changed. */
+/* Write a node's record after a change that left its data as it was. */
 enum bk_status bk_lmdb_node_put_header(struct bk_lmdb_txn *tx, const char *path,
     const struct bk_lmdb_node *node);
 /* Decode a node record and verify its checksum. */

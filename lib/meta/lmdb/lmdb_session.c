@@ -47,7 +47,8 @@ lock_file(int fd)
 	return (fcntl(fd, F_OFD_SETLK, &lock));
 }
 
-/* A session is dead only if its file is missing or known to be unlocked. */
+/* Return whether the process of a session has exited: its session file is
+ * missing or unlocked. If the test fails, assume that the process is alive. */
 static bool
 is_dead(struct bk_lmdb *store, const char *name)
 {
@@ -84,10 +85,11 @@ create_file(struct bk_lmdb *store, struct bk_lmdb_session *s)
 		s->fd = openat(store->sessions_fd, s->name,
 		    O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 		if (s->fd == -1 && errno == EEXIST)
-			continue; /* left by a process with the same pid */
+			continue; /* left by an earlier process with our pid */
 		if (s->fd == -1)
 			return (bk_lmdb_status(errno));
-		/* A sweep may have removed the file before it was locked. */
+		/* Another process may have removed the file as stale before we
+		 * locked it. In that case, try again. */
 		if (lock_file(s->fd) == 0 && fstat(s->fd, &st) == 0 &&
 		    st.st_nlink > 0)
 			return (BK_OK);
@@ -147,8 +149,8 @@ bk_lmdb_session_drop(struct bk_lmdb *store, struct bk_lmdb_session *s)
 	s->id = 0;
 }
 
-/* Return whether an iteration over the sessions must stop. It continues past a
- * corrupt session record, but not after an LMDB error or the last session. */
+/* Return whether a loop over the sessions must stop. It must stop after an LMDB
+ * error or the last session, but not at a corrupt session record. */
 static bool
 scan_must_stop(const struct bk_lmdb_txn *tx, enum bk_status status)
 {
@@ -197,9 +199,10 @@ bk_lmdb_reap(struct bk_lmdb_txn *tx)
 	}
 }
 
-/* Return whether a session file may be removed if it is unlocked. A file must
- * stay while its session has a record. A temporary file can always be removed,
- * because its creator notices and tries again. */
+/* Return whether a session file may be removed once it is unlocked. The file
+ * must stay while its session has a record in the store. A file with a
+ * temporary name can always be removed, because its creator notices the removal
+ * and creates another. */
 static bool
 is_orphan(struct bk_lmdb_txn *tx, const char *name)
 {

@@ -41,12 +41,12 @@ void bk_lmdb_session_drop(struct bk_lmdb *store, struct bk_lmdb_session *s);
 /* Return whether any session's process has exited. tx may be read-only. */
 bool bk_lmdb_any_dead(struct bk_lmdb_txn *tx);
 /* End the sessions of processes that have exited. After committing tx, call
- * bk_lmdb_sweep_files() to remove their files and any that crashes left
- * behind. */
+ * bk_lmdb_sweep_files(), which removes the files of those sessions and any
+ * session files left by crashes. */
 enum bk_status bk_lmdb_reap(struct bk_lmdb_txn *tx);
 void bk_lmdb_sweep_files(struct bk_lmdb *store);
-/* Return whether a live session belongs to another pid namespace. Its pid could
- * collide with ours in LMDB's reader table. */
+/* Return whether a live session belongs to a process in another pid namespace.
+ * That process could have our pid, which would confuse LMDB's reader table. */
 bool bk_lmdb_foreign_namespace(struct bk_lmdb_txn *tx);
 
 #endif

@@ -43,26 +43,27 @@ struct bk_lmdb {
 	sigset_t mask;         /* signal mask to restore on unlock */
 };
 
-/* Open the store in dir. If there is none, create it if create is set, and
- * otherwise return BK_ENONODE. On any error, *why is a static or thread-local
+/* Open the store in `dir`. A missing store is created if `create` is true, and
+ * otherwise gives BK_ENONODE. On any error, *why is a static or thread-local
  * message. */
 enum bk_status bk_lmdb_open(const char *dir, bool create,
     struct bk_lmdb **store, const char **why);
 void bk_lmdb_close(struct bk_lmdb *store);
 
-/* Take the writer lock, either without waiting or within limit ns, and return
- * whether that succeeded. SIGTSTP, SIGINT and SIGTERM are blocked in the thread
- * that holds it. */
+/* Take the writer lock, and return whether that succeeded. bk_lmdb_try_lock()
+ * does not wait; bk_lmdb_wait_lock() waits for up to `limit` ns. SIGTSTP,
+ * SIGINT and SIGTERM are blocked in the thread that holds the lock. */
 bool bk_lmdb_try_lock(struct bk_lmdb *store);
 bool bk_lmdb_wait_lock(struct bk_lmdb *store, int64_t limit);
-/* How long to wait for the writer lock before reporting BK_EHELD. A disk can
- * stall for seconds while another writer syncs. */
+/* How long to wait for the writer lock before reporting BK_EHELD. The wait is
+ * long because another writer's sync can stall on the disk for seconds. */
 #define BK_LMDB_LOCK_TIMEOUT (8 * BK_SECOND)
 void bk_lmdb_unlock(struct bk_lmdb *store);
 /* Describe the writer lock's owner in thread-local text: "pid 7 (stopped)". */
 const char *bk_lmdb_lock_owner(struct bk_lmdb *store);
 
-/* Write zxid to the file "changed", which wakes other processes by inotify. */
+/* Write the number of the latest change to the file "changed". The write wakes
+ * other processes through inotify. */
 void bk_lmdb_announce(struct bk_lmdb *store, uint64_t zxid);
 
 /* Return whether the store's file system is nearly full. */

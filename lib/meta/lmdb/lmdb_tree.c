@@ -231,8 +231,9 @@ children_prefix(const char *path, struct bk_lmdb_key *prefix)
 		prefix->bytes[prefix->len++] = '/';
 }
 
-/* A corrupt page can end the scan early without an error, so the number of
- * children found is compared with the count in the node. */
+/* Scan the keys of a node's children. A corrupt LMDB page can end the scan
+ * early without an error, so the number of children found is checked against
+ * the count in the node. */
 enum bk_status
 bk_lmdb_children(struct bk_lmdb_txn *tx, const char *path,
     const struct bk_lmdb_node *node, struct bk_names *names)

@@ -29,7 +29,7 @@
 #define BK_LMDB_FORMAT 1
 
 struct bk_lmdb_state {
-	uint64_t zxid; /* number of the last change */
+	uint64_t zxid; /* sequence number of the last change */
 	uint64_t next_session;
 	uint64_t nodes;
 	uint64_t checksum;
@@ -40,13 +40,14 @@ struct bk_lmdb_txn {
 	MDB_txn *txn;
 	int error; /* first LMDB error; prevents the commit */
 	bool changed;
-	uint64_t zxid; /* number of the change being made */
+	uint64_t zxid; /* sequence number of the change being made */
 	int64_t now_ms;
 	struct bk_lmdb_state state;
 	struct bk_buf touched;
 };
 
-/* Read the format version. Return 0 or an LMDB error: MDB_NOTFOUND if empty. */
+/* Read the store's format version. Return 0 or an LMDB error, which is
+ * MDB_NOTFOUND if the database is empty. */
 int bk_lmdb_read_format(struct bk_lmdb *store, uint32_t *version);
 /* Write the format version and the root node into an empty database. */
 enum bk_status bk_lmdb_format(struct bk_lmdb *store);
@@ -64,11 +65,13 @@ enum bk_status bk_lmdb_fail(struct bk_lmdb_txn *tx, int rc);
 struct bk_lmdb_node {
 	uint64_t created_zxid;
 	uint64_t modified_zxid;
-	uint64_t children_zxid; /* last creation or deletion of a child */
+	uint64_t children_zxid; /* last change to the list of children */
 	int64_t created_ms;
 	int64_t modified_ms;
 	int32_t version;
-	uint32_t ncreated; /* children ever created; next sequence number */
+	/* Children ever created. This is the number of the next sequential
+	 * child. */
+	uint32_t ncreated;
 	uint32_t nchildren;
 	uint64_t owner;
 	bool external; /* the data is in a separate record */
@@ -94,9 +97,10 @@ enum bk_status bk_lmdb_children(struct bk_lmdb_txn *tx, const char *path,
 /* Read every node, and check the node count and all checksums. */
 enum bk_status bk_lmdb_verify(struct bk_lmdb_txn *tx);
 
-/* Modify the tree as change number tx->zxid. A failure that leaves tx->error at
- * 0 has changed nothing. bk_lmdb_create() stores the final path in made, which
- * must hold BK_PATH_MAX + 1 bytes. */
+/* Modify the tree, and label the change with the sequence number tx->zxid. If a
+ * function fails and tx->error is still 0, it has changed nothing.
+ * bk_lmdb_create() stores the new node's full path in `made`, which must hold
+ * BK_PATH_MAX + 1 bytes. */
 enum bk_status bk_lmdb_create(struct bk_lmdb_txn *tx, const char *path,
     struct bk_bytes data, enum bk_node_kind kind, uint64_t session, char *made);
 enum bk_status bk_lmdb_set(struct bk_lmdb_txn *tx, const char *path,
@@ -117,7 +121,8 @@ enum bk_status bk_lmdb_session_next(struct bk_lmdb_txn *tx, uint64_t *id,
 /* Delete a session and its ephemeral nodes. */
 enum bk_status bk_lmdb_session_delete(struct bk_lmdb_txn *tx, uint64_t id);
 
-/* Queue the watches that match changes with a zxid greater than since. */
+/* Queue the watches that match any change whose sequence number is greater than
+ * `since`. */
 enum bk_status bk_lmdb_fire(struct bk_lmdb_txn *tx, uint64_t since,
     struct bk_watches *watches);
 

@@ -12,8 +12,9 @@
 #include <errno.h>
 #include <string.h>
 
-/* The number of changes kept in the change log. A client that is further behind
- * compares each watched node with its earlier state instead. */
+/* The number of changes kept in the change log, from which watches are fired. A
+ * client that has missed more changes compares each watched node with its
+ * earlier state instead. */
 #define CHANGES_KEPT 4096
 
 static const char magic[] = "bk metadata store";
@@ -28,7 +29,7 @@ enum bk_status
 bk_lmdb_fail(struct bk_lmdb_txn *tx, int rc)
 {
 	if (rc == EINVAL)
-		/* caused by stored data, not our arguments */
+		/* our arguments are valid, so the data is not */
 		rc = MDB_CORRUPTED;
 	if (rc == MDB_PANIC)
 		tx->store->panic = true;
@@ -79,8 +80,8 @@ save_state(struct bk_lmdb_txn *tx)
 	return (bk_lmdb_put_checked(tx, &key, value, sizeof(value)));
 }
 
-/* Begin a transaction. LMDB frees the reader slots of dead processes only on
- * request, so request that if the reader table is full. */
+/* Begin a transaction. If LMDB's reader table is full, free the slots of dead
+ * processes and try again; LMDB does not free them by itself. */
 static int
 begin_txn(struct bk_lmdb_txn *tx, unsigned flags)
 {

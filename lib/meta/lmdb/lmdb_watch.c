@@ -20,11 +20,13 @@
 #define TICK_SESSION BK_SECOND
 #define SWEEP_INTERVAL (5 * BK_SECOND)
 #define CHECK_INTERVAL (60 * BK_SECOND)
-/* inotify reports the close of a session file before its lock is released, so
- * the lock is tested repeatedly, at intervals that double within this range. */
+/* When a process exits, inotify reports the close of its session file before
+ * the file's lock is released. The lock is therefore tested repeatedly, at
+ * intervals that double from PROBE_FIRST to PROBE_LAST. */
 #define PROBE_FIRST BK_MS
 #define PROBE_LAST BK_SECOND
-/* If a commit stays invisible for more ticks than this, its writer has died. */
+/* If a durable commit stays invisible to readers for more than this many timer
+ * ticks, assume that its writer died while committing. */
 #define HIDDEN_TICKS 2
 
 bool
@@ -59,9 +61,9 @@ bk_lmdb_check_watches(struct meta_lmdb *m)
 	bk_meta_leave(&m->q);
 }
 
-/* Return the id of the last durable transaction. If its writer was killed at
- * the very end of the commit, readers cannot see it until another write
- * transaction begins. */
+/* Return the id of the last durable transaction. Readers may not see that
+ * transaction yet: if its writer was killed at the very end of the commit, it
+ * stays invisible until another write transaction begins. */
 
 static size_t
 last_txn(struct meta_lmdb *m)
@@ -90,8 +92,8 @@ bk_lmdb_reveal_commit(struct meta_lmdb *m)
 {
 	MDB_txn *txn;
 
-	/* If the writer lock is held, its owner is about to finish the
-	 * commit. */
+	/* Do nothing if the last commit is visible, or if a live writer holds
+	 * the lock and is about to finish that commit. */
 	if (last_txn(m) <= visible_txn(m) || !bk_lmdb_try_lock(m->store))
 		return;
 	if (mdb_txn_begin(m->store->env, NULL, 0, &txn) == 0)
@@ -156,8 +158,9 @@ on_store_changed(void *arg)
 	bk_lmdb_check_watches(arg);
 }
 
-/* After a restore, a process that kept using the old files would belong to a
- * second cluster that shares the bookies and ledger ids of the first. */
+/* Fail the store if its data file was moved or replaced, as a restore does. A
+ * process that kept using the old file would form a second cluster, with the
+ * same bookies and ledger ids as the restored one. */
 static void
 check_replaced(struct meta_lmdb *m)
 {
@@ -256,8 +259,8 @@ bk_lmdb_watch_begin(struct meta_lmdb *m)
 		m->notify = bk_lmdb_notify_new(m->q.loop, m->store,
 		    on_store_changed, on_session_file_closed, m);
 		m->no_inotify = m->notify == NULL;
-		check_dead_sessions(
-		    m); /* find sessions that died before inotify started */
+		/* Find sessions that died before inotify was started. */
+		check_dead_sessions(m);
 	}
 	if (m->watches.n == 0)
 		bk_timer_set(m->tick, TICK_WATCHING);

@@ -15,11 +15,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The interval between attempts on the writer lock, and the length of each. */
+/* The loop's thread tries to take the writer lock for WRITER_SPIN at a time,
+ * and handles other events for WRITER_RETRY between attempts. */
 #define WRITER_RETRY BK_MS
 #define WRITER_SPIN BK_MS
-/* The retry interval for starting a session, and the lock timeout for ending
- * one. The timeout is short because other processes can clean up instead. */
+/* SESSION_RETRY is the interval between attempts to start a session.
+ * END_LOCK_TIMEOUT limits the wait for the writer lock when ending a session.
+ * It is short, because another process can remove the session later. */
 #define SESSION_RETRY BK_SECOND
 #define END_LOCK_TIMEOUT (BK_SECOND / 2)
 
@@ -100,8 +102,8 @@ batch_reason(struct meta_lmdb *m)
 	return (reason);
 }
 
-/* Report a failure to start a session. On a full disk, reads work without
- * one. */
+/* Report a failure to start a session. If the disk is full at startup, report
+ * the store as connected anyway, because reads need no session. */
 static void
 on_session_failed(struct meta_lmdb *m)
 {
@@ -205,8 +207,9 @@ run_job(struct bk_job *job)
 	}
 }
 
-/* If the store is closing, a submitted batch is still committed, but
- * lmdb_close() completes its calls with BK_ECANCELED. */
+/* Complete a batch that was submitted to the worker thread. If the store is
+ * closing, the batch is still committed, but lmdb_close() completes its calls
+ * with BK_ECANCELED. */
 static void
 on_job_done(struct bk_job *job)
 {
@@ -252,7 +255,8 @@ start_batch(struct meta_lmdb *m)
 	if (!m->read_only)
 		dequeue_writes(m);
 	m->lock_deadline = bk_clock_now() + BK_LMDB_LOCK_TIMEOUT;
-	/* If the thread cannot be started, run this batch in the loop. */
+	/* Without a running worker thread, run the batch on the loop's
+	 * thread. */
 	m->on_worker = m->worker != NULL &&
 	    bk_worker_thread_submit(m->worker, &m->job, false) == 0;
 	if (!m->on_worker)

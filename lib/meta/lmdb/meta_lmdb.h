@@ -18,11 +18,11 @@ struct meta_lmdb {
 	struct bk_meta_queue q;
 	struct bk_lmdb *store;
 	bool read_only;
-	bool retry_forever;      /* retry the first session indefinitely */
+	bool retry_forever;      /* never give up on the first session */
 	enum bk_status failed;   /* BK_OK, or the permanent error */
-	bool reported_connected; /* last reported state is connected */
+	bool reported_connected; /* the user last saw "connected" */
 
-	struct bk_meta_calls reading; /* reads being completed */
+	struct bk_meta_calls reading; /* reads awaiting their callbacks */
 	struct bk_lmdb_batch batch;
 	struct bk_job job; /* runs the batch on the worker thread */
 	struct bk_worker_thread *worker; /* NULL: batches run in the loop */
@@ -34,18 +34,20 @@ struct meta_lmdb {
 
 	struct bk_lmdb_session session;
 	bool had_session;
-	int64_t session_due; /* earliest retry of starting a session */
+	int64_t session_due; /* earliest time to retry starting a session */
 	bool reap;
 
 	struct bk_watches watches;
-	uint64_t seen; /* last zxid checked for watches */
+	uint64_t seen; /* last change that was matched against watches */
 	struct bk_lmdb_notify *notify;
 	bool no_inotify; /* inotify is unavailable */
 	struct bk_timer *tick;
 	struct bk_timer *probe;
 	int64_t probe_delay;
-	size_t last_txn;       /* LMDB's transaction id at the last tick */
-	unsigned hidden_ticks; /* ticks for which a commit has been invisible */
+	size_t last_txn; /* LMDB's transaction id at the last poll */
+	/* Consecutive polls at which the last durable commit was not yet
+	 * visible to readers. */
+	unsigned hidden_ticks;
 	int64_t sweep_due;
 	int64_t check_due;
 	char *data_path; /* absolute path of data.mdb; NULL if unknown */
@@ -73,7 +75,8 @@ void bk_lmdb_queue_events(struct meta_lmdb *m, struct bk_lmdb_txn *tx);
 /* Check for new changes in a fresh transaction, and call the matching
  * watches. */
 void bk_lmdb_check_watches(struct meta_lmdb *m);
-/* Make a durable commit visible if its writer died before publishing it. */
+/* Make the last commit visible to readers if its writer died just after making
+ * it durable. */
 void bk_lmdb_reveal_commit(struct meta_lmdb *m);
 
 #endif

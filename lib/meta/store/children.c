@@ -17,8 +17,10 @@ struct bk_children {
 	void *arg;
 	bool reading;
 	bool retry_pending; /* waiting to retry a failed read */
-	bool again;         /* a watch fired during the read or delay */
-	bool freed;         /* freed by the user; a request is still pending */
+	bool again;         /* a watch fired meanwhile; read again */
+	/* The user has freed the watcher. Its memory is released when the
+	 * pending request completes. */
+	bool freed;
 	char path[];
 };
 
@@ -77,7 +79,8 @@ report_and_continue(struct bk_children *c, enum bk_status status,
 	c->cb(c->arg, status, reply);
 }
 
-/* Handle the existence check, whose watch fires when the node is created. */
+/* Handle the result of checking for a node that was missing. The check sets a
+ * watch, which fires when the node is created. */
 static void
 on_exists(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
@@ -116,7 +119,8 @@ ignore(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	(void)reply;
 }
 
-/* Sync before reading, because a new session may use a server that lags. */
+/* List the children with a watch. Sync first, because a new session may be
+ * connected to a server that lags behind the others. */
 static void
 read_children(struct bk_children *c)
 {

@@ -4,10 +4,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Bytes allowed for the encoding of each operation in a multi. */
+/* The encoding overhead, in bytes, that each operation adds to the size of a
+ * multi. */
 #define OP_OVERHEAD 64
 
-/* Limit on the missing-parent errors that bk_meta_create_path() handles. */
+/* bk_meta_create_path() gives up after finding this many parents missing. */
 #define CREATE_TRIES 100
 
 static const struct bk_meta_reply no_reply;

@@ -64,10 +64,10 @@ struct bk_node_stat {
 /* The result of a call. It is valid only until the callback returns. Fields
  * that do not apply to the call are zero. */
 struct bk_meta_reply {
-	const char *path;            /* create: the full path created */
+	const char *path;            /* set by create: the new node's path */
 	struct bk_bytes data;        /* set by get */
 	struct bk_node_stat stat;    /* set by get, exists, set and children */
-	const char *const *children; /* children: names, sorted by strcmp */
+	const char *const *children; /* set by children; sorted by strcmp */
 	size_t nchildren;
 	size_t failed; /* multi: index of the op that failed */
 };
@@ -113,7 +113,7 @@ struct bk_meta_op {
 	const char *path;
 	struct bk_bytes data;   /* for CREATE and SET */
 	int32_t version;        /* for SET, DELETE and CHECK */
-	enum bk_node_kind node; /* CREATE: no sequential kinds */
+	enum bk_node_kind node; /* for CREATE; must not be sequential */
 	enum bk_node_acl acl;   /* for CREATE */
 };
 
@@ -150,9 +150,9 @@ struct bk_meta_ops {
 	    void *arg);
 	/* Return the monotonic time in ns by the clock that pause() uses. */
 	int64_t (*now)(struct bk_meta *m);
-	/* Check all nodes against the stored count and checksum, and report
-	 * BK_OK or BK_EBADMETA. NULL if the backend checks its own
-	 * integrity. */
+	/* Check all nodes against the stored node count and checksum, and
+	 * report BK_OK or BK_EBADMETA. This pointer is NULL if the backend
+	 * checks its own integrity. */
 	void (*verify)(struct bk_meta *m, bk_meta_cb *cb, void *arg);
 };
 
@@ -170,9 +170,9 @@ struct bk_meta {
 struct bk_cluster_uri {
 	enum { BK_CLUSTER_ZK, BK_CLUSTER_LOCAL } kind;
 	char *hosts;  /* zk: "h1:2181,h2:2181" */
-	char *root;   /* zk: ledgers root, "/ledgers"; local: "/ledgers" */
+	char *root;   /* ledgers root path; "/ledgers" for local: */
 	char *dir;    /* local: directory of the store */
-	char *layout; /* required by "zk+LAYOUT:"; NULL accepts any layout */
+	char *layout; /* LAYOUT of "zk+LAYOUT:"; NULL accepts any layout */
 };
 
 /* Parse "zk://h1,h2:2181/ledgers", "zk+hierarchical://h1;h2/ledgers" or
@@ -185,7 +185,8 @@ void bk_cluster_uri_fini(struct bk_cluster_uri *uri);
 struct bk_meta_config {
 	int64_t session_timeout; /* ns; ZooKeeper only; default 10 s */
 	int64_t connect_timeout; /* ns to wait for the first connection */
-	const char *auth_file;   /* ZooKeeper digest "user:password", or NULL */
+	/* file with ZooKeeper's "user:password", or NULL */
+	const char *auth_file;
 	/* Embedded store: commit on a worker thread, as the daemons do, instead
 	 * of on the loop's thread. */
 	bool own_thread;
@@ -232,7 +233,9 @@ void bk_meta_pause(struct bk_meta *m, int64_t delay, bk_meta_cb *cb, void *arg);
 int64_t bk_meta_now(struct bk_meta *m);
 void bk_meta_verify(struct bk_meta *m, bk_meta_cb *cb, void *arg);
 
-/* Return whether a path follows the rules at the top of this file. */
+/* Return whether a path is valid: absolute, in UTF-8, at most BK_PATH_MAX bytes
+ * long, with no characters that ZooKeeper rejects and no empty, "." or ".."
+ * component. */
 bool bk_meta_path_valid(const char *path);
 
 /* Create a node, and any missing parents as empty persistent nodes. Retry if

@@ -27,7 +27,9 @@ enum bk_meta_call_kind {
 struct bk_meta_call {
 	STAILQ_ENTRY(bk_meta_call) next;
 	enum bk_meta_call_kind kind;
-	const char *path; /* path, data and ops share this allocation */
+	/* The memory of path, data and ops is part of the call's own
+	 * allocation. */
+	const char *path;
 	struct bk_bytes data;
 	struct bk_meta_op *ops; /* the operations of a multi */
 	size_t nops;

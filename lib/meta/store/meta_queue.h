@@ -16,7 +16,7 @@ struct bk_meta_queue {
 	struct bk_loop *loop;
 	struct bk_meta_calls calls; /* queued and not yet started */
 	struct bk_pauses pauses;
-	bool closed;    /* no further callbacks may run */
+	bool closed;    /* the user has closed the store */
 	unsigned depth; /* nesting depth of bk_meta_enter() */
 	/* Called after a call has been appended to the queue. */
 	void (*on_enqueued)(struct bk_meta_queue *q, struct bk_meta_call *call);
@@ -26,9 +26,9 @@ struct bk_meta_queue {
 
 void bk_meta_queue_init(struct bk_meta_queue *q, struct bk_loop *loop);
 
-/* A user callback may close the store, so code that runs callbacks must be
- * enclosed by these two calls. The outermost bk_meta_leave() frees a closed
- * store. */
+/* Enclose any code that runs user callbacks in these two calls, because a
+ * callback may close the store. A closed store is not freed until the outermost
+ * bk_meta_leave(). */
 void bk_meta_enter(struct bk_meta_queue *q);
 void bk_meta_leave(struct bk_meta_queue *q);
 

@@ -111,7 +111,9 @@ find_entry(struct bk_watch_path *p, enum bk_watch_kind kind,
 	return (NULL);
 }
 
-/* Reuse the entry of a disabled watch, which the server still holds. */
+/* Give the new watch the entry of a watch that bk_watches_retire() disabled, if
+ * there is one. The ZooKeeper server holds one watch for both, so it must be
+ * counted only once. */
 static struct bk_watch_entry *
 reuse_disabled(struct bk_watch_path *p, enum bk_watch_kind kind,
     const struct bk_watch *watch)

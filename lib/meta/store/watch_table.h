@@ -15,8 +15,9 @@
 
 enum bk_watch_kind { BK_WATCH_NODE, BK_WATCH_LIST };
 
-/* The change numbers of a node when a watch was set on it. All are zero if the
- * node did not exist. */
+/* The state of a node when a watch was set on it: the sequence numbers of its
+ * creation, its last data change and its last change of children. All are zero
+ * if the node did not exist. */
 struct bk_watch_seen {
 	uint64_t created;
 	uint64_t changed;
@@ -39,7 +40,7 @@ struct bk_watches {
 	struct bk_watch_path *paths; /* uthash table, by path */
 	struct bk_watch_list fired;
 	size_t n;     /* watches set and not yet fired */
-	size_t bytes; /* total path length of those watches */
+	size_t bytes; /* total path length of the watches that are set */
 };
 
 void bk_watches_init(struct bk_watches *t);
@@ -56,8 +57,8 @@ int bk_watches_add(struct bk_watches *t, const char *path,
 /* Remove all watches with this fn and arg, including fired ones not yet
  * called. */
 void bk_watches_drop(struct bk_watches *t, bk_watch_cb *fn, void *arg);
-/* Disable all watches with this fn and arg, but keep counting them until they
- * fire, because the ZooKeeper server still holds them. */
+/* Disable all watches with this fn and arg. They still count towards t->n and
+ * t->bytes until they fire, because the ZooKeeper server still holds them. */
 void bk_watches_retire(struct bk_watches *t, bk_watch_cb *fn, void *arg);
 
 /* Queue the watches that match an event at path, or queue all watches. */
@@ -65,8 +66,8 @@ void bk_watches_fire(struct bk_watches *t, const char *path,
     enum bk_watch_event event);
 void bk_watches_fire_all(struct bk_watches *t, enum bk_watch_event event);
 
-/* Call judge for each watch. It returns the event to fire, or -1 to leave the
- * watch set. */
+/* Call `judge` for each watch that is set. `judge` returns the event to fire,
+ * or -1 to leave the watch set. */
 typedef int bk_watch_compare_fn(void *arg, const struct bk_watch_entry *entry);
 void bk_watches_compare(struct bk_watches *t, bk_watch_compare_fn *judge,
     void *arg);

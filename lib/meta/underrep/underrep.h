@@ -11,8 +11,9 @@
 
 #include "meta/ledger/ledger_tree.h"
 
-/* Create the base nodes of the tree. Call this once before the other functions.
- * Report BK_ECONFIG if the tree exists with an unsupported layout. */
+/* Create the base nodes of the under-replication tree. Call this once before
+ * the other functions. Report BK_ECONFIG if the tree exists with an unsupported
+ * layout. */
 void bk_underrep_open(const struct bk_tree *tree, bk_done_cb *cb, void *arg);
 
 /* The record that marks a ledger as under-replicated. */
@@ -20,7 +21,7 @@ struct bk_mark {
 	int64_t ledger_id;
 	const char *const *missing; /* bookies suspected to lack replicas */
 	size_t nmissing;
-	int64_t ctime_ms; /* wall clock; 0 unknown */
+	int64_t ctime_ms; /* wall clock time of marking; 0 if unknown */
 	int32_t version;
 };
 
@@ -30,8 +31,8 @@ struct bk_mark {
 void bk_underrep_mark(const struct bk_tree *tree, int64_t ledger_id,
     const char *const *missing, size_t nmissing, int64_t now_ms, bk_done_cb *cb,
     void *arg);
-/* Read a mark, which is valid only during cb. Report BK_ENONODE if it is
- * absent. */
+/* Read a ledger's under-replication mark, which is valid only during cb. Report
+ * BK_ENONODE if the ledger is not marked. */
 typedef void bk_mark_cb(void *arg, enum bk_status status,
     const struct bk_mark *mark);
 void bk_underrep_read(const struct bk_tree *tree, int64_t ledger_id,
@@ -47,7 +48,7 @@ void bk_underrep_walk(const struct bk_tree *tree, bk_each_ledger_cb *each,
 
 /* Take the repair lock of a ledger, or report BK_EHELD if another session has
  * it. The lock is an ephemeral node. While it exists, bookies do not
- * garbage-collect replicas of the ledger. who names the owner for display. */
+ * garbage-collect replicas of the ledger. `who` names the owner for display. */
 void bk_underrep_lock(const struct bk_tree *tree, int64_t ledger_id,
     const char *who, bk_done_cb *cb, void *arg);
 /* Check the repair lock. Report BK_OK if this session owns it, BK_EHELD if
@@ -56,17 +57,18 @@ void bk_underrep_check_lock(const struct bk_tree *tree, int64_t ledger_id,
     bk_done_cb *cb, void *arg);
 void bk_underrep_unlock(const struct bk_tree *tree, int64_t ledger_id,
     bk_done_cb *cb, void *arg);
-/* Read the name of a repair lock's owner. Report BK_ENONODE if it is free. */
+/* Read the name of a repair lock's owner. Report BK_ENONODE if the lock is
+ * free. */
 void bk_underrep_lock_owner(const struct bk_tree *tree, int64_t ledger_id,
     bk_text_cb *cb, void *arg);
 
 /*
  * Whether repair is disabled for the cluster.
  *
- * Apache's "disable" node has no expiry, so a second node holds the time at
- * which repair resumes. It is a wall clock time; a wrong clock can only cause
- * extra repair work, not data loss. A process reads the switch before it
- * repairs, and that read enables repair again if the time has passed.
+ * Apache's "disable" node has no expiry, so a second node holds the wall clock
+ * time at which repair resumes. A wrong clock can only cause extra repair work,
+ * not data loss. A process calls bk_underrep_switch() to read this state before
+ * it repairs. If the time has passed, that call enables repair again.
  */
 struct bk_underrep_switch {
 	bool off;
@@ -80,9 +82,10 @@ void bk_underrep_switch(const struct bk_tree *tree, int64_t now_ms,
 void bk_underrep_set_switch(const struct bk_tree *tree, int64_t until_ms,
     bk_done_cb *cb, void *arg);
 
-/* Read or set the delay in seconds before the loss of a single bookie is
- * repaired. The read reports BK_ENONODE if it was never set. Setting the same
- * value again makes the auditor start an audit immediately. */
+/* Read or set the number of seconds that the auditor waits before it starts
+ * repairs after one bookie is lost. The read reports BK_ENONODE if the delay
+ * was never set. Setting the same value again makes the auditor start an audit
+ * immediately. */
 typedef void bk_underrep_delay_cb(void *arg, enum bk_status status,
     int64_t seconds);
 void bk_underrep_delay(const struct bk_tree *tree, struct bk_watch w,
@@ -104,8 +107,8 @@ void bk_underrep_set_last_check(const struct bk_tree *tree, int64_t now_ms,
 struct bk_election;
 struct bk_election *bk_election_new(const struct bk_tree *tree, const char *who,
     void (*chosen)(void *arg, bool auditor), void *arg);
-/* Vote again. Call this after BK_META_NEW_SESSION, which deletes the old
- * vote. */
+/* Enter the auditor election again. Call this after BK_META_NEW_SESSION,
+ * because this process's vote node disappeared with the old session. */
 void bk_election_renew(struct bk_election *e);
 void bk_election_free(struct bk_election *e);
 /* Read the name of the auditor. Report BK_ENONODE if there is none. */

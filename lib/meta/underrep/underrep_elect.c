@@ -24,8 +24,10 @@ struct bk_election {
 	char vote[BK_PATH_MAX + 1]; /* path of our vote; "" if none */
 	bool is_auditor;
 	bool busy, again;
-	bool lost;       /* the response to creating a vote was lost */
-	size_t nchecked; /* votes checked in the search for ours */
+	bool lost; /* the response to creating a vote was lost */
+	/* Vote nodes checked so far in the search for the one that this session
+	 * owns. */
+	size_t nchecked;
 	bool closing, store_closed;
 };
 
@@ -52,7 +54,7 @@ static void
 on_withdrawn(void *arg, enum bk_status status,
     const struct bk_meta_reply *reply)
 {
-	(void)status; /* the vote is ephemeral, so a failure is harmless */
+	(void)status; /* if not deleted, the vote ends with the session */
 	(void)reply;
 	destroy(arg);
 }
@@ -126,7 +128,8 @@ on_announced(void *arg, enum bk_status status)
 {
 	struct bk_election *e = arg;
 
-	/* The session, and with it the vote, may have expired meanwhile. */
+	/* Become the auditor only if our vote node still exists. It is gone if
+	 * the session expired during the write. */
 	if (status == BK_OK && e->vote[0] != '\0')
 		set_auditor(e, true);
 	end_round(e, status);
@@ -168,8 +171,8 @@ on_predecessor(void *arg, enum bk_status status,
 	end_round(e, status);
 }
 
-/* Return the vote before ours, or ours if it is first, or NULL if ours is
- * gone. */
+/* Return the name of the vote node with the next lower number than ours. Return
+ * our own vote if it has the lowest number, or NULL if it no longer exists. */
 static const char *
 preceding_vote(const struct bk_election *e, const struct bk_meta_reply *reply)
 {
@@ -198,7 +201,8 @@ on_votes(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	char path[BK_PATH_MAX + 1];
 	const char *before;
 
-	/* An empty e->vote means a new session; the next round votes again. */
+	/* If e->vote is empty, the session was replaced during the request. The
+	 * next election round creates a new vote. */
 	if (status != BK_OK || e->closing || e->vote[0] == '\0') {
 		end_round(e, status);
 		return;
@@ -228,8 +232,9 @@ count_votes(struct bk_election *e)
 	bk_meta_children(e->tree->meta, path, BK_NO_WATCH, on_votes, e);
 }
 
-/* After a lost response, search for a vote that this session owns. Otherwise
- * this process could wait forever behind its own orphaned vote. */
+/* The response to creating our vote node was lost, so search for a vote that
+ * this session owns. If we simply created a second vote, we could wait forever
+ * behind the first. */
 
 static void find_own_vote(struct bk_election *e);
 

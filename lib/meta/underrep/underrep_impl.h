@@ -8,12 +8,14 @@
 #include "meta/ledger/tree_call.h"
 #include "meta/underrep/underrep.h"
 
-/* The name of a ledger's mark or lock node: "urL" and at least ten digits. */
+/* The node name of a ledger's under-replication mark or repair lock: "urL" and
+ * the ledger id in at least ten digits. */
 #define BK_UNDERREP_LEAF "urL%010" PRId64
 
-/* Encode or decode the owner of a lock or vote: protobuf text with the single
- * field "bookieId". A name that is too long is truncated. Return 0, or -1 for
- * invalid text or lack of memory. */
+/* Encode or decode the owner of a repair lock or of a vote in the auditor
+ * election. The format is protobuf text with the single field "bookieId". A
+ * name that is too long is truncated. Return 0, or -1 for invalid text or lack
+ * of memory. */
 int bk_underrep_owner_encode(const char *who, struct bk_buf *out);
 int bk_underrep_owner_decode(struct bk_bytes data, char *who, size_t size);
 

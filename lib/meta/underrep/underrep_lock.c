@@ -45,14 +45,16 @@ bk_underrep_check_lock(const struct bk_tree *tree, int64_t ledger_id,
 	bk_meta_exists(tree->meta, path, BK_NO_WATCH, on_held, call);
 }
 
-/* If the lock has just been released, report it as held: the caller retries. */
+/* Report the result of checking who owns an existing lock. If the lock was
+ * released meanwhile, still report BK_EHELD; the caller tries again later. */
 static void
 on_owner_checked(void *arg, enum bk_status status)
 {
 	bk_tree_call_finish(arg, status == BK_ENONODE ? BK_EHELD : status);
 }
 
-/* An existing lock may come from our own attempt whose response was lost. */
+/* If the lock already exists, check its owner. We may have created it
+ * ourselves, in an attempt whose response was lost. */
 static void
 on_locked(void *arg, enum bk_status status)
 {

@@ -12,11 +12,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Levels of directory nodes above a mark. Each is named by four hex digits. */
+/* The number of directory nodes above a ledger's under-replication mark. Each
+ * is named by four hex digits of the ledger id. */
 #define LEVELS 4
 
-/* Build the path of a ledger's mark. With fewer than LEVELS + 1 components,
- * build the path of one of its parent nodes. */
+/* Build the path of a ledger's under-replication mark. If `components` is
+ * LEVELS or less, build the path of the mark's ancestor at that depth
+ * instead. */
 static void
 mark_path(const struct bk_tree *tree, int64_t id, int components,
     char path[BK_PATH_MAX + 1])
@@ -34,7 +36,8 @@ mark_path(const struct bk_tree *tree, int64_t id, int components,
 	bk_tree_path(tree, path, "/underreplication/ledgers%s", tail);
 }
 
-/* Encode a mark as protobuf text: the missing bookies and a timestamp. */
+/* Encode an under-replication mark as protobuf text: the bookies that lack
+ * replicas, and a timestamp. */
 static int
 encode(const char *const *missing, size_t n, int64_t ctime_ms,
     struct bk_buf *out)
@@ -60,7 +63,7 @@ encode(const char *const *missing, size_t n, int64_t ctime_ms,
 	return (rc);
 }
 
-/* A decoded mark, which owns its NUL-terminated bookie ids. */
+/* A decoded under-replication mark. It owns its NUL-terminated bookie ids. */
 struct decoded {
 	char **missing;
 	size_t n;
@@ -135,7 +138,8 @@ report_marked(void *arg, enum bk_status status)
 	free(op->missing);
 }
 
-/* Finish marking, or start again after a conflict or a lost response. */
+/* Report the result of marking a ledger as under-replicated, or start again
+ * after a version conflict or a lost response. */
 static void
 on_mark_written(void *arg, enum bk_status status,
     const struct bk_meta_reply *reply)
@@ -162,8 +166,8 @@ lists_bookie(const struct decoded *d, const char *id)
 	return (false);
 }
 
-/* Add the bookies that the stored mark lacks, and set *changed if there were
- * any. */
+/* Add each bookie of op->missing that the stored mark `d` does not list yet.
+ * Set *changed if any was added. */
 static int
 merge(struct decoded *d, const struct mark_op *op, bool *changed)
 {
@@ -288,7 +292,8 @@ on_read(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		mark.missing = (const char *const *)d.missing;
 		mark.nmissing = d.n;
 		mark.ctime_ms = d.ctime_ms;
-		/* The ledger can be repaired even if its mark is corrupt. */
+		/* Report a corrupt mark as one that lists no bookies, so that
+		 * the ledger is still repaired. */
 		if (status == BK_EBADMETA)
 			status = BK_OK;
 	}
@@ -312,7 +317,8 @@ bk_underrep_read(const struct bk_tree *tree, int64_t ledger_id, bk_mark_cb *cb,
 	bk_meta_get(tree->meta, path, BK_NO_WATCH, on_read, op);
 }
 
-/* The state of deleting a mark and then its empty parent nodes. */
+/* The state of deleting an under-replication mark and then its empty parent
+ * nodes. */
 
 struct remove_op {
 	struct bk_tree_call call;
@@ -332,7 +338,8 @@ on_pruned(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		prune(op);
 		return;
 	}
-	/* The mark is gone, so a directory that remains is not an error. */
+	/* The mark itself was deleted, so failing to delete a parent node is
+	 * not an error. */
 	bk_tree_call_finish(op, BK_OK);
 }
 
@@ -391,7 +398,8 @@ bk_underrep_unmark(const struct bk_tree *tree, int64_t ledger_id,
 	bk_tree_delete(tree, path, version, on_removed, op);
 }
 
-/* The state of listing all marks, with a stack of directories still to read. */
+/* The state of listing all under-replicated ledgers, with a stack of the
+ * directories still to read. */
 
 struct walk {
 	const struct bk_tree *tree;

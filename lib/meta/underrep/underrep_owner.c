@@ -9,8 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Apache's lock and vote messages have the same fields, so one type serves
- * both. */
+/* Apache's messages for a repair lock and an auditor vote have the same fields,
+ * so LockDataFormat encodes both. */
 int
 bk_underrep_owner_encode(const char *who, struct bk_buf *out)
 {

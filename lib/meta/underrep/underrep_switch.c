@@ -15,7 +15,7 @@
 #define DISABLE "/underreplication/disable"
 #define DELAY "/underreplication/lostBookieRecoveryDelay"
 #define LAST_CHECK "/underreplication/checkallledgersctime"
-#define NUMBER_MAX 32 /* bytes of an encoded number */
+#define NUMBER_MAX 32 /* buffer size for an encoded number */
 #define UNTIL "-bk/replication-off"
 
 static const struct bk_bytes no_data = {NULL, 0};
@@ -181,9 +181,10 @@ bk_underrep_switch(const struct bk_tree *tree, int64_t now_ms,
 	bk_meta_exists(tree->meta, path, BK_NO_WATCH, on_disable, op);
 }
 
-/* The second write of a switch change. To disable repair, the expiry is written
- * first; to enable it, the expiry is deleted last. A crash in between therefore
- * cannot leave repair disabled indefinitely. */
+/* Finish disabling or enabling repair, which takes two nodes: "disable" and its
+ * expiry time. To disable repair, the expiry is written first. To enable
+ * repair, the expiry is deleted last. A crash in between therefore cannot leave
+ * "disable" without an expiry. */
 static void
 write_second_node(void *arg, enum bk_status status)
 {
@@ -267,7 +268,8 @@ on_checked(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	n.cb(n.arg, status, v);
 }
 
-/* Read a node and pass the response to decode, which calls target.cb. */
+/* Read a node that holds a number. The callback `decode` parses the response
+ * and passes the number to target.cb. */
 static void
 read_number(const struct bk_tree *tree, const char *suffix, struct bk_watch w,
     bk_meta_cb *decode, struct number target)

@@ -26,8 +26,9 @@ bk_zk_deliver_events(struct meta_zk *m)
 	bk_meta_leave(&m->q);
 }
 
-/* Set the deadline of a new call. It may wait for a connection for one session
- * timeout, and at least until the first connection attempt has timed out. */
+/* Set the time until which a new call may wait for a connection. That is one
+ * session timeout from now, but not before the deadline for the first
+ * connection. */
 static void
 on_enqueued(struct bk_meta_queue *q, struct bk_meta_call *call)
 {
@@ -69,8 +70,9 @@ zk_session(struct bk_meta *m)
 	return (to_zk(m)->session);
 }
 
-/* Free the backend. This runs outside the client library. Closing the client
- * completes the requests in flight, which frees their calls. */
+/* Free the backend. This never runs inside a callback of the ZooKeeper client,
+ * so the client can be closed here. Closing it completes the requests in
+ * flight, which frees their calls. */
 static void
 destroy(struct bk_meta_queue *q)
 {

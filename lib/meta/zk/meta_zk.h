@@ -26,7 +26,7 @@
 
 struct meta_zk {
 	struct bk_meta_queue q;
-	zhandle_t *zh; /* NULL before the names are resolved */
+	zhandle_t *zh; /* NULL until the server names are resolved */
 	struct bk_zk_hosts *hosts;
 	char *list; /* the address list passed to the client */
 	char *auth; /* "user:password", or NULL */
@@ -40,7 +40,9 @@ struct meta_zk {
 	bool connected; /* reported to the user as connected */
 	bool serving;   /* the server has responded on this connection */
 	bool expired;
-	bool awaiting_initial; /* the initial request is in flight */
+	/* The first request on a new connection, which tests that the server is
+	 * usable, awaits its response. */
+	bool awaiting_initial;
 	uint64_t session;      /* id of the last working session, or 0 */
 	enum bk_status failed; /* BK_OK, or the permanent error */
 	bool failure_reported;
@@ -55,10 +57,12 @@ struct meta_zk {
 	ino_t ino;
 	int64_t dialed;         /* when the client opened the socket */
 	int64_t last_run;       /* when the client last ran */
-	struct bk_timer *timer; /* the timeout that the client asked for */
+	struct bk_timer *timer; /* timeout from zookeeper_interest() */
 	struct bk_timer *tick;  /* runs while there is no connection */
 	struct bk_zk_probe *probe;
-	int64_t first_probe_due; /* when to start probing the servers */
+	/* When to start probing the servers for the reason why no connection
+	 * succeeds. */
+	int64_t first_probe_due;
 	int64_t probe_due;
 	int64_t resolve_due;
 
@@ -70,16 +74,18 @@ struct meta_zk {
 	struct bk_zk_ephemerals ephemerals;
 };
 
-/* Call the watches that have fired. */
+/* Run the callbacks of the watches that have fired. */
 void bk_zk_deliver_events(struct meta_zk *m);
 
 /* Functions in zk_drive.c. */
 
-/* Run the client at the end of this loop iteration. */
+/* Run the ZooKeeper client at the end of this loop iteration. */
 void bk_zk_schedule(struct meta_zk *m);
-/* Cancel a scheduled run and stop polling the client's socket. */
+/* Cancel a scheduled run of the ZooKeeper client, and stop polling its
+ * socket. */
 void bk_zk_unschedule(struct meta_zk *m);
-/* The timer callback that runs the client. arg is the struct meta_zk. */
+/* The timer callback that runs the ZooKeeper client. arg is the struct
+ * meta_zk. */
 void bk_zk_drive_timer(void *arg);
 /* Stop polling the client's socket. */
 void bk_zk_forget_fd(struct meta_zk *m);
@@ -96,8 +102,8 @@ enum bk_status bk_zk_start(struct meta_zk *m, const char *hosts);
 void bk_zk_update_state(struct meta_zk *m);
 /* Replace an expired session with a new one. */
 void bk_zk_renew(struct meta_zk *m);
-/* After a failed connection attempt, probe the servers to find the cause,
- * unless there has already been a session. */
+/* After a failed connection attempt, probe the servers to find the cause. Do
+ * nothing if a session has ever been established. */
 void bk_zk_diagnose(struct meta_zk *m);
 /* Fail the store permanently. Queued and later calls complete with status. */
 void bk_zk_fail(struct meta_zk *m, enum bk_status status, const char *reason);
@@ -110,11 +116,12 @@ void bk_zk_stop(struct meta_zk *m);
 
 /* Send queued calls, up to the limit on requests in flight. */
 void bk_zk_send_queued(struct meta_zk *m);
-/* Fail the unsent calls whose deadline has passed with BK_ESTORE. */
+/* Complete each unsent call with BK_ESTORE if its deadline has passed. */
 void bk_zk_expire_calls(struct meta_zk *m, int64_t now);
 /* Fail all unsent writes with status. */
 void bk_zk_fail_writes(struct meta_zk *m, enum bk_status status);
-/* Send the initial request, whose response proves that the server is usable. */
+/* Send the first request on a new connection. Its response proves that the
+ * server is usable. */
 void bk_zk_send_initial(struct meta_zk *m);
 
 #endif

@@ -31,9 +31,10 @@ check_file(const struct stat *st, const char *line)
 	return (NULL);
 }
 
-/* Version 0.1.0 logged in with the literal first line, including a byte order
- * mark and blanks. Nodes that it created are accessible only with that
- * login. */
+/* Return the logins to present to ZooKeeper, separated by newlines: `login`,
+ * and the file's untrimmed first line if that differs. Version 0.1.0 logged in
+ * with the untrimmed line, including a byte order mark and blanks. Nodes that
+ * version 0.1.0 created are accessible only with that login. */
 static char *
 list_logins(const char *login, struct bk_bytes file)
 {

@@ -21,7 +21,7 @@
 
 static void drive(struct meta_zk *m, int events);
 
-/* Return whether the client exists and may still be called. */
+/* Return whether the ZooKeeper client handle exists and may still be used. */
 static bool
 is_usable(const struct meta_zk *m)
 {
@@ -29,8 +29,9 @@ is_usable(const struct meta_zk *m)
 	    !m->q.closed && !m->expired && m->failed == BK_OK && m->zh != NULL);
 }
 
-/* The client may close its socket at any time, and a new socket often reuses
- * the descriptor number. The loop therefore polls a duplicate that we own. */
+/* Stop polling the ZooKeeper client's socket, and close our duplicate of it.
+ * The loop polls a duplicate because the client may close its socket at any
+ * time, and a new socket often reuses the descriptor number. */
 
 void
 bk_zk_forget_fd(struct meta_zk *m)
@@ -85,8 +86,10 @@ watch_fd(struct meta_zk *m, int fd, int what)
 	}
 }
 
-/* A server that is starting may accept a connection and never serve it. The
- * client itself would wait for two thirds of the session timeout. */
+/* Drop a connection on which the server has stayed silent. A server that is
+ * starting may accept a connection and never serve it. The ZooKeeper client
+ * would wait for two thirds of the session timeout before trying the next
+ * server. */
 void
 bk_zk_drop_silent(struct meta_zk *m, int64_t now)
 {
@@ -113,8 +116,9 @@ process(struct meta_zk *m, int events)
 		bk_zk_diagnose(m);
 }
 
-/* Return whether input is waiting after a slow loop iteration. The client must
- * read it first, or it would time out a healthy connection. */
+/* Return whether the ZooKeeper client has not run for a while and has input
+ * waiting on its socket. The client must read that input before it checks its
+ * timeouts, or it would drop a healthy connection. */
 static bool
 has_input(const struct meta_zk *m)
 {

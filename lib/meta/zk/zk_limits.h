@@ -11,22 +11,23 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* Limit on the bytes of ephemeral paths: a quarter of the default
- * jute.maxbuffer. */
+/* Limit on the total path length of a session's ephemeral nodes. It is a
+ * quarter of ZooKeeper's default record size limit, jute.maxbuffer. */
 #define BK_ZK_EPHEMERAL_BYTES (256U << 10)
-/* Limit on the bytes of watched paths, which a reconnect sends in one
- * packet. */
+/* Limit on the total length of the watched paths. After a reconnect, the client
+ * sends all of them in one packet. */
 #define BK_ZK_WATCH_BYTES (500U << 10)
 
 struct bk_zk_ephemeral;
 
 struct bk_zk_ephemerals {
 	struct bk_zk_ephemeral *paths; /* uthash table, by path */
-	size_t bytes;                  /* including pending creates */
+	size_t bytes;                  /* total size, with pending creates */
 };
 
-/* Reserve space before sending a create; false means that the limit is reached.
- * Release it when the response arrives, and add the path if the node was
+/* Count the path of an ephemeral node against BK_ZK_EPHEMERAL_BYTES before
+ * sending its create request; false means that the limit is reached. When the
+ * response arrives, release the reservation, and add the path if the node was
  * created. */
 bool bk_zk_ephemerals_reserve(struct bk_zk_ephemerals *e, size_t pathlen);
 void bk_zk_ephemerals_release(struct bk_zk_ephemerals *e, size_t pathlen);

@@ -14,16 +14,17 @@
 #define REMEMBERED 16
 #define INTERVAL (60 * BK_SECOND)
 
-/* A recently logged message. The log callback has no context argument, so all
- * handles in a thread share one table of these. */
+/* A recently logged message of the ZooKeeper client. Its log callback has no
+ * context argument, so all client handles in a thread share one table of recent
+ * messages. */
 struct recent_message {
 	uint64_t hash;       /* 0 if the slot is unused */
 	int64_t since;       /* when the message was last logged */
-	unsigned suppressed; /* repetitions suppressed since then */
+	unsigned suppressed; /* repetitions not logged since `since` */
 };
 
-/* An FNV-1a hash that treats all digits as equal, since ports and times
- * vary. */
+/* Return an FNV-1a hash that treats all digits as equal, so that messages that
+ * differ only in ports or times count as repetitions. */
 static uint64_t
 hash_text(const char *text, size_t len)
 {

@@ -64,8 +64,8 @@ bk_zk_probe_cancel(struct bk_zk_probe *p)
 	free(p);
 }
 
-/* Record the result for one host and continue. The first reason is kept, unless
- * a later server requires TLS. */
+/* Record why one server is unusable, and probe the next. Only the first reason
+ * is kept, except that "requires TLS" replaces an earlier reason. */
 static void
 found(struct bk_zk_probe *p, enum bk_status status, const char *text)
 {
@@ -129,7 +129,7 @@ on_connected(void *arg, int fd, int error)
 	}
 	p->fd = fd;
 	p->watch = bk_fd_new(p->loop, fd, BK_READABLE, on_readable, p);
-	/* A send error also shows up in the following read. */
+	/* Ignore a send error, because the following read then fails too. */
 	(void)send(fd, hello, sizeof(hello), MSG_NOSIGNAL);
 	bk_timer_set(p->timer, PROBE_TIMEOUT);
 }

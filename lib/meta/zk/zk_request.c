@@ -53,7 +53,8 @@ set_op(const struct meta_zk *m, const struct bk_meta_op *op, zoo_op_t *zop)
 	}
 }
 
-/* The results must live until the completion, so the call keeps them. */
+/* Send a multi. The ZooKeeper client fills in the array of results when the
+ * response arrives, so the array is kept in call->owned. */
 static int
 send_multi(struct meta_zk *m, struct bk_meta_call *call)
 {
@@ -115,8 +116,9 @@ submit(struct meta_zk *m, struct bk_meta_call *call)
 	return (ZBADARGUMENTS);
 }
 
-/* Enforce the limits in zk_limits.h. Exceeding them could make the server drop
- * the connections of all its clients. */
+/* Enforce the limits on the total length of watched paths and of ephemeral
+ * paths (see zk_limits.h). Exceeding them could make the server drop the
+ * connections of all its clients. */
 static enum bk_status
 check_limits(struct meta_zk *m, const struct bk_meta_call *call)
 {
@@ -270,5 +272,5 @@ bk_zk_send_initial(struct meta_zk *m)
 		return;
 	m->awaiting_initial =
 	    zoo_aexists(m->zh, "/", 0, on_initial_response, m) == ZOK;
-	bk_zk_schedule(m); /* the request may not be fully written yet */
+	bk_zk_schedule(m); /* run the client to finish sending it */
 }

@@ -202,7 +202,9 @@ compare_names(const void *a, const void *b)
 	return (strcmp(*(const char *const *)a, *(const char *const *)b));
 }
 
-/* The client only frees the list afterwards, so it can be sorted in place. */
+/* Complete a request for the children of a node. The names can be sorted in
+ * place, because the ZooKeeper client does nothing more with them than free
+ * them. */
 void
 bk_zk_strings_done(int rc, const struct String_vector *strings,
     const struct Stat *stat, const void *data)

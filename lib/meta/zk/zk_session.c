@@ -18,7 +18,8 @@
 #include <string.h>
 
 #define TICK (100 * BK_MS)
-/* The time without a first connection after which the servers are probed. */
+/* If the first connection takes longer than this, probe the servers to find the
+ * cause. */
 #define PROBE_DELAY BK_SECOND
 #define PROBE_INTERVAL (2 * BK_SECOND)
 #define RESOLVE_FIRST BK_SECOND
@@ -75,8 +76,8 @@ set_lost(struct meta_zk *m)
 	    "the connection to ZooKeeper was lost");
 }
 
-/* The client may skip or repeat connection events, so poll its state
- * instead. */
+/* Track the connection by polling the ZooKeeper client's state, because the
+ * client may skip or repeat connection events. */
 void
 bk_zk_update_state(struct meta_zk *m)
 {
@@ -108,7 +109,8 @@ bk_zk_close_client(struct meta_zk *m)
 	m->in_client--;
 }
 
-/* The new session has none of the old watches and ephemeral nodes. */
+/* Replace an expired session. The new session has none of the old watches and
+ * ephemeral nodes, so every watch is fired with BK_WATCH_SESSION. */
 void
 bk_zk_renew(struct meta_zk *m)
 {
@@ -226,8 +228,9 @@ check_session_timeout(struct meta_zk *m, int64_t now)
 	bk_meta_report_state(&m->q, BK_META_CONNECTING, BK_ESESSION, reason);
 }
 
-/* Close the client after a permanent failure and fail the queued calls. This
- * runs from the timer, outside the client, and again for calls made later. */
+/* After a permanent failure, close the ZooKeeper client and fail the queued
+ * calls. This runs from a timer, because the client cannot be closed from its
+ * own callbacks. It runs again to fail any calls made later. */
 static void
 end_failed(struct meta_zk *m)
 {
