@@ -26,11 +26,11 @@ struct check {
 	const struct bk_tree *tree;
 	const struct cookie_subject *subject;
 	struct bk_cookie expected;
-	bool stored; /* The metadata store has a cookie for this id. */
+	bool stored; /* The metadata store has this bookie's cookie. */
 	size_t ndirs;
 	size_t nwith;        /* Number of directories with a cookie. */
 	const char *without; /* A directory without a cookie, or NULL. */
-	bool is_empty;       /* That directory holds no data either. */
+	bool is_empty;       /* The directory `without` has no data. */
 	const char *data;    /* A directory that holds data, or NULL. */
 };
 
@@ -42,7 +42,8 @@ dir_at(const struct cookie_subject *s, size_t i)
 				       s->ledger_dirs[i - s->njournal_dirs]);
 }
 
-/* Join dirs as "A,B", or as "2\tA\tB" if counted. Return NULL on ENOMEM. */
+/* Join `dirs` into a cookie's directory list: "A,B", or "2\tA\tB" if `counted`
+ * is true. Return NULL if memory runs out. */
 static char *
 join(const char *const *dirs, size_t n, bool counted)
 {
@@ -96,8 +97,9 @@ list_matches_dirs(const char *list, const char *separator,
 	for (size_t i = 0; i < n; i++) {
 		struct bk_bytes name = {(const uint8_t *)list, 0};
 
-		/* The name may start with "=" and a tab, if it was misread from
-		 * a line "data = DIR". That tab is not a separator. */
+		/* A name that was misread from a configuration line "data =
+		 * DIR" may start with "=" and a tab. Skip that tab, which does
+		 * not separate two names. */
 		name.len = strspn(list, "=: \t");
 		name.len +=
 		    strcspn(list + name.len, i + 1 < n ? separator : "");
@@ -109,9 +111,9 @@ list_matches_dirs(const char *list, const char *separator,
 	return (true);
 }
 
-/* Compare a cookie with the expected one. If a configuration line was once
- * misread as a path such as "= /srv/bk" and the data was then moved to /srv/bk,
- * the cookie still has the old path, which is accepted. */
+/* Return whether cookie `c` matches the expected cookie. A cookie may hold a
+ * misread configuration value such as "= /srv/bk". Such a value is accepted for
+ * the directory /srv/bk. */
 static bool
 matches(const struct check *k, const struct bk_cookie *c, const char **why)
 {
@@ -137,7 +139,8 @@ or_none(const char *text)
 	return (text != NULL ? text : "none");
 }
 
-/* Log the most basic difference between cookie c and the expected cookie. */
+/* Log why cookie `c` does not match: it names another cluster, another bookie
+ * or other directories. */
 static enum bk_status
 mismatch(const struct check *k, const char *where, const struct bk_cookie *c,
     const char *why)
@@ -163,7 +166,8 @@ mismatch(const struct check *k, const char *where, const struct bk_cookie *c,
 	return (BK_ECONFIG);
 }
 
-/* Return whether the metadata store records a rename from before to this id. */
+/* Return whether the metadata store records that the bookie with id `before`
+ * was renamed to this bookie's id. */
 static bool
 was_renamed(const struct check *k, const char *before)
 {
@@ -252,7 +256,7 @@ check_file(struct check *k, const char *dir)
 	return (status);
 }
 
-/* Check this id's cookie in the metadata store, if there is one. */
+/* Check this bookie's cookie in the metadata store, if there is one. */
 static enum bk_status
 check_stored(struct check *k)
 {
@@ -289,8 +293,8 @@ check_stored(struct check *k)
 	return (status);
 }
 
-/* Remove the rename record that an earlier bookie with this id may have
- * left. */
+/* An earlier bookie with the same id may have been renamed. Remove the record
+ * of that rename from the metadata store. */
 static enum bk_status
 forget_renamed(struct check *k)
 {
@@ -337,7 +341,8 @@ create_cookies(struct check *k)
 	struct bk_buf b;
 	size_t i;
 
-	/* A bookie that had this id before may have left its generation. */
+	/* Delete any manifest generation that an earlier bookie with this id
+	 * stored. The new, empty directories would otherwise look outdated. */
 	if (status == BK_OK)
 		status = generation_write(k->loop, k->tree,
 		    k->subject->bookie_id, 0);
@@ -356,8 +361,8 @@ create_cookies(struct check *k)
 	return (status);
 }
 
-/* All existing cookies match. Decide whether the bookie is complete, new or
- * missing a cookie. */
+/* Check that no cookie is missing, after the existing cookies were found to
+ * match. If the bookie is new, create its cookies. */
 static enum bk_status
 check_complete(struct check *k)
 {

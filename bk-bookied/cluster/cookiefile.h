@@ -10,7 +10,7 @@
 
 /* The state of a directory, as found by cookiefile_read(). */
 struct cookiefile {
-	bool exists;   /* VERSION exists, and cookie holds its contents. */
+	bool exists;   /* The VERSION file was read into `cookie`. */
 	bool has_data; /* The directory holds data besides VERSION. */
 	struct bk_cookie cookie;
 };

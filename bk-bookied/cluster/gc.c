@@ -21,7 +21,8 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-/* Removing over MANY ledgers, and over 1/SHARE of all, needs confirmation. */
+/* The operator must confirm a pass that would remove more than MANY ledgers and
+ * more than 1/SHARE of the local ledgers. */
 #define MANY 100
 #define SHARE 20
 
@@ -35,11 +36,15 @@ struct gc {
 	struct bk_timer *timer;
 	struct ids local;
 	struct ids missing; /* Local ledgers that the cluster did not list. */
-	struct ids absent;  /* Those whose absence a lookup confirmed. */
-	struct ids before;  /* The absent ledgers of the previous pass. */
-	size_t merged;      /* Local ids already compared with the list. */
-	size_t at;          /* Current index in missing or absent. */
-	size_t held_back;   /* Count in the last mass removal warning. */
+	/* The `missing` ledgers that a direct lookup did not find either. */
+	struct ids absent;
+	struct ids before; /* `absent` from the previous pass. */
+	/* Number of local ids already compared with the cluster's list. */
+	size_t merged;
+	size_t at; /* Current index into `missing` or `absent`. */
+	/* The ledger count in the last warning about a mass removal. An
+	 * unchanged count is not logged again. */
+	size_t held_back;
 	struct gc_found found;
 	bool is_running;
 	bool is_confirmed; /* gc_confirm() has been called. */
@@ -87,8 +92,8 @@ ids_have(const struct ids *s, int64_t id)
 	    s->n > 0 && bsearch(&id, s->id, s->n, sizeof(id), compare) != NULL);
 }
 
-/* Call gc_run()'s callback, or start another pass if the request came during
- * this one. */
+/* Report the finished pass to the caller of gc_run(). If gc_run() was called in
+ * the middle of that pass, start another pass instead. */
 static void
 pass_report(struct gc *g)
 {
@@ -105,7 +110,8 @@ pass_report(struct gc *g)
 	done(g->arg, &g->found);
 }
 
-/* End a pass. If it was complete (whole), remember its absent ledgers. */
+/* End a pass. If the pass ran to completion (`whole`), remember the ledgers
+ * that it found deleted, so that the next pass can remove them. */
 static void
 pass_end(struct gc *g, bool whole)
 {
@@ -125,7 +131,8 @@ pass_end(struct gc *g, bool whole)
 	pass_report(g);
 }
 
-/* Return whether the pass can continue. If not, end it and log any error. */
+/* Return whether the pass can continue. After an error or gc_stop(), end the
+ * pass and return false. */
 static bool
 pass_continues(struct gc *g, enum bk_status status, const char *what)
 {
@@ -139,7 +146,7 @@ pass_continues(struct gc *g, enum bk_status status, const char *what)
 	return (false);
 }
 
-/* Removal. */
+/* Removing the deleted ledgers. */
 
 static void remove_next(struct gc *g);
 
@@ -216,8 +223,8 @@ remove_absent(struct gc *g)
 			bk_log(BK_LOG_WARNING,
 			    "garbage collection: stopped: %zu of %zu "
 			    "ledgers disappeared from the metadata store "
-			    "at once; if they were deleted on purpose, "
-			    "run 'bk-ledger compact --confirm'",
+			    "at the same time; if they were deleted on "
+			    "purpose, run 'bk-ledger compact --confirm'",
 			    n, g->local.n);
 		g->held_back = n;
 		g->found.held_back = n;
@@ -229,7 +236,7 @@ remove_absent(struct gc *g)
 	remove_next(g);
 }
 
-/* Looking up each unlisted ledger. */
+/* Looking up each local ledger that the cluster's list did not contain. */
 
 static void look_up_next(struct gc *g);
 
@@ -245,7 +252,7 @@ on_ledger(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 		ids_add(&g->absent, g->missing.id[g->at]);
 		status = BK_OK;
 	} else if (status == BK_EBADMETA)
-		status = BK_OK; /* Unparsable metadata still exists. */
+		status = BK_OK; /* The ledger exists, so keep it. */
 	if (!pass_continues(g, status, "read ledger metadata"))
 		return;
 	g->at++;

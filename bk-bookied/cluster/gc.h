@@ -22,25 +22,30 @@ struct gc_config {
 /* Start the collector; its first pass runs after one interval. The objects that
  * config points to must outlive it. Return NULL if memory runs out. */
 struct gc *gc_new(struct bk_loop *loop, const struct gc_config *config);
-/* Stop using the ledger storage. A running pass ends at its next callback. */
+/* Stop the collector, so that the ledger storage can be closed. A running pass
+ * ends at its next callback. */
 void gc_stop(struct gc *g);
 /* Call this only after the metadata store is closed, so that no callback is
  * outstanding. g may be NULL. */
 void gc_free(struct gc *g);
 void gc_set_interval(struct gc *g, int64_t interval);
 
-/* The result of a pass. */
+/* The result of a garbage collection pass. */
 struct gc_found {
 	size_t removed;
-	/* Newly absent ledgers, due for removal in the next pass. */
+	/* Ledgers that this pass first found missing from the metadata store.
+	 * The next pass removes them. */
 	size_t waiting;
-	size_t held_back; /* Ledgers whose mass removal awaits gc_confirm(). */
+	/* Deleted ledgers that were kept because they are suspiciously many;
+	 * see gc_confirm(). */
+	size_t held_back;
 };
-/* Run a pass now, or after the current one, and then call done. Only one such
- * request may be outstanding. */
+/* Run a garbage collection pass now, or after the running pass, and then call
+ * done(). Only one such request may be outstanding. */
 void gc_run(struct gc *g, void (*done)(void *arg, const struct gc_found *found),
     void *arg);
-/* Allow the next complete pass to remove any number of ledgers. */
+/* Lift the safety limit on the number of ledgers that one pass may remove. The
+ * limit returns after the next complete pass. */
 void gc_confirm(struct gc *g);
 
 #endif

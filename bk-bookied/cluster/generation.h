@@ -1,7 +1,10 @@
 /*
- * generation.h - the generation of a bookie's manifest, kept as decimal text in
- * the metadata node ROOT-bk/generations/BOOKIE. It reveals that all directories
- * were restored from an older copy, which no local file can show.
+ * generation.h - stores a copy of the bookie's manifest generation in the
+ * metadata store, as decimal text in the node ROOT-bk/generations/BOOKIE.
+ *
+ * The generation is a counter that grows while the bookie runs. A local value
+ * below the stored copy reveals that the directories were restored from an old
+ * backup. No local file could show that.
  */
 #ifndef BOOKIE_GENERATION_H
 #define BOOKIE_GENERATION_H
@@ -16,8 +19,9 @@ enum bk_status generation_read(struct bk_loop *loop, const struct bk_tree *tree,
  * response arrives, and logs a failure. */
 enum bk_status generation_write(struct bk_loop *loop,
     const struct bk_tree *tree, const char *bookie_id, uint64_t generation);
-/* Update the stored generation without waiting. A failure leaves a lower
- * generation, which is safe: only a higher one makes a start report a loss. */
+/* Update the stored generation without waiting for the response. A failed
+ * update is safe: startup reports data loss only if the stored generation is
+ * higher than the local one. */
 void generation_update(const struct bk_tree *tree, const char *bookie_id,
     uint64_t generation);
 

@@ -1,9 +1,10 @@
 /*
- * id_check.c - detect metadata that is older than this bookie's ledgers.
+ * id_check.c - detects that the cluster's metadata was restored from an old
+ * backup.
  *
- * The evidence is a local ledger or tombstone whose id the counter has not
- * issued yet and which has no metadata. A ledger above the counter that does
- * have metadata was created with an explicit id.
+ * The evidence is a local ledger or tombstone that has no metadata and whose id
+ * the ledger id counter has not reached. If such a ledger does have metadata, a
+ * client chose its id explicitly, and nothing is wrong.
  */
 #include "bk-bookied/cluster/id_check.h"
 
@@ -13,14 +14,15 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-/* Bounds the start-up delay in a cluster where all ids are explicit. */
+/* Limit on metadata lookups per check. It bounds the startup delay in a cluster
+ * whose clients choose all ledger ids themselves. */
 #define LOOKUPS_MAX 100
 
 struct check {
 	const struct bk_tree *tree;
 	int64_t *ids; /* In ascending order. */
 	size_t n;
-	size_t lookups; /* Lookups so far, from the highest id down. */
+	size_t lookups; /* Number of ids looked up, from the highest down. */
 	int64_t counter;
 	bk_done_cb *done;
 	void *arg;
@@ -113,7 +115,9 @@ id_check(const struct bk_tree *tree, struct store *store, bk_done_cb *done,
 		return;
 	}
 	*k = (struct check){.tree = tree, .done = done, .arg = arg};
-	/* List first, so that a ledger created meanwhile is not suspected. */
+	/* List the local ledgers before reading the id counter. A ledger
+	 * created in between would otherwise seem to be ahead of the
+	 * counter. */
 	if (store_used_ids(store, &k->ids, &k->n) == -1)
 		finish(k, BK_ENOMEM);
 	else

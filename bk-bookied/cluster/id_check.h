@@ -1,4 +1,7 @@
-/* id_check.h - keep the cluster's id counter ahead of this bookie's ledgers. */
+/*
+ * id_check.h - keeps the cluster's ledger id counter above the ids of this
+ * bookie's ledgers.
+ */
 #ifndef BOOKIE_ID_CHECK_H
 #define BOOKIE_ID_CHECK_H
 
@@ -6,9 +9,10 @@
 
 struct store;
 
-/* Advance the counter if it could issue the id of a ledger that is stored
- * here. Failures are logged. done may be NULL, and may be called before this
- * function returns. The ledger storage is not used after the return. */
+/* Advance the cluster's ledger id counter if it could reissue the id of a
+ * ledger that this bookie stores. Failures are logged. `done` may be NULL, and
+ * may be called before this function returns. `store` is not used after this
+ * function returns. */
 void id_check(const struct bk_tree *tree, struct store *store, bk_done_cb *done,
     void *arg);
 

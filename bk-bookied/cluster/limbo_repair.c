@@ -35,19 +35,22 @@ struct limbo_repair {
 	int64_t pause;
 	bool is_running, is_stopping;
 	bool is_woken;   /* Another pass must follow immediately. */
-	bool can_mark;   /* The under-replication tree is open. */
+	bool can_mark;   /* bk_underrep_open() has succeeded. */
 	size_t repaired; /* Ledgers that left limbo in this pass. */
 
-	/* The ledgers in limbo or, if all is set, the cluster's ledgers. */
+	/* The ledgers to check: those in limbo, or every ledger of the cluster
+	 * if `all` is true. */
 	int64_t *ids;
 	size_t n, cap, at;
 	bool all;
-	/* If all is set, ids[0] to ids[named - 1] use this bookie. */
+	/* If `all` is true, the number of ledgers found so far that have this
+	 * bookie in an ensemble. Their ids are moved to the start of `ids`. */
 	size_t named;
 
 	/* The ledger that is being checked. */
 	struct bk_ledger_meta meta;
-	struct bk_runs lost; /* Entries that were declared lost. */
+	/* Entries that the ledger's metadata records as permanently lost. */
+	struct bk_runs lost;
 	size_t fragment;
 	int position;
 	int64_t entry;
@@ -78,7 +81,8 @@ end_pass(struct limbo_repair *s)
 	s->is_woken = false;
 }
 
-/* Return whether the pass can continue after status, and end it if not. */
+/* Return whether the pass can continue. After an error or limbo_repair_stop(),
+ * end the pass and return false. */
 static bool
 pass_continues(struct limbo_repair *s, enum bk_status status)
 {
@@ -97,7 +101,7 @@ finish_ledger(struct limbo_repair *s)
 	check_next(s);
 }
 
-/* Marking a ledger that lacks entries. */
+/* Marking an incomplete ledger as under-replicated. */
 
 static void
 marked(void *arg, enum bk_status status)
@@ -222,8 +226,9 @@ on_metadata(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 		end_pass(s);
 		return;
 	}
-	/* Garbage collection handles deleted ledgers, and open ones are retried
-	 * later. */
+	/* Skip a ledger that is deleted or still open. Garbage collection
+	 * removes a deleted ledger, and a later pass checks an open one
+	 * again. */
 	if (status != BK_OK || m->state != BK_LEDGER_CLOSED ||
 	    bk_ledger_meta_copy(&s->meta, m) != 0) {
 		s->at++;

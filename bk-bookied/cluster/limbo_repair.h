@@ -1,5 +1,6 @@
 /*
- * limbo_repair.h - takes ledgers out of limbo; see bk-disk(5).
+ * limbo_repair.h - takes ledgers out of limbo, the state in which this bookie
+ * may have lost some of their entries; see bk-disk(5).
  *
  * A ledger in limbo that lacks entries is marked as under-replicated, so that a
  * replication worker restores them. Limbo ends once the ledger is closed and
@@ -19,14 +20,14 @@ struct limbo_repair_config {
 	const char *bookie_id;
 };
 
-/* Start a pass now, and repeat it while any ledger is in limbo. The objects
- * that config points to must outlive the result. Return NULL if memory runs
- * out. */
+/* Start checking the ledgers in limbo, and repeat the check until none is left.
+ * The objects that `config` points to must outlive the returned object. Return
+ * NULL if memory runs out. */
 struct limbo_repair *limbo_repair_new(struct bk_loop *loop,
     const struct limbo_repair_config *config);
-/* Schedule a pass because more ledgers entered limbo. s may be NULL. */
+/* Schedule another check because more ledgers entered limbo. s may be NULL. */
 void limbo_repair_wake(struct limbo_repair *s);
-/* Stop using the ledger storage. s may be NULL. */
+/* Stop the checks, so that the ledger storage can be closed. s may be NULL. */
 void limbo_repair_stop(struct limbo_repair *s);
 /* Call this only after the metadata store is closed, so that no callback is
  * outstanding. s may be NULL. */

@@ -16,9 +16,9 @@ struct persistent_reg {
 	char *id;
 	uint8_t *payload;
 	size_t len;
-	bool readonly; /* The wanted mode. */
-	bool is_busy;  /* The steps are in progress. */
-	bool again;    /* The mode changed during the steps. */
+	bool readonly; /* The bookie should be listed as read-only. */
+	bool is_busy;  /* An update of the registration is in progress. */
+	bool again;    /* `readonly` changed, so the update must be repeated. */
 	bool refused;  /* The metadata store is refusing writes. */
 	bk_done_cb *state;
 	void *arg;
@@ -45,7 +45,7 @@ on_pause(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		begin(arg);
 }
 
-/* Restart the steps after a pause. There is no limit on retries. */
+/* Try the registration again after a pause. There is no limit on retries. */
 static void
 retry_later(struct persistent_reg *l)
 {
@@ -113,7 +113,7 @@ on_set(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	if (status == BK_OK)
 		remove_other(l);
 	else if (status == BK_ENONODE)
-		begin(l); /* An ephemeral node has just expired. */
+		begin(l); /* The old node just expired; create a new one. */
 	else if (is_lost(status))
 		retry_later(l);
 	else

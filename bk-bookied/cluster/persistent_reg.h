@@ -18,8 +18,8 @@ struct persistent_reg;
 struct persistent_reg *persistent_reg_new(const struct bk_tree *tree,
     const char *bookie_id, struct bk_bytes payload, bool readonly,
     bk_done_cb *state, void *arg);
-/* Move to the other list. The new node is created before the old one is
- * removed. */
+/* Move the bookie between the lists of writable and read-only bookies. The new
+ * node is created before the old one is removed. */
 void persistent_reg_mode(struct persistent_reg *l, bool readonly);
 /* Free l, which may be NULL, and leave the node in place. Call this only after
  * the metadata store is closed, so that no callback is outstanding. */

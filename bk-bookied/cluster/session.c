@@ -349,7 +349,8 @@ session_register(struct session *s, const char *bookie_id,
 
 	if (status == BK_OK)
 		status = bk_await(&s->registered, s->loop);
-	/* The previous run's node lists the bookie until the new one replaces
+	/* The node from the bookie's previous run still exists. That is not an
+	 * error, because it keeps the bookie listed until a new node replaces
 	 * it. */
 	if (status == BK_EEXIST)
 		status = BK_OK;
@@ -372,7 +373,8 @@ session_set_readonly(struct session *s, bool readonly)
 		persistent_reg_mode(s->persistent_reg, readonly);
 }
 
-/* Ignore errors, because closing the session removes the node anyway. */
+/* Ignore a failed deregistration, because closing the session removes the
+ * bookie's ephemeral node anyway. */
 static void
 on_deregistered(void *arg, enum bk_status status)
 {

@@ -19,14 +19,16 @@ struct session_config {
 	int64_t connect_timeout; /* In ns. */
 	/* The metadata store failed permanently, so the bookie must exit. */
 	void (*failed)(void *arg, enum bk_status status);
-	/* The connection was established again. May be NULL. */
+	/* Called after the connection to the metadata store is restored. May be
+	 * NULL. */
 	void (*reconnected)(void *arg);
 	void *arg;
 };
 
-/* Connect and open the cluster's tree, which is created if an embedded store
- * has none. This runs the event loop until it is done. Return BK_OK,
- * BK_ECANCELED if the loop was stopped, or an error that has been logged. */
+/* Connect to the metadata store and open the cluster's metadata tree. An empty
+ * embedded store is initialized first. This runs the event loop until the tree
+ * is open. Return BK_OK, BK_ECANCELED if the loop was stopped, or an error that
+ * has been logged. */
 enum bk_status session_open(struct bk_loop *loop,
     const struct session_config *config, struct session **session);
 /* Close the session, which removes its ephemeral registration. s may be
@@ -45,14 +47,17 @@ const char *session_store_dir(const struct session *s);
 bool session_is_connected(const struct session *s);
 
 /* Register the bookie, and register it again whenever the session expires. If
- * stays is true, the registration outlives the session. This runs the event
- * loop until the bookie is listed, possibly by a node that its previous run
- * left. The result is as for session_open(). */
+ * `stays` is true, the registration outlives the session. This runs the event
+ * loop until the bookie is listed; a node left by the bookie's previous run
+ * counts as listed. The result is as for session_open(). */
 enum bk_status session_register(struct session *s, const char *bookie_id,
     const struct bk_service_info *info, bool readonly, bool stays);
 /* Move the bookie between the lists of writable and read-only bookies. */
 void session_set_readonly(struct session *s, bool readonly);
-/* Deregister the bookie, unless it stays listed, and then call done(arg). */
+/*
+ * Deregister the bookie and then call done(arg). A registration made for
+ * --stay-listed is kept.
+ */
 void session_deregister(struct session *s, void (*done)(void *arg), void *arg);
 
 #endif

@@ -27,8 +27,9 @@ has_log_magic(const char *dir, const char *name)
 	return (matches);
 }
 
-/* Outside "current", a name such as "ledgers" or "1.log" may be the operator's
- * own, so it proves nothing there. */
+/* Return whether Apache's bookie wrote this file. Generic names such as
+ * "ledgers" or "1.log" are proof only inside the "current" subdirectory.
+ * Elsewhere they may be the operator's own files. */
 static bool
 is_apache_file(const char *dir, const char *name, bool in_current)
 {
@@ -46,7 +47,8 @@ is_apache_file(const char *dir, const char *name, bool in_current)
 	    (strcmp(extension, ".txn") == 0 || strcmp(extension, ".idx") == 0));
 }
 
-/* An unreadable directory passes here; the code that uses it reports it. */
+/* Report the first of Apache's files in `dir`. An unreadable directory is not
+ * an error here, because later code fails to open it and reports that. */
 static int
 check_names(const char *dir, bool in_current)
 {

@@ -8,8 +8,9 @@
 
 struct paths;
 
-/* Return 0 if dir holds none of Apache's files. Otherwise log one of them and
- * return the exit status. Nothing is created or changed. */
+/* Return 0 if `dir` holds no file written by Apache's bookie. Otherwise log the
+ * name of one such file and return the exit status. Nothing is created or
+ * changed. */
 int apache_check_dir(const char *dir);
 /* Apply apache_check_dir() to every journal and data directory. */
 int apache_check(const struct paths *p);

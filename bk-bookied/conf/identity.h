@@ -20,8 +20,9 @@ struct identity_subject {
 	const char *rack;         /* Rack name, or NULL. */
 	const char *const *names; /* Bound addresses, including "unix:PATH". */
 	size_t nnames;
-	/* With the embedded metadata store, loopback addresses are acceptable,
-	 * and the Unix socket and the pid are advertised too. */
+	/* True if the cluster uses the embedded metadata store. The bookie may
+	 * then advertise a loopback address, and also advertises its Unix
+	 * socket and pid. */
 	bool is_local;
 };
 

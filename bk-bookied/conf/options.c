@@ -32,8 +32,9 @@ static const struct options defaults = {
 static int argument_count;
 static char **arguments;
 
-/* Parse into o, which holds the defaults; again is true for a reload. The table
- * is static because later usage errors refer to it. */
+/* Parse the options into `o`, which already holds the defaults. `again` is true
+ * for a reload. The option table is static because later usage errors refer to
+ * it. */
 static int
 parse(struct options *o, bool again)
 {

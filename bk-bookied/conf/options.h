@@ -20,8 +20,10 @@ struct options {
 	bool accept_damage;
 	int64_t memory;       /* Size of a memtable in bytes. */
 	int64_t journal_size; /* Maximum journal segment size in bytes. */
-	int64_t ballast;     /* Bytes per data directory; -1 for the default. */
-	int64_t gc_interval; /* In ns; -1 for the default. */
+	/* Disk space reserved per data directory, in bytes; -1 for the
+	 * default. */
+	int64_t ballast;
+	int64_t gc_interval;  /* In ns; -1 for the default. */
 	int64_t compact_rate; /* Bytes per second; 0 is unlimited. */
 	int64_t scrub_every;  /* In ns; 0 means never. */
 	int64_t idle_exit;    /* In ns; 0 means never. */
@@ -44,7 +46,8 @@ struct options {
 	struct bk_daemon_options run;
 };
 
-/* Parse the options. Exit on usage errors, and whenever bk_opt_parse() does. */
+/* Parse the options. Like bk_opt_parse(), this exits after --help, --version or
+ * a usage error. */
 void options_parse(struct options *o, int argc, char **argv);
 /*
  * Parse the configuration files and the command line again into o. Return 0, or

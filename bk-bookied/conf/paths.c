@@ -87,7 +87,8 @@ copy_dirs(struct paths *p, const struct options *o)
 	return (status);
 }
 
-/* With no directory configured, use STATE/ID, next to the embedded store. */
+/* If no directory is configured, use the subdirectory of `state` that is named
+ * after the bookie id. */
 static int
 default_dirs(struct paths *p, const struct options *o, const char *state)
 {
@@ -130,8 +131,9 @@ resolve_configured(struct paths *p, const struct options *o)
 {
 	if (o->data.n == 0 && o->journal.n == 0)
 		bk_usage("--cluster requires --data");
-	/* An unregistered bookie gets no connections, so nothing would restart
-	 * it. */
+	/* A bookie that exits when idle is restarted by the next connection.
+	 * Clients connect only to registered bookies, so it must stay
+	 * registered. */
 	if (o->idle_exit > 0 && !o->stay_listed &&
 	    strncmp(bk_common.cluster, "local:", 6) != 0)
 		bk_usage("--idle-exit requires --stay-listed with a ZooKeeper "

@@ -16,7 +16,7 @@ struct paths {
 	const char *id;         /* The configured id, or NULL. */
 	char *listen;           /* The default listen address. */
 	char **journal;         /* Journal directories as configured. */
-	char **journal_current; /* DIR/current for each of them. */
+	char **journal_current; /* DIR/current for each journal directory. */
 	size_t njournal;
 	char **data;
 	char **data_current;
@@ -29,8 +29,8 @@ void paths_fini(struct paths *p);
 /* Return whether dir is spelled exactly like one of the data directories. */
 bool paths_is_data(const struct paths *p, const char *dir);
 
-/* Return the result of bk_local_dir(), which the caller frees, or NULL after
- * logging the error. */
+/* Return the state directory of the embedded cluster, which the caller frees.
+ * On failure, log the error and return NULL. */
 char *paths_state_dir(void);
 /* Return "a/b", which the caller frees, or NULL if memory runs out. */
 char *paths_join(const char *a, const char *b);

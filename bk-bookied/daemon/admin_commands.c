@@ -17,7 +17,8 @@ struct admin_commands {
 	void *ready_arg;
 };
 
-/* bk-ledger sends "leave" once no ledger needs this bookie's entries. */
+/* Execute one admin command. "leave" shuts down a retired bookie; bk-ledger
+ * sends it once no ledger needs this bookie's entries. */
 static void
 on_command(void *arg, uint64_t id, const char *verb, const char *command_arg)
 {

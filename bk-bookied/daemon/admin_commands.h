@@ -1,7 +1,10 @@
 /*
  * admin_commands.h - executes the admin commands that bk-ledger sends to this
- * bookie through the metadata store, and reports changes of its admin flags. A
- * set admin flag makes the bookie read-only.
+ * bookie through the metadata store.
+ *
+ * The module also reports changes of the bookie's admin flags, which are
+ * persistent settings in the metadata store. The bookie is read-only while any
+ * admin flag is set.
  */
 #ifndef BOOKIE_ADMIN_COMMANDS_H
 #define BOOKIE_ADMIN_COMMANDS_H

@@ -115,7 +115,8 @@ bind_to(const char *path)
 
 	if (fd == -1)
 		return (-1);
-	/* The directory is locked, so an existing socket is stale. */
+	/* Remove any old socket. This process holds the directory's lock, so no
+	 * other bookie can be using that socket. */
 	if (unlink(path) == -1 && errno != ENOENT)
 		goto fail;
 	if (setsockopt(fd, SOL_SOCKET, SO_PASSCRED, &on, sizeof(on)) == -1 ||

@@ -32,8 +32,10 @@
 #include <sysexits.h>
 #include <unistd.h>
 
-#define STOP_LIMIT (5 * BK_SECOND)       /* To send outstanding responses. */
-#define DEREGISTER_LIMIT (2 * BK_SECOND) /* To deregister. */
+/* Time limit at shutdown for sending the outstanding responses. */
+#define STOP_LIMIT (5 * BK_SECOND)
+/* Time limit at shutdown for deregistering the bookie. */
+#define DEREGISTER_LIMIT (2 * BK_SECOND)
 
 /* Shutdown. */
 
@@ -64,7 +66,8 @@ on_server_stopped(void *arg)
 	store_close(b->store);
 	b->store = NULL;
 	bk_timer_set(b->deregister_timer, DEREGISTER_LIMIT);
-	/* Wait until the metadata store has stored the final generation. */
+	/* store_close() sent the final manifest generation to the metadata
+	 * store. Wait for that write before deregistering. */
 	bk_meta_sync(tree->meta, tree->root, deregister, b);
 }
 
@@ -207,7 +210,8 @@ on_passed_connection(void *arg, int fd)
 		    strerror(errno));
 }
 
-/* The local cluster is shutting down. Stay if a client is still connected. */
+/* Handle another bookie's request to exit because the local cluster is idle.
+ * Keep running if a client is still connected. */
 static void
 on_exit_request(void *arg)
 {
@@ -260,8 +264,9 @@ set_readonly(struct bookie *b, bool readonly, const char *why)
 	update_mode(b);
 }
 
-/* Retirement cannot be undone, because clients no longer look here for the
- * entries that were copied away. */
+/* A bookie that is being retired stays read-only even if the flag is cleared.
+ * Its entries were copied elsewhere, and clients no longer look for them
+ * here. */
 void
 bookie_set_admin_flags(void *arg, unsigned which)
 {

@@ -101,7 +101,8 @@ is_bookie(const struct idle *i, uint64_t session)
 {
 	size_t n;
 
-	/* With --stay-listed, this bookie's session owns no node. */
+	/* Compare with this bookie's own session directly. With --stay-listed,
+	 * that session owns no registration node and so is not in `peers`. */
 	if (session == bk_meta_session(i->config.tree->meta))
 		return (true);
 	for (n = 0; n < i->npeers; n++)
@@ -110,9 +111,9 @@ is_bookie(const struct idle *i, uint64_t session)
 	return (false);
 }
 
-/* Return whether some session file belongs to a client rather than a bookie. A
- * file that is not yet named after its session belongs to a connecting
- * client. */
+/* Return whether a client, as opposed to a bookie, has a session with the
+ * embedded store. Each session has a file named after its id. A file with any
+ * other name belongs to a client that is still connecting. */
 static bool
 has_client_session(const struct idle *i)
 {
@@ -133,9 +134,9 @@ has_client_session(const struct idle *i)
 	return (found || r == -1);
 }
 
-/* Try to take start.lock, next to the store's directory, without blocking. If
- * the file cannot be created, clients cannot start bookies either, so go
- * ahead. */
+/* Try to lock the file start.lock without blocking, to keep clients from
+ * starting. Return whether clients are now excluded. Failure to create the file
+ * counts as success, because clients then cannot start bookies either. */
 static bool
 take_lock(struct idle *i)
 {

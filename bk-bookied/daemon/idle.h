@@ -2,10 +2,12 @@
  * idle.h - implements --idle-exit, which shuts down an unused bookie.
  *
  * A bookie is idle if it has had no connection and no request for the given
- * time. With the embedded metadata store, the cluster must also have had no
- * sessions except those of its bookies. Such bookies exit together: the first
- * to notice takes start.lock, which keeps new clients out, and asks the others
- * to exit too.
+ * time. With the embedded metadata store, no client may have had a metadata
+ * session during that time either.
+ *
+ * The bookies of an embedded cluster exit together. The first bookie that finds
+ * the cluster idle locks the file start.lock, which keeps new clients out. It
+ * then asks the other bookies to exit.
  */
 #ifndef BOOKIE_IDLE_H
 #define BOOKIE_IDLE_H
@@ -32,9 +34,9 @@ struct idle_config {
 struct idle *idle_new(struct bk_loop *loop, const struct idle_config *config);
 /* Stop the periodic checks. */
 void idle_stop(struct idle *i);
-/* Call this only after the metadata store is closed. i may be NULL. start.lock
- * stays locked until the process exits, so that no client connects in
- * between. */
+/* Free `i`, which may be NULL, after the metadata store is closed. The file
+ * start.lock stays locked until the process exits, so that no client connects
+ * to a bookie that is shutting down. */
 void idle_free(struct idle *i);
 
 #endif

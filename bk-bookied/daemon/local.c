@@ -187,8 +187,8 @@ start_all(const struct options *o, const char *cluster, const char *state)
 	return (0);
 }
 
-/* Return DIR for "local:DIR/store". The bookies' directories are created
- * there. */
+/* Return DIR for the cluster "local:DIR/store". The bookies' directories are
+ * created in DIR. */
 static char *
 state_dir_of(const char *cluster)
 {

@@ -16,7 +16,7 @@
 #include <string.h>
 
 #define POLL_INTERVAL (200 * BK_MS)
-#define PROGRESS_EVERY 25 /* Polls between progress reports. */
+#define PROGRESS_EVERY 25 /* Report progress once per this many polls. */
 #define WAITING_MAX 32
 
 enum phase { IDLE, COLLECTING, COMPACTING };
@@ -28,7 +28,9 @@ struct maintenance {
 	struct bk_timer *compact_timer;
 	enum phase phase;
 	unsigned npolls;
-	struct gc_found found; /* Result of the last requested collection. */
+	/* Result of the garbage collection pass for the last "compact"
+	 * command. */
+	struct gc_found found;
 	uint64_t waiting[WAITING_MAX];
 	size_t nwaiting;
 	struct bk_timer *scrub_timer;
@@ -121,8 +123,8 @@ start_compaction(struct maintenance *u, uint64_t id, bool confirmed)
 		gc_confirm(u->gc);
 	if (u->phase == COLLECTING)
 		return;
-	/* Collect again even during a compaction; more ledgers may be
-	 * deleted. */
+	/* Run garbage collection again even if a compaction is in progress,
+	 * because more ledgers may have been deleted since it began. */
 	u->phase = COLLECTING;
 	bk_timer_stop(u->compact_timer);
 	gc_run(u->gc, on_collected, u);

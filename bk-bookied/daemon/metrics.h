@@ -4,8 +4,8 @@
 
 #include "tool/report/metrics.h"
 
-/* A bk_metrics_cb for a struct bookie. It adds nothing until the bookie
- * serves. */
+/* Add the metrics of `bookie`, a struct bookie, to `m`. Nothing is added before
+ * the bookie serves requests. This is a bk_metrics_cb. */
 void bookie_metrics(void *bookie, struct bk_metrics *m);
 
 #endif

@@ -33,9 +33,12 @@
 #include <sysexits.h>
 
 #define MIB ((size_t)1024 * 1024)
-#define CONNECT_LIMIT (10 * BK_SECOND) /* To reach the metadata store. */
-#define FRAME_LIMIT (30 * BK_SECOND)   /* To receive a started frame. */
-#define WRITE_LIMIT (60 * BK_SECOND)   /* For stalled output to resume. */
+/* Time limit for connecting to the metadata store. */
+#define CONNECT_LIMIT (10 * BK_SECOND)
+/* Time limit for receiving the rest of a partial frame. */
+#define FRAME_LIMIT (30 * BK_SECOND)
+/* Time limit for a client that does not read its responses. */
+#define WRITE_LIMIT (60 * BK_SECOND)
 #define QUEUED_BYTES_LIMIT (256 * MIB)
 #define GC_INTERVAL (600 * BK_SECOND)
 
@@ -55,8 +58,10 @@ watch_signals(struct bookie *b)
 	return (0);
 }
 
-/* With --idle-exit, two garbage collection passes must fit in the idle timeout,
- * because removing a ledger takes two. */
+/*
+ * Removing a deleted ledger takes two garbage collection passes. With
+ * --idle-exit, shorten the interval so that both run before the bookie exits.
+ */
 int64_t
 bookie_gc_interval(const struct options *o)
 {
@@ -132,7 +137,8 @@ open_web(struct bookie *b)
 	return (EX_OSERR);
 }
 
-/* The metadata store may have been restored while it was unreachable. */
+/* Check the ledger id counter again, because the metadata may have been
+ * restored from a backup while the connection was down. */
 static void
 on_reconnected(void *arg)
 {
@@ -202,9 +208,9 @@ read_generation(struct bookie *b)
 	    b->identity.id, &b->generation)));
 }
 
-/* Store the new generation before serving, so that a later start can detect any
- * older copy of the directories. Continue if the embedded store is full or
- * locked, so that clients can still read. */
+/* Copy the manifest's new generation to the metadata store before serving. A
+ * later start can then detect an outdated copy of the directories. A full or
+ * locked embedded store is not an error, so that clients can still read. */
 static int
 write_generation(struct bookie *b)
 {
@@ -239,8 +245,8 @@ ballast(const struct bookie *b)
 	return (session_is_local(b->session) ? MIB : 64 * MIB);
 }
 
-/* Return the number of descriptors for entry logs. The same number is reserved
- * for other files, and connections get the rest. */
+/* Return how many of the process's `all` file descriptors entry logs may use.
+ * The same number is reserved for other files, and connections get the rest. */
 static size_t
 log_descriptors(long all)
 {
@@ -323,8 +329,8 @@ start_server(struct bookie *b)
 	return (0);
 }
 
-/* This precedes registration, because the admin flags decide whether the bookie
- * registers as read-only. */
+/* Start watching for admin commands and flags. This step precedes registration,
+ * because the flags decide whether the bookie registers as read-only. */
 static int
 start_admin_commands(struct bookie *b)
 {
@@ -355,7 +361,8 @@ start_admin_commands(struct bookie *b)
 	return (exit_status(status));
 }
 
-/* A failed check does not stop the bookie, which can still serve reads. */
+/* Make sure that the cluster's id counter cannot reissue a local ledger's id. A
+ * failure does not stop the bookie, which can still serve reads. */
 static int
 check_ids(struct bookie *b)
 {

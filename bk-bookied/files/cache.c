@@ -6,17 +6,19 @@
 #include <sodium.h>
 #include <stdlib.h>
 
-/* Bounds on the extents cached per ledger. A reader needs two. The limit stops
- * one busy ledger from evicting all others, and keeps its linear search
- * short. */
+/* The lower and upper bound of the limit on cached extents per ledger. A
+ * sequential reader needs two extents. The limit stops one busy ledger from
+ * evicting all others, and keeps the search of a hash chain short. */
 #define LEDGER_MIN 8
 #define LEDGER_MAX 64
-/* Within those bounds, a ledger gets 1/16 of the cache. */
+/* A ledger may use 1/16 of the cache, within LEDGER_MIN to LEDGER_MAX
+ * extents. */
 #define LEDGER_SHARE 16
 
-/* The minimum size charged for an extent, and the cache size per hash chain.
- * Emptying a cache of many tiny extents would block the event loop, and tiny
- * extents are cheap to read again. */
+/* Each extent counts as at least this many bytes, which limits the number of
+ * cached extents. Freeing very many tiny extents would block the event loop,
+ * and they are cheap to read again. There is one hash chain per MIN_CHARGE
+ * bytes of cache. */
 #define MIN_CHARGE 4096
 
 TAILQ_HEAD(loaded_queue, loaded_extent);
@@ -91,8 +93,7 @@ evict(struct cache *c, struct loaded_extent *x)
 	loaded_extent_unref(x);
 }
 
-/* Evict a ledger's extents, except the given number of most recently used
- * ones. */
+/* Evict a ledger's extents, except for the `kept` most recently used ones. */
 static void
 evict_older(struct cache *c, int64_t ledger_id, unsigned kept)
 {

@@ -45,8 +45,9 @@ struct entrylog {
 	uint64_t written; /* Bytes written to the file. */
 	uint8_t *buffer;  /* Bytes not written yet. */
 	size_t used, cap;
-	size_t block;          /* Buffer offset of the open state block. */
-	uint32_t block_states; /* States in that block; 0 if none is open. */
+	size_t block; /* Buffer offset of the open state block. */
+	/* Ledger states in the open block; 0 if no block is open. */
+	uint32_t block_states;
 };
 
 static int
@@ -354,8 +355,8 @@ struct window {
 
 #define WINDOW (8 * 1024 * 1024)
 
-/* Return at least len bytes from offset at. A log that is too short is
- * EBADMSG. */
+/* Point *bytes to at least `len` bytes of the log, starting at offset `at`.
+ * Fail with EBADMSG if the log is too short. */
 static int
 window_at(struct window *v, uint64_t at, size_t len, struct bk_bytes *bytes)
 {
@@ -474,7 +475,8 @@ scan_block(struct window *v, struct bk_bytes bytes, struct entrylog_scan *scan,
 	return (0);
 }
 
-/* Scan until the offset reaches stop (return 1) or the log ends (return 0). */
+/* Scan until the offset reaches `stop` (return 1) or the log ends (return
+ * 0). */
 static int
 scan_to(struct window *v, struct entrylog_scan *scan, uint64_t stop)
 {

@@ -29,26 +29,27 @@ void entrylog_abort(struct entrylog *w);
 /* Remove a finished log whose index did not fit on the disk, so that it can be
  * written again, possibly in another directory. errno is preserved. */
 void entrylog_drop(const char *dir, uint32_t number);
-/* Append one extent of the n items; n and size come from extent_fit(). The
- * caller sets location->ledger_id, and this function sets the other fields.
- * Return 0, or -1 with errno set (EFBIG if the log is full). */
+/* Append the `n` items to the log as one extent. `n` and `size` come from
+ * extent_fit(). The caller sets location->ledger_id, and this function sets the
+ * other fields. Return 0, or -1 with errno set (EFBIG if the log is full). */
 int entrylog_extent(struct entrylog *w, const struct extent_item *items,
     size_t n, size_t size, struct index_entry *location);
 /* Append an encoded ledger state. No extent may be appended after it. */
 int entrylog_state(struct entrylog *w, struct bk_bytes state);
 /* The contents of a log's trailer. */
 struct entrylog_trailer {
-	/* This log and older logs cover the journal up to this position. */
+	/* All journal records up to this position are stored in this log or in
+	 * older logs. */
 	uint64_t position;
-	/* Logs that compaction replaced by this one. */
+	/* Numbers of the old logs that compaction copied into this log. */
 	const uint32_t *replaced;
 	size_t nreplaced; /* At most ENTRYLOG_REPLACED. */
 };
 #define ENTRYLOG_REPLACED 1024
 
-/* Write the trailer, sync the log, give it its final name and store its size in
- * *bytes. On failure, remove it and return -1 with errno set. w is always
- * freed. */
+/* Write the trailer, sync the log, give the log its final name and store its
+ * size in *bytes. On failure, remove the file and return -1 with errno set. `w`
+ * is always freed. */
 int entrylog_finish(struct entrylog *w, const struct entrylog_trailer *end,
     uint64_t *bytes);
 /* Return the size of the log so far. */
@@ -83,11 +84,9 @@ struct entrylog_scan {
 /* Read a whole log and verify all checksums. Return 0, or -1 with errno set.
  * EBADMSG means that the log is damaged at scan->offset. */
 int entrylog_scan(int fd, uint32_t number, struct entrylog_scan *scan);
-/*
- * Scan about the given number of bytes from scan->offset, which is 0 or the
- * value left by the previous call. Return 1 if more remains, 0 at the end, or
- * -1 as entrylog_scan() does.
- */
+/* Scan about `bytes` bytes of the log, starting at scan->offset. That offset
+ * must be 0 or the value left by the previous call. Return 1 if more remains, 0
+ * at the end, or -1 as entrylog_scan() does. */
 int entrylog_scan_part(int fd, uint32_t number, struct entrylog_scan *scan,
     uint64_t bytes);
 /* Scan the log with this number in dir from scan->offset to its end. The result

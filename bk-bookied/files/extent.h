@@ -30,8 +30,8 @@ struct extent_item {
 	struct bk_bytes bytes;
 };
 
-/* Return how many of the leading items fit in one extent, and store its size in
- * *size. The result is at least 1 unless n is 0. */
+/* Return how many of the leading items fit in one extent, and store that
+ * extent's size in *size. The result is at least 1 unless n is 0. */
 size_t extent_fit(const struct extent_item *items, size_t n, size_t *size);
 /* Encode n items with ascending ids as one extent, with checksums that start
  * from seed. The caller sets the ledger_id, log and offset of *location, and
@@ -52,7 +52,8 @@ bool extent_check_table(struct bk_bytes extent, uint32_t seed,
 bool extent_check(struct bk_bytes extent, uint32_t seed,
     const struct index_entry *location);
 
-/* Look up an entry in a verified extent. data is NULL if it is not found. */
+/* Look up an entry in a verified extent. If the entry is not found, the
+ * result's `data` is NULL. */
 struct bk_bytes extent_find(struct bk_bytes extent, int64_t entry_id);
 /* Return entry number i of a verified extent. */
 struct extent_item extent_item(struct bk_bytes extent, uint32_t i);

@@ -37,7 +37,7 @@ read_page(const struct index *ix, uint32_t number, enum index_kind kind,
 	return (0);
 }
 
-/* Load a page that lists replaced logs. */
+/* Load a page that lists the entry logs that compaction has replaced. */
 static int
 load_replaced(struct index *ix, uint32_t number)
 {
@@ -58,7 +58,8 @@ load_replaced(struct index *ix, uint32_t number)
 	return (0);
 }
 
-/* Register a page according to its slot in the page table. */
+/* Decode one slot of the file's page table, and add the page to the in-memory
+ * list for its kind. */
 static int
 load_slot(struct index *ix, uint32_t page, const uint8_t *slot)
 {
@@ -82,7 +83,8 @@ load_slot(struct index *ix, uint32_t page, const uint8_t *slot)
 	}
 }
 
-/* Load the page table and the Bloom filter from the bytes that were read. */
+/* Decode `table`, which holds the file's page table followed by its Bloom
+ * filter. */
 static int
 load_table(struct index *ix, const uint8_t *table)
 {
@@ -352,7 +354,8 @@ page_for(const struct index *ix, int64_t ledger_id, int64_t entry_id)
 	return ((ssize_t)low - 1);
 }
 
-/* Append the matching index entries of one page to found. */
+/* Append to `found` the page's index entries that match the ledger, the entry
+ * id range and `min_log`. */
 static int
 match_page(const uint8_t *page, int64_t ledger_id, int64_t first, int64_t last,
     uint32_t min_log, struct index_entries *found)

@@ -22,10 +22,14 @@
 struct index;
 struct index_writer;
 
-/* Create an index file in dir under a temporary name. tier is the number of
- * merge levels behind it. This file and older ones cover the journal up to
- * position. nledgers is an upper bound on its number of ledgers. Return NULL
- * with errno set on failure. */
+/*
+ * Create an index file for logs `low` to `high` in `dir`, under a temporary
+ * name. Return NULL with errno set on failure.
+ *
+ * - `tier` is 0 for a new file, and grows by one with each merge.
+ * - `position` is the journal position up to which all records are flushed.
+ * - `nledgers` is an upper bound on the number of ledgers in the file.
+ */
 struct index_writer *index_writer_new(const char *dir, uint32_t low,
     uint32_t high, uint32_t tier, uint64_t position, size_t nledgers);
 /* Add index entries in the order of index_entry_compare(), and encoded states
@@ -43,9 +47,9 @@ struct index *index_writer_finish(struct index_writer *w);
 /* Remove an unfinished file and free w, which may be NULL. */
 void index_writer_abort(struct index_writer *w);
 
-/* Open the index of logs low to high in dir, which must outlive it. Return NULL
- * with errno set on failure: EBADMSG if the file is damaged, ENOTSUP if its
- * version is newer. */
+/* Open the index file for logs `low` to `high`. The string `dir` must outlive
+ * the index. Return NULL with errno set on failure: EBADMSG if the file is
+ * damaged, ENOTSUP if its version is newer. */
 struct index *index_open(const char *dir, uint32_t low, uint32_t high);
 struct index *index_ref(struct index *ix);
 /* Release a reference, and close the file with the last one. ix may be NULL. */
@@ -58,8 +62,8 @@ uint32_t index_tier(const struct index *ix);
 uint64_t index_position(const struct index *ix);
 uint64_t index_ledgers(const struct index *ix); /* Ledgers with extents. */
 uint32_t index_pages(const struct index *ix);
-/* Return the logs that this file marks as replaced. Their contents are
- * obsolete. */
+/* Return the numbers of the entry logs that compaction has replaced, according
+ * to this index file. Those logs are obsolete. */
 const uint32_t *index_replaced(const struct index *ix, size_t *n);
 
 /* A growable array of index entries. */
@@ -70,12 +74,13 @@ struct index_entries {
 int index_entries_add(struct index_entries *r,
     const struct index_entry *location);
 void index_entries_sort_by_offset(struct index_entries *locations);
-/* Return whether entries, which is sorted by offset, has one at this offset. */
+/* Return whether `entries`, which must be sorted by offset, has an index entry
+ * for the extent at `offset`. */
 bool index_entries_have_offset(const struct index_entries *entries,
     uint32_t offset);
 void index_entries_fini(struct index_entries *r);
-/* Append the index entries of one log to found. Return 0, or -1 with errno set
- * (EBADMSG for damage). */
+/* Append the index entries of one log to `found`. Return 0, or -1 with errno
+ * set (EBADMSG for damage). */
 int index_entries_of_log(const struct index *ix, uint32_t log,
     struct index_entries *found);
 /* Sort the entries, and pass each one to index_writer_entry(). */
@@ -88,16 +93,17 @@ struct index_damage {
 	int64_t low, high;
 };
 
-/* Widen *range to include low to high. *is_set is false until the first
- * call. */
+/* Widen *range to include the ledger ids `low` to `high`. *is_set must be false
+ * before the first call, which initializes *range. */
 void index_damage_add(struct index_damage *range, bool *is_set, int64_t low,
     int64_t high);
 
 /*
- * Append to found the ledger's extents that overlap entries first to last and
- * are in log min_log or later. Return 0, or -1 with errno set to:
+ * Append to `found` the ledger's extents that overlap the entry ids `first` to
+ * `last`. Logs numbered below `min_log` are ignored. Return 0, or -1 with errno
+ * set to:
  *
- * - EAGAIN if may_wait is false and a page is not in the page cache
+ * - EAGAIN if `may_wait` is false and a page is not in the page cache
  * - EBADMSG or EIO if a page is damaged or unreadable; *damage is then set
  * - ENOMEM
  */
@@ -105,13 +111,13 @@ int index_find(const struct index *ix, int64_t ledger_id, int64_t first,
     int64_t last, uint32_t min_log, bool may_wait, struct index_entries *found,
     struct index_damage *damage);
 
-/* Verify up to n pages, starting at page from. Return 0, or -1 with errno
- * (EBADMSG for damage) and *damaged_page set. */
+/* Verify up to `n` pages, starting at page number `from`. Return 0, or -1 with
+ * errno (EBADMSG for damage) and *damaged_page set. */
 int index_check(const struct index *ix, uint32_t from, uint32_t n,
     uint32_t *damaged_page);
 
-/* Get the range of ledgers on a page. It is empty (low > high) if the page
- * holds no index entries. */
+/* Set *damage to the range of ledger ids that the page may describe. The range
+ * is empty (low > high) if the page holds no index entries. */
 void index_page_ledgers(const struct index *ix, uint32_t page,
     struct index_damage *damage);
 

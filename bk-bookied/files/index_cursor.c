@@ -12,10 +12,12 @@
 struct index_cursor {
 	const struct index *ix;
 	enum index_kind kind;
-	size_t next, n; /* Next page to read, and the page count. */
+	/* Of the `n` pages of this kind, `next` is the first unread one. */
+	size_t next, n;
 	uint8_t *pages;
-	uint32_t first;        /* Page number of pages[0]. */
-	unsigned npages, at;   /* Buffered pages, and the next to decode. */
+	uint32_t first; /* Page number of pages[0]. */
+	/* Of the `npages` buffered pages, `at` is the next to decode. */
+	unsigned npages, at;
 	struct bk_cursor left; /* Unread part of the current page. */
 	unsigned nleft;
 };
@@ -56,7 +58,7 @@ index_cursor_free(struct index_cursor *c)
 	free(c);
 }
 
-/* Read n consecutive pages, starting at page number. */
+/* Read `n` consecutive pages, starting at page `number`. */
 static int
 read_pages(const struct index *ix, uint32_t number, uint32_t n, uint8_t *pages)
 {

@@ -16,7 +16,9 @@ struct index_entry {
 	int64_t ledger_id;
 	int64_t first; /* Lowest entry id in the extent. */
 	int64_t last;  /* Highest entry id. Ids in between may be missing. */
-	int64_t lac;   /* At most the highest LAC in its entries. */
+	/* The highest LAC in the extent's entries. The encoding may lower this
+	 * value, but never raises it. */
+	int64_t lac;
 	uint32_t log;
 	uint32_t offset; /* Offset of the extent in the log. */
 	uint32_t length; /* Total size of the extent. */
@@ -31,7 +33,7 @@ void index_entry_encode(const struct index_entry *r,
 bool index_entry_decode(const uint8_t in[INDEX_ENTRY_SIZE],
     struct index_entry *r);
 
-/* Return whether the extent has every entry id from first to last. */
+/* Return whether the extent's entry ids have no gaps. */
 static inline bool
 index_entry_is_dense(const struct index_entry *r)
 {

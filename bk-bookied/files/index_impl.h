@@ -13,7 +13,9 @@
 struct page_key {
 	int64_t ledger_id;
 	int64_t first;
-	uint32_t from; /* First page with an extent that overlaps this page. */
+	/* The first page that lists an extent whose entry ids reach into this
+	 * page's range. A search must go back to that page. */
+	uint32_t from;
 	uint32_t page;
 };
 
@@ -29,7 +31,7 @@ struct index {
 	size_t npage_keys;
 	uint32_t *state_pages;
 	size_t nstate_pages;
-	uint32_t *replaced; /* Numbers of the replaced logs. */
+	uint32_t *replaced; /* Logs that compaction has replaced. */
 	size_t nreplaced;
 	uint8_t *filter;
 	size_t filter_size;

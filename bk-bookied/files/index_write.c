@@ -42,9 +42,9 @@ struct index_writer {
 	size_t filter_size;
 	uint64_t nentries, nledgers;
 	struct page locations, states, replaced;
-	/* The pages written for the current ledger, each with the highest entry
-	 * id that it covers. reach_at skips the pages that cannot overlap any
-	 * later page. */
+	/* The ledger that is being written. `reaches` lists its finished pages,
+	 * each with the highest entry id on that page. The pages before byte
+	 * `reach_at` of the list cannot overlap any later page. */
 	int64_t ledger_id;
 	struct bk_buf reaches; /* Pairs of u32 page and u64 entry id. */
 	size_t reach_at;
@@ -143,9 +143,9 @@ write_buffer(struct index_writer *w)
 	return (0);
 }
 
-/* Return the first page with an extent of the ledger that ends at or after
- * first, or the current page if there is none. Calls come in ascending order,
- * so pages that end earlier are skipped permanently. */
+/* Return the first page that lists an extent of the ledger ending at or after
+ * entry id `first`. Return the current page if there is none. `first` ascends
+ * from call to call, so pages that end earlier are never examined again. */
 static uint32_t
 first_overlapping_page(struct index_writer *w, int64_t ledger_id, int64_t first)
 {
@@ -161,7 +161,8 @@ first_overlapping_page(struct index_writer *w, int64_t ledger_id, int64_t first)
 	return (w->npages);
 }
 
-/* Record the highest entry id that the current page has for its last ledger. */
+/* Record that the current page lists the ledger's entries up to id `reach`, for
+ * use by first_overlapping_page(). */
 static int
 note_reach(struct index_writer *w, int64_t ledger_id, int64_t reach)
 {

@@ -23,7 +23,8 @@ struct log {
 	int fd; /* -1 if the log is not open. */
 	unsigned refs;
 	bool is_preserved;
-	bool is_removed; /* The last user frees the struct. */
+	/* The file is deleted; the last logs_release() frees this struct. */
+	bool is_removed;
 	TAILQ_ENTRY(log) by_use;
 };
 TAILQ_HEAD(log_list, log);
@@ -86,7 +87,7 @@ logs_free(struct logs *logs)
 	free(logs);
 }
 
-/* Return the index of the first log whose number is at least number. */
+/* Return the array index of the first log whose number is at least `number`. */
 static size_t
 lower_bound(const struct logs *logs, uint32_t number)
 {
@@ -231,8 +232,8 @@ logs_bytes(struct logs *logs)
 	return (bytes);
 }
 
-/* Return the index of the first replaced log whose number is at least
- * number. */
+/* Return the index of the first element of logs->replaced that is at least
+ * `number`. */
 static size_t
 replaced_lower_bound(const struct logs *logs, uint32_t number)
 {
@@ -405,7 +406,8 @@ logs_acquire(struct logs *logs, uint32_t number, bool may_open,
 	struct log *log;
 	int r;
 
-	/* Another thread may hold the lock during a slow open(2). */
+	/* A caller that must not block only tries the lock, because another
+	 * thread may hold it during a slow open(2). */
 	if (may_open)
 		(void)pthread_mutex_lock(&logs->lock);
 	else if (pthread_mutex_trylock(&logs->lock) != 0) {

@@ -20,12 +20,14 @@ struct report_limit;
 struct logs *logs_new(size_t open_max);
 void logs_free(struct logs *logs);
 
-/* Make logs_remove() update this manifest. */
+/* Set the manifest from which logs_remove() deletes a log's record. */
 void logs_set_manifest(struct logs *logs, struct manifest *manifest);
-/* Exclude a log from reclaiming and compaction, because its index lacks the
- * entries that could not be read. */
+/* Protect a damaged log from removal and compaction. Its index omits the
+ * entries that could not be read, so the log may look unused although it is
+ * not. */
 void logs_preserve(struct logs *logs, uint32_t number);
-/* Close a log unless it is in use, so that its next use opens it by name. */
+/* Close a log's descriptor unless it is in use. The next use reopens the file,
+ * and so notices if the file was deleted. */
 void logs_close_idle(struct logs *logs, uint32_t number);
 
 /* Add a finished log of the given size. Return -1 if memory runs out. */
@@ -35,11 +37,11 @@ int logs_add(struct logs *logs, const char *dir, uint32_t number,
  * reading it. Return 0, or -1 with errno set. */
 int logs_remove(struct logs *logs, uint32_t number);
 bool logs_has(struct logs *logs, uint32_t number);
-/* Mark a log as replaced by compaction. Its contents are then obsolete, and its
- * absence is not an error. Return -1 if memory runs out. */
+/* Mark a log as replaced by compaction. The log is then obsolete, and it is not
+ * an error if its file is missing. Return -1 if memory runs out. */
 int logs_mark_replaced(struct logs *logs, uint32_t number);
-/* Atomically add a finished log and mark other logs as replaced. Return -1 with
- * nothing changed if memory runs out. */
+/* Add the output log of a compaction and mark the input logs as replaced, in
+ * one atomic step. Return -1 with nothing changed if memory runs out. */
 int logs_add_replacement(struct logs *logs, const char *dir, uint32_t number,
     uint64_t bytes, const uint32_t *replaced, size_t nreplaced);
 bool logs_is_replaced(struct logs *logs, uint32_t number);

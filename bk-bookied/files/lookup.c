@@ -164,7 +164,9 @@ search_extents(struct lookup *l, struct index_entries *locations,
 		} else if (errno == EAGAIN) {
 			return (LOOKUP_WOULD_WAIT);
 		} else if (errno == ESTALE) {
-			continue; /* If it is live, a newer file has it. */
+			/* Compaction replaced this log. A newer file has any
+			 * entry still in use. */
+			continue;
 		} else if (lookup_is_damage(errno)) {
 			report_extent(l, r, errno);
 			index_damage_add(&l->damage, &l->is_damaged,
@@ -207,7 +209,7 @@ is_overlapped(const struct lookup *l, size_t nfiles,
 		if (index_find(l->set->files[i], l->ledger_id, r->first,
 			r->last, r->log, l->may_wait, locations, &damage) == -1)
 			return (true);
-	/* The search always finds r itself. */
+	/* One of the matches is always `r` itself. */
 	return (locations->n > 1);
 }
 
@@ -228,7 +230,8 @@ lookup_entry(struct lookup *l, struct loaded_extent **found)
 	return (result);
 }
 
-/* Add to ids the entries of a newer extent that replace damaged ones. */
+/* Add to `ids` the ids of the entries in extent `newer` that lie in the id
+ * range of extent `damaged`. */
 static void
 add_copies(struct bk_runs *ids, struct logs *logs,
     const struct index_entry *newer, const struct index_entry *damaged)
@@ -258,7 +261,8 @@ lookup_is_repaired(const struct fileset *set, struct logs *logs,
 	int64_t copies = 0;
 	int saved = errno;
 
-	/* A failure can only hide copies, which leaves the damage reported. */
+	/* Ignore a failed search. At worst some copies are missed, and the
+	 * extent is still reported as damaged. */
 	(void)fileset_find(set, damaged->ledger_id, damaged->first,
 	    damaged->last, damaged->log, true, &found, &damage);
 	for (size_t i = 0; i < found.n; i++)

@@ -2,7 +2,8 @@
  * lookup.h - finds an entry in the index files and loads its extent.
  *
  * The event loop thread first tries a lookup that uses only the page cache. If
- * that would block, the reader thread repeats it.
+ * the data is not cached, the reader thread repeats the lookup and waits for
+ * the disk.
  */
 #ifndef BOOKIE_LOOKUP_H
 #define BOOKIE_LOOKUP_H
@@ -37,8 +38,9 @@ struct lookup {
 	uint32_t min_log; /* Ignore extents in lower-numbered logs. */
 	bool may_wait;    /* If false, use only the page cache. */
 
-	/* Set if unreadable data was found, with the ledgers that it may
-	 * affect. A miss then does not prove that the entry is absent. */
+	/* True if the lookup met unreadable data; `damage` then holds the range
+	 * of affected ledgers. In that case, LOOKUP_ABSENT does not prove that
+	 * the entry is absent. */
 	bool is_damaged;
 	struct index_damage damage;
 };
@@ -63,19 +65,25 @@ int lookup_load(struct logs *logs, const struct index_entry *location,
 int lookup_load_table(struct logs *logs, const struct index_entry *location,
     struct loaded_extent **loaded);
 
-/* Whether newer, intact extents hold all entries of a damaged extent. If its
- * table is unreadable too, the entries in its range can only be counted, so the
- * result must not be used to discard data. May wait for the disk. */
+/*
+ * Return whether newer, intact extents hold all entries of a damaged extent.
+ * This may block on the disk.
+ *
+ * If the damaged extent's table of entry ids is unreadable too, only the number
+ * of entries can be compared. The result must therefore not be used to discard
+ * data.
+ */
 bool lookup_is_repaired(const struct fileset *set, struct logs *logs,
     const struct index_entry *damaged);
 
-/* Explain why an extent failed with EBADMSG, if the cause affects the whole
- * rest of its log: the file ends too early, or its header is invalid. Return
- * NULL for any other cause. errno is preserved. */
+/* After reading an extent failed with EBADMSG, check whether its log is
+ * truncated or has an invalid header. Return a description of that fault, or
+ * NULL if the log has neither. errno is preserved. */
 const char *lookup_log_fault(struct logs *logs,
     const struct index_entry *damaged);
 
-/* Return whether error indicates bad data rather than a lack of resources. */
+/* Return whether the errno value `error` indicates bad data rather than a lack
+ * of resources. */
 bool lookup_is_damage(int error);
 
 #endif

@@ -49,7 +49,8 @@ walk_free(struct walk *w)
 	free(w);
 }
 
-/* States are sorted by unsigned ledger id, so STATE_ALL comes last. */
+/* Return whether a's next item sorts before b's. States are sorted by unsigned
+ * ledger id, so the pseudo-ledger STATE_ALL (-1) comes last. */
 static bool
 is_before(const struct walk *w, const struct source *a, const struct source *b)
 {

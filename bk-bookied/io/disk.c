@@ -25,7 +25,8 @@ disk_set_hook(disk_hook *fn, void *arg)
 	hook_arg = arg;
 }
 
-/* Run the test hook. Return false with errno set if it fails the call. */
+/* Run the test hook. Return false with errno set if the hook injects a
+ * failure. */
 static bool
 run_hook(const struct disk_call *call)
 {
@@ -112,7 +113,8 @@ disk_write(int fd, const void *data, size_t len, uint64_t offset)
 	return (run_hook(&call) ? write_all(fd, data, len, offset) : -1);
 }
 
-/* The bookie sets no other file status flags, so F_SETFL clears none. */
+/* Turn O_DIRECT on or off. F_SETFL also clears the other status flags, which is
+ * harmless because the bookie sets none. */
 static void
 set_direct(int fd, bool direct)
 {
@@ -166,7 +168,8 @@ allocate(int fd, uint64_t size)
 int
 disk_fill(int fd, uint64_t size, const atomic_bool *cancel)
 {
-	/* A const array would enlarge the executable. */
+	/* This array is not const, so that it takes no space in the
+	 * executable. */
 	static _Alignas(DISK_BLOCK) uint8_t zeros[FILL_STEP];
 	struct disk_call call = {.op = DISK_FILL, .fd = fd, .len = size};
 	uint64_t at;
@@ -183,8 +186,9 @@ disk_fill(int fd, uint64_t size, const atomic_bool *cancel)
 		}
 		if (write_direct(fd, zeros, n, at) == -1)
 			return (-1);
-		/* If O_DIRECT is unsupported, this limits the number of dirty
-		 * pages. Durability still comes from the caller's sync. */
+		/* Wait for the write-back, so that dirty pages do not pile up
+		 * where O_DIRECT is unsupported. The caller must still sync the
+		 * file. */
 		(void)sync_file_range(fd, (off_t)at, (off_t)n,
 		    SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER);
 	}

@@ -14,8 +14,8 @@
 ssize_t disk_read_cached(int fd, void *data, size_t len, uint64_t offset);
 
 /* Start writing a range of the file to disk without waiting, so that a later
- * sync has less to do. This guarantees nothing. Return 0, or -1 with errno
- * set. */
+ * sync has less to do. This does not make the data durable. Return 0, or -1
+ * with errno set. */
 int disk_start_writeback(int fd, uint64_t offset, uint64_t len);
 
 #endif

@@ -25,7 +25,8 @@ void filename_index(char name[FILENAME_SIZE], uint32_t low, uint32_t high);
 /* Append FILENAME_TEMPORARY to name. */
 void filename_temporary(char temporary[FILENAME_SIZE], const char *name);
 
-/* Return whether name has the given form, and extract its log numbers. */
+/* Return whether `name` is the name of an entry log, an index file or a
+ * temporary file. The first two functions also extract the log numbers. */
 bool filename_is_log(const char *name, uint32_t *number);
 bool filename_is_index(const char *name, uint32_t *low, uint32_t *high);
 bool filename_is_temporary(const char *name);

@@ -25,7 +25,8 @@
 #define SEQUENCE_AT 24
 #define CHECKSUM_AT 28
 #define BLOCK_SLOTS ((uint32_t)(DISK_BLOCK / SLOT))
-#define SEGMENT_RESERVE 32 /* Logs leave this many slots to the journal. */
+/* Free slots that only journal segments may use, not entry logs. */
+#define SEGMENT_RESERVE 32
 
 struct header {
 	uint32_t sequence;
@@ -42,7 +43,8 @@ struct manifest {
 	struct manifest_file *files; /* Indexed by slot. */
 	uint32_t nfiles;
 	/* The lowest slot that may be free, and the highest file number of each
-	 * kind. They avoid searches while many files are added in order. */
+	 * kind. These hints avoid searching the table when files are added in
+	 * ascending order. */
 	uint32_t first_free;
 	uint64_t highest[MANIFEST_LOG + 1];
 };
@@ -60,7 +62,8 @@ finalize(uint8_t *record, uint32_t slot, uint32_t sequence)
 	bk_be32_put(record + CHECKSUM_AT, checksum(record, slot));
 }
 
-/* Return the newest valid record of a slot in its block, or NULL. */
+/* Return the newer valid record of the slot's two, or NULL if neither is valid.
+ * `block` is the disk block that contains the slot. */
 static const uint8_t *
 current_record(const uint8_t *block, uint32_t slot)
 {
@@ -114,8 +117,8 @@ fail(int error)
 	return (-1);
 }
 
-/* Extend the table in memory by the block of free slots that starts at
- * first. */
+/* Extend the in-memory table by one disk block's worth of free slots, numbered
+ * from `first`. */
 static int
 extend_table(struct manifest *m, uint32_t first)
 {
@@ -160,7 +163,8 @@ sync_file(struct manifest *m)
 	return (m->has_failed ? fail(EIO) : 0);
 }
 
-/* Write the successor of the slot's current record. */
+/* Write `record` over the older of the slot's two records. `current` is the
+ * sequence number of the newer one. */
 static int
 write_next(const struct manifest *m, uint8_t *record, uint32_t slot,
     uint32_t current)
@@ -195,7 +199,8 @@ write_header(struct manifest *m, struct header h)
 	return (0);
 }
 
-/* Append a block of free slots. It is durable before the header counts it. */
+/* Append a block of free slots to the file. The block is synced before the
+ * header's slot count includes it. */
 static int
 grow(struct manifest *m)
 {

@@ -1,14 +1,16 @@
 /*
  * manifest.h - the durable list of the journal segments and entry logs that
- * must exist (bk-disk(5)).
+ * must exist; see bk-disk(5).
  *
- * A file is added after it is durable and before anything depends on it. It is
- * removed from the list before it is deleted or renamed. A crash can therefore
- * leave an unlisted file, but never a listed file that is missing.
+ * A file is added to the list after the file is durable and before anything
+ * depends on it. A file is removed from the list before it is deleted or
+ * renamed. A crash can therefore leave an unlisted file, but never a listed
+ * file that is missing.
  *
- * Any thread may call these functions. Unless stated otherwise, they return 0,
- * or -1 with errno set, and sync their change. A NULL manifest is empty and
- * ignores changes: a bookie has none until the disk has room to create it.
+ * Any thread may call these functions. Unless stated otherwise, they sync their
+ * change and return 0, or -1 with errno set. A NULL manifest is empty and
+ * ignores changes. A bookie runs with a NULL manifest if its disk is too full
+ * to create one.
  */
 #ifndef BOOKIE_MANIFEST_H
 #define BOOKIE_MANIFEST_H
@@ -23,14 +25,17 @@ enum manifest_kind { MANIFEST_FREE, MANIFEST_SEGMENT, MANIFEST_LOG };
 
 struct manifest_file {
 	enum manifest_kind kind;
-	bool is_damaged; /* It is partly unreadable and must not be deleted. */
-	uint16_t dir;    /* Index among the journal or the data directories. */
+	/* The file is partly unreadable and must not be deleted. */
+	bool is_damaged;
+	/* The file's directory, as an index into the list of journal
+	 * directories (for a segment) or data directories (for a log). */
+	uint16_t dir;
 	uint64_t number; /* The epoch of a segment, or the number of a log. */
 	uint32_t size;
 	uint32_t seed;       /* The checksum seed of a log. */
 	uint32_t last_batch; /* The offset of a segment's last synced batch. */
 	uint32_t slot;       /* The record's position in the manifest, or 0. */
-	uint32_t sequence;   /* The number of changes to that slot. */
+	uint32_t sequence;   /* How often that slot has been written. */
 };
 
 /* Read dir's manifest. Return NULL with errno ENOENT, EBADMSG if it is
@@ -51,16 +56,19 @@ int manifest_sync(struct manifest *m);
 /* Remove the record of a file, if there is one. This needs no disk space. */
 int manifest_remove(struct manifest *m, enum manifest_kind kind,
     uint64_t number);
-/* Record that the batch at offset of the listed segment f is synced. This is
- * on the add path, so it takes no lock and does not sync. */
+/* Record that the journal batch at `offset` in segment `f` is synced. `f` must
+ * already be in the manifest. Every add waits for this call, so it takes no
+ * lock and does not sync. */
 int manifest_note_batch(struct manifest *m, const struct manifest_file *f,
     uint64_t offset);
 
-/* The generation distinguishes the directories from older copies of them. */
+/* Get and set the generation, a counter that grows while the bookie runs. A
+ * value that is too low reveals an outdated copy of the directories. */
 uint64_t manifest_generation(struct manifest *m);
 int manifest_set_generation(struct manifest *m, uint64_t generation);
-/* The limbo flag is set from the discovery of a loss until a flush has stored
- * the fact that all ledgers are in limbo. */
+/* Get and set the flag that puts all ledgers in limbo at the next start. The
+ * flag is set when data loss is discovered, and cleared once a flush has stored
+ * the ledgers' limbo state. */
 bool manifest_limbo(struct manifest *m);
 int manifest_set_limbo(struct manifest *m, bool limbo);
 

@@ -26,16 +26,16 @@
 struct source {
 	struct log_handle use;
 	uint32_t number;
-	bool is_used; /* The handle must be released. */
+	bool is_used; /* `use` was acquired and must be released. */
 	bool is_bad;
 	bool at_end;
 	uint32_t offset;
 	struct index_entry
-	    next; /* The extent at offset, unless at_end is set. */
+	    next; /* The extent at `offset`, unless `at_end` is true. */
 };
 
-/* Entries that will be written as one extent, and the extents that hold
- * them. */
+/* Entries collected for the next output extent, and the input extents that hold
+ * their bytes. */
 struct pending {
 	int64_t ledger_id;
 	struct extent_item *items;
@@ -57,7 +57,7 @@ struct compact {
 	uint64_t read; /* Bytes read in the current step. */
 };
 
-/* Damage. */
+/* Handling damaged files. */
 
 /* Exclude an unreadable log from the compaction and return 0. Return -1 instead
  * if errno shows a lack of memory or descriptors. */
@@ -77,8 +77,8 @@ exclude_log(struct compact *c, struct source *s)
 	return (0);
 }
 
-/* Report a damaged index page, which makes it unknown which extents are
- * live. */
+/* Log and record a damaged index page. Without that page, compaction cannot
+ * tell which extents are live. */
 static void
 note_damage(struct compact *c, const struct index_damage *damage)
 {
@@ -146,9 +146,9 @@ is_newer(const struct index_entry *a, const struct index_entry *b)
 	return (a->log > b->log || (a->log == b->log && a->offset > b->offset));
 }
 
-/* Return 1 if the extent is live and 0 if not, and fill c->newer with the newer
- * extents that overlap it. Return -1 with errno set if the index is
- * unreadable. */
+/* Return 1 if extent `r` is live, or 0 if not. Fill c->newer with the newer
+ * extents whose entry ids overlap those of `r`. Return -1 with errno set if the
+ * index is unreadable. */
 static int
 find_newer(struct compact *c, const struct index_entry *r)
 {
@@ -176,7 +176,7 @@ find_newer(struct compact *c, const struct index_entry *r)
 	return (is_live);
 }
 
-/* Remove from items the entries that the newer extent also contains. */
+/* Remove from `items` the entries that extent `newer` also contains. */
 static int
 drop_superseded(struct compact *c, const struct index_entry *newer,
     struct extent_item *items, size_t *n)
@@ -185,7 +185,8 @@ drop_superseded(struct compact *c, const struct index_entry *newer,
 	size_t kept = 0;
 
 	if (lookup_load(c->config.logs, newer, true, &x) == -1)
-		/* An unreadable or missing extent supersedes nothing. */
+		/* If the newer extent is unreadable or missing, keep all
+		 * entries. */
 		return (disk_is_exhausted(errno) ? -1 : 0);
 	for (size_t i = 0; i < *n; i++)
 		if (extent_find(x->bytes, items[i].entry_id).data == NULL)
@@ -227,7 +228,8 @@ pending_reserve(struct pending *p, size_t n)
 	return (BK_ARRAY_RESERVE(p->extents, p->extents_cap, p->nextents + 1));
 }
 
-/* Return whether x fits in the pending extent, with ids still ascending. */
+/* Return whether the entries of `x` can join the output extent being built. The
+ * ledger must match, the ids must ascend, and the size must fit. */
 static bool
 fits_pending(const struct pending *p, const struct loaded_extent *x)
 {
@@ -237,8 +239,8 @@ fits_pending(const struct pending *p, const struct loaded_extent *x)
 		p->bytes + x->location.length <= EXTENT_MAX));
 }
 
-/* Add the live entries of x to the pending extent. This consumes the reference
- * to x. */
+/* Add the entries of `x` that have no newer copy to the output extent being
+ * built. This consumes the caller's reference to `x`. */
 static int
 add_live_entries(struct compact *c, struct loaded_extent *x)
 {
@@ -259,7 +261,8 @@ add_live_entries(struct compact *c, struct loaded_extent *x)
 		if (drop_superseded(c, &c->newer.items[i], items, &n) == -1)
 			return (-1);
 	if (n == 0) {
-		/* Free it now: a log may hold many superseded extents. */
+		/* No entry of this extent is needed. Free it now, because many
+		 * such extents could otherwise pile up in memory. */
 		loaded_extent_unref(p->extents[--p->nextents]);
 		return (0);
 	}
@@ -278,7 +281,8 @@ copy_extent(struct compact *c, struct source *s)
 	is_live = find_newer(c, &s->next);
 	if (is_live == -1)
 		return (exclude_log(c, s));
-	/* Verify even a dead extent's header, which locates the next extent. */
+	/* Verify the header even if the extent is not copied, because its
+	 * length gives the offset of the next extent. */
 	if ((is_live ? lookup_load(c->config.logs, &s->next, true, &x) :
 		       lookup_load_table(c->config.logs, &s->next, &x)) == -1)
 		return (exclude_log(c, s));
@@ -291,7 +295,7 @@ copy_extent(struct compact *c, struct source *s)
 	return (source_peek(c, s));
 }
 
-/* States. */
+/* Copying ledger states. */
 
 static bool
 is_replaced(const struct compact *c, uint32_t log)
@@ -350,7 +354,8 @@ write_index_entries(struct compact *c, struct index_writer *w)
 	return (0);
 }
 
-/* Make the log durable before its index. */
+/* Finish the new entry log and then its index file, so that the index never
+ * refers to a log that is not durable. */
 static int
 finish_files(struct compact *c, struct index_writer *w)
 {

@@ -1,11 +1,11 @@
 /*
  * compact.h - copies the live data of several entry logs to one new log, sorted
- * by ledger, so that the old logs can be removed. It runs in steps on the
+ * by ledger, so that the old logs can be removed. The work runs in steps on the
  * writer thread.
  *
- * The new log and its index both list the logs that they replace. Once both are
- * durable, the old logs may be removed at any time. Until then the old logs
- * stay valid, and the new log only duplicates their contents.
+ * The new log and its index both list the logs that they replace. Once both
+ * files are durable, the old logs may be removed at any time. Until then the
+ * old logs stay valid, and the new log only duplicates their contents.
  *
  * A damaged log is kept, so that its intact parts remain readable. The other
  * logs are still replaced.
@@ -34,8 +34,9 @@ struct compact_config {
 	const uint32_t *old; /* Input logs, in ascending order. */
 	size_t nold;
 	const char *dir; /* Directory for the new log. */
-	/* Number of the new log. It must be above all logs in the set and below
-	 * those of all unflushed memtables. */
+	/* Number of the new log. It must be higher than the number of every log
+	 * that `set` covers, and lower than the log number of every unflushed
+	 * memtable. */
 	uint32_t number;
 	struct pause pause;
 };
@@ -48,16 +49,17 @@ struct compacted {
 	size_t nreplaced;
 	uint32_t bad[COMPACT_LOGS]; /* Damaged logs that were kept. */
 	size_t nbad;
-	bool is_damaged; /* An index page is damaged; see damage. */
+	/* An index page is damaged; `damage` holds the affected ledgers. */
+	bool is_damaged;
 	struct index_damage damage;
 };
 
 /* Everything that config points to must outlive the compaction. Return NULL
  * with errno set on failure. */
 struct compact *compact_new(const struct compact_config *config);
-/* Read and write about *bytes bytes in total, and store the actual amount in
- * *bytes. Return 1 if more remains, 0 when finished, or -1 with errno set (for
- * example ECANCELED or ENOSPC). */
+/* Continue the compaction for about *bytes bytes of I/O, and store the actual
+ * amount in *bytes. Return 1 if more remains, 0 when finished, or -1 with errno
+ * set (for example ECANCELED or ENOSPC). */
 int compact_step(struct compact *c, uint64_t *bytes);
 /* Get the result after compact_step() returned 0. The caller owns its index. */
 void compact_take(struct compact *c, struct compacted *result);

@@ -16,12 +16,13 @@ struct flushed {
 };
 
 /*
- * Durably write a frozen memtable to dir. Any thread may call this. position is
- * stored in both files, and says how much of the journal they cover.
+ * Durably write a frozen memtable to `dir` as an entry log and an index file.
+ * Any thread may call this. Both files record `position`, the journal position
+ * up to which all records are then flushed.
  *
- * Return 0, or -1 with errno set. A full disk or a lack of memory or
- * descriptors may be retried; other errors are fatal. A failure leaves at most
- * a complete log behind, which a retry replaces.
+ * Return 0, or -1 with errno set. The caller may retry after a full disk or a
+ * lack of memory or descriptors; other errors are fatal. A failure may leave a
+ * complete log behind, which a retry replaces.
  */
 int flush_memtable(const struct memtable *m, const char *dir, uint64_t position,
     struct flushed *flushed);

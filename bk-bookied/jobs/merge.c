@@ -8,8 +8,9 @@
 struct merging {
 	const struct merge *m;
 	struct index_writer *out;
-	/* The gapless extent written so far that has the highest last entry
-	 * id. */
+	/* Of the extents written so far that have no gaps in their entry ids,
+	 * the one that ends at the highest id. Older extents within its range
+	 * are dropped. */
 	struct index_entry cover;
 	struct pause pause;
 };
@@ -52,8 +53,9 @@ merge_entries(struct merging *g)
 	return (r);
 }
 
-/* A tombstone can be dropped once no older file can hold extents of the ledger
- * and its fence, if any, has expired. */
+/* Return whether the state is a deleted ledger's tombstone that the merge can
+ * drop. No older index file may remain, because it could still list the
+ * ledger's extents. The ledger's fence, if any, must have expired. */
 static bool
 is_expired(const struct merging *g, const struct ledger_state *state)
 {
@@ -85,7 +87,9 @@ merge_states(struct merging *g)
 	return (r);
 }
 
-/* Keep the list of replaced logs while older files may still refer to them. */
+/* Copy the list of entry logs that compaction replaced, because older index
+ * files may still refer to those logs. A merge that includes the oldest file
+ * drops the list. */
 static int
 merge_replaced(struct merging *g)
 {

@@ -16,7 +16,8 @@ struct pause {
 	unsigned items; /* Items counted by pause_after_item(). */
 };
 
-/* Give way now. Return 0, or -1 with errno ECANCELED if the job must stop. */
+/* Let more urgent jobs run now. Return 0, or -1 with errno ECANCELED if the
+ * calling job must stop. */
 static inline int
 pause_now(const struct pause *p)
 {

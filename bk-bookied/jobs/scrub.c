@@ -21,7 +21,8 @@ error_text(int error)
 	return (error == EBADMSG ? "checksum mismatch" : strerror(error));
 }
 
-/* Record a damaged location. If the array is full, widen its last range. */
+/* Record damage that affects the ledgers `low` to `high`. If s->found is full,
+ * widen its last range instead of adding one. */
 static void
 add_damage(struct scrub *s, int64_t low, int64_t high)
 {
@@ -41,11 +42,12 @@ add_damage(struct scrub *s, int64_t low, int64_t high)
 
 /* Checking a log's extents through the index. */
 
-/* What check_extents() learns from the extents that have been repaired. */
+/* What check_extents() found out about damaged extents whose entries all have
+ * intact, newer copies. */
 struct repairs {
 	bool any;
-	/* The log is shortened or has no valid header, so a scan cannot
-	 * resume. */
+	/* The log is truncated or has no valid header, so a scan cannot
+	 * continue after the damage. */
 	bool is_cut_off;
 };
 
@@ -89,8 +91,9 @@ check_extents(struct scrub *s, const struct index_entries *locations,
 	return (0);
 }
 
-/* Check the indexed extents of a log whose scan failed at offset. Returns 1 if
- * they are all intact or repaired and the scan can resume after them. */
+/* After a log's sequential scan failed at `offset`, check each extent that the
+ * index lists for the log. Return 1 if the scan can resume at s->offset, 0 if
+ * the log is finished, or -1 on error. */
 static int
 scrub_by_index(struct scrub *s, uint64_t offset, bool missing)
 {
@@ -117,7 +120,9 @@ scrub_by_index(struct scrub *s, uint64_t offset, bool missing)
 	index_entries_fini(&locations);
 	if (r != 0 || s->ndamaged != before)
 		return (r);
-	/* All live extents are intact or repaired, if the index is complete. */
+	/* Every live extent in the index is intact or has been repaired. A
+	 * truncated log then needs no report, unless its index may be
+	 * incomplete. */
 	if (repairs.is_cut_off && !s->is_preserved)
 		return (0);
 	if (resume > offset) {
@@ -125,8 +130,8 @@ scrub_by_index(struct scrub *s, uint64_t offset, bool missing)
 		return (1);
 	}
 	if (!missing || !repairs.any) {
-		/* Only dead extents, or states that the index also has, are
-		 * damaged. */
+		/* The damage is confined to extents that are no longer needed,
+		 * or to ledger states of which the index has a copy. */
 		bk_log(BK_LOG_ERROR,
 		    "scrub: entry log %08" PRIx32 ": damaged at offset "
 		    "%" PRIu64 ", but no live entry is affected",
@@ -143,7 +148,8 @@ scrub_log(struct scrub *s, uint64_t bytes)
 	struct log_handle use;
 	int r, error;
 
-	/* An open descriptor would hide that the file has been deleted. */
+	/* Reopen the log, because a cached descriptor would hide that the file
+	 * has been deleted. */
 	logs_close_idle(s->logs, s->log);
 	if (logs_acquire(s->logs, s->log, true, &use) == -1) {
 		/* The log was compacted or reclaimed in the meantime. */

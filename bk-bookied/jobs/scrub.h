@@ -20,20 +20,22 @@ struct scrub {
 	struct logs *logs;
 	const struct tombstones *tombstones;
 	struct pause pause;
-	uint32_t log;             /* The log to check, if file is NULL. */
-	bool is_preserved;        /* The index may lack extents of that log. */
+	uint32_t log; /* The entry log to check, if `file` is NULL. */
+	/* The log is known to be damaged, so its index may be incomplete. */
+	bool is_preserved;
 	const struct index *file; /* The index file to check, or NULL. */
 	uint64_t offset;          /* Where to resume; updated by each call. */
 	/* Results of the last call. */
 	uint64_t bytes; /* Bytes read. */
 	struct index_damage found[SCRUB_FOUND];
-	size_t nfound; /* Elements used in found. */
-	/* Damaged locations, even if no ledger is affected. */
+	size_t nfound; /* Number of elements in `found`. */
+	/* Number of damaged locations, including those that affect no
+	 * ledger. */
 	uint64_t ndamaged;
 };
 
-/* Check about the given number of bytes. Return 1 if more of the file remains,
- * or 0 if it is finished or was removed. Damage is logged and is not an error.
+/* Verify about `bytes` more bytes of the file. Return 1 if more remains, or 0
+ * if the file is finished or was removed. Damage is logged and is not an error.
  * Return -1 with errno set if the job is cancelled or lacks resources. */
 int scrub_part(struct scrub *s, uint64_t bytes);
 

@@ -15,7 +15,8 @@ struct counting {
 	struct usage *u;
 	const struct fileset *set;
 	const struct tombstones *tombstones;
-	size_t last; /* Index of the last match, which is tried first. */
+	/* Index into u->logs of the log that find() returned last. */
+	size_t last;
 	struct pause pause;
 };
 
@@ -100,8 +101,9 @@ count_states(struct counting *c)
 	return (r);
 }
 
-/* Logs above the newest file of the set were created later and are left out. So
- * are preserved logs, which must be neither reclaimed nor compacted. */
+/* Fill `u` with the entry logs whose live data will be counted. Omit the logs
+ * that are newer than every index file in `set`. Also omit the damaged logs
+ * that logs_preserve() protects from removal and compaction. */
 static int
 list_logs(struct usage *u, const struct fileset *set, struct logs *logs)
 {

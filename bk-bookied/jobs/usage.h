@@ -16,7 +16,8 @@ struct log_usage {
 	uint32_t extents; /* Number of live extents. */
 	uint64_t bytes;   /* Size of the file. */
 	uint64_t live;    /* Bytes of live extents and current states. */
-	bool is_pinned;   /* It holds the current state of some ledger. */
+	/* The log holds some ledger's current state, so it must be kept. */
+	bool is_pinned;
 	bool is_replaced; /* Compaction has copied its live data. */
 };
 
@@ -26,8 +27,8 @@ struct usage {
 	uint64_t live; /* Live bytes in all logs. */
 };
 
-/* Compute the usage of the logs that set covers; any thread may call this.
- * Return 0, or -1 with errno set. */
+/* Compute the live bytes of each entry log that the index files in `set` cover.
+ * Any thread may call this. Return 0, or -1 with errno set. */
 int usage_count(struct usage *u, const struct fileset *set, struct logs *logs,
     const struct tombstones *tombstones, struct pause pause);
 void usage_fini(struct usage *u);

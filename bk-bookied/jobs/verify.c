@@ -46,7 +46,8 @@ read_failed(struct verify *v, const char *dir, const char *name)
 	return (error == ENOTSUP ? BK_ECONFIG : BK_ESYS);
 }
 
-/* There is no manifest. Check that no segment in dir was written with one. */
+/* Decide whether a missing manifest was lost or never existed. It was lost if a
+ * journal segment in `dir` has the format version that implies a manifest. */
 static enum bk_status
 check_unlisted(struct verify *v, const char *dir)
 {
@@ -161,7 +162,8 @@ verify_dir(const struct verify *v, const struct manifest_file *f)
 					  v->journal[f->dir % v->njournal]);
 }
 
-/* The operator may have moved the file to another directory of its kind. */
+/* Search all data directories for a log, and all journal directories for a
+ * segment, because the operator may have moved the file. */
 enum bk_status
 verify_file(struct verify *v, const struct manifest_file *f)
 {

@@ -1,7 +1,9 @@
 /*
- * verify.h - compare a bookie's directories with its manifest, without changing
- * them. The functions return BK_OK, BK_EDAMAGE if data may have been lost, or
- * another error. After a failure, why names the file and the problem.
+ * verify.h - compares a bookie's directories with its manifest, without
+ * changing them.
+ *
+ * The functions return BK_OK, BK_EDAMAGE if data may have been lost, or another
+ * error. After a failure, v->why names the file and the problem.
  */
 #ifndef BOOKIE_VERIFY_H
 #define BOOKIE_VERIFY_H
@@ -23,11 +25,11 @@ struct verify {
 /* Open the manifest. *m is NULL after a failure, and also for directories that
  * have never had a manifest. */
 enum bk_status verify_open(struct verify *v, struct manifest **m);
-/* Check that a listed file exists and matches its record. */
+/* Check that a file listed in the manifest exists and matches its record. */
 enum bk_status verify_file(struct verify *v, const struct manifest_file *f);
-/* Write the name of a listed file. */
+/* Store in `name` the file name for manifest record `f`. */
 void verify_name(const struct manifest_file *f, char name[FILENAME_SIZE]);
-/* Return the directory in which a listed file was written. */
+/* Return the directory that manifest record `f` gives for its file. */
 const char *verify_dir(const struct verify *v, const struct manifest_file *f);
 
 #endif

@@ -75,7 +75,7 @@ size_t batch_finalize(struct batch *b, const struct batch_location *location);
 
 enum batch_verdict {
 	BATCH_VALID,
-	BATCH_TORN, /* The header is current, but the batch is invalid. */
+	BATCH_TORN, /* A batch starts here, but it is incomplete or corrupt. */
 	BATCH_NONE, /* No batch of this epoch starts here. */
 };
 
@@ -85,13 +85,14 @@ struct batch_info {
 	uint32_t records;
 };
 
-/* Return the length of the batch whose BATCH_HEADER bytes of header are at
- * bytes. Return 0 unless the header's MAC is valid and its epoch and offset
- * match the given location. The batch number is not checked. */
+/* Return the length of the batch whose header is at `bytes`. Return 0 if the
+ * header's MAC is invalid, or if its epoch or offset differs from `location`.
+ * The batch number is not checked. */
 size_t batch_length(const uint8_t *bytes,
     const struct batch_location *location);
-/* Validate the len bytes read from the given location; len must be at least
- * BATCH_HEADER. Set *found if they start with a valid batch. */
+/* Validate the `len` bytes that were read from `location`. `len` must be at
+ * least BATCH_HEADER. If the bytes start with a valid batch, describe it in
+ * *found. */
 enum batch_verdict batch_check(const uint8_t *bytes, size_t len,
     const struct batch_location *location, struct batch_info *found);
 

@@ -51,8 +51,8 @@ journal_deliver(struct journal *j)
 	const char *what = thread_error(j);
 	uint64_t synced = syncer_synced(j->syncer);
 
-	/* reported <= synced < next, even if numbers read from disk wrap
-	 * around. */
+	/* Assert that reported <= synced < next. The subtractions keep the test
+	 * valid even if batch numbers read from disk wrap around. */
 	assert(synced - j->reported < j->next - j->reported);
 	if (j->failed)
 		return;
@@ -141,7 +141,7 @@ startup_error(const struct journal *j)
 	return (errno == ENOMEM ? BK_ENOMEM : BK_ESYS);
 }
 
-/* Move the segments that hold no batches to the spares. */
+/* Hand the segments that hold no batches to the pool of spare segments. */
 static void
 release_unused(struct journal *j)
 {

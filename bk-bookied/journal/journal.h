@@ -37,7 +37,7 @@ enum journal_kind {
 	JOURNAL_KEY = 2,    /* Ledger id and master key. */
 	JOURNAL_FENCE = 3,  /* Ledger id. */
 	JOURNAL_LAC = 4,    /* An explicit-LAC packet. */
-	JOURNAL_REMOVE = 5, /* Ledger id, then 1 to keep its fence. */
+	JOURNAL_REMOVE = 5, /* Ledger id, then 1 if the ledger stays fenced. */
 	JOURNAL_LIMBO = 6,  /* Ledger id, then the limbo flag (1 or 0). */
 };
 
@@ -45,7 +45,8 @@ enum journal_kind {
 struct journal_record {
 	enum journal_kind kind;
 	struct bk_bytes bytes;
-	bool is_flushed; /* The checkpoint covers its batch. */
+	/* The ledger storage has already flushed this record. */
+	bool is_flushed;
 };
 
 struct journal_config {
@@ -83,7 +84,9 @@ struct journal_replay_info { /* Summary of a replay. */
 	uint64_t torn_bytes;
 	char torn_file[256]; /* Segment with a torn tail, or "". */
 	uint64_t torn_offset;
-	bool damaged; /* Damage was accepted; *why describes the last of it. */
+	/* Replay skipped damage because of accept_damage. journal_open()
+	 * describes the last damage in *why. */
+	bool damaged;
 };
 
 /*
@@ -111,10 +114,12 @@ enum bk_status journal_open(struct bk_loop *loop,
 int journal_close(struct journal *j);
 
 /*
- * Append the concatenation of pieces as one record. If reserve is true, the
+ * Append the concatenation of `pieces` as one record. If `reserve` is true, the
  * record may use the two segments that are reserved for fences and recovery
- * adds. Return the record's position. On failure, append nothing and return 0
- * with errno set to:
+ * adds.
+ *
+ * Return the record's position. On failure, append nothing and return 0 with
+ * errno set to:
  *
  * - ENOSPC if no segment is left; the caller must refuse the change
  * - EAGAIN if too many batches are queued or the next segment is not ready; the
@@ -131,20 +136,22 @@ void journal_end_iteration(struct journal *j);
 /* Return the last durable position. */
 uint64_t journal_synced(const struct journal *j);
 /* Return the lowest position that a new record could get. No existing record
- * has a higher one, so a memtable that is frozen now contains all records up to
- * journal_filling() - 1. */
+ * has a higher position. A memtable that is frozen now therefore contains all
+ * records up to journal_filling() - 1. */
 uint64_t journal_filling(const struct journal *j);
 /* Declare that all records up to and including position have been flushed.
  * Segments that hold only such records are recycled in the background.
  * Replaying a flushed record is harmless. */
 void journal_checkpoint(struct journal *j, uint64_t position);
-/* Release all replayed segments, and wait until a restart would not read them.
- * A full disk can postpone the release. Call this before the first append, once
- * their records are flushed. On failure, *why is set as by journal_open(). */
+/* Recycle or remove all replayed segments, so that a restart does not read them
+ * again. This waits for the work, unless a full disk postpones it. Call this
+ * after the replayed records are flushed and before the first append. On
+ * failure, *why is set as by journal_open(). */
 enum bk_status journal_release_replayed(struct journal *j, const char **why);
 /* Return the number of bytes that a restart would have to replay. */
 uint64_t journal_live_bytes(const struct journal *j);
-/* Return whether ordinary appends are refused for lack of disk space. */
+/* Return whether appends without the `reserve` flag are refused for lack of
+ * disk space. */
 bool journal_full(const struct journal *j);
 /* Copy the histogram of sync latencies since startup, in nanoseconds. */
 void journal_sync_latency(const struct journal *j, struct bk_hist *times);

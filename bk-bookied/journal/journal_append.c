@@ -1,11 +1,10 @@
 /*
  * journal_append.c - appends records to the open batch.
  *
- * journal_append() copies a record into the open batch, whose offset in the
- * current segment is fixed by its first record. journal_end_iteration() either
- * writes the batch directly or offers it to the syncer thread. The next append
- * takes an offered batch back unless the thread has started to write it, so all
- * records that arrive during one sync share the next batch.
+ * journal_append() copies a record into the open batch. journal_end_iteration()
+ * either writes that batch directly or offers it to the syncer thread. The next
+ * append takes an offered batch back, unless the thread has started to write
+ * it. All records that arrive during one sync thus share the next batch.
  *
  * A record that does not fit is split across batches, and if necessary across
  * segments. Space is checked first: if no spare segment is ready or too many
@@ -17,8 +16,11 @@
 #include <errno.h>
 #include <string.h>
 
-#define INLINE_RECORDS 3 /* One request logs at most a key, entry and fence. */
-#define WAITING_MAX 8    /* Queued batches at which appends get EAGAIN. */
+/* The event loop may itself sync a batch of up to this many records. That is
+ * the most that one request appends: a key, an entry and a fence. */
+#define INLINE_RECORDS 3
+/* Appends fail with EAGAIN once this many batches wait to be written. */
+#define WAITING_MAX 8
 
 /* The open batch. */
 
@@ -43,7 +45,9 @@ push_filling(struct journal *j)
 	syncer_push(j->syncer, slot);
 }
 
-/* Withdraw an offered batch. If the syncer took it, there is no open batch. */
+/* Take the open batch back from the syncer thread, so that more records can be
+ * appended. If the thread has already started to write the batch, clear
+ * j->filling instead. */
 static void
 take_back(struct journal *j)
 {
@@ -212,8 +216,8 @@ put_part(struct journal *j, enum journal_kind kind, struct source *from,
 	batch_close_record(b, len, (uint8_t)kind, flags);
 }
 
-/* Keep all segments of a split record until a checkpoint covers its last
- * part. */
+/* A record was split across segments. Keep all of those segments until a
+ * checkpoint covers the record's last part. */
 static void
 retain_segments(struct journal *j, struct segment *first)
 {
@@ -288,7 +292,8 @@ journal_end_iteration(struct journal *j)
 uint64_t
 journal_filling(const struct journal *j)
 {
-	/* The syncer may already have written and freed an offered batch. */
+	/* Do not read j->filling here, because the syncer thread may already
+	 * have written and freed that batch. */
 	if (j->offered)
 		return (j->offered_number);
 	return (j->filling != NULL ? j->filling->number : j->next);

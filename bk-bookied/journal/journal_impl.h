@@ -20,7 +20,9 @@ struct journal {
 	struct segment *current;  /* Segment being appended to, or NULL. */
 	struct slot *filling;
 	size_t limit; /* Size limit of the open batch. */
-	bool offered; /* The syncer may have taken the open batch. */
+	/* The open batch was offered to the syncer thread, which may take it at
+	 * any time. */
+	bool offered;
 	uint64_t offered_number;
 	uint64_t next;     /* Number of the next batch. */
 	uint64_t reported; /* Last position passed to synced(). */

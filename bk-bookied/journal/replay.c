@@ -24,8 +24,9 @@ struct replay {
 	struct journal_replay_info *found;
 	char *why;
 	struct window window;
-	/* The number that the next batch must have, or 0 for any. The first
-	 * batch may also have a lower number. */
+	/* The number that the next batch must have, or 0 if any number is
+	 * acceptable. The first batch of the replay may also have a lower
+	 * number. */
 	uint64_t expected;
 
 	/* The parts read so far of a record that is split across batches. */
@@ -40,8 +41,9 @@ struct replay {
 	size_t tail_len; /* Includes the padding. */
 };
 
-/* Describe damage in r->why. Replay stops unless damage is accepted, in which
- * case the segment is kept like one that has batches. */
+/* Describe damage in r->why, and return BK_EDAMAGE to stop the replay. With
+ * accept_damage, return BK_OK instead. The segment is marked as non-empty, so
+ * that it is kept until a checkpoint. */
 static enum bk_status __attribute__((format(printf, 4, 5)))
 damage(struct replay *r, struct segment *s, uint64_t offset, const char *fmt,
     ...)
@@ -95,8 +97,8 @@ deliver_record(struct replay *r, uint8_t kind, struct bk_bytes bytes)
 	return (no_memory(r));
 }
 
-/* Keep all segments of a split record until a checkpoint covers its last
- * part. */
+/* A record was split across segments. Keep all of those segments until a
+ * checkpoint covers the record's last part. */
 static void
 retain_segments(struct segment *first, struct segment *until, uint64_t position)
 {

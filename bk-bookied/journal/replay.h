@@ -16,18 +16,19 @@ struct replay_config {
 	void *arg;
 };
 
-/* Validate the batch at offset in segment s, on which w must be open. If it is
- * valid, set *b and *bytes. The bytes are valid until the next call. */
+/* Validate the batch at `offset` in segment `s`. The window `w` must be open on
+ * that segment. If the batch is valid, set *b and *bytes. The bytes are valid
+ * until the next call. */
 enum batch_verdict replay_read_batch(struct window *w, const struct segment *s,
     uint64_t offset, const uint8_t **bytes, struct batch_info *b);
 
 /*
- * Replay the segments, which must be sorted by epoch. Fill in *found and each
- * segment's end and last fields. The result is as for journal_open().
+ * Replay the segments, which must be sorted by epoch. Fill in *found, and each
+ * segment's `end` and `last` fields. The result is as for journal_open().
  *
- * Finally, rewrite the last batch followed by a block of zeros, and sync it.
- * The batch may have existed only in the page cache, and a torn batch after it
- * must never be accepted later.
+ * Finally, write the last batch again and sync it, because it may have existed
+ * only in the page cache. The block after that batch is zeroed, so that no
+ * later replay can accept a torn batch there.
  */
 enum bk_status replay_run(struct segment_list *segments,
     const struct replay_config *config, struct journal_replay_info *found,

@@ -127,8 +127,9 @@ begin_epoch(struct segment *s, uint64_t epoch, uint64_t base)
 	randombytes_buf(s->key, sizeof(s->key));
 }
 
-/* Write both header copies and sync. one_by_one adds a sync between them, which
- * is unnecessary while the file has a temporary name. */
+/* Write both copies of the header and sync. If `one_by_one` is true, also sync
+ * between the copies, so that a crash leaves one intact. A file that still has
+ * a temporary name does not need that. */
 static int
 write_header(const struct segment *s, bool one_by_one)
 {
@@ -179,7 +180,8 @@ segment_create(const char *dir, uint64_t size, uint64_t epoch, uint64_t base,
 	    disk_rename(dir, unfinished, name) == 0)
 		return (s);
 	error = errno;
-	(void)disk_remove(dir, unfinished); /* Retried at startup. */
+	/* If this fails, the next start removes the file. */
+	(void)disk_remove(dir, unfinished);
 	segment_free(s);
 	errno = error;
 	return (NULL);
@@ -242,7 +244,8 @@ apply_header(struct segment *s, const struct header *h)
 	memcpy(s->key, h->key, BATCH_KEY);
 }
 
-/* Set s->state from the headers. One copy that matches the name is enough. */
+/* Set s->state from the two copies of the header. The segment is in use if
+ * either copy has the same epoch as the file name. */
 static enum bk_status
 read_header(struct segment *s, char why[SEGMENT_WHY])
 {

@@ -28,9 +28,9 @@ enum {
 #define SEGMENT_SIZE_MIN ((uint64_t)64 * 1024)
 #define SEGMENT_SIZE_MAX ((uint64_t)1024 * 1024 * 1024)
 
-/* Both format versions have the same layout. A LISTED segment shows that the
- * bookie has a manifest. Programs that would not update the manifest refuse
- * this version. */
+/* The two format versions have the same layout. SEGMENT_VERSION_LISTED means
+ * that the bookie also has a manifest. Programs without manifest support refuse
+ * that version, so they cannot leave the manifest out of date. */
 enum { SEGMENT_VERSION_UNLISTED = 1, SEGMENT_VERSION_LISTED = 2 };
 
 enum segment_state {
@@ -49,17 +49,19 @@ struct segment {
 	int fd;
 	uint32_t version;
 	struct manifest_file listed; /* Its record in the manifest. */
-	bool is_damaged;             /* It must not be recycled or deleted. */
+	/* The file is kept for inspection, not recycled or deleted. */
+	bool is_damaged;
 	enum segment_state state;
 	uint64_t end; /* Offset of the next batch. */
-	/* Position of the newest record stored here even in part, or 0 if
-	 * none. */
+	/* Journal position of the newest record that is wholly or partly in
+	 * this segment, or 0 if the segment has no records. */
 	uint64_t last;
 };
 TAILQ_HEAD(segment_list, segment);
 
-/* Create, fill and durably name a segment. Return NULL with errno set on
- * failure. The error is ECANCELED once *cancel is true; cancel may be NULL. */
+/* Create a segment file, fill it with zeros and durably give it its final name.
+ * Return NULL with errno set on failure. Setting *cancel makes the call fail
+ * with ECANCELED; `cancel` may be NULL. */
 struct segment *segment_create(const char *dir, uint64_t size, uint64_t epoch,
     uint64_t base, uint32_t version, const atomic_bool *cancel);
 /* Durably give a segment a new epoch, name and key. A crash leaves it either
@@ -80,9 +82,10 @@ enum bk_status segment_open(const char *dir, uint64_t epoch, struct segment **s,
 /* Return whether name is a segment's file name, and extract its epoch. */
 bool segment_is_name(const char *name, uint64_t *epoch);
 
-/* Open all segments in dir and insert them into list, sorted by epoch. Remove
- * segments whose creation a crash interrupted. Return BK_OK, BK_ECONFIG (newer
- * format or duplicate epoch), BK_ESYS or BK_ENOMEM; why describes a failure. */
+/* Open all segments in `dir` and insert them into `list`, sorted by epoch.
+ * Remove any half-created segment that a crash left. Return BK_OK, BK_ECONFIG
+ * (newer format or duplicate epoch), BK_ESYS or BK_ENOMEM. On failure, write a
+ * description to `why`. */
 enum bk_status segment_scan(const char *dir, struct segment_list *list,
     char why[SEGMENT_WHY]);
 void segment_list_free(struct segment_list *list);

@@ -1,11 +1,13 @@
 /*
  * spares.c - the thread that creates and recycles journal segments.
  *
- * The thread keeps the reserve and one more segment ready. A released segment
- * is recycled under a new epoch. It is removed instead if it is smaller than
- * the current size, if enough segments are ready, or if the file system is
- * copy-on-write. The size doubles whenever a segment is used up within a
- * second.
+ * The thread keeps SPARES_RESERVE + 1 empty segments ready. A segment that the
+ * journal no longer needs is recycled under a new epoch. The segment is removed
+ * instead if it is smaller than new segments, if enough segments are ready, or
+ * if the file system is copy-on-write.
+ *
+ * The size of new segments doubles whenever the journal fills a segment within
+ * a second.
  */
 #include "bk-bookied/journal/spares.h"
 #include "base/log.h"
@@ -34,13 +36,15 @@ struct spares {
 	pthread_mutex_t lock;
 	pthread_cond_t cond;
 	atomic_bool stop;
-	bool full; /* Creation failed and will be retried. */
+	bool full; /* Creating a segment failed and will be retried. */
 	char error[256];
 	struct segment_list released; /* Awaiting recycling, oldest first. */
 	struct segment_list ready;    /* Sorted by epoch. */
 	size_t nready;
-	uint64_t size;   /* Size of the next new segment. */
-	uint64_t wanted; /* Bytes to keep ready beyond the reserve. */
+	uint64_t size; /* Size of the next new segment. */
+	/* Bytes of empty segments to keep ready, besides the reserved
+	 * segments. */
+	uint64_t wanted;
 	uint64_t number;
 	int64_t taken; /* Time of the last spares_take(), or 0. */
 
@@ -80,8 +84,9 @@ spares_free(struct spares *p)
 	free(p);
 }
 
-/* Return how many segments can be taken now. The first segment after startup
- * may come from the reserve, which is then refilled unless the disk is full. */
+/* Return how many ready segments a caller may take. Without `reserve`, the last
+ * SPARES_RESERVE segments are off limits. The first segment after startup is an
+ * exception, because the background thread has had no time to create more. */
 static size_t
 usable(const struct spares *p, bool reserve)
 {
@@ -142,8 +147,8 @@ list_segment(struct spares *p, struct segment *s)
 	return (manifest_put(p->config.manifest, &s->listed));
 }
 
-/* Add an empty segment to the manifest and return it. On failure, free it and
- * return NULL. */
+/* Add the empty segment `s` to the manifest and return `s`. On failure, free
+ * `s` and return NULL. */
 static struct segment *
 commit(struct spares *p, struct segment *s)
 {
@@ -155,7 +160,8 @@ commit(struct spares *p, struct segment *s)
 	if (is_transient(error)) {
 		(void)segment_remove(s);
 	} else {
-		/* The record may have reached the disk, so the file stays. */
+		/* Keep the file, because the manifest on disk may already list
+		 * it. */
 		fail(p, "update the manifest", s->dir);
 		segment_free(s);
 	}
@@ -241,8 +247,8 @@ unlist_segment(struct spares *p, const struct segment *s)
 	return (r);
 }
 
-/* Recycle s if that is worthwhile and return it. Otherwise remove it and return
- * NULL. */
+/* Recycle `s` and return it, if `keep` is true and the file is fit for reuse.
+ * Otherwise remove the file and return NULL. */
 static struct segment *
 recycle_or_remove(struct spares *p, struct segment *s, uint64_t number,
     bool keep)
@@ -325,7 +331,8 @@ wait_for_work(struct spares *p)
 	(void)pthread_cond_timedwait(&p->cond, &p->lock, &t);
 }
 
-/* The thread processes all released segments before it exits. */
+/* Return whether the thread may exit. After a stop request, the thread first
+ * recycles or removes all released segments, unless an error prevents that. */
 static bool
 should_exit(const struct spares *p)
 {
@@ -342,8 +349,9 @@ thread_main(void *arg)
 	while (!should_exit(p)) {
 		bool made = work_once(p);
 
-		/* An idle thread keeps the lock until it waits. Otherwise it
-		 * could miss the signal of a request. */
+		/* Call changed() only if there is something to report. The call
+		 * releases the lock, so an idle thread could miss a signal
+		 * before it waits. */
 		if (made || p->full || p->error[0] != '\0') {
 			(void)pthread_mutex_unlock(&p->lock);
 			p->config.changed(p->config.arg);
@@ -407,7 +415,8 @@ spares_release(struct spares *p, struct segment *s)
 	(void)pthread_mutex_unlock(&p->lock);
 }
 
-/* Account for a taken segment, and double the size if segments fill quickly. */
+/* Record that a spare segment was taken. If the previous segment filled up
+ * quickly, double the size of new segments. */
 static void
 note_taken(struct spares *p, const struct segment *s, uint64_t number)
 {

@@ -27,19 +27,21 @@ struct spares_config {
 	void *arg;
 };
 
-/* The number of segments reserved for appends that set the reserve flag. */
+/* The number of spare segments that only appends with the `reserve` flag may
+ * use, so that fences and recovery still work on a full disk. */
 #define SPARES_RESERVE 2
 
 /* Return NULL with errno set on failure. */
 struct spares *spares_new(const struct spares_config *config);
-/* Bring the manifest in line with the segments that replay found. Call this
- * before spares_start(). Return 0, or -1 with errno set. */
+/* Update the manifest to match the segments that replay found. Call this before
+ * spares_start(). Return 0, or -1 with errno set. */
 int spares_adopt(struct spares *p, struct segment_list *found);
 /* Prepare one segment synchronously and start the thread. Return 0, even if the
  * disk is full, or -1 with errno set. */
 int spares_start(struct spares *p);
-/* Process the released segments and stop the thread. Afterwards, only
- * spares_empty() and spares_free() may be called. */
+/* Recycle or remove the segments passed to spares_release(), and then stop the
+ * background thread. Afterwards, only spares_empty() and spares_free() may be
+ * called. */
 void spares_stop(struct spares *p);
 /* Wait until the segments passed to spares_release() are recycled or removed. A
  * full disk can postpone that work. The result is that of spares_start(). */
@@ -50,24 +52,33 @@ void spares_free(struct spares *p);
  * first: segments are emptied in the same order, so that replay never sees a
  * gap. */
 void spares_release(struct spares *p, struct segment *s);
-/* Take ownership of a ready segment whose first batch will have the given
- * number. On failure, return NULL with errno set to ENOSPC (the disk is full
- * and only the reserve is left), EAGAIN (a segment is being prepared) or EIO
- * (see spares_error()). */
+/*
+ * Take ownership of an empty segment. `number` is the number of the first batch
+ * that the caller will write to it. On failure, return NULL with errno set to:
+ *
+ * - ENOSPC if the disk is full and only the reserved segments are left
+ * - EAGAIN if a segment is still being prepared
+ * - EIO after a fatal error; see spares_error()
+ */
 struct segment *spares_take(struct spares *p, bool reserve, uint64_t number);
-/* Return the capacity in bytes of the segments that could be taken now, and
- * store their number in *n. */
+/* Return the total capacity in bytes of the segments that spares_take() could
+ * return now, and store their count in *n. */
 uint64_t spares_capacity(struct spares *p, bool reserve, size_t *n);
-/* From now on, keep at least this many bytes ready in addition to the
- * reserve. */
+/* From now on, keep at least `bytes` bytes of empty segments ready, in addition
+ * to the reserved segments. */
 void spares_request(struct spares *p, uint64_t bytes);
-/* Return whether the last attempt to create a segment lacked resources. */
+/* Return whether the last attempt to create a segment failed for lack of disk
+ * space, memory or descriptors. */
 bool spares_exhausted(struct spares *p);
-/* Return whether spares_exhausted() holds and the reserve is incomplete. */
+/* Return whether no new segment can be created and fewer than SPARES_RESERVE
+ * segments are ready. */
 bool spares_full(struct spares *p);
 /* Return a description of the thread's fatal error, or NULL. */
 const char *spares_error(struct spares *p);
-/* Empty a segment synchronously and free it. Return 0, or -1 on failure. */
+/*
+ * Recycle or remove a segment on the calling thread, and free `s`. Return 0, or
+ * -1 on failure.
+ */
 int spares_empty(struct spares *p, struct segment *s);
 
 #endif

@@ -21,9 +21,11 @@
 #include <time.h>
 
 #define MS INT64_C(1000000)
-/* A batch with at least this many records waits for the sync gap. */
+/* A batch with at least this many records indicates heavy load. Its write waits
+ * until `gap` ns after the previous write began, to collect more records. */
 #define BUSY_RECORDS 64
-/* The event loop syncs by itself if syncs take less than this. */
+/* The event loop thread may write and sync a batch itself if the average sync
+ * takes less than this. */
 #define FAST_SYNC (1 * MS)
 #define RETRY_FULL (200 * MS)
 #define SLOTS_KEPT 3
@@ -53,7 +55,7 @@ struct syncer {
 	size_t nused;
 };
 
-/* Slots. */
+/* Batch buffers. */
 
 static void
 slot_free(struct slot *slot)
@@ -168,7 +170,8 @@ write_slot(struct syncer *y, struct slot *slot)
 		set_error(y, s, "sync");
 		return (FAILED);
 	}
-	/* A full disk only leaves an older offset in the manifest. */
+	/* Ignore a full disk here. The manifest then keeps the offset of an
+	 * earlier batch, which is safe. */
 	if (manifest_note_batch(y->manifest, &s->listed, slot->offset) == -1 &&
 	    !disk_is_full(errno)) {
 		set_error(y, s, "update the manifest");
@@ -177,7 +180,9 @@ write_slot(struct syncer *y, struct slot *slot)
 	return (WRITTEN);
 }
 
-/* Publish a durable batch whose write started at began. The lock is held. */
+/* Record that the batch is durable, update the timing statistics and release
+ * its buffer. `began` is the start time of the write. The caller holds the
+ * lock. */
 static void
 note_written(struct syncer *y, struct slot *slot, int64_t began)
 {
@@ -193,7 +198,8 @@ note_written(struct syncer *y, struct slot *slot, int64_t began)
 
 /* The background thread. */
 
-/* Sleep until signalled or until the time when; 0 means no timeout. */
+/* Sleep until signalled or until the monotonic time `when`. If `when` is 0,
+ * there is no timeout. */
 static void
 sleep_until(struct syncer *y, int64_t when)
 {
@@ -334,7 +340,8 @@ syncer_write_now(struct syncer *y, struct slot *slot)
 	int64_t began = bk_clock_now();
 	enum outcome outcome;
 
-	/* Only this thread submits batches, so an idle syncer stays idle. */
+	/* Only the event loop thread submits batches, so the syncer thread
+	 * cannot become busy after this check. */
 	if (!may_write_now(y))
 		return (false);
 	outcome = write_slot(y, slot);

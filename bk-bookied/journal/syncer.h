@@ -31,32 +31,37 @@ struct slot {
 	uint8_t *bytes; /* BATCH_MAX bytes. */
 };
 
-/* Start the thread. gap is the minimum time in nanoseconds between the starts
- * of two syncs under load, and synced is the last position that is already
- * durable. done() is called on the thread after each batch and after a failure.
- * Return NULL with errno set on failure. */
+/*
+ * Start the syncer thread. Return NULL with errno set on failure.
+ *
+ * - `gap` is the minimum time in ns between the starts of two syncs under load.
+ * - `synced` is the last journal position that is already durable.
+ * - done() is called on the syncer thread after each batch and after a failure.
+ */
 struct syncer *syncer_new(struct manifest *manifest, int64_t gap,
     uint64_t synced, void (*done)(void *arg), void *arg);
 /* Write the queued batches and stop the thread. */
 void syncer_stop(struct syncer *y);
 void syncer_free(struct syncer *y);
 
-/* Return an empty slot, or NULL if memory runs out. The syncer frees the slot
- * after writing it. */
+/* Return an empty batch buffer, or NULL if memory runs out. The syncer frees
+ * the buffer after writing the batch. */
 struct slot *syncer_slot(struct syncer *y);
-/* Return the number of slots that are being filled or have yet to be
+/* Return the number of batches that are being filled or have yet to be
  * written. */
 size_t syncer_waiting(struct syncer *y);
 
 /* Queue a complete batch. Batches are written in the order of the calls. */
 void syncer_push(struct syncer *y, struct slot *slot);
-/* Allow the thread to write an open batch once the queue is empty. */
+/* Offer a partly filled batch to the syncer thread, which writes it once no
+ * complete batch is queued. Until then, syncer_take_back() can withdraw it. */
 void syncer_offer(struct syncer *y, struct slot *slot);
 /* Withdraw the offered batch. Return false if the thread has already taken
  * it. */
 bool syncer_take_back(struct syncer *y, struct slot *slot);
 /* Write and sync the batch on the calling thread, provided that the syncer is
- * idle and recent syncs were fast. Return false if the caller still owns it. */
+ * idle and recent syncs were fast. Return false if the batch was not written
+ * and the caller still owns it. */
 bool syncer_write_now(struct syncer *y, struct slot *slot);
 
 /* Return the number of the last durable batch. Any thread may call this. */

@@ -27,14 +27,17 @@
 #include <sys/stat.h>
 #include <sysexits.h>
 
-/* A log that failed its scan. It is reported after its extents are checked. */
+/* An entry log whose sequential scan failed. The report is postponed until the
+ * log's extents are checked, because the damage may already be repaired. */
 struct bad_log {
 	const char *dir;
 	uint32_t number;
 	uint64_t offset;
 	int error;
-	bool is_shortened; /* It is shorter than the manifest says. */
-	bool is_preserved; /* The index may lack some of its extents. */
+	bool is_shortened; /* The file is shorter than the manifest says. */
+	/* The manifest marks the log as damaged, so its index may be
+	 * incomplete. */
+	bool is_preserved;
 };
 
 struct check {
@@ -73,8 +76,9 @@ add_bad_log(struct check *c, struct bad_log log)
 		c->bad_logs[c->nbad_logs++] = log;
 }
 
-/* Resume the scan after each repaired extent. Returns whether it finds other
- * damage, which log then describes. */
+/* Continue the failed scan of a log, skipping the damaged extents that have
+ * intact, newer copies. Return whether other damage remains, and if so store
+ * its offset and errno in *log. */
 static bool
 has_other_damage(const struct check *c, struct bad_log *log)
 {
@@ -92,9 +96,9 @@ has_other_damage(const struct check *c, struct bad_log *log)
 	return (true);
 }
 
-/* Return whether the log is shortened or has no valid header, and its repair
- * has begun. check_extents() has then reported every extent that still needs
- * repair. */
+/* Return whether the log is truncated or has no valid header, and some of its
+ * extents have been repaired. Such a log needs no report of its own, because
+ * check_extents() has reported each extent that still needs repair. */
 static bool
 is_cut_off_and_repaired(const struct check *c, const struct bad_log *log)
 {
@@ -117,7 +121,8 @@ compare_with_record(struct bad_log *log, const struct manifest_file *f)
 	    stat(path, &st) == 0 && st.st_size < (off_t)f->size;
 }
 
-/* An unreadable manifest is skipped here; check_listed() reports it. */
+/* Compare each damaged log with its record in the manifest. An unreadable
+ * manifest is ignored here, because check_listed() reports it. */
 static void
 compare_with_manifest(struct check *c, const char *dir)
 {
@@ -328,8 +333,9 @@ check_cookie(struct check *c, const char *dir)
 	cookiefile_fini(&f);
 }
 
-/* Report a log in the manifest that no index covers. A crash cannot cause that,
- * because the index is written before the manifest is updated. */
+/* Report an error if no index file covers `log`, which the manifest lists. A
+ * crash cannot cause that, because the index is written before the manifest is
+ * updated. */
 static void
 check_indexed(struct check *c, const char *dir, uint32_t log)
 {
@@ -346,8 +352,9 @@ check_indexed(struct check *c, const char *dir, uint32_t log)
 	c->status = 1;
 }
 
-/* Return whether f is an entry log with repaired extents. check_extents() has
- * then examined the log and reported every extent that still needs repair. */
+/* Return whether `f` is an entry log with repaired extents. Such a log needs no
+ * report of its own, because check_extents() has reported each extent that
+ * still needs repair. */
 static bool
 has_repairs(const struct check *c, const struct manifest_file *f)
 {
@@ -359,8 +366,8 @@ has_repairs(const struct check *c, const struct manifest_file *f)
 	return (false);
 }
 
-/* Check each listed file. Unless c is NULL, also check that logs are
- * indexed. */
+/* Check each file that the manifest lists. Unless `c` is NULL, also check that
+ * each entry log has an index. */
 static int
 check_listed(const struct paths *p, struct check *c)
 {

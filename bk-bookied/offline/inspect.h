@@ -12,7 +12,8 @@
 #include <stdbool.h>
 
 struct inspect {
-	const struct paths *paths; /* The bookie whose index --live uses. */
+	/* Directories in which --live looks for index files. */
+	const struct paths *paths;
 	struct row *row;
 	bool live; /* Print only the extents that the index lists. */
 };
@@ -22,8 +23,8 @@ struct inspect {
 int inspect_all(const struct inspect *i);
 int inspect_file(const struct inspect *i, const char *path);
 
-/* Print one file in dir, identified by its numbers. The result is as for
- * inspect_file(). */
+/* Print the contents of one entry log, index file or journal segment in `dir`.
+ * The result is as for inspect_file(). */
 int inspect_log(const struct inspect *i, const char *dir, uint32_t number);
 int inspect_index(const struct inspect *i, const char *dir, uint32_t low,
     uint32_t high);

@@ -169,7 +169,8 @@ rebuild_run(const struct options *o, const struct paths *p)
 	if (status != EX_OK)
 		return (status);
 	status = process_dirs(o, CHECK_LOGS, p);
-	/* Only the index can tell which ledgers a missing log held. */
+	/* Keep the index files if a file in the manifest is missing. Only the
+	 * index can tell which ledgers had entries in a lost log. */
 	if (status == EX_OK && !o->accept_damage &&
 	    (status = check_manifest(p)) != EX_OK)
 		bk_log(BK_LOG_ERROR,

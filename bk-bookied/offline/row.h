@@ -10,7 +10,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Set is_json and zero the rest. The functions ignore a NULL row. */
+/* The state of a row printer. Initialize `is_json`, and zero the other fields.
+ * Each function does nothing if `r` is NULL. */
 struct row {
 	bool is_json;
 	json_t *object; /* The JSON row being built. */

@@ -1,6 +1,7 @@
 /*
- * upgrade.c - bk-bookied --upgrade. Every older format is read as it is, so
- * this only reports files that are newer or damaged.
+ * upgrade.c - implements --upgrade. The bookie reads all older file formats
+ * directly, so nothing is converted. The command only reports files that are
+ * damaged or have a newer format.
  */
 #include "bk-bookied/offline/offline.h"
 

@@ -11,17 +11,20 @@
 
 #include <stdlib.h>
 
-/* The size limit assumes the longest possible response header. */
+/* Bytes counted against the size limit for the response header. This is the
+ * length of the longest possible header. */
 #define RESPONSE_HEADER 36
 #define ENTRY_HEAD 4
 
 struct batchread {
 	struct client *client;
 	struct bk_request req;
-	uint64_t position; /* The response waits for this position. */
-	int64_t next;      /* Next entry id to read; -1 is the last entry. */
-	int64_t left;      /* Entries still allowed by the count limit. */
-	size_t size;       /* Size of the response so far. */
+	/* Journal position that must be durable before the response is sent. */
+	uint64_t position;
+	/* Next entry id to read; -1 selects the last stored entry. */
+	int64_t next;
+	int64_t left; /* Entries still allowed by the count limit. */
+	size_t size;  /* Size of the response so far. */
 	size_t limit;
 	struct bk_buf body;
 	size_t counted;        /* Bytes added to server.queued_bytes. */
@@ -59,8 +62,8 @@ batchread_respond(struct batchread *b)
 	batchread_free(b);
 }
 
-/* Append an entry to the batch and release it. Return whether to read
- * another. */
+/* Append an entry to the response, and release the entry. Return whether
+ * another entry should be read. */
 static bool
 batchread_append(struct batchread *b, struct store_entry *entry)
 {

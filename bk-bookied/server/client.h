@@ -29,17 +29,20 @@ struct client {
 	struct server *server;
 	struct bk_server_conn peer;
 	struct pending_responses pending; /* Responses that wait for a sync. */
-	/* Disk reads in progress; they keep this struct alive. */
+	/* Number of disk reads in progress. The client is not freed before they
+	 * finish. */
 	unsigned reading;
-	struct bk_buf deferred;  /* Copy of the deferred request. */
-	int64_t since;           /* Arrival time of the deferred request. */
-	struct poll_list polls;  /* Its waiting long polls. */
-	size_t counted;          /* Its share of server.queued_bytes. */
-	TAILQ_ENTRY(client) all; /* In server.all or server.closed. */
+	struct bk_buf deferred; /* Copy of the deferred request. */
+	int64_t since;          /* Arrival time of the deferred request. */
+	struct poll_list polls; /* The client's waiting long polls. */
+	/* Bytes that this client adds to server.queued_bytes. */
+	size_t counted;
+	TAILQ_ENTRY(client) all;          /* In server.all or server.closed. */
 	TAILQ_ENTRY(client) with_pending; /* In server.with_pending. */
-	TAILQ_ENTRY(client) waiting; /* In the list that waits points to. */
-	/* &server.waiting or &server.awaiting_name while a request is deferred,
-	 * else NULL. */
+	TAILQ_ENTRY(client) waiting;      /* Link in the list `*waits`. */
+	/* The list on which the client waits to retry its deferred request:
+	 * server.waiting (for storage capacity) or server.awaiting_name (for a
+	 * ledger's name). NULL if no request is deferred. */
 	struct client_list *waits;
 	bool has_pending;
 	bool is_broken;    /* No more responses can be sent. */
@@ -75,11 +78,11 @@ int client_serve(void *server, int fd);
 /* Close and free a client immediately. It must have no disk read in
  * progress. */
 void client_free(struct client *c);
-/* Retry the deferred request. Return false if it still waits for the same
- * reason. */
+/* Retry the client's deferred request. Return false if the request is deferred
+ * again for the same reason. */
 bool client_retry_deferred(struct client *c);
-/* Schedule a closed client that nothing refers to for freeing at the end of the
- * loop iteration. */
+/* Free a closed client at the end of the loop iteration. The client must have
+ * no disk read or pending response left. */
 void server_schedule_free(struct client *c);
 
 /* Update the queued byte counts and the backpressure after responses were
@@ -101,9 +104,9 @@ client_can_respond(const struct client *c)
 	return (c->peer.conn != NULL && !c->is_broken);
 }
 
-/* Check that the peer has the given right on the ledger. Return BK_OK or the
- * status of the response. BK_ECANCELED means that the ledger's name is still
- * being looked up; see ledger_name(). */
+/* Check that the peer has permission `right` for the ledger. Return BK_OK, or
+ * the error status to send. BK_ECANCELED means that the name of the ledger's
+ * log is still being looked up, so the request must wait; see ledger_name(). */
 enum bk_status client_may_by_name(struct client *c, enum bk_right right,
     int64_t ledger_id);
 static inline enum bk_status
@@ -116,7 +119,7 @@ client_may(struct client *c, enum bk_right right, int64_t ledger_id)
 }
 
 /* Stop reading requests, and close the connection once all outstanding
- * responses have been sent. why describes the peer's protocol error, or is
+ * responses have been sent. `why` describes the peer's protocol error, or is
  * NULL. The client stays valid until the end of the loop iteration. */
 void client_end(struct client *c, const char *why);
 /* Log a local error, drop the pending responses and close the connection. */
@@ -125,7 +128,8 @@ void client_break(struct client *c, const char *why);
  * client_read_finished(); the client stays valid until then. */
 void client_read_started(struct client *c);
 void client_read_finished(struct client *c);
-/* Continue closing the client if it no longer waits for reads or for a sync. */
+/* If the client is closing, take the next step of the close. This does nothing
+ * while the client waits for a disk read or a journal sync. */
 void client_check_close(struct client *c);
 
 #endif

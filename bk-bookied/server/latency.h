@@ -15,9 +15,10 @@
 #include <stdint.h>
 
 struct latency {
-	int64_t arrival; /* Monotonic start of the last batch, in ns. */
-	bool in_batch;   /* That batch is still being handled. */
-	unsigned reads;  /* Reads of that batch already completed. */
+	/* Monotonic time in ns at which the last batch of requests arrived. */
+	int64_t arrival;
+	bool in_batch;  /* A batch of requests is being handled. */
+	unsigned reads; /* Reads completed so far in the current batch. */
 	struct bk_hist add, read; /* Latencies in ns. */
 };
 
@@ -27,9 +28,9 @@ void latency_batch_end(struct latency *t);
 /* Record the completion of a read that arrived at the given time. */
 void latency_read(struct latency *t, int64_t arrival);
 
-/* A group of adds that are acknowledged together: the sum of their arrival
- * times modulo 2^64, and their number. Each is recorded with the mean
- * latency. */
+/* A group of `n` adds that are acknowledged together. `arrival` is the sum of
+ * their arrival times modulo 2^64. The histogram records the group's mean
+ * latency for each add. */
 struct add_latency {
 	uint64_t arrival;
 	uint32_t n;

@@ -1,11 +1,11 @@
 /*
- * ledger_name.c - a direct-mapped cache of ledger names.
+ * ledger_name.c - a direct-mapped cache of ledger names. A collision only costs
+ * another metadata read.
  *
- * A collision only costs another metadata read. A ledger's first request
- * arrives just after its creation, which may have gone through another
- * ZooKeeper server, so each read is preceded by a sync. A failure is reported
- * to the waiting requests but not cached, because the ledger may be created at
- * any moment.
+ * Each metadata read is preceded by a sync, because the ledger may just have
+ * been created through another ZooKeeper server. A failed lookup is reported to
+ * the waiting requests. The failure is not cached, because the ledger may be
+ * created at any moment.
  */
 #include "bk-bookied/server/ledger_name.h"
 
@@ -29,7 +29,9 @@ struct ledger_names {
 	const struct bk_tree *tree;
 	void (*known)(void *arg);
 	void *arg;
-	bool in_lookup; /* A callback that runs now is synchronous. */
+	/* start_lookup() is running. If the lookup completes now, known() is
+	 * not called. */
+	bool in_lookup;
 	struct slot slots[SLOTS];
 };
 

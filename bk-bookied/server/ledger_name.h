@@ -20,10 +20,12 @@ struct ledger_names *ledger_names_new(const struct bk_tree *tree,
 void ledger_names_free(struct ledger_names *n);
 
 /*
- * Get a ledger's name, which is valid until the next call. The result is:
+ * Get the name of the log to which a ledger belongs. *name is valid until the
+ * next call. The result is:
  *
  * - BK_OK; the name is empty if the ledger belongs to no named log
- * - BK_ECANCELED if the lookup is in progress; call again from each known()
+ * - BK_ECANCELED if the lookup is in progress; retry after each known()
+ *   callback
  * - BK_EUA if the ledger does not exist
  * - BK_ETOOMANY if the lookup failed and may be retried later
  */

@@ -32,7 +32,7 @@ struct longpoll {
 	struct client *client;
 	struct bk_request req;
 	struct bk_timer *timer;
-	struct polled_ledger *ledger; /* NULL while in the due list. */
+	struct polled_ledger *ledger; /* NULL once the poll has been woken. */
 	TAILQ_ENTRY(longpoll) of_ledger;
 	TAILQ_ENTRY(longpoll) of_client;
 };
@@ -249,7 +249,8 @@ poll_timed_out(void *arg)
 	poll_finish(p->client->server->polls, p, 0);
 }
 
-/* Move the polls that the ledger's change completes to the due list. */
+/* After a ledger has changed, move each of its polls that can now be answered
+ * to the list l->due. */
 static void
 wake_ledger(struct longpolls *l, struct polled_ledger *ledger)
 {

@@ -16,7 +16,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* The limit on waiting polls in the whole bookie. More fail with
+/* The limit on waiting long polls in the whole bookie. Further polls fail with
  * BK_ETOOMANY. */
 #define LONGPOLL_MAX 100000
 
@@ -32,8 +32,9 @@ void longpoll_read(struct client *c, const struct bk_request *req);
 struct longpolls *longpolls_new(struct bk_loop *loop);
 /* All polls must have been dropped first. */
 void longpolls_free(struct longpolls *l);
-/* Note that a ledger's LAC advanced, or that it was fenced or deleted. This
- * only marks the ledger; it neither responds nor calls the ledger storage. */
+/* Record that a ledger's LAC advanced, or that the ledger was fenced or
+ * deleted. Its polls are checked at the end of the loop iteration, so this
+ * function neither sends a response nor calls the ledger storage. */
 void longpolls_ledger_changed(struct longpolls *l, int64_t ledger_id,
     bool fenced, bool deleted);
 /* Drop the polls of a closing client without responding. */

@@ -57,8 +57,9 @@ refuse_tls(struct client *c, const struct bk_request *req)
 	return (SERVED);
 }
 
-/* Close the connection after an unsupported operation. That is the only failure
- * from which clients that send one recover. */
+/* Close the connection after an unsupported operation. Clients that send such
+ * operations recover from a closed connection, but not from an error
+ * response. */
 static enum served
 unsupported(struct client *c, const struct bk_request *req)
 {
@@ -69,10 +70,10 @@ unsupported(struct client *c, const struct bk_request *req)
 
 /* Flags that describe an operation. */
 enum {
-	OF_LEDGER = 1,   /* It refers to a ledger. */
-	FOR_ENTRIES = 2, /* Its response may be large. */
-	FOR_WRITERS = 4, /* It requires the right to add. */
-	FOR_READERS = 8, /* It requires the right to read. */
+	OF_LEDGER = 1,   /* The request names a ledger. */
+	FOR_ENTRIES = 2, /* The response may be large. */
+	FOR_WRITERS = 4, /* The peer needs permission to add. */
+	FOR_READERS = 8, /* The peer needs permission to read. */
 };
 
 static const struct operation {
@@ -107,8 +108,9 @@ check_permission(struct client *c, const struct bk_request *req,
 	return (status);
 }
 
-/* Refuse a request. In protocol v3, a permission error is sent as a bare
- * header, so that clients can tell it from a wrong ledger password. */
+/* Refuse a request. In protocol v3, a permission error is sent as a header
+ * without a response body. Clients can thus distinguish it from a wrong ledger
+ * password, which has the same status. */
 static enum served
 reject(struct client *c, const struct bk_request *req, enum bk_status status)
 {
@@ -130,7 +132,8 @@ admit(struct client *c, const struct bk_request *req,
 {
 	const struct server *s = c->server;
 
-	/* Apache's journal reserves negative ids, so no ledger has one. */
+	/* No ledger has a negative id, because Apache's bookie reserves those
+	 * ids for its journal. */
 	if ((op->flags & OF_LEDGER) != 0 && req->ledger_id < 0)
 		return (BK_EBADREQ);
 	if ((op->flags & FOR_ENTRIES) != 0 && server_is_overloaded(s))

@@ -11,8 +11,8 @@ struct client;
 struct store_entry;
 
 enum served {
-	SERVED,               /* A response was sent or will be sent. */
-	SERVED_DEFERRED,      /* No capacity; retry the request later. */
+	SERVED,          /* A response was sent or will be sent. */
+	SERVED_DEFERRED, /* The storage is busy; retry the request later. */
 	SERVED_AWAITING_NAME, /* Retry once the ledger's name is known. */
 	SERVED_BROKEN,        /* Protocol error; close the connection. */
 };
@@ -33,21 +33,27 @@ enum served list_entries(struct client *c, const struct bk_request *req);
  * called if the client disconnects during the read. */
 struct fetch {
 	struct client *client;
-	struct bk_request req; /* Its byte slices are invalid in done(). */
-	int64_t entry_id;      /* The entry to read. */
-	uint64_t position;     /* The response waits for this position. */
-	int64_t arrival;       /* Monotonic arrival time in ns. */
-	int64_t lac_time_ms;   /* For a long poll, when the LAC rose; else 0. */
+	/* The request. Its pointers into the frame are invalid by the time of
+	 * done(). */
+	struct bk_request req;
+	int64_t entry_id; /* The entry to read. */
+	/* Journal position that must be durable before the response is sent. */
+	uint64_t position;
+	int64_t arrival; /* Monotonic arrival time in ns. */
+	/* For a long poll, the Unix time in ms at which the LAC advanced;
+	 * otherwise 0. */
+	int64_t lac_time_ms;
 	void (*done)(const struct fetch *f, struct store_entry *entry);
 };
 void fetch(const struct fetch *f);
 
 /* Fence the ledger if the request has BK_REQ_FENCE set. Return BK_OK or an
- * error status; either way, the response must wait for *position. */
+ * error status. In both cases, the response must wait until the journal is
+ * durable up to *position. */
 enum bk_status fence_if_requested(struct client *c,
     const struct bk_request *req, uint64_t *position);
-/* Read the requested entry, and send a READ response once position is
- * durable. */
+/* Read the requested entry, and send a READ response once the journal is
+ * durable up to `position`. */
 void read_and_respond(struct client *c, const struct bk_request *req,
     uint64_t position);
 

@@ -33,7 +33,8 @@ pending_is_empty(const struct pending_responses *h)
 	return (h->n == 0);
 }
 
-/* Make the bytes just appended wait for position and for all earlier bytes. */
+/* Hold back the response that was just appended until the journal is durable up
+ * to `position` and all earlier responses are sent. */
 static void
 pending_mark(struct pending_responses *h, uint64_t position)
 {
@@ -57,7 +58,8 @@ pending_mark(struct pending_responses *h, uint64_t position)
 	h->n++;
 }
 
-/* Consume the marks that are durable, and return how many bytes may be sent. */
+/* Remove the marks whose journal positions are durable, and return how many
+ * bytes of pending responses may now be sent. */
 static size_t
 pending_take_durable(struct pending_responses *h, uint64_t synced,
     struct latency *latency, int64_t now)
@@ -85,7 +87,8 @@ send_durable(struct client *c, int64_t now)
 	if (client_can_respond(c)) {
 		if (bk_buf_put(bk_conn_out(c->peer.conn),
 			bk_buf_head(&h->bytes), nready) == -1) {
-			/* client_break() drops the pending responses. */
+			/* Return early, because client_break() frees the
+			 * pending responses. */
 			client_break(c, "out of memory");
 			client_account(c);
 			return;
@@ -126,7 +129,8 @@ response_position(const struct client *c, const struct bk_request *req)
 	return (ledger.unsynced);
 }
 
-/* Return the buffer for a response that depends on position. */
+/* Return the buffer for a response: the connection's output if journal position
+ * `position` is durable, and otherwise the pending responses. */
 static struct bk_buf *
 buffer_for(struct client *c, uint64_t position)
 {

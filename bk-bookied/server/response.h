@@ -18,32 +18,34 @@
 struct client;
 struct server;
 
-/* The number of distinct positions tracked per connection. Few are unsynced at
- * a time. Beyond this limit, responses wait for a later position, which is
- * safe. */
+/* The number of distinct journal positions for which one connection's responses
+ * can wait. Normally only a few positions are unsynced. Beyond this limit, a
+ * response waits for a later position than necessary, which is safe. */
 #define PENDING_MARKS 8
 
-/* A connection's encoded responses that wait for a journal sync. Once
- * marks[i].position is durable, the bytes up to marks[i].end may be sent.
- * Offsets count all bytes that were ever queued here. */
+/* A connection's encoded responses that wait for a journal sync. Once the
+ * journal is durable up to marks[i].position, the bytes up to offset
+ * marks[i].end may be sent. That offset includes all bytes that were already
+ * sent. */
 struct pending_responses {
 	struct bk_buf bytes;
 	struct {
 		uint64_t position;
 		uint64_t end;
-		struct add_latency adds; /* The adds among those responses. */
+		/* Arrival times of the adds that wait for this position. */
+		struct add_latency adds;
 	} marks[PENDING_MARKS];
 	unsigned first;
 	unsigned n;
-	uint64_t released; /* Bytes released so far. */
+	uint64_t released; /* Total bytes passed on to the connection. */
 };
 
 void pending_init(struct pending_responses *h);
 void pending_fini(struct pending_responses *h);
 
-/* Send a bare status or a complete response once position is durable, or
- * immediately if it is 0. A response that exceeds the frame size becomes
- * BK_EIO. */
+/* Send a response once the journal is durable up to `position`, or immediately
+ * if `position` is 0. respond_status() sends only a status. A response that
+ * exceeds the frame size is replaced by BK_EIO. */
 void respond_status(struct client *c, const struct bk_request *req,
     enum bk_status status, uint64_t position);
 void respond(struct client *c, const struct bk_response *resp,
@@ -60,10 +62,13 @@ void respond_body(struct client *c, const struct bk_response *resp,
 void respond_entry(struct client *c, struct bk_response *resp,
     struct store_entry *entry, uint64_t position);
 
-/* Return the position for which the response to a read must wait, or 0. It
- * waits for the ledger's last change if the read fences, or if the connection
- * has pending responses: a read must not reveal a change before that change is
- * acknowledged on the same connection. */
+/*
+ * Return the journal position for which the response to a read must wait, or 0.
+ *
+ * A fencing read waits for the ledger's last change. So does any read on a
+ * connection with pending responses, because a read must not reveal a change
+ * before that change is acknowledged on the same connection.
+ */
 uint64_t response_position(const struct client *c,
     const struct bk_request *req);
 

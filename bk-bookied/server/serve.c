@@ -7,8 +7,8 @@
 
 #include <stdlib.h>
 
-/* Retry all requests that wait for a name; any of them may be the one
- * resolved. */
+/* A lookup of a ledger's name has completed. Retry every request that waits for
+ * a name, because the callback does not say which ledger it was. */
 static void
 name_known(void *arg)
 {

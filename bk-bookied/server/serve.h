@@ -49,7 +49,8 @@ void server_ledger_changed(struct server *s, int64_t ledger_id, bool fenced,
     bool deleted);
 
 /* Stop accepting connections and reading requests. stopped(arg) is called from
- * the event loop once all outstanding responses are sent, or after limit ns. */
+ * the event loop once all outstanding responses are sent, or after `limit`
+ * nanoseconds. */
 void server_stop(struct server *s, int64_t limit, void (*stopped)(void *arg),
     void *arg);
 

@@ -1,10 +1,12 @@
 /*
- * duplicate.c - compare an added entry with the stored entry of the same id.
+ * duplicate.c - compares an added entry with the stored entry of the same id.
  *
- * Two legitimate adds differ from the stored bytes: Apache's client recovers
- * an entry with a new LAC and digest, and repair overwrites a copy whose digest
- * is wrong. A bookie is not told the digest type. It can recognize the two CRC
- * types by verifying them, but it cannot tell an HMAC from payload.
+ * A legitimate add can differ from the stored bytes in two cases. Apache's
+ * client rewrites an entry with a new LAC and digest during recovery. Repair
+ * overwrites a copy whose digest is wrong.
+ *
+ * A bookie is not told the digest type. It can recognize the two CRC types by
+ * verifying them, but it cannot distinguish an HMAC from the payload.
  */
 #include "bk-bookied/store/duplicate.h"
 
@@ -57,9 +59,10 @@ duplicate_compare(struct bk_bytes stored, struct bk_bytes added)
 	/* The stored copy is corrupt and the new one is intact. */
 	if (added_at != 0)
 		return (DUPLICATE_REPLACES);
-	/* The entries may differ only in the header and its HMAC. That cannot
-	 * be proven, so the bookie has to keep the bytes that it
-	 * acknowledges. */
+	/* Neither entry has a valid CRC. If they differ only where the header
+	 * and an HMAC would be, they are probably the same entry. That cannot
+	 * be proven, so the new bytes must be stored before they are
+	 * acknowledged. */
 	if (equal_from(stored, added, BK_ENTRY_HEADER) ||
 	    (equal_from(stored, added, BK_ENTRY_OVERHEAD_MAX) &&
 		memcmp(stored.data, added.data, BK_ENTRY_HEADER) != 0))

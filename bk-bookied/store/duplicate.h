@@ -10,7 +10,8 @@ enum duplicate {
 	DUPLICATE_CONFLICT, /* The add must be refused. */
 };
 
-/* Entries of different lengths always conflict. */
+/* Decide how to handle an add whose entry id is already stored. Entries of
+ * different lengths always conflict. */
 enum duplicate duplicate_compare(struct bk_bytes stored, struct bk_bytes added);
 
 #endif

@@ -28,13 +28,17 @@
 
 struct dir_state {
 	const char *dir;
-	int lock; /* -1 if an earlier element locks the same directory. */
+	/* Descriptor of the directory's lock, or -1 if the directory appears
+	 * earlier in the list and is locked there. */
+	int lock;
 	dev_t device;
 	bool is_full;
 	bool has_ballast;
 	bool ballast_removed; /* The ballast has to be recreated. */
 	uint64_t total, avail;
-	double usage; /* From 0 to 1, excluding blocks reserved for root. */
+	/* Fraction of the disk in use, ignoring the blocks reserved for
+	 * root. */
+	double usage;
 };
 
 struct space {
@@ -115,7 +119,8 @@ drop_ballast(struct dir_state *p)
 		    p->dir);
 }
 
-/* Keep the ballast of an earlier run, unless it has the wrong size. */
+/* Reuse the ballast file of an earlier run, or delete it if its size is
+ * wrong. */
 static void
 find_ballast(const struct space *sp, struct dir_state *p)
 {
@@ -130,8 +135,8 @@ find_ballast(const struct space *sp, struct dir_state *p)
 		(void)unlink(path);
 }
 
-/* Failure is tolerated: the bookie then has no reserve when the disk fills
- * up. */
+/* Create the ballast file, which reserves disk space for a last flush. Errors
+ * are ignored, and only leave the bookie without that reserve. */
 static void
 make_ballast(const struct space *sp, struct dir_state *p)
 {
@@ -155,10 +160,10 @@ make_ballast(const struct space *sp, struct dir_state *p)
 	disk_close(fd);
 }
 
-/* Return whether the directory would have enough space even with its ballast
- * restored. Otherwise removing the ballast would make the bookie writable
- * again. The flush allowance is capped, because a small disk may never have
- * that much. */
+/* Return whether a full directory has enough free space to be used again. A
+ * deleted ballast file still counts as used space, because deleting it must not
+ * make the bookie writable. The space required for a flush is capped at 1/8 of
+ * the disk, so that a small disk can qualify. */
 static bool
 has_space(const struct space *sp, const struct dir_state *p)
 {

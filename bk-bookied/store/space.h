@@ -31,8 +31,8 @@ struct space_config {
 
 /* Create and lock all directories, and create the ballast files. Check the disk
  * usage now and every few seconds, and call checked() after each check. Return
- * BK_OK, BK_ECONFIG if another process uses a directory, BK_ESYS or BK_ENOMEM;
- * why describes a failure. */
+ * BK_OK, BK_ECONFIG if another process uses a directory, BK_ESYS or BK_ENOMEM.
+ * On failure, write a description to `why`. */
 enum bk_status space_open(struct bk_loop *loop,
     const struct space_config *config, void (*checked)(void *arg), void *arg,
     struct space **space, char *why, size_t why_size);
@@ -44,15 +44,17 @@ const char *space_dir(const struct space *sp, size_t i);
  * used in rotation. If all are full, choose the one with the most free
  * space. */
 const char *space_choose(struct space *sp);
-/* Report that a write to dir found the disk full. This removes its ballast and
- * marks it as full until space is available again. */
+/* Report that a write to `dir` found the disk full. This deletes the
+ * directory's ballast file to free some space. The directory counts as full
+ * until enough space is available again. */
 void space_full(struct space *sp, const char *dir);
 
 /* Return whether all data directories are full; space_why() gives the
  * details. */
 bool space_readonly(const struct space *sp);
 const char *space_why(const struct space *sp);
-/* Return whether some data directory is full or above the low usage mark. */
+/* Return whether some data directory is full or nearly full, which means that
+ * its disk usage is at least `low_mark`. */
 bool space_is_tight(const struct space *sp);
 /* Return the free bytes in dir as of the last check. */
 uint64_t space_avail(const struct space *sp, const char *dir);

@@ -12,7 +12,8 @@
 #include <string.h>
 #include <time.h>
 
-/* Memtables grow in 1 MiB chunks. */
+/* Bounds on the configured memtable size. A memtable grows in steps of 1
+ * MiB. */
 #define MEMTABLE_MIN ((size_t)2 * 1024 * 1024)
 #define MEMTABLE_MAX ((size_t)1024 * 1024 * 1024)
 #define JOURNAL_MIN ((size_t)1024 * 1024)
@@ -115,9 +116,9 @@ on_journal_capacity(void *arg)
 	store_notify_capacity(arg);
 }
 
-/* The journal itself may be what fills the disk. If most of the memtable
- * belongs to deleted ledgers, flush the rest so that journal segments can be
- * released. */
+/* On a full disk, flush the memtable early if most of it belongs to deleted
+ * ledgers. The flush writes little, and allows the journal to release segments,
+ * which may be what fills the disk. */
 static void
 flush_to_free_journal(struct store *s)
 {
@@ -262,7 +263,8 @@ open_journal(struct store *s, const struct store_config *c,
 		(void)snprintf(s->verify.why, sizeof(s->verify.why), "%s", why);
 		status = store_accept_loss(s, BK_EDAMAGE, why_text);
 	}
-	/* Set limbo after replay, because a replayed record may clear it. */
+	/* Put all ledgers in limbo only now, because a replayed record could
+	 * have cleared the flag. */
 	if (s->has_loss)
 		s->limbo_all = true;
 	return (status);
@@ -283,9 +285,9 @@ summarize_replay(struct store *s, const struct journal_replay_info *found,
 	};
 }
 
-/* Flush the limbo state and release the damaged journal before the bookie is
- * ready, so that a start after a crash does not need accept_damage again. If
- * the disks are full, the active memtable stays as it is. */
+/* After data loss was accepted, flush the ledgers' limbo state and release the
+ * damaged journal segments. A start after a crash then does not need
+ * accept_damage again. If the disks are full, do nothing and return BK_OK. */
 static enum bk_status
 commit_loss(struct store *s)
 {
@@ -344,7 +346,8 @@ open_all(struct store *s, const struct store_config *c,
 	/* The mode() event reports only changes from this initial state. */
 	s->was_full = why_full(s) != NULL;
 	store_advance_now(s);
-	/* If commit_loss() found the disks full, retry in the background. */
+	/* If commit_loss() could not flush because the disks were full, retry
+	 * the flush in the background. */
 	if (s->has_loss && memtable_count(s->active) > 0)
 		(void)store_freeze(s);
 	(void)store_ensure_capacity(s);
@@ -431,8 +434,8 @@ store_open(struct bk_loop *loop, const struct store_config *config,
 static void
 flush_all(struct store *s)
 {
-	/* Flush the older memtable first. If that fails, the journal keeps
-	 * both. */
+	/* Flush the older memtable first. If that fails, flush neither; the
+	 * next start replays both from the journal. */
 	if (s->frozen != NULL &&
 	    store_flush_now(s, s->frozen, s->frozen_position) != 0)
 		return;

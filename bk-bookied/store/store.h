@@ -31,25 +31,29 @@ struct store_config {
 	size_t njournal_dirs;
 	const char *const *ledger_dirs;
 	size_t nledger_dirs;
-	/* Flush threshold. Two memtables may exist at once. */
+	/* Size at which a memtable is flushed. Two memtables may exist at the
+	 * same time. */
 	size_t memtable_bytes;
 	size_t journal_max;   /* Maximum size of a journal segment. */
 	size_t ballast_bytes; /* Reserved space per data directory. */
 	double high_mark; /* Disk usage (0 to 1) that forces read-only mode. */
 	double low_mark;  /* Disk usage below which writing resumes. */
-	bool accept_damage; /* Start after a loss, with all ledgers in limbo. */
-	uint64_t generation;   /* The lowest acceptable manifest generation. */
+	/* Start even if data was lost, and put all ledgers in limbo. */
+	bool accept_damage;
+	/* A manifest with a lower generation than this is an outdated copy. */
+	uint64_t generation;
 	uint64_t compact_rate; /* Compaction I/O in bytes/s; 0 is unlimited. */
 	int64_t scrub_every;   /* Scrub period in ns; 0 disables scrubbing. */
 	size_t open_logs; /* Limit on open entry logs; 0 for the default. */
 };
 
 struct store_events {
-	/* Every change up to and including position is durable. */
+	/* Every change up to and including journal position `position` is
+	 * durable. */
 	void (*synced)(void *arg, uint64_t position);
 	/* A change that failed with BK_ECANCELED may now be retried. */
 	void (*capacity)(void *arg);
-	/* The disks became full or have space again; why describes the
+	/* The disks became full or have space again. `why` describes the
 	 * change. */
 	void (*mode)(void *arg, bool readonly, const char *why);
 	/* The journal or the storage failed permanently. The bookie must exit
@@ -59,11 +63,12 @@ struct store_events {
 	 * polls on the ledger must be checked again. */
 	void (*ledger_changed)(void *arg, int64_t ledger_id, bool fenced,
 	    bool deleted);
-	/* Ledgers in the range low to high entered limbo. May be NULL. */
+	/* Some ledgers with ids from `low` to `high` entered limbo. May be
+	 * NULL. */
 	void (*entered_limbo)(void *arg, int64_t low, int64_t high);
-	/* The manifest has a new, durable generation. This is also called from
-	 * store_open() and store_close(). If NULL, the generation is
-	 * constant. */
+	/* The manifest's generation counter was durably incremented. This is
+	 * also called from store_open() and store_close(). If this callback is
+	 * NULL, the generation is never incremented. */
 	void (*advanced)(void *arg, uint64_t generation);
 };
 
@@ -97,12 +102,14 @@ struct store_add {
 
 /*
  * Add an entry and return the status of the response. The response must wait
- * until *position is durable, unless that is 0. The status is:
+ * until the journal is durable up to *position, unless that is 0. The status
+ * is:
  *
  * - BK_OK, or BK_EREADONLY
  * - BK_EUA if the master key is wrong
  * - BK_EFENCED if the ledger is fenced, or has a different entry with this id
- * - BK_EIO if the ledger is in limbo, or a recovery add meets such a conflict
+ * - BK_EIO if the ledger is in limbo, or if a recovery add finds a different
+ *   entry with this id
  * - BK_EBADREQ if an id is negative or the entry is too short or too long
  * - BK_ECANCELED if the storage is out of capacity; send no response, and retry
  *   the request after the capacity() event
@@ -122,7 +129,8 @@ enum bk_status store_fence(struct store *s, int64_t ledger_id,
 enum bk_status store_write_lac(struct store *s, struct bk_bytes master_key,
     struct bk_bytes packet, uint64_t *position);
 
-/* Return the position of the ledger's last change, or 0 if that is durable. */
+/* Return the journal position of the ledger's last change, or 0 if that change
+ * is already durable. */
 uint64_t store_force(struct store *s, int64_t ledger_id);
 
 /* The in-memory state of a ledger, as returned by store_ledger(). */
@@ -133,7 +141,9 @@ struct store_ledger {
 	int64_t last_entry; /* Highest stored entry id, or -1. */
 	int64_t lac;        /* Highest LAC seen, or -1. */
 	bool has_explicit_lac;
-	uint64_t unsynced; /* Position of the last change, or 0 if durable. */
+	/* Journal position of the last change, or 0 if that change is
+	 * durable. */
+	uint64_t unsynced;
 };
 void store_ledger(struct store *s, int64_t ledger_id, struct store_ledger *l);
 /* Copy the ledger's explicit-LAC packet. Return its length, or 0 if none. */
@@ -186,30 +196,33 @@ enum bk_status store_remove(struct store *s, int64_t ledger_id);
  * if memory runs out. */
 int store_limbo_list(const struct store *s, int64_t **ids, size_t *n,
     bool *all);
-/* End the limbo that applies to all ledgers. Only the stored ledgers and those
- * in ids stay in limbo. Return -1 if the call must be retried. */
+/* End the state in which every ledger, even an unknown one, is in limbo. The
+ * ledgers stored here and those in `ids` stay in limbo individually. Return -1
+ * if the call must be retried. */
 int store_limbo_narrow(struct store *s, const int64_t *ids, size_t n);
-/* End the limbo of a closed ledger after verifying that this bookie has all the
- * entries it should have. Return -1 if the call must be retried. */
+/* Take a closed ledger out of limbo. The caller must have verified that this
+ * bookie has all the entries that it should have. Return -1 if the call must be
+ * retried. */
 int store_limbo_end(struct store *s, int64_t ledger_id);
 
-void store_set_readonly(struct store *s, bool readonly); /* Manual override. */
+/* Turn the operator's read-only setting on or off. */
+void store_set_readonly(struct store *s, bool readonly);
 bool store_readonly(const struct store *s, const char **why);
 /* Get the total and free bytes of the data directories' file systems. */
 int store_space(struct store *s, int64_t *total, int64_t *free);
 
-/* Start compaction now. Compaction also starts automatically for logs that are
- * mostly dead; this request includes logs with less dead data. */
+/* Start compaction now. Automatic compaction chooses only logs that are mostly
+ * obsolete. This request also includes logs with little obsolete data. */
 void store_compact(struct store *s);
 /* Pause compaction for ns nanoseconds, or resume it if ns is 0. */
 void store_compact_pause(struct store *s, int64_t ns);
 void store_compact_rate(struct store *s, uint64_t bytes);
 struct store_compaction {
-	bool is_running;     /* Running or requested. */
+	bool is_running;     /* A compaction is running or requested. */
 	int64_t pause;       /* Remaining pause in ns. */
 	uint64_t rate;       /* Bytes per second; 0 is unlimited. */
 	uint64_t log_bytes;  /* Total size of all entry logs. */
-	uint64_t live_bytes; /* Live data in those logs. */
+	uint64_t live_bytes; /* Bytes of live data in the entry logs. */
 	uint64_t replaced;   /* Logs replaced since startup. */
 	uint64_t copied;     /* Bytes written since startup. */
 	uint64_t freed;      /* Bytes freed since startup. */

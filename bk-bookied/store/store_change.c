@@ -14,13 +14,15 @@
 #include <inttypes.h>
 #include <string.h>
 
-/* The fence of a deleted ledger is extended at most once a day. */
+/* Each use of a deleted, fenced ledger postpones the expiry of its fence, but
+ * at most once in this many seconds. */
 #define FENCE_RENEWAL_STEP (INT64_C(24) * 3600)
 
 #define ENTRY_HEAD 24 /* Minimum entry: ledger id, entry id and LAC. */
 #define PACKET_HEAD 16
 
-/* Return the position that a response about l must wait for, or 0 if none. */
+/* Return the journal position that must be durable before a response about
+ * ledger `l` is sent, or 0 if the response need not wait. */
 static uint64_t
 required_position(const struct store *s, const struct ledger *l)
 {
@@ -84,8 +86,8 @@ no_memory(struct store *s)
 
 /* Creating ledgers and checking their keys. */
 
-/* Return whether l is a deleted ledger that is still fenced. If so, extend the
- * fence to 7 days from now. */
+/* Return whether `l` is a deleted ledger that is still fenced. If so, keep it
+ * fenced for another 7 days. */
 static bool
 is_fenced_tombstone(struct store *s, struct ledger *l)
 {
@@ -147,10 +149,10 @@ adopt_key(struct store *s, int64_t ledger_id, struct bk_bytes key,
 	return (BK_OK);
 }
 
-/* Find the ledger for a change and check its master key, or adopt the key if it
- * has none. Only a recovery may recreate a ledger that may have been lost, or
- * replace a lost key. Return BK_OK, or the status to send once *position is
- * durable. */
+/* Find the ledger for a change and check its master key. A ledger without a key
+ * adopts `key`. If the ledger or its key may have been lost, only a recovery
+ * may set a new key. Return BK_OK, or the error status to send once the journal
+ * is durable up to *position. */
 static enum bk_status
 authorize_ledger(struct store *s, int64_t ledger_id, struct bk_bytes key,
     bool recovery, enum bk_status tombstone_status, struct ledger **found,
@@ -188,8 +190,8 @@ check_entry(const struct store_add *add)
 }
 
 /* Check whether the storage can accept an add now. A high-priority add is
- * allowed on a full disk, because the journal reserves segments for it, unless
- * the memtables are full and cannot be flushed. */
+ * allowed even on a full disk, because the journal has segments in reserve.
+ * Every add is refused if the memtables are full and cannot be flushed. */
 static enum bk_status
 check_mode(struct store *s, const struct store_add *add)
 {
@@ -203,8 +205,8 @@ check_mode(struct store *s, const struct store_add *add)
 	return (BK_ECANCELED);
 }
 
-/* Check that the ledger is neither fenced nor in limbo, except for a
- * recovery. */
+/* Refuse an add to a ledger that is fenced or in limbo. Recovery adds are
+ * exempt. */
 static enum bk_status
 check_ledger(struct store *s, const struct store_add *add,
     const struct ledger *l)
@@ -216,10 +218,13 @@ check_ledger(struct store *s, const struct store_add *add,
 	return (store_in_limbo(s, l) ? BK_EIO : BK_OK);
 }
 
-/* Compare an add with the stored entry of the same id, if there is one. Return
- * OK or the response. Set *is_stored if nothing needs to be written. An equal
- * entry that was flushed is written again, because the cache may hide
- * damage. */
+/*
+ * Compare an add with the stored entry of the same id, if there is one. Return
+ * BK_OK, or the error status to send. Set *is_stored if a memtable already
+ * holds the same entry, so that nothing needs to be written. An identical
+ * flushed entry is written again, because the cache may hide damage to the copy
+ * on disk.
+ */
 static enum bk_status
 check_duplicate(struct store *s, const struct store_add *add,
     const struct ledger *l, int64_t entry_id, bool *is_stored)
@@ -245,7 +250,8 @@ check_duplicate(struct store *s, const struct store_add *add,
 	    ": a different payload is stored under that id; see RESTORING "
 	    "METADATA in bk-operate(7)",
 	    l->id, entry_id);
-	/* EFENCED stops a writer. EIO sends a recovery to another bookie. */
+	/* BK_EFENCED makes an ordinary writer stop. BK_EIO makes a recovering
+	 * client use another bookie. */
 	return (add->recovery ? BK_EIO : BK_EFENCED);
 }
 
@@ -317,8 +323,9 @@ store_add(struct store *s, const struct store_add *add, uint64_t *position)
 
 	*position = 0;
 	status = check_entry(add);
-	/* With many ledgers, both tables miss the CPU cache. Prefetch the
-	 * memtable slot while the ledger is looked up. */
+	/* With many ledgers, lookups in the ledger table and in the memtable
+	 * both miss the CPU cache. Prefetch the memtable slot, so that the two
+	 * misses overlap. */
 	if (status == BK_OK)
 		memtable_prefetch(s->active,
 		    (int64_t)bk_be64_get(add->entry.data),
@@ -353,7 +360,8 @@ store_fence(struct store *s, int64_t ledger_id, struct bk_bytes master_key,
 		return (BK_EBADREQ);
 	status = authorize_ledger(s, ledger_id, master_key, true, BK_ENOLEDGER,
 	    &l, position);
-	/* EREADONLY is not a valid response to a fencing read. */
+	/* The protocol does not allow BK_EREADONLY in response to a fencing
+	 * read, so send BK_EIO instead. */
 	if (status != BK_OK)
 		return (status == BK_EREADONLY ? BK_EIO : status);
 	if (l->fenced) {
@@ -430,7 +438,8 @@ store_remove(struct store *s, int64_t ledger_id)
 	if (extra == NULL || store_prepare_state(s) == -1)
 		return (no_memory(s));
 	flag = l->fenced;
-	/* A removal frees disk space, so it may use the journal's reserve. */
+	/* A removal frees disk space, so it may use the journal segments that
+	 * are reserved for a full disk. */
 	position = store_append(s, JOURNAL_REMOVE, ledger_id, rest, true);
 	if (position == 0)
 		return (append_error(s));

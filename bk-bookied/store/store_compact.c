@@ -1,14 +1,15 @@
 /*
  * store_compact.c - decides when to compact, which logs and how fast.
  *
- * Logs that are at least half dead are compacted automatically. The threshold
- * is lower when the disks are nearly full or an operator requests compaction.
+ * A log is compacted automatically once at least half of its bytes are dead,
+ * that is, no longer needed. The threshold is lower when the disks are nearly
+ * full or an operator requests compaction.
  *
- * The output log needs a number above all existing logs, because it holds the
- * newest copies of its entries. The number must also be below those of all
- * unflushed memtables, so that deletions and state changes made in the meantime
- * take precedence. The active memtable is therefore flushed first, and its
- * successor skips one number.
+ * The output log needs a higher number than all existing logs, because it holds
+ * the newest copies of its entries. Its number must also be lower than the log
+ * number of every unflushed memtable, so that changes made during the
+ * compaction take precedence. The active memtable is therefore flushed first,
+ * and the next memtable skips one log number.
  */
 #include "bk-bookied/store/store_tasks.h"
 
@@ -24,16 +25,19 @@
 
 #define MIB (UINT64_C(1024) * 1024)
 
-/* The percentage of dead bytes at which a log is compacted: normally, when the
- * disks are nearly full, and on request. */
+/* The percentage of obsolete bytes at which a log is compacted: normally, when
+ * the disks are nearly full, and on an operator's request. */
 #define DEAD_PERCENT_AUTO 50
 #define DEAD_PERCENT_TIGHT 10
 #define DEAD_PERCENT_REQUESTED 5
-#define GAIN_MIN (4 * MIB)                    /* Minimum gain, normally. */
-#define GAIN_MIN_TIGHT (128 * UINT64_C(1024)) /* On nearly full disks. */
+/* The minimum number of bytes that an automatic compaction must free. */
+#define GAIN_MIN (4 * MIB)
+/* Replaces GAIN_MIN when the disks are nearly full. */
+#define GAIN_MIN_TIGHT (128 * UINT64_C(1024))
 #define OVERHEAD 8192 /* Allowance for a log's header and trailer. */
 
-/* SMALL_MANY logs of less than SMALL bytes are combined even if fully live. */
+/* Once there are SMALL_MANY logs of less than SMALL bytes, they are combined
+ * even if they hold no obsolete data. */
 #define SMALL MIB
 #define SMALL_MANY 16
 
@@ -83,7 +87,8 @@ static void
 add_bad(struct store_tasks *t, const uint32_t *logs, size_t n)
 {
 	for (size_t i = 0; i < n; i++) {
-		/* Without memory, a later compaction finds the damage again. */
+		/* An allocation failure is harmless, because a later compaction
+		 * finds the damage again. */
 		if (is_bad(t, logs[i]) ||
 		    BK_ARRAY_GROW(t->bad_logs, t->nbad_logs) == -1)
 			continue;
@@ -120,8 +125,8 @@ dead_threshold(const struct store *s)
 	    space_is_tight(s->space) ? DEAD_PERCENT_TIGHT : DEAD_PERCENT_AUTO);
 }
 
-/* Return whether l can be compacted. A size of 0 marks a log already
- * compacted. */
+/* Return whether log `l` can be compacted. mark_compacted() sets l->bytes to 0
+ * for a log that was already compacted. */
 static bool
 is_candidate(const struct store_tasks *t, const struct log_usage *l)
 {
@@ -166,7 +171,8 @@ list_candidates(const struct store *s, bool small, size_t *n)
 }
 
 /* Return the minimum number of bytes that a compaction must free. The minimum
- * is low on a nearly full disk, where at first only a small compaction fits. */
+ * is lower on a nearly full disk, which may have space only for the output of a
+ * small compaction. */
 static uint64_t
 minimum_gain(const struct store *s)
 {
@@ -240,12 +246,13 @@ is_number_usable(const struct store *s)
 	    (s->frozen == NULL || memtable_number(s->frozen) > number));
 }
 
-/* Reserve a log number. It becomes usable once older memtables are flushed. */
+/* Reserve a number for the output log. The number becomes usable once all
+ * memtables with lower log numbers are flushed. */
 static void
 reserve_number(struct store *s)
 {
 	if (s->frozen != NULL)
-		return; /* This is retried after the flush. */
+		return; /* Try again after the running flush. */
 	s->tasks->number = s->next_log++;
 	if (memtable_count(s->active) == 0)
 		memtable_renumber(s->active, s->next_log++);
@@ -380,8 +387,8 @@ compact_finish(struct store *s, struct compacting *c)
 	size_t n = c->result.nreplaced;
 
 	if (c->result.index != NULL && install_output(s, c) == -1) {
-		/* The new files exist, so no other task may run before this
-		 * succeeds. */
+		/* Retry shortly. The output files are already on disk, so no
+		 * other task may run until they are installed. */
 		bk_timer_set(s->tasks->compact, BK_SECOND);
 		return;
 	}
@@ -393,7 +400,8 @@ compact_finish(struct store *s, struct compacting *c)
 	add_bad(s->tasks, c->result.bad, c->result.nbad);
 	memcpy(replaced, c->result.replaced, n * sizeof(replaced[0]));
 	end_compaction(s, c);
-	/* If the removal fails, the next usage count removes the logs. */
+	/* Remove the replaced logs. If that fails, the next search for unused
+	 * logs removes them. */
 	if (n == 0 || !task_start_removal(s, replaced, n))
 		task_start_next(s);
 	store_reclaim(s);
@@ -454,7 +462,8 @@ is_postponed(struct store_tasks *t)
 	return (true);
 }
 
-/* Return whether a log number is ready. If not, start to reserve one. */
+/* Return whether a number for the output log is ready. If not, start to reserve
+ * one. */
 static bool
 has_number(struct store *s)
 {
@@ -489,8 +498,9 @@ task_start_compact(struct store *s)
 		return (false);
 	c->config.dir = space_choose(s->space);
 	if (t->usage.n == 0 || !choose_logs(s, c)) {
-		/* The request is complete, unless a usage count is still
-		 * pending. */
+		/* No log is worth compacting, so an operator's request is
+		 * complete. Keep the request if a new count of live data is
+		 * pending, because the count may reveal more logs. */
 		t->is_requested = t->is_requested && t->count_requested;
 		free(c);
 		return (false);

@@ -22,9 +22,11 @@
 
 #define RETRY_AFTER BK_SECOND
 
-/* Ledgers store only 32 bits of a position; see ledgers_age(). */
+/* Call ledgers_age() after this many journal positions, because struct ledger
+ * stores only the low 32 bits of a position. */
 #define AGE_EVERY (UINT64_C(1) << 30)
-/* Memtable references restart at this limit, well before they overflow. */
+/* The 32-bit references to memtable entries grow from one memtable to the next.
+ * They restart from the lowest value at this limit, before they overflow. */
 #define REF_LIMIT 0xe0000000U
 
 struct store_flush {
@@ -33,8 +35,10 @@ struct store_flush {
 	struct bk_timer *retry;
 	const char *dir;
 	struct flushed flushed;
-	int error;    /* The errno of the last attempt, or 0. */
-	size_t nfull; /* Consecutive attempts that found a disk full. */
+	int error; /* The errno of the last attempt, or 0. */
+	/* Number of consecutive flush attempts that failed because a disk was
+	 * full. */
+	size_t nfull;
 
 	/* For each ledger deleted since the memtable was frozen, the reference
 	 * of its newest entry in that memtable. */
@@ -63,10 +67,10 @@ install_flushed(struct store *s, uint32_t number, const char *dir,
 	return (0);
 }
 
-/* Flush a memtable and add its log to the manifest. The first flush after
- * replay stores the ledgers' limbo state, so the manifest's limbo flag can then
- * be cleared. After a failure, *dir is the directory that could not be
- * written. */
+/* Flush a memtable and add its log to the manifest. Then clear the manifest's
+ * limbo flag, which is redundant once a flush after replay has stored the
+ * ledgers' limbo state. After a failure, *dir is the directory that could not
+ * be written. */
 static int
 write_files(struct store *s, const struct memtable *m, const char **dir,
     uint64_t position, struct flushed *flushed)
@@ -145,15 +149,17 @@ store_flush_exclude(struct store *s, uint32_t ref)
 {
 	struct store_flush *f = s->flush;
 
-	/* Without memory, the entries are flushed, but reads ignore them. */
+	/* If memory runs out, the deleted ledger's entries are flushed anyway.
+	 * That is harmless, because reads ignore them. */
 	if (BK_ARRAY_RESERVE(f->removed, f->cap, f->nremoved + 1) == -1)
 		return;
 	f->removed[f->nremoved++] = ref;
 	f->removed_position = s->last_position;
 }
 
-/* Discard the frozen entries of durably deleted ledgers. The writer thread must
- * not be using the memtable. */
+/* Discard the entries of deleted ledgers from the frozen memtable, provided
+ * that the deletions are durable. The writer thread must not be using the
+ * memtable. */
 static void
 discard_removed(struct store_flush *f)
 {
@@ -208,7 +214,7 @@ store_flush_free(struct store_flush *f)
 }
 
 /* The flush is stuck once it has found every directory full, and a retry after
- * removing the ballast has failed too. */
+ * deleting the ballast files has failed too. */
 bool
 store_flush_is_stuck(const struct store *s)
 {
@@ -226,10 +232,14 @@ clear_stale_ref(void *arg, struct ledger *l)
 		l->newest = 0;
 }
 
-/* Create the successor of the active memtable. When references restart, they
- * will eventually be reused, so ledgers must drop stale ones. References
- * outside the active memtable are cleared at the restart. The rest are cleared
- * one switch later, when that memtable has been flushed. */
+/*
+ * Create the memtable that follows the active one.
+ *
+ * References to entries restart at REF_LIMIT, after which an old ledger.newest
+ * could match an unrelated entry. Old references are therefore cleared in two
+ * steps. The restart clears those outside the active memtable. The next call
+ * clears the rest, whose memtable has been flushed by then.
+ */
 static struct memtable *
 next_memtable(struct store *s)
 {
@@ -257,7 +267,8 @@ age(struct store *s)
 int
 store_flush_now(struct store *s, const struct memtable *m, uint64_t position)
 {
-	/* Try every directory, plus one retry after removing ballast. */
+	/* Try each directory, and then once more, because a failed attempt
+	 * frees space by deleting a ballast file. */
 	size_t tries = space_ndirs(s->space) + 1;
 	struct flushed flushed;
 	const char *dir;
@@ -324,8 +335,9 @@ store_ensure_capacity(struct store *s)
 {
 	if (memtable_bytes(s->active) < s->memtable_bytes)
 		return (true);
-	/* Replay flushes synchronously. On a full disk it keeps everything in
-	 * memory, which is at most the contents of two memtables. */
+	/* During journal replay, flush on this thread. If the disks are full,
+	 * let the memtable grow instead; the journal holds at most two
+	 * memtables' worth of data. */
 	if (s->journal == NULL)
 		return (
 		    space_readonly(s->space) || store_flush_active(s, 0) != -1);

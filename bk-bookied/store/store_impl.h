@@ -1,8 +1,9 @@
 /*
  * store_impl.h - the internal state and functions of the ledger storage.
  *
- * Everything here belongs to the event loop thread, except for what the run
- * functions of jobs use. Outside this folder, only tests may include this file.
+ * Everything here belongs to the event loop thread, except for the fields that
+ * a background job uses while it runs. Outside this folder, only tests may
+ * include this file.
  */
 #ifndef BOOKIE_STORE_IMPL_H
 #define BOOKIE_STORE_IMPL_H
@@ -31,7 +32,7 @@ struct store_reads;
 struct store_scrub;
 struct store_tasks;
 
-/* The job that writes the manifest's next generation. */
+/* The background job that increments the generation counter in the manifest. */
 struct store_advance {
 	struct bk_job job; /* This member must be the first. */
 	struct store *s;
@@ -53,9 +54,10 @@ struct store {
 	struct manifest *manifest;
 	struct verify verify;
 	bool accept_damage;
-	bool has_loss; /* The start found a loss that may affect any ledger. */
+	bool has_loss; /* Startup found data loss that may affect any ledger. */
 	uint64_t generation;
-	uint64_t generation_position; /* The journal position that it covers. */
+	/* Journal position at the last increment of `generation`. */
+	uint64_t generation_position;
 	struct store_advance advance;
 
 	/* The in-memory state of all ledgers. */
@@ -66,15 +68,18 @@ struct store {
 	struct journal *journal; /* NULL during replay. */
 	bool sync_scheduled;     /* journal_end_iteration() is scheduled. */
 	uint64_t last_position;  /* Position of the last appended record. */
-	uint64_t aged_position;  /* Position at the last ledgers_age(). */
+	/* Journal position at the last call of ledgers_age(). */
+	uint64_t aged_position;
 
 	/* The memtables. */
 	struct memtable_pool *pool;
 	struct memtable *active;
-	struct memtable *frozen;  /* The memtable being flushed, or NULL. */
-	uint64_t frozen_position; /* The journal position that it covers. */
-	size_t memtable_bytes;    /* Size at which active is flushed. */
-	bool wants_capacity;      /* A change failed with BK_ECANCELED. */
+	struct memtable *frozen; /* The memtable being flushed, or NULL. */
+	/* Flushing `frozen` stores all journal records up to this position. */
+	uint64_t frozen_position;
+	size_t memtable_bytes; /* Size at which `active` is flushed. */
+	/* A change failed with BK_ECANCELED, so a capacity() event is due. */
+	bool wants_capacity;
 
 	/* The entry logs and index files, and the jobs that work on them. */
 	uint32_t next_log;
@@ -83,14 +88,15 @@ struct store {
 
 	struct space *space;
 	struct bk_worker_thread *writer;
-	struct pause pause; /* Long jobs on the writer thread copy this. */
+	/* Lets long jobs on the writer thread yield to flushes. */
+	struct pause pause;
 	struct bk_worker_thread *reader;
 	struct store_flush *flush;
 	struct store_tasks *tasks;
 	struct store_scrub *scrub;
 	struct store_reads *reads; /* NULL until the storage is open. */
 	bool is_readonly;          /* Set by the operator. */
-	bool was_full;             /* The state last reported by events.mode. */
+	bool was_full; /* The disks were full at the last mode() event. */
 	bool has_failed;
 	bool is_closing;
 
@@ -100,11 +106,12 @@ struct store {
 
 /* store_state.c */
 
-/* Return the lowest log number whose extents can belong to the ledger. */
+/* Return the lowest log number whose extents can belong to the ledger. Extents
+ * in older logs belong to a deleted ledger with the same id. */
 uint32_t store_min_log(const struct store *s, const struct ledger *l);
 /* Return whether the ledger has been deleted since store_min_log() returned
- * min_log, even if it was recreated afterwards. l is NULL if it no longer
- * exists. */
+ * `min_log`, even if the ledger was recreated afterwards. `l` is NULL if the
+ * ledger no longer exists. */
 bool store_was_removed(const struct store *s, const struct ledger *l,
     uint32_t min_log);
 /* Reserve memtable space for one ledger state. Return -1 if memory runs out. */
@@ -121,9 +128,9 @@ void store_save_packet(struct store *s, struct ledger *l,
 int store_load_state(struct store *s, const struct ledger_state *state);
 /* Turn a tombstone back into an empty, unfenced ledger. */
 void store_revive(struct store *s, struct ledger *l);
-/* Replace a ledger by a tombstone that hides all its flushed extents. It stays
- * fenced until the Unix time until, or not at all if that is 0. Call
- * store_prepare_state() just before. */
+/* Replace a ledger by a tombstone that hides all its flushed extents. The
+ * tombstone stays fenced until the Unix time `until`, and is not fenced if
+ * `until` is 0. Call store_prepare_state() just before. */
 void store_make_tombstone(struct store *s, struct ledger *l,
     struct ledger_extra *extra, int64_t until);
 
@@ -132,10 +139,10 @@ void store_make_tombstone(struct store *s, struct ledger *l,
 /* Return whether the ledger may have lost entries. l is NULL if it is
  * unknown. */
 bool store_in_limbo(const struct store *s, const struct ledger *l);
-/* Set or clear the limbo flag of a ledger, or of all ledgers with STATE_ALL.
- * Setting it creates an unknown ledger. The change becomes durable through the
- * journal or, during replay, with the next flush. Return 0, or -1 with errno
- * set. */
+/* Set or clear the limbo flag of a ledger, or of all ledgers if `ledger_id` is
+ * STATE_ALL. Setting the flag of an unknown ledger creates that ledger. The
+ * change becomes durable through the journal or, during replay, with the next
+ * flush. Return 0, or -1 with errno set. */
 int store_set_limbo(struct store *s, int64_t ledger_id, bool limbo);
 /* Put the stored ledgers with ids from low to high in limbo. */
 void store_limbo_range(struct store *s, int64_t low, int64_t high);
@@ -145,12 +152,13 @@ bool store_save_limbo(struct store *s);
 
 /* store_change.c */
 
-/* Append a journal record that consists of the ledger id followed by rest. The
- * result is as for journal_append(). */
+/* Append a journal record that consists of the ledger id followed by the bytes
+ * `rest`. The result is as for journal_append(). */
 uint64_t store_append(struct store *s, enum journal_kind kind,
     int64_t ledger_id, struct bk_bytes rest, bool reserve);
 
-/* Insert an entry that was journaled at position into its prepared slot. */
+/* Copy an entry into the active memtable, at the slot `target` that
+ * memtable_prepare() chose. `position` is the entry's journal position. */
 void store_insert(struct store *s, struct ledger *l,
     const struct memtable_slot *target, struct bk_bytes entry, int64_t entry_id,
     uint64_t position);
@@ -170,23 +178,28 @@ enum bk_status store_manifest_open(struct store *s, uint64_t min_generation,
     char why[STORE_WHY]);
 /* Create the manifest if there is none. Return 0, or -1 with errno set. */
 int store_manifest_prepare(struct store *s);
-/* Describe errno as a failure of the manifest, and return BK_ESYS. */
+/* Write the manifest's path and the text of errno to `why`, and return
+ * BK_ESYS. */
 enum bk_status store_manifest_error(const struct store *s, char why[STORE_WHY]);
-/* Handle a failure of s->verify. If it is a loss that the operator accepts, put
- * all ledgers in limbo and return BK_OK. Otherwise fill why and return
- * status. */
+/* Handle the error `status` from a check of the files, which s->verify.why
+ * describes. If the error is data loss and accept_damage is set, put all
+ * ledgers in limbo and return BK_OK. Otherwise copy the description to `why`
+ * and return `status`. */
 enum bk_status store_accept_loss(struct store *s, enum bk_status status,
     char why[STORE_WHY]);
-/* Apply manifest_stage() to an entry log. */
+/* Add or update an entry log's record in the manifest, without syncing it. The
+ * result is as for manifest_stage(). */
 int store_stage_log(struct store *s, const char *dir, uint32_t number,
     uint64_t bytes, bool is_damaged);
-/* Durably list the new log that *index covers; any thread may call this. On
- * failure, release and clear *index, and return -1 with errno set. */
+/* Durably add to the manifest the new entry log that *index covers. Any thread
+ * may call this. On failure, release *index, set it to NULL and return -1 with
+ * errno set. */
 int store_commit_log(struct store *s, struct index **index, uint64_t bytes);
-/* Advance the generation on the calling thread, when opening or closing. */
+/* Increment the manifest's generation on the calling thread. This is used when
+ * the storage is opened and closed. */
 void store_advance_now(struct store *s);
-/* Advance the generation in the background, if the journal has been written
- * and the last advance is not recent. */
+/* Increment the manifest's generation in the background, if the journal has
+ * been written since the last increment and that increment is not recent. */
 void store_advance_if_due(struct store *s);
 
 /* store_flush.c */
@@ -200,9 +213,9 @@ bool store_ensure_capacity(struct store *s);
 /* Return whether full disks block the flush, so that waiting for memtable space
  * is pointless. */
 bool store_flush_is_stuck(const struct store *s);
-/* Note that a deleted ledger's newest entry in the frozen memtable is ref. If
- * the flush is retried after the deletion is durable, it skips that ledger's
- * entries. */
+/* Record that a deleted ledger has entries in the frozen memtable; `ref` is the
+ * newest of them. If the flush is retried after the deletion is durable, the
+ * flush skips those entries. */
 void store_flush_exclude(struct store *s, uint32_t ref);
 /* Freeze the active memtable and start to flush it, even if it is not full. No
  * other flush may be in progress. Return false if memory runs out. */
@@ -233,9 +246,10 @@ void store_scrub_free(struct store_scrub *c);
 
 struct store_reads *store_reads_new(struct store *s);
 void store_reads_free(struct store_reads *r);
-/* Find an entry, blocking on the disk if necessary. The status is OK, ENOENTRY,
- * EDAMAGE or EIO. An entry in a memtable has no owner and is valid until the
- * next change. */
+/* Find an entry, blocking on the disk if necessary. entry->status becomes
+ * BK_OK, BK_ENOENTRY, BK_EDAMAGE or BK_EIO. An entry in a memtable is not
+ * copied: entry->owner is NULL, and the bytes are valid only until the next
+ * change. */
 void store_find(struct store *s, const struct ledger *l, int64_t entry_id,
     struct store_entry *entry);
 /* Empty the extent cache, because a flush may have superseded cached

@@ -2,9 +2,9 @@
  * store_limbo.c - tracks the ledgers in limbo; see bk-disk(5).
  *
  * A ledger is in limbo if this bookie may have lost some of its entries or its
- * fence. The bookie then never claims that an entry is absent. After a loss of
- * unknown extent, all ledgers are in limbo, including those the bookie does not
- * know.
+ * fence. The bookie then never claims that an entry is absent. If it is unknown
+ * which ledgers lost data, all ledgers are in limbo, including those that the
+ * bookie has no record of.
  */
 #include "bk-bookied/store/store_impl.h"
 
@@ -79,7 +79,8 @@ limbo_if_in_range(void *arg, struct ledger *l)
 	r->n++;
 	if (store_set_limbo(r->s, l->id, true) == 0)
 		return;
-	/* Set the flag in memory only. A restart detects the damage again. */
+	/* The limbo flag could not be journaled, so set it in memory only.
+	 * After a restart, the damage is detected again. */
 	l->limbo = 1;
 	bk_log(BK_LOG_WARNING,
 	    "ledger %" PRId64 ": cannot record that the ledger is in limbo "
@@ -191,8 +192,9 @@ store_limbo_narrow(struct store *s, const int64_t *ids, size_t n)
 	return (r == 0 ? store_set_limbo(s, STATE_ALL, false) : -1);
 }
 
-/* Fence the ledger, because its fence may have been lost. A ledger without a
- * master key has no data here, and is removed. */
+/* Fence the ledger before it leaves limbo, because an earlier fence may have
+ * been lost. A ledger without a master key has no data here, and is removed
+ * instead. */
 int
 store_limbo_end(struct store *s, int64_t ledger_id)
 {

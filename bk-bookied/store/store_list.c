@@ -76,8 +76,9 @@ runs_normalize(struct runs *r)
 	r->n = kept + 1;
 }
 
-/* Add the entries in m on the chain from *ref. Leave *ref at the first
- * reference outside m. */
+/* Add to `runs` the ids of a ledger's entries in memtable `m`, following their
+ * chain from newest (*ref) to oldest. On return, *ref is the first reference
+ * that is outside `m`. */
 static int
 add_memtable(const struct memtable *m, uint32_t *ref, struct runs *runs)
 {
@@ -199,7 +200,8 @@ list_job_done(struct bk_job *job)
 	list_job_complete(c);
 }
 
-/* List the memtables and start the job. Return BK_OK or the response status. */
+/* Collect the ledger's entry ids from the memtables, and start the job that
+ * reads the index files. Return BK_OK, or the error status to send. */
 static enum bk_status
 begin(struct list_job *c)
 {

@@ -29,10 +29,13 @@ struct found_file {
 	const char *dir;
 	uint32_t low, high; /* Range of log numbers; equal for a log. */
 	uint64_t bytes;
-	uint64_t indexed_end; /* The end of the last extent in any index. */
-	bool is_listed;       /* The manifest has a record of this log. */
-	bool is_lost;         /* The log does not match that record. */
-	bool is_damaged; /* Its index may lack entries that were unreadable. */
+	/* Offset at which the log's last indexed extent ends. */
+	uint64_t indexed_end;
+	bool is_listed; /* The manifest has a record of this log. */
+	/* The log is missing or differs from its manifest record. */
+	bool is_lost;
+	/* Part of the log is unreadable, so its index may be incomplete. */
+	bool is_damaged;
 };
 
 struct found_files {
@@ -136,7 +139,8 @@ scan_dir(struct loader *st, const char *dir)
 
 /* Index files. */
 
-/* Sort newest first and, for equal high numbers, widest range first. */
+/* Sort files by their highest log number, newest first. If those numbers are
+ * equal, the file that covers more logs comes first. */
 static int
 newest_first(const void *a, const void *b)
 {
@@ -163,8 +167,8 @@ quarantine_index(struct loader *st, const struct found_file *f)
 	return (BK_OK);
 }
 
-/* Register the logs that ix marks as replaced, which older files may still
- * list. */
+/* Record the logs that compaction has replaced according to index `ix`, so that
+ * references to them in older index files are ignored. */
 static int
 mark_replaced(struct loader *st, const struct index *ix)
 {
@@ -218,7 +222,8 @@ remove_index(struct loader *st, const struct found_file *f)
 	return (BK_OK);
 }
 
-/* Open wider index files first, and remove the files that they cover. */
+/* Open the index files, newest first. Delete a file if an open file already
+ * covers all its logs; a crash during a merge leaves such files behind. */
 static enum bk_status
 open_indexes(struct loader *st)
 {
@@ -242,7 +247,8 @@ open_indexes(struct loader *st)
 
 /* Logs. */
 
-/* Find a log among the first n, which are sorted. */
+/* Find a log by number among the first `n` elements of st->logs, which must be
+ * sorted. */
 static struct found_file *
 find_log(const struct loader *st, uint32_t number, size_t n)
 {
@@ -261,9 +267,14 @@ sort_logs(struct loader *st)
 		    newest_first);
 }
 
-/* Check a listed log; log is NULL if its file was not found. If an index covers
- * a lost log, it tells which ledgers are affected. The log then stays listed
- * until it is reclaimed, because the index may be lost later. */
+/*
+ * Check an entry log against its manifest record `f`. `log` is NULL if the file
+ * was not found.
+ *
+ * If the log is lost but has an index, only the ledgers in that index are
+ * affected. The log then stays in the manifest until no ledger needs it, so
+ * that the loss is still detected if the index is lost too.
+ */
 static enum bk_status
 check_log(struct loader *st, const struct manifest_file *f,
     struct found_file *log)
@@ -297,7 +308,9 @@ check_log(struct loader *st, const struct manifest_file *f,
 			return (fail_errno(st, missing.dir));
 		return (BK_OK);
 	}
-	/* Rebuilding the index detects damage, but not a substituted log. */
+	/* The log has no index. Leave its damage to the index rebuild, which
+	 * will find it. The rebuild would not notice a different log under the
+	 * same name, so a checksum seed that differs counts as data loss. */
 	if (status == BK_EDAMAGE && log != NULL &&
 	    (entrylog_seed(log->dir, log->low, &seed) == -1 || seed == f->seed))
 		return (BK_OK);
@@ -327,7 +340,8 @@ check_logs(struct loader *st)
 	return (status);
 }
 
-/* Record the damage of a log before an incomplete index can hide it. */
+/* Mark the log as damaged in the manifest before its incomplete index is
+ * written. After a crash, that index would otherwise hide the damage. */
 static int
 rebuild_damaged(void *arg)
 {
@@ -348,7 +362,8 @@ rebuild(struct loader *st, struct found_file *log)
 	struct index *ix;
 	char name[FILENAME_SIZE];
 
-	/* The scan determines the log's new record in the manifest. */
+	/* Forget the log's old manifest record. The scan below determines
+	 * whether the log is still damaged. */
 	log->is_damaged = log->is_listed = false;
 	st->rebuilding = log;
 	ix = rebuild_index(log->dir, log->low, rebuild_damaged, st);
@@ -364,9 +379,10 @@ rebuild(struct loader *st, struct found_file *log)
 	return (mark_replaced(st, ix) == 0 ? BK_OK : fail_errno(st, log->dir));
 }
 
-/* Scan the part of a log after its last indexed extent, unless the log's
- * manifest record can be trusted. An index that was rebuilt from a damaged log
- * ends before the damage, and only the manifest records that. */
+/* Look for damage after a log's last indexed extent. An index that was rebuilt
+ * from a damaged log ends before the damage, and only the manifest records that
+ * the index is incomplete. The scan is therefore needed only if the log's
+ * manifest record is missing or untrustworthy. */
 static int
 check_unindexed(const struct store *s, struct found_file *log)
 {
@@ -403,8 +419,9 @@ adopt_log(struct store *s, struct found_file *log)
 	    log->is_damaged));
 }
 
-/* Add to the manifest the logs that it lacks, because of a crash or because an
- * older version wrote them. On a full disk, this is left to a later start. */
+/* Add the logs that the manifest does not list yet. A crash or an older version
+ * of the bookie can leave such logs. On a full disk, a later start adds
+ * them. */
 static enum bk_status
 adopt_logs(struct loader *st)
 {
@@ -427,8 +444,8 @@ adopt_logs(struct loader *st)
 	return (BK_OK);
 }
 
-/* Register all logs and rebuild missing indexes. Newer logs come first, so that
- * no index is rebuilt for a log that they replace. */
+/* Register all logs and rebuild missing indexes. Newer logs are handled first,
+ * so that no index is rebuilt for an old log that compaction has replaced. */
 static enum bk_status
 register_logs(struct loader *st)
 {
@@ -487,7 +504,8 @@ load_extent(struct loader *st, const struct index_entry *location)
 	if (logs_is_replaced(s->logs, location->log))
 		return (0);
 	if (l == NULL) {
-		/* The ledger's state was lost, including its master key. */
+		/* The ledger has entries but no stored state. Create it without
+		 * a master key, which puts it in limbo after replay. */
 		l = ledgers_add(s->ledgers, location->ledger_id);
 		if (l == NULL)
 			return (-1);

@@ -1,10 +1,11 @@
 /*
- * store_manifest.c - check the manifest when ledger storage opens, and keep it
- * up to date afterwards.
+ * store_manifest.c - checks the manifest when the ledger storage opens, and
+ * keeps it up to date afterwards.
  *
- * A loss of unknown extent stops the start. With accept_damage, the limbo flag
- * is synced before the manifest forgets the lost file, so that a crash cannot
- * hide the loss.
+ * Startup fails if data was lost and the affected ledgers are unknown. With
+ * accept_damage, startup continues. The manifest's limbo flag is then synced
+ * before the lost file's record is removed, so that a crash cannot hide the
+ * loss.
  */
 #include "bk-bookied/store/store_impl.h"
 
@@ -154,7 +155,8 @@ store_commit_log(struct store *s, struct index **index, uint64_t bytes)
 	error = errno;
 	index_unref(*index);
 	*index = NULL;
-	/* These errors are retried, possibly in another directory. */
+	/* The caller retries after these errors, possibly in another directory,
+	 * so remove the log and its index. */
 	filename_index(name, number, number);
 	if ((disk_is_full(error) || disk_is_exhausted(error)) &&
 	    disk_remove(dir, name) == 0)
@@ -193,7 +195,8 @@ advance_done(struct bk_job *job)
 	s->events.advanced(s->arg, ++s->generation);
 }
 
-/* Set up the job. Return false if generations are not in use. */
+/* Set up the job that increments the generation. Return false if there is no
+ * manifest or no advanced() callback, in which case the job must not run. */
 static bool
 advance_init(struct store *s)
 {

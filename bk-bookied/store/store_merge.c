@@ -15,7 +15,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define TIER 8 /* This many files of one tier are merged at once. */
+/* Number of index files that one merge combines. All must have the same tier
+ * (merge level). */
+#define TIER 8
 
 struct merging {
 	struct task task; /* This member must be the first. */
@@ -56,9 +58,9 @@ merge_run(struct bk_job *job)
 		remove_inputs(&m->merge);
 }
 
-/* After a merge that included the oldest file, no index refers to the extents
- * of earlier deletions. Drop expired tombstones, and clear the min_log of
- * recreated ledgers. */
+/* Forget old deletions after a merge that included the oldest index file. No
+ * index then refers to the extents of those deleted ledgers. Drop each expired
+ * tombstone, and clear `min_log` of each ledger that was recreated. */
 static void
 drop_tombstones(struct store *s, const struct merging *m)
 {
@@ -108,7 +110,8 @@ install_merged(struct store *s, const struct merging *m)
 {
 	struct fileset *set = fileset_with(s->set, m->merged);
 
-	/* Without memory, keep using the old files, which are still open. */
+	/* If memory runs out, keep using the input files. They are deleted, but
+	 * still open. */
 	if (set == NULL)
 		return;
 	fileset_unref(s->set);
@@ -136,8 +139,9 @@ merge_done(struct bk_job *job)
 		task_start_next(s);
 }
 
-/* Find the oldest TIER adjacent files of one tier. Return the index of the
- * newest of them, or set->n if there is no such run. */
+/* Find the oldest run of TIER adjacent index files that have the same tier.
+ * Return the position in s->set of the run's newest file, or s->set->n if there
+ * is no such run. */
 static size_t
 find_run(const struct store *s)
 {

@@ -37,7 +37,8 @@ struct read_job {
 	UT_hash_handle hh;
 	uint64_t key; /* Twice the ledger id, plus 1 if urgent. */
 	int64_t ledger_id;
-	struct waiter_list waiters; /* The first one is being served. */
+	/* Queued reads; the job is serving the first. */
+	struct waiter_list waiters;
 	struct fileset *set;
 	struct lookup lookup;
 	enum lookup_result result;
@@ -151,8 +152,9 @@ store_entry_release(struct store_entry *entry)
 /* The sources of an entry, in search order. Each from_*() function returns true
  * if it has filled in *entry. */
 
-/* Handle the cases that the ledger table decides. Resolve an *entry_id of
- * -1. */
+/* Fail a read without any search if the ledger is unknown or the entry id is
+ * beyond its last entry. Return true if *entry holds such a failure. An
+ * *entry_id of -1 is first replaced by the ledger's last entry id. */
 static bool
 from_ledger(const struct store *s, const struct ledger *l, int64_t *entry_id,
     struct store_entry *entry)
@@ -224,13 +226,15 @@ lookup_init(const struct store *s, const struct ledger *l, int64_t entry_id,
 	};
 }
 
-/* Fill in *entry from a lookup. The ledger must not have been deleted since. */
+/* Fill in *entry from the result of a lookup. The ledger must not have been
+ * deleted since the lookup began. */
 static void
 result_lookup(struct store *s, const struct ledger *l,
     const struct lookup *lookup, enum lookup_result result,
     struct loaded_extent *found, struct store_entry *entry)
 {
-	/* Marking a range scans all ledgers, so skip it once l is in limbo. */
+	/* Put the affected ledgers in limbo. That visits every ledger, so do
+	 * not repeat it once `l` is in limbo. */
 	if (lookup->is_damaged && !l->limbo)
 		store_limbo_range(s, lookup->damage.low, lookup->damage.high);
 	if (result == LOOKUP_FOUND)
@@ -324,7 +328,7 @@ read_job_run(struct bk_job *job)
 	g->result = lookup_entry(&g->lookup, &g->found);
 }
 
-/* Start the disk read for the first waiter. */
+/* Start the disk read for the first read in the queue. */
 static int
 read_job_start(struct read_job *g)
 {
@@ -356,8 +360,9 @@ read_job_free(struct read_job *g)
 	free(g);
 }
 
-/* Complete the first waiter, unless its miss may be due to an outdated file
- * set. */
+/* Deliver the result of the disk read to the first queued read. If the entry
+ * was not found and the index files have changed meanwhile, leave the read
+ * queued for a retry. */
 static void
 serve_first(struct read_job *g)
 {
@@ -378,7 +383,8 @@ serve_first(struct read_job *g)
 	waiter_complete(g, w, &entry);
 }
 
-/* Complete waiters until one needs the disk, and start its read. */
+/* Complete the queued reads that need no disk access. Stop at the first that
+ * does, and start its disk read. */
 static void
 serve_others(struct read_job *g)
 {

@@ -10,7 +10,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define COUNT_SHARE 20 /* Pause 20 times the duration of a count. */
+/* After counting the live data, wait this many times as long as the count took
+ * before counting again. */
+#define COUNT_SHARE 20
 
 struct counting {
 	struct task task; /* This member must be the first. */
@@ -65,7 +67,8 @@ store_usage_result(struct store *s, struct counting *c)
 		    c->removed);
 }
 
-/* Every deletion triggers another count, so log a repeated error only once. */
+/* Log that the search for unused logs failed. Every ledger deletion triggers
+ * another search, so a repeated error is logged only once. */
 static void
 count_failed(struct store_tasks *t, int error)
 {

@@ -149,8 +149,9 @@ store_replay_record(void *arg, const struct journal_record *record)
 	case JOURNAL_REMOVE:
 		return (replay_remove(s, ledger_id, bk_cursor_u8(&r) == 1));
 	case JOURNAL_LIMBO:
-		/* Limbo that is set at startup is not in the journal, so an
-		 * older record must not override the flushed state. */
+		/* Ignore a record that was already flushed. Startup can put
+		 * ledgers in limbo without a journal record, and an older
+		 * record must not undo that. */
 		if (record->is_flushed)
 			return (true);
 		return (

@@ -30,14 +30,20 @@ struct store_scrub {
 	struct fileset *set; /* Index files of the pass; NULL between passes. */
 	struct tombstones tombstones; /* Ledgers deleted before the pass. */
 	struct log_info *logs;
-	size_t nlogs, at; /* at counts the logs first, then the index files. */
+	/* `at` is the file being scrubbed. The `nlogs` entry logs come first,
+	 * and then the index files. */
+	size_t nlogs, at;
 	struct scrub part;
 	uint64_t bytes; /* Size of the current step. */
 	int result, error;
 	bool is_busy; /* A step is running on the writer thread. */
 	bool is_requested;
-	bool must_restart; /* A requested pass replaces the periodic one. */
-	uint32_t awaited;  /* Memtable to flush before the pass, or 0. */
+	/* An operator requested a scrub, so abandon the current pass and start
+	 * again. */
+	bool must_restart;
+	/* Log number of the memtable that must be flushed before the pass
+	 * starts, or 0. */
+	uint32_t awaited;
 	struct store_scrubbing stats;
 };
 
@@ -66,8 +72,9 @@ select_file(struct store_scrub *c)
 		c->part.file = c->set->files[c->at - c->nlogs];
 }
 
-/* A pass sees only files, so repaired entries have to be flushed before it
- * begins. Returns false while that is in progress. */
+/* Flush the memtables before a scrub pass, and return false while that is in
+ * progress. A pass reads only files, so it would overlook repaired entries that
+ * are still in memory. */
 static bool
 flush_first(struct store_scrub *c)
 {

@@ -22,7 +22,8 @@ bool
 store_was_removed(const struct store *s, const struct ledger *l,
     uint32_t min_log)
 {
-	/* A merge may lower min_log, so only an increase means a deletion. */
+	/* Deleting a ledger raises its min_log. A merge may lower the value, so
+	 * a decrease does not indicate a deletion. */
 	return (l == NULL || l->deleted || store_min_log(s, l) > min_log);
 }
 
@@ -132,8 +133,9 @@ store_revive(struct store *s, struct ledger *l)
 
 /* Removal. */
 
-/* Discard the ledger's entries in the active memtable. Those in the frozen
- * memtable are discarded if its flush is retried. */
+/* Discard the ledger's entries in the active memtable. The frozen memtable may
+ * be in use by a flush, so its entries are discarded only if that flush is
+ * retried. */
 static void
 discard_entries(struct store *s, const struct ledger *l)
 {

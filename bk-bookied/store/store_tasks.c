@@ -92,8 +92,8 @@ task_end(struct task *c)
 	c->s->tasks->is_busy = false;
 }
 
-/* Tasks run one at a time, because no merge may span the log number that a
- * running compaction has reserved. */
+/* Tasks run one at a time. Otherwise a merged index file could cover the log
+ * number that a running compaction has reserved for its output. */
 void
 task_start_next(struct store *s)
 {
@@ -131,7 +131,8 @@ store_tasks_new(struct store *s)
 	if (t == NULL)
 		return (NULL);
 	t->s = s;
-	t->count_pause = BK_SECOND; /* Lets more deletions accumulate. */
+	/* The delay lets one count of live data cover several deletions. */
+	t->count_pause = BK_SECOND;
 	t->count = bk_timer_new(s->loop, count_is_due, t);
 	t->compact = bk_timer_new(s->loop, task_compact_due, t);
 	if (t->count == NULL || t->compact == NULL) {

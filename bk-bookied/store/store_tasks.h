@@ -23,14 +23,17 @@ struct store_tasks {
 	uint32_t bad_high;
 	/* Counting live data and removing unused logs. */
 	struct bk_timer *count;
-	int64_t count_pause; /* Delay before the next count, in ns. */
+	/* Delay before the live data is counted again, in ns. */
+	int64_t count_pause;
 	bool count_requested, count_due;
 	int count_error; /* The errno of the last count, or 0. */
 	/* Compaction. */
-	/* Fires for the next step or after a pause. */
+	/* Timer for the next compaction step, or for the end of a pause. */
 	struct bk_timer *compact;
-	struct usage usage; /* The last count, minus compacted logs. */
-	uint64_t rate;      /* Bytes per second; 0 is unlimited. */
+	/* Live data per log at the last count. Logs compacted since then have
+	 * size 0. */
+	struct usage usage;
+	uint64_t rate; /* Bytes per second; 0 is unlimited. */
 	int64_t paused_until;
 	int64_t retry_at;   /* Earliest retry after a failure. */
 	uint32_t number;    /* Number reserved for the output log, or 0. */
@@ -48,15 +51,17 @@ struct task {
 	struct store *s;
 	struct fileset *set;
 	struct tombstones tombstones;
-	/* The snapshot omits a deletion that is not durable yet. */
+	/* `tombstones` omits some deletion because it is not durable yet. */
 	bool is_partial;
 	int error; /* The errno of a failure, or 0. */
 };
 
-/* Fill the empty list with the tombstones of all durable deletions. Return 1 if
- * other deletions are not durable yet, 0 if not, or -1 on ENOMEM. */
+/* Fill `list`, which must be empty, with the tombstones of the ledgers whose
+ * deletion is durable. Return 1 if some deletion was left out because it is not
+ * durable yet, 0 if none was, or -1 if memory runs out. */
 int task_list_tombstones(struct store *s, struct tombstones *list);
-/* Initialize a zeroed task and take its snapshot. Return -1 on ENOMEM. */
+/* Initialize a zeroed task with a snapshot of the index files and tombstones.
+ * Return -1 if memory runs out. */
 int task_init(struct task *c, struct store *s, void (*run)(struct bk_job *job),
     void (*done)(struct bk_job *job));
 void task_fini(struct task *c);

@@ -33,7 +33,8 @@ struct ledgers {
 	struct hash_key hash_key;
 	struct keys *keys;
 	struct ledger_extra *extra;
-	/* Initial changed field of new ledgers; a durable position. */
+	/* The initial value of `changed` for a new ledger. It is a durable
+	 * journal position, so no response waits for it. */
 	uint32_t initial_changed;
 };
 
@@ -212,7 +213,8 @@ ledgers_add(struct ledgers *t, int64_t id)
 	return (l);
 }
 
-/* Free a slot, and shift back the ledgers that probed past it. */
+/* Delete the ledger in slot `hole`. Later ledgers of the same probe sequence
+ * move back, so that linear probing still finds them. */
 static void
 segment_drop(const struct ledgers *t, struct segment *s, unsigned hole)
 {
@@ -221,7 +223,8 @@ segment_drop(const struct ledgers *t, struct segment *s, unsigned hole)
 	for (i = next_slot(hole); s->slots[i].id != -1; i = next_slot(i)) {
 		home =
 		    slot_of(keyed_hash(&t->hash_key, (uint64_t)s->slots[i].id));
-		/* A ledger whose home slot is after the hole must stay. */
+		/* Do not move a ledger to a slot before the one at which its
+		 * probe sequence starts. */
 		if (((i - home) & (SEGMENT_SLOTS - 1)) <
 		    ((i - hole) & (SEGMENT_SLOTS - 1)))
 			continue;
@@ -354,8 +357,8 @@ ledgers_lac(const struct ledgers *t, const struct ledger *l)
 	return (extra != NULL ? extra->lac : -1);
 }
 
-/* Store lac relative to last_entry, or in the extra state if it does not
- * fit. */
+/* Store the LAC as its distance from last_entry, or in struct ledger_extra if
+ * that distance does not fit in 32 bits. */
 static void
 put_lac(struct ledgers *t, struct ledger *l, int64_t lac)
 {

@@ -23,19 +23,21 @@
 struct ledger {
 	int64_t id;         /* -1 marks a free slot. */
 	int64_t last_entry; /* Highest stored entry id, or -1. */
-	/* last_entry minus the last add confirmed (LAC), unless the LAC is in
-	 * struct ledger_extra. */
+	/* `last_entry` minus the last add confirmed (LAC). If the difference
+	 * does not fit, this holds a marker, and the LAC is in struct
+	 * ledger_extra. */
 	int32_t lac_gap;
 	/* Low 32 bits of the journal position of the last change; see
 	 * ledger_changed_at(). */
 	uint32_t changed;
-	uint32_t newest; /* Memtable reference of its newest entry. */
+	/* Reference of the ledger's newest entry in a memtable. */
+	uint32_t newest;
 	/* Master key number (see keys.h), or 0 if unknown. */
 	uint32_t key : 28;
 	uint32_t fenced : 1;
 	uint32_t limbo : 1;
 	uint32_t deleted : 1;
-	uint32_t extra : 1; /* It has a struct ledger_extra. */
+	uint32_t extra : 1; /* The ledger has a struct ledger_extra. */
 };
 
 /* State that few ledgers need, kept in a separate hash table. */
@@ -93,20 +95,20 @@ void ledgers_extra_trim(struct ledgers *t, struct ledger *l);
 
 /* Return the highest LAC seen for the ledger, or -1. */
 int64_t ledgers_lac(const struct ledgers *t, const struct ledger *l);
-/* Raise the LAC to lac, and return whether that was higher. If memory runs out,
- * the stored LAC may end up too low, which is safe. */
+/* Set the ledger's LAC to `lac` if that is higher, and return whether it was.
+ * If memory runs out, the stored LAC may end up too low, which is safe. */
 bool ledgers_raise_lac(struct ledgers *t, struct ledger *l, int64_t lac);
 /* Raise last_entry to entry_id, if that is higher. */
 void ledgers_raise_last(struct ledgers *t, struct ledger *l, int64_t entry_id);
 
-/* Move the changed field of all durable ledgers up to synced, so that its 32
- * bits stay unambiguous. Call this once the journal is open, and then at least
- * every 2^31 positions. */
+/* Keep the 32-bit `changed` fields from wrapping around. Each ledger whose last
+ * change is durable gets the position `synced`. Call this once the journal is
+ * open, and then at least every 2^31 journal positions. */
 void ledgers_age(struct ledgers *t, uint64_t filling, uint64_t synced);
 
 /* Return the journal position of the ledger's last change. If that change is
- * durable, the result may be any durable position. filling is the current value
- * of journal_filling(). */
+ * durable, the result may be any durable position. `filling` is the current
+ * value of journal_filling(). */
 static inline uint64_t
 ledger_changed_at(const struct ledger *l, uint64_t filling)
 {

@@ -21,11 +21,14 @@
 #define UNIT 8
 #define CHUNK_UNITS (1U << 17)
 #define CHUNK ((size_t)CHUNK_UNITS * UNIT)
-#define BIG (CHUNK / 4) /* Larger cells are allocated separately. */
+/* An entry that needs more bytes than this gets its own allocation instead of a
+ * part of a chunk. */
+#define BIG (CHUNK / 4)
 #define SLOTS_MIN 1024
 #define NO_CHUNK UINT32_MAX
-#define NEIGHBOURS 8     /* Entry ids per cache line of slots. */
-#define PREFETCH_CELLS 8 /* Prefetch distance, in cells. */
+/* Consecutive entry ids whose hash slots share a cache line. */
+#define NEIGHBOURS 8
+#define PREFETCH_CELLS 8 /* How many entries ahead collect() prefetches. */
 
 #define CELL_LEN 0x3fffffffU
 #define CELL_DEAD (1U << 30)
@@ -39,7 +42,7 @@ struct cell {
 
 struct chunk {
 	uint8_t *data;
-	size_t used; /* May exceed CHUNK if is_big is set. */
+	size_t used; /* Bytes in use; may exceed CHUNK if is_big is true. */
 	bool is_big;
 };
 
@@ -62,15 +65,17 @@ struct memtable {
 	struct chunk *chunks;
 	size_t chunks_cap;
 	uint32_t nchunks;
-	uint32_t filling; /* The chunk that receives small cells. */
-	uint8_t *big;     /* Memory reserved for a big cell. */
+	/* Index of the chunk to which small entries are appended. */
+	uint32_t filling;
+	uint8_t *big; /* Memory reserved for the next entry larger than BIG. */
 	size_t big_size;
 	struct slot *slots;
 	uint32_t nslots; /* A power of two. */
 	uint32_t nentries;
 	uint32_t nstates;
 	size_t bytes;
-	size_t discarded; /* Part of bytes that discarded entries occupy. */
+	/* How much of `bytes` belongs to discarded entries. */
+	size_t discarded;
 };
 
 struct memtable_pool *
@@ -203,7 +208,7 @@ cell_at(const struct memtable *m, uint32_t ref)
 {
 	uint32_t at = ref - m->base;
 
-	/* Every cell begins at a multiple of UNIT. */
+	/* The cast is safe, because every cell is aligned to UNIT bytes. */
 	return ((struct cell *)(void *)(m->chunks[at / CHUNK_UNITS].data +
 	    (size_t)(at % CHUNK_UNITS) * UNIT));
 }
@@ -252,7 +257,9 @@ reserve(struct memtable *m, size_t size)
 	return (0);
 }
 
-/* Add the reserved big cell. It takes one chunk number per CHUNK bytes. */
+/* Add the memory that reserve_big() allocated for one large entry to m->chunks,
+ * and return the entry's reference. References are byte offsets divided by
+ * UNIT, so the allocation occupies one array element per CHUNK bytes. */
 static uint32_t
 place_big(struct memtable *m)
 {
@@ -470,8 +477,9 @@ memtable_discard(struct memtable *m, uint32_t ref)
 
 /* Sorted listings for the flush. */
 
-/* List the cells whose flags equal bits. Small cells are listed in insertion
- * order. */
+/* Fill `items` with the entries (`bits` is 0) or the ledger states (`bits` is
+ * CELL_STATE), and return their count. Items of up to BIG bytes are listed in
+ * insertion order. */
 static size_t
 collect(const struct memtable *m, uint32_t bits, struct memtable_item *items)
 {
@@ -485,7 +493,8 @@ collect(const struct memtable *m, uint32_t bits, struct memtable_item *items)
 		     at += cell_size(cell->len)) {
 			ref = m->base + i * CHUNK_UNITS + (uint32_t)(at / UNIT);
 			cell = cell_at(m, ref);
-			/* Prefetch on the guess that cells have equal sizes. */
+			/* Prefetch a later item, on the guess that the next
+			 * items have the same size as this one. */
 			__builtin_prefetch((const uint8_t *)cell +
 			    PREFETCH_CELLS * cell_size(cell->len));
 			if ((cell->len & ~CELL_LEN) != bits)

@@ -27,9 +27,10 @@ struct memtable_pool;
 struct memtable_pool *memtable_pool_new(void);
 void memtable_pool_free(struct memtable_pool *pool);
 
-/* Create a memtable that will be flushed to the entry log with this number. Its
- * references start at base, which is either memtable_end() of its predecessor
- * or memtable_base_first(). Return NULL with errno ENOMEM on failure. */
+/* Create a memtable that will be flushed to entry log `number`. The references
+ * of its items start at `base`, which is either memtable_end() of the previous
+ * memtable or memtable_base_first(). Return NULL with errno ENOMEM on
+ * failure. */
 struct memtable *memtable_new(struct memtable_pool *pool, uint32_t number,
     uint32_t base);
 uint32_t memtable_base_first(void);
@@ -39,7 +40,8 @@ void memtable_free(struct memtable *m);
 uint32_t memtable_number(const struct memtable *m);
 /* Change the log number of an empty memtable. */
 void memtable_renumber(struct memtable *m, uint32_t number);
-/* Return the base for the next memtable's references. */
+/* Return the first reference after this memtable's range, to pass to
+ * memtable_new() as `base`. */
 uint32_t memtable_end(const struct memtable *m);
 /* Return the bytes in use, and the number of entries and states. The unused
  * part of the last 1 MiB chunk is not counted, so that a memtable with one
@@ -57,14 +59,14 @@ struct memtable_slot {
 
 enum memtable_status { MEMTABLE_FREE, MEMTABLE_EXISTS, MEMTABLE_ENOMEM };
 
-/* Reserve memory for an entry of len bytes and find its slot, which is valid
- * until the next call. Return MEMTABLE_EXISTS if the entry is already
- * stored. */
+/* Reserve memory for an entry of `len` bytes, and store its hash table slot in
+ * *target. The slot is valid until the next call. Return MEMTABLE_EXISTS if the
+ * entry is already stored. */
 enum memtable_status memtable_prepare(struct memtable *m, int64_t ledger_id,
     int64_t entry_id, size_t len, struct memtable_slot *target);
-/* Copy a prepared entry, which starts with its ledger id and entry id, and
- * return its reference. previous is the reference of the ledger's newest entry
- * so far. */
+/* Store an entry after memtable_prepare(), and return its reference. The entry
+ * starts with its ledger id and entry id. `previous` is the reference of the
+ * ledger's newest entry so far. */
 uint32_t memtable_put(struct memtable *m, const struct memtable_slot *target,
     struct bk_bytes entry, uint32_t previous);
 /* Replace the entry that memtable_prepare() found, if the lengths are equal. */

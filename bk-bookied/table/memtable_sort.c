@@ -30,7 +30,8 @@ sort_by_byte(const struct memtable_item *from, struct memtable_item *to,
 		to[start[key_byte(&from[i], b)]++] = from[i];
 }
 
-/* Most key bytes are equal in all items, so those passes are skipped. */
+/* Sort by one key byte at a time. Most key bytes are equal in all items, and
+ * are skipped. */
 struct memtable_item *
 memtable_sort(struct memtable_item *a, struct memtable_item *b, size_t n)
 {

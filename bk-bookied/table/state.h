@@ -17,10 +17,13 @@
 #include <stdint.h>
 
 struct ledger_state {
-	/* STATE_ALL stores the limbo flag for all ledgers. */
+	/* The ledger, or STATE_ALL for the state whose `limbo` flag applies to
+	 * all ledgers. */
 	int64_t ledger_id;
-	uint32_t log;     /* The entry log that holds this state. */
-	uint32_t min_log; /* Extents in lower-numbered logs are deleted. */
+	uint32_t log; /* The entry log that holds this state. */
+	/* Extents in lower-numbered logs belong to a deleted ledger with this
+	 * id. */
+	uint32_t min_log;
 	bool fenced;
 	bool limbo;
 	bool deleted; /* The state is a tombstone. */

@@ -11,8 +11,9 @@
 
 struct tombstone {
 	int64_t ledger_id;
-	uint32_t min_log; /* Extents in lower-numbered logs are deleted. */
-	bool is_expired;  /* The tombstone itself may be dropped. */
+	/* The ledger's extents in logs numbered below this are deleted. */
+	uint32_t min_log;
+	bool is_expired; /* The tombstone itself may be dropped. */
 };
 
 struct tombstones {
@@ -27,8 +28,8 @@ void tombstones_sort(struct tombstones *t);
 /* Return the ledger's tombstone, or NULL. */
 const struct tombstone *tombstones_find(const struct tombstones *t,
     int64_t ledger_id);
-/* Return whether the ledger's extents in this log belong to a deleted
- * ledger. */
+/* Return whether the extents of `ledger_id` in entry log `log` were written
+ * before that ledger was deleted, and so must be ignored. */
 bool tombstones_hide(const struct tombstones *t, int64_t ledger_id,
     uint32_t log);
 void tombstones_fini(struct tombstones *t);
