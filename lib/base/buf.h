@@ -89,8 +89,8 @@ bk_varint_put(uint8_t *p, uint64_t v)
 }
 
 /* A read position in a byte slice. A read past the end returns 0 (or an empty
- * slice) and sets failed, which stays set. A decoder therefore needs only one
- * check, bk_cursor_done(), at its end. */
+ * slice) and sets `failed`, which stays set. A decoder therefore needs only one
+ * check, bk_cursor_done(), after its last read. */
 struct bk_cursor {
 	const uint8_t *p;
 	const uint8_t *end;
@@ -122,7 +122,7 @@ struct bk_buf {
 void bk_buf_init(struct bk_buf *b);
 /* Free the memory. The buffer is then empty and can be used again. */
 void bk_buf_fini(struct bk_buf *b);
-/* Return a pointer to at least need free bytes at the end of the buffer, or
+/* Return a pointer to at least `need` free bytes at the end of the buffer, or
  * NULL with errno ENOMEM. Bytes written there become content only after
  * bk_buf_commit(). The existing content may move. */
 uint8_t *bk_buf_reserve(struct bk_buf *b, size_t need);
@@ -137,8 +137,8 @@ int bk_buf_put_u64(struct bk_buf *b, uint64_t v);
 int bk_buf_put_varint(struct bk_buf *b, uint64_t v);
 int bk_buf_printf(struct bk_buf *b, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
-/* Remove up to len bytes from the front. A buffer that becomes empty frees its
- * memory if that is more than 256 KiB. */
+/* Remove up to len bytes from the front. If that empties a buffer whose
+ * capacity exceeds 256 KiB, its memory is freed. */
 void bk_buf_consume(struct bk_buf *b, size_t len);
 
 static inline size_t

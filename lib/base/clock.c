@@ -19,8 +19,8 @@ bk_host_ms(void)
 {
 	struct timespec now = {0, 0};
 
-	/* The raw system call writes two longs, and struct timespec has a
-	 * different layout on some platforms. */
+	/* The raw system call writes two longs. Fall back to the C library on
+	 * platforms where struct timespec has another layout. */
 	if (sizeof(now.tv_sec) != sizeof(long) ||
 	    syscall(SYS_clock_gettime, CLOCK_REALTIME, &now) != 0)
 		return (bk_wall_ms());

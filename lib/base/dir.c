@@ -32,8 +32,8 @@ bk_dir_sync_parent(const char *path)
 }
 
 /* Create one directory and sync its parent. The parent is synced even if the
- * directory exists, because its creator may have been killed before the sync.
- * In that case a failed sync is ignored. */
+ * directory already exists, because its creator may have been killed before the
+ * sync. A failed sync is an error only for a new directory. */
 static int
 make_one(const char *path, mode_t mode, bool *made)
 {

@@ -25,8 +25,8 @@ void bk_hist_add_many(struct bk_hist *h, uint64_t value, uint64_t n);
 /* Return the quantile for a fraction from 0 to 1, such as 0.99. The result is
  * at most one bucket too high. An empty histogram returns 0. */
 uint64_t bk_hist_quantile(const struct bk_hist *h, double fraction);
-/* Return the number of values up to limit, which is rounded up to the end of
- * its bucket. */
+/* Return how many recorded values are at most `limit`. Larger values in the
+ * same bucket as `limit` are counted too. */
 uint64_t bk_hist_count_up_to(const struct bk_hist *h, uint64_t limit);
 
 #endif

@@ -19,7 +19,7 @@
 
 struct bk_pins {
 	unsigned count;
-	bool freed; /* only the object's memory is left */
+	bool freed; /* True once bk_free_when_unpinned() was called. */
 };
 
 static inline void

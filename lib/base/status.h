@@ -42,7 +42,9 @@ enum bk_status {
 	BK_ESEALED,      /* The data is encrypted, but no key was given. */
 	BK_EPLAIN,       /* A key was given, but the data is not encrypted. */
 	BK_ENOKEY,       /* The encryption key is not in the key file. */
-	BK_ESEAL,        /* Decryption failed: data modified or moved. */
+	/* Decryption failed: the data was modified, or belongs to another entry
+	 * or topic. */
+	BK_ESEAL,
 
 	/* Results of metadata store operations. */
 	BK_ENONODE,   /* The node does not exist. */

@@ -47,8 +47,8 @@ code_unit(const struct bk_text *t, const uint8_t *p)
 					     (uint32_t)(p[1] << 8 | p[0]));
 }
 
-/* Consumes one byte. Returns true if *c is then a UTF-8 byte or a complete
- * UTF-16 character. */
+/* Consume one input byte. Returns true if *c now holds the next piece of text:
+ * one byte of UTF-8 input, or one complete character of UTF-16 input. */
 static bool
 decode(struct bk_text *t, uint32_t *c)
 {

@@ -16,9 +16,10 @@
 
 #define BK_TEXT_FILE_MAX (1 << 20) /* Size limit of a config or key file. */
 
-/* What starts a comment outside quotes. */
+/* The comment syntax of a file. Quoted text never starts a comment. */
 enum bk_comments {
-	BK_COMMENTS_NONE,     /* No comments; blanks are preserved too. */
+	/* Lines keep their comment characters and outer blanks. */
+	BK_COMMENTS_NONE,
 	BK_COMMENTS_ANYWHERE, /* Any "#" starts a comment. */
 	/* A comment starts at a word that begins with "#" or ";", or is
 	 * "//". */
@@ -26,10 +27,11 @@ enum bk_comments {
 	BK_COMMENTS_SPACED, /* A comment starts at a word made of "#" only. */
 };
 
-/* The caller sets the first four members and zeroes the others. */
+/* The state of a line reader. The caller sets the first four members and zeroes
+ * the others. */
 struct bk_text {
 	struct bk_bytes input; /* the bytes that have not been read yet */
-	bool more;             /* the caller will refill input */
+	bool more;             /* True if more data will follow `input`. */
 	enum bk_comments comments;
 	size_t max; /* Maximum line length in bytes; 0 means no limit. */
 
@@ -47,10 +49,10 @@ struct bk_text {
 	bool in_line, after_cr;
 };
 
-/* Returns the next line that is not blank, without its comment and outer
- * blanks. The caller may change it until the next call. Returns NULL when the
- * input is used up, or on failure, which sets why. The caller may set why to
- * stop. */
+/* Return the next non-blank line, without its comment and outer blanks. The
+ * caller may modify the line, which is valid until the next call. Returns NULL
+ * when the input is used up, or on failure, which sets t->why. The caller can
+ * stop the reader by setting t->why itself. */
 char *bk_text_next(struct bk_text *t);
 /* Like bk_text_next(), but takes the input from a stream. Afterwards, t->more
  * is false if the line has no line ending. */
@@ -58,9 +60,11 @@ char *bk_text_read(struct bk_text *t, FILE *stream);
 /* Wipes and frees the line buffer. */
 void bk_text_fini(struct bk_text *t);
 
-/* Reads fd to its end into file, which need not be initialized, and closes it.
- * An fd of -1 fails with errno unchanged. Returns 0, or -1 with errno (EFBIG
- * above max bytes) and nothing to free. */
+/*
+ * Read all of fd into the uninitialized buffer `file`, and close fd. If fd is
+ * -1, as after a failed open(), fail with errno unchanged. Returns 0, or -1
+ * with errno and nothing to free. EFBIG means more than `max` bytes.
+ */
 int bk_text_load(int fd, size_t max, struct bk_buf *file);
 /* Wipes and frees a loaded file. */
 void bk_text_unload(struct bk_buf *file);
@@ -75,14 +79,15 @@ bool bk_text_same_secret(struct bk_bytes a, struct bk_bytes b);
 size_t bk_text_blanks(const char *text);
 /* Removes the blanks and line endings at both ends. */
 char *bk_text_trim(char *text);
-/* Removes the comment. */
+/* Truncate the line where its comment starts, if it has one. */
 void bk_text_uncomment(char *line, enum bk_comments comments);
 /* Removes outer blanks and one pair of quotes. Returns NULL with *why if an
  * opening quote is not closed at the end of the text. */
 char *bk_text_unquote(char *text, const char **why);
-/* Cuts off the next word, which is quoted or ends at a blank or at one of the
- * separators. Advances *rest past blanks and one separator, which is stored in
- * *found (0 if there is none). Returns NULL if a quote is not closed. */
+/* Return the next word of *rest, NUL-terminated in place. A word is quoted, or
+ * ends at a blank or at a character in `separators`. *rest advances past the
+ * word, blanks and at most one separator. *found is set to that separator, or
+ * to 0. Returns NULL if a quote is not closed. */
 char *bk_text_word(char **rest, const char *separators, char *found);
 /* Splits "name value", "name = value" or "name: value" and returns the name.
  * *value is NULL if the name stands alone. Returns NULL with *why on

@@ -15,7 +15,8 @@ static const char *const double_quotes[] = {"\"", u8"\u201c", u8"\u201d",
 static const char *const single_quotes[] = {"'", u8"\u2018", u8"\u2019",
     u8"\u201a", NULL};
 
-/* Returns the length of the member of set that text starts with, or 0. */
+/* If `text` starts with one of the strings in `set`, return the length of that
+ * string. Otherwise return 0. */
 static size_t
 match(const char *text, const char *const *set)
 {
@@ -134,7 +135,8 @@ bk_text_word(char **rest, const char *separators, char *found)
 	next = end + quote_length(end);
 	next += bk_text_blanks(next);
 	*found = '\0';
-	/* The colon in "listen :3181" belongs to the next word. */
+	/* Consume a separator, except for a colon that starts the next word, as
+	 * in "listen :3181". */
 	if (*next != '\0' && strchr(separators, *next) != NULL &&
 	    !(*next == ':' && next > end &&
 		(isalnum((unsigned char)next[1]) || next[1] == ':')))

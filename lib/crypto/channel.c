@@ -34,7 +34,7 @@ struct bk_channel {
 	struct bk_noise noise;
 	const struct bk_identity *self;
 	uint8_t peer[BK_PUBLIC_KEY];
-	/* Kept until the peer's stream starts. */
+	/* Decryption key, kept only until the peer's stream header arrives. */
 	uint8_t recv_key[BK_NOISE_KEY];
 	stream sending, receiving;
 	uint64_t sent; /* Plaintext bytes sent with the current key. */

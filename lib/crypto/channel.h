@@ -30,18 +30,21 @@
 
 #define BK_HANDSHAKE_MAX 137 /* Size limit of a handshake message. */
 
-#define BK_BATCH_MAX 65536 /* In plaintext bytes. */
-#define BK_BATCH_HEAD 5    /* Header: a u32 length and an encrypted tag byte. */
-#define BK_BATCH_TAIL 16   /* Trailer: the authentication tag. */
-#define BK_BATCH_CIPHERTEXT_MAX (BK_BATCH_MAX + 17) /* Limit of the length. */
+#define BK_BATCH_MAX 65536 /* Plaintext bytes per batch. */
+/* Bytes before a batch's data: a u32 length and an encrypted tag byte. */
+#define BK_BATCH_HEAD 5
+#define BK_BATCH_TAIL 16 /* Trailer: the authentication tag. */
+/* Largest valid value of a batch's length prefix. */
+#define BK_BATCH_CIPHERTEXT_MAX (BK_BATCH_MAX + 17)
 
-#define BK_CHANNEL_REKEY ((uint64_t)64 << 20) /* In plaintext bytes. */
+#define BK_CHANNEL_REKEY ((uint64_t)64 << 20) /* Plaintext bytes per key. */
 
 struct bk_channel;
 
-/* Create a channel, which uses less than 1 KiB. self is not copied. protocol
- * names the application protocol and must be the same on both sides. Returns
- * NULL when out of memory. */
+/* Create a channel, which uses less than 1 KiB. `self` is this program's
+ * identity and must outlive the channel. `protocol` names the application
+ * protocol and must be the same on both sides. Returns NULL when out of
+ * memory. */
 struct bk_channel *bk_channel_new(bool initiator,
     const struct bk_identity *self, const char *protocol);
 /* Wipe and free the channel. c may be NULL. */
@@ -57,7 +60,7 @@ enum bk_status bk_channel_handshake(struct bk_channel *c,
  * yet. */
 const uint8_t *bk_channel_peer(const struct bk_channel *c);
 /* Return whether the handshake has advanced far enough to send, or to receive,
- * batches. */
+ * encrypted data. */
 bool bk_channel_can_send(const struct bk_channel *c);
 bool bk_channel_can_receive(const struct bk_channel *c);
 
@@ -65,9 +68,9 @@ bool bk_channel_can_receive(const struct bk_channel *c);
  * BK_BATCH_HEAD and be followed by BK_BATCH_TAIL free bytes. Returns the size
  * of the complete batch to send. */
 size_t bk_channel_encrypt(struct bk_channel *c, uint8_t *batch, size_t len);
-/* Decrypt a batch, without its length prefix, in place. Returns BK_OK, or
- * BK_EPROTO if this is not the peer's next batch. The caller must then close
- * the connection. */
+/* Decrypt in place one block from bk_channel_encrypt(), given without its
+ * length prefix. Returns BK_OK, or BK_EPROTO if the block was modified or is
+ * out of sequence. After BK_EPROTO the caller must close the connection. */
 enum bk_status bk_channel_decrypt(struct bk_channel *c, uint8_t *ciphertext,
     size_t len, struct bk_bytes *plain);
 

@@ -90,8 +90,8 @@ bk_digester_init(struct bk_digester *d, enum bk_digest_type type,
 	return (0);
 }
 
-/* Compute HMAC-SHA1 (RFC 2104) of head followed by tail. The key is shorter
- * than a block, so it needs no hashing. */
+/* Compute HMAC-SHA1 (RFC 2104) of `head` followed by `tail`. The key is shorter
+ * than a SHA-1 block, so the key itself is not hashed first. */
 static void
 hmac_sha1(const uint8_t key[BK_KEY_SIZE], struct bk_bytes head,
     struct bk_bytes tail, uint8_t out[BK_KEY_SIZE])
@@ -139,7 +139,8 @@ crc32(struct bk_bytes head, struct bk_bytes tail)
 	    tail.data, tail.len));
 }
 
-/* Write the d->size byte digest of head followed by tail to out. */
+/* Compute the digest of `head` followed by `tail`, and write its d->size bytes
+ * to `out`. */
 static void
 compute(const struct bk_digester *d, struct bk_bytes head, struct bk_bytes tail,
     uint8_t out[BK_DIGEST_MAX])

@@ -1,6 +1,7 @@
 /*
- * encrypt.c - encrypts and decrypts entries and messages. Their location is
- * authenticated as associated data, so a ciphertext cannot be moved.
+ * encrypt.c - encrypts and decrypts entries and messages. The ledger and entry
+ * ids, or the topic, are authenticated as associated data. A ciphertext that is
+ * copied to another entry or topic therefore fails to decrypt.
  */
 #include "crypto/encrypt.h"
 
@@ -20,8 +21,8 @@ _Static_assert(NONCE_SIZE == crypto_aead_xchacha20poly1305_ietf_NPUBBYTES &&
 	    TEXT_AT + crypto_aead_xchacha20poly1305_ietf_ABYTES,
     "the field sizes must match the cipher");
 
-/* The associated data of entries and messages has different prefixes, so that
- * neither can be decrypted as the other. */
+/* The associated data starts with "bk.entry" for an entry and "bk.topic" for a
+ * message, so that neither can be decrypted as the other. */
 
 #define ENTRY_AD_SIZE 24
 

@@ -37,12 +37,14 @@ struct bk_encrypt_key {
 
 /* A set of keys, with the nonce state and scratch buffers for using them. */
 struct bk_keyring {
-	struct bk_encrypt_key keys[BK_KEYRING_MAX]; /* keys[0] encrypts. */
+	/* keys[0] is used to encrypt; any of the keys can decrypt. */
+	struct bk_encrypt_key keys[BK_KEYRING_MAX];
 	size_t nkeys;
 	uint8_t sender[BK_ENCRYPT_SENDER_SIZE];
 	uint64_t number;     /* Counter part of the last nonce. */
 	uint32_t missing_id; /* After BK_ENOKEY, the id of the missing key. */
-	struct bk_buf text;  /* Result of the last operation. */
+	/* Holds the last plaintext or ciphertext returned. */
+	struct bk_buf text;
 	struct bk_buf ad;
 };
 

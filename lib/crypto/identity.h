@@ -34,9 +34,9 @@ enum bk_status bk_identity_create(const char *path, struct bk_identity *id);
 enum bk_status bk_identity_read(const char *path, struct bk_identity *id);
 
 /* Check the permissions of an open file that contains secrets, as ssh does.
- * Returns the file's mode if this user owns it and other users have access, and
- * 0 otherwise. Files of other owners, such as systemd credentials, always
- * pass. */
+ * Returns the file's mode if this user owns the file and other users have
+ * access. Otherwise returns 0, as it does for any file with another owner, such
+ * as a systemd credential. */
 unsigned bk_secret_exposed(int fd);
 
 void bk_public_key_print(const uint8_t key[BK_PUBLIC_KEY],

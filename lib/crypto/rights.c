@@ -36,7 +36,8 @@ find_right(const char *word)
 	return (right);
 }
 
-/* Cuts off a pattern and the comma that may separate it from the next right. */
+/* Return the name pattern at the start of *rest. Advance *rest past the pattern
+ * and an optional comma. */
 static char *
 parse_pattern(char **rest)
 {
@@ -111,8 +112,8 @@ bk_name_matches(const char *pattern, const char *name)
 	return (strcmp(pattern, name) == 0 || fnmatch(pattern, name, 0) == 0);
 }
 
-/* Return whether a grant covers a name. A name that is empty, too long or
- * contains a NUL matches no pattern. */
+/* Return whether grant g applies to this topic or log name. A name that is
+ * empty, too long or contains a NUL matches no pattern. */
 static bool
 covers(const struct bk_grant *g, struct bk_bytes name)
 {

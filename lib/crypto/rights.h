@@ -22,7 +22,8 @@ enum bk_right {
 	BK_MAY_ADD,
 	BK_MAY_READ,
 	BK_MAY_PUBLISH,
-	BK_MAY_SUBSCRIBE, /* The rights after this one take no pattern. */
+	/* The rights below cannot be limited to a name pattern. */
+	BK_MAY_SUBSCRIBE,
 	BK_MAY_ADMIN,
 	BK_MAY_RELAY,
 	BK_NRIGHTS
@@ -41,10 +42,12 @@ void bk_rights_fini(struct bk_rights *r);
  * whether the right is granted for all names. */
 bool bk_rights_allow(const struct bk_rights *r, enum bk_right right,
     struct bk_bytes name);
-/* Return whether r has a grant of this right that is limited by a pattern. */
+/* Return whether r grants this right with a name pattern, as in
+ * "read=logs-*". */
 bool bk_rights_by_name(const struct bk_rights *r, enum bk_right right);
-/* Return whether name equals pattern or matches it as a shell pattern. The test
- * for equality is needed because "[::1]:3181" does not match itself. */
+/* Return whether `name` equals `pattern` or matches it as a shell pattern. The
+ * test for equality is needed because the brackets in "[::1]:3181" are special
+ * in a shell pattern. */
 bool bk_name_matches(const char *pattern, const char *name);
 
 #endif

@@ -23,7 +23,8 @@ struct lines {
 
 struct bk_trust {
 	struct bk_identity self;
-	bool has_key; /* self was read from a key file. */
+	/* True if `self` comes from a key file, false if it is temporary. */
+	bool has_key;
 	char *file;
 	struct lines lines;
 	uint64_t generation;
@@ -53,8 +54,9 @@ lines_fini(struct lines *l)
 	*l = (struct lines){.n = 0};
 }
 
-/* Cuts off the name and the key. Returns the name, or NULL if either is
- * missing. */
+/* Parse the peer's name and its key (or "plain") at the start of *rest, and
+ * advance *rest past them. Returns the name, or NULL if either field is missing
+ * or invalid. */
 static char *
 parse_peer(char **rest, const char *separators, struct bk_peer_line *line)
 {
@@ -63,7 +65,8 @@ parse_peer(char **rest, const char *separators, struct bk_peer_line *line)
 
 	if (name == NULL || *name == '\0' || key == NULL)
 		return (NULL);
-	/* "NAME: KEY" has a separator, but the address "fd00::" has none. */
+	/* Remove the colon in "NAME: KEY", but keep the final colons of an IPv6
+	 * address such as "fd00::". */
 	last = name + strlen(name) - 1;
 	if (last > name && *last == ':' && last[-1] != ':')
 		*last = '\0';
@@ -84,8 +87,8 @@ parse_line(struct lines *l, char *rest, const char **missing)
 
 	if (copy == NULL)
 		return (-1);
-	/* An "=" ends the name only if the key follows it: "CN=web1" is a
-	 * name. */
+	/* Treat "=" as a separator only if a key follows it. A name may itself
+	 * contain "=", as in "CN=web1". */
 	separators = parse_peer(&at, "=", &line) != NULL ? "=" : "";
 	free(copy);
 	*missing = "expected NAME followed by a public key or 'plain'";
@@ -281,8 +284,9 @@ bk_trust_file(const struct bk_trust *t)
 	return (t->file);
 }
 
-/* Return whether a line matches a client's address, with or without the port. A
- * client's source port is usually arbitrary. */
+/* Return whether a line of the peers file matches a client's address, with or
+ * without the port. The port is optional because a client's source port is
+ * usually arbitrary. */
 static bool
 matches_address(const struct bk_peer_line *line, const char *address)
 {

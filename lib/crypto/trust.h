@@ -29,18 +29,20 @@ struct bk_peer_line {
 	struct bk_rights rights;
 };
 
-/* Read the key file and the peers file; either may be NULL. Without a key file,
- * a temporary identity is generated. That suffices to learn the keys of peers,
- * but a peers file that lists keys requires a key file. Returns NULL, with a
- * message in why, if a file is missing or invalid. */
+/*
+ * Read the key file and the peers file; either path may be NULL. Without a key
+ * file, a temporary identity is generated. A temporary identity can run a
+ * handshake to learn a peer's key, but is an error if the peers file lists
+ * keys. Returns NULL, with a message in `why`, if a file is missing or invalid.
+ */
 #define BK_TRUST_WHY 512
 struct bk_trust *bk_trust_open(const char *key_file, const char *peers_file,
     char why[BK_TRUST_WHY]);
-/* Reload the peers file. Returns 0, or -1 with a message in why and the
- * previous peers still in effect. */
+/* Reload the peers file. Returns 0, or -1 with a message in `why`. After a
+ * failure, the previous list of peers stays in effect. */
 int bk_trust_reload(struct bk_trust *t, char why[BK_TRUST_WHY]);
-/* Return a counter that increases whenever a reload finds changes, which
- * invalidates all pointers to lines. Returns 0 if t is NULL. */
+/* Return a counter of the reloads that changed the peers file, or 0 if t is
+ * NULL. Each increase invalidates all pointers to a struct bk_peer_line. */
 uint64_t bk_trust_generation(const struct bk_trust *t);
 /* A callback that bk_trust_reload() calls when the peers have changed. The
  * callback must not remove another watch. The caller owns the struct and zeroes
@@ -75,9 +77,10 @@ enum bk_transport bk_trust_transport(const struct bk_trust *t,
 bool bk_trust_expects(const struct bk_trust *t, const char *name,
     const uint8_t key[BK_PUBLIC_KEY]);
 
-/* Return the first line that lists this key. If key is NULL, return the first
- * "plain" line that matches the address "HOST:PORT" or its host. Returns NULL
- * for an unknown peer. The line is valid until the next reload. */
+/* Return the first line of the peers file that lists `key`. If `key` is NULL,
+ * return the first "plain" (unencrypted) line that matches `address`, as
+ * "HOST:PORT" or by its host alone. Returns NULL for an unknown peer. The line
+ * is valid until the next reload. */
 const struct bk_peer_line *bk_trust_find(const struct bk_trust *t,
     const char *address, const uint8_t *key);
 

@@ -1,10 +1,10 @@
 /*
  * advertise.c - chooses the address that a daemon publishes to clients.
  *
- * Clients cannot connect to a wildcard address. In that case the daemon uses
- * the address of its host name, or else that of a network interface. A loopback
- * address is useless to other hosts, so it is chosen automatically only with
- * the embedded metadata store.
+ * Clients cannot connect to a wildcard address. A daemon that listens on one
+ * publishes the address of its host name, or else that of a network interface.
+ * A loopback address is useless to other hosts, so it is chosen automatically
+ * only with the embedded metadata store.
  */
 #include "daemon/advertise.h"
 

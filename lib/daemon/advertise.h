@@ -11,7 +11,9 @@ struct bk_advertise {
 	const char *configured;
 	const char *const *names; /* Bound addresses, including "unix:PATH". */
 	size_t nnames;
-	bool is_local; /* The store is embedded, so loopback is acceptable. */
+	/* True if the metadata store is embedded. All clients are then on this
+	 * host, so a loopback address may be advertised. */
+	bool is_local;
 };
 
 /* Determine the host (without brackets) and port to advertise. Returns 1 on

@@ -74,7 +74,7 @@ bk_conn_set_limit(struct bk_conn_set *set, size_t max)
 	apply_limit(set);
 }
 
-/* A rejected client only sees its connection close. */
+/* A rejected client gets no error message; its connection is just closed. */
 int
 bk_conn_set_adopt(struct bk_conn_set *set, int fd)
 {

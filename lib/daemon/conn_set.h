@@ -31,19 +31,22 @@ struct bk_conn_set {
 	size_t n;          /* Open connections. */
 	uint64_t accepted; /* Connections accepted since the start. */
 	uint64_t broken;   /* Connections closed for errors or rejected. */
-	/* Monotonic time (ns) of the last accept; the owner may advance it. */
+	/* Monotonic time (ns) of the last accepted connection, for detecting an
+	 * idle daemon. The owner may update it on other activity. */
 	int64_t active;
 
 	/* Private state. */
 	struct bk_listener *listeners[BK_LISTEN_MAX];
 	size_t nlisteners;
-	bool is_full; /* The listeners are paused. */
+	bool is_full; /* True while `max` is reached and accepting is paused. */
 	struct bk_log_ratelimit
-	    protocol_log; /* Rate limit for protocol errors. */
-	struct bk_log_ratelimit reject_log; /* Rate limit for rejected peers. */
-	struct bk_log_ratelimit limit_log;  /* Rate limit for reaching max. */
-	struct bk_timer *limit;             /* Timeout for the shutdown. */
-	void (*stopped)(void *arg);         /* Not NULL during the shutdown. */
+	    protocol_log; /* Limits log lines about protocol errors. */
+	/* Limits log lines about rejected peers. */
+	struct bk_log_ratelimit reject_log;
+	/* Limits log lines about reaching the connection limit. */
+	struct bk_log_ratelimit limit_log;
+	struct bk_timer *limit;     /* Timeout for the shutdown. */
+	void (*stopped)(void *arg); /* Not NULL during the shutdown. */
 	void *stopped_arg;
 };
 
@@ -67,8 +70,8 @@ void bk_conn_set_limit(struct bk_conn_set *set, size_t max);
  * to it. */
 void bk_conn_set_remove(struct bk_conn_set *set);
 
-/* Stop accepting. The loop calls stopped(arg) once the owner has closed all
- * connections, or after limit nanoseconds. */
+/* Stop accepting connections. The loop calls stopped(arg) once the owner has
+ * closed all connections, or after `limit` nanoseconds. */
 void bk_conn_set_stop(struct bk_conn_set *set, int64_t limit,
     void (*stopped)(void *arg), void *arg);
 

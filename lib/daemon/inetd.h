@@ -8,10 +8,9 @@
 
 #include <stdbool.h>
 
-/* Return whether standard input is a socket. If it is, enable keepalive on it
- * to detect a dead peer. If standard error is the same socket and keep is
- * false, also redirect the log to syslog, so that the peer receives only
- * data. */
+/* Return whether standard input is a socket. If it is, enable keepalive to
+ * detect a dead peer. If standard error is the same socket and `keep` is false,
+ * also redirect the log to syslog, so that no log line is sent to the peer. */
 bool bk_inetd_begin(bool keep);
 
 #endif

@@ -48,9 +48,9 @@ bk_peer_keep_alive(int fd)
 	keep_alive(fd, KEEPALIVE_IDLE, KEEPALIVE_INTERVAL, KEEPALIVE_COUNT);
 }
 
-/* The kernel sends keepalive probes only while no data is unacknowledged, so
- * also check the retransmissions. A live peer still sends ACKs when its receive
- * window is full, but a dead peer does not. */
+/* The kernel sends no keepalive probes while sent data is unacknowledged. So
+ * the peer also counts as dead after several retransmissions without any ACK. A
+ * live peer sends ACKs even when its receive window is full. */
 bool
 bk_peer_probe(int fd)
 {

@@ -83,7 +83,10 @@ start_time(void)
 		return (at);
 	if (at == 0 && clock_gettime(CLOCK_REALTIME, &wall) == 0 &&
 	    clock_gettime(CLOCK_BOOTTIME, &up) == 0 &&
-	    /* The command name in field 2 contains no space. */
+	    /*
+	 * Skip to field 22, the start time. This relies on the command name in
+	 * field 2 having no space.
+	 */
 	    fscanf(f,
 		"%*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s "
 		"%*s %*s %*s %*s %*s %*s %" SCNu64,

@@ -49,8 +49,8 @@ bk_server_conn_protocol_error(struct bk_server_conn *c, const char *why)
 	    BK_LOG_WARNING, "closing the connection from %s: %s", c->name, why);
 }
 
-/* Rejected peers have their own rate limit, so that protocol errors cannot
- * suppress the message that explains how to admit them. */
+/* Log lines about rejected peers have their own rate limit. Frequent protocol
+ * errors then cannot suppress the line that explains how to admit a peer. */
 void
 bk_server_conn_log_end(struct bk_server_conn *c, enum bk_conn_end why,
     const char *what)

@@ -21,8 +21,9 @@ struct bk_server_conn {
 	struct bk_security security;
 	bool is_local; /* The connection uses a Unix socket. */
 	const struct bk_peer_line *line;
-	/* Generation of the peers file that line points into; 0 before the
-	 * first lookup. */
+	/* bk_trust_generation() when `line` was looked up, or 0 before the
+	 * first lookup. If it differs from the current value, `line` is
+	 * stale. */
 	uint64_t generation;
 };
 
@@ -32,8 +33,8 @@ struct bk_server_conn {
 int bk_server_conn_init(struct bk_server_conn *c, struct bk_conn_set *all,
     int fd, void *arg);
 
-/* Set or clear one reason to pause. The connection is read only while no reason
- * is set. */
+/* Set or clear the bit `reason` in c->paused. The connection is read only while
+ * no bit is set. */
 void bk_server_conn_pause(struct bk_server_conn *c, unsigned reason,
     bool pause);
 /* Count and log a protocol error by the peer. The caller closes the
@@ -48,8 +49,9 @@ void bk_server_conn_log_end(struct bk_server_conn *c, enum bk_conn_end why,
  * asks about all names. */
 bool bk_server_conn_has_right(struct bk_server_conn *c, enum bk_right right,
     struct bk_bytes name);
-/* For a peer that lacks a right for all names, return whether it has that right
- * for some. */
+/* Return whether the peer has this right limited to a name pattern, as in
+ * "read=logs-*". Call this after finding that the peer lacks the right for all
+ * names. */
 bool bk_server_conn_has_named_right(struct bk_server_conn *c,
     enum bk_right right);
 /* Return whether the peer has all rights. */

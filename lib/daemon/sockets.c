@@ -14,8 +14,8 @@
 
 #define NAME_MAX_LEN 300
 
-/* Add a socket to the set. requested is the address as configured, or NULL for
- * an inherited socket. */
+/* Add a socket to the set. `requested` is the address as configured, or NULL
+ * for an inherited socket. */
 static int
 add(struct bk_sockets *s, int fd, const char *requested)
 {
@@ -79,8 +79,8 @@ bind_all(struct bk_sockets *s, const struct bk_opt_list *requested,
 	return (status);
 }
 
-/* Decide from its systemd name whether an inherited socket is for HTTP (if web
- * is true) or for clients (if web is false). */
+/* Return whether an inherited socket with this systemd name serves HTTP (if
+ * `web` is true) or clients (if `web` is false). */
 static bool
 has_role(const char *name, bool web)
 {
@@ -89,8 +89,8 @@ has_role(const char *name, bool web)
 	return (!web && strcmp(name, "admin") != 0);
 }
 
-/* Add the inherited sockets that are for HTTP, or those that are for
- * clients. */
+/* Add the inherited HTTP sockets if `web` is true, or else the inherited client
+ * sockets. */
 static int
 add_inherited(struct bk_sockets *s, const struct bk_inherited *in, bool web)
 {

@@ -19,14 +19,15 @@ struct bk_sockets {
 	bool is_bound;
 };
 
-/* Use the inherited sockets if there are any. Otherwise bind the requested
- * addresses, or fallback if that list is empty. Returns 0, or an exit status
- * after logging an error and closing all sockets. */
+/* Open the sockets for clients. Use the inherited sockets if there are any.
+ * Otherwise bind the addresses in `requested`, or `fallback` if that list is
+ * empty. Returns 0, or an exit status after logging an error and closing all
+ * sockets. */
 int bk_sockets_open(struct bk_sockets *s, const struct bk_opt_list *requested,
     const struct bk_inherited *in, const char *fallback);
 /* Like bk_sockets_open(), for the HTTP server (web.h). Uses the inherited
- * sockets named "metrics", or else binds the requested address unless it is
- * NULL. */
+ * sockets named "metrics". If there are none, binds the address `requested`
+ * unless that is NULL. */
 int bk_sockets_open_web(struct bk_sockets *s, const char *requested,
     const struct bk_inherited *in);
 /* Close the sockets, and remove the Unix socket files that the daemon

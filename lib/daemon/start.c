@@ -12,12 +12,14 @@
 #include <sysexits.h>
 #include <unistd.h>
 
-/* Delay before exiting. inetd disables a service that it has to start too often
- * per minute. */
+/* Delay before a daemon that cannot serve exits. It slows down restarts,
+ * because inetd disables a service that it has to start too often per
+ * minute. */
 #define PAUSE_SECONDS 5
 
-/* True while a daemon started by inetd in wait mode parses its options. If it
- * exited with connections pending, inetd would restart it immediately. */
+/* True if exit() must first close the connections that wait on the listening
+ * socket; inetd would otherwise restart the daemon immediately. Set while a
+ * daemon in inetd's wait mode parses its options. */
 static bool reject_at_exit;
 
 void
@@ -70,7 +72,8 @@ bk_daemon_init(const struct bk_daemon_options *o, const struct bk_inherited *in)
 
 	reject_at_exit = false;
 	bk_logging_init(&config);
-	/* Standard error may be the connection itself. */
+	/* Under inetd, standard error may be the client's connection, so log to
+	 * syslog instead. */
 	if (in->how == BK_START_INETD_NOWAIT)
 		bk_logging_to_syslog();
 }

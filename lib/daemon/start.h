@@ -19,7 +19,9 @@ struct bk_daemon_options {
 	const char *user;          /* USER or USER:GROUP */
 	const char *pidfile;
 	const char *ports_file;
-	int64_t ready_fd; /* Descriptor for the readiness newline, or -1. */
+	/* A newline is written to this descriptor when the daemon is ready; -1
+	 * for none. */
+	int64_t ready_fd;
 	bool background;
 	bool log_time;
 	bool syslog;
@@ -67,15 +69,15 @@ void bk_daemon_init(const struct bk_daemon_options *o,
 /* Check the syntax of the listening addresses, for --test. Returns 0, or an
  * exit status after logging an error. */
 int bk_daemon_test(const struct bk_daemon_options *o);
-/* Open the client sockets (s) and the HTTP sockets (web), lock the pid file and
- * switch the user. fallback is the default listening address. Returns 0, or an
- * exit status after logging an error. */
+/* Open the client sockets (`s`) and the HTTP sockets (`web`), lock the pid file
+ * and switch the user. `fallback` is the default listening address. Returns 0,
+ * or an exit status after logging an error. */
 int bk_daemon_bind(const struct bk_daemon_options *o,
     const struct bk_inherited *in, const char *fallback, struct bk_sockets *s,
     struct bk_sockets *web);
-/* Announce readiness: write the ports file, notify the supervisor and release a
- * waiting parent process. who is the daemon's name in the log. Returns 0, or an
- * exit status after logging an error. */
+/* Announce readiness: write the --ports-file, notify the supervisor and let the
+ * parent process of --daemon exit. `who` is the daemon's name in the log.
+ * Returns 0, or an exit status after logging an error. */
 int bk_daemon_announce(const struct bk_daemon_options *o,
     const struct bk_sockets *s, const char *who);
 

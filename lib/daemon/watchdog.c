@@ -7,7 +7,8 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#define PINGS_PER_TIMEOUT 3 /* Several per timeout, in case one is late. */
+/* Notifications per watchdog timeout; several, in case one is late. */
+#define PINGS_PER_TIMEOUT 3
 
 struct bk_watchdog {
 	struct bk_timer *timer;

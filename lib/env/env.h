@@ -62,8 +62,9 @@ struct bk_env_ops {
 	uint64_t (*send)(struct bk_env *env, struct bk_peer *peer,
 	    const struct bk_request *req, int64_t timeout_ns, bk_reply_cb *cb,
 	    void *arg);
-	/* Cancel a request, so that its callback is not called. A stale ticket
-	 * is ignored. */
+	/* Cancel the request for which send() returned `ticket`, so that its
+	 * callback is not called. Does nothing if the request has already
+	 * completed. */
 	void (*cancel)(struct bk_env *env, uint64_t ticket);
 };
 

@@ -26,7 +26,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#define FLUSH_TIMEOUT (10 * BK_SECOND) /* Default when closing. */
+/* Write timeout during a graceful close, if none is configured. */
+#define FLUSH_TIMEOUT (10 * BK_SECOND)
 #define LINGER (1 * BK_SECOND)
 #define HANDSHAKE_TIMEOUT (10 * BK_SECOND)
 
@@ -84,8 +85,8 @@ release_resources(struct bk_conn *c)
 	c->state = CLOSED;
 }
 
-/* Close the socket and call the end callback. The callback may free c, so the
- * caller must not use c afterwards. */
+/* Close the socket and call the owner's end() callback. The callback may free
+ * c, so the caller must not use c afterwards. */
 static void
 terminate(struct bk_conn *c, enum bk_conn_end why, const char *what)
 {
@@ -289,8 +290,8 @@ on_frame(void *arg, uint8_t *payload, size_t len)
 	return (!c->paused && !c->finishing);
 }
 
-/* Process input through the encryption layer. The handshake produces its own
- * output and has its own timeout. */
+/* Process input through the encryption layer. Also start or stop the handshake
+ * timeout, and schedule the sending of handshake messages. */
 static enum bk_inq_result
 process_secure_input(struct bk_conn *c, bool buffered_only)
 {
@@ -475,7 +476,8 @@ bk_conn_free(struct bk_conn *c)
 	if (c == NULL)
 		return;
 	release_resources(c);
-	/* Freed last, because it holds the end callback's message. */
+	/* release_resources() does not free this, because the message passed to
+	 * the end() callback may point into it. */
 	bk_secure_free(c->secure);
 	free(c);
 }
@@ -515,8 +517,8 @@ bk_conn_secure(struct bk_conn *c, const struct bk_security *how)
 		return;
 	c->handshake = bk_timer_new(c->loop, on_handshake_timeout, c);
 	if (r == -1 || c->handshake == NULL) {
-		/* Never fall back to unencrypted traffic in either
-		 * direction. */
+		/* Encryption could not be set up. Shut down both directions, so
+		 * that nothing is sent or received unencrypted. */
 		(void)shutdown(c->fd, SHUT_RDWR);
 		begin_finish(c, BK_CONN_ERROR, "out of memory");
 		return;

@@ -36,12 +36,13 @@ enum bk_conn_end {
 
 struct bk_conn_config {
 	size_t max_frame; /* Frame size limit, including the length prefix. */
-	size_t out_high;  /* High-water mark for the drained callback. */
+	/* High-water mark for queued output, in bytes; see drained(). */
+	size_t out_high;
 	/* Time limit (ns) to complete a started frame, or 0 for none. */
 	int64_t frame_timeout;
 	/* Time limit (ns) for queued output to make progress, or 0 for none. */
 	int64_t write_timeout;
-	/* A stall is detected after one to two times its timeout. */
+	/* Either timeout can take up to twice its value to fire. */
 };
 
 struct bk_conn_events {
@@ -51,11 +52,11 @@ struct bk_conn_events {
 	 * bk_conn_pause(), but must not free the connection. */
 	bool (*frame)(void *arg, uint8_t *payload, size_t len);
 	/*
-	 * Called when the peer has closed its side or sent an invalid frame;
-	 * why and what are as for end(). Return true to keep the connection
-	 * open for output until bk_conn_finish(). If the callback returns false
-	 * or is NULL, the connection ends, but a peer that closed its side
-	 * still receives the queued output.
+	 * Called when the peer has closed its side or sent an invalid frame.
+	 * `why` is the reason and `what` is a message. Return true to keep the
+	 * connection open for output until bk_conn_finish(). If the callback
+	 * returns false or is NULL, the connection ends, but a peer that closed
+	 * its side still receives the queued output.
 	 */
 	bool (*input_over)(void *arg, enum bk_conn_end why, const char *what);
 	/* Called after all frames from one read have been delivered. */
@@ -63,16 +64,19 @@ struct bk_conn_events {
 	/* Called when the queued output falls below out_high / 2 after it has
 	 * exceeded out_high. */
 	void (*drained)(void *arg);
-	/* Called exactly once, after the connection has ended and its socket is
+	/*
+	 * Called exactly once, after the connection has ended and its socket is
 	 * closed. It runs from the loop, never inside a call by the owner. The
-	 * owner may free the connection here or later. what is a message, such
-	 * as "connection closed by the peer", that is valid during the call. */
+	 * owner may free the connection here or later. `what` is a message,
+	 * such as "connection closed by the peer", that is valid during the
+	 * call.
+	 */
 	void (*end)(void *arg, enum bk_conn_end why, const char *what);
 };
 
-/* Create a connection that owns fd, a connected non-blocking socket. config and
- * events are not copied, and NULL callbacks are skipped. On failure, returns
- * NULL with errno, and the caller still owns fd. */
+/* Create a connection that owns fd, a connected non-blocking socket. `config`
+ * and `events` are not copied, and NULL callbacks are skipped. On failure,
+ * returns NULL with errno, and the caller still owns fd. */
 struct bk_conn *bk_conn_new(struct bk_loop *loop, int fd,
     const struct bk_conn_config *config, const struct bk_conn_events *events,
     void *arg);
@@ -82,11 +86,12 @@ void bk_conn_free(struct bk_conn *conn);
 
 /*
  * Encrypt and authenticate the connection if the peers file requires it
- * (secure.h). Call this directly after bk_conn_new(). how is not copied. Unix
- * sockets are never encrypted, because the kernel identifies the peer.
+ * (secure.h). Call this directly after bk_conn_new(). *how must outlive the
+ * connection. Unix sockets are never encrypted, because the kernel identifies
+ * the peer.
  *
- * Queued output waits for the handshake, and is lost if the connection is
- * closed before that completes. The connection ends if this function runs out
+ * Queued output waits for the handshake, and is lost if the connection closes
+ * before the handshake completes. The connection ends if this function runs out
  * of memory, or if a reload removes the peer from the peers file.
  */
 void bk_conn_secure(struct bk_conn *conn, const struct bk_security *how);

@@ -38,8 +38,9 @@ is_valid_length(const struct bk_inq *q, const uint8_t *head)
 	return (bk_be32_get(head) <= q->max_frame - FRAME_HEAD);
 }
 
-/* Deliver the complete frames in data until the callback returns false, which
- * also clears *keep_reading. Returns the number of bytes consumed. */
+/* Pass each complete frame in `data` to the callback. If the callback returns
+ * false, stop and set *keep_reading to false. Returns the number of bytes
+ * consumed. */
 static size_t
 deliver_frames(struct bk_inq *q, uint8_t *data, size_t len, bool *keep_reading,
     bk_inq_frame_fn *frame, void *arg)
@@ -59,9 +60,9 @@ deliver_frames(struct bk_inq *q, uint8_t *data, size_t len, bool *keep_reading,
 	return (used);
 }
 
-/* Deliver the frames in the queue's buffer and then those in data, and buffer
- * the rest. If the callback stops the delivery, the next length prefix is not
- * checked yet. */
+/* Deliver the frames in the queue's buffer, then those in `data`, and buffer
+ * the remaining bytes. An oversized next frame is reported only if the callback
+ * has not stopped the delivery. */
 static enum bk_inq_result
 deliver_and_buffer(struct bk_inq *q, uint8_t *data, size_t len,
     bk_inq_frame_fn *frame, void *arg)
@@ -124,10 +125,13 @@ bk_inq_feed(struct bk_inq *q, uint8_t *data, size_t len, bk_inq_frame_fn *frame,
 	return (deliver_and_buffer(q, data, len, frame, arg));
 }
 
-/* Return how many bytes to read into the buffer of the partial frame. *ends is
- * set if that completes the frame, so that the same readv() may continue into
- * the shared buffer. The buffer grows with the bytes received, not with the
- * length that the peer announced. */
+/*
+ * Return how many bytes to read into q->buffered, which holds an incomplete
+ * frame. *ends is set to true if those bytes complete the frame; the same
+ * readv() may then continue into the thread's shared buffer. The size is
+ * limited by the bytes received so far, so that a false length prefix cannot
+ * cause a large allocation.
+ */
 static size_t
 partial_read_size(const struct bk_inq *q, bool *ends)
 {

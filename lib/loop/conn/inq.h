@@ -40,8 +40,8 @@ void bk_inq_fini(struct bk_inq *q);
  * complete frames are buffered. */
 enum bk_inq_result bk_inq_read(struct bk_inq *q, int fd, bk_inq_frame_fn *frame,
     void *arg);
-/* Like bk_inq_read(), but takes the input from data, which the callback may
- * modify. */
+/* Like bk_inq_read(), but takes the input from `data` instead of a socket. The
+ * callback may modify `data`. */
 enum bk_inq_result bk_inq_feed(struct bk_inq *q, uint8_t *data, size_t len,
     bk_inq_frame_fn *frame, void *arg);
 /* Deliver the complete frames that are buffered. */

@@ -15,7 +15,9 @@
 
 struct bk_outq_ref {
 	struct bk_bytes body; /* The part that is not sent yet. */
-	uint64_t at;          /* Position in the stream of copied bytes. */
+	/* Send `body` after this many bytes in total have been sent from the
+	 * queue's `copied` buffer. */
+	uint64_t at;
 	void (*release)(void *arg);
 	void *arg;
 };

@@ -16,17 +16,18 @@ struct bk_outq_ref;
 
 /* A zeroed struct is an empty queue. */
 struct bk_outq {
-	struct bk_buf copied;     /* Callers append copied output here. */
-	uint64_t sent;            /* Total bytes sent from copied. */
-	struct bk_outq_ref *refs; /* Ring buffer of referenced output. */
+	struct bk_buf copied; /* Callers append copied output here. */
+	uint64_t sent;        /* Total bytes sent from the `copied` buffer. */
+	/* Ring buffer of the output queued without copying. */
+	struct bk_outq_ref *refs;
 	size_t head;
 	size_t nrefs;
 	size_t cap;
-	size_t ref_bytes; /* Unsent bytes in all references. */
+	size_t ref_bytes; /* Total unsent bytes in `refs`. */
 };
 
-/* Discard the queued output and release all references. The queue can then be
- * used again. */
+/* Discard the queued output, and call the release callbacks given to
+ * bk_outq_ref(). The queue can then be used again. */
 void bk_outq_fini(struct bk_outq *q);
 /* Queue body without copying it. release(arg), if not NULL, is called once body
  * has been sent or discarded. Returns 0, or -1 with errno ENOMEM and without

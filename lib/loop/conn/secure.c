@@ -20,7 +20,7 @@
 #include <sys/socket.h>
 
 #define BATCH (BK_BATCH_HEAD + BK_BATCH_MAX + BK_BATCH_TAIL)
-#define BATCHES 4 /* Batches per send(2) call. */
+#define BATCHES 4 /* Maximum encrypted blocks per send(2) call. */
 #define WHY_MAX 512
 #define FIRST_MAX 4096 /* Frame size limit before authentication. */
 
@@ -33,7 +33,7 @@ struct bk_secure {
 	struct bk_inq wire;   /* Encrypted input from the peer. */
 	struct bk_buf unsent; /* Encrypted or handshake output, unsent. */
 	char why[WHY_MAX];
-	/* These are valid only during bk_secure_read(). */
+	/* The members below are valid only during bk_secure_read(). */
 	struct bk_inq *in;
 	bk_inq_frame_fn *frame;
 	void *arg;
@@ -140,7 +140,8 @@ refuse(struct bk_secure *s, const char *why)
 static bool
 reject_client(struct bk_secure *s, struct bk_bytes frame)
 {
-	/* If this fails, the client only sees the connection close. */
+	/* If the response cannot be queued, the client only sees the connection
+	 * close. */
 	(void)s->how->envelope->wrap_response(frame, (struct bk_bytes){NULL, 0},
 	    &s->unsent);
 	s->stage = REFUSED;
@@ -155,8 +156,9 @@ explain_plain(struct bk_secure *s)
 	    file(s));
 }
 
-/* On the accepting side, handle a frame before the channel is open. Returns
- * whether the next frame may be delivered. */
+/* On the accepting side, handle a frame that arrives before the handshake is
+ * complete. Returns false to stop the delivery of frames, as when the client is
+ * refused or encrypted data follows. */
 static bool
 on_client_frame(struct bk_secure *s, struct bk_bytes frame)
 {
@@ -199,8 +201,9 @@ handshake_declined(struct bk_secure *s)
 	if (bk_channel_peer(s->channel) == NULL &&
 	    bk_trust_transport(s->how->trust, s->how->name) ==
 		BK_TRANSPORT_ENCRYPTED) {
-		/* A "plain" line would not help, because the key takes
-		 * precedence. */
+		/* Do not suggest adding a "plain" (unencrypted) line to the
+		 * peers file, because the listed key takes precedence over such
+		 * a line. */
 		(void)snprintf(s->why, sizeof(s->why),
 		    "the peer does not offer encryption, although %s "
 		    "lists a key for it",
@@ -288,8 +291,8 @@ on_batch(void *arg, uint8_t *payload, size_t len)
 	return (s->keep_reading && s->result == BK_INQ_OK);
 }
 
-/* Move the input that followed the last handshake frame to the queue of
- * encrypted batches. */
+/* Input that followed the last handshake frame is encrypted, so move it to
+ * s->wire for decryption. */
 static void
 switch_to_batches(struct bk_secure *s)
 {
@@ -327,8 +330,9 @@ read_handshake(struct bk_secure *s, int fd)
 	r = fd == -1 ? bk_inq_resume(s->in, on_first_frames, s) :
 		       bk_inq_read(s->in, fd, on_first_frames, s);
 	s->in->max_frame = max_frame;
-	/* A valid frame above FIRST_MAX cannot be a handshake. Reject it as
-	 * unencrypted without waiting for the rest. */
+	/* A first frame larger than FIRST_MAX cannot be a handshake message. If
+	 * its size is otherwise valid, reject the client as unencrypted without
+	 * waiting for the rest of the frame. */
 	if (r == BK_INQ_OVERSIZE && s->stage == START &&
 	    bk_be32_get(bk_buf_head(&s->in->buffered)) < max_frame) {
 		explain_plain(s);
@@ -393,8 +397,8 @@ write_some(int fd, const uint8_t *data, size_t len)
 	return (n);
 }
 
-/* Encrypt queued output into the shared buffer. Returns the total size of the
- * batches. */
+/* Encrypt queued output into the thread's `shared` buffer. Returns the number
+ * of bytes to send from that buffer. */
 static size_t
 encrypt_batches(struct bk_secure *s, struct bk_outq *out)
 {

@@ -21,16 +21,17 @@ struct bk_security {
 	 * accepting side, the client's address. */
 	const char *name;
 	bool accepts;
-	/* If true, an unencrypted connection needs a "plain" line in the peers
-	 * file. If false, it is also allowed when there is no peers file. */
+	/* If true, an unencrypted connection is allowed only if the peers file
+	 * marks the peer as "plain". If false, it is also allowed when there is
+	 * no peers file. */
 	bool strict;
 };
 
 struct bk_secure;
 
 /* Create the encryption layer, or set *secure to NULL if the connection needs
- * none. how and the objects that it points to are not copied. Returns 0, or -1
- * when out of memory. */
+ * none. *how and the objects that it points to must outlive the layer. Returns
+ * 0, or -1 when out of memory. */
 int bk_secure_new(const struct bk_security *how, struct bk_secure **secure);
 void bk_secure_free(struct bk_secure *s);
 
@@ -48,11 +49,13 @@ bool bk_secure_is_handshaking(const struct bk_secure *s);
 bool bk_secure_is_plain(const struct bk_secure *s);
 /* Return the peer's authenticated public key, or NULL. */
 const uint8_t *bk_secure_peer(const struct bk_secure *s);
-/* Return the message for BK_INQ_REFUSED. It lives as long as s. */
+/* Return the error message after bk_secure_read() has returned BK_INQ_REFUSED.
+ * The message lives as long as s. */
 const char *bk_secure_why(const struct bk_secure *s);
 
-/* Like bk_inq_read(), or like bk_inq_resume() if fd is -1. Decrypted frames are
- * assembled in the queue in. */
+/* Read from fd once, decrypt the input and pass each complete frame to the
+ * callback. If fd is -1, process only buffered input. The queue `in` buffers
+ * the decrypted frames. */
 enum bk_inq_result bk_secure_read(struct bk_secure *s, struct bk_inq *in,
     int fd, bk_inq_frame_fn *frame, void *arg);
 /* Return the number of encrypted input bytes that are buffered. */
@@ -64,9 +67,9 @@ bool bk_secure_can_send(const struct bk_secure *s);
 /* Return the number of encrypted or handshake bytes that are not yet
  * written. */
 size_t bk_secure_unsent(const struct bk_secure *s);
-/* Send this layer's unsent bytes or, if there are none, encrypt and send output
- * from out. Calls send(2) once. Returns the number of bytes written, or -1 with
- * errno. */
+/* Call send(2) once. Send the handshake or encrypted bytes that are still
+ * unsent; if there are none, encrypt and send data from `out`. Returns the
+ * number of bytes written, or -1 with errno. */
 ssize_t bk_secure_write(struct bk_secure *s, struct bk_outq *out, int fd);
 
 #endif

@@ -19,13 +19,13 @@
 int bk_addr_split(const char *text, char *host, size_t hostlen, uint16_t *port);
 
 /*
- * bk_dial() and bk_dial_unix() start connecting, and return NULL when out of
- * memory.
+ * bk_dial() and bk_dial_unix() start a connection attempt, and return NULL when
+ * out of memory.
  *
- * The loop later frees the dial and calls done(arg, fd, error). On success,
- * error is 0 and the callback owns fd, a non-blocking, close-on-exec socket. On
- * failure, fd is -1 and error is an errno value or BK_ENOHOST. Until then,
- * bk_dial_cancel() aborts the attempt without a callback.
+ * The loop later frees the struct bk_dial and calls done(arg, fd, error). On
+ * success, `error` is 0 and the callback owns fd, a non-blocking, close-on-exec
+ * socket. On failure, fd is -1 and `error` is an errno value or BK_ENOHOST.
+ * Until then, bk_dial_cancel() aborts the attempt without a callback.
  *
  * A TCP connection fails if sent data stays unacknowledged for 10 seconds.
  */

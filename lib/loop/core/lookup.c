@@ -69,7 +69,8 @@ on_result(int result, struct evutil_addrinfo *found, void *arg)
 	l->query = NULL;
 	l->found = found;
 	l->error = errno_of(result);
-	/* If this runs out of memory, the caller's timeout ends the wait. */
+	/* If deferring runs out of memory, the result is never delivered and
+	 * the caller times out. */
 	(void)bk_loop_later(l->loop, deliver, l);
 }
 
@@ -99,7 +100,7 @@ bk_lookup_new(struct bk_loop *loop, const char *host, uint16_t port,
 		errno = ENOMEM;
 		return (NULL);
 	}
-	/* If resolv.conf is missing, the hosts file still works. */
+	/* Ignore a missing resolv.conf, because the hosts file still works. */
 	(void)evdns_base_resolv_conf_parse(l->dns, DNS_OPTIONS_ALL,
 	    bk_resolv_conf);
 	(void)snprintf(service, sizeof(service), "%u", port);

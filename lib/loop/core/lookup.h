@@ -12,9 +12,9 @@ struct bk_lookup;
 /* The file that lists the name servers. Tests change it to use their own. */
 extern const char *bk_resolv_conf;
 
-/* Receives the addresses, which it must free with evutil_freeaddrinfo(). On
- * failure, found is NULL and error is as for bk_dial(). The lookup has already
- * been freed. */
+/* Receives the addresses in `found` and must free them with
+ * evutil_freeaddrinfo(). On failure, `found` is NULL and `error` is an errno
+ * value or BK_ENOHOST. The struct bk_lookup is freed before this call. */
 typedef void bk_lookup_cb(void *arg, struct addrinfo *found, int error);
 
 /* Start a lookup, using the current resolver configuration and hosts file. The

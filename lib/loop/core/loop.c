@@ -312,7 +312,8 @@ bk_fd_new(struct bk_loop *loop, int fd, int what, bk_fd_cb *cb, void *arg)
 void
 bk_fd_want(struct bk_fd *w, int what)
 {
-	/* The kernel has already accepted this descriptor. */
+	/* Errors are ignored: bk_fd_new() has already set up the watch, so a
+	 * change of its events is not expected to fail. */
 	(void)change_want(w, what);
 }
 
@@ -505,8 +506,8 @@ bk_signal_free(struct bk_signal *s)
 
 	if (s == NULL)
 		return;
-	/* Block the signal, so that it cannot arrive between libevent restoring
-	 * the old action and this function ignoring the signal. */
+	/* event_free() restores the signal's previous action, which may kill
+	 * the process. Block the signal until it has been set to SIG_IGN. */
 	(void)sigemptyset(&set);
 	(void)sigaddset(&set, s->signo);
 	(void)sigprocmask(SIG_BLOCK, &set, &before);

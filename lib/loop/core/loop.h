@@ -38,8 +38,8 @@ int bk_loop_run(struct bk_loop *loop);
  * Must not be called from a callback. */
 bool bk_loop_run_until(struct bk_loop *loop, const bool *done,
     int64_t deadline);
-/* Make the current run of the loop, or else the next one, return at the end of
- * its iteration. */
+/* Make bk_loop_run() or bk_loop_run_until() return after the current iteration.
+ * If the loop is not running, its next run returns after one iteration. */
 void bk_loop_stop(struct bk_loop *loop);
 /* Return the monotonic time in nanoseconds. */
 int64_t bk_clock_now(void);
@@ -47,10 +47,10 @@ int64_t bk_clock_now(void);
  * enough for timeouts. */
 int64_t bk_clock_coarse(void);
 
-/* Watch a descriptor for the level-triggered events in what, which may be 0.
- * Returns NULL with errno ENOMEM, or EPERM if the descriptor cannot be polled,
- * as for a regular file. The caller still owns the descriptor and closes it
- * after bk_fd_free(). */
+/* Watch a descriptor for level-triggered events. `what` is a mask of
+ * BK_READABLE and BK_WRITABLE, and may be 0. Returns NULL with errno ENOMEM, or
+ * EPERM if the descriptor cannot be polled, as for a regular file. The caller
+ * still owns the descriptor and closes it after bk_fd_free(). */
 struct bk_fd *bk_fd_new(struct bk_loop *loop, int fd, int what, bk_fd_cb *cb,
     void *arg);
 void bk_fd_want(struct bk_fd *fd, int what);
@@ -64,11 +64,11 @@ void bk_timer_stop(struct bk_timer *timer);
 void bk_timer_free(struct bk_timer *timer);
 
 /*
- * Defer cb to the end of this iteration, before the loop blocks again. This
- * lets callers batch the work of one iteration. Callbacks run in the order in
- * which they were deferred. One that a deferred callback adds runs at the end
- * of the next iteration, which does not block. Returns 0, or -1 when out of
- * memory.
+ * Defer cb to the end of this loop iteration, before the loop blocks again.
+ * This lets callers batch the work of one iteration. Callbacks run in the order
+ * in which they were deferred. If called from a deferred callback, cb runs at
+ * the end of the next iteration, and that iteration does not block. Returns 0,
+ * or -1 when out of memory.
  */
 int bk_loop_later(struct bk_loop *loop, bk_timer_cb *cb, void *arg);
 /* Cancel all deferred callbacks with this cb and arg. */

@@ -1,10 +1,10 @@
 /*
  * stall_timer.h - a timer that detects a transfer that makes no progress.
  *
- * Starting the timer records a progress counter. When the timer fires, the
- * owner's callback clears running and compares the counter with mark. It then
- * reports a stall or restarts the timer. This avoids resetting a timer for
- * every read or write.
+ * Starting the timer saves a progress counter, such as the bytes written, in
+ * `mark`. When the timer fires, the owner's callback clears `running`. If the
+ * counter still equals `mark`, the callback reports a stall; otherwise it
+ * restarts the timer. This avoids resetting a timer for every read or write.
  */
 #ifndef BK_STALL_TIMER_H
 #define BK_STALL_TIMER_H
@@ -17,7 +17,7 @@
 struct bk_stall_timer {
 	struct bk_timer *timer;
 	int64_t timeout; /* In nanoseconds; 0 disables the timer. */
-	uint64_t mark;   /* The progress counter when the timer started. */
+	uint64_t mark; /* Bytes or frames transferred when the timer started. */
 	bool running;
 };
 
@@ -25,8 +25,8 @@ struct bk_stall_timer {
  * its timer member. Returns 0, or -1 with errno. */
 int bk_stall_timer_init(struct bk_stall_timer *stall, struct bk_loop *loop,
     int64_t timeout, bk_timer_cb *due, void *arg);
-/* Record the progress counter and start the timer, unless it is running or
- * disabled. */
+/* Start the timer and save `progress`, the amount transferred so far, in
+ * stall->mark. Does nothing if the timer is running or disabled. */
 void bk_stall_timer_start(struct bk_stall_timer *stall, uint64_t progress);
 
 #endif

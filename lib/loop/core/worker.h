@@ -18,15 +18,16 @@ struct bk_worker_thread;
 struct bk_job {
 	void (*run)(struct bk_job *job);  /* Runs on the worker thread. */
 	void (*done)(struct bk_job *job); /* Runs once, on the loop's thread. */
-	bool was_run; /* False if the worker stopped first. */
+	bool was_run; /* False if the worker stopped before run() was called. */
 	STAILQ_ENTRY(bk_job) link;
 };
 
 /* Create a worker. Its thread starts with the first job. Returns NULL with
  * errno on failure. */
 struct bk_worker_thread *bk_worker_thread_new(struct bk_loop *loop);
-/* Wait for the running job, call done() for all remaining jobs before
- * returning, and free w, which may be NULL. Queued jobs are not run. */
+/* Stop the worker and free w, which may be NULL. Waits for the running job;
+ * queued jobs are not run. Every remaining job has its done() called before
+ * this function returns. */
 void bk_worker_thread_free(struct bk_worker_thread *w);
 
 /* Queue a job. Urgent jobs run before normal ones, and each kind runs in FIFO

@@ -13,7 +13,8 @@
 
 #define ACCEPTS_PER_ITERATION 64
 #define RETRY_DELAY (100 * BK_MS)
-#define LOG_INTERVAL (60 * BK_SECOND) /* Between descriptor warnings. */
+/* Minimum time between warnings about running out of descriptors. */
+#define LOG_INTERVAL (60 * BK_SECOND)
 #define NAME_MAX_BYTES 160
 
 struct bk_listener {
@@ -21,7 +22,8 @@ struct bk_listener {
 	struct bk_fd *watch;
 	struct bk_timer *timer; /* Retries after a descriptor shortage. */
 	bool paused;
-	int64_t last_warning; /* Time of the last shortage warning, or 0. */
+	/* Time of the last out-of-descriptors warning, or 0. */
+	int64_t last_warning;
 	void (*accepted)(void *arg, int fd);
 	void *arg;
 };
@@ -39,8 +41,8 @@ wait_for_descriptors(struct bk_listener *l, int error)
 	int64_t now = bk_clock_now();
 	char name[NAME_MAX_BYTES];
 
-	/* The shortage recurs whenever a freed descriptor is reused, so limit
-	 * the rate of warnings. */
+	/* At the descriptor limit, accept() fails again each time a freed
+	 * descriptor has been reused, so limit the rate of warnings. */
 	if ((l->last_warning == 0 || now - l->last_warning >= LOG_INTERVAL) &&
 	    bk_listen_name(l->fd, name, sizeof(name)) == 0) {
 		bk_log(BK_LOG_WARNING,

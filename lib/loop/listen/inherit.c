@@ -188,8 +188,8 @@ bk_notify_ready(int ready_fd)
 		return;
 	notified = true;
 	if (ready_fd != -1) {
-		/* The reader may have exited, which does not affect the
-		 * daemon. */
+		/* Ignore a write error: the supervisor that reads this
+		 * descriptor may have exited. */
 		if (write(ready_fd, "\n", 1) == -1)
 			(void)ready_fd;
 		(void)close(ready_fd);

@@ -163,8 +163,8 @@ port_of(union address *a)
 	return (&a->sin.sin_port);
 }
 
-/* Return a listening socket for one address, or -1. only6 stops an IPv6
- * wildcard from also accepting IPv4. */
+/* Return a listening socket for one address, or -1. If `only6` is true, an IPv6
+ * wildcard socket does not also accept IPv4. */
 static int
 bind_address(const struct sockaddr *sa, socklen_t len, bool only6)
 {
@@ -239,8 +239,8 @@ chosen_port(int fd)
 	return (*port_of(&a));
 }
 
-/* Bind every address in the list. With port 0, all sockets use the port of the
- * first. */
+/* Bind every address in the list. With port 0, all sockets use the port that
+ * the kernel chose for the first socket. */
 static int
 bind_list(const struct binding *b, const struct addrinfo *list)
 {

@@ -35,9 +35,9 @@ int bk_inherited_find(struct bk_inherited *in, const char **why);
  * Listen on an address such as "3181", ":3181", "127.0.0.1:0", "[::1]:3181" or
  * "unix:/path". Stores *n sockets in fds; a host name can produce several.
  *
- * Returns 0, or -1 with errno, no socket open and a message in why. If the
- * address is in use, the message includes the owner's pid when that can be
- * found.
+ * Returns 0, or -1 with errno, no socket open and a message in `why`. If the
+ * address is in use, the message includes the pid of the process that uses it,
+ * if known.
  */
 int bk_listen_bind(const char *text, int fds[BK_LISTEN_MAX], size_t *n,
     char *why, size_t whylen);

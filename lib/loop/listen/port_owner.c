@@ -14,8 +14,8 @@
 
 #define TCP_LISTEN 0x0a
 
-/* Return the inode of the socket that listens on port according to a /proc/net
- * table, or 0. */
+/* Search the file `table`, such as /proc/net/tcp, for a socket that listens on
+ * `port`. Returns the socket's inode, or 0. */
 static uint64_t
 listening_inode(const char *table, uint16_t port)
 {

@@ -1,6 +1,6 @@
 /*
- * call_index.c - a hash table of v2 calls, keyed by ledger, entry and
- * operation.
+ * call_index.c - a hash table of the outstanding protocol v2 requests, keyed by
+ * ledger, entry and operation.
  */
 #include "loop/rpc/rpc_impl.h"
 

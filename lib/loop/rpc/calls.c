@@ -1,9 +1,11 @@
 /*
- * calls.c - allocates outstanding calls and tracks their timeouts.
+ * calls.c - allocates the state of outstanding requests (calls) and tracks
+ * their timeouts.
  *
- * The low bits of a ticket are a slot number, and the high bits count the uses
- * of that slot. A late response to an earlier use therefore matches no call.
- * Tickets are kept small because they are sent as varints.
+ * A ticket identifies a call. Its low bits are a slot number in the call table,
+ * and its high bits count the uses of that slot. A late response to an earlier
+ * use of the slot therefore matches no call. Tickets are kept small because
+ * they are sent as varint transaction ids.
  */
 #include "loop/rpc/calls.h"
 
@@ -20,7 +22,8 @@
 
 struct bk_timeouts {
 	int64_t timeout;
-	struct bk_rpc_call_queue waiting; /* Calls in order of deadline. */
+	/* Requests with this timeout, in order of deadline. */
+	struct bk_rpc_call_queue waiting;
 	SLIST_ENTRY(bk_timeouts) next;
 };
 

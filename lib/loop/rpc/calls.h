@@ -1,7 +1,7 @@
 /*
  * calls.h - the table of calls, which are requests to bookies that await a
- * response. Each call has a timeout and a ticket that is never reused. A call
- * keeps its address while it is in use.
+ * response. Each call has a timeout and a ticket, which is an id that is never
+ * reused. A call does not move in memory while it is in use.
  */
 #ifndef BK_CALLS_H
 #define BK_CALLS_H
@@ -20,7 +20,7 @@ TAILQ_HEAD(bk_rpc_call_queue, bk_rpc_call);
 
 struct bk_rpc_call {
 	uint64_t ticket;
-	bk_reply_cb *cb; /* NULL if the slot is free. */
+	bk_reply_cb *cb; /* NULL while this struct is unused. */
 	void *arg;
 	enum bk_op op;
 	/* The error to report, once the call has failed. */
@@ -30,8 +30,12 @@ struct bk_rpc_call {
 	int64_t deadline;
 	struct bk_timeouts *timeouts; /* The timeout queue it is in, or NULL. */
 	struct bk_rpc_call_queue *queue; /* The queue it is in, or NULL. */
-	struct bk_link *index; /* The link whose v2 index has it, or NULL. */
-	unsigned round;        /* Value of rpc->round when it failed. */
+	/* The connection whose table of v2 requests holds this request, or
+	 * NULL. */
+	struct bk_link *index;
+	/* rpc->round when the request failed. It selects the run of
+	 * report_failed_calls() that reports the failure. */
+	unsigned round;
 	bool is_v2;
 	bool has_key; /* the request carried a password */
 	TAILQ_ENTRY(bk_rpc_call) in_queue;
@@ -49,12 +53,14 @@ struct bk_calls {
 void bk_calls_init(struct bk_calls *calls);
 void bk_calls_fini(struct bk_calls *calls);
 
-/* Allocate a call with a new ticket. The caller fills in the request fields,
- * which may hold old values. Returns NULL when out of memory. */
+/* Allocate the state of a request, with a new unique id in `ticket`. The caller
+ * fills in the request fields, which may hold old values. Returns NULL when out
+ * of memory. */
 struct bk_rpc_call *bk_calls_alloc(struct bk_calls *calls);
-/* Remove a call from its queue and its timeout queue, and free its slot. */
+/* Remove a request from its queue, cancel its timeout and make the struct
+ * available for reuse. */
 void bk_calls_release(struct bk_calls *calls, struct bk_rpc_call *call);
-/* Return the outstanding call with this ticket, or NULL. */
+/* Return the outstanding request whose id is `ticket`, or NULL. */
 struct bk_rpc_call *bk_calls_find(const struct bk_calls *calls,
     uint64_t ticket);
 
@@ -67,13 +73,13 @@ void bk_rpc_call_dequeue(struct bk_rpc_call *call);
  * limit the number of queues, timeouts are rounded up by at most a
  * sixteenth. */
 
-/* Set a call's deadline to timeout nanoseconds after now. Returns 0, or -1 when
- * out of memory. */
+/* Set a request's deadline to `now` plus `timeout`, in nanoseconds. Returns 0,
+ * or -1 when out of memory. */
 int bk_calls_set_timeout(struct bk_calls *calls, struct bk_rpc_call *call,
     int64_t timeout, int64_t now);
-/* Return a call whose deadline has passed, or NULL. */
+/* Return a request whose deadline has passed, or NULL. */
 struct bk_rpc_call *bk_calls_expired(const struct bk_calls *calls, int64_t now);
-/* Return the earliest deadline, or BK_FOREVER if there is no call. */
+/* Return the earliest deadline, or BK_FOREVER if no request is outstanding. */
 int64_t bk_calls_next_deadline(const struct bk_calls *calls);
 
 #endif

@@ -19,13 +19,13 @@
 
 #define BACKOFF_MIN (20 * BK_MS)
 #define BACKOFF_DOUBLINGS 8 /* The longest backoff is about 5 s. */
-/* Write early above this many queued bytes, while they are still in the CPU
- * cache. */
+/* With more than this many bytes queued, write at once instead of at the end of
+ * the loop iteration, while the bytes are still in the CPU cache. */
 #define EARLY_WRITE_BYTES ((size_t)128 * 1024)
 
-/* A Java bookie does not check the size of its responses. If an entry of the
- * maximum size was added with v2, the v3 read response slightly exceeds the
- * frame limit. */
+/* Bytes by which a response may exceed the frame limit. A Java bookie sends
+ * such a response when an entry of the maximum size was added with protocol v2
+ * and is read with v3. */
 #define FRAME_SLACK 1024
 
 static const struct bk_conn_config conn_config = {
@@ -83,8 +83,9 @@ backoff_delay(unsigned failures)
 	    pause / 2 + randombytes_uniform((uint32_t)(pause / BK_MS)) * BK_MS);
 }
 
-/* Handle a failed or lost connection and fail its calls. If a lost connection
- * had delivered a response, reconnecting needs no backoff. */
+/* Close a failed or lost connection and fail its outstanding requests. The next
+ * connection attempt is delayed by a backoff, unless a working connection was
+ * merely lost. */
 static void
 link_failed(struct bk_link *link, enum bk_status status, const char *what)
 {
@@ -123,10 +124,10 @@ match_response(const struct bk_link *link, const struct bk_response *resp)
 	return (call);
 }
 
-/* Distinguish an authentication failure from a wrong ledger password. A bookie
- * that requires authentication responds with EUA to every request, even one
- * that needs no password. In v3 that response also omits the message that
- * repeats the ids. */
+/* Return whether an EUA (unauthorized) response means missing authentication
+ * rather than a wrong ledger password. A bookie that requires authentication
+ * returns EUA even for requests that need no password. In v3, such a response
+ * also lacks the ledger id. */
 static bool
 is_auth_failure(const struct bk_rpc_call *call, const struct bk_response *resp)
 {
@@ -136,9 +137,10 @@ is_auth_failure(const struct bk_rpc_call *call, const struct bk_response *resp)
 	    (resp->version == 3 && resp->ledger_id != call->ledger_id));
 }
 
-/* Return the status for a denied request, and log it only once, because every
- * request will fail. If the connection is authenticated, the key lacks a right;
- * otherwise the bookie requires authentication. */
+/* Return the status for a request that the bookie denied. On an authenticated
+ * connection, this program's key lacks a right; otherwise the bookie requires
+ * authentication. Only the first denial is logged, because later requests will
+ * fail in the same way. */
 static enum bk_status
 denial_status(struct bk_link *link)
 {
@@ -160,7 +162,8 @@ reject_response(struct bk_link *link)
 {
 	if (bk_loop_later(rpc_of(link)->loop, drop_broken, link) == 0)
 		link->broken = true;
-	/* This closes the connection even if deferring failed. */
+	/* Returning false from the frame callback closes the connection, even
+	 * if drop_broken() could not be scheduled. */
 	return (false);
 }
 
@@ -283,8 +286,8 @@ dial(struct bk_link *link)
 	return (0);
 }
 
-/* Return whether requests can be queued. Starts connecting if the link is down
- * and its backoff has expired. */
+/* Return whether requests can be queued. If there is no connection and the
+ * reconnect backoff has expired, start connecting. */
 static bool
 is_usable(struct bk_link *link)
 {

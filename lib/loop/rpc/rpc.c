@@ -2,11 +2,13 @@
  * rpc.c - implements struct bk_env with the loop's clock and timers,
  * libsodium's random bytes, and TCP or Unix socket connections to bookies.
  *
- * Requests use protocol v3 by default and are matched by transaction id. If v2
- * is selected, adds and reads use a second connection, as batch reads always
- * do. Fencing reads always use v3. A v2 response does not identify which of two
- * reads of an entry it belongs to, and the response to an ordinary read must
- * not be mistaken for confirmation of the fence.
+ * Requests use protocol v3 by default and are matched by transaction id.
+ * Protocol v2 has a separate connection. Batch reads always use v2; adds and
+ * ordinary reads use it if configured.
+ *
+ * Fencing reads always use v3. A v2 response does not identify which of two
+ * reads of an entry it belongs to, so the response to an ordinary read could be
+ * mistaken for confirmation of the fence.
  */
 #include "loop/rpc/rpc.h"
 
@@ -82,8 +84,8 @@ complete_with_error(struct bk_rpc *rpc, struct bk_rpc_call *call,
 	bk_rpc_complete(rpc, call, &resp);
 }
 
-/* Run the callbacks of the failed calls. Calls that fail during these callbacks
- * are reported in the next loop iteration. */
+/* Run the callbacks of the failed requests. Requests that fail during these
+ * callbacks are reported in the next loop iteration. */
 static void
 report_failed_calls(void *arg)
 {
@@ -105,7 +107,8 @@ bk_rpc_fail(struct bk_rpc *rpc, struct bk_rpc_call *call, enum bk_status status)
 	bk_rpc_call_enqueue(call, &rpc->failed);
 	call->status = status;
 	call->round = rpc->round;
-	/* If deferring runs out of memory, the call's timeout reports it. */
+	/* If bk_loop_later() runs out of memory, the callback still runs when
+	 * the request times out. */
 	if (!rpc->report_scheduled &&
 	    bk_loop_later(rpc->loop, report_failed_calls, rpc) == 0)
 		rpc->report_scheduled = true;

@@ -42,9 +42,10 @@ struct bk_rpc_config {
 	struct bk_trust *trust;  /* Trusted peers; NULL disables encryption. */
 };
 
-/* Create the env, or return NULL with errno. Request timeouts can fire up to a
- * sixteenth late. bk_rpc_free() cancels all requests without calling their
- * callbacks, and must not be called from a callback. */
+/* Create a struct bk_env that connects to real bookies, or return NULL with
+ * errno. A request can time out late by up to 1/16 of its timeout.
+ * bk_rpc_free() cancels all requests without calling their callbacks, and must
+ * not be called from a callback. */
 struct bk_env *bk_rpc_new(struct bk_loop *loop,
     const struct bk_rpc_config *config, bk_resolve_fn *resolve, void *arg);
 void bk_rpc_free(struct bk_env *env);

@@ -15,8 +15,8 @@
 
 LIST_HEAD(bk_rpc_call_list, bk_rpc_call);
 
-/* A hash table of a link's v2 calls. A v2 response has no transaction id, so it
- * is matched by ledger, entry and operation. */
+/* A hash table of the outstanding v2 requests on one connection. A v2 response
+ * has no transaction id, so it is matched by ledger, entry and operation. */
 struct bk_rpc_call_index {
 	struct bk_rpc_call_list *buckets;
 	size_t nbuckets; /* a power of two */
@@ -25,10 +25,10 @@ struct bk_rpc_call_index {
 
 /*
  * A connection to one bookie for one protocol version. The first request starts
- * connecting, and requests are buffered until that completes. When the
- * connection fails, all its calls fail. During the following backoff, which
- * grows with each consecutive failure, new calls fail immediately with the same
- * status.
+ * connecting, and requests are buffered until the connection is up. When the
+ * connection fails, all its requests fail. A backoff follows, which grows with
+ * each consecutive failure. During the backoff, new requests fail immediately
+ * with the same status.
  */
 struct bk_link {
 	struct bk_peer *peer;
@@ -38,14 +38,17 @@ struct bk_link {
 	struct bk_security security;
 	struct bk_buf waiting; /* Output buffered while connecting. */
 	struct bk_rpc_call_queue
-	    calls; /* Outstanding calls, in sending order. */
-	struct bk_rpc_call_index index; /* The outstanding v2 calls. */
+	    calls; /* Outstanding requests, in sending order. */
+	struct bk_rpc_call_index index; /* The outstanding v2 requests. */
 	enum bk_status why;             /* Status of the last failure. */
 	int64_t connected_at;
 	int64_t backoff_until;
-	unsigned failures;  /* Number of consecutive failures. */
-	bool got_response;  /* This connection has delivered a response. */
-	bool broken;        /* An invalid response has scheduled the close. */
+	/* Consecutive connection failures; sets the backoff. */
+	unsigned failures;
+	bool got_response; /* This connection has delivered a response. */
+	/* True if an invalid response arrived and the connection is about to be
+	 * closed. */
+	bool broken;
 	bool denial_logged; /* A denied request has been logged. */
 };
 
@@ -66,7 +69,8 @@ struct bk_rpc {
 	void *resolve_arg;
 	struct bk_peer *peers;
 	struct bk_calls calls;
-	/* Failed calls, reported at the end of the iteration. */
+	/* Failed requests whose callbacks run at the end of the loop
+	 * iteration. */
 	struct bk_rpc_call_queue failed;
 	unsigned round;
 	bool report_scheduled;
@@ -74,27 +78,30 @@ struct bk_rpc {
 	int64_t timer_deadline; /* BK_FOREVER if the timer is stopped. */
 };
 
-/* Complete a call with a response. The call is freed before its callback
+/* Complete a request with a response. `call` is freed before its callback
  * runs. */
 void bk_rpc_complete(struct bk_rpc *rpc, struct bk_rpc_call *call,
     const struct bk_response *resp);
-/* Fail a call. Its callback runs at the end of the loop iteration. */
+/* Fail a request with `status`. Its callback runs at the end of the loop
+ * iteration. */
 void bk_rpc_fail(struct bk_rpc *rpc, struct bk_rpc_call *call,
     enum bk_status status);
-/* Remove a call from all queues and free it, without calling its callback. */
+/* Remove a request from all queues and free it, without calling its
+ * callback. */
 void bk_rpc_discard(struct bk_rpc *rpc, struct bk_rpc_call *call);
 
 void bk_link_init(struct bk_link *link, struct bk_peer *peer);
-/* Close the link and free its calls, without calling their callbacks. */
+/* Close the connection and free its outstanding requests, without calling their
+ * callbacks. */
 void bk_link_fini(struct bk_link *link);
-/* Queue a request, whose version and txn_id must be set, and register its call.
- * Returns 0, or -1 with the errno of bk_request_encode() and the call not
- * registered. If the link cannot connect now, the call fails through its
- * callback and the result is 0. */
+/* Queue `req` for sending, and register `call` to receive the response.
+ * req->version and req->txn_id must be set. Returns 0, or -1 with errno and
+ * `call` not registered. If no connection can be made now, the result is 0 and
+ * the callback of `call` reports the failure. */
 int bk_link_send(struct bk_link *link, struct bk_rpc_call *call,
     const struct bk_request *req);
 
-/* The hash table of v2 calls (call_index.c). */
+/* The hash table that matches v2 responses to requests (call_index.c). */
 int bk_call_index_add(struct bk_link *link, struct bk_rpc_call *call);
 void bk_call_index_remove(struct bk_rpc_call *call);
 struct bk_rpc_call *bk_call_index_find(const struct bk_link *link,

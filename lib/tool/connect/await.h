@@ -47,16 +47,18 @@ void bk_await_done(void *arg, enum bk_status status);
 void bk_await_reply(void *arg, enum bk_status status,
     const struct bk_meta_reply *reply);
 
-/* Callbacks that also keep a copy of the node's data or of the text, replacing
- * any earlier copy. The caller must free the copy with bk_await_fini(). */
+/* Callbacks that store the status and a copy of the result (a metadata node's
+ * data, or a string) in the struct bk_await. They replace any earlier copy. The
+ * caller must free the copy with bk_await_fini(). */
 void bk_await_copy_reply(void *arg, enum bk_status status,
     const struct bk_meta_reply *reply);
 void bk_await_copy_text(void *arg, enum bk_status status, const char *text);
 
-/* Return the copy, which is not NUL-terminated and is empty after a failure. */
+/* Return the result that bk_await_copy_reply() or bk_await_copy_text() stored.
+ * It is not NUL-terminated, and is empty after a failure. */
 struct bk_bytes bk_await_data(const struct bk_await *w);
 
-/* Free the copy and reset the struct for another call. */
+/* Free the stored result and reset the struct for another call. */
 void bk_await_fini(struct bk_await *w);
 
 /* The argument of bk_await_region(), the callback for bk_region_open(). */

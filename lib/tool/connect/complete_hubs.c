@@ -15,7 +15,8 @@
 
 struct query {
 	struct bk_hubs *hubs;
-	struct bk_await wait; /* Its data is the body of the last response. */
+	/* wait.data holds the body of the last response. */
+	struct bk_await wait;
 };
 
 static void
@@ -55,7 +56,8 @@ offer_page(struct bk_bytes names)
 	}
 }
 
-/* Offer all topics of one hub, which lists them in pages. */
+/* Offer all topics of one hub as completion candidates. The hub returns them in
+ * pages. */
 static void
 offer_hub_topics(struct query *q, const char *address)
 {
@@ -90,7 +92,8 @@ offer_topics(struct query *q)
 	free(hubs);
 }
 
-/* Return whether the local hub is running. Completion must not start it. */
+/* Return whether the local hub is running. Shell completion checks this first,
+ * because it must not start a hub. */
 static bool
 local_hub_is_running(void)
 {

@@ -35,7 +35,8 @@ struct hubs {
 	/* Used if a local hub is started on demand. */
 	struct bk_local local;
 	struct bk_starter *starter;
-	bool waited; /* The awaited operation has completed. */
+	/* True once listing the hubs or starting the local hub has finished. */
+	bool waited;
 	enum bk_status status;
 };
 

@@ -11,7 +11,7 @@
 
 #include "client/hub/hub.h"
 
-/* The option table entry for --hub. text is a const char * variable that is
+/* The option table entry for --hub. `text` is a const char * variable that is
  * initially NULL. */
 /* clang-format off */
 #define BK_HUBS_OPT(text) \
@@ -44,8 +44,8 @@ struct bk_hubs {
 /*
  * Find the hubs, running the loop until the initial addresses are known.
  * Afterwards this module tracks changes to the hub list and restarts a local
- * hub, so events->need is not used. The other callbacks may be NULL; without
- * the one for connection problems, they are logged here. events is copied.
+ * hub, so events->need is not used. *events is copied, and its other callbacks
+ * may be NULL. If events->outage is NULL, connection problems are logged.
  *
  * Returns BK_OK, or logs an error, sets *hubs to NULL and returns:
  *

@@ -91,8 +91,9 @@ check_dir(struct bk_local *l, bool make)
 	return (BK_EACCESS);
 }
 
-/* Wait for the shared lock. A process that starts or stops daemons holds the
- * lock exclusively, but only for a few seconds. */
+/* Take a shared lock on the lock file in the state directory, waiting up to
+ * LOCK_TIMEOUT. A process that starts or stops daemons holds the lock
+ * exclusively, but only for a few seconds. */
 static enum bk_status
 take_lock(struct bk_local *l)
 {
@@ -141,7 +142,8 @@ void
 bk_local_unlock(struct bk_local *l)
 {
 	if (l->lock != -1)
-		/* If this fails, close(2) unlocks. */
+		/* An error is harmless: closing the file also releases the
+		 * lock. */
 		(void)flock(l->lock, LOCK_UN);
 }
 

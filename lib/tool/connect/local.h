@@ -40,35 +40,36 @@ char *bk_local_dir(void);
 char *bk_local_hub_address(const char *dir);
 
 /*
- * Find the state directory, create it if make is true, and take the shared
- * lock, which keeps idle daemons from exiting. l->hub selects the lock. Returns
- * BK_OK, or BK_ENONODE if the directory does not exist. These errors are also
- * logged:
+ * Find the state directory, create it if `make` is true, and take a shared lock
+ * that keeps idle daemons from exiting. l->hub selects the lock of the hub or
+ * that of the bookies. Returns BK_OK, or BK_ENONODE if the directory does not
+ * exist. The other errors are logged:
  *
  * - BK_ECONFIG: the directory is unusable.
- * - BK_EACCESS: it belongs to another user.
+ * - BK_EACCESS: the directory belongs to another user.
  * - BK_EHELD: the wait for the lock timed out.
  */
 enum bk_status bk_local_open(struct bk_local *l, bool make);
-/* Release the shared lock. Call this once the metadata session is open, because
- * the session then keeps the bookies running. */
+/* Release the lock with which bk_local_open() keeps idle daemons from exiting.
+ * Call this once the metadata session is open, because the session then keeps
+ * the bookies running. */
 void bk_local_unlock(struct bk_local *l);
-/* Release the resources of l. It may be zeroed, or left from a failed
- * bk_local_open(). */
+/* Release the resources of *l. This is also safe if *l is zeroed or
+ * bk_local_open() failed. */
 void bk_local_close(struct bk_local *l);
 
 /* Return whether the bookie or hub with this number listens on its socket. */
 bool bk_local_is_up(const struct bk_local *l, int number);
 
-/* A starter starts the bookies, or the hub, that are not running. The loop then
- * frees the starter and calls done with BK_OK, or with BK_EUNREACHABLE after
- * logging that no daemon started. bk_starter_new() returns NULL when out of
- * memory. */
+/* bk_starter_new() starts the local bookies that are not running, or the local
+ * hub if l->hub is set. It returns NULL when out of memory. The loop later
+ * frees the struct and calls done(). The status is BK_OK, or BK_EUNREACHABLE
+ * (already logged) if no daemon started. */
 struct bk_starter;
 struct bk_starter *bk_starter_new(struct bk_loop *loop, struct bk_local *l,
     bk_done_cb *done, void *arg);
-/* Free a starter without calling its callback. Daemons that are already
- * starting continue to do so. st may be NULL. */
+/* Stop waiting for the daemons and free st, which may be NULL, without calling
+ * its callback. Daemons that were already spawned keep running. */
 void bk_starter_free(struct bk_starter *st);
 
 /* Return the name of a daemon, such as "b1" or "hub". */

@@ -49,9 +49,9 @@ exec_found(char *const *argv)
 	(void)execvp(argv[0], argv);
 }
 
-/* Execute a bookie without any config file. Those files describe a single
- * bookie: three cannot share one metrics address, and relative paths would be
- * wrong after the change of directory. */
+/* Execute a local bookie, which ignores all config files. Those files describe
+ * a single bookie: the three local bookies cannot share one metrics address,
+ * and relative paths would be wrong after chdir("/"). */
 static void
 exec_bookie(const char *dir, int number)
 {
@@ -131,8 +131,9 @@ detach(const char *dir, int number, int report)
 	(void)sigprocmask(SIG_SETMASK, &none, NULL);
 	(void)setsid();
 	(void)umask(077);
-	/* Descriptors 0 to 3 may be closed and thus reused here, so move these
-	 * above that range before calling dup2(). */
+	/* If any of descriptors 0 to 3 was closed, a file opened here could get
+	 * that number and be overwritten by dup2(). So first move the three
+	 * descriptors above 3. */
 	report = dup_above(report);
 	log = dup_above(open_log(dir, number));
 	null = dup_above(open("/dev/null", O_RDONLY | O_CLOEXEC));
@@ -188,7 +189,8 @@ bk_local_spawn(const char *dir, int number, int *report)
 		if (detach(dir, number, ends[1]) == 0 &&
 		    make_home(dir, number) == 0)
 			status = (uint8_t)run_daemon(dir, number);
-		/* The calling program may have exited. */
+		/* Report the result. The write fails if the calling program has
+		 * already exited. */
 		if (write(READY_FD, &status, 1) == -1)
 			_exit(EX_IOERR);
 		_exit(EX_OK);

@@ -18,13 +18,17 @@
 #define START_TIMEOUT (30 * BK_SECOND)
 #define LOCK_PAUSE (5 * BK_MS)
 #define RETRY_PAUSE (100 * BK_MS)
-#define TRIES 10 /* An exiting daemon may still lock the directory. */
+/* Start attempts per daemon. An attempt can fail while an exiting daemon still
+ * locks the data directory. */
+#define TRIES 10
 
 struct launch {
 	struct bk_starter *starter;
 	int number;
 	pid_t pid;
-	int report; /* Pipe from the helper process, or -1 if none runs. */
+	/* Pipe that reports the result of the current start attempt, or -1 if
+	 * none is in progress. */
+	int report;
 	struct bk_fd *watch;
 	int tries;
 	int status; /* Exit status of the last attempt, or 0. */
@@ -61,7 +65,8 @@ bk_starter_free(struct bk_starter *st)
 	for (int i = 0; i < st->nlaunches; i++)
 		end_launch(&st->launches[i]);
 	if (st->locked)
-		/* If this fails, close(2) unlocks. */
+		/* An error is harmless: closing the file also releases the
+		 * lock. */
 		(void)flock(st->local->lock, LOCK_UN);
 	bk_timer_free(st->timer);
 	free(st);
@@ -102,8 +107,8 @@ finish(struct bk_starter *st)
 	done(arg, up != 0 ? BK_OK : BK_EUNREACHABLE);
 }
 
-/* Once no attempt is in progress, retry the failed daemons after a delay, or
- * finish if none may be retried. */
+/* Once all start attempts have ended, retry the failed daemons after a delay.
+ * If there is nothing left to retry, report the result to the caller. */
 static void
 retry_or_finish(struct bk_starter *st)
 {

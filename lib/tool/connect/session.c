@@ -14,7 +14,8 @@
 #include <unistd.h>
 
 #define TIMEOUT (10 * BK_SECOND)
-#define SLACK BK_SECOND /* Lets the store report its own timeout first. */
+/* Added to waits, so that the metadata store's own timeout fires first. */
+#define SLACK BK_SECOND
 
 enum bk_status
 bk_session_await(struct bk_session_impl *in, struct bk_await *wait)
@@ -253,8 +254,8 @@ bk_session_close(struct bk_session *s)
 		return;
 	in = bk_session_of(s);
 	bk_session_close_bookies(in);
-	/* Close the store before the env, because the canceled operations may
-	 * still free timers of the env. */
+	/* Close the metadata store before freeing s->env, because the store's
+	 * canceled operations may still free timers that belong to s->env. */
 	bk_meta_close(s->meta);
 	if (s->env != NULL)
 		bk_rpc_free(s->env);

@@ -19,18 +19,22 @@ struct bk_session_config {
 	 * is configured. */
 	bool need_bookies; /* For writers: start every missing bookie. */
 	bool need_any; /* For readers: start all bookies if none is running. */
-	/* For repair: like need_bookies, but does not imply create. */
+	/* For repair: start every missing bookie, but do not create a missing
+	 * metadata store. */
 	bool need_all;
-	/* Create a missing embedded store. need_bookies implies this if no
-	 * cluster is configured. */
+	/* Create the embedded metadata store if it is missing. `need_bookies`
+	 * implies this if no cluster is configured. */
 	bool create;
-	int64_t timeout; /* Timeout (ns) for the store; 0 means 10 s. */
+	int64_t timeout; /* Metadata store timeout (ns); 0 means 10 s. */
 	/* ZooKeeper session timeout (ns); 0 means 10 s. */
 	int64_t session_timeout;
-	/* Write to the embedded store from a thread, as daemons need. */
+	/* Write to the embedded metadata store on a separate thread, so that a
+	 * daemon's event loop does not block. */
 	bool own_thread;
 	unsigned wire_version; /* Bookie protocol version; 0 for the default. */
-	size_t window_entries, window_bytes; /* 0 selects the defaults. */
+	/* Limits on a writer's unacknowledged entries and bytes; 0 selects the
+	 * default. */
+	size_t window_entries, window_bytes;
 };
 
 struct bk_session {
@@ -38,7 +42,8 @@ struct bk_session {
 	struct bk_meta *meta;
 	struct bk_tree tree;
 	struct bk_registry *registry; /* NULL unless config.bookies is set. */
-	struct bk_env *env; /* Reaches bookies only with a registry. */
+	/* Can connect to bookies only if `registry` is not NULL. */
+	struct bk_env *env;
 	struct bk_client client;
 	/*
 	 * Optional callbacks for long-running programs, which may set them at
@@ -62,11 +67,13 @@ struct bk_session {
  * Connect to the metadata store, read the ledger layout and list the bookies.
  * Runs the loop until that is complete. On failure, *session is NULL.
  *
- * Returns BK_ENONODE, without logging, if no cluster is configured and the
- * local store does not exist and was not to be created. The caller can treat
- * that as an empty cluster. All other errors are logged. They include
- * BK_ESTORE, BK_ETLS, BK_ESASL, BK_ECONFIG, BK_EACCESS, and BK_ENOLEDGER for a
- * configured embedded store that does not exist.
+ * BK_ENONODE means that no cluster is configured, the local store does not
+ * exist, and `config` did not ask to create it. This is not logged, because the
+ * caller can treat it as an empty cluster.
+ *
+ * All other errors are logged. They include BK_ESTORE, BK_ETLS, BK_ESASL,
+ * BK_ECONFIG and BK_EACCESS. BK_ENOLEDGER means that a configured embedded
+ * store does not exist.
  */
 enum bk_status bk_session_open(const struct bk_session_config *config,
     struct bk_session **session);
@@ -81,8 +88,9 @@ void bk_session_restart_bookies(struct bk_session *s, bk_done_cb *cb,
     void *arg);
 
 /* Replace each ensemble or quorum size in p that is 0 with the default,
- * adjusted to be consistent with the given sizes. The defaults are 2/2/2 with
- * the embedded store and 3/3/2 otherwise. */
+ * adjusted to be consistent with the given sizes. The default ensemble, write
+ * quorum and ack quorum are 2/2/2 with the embedded store and 3/3/2
+ * otherwise. */
 void bk_session_quorum(const struct bk_session *s, struct bk_ledger_params *p);
 
 /* Like bk_status_text(), but adds the numbers of required and writable bookies
@@ -93,8 +101,9 @@ const char *bk_session_status_text(const struct bk_session *s,
  * exit status for it. */
 int bk_session_fail(enum bk_status status, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
-/* Log that an object does not exist because bk_session_open() returned
- * BK_ENONODE, and return the exit status. */
+/* Log that `object` was not found because the local metadata store does not
+ * exist yet, and return the exit status. Call this after bk_session_open() has
+ * returned BK_ENONODE. */
 int bk_session_fail_no_store(const char *object);
 
 #endif

@@ -12,7 +12,9 @@
 
 #define LOCAL_TIMEOUT BK_SECOND
 #define CONNECT_TIMEOUT (5 * BK_SECOND)
-#define START_LIMIT (60 * BK_SECOND) /* Longer than the starter's timeout. */
+/* Wait for local bookies to start; longer than START_TIMEOUT in
+ * local_start.c. */
+#define START_LIMIT (60 * BK_SECOND)
 
 static size_t
 list_writable(void *arg, const char **ids, size_t max)

@@ -13,7 +13,9 @@ struct bk_session_impl {
 	struct bk_local local;
 	struct bk_await connected, step;
 	char reason[600]; /* Why the metadata store is not connected. */
-	bool lost;        /* The current outage has been logged. */
+	/* True while the metadata store connection is lost; prevents repeated
+	 * warnings. */
+	bool lost;
 	struct bk_starter *starter;
 	bk_done_cb *restart_cb;
 	void *restart_arg;
@@ -29,7 +31,8 @@ bk_session_of(struct bk_session *s)
 enum bk_status bk_session_open_bookies(struct bk_session_impl *in);
 enum bk_status bk_session_open_client(struct bk_session_impl *in);
 void bk_session_close_bookies(struct bk_session_impl *in);
-/* Run the loop until wait is done, and return its status or BK_ETIMEOUT. */
+/* Run the loop until the call behind *wait completes, and return its status.
+ * Returns BK_ETIMEOUT if the session's timeout passes first. */
 enum bk_status bk_session_await(struct bk_session_impl *in,
     struct bk_await *wait);
 

@@ -45,7 +45,7 @@ add_piece(struct bk_format *f)
 	return (&f->pieces[f->npieces++]);
 }
 
-/* Parse an encoding suffix, such as "{hex}", after a token. */
+/* Parse an encoding suffix, such as the "{hex}" in "%s{hex}". */
 static int
 parse_encoding(const char **text, enum bk_encoding *encoding)
 {
@@ -66,7 +66,8 @@ parse_encoding(const char **text, enum bk_encoding *encoding)
 	return (-1);
 }
 
-/* Parse a token. *text points just after its "%". */
+/* Parse a format token such as "%s" or "%s{hex}". *text points just after the
+ * "%". */
 static int
 parse_token(const char **text, const char *tokens, struct bk_piece *p)
 {

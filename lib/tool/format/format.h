@@ -11,7 +11,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* The value of a token for one item. */
+/* The value that replaces a format token, such as %s, in the output for one
+ * entry, message or row. */
 struct bk_value {
 	enum { BK_V_NONE, BK_V_INT, BK_V_TEXT, BK_V_BYTES } kind;
 	int64_t number;
@@ -25,13 +26,14 @@ void bk_value_text(struct bk_value *v, const char *text);
 
 struct bk_format;
 
-/* Compile a format. tokens lists the allowed letters, such as "seSRlncb". On
- * failure, returns NULL with a thread-local message in *why. */
+/* Compile a format string. `tokens` lists the letters allowed after "%", such
+ * as "seSRlncb". On failure, returns NULL with a thread-local message in
+ * *why. */
 struct bk_format *bk_format_parse(const char *text, const char *tokens,
     const char **why);
 void bk_format_free(struct bk_format *f);
-/* Return whether the format contains a token. Callers use this to avoid keeping
- * data that is never printed. */
+/* Return whether the format contains "%" followed by `letter`. Callers use this
+ * to avoid keeping data that is never printed. */
 bool bk_format_uses(const struct bk_format *f, char letter);
 
 /*
@@ -70,10 +72,11 @@ bool bk_format_is_scannable(const struct bk_format *f, const char **why);
  * unknown escape. */
 int bk_escape_parse(const char **text);
 
-/* The following functions append to out. They return 0, or -1 when out of
- * memory. */
+/* The following functions append to the buffer `out`. They return 0, or -1 when
+ * out of memory. */
 int bk_put_number(struct bk_buf *out, int64_t n);
-/* Append a time, given in milliseconds since the epoch, as {iso} does. */
+/* Append a time, given in milliseconds since the epoch, in the form
+ * 2009-02-13T23:31:30.123Z. */
 int bk_put_time(struct bk_buf *out, int64_t ms);
 int bk_put_hex(struct bk_buf *out, struct bk_bytes bytes);
 int bk_put_base64(struct bk_buf *out, struct bk_bytes bytes);

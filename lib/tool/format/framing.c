@@ -105,7 +105,8 @@ bk_window_configure(const char *text, size_t *items, size_t *bytes)
 	if (comma != NULL && strspn(comma + 1, "0123456789") == 3 &&
 	    comma[4] == '\0')
 		bk_log(BK_LOG_WARNING,
-		    "window: '%s' means %zu entries or messages and %zu bytes; "
-		    "remove the comma or add a unit",
+		    "window: '%s' means %zu entries or messages and %zu "
+		    "bytes; remove the comma if it separates thousands, "
+		    "or else add a unit to the byte limit",
 		    text, *items, *bytes);
 }

@@ -14,8 +14,8 @@ struct bk_framing_opts {
 	bool null, framed, whole, split, skip_empty;
 };
 
-/* Convert the options into a framing spec for items of at most max bytes. Exits
- * on a usage error. */
+/* Convert the framing options into *f. `max` is the size limit of an entry or
+ * message, in bytes. Exits on a usage error. */
 void bk_framing_configure(const struct bk_framing_opts *given, size_t max,
     struct bk_framing_spec *f);
 

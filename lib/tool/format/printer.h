@@ -25,13 +25,15 @@ struct bk_printer {
 	int (*members)(void *arg, struct bk_buf *out);
 };
 
-/* Initialize p from the options, except for value and members, which the caller
- * sets. tokens lists the allowed format letters. Exits on a usage error. */
+/* Initialize p from the options. The caller sets p->value and p->members.
+ * `tokens` lists the letters allowed after "%" in a format string. Exits on a
+ * usage error. */
 void bk_printer_configure(const struct bk_printer_opts *given,
     const char *tokens, struct bk_printer *p);
 void bk_printer_fini(struct bk_printer *p);
 
-/* Append one item to out. Returns 0, or -1 when out of memory. */
+/* Append one entry or message to `out` in the selected output format. Returns
+ * 0, or -1 when out of memory. */
 int bk_printer_put(const struct bk_printer *p, void *arg,
     struct bk_bytes payload, struct bk_buf *out);
 

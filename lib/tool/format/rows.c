@@ -130,7 +130,8 @@ bk_rows_text(struct bk_rows *o, char letter, const char *text)
 		no_memory();
 }
 
-/* Return a cell as text. An integer is formatted into the buffer number. */
+/* Return a cell as text. An integer is formatted into the caller's buffer,
+ * `number`. */
 static const char *
 cell_text(const struct bk_rows *o, size_t column, const struct cell *c,
     char number[24])

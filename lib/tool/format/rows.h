@@ -50,8 +50,8 @@ void bk_rows_time(int64_t ms, char text[BK_ROWS_TIME]);
 
 struct bk_rows;
 
-/* Start printing rows. columns is not copied. An invalid format string exits
- * with EX_USAGE. */
+/* Start printing rows. The `columns` array is not copied. If the format string
+ * is invalid, the program exits with EX_USAGE. */
 struct bk_rows *bk_rows_open(const struct bk_rows_column *columns, size_t n,
     const struct bk_rows_style *style);
 /* Set a cell of the current row by its column letter. Text is copied. An unset
@@ -60,8 +60,8 @@ void bk_rows_int(struct bk_rows *o, char letter, int64_t value);
 void bk_rows_text(struct bk_rows *o, char letter, const char *text);
 /* Output the current row and start a new one. */
 void bk_rows_emit(struct bk_rows *o);
-/* Print the buffered rows, close standard output and free o. Returns status, or
- * EX_IOERR if standard output could not be written. */
+/* Print the buffered rows, close standard output and free o. Returns the
+ * argument `status`, or EX_IOERR if standard output could not be written. */
 int bk_rows_close(struct bk_rows *o, int status);
 
 #endif

@@ -102,9 +102,9 @@ bk_splitter_eof(struct bk_splitter *c)
 	c->eof = true;
 }
 
-/* Return the next len bytes as an entry, skipping head bytes of framing before
- * it and tail bytes after it. The slice stays valid, because consuming it moves
- * no data. */
+/* Consume `head` bytes of framing, `len` bytes of payload and `tail` bytes of
+ * framing, and describe the payload in *cut. The payload stays valid after it
+ * is consumed, because no data is moved. */
 static enum bk_status
 emit_entry(struct bk_splitter *c, struct bk_split_entry *cut, size_t head,
     size_t len, size_t tail, bool ended)
@@ -173,8 +173,8 @@ next_delim(struct bk_splitter *c, struct bk_split_entry *cut)
 		len = bk_buf_len(&c->buf);
 		if (end != NULL)
 			len = (size_t)(end - bk_buf_head(&c->buf));
-		/* Trailing bytes that could start a delimiter do not count
-		 * toward the limit yet. */
+		/* The last bytes of an incomplete entry may be the start of a
+		 * delimiter, so they do not count toward the size limit yet. */
 		if (len >
 		    s->max + (end != NULL || c->eof ? 0 : s->delim_len - 1))
 			return (too_big(c, cut));

@@ -19,7 +19,10 @@ enum bk_framing {
 	BK_FRAME_DELIM,  /* delimiter of 1 to 16 bytes; "\n" by default */
 	BK_FRAME_LENGTH, /* -r: each entry has a 4-byte big-endian length */
 	BK_FRAME_WHOLE,  /* -w: the whole stream is one entry, even if empty */
-	BK_FRAME_RAW,    /* --raw: each read, in pieces of up to chunk bytes */
+	/*
+	 * --raw: the data of each read(2) is one entry, split at the chunk size
+	 */
+	BK_FRAME_RAW,
 };
 
 struct bk_framing_spec {
@@ -46,8 +49,8 @@ struct bk_split_entry {
 	bool ended;
 };
 
-/* Append an entry with its framing. A delimiter is added only if ended is true.
- * Returns 0, or -1 when out of memory. */
+/* Append an entry with its length prefix or delimiter. A delimiter is added
+ * only if `ended` is true. Returns 0, or -1 when out of memory. */
 int bk_frame_put(const struct bk_framing_spec *spec, struct bk_bytes payload,
     bool ended, struct bk_buf *out);
 

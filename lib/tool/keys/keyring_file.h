@@ -7,8 +7,8 @@
 
 #include "crypto/encrypt.h"
 
-/* The option table entry for --seal. path is a const char * variable that is
- * initially NULL, and what is the help text. */
+/* The option table entry for --seal. `path` is a const char * variable that is
+ * initially NULL, and `what` is the help text. */
 /* clang-format off */
 #define BK_KEYRING_OPT(path, what) \
 	{0, "seal", BK_OPT_TEXT, BK_OPT_HIDDEN, &(path), .arg = "FILE", \
@@ -21,9 +21,9 @@
  * its content is invalid. */
 struct bk_keyring *bk_keyring_load(const char *path);
 
-/* Return the message for an entry or message that could not be read or
- * decrypted. keyring is the key set that was used, or NULL. The result is valid
- * until the next call. */
+/* Return the error text for an entry or message that could not be read or
+ * decrypted. `keyring` holds the keys that were tried, or is NULL. The result
+ * is valid until the next call. */
 const char *bk_decrypt_status_text(const struct bk_keyring *keyring,
     enum bk_status status);
 

@@ -34,8 +34,8 @@ bk_password_read(const char *path, struct bk_password *password, bool *got,
 			return (BK_ETOOBIG);
 		return (optional && errno == ENOENT ? BK_OK : BK_ESYS);
 	}
-	/* The bytes stay as they are, because other clients may read the same
-	 * file and compare them exactly. See bk_text_same_secret(). */
+	/* Remove only a final newline, and do not convert the encoding: other
+	 * clients may read the same file and compare passwords byte by byte. */
 	if ((n = bk_buf_len(&file)) > 0)
 		password->data = bk_buf_head(&file);
 	if (n > 0 && password->data[n - 1] == '\n')

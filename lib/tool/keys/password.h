@@ -17,12 +17,13 @@
 /* clang-format on */
 
 /*
- * Read a password file and strip one trailing newline. If path is NULL, use
- * "bk.password" in $CREDENTIALS_DIRECTORY if it exists; otherwise *got is false
- * and the password is empty. The password is valid until the next call.
+ * Read a password file and strip one trailing newline. If `path` is NULL, read
+ * "bk.password" in $CREDENTIALS_DIRECTORY. If that default file does not exist,
+ * *got is false and the password is empty. The password is valid until the next
+ * call.
  *
  * Returns BK_OK, BK_ESYS with errno, or BK_ETOOBIG above BK_PASSWORD_MAX bytes.
- * After an error, failed contains the file name.
+ * After an error, `failed` contains the file name.
  */
 enum bk_status bk_password_read(const char *path, struct bk_password *password,
     bool *got, char failed[512]);

@@ -7,9 +7,9 @@
 
 #include "crypto/trust.h"
 
-/* Load the files on the first call, and set *trust, which lives until the
- * program exits. Returns 0, or -1 after logging an error; the caller should
- * then exit with EX_CONFIG. */
+/* Set *trust to this program's key and trusted peers, which live until the
+ * program exits. The first call loads --key-file and --peers-file. Returns 0,
+ * or -1 after logging an error; the caller should then exit with EX_CONFIG. */
 int bk_trust_config_open(struct bk_trust **trust);
 /* Reload the peers file. Returns 0, or -1 after logging an error, with the
  * previous peers still in effect. */

@@ -30,9 +30,9 @@ static bk_complete_source_fn *cluster_source;
 static const char *prefix;
 static struct bk_buf output;
 
-/* Maps the placeholders in option tables and usage lines to kinds of
- * candidates. NAME and LEDGER count only as operands, because options use them
- * with other meanings. */
+/* Maps the placeholders in option tables and usage lines to kinds of completion
+ * candidates. NAME and LEDGER are completed only as operands, because they have
+ * other meanings as option values. */
 static const struct {
 	const char *word;
 	bool operand_only;
@@ -96,8 +96,10 @@ is_literal(const char *word)
 	    word[strspn(word, "abcdefghijklmnopqrstuvwxyz-")] == '\0');
 }
 
-/* Process alternatives such as "NAME|LEDGER". Offers the keywords among them,
- * and returns the kinds of the placeholders. */
+/* Complete an argument whose usage text lists alternatives, such as
+ * "NAME|LEDGER". Lower-case keywords are offered as candidates directly.
+ * Returns a bit mask of the kinds of candidates that the placeholders stand
+ * for. */
 static unsigned
 kinds_of(const char *text, bool operand)
 {
@@ -180,8 +182,8 @@ long_option(const struct bk_program *p, const char *word, const char **value)
 	return (bk_opt_find(p, name));
 }
 
-/* Return the option that takes a value in a group of letters such as "-qd", or
- * NULL if there is none. */
+/* In a group of short options such as "-qd", find the first option that takes a
+ * value. Returns NULL if there is none. */
 static struct bk_opt *
 short_option(const struct bk_program *p, const char *word, const char **value)
 {

@@ -33,15 +33,18 @@ bk_complete_source_fn bk_complete_from_store;
 /* Offers topics from the running hubs. */
 bk_complete_source_fn bk_complete_from_hubs;
 
-/* Set the source of candidates from the cluster; by default there is none. Call
- * this before bk_opt_parse(). */
+/* Set the function that fetches completion candidates, such as topic names,
+ * from the cluster. By default none are fetched. Call this before
+ * bk_opt_parse(). */
 void bk_complete_set_source(bk_complete_source_fn *words);
 
-/* Offer a candidate, which is ignored unless it starts with the typed prefix.
- * help may be empty. */
+/* Offer `word` as a completion candidate, with a description in `help` that may
+ * be empty. The word is ignored unless it starts with the prefix that the user
+ * typed. */
 void bk_complete_offer(const char *word, const char *help);
 
-/* Print the candidates for the last of n > 0 words, and exit. */
+/* Print the completion candidates for words[n - 1], and exit. n must be at
+ * least 1. */
 void bk_complete(const struct bk_program *p, int n, char **words)
     __attribute__((noreturn));
 /* Complete a subcommand name: call bk_complete_begin() with the typed prefix,

@@ -72,9 +72,9 @@ is_ascii_blank(char c)
 	return (c == ' ' || c == '\t' || c == '\r');
 }
 
-/* Returns a copy of the uninterpreted value: everything after the first word,
- * up to an LF or a "#" comment. Version 0.1.0 uses this text as a directory
- * name, so data may be stored under it. */
+/* Return a copy of a setting's raw value: everything after the first word, up
+ * to an LF or a "#" comment. Version 0.1.0 takes this raw text as the directory
+ * name, so callers check whether data exists under that name. */
 static char *
 literal_value(const char *at, const char *end)
 {
@@ -107,9 +107,10 @@ parse_line(const struct source *s, char *text, const char *literal,
 	(void)snprintf(where, sizeof(where), "%s:%u", s->name, number);
 	if (*text == '[')
 		return (refuse(s,
-		    "%s: a section header is ambiguous: every setting "
-		    "applies to all programs; remove it, or use a separate "
-		    "file with --config",
+		    "%s: section headers are not supported, because "
+		    "every setting applies to all programs; remove this "
+		    "line, or give each program its own file with "
+		    "--config",
 		    where));
 	if ((line.name = bk_text_setting(text, &value, &why)) == NULL)
 		return (refuse(s, "%s: %s", where, why));

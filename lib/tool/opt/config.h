@@ -33,21 +33,25 @@ typedef int bk_config_fn(void *arg, const struct bk_config_line *line,
     const char **why);
 
 /* Pass each setting of a file to set(), in order. Returns 0, or -1 with a
- * message in why that names the file and line. errno is ENOENT only if the file
- * itself, not an included one, is missing. */
+ * message in `why` that names the file and line. errno is ENOENT only if the
+ * file itself, not an included one, is missing. */
 int bk_config_read(const char *path, bk_config_fn *set, void *arg, char *why,
     size_t whylen);
-/* Like bk_config_read(), but parses text in memory, for tests. name is used in
- * messages and to resolve relative includes. */
+/* Like bk_config_read(), but parses text in memory, for tests. `name` is the
+ * file name to use in messages and for resolving relative includes. */
 int bk_config_text(const char *text, size_t len, const char *name,
     bk_config_fn *set, void *arg, char *why, size_t whylen);
 
-/* Reads an environment variable. Returns false if it is unset or empty. */
+/* Fill *line with the value of an environment variable. Returns false if the
+ * variable is unset or empty. */
 bool bk_config_variable(const char *variable, struct bk_config_line *line);
-/* Sets an option from a line, as bk_opt_set() does from text. */
+/* Set an option from a config file line or an environment variable, unless a
+ * source with higher precedence has set it. Returns 0, or -1 with the reason in
+ * *why. */
 int bk_config_set(struct bk_opt *o, const struct bk_config_line *line,
     enum bk_opt_origin origin, const char **why);
-/* Whether a literal value, such as "= /srv/bk", means the directory dir. */
+/* Return whether the raw text of a config value, such as "= /srv/bk", names the
+ * directory `dir` once it is parsed. */
 bool bk_config_means_dir(struct bk_bytes literal, const char *dir);
 
 /* Get the path of the user's config file, or "" if there is no home
@@ -71,16 +75,19 @@ struct bk_setting {
 /* The number of settings is capped deliberately, because administrators have to
  * consider each one. */
 #define BK_SETTINGS_MAX 40
-/* The smallest "memory" setting for a bookie. The lower minimum in bk_settings
- * applies to hubs. */
+/* The smallest "memory" setting that a bookie accepts. Hubs accept the lower
+ * minimum that is listed in bk_settings. */
 #define BK_BOOKIE_MEMORY_MIN (2 << 20)
 
 /* All settings, sorted by name and terminated by a NULL name. */
 extern const struct bk_setting bk_settings[];
-/* Finds a setting by any spelling of its name, or returns NULL. */
+/* Find a setting by name, ignoring letter case, "-" and "_". Returns NULL if
+ * there is none. */
 const struct bk_setting *bk_setting_find(const char *name);
-/* Returns the reason to report for a refused value: why, unless the value is
- * the text that "bk-ledger config" shows as the default. s may be NULL. */
+/* Return the error text for an invalid value of setting s, which may be NULL.
+ * Normally that is `why`. If the user copied the description of the default
+ * that "bk-ledger config" prints, such as "never", the text advises omitting
+ * the setting instead. */
 const char *bk_setting_refusal(const struct bk_setting *s, const char *value,
     const char *why);
 

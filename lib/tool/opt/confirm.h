@@ -7,8 +7,9 @@
 
 #include <stdbool.h>
 
-/* Unless yes is true, prompt with the formatted text and "? [y/N]". Exits with
- * EX_USAGE if there is no terminal, or with 1 if the user declines. */
+/* Prompt with the formatted text and "? [y/N]", unless `yes` (the -y option) is
+ * true. Exits with EX_USAGE if there is no terminal, or with 1 if the user
+ * declines. */
 void bk_confirm(bool yes, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
 

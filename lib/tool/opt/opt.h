@@ -21,7 +21,7 @@ enum bk_opt_kind {
 	BK_OPT_SIZE,  /* int64_t bytes: 64k 1M 2G */
 	BK_OPT_TIME,  /* int64_t ns: 100ms 5s 10m 30d; no unit means seconds */
 	/* const char *, for an optional value as in --raw[=SIZE]. It is "" if
-	 * the value is omitted. Such an option has no letter. */
+	 * the value is omitted. Such an option has no short form. */
 	BK_OPT_OPTTEXT,
 	BK_OPT_LIST, /* struct bk_opt_list: may be repeated */
 };
@@ -61,7 +61,9 @@ struct bk_opt {
 	int64_t min, max;
 	/* Where the value came from; set by the parser. */
 	enum bk_opt_origin origin;
-	const char *where; /* Set by the parser, such as "/etc/bk/config:3". */
+	/* Location of the value, such as "/etc/bk/config:3"; set by the
+	 * parser. */
+	const char *where;
 };
 
 /* Terminates an option table. */
@@ -120,14 +122,15 @@ int bk_close_stdout(void);
 struct bk_opt *bk_opt_find(const struct bk_program *p, const char *name);
 
 /* Set an option from text, unless a source with higher precedence has already
- * set it. where is not copied. Returns 0, or -1 with the reason in *why. */
+ * set it. `where` names the source, such as "FILE:LINE", and is not copied.
+ * Returns 0, or -1 with the reason in *why. */
 int bk_opt_set(struct bk_opt *o, const char *text, enum bk_opt_origin origin,
     const char *where, const char **why);
 
-/* Parsers for option values. Each returns 0, or -1 with a static reason in *why
- * that is worded to follow the value in a message. Sizes ("64k", "1.5 GB") use
- * powers of 1024. A time ("5s", "1h30m", "30 days") without a unit is in
- * seconds. */
+/* Parsers for option values. Each returns 0, or -1 with a static reason in
+ * *why, such as "is too large", to print after the value. Sizes ("64k", "1.5
+ * GB") use powers of 1024. A time ("5s", "1h30m", "30 days") without a unit is
+ * in seconds. */
 int bk_parse_size(const char *text, int64_t *bytes, const char **why);
 int bk_parse_time(const char *text, int64_t *ns, const char **why);
 int bk_parse_bool(const char *text, bool *value, const char **why);

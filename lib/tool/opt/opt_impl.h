@@ -20,10 +20,10 @@ int bk_opt_fill(const struct bk_program *p);
 char *bk_opt_keep(const char *text);
 /* Expands a leading "~" or "~USER". */
 const char *bk_opt_expand_home(const char *path);
-/* Like bk_opt_set(), but first resolves a path or an address list. literal is
- * the value as written in a file or variable, and NULL for the command line.
- * Also fails if a directory name is ambiguous, or if data is stored under its
- * literal spelling. */
+/* Like bk_opt_set(), but first expands "~" in paths and trims blanks in address
+ * lists. `literal` is the raw value from a config file or variable, and NULL
+ * for the command line. Also fails if a directory name looks like a typing
+ * error, or if data exists in a directory named by the unexpanded text. */
 int bk_opt_set_typed(struct bk_opt *o, const char *value, const char *literal,
     enum bk_opt_origin origin, const char *where, const char **why);
 

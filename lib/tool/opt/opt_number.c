@@ -68,8 +68,9 @@ is_listed(const char *word, size_t len, const char *list)
 	return (false);
 }
 
-/* Reads a term and advances *text. On failure it changes *why only if it
- * has a more specific reason than the caller. */
+/* Parse a number with an optional unit, such as "1.5 GiB", and advance *text.
+ * On failure, *why keeps the caller's general message unless there is a more
+ * specific one. */
 static int
 read_term(const char **text, struct term *t, const char **why)
 {
@@ -97,7 +98,8 @@ read_term(const char **text, struct term *t, const char **why)
 	return (0);
 }
 
-/* Returns the scale of the term's unit, or 0 if the unit is unknown. */
+/* Return the multiplier for the unit in t, such as 1024 for "k", or 0 if the
+ * unit is unknown. */
 static int64_t
 find_scale(const struct term *t, const struct unit *units)
 {
@@ -107,7 +109,8 @@ find_scale(const struct term *t, const struct unit *units)
 	return (units->scale);
 }
 
-/* Adds the term, rounded down, to *sum. */
+/* Multiply the number in t by `scale`, round down, and add the result to
+ * *sum. */
 static int
 scale_term(const struct term *t, int64_t scale, int64_t *sum, const char **why)
 {

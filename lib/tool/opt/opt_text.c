@@ -65,10 +65,13 @@ has_file(const char *dir, const char *name, struct stat *st)
 	    stat(path, st) == 0);
 }
 
-/* Return an error message if data exists under the literal spelling of dir, and
- * NULL otherwise. Version 0.1.0 treats "=", quotes and "~" as part of a
- * directory name. Such a name is relative to the working directory, which for a
- * service is the root. */
+/*
+ * Return an error message if data exists in a directory named by the raw
+ * setting `literal` rather than by its parsed form `dir`. Otherwise return
+ * NULL. Version 0.1.0 creates such directories, because it treats "=", quotes
+ * and "~" as part of the name. The raw name is looked up in the working
+ * directory and in "/", where services run.
+ */
 static const char *
 find_misplaced(const char *dir, const char *literal, const char *marker)
 {
@@ -77,7 +80,8 @@ find_misplaced(const char *dir, const char *literal, const char *marker)
 	struct stat old, now;
 	char path[PATH_MAX];
 
-	/* The literal value of "data=DIR" is empty. */
+	/* There is nothing to check if the raw value equals `dir` or is empty.
+	 * It is empty for a line without blanks, such as "data=DIR". */
 	if (*literal == '\0' || strcmp(dir, literal) == 0)
 		return (NULL);
 	for (size_t i = 0; i < 2; i++) {
@@ -136,8 +140,9 @@ find_ambiguity(const char *dir)
 	return (NULL);
 }
 
-/* Expand and check a directory name. marker names a file that such a directory
- * contains once it is in use. Returns NULL with *why on failure. */
+/* Expand "~" in a directory name and check the name for mistakes. `marker` is
+ * the name of a file whose presence shows that a directory holds data. Returns
+ * NULL with *why on failure. */
 static const char *
 resolve_dir(const char *value, const char *literal, const char *marker,
     const char **why)

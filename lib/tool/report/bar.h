@@ -6,8 +6,9 @@
 
 #define BK_BAR_SIZE 11 /* Buffer size, including the NUL. */
 
-/* Draw a bar, such as "######----" for 6 of 10. The bar is empty only if part
- * is 0, and full only if part has reached all. */
+/* Draw the fraction part / all as a bar, such as "######----" for 6 of 10. The
+ * bar is empty only if `part` is 0, and full only if `part` has reached
+ * `all`. */
 void bk_bar(int64_t part, int64_t all, char out[BK_BAR_SIZE]);
 
 #endif

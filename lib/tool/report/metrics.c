@@ -7,7 +7,8 @@
 #include <jansson.h>
 #include <string.h>
 
-/* The rendering state. object is set for JSON, and out for the text format. */
+/* The state while metrics are rendered. `object` is set for JSON output, and
+ * `out` for the Prometheus text format. */
 struct bk_metrics {
 	struct bk_buf *out;
 	json_t *object;

@@ -21,10 +21,8 @@ struct bk_metrics;
 /* Reports all metrics to m, which is valid only during the call. */
 typedef void bk_metrics_cb(void *arg, struct bk_metrics *m);
 
-/*
- * Append the metrics to out in version 0.0.4 of the text format. Returns 0, or
- * -1 when out of memory.
- */
+/* Append the metrics to `out` in the Prometheus text format, version 0.0.4.
+ * Returns 0, or -1 when out of memory. */
 int bk_metrics_text(bk_metrics_cb *list, void *arg, struct bk_buf *out);
 /* Return the metrics as one line of JSON, which the caller frees, or NULL when
  * out of memory. */
@@ -46,8 +44,8 @@ void bk_metrics_time_counter(struct bk_metrics *m, const char *name,
  * must end in "seconds". */
 void bk_metrics_histogram(struct bk_metrics *m, const char *name,
     const char *help, const struct bk_hist *times);
-/* Report a string. The text format has a gauge NAME_info with the value 1 and
- * the string as its label NAME. */
+/* Report a string value. In the Prometheus text format it appears as the gauge
+ * PREFIX_NAME_info{NAME="text"} with the value 1. */
 void bk_metrics_info(struct bk_metrics *m, const char *name, const char *help,
     const char *text);
 

@@ -16,11 +16,14 @@
 
 #define PERIOD (500 * BK_MS)
 #define FIRST_DRAW BK_SECOND /* Delay before the first line is drawn. */
-/* The initial burst is excluded from the rate. */
+/* Progress during this initial time is left out of the rate, because work often
+ * starts with a burst. */
 #define WARM_UP (FIRST_DRAW / 2)
-#define RATE_PERIOD (5 * BK_SECOND) /* Rates cover 5 to 10 seconds. */
-#define COLUMNS 80                  /* Used if the terminal width is unknown. */
-#define LEFT_MAX 8640000 /* Longer estimates (seconds) are not shown. */
+/* Rates are averaged over one to two of these periods. */
+#define RATE_PERIOD (5 * BK_SECOND)
+#define COLUMNS 80 /* Used if the terminal width is unknown. */
+/* The estimated time left is shown only below this many seconds. */
+#define LEFT_MAX 8640000
 
 /* The progress at one point in time. */
 struct mark {
@@ -32,8 +35,10 @@ struct mark {
 struct bk_progress {
 	struct bk_progress_work work;
 	struct bk_signal *sigusr1;
-	struct bk_timer *timer;   /* NULL if no progress line is drawn. */
-	struct mark older, newer; /* Rates are measured from older. */
+	struct bk_timer *timer; /* NULL if no progress line is drawn. */
+	/* Two past samples. Rates are measured from `older`, which `newer`
+	 * replaces every RATE_PERIOD. */
+	struct mark older, newer;
 	bool began;
 	bool drawn;
 };

@@ -16,7 +16,7 @@
 /* The current progress. Unknown values are 0. */
 struct bk_progress_state {
 	uint64_t n, total; /* Items done, and their total. */
-	double part;       /* Progress of unfinished items, in items. */
+	double part; /* Sum of the completed fractions of unfinished items. */
 	/* Bytes done, and their total. If known, these determine the time
 	 * estimate. */
 	uint64_t bytes, all_bytes;
@@ -35,9 +35,9 @@ struct bk_progress_work {
 	const char *what;   /* What is counted, such as "entries stored". */
 	bk_progress_fn *look;
 	void *arg;
-	/* The operation writes data to standard output. The line is then drawn
-	 * only if that is a regular file, because the data could otherwise
-	 * reach the same terminal. */
+	/* True if the operation writes data to standard output. The progress
+	 * line is then drawn only if standard output is a regular file, because
+	 * the data could otherwise mix with the line on the terminal. */
 	bool prints;
 };
 

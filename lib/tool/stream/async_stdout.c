@@ -30,8 +30,10 @@ struct bk_async_stdout {
 	struct bk_timer *flush_timer;
 	struct bk_buf buf;
 	size_t high;
-	int64_t written, consumed, synced; /* offsets in the output */
-	bool reset;                        /* see bk_async_stdout_was_reset() */
+	/* Total bytes written, known to be read by the reader, and synced to
+	 * disk. */
+	int64_t written, consumed, synced;
+	bool reset; /* see bk_async_stdout_was_reset() */
 	bool flush_scheduled;
 	bool was_full;
 	int error;
@@ -259,9 +261,10 @@ bk_async_stdout_written(const struct bk_async_stdout *o)
 	return (o->written);
 }
 
-/* Closing a Unix socket discards its unread data, which then looks as if it had
- * been read. The kernel sets ECONNRESET before it discards anything, so the
- * error must be checked after the queue length. */
+/* If the reader closes a Unix socket, the kernel discards the unread data, and
+ * SIOCOUTQ then suggests that all of it was read. The kernel sets ECONNRESET
+ * before it discards anything. Checking for that error after SIOCOUTQ therefore
+ * detects this case. */
 int64_t
 bk_async_stdout_consumed(struct bk_async_stdout *o)
 {

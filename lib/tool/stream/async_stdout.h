@@ -17,8 +17,8 @@
 struct bk_async_stdout;
 
 struct bk_async_stdout_events {
-	/* Called when the buffer, after being full, falls below half of
-	 * high. */
+	/* Called when a full buffer has drained to less than half of its
+	 * high-water mark. */
 	void (*drained)(void *arg);
 	/* Called with the errno of a failed write, or with EPIPE if the reader
 	 * has exited (see bk_end_by_sigpipe()). Nothing is written afterwards.
@@ -27,7 +27,7 @@ struct bk_async_stdout_events {
 };
 
 /* Start writing to fd, which the caller still owns. The buffer counts as full
- * from high bytes on. Returns NULL with errno on failure. */
+ * when it holds at least `high` bytes. Returns NULL with errno on failure. */
 struct bk_async_stdout *bk_async_stdout_new(struct bk_loop *loop, int fd,
     size_t high, const struct bk_async_stdout_events *events, void *arg);
 /* Free o, which may be NULL, and discard any unwritten output. */

@@ -1,6 +1,6 @@
 /*
- * ingest.c - passes input items to the target, prints the stored items, and
- * handles signals.
+ * ingest.c - passes input items (entries or messages) to the code that stores
+ * them, prints the stored items, and handles signals.
  */
 #include "tool/stream/ingest.h"
 
@@ -19,10 +19,10 @@
 #include <unistd.h>
 
 #define OUTPUT_MAX 1048576 /* Buffered output at which input pauses. */
-/* Time limit for items in flight after a signal other than SIGTERM or
- * SIGINT. */
+/* How long to wait for outstanding acknowledgements after a signal other than
+ * SIGTERM or SIGINT. */
 #define SIGNAL_GRACE (5 * BK_SECOND)
-/* Time limit for the close after repeated signals. */
+/* How long to wait for ops.close() to complete after a second signal. */
 #define CLOSE_GRACE BK_SECOND
 
 static void
@@ -50,8 +50,9 @@ begin_close(struct bk_ingest *f)
 static void
 add_failed(struct bk_ingest *f, int error)
 {
-	/* After EAGAIN the target calls bk_ingest_resume(), and after EPIPE it
-	 * calls bk_ingest_failed(). */
+	/* Nothing needs doing here: the code behind ops.add() later calls
+	 * bk_ingest_resume() after EAGAIN, or bk_ingest_failed() after
+	 * EPIPE. */
 	if (error == EAGAIN || error == EPIPE)
 		return;
 	if (error == EBADMSG)
@@ -62,16 +63,18 @@ add_failed(struct bk_ingest *f, int error)
 	begin_close(f);
 }
 
-/* Pass items to the target until the input, the target or standard output would
- * block. */
+/* Read entries or messages and pass them to ops.add(). Stop when no input is
+ * available, ops.add() accepts no more, or the standard output buffer is
+ * full. */
 static void
 pump(void *arg)
 {
 	struct bk_ingest *f = arg;
 	int64_t ledger_id = 0, id = 0;
 
-	/* After a signal, ignore a full output buffer, because only the input
-	 * already read can add to it. */
+	/* After a signal, continue even if the standard output buffer is full.
+	 * Its growth is then bounded, because reading stops with the current
+	 * entry or message. */
 	while (!f->closing &&
 	    (f->out == NULL || f->signo != 0 ||
 		!bk_async_stdout_full(f->out))) {
@@ -202,8 +205,10 @@ limit_wait(struct bk_ingest *f, int64_t delay)
 		bk_loop_stop(f->loop);
 }
 
-/* A first SIGTERM waits for the item being read. Any other signal waits only
- * for the items in flight, and a further signal ends that wait too. */
+/* Begin stopping after a signal. A first SIGTERM finishes reading the current
+ * entry or message; any other signal stops reading at once. The program then
+ * waits for outstanding acknowledgements, and a second signal cuts that wait
+ * short. */
 static void
 on_signal(struct bk_ingest *f, int signo)
 {
@@ -223,8 +228,9 @@ on_signal(struct bk_ingest *f, int signo)
 	if (signo != SIGTERM && signo != SIGINT)
 		limit_wait(f, SIGNAL_GRACE);
 	if (again && f->closing) {
-		/* Exit status 0 is still possible if nothing is pending, and
-		 * the close makes the last items visible to readers. */
+		/* If everything is acknowledged, still wait briefly for the
+		 * close. The close makes the last entries visible to readers,
+		 * and the program can then exit 0. */
 		limit_wait(f,
 		    bk_pending_first(f->pending) == NULL ? CLOSE_GRACE : 0);
 	} else if (again || signo != SIGTERM || !f->opened) {
@@ -253,7 +259,9 @@ on_signals_queued(void *arg, int fd, int what)
 	bk_ingest_handle_signals(arg);
 }
 
-/* Runs on the watcher thread while the main thread is connecting. */
+/* Handle a signal that arrives while the main thread is still connecting: save
+ * the input and end the process. This runs on the thread of
+ * bk_interrupt_watch(). */
 static void
 on_early_signal(void *arg, int signo)
 {
@@ -306,9 +314,10 @@ prepare(struct bk_ingest *f)
 	if (f->input == NULL || f->pending == NULL)
 		return (system_error(spec));
 	if (spec->unacked != NULL) {
-		/* Catch signals before creating the file, so that a signal
-		 * cannot leave it empty. A FIFO is the exception: opening it
-		 * can block, and a signal must be able to end that. */
+		/* Catch signals before creating the --unacked file, so that a
+		 * signal cannot leave the file empty. Skip this for a FIFO:
+		 * opening one can block, and a signal must then still terminate
+		 * the program. */
 		if (stat(spec->unacked, &st) == -1 || !S_ISFIFO(st.st_mode))
 			(void)bk_interrupt_catch();
 		f->reads_pipe = bk_input_has_pipe(&spec->input);

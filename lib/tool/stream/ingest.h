@@ -22,7 +22,7 @@
 #include "tool/stream/pending_items.h"
 
 struct bk_ingest_spec {
-	const char *target; /* The target's name in messages. */
+	const char *target; /* Name of the log or topic, for diagnostics. */
 	const char *what;   /* What is counted, such as "entries stored". */
 	struct bk_input_spec input;
 	struct bk_format *format; /* Printed for each stored item, or NULL. */
@@ -40,54 +40,62 @@ struct bk_ingest_opts {
 	bool tee;
 };
 
-/* Complete spec from the options. The caller has already set target, what,
- * input.item and the input files. max is the size limit of an item, and tokens
- * lists the allowed format letters. Exits on a usage error. */
+/* Fill the rest of *spec from the options. The caller has already set `target`,
+ * `what`, input.item and the input files. `max` is the size limit of an entry
+ * or message. `tokens` lists the letters allowed after "%" in a format string.
+ * Exits on a usage error. */
 void bk_ingest_configure(const struct bk_ingest_opts *given, size_t max,
     const char *tokens, struct bk_ingest_spec *spec);
 
 struct bk_ingest_ops {
 	/*
-	 * Start storing an item, and set its ids if they are already known.
-	 * Returns 0, or -1 with errno:
+	 * Start storing an entry or message, and set *ledger_id and *id if they
+	 * are already known. Returns 0, or -1 with errno:
 	 *
-	 * - EAGAIN: the target is full and will call bk_ingest_resume().
-	 * - EPIPE: the target has failed and will call bk_ingest_failed().
+	 * - EAGAIN: there is no capacity; call bk_ingest_resume() when there
+	 *   is.
+	 * - EPIPE: storing has failed; report why with bk_ingest_failed().
 	 * - EBADMSG: the item is invalid, and the reason has been logged.
 	 *
 	 * Any other error is logged and ends the run.
 	 */
 	int (*add)(void *arg, const struct bk_input_item *item,
 	    int64_t *ledger_id, int64_t *id);
-	/* Called when no more items will be added, even after a failure. The
-	 * target calls done() once no item is in flight. */
+	/* Called when no more entries or messages will be added, even after a
+	 * failure. The implementation must call done() once none is in
+	 * flight. */
 	void (*close)(void *arg, bk_done_cb *done, void *done_arg);
-	/* Supplies the format's token values for the oldest pending item. */
+	/* Supplies the values for the -o format, for the stored entry or
+	 * message that is being printed. */
 	bk_value_fn *value;
 };
 
 struct bk_ingest;
 
-/* Create the state of a run, and catch signals. Until bk_ingest_start() or
- * bk_ingest_opened(), a signal saves the input and ends the process. spec is
- * kept by reference and ops is copied. Returns 0, or an exit status after
- * logging an error. */
+/* Create the state of the input loop, and catch signals. Until
+ * bk_ingest_start() or bk_ingest_opened() is called, a signal saves the input
+ * to the --unacked file and ends the process. *spec must stay valid, and *ops
+ * is copied. Returns 0, or an exit status after logging an error. */
 int bk_ingest_new(const struct bk_ingest_spec *spec,
     const struct bk_ingest_ops *ops, void *arg, struct bk_ingest **ingest);
 void bk_ingest_free(struct bk_ingest *f);
 
-/* Until this is called again with NULL, exit() saves all input to the --unacked
- * file. This covers start-up steps that exit on failure. */
+/* Make exit() save all input to the --unacked file, so that no input is lost if
+ * a start-up step exits on failure. Calling this with NULL turns that off
+ * again. */
 void bk_ingest_save_at_exit(const struct bk_ingest_spec *spec);
 
-/* Attach the run to the loop. Returns 0, or -1 with errno. */
+/* Register the input, standard output and signals with the event loop. Returns
+ * 0, or -1 with errno. */
 int bk_ingest_start(struct bk_ingest *f, struct bk_loop *loop);
-/* Report the result of opening the target. With BK_OK, items start to flow.
- * Otherwise the run ends, and the caller must have logged the error. */
+/* Report the result of opening the log or topic. With BK_OK, the calls of
+ * ops.add() begin. Otherwise bk_ingest_run() ends, and the caller must have
+ * logged the error. */
 void bk_ingest_opened(struct bk_ingest *f, enum bk_status status);
-/* Report that the target has capacity again, so that add() is retried. */
+/* Report that ops.add(), which failed with EAGAIN, can accept data again and
+ * should be retried. */
 void bk_ingest_resume(struct bk_ingest *f);
-/* Report that the target has failed; the caller has logged the error. The first
+/* Report that storing has failed; the caller has logged the error. The first
  * failure determines the exit status. */
 void bk_ingest_failed(struct bk_ingest *f, enum bk_status status);
 
@@ -96,23 +104,23 @@ void bk_ingest_failed(struct bk_ingest *f, enum bk_status status);
 int bk_ingest_reject(const struct bk_ingest *f,
     const struct bk_input_item *item, const char *why);
 
-/* Return the queue of items that were added and not yet popped. */
+/* Return the queue of entries or messages that were passed to ops.add() and not
+ * yet removed by bk_ingest_pop(). */
 struct bk_pending_items *bk_ingest_pending(const struct bk_ingest *f);
-/* Print the oldest pending item, if requested, and remove it, because it is
- * stored. For an item that is stored out of order, the caller only sets its
- * stored flag. */
+/* Remove the oldest entry or message from the pending queue once it is stored,
+ * and print it if -o or -T was given. If a later item is acknowledged first,
+ * the caller only sets that item's `stored` flag. */
 void bk_ingest_pop(struct bk_ingest *f);
 
-/* Run the loop until the target has closed or a deadline set by a signal has
- * passed. */
+/* Run the event loop until ops.close() has completed, or until the grace period
+ * after a signal has expired. */
 void bk_ingest_run(struct bk_ingest *f);
-/*
- * Log the first input that is not stored, save the unstored input to the
- * --unacked file, and return the exit status.
- */
+/* Log where the unstored input begins, save that input to the --unacked file,
+ * and return the exit status. */
 int bk_ingest_finish(struct bk_ingest *f);
-/* Return the signal that the caller must pass to bk_end_by_signal() after its
- * cleanup, or 0. SIGTERM is never returned: it leads to an exit status. */
+/* Return the signal that stopped the program, or 0. The caller must pass it to
+ * bk_end_by_signal() after cleaning up. SIGTERM is reported as 0, because the
+ * program then exits normally. */
 int bk_ingest_signal(const struct bk_ingest *f);
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * ingest_finish.c - the end of a writer's run: finds the input that is not
- * stored, saves it to the --unacked file and chooses the exit status.
+ * ingest_finish.c - the last steps of bk-add and hub-pub. They find the input
+ * that is not stored, save it to the --unacked file and choose the exit status.
  */
 #include "tool/stream/ingest_impl.h"
 
@@ -17,8 +17,9 @@
 #include <sysexits.h>
 #include <unistd.h>
 
-/* A stream may never end. After a signal, these limit how long the writer waits
- * for its next bytes and how long it copies streams in total. */
+/* Time limits for copying the rest of a pipe or socket to the --unacked file
+ * after a signal, because such input may never end. The first limits each wait
+ * for more data, and the second limits the whole copy. */
 #define DRAIN_IDLE (2 * BK_SECOND)
 #define DRAIN_TOTAL (10 * BK_SECOND)
 
@@ -34,7 +35,8 @@ save_item(struct bk_ingest *f, size_t source, struct bk_split_entry cut)
 		bk_unacked_put_item(f->unacked, source, cut.payload, cut.ended);
 }
 
-/* Print the items that were stored out of order and save the others. */
+/* Empty the queue of pending entries or messages. Those already acknowledged
+ * count as stored, and the others go to the --unacked file. */
 static void
 save_pending(struct bk_ingest *f)
 {
@@ -52,8 +54,10 @@ save_pending(struct bk_ingest *f)
 	}
 }
 
-/* A failed close is harmless if every item was acknowledged, unless the ledger
- * was deleted, is unreadable, or was closed without some of those items. */
+/* Decide whether a failure to close the ledger or publisher is an error or a
+ * warning. It is an error if some input is unacknowledged. It is also an error
+ * if acknowledged entries may be lost: the ledger was deleted, is unreadable,
+ * or was closed without them. */
 static void
 check_close(struct bk_ingest *f)
 {
@@ -96,7 +100,8 @@ report(const struct bk_ingest *f)
 	bool explained = bk_input_exit(f->input) != 0 || f->bad != 0 ||
 	    (!f->opened && f->failed != BK_OK);
 
-	/* Like any filter, a writer is silent when its reader exits. */
+	/* Print no error if the reader of standard output has exited (EPIPE),
+	 * as is usual for Unix filters. */
 	if (f->has_rest && !explained && f->output_error != EPIPE)
 		bk_log(BK_LOG_ERROR, "%s: unacknowledged input starts at %s",
 		    f->spec->target,
@@ -155,7 +160,8 @@ drain_wait(void *arg, int fd)
 			idle = now + DRAIN_IDLE;
 		if (f->stop_requested && f->drain_deadline == 0)
 			f->drain_deadline = now + DRAIN_TOTAL;
-		/* A terminal or another device has no end to wait for. */
+		/* Give up after a timeout, or at once for a terminal or other
+		 * character device, whose input has no end to wait for. */
 		if (now >= idle ||
 		    (f->stop_requested && now >= f->drain_deadline) ||
 		    (fstat(fd, &st) == 0 && S_ISCHR(st.st_mode)))
@@ -170,11 +176,9 @@ is_success(const struct bk_ingest *f)
 	return (exit_status(f) == EX_OK && bk_ingest_signal(f) == 0);
 }
 
-/*
- * Return whether this run may have been a failed attempt to resend the previous
- * --unacked file: the first input was unreadable, or a pipe was empty or
- * interrupted.
- */
+/* Return whether the old content of the --unacked file must be kept as a copy.
+ * This run may have been an incomplete attempt to resend that content if the
+ * first input was unreadable, or if an input pipe was empty or interrupted. */
 static bool
 may_need_previous(const struct bk_ingest *f)
 {
@@ -185,7 +189,8 @@ may_need_previous(const struct bk_ingest *f)
 	    (status == EX_NOINPUT || status == EX_IOERR ||
 		(f->reads_pipe && !f->has_rest)))
 		return (true);
-	/* A signal that also killed the producer may still be queued. */
+	/* Check for unhandled signals too. A signal that killed the process
+	 * writing to the pipe may also be queued here. */
 	return (f->reads_pipe && (f->signo != 0 || poll(&signals, 1, 0) == 1));
 }
 
@@ -216,8 +221,9 @@ bk_ingest_finish(struct bk_ingest *f)
 	if (!f->has_rest)
 		f->has_rest =
 		    bk_input_has_rest(f->input, &f->source, &f->number);
-	/* The producer may be waiting for the output, so that comes first.
-	 * After a signal, a stalled reader must not delay saving the input. */
+	/* Flush standard output before saving the input, because the process
+	 * that writes the input may be waiting for that output. After a signal,
+	 * do not wait for a slow reader of standard output. */
 	while (flush_output(f) && f->signo == 0)
 		wait_for_output(f);
 	report(f);
@@ -227,8 +233,8 @@ bk_ingest_finish(struct bk_ingest *f)
 	if (f->output_error != 0 && f->output_error != EPIPE)
 		bk_log(BK_LOG_ERROR, "standard output: %s",
 		    strerror(f->output_error));
-	/* A failure of standard output during that wait turns a successful run
-	 * into a failed one, which must also save the unread input. */
+	/* Call save_unread() again: if standard output failed just now, a run
+	 * that looked successful has not yet saved its unread input. */
 	return (saved && save_unread(f) ? exit_status(f) : EX_IOERR);
 }
 

@@ -16,28 +16,36 @@ struct bk_ingest {
 	struct bk_fd *signals;
 	bool reads_pipe; /* an input was a pipe or socket at the start */
 	struct bk_unacked *unacked; /* NULL without --unacked */
-	/* An item that waits for the target's capacity. */
+	/* An entry or message that was read but not yet accepted by
+	 * ops.add(). */
 	struct bk_input_item next_item;
 	bool has_next_item;
-	bool opened;  /* the target accepts items */
-	bool closing; /* nothing more is added */
+	bool opened;  /* True once the log or topic is open. */
+	bool closing; /* True once ops.add() will not be called again. */
 	bool done;
-	bool stop_requested; /* a signal other than PIPE or XFSZ arrived */
-	int signo;           /* the signal that ends the run, or 0 */
-	/* Ends the wait for acknowledgements and standard output. */
+	/* True after a signal other than SIGPIPE or SIGXFSZ. */
+	bool stop_requested;
+	int signo; /* the signal that ends the run, or 0 */
+	/* Monotonic time at which to stop waiting for acknowledgements and
+	 * standard output. It is BK_FOREVER until a signal sets it. */
 	int64_t deadline;
-	/* Ends the copying of streams; 0 until it is set. */
+	/*
+	 * Monotonic time at which to stop copying pipes and sockets to the
+	 * --unacked file. It is 0 until a signal sets it.
+	 */
 	int64_t drain_deadline;
 	int output_error; /* The errno of a failed write to standard output. */
 	int bad;          /* exit status after an invalid item, or 0 */
 	uint64_t nstored;
-	uint64_t bytes_waiting, bytes_stored; /* Payload bytes. */
-	enum bk_status failed;                /* the first failure to store */
-	enum bk_status closed;                /* the result of the close */
+	/* Payload bytes in flight, and payload bytes stored. */
+	uint64_t bytes_waiting, bytes_stored;
+	enum bk_status failed; /* The first error in storing, or BK_OK. */
+	enum bk_status closed; /* The result of ops.close(). */
 
-	/* The input that is not stored at the end of the run. */
+	/* True if some input is not stored at the end of the run. `source` and
+	 * `number` then locate the first such entry or message. */
 	bool has_rest;
-	size_t source; /* Input source of the first item that is not stored. */
+	size_t source; /* Index of the input file. */
 	uint64_t number;
 };
 

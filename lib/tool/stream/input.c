@@ -27,7 +27,7 @@ struct bk_input {
 	int fd; /* The current source, or -1 if it is not open. */
 	struct bk_splitter *splitter;
 	struct bk_fd *watch;    /* NULL if the source cannot be polled. */
-	struct bk_timer *timer; /* Schedules reads if watch is NULL. */
+	struct bk_timer *timer; /* Schedules reads if `watch` is NULL. */
 	uint64_t number;        /* Number of the last item returned. */
 	/* Total input bytes (0 if unknown), and bytes read. */
 	uint64_t size, nread;
@@ -213,9 +213,9 @@ load_message(struct bk_input *in)
 	return (0);
 }
 
-/* Open a file, or return standard input for "-". The open does not block on a
- * FIFO that has no writer yet. That wait happens in the event loop instead,
- * where signals are handled. */
+/* Open a file, or return standard input for "-". O_NONBLOCK keeps open() from
+ * blocking on a FIFO that has no writer yet. The event loop waits for the
+ * writer instead, so that signals are still handled. */
 static int
 open_file(const char *path)
 {
@@ -252,8 +252,8 @@ open_source(struct bk_input *in)
 	return (0);
 }
 
-/* Return how many bytes to read. While stopping, read no further than the end
- * of the current item. */
+/* Return how many bytes to read, at most `space`. After bk_input_stop(), read
+ * no further than the end of the current entry or message. */
 static size_t
 limit(const struct bk_input *in, size_t space)
 {
@@ -287,7 +287,8 @@ read_and_notify(void *arg)
 {
 	struct bk_input *in = arg;
 
-	/* A read of zero bytes would look like the end of the source. */
+	/* Do not call read() with a size of 0, because its result would look
+	 * like the end of the input. */
 	if (in->aborted || in->splitter == NULL || limit(in, 1) == 0)
 		return;
 	if (read_some(in) == -1) {
@@ -457,10 +458,10 @@ is_stdin(const struct stat *st)
 	    in.st_ino == st->st_ino);
 }
 
-/* Whether a stream may have input that no successor can read. That applies to a
- * FIFO whose producer has left, because closing it discards its content, and to
- * the pipe of a process substitution, <(command). fd is -1 if the stream is not
- * open. */
+/* Return whether a pipe may hold input that is lost when this process exits.
+ * That is true of a FIFO whose writer has exited, because closing the FIFO
+ * discards its content. It is also true of a process substitution, <(command).
+ * fd is -1 if the pipe is not open yet. */
 static bool
 stream_has_rest(const char *file, int fd, const struct stat *st)
 {
@@ -517,7 +518,8 @@ bk_input_has_rest(const struct bk_input *in, size_t *source, uint64_t *number)
 	return (false);
 }
 
-/* Copy the rest of the open source. Returns -1 if put() does. */
+/* Pass the rest of the current input file to ops->put(). Returns -1 if put()
+ * fails. */
 static int
 copy_source(struct bk_input *in, const struct bk_input_drain_ops *ops,
     void *arg)
@@ -531,8 +533,9 @@ copy_source(struct bk_input *in, const struct bk_input_drain_ops *ops,
 	while (r == 0 && !in->eof) {
 		if (stream && !ops->wait(arg, in->fd)) {
 			bk_log(BK_LOG_ERROR,
-			    "%s: still open; further input is not saved in "
-			    "the --unacked file",
+			    "%s: stopped waiting for the end of this "
+			    "input; the data not yet read is missing "
+			    "from the --unacked file",
 			    source_name(in, in->source));
 			break;
 		}
@@ -559,9 +562,9 @@ stream_has_ended(int fd)
 	    poll(&p, 1, 0) == 1 && (ioctl(fd, FIONREAD, &n) == -1 || n == 0));
 }
 
-/* Try to leave the rest of the current source to a successor process, and log
- * the outcome. Returns false if the rest must be copied because no other
- * process can read it. */
+/* Try to leave the unread part of the current input for another process to
+ * read, and log the outcome. Returns false if no other process can read it; the
+ * caller must then copy it to the --unacked file. */
 static bool
 try_hand_over(const struct bk_input *in)
 {

@@ -17,7 +17,7 @@ struct bk_input_spec {
 	const char *const *files; /* "-" is standard input */
 	size_t nfiles;            /* 0 selects standard input. */
 	const char *message;      /* The only item (option -m), or NULL. */
-	const char *item;         /* The noun for messages, such as "entry". */
+	const char *item; /* What diagnostics call one item, such as "entry". */
 };
 
 /* Return whether a regular file or FIFO is one of the input sources. */
@@ -52,14 +52,14 @@ int bk_input_start(struct bk_input *in, struct bk_loop *loop,
 /* Get the next item. Its payload is valid until the next call of ready(). */
 enum bk_input_result bk_input_next(struct bk_input *in,
     struct bk_input_item *item);
-/* Return the total size of the input, which is 0 unless all sources are regular
- * files, and the number of bytes read so far. */
+/* bk_input_size() returns the total input size in bytes, or 0 unless all
+ * sources are regular files. bk_input_read() returns the bytes read so far. */
 uint64_t bk_input_size(const struct bk_input *in);
 uint64_t bk_input_read(const struct bk_input *in);
 /* Return the exit status for the error after BK_INPUT_BAD, or 0. */
 int bk_input_exit(const struct bk_input *in);
-/* Read only as much as completes the current item, and leave the rest of the
- * input for a successor process. */
+/* Stop reading at the end of the current entry or message, so that another
+ * process can continue with the rest of the input. */
 void bk_input_stop(struct bk_input *in);
 /* Stop reading, and return no more items, even from buffered input. */
 void bk_input_abort(struct bk_input *in);
@@ -68,24 +68,25 @@ void bk_input_abort(struct bk_input *in);
  * is valid until the next call. */
 const char *bk_input_position(const struct bk_input *in, size_t source,
     uint64_t number);
-/* Return whether input remains that was not given out as an item, and where it
- * begins. The unread part of a stream that a successor can continue, such as a
- * pipe on standard input, does not count. */
+/* Return whether input remains that bk_input_next() has not returned, and set
+ * *source and *number to where it begins. Unread data that another process can
+ * still read, such as a pipe on standard input, does not count. */
 bool bk_input_has_rest(const struct bk_input *in, size_t *source,
     uint64_t *number);
 
 struct bk_input_drain_ops {
-	/* Take the next bytes of a source. Returning -1 ends the copy. */
+	/* Receives the next bytes of an input file. Returning -1 ends the
+	 * copy. */
 	int (*put)(void *arg, size_t source, struct bk_bytes bytes);
-	/* Wait until a stream is readable. Returning false skips the rest of
-	 * that stream. Not called for files. */
+	/* Wait until a pipe, socket or terminal is readable. Returning false
+	 * skips the rest of that input. Not called for regular files. */
 	bool (*wait)(void *arg, int fd);
 };
 
-/* Pass all input that was not returned as an item to ops->put(), unchanged. A
- * source that cannot be read is logged, sets bk_input_exit() and is skipped. If
- * hand_over is true, streams that a successor can continue are skipped with a
- * warning. */
+/* Pass all input that bk_input_next() has not returned to ops->put(),
+ * unchanged. An unreadable source is logged and skipped, and bk_input_exit()
+ * then reports the error. If `hand_over` is true, input that another process
+ * can still read is skipped; a message is logged for such a pipe. */
 void bk_input_drain(struct bk_input *in, bool hand_over,
     const struct bk_input_drain_ops *ops, void *arg);
 

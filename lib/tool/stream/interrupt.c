@@ -93,8 +93,8 @@ bk_interrupt_next(void)
 {
 	int signo = dequeue();
 
-	/* The main thread may queue UNWATCH while the watcher handles a
-	 * signal. */
+	/* Skip UNWATCH, which is not a signal. The main thread may queue it
+	 * while the watcher thread is handling a signal. */
 	return (signo == UNWATCH ? dequeue() : signo);
 }
 

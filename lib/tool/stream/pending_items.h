@@ -19,15 +19,16 @@ struct bk_pending_item {
 
 struct bk_pending_items;
 
-/* Create a queue. If keep is true, it also stores copies of the payloads.
- * Returns NULL when out of memory. */
+/* Create a queue. If `keep` is true, the queue also stores copies of the
+ * payloads. Returns NULL when out of memory. */
 struct bk_pending_items *bk_pending_new(bool keep);
 void bk_pending_free(struct bk_pending_items *p);
 /* Append an item. Returns 0, or -1 when out of memory. */
 int bk_pending_push(struct bk_pending_items *p,
     const struct bk_input_item *item, int64_t ledger_id, int64_t id);
-/* Return the oldest item, or NULL, and its payload, which is empty unless
- * payloads are kept. Both are valid until the next push. */
+/* bk_pending_first() returns the oldest item, or NULL. bk_pending_payload()
+ * returns its payload, which is empty unless the queue stores payloads. Both
+ * results are valid until the next push. */
 struct bk_pending_item *bk_pending_first(const struct bk_pending_items *p);
 struct bk_bytes bk_pending_payload(const struct bk_pending_items *p);
 void bk_pending_pop(struct bk_pending_items *p);

@@ -1,6 +1,7 @@
 /*
- * pipe_readers.c - searches /proc for the readers of a pipe. Closing the
- * pipe to see whether a reader remains would kill the producer with SIGPIPE.
+ * pipe_readers.c - searches /proc for the readers of a pipe. The alternative,
+ * closing the pipe to see whether a reader remains, could kill the writing
+ * process with SIGPIPE.
  */
 #include "tool/stream/pipe_readers.h"
 
@@ -38,7 +39,8 @@ bk_is_sole_reader(void)
 		    readlink(path, target, sizeof(target) - 1) == -1)
 			continue;
 		parent_seen = parent_seen || has_prefix(path, parent);
-		/* The mode of the link is the access mode of the descriptor. */
+		/* A link in /proc/PID/fd has read permission only if the
+		 * descriptor is open for reading. */
 		shared = strcmp(target, input) == 0 && lstat(path, &st) == 0 &&
 		    (st.st_mode & S_IRUSR) != 0;
 	}

@@ -8,8 +8,10 @@
 typedef int bk_tally_fn(void *arg, const struct bk_input_item *item,
     const char **why);
 
-/* Read all input and print the lines "WHAT N", "bytes N" and "largest N". check
- * may be NULL. Returns the exit status; invalid input has been logged. */
+/* Read all input and print three lines: "WHAT N" with the number of items,
+ * "bytes N" with their total size, and "largest N" with the largest size.
+ * `check` validates each item and may be NULL. Returns the exit status, after
+ * logging any invalid input. */
 int bk_tally(const struct bk_input_spec *spec, const char *what,
     bk_tally_fn *check, void *arg);
 

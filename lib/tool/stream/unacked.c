@@ -25,19 +25,23 @@ struct bk_unacked {
 	const char *path;
 	const struct bk_framing_spec *framing;
 	int fd;
-	int old_fd;            /* Descriptor for the old content, or -1. */
+	int old_fd; /* Reads the file's content from before this run, or -1. */
 	struct stat old;       /* the file at the start of the run */
 	char target[PATH_MAX]; /* path without symbolic links */
 	/* The temporary file that fd writes to, or "" if fd is the file
 	 * itself. */
 	char temporary[TEMPORARY_MAX];
-	bool renamable; /* temporary has the file's directory, owner and mode */
+	/* True if the temporary file can be renamed over `target`, because it
+	 * has the same directory, owner and mode. */
+	bool renamable;
 	bool regular;
 	bool written;
-	int error;               /* errno of the first failure */
-	size_t source;           /* the source that was written last */
-	char tail[BK_DELIM_MAX]; /* the last bytes of that source */
-	size_t tail_len; /* Bytes in tail, at most the delimiter's length. */
+	int error; /* errno of the first failure */
+	/* Index of the input file whose data was written last. */
+	size_t source;
+	/* The last bytes written, for checking whether they are a delimiter. */
+	char tail[BK_DELIM_MAX];
+	size_t tail_len; /* Bytes in `tail`, at most the delimiter's length. */
 };
 
 static int
@@ -77,7 +81,8 @@ bk_unacked_open(const char *path, const struct bk_input_spec *input)
 	u->old_fd = -1;
 	if (u->regular && u->old.st_size > 0)
 		u->old_fd = open(path, O_RDONLY | O_CLOEXEC);
-	/* The open may have created an input file that was missing. */
+	/* Check again: if `path` also names an input file that did not exist,
+	 * opening it has just created that file. */
 	if (!is_input(path, input))
 		return (u);
 	(void)bk_unacked_close(u, false);
@@ -142,7 +147,8 @@ write_all(struct bk_unacked *u, const void *data, size_t len)
 	}
 }
 
-/* Keep an unterminated last line apart from the next source's first line. */
+/* When the data switches to another input file, write a delimiter if the
+ * previous file did not end with one. Two lines would otherwise be joined. */
 static void
 separate_sources(struct bk_unacked *u, size_t source, struct bk_bytes bytes)
 {
@@ -208,12 +214,14 @@ bk_unacked_publish(struct bk_unacked *u)
 	if (u->error != 0 || rename(u->temporary, u->target) == -1)
 		return;
 	u->temporary[0] = '\0';
-	/* A directory without read permission cannot be synced. */
+	/* Ignore errors, because a directory without read permission cannot be
+	 * synced. */
 	(void)bk_dir_sync_parent(u->target);
 }
 
-/* Copy the content of one descriptor to another, then sync and close the
- * latter. Returns 0 or an errno; if "to" is -1, that is the current errno. */
+/* Copy the content of `from` to `to`, then sync and close `to`. Returns 0 or an
+ * errno value. If `to` is -1, as after a failed open(), returns the current
+ * errno. */
 static int
 copy_file(int from, int to)
 {
@@ -231,7 +239,8 @@ copy_file(int from, int to)
 	return (error);
 }
 
-/* Copy the old content to a new file. Returns 0 or an errno. */
+/* Copy what the --unacked file held before this run to a new file, and log the
+ * name of the copy. Returns 0 or an errno value. */
 static int
 keep_old(const struct bk_unacked *u)
 {
@@ -247,8 +256,9 @@ keep_old(const struct bk_unacked *u)
 		    u->path, name);
 	else
 		bk_log(BK_LOG_ERROR,
-		    "%s: left unchanged, because it cannot be copied: %s; "
-		    "if it was the input of this run, resend only that file",
+		    "%s: left unchanged, because its previous content "
+		    "cannot be backed up: %s; if this run was resending "
+		    "that content, retry with only this file as the input",
 		    u->path, strerror(error));
 	if (error != 0 && name[0] != '\0')
 		(void)unlink(name);
@@ -270,7 +280,8 @@ bk_unacked_close(struct bk_unacked *u, bool keep_previous)
 	}
 	if (error == 0 && !u->written && u->error == 0 && is_stale(u)) {
 		write_all(u, "", 0);
-		/* Emptying the file also works without a temporary file. */
+		/* If no temporary file could be created, truncate the file in
+		 * place. */
 		if (u->fd == -1 && (u->fd = open_file(u->path)) != -1)
 			u->error = ftruncate(u->fd, 0) == 0 ? 0 : errno;
 	}
