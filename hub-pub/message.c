@@ -33,7 +33,8 @@ set_field(void *arg, char letter, struct bk_bytes value)
 		g->k->headers = value;
 }
 
-/* Encode the message header: the -H headers, then those of the input line. */
+/* Encode the message header from the headers given with -H, followed by the
+ * headers in the input line. */
 static int
 build_header(struct builder *k)
 {

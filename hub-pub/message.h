@@ -12,18 +12,20 @@ struct message {
 	struct bk_bytes header; /* an encoded MessageHeader, or empty */
 };
 
-/* Reusable buffers for building one message at a time. Start with o set and the
- * other fields zeroed. */
+/* Reusable buffers for building one message at a time. Before the first use,
+ * set `o` and zero the other fields. */
 struct builder {
 	const struct options *o;
 	struct bk_buf decoded, map, header;
 	struct bk_bytes headers; /* header text of the current line */
-	bool has_fixed;          /* header contains only the -H headers */
+	/* true if `header` holds only the -H headers and can be reused */
+	bool has_fixed;
 };
 
 void builder_fini(struct builder *k);
-/* Build the message for an item. It is valid until the next call, and only as
- * long as the item is. Return 0, or -1 with the reason in *why. */
+/* Build the message for an input item, such as a line. The message is valid
+ * until the next call, and may point into the item. Return 0, or -1 with the
+ * reason in *why. */
 int message_build(struct builder *k, struct bk_bytes item, struct message *m,
     const char **why);
 

@@ -84,8 +84,11 @@ static const struct bk_program program = {
     .opts = table,
 };
 
-/* The unit selects the kind of a rule: "10m" is an age, and "10M" is a size. Of
- * several rules of one kind, the strictest applies. */
+/*
+ * Parse one retention rule of --keep. The unit selects the kind of limit: "10m"
+ * is an age, "10M" a size and "10" a message count. If two rules set the same
+ * limit, the smaller value applies.
+ */
 static void
 parse_rule(const char *rule, struct bk_hub_retention *keep)
 {
@@ -111,8 +114,9 @@ parse_rule(const char *rule, struct bk_hub_retention *keep)
 		*limit = n;
 }
 
-/* Whether the comma after the first rule looks like part of a number, as in
- * "1,500" and "1,5G". Two rules would keep far fewer messages than intended. */
+/* Return whether the first comma in a --keep value looks like part of a number,
+ * as in "1,500" or "1,5G". Reading such a value as two rules would keep only
+ * one message. */
 static bool
 has_numeric_comma(const char *text)
 {
@@ -181,8 +185,8 @@ parse_input_format(struct options *o)
 		bk_usage("option --input: %s", why);
 }
 
-/* Take the topic from the first operand, unless -i gives each line its own.
- * Return the index of the next operand. */
+/* Take the topic from the first operand, unless the -i format reads a topic
+ * from each input line. Return the index of the next operand. */
 static int
 parse_topic(struct options *o, int first, int argc, char **argv)
 {
@@ -224,8 +228,8 @@ parse_hubs(struct bk_hubs_config *h)
 		return;
 	bk_window_configure(given.window, &h->window_messages,
 	    &h->window_bytes);
-	/* A larger value is not an error: a config file may set it for
-	 * bk-add. */
+	/* Reduce an oversized window silently. The value may come from a config
+	 * file, where it is meant for bk-add. */
 	if (h->window_messages > WINDOW_MAX)
 		h->window_messages = WINDOW_MAX;
 }

@@ -1,5 +1,5 @@
 /*
- * probe.c - tests a topic end to end (--probe). It subscribes without a durable
+ * probe.c - tests a topic end to end (--probe). The test creates a temporary
  * subscription, publishes a unique message and times its delivery.
  */
 #include "hub-pub/message.h"
@@ -21,8 +21,9 @@ struct probe {
 	struct bk_hubs *hubs;
 	struct bk_bytes topic;
 	struct bk_buf header;
-	char text[48];          /* "probe " and 128 random bits */
-	int64_t sent, received; /* monotonic nanoseconds, or 0 */
+	char text[48]; /* "probe " and 128 random bits */
+	/* when the test message was sent and received, in monotonic ns, or 0 */
+	int64_t sent, received;
 	bool done;
 	enum bk_status status;
 };

@@ -17,21 +17,23 @@ struct publish {
 	struct builder builder; /* builds the messages to publish */
 	size_t npending;
 	bool failed;      /* a failure has been reported */
-	bool sent;        /* a hub has, or may have, stored something */
+	bool sent;        /* true once a hub may have stored a message */
 	bk_done_cb *done; /* called after the last response, or NULL */
 	void *done_arg;
 
-	/* The message that -o is printing, rebuilt from the first pending
-	 * item. */
+	/* The message that -o is printing. It is rebuilt from the oldest
+	 * pending input item. */
 	struct builder printed_builder;
 	struct message printed;
-	uint64_t printed_number; /* its number, from 1; 0 if none */
+	/* input number of `printed`, counted from 1; 0 if there is none */
+	uint64_t printed_number;
 	struct bk_buf headers;
 };
 
 /* Callbacks of the input loop. */
 
-/* Publish one input item. Its tag is its sequence number in the input. */
+/* Publish one input item. The publish is tagged with the item's sequence
+ * number, by which on_published() finds the item again. */
 static int
 add(void *arg, const struct bk_input_item *item, int64_t *ledger_id,
     int64_t *id)
@@ -71,7 +73,10 @@ end(void *arg, bk_done_cb *done, void *done_arg)
 	p->done_arg = done_arg;
 }
 
-/* Build p->printed from the first pending item. Return false on failure. */
+/*
+ * Rebuild the message of the oldest pending input item in p->printed, so that
+ * -o can print it. Return false on failure.
+ */
 static bool
 build_printed(struct publish *p, const struct bk_pending_items *pending)
 {

@@ -19,8 +19,8 @@
 #include <uthash.h>
 
 #define LINE_MAX_BYTES (BK_TOPIC_MAX + 24)
-/* How long to wait for final ids, because a program may close its input before
- * it writes the last of its output. */
+/* How long to keep reading acknowledged ids after the consumer has closed its
+ * input. The consumer may still be writing its last ids. */
 #define DRAIN_TIMEOUT (30 * BK_MS)
 
 struct topic_entry {
@@ -83,8 +83,8 @@ find(const struct ack_fd *a, struct bk_bytes name)
 
 /* Lines. */
 
-/* Process a line "ID" or "ID TOPIC". Return false if it is malformed or names
- * no outstanding message. */
+/* Acknowledge the message named by a line "ID" or "ID TOPIC". Return false if
+ * the line is malformed or the message is not awaiting acknowledgement. */
 static bool
 parse_line(struct ack_fd *a, struct bk_bytes line)
 {
@@ -170,8 +170,8 @@ ack_fd_drain(struct ack_fd *a)
 	for (; a->out > 0 && !a->ended && now < end; now = bk_clock_now())
 		if (poll(&p, 1, (int)((end - now) / BK_MS)) == 1)
 			read_some(a);
-	/* Stop watching: any input that the loop saw as readable has been
-	 * read. */
+	/* Stop watching the descriptor. The event loop may still consider it
+	 * readable, and another read could block. */
 	bk_fd_want(a->watch, 0);
 }
 

@@ -16,12 +16,14 @@ struct ack_fd;
 struct ack_fd *ack_fd_new(struct run *r, int fd, void (*changed)(void *arg),
     void *arg);
 void ack_fd_free(struct ack_fd *a);
-/* Record that a message awaits its id. Return 0, or -1 if out of memory. */
+/* Record that the consumer has yet to write this message's id to the
+ * descriptor. Return 0, or -1 if out of memory. */
 int ack_fd_expect(struct ack_fd *a, struct topic *t, uint64_t id);
-/* Read the last ids after the consumer has closed standard output, waiting
- * briefly for them, and then stop reading. Does not call changed(). */
+/* Wait briefly for the last acknowledged ids, and then stop reading. Call this
+ * after the consumer has closed hub-sub's standard output. changed() is not
+ * called. */
 void ack_fd_drain(struct ack_fd *a);
-/* Return the number of messages that await their ids. */
+/* Return the number of messages that the consumer has yet to acknowledge. */
 size_t ack_fd_pending(const struct ack_fd *a);
 /* Return whether no more ids can arrive, normally because of end of file. */
 bool ack_fd_ended(const struct ack_fd *a);

@@ -12,8 +12,8 @@ bool ack_mode_supported(enum ack ack);
 /* Return whether fd is readable and of a type that the event loop can poll. */
 bool ack_fd_usable(int fd);
 
-/* Return whether standard output is a network socket, for which hub-sub cannot
- * see what the consumer has read. */
+/* Return whether standard output is a network socket. In that case hub-sub
+ * cannot see how much the consumer has read. */
 bool output_is_remote(void);
 
 #endif

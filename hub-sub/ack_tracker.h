@@ -17,9 +17,9 @@ struct ack_tracker; /* a NULL pointer is an empty tracker */
 /* Add an outstanding message. Ids must ascend. Return 0, or -1 if out of
  * memory. */
 int ack_tracker_add(struct ack_tracker **m, uint64_t id);
-/* Mark a message as finished. Return false if it was not outstanding. Set
- * *position to the new id to acknowledge up to, or to 0 if that has not
- * moved. */
+/* Mark a message as finished. Return false if it was not outstanding. If the
+ * oldest outstanding messages are now finished, set *position to the last of
+ * their ids, which the caller acknowledges. Otherwise set *position to 0. */
 bool ack_tracker_finish(struct ack_tracker **m, uint64_t id,
     uint64_t *position);
 void ack_tracker_free(struct ack_tracker *m);

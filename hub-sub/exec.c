@@ -37,11 +37,13 @@ struct job {
 	enum job_state state;
 	struct topic *topic;
 	struct command_input input;
-	struct bk_bytes body; /* for the dead-letter topic */
+	struct bk_bytes body; /* message body, kept only with --dead-letter */
 	pid_t pid;
 	struct bk_timer *timer; /* retry timer; created on first use */
 	int64_t pause;
-	bool dead; /* retry the dead-letter publish, not the command */
+	/* true if a retry publishes the dead letter instead of rerunning the
+	 * command */
+	bool dead;
 	uint8_t content[];
 };
 TAILQ_HEAD(jobs, job);
@@ -53,7 +55,9 @@ struct exec {
 	struct bk_signal *child;
 	struct bk_log_ratelimit failures, dead_letter_errors, spawn_errors;
 	bool finishing, finished;
-	bool dropping; /* leave jobs that are not running unacknowledged */
+	/* true if waiting jobs are discarded, without acknowledging their
+	 * messages */
+	bool dropping;
 };
 
 static void run_ready(struct exec *e);
@@ -187,8 +191,8 @@ try_later(struct job *j)
 		j->timer =
 		    bk_timer_new(e->sink.run->hubs->loop, on_retry_timer, j);
 	if (e->dropping || j->timer == NULL) {
-		/* The message is unacknowledged, so the next consumer will get
-		 * it. */
+		/* Discard the job. Its message stays unacknowledged, so the hub
+		 * will deliver it to the next consumer. */
 		job_free(j);
 		check_finished(e);
 		return;
@@ -276,8 +280,10 @@ on_retained(void *arg, enum bk_status status,
 		dead_letter_failed(j, strerror(errno));
 }
 
-/* Check for a subscription before each dead letter, because an operator may
- * remove it while hub-sub runs. */
+/* Make sure that the dead-letter topic has a subscription, and then publish the
+ * message there. Without a subscription the hub may discard the message. The
+ * check runs every time, because an operator may unsubscribe while hub-sub
+ * runs. */
 static void
 start_dead_letter(struct job *j)
 {
@@ -315,8 +321,8 @@ log_failure(struct job *j, const char *what, int number)
 	    number, (double)j->pause / (double)BK_SECOND);
 }
 
-/* Return whether a message may go to the dead-letter topic. One that came from
- * that topic may not, because it would loop forever. */
+/* Return whether a message may be sent to the dead-letter topic. A message that
+ * came from that topic may not, because it would loop forever. */
 static bool
 may_dead_letter(const struct job *j)
 {
@@ -326,7 +332,8 @@ may_dead_letter(const struct job *j)
 	    !bk_bytes_equal(topic_name(j->topic), bk_text_bytes(dead)));
 }
 
-/* Handle the wait status of a job's command. */
+/* Acknowledge, dead-letter or retry a job's message, depending on how its
+ * command ended. `status` comes from waitpid(). */
 static void
 on_command_exit(struct job *j, int status)
 {

@@ -183,8 +183,9 @@ parse_seek(struct options *o)
 		parse_id("seek", s, BK_SEEK_ID, o);
 }
 
-/* Return whether a valid NAME=VALUE has padding, quotes or a list of pairs.
- * Headers may contain any bytes, so these forms can only be warned about. */
+/* Return whether a --where argument looks mistyped: the name or value begins or
+ * ends with a blank or a quote, or the value looks like further NAME=VALUE
+ * pairs. Such a header is legal, so the caller only warns. */
 static bool
 looks_mistyped(const char *pair)
 {
@@ -345,8 +346,8 @@ parse_wait(struct options *o)
 		bk_opt_invalid("wait", given.wait, why);
 }
 
-/* Split off the command that follows "--", and return the new argc. The
- * arguments of a shell completion request are left intact. */
+/* Split off the command that follows "--", and return the new argc. Do nothing
+ * when hub-sub is run for shell completion (--complete). */
 static int
 split_command(struct options *o, int argc, char **argv)
 {

@@ -18,10 +18,11 @@ enum task {
 enum ack {
 	ACK_NONE,
 	ACK_WRITE, /* once it is written */
-	ACK_READ,  /* once it is read from the pipe or reaches the peer */
-	ACK_SYNC,  /* once the output file is synced to disk */
-	ACK_FD,    /* once its id comes back on a descriptor */
-	ACK_EXEC,  /* once its command has succeeded */
+	/* once it is read from the pipe or received by the socket's peer */
+	ACK_READ,
+	ACK_SYNC, /* once the output file is synced to disk */
+	ACK_FD,   /* once the consumer writes its id to a descriptor */
+	ACK_EXEC, /* once its command has succeeded */
 };
 
 struct options {
@@ -32,22 +33,23 @@ struct options {
 	const char *subscriber; /* -s, or NULL for no durable subscription */
 	enum bk_hub_mode mode;
 	bool force;
-	struct bk_hub_prefs prefs; /* prefs.options points into where */
+	struct bk_hub_prefs prefs; /* prefs.options points into `where` */
 	struct bk_buf where;       /* headers of --where, as an encoded Map */
 	enum bk_hub_seek seek;
 	uint64_t seek_to;
 
-	struct bk_printer printer; /* without its callbacks */
+	/* output format; print_message() supplies the callbacks */
+	struct bk_printer printer;
 	enum ack ack;
 	int ack_fd;
 	int64_t count; /* limit of --count, or -1 */
 	bool wait;
-	int64_t wait_for; /* ns, or BK_FOREVER */
+	int64_t wait_for; /* limit of --wait in ns, or BK_FOREVER */
 
-	char *const *command; /* or NULL */
+	char *const *command; /* argv of the command to run, or NULL */
 	int64_t jobs;
 	bool once, in_order;
-	const char *dead_letter;    /* topic, or NULL */
+	const char *dead_letter;    /* topic of --dead-letter, or NULL */
 	struct bk_keyring *keyring; /* keys of --seal, or NULL */
 	struct bk_hubs_config hubs;
 };

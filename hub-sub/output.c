@@ -31,7 +31,7 @@
 struct pending_message {
 	struct topic *topic;
 	uint64_t id;
-	uint64_t start; /* offset of its first byte */
+	uint64_t start; /* output offset of its first byte */
 	uint64_t end;   /* output offset after its last byte */
 };
 
@@ -40,15 +40,17 @@ struct output {
 	enum ack ack;
 	struct bk_async_stdout *stream;
 	struct ack_fd *acks; /* only with ACK_FD */
-	/* Unacknowledged messages; with ACK_FD, only the unwritten ones. */
+	/* Ring buffer of the unacknowledged messages. With ACK_FD, a message
+	 * leaves the ring as soon as it is written. */
 	struct pending_message *ring;
 	size_t first, count, cap; /* cap is a power of two, or 0 */
 	uint64_t put;             /* total bytes queued for output */
-	size_t withdrawn;         /* messages taken back before being written */
+	/* number of messages removed from the output buffer unwritten */
+	size_t withdrawn;
 	struct bk_timer *poll_timer;
 	int64_t pause;      /* delay until the next poll */
 	struct topics full; /* topics paused until the output drains */
-	bool failed;        /* nothing more is written */
+	bool failed;        /* true after an error; output has stopped */
 	bool finishing, finished;
 	int64_t give_up; /* deadline for finishing, in monotonic ns */
 };
@@ -83,7 +85,7 @@ track_message(struct output *o, struct topic *t, uint64_t id, size_t len)
 }
 
 /* Acknowledge the messages that have been written, read or synced, as --ack
- * requires. Return whether there were any. */
+ * requires. Return true if at least one message reached that point. */
 static bool
 acknowledge_complete(struct output *o)
 {
@@ -109,8 +111,8 @@ acknowledge_complete(struct output *o)
 	return (o->count < before);
 }
 
-/* Remove the messages of which no byte has been written from the output buffer.
- * The next consumer will get them. */
+/* Remove messages from the output buffer unless they are partly written. They
+ * stay unacknowledged, so the hub will deliver them to the next consumer. */
 static void
 withdraw_unwritten(struct output *o)
 {
@@ -151,7 +153,8 @@ check_finished(struct output *o)
 	run_finished(run_of(o));
 }
 
-/* Flush the output, acknowledge what is complete and schedule the next poll. */
+/* Flush the output and acknowledge the messages that have been written, read or
+ * synced, as --ack requires. Then schedule the next such check. */
 static void
 on_poll(void *arg)
 {
@@ -308,8 +311,8 @@ output_new(struct run *r)
 	o->ack = r->o->subscriber != NULL ? r->o->ack : ACK_NONE;
 	o->pause = POLL_MAX;
 	TAILQ_INIT(&o->full);
-	/* Survive a closed pipe, in order to acknowledge what the consumer
-	 * read. */
+	/* Ignore SIGPIPE. If the consumer closes the pipe, hub-sub must still
+	 * acknowledge the messages that were read. */
 	(void)signal(SIGPIPE, SIG_IGN);
 	o->poll_timer = bk_timer_new(r->hubs->loop, on_poll, o);
 	o->stream = bk_async_stdout_new(r->hubs->loop, STDOUT_FILENO,

@@ -19,19 +19,21 @@
 #include <sysexits.h>
 
 #define PENDING_MAX 16384 /* limit on topics being opened or closed */
-#define RETRY_INTERVAL (250 * BK_MS)  /* retry interval of --wait */
-#define CLOSE_TIMEOUT (5 * BK_SECOND) /* timeout for the next CLOSE response */
+#define RETRY_INTERVAL (250 * BK_MS) /* retry interval of --wait */
+/* longest wait between two responses to CLOSE requests during shutdown */
+#define CLOSE_TIMEOUT (5 * BK_SECOND)
 /* Total time for closing the subscriptions after a broken pipe. */
 #define BROKEN_PIPE_TIMEOUT (60 * BK_MS)
 
 struct run_state {
 	struct run r; /* must be the first member */
 	struct topic_list *list;
-	bool listed; /* the topic list is exhausted */
+	bool listed; /* true once all topic names have been read */
 	struct topics topics, again;
 	struct topic *unclosed; /* next topic to close during shutdown */
-	size_t ntopics;         /* topics that have not ended */
-	size_t nbeginning;      /* topics that await their first response */
+	size_t ntopics;         /* number of topics that have not ended */
+	/* number of topics awaiting a hub's first response */
+	size_t nbeginning;
 	size_t nclosing;
 	struct bk_signal *term, *interrupt;
 	struct bk_progress *progress;
@@ -39,7 +41,7 @@ struct run_state {
 	struct bk_timer *limit; /* timeout for closing the subscriptions */
 	int64_t wait_deadline;  /* end of --wait, in monotonic ns */
 	char self[33];
-	int signo; /* signal to exit by, or 0 */
+	int signo; /* signal to raise at exit, or 0 */
 	bool signalled, closing, done;
 };
 
@@ -49,7 +51,9 @@ run_state(struct run *r)
 	return ((struct run_state *)r);
 }
 
-/* Shutdown. The sink finishes first, then the hubs store the positions. */
+/* Shutdown. First the output or the commands finish the pending messages. Then
+ * the subscriptions are closed, which makes the hubs store the
+ * acknowledgements. */
 
 static void
 close_some(struct run_state *w)
@@ -63,7 +67,8 @@ close_some(struct run_state *w)
 	w->done |= w->nclosing == 0;
 }
 
-/* Give up on storing the positions. Those messages may be delivered again. */
+/* Stop waiting for the hubs to confirm the last acknowledgements. The messages
+ * concerned may be delivered again. */
 static void
 abandon_close(void *arg)
 {
@@ -131,8 +136,8 @@ run_end(struct run *r, int status)
 		finish(r, r->exit == 0);
 }
 
-/* Stop handling further messages, even if the sink is already finishing because
- * of --count. */
+/* Begin an early shutdown, which drops the messages whose processing has not
+ * started. This also cuts short an orderly shutdown after --count. */
 static void
 interrupt(struct run_state *w)
 {
@@ -234,7 +239,8 @@ run_topic_ended(struct run *r, int status)
 	if (r->exit == 0)
 		r->exit = status;
 	w->ntopics--;
-	/* A consumer that kept running would leave this topic unserved. */
+	/* Shut down if one subscription fails. Otherwise hub-sub would appear
+	 * healthy while nothing consumes that topic. */
 	if (status != 0 && r->o->task == TASK_READ && r->o->count != 0)
 		interrupt(w);
 	end_if_no_topics(w);
@@ -394,8 +400,7 @@ run_topics(const struct options *o)
 	tear_down(&w);
 	if (w.signo != 0)
 		bk_end_by_signal(w.signo);
-	/* Flush what tasks without a sink, such as --lag, printed through
-	 * stdio. */
+	/* Flush stdio, which --lag uses for its output. */
 	status_of_output = bk_close_stdout();
 	return (status_of_output != 0 ? status_of_output : w.r.exit);
 }

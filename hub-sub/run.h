@@ -20,24 +20,32 @@
 struct run;
 struct sink;
 
-/* A topic. It is freed only at the end of the run, so sinks may keep pointers
- * to it. */
+/* The state of one topic. It is freed only when hub-sub exits, so other modules
+ * may keep pointers to it. */
 struct topic {
 	struct run *run;
 	struct bk_hub_sub *sub; /* NULL while not subscribed */
 	TAILQ_ENTRY(topic) next;
-	TAILQ_ENTRY(topic) waits; /* in the sink's or the --wait queue */
+	/*
+	 * entry in the queue of topics that wait for output space or for a
+	 * --wait retry
+	 */
+	TAILQ_ENTRY(topic) waits;
 	enum { TOPIC_ACTIVE, TOPIC_PAUSED, TOPIC_RETRIED, TOPIC_ENDED } state;
-	bool beginning;  /* awaits its first response */
-	bool standby;    /* a hub has refused it as busy or missing */
-	bool positioned; /* delivery resumes after seen */
-	unsigned busy;   /* number of jobs for this topic */
-	uint64_t seen;   /* last id passed to the sink or filtered out */
-	uint64_t last;   /* last id to print, for --peek */
+	bool beginning; /* true until a hub first responds */
+	/* true if the subscription was in use or did not exist at the last
+	 * attempt */
+	bool standby;
+	/* true if delivery must start after the id in `seen` */
+	bool positioned;
+	unsigned busy; /* number of messages whose command has yet to succeed */
+	uint64_t seen; /* last message id accepted or filtered out */
+	uint64_t last; /* last id to print, for --peek */
 	uint8_t *filter; /* the subscription's filter, for --peek */
 	size_t filter_len;
 	struct ack_tracker *tracker; /* messages that may finish in any order */
-	bool named;                  /* the topic is in the table of ack_fd.c */
+	/* true once ack_fd.c has added the topic to its lookup table */
+	bool named;
 	size_t len;
 	uint8_t name[];
 };
@@ -55,10 +63,12 @@ struct sink_ops {
 	 * to pause the topic until the sink calls topic_resume(). */
 	bool (*take)(struct sink *s, struct topic *t,
 	    const struct bk_hub_response *delivery);
-	/* No more messages will arrive. The sink calls run_finished() once it
-	 * has none pending. If all is true, it completes every accepted message
-	 * however long that takes. Called again with all false if the run is
-	 * interrupted meanwhile. */
+	/*
+	 * Tell the sink that no more messages will arrive. The sink calls
+	 * run_finished() once no message is pending. If `all` is true, the sink
+	 * completes every accepted message, however long that takes. If hub-sub
+	 * is interrupted meanwhile, finish() is called again with `all` false.
+	 */
 	void (*finish)(struct sink *s, bool all);
 	void (*free)(struct sink *s);
 };
@@ -77,29 +87,33 @@ struct run {
 	struct bk_hubs *hubs;
 	struct sink *sink; /* NULL for --lag and --unsubscribe */
 	struct bk_bytes subscriber;
-	/* random subscriber name for live subscriptions */
+	/* random subscriber name, used when there is no durable subscription */
 	struct bk_bytes self;
 	int64_t left; /* messages left until --count, or -1 */
 	uint64_t taken;
-	uint64_t behind; /* size of the backlog at the start */
+	/* number of messages that were waiting when hub-sub subscribed */
+	uint64_t behind;
 	bool ending;
-	bool interrupted; /* by a signal or a failed subscription */
+	bool interrupted; /* true after a signal or a failed subscription */
 	int exit;         /* exit status */
 };
 
-/* Run the task on all topics, report any errors and return the exit status. */
+/* Read, peek at, query or unsubscribe from all topics, as the options request.
+ * Report any errors and return the exit status. */
 int run_topics(const struct options *o);
 
-/* Functions that sinks call. */
+/* Functions that output.c and exec.c call. */
 /* Acknowledge all messages of a topic up to and including id. */
 void topic_consume(struct topic *t, uint64_t id);
 void topic_resume(struct topic *t);
-/* End the run with this exit status, after the sink has finished. */
+/* Shut down hub-sub with this exit status, after the pending messages are
+ * finished or dropped. */
 void run_end(struct run *r, int status);
-/* The consumer has closed the output. Store the acknowledged positions, then
- * exit by SIGPIPE. */
+/* Call this when the consumer has closed the output. hub-sub sends its last
+ * acknowledgements to the hubs and then terminates with SIGPIPE. */
 void run_output_closed(struct run *r);
-/* Report that the sink has completed its finish() operation. */
+/* A sink calls this after finish(), once no message is pending. The
+ * subscriptions are then closed. */
 void run_finished(struct run *r);
 /* Handle the result of a publish to the dead-letter topic. */
 void exec_published(void *arg, void *tag, enum bk_status status, uint64_t id);

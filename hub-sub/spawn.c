@@ -22,8 +22,9 @@
 
 extern char **environ;
 
-/* Append the NUL-terminated string PREFIXNAME=VALUE to out. A value that
- * contains a NUL cannot be in an environment, so its variable is omitted. */
+/* Append an environment variable to `out`, as a NUL-terminated string made of
+ * `prefix`, `name`, "=" and `value`. Skip the variable if its value contains a
+ * NUL byte. */
 static int
 put_variable(struct bk_buf *out, const char *prefix, struct bk_bytes name,
     struct bk_bytes value)
@@ -62,7 +63,8 @@ put_message(struct bk_buf *out, const struct command_input *e)
 	return (0);
 }
 
-/* Order variables by name, and those with the same name by their position. */
+/* Order environment variables by name. Variables with the same name keep their
+ * original order. */
 static int
 compare(const void *a, const void *b)
 {
@@ -72,8 +74,8 @@ compare(const void *a, const void *b)
 	return (order != 0 ? order : x < y ? -1 : x > y);
 }
 
-/* Remove duplicate variables and return the number left. As elsewhere, the
- * first of several headers with the same name wins. */
+/* Remove duplicate environment variables and return the number left. If a
+ * message has several headers with the same name, the first one is kept. */
 static size_t
 drop_repeated(char **env, size_t n)
 {
@@ -88,8 +90,8 @@ drop_repeated(char **env, size_t n)
 	return (kept);
 }
 
-/* Return this process's environment plus the variables in texts. Inherited HUB_
- * variables are dropped, because they may describe another message. */
+/* Return this process's environment plus the variables in `texts`. Inherited
+ * HUB_ variables are dropped, because they may describe another message. */
 static char **
 make_environment(const struct bk_buf *texts)
 {
@@ -114,8 +116,8 @@ make_environment(const struct bk_buf *texts)
 	return (env);
 }
 
-/* Return an in-memory file that contains text. Unlike a pipe, it cannot block
- * hub-sub if the command does not read its input. */
+/* Return the descriptor of an in-memory file that contains `text`. A pipe would
+ * block hub-sub if the command did not read its input. */
 static int
 make_input(struct bk_bytes text)
 {

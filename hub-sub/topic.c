@@ -1,10 +1,10 @@
 /*
- * topic.c - sends the requests for one topic and passes its messages to the
- * sink.
+ * topic.c - sends the requests for one topic and passes its messages on to
+ * output.c or exec.c.
  *
- * To peek at a subscription, hub-sub first queries its position. It then reads
- * from there as a live subscriber, which acknowledges nothing, up to the
- * message that was last at the start.
+ * For --peek, hub-sub first queries the subscription's position. It then reads
+ * from that position through a temporary subscription, which acknowledges
+ * nothing. It stops at the message that was the newest when it subscribed.
  */
 #include "hub-sub/topic.h"
 
@@ -104,7 +104,8 @@ subscribe(struct topic *t, struct bk_hub_sub_params *p,
 		fail(t, errno == EMSGSIZE ? BK_ETOOBIG : BK_ENOMEM);
 }
 
-/* Request delivery, on the durable subscription or as a live subscriber. */
+/* Subscribe and start receiving messages. With --peek or without -s, use a
+ * temporary ("live") subscription that the hub does not store. */
 static void
 start_delivery(struct topic *t)
 {
@@ -240,7 +241,8 @@ on_ready(void *arg, enum bk_status status,
 	    (status == BK_EUNREACHABLE && t->standby);
 	if (t->standby && run_retry_topic(t))
 		return;
-	/* For --create, a subscription that is in use already exists. */
+	/* A subscription that is in use exists, so --create reports "already
+	 * exists" for it. */
 	if (status == BK_EHELD && r->o->mode == BK_HUB_CREATE)
 		status = BK_EEXIST;
 	if (status != BK_OK) {
@@ -255,8 +257,9 @@ on_ready(void *arg, enum bk_status status,
 		end_topic(t, 0);
 }
 
-/* Decrypt a message, or end the run if that fails. The message then stays
- * unacknowledged until a consumer has the key or seeks past it. */
+/* Decrypt a message. On failure, shut down hub-sub and return false. The
+ * message stays unacknowledged until a consumer has the key or seeks past
+ * it. */
 static bool
 decrypt(struct topic *t, struct bk_hub_message *m)
 {
@@ -327,7 +330,7 @@ on_ended(void *arg, enum bk_status status)
 {
 	struct topic *t = arg;
 
-	/* A subscriber keeps reconnecting, however long the hubs are down. */
+	/* Keep reconnecting, however long the hubs are down. */
 	if (status == BK_EUNREACHABLE) {
 		bk_log(BK_LOG_INFO,
 		    "%.*s: timed out waiting for a hub; subscribing again",
@@ -340,7 +343,8 @@ on_ended(void *arg, enum bk_status status)
 	fail(t, status);
 }
 
-/* End --peek early if the last message that it waits for has been lost. */
+/* The hub has lost the messages after `received`, up to and including `last`.
+ * If --peek was to stop at one of them, stop now instead of waiting forever. */
 static void
 on_skipped(void *arg, uint64_t received, uint64_t last)
 {
@@ -365,7 +369,7 @@ static const struct bk_hub_sub_events position_events = {
     .ended = on_ended,
 };
 
-/* Functions that sinks call. */
+/* Functions that output.c and exec.c call. */
 
 void
 topic_consume(struct topic *t, uint64_t id)

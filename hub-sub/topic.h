@@ -1,4 +1,7 @@
-/* topic.h - performs the task of hub-sub on one topic and reports to run.c. */
+/*
+ * topic.h - reads, peeks at, queries or unsubscribes from one topic, and
+ * reports the progress to run.c.
+ */
 #ifndef SUB_TOPIC_H
 #define SUB_TOPIC_H
 
@@ -8,11 +11,13 @@
 struct topic *topic_new(struct run *r, struct bk_bytes name);
 void topic_free(struct topic *t);
 
-/* Start the task. The topic calls run_topic_started() after the first response,
- * and run_topic_ended() when nothing is left to do. */
+/* Send the topic's first request to a hub. run_topic_started() is called after
+ * the first response, and run_topic_ended() when nothing is left to do for the
+ * topic. */
 void topic_begin(struct topic *t);
-/* Stop delivery and have the hub store the position. Return true if
- * run_closed() will follow, or false if there is nothing to close. */
+/* Stop delivery and have the hub store the acknowledgements. Return true if
+ * run_closed() will be called with the result, or false if there is no
+ * subscription to close. */
 bool topic_close(struct topic *t);
 
 /* Functions of run.c that topics call. */

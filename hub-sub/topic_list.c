@@ -10,7 +10,8 @@
 #include <sysexits.h>
 
 #define LINE_MAX_BYTES 65536
-#define SUSPECTS_NAMED 5 /* Limit on the warnings about single lines. */
+/* Maximum number of warnings about topics that look like comments. */
+#define SUSPECTS_NAMED 5
 
 struct topic_list {
 	const struct options *o;

@@ -15,7 +15,7 @@ enum list_result {
 	LIST_TOPIC,
 	LIST_WAIT, /* no input yet; ready() will be called */
 	LIST_END,
-	LIST_BAD, /* an error was reported and ends the list */
+	LIST_BAD, /* an error was reported; no more topics follow */
 };
 
 /* Return NULL if out of memory. */

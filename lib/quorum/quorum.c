@@ -44,7 +44,8 @@ bk_quorum_covered(const struct bk_quorum *q, uint64_t known)
 	int i;
 
 	assert(bk_quorum_valid(q));
-	/* There are E distinct write sets: those of entries 0 to E - 1. */
+	/* Write sets repeat every ensemble_size entries, so checking that many
+	 * entries covers them all. */
 	for (i = 0; i < q->ensemble_size; i++) {
 		uint64_t silent = bk_quorum_write_set(q, i) & ~known;
 
@@ -82,7 +83,8 @@ bk_quorum_first_on(const struct bk_quorum *q, int position, int64_t from,
 {
 	int64_t e;
 
-	/* Any E consecutive entries include one that is on the position. */
+	/* Write sets repeat every ensemble_size entries, so there is no need to
+	 * search further than that. */
 	for (e = from; e <= to && e - from < q->ensemble_size; e++)
 		if (on_position(q, e, position))
 			return (e);

@@ -1,7 +1,7 @@
 /*
- * add_pipeline.c - the ring of entries in flight. An entry is appended at next,
- * acknowledged at head and removed at tail. The requests to individual bookies
- * are in add_pipeline_member.c.
+ * add_pipeline.c - the ring buffer of entries that are being written. An entry
+ * is appended at `next`, acknowledged at `head` and removed at `tail`. The
+ * requests to individual bookies are in add_pipeline_member.c.
  */
 #include "client/core/add_pipeline.h"
 
@@ -187,8 +187,9 @@ has_ack_quorum(const struct bk_pipeline *p, const struct bk_pipeline_slot *s)
 	    s->acked & ~(p->replacing | p->unverified)));
 }
 
-/* Move head past an entry that has its ack quorum. Return the members that are
- * up but lag so far behind that the entry was never sent to them. */
+/* Acknowledge the oldest pending entry, which has reached its ack quorum.
+ * Return a bit mask of the bookies that are up but lag so far behind that the
+ * entry was never sent to them. */
 static uint64_t
 acknowledge_head(struct bk_pipeline *p, struct bk_pipeline_slot *s)
 {
@@ -276,7 +277,8 @@ bk_pipeline_verified(struct bk_pipeline *p, int64_t time)
 	bk_pipeline_trim(p);
 }
 
-/* Put a different bookie at the member's position. Takes ownership of id. */
+/* Replace the bookie at one position of the ensemble. Takes ownership of
+ * `id`. */
 static void
 replace_member(struct bk_pipeline_member *m, char *id, struct bk_peer *peer)
 {
@@ -303,8 +305,9 @@ replace_member(struct bk_pipeline_member *m, char *id, struct bk_peer *peer)
 	p->unverified &= ~bk_pipeline_bit(m);
 }
 
-/* Free the acknowledged entries that were kept for a replacement bookie. By now
- * they have been sent to it, or never will be. */
+/* Free the acknowledged entries that were kept in order to send them to a
+ * replacement bookie. The ensemble change is over, so they are no longer
+ * needed. */
 static void
 release_kept(struct bk_pipeline *p)
 {

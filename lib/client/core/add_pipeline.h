@@ -35,51 +35,62 @@ enum bk_member_state { BK_MEMBER_UP, BK_MEMBER_THROTTLED, BK_MEMBER_DOWN };
 struct bk_pipeline_member {
 	struct bk_pipeline *pipeline;
 	char *id;
-	struct bk_peer *peer; /* NULL if the id is malformed */
+	struct bk_peer *peer; /* NULL if the bookie id is malformed */
 	int position;
 	enum bk_member_state state;
 	enum bk_status why; /* status of the last failure */
 	int64_t cursor;     /* next entry to consider sending */
-	int64_t highest;    /* highest entry it has stored, or -1 */
-	size_t inflight;    /* requests without a response */
+	int64_t highest;    /* highest entry the bookie has stored, or -1 */
+	size_t inflight;    /* number of adds awaiting a response */
 	size_t inflight_bytes;
-	uint32_t joined;   /* tick at which it last came up */
-	uint32_t since;    /* tick of the last resend, or of joining */
-	uint32_t timeout;  /* in ticks; 0 selects the default */
+	uint32_t joined; /* tick at which the state last became BK_MEMBER_UP */
+	/* tick at which overdue adds were last resent, or at which the bookie
+	 * joined the ensemble */
+	uint32_t since;
+	/* ticks until an add without a response is resent; 0 selects the
+	 * default */
+	uint32_t timeout;
 	uint32_t retry;    /* tick of the next probe, while down */
 	unsigned failures; /* consecutive failures or overload responses */
 	uint64_t probe;    /* pending probe request, or 0 */
-	bool reported; /* set by the owner once it has reported the failure */
-	/* When its latest unverified connection was established. */
+	/* true once the writer has reported this bookie's failure */
+	bool reported;
+	/* When the newest connection to this bookie was established. The ledger
+	 * must be seen open after this time; see bk_pipeline_verified(). */
 	int64_t connected_at;
 };
 
-/* One entry in the ring. */
+/* One entry that is being written, and its replication state. */
 struct bk_pipeline_slot {
 	uint8_t *entry; /* encoded entry; NULL once no longer needed */
 	uint32_t len;
-	uint32_t payload;  /* length of the payload alone */
-	uint64_t acked;    /* positions that stored it */
-	uint64_t inflight; /* positions that have not responded */
-	uint32_t tick;     /* when the entry was added */
+	uint32_t payload; /* length of the payload alone */
+	/* bit mask of the ensemble positions that stored the entry */
+	uint64_t acked;
+	uint64_t inflight; /* bit mask of the positions yet to respond */
+	uint32_t tick;     /* tick at which the entry was added */
 };
 
 struct bk_pipeline_events {
-	/* More entries have been acknowledged: head has advanced. */
+	/* Called when more entries have been acknowledged, which advances
+	 * `head`. */
 	void (*advanced)(void *arg);
-	/* One or more members went down. */
+	/* Called when a bookie of the ensemble has failed. */
 	void (*lost)(void *arg);
-	/* A bookie rejected an add permanently (EFENCED or EUA), or an entry
-	 * exceeded add_timeout (ETIMEOUT). The owner must call
-	 * bk_pipeline_stop(). */
+	/* Called when a bookie rejects an add permanently (EFENCED or EUA), or
+	 * an add takes longer than add_timeout (ETIMEOUT). The callback must
+	 * call bk_pipeline_stop(). */
 	void (*fatal)(void *arg, enum bk_status status);
-	/* The ring is empty: no response is outstanding. */
+	/* Called when no entry is left in the pipeline, not even for a slow
+	 * bookie. */
 	void (*idle)(void *arg);
-	/* Called at each tick while the ring is in use or a member is down. */
+	/* Called every BK_PIPELINE_TICK while the pipeline holds entries or a
+	 * bookie is down. */
 	void (*tick)(void *arg);
-	/* A member responded on a new connection, which may lead to a different
-	 * bookie. Its acknowledgements do not count until
-	 * bk_pipeline_verified(). If this is NULL, they count immediately. */
+	/* Called when a response arrives on a new connection. A different,
+	 * unfenced bookie may have taken over the address, so its
+	 * acknowledgements do not count until bk_pipeline_verified(). If this
+	 * callback is NULL, they count immediately. */
 	void (*unverified)(void *arg);
 };
 
@@ -96,28 +107,37 @@ struct bk_pipeline {
 	uint8_t key[BK_KEY_SIZE];
 
 	struct bk_pipeline_member *members; /* indexed by position */
-	uint64_t *write_sets;               /* indexed by entry id modulo E */
-	uint64_t down;                      /* positions that are down */
-	uint64_t replacing;                 /* positions being replaced */
-	uint64_t unverified;                /* see bk_pipeline_verified() */
+	uint64_t *write_sets; /* indexed by entry id modulo the ensemble size */
+	uint64_t down;        /* bit mask of failed bookies */
+	uint64_t replacing;   /* bit mask of bookies being replaced */
+	/* bit mask of bookies whose responses do not count until
+	 * bk_pipeline_verified() */
+	uint64_t unverified;
 	int64_t verified_at;
 
 	struct bk_pipeline_slot *ring; /* indexed by entry id modulo cap */
-	uint64_t *tickets;             /* request handles, Qw per slot */
-	size_t cap;                    /* a power of two */
+	/* request handles, write_quorum of them per entry in the ring */
+	uint64_t *tickets;
+	size_t cap; /* a power of two */
 	int64_t tail, head, next;
-	size_t bytes;          /* size of the pending entries */
-	size_t kept_bytes;     /* size of the entries kept for a replacement */
+	size_t bytes; /* size of the pending entries */
+	/* size of the acknowledged entries that are kept for a replacement
+	 * bookie */
+	size_t kept_bytes;
 	int64_t acked_payload; /* payload bytes acknowledged so far */
 
-	bool starving; /* blocked since starving_since, at starving_head */
+	/* true if entry starving_head has been waiting for enough working
+	 * bookies since tick starving_since */
+	bool starving;
 	uint32_t starving_since;
 	int64_t starving_head;
-	bool requested; /* candidates.need() was last called at requested_at */
+	/* true once candidates.need() has been called; requested_at is the tick
+	 * of the last call */
+	bool requested;
 	uint32_t requested_at;
 
 	struct bk_timer *ticker;
-	struct bk_timer *resume; /* ends the backoff of throttled members */
+	struct bk_timer *resume; /* resumes sending to overloaded bookies */
 	uint32_t tick;
 	bool ticking;
 	bool stopped;
@@ -137,55 +157,63 @@ struct bk_pipeline_config {
 int bk_pipeline_init(struct bk_pipeline *p,
     const struct bk_pipeline_config *config,
     const struct bk_pipeline_events *events, void *arg);
-/* Cancel all requests and free all entries. Do not call this from an event. */
+/* Cancel all requests and free all entries. Do not call this from a callback of
+ * the pipeline. */
 void bk_pipeline_fini(struct bk_pipeline *p);
 
 /* Append an encoded entry, whose id must be p->next, and send it. On success
- * the pipeline takes ownership of entry, which must come from malloc(). Return
- * 0, or -1 if out of memory. */
+ * the pipeline takes ownership of `entry`, which must come from malloc().
+ * Return 0, or -1 if out of memory. */
 int bk_pipeline_push(struct bk_pipeline *p, uint8_t *entry, size_t len,
     size_t payload);
 
-/* Cancel all requests and stop all events. Acknowledgements remain valid. */
+/* Cancel all requests and make no more callbacks. Entries that were
+ * acknowledged stay acknowledged. */
 void bk_pipeline_stop(struct bk_pipeline *p);
 
-/* Announce that these positions are about to be replaced. Their responses do
- * not count towards an ack quorum until bk_pipeline_set_ensemble(). Writing
- * continues without a stall if the other members, which are in both the old and
- * the new ensemble, form an ack quorum. */
+/* Announce that the bookies in the bit mask `positions` are about to be
+ * replaced. Their responses do not count towards an ack quorum until
+ * bk_pipeline_set_ensemble(). Writing continues meanwhile if the remaining
+ * bookies form an ack quorum. */
 void bk_pipeline_replacing(struct bk_pipeline *p, uint64_t positions);
 
-/* Switch to a new ensemble. Discard the acknowledgements of each replaced
- * member, and send the entries still in the ring to its replacement only. Then
- * advance head if possible, even if no member changed. Return 0, or -1 if out
- * of memory, which leaves the pipeline unusable. */
+/*
+ * Switch to a new ensemble. Discard the acknowledgements of each replaced
+ * bookie, and send the buffered entries to its replacement. Then acknowledge
+ * the entries that have an ack quorum, even if no bookie changed. Return 0, or
+ * -1 if out of memory, which leaves the pipeline unusable.
+ */
 int bk_pipeline_set_ensemble(struct bk_pipeline *p, char *const *bookies);
 
-/* The ledger was still open at this time (monotonic ns). Count the
- * acknowledgements on all connections that were established by then. */
+/* Tell the pipeline that the metadata showed the ledger open at `time`
+ * (monotonic ns). Responses on connections established before `time` then count
+ * towards ack quorums. */
 void bk_pipeline_verified(struct bk_pipeline *p, int64_t time);
 
-/* Connect to the members that have not received an entry yet. */
+/* Connect to the bookies that have not received an entry yet. */
 void bk_pipeline_connect(struct bk_pipeline *p);
 
-/* Probe the members that are down now, without waiting for their backoff. */
+/* Check now whether the failed bookies respond again, without waiting for their
+ * backoff. */
 void bk_pipeline_retry(struct bk_pipeline *p);
 
-/* Return whether some pending entry cannot reach its ack quorum with the
- * members that are neither down nor being replaced. */
+/* Return whether some pending entry cannot reach its ack quorum, because too
+ * many bookies are down or being replaced. */
 bool bk_pipeline_blocked(const struct bk_pipeline *p);
-/* Return whether the pipeline has been blocked without progress for
- * replace_timeout. The owner must call this at every tick. */
+/* Return whether too few working bookies have blocked the pipeline for
+ * replace_timeout, with no entry acknowledged meanwhile. Call this from every
+ * tick() callback. */
 bool bk_pipeline_starved(struct bk_pipeline *p);
 
-/* Fill ids with the ensemble, using spare bookies in place of the members that
- * are down, as far as spares exist. Return the positions that got a spare. The
- * ids are valid until the ensemble changes or control returns to the loop. */
+/* Fill `ids` with the bookie ids of the ensemble, substituting a spare bookie
+ * for each failed one while spares last. Return a bit mask of the substituted
+ * positions. The strings are valid until the ensemble changes or control
+ * returns to the event loop. */
 uint64_t bk_pipeline_choose_spares(const struct bk_pipeline *p,
     const char **ids);
 
-/* Request that local bookies be started because a member is down and there is
- * no spare. Calls candidates.need() at most once a second. */
+/* Ask the program to start local bookies, by calling candidates.need() at most
+ * once a second. Use this when a bookie has failed and there is no spare. */
 void bk_pipeline_request_bookies(struct bk_pipeline *p);
 
 static inline size_t
@@ -214,24 +242,26 @@ bk_pipeline_write_set(const struct bk_pipeline *p, int64_t entry_id)
 	return (p->write_sets[entry_id % p->quorum.ensemble_size]);
 }
 
-/* Move head past the entries that have their ack quorum. */
+/* Acknowledge, in order, the pending entries that have their ack quorum. */
 void bk_pipeline_advance(struct bk_pipeline *p);
-/* Move tail past the entries that are no longer needed. */
+/* Remove the oldest acknowledged entries from the ring, once no bookie still
+ * needs them. */
 void bk_pipeline_trim(struct bk_pipeline *p);
-/* Start the tick timer if there is anything to wait for. */
+/* Start the periodic timer if the ring holds entries or a bookie is down. */
 void bk_pipeline_start_ticker(struct bk_pipeline *p);
-/* Send a member the entries it lacks, up to its limit of bytes in flight. */
+/* Send a bookie the entries it lacks, up to its limit of bytes in flight. */
 void bk_pipeline_send(struct bk_pipeline_member *m);
-/* Cancel a member's requests for the entries in [from, to). */
+/* Cancel the adds sent to one bookie for the entries in [from, to). */
 void bk_pipeline_cancel(struct bk_pipeline_member *m, int64_t from, int64_t to);
-/* Mark a member as down and call lost(). */
+/* Mark a bookie as down and run the lost() callback. */
 void bk_pipeline_member_failed(struct bk_pipeline_member *m,
     enum bk_status why);
-/* Probe a member that is down if its backoff has expired. */
+/* Check whether a failed bookie responds again, if its backoff has expired. */
 void bk_pipeline_member_probe(struct bk_pipeline_member *m);
-/* Mark members as down if they are late while another member keeps up. */
+/* Mark bookies as down if their responses are overdue while another bookie
+ * keeps up. After a further replace_timeout, mark them as down in any case. */
 void bk_pipeline_fail_late_members(struct bk_pipeline *p);
-/* Timer callback: resume sending to the throttled members. */
+/* Timer callback: resume sending to the bookies that were overloaded. */
 void bk_pipeline_resume(void *arg);
 
 #endif

@@ -14,10 +14,13 @@
 
 #include <assert.h>
 
-#define REFUSALS_MAX 6 /* consecutive ETOOMANY before a member fails */
-#define BACKOFF_INITIAL (10 * BK_MS) /* first delay; doubles each time */
+/* consecutive overload responses after which a bookie counts as failed */
+#define REFUSALS_MAX 6
+/* first delay after an overload response; doubles each time */
+#define BACKOFF_INITIAL (10 * BK_MS)
 #define PROBE_TICKS_MAX 16
-#define REQUEST_OVERHEAD 64 /* bytes charged per request besides its entry */
+/* bytes that each request adds to inflight_bytes besides its entry */
+#define REQUEST_OVERHEAD 64
 
 static void member_up(struct bk_pipeline_member *m);
 static void throttle(struct bk_pipeline_member *m, int64_t entry_id);
@@ -76,9 +79,9 @@ bk_pipeline_cancel(struct bk_pipeline_member *m, int64_t from, int64_t to)
 	}
 }
 
-/* Record that a member stored an entry. This matters even if the entry has its
- * ack quorum already, because an ensemble change may discard other
- * responses. */
+/* Record that a bookie stored an entry. Do so even if the entry already has its
+ * ack quorum, because an ensemble change may discard the responses of other
+ * bookies. */
 static void
 handle_stored(struct bk_pipeline_member *m, struct bk_pipeline_slot *s,
     int64_t entry_id)
@@ -111,7 +114,9 @@ handle_error(struct bk_pipeline_member *m, int64_t entry_id,
 		bk_pipeline_member_failed(m, status);
 }
 
-/* Mark the member as unverified if the response came on a new connection. */
+/* If the response came on a new connection, stop counting this bookie's
+ * responses until the ledger is confirmed to be still open. A different,
+ * unfenced bookie may have taken over the address. */
 static void
 check_connection(struct bk_pipeline_member *m, const struct bk_response *resp)
 {
@@ -232,7 +237,8 @@ bk_pipeline_member_failed(struct bk_pipeline_member *m, enum bk_status why)
 	m->retry = p->tick + (wait < PROBE_TICKS_MAX ? wait : PROBE_TICKS_MAX);
 	p->down |= bk_pipeline_bit(m);
 	bk_placement_mark_failed(p->c, m->id);
-	/* Stop waiting for its responses to entries that are acknowledged. */
+	/* Stop waiting for this bookie to store the entries that are already
+	 * acknowledged. */
 	bk_pipeline_cancel(m, p->tail, p->head);
 	bk_pipeline_start_ticker(p);
 	p->events->lost(p->arg);
@@ -272,10 +278,10 @@ bk_pipeline_resume(void *arg)
 	}
 }
 
-/* Cancel a member's long-overdue adds so that they are sent again. The bookie
- * has responded to a probe, so those requests or their responses were probably
- * lost. The timeout doubles each time, which lets a bookie that is merely slow
- * succeed eventually. */
+/* Cancel a bookie's long-overdue adds so that they are sent again. The bookie
+ * has just responded to a test read, so the adds or their responses were
+ * probably lost. The timeout doubles each time, so that a slow bookie
+ * eventually succeeds. */
 static void
 cancel_overdue_adds(struct bk_pipeline_member *m)
 {
@@ -378,8 +384,9 @@ age(const struct bk_pipeline_member *m, const struct bk_pipeline_slot *s)
 	return (m->pipeline->tick - later_tick(s->tick, m->joined));
 }
 
-/* Return the positions with a response overdue by at least limit ticks. Store
- * the oldest overdue entry in *oldest and its age in *oldest_age. */
+/* Return a bit mask of the bookies that have left an add unanswered for at
+ * least `limit` ticks. Store the id of the oldest such entry in *oldest, and
+ * its age in *oldest_age. */
 static uint64_t
 late_positions(const struct bk_pipeline *p, uint32_t limit, int64_t *oldest,
     uint32_t *oldest_age)

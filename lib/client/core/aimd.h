@@ -33,7 +33,8 @@ bk_aimd_decrease(struct bk_aimd *l)
 	l->now = l->now > 1 ? l->now / 2 : 1;
 }
 
-/* Return the delay in nanoseconds before retry number tries, counted from 1. */
+/* Return the delay in nanoseconds before a retry. `tries` is 1 for the first
+ * retry. */
 static inline int64_t
 bk_aimd_backoff(int tries)
 {

@@ -19,9 +19,9 @@
 /* Callbacks that describe the currently registered bookies. */
 struct bk_candidates {
 	void *arg;
-	/* Store up to max ids of writable bookies and return the number of
-	 * writable bookies. The ids are valid until control returns to the
-	 * event loop. */
+	/* Store up to `max` ids of writable bookies in `ids`, and return the
+	 * total number of writable bookies. The ids are valid until control
+	 * returns to the event loop. */
 	size_t (*writable)(void *arg, const char **ids, size_t max);
 	/* Return whether the bookie is registered, as writable or read-only. */
 	bool (*known)(void *arg, const char *id);
@@ -36,7 +36,8 @@ struct bk_candidates {
 struct bk_writer;
 LIST_HEAD(bk_writer_list, bk_writer);
 
-/* A bookie that failed recently, which placement avoids for a while. */
+/* A bookie that failed recently. It is chosen last for new ensembles and as a
+ * replacement. */
 #define BK_RECENT_FAILURES_MAX 16
 struct bk_recent_failure {
 	char id[128];
@@ -53,17 +54,20 @@ struct bk_client {
 	int64_t add_timeout;     /* total time for one add; default 120 s */
 	size_t window_entries;   /* pending adds per writer; default 16384 */
 	size_t window_bytes;     /* pending bytes per writer; default 16 MiB */
-	size_t peer_bytes;     /* bytes in flight per bookie; default 32 MiB */
-	unsigned wire_version; /* 2 or 3; 0 leaves the choice to env */
-	/* Quorum sizes for a named log if neither the log nor its writer sets
-	 * them. The default is 3/3/2. */
+	size_t peer_bytes; /* bytes in flight per bookie; default 32 MiB */
+	/* bookie protocol version, 2 or 3; 0 lets `env` choose */
+	unsigned wire_version;
+	/* Quorum sizes for the ledgers of a named log, used if neither the log
+	 * nor its writer sets them. The defaults are 3, 3 and 2. */
 	int ensemble_size, write_quorum, ack_quorum;
 
 	/* The library maintains the remaining fields. */
 	struct bk_writer_list writers;
 	struct bk_recent_failure failures[BK_RECENT_FAILURES_MAX];
 	size_t nfailures;
-	int needed, writable; /* bookie counts behind the last ENOTENOUGH */
+	/* how many bookies were needed and writable at the last ENOTENOUGH
+	 * error */
+	int needed, writable;
 };
 
 struct bk_password {

@@ -8,15 +8,16 @@
 #include "client/core/client.h"
 #include "quorum/quorum.h"
 
-/* A copy of the caller's password, kept until the metadata has been read. If
- * given is false, the password stored in the metadata is used unchecked. */
+/* A copy of the caller's password, kept until the ledger metadata has been
+ * read. If `given` is false, the caller gave no password, and the one in the
+ * metadata is used. */
 struct bk_credential {
 	bool given;
 	uint8_t *data;
 	size_t len;
 };
 
-/* Copy password, which may be NULL. Return 0, or -1 if out of memory. */
+/* Copy `password`, which may be NULL. Return 0, or -1 if out of memory. */
 int bk_credential_init(struct bk_credential *cred,
     const struct bk_password *password);
 /* Erase and free the copy of the password. */
@@ -28,7 +29,7 @@ struct bk_ledger_keys {
 	uint8_t key[BK_KEY_SIZE]; /* the master key */
 };
 
-/* Check the password and fill in keys. Return BK_OK, EUA if the password
+/* Check the password and fill in `keys`. Return BK_OK, EUA if the password
  * differs from the stored one (see bk_text_same_secret()), or EBADMETA if the
  * metadata has invalid quorum sizes, no ensemble or an unknown digest type. */
 enum bk_status bk_credential_derive_keys(const struct bk_ledger_meta *m,

@@ -24,13 +24,13 @@ struct bk_lac_query {
 	struct bk_quorum quorum;
 	struct bk_digester digester;
 	bool fence;
-	bool lose; /* also give up members that report damaged data */
+	bool lose; /* true if unregistered or damaged bookies count as empty */
 	uint8_t key[BK_KEY_SIZE];
 	struct bk_timer *begin;
 	bk_lac_cb *cb; /* NULL once the result has been reported */
 	void *arg;
 	uint64_t known;
-	/* positions that count even if their request fails */
+	/* bit mask of the bookies that count as having responded */
 	uint64_t given_up;
 	int responded;
 	enum bk_status why;
@@ -80,9 +80,9 @@ report(struct bk_lac_query *q, enum bk_status status)
 		cb(q->arg, status, &q->result);
 }
 
-/* Record one member's response and report the result as soon as the responses
- * cover every ack quorum. A member whose entry has a bad digest counts too,
- * because it has been fenced all the same. */
+/* Record one bookie's response. Report the result as soon as every possible ack
+ * quorum includes a bookie that has responded. A response with a bad digest
+ * counts too, because that bookie has still been fenced. */
 static void
 record_response(struct bk_lac_query *q, int position, enum bk_status status,
     enum bk_status digest)
@@ -119,8 +119,8 @@ on_response(void *arg, const struct bk_response *resp)
 	m->ticket = 0;
 	if (q->cb == NULL)
 		return;
-	/* An Apache bookie that has an explicit LAC but no entry returns the
-	 * LAC with the status EIO. */
+	/* Treat this EIO as success. An Apache bookie that has an explicit LAC
+	 * but no entry returns the LAC with the status EIO. */
 	if (status == BK_EIO && (resp->present & BK_RESP_LAC_BODY) != 0)
 		status = BK_OK;
 	if (status == BK_OK)

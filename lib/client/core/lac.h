@@ -22,7 +22,7 @@ struct bk_lac_config {
 	const struct bk_fragment *fragment;
 	const struct bk_digester *digester; /* copied */
 	const uint8_t *fence_key; /* master key to fence with, or NULL */
-	bool lose; /* treat unregistered or damaged members as empty */
+	bool lose; /* if true, unregistered or damaged bookies count as empty */
 };
 
 /* The result of a query. Only data with a valid digest contributes to it. */
@@ -30,12 +30,13 @@ struct bk_lac_result {
 	int64_t lac;      /* highest LAC found, or -1 */
 	int64_t entry_id; /* entry with the highest LAC in its header, or -1 */
 	int64_t length;   /* ledger length in that entry's header, or 0 */
-	bool lossy;       /* a member that failed was treated as empty */
+	bool lossy;       /* true if a failed bookie was counted as empty */
 };
 
-/* The status is BK_OK once the responses cover every ack quorum, or EUA as soon
- * as a bookie rejects the fencing key. If all requests end without coverage, it
- * is the most informative of their errors. */
+/* Receives the result of a LAC query. `status` is BK_OK once every possible ack
+ * quorum includes a bookie that has responded. It is EUA as soon as a bookie
+ * rejects the master key. If too few bookies respond, it is the most
+ * informative of their errors. */
 typedef void bk_lac_cb(void *arg, enum bk_status status,
     const struct bk_lac_result *result);
 
@@ -49,7 +50,7 @@ void bk_lac_query_free(struct bk_lac_query *q);
 
 /* Return the highest LAC with a valid digest in a response to READ_LAC or to a
  * READ of the last entry. If there is none, return -1 and set *status to
- * EDIGEST. Update result too, unless it is NULL. */
+ * EDIGEST. If `result` is not NULL, record a higher LAC there too. */
 int64_t bk_lac_of(const struct bk_response *resp,
     const struct bk_digester *digester, int64_t ledger_id,
     enum bk_status *status, struct bk_lac_result *result);

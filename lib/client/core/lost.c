@@ -8,7 +8,8 @@
 
 #define RUN_TEXT_MAX 64
 
-/* Add the range "FIRST-LAST" to lost. A malformed range is ignored. */
+/* Add the entry range "FIRST-LAST" to the set `lost`. A malformed range is
+ * ignored. */
 static int
 parse_run(const char *word, struct bk_runs *lost)
 {

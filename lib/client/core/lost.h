@@ -13,25 +13,31 @@
 #include "meta/codec/ledger_meta.h"
 
 #define BK_LOST_KEY "bk.lost"
-/* The last entry that a lossy recovery found. Later ones may have been lost. */
+/* Custom metadata key that holds the last entry id found by bk_recover_lossy().
+ * Later entries may have existed and been lost. */
 #define BK_LOST_END_KEY "bk.lost.end"
-/* Marks a ledger that was not closed when it was restored from a backup. */
+/* Custom metadata key that marks a ledger that was not closed when its metadata
+ * was restored from a backup. */
 #define BK_RESTORED_KEY "bk.restored"
 
-/* Whether a restore reopened the ledger and it has not been closed since. */
+/* Return whether the ledger's metadata was restored from a backup and the
+ * ledger has yet to be closed. */
 bool bk_is_restored_open(const struct bk_ledger_meta *m);
-/* Whether a restored ledger was closed without entries and has no recorded
- * loss. Either it was never written, or it was deleted and garbage-collected
- * after the backup. */
+/* Return whether a ledger that was restored from a backup may have lost all its
+ * entries unnoticed: it is closed, empty, and has no recorded loss. Such a
+ * ledger was either never written, or deleted and garbage-collected after the
+ * backup. */
 bool bk_lost_is_suspected(const struct bk_ledger_meta *m);
 
-/* Add the recorded ranges to lost, skipping malformed ones. Return 0, or -1 if
- * out of memory. */
+/* Add the entries that the ledger metadata records as lost to the set `lost`.
+ * Malformed ranges are skipped. Return 0, or -1 if out of memory. */
 int bk_lost_read(const struct bk_ledger_meta *m, struct bk_runs *lost);
-/* Merge lost into the record. Return 0, or -1 with errno ENOMEM or E2BIG. */
+/* Record the entries in `lost` as lost in the ledger metadata, in addition to
+ * those already recorded. Return 0, or -1 with errno ENOMEM or E2BIG. */
 int bk_lost_write(struct bk_ledger_meta *m, const struct bk_runs *lost);
-/* Whether a read failed because a bookie responded without a usable copy, as
- * opposed to not responding or never having stored the entry. */
+/* Return whether a read error means that the bookie's copy of the entry is
+ * damaged or lost. The result is false if the bookie did not respond or never
+ * stored the entry. */
 bool bk_lost_is_damage(enum bk_status status);
 
 #endif

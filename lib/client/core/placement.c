@@ -40,7 +40,8 @@ bk_placement_mark_failed(struct bk_client *c, const char *id)
 			if (c->failures[i].since < s->since)
 				s = &c->failures[i];
 	}
-	/* A truncated id never matches, so that bookie is just not avoided. */
+	/* Truncating a long id is harmless: the bookie is then not recognized
+	 * as having failed, and may be chosen again. */
 	(void)strlcpy(s->id, id, sizeof(s->id));
 	s->since = bk_now(c->env);
 }
@@ -91,7 +92,8 @@ rack_in_use(struct bk_client *c, const char *rack, const char *const *members,
 	return (false);
 }
 
-/* Choose one of the eligible bookies in fit, preferring an unused rack. */
+/* Choose one of the bookies in `fit`, preferably from a rack that no bookie in
+ * `members` is in. */
 static const char *
 choose_in_new_rack(struct bk_client *c, const char *const *fit, size_t nfit,
     const char *const *members, size_t nmembers)
@@ -136,7 +138,7 @@ choose_across_racks(struct bk_client *c, const char *const *fit, size_t nfit,
 	return (found);
 }
 
-/* Choose among the bookies that have not failed in the last grace
+/* Choose up to `n` bookies, skipping those that failed within the last `grace`
  * nanoseconds. */
 static size_t
 choose(struct bk_client *c, const char *const *all, size_t count, int64_t grace,
@@ -233,8 +235,9 @@ bk_placement_other_rack(struct bk_client *c, const char *member,
 	return (all[bk_random_below(c->env, found)]);
 }
 
-/* Return whether the write set that starts at position first lies in a single
- * rack and has no position in leaving, the set already chosen to move. */
+/* Return whether all bookies of the write set that starts at position `first`
+ * are in one rack. Return false if one of them is in the bit mask `leaving`,
+ * which marks the bookies already chosen for replacement. */
 static bool
 in_one_rack(const struct bk_client *c, const struct bk_quorum *q,
     const char *const *members, int first, uint64_t leaving)

@@ -15,10 +15,13 @@
 #include "client/core/client.h"
 #include "quorum/quorum.h"
 
-/* Store up to n distinct writable bookies that are not in exclude in out, and
- * return their number. The ids are valid until control returns to the event
- * loop. If spare is true, a bookie that failed in the last second is never
- * chosen, so that two dead bookies do not keep replacing each other. */
+/*
+ * Choose up to `n` distinct writable bookies that are not in `exclude`. Store
+ * their ids in `out` and return their number. The ids are valid until control
+ * returns to the event loop. If `spare` is true, a bookie that failed in the
+ * last second is never chosen, so that two dead bookies do not keep replacing
+ * each other.
+ */
 size_t bk_placement_choose(struct bk_client *c, const char *const *exclude,
     size_t nexclude, size_t n, bool spare, const char **out);
 
@@ -26,23 +29,26 @@ size_t bk_placement_choose(struct bk_client *c, const char *const *exclude,
  * c->writable, and return ENOTENOUGH. */
 enum bk_status bk_placement_check_writable(struct bk_client *c, int n);
 
-/* Return a writable bookie that is not in members and is in a different rack
- * from member. Return NULL if there is none or the racks are unknown. */
+/* Return a writable bookie that is not in `members` and is in a different rack
+ * from the bookie `member`. Return NULL if there is none or the racks are
+ * unknown. */
 const char *bk_placement_other_rack(struct bk_client *c, const char *member,
     const char *const *members, size_t n);
-/* Return the positions of an ensemble that should move to another rack because
- * all replicas of some entries share one rack, and for which a bookie in
- * another rack is available. */
+/* Return a bit mask of the bookies in an ensemble that should be replaced,
+ * because all replicas of some entries are in one rack. The mask is empty if no
+ * bookie in another rack is available. */
 uint64_t bk_placement_misplaced(struct bk_client *c, const struct bk_quorum *q,
     const char *const *members);
 
-/* Make bookies the ensemble of m from entry first on: append a fragment, or
- * update the last one if it starts at that entry. Return BK_OK, ENOMEM, or
- * EBADMETA if the last fragment starts after first. */
+/* Record in `m` that the entries from id `first` on are stored on the ensemble
+ * `bookies`. This appends a fragment, or updates the last fragment if it starts
+ * at `first`. Return BK_OK, ENOMEM, or EBADMETA if the last fragment starts
+ * after `first`. */
 enum bk_status bk_placement_set_ensemble(struct bk_ledger_meta *m,
     int64_t first, const char *const *bookies);
 
-/* Record that a bookie has just failed. */
+/* Record that a bookie has just failed, so that it is chosen last for the next
+ * minute. */
 void bk_placement_mark_failed(struct bk_client *c, const char *id);
 /* Forget a bookie's failure because it is responding again. */
 void bk_placement_mark_healthy(struct bk_client *c, const char *id);

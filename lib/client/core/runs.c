@@ -13,7 +13,7 @@ bk_runs_fini(struct bk_runs *r)
 	*r = (struct bk_runs){NULL, 0, 0};
 }
 
-/* Return the index of the first run that ends at or after entry. */
+/* Return the index of the first range of ids that ends at or after `entry`. */
 static size_t
 find(const struct bk_runs *r, int64_t entry)
 {

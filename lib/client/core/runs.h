@@ -22,12 +22,13 @@ struct bk_runs {
 };
 
 void bk_runs_fini(struct bk_runs *r);
-/* Add the ids first to last, inclusive. Return 0, or -1 if out of memory. */
+/* Add the ids from `first` to `last`, inclusive. Return 0, or -1 if out of
+ * memory. */
 int bk_runs_add(struct bk_runs *r, int64_t first, int64_t last);
 bool bk_runs_contain(const struct bk_runs *r, int64_t entry);
-/* Return the smallest id in the set that is at least entry, or -1. */
+/* Return the smallest id in the set that is at least `entry`, or -1. */
 int64_t bk_runs_next(const struct bk_runs *r, int64_t entry);
-/* Return whether the set contains every id from first to last. */
+/* Return whether the set contains every id from `first` to `last`. */
 bool bk_runs_cover(const struct bk_runs *r, int64_t first, int64_t last);
 
 #endif

@@ -18,7 +18,9 @@ struct bk_ledger_watch {
 	void *arg;
 	struct bk_timer *retry;
 	bool reading;
-	bool again; /* the watch fired during the pending read */
+	/* true if the watch fired during the pending read, so another read must
+	 * follow */
+	bool again;
 };
 
 static void read_now(void *arg);

@@ -15,13 +15,16 @@ struct bk_weakref {
 	unsigned refs; /* one for the owner and one per pending request */
 };
 
-/* Create a weak reference to owner. Return NULL if out of memory. */
+/* Create a weak reference to the object `owner`. Return NULL if out of
+ * memory. */
 struct bk_weakref *bk_weakref_new(void *owner);
-/* Take a reference for a new request, and return the argument. */
+/* Increment the reference count before starting a request. Return `ref`. */
 struct bk_weakref *bk_weakref_acquire(struct bk_weakref *ref);
-/* Drop a request's reference. Return the owner, or NULL if it was freed. */
+/* Decrement the reference count when a request completes. Return the referenced
+ * object, or NULL if that object has been freed. */
 void *bk_weakref_release(struct bk_weakref *ref);
-/* Mark the owner as freed and drop its reference. Accepts NULL. */
+/* Call this when freeing the referenced object. Pending requests then get NULL
+ * from bk_weakref_release(). Accepts NULL. */
 void bk_weakref_invalidate(struct bk_weakref *ref);
 
 #endif

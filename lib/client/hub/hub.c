@@ -14,8 +14,11 @@
 #define WINDOW_BYTES (16 * 1024 * 1024)
 #define PAUSE_MIN (10 * BK_MS)
 #define TICK (1 * BK_SECOND)
-#define STALL_WARNING (2 * BK_SECOND)  /* stall that triggers a warning */
-#define OWNERS_REFRESH (3 * BK_SECOND) /* to notice a hung hub */
+/* time without a response after which the user is warned */
+#define STALL_WARNING (2 * BK_SECOND)
+/* interval for refetching the shard owners, to notice when a hung hub has been
+ * replaced */
+#define OWNERS_REFRESH (3 * BK_SECOND)
 
 /* Error reporting. */
 
@@ -41,16 +44,17 @@ bk_hub_set_response_error(struct bk_hub_link *link,
 	text[n] = '\0';
 	bk_hub_set_error(link->hub, link,
 	    n > 0 ? text : "the request was refused without a reason");
-	/* This code means that the hub cannot open the shard. Report that
-	 * reason even if a less specific warning has already been given. */
+	/* BK_HUB_UNEXPECTED means that the hub cannot open the shard. Clear
+	 * `troubled`, so that this reason is reported even if the user has
+	 * already been warned of the outage. */
 	if (r->code == BK_HUB_UNEXPECTED && !link->hub->explained) {
 		link->hub->explained = true;
 		link->hub->troubled = false;
 	}
 }
 
-/* Each forbidden request fails with EACCESS, which does not name the hub. The
- * warning does, and is given once per hub. */
+/* Warn, once per hub, that the hub denied a permission. The requests themselves
+ * fail with EACCESS, which does not tell the user which hub refused. */
 void
 bk_hub_forbidden(struct bk_hub_link *link, const struct bk_hub_response *r)
 {
@@ -112,14 +116,17 @@ check_route(struct bk_hub_route *r, void *arg)
 		return;
 	scan->waits = true;
 	if (r->queue == &r->hub->throttled)
-		r->since = scan->now; /* queued locally, not stalled */
+		/* the client itself is holding these requests back, so restart
+		 * their timeout */
+		r->since = scan->now;
 	if (scan->now - r->since > timeout)
 		bk_hub_route_set_queue(r, &scan->expired);
 	if (scan->now - r->since > STALL_WARNING)
 		scan->stuck = true;
 }
 
-/* Call need(), at most once a second, if every known hub is unreachable. */
+/* If every known hub is unreachable, run the need() callback so that the
+ * program can start or find a hub. Do so at most once a second. */
 static void
 request_hub(struct bk_hub *h, int64_t now)
 {
@@ -135,8 +142,9 @@ request_hub(struct bk_hub *h, int64_t now)
 	h->events.need(h->arg);
 }
 
-/* Report the start or the end of an outage. An outage ends only when a hub is
- * connected, not when all waiting requests have timed out. */
+/* Call outage() when the hubs stop responding, and again when they recover.
+ * Recovery is reported only if a hub is connected, because requests also stop
+ * waiting when they time out. */
 static void
 report_outage(struct bk_hub *h, bool stuck)
 {

@@ -40,7 +40,8 @@ struct bk_hub_config {
 	int64_t timeout;
 	/* Limit on unacknowledged messages; 0 selects the maximum, 16384. */
 	size_t window_messages;
-	size_t window_bytes; /* limit on their size; 0 selects 16 MiB */
+	/* limit on unacknowledged bytes; 0 selects 16 MiB */
+	size_t window_bytes;
 };
 
 struct bk_hub_events {
@@ -56,11 +57,13 @@ struct bk_hub_events {
 	 */
 	void (*published)(void *arg, void *tag, enum bk_status status,
 	    uint64_t id);
-	/* The window has free capacity after bk_hub_publish() gave EAGAIN. */
+	/* Called when publishing may resume after bk_hub_publish() failed with
+	 * EAGAIN. */
 	void (*writable)(void *arg);
-	/* Reports that hubs have stopped responding or, if over is true, have
-	 * resumed. what is a message for the user. Also called once for each
-	 * hub that denies this client a permission. May be NULL. */
+	/* Reports that the hubs have stopped responding or, if `over` is true,
+	 * that they respond again. `what` is a message for the user. Also
+	 * called once for each hub that denies this client a permission. May be
+	 * NULL. */
 	void (*outage)(void *arg, bool over, const char *what);
 	/* No known hub is reachable. The callback may start a hub, or find
 	 * others and pass them to bk_hub_addresses(). Called repeatedly during
@@ -76,15 +79,16 @@ struct bk_hub *bk_hub_new(struct bk_loop *loop,
 /* Free a client, after all of its subscriptions. No callback runs afterwards.
  * Accepts NULL. */
 void bk_hub_free(struct bk_hub *h);
-/* Return whether address has the form "tcp://HOST:PORT" or "unix:PATH". */
+/* Return whether `address` has the form "tcp://HOST:PORT" or "unix:PATH". */
 bool bk_hub_address_valid(struct bk_bytes address);
-/* Add hub addresses, and retry those that are in backoff without delay. */
+/* Add hub addresses. For an address that is already known, cancel any reconnect
+ * delay. */
 void bk_hub_addresses(struct bk_hub *h, const char *const *addresses, size_t n);
 
-/* Publish a message. header is an encoded MessageHeader or empty. The data is
- * copied, and tag is passed to published(). Return 0, or -1 with errno EAGAIN
- * (the window is full; wait for writable()), EMSGSIZE (a limit in hedwig.h is
- * exceeded) or ENOMEM. */
+/* Publish a message. `header` is an encoded MessageHeader or empty. The data is
+ * copied, and `tag` is passed to published(). Return 0, or -1 with errno EAGAIN
+ * (too many messages are unacknowledged; wait for writable()), EMSGSIZE (a
+ * limit in hedwig.h is exceeded) or ENOMEM. */
 int bk_hub_publish(struct bk_hub *h, struct bk_bytes topic,
     struct bk_bytes body, struct bk_bytes header, void *tag);
 
@@ -121,9 +125,9 @@ struct bk_hub_sub_events {
 	 * subscription was deleted (ENOENTRY), or no hub responded in time
 	 * (EUNREACHABLE). */
 	void (*ended)(void *arg, enum bk_status status);
-	/* The hub skipped lost messages: those with ids above received, up to
-	 * and including last, will not be delivered. The client logs the loss.
-	 * May be NULL. */
+	/* Called when the hub has lost messages. The ids above `received`, up
+	 * to and including `last`, will not be delivered. The client logs the
+	 * loss. May be NULL. */
 	void (*skipped)(void *arg, uint64_t received, uint64_t last);
 };
 
@@ -138,16 +142,17 @@ struct bk_hub_sub *bk_hub_subscribe(struct bk_hub *h,
     const struct bk_hub_sub_params *params,
     const struct bk_hub_sub_events *events, void *arg);
 void bk_hub_sub_resume(struct bk_hub_sub *s);
-/* Attach the subscription again. Call this from ended() after EUNREACHABLE to
- * keep reconnecting. A pending bk_hub_sub_resume() must be repeated. */
+/* Subscribe again. Call this from ended() after EUNREACHABLE to keep
+ * reconnecting. The error cancels a bk_hub_sub_resume() that has yet to take
+ * effect, so repeat that call too. */
 void bk_hub_sub_retry(struct bk_hub_sub *s);
 /* Acknowledge all messages up to and including id. The client sends one CONSUME
  * per loop iteration, and sends it again after a reconnect. */
 void bk_hub_consume(struct bk_hub_sub *s, uint64_t id);
-/* Stop delivery and have the hub store the consumed position. done, unless
- * NULL, gets BK_OK or EUNREACHABLE. The caller must still free the
- * subscription, and may do so before done runs. Return 0, or -1 if out of
- * memory, in which case done never runs. */
+/* Stop delivery and have the hub store the consumed position. The callback
+ * `done` may be NULL; it gets BK_OK or EUNREACHABLE. The caller must still free
+ * the subscription, and may do so before `done` runs. Return 0, or -1 if out of
+ * memory, in which case `done` never runs. */
 int bk_hub_sub_close(struct bk_hub_sub *s, bk_hub_done_cb *done, void *arg);
 /* Free a subscription object. If it is attached, send CLOSE without waiting for
  * a response. Accepts NULL. */
@@ -157,16 +162,16 @@ void bk_hub_sub_free(struct bk_hub_sub *s);
  * EUNREACHABLE. Return 0, or -1 with errno. */
 int bk_hub_unsubscribe(struct bk_hub *h, struct bk_bytes topic,
     struct bk_bytes subscriber, bk_hub_done_cb *cb, void *arg);
-/* Make sure that a topic retains messages until they are consumed, by creating
- * the named subscription unless another subscription already retains them. If
- * the client may not subscribe, a retention policy on the topic is accepted
- * instead. cb gets BK_OK or the error. Return 0, or -1 with errno. */
+/* Make sure that a topic retains its messages until they are consumed. If no
+ * existing subscription retains them, create one named `subscriber`. If the
+ * client lacks permission to subscribe, a retention policy on the topic is
+ * sufficient. cb gets BK_OK or the error. Return 0, or -1 with errno. */
 int bk_hub_retain(struct bk_hub *h, struct bk_bytes topic,
     struct bk_bytes subscriber, bk_hub_done_cb *cb, void *arg);
 /* Send an administrative query. BK_QUERY_TOPIC and BK_QUERY_SET_RETENTION go to
- * the owner of the request's topic. Other queries go to the hub at address, or
- * to any hub if address is NULL. Return 0, or -1 with errno EMSGSIZE or
- * ENOMEM. */
+ * the hub that owns the request's topic. Other queries go to the hub at
+ * `address`, or to any hub if `address` is NULL. Return 0, or -1 with errno
+ * EMSGSIZE or ENOMEM. */
 int bk_hub_send_query(struct bk_hub *h, const char *address,
     const struct bk_hub_request *request, bk_hub_done_cb *cb, void *arg);
 

@@ -13,9 +13,11 @@
 #include <stdlib.h>
 
 #define CHUNK 256
-#define INDEX_BITS 20 /* low bits of a transaction id */
+/* low bits of a transaction id that hold the index of its struct bk_hub_call */
+#define INDEX_BITS 20
 #define INDEX_MASK ((UINT64_C(1) << INDEX_BITS) - 1)
-/* Largest buffer that a free call keeps for reuse. */
+/* Largest buffer that an unused struct bk_hub_call keeps for its next
+ * request. */
 #define REUSED_BUFFER_MAX 1024
 
 static int
@@ -37,7 +39,8 @@ grow(struct bk_hub *h)
 	return (0);
 }
 
-/* Reuse the call that was freed last, whose memory is probably still cached. */
+/* Take the most recently freed struct, which is probably still in the CPU
+ * cache. */
 struct bk_hub_call *
 bk_hub_call_alloc(struct bk_hub *h, enum bk_hub_kind kind)
 {
@@ -68,7 +71,7 @@ bk_hub_call_free(struct bk_hub *h, struct bk_hub_call *c)
 	TAILQ_INSERT_HEAD(&h->unused, c, next);
 }
 
-/* Return the pending call with this transaction id, or NULL. */
+/* Return the pending request with this transaction id, or NULL. */
 static struct bk_hub_call *
 find(const struct bk_hub *h, uint64_t txn)
 {
@@ -89,9 +92,9 @@ bk_hub_call_topic(const struct bk_hub_call *c)
 	return ((struct bk_bytes){bk_buf_head(&c->content), c->topic_len});
 }
 
-/* Failures are reported later from the event loop, so that no callback runs
- * inside a function that the caller called, or while routes and links are being
- * iterated. */
+/* Run the callbacks of the failed requests. This runs from the event loop, so
+ * that no callback interrupts an API function or a loop over the client's
+ * lists. */
 
 static void
 report_failures(void *arg)
@@ -181,8 +184,8 @@ handle_refusal(struct bk_hub_call *c, const struct bk_hub_response *r)
 		if (r->code != BK_HUB_UNEXPECTED ||
 		    route->hub->region != BK_REGION_NATIVE)
 			c->tried = true;
-		/* Record only the first refusal; the later ones result from
-		 * it. */
+		/* Save the error text of the first refused request only. The
+		 * requests behind it are refused as a consequence. */
 		if (route->state == BK_ROUTE_ACTIVE)
 			bk_hub_set_response_error(c->link, r);
 	}
@@ -197,7 +200,8 @@ bk_hub_handle_response(struct bk_hub_link *link,
 	struct bk_hub_call *c = find(h, r->txn_id);
 	enum bk_status status;
 
-	/* Ignore a response to an unknown call, or one from a former owner. */
+	/* Ignore the response if the request is unknown or is no longer pending
+	 * on this connection. */
 	if (c == NULL || c->link != link)
 		return;
 	if (c->kind == BK_CALL_SUBSCRIBE) {
@@ -224,8 +228,9 @@ bk_hub_handle_response(struct bk_hub_link *link,
 		bk_hub_other_done(h, c, status_after_resend(c, status), r);
 }
 
-/* BK_HUB_DOWN and BK_HUB_UNEXPECTED are retried: they report a problem with the
- * hub's storage or with other hubs, not with the request. */
+/* A request that gets BK_HUB_DOWN or BK_HUB_UNEXPECTED is retried. Those codes
+ * report a problem with the hub's storage or with other hubs, not with the
+ * request. */
 bool
 bk_hub_is_final(const struct bk_hub_response *r, enum bk_status *status)
 {

@@ -21,7 +21,8 @@
 
 static void run_deferred(void *arg);
 
-/* Queue a subscription for processing at the end of this loop iteration. */
+/* Queue a subscription, so that run_deferred() sends its CONSUME or delivers
+ * its buffered messages at the end of this event loop iteration. */
 static void
 defer(struct bk_hub_sub *s)
 {
@@ -32,7 +33,8 @@ defer(struct bk_hub_sub *s)
 	s->is_deferred = true;
 	TAILQ_INSERT_TAIL(&h->deferred, s, deferred_entry);
 	h->ndeferred++;
-	/* If this runs out of memory, the next call tries again. */
+	/* If bk_loop_later() runs out of memory, the next defer() tries
+	 * again. */
 	if (!h->deferred_scheduled &&
 	    bk_loop_later(h->loop, run_deferred, h) == 0)
 		h->deferred_scheduled = true;
@@ -157,8 +159,9 @@ bk_hub_deliver(struct bk_hub_link *link, const struct bk_hub_response *r,
 
 /* Work deferred to the end of the loop iteration. */
 
-/* Deliver the buffered messages. The buffer is detached first, so that it stays
- * valid if the callback frees the subscription. */
+/* Deliver the messages that were buffered during a pause. The buffer is first
+ * taken out of the subscription, because the callback may free the
+ * subscription. */
 static void
 deliver_buffered(struct bk_hub_sub *s)
 {
@@ -194,8 +197,8 @@ bk_hub_sub_consume_now(struct bk_hub_sub *s)
 {
 	struct bk_hub_request *r = &s->hub->consume;
 
-	/* A detached subscription sends its position once it is attached
-	 * again. */
+	/* Without a connection, do nothing now. The CONSUME is sent after the
+	 * next successful SUBSCRIBE. */
 	if (s->state != BK_SUB_ATTACHED && s->state != BK_SUB_SUSPENDED)
 		return;
 	r->topic = bk_hub_sub_topic(s);
@@ -205,8 +208,9 @@ bk_hub_sub_consume_now(struct bk_hub_sub *s)
 		bk_hub_sub_schedule_consume(s);
 }
 
-/* Process the queued subscriptions. Those queued meanwhile wait for the next
- * loop iteration. */
+/* Send the pending CONSUME requests and deliver the buffered messages of the
+ * queued subscriptions. A subscription that is queued meanwhile waits for the
+ * next event loop iteration. */
 static void
 run_deferred(void *arg)
 {
@@ -245,8 +249,8 @@ bk_hub_sub_schedule_consume(struct bk_hub_sub *s)
 void
 bk_hub_consume(struct bk_hub_sub *s, uint64_t id)
 {
-	/* An id above seen dates from before the region was restored or wiped;
-	 * see handle_id_rollback(). */
+	/* Ignore an id above s->seen. Such an id was delivered before the hubs'
+	 * data was restored or wiped, and may now belong to a new message. */
 	if (id <= s->consumed || id > s->seen || s->state == BK_SUB_ENDED)
 		return;
 	s->consumed = id;

@@ -35,8 +35,10 @@ TAILQ_HEAD(bk_hub_links, bk_hub_link);
 enum bk_hub_kind {
 	BK_CALL_NONE, /* not in use */
 	BK_CALL_PUBLISH,
-	BK_CALL_SUBSCRIBE, /* not queued in a route; its subscription is */
-	BK_CALL_OWNERS,    /* owner map query; not queued in a route */
+	/* the route queues the subscription instead of this request */
+	BK_CALL_SUBSCRIBE,
+	/* asks which hub owns each shard; sent directly, without a route */
+	BK_CALL_OWNERS,
 	BK_CALL_OTHER,
 };
 
@@ -46,7 +48,8 @@ struct bk_hub_call {
 	bool tried;            /* an earlier attempt may have taken effect */
 	enum bk_status status; /* error that is waiting to be reported */
 	struct bk_hub_route *route;
-	struct bk_hub_link *link; /* link it is in flight on, or NULL */
+	/* connection on which the request awaits its response, or NULL */
+	struct bk_hub_link *link;
 	TAILQ_ENTRY(bk_hub_call) next;
 	struct bk_buf content; /* topic, then body or subscriber, then header */
 	size_t topic_len;
@@ -54,14 +57,15 @@ struct bk_hub_call {
 	union {
 		struct {
 			void *tag;
-			uint64_t hash;   /* topic hash under the region's key */
+			uint64_t hash;   /* keyed hash of the topic name */
 			uint64_t number; /* sequence number; 0 with Java hubs */
 		} publish;
 		struct bk_hub_sub *sub;
 		struct {
 			bk_hub_done_cb *cb; /* NULL discards the result */
 			void *arg;
-			/* its topic and subscriber are stored in content */
+			/* The request to send. Its topic and subscriber name
+			 * are stored in `content`. */
 			struct bk_hub_request *request;
 		} other;
 	};
@@ -73,7 +77,8 @@ enum bk_sub_state {
 	BK_SUB_ATTACHED,
 	BK_SUB_BUSY,      /* in use by another connection; will be retried */
 	BK_SUB_SUSPENDED, /* attached, with delivery paused at the hub */
-	BK_SUB_ENDED,     /* ended, and in neither list of its route */
+	/* ended; no longer in its route's `queued` or `active` list */
+	BK_SUB_ENDED,
 };
 
 struct bk_hub_sub {
@@ -81,15 +86,17 @@ struct bk_hub_sub {
 	struct bk_hub_route *route;
 	TAILQ_ENTRY(bk_hub_sub) next;
 	TAILQ_ENTRY(bk_hub_sub) deferred_entry;
-	struct bk_hub_call *call; /* SUBSCRIBE or CLOSE, or NULL */
+	/* pending SUBSCRIBE or CLOSE request, or NULL */
+	struct bk_hub_call *call;
 	union {
 		const struct bk_hub_sub_events *events;
-		bk_hub_done_cb *closed; /* after bk_hub_sub_close() */
+		/* replaces `events` once bk_hub_sub_close() is called */
+		bk_hub_done_cb *closed;
 	};
 	void *arg;
 	struct bk_buf *buffered; /* frames received while paused, or NULL */
 	uint64_t seen;           /* last id delivered or buffered */
-	uint64_t reported;       /* last id of the last gap that was reported */
+	uint64_t reported; /* highest message id whose loss has been logged */
 	uint64_t consumed;
 	uint64_t seek_to;
 	uint8_t state; /* enum bk_sub_state */
@@ -103,7 +110,8 @@ struct bk_hub_sub {
 	bool ready : 1;     /* ready() has been called */
 	bool paused : 1;
 	bool is_deferred : 1;
-	bool lost : 1;        /* the hub may have lost the subscription */
+	/* true if the hub reported that it may have lost the subscription */
+	bool lost : 1;
 	bool consume_due : 1; /* a CONSUME has to be sent */
 	bool resumed : 1;     /* the buffered messages have to be delivered */
 	uint8_t content[];    /* topic, subscriber, encoded preferences */
@@ -111,18 +119,23 @@ struct bk_hub_sub {
 
 struct bk_hub_route {
 	struct bk_hub *hub;
-	struct bk_hub_link *link; /* link to the owner, or NULL if unknown */
+	/* connection to the hub that owns the route's topics, or NULL if
+	 * unknown */
+	struct bk_hub_link *link;
 	LIST_ENTRY(bk_hub_route) of_link;
-	struct bk_hub_calls calls;  /* pending calls, in order */
-	struct bk_hub_call *unsent; /* first call not yet sent, or NULL */
-	unsigned inflight;          /* number of calls in flight */
+	struct bk_hub_calls calls;  /* pending requests, in order */
+	struct bk_hub_call *unsent; /* first request not yet sent, or NULL */
+	unsigned inflight;          /* number of requests awaiting a response */
 	enum { BK_ROUTE_ACTIVE, BK_ROUTE_DRAINING, BK_ROUTE_BACKOFF } state;
 	uint8_t level; /* backoff level of the next retry */
-	int64_t since; /* time of the last progress, or of becoming busy */
+	/* start of the timeout: the last final response, or the first request
+	 * after an idle period */
+	int64_t since;
 	struct bk_hub_subs queued;
 	struct bk_hub_subs active;
 	TAILQ_ENTRY(bk_hub_route) waits;
-	/* backoff or throttle queue it is in, or NULL */
+	/* The list in which the route waits before it may send again, or
+	 * NULL. */
 	struct bk_hub_routes *queue;
 	int64_t due; /* end of the backoff */
 	/* The remaining fields are used only with Java hubs. */
@@ -139,7 +152,7 @@ struct bk_hub_link {
 	char *address;
 	char *alias; /* another address of the same hub, or NULL */
 	enum { BK_LINK_IS_DOWN, BK_LINK_IS_DIALING, BK_LINK_IS_UP } state;
-	bool connect_pending; /* connect once the backoff ends */
+	bool connect_pending; /* if true, connect once the backoff ends */
 	int64_t since;        /* when the connection was established */
 	bool responded;       /* this connection has delivered a valid frame */
 	bool forbids;         /* a permission error has been reported */
@@ -150,7 +163,8 @@ struct bk_hub_link {
 	int64_t due;       /* earliest time of the next attempt */
 	struct bk_hub_call *owners_query; /* pending owner map query, or NULL */
 	LIST_HEAD(, bk_hub_route) routes;
-	struct bk_hub_route *own; /* route for queries to this hub, or NULL */
+	/* queue of the queries addressed to this particular hub, or NULL */
+	struct bk_hub_route *own;
 };
 
 enum bk_hub_region {
@@ -167,32 +181,37 @@ struct bk_hub {
 	int64_t timeout;
 	size_t window_messages, window_bytes;
 
-	/* Calls. */
+	/* Storage for pending requests. */
 	struct bk_hub_call **chunks;
 	size_t nchunks;
 	struct bk_hub_calls unused;
-	struct bk_hub_calls failed; /* reported at the end of the iteration */
+	/* failed requests whose callbacks have yet to run */
+	struct bk_hub_calls failed;
 	bool report_scheduled;
 
 	/* Publishing. */
 	size_t pending, pending_bytes;
-	bool starved; /* a publish got EAGAIN, so writable() is due */
+	/* true if a publish got EAGAIN and writable() has yet to be called */
+	bool starved;
 	uint64_t producer;
 	struct bk_hub_table numbers;   /* sequence numbers by topic hash */
 	struct bk_hub_request publish; /* template for all publishes */
 
 	/* Subscriptions. */
-	uint8_t key[BK_HUB_KEY]; /* random hash key of subs and topics */
+	/* random hash key for the tables `subs` and `topics` */
+	uint8_t key[BK_HUB_KEY];
 	uint32_t id; /* identifies this client across connections; not 0 */
 	struct bk_hub_table subs;
 	unsigned requested; /* SUBSCRIBE requests in flight */
 	unsigned nbusy;     /* subscriptions in state BK_SUB_BUSY */
 	int64_t busy_due;   /* when the busy subscriptions are retried */
-	/* subscriptions with work at the end of the iteration */
+	/* Subscriptions that must send a CONSUME or deliver buffered messages
+	 * at the end of this event loop iteration. */
 	struct bk_hub_deferred deferred;
 	size_t ndeferred;
 	bool deferred_scheduled;
-	/* subscription whose message() is running; NULL once freed */
+	/* The subscription whose message() callback is running. It is reset to
+	 * NULL if the callback frees the subscription. */
 	struct bk_hub_sub *delivering;
 	size_t buffered; /* bytes buffered for all paused subscriptions */
 	struct bk_hub_request consume;
@@ -206,36 +225,43 @@ struct bk_hub {
 	uint32_t nshards;
 	struct bk_hub_route **shards;
 	struct bk_hub_table topics; /* routes by topic, with Java hubs */
-	struct bk_hub_route *start; /* used until the region type is known */
-	struct bk_hub_route *any;   /* for queries that any hub can serve */
-	uint64_t version;           /* version of the owner map */
-	unsigned older;             /* consecutive maps with an older version */
-	bool owners_soon;           /* an owner map query is scheduled */
+	/* holds all requests until the client knows whether the hubs are
+	 * hub-relay or Java hubs */
+	struct bk_hub_route *start;
+	struct bk_hub_route *any; /* for queries that any hub can serve */
+	uint64_t version;         /* version of the shard-to-hub map in use */
+	/* number of consecutive responses whose shard-to-hub map was older than
+	 * `version` */
+	unsigned older;
+	/* true if a query for the shard owners is scheduled */
+	bool owners_soon;
 	int64_t owners_sent;
-	int64_t owners_due; /* time of the next query, or BK_FOREVER */
+	/* time of the next query for the shard owners, or BK_FOREVER */
+	int64_t owners_due;
 	uint8_t owners_level;
 
 	/* Timers and error reporting. */
 	struct bk_timer *timer;
 	int64_t timer_due;
-	int64_t tick_due; /* next check for stalled routes */
+	int64_t tick_due; /* time of the next check for request timeouts */
 	struct bk_hub_routes paused[BK_HUB_BACKOFF_LEVELS];
-	/* routes held back by BK_HUB_SUBSCRIBES_MAX */
+	/* Routes that wait because BK_HUB_SUBSCRIBES_MAX SUBSCRIBE requests are
+	 * already in flight. */
 	struct bk_hub_routes throttled;
 	bool troubled;
 	int64_t needed; /* when need() was last called */
 	char why[400];  /* description of the last error */
 	bool explained; /* a hub has given the cause of the current outage */
-	/* the last error was a failure to authenticate or authorize */
+	/* True if the last error was a failure to authenticate or authorize. */
 	bool refused;
 };
 
 /* hub.c */
 /* Return the retry delay for a backoff level, in nanoseconds. */
 int64_t bk_hub_backoff(unsigned level);
-/* Make sure that the client's timer fires no later than due. */
+/* Make sure that the client's timer fires no later than the time `due`. */
 void bk_hub_wake(struct bk_hub *h, int64_t due);
-/* Start checking for stalled routes once a second. */
+/* Start checking once a second for requests that have timed out. */
 void bk_hub_tick_start(struct bk_hub *h, int64_t now);
 /* Record an error of a hub, for the next outage() callback. */
 void bk_hub_set_error(struct bk_hub *h, const struct bk_hub_link *link,
@@ -251,11 +277,12 @@ struct bk_hub_call *bk_hub_call_alloc(struct bk_hub *h, enum bk_hub_kind kind);
 void bk_hub_call_free(struct bk_hub *h, struct bk_hub_call *c);
 void bk_hub_calls_fini(struct bk_hub *h);
 struct bk_bytes bk_hub_call_topic(const struct bk_hub_call *c);
-/* Remove a call from its route, and report the error at the end of the loop
- * iteration. */
+/* Fail a pending request. It leaves its queue now, and its callback runs at the
+ * end of the event loop iteration. */
 void bk_hub_call_fail(struct bk_hub *h, struct bk_hub_call *c,
     enum bk_status status);
-/* Encode a call into the link's output. Return 0, or -1 if out of memory. */
+/* Encode a request into the connection's output buffer. Return 0, or -1 if out
+ * of memory. */
 int bk_hub_call_send(struct bk_hub_call *c, struct bk_hub_link *link);
 void bk_hub_handle_response(struct bk_hub_link *link,
     const struct bk_hub_response *r);
@@ -265,18 +292,19 @@ bool bk_hub_is_final(const struct bk_hub_response *r, enum bk_status *status);
 
 /* hub_publish.c */
 int bk_hub_publish_send(struct bk_hub_call *c, struct bk_buf *out);
-/*
- * Assign the next sequence number for a topic hash to a publish. Return 0, or
- * -1 if out of memory.
- */
+/* Give a publish the next sequence number of its topic, whose hash is `hash`.
+ * hub-relay uses the number to detect duplicates. Return 0, or -1 if out of
+ * memory. */
 int bk_hub_publish_number(struct bk_hub *h, struct bk_hub_call *c,
     uint64_t hash);
 /* Choose a new producer id and restart all sequence numbers. */
 void bk_hub_publish_reset(struct bk_hub *h);
-/* Free a publish that has left its route, and report its result. */
+/* Free a finished publish and run the published() callback. The publish must
+ * already have been removed from its route. */
 void bk_hub_published(struct bk_hub *h, struct bk_hub_call *c,
     enum bk_status status, uint64_t id);
-/* Call writable() if a publish got EAGAIN and the window has drained enough. */
+/* Run the writable() callback if a publish got EAGAIN and a quarter of the
+ * publish window is free again. */
 void bk_hub_publish_notify_capacity(struct bk_hub *h);
 
 /* hub_request.c */
@@ -290,54 +318,61 @@ struct bk_hub_call *bk_hub_request_topic(struct bk_hub *h,
 /* hub_route.c */
 struct bk_hub_route *bk_hub_route_new(struct bk_hub *h, struct bk_bytes topic);
 void bk_hub_route_free(struct bk_hub_route *r);
-/* Return whether a route has pending calls or subscriptions to send. */
+/* Return whether a route has pending requests, or subscriptions whose SUBSCRIBE
+ * has yet to be sent. */
 bool bk_hub_route_has_work(const struct bk_hub_route *r);
-/* Start an idle route's timeout. Call this before adding work to the route. */
+/* Start the request timeout of a route, unless the route already has pending
+ * requests. Call this before adding a request or subscription. */
 void bk_hub_route_start_timeout(struct bk_hub_route *r);
-/* Append a call to a route and send as much as possible. */
+/* Append a request to a route's queue, and send it if the hub is ready. */
 void bk_hub_route_add(struct bk_hub_route *r, struct bk_hub_call *c);
 void bk_hub_route_send(struct bk_hub_route *r);
-/* Remove a call that has completed or failed from its route. */
+/* Remove a completed or failed request from its route's queue. */
 void bk_hub_route_remove(struct bk_hub_call *c);
-/* Record that a final response arrived, which resets the route's timeout. */
+/* Restart the route's timeout, because a request has got a response that needs
+ * no retry. */
 void bk_hub_route_progressed(struct bk_hub_route *r);
-/* Back off and retry after a hub refused a call, or a SUBSCRIBE if c is
- * NULL. */
+/* Pause the route because the hub refused the request `c`, and resend after a
+ * backoff. `c` is NULL for a refused SUBSCRIBE. */
 void bk_hub_route_refused(struct bk_hub_route *r, struct bk_hub_call *c);
-/* End a route's backoff and resend its calls. */
+/* End a route's backoff and resend its pending requests. */
 void bk_hub_route_resume(struct bk_hub_route *r);
-/* Point a route at a new owner or a new connection. Resend the pending calls
- * and attach the subscriptions again. */
+/* Send a route's requests over `link` from now on, after a reconnect or a move
+ * to another hub. Resend the pending requests and subscribe again. */
 void bk_hub_route_set_owner(struct bk_hub_route *r, struct bk_hub_link *link);
-/* Set a route's link without resending anything. */
+/* Set the connection that a route uses, without resending anything. */
 void bk_hub_route_link(struct bk_hub_route *r, struct bk_hub_link *link);
-/* Fail all pending calls and unsent subscriptions of a route. */
+/* Fail all pending requests of a route, and the subscriptions that are waiting
+ * to send SUBSCRIBE. */
 void bk_hub_route_fail(struct bk_hub_route *r);
-/* Move a route to a wait queue, or remove it from its queue if queue is
- * NULL. */
+/* Move a route to the list `queue`, such as a list of routes in backoff. If
+ * `queue` is NULL, only remove the route from its current list. */
 void bk_hub_route_set_queue(struct bk_hub_route *r,
     struct bk_hub_routes *queue);
-/* Resume the throttled routes once enough SUBSCRIBE requests have completed. */
+/* Resume the routes that were held back by BK_HUB_SUBSCRIBES_MAX, once at most
+ * half that many SUBSCRIBE requests are in flight. */
 void bk_hub_route_unthrottle(struct bk_hub *h);
 
 /* hub_region.c */
-/* Return a topic's route, or NULL if out of memory. With hub-relay, *hash is
- * set to the topic's hash under the region's key, and otherwise to 0. */
+/* Return the route (request queue) for a topic, or NULL if out of memory. With
+ * hub-relay, set *hash to the topic hash that selects the shard. Otherwise set
+ * *hash to 0. */
 struct bk_hub_route *bk_hub_route_of(struct bk_hub *h, struct bk_bytes topic,
     uint64_t *hash);
 typedef void bk_hub_route_fn(struct bk_hub_route *r, void *arg);
 /* Call fn for every route. fn must not create a route for a new topic. */
 void bk_hub_each_route(struct bk_hub *h, bk_hub_route_fn *fn, void *arg);
-/* Switch to the hub-relay region that o describes, and move all calls and
- * subscriptions to its routes. Return 0, or -1 if out of memory. */
+/* Create one route per shard of the hub-relay region that `o` describes, and
+ * move all pending requests and subscriptions to those routes. Return 0, or -1
+ * if out of memory. */
 int bk_hub_region_ours(struct bk_hub *h, const struct bk_hub_owners *o);
 void bk_hub_region_java(struct bk_hub *h);
 void bk_hub_region_fini(struct bk_hub *h);
 
 /* hub_owners.c */
-/* Schedule a query for the owner map. */
+/* Schedule a query that asks which hub owns each shard. */
 void bk_hub_owners_schedule(struct bk_hub *h);
-/* Send the owner map query if it is due. */
+/* Ask a hub which hub owns each shard, if that query is due. */
 void bk_hub_owners_due(struct bk_hub *h, int64_t now);
 void bk_hub_owners_handle_response(struct bk_hub_link *link,
     const struct bk_hub_response *r);
@@ -350,29 +385,32 @@ struct bk_hub_route *bk_hub_topic_route(struct bk_hub *h,
 /* Record that a hub redirected a request of this route to another hub. */
 void bk_hub_redirected(struct bk_hub_route *r, struct bk_hub_link *from,
     const struct bk_hub_response *response);
-/* Follow the recorded redirect; no call may be in flight. Return false if there
- * is no valid target or there were too many redirects in a row. */
+/* Move a route to the hub named in its last redirect. The route must have no
+ * request in flight. Return false if there is no valid target or there were too
+ * many redirects in a row. */
 bool bk_hub_redirect_follow(struct bk_hub_route *r);
-/* After a redirect, set a request's claim flag and list of tried hubs, as
- * Apache's clients do. */
+/* After a redirect, set the shouldClaim and triedServers fields of a request,
+ * as Apache's clients do. */
 void bk_hub_redirect_annotate(const struct bk_hub_route *r,
     struct bk_hub_request *request);
 
 /* hub_link.c */
 /* Find or create the link to an address. Return NULL if out of memory. */
 struct bk_hub_link *bk_hub_link_get(struct bk_hub *h, struct bk_bytes address);
-/* Return the link to use for address, which the hub connected through from
- * lists as its own. This avoids a second connection to the same hub. */
+/* Return the connection to use for `address`, which the hub at the other end of
+ * `from` reports as its own. Unless `address` is already connected, it becomes
+ * an alias of `from`. This avoids a second connection to the same hub. */
 struct bk_hub_link *bk_hub_link_self(struct bk_hub_link *from,
     struct bk_bytes address);
 void bk_hub_link_free(struct bk_hub_link *link);
 /* Request a connection, now or when the link's backoff ends. */
 void bk_hub_link_connect(struct bk_hub_link *link);
 void bk_hub_link_due(struct bk_hub_link *link, int64_t now);
-/* Connect to one more hub, the one whose backoff ends first. */
+/* Connect to one more hub. Of the disconnected hubs, choose the one whose
+ * reconnect delay ends first. */
 void bk_hub_link_connect_any(struct bk_hub *h, int64_t now);
-/* Return the link's output buffer, which is sent at the end of the
- * iteration. */
+/* Return the connection's output buffer, which is sent at the end of the event
+ * loop iteration. */
 struct bk_buf *bk_hub_link_out(struct bk_hub_link *link);
 
 /* hub_sub.c */
@@ -381,15 +419,17 @@ struct bk_bytes bk_hub_sub_topic(const struct bk_hub_sub *s);
 struct bk_bytes bk_hub_sub_name(const struct bk_hub_sub *s);
 struct bk_hub_sub *bk_hub_sub_find(const struct bk_hub *h,
     struct bk_bytes topic, struct bk_bytes subscriber);
-/* Change a subscription's state and move it to the matching list of its
- * route. */
+/* Change a subscription's state, and move the subscription to its route's
+ * `queued` or `active` list accordingly. */
 void bk_hub_sub_set_state(struct bk_hub_sub *s, enum bk_sub_state state);
 void bk_hub_sub_move(struct bk_hub_sub *s, struct bk_hub_route *to);
-/* Free the subscription's pending SUBSCRIBE call, if it has one. */
+/* Forget the subscription's pending SUBSCRIBE request, if there is one. A late
+ * response is then ignored. */
 void bk_hub_sub_drop_call(struct bk_hub_sub *s);
 /* Queue the subscription to send SUBSCRIBE again. */
 void bk_hub_sub_requeue(struct bk_hub_sub *s);
-/* Queue the subscription again because its connection or owner was lost. */
+/* Queue a new SUBSCRIBE because the connection was lost or the topic moved to
+ * another hub. */
 void bk_hub_sub_lost(struct bk_hub_sub *s);
 
 /* hub_subscribe.c */
@@ -414,11 +454,13 @@ void bk_hub_deliver(struct bk_hub_link *link, const struct bk_hub_response *r,
 void bk_hub_sub_schedule_consume(struct bk_hub_sub *s);
 /* Send CONSUME now if the subscription is attached. */
 void bk_hub_sub_consume_now(struct bk_hub_sub *s);
-/* Cancel the work that the subscription has scheduled for this iteration. */
+/* Cancel the CONSUME and the delivery of buffered messages that are scheduled
+ * for the end of this event loop iteration. */
 void bk_hub_sub_cancel_deferred(struct bk_hub_sub *s);
 /* Drop the messages that were buffered during a pause. */
 void bk_hub_sub_drop_buffered(struct bk_hub_sub *s);
-/* Drop the buffered messages and accept them when they are delivered again. */
+/* Drop the messages that were buffered during a pause. Also lower s->seen, so
+ * that they are not discarded as duplicates when the hub redelivers them. */
 void bk_hub_sub_rewind(struct bk_hub_sub *s);
 void bk_hub_deliver_fini(struct bk_hub *h);
 

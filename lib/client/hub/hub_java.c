@@ -1,14 +1,15 @@
 /*
  * hub_java.c - routing for regions of Apache's Java hubs.
  *
- * Those hubs have no owner map. A topic's first request goes to any hub, and
- * the client follows its redirects as Apache's clients do.
+ * A Java hub cannot list which hub owns which topic. A topic's first request
+ * therefore goes to any hub, and the client follows the redirects as Apache's
+ * clients do.
  */
 #include "client/hub/hub_impl.h"
 
 #include <string.h>
 
-#define REDIRECTS 2 /* consecutive redirects, as in Apache's clients */
+#define REDIRECTS 2 /* limit on consecutive redirects, as in Apache's clients */
 #define TCP "tcp://"
 
 struct bk_hub_route *
@@ -77,7 +78,8 @@ bk_hub_redirected(struct bk_hub_route *r, struct bk_hub_link *from,
 	r->redirects++;
 }
 
-/* A redirect loop makes the route start over at any hub, after a backoff. */
+/* After too many redirects in a row, the route backs off and then starts again
+ * at the default hub. */
 bool
 bk_hub_redirect_follow(struct bk_hub_route *r)
 {

@@ -18,7 +18,8 @@
 
 #define CONNECT_TIMEOUT (3 * BK_SECOND)
 #define NEXT_HUB_DELAY (250 * BK_MS) /* delay before trying another hub */
-/* A shorter connection counts as a failure. */
+/* A connection that ends within this time counts as a failed attempt, which
+ * delays the reconnect. */
 #define STABLE_TIME (1 * BK_SECOND)
 #define KEEPALIVE_SECONDS 5 /* idle seconds before a TCP keepalive probe */
 #define TCP "tcp://"
@@ -27,7 +28,8 @@
 static const struct bk_conn_config conn_config = {
     /* This is the frame limit of Apache's clients. */
     .max_frame = 2 * 1024 * 1024,
-    .out_high = SIZE_MAX, /* the publish window limits the output */
+    /* the limit on unacknowledged messages already bounds the output */
+    .out_high = SIZE_MAX,
     .frame_timeout = 30 * BK_SECOND,
     .write_timeout = 0, /* a hub may apply backpressure for a long time */
 };
@@ -112,8 +114,8 @@ bk_hub_link_self(struct bk_hub_link *from, struct bk_bytes address)
 	if (link != NULL && link->state == BK_LINK_IS_UP)
 		return (link);
 	free(from->alias);
-	/* If this runs out of memory, the hub merely gets a second
-	 * connection. */
+	/* If strndup() fails, the only effect is a second connection to this
+	 * hub. */
 	from->alias = strndup((const char *)address.data, address.len);
 	return (from);
 }
@@ -137,8 +139,9 @@ bk_hub_link_out(struct bk_hub_link *link)
 	return (bk_conn_out(link->conn));
 }
 
-/* Handle a failed or closed connection. If it had been working, reconnecting
- * may start at once; otherwise the link backs off. */
+/* Free a failed or closed connection and set the earliest time to reconnect.
+ * There is no delay if the connection had worked for STABLE_TIME. Otherwise the
+ * delay grows with each failure. */
 
 static void
 link_down(struct bk_hub_link *link, const char *what)
@@ -176,7 +179,8 @@ on_end(void *arg, enum bk_conn_end why, const char *what)
 	if (why == BK_CONN_REFUSED)
 		link->hub->refused = true;
 	else if (link->hub->refused)
-		what = NULL; /* keep the hub's earlier explanation */
+		/* do not overwrite the reason for the hub's refusal */
+		what = NULL;
 	link_down(link,
 	    why == BK_CONN_CLOSED ? "sent a malformed response" : what);
 }

@@ -10,10 +10,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define QUERY_TIMEOUT (1 * BK_SECOND) /* until the query goes to another hub */
+/* time to wait for a response before asking another hub */
+#define QUERY_TIMEOUT (1 * BK_SECOND)
 #define LEVEL_MAX 4 /* longest backoff between queries: 160 ms */
 
-/* Applying the owner map. */
+/* Applying the owner map, which says which hub owns each shard. */
 
 static bool
 same_region(const struct bk_hub *h, const struct bk_hub_owners *o)
@@ -22,8 +23,9 @@ same_region(const struct bk_hub *h, const struct bk_hub_owners *o)
 	    memcmp(h->region_key, o->key.data, sizeof(h->region_key)) == 0);
 }
 
-/* Return the links of the hubs that the map lists, in order, or NULL if out of
- * memory. The responding hub keeps the link on which it was reached. */
+/* Return an array with the connection of each hub that `o` lists, in order, or
+ * NULL if out of memory. For the hub that sent the list, reuse the connection
+ * `from`. */
 static struct bk_hub_link **
 listed_links(struct bk_hub_link *from, const struct bk_hub_owners *o,
     size_t *nlinks)
@@ -69,9 +71,10 @@ apply_map(struct bk_hub_link *from, const struct bk_hub_owners *o)
 	free(links);
 }
 
-/* Return whether to ignore a map with an older version, which may come from a
- * partitioned hub. The second such map in a row is accepted, because the
- * region's metadata store may have been restored from a backup. */
+/* Return whether to ignore a shard-to-hub map because it is older than the one
+ * in use. It may come from a hub that is cut off. If the next map is older too,
+ * accept that one, because the metadata store may have been restored from a
+ * backup. */
 static bool
 is_outdated(struct bk_hub *h, const struct bk_hub_owners *o)
 {
@@ -82,7 +85,8 @@ is_outdated(struct bk_hub *h, const struct bk_hub_owners *o)
 	return (h->older == 1);
 }
 
-/* Return whether every shard with pending work has a usable owner. */
+/* Return whether every shard with pending requests has a known owner that is
+ * neither unreachable nor refusing requests. */
 static bool
 all_owners_usable(const struct bk_hub *h)
 {
@@ -110,8 +114,9 @@ schedule_next_query(struct bk_hub *h)
 		return;
 	}
 	h->owners_due = now + bk_hub_backoff(h->owners_level);
-	/* If the connected hubs keep returning an unusable map, connect to
-	 * another hub. They may be cut off from the metadata store. */
+	/* If repeated queries yield no working owner for some shard, connect to
+	 * another hub. The connected hubs may be cut off from the metadata
+	 * store. */
 	if (h->owners_level < LEVEL_MAX)
 		h->owners_level++;
 	else
@@ -145,7 +150,7 @@ bk_hub_owners_handle_response(struct bk_hub_link *link,
 	schedule_next_query(h);
 }
 
-/* Querying the owner map. */
+/* Asking the hubs which hub owns each shard. */
 
 void
 bk_hub_owners_schedule(struct bk_hub *h)
@@ -161,8 +166,9 @@ bk_hub_owners_schedule(struct bk_hub *h)
 	bk_hub_wake(h, h->owners_due);
 }
 
-/* Choose the topic to put in the query. A Java hub looks up the topic's owner
- * before it rejects the query, so use a topic that the client needs anyway. */
+/* Choose the topic to name in the query for shard owners. A Java hub looks up
+ * the topic's owner before it rejects the query, so name a topic that the
+ * client needs anyway. */
 static struct bk_bytes
 query_topic(const struct bk_hub *h)
 {
@@ -214,8 +220,9 @@ next_to_query(struct bk_hub *h)
 	return (NULL);
 }
 
-/* A hub that does not respond may be hung, and other hubs may have taken over
- * its shards. The query therefore goes to the next hub after a timeout. */
+/* If a hub does not respond within QUERY_TIMEOUT, the query goes to the next
+ * hub. The silent hub may be hung, and other hubs may have taken over its
+ * shards. */
 void
 bk_hub_owners_due(struct bk_hub *h, int64_t now)
 {
@@ -235,9 +242,9 @@ bk_hub_owners_due(struct bk_hub *h, int64_t now)
 		bk_hub_wake(h, h->owners_due);
 }
 
-/* Changes in the state of a link. */
+/* Reacting to established and lost connections. */
 
-/* Return a connected link, or else the link whose backoff ends first. */
+/* Return a connected hub, or else the hub whose reconnect delay ends first. */
 static struct bk_hub_link *
 default_link(const struct bk_hub *h)
 {

@@ -16,7 +16,7 @@
 
 #define PENDING_BITS 16 /* enough to count to BK_HUB_WINDOW */
 #define PENDING_MASK ((UINT64_C(1) << PENDING_BITS) - 1)
-#define PRODUCER_BITS 56 /* encodes to a varint of eight bytes */
+#define PRODUCER_BITS 56 /* size of a producer id; fits into an 8-byte varint */
 
 static_assert(BK_HUB_WINDOW <= PENDING_MASK,
     "the window must fit into PENDING_BITS");
@@ -162,8 +162,9 @@ bk_hub_published(struct bk_hub *h, struct bk_hub_call *c, enum bk_status status,
 	h->pending_bytes -= bk_buf_len(&c->content);
 	if (c->publish.number != 0) {
 		slot = bk_hub_table_find(&h->numbers, c->publish.hash, NULL);
-		/* The table is reset when the region changes, so the slot may
-		 * be gone. */
+		/* The slot may be missing, because the table of sequence
+		 * numbers is cleared when the client finds itself talking to a
+		 * different region. */
 		if (slot != NULL && (slot->value & PENDING_MASK) > 0)
 			slot->value--;
 	}
@@ -171,7 +172,8 @@ bk_hub_published(struct bk_hub *h, struct bk_hub_call *c, enum bk_status status,
 	h->events.published(h->arg, tag, status, id);
 }
 
-/* Waiting until a quarter of the window is free avoids one call per message. */
+/* Call writable() only once a quarter of the publish window is free. Otherwise
+ * it would be called for every acknowledged message. */
 void
 bk_hub_publish_notify_capacity(struct bk_hub *h)
 {

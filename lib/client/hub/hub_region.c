@@ -1,8 +1,10 @@
 /*
- * hub_region.c - maps topics to routes, depending on the type of the region.
+ * hub_region.c - maps each topic to a route, which is a queue of requests that
+ * go to the same hub.
  *
- * With hub-relay a topic uses the route of its shard, and with Java hubs it has
- * its own route. Until the type is known, everything waits in a single route.
+ * With hub-relay there is one route per shard, and with Apache's Java hubs one
+ * per topic. Until the client knows the type of the hubs, all requests wait in
+ * a single route.
  */
 #include "client/hub/hub_impl.h"
 
@@ -40,10 +42,12 @@ bk_hub_each_route(struct bk_hub *h, bk_hub_route_fn *fn, void *arg)
 	}
 }
 
-/* Rerouting when the region is first identified or changes. */
+/* Moving requests to new routes when the type of the hubs or their sharding is
+ * first learned, or changes. */
 
-/* Move all calls to their new routes. A call that cannot be moved for lack of
- * memory fails. No callback runs from here. */
+/* Move each pending request of `from` to the route that its topic now maps to.
+ * A request fails if memory runs out; its callback runs later, from the event
+ * loop. */
 static void
 move_calls(struct bk_hub_route *from)
 {
@@ -75,7 +79,8 @@ move_subs(struct bk_hub_route *from)
 	while ((s = TAILQ_FIRST(&from->queued)) != NULL ||
 	    (s = TAILQ_FIRST(&from->active)) != NULL) {
 		to = bk_hub_route_of(from->hub, bk_hub_sub_topic(s), &hash);
-		/* If out of memory, fall back to the route to any hub. */
+		/* If the topic's route cannot be allocated, use the default
+		 * hub's route. */
 		bk_hub_sub_move(s, to != NULL ? to : from->hub->any);
 	}
 }

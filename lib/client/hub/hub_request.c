@@ -33,9 +33,9 @@ call_new(struct bk_hub *h, const struct bk_hub_request *request,
 	return (c);
 }
 
-/* Put a CONSUME in front of a CLOSE request. The hub must have the position
- * before it closes the subscription, and an earlier CONSUME may have been lost
- * with a connection. */
+/* If the request is a CLOSE, encode a CONSUME to precede it. The hub must have
+ * the consumed position before it closes the subscription, and an earlier
+ * CONSUME may have been lost in a disconnect. */
 static int
 encode_consume(const struct bk_hub_request *close, struct bk_buf *out)
 {
@@ -62,8 +62,9 @@ bk_hub_other_send(struct bk_hub_call *c, struct bk_buf *out)
 	return (bk_hub_request_encode(r, out));
 }
 
-/* Send the request that follows a response to bk_hub_retain(). Returns false if
- * there is none; *status is then the result. */
+/* Continue bk_hub_retain() after a response: create the subscription if it is
+ * missing, or detach from it on a Java hub. Return false if no further request
+ * was sent; *status is then the final result. */
 static bool
 continue_retain(struct bk_hub *h, const struct bk_hub_call *c,
     enum bk_status *status)
@@ -78,7 +79,8 @@ continue_retain(struct bk_hub *h, const struct bk_hub_call *c,
 		next.mode = BK_HUB_CREATE_OR_ATTACH;
 		next.sub_flags = BK_SUB_EXTENDED | BK_SUB_QUIET;
 	} else if (*status == BK_OK && h->region == BK_REGION_JAVA) {
-		/* Apache's hubs ignore BK_SUB_QUIET and attach the client. */
+		/* Apache's hubs ignore BK_SUB_QUIET and start delivering
+		 * messages, so close the subscription again. */
 		next.op = BK_HUB_CLOSE;
 	} else {
 		/* EHELD means that the subscription is in use, so it exists. */
@@ -107,7 +109,8 @@ bk_hub_other_done(struct bk_hub *h, struct bk_hub_call *c,
 		cb(arg, status, response);
 }
 
-/* Queue a request on a route, which is NULL if it could not be allocated. */
+/* Queue a request on `route`. Return NULL if out of memory. A NULL `route`
+ * counts as out of memory too. */
 static struct bk_hub_call *
 submit(struct bk_hub *h, struct bk_hub_route *route,
     const struct bk_hub_request *request, bk_hub_done_cb *cb, void *arg)
@@ -149,8 +152,9 @@ bk_hub_unsubscribe(struct bk_hub *h, struct bk_bytes topic,
 	return (bk_hub_request_topic(h, &r, cb, arg) != NULL ? 0 : -1);
 }
 
-/* A hub that does not support BK_SUB_CHECK looks only for the named
- * subscription. */
+/* BK_SUB_CHECK asks whether any subscription retains the topic's messages. A
+ * hub without support for that flag checks only whether the named subscription
+ * exists. */
 int
 bk_hub_retain(struct bk_hub *h, struct bk_bytes topic,
     struct bk_bytes subscriber, bk_hub_done_cb *cb, void *arg)
@@ -170,7 +174,8 @@ bk_hub_retain(struct bk_hub *h, struct bk_bytes topic,
 	return (bk_hub_request_topic(h, &r, cb, arg) != NULL ? 0 : -1);
 }
 
-/* Return the route to the hub at address, or to any hub if address is NULL. */
+/* Return the request queue for the hub at `address`, or for any hub if
+ * `address` is NULL. */
 static struct bk_hub_route *
 route_to(struct bk_hub *h, const char *address)
 {

@@ -1,10 +1,10 @@
 /*
- * hub_route.c - sends a route's calls and subscriptions to its owner, in order
- * and with several requests in flight.
+ * hub_route.c - routes. A route is a queue of requests and subscriptions that
+ * go to the same hub, in order and with several requests in flight.
  *
  * A route is normally ACTIVE. When the hub refuses a request, the route is
  * DRAINING until all requests in flight have their responses. It then waits in
- * BACKOFF and resends from the oldest pending call. A refused request is
+ * BACKOFF and resends from the oldest pending request. A refused request is
  * therefore always resent before the requests that follow it.
  */
 #include "client/hub/hub_impl.h"
@@ -154,7 +154,7 @@ bk_hub_route_unthrottle(struct bk_hub *h)
 	}
 }
 
-/* Adding and removing calls. */
+/* Adding and removing requests. */
 
 void
 bk_hub_route_start_timeout(struct bk_hub_route *r)
@@ -211,11 +211,11 @@ bk_hub_route_refused(struct bk_hub_route *r, struct bk_hub_call *c)
 	drain(r);
 }
 
-/* Changes of owner. */
+/* Switching a route to another hub or connection. */
 
-/* Mark the calls in flight as unsent. A publish without a sequence number fails
- * with EOUTCOME instead: a Java hub may have stored it, and would store it
- * again. */
+/* Mark the requests in flight as unsent, so that they are sent again. A publish
+ * to a Java hub fails with EOUTCOME instead. That hub may have stored the
+ * message and cannot detect a duplicate. */
 static void
 requeue_calls(struct bk_hub_route *r)
 {

@@ -75,8 +75,8 @@ bk_hub_sub_find(const struct bk_hub *h, struct bk_bytes topic,
 	return (slot != NULL ? slot->item : NULL);
 }
 
-/* State changes. A QUEUED subscription is in its route's queued list, an ENDED
- * one is in no list, and all others are in the route's active list. */
+/* State changes. A QUEUED subscription is in its route's `queued` list, an
+ * ENDED one is in no list, and all others are in the route's `active` list. */
 
 static void
 unlist(struct bk_hub_sub *s)
@@ -91,8 +91,8 @@ unlist(struct bk_hub_sub *s)
 	s->state = BK_SUB_ENDED;
 }
 
-/* Queueing a subscription again after an unsuccessful SUBSCRIBE does not
- * restart the route's timeout. */
+/* Queueing a subscription normally starts the route's timeout. A retry after an
+ * unsuccessful SUBSCRIBE does not, so that repeated refusals still time out. */
 void
 bk_hub_sub_set_state(struct bk_hub_sub *s, enum bk_sub_state state)
 {
@@ -130,8 +130,9 @@ bk_hub_sub_requeue(struct bk_hub_sub *s)
 void
 bk_hub_sub_lost(struct bk_hub_sub *s)
 {
-	/* Another consumer may get the buffered messages before the
-	 * reconnect. */
+	/* Drop the buffered messages of a durable subscription. Another
+	 * consumer may attach and process them before this client
+	 * reconnects. */
 	if ((s->flags & BK_SUB_LIVE) == 0)
 		bk_hub_sub_rewind(s);
 	bk_hub_sub_requeue(s);

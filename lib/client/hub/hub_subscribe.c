@@ -7,15 +7,16 @@
 #include "base/log.h"
 
 /* A hub reports a subscription as busy until it notices that the previous
- * connection has closed. A first SUBSCRIBE is retried BUSY_TRIES times. A
- * subscription that was attached before is retried for the client's whole
- * timeout. */
+ * connection has closed. The first SUBSCRIBE is therefore retried BUSY_TRIES
+ * times. After a reconnect, SUBSCRIBE is retried until the client's timeout
+ * expires. */
 #define BUSY_TRIES 5
 #define BUSY_PAUSE (200 * BK_MS)
 
-/* Set the mode and start position of a SUBSCRIBE. After the first success the
- * request only attaches. The hub stores nothing for a live subscriber, which
- * therefore resumes after the last message it saw. */
+/* Set the mode and start position of a SUBSCRIBE. After a reconnect, a durable
+ * subscription normally just attaches, because the hub has its position. A
+ * temporary (BK_SUB_LIVE) subscription seeks to the message after the last one
+ * it received. */
 static void
 set_start(const struct bk_hub_sub *s, struct bk_hub_request *r)
 {
@@ -30,9 +31,9 @@ set_start(const struct bk_hub_sub *s, struct bk_hub_request *r)
 		r->sub_flags |= BK_SUB_QUIET;
 	} else if (!s->ready && s->requested && s->mode == BK_HUB_CREATE &&
 	    s->hub->region == BK_REGION_JAVA) {
-		/* The first request may have created the subscription. Unlike
-		 * hub-relay, a Java hub cannot recognize the repeated
-		 * request. */
+		/* An earlier attempt may have created the subscription, so
+		 * allow attaching. Unlike hub-relay, a Java hub cannot
+		 * recognize a resent request. */
 		r->mode = BK_HUB_CREATE_OR_ATTACH;
 	}
 	if (!s->ready)
@@ -105,7 +106,8 @@ bk_hub_sub_end(struct bk_hub_sub *s, enum bk_status status,
 		s->events->ready(s->arg, status, response);
 }
 
-/* Turn a relative seek into an absolute one, now that the position is known. */
+/* Subscribe again with an absolute message id in place of "skip N messages",
+ * now that the hub has returned the current position. */
 static void
 resolve_skip(struct bk_hub_sub *s, const struct bk_hub_response *r)
 {
@@ -115,8 +117,10 @@ resolve_skip(struct bk_hub_sub *s, const struct bk_hub_response *r)
 	bk_hub_sub_retry(s);
 }
 
-/* If the topic's last id is below the last id seen, the region was restored or
- * wiped. Move back, because those ids will be reused for new messages. */
+/* Lower the subscription's positions to `last`, the topic's newest message id,
+ * if they are beyond it. That happens after the hubs' data was restored or
+ * wiped. New messages then reuse old ids and must not be dropped as
+ * duplicates. */
 static void
 handle_id_rollback(struct bk_hub_sub *s, uint64_t last)
 {
@@ -141,7 +145,8 @@ handle_attached(struct bk_hub_sub *s, const struct bk_hub_response *r)
 	s->busy_tries = 0;
 	s->lost = false;
 	if (!was_ready) {
-		/* No hub remembers where a live subscriber started. */
+		/* The hubs do not store a temporary subscription's position.
+		 * Remember it here, in order to resume after a reconnect. */
 		if ((s->flags & BK_SUB_LIVE) != 0)
 			s->seen = r->consumed;
 		s->events->ready(s->arg, BK_OK, r);
@@ -228,10 +233,10 @@ bk_hub_subs_retry_busy(struct bk_hub *h, int64_t now)
 
 /* Events. */
 
-/* Handle a hub's notice that messages or the subscription were lost. A closing
- * subscriber is warned too, because its position may move past the gap. The hub
- * repeats a gap when it redelivers after a pause, but the warning is given only
- * once. */
+/* Log a hub's notice that it has lost messages or the subscription. Log it even
+ * if the subscription is closing, because its position may still move past the
+ * lost messages. The hub repeats the notice when it redelivers, but each loss
+ * is logged only once. */
 static void
 on_notice(struct bk_hub_sub *s, const struct bk_hub_response *r)
 {
@@ -249,7 +254,8 @@ on_notice(struct bk_hub_sub *s, const struct bk_hub_response *r)
 	}
 	if (r->last != 0 && s->state != BK_SUB_ATTACHED &&
 	    s->state != BK_SUB_ENDED)
-		return; /* the hub will repeat it after the next SUBSCRIBE */
+		/* the hub will repeat the notice after the next SUBSCRIBE */
+		return;
 	if (r->last > s->reported)
 		s->reported = r->last;
 	if (!repeated && r->text.len > 0)
@@ -303,7 +309,8 @@ bk_hub_sub_stop(struct bk_hub_sub *s, unsigned flags)
 	};
 
 	if (link->state == BK_LINK_IS_UP)
-		/* If this fails, the hub detaches at disconnect. */
+		/* If encoding fails, the hub closes the subscription when the
+		 * connection ends. */
 		(void)bk_hub_request_encode(&r, bk_hub_link_out(link));
 }
 

@@ -24,8 +24,8 @@ bk_hub_table_fini(struct bk_hub_table *t)
 	*t = (struct bk_hub_table){0};
 }
 
-/* Return the home slot of a hash. The low bits are skipped because they also
- * select the shard. */
+/* Return the slot at which probing for a hash starts. The low bits of the hash
+ * are not used, because they also select the shard. */
 static size_t
 home_slot(const struct bk_hub_table *t, uint64_t hash)
 {
@@ -90,8 +90,8 @@ bk_hub_table_add(struct bk_hub_table *t, uint64_t hash)
 	return (insert(t, hash));
 }
 
-/* Close the gap by moving back each later item whose probe sequence passes
- * it. */
+/* Remove an item without leaving a tombstone. Later items move back into the
+ * freed slot where linear probing would otherwise no longer find them. */
 void
 bk_hub_table_remove(struct bk_hub_table *t, struct bk_hub_slot *slot)
 {

@@ -30,14 +30,14 @@ struct bk_hub_table {
 	size_t n;
 };
 
-/* Return the SipHash-2-4 of bytes as a big-endian number, with 0 mapped to 1.
+/* Return the SipHash-2-4 of `bytes` as a big-endian number, with 0 mapped to 1.
  * The same function assigns topics to shards. */
 uint64_t bk_hub_hash(const uint8_t key[BK_HUB_KEY], struct bk_bytes bytes);
 
 /* Free the slots, which leaves an empty, usable table. */
 void bk_hub_table_fini(struct bk_hub_table *t);
-/* Return the next slot with this hash that follows after, or the first if after
- * is NULL. Return NULL if there is none. */
+/* Return the next slot with this hash, or NULL if there is none. `after` is the
+ * previous result, or NULL to get the first slot. */
 struct bk_hub_slot *bk_hub_table_find(const struct bk_hub_table *t,
     uint64_t hash, const struct bk_hub_slot *after);
 /* Add a slot with the value 0. Return NULL if out of memory. */

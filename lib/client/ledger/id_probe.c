@@ -14,7 +14,9 @@
 
 #include <stdlib.h>
 
-/* A stalled bookie delays creation by one tick if another bookie responds. */
+/* Interval for checking the responses. Once one bookie has responded, the
+ * others get until the next check, so a stalled bookie barely delays ledger
+ * creation. */
 #define TICK (200 * BK_MS)
 #define TICKS_MAX 15
 

@@ -4,9 +4,10 @@
 
 #include "client/core/client.h"
 
-/* The callback gets EEXIST if a bookie of the first ensemble has an entry of
- * the ledger, ECANCELED if the metadata store was closed, ENOMEM, or BK_OK.
- * Bookies that fail or respond late are ignored. */
+/* Check that the bookies of a new ledger have no entries under its id. The
+ * callback gets BK_OK, EEXIST if a bookie has such an entry, ECANCELED if the
+ * metadata store was closed, or ENOMEM. Bookies that fail or respond late are
+ * ignored. */
 void bk_id_probe(struct bk_client *c, int64_t ledger_id,
     const struct bk_ledger_meta *m, bk_done_cb *cb, void *arg);
 

@@ -28,8 +28,8 @@ report_open(struct bk_reader *r)
 	cb(arg, status, NULL);
 }
 
-/* Run the caller's pending callbacks. This is a timer callback, so that they
- * never run from inside a function that the caller called. */
+/* Run the application's pending callbacks. This function runs from a timer, so
+ * that no callback runs inside a bk_reader function. */
 static void
 run_callbacks(void *arg)
 {

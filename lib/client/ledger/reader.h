@@ -52,9 +52,9 @@ typedef bool bk_entry_cb(void *arg, const struct bk_read_entry *entry);
 struct bk_read_options {
 	bool unconfirmed;   /* also read above the LAC of an open ledger */
 	const char *bookie; /* read only from this bookie; may be NULL */
-	/* Keys to decrypt entries with, or NULL to deliver them as stored. A
-	 * replica that fails authentication is treated like one with a bad
-	 * digest. */
+	/* Keys to decrypt entries with, or NULL to deliver them as stored. If
+	 * an entry fails to authenticate during decryption, the next replica is
+	 * tried. */
 	struct bk_keyring *keyring;
 	size_t window_entries; /* entries to read ahead; 0 selects 512 */
 	/* Bytes to read ahead; 0 selects 4 MiB. One entry is always allowed. */
@@ -62,13 +62,14 @@ struct bk_read_options {
 };
 
 /*
- * Deliver the entries first to last in order, then call done. A reader runs one
- * read at a time. If last is INT64_MAX, read up to the LAC as known now, or
- * with options->unconfirmed up to the first entry that no bookie has.
+ * Deliver the entries from `first` to `last` in order, then call `done`. A
+ * reader runs one read at a time. If `last` is INT64_MAX, read up to the LAC as
+ * known now, or with options->unconfirmed up to the first entry that no bookie
+ * has.
  *
  * After a failure, all earlier entries have been delivered. Errors include:
  *
- * - EINVAL: last is above the LAC or below first.
+ * - EINVAL: `last` is above the LAC or below `first`.
  * - ENOENTRY: no replica has the entry, even after rereading the metadata.
  * - EDIGEST, ESEAL, ENOKEY: a replica failed verification or decryption and no
  *   other replica was usable.
@@ -80,10 +81,10 @@ void bk_reader_read(struct bk_reader *r, int64_t first, int64_t last,
 void bk_reader_resume(struct bk_reader *r);
 
 /*
- * Wait until the LAC is above known or the ledger is closed. timeout_ns may be
- * BK_FOREVER. One wait may be active at a time, in parallel with a read. The
- * wait uses long polling in protocol v3 and plain polling in v2. From the first
- * call on, the reader watches the metadata. cb gets:
+ * Wait until the LAC is above the entry id `known`, or the ledger is closed.
+ * timeout_ns may be BK_FOREVER. One wait may be active at a time, in parallel
+ * with a read. The wait uses long polling in protocol v3 and plain polling in
+ * v2. From the first call on, the reader watches the metadata. cb gets:
  *
  * - BK_OK: check bk_reader_lac() and bk_reader_closed().
  * - ETIMEOUT: the timeout expired.

@@ -80,9 +80,10 @@ is_suspect(const struct bk_reader *r, const struct bk_replica *rep)
 	    (c->known != NULL && !c->known(c->arg, rep->id)));
 }
 
-/* Order the replicas of an entry: in write set order, with suspect bookies
- * last. If every bookie has every entry (E = Qw), all fetches start at the same
- * bookie, so that it can read its disk sequentially. */
+/* Decide in which order to try the replicas of an entry: write set order, with
+ * recently failed or unregistered bookies last. If every bookie has every
+ * entry, all reads start at the same bookie, so that it can read its disk
+ * sequentially. */
 static int
 order_replicas(struct bk_fetch *f)
 {
@@ -128,7 +129,8 @@ cancel_requests(struct bk_fetch *f)
 	f->outstanding = 0;
 }
 
-/* If every bookie has every entry, start later fetches at this bookie. */
+/* Try the bookie `rep` first for later entries. This applies only if every
+ * bookie of the ensemble stores every entry. */
 static void
 prefer(struct bk_fetch *f, const struct bk_replica *rep)
 {
@@ -187,8 +189,9 @@ verify_entry(struct bk_fetch *f, struct bk_bytes *body)
 	return (status);
 }
 
-/* Handle the response to a read. One replica may lack an entry in normal
- * operation, so that does not mark the bookie as failing. */
+/* Accept the entry in a read response, or try the next replica after an error.
+ * "No such entry" does not mark the bookie as failing, because a healthy
+ * replica may lack an entry. */
 static void
 on_response(void *arg, const struct bk_response *resp)
 {
@@ -275,8 +278,9 @@ bk_fetch_start(struct bk_fetch *f, int64_t entry_id, struct bk_replica *only)
 		fail(f, BK_EUNREACHABLE);
 }
 
-/* The next replica is not tried while the current one is still delivering other
- * entries, because that one is only working through earlier requests. */
+/* Do not try the next replica while the current bookie is still returning other
+ * entries. That bookie is not stalled; it is working through earlier
+ * requests. */
 void
 bk_fetch_tick(struct bk_fetch *f)
 {

@@ -14,10 +14,11 @@
 struct bk_replica {
 	SLIST_ENTRY(bk_replica) link;
 	char *id;
-	struct bk_peer *peer; /* NULL if the id is malformed */
-	bool failing;         /* a read has failed since its last success */
-	uint32_t failed;      /* tick of the last failure */
-	uint32_t good;        /* tick of the last successful read */
+	struct bk_peer *peer; /* NULL if the bookie id is malformed */
+	/* true if a read has failed since the last successful one */
+	bool failing;
+	uint32_t failed; /* tick of the last failure */
+	uint32_t good;   /* tick of the last successful read */
 };
 
 /* A request for one entry to one replica. */
@@ -44,7 +45,7 @@ struct bk_fetch {
 	int outstanding;
 	bool busy;             /* a replica responded that it is overloaded */
 	enum bk_status status; /* most informative error so far */
-	uint32_t tick;         /* when the last request was sent */
+	uint32_t tick;         /* tick at which the last request was sent */
 	uint8_t *copy;         /* verified entry that waits for delivery */
 	struct bk_bytes payload;
 	struct bk_entry_header header;
@@ -56,21 +57,23 @@ struct bk_range {
 	bool active;
 	bool paused;
 	bool refreshing; /* rereading the metadata after a failed fetch */
-	bool to_the_end; /* read until an entry is on no bookie */
-	int64_t head;    /* next entry to deliver */
-	int64_t next;    /* next entry to fetch */
+	/* if true, read past the LAC until no bookie has the next entry */
+	bool to_the_end;
+	int64_t head; /* next entry to deliver */
+	int64_t next; /* next entry to fetch */
 	int64_t last;
 	int64_t refreshed; /* entry that caused the last metadata reread */
-	size_t window;     /* slots in ring */
+	size_t window;     /* number of slots in `ring` */
 	size_t window_bytes;
-	size_t estimate;      /* expected size of an entry */
-	struct bk_aimd limit; /* limit on next - head */
-	size_t nbackoff;      /* fetches in state BK_FETCH_BACKOFF */
-	bool stuck; /* bookies are overloaded and no entry has arrived */
-	uint32_t stuck_since; /* tick at which stuck was set */
+	size_t estimate; /* expected size of an entry */
+	/* adaptive limit on the number of entries read ahead */
+	struct bk_aimd limit;
+	size_t nbackoff; /* fetches in state BK_FETCH_BACKOFF */
+	bool stuck;      /* bookies are overloaded and no entry has arrived */
+	uint32_t stuck_since; /* tick at which `stuck` became true */
 	struct bk_replica *only;
 	struct bk_keyring *keyring; /* decryption keys, or NULL */
-	struct bk_fetch *ring;      /* indexed by entry id modulo window */
+	struct bk_fetch *ring;      /* indexed by entry id modulo `window` */
 	struct bk_fetch_request *requests;
 	enum bk_status status; /* error that prevents the read from starting */
 	bk_entry_cb *each;
@@ -78,16 +81,19 @@ struct bk_range {
 	void *arg;
 };
 
-/* The LAC poll of one bookie of the last fragment; see reader_wait.c. */
+/* The state of polling one bookie of the current ensemble for a higher LAC; see
+ * reader_wait.c. */
 struct bk_poll {
 	struct bk_reader *reader;
 	struct bk_replica *replica;
 	uint64_t ticket;
 	bool reading_lac; /* the pending request is a READ_LAC */
 	int64_t since;    /* when the poll was sent */
-	bool later;       /* wait for the poll timer before polling again */
-	int64_t seen;     /* highest unverified LAC that it reported */
-	enum bk_status refusal; /* why it rejects this client, or BK_OK */
+	bool later;       /* if true, the next poll waits for poll_timer */
+	/* highest LAC that the bookie reported without a digest */
+	int64_t seen;
+	/* the bookie's authentication or access error, or BK_OK */
+	enum bk_status refusal;
 };
 
 /* The state of bk_reader_wait(); see reader_wait.c. */
@@ -99,7 +105,7 @@ struct bk_follow {
 	void *arg;
 	struct bk_poll *polls; /* one per bookie of the last fragment */
 	int npolls;
-	int32_t version;     /* metadata version that polls was built from */
+	int32_t version;     /* metadata version that `polls` was built from */
 	int64_t pause;       /* next delay of poll_timer */
 	bool poll_scheduled; /* poll_timer is running */
 	struct bk_timer *poll_timer;
@@ -121,9 +127,13 @@ struct bk_reader {
 	bool closed;
 
 	SLIST_HEAD(, bk_replica) replicas;
-	struct bk_replica **ensemble; /* bookies of the cached fragment */
-	size_t ensemble_of;           /* index of that fragment, or SIZE_MAX */
-	unsigned preferred;           /* position tried first if E = Qw */
+	/* cached bookies of the fragment used last */
+	struct bk_replica **ensemble;
+	/* index of the fragment cached in `ensemble`, or SIZE_MAX */
+	size_t ensemble_of;
+	/* ensemble position to read from first if every bookie has every
+	 * entry */
+	unsigned preferred;
 
 	struct bk_range range;
 	struct bk_follow follow;
@@ -133,7 +143,9 @@ struct bk_reader {
 	struct bk_timer *ticker;
 	bool ticking;
 	uint32_t tick;
-	struct bk_pins pins; /* held during callbacks that may free it */
+	/* keeps the struct allocated while a callback that may free the reader
+	 * runs */
+	struct bk_pins pins;
 
 	/* These fields are used while the reader is being opened. */
 	struct bk_credential credential;
@@ -148,21 +160,24 @@ struct bk_reader {
  * just read. An older version is ignored. Return 0, or -1 if out of memory. */
 int bk_reader_adopt_meta(struct bk_reader *r, const struct bk_ledger_meta *m,
     int32_t version);
-/* Raise the reader's LAC. The value must come from verified data. */
+/* Raise the reader's LAC. The value must come from the ledger metadata or from
+ * data with a valid digest. */
 void bk_reader_raise_lac(struct bk_reader *r, int64_t lac);
-/* Schedule the caller's callbacks to run from the event loop. */
+/* Schedule the application's callbacks to run from the event loop. */
 void bk_reader_notify(struct bk_reader *r);
 
 /* reader_fetch.c */
 struct bk_replica *bk_reader_replica(struct bk_reader *r, const char *id);
 void bk_replicas_free(struct bk_reader *r);
-/* Start or restart a fetch, from the replica only or, if NULL, from any. */
+/* Start or restart reading one entry. If `only` is not NULL, read from that
+ * bookie alone. */
 void bk_fetch_start(struct bk_fetch *f, int64_t entry_id,
     struct bk_replica *only);
 /* Try the next replica if no request is pending or the pending one is slow. The
  * fetch may be in state BK_FETCH_FAILED afterwards. */
 void bk_fetch_tick(struct bk_fetch *f);
-/* Return whether the metadata now lists a replica that was not tried. */
+/* Return whether the current metadata lists a bookie for this entry that the
+ * failed read did not try. */
 bool bk_fetch_moved(struct bk_fetch *f);
 void bk_fetch_drop(struct bk_fetch *f);
 /* Restart a fetch that is in state BK_FETCH_BACKOFF. */
@@ -174,11 +189,13 @@ void bk_reader_start_ticker(struct bk_reader *r);
 /*
  * reader_range.c
  *
- * Accept the verified entry of a fetch. entry is valid only during the call.
+ * Deliver a verified entry to the application, or copy it if it cannot be
+ * delivered yet. `entry` is valid only during the call.
  */
 void bk_range_accept(struct bk_fetch *f, struct bk_bytes entry);
 void bk_range_failed(struct bk_fetch *f);
-/* Shrink the window after overload. Return whether to retry the fetch. */
+/* Reduce the read-ahead because a bookie is overloaded. Return whether to retry
+ * reading the entry. */
 bool bk_range_overloaded(struct bk_fetch *f);
 void bk_range_notify(struct bk_reader *r);
 void bk_range_tick(struct bk_reader *r);

@@ -15,7 +15,7 @@
 #define WINDOW_ENTRIES 512
 #define WINDOW_BYTES ((size_t)4 * 1024 * 1024)
 #define OVERLOAD_TICKS ((uint32_t)(30 * BK_SECOND / BK_READER_TICK))
-/* Read-ahead when the end of the range is unknown. */
+/* Number of entries to read ahead when the last entry id is unknown. */
 #define OPEN_ENDED_WINDOW 16
 
 static struct bk_fetch *
@@ -64,7 +64,8 @@ read_ahead_limit(const struct bk_range *range)
 	return (n == 0 ? 1 : (int64_t)n);
 }
 
-/* Restart the overloaded fetches that lie within the current window. */
+/* Retry the reads that overloaded bookies rejected, as far as the current
+ * read-ahead limit allows. */
 static void
 retry_overloaded(struct bk_reader *r)
 {
@@ -101,7 +102,8 @@ fill_window(struct bk_reader *r)
 	bk_reader_start_ticker(r);
 }
 
-/* Deliver the entry at head. Return false if the callback freed the reader. */
+/* Pass the next entry to the application's callback. Return false if the
+ * callback freed the reader. */
 static bool
 deliver(struct bk_reader *r, const struct bk_fetch *f)
 {
@@ -125,10 +127,10 @@ deliver(struct bk_reader *r, const struct bk_fetch *f)
 
 static void refresh_metadata(struct bk_reader *r);
 
-/* Handle a failed fetch of the next entry to deliver. In an open-ended read, a
- * missing entry above the LAC is the normal end. ENOLEDGER from a bookie is
- * reported as ENOENTRY, because the reread metadata shows that the ledger
- * exists. */
+/* The next entry to deliver could not be read. Reread the metadata once,
+ * because the entry may have moved; after that, end the read. A missing entry
+ * above the LAC is the normal end of an open-ended read. A bookie's ENOLEDGER
+ * becomes ENOENTRY, because the metadata shows that the ledger exists. */
 static void
 head_failed(struct bk_reader *r, const struct bk_fetch *f)
 {

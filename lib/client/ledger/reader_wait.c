@@ -98,7 +98,8 @@ wake_if_satisfied(struct bk_reader *r)
 		bk_reader_notify(r);
 }
 
-/* Schedule another round of polls for the bookies that have none pending. */
+/* After a delay, poll each bookie that has no pending poll. The delay doubles
+ * each time. */
 static void
 schedule_polls(struct bk_reader *r)
 {
@@ -226,7 +227,8 @@ on_response(void *arg, const struct bk_response *resp)
 	}
 }
 
-/* Rebuild the list of polls from the last fragment if the metadata changed. */
+/* If the metadata has changed, cancel the polls and set up one for each bookie
+ * of the current ensemble. */
 static int
 update_polls(struct bk_reader *r)
 {
@@ -277,7 +279,7 @@ on_metadata(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 	if (status == BK_ENOLEDGER)
 		r->follow.deleted = true;
 	else if (status == BK_OK && bk_reader_adopt_meta(r, m, version) != 0)
-		return; /* out of memory; ignore this version */
+		return; /* out of memory; ignore this metadata update */
 	wake_if_satisfied(r);
 	poll_all(r);
 }

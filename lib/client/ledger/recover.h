@@ -11,8 +11,9 @@
 
 #include "client/core/client.h"
 
-/* Receives the end of the closed ledger, whether this recovery or another
- * client closed it. After an error, last_entry is -1 and length is 0. */
+/* Receives the last entry id and the length of the closed ledger, whether this
+ * recovery or another client closed it. After an error, last_entry is -1 and
+ * `length` is 0. */
 typedef void bk_recover_cb(void *arg, enum bk_status status, int64_t last_entry,
     int64_t length);
 
@@ -33,11 +34,11 @@ struct bk_recovery;
 struct bk_recovery *bk_recover(struct bk_client *c, int64_t ledger_id,
     const struct bk_password *password, bk_recover_cb *cb, void *arg);
 /*
- * Like bk_recover(), but accept data loss. Bookies that are unregistered and do
- * not respond count as empty, so entries that only they had are lost. Entries
- * that are damaged in every replica are skipped, and the last readable entry
- * becomes the end. If either rule was applied, the last entry is recorded in
- * the custom metadata BK_LOST_END_KEY; see lost.h.
+ * Like bk_recover(), but accept data loss in two cases. A bookie that is
+ * unregistered and does not respond counts as empty, so entries that only it
+ * had are lost. An entry that is damaged in every replica is skipped. The
+ * ledger is closed at the last readable entry. If either case occurred, that
+ * entry's id is recorded in the custom metadata BK_LOST_END_KEY; see lost.h.
  */
 struct bk_recovery *bk_recover_lossy(struct bk_client *c, int64_t ledger_id,
     bk_recover_cb *cb, void *arg);

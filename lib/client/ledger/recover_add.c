@@ -101,8 +101,8 @@ bk_recover_add_stop(struct bk_recovery *rec)
 	rec->has_pipeline = false;
 }
 
-/* Record a new fragment that starts at the first entry still lacking its ack
- * quorum. Takes ownership of list. */
+/* Record an ensemble change in memory. The ensemble `list` applies from the
+ * first entry that still lacks its ack quorum. Takes ownership of `list`. */
 static int
 record_fragment(struct bk_recovery *rec, char **list)
 {
@@ -126,8 +126,9 @@ record_fragment(struct bk_recovery *rec, char **list)
 	return (0);
 }
 
-/* Handle a failed member that has no spare. Continue if an ack quorum remains;
- * otherwise wait up to replace_timeout for a bookie. */
+/* A bookie has failed and there is no replacement. Continue if the other
+ * bookies form an ack quorum; otherwise wait up to replace_timeout for a
+ * bookie. */
 static void
 continue_without_spare(struct bk_recovery *rec)
 {

@@ -34,7 +34,8 @@ apply_fragment(const struct bk_recovery *rec, struct bk_ledger_meta *m,
 	    (const char *const *)s->bookies));
 }
 
-/* Record in the metadata that entries after the last one may have been lost. */
+/* Record in the metadata that the ledger may have had more entries than the
+ * recovery found. */
 static int
 record_loss(const struct bk_recovery *rec, struct bk_ledger_meta *m)
 {
@@ -120,9 +121,10 @@ on_length_response(void *arg, const struct bk_response *resp)
 	store_close(rec);
 }
 
-/* Read entry confirmed_lac from its next replica to get the ledger length. The
- * entry may be in an earlier fragment. If no replica responds in time, close
- * with the length from the fencing responses, as Apache's client does. */
+/* Get the ledger length from the header of the last entry, whose id is
+ * rec->confirmed_lac. Each call tries another replica. If no replica responds
+ * in time, close the ledger with the length from the fencing responses, as
+ * Apache's client does. */
 void
 bk_recover_read_length(struct bk_recovery *rec)
 {
@@ -161,14 +163,15 @@ bk_recover_read_length(struct bk_recovery *rec)
 	env->ops->timer_set(rec->step, RETRY_DELAY);
 }
 
-/* The ledger length comes from the header of the last entry. If the recovery
- * wrote no entry, the last one is confirmed_lac, which may have to be read. */
+/* Close the ledger, with the length taken from the header of its last entry. If
+ * the recovery has not yet seen that entry, read it first. */
 void
 bk_recover_close(struct bk_recovery *rec)
 {
 	bool added = last_entry(rec) > rec->confirmed_lac;
 
-	/* Every confirmed entry is kept, and every later one has its quorum. */
+	/* The ledger must end at or after the LAC, and every recovered entry
+	 * must have reached its ack quorum. */
 	assert(last_entry(rec) >= rec->confirmed_lac);
 	assert(
 	    rec->failure == BK_OK && bk_pipeline_pending(&rec->pipeline) == 0);

@@ -22,13 +22,14 @@ struct bk_recover_fetch {
 	struct bk_recovery *rec;
 	int64_t entry_id;
 	enum bk_verdict verdict;
-	struct bk_recover_request *requests; /* Qw, in the order to try */
+	/* one per replica, in the order to try */
+	struct bk_recover_request *requests;
 	int tried;
 	int responded;
 	int positive;
 	int negative;
 	int damaged;    /* responses without a usable copy */
-	uint32_t tick;  /* when the last request was sent */
+	uint32_t tick;  /* tick at which the last request was sent */
 	uint8_t *entry; /* re-encoded entry from malloc(), if present */
 	size_t len;
 	size_t payload;
@@ -64,32 +65,40 @@ struct bk_recovery {
 	enum bk_recover_phase phase;
 	enum bk_status failure; /* error that ends the attempt */
 	struct bk_ledger_keys ledger;
-	struct bk_ledger_meta meta; /* as of the change to IN_RECOVERY */
+	/* the metadata when the state became IN_RECOVERY */
+	struct bk_ledger_meta meta;
 	struct bk_lac_query *fence;
 	struct bk_lac_result found;
 	int64_t confirmed_lac;
-	bool lossy; /* the result may have lost entries */
+	bool lossy; /* true if this attempt may have lost entries */
 
 	struct bk_recover_fetch *ring;
 	struct bk_recover_request *requests;
 	struct bk_peer **peers; /* bookies of the last fragment */
-	uint64_t silent;        /* positions that failed or were slow */
-	int64_t head, next;     /* entries in [head, next) are being read */
-	size_t estimate;        /* expected size of an entry */
-	int64_t grace_for;      /* entry whose grace period runs, or -1 */
+	/* bit mask of failed or slow bookies, which are tried last */
+	uint64_t silent;
+	int64_t head, next; /* entries in [head, next) are being read */
+	size_t estimate;    /* expected size of an entry */
+	/* id of the missing entry whose slower replicas are being waited for,
+	 * or -1 */
+	int64_t grace_for;
 	bool grace_over;
 	uint32_t tick;
 	bool ticking;
 
-	struct bk_pipeline pipeline; /* writes the entries back */
+	/* writes the recovered entries to an ack quorum */
+	struct bk_pipeline pipeline;
 	bool has_pipeline;
-	int64_t length; /* ledger length at the last entry written back */
+	/* ledger length in the header of the last recovered entry */
+	int64_t length;
 	bool lingering;
 	uint32_t linger_since;
-	struct bk_fragment *changed; /* new fragments, by first entry */
+	/* ensemble changes made by this recovery, in entry order */
+	struct bk_fragment *changed;
 	size_t nchanged;
 
-	int length_tried; /* replicas tried for entry confirmed_lac */
+	/* number of replicas tried in order to read the ledger length */
+	int length_tried;
 	uint64_t length_ticket;
 	int64_t length_deadline;
 };
@@ -97,7 +106,8 @@ struct bk_recovery {
 /* recover.c */
 /* Schedule the next step to run from the event loop. */
 void bk_recover_step(struct bk_recovery *rec);
-/* Fail the current attempt. The next step retries or reports the error. */
+/* Fail the current recovery attempt. Later, from the event loop, the recovery
+ * starts again or reports the error. */
 void bk_recover_fail(struct bk_recovery *rec, enum bk_status status);
 /* Free the recovery and run its callback. Do not call this from a callback of
  * the add pipeline or the LAC query. */
@@ -115,7 +125,8 @@ void bk_recover_grace_over(void *arg);
 
 /* recover_add.c */
 int bk_recover_add_start(struct bk_recovery *rec, int64_t first);
-/* Replace the members that are down, as far as spares are available. */
+/* Replace the failed bookies of the ensemble, as far as spare bookies are
+ * available. */
 void bk_recover_replace_members(struct bk_recovery *rec);
 /* Return whether every entry has its ack quorum, and the slower bookies have
  * either responded or had a second to do so. */

@@ -99,9 +99,10 @@ bk_recover_read_stop(struct bk_recovery *rec)
 	rec->ticking = false;
 }
 
-/* Re-encode a verified entry for writing back, with the same payload and length
- * but with the LAC that the recovery started from. A higher LAC must not reach
- * readers, because a concurrent recovery may close the ledger before it. */
+/* Re-encode a recovered entry before it is written back, replacing the LAC in
+ * its header with the LAC that the recovery started from. Readers must not see
+ * a higher LAC, because a concurrent recovery may close the ledger at an
+ * earlier entry. */
 static int
 reencode_entry(struct bk_recover_fetch *f, const struct bk_entry_header *found,
     struct bk_bytes payload)
@@ -289,7 +290,7 @@ read_ahead(struct bk_recovery *rec)
 	start_ticker(rec);
 }
 
-/* Pass the entry at head to the add pipeline, to be written back. */
+/* Start writing the next recovered entry back to its bookies. */
 static void
 write_back_head(struct bk_recovery *rec, struct bk_recover_fetch *f)
 {
@@ -302,9 +303,10 @@ write_back_head(struct bk_recovery *rec, struct bk_recover_fetch *f)
 			return;
 		}
 		rec->lossy = true;
-		/* Some entries were skipped, so restart the pipeline here. The
-		 * repair that follows a lossy recovery copies the earlier
-		 * entries. */
+		/* The add pipeline needs consecutive ids, so restart it after
+		 * the skipped entries. That cancels the pending writes of
+		 * earlier entries. The replica repair that follows a lossy
+		 * recovery copies those. */
 		bk_recover_add_stop(rec);
 		if (bk_recover_add_start(rec, rec->head) != 0) {
 			bk_recover_fail(rec, BK_ENOMEM);
@@ -322,8 +324,9 @@ write_back_head(struct bk_recovery *rec, struct bk_recover_fetch *f)
 	rec->head++;
 }
 
-/* Return whether the verdict "absent" is final: all replicas have responded, or
- * their grace period has ended. Starts the grace period if necessary. */
+/* Return whether to stop waiting for an entry that enough replicas have
+ * reported missing. The other replicas get a short grace period to return the
+ * entry, which the first call starts. */
 static bool
 is_absence_final(struct bk_recovery *rec, const struct bk_recover_fetch *f)
 {
@@ -354,8 +357,9 @@ end_reading(struct bk_recovery *rec)
 	bk_recover_step(rec);
 }
 
-/* In a lossy recovery, skip an undecided entry if every replica reported it as
- * damaged or missing. Return false if reading has ended or failed instead. */
+/* No replica returned the entry, but too few reported it missing to end the
+ * ledger here. A lossy recovery skips the entry if every replica is damaged or
+ * missing. Otherwise the attempt fails. Return true if reading continues. */
 static bool
 skip_damaged(struct bk_recovery *rec, const struct bk_recover_fetch *f)
 {
@@ -372,8 +376,10 @@ skip_damaged(struct bk_recovery *rec, const struct bk_recover_fetch *f)
 	return (false);
 }
 
-/* Return whether a restored ledger may continue after the absent entry at head,
- * on a bookie that has not yet reported an entry missing. */
+/* Return whether to read on after a missing entry. In a ledger restored from a
+ * backup, the listed ensemble may be outdated, so a missing entry need not be
+ * the end. Reading continues until every listed bookie has reported some entry
+ * missing. */
 static bool
 may_be_hole(const struct bk_recovery *rec)
 {

@@ -14,8 +14,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Return whether the window has drained enough to call writable() after
- * EAGAIN. */
+/* Return whether enough pending adds have completed to tell the application,
+ * through writable(), that it may add entries again. */
 static bool
 has_capacity(const struct bk_writer *w)
 {
@@ -26,9 +26,9 @@ has_capacity(const struct bk_writer *w)
 		w->pipeline.bytes <= w->c->window_bytes / 4 * 3));
 }
 
-/* Run the caller's pending callbacks from the event loop, in this order: one
- * acked() for the whole loop iteration, writable(), failed(), and the close
- * callback. Each of them may free the writer. */
+/* Run the application's pending callbacks from the event loop, in this order:
+ * acked(), writable(), failed(), and the close callback. One acked() call
+ * covers all newly acknowledged entries. Each callback may free the writer. */
 static void
 run_callbacks(void *arg)
 {
@@ -158,8 +158,8 @@ bk_writer_adopt_meta(struct bk_writer *w, const struct bk_ledger_meta *m,
 		bk_writer_fail(w, BK_ENOMEM);
 }
 
-/* While the writer's own ensemble change is in progress, newer metadata is not
- * adopted here. The change's compare-and-set sees it and adopts it. */
+/* Newer metadata is ignored while this writer is changing the ensemble. The
+ * compare-and-set of that change will read the newer metadata anyway. */
 void
 bk_writer_check_meta(void *arg, enum bk_status status,
     const struct bk_ledger_meta *m, int32_t version)
@@ -169,7 +169,7 @@ bk_writer_check_meta(void *arg, enum bk_status status,
 	if (w->status != BK_OK || w->close_running || w->closed)
 		return;
 	if (status == BK_OK && version < w->version)
-		return; /* stale data from a lagging server */
+		return; /* outdated metadata from a lagging ZooKeeper server */
 	if (status == BK_OK)
 		status = bk_writer_check_owned(w, m);
 	if (status != BK_OK) {
@@ -199,8 +199,9 @@ pipeline_init(struct bk_writer *w, const struct bk_password *password)
 	struct bk_bytes secret = {password->data, password->len};
 	struct bk_bytes stored = {m->password, m->password_len};
 
-	/* Two passwords can match without being byte-identical. Readers derive
-	 * their keys from the stored one, so the writer must too. */
+	/* Two passwords also match if they differ only in text encoding or line
+	 * ending. Readers derive their keys from the password in the metadata,
+	 * so the writer must too. */
 	if (stored.len > 0 && bk_text_same_secret(secret, stored))
 		secret = stored;
 	bk_master_key(secret.data, secret.len, key);
@@ -288,9 +289,9 @@ bk_writer_encrypt(struct bk_writer *w, struct bk_keyring *keyring)
 	w->keyring = keyring;
 }
 
-/* Encode, and if requested encrypt, the next entry. Every replica and every
- * retry gets these same bytes. stored is the payload length after
- * encryption. */
+/* Encode the next entry, encrypting the payload if the writer has keys. Every
+ * replica and every retry gets these same bytes. `stored` is the payload length
+ * after encryption. */
 static uint8_t *
 encode_entry(const struct bk_writer *w, struct bk_bytes payload, size_t stored)
 {

@@ -34,7 +34,8 @@ struct bk_writer_events {
 	/* All entries up to and including last_entry are acknowledged. One call
 	 * may cover many entries. */
 	void (*acked)(void *arg, int64_t last_entry);
-	/* The window has free capacity after bk_writer_add() gave EAGAIN. */
+	/* Called when adding may resume after bk_writer_add() failed with
+	 * EAGAIN. */
 	void (*writable)(void *arg);
 	/*
 	 * The writer has failed. Entries after the last acknowledged one may or
@@ -49,9 +50,10 @@ struct bk_writer_events {
 	 * - EUA, ETLS, ESASL, EACCESS: bookies rejected this client.
 	 */
 	void (*failed)(void *arg, enum bk_status status);
-	/* The bookie lost was replaced by spare, starting at entry. spare is
-	 * NULL if the writer continues without a replacement. Meant for logging
-	 * a warning. May be NULL. */
+	/* Reports that the failed bookie `lost` was replaced by the bookie
+	 * `spare`, starting at the id `entry`. `spare` is NULL if the writer
+	 * continues without a replacement. This callback is meant for logging,
+	 * and may be NULL. */
 	void (*replaced)(void *arg, const char *lost, const char *spare,
 	    int64_t entry);
 };
@@ -59,30 +61,32 @@ struct bk_writer_events {
 typedef void bk_writer_cb(void *arg, enum bk_status status,
     struct bk_writer *w);
 
-/* Return BK_OK if E >= Qw >= Qa >= 1 and all sizes are within their limits, or
- * else EINVAL. */
+/* Return BK_OK if ensemble_size >= write_quorum >= ack_quorum >= 1 and all
+ * sizes are within their limits, or else EINVAL. */
 enum bk_status bk_ledger_params_check(const struct bk_ledger_params *p);
 
 /* Choose an ensemble, create a ledger and pass its writer to cb. If too few
- * bookies are writable, cb gets ENOTENOUGH and nothing is created. p and events
- * are copied. */
+ * bookies are writable, cb gets ENOTENOUGH and nothing is created. `p` and
+ * `events` are copied. */
 void bk_writer_create(struct bk_client *c, const struct bk_ledger_params *p,
     const struct bk_writer_events *events, void *arg, bk_writer_cb *cb,
     void *cb_arg);
 /*
  * Return a writer for an existing ledger that is open and empty. The caller
- * must have claimed the ledger, as "bk-add ID" does by compare-and-set. m and
- * events are copied. Any later change to the ledger's custom metadata counts as
- * a claim by another writer and causes EFENCED. On failure, return NULL with
- * errno EINVAL (the ledger is not writable) or ENOMEM.
+ * must first claim the ledger by changing its custom metadata with a
+ * compare-and-set, as "bk-add ID" does. Any later change to the custom metadata
+ * counts as a claim by another writer and causes EFENCED. `m` and `events` are
+ * copied. On failure, return NULL with errno EINVAL (the ledger is not
+ * writable) or ENOMEM.
  */
 struct bk_writer *bk_writer_adopt(struct bk_client *c, int64_t ledger_id,
     const struct bk_ledger_meta *m, int32_t version,
     const struct bk_password *password, const struct bk_writer_events *events,
     void *arg);
 
-/* Encrypt the entries of an adopted ledger. Call this before the first add. The
- * ledger's metadata must already mark it as encrypted. */
+/* Make a writer from bk_writer_adopt() encrypt its entries. Call this before
+ * the first add. The ledger's metadata must already mark the ledger as
+ * encrypted. */
 void bk_writer_encrypt(struct bk_writer *w, struct bk_keyring *keyring);
 
 /*

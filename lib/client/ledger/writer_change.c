@@ -50,9 +50,10 @@ bk_change_fini(struct bk_writer *w)
 	free(w->change.spare);
 }
 
-/* Fill list with the last ensemble of m, with spares in place of the failed
- * bookies. Return false if nothing is left to replace, because another client
- * or an earlier attempt whose response was lost has made the change. */
+/* Fill `list` with the last ensemble in `m`, substituting the chosen spares for
+ * the failed bookies. Return false if nothing is left to replace. Another
+ * client may have made the change, or an earlier attempt may have succeeded
+ * without a response. */
 static bool
 substitute(const struct bk_writer *w, const struct bk_ledger_meta *m,
     const char **list)
@@ -141,8 +142,8 @@ on_change_stored(void *arg, enum bk_status status,
 	}
 }
 
-/* Store the chosen spares in the metadata. If fresh is true, start from the
- * writer's cached metadata instead of reading it first. */
+/* Store the ensemble change in the ledger metadata. If `fresh` is true, start
+ * from the writer's cached metadata instead of reading it first. */
 static void
 store_change(struct bk_writer *w, bool fresh)
 {
@@ -153,7 +154,8 @@ store_change(struct bk_writer *w, bool fresh)
 	    bk_weakref_acquire(w->weakref));
 }
 
-/* Choose spares for the members that are down. Return the positions filled. */
+/* Choose a spare bookie for each failed one. Return a bit mask of the ensemble
+ * positions that got a spare. */
 static uint64_t
 choose_spares(struct bk_writer *w)
 {
@@ -173,8 +175,8 @@ choose_spares(struct bk_writer *w)
 	return (chosen);
 }
 
-/* Report each failed member that has no spare, once, and request that local
- * bookies be started. */
+/* No spare bookie is available. Report each failed bookie once through
+ * replaced(), and ask the program to start local bookies. */
 static void
 continue_without_spare(struct bk_writer *w)
 {
@@ -193,8 +195,8 @@ continue_without_spare(struct bk_writer *w)
 	bk_pipeline_request_bookies(&w->pipeline);
 }
 
-/* Return the error of a member that rejects this client's authentication or
- * transport, which waiting cannot fix. Return BK_OK if there is none. */
+/* If a bookie is down because of a TLS, SASL or permission error, return that
+ * error, because waiting will not fix it. Otherwise return BK_OK. */
 static enum bk_status
 permanent_error(const struct bk_writer *w)
 {

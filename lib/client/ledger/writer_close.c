@@ -68,9 +68,9 @@ linger(struct bk_writer *w)
 	bk_writer_notify(w);
 }
 
-/* The close waits for an ensemble change whose request is pending. It need not
- * wait for one whose outcome is unknown, because in that case it rereads the
- * metadata before its compare-and-set. */
+/* Closing waits for the response to a pending ensemble change. If that response
+ * was lost, closing goes ahead, but rereads the metadata before its
+ * compare-and-set. */
 void
 bk_writer_close_step(struct bk_writer *w)
 {

@@ -17,13 +17,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define ATTEMPTS_MAX 16 /* generated ids tried for one ledger */
+/* limit on the generated ids to try when they turn out to be in use */
+#define ATTEMPTS_MAX 16
 
 struct creation {
 	struct bk_client *c;
-	int64_t ledger_id; /* as requested; -1 generates one */
+	int64_t ledger_id; /* requested id, or -1 to generate one */
 	int64_t id;        /* id of the current attempt */
-	int64_t began;     /* a time before the metadata was written */
+	/* when the creation started, before any metadata was written */
+	int64_t began;
 	int attempts;
 	struct bk_ledger_meta meta;
 	struct bk_keyring *keyring;
@@ -73,7 +75,9 @@ counter_advanced(void *arg, enum bk_status status, int64_t counter)
 		finish(cr, status, NULL);
 }
 
-/* The id was in use, and the metadata just written for it has been removed. */
+/* A bookie already had entries under the new ledger's id, so the new metadata
+ * has been removed again. If the id was generated, advance the id counter and
+ * retry. */
 static void
 on_duplicate_removed(void *arg, enum bk_status status)
 {
@@ -108,8 +112,10 @@ on_probed(void *arg, enum bk_status status)
 		else
 			bk_writer_encrypt(w, cr->keyring);
 	}
-	/* The probe's connections are newer than the metadata, so the writer
-	 * has to verify them; see writer_verify.c. */
+	/* The ledger is only known to have been open when its creation began.
+	 * bk_id_probe() connected to the bookies after that, so the writer must
+	 * recheck the metadata before it trusts those connections; see
+	 * writer_verify.c. */
 	if (w != NULL)
 		w->pipeline.verified_at = cr->began;
 	finish(cr, status, w);

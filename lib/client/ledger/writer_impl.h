@@ -12,7 +12,7 @@
 struct bk_change {
 	bool running;   /* a metadata update is pending */
 	bool unknown;   /* the last update may or may not have been applied */
-	uint32_t again; /* tick at which to retry such an update */
+	uint32_t again; /* tick at which to retry if `unknown` is true */
 	int64_t first;  /* first entry of the new fragment */
 	char **lost;    /* failed bookies by position; NULL if unchanged */
 	char **spare;
@@ -34,29 +34,33 @@ struct bk_writer {
 	struct bk_change change;
 	struct bk_timer *connect; /* connects an idle writer to its bookies */
 	bool verifying;           /* writer_verify.c is reading the metadata */
-	int64_t verify_time;      /* when that read began */
+	int64_t verify_time;      /* when writer_verify.c began its read */
 
 	struct bk_writer_events events;
 	void *arg;
-	struct bk_timer *notify; /* runs the caller's callbacks */
-	struct bk_pins pins;     /* held while those callbacks run */
-	int64_t length;          /* payload bytes of all entries added */
-	int64_t reported;        /* last entry passed to acked() */
-	enum bk_status status;   /* the failure, or BK_OK */
+	struct bk_timer *notify; /* runs the application's callbacks */
+	/* keeps the struct allocated while a callback that may free the writer
+	 * runs */
+	struct bk_pins pins;
+	int64_t length;        /* payload bytes of all entries added */
+	int64_t reported;      /* last entry passed to acked() */
+	enum bk_status status; /* the failure, or BK_OK */
 	bool reported_failure;
 	bool wants_capacity;
 
 	int64_t shared;   /* highest LAC that the bookies know */
 	int64_t lac_sent; /* explicit LAC that is being or will be sent */
-	int lac_stored;   /* bookies that have stored lac_sent */
+	int lac_stored;   /* number of bookies that stored lac_sent */
 	struct bk_lac_push *pushes;
 	struct bk_timer *idle;
 
 	bool closing; /* bk_writer_close() has been called */
 	bool close_running;
-	bool recovered; /* another client closed it with every acked entry */
-	bool closed;    /* this writer has stored the state CLOSED */
-	uint32_t closed_at; /* tick at which closed was set */
+	/* true if another client closed the ledger and kept every acknowledged
+	 * entry */
+	bool recovered;
+	bool closed;        /* this writer has stored the state CLOSED */
+	uint32_t closed_at; /* tick at which `closed` became true */
 	bool close_ended;   /* close_status is final */
 	enum bk_status close_status;
 	bk_done_cb *close_cb;
@@ -65,17 +69,18 @@ struct bk_writer {
 
 /* Stop the writer with an error. Only the first error is kept. */
 void bk_writer_fail(struct bk_writer *w, enum bk_status status);
-/* Schedule the caller's callbacks to run from the event loop. */
+/* Schedule the application's callbacks to run from the event loop. */
 void bk_writer_notify(struct bk_writer *w);
-/* Adopt m as the writer's metadata and write to its last ensemble from now
- * on. */
+/* Replace the writer's copy of the metadata with `m`, and write to the last
+ * ensemble in `m` from now on. */
 void bk_writer_adopt_meta(struct bk_writer *w, const struct bk_ledger_meta *m,
     int32_t version);
 /* Return BK_OK if m shows that the ledger is open and still belongs to this
  * writer, or else the error with which the writer must fail. */
 enum bk_status bk_writer_check_owned(const struct bk_writer *w,
     const struct bk_ledger_meta *m);
-/* Adopt freshly read metadata, or fail if the writer has lost the ledger. */
+/* Update the writer's copy of the metadata after a read. Fail the writer if the
+ * ledger has been fenced, closed or deleted. */
 bk_ledger_meta_cb bk_writer_check_meta;
 
 /* writer_change.c */
@@ -85,16 +90,20 @@ void bk_change_fini(struct bk_writer *w);
 
 /* writer_verify.c */
 int bk_writer_verify_init(struct bk_writer *w);
-/* Read the metadata if a member is unverified. */
+/* If a bookie has responded on a new connection, read the metadata to confirm
+ * that the ledger is still open. Until then, that bookie's responses do not
+ * count. */
 void bk_writer_verify(void *arg);
 
 /* writer_lac.c */
 int bk_writer_lac_init(struct bk_writer *w);
 void bk_writer_lac_fini(struct bk_writer *w);
-/* Schedule an explicit LAC if no pending add will carry the current LAC. */
+/* If the writer is idle, schedule a request that tells the bookies the current
+ * LAC, so that readers can see the last entries. */
 void bk_writer_schedule_lac(struct bk_writer *w);
 
-/* writer_close.c: advance a requested close as far as is possible now. */
+/* writer_close.c: if bk_writer_close() has been called, take the next step of
+ * closing the ledger, unless adds or a metadata update are still pending. */
 void bk_writer_close_step(struct bk_writer *w);
 
 #endif

@@ -51,7 +51,8 @@ send_lac(struct bk_writer *w, struct bk_lac_push *push,
 		    w->c->request_timeout, on_response, push);
 }
 
-/* Send the LAC, unless it has advanced since the idle timer was set. */
+/* Send the LAC to the bookies now that the writer is idle. If the LAC has
+ * advanced since the timer was set, wait again instead. */
 static void
 on_idle(void *arg)
 {

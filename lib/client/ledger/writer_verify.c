@@ -62,8 +62,9 @@ bk_writer_verify(void *arg)
 	    bk_weakref_acquire(w->weakref));
 }
 
-/* An idle writer connects and verifies early, so that its first entry does not
- * depend on the metadata store. */
+/* Connect to the bookies before the first add. Each new connection requires a
+ * metadata read. Doing that read now means that the first add does not wait for
+ * the metadata store. */
 static void
 connect_early(void *arg)
 {

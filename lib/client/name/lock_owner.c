@@ -58,8 +58,8 @@ start_time(long pid, unsigned long long *start)
 	n = fread(line, 1, sizeof(line) - 1, f);
 	(void)fclose(f);
 	line[n] = '\0';
-	/* Field 2 is the command name in parentheses, and may contain any
-	 * byte. */
+	/* Field 2 is the command name in parentheses, and may contain any byte.
+	 * Count the fields from the last ')'. */
 	if ((p = strrchr(line, ')')) == NULL)
 		return (-1);
 	for (field = 2; field < START_TIME_FIELD; field++)

@@ -22,17 +22,23 @@ struct bk_named_log_params {
 	/* Parameters of each ledger. Quorum sizes of 0 select the log's
 	 * settings, or else the client's defaults. */
 	struct bk_ledger_params ledger;
-	bool fence;         /* take the lock even from a live owner */
-	int64_t roll_bytes; /* payload per ledger; 0: the log's setting */
-	int64_t roll_age;   /* nanoseconds per ledger; 0: the log's setting */
+	/* if true, take the writer lock even from a running writer */
+	bool fence;
+	/* start a new ledger after this many payload bytes; 0 selects the log's
+	 * setting */
+	int64_t roll_bytes;
+	/* start a new ledger after this many nanoseconds; 0 selects the log's
+	 * setting */
+	int64_t roll_age;
 };
 
 struct bk_named_log_writer;
 
 struct bk_named_log_events {
-	/* All entries up to and including this one are acknowledged. Called in
-	 * order, and at least once for each ledger that has entries. The other
-	 * events are those of struct bk_writer_events. */
+	/* Reports that all entries up to and including entry_id are
+	 * acknowledged. Called in order, and at least once for each ledger that
+	 * has entries. The other callbacks are as in struct
+	 * bk_writer_events. */
 	void (*acked)(void *arg, int64_t ledger_id, int64_t entry_id);
 	void (*writable)(void *arg);
 	void (*failed)(void *arg, enum bk_status status);
@@ -40,9 +46,12 @@ struct bk_named_log_events {
 	    int64_t entry);
 };
 
-/* With EHELD, lock_owner identifies the current writer, or is NULL if the
- * embedded metadata store is locked instead. ESEALED means that the log's last
- * ledger is encrypted and params->ledger has no keys. */
+/*
+ * Receives the result of opening a named log for writing. EHELD means that
+ * another writer has the lock, and lock_owner identifies that writer.
+ * lock_owner is NULL if the embedded metadata store is locked instead. ESEALED
+ * means that the log's last ledger is encrypted and params->ledger has no keys.
+ */
 typedef void bk_named_log_writer_cb(void *arg, enum bk_status status,
     const char *lock_owner, struct bk_named_log_writer *w);
 
@@ -58,8 +67,8 @@ struct bk_named_log_writer *bk_named_log_writer_open(struct bk_client *c,
     const struct bk_named_log_params *params,
     const struct bk_named_log_events *events, void *arg,
     bk_named_log_writer_cb *cb, void *cb_arg);
-/* Like bk_writer_add(), for the current ledger. Also fails with EAGAIN during a
- * rollover. */
+/* Like bk_writer_add(), for the log's current ledger. Also fails with EAGAIN
+ * while the writer is switching to a new ledger. */
 int bk_named_log_writer_add(struct bk_named_log_writer *w, const void *payload,
     size_t len, int64_t *ledger_id, int64_t *entry_id);
 /* Wait for the pending adds, close the ledger, mark the log as ended and
@@ -72,7 +81,7 @@ void bk_named_log_writer_free(struct bk_named_log_writer *w);
 
 struct bk_named_log_reader;
 
-/* A ledger of a named log and its position in the chain. */
+/* A ledger of a named log, and its position in the log's list of ledgers. */
 struct bk_named_log_ledger {
 	uint64_t position;
 	int64_t ledger_id;
@@ -80,22 +89,24 @@ struct bk_named_log_ledger {
 
 typedef void bk_named_log_reader_cb(void *arg, enum bk_status status,
     struct bk_named_log_reader *r);
-/* Look up a named log and read its chain. cb gets ENONAME if there is none. */
+/* Look up a named log and read its list of ledgers. cb gets ENONAME if the log
+ * does not exist. */
 void bk_named_log_reader_open(struct bk_client *c, const char *name,
     bk_named_log_reader_cb *cb, void *arg);
 void bk_named_log_reader_free(struct bk_named_log_reader *r);
 const struct bk_chain *bk_named_log_reader_chain(
     const struct bk_named_log_reader *r);
 
-/* Find the first remaining ledger at or after a position. cb gets ENOENTRY if
- * there is none yet, and may run before the function returns. */
+/* Find the log's first ledger at or after `position`, skipping truncated ones.
+ * cb gets ENOENTRY if there is no such ledger yet. cb may run before the
+ * function returns. */
 typedef void bk_named_log_ledger_cb(void *arg, enum bk_status status,
     const struct bk_named_log_ledger *ledger);
 void bk_named_log_reader_at(struct bk_named_log_reader *r, uint64_t position,
     bk_named_log_ledger_cb *cb, void *arg);
-/* Call cb once the chain differs from the version last read, for example after
- * a rollover, a truncation or the end of the log. The reader has the new chain
- * by then. A second call replaces a pending wait. */
+/* Call cb once the log's metadata changes, for example because a ledger is
+ * appended, old ledgers are removed or the writer ends the log. The reader has
+ * the new metadata by then. A second call replaces a pending wait. */
 void bk_named_log_reader_wait(struct bk_named_log_reader *r, bk_done_cb *cb,
     void *arg);
 
@@ -104,36 +115,38 @@ void bk_named_log_reader_wait(struct bk_named_log_reader *r, bk_done_cb *cb,
 /* A retention policy. A ledger is kept only if every limit allows it. A value
  * of 0 means no limit. */
 struct bk_retention {
-	int64_t age_ms; /* drop ledgers whose entries are all older */
+	int64_t age_ms; /* drop ledgers whose newest entry is older than this */
 	int64_t bytes;  /* keep the newest ledgers that total this size */
 	int64_t count;  /* keep this many of the newest ledgers */
 };
 /*
- * Find the oldest position that a retention policy keeps; the ledgers before it
- * have expired. If limits is NULL, use the log's own policy. This reads the
- * metadata of the ledgers that expire by age and of those that are kept by
- * size. A dry run writes nothing and trusts this host's clock, so do not
- * truncate by its result.
+ * Find the position of the oldest ledger that a retention policy keeps; the
+ * ledgers before it have expired. If `limits` is NULL, use the log's own
+ * policy. This reads the metadata of the ledgers that expire by age and of
+ * those that are kept by size. With dry_run, ages are measured by this host's
+ * clock instead of the metadata store's, which saves a write. Do not truncate
+ * the log based on a dry run.
  */
 typedef void bk_named_log_expired_cb(void *arg, enum bk_status status,
     uint64_t position);
 void bk_named_log_find_expired(struct bk_client *c, const char *name,
     const struct bk_retention *limits, bool dry_run,
     bk_named_log_expired_cb *cb, void *arg);
-/* Remove the ledgers before position from the chain, then delete them. The last
- * ledger is never removed. */
+/* Remove the ledgers before `position` from a named log, then delete them. The
+ * last ledger is never removed. */
 void bk_named_log_truncate(struct bk_client *c, const char *name,
     uint64_t position, bk_done_cb *cb, void *arg);
-/* Delete a named log and its ledgers, leaving the chain node as a tombstone. cb
- * gets EHELD if a live process has the writer lock. */
+/* Delete a named log and its ledgers. The metadata node that listed the ledgers
+ * remains, marked as deleted. cb gets EHELD if a running process has the writer
+ * lock. */
 void bk_named_log_delete(struct bk_client *c, const char *name, bk_done_cb *cb,
     void *arg);
-/* Change a log's quorum, rollover and retention settings by compare-and-set.
- * Fields of settings that are -1 are left unchanged. */
+/* Change a log's quorum, rollover and retention settings by compare-and-set. A
+ * field of `settings` that is -1 leaves that setting unchanged. */
 void bk_named_log_set(struct bk_client *c, const char *name,
     const struct bk_chain *settings, bk_done_cb *cb, void *arg);
 
-/* List all named logs in sorted order. names is valid during the callback. */
+/* List all named logs in sorted order. `names` is valid during the callback. */
 typedef void bk_named_logs_cb(void *arg, enum bk_status status,
     const char *const *names, size_t n);
 void bk_named_logs_list(struct bk_client *c, bk_named_logs_cb *cb, void *arg);

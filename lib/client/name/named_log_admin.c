@@ -25,11 +25,13 @@ struct change {
 
 	int64_t chain_id;
 	struct bk_chain_snapshot at, next;
-	struct bk_chain_page page; /* page whose ledgers are being deleted */
+	/* the part of the log's ledger list that is being deleted */
+	struct bk_chain_page page;
 	bool has_page;
 	struct bk_retry retry;
-	bool was_read;     /* the chain has been read at least once */
-	uint64_t from, to; /* positions still to be deleted */
+	bool was_read; /* true once the log's metadata has been read */
+	/* the ledgers at positions [from, to) have yet to be deleted */
+	uint64_t from, to;
 };
 
 static void read_chain(struct change *c);
@@ -42,8 +44,8 @@ finish(struct change *c, enum bk_status status)
 	free(c);
 }
 
-/* Deleting the ledgers at positions [from, to), and the chain pages that become
- * empty. */
+/* Deleting the ledgers at positions [from, to) of the log, and the metadata
+ * nodes (pages) that listed them. */
 
 static void remove_page(struct change *c);
 
@@ -74,14 +76,15 @@ page_removed(void *arg, enum bk_status status, const struct bk_meta_reply *r)
 		delete_next(c);
 }
 
-/* Delete the chain page that listed the ledger deleted last. */
+/* Delete the metadata node (page) that listed the most recently deleted
+ * ledger. */
 static void
 remove_page(struct change *c)
 {
 	char path[BK_PATH_MAX + 1];
 
 	(void)bk_chain_page_path(c->client->tree, c->chain_id,
-	    /* a failure leaves "", which the store rejects */
+	    /* on failure the path is "", and the removal below fails */
 	    (c->from - 1) / BK_CHAIN_PAGE, path);
 	bk_meta_remove(c->client->tree->meta, path, BK_ANY_VERSION,
 	    page_removed, c);
@@ -97,8 +100,8 @@ ledger_removed(void *arg, enum bk_status status)
 		return;
 	}
 	c->from++;
-	/* Remove a page once its last ledger is deleted. DELETE also removes
-	 * the final, partly filled page. */
+	/* Remove a page of the ledger list once all its ledgers are deleted.
+	 * Deleting the whole log also removes the final, partly filled page. */
 	if (c->from % BK_CHAIN_PAGE == 0 ||
 	    (c->kind == DELETE && c->from == c->to))
 		remove_page(c);
@@ -151,7 +154,7 @@ delete_next(struct change *c)
 		delete_from_page(c);
 }
 
-/* Updating the chain. */
+/* Updating the log's metadata. */
 
 static void
 committed(void *arg, enum bk_status status, const struct bk_chain_snapshot *at)
@@ -246,10 +249,10 @@ on_lock_node_read(void *arg, enum bk_status status,
 		commit(c);
 }
 
-/* Handle a chain that was deleted after the name lookup. A DELETE goes on to
- * delete the ledgers, because its own commit may have succeeded without a
- * response. If another client deleted the chain, both delete the same ledgers,
- * which is harmless. */
+/* The log was marked as deleted after its name was looked up. A DELETE still
+ * goes on to delete the ledgers, because the mark may come from its own earlier
+ * attempt, whose response was lost. If another client set the mark, both
+ * clients delete the same ledgers, which is harmless. */
 static void
 handle_deleted_chain(struct change *c)
 {
@@ -272,8 +275,9 @@ chain_read(void *arg, enum bk_status status, const struct bk_chain_snapshot *at)
 		return;
 	}
 	c->at = *at;
-	/* Keep the starting position of the first attempt. If that attempt
-	 * committed without a response, its ledgers still have to be
+	/* On a retry, keep deleting from the position that the first attempt
+	 * read. That attempt may have removed ledgers from the log's list
+	 * although its response was lost, and those ledgers must still be
 	 * deleted. */
 	if (!c->was_read)
 		c->from = at->chain.first;

@@ -7,8 +7,8 @@
 
 #include "client/name/named_log.h"
 
-/* Fill the fields of p that are 0 from the log's settings. Quorum sizes that
- * the log does not set either come from the client's defaults. */
+/* Fill in the fields of `p` that are 0 from the log's stored settings `c`. If
+ * the quorum sizes are still 0, use the client's defaults. */
 void bk_named_log_params_merge(struct bk_named_log_params *p,
     const struct bk_chain *c, const struct bk_client *client);
 /* Return the settings for a new named log, taken from the writer's

@@ -16,9 +16,10 @@ struct bk_named_log_reader {
 	struct bk_client *client;
 	char name[BK_NAME_MAX + 1];
 	int64_t chain_id;
-	struct bk_chain_snapshot at; /* as last read */
-	struct bk_chain_page page;   /* an older page, cached */
-	uint64_t page_number;        /* number of that page, or UINT64_MAX */
+	struct bk_chain_snapshot at; /* the log's metadata as last read */
+	/* cached earlier page of the log's ledger list */
+	struct bk_chain_page page;
+	uint64_t page_number; /* number of `page`, or UINT64_MAX */
 
 	bk_named_log_reader_cb *opened;
 	void *opened_arg;
@@ -27,8 +28,9 @@ struct bk_named_log_reader {
 	uint64_t position;
 	bk_done_cb *waiting;
 	void *waiting_arg;
-	struct bk_timer *retry; /* retries a wait after a store failure */
-	struct bk_pins pins;    /* one per pending metadata request */
+	struct bk_timer *retry; /* retries after a metadata store error */
+	/* keeps the struct allocated while metadata requests are pending */
+	struct bk_pins pins;
 };
 
 static void find_ledger(struct bk_named_log_reader *r);
@@ -90,8 +92,9 @@ finish_lookup(struct bk_named_log_reader *r, enum bk_status status,
 	cb(r->found_arg, status, status == BK_OK ? &ledger : NULL);
 }
 
-/* Continue a lookup whose page was missing. If the chain has changed, a
- * truncation removed the page; otherwise the metadata is corrupt. */
+/* A page of the log's ledger list was missing, so the log's metadata has been
+ * reread. If the metadata has changed, a truncation removed the page, and the
+ * lookup starts again. Otherwise the metadata is corrupt. */
 static void
 chain_reread(void *arg, enum bk_status status,
     const struct bk_chain_snapshot *at)
@@ -130,7 +133,8 @@ page_read(void *arg, enum bk_status status, const struct bk_chain_page *page,
 	}
 }
 
-/* Return the page with this number if it is in memory, or else NULL. */
+/* Return this page of the log's ledger list if it is in memory, or else
+ * NULL. */
 static const struct bk_chain_page *
 cached_page(const struct bk_named_log_reader *r, uint64_t number)
 {

@@ -2,14 +2,15 @@
  * named_log_retention.c - finds the ledgers of a named log that its retention
  * policy no longer keeps.
  *
- * The count limit needs only the chain. The age limit scans from the oldest
- * ledger: a ledger has expired if its successor was created before the cutoff,
- * because all of its entries are then older. The size limit adds up ledgers
- * from the newest until they reach the limit.
+ * The count limit needs only the number of ledgers. The age limit scans from
+ * the oldest ledger: a ledger has expired if its successor was created before
+ * the cutoff, because all of its entries are then older. The size limit adds up
+ * ledgers from the newest until they reach the limit.
  *
- * Ages are measured by the metadata store's clock, which all writers share. The
- * local clock can only delay expiry. Reading the store's clock takes a write,
- * so this host's clock stands in for it until a ledger is about to be dropped.
+ * Ages are measured by the metadata store's clock, which all writers share. A
+ * wrong local clock can therefore only delay expiry. Reading the store's clock
+ * requires a write, so the scan uses this host's clock until it finds a ledger
+ * to drop, and then starts again with the store's clock.
  */
 #include "client/name/named_log.h"
 
@@ -28,14 +29,20 @@ struct retention_scan {
 
 	struct bk_named_log_reader *reader;
 	enum { BY_AGE, BY_SIZE } by;
-	uint64_t keep;     /* oldest position to keep, so far */
-	uint64_t position; /* position being examined */
+	uint64_t keep;     /* position of the oldest ledger to keep, so far */
+	uint64_t position; /* position of the ledger being examined */
 	int64_t bytes;     /* size of the ledgers examined, for BY_SIZE */
 
-	bool must_read_clock; /* the store's clock has yet to be read */
-	int64_t now_ms;       /* by the metadata store's clock */
-	int64_t expired_ms;   /* start time of the ledger at keep */
-	int64_t lag_ms;       /* the previous ledger's lag; see begun_ms() */
+	/* true if the metadata store's clock must be read before a ledger may
+	 * expire */
+	bool must_read_clock;
+	/* current time, by the metadata store's clock once that has been
+	 * read */
+	int64_t now_ms;
+	int64_t expired_ms; /* start time of the ledger at position `keep` */
+	/* how much earlier the previous ledger's recorded creation time is than
+	 * its node's; see begun_ms() */
+	int64_t lag_ms;
 };
 
 static void examine_next(struct retention_scan *scan);
@@ -66,11 +73,12 @@ begin_size(struct retention_scan *scan)
 /*
  * Return when a ledger was started, which is when the previous ledger ended.
  *
- * The creation time in the metadata lags behind that of the node if the
- * writer's clock was slow, or if the node was loaded from a dump. The lag is
- * subtracted only as far as the previous ledger has it too. Loaded ledgers
- * therefore keep their age, and a writer with a slow clock cannot make another
- * writer's ledger look older.
+ * created_ms is when the metadata store created the ledger's node. The writer's
+ * own timestamp, m->ctime_ms, is earlier if the node was restored from a dump
+ * or the writer's clock was slow. Subtract that difference from created_ms, but
+ * no more than the previous ledger's difference. Restored ledgers therefore
+ * keep their age, while a writer with a slow clock cannot make another writer's
+ * ledger expire early.
  */
 static int64_t
 begun_ms(struct retention_scan *scan, const struct bk_ledger_meta *m,
@@ -84,8 +92,9 @@ begun_ms(struct retention_scan *scan, const struct bk_ledger_meta *m,
 	return (created_ms - MIN(previous, scan->lag_ms));
 }
 
-/* A time in the future or before an earlier ledger's comes from a wrong clock.
- * It is ignored, and a later ledger decides. */
+/* Expire all earlier ledgers if this one was started before the age cutoff.
+ * Skip this ledger if its start time is in the future or before that of an
+ * earlier ledger, because such a time comes from a wrong clock. */
 static void
 check_age(struct retention_scan *scan, const struct bk_ledger_meta *m,
     int64_t created_ms)
@@ -122,7 +131,8 @@ check_size(struct retention_scan *scan, const struct bk_ledger_meta *m)
 	examine_next(scan);
 }
 
-/* Examine one ledger. One that was deleted manually has no age and no size. */
+/* Apply the age or size limit to one ledger. A ledger that was deleted manually
+ * has no metadata, and is skipped. */
 static void
 on_metadata(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
@@ -132,7 +142,8 @@ on_metadata(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	bk_ledger_meta_init(&m);
 	if (status == BK_OK)
 		status = bk_ledger_meta_decode(reply->data, &m, NULL);
-	/* Damaged metadata has no age either, and must not block expiry. */
+	/* In the age scan, skip a ledger with corrupt metadata, so that later
+	 * ledgers can still expire. */
 	if (scan->by == BY_AGE && status == BK_EBADMETA)
 		status = BK_ENONODE;
 	if (status != BK_OK && status != BK_ENONODE)
@@ -154,7 +165,8 @@ on_ledger_found(void *arg, enum bk_status status,
 	char path[BK_PATH_MAX + 1];
 
 	if (status != BK_OK || ledger->position != scan->position) {
-		/* Another process is truncating the log. */
+		/* The lookup failed, or another process is truncating the log.
+		 * Stop with the result so far. */
 		finish(scan, status == BK_ENOENTRY ? BK_OK : status);
 		return;
 	}
@@ -199,7 +211,8 @@ clock_read(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		finish(scan, status);
 }
 
-/* Reads the metadata store's clock by touching a node that holds no data. */
+/* Read the metadata store's clock, by writing to an empty node and taking the
+ * node's new modification time. */
 static void
 read_clock(struct retention_scan *scan)
 {

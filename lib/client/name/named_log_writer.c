@@ -50,7 +50,8 @@ struct bk_named_log_writer {
 	enum step step;
 	char name[BK_NAME_MAX + 1];
 	struct bk_named_log_params
-	    params; /* points to name and password here */
+	    /* points into the `name` and `password` fields of this struct */
+	    params;
 	uint8_t *password;
 
 	struct bk_named_log_events events;
@@ -59,17 +60,24 @@ struct bk_named_log_writer {
 	void *opened_arg;
 	bk_done_cb *closed; /* callback of the pending close */
 	void *closed_arg;
-	enum bk_status status; /* result of the failure or the close */
+	/* the error that failed the writer, or the result of closing it */
+	enum bk_status status;
 
 	struct bk_writer_lock *lock;
 	struct bk_recovery *recovery;
 	struct bk_writer *writer; /* writer of the current ledger */
 	int64_t ledger_bytes;     /* payload added to the current ledger */
-	struct bk_timer *age;     /* triggers a rollover by age */
-	bool add_waits;           /* an entry is waiting for the next ledger */
-	bool trimming;            /* the retention policy is being applied */
-	bool trim_again;          /* a ledger was appended during trimming */
-	struct bk_pins pins; /* one per operation that cannot be cancelled */
+	/* starts a new ledger when the current one is too old */
+	struct bk_timer *age;
+	/* true if an add was refused and waits for the next ledger */
+	bool add_waits;
+	bool trimming; /* the retention policy is being applied */
+	/* true if the retention policy must be applied again, because a ledger
+	 * was appended meanwhile */
+	bool trim_again;
+	/* keeps the struct allocated while uncancellable operations are
+	 * pending */
+	struct bk_pins pins;
 };
 
 static void create_ledger(struct bk_named_log_writer *w);
@@ -104,9 +112,10 @@ on_open_aborted(void *arg, enum bk_status status)
 	opening_failed(w, w->status, NULL);
 }
 
-/* Fail an open and release the lock. A log that had ended is marked as ended
- * again, so that its readers do not wait for this writer. If the metadata store
- * is unreachable, the release is skipped because it would only time out. */
+/* Fail bk_named_log_writer_open() and release the writer lock. If the log was
+ * marked as ended before, restore that mark, so that readers do not wait for
+ * more entries. If the metadata store is unreachable, skip the release, which
+ * would only time out. */
 static void
 abort_open(struct bk_named_log_writer *w, enum bk_status status)
 {
@@ -120,7 +129,8 @@ abort_open(struct bk_named_log_writer *w, enum bk_status status)
 	    on_open_aborted, w);
 }
 
-/* Fail the pending open or the open writer. */
+/* Stop the writer with an error. The error goes to the open or close callback
+ * if one is pending, and otherwise to failed(). */
 static void
 fail(struct bk_named_log_writer *w, enum bk_status status)
 {
@@ -139,7 +149,8 @@ fail(struct bk_named_log_writer *w, enum bk_status status)
 		w->events.failed(w->arg, status);
 }
 
-/* Retention. After a failure, it is applied again at the next rollover. */
+/* Deleting expired ledgers. After an error, the writer tries again when it
+ * starts the next ledger. */
 
 static void
 trimmed(void *arg, enum bk_status status)
@@ -183,7 +194,8 @@ trim(struct bk_named_log_writer *w)
 	    on_retention_computed, w);
 }
 
-/* Step 4: the new ledger has been appended to the chain. */
+/* The new ledger has been appended to the log's list of ledgers, so entries may
+ * now be added to it. */
 
 static void
 appended(void *arg, enum bk_status status)
@@ -210,7 +222,7 @@ appended(void *arg, enum bk_status status)
 		w->events.writable(w->arg);
 }
 
-/* Step 3: creating a ledger, and forwarding the events of its writer. */
+/* Creating a ledger, and forwarding the callbacks of its writer. */
 
 static void
 writer_acked(void *arg, int64_t last_entry)
@@ -229,7 +241,8 @@ writer_writable(void *arg)
 		w->events.writable(w->arg);
 }
 
-/* During a close or rollover, the close callback reports the same error. */
+/* Ignore the error while the ledger is being closed, because the callback of
+ * bk_writer_close() gets the same error. */
 static void
 writer_failed(void *arg, enum bk_status status)
 {
@@ -300,7 +313,7 @@ create_ledger(struct bk_named_log_writer *w)
 	bk_writer_create(w->client, &p, &writer_events, w, ledger_created, w);
 }
 
-/* Step 2: recovering the last ledger. */
+/* Recovering the last ledger, which the previous writer may have left open. */
 
 static void
 recovered(void *arg, enum bk_status status, int64_t last_entry, int64_t length)
@@ -347,8 +360,8 @@ on_last_ledger_read(void *arg, enum bk_status status,
 		recover(w);
 }
 
-/* Check that a ledger could be created, before the log is created or its lock
- * is taken. */
+/* Check that enough bookies are writable for a new ledger. This runs before the
+ * log is created or locked, so that a failure changes nothing. */
 static enum bk_status
 check_enough_bookies(void *arg, const struct bk_chain *c)
 {
@@ -359,7 +372,8 @@ check_enough_bookies(void *arg, const struct bk_chain *c)
 	return (bk_placement_check_writable(w->client, p.ledger.ensemble_size));
 }
 
-/* Continue the open once the attempt to acquire the lock has ended. */
+/* Receive the result of acquiring the writer lock. On success, recover the
+ * log's last ledger, if there is one, and then create a new ledger. */
 static void
 on_lock_acquired(void *arg, enum bk_status status, const char *lock_owner)
 {
@@ -386,7 +400,7 @@ on_lock_acquired(void *arg, enum bk_status status, const char *lock_owner)
 	    on_last_ledger_read, w);
 }
 
-/* Rollover. */
+/* Rollover: closing the current ledger and starting a new one. */
 
 static void
 rolled(void *arg, enum bk_status status)
@@ -415,8 +429,9 @@ on_roll_timer(void *arg)
 {
 	struct bk_named_log_writer *w = arg;
 
-	/* An add in state PAUSED retries the ledger creation through this
-	 * timer, so that no event is delivered from inside the add. */
+	/* Retry creating a ledger after too few bookies were available.
+	 * bk_named_log_writer_add() requests this through the timer, so that no
+	 * callback runs inside that function. */
 	if (w->step == ROLLING) {
 		create_ledger(w);
 		return;
@@ -424,7 +439,8 @@ on_roll_timer(void *arg)
 	if (w->step != WRITING)
 		return;
 	if (bk_writer_pushed(w->writer) < 0)
-		env(w)->timer_set(w->age, w->params.roll_age); /* still empty */
+		/* keep an empty ledger for another period */
+		env(w)->timer_set(w->age, w->params.roll_age);
 	else
 		roll(w);
 }
@@ -440,8 +456,9 @@ report_closed(struct bk_named_log_writer *w)
 	closed(w->closed_arg, w->status);
 }
 
-/* Complete the close. It waits for a running truncation, unless the metadata
- * store is unreachable. */
+/* Mark the writer as closed and run the close callback. If expired ledgers are
+ * being deleted, the callback waits for that, unless the metadata store is
+ * unreachable. */
 static void
 finish_close(void *arg, enum bk_status status)
 {
@@ -460,7 +477,8 @@ ledger_closed(void *arg, enum bk_status status)
 	struct bk_named_log_writer *w = arg;
 
 	/* If the metadata store timed out, releasing the lock would time out
-	 * too. The lock then ends with the session. */
+	 * too, so skip that. The lock is released when the metadata store
+	 * session ends. */
 	if (bk_response_lost(status)) {
 		finish_close(w, status);
 		return;
@@ -469,9 +487,9 @@ ledger_closed(void *arg, enum bk_status status)
 	bk_writer_lock_release(w->lock, status == BK_OK, finish_close, w);
 }
 
-/* Start the close; no rollover may be in progress. A failed writer only
- * releases the lock, so that the next writer need not wait for this process to
- * exit. */
+/* Close the current ledger and release the writer lock. No rollover may be in
+ * progress. A failed writer only releases the lock, so that the next writer
+ * need not wait for this process to exit. */
 static void
 close_now(struct bk_named_log_writer *w)
 {

@@ -14,7 +14,9 @@
 #include <string.h>
 
 #define RETRY_DELAY (100 * BK_MS)
-#define RELEASE_TIMEOUT (5 * BK_SECOND) /* session expiry is the fallback */
+/* time to keep retrying a release; the lock is then left to expire with the
+ * session */
+#define RELEASE_TIMEOUT (5 * BK_SECOND)
 
 static void append(struct bk_writer_lock *lock);
 static void release(struct bk_writer_lock *lock);
@@ -43,8 +45,9 @@ bk_writer_lock_delete_node(struct bk_writer_lock *lock)
 	    .version = BK_ANY_VERSION});
 }
 
-/* Return whether this process still holds the lock on a chain that was just
- * reread. Truncation and changes of settings do not affect the lock. */
+/* Return whether the freshly read log metadata `at` shows that this process
+ * still holds the writer lock. Truncating the log or changing its settings does
+ * not affect the lock. */
 static bool
 still_owned(const struct bk_writer_lock *lock,
     const struct bk_chain_snapshot *at)
@@ -55,7 +58,9 @@ still_owned(const struct bk_writer_lock *lock,
 
 /* Recreating the lock node after a session expires. */
 
-/* A takeover is not reported here. The caller's next change fails instead. */
+/* Retry recreating the lock node, unless the reread metadata shows that another
+ * writer has taken the lock. That is not reported here; the next
+ * bk_writer_lock_append() fails with EFENCED. */
 static void
 restore_reread(void *arg, enum bk_status status,
     const struct bk_chain_snapshot *at)
@@ -152,11 +157,12 @@ bk_writer_lock_watch(struct bk_writer_lock *lock)
 static void
 retry_while_held(struct bk_writer_lock *lock)
 {
-	/* Set the watch first: the append may fail at once and free the
-	 * lock. */
+	/* Set the watch before calling append(), which may fail immediately and
+	 * run a callback that frees the lock. */
 	bk_writer_lock_watch(lock);
 	if (lock->changed != NULL && lock->state == HELD)
-		append(lock); /* deferred while the node was recreated */
+		/* this append had to wait while the lock node was recreated */
+		append(lock);
 }
 
 static void
@@ -188,10 +194,14 @@ change_done(struct bk_writer_lock *lock, enum bk_status status,
 	    bk_writer_lock_is_conflict(status) ? BK_EFENCED : status);
 }
 
-/* Resolve an append that got a version conflict or no response. It succeeded if
- * the chain is still locked and has the new length. If it was rejected although
- * the chain is unchanged, then the ledger's metadata changed, which means that
- * the ledger was fenced. */
+/*
+ * An attempt to append a ledger to the log got a version conflict or no
+ * response, so the log's metadata has been reread. The append succeeded if this
+ * writer still has the lock and the ledger count has grown. A conflict with the
+ * log's metadata unchanged means that the new ledger's metadata changed, so
+ * that ledger was fenced. In the remaining cases, retry while the lock is still
+ * held.
+ */
 static void
 append_reread(void *arg, enum bk_status status,
     const struct bk_chain_snapshot *at)
@@ -273,9 +283,9 @@ bk_writer_lock_append(struct bk_writer_lock *lock, int64_t ledger_id,
 		bk_writer_lock_retry(lock);
 }
 
-/* Complete a release. A conflict or a lost response counts as success: the
- * entries are safe either way, and after a takeover it is up to the new lock
- * owner to end the log. */
+/* Report the result of releasing the lock. A conflict or a lost response counts
+ * as success, because the written entries are safe either way. If another
+ * writer has taken the lock, that writer will mark the log as ended. */
 static void
 finish_release(struct bk_writer_lock *lock, enum bk_status status)
 {

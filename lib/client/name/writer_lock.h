@@ -19,36 +19,40 @@ struct bk_writer_lock;
 typedef void bk_writer_lock_cb(void *arg, enum bk_status status,
     const char *lock_owner);
 
-/* Called before anything is changed, with the existing chain or the settings
- * for a new one. Any result but BK_OK aborts the acquisition with that
- * status. */
+/* Decides whether the lock may be acquired, before anything is written. `chain`
+ * is the metadata of the existing log, or the settings for a new one. Any
+ * result but BK_OK aborts the acquisition with that status. */
 typedef enum bk_status bk_writer_lock_may_cb(void *arg,
     const struct bk_chain *chain);
 
-/* Start acquiring the lock of a named log, creating the log from settings
- * (copied) if it does not exist. If fence is true, take the lock even from a
- * live owner. may can be NULL. cb runs from the event loop. Return NULL if out
- * of memory. */
+/* Start acquiring the writer lock of a named log. If the log does not exist,
+ * create it with a copy of `settings`. If `fence` is true, take the lock even
+ * from a running writer. The callback `may` can be NULL. cb runs from the event
+ * loop. Return NULL if out of memory. */
 struct bk_writer_lock *bk_writer_lock_open(struct bk_client *c,
     const char *name, const struct bk_chain *settings, bool fence,
     bk_writer_lock_may_cb *may, bk_writer_lock_cb *cb, void *arg);
-/* Free the lock without releasing it; its node disappears when the session
- * ends. No callback runs afterwards. Accepts NULL. */
+/* Free the struct without releasing the lock. The lock's ephemeral node
+ * disappears when the metadata store session ends. No callback runs afterwards.
+ * Accepts NULL. */
 void bk_writer_lock_free(struct bk_writer_lock *lock);
 
-/* Return the chain as last read or changed. Valid once the lock is held. */
+/* Return the log's metadata as last read or written. Valid once the lock is
+ * held. */
 const struct bk_chain_snapshot *bk_writer_lock_chain(
     const struct bk_writer_lock *lock);
 int64_t bk_writer_lock_chain_id(const struct bk_writer_lock *lock);
 
-/* Append a ledger to the chain, in a transaction that checks that the ledger's
- * metadata still has this version. cb gets EFENCED if another writer has taken
- * the lock. Only one change may be pending at a time. */
+/* Append a ledger to the log's list of ledgers. The transaction fails unless
+ * the ledger's metadata still has this version. cb gets EFENCED if another
+ * writer has taken the lock. Only one append or release may be pending at a
+ * time. */
 void bk_writer_lock_append(struct bk_writer_lock *lock, int64_t ledger_id,
     int32_t version, bk_done_cb *cb, void *arg);
 /* Return whether the log was marked as ended when the lock was acquired. */
 bool bk_writer_lock_found_ended(const struct bk_writer_lock *lock);
-/* Release the lock. If ended is true, also mark the log as ended. */
+/* Release the lock. If `ended` is true, also mark the log as ended, so that
+ * readers stop waiting for more entries. */
 void bk_writer_lock_release(struct bk_writer_lock *lock, bool ended,
     bk_done_cb *cb, void *arg);
 

@@ -119,7 +119,8 @@ chain_read(void *arg, enum bk_status status, const struct bk_chain_snapshot *at)
 		return;
 	if (bk_writer_lock_is_conflict(status) ||
 	    (status == BK_OK && at->chain.state == BK_CHAIN_DELETED)) {
-		bk_writer_lock_retry(lock); /* the log may be being deleted */
+		/* another client may be deleting the log */
+		bk_writer_lock_retry(lock);
 		return;
 	}
 	if (status != BK_OK) {

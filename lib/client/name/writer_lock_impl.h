@@ -11,7 +11,8 @@ struct bk_writer_lock {
 	char name[BK_NAME_MAX + 1];
 	struct bk_chain settings; /* used if the log has to be created */
 	bool fence;
-	bool found_ended; /* the log had ended before the acquisition */
+	/* true if the log was marked as ended before the lock was acquired */
+	bool found_ended;
 	enum { ACQUIRING, HELD, CHANGING, RELEASED } state;
 
 	bk_writer_lock_may_cb *may; /* optional check before acquiring */
@@ -21,30 +22,38 @@ struct bk_writer_lock {
 	void *changed_arg;
 
 	int64_t chain_id;
-	struct bk_chain_snapshot at;   /* as last read or committed */
-	struct bk_chain_snapshot next; /* the commit in progress */
+	/* the log's metadata as last read or written */
+	struct bk_chain_snapshot at;
+	struct bk_chain_snapshot next; /* the metadata being written */
 	int64_t append_ledger;         /* ledger that is being appended */
 	int32_t append_version;
-	char self[128];       /* this process's lock owner string */
-	char lock_owner[128]; /* lock owner found in the node, or "" */
+	char self[128]; /* identifies this process in the lock node */
+	/* process named in the existing lock node, or "" */
+	char lock_owner[128];
 	char lock_path[BK_PATH_MAX + 1];
 	bool append_lost;   /* the response to the append was lost */
 	bool release_ended; /* mark the log as ended on release */
 	bool release_waits; /* release once the pending change completes */
-	bool release_bare;  /* the lock node is already gone */
+	/* true if the release need not delete the lock node, which is already
+	 * gone */
+	bool release_bare;
 	int64_t release_until;
 	struct bk_timer *retry;
-	struct bk_pins pins; /* one per pending metadata request */
+	/* keeps the struct allocated while metadata requests are pending */
+	struct bk_pins pins;
 };
 
-/* Retry the operation for the current state after a short delay. */
+/* After a short delay, retry the interrupted operation: acquiring, watching or
+ * releasing the lock, or appending a ledger. */
 void bk_writer_lock_retry(struct bk_writer_lock *lock);
 struct bk_meta_op bk_writer_lock_create_node(struct bk_writer_lock *lock);
 struct bk_meta_op bk_writer_lock_delete_node(struct bk_writer_lock *lock);
-/* Watch the lock node, and recreate it if it disappears with the session. */
+/* Watch the ephemeral lock node, and recreate it if it disappears because the
+ * metadata store session expired. */
 void bk_writer_lock_watch(struct bk_writer_lock *lock);
 
-/* Look up the chain and acquire its lock; see writer_lock_acquire.c. */
+/* Look up or create the named log and acquire its writer lock; see
+ * writer_lock_acquire.c. */
 void bk_writer_lock_acquire(struct bk_writer_lock *lock);
 
 /* Return whether a status means a concurrent change or a lost response. */
