@@ -79,8 +79,8 @@ set_state(struct peer *p, enum peer_state state)
 	    [PEER_UNKNOWN] = "is in an unknown state",
 	    [PEER_ALIVE] = "is available",
 	    [PEER_LEAVING] =
-		"accepts no shards: it is shutting down, drained or unable "
-		"to reach bookies",
+		("accepts no shards: it is shutting down, drained or unable "
+		 "to reach bookies"),
 	    [PEER_SILENT] = "is not responding",
 	    [PEER_DEAD] = "is down",
 	};
