@@ -80,7 +80,8 @@ parse(struct options *o, bool again)
 			"7d)"},
 	    {0, "peer-keep-size", BK_OPT_SIZE, BK_OPT_CONFIG | BK_OPT_HIDDEN,
 		&o->peer_keep_size, .arg = "SIZE",
-		.help = "limit that retention per shard (default: no limit)"},
+		.help = "bytes per shard to retain for an unreachable region "
+			"(default: all)"},
 	    {0, "shards", BK_OPT_INT, BK_OPT_CONFIG | BK_OPT_HIDDEN, &o->shards,
 		.arg = "N",
 		.help = "number of shards; fixed when the region is created"},

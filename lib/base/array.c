@@ -1,6 +1,7 @@
 /* array.c - growth of heap-allocated arrays, with overflow checks. */
 #include "base/array.h"
 
+#include <errno.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,8 +12,12 @@ resize(void *array_ptr, size_t count, size_t size)
 {
 	void *array;
 
+	if (count > SIZE_MAX / size) {
+		errno = ENOMEM;
+		return (-1);
+	}
 	memcpy(&array, array_ptr, sizeof(array));
-	if ((array = reallocarray(array, count, size)) == NULL)
+	if ((array = realloc(array, count * size)) == NULL)
 		return (-1);
 	memcpy(array_ptr, &array, sizeof(array));
 	return (0);

@@ -74,7 +74,7 @@ start_idle() {
 	stop w
 	[ "$status" -eq 75 ]
 	[ "$(cat rest)" = two ]
-	grep -q 'standard input: still open' w.log
+	grep -q 'standard input: stopped waiting for the end' w.log
 }
 
 pipe_is_empty() {
