@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Writing counts as stable again after this long without a bookie failure. */
+/* A series of bookie failures ends after this long without another failure. */
 #define QUIET_PERIOD (10 * BK_SECOND)
 
 /* Remember the id of a failed bookie. Return true if the failure counts as a

@@ -18,7 +18,8 @@
  * bookie is rate limited like a repeated failure. */
 enum { BOOKIE_FAILURES_MAX = 32 };
 
-/* The bookie failures since writing was last stable. Initialize it to zero. */
+/* A series of bookie failures. The series ends when no bookie has failed for a
+ * while. Initialize the struct to zero. */
 struct bookie_failures {
 	char *known[BOOKIE_FAILURES_MAX]; /* Ids of the bookies that failed. */
 	size_t nknown;

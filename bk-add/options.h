@@ -8,7 +8,7 @@
 struct options {
 	const char *target; /* The log name or ledger id, as typed. */
 	bool is_name;
-	int64_t ledger_id; /* Valid unless is_name is set. */
+	int64_t ledger_id; /* Used only if is_name is false. */
 	/* How to split the input into entries and print acknowledgements. */
 	struct bk_ingest_spec feed;
 	bool dry_run;
@@ -17,7 +17,9 @@ struct options {
 	struct bk_ledger_params params;
 	bool fence;
 	int64_t roll_size, roll_time;
-	size_t window_entries, window_bytes; /* 0 selects the default. */
+	/* Limits on the unacknowledged entries and bytes; 0 selects the
+	 * default. */
+	size_t window_entries, window_bytes;
 };
 
 /* Parse the command line. Exit on a usage error. */

@@ -1,4 +1,7 @@
-/* sink.c - one interface over the named-log writer and the ledger writer. */
+/*
+ * sink.c - writes entries to either a named log or a single ledger, through one
+ * interface.
+ */
 #include "bk-add/sink.h"
 
 #include "base/log.h"
@@ -60,7 +63,7 @@ on_failed(void *arg, enum bk_status status)
 {
 	struct sink *k = arg;
 
-	/* During a close, the close callback reports this failure instead. */
+	/* If sink_close() is in progress, its callback reports the failure. */
 	if (k->closing)
 		return;
 	/* If another client closed the ledger, it fenced this writer first, so

@@ -17,7 +17,8 @@ struct sink_events {
 	void (*opened)(void *arg, enum bk_status status);
 	/* All entries up to and including this one are stored. */
 	void (*acked)(void *arg, int64_t ledger_id, int64_t entry_id);
-	/* sink_add() can be retried after it failed with EAGAIN. */
+	/* Called when there is room for entries again, after sink_add() has
+	 * failed with EAGAIN. */
 	void (*writable)(void *arg);
 	/* The writer has failed and stores no more entries. */
 	void (*failed)(void *arg, enum bk_status status);

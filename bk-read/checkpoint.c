@@ -1,10 +1,13 @@
 /*
- * checkpoint.c - decides which position the cursor file holds, and when.
+ * checkpoint.c - decides when to update the cursor file.
  *
- * Each position is queued with the output offset at which its entry ends. It is
- * saved only after the consumer has taken the output up to that offset, so the
- * next run may repeat entries but cannot skip any. checkpoint_finish() makes
- * the only exception.
+ * An entry's position is saved only after the consumer has read that entry from
+ * standard output. The next run may therefore repeat entries, but it skips
+ * none. To achieve this, each position is queued with the output offset at
+ * which its entry ends.
+ *
+ * There is one exception: if the consumer stops reading, checkpoint_finish()
+ * may save a position beyond the unread entries.
  */
 #include "bk-read/read.h"
 
@@ -34,12 +37,14 @@ struct mark {
 
 struct checkpoint {
 	struct reading *r;
-	struct bk_buf marks;    /* Queue of struct mark, oldest first. */
-	struct cursor consumed; /* Newest position that the consumer passed. */
-	bool dirty;             /* `consumed` is not saved yet. */
-	int status;             /* Exit status of the first failure. */
-	int64_t stall_offset;   /* Bytes consumed at the last poll, or -1. */
-	int64_t stall_since;    /* When stall_offset was first seen. */
+	struct bk_buf marks; /* Queue of struct mark, oldest first. */
+	/* Position after the last entry that the consumer has read. */
+	struct cursor consumed;
+	bool dirty;           /* `consumed` is not saved yet. */
+	int status;           /* Exit status of the first failure. */
+	int64_t stall_offset; /* Bytes consumed at the last poll, or -1. */
+	/* When the count of consumed bytes last changed. */
+	int64_t stall_since;
 	struct bk_timer *timer;
 	struct bk_signal *signals[NSIGNALS];
 };
@@ -102,9 +107,10 @@ is_stalled(struct checkpoint *c)
 	    now - c->stall_since >= STALL_LIMIT);
 }
 
-/* Waits indefinitely if standard output feeds a shell pipeline. Otherwise the
- * wait ends when the consumer stalls, because a parent process may read the
- * pipe only after bk-read has exited. */
+/* If standard output feeds a shell pipeline, this function waits indefinitely
+ * for the output to be read. Otherwise it gives up after STALL_LIMIT without
+ * progress, because a parent process may read the pipe only after bk-read has
+ * exited. */
 int
 checkpoint_finish(struct checkpoint *c)
 {
@@ -159,7 +165,8 @@ on_signal(void *arg, int signo)
 			break;
 		}
 	}
-	/* Queue no more entries, which would leave a gap. */
+	/* Stop reading first. The queued output is about to be discarded, and
+	 * printing later entries would leave a gap. */
 	reading_stop(c->r);
 	output_end_at(c->r->out, end, bk_clock_now() + SIGNAL_GRACE);
 	(void)checkpoint_save(c);

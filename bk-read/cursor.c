@@ -1,20 +1,22 @@
 /*
  * cursor.c - reads and writes the cursor file.
  *
- * The file has a line "SOURCE LEDGER ENTRY" for each source (a named log or
- * ledger id). The line gives the last entry that was consumed. The file is
- * replaced by rename(2), so a crash leaves either the old or the new file.
+ * The file records a position for each source (a named log or ledger id). It is
+ * replaced by rename(2), so a crash leaves either the old or the new file. A
+ * line has one of these forms:
  *
- * The start of a ledger is stored as "SOURCE/start CHAIN POSITION". CHAIN is
- * the id of the named log, and POSITION the index of the ledger in that log. If
- * the first entry to read does not exist yet, the suffix is "/origin".
+ * - "SOURCE LEDGER ENTRY" gives the last entry that was consumed.
+ * - "SOURCE/start CHAIN POSITION" means that reading resumes at the start of a
+ *   ledger. CHAIN is the id of the named log, and POSITION is the index of the
+ *   ledger in that log.
+ * - "SOURCE/origin CHAIN POSITION" means that the first entry to read does not
+ *   exist yet. It identifies the oldest ledger.
+ * - " CHAIN POSITION" is a continuation line. It follows a position at the end
+ *   of a closed ledger, and identifies the next ledger.
  *
- * At the end of a closed ledger, a continuation line " CHAIN POSITION"
- * identifies the following ledger.
- *
- * A version of bk-read that knows only the first form preserves and ignores the
- * other lines, because they match no source. It may leave a continuation line
- * below another source. That is harmless, because the chain id does not match.
+ * A version of bk-read that knows only the first form ignores the other lines
+ * but keeps them. It may leave a continuation line below the wrong source. That
+ * is harmless, because CHAIN then does not match.
  */
 #include "bk-read/read.h"
 
@@ -160,9 +162,9 @@ is_same_file(int fd, const char *path)
 	    ours.st_dev == there.st_dev && ours.st_ino == there.st_ino);
 }
 
-/* Opens and locks the temporary file, because other processes may be updating
- * the same cursor file. Returns the descriptor, or -1 with errno set. It also
- * fails on a file system without locks. */
+/* Opens the temporary file and locks it against other processes that update the
+ * same cursor file. Returns the descriptor, or -1 with errno set. A file system
+ * that does not support locks is an error. */
 static int
 lock_temporary(const char *path)
 {

@@ -34,9 +34,10 @@ reading_probe(struct reading *r, int64_t entry)
 	return (status);
 }
 
-/* With --unconfirmed, probes for entries beyond the LAC. The step doubles until
- * an entry is missing and then halves, so the search ends even if the writer
- * keeps adding entries. */
+/* With --unconfirmed, searches for the last entry beyond the LAC by reading
+ * single entries. The distance between these reads doubles until an entry is
+ * missing, and then halves. The search therefore ends even if the writer keeps
+ * adding entries. */
 enum bk_status
 reading_last(struct reading *r, int64_t *last)
 {
@@ -95,9 +96,10 @@ got_entry(void *arg, const struct bk_read_entry *e)
 	return (has_capacity);
 }
 
-/* Requires --seal for an encrypted ledger and rejects it for an unencrypted
- * one. With --seal, the output therefore comes only from a writer that had the
- * key. --verify needs no key, because it can compare encrypted replicas. */
+/* Requires a key (--seal) for an encrypted ledger. If a key is given, an
+ * unencrypted ledger is rejected, so that only entries from a writer with the
+ * key are printed. --verify needs no key, because it can compare encrypted
+ * replicas. */
 static enum bk_status
 check_encryption(const struct reading *r)
 {
@@ -134,7 +136,8 @@ read_run(struct reading *r, int64_t last)
 }
 
 /* Returns whether the next entry is beyond `limit` or beyond the end of a
- * closed ledger. That end may have moved during the previous read. */
+ * closed ledger. The end is looked up on each call, because the ledger may have
+ * been closed during the previous read. */
 static bool
 is_finished(const struct reading *r, int64_t limit)
 {
@@ -249,8 +252,11 @@ report_restored_end(struct reading *r)
 	if (r->o->unconfirmed ||
 	    !bk_is_restored_open(bk_reader_meta(r->reader)))
 		return;
-	/* With -f or -F nothing is missed, because the remaining entries are
-	 * printed when the ledger is closed. */
+	/*
+	 * Check whether entries beyond the LAC were left unprinted. With -f or
+	 * -F this is unnecessary, because they are printed once the ledger is
+	 * closed.
+	 */
 	if (!r->o->follow) {
 		if (reading_probe(r, bk_reader_lac(r->reader) + 1) ==
 		    BK_ENOENTRY)

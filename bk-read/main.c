@@ -25,8 +25,9 @@ drained(void *arg)
 }
 
 /* Handles a failed write to standard output. If the consumer has exited, the
- * cursor is saved only if it had read all available entries. A consumer that
- * exits earlier may have discarded the data that it read last. */
+ * cursor is saved only if the consumer had read all available entries.
+ * Otherwise it may have discarded the data that it read last, and saving the
+ * cursor would skip those entries. */
 static void
 failed(void *arg)
 {
@@ -90,8 +91,9 @@ read_sources(struct reading *r)
 	}
 	if (r->o->cursor == NULL || r->o->verify || r->left != 0)
 		return (status);
-	/* Save a cursor position for the sources that --count left unread, so
-	 * that the next run can detect whether they were truncated. */
+	/* The --count limit was reached before the remaining operands were
+	 * read. Save their starting positions, so that the next run can detect
+	 * whether they were truncated. */
 	for (; i < r->o->nsources; i++) {
 		code = save_unread_source(r, r->o->sources[i]);
 		status = code != EX_OK ? code : status;
@@ -124,8 +126,9 @@ main(int argc, char **argv)
 		return (bk_status_exit(status));
 	r.left = o.count;
 	/*
-	 * -c 0 prints nothing, so stop now unless -n N and --cursor require a
-	 * starting position to be found and saved.
+	 * -c 0 prints nothing, so there is normally no work to do. With both -n
+	 * N and --cursor, however, the starting position must still be found
+	 * and saved.
 	 */
 	r.stop = o.count == 0 && (o.cursor == NULL || o.last < 0);
 	code = read_sources(&r);

@@ -10,8 +10,8 @@
 #include <unistd.h>
 
 #define HIGH_WATER (1 << 20)
-/* Smaller output buffer limit for --cursor, where each buffered entry also
- * takes memory for its cursor position. */
+/* Output buffer limit with --cursor. It is lower than usual, because a cursor
+ * position is also kept in memory for each buffered entry. */
 #define CURSOR_HIGH_WATER (1 << 17)
 
 struct output {
@@ -189,8 +189,9 @@ output_close(struct output *out)
 
 	if (out->error != 0)
 		error = out->error;
-	/* Ignore EPIPE. The failed() callback would already have ended the
-	 * process if the consumer had exited too early. */
+	/* EPIPE is not an error here. If the consumer had exited before reading
+	 * all entries, the failed() callback would already have ended the
+	 * process. */
 	if (error == EPIPE)
 		error = 0;
 	bk_async_stdout_free(out->async_stdout);

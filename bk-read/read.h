@@ -20,14 +20,15 @@
 #include <stdint.h>
 
 struct options {
-	struct bk_printer printer; /* Output format; output.c adds callbacks. */
+	struct bk_printer printer; /* How to format each entry. */
 	bool follow, follow_name, verify, recover, unconfirmed, wait;
 	const char *bookie; /* Read only from this bookie, unless NULL. */
 	const char *cursor; /* Path of the cursor file, or NULL. */
-	int64_t from, to;   /* Entry range; defaults to 0 and INT64_MAX. */
-	int64_t last;       /* Read only this many final entries, or -1. */
-	int64_t count;      /* Maximum number of entries, or -1. */
-	int64_t wait_for;   /* Limit of --wait in ns, or BK_FOREVER. */
+	int64_t from, to;   /* Bounds of --range; 0 and INT64_MAX by default. */
+	/* -n N: print only the last N entries. -1 if not given. */
+	int64_t last;
+	int64_t count;    /* Value of --count, or -1 for no limit. */
+	int64_t wait_for; /* Limit of --wait in ns, or BK_FOREVER. */
 	struct bk_password password;
 	bool has_password;
 	struct bk_keyring *keyring; /* Decryption keys from --seal, or NULL. */
@@ -38,7 +39,7 @@ struct options {
 /* Exits on --help, --version and usage errors. */
 void options_parse(struct options *o, int argc, char **argv);
 
-/* One ledger of the named log, or the single ledger, that is being read. */
+/* A ledger to read. It either belongs to a named log or was given by id. */
 struct source_ledger {
 	uint64_t position; /* Position in the named log; 0 for a ledger id. */
 	int64_t ledger_id;
@@ -58,8 +59,8 @@ bool output_put(struct output *out, const struct bk_read_entry *e,
 int64_t output_queued(const struct output *out);
 int64_t output_written(const struct output *out);
 int64_t output_consumed(const struct output *out);
-/* Discards the output after the offset, then blocks until the rest is consumed
- * or the deadline passes. */
+/* Discards the queued output beyond byte `offset`. Then blocks until the
+ * consumer has read the remaining output or the deadline passes. */
 void output_end_at(struct output *out, int64_t offset, int64_t deadline);
 /* Syncs the output if it is a file. Returns 0, or -1 after an error, which
  * output_error() then returns. */
@@ -68,18 +69,20 @@ int output_error(const struct output *out); /* An errno value, or 0. */
 /* Writes the remaining output and frees out. Returns 0 or an errno value. */
 int output_close(struct output *out);
 
-/* cursor.c: the saved position at which the next run resumes. */
+/* The position at which the next run of bk-read resumes (see cursor.c). */
 struct cursor {
 	enum { CURSOR_NONE, CURSOR_AFTER, CURSOR_START, CURSOR_ORIGIN } kind;
 	/*
 	 * The meaning of `id` and `index` depends on `kind`:
 	 *
-	 * - AFTER: a ledger id, and the last entry that was consumed.
-	 * - START: the chain id of the named log, and the position of the next
-	 *   ledger to read.
-	 * - ORIGIN: the chain id, and the position of the oldest ledger. They
-	 *   serve only to detect truncation. The first entry to read does not
-	 *   exist yet, so -n and --range still apply.
+	 * - CURSOR_AFTER: `id` is a ledger id, and `index` is the last entry
+	 *   that was consumed from that ledger.
+	 * - CURSOR_START: `id` is the named log's id, and `index` is the
+	 *   position in that log of the next ledger to read.
+	 * - CURSOR_ORIGIN: reading has not begun, so -n and --range still
+	 *   apply. `id` is the named log's id, and `index` is the position of
+	 *   its oldest ledger. The next run uses them only to detect
+	 *   truncation.
 	 */
 	int64_t id, index;
 	/* If the cursor is at the end of a closed ledger, these are the id of
@@ -110,27 +113,34 @@ struct reading {
 	struct bk_named_log_reader *chain;
 	struct bk_reader *reader; /* Reader of the current ledger. */
 	int64_t ledger_id;        /* Id of the current ledger. */
-	int64_t left;             /* Entries left until --count, or -1. */
-	int64_t next;             /* Next entry id in the current ledger. */
-	int64_t nread, nbytes;    /* Entries and payload bytes output. */
-	int64_t ntotal;           /* Expected entry count, or 0 if unknown. */
-	struct checkpoint *checkpoint; /* NULL if no cursor is saved. */
+	/* How many more entries --count allows, or -1 for no limit. */
+	int64_t left;
+	int64_t next;          /* Next entry id in the current ledger. */
+	int64_t nread, nbytes; /* Entries and payload bytes output. */
+	int64_t ntotal;        /* Expected entry count, or 0 if unknown. */
+	/* Updates the cursor file; NULL if none is being updated. */
+	struct checkpoint *checkpoint;
 	struct cursor at; /* Cursor position after the last queued entry. */
-	bool caught_up;   /* All available entries are queued. */
-	bool complete;    /* All operands have been read. */
-	bool following;   /* -f or -F is set and a ledger was opened. */
+	/* True if every entry that exists so far is queued for output. */
+	bool caught_up;
+	bool complete;  /* All operands have been read. */
+	bool following; /* True with -f or -F, once a ledger has been opened. */
 	int64_t unreachable_since; /* When bookies became unreachable, or 0. */
-	bool restarted_bookies;    /* Local bookies have been restarted once. */
+	/* True if this run has already tried to restart the local bookies. */
+	bool restarted_bookies;
 	bool retried;         /* The last request timed out and was retried. */
 	bool gap;             /* Entries were missing, so exit with status 1. */
 	bool stop;            /* --count was reached, or the output failed. */
 	struct bk_await wait; /* The pending request. */
 };
 
-/* walk.c: reads one source to its end and returns an exit status. */
+/* Reads one named log or ledger to its end. Returns an exit status. */
 int walk_source(struct reading *r, const char *source);
-/* Saves the starting position of a source that --count left unread, unless the
- * cursor file already has one. Returns an exit status. */
+/*
+ * Saves the starting position of a log or ledger that was not read because the
+ * --count limit was reached first. A position that is already in the cursor
+ * file is kept. Returns an exit status.
+ */
 int save_unread_source(struct reading *r, const char *source);
 /* Runs the event loop until reading_done() is called, and returns the status
  * that was passed to it. */
@@ -143,39 +153,40 @@ void reading_stop(struct reading *r);
 /* Opens a ledger as r->reader, retrying as reading_retry() allows. */
 enum bk_status reading_open(struct reading *r, int64_t ledger_id);
 void reading_close(struct reading *r);
-/* Returns whether to repeat a request that failed with this status. Before it
- * returns true, it may pause or restart the local bookies. */
+/* Returns whether to repeat a request that failed with this status. Before
+ * returning true, it may sleep briefly or start the local bookies again. */
 bool reading_retry(struct reading *r, enum bk_status status);
 /* Finds the first ledger of the named log at or after a position. Returns
  * BK_ENOENTRY if there is none. */
 enum bk_status reading_ledger_at(struct reading *r, uint64_t position,
     struct source_ledger *ledger);
 
-/* entries.c: prints the entries of the current ledger from r->next to
- * `last`. */
+/* Prints the entries of the current ledger from r->next to `last`. */
 enum bk_status read_to(struct reading *r, int64_t last);
-/* Reads up to the entry `limit` or the end of the ledger. With -f or -F, waits
- * for new entries until one of the two is reached. */
+/* Reads the current ledger up to the entry `limit` or to its end, whichever
+ * comes first. With -f or -F, it waits for new entries until it reaches `limit`
+ * or the ledger is closed. */
 enum bk_status read_ledger(struct reading *r, int64_t limit);
 /* Returns BK_OK if a bookie has this entry of r->reader, confirmed or not. */
 enum bk_status reading_probe(struct reading *r, int64_t entry);
 /* Finds the last entry of r->reader that may be printed now. After an error,
  * *last is the last entry known to exist. */
 enum bk_status reading_last(struct reading *r, int64_t *last);
-/* Returns whether the current ledger was closed with an accepted data loss, so
- * that entries after its recorded end may be lost. */
+/* Returns whether "bk-ledger recover --lose-entries" closed the current ledger
+ * without finding its true end. Entries after the recorded end may then be
+ * lost. */
 bool reading_end_lost(const struct reading *r);
-/* Reports that entries at the end of the current ledger were given up as lost,
- * unless the cursor shows that an earlier run reported this. */
+/* If the end of the current ledger is recorded as lost, logs an error. Does
+ * nothing if the cursor shows that an earlier run already logged it. */
 void report_lost_end(struct reading *r);
 /* If the current ledger is open because it was restored from a backup, warns
  * that it may have entries beyond the LAC, which were not printed. */
 void report_restored_end(struct reading *r);
 
-/* start.c: the current ledgers of a source, and where reading starts. */
+/* The ledgers that a named log has now, or the one ledger given by id. */
 struct ledger_list {
-	struct source_ledger
-	    *items; /* The caller frees this, even after an error. */
+	/* The caller of list_ledgers() frees `items`, even after an error. */
+	struct source_ledger *items;
 	size_t n;
 	int64_t last_size; /* Entries in the last ledger, or -1 if unknown. */
 };
@@ -186,13 +197,14 @@ struct start {
 	int64_t from;    /* Number of entries to skip at the log's start. */
 };
 enum bk_status list_ledgers(struct reading *r, struct ledger_list *p);
-/* Determines where the source ends, and sets *b to where reading starts.
- * Reading starts after the cursor `at` if one was saved. Otherwise it starts
- * `last` entries before the end or, if `last` is -1, at the start of
- * --range. */
+/* Sets *b to the ledger and entry at which reading starts, and sets
+ * p->last_size. If the cursor `at` holds a position, reading resumes there.
+ * Otherwise it starts `last` entries before the end. If `last` is -1, it starts
+ * at the lower bound of --range. */
 enum bk_status find_start(struct reading *r, struct ledger_list *p,
     const struct cursor *at, int64_t last, struct start *b);
-/* Finds the position that -n or --range selects for a source with no cursor. */
+/* Sets *at to the starting position that -n or --range selects. This is for a
+ * log or ledger that has no saved position yet. */
 enum bk_status find_first_position(struct reading *r,
     const struct ledger_list *p, struct cursor *at);
 /* Returns the number of entries to read from the starting point `b`, or 0 if it
@@ -206,14 +218,15 @@ void checkpoint_free(struct checkpoint *c);
 /* Queues `cursor` to be saved once the consumer has read all output so far. `c`
  * may be NULL. */
 void checkpoint_advance(struct checkpoint *c, struct cursor cursor);
-/* Saves the last consumed position now. Returns an exit status. */
+/* Saves the position of the last entry that the consumer has read from standard
+ * output. Returns an exit status. */
 int checkpoint_save(struct checkpoint *c);
 /* Like checkpoint_save(), but first waits for the output to be consumed. */
 int checkpoint_finish(struct checkpoint *c);
 
-/* verify.c: compares all replicas of the entries [first, last] and logs any
- * fault. Returns 0, 1 if a replica is faulty, or another exit status after an
- * error. */
+/* Compares all replicas of the entries [first, last] and logs each fault.
+ * Returns 0 if all are valid, 1 if any is faulty, or another exit status after
+ * an error. */
 int verify_entries(struct reading *r, int64_t first, int64_t last);
 
 #endif

@@ -35,9 +35,9 @@ list_ledgers(struct reading *r, struct ledger_list *p)
 	return (status == BK_ENOENTRY ? BK_OK : status);
 }
 
-/* Sets *n to the number of entries in ledger `i` of the list. The count of the
- * last ledger is cached, so entries added later are not read. A deleted ledger
- * counts as empty; walk.c reports the deletion. */
+/* Sets *n to the number of entries in ledger `i` of the list. For the last
+ * ledger, p->last_size is used if it is known, so entries added since then are
+ * ignored. A deleted ledger counts as empty; walk.c reports the deletion. */
 static enum bk_status
 count_entries(struct reading *r, const struct ledger_list *p, size_t i,
     int64_t *n)
@@ -75,9 +75,9 @@ position_before(const struct reading *r, const struct ledger_list *p, size_t i,
 	    .index = p->n > 0 ? (int64_t)p->items[i].position : 0});
 }
 
-/* Returns the cursor that skips the first `skip` entries of the source. If
- * there are fewer entries, or they cannot be counted, returns a CURSOR_ORIGIN,
- * so that the next run does the skipping. */
+/* Returns a cursor that is positioned after the first `skip` entries. If there
+ * are fewer entries, or they cannot be counted, the cursor is of kind
+ * CURSOR_ORIGIN. The next run then skips the entries itself. */
 static struct cursor
 position_after(struct reading *r, const struct ledger_list *p, int64_t skip)
 {
@@ -225,8 +225,9 @@ start_at_cursor(struct reading *r, const struct ledger_list *p,
 	return (BK_OK);
 }
 
-/* Returns true if the cursor was saved before the first entry to read existed,
- * and the log has not been truncated since. */
+/* Returns true if the cursor can be ignored. That is the case if it was saved
+ * before reading could begin (CURSOR_ORIGIN) and the log has not been truncated
+ * since. */
 static bool
 is_intact_origin(const struct reading *r, const struct ledger_list *p,
     const struct cursor *at)

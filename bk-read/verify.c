@@ -46,8 +46,8 @@ struct verify {
 	struct reading *r;
 	struct replica *replicas; /* Ring buffer for WINDOW entries. */
 	int missing[WINDOW];      /* Pending responses per entry. */
-	int64_t requested,
-	    compared; /* Next entry to request, and to evaluate. */
+	/* Ids of the next entry to request and of the next entry to compare. */
+	int64_t requested, compared;
 	struct bk_quorum quorum;
 	struct fault faults[BK_ENSEMBLE_MAX];
 	size_t nfaults;
@@ -120,8 +120,8 @@ report_fault(struct verify *v, struct fault *f)
 	*f = v->faults[--v->nfaults];
 }
 
-/* Returns the bookie's range of faulty entries that is not logged yet, or
- * NULL. */
+/* Returns the range of faulty entries that is being collected for this bookie,
+ * or NULL if there is none. */
 static struct fault *
 fault_of(struct verify *v, const char *bookie)
 {

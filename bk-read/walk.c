@@ -1,8 +1,8 @@
 /*
- * walk.c - reads the ledgers of a source in order, and follows new ones.
+ * walk.c - reads the ledgers of a named log in order, or a single ledger.
  *
- * Each step starts one request and waits for it. Only entry reads overlap,
- * within the window of the ledger reader.
+ * With -f or -F, it also waits for new ledgers. Each step starts one request
+ * and waits for its result. Only the reads of entries run concurrently.
  */
 #include "bk-read/read.h"
 
@@ -19,12 +19,13 @@
 #include <sys/param.h>
 #include <sysexits.h>
 
-/* Poll interval for a missing source or bookie. */
+/* Pause between attempts to open a missing log or ledger, or to reach a
+ * bookie. */
 #define POLL_INTERVAL (100 * BK_MS)
 /* How long -f and -F wait for unreachable bookies. */
 #define FOLLOW_RETRY_LIMIT (60 * BK_SECOND)
 
-/* Waiting for requests. */
+/* The functions below wait for an asynchronous request to complete. */
 
 void
 reading_done(void *arg, enum bk_status status)
@@ -51,8 +52,8 @@ reading_wait(struct reading *r)
 	return (bk_await(&r->wait, r->s->loop));
 }
 
-/* After a stop, the request may still be pending. The caller cancels it by
- * freeing the reader. */
+/* If reading_stop() ends this wait, the request may still be pending. The
+ * caller cancels the request by freeing its reader. */
 enum bk_status
 reading_wait_or_stop(struct reading *r)
 {
@@ -61,7 +62,7 @@ reading_wait_or_stop(struct reading *r)
 	return (bk_await(&r->wait, r->s->loop));
 }
 
-/* Opening ledgers. */
+/* The functions below open a ledger and retry after transient failures. */
 
 static void
 opened(void *arg, enum bk_status status, struct bk_reader *reader)
@@ -79,7 +80,8 @@ is_unreachable(enum bk_status status)
 	    status == BK_ENOTENOUGH);
 }
 
-/* Restarts on-demand local bookies that have exited, at most once per run. */
+/* If the local cluster's bookies are started on demand, restarts those that
+ * have exited. This is tried at most once per run. */
 static bool
 restart_local_bookies(struct reading *r)
 {
@@ -90,8 +92,8 @@ restart_local_bookies(struct reading *r)
 	return (reading_wait(r) == BK_OK);
 }
 
-/* With -f or -F, pauses and returns true so that the caller retries while the
- * bookies restart. Returns false once they have been unreachable for
+/* With -f or -F, sleeps briefly and returns true, which tells the caller to
+ * retry. Returns false once the bookies have been unreachable for
  * FOLLOW_RETRY_LIMIT. */
 static bool
 wait_for_bookies(struct reading *r)
@@ -151,7 +153,8 @@ reading_close(struct reading *r)
 	r->reader = NULL;
 }
 
-/* Opening the named log or ledger that an operand specifies. */
+/* The functions below open the named log or ledger that an operand
+ * specifies. */
 
 static void
 got_chain(void *arg, enum bk_status status, struct bk_named_log_reader *chain)
@@ -225,8 +228,6 @@ await_source(struct reading *r, int64_t timeout)
 	return (status);
 }
 
-/* Walking through the ledgers. */
-
 /* Reports entries that truncation removed before they were read. */
 static void
 report_gap(struct reading *r, int64_t lac)
@@ -244,13 +245,14 @@ report_gap(struct reading *r, int64_t lac)
 		    r->source);
 }
 
-/* Switches to the next log that is created under the same name. */
+/* Handles the deletion of the named log: waits until a new log with the same
+ * name exists, and opens it. */
 static enum bk_status
 reopen_name(struct reading *r)
 {
 	bk_log(BK_LOG_ERROR,
-	    "%s: the log was deleted or replaced; following the next log of "
-	    "this name from its start",
+	    "%s: the log was deleted or replaced; waiting for a new log "
+	    "with this name, to read it from the start",
 	    r->source);
 	bk_named_log_reader_free(r->chain);
 	r->chain = NULL;
@@ -290,8 +292,9 @@ next_ledger(struct reading *r, uint64_t position, struct source_ledger *ledger)
 	return (status);
 }
 
-/* If the cursor is at the end of this ledger, records which ledger follows, so
- * that truncating this one is not mistaken for a gap. */
+/* If this ledger is closed and fully read, stores the position of the next
+ * ledger in the cursor. Should truncation delete this ledger, the next run can
+ * then tell that it has missed no entries. */
 static void
 record_successor(struct reading *r, const struct source_ledger *ledger)
 {
@@ -341,9 +344,9 @@ read_source_ledger(struct reading *r, const struct source_ledger *ledger,
 		report_gap(r, lac);
 		status = BK_OK;
 	}
-	/* Count this ledger's entries. If reading has passed the end of --range
-	 * in an open ledger, count up to that end instead, because the LAC may
-	 * be lower. */
+	/* Add this ledger's entry count to b->counted. In an open ledger,
+	 * reading may have reached the end of --range while the LAC is still
+	 * lower. In that case, count the entries up to the end of --range. */
 	b->counted += r->reader != NULL && !bk_reader_closed(r->reader) &&
 		r->next > limit ?
 	    limit + 1 :
@@ -414,8 +417,9 @@ report_error(const struct reading *r, enum bk_status status)
 			    bk_decrypt_status_text(r->o->keyring, status));
 			if (status == BK_EIO)
 				bk_log(BK_LOG_ERROR,
-				    "%s: no intact copy was read; for the "
-				    "remedy, run: bk-ledger check --deep %lld",
+				    "%s: cannot read an intact replica; run "
+				    "'bk-ledger check --deep %lld' to see "
+				    "how to repair the ledger",
 				    r->source, (long long)r->ledger_id);
 			return (bk_status_exit(status));
 		}

@@ -2,9 +2,9 @@
  * bookie.c - "bk-ledger bookie": shows or administers one bookie.
  *
  * The command prints the bookie's state or cookie, sets its admin flags, or
- * calls the modules that scrub, retire or rename it. Deleting a cookie is meant
- * for a bookie that is permanently lost, because a bookie cannot start without
- * it.
+ * calls the modules that scrub, retire or rename it. It can also delete the
+ * cookie. That is meant only for a permanently lost bookie, because a bookie
+ * cannot start once its cookie is deleted.
  */
 #include "bk-ledger/bookies/rename.h"
 #include "bk-ledger/bookies/retire.h"
@@ -108,7 +108,8 @@ set_mode(struct bk_session *s, const char *id, bool readonly)
 	if (bk_registry_find(s->registry, id) == NULL ||
 	    admin_await_mode(s, id, readonly))
 		return (EX_OK);
-	/* The flags only improve the error message, so ignore a failure. */
+	/* The admin flags are read only to choose a better error message, so
+	 * ignore a failure to read them. */
 	(void)admin_flags_read(s, id, &which);
 	if (!readonly && (which & BK_ADMIN_FLAG_RETIRE) != 0)
 		bk_log(BK_LOG_ERROR,

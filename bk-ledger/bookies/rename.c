@@ -37,9 +37,9 @@ await_call(struct renaming *r)
 	return (bk_await(&r->wait, r->session->loop));
 }
 
-/* Read the record that an earlier rename of this bookie left. Set *noted to
- * whether the record exists, and *same to whether it maps the old id to
- * r->new. */
+/* A rename stores a record that maps the bookie's old id to its new id. Set
+ * *noted to whether such a record exists for r->old. Set *same to whether the
+ * new id in it is r->new. */
 static enum bk_status
 read_rename_record(struct renaming *r, bool *noted, bool *same)
 {
@@ -80,7 +80,8 @@ copy_cookie(struct renaming *r)
 	return (status);
 }
 
-/* Write the rename record, create the new cookie and delete the old one. */
+/* Record the new id in the metadata store, create the cookie for the new id,
+ * and delete the old cookie. */
 static enum bk_status
 move_cookie(struct renaming *r, bool resumed)
 {

@@ -32,7 +32,8 @@ static const struct bk_rows_column columns[] = {
 /* The effective value of each setting, in the order of bk_settings. */
 static struct effective_value {
 	char value[1024];
-	char where[1024]; /* Where it was set, or "" for the default value. */
+	/* Where the value was set, or "" if it is the default. */
+	char where[1024];
 	int64_t number;
 } found[BK_SETTINGS_MAX];
 
@@ -106,8 +107,9 @@ check_combinations(void)
 	check_order("ack-quorum", "write-quorum");
 	check_order("ack-quorum", "ensemble");
 	check_order("write-quorum", "ensemble");
-	/* The memory minimum applies only to bookies, so only warn if the file
-	 * does not configure one. */
+	/* The minimum for "memory" applies only to bookies. A lower value is an
+	 * error if a data or journal directory is configured, and otherwise
+	 * only a warning. */
 	if (memory->number != 0 && memory->number < BK_BOOKIE_MEMORY_MIN) {
 		bk_log(has_bookie ? BK_LOG_ERROR : BK_LOG_WARNING,
 		    "%s: memory: a bookie needs at least %d MiB", memory->where,

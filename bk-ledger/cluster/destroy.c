@@ -28,7 +28,8 @@ remove_node(struct bk_session *s, const char *path)
 	return (bk_await(&w, s->loop) == BK_ENONODE ? BK_OK : w.status);
 }
 
-/* Return whether this child of the root is needed to open a session. */
+/* Return whether a client needs this child of the cluster's root node in order
+ * to connect. */
 static bool
 is_needed_by_sessions(const char *name)
 {
@@ -38,7 +39,8 @@ is_needed_by_sessions(const char *name)
 
 static enum bk_status remove_tree(struct bk_session *s, const char *path);
 
-/* Delete all descendants of a path, except the nodes that a session needs. */
+/* Delete all descendants of a path, except the nodes that a client needs to
+ * connect to the cluster. */
 static enum bk_status
 remove_below(struct bk_session *s, const char *path)
 {
@@ -93,8 +95,8 @@ remove_all(struct bk_session *s)
 	char path[BK_PATH_MAX + 32];
 	enum bk_status status;
 
-	/* The result needs no check: a path that is too long is left empty, and
-	 * the metadata store rejects an empty path. */
+	/* If the path is too long, bk_chain_root() leaves it empty and
+	 * remove_tree() fails, so no check is needed here. */
 	(void)bk_chain_root(&s->tree, path);
 	if ((status = remove_tree(s, path)) != BK_OK ||
 	    (status = remove_below(s, s->tree.root)) != BK_OK)

@@ -34,8 +34,8 @@ static bool damaged;
 
 /* The output is buffered because its first line contains the line count. */
 static struct {
-	/* The dump so far, without the first two fields of its first line,
-	 * which print_output() adds. */
+	/* The text of the dump so far. It lacks the first two fields of the
+	 * first line; print_output() adds them. */
 	struct bk_buf text;
 	uint64_t lines;
 	bool has_instance;
@@ -127,8 +127,8 @@ dump_hubs(struct bk_session *s)
 	char path[BK_PATH_MAX + 1];
 	enum bk_status status;
 
-	/* The result needs no check: a path that is too long is left empty, and
-	 * the metadata store rejects an empty path. */
+	/* If the path is too long, bk_region_path() leaves it empty and
+	 * dump_node() fails, so no check is needed here. */
 	(void)bk_region_path(&s->tree, path);
 	status = dump_node(s, path, "region", "-");
 	return (
@@ -211,8 +211,9 @@ dump_names(struct bk_session *s)
 	return (status);
 }
 
-/* Print the buffered dump. If it is incomplete (`failed`), make the line count
- * in its first line too high by one, so that "bk-ledger load" notices. */
+/* Print the buffered dump. If `failed` is true, the first line announces one
+ * more line than is printed, so that "bk-ledger load" detects an incomplete
+ * dump. */
 static void
 print_output(bool failed)
 {
@@ -254,8 +255,8 @@ command_dump(int argc, char **argv)
 		status = dump_names(s);
 	if (status == BK_OK)
 		status = dump_hubs(s);
-	/* Dump any ledgers that were created in the meantime, because the named
-	 * logs and shards dumped above may refer to them. */
+	/* Dump the ledgers that were created since the first pass. The named
+	 * logs and hub shards that were just dumped may refer to them. */
 	if (status == BK_OK)
 		status = dump_ledgers(s, &seen, &nseen);
 	free(seen);

@@ -47,13 +47,16 @@ struct line {
 
 struct loading {
 	STAILQ_HEAD(, line) lines;
-	uint64_t complete;  /* Number of well-formed, untruncated lines. */
-	int64_t expected;   /* Line count given by the dump, or 0. */
+	uint64_t complete; /* Number of well-formed, untruncated lines. */
+	/* Number of lines that the dump's first line announces, or 0. */
+	int64_t expected;
 	uint64_t number;    /* Number of the line being loaded. */
-	uint64_t read, bad; /* Number of all lines and of malformed lines. */
+	uint64_t read, bad; /* Lines read, and how many were malformed. */
 	int64_t counter;    /* The store's next ledger id before loading. */
-	int64_t highest;    /* The highest id in the dump or already issued. */
-	bool stopped;       /* The remaining lines must not be loaded. */
+	/* Highest id that the dump contains or the metadata store has
+	 * issued. */
+	int64_t highest;
+	bool stopped; /* The remaining lines must not be loaded. */
 };
 
 struct node {
@@ -61,8 +64,12 @@ struct node {
 	const uint8_t *data;
 	size_t len;
 	bool same;
-	bool other_ledger;   /* The stored ledger has another creation time. */
-	struct bk_chain old; /* Stored named log, if the node is one. */
+	/* True if the stored and dumped ledgers have different creation times,
+	 * and so are different ledgers. */
+	bool other_ledger;
+	/* The stored node decoded as a named log's metadata; zeroed if it is
+	 * not one. */
+	struct bk_chain old;
 	int32_t version;
 };
 
@@ -190,14 +197,15 @@ report_conflict(struct bk_session *s, const char *kind, const char *key,
 		name = ownership_chain_name(s, strtoll(key, NULL, 10));
 	if (strcmp(kind, "name") == 0)
 		bk_log(BK_LOG_ERROR,
-		    "named log %s: the name now belongs to a different log than "
-		    "in the dump and was not restored",
+		    "named log %s: not restored, because a different log "
+		    "now has this name",
 		    key);
 	else if (name != NULL && was_truncated(n))
 		bk_log(BK_LOG_ERROR,
-		    "named log %s (%s %s): truncated after the dump and not "
-		    "restored; its removed ledgers can be read only by id; see "
-		    "bk-operate(7)",
+		    "named log %s (%s %s): not restored, because the log "
+		    "was truncated after the dump was taken; the ledgers "
+		    "that truncation removed can be read only by ledger "
+		    "id; see bk-operate(7)",
 		    name, kind, key);
 	else if (name != NULL)
 		bk_log(BK_LOG_ERROR,
@@ -297,8 +305,9 @@ load_instance(struct bk_session *s, struct loading *l, const uint8_t *data,
 		return (EX_CANTCREAT);
 	}
 	if (status == BK_OK && !opt.dry_run) {
-		/* Advance the id counter first, because bookies can join the
-		 * cluster as soon as the instance id is written. */
+		/* Bookies with existing ledgers can join the cluster as soon as
+		 * the instance id is written. Advance the id counter first, so
+		 * that new ledgers do not reuse their ids. */
 		int code = id_counter_advance(s, l->counter);
 
 		if (code != EX_OK)
@@ -325,9 +334,10 @@ note_id(const struct bk_session *s, struct loading *l, const char *kind,
 		l->highest = id;
 }
 
-/* Return true if the data of a last line without a newline cannot have been
- * truncated. That holds if its base64 text ends in padding, or if it decodes as
- * ledger metadata of format 3, which includes its own length. */
+/* The last input line may lack a newline because it was cut off. Return true if
+ * its data is certainly complete. That is so if the base64 text ends in
+ * padding, or if the data is valid ledger metadata of format 3, which includes
+ * its own length. */
 static bool
 is_complete(const char *kind, struct bk_bytes data)
 {
@@ -430,10 +440,10 @@ read_input(struct bk_session *s, struct loading *l)
 	return (status);
 }
 
-/* Check that the dump has all its lines, and return an exit status. An
- * incomplete dump is refused for a new metadata store, because the bookies that
- * join it would delete the omitted ledgers. If the cluster already has bookies,
- * loading only adds ledgers, so a warning is enough. */
+/* Check that the dump has all its lines, and return an exit status. If the
+ * cluster has no bookies yet, an incomplete dump is an error: bookies that join
+ * later would delete the ledgers that it omits. Otherwise loading only adds
+ * ledgers, so a warning is enough. */
 static int
 check_complete(struct bk_session *s, const struct loading *l)
 {

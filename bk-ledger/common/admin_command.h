@@ -1,9 +1,9 @@
 /*
  * admin_command.h - blocking wrappers for administering a bookie.
  *
- * Both mechanisms go through the metadata store. An admin command is executed
- * once by a running bookie. An admin flag persists, and a bookie that is down
- * applies it when it starts.
+ * A bookie is controlled through admin commands and admin flags, which both go
+ * through the metadata store. A running bookie executes a command once. A flag
+ * persists, and a bookie that is down applies it when it starts.
  */
 #ifndef LEDGER_ADMIN_COMMAND_H
 #define LEDGER_ADMIN_COMMAND_H

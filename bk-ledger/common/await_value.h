@@ -11,7 +11,9 @@
 struct value_await {
 	struct bk_await wait;
 	int64_t number; /* -1 if the call failed. */
-	char text[256]; /* Truncated to fit; unchanged if there is no text. */
+	/* The text result, truncated to fit. It is left unchanged if the call
+	 * returns no text. */
+	char text[256];
 };
 
 void await_number(void *arg, enum bk_status status, int64_t number);

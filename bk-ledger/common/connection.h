@@ -13,13 +13,15 @@
 /* The parts of the cluster that a subcommand needs. Bookies are started on
  * demand only in the default local cluster. */
 enum cluster_need {
-	NEED_STORE,       /* The metadata store. */
-	NEED_NEW_STORE,   /* The store; create a missing local one. */
+	NEED_STORE, /* The metadata store. */
+	/* The metadata store, which is created if it is local and does not
+	 * exist. */
+	NEED_NEW_STORE,
 	NEED_REGISTRY,    /* The store and the list of registered bookies. */
 	NEED_ANY_BOOKIE,  /* Also start the local bookies if none is running. */
 	NEED_ALL_BOOKIES, /* Also start every stopped local bookie. */
-	/* Enough bookies to write; create the local cluster if it is
-	 * missing. */
+	/* Enough bookies to write a ledger. The local cluster is created if it
+	 * does not exist. */
 	NEED_WRITABLE_CLUSTER,
 };
 
@@ -28,9 +30,9 @@ enum cluster_need {
  * cluster does not exist yet. */
 struct bk_session *connect_cluster(enum cluster_need need);
 
-/* Finish a subcommand after connect_cluster() returned NULL. Report each
- * operand as not found and return EX_NOINPUT. Having no operands is not an
- * error. */
+/* Finish a subcommand when there is no cluster, that is, after
+ * connect_cluster() returned NULL. Report each operand as not found and return
+ * EX_NOINPUT. If there are no operands, return EX_OK. */
 int finish_without_cluster(int noperands, char **operands);
 
 /* Close the session and standard output. Return `status`, or EX_IOERR if

@@ -7,9 +7,9 @@
 /* Report each named log and shard whose metadata cannot be read. Returns an
  * exit status. */
 int corrupt_metadata_report(struct bk_session *s);
-/* Overwrite a corrupt node with data from a dump line of the given kind. Return
- * BK_EEXIST, and change nothing, if the stored node is intact or the new data
- * is corrupt too. */
+/* Overwrite a corrupt metadata node with `data` from a backup. `kind` is the
+ * node type as "bk-ledger dump" prints it. Return BK_EEXIST, and change
+ * nothing, if the stored node is intact or the new data is corrupt too. */
 enum bk_status corrupt_metadata_replace(struct bk_session *s, const char *kind,
     const char *path, struct bk_bytes data, bool dry_run);
 

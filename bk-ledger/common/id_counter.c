@@ -7,9 +7,12 @@
 
 #include <sysexits.h>
 
-#define BLOCKS 16384 /* A restore skips up to this many blocks of 2^32 ids. */
-/* A restore skips large id ranges only below this id, so that ids stay under
- * 2^53, the largest integer that JSON readers keep exact. */
+/* After a restore from a backup, the id counter skips up to this many blocks of
+ * 2^32 ids. */
+#define BLOCKS 16384
+/* At or above this id, the counter no longer skips blocks of ids after a
+ * restore. This keeps ids under 2^53, the limit of exact integers in many JSON
+ * parsers. */
 #define SPREAD_END (INT64_C(1) << 51)
 
 static int

@@ -8,7 +8,7 @@
 struct operand {
 	const char *text; /* The operand as typed. */
 	bool is_name;
-	int64_t ledger_id; /* Valid unless is_name is set. */
+	int64_t ledger_id; /* Used only if is_name is false. */
 };
 
 /* Return false if text is neither a ledger id nor a valid log name. */

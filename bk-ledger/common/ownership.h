@@ -1,10 +1,11 @@
 /*
  * ownership.h - finds the named log or hub shard that uses a ledger.
  *
- * A ledger's custom metadata records the chain or shard that created it. That
- * owner may have dropped the ledger since, so its own metadata is read too. If
- * the owner cannot be read, the ledger counts as in use, which protects it from
- * deletion. Results are cached, so a process must use only one session.
+ * A ledger's custom metadata records the named log or shard that created it.
+ * That owner may no longer list the ledger, so the owner's metadata is read
+ * too. If it cannot be read, the ledger counts as in use, which protects the
+ * ledger from deletion. Results are cached for the whole process, so always
+ * pass the same session.
  */
 #ifndef LEDGER_OWNERSHIP_H
 #define LEDGER_OWNERSHIP_H
@@ -17,8 +18,8 @@
 enum bk_status ownership_find(struct bk_session *s, int64_t ledger_id,
     const char **owner);
 
-/* Describe the hub shard that uses the ledger with metadata m, or return
- * NULL. */
+/* Return a description of the hub shard that uses this ledger, or NULL if no
+ * shard does. `m` is the ledger's metadata. */
 const char *ownership_find_shard(struct bk_session *s, int64_t ledger_id,
     const struct bk_ledger_meta *m);
 
@@ -26,8 +27,8 @@ const char *ownership_find_shard(struct bk_session *s, int64_t ledger_id,
  * all names. The string stays valid until the process exits. */
 const char *ownership_chain_name(struct bk_session *s, int64_t chain_id);
 
-/* Return true if no named log has this chain id. Return false if any log's name
- * is unreadable, because that log might have the id. */
+/* Return true if it is certain that no named log has this chain id. If the
+ * chain id of any log cannot be read, the result is false. */
 bool ownership_chain_is_orphan(struct bk_session *s, int64_t chain_id);
 
 #endif

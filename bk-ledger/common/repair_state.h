@@ -13,9 +13,12 @@ struct repair_state {
 	bool off;
 	/* Wall-clock time at which repair resumes, or 0 if none is set. */
 	int64_t until_ms;
-	char auditor[256];  /* The elected auditor, or "" if none. */
-	int64_t delay_s;    /* Seconds before a down bookie is lost, or -1. */
-	int64_t checked_ms; /* Time of the last full check, or -1. */
+	char auditor[256]; /* The elected auditor, or "" if none. */
+	/* Seconds that a bookie may be down before it counts as lost; -1 if not
+	 * set. */
+	int64_t delay_s;
+	/* When the replicas of all ledgers were last checked, or -1. */
+	int64_t checked_ms;
 };
 
 /* Read the state. Return BK_OK or the error of the metadata store. */

@@ -13,8 +13,9 @@
 #include <sysexits.h>
 
 struct update {
-	struct bk_await
-	    wait; /* First, so that bk_await_done() accepts this struct. */
+	/* `wait` must be the first member, because this struct is passed to
+	 * bk_await_done(). */
+	struct bk_await wait;
 	bool gave_up;
 };
 

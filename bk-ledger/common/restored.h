@@ -1,9 +1,10 @@
 /*
- * restored.h - marks the ledgers that are open in restored metadata.
+ * restored.h - marks the open ledgers in metadata that is restored from a
+ * backup.
  *
- * Such a ledger may have no entries on any bookie, because it was deleted and
- * garbage collected after the backup. Without the mark, it would look like a
- * new ledger that is still empty.
+ * Such a ledger may have been deleted after the backup was taken, and the
+ * bookies may have garbage collected its entries. The mark distinguishes it
+ * from a new ledger that is still empty.
  */
 #ifndef LEDGER_RESTORED_H
 #define LEDGER_RESTORED_H

@@ -44,7 +44,8 @@ is_closed(struct bk_session *s, int64_t id)
 }
 
 /* Close the ledger by normal recovery. If too few bookies remain for that,
- * close it at the last entry that they have and print the loss. */
+ * close it at the last entry that they have, and print that any later entries
+ * are lost. */
 static enum bk_status
 close_with_loss(struct bk_session *s, int64_t id, bool *gave_up)
 {
@@ -79,9 +80,9 @@ accept_loss(struct bk_session *s, int64_t ledger_id, bool by_name)
 	enum bk_status status = BK_OK;
 	int code;
 
-	/* Record a loss for an already closed ledger only if the user gave its
-	 * id. The user may have closed a restored ledger as empty because it
-	 * was never written. */
+	/* Skip a ledger that is already closed, unless the user gave its id.
+	 * The user may have deliberately closed a restored ledger that was
+	 * never written, and that must not be recorded as a loss. */
 	if (!by_name || !is_closed(s, ledger_id))
 		status = close_with_loss(s, ledger_id, &gave_up);
 	if (status != BK_OK)
@@ -89,15 +90,16 @@ accept_loss(struct bk_session *s, int64_t ledger_id, bool by_name)
 	code = repair_batch_run(s, &ledger_id, 1, &o);
 	if (code != EX_OK && gave_up)
 		bk_log(BK_LOG_ERROR,
-		    "ledger %" PRId64 ": the printed loss is recorded, but the "
-		    "repair is incomplete; fix the error above and run this "
-		    "command again",
+		    "ledger %" PRId64 ": the lost entries were recorded in "
+		    "its metadata, but the repair is incomplete; fix the "
+		    "error above and run this command again",
 		    ledger_id);
 	return (code);
 }
 
 struct probe {
-	/* First, so that bk_await_done() accepts this struct. */
+	/* Must be the first member, because this struct is passed to
+	 * bk_await_done(). */
 	struct bk_await wait;
 	struct bk_read_options options;
 	struct bk_reader *reader;
@@ -131,7 +133,8 @@ find_unreadable_entry(struct bk_session *s, int64_t ledger_id,
     const struct bk_ledger_meta *m)
 {
 	struct probe p = {
-	    /* Recovery needs the entries beyond the LAC too. */
+	    /* Recovery reads beyond the LAC, so do the same if the ledger is
+	     * in recovery. */
 	    .options = {.unconfirmed = m->state == BK_LEDGER_IN_RECOVERY},
 	    .next = m->fragments[m->nfragments - 1].first_entry,
 	};

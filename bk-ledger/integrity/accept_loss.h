@@ -1,18 +1,22 @@
-/* accept_loss.h - deliberately gives up entries that have no replica left. */
+/*
+ * accept_loss.h - records entries without any remaining replica as permanently
+ * lost, so that readers and repairs can skip them.
+ */
 #ifndef LEDGER_ACCEPT_LOSS_H
 #define LEDGER_ACCEPT_LOSS_H
 
 #include "tool/connect/session.h"
 
 /*
- * Close a ledger with the bookies that remain, give up the entries that have no
- * replica, and repair the rest. Each lost range is recorded in the ledger's
- * custom metadata and printed as a line of ledger id, range and "lost". An
- * entry is never given up while a registered but unresponsive bookie may have
+ * Close a ledger using the remaining bookies, record the entries without a
+ * replica as lost, and repair the other entries. Return an exit status.
+ *
+ * Each lost range is stored in the ledger's custom metadata. It is also printed
+ * as a line with the ledger id, the range and the word "lost". An entry is
+ * never recorded as lost while a registered but unresponsive bookie may have
  * it.
  *
- * by_name means that the user specified the named log, not this ledger. Return
- * an exit status.
+ * `by_name` is true if the user gave a log name instead of this ledger's id.
  */
 int accept_loss(struct bk_session *s, int64_t ledger_id, bool by_name);
 /* Read the last fragment of an open ledger whose metadata is `m`. Return the id

@@ -184,9 +184,9 @@ report_fragment(struct checking *k, const struct slot *slot,
 	bk_rows_emit(k->out);
 }
 
-/* Return true if the ledger is open in restored metadata and no bookie has any
- * of its entries. The bookies may have garbage collected it after the
- * backup. */
+/* Return true if the ledger was restored from a backup, is open, and has no
+ * entries on any bookie. The bookies may have garbage collected it after the
+ * backup was taken. */
 static bool
 may_be_collected(const struct check_result *c)
 {
@@ -194,9 +194,9 @@ may_be_collected(const struct check_result *c)
 	    c->empty && c->nfragments == 0 && bk_is_restored_open(&c->meta));
 }
 
-/* Report the first entry without any intact replica in the last fragment of an
- * open ledger, because that entry blocks readers. The normal replica check
- * skips this fragment. */
+/* Check the last fragment of an open ledger, which the normal replica check
+ * skips. Report its first entry that has no intact replica, because readers
+ * cannot get past that entry. */
 static int
 check_open_fragment(struct checking *k, const struct slot *slot)
 {
@@ -211,10 +211,10 @@ check_open_fragment(struct checking *k, const struct slot *slot)
 		return (EX_OK);
 	if (collected)
 		bk_log(BK_LOG_WARNING,
-		    "ledger %" PRId64 ": open in the restored backup, but no "
-		    "bookie has entries of it; run 'bk-ledger recover "
-		    "--lose-entries %" PRId64 "', or 'bk-ledger "
-		    "close %" PRId64 "' if it was never written",
+		    "ledger %" PRId64 ": open in the restored backup, but "
+		    "no bookie has any of its entries; if it was never "
+		    "written, run 'bk-ledger close %" PRId64 "'; otherwise "
+		    "run 'bk-ledger recover --lose-entries %" PRId64 "'",
 		    id, id, id);
 	/* Do not list an empty ledger that belongs to no named log or hub.
 	 * Users often create such a ledger long before they write to it. */
@@ -394,8 +394,9 @@ check_operands(struct bk_session *s, char **operands, int n, bool deep,
 	return (bk_rows_close(k.out, status));
 }
 
-/* Request an audit by rewriting the lost-delay setting with its current value.
- * Both this auditor and Apache's treat that as a request. */
+/* Request an audit by rewriting the cluster's lost-delay setting with its
+ * current value. The auditors of bk-ledger and of Apache BookKeeper both start
+ * an audit when they see such a write. */
 static int
 request_audit(struct bk_session *s)
 {

@@ -1,8 +1,8 @@
 /*
  * close.c - "bk-ledger close" and "bk-ledger recover".
  *
- * Both commands fence a ledger, find its last entry and close it. For a named
- * log they do so with its last ledger. A closed ledger is left unchanged. Only
+ * Both commands fence a ledger, find its last entry and close it. Given a named
+ * log, they act on its last ledger. A closed ledger is left unchanged. Only
  * "recover" has --lose-entries, which accepts data loss.
  */
 #include "bk-ledger/common/command.h"
@@ -148,9 +148,10 @@ accept_loss_in_ledger(struct bk_session *s, const char *operand)
 		return (bk_session_fail(status, "ledger %s", operand));
 	if (ownership_find_shard(s, t.ledger_id, &m) != NULL)
 		bk_log(BK_LOG_WARNING,
-		    "ledger %s: a loss in a hub's log can remove subscriptions; "
-		    "before publishing resumes, create each again with "
-		    "'hub-sub -s NAME -c 0 TOPIC'",
+		    "ledger %s: belongs to a hub, so losing entries can "
+		    "remove subscriptions; before publishing resumes, "
+		    "recreate each subscription with 'hub-sub -s NAME -c "
+		    "0 TOPIC'",
 		    operand);
 	bk_ledger_meta_fini(&m);
 	bk_confirm(opt.yes,

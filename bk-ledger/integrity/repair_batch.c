@@ -208,8 +208,9 @@ get_progress(void *arg, struct bk_progress_state *now)
 	now->bytes = (uint64_t)bytes;
 }
 
-/* A repair skips the last fragment of an open ledger. Fail the job if damage
- * makes that fragment unreadable. */
+/* Check the last fragment of an open ledger, which the repair itself skips.
+ * Mark the job as failed if that fragment has an entry with no intact
+ * replica. */
 static void
 probe_open(struct batch *m, struct job *j)
 {

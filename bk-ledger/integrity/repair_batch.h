@@ -12,7 +12,7 @@
 #include <stddef.h>
 
 struct repair_batch_options {
-	/* repair_batch_run() sets replicate.who itself. */
+	/* Options for each repair. The caller need not set the `who` member. */
 	struct ledger_repair_options replicate;
 	int jobs;           /* Concurrent repairs, 1 to 64. */
 	const char *target; /* Label for the progress display. */
@@ -22,8 +22,8 @@ struct repair_batch_options {
 };
 
 /* Repair the ledgers and return an exit status. With -v, log each repaired
- * fragment. Each range of entries that is given up is printed on standard
- * output as a line of ledger id, range and "lost". */
+ * fragment. For each range of entries that is recorded as lost, print a line
+ * with the ledger id, the range and the word "lost" on standard output. */
 int repair_batch_run(struct bk_session *s, const int64_t *ids, size_t n,
     const struct repair_batch_options *options);
 

@@ -56,7 +56,7 @@ free_properties(struct bk_custom *c)
 	size_t i;
 
 	for (i = 0; c != NULL && i < opt.properties.n; i++)
-		free(c[i].key); /* The value shares this allocation. */
+		free(c[i].key); /* This frees the value too. */
 	free(c);
 }
 

@@ -116,10 +116,10 @@ parse_first_column(char *line, bool has_ending, struct operand *t)
 
 	if (!has_ending && line[len] == '\0')
 		return ("no line ending, so the id or name may be truncated; "
-			"end the line");
+			"if it is complete, add a newline");
 	line[len] = '\0';
-	/* Try the text unchanged before removing quotes, because a valid name
-	 * may contain typographic quotes. */
+	/* Parse the text as it is first, because a valid name may contain
+	 * typographic quotes. Remove quotes only if that fails. */
 	if (operand_parse(line, t))
 		return (NULL);
 	line = bk_text_unquote(line, &why);
@@ -127,8 +127,8 @@ parse_first_column(char *line, bool has_ending, struct operand *t)
 }
 
 /* Delete the ledgers and named logs listed on standard input, one per line.
- * Stop at the first invalid line, because the rest may not be an intended list
- * either. */
+ * Stop at the first invalid line, because it suggests that the input is not the
+ * list that the user meant to delete. */
 static int
 delete_stdin(struct bk_session *s)
 {

@@ -48,7 +48,7 @@ static const struct bk_rows_column name_columns[] = {
 
 #define COUNT(a) (sizeof(a) / sizeof((a)[0]))
 
-/* The argument of put_ledger(). */
+/* State that put_ledger() needs to print each ledger. */
 struct listing {
 	struct bk_session *s;
 	struct bk_rows *o;

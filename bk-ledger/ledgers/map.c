@@ -107,7 +107,8 @@ check_ledgers(struct bk_session *s, struct map *m, const int64_t *ids, size_t n)
 		status = BK_ENOMEM;
 	for (size_t i = 0; i < n && status == BK_OK; now.n = ++i) {
 		status = check_ledger(s, m, ids[i]);
-		/* A named log may have been truncated since it was listed. */
+		/* Skip a ledger that truncation deleted after the log's ledgers
+		 * were listed. */
 		if (status == BK_ENOLEDGER && m->target->is_name)
 			status = BK_OK;
 	}

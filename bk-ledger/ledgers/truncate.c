@@ -42,10 +42,9 @@ before_ledger(void)
 	return (id);
 }
 
-/*
- * Raise *drop to the number of ledgers that precede the --before ledger. Return
- * -1 if that ledger is not in the log.
- */
+/* Count the ledgers that precede the one given with --before, and increase
+ * *drop to that count if it is lower. Return -1 if that ledger is not in the
+ * log. */
 static int
 count_before(const struct bk_named_log_ledger *ledgers, size_t n, size_t *drop)
 {

@@ -199,8 +199,9 @@ scan_more(struct audit *a)
 {
 	struct ledger_scan *l;
 
-	/* Count this loop as a pending scan, so that a read that completes
-	 * synchronously cannot finish and free the audit. */
+	/* Increment the count of pending scans while this loop runs. Otherwise
+	 * a read that completes synchronously could bring the count to zero and
+	 * free the audit. */
 	a->scanning++;
 	while (a->failure == BK_OK && a->next < a->nledgers &&
 	    a->scanning <= WINDOW) {

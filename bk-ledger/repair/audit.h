@@ -14,7 +14,7 @@
 #include "client/core/client.h"
 
 struct audit_options {
-	/* If not NULL, treat exactly this bookie as lost, even if it is
+	/* If not NULL, only this bookie counts as lost, even if it is
 	 * running. */
 	const char *only;
 	int64_t now_ms; /* Wall-clock time for the under-replication marks. */
@@ -34,9 +34,8 @@ struct audit_result {
 typedef void audit_cb(void *arg, enum bk_status status,
     const struct audit_result *result);
 
-/* Start an audit. The under-replication tree must have been opened. Return a
- * handle that is valid until the callback is called, or NULL if out of
- * memory. */
+/* Start an audit. Call bk_underrep_open() first. Return a handle that is valid
+ * until the callback is called, or NULL if out of memory. */
 struct audit;
 struct audit *audit_start(struct bk_client *c,
     const struct audit_options *options, audit_cb *cb, void *arg);

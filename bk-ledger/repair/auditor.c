@@ -34,8 +34,10 @@ struct auditor {
 	int64_t delay;   /* Nanoseconds before a down bookie counts as lost. */
 	int64_t delay_s; /* The lost-delay setting in seconds, or -1. */
 	bool delay_known;
-	size_t bookies_down;  /* Number of bookies that are down. */
-	int64_t due;          /* When to audit because of down bookies, or 0. */
+	size_t bookies_down; /* Number of bookies that are down. */
+	/* When the audit for bookies that are down is due; 0 if none is
+	 * scheduled. */
+	int64_t due;
 	bool audit_requested; /* An immediate audit was requested. */
 	int64_t next_audit;
 	/* Time of the next full check; 0 if not known yet. */
@@ -60,7 +62,7 @@ operation_done(struct auditor *a, enum bk_status status)
 		a->c->env->ops->timer_set(a->timer, RETRY_DELAY);
 }
 
-/* Audits, which find the ledgers of lost bookies. */
+/* The functions below run an audit, which finds the ledgers of lost bookies. */
 
 static void
 audited(void *arg, enum bk_status status, const struct audit_result *result)
@@ -98,7 +100,8 @@ start_audit(struct auditor *a)
 		operation_done(a, BK_ENOMEM);
 }
 
-/* Full checks, which ask the bookies about the replicas of every ledger. */
+/* The functions below run a full check, which asks the bookies about the
+ * replicas of every ledger. */
 
 static void
 check_time_stored(void *arg, enum bk_status status)
@@ -133,8 +136,9 @@ start_full_check(struct auditor *a)
 		operation_done(a, BK_ENOMEM);
 }
 
-/* Schedule the next full check from the wall-clock time of the last one. Clock
- * skew only shifts the schedule. */
+/* Schedule the next full check, given the wall-clock time of the previous one.
+ * That time may come from another host's clock, but any skew merely makes the
+ * check earlier or later. */
 static void
 got_checked(void *arg, enum bk_status status, int64_t then_ms)
 {
@@ -184,8 +188,8 @@ got_cookies(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	a->recount = false;
 	if (down != a->bookies_down)
 		a->events->bookies_down(a->arg, down);
-	/* When another bookie goes down, postpone the audit by the full delay.
-	 * When all bookies are back, cancel the audit. */
+	/* Each time that a bookie goes down, schedule the audit for a->delay
+	 * from now. Cancel it when all bookies are back. */
 	if (down > a->bookies_down)
 		a->due = bk_now(a->c->env) + a->delay;
 	else if (down == 0)
@@ -194,15 +198,15 @@ got_cookies(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	operation_done(a, BK_OK);
 }
 
-/* Watching the cluster's lost-delay setting: the time that a bookie may be down
- * before its ledgers are repaired. Writing the current value again, or writing
- * 0, requests an immediate audit. */
+/* The functions below watch the cluster's lost-delay setting. It is the time
+ * that a bookie may be down before its ledgers are repaired. A client requests
+ * an immediate audit by setting it to 0 or rewriting its current value. */
 
 static void on_delay_watch(void *arg, enum bk_watch_event event,
     const char *path);
 
-/* Called after storing the default lost-delay. As in Apache BookKeeper, the
- * first auditor creates the setting. */
+/* Called after the missing lost-delay setting was created with its default
+ * value. As in Apache BookKeeper, the first auditor creates this setting. */
 static void
 default_delay_stored(void *arg, enum bk_status status)
 {
@@ -250,8 +254,9 @@ on_delay_watch(void *arg, enum bk_watch_event event, const char *path)
 	struct auditor *a = arg;
 
 	(void)path;
-	/* Forget the old value when the session changes. Otherwise, reading the
-	 * same value again would look like a request for an audit. */
+	/* Forget the known lost-delay value when the metadata session changes.
+	 * An unchanged value normally signals a request for an audit, so
+	 * rereading it would start one by mistake. */
 	if (event == BK_WATCH_SESSION)
 		a->delay_s = -1;
 	a->delay_known = false;
@@ -259,7 +264,7 @@ on_delay_watch(void *arg, enum bk_watch_event event, const char *path)
 		a->c->env->ops->timer_set(a->timer, 0);
 }
 
-/* Choosing and starting the auditor's next operation. */
+/* The functions below choose and start the auditor's next operation. */
 
 static void
 got_switch(void *arg, enum bk_status status, const struct bk_underrep_switch *s)

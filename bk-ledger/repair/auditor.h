@@ -2,10 +2,11 @@
  * auditor.h - decides when the cluster is audited and checked.
  *
  * Every repair service takes part in an election, and only the winner acts as
- * the auditor. It runs an audit (audit.h) when a bookie has been down for the
- * lost-delay, when an audit is requested, and every audit_interval. It runs a
- * full check (full_check.h) every check_interval. Both only mark ledgers as
- * under-replicated; repair workers do the copying.
+ * the auditor. An audit (audit.h) looks for ledgers on lost bookies. It runs on
+ * request, every audit_interval, and when a bookie has been down for longer
+ * than the lost-delay setting. A full check (full_check.h) examines the
+ * replicas of every ledger, and runs every check_interval. Both only mark
+ * ledgers as under-replicated; repair workers do the copying.
  */
 #ifndef LEDGER_AUDITOR_H
 #define LEDGER_AUDITOR_H

@@ -16,7 +16,8 @@
 
 #define WINDOW 64
 #define WINDOW_BYTES ((size_t)8 * 1024 * 1024)
-#define SCAN 65536 /* Entries examined per loop iteration. */
+/* Maximum number of entry ids to examine before yielding to the event loop. */
+#define SCAN 65536
 #define TRIES 5
 #define RETRY_DELAY (200 * BK_MS)
 
@@ -27,7 +28,8 @@ struct slot {
 	struct fragment_copy *copy;
 	enum slot_state state;
 	int64_t entry;
-	int tries; /* Retries since any entry was last copied. */
+	/* Retries of this entry; reset whenever another entry is copied. */
+	int tries;
 	int64_t copied;
 	struct bk_timer *retry_timer;
 
@@ -35,15 +37,19 @@ struct slot {
 	int replicas[BK_ENSEMBLE_MAX];
 	int nreplicas, ntried;
 	uint64_t ticket;
-	enum bk_status error; /* The most informative error so far. */
+	/* Of this entry's errors so far, the one that best explains the
+	 * failure. */
+	enum bk_status error;
 	/* True if a registered bookie did not respond, so the entry may still
 	 * exist there. */
 	bool may_exist;
 
-	/* Writing the entry to the targets. */
+	/* The fields below are used while the entry is being written. */
 	uint8_t *data;
 	size_t len;
-	uint64_t unacked; /* Bit mask of the positions still to be written. */
+	/* Bit mask of the ensemble positions whose target has not acknowledged
+	 * the entry. */
+	uint64_t unacked;
 	int npending;
 	struct pending_add {
 		struct slot *slot;
@@ -61,13 +67,16 @@ struct fragment_copy {
 	struct bk_peer **members; /* The fragment's ensemble. */
 	struct bk_peer **targets; /* One per ensemble position. */
 	uint64_t target_mask;     /* Bit mask of the positions to copy to. */
-	uint64_t fresh; /* Bit mask of the positions being replaced. */
+	/* Bit mask of the ensemble positions that get a new bookie. */
+	uint64_t fresh;
 	struct slot slots[WINDOW];
 	int64_t next;
 	size_t bytes;         /* Entry bytes buffered in the slots. */
 	size_t busy;          /* Number of slots in use. */
 	struct bk_aimd limit; /* Adaptive limit on the slots in use. */
-	int64_t pace; /* Rate limit: earliest start of the next entry. */
+	/* Earliest time at which the rate limit lets the next entry be
+	 * copied. */
+	int64_t pace;
 	enum bk_status failure;
 	bool completed;
 	struct fragment_copy_result result;
@@ -117,7 +126,7 @@ needs(const struct fragment_copy *p, int position, int64_t entry)
 	return (fragment_lacks(q, p->config.fragment, position, entry));
 }
 
-/* Retries after transient errors. */
+/* The functions below retry a read or write after a transient error. */
 
 static bool
 is_transient(enum bk_status status)
@@ -160,7 +169,7 @@ schedule_retry(struct slot *s)
 	return (true);
 }
 
-/* Writing the entry to the targets. */
+/* The functions below write an entry to the target bookies. */
 
 static void
 written(struct slot *s)
@@ -173,7 +182,8 @@ written(struct slot *s)
 	slot_done(s);
 }
 
-/* Retry all failed writes of the entry together, or fail the copy. */
+/* Schedule one retry for all failed writes of this entry. If no retry is
+ * possible, fail the whole copy. */
 static void
 write_failed(struct slot *s)
 {
@@ -224,8 +234,8 @@ write_to(struct slot *s, int position)
 	    .body = {s->data, s->len},
 	};
 
-	/* A read-only bookie accepts only high-priority adds. Use that priority
-	 * to give a bookie its own missing entries back. */
+	/* When restoring an entry to its original bookie, use high priority.
+	 * That bookie may be read-only, and would then reject a normal add. */
 	if (p->targets[position] == p->members[position])
 		req.flags |= BK_REQ_HIGH_PRIORITY;
 	to->slot = s;
@@ -252,7 +262,7 @@ write_all(struct slot *s)
 		write_failed(s);
 }
 
-/* Reading the entry from an intact replica. */
+/* The functions below read an entry from an intact replica. */
 
 static void
 read_failed(struct slot *s)
@@ -272,9 +282,9 @@ read_failed(struct slot *s)
 		 * report the entry as missing instead of unreachable. */
 		if (!s->may_exist && is_transient(s->error))
 			s->error = BK_ENOENTRY;
-		/* Report the lowest unreadable entry whose error is of the same
-		 * kind, transient or permanent, as the error that fails the
-		 * copy. */
+		/* Choose the entry to name in the result. A lower entry
+		 * replaces the current choice only if its error matches the
+		 * copy's error in kind: both transient or both permanent. */
 		if (p->result.entry < 0 ||
 		    (s->entry < p->result.entry &&
 			is_transient(s->error) == is_transient(p->failure)))
@@ -373,9 +383,9 @@ read_next(struct slot *s)
 		read_failed(s);
 }
 
-/* Order the replicas to read from: first the healthy members, then unresponsive
- * or lost ones, and last those whose replica the check found missing or
- * corrupt. */
+/* Choose the order in which to try the bookies that should have the entry.
+ * Healthy bookies come first, then unresponsive or lost ones. Bookies whose
+ * replica is known to be missing or corrupt come last. */
 static void
 choose_replicas(struct slot *s)
 {

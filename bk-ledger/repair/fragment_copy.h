@@ -20,8 +20,8 @@ struct fragment_copy_config {
 	const struct bk_ledger_keys *ledger;
 	const struct check_result *checked;
 	const struct fragment *fragment;
-	/* Per ensemble position: the bookie that receives its missing entries,
-	 * or NULL. */
+	/* targets[i] is the bookie that receives the missing entries of
+	 * ensemble position i, or NULL. */
 	const char *const *targets;
 	bool lose;
 	int64_t rate;
@@ -29,9 +29,11 @@ struct fragment_copy_config {
 
 struct fragment_copy_result {
 	int64_t copied, bytes;
-	int64_t entry;       /* The first unreadable entry, or -1. */
-	const char *target;  /* A bookie that failed a write, or NULL. */
-	struct bk_runs lost; /* Entries with no replica, if config.lose. */
+	int64_t entry;      /* The first unreadable entry, or -1. */
+	const char *target; /* A bookie that failed a write, or NULL. */
+	/* The entries that were skipped because no replica exists. Entries are
+	 * skipped only if config.lose is true. */
+	struct bk_runs lost;
 };
 
 /* Called when the copy ends. BK_OK means that every entry was copied, except
@@ -45,7 +47,7 @@ struct fragment_copy;
 struct fragment_copy *fragment_copy_new(const struct fragment_copy_config
 					    *config,
     fragment_copy_cb *cb, void *arg);
-/* Return the totals so far, and set *next to the first entry not yet
+/* Return the result so far. Set *next to the first entry whose copy has not
  * started. */
 const struct fragment_copy_result *fragment_copy_progress(
     const struct fragment_copy *p, int64_t *next);

@@ -1,20 +1,23 @@
 /*
  * ledger_repair.c - the state machine that repairs one ledger.
  *
- *   mark    Read the under-replication mark. Its version is read before
- *           locking, so that a mark that is updated later is not removed.
- *   lock    Take the ephemeral repair lock, waiting up to lock_wait for it.
- *   check   Check all fragments against fresh metadata (replica_check.c).
- *   plan    Choose the targets of the next fragment (ledger_repair_plan.c).
- *   copy    Copy the entries (fragment_copy.c).
- *   verify  Confirm that this process still holds the lock.
- *   write   Update the ensemble (ledger_repair_write.c), and return to plan.
+ * The phases are:
  *
- * A round runs from check until all faulty fragments are handled. Rounds repeat
- * until a check finds nothing, and the mark is then removed.
+ * - mark: Read the version of the ledger's under-replication mark. Only that
+ *   version is removed at the end, so a mark that changes meanwhile stays.
+ * - lock: Take the ephemeral repair lock, waiting up to lock_wait for it.
+ * - check: Check all fragments against fresh metadata (replica_check.c).
+ * - plan: Choose the bookies that receive the missing replicas of the next
+ *   faulty fragment (ledger_repair_plan.c).
+ * - copy: Copy the entries (fragment_copy.c).
+ * - verify: Confirm that this process still holds the lock.
+ * - write: Update the ensemble (ledger_repair_write.c), and return to the plan
+ *   phase.
  *
- * A fragment that may still have a writer is not copied. After the grace
- * period, the ledger is recovered and checked again.
+ * A round is one check followed by the repair of each faulty fragment. Rounds
+ * repeat until a check finds no fault, and the mark is then removed. A fragment
+ * that may still have a writer is not copied. Instead, after the grace period,
+ * the ledger is recovered and checked again.
  */
 #include "bk-ledger/repair/ledger_repair_impl.h"
 
@@ -50,7 +53,7 @@ ledger_repair_member(const struct ledger_repair *r, int position)
 		.bookies[position]);
 }
 
-/* Finishing a repair. */
+/* The functions below release the lock and report the result of the repair. */
 
 static void
 end_round(struct ledger_repair *r)
@@ -94,7 +97,9 @@ unlocked(void *arg, enum bk_status status)
 {
 	struct ledger_repair *r = bk_weakref_release(arg);
 
-	(void)status; /* If unlocking failed, the lock ends with the session. */
+	/* Ignore a failure to unlock; the lock is released anyway when the
+	 * session ends. */
+	(void)status;
 	if (r != NULL)
 		complete(r);
 }
@@ -156,7 +161,7 @@ notify_waiting(struct ledger_repair *r, enum bk_status why, const char *who)
 	r->reported_waits |= UINT64_C(1) << why;
 }
 
-/* Taking the repair lock. */
+/* The functions below take the ledger's repair lock. */
 
 static void read_mark(struct ledger_repair *r);
 
@@ -238,7 +243,7 @@ read_mark(struct ledger_repair *r)
 	    bk_weakref_acquire(r->weakref));
 }
 
-/* Checking the replicas. */
+/* The functions below check which replicas are missing. */
 
 static void
 start_round(struct ledger_repair *r)
@@ -309,7 +314,7 @@ start_check(struct ledger_repair *r)
 	    bk_weakref_acquire(r->weakref));
 }
 
-/* Copying a fragment. */
+/* The functions below copy the missing replicas of one fragment. */
 
 static void
 lock_verified(void *arg, enum bk_status status)
@@ -388,7 +393,7 @@ start_copy(struct ledger_repair *r)
 		finish(r, BK_ENOMEM);
 }
 
-/* Handling the last fragment of an open ledger. */
+/* The functions below handle the last fragment of an open ledger. */
 
 static void
 recovered(void *arg, enum bk_status status, int64_t last_entry, int64_t length)
@@ -465,10 +470,13 @@ conclude_round(struct ledger_repair *r)
 	}
 }
 
-/* Record the faults in the last fragment of an open ledger. A lost bookie leads
- * to ledger recovery, unless the writer replaces it within the grace period. An
- * unresponsive bookie does not, because the writer may still reach it. Corrupt
- * entries can be repaired only after the ledger is closed. */
+/*
+ * Record the faults in the last fragment of an open ledger. If a bookie is lost
+ * and the writer does not replace it within the grace period, the ledger will
+ * be recovered. An unresponsive bookie never causes recovery, because the
+ * writer may still be able to reach it. Corrupt entries are ignored until the
+ * ledger is closed.
+ */
 static void
 examine_open_fragment(struct ledger_repair *r)
 {

@@ -24,32 +24,37 @@
 #define LEDGER_REPAIR_GRACE (30 * BK_SECOND)
 
 struct ledger_repair_options {
-	/* The bookie ids in check.avoid must outlive the repair. */
+	/* Options for the replica check. The strings in check.avoid must stay
+	 * valid until the repair ends. */
 	struct replica_check_options check;
-	/* Nanoseconds to wait for a writer or an unresponsive bookie. */
+	/* Nanoseconds to wait for an unresponsive bookie to respond, or for the
+	 * ledger's writer to replace a lost bookie. */
 	int64_t grace;
 	int64_t lock_wait; /* Nanoseconds to wait for another process's lock. */
 	const char *who;   /* Identifies this process in the lock. */
-	bool lose;         /* Give up entries that have no replica left. */
-	int64_t rate;      /* Bytes written per second; 0 for no limit. */
+	/* If true, entries without any replica are recorded as lost and
+	 * skipped. */
+	bool lose;
+	int64_t rate; /* Bytes written per second; 0 for no limit. */
 };
 
 struct ledger_repair_events {
-	/* The replicas that the bookie `from` lacked in entries [first, last]
-	 * are now stored on the bookie `to`. Both ids are the same unless the
-	 * bookie was replaced. */
+	/* Called when the replicas in [first, last] that the bookie `from`
+	 * lacked have been stored on the bookie `to`. `from` and `to` differ
+	 * only if the bookie was replaced. */
 	void (*fragment_repaired)(void *arg, int64_t first, int64_t last,
 	    const char *from, const char *to);
 	/* Entries [first, last] have no replica left, and are now recorded as
 	 * lost in the ledger metadata. */
 	void (*lost)(void *arg, int64_t first, int64_t last);
 	/*
-	 * The repair is waiting. Called at most once for each reason:
+	 * Called when the repair has to wait, at most once for each value of
+	 * `why`:
 	 *
-	 * - BK_EHELD: for another process to release the repair lock
-	 * - BK_ENOTCLOSED: for the writer to replace a lost bookie
-	 * - BK_EUNREACHABLE: for an unresponsive bookie to respond
-	 * - BK_ENOTENOUGH: for a spare bookie to become available
+	 * - BK_EHELD: another process holds the repair lock
+	 * - BK_ENOTCLOSED: the writer has not replaced a lost bookie yet
+	 * - BK_EUNREACHABLE: a bookie does not respond
+	 * - BK_ENOTENOUGH: no spare bookie is available
 	 */
 	void (*waiting)(void *arg, enum bk_status why, const char *who);
 };

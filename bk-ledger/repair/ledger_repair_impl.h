@@ -40,12 +40,15 @@ struct ledger_repair {
 	 * reason is reported twice. */
 	uint64_t reported_waits;
 	struct ledger_repair_result result;
-	enum bk_status failure; /* The most informative error of this round. */
+	/* The error that best explains why the current repair attempt
+	 * failed. */
+	enum bk_status failure;
 	enum bk_status end;
 
-	/* State of the current round, which is one replica check followed by
-	 * the repair of the faulty fragments. */
-	unsigned rounds; /* Completed rounds that attempted a copy. */
+	/* A round is one replica check followed by the repair of the faulty
+	 * fragments. `rounds` counts the completed rounds that tried to copy
+	 * entries. The fields after it describe the current round. */
+	unsigned rounds;
 	struct replica_check *check;
 	struct check_result *found;
 	struct bk_ledger_keys ledger;
@@ -66,8 +69,8 @@ struct ledger_repair {
 /* Continue with the current phase in the next loop iteration. */
 void ledger_repair_continue(struct ledger_repair *r);
 const struct fragment *ledger_repair_fragment(const struct ledger_repair *r);
-/* Return the bookie at this position of the current fragment, as last
- * checked. */
+/* Return the id of the bookie at this ensemble position of the current
+ * fragment, according to the latest replica check. */
 const char *ledger_repair_member(const struct ledger_repair *r, int position);
 
 /* Choose the bookies that receive the missing replicas of the current fragment.

@@ -1,10 +1,13 @@
 /*
  * ledger_repair_plan.c - chooses the bookies that receive missing replicas.
  *
- * In the first round, a member with missing or corrupt entries gets them back.
- * A member is replaced by a spare from outside the ensemble if it is lost, is
- * being retired, stays unresponsive beyond the grace period, or is still faulty
- * in a later round. A member is also replaced if all replicas share its rack.
+ * Missing or corrupt entries are first copied back to the bookie that should
+ * have them. A bookie is instead replaced by one from outside the ensemble if:
+ *
+ * - it is lost or being retired;
+ * - it stays unresponsive beyond the grace period;
+ * - it is still faulty after entries were copied back to it; or
+ * - all replicas are in its rack.
  */
 #include "bk-ledger/repair/ledger_repair_impl.h"
 
@@ -135,8 +138,8 @@ ledger_repair_plan(struct ledger_repair *r)
 	}
 	if (replace != 0)
 		any = find_spares(r, replace) || any;
-	/* Giving up entries is irreversible, so do not start if the repair will
-	 * fail anyway for lack of a spare bookie. */
+	/* Recording entries as lost is irreversible. Do not start the copy if
+	 * the repair will fail anyway for lack of a spare bookie. */
 	if (r->options.lose && r->failure == BK_ENOTENOUGH)
 		return (false);
 	return (any);

@@ -1,9 +1,9 @@
 /*
  * ledger_repair_write.c - records a repaired fragment in the ledger metadata.
  *
- * The fragment is looked up by its first entry id. A spare takes a position
- * only if the old member is still there; a concurrent change by another process
- * wins. Entries that were given up are recorded in the same update.
+ * The fragment is looked up by its first entry id. A bookie is replaced only if
+ * it is still in the ensemble, so a concurrent change by another process is
+ * preserved. The same update records any entries that are permanently lost.
  */
 #include "bk-ledger/repair/ledger_repair_impl.h"
 

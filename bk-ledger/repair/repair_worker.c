@@ -23,7 +23,8 @@ struct job {
 	struct repair_worker *worker;
 	struct ledger_repair *r;
 	int64_t ledger_id;
-	const char **avoid; /* Retiring bookies when the job started. */
+	/* The bookies that were being retired when the job started. */
+	const char **avoid;
 };
 
 /* The retry schedule of a ledger whose repair failed. */
@@ -52,7 +53,8 @@ struct repair_worker {
 	size_t nmarks, cap, next;
 	const char **avoid;
 	size_t navoid;
-	/* Every retiring bookie id seen so far; running jobs point to these. */
+	/* Copies of the ids of all retiring bookies seen so far. They are kept
+	 * because running jobs point to them. */
 	char **names;
 	size_t nnames;
 	struct backoff failed[BACKOFF_SLOTS];
@@ -76,7 +78,7 @@ intern_id(struct repair_worker *w, const char *id)
 	return (w->names[w->nnames++]);
 }
 
-/* Backoff after failed repairs. */
+/* The functions below delay the next attempt after a repair has failed. */
 
 static struct backoff *
 find_backoff(struct repair_worker *w, int64_t ledger_id)
@@ -151,7 +153,7 @@ scan_done(struct repair_worker *w)
 	w->c->env->ops->timer_set(w->timer, pause);
 }
 
-/* Repair jobs. */
+/* The functions below start and finish repair jobs. */
 
 static void
 on_fragment_repaired(void *arg, int64_t first, int64_t last, const char *from,
@@ -235,7 +237,7 @@ start_jobs(struct repair_worker *w)
 		scan_done(w);
 }
 
-/* Scanning for under-replicated ledgers. */
+/* The functions below scan the metadata store for under-replicated ledgers. */
 
 static bool
 each_mark(void *arg, int64_t ledger_id)

@@ -69,9 +69,9 @@ count_replicas(const struct bk_quorum *q, const struct fragment *f,
 	return (n);
 }
 
-/* The assignment of entries to bookies repeats every ensemble_size entries. It
- * is therefore enough to examine that many entries, plus each entry that is
- * listed as missing. */
+/* The assignment of entries to bookies repeats every ensemble_size entries. To
+ * find the lowest replica count, it is enough to examine one such cycle, plus
+ * each entry that is listed as missing. */
 int
 fragment_min_replicas(const struct check_result *c, const struct fragment *f)
 {
@@ -96,7 +96,7 @@ fragment_min_replicas(const struct check_result *c, const struct fragment *f)
 	return (fewest);
 }
 
-/* Building the result. */
+/* The functions below build the result of the check. */
 
 static void
 fragment_fini(struct fragment *f, int ensemble_size)
@@ -219,7 +219,8 @@ replica_check_abort(struct replica_check *k)
 		free_check(k);
 }
 
-/* Collecting the ensemble members and their registration state. */
+/* The functions below list the ledger's bookies and find out which are
+ * registered. */
 
 static bool
 is_avoided(const struct replica_check *k, const char *id)

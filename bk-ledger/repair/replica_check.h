@@ -27,7 +27,8 @@
 /* The fault of an ensemble member, in ascending order of severity. */
 enum member_fault {
 	FAULT_NONE,
-	FAULT_MISPLACED,       /* Complete, but should be in another rack. */
+	/* Has all its entries, but shares a rack with all other replicas. */
+	FAULT_MISPLACED,
 	FAULT_MISSING_ENTRIES, /* Some entries are missing or unreadable. */
 	FAULT_BAD_DIGEST,      /* Some entries have an invalid digest. */
 	FAULT_UNRESPONSIVE,    /* Registered, but not responding. */
@@ -36,7 +37,9 @@ enum member_fault {
 
 struct member_check {
 	enum member_fault fault;
-	bool all;               /* The bookie has none of its entries. */
+	/* True if the bookie lacks every entry that it should store in this
+	 * fragment. */
+	bool all;
 	struct bk_runs missing; /* The missing entries, unless `all` is set. */
 };
 
@@ -54,10 +57,13 @@ struct check_result {
 	struct bk_ledger_meta meta;
 	int32_t version;
 	struct bk_quorum quorum;
-	bool empty;          /* Every bookie reports that it has no entry. */
-	int64_t lac;         /* Last entry known to be confirmed, or -1. */
-	struct bk_runs lost; /* Entries that were deliberately given up. */
-	struct fragment *fragments; /* The faulty fragments, ascending. */
+	/* True if every bookie reports that it has no entries of this
+	 * ledger. */
+	bool empty;
+	int64_t lac; /* Last entry known to be confirmed, or -1. */
+	/* Entries that the ledger metadata records as permanently lost. */
+	struct bk_runs lost;
+	struct fragment *fragments; /* The faulty fragments, in entry order. */
 	size_t nfragments;
 	int64_t entries; /* Number of replicas read and verified. */
 	bool limbo;      /* A bookie reports that it may have lost entries. */
@@ -82,8 +88,8 @@ int fragment_min_replicas(const struct check_result *c,
 void check_result_free(struct check_result *c);
 
 /* Called when the check ends. With BK_OK, the callback owns the result and must
- * free it. Otherwise result is NULL, and status is BK_ENOLEDGER if the ledger
- * does not exist or gives the reason why the check could not run. */
+ * free it. Otherwise `result` is NULL, and `status` says why the check could
+ * not run. BK_ENOLEDGER means that the ledger does not exist. */
 typedef void replica_check_cb(void *arg, enum bk_status status,
     struct check_result *result);
 

@@ -53,23 +53,26 @@ struct replica_check {
 	struct check_result *result;
 	struct replica_check_bookie *bookies;
 	size_t nbookies;
-	/* Maps fragment s and ensemble position p to an index in `bookies`. The
-	 * element for that pair is at s * ensemble size + p. */
+	/* bookie_index[f * ensemble_size + p] is the index in `bookies` of the
+	 * bookie at ensemble position p of fragment f. */
 	size_t *bookie_index;
 	size_t listing; /* Number of pending entry list requests. */
 	bool reading;
 
-	/* The read phase: the next replica to read, and the pending reads. */
+	/* The remaining fields track which replica to read next, and the reads
+	 * that are pending. */
 	size_t fragment_index;
-	int64_t entry; /* Lower bound of the next entry to read. */
-	int member; /* Ensemble position, or replica number in a deep check. */
+	/* Entry id at which the search for the next entry to read starts. */
+	int64_t entry;
+	/* The next bookie to read from, as an ensemble position. In a deep
+	 * check, it is an index into the entry's write set instead. */
+	int member;
 	struct replica_check_probe probes[CHECK_WINDOW];
 	struct bk_aimd limit; /* Adaptive limit on pending reads. */
 	size_t pending;
 	enum bk_status failure;
 };
 
-/* Defined in replica_check.c. */
 void replica_check_finish(struct replica_check *k, enum bk_status status);
 struct replica_check_bookie *replica_check_bookie_at(const struct replica_check
 							 *k,
@@ -79,7 +82,8 @@ void replica_check_record_missing(struct replica_check *k,
     size_t fragment_index, int position, int64_t entry,
     enum member_fault fault);
 
-/* Request the entry list of each bookie, or cancel those requests. */
+/* Ask each bookie for the list of entries that it stores. The _stop function
+ * cancels those requests. */
 void replica_check_list(struct replica_check *k);
 void replica_check_list_stop(struct replica_check *k);
 

@@ -1,9 +1,10 @@
 /*
  * replica_check_read.c - reads replicas and verifies their digests.
  *
- * Normally only the first and last entry of each member of a fragment are read.
- * All entries are read in a deep check, and from a bookie that reports that it
- * may have lost some. A window limits the number of pending reads.
+ * Normally, only the first and last entry that each bookie stores in a fragment
+ * are read. A deep check reads all entries. All entries are also read from any
+ * bookie that reports that it may have lost some. The number of pending reads
+ * is limited.
  */
 #include "bk-ledger/repair/replica_check_impl.h"
 
@@ -129,8 +130,9 @@ record_result(struct replica_check *k, const struct replica_check_probe *p,
 
 static void send_read(void *arg);
 
-/* Schedule a retry after a "too busy" response. The retry limit restarts
- * whenever the bookie serves another read. Return false to give up. */
+/* Schedule a retry after a "too busy" response. The retry count is reset
+ * whenever the bookie answers another read. Return false if the read must be
+ * abandoned. */
 static bool
 schedule_retry(struct replica_check_probe *p)
 {
@@ -222,8 +224,7 @@ find_idle_probe(struct replica_check *k)
 	return (NULL);
 }
 
-/* Record each bookie that left a request unanswered as lacking all its
- * entries. */
+/* If a bookie did not answer a request, record all its replicas as missing. */
 static void
 mark_unresponsive(struct replica_check *k)
 {
