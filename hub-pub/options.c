@@ -11,9 +11,10 @@
 #include <string.h>
 #include <strings.h>
 
-#define TOKENS "tisShR"   /* format tokens of -o */
-#define LINE_TOKENS "tsh" /* format tokens of -i */
-/* Longest -i line. It allows for the topic, headers and encoded fields. */
+#define TOKENS "tisShR"   /* letters allowed after % in the -o format */
+#define LINE_TOKENS "tsh" /* letters allowed after % in the -i format */
+/* Maximum length of an input line with -i. It leaves room for the topic, the
+ * headers and the expansion of encoded fields. */
 #define LINE_MAX_BYTES (2 * (BK_HUB_BODY_MAX + BK_HUB_HEADER_MAX))
 #define WINDOW_MAX 16384
 
@@ -228,8 +229,8 @@ parse_hubs(struct bk_hubs_config *h)
 		return;
 	bk_window_configure(given.window, &h->window_messages,
 	    &h->window_bytes);
-	/* Reduce an oversized window silently. The value may come from a config
-	 * file, where it is meant for bk-add. */
+	/* Silently lower a --window above the maximum. A config file may set a
+	 * larger value for bk-add, which shares this setting. */
 	if (h->window_messages > WINDOW_MAX)
 		h->window_messages = WINDOW_MAX;
 }

@@ -11,7 +11,8 @@ enum task { TASK_PUBLISH, TASK_DRY_RUN, TASK_PROBE, TASK_KEEP };
 
 struct options {
 	enum task task;
-	const char *topic;          /* NULL if each line names its topic */
+	/* the topic operand, or NULL if each input line names its topic */
+	const char *topic;
 	struct bk_ingest_spec feed; /* input and output settings */
 	struct bk_format *line;     /* format of -i, or NULL */
 	struct bk_buf headers;      /* headers of -H, as an encoded Map */

@@ -25,12 +25,13 @@ struct publish {
 	 * pending input item. */
 	struct builder printed_builder;
 	struct message printed;
-	/* input number of `printed`, counted from 1; 0 if there is none */
+	/* number of the input item that `printed` was built from, counted from
+	 * 1; 0 if there is none */
 	uint64_t printed_number;
 	struct bk_buf headers;
 };
 
-/* Callbacks of the input loop. */
+/* The code that reads the input calls the functions below. */
 
 /* Publish one input item. The publish is tagged with the item's sequence
  * number, by which on_published() finds the item again. */
@@ -130,7 +131,7 @@ static const struct bk_ingest_ops feed_ops = {
     .value = format_token,
 };
 
-/* Callbacks of the hub client. */
+/* The hub client calls the functions below. */
 
 static void
 fail(struct publish *p, enum bk_status status)

@@ -14,7 +14,7 @@
 #include <string.h>
 #include <unistd.h>
 
-/* By default, uthash exits the program when it runs out of memory. */
+/* Make uthash report a failed allocation instead of exiting the program. */
 #define HASH_NONFATAL_OOM 1
 #include <uthash.h>
 
@@ -41,7 +41,7 @@ struct ack_fd {
 	void *arg;
 };
 
-/* Topics. */
+/* The functions below maintain the table of topics by name. */
 
 static int
 add_topic(struct ack_fd *a, struct topic *t)
@@ -81,7 +81,7 @@ find(const struct ack_fd *a, struct bk_bytes name)
 	return (k == NULL ? NULL : k->topic);
 }
 
-/* Lines. */
+/* The functions below read and parse the consumer's acknowledgement lines. */
 
 /* Acknowledge the message named by a line "ID" or "ID TOPIC". Return false if
  * the line is malformed or the message is not awaiting acknowledgement. */
@@ -170,8 +170,9 @@ ack_fd_drain(struct ack_fd *a)
 	for (; a->out > 0 && !a->ended && now < end; now = bk_clock_now())
 		if (poll(&p, 1, (int)((end - now) / BK_MS)) == 1)
 			read_some(a);
-	/* Stop watching the descriptor. The event loop may still consider it
-	 * readable, and another read could block. */
+	/* Stop watching the descriptor. The loop above has consumed its data
+	 * without the event loop's knowledge, so a read by the event loop could
+	 * block. */
 	bk_fd_want(a->watch, 0);
 }
 

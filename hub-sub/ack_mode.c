@@ -17,7 +17,7 @@ ack_default(void)
 		if (S_ISREG(st.st_mode))
 			return (ACK_SYNC);
 	}
-	return (ACK_WRITE); /* a terminal, /dev/null */
+	return (ACK_WRITE); /* anything else, such as a terminal or /dev/null */
 }
 
 bool

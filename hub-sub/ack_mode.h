@@ -1,4 +1,4 @@
-/* ack_mode.h - which acknowledgement modes a descriptor supports. */
+/* ack_mode.h - checks which --ack modes a file descriptor supports. */
 #ifndef SUB_ACK_MODE_H
 #define SUB_ACK_MODE_H
 

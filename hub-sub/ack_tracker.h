@@ -17,9 +17,10 @@ struct ack_tracker; /* a NULL pointer is an empty tracker */
 /* Add an outstanding message. Ids must ascend. Return 0, or -1 if out of
  * memory. */
 int ack_tracker_add(struct ack_tracker **m, uint64_t id);
-/* Mark a message as finished. Return false if it was not outstanding. If the
- * oldest outstanding messages are now finished, set *position to the last of
- * their ids, which the caller acknowledges. Otherwise set *position to 0. */
+/* Mark a message as finished. Return false if it was not outstanding. Set
+ * *position to the highest id that can now be acknowledged, because that
+ * message and all earlier ones are finished. Set it to 0 if nothing new can be
+ * acknowledged. */
 bool ack_tracker_finish(struct ack_tracker **m, uint64_t id,
     uint64_t *position);
 void ack_tracker_free(struct ack_tracker *m);

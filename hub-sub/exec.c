@@ -41,8 +41,8 @@ struct job {
 	pid_t pid;
 	struct bk_timer *timer; /* retry timer; created on first use */
 	int64_t pause;
-	/* true if a retry publishes the dead letter instead of rerunning the
-	 * command */
+	/* true if the next retry publishes the message to the dead-letter topic
+	 * instead of rerunning the command */
 	bool dead;
 	uint8_t content[];
 };
@@ -68,7 +68,7 @@ options_of(const struct exec *e)
 	return (e->sink.run->o);
 }
 
-/* Jobs. */
+/* The functions below manage jobs. A job is one message to be processed. */
 
 static struct jobs *
 list_of(struct job *j)
@@ -165,7 +165,8 @@ acknowledge(struct job *j)
 	check_finished(e);
 }
 
-/* Retries and dead letters. */
+/* The functions below retry failed commands and publish messages to the
+ * dead-letter topic. */
 
 static void start_dead_letter(struct job *j);
 
@@ -202,9 +203,10 @@ try_later(struct job *j)
 	j->pause = j->pause > PAUSE_MAX / 2 ? PAUSE_MAX : 2 * j->pause;
 }
 
-/* Encode the header of a dead letter: the original properties, the original
- * topic and id, and the encryption mark if --seal was given. The original
- * properties are dropped if the header might otherwise exceed its limit. */
+/* Encode the header of a message for the dead-letter topic. The header has the
+ * original properties, topic and id. With --seal, it also marks the body as
+ * encrypted. The original properties are left out if they might make the header
+ * too large. */
 
 static int
 encode_dead_letter_header(struct job *j, struct bk_buf *header)
@@ -309,7 +311,7 @@ exec_published(void *arg, void *tag, enum bk_status status, uint64_t id)
 		dead_letter_failed(j, bk_status_text(status));
 }
 
-/* Commands. */
+/* The functions below start commands and collect their exit status. */
 
 static void
 log_failure(struct job *j, const char *what, int number)
@@ -410,7 +412,7 @@ run_ready(struct exec *e)
 		run_job(j);
 }
 
-/* The sink operations. */
+/* The functions below implement struct sink_ops for running commands. */
 
 static bool
 accept_message(struct sink *s, struct topic *t,

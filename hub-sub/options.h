@@ -17,24 +17,30 @@ enum task {
 /* When a message is acknowledged (--ack). */
 enum ack {
 	ACK_NONE,
-	ACK_WRITE, /* once it is written */
-	/* once it is read from the pipe or received by the socket's peer */
+	ACK_WRITE, /* acknowledge once the message is written */
+	/* acknowledge once the consumer has read the message from the pipe, or
+	 * the socket's peer has received it */
 	ACK_READ,
-	ACK_SYNC, /* once the output file is synced to disk */
-	ACK_FD,   /* once the consumer writes its id to a descriptor */
-	ACK_EXEC, /* once its command has succeeded */
+	ACK_SYNC, /* acknowledge once the output file is synced to disk */
+	/* acknowledge once the consumer writes the message id to a
+	 * descriptor */
+	ACK_FD,
+	ACK_EXEC, /* acknowledge once the message's command has succeeded */
 };
 
 struct options {
 	enum task task;
-	const char *const *topics; /* operands */
+	const char *const *topics; /* topics given as operands */
 	size_t ntopics;
-	const char *list;       /* file of --topics, or NULL */
-	const char *subscriber; /* -s, or NULL for no durable subscription */
+	const char *list; /* file of --topics, or NULL */
+	/* name given with -s, or NULL for a temporary subscription */
+	const char *subscriber;
 	enum bk_hub_mode mode;
 	bool force;
-	struct bk_hub_prefs prefs; /* prefs.options points into `where` */
-	struct bk_buf where;       /* headers of --where, as an encoded Map */
+	/* Subscription preferences. prefs.options points into the buffer
+	 * `where`. */
+	struct bk_hub_prefs prefs;
+	struct bk_buf where; /* headers of --where, as an encoded Map */
 	enum bk_hub_seek seek;
 	uint64_t seek_to;
 

@@ -31,21 +31,23 @@
 struct pending_message {
 	struct topic *topic;
 	uint64_t id;
-	uint64_t start; /* output offset of its first byte */
-	uint64_t end;   /* output offset after its last byte */
+	/* offset in the output stream at which the message starts */
+	uint64_t start;
+	uint64_t end; /* offset in the output stream just after the message */
 };
 
 struct output {
 	struct sink sink; /* must be the first member */
 	enum ack ack;
 	struct bk_async_stdout *stream;
-	struct ack_fd *acks; /* only with ACK_FD */
+	/* reads the acknowledged ids; NULL without --ack fd:N */
+	struct ack_fd *acks;
 	/* Ring buffer of the unacknowledged messages. With ACK_FD, a message
 	 * leaves the ring as soon as it is written. */
 	struct pending_message *ring;
 	size_t first, count, cap; /* cap is a power of two, or 0 */
 	uint64_t put;             /* total bytes queued for output */
-	/* number of messages removed from the output buffer unwritten */
+	/* number of messages that were discarded before they were written */
 	size_t withdrawn;
 	struct bk_timer *poll_timer;
 	int64_t pause;      /* delay until the next poll */
@@ -61,7 +63,7 @@ run_of(const struct output *o)
 	return (o->sink.run);
 }
 
-/* Tracking unacknowledged messages. */
+/* The functions below track the unacknowledged messages. */
 
 static int
 track_message(struct output *o, struct topic *t, uint64_t id, size_t len)
@@ -85,7 +87,7 @@ track_message(struct output *o, struct topic *t, uint64_t id, size_t len)
 }
 
 /* Acknowledge the messages that have been written, read or synced, as --ack
- * requires. Return true if at least one message reached that point. */
+ * requires. Return true if there was at least one such message. */
 static bool
 acknowledge_complete(struct output *o)
 {
@@ -111,8 +113,9 @@ acknowledge_complete(struct output *o)
 	return (o->count < before);
 }
 
-/* Remove messages from the output buffer unless they are partly written. They
- * stay unacknowledged, so the hub will deliver them to the next consumer. */
+/* Remove from the output buffer the messages of which no byte has been written
+ * yet. They stay unacknowledged, so the hub will deliver them to the next
+ * consumer. */
 static void
 withdraw_unwritten(struct output *o)
 {
@@ -171,7 +174,7 @@ on_poll(void *arg)
 	check_finished(o);
 }
 
-/* The sink operations. */
+/* The functions below implement struct sink_ops for standard output. */
 
 static bool
 accept_message(struct sink *s, struct topic *t,
@@ -232,7 +235,7 @@ static const struct sink_ops ops = {
     .free = output_free,
 };
 
-/* Events of standard output. */
+/* The functions below run when standard output drains or fails. */
 
 static void
 on_drained(void *arg)

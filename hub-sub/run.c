@@ -20,7 +20,8 @@
 
 #define PENDING_MAX 16384 /* limit on topics being opened or closed */
 #define RETRY_INTERVAL (250 * BK_MS) /* retry interval of --wait */
-/* longest wait between two responses to CLOSE requests during shutdown */
+/* During shutdown, give up if no hub responds to a CLOSE request for this
+ * long. */
 #define CLOSE_TIMEOUT (5 * BK_SECOND)
 /* Total time for closing the subscriptions after a broken pipe. */
 #define BROKEN_PIPE_TIMEOUT (60 * BK_MS)
@@ -51,9 +52,9 @@ run_state(struct run *r)
 	return ((struct run_state *)r);
 }
 
-/* Shutdown. First the output or the commands finish the pending messages. Then
- * the subscriptions are closed, which makes the hubs store the
- * acknowledgements. */
+/* The functions below shut hub-sub down. First the pending messages are written
+ * out or passed to their commands. Then the subscriptions are closed, which
+ * makes the hubs store the acknowledgements. */
 
 static void
 close_some(struct run_state *w)
@@ -137,7 +138,8 @@ run_end(struct run *r, int status)
 }
 
 /* Begin an early shutdown, which drops the messages whose processing has not
- * started. This also cuts short an orderly shutdown after --count. */
+ * started. If hub-sub is already shutting down because --count was reached,
+ * that shutdown becomes an early one too. */
 static void
 interrupt(struct run_state *w)
 {
@@ -174,7 +176,7 @@ on_signal(void *arg, int signo)
 	w->signalled = true;
 }
 
-/* Topics. */
+/* The functions below start the topics and track their progress. */
 
 static void
 end_if_no_topics(struct run_state *w)
@@ -278,7 +280,7 @@ retry_topics(void *arg)
 	}
 }
 
-/* Setup and teardown. */
+/* The functions below set up, run and free the main loop. */
 
 static void
 make_names(struct run_state *w)
@@ -293,8 +295,9 @@ make_names(struct run_state *w)
 		w->r.subscriber = bk_text_bytes(name);
 }
 
-/* Fill in the progress display. It shows a total only while hub-sub works
- * through the initial backlog, because new messages have no known end. */
+/* Supply the numbers for the progress display. A total is shown only while
+ * hub-sub reads the messages that were waiting when it subscribed. After that,
+ * the number of messages to come is unknown. */
 static void
 get_progress(void *arg, struct bk_progress_state *now)
 {

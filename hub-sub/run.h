@@ -32,7 +32,7 @@ struct topic {
 	 */
 	TAILQ_ENTRY(topic) waits;
 	enum { TOPIC_ACTIVE, TOPIC_PAUSED, TOPIC_RETRIED, TOPIC_ENDED } state;
-	bool beginning; /* true until a hub first responds */
+	bool beginning; /* true until a hub first responds for this topic */
 	/* true if the subscription was in use or did not exist at the last
 	 * attempt */
 	bool standby;
@@ -43,7 +43,8 @@ struct topic {
 	uint64_t last; /* last id to print, for --peek */
 	uint8_t *filter; /* the subscription's filter, for --peek */
 	size_t filter_len;
-	struct ack_tracker *tracker; /* messages that may finish in any order */
+	/* tracks the unfinished messages, which may finish in any order */
+	struct ack_tracker *tracker;
 	/* true once ack_fd.c has added the topic to its lookup table */
 	bool named;
 	size_t len;
@@ -89,7 +90,8 @@ struct run {
 	struct bk_bytes subscriber;
 	/* random subscriber name, used when there is no durable subscription */
 	struct bk_bytes self;
-	int64_t left; /* messages left until --count, or -1 */
+	/* number of messages left before --count is reached, or -1 */
+	int64_t left;
 	uint64_t taken;
 	/* number of messages that were waiting when hub-sub subscribed */
 	uint64_t behind;

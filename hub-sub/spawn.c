@@ -116,8 +116,9 @@ make_environment(const struct bk_buf *texts)
 	return (env);
 }
 
-/* Return the descriptor of an in-memory file that contains `text`. A pipe would
- * block hub-sub if the command did not read its input. */
+/* Return the descriptor of an in-memory file that contains `text`, for use as
+ * the command's standard input. A pipe is not used, because writing to it would
+ * block if the command did not read its input. */
 static int
 make_input(struct bk_bytes text)
 {

@@ -42,7 +42,7 @@ topic_free(struct topic *t)
 	free(t);
 }
 
-/* Ending a topic. */
+/* The functions below stop work on a topic. */
 
 static void
 end_topic(struct topic *t, int status)
@@ -85,7 +85,7 @@ fail(struct topic *t, enum bk_status status)
 	end_topic(t, bk_status_exit(status));
 }
 
-/* Subscribing. */
+/* The functions below subscribe to a topic. */
 
 static void
 subscribe(struct topic *t, struct bk_hub_sub_params *p,
@@ -177,7 +177,7 @@ topic_begin(struct topic *t)
 		start_delivery(t);
 }
 
-/* Events. */
+/* The functions below handle the hub client's subscription callbacks. */
 
 /* Copy the subscription's filter, so that --peek shows only the messages that
  * the subscriber would get. */
@@ -241,8 +241,8 @@ on_ready(void *arg, enum bk_status status,
 	    (status == BK_EUNREACHABLE && t->standby);
 	if (t->standby && run_retry_topic(t))
 		return;
-	/* A subscription that is in use exists, so --create reports "already
-	 * exists" for it. */
+	/* With --create, report "already exists" rather than "in use" when
+	 * another process is using the subscription. */
 	if (status == BK_EHELD && r->o->mode == BK_HUB_CREATE)
 		status = BK_EEXIST;
 	if (status != BK_OK) {
@@ -258,8 +258,8 @@ on_ready(void *arg, enum bk_status status,
 }
 
 /* Decrypt a message. On failure, shut down hub-sub and return false. The
- * message stays unacknowledged until a consumer has the key or seeks past
- * it. */
+ * message stays unacknowledged until a later run has the right key or skips the
+ * message with --seek. */
 static bool
 decrypt(struct topic *t, struct bk_hub_message *m)
 {
@@ -343,8 +343,9 @@ on_ended(void *arg, enum bk_status status)
 	fail(t, status);
 }
 
-/* The hub has lost the messages after `received`, up to and including `last`.
- * If --peek was to stop at one of them, stop now instead of waiting forever. */
+/* Handle a notice that the hub has lost the messages with ids above `received`,
+ * up to and including `last`. If --peek is waiting for one of them as its final
+ * message, stop now instead of waiting forever. */
 static void
 on_skipped(void *arg, uint64_t received, uint64_t last)
 {
@@ -387,7 +388,7 @@ topic_resume(struct topic *t)
 	bk_hub_sub_resume(t->sub);
 }
 
-/* Closing. */
+/* The functions below close a topic's subscription. */
 
 static void
 on_closed(void *arg, enum bk_status status,

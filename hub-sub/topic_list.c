@@ -10,7 +10,8 @@
 #include <sysexits.h>
 
 #define LINE_MAX_BYTES 65536
-/* Maximum number of warnings about topics that look like comments. */
+/* Maximum number of warnings about --topics lines that look like comments but
+ * are read as topic names. */
 #define SUSPECTS_NAMED 5
 
 struct topic_list {
@@ -19,7 +20,9 @@ struct topic_list {
 	struct bk_input_spec spec;
 	struct bk_input *input; /* reads the --topics file; may be NULL */
 	struct bk_text text;
-	size_t suspects; /* Number of topics that look like comments. */
+	/* number of lines that look like comments but were read as topic
+	 * names */
+	size_t suspects;
 	int exit;
 };
 

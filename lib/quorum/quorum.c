@@ -121,8 +121,9 @@ bk_ensemble_choose(const char *const *candidates, size_t count,
 {
 	size_t i, seen = 0;
 
-	/* Reservoir sampling avoids copying the list. Each bookie goes into a
-	 * random slot, so the order of the result is random too. */
+	/* Use reservoir sampling, which needs no copy of the candidate list.
+	 * Each chosen bookie goes into a random slot, so the order of the
+	 * result is random too. */
 	for (i = 0; i < count; i++) {
 		size_t slot;
 

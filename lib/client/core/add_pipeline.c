@@ -188,8 +188,8 @@ has_ack_quorum(const struct bk_pipeline *p, const struct bk_pipeline_slot *s)
 }
 
 /* Acknowledge the oldest pending entry, which has reached its ack quorum.
- * Return a bit mask of the bookies that are up but lag so far behind that the
- * entry was never sent to them. */
+ * Return a bit mask of the lagging bookies. Those are working, but are so far
+ * behind that the entry has not been sent to them yet. */
 static uint64_t
 acknowledge_head(struct bk_pipeline *p, struct bk_pipeline_slot *s)
 {

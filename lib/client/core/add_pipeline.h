@@ -39,9 +39,10 @@ struct bk_pipeline_member {
 	int position;
 	enum bk_member_state state;
 	enum bk_status why; /* status of the last failure */
-	int64_t cursor;     /* next entry to consider sending */
-	int64_t highest;    /* highest entry the bookie has stored, or -1 */
-	size_t inflight;    /* number of adds awaiting a response */
+	/* lowest entry id that may still have to be sent to this bookie */
+	int64_t cursor;
+	int64_t highest; /* highest entry the bookie has stored, or -1 */
+	size_t inflight; /* number of adds awaiting a response */
 	size_t inflight_bytes;
 	uint32_t joined; /* tick at which the state last became BK_MEMBER_UP */
 	/* tick at which overdue adds were last resent, or at which the bookie
@@ -50,13 +51,16 @@ struct bk_pipeline_member {
 	/* ticks until an add without a response is resent; 0 selects the
 	 * default */
 	uint32_t timeout;
-	uint32_t retry;    /* tick of the next probe, while down */
+	/* tick at which to test again whether the failed bookie is back */
+	uint32_t retry;
 	unsigned failures; /* consecutive failures or overload responses */
-	uint64_t probe;    /* pending probe request, or 0 */
+	/* pending request that tests whether the bookie is back, or 0 */
+	uint64_t probe;
 	/* true once the writer has reported this bookie's failure */
 	bool reported;
-	/* When the newest connection to this bookie was established. The ledger
-	 * must be seen open after this time; see bk_pipeline_verified(). */
+	/* When the newest connection to this bookie was established. The
+	 * bookie's responses count only after a later metadata read shows that
+	 * the ledger is still open; see bk_pipeline_verified(). */
 	int64_t connected_at;
 };
 
@@ -81,16 +85,19 @@ struct bk_pipeline_events {
 	 * an add takes longer than add_timeout (ETIMEOUT). The callback must
 	 * call bk_pipeline_stop(). */
 	void (*fatal)(void *arg, enum bk_status status);
-	/* Called when no entry is left in the pipeline, not even for a slow
-	 * bookie. */
+	/* Called when the pipeline becomes empty: all entries are acknowledged,
+	 * and none is waiting for a slow bookie's response. */
 	void (*idle)(void *arg);
 	/* Called every BK_PIPELINE_TICK while the pipeline holds entries or a
 	 * bookie is down. */
 	void (*tick)(void *arg);
-	/* Called when a response arrives on a new connection. A different,
-	 * unfenced bookie may have taken over the address, so its
-	 * acknowledgements do not count until bk_pipeline_verified(). If this
-	 * callback is NULL, they count immediately. */
+	/*
+	 * Called when a bookie responds on a new connection. A different,
+	 * unfenced bookie may have taken over the address. The bookie's
+	 * responses therefore do not count towards an ack quorum until
+	 * bk_pipeline_verified() is called. If this callback is NULL, they
+	 * count immediately.
+	 */
 	void (*unverified)(void *arg);
 };
 
@@ -106,10 +113,13 @@ struct bk_pipeline {
 	unsigned flags; /* flags of each ADD request */
 	uint8_t key[BK_KEY_SIZE];
 
-	struct bk_pipeline_member *members; /* indexed by position */
-	uint64_t *write_sets; /* indexed by entry id modulo the ensemble size */
-	uint64_t down;        /* bit mask of failed bookies */
-	uint64_t replacing;   /* bit mask of bookies being replaced */
+	/* the bookies, indexed by ensemble position */
+	struct bk_pipeline_member *members;
+	/* write set of each entry as a bit mask, indexed by entry id modulo the
+	 * ensemble size */
+	uint64_t *write_sets;
+	uint64_t down;      /* bit mask of failed bookies */
+	uint64_t replacing; /* bit mask of bookies being replaced */
 	/* bit mask of bookies whose responses do not count until
 	 * bk_pipeline_verified() */
 	uint64_t unverified;
@@ -118,7 +128,7 @@ struct bk_pipeline {
 	struct bk_pipeline_slot *ring; /* indexed by entry id modulo cap */
 	/* request handles, write_quorum of them per entry in the ring */
 	uint64_t *tickets;
-	size_t cap; /* a power of two */
+	size_t cap; /* number of slots in `ring`; a power of two */
 	int64_t tail, head, next;
 	size_t bytes; /* size of the pending entries */
 	/* size of the acknowledged entries that are kept for a replacement
@@ -126,8 +136,8 @@ struct bk_pipeline {
 	size_t kept_bytes;
 	int64_t acked_payload; /* payload bytes acknowledged so far */
 
-	/* true if entry starving_head has been waiting for enough working
-	 * bookies since tick starving_since */
+	/* True while too few bookies work to form an ack quorum. The entry
+	 * starving_head has been blocked since the tick starving_since. */
 	bool starving;
 	uint32_t starving_since;
 	int64_t starving_head;
@@ -153,7 +163,8 @@ struct bk_pipeline_config {
 	char *const *bookies; /* bookie ids of the ensemble; copied */
 };
 
-/* Return 0, or -1 if out of memory. events must outlive the pipeline. */
+/* Initialize a pipeline. `events` must outlive it. Return 0, or -1 if out of
+ * memory. */
 int bk_pipeline_init(struct bk_pipeline *p,
     const struct bk_pipeline_config *config,
     const struct bk_pipeline_events *events, void *arg);
@@ -200,13 +211,13 @@ void bk_pipeline_retry(struct bk_pipeline *p);
 /* Return whether some pending entry cannot reach its ack quorum, because too
  * many bookies are down or being replaced. */
 bool bk_pipeline_blocked(const struct bk_pipeline *p);
-/* Return whether too few working bookies have blocked the pipeline for
- * replace_timeout, with no entry acknowledged meanwhile. Call this from every
- * tick() callback. */
+/* Return whether the pipeline has been blocked for replace_timeout because too
+ * few bookies work. The timeout restarts whenever an entry is acknowledged.
+ * Call this from every tick() callback. */
 bool bk_pipeline_starved(struct bk_pipeline *p);
 
-/* Fill `ids` with the bookie ids of the ensemble, substituting a spare bookie
- * for each failed one while spares last. Return a bit mask of the substituted
+/* Fill `ids` with the bookie ids of the ensemble, replacing as many failed
+ * bookies as possible with spare ones. Return a bit mask of the replaced
  * positions. The strings are valid until the ensemble changes or control
  * returns to the event loop. */
 uint64_t bk_pipeline_choose_spares(const struct bk_pipeline *p,
@@ -222,7 +233,8 @@ bk_pipeline_pending(const struct bk_pipeline *p)
 	return ((size_t)(p->next - p->head));
 }
 
-/* The rest is shared only between the pipeline's own source files. */
+/* The functions below are private to add_pipeline.c and
+ * add_pipeline_member.c. */
 
 static inline uint64_t
 bk_pipeline_bit(const struct bk_pipeline_member *m)
@@ -258,8 +270,9 @@ void bk_pipeline_member_failed(struct bk_pipeline_member *m,
     enum bk_status why);
 /* Check whether a failed bookie responds again, if its backoff has expired. */
 void bk_pipeline_member_probe(struct bk_pipeline_member *m);
-/* Mark bookies as down if their responses are overdue while another bookie
- * keeps up. After a further replace_timeout, mark them as down in any case. */
+/* Mark a bookie as down if its responses are overdue while another bookie
+ * responds in time. If all bookies are slow, wait a further replace_timeout
+ * before marking any as down. */
 void bk_pipeline_fail_late_members(struct bk_pipeline *p);
 /* Timer callback: resume sending to the bookies that were overloaded. */
 void bk_pipeline_resume(void *arg);

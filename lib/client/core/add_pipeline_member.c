@@ -19,7 +19,8 @@
 /* first delay after an overload response; doubles each time */
 #define BACKOFF_INITIAL (10 * BK_MS)
 #define PROBE_TICKS_MAX 16
-/* bytes that each request adds to inflight_bytes besides its entry */
+/* estimated size of a request without its entry; counts towards a bookie's
+ * limit on bytes in flight */
 #define REQUEST_OVERHEAD 64
 
 static void member_up(struct bk_pipeline_member *m);
@@ -47,7 +48,8 @@ ticket_index(const struct bk_pipeline_member *m, int64_t entry_id)
 	int first = (int)(entry_id % e);
 	int replica = m->position - first + (m->position < first ? e : 0);
 
-	/* A member gets only the entries whose write set includes it. */
+	/* The bookie must be in the entry's write set, or the entry would not
+	 * have been sent to it. */
 	assert(replica < p->quorum.write_quorum);
 	return (
 	    ((size_t)entry_id & (p->cap - 1)) * (size_t)p->quorum.write_quorum +
@@ -79,9 +81,9 @@ bk_pipeline_cancel(struct bk_pipeline_member *m, int64_t from, int64_t to)
 	}
 }
 
-/* Record that a bookie stored an entry. Do so even if the entry already has its
- * ack quorum, because an ensemble change may discard the responses of other
- * bookies. */
+/* Record that a bookie stored an entry. This matters even if enough other
+ * bookies have stored the entry, because their responses are discarded if they
+ * are replaced. */
 static void
 handle_stored(struct bk_pipeline_member *m, struct bk_pipeline_slot *s,
     int64_t entry_id)
@@ -154,7 +156,8 @@ on_add_response(void *arg, const struct bk_response *resp)
 		bk_pipeline_trim(p);
 }
 
-/* Send one entry. Return false if the member cannot take more requests now. */
+/* Send one entry to a bookie. Return false if the bookie cannot take more
+ * requests now. */
 static bool
 send_one(struct bk_pipeline_member *m, struct bk_pipeline_slot *s,
     int64_t entry_id)

@@ -49,13 +49,20 @@ struct bk_client {
 	struct bk_env *env;
 	struct bk_tree *tree;
 	struct bk_candidates candidates;
-	int64_t request_timeout; /* default 5 s; local clusters use 1 s */
-	int64_t replace_timeout; /* wait for a spare bookie; default 10 s */
-	int64_t add_timeout;     /* total time for one add; default 120 s */
-	size_t window_entries;   /* pending adds per writer; default 16384 */
-	size_t window_bytes;     /* pending bytes per writer; default 16 MiB */
-	size_t peer_bytes; /* bytes in flight per bookie; default 32 MiB */
-	/* bookie protocol version, 2 or 3; 0 lets `env` choose */
+	/* time to wait for a bookie's response; default 5 s, or 1 s in a local
+	 * cluster */
+	int64_t request_timeout;
+	/* how long to wait for a spare bookie; default 10 s */
+	int64_t replace_timeout;
+	int64_t add_timeout; /* total time for one add; default 120 s */
+	/* limit on unacknowledged adds per writer; default 16384 */
+	size_t window_entries;
+	/* limit on unacknowledged bytes per writer; default 16 MiB */
+	size_t window_bytes;
+	/* limit on bytes in flight per bookie; default 32 MiB */
+	size_t peer_bytes;
+	/* bookie protocol version, 2 or 3; 0 leaves the choice to the network
+	 * layer (`env`) */
 	unsigned wire_version;
 	/* Quorum sizes for the ledgers of a named log, used if neither the log
 	 * nor its writer sets them. The defaults are 3, 3 and 2. */

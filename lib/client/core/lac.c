@@ -24,13 +24,16 @@ struct bk_lac_query {
 	struct bk_quorum quorum;
 	struct bk_digester digester;
 	bool fence;
-	bool lose; /* true if unregistered or damaged bookies count as empty */
+	/* If true, accept data loss: a bookie that is unregistered or has
+	 * damaged data is assumed to have no entries. */
+	bool lose;
 	uint8_t key[BK_KEY_SIZE];
 	struct bk_timer *begin;
 	bk_lac_cb *cb; /* NULL once the result has been reported */
 	void *arg;
 	uint64_t known;
-	/* bit mask of the bookies that count as having responded */
+	/* bit mask of the unregistered or damaged bookies whose failure is
+	 * treated as "no entries" */
 	uint64_t given_up;
 	int responded;
 	enum bk_status why;

@@ -20,9 +20,12 @@ struct bk_lac_config {
 	int64_t ledger_id;
 	struct bk_quorum quorum;
 	const struct bk_fragment *fragment;
-	const struct bk_digester *digester; /* copied */
+	/* verifies the responses; the query makes its own copy */
+	const struct bk_digester *digester;
 	const uint8_t *fence_key; /* master key to fence with, or NULL */
-	bool lose; /* if true, unregistered or damaged bookies count as empty */
+	/* If true, accept data loss: a bookie that is unregistered or has
+	 * damaged data is assumed to have no entries. */
+	bool lose;
 };
 
 /* The result of a query. Only data with a valid digest contributes to it. */
@@ -30,7 +33,7 @@ struct bk_lac_result {
 	int64_t lac;      /* highest LAC found, or -1 */
 	int64_t entry_id; /* entry with the highest LAC in its header, or -1 */
 	int64_t length;   /* ledger length in that entry's header, or 0 */
-	bool lossy;       /* true if a failed bookie was counted as empty */
+	bool lossy; /* true if a failed bookie was assumed to have no entries */
 };
 
 /* Receives the result of a LAC query. `status` is BK_OK once every possible ack
@@ -41,16 +44,17 @@ typedef void bk_lac_cb(void *arg, enum bk_status status,
     const struct bk_lac_result *result);
 
 /* Start a query. Return NULL if out of memory. The callback runs once, from the
- * event loop, and must not free the query. Requests that are still pending then
- * continue, so that slow bookies are fenced too. */
+ * event loop, and must not free the query. Pending requests continue after the
+ * callback, so that slow bookies are fenced too. */
 struct bk_lac_query *bk_lac_query_new(const struct bk_lac_config *config,
     bk_lac_cb *cb, void *arg);
 /* Cancel the pending requests and free the query. Accepts NULL. */
 void bk_lac_query_free(struct bk_lac_query *q);
 
-/* Return the highest LAC with a valid digest in a response to READ_LAC or to a
- * READ of the last entry. If there is none, return -1 and set *status to
- * EDIGEST. If `result` is not NULL, record a higher LAC there too. */
+/* Extract the LAC from a response to READ_LAC or to a READ of the last entry.
+ * Return the highest LAC that has a valid digest. If there is none, return -1
+ * and set *status to EDIGEST. If `result` is not NULL, update it if the
+ * response has a higher LAC. */
 int64_t bk_lac_of(const struct bk_response *resp,
     const struct bk_digester *digester, int64_t ledger_id,
     enum bk_status *status, struct bk_lac_result *result);

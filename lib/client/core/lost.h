@@ -24,9 +24,9 @@
  * ledger has yet to be closed. */
 bool bk_is_restored_open(const struct bk_ledger_meta *m);
 /* Return whether a ledger that was restored from a backup may have lost all its
- * entries unnoticed: it is closed, empty, and has no recorded loss. Such a
- * ledger was either never written, or deleted and garbage-collected after the
- * backup. */
+ * entries. That is suspected if the ledger is closed and empty, and its
+ * metadata records no loss. Such a ledger was either never written, or was
+ * deleted and garbage-collected after the backup. */
 bool bk_lost_is_suspected(const struct bk_ledger_meta *m);
 
 /* Add the entries that the ledger metadata records as lost to the set `lost`.

@@ -40,8 +40,8 @@ bk_placement_mark_failed(struct bk_client *c, const char *id)
 			if (c->failures[i].since < s->since)
 				s = &c->failures[i];
 	}
-	/* Truncating a long id is harmless: the bookie is then not recognized
-	 * as having failed, and may be chosen again. */
+	/* strlcpy() may truncate a very long bookie id. The only effect is that
+	 * this failed bookie may be chosen again. */
 	(void)strlcpy(s->id, id, sizeof(s->id));
 	s->since = bk_now(c->env);
 }
@@ -103,8 +103,9 @@ choose_in_new_rack(struct bk_client *c, const char *const *fit, size_t nfit,
 	int step;
 
 	for (step = 0; step < 3; step++) {
-		/* Step 0 avoids the racks of all members, step 1 only the rack
-		 * of the last member, and step 2 accepts any rack. */
+		/* Relax the rack rule in steps. Step 0 avoids the rack of every
+		 * bookie in `members`. Step 1 avoids only the rack of the last
+		 * of those bookies. Step 2 accepts any rack. */
 		size_t from = step == 0 ? 0 : last;
 
 		for (i = n = 0; i < nfit; i++)
@@ -202,7 +203,7 @@ bk_placement_check_writable(struct bk_client *c, int n)
 	return (BK_ENOTENOUGH);
 }
 
-/* Placement checks for existing ensembles. */
+/* The functions below check the rack placement of an existing ensemble. */
 
 static bool
 is_among(const char *id, const char *const *members, size_t n)

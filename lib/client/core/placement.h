@@ -4,10 +4,10 @@
  *
  * The choice is random among the writable bookies. Bookies that failed in the
  * last minute are chosen last. If the bookies advertise more than one rack,
- * each is taken from a rack that no other member is in, or failing that, from
- * another rack than the previous member. Members that are unregistered or
- * failed recently do not occupy a rack. These rules are preferences, not
- * guarantees.
+ * each new member comes from a rack that the ensemble does not use yet. If
+ * there is no such rack, the new member comes from a different rack than the
+ * previous member. A member that is unregistered or failed recently does not
+ * count as using its rack. These rules are preferences, not guarantees.
  */
 #ifndef BK_PLACEMENT_H
 #define BK_PLACEMENT_H

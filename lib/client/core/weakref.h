@@ -11,8 +11,9 @@
 #define BK_WEAKREF_H
 
 struct bk_weakref {
-	void *owner;   /* NULL once the object has been freed */
-	unsigned refs; /* one for the owner and one per pending request */
+	void *owner; /* NULL once the object has been freed */
+	/* reference count: one for the object, plus one per pending request */
+	unsigned refs;
 };
 
 /* Create a weak reference to the object `owner`. Return NULL if out of

@@ -16,11 +16,11 @@
 #define TICK (1 * BK_SECOND)
 /* time without a response after which the user is warned */
 #define STALL_WARNING (2 * BK_SECOND)
-/* interval for refetching the shard owners, to notice when a hung hub has been
- * replaced */
+/* Interval at which the client asks again which hub owns each shard. This
+ * reveals when another hub has taken over from a hung one. */
 #define OWNERS_REFRESH (3 * BK_SECOND)
 
-/* Error reporting. */
+/* The functions below record hub errors and report outages. */
 
 void
 bk_hub_set_error(struct bk_hub *h, const struct bk_hub_link *link,
@@ -44,9 +44,9 @@ bk_hub_set_response_error(struct bk_hub_link *link,
 	text[n] = '\0';
 	bk_hub_set_error(link->hub, link,
 	    n > 0 ? text : "the request was refused without a reason");
-	/* BK_HUB_UNEXPECTED means that the hub cannot open the shard. Clear
-	 * `troubled`, so that this reason is reported even if the user has
-	 * already been warned of the outage. */
+	/* BK_HUB_UNEXPECTED means that the hub cannot open the topic's shard.
+	 * The user should see this reason even after an earlier outage warning.
+	 * Clearing `troubled` allows a second warning. */
 	if (r->code == BK_HUB_UNEXPECTED && !link->hub->explained) {
 		link->hub->explained = true;
 		link->hub->troubled = false;
@@ -66,7 +66,7 @@ bk_hub_forbidden(struct bk_hub_link *link, const struct bk_hub_response *r)
 	link->forbids = true;
 }
 
-/* Timers. */
+/* The functions below schedule and run the client's timed work. */
 
 int64_t
 bk_hub_backoff(unsigned level)
@@ -116,8 +116,9 @@ check_route(struct bk_hub_route *r, void *arg)
 		return;
 	scan->waits = true;
 	if (r->queue == &r->hub->throttled)
-		/* the client itself is holding these requests back, so restart
-		 * their timeout */
+		/* The client has too many SUBSCRIBE requests in flight and is
+		 * delaying these ones. That is not the hub's fault, so restart
+		 * their timeout. */
 		r->since = scan->now;
 	if (scan->now - r->since > timeout)
 		bk_hub_route_set_queue(r, &scan->expired);
@@ -142,9 +143,9 @@ request_hub(struct bk_hub *h, int64_t now)
 	h->events.need(h->arg);
 }
 
-/* Call outage() when the hubs stop responding, and again when they recover.
- * Recovery is reported only if a hub is connected, because requests also stop
- * waiting when they time out. */
+/* Call outage() when the hubs stop responding, and again when they recover. A
+ * lack of stalled requests does not prove recovery, because they may have timed
+ * out. A hub must therefore be connected too. */
 static void
 report_outage(struct bk_hub *h, bool stuck)
 {
@@ -212,7 +213,7 @@ on_timer(void *arg)
 	request_hub(h, now);
 }
 
-/* Creation and destruction. */
+/* The functions below create and free a client. */
 
 void
 bk_hub_addresses(struct bk_hub *h, const char *const *addresses, size_t n)

@@ -65,9 +65,9 @@ struct bk_hub_events {
 	 * called once for each hub that denies this client a permission. May be
 	 * NULL. */
 	void (*outage)(void *arg, bool over, const char *what);
-	/* No known hub is reachable. The callback may start a hub, or find
-	 * others and pass them to bk_hub_addresses(). Called repeatedly during
-	 * the outage. May be NULL. */
+	/* Called repeatedly while no known hub is reachable. The callback may
+	 * start a hub, or find other hubs and pass them to bk_hub_addresses().
+	 * May be NULL. */
 	void (*need)(void *arg);
 };
 
@@ -99,7 +99,7 @@ struct bk_hub_sub_params {
 	struct bk_hub_prefs prefs;
 	enum bk_hub_seek seek;
 	uint64_t seek_to;
-	unsigned flags; /* BK_SUB_LIVE, BK_SUB_QUIET */
+	unsigned flags; /* any combination of BK_SUB_LIVE and BK_SUB_QUIET */
 };
 
 struct bk_hub_sub_events {
@@ -121,8 +121,8 @@ struct bk_hub_sub_events {
 	 * position, and the client drops the messages it has already
 	 * delivered. */
 	bool (*message)(void *arg, const struct bk_hub_response *delivery);
-	/* Delivery has ended: another client took over (EFENCED), the
-	 * subscription was deleted (ENOENTRY), or no hub responded in time
+	/* Called when delivery has ended: another client took over (EFENCED),
+	 * the subscription was deleted (ENOENTRY), or no hub responded in time
 	 * (EUNREACHABLE). */
 	void (*ended)(void *arg, enum bk_status status);
 	/* Called when the hub has lost messages. The ids above `received`, up
@@ -142,9 +142,9 @@ struct bk_hub_sub *bk_hub_subscribe(struct bk_hub *h,
     const struct bk_hub_sub_params *params,
     const struct bk_hub_sub_events *events, void *arg);
 void bk_hub_sub_resume(struct bk_hub_sub *s);
-/* Subscribe again. Call this from ended() after EUNREACHABLE to keep
- * reconnecting. The error cancels a bk_hub_sub_resume() that has yet to take
- * effect, so repeat that call too. */
+/* Subscribe again. To keep reconnecting, call this when the ended() callback
+ * reports EUNREACHABLE. If you called bk_hub_sub_resume() shortly before the
+ * error, call it again too, because the error may have cancelled it. */
 void bk_hub_sub_retry(struct bk_hub_sub *s);
 /* Acknowledge all messages up to and including id. The client sends one CONSUME
  * per loop iteration, and sends it again after a reconnect. */
@@ -163,9 +163,9 @@ void bk_hub_sub_free(struct bk_hub_sub *s);
 int bk_hub_unsubscribe(struct bk_hub *h, struct bk_bytes topic,
     struct bk_bytes subscriber, bk_hub_done_cb *cb, void *arg);
 /* Make sure that a topic retains its messages until they are consumed. If no
- * existing subscription retains them, create one named `subscriber`. If the
- * client lacks permission to subscribe, a retention policy on the topic is
- * sufficient. cb gets BK_OK or the error. Return 0, or -1 with errno. */
+ * existing subscription retains them, create one named `subscriber`. A client
+ * without permission to subscribe still succeeds if the topic has a retention
+ * policy. cb gets BK_OK or the error. Return 0, or -1 with errno. */
 int bk_hub_retain(struct bk_hub *h, struct bk_bytes topic,
     struct bk_bytes subscriber, bk_hub_done_cb *cb, void *arg);
 /* Send an administrative query. BK_QUERY_TOPIC and BK_QUERY_SET_RETENTION go to

@@ -39,8 +39,8 @@ grow(struct bk_hub *h)
 	return (0);
 }
 
-/* Take the most recently freed struct, which is probably still in the CPU
- * cache. */
+/* Allocate the state of a request. Reuse the most recently freed struct, which
+ * is probably still in the CPU cache. */
 struct bk_hub_call *
 bk_hub_call_alloc(struct bk_hub *h, enum bk_hub_kind kind)
 {
@@ -146,7 +146,7 @@ bk_hub_calls_fini(struct bk_hub *h)
 	free(h->chunks);
 }
 
-/* Sending requests and handling responses. */
+/* The functions below send requests and handle their responses. */
 
 int
 bk_hub_call_send(struct bk_hub_call *c, struct bk_hub_link *link)
@@ -179,13 +179,16 @@ handle_refusal(struct bk_hub_call *c, const struct bk_hub_response *r)
 	if (r->code == BK_HUB_REDIRECT) {
 		bk_hub_redirected(route, c->link, r);
 	} else {
-		/* The request may have taken effect, unless hub-relay reports
-		 * that it could not open the shard. */
+		/* Remember that the refused request may still have taken
+		 * effect. The exception is BK_HUB_UNEXPECTED from hub-relay:
+		 * the hub could not open the topic's shard, so it changed
+		 * nothing. */
 		if (r->code != BK_HUB_UNEXPECTED ||
 		    route->hub->region != BK_REGION_NATIVE)
 			c->tried = true;
 		/* Save the error text of the first refused request only. The
-		 * requests behind it are refused as a consequence. */
+		 * hub refuses the following requests merely because it refused
+		 * the first. */
 		if (route->state == BK_ROUTE_ACTIVE)
 			bk_hub_set_response_error(c->link, r);
 	}

@@ -14,8 +14,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define BUFFERED_MAX (1024 * 1024)            /* bytes per subscription */
-#define BUFFERED_TOTAL_MAX (64 * 1024 * 1024) /* bytes per client */
+/* limit on the bytes buffered for one paused subscription */
+#define BUFFERED_MAX (1024 * 1024)
+/* limit on the bytes buffered for all paused subscriptions */
+#define BUFFERED_TOTAL_MAX (64 * 1024 * 1024)
 
 #define PREFIX_SIZE 4 /* size of the length prefix of a buffered frame */
 
@@ -33,8 +35,8 @@ defer(struct bk_hub_sub *s)
 	s->is_deferred = true;
 	TAILQ_INSERT_TAIL(&h->deferred, s, deferred_entry);
 	h->ndeferred++;
-	/* If bk_loop_later() runs out of memory, the next defer() tries
-	 * again. */
+	/* If bk_loop_later() runs out of memory, the subscription stays queued.
+	 * The next call of this function schedules run_deferred() instead. */
 	if (!h->deferred_scheduled &&
 	    bk_loop_later(h->loop, run_deferred, h) == 0)
 		h->deferred_scheduled = true;
@@ -50,7 +52,7 @@ bk_hub_sub_cancel_deferred(struct bk_hub_sub *s)
 	s->is_deferred = s->consume_due = s->resumed = false;
 }
 
-/* Messages. */
+/* The outcome of passing a message to the application's callback. */
 
 enum result { CONTINUE, PAUSED, FREED };
 
@@ -157,7 +159,7 @@ bk_hub_deliver(struct bk_hub_link *link, const struct bk_hub_response *r,
 	}
 }
 
-/* Work deferred to the end of the loop iteration. */
+/* The functions below run at the end of an event loop iteration. */
 
 /* Deliver the messages that were buffered during a pause. The buffer is first
  * taken out of the subscription, because the callback may free the
@@ -249,8 +251,9 @@ bk_hub_sub_schedule_consume(struct bk_hub_sub *s)
 void
 bk_hub_consume(struct bk_hub_sub *s, uint64_t id)
 {
-	/* Ignore an id above s->seen. Such an id was delivered before the hubs'
-	 * data was restored or wiped, and may now belong to a new message. */
+	/* Ignore an id that is already acknowledged or is above the last id
+	 * received. The latter was delivered before the hubs' data was restored
+	 * or wiped, and may now belong to a new message. */
 	if (id <= s->consumed || id > s->seen || s->state == BK_SUB_ENDED)
 		return;
 	s->consumed = id;

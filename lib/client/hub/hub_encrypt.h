@@ -2,8 +2,8 @@
  * hub_encrypt.h - end-to-end encryption of message bodies.
  *
  * A mark in the message header says that the body is encrypted. Hubs store and
- * forward both unchanged. The topic and the header's properties are
- * authenticated but not encrypted.
+ * forward the mark and the body unchanged. The topic and the header's
+ * properties are authenticated but not encrypted.
  */
 #ifndef BK_HUB_ENCRYPT_H
 #define BK_HUB_ENCRYPT_H

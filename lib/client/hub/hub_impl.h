@@ -24,7 +24,8 @@ struct bk_hub_route;
 
 #define BK_HUB_WINDOW 16384         /* limit on unacknowledged publishes */
 #define BK_HUB_SUBSCRIBES_MAX 16384 /* limit on pending SUBSCRIBE requests */
-#define BK_HUB_BACKOFF_LEVELS 8 /* backoff levels, doubling from 10 ms to 1 s */
+/* number of retry delays, which double from 10 ms to 1 s */
+#define BK_HUB_BACKOFF_LEVELS 8
 
 TAILQ_HEAD(bk_hub_calls, bk_hub_call);
 TAILQ_HEAD(bk_hub_subs, bk_hub_sub);
@@ -35,7 +36,8 @@ TAILQ_HEAD(bk_hub_links, bk_hub_link);
 enum bk_hub_kind {
 	BK_CALL_NONE, /* not in use */
 	BK_CALL_PUBLISH,
-	/* the route queues the subscription instead of this request */
+	/* A SUBSCRIBE request. Unlike other requests it is not in a route's
+	 * queue; its struct bk_hub_sub is queued there instead. */
 	BK_CALL_SUBSCRIBE,
 	/* asks which hub owns each shard; sent directly, without a route */
 	BK_CALL_OWNERS,
@@ -45,13 +47,16 @@ enum bk_hub_kind {
 struct bk_hub_call {
 	uint64_t txn; /* transaction id; never reused */
 	enum bk_hub_kind kind;
-	bool tried;            /* an earlier attempt may have taken effect */
-	enum bk_status status; /* error that is waiting to be reported */
+	bool tried; /* an earlier attempt may have taken effect */
+	/* error to pass to the callback of this failed request */
+	enum bk_status status;
 	struct bk_hub_route *route;
 	/* connection on which the request awaits its response, or NULL */
 	struct bk_hub_link *link;
 	TAILQ_ENTRY(bk_hub_call) next;
-	struct bk_buf content; /* topic, then body or subscriber, then header */
+	/* the topic, the message body or subscriber name, and the message
+	 * header, concatenated */
+	struct bk_buf content;
 	size_t topic_len;
 	size_t body_len;
 	union {
@@ -62,7 +67,8 @@ struct bk_hub_call {
 		} publish;
 		struct bk_hub_sub *sub;
 		struct {
-			bk_hub_done_cb *cb; /* NULL discards the result */
+			/* receives the result; may be NULL */
+			bk_hub_done_cb *cb;
 			void *arg;
 			/* The request to send. Its topic and subscriber name
 			 * are stored in `content`. */
@@ -90,7 +96,8 @@ struct bk_hub_sub {
 	struct bk_hub_call *call;
 	union {
 		const struct bk_hub_sub_events *events;
-		/* replaces `events` once bk_hub_sub_close() is called */
+		/* the callback passed to bk_hub_sub_close(); `events` is unused
+		 * from then on */
 		bk_hub_done_cb *closed;
 	};
 	void *arg;
@@ -113,8 +120,12 @@ struct bk_hub_sub {
 	/* true if the hub reported that it may have lost the subscription */
 	bool lost : 1;
 	bool consume_due : 1; /* a CONSUME has to be sent */
-	bool resumed : 1;     /* the buffered messages have to be delivered */
-	uint8_t content[];    /* topic, subscriber, encoded preferences */
+	/* true if a pause has ended and the messages buffered during it have
+	 * yet to be delivered */
+	bool resumed : 1;
+	/* the topic, the subscriber name and the encoded preferences,
+	 * concatenated */
+	uint8_t content[];
 };
 
 struct bk_hub_route {
@@ -127,15 +138,15 @@ struct bk_hub_route {
 	struct bk_hub_call *unsent; /* first request not yet sent, or NULL */
 	unsigned inflight;          /* number of requests awaiting a response */
 	enum { BK_ROUTE_ACTIVE, BK_ROUTE_DRAINING, BK_ROUTE_BACKOFF } state;
-	uint8_t level; /* backoff level of the next retry */
-	/* start of the timeout: the last final response, or the first request
-	 * after an idle period */
+	/* selects the delay before the next retry; see bk_hub_backoff() */
+	uint8_t level;
+	/* When the request timeout last restarted. It restarts when a request
+	 * completes, and when a request is added to an empty queue. */
 	int64_t since;
 	struct bk_hub_subs queued;
 	struct bk_hub_subs active;
 	TAILQ_ENTRY(bk_hub_route) waits;
-	/* The list in which the route waits before it may send again, or
-	 * NULL. */
+	/* the list of paused routes that this route is in, or NULL */
 	struct bk_hub_routes *queue;
 	int64_t due; /* end of the backoff */
 	/* The remaining fields are used only with Java hubs. */
@@ -155,13 +166,15 @@ struct bk_hub_link {
 	bool connect_pending; /* if true, connect once the backoff ends */
 	int64_t since;        /* when the connection was established */
 	bool responded;       /* this connection has delivered a valid frame */
-	bool forbids;         /* a permission error has been reported */
+	/* true once the user was warned that this hub denied a permission */
+	bool forbids;
 	struct bk_dial *dial;
 	struct bk_conn *conn;
 	struct bk_security security;
 	unsigned failures; /* consecutive failed connections */
-	int64_t due;       /* earliest time of the next attempt */
-	struct bk_hub_call *owners_query; /* pending owner map query, or NULL */
+	int64_t due;       /* earliest time to reconnect */
+	/* pending query that asks which hub owns each shard, or NULL */
+	struct bk_hub_call *owners_query;
 	LIST_HEAD(, bk_hub_route) routes;
 	/* queue of the queries addressed to this particular hub, or NULL */
 	struct bk_hub_route *own;
@@ -169,8 +182,10 @@ struct bk_hub_link {
 
 enum bk_hub_region {
 	BK_REGION_UNKNOWN,
-	BK_REGION_NATIVE, /* hub-relay; one route per shard */
-	BK_REGION_JAVA,   /* Apache's hubs; one route per topic */
+	/* the hubs are hub-relay; requests are queued per shard */
+	BK_REGION_NATIVE,
+	/* the hubs are Java hubs; requests are queued per topic */
+	BK_REGION_JAVA,
 };
 
 struct bk_hub {
@@ -189,15 +204,16 @@ struct bk_hub {
 	struct bk_hub_calls failed;
 	bool report_scheduled;
 
-	/* Publishing. */
+	/* State for publishing messages. */
 	size_t pending, pending_bytes;
 	/* true if a publish got EAGAIN and writable() has yet to be called */
 	bool starved;
 	uint64_t producer;
-	struct bk_hub_table numbers;   /* sequence numbers by topic hash */
-	struct bk_hub_request publish; /* template for all publishes */
+	struct bk_hub_table numbers; /* sequence numbers by topic hash */
+	/* PUBLISH request that is reused to encode every message */
+	struct bk_hub_request publish;
 
-	/* Subscriptions. */
+	/* State of the subscriptions. */
 	/* random hash key for the tables `subs` and `topics` */
 	uint8_t key[BK_HUB_KEY];
 	uint32_t id; /* identifies this client across connections; not 0 */
@@ -217,7 +233,7 @@ struct bk_hub {
 	struct bk_hub_request consume;
 	struct bk_buf scratch;
 
-	/* Hubs and owners. */
+	/* The known hubs, and which hub owns each shard or topic. */
 	struct bk_hub_links links;
 	int64_t any_due; /* when to try connecting to another hub */
 	enum bk_hub_region region;
@@ -228,8 +244,9 @@ struct bk_hub {
 	/* holds all requests until the client knows whether the hubs are
 	 * hub-relay or Java hubs */
 	struct bk_hub_route *start;
-	struct bk_hub_route *any; /* for queries that any hub can serve */
-	uint64_t version;         /* version of the shard-to-hub map in use */
+	/* request queue for the queries that any hub can serve */
+	struct bk_hub_route *any;
+	uint64_t version; /* version of the shard-to-hub map in use */
 	/* number of consecutive responses whose shard-to-hub map was older than
 	 * `version` */
 	unsigned older;
@@ -249,9 +266,11 @@ struct bk_hub {
 	 * already in flight. */
 	struct bk_hub_routes throttled;
 	bool troubled;
-	int64_t needed; /* when need() was last called */
-	char why[400];  /* description of the last error */
-	bool explained; /* a hub has given the cause of the current outage */
+	/* when the application's need() callback was last called */
+	int64_t needed;
+	char why[400]; /* description of the last error */
+	/* true once a hub has reported why requests currently fail */
+	bool explained;
 	/* True if the last error was a failure to authenticate or authorize. */
 	bool refused;
 };
@@ -397,13 +416,14 @@ void bk_hub_redirect_annotate(const struct bk_hub_route *r,
 /* hub_link.c */
 /* Find or create the link to an address. Return NULL if out of memory. */
 struct bk_hub_link *bk_hub_link_get(struct bk_hub *h, struct bk_bytes address);
-/* Return the connection to use for `address`, which the hub at the other end of
- * `from` reports as its own. Unless `address` is already connected, it becomes
- * an alias of `from`. This avoids a second connection to the same hub. */
+/* Return the connection to use for `address`. The hub connected through `from`
+ * has reported that this address is its own. If there is no connection to
+ * `address` yet, `from` is used, which avoids a second connection to the same
+ * hub. */
 struct bk_hub_link *bk_hub_link_self(struct bk_hub_link *from,
     struct bk_bytes address);
 void bk_hub_link_free(struct bk_hub_link *link);
-/* Request a connection, now or when the link's backoff ends. */
+/* Connect to the hub, either now or when its reconnect delay ends. */
 void bk_hub_link_connect(struct bk_hub_link *link);
 void bk_hub_link_due(struct bk_hub_link *link, int64_t now);
 /* Connect to one more hub. Of the disconnected hubs, choose the one whose
@@ -450,7 +470,8 @@ void bk_hub_sub_stop(struct bk_hub_sub *s, unsigned flags);
 /* hub_deliver.c */
 void bk_hub_deliver(struct bk_hub_link *link, const struct bk_hub_response *r,
     struct bk_bytes frame);
-/* Schedule a CONSUME for the end of the loop iteration. */
+/* Schedule a CONSUME request, which acknowledges messages, for the end of this
+ * event loop iteration. */
 void bk_hub_sub_schedule_consume(struct bk_hub_sub *s);
 /* Send CONSUME now if the subscription is attached. */
 void bk_hub_sub_consume_now(struct bk_hub_sub *s);

@@ -61,8 +61,9 @@ link_of(struct bk_hub *h, struct bk_bytes text)
 	    (struct bk_bytes){(uint8_t *)address, strlen(TCP) + len}));
 }
 
-/* Every request in flight gets the same redirect; only the first is
- * recorded. */
+/* Handle a redirect. With hub-relay, ask again which hub owns each shard. With
+ * a Java hub, record the hub that the redirect names. All requests in flight
+ * get the same redirect, so only the first one is recorded. */
 void
 bk_hub_redirected(struct bk_hub_route *r, struct bk_hub_link *from,
     const struct bk_hub_response *response)
@@ -78,8 +79,8 @@ bk_hub_redirected(struct bk_hub_route *r, struct bk_hub_link *from,
 	r->redirects++;
 }
 
-/* After too many redirects in a row, the route backs off and then starts again
- * at the default hub. */
+/* Send the topic's requests to the hub named in the last redirect. After too
+ * many redirects in a row, return false and start again at the default hub. */
 bool
 bk_hub_redirect_follow(struct bk_hub_route *r)
 {

@@ -26,12 +26,16 @@
 #define UNIX "unix:"
 
 static const struct bk_conn_config conn_config = {
-    /* This is the frame limit of Apache's clients. */
+    /* Accept the same maximum frame size as Apache's clients. */
     .max_frame = 2 * 1024 * 1024,
-    /* the limit on unacknowledged messages already bounds the output */
+    /*
+ * The output buffer needs no limit of its own, because the number and size of
+ * unacknowledged messages are limited.
+ */
     .out_high = SIZE_MAX,
     .frame_timeout = 30 * BK_SECOND,
-    .write_timeout = 0, /* a hub may apply backpressure for a long time */
+    /* no timeout, because a busy hub may stop reading for a long time */
+    .write_timeout = 0,
 };
 
 bool
@@ -54,7 +58,7 @@ bk_hub_address_valid(struct bk_bytes address)
 	    host[0] != '\0' && port != 0);
 }
 
-/* The list of links. */
+/* The functions below find, create and free the state kept for each hub. */
 
 static bool
 same(const char *text, struct bk_bytes bytes)
@@ -114,8 +118,8 @@ bk_hub_link_self(struct bk_hub_link *from, struct bk_bytes address)
 	if (link != NULL && link->state == BK_LINK_IS_UP)
 		return (link);
 	free(from->alias);
-	/* If strndup() fails, the only effect is a second connection to this
-	 * hub. */
+	/* Remember the hub's second address. If strndup() fails, the client
+	 * merely opens a second connection to the same hub. */
 	from->alias = strndup((const char *)address.data, address.len);
 	return (from);
 }
@@ -179,13 +183,14 @@ on_end(void *arg, enum bk_conn_end why, const char *what)
 	if (why == BK_CONN_REFUSED)
 		link->hub->refused = true;
 	else if (link->hub->refused)
-		/* do not overwrite the reason for the hub's refusal */
+		/* A hub refused this client earlier. Keep that error text,
+		 * which is more useful than this one. */
 		what = NULL;
 	link_down(link,
 	    why == BK_CONN_CLOSED ? "sent a malformed response" : what);
 }
 
-/* Frames. */
+/* The functions below decode and dispatch the frames that a hub sends. */
 
 static bool
 on_frame(void *arg, uint8_t *payload, size_t len)
@@ -222,7 +227,7 @@ static const struct bk_conn_events conn_events = {
     .end = on_end,
 };
 
-/* Connecting. */
+/* The functions below connect to a hub. */
 
 /* Enable TCP keepalive. An idle subscriber sends nothing, so it would otherwise
  * never notice that the hub's machine has died. */

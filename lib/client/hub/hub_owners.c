@@ -1,9 +1,10 @@
 /*
  * hub_owners.c - maintains the owner map, which says which hub owns each shard.
  *
- * The client queries the map when it first connects, after each redirect or
- * lost connection, and periodically, because a hung hub keeps its connections
- * open. A Java hub rejects the query, which reveals the type of the region.
+ * The client queries the map when it first connects, and after each redirect or
+ * lost connection. It also queries periodically, because a hung hub causes
+ * neither. A Java hub rejects the query, and the client thereby learns that it
+ * is talking to Java hubs.
  */
 #include "client/hub/hub_impl.h"
 
@@ -14,7 +15,7 @@
 #define QUERY_TIMEOUT (1 * BK_SECOND)
 #define LEVEL_MAX 4 /* longest backoff between queries: 160 ms */
 
-/* Applying the owner map, which says which hub owns each shard. */
+/* The functions below apply a response that says which hub owns each shard. */
 
 static bool
 same_region(const struct bk_hub *h, const struct bk_hub_owners *o)
@@ -72,9 +73,9 @@ apply_map(struct bk_hub_link *from, const struct bk_hub_owners *o)
 }
 
 /* Return whether to ignore a shard-to-hub map because it is older than the one
- * in use. It may come from a hub that is cut off. If the next map is older too,
- * accept that one, because the metadata store may have been restored from a
- * backup. */
+ * in use. Such a map may come from a hub that is cut off from the metadata
+ * store. A second older map in a row is accepted, because the metadata store
+ * may have been restored from a backup. */
 static bool
 is_outdated(struct bk_hub *h, const struct bk_hub_owners *o)
 {
@@ -114,9 +115,10 @@ schedule_next_query(struct bk_hub *h)
 		return;
 	}
 	h->owners_due = now + bk_hub_backoff(h->owners_level);
-	/* If repeated queries yield no working owner for some shard, connect to
-	 * another hub. The connected hubs may be cut off from the metadata
-	 * store. */
+	/* Some shard still has no working owner, so back off further. At the
+	 * longest backoff, connect to one more hub as well. The connected hubs
+	 * may be cut off from the metadata store and have outdated
+	 * information. */
 	if (h->owners_level < LEVEL_MAX)
 		h->owners_level++;
 	else
@@ -150,7 +152,7 @@ bk_hub_owners_handle_response(struct bk_hub_link *link,
 	schedule_next_query(h);
 }
 
-/* Asking the hubs which hub owns each shard. */
+/* The functions below ask the hubs which hub owns each shard. */
 
 void
 bk_hub_owners_schedule(struct bk_hub *h)
@@ -166,9 +168,9 @@ bk_hub_owners_schedule(struct bk_hub *h)
 	bk_hub_wake(h, h->owners_due);
 }
 
-/* Choose the topic to name in the query for shard owners. A Java hub looks up
- * the topic's owner before it rejects the query, so name a topic that the
- * client needs anyway. */
+/* Choose the topic to put in the query that asks which hub owns each shard. A
+ * Java hub rejects that query, but first looks up the topic's owner. Using the
+ * topic of a waiting request means that this lookup is not wasted. */
 static struct bk_bytes
 query_topic(const struct bk_hub *h)
 {
@@ -220,9 +222,9 @@ next_to_query(struct bk_hub *h)
 	return (NULL);
 }
 
-/* If a hub does not respond within QUERY_TIMEOUT, the query goes to the next
- * hub. The silent hub may be hung, and other hubs may have taken over its
- * shards. */
+/* Ask a hub which hub owns each shard, if that query is due. If no response
+ * arrives within QUERY_TIMEOUT, ask the next hub. The silent hub may be hung,
+ * and other hubs may have taken over its shards. */
 void
 bk_hub_owners_due(struct bk_hub *h, int64_t now)
 {
@@ -242,7 +244,7 @@ bk_hub_owners_due(struct bk_hub *h, int64_t now)
 		bk_hub_wake(h, h->owners_due);
 }
 
-/* Reacting to established and lost connections. */
+/* The functions below run when a connection is established or lost. */
 
 /* Return a connected hub, or else the hub whose reconnect delay ends first. */
 static struct bk_hub_link *

@@ -1,11 +1,12 @@
 /*
- * hub_publish.c - publishes messages. Each is copied, encoded straight into the
- * connection's output, and kept until its response arrives.
+ * hub_publish.c - publishes messages.
  *
- * Messages carry a sequence number per topic, so that hub-relay can discard
- * duplicates. For each topic hash, a table value packs the last number assigned
- * (high bits) and the count of unacknowledged messages (low 16 bits). Topics
- * with the same hash share one sequence, which is harmless.
+ * Each message is copied and kept until its response arrives. It carries a
+ * sequence number per topic, so that hub-relay can discard duplicates.
+ *
+ * A hash table has one 64-bit value for each topic hash. The high bits are the
+ * last sequence number assigned, and the low 16 bits count the unacknowledged
+ * messages. Topics with the same hash share one sequence, which is harmless.
  */
 #include "client/hub/hub_impl.h"
 
@@ -14,14 +15,18 @@
 #include <sodium.h>
 #include <string.h>
 
-#define PENDING_BITS 16 /* enough to count to BK_HUB_WINDOW */
+/* width of a topic's count of unacknowledged messages, which can reach
+ * BK_HUB_WINDOW */
+#define PENDING_BITS 16
 #define PENDING_MASK ((UINT64_C(1) << PENDING_BITS) - 1)
-#define PRODUCER_BITS 56 /* size of a producer id; fits into an 8-byte varint */
+/* width of the random id that identifies this publisher; 56 bits fit into an
+ * 8-byte varint */
+#define PRODUCER_BITS 56
 
 static_assert(BK_HUB_WINDOW <= PENDING_MASK,
     "the window must fit into PENDING_BITS");
 
-/* Sequence numbers. */
+/* The functions below assign sequence numbers to published messages. */
 
 int
 bk_hub_publish_number(struct bk_hub *h, struct bk_hub_call *c, uint64_t hash)
@@ -61,7 +66,7 @@ bk_hub_publish_reset(struct bk_hub *h)
 	h->producer = h->producer >> (64 - PRODUCER_BITS) | 1;
 }
 
-/* Messages. */
+/* The functions below queue, send and complete publish requests. */
 
 static bool
 is_full(const struct bk_hub *h, size_t size)
@@ -162,9 +167,9 @@ bk_hub_published(struct bk_hub *h, struct bk_hub_call *c, enum bk_status status,
 	h->pending_bytes -= bk_buf_len(&c->content);
 	if (c->publish.number != 0) {
 		slot = bk_hub_table_find(&h->numbers, c->publish.hash, NULL);
-		/* The slot may be missing, because the table of sequence
-		 * numbers is cleared when the client finds itself talking to a
-		 * different region. */
+		/* Decrement the topic's count of unacknowledged messages. The
+		 * topic may be missing from the table, which is cleared when
+		 * the client connects to the hubs of a different region. */
 		if (slot != NULL && (slot->value & PENDING_MASK) > 0)
 			slot->value--;
 	}

@@ -42,8 +42,9 @@ bk_hub_each_route(struct bk_hub *h, bk_hub_route_fn *fn, void *arg)
 	}
 }
 
-/* Moving requests to new routes when the type of the hubs or their sharding is
- * first learned, or changes. */
+/* The functions below redistribute the pending requests over new routes. That
+ * is needed when the client learns the type of the hubs or their number of
+ * shards, and when either changes. */
 
 /* Move each pending request of `from` to the route that its topic now maps to.
  * A request fails if memory runs out; its callback runs later, from the event

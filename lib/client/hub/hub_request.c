@@ -62,9 +62,10 @@ bk_hub_other_send(struct bk_hub_call *c, struct bk_buf *out)
 	return (bk_hub_request_encode(r, out));
 }
 
-/* Continue bk_hub_retain() after a response: create the subscription if it is
- * missing, or detach from it on a Java hub. Return false if no further request
- * was sent; *status is then the final result. */
+/* Send the follow-up request of bk_hub_retain(), if one is needed. A missing
+ * subscription is created. On a Java hub, a subscription that the previous
+ * request attached to is closed again. Return false if nothing was sent;
+ * *status is then the final result. */
 static bool
 continue_retain(struct bk_hub *h, const struct bk_hub_call *c,
     enum bk_status *status)
@@ -83,7 +84,9 @@ continue_retain(struct bk_hub *h, const struct bk_hub_call *c,
 		 * messages, so close the subscription again. */
 		next.op = BK_HUB_CLOSE;
 	} else {
-		/* EHELD means that the subscription is in use, so it exists. */
+		/* EHELD means that another client is using the subscription.
+		 * The subscription therefore exists, which is all that the
+		 * caller needs. */
 		if (*status == BK_EHELD)
 			*status = BK_OK;
 		return (false);
@@ -152,9 +155,10 @@ bk_hub_unsubscribe(struct bk_hub *h, struct bk_bytes topic,
 	return (bk_hub_request_topic(h, &r, cb, arg) != NULL ? 0 : -1);
 }
 
-/* BK_SUB_CHECK asks whether any subscription retains the topic's messages. A
- * hub without support for that flag checks only whether the named subscription
- * exists. */
+/* Ask the hub to keep the topic's messages. The first request is a SUBSCRIBE
+ * with the flag BK_SUB_CHECK, which asks whether any subscription already
+ * retains them. A hub that does not know the flag looks only for the
+ * subscription named `subscriber`. */
 int
 bk_hub_retain(struct bk_hub *h, struct bk_bytes topic,
     struct bk_bytes subscriber, bk_hub_done_cb *cb, void *arg)

@@ -55,7 +55,7 @@ bk_hub_route_set_queue(struct bk_hub_route *r, struct bk_hub_routes *queue)
 		TAILQ_INSERT_TAIL(queue, r, waits);
 }
 
-/* Backoff. */
+/* The functions below pause a route after a refusal, and resume it. */
 
 static void
 back_off(struct bk_hub_route *r)
@@ -90,7 +90,7 @@ bk_hub_route_resume(struct bk_hub_route *r)
 	bk_hub_route_send(r);
 }
 
-/* Sending. */
+/* The functions below send a route's queued requests. */
 
 static void
 send_calls(struct bk_hub_route *r)
@@ -154,7 +154,7 @@ bk_hub_route_unthrottle(struct bk_hub *h)
 	}
 }
 
-/* Adding and removing requests. */
+/* The functions below add requests to a route and remove them. */
 
 void
 bk_hub_route_start_timeout(struct bk_hub_route *r)
@@ -211,11 +211,11 @@ bk_hub_route_refused(struct bk_hub_route *r, struct bk_hub_call *c)
 	drain(r);
 }
 
-/* Switching a route to another hub or connection. */
+/* The functions below switch a route to another hub or connection. */
 
 /* Mark the requests in flight as unsent, so that they are sent again. A publish
- * to a Java hub fails with EOUTCOME instead. That hub may have stored the
- * message and cannot detect a duplicate. */
+ * to a Java hub is not resent, but fails with EOUTCOME. The Java hub may
+ * already have stored the message, and would store it twice. */
 static void
 requeue_calls(struct bk_hub_route *r)
 {
@@ -275,8 +275,8 @@ bk_hub_route_fail(struct bk_hub_route *r)
 		    c->tried || c->link != NULL ? BK_EOUTCOME : status);
 	TAILQ_FOREACH(s, &r->queued, next)
 		n++;
-	/* End only the n subscriptions counted above, not those that the
-	 * callbacks create meanwhile. */
+	/* End the n subscriptions that are queued now. Their callbacks may
+	 * queue new subscriptions, which must not be ended. */
 	for (; n > 0 && (s = TAILQ_FIRST(&r->queued)) != NULL; n--)
 		bk_hub_sub_end(s, status, NULL);
 	r->since = bk_clock_coarse();

@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Lookup by topic and subscriber name. */
+/* The functions below find a subscription by topic and subscriber name. */
 
 struct bk_bytes
 bk_hub_sub_topic(const struct bk_hub_sub *s)
@@ -75,8 +75,9 @@ bk_hub_sub_find(const struct bk_hub *h, struct bk_bytes topic,
 	return (slot != NULL ? slot->item : NULL);
 }
 
-/* State changes. A QUEUED subscription is in its route's `queued` list, an
- * ENDED one is in no list, and all others are in the route's `active` list. */
+/* The functions below change a subscription's state. A QUEUED subscription is
+ * in its route's `queued` list, an ENDED one is in no list, and all others are
+ * in the route's `active` list. */
 
 static void
 unlist(struct bk_hub_sub *s)
@@ -91,8 +92,9 @@ unlist(struct bk_hub_sub *s)
 	s->state = BK_SUB_ENDED;
 }
 
-/* Queueing a subscription normally starts the route's timeout. A retry after an
- * unsuccessful SUBSCRIBE does not, so that repeated refusals still time out. */
+/* Change a subscription's state. Entering BK_SUB_QUEUED normally starts the
+ * request timeout. The timeout is not restarted when a SUBSCRIBE is retried, so
+ * that repeated refusals eventually time out. */
 void
 bk_hub_sub_set_state(struct bk_hub_sub *s, enum bk_sub_state state)
 {
@@ -156,7 +158,7 @@ bk_hub_sub_move(struct bk_hub_sub *s, struct bk_hub_route *to)
 	bk_hub_route_send(to);
 }
 
-/* Creation and destruction. */
+/* The functions below create and free a subscription. */
 
 /* Allocate a subscription, its names and its encoded preferences in one
  * block. */

@@ -6,10 +6,10 @@
 
 #include "base/log.h"
 
-/* A hub reports a subscription as busy until it notices that the previous
- * connection has closed. The first SUBSCRIBE is therefore retried BUSY_TRIES
- * times. After a reconnect, SUBSCRIBE is retried until the client's timeout
- * expires. */
+/* A hub reports a subscription as in use until it notices that the previous
+ * subscriber's connection has closed. A new subscription therefore retries
+ * BUSY_TRIES times before it fails. An established subscription that is
+ * reconnecting retries until the client's timeout expires. */
 #define BUSY_TRIES 5
 #define BUSY_PAUSE (200 * BK_MS)
 
@@ -25,8 +25,9 @@ set_start(const struct bk_hub_sub *s, struct bk_hub_request *r)
 	r->seek = (enum bk_hub_seek)s->seek;
 	r->seek_to = s->seek_to;
 	if (!s->ready && s->seek == BK_SEEK_SKIP) {
-		/* A resent relative seek would skip twice. Query the position
-		 * first, and then seek to an absolute id. */
+		/* Do not send "skip N messages" to the hub, because a resent
+		 * request would skip twice. Query the position first, and later
+		 * seek to an absolute id. */
 		r->seek = BK_SEEK_NONE;
 		r->sub_flags |= BK_SUB_QUIET;
 	} else if (!s->ready && s->requested && s->mode == BK_HUB_CREATE &&
@@ -88,7 +89,7 @@ bk_hub_sub_send(struct bk_hub_sub *s, struct bk_hub_link *link)
 	return (0);
 }
 
-/* Responses to SUBSCRIBE. */
+/* The functions below handle the response to a SUBSCRIBE request. */
 
 void
 bk_hub_sub_end(struct bk_hub_sub *s, enum bk_status status,
@@ -106,8 +107,9 @@ bk_hub_sub_end(struct bk_hub_sub *s, enum bk_status status,
 		s->events->ready(s->arg, status, response);
 }
 
-/* Subscribe again with an absolute message id in place of "skip N messages",
- * now that the hub has returned the current position. */
+/* Convert a request to skip N messages into an absolute message id, and
+ * subscribe again with that id. The response `r` gives the position to count
+ * from. */
 static void
 resolve_skip(struct bk_hub_sub *s, const struct bk_hub_response *r)
 {
@@ -117,10 +119,10 @@ resolve_skip(struct bk_hub_sub *s, const struct bk_hub_response *r)
 	bk_hub_sub_retry(s);
 }
 
-/* Lower the subscription's positions to `last`, the topic's newest message id,
- * if they are beyond it. That happens after the hubs' data was restored or
- * wiped. New messages then reuse old ids and must not be dropped as
- * duplicates. */
+/* Handle message ids that have gone backwards, as they do after the hubs' data
+ * is restored or wiped. `last` is the topic's newest message id. Lower the ids
+ * that the subscription remembers to at most `last`. Otherwise new messages,
+ * which reuse old ids, would be dropped as duplicates. */
 static void
 handle_id_rollback(struct bk_hub_sub *s, uint64_t last)
 {
@@ -231,12 +233,12 @@ bk_hub_subs_retry_busy(struct bk_hub *h, int64_t now)
 	bk_hub_wake(h, h->busy_due);
 }
 
-/* Events. */
+/* The functions below handle the events that a hub sends unrequested. */
 
-/* Log a hub's notice that it has lost messages or the subscription. Log it even
- * if the subscription is closing, because its position may still move past the
- * lost messages. The hub repeats the notice when it redelivers, but each loss
- * is logged only once. */
+/* Log a hub's notice that it has lost messages or the subscription. The hub may
+ * repeat a notice, but each loss is logged only once. The notice is logged even
+ * while the subscription is closing, because the subscriber may never get it
+ * again. */
 static void
 on_notice(struct bk_hub_sub *s, const struct bk_hub_response *r)
 {
@@ -247,14 +249,16 @@ on_notice(struct bk_hub_sub *s, const struct bk_hub_response *r)
 			return;
 		s->lost = true;
 		if (s->ready) {
-			/* The hub will refuse the attach, so send a SUBSCRIBE
-			 * that creates the subscription instead. */
+			/* The hub has lost the subscription, so the pending
+			 * SUBSCRIBE cannot attach to it. Send a new SUBSCRIBE
+			 * that creates the subscription. */
 			bk_hub_sub_retry(s);
 		}
 	}
 	if (r->last != 0 && s->state != BK_SUB_ATTACHED &&
 	    s->state != BK_SUB_ENDED)
-		/* the hub will repeat the notice after the next SUBSCRIBE */
+		/* Ignore the notice of lost messages for now. The hub sends it
+		 * again after the next SUBSCRIBE. */
 		return;
 	if (r->last > s->reported)
 		s->reported = r->last;
@@ -295,7 +299,7 @@ bk_hub_handle_event(struct bk_hub_link *link, const struct bk_hub_response *r)
 	bk_hub_route_unthrottle(link->hub);
 }
 
-/* Closing. */
+/* The functions below close a subscription. */
 
 void
 bk_hub_sub_stop(struct bk_hub_sub *s, unsigned flags)
@@ -309,8 +313,9 @@ bk_hub_sub_stop(struct bk_hub_sub *s, unsigned flags)
 	};
 
 	if (link->state == BK_LINK_IS_UP)
-		/* If encoding fails, the hub closes the subscription when the
-		 * connection ends. */
+		/* An encoding error can be ignored. Without this CLOSE request,
+		 * the hub still closes the subscription when the connection
+		 * ends. */
 		(void)bk_hub_request_encode(&r, bk_hub_link_out(link));
 }
 

@@ -24,8 +24,9 @@ bk_hub_table_fini(struct bk_hub_table *t)
 	*t = (struct bk_hub_table){0};
 }
 
-/* Return the slot at which probing for a hash starts. The low bits of the hash
- * are not used, because they also select the shard. */
+/* Return the slot at which the search for a hash starts. The low bits of the
+ * hash are ignored. They select a topic's shard, so they may be the same for
+ * many items. */
 static size_t
 home_slot(const struct bk_hub_table *t, uint64_t hash)
 {
@@ -90,8 +91,8 @@ bk_hub_table_add(struct bk_hub_table *t, uint64_t hash)
 	return (insert(t, hash));
 }
 
-/* Remove an item without leaving a tombstone. Later items move back into the
- * freed slot where linear probing would otherwise no longer find them. */
+/* Remove an item without leaving a tombstone. An empty slot ends a linear
+ * probe, so the items that it would hide are moved back to fill the gap. */
 void
 bk_hub_table_remove(struct bk_hub_table *t, struct bk_hub_slot *slot)
 {

@@ -3,20 +3,21 @@
  * entry of that ledger from each bookie of its ensemble.
  *
  * After ZooKeeper is restored from a backup, its ledger id counter may be too
- * low until the bookies reconnect and correct it. The bookies reject
- * conflicting adds, but that is not enough: readers would still see the old
- * ledger's entries.
+ * low until the bookies reconnect and correct it. A new ledger may then get the
+ * id of an old one. The bookies would reject conflicting adds, but readers
+ * would still see the old ledger's entries.
  *
- * The timer is bk_meta_pause(), because closing the metadata store is how a
- * ledger creation is cancelled. The last timer callback frees the probe.
+ * A ledger creation is cancelled by closing the metadata store. The probe uses
+ * bk_meta_pause() as its timer, so that it is cancelled too. The last timer
+ * callback frees the probe.
  */
 #include "client/ledger/id_probe.h"
 
 #include <stdlib.h>
 
-/* Interval for checking the responses. Once one bookie has responded, the
- * others get until the next check, so a stalled bookie barely delays ledger
- * creation. */
+/* Interval at which the bookies' responses are checked. The wait ends at the
+ * first check after any bookie has responded. A stalled bookie therefore barely
+ * delays ledger creation. */
 #define TICK (200 * BK_MS)
 #define TICKS_MAX 15
 

@@ -57,7 +57,8 @@ struct bk_read_options {
 	 * tried. */
 	struct bk_keyring *keyring;
 	size_t window_entries; /* entries to read ahead; 0 selects 512 */
-	/* Bytes to read ahead; 0 selects 4 MiB. One entry is always allowed. */
+	/* Bytes to read ahead; 0 selects 4 MiB. An entry larger than this limit
+	 * can still be read. */
 	size_t window_bytes;
 };
 

@@ -243,7 +243,8 @@ try_next_replica(struct bk_fetch *f)
 			    request->replica->peer, &req, r->c->request_timeout,
 			    on_response, request);
 			if (request->ticket == 0)
-				/* queue full; retry next tick */
+				/* The bookie's send queue is full. The next
+				 * timer tick tries again. */
 				return (false);
 			f->tried++;
 			f->outstanding++;
@@ -278,9 +279,9 @@ bk_fetch_start(struct bk_fetch *f, int64_t entry_id, struct bk_replica *only)
 		fail(f, BK_EUNREACHABLE);
 }
 
-/* Do not try the next replica while the current bookie is still returning other
- * entries. That bookie is not stalled; it is working through earlier
- * requests. */
+/* Try the next replica if the read has stalled. A read does not count as
+ * stalled while its bookie is still returning other entries, because the bookie
+ * is then working through earlier requests. */
 void
 bk_fetch_tick(struct bk_fetch *f)
 {

@@ -25,7 +25,7 @@ struct bk_replica {
 struct bk_fetch_request {
 	struct bk_fetch *fetch;
 	struct bk_replica *replica;
-	uint64_t ticket; /* pending request, or 0 */
+	uint64_t ticket; /* handle of the pending request, or 0 */
 };
 
 /* The fetch of one entry from any of its replicas; see reader_fetch.c. */
@@ -62,14 +62,17 @@ struct bk_range {
 	int64_t head; /* next entry to deliver */
 	int64_t next; /* next entry to fetch */
 	int64_t last;
-	int64_t refreshed; /* entry that caused the last metadata reread */
-	size_t window;     /* number of slots in `ring` */
+	/* id of the entry whose failed read last caused the metadata to be
+	 * reread */
+	int64_t refreshed;
+	size_t window; /* number of slots in `ring` */
 	size_t window_bytes;
 	size_t estimate; /* expected size of an entry */
 	/* adaptive limit on the number of entries read ahead */
 	struct bk_aimd limit;
 	size_t nbackoff; /* fetches in state BK_FETCH_BACKOFF */
-	bool stuck;      /* bookies are overloaded and no entry has arrived */
+	/* true if no entry has arrived since a bookie reported overload */
+	bool stuck;
 	uint32_t stuck_since; /* tick at which `stuck` became true */
 	struct bk_replica *only;
 	struct bk_keyring *keyring; /* decryption keys, or NULL */
@@ -90,7 +93,8 @@ struct bk_poll {
 	bool reading_lac; /* the pending request is a READ_LAC */
 	int64_t since;    /* when the poll was sent */
 	bool later;       /* if true, the next poll waits for poll_timer */
-	/* highest LAC that the bookie reported without a digest */
+	/* highest LAC that the bookie has claimed; it has no digest, so it is
+	 * not trusted */
 	int64_t seen;
 	/* the bookie's authentication or access error, or BK_OK */
 	enum bk_status refusal;
@@ -99,14 +103,14 @@ struct bk_poll {
 /* The state of bk_reader_wait(); see reader_wait.c. */
 struct bk_follow {
 	bool active;
-	bool over; /* the timeout has expired */
+	bool over; /* true once the timeout of bk_reader_wait() has expired */
 	int64_t known;
 	bk_done_cb *cb;
 	void *arg;
 	struct bk_poll *polls; /* one per bookie of the last fragment */
 	int npolls;
 	int32_t version;     /* metadata version that `polls` was built from */
-	int64_t pause;       /* next delay of poll_timer */
+	int64_t pause;       /* delay before the bookies are polled again */
 	bool poll_scheduled; /* poll_timer is running */
 	struct bk_timer *poll_timer;
 	struct bk_timer *deadline;
@@ -127,12 +131,12 @@ struct bk_reader {
 	bool closed;
 
 	SLIST_HEAD(, bk_replica) replicas;
-	/* cached bookies of the fragment used last */
+	/* the bookies of the most recently used fragment */
 	struct bk_replica **ensemble;
 	/* index of the fragment cached in `ensemble`, or SIZE_MAX */
 	size_t ensemble_of;
-	/* ensemble position to read from first if every bookie has every
-	 * entry */
+	/* Ensemble position of the bookie to try first. It is used only if the
+	 * write quorum equals the ensemble size. */
 	unsigned preferred;
 
 	struct bk_range range;
@@ -176,8 +180,8 @@ void bk_fetch_start(struct bk_fetch *f, int64_t entry_id,
 /* Try the next replica if no request is pending or the pending one is slow. The
  * fetch may be in state BK_FETCH_FAILED afterwards. */
 void bk_fetch_tick(struct bk_fetch *f);
-/* Return whether the current metadata lists a bookie for this entry that the
- * failed read did not try. */
+/* Return whether the entry of a failed fetch may have moved. That is so if the
+ * current metadata lists a bookie for the entry that the fetch did not try. */
 bool bk_fetch_moved(struct bk_fetch *f);
 void bk_fetch_drop(struct bk_fetch *f);
 /* Restart a fetch that is in state BK_FETCH_BACKOFF. */

@@ -127,10 +127,13 @@ deliver(struct bk_reader *r, const struct bk_fetch *f)
 
 static void refresh_metadata(struct bk_reader *r);
 
-/* The next entry to deliver could not be read. Reread the metadata once,
- * because the entry may have moved; after that, end the read. A missing entry
- * above the LAC is the normal end of an open-ended read. A bookie's ENOLEDGER
- * becomes ENOENTRY, because the metadata shows that the ledger exists. */
+/*
+ * Handle a failure to read the next entry to deliver. The first time, reread
+ * the metadata, because the entry may have moved. The second time, end the
+ * read. If the caller asked for all unconfirmed entries, a missing entry above
+ * the LAC is the normal end. A bookie's ENOLEDGER is reported as ENOENTRY,
+ * because the metadata shows that the ledger exists.
+ */
 static void
 head_failed(struct bk_reader *r, const struct bk_fetch *f)
 {

@@ -83,7 +83,9 @@ bk_follow_notify(struct bk_reader *r)
 	else if (!r->closed && r->lac <= w->known)
 		status = w->deleted ? BK_ENOLEDGER : refusal(w);
 	if (refusal(w) != BK_OK)
-		cancel_polls(r); /* the next wait starts new polls */
+		/* All bookies rejected this client. Discard those errors, so
+		 * that the next wait asks the bookies again. */
+		cancel_polls(r);
 	w->active = false;
 	w->poll_scheduled = false;
 	r->c->env->ops->timer_stop(w->poll_timer);

@@ -113,10 +113,9 @@ retry_or_fail(struct bk_recovery *rec)
 		    bk_is_restored_open(&rec->meta))
 			bk_log(BK_LOG_ERROR,
 			    "ledger %" PRId64 ": cannot find the end of "
-			    "this restored ledger; start its bookies, or "
-			    "if they are permanently lost or all running "
-			    "already, run 'bk-ledger recover "
-			    "--lose-entries %" PRId64 "'",
+			    "this restored ledger; start all of its "
+			    "bookies and retry; as a last resort, run "
+			    "'bk-ledger recover --lose-entries %" PRId64 "'",
 			    rec->ledger_id, rec->ledger_id);
 		bk_recover_finish(rec, status, -1, 0);
 		return;

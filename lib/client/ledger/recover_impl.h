@@ -14,7 +14,7 @@
 struct bk_recover_request {
 	struct bk_recover_fetch *fetch;
 	int position;
-	uint64_t ticket; /* pending request, or 0 */
+	uint64_t ticket; /* handle of the pending request, or 0 */
 };
 
 /* The search for one entry on its replicas; see recover_read.c. */
@@ -28,20 +28,25 @@ struct bk_recover_fetch {
 	int responded;
 	int positive;
 	int negative;
-	int damaged;    /* responses without a usable copy */
-	uint32_t tick;  /* tick at which the last request was sent */
-	uint8_t *entry; /* re-encoded entry from malloc(), if present */
+	int damaged;   /* number of replicas whose copy is damaged or lost */
+	uint32_t tick; /* tick at which the last request was sent */
+	/* the entry, re-encoded for writing back; from malloc(), or NULL if not
+	 * found yet */
+	uint8_t *entry;
 	size_t len;
 	size_t payload;
-	int64_t length; /* ledger length in the entry's header */
+	/* total payload bytes of the ledger up to this entry, from the entry's
+	 * header */
+	int64_t length;
 };
 
 enum bk_recover_phase {
 	BK_RECOVER_MARK,  /* setting the state to IN_RECOVERY */
 	BK_RECOVER_FENCE, /* waiting for enough bookies to be fenced */
 	BK_RECOVER_FENCED,
-	BK_RECOVER_READ,   /* reading entries and writing them back */
-	BK_RECOVER_ADD,    /* waiting for the remaining writes */
+	BK_RECOVER_READ, /* reading entries and writing them back */
+	/* waiting until all recovered entries are written back */
+	BK_RECOVER_ADD,
 	BK_RECOVER_LENGTH, /* reading the ledger length */
 	BK_RECOVER_CLOSE,  /* setting the state to CLOSED */
 };
@@ -79,8 +84,8 @@ struct bk_recovery {
 	uint64_t silent;
 	int64_t head, next; /* entries in [head, next) are being read */
 	size_t estimate;    /* expected size of an entry */
-	/* id of the missing entry whose slower replicas are being waited for,
-	 * or -1 */
+	/* Id of an entry that enough replicas have reported missing, or -1. The
+	 * other replicas get a grace period to return it. */
 	int64_t grace_for;
 	bool grace_over;
 	uint32_t tick;
@@ -97,7 +102,8 @@ struct bk_recovery {
 	struct bk_fragment *changed;
 	size_t nchanged;
 
-	/* number of replicas tried in order to read the ledger length */
+	/* number of replicas asked for the last entry, whose header has the
+	 * ledger length */
 	int length_tried;
 	uint64_t length_ticket;
 	int64_t length_deadline;

@@ -30,9 +30,9 @@
 #define WINDOW_BYTES ((size_t)16 * 1024 * 1024)
 #define SPECULATE (2 * BK_SECOND)
 #define GRACE (300 * BK_MS)
-/* A damaged bookie never reports an entry as missing, so a lossy recovery
- * assumes the end of the ledger after this many consecutive unreadable
- * entries. */
+/* Number of consecutive unreadable entries after which bk_recover_lossy()
+ * assumes that the ledger has ended. A limit is needed because a damaged bookie
+ * returns an error instead of "no such entry". */
 #define DAMAGED_MAX 16384
 
 static struct bk_recover_fetch *
@@ -303,10 +303,13 @@ write_back_head(struct bk_recovery *rec, struct bk_recover_fetch *f)
 			return;
 		}
 		rec->lossy = true;
-		/* The add pipeline needs consecutive ids, so restart it after
-		 * the skipped entries. That cancels the pending writes of
-		 * earlier entries. The replica repair that follows a lossy
-		 * recovery copies those. */
+		/*
+		 * Unreadable entries were skipped, but the add pipeline needs
+		 * consecutive ids. Restart it at the current entry. This
+		 * cancels the pending writes of earlier entries. Those entries
+		 * are copied later, by the replica repair that follows a lossy
+		 * recovery.
+		 */
 		bk_recover_add_stop(rec);
 		if (bk_recover_add_start(rec, rec->head) != 0) {
 			bk_recover_fail(rec, BK_ENOMEM);
@@ -324,9 +327,9 @@ write_back_head(struct bk_recovery *rec, struct bk_recover_fetch *f)
 	rec->head++;
 }
 
-/* Return whether to stop waiting for an entry that enough replicas have
- * reported missing. The other replicas get a short grace period to return the
- * entry, which the first call starts. */
+/* Return whether an entry can now be treated as absent. Enough replicas have
+ * reported it missing, but the others get a short grace period to return it.
+ * The first call for an entry starts that period. */
 static bool
 is_absence_final(struct bk_recovery *rec, const struct bk_recover_fetch *f)
 {
@@ -357,9 +360,10 @@ end_reading(struct bk_recovery *rec)
 	bk_recover_step(rec);
 }
 
-/* No replica returned the entry, but too few reported it missing to end the
- * ledger here. A lossy recovery skips the entry if every replica is damaged or
- * missing. Otherwise the attempt fails. Return true if reading continues. */
+/* Handle an entry that no replica returned, but that too few replicas reported
+ * missing to prove that the ledger ends here. bk_recover_lossy() skips the
+ * entry if every replica is damaged or missing. Otherwise the recovery attempt
+ * fails. Return true if reading continues. */
 static bool
 skip_damaged(struct bk_recovery *rec, const struct bk_recover_fetch *f)
 {
@@ -376,9 +380,9 @@ skip_damaged(struct bk_recovery *rec, const struct bk_recover_fetch *f)
 	return (false);
 }
 
-/* Return whether to read on after a missing entry. In a ledger restored from a
- * backup, the listed ensemble may be outdated, so a missing entry need not be
- * the end. Reading continues until every listed bookie has reported some entry
+/* Return whether to keep reading after a missing entry. A ledger restored from
+ * a backup may list an outdated ensemble, so later entries may still exist.
+ * Reading continues until every listed bookie has reported some entry
  * missing. */
 static bool
 may_be_hole(const struct bk_recovery *rec)

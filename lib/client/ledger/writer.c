@@ -158,8 +158,10 @@ bk_writer_adopt_meta(struct bk_writer *w, const struct bk_ledger_meta *m,
 		bk_writer_fail(w, BK_ENOMEM);
 }
 
-/* Newer metadata is ignored while this writer is changing the ensemble. The
- * compare-and-set of that change will read the newer metadata anyway. */
+/* Check freshly read metadata, and fail the writer if the ledger is no longer
+ * its to write. Otherwise update the writer's copy. The copy is left alone
+ * during an ensemble change, whose compare-and-set reads the newer metadata
+ * anyway. */
 void
 bk_writer_check_meta(void *arg, enum bk_status status,
     const struct bk_ledger_meta *m, int32_t version)
@@ -199,9 +201,9 @@ pipeline_init(struct bk_writer *w, const struct bk_password *password)
 	struct bk_bytes secret = {password->data, password->len};
 	struct bk_bytes stored = {m->password, m->password_len};
 
-	/* Two passwords also match if they differ only in text encoding or line
-	 * ending. Readers derive their keys from the password in the metadata,
-	 * so the writer must too. */
+	/* The caller's password is accepted even if it differs from the stored
+	 * one in text encoding or line ending. Derive the keys from the stored
+	 * password, because readers do. */
 	if (stored.len > 0 && bk_text_same_secret(secret, stored))
 		secret = stored;
 	bk_master_key(secret.data, secret.len, key);

@@ -15,13 +15,14 @@ struct bk_keyring;
 struct bk_writer;
 
 struct bk_ledger_params {
-	int64_t ledger_id; /* -1 generates an id */
+	int64_t ledger_id; /* id of the new ledger, or -1 to generate one */
 	int ensemble_size;
 	int write_quorum;
 	int ack_quorum;
 	enum bk_digest_type digest;
 	struct bk_password password;
-	const struct bk_custom *custom; /* copied */
+	/* custom metadata for the ledger; it is copied */
+	const struct bk_custom *custom;
 	size_t ncustom;
 	/* Keys to encrypt entries with, or NULL. Must outlive the writer. */
 	struct bk_keyring *keyring;
@@ -38,8 +39,8 @@ struct bk_writer_events {
 	 * EAGAIN. */
 	void (*writable)(void *arg);
 	/*
-	 * The writer has failed. Entries after the last acknowledged one may or
-	 * may not be stored. Called once, and acked() is not called afterwards.
+	 * Called once when the writer fails; acked() is not called afterwards.
+	 * Entries after the last acknowledged one may or may not be stored.
 	 * Errors include:
 	 *
 	 * - EFENCED, ECLOSED, ENOLEDGER: another client fenced, closed or
@@ -118,7 +119,8 @@ void bk_writer_free(struct bk_writer *w);
 
 int64_t bk_writer_ledger(const struct bk_writer *w);
 int64_t bk_writer_lac(const struct bk_writer *w); /* last acked entry, or -1 */
-int64_t bk_writer_pushed(const struct bk_writer *w); /* last id used, or -1 */
+/* id of the last entry added, or -1 */
+int64_t bk_writer_pushed(const struct bk_writer *w);
 int64_t bk_writer_length(const struct bk_writer *w); /* acked payload bytes */
 /* Return the writer's copy of the metadata. version may be NULL. */
 const struct bk_ledger_meta *bk_writer_meta(const struct bk_writer *w,

@@ -51,9 +51,9 @@ bk_change_fini(struct bk_writer *w)
 }
 
 /* Fill `list` with the last ensemble in `m`, substituting the chosen spares for
- * the failed bookies. Return false if nothing is left to replace. Another
- * client may have made the change, or an earlier attempt may have succeeded
- * without a response. */
+ * the failed bookies. Return false if `m` no longer lists any of the failed
+ * bookies. That happens if another client replaced them, or if an earlier
+ * update succeeded but its response was lost. */
 static bool
 substitute(const struct bk_writer *w, const struct bk_ledger_meta *m,
     const char **list)

@@ -68,9 +68,9 @@ linger(struct bk_writer *w)
 	bk_writer_notify(w);
 }
 
-/* Closing waits for the response to a pending ensemble change. If that response
- * was lost, closing goes ahead, but rereads the metadata before its
- * compare-and-set. */
+/* Take the next step of closing the ledger. Pending adds and a pending ensemble
+ * change must finish first. If the outcome of the last ensemble change is
+ * unknown, the cached metadata may be stale and is read again. */
 void
 bk_writer_close_step(struct bk_writer *w)
 {

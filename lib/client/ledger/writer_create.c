@@ -17,13 +17,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* limit on the generated ids to try when they turn out to be in use */
+/* maximum number of generated ledger ids to try before finding an unused one */
 #define ATTEMPTS_MAX 16
 
 struct creation {
 	struct bk_client *c;
 	int64_t ledger_id; /* requested id, or -1 to generate one */
-	int64_t id;        /* id of the current attempt */
+	int64_t id;        /* ledger id that is being tried */
 	/* when the creation started, before any metadata was written */
 	int64_t began;
 	int attempts;
@@ -112,10 +112,10 @@ on_probed(void *arg, enum bk_status status)
 		else
 			bk_writer_encrypt(w, cr->keyring);
 	}
-	/* The ledger is only known to have been open when its creation began.
-	 * bk_id_probe() connected to the bookies after that, so the writer must
-	 * recheck the metadata before it trusts those connections; see
-	 * writer_verify.c. */
+	/* Another client may have fenced the ledger since its creation began,
+	 * and bk_id_probe() connected to the bookies in that time. Make the
+	 * writer reread the metadata before it counts responses on those
+	 * connections; see writer_verify.c. */
 	if (w != NULL)
 		w->pipeline.verified_at = cr->began;
 	finish(cr, status, w);

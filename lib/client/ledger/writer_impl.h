@@ -14,7 +14,9 @@ struct bk_change {
 	bool unknown;   /* the last update may or may not have been applied */
 	uint32_t again; /* tick at which to retry if `unknown` is true */
 	int64_t first;  /* first entry of the new fragment */
-	char **lost;    /* failed bookies by position; NULL if unchanged */
+	/* id of the failed bookie at each ensemble position, or NULL where the
+	 * bookie stays */
+	char **lost;
 	char **spare;
 };
 
@@ -32,9 +34,14 @@ struct bk_writer {
 	struct bk_pipeline pipeline;
 	struct bk_ledger_watch *watch;
 	struct bk_change change;
-	struct bk_timer *connect; /* connects an idle writer to its bookies */
-	bool verifying;           /* writer_verify.c is reading the metadata */
-	int64_t verify_time;      /* when writer_verify.c began its read */
+	/* timer that connects to the bookies before the first add */
+	struct bk_timer *connect;
+	/* true while the metadata is being read to confirm that the ledger is
+	 * still open */
+	bool verifying;
+	/* start time of the metadata read that confirms that the ledger is
+	 * still open */
+	int64_t verify_time;
 
 	struct bk_writer_events events;
 	void *arg;
@@ -44,13 +51,15 @@ struct bk_writer {
 	struct bk_pins pins;
 	int64_t length;        /* payload bytes of all entries added */
 	int64_t reported;      /* last entry passed to acked() */
-	enum bk_status status; /* the failure, or BK_OK */
+	enum bk_status status; /* error that stopped the writer, or BK_OK */
 	bool reported_failure;
 	bool wants_capacity;
 
-	int64_t shared;   /* highest LAC that the bookies know */
-	int64_t lac_sent; /* explicit LAC that is being or will be sent */
-	int lac_stored;   /* number of bookies that stored lac_sent */
+	int64_t shared; /* highest LAC that the bookies know */
+	/* LAC that the idle writer is sending, or is about to send, to the
+	 * bookies */
+	int64_t lac_sent;
+	int lac_stored; /* number of bookies that stored lac_sent */
 	struct bk_lac_push *pushes;
 	struct bk_timer *idle;
 
@@ -61,7 +70,8 @@ struct bk_writer {
 	bool recovered;
 	bool closed;        /* this writer has stored the state CLOSED */
 	uint32_t closed_at; /* tick at which `closed` became true */
-	bool close_ended;   /* close_status is final */
+	/* true once close_status holds the result of closing */
+	bool close_ended;
 	enum bk_status close_status;
 	bk_done_cb *close_cb;
 	void *close_arg;

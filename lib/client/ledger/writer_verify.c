@@ -62,9 +62,9 @@ bk_writer_verify(void *arg)
 	    bk_weakref_acquire(w->weakref));
 }
 
-/* Connect to the bookies before the first add. Each new connection requires a
- * metadata read. Doing that read now means that the first add does not wait for
- * the metadata store. */
+/* Connect to the bookies before the first add. Responses on a new connection
+ * count only after a metadata read confirms that the ledger is still open.
+ * Connecting early spares the first add that wait. */
 static void
 connect_early(void *arg)
 {

@@ -99,7 +99,8 @@ bk_lock_owner_self(uint64_t nonce, char out[128])
 {
 	struct lock_owner owner;
 
-	(void)self(&owner); /* the start time stays 0 if unknown */
+	/* On failure, the process's start time is recorded as 0. */
+	(void)self(&owner);
 	(void)snprintf(out, 128, "%s %ld %s %llu %llu %016llx", owner.host,
 	    owner.pid, owner.boot, owner.start, owner.pid_namespace,
 	    (unsigned long long)nonce);

@@ -15,7 +15,7 @@
 #include "client/ledger/writer.h"
 #include "meta/chain/chain.h"
 
-/* Writing. */
+/* The declarations below are for writing to a named log. */
 
 struct bk_named_log_params {
 	const char *name;
@@ -77,7 +77,7 @@ void bk_named_log_writer_close(struct bk_named_log_writer *w, bk_done_cb *cb,
     void *arg);
 void bk_named_log_writer_free(struct bk_named_log_writer *w);
 
-/* Reading. */
+/* The declarations below are for reading a named log. */
 
 struct bk_named_log_reader;
 
@@ -110,22 +110,25 @@ void bk_named_log_reader_at(struct bk_named_log_reader *r, uint64_t position,
 void bk_named_log_reader_wait(struct bk_named_log_reader *r, bk_done_cb *cb,
     void *arg);
 
-/* Administration. */
+/* The declarations below truncate, delete, configure and list named logs. */
 
 /* A retention policy. A ledger is kept only if every limit allows it. A value
  * of 0 means no limit. */
 struct bk_retention {
 	int64_t age_ms; /* drop ledgers whose newest entry is older than this */
-	int64_t bytes;  /* keep the newest ledgers that total this size */
-	int64_t count;  /* keep this many of the newest ledgers */
+	/* keep only the newest ledgers that add up to this many bytes */
+	int64_t bytes;
+	int64_t count; /* keep this many of the newest ledgers */
 };
 /*
  * Find the position of the oldest ledger that a retention policy keeps; the
  * ledgers before it have expired. If `limits` is NULL, use the log's own
- * policy. This reads the metadata of the ledgers that expire by age and of
- * those that are kept by size. With dry_run, ages are measured by this host's
- * clock instead of the metadata store's, which saves a write. Do not truncate
- * the log based on a dry run.
+ * policy. An age limit costs one metadata read per expired ledger, and a size
+ * limit costs one per kept ledger.
+ *
+ * Ages are measured by the metadata store's clock, and reading that clock
+ * requires a write. With dry_run, this host's clock is used instead. Do not
+ * truncate the log based on a dry run.
  */
 typedef void bk_named_log_expired_cb(void *arg, enum bk_status status,
     uint64_t position);

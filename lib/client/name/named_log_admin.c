@@ -1,9 +1,9 @@
 /*
  * named_log_admin.c - truncates, deletes, reconfigures and lists named logs.
  *
- * Truncation and deletion update the chain before they delete ledgers. A crash
- * in between leaves unreferenced ledgers, never a chain that refers to deleted
- * ones.
+ * Truncation and deletion remove ledgers from the log's list (its chain) before
+ * deleting them. A crash in between leaves unreferenced ledgers, but never a
+ * log that lists deleted ones.
  */
 #include "client/name/named_log.h"
 
@@ -44,8 +44,8 @@ finish(struct change *c, enum bk_status status)
 	free(c);
 }
 
-/* Deleting the ledgers at positions [from, to) of the log, and the metadata
- * nodes (pages) that listed them. */
+/* The functions below delete the ledgers at positions [from, to) of the log,
+ * and the metadata nodes (pages) that listed them. */
 
 static void remove_page(struct change *c);
 
@@ -84,7 +84,7 @@ remove_page(struct change *c)
 	char path[BK_PATH_MAX + 1];
 
 	(void)bk_chain_page_path(c->client->tree, c->chain_id,
-	    /* on failure the path is "", and the removal below fails */
+	    /* an error leaves `path` empty, which makes bk_meta_remove() fail */
 	    (c->from - 1) / BK_CHAIN_PAGE, path);
 	bk_meta_remove(c->client->tree->meta, path, BK_ANY_VERSION,
 	    page_removed, c);
@@ -129,7 +129,9 @@ page_read(void *arg, enum bk_status status, const struct bk_chain_page *page,
 
 	(void)version;
 	if (status == BK_ENONODE) {
-		c->page.n = 0; /* deleted by an earlier attempt */
+		/* An earlier attempt already deleted this page of the ledger
+		 * list, so treat the page as empty. */
+		c->page.n = 0;
 	} else if (status != BK_OK) {
 		finish(c, status);
 		return;
@@ -154,7 +156,7 @@ delete_next(struct change *c)
 		delete_from_page(c);
 }
 
-/* Updating the log's metadata. */
+/* The functions below update the log's metadata by compare-and-set. */
 
 static void
 committed(void *arg, enum bk_status status, const struct bk_chain_snapshot *at)
@@ -249,10 +251,10 @@ on_lock_node_read(void *arg, enum bk_status status,
 		commit(c);
 }
 
-/* The log was marked as deleted after its name was looked up. A DELETE still
- * goes on to delete the ledgers, because the mark may come from its own earlier
- * attempt, whose response was lost. If another client set the mark, both
- * clients delete the same ledgers, which is harmless. */
+/* Handle a log that was marked as deleted after its name was looked up. A
+ * request to delete the log goes on to delete the ledgers. The request may have
+ * set the mark itself, in an attempt whose response was lost. If another client
+ * set the mark, both clients delete the same ledgers, which is harmless. */
 static void
 handle_deleted_chain(struct change *c)
 {
@@ -275,10 +277,10 @@ chain_read(void *arg, enum bk_status status, const struct bk_chain_snapshot *at)
 		return;
 	}
 	c->at = *at;
-	/* On a retry, keep deleting from the position that the first attempt
-	 * read. That attempt may have removed ledgers from the log's list
-	 * although its response was lost, and those ledgers must still be
-	 * deleted. */
+	/* Only the first attempt records the position at which deleting starts.
+	 * An attempt whose response was lost may have removed ledgers from the
+	 * log's list. A retry no longer sees those ledgers, but must still
+	 * delete them. */
 	if (!c->was_read)
 		c->from = at->chain.first;
 	c->was_read = true;
@@ -366,7 +368,7 @@ bk_named_log_set(struct bk_client *client, const char *name,
 	bk_named_log_lookup(client->tree, c->name, name_looked_up, c);
 }
 
-/* Listing. */
+/* The state of a request to list all named logs. */
 
 struct listing {
 	bk_named_logs_cb *cb;

@@ -19,7 +19,8 @@ struct bk_named_log_reader {
 	struct bk_chain_snapshot at; /* the log's metadata as last read */
 	/* cached earlier page of the log's ledger list */
 	struct bk_chain_page page;
-	uint64_t page_number; /* number of `page`, or UINT64_MAX */
+	/* page number of the cached `page`, or UINT64_MAX */
+	uint64_t page_number;
 
 	bk_named_log_reader_cb *opened;
 	void *opened_arg;
@@ -36,7 +37,7 @@ struct bk_named_log_reader {
 static void find_ledger(struct bk_named_log_reader *r);
 static void read_watched(void *arg);
 
-/* Opening. */
+/* The functions below look up a named log and read its metadata. */
 
 static void
 finish_open(struct bk_named_log_reader *r, enum bk_status status)
@@ -79,7 +80,7 @@ name_looked_up(void *arg, enum bk_status status, int64_t chain_id)
 	bk_chain_read(r->client->tree, chain_id, BK_NO_WATCH, chain_read, r);
 }
 
-/* Finding the ledger at a position. */
+/* The functions below find the ledger at a given position of the log. */
 
 static void
 finish_lookup(struct bk_named_log_reader *r, enum bk_status status,
@@ -92,9 +93,9 @@ finish_lookup(struct bk_named_log_reader *r, enum bk_status status,
 	cb(r->found_arg, status, status == BK_OK ? &ledger : NULL);
 }
 
-/* A page of the log's ledger list was missing, so the log's metadata has been
- * reread. If the metadata has changed, a truncation removed the page, and the
- * lookup starts again. Otherwise the metadata is corrupt. */
+/* Receive the log's metadata, which was reread because a page of its ledger
+ * list was missing. If the metadata has changed, a truncation removed the page,
+ * so start the lookup again. Otherwise report corrupt metadata. */
 static void
 chain_reread(void *arg, enum bk_status status,
     const struct bk_chain_snapshot *at)
@@ -178,7 +179,7 @@ bk_named_log_reader_at(struct bk_named_log_reader *r, uint64_t position,
 	find_ledger(r);
 }
 
-/* Waiting. */
+/* The functions below wait for the log's metadata to change. */
 
 static void
 on_watch_event(void *arg, enum bk_watch_event event, const char *path)
@@ -202,7 +203,9 @@ watched_read(void *arg, enum bk_status status,
 		return;
 	}
 	if (status == BK_OK && at->version == r->at.version)
-		return; /* unchanged; wait for the watch */
+		/* The metadata is unchanged, so keep waiting for the watch to
+		 * fire. */
+		return;
 	if (status == BK_OK)
 		r->at = *at;
 	r->waiting = NULL;
@@ -231,7 +234,7 @@ bk_named_log_reader_wait(struct bk_named_log_reader *r, bk_done_cb *cb,
 	read_watched(r);
 }
 
-/* Creation and destruction. */
+/* The functions below open and free a reader. */
 
 void
 bk_named_log_reader_open(struct bk_client *c, const char *name,

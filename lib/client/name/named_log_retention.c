@@ -31,7 +31,8 @@ struct retention_scan {
 	enum { BY_AGE, BY_SIZE } by;
 	uint64_t keep;     /* position of the oldest ledger to keep, so far */
 	uint64_t position; /* position of the ledger being examined */
-	int64_t bytes;     /* size of the ledgers examined, for BY_SIZE */
+	/* total size of the ledgers examined so far for the size limit */
+	int64_t bytes;
 
 	/* true if the metadata store's clock must be read before a ledger may
 	 * expire */
@@ -40,8 +41,8 @@ struct retention_scan {
 	 * read */
 	int64_t now_ms;
 	int64_t expired_ms; /* start time of the ledger at position `keep` */
-	/* how much earlier the previous ledger's recorded creation time is than
-	 * its node's; see begun_ms() */
+	/* For the previous ledger: the creation time of its metadata node minus
+	 * the creation time that its writer recorded. See begun_ms(). */
 	int64_t lag_ms;
 };
 
@@ -73,12 +74,15 @@ begin_size(struct retention_scan *scan)
 /*
  * Return when a ledger was started, which is when the previous ledger ended.
  *
- * created_ms is when the metadata store created the ledger's node. The writer's
- * own timestamp, m->ctime_ms, is earlier if the node was restored from a dump
- * or the writer's clock was slow. Subtract that difference from created_ms, but
- * no more than the previous ledger's difference. Restored ledgers therefore
- * keep their age, while a writer with a slow clock cannot make another writer's
- * ledger expire early.
+ * created_ms is when the metadata store created the ledger's node, and
+ * m->ctime_ms is the creation time that the writer recorded. The lag is how
+ * much earlier the writer's time is. A ledger has a lag if it was restored from
+ * a dump, or if its writer's clock was slow.
+ *
+ * The result is created_ms minus the smaller of this ledger's lag and the
+ * previous ledger's lag. Restored ledgers all have a lag, so they keep their
+ * age. One writer with a slow clock cannot make another writer's ledger expire
+ * early.
  */
 static int64_t
 begun_ms(struct retention_scan *scan, const struct bk_ledger_meta *m,
@@ -142,8 +146,8 @@ on_metadata(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	bk_ledger_meta_init(&m);
 	if (status == BK_OK)
 		status = bk_ledger_meta_decode(reply->data, &m, NULL);
-	/* In the age scan, skip a ledger with corrupt metadata, so that later
-	 * ledgers can still expire. */
+	/* When applying the age limit, skip a ledger with corrupt metadata, so
+	 * that later ledgers can still expire. */
 	if (scan->by == BY_AGE && status == BK_EBADMETA)
 		status = BK_ENONODE;
 	if (status != BK_OK && status != BK_ENONODE)
@@ -165,8 +169,9 @@ on_ledger_found(void *arg, enum bk_status status,
 	char path[BK_PATH_MAX + 1];
 
 	if (status != BK_OK || ledger->position != scan->position) {
-		/* The lookup failed, or another process is truncating the log.
-		 * Stop with the result so far. */
+		/* Either the ledger could not be looked up, or another process
+		 * is truncating the log. Stop, and report the expired ledgers
+		 * found so far. */
 		finish(scan, status == BK_ENOENTRY ? BK_OK : status);
 		return;
 	}

@@ -112,10 +112,10 @@ on_open_aborted(void *arg, enum bk_status status)
 	opening_failed(w, w->status, NULL);
 }
 
-/* Fail bk_named_log_writer_open() and release the writer lock. If the log was
- * marked as ended before, restore that mark, so that readers do not wait for
- * more entries. If the metadata store is unreachable, skip the release, which
- * would only time out. */
+/* Fail bk_named_log_writer_open() and release the writer lock. If the previous
+ * writer had marked the log as ended, restore that mark, so that readers do not
+ * wait for more entries. If the metadata store is unreachable, do not try to
+ * release the lock, because that would only time out. */
 static void
 abort_open(struct bk_named_log_writer *w, enum bk_status status)
 {
@@ -149,8 +149,8 @@ fail(struct bk_named_log_writer *w, enum bk_status status)
 		w->events.failed(w->arg, status);
 }
 
-/* Deleting expired ledgers. After an error, the writer tries again when it
- * starts the next ledger. */
+/* The functions below delete expired ledgers. After an error, the writer tries
+ * again when it starts the next ledger. */
 
 static void
 trimmed(void *arg, enum bk_status status)
@@ -222,7 +222,7 @@ appended(void *arg, enum bk_status status)
 		w->events.writable(w->arg);
 }
 
-/* Creating a ledger, and forwarding the callbacks of its writer. */
+/* The functions below create a ledger and forward its writer's callbacks. */
 
 static void
 writer_acked(void *arg, int64_t last_entry)
@@ -313,7 +313,8 @@ create_ledger(struct bk_named_log_writer *w)
 	bk_writer_create(w->client, &p, &writer_events, w, ledger_created, w);
 }
 
-/* Recovering the last ledger, which the previous writer may have left open. */
+/* The functions below recover the last ledger, which the previous writer may
+ * have left open. */
 
 static void
 recovered(void *arg, enum bk_status status, int64_t last_entry, int64_t length)
@@ -400,7 +401,8 @@ on_lock_acquired(void *arg, enum bk_status status, const char *lock_owner)
 	    on_last_ledger_read, w);
 }
 
-/* Rollover: closing the current ledger and starting a new one. */
+/* The functions below roll over: they close the current ledger and start a new
+ * one. */
 
 static void
 rolled(void *arg, enum bk_status status)
@@ -429,9 +431,10 @@ on_roll_timer(void *arg)
 {
 	struct bk_named_log_writer *w = arg;
 
-	/* Retry creating a ledger after too few bookies were available.
-	 * bk_named_log_writer_add() requests this through the timer, so that no
-	 * callback runs inside that function. */
+	/* In the ROLLING step, this timer retries a ledger creation that failed
+	 * for lack of bookies. bk_named_log_writer_add() sets the timer instead
+	 * of retrying directly, so that no callback runs inside that
+	 * function. */
 	if (w->step == ROLLING) {
 		create_ledger(w);
 		return;
@@ -439,13 +442,14 @@ on_roll_timer(void *arg)
 	if (w->step != WRITING)
 		return;
 	if (bk_writer_pushed(w->writer) < 0)
-		/* keep an empty ledger for another period */
+		/* The ledger is empty, so do not roll over. Restart the age
+		 * timer instead. */
 		env(w)->timer_set(w->age, w->params.roll_age);
 	else
 		roll(w);
 }
 
-/* Closing. */
+/* The functions below close the writer. */
 
 static void
 report_closed(struct bk_named_log_writer *w)
@@ -513,7 +517,7 @@ bk_named_log_writer_close(struct bk_named_log_writer *w, bk_done_cb *cb,
 		close_now(w);
 }
 
-/* Opening, adding, freeing. */
+/* The functions below open a writer, add entries and free the writer. */
 
 static int
 copy_params(struct bk_named_log_writer *w,

@@ -14,8 +14,8 @@
 #include <string.h>
 
 #define RETRY_DELAY (100 * BK_MS)
-/* time to keep retrying a release; the lock is then left to expire with the
- * session */
+/* How long to retry releasing the lock. After that, the lock remains until the
+ * metadata store session ends. */
 #define RELEASE_TIMEOUT (5 * BK_SECOND)
 
 static void append(struct bk_writer_lock *lock);
@@ -56,11 +56,11 @@ still_owned(const struct bk_writer_lock *lock,
 	    at->chain.state == BK_CHAIN_WRITING);
 }
 
-/* Recreating the lock node after a session expires. */
+/* The functions below recreate the lock node after a session expires. */
 
-/* Retry recreating the lock node, unless the reread metadata shows that another
- * writer has taken the lock. That is not reported here; the next
- * bk_writer_lock_append() fails with EFENCED. */
+/* Receive the log's metadata, which was reread after a failure to recreate the
+ * lock node. Try again unless another writer has taken the lock. A lost lock is
+ * not reported here; the next bk_writer_lock_append() fails with EFENCED. */
 static void
 restore_reread(void *arg, enum bk_status status,
     const struct bk_chain_snapshot *at)
@@ -161,7 +161,8 @@ retry_while_held(struct bk_writer_lock *lock)
 	 * run a callback that frees the lock. */
 	bk_writer_lock_watch(lock);
 	if (lock->changed != NULL && lock->state == HELD)
-		/* this append had to wait while the lock node was recreated */
+		/* Start the append that was waiting for the lock node to be
+		 * recreated. */
 		append(lock);
 }
 
@@ -178,7 +179,7 @@ on_retry(void *arg)
 		retry_while_held(lock);
 }
 
-/* Appending a ledger and releasing the lock. */
+/* The functions below append a ledger to the log and release the lock. */
 
 static void
 change_done(struct bk_writer_lock *lock, enum bk_status status,
@@ -195,12 +196,14 @@ change_done(struct bk_writer_lock *lock, enum bk_status status,
 }
 
 /*
- * An attempt to append a ledger to the log got a version conflict or no
- * response, so the log's metadata has been reread. The append succeeded if this
- * writer still has the lock and the ledger count has grown. A conflict with the
- * log's metadata unchanged means that the new ledger's metadata changed, so
- * that ledger was fenced. In the remaining cases, retry while the lock is still
- * held.
+ * Decide the outcome of an append that got a version conflict or no response.
+ * `at` is the log's metadata, read again afterwards.
+ *
+ * - If another writer has the lock, fail with EFENCED.
+ * - If the log has gained a ledger, the append succeeded.
+ * - If the response was lost or the log's metadata has changed, retry.
+ * - Otherwise the conflict came from the new ledger's own metadata. Another
+ *   client has fenced that ledger, so fail with EFENCED.
  */
 static void
 append_reread(void *arg, enum bk_status status,
@@ -368,7 +371,7 @@ bk_writer_lock_release(struct bk_writer_lock *lock, bool ended, bk_done_cb *cb,
 		release(lock);
 }
 
-/* Creation and destruction. */
+/* The functions below create and free a struct bk_writer_lock. */
 
 struct bk_writer_lock *
 bk_writer_lock_open(struct bk_client *c, const char *name,

@@ -119,7 +119,8 @@ chain_read(void *arg, enum bk_status status, const struct bk_chain_snapshot *at)
 		return;
 	if (bk_writer_lock_is_conflict(status) ||
 	    (status == BK_OK && at->chain.state == BK_CHAIN_DELETED)) {
-		/* another client may be deleting the log */
+		/* Another client may be deleting the log, so start again after
+		 * a delay. */
 		bk_writer_lock_retry(lock);
 		return;
 	}

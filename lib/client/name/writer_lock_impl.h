@@ -9,13 +9,15 @@
 struct bk_writer_lock {
 	struct bk_client *client;
 	char name[BK_NAME_MAX + 1];
-	struct bk_chain settings; /* used if the log has to be created */
+	/* settings for the log if it has to be created */
+	struct bk_chain settings;
 	bool fence;
 	/* true if the log was marked as ended before the lock was acquired */
 	bool found_ended;
 	enum { ACQUIRING, HELD, CHANGING, RELEASED } state;
 
-	bk_writer_lock_may_cb *may; /* optional check before acquiring */
+	/* decides whether the lock may be acquired; may be NULL */
+	bk_writer_lock_may_cb *may;
 	bk_writer_lock_cb *acquired;
 	void *acquired_arg;
 	bk_done_cb *changed; /* callback of the pending append or release */
@@ -33,7 +35,9 @@ struct bk_writer_lock {
 	char lock_path[BK_PATH_MAX + 1];
 	bool append_lost;   /* the response to the append was lost */
 	bool release_ended; /* mark the log as ended on release */
-	bool release_waits; /* release once the pending change completes */
+	/* true if the lock must be released when the pending metadata update
+	 * completes */
+	bool release_waits;
 	/* true if the release need not delete the lock node, which is already
 	 * gone */
 	bool release_bare;
