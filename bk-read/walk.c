@@ -417,9 +417,9 @@ report_error(const struct reading *r, enum bk_status status)
 			    bk_decrypt_status_text(r->o->keyring, status));
 			if (status == BK_EIO)
 				bk_log(BK_LOG_ERROR,
-				    "%s: cannot read an intact replica; run "
-				    "'bk-ledger check --deep %lld' to see "
-				    "how to repair the ledger",
+				    "%s: cannot read an intact replica; to "
+				    "see how to repair the ledger, run: "
+				    "bk-ledger check --deep %lld",
 				    r->source, (long long)r->ledger_id);
 			return (bk_status_exit(status));
 		}
