@@ -6,7 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* memcpy() accesses the caller's pointer without breaking aliasing rules. */
+/* Reallocate the array that *array_ptr points to. That pointer may have any
+ * type, so it is copied with memcpy() to respect the aliasing rules. */
 static int
 resize(void *array_ptr, size_t count, size_t size)
 {
@@ -45,8 +46,8 @@ bk_array_reserve(void *array_ptr, size_t *capacity, size_t need, size_t size)
 int
 bk_array_grow(void *array_ptr, size_t count, size_t size)
 {
-	/* Capacities are powers of two, so the array can be full only if
-	 * `count` is 0 or a power of two. */
+	/* The allocated size is always a power of two. The array can therefore
+	 * be full only if `count` is 0 or a power of two. */
 	if ((count & (count - 1)) != 0)
 		return (0);
 	return (resize(array_ptr, count == 0 ? 1 : doubled(count), size));

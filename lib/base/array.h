@@ -23,7 +23,8 @@
 
 #define BK_ELEMENT_SIZE(array) sizeof(__typeof__(*(array)))
 
-/* The functions behind the macros. array_ptr points to the pointer variable. */
+/* The implementations of BK_ARRAY_RESERVE() and BK_ARRAY_GROW(). `array_ptr` is
+ * the address of the caller's array pointer. */
 int bk_array_reserve(void *array_ptr, size_t *capacity, size_t need,
     size_t size);
 int bk_array_grow(void *array_ptr, size_t count, size_t size);

@@ -15,7 +15,8 @@ void
 bk_cursor_init(struct bk_cursor *c, const void *data, size_t len)
 {
 	c->p = data;
-	c->end = len > 0 ? c->p + len : c->p; /* Avoid adding 0 to NULL. */
+	/* c->p may be NULL if len is 0, and NULL + 0 is undefined. */
+	c->end = len > 0 ? c->p + len : c->p;
 	c->failed = false;
 }
 
@@ -133,7 +134,8 @@ bk_buf_reserve(struct bk_buf *b, size_t need)
 		errno = ENOMEM;
 		return (NULL);
 	}
-	/* Compacting is only worthwhile if it frees half of the buffer. */
+	/* Move the content to the front instead of growing the buffer, but only
+	 * if that reclaims at least half of the capacity. */
 	if (len + need <= b->cap && b->start >= b->cap / 2) {
 		compact(b);
 		return (b->data + b->end);

@@ -3,9 +3,9 @@
 
 #define STEPS (UINT64_C(1) << BK_HIST_STEP_BITS)
 
-/* Each value below STEPS has its own bucket. For a larger value, the
- * BK_HIST_STEP_BITS bits after the leading 1 bit select a bucket within its
- * power of two. */
+/* Return the index of the bucket for `value`. Each value below STEPS has its
+ * own bucket. Above that, each range from 2^n to 2^(n+1) has STEPS buckets,
+ * selected by the bits after the highest 1 bit. */
 static unsigned
 bucket_of(uint64_t value)
 {

@@ -8,7 +8,7 @@
 
 #include <stdint.h>
 
-/* Each power of two is divided into 64 buckets of equal width. */
+/* Each range from 2^n to 2^(n+1) is divided into 64 buckets of equal width. */
 #define BK_HIST_STEP_BITS 6
 #define BK_HIST_BUCKETS ((64 - BK_HIST_STEP_BITS + 1) << BK_HIST_STEP_BITS)
 

@@ -28,8 +28,8 @@ bk_pin(struct bk_pins *pins)
 	pins->count++;
 }
 
-/* Remove one pin. Return false if the object has been freed, in which case the
- * caller must not touch it again. */
+/* Remove one pin (a reference that delays freeing). Returns false if the object
+ * has been freed; the caller must then not use it again. */
 static inline bool
 bk_unpin(struct bk_pins *pins, void *object)
 {
@@ -41,7 +41,8 @@ bk_unpin(struct bk_pins *pins, void *object)
 	return (alive);
 }
 
-/* Free the object's memory now, or when its last pin is removed. */
+/* Free the object now if it has no pins (references that delay freeing).
+ * Otherwise the last bk_unpin() frees it. */
 static inline void
 bk_free_when_unpinned(struct bk_pins *pins, void *object)
 {

@@ -47,15 +47,19 @@ enum bk_status {
 	BK_ESEAL,
 
 	/* Results of metadata store operations. */
-	BK_ENONODE,   /* The node does not exist. */
-	BK_EEXIST,    /* The node already exists. */
-	BK_EVERSION,  /* A compare-and-set found another version. */
-	BK_ENOTEMPTY, /* The node has children. */
-	BK_ESTORE,    /* The connection was lost; the outcome is unknown. */
-	BK_ESESSION,  /* The session has expired. */
-	BK_EACCESS,   /* The store denies access to this identity. */
-	BK_EBADMETA,  /* The metadata is unreadable or inconsistent. */
-	BK_ENEWER,    /* The metadata has an unknown format version. */
+	BK_ENONODE, /* The metadata node does not exist. */
+	BK_EEXIST,  /* The metadata node already exists. */
+	/* A conditional update failed because the node's version has
+	 * changed. */
+	BK_EVERSION,
+	BK_ENOTEMPTY, /* The metadata node has children. */
+	/* The connection to the metadata store was lost, so the operation may
+	 * or may not have taken effect. */
+	BK_ESTORE,
+	BK_ESESSION, /* The metadata store session has expired. */
+	BK_EACCESS,  /* The metadata store or a peer denied access. */
+	BK_EBADMETA, /* The metadata is unreadable or inconsistent. */
+	BK_ENEWER,   /* The metadata has an unknown format version. */
 
 	/* Local errors. */
 	BK_ENONAME,   /* The named log does not exist. */

@@ -47,8 +47,9 @@ code_unit(const struct bk_text *t, const uint8_t *p)
 					     (uint32_t)(p[1] << 8 | p[0]));
 }
 
-/* Consume one input byte. Returns true if *c now holds the next piece of text:
- * one byte of UTF-8 input, or one complete character of UTF-16 input. */
+/* Consume one input byte, and return whether *c has been set. For UTF-8 input,
+ * *c receives each byte. For UTF-16 input, *c receives a character once all of
+ * its bytes have been read. */
 static bool
 decode(struct bk_text *t, uint32_t *c)
 {
@@ -80,7 +81,7 @@ decode(struct bk_text *t, uint32_t *c)
 	return (t->why == NULL);
 }
 
-/* Returns true when the buffer holds a complete line. */
+/* Append input to t->line, and return true once the line is complete. */
 static bool
 read_line(struct bk_text *t)
 {
@@ -196,9 +197,9 @@ same_bytes(struct bk_bytes a, struct bk_bytes b)
 static struct bk_text
 secret_reader(struct bk_bytes secret)
 {
-	/* bk_password_read() strips the final LF byte of a password file. In
-	 * big-endian UTF-16 that leaves half a character, which is dropped
-	 * here. */
+	/* A password file in big-endian UTF-16 may end with a newline, the
+	 * bytes 00 0A. bk_password_read() strips only the 0A, so drop the
+	 * leftover 00 here. */
 	if (secret.len % 2 == 1 && secret.data[0] == 0xfe &&
 	    secret.data[secret.len - 1] == 0)
 		secret.len--;

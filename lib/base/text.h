@@ -21,10 +21,11 @@ enum bk_comments {
 	/* Lines keep their comment characters and outer blanks. */
 	BK_COMMENTS_NONE,
 	BK_COMMENTS_ANYWHERE, /* Any "#" starts a comment. */
-	/* A comment starts at a word that begins with "#" or ";", or is
-	 * "//". */
+	/* A comment starts at the word "//", or at any word that begins with
+	 * "#" or ";". */
 	BK_COMMENTS_CONFIG,
-	BK_COMMENTS_SPACED, /* A comment starts at a word made of "#" only. */
+	/* A comment starts at one or more "#" that stand alone as a word. */
+	BK_COMMENTS_SPACED,
 };
 
 /* The state of a line reader. The caller sets the first four members and zeroes
@@ -60,34 +61,33 @@ char *bk_text_read(struct bk_text *t, FILE *stream);
 /* Wipes and frees the line buffer. */
 void bk_text_fini(struct bk_text *t);
 
-/*
- * Read all of fd into the uninitialized buffer `file`, and close fd. If fd is
- * -1, as after a failed open(), fail with errno unchanged. Returns 0, or -1
- * with errno and nothing to free. EFBIG means more than `max` bytes.
- */
+/* Read all of fd into the uninitialized buffer `file`, and close fd. Returns 0,
+ * or -1 with errno and nothing to free. errno is EFBIG if the file exceeds
+ * `max` bytes. If fd is -1, as after a failed open(), the call fails and leaves
+ * errno unchanged. */
 int bk_text_load(int fd, size_t max, struct bk_buf *file);
-/* Wipes and frees a loaded file. */
+/* Wipe and free a buffer that bk_text_load() filled. */
 void bk_text_unload(struct bk_buf *file);
 
-/* Whether two secrets are equal, or are the same single line of text in
- * different encodings or with different line endings. */
+/* Return whether two secrets are the same. Secrets that consist of one line of
+ * text may differ in their encoding and line ending. */
 bool bk_text_same_secret(struct bk_bytes a, struct bk_bytes b);
 
 /* The following functions split a line in place (text_field.c). */
 
-/* Returns the number of bytes of the blanks at the start of text. */
+/* Return the length in bytes of the leading blanks in `text`. */
 size_t bk_text_blanks(const char *text);
 /* Removes the blanks and line endings at both ends. */
 char *bk_text_trim(char *text);
 /* Truncate the line where its comment starts, if it has one. */
 void bk_text_uncomment(char *line, enum bk_comments comments);
-/* Removes outer blanks and one pair of quotes. Returns NULL with *why if an
- * opening quote is not closed at the end of the text. */
+/* Remove the surrounding blanks and one pair of quotes. If the text starts with
+ * a quote but does not end with a matching one, return NULL and set *why. */
 char *bk_text_unquote(char *text, const char **why);
-/* Return the next word of *rest, NUL-terminated in place. A word is quoted, or
- * ends at a blank or at a character in `separators`. *rest advances past the
- * word, blanks and at most one separator. *found is set to that separator, or
- * to 0. Returns NULL if a quote is not closed. */
+/* Return the next word of *rest, NUL-terminated in place. A word is either a
+ * quoted string, or text up to a blank or a character in `separators`. *rest is
+ * advanced past the word, any blanks and at most one separator. *found is set
+ * to that separator, or to 0. Returns NULL if a quote is not closed. */
 char *bk_text_word(char **rest, const char *separators, char *found);
 /* Splits "name value", "name = value" or "name: value" and returns the name.
  * *value is NULL if the name stands alone. Returns NULL with *why on

@@ -158,8 +158,8 @@ bk_text_setting(char *line, char **value, const char **why)
 	    (separator == '=' && *line == '>'))
 		*why = "expected NAME VALUE or NAME = VALUE";
 	else if (((unsigned char)*line & 0xc0) == 0x80)
-		/* A UTF-8 character cannot start with this byte. It is probably
-		 * a quote or a blank in a Windows code page. */
+		/* The first byte of the value cannot start a UTF-8 character.
+		 * It is probably a quote or a blank in a Windows code page. */
 		*why = "the value is not UTF-8; save the file as UTF-8";
 	else if ((separator == '\0' && *line == '\0') ||
 	    (*value = bk_text_unquote(line, why)) != NULL)

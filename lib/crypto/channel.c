@@ -39,8 +39,9 @@ struct bk_channel {
 	stream sending, receiving;
 	uint64_t sent; /* Plaintext bytes sent with the current key. */
 	bool is_initiator;
-	bool is_known;   /* The peer's identity is verified. */
-	bool noise_done; /* The Noise handshake is complete and wiped. */
+	bool is_known; /* True once the peer's public key is verified. */
+	/* True once the Noise handshake is complete and its state is wiped. */
+	bool noise_done;
 	bool can_send, can_receive;
 	bool has_failed; /* An error made the channel unusable. */
 };
@@ -90,7 +91,7 @@ bk_channel_can_receive(const struct bk_channel *c)
 	return (c->can_receive);
 }
 
-/* The encrypted streams. */
+/* Functions for the encrypted streams. */
 
 static size_t
 start_sending(struct bk_channel *c, const uint8_t key[BK_NOISE_KEY],
@@ -160,7 +161,8 @@ write_next(struct bk_channel *c, uint8_t out[BK_HANDSHAKE_MAX])
 {
 	struct bk_bytes id = {c->self->public, BK_PUBLIC_KEY};
 
-	/* The first message is not encrypted, so it omits the identity. */
+	/* The first handshake message is not encrypted, so leave this program's
+	 * public key out of it. */
 	if (c->noise.messages == 0)
 		id.len = 0;
 	return (bk_noise_write(&c->noise, id, out));
@@ -181,7 +183,8 @@ verify_identity(struct bk_channel *c, size_t len)
 	return (0);
 }
 
-/* Process a Noise message. Its payload is empty or the peer's identity. */
+/* Process a handshake message from the peer. Its payload is either empty or the
+ * peer's Ed25519 public key. */
 static int
 read_next(struct bk_channel *c, struct bk_bytes message)
 {

@@ -30,14 +30,17 @@
 
 #define BK_HANDSHAKE_MAX 137 /* Size limit of a handshake message. */
 
-#define BK_BATCH_MAX 65536 /* Plaintext bytes per batch. */
-/* Bytes before a batch's data: a u32 length and an encrypted tag byte. */
+/* Maximum plaintext bytes in a batch (one encrypted block). */
+#define BK_BATCH_MAX 65536
+/* Size of the header of an encrypted block (batch): a 4-byte length and one
+ * encrypted tag byte. */
 #define BK_BATCH_HEAD 5
 #define BK_BATCH_TAIL 16 /* Trailer: the authentication tag. */
-/* Largest valid value of a batch's length prefix. */
+/* Maximum size of an encrypted block (batch), without its length prefix. */
 #define BK_BATCH_CIPHERTEXT_MAX (BK_BATCH_MAX + 17)
 
-#define BK_CHANNEL_REKEY ((uint64_t)64 << 20) /* Plaintext bytes per key. */
+/* The key is replaced after it has encrypted this many bytes. */
+#define BK_CHANNEL_REKEY ((uint64_t)64 << 20)
 
 struct bk_channel;
 

@@ -16,7 +16,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* The values are those stored in ledger metadata. */
+/* Digest types. Ledger metadata stores these numeric values. */
 enum bk_digest_type {
 	BK_DIGEST_CRC32 = 1,
 	BK_DIGEST_HMAC = 2,
@@ -85,8 +85,8 @@ enum bk_status bk_entry_verify(const struct bk_digester *d,
     struct bk_bytes entry, int64_t ledger_id, int64_t entry_id,
     struct bk_entry_header *h, struct bk_bytes *payload);
 
-/* Encode an explicit LAC packet and return its size, or verify one and return
- * BK_OK or BK_EDIGEST. */
+/* bk_lac_encode() writes an explicit LAC packet and returns its size.
+ * bk_lac_verify() checks such a packet and returns BK_OK or BK_EDIGEST. */
 size_t bk_lac_encode(const struct bk_digester *d, int64_t ledger_id,
     int64_t lac, uint8_t out[BK_LAC_PACKET_MAX]);
 enum bk_status bk_lac_verify(const struct bk_digester *d,

@@ -31,7 +31,8 @@
 #define BK_ENCRYPT_MARK_VALUE "1"
 
 struct bk_encrypt_key {
-	uint32_t id; /* Derived from the secret; stored in each ciphertext. */
+	/* Key id, derived from the secret and stored in each ciphertext. */
+	uint32_t id;
 	uint8_t secret[BK_ENCRYPT_KEY_SIZE];
 };
 
@@ -77,10 +78,13 @@ void bk_encrypt_entry(struct bk_keyring *s, int64_t ledger_id, int64_t entry_id,
 enum bk_status bk_decrypt_entry(struct bk_keyring *s, int64_t ledger_id,
     int64_t entry_id, struct bk_bytes ciphertext, struct bk_bytes *payload);
 
-/* Encrypt or decrypt the body of a message. The headers, an encoded Map, stay
- * readable but are authenticated. The result is valid until s is used again.
- * Encryption returns 0, or -1 when out of memory. Decryption has the errors of
- * bk_decrypt_entry(). */
+/*
+ * Encrypt or decrypt the body of a message. `headers` holds the message headers
+ * as an encoded Hedwig Map; they are authenticated but not encrypted. The
+ * result is valid until the keyring `s` is used again. Encryption returns 0, or
+ * -1 when out of memory. Decryption returns the same errors as
+ * bk_decrypt_entry().
+ */
 int bk_encrypt_message(struct bk_keyring *s, struct bk_bytes topic,
     struct bk_bytes headers, struct bk_bytes body, struct bk_bytes *ciphertext);
 enum bk_status bk_decrypt_message(struct bk_keyring *s, struct bk_bytes topic,

@@ -13,7 +13,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define BK_PUBLIC_KEY 32      /* Size in bytes. */
+#define BK_PUBLIC_KEY 32      /* Size of a public key, in bytes. */
 #define BK_PUBLIC_KEY_TEXT 45 /* Size in base64, with the NUL. */
 
 struct bk_identity {
@@ -33,10 +33,10 @@ enum bk_status bk_identity_create(const char *path, struct bk_identity *id);
  * have access to the file, or BK_ECONFIG if it contains no valid key. */
 enum bk_status bk_identity_read(const char *path, struct bk_identity *id);
 
-/* Check the permissions of an open file that contains secrets, as ssh does.
- * Returns the file's mode if this user owns the file and other users have
- * access. Otherwise returns 0, as it does for any file with another owner, such
- * as a systemd credential. */
+/* Check whether an open file of secrets is exposed to other users, as ssh does.
+ * Returns the file's mode if this user owns the file and others have access,
+ * and 0 otherwise. A file with another owner, such as a systemd credential,
+ * always passes. */
 unsigned bk_secret_exposed(int fd);
 
 void bk_public_key_print(const uint8_t key[BK_PUBLIC_KEY],

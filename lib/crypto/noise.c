@@ -206,7 +206,8 @@ get_ephemeral(struct bk_noise *n, struct bk_bytes *from)
 	return (0);
 }
 
-/* Process the keys that precede the payload of a message. */
+/* Read the peer's public keys from the start of a handshake message, and mix
+ * them into the handshake state. */
 static int
 get_keys(struct bk_noise *n, struct bk_bytes *from)
 {

@@ -62,8 +62,9 @@ parse_right(struct bk_rights *r, char **rest)
 	if ((word = bk_text_word(rest, "=,", &separator)) != NULL)
 		grant.right = find_right(word);
 	if (word != NULL && separator == '=') {
-		/* In "add= read", the pattern is empty and "read" is a
-		 * right. */
+		/* A blank directly after "=" ends the pattern. For example,
+		 * "add= read" is the right "add" with an empty pattern,
+		 * followed by the right "read". */
 		if (equals == word + strlen(word) && *rest > equals + 1)
 			pattern = "";
 		else if ((pattern = parse_pattern(rest)) == NULL)

@@ -42,8 +42,8 @@ void bk_rights_fini(struct bk_rights *r);
  * whether the right is granted for all names. */
 bool bk_rights_allow(const struct bk_rights *r, enum bk_right right,
     struct bk_bytes name);
-/* Return whether r grants this right with a name pattern, as in
- * "read=logs-*". */
+/* Return whether r contains a grant of `right` that is limited to a name
+ * pattern, such as "read=logs-*". */
 bool bk_rights_by_name(const struct bk_rights *r, enum bk_right right);
 /* Return whether `name` equals `pattern` or matches it as a shell pattern. The
  * test for equality is needed because the brackets in "[::1]:3181" are special

@@ -31,8 +31,8 @@ struct bk_peer_line {
 
 /*
  * Read the key file and the peers file; either path may be NULL. Without a key
- * file, a temporary identity is generated. A temporary identity can run a
- * handshake to learn a peer's key, but is an error if the peers file lists
+ * file, a temporary key pair is generated, which is enough to learn a peer's
+ * key in a handshake. A key file is required if the peers file lists public
  * keys. Returns NULL, with a message in `why`, if a file is missing or invalid.
  */
 #define BK_TRUST_WHY 512
@@ -41,15 +41,16 @@ struct bk_trust *bk_trust_open(const char *key_file, const char *peers_file,
 /* Reload the peers file. Returns 0, or -1 with a message in `why`. After a
  * failure, the previous list of peers stays in effect. */
 int bk_trust_reload(struct bk_trust *t, char why[BK_TRUST_WHY]);
-/* Return a counter of the reloads that changed the peers file, or 0 if t is
- * NULL. Each increase invalidates all pointers to a struct bk_peer_line. */
+/* Return a number that increases whenever a reload finds that the peers file
+ * has changed, or 0 if t is NULL. Each increase invalidates all pointers to a
+ * struct bk_peer_line. */
 uint64_t bk_trust_generation(const struct bk_trust *t);
 /* A callback that bk_trust_reload() calls when the peers have changed. The
  * callback must not remove another watch. The caller owns the struct and zeroes
  * it before use. bk_trust_unwatch() ignores a watch that is not registered. */
 struct bk_trust_watch {
 	LIST_ENTRY(bk_trust_watch) next;
-	void (*changed)(void *arg); /* NULL if not registered. */
+	void (*changed)(void *arg); /* NULL unless this watch is registered. */
 	void *arg;
 };
 void bk_trust_watch(struct bk_trust *t, struct bk_trust_watch *w,
@@ -64,8 +65,8 @@ bool bk_trust_has_key(const struct bk_trust *t);
 /* Return the path of the peers file, or NULL if there is none. */
 const char *bk_trust_file(const struct bk_trust *t);
 
-/* What the peers file specifies for connections to a named peer: nothing, no
- * encryption, or encryption with a listed key. */
+/* How to connect to a peer, according to the peers file. The peer is either
+ * unlisted, listed as unencrypted, or listed with a key for encryption. */
 enum bk_transport {
 	BK_TRANSPORT_UNLISTED,
 	BK_TRANSPORT_PLAIN,
@@ -77,10 +78,10 @@ enum bk_transport bk_trust_transport(const struct bk_trust *t,
 bool bk_trust_expects(const struct bk_trust *t, const char *name,
     const uint8_t key[BK_PUBLIC_KEY]);
 
-/* Return the first line of the peers file that lists `key`. If `key` is NULL,
- * return the first "plain" (unencrypted) line that matches `address`, as
- * "HOST:PORT" or by its host alone. Returns NULL for an unknown peer. The line
- * is valid until the next reload. */
+/* Return the first line of the peers file that lists `key`, or NULL if there is
+ * none. If `key` is NULL, search instead for a "plain" (unencrypted) line that
+ * matches `address`, with or without its port. The result is valid until the
+ * next reload. */
 const struct bk_peer_line *bk_trust_find(const struct bk_trust *t,
     const char *address, const uint8_t *key);
 

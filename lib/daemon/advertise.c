@@ -159,7 +159,8 @@ int
 bk_advertise_test(const char *configured)
 {
 	char host[256];
-	uint16_t port = 1; /* A placeholder: no port is bound yet. */
+	/* Any nonzero default port lets --advertise omit the port. */
+	uint16_t port = 1;
 
 	if (configured == NULL ||
 	    bk_advertise_parse(configured, host, sizeof(host), &port) == 0)

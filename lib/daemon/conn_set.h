@@ -15,7 +15,8 @@ struct bk_envelope;
 struct bk_trust;
 
 struct bk_conn_set {
-	/* The owner sets these before bk_conn_set_init(). */
+	/* The daemon sets the following members before it calls
+	 * bk_conn_set_init(). */
 	struct bk_loop *loop;
 	struct bk_trust *trust; /* Trusted peers; NULL disables encryption. */
 	const struct bk_envelope *envelope;
@@ -30,9 +31,11 @@ struct bk_conn_set {
 	/* Statistics that the owner may read. */
 	size_t n;          /* Open connections. */
 	uint64_t accepted; /* Connections accepted since the start. */
-	uint64_t broken;   /* Connections closed for errors or rejected. */
-	/* Monotonic time (ns) of the last accepted connection, for detecting an
-	 * idle daemon. The owner may update it on other activity. */
+	/* Connections that were rejected or closed after an error. */
+	uint64_t broken;
+	/* Monotonic time (ns) at which a connection was last accepted. The
+	 * daemon uses it to detect that it is idle, and may also update it on
+	 * other activity. */
 	int64_t active;
 
 	/* Private state. */
@@ -52,8 +55,8 @@ struct bk_conn_set {
 
 /* Initialize the private state. Returns 0, or -1 when out of memory. */
 int bk_conn_set_init(struct bk_conn_set *set);
-/* Free the listeners and the timer. The owner must have freed all connections.
- * May also be called after bk_conn_set_init() has failed. */
+/* Free the listeners and the timer. The caller must already have freed all
+ * connections. This is also safe after bk_conn_set_init() has failed. */
 void bk_conn_set_fini(struct bk_conn_set *set);
 
 /* Accept connections on these sockets, which the caller still owns. Returns 0,
@@ -70,7 +73,7 @@ void bk_conn_set_limit(struct bk_conn_set *set, size_t max);
  * to it. */
 void bk_conn_set_remove(struct bk_conn_set *set);
 
-/* Stop accepting connections. The loop calls stopped(arg) once the owner has
+/* Stop accepting connections. The loop calls stopped(arg) once the daemon has
  * closed all connections, or after `limit` nanoseconds. */
 void bk_conn_set_stop(struct bk_conn_set *set, int64_t limit,
     void (*stopped)(void *arg), void *arg);

@@ -48,9 +48,10 @@ bk_peer_keep_alive(int fd)
 	keep_alive(fd, KEEPALIVE_IDLE, KEEPALIVE_INTERVAL, KEEPALIVE_COUNT);
 }
 
-/* The kernel sends no keepalive probes while sent data is unacknowledged. So
- * the peer also counts as dead after several retransmissions without any ACK. A
- * live peer sends ACKs even when its receive window is full. */
+/* Keepalive alone cannot detect every dead peer, because the kernel sends no
+ * probes while data is unacknowledged. A peer therefore also counts as dead if
+ * several retransmissions got no ACK. A live peer sends ACKs even when its
+ * receive window is full. */
 bool
 bk_peer_probe(int fd)
 {

@@ -49,8 +49,9 @@ bk_server_conn_protocol_error(struct bk_server_conn *c, const char *why)
 	    BK_LOG_WARNING, "closing the connection from %s: %s", c->name, why);
 }
 
-/* Log lines about rejected peers have their own rate limit. Frequent protocol
- * errors then cannot suppress the line that explains how to admit a peer. */
+/* Rejected peers and protocol errors are logged with separate rate limits.
+ * Otherwise frequent protocol errors could suppress the message that explains
+ * how to authorize a rejected peer. */
 void
 bk_server_conn_log_end(struct bk_server_conn *c, enum bk_conn_end why,
     const char *what)

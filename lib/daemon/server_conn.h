@@ -15,15 +15,17 @@
 
 struct bk_server_conn {
 	struct bk_conn_set *all;
-	struct bk_conn *conn; /* Freed by the owner; NULL once it has ended. */
+	/* The daemon frees this; NULL after the connection has ended. */
+	struct bk_conn *conn;
 	char name[BK_PEER_NAME]; /* The peer's address, for messages. */
-	unsigned paused;         /* Bit mask of the owner's reasons to pause. */
+	/* One bit for each reason why the daemon has paused reading. */
+	unsigned paused;
 	struct bk_security security;
 	bool is_local; /* The connection uses a Unix socket. */
 	const struct bk_peer_line *line;
-	/* bk_trust_generation() when `line` was looked up, or 0 before the
-	 * first lookup. If it differs from the current value, `line` is
-	 * stale. */
+	/* The value of bk_trust_generation() when `line` was looked up, or 0
+	 * before the first lookup. A different current value means that the
+	 * peers file has changed and `line` is invalid. */
 	uint64_t generation;
 };
 
@@ -45,13 +47,13 @@ void bk_server_conn_protocol_error(struct bk_server_conn *c, const char *why);
 void bk_server_conn_log_end(struct bk_server_conn *c, enum bk_conn_end why,
     const char *what);
 
-/* Return whether the peer has a right for a topic or named log. An empty name
- * asks about all names. */
+/* Return whether the peer has `right` for the topic or log called `name`. If
+ * `name` is empty, return whether it has `right` for all names. */
 bool bk_server_conn_has_right(struct bk_server_conn *c, enum bk_right right,
     struct bk_bytes name);
-/* Return whether the peer has this right limited to a name pattern, as in
- * "read=logs-*". Call this after finding that the peer lacks the right for all
- * names. */
+/* Return whether the peer has `right` for some names only, as with
+ * "read=logs-*". Call this only after finding that the peer does not have
+ * `right` for all names. */
 bool bk_server_conn_has_named_right(struct bk_server_conn *c,
     enum bk_right right);
 /* Return whether the peer has all rights. */

@@ -15,7 +15,8 @@ struct bk_sockets {
 	int fds[BK_LISTEN_MAX];
 	char *names[BK_LISTEN_MAX]; /* "127.0.0.1:3181", "unix:/path" */
 	size_t n;
-	/* The daemon bound the sockets and did not inherit them. */
+	/* True if the daemon bound the sockets itself, false if it inherited
+	 * them. */
 	bool is_bound;
 };
 

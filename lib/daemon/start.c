@@ -12,14 +12,14 @@
 #include <sysexits.h>
 #include <unistd.h>
 
-/* Delay before a daemon that cannot serve exits. It slows down restarts,
- * because inetd disables a service that it has to start too often per
- * minute. */
+/* A daemon that inetd started and that cannot serve waits this long before it
+ * exits. Without the delay, inetd would restart it so often that it would
+ * disable the service. */
 #define PAUSE_SECONDS 5
 
-/* True if exit() must first close the connections that wait on the listening
- * socket; inetd would otherwise restart the daemon immediately. Set while a
- * daemon in inetd's wait mode parses its options. */
+/* True while a daemon that inetd started in wait mode parses its options. If
+ * the daemon exits during that time, it must first accept and close the waiting
+ * connections. Otherwise inetd would restart it immediately. */
 static bool reject_at_exit;
 
 void
@@ -52,8 +52,8 @@ bk_daemon_preinit(const char *program, struct bk_inherited *in)
 		bk_log(BK_LOG_ERROR, "inherited sockets: %s", why);
 		exit(EX_CONFIG);
 	}
-	/* Under inetd, standard error is the listening socket, so printing a
-	 * usage error must not raise SIGPIPE. */
+	/* In inetd's wait mode, standard error is the listening socket, and
+	 * writing a usage error to it raises SIGPIPE. Ignore that signal. */
 	if (in->how == BK_START_INETD_WAIT) {
 		bk_daemon_ignore_signals();
 		reject_at_exit = atexit(at_exit) == 0;

@@ -58,9 +58,9 @@ struct bk_daemon_options {
 	    .value = &(o)->syslog, .help = "log to syslog"}
 /* clang-format on */
 
-/* Find the inherited sockets, and exit with EX_CONFIG if they are invalid.
- * Under inetd in wait mode, any exit before bk_daemon_init() first calls
- * bk_inetd_reject_pending(). */
+/* Find the inherited sockets, and exit with EX_CONFIG if they are invalid. In
+ * inetd's wait mode, also arrange that an exit before bk_daemon_init() closes
+ * the waiting connections (see bk_inetd_reject_pending()). */
 void bk_daemon_preinit(const char *program, struct bk_inherited *in);
 /* Set up logging according to the parsed options. */
 void bk_daemon_init(const struct bk_daemon_options *o,
@@ -81,9 +81,9 @@ int bk_daemon_bind(const struct bk_daemon_options *o,
 int bk_daemon_announce(const struct bk_daemon_options *o,
     const struct bk_sockets *s, const char *who);
 
-/* Close the connections that wait on descriptor 0, then sleep for a few
- * seconds. A daemon that cannot serve calls this so that inetd does not restart
- * it immediately. */
+/* Accept and close the connections that wait on inetd's listening socket
+ * (descriptor 0), then sleep for a few seconds. A daemon that cannot serve
+ * calls this so that inetd does not restart it immediately. */
 void bk_inetd_reject_pending(void);
 
 #endif

@@ -7,7 +7,8 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-/* Notifications per watchdog timeout; several, in case one is late. */
+/* Number of notifications sent per watchdog timeout. Sending several tolerates
+ * a late one. */
 #define PINGS_PER_TIMEOUT 3
 
 struct bk_watchdog {

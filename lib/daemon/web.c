@@ -96,8 +96,8 @@ listen_on(struct bk_web *web, struct event_base *base, int fd)
 	/* An inherited socket may be in blocking mode. */
 	if (evutil_make_socket_nonblocking(fd) == -1)
 		return (-1);
-	/* evhttp installs the callback. A backlog of 0 tells libevent that fd
-	 * is already listening. */
+	/* The accept callback is NULL because evhttp sets its own. A backlog of
+	 * 0 tells libevent that fd is already listening. */
 	l = evconnlistener_new(base, NULL, NULL, LEV_OPT_CLOSE_ON_EXEC, 0, fd);
 	if (l == NULL)
 		return (-1);

@@ -18,7 +18,7 @@
 #include <stdint.h>
 
 struct bk_env;
-struct bk_peer; /* A bookie to send to; lives as long as the env. */
+struct bk_peer; /* A handle for one bookie, valid until the bk_env is freed. */
 struct bk_timer;
 
 #define BK_MS INT64_C(1000000)

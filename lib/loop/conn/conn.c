@@ -42,7 +42,9 @@ struct bk_conn {
 	int fd;
 	enum state state;
 	bool paused;
-	bool finishing; /* Closing gracefully: discard input, flush output. */
+	/* True during a graceful close, which discards input and flushes
+	 * output. */
+	bool finishing;
 	bool eof;
 	bool write_blocked; /* The socket's send buffer is full. */
 	bool was_full;
@@ -192,7 +194,8 @@ bk_conn_flush(struct bk_conn *c)
 	if (bk_loop_later(c->loop, on_iteration_end, c) == 0)
 		c->flush_scheduled = true;
 	else {
-		/* Out of memory: flush on the next write event. */
+		/* Deferring the flush ran out of memory. Flush when the socket
+		 * is next reported writable instead. */
 		c->write_blocked = true;
 		watch(c);
 	}
@@ -452,7 +455,9 @@ bk_conn_new(struct bk_loop *loop, int fd, const struct bk_conn_config *config,
 	c->config = config;
 	c->events = events;
 	c->arg = arg;
-	c->fd = -1; /* The caller owns fd until this function succeeds. */
+	/* Set only on success, so that cleanup does not close the caller's
+	 * fd. */
+	c->fd = -1;
 	c->state = OPEN;
 	bk_inq_init(&c->in, config->max_frame);
 	c->watch = bk_fd_new(loop, fd, BK_READABLE, on_event, c);
@@ -476,8 +481,9 @@ bk_conn_free(struct bk_conn *c)
 	if (c == NULL)
 		return;
 	release_resources(c);
-	/* release_resources() does not free this, because the message passed to
-	 * the end() callback may point into it. */
+	/* The encryption layer is freed here and not in release_resources(),
+	 * because it may hold the message that is passed to the end()
+	 * callback. */
 	bk_secure_free(c->secure);
 	free(c);
 }

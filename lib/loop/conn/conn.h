@@ -42,7 +42,8 @@ struct bk_conn_config {
 	int64_t frame_timeout;
 	/* Time limit (ns) for queued output to make progress, or 0 for none. */
 	int64_t write_timeout;
-	/* Either timeout can take up to twice its value to fire. */
+	/* A stall may be detected only after twice the value of frame_timeout
+	 * or write_timeout. */
 };
 
 struct bk_conn_events {
@@ -55,8 +56,8 @@ struct bk_conn_events {
 	 * Called when the peer has closed its side or sent an invalid frame.
 	 * `why` is the reason and `what` is a message. Return true to keep the
 	 * connection open for output until bk_conn_finish(). If the callback
-	 * returns false or is NULL, the connection ends, but a peer that closed
-	 * its side still receives the queued output.
+	 * returns false or is NULL, the connection ends. Queued output is still
+	 * sent if the peer merely closed its side.
 	 */
 	bool (*input_over)(void *arg, enum bk_conn_end why, const char *what);
 	/* Called after all frames from one read have been delivered. */
@@ -87,12 +88,12 @@ void bk_conn_free(struct bk_conn *conn);
 /*
  * Encrypt and authenticate the connection if the peers file requires it
  * (secure.h). Call this directly after bk_conn_new(). *how must outlive the
- * connection. Unix sockets are never encrypted, because the kernel identifies
- * the peer.
+ * connection.
  *
+ * Unix sockets are never encrypted, because the kernel identifies the peer.
  * Queued output waits for the handshake, and is lost if the connection closes
- * before the handshake completes. The connection ends if this function runs out
- * of memory, or if a reload removes the peer from the peers file.
+ * first. The connection ends if this function runs out of memory, or if a
+ * reload removes the peer from the peers file.
  */
 void bk_conn_secure(struct bk_conn *conn, const struct bk_security *how);
 /* Return the peer's authenticated public key, or NULL if there is none. */

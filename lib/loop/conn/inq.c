@@ -14,7 +14,8 @@
 
 #define FRAME_HEAD 4
 #define SHARED_SIZE ((size_t)128 * 1024)
-#define GROW_MIN ((size_t)64 * 1024) /* First allocation for a frame. */
+/* Initial buffer size for an incomplete frame. */
+#define GROW_MIN ((size_t)64 * 1024)
 
 static _Thread_local uint8_t shared[SHARED_SIZE];
 
@@ -60,9 +61,9 @@ deliver_frames(struct bk_inq *q, uint8_t *data, size_t len, bool *keep_reading,
 	return (used);
 }
 
-/* Deliver the frames in the queue's buffer, then those in `data`, and buffer
- * the remaining bytes. An oversized next frame is reported only if the callback
- * has not stopped the delivery. */
+/* Pass the complete frames to the callback, first those in the queue's buffer
+ * and then those in `data`. Buffer the remaining bytes. If the callback stops
+ * the delivery, the size of the next frame is not checked yet. */
 static enum bk_inq_result
 deliver_and_buffer(struct bk_inq *q, uint8_t *data, size_t len,
     bk_inq_frame_fn *frame, void *arg)
@@ -127,10 +128,12 @@ bk_inq_feed(struct bk_inq *q, uint8_t *data, size_t len, bk_inq_frame_fn *frame,
 
 /*
  * Return how many bytes to read into q->buffered, which holds an incomplete
- * frame. *ends is set to true if those bytes complete the frame; the same
- * readv() may then continue into the thread's shared buffer. The size is
- * limited by the bytes received so far, so that a false length prefix cannot
- * cause a large allocation.
+ * frame. The result is at most GROW_MIN or the number of bytes already
+ * buffered, whichever is larger. A bogus length prefix therefore cannot cause a
+ * large allocation.
+ *
+ * *ends is set to true if the read would complete the frame. The caller may
+ * then read further frames in the same readv() call.
  */
 static size_t
 partial_read_size(const struct bk_inq *q, bool *ends)

@@ -15,8 +15,8 @@
 
 struct bk_outq_ref {
 	struct bk_bytes body; /* The part that is not sent yet. */
-	/* Send `body` after this many bytes in total have been sent from the
-	 * queue's `copied` buffer. */
+	/* Position of `body` in the output. It is sent when the queue's `sent`
+	 * counter, which counts only copied bytes, reaches this value. */
 	uint64_t at;
 	void (*release)(void *arg);
 	void *arg;

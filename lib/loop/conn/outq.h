@@ -16,8 +16,9 @@ struct bk_outq_ref;
 
 /* A zeroed struct is an empty queue. */
 struct bk_outq {
-	struct bk_buf copied; /* Callers append copied output here. */
-	uint64_t sent;        /* Total bytes sent from the `copied` buffer. */
+	/* Buffer to which callers append output directly. */
+	struct bk_buf copied;
+	uint64_t sent; /* Total bytes sent from the `copied` buffer. */
 	/* Ring buffer of the output queued without copying. */
 	struct bk_outq_ref *refs;
 	size_t head;

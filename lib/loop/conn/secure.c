@@ -30,8 +30,9 @@ struct bk_secure {
 	const struct bk_security *how;
 	struct bk_channel *channel;
 	enum { START, HANDSHAKE, OPEN, PLAIN, REFUSED } stage;
-	struct bk_inq wire;   /* Encrypted input from the peer. */
-	struct bk_buf unsent; /* Encrypted or handshake output, unsent. */
+	struct bk_inq wire; /* Encrypted input from the peer. */
+	/* Handshake messages or encrypted data that are not yet sent. */
+	struct bk_buf unsent;
 	char why[WHY_MAX];
 	/* The members below are valid only during bk_secure_read(). */
 	struct bk_inq *in;
@@ -41,7 +42,7 @@ struct bk_secure {
 	enum bk_inq_result result;
 };
 
-/* Access policy. */
+/* Functions that decide whether a peer is allowed. */
 
 static bool
 needs_channel(const struct bk_security *how)
@@ -81,7 +82,8 @@ file(const struct bk_secure *s)
 	return (name != NULL ? name : "the peers file");
 }
 
-/* Store a message that the peer's key is not trusted, with the remedy. */
+/* Write an error message to s->why that says that the peer's key is not
+ * trusted. */
 static void
 explain_key(struct bk_secure *s)
 {
@@ -156,9 +158,9 @@ explain_plain(struct bk_secure *s)
 	    file(s));
 }
 
-/* On the accepting side, handle a frame that arrives before the handshake is
- * complete. Returns false to stop the delivery of frames, as when the client is
- * refused or encrypted data follows. */
+/* On the server, handle a frame that arrives before the handshake is complete.
+ * Returns false if no further frames should be delivered: for example, the
+ * client was rejected, or the rest of the input is encrypted. */
 static bool
 on_client_frame(struct bk_secure *s, struct bk_bytes frame)
 {
@@ -223,9 +225,9 @@ handshake_declined(struct bk_secure *s)
 	return (refuse(s, NULL));
 }
 
-/* On the connecting side, handle a handshake response. The next request reveals
- * this program's identity, so it is sent only if the server's key is
- * trusted. */
+/* On the client, handle a handshake message from the server. The client's next
+ * message reveals its public key, so that message is sent only if the server's
+ * key is trusted. */
 static bool
 on_server_frame(struct bk_secure *s, struct bk_bytes frame)
 {
@@ -265,7 +267,7 @@ on_first_frames(void *arg, uint8_t *payload, size_t len)
 		on_server_frame(s, (struct bk_bytes){payload, len}));
 }
 
-/* Encrypted input. */
+/* Functions that decrypt input. */
 
 static bool
 on_frame(void *arg, uint8_t *payload, size_t len)
@@ -291,8 +293,9 @@ on_batch(void *arg, uint8_t *payload, size_t len)
 	return (s->keep_reading && s->result == BK_INQ_OK);
 }
 
-/* Input that followed the last handshake frame is encrypted, so move it to
- * s->wire for decryption. */
+/* Switch from the handshake to encrypted data. Any bytes received after the
+ * last handshake frame are already encrypted, so move them to s->wire for
+ * decryption. */
 static void
 switch_to_batches(struct bk_secure *s)
 {
@@ -331,8 +334,9 @@ read_handshake(struct bk_secure *s, int fd)
 		       bk_inq_read(s->in, fd, on_first_frames, s);
 	s->in->max_frame = max_frame;
 	/* A first frame larger than FIRST_MAX cannot be a handshake message. If
-	 * its size is otherwise valid, reject the client as unencrypted without
-	 * waiting for the rest of the frame. */
+	 * it is within the normal frame limit, the client is not using
+	 * encryption. Reject the client without waiting for the rest of the
+	 * frame. */
 	if (r == BK_INQ_OVERSIZE && s->stage == START &&
 	    bk_be32_get(bk_buf_head(&s->in->buffered)) < max_frame) {
 		explain_plain(s);
@@ -441,7 +445,7 @@ bk_secure_write(struct bk_secure *s, struct bk_outq *out, int fd)
 	return (n);
 }
 
-/* Creation and state. */
+/* Functions that create the encryption layer and query its state. */
 
 int
 bk_secure_new(const struct bk_security *how, struct bk_secure **secure)

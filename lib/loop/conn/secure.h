@@ -44,8 +44,8 @@ bool bk_secure_is_allowed(const struct bk_security *how,
 /* Return whether the handshake timeout applies: a handshake has started, or the
  * peer is required to start one. */
 bool bk_secure_is_handshaking(const struct bk_secure *s);
-/* Return whether the peer was accepted without encryption, so that this layer
- * can be freed. */
+/* Return whether the peer was accepted without encryption. If so, the caller no
+ * longer needs `s` and can free it. */
 bool bk_secure_is_plain(const struct bk_secure *s);
 /* Return the peer's authenticated public key, or NULL. */
 const uint8_t *bk_secure_peer(const struct bk_secure *s);

@@ -50,8 +50,9 @@ bk_addr_split(const char *text, char *host, size_t hostlen, uint16_t *port)
 	return (0);
 }
 
-/* A path that does not fit into sun_path is reached through a descriptor of its
- * directory, as /proc/self/fd/N/NAME. */
+/* The signature of bind() and connect(). The functions below use it to support
+ * a path that is too long for sun_path: they open its directory and pass
+ * /proc/self/fd/N/NAME instead. */
 
 typedef int on_address(int fd, const struct sockaddr *sa, socklen_t len);
 

@@ -26,15 +26,16 @@ struct bk_dial {
 	struct bk_loop *loop;
 	bk_dial_cb *done;
 	void *arg;
-	int64_t deadline;       /* Deadline for the whole attempt. */
-	struct bk_timer *timer; /* Triggers the next try or the timeout. */
+	int64_t deadline; /* Deadline for the whole attempt. */
+	/* Fires when it is time to retry, try the next address or time out. */
+	struct bk_timer *timer;
 	struct bk_lookup *lookup;
 	char *path; /* Path of a Unix socket, or NULL for TCP. */
 	struct addrinfo *found;
 	struct addrinfo *next; /* The next address to try. */
 	struct bk_fd *watch;
 	int fd;
-	int error; /* The errno value of the last try. */
+	int error; /* The errno value of the last connection attempt. */
 };
 
 static void try_next(void *arg);

@@ -69,8 +69,8 @@ on_result(int result, struct evutil_addrinfo *found, void *arg)
 	l->query = NULL;
 	l->found = found;
 	l->error = errno_of(result);
-	/* If deferring runs out of memory, the result is never delivered and
-	 * the caller times out. */
+	/* If bk_loop_later() runs out of memory, the result is never delivered
+	 * and the caller times out. */
 	(void)bk_loop_later(l->loop, deliver, l);
 }
 

@@ -312,8 +312,8 @@ bk_fd_new(struct bk_loop *loop, int fd, int what, bk_fd_cb *cb, void *arg)
 void
 bk_fd_want(struct bk_fd *w, int what)
 {
-	/* Errors are ignored: bk_fd_new() has already set up the watch, so a
-	 * change of its events is not expected to fail. */
+	/* Ignore the result. The descriptor is already registered, so changing
+	 * its event mask should not fail. */
 	(void)change_want(w, what);
 }
 
@@ -416,7 +416,7 @@ wake_event(void *arg, int fd, int what)
 
 	(void)what;
 	if (read(fd, &count, sizeof(count)) == -1)
-		return; /* The wake-up was already consumed. */
+		return; /* The eventfd is 0, so no wake-up is pending. */
 	atomic_exchange(&w->pending, false);
 	w->cb(w->arg);
 }

@@ -21,8 +21,8 @@ struct bk_stall_timer {
 	bool running;
 };
 
-/* Create the timer, which calls due(arg) when it fires. The caller must free
- * its timer member. Returns 0, or -1 with errno. */
+/* Create stall->timer, which calls due(arg) when it fires. The caller must free
+ * it with bk_timer_free(). Returns 0, or -1 with errno. */
 int bk_stall_timer_init(struct bk_stall_timer *stall, struct bk_loop *loop,
     int64_t timeout, bk_timer_cb *due, void *arg);
 /* Start the timer and save `progress`, the amount transferred so far, in

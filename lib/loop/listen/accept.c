@@ -20,7 +20,8 @@
 struct bk_listener {
 	int fd;
 	struct bk_fd *watch;
-	struct bk_timer *timer; /* Retries after a descriptor shortage. */
+	/* Resumes accepting after the process ran out of descriptors. */
+	struct bk_timer *timer;
 	bool paused;
 	/* Time of the last out-of-descriptors warning, or 0. */
 	int64_t last_warning;
@@ -41,8 +42,8 @@ wait_for_descriptors(struct bk_listener *l, int error)
 	int64_t now = bk_clock_now();
 	char name[NAME_MAX_BYTES];
 
-	/* At the descriptor limit, accept() fails again each time a freed
-	 * descriptor has been reused, so limit the rate of warnings. */
+	/* Limit the rate of this warning. A busy server can hit the descriptor
+	 * limit again after every connection that closes. */
 	if ((l->last_warning == 0 || now - l->last_warning >= LOG_INTERVAL) &&
 	    bk_listen_name(l->fd, name, sizeof(name)) == 0) {
 		bk_log(BK_LOG_WARNING,

@@ -168,7 +168,8 @@ bk_notify(const char *state)
 		return;
 	memcpy(sun.sun_path, path, len);
 	if (path[0] == '@')
-		sun.sun_path[0] = '\0'; /* Linux abstract namespace. */
+		/* A leading "@" denotes an abstract socket. */
+		sun.sun_path[0] = '\0';
 	fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 	if (fd == -1)
 		return;

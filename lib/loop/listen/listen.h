@@ -44,8 +44,9 @@ int bk_listen_bind(const char *text, int fds[BK_LISTEN_MAX], size_t *n,
 /* Return whether text is a syntactically valid address for bk_listen_bind(). */
 bool bk_listen_is_address(const char *text);
 /* Format the address of a socket as "127.0.0.1:41234", "[::1]:41234" or
- * "unix:/path". A path of more than 107 bytes appears in the /proc/self/fd form
- * that it was bound with. Returns 0, or -1 with errno. */
+ * "unix:/path". A Unix socket path longer than 107 bytes is shown as
+ * /proc/self/fd/N/NAME, because that is how it was bound. Returns 0, or -1 with
+ * errno. */
 int bk_listen_name(int fd, char *out, size_t len);
 
 /*

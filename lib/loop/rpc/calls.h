@@ -28,13 +28,16 @@ struct bk_rpc_call {
 	int64_t ledger_id;
 	int64_t entry_id;
 	int64_t deadline;
-	struct bk_timeouts *timeouts; /* The timeout queue it is in, or NULL. */
-	struct bk_rpc_call_queue *queue; /* The queue it is in, or NULL. */
+	/* The timeout queue that holds this request, or NULL. */
+	struct bk_timeouts *timeouts;
+	/* The queue that holds this request, or NULL. */
+	struct bk_rpc_call_queue *queue;
 	/* The connection whose table of v2 requests holds this request, or
 	 * NULL. */
 	struct bk_link *index;
-	/* rpc->round when the request failed. It selects the run of
-	 * report_failed_calls() that reports the failure. */
+	/* The value of rpc->round when the request failed.
+	 * report_failed_calls() uses it to postpone the requests that fail
+	 * while that function is running. */
 	unsigned round;
 	bool is_v2;
 	bool has_key; /* the request carried a password */
@@ -68,10 +71,10 @@ void bk_rpc_call_enqueue(struct bk_rpc_call *call,
     struct bk_rpc_call_queue *queue);
 void bk_rpc_call_dequeue(struct bk_rpc_call *call);
 
-/* Timeouts. Calls with the same timeout expire in the order in which they were
- * made, so each distinct timeout has a FIFO queue and nothing is sorted. To
- * limit the number of queues, timeouts are rounded up by at most a
- * sixteenth. */
+/* The following functions track timeouts. Requests with the same timeout expire
+ * in the order in which they were made. Each distinct timeout therefore has a
+ * FIFO queue, and no sorting is needed. To limit the number of queues, timeouts
+ * are rounded up by at most a sixteenth. */
 
 /* Set a request's deadline to `now` plus `timeout`, in nanoseconds. Returns 0,
  * or -1 when out of memory. */

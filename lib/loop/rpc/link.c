@@ -19,8 +19,9 @@
 
 #define BACKOFF_MIN (20 * BK_MS)
 #define BACKOFF_DOUBLINGS 8 /* The longest backoff is about 5 s. */
-/* With more than this many bytes queued, write at once instead of at the end of
- * the loop iteration, while the bytes are still in the CPU cache. */
+/* If more than this many bytes are queued, write them immediately, while they
+ * are still in the CPU cache. Smaller amounts are written at the end of the
+ * loop iteration. */
 #define EARLY_WRITE_BYTES ((size_t)128 * 1024)
 
 /* Bytes by which a response may exceed the frame limit. A Java bookie sends
@@ -83,9 +84,9 @@ backoff_delay(unsigned failures)
 	    pause / 2 + randombytes_uniform((uint32_t)(pause / BK_MS)) * BK_MS);
 }
 
-/* Close a failed or lost connection and fail its outstanding requests. The next
- * connection attempt is delayed by a backoff, unless a working connection was
- * merely lost. */
+/* Close a failed or lost connection and fail its outstanding requests. If the
+ * connection had delivered a response and was then lost, the next request
+ * reconnects immediately. Otherwise a backoff delay applies. */
 static void
 link_failed(struct bk_link *link, enum bk_status status, const char *what)
 {
@@ -138,9 +139,9 @@ is_auth_failure(const struct bk_rpc_call *call, const struct bk_response *resp)
 }
 
 /* Return the status for a request that the bookie denied. On an authenticated
- * connection, this program's key lacks a right; otherwise the bookie requires
- * authentication. Only the first denial is logged, because later requests will
- * fail in the same way. */
+ * connection it is BK_EACCESS, because this program's key lacks the permission.
+ * Otherwise it is BK_ESASL, because the bookie requires authentication. Only
+ * the first denial is logged. */
 static enum bk_status
 denial_status(struct bk_link *link)
 {
@@ -148,11 +149,11 @@ denial_status(struct bk_link *link)
 
 	if (!link->denial_logged)
 		bk_log(BK_LOG_WARNING, "bookie %s: %s", link->peer->id,
-		    is_known ?
-			"request denied: this program's key lacks the right "
-			"in the bookie's peers file" :
-			"request denied: the bookie serves only "
-			"authenticated peers");
+		    is_known ? "request denied: the bookie's peers file "
+			       "does not grant this right to this program's "
+			       "key" :
+			       "request denied: the bookie serves only "
+			       "authenticated peers");
 	link->denial_logged = true;
 	return (is_known ? BK_EACCESS : BK_ESASL);
 }
@@ -162,8 +163,9 @@ reject_response(struct bk_link *link)
 {
 	if (bk_loop_later(rpc_of(link)->loop, drop_broken, link) == 0)
 		link->broken = true;
-	/* Returning false from the frame callback closes the connection, even
-	 * if drop_broken() could not be scheduled. */
+	/* The frame callback returns this value, and false closes the
+	 * connection. The connection therefore closes even if bk_loop_later()
+	 * failed above. */
 	return (false);
 }
 
@@ -179,7 +181,8 @@ on_frame(void *arg, uint8_t *payload, size_t len)
 	link->got_response = true;
 	call = match_response(link, &resp);
 	if (call == NULL)
-		return (true); /* The call has timed out or was canceled. */
+		/* Ignore a response to a timed-out or canceled request. */
+		return (true);
 	if (is_auth_failure(call, &resp))
 		resp.status = denial_status(link);
 	if (resp.status == BK_OK && resp.op == BK_OP_ADD &&
@@ -235,7 +238,7 @@ static const struct bk_conn_events conn_events = {
     .end = on_end,
 };
 
-/* Connecting. */
+/* Functions that establish the connection. */
 
 static void
 on_dialed(void *arg, int fd, int error)
@@ -299,7 +302,7 @@ is_usable(struct bk_link *link)
 	return (dial(link) == 0);
 }
 
-/* Sending. */
+/* Functions that send requests. */
 
 int
 bk_link_send(struct bk_link *link, struct bk_rpc_call *call,

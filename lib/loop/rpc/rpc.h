@@ -23,14 +23,16 @@ typedef int bk_resolve_fn(void *arg, const char *bookie_id,
     struct bk_target *target);
 
 /*
- * Protocol versions: BATCH_READ always uses v2. ADD and non-fencing READ can
- * use v2 or v3, and all other requests use v3. Each version has its own
- * connection.
+ * BATCH_READ requests always use protocol v2. ADD and non-fencing READ requests
+ * can use v2 or v3, and all others use v3. Each version has its own connection.
  *
- * Errors: an EUA response that is not about a ledger password becomes BK_ESASL,
- * or BK_EACCESS on an authenticated connection. A peer that uses TLS produces
- * BK_ETLS, a protocol violation BK_EPROTO, and a failed key check on either
- * side BK_EACCESS.
+ * Besides the bookie's own status, a request can fail with:
+ *
+ * - BK_ESASL: the bookie requires authentication.
+ * - BK_EACCESS: one side does not trust the other's key, or this program's key
+ *   lacks the permission for the request.
+ * - BK_ETLS: the bookie uses TLS.
+ * - BK_EPROTO: the bookie violated the protocol.
  */
 struct bk_trust;
 

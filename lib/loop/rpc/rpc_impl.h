@@ -96,8 +96,8 @@ void bk_link_init(struct bk_link *link, struct bk_peer *peer);
 void bk_link_fini(struct bk_link *link);
 /* Queue `req` for sending, and register `call` to receive the response.
  * req->version and req->txn_id must be set. Returns 0, or -1 with errno and
- * `call` not registered. If no connection can be made now, the result is 0 and
- * the callback of `call` reports the failure. */
+ * `call` not registered. If the bookie is unreachable, this function still
+ * returns 0, and the callback of `call` later reports the failure. */
 int bk_link_send(struct bk_link *link, struct bk_rpc_call *call,
     const struct bk_request *req);
 

@@ -42,7 +42,8 @@ enum bk_status bk_await_until(struct bk_await *w, struct bk_loop *loop,
 /* Run the loop for ns nanoseconds, or until it is stopped. */
 void bk_await_sleep(struct bk_loop *loop, int64_t ns);
 
-/* Callbacks that keep only the status. arg is the struct bk_await. */
+/* Completion callbacks that store only the status. `arg` must point to a struct
+ * bk_await. */
 void bk_await_done(void *arg, enum bk_status status);
 void bk_await_reply(void *arg, enum bk_status status,
     const struct bk_meta_reply *reply);

@@ -24,7 +24,8 @@ struct addresses {
 };
 
 struct hubs {
-	struct bk_hubs h; /* The public part; must be first. */
+	/* The part that callers see. It must be the first member. */
+	struct bk_hubs h;
 	struct bk_hubs_config config;
 	struct bk_hub_events events; /* The caller's callbacks. */
 	void *arg;
@@ -224,8 +225,8 @@ open_local_hub(struct hubs *h)
 	if (h->local.is_new)
 		bk_log(BK_LOG_WARNING,
 		    "no cluster is configured; using a local hub and %d "
-		    "local bookies, which keep all messages on one disk, "
-		    "under %s",
+		    "local bookies, which keep all messages on one disk "
+		    "(in the directory %s)",
 		    BK_LOCAL_BOOKIES, h->local.dir);
 	status = add(&h->found, bk_local_hub_address(h->local.dir));
 	if (status != BK_OK || bk_local_is_up(&h->local, BK_LOCAL_HUB))
@@ -249,7 +250,7 @@ on_need(void *arg)
 		(void)start(h);
 }
 
-/* Callbacks that forward to the caller's events. */
+/* The following callbacks pass the hub client's events on to the caller. */
 
 static void
 on_published(void *arg, void *tag, enum bk_status status, uint64_t id)

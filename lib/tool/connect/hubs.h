@@ -25,7 +25,8 @@ struct bk_hubs_config {
 	const char *hub;       /* The value of --hub, or NULL. */
 	const char *cluster;   /* See struct bk_session_config. */
 	const char *auth_file; /* See struct bk_session_config. */
-	/* The timeout and window limits are those of struct bk_hub_config. */
+	/* The next three members are passed to the hub client; see struct
+	 * bk_hub_config. */
 	int64_t timeout;
 	size_t window_messages;
 	size_t window_bytes;
@@ -43,11 +44,12 @@ struct bk_hubs {
 
 /*
  * Find the hubs, running the loop until the initial addresses are known.
- * Afterwards this module tracks changes to the hub list and restarts a local
- * hub, so events->need is not used. *events is copied, and its other callbacks
- * may be NULL. If events->outage is NULL, connection problems are logged.
+ * *events is copied, and its callbacks may be NULL. If events->outage is NULL,
+ * connection problems are logged. events->need is never called, because this
+ * module itself watches the hub list and restarts a local hub.
  *
- * Returns BK_OK, or logs an error, sets *hubs to NULL and returns:
+ * Returns BK_OK on success. Otherwise logs an error, sets *hubs to NULL and
+ * returns:
  *
  * - BK_ECONFIG if config->hub is not a list of addresses;
  * - BK_EUNREACHABLE if the cluster has no hub, or none could be started;

@@ -158,7 +158,8 @@ bk_local_close(struct bk_local *l)
 	l->dir = NULL;
 }
 
-/* EAGAIN means that the daemon is listening but its backlog is full. */
+/* Test the daemon by connecting to its socket. EAGAIN also counts as running,
+ * because it means that the listen backlog is full. */
 bool
 bk_local_is_up(const struct bk_local *l, int number)
 {

@@ -21,7 +21,9 @@
 #include <sys/types.h>
 
 #define BK_LOCAL_BOOKIES 3
-#define BK_LOCAL_HUB 0 /* Daemon number of the hub; bookies start at 1. */
+/* The number that identifies the local hub. Local bookies are numbered from
+ * 1. */
+#define BK_LOCAL_HUB 0
 
 struct bk_local {
 	char *dir;
@@ -41,18 +43,18 @@ char *bk_local_hub_address(const char *dir);
 
 /*
  * Find the state directory, create it if `make` is true, and take a shared lock
- * that keeps idle daemons from exiting. l->hub selects the lock of the hub or
- * that of the bookies. Returns BK_OK, or BK_ENONODE if the directory does not
- * exist. The other errors are logged:
+ * that keeps idle daemons from exiting. The lock is the hub's if l->hub is
+ * true, and the bookies' otherwise. Returns BK_OK, or BK_ENONODE if the
+ * directory does not exist. The other errors are logged:
  *
  * - BK_ECONFIG: the directory is unusable.
  * - BK_EACCESS: the directory belongs to another user.
  * - BK_EHELD: the wait for the lock timed out.
  */
 enum bk_status bk_local_open(struct bk_local *l, bool make);
-/* Release the lock with which bk_local_open() keeps idle daemons from exiting.
- * Call this once the metadata session is open, because the session then keeps
- * the bookies running. */
+/* Release the lock that bk_local_open() took to keep idle daemons from exiting.
+ * Call this once the metadata session is open, because an open session also
+ * keeps the bookies running. */
 void bk_local_unlock(struct bk_local *l);
 /* Release the resources of *l. This is also safe if *l is zeroed or
  * bk_local_open() failed. */

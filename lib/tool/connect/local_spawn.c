@@ -23,7 +23,8 @@
 
 #define IDLE_EXIT "30s"
 #define READY_FD 3
-#define LOG_MAX (1 << 20) /* A larger log is truncated at the next start. */
+/* A daemon's log file is truncated at startup if it exceeds this size. */
+#define LOG_MAX (1 << 20)
 
 /* Execute argv[0] from this program's directory, from ../sbin relative to it,
  * or from PATH. */
@@ -49,9 +50,9 @@ exec_found(char *const *argv)
 	(void)execvp(argv[0], argv);
 }
 
-/* Execute a local bookie, which ignores all config files. Those files describe
- * a single bookie: the three local bookies cannot share one metrics address,
- * and relative paths would be wrong after chdir("/"). */
+/* Execute a local bookie with an empty config file. The user's settings are
+ * meant for a single bookie. For example, the three local bookies cannot share
+ * one metrics address. Relative paths would also be wrong after chdir("/"). */
 static void
 exec_bookie(const char *dir, int number)
 {
@@ -69,8 +70,8 @@ exec_bookie(const char *dir, int number)
 	exec_found((char *const *)(uintptr_t)argv);
 }
 
-/* Execute the hub without any configuration, so that it starts the local
- * bookies itself and listens on the default local socket. */
+/* Execute the local hub with an empty config file. With the default settings,
+ * it listens on the local hub socket and starts the local bookies itself. */
 static void
 exec_hub(void)
 {
@@ -126,14 +127,15 @@ detach(const char *dir, int number, int report)
 	sigset_t none;
 
 	for (int signo = 1; signo < SIGRTMIN; signo++)
-		(void)signal(signo, SIG_DFL); /* Fails for KILL and STOP. */
+		/* This fails harmlessly for SIGKILL and SIGSTOP. */
+		(void)signal(signo, SIG_DFL);
 	(void)sigemptyset(&none);
 	(void)sigprocmask(SIG_SETMASK, &none, NULL);
 	(void)setsid();
 	(void)umask(077);
-	/* If any of descriptors 0 to 3 was closed, a file opened here could get
-	 * that number and be overwritten by dup2(). So first move the three
-	 * descriptors above 3. */
+	/* Move `report`, `log` and `null` to descriptor numbers above 3 first.
+	 * Otherwise the dup2() calls below, which fill 0 to 3, could overwrite
+	 * one of them. */
 	report = dup_above(report);
 	log = dup_above(open_log(dir, number));
 	null = dup_above(open("/dev/null", O_RDONLY | O_CLOEXEC));

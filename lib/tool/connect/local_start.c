@@ -18,8 +18,9 @@
 #define START_TIMEOUT (30 * BK_SECOND)
 #define LOCK_PAUSE (5 * BK_MS)
 #define RETRY_PAUSE (100 * BK_MS)
-/* Start attempts per daemon. An attempt can fail while an exiting daemon still
- * locks the data directory. */
+/* Maximum attempts to start one daemon. An attempt can fail because the
+ * previous instance is still exiting and holds the lock on the data
+ * directory. */
 #define TRIES 10
 
 struct launch {

@@ -14,7 +14,8 @@
 #include <unistd.h>
 
 #define TIMEOUT (10 * BK_SECOND)
-/* Added to waits, so that the metadata store's own timeout fires first. */
+/* Extra time to wait beyond the metadata store's timeout, so that the store
+ * reports its own timeout first. */
 #define SLACK BK_SECOND
 
 enum bk_status
@@ -223,8 +224,8 @@ bk_session_open(const struct bk_session_config *config,
 		status = open_store(in);
 	if (status == BK_OK)
 		status = open_tree(in);
-	/* A configured cluster that does not exist may be a typing error, so do
-	 * not treat it as empty. */
+	/* Callers treat BK_ENONODE as an empty cluster. If the user named the
+	 * cluster, the name may be mistyped, so report an error instead. */
 	if (status == BK_ENONODE && config->cluster != NULL) {
 		bk_log(BK_LOG_ERROR, "cluster %s: does not exist",
 		    config->cluster);

@@ -15,12 +15,13 @@ struct bk_session_config {
 	const char *cluster;   /* Cluster URI, or NULL for the local cluster. */
 	const char *auth_file; /* File with ZooKeeper credentials, or NULL. */
 	bool bookies;          /* Read and watch the bookie registry. */
-	/* The next three select which local bookies are started if no cluster
-	 * is configured. */
-	bool need_bookies; /* For writers: start every missing bookie. */
+	/* The three `need_` flags below select which local bookies are started
+	 * if no cluster is configured. */
+	/* For writers: start each bookie that is not running. */
+	bool need_bookies;
 	bool need_any; /* For readers: start all bookies if none is running. */
-	/* For repair: start every missing bookie, but do not create a missing
-	 * metadata store. */
+	/* For repair: start each local bookie that is not running. Unlike
+	 * `need_bookies`, this does not create the metadata store. */
 	bool need_all;
 	/* Create the embedded metadata store if it is missing. `need_bookies`
 	 * implies this if no cluster is configured. */
@@ -42,7 +43,8 @@ struct bk_session {
 	struct bk_meta *meta;
 	struct bk_tree tree;
 	struct bk_registry *registry; /* NULL unless config.bookies is set. */
-	/* Can connect to bookies only if `registry` is not NULL. */
+	/* Timers and bookie connections. The connections work only if
+	 * `registry` is not NULL. */
 	struct bk_env *env;
 	struct bk_client client;
 	/*
@@ -67,9 +69,9 @@ struct bk_session {
  * Connect to the metadata store, read the ledger layout and list the bookies.
  * Runs the loop until that is complete. On failure, *session is NULL.
  *
- * BK_ENONODE means that no cluster is configured, the local store does not
- * exist, and `config` did not ask to create it. This is not logged, because the
- * caller can treat it as an empty cluster.
+ * Returns BK_ENONODE if the default local store does not exist and `config` did
+ * not ask to create it. That result is not logged, so that the caller can treat
+ * it as an empty cluster.
  *
  * All other errors are logged. They include BK_ESTORE, BK_ETLS, BK_ESASL,
  * BK_ECONFIG and BK_EACCESS. BK_ENOLEDGER means that a configured embedded
@@ -77,8 +79,8 @@ struct bk_session {
  */
 enum bk_status bk_session_open(const struct bk_session_config *config,
     struct bk_session **session);
-/* Free the session, which may be NULL. Readers, writers and metadata operations
- * must have ended or be prepared for BK_ECANCELED. */
+/* Free the session, which may be NULL. Any reader, writer or metadata operation
+ * that is still active must be able to handle BK_ECANCELED. */
 void bk_session_close(struct bk_session *s);
 
 /* Restart the local bookies after all have become unreachable. The loop calls
@@ -87,10 +89,9 @@ void bk_session_close(struct bk_session *s);
 void bk_session_restart_bookies(struct bk_session *s, bk_done_cb *cb,
     void *arg);
 
-/* Replace each ensemble or quorum size in p that is 0 with the default,
- * adjusted to be consistent with the given sizes. The default ensemble, write
- * quorum and ack quorum are 2/2/2 with the embedded store and 3/3/2
- * otherwise. */
+/* Fill in defaults for the ensemble size, write quorum and ack quorum in *p
+ * that are 0. The defaults are 2/2/2 with the embedded metadata store and 3/3/2
+ * otherwise. They are adjusted to be consistent with the nonzero values. */
 void bk_session_quorum(const struct bk_session *s, struct bk_ledger_params *p);
 
 /* Like bk_status_text(), but adds the numbers of required and writable bookies

@@ -12,8 +12,8 @@
 
 #define LOCAL_TIMEOUT BK_SECOND
 #define CONNECT_TIMEOUT (5 * BK_SECOND)
-/* Wait for local bookies to start; longer than START_TIMEOUT in
- * local_start.c. */
+/* How long to wait for the local bookies to start. It must exceed START_TIMEOUT
+ * in local_start.c. */
 #define START_LIMIT (60 * BK_SECOND)
 
 static size_t
@@ -89,7 +89,7 @@ on_change(void *arg)
 		in->s.bookies_changed(in->s.arg);
 }
 
-/* Starting local bookies. */
+/* Functions that start the local bookies. */
 
 static void
 started(void *arg, enum bk_status status)
@@ -154,7 +154,8 @@ start_missing(struct bk_session_impl *in)
 	if (in->local.is_new)
 		bk_log(BK_LOG_WARNING,
 		    "no cluster is configured; using %d local bookies, "
-		    "which keep all replicas on one disk, under %s",
+		    "which keep all replicas on one disk (in the "
+		    "directory %s)",
 		    BK_LOCAL_BOOKIES, in->local.dir);
 	bk_session_restart_bookies(&in->s, bk_await_done, &in->step);
 	return (bk_await_until(&in->step, in->s.loop,

@@ -7,7 +7,8 @@
 #include "tool/connect/session.h"
 
 struct bk_session_impl {
-	struct bk_session s; /* The public part; must be first. */
+	/* The part that callers see. It must be the first member. */
+	struct bk_session s;
 	struct bk_session_config config;
 	struct bk_cluster_uri uri;
 	struct bk_local local;
@@ -27,12 +28,13 @@ bk_session_of(struct bk_session *s)
 	return ((struct bk_session_impl *)s);
 }
 
-/* The parts of opening and closing that session_bookies.c implements. */
+/* The bookie-related steps of opening and closing a session
+ * (session_bookies.c). */
 enum bk_status bk_session_open_bookies(struct bk_session_impl *in);
 enum bk_status bk_session_open_client(struct bk_session_impl *in);
 void bk_session_close_bookies(struct bk_session_impl *in);
-/* Run the loop until the call behind *wait completes, and return its status.
- * Returns BK_ETIMEOUT if the session's timeout passes first. */
+/* Like bk_await(), but return BK_ETIMEOUT if the session's timeout passes
+ * first. */
 enum bk_status bk_session_await(struct bk_session_impl *in,
     struct bk_await *wait);
 

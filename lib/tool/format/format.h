@@ -62,9 +62,10 @@ int bk_format_put(const struct bk_format *f, bk_value_fn *value, void *arg,
 typedef void bk_scan_fn(void *arg, char letter, struct bk_bytes value);
 int bk_format_scan(const struct bk_format *f, struct bk_bytes line,
     bk_scan_fn *value, void *arg, struct bk_buf *scratch, const char **why);
-/* Return whether bk_format_scan() can use a format: its tokens must be
- * distinct, separated by text, and in encodings that can be decoded. If not,
- * *why gives the reason. */
+/* Return whether bk_format_scan() can parse input with this format. Each token
+ * must appear only once, tokens must be separated by literal text, and the only
+ * encodings allowed are {hex} and {b64}. If the result is false, *why gives the
+ * reason. */
 bool bk_format_is_scannable(const struct bk_format *f, const char **why);
 
 /* Parse one of the escapes \n \t \r \0 \\ \xNN. *text points just after the

@@ -15,7 +15,10 @@
 
 #define BK_ROWS_COLUMNS_MAX 16
 
-/* A column. A hidden column appears only in JSON, or if -o uses its letter. */
+/*
+ * One column of the output. A hidden column is printed only in JSON, or if the
+ * -o format contains "%" followed by the column's letter.
+ */
 struct bk_rows_column {
 	char letter;
 	const char *name;

@@ -15,11 +15,14 @@
 struct bk_splitter {
 	struct bk_framing_spec spec;
 	struct bk_buf buf;
-	size_t scanned; /* Leading bytes of buf in which no delimiter starts. */
+	/* Bytes at the start of `buf` that were already searched for a
+	 * delimiter. */
+	size_t scanned;
 	uint64_t number; /* Number of the current entry, starting at 1. */
 	bool begun;      /* Part of the current entry was already returned. */
 	bool eof;
-	bool done; /* With BK_FRAME_WHOLE, the entry was returned. */
+	/* With BK_FRAME_WHOLE, true once the only entry has been returned. */
+	bool done;
 };
 
 int
@@ -121,7 +124,8 @@ emit_entry(struct bk_splitter *c, struct bk_split_entry *cut, size_t head,
 	return (BK_OK);
 }
 
-/* Return whether skip_empty drops an entry of len bytes. */
+/* Return whether an entry of `len` bytes must be skipped because it is
+ * empty. */
 static bool
 is_skipped(const struct bk_splitter *c, size_t len)
 {

@@ -43,9 +43,10 @@ int bk_delim_parse(const char *text, char out[BK_DELIM_MAX], size_t *len);
 struct bk_split_entry {
 	struct bk_bytes
 	    payload;     /* Valid until the next bk_splitter_reserve(). */
-	uint64_t number; /* Its line or frame number, starting at 1. */
-	/* False for a last line without a delimiter, and for all but the last
-	 * piece of a split entry. */
+	uint64_t number; /* Line or frame number of the entry, starting at 1. */
+	/* True if the entry was properly terminated. It is false for a last
+	 * line without a delimiter. If an oversized entry is split, it is true
+	 * only for the last piece. */
 	bool ended;
 };
 
@@ -84,9 +85,9 @@ enum bk_status bk_splitter_next(struct bk_splitter *c,
     struct bk_split_entry *cut);
 /* Return the buffered input, starting at the incomplete or rejected entry. */
 struct bk_bytes bk_splitter_rest(const struct bk_splitter *c);
-/* Return how many bytes can be read toward completing the current entry without
- * reading into the next, or 0 if no entry has started. This lets a program
- * leave the rest of its input to another process. */
+/* Return the largest read size that cannot go past the end of the current
+ * entry, or 0 if no entry has started. A program uses this to stop at an entry
+ * boundary and leave the remaining input to another process. */
 size_t bk_splitter_needs(const struct bk_splitter *c);
 
 #endif

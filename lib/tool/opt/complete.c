@@ -19,7 +19,7 @@
 #define TIMEOUT_SECONDS 1
 #define WORD_MAX_BYTES 64
 
-/* Kinds of candidates that the shell generates itself. */
+/* Kinds of completions, such as file names, that the shell generates itself. */
 enum {
 	FILES = 0x100,
 	FOLDERS = 0x200,
@@ -96,10 +96,10 @@ is_literal(const char *word)
 	    word[strspn(word, "abcdefghijklmnopqrstuvwxyz-")] == '\0');
 }
 
-/* Complete an argument whose usage text lists alternatives, such as
- * "NAME|LEDGER". Lower-case keywords are offered as candidates directly.
- * Returns a bit mask of the kinds of candidates that the placeholders stand
- * for. */
+/* Interpret the usage text of an argument, such as "NAME|LEDGER". Each
+ * lower-case alternative is a keyword and is offered as a completion. The
+ * others are placeholders. Returns a bit mask of the kinds of objects that they
+ * stand for, such as files or ledgers. */
 static unsigned
 kinds_of(const char *text, bool operand)
 {
@@ -149,7 +149,8 @@ operand_word(const char *usage, int n, char word[WORD_MAX_BYTES])
 	}
 }
 
-/* The parser state after the words that precede the one being completed. */
+/* The result of parsing the command line up to the word that is being
+ * completed. */
 struct typed {
 	struct bk_opt *waits; /* An option whose value is the next word. */
 	int operands;
@@ -245,8 +246,8 @@ offer_operand(const struct bk_program *p, const struct typed *t)
 	return (kinds_of(word, true));
 }
 
-/* If a log name is also valid, offer ledger ids only after the user has typed a
- * digit, because a long list of ids is not helpful. */
+/* If an operand can be either a log name or a ledger id, offer ledger ids only
+ * after the user has typed a digit. A long list of ids would not be helpful. */
 static unsigned
 filter_kinds(unsigned wanted)
 {

@@ -16,7 +16,7 @@
 
 #include "tool/opt/opt.h"
 
-/* Kinds of candidates that must be fetched from the cluster. */
+/* Kinds of shell completions that must be fetched from the cluster. */
 enum {
 	BK_COMPLETE_NAMES = 1,
 	BK_COMPLETE_LEDGERS = 2,
@@ -24,8 +24,9 @@ enum {
 	BK_COMPLETE_TOPICS = 8,
 };
 
-/* A source of candidates. It calls bk_complete_offer() for each candidate of
- * the given kinds, and prints nothing itself. */
+/* A function that fetches shell completions from the cluster. It calls
+ * bk_complete_offer() for each object of the given kinds, and prints nothing
+ * itself. */
 typedef void bk_complete_source_fn(const struct bk_program *p, unsigned kinds);
 
 /* Offers named logs, ledgers and bookies from the metadata store. */

@@ -72,9 +72,10 @@ is_ascii_blank(char c)
 	return (c == ' ' || c == '\t' || c == '\r');
 }
 
-/* Return a copy of a setting's raw value: everything after the first word, up
- * to an LF or a "#" comment. Version 0.1.0 takes this raw text as the directory
- * name, so callers check whether data exists under that name. */
+/* Return a copy of a setting's unparsed value: everything after the first word,
+ * up to an LF or a "#" comment. Release 0.1.0 of these programs uses this text
+ * unchanged as a directory name, so callers check whether that directory holds
+ * data. */
 static char *
 literal_value(const char *at, const char *end)
 {

@@ -21,10 +21,11 @@
 
 /* One setting from a file or from the environment. */
 struct bk_config_line {
-	const char *name;    /* The name as written. */
-	const char *value;   /* NULL if the name stands alone */
-	const char *literal; /* The raw value, with any "=", quotes and CRs. */
-	const char *where;   /* "FILE:LINE", or the name of the variable */
+	const char *name;  /* The setting's name as the user wrote it. */
+	const char *value; /* NULL if the name stands alone */
+	/* The value before parsing, including any "=", quotes and CRs. */
+	const char *literal;
+	const char *where; /* "FILE:LINE", or the name of the variable */
 };
 
 /* Receives one setting, which is valid during the call. Returns 0, or -1 with
@@ -84,10 +85,10 @@ extern const struct bk_setting bk_settings[];
 /* Find a setting by name, ignoring letter case, "-" and "_". Returns NULL if
  * there is none. */
 const struct bk_setting *bk_setting_find(const char *name);
-/* Return the error text for an invalid value of setting s, which may be NULL.
- * Normally that is `why`. If the user copied the description of the default
- * that "bk-ledger config" prints, such as "never", the text advises omitting
- * the setting instead. */
+/* Return the error text for an invalid `value` of the setting `s`; `s` may be
+ * NULL. The result is normally `why`. However, "bk-ledger config" shows some
+ * defaults as descriptions, such as "never". If `value` is such a description,
+ * the result advises omitting the setting. */
 const char *bk_setting_refusal(const struct bk_setting *s, const char *value,
     const char *why);
 

@@ -146,8 +146,8 @@ set_value(struct bk_opt *o, const char *text, bool again, const char **why)
 		*(const char **)o->value = text != NULL ? text : "";
 		return (0);
 	case BK_OPT_TEXT:
-		/* "--metrics none" turns the HTTP server off. The word cannot
-		 * be a valid address, because it has no port. */
+		/* "--metrics none" turns the HTTP server off. "none" cannot be
+		 * mistaken for an address, because an address needs a port. */
 		if (strcmp(o->name, "metrics") == 0 && text != NULL &&
 		    strcasecmp(text, "none") == 0)
 			text = NULL;

@@ -55,9 +55,9 @@ struct bk_opt {
 	const char *arg;  /* Placeholder such as "FILE"; NULL for flags. */
 	const char *help; /* Short description for --help. */
 	const char *env;  /* environment variable, or NULL */
-	/* The range of an integer, size or time. If both are 0, a config
-	 * setting uses its range in settings.c, and any other option must not
-	 * be negative. */
+	/* The allowed range of an integer, size or time. If both are 0, the
+	 * range comes from settings.c. An option that is not listed there
+	 * accepts any value from 0 up. */
 	int64_t min, max;
 	/* Where the value came from; set by the parser. */
 	enum bk_opt_origin origin;
@@ -98,9 +98,10 @@ struct bk_program {
  */
 int bk_opt_parse(const struct bk_program *p, int argc, char **argv);
 
-/* Parse the options again into a fresh table, to reload the configuration. argv
- * must be one that bk_opt_parse() accepted. Returns 0, or -1 after logging an
- * error in a config file, in which case the new values must not be used. */
+/* Reload the configuration by parsing the options again into p's option table,
+ * which must hold the default values. argv must have been accepted by
+ * bk_opt_parse(). Returns 0, or -1 after logging an error in a config file.
+ * After an error, the new values must not be used. */
 int bk_opt_reload(const struct bk_program *p, int argc, char **argv);
 
 /* Log a usage error, suggest --help, and exit with EX_USAGE. */

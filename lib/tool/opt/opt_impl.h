@@ -20,10 +20,15 @@ int bk_opt_fill(const struct bk_program *p);
 char *bk_opt_keep(const char *text);
 /* Expands a leading "~" or "~USER". */
 const char *bk_opt_expand_home(const char *path);
-/* Like bk_opt_set(), but first expands "~" in paths and trims blanks in address
- * lists. `literal` is the raw value from a config file or variable, and NULL
- * for the command line. Also fails if a directory name looks like a typing
- * error, or if data exists in a directory named by the unexpanded text. */
+/*
+ * Like bk_opt_set(), but first expands "~" in paths and trims blanks in address
+ * lists. `literal` is the unparsed value from a config file or environment
+ * variable, or NULL for the command line.
+ *
+ * A directory option is rejected if its value looks like a typing error. It is
+ * also rejected if the unparsed value names a different directory that holds
+ * data.
+ */
 int bk_opt_set_typed(struct bk_opt *o, const char *value, const char *literal,
     enum bk_opt_origin origin, const char *where, const char **why);
 

@@ -126,7 +126,8 @@ scale_term(const struct term *t, int64_t scale, int64_t *sum, const char **why)
 	    __builtin_add_overflow(n, part, &n) ||
 	    __builtin_add_overflow(*sum, n, sum))
 		return (refuse(why, TOO_LARGE));
-	/* Zero often means "no limit", so rounding must not produce it. */
+	/* Reject a nonzero value that rounds down to 0, because 0 often means
+	 * "no limit". */
 	if (n == 0 && strspn(t->fraction, "0") < t->nfraction)
 		return (refuse(why, "is too small"));
 	return (0);

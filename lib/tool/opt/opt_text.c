@@ -66,11 +66,11 @@ has_file(const char *dir, const char *name, struct stat *st)
 }
 
 /*
- * Return an error message if data exists in a directory named by the raw
- * setting `literal` rather than by its parsed form `dir`. Otherwise return
- * NULL. Version 0.1.0 creates such directories, because it treats "=", quotes
- * and "~" as part of the name. The raw name is looked up in the working
- * directory and in "/", where services run.
+ * Detect data that is stored under the wrong directory name. `literal` is the
+ * unparsed value of a setting, and `dir` is its parsed form. Release 0.1.0 of
+ * these programs uses `literal` as the name, including any "=", quotes and "~".
+ * Look for such a directory in the working directory and in "/", where services
+ * run. Returns an error message if it holds data, or NULL.
  */
 static const char *
 find_misplaced(const char *dir, const char *literal, const char *marker)
@@ -80,8 +80,9 @@ find_misplaced(const char *dir, const char *literal, const char *marker)
 	struct stat old, now;
 	char path[PATH_MAX];
 
-	/* There is nothing to check if the raw value equals `dir` or is empty.
-	 * It is empty for a line without blanks, such as "data=DIR". */
+	/* There is nothing to check if parsing did not change the value. The
+	 * same is true if `literal` is empty, which happens for a line without
+	 * blanks, such as "data=DIR". */
 	if (*literal == '\0' || strcmp(dir, literal) == 0)
 		return (NULL);
 	for (size_t i = 0; i < 2; i++) {
@@ -90,9 +91,9 @@ find_misplaced(const char *dir, const char *literal, const char *marker)
 			old.st_ino == now.st_ino))
 			continue;
 		(void)snprintf(why, sizeof(why),
-		    "means '%.300s', but data is stored under the misread path "
-		    "'%.300s'; stop the programs that use it and move its "
-		    "contents to '%.200s'",
+		    "means '%.300s', but data is stored under the "
+		    "misread path '%.300s'; stop the programs that use "
+		    "that data, then move it to '%.200s'",
 		    dir, realpath(places[i], path) != NULL ? path : places[i],
 		    dir);
 		return (why);
@@ -100,8 +101,8 @@ find_misplaced(const char *dir, const char *literal, const char *marker)
 	return (NULL);
 }
 
-/* Whether the path has a comma that is not part of an existing directory's
- * name. */
+/* Return whether `dir` looks like a comma-separated list of directories. A
+ * comma in the name of an existing directory does not count. */
 static bool
 has_new_comma(const char *dir)
 {
@@ -114,8 +115,8 @@ has_new_comma(const char *dir)
 }
 
 /* Return an error message if a directory does not exist and its name looks like
- * a mistake, and NULL otherwise. Directories are created on demand, so the
- * mistake would go unnoticed. */
+ * a mistake. Otherwise return NULL. Without this check, the misnamed directory
+ * would be created silently. */
 static const char *
 find_ambiguity(const char *dir)
 {

@@ -14,13 +14,14 @@ struct bk_metrics {
 	json_t *object;
 	const char *prefix;
 	const char *name;   /* Name of the current labeled metric. */
-	const char *suffix; /* Suffix of that name, such as "_total". */
+	const char *suffix; /* Suffix of the metric name, such as "_total". */
 	json_t *each;
 	bool failed;
 };
 
-/* Upper bounds of the histogram buckets, in microseconds. They range from a
- * sync on flash storage to a subscriber that lags by an hour. */
+/* Upper bounds of the histogram buckets, in microseconds. The smallest suits an
+ * fsync on flash storage, and the largest suits a subscriber that lags by an
+ * hour. */
 static const uint64_t bounds[] = {100, 250, 500, 1000, 2500, 5000, 10000, 25000,
     50000, 100000, 250000, 500000, 1000000, 2500000, 5000000, 10000000,
     60000000, 600000000, 3600000000};
@@ -31,7 +32,7 @@ seconds(uint64_t ns)
 	return ((double)ns / (double)BK_SECOND);
 }
 
-/* JSON. */
+/* Functions for JSON output. */
 
 static void
 set(struct bk_metrics *m, json_t *object, const char *name, json_t *value)
@@ -117,7 +118,7 @@ put_buckets(struct bk_metrics *m, const char *name, const struct bk_hist *h)
 	PRINT(m, "%s_%s_count %" PRIu64 "\n", m->prefix, name, h->count);
 }
 
-/* Public functions, which handle both formats. */
+/* The public functions below produce either JSON or Prometheus text. */
 
 void
 bk_metrics_prefix(struct bk_metrics *m, const char *prefix)

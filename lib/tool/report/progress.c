@@ -16,10 +16,11 @@
 
 #define PERIOD (500 * BK_MS)
 #define FIRST_DRAW BK_SECOND /* Delay before the first line is drawn. */
-/* Progress during this initial time is left out of the rate, because work often
- * starts with a burst. */
+/* The rate ignores this much time at the start, because work often begins with
+ * a burst. */
 #define WARM_UP (FIRST_DRAW / 2)
-/* Rates are averaged over one to two of these periods. */
+/* Interval between rate samples. A displayed rate is the average over the last
+ * one to two intervals. */
 #define RATE_PERIOD (5 * BK_SECOND)
 #define COLUMNS 80 /* Used if the terminal width is unknown. */
 /* The estimated time left is shown only below this many seconds. */
@@ -36,8 +37,9 @@ struct bk_progress {
 	struct bk_progress_work work;
 	struct bk_signal *sigusr1;
 	struct bk_timer *timer; /* NULL if no progress line is drawn. */
-	/* Two past samples. Rates are measured from `older`, which `newer`
-	 * replaces every RATE_PERIOD. */
+	/* Two past samples of the progress. Rates are measured from `older` to
+	 * the present. Every RATE_PERIOD, `newer` is copied to `older` and a
+	 * new sample is taken. */
 	struct mark older, newer;
 	bool began;
 	bool drawn;
@@ -116,7 +118,7 @@ look(struct bk_progress *p)
 	return (v);
 }
 
-/* Formatting a line. */
+/* Functions that format a progress line. */
 
 static void
 put_count(struct bk_buf *line, const struct view *v, bool with_target)
@@ -196,7 +198,7 @@ put_line(struct bk_buf *line, const struct view *v, unsigned shape)
 		put_left(line, v);
 }
 
-/* Drawing on the terminal. */
+/* Functions that draw on the terminal. */
 
 /* Return the current width of the terminal, which the user may resize. */
 static size_t

@@ -16,7 +16,9 @@
 /* The current progress. Unknown values are 0. */
 struct bk_progress_state {
 	uint64_t n, total; /* Items done, and their total. */
-	double part; /* Sum of the completed fractions of unfinished items. */
+	/* Progress of the unfinished items; two half-done items count as
+	 * 1.0. */
+	double part;
 	/* Bytes done, and their total. If known, these determine the time
 	 * estimate. */
 	uint64_t bytes, all_bytes;

@@ -30,8 +30,8 @@ struct bk_async_stdout {
 	struct bk_timer *flush_timer;
 	struct bk_buf buf;
 	size_t high;
-	/* Total bytes written, known to be read by the reader, and synced to
-	 * disk. */
+	/* Three byte counters: written to fd, known to have been read from the
+	 * other end, and synced to disk. */
 	int64_t written, consumed, synced;
 	bool reset; /* see bk_async_stdout_was_reset() */
 	bool flush_scheduled;
@@ -201,8 +201,9 @@ write_buf(const struct bk_async_stdout *o)
 		return (send(o->fd, head, len, MSG_DONTWAIT | MSG_NOSIGNAL));
 	if (!S_ISFIFO(o->mode) || o->own != -1)
 		return (write(o->fd, head, len));
-	/* The pipe could not be reopened in non-blocking mode. If it is
-	 * writable, it accepts PIPE_BUF bytes without blocking. */
+	/* The pipe could not be reopened in non-blocking mode. To avoid
+	 * blocking, write only when poll() reports space, and write at most
+	 * PIPE_BUF bytes. */
 	if (poll(&(struct pollfd){o->fd, POLLOUT, 0}, 1, 0) == 1)
 		return (write(o->fd, head, len < PIPE_BUF ? len : PIPE_BUF));
 	errno = EAGAIN;
@@ -261,10 +262,10 @@ bk_async_stdout_written(const struct bk_async_stdout *o)
 	return (o->written);
 }
 
-/* If the reader closes a Unix socket, the kernel discards the unread data, and
- * SIOCOUTQ then suggests that all of it was read. The kernel sets ECONNRESET
- * before it discards anything. Checking for that error after SIOCOUTQ therefore
- * detects this case. */
+/* SIOCOUTQ gives the number of unread bytes in a socket. It also gives 0 if the
+ * reader has closed a Unix socket and the kernel has discarded the unread data.
+ * In that case the kernel first sets ECONNRESET on the socket. Check for that
+ * error after SIOCOUTQ, so that discarded data is not counted as read. */
 int64_t
 bk_async_stdout_consumed(struct bk_async_stdout *o)
 {

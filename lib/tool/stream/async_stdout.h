@@ -58,8 +58,8 @@ int64_t bk_async_stdout_written(const struct bk_async_stdout *o);
  *   other files  bytes written
  */
 int64_t bk_async_stdout_consumed(struct bk_async_stdout *o);
-/* Whether a write or bk_async_stdout_consumed() found that the reader had
- * closed its socket with data unread. */
+/* Return whether the reader is known to have closed its socket without reading
+ * all data. A write or bk_async_stdout_consumed() detects this. */
 bool bk_async_stdout_was_reset(const struct bk_async_stdout *o);
 /* Syncs the written bytes of a regular file. Returns 0, or -1 with errno. */
 int bk_async_stdout_sync(struct bk_async_stdout *o);

@@ -18,7 +18,8 @@
 #include <sysexits.h>
 #include <unistd.h>
 
-#define OUTPUT_MAX 1048576 /* Buffered output at which input pauses. */
+/* Reading pauses when this many bytes wait for standard output. */
+#define OUTPUT_MAX 1048576
 /* How long to wait for outstanding acknowledgements after a signal other than
  * SIGTERM or SIGINT. */
 #define SIGNAL_GRACE (5 * BK_SECOND)
@@ -50,7 +51,7 @@ begin_close(struct bk_ingest *f)
 static void
 add_failed(struct bk_ingest *f, int error)
 {
-	/* Nothing needs doing here: the code behind ops.add() later calls
+	/* The caller of this module handles these two errors. It later calls
 	 * bk_ingest_resume() after EAGAIN, or bk_ingest_failed() after
 	 * EPIPE. */
 	if (error == EAGAIN || error == EPIPE)
@@ -72,9 +73,9 @@ pump(void *arg)
 	struct bk_ingest *f = arg;
 	int64_t ledger_id = 0, id = 0;
 
-	/* After a signal, continue even if the standard output buffer is full.
-	 * Its growth is then bounded, because reading stops with the current
-	 * entry or message. */
+	/* After a signal, keep reading even if the standard output buffer is
+	 * full. The buffer cannot grow much, because reading stops at the end
+	 * of the current entry or message. */
 	while (!f->closing &&
 	    (f->out == NULL || f->signo != 0 ||
 		!bk_async_stdout_full(f->out))) {
@@ -141,7 +142,7 @@ bk_ingest_reject(const struct bk_ingest *f, const struct bk_input_item *item,
 	return (-1);
 }
 
-/* Stored items. */
+/* Functions that handle acknowledged entries and messages. */
 
 struct bk_pending_items *
 bk_ingest_pending(const struct bk_ingest *f)
@@ -214,8 +215,8 @@ on_signal(struct bk_ingest *f, int signo)
 {
 	bool again = f->signo != 0;
 
-	/* Any failed write can raise SIGPIPE or SIGXFSZ, even a write to the
-	 * log, so these never count as a repeated request to stop. */
+	/* SIGPIPE and SIGXFSZ come from failed writes, including writes of log
+	 * messages. They do not count as a second request to stop. */
 	if (signo == SIGPIPE || signo == SIGXFSZ) {
 		again = false;
 	} else {
@@ -228,9 +229,9 @@ on_signal(struct bk_ingest *f, int signo)
 	if (signo != SIGTERM && signo != SIGINT)
 		limit_wait(f, SIGNAL_GRACE);
 	if (again && f->closing) {
-		/* If everything is acknowledged, still wait briefly for the
-		 * close. The close makes the last entries visible to readers,
-		 * and the program can then exit 0. */
+		/* If all input is acknowledged, still wait briefly for
+		 * ops.close(). Closing makes the last entries visible to
+		 * readers and lets the program exit with status 0. */
 		limit_wait(f,
 		    bk_pending_first(f->pending) == NULL ? CLOSE_GRACE : 0);
 	} else if (again || signo != SIGTERM || !f->opened) {
@@ -301,7 +302,8 @@ system_error(const struct bk_ingest_spec *spec)
 	return (EX_OSERR);
 }
 
-/* Returns 0, or an exit status after logging an error. */
+/* Create the input reader and the pending queue, open the --unacked file and
+ * catch signals. Returns 0, or an exit status after logging an error. */
 static int
 prepare(struct bk_ingest *f)
 {

@@ -23,12 +23,15 @@
 
 struct bk_ingest_spec {
 	const char *target; /* Name of the log or topic, for diagnostics. */
-	const char *what;   /* What is counted, such as "entries stored". */
+	/* Label for the progress counter, such as "entries stored". */
+	const char *what;
 	struct bk_input_spec input;
 	struct bk_format *format; /* Printed for each stored item, or NULL. */
 	bool tee;            /* Copy each stored item to standard output. */
 	const char *unacked; /* File for unacknowledged input, or NULL. */
-	bool keep; /* Keep payloads, because the format prints them. */
+	/* True if `format` prints payloads, which must then be kept until they
+	 * are stored. */
+	bool keep;
 };
 
 /* The option values from which a struct bk_ingest_spec is built. */
@@ -72,10 +75,10 @@ struct bk_ingest_ops {
 
 struct bk_ingest;
 
-/* Create the state of the input loop, and catch signals. Until
- * bk_ingest_start() or bk_ingest_opened() is called, a signal saves the input
- * to the --unacked file and ends the process. *spec must stay valid, and *ops
- * is copied. Returns 0, or an exit status after logging an error. */
+/* Create the state for reading and storing input, and catch signals. Until
+ * bk_ingest_start() or bk_ingest_opened() is called, a signal makes the program
+ * save its input to the --unacked file and exit. *spec must stay valid, and
+ * *ops is copied. Returns 0, or an exit status after logging an error. */
 int bk_ingest_new(const struct bk_ingest_spec *spec,
     const struct bk_ingest_ops *ops, void *arg, struct bk_ingest **ingest);
 void bk_ingest_free(struct bk_ingest *f);
@@ -107,20 +110,21 @@ int bk_ingest_reject(const struct bk_ingest *f,
 /* Return the queue of entries or messages that were passed to ops.add() and not
  * yet removed by bk_ingest_pop(). */
 struct bk_pending_items *bk_ingest_pending(const struct bk_ingest *f);
-/* Remove the oldest entry or message from the pending queue once it is stored,
- * and print it if -o or -T was given. If a later item is acknowledged first,
- * the caller only sets that item's `stored` flag. */
+/* Remove the oldest entry or message from the pending queue, and print it if -o
+ * or -T was given. Call this once that item is acknowledged. If a later item is
+ * acknowledged first, set its `stored` flag instead and remove it when it
+ * becomes the oldest. */
 void bk_ingest_pop(struct bk_ingest *f);
 
 /* Run the event loop until ops.close() has completed, or until the grace period
  * after a signal has expired. */
 void bk_ingest_run(struct bk_ingest *f);
-/* Log where the unstored input begins, save that input to the --unacked file,
- * and return the exit status. */
+/* Log the position of the first entry or message that was not stored. Save all
+ * input that was not stored to the --unacked file. Returns the exit status. */
 int bk_ingest_finish(struct bk_ingest *f);
-/* Return the signal that stopped the program, or 0. The caller must pass it to
- * bk_end_by_signal() after cleaning up. SIGTERM is reported as 0, because the
- * program then exits normally. */
+/* Return the signal that stopped the program, or 0. After cleaning up, the
+ * caller must pass a nonzero result to bk_end_by_signal(). For SIGTERM the
+ * result is 0, because SIGTERM leads to a normal exit. */
 int bk_ingest_signal(const struct bk_ingest *f);
 
 #endif

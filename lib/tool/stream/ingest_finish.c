@@ -17,9 +17,9 @@
 #include <sysexits.h>
 #include <unistd.h>
 
-/* Time limits for copying the rest of a pipe or socket to the --unacked file
- * after a signal, because such input may never end. The first limits each wait
- * for more data, and the second limits the whole copy. */
+/* After a signal, the rest of a pipe or socket is copied to the --unacked file,
+ * but such input may never end. DRAIN_IDLE limits each wait for more data, and
+ * DRAIN_TOTAL limits the whole copy. */
 #define DRAIN_IDLE (2 * BK_SECOND)
 #define DRAIN_TOTAL (10 * BK_SECOND)
 
@@ -54,10 +54,10 @@ save_pending(struct bk_ingest *f)
 	}
 }
 
-/* Decide whether a failure to close the ledger or publisher is an error or a
- * warning. It is an error if some input is unacknowledged. It is also an error
- * if acknowledged entries may be lost: the ledger was deleted, is unreadable,
- * or was closed without them. */
+/* Report a failure to close the ledger or publisher. It is an error if some
+ * input is unacknowledged. It is also an error if acknowledged entries may be
+ * lost, because the ledger was deleted, has unreadable metadata or was closed
+ * without those entries. Otherwise it is a warning. */
 static void
 check_close(struct bk_ingest *f)
 {
@@ -110,7 +110,8 @@ report(const struct bk_ingest *f)
 	    (unsigned long long)f->nstored, f->spec->what);
 }
 
-/* Write what standard output accepts now. Returns whether output remains. */
+/* Write as much to standard output as possible without blocking. Returns
+ * whether unwritten output remains. */
 static bool
 flush_output(struct bk_ingest *f)
 {
@@ -146,8 +147,8 @@ drain_wait(void *arg, int fd)
 	int64_t idle = BK_FOREVER, now;
 	struct stat st;
 
-	/* An idle stream may never end, so make the input saved so far visible
-	 * in the --unacked file. */
+	/* If no input arrives for a while, this copy may never finish. Make the
+	 * data copied so far visible in the --unacked file. */
 	if (f->signo == 0 &&
 	    !bk_interrupt_wait(fd, POLLIN, bk_clock_now() + DRAIN_IDLE))
 		bk_unacked_publish(f->unacked);
@@ -176,9 +177,12 @@ is_success(const struct bk_ingest *f)
 	return (exit_status(f) == EX_OK && bk_ingest_signal(f) == 0);
 }
 
-/* Return whether the old content of the --unacked file must be kept as a copy.
- * This run may have been an incomplete attempt to resend that content if the
- * first input was unreadable, or if an input pipe was empty or interrupted. */
+/*
+ * Return whether to back up the previous content of the --unacked file before
+ * replacing it. The user may be resending that content, and this run may not
+ * have read all of it. That is possible if the first input file was unreadable,
+ * if an input pipe was empty, or if a signal interrupted the reading of a pipe.
+ */
 static bool
 may_need_previous(const struct bk_ingest *f)
 {
@@ -189,8 +193,10 @@ may_need_previous(const struct bk_ingest *f)
 	    (status == EX_NOINPUT || status == EX_IOERR ||
 		(f->reads_pipe && !f->has_rest)))
 		return (true);
-	/* Check for unhandled signals too. A signal that killed the process
-	 * writing to the pipe may also be queued here. */
+	/* A signal such as SIGINT may have killed the process that writes to
+	 * the pipe, and so cut the input short. This process may have received
+	 * the same signal without handling it yet, so check the signal queue
+	 * too. */
 	return (f->reads_pipe && (f->signo != 0 || poll(&signals, 1, 0) == 1));
 }
 
@@ -233,12 +239,14 @@ bk_ingest_finish(struct bk_ingest *f)
 	if (f->output_error != 0 && f->output_error != EPIPE)
 		bk_log(BK_LOG_ERROR, "standard output: %s",
 		    strerror(f->output_error));
-	/* Call save_unread() again: if standard output failed just now, a run
-	 * that looked successful has not yet saved its unread input. */
+	/* Call save_unread() again. The earlier call is skipped if the run
+	 * looks successful, but writing to standard output may have failed
+	 * since then. */
 	return (saved && save_unread(f) ? exit_status(f) : EX_IOERR);
 }
 
-/* Start-up failures before bk_ingest_new(). */
+/* The input to save if the program exits before it calls bk_ingest_new(), or
+ * NULL. */
 
 static const struct bk_ingest_spec *exit_spec;
 

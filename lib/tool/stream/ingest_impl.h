@@ -14,7 +14,7 @@ struct bk_ingest {
 	struct bk_async_stdout *out; /* standard output, or NULL */
 	struct bk_progress *progress;
 	struct bk_fd *signals;
-	bool reads_pipe; /* an input was a pipe or socket at the start */
+	bool reads_pipe; /* True if an input source is a pipe or a socket. */
 	struct bk_unacked *unacked; /* NULL without --unacked */
 	/* An entry or message that was read but not yet accepted by
 	 * ops.add(). */

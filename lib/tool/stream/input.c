@@ -318,7 +318,8 @@ wait_for_more(struct bk_input *in)
 		bk_timer_set(in->timer, 0);
 }
 
-/* Log an oversized or truncated item, and end the input. */
+/* Log an error for an oversized or truncated entry or message, and stop
+ * reading. */
 static enum bk_input_result
 refuse(struct bk_input *in, enum bk_status status, uint64_t number)
 {
@@ -440,7 +441,7 @@ bk_input_position(const struct bk_input *in, size_t source, uint64_t number)
 	return (text);
 }
 
-/* Input that remains at the end of a run. */
+/* Functions for the input that is still unread at the end of a run. */
 
 static bool
 is_stream(const struct stat *st)
@@ -458,10 +459,10 @@ is_stdin(const struct stat *st)
 	    in.st_ino == st->st_ino);
 }
 
-/* Return whether a pipe may hold input that is lost when this process exits.
- * That is true of a FIFO whose writer has exited, because closing the FIFO
- * discards its content. It is also true of a process substitution, <(command).
- * fd is -1 if the pipe is not open yet. */
+/* Return whether a pipe may hold input that would be lost when this process
+ * exits. There are two such cases: a FIFO with unread data whose writer has
+ * exited, and a shell process substitution, <(command). fd is -1 if the pipe is
+ * not open yet. */
 static bool
 stream_has_rest(const char *file, int fd, const struct stat *st)
 {
@@ -499,7 +500,7 @@ source_has_rest(const struct bk_input *in, size_t source)
 		return (true);
 	if (is_stream(&st))
 		return (stream_has_rest(file, is_open ? in->fd : -1, &st));
-	/* With --whole, even an empty file is an item. */
+	/* With --whole, even an empty file is an entry or message. */
 	if (in->spec->framing.how == BK_FRAME_WHOLE)
 		return (true);
 	return (is_open ? !is_at_end(in->fd) : size_of(file) != 0);
@@ -562,9 +563,10 @@ stream_has_ended(int fd)
 	    poll(&p, 1, 0) == 1 && (ioctl(fd, FIONREAD, &n) == -1 || n == 0));
 }
 
-/* Try to leave the unread part of the current input for another process to
- * read, and log the outcome. Returns false if no other process can read it; the
- * caller must then copy it to the --unacked file. */
+/* Decide whether the unread part of the current input can be left for another
+ * process to read. Returns false if it is in a pipe that only this process
+ * reads; the caller must then copy it to the --unacked file. A message is
+ * logged if data may remain in a pipe or socket. */
 static bool
 try_hand_over(const struct bk_input *in)
 {
@@ -578,14 +580,15 @@ try_hand_over(const struct bk_input *in)
 		return (true);
 	if (is_stdin(&st) && bk_is_sole_reader()) {
 		bk_log(BK_LOG_WARNING,
-		    "%s: no other process reads this pipe; saving the rest in "
-		    "the --unacked file for a retry",
+		    "%s: no other process reads this pipe; saving the "
+		    "rest in the --unacked file for a retry",
 		    name);
 		return (false);
 	}
 	bk_log(BK_LOG_ERROR,
-	    "%s: the unread input is not in the --unacked file; start "
-	    "another writer to read it",
+	    "%s: the unread input is not in the --unacked file; it "
+	    "remains in the pipe or socket, so run this command again to "
+	    "read it from there",
 	    name);
 	return (true);
 }

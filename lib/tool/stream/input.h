@@ -16,7 +16,8 @@ struct bk_input_spec {
 	struct bk_framing_spec framing;
 	const char *const *files; /* "-" is standard input */
 	size_t nfiles;            /* 0 selects standard input. */
-	const char *message;      /* The only item (option -m), or NULL. */
+	/* The text of -m, which is then the whole input, or NULL. */
+	const char *message;
 	const char *item; /* What diagnostics call one item, such as "entry". */
 };
 
@@ -29,7 +30,7 @@ struct bk_input;
 
 enum bk_input_result {
 	BK_INPUT_ITEM, /* An item was returned. */
-	BK_INPUT_WAIT, /* ready() will be called when there may be more. */
+	BK_INPUT_WAIT, /* No input is available yet; wait for ready(). */
 	BK_INPUT_END,
 	BK_INPUT_BAD, /* An error was logged, and the input has ended. */
 };
@@ -68,9 +69,10 @@ void bk_input_abort(struct bk_input *in);
  * is valid until the next call. */
 const char *bk_input_position(const struct bk_input *in, size_t source,
     uint64_t number);
-/* Return whether input remains that bk_input_next() has not returned, and set
- * *source and *number to where it begins. Unread data that another process can
- * still read, such as a pipe on standard input, does not count. */
+/* Return whether any input has not yet been returned by bk_input_next(). If so,
+ * set *source to the index of its file and *number to its first line or frame
+ * number. Data in a pipe on standard input does not count, because another
+ * process can still read it. */
 bool bk_input_has_rest(const struct bk_input *in, size_t *source,
     uint64_t *number);
 
@@ -83,10 +85,13 @@ struct bk_input_drain_ops {
 	bool (*wait)(void *arg, int fd);
 };
 
-/* Pass all input that bk_input_next() has not returned to ops->put(),
- * unchanged. An unreadable source is logged and skipped, and bk_input_exit()
- * then reports the error. If `hand_over` is true, input that another process
- * can still read is skipped; a message is logged for such a pipe. */
+/*
+ * Pass the remaining raw input, which bk_input_next() has not returned, to
+ * ops->put(). If a source is unreadable, log an error and skip it;
+ * bk_input_exit() then reports the failure. If `hand_over` is true, skip any
+ * input that another process can still read. A message is logged if that leaves
+ * data in a pipe or socket.
+ */
 void bk_input_drain(struct bk_input *in, bool hand_over,
     const struct bk_input_drain_ops *ops, void *arg);
 

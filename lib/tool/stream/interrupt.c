@@ -10,7 +10,8 @@
 #include <signal.h>
 #include <unistd.h>
 
-#define UNWATCH 255 /* queued like a signal to stop the watcher thread */
+/* A fake signal number that tells the watcher thread to stop. */
+#define UNWATCH 255
 
 static int queue[2] = {-1, -1};
 
@@ -25,7 +26,8 @@ enqueue(int signo)
 	uint8_t byte = (uint8_t)signo;
 	int saved = errno;
 
-	/* If the pipe is full, one more signal makes no difference. */
+	/* If the pipe is full, drop the signal; enough are already queued to
+	 * stop the program. */
 	if (write(queue[1], &byte, 1) == -1)
 		errno = saved;
 }
@@ -50,8 +52,9 @@ catch_one(int signo)
 	case SIGILL:
 	case SIGSEGV:
 	case SIGTRAP:
-		/* A real fault recurs when the handler returns and must then
-		 * terminate the process. */
+		/* These signals may come from a faulting instruction, which
+		 * runs again when the handler returns. Restore the default
+		 * action, so that the second fault terminates the process. */
 		act.sa_flags |= (int)SA_RESETHAND;
 		break;
 	default:
@@ -59,7 +62,8 @@ catch_one(int signo)
 	}
 	if (signo == SIGTERM || signo == SIGINT ||
 	    (sigaction(signo, NULL, &old) == 0 && old.sa_handler == SIG_DFL))
-		(void)sigaction(signo, &act, NULL); /* fails for KILL, STOP */
+		/* This fails harmlessly for SIGKILL and SIGSTOP. */
+		(void)sigaction(signo, &act, NULL);
 }
 
 int

@@ -9,12 +9,15 @@
 
 struct bk_pending_item {
 	int64_t ledger_id; /* The ledger, if the item is an entry. */
-	int64_t id;        /* Entry id, or the message id once it is stored. */
+	/* Entry id or message id. A message id is known only after the
+	 * acknowledgement. */
+	int64_t id;
 	size_t source;
 	uint64_t number;
 	size_t len; /* Length of the payload. */
 	bool ended;
-	bool stored; /* Acknowledged, possibly before earlier items. */
+	/* True once acknowledged. Earlier items may still be unacknowledged. */
+	bool stored;
 };
 
 struct bk_pending_items;

@@ -1,7 +1,8 @@
 /*
- * pipe_readers.c - searches /proc for the readers of a pipe. The alternative,
- * closing the pipe to see whether a reader remains, could kill the writing
- * process with SIGPIPE.
+ * pipe_readers.c - searches /proc for the readers of a pipe.
+ *
+ * Closing the pipe would also show whether another reader exists. That method
+ * is not used, because it could kill the writing process with SIGPIPE.
  */
 #include "tool/stream/pipe_readers.h"
 

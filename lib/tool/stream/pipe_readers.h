@@ -4,13 +4,14 @@
 
 #include <stdbool.h>
 
-/* Return whether standard input is an unnamed pipe that no other process in
- * /proc has open for reading. Returns false if the parent process cannot be
- * inspected, because it may be a privileged supervisor that keeps the pipe. */
+/* Return whether standard input is an unnamed pipe and this process is its only
+ * reader, according to /proc. Returns false if the descriptors of the parent
+ * process are not visible, because the parent may be a privileged supervisor
+ * that keeps the pipe open. */
 bool bk_is_sole_reader(void);
-/* Return whether standard output is an unnamed pipe that a process other than
- * the parent has as its standard input, like the next command of a shell
- * pipeline. */
+/* Return whether standard output is piped into another command, as in a shell
+ * pipeline. That command must have the unnamed pipe as its standard input. The
+ * parent process does not count. */
 bool bk_stdout_feeds_pipeline(void);
 
 #endif

@@ -25,14 +25,15 @@ struct bk_unacked {
 	const char *path;
 	const struct bk_framing_spec *framing;
 	int fd;
-	int old_fd; /* Reads the file's content from before this run, or -1. */
-	struct stat old;       /* the file at the start of the run */
+	/* Descriptor for reading what the file held before this run, or -1. */
+	int old_fd;
+	struct stat old;       /* The file's status when it was opened. */
 	char target[PATH_MAX]; /* path without symbolic links */
 	/* The temporary file that fd writes to, or "" if fd is the file
 	 * itself. */
 	char temporary[TEMPORARY_MAX];
-	/* True if the temporary file can be renamed over `target`, because it
-	 * has the same directory, owner and mode. */
+	/* True if the temporary file can be renamed over `target`. That
+	 * requires both to have the same directory, owner and mode. */
 	bool renamable;
 	bool regular;
 	bool written;
@@ -81,8 +82,8 @@ bk_unacked_open(const char *path, const struct bk_input_spec *input)
 	u->old_fd = -1;
 	if (u->regular && u->old.st_size > 0)
 		u->old_fd = open(path, O_RDONLY | O_CLOEXEC);
-	/* Check again: if `path` also names an input file that did not exist,
-	 * opening it has just created that file. */
+	/* Check again that `path` is not an input file. The first check misses
+	 * an input file that did not exist until `path` was created above. */
 	if (!is_input(path, input))
 		return (u);
 	(void)bk_unacked_close(u, false);
