@@ -91,10 +91,14 @@ bk_availability_fini(struct bk_availability *a)
 	bk_buf_fini(&a->buf);
 }
 
-/* Decode one group of an availability list, and call fn for each of its ranges
- * of entry ids. Each range has `size` entries. The ranges start at `first`,
- * `first + period` and so on, up to `last`. *end is the highest id so far, and
- * ids must increase. *runs is the number of ranges still allowed. */
+/*
+ * Decode one group of an availability list. A group describes ranges of `size`
+ * entry ids each, which start at `first`, `first + period` and so on, up to
+ * `last`. Call `fn` for each range.
+ *
+ * *end is the highest id decoded so far, and the group's ids must be higher.
+ * *runs limits how many more ranges may be decoded.
+ */
 static int
 read_group(struct bk_cursor *c, int64_t *runs, int64_t *end,
     void (*fn)(void *arg, int64_t first, int64_t count), void *arg)

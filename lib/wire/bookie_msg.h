@@ -21,14 +21,14 @@ enum bk_op {
 	BK_OP_READ,
 	BK_OP_BATCH_READ, /* v2 only */
 	BK_OP_AUTH,
-	BK_OP_WRITE_LAC, /* this and the following are v3 only */
+	BK_OP_WRITE_LAC, /* This operation and all below it exist only in v3. */
 	BK_OP_READ_LAC,
 	BK_OP_BOOKIE_INFO,
 	BK_OP_START_TLS,
 	BK_OP_FORCE,
 	BK_OP_LIST,
-	/* v3 operations 3, 4 and 12, for which the protocol defines no
-	 * sub-message. */
+	/* Stands for the v3 operation numbers 3, 4 and 12, for which the
+	 * protocol defines no request or response message. */
 	BK_OP_UNSUPPORTED,
 };
 
@@ -36,12 +36,13 @@ enum bk_op {
 enum {
 	BK_REQ_FENCE = 1 << 0,         /* for READ and BATCH_READ */
 	BK_REQ_RECOVERY = 1 << 1,      /* for ADD */
-	BK_REQ_HIGH_PRIORITY = 1 << 2, /* any operation */
+	BK_REQ_HIGH_PRIORITY = 1 << 2, /* for any operation */
 	BK_REQ_DEFERRED_SYNC = 1 << 3, /* for ADD in v3 */
 	BK_REQ_PIGGYBACK = 1 << 4,     /* v3 long poll: also return the entry */
 	BK_REQ_KEY = 1 << 5,           /* master_key is present */
-	BK_REQ_PREVIOUS_LAC = 1 << 6,  /* previous_lac is present: long poll */
-	BK_REQ_TIMEOUT = 1 << 7,       /* timeout_ms is present */
+	/* previous_lac is present, which makes the read a long poll. */
+	BK_REQ_PREVIOUS_LAC = 1 << 6,
+	BK_REQ_TIMEOUT = 1 << 7, /* timeout_ms is present */
 };
 
 /* Bits of requested_info in a BOOKIE_INFO request. */
@@ -49,17 +50,22 @@ enum { BK_INFO_TOTAL = 1, BK_INFO_FREE = 2 };
 
 struct bk_request {
 	enum bk_op op;
-	uint8_t version; /* protocol version that the frame states */
-	bool v2;         /* v2 framing, even with an invalid version */
+	uint8_t version; /* protocol version number in the frame */
+	/* True if the frame has the v2 layout, even if its version number is
+	 * invalid. */
+	bool v2;
 	unsigned flags;
 	uint64_t txn_id; /* v3 txnId, or v2 BATCH_READ requestId */
 	int64_t ledger_id;
-	int64_t entry_id; /* first entry of a batch; -1 means the last */
+	/* The entry id, or the first entry id of a BATCH_READ. -1 means the
+	 * last entry of the ledger. */
+	int64_t entry_id;
 	struct bk_bytes master_key;
 	/* For ADD, the entry. For WRITE_LAC, the encoded LAC with its
 	 * digest. */
 	struct bk_bytes body;
-	/* For WRITE_LAC, an informational copy of the LAC in `body`. */
+	/* For WRITE_LAC, the same last add confirmed value that is encoded in
+	 * `body`. It is only informational. */
 	int64_t lac;
 	int64_t previous_lac;
 	int64_t timeout_ms;
@@ -87,12 +93,14 @@ enum {
 struct bk_response {
 	enum bk_op op;
 	uint8_t version;
-	bool v2; /* v2 framing, copied from the request */
+	/* True if the request, and so the response, has the v2 frame layout. */
+	bool v2;
 	unsigned present;
 	uint64_t txn_id;
 	enum bk_status status; /* BK_OK or the bookie's error code */
 	int64_t ledger_id;
-	int64_t entry_id; /* v2 echoes the requested id, even -1 */
+	/* In v2, this is the entry id from the request, even if that was -1. */
+	int64_t entry_id;
 	/* READ: the entry. READ_LAC: the last entry. LIST: the availability
 	 * list. BATCH_READ: the entries, each preceded by its size as an
 	 * i32. */
@@ -104,10 +112,12 @@ struct bk_response {
 	int64_t free_space;
 	struct bk_bytes auth_plugin;
 	struct bk_bytes auth_payload;
-	struct bk_bytes raw_header; /* copied from the request by a server */
+	/* The request's encoded v3 header, which a server copies here. */
+	struct bk_bytes raw_header;
 	int32_t raw_op;
-	/* Client only, not on the wire: when the connection that carried the
-	 * response was established (monotonic ns). */
+	/* When the connection that carried this response was established
+	 * (monotonic ns). The client sets this field; it is not sent on the
+	 * wire. */
 	int64_t connected_at;
 };
 
@@ -150,7 +160,9 @@ void bk_response_to(const struct bk_request *req, enum bk_status status,
  * memory. */
 struct bk_availability {
 	struct bk_buf buf;
-	int64_t first; /* start of the range being extended, or -1 */
+	/* The first entry id of the range that is not yet encoded, or -1 if
+	 * there is none. */
+	int64_t first;
 	int64_t last;
 	uint32_t groups;
 };

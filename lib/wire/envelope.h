@@ -21,9 +21,10 @@ struct bk_envelope {
 	/* Extract the handshake message from a request. Return false if it is
 	 * another kind of request. */
 	bool (*unwrap_request)(struct bk_bytes frame, struct bk_bytes *message);
-	/* Append the response to the request `frame`, carrying the handshake
-	 * message `message`. If `message` is empty, the response rejects the
-	 * peer, whether `frame` was a handshake or a plaintext request. */
+	/* Append a response to the request in `frame`. The response carries the
+	 * handshake message `message`. An empty `message` produces a rejection
+	 * instead; in that case `frame` may also be an ordinary unencrypted
+	 * request. */
 	int (*wrap_response)(struct bk_bytes frame, struct bk_bytes message,
 	    struct bk_buf *out);
 	/* Extract the handshake message from a response. Return false if the

@@ -19,11 +19,14 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define BK_HUB_FRAME_MAX 1258291 /* with length prefix; Hedwig's default */
-#define BK_HUB_BODY_MAX 1048576  /* bytes in a message body */
-#define BK_HUB_HEADER_MAX 65536  /* bytes in an encoded message header */
-#define BK_HUB_PREFS_MAX 65536   /* bytes of options plus filter name */
-#define BK_TOPIC_MAX 1000        /* bytes in a topic name; at least 1 */
+/* The largest frame in bytes, including its length prefix. This is Hedwig's
+ * default limit. */
+#define BK_HUB_FRAME_MAX 1258291
+#define BK_HUB_BODY_MAX 1048576 /* bytes in a message body */
+#define BK_HUB_HEADER_MAX 65536 /* bytes in an encoded message header */
+/* The most bytes in a subscription's options and filter name together. */
+#define BK_HUB_PREFS_MAX 65536
+#define BK_TOPIC_MAX 1000 /* bytes in a topic name; at least 1 */
 #define BK_SUBSCRIBER_MAX 255
 
 enum bk_hub_op {
@@ -33,7 +36,7 @@ enum bk_hub_op {
 	BK_HUB_UNSUBSCRIBE = 3,
 	BK_HUB_START_DELIVERY = 4,
 	BK_HUB_STOP_DELIVERY = 5,
-	BK_HUB_CLOSE = 6, /* CLOSESUBSCRIPTION */
+	BK_HUB_CLOSE = 6, /* Hedwig's CLOSESUBSCRIPTION */
 };
 
 /* The Hedwig status codes that a hub may send. */
@@ -50,15 +53,21 @@ enum bk_hub_code {
 	BK_HUB_UNEXPECTED = 600,
 };
 
-/* A Hedwig Message. `header` is an encoded MessageHeader, and `vector` holds
- * the encoded remoteComponents. A byte slice whose data is NULL is an absent
- * field. */
+/* A Hedwig Message. `header` is an encoded MessageHeader. `vector` holds the
+ * encoded remoteComponents of the message id. A field is absent if its `data`
+ * pointer is NULL. */
 struct bk_hub_message {
 	struct bk_bytes body;
-	struct bk_bytes region; /* srcRegion */
+	/* The region where the message was first published (Hedwig's
+	 * srcRegion). */
+	struct bk_bytes region;
 	bool has_id;
-	uint64_t id;            /* localComponent */
-	struct bk_bytes vector; /* encoded RegionSpecificSeqId fields */
+	/* The message's sequence id in this region (Hedwig's
+	 * localComponent). */
+	uint64_t id;
+	/* Sequence ids from other regions, as encoded RegionSpecificSeqId
+	 * fields. */
+	struct bk_bytes vector;
 	struct bk_bytes header;
 	int64_t time_ms; /* extension: publish time (Unix ms), or 0 */
 };
@@ -84,22 +93,24 @@ int bk_hub_vector_put(struct bk_buf *vector, struct bk_bytes region,
 struct bk_bytes bk_hub_properties(struct bk_bytes header);
 bool bk_hub_map_next(struct bk_cursor *map, struct bk_bytes *key,
     struct bk_bytes *value);
-/* Append an entry to an encoded Map, or append a MessageHeader that holds a
- * Map. */
+/* bk_hub_map_put() appends an entry to an encoded Map. bk_hub_header_put()
+ * appends a MessageHeader with `map` as its properties. */
 int bk_hub_map_put(struct bk_buf *map, struct bk_bytes key,
     struct bk_bytes value);
 int bk_hub_header_put(struct bk_buf *out, struct bk_bytes map);
-/* Append, or test for, the MessageHeader extension field that marks the body as
- * end-to-end encrypted. */
+/* An extension field in the MessageHeader marks the body as end-to-end
+ * encrypted. The first function appends that field, and the second tests for
+ * it. */
 int bk_hub_header_put_encrypted(struct bk_buf *out);
 bool bk_hub_header_encrypted(struct bk_bytes header);
 
 /*
- * The name of the only message filter that hub-relay supports. It delivers a
- * message if, for each option of the subscription, the header has a property
- * with that name and value. A SUBSCRIBE that names this filter replaces all
- * options instead of adding to them. An empty name removes the filter, and any
- * other name fails with BK_HUB_BAD_FILTER.
+ * The name of the only message filter that hub-relay supports. A message passes
+ * if each option of the subscription equals a property in the message's header.
+ *
+ * A SUBSCRIBE that names this filter replaces the subscription's options
+ * instead of adding to them. A SUBSCRIBE with an empty filter name removes the
+ * filter. Any other name fails with BK_HUB_BAD_FILTER.
  */
 #define BK_HUB_FILTER "bk.equal"
 /* Return whether a message with this encoded MessageHeader passes
@@ -127,15 +138,17 @@ enum bk_hub_mode { BK_HUB_CREATE, BK_HUB_ATTACH, BK_HUB_CREATE_OR_ATTACH };
  * last consumed message. */
 enum bk_hub_seek {
 	BK_SEEK_NONE,
-	BK_SEEK_ID,    /* seek_to is the first message wanted */
-	BK_SEEK_START, /* the oldest retained message */
+	BK_SEEK_ID,    /* start at the message id in seek_to */
+	BK_SEEK_START, /* start at the oldest retained message */
 	BK_SEEK_END,
-	BK_SEEK_SKIP, /* skip seek_to messages */
+	BK_SEEK_SKIP, /* skip as many messages as seek_to says */
 };
 /* Our extension flags in SUBSCRIBE and CLOSE. */
 enum {
-	BK_SUB_LIVE = 1,  /* deliver without a durable subscription */
-	BK_SUB_QUIET = 2, /* no delivery: only create, seek or query */
+	BK_SUB_LIVE = 1, /* deliver without a durable subscription */
+	/* Deliver no messages; only create, reposition or query the
+	 * subscription. */
+	BK_SUB_QUIET = 2,
 	/*
 	 * The client supports our extensions, with these effects:
 	 *
@@ -149,18 +162,21 @@ enum {
 	 *   get success instead.
 	 */
 	BK_SUB_EXTENDED = 4,
-	/* CLOSE: only stop delivery. The connection keeps the subscription. */
+	/* In a CLOSE request: stop delivery, but keep the subscription attached
+	 * to this connection. */
 	BK_SUB_PAUSE = 8,
-	/* SUBSCRIBE: this client was the consumer before a pause or reconnect.
-	 * If another client has taken over since, this one gets a forced-close
-	 * event. */
+	/* In a SUBSCRIBE request: the client is resuming after a pause or
+	 * reconnect. If another client has taken over the subscription
+	 * meanwhile, the resuming client gets a forced-close event. */
 	BK_SUB_RESUME = 16,
 	/*
-	 * SUBSCRIBE: do not subscribe; only check that the topic's messages are
-	 * retained. The request succeeds if some subscription retains every
-	 * message. It needs only the permission to publish. If the client lacks
-	 * the permission to subscribe, a retention policy on the topic is also
-	 * enough for success.
+	 * In a SUBSCRIBE request: do not subscribe, but check that the topic's
+	 * messages will be retained. The client needs only the permission to
+	 * publish.
+	 *
+	 * The check succeeds if some subscription retains every message. For a
+	 * client that may not subscribe, it also succeeds if the topic has a
+	 * retention policy.
 	 */
 	BK_SUB_CHECK = 32,
 };
@@ -175,8 +191,9 @@ enum bk_hub_query {
 	BK_QUERY_TOPIC,         /* one topic's state and subscriptions */
 	BK_QUERY_TOPICS,        /* one page of the topics that this hub owns */
 	BK_QUERY_SET_RETENTION, /* set a topic's retention policy */
-	/* Tell a hub that it has lost `shard`, which the sending hub has owned
-	 * since `epoch`. With epoch 0, this is only a heartbeat. */
+	/* Tell a hub that it no longer owns `shard`, because the sending hub
+	 * took the shard over in `epoch`. If `epoch` is 0, the query is only a
+	 * heartbeat. */
 	BK_QUERY_LOST,
 	/* Cross-region replication; see region_wire.h in hub-relay. */
 	BK_QUERY_FOLLOW,
@@ -193,7 +210,9 @@ struct bk_hub_retention {
 struct bk_hub_request {
 	enum bk_hub_op op;
 	uint64_t txn_id;
-	bool claim;            /* shouldClaim */
+	/* Hedwig's shouldClaim, which asks Apache's hub to take ownership of a
+	 * topic that has no owner. */
+	bool claim;
 	unsigned ntried;       /* number of triedServers entries */
 	struct bk_bytes tried; /* the last triedServers entry */
 	struct bk_bytes topic;
@@ -201,8 +220,8 @@ struct bk_hub_request {
 
 	/* Fields for PUBLISH. */
 	struct bk_hub_message message;
-	/* Extension: the sending client's id, or 0. SUBSCRIBE also carries
-	 * it. */
+	/* Extension: the sending client's id, or 0. SUBSCRIBE requests have
+	 * this field too. */
 	uint64_t producer;
 	/* Extension: the message's sequence number, counted from 1 for each
 	 * producer and topic. */
@@ -219,7 +238,7 @@ struct bk_hub_request {
 	struct bk_hub_prefs prefs;
 	enum bk_hub_seek seek;
 	uint64_t seek_to;
-	unsigned sub_flags; /* BK_SUB_* flags; also in CLOSE */
+	unsigned sub_flags; /* BK_SUB_* flags; CLOSE requests have them too */
 
 	uint64_t consumed; /* CONSUME: the last message id consumed */
 
@@ -232,7 +251,8 @@ struct bk_hub_request {
 	/* For BK_QUERY_TOPICS: the `next` field of the previous page, or 0 for
 	 * the first page. */
 	uint64_t cursor;
-	/* Encoded cross-region data of OWNERS, FOLLOW, INTEREST and CONFIRM. */
+	/* The encoded replication message in a query from another region:
+	 * BK_QUERY_OWNERS, _FOLLOW, _INTEREST or _CONFIRM. */
 	struct bk_bytes relay;
 };
 
@@ -254,14 +274,14 @@ enum bk_hub_event { BK_HUB_NO_EVENT, BK_HUB_TOPIC_MOVED, BK_HUB_FORCED_CLOSED };
 struct bk_hub_response {
 	enum bk_hub_code code;
 	uint64_t txn_id;
-	struct bk_bytes text; /* statusMsg */
+	struct bk_bytes text; /* status text (Hedwig's statusMsg) */
 
 	/* Fields for a delivery. */
 	bool has_message;
 	struct bk_hub_message message;
 	struct bk_bytes topic, subscriber; /* set in deliveries and events */
-	/* Extension: which attempt to deliver this message this is, counted
-	 * from 1. 0 if absent. */
+	/* Extension: 1 for the first delivery of this message, 2 for the
+	 * second, and so on. 0 if absent. */
 	uint32_t delivery;
 
 	enum bk_hub_event event;
@@ -275,7 +295,9 @@ struct bk_hub_response {
 	 * present. */
 	bool has_prefs;
 	struct bk_hub_prefs prefs;
-	uint64_t consumed, last; /* extension: last id consumed and published */
+	/* Extension: the ids of the last consumed and the last published
+	 * message. */
+	uint64_t consumed, last;
 
 	struct bk_bytes result; /* extension: encoded result of a query */
 	bool forbidden;         /* extension: permission denied */
@@ -284,8 +306,8 @@ enum bk_status bk_hub_response_decode(const uint8_t *payload, size_t len,
     struct bk_hub_response *r);
 int bk_hub_response_encode(const struct bk_hub_response *r, struct bk_buf *out);
 
-/* Append a delivery frame for a Message that is already encoded. This is the
- * hub's hottest path. */
+/* Append a frame that delivers an already encoded Message to a subscriber. The
+ * hub calls this for every delivery, so it must be fast. */
 int bk_hub_delivery_put(struct bk_bytes message, struct bk_bytes topic,
     struct bk_bytes subscriber, uint32_t delivery, struct bk_buf *out);
 
@@ -305,9 +327,9 @@ int bk_hub_delivery_put(struct bk_bytes message, struct bk_bytes topic,
  */
 struct bk_hub_owners {
 	struct bk_bytes region;
-	struct bk_bytes key; /* 16 bytes */
+	struct bk_bytes key; /* the 16-byte SipHash key */
 	uint32_t nshards;
-	uint64_t version; /* grows with every change */
+	uint64_t version; /* increases whenever the owners change */
 	uint32_t self;
 	struct bk_bytes owners, hubs;
 };
@@ -319,7 +341,9 @@ enum bk_status bk_hub_owners_decode(struct bk_bytes result,
  * bk_hub_sub_state. */
 struct bk_hub_topic_state {
 	uint32_t shard;
-	uint64_t first, last; /* oldest retained id; last assigned id */
+	/* The ids of the oldest retained message and of the last published
+	 * message. */
+	uint64_t first, last;
 	struct bk_hub_retention keep;
 	struct bk_bytes subs;
 };

@@ -10,8 +10,8 @@
 #include "wire/hedwig.h"
 #include "wire/pb.h"
 
-/* An upper bound on the bytes of a frame other than the contents of its byte
- * fields: all integers, tags and lengths. */
+/* An upper bound on the space that all integers, tags and lengths take in one
+ * frame. The contents of bytes fields are not included. */
 #define BK_HUB_SMALL 512
 
 size_t bk_hub_message_max_size(const struct bk_hub_message *m);
@@ -27,9 +27,9 @@ uint8_t *bk_hub_id_write(uint8_t *p, uint32_t number, uint64_t id,
 bool bk_hub_id_decode(struct bk_bytes bytes, uint64_t *id,
     struct bk_bytes *vector);
 
-/* Return whether an encoded Map is entirely well-formed. A hub forwards maps
- * unchanged, and a subscriber that cannot parse one would disconnect at every
- * redelivery. */
+/* Return whether an encoded Map is well-formed. The hub must check this because
+ * it forwards maps unchanged. A subscriber would disconnect each time it
+ * received a malformed map. */
 bool bk_hub_map_valid(struct bk_bytes map);
 
 static inline uint8_t *

@@ -7,7 +7,7 @@
 
 #define BK_HUB_VERSION 1 /* the only valid value of protocolVersion */
 
-enum { /* PubSubRequest */
+enum { /* fields of PubSubRequest */
 	F_REQ_VERSION = 1,
 	F_REQ_TYPE = 2,
 	F_REQ_TRIED = 3,
@@ -23,7 +23,7 @@ enum { /* PubSubRequest */
 	F_REQ_START_DELIVERY = 57,
 	F_REQ_CLOSE = 58,
 	/* Extension fields. */
-	F_REQ_PRODUCER = 1000, /* varint */
+	F_REQ_PRODUCER = 1000, /* wire type: varint */
 	F_REQ_NUMBER = 1001,
 	F_REQ_QUERY = 1002, /* enum bk_hub_query */
 	F_REQ_SEEK = 1003,
@@ -37,14 +37,16 @@ enum { /* PubSubRequest */
 	F_REQ_CURSOR = 1011,
 	F_REQ_FOLLOWS = 1012,
 	F_REQ_CHANNEL = 1099, /* bytes: an encryption handshake message */
-	F_REQ_RELAY = 1013,   /* bytes */
+	F_REQ_RELAY = 1013,   /* wire type: bytes */
 };
 
-enum { /* PublishRequest */
+enum { /* fields of PublishRequest */
 	F_PUBLISH_MESSAGE = 2,
 };
 
-enum { /* SubscribeRequest; F_PART_SUBSCRIBER is also in other requests */
+/* The fields of SubscribeRequest. Other requests also use F_PART_SUBSCRIBER for
+ * their subscriber id. */
+enum {
 	F_PART_SUBSCRIBER = 2,
 	F_SUBSCRIBE_MODE = 3,
 	F_SUBSCRIBE_SYNCHRONOUS = 4,
@@ -53,11 +55,11 @@ enum { /* SubscribeRequest; F_PART_SUBSCRIBER is also in other requests */
 	F_SUBSCRIBE_FORCE = 7,
 };
 
-enum { /* ConsumeRequest */
+enum { /* fields of ConsumeRequest */
 	F_CONSUME_ID = 3,
 };
 
-enum { /* PubSubResponse */
+enum { /* fields of PubSubResponse */
 	F_RES_VERSION = 1,
 	F_RES_CODE = 2,
 	F_RES_TXN = 3,
@@ -67,15 +69,17 @@ enum { /* PubSubResponse */
 	F_RES_SUBSCRIBER = 7,
 	F_RES_BODY = 8,
 	/* Extension fields. */
-	F_RES_DELIVERY = 1000, /* varint */
+	F_RES_DELIVERY = 1000, /* wire type: varint */
 	F_RES_CONSUMED = 1001,
 	F_RES_LAST = 1002,
-	F_RES_RESULT = 1003, /* bytes */
+	F_RES_RESULT = 1003, /* wire type: bytes */
 	F_RES_FORBIDDEN = 1098,
 	F_RES_CHANNEL = 1099, /* bytes: an encryption handshake message */
 };
 
-enum { /* ResponseBody, then the only field of each of its sub-messages */
+/* The fields of ResponseBody (F_BODY_*), and the single field of each of its
+ * three sub-messages. */
+enum {
 	F_BODY_PUBLISH = 1,
 	F_BODY_SUBSCRIBE = 2,
 	F_BODY_EVENT = 3,
@@ -84,7 +88,7 @@ enum { /* ResponseBody, then the only field of each of its sub-messages */
 	F_EVENT_KIND = 1,
 };
 
-enum { /* Message */
+enum { /* fields of Message */
 	F_MSG_BODY = 1,
 	F_MSG_REGION = 2,
 	F_MSG_ID = 3,
@@ -92,14 +96,14 @@ enum { /* Message */
 	F_MSG_TIME = 1000, /* extension: varint, Unix time in ms */
 };
 
-enum { /* MessageSeqId, RegionSpecificSeqId */
+enum { /* fields of MessageSeqId and RegionSpecificSeqId */
 	F_ID_LOCAL = 1,
 	F_ID_REMOTE = 2,
 	F_REMOTE_REGION = 1,
 	F_REMOTE_ID = 2,
 };
 
-enum { /* MessageHeader, Map, Map.Entry */
+enum { /* fields of MessageHeader, Map and Map.Entry */
 	F_HEADER_PROPERTIES = 1,
 	F_HEADER_TYPE = 2,
 	F_HEADER_ENCRYPTED = 1000, /* extension: varint, 1 if encrypted */
@@ -108,7 +112,7 @@ enum { /* MessageHeader, Map, Map.Entry */
 	F_ENTRY_VALUE = 2,
 };
 
-enum { /* SubscriptionPreferences */
+enum { /* fields of SubscriptionPreferences */
 	F_PREFS_OPTIONS = 1,
 	F_PREFS_BOUND = 2,
 	F_PREFS_FILTER = 3,
@@ -137,7 +141,7 @@ enum { /* result of BK_QUERY_TOPIC */
 	F_TOPIC_SUBS = 7, /* bytes: one F_TOPIC_SUB per subscription */
 };
 
-enum { /* one subscription of F_TOPIC_SUBS */
+enum { /* fields of each subscription inside F_TOPIC_SUBS */
 	F_TOPIC_SUB = 1,
 	F_SUB_NAME = 1,
 	F_SUB_CONSUMED = 2,

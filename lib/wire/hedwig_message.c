@@ -24,9 +24,10 @@ remote_valid(struct bk_bytes bytes)
 	return (bk_cursor_done(&c) && region && id);
 }
 
-/* Decode a MessageSeqId. *vector is set to one slice that spans adjacent
- * remoteComponents fields. If other fields come between them, only the last
- * adjacent group is used; no known peer sends such an id. */
+/* Decode a MessageSeqId. *vector is set to the bytes of its remoteComponents
+ * fields, which are expected to be adjacent. If other fields separate them,
+ * only the last run of remoteComponents is kept. No known peer sends such an
+ * id. */
 bool
 bk_hub_id_decode(struct bk_bytes bytes, uint64_t *id, struct bk_bytes *vector)
 {

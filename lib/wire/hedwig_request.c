@@ -124,9 +124,9 @@ publish_decode(struct bk_bytes part, struct bk_hub_request *r)
 	return (BK_OK);
 }
 
-/* Decode a SubscribeRequest. Hedwig 4.1 clients send the message bound in a
- * separate field. Later clients also send it in the preferences, which take
- * precedence. */
+/* Decode a SubscribeRequest. Hedwig 4.1 clients send messageBound, the limit on
+ * retained messages, as a field of the request. Later clients also send it in
+ * the subscription preferences, and that value takes precedence. */
 static enum bk_status
 subscribe_decode(struct bk_bytes part, struct bk_hub_request *r)
 {

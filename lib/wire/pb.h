@@ -24,13 +24,14 @@ enum {
 struct bk_pb_field {
 	uint32_t number;
 	int wire;
-	uint64_t varint;       /* wire type 0 */
-	struct bk_bytes bytes; /* wire types 1, 2, 5 */
+	uint64_t varint;       /* the value, for wire type 0 */
+	struct bk_bytes bytes; /* the value, for wire types 1, 2 and 5 */
 };
 
 /* Read the next field. Return false at the end of the message or on malformed
- * data, which includes protobuf groups and field number 0. bk_cursor_done() is
- * then true only in the first case. */
+ * data. Protobuf groups and field number 0 count as malformed. To tell the two
+ * cases apart, call bk_cursor_done(), which is true only at the end of a valid
+ * message. */
 bool bk_pb_next(struct bk_cursor *c, struct bk_pb_field *f);
 
 /* Whether f is the field with this number and wire type. */

@@ -34,7 +34,10 @@ static const struct {
     {104, BK_EFENCED},
     {105, BK_EREADONLY},
     {106, BK_ETOOMANY},
-    /* Never sent, because Apache's v2 clients disconnect on this code. */
+    /*
+ * This code is only decoded. Sending it would make Apache's v2 clients
+ * disconnect.
+ */
     {107, BK_EUNKNOWNSTATE},
 };
 

@@ -73,21 +73,22 @@ struct bk_v3_envelope {
 };
 enum bk_status bk_v3_envelope_decode(const uint8_t *p, size_t len,
     struct bk_v3_envelope *e);
-/* Get the sub-message for op, whose data is NULL if it is absent. Return false
- * if the protocol defines no sub-message for op. */
+/* Store the sub-message for the operation `op` in *message. If the frame lacks
+ * it, message->data is NULL. Return false if the protocol defines no
+ * sub-message for `op`. */
 bool bk_v3_envelope_message(const struct bk_v3_envelope *e, enum bk_op op,
     struct bk_bytes *message);
 
-/* A sub-message being encoded. The body, such as an entry, is only referenced.
- * The fields before and after the body are copied into fixed buffers. Encoding
- * therefore fails with EINVAL if a master key or an encoded LAC is larger than
- * about BK_V3_SMALL bytes. */
+/* struct bk_v3_parts holds a sub-message while it is being encoded. Its body,
+ * such as an entry, is not copied. The fields before and after the body are
+ * copied into fixed-size buffers. Encoding therefore fails with EINVAL if a
+ * master key or an encoded LAC is larger than about BK_V3_SMALL bytes. */
 #define BK_V3_SMALL 512
 struct bk_v3_parts {
 	uint8_t pre[BK_V3_SMALL + 64];
 	size_t npre;
 	struct bk_bytes body;
-	uint32_t body_field; /* 0: no body */
+	uint32_t body_field; /* field number of the body, or 0 if none */
 	uint8_t post[64];
 	size_t npost;
 	bool failed;
@@ -98,8 +99,8 @@ void bk_v3_put_bytes(struct bk_v3_parts *m, uint32_t number, struct bk_bytes v);
 void bk_v3_put_body(struct bk_v3_parts *m, uint32_t number, struct bk_bytes v);
 
 /*
- * The outer fields for bk_v3_frame_put(), which appends a frame. The function
- * uses `raw_header` if it is set, and otherwise builds a header. A negative
+ * Describes the frame that bk_v3_frame_put() appends. If `raw_header` is set,
+ * it is used as the header; otherwise a header is built. A negative
  * `status_code` omits the status. If `field` is 0, the sub-message is omitted.
  * If `body_last` is true, the body is left out, and the caller must send it
  * next.

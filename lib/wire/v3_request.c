@@ -88,7 +88,8 @@ decode_add(struct bk_bytes bytes, struct bk_request *req)
 			if (f.varint == BK_V3_FLAG_RECOVERY)
 				req->flags |= BK_REQ_RECOVERY;
 		} else if (f.number < 8) {
-			seen &= ~SEEN(f.number); /* wrong wire type */
+			/* A field with the wrong wire type counts as absent. */
+			seen &= ~SEEN(f.number);
 		}
 	}
 	return (finish(&c, seen, SEEN(1) | SEEN(2) | SEEN(3) | SEEN(4)));

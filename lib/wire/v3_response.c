@@ -157,9 +157,9 @@ encode_message(const struct bk_response *resp, struct bk_v3_parts *m)
 		bk_v3_put_body(m, 3, resp->body);
 }
 
-/* Responses to AUTH and to operations without a sub-message echo the request's
- * header unchanged; the others get a new header. A rejected START_TLS has no
- * sub-message. */
+/* The response normally gets a new header. It echoes the request's header
+ * instead if the operation is AUTH or has no sub-message. An error response to
+ * START_TLS has no sub-message. */
 int
 bk_v3_response_encode(const struct bk_response *resp, bool body_last,
     struct bk_buf *out)

@@ -42,7 +42,8 @@ struct bk_admin_cmd {
 	char verb[BK_ADMIN_CMD_VERB_MAX + 1];
 	char arg[BK_ADMIN_CMD_ARG_MAX + 1];
 	enum bk_admin_cmd_state state;
-	enum bk_status status; /* valid in state DONE */
+	/* the command's result, once its state is DONE */
+	enum bk_status status;
 	/* The bookie's latest progress report or its response; one line. */
 	char text[BK_ADMIN_CMD_TEXT_MAX + 1];
 };
@@ -54,7 +55,7 @@ int bk_admin_cmd_encode(const struct bk_admin_cmd *o, struct bk_buf *out);
 enum bk_status bk_admin_cmd_decode(struct bk_bytes data,
     struct bk_admin_cmd *o);
 
-/* Functions for the sender. */
+/* The following functions are for the program that sends admin commands. */
 
 /* Receives the status and text with which a bookie responds to an admin command
  * or reports its progress. The text is valid only during the call. */
@@ -92,7 +93,7 @@ void bk_retiring_list(const struct bk_tree *tree, bk_ids_cb *cb, void *arg);
 void bk_admin_remove_bookie(const struct bk_tree *tree, const char *bookie_id,
     bk_done_cb *cb, void *arg);
 
-/* Functions for the bookie. */
+/* The following functions are for the bookie, which receives admin commands. */
 
 struct bk_admin_inbox;
 

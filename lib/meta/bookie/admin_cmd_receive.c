@@ -1,11 +1,12 @@
 /*
  * admin_cmd_receive.c - receive admin commands and admin flags in a bookie.
  *
- * Commands and flags are children of one node per bookie. They are read in
- * rounds. A round creates the parent node if necessary and lists its children
- * with a watch. It then reads each new command, marks it as taken and passes it
- * to the bookie. A watch event or session expiry during a round starts another
- * round afterwards.
+ * Each bookie has one parent node, whose children are its commands and flags.
+ * The bookie reads them in rounds. A round creates the parent node if
+ * necessary, and lists and watches its children. It then reads each new
+ * command, sets the command's state to "taken", and passes the command to the
+ * bookie. If the watch fires or the session expires during a round, another
+ * round follows.
  */
 #include "meta/bookie/admin_cmd_impl.h"
 #include "meta/ledger/tree_call.h"
@@ -25,8 +26,11 @@ struct received_cmd {
 	uint64_t id;
 	char name[32];
 	struct bk_admin_cmd command;
-	bool present;    /* the latest listing has its node */
-	bool dispatched; /* passed to the bookie, or skipped */
+	/* True if the command's node still existed when the nodes were last
+	 * listed. */
+	bool present;
+	/* True once the command has been passed to the bookie or skipped. */
+	bool dispatched;
 };
 
 struct bk_admin_inbox {
@@ -335,8 +339,9 @@ on_response_written(void *arg, enum bk_status status,
 	struct response *a = arg;
 
 	(void)reply;
-	/* Retry only the write of a final response. A repeated progress report
-	 * could overwrite the response. */
+	/* Retry the write only for a command's final response, not for a
+	 * progress report. A retried progress report could overwrite the final
+	 * response. */
 	if (a->cmd.command.state != BK_ADMIN_CMD_DONE ||
 	    !bk_response_lost(status) ||
 	    !bk_retry_later(a->inbox->tree, &a->retry, on_response_retry, a))

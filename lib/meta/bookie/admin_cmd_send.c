@@ -23,7 +23,8 @@ struct send_op {
 	const struct bk_tree *tree;
 	char *bookie_id;
 	struct bk_admin_cmd command;
-	char path[BK_PATH_MAX + 1]; /* command node; "" until created */
+	/* Path of the command's node, or "" until the node is created. */
+	char path[BK_PATH_MAX + 1];
 	struct bk_retry retry;
 	int64_t start_timeout;
 	int64_t began;
@@ -70,7 +71,9 @@ on_removed(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
 	struct send_op *g = arg;
 
-	(void)status; /* if not deleted, the node ends with the session */
+	/* A failed delete is harmless: the ephemeral node disappears with the
+	 * session. */
+	(void)status;
 	(void)reply;
 	g->pending--;
 	report_result(g);
@@ -232,7 +235,8 @@ on_created(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	if (status == BK_OK) {
 		(void)strlcpy(g->path, reply->path, sizeof(g->path));
 		g->began = g->seen = bk_meta_now(g->tree->meta);
-		/* Keep g allocated, in case a request fails inside its call. */
+		/* Count one extra request, so that `g` is not freed if a call
+		 * below fails immediately. */
 		g->pending++;
 		read_node(g);
 		if (!g->ended)

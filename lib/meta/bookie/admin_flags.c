@@ -75,7 +75,8 @@ on_bookies(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		r.ids(r.arg, status == BK_ENONODE ? BK_OK : status, NULL, 0);
 }
 
-/* List the bookies that have a parent node for admin commands and flags. */
+/* List the bookies that can have admin flags: those with a node under
+ * ROOT-bk/orders. */
 static void
 list_inboxes(const struct bk_tree *tree, bk_ids_cb *cb, void *arg)
 {

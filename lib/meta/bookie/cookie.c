@@ -12,7 +12,9 @@
 #include <string.h>
 
 #define LAYOUT_WRITTEN 5
-#define LAYOUT_LINES 3 /* last cookie version stored as plain lines */
+/* The oldest supported cookie version. It is stored as plain lines, and later
+ * versions as protobuf text. */
+#define LAYOUT_LINES 3
 #define VERSION_SIZE 10
 
 void
@@ -243,8 +245,8 @@ struct cookie_call {
 
 static bk_step_fn create;
 
-/* Handle a cookie that was found after the response to our create was lost. If
- * it holds the text that we sent, our create succeeded. Otherwise report
+/* The response to creating the cookie was lost, and the cookie now exists. If
+ * it holds the text that we sent, our request created it. Otherwise report
  * BK_EEXIST. */
 static void
 on_existing(void *arg, enum bk_status status, const struct bk_meta_reply *reply)

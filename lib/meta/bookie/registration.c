@@ -1,12 +1,14 @@
 /*
  * registration.c - keep a bookie registered in the writable or read-only list.
  *
- * Each round creates the ephemeral node, checks its owner with a watch, and
- * deletes the bookie's node from the other list. A node owned by another
- * session was left by an earlier process; the registration waits until it
- * disappears. A watch event, a new session or a mode change starts another
- * round after the current one. During a mode change the bookie may briefly be
- * in both lists, but never in neither.
+ * Each registration attempt, or round, has three steps. It creates the bookie's
+ * ephemeral node in one list, checks and watches that node, and deletes the
+ * bookie's node from the other list. If an earlier process's session still owns
+ * the node, the registration waits until the node disappears.
+ *
+ * A watch event, a new session or a switch between writable and read-only
+ * starts another round after the current one. During such a switch the bookie
+ * may briefly be in both lists, but it is always in at least one.
  */
 #include "meta/bookie/registry.h"
 #include "meta/ledger/tree_call.h"
@@ -30,14 +32,17 @@ struct bk_registration {
 	bool again;        /* make another attempt after this one */
 	bool created;      /* a node was created; delete it on close */
 	bool store_closed; /* the store is closed */
-	/* The user was told that an earlier session still owns the node. */
+	/* True once the `state` callback has reported that an earlier session
+	 * still owns the bookie's node. */
 	bool wait_reported;
-	/* The user was told that the store is full or locked. */
+	/* True once the `state` callback has reported that the metadata store
+	 * is full or locked. */
 	bool unwritable;
 	bk_done_cb *state;
 	void *arg;
 	bool closing;
-	/* The list being left: 1 is the read-only list, 2 the writable list. */
+	/* Progress of unregistering: 1 while the bookie's read-only node is
+	 * being deleted, and 2 while its writable node is. */
 	int unregister_step;
 	bk_done_cb *done;
 	void *done_arg;
@@ -95,9 +100,9 @@ unregister_if_owner(void *arg, enum bk_status status,
 	bk_meta_remove(r->tree->meta, path, BK_ANY_VERSION, on_unregistered, r);
 }
 
-/* Delete the bookie's node from the read-only list and, on the next call, from
- * the writable list, if this session owns the node. The third call frees the
- * registration. */
+/* Take the next step of unregistering the bookie. Step 1 deletes its node in
+ * the read-only list, and step 2 its node in the writable list. A node is
+ * deleted only if this session owns it. Step 3 frees the registration. */
 static void
 unregister_next(struct bk_registration *r)
 {
@@ -124,8 +129,8 @@ unregister(struct bk_registration *r)
 		destroy(r, BK_OK);
 }
 
-/* Handle a closed metadata store. Closing it ended the session and so deleted
- * the bookie's nodes. No further store request may be made. */
+/* Handle the closing of the metadata store. The bookie's ephemeral nodes
+ * disappeared with the session, and no further request may be sent. */
 static void
 on_store_closed(struct bk_registration *r)
 {

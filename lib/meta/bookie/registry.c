@@ -1,9 +1,10 @@
 /*
  * registry.c - a client's cached view of the registered bookies.
  *
- * Both lists and each bookie's node are watched, and read again after an event.
- * The results are kept in one sorted array. Changes are reported only when no
- * read is pending, so a burst of events causes one callback.
+ * The list of writable bookies, the list of read-only bookies and each bookie's
+ * node are watched, and read again when they change. The bookies are kept in
+ * one sorted array. Changes are reported only when no read is pending, so a
+ * burst of events causes one callback.
  */
 #include "meta/bookie/registry.h"
 #include "meta/ledger/tree_call.h"
@@ -41,8 +42,9 @@ struct bk_registry {
 	/* The user has freed the registry. Its memory is released when the last
 	 * pending request completes. */
 	bool freed;
-	size_t reads;  /* pending reads of service infos */
-	size_t pauses; /* pending retry delays */
+	size_t reads; /* pending reads of service infos */
+	/* Number of failed reads that are waiting to be retried. */
+	size_t pauses;
 	bk_done_cb *on_ready;
 	void (*on_changed)(void *arg);
 	void *arg;
@@ -52,7 +54,8 @@ struct bk_registry {
  * the bookie may unregister before the response arrives. */
 struct fetch {
 	struct bk_registry *registry;
-	bool readonly; /* read from the read-only list */
+	/* True if the node being read is in the list of read-only bookies. */
+	bool readonly;
 	char id[];
 };
 
@@ -81,9 +84,10 @@ destroy_unless_busy(struct bk_registry *r)
 		destroy(r);
 }
 
-/* Once no read is pending, call the user's on_ready callback the first time,
- * and on_changed after later changes. The callback may free the registry, so
- * the caller must not use the registry afterwards. */
+/* Notify the user once no read is pending. The first notification calls
+ * on_ready, and an error triggers it without waiting. Later ones call
+ * on_changed if the bookies have changed. Either callback may free the
+ * registry, so the caller must not use `r` afterwards. */
 static void
 report_if_idle(struct bk_registry *r, enum bk_status status)
 {
@@ -240,9 +244,10 @@ on_service(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	} else if (b != NULL && status == BK_ENONODE && !f->readonly) {
 		fetch_service(r, f->id, true);
 	} else if (b != NULL && status != BK_ECANCELED) {
-		/* Retry after a delay, even if the node was in neither list.
-		 * The bookie may have registered again between the two reads,
-		 * and reading a missing node sets no watch. */
+		/* Read the bookie's service info again after a delay. Do so
+		 * even if neither the writable nor the read-only list had its
+		 * node: the bookie may have registered between those two reads,
+		 * and no watch would report that. */
 		r->pauses++;
 		bk_meta_pause(r->tree->meta, RETRY_DELAY, on_fetch_again, f);
 		f = NULL;
@@ -264,7 +269,7 @@ fetch_service(struct bk_registry *r, const char *id, bool readonly)
 	char path[BK_PATH_MAX + 1];
 
 	if (f == NULL)
-		return; /* keep the cached service info */
+		return; /* out of memory: keep the cached service info */
 	f->registry = r;
 	f->readonly = readonly;
 	memcpy(f->id, id, strlen(id) + 1);

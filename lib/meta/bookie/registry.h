@@ -31,7 +31,8 @@ struct bk_service_info {
 	/* Property "pid": the bookie's process id, set only with the embedded
 	 * store. 0 if unknown. */
 	int64_t pid;
-	char rack[128]; /* property "rack": network location; "" unknown */
+	/* Property "rack": the bookie's network location, or "" if unknown. */
+	char rack[128];
 };
 
 /* The encoder appends to out and returns 0, or -1 when out of memory. The
@@ -41,23 +42,26 @@ int bk_service_info_encode(const struct bk_service_info *info,
     struct bk_buf *out);
 enum bk_status bk_service_info_decode(struct bk_bytes data,
     const char *bookie_id, struct bk_service_info *info);
-/* Choose the endpoint to connect to: the first "bookie-unix" socket that exists
- * on this host, or else the first "bookie-rpc" endpoint, or else NULL. */
+/* Choose the endpoint to connect to. Prefer the first "bookie-unix" endpoint
+ * whose socket exists on this host. Otherwise return the first "bookie-rpc"
+ * endpoint, or NULL if there is none. */
 const struct bk_endpoint *bk_service_endpoint(
     const struct bk_service_info *info);
 
 /* A bookie's cookie, which ties its id to its directories and its cluster. The
  * same text is in the metadata store and in the bookie's VERSION files. */
 struct bk_cookie {
-	int layout_version; /* always written as 5 */
+	int layout_version; /* the cookie's format version; written as 5 */
 	char *bookie_id;
-	char *journal_dirs; /* joined by "," */
-	char *ledger_dirs;  /* the count, then the paths; TAB-separated */
-	char *index_dirs;   /* formatted like ledger_dirs, or NULL */
-	char *instance_id;  /* the cluster's instance id, or NULL */
+	char *journal_dirs; /* comma-separated paths */
+	/* The number of directories and then their paths, separated by tabs. */
+	char *ledger_dirs;
+	char *index_dirs;  /* formatted like ledger_dirs, or NULL */
+	char *instance_id; /* the cluster's instance id, or NULL */
 };
 void bk_cookie_fini(struct bk_cookie *c);
-/* Append the cookie in version 5. Return 0, or -1 with errno set to ENOMEM. */
+/* Append the cookie to `out` in format version 5. Return 0, or -1 with errno
+ * set to ENOMEM. */
 int bk_cookie_encode(const struct bk_cookie *c, struct bk_buf *out);
 /* Decode a cookie of version 3 (plain lines) or later (protobuf text) into an
  * uninitialized c. Return BK_OK, BK_EBADMETA or BK_ENOMEM. After BK_OK, free c
@@ -68,8 +72,8 @@ enum bk_status bk_cookie_decode(struct bk_bytes text, struct bk_cookie *c);
 bool bk_cookie_matches(const struct bk_cookie *stored,
     const struct bk_cookie *ours, const char **why);
 
-/* List the ids of all bookies that have a cookie, running or not, as the
- * children in the reply. Report BK_ENONODE if no cookie was ever created. */
+/* List all bookies that have a cookie, whether or not they are running. The ids
+ * are in reply->children. Report BK_ENONODE if no cookie was ever created. */
 void bk_cookie_list(const struct bk_tree *tree, bk_meta_cb *cb, void *arg);
 /* Read a bookie's encoded cookie. Report BK_ENONODE if it has none. */
 void bk_cookie_read(const struct bk_tree *tree, const char *bookie_id,
@@ -85,15 +89,17 @@ void bk_cookie_set(const struct bk_tree *tree, const char *bookie_id,
 void bk_cookie_remove(const struct bk_tree *tree, const char *bookie_id,
     bk_meta_cb *cb, void *arg);
 
-/* A client's view of the registered bookies. It watches both lists and caches
- * each bookie's service info. A program needs only one. */
+/* A client's view of the registered bookies. It watches the writable and
+ * read-only lists, and caches each bookie's service info. A program needs only
+ * one registry. */
 struct bk_registry;
 
 struct bk_bookie_info {
 	const char *id;
-	bool writable;                         /* in the writable list */
-	bool readonly;                         /* in the read-only list */
-	const struct bk_service_info *service; /* NULL when not readable */
+	bool writable; /* in the writable list */
+	bool readonly; /* in the read-only list */
+	/* NULL if the bookie's service info could not be read. */
+	const struct bk_service_info *service;
 };
 
 /*
@@ -109,7 +115,8 @@ struct bk_bookie_info {
  */
 struct bk_registry *bk_registry_new(const struct bk_tree *tree,
     bk_done_cb *ready, void (*changed)(void *arg), void *arg);
-/* Free r before closing the store. No callback follows. Accepts NULL. */
+/* Free the registry, which may be NULL. Call this before closing the metadata
+ * store. No callback runs afterwards. */
 void bk_registry_free(struct bk_registry *r);
 /* Access the registered bookies, sorted by id. The pointers are valid until
  * control returns to the event loop. */

@@ -1,9 +1,10 @@
 /*
  * renamed.h - records of bookies whose id was changed.
  *
- * The node ROOT-bk/renamed/OLD holds the new id as text, until another bookie
- * takes the old id. When a renamed bookie next starts, its directories still
- * carry the old id, and this node proves that it may use them under the new id.
+ * When the bookie id OLD is changed, the node ROOT-bk/renamed/OLD stores the
+ * new id as text. The bookie's directories still carry the old id when it next
+ * starts. The node proves that the bookie may use those directories under its
+ * new id. The node is kept until another bookie takes the old id.
  */
 #ifndef BK_RENAMED_H
 #define BK_RENAMED_H
@@ -18,7 +19,8 @@ void bk_renamed_create(const struct bk_tree *tree, const char *old,
  * BK_ENONODE if no rename is recorded. */
 void bk_renamed_read(const struct bk_tree *tree, const char *old,
     bk_meta_cb *cb, void *arg);
-/* Delete the record of a rename. Report BK_ENONODE if there was none. */
+/* Delete the node that maps the bookie id `old` to its new id. Report
+ * BK_ENONODE if there was no such node. */
 void bk_renamed_remove(const struct bk_tree *tree, const char *old,
     bk_meta_cb *cb, void *arg);
 

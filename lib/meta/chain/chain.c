@@ -2,10 +2,11 @@
  * chain.c - read and change a chain, the list of ledgers that make up a named
  * log.
  *
- * The chain's record is one node, and its ledger ids are in separate page
- * nodes. The last page changes only together with the record. A read of the
- * record followed by a read of that page is therefore consistent if the page
- * has at least as many ledgers as the record requires.
+ * One node holds the chain's record, which includes the number of ledgers.
+ * Separate nodes, called pages, hold the ledger ids. A reader reads the record
+ * first and then the last page. That page only changes together with the
+ * record. The two reads are therefore consistent if the page has at least as
+ * many ids as the record implies.
  */
 #include "meta/chain/chain.h"
 #include "meta/ledger/tree_call.h"
@@ -32,8 +33,8 @@ last_page_used(const struct bk_chain *c)
 struct chain_read {
 	const struct bk_tree *tree;
 	int64_t id;
-	/* This is a second read, because the last page did not match the chain
-	 * record. */
+	/* True if the chain is being read again because its last page did not
+	 * match its record. */
 	bool torn;
 	struct bk_chain_snapshot at;
 	bk_chain_cb *cb;
@@ -49,9 +50,9 @@ read_finish(struct chain_read *op, enum bk_status status)
 	free(op);
 }
 
-/* Read the chain again, because it changed between the reads of its record and
- * of its last page. That change fires the watch that the first read set, so no
- * new watch is needed. */
+/* Read the chain again, because it changed after its record was read and before
+ * its last page was. No new watch is set, because the change fires the watch
+ * from the first read. */
 static void
 read_again(struct chain_read *op)
 {
@@ -178,7 +179,8 @@ bk_chain_page_read(const struct bk_tree *t, int64_t chain_id, uint64_t page,
 
 struct commit {
 	struct bk_chain_snapshot next;
-	enum bk_status local_error; /* error found before sending */
+	/* An error that was found before the request was sent to the store. */
+	enum bk_status local_error;
 	bk_chain_cb *cb;
 	void *arg;
 };

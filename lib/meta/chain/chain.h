@@ -34,9 +34,13 @@ struct bk_chain {
 	int64_t id;
 	uint64_t epoch; /* incremented each time a writer opens the log */
 	enum bk_chain_state state;
-	uint64_t first;       /* position of the oldest ledger kept */
-	uint64_t count;       /* ledgers ever added; the next one's position */
-	char lock_owner[128]; /* lock owner: host, pid, boot id, start time */
+	uint64_t first; /* position of the oldest ledger kept */
+	/* How many ledgers were ever added. This is also the position of the
+	 * next ledger. */
+	uint64_t count;
+	/* Identifies the holder of the writer lock by host, pid, boot id and
+	 * start time. */
+	char lock_owner[128];
 	int32_t ensemble_size, write_quorum, ack_quorum; /* for new ledgers */
 	int64_t deleted_ms; /* wall clock time of deletion, or 0 */
 	/* The retention and rollover limits of the log; 0 means not set. */
@@ -45,7 +49,7 @@ struct bk_chain {
 };
 
 /* Append the encoded record to out. Return 0, or -1 with errno set to ENOMEM,
- * or to EINVAL if c->holder contains control characters. */
+ * or to EINVAL if c->lock_owner contains control characters. */
 int bk_chain_encode(const struct bk_chain *c, struct bk_buf *out);
 /* Decode a chain record. Return BK_OK, BK_EBADMETA, or BK_ENEWER for an
  * unsupported format version. */
@@ -93,8 +97,9 @@ int bk_chain_lock_path(const struct bk_tree *t, int64_t chain_id,
 struct bk_chain_snapshot {
 	struct bk_chain chain;
 	int32_t version;
-	struct bk_chain_page last_page; /* has the newest ledger id */
-	int32_t page_version;           /* -1 if there is no page */
+	/* The page that holds the id of the newest ledger. */
+	struct bk_chain_page last_page;
+	int32_t page_version; /* -1 if there is no page */
 };
 
 typedef void bk_chain_cb(void *arg, enum bk_status status,
@@ -114,8 +119,9 @@ void bk_chain_page_read(const struct bk_tree *t, int64_t chain_id,
 void bk_named_log_lookup(const struct bk_tree *t, const char *name,
     bk_id_cb *cb, void *arg);
 /* Create a named log with no ledgers, or report BK_EEXIST. Only the quorums,
- * limits and state are taken from `settings`. State 0 means BK_CHAIN_WRITING,
- * so that a reader that follows the new log waits for the first writer. */
+ * limits and state are taken from `settings`. A state of 0 defaults to
+ * BK_CHAIN_WRITING, which makes a reader that follows the new log wait for the
+ * first writer. */
 void bk_named_log_create(const struct bk_tree *t, const char *name,
     const struct bk_chain *settings, bk_id_cb *cb, void *arg);
 
@@ -123,18 +129,21 @@ void bk_named_log_create(const struct bk_tree *t, const char *name,
 #define BK_CHAIN_EXTRA_OPS_MAX 4
 
 /*
- * Change a chain from the snapshot `at` to the state `next`, in one multi. The
- * multi writes the chain record if its version is still at->version; an
- * unchanged record only has its version checked. The multi also writes the last
- * page if that page changed. Finally, it includes the operations in `more`,
- * such as creating the writer lock, checking a ledger's version or changing
- * older pages.
+ * Atomically change a chain from the snapshot `at` to the state `next`. A
+ * single multi does the following:
  *
- * The versions in `next` are ignored, and `next` may add at most one page. cb
- * gets `next` with the new versions. BK_EVERSION means that a node changed
- * since it was read. Errors such as BK_EEXIST come from the operations in
- * `more`. After BK_ESTORE or BK_ESESSION, the caller must read the chain and
- * compare its epoch and count to learn whether the change took effect.
+ * - It checks that the chain record's version is still at->version, and writes
+ *   the record if it changed.
+ * - It writes the last page if that page changed. `next` may add at most one
+ *   page.
+ * - It applies the operations in `more`, such as creating the writer lock,
+ *   checking a ledger's version or changing older pages.
+ *
+ * The node versions in `next` are ignored, and cb gets `next` with the new
+ * versions. BK_EVERSION means that a node changed since it was read. Errors
+ * such as BK_EEXIST come from the operations in `more`. After BK_ESTORE or
+ * BK_ESESSION the outcome is unknown: the caller must read the chain and check
+ * its epoch and count.
  */
 void bk_chain_commit(const struct bk_tree *t,
     const struct bk_chain_snapshot *at, const struct bk_chain_snapshot *next,

@@ -221,7 +221,8 @@ bk_named_log_valid(const char *name)
 	for (const char *p = name; *p != '\0'; p++)
 		if (!is_name_byte((unsigned char)*p))
 			return (false);
-	/* Let the store's path check validate the UTF-8. */
+	/* Turn the name into a path, so that bk_meta_path_valid() can validate
+	 * its UTF-8. */
 	path[0] = '/';
 	memcpy(path + 1, name, len + 1);
 	return (bk_meta_path_valid(path));

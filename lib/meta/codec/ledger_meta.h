@@ -26,10 +26,12 @@ enum bk_ledger_state {
 	BK_LEDGER_CLOSED = 3,
 };
 
-/* A fragment: consecutive entries, from first_entry on, with one ensemble. */
+/* A fragment is a run of consecutive entries that share one ensemble. It starts
+ * at first_entry. */
 struct bk_fragment {
 	int64_t first_entry;
-	char **bookies; /* ensemble_size owned strings */
+	/* An array of ensemble_size bookie ids, owned by the fragment. */
+	char **bookies;
 };
 
 struct bk_custom {
@@ -39,7 +41,7 @@ struct bk_custom {
 };
 
 struct bk_ledger_meta {
-	int format; /* 1, 2 or 3 */
+	int format; /* metadata format version: 1, 2 or 3 */
 	int32_t ensemble_size;
 	int32_t write_quorum;
 	int32_t ack_quorum;
@@ -52,8 +54,9 @@ struct bk_ledger_meta {
 	size_t password_len;
 	bool has_ctime;
 	int64_t ctime_ms;
-	/* The creation token: a random number by which the ledger's creator
-	 * recognizes its own node. Format 3 only; 0 after an update. */
+	/* The creation token is a random number that lets a client recognize a
+	 * ledger node that it created. Only format 3 stores the token, and any
+	 * update resets it to 0. */
 	int64_t ctoken;
 	struct bk_fragment *fragments;
 	size_t nfragments;
@@ -77,10 +80,12 @@ int bk_ledger_meta_copy(struct bk_ledger_meta *dst,
  * initialized in every case. */
 enum bk_status bk_ledger_meta_decode(struct bk_bytes data,
     struct bk_ledger_meta *m, const char **why);
-/* Append m to out in m->format. Like Apache's client, omit fields that the
- * format lacks. m->ctoken is written unchanged, so a caller that updates a
- * ledger must first set it to 0. Return 0, or -1 with errno set to ENOMEM, or
- * to EINVAL for an unknown format. */
+/*
+ * Append `m` to `out` in the format m->format. Like Apache's client, omit
+ * fields that the format lacks. The creation token m->ctoken is written as it
+ * is; when updating a ledger, the caller must first set it to 0. Return 0, or
+ * -1 with errno set to ENOMEM, or to EINVAL for an unknown format.
+ */
 int bk_ledger_meta_encode(const struct bk_ledger_meta *m, struct bk_buf *out);
 
 /* Append a fragment with copies of ensemble_size bookie ids. Return 0, or -1
@@ -99,7 +104,8 @@ size_t bk_ledger_meta_find_fragment(const struct bk_ledger_meta *m,
  * empty last fragment of a closed ledger. The ledger does not depend on that
  * fragment's bookies. */
 bool bk_fragment_needed(const struct bk_ledger_meta *m, size_t fragment);
-/* Return whether a bookie is in the ensemble of one fragment, or of any. */
+/* Return whether `bookie` is in the ensemble of the fragment `s`.
+ * bk_ledger_meta_has_bookie() checks all fragments of the ledger. */
 bool bk_fragment_has_bookie(const struct bk_ledger_meta *m,
     const struct bk_fragment *s, const char *bookie);
 bool bk_ledger_meta_has_bookie(const struct bk_ledger_meta *m,

@@ -8,7 +8,8 @@
 
 #include "meta/codec/ledger_meta.h"
 
-/* The last entry id with which format 1 marks a ledger as IN_RECOVERY. */
+/* Format 1 marks a ledger as IN_RECOVERY by storing this value as its last
+ * entry id. */
 #define BK_META_V1_IN_RECOVERY (-102)
 
 /* The decoders return BK_OK, BK_ENOMEM, or BK_EBADMETA with a message in

@@ -266,7 +266,8 @@ borrowed_fini(struct borrowed *b)
 	free(b->custom_list);
 }
 
-/* Allocate the arrays, each with a spare element so that no size is zero. */
+/* Allocate the message's arrays. Each has one spare element, to avoid an
+ * allocation of size zero. */
 static int
 borrowed_init(struct borrowed *b, const struct bk_ledger_meta *m)
 {

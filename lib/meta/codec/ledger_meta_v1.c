@@ -1,7 +1,10 @@
 /*
- * ledger_meta_v1.c - ledger metadata format 1. Its lines hold the write quorum,
- * the ensemble size, the length, and one fragment each. Unless the ledger is
- * open, a final "CLOSED" line holds the last entry id.
+ * ledger_meta_v1.c - ledger metadata format 1.
+ *
+ * The format is text. The first three lines after the version hold the write
+ * quorum, the ensemble size and the ledger's length. One line per fragment
+ * follows. Unless the ledger is open, a final "CLOSED" line holds the last
+ * entry id.
  */
 #include "meta/codec/ledger_meta_codec.h"
 

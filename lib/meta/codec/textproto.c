@@ -1,6 +1,7 @@
 /*
  * textproto.c - a parser for the protobuf text format, driven by protobuf-c
- * descriptors. The nesting of the message type bounds its recursion.
+ * descriptors. The parser recurses only as deeply as the message types are
+ * nested, whatever the input.
  */
 #include "meta/codec/textproto.h"
 

@@ -45,9 +45,9 @@ destroy(struct bk_hub_list *l)
 	free(l);
 }
 
-/* Once no read is pending, call the user's on_ready callback the first time,
- * and on_changed after later changes. The callback may free the list, so the
- * caller must not use the list afterwards. */
+/* Notify the user once no read is pending. The first notification calls
+ * on_ready. Later ones call on_changed if the hubs have changed. Either
+ * callback may free the list, so the caller must not use `l` afterwards. */
 static void
 report_if_idle(struct bk_hub_list *l, enum bk_status status)
 {
@@ -99,7 +99,9 @@ add(struct bk_hub_list *l, const struct bk_hub_info *info)
 	struct bk_hub_info *h;
 
 	if (BK_ARRAY_GROW(l->hubs, l->n) != 0)
-		return; /* the next watch event retries this hub */
+		/* Out of memory. This hub is read again when the list of hubs
+		 * next changes. */
+		return;
 	if ((h = malloc(sizeof(*h))) == NULL)
 		return;
 	*h = *info;

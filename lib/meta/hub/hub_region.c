@@ -11,8 +11,10 @@
 struct open_op {
 	struct bk_tree_call call;
 	struct bk_region region; /* the result */
-	struct bk_buf record;    /* to create if missing; may be empty */
-	bool made;               /* node exists; do not create it again */
+	/* The encoded record to store if the node is missing. If this is empty,
+	 * the node is not created. */
+	struct bk_buf record;
+	bool made; /* node exists; do not create it again */
 	char path[BK_PATH_MAX + 1];
 	bk_region_cb *cb;
 	void *arg;

@@ -18,9 +18,12 @@
 
 #define BK_REGION_NAME_MAX 64
 #define BK_SHARDS_MAX 4096
-#define BK_SHARDS 256      /* default number of shards */
-#define BK_SHARDS_LOCAL 16 /* default shards with the embedded store */
-#define BK_HUB_ID 16       /* hex digits in a hub id, random at each start */
+#define BK_SHARDS 256 /* default number of shards */
+/* The default number of shards with the embedded metadata store. */
+#define BK_SHARDS_LOCAL 16
+/* The number of hex digits in a hub id. A hub picks a random id at each
+ * start. */
+#define BK_HUB_ID 16
 
 /* The key in a ledger's custom metadata that names the hub shard to which the
  * ledger belongs. */
@@ -54,8 +57,11 @@ void bk_region_open(const struct bk_tree *t, const struct bk_region *make,
 
 struct bk_hub_info {
 	char id[BK_HUB_ID + 1];
-	char tcp[280];        /* "HOST:PORT" for redirects, or "" */
-	char outside[280];    /* address for other regions; if "", use `tcp` */
+	/* The "HOST:PORT" address that clients are redirected to, or "". */
+	char tcp[280];
+	/* The address that hubs in other regions connect to. If it is "", they
+	 * use `tcp`. */
+	char outside[280];
 	char unix_path[1024]; /* Unix socket path, or "" */
 	/* The hub's host name. It is displayed, and it identifies the host on
 	 * which unix_path is valid. */
@@ -66,8 +72,9 @@ int bk_hub_info_encode(const struct bk_hub_info *h, struct bk_buf *out);
 enum bk_status bk_hub_info_decode(struct bk_bytes text, struct bk_hub_info *h);
 
 /* One ledger of a shard's log. The shard numbers its ledgers from 1 in order of
- * creation. When the live data of several ledgers is copied into a new one, the
- * new ledger takes over their numbers, from `first` to `last`. */
+ * creation. An ordinary ledger has one number, so `first` equals `last`. When
+ * the data still needed from several ledgers is copied into a new ledger, the
+ * new ledger takes over all their numbers. */
 struct bk_shard_ledger {
 	uint32_t first, last;
 	int64_t ledger_id;
@@ -80,41 +87,47 @@ struct bk_shard_position {
 	uint32_t entry;
 };
 
-/* A term: the period during which one hub owned a shard. Comparing two lists of
- * terms detects a restore from a backup: the shard's two histories diverge at
- * the first term that differs. */
+/* A term is a period during which one hub owned a shard. Comparing an earlier
+ * list of a shard's terms with the current list reveals a restore from a
+ * backup. The two histories diverge at the first term that differs. */
 struct bk_shard_term {
 	uint64_t epoch;
 	uint64_t owner; /* the hub id as a number */
 	struct bk_shard_position
-	    before; /* last entry before the term, if known */
+	    before; /* the last earlier log entry, if known */
 };
 
-#define BK_SHARD_LEDGERS_MAX 20000 /* limited by the size of a node */
-#define BK_SHARD_TERMS_MAX 32      /* number of terms remembered */
+/* The most ledgers in one shard. Their list must fit into one metadata node. */
+#define BK_SHARD_LEDGERS_MAX 20000
+/* How many of its most recent terms (periods of ownership) a shard records. */
+#define BK_SHARD_TERMS_MAX 32
 
 struct bk_shard {
 	char owner[BK_HUB_ID + 1];         /* hub id, or "" if unowned */
 	uint64_t epoch;                    /* incremented for each new owner */
 	struct bk_shard_position snapshot; /* start of the latest snapshot */
 	uint32_t next;                     /* number of the next ledger */
-	bool has_loss; /* entries were lost; needs format version 2 */
+	/* True if the shard's log has lost entries. The shard is then stored in
+	 * format version 2. */
+	bool has_loss;
 	/* When a hub last skipped lost entries while replaying the shard's log,
 	 * or 0 if never. */
 	int64_t loss_ms;
 	struct bk_shard_ledger *ledgers;
 	size_t nledgers;
-	/* the most recent terms */
+	/* The shard's most recent periods of ownership. */
 	struct bk_shard_term terms[BK_SHARD_TERMS_MAX];
 	size_t nterms;
 };
 void bk_shard_fini(struct bk_shard *s);
-/* Make a deep copy. Return 0, or -1 with *to empty when out of memory. */
+/* Make a deep copy and return 0. When out of memory, leave `to` empty and
+ * return -1. */
 int bk_shard_copy(const struct bk_shard *from, struct bk_shard *to);
 int bk_shard_encode(const struct bk_shard *s, struct bk_buf *out);
 /* Decode a shard's node. After BK_OK, free s with bk_shard_fini(). */
 enum bk_status bk_shard_decode(struct bk_bytes text, struct bk_shard *s);
-/* Set a new owner, increment the epoch and append a term. */
+/* Make `owner` the shard's owner, increment the epoch, and record the new
+ * period of ownership in s->terms. */
 void bk_shard_next_term(struct bk_shard *s, const char *owner);
 /* Return the shard's ledger whose range from `first` to `last` includes
  * `number`, or NULL. */
@@ -131,12 +144,16 @@ int bk_shard_path(const struct bk_tree *t, uint32_t shard,
     char path[BK_PATH_MAX + 1]);
 
 /*
- * A watched list of the running hubs, used by hubs and their clients. It
- * survives session expiry. ready() is called once, with BK_OK even if no hub
- * has ever run. changed() is called after later changes, once for changes that
- * arrive together. Both run from the loop. bk_hub_list_new() returns NULL when
- * out of memory. Free the list before closing the store; bk_hub_list_free()
- * accepts NULL, and no callback follows it.
+ * A list of the running hubs that stays up to date, even after a session
+ * expiry. Hubs and their clients use it.
+ *
+ * ready() is called once, when the list has first been read. It gets BK_OK even
+ * if no hub has ever run. changed() is called after later changes; changes that
+ * arrive together cause one call. Both callbacks run from the loop.
+ *
+ * bk_hub_list_new() returns NULL when out of memory. Free the list before
+ * closing the store. bk_hub_list_free() accepts NULL, and no callback runs
+ * after it.
  */
 struct bk_hub_list;
 struct bk_hub_list *bk_hub_list_new(const struct bk_tree *t, bk_done_cb *ready,

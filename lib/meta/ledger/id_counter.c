@@ -2,18 +2,22 @@
  * id_counter.c - read the ledger id counter, and advance it after a restore.
  *
  * The counter is the number of children ever created below one node (see
- * ledger_id.c), so it cannot be set directly. Layouts with 63-bit ids advance
- * it by incrementing the high 32 bits of future ids. The other layouts advance
- * it by creating and deleting children in batches. Apache's clients follow both
- * kinds of change. The counter is read again after each step, which makes lost
- * responses and concurrent callers harmless.
+ * ledger_id.c), so it cannot be set directly. With 63-bit ids, it is advanced
+ * by incrementing the high 32 bits of future ids. With 31-bit ids, it is
+ * advanced by creating and deleting children in batches. Both methods also
+ * affect the ids that Apache's clients generate.
+ *
+ * The counter is read again after each step, which makes lost responses and
+ * concurrent callers harmless.
  */
 #include "meta/ledger/tree_call.h"
 
 #include <stdlib.h>
 
-#define MARGIN 100000 /* extra ids to skip in a layout with 31-bit ids */
-#define BATCH 500     /* ids skipped by one multi */
+/* The safety margin that is added when a 31-bit id counter is advanced. */
+#define MARGIN 100000
+/* How far one multi-operation request advances the id counter. */
+#define BATCH 500
 #define REACH_31 (INT64_C(1) << 24)
 #define REACH_63 (INT64_C(1) << 52)
 

@@ -132,8 +132,9 @@ bk_tree_open(struct bk_tree *tree, const char *required_layout, bk_done_cb *cb,
 		    bk_tree_call_then(op, read_layout), op);
 }
 
-/* Generate the instance id of a new cluster. After a lost response, the stored
- * id shows whether this process created the cluster. */
+/* Generate the instance id of a new cluster. If the response to creating the
+ * cluster is lost, comparing this id with the stored one shows whether this
+ * process created it. */
 
 static void
 random_uuid(char text[UUID_LEN + 1])

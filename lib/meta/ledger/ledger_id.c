@@ -15,10 +15,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define LOW_END INT64_C(2147483647) /* first overflowed sequence number */
+/* A sequence number that reaches this value means that the node's 31-bit
+ * counter is exhausted. */
+#define LOW_END INT64_C(2147483647)
 #define HIGH_MAX INT64_C(0x7fffffff)
 #define HIGH_FIRST 1
-#define HIGH_KEPT 3 /* number of newest HOB-N nodes to keep */
+/* How many of the id generator nodes "idgen-long/HOB-N" to keep. Older ones are
+ * deleted. */
+#define HIGH_KEPT 3
 
 struct new_id {
 	struct bk_tree_call call;
@@ -165,9 +169,9 @@ list_high(struct new_id *op)
 	    op);
 }
 
-/* Continue with 63-bit ids after trying to create the node idgen-long. Errors
- * are ignored: if the node is still missing, the next request reports the
- * cause. */
+/* Handle the response to creating the node "idgen-long", and switch to 63-bit
+ * ids. Errors are ignored: if the node is still missing, the next request fails
+ * and reports the cause. */
 static void
 on_switched(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
@@ -259,9 +263,10 @@ on_long_ids_checked(void *arg, enum bk_status status,
 		bk_tree_call_finish(op, status);
 }
 
-/* The node idgen-long exists once the cluster has switched to 63-bit ids.
- * Apache's client caches its absence. This function checks on every call, so
- * that it notices the switch immediately. */
+/* First check for the node "idgen-long", which exists once the cluster has
+ * switched to 63-bit ids. Apache's client remembers that the node was missing.
+ * This function checks on every call, so that it notices the switch
+ * immediately. */
 void
 bk_ledger_new_id(const struct bk_tree *tree, bk_id_cb *cb, void *arg)
 {

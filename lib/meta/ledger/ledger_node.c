@@ -126,7 +126,8 @@ random_token(void)
 	return ((int64_t)((token >> 1) | 1));
 }
 
-/* Encode m with the creation token. A shallow copy avoids modifying m. */
+/* Encode `m` with the random token that identifies this create request. The
+ * token is set in a shallow copy, so that `m` stays unchanged. */
 static int
 encode_with_token(struct create *op, const struct bk_ledger_meta *m)
 {

@@ -19,9 +19,11 @@
 bool bk_response_lost(enum bk_status status);
 
 enum bk_layout {
-	BK_LAYOUT_HIERARCHICAL, /* 10 digits if id < 2^31 - 1, else 19 */
+	/* A ledger path has 10 digits if the id is below 2^31 - 1, and 19
+	 * digits otherwise. */
+	BK_LAYOUT_HIERARCHICAL,
 	BK_LAYOUT_LONG,
-	BK_LAYOUT_LEGACY, /* 10-digit paths only */
+	BK_LAYOUT_LEGACY, /* every ledger path has 10 digits */
 	BK_LAYOUT_FLAT,
 };
 
@@ -53,10 +55,13 @@ typedef void bk_done_cb(void *arg, enum bk_status status);
 /*
  * Open an existing cluster: read its LAYOUT node, after a sync, and set
  * tree->layout. The caller sets tree->meta and tree->root first.
- * required_layout is a layout name, or NULL to accept any. If the root exists
- * without LAYOUT, create that node with the required layout or else the
- * hierarchical one. The errors are BK_ECONFIG for a different layout,
- * BK_ENONODE for a missing root and BK_EBADMETA for an invalid LAYOUT.
+ * `required_layout` is a layout name, or NULL to accept any.
+ *
+ * If the root exists but LAYOUT does not, create LAYOUT. It then names the
+ * required layout, which defaults to hierarchical.
+ *
+ * Report BK_ECONFIG for a different layout, BK_ENONODE for a missing root, and
+ * BK_EBADMETA for an invalid LAYOUT.
  */
 void bk_tree_open(struct bk_tree *tree, const char *required_layout,
     bk_done_cb *cb, void *arg);
@@ -76,22 +81,25 @@ void bk_ledger_new_id(const struct bk_tree *tree, bk_id_cb *cb, void *arg);
 
 /* Read the ledger id that would be generated next, without consuming it. */
 void bk_id_counter_read(const struct bk_tree *tree, bk_id_cb *cb, void *arg);
-/* Advance the ledger id counter past the id `used`, with a margin for later ids
- * that the caller does not know of. The counter never moves back. cb gets the
- * new value. If the layout has too few ids left, cb gets BK_ETOOBIG before this
- * function returns. */
+/* Advance the ledger id counter past the id `used`. Some extra ids are skipped,
+ * because higher ids may be in use without the caller's knowledge. The counter
+ * never moves back. cb gets the new value. If the layout has too few ids left,
+ * cb gets BK_ETOOBIG before this function returns. */
 void bk_id_counter_advance(const struct bk_tree *tree, int64_t used,
     bk_id_cb *cb, void *arg);
-/* A restore from a backup has set the ledger id counter back to `counter`.
- * Return the highest id that the cluster can plausibly have generated before
- * the restore. A higher id is assumed to have been chosen by a user. Advancing
- * the counter past such an id could exhaust the ids. */
+/* Estimate the highest ledger id that the cluster may have generated before it
+ * was restored from a backup. `counter` is the id counter in that backup. An id
+ * above the estimate was probably chosen by a user. The counter should not be
+ * advanced past such an id, because few unused ids might remain. */
 int64_t bk_id_counter_reach(const struct bk_tree *tree, int64_t counter);
 
-/* Create the node of a new ledger at version 0, and pass its id to cb. If
- * ledger_id is -1, ids are generated until one is unused. An explicit id that
- * is in use fails with BK_EEXIST. m is copied, and the copy gets a random
- * creation token, which identifies the node as ours after a lost response. */
+/*
+ * Create the metadata node of a new ledger, at node version 0, and pass the
+ * ledger id to cb. If `ledger_id` is -1, an unused id is generated. Otherwise
+ * an id that is in use fails with BK_EEXIST. The stored metadata is a copy of
+ * `m` with a random creation token. If the store's response is lost, the token
+ * shows whether this call created the node.
+ */
 void bk_ledger_create_node(const struct bk_tree *tree, int64_t ledger_id,
     const struct bk_ledger_meta *m, bk_id_cb *cb, void *arg);
 

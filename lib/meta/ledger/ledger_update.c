@@ -2,10 +2,11 @@
  * ledger_update.c - the compare-and-set loop for all changes to ledger
  * metadata.
  *
- * The caller's decision depends only on the stored metadata. A version conflict
- * and a lost response are therefore handled alike: read the metadata and decide
- * again. Conflicts are retried without limit, lost responses until the tree's
- * retry timeout expires.
+ * The caller supplies a function that computes the change from the stored
+ * metadata alone. A version conflict and a lost response can therefore be
+ * handled alike: read the metadata and call that function again. Conflicts are
+ * retried without limit. Lost responses are retried until the tree's retry
+ * timeout expires.
  */
 #include "meta/ledger/tree_call.h"
 
@@ -162,7 +163,7 @@ bk_ledger_update(const struct bk_tree *tree, int64_t ledger_id,
 		finish(op, BK_ENOMEM, NULL);
 		return;
 	}
-	/* Defer the first decision, so that no callback runs inside this
-	 * call. */
+	/* Call decide() from the loop, so that no user callback runs before
+	 * this function returns. */
 	bk_meta_pause(tree->meta, 0, bk_tree_call_then(op, decide), op);
 }

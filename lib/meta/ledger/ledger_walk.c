@@ -1,10 +1,11 @@
 /*
  * ledger_walk.c - list all ledgers in ascending order.
  *
- * The directory nodes are read one at a time, in order. Each read follows a
- * pipelined sync, so it is current even after a reconnect to another server. A
- * missing directory was pruned and counts as empty. Any other error ends the
- * walk, because an incomplete list would make a bookie delete live ledgers.
+ * The directory nodes are read one at a time, in order. A sync is sent before
+ * each read, so the result is current even after a reconnect to another server.
+ * A missing directory was deleted because it was empty, and is skipped. Any
+ * other error ends the walk, because an incomplete list would make a bookie
+ * delete live ledgers.
  */
 #include "meta/ledger/tree_call.h"
 
@@ -32,16 +33,20 @@ struct level {
 	size_t n;
 	size_t next;
 	size_t path_len; /* length of the parent directory's path */
-	uint64_t prefix; /* leading id digits, from the parent's path */
+	/* The leading digits of the ledger ids in the parent directory. */
+	uint64_t prefix;
 };
 
 struct walk {
 	const struct bk_tree *tree;
 	const struct shape *shape;
-	const struct shape *then; /* path shape to list next, or NULL */
+	/* The layout's second path format, whose ledgers are listed next, or
+	 * NULL. */
+	const struct shape *then;
 	struct level levels[LEVELS_MAX];
-	int depth;       /* depth of the directory being read */
-	uint64_t prefix; /* leading id digits, from that directory's path */
+	int depth; /* depth of the directory being read */
+	/* The leading digits of the ledger ids in the directory being read. */
+	uint64_t prefix;
 	enum bk_status sync_status;
 	char path[BK_PATH_MAX + 1];
 	bk_each_ledger_cb *each;
@@ -149,9 +154,9 @@ save_level(struct walk *w, const struct bk_meta_reply *reply)
 	return (BK_OK);
 }
 
-/* Return whether the layout stores the ledger with this id in the current
- * directory. If not, the node is not a ledger: either its id is out of range,
- * or its path has the wrong number of digits for that id. */
+/* Return whether the ledger with this id belongs in the current directory. It
+ * does not if the id is out of range, or if the layout uses a different number
+ * of digits for that id. Such a node is not a ledger. */
 static bool
 is_canonical_path(const struct walk *w, int64_t id)
 {

@@ -23,8 +23,9 @@ bool bk_idgen_is_long(const struct bk_tree *tree);
  * the children of idgen-long; the result is the largest N among the names
  * "HOB-N", or 0. */
 int64_t bk_idgen_high(const struct bk_meta_reply *reply);
-/* Build the path of the node whose sequential children generate the ledger ids
- * with `high` as their high 32 bits. Append `suffix` to the path. */
+/* Build the path of an id generator node, followed by `suffix`. The sequential
+ * children of that node supply the low bits of new ledger ids. `high` is the
+ * high 32 bits of those ids, and selects the node. */
 void bk_idgen_path(const struct bk_tree *tree, int64_t high, const char *suffix,
     char path[BK_PATH_MAX + 1]);
 
@@ -66,19 +67,23 @@ void *bk_tree_call_alloc(size_t size, const struct bk_tree *tree,
 /* Report the result of an operation and free it. */
 void bk_tree_call_finish(void *op, enum bk_status status);
 
-/* Return a callback to pass to a store request, with op as its argument. The
- * callback runs the step `next` if the request succeeds, and otherwise finishes
- * op with the error. */
+/* Return a callback for a store request. Pass `op` to the request as the
+ * callback's argument. If the request succeeds, the callback runs the step
+ * `next`. Otherwise it finishes `op` with the error. */
 bk_meta_cb *bk_tree_call_then(void *op, bk_step_fn *next);
 
-/* If `status` means that a response was lost and the retry timeout has not
- * expired, schedule the step `next` to run after a delay and return true. */
+/* Schedule the step `next` to run after a delay, and return true, if the
+ * store's response was lost. Return false for any other `status`, or if the
+ * retry timeout has expired. */
 bool bk_tree_call_retry(void *op, enum bk_status status, bk_step_fn *next);
 
-/* Create (with missing parents), set or delete one node. The request is
- * repeated each time its response is lost. The status `also_ok` is reported as
- * BK_OK; a repeated create, for example, may get BK_EEXIST. The path and data
- * are copied. */
+/*
+ * Create, set or delete one node. A create also creates missing parents. The
+ * request is repeated each time its response is lost. A repeated request may
+ * fail because the first one succeeded, for example with BK_EEXIST. Pass that
+ * status as `also_ok` to have it reported as BK_OK. The path and data are
+ * copied.
+ */
 void bk_tree_write(const struct bk_tree *tree, const struct bk_meta_op *request,
     enum bk_status also_ok, bk_done_cb *cb, void *arg);
 

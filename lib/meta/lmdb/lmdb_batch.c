@@ -3,9 +3,11 @@
  *
  * A rejected call changes nothing, except for a multi that fails partway. In
  * that case the transaction is aborted and repeated without the multi. The
- * writer lock is still held, so the other calls get the same results. If the
- * commit fails, for example on a full disk, each call is retried alone, because
- * small writes and deletions may still succeed.
+ * writer lock is held throughout, so the other calls have the same results the
+ * second time.
+ *
+ * If the commit fails, for example on a full disk, each call is retried alone,
+ * because small writes and deletions may still succeed.
  */
 #include "meta/lmdb/lmdb_batch.h"
 
@@ -35,7 +37,8 @@ apply_op(struct bk_lmdb_txn *tx, const struct bk_meta_op *op, uint64_t session)
 	return (BK_EINVAL);
 }
 
-/* Apply a multi. Set *partial if it failed after making a change. */
+/* Apply the operations of a multi in order. Set *partial if one fails after an
+ * earlier one has changed the tree. */
 static enum bk_status
 apply_multi(struct bk_lmdb_txn *tx, struct bk_meta_call *call, uint64_t session,
     bool *partial)
@@ -86,9 +89,9 @@ apply(struct bk_lmdb_txn *tx, struct bk_meta_call *call, uint64_t session,
 	}
 }
 
-/* Apply the calls of a batch. If a multi fails after making a change, keep its
- * error as its final result and set *again. The caller must then abort the
- * transaction and repeat it without that multi. */
+/* Apply the calls of a batch. If a multi fails partway, record its error and
+ * set *again. The caller must then abort the transaction to undo the partial
+ * change, and repeat the batch without that multi. */
 static enum bk_status
 apply_calls(struct bk_lmdb_txn *tx, struct bk_lmdb_batch *batch, bool *again)
 {

@@ -18,9 +18,11 @@
 struct bk_lmdb_batch {
 	struct bk_lmdb *store;
 	struct bk_lmdb_session *session;
-	bool open_session; /* start the session before the calls */
-	bool end_session;  /* end the session; there are no calls */
-	bool reap;         /* end the sessions of dead processes */
+	/* If true, the batch starts the session before it applies the calls. */
+	bool open_session;
+	/* If true, the batch only ends the session and holds no calls. */
+	bool end_session;
+	bool reap; /* end the sessions of dead processes */
 	struct bk_meta_calls calls;
 	enum bk_status status; /* result of the batch as a whole */
 };

@@ -160,8 +160,9 @@ bk_lmdb_fill_lock_file(struct bk_lmdb *s, const char **why)
 	return (BK_OK);
 }
 
-/* Abort on an LMDB assertion before LMDB prints its own message. The handler in
- * lmdb_guard.c then reports the corruption. */
+/* Called when an assertion in LMDB fails. Abort before LMDB prints its own
+ * message, so that the signal handler in lmdb_guard.c reports a corrupt store
+ * instead. */
 static void
 on_assert(MDB_env *env, const char *text)
 {
@@ -179,10 +180,14 @@ small_map_fits(void)
 	return (map != MAP_FAILED && munmap(map, MAP_SIZE_MIN) == 0);
 }
 
-/* Open the LMDB environment. After ENOMEM, retry with smaller maps, because the
- * address space may be limited. LMDB always maps at least the size recorded in
- * the store. If every attempt fails although a small map would fit, that
- * recorded size is corrupt. */
+/*
+ * Open the LMDB environment. After ENOMEM, retry with a smaller memory map,
+ * because the address space may be limited.
+ *
+ * LMDB never maps less than the size recorded in the store. If all attempts
+ * fail although there is room for a small map, the recorded size must be
+ * corrupt.
+ */
 static int
 open_env(struct bk_lmdb *s)
 {

@@ -1,9 +1,10 @@
 /*
  * lmdb_lock.c - the writer lock, which is taken before LMDB's own mutex.
  *
- * A process that is stopped inside a write transaction would block all other
- * writers in LMDB's mutex, with no timeout and no way to identify it. A POSIX
- * record lock can be polled, and the kernel reports its owner.
+ * LMDB's mutex has no timeout and does not reveal its owner. A process that was
+ * stopped inside a write transaction would therefore silently block all other
+ * writers. The writer lock is a POSIX record lock, which can be polled, and
+ * whose owner the kernel reports.
  */
 #include "base/buf.h"
 #include "loop/core/loop.h"
@@ -179,7 +180,8 @@ bk_lmdb_announce(struct bk_lmdb *store, uint64_t zxid)
 	uint8_t bytes[8];
 
 	bk_be64_put(bytes, zxid);
-	/* A failure is harmless, because the other processes also poll. */
+	/* If this write fails, the other processes still detect the change by
+	 * polling. */
 	if (pwrite(store->changed_fd, bytes, sizeof(bytes), 0) == -1)
 		return;
 }

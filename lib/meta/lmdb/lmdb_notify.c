@@ -39,7 +39,8 @@ readable(void *arg, int fd, int what)
 				has_died = true;
 		}
 	}
-	arg = n->arg; /* the first callback may free n */
+	/* Copy the argument, because the first callback may free `n`. */
+	arg = n->arg;
 	if (has_died)
 		died(arg);
 	if (has_changed)

@@ -1,10 +1,10 @@
 /*
- * lmdb_notify.h - inotify notifications of changes that other processes make to
+ * lmdb_notify.h - use inotify to learn of changes that other processes make to
  * the embedded metadata store.
  *
- * They cover the file "changed" and the directory "sessions". They are only an
- * optimization and may be unavailable (by default a user has 128 inotify
- * instances), so the caller must also poll the store.
+ * This module watches the store's file "changed" and its directory "sessions".
+ * The caller must also poll the store, because inotify may be unavailable: by
+ * default, a user can have only 128 inotify instances.
  */
 #ifndef BK_LMDB_NOTIFY_H
 #define BK_LMDB_NOTIFY_H

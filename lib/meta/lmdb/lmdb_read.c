@@ -114,8 +114,8 @@ bk_lmdb_run_reads(struct meta_lmdb *m)
 
 	dequeue_reads(m, &watches, &syncs);
 	if (watches)
-		/* Start change notifications before the read, so that no change
-		 * is missed. */
+		/* One of the reads sets a watch. Start detecting changes before
+		 * reading, so that the watch misses none. */
 		bk_lmdb_watch_begin(m);
 	if (syncs)
 		bk_lmdb_reveal_commit(m);

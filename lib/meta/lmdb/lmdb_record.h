@@ -22,9 +22,14 @@ enum {
 	BK_LMDB_CHANGE = 'c',
 };
 
-/* Build a key. It starts with a letter that selects the table. The rest is, for
- * the three functions in turn: text; an id and a path; a node's depth and
- * path. */
+/*
+ * Build an LMDB key. Its first byte is a letter that selects the table. The
+ * rest of the key depends on the function:
+ *
+ * - bk_lmdb_key_text() appends `text`.
+ * - bk_lmdb_key_id() appends `id` and `path`.
+ * - bk_lmdb_key_node() appends the depth of `path`, and then `path`.
+ */
 void bk_lmdb_key_text(struct bk_lmdb_key *key, int table, const char *text,
     size_t len);
 void bk_lmdb_key_id(struct bk_lmdb_key *key, int table, uint64_t id,
@@ -64,7 +69,7 @@ uint64_t bk_lmdb_key_number(const struct bk_lmdb_key *key);
 /* Write a node with new data. Large data goes into a separate record. */
 enum bk_status bk_lmdb_node_put(struct bk_lmdb_txn *tx, const char *path,
     struct bk_lmdb_node *node);
-/* Write a node's record after a change that left its data as it was. */
+/* Write a node's record when only its header has changed, and not its data. */
 enum bk_status bk_lmdb_node_put_header(struct bk_lmdb_txn *tx, const char *path,
     const struct bk_lmdb_node *node);
 /* Decode a node record and verify its checksum. */

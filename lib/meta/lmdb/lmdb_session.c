@@ -85,7 +85,9 @@ create_file(struct bk_lmdb *store, struct bk_lmdb_session *s)
 		s->fd = openat(store->sessions_fd, s->name,
 		    O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 		if (s->fd == -1 && errno == EEXIST)
-			continue; /* left by an earlier process with our pid */
+			/* An earlier process with the same pid left this file.
+			 * Try the next name. */
+			continue;
 		if (s->fd == -1)
 			return (bk_lmdb_status(errno));
 		/* Another process may have removed the file as stale before we
@@ -149,8 +151,9 @@ bk_lmdb_session_drop(struct bk_lmdb *store, struct bk_lmdb_session *s)
 	s->id = 0;
 }
 
-/* Return whether a loop over the sessions must stop. It must stop after an LMDB
- * error or the last session, but not at a corrupt session record. */
+/* Return whether to stop iterating over the sessions. The iteration stops after
+ * an LMDB error or the last session. It continues past a corrupt session
+ * record. */
 static bool
 scan_must_stop(const struct bk_lmdb_txn *tx, enum bk_status status)
 {
@@ -199,10 +202,10 @@ bk_lmdb_reap(struct bk_lmdb_txn *tx)
 	}
 }
 
-/* Return whether a session file may be removed once it is unlocked. The file
- * must stay while its session has a record in the store. A file with a
- * temporary name can always be removed, because its creator notices the removal
- * and creates another. */
+/* Return whether a session file may be removed, provided that no process has it
+ * locked. The file must stay while its session has a record in the store.
+ * Removing a file that still has its temporary name is safe: the creator
+ * notices and makes a new file. */
 static bool
 is_orphan(struct bk_lmdb_txn *tx, const char *name)
 {

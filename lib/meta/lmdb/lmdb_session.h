@@ -2,15 +2,16 @@
  * lmdb_session.h - sessions of the embedded metadata store.
  *
  * A session consists of a file, which its process keeps locked, and a record in
- * the store. To start one, the process creates the file under a temporary name,
- * locks it, renames it and then commits the record. A live session is therefore
- * never seen unlocked.
+ * the store. To start a session, the process creates the file under a temporary
+ * name, locks it, renames it and then commits the record. The file of a live
+ * session is therefore never seen unlocked.
  *
- * A session is ended by its own process, or by any process that finds its file
+ * A session is ended by its own process, or by any process that finds the file
  * unlocked. One commit deletes the ephemeral nodes and the record, and then the
- * file is removed. This can be repeated after a crash. Every write first checks
- * that its session's record exists, so ending a live session by mistake is
- * safe.
+ * file is removed. These steps can be repeated after a crash.
+ *
+ * Ending a live session by mistake is safe, because every write first checks
+ * that its session's record exists.
  */
 #ifndef BK_LMDB_SESSION_H
 #define BK_LMDB_SESSION_H
@@ -21,7 +22,7 @@ struct bk_lmdb_session {
 	uint64_t id;    /* 0 if there is no session */
 	int fd;         /* the locked file, or -1 */
 	char name[40];  /* file name in sessions/ */
-	char label[64]; /* "host pid", for messages */
+	char label[64]; /* host name and pid, for diagnostics */
 };
 
 /* Initialize s without starting a session. */
@@ -30,9 +31,9 @@ void bk_lmdb_session_init(struct bk_lmdb_session *s, const char *label);
 /* Create and lock the session's file under a temporary name. */
 enum bk_status bk_lmdb_session_prepare(struct bk_lmdb *store,
     struct bk_lmdb_session *s);
-/* Assign the session id, rename the file and write the record. The caller
- * commits tx. Return BK_ECONFIG if the store is in use from another pid
- * namespace. */
+/* Start a prepared session: assign its id, rename its file to that id, and
+ * write its record. The caller commits `tx`. Return BK_ECONFIG if the store is
+ * in use from another pid namespace. */
 enum bk_status bk_lmdb_session_begin(struct bk_lmdb_txn *tx,
     struct bk_lmdb_session *s);
 /* Remove the session's file, which releases its lock. */
@@ -46,7 +47,8 @@ bool bk_lmdb_any_dead(struct bk_lmdb_txn *tx);
 enum bk_status bk_lmdb_reap(struct bk_lmdb_txn *tx);
 void bk_lmdb_sweep_files(struct bk_lmdb *store);
 /* Return whether a live session belongs to a process in another pid namespace.
- * That process could have our pid, which would confuse LMDB's reader table. */
+ * Such a process could have the same pid as this one, and LMDB tells its
+ * readers apart by pid. */
 bool bk_lmdb_foreign_namespace(struct bk_lmdb_txn *tx);
 
 #endif

@@ -30,7 +30,8 @@ struct bk_lmdb {
 	unsigned users;
 	dev_t dev;
 	ino_t ino;
-	char *dir; /* as the user gave it, for messages */
+	/* The directory's path as the user gave it, for diagnostics. */
+	char *dir;
 	int dir_fd;
 	int sessions_fd;
 	int writer_fd;
@@ -39,8 +40,9 @@ struct bk_lmdb {
 	MDB_env *env;
 	atomic_bool panic; /* LMDB returned MDB_PANIC */
 	MDB_dbi dbi;
-	pthread_mutex_t mutex; /* writer lock among threads */
-	sigset_t mask;         /* signal mask to restore on unlock */
+	/* Lets only one thread of this process hold the writer lock. */
+	pthread_mutex_t mutex;
+	sigset_t mask; /* signal mask to restore on unlock */
 };
 
 /* Open the store in `dir`. A missing store is created if `create` is true, and
@@ -59,7 +61,8 @@ bool bk_lmdb_wait_lock(struct bk_lmdb *store, int64_t limit);
  * long because another writer's sync can stall on the disk for seconds. */
 #define BK_LMDB_LOCK_TIMEOUT (8 * BK_SECOND)
 void bk_lmdb_unlock(struct bk_lmdb *store);
-/* Describe the writer lock's owner in thread-local text: "pid 7 (stopped)". */
+/* Return a description of the process that holds the writer lock, such as "pid
+ * 7 (stopped)". The string is thread-local. */
 const char *bk_lmdb_lock_owner(struct bk_lmdb *store);
 
 /* Write the number of the latest change to the file "changed". The write wakes

@@ -65,23 +65,26 @@ enum bk_status bk_lmdb_fail(struct bk_lmdb_txn *tx, int rc);
 struct bk_lmdb_node {
 	uint64_t created_zxid;
 	uint64_t modified_zxid;
-	uint64_t children_zxid; /* last change to the list of children */
+	/* Sequence number of the last change to the list of children. */
+	uint64_t children_zxid;
 	int64_t created_ms;
 	int64_t modified_ms;
 	int32_t version;
-	/* Children ever created. This is the number of the next sequential
-	 * child. */
+	/* How many children were ever created. The next sequential child gets
+	 * this value as its suffix. */
 	uint32_t ncreated;
 	uint32_t nchildren;
 	uint64_t owner;
 	bool external; /* the data is in a separate record */
 	uint32_t external_len;
 	uint32_t external_checksum;
-	struct bk_bytes data; /* inline data; valid until the next write */
+	/* The node's data, if stored in this record. Valid until the next
+	 * write. */
+	struct bk_bytes data;
 };
 
-/* Read a node. Return BK_OK, BK_ENONODE, BK_EBADMETA or an error recorded in
- * tx. */
+/* Read a node. Return BK_OK, BK_ENONODE, BK_EBADMETA, or the status of an LMDB
+ * error, which is also stored in tx->error. */
 enum bk_status bk_lmdb_node(struct bk_lmdb_txn *tx, const char *path,
     struct bk_lmdb_node *node);
 /* Get a node's data, whether it is inline or in a separate record. */
@@ -97,8 +100,8 @@ enum bk_status bk_lmdb_children(struct bk_lmdb_txn *tx, const char *path,
 /* Read every node, and check the node count and all checksums. */
 enum bk_status bk_lmdb_verify(struct bk_lmdb_txn *tx);
 
-/* Modify the tree, and label the change with the sequence number tx->zxid. If a
- * function fails and tx->error is still 0, it has changed nothing.
+/* These functions change the node tree. The change gets the sequence number
+ * tx->zxid. After a failure, the tree is unchanged unless tx->error is set.
  * bk_lmdb_create() stores the new node's full path in `made`, which must hold
  * BK_PATH_MAX + 1 bytes. */
 enum bk_status bk_lmdb_create(struct bk_lmdb_txn *tx, const char *path,
@@ -110,7 +113,8 @@ enum bk_status bk_lmdb_delete(struct bk_lmdb_txn *tx, const char *path,
 enum bk_status bk_lmdb_check(struct bk_lmdb_txn *tx, const char *path,
     int32_t version);
 
-/* Write or read a session record: its pid namespace, start time and label. */
+/* Write or read a session's record, which holds the pid namespace, start time
+ * and label of the session. */
 enum bk_status bk_lmdb_session_put(struct bk_lmdb_txn *tx, uint64_t id,
     struct bk_bytes session_info);
 enum bk_status bk_lmdb_session_get(struct bk_lmdb_txn *tx, uint64_t id,

@@ -12,9 +12,9 @@
 #include <errno.h>
 #include <string.h>
 
-/* The number of changes kept in the change log, from which watches are fired. A
- * client that has missed more changes compares each watched node with its
- * earlier state instead. */
+/* How many changes the change log keeps. Clients read this log to find out
+ * which watches to fire. A client that falls further behind compares each
+ * watched node with its earlier state instead. */
 #define CHANGES_KEPT 4096
 
 static const char magic[] = "bk metadata store";
@@ -29,7 +29,8 @@ enum bk_status
 bk_lmdb_fail(struct bk_lmdb_txn *tx, int rc)
 {
 	if (rc == EINVAL)
-		/* our arguments are valid, so the data is not */
+		/* The arguments passed to LMDB are always valid, so EINVAL
+		 * means corrupt data. */
 		rc = MDB_CORRUPTED;
 	if (rc == MDB_PANIC)
 		tx->store->panic = true;

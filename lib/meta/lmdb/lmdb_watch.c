@@ -20,9 +20,9 @@
 #define TICK_SESSION BK_SECOND
 #define SWEEP_INTERVAL (5 * BK_SECOND)
 #define CHECK_INTERVAL (60 * BK_SECOND)
-/* When a process exits, inotify reports the close of its session file before
- * the file's lock is released. The lock is therefore tested repeatedly, at
- * intervals that double from PROBE_FIRST to PROBE_LAST. */
+/* When a process exits, inotify reports that its session file was closed, but
+ * the file may still be locked for a moment. The lock is therefore tested
+ * repeatedly, at intervals that double from PROBE_FIRST to PROBE_LAST. */
 #define PROBE_FIRST BK_MS
 #define PROBE_LAST BK_SECOND
 /* If a durable commit stays invisible to readers for more than this many timer
@@ -92,8 +92,9 @@ bk_lmdb_reveal_commit(struct meta_lmdb *m)
 {
 	MDB_txn *txn;
 
-	/* Do nothing if the last commit is visible, or if a live writer holds
-	 * the lock and is about to finish that commit. */
+	/* Do nothing if readers can already see the last commit. Also do
+	 * nothing if the writer lock is held, because its owner is alive and
+	 * will finish the commit. */
 	if (last_txn(m) <= visible_txn(m) || !bk_lmdb_try_lock(m->store))
 		return;
 	if (mdb_txn_begin(m->store->env, NULL, 0, &txn) == 0)
@@ -259,7 +260,8 @@ bk_lmdb_watch_begin(struct meta_lmdb *m)
 		m->notify = bk_lmdb_notify_new(m->q.loop, m->store,
 		    on_store_changed, on_session_file_closed, m);
 		m->no_inotify = m->notify == NULL;
-		/* Find sessions that died before inotify was started. */
+		/* inotify does not report processes that exited earlier, so
+		 * look for their sessions now. */
 		check_dead_sessions(m);
 	}
 	if (m->watches.n == 0)

@@ -2,9 +2,10 @@
  * meta_lmdb.c - the embedded (LMDB) backend of the metadata store.
  *
  * Calls wait in one queue until the end of the loop iteration. Consecutive
- * reads at its head share a read transaction, and consecutive writes share a
- * commit, on this thread or a worker thread. Later calls wait, so callbacks run
- * in order. A watch always fires before any result that shows its change.
+ * reads share one read transaction. Consecutive writes share one commit, which
+ * runs on the loop's thread or on a worker thread. Each such group waits for
+ * the previous one, so callbacks run in the order of the calls. A watch on a
+ * node always fires before any read returns the changed node.
  */
 #include "meta/lmdb/meta_lmdb.h"
 
@@ -15,8 +16,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The loop's thread tries to take the writer lock for WRITER_SPIN at a time,
- * and handles other events for WRITER_RETRY between attempts. */
+/* When the loop's thread needs the writer lock, each attempt lasts up to
+ * WRITER_SPIN. Between attempts, the thread handles other events for
+ * WRITER_RETRY. */
 #define WRITER_RETRY BK_MS
 #define WRITER_SPIN BK_MS
 /* SESSION_RETRY is the interval between attempts to start a session.
@@ -263,8 +265,9 @@ start_batch(struct meta_lmdb *m)
 		try_batch(m);
 }
 
-/* Retry the writer lock for a batch that runs in the loop, or process the queue
- * because bk_lmdb_schedule() was out of memory. */
+/* The callback of the retry timer. If a batch on the loop's thread is waiting
+ * for the writer lock, try the lock again. Otherwise process the queue, which
+ * bk_lmdb_schedule() could not schedule for lack of memory. */
 static void
 retry(void *arg)
 {

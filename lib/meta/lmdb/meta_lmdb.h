@@ -18,16 +18,20 @@ struct meta_lmdb {
 	struct bk_meta_queue q;
 	struct bk_lmdb *store;
 	bool read_only;
-	bool retry_forever;      /* never give up on the first session */
+	/* If true, keep trying to start the first session after a failure. */
+	bool retry_forever;
 	enum bk_status failed;   /* BK_OK, or the permanent error */
-	bool reported_connected; /* the user last saw "connected" */
+	bool reported_connected; /* the state last reported was "connected" */
 
 	struct bk_meta_calls reading; /* reads awaiting their callbacks */
 	struct bk_lmdb_batch batch;
 	struct bk_job job; /* runs the batch on the worker thread */
-	struct bk_worker_thread *worker; /* NULL: batches run in the loop */
-	bool working;                    /* a batch is in progress */
-	bool on_worker;                  /* the worker thread has that batch */
+	/* The thread that commits batches, or NULL if the loop's thread commits
+	 * them. */
+	struct bk_worker_thread *worker;
+	bool working; /* a batch is in progress */
+	/* True if the worker thread is running the current batch. */
+	bool on_worker;
 	bool scheduled;
 	int64_t lock_deadline; /* deadline for taking the writer lock */
 	struct bk_timer *retry;
@@ -38,14 +42,16 @@ struct meta_lmdb {
 	bool reap;
 
 	struct bk_watches watches;
-	uint64_t seen; /* last change that was matched against watches */
+	/* Sequence number of the last change that was checked against the
+	 * watches. */
+	uint64_t seen;
 	struct bk_lmdb_notify *notify;
 	bool no_inotify; /* inotify is unavailable */
 	struct bk_timer *tick;
 	struct bk_timer *probe;
 	int64_t probe_delay;
 	size_t last_txn; /* LMDB's transaction id at the last poll */
-	/* Consecutive polls at which the last durable commit was not yet
+	/* How many polls in a row found the last commit on disk but not yet
 	 * visible to readers. */
 	unsigned hidden_ticks;
 	int64_t sweep_due;
@@ -65,18 +71,20 @@ void bk_lmdb_run_reads(struct meta_lmdb *m);
 /* Start the periodic checks for changes and dead sessions. Return BK_ECONFIG if
  * the store is in use from another pid namespace. */
 enum bk_status bk_lmdb_watch_start(struct meta_lmdb *m, const char **why);
-/* Enable inotify and fast polling. Call this before setting a watch. */
+/* Start detecting other processes' changes quickly, through inotify and
+ * frequent polling. Call this before setting a watch. */
 void bk_lmdb_watch_begin(struct meta_lmdb *m);
 void bk_lmdb_watch_end(struct meta_lmdb *m);
 /* Return whether it is time to try to start a session. */
 bool bk_lmdb_wants_session(const struct meta_lmdb *m);
-/* Queue the watches that match the changes visible in tx. */
+/* Fire the watches whose nodes have changed, as seen by the transaction `tx`.
+ * Their callbacks are only queued. */
 void bk_lmdb_queue_events(struct meta_lmdb *m, struct bk_lmdb_txn *tx);
 /* Check for new changes in a fresh transaction, and call the matching
  * watches. */
 void bk_lmdb_check_watches(struct meta_lmdb *m);
-/* Make the last commit visible to readers if its writer died just after making
- * it durable. */
+/* If a writer dies at the very end of a commit, the commit is on disk but
+ * readers cannot see it. Make such a commit visible. */
 void bk_lmdb_reveal_commit(struct meta_lmdb *m);
 
 #endif

@@ -17,7 +17,9 @@ struct bk_children {
 	void *arg;
 	bool reading;
 	bool retry_pending; /* waiting to retry a failed read */
-	bool again;         /* a watch fired meanwhile; read again */
+	/* A watch fired while a request was pending, so the children must be
+	 * read again. */
+	bool again;
 	/* The user has freed the watcher. Its memory is released when the
 	 * pending request completes. */
 	bool freed;
@@ -63,8 +65,8 @@ on_retry_delay(void *arg, enum bk_status status,
 		read_children(c);
 }
 
-/* Start the next read or retry delay, then call the user's callback. The
- * callback comes last because it may free c. */
+/* Report a result to the user's callback. Start the next read or retry delay
+ * first, because the callback may free `c`. */
 static void
 report_and_continue(struct bk_children *c, enum bk_status status,
     const struct bk_meta_reply *reply)

@@ -8,7 +8,8 @@
  * multi. */
 #define OP_OVERHEAD 64
 
-/* bk_meta_create_path() gives up after finding this many parents missing. */
+/* bk_meta_create_path() gives up after this many creates have failed because a
+ * parent was missing. */
 #define CREATE_TRIES 100
 
 static const struct bk_meta_reply no_reply;
@@ -50,7 +51,7 @@ utf8_len(const unsigned char *p)
 	if (c < least[more] || c < 0xa0 || c > 0x10ffff)
 		return (0);
 	if ((c >= 0xd800 && c <= 0xf8ff) || (c & 0xfff0) == 0xfff0)
-		return (0); /* ZooKeeper rejects these ranges */
+		return (0); /* ZooKeeper rejects these code points */
 	return (more + 1);
 }
 
@@ -305,8 +306,9 @@ bk_meta_verify(struct bk_meta *m, bk_meta_cb *cb, void *arg)
 		m->ops->sync(m, "/", cb, arg);
 }
 
-/* The state of bk_meta_create_path(). It tries the node first, moves up the
- * path while parents are missing, and then creates the nodes downwards. */
+/* The state of bk_meta_create_path(). That function first tries to create the
+ * node itself. If the parent is missing, it moves up the path until a create
+ * succeeds, and then creates the remaining nodes from the top down. */
 struct create_path {
 	struct bk_meta *m;
 	enum bk_node_kind kind;

@@ -42,13 +42,17 @@ struct bk_meta;
 enum bk_node_kind {
 	BK_NODE_PERSISTENT,
 	BK_NODE_EPHEMERAL,
-	BK_NODE_SEQUENTIAL, /* persistent, ten digits appended */
+	/* A persistent node whose name gets a ten-digit sequence number
+	 * appended. */
+	BK_NODE_SEQUENTIAL,
 	BK_NODE_EPHEMERAL_SEQUENTIAL,
 };
 
 /* The ZooKeeper access control list of a new node. */
 enum bk_node_acl {
-	BK_ACL_CONF, /* creator only if credentials are set, else open */
+	/* With credentials configured, only the creator has access. Without
+	 * them, everyone has access. */
+	BK_ACL_CONF,
 	BK_ACL_OPEN,
 };
 
@@ -57,19 +61,22 @@ struct bk_node_stat {
 	int32_t cversion;    /* number of changes to the list of children */
 	int64_t created_ms;  /* creation time by the store's wall clock */
 	int64_t modified_ms; /* time of the last data change; 0 if unknown */
-	uint64_t owner;      /* session of an ephemeral node, else 0 */
+	/* The session that owns the node if it is ephemeral, otherwise 0. */
+	uint64_t owner;
 	uint32_t nchildren;
 };
 
 /* The result of a call. It is valid only until the callback returns. Fields
  * that do not apply to the call are zero. */
 struct bk_meta_reply {
-	const char *path;            /* set by create: the new node's path */
-	struct bk_bytes data;        /* set by get */
-	struct bk_node_stat stat;    /* set by get, exists, set and children */
-	const char *const *children; /* set by children; sorted by strcmp */
+	const char *path;     /* create(): the new node's path */
+	struct bk_bytes data; /* get(): the node's data */
+	/* Filled in by get(), exists(), set() and children(). */
+	struct bk_node_stat stat;
+	/* children(): the names, sorted by strcmp(). */
+	const char *const *children;
 	size_t nchildren;
-	size_t failed; /* multi: index of the op that failed */
+	size_t failed; /* multi(): index of the operation that failed */
 };
 
 typedef void bk_meta_cb(void *arg, enum bk_status status,
@@ -126,7 +133,8 @@ struct bk_meta_ops {
 	    bk_meta_cb *cb, void *arg);
 	void (*get)(struct bk_meta *m, const char *path, struct bk_watch w,
 	    bk_meta_cb *cb, void *arg);
-	/* Report BK_OK or BK_ENONODE. The watch is set in both cases. */
+	/* Report BK_OK if the node exists and BK_ENONODE if not. The watch is
+	 * set in both cases. */
 	void (*exists)(struct bk_meta *m, const char *path, struct bk_watch w,
 	    bk_meta_cb *cb, void *arg);
 	void (*set)(struct bk_meta *m, const char *path, struct bk_bytes data,
@@ -137,18 +145,20 @@ struct bk_meta_ops {
 	    bk_meta_cb *cb, void *arg);
 	void (*multi)(struct bk_meta *m, const struct bk_meta_op *ops,
 	    size_t nops, bk_meta_cb *cb, void *arg);
-	/* Reads issued after the callback see every write that completed before
-	 * the sync was requested. */
+	/* Catch up with other clients' writes. A read issued after `cb` runs
+	 * sees every write that completed before sync() was called. */
 	void (*sync)(struct bk_meta *m, const char *path, bk_meta_cb *cb,
 	    void *arg);
 	/* Drop every watch set with this fn and arg. */
 	void (*unwatch)(struct bk_meta *m, bk_watch_cb *fn, void *arg);
-	uint64_t (*session)(struct bk_meta *m); /* 0 before the first session */
+	/* Return the session id, or 0 if no session has started yet. */
+	uint64_t (*session)(struct bk_meta *m);
 	/* Call cb with BK_OK after delay ns, independently of other pending
 	 * calls. Closing the store cancels the delay. */
 	void (*pause)(struct bk_meta *m, int64_t delay, bk_meta_cb *cb,
 	    void *arg);
-	/* Return the monotonic time in ns by the clock that pause() uses. */
+	/* Return the current monotonic time in ns. pause() uses the same
+	 * clock. */
 	int64_t (*now)(struct bk_meta *m);
 	/* Check all nodes against the stored node count and checksum, and
 	 * report BK_OK or BK_EBADMETA. This pointer is NULL if the backend
@@ -169,10 +179,13 @@ struct bk_meta {
  * BK_CLUSTER. */
 struct bk_cluster_uri {
 	enum { BK_CLUSTER_ZK, BK_CLUSTER_LOCAL } kind;
-	char *hosts;  /* zk: "h1:2181,h2:2181" */
-	char *root;   /* ledgers root path; "/ledgers" for local: */
-	char *dir;    /* local: directory of the store */
-	char *layout; /* LAYOUT of "zk+LAYOUT:"; NULL accepts any layout */
+	char *hosts; /* ZooKeeper servers, as in "h1:2181,h2:2181" */
+	/* The ledgers root path. It is "/ledgers" for a "local:" URI. */
+	char *root;
+	char *dir; /* the store's directory, for a "local:" URI */
+	/* The layout named in a "zk+LAYOUT:" URI, or NULL to accept any
+	 * layout. */
+	char *layout;
 };
 
 /* Parse "zk://h1,h2:2181/ledgers", "zk+hierarchical://h1;h2/ledgers" or
@@ -183,16 +196,19 @@ int bk_cluster_uri_parse(const char *text, struct bk_cluster_uri *uri,
 void bk_cluster_uri_fini(struct bk_cluster_uri *uri);
 
 struct bk_meta_config {
-	int64_t session_timeout; /* ns; ZooKeeper only; default 10 s */
+	/* The ZooKeeper session timeout in ns. The default is 10 s. */
+	int64_t session_timeout;
 	int64_t connect_timeout; /* ns to wait for the first connection */
 	/* file with ZooKeeper's "user:password", or NULL */
 	const char *auth_file;
 	/* Embedded store: commit on a worker thread, as the daemons do, instead
 	 * of on the loop's thread. */
 	bool own_thread;
-	bool read_only;    /* embedded: open no session, only read */
-	bool create;       /* embedded: create the store if missing */
-	const char *label; /* embedded: "host pid" text for messages */
+	bool read_only; /* Embedded store: only read, and start no session. */
+	bool create;    /* embedded: create the store if missing */
+	/* Embedded store: the host name and pid that identify this process in
+	 * diagnostics. */
+	const char *label;
 };
 
 /*
@@ -210,7 +226,8 @@ struct bk_meta *bk_meta_open(struct bk_loop *loop,
  * NULL. */
 void bk_meta_close(struct bk_meta *m);
 
-/* These validate paths and sizes, then call the backend; see bk_meta_ops. */
+/* Each function below validates the path and size of a request. It then calls
+ * the backend's matching function in struct bk_meta_ops. */
 void bk_meta_create(struct bk_meta *m, const char *path, struct bk_bytes data,
     enum bk_node_kind kind, enum bk_node_acl acl, bk_meta_cb *cb, void *arg);
 void bk_meta_get(struct bk_meta *m, const char *path, struct bk_watch w,

@@ -45,7 +45,7 @@ struct bk_meta_call {
 	struct bk_meta_reply reply;
 	void *owned; /* memory that reply points to, or NULL */
 
-	/* State that the backend maintains. */
+	/* The backend sets and uses the following fields. */
 	void *store;
 	int64_t deadline; /* the call fails if not sent by this time */
 	int tries;
@@ -92,7 +92,7 @@ void bk_names_fini(struct bk_names *names);
 int bk_meta_call_copy_names(struct bk_meta_call *call,
     const struct bk_names *names);
 
-/* The pending delays of bk_meta_pause(). */
+/* The list of bk_meta_pause() calls whose delay has not yet ended. */
 struct bk_pause;
 LIST_HEAD(bk_pauses, bk_pause);
 /* Call cb after delay ns. Return 0, or -1 when out of memory. */

@@ -1,9 +1,10 @@
 /*
  * meta_queue.h - the request queue that both metadata store backends use.
  *
- * It implements the bk_meta_ops functions that only queue a struct
- * bk_meta_call, and it defers freeing a store that is closed from one of its
- * own callbacks.
+ * For most functions of struct bk_meta_ops, a backend only has to queue a
+ * struct bk_meta_call. This module implements those functions. It also lets a
+ * callback close the store, by freeing the store only after the callback has
+ * returned.
  */
 #ifndef BK_META_QUEUE_H
 #define BK_META_QUEUE_H

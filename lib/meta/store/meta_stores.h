@@ -7,7 +7,8 @@
 
 #include "meta/store/meta.h"
 
-/* These behave like bk_meta_open(), but do not set the state callback. */
+/* Open one particular backend. The contract is that of bk_meta_open(), except
+ * that no state callback is set. */
 struct bk_meta *bk_meta_zk_open(struct bk_loop *loop,
     const struct bk_cluster_uri *uri, const struct bk_meta_config *config,
     enum bk_status *status, const char **why);

@@ -111,9 +111,9 @@ find_entry(struct bk_watch_path *p, enum bk_watch_kind kind,
 	return (NULL);
 }
 
-/* Give the new watch the entry of a watch that bk_watches_retire() disabled, if
- * there is one. The ZooKeeper server holds one watch for both, so it must be
- * counted only once. */
+/* If bk_watches_retire() disabled a watch of this kind on the same path, reuse
+ * its entry for the new watch. The ZooKeeper server keeps a single watch for
+ * both, so a second entry would count that watch twice. */
 static struct bk_watch_entry *
 reuse_disabled(struct bk_watch_path *p, enum bk_watch_kind kind,
     const struct bk_watch *watch)

@@ -15,9 +15,10 @@
 
 enum bk_watch_kind { BK_WATCH_NODE, BK_WATCH_LIST };
 
-/* The state of a node when a watch was set on it: the sequence numbers of its
- * creation, its last data change and its last change of children. All are zero
- * if the node did not exist. */
+/* A node's state at the time a watch was set on it. The fields are the sequence
+ * numbers of three events: the node's creation, the last change to its data,
+ * and the last change to its children. All are zero if the node did not
+ * exist. */
 struct bk_watch_seen {
 	uint64_t created;
 	uint64_t changed;
@@ -61,7 +62,8 @@ void bk_watches_drop(struct bk_watches *t, bk_watch_cb *fn, void *arg);
  * t->bytes until they fire, because the ZooKeeper server still holds them. */
 void bk_watches_retire(struct bk_watches *t, bk_watch_cb *fn, void *arg);
 
-/* Queue the watches that match an event at path, or queue all watches. */
+/* bk_watches_fire() queues the callbacks of the watches that match an event at
+ * `path`. bk_watches_fire_all() queues those of all watches. */
 void bk_watches_fire(struct bk_watches *t, const char *path,
     enum bk_watch_event event);
 void bk_watches_fire_all(struct bk_watches *t, enum bk_watch_event event);
@@ -72,7 +74,8 @@ typedef int bk_watch_compare_fn(void *arg, const struct bk_watch_entry *entry);
 void bk_watches_compare(struct bk_watches *t, bk_watch_compare_fn *judge,
     void *arg);
 
-/* Call the first queued watch. Return false if the queue is empty. */
+/* Run the callback of the oldest watch that has fired. Return false if no
+ * callback is waiting. */
 bool bk_watches_deliver(struct bk_watches *t);
 
 #endif

@@ -21,7 +21,8 @@ struct bk_mark {
 	int64_t ledger_id;
 	const char *const *missing; /* bookies suspected to lack replicas */
 	size_t nmissing;
-	int64_t ctime_ms; /* wall clock time of marking; 0 if unknown */
+	/* When the ledger was marked (wall clock time), or 0 if unknown. */
+	int64_t ctime_ms;
 	int32_t version;
 };
 
@@ -63,12 +64,13 @@ void bk_underrep_lock_owner(const struct bk_tree *tree, int64_t ledger_id,
     bk_text_cb *cb, void *arg);
 
 /*
- * Whether repair is disabled for the cluster.
+ * Whether repair is disabled for the cluster, and until when.
  *
- * Apache's "disable" node has no expiry, so a second node holds the wall clock
- * time at which repair resumes. A wrong clock can only cause extra repair work,
- * not data loss. A process calls bk_underrep_switch() to read this state before
- * it repairs. If the time has passed, that call enables repair again.
+ * Apache's "disable" node has no expiry time, so a second node holds the wall
+ * clock time at which repair resumes. A process calls bk_underrep_switch() to
+ * read this state before it repairs. If the expiry time has passed, that call
+ * enables repair again. A wrong clock can cause extra repair work, but no data
+ * loss.
  */
 struct bk_underrep_switch {
 	bool off;
@@ -100,10 +102,13 @@ void bk_underrep_last_check(const struct bk_tree *tree, bk_id_cb *cb,
 void bk_underrep_set_last_check(const struct bk_tree *tree, int64_t now_ms,
     bk_done_cb *cb, void *arg);
 
-/* Take part in the auditor election, in which Apache's autorecovery may also be
- * a candidate. chosen() is called with true when this process becomes the
- * auditor, and with false when it stops being the auditor. Freeing the election
- * withdraws the vote, and no callback follows. */
+/*
+ * Take part in the election of the cluster's auditor. Apache's autorecovery
+ * processes may be candidates too. chosen() is called with true when this
+ * process becomes the auditor, and with false when it stops being the auditor.
+ * Freeing the struct withdraws this process from the election, and no callback
+ * runs after that.
+ */
 struct bk_election;
 struct bk_election *bk_election_new(const struct bk_tree *tree, const char *who,
     void (*chosen)(void *arg, bool auditor), void *arg);

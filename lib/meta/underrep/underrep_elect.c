@@ -25,8 +25,8 @@ struct bk_election {
 	bool is_auditor;
 	bool busy, again;
 	bool lost; /* the response to creating a vote was lost */
-	/* Vote nodes checked so far in the search for the one that this session
-	 * owns. */
+	/* How many vote nodes have been checked while searching for this
+	 * session's own vote. */
 	size_t nchecked;
 	bool closing, store_closed;
 };
@@ -54,7 +54,9 @@ static void
 on_withdrawn(void *arg, enum bk_status status,
     const struct bk_meta_reply *reply)
 {
-	(void)status; /* if not deleted, the vote ends with the session */
+	/* A failed delete is harmless: the ephemeral vote node disappears with
+	 * the session. */
+	(void)status;
 	(void)reply;
 	destroy(arg);
 }
@@ -128,8 +130,9 @@ on_announced(void *arg, enum bk_status status)
 {
 	struct bk_election *e = arg;
 
-	/* Become the auditor only if our vote node still exists. It is gone if
-	 * the session expired during the write. */
+	/* Become the auditor only if our vote node still exists. The node is
+	 * gone if the session expired while the auditor's name was being
+	 * stored. */
 	if (status == BK_OK && e->vote[0] != '\0')
 		set_auditor(e, true);
 	end_round(e, status);
@@ -201,8 +204,9 @@ on_votes(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	char path[BK_PATH_MAX + 1];
 	const char *before;
 
-	/* If e->vote is empty, the session was replaced during the request. The
-	 * next election round creates a new vote. */
+	/* An empty e->vote means that the session expired during the request
+	 * and took our vote node with it. The next election round creates a new
+	 * vote node. */
 	if (status != BK_OK || e->closing || e->vote[0] == '\0') {
 		end_round(e, status);
 		return;

@@ -343,7 +343,8 @@ on_pruned(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	bk_tree_call_finish(op, BK_OK);
 }
 
-/* Like Apache's code, delete an empty parent only at the version just read. */
+/* Delete the parent node if it has no children. Like Apache's code, make the
+ * delete conditional on the version that was just read. */
 static void
 on_parent_stat(void *arg, enum bk_status status,
     const struct bk_meta_reply *reply)
@@ -403,7 +404,8 @@ bk_underrep_unmark(const struct bk_tree *tree, int64_t ledger_id,
 
 struct walk {
 	const struct bk_tree *tree;
-	char **todo; /* paths relative to the "ledgers" node */
+	/* Directories still to read, relative to "underreplication/ledgers". */
+	char **todo;
 	size_t n, cap;
 	int level; /* depth of the directory being read */
 	bk_each_ledger_cb *each;
@@ -437,8 +439,8 @@ walk_push(struct walk *w, const char *above, const char *name)
 	return (0);
 }
 
-/* Pass the ledger id of each mark to each(). Ignore children with other
- * names. */
+/* Call each() with the ledger id of every under-replication mark in the reply.
+ * Ignore children whose names are not those of marks. */
 static enum bk_status
 report_marks(struct walk *w, const struct bk_meta_reply *reply)
 {

@@ -181,10 +181,10 @@ bk_underrep_switch(const struct bk_tree *tree, int64_t now_ms,
 	bk_meta_exists(tree->meta, path, BK_NO_WATCH, on_disable, op);
 }
 
-/* Finish disabling or enabling repair, which takes two nodes: "disable" and its
- * expiry time. To disable repair, the expiry is written first. To enable
- * repair, the expiry is deleted last. A crash in between therefore cannot leave
- * "disable" without an expiry. */
+/* Do the second step of disabling or enabling repair. Two nodes are involved:
+ * "disable", and a node with the time at which "disable" expires. Disabling
+ * writes the expiry node first, and enabling deletes it last. A crash between
+ * the steps therefore cannot leave repair disabled forever. */
 static void
 write_second_node(void *arg, enum bk_status status)
 {
@@ -229,7 +229,8 @@ bk_underrep_set_switch(const struct bk_tree *tree, int64_t until_ms,
 		delete_node(tree, DISABLE, write_second_node, op);
 }
 
-/* The user's callback for a pending read of a numeric node. */
+/* The callback that receives the number stored in a node, once the node has
+ * been read. */
 
 struct number {
 	bk_id_cb *cb;

@@ -26,9 +26,9 @@ bk_zk_deliver_events(struct meta_zk *m)
 	bk_meta_leave(&m->q);
 }
 
-/* Set the time until which a new call may wait for a connection. That is one
- * session timeout from now, but not before the deadline for the first
- * connection. */
+/* Set how long a new call may wait for a connection. Its deadline is one
+ * session timeout from now, or the deadline for the first connection if that is
+ * later. */
 static void
 on_enqueued(struct bk_meta_queue *q, struct bk_meta_call *call)
 {

@@ -19,9 +19,11 @@
 #include <sys/types.h>
 #include <zookeeper/zookeeper.h>
 
-/* The limit on requests in flight. More would only add latency. */
+/* The most requests that may await a response from ZooKeeper at once. A higher
+ * limit would only add latency. */
 #define BK_ZK_OUTSTANDING 1000
-/* The maximum number of attempts for a read whose connection is lost. */
+/* The most times that a read is sent if the connection keeps failing before the
+ * response arrives. */
 #define BK_ZK_TRIES 5
 
 struct meta_zk {
@@ -31,17 +33,21 @@ struct meta_zk {
 	char *list; /* the address list passed to the client */
 	char *auth; /* "user:password", or NULL */
 	int64_t session_timeout;
-	int64_t connect_deadline; /* BK_FOREVER once connected */
+	/* The deadline for the first connection; BK_FOREVER once that has
+	 * succeeded. */
+	int64_t connect_deadline;
 
-	unsigned in_client; /* depth of calls into the client library */
+	/* Nesting depth of the calls into the ZooKeeper client that are in
+	 * progress. */
+	unsigned in_client;
 	bool scheduled;
 
 	/* The state of the session. */
-	bool connected; /* reported to the user as connected */
+	bool connected; /* the state last reported was "connected" */
 	bool serving;   /* the server has responded on this connection */
 	bool expired;
-	/* The first request on a new connection, which tests that the server is
-	 * usable, awaits its response. */
+	/* True while the first request on a new connection awaits its response.
+	 * That request tests whether the server is usable. */
 	bool awaiting_initial;
 	uint64_t session;      /* id of the last working session, or 0 */
 	enum bk_status failed; /* BK_OK, or the permanent error */
@@ -55,13 +61,15 @@ struct meta_zk {
 	struct bk_fd *fd; /* NULL if no socket is being polled */
 	int dup;
 	ino_t ino;
-	int64_t dialed;         /* when the client opened the socket */
-	int64_t last_run;       /* when the client last ran */
+	int64_t dialed; /* when the client opened the socket */
+	/* When the event loop last ran the ZooKeeper client. */
+	int64_t last_run;
 	struct bk_timer *timer; /* timeout from zookeeper_interest() */
-	struct bk_timer *tick;  /* runs while there is no connection */
+	/* Fires periodically while there is no connection. */
+	struct bk_timer *tick;
 	struct bk_zk_probe *probe;
-	/* When to start probing the servers for the reason why no connection
-	 * succeeds. */
+	/* If there is still no connection at this time, the servers are probed
+	 * to find the cause. */
 	int64_t first_probe_due;
 	int64_t probe_due;
 	int64_t resolve_due;

@@ -64,7 +64,9 @@ bk_zk_auth_read(const char *path, enum bk_status *status, const char **why)
 	*status = BK_ECONFIG;
 	*why = why_text;
 	if (fd != -1)
-		(void)fstat(fd, &st); /* a failure leaves an invalid mode */
+		/* If fstat() fails, st_mode stays 0 and the file is
+		 * rejected. */
+		(void)fstat(fd, &st);
 	if (bk_text_load(fd, BK_TEXT_FILE_MAX, &file) == -1) {
 		wrong = strerror(errno);
 	} else {

@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define ADDRESSES_MAX 16 /* per host name */
+#define ADDRESSES_MAX 16 /* most addresses kept for one host name */
 
 struct host {
 	struct bk_zk_hosts *all;

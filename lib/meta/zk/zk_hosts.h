@@ -1,10 +1,10 @@
 /*
  * zk_hosts.h - resolve the servers of a ZooKeeper ensemble for its C client.
  *
- * Given host names, the client would resolve them repeatedly and block the
- * event loop. Given an even number of addresses, it tries only every other one.
- * This module therefore resolves names asynchronously, and always produces an
- * odd number of numeric addresses.
+ * The client has two flaws. It resolves host names repeatedly, which blocks the
+ * event loop. It also skips every second address if the number of addresses is
+ * even. This module therefore resolves names asynchronously, and always
+ * produces an odd number of numeric addresses.
  */
 #ifndef BK_ZK_HOSTS_H
 #define BK_ZK_HOSTS_H

@@ -22,13 +22,15 @@ struct bk_zk_ephemeral;
 
 struct bk_zk_ephemerals {
 	struct bk_zk_ephemeral *paths; /* uthash table, by path */
-	size_t bytes;                  /* total size, with pending creates */
+	/* Total size of the paths, including those of nodes still being
+	 * created. */
+	size_t bytes;
 };
 
-/* Count the path of an ephemeral node against BK_ZK_EPHEMERAL_BYTES before
- * sending its create request; false means that the limit is reached. When the
- * response arrives, release the reservation, and add the path if the node was
- * created. */
+/* Before sending the request to create an ephemeral node, reserve space for its
+ * path. The reservation returns false if it would exceed BK_ZK_EPHEMERAL_BYTES.
+ * When the response arrives, release the reservation. If the node was created,
+ * then add its path to the table. */
 bool bk_zk_ephemerals_reserve(struct bk_zk_ephemerals *e, size_t pathlen);
 void bk_zk_ephemerals_release(struct bk_zk_ephemerals *e, size_t pathlen);
 

@@ -7,9 +7,10 @@
 #ifndef BK_ZK_LOG_H
 #define BK_ZK_LOG_H
 
-/* A log_callback_fn for zookeeper_init2(). */
+/* Forward one log line of the ZooKeeper client to this program's log. Pass this
+ * function to zookeeper_init2(). */
 void bk_zk_log(const char *line);
-/* Set the client's log level to match ours. */
+/* Set the ZooKeeper client's log level to match this program's. */
 void bk_zk_log_level(void);
 
 #endif

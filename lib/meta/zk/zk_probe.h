@@ -14,10 +14,13 @@
 
 struct bk_zk_probe;
 
-/* Probe all hosts in turn. `done` gets BK_ETLS if a server requires TLS and
- * otherwise BK_ESTORE, with a reason such as "zk1:2181: Connection refused".
- * The probe is freed before `done` is called. Return NULL when out of
- * memory. */
+/*
+ * Connect to each host in turn to find out why ZooKeeper does not respond.
+ * `done` gets BK_ETLS if a server requires TLS, and BK_ESTORE otherwise. It
+ * also gets a reason, such as "zk1:2181: Connection refused". The probe is
+ * freed before `done` is called. bk_zk_probe_new() returns NULL when out of
+ * memory.
+ */
 typedef void bk_zk_probe_cb(void *arg, enum bk_status status,
     const char *reason);
 struct bk_zk_probe *bk_zk_probe_new(struct bk_loop *loop,

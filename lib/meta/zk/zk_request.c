@@ -272,5 +272,6 @@ bk_zk_send_initial(struct meta_zk *m)
 		return;
 	m->awaiting_initial =
 	    zoo_aexists(m->zh, "/", 0, on_initial_response, m) == ZOK;
-	bk_zk_schedule(m); /* run the client to finish sending it */
+	/* Run the ZooKeeper client, so that it finishes sending the request. */
+	bk_zk_schedule(m);
 }

@@ -129,7 +129,8 @@ complete_call(struct bk_meta_call *call, int rc)
 	call->status = bk_zk_status(rc);
 	if (bk_zk_makes_ephemeral(call))
 		bk_zk_ephemerals_release(&m->ephemerals, strlen(call->path));
-	if (call->cb == NULL) { /* canceled when the store was closed */
+	/* Closing the store has already canceled this call. */
+	if (call->cb == NULL) {
 		bk_meta_call_free(call);
 		return;
 	}
@@ -202,9 +203,8 @@ compare_names(const void *a, const void *b)
 	return (strcmp(*(const char *const *)a, *(const char *const *)b));
 }
 
-/* Complete a request for the children of a node. The names can be sorted in
- * place, because the ZooKeeper client does nothing more with them than free
- * them. */
+/* Complete a request for the children of a node. Sorting the names in place is
+ * safe, because the ZooKeeper client only frees them afterwards. */
 void
 bk_zk_strings_done(int rc, const struct String_vector *strings,
     const struct Stat *stat, const void *data)

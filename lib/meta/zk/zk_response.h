@@ -14,9 +14,11 @@ void bk_zk_data_done(int rc, const char *value, int len,
 void bk_zk_string_done(int rc, const char *value, const void *data);
 void bk_zk_strings_done(int rc, const struct String_vector *strings,
     const struct Stat *stat, const void *data);
-/* The completion of a multi. Its array of results is in call->owned. */
+/* The completion callback for a multi-operation request. `data` is the struct
+ * bk_meta_call, whose `owned` field holds the array of results. */
 void bk_zk_multi_done(int rc, const void *data);
-/* The watch callback for the client. ctx is the struct meta_zk. */
+/* The ZooKeeper client calls this when a watch fires. `ctx` is the struct
+ * meta_zk. */
 void bk_zk_watcher(zhandle_t *zh, int type, int state, const char *path,
     void *ctx);
 

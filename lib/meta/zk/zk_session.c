@@ -229,8 +229,8 @@ check_session_timeout(struct meta_zk *m, int64_t now)
 }
 
 /* After a permanent failure, close the ZooKeeper client and fail the queued
- * calls. This runs from a timer, because the client cannot be closed from its
- * own callbacks. It runs again to fail any calls made later. */
+ * calls. This function runs from a timer, because the client cannot be closed
+ * from its own callbacks. Calls that are queued later make it run again. */
 static void
 end_failed(struct meta_zk *m)
 {
