@@ -97,9 +97,9 @@ list_matches_dirs(const char *list, const char *separator,
 	for (size_t i = 0; i < n; i++) {
 		struct bk_bytes name = {(const uint8_t *)list, 0};
 
-		/* A name that was misread from a configuration line "data =
-		 * DIR" may start with "=" and a tab. Skip that tab, which does
-		 * not separate two names. */
+		/* A cookie may hold the unparsed value of a configuration line
+		 * "data = DIR", which can start with "=" and a tab. Do not
+		 * treat that tab as a separator between directory names. */
 		name.len = strspn(list, "=: \t");
 		name.len +=
 		    strcspn(list + name.len, i + 1 < n ? separator : "");
@@ -111,9 +111,9 @@ list_matches_dirs(const char *list, const char *separator,
 	return (true);
 }
 
-/* Return whether cookie `c` matches the expected cookie. A cookie may hold a
- * misread configuration value such as "= /srv/bk". Such a value is accepted for
- * the directory /srv/bk. */
+/* Return whether cookie `c` matches the expected cookie. A directory name in
+ * `c` may be the unparsed text of a configuration value. For example, "=
+ * /srv/bk" matches the directory /srv/bk. */
 static bool
 matches(const struct check *k, const struct bk_cookie *c, const char **why)
 {
@@ -166,8 +166,8 @@ mismatch(const struct check *k, const char *where, const struct bk_cookie *c,
 	return (BK_ECONFIG);
 }
 
-/* Return whether the metadata store records that the bookie with id `before`
- * was renamed to this bookie's id. */
+/* Return whether this bookie's id used to be `before`, according to the
+ * metadata store. */
 static bool
 was_renamed(const struct check *k, const char *before)
 {
@@ -306,8 +306,8 @@ forget_renamed(struct check *k)
 	if (status == BK_OK || status == BK_ENONODE)
 		return (BK_OK);
 	bk_log(BK_LOG_ERROR,
-	    "bookie %s: cannot remove its old rename record from the "
-	    "metadata store: %s",
+	    "bookie %s: cannot clear the metadata that says whether an "
+	    "earlier bookie with this id was renamed: %s",
 	    k->subject->bookie_id, bk_status_text(status));
 	return (status);
 }
@@ -378,12 +378,13 @@ check_complete(struct check *k)
 		return (create_cookies(k));
 	if (k->is_empty && k->stored)
 		bk_log(BK_LOG_ERROR,
-		    "%s/current/VERSION: the cookie is missing and the "
-		    "directory has no data, but bookie %s has used it; mount "
-		    "its disk; if the disk is lost, either run 'bk-ledger "
-		    "bookie --retire --wait %s' and use a new id, or create "
-		    "%s/current, write the output of 'bk-ledger bookie "
-		    "--cookie show %s' to that file and start once with "
+		    "%s/current/VERSION: the cookie is missing, and this "
+		    "directory of bookie %s has no data; check that the "
+		    "disk is mounted; if the disk is lost, retire the "
+		    "bookie with 'bk-ledger bookie --retire --wait %s'; "
+		    "to keep the bookie instead, create %s/current, save "
+		    "the output of 'bk-ledger bookie --cookie show %s' "
+		    "there as VERSION, and start once with "
 		    "--accept-damage",
 		    k->without, id, id, k->without, id);
 	else if (k->without != NULL && (k->stored || k->nwith > 0))

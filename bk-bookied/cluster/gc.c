@@ -38,12 +38,12 @@ struct gc {
 	struct ids missing; /* Local ledgers that the cluster did not list. */
 	/* The `missing` ledgers that a direct lookup did not find either. */
 	struct ids absent;
-	struct ids before; /* `absent` from the previous pass. */
+	struct ids before; /* The previous pass's `absent` list. */
 	/* Number of local ids already compared with the cluster's list. */
 	size_t merged;
 	size_t at; /* Current index into `missing` or `absent`. */
-	/* The ledger count in the last warning about a mass removal. An
-	 * unchanged count is not logged again. */
+	/* The number of ledgers in the last warning that too many ledgers have
+	 * disappeared. The warning is repeated only if the number changes. */
 	size_t held_back;
 	struct gc_found found;
 	bool is_running;
@@ -62,7 +62,8 @@ ids_fini(struct ids *s)
 	*s = (struct ids){NULL, 0};
 }
 
-/* Append an id. The array was allocated for all local ledgers. */
+/* Append an id. The array has room for all local ledgers, so it cannot
+ * overflow. */
 static void
 ids_add(struct ids *s, int64_t id)
 {
@@ -146,7 +147,7 @@ pass_continues(struct gc *g, enum bk_status status, const char *what)
 	return (false);
 }
 
-/* Removing the deleted ledgers. */
+/* Functions that remove the deleted ledgers. */
 
 static void remove_next(struct gc *g);
 
@@ -236,7 +237,7 @@ remove_absent(struct gc *g)
 	remove_next(g);
 }
 
-/* Looking up each local ledger that the cluster's list did not contain. */
+/* Functions that look up each local ledger that the cluster did not list. */
 
 static void look_up_next(struct gc *g);
 
@@ -282,7 +283,7 @@ on_second_sync(void *arg, enum bk_status status,
 	look_up_next(g);
 }
 
-/* Comparing the cluster's ledger list with the local list. */
+/* Functions that compare the cluster's ledger list with the local list. */
 
 static void
 skip_to(struct gc *g, int64_t ledger_id)

@@ -36,8 +36,8 @@ struct gc_found {
 	/* Ledgers that this pass first found missing from the metadata store.
 	 * The next pass removes them. */
 	size_t waiting;
-	/* Deleted ledgers that were kept because they are suspiciously many;
-	 * see gc_confirm(). */
+	/* Number of deleted ledgers that were kept because so many deletions
+	 * suggest a mistake; see gc_confirm(). */
 	size_t held_back;
 };
 /* Run a garbage collection pass now, or after the running pass, and then call

@@ -2,9 +2,10 @@
  * id_check.c - detects that the cluster's metadata was restored from an old
  * backup.
  *
- * The evidence is a local ledger or tombstone that has no metadata and whose id
- * the ledger id counter has not reached. If such a ledger does have metadata, a
- * client chose its id explicitly, and nothing is wrong.
+ * The check looks for local ledgers, including deleted ones, with ids that the
+ * cluster's id counter has not issued yet. If such a ledger has no metadata,
+ * the metadata is out of date. If it has metadata, a client chose its id
+ * explicitly, and nothing is wrong.
  */
 #include "bk-bookied/cluster/id_check.h"
 

@@ -43,8 +43,8 @@ struct limbo_repair {
 	int64_t *ids;
 	size_t n, cap, at;
 	bool all;
-	/* If `all` is true, the number of ledgers found so far that have this
-	 * bookie in an ensemble. Their ids are moved to the start of `ids`. */
+	/* Used only if `all` is true. The first `named` elements of `ids` are
+	 * the ledgers found so far that have this bookie in an ensemble. */
 	size_t named;
 
 	/* The ledger that is being checked. */
@@ -101,7 +101,7 @@ finish_ledger(struct limbo_repair *s)
 	check_next(s);
 }
 
-/* Marking an incomplete ledger as under-replicated. */
+/* Functions that mark an incomplete ledger as under-replicated. */
 
 static void
 marked(void *arg, enum bk_status status)
@@ -123,7 +123,7 @@ mark_underreplicated(struct limbo_repair *s)
 	    bk_wall_ms(), marked, s);
 }
 
-/* Reading the entries that this bookie should have. */
+/* Functions that read the entries that this bookie should have. */
 
 /* Advance s->entry to the next entry assigned to this bookie, starting at the
  * current one. Return false at the end of the ledger. */
@@ -213,7 +213,7 @@ continue_reading(struct limbo_repair *s)
 	bk_timer_set(s->timer, BK_MS);
 }
 
-/* Checking one ledger. */
+/* Functions that check one ledger. */
 
 static void
 on_metadata(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
@@ -262,7 +262,7 @@ on_mark(void *arg, enum bk_status status, const struct bk_mark *mark)
 	check_next(s);
 }
 
-/* Finding the ledgers that have this bookie in an ensemble. */
+/* Functions that find the ledgers that have this bookie in an ensemble. */
 
 static void
 on_cluster_metadata(void *arg, enum bk_status status,
@@ -324,7 +324,8 @@ walked(void *arg, enum bk_status status)
 		check_next(s);
 }
 
-/* The ledgers are listed after a sync, because a stale list could omit some. */
+/* List the cluster's ledgers once the metadata store has been synced. Without
+ * the sync, the list could omit recently created ledgers. */
 static void
 synced(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
@@ -335,7 +336,7 @@ synced(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		bk_ledger_walk(s->config.tree, each_ledger, walked, s);
 }
 
-/* Starting a pass. */
+/* Functions that start a pass over the ledgers in limbo. */
 
 static void
 begin(struct limbo_repair *s)
@@ -344,7 +345,8 @@ begin(struct limbo_repair *s)
 		check_next(s);
 		return;
 	}
-	s->n = 0; /* List the cluster's ledgers instead. */
+	/* Discard the local list, and check all ledgers of the cluster. */
+	s->n = 0;
 	bk_meta_sync(s->config.tree->meta, s->config.tree->root, synced, s);
 }
 

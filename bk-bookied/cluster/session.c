@@ -28,7 +28,7 @@ struct session {
 	bool was_connected;        /* That wait has completed. */
 	int64_t lost; /* Monotonic time of the disconnect; 0 if connected. */
 	struct bk_registration *registration;
-	/* Used instead of registration with --stay-listed. */
+	/* With --stay-listed, this replaces `registration`. */
 	struct persistent_reg *persistent_reg;
 	struct bk_await registered; /* The wait for the first registration. */
 	bool was_registered;        /* That wait has completed. */
@@ -349,9 +349,9 @@ session_register(struct session *s, const char *bookie_id,
 
 	if (status == BK_OK)
 		status = bk_await(&s->registered, s->loop);
-	/* The node from the bookie's previous run still exists. That is not an
-	 * error, because it keeps the bookie listed until a new node replaces
-	 * it. */
+	/* BK_EEXIST means that the registration node from the bookie's previous
+	 * run still exists. That is not an error, because the old node keeps
+	 * the bookie listed until a new node replaces it. */
 	if (status == BK_EEXIST)
 		status = BK_OK;
 	if (is_transient(status)) {

@@ -48,8 +48,8 @@ bool session_is_connected(const struct session *s);
 
 /* Register the bookie, and register it again whenever the session expires. If
  * `stays` is true, the registration outlives the session. This runs the event
- * loop until the bookie is listed; a node left by the bookie's previous run
- * counts as listed. The result is as for session_open(). */
+ * loop until the bookie is registered, or until it finds the registration of
+ * its previous run. The result is as for session_open(). */
 enum bk_status session_register(struct session *s, const char *bookie_id,
     const struct bk_service_info *info, bool readonly, bool stays);
 /* Move the bookie between the lists of writable and read-only bookies. */

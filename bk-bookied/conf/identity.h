@@ -26,7 +26,9 @@ struct identity_subject {
 	bool is_local;
 };
 
-/* Fill in *i. Return 0, or -1 with *why set to static or thread-local text. */
+/* Determine the bookie's id and advertised addresses, and store them in *i.
+ * Return 0, or -1 with an error message in *why. The caller must not free that
+ * message. */
 int identity_find(struct identity *i, const struct identity_subject *subject,
     const char **why);
 

@@ -37,7 +37,7 @@
 /* Time limit at shutdown for deregistering the bookie. */
 #define DEREGISTER_LIMIT (2 * BK_SECOND)
 
-/* Shutdown. */
+/* Functions that shut the bookie down. */
 
 void
 bookie_exit_loop(void *arg)
@@ -101,7 +101,7 @@ bookie_idle_exit(void *arg)
 	stop(b);
 }
 
-/* Events from the components. */
+/* Functions that handle events from the bookie's components. */
 
 static void
 update_mode(struct bookie *b)
@@ -238,7 +238,7 @@ not_ready_reason(void *arg)
 
 const struct bk_web_pages bookie_pages = {bookie_metrics, not_ready_reason};
 
-/* Signals. */
+/* Functions that handle signals and admin commands. */
 
 static void
 print_metrics(struct bookie *b)
@@ -264,9 +264,8 @@ set_readonly(struct bookie *b, bool readonly, const char *why)
 	update_mode(b);
 }
 
-/* A bookie that is being retired stays read-only even if the flag is cleared.
- * Its entries were copied elsewhere, and clients no longer look for them
- * here. */
+/* Once the retire flag has been set, the bookie stays read-only even if that
+ * flag is cleared. Its entries may already have moved to other bookies. */
 void
 bookie_set_admin_flags(void *arg, unsigned which)
 {

@@ -59,8 +59,10 @@ extern const struct admin_socket_events bookie_admin_events;
 extern const struct bk_web_pages bookie_pages;
 void bookie_session_failed(void *arg, enum bk_status status);
 void bookie_signal(void *arg, int signo);
-void bookie_idle_exit(void *arg); /* The idle timeout expired. */
-void bookie_exit_loop(void *arg); /* Deregistration finished or timed out. */
+/* Shut down because the idle timeout has expired. */
+void bookie_idle_exit(void *arg);
+/* Stop the event loop after deregistration has finished or timed out. */
+void bookie_exit_loop(void *arg);
 /* Apply changed admin flags. */
 void bookie_set_admin_flags(void *arg, unsigned which);
 /* Shut down a bookie whose retirement is complete. */

@@ -20,12 +20,13 @@
 
 #define CHECK_INTERVAL_MIN (20 * BK_MS)
 #define CHECK_INTERVAL_MAX (1 * BK_SECOND)
-/* An embedded cluster normally has three bookies; --local can start more. */
+/* The most bookies that the idle check can track. An embedded cluster normally
+ * has three, but --local can start more. */
 #define BOOKIES_MAX 128
 
 struct peer_bookie {
 	uint64_t session;
-	char dir[256]; /* Directory of its admin socket, or "". */
+	char dir[256]; /* Directory of the peer's admin socket, or "". */
 };
 
 struct idle {
@@ -35,7 +36,8 @@ struct idle {
 	int lock;              /* Descriptor of the held start.lock, or -1. */
 	bool clients_excluded; /* No new client can start during this check. */
 	bool is_stopped;
-	char names[BOOKIES_MAX][256]; /* "ID" or "readonly/ID" */
+	/* Node names of the registered bookies: "ID" or "readonly/ID". */
+	char names[BOOKIES_MAX][256];
 	size_t nnames;
 	struct peer_bookie peers[BOOKIES_MAX];
 	size_t npeers;
@@ -101,8 +103,9 @@ is_bookie(const struct idle *i, uint64_t session)
 {
 	size_t n;
 
-	/* Compare with this bookie's own session directly. With --stay-listed,
-	 * that session owns no registration node and so is not in `peers`. */
+	/* Check for this bookie's own session first. With --stay-listed it is
+	 * missing from `peers`, because a persistent registration belongs to no
+	 * session. */
 	if (session == bk_meta_session(i->config.tree->meta))
 		return (true);
 	for (n = 0; n < i->npeers; n++)
@@ -134,9 +137,10 @@ has_client_session(const struct idle *i)
 	return (found || r == -1);
 }
 
-/* Try to lock the file start.lock without blocking, to keep clients from
- * starting. Return whether clients are now excluded. Failure to create the file
- * counts as success, because clients then cannot start bookies either. */
+/* Try to lock the file start.lock without blocking. New clients of the local
+ * cluster wait while it is locked. Return true if the lock was taken. Also
+ * return true if the file cannot be opened, because clients then cannot start
+ * bookies either. */
 static bool
 take_lock(struct idle *i)
 {

@@ -34,7 +34,8 @@ struct maintenance {
 	uint64_t waiting[WAITING_MAX];
 	size_t nwaiting;
 	struct bk_timer *scrub_timer;
-	uint64_t scrubs[WAITING_MAX]; /* Commands that wait for the scrub. */
+	/* Ids of the admin commands that wait for the scrub to finish. */
+	uint64_t scrubs[WAITING_MAX];
 	size_t nscrubs;
 };
 
@@ -154,7 +155,7 @@ maintenance_compact(struct maintenance *u, struct bk_admin_inbox *inbox,
 	reply_compaction(u, id, status);
 }
 
-/* Scrubbing. */
+/* Functions that execute the "scrub" commands. */
 
 static void
 format_scrub(const struct maintenance *u, char text[BK_ADMIN_CMD_TEXT_MAX])

@@ -208,9 +208,10 @@ read_generation(struct bookie *b)
 	    b->identity.id, &b->generation)));
 }
 
-/* Copy the manifest's new generation to the metadata store before serving. A
- * later start can then detect an outdated copy of the directories. A full or
- * locked embedded store is not an error, so that clients can still read. */
+/* Copy the manifest's generation counter to the metadata store before serving.
+ * A later start can then detect directories that were restored from an old
+ * backup. If the embedded store is full or locked, start anyway, so that
+ * clients can still read. */
 static int
 write_generation(struct bookie *b)
 {
@@ -245,8 +246,9 @@ ballast(const struct bookie *b)
 	return (session_is_local(b->session) ? MIB : 64 * MIB);
 }
 
-/* Return how many of the process's `all` file descriptors entry logs may use.
- * The same number is reserved for other files, and connections get the rest. */
+/* Return how many file descriptors entry logs may use, given the process's
+ * limit `all`. The same number is reserved for other files, and connections get
+ * the rest. */
 static size_t
 log_descriptors(long all)
 {
@@ -334,7 +336,8 @@ start_server(struct bookie *b)
 static int
 start_admin_commands(struct bookie *b)
 {
-	/* Static, because the callback may outlive an interrupted wait. */
+	/* This is static because the callback can still write to it after a
+	 * signal has ended the wait. */
 	static struct bk_await known;
 	struct admin_commands_config config = {
 	    .tree = session_tree(b->session),
@@ -366,7 +369,8 @@ start_admin_commands(struct bookie *b)
 static int
 check_ids(struct bookie *b)
 {
-	/* Static, because the callback may outlive an interrupted wait. */
+	/* This is static because the callback can still write to it after a
+	 * signal has ended the wait. */
 	static struct bk_await checked;
 
 	id_check(session_tree(b->session), b->store, bk_await_done, &checked);

@@ -6,13 +6,14 @@
 #include <sodium.h>
 #include <stdlib.h>
 
-/* The lower and upper bound of the limit on cached extents per ledger. A
- * sequential reader needs two extents. The limit stops one busy ledger from
- * evicting all others, and keeps the search of a hash chain short. */
+/* Each ledger may have only a limited number of extents in the cache. That
+ * limit lies between LEDGER_MIN and LEDGER_MAX. It stops one busy ledger from
+ * evicting all others, and keeps the hash chains short. A sequential reader
+ * needs two extents. */
 #define LEDGER_MIN 8
 #define LEDGER_MAX 64
-/* A ledger may use 1/16 of the cache, within LEDGER_MIN to LEDGER_MAX
- * extents. */
+/* One ledger may use 1/16 of the cache, but at least LEDGER_MIN and at most
+ * LEDGER_MAX extents. */
 #define LEDGER_SHARE 16
 
 /* Each extent counts as at least this many bytes, which limits the number of
@@ -30,7 +31,7 @@ struct cache {
 	unsigned ledger_max;        /* Limit on extents per ledger. */
 	struct loaded_queue by_use; /* Most recently used first. */
 	size_t nchains;
-	struct loaded_list chains[]; /* Hash chains, also in LRU order. */
+	struct loaded_list chains[]; /* Hash chains, each in LRU order. */
 };
 
 static unsigned

@@ -45,8 +45,10 @@ struct entrylog {
 	uint64_t written; /* Bytes written to the file. */
 	uint8_t *buffer;  /* Bytes not written yet. */
 	size_t used, cap;
-	size_t block; /* Buffer offset of the open state block. */
-	/* Ledger states in the open block; 0 if no block is open. */
+	/* Offset in `buffer` of the block of ledger states being filled. */
+	size_t block;
+	/* Number of ledger states in the block being filled, or 0 if there is
+	 * no such block. */
 	uint32_t block_states;
 };
 
@@ -287,7 +289,7 @@ entrylog_bytes(const struct entrylog *w)
 	return (w->written + w->used);
 }
 
-/* Reading. */
+/* Functions that read an entry log. */
 
 int
 entrylog_read_header(int fd, uint32_t number, uint32_t *seed)

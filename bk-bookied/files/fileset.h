@@ -21,8 +21,8 @@ struct fileset *fileset_new(struct index *const *files, size_t n);
 struct fileset *fileset_ref(struct fileset *set);
 /* Release a reference. set may be NULL. */
 void fileset_unref(struct fileset *set);
-/* Return a copy of `set` with `file` added. The copy omits each index file
- * whose entry logs `file` also covers. */
+/* Return a copy of `set` with `file` added. The copy omits the index files that
+ * `file` supersedes, which are those whose log numbers lie within its range. */
 struct fileset *fileset_with(const struct fileset *set, struct index *file);
 
 /* Apply index_find() to every file. Results from newer files come first. */

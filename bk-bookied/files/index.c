@@ -331,7 +331,7 @@ index_damage_add(struct index_damage *range, bool *is_set, int64_t low,
 	*is_set = true;
 }
 
-/* Searching. */
+/* Functions that search an index file. */
 
 /* Return the last page whose first key is at most (ledger_id, entry_id), or
  * -1. */

@@ -38,8 +38,8 @@ struct index_writer *index_writer_new(const char *dir, uint32_t low,
 int index_writer_entry(struct index_writer *w,
     const struct index_entry *location);
 int index_writer_state(struct index_writer *w, struct bk_bytes state);
-/* Record that compaction replaced the given log by a log that this index
- * covers. */
+/* Record that entry log `log` is obsolete, because compaction copied its live
+ * data to a log that this index covers. */
 int index_writer_replaced(struct index_writer *w, uint32_t log);
 /* Complete and sync the file, give it its final name and open it. Return NULL
  * with errno set on failure. w is always freed. */
@@ -60,7 +60,8 @@ uint32_t index_low(const struct index *ix);
 uint32_t index_high(const struct index *ix);
 uint32_t index_tier(const struct index *ix);
 uint64_t index_position(const struct index *ix);
-uint64_t index_ledgers(const struct index *ix); /* Ledgers with extents. */
+/* Return the number of ledgers that have extents in this index file. */
+uint64_t index_ledgers(const struct index *ix);
 uint32_t index_pages(const struct index *ix);
 /* Return the numbers of the entry logs that compaction has replaced, according
  * to this index file. Those logs are obsolete. */

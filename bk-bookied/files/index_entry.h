@@ -16,8 +16,8 @@ struct index_entry {
 	int64_t ledger_id;
 	int64_t first; /* Lowest entry id in the extent. */
 	int64_t last;  /* Highest entry id. Ids in between may be missing. */
-	/* The highest LAC in the extent's entries. The encoding may lower this
-	 * value, but never raises it. */
+	/* The highest LAC in the extent's entries. After encoding and decoding,
+	 * the value may be lower than the true one, but is never higher. */
 	int64_t lac;
 	uint32_t log;
 	uint32_t offset; /* Offset of the extent in the log. */

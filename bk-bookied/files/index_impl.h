@@ -13,8 +13,8 @@
 struct page_key {
 	int64_t ledger_id;
 	int64_t first;
-	/* The first page that lists an extent whose entry ids reach into this
-	 * page's range. A search must go back to that page. */
+	/* The page at which a search for this page's entry ids must start. It
+	 * is an earlier page if an extent listed there overlaps those ids. */
 	uint32_t from;
 	uint32_t page;
 };

@@ -24,7 +24,8 @@ struct page {
 	unsigned count;
 	int64_t ledger_id; /* Ledger of the page's first item. */
 	int64_t first;
-	int64_t reach; /* Highest entry id of the page's last ledger. */
+	/* Highest entry id that the page lists for its last ledger. */
+	int64_t reach;
 };
 
 struct index_writer {
@@ -42,9 +43,10 @@ struct index_writer {
 	size_t filter_size;
 	uint64_t nentries, nledgers;
 	struct page locations, states, replaced;
-	/* The ledger that is being written. `reaches` lists its finished pages,
-	 * each with the highest entry id on that page. The pages before byte
-	 * `reach_at` of the list cannot overlap any later page. */
+	/* The ledger whose index entries are being written. `reaches` lists the
+	 * ledger's finished pages, each with its highest entry id. Searches of
+	 * that list start at byte `reach_at`, because the pages before it
+	 * cannot overlap any later page. */
 	int64_t ledger_id;
 	struct bk_buf reaches; /* Pairs of u32 page and u64 entry id. */
 	size_t reach_at;
@@ -143,9 +145,10 @@ write_buffer(struct index_writer *w)
 	return (0);
 }
 
-/* Return the first page that lists an extent of the ledger ending at or after
- * entry id `first`. Return the current page if there is none. `first` ascends
- * from call to call, so pages that end earlier are never examined again. */
+/* Return the first page that lists entries of this ledger with ids of at least
+ * `first`. Return the current page if there is none. Successive calls pass
+ * ascending values of `first`, so each search resumes where the last one
+ * stopped. */
 static uint32_t
 first_overlapping_page(struct index_writer *w, int64_t ledger_id, int64_t first)
 {
@@ -350,7 +353,8 @@ index_writer_finish(struct index_writer *w)
 	filename_temporary(temporary, w->name);
 	if (disk_sync(w->fd) == -1 ||
 	    disk_rename(w->dir, temporary, w->name) == -1) {
-		/* Report EIO, because a failed sync must not be retried. */
+		/* Report a full disk as EIO. The caller would retry after
+		 * ENOSPC, and a failed sync must not be retried. */
 		if (disk_is_full(errno))
 			errno = EIO;
 		index_writer_abort(w);

@@ -164,8 +164,8 @@ search_extents(struct lookup *l, struct index_entries *locations,
 		} else if (errno == EAGAIN) {
 			return (LOOKUP_WOULD_WAIT);
 		} else if (errno == ESTALE) {
-			/* Compaction replaced this log. A newer file has any
-			 * entry still in use. */
+			/* Compaction replaced this log. If the entry is still
+			 * needed, a newer log has it. */
 			continue;
 		} else if (lookup_is_damage(errno)) {
 			report_extent(l, r, errno);
@@ -209,7 +209,8 @@ is_overlapped(const struct lookup *l, size_t nfiles,
 		if (index_find(l->set->files[i], l->ledger_id, r->first,
 			r->last, r->log, l->may_wait, locations, &damage) == -1)
 			return (true);
-	/* One of the matches is always `r` itself. */
+	/* The search always finds `r` itself, so only a second result is an
+	 * overlap. */
 	return (locations->n > 1);
 }
 
@@ -261,8 +262,8 @@ lookup_is_repaired(const struct fileset *set, struct logs *logs,
 	int64_t copies = 0;
 	int saved = errno;
 
-	/* Ignore a failed search. At worst some copies are missed, and the
-	 * extent is still reported as damaged. */
+	/* Ignore a failed search. At worst, some newer copies are missed, and
+	 * the extent then counts as not repaired. */
 	(void)fileset_find(set, damaged->ledger_id, damaged->first,
 	    damaged->last, damaged->log, true, &found, &damage);
 	for (size_t i = 0; i < found.n; i++)

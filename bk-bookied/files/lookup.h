@@ -19,11 +19,12 @@
 /* A verified extent in memory. Its reference count is not thread-safe. */
 struct loaded_extent {
 	unsigned refs;
-	bool is_overlapped; /* Newer extents may supersede some entries. */
+	/* Newer extents may hold newer copies of some of its entries. */
+	bool is_overlapped;
 	struct index_entry location;
 	TAILQ_ENTRY(loaded_extent) by_use; /* Links that cache.c uses. */
 	LIST_ENTRY(loaded_extent) chain;
-	struct bk_bytes bytes; /* Points to data. */
+	struct bk_bytes bytes; /* Points to the data[] member below. */
 	uint8_t data[];
 };
 
@@ -47,7 +48,9 @@ struct lookup {
 
 enum lookup_result {
 	LOOKUP_FOUND,
-	LOOKUP_ABSENT, /* Certain only if is_damaged is false. */
+	/* The entry was not found. It may still exist if lookup.is_damaged is
+	 * true. */
+	LOOKUP_ABSENT,
 	LOOKUP_WOULD_WAIT,
 	LOOKUP_FAILED, /* Out of memory or descriptors; see errno. */
 };
@@ -69,9 +72,8 @@ int lookup_load_table(struct logs *logs, const struct index_entry *location,
  * Return whether newer, intact extents hold all entries of a damaged extent.
  * This may block on the disk.
  *
- * If the damaged extent's table of entry ids is unreadable too, only the number
- * of entries can be compared. The result must therefore not be used to discard
- * data.
+ * Do not discard data based on the result, which can be wrong. If the damaged
+ * extent's entry ids are unreadable, only the numbers of entries are compared.
  */
 bool lookup_is_repaired(const struct fileset *set, struct logs *logs,
     const struct index_entry *damaged);

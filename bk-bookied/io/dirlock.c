@@ -73,7 +73,8 @@ dirlock_take(const char *dir, int *fd, char *why, size_t why_size)
 		return (BK_ESYS);
 	}
 	n = snprintf(pid, sizeof(pid), "%ld\n", (long)getpid());
-	/* On a full disk the pid may not be written, but the lock is held. */
+	/* Ignore a failure to write the pid, because the lock works without
+	 * it. */
 	if (ftruncate(*fd, 0) == 0)
 		(void)disk_write(*fd, pid, (size_t)n, 0);
 	return (BK_OK);

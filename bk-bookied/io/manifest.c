@@ -315,7 +315,7 @@ manifest_close(struct manifest *m)
 	errno = saved;
 }
 
-/* Take the lock. Return false if there is no manifest. */
+/* Lock the manifest and return true, or return false if `m` is NULL. */
 static bool
 lock(struct manifest *m)
 {
@@ -397,8 +397,9 @@ manifest_remove(struct manifest *m, enum manifest_kind kind, uint64_t number)
 	return (unlock(m, 0));
 }
 
-/* Every call writes the same one of the slot's two records, because f->sequence
- * is not advanced. The other record, which was synced, stays intact. */
+/* A manifest slot holds two alternating records. This function does not advance
+ * f->sequence, so it always overwrites the same record. The other record is
+ * already synced and survives a torn write. */
 int
 manifest_note_batch(struct manifest *m, const struct manifest_file *f,
     uint64_t offset)

@@ -35,7 +35,7 @@ struct manifest_file {
 	uint32_t seed;       /* The checksum seed of a log. */
 	uint32_t last_batch; /* The offset of a segment's last synced batch. */
 	uint32_t slot;       /* The record's position in the manifest, or 0. */
-	uint32_t sequence;   /* How often that slot has been written. */
+	uint32_t sequence;   /* Number of writes to the manifest slot `slot`. */
 };
 
 /* Read dir's manifest. Return NULL with errno ENOENT, EBADMSG if it is
@@ -57,8 +57,8 @@ int manifest_sync(struct manifest *m);
 int manifest_remove(struct manifest *m, enum manifest_kind kind,
     uint64_t number);
 /* Record that the journal batch at `offset` in segment `f` is synced. `f` must
- * already be in the manifest. Every add waits for this call, so it takes no
- * lock and does not sync. */
+ * already be in the manifest. This call delays every add, so to be fast it
+ * neither locks nor syncs the manifest. */
 int manifest_note_batch(struct manifest *m, const struct manifest_file *f,
     uint64_t offset);
 

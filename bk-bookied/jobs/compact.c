@@ -26,7 +26,7 @@
 struct source {
 	struct log_handle use;
 	uint32_t number;
-	bool is_used; /* `use` was acquired and must be released. */
+	bool is_used; /* The log handle `use` must be released. */
 	bool is_bad;
 	bool at_end;
 	uint32_t offset;
@@ -57,7 +57,7 @@ struct compact {
 	uint64_t read; /* Bytes read in the current step. */
 };
 
-/* Handling damaged files. */
+/* Functions that handle damaged files. */
 
 /* Exclude an unreadable log from the compaction and return 0. Return -1 instead
  * if errno shows a lack of memory or descriptors. */
@@ -90,7 +90,7 @@ note_damage(struct compact *c, const struct index_damage *damage)
 	    damage->high);
 }
 
-/* Reading. */
+/* Functions that read the input logs. */
 
 /* Read the header of the extent at the source's offset. */
 static int
@@ -132,7 +132,7 @@ least_source(struct compact *c)
 	return (least);
 }
 
-/* Finding the live entries of an extent. */
+/* Functions that find the live entries of an extent. */
 
 static bool
 is_same(const struct index_entry *a, const struct index_entry *b)
@@ -196,7 +196,7 @@ drop_superseded(struct compact *c, const struct index_entry *newer,
 	return (0);
 }
 
-/* Writing. */
+/* Functions that write extents to the output log. */
 
 static int
 write_pending(struct compact *c)
@@ -281,8 +281,8 @@ copy_extent(struct compact *c, struct source *s)
 	is_live = find_newer(c, &s->next);
 	if (is_live == -1)
 		return (exclude_log(c, s));
-	/* Verify the header even if the extent is not copied, because its
-	 * length gives the offset of the next extent. */
+	/* Verify the extent's header even if the extent is not copied, because
+	 * the header gives the offset of the next extent. */
 	if ((is_live ? lookup_load(c->config.logs, &s->next, true, &x) :
 		       lookup_load_table(c->config.logs, &s->next, &x)) == -1)
 		return (exclude_log(c, s));
@@ -295,7 +295,7 @@ copy_extent(struct compact *c, struct source *s)
 	return (source_peek(c, s));
 }
 
-/* Copying ledger states. */
+/* Functions that copy the ledger states to the output log. */
 
 static bool
 is_replaced(const struct compact *c, uint32_t log)
@@ -341,7 +341,7 @@ copy_states(struct compact *c, struct index_writer *w)
 	return (r);
 }
 
-/* Finishing the output files. */
+/* Functions that finish the output files. */
 
 static int
 write_index_entries(struct compact *c, struct index_writer *w)

@@ -8,9 +8,9 @@
 struct merging {
 	const struct merge *m;
 	struct index_writer *out;
-	/* Of the extents written so far that have no gaps in their entry ids,
-	 * the one that ends at the highest id. Older extents within its range
-	 * are dropped. */
+	/* An extent that was already written and has no gaps in its entry ids.
+	 * Among such extents, it is the one with the highest last id. An older
+	 * extent that lies within its id range is redundant and is dropped. */
 	struct index_entry cover;
 	struct pause pause;
 };
@@ -53,9 +53,10 @@ merge_entries(struct merging *g)
 	return (r);
 }
 
-/* Return whether the state is a deleted ledger's tombstone that the merge can
- * drop. No older index file may remain, because it could still list the
- * ledger's extents. The ledger's fence, if any, must have expired. */
+/* Return whether `state` is the tombstone of a deleted ledger and can be
+ * dropped. That requires that the ledger's fence, if any, has expired. The
+ * merge must also include the oldest index file, because an older file could
+ * still list the ledger's extents. */
 static bool
 is_expired(const struct merging *g, const struct ledger_state *state)
 {

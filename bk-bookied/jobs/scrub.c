@@ -40,10 +40,11 @@ add_damage(struct scrub *s, int64_t low, int64_t high)
 	last->high = high > last->high ? high : last->high;
 }
 
-/* Checking a log's extents through the index. */
+/* Functions that check the extents that the index lists for a log. */
 
-/* What check_extents() found out about damaged extents whose entries all have
- * intact, newer copies. */
+/* A summary of the log's repaired extents, filled in by check_extents(). A
+ * damaged extent counts as repaired if all its entries have intact, newer
+ * copies. */
 struct repairs {
 	bool any;
 	/* The log is truncated or has no valid header, so a scan cannot
@@ -103,8 +104,8 @@ scrub_by_index(struct scrub *s, uint64_t offset, bool missing)
 	int r = 0;
 
 	for (size_t i = 0; r == 0 && i < s->set->n; i++)
-		/* Damage to the index is reported when the index is
-		 * scrubbed. */
+		/* Ignore a damaged index file here. scrub_index() reports
+		 * it. */
 		if (index_low(s->set->files[i]) <= s->log &&
 		    index_high(s->set->files[i]) >= s->log &&
 		    index_entries_of_log(s->set->files[i], s->log,
@@ -120,9 +121,9 @@ scrub_by_index(struct scrub *s, uint64_t offset, bool missing)
 	index_entries_fini(&locations);
 	if (r != 0 || s->ndamaged != before)
 		return (r);
-	/* Every live extent in the index is intact or has been repaired. A
-	 * truncated log then needs no report, unless its index may be
-	 * incomplete. */
+	/* Every live extent in the index is intact or has an intact, newer
+	 * copy. So do not log an error for a log that is truncated or has a bad
+	 * header. The exception is a log whose index may omit some extents. */
 	if (repairs.is_cut_off && !s->is_preserved)
 		return (0);
 	if (resume > offset) {
@@ -130,8 +131,9 @@ scrub_by_index(struct scrub *s, uint64_t offset, bool missing)
 		return (1);
 	}
 	if (!missing || !repairs.any) {
-		/* The damage is confined to extents that are no longer needed,
-		 * or to ledger states of which the index has a copy. */
+		/* No data is lost. The damaged bytes hold either obsolete
+		 * extents or ledger states that are also stored in the
+		 * index. */
 		bk_log(BK_LOG_ERROR,
 		    "scrub: entry log %08" PRIx32 ": damaged at offset "
 		    "%" PRIu64 ", but no live entry is affected",

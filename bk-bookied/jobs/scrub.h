@@ -29,8 +29,7 @@ struct scrub {
 	uint64_t bytes; /* Bytes read. */
 	struct index_damage found[SCRUB_FOUND];
 	size_t nfound; /* Number of elements in `found`. */
-	/* Number of damaged locations, including those that affect no
-	 * ledger. */
+	/* Number of places found damaged, even if they affect no ledger. */
 	uint64_t ndamaged;
 };
 

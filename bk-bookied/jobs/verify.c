@@ -47,7 +47,8 @@ read_failed(struct verify *v, const char *dir, const char *name)
 }
 
 /* Decide whether a missing manifest was lost or never existed. It was lost if a
- * journal segment in `dir` has the format version that implies a manifest. */
+ * journal segment in `dir` has SEGMENT_VERSION_LISTED or later. Only a bookie
+ * with a manifest writes such segments. */
 static enum bk_status
 check_unlisted(struct verify *v, const char *dir)
 {

@@ -29,7 +29,7 @@ enum bk_status verify_open(struct verify *v, struct manifest **m);
 enum bk_status verify_file(struct verify *v, const struct manifest_file *f);
 /* Store in `name` the file name for manifest record `f`. */
 void verify_name(const struct manifest_file *f, char name[FILENAME_SIZE]);
-/* Return the directory that manifest record `f` gives for its file. */
+/* Return the directory of the file that manifest record `f` describes. */
 const char *verify_dir(const struct verify *v, const struct manifest_file *f);
 
 #endif

@@ -30,7 +30,7 @@ enum {
 	BATCH_BLOCK = 4096,
 	BATCH_HEADER = 64,
 	BATCH_RECORD = 12,           /* Size of a record's header. */
-	BATCH_MAX = 4 * 1024 * 1024, /* Size limit, with padding. */
+	BATCH_MAX = 4 * 1024 * 1024, /* Size limit of a batch, with padding. */
 	BATCH_KEY = 16,
 };
 
@@ -46,7 +46,7 @@ struct batch_location {
 	uint64_t epoch;
 	uint64_t number;
 	uint64_t offset;
-	const uint8_t *key; /* BATCH_KEY bytes */
+	const uint8_t *key; /* The segment's MAC key, BATCH_KEY bytes long. */
 };
 
 /* A batch under construction, in a caller-owned buffer of BATCH_MAX bytes. */

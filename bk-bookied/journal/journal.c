@@ -125,7 +125,7 @@ journal_sync_latency(const struct journal *j, struct bk_hist *times)
 	syncer_latency(j->syncer, times);
 }
 
-/* Opening and closing. */
+/* Functions that open and close the journal. */
 
 static _Thread_local char why_text[SEGMENT_WHY];
 

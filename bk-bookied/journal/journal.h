@@ -35,7 +35,7 @@ struct manifest;
 enum journal_kind {
 	JOURNAL_ENTRY = 1,  /* An entry, as the client sent it. */
 	JOURNAL_KEY = 2,    /* Ledger id and master key. */
-	JOURNAL_FENCE = 3,  /* Ledger id. */
+	JOURNAL_FENCE = 3,  /* The id of the ledger that was fenced. */
 	JOURNAL_LAC = 4,    /* An explicit-LAC packet. */
 	JOURNAL_REMOVE = 5, /* Ledger id, then 1 if the ledger stays fenced. */
 	JOURNAL_LIMBO = 6,  /* Ledger id, then the limbo flag (1 or 0). */
@@ -84,8 +84,8 @@ struct journal_replay_info { /* Summary of a replay. */
 	uint64_t torn_bytes;
 	char torn_file[256]; /* Segment with a torn tail, or "". */
 	uint64_t torn_offset;
-	/* Replay skipped damage because of accept_damage. journal_open()
-	 * describes the last damage in *why. */
+	/* The replay found damage, and continued because accept_damage is set.
+	 * journal_open() describes the last damage in *why. */
 	bool damaged;
 };
 
@@ -135,9 +135,9 @@ void journal_end_iteration(struct journal *j);
 
 /* Return the last durable position. */
 uint64_t journal_synced(const struct journal *j);
-/* Return the lowest position that a new record could get. No existing record
- * has a higher position. A memtable that is frozen now therefore contains all
- * records up to journal_filling() - 1. */
+/* Return the lowest journal position that the next record could get. Existing
+ * records may have this position too, but none has a higher one. So all records
+ * with lower positions have already been appended. */
 uint64_t journal_filling(const struct journal *j);
 /* Declare that all records up to and including position have been flushed.
  * Segments that hold only such records are recycled in the background.

@@ -16,13 +16,14 @@
 #include <errno.h>
 #include <string.h>
 
-/* The event loop may itself sync a batch of up to this many records. That is
- * the most that one request appends: a key, an entry and a fence. */
+/* The event loop thread may write and sync a batch itself if the batch has at
+ * most this many records. One request appends at most three: a master key, an
+ * entry and a fence. */
 #define INLINE_RECORDS 3
 /* Appends fail with EAGAIN once this many batches wait to be written. */
 #define WAITING_MAX 8
 
-/* The open batch. */
+/* Functions that manage the batch that is being filled. */
 
 /* Move the segment's end to the block after the open batch. */
 static void
@@ -170,7 +171,7 @@ check_capacity(struct journal *j, size_t len, bool reserve)
 	return (spares_exhausted(j->spares) ? ENOSPC : EAGAIN);
 }
 
-/* Records. */
+/* Functions that append records. */
 
 /* A read position in the pieces that make up a record. */
 struct source {

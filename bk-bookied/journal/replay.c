@@ -24,9 +24,9 @@ struct replay {
 	struct journal_replay_info *found;
 	char *why;
 	struct window window;
-	/* The number that the next batch must have, or 0 if any number is
-	 * acceptable. The first batch of the replay may also have a lower
-	 * number. */
+	/* The expected number of the next batch, or 0 to accept any number. The
+	 * first batch that is replayed may have a lower number than
+	 * expected. */
 	uint64_t expected;
 
 	/* The parts read so far of a record that is split across batches. */
@@ -38,12 +38,12 @@ struct replay {
 	/* The last valid batch. */
 	struct segment *tail;
 	uint64_t tail_offset;
-	size_t tail_len; /* Includes the padding. */
+	size_t tail_len; /* Length of that batch, with padding. */
 };
 
-/* Describe damage in r->why, and return BK_EDAMAGE to stop the replay. With
- * accept_damage, return BK_OK instead. The segment is marked as non-empty, so
- * that it is kept until a checkpoint. */
+/* Describe the damage to segment `s` in r->why. Return BK_EDAMAGE to stop the
+ * replay, or BK_OK if accept_damage is set. Make s->last nonzero, so that the
+ * segment is kept until the next checkpoint. */
 static enum bk_status __attribute__((format(printf, 4, 5)))
 damage(struct replay *r, struct segment *s, uint64_t offset, const char *fmt,
     ...)
@@ -83,7 +83,7 @@ no_memory(struct replay *r)
 	return (BK_ENOMEM);
 }
 
-/* Records. */
+/* Functions that reassemble and deliver records. */
 
 static enum bk_status
 deliver_record(struct replay *r, uint8_t kind, struct bk_bytes bytes)
@@ -121,7 +121,8 @@ replay_part(struct replay *r, struct segment *s, uint64_t number,
 		r->part_kind = record->kind;
 		r->part_begins = s;
 	}
-	/* Skip the rest of a record that began in a recycled segment. */
+	/* Ignore the continuation of a record whose start was in a segment that
+	 * has since been recycled. */
 	if (!r->has_part)
 		return (BK_OK);
 	if (bk_buf_len(&r->part) + payload.len > JOURNAL_RECORD_MAX ||
@@ -157,7 +158,7 @@ replay_records(struct replay *r, struct segment *s, const uint8_t *bytes,
 	return (status);
 }
 
-/* Batches. */
+/* Functions that read and validate batches. */
 
 enum batch_verdict
 replay_read_batch(struct window *w, const struct segment *s, uint64_t offset,
@@ -191,8 +192,9 @@ find_next_batch(struct replay *r, const struct segment *s, uint64_t *offset)
 	return (false);
 }
 
-/* Check the sequence of batch numbers. Batches that the checkpoint covers may
- * be missing. Without a checkpoint, the first batch may have any number. */
+/* Check that batch `number` follows the previous batch. A gap is allowed if the
+ * missing batches were already flushed, as the checkpoint shows. Without a
+ * checkpoint, the first batch may have any number. */
 static enum bk_status
 check_number(struct replay *r, struct segment *s, uint64_t offset,
     uint64_t number)

@@ -216,7 +216,7 @@ segment_remove(struct segment *s)
 	return (rc);
 }
 
-/* Opening existing segments. */
+/* Functions that open existing segments. */
 
 /* Extract the epoch from a file name. Set *unfinished for a temporary name. */
 static bool

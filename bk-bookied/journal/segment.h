@@ -23,19 +23,21 @@
 enum {
 	SEGMENT_BEGIN = 2 * BATCH_BLOCK, /* Offset of the first batch. */
 	SEGMENT_NAME = 32,
-	SEGMENT_WHY = 512, /* Size of an error description. */
+	SEGMENT_WHY = 512, /* Buffer size for an error description. */
 };
 #define SEGMENT_SIZE_MIN ((uint64_t)64 * 1024)
 #define SEGMENT_SIZE_MAX ((uint64_t)1024 * 1024 * 1024)
 
-/* The two format versions have the same layout. SEGMENT_VERSION_LISTED means
- * that the bookie also has a manifest. Programs without manifest support refuse
- * that version, so they cannot leave the manifest out of date. */
+/* Both segment format versions have the same layout. SEGMENT_VERSION_LISTED
+ * means that the bookie also keeps a manifest. An older bookie that cannot
+ * update the manifest refuses to open such a segment. */
 enum { SEGMENT_VERSION_UNLISTED = 1, SEGMENT_VERSION_LISTED = 2 };
 
 enum segment_state {
-	SEGMENT_USED,    /* The epochs in the header and name match. */
-	SEGMENT_EMPTY,   /* The epochs differ; the contents are ignored. */
+	SEGMENT_USED, /* The header has the same epoch as the file name. */
+	/* The header and the file name have different epochs, so any batches in
+	 * the file are ignored. */
+	SEGMENT_EMPTY,
 	SEGMENT_DAMAGED, /* Neither copy of the header is valid. */
 };
 
@@ -44,12 +46,13 @@ struct segment {
 	const char *dir; /* Not owned; must outlive the segment. */
 	uint64_t epoch;  /* The epoch in the file name. */
 	uint64_t size;   /* File size, a multiple of BATCH_BLOCK. */
-	uint64_t base;   /* Lower bound of its batch numbers. */
+	uint64_t base;   /* No batch in this segment has a lower number. */
 	uint8_t key[BATCH_KEY];
 	int fd;
 	uint32_t version;
-	struct manifest_file listed; /* Its record in the manifest. */
-	/* The file is kept for inspection, not recycled or deleted. */
+	struct manifest_file listed; /* The segment's record in the manifest. */
+	/* The segment is damaged, so its file is kept for inspection and is
+	 * never recycled. */
 	bool is_damaged;
 	enum segment_state state;
 	uint64_t end; /* Offset of the next batch. */

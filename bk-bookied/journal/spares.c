@@ -84,9 +84,10 @@ spares_free(struct spares *p)
 	free(p);
 }
 
-/* Return how many ready segments a caller may take. Without `reserve`, the last
- * SPARES_RESERVE segments are off limits. The first segment after startup is an
- * exception, because the background thread has had no time to create more. */
+/* Return how many ready segments the caller may take. Unless `reserve` is true,
+ * SPARES_RESERVE segments must stay in the pool. The first request after
+ * startup may take one of those, because the background thread has had no time
+ * to create more. */
 static size_t
 usable(const struct spares *p, bool reserve)
 {
@@ -108,7 +109,8 @@ ready_bytes(const struct spares *p, size_t n)
 	return (bytes);
 }
 
-/* The background thread. It does not hold the lock during disk I/O. */
+/* Functions for the background thread, which does not hold the lock during disk
+ * I/O. */
 
 static void
 fail(struct spares *p, const char *doing, const char *dir)
@@ -235,8 +237,8 @@ create(struct spares *p, uint64_t size, uint64_t number)
 	return (s);
 }
 
-/* Remove a segment from the manifest. On a full copy-on-write file system this
- * can fail and succeed later; any other failure is final. */
+/* Remove a segment from the manifest. ENOSPC, which a copy-on-write file system
+ * can return here, may be retried later. Any other error is fatal. */
 static int
 unlist_segment(struct spares *p, const struct segment *s)
 {
@@ -349,9 +351,9 @@ thread_main(void *arg)
 	while (!should_exit(p)) {
 		bool made = work_once(p);
 
-		/* Call changed() only if there is something to report. The call
-		 * releases the lock, so an idle thread could miss a signal
-		 * before it waits. */
+		/* Do not release the lock to call changed() when there is
+		 * nothing to report. A signal sent while the lock is released
+		 * would be missed by the wait below. */
 		if (made || p->full || p->error[0] != '\0') {
 			(void)pthread_mutex_unlock(&p->lock);
 			p->config.changed(p->config.arg);

@@ -1,9 +1,9 @@
 /*
  * spares.h - a pool of empty journal segments that a background thread refills.
  *
- * Creating a 64 MB segment, or the three syncs that recycle one, would delay
- * every add. Neither the event loop nor the syncer thread therefore does this
- * work. Call these functions on the event loop thread.
+ * Creating a 64 MB segment is slow, and recycling one takes three syncs. On the
+ * event loop or the syncer thread, that work would delay every add. Call these
+ * functions on the event loop thread.
  */
 #ifndef BOOKIE_SPARES_H
 #define BOOKIE_SPARES_H
@@ -43,14 +43,15 @@ int spares_start(struct spares *p);
  * background thread. Afterwards, only spares_empty() and spares_free() may be
  * called. */
 void spares_stop(struct spares *p);
-/* Wait until the segments passed to spares_release() are recycled or removed. A
- * full disk can postpone that work. The result is that of spares_start(). */
+/* Wait until the segments passed to spares_release() are recycled or removed.
+ * If the disk is full, this may return before they are. Return 0, or -1 with
+ * errno set. */
 int spares_drain(struct spares *p);
 void spares_free(struct spares *p);
 
-/* Hand over a segment whose records are no longer needed. Pass the oldest
- * first: segments are emptied in the same order, so that replay never sees a
- * gap. */
+/* Hand over a segment whose records are no longer needed. Pass segments oldest
+ * first. They are emptied in that order, so a crash cannot leave a gap in the
+ * journal. */
 void spares_release(struct spares *p, struct segment *s);
 /*
  * Take ownership of an empty segment. `number` is the number of the first batch

@@ -39,7 +39,7 @@ struct syncer {
 	bool running;
 	pthread_mutex_t lock;
 	pthread_cond_t cond;
-	STAILQ_HEAD(, slot) queue; /* Complete batches. */
+	STAILQ_HEAD(, slot) queue; /* Batches that wait to be written. */
 	struct slot *offered;
 	bool writing;        /* The thread is writing a batch. */
 	bool waits_for_work; /* The thread is sleeping without a timeout. */
@@ -48,14 +48,14 @@ struct syncer {
 	char error[512]; /* The fatal error, or "". */
 	int64_t last_start;
 	int64_t sync_ns;        /* Moving average of the sync time. */
-	struct bk_hist latency; /* All sync times. */
+	struct bk_hist latency; /* Histogram of the sync times. */
 	atomic_uint_fast64_t synced;
 	STAILQ_HEAD(, slot) pool;
 	size_t npool;
 	size_t nused;
 };
 
-/* Batch buffers. */
+/* Functions that manage the batch buffers. */
 
 static void
 slot_free(struct slot *slot)
@@ -130,7 +130,7 @@ syncer_waiting(struct syncer *y)
 	return (n);
 }
 
-/* Writing. */
+/* Functions that write and sync a batch. */
 
 static void
 set_error(struct syncer *y, const struct segment *s, const char *doing)
@@ -196,7 +196,7 @@ note_written(struct syncer *y, struct slot *slot, int64_t began)
 	release_slot(y, slot);
 }
 
-/* The background thread. */
+/* Functions for the background thread. */
 
 /* Sleep until signalled or until the monotonic time `when`. If `when` is 0,
  * there is no timeout. */
@@ -392,7 +392,7 @@ syncer_latency(struct syncer *y, struct bk_hist *latency)
 	(void)pthread_mutex_unlock(&y->lock);
 }
 
-/* Starting and stopping. */
+/* Functions that start and stop the syncer. */
 
 struct syncer *
 syncer_new(struct manifest *manifest, int64_t gap, uint64_t synced,

@@ -28,7 +28,7 @@ struct slot {
 	struct segment *segment; /* Must stay open until the batch is synced. */
 	uint64_t number;
 	uint64_t offset;
-	uint8_t *bytes; /* BATCH_MAX bytes. */
+	uint8_t *bytes; /* A buffer of BATCH_MAX bytes. */
 };
 
 /*

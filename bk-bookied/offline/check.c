@@ -27,8 +27,9 @@
 #include <sys/stat.h>
 #include <sysexits.h>
 
-/* An entry log whose sequential scan failed. The report is postponed until the
- * log's extents are checked, because the damage may already be repaired. */
+/* An entry log whose sequential scan failed. The error is logged only after the
+ * log's extents are checked, because the damaged entries may have intact, newer
+ * copies. */
 struct bad_log {
 	const char *dir;
 	uint32_t number;
@@ -97,8 +98,9 @@ has_other_damage(const struct check *c, struct bad_log *log)
 }
 
 /* Return whether the log is truncated or has no valid header, and some of its
- * extents have been repaired. Such a log needs no report of its own, because
- * check_extents() has reported each extent that still needs repair. */
+ * lost extents have intact, newer copies. The caller then logs no error for the
+ * file as a whole. check_extents() has already logged each lost extent that has
+ * no such copy. */
 static bool
 is_cut_off_and_repaired(const struct check *c, const struct bad_log *log)
 {
@@ -231,7 +233,7 @@ check_dir(struct check *c, const char *dir)
 		(void)closedir(d);
 }
 
-/* Comparing the index with the logs. */
+/* Functions that compare the index with the entry logs. */
 
 static int
 read_tombstones(struct check *c)
@@ -333,9 +335,9 @@ check_cookie(struct check *c, const char *dir)
 	cookiefile_fini(&f);
 }
 
-/* Report an error if no index file covers `log`, which the manifest lists. A
- * crash cannot cause that, because the index is written before the manifest is
- * updated. */
+/* Report an error if entry log `log` is in the manifest but has no index file.
+ * A crash cannot cause that, because the index is written before the manifest
+ * is updated. */
 static void
 check_indexed(struct check *c, const char *dir, uint32_t log)
 {
@@ -352,9 +354,10 @@ check_indexed(struct check *c, const char *dir, uint32_t log)
 	c->status = 1;
 }
 
-/* Return whether `f` is an entry log with repaired extents. Such a log needs no
- * report of its own, because check_extents() has reported each extent that
- * still needs repair. */
+/* Return whether `f` is an entry log with damaged extents that have intact,
+ * newer copies. The caller then logs no error for the file as a whole.
+ * check_extents() has already logged each damaged extent that has no such
+ * copy. */
 static bool
 has_repairs(const struct check *c, const struct manifest_file *f)
 {

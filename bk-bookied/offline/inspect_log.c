@@ -56,7 +56,7 @@ put_number(struct row *row, const char *kind, const char *name, int64_t n)
 	row_end(row);
 }
 
-/* Finding the extents of a log that the index lists. */
+/* Functions that look up a log's extents in the index files. */
 
 static void
 log_read_error(const char *dir, const char *name)
@@ -111,7 +111,7 @@ read_live(struct index_entries *live, const struct paths *p, uint32_t number)
 	return (0);
 }
 
-/* Scanning. */
+/* Functions that scan and print an entry log. */
 
 struct scanning {
 	const struct inspect *inspect;
@@ -198,7 +198,7 @@ inspect_log(const struct inspect *i, const char *dir, uint32_t number)
 	return (status);
 }
 
-/* Index files. */
+/* Functions that print an index file. */
 
 static int
 put_extents(const struct inspect *i, const struct index *ix)

@@ -25,8 +25,8 @@ int offline_run(struct options *o, const struct bk_inherited *in);
  * upgrade_run().
  */
 int check_run(const struct paths *p);
-/* Log each file that does not match the manifest. Return 1 if there is one, and
- * 0 otherwise. */
+/* Log each file that does not match the manifest. Return 1 if any file was
+ * logged, and 0 otherwise. */
 int check_manifest(const struct paths *p);
 /*
  * --rebuild-index: rebuild all index files, provided that the logs are intact.
@@ -37,7 +37,7 @@ int adddir_run(const struct options *o, const struct paths *p);
 /* --wipe: delete a bookie's files and cookie, unless a ledger still uses it. */
 int wipe_run(const struct options *o, const struct paths *p);
 /*
- * --upgrade: check that this version can read all files. None needs conversion.
+ * --upgrade: check that this version can read all files. No file is converted.
  */
 int upgrade_run(const struct paths *p);
 

@@ -63,7 +63,7 @@ offline_meta_close(struct offline_meta *m)
 	bk_loop_free(m->loop);
 }
 
-/* The cookie. */
+/* Functions that access a bookie's cookie. */
 
 int
 offline_meta_cookie(struct offline_meta *m, const char *id, struct bk_cookie *c)
@@ -106,7 +106,7 @@ offline_meta_remove_cookie(struct offline_meta *m, const char *id)
 	return (status == BK_OK ? EX_OK : report_error(id, status));
 }
 
-/* Ledgers. */
+/* Functions that find the ledgers that use a bookie. */
 
 struct ids {
 	struct bk_await await;

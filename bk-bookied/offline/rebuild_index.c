@@ -86,7 +86,7 @@ process_dirs(const struct options *o, enum phase phase, const struct paths *p)
 	return (status);
 }
 
-/* The storage events, which need no handling in an offline command. */
+/* Callbacks for the storage events, which an offline command can ignore. */
 
 static void
 ignore_synced(void *arg, uint64_t position)
@@ -174,8 +174,9 @@ rebuild_run(const struct options *o, const struct paths *p)
 	if (status == EX_OK && !o->accept_damage &&
 	    (status = check_manifest(p)) != EX_OK)
 		bk_log(BK_LOG_ERROR,
-		    "the index files were not rebuilt; put the current "
-		    "files back, or add --accept-damage");
+		    "the index files were not rebuilt; restore the "
+		    "latest version of the missing or damaged files, or "
+		    "add --accept-damage");
 	if (status == EX_OK)
 		status = process_dirs(o, REMOVE, p);
 	offline_unlock(&locks);

@@ -27,7 +27,7 @@ struct batchread {
 	size_t size;  /* Size of the response so far. */
 	size_t limit;
 	struct bk_buf body;
-	size_t counted;        /* Bytes added to server.queued_bytes. */
+	size_t counted; /* This response's share of server.queued_bytes. */
 	enum bk_status status; /* Status of reading the first entry. */
 };
 
@@ -170,7 +170,8 @@ batch_read(struct client *c, const struct bk_request *req)
 	    .limit = size_limit(req->max_size),
 	};
 	bk_buf_init(&b->body);
-	if (req->entry_id == -1) /* No entry follows the last one. */
+	/* Entry id -1 selects the last entry, so only one is read. */
+	if (req->entry_id == -1)
 		b->left = 1;
 	batchread_continue(b);
 	return (SERVED);

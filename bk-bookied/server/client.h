@@ -35,10 +35,10 @@ struct client {
 	struct bk_buf deferred; /* Copy of the deferred request. */
 	int64_t since;          /* Arrival time of the deferred request. */
 	struct poll_list polls; /* The client's waiting long polls. */
-	/* Bytes that this client adds to server.queued_bytes. */
+	/* This client's share of server.queued_bytes. */
 	size_t counted;
-	TAILQ_ENTRY(client) all;          /* In server.all or server.closed. */
-	TAILQ_ENTRY(client) with_pending; /* In server.with_pending. */
+	TAILQ_ENTRY(client) all; /* Link in server.all or server.closed. */
+	TAILQ_ENTRY(client) with_pending; /* Link in server.with_pending. */
 	TAILQ_ENTRY(client) waiting;      /* Link in the list `*waits`. */
 	/* The list on which the client waits to retry its deferred request:
 	 * server.waiting (for storage capacity) or server.awaiting_name (for a
@@ -57,10 +57,12 @@ struct server {
 	struct client_list with_pending;
 	struct client_list waiting;
 	struct client_list awaiting_name;
-	struct client_list closed; /* Freed at the end of the loop iteration. */
-	size_t queued_bytes;       /* Unsent response bytes of all clients. */
-	size_t max_queued_bytes;   /* Above this, reads are refused. */
-	uint64_t synced;           /* The last durable journal position. */
+	/* Closed clients, which are freed at the end of the loop iteration. */
+	struct client_list closed;
+	size_t queued_bytes; /* Unsent response bytes of all clients. */
+	/* Reads are refused while queued_bytes exceeds this. */
+	size_t max_queued_bytes;
+	uint64_t synced; /* The last durable journal position. */
 	struct longpolls *polls;
 	struct ledger_names *names;
 	struct server_counts counts;
@@ -105,8 +107,9 @@ client_can_respond(const struct client *c)
 }
 
 /* Check that the peer has permission `right` for the ledger. Return BK_OK, or
- * the error status to send. BK_ECANCELED means that the name of the ledger's
- * log is still being looked up, so the request must wait; see ledger_name(). */
+ * the error status to send. Permissions can depend on the named log that the
+ * ledger belongs to. BK_ECANCELED means that the request must wait until
+ * ledger_name() has looked up that name. */
 enum bk_status client_may_by_name(struct client *c, enum bk_right right,
     int64_t ledger_id);
 static inline enum bk_status
@@ -124,12 +127,13 @@ client_may(struct client *c, enum bk_right right, int64_t ledger_id)
 void client_end(struct client *c, const char *why);
 /* Log a local error, drop the pending responses and close the connection. */
 void client_break(struct client *c, const char *why);
-/* Count the start and the end of a disk read. Call client_check_close() after
- * client_read_finished(); the client stays valid until then. */
+/* Record that a disk read for the client has started or finished. After
+ * client_read_finished(), call client_check_close(). The client is not freed
+ * before that call. */
 void client_read_started(struct client *c);
 void client_read_finished(struct client *c);
-/* If the client is closing, take the next step of the close. This does nothing
- * while the client waits for a disk read or a journal sync. */
+/* Continue to close the connection, if it is closing. This does nothing while
+ * the client waits for a disk read or a journal sync. */
 void client_check_close(struct client *c);
 
 #endif

@@ -29,8 +29,8 @@ struct ledger_names {
 	const struct bk_tree *tree;
 	void (*known)(void *arg);
 	void *arg;
-	/* start_lookup() is running. If the lookup completes now, known() is
-	 * not called. */
+	/* True while start_lookup() runs. A lookup that completes during that
+	 * call does not invoke the known() callback. */
 	bool in_lookup;
 	struct slot slots[SLOTS];
 };

@@ -25,7 +25,8 @@ struct polled_ledger {
 	UT_hash_handle hh;
 	TAILQ_ENTRY(polled_ledger) changed;
 	bool is_changed;
-	bool is_fenced; /* Fenced or deleted, which ends all its polls. */
+	/* The ledger was fenced or deleted, so all its polls must end. */
+	bool is_fenced;
 };
 
 struct longpoll {
@@ -41,7 +42,8 @@ struct longpolls {
 	struct bk_loop *loop;
 	struct polled_ledger *ledgers; /* Hashed by id. */
 	TAILQ_HEAD(, polled_ledger) changed;
-	struct poll_list due; /* Woken polls, linked by of_ledger. */
+	/* Polls that are ready for a response, linked through `of_ledger`. */
+	struct poll_list due;
 	size_t count;
 	bool is_scheduled;
 };

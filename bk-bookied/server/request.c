@@ -70,8 +70,9 @@ unsupported(struct client *c, const struct bk_request *req)
 
 /* Flags that describe an operation. */
 enum {
-	OF_LEDGER = 1,   /* The request names a ledger. */
-	FOR_ENTRIES = 2, /* The response may be large. */
+	OF_LEDGER = 1, /* The request names a ledger. */
+	/* The response may be large, so refuse the request under overload. */
+	FOR_ENTRIES = 2,
 	FOR_WRITERS = 4, /* The peer needs permission to add. */
 	FOR_READERS = 8, /* The peer needs permission to read. */
 };
@@ -108,9 +109,9 @@ check_permission(struct client *c, const struct bk_request *req,
 	return (status);
 }
 
-/* Refuse a request. In protocol v3, a permission error is sent as a header
- * without a response body. Clients can thus distinguish it from a wrong ledger
- * password, which has the same status. */
+/* Refuse a request. A missing permission and a wrong ledger password both have
+ * the status BK_EUA. In protocol v3, the response for a missing permission has
+ * no body, so that clients can tell the two apart. */
 static enum served
 reject(struct client *c, const struct bk_request *req, enum bk_status status)
 {
@@ -132,8 +133,8 @@ admit(struct client *c, const struct bk_request *req,
 {
 	const struct server *s = c->server;
 
-	/* No ledger has a negative id, because Apache's bookie reserves those
-	 * ids for its journal. */
+	/* Refuse negative ledger ids, which Apache's bookie reserves for its
+	 * own journal records. */
 	if ((op->flags & OF_LEDGER) != 0 && req->ledger_id < 0)
 		return (BK_EBADREQ);
 	if ((op->flags & FOR_ENTRIES) != 0 && server_is_overloaded(s))

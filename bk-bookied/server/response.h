@@ -24,9 +24,9 @@ struct server;
 #define PENDING_MARKS 8
 
 /* A connection's encoded responses that wait for a journal sync. Once the
- * journal is durable up to marks[i].position, the bytes up to offset
- * marks[i].end may be sent. That offset includes all bytes that were already
- * sent. */
+ * journal is durable up to marks[i].position, the bytes before offset
+ * marks[i].end may be sent. Offsets count every byte ever queued here,
+ * including those already sent. */
 struct pending_responses {
 	struct bk_buf bytes;
 	struct {
@@ -63,11 +63,12 @@ void respond_entry(struct client *c, struct bk_response *resp,
     struct store_entry *entry, uint64_t position);
 
 /*
- * Return the journal position for which the response to a read must wait, or 0.
+ * Return the journal position that must be durable before the response to a
+ * read is sent, or 0 if the response need not wait.
  *
- * A fencing read waits for the ledger's last change. So does any read on a
- * connection with pending responses, because a read must not reveal a change
- * before that change is acknowledged on the same connection.
+ * A fencing read waits until the ledger's last change is durable. Any other
+ * read waits too if the connection has pending responses. Otherwise the client
+ * could read a change before it receives the acknowledgement of that change.
  */
 uint64_t response_position(const struct client *c,
     const struct bk_request *req);

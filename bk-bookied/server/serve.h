@@ -24,8 +24,10 @@ struct server_config {
 	/* Reads fail with BK_ETOOMANY while more response bytes than this are
 	 * unsent. */
 	size_t max_queued_bytes;
-	int64_t frame_timeout; /* Time to receive a started frame, in ns. */
-	int64_t write_timeout; /* Time that output may stall, in ns. */
+	/* Time limit in ns for receiving the rest of a partial frame. */
+	int64_t frame_timeout;
+	/* Time limit in ns for a client that does not read its responses. */
+	int64_t write_timeout;
 };
 
 struct server_counts {

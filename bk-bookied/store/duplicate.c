@@ -59,10 +59,10 @@ duplicate_compare(struct bk_bytes stored, struct bk_bytes added)
 	/* The stored copy is corrupt and the new one is intact. */
 	if (added_at != 0)
 		return (DUPLICATE_REPLACES);
-	/* Neither entry has a valid CRC. If they differ only where the header
-	 * and an HMAC would be, they are probably the same entry. That cannot
-	 * be proven, so the new bytes must be stored before they are
-	 * acknowledged. */
+	/* Neither entry has a valid CRC, so the digest may be an HMAC. If the
+	 * entries differ only in the header and the bytes that an HMAC would
+	 * occupy, they probably have the same payload. That is not certain, so
+	 * store the new entry instead of treating it as already stored. */
 	if (equal_from(stored, added, BK_ENTRY_HEADER) ||
 	    (equal_from(stored, added, BK_ENTRY_OVERHEAD_MAX) &&
 		memcmp(stored.data, added.data, BK_ENTRY_HEADER) != 0))

@@ -43,7 +43,8 @@ struct dir_state {
 
 struct space {
 	struct bk_timer *timer;
-	struct dir_state *dirs; /* Data directories first. */
+	/* The data directories, followed by the journal directories. */
+	struct dir_state *dirs;
 	size_t ndirs, ndata;
 	size_t ballast_bytes, flush_bytes;
 	double high_mark, low_mark;
@@ -54,7 +55,7 @@ struct space {
 	void *arg;
 };
 
-/* Directories. */
+/* Functions that set up the directories. */
 
 static bool
 is_same_dir(const struct dir_state *a, const struct dir_state *b)
@@ -83,7 +84,7 @@ open_dir(struct space *sp, struct dir_state *p, char *why, size_t why_size)
 	return (dirlock_take(p->dir, &p->lock, why, why_size));
 }
 
-/* Usage. */
+/* Functions that monitor the disk usage. */
 
 static int
 read_usage(struct dir_state *p)
@@ -160,10 +161,10 @@ make_ballast(const struct space *sp, struct dir_state *p)
 	disk_close(fd);
 }
 
-/* Return whether a full directory has enough free space to be used again. A
- * deleted ballast file still counts as used space, because deleting it must not
- * make the bookie writable. The space required for a flush is capped at 1/8 of
- * the disk, so that a small disk can qualify. */
+/* Return whether a full directory can be written to again. Its usage must be
+ * below the low mark, and it needs room for one flush or 1/8 of the disk,
+ * whichever is less. The space of a deleted ballast file counts as used, so
+ * that the deletion alone does not make the bookie writable. */
 static bool
 has_space(const struct space *sp, const struct dir_state *p)
 {

@@ -29,7 +29,7 @@ store_wall_clock(void)
 	return (ts.tv_sec);
 }
 
-/* Events. */
+/* Functions that handle and deliver events. */
 
 static void
 end_iteration(void *arg)
@@ -117,8 +117,8 @@ on_journal_capacity(void *arg)
 }
 
 /* On a full disk, flush the memtable early if most of it belongs to deleted
- * ledgers. The flush writes little, and allows the journal to release segments,
- * which may be what fills the disk. */
+ * ledgers. Such a flush writes little. It lets the journal release its old
+ * segments, which may free disk space. */
 static void
 flush_to_free_journal(struct store *s)
 {
@@ -142,7 +142,7 @@ on_space_checked(void *arg)
 	store_notify_capacity(s);
 }
 
-/* Opening. */
+/* Functions that open the ledger storage. */
 
 static enum bk_status
 no_memory(void)
@@ -263,8 +263,8 @@ open_journal(struct store *s, const struct store_config *c,
 		(void)snprintf(s->verify.why, sizeof(s->verify.why), "%s", why);
 		status = store_accept_loss(s, BK_EDAMAGE, why_text);
 	}
-	/* Put all ledgers in limbo only now, because a replayed record could
-	 * have cleared the flag. */
+	/* Set limbo_all after the replay, because a replayed journal record can
+	 * clear it. */
 	if (s->has_loss)
 		s->limbo_all = true;
 	return (status);
@@ -285,9 +285,10 @@ summarize_replay(struct store *s, const struct journal_replay_info *found,
 	};
 }
 
-/* After data loss was accepted, flush the ledgers' limbo state and release the
- * damaged journal segments. A start after a crash then does not need
- * accept_damage again. If the disks are full, do nothing and return BK_OK. */
+/* After accept_damage has allowed a start despite data loss, flush the ledgers'
+ * limbo state and release the damaged journal segments. The next start then
+ * does not need accept_damage, even after a crash. If the disks are full, do
+ * nothing and return BK_OK. */
 static enum bk_status
 commit_loss(struct store *s)
 {
@@ -343,7 +344,8 @@ open_all(struct store *s, const struct store_config *c,
 	summarize_replay(s, &found, replay);
 	store_compact_rate(s, c->compact_rate);
 	store_scrub_every(s, c->scrub_every);
-	/* The mode() event reports only changes from this initial state. */
+	/* Record whether the disks are full now. The mode() callback runs only
+	 * when that changes. */
 	s->was_full = why_full(s) != NULL;
 	store_advance_now(s);
 	/* If commit_loss() could not flush because the disks were full, retry
@@ -392,8 +394,9 @@ add_remedy(void)
 	char *why = why_text + len;
 
 	(void)snprintf(why, sizeof(why_text) - len,
-	    "; put the current files back, or start bk-bookied once with "
-	    "--accept-damage and run 'bk-ledger replicate'");
+	    "; restore the latest version of the affected files, or "
+	    "start bk-bookied once with --accept-damage and run "
+	    "'bk-ledger replicate'");
 }
 
 enum bk_status
@@ -428,7 +431,7 @@ store_open(struct bk_loop *loop, const struct store_config *config,
 	return (status);
 }
 
-/* Closing. */
+/* Functions that close the ledger storage. */
 
 /* Flush both memtables, so that the journal can be emptied. */
 static void
@@ -465,7 +468,7 @@ store_close(struct store *s)
 	store_free(s);
 }
 
-/* Queries. */
+/* Functions that query the ledger storage and set its mode. */
 
 void
 store_ledger(struct store *s, int64_t ledger_id, struct store_ledger *out)

@@ -88,16 +88,17 @@ enum bk_status store_open(struct bk_loop *loop,
     const struct store_config *config, const struct store_events *events,
     void *arg, struct store **store, struct store_replay *replay,
     const char **why);
-/* Flush the memtables, close and free. A successful flush empties the
- * journal. */
+/* Flush the memtables, close the storage and free `s`. A successful flush
+ * empties the journal. */
 void store_close(struct store *s);
 
 /* The parameters of an add. */
 struct store_add {
 	struct bk_bytes master_key;
 	struct bk_bytes entry; /* Starts with the ledger id and entry id. */
-	bool recovery;         /* Allowed even if the ledger is fenced. */
-	bool high_priority;    /* Allowed even in read-only mode. */
+	/* A recovery add, which is accepted even if the ledger is fenced. */
+	bool recovery;
+	bool high_priority; /* Accept the add even in read-only mode. */
 };
 
 /*
@@ -159,7 +160,7 @@ struct store_entry {
 	 * BK_ETOOMANY (too many queued reads). */
 	enum bk_status status;
 	struct bk_bytes bytes;
-	void *owner; /* Private to the storage. */
+	void *owner; /* Keeps `bytes` valid; callers must not use it. */
 };
 void store_entry_release(struct store_entry *e);
 typedef void store_read_cb(void *arg, struct store_entry *entry);
@@ -188,7 +189,8 @@ int store_ledgers(struct store *s, int64_t **ids, size_t *n);
 /* Like store_ledgers(), but include removed ledgers that have a tombstone. */
 int store_used_ids(struct store *s, int64_t **ids, size_t *n);
 /* Remove a ledger whose metadata was deleted. A fenced ledger stays fenced for
- * 7 days after its last use, so that its old writer cannot resume. */
+ * 7 days, so that its old writer cannot resume. Each request that the fence
+ * refuses restarts that period. */
 enum bk_status store_remove(struct store *s, int64_t ledger_id);
 
 /* List the ledgers in limbo, which are those that may have lost entries. *all
@@ -196,8 +198,8 @@ enum bk_status store_remove(struct store *s, int64_t ledger_id);
  * if memory runs out. */
 int store_limbo_list(const struct store *s, int64_t **ids, size_t *n,
     bool *all);
-/* End the state in which every ledger, even an unknown one, is in limbo. The
- * ledgers stored here and those in `ids` stay in limbo individually. Return -1
+/* Stop treating every possible ledger id as being in limbo. Afterwards, only
+ * the ledgers stored on this bookie and those in `ids` are in limbo. Return -1
  * if the call must be retried. */
 int store_limbo_narrow(struct store *s, const int64_t *ids, size_t n);
 /* Take a closed ledger out of limbo. The caller must have verified that this
@@ -211,36 +213,37 @@ bool store_readonly(const struct store *s, const char **why);
 /* Get the total and free bytes of the data directories' file systems. */
 int store_space(struct store *s, int64_t *total, int64_t *free);
 
-/* Start compaction now. Automatic compaction chooses only logs that are mostly
- * obsolete. This request also includes logs with little obsolete data. */
+/* Start compaction now. Unlike automatic compaction, this also compacts logs
+ * that hold only a little obsolete data. */
 void store_compact(struct store *s);
 /* Pause compaction for ns nanoseconds, or resume it if ns is 0. */
 void store_compact_pause(struct store *s, int64_t ns);
 void store_compact_rate(struct store *s, uint64_t bytes);
 struct store_compaction {
-	bool is_running;     /* A compaction is running or requested. */
-	int64_t pause;       /* Remaining pause in ns. */
-	uint64_t rate;       /* Bytes per second; 0 is unlimited. */
-	uint64_t log_bytes;  /* Total size of all entry logs. */
+	bool is_running;    /* A compaction is running or requested. */
+	int64_t pause;      /* Time until a paused compaction resumes, in ns. */
+	uint64_t rate;      /* Compaction limit in bytes/s; 0 is unlimited. */
+	uint64_t log_bytes; /* Total size of all entry logs. */
 	uint64_t live_bytes; /* Bytes of live data in the entry logs. */
-	uint64_t replaced;   /* Logs replaced since startup. */
-	uint64_t copied;     /* Bytes written since startup. */
-	uint64_t freed;      /* Bytes freed since startup. */
-	uint64_t set_aside;  /* Damaged logs excluded from compaction. */
+	uint64_t replaced;   /* Entry logs compacted since startup. */
+	uint64_t copied; /* Bytes that compaction has written since startup. */
+	uint64_t freed;  /* Bytes that compaction has freed since startup. */
+	uint64_t set_aside; /* Damaged logs excluded from compaction. */
 };
 void store_compaction(const struct store *s, struct store_compaction *f);
 
-/* Set the period in which all files are read and verified once, or disable
- * scrubbing with 0. Damage is logged and puts the affected ledgers in limbo. */
+/* Verify all files once every `ns` nanoseconds, or never if `ns` is 0. Damage
+ * is logged and puts the affected ledgers in limbo. */
 void store_scrub_every(struct store *s, int64_t ns);
 /* Start a scrub now and run it at full speed. */
 void store_scrub(struct store *s);
 struct store_scrubbing {
 	bool is_running;
-	uint64_t passes;      /* Passes completed since startup. */
+	uint64_t passes;      /* Scrub passes completed since startup. */
 	uint64_t done, total; /* Progress of the current pass, in bytes. */
-	uint64_t damaged; /* Damaged locations in the current or last pass. */
-	int64_t every;    /* Scrub period in ns. */
+	/* Places found damaged in the current or last scrub pass. */
+	uint64_t damaged;
+	int64_t every; /* Scrub period in ns. */
 };
 void store_scrubbing(const struct store *s, struct store_scrubbing *f);
 

@@ -14,11 +14,12 @@
 #include <inttypes.h>
 #include <string.h>
 
-/* Each use of a deleted, fenced ledger postpones the expiry of its fence, but
- * at most once in this many seconds. */
+/* A request for a deleted, fenced ledger postpones the expiry of the fence.
+ * This is the minimum number of seconds between two such renewals. */
 #define FENCE_RENEWAL_STEP (INT64_C(24) * 3600)
 
-#define ENTRY_HEAD 24 /* Minimum entry: ledger id, entry id and LAC. */
+/* Minimum size of an entry: its ledger id, entry id and LAC. */
+#define ENTRY_HEAD 24
 #define PACKET_HEAD 16
 
 /* Return the journal position that must be durable before a response about
@@ -32,7 +33,7 @@ required_position(const struct store *s, const struct ledger *l)
 	return (changed > journal_synced(s->journal) ? changed : 0);
 }
 
-/* The journal. */
+/* Helpers for journaling a change. */
 
 static uint64_t
 append(struct store *s, enum journal_kind kind, const struct bk_bytes *pieces,
@@ -84,7 +85,7 @@ no_memory(struct store *s)
 	return (append_error(s));
 }
 
-/* Creating ledgers and checking their keys. */
+/* Functions that create ledgers and check their master keys. */
 
 /* Return whether `l` is a deleted ledger that is still fenced. If so, keep it
  * fenced for another 7 days. */
@@ -149,10 +150,14 @@ adopt_key(struct store *s, int64_t ledger_id, struct bk_bytes key,
 	return (BK_OK);
 }
 
-/* Find the ledger for a change and check its master key. A ledger without a key
- * adopts `key`. If the ledger or its key may have been lost, only a recovery
- * may set a new key. Return BK_OK, or the error status to send once the journal
- * is durable up to *position. */
+/*
+ * Find the ledger that a request modifies, and check its master key. If the
+ * ledger has no key yet, set it to `key`. Only a recovery request may do that
+ * if the bookie may have lost the original key.
+ *
+ * Return BK_OK or an error status. The error response must wait until the
+ * journal is durable up to *position.
+ */
 static enum bk_status
 authorize_ledger(struct store *s, int64_t ledger_id, struct bk_bytes key,
     bool recovery, enum bk_status tombstone_status, struct ledger **found,
@@ -176,7 +181,7 @@ authorize_ledger(struct store *s, int64_t ledger_id, struct bk_bytes key,
 	return (BK_EUA);
 }
 
-/* Adds. */
+/* Functions that add entries. */
 
 static enum bk_status
 check_entry(const struct store_add *add)
@@ -220,10 +225,11 @@ check_ledger(struct store *s, const struct store_add *add,
 
 /*
  * Compare an add with the stored entry of the same id, if there is one. Return
- * BK_OK, or the error status to send. Set *is_stored if a memtable already
- * holds the same entry, so that nothing needs to be written. An identical
- * flushed entry is written again, because the cache may hide damage to the copy
- * on disk.
+ * BK_OK, or the error status to send.
+ *
+ * Set *is_stored if a memtable already holds the same entry, so that nothing
+ * needs to be written. Do not set it for an entry that was already flushed: the
+ * comparison may have used a cached copy, and the copy on disk may be damaged.
  */
 static enum bk_status
 check_duplicate(struct store *s, const struct store_add *add,
@@ -346,7 +352,7 @@ store_add(struct store *s, const struct store_add *add, uint64_t *position)
 	return (add_entry(s, add, l, position));
 }
 
-/* Fence and explicit LAC. */
+/* Functions that fence a ledger or store its explicit LAC. */
 
 enum bk_status
 store_fence(struct store *s, int64_t ledger_id, struct bk_bytes master_key,
@@ -421,7 +427,7 @@ store_force(struct store *s, int64_t ledger_id)
 	return (l == NULL ? 0 : required_position(s, l));
 }
 
-/* Removal. */
+/* Functions that remove a ledger. */
 
 enum bk_status
 store_remove(struct store *s, int64_t ledger_id)

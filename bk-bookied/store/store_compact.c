@@ -25,8 +25,9 @@
 
 #define MIB (UINT64_C(1024) * 1024)
 
-/* The percentage of obsolete bytes at which a log is compacted: normally, when
- * the disks are nearly full, and on an operator's request. */
+/* A log is compacted once this percentage of its bytes is obsolete. AUTO is the
+ * normal threshold. TIGHT applies when the disks are nearly full, and REQUESTED
+ * when an operator requests compaction. */
 #define DEAD_PERCENT_AUTO 50
 #define DEAD_PERCENT_TIGHT 10
 #define DEAD_PERCENT_REQUESTED 5
@@ -41,8 +42,8 @@
 #define SMALL MIB
 #define SMALL_MANY 16
 
-/* A compaction blocks other tasks, so its size is limited to TARGET_SECONDS of
- * work at the configured rate. */
+/* A compaction blocks the other background tasks. Its input is therefore
+ * limited to what it can copy in this many seconds at the configured rate. */
 #define TARGET_SECONDS 8
 #define TARGET_MIN (8 * MIB)
 #define TARGET_MAX (256 * MIB)
@@ -58,7 +59,7 @@ struct compacting {
 	struct compact *compact; /* NULL before the first step. */
 	struct compacted result;
 	uint32_t old[COMPACT_LOGS];
-	uint64_t bytes; /* Size of the current step. */
+	uint64_t bytes; /* Bytes of I/O in the current step. */
 	int64_t began;  /* Start time of the current step. */
 	int more;       /* The result of the last compact_step(). */
 };
@@ -72,7 +73,7 @@ compacting_free(struct compacting *c)
 	free(c);
 }
 
-/* Choosing the input logs. */
+/* Functions that choose the logs to compact. */
 
 static bool
 is_bad(const struct store_tasks *t, uint32_t log)
@@ -87,8 +88,8 @@ static void
 add_bad(struct store_tasks *t, const uint32_t *logs, size_t n)
 {
 	for (size_t i = 0; i < n; i++) {
-		/* An allocation failure is harmless, because a later compaction
-		 * finds the damage again. */
+		/* If memory runs out, leave the log off the list. A later
+		 * compaction then finds the damage again. */
 		if (is_bad(t, logs[i]) ||
 		    BK_ARRAY_GROW(t->bad_logs, t->nbad_logs) == -1)
 			continue;
@@ -234,7 +235,7 @@ choose_logs(struct store *s, struct compacting *c)
 	return (c->config.nold > 0);
 }
 
-/* Reserving the number of the output log. */
+/* Functions that reserve a log number for the compaction's output. */
 
 static bool
 is_number_usable(const struct store *s)
@@ -260,7 +261,7 @@ reserve_number(struct store *s)
 		s->tasks->number = 0;
 }
 
-/* Running a compaction. */
+/* Functions that run a compaction. */
 
 static void
 compact_run(struct bk_job *job)
@@ -387,8 +388,9 @@ compact_finish(struct store *s, struct compacting *c)
 	size_t n = c->result.nreplaced;
 
 	if (c->result.index != NULL && install_output(s, c) == -1) {
-		/* Retry shortly. The output files are already on disk, so no
-		 * other task may run until they are installed. */
+		/* Retry in a second. The output files are already on disk, so
+		 * no other task may run until install_output() has
+		 * succeeded. */
 		bk_timer_set(s->tasks->compact, BK_SECOND);
 		return;
 	}
@@ -462,8 +464,8 @@ is_postponed(struct store_tasks *t)
 	return (true);
 }
 
-/* Return whether a number for the output log is ready. If not, start to reserve
- * one. */
+/* Return whether a log number has been reserved for the compaction's output and
+ * can be used now. If not, try to reserve one. */
 static bool
 has_number(struct store *s)
 {
@@ -498,9 +500,10 @@ task_start_compact(struct store *s)
 		return (false);
 	c->config.dir = space_choose(s->space);
 	if (t->usage.n == 0 || !choose_logs(s, c)) {
-		/* No log is worth compacting, so an operator's request is
-		 * complete. Keep the request if a new count of live data is
-		 * pending, because the count may reveal more logs. */
+		/* No log is worth compacting, so a compaction that the operator
+		 * requested is complete. Keep it pending only if the live data
+		 * is about to be recounted, because the new figures may make
+		 * more logs eligible. */
 		t->is_requested = t->is_requested && t->count_requested;
 		free(c);
 		return (false);

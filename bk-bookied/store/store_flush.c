@@ -25,8 +25,9 @@
 /* Call ledgers_age() after this many journal positions, because struct ledger
  * stores only the low 32 bits of a position. */
 #define AGE_EVERY (UINT64_C(1) << 30)
-/* The 32-bit references to memtable entries grow from one memtable to the next.
- * They restart from the lowest value at this limit, before they overflow. */
+/* Memtable entries are addressed by 32-bit references, which keep growing from
+ * one memtable to the next. At this limit they wrap around, so that they never
+ * overflow. */
 #define REF_LIMIT 0xe0000000U
 
 struct store_flush {
@@ -40,11 +41,12 @@ struct store_flush {
 	 * full. */
 	size_t nfull;
 
-	/* For each ledger deleted since the memtable was frozen, the reference
-	 * of its newest entry in that memtable. */
+	/* The ledgers that were deleted after the memtable was frozen. Each
+	 * element is the memtable reference of one ledger's newest entry. */
 	uint32_t *removed;
 	size_t nremoved, cap;
-	uint64_t removed_position; /* Journal position of the last deletion. */
+	/* Journal position of the last ledger deletion in `removed`. */
+	uint64_t removed_position;
 };
 
 /* Install the entry log and the index file that a flush has written. */
@@ -67,9 +69,9 @@ install_flushed(struct store *s, uint32_t number, const char *dir,
 	return (0);
 }
 
-/* Flush a memtable and add its log to the manifest. Then clear the manifest's
- * limbo flag, which is redundant once a flush after replay has stored the
- * ledgers' limbo state. After a failure, *dir is the directory that could not
+/* Flush a memtable, and add the new entry log to the manifest. Unless the
+ * journal is being replayed, also clear the manifest's limbo flag: the flush
+ * has stored that state. After a failure, *dir is the directory that could not
  * be written. */
 static int
 write_files(struct store *s, const struct memtable *m, const char **dir,
@@ -213,15 +215,16 @@ store_flush_free(struct store_flush *f)
 	free(f);
 }
 
-/* The flush is stuck once it has found every directory full, and a retry after
- * deleting the ballast files has failed too. */
+/* Return true if the flush has failed for lack of space more times in a row
+ * than there are data directories. Deleting the ballast files has then not
+ * helped. */
 bool
 store_flush_is_stuck(const struct store *s)
 {
 	return (s->flush->nfull > space_ndirs(s->space));
 }
 
-/* Switching to the next memtable. */
+/* Functions that replace the active memtable by a new one. */
 
 static void
 clear_stale_ref(void *arg, struct ledger *l)
@@ -235,10 +238,11 @@ clear_stale_ref(void *arg, struct ledger *l)
 /*
  * Create the memtable that follows the active one.
  *
- * References to entries restart at REF_LIMIT, after which an old ledger.newest
- * could match an unrelated entry. Old references are therefore cleared in two
- * steps. The restart clears those outside the active memtable. The next call
- * clears the rest, whose memtable has been flushed by then.
+ * Entries are addressed by 32-bit references, which wrap around at REF_LIMIT.
+ * After a wrap, a ledger's old `newest` reference could point to an unrelated
+ * entry. So the call that wraps clears every `newest` that points outside the
+ * active memtable. The next call does the same, which clears the remaining old
+ * references.
  */
 static struct memtable *
 next_memtable(struct store *s)
@@ -336,8 +340,8 @@ store_ensure_capacity(struct store *s)
 	if (memtable_bytes(s->active) < s->memtable_bytes)
 		return (true);
 	/* During journal replay, flush on this thread. If the disks are full,
-	 * let the memtable grow instead; the journal holds at most two
-	 * memtables' worth of data. */
+	 * let the memtable grow instead. The growth is bounded, because the
+	 * journal holds at most two memtables' worth of data. */
 	if (s->journal == NULL)
 		return (
 		    space_readonly(s->space) || store_flush_active(s, 0) != -1);

@@ -20,8 +20,8 @@
 #include "bk-bookied/table/state.h"
 #include "loop/core/worker.h"
 
-/* A deleted ledger that was fenced stays fenced for 7 days after its last
- * use. */
+/* A fenced ledger stays fenced for this many seconds (7 days) after it is
+ * deleted. Each request that the fence refuses restarts that period. */
 #define STORE_FENCE_RETENTION (INT64_C(7) * 24 * 3600)
 
 /* The size of a buffer for a one-line error description. */
@@ -64,14 +64,14 @@ struct store {
 	struct ledgers *ledgers;
 	bool limbo_all; /* All ledgers are in limbo, even unknown ones. */
 
-	/* The journal. */
+	/* Fields for the journal. */
 	struct journal *journal; /* NULL during replay. */
 	bool sync_scheduled;     /* journal_end_iteration() is scheduled. */
 	uint64_t last_position;  /* Position of the last appended record. */
 	/* Journal position at the last call of ledgers_age(). */
 	uint64_t aged_position;
 
-	/* The memtables. */
+	/* Fields for the memtables. */
 	struct memtable_pool *pool;
 	struct memtable *active;
 	struct memtable *frozen; /* The memtable being flushed, or NULL. */
@@ -95,8 +95,8 @@ struct store {
 	struct store_tasks *tasks;
 	struct store_scrub *scrub;
 	struct store_reads *reads; /* NULL until the storage is open. */
-	bool is_readonly;          /* Set by the operator. */
-	bool was_full; /* The disks were full at the last mode() event. */
+	bool is_readonly; /* The operator has made the bookie read-only. */
+	bool was_full;    /* The disks were full at the last mode() event. */
 	bool has_failed;
 	bool is_closing;
 
@@ -104,7 +104,7 @@ struct store {
 	char torn_file[256];
 };
 
-/* store_state.c */
+/* Functions in store_state.c. */
 
 /* Return the lowest log number whose extents can belong to the ledger. Extents
  * in older logs belong to a deleted ledger with the same id. */
@@ -134,10 +134,10 @@ void store_revive(struct store *s, struct ledger *l);
 void store_make_tombstone(struct store *s, struct ledger *l,
     struct ledger_extra *extra, int64_t until);
 
-/* store_limbo.c */
+/* Functions in store_limbo.c. */
 
-/* Return whether the ledger may have lost entries. l is NULL if it is
- * unknown. */
+/* Return whether this bookie may have lost entries of ledger `l`. Pass NULL for
+ * a ledger that is not in the ledger table. */
 bool store_in_limbo(const struct store *s, const struct ledger *l);
 /* Set or clear the limbo flag of a ledger, or of all ledgers if `ledger_id` is
  * STATE_ALL. Setting the flag of an unknown ledger creates that ledger. The
@@ -150,7 +150,7 @@ void store_limbo_range(struct store *s, int64_t low, int64_t high);
  * flags to the memtable. Return false if memory runs out. */
 bool store_save_limbo(struct store *s);
 
-/* store_change.c */
+/* Functions in store_change.c. */
 
 /* Append a journal record that consists of the ledger id followed by the bytes
  * `rest`. The result is as for journal_append(). */
@@ -170,7 +170,7 @@ bool store_replay_record(void *arg, const struct journal_record *record);
  * state and last entry id. The result is as for store_open(). */
 enum bk_status store_load(struct store *s, char why[STORE_WHY]);
 
-/* store_manifest.c */
+/* Functions in store_manifest.c. */
 
 /* Open the manifest, and check it against the journal segments and against the
  * generation in the metadata store. The result is as for store_open(). */
@@ -181,28 +181,28 @@ int store_manifest_prepare(struct store *s);
 /* Write the manifest's path and the text of errno to `why`, and return
  * BK_ESYS. */
 enum bk_status store_manifest_error(const struct store *s, char why[STORE_WHY]);
-/* Handle the error `status` from a check of the files, which s->verify.why
- * describes. If the error is data loss and accept_damage is set, put all
- * ledgers in limbo and return BK_OK. Otherwise copy the description to `why`
- * and return `status`. */
+/* Handle a failed file check. `status` is the error, and s->verify.why
+ * describes it. If data was lost and accept_damage is set, put all ledgers in
+ * limbo and return BK_OK. Otherwise copy the description to `why` and return
+ * `status`. */
 enum bk_status store_accept_loss(struct store *s, enum bk_status status,
     char why[STORE_WHY]);
 /* Add or update an entry log's record in the manifest, without syncing it. The
  * result is as for manifest_stage(). */
 int store_stage_log(struct store *s, const char *dir, uint32_t number,
     uint64_t bytes, bool is_damaged);
-/* Durably add to the manifest the new entry log that *index covers. Any thread
- * may call this. On failure, release *index, set it to NULL and return -1 with
- * errno set. */
+/* Add a new entry log to the manifest and sync the manifest. *index is the
+ * log's index file. Any thread may call this. On failure, release *index, set
+ * it to NULL and return -1 with errno set. */
 int store_commit_log(struct store *s, struct index **index, uint64_t bytes);
 /* Increment the manifest's generation on the calling thread. This is used when
  * the storage is opened and closed. */
 void store_advance_now(struct store *s);
-/* Increment the manifest's generation in the background, if the journal has
- * been written since the last increment and that increment is not recent. */
+/* Increment the manifest's generation counter in the background. Do nothing if
+ * the last increment was recent, or if nothing has been journaled since. */
 void store_advance_if_due(struct store *s);
 
-/* store_flush.c */
+/* Functions in store_flush.c. */
 
 /* Return NULL if memory runs out. */
 struct store_flush *store_flush_new(struct store *s);
@@ -213,22 +213,23 @@ bool store_ensure_capacity(struct store *s);
 /* Return whether full disks block the flush, so that waiting for memtable space
  * is pointless. */
 bool store_flush_is_stuck(const struct store *s);
-/* Record that a deleted ledger has entries in the frozen memtable; `ref` is the
- * newest of them. If the flush is retried after the deletion is durable, the
- * flush skips those entries. */
+/* Record that a deleted ledger has entries in the memtable that is being
+ * flushed. `ref` is the reference of its newest entry there. A retry of the
+ * flush skips those entries if the deletion is durable by then. */
 void store_flush_exclude(struct store *s, uint32_t ref);
 /* Freeze the active memtable and start to flush it, even if it is not full. No
  * other flush may be in progress. Return false if memory runs out. */
 bool store_freeze(struct store *s);
-/* Flush a memtable on the calling thread; position is as for flush_memtable().
- * Return 0, 1 if the disks are full, or -1. Both failures are logged. */
+/* Flush a memtable on the calling thread. See flush_memtable() for `position`.
+ * Return 0 on success, 1 if the disks are full, or -1 after another error.
+ * Failures are logged. */
 int store_flush_now(struct store *s, const struct memtable *m,
     uint64_t position);
 /* During startup, flush the active memtable with store_flush_now() and replace
  * it with an empty one. */
 int store_flush_active(struct store *s, uint64_t position);
 
-/* store_tasks.c */
+/* Functions in store_tasks.c. */
 
 struct store_tasks *store_tasks_new(struct store *s);
 void store_tasks_free(struct store_tasks *t);
@@ -237,12 +238,12 @@ void task_start_next(struct store *s);
 /* Schedule a search for entry logs that deletions have left unused. */
 void store_reclaim(struct store *s);
 
-/* store_scrub.c */
+/* Functions in store_scrub.c. */
 
 struct store_scrub *store_scrub_new(struct store *s);
 void store_scrub_free(struct store_scrub *c);
 
-/* store_read.c */
+/* Functions in store_read.c. */
 
 struct store_reads *store_reads_new(struct store *s);
 void store_reads_free(struct store_reads *r);
@@ -258,7 +259,7 @@ void store_reads_flushed(struct store *s);
 /* Evict a deleted ledger's extents from the cache. */
 void store_reads_forget(struct store *s, int64_t ledger_id);
 
-/* store.c */
+/* Functions in store.c. */
 
 /* Schedule journal_end_iteration() after an append to the journal. */
 void store_schedule_sync(struct store *s);

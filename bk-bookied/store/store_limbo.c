@@ -142,7 +142,7 @@ store_save_limbo(struct store *s)
 	return (true);
 }
 
-/* Ending limbo. */
+/* Functions that list the ledgers in limbo and take them out of limbo. */
 
 struct collect {
 	int64_t *ids;

@@ -35,7 +35,8 @@ struct list_job {
 static int
 runs_add(struct runs *r, int64_t first, int64_t last)
 {
-	/* Ids usually arrive in ascending or descending order. */
+	/* Extend the last range if the new ids adjoin it. That is the usual
+	 * case, because ids mostly arrive in ascending or descending order. */
 	if (r->n > 0 && r->items[r->n - 1].last + 1 == first) {
 		r->items[r->n - 1].last = last;
 		return (0);
@@ -76,9 +77,9 @@ runs_normalize(struct runs *r)
 	r->n = kept + 1;
 }
 
-/* Add to `runs` the ids of a ledger's entries in memtable `m`, following their
- * chain from newest (*ref) to oldest. On return, *ref is the first reference
- * that is outside `m`. */
+/* Add the ids of a ledger's entries in memtable `m` to `runs`. The entries form
+ * a linked list from newest to oldest, which starts at *ref. On return, *ref is
+ * the first link that points outside `m`. */
 static int
 add_memtable(const struct memtable *m, uint32_t *ref, struct runs *runs)
 {

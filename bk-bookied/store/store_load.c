@@ -27,7 +27,9 @@
 /* An entry log or index file found in a data directory. */
 struct found_file {
 	const char *dir;
-	uint32_t low, high; /* Range of log numbers; equal for a log. */
+	/* The log numbers that an index file covers. For an entry log, both are
+	 * its own number. */
+	uint32_t low, high;
 	uint64_t bytes;
 	/* Offset at which the log's last indexed extent ends. */
 	uint64_t indexed_end;
@@ -83,7 +85,7 @@ fail_file(struct loader *st, const char *dir, const char *name)
 	return (fail_errno(st, path));
 }
 
-/* Listing the directories. */
+/* Functions that list the files in the data directories. */
 
 static int
 found_files_add(struct found_files *f, const struct found_file *item)
@@ -137,7 +139,7 @@ scan_dir(struct loader *st, const char *dir)
 	return (r == 0 ? BK_OK : fail_errno(st, dir));
 }
 
-/* Index files. */
+/* Functions that open the index files. */
 
 /* Sort files by their highest log number, newest first. If those numbers are
  * equal, the file that covers more logs comes first. */
@@ -245,7 +247,7 @@ open_indexes(struct loader *st)
 	return (status);
 }
 
-/* Logs. */
+/* Functions that check and register the entry logs. */
 
 /* Find a log by number among the first `n` elements of st->logs, which must be
  * sorted. */
@@ -271,9 +273,9 @@ sort_logs(struct loader *st)
  * Check an entry log against its manifest record `f`. `log` is NULL if the file
  * was not found.
  *
- * If the log is lost but has an index, only the ledgers in that index are
- * affected. The log then stays in the manifest until no ledger needs it, so
- * that the loss is still detected if the index is lost too.
+ * If a lost log has an index, only the ledgers in that index are affected. The
+ * log's record stays in the manifest until no ledger needs the log. The loss is
+ * thus still detected if the index is lost later.
  */
 static enum bk_status
 check_log(struct loader *st, const struct manifest_file *f,
@@ -298,9 +300,9 @@ check_log(struct loader *st, const struct manifest_file *f,
 		return (BK_OK);
 	if (status == BK_EDAMAGE && is_covered(st, &missing)) {
 		bk_log(BK_LOG_ERROR,
-		    "%s; its ledgers are in limbo until 'bk-ledger "
-		    "replicate' has repaired them; if it already has, the bookie "
-		    "verifies them and no action is needed",
+		    "%s; the ledgers in this entry log are in limbo; run "
+		    "'bk-ledger replicate' to repair them, unless you "
+		    "have already done so",
 		    s->verify.why);
 		if (log != NULL)
 			log->is_lost = true;
@@ -308,9 +310,10 @@ check_log(struct loader *st, const struct manifest_file *f,
 			return (fail_errno(st, missing.dir));
 		return (BK_OK);
 	}
-	/* The log has no index. Leave its damage to the index rebuild, which
-	 * will find it. The rebuild would not notice a different log under the
-	 * same name, so a checksum seed that differs counts as data loss. */
+	/* The log has no index. Rebuilding the index will detect any
+	 * corruption, so do not report it here. A different checksum seed,
+	 * however, means that the file was replaced by another log. The rebuild
+	 * would miss that, so treat it as data loss. */
 	if (status == BK_EDAMAGE && log != NULL &&
 	    (entrylog_seed(log->dir, log->low, &seed) == -1 || seed == f->seed))
 		return (BK_OK);
@@ -379,10 +382,10 @@ rebuild(struct loader *st, struct found_file *log)
 	return (mark_replaced(st, ix) == 0 ? BK_OK : fail_errno(st, log->dir));
 }
 
-/* Look for damage after a log's last indexed extent. An index that was rebuilt
- * from a damaged log ends before the damage, and only the manifest records that
- * the index is incomplete. The scan is therefore needed only if the log's
- * manifest record is missing or untrustworthy. */
+/* Scan the part of an entry log after its last indexed extent for damage. An
+ * index that was rebuilt from a damaged log omits the extents after the damage.
+ * The manifest normally records such damage, so the scan is skipped if the
+ * log's manifest record can be trusted. */
 static int
 check_unindexed(const struct store *s, struct found_file *log)
 {
@@ -419,9 +422,9 @@ adopt_log(struct store *s, struct found_file *log)
 	    log->is_damaged));
 }
 
-/* Add the logs that the manifest does not list yet. A crash or an older version
- * of the bookie can leave such logs. On a full disk, a later start adds
- * them. */
+/* Add to the manifest the entry logs that it does not list yet. A crash or an
+ * older version of the bookie can leave such logs. If the disk is full, leave
+ * them for the next start. */
 static enum bk_status
 adopt_logs(struct loader *st)
 {
@@ -464,7 +467,7 @@ register_logs(struct loader *st)
 	return (status);
 }
 
-/* Ledgers. */
+/* Functions that load the ledgers from the index files. */
 
 static enum bk_status
 load_states(struct loader *st, const struct index *ix, bool *seen_all)

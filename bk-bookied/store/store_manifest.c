@@ -46,8 +46,9 @@ store_accept_loss(struct store *s, enum bk_status status, char why[STORE_WHY])
 	return (BK_OK);
 }
 
-/* Verify the journal segments in the manifest. If the operator accepts the loss
- * of one, mark it as damaged, so that it is never recycled. */
+/* Verify the journal segments that the manifest lists. If a segment is lost and
+ * accept_damage is set, mark that segment as damaged, so that it is never
+ * recycled. */
 static enum bk_status
 check_segments(struct store *s, char why[STORE_WHY])
 {
@@ -75,7 +76,7 @@ store_manifest_open(struct store *s, uint64_t min_generation,
 	enum bk_status status = verify_open(v, &s->manifest);
 
 	/* Sync the manifest and its directory, because the previous process may
-	 * have been killed before it did. */
+	 * have been killed before syncing them. */
 	if (s->manifest != NULL &&
 	    (manifest_sync(s->manifest) == -1 ||
 		disk_sync_dir(s->dirs[0]) == -1))
@@ -155,8 +156,9 @@ store_commit_log(struct store *s, struct index **index, uint64_t bytes)
 	error = errno;
 	index_unref(*index);
 	*index = NULL;
-	/* The caller retries after these errors, possibly in another directory,
-	 * so remove the log and its index. */
+	/* If the disk is full or memory or descriptors ran out, remove the log
+	 * and its index. The caller will write them again, possibly in another
+	 * directory. */
 	filename_index(name, number, number);
 	if ((disk_is_full(error) || disk_is_exhausted(error)) &&
 	    disk_remove(dir, name) == 0)

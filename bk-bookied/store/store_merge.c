@@ -58,9 +58,10 @@ merge_run(struct bk_job *job)
 		remove_inputs(&m->merge);
 }
 
-/* Forget old deletions after a merge that included the oldest index file. No
- * index then refers to the extents of those deleted ledgers. Drop each expired
- * tombstone, and clear `min_log` of each ledger that was recreated. */
+/* Call this after a merge that included the oldest index file. No index then
+ * lists the extents of the ledgers that were deleted before the merge. So drop
+ * their expired tombstones, and clear `min_log` of those that were
+ * recreated. */
 static void
 drop_tombstones(struct store *s, const struct merging *m)
 {
@@ -110,8 +111,8 @@ install_merged(struct store *s, const struct merging *m)
 {
 	struct fileset *set = fileset_with(s->set, m->merged);
 
-	/* If memory runs out, keep using the input files. They are deleted, but
-	 * still open. */
+	/* If memory runs out, keep using the merge's input files. They have
+	 * been unlinked, but their descriptors are still open. */
 	if (set == NULL)
 		return;
 	fileset_unref(s->set);

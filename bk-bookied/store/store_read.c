@@ -16,7 +16,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define WAITING_MAX 16384 /* More queued reads fail with BK_ETOOMANY. */
+/* Limit on queued reads. Further reads fail with BK_ETOOMANY. */
+#define WAITING_MAX 16384
 #define IDLE_AFTER (10 * BK_SECOND)
 
 /* A queued read. */
@@ -35,7 +36,7 @@ struct read_job {
 	struct bk_job job;
 	struct store *s;
 	UT_hash_handle hh;
-	uint64_t key; /* Twice the ledger id, plus 1 if urgent. */
+	uint64_t key; /* Hash key: 2 * ledger_id, plus 1 for urgent reads. */
 	int64_t ledger_id;
 	/* Queued reads; the job is serving the first. */
 	struct waiter_list waiters;
@@ -52,7 +53,9 @@ struct store_reads {
 	struct cache *cache;
 	struct bk_timer *idle_timer;
 	size_t nwaiting;
-	bool was_used; /* An extent was loaded since the idle timer was set. */
+	/* An extent was loaded since `idle_timer` was set. If none was, the
+	 * timer clears the cache. */
+	bool was_used;
 };
 
 static void
@@ -108,7 +111,7 @@ store_reads_forget(struct store *s, int64_t ledger_id)
 	cache_evict_ledger(s->reads->cache, ledger_id);
 }
 
-/* Filling in results. */
+/* Functions that fill in and release the result of a read. */
 
 static void
 result_status(struct store_entry *entry, enum bk_status status)
@@ -152,9 +155,9 @@ store_entry_release(struct store_entry *entry)
 /* The sources of an entry, in search order. Each from_*() function returns true
  * if it has filled in *entry. */
 
-/* Fail a read without any search if the ledger is unknown or the entry id is
- * beyond its last entry. Return true if *entry holds such a failure. An
- * *entry_id of -1 is first replaced by the ledger's last entry id. */
+/* Check a read against the ledger's in-memory state. If the ledger is unknown
+ * or the entry id is out of range, store an error in *entry and return true. If
+ * *entry_id is -1, replace it by the ledger's last entry id. */
 static bool
 from_ledger(const struct store *s, const struct ledger *l, int64_t *entry_id,
     struct store_entry *entry)
@@ -233,8 +236,9 @@ result_lookup(struct store *s, const struct ledger *l,
     const struct lookup *lookup, enum lookup_result result,
     struct loaded_extent *found, struct store_entry *entry)
 {
-	/* Put the affected ledgers in limbo. That visits every ledger, so do
-	 * not repeat it once `l` is in limbo. */
+	/* If the lookup found damage, put the affected ledgers in limbo. Skip
+	 * this if `l` is already in limbo, because store_limbo_range() scans
+	 * the whole ledger table. */
 	if (lookup->is_damaged && !l->limbo)
 		store_limbo_range(s, lookup->damage.low, lookup->damage.high);
 	if (result == LOOKUP_FOUND)
@@ -316,7 +320,7 @@ store_find(struct store *s, const struct ledger *l, int64_t entry_id,
 		entry->status = BK_EIO;
 }
 
-/* Reads on the reader thread. */
+/* Functions that queue and run disk reads on the reader thread. */
 
 static void read_job_done(struct bk_job *job);
 
@@ -383,8 +387,8 @@ serve_first(struct read_job *g)
 	waiter_complete(g, w, &entry);
 }
 
-/* Complete the queued reads that need no disk access. Stop at the first that
- * does, and start its disk read. */
+/* Complete queued reads in order while they need no disk access. Start a disk
+ * read for the first one that needs the disk. */
 static void
 serve_others(struct read_job *g)
 {

@@ -10,8 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* After counting the live data, wait this many times as long as the count took
- * before counting again. */
+/* The pause between two counts of the live data is this many times the duration
+ * of the last count. */
 #define COUNT_SHARE 20
 
 struct counting {
@@ -122,7 +122,7 @@ task_start_count(struct store *s)
 	return (false);
 }
 
-/* Removing logs that were replaced. */
+/* The task that removes the entry logs that compaction has replaced. */
 
 struct dropping {
 	struct task task; /* This member must be the first. */

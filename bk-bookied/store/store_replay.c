@@ -149,9 +149,9 @@ store_replay_record(void *arg, const struct journal_record *record)
 	case JOURNAL_REMOVE:
 		return (replay_remove(s, ledger_id, bk_cursor_u8(&r) == 1));
 	case JOURNAL_LIMBO:
-		/* Ignore a record that was already flushed. Startup can put
-		 * ledgers in limbo without a journal record, and an older
-		 * record must not undo that. */
+		/* Ignore a record that was already flushed. Damage found during
+		 * this startup may have put the ledger in limbo, and an old
+		 * record must not clear that flag. */
 		if (record->is_flushed)
 			return (true);
 		return (

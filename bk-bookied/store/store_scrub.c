@@ -34,7 +34,7 @@ struct store_scrub {
 	 * and then the index files. */
 	size_t nlogs, at;
 	struct scrub part;
-	uint64_t bytes; /* Size of the current step. */
+	uint64_t bytes; /* Bytes to verify in the current step. */
 	int result, error;
 	bool is_busy; /* A step is running on the writer thread. */
 	bool is_requested;
@@ -56,7 +56,7 @@ scrub_run(struct bk_job *job)
 	c->error = errno;
 }
 
-/* Running a pass. */
+/* Functions that run a scrub pass. */
 
 static void
 select_file(struct store_scrub *c)

@@ -22,12 +22,13 @@ bool
 store_was_removed(const struct store *s, const struct ledger *l,
     uint32_t min_log)
 {
-	/* Deleting a ledger raises its min_log. A merge may lower the value, so
-	 * a decrease does not indicate a deletion. */
+	/* Deleting a ledger raises its min_log, so an increase reveals a
+	 * deletion. A decrease does not, because an index merge can reset
+	 * min_log to 0. */
 	return (l == NULL || l->deleted || store_min_log(s, l) > min_log);
 }
 
-/* Saving and loading states. */
+/* Functions that save and load ledger states. */
 
 static void
 state_of(const struct store *s, const struct ledger *l,
@@ -131,7 +132,7 @@ store_revive(struct store *s, struct ledger *l)
 		extra->fenced_until = 0;
 }
 
-/* Removal. */
+/* Functions that delete a ledger. */
 
 /* Discard the ledger's entries in the active memtable. The frozen memtable may
  * be in use by a flush, so its entries are discarded only if that flush is

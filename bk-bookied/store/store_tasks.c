@@ -131,7 +131,8 @@ store_tasks_new(struct store *s)
 	if (t == NULL)
 		return (NULL);
 	t->s = s;
-	/* The delay lets one count of live data cover several deletions. */
+	/* Wait a second before recounting the live data, so that several ledger
+	 * deletions share one count. */
 	t->count_pause = BK_SECOND;
 	t->count = bk_timer_new(s->loop, count_is_due, t);
 	t->compact = bk_timer_new(s->loop, task_compact_due, t);

@@ -17,23 +17,24 @@ struct compacting;
 struct store_tasks {
 	struct store *s;
 	bool is_busy; /* A task is in progress. */
-	/* Merging. */
-	/* Index files up to this log number are not merged until the next
-	 * start, because one of them is damaged. */
+	/* Fields for index merges. */
+	/* If an index file is damaged, the highest log number to exclude from
+	 * merges. The exclusion lasts until the bookie restarts. */
 	uint32_t bad_high;
-	/* Counting live data and removing unused logs. */
+	/* Fields for the task that counts live data and removes unused logs. */
 	struct bk_timer *count;
 	/* Delay before the live data is counted again, in ns. */
 	int64_t count_pause;
 	bool count_requested, count_due;
-	int count_error; /* The errno of the last count, or 0. */
-	/* Compaction. */
+	/* The errno of the last attempt to count live data, or 0. */
+	int count_error;
+	/* Fields for compaction. */
 	/* Timer for the next compaction step, or for the end of a pause. */
 	struct bk_timer *compact;
-	/* Live data per log at the last count. Logs compacted since then have
-	 * size 0. */
+	/* The most recently counted live data of each entry log. A log that was
+	 * compacted after that count has its size set to 0. */
 	struct usage usage;
-	uint64_t rate; /* Bytes per second; 0 is unlimited. */
+	uint64_t rate; /* Compaction limit in bytes/s; 0 is unlimited. */
 	int64_t paused_until;
 	int64_t retry_at;   /* Earliest retry after a failure. */
 	uint32_t number;    /* Number reserved for the output log, or 0. */
@@ -75,8 +76,8 @@ void task_end(struct task *c);
 bool task_start_merge(struct store *s);
 bool task_start_count(struct store *s);
 bool task_start_compact(struct store *s);
-/* The compaction timer's callback, and the destructor of the compaction
- * state. */
+/* task_compact_due() is the callback of the compaction timer.
+ * task_compact_free() frees the compaction state. */
 void task_compact_due(void *arg);
 void task_compact_free(struct store_tasks *t);
 /* Start a task that removes the given logs. Return whether it was started. */

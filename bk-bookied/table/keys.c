@@ -50,7 +50,7 @@ keys_free(struct keys *k)
 	free(k);
 }
 
-/* Make sure that both arrays can hold one more key number. */
+/* Make room for one more key in the arrays `by_number` and `unused`. */
 static int
 grow(struct keys *k)
 {

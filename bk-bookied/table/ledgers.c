@@ -15,13 +15,15 @@
 #include <stdlib.h>
 
 #define SEGMENT_SLOTS 1024
-#define SEGMENT_FULL 800 /* A segment is split at this many ledgers. */
-#define DEPTH_MAX 26     /* Limit on the directory's depth. */
+/* A segment is split when it holds this many ledgers. */
+#define SEGMENT_FULL 800
+#define DEPTH_MAX 26 /* Limit on the directory's depth. */
 #define LAC_IN_EXTRA INT32_MIN
 #define CACHE_LINE 64
 
 struct segment {
-	unsigned depth; /* Number of top hash bits that its ledgers share. */
+	/* Number of leading hash bits that all ledgers in the segment share. */
+	unsigned depth;
 	unsigned n;
 	_Alignas(CACHE_LINE) struct ledger slots[SEGMENT_SLOTS];
 };
@@ -86,7 +88,8 @@ ledgers_free(struct ledgers *t)
 		HASH_DEL(t->extra, extra);
 		free(extra);
 	}
-	/* Directory elements that share a segment are adjacent. */
+	/* Free each segment once. Directory elements that point to the same
+	 * segment are adjacent. */
 	for (size_t i = 0; t->directory != NULL && i < (size_t)1 << t->depth;
 	     i++) {
 		if (t->directory[i] != last) {
@@ -370,7 +373,8 @@ put_lac(struct ledgers *t, struct ledger *l, int64_t lac)
 		l->lac_gap = (int32_t)gap;
 		return;
 	}
-	/* If the allocation fails, the LAC reads as -1, which is safe. */
+	/* If the allocation below fails, ledgers_lac() returns -1. That is
+	 * safe, because the LAC may always be too low. */
 	l->lac_gap = LAC_IN_EXTRA;
 	extra = ledgers_extra_create(t, l);
 	if (extra != NULL)

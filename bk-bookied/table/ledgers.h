@@ -24,13 +24,14 @@ struct ledger {
 	int64_t id;         /* -1 marks a free slot. */
 	int64_t last_entry; /* Highest stored entry id, or -1. */
 	/* `last_entry` minus the last add confirmed (LAC). If the difference
-	 * does not fit, this holds a marker, and the LAC is in struct
-	 * ledger_extra. */
+	 * does not fit in 32 bits, this is LAC_IN_EXTRA and struct ledger_extra
+	 * holds the LAC. */
 	int32_t lac_gap;
 	/* Low 32 bits of the journal position of the last change; see
 	 * ledger_changed_at(). */
 	uint32_t changed;
-	/* Reference of the ledger's newest entry in a memtable. */
+	/* Location of the ledger's newest entry in a memtable; see
+	 * memtable_at(). */
 	uint32_t newest;
 	/* Master key number (see keys.h), or 0 if unknown. */
 	uint32_t key : 28;
@@ -47,8 +48,8 @@ struct ledger_extra {
 	int64_t lac; /* The LAC, if it does not fit in lac_gap. */
 	/* Unix time until which a deleted ledger stays fenced. */
 	int64_t fenced_until;
-	/* Extents in lower-numbered logs belong to a deleted ledger with the
-	 * same id. */
+	/* Ignore this ledger's extents in entry logs numbered below this. They
+	 * were written before the ledger was deleted. */
 	uint32_t min_log;
 	uint8_t packet_len; /* Length of the explicit-LAC packet, or 0. */
 	uint8_t packet[BK_LAC_PACKET_MAX];
@@ -101,9 +102,9 @@ bool ledgers_raise_lac(struct ledgers *t, struct ledger *l, int64_t lac);
 /* Raise last_entry to entry_id, if that is higher. */
 void ledgers_raise_last(struct ledgers *t, struct ledger *l, int64_t entry_id);
 
-/* Keep the 32-bit `changed` fields from wrapping around. Each ledger whose last
- * change is durable gets the position `synced`. Call this once the journal is
- * open, and then at least every 2^31 journal positions. */
+/* Set each ledger's `changed` field to `synced` if its last change is durable.
+ * This keeps the 32-bit field from wrapping around. Call this once the journal
+ * is open, and then at least every 2^31 journal positions. */
 void ledgers_age(struct ledgers *t, uint64_t filling, uint64_t synced);
 
 /* Return the journal position of the ledger's last change. If that change is

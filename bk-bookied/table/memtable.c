@@ -26,7 +26,7 @@
 #define BIG (CHUNK / 4)
 #define SLOTS_MIN 1024
 #define NO_CHUNK UINT32_MAX
-/* Consecutive entry ids whose hash slots share a cache line. */
+/* This many consecutive entry ids hash to slots in the same cache line. */
 #define NEIGHBOURS 8
 #define PREFETCH_CELLS 8 /* How many entries ahead collect() prefetches. */
 
@@ -35,7 +35,8 @@
 #define CELL_STATE (1U << 31)
 
 struct cell {
-	uint32_t len; /* Length of bytes[], plus CELL_DEAD and CELL_STATE. */
+	/* Length of bytes[], ORed with the flags CELL_DEAD and CELL_STATE. */
+	uint32_t len;
 	uint32_t previous; /* Reference of the ledger's previous entry. */
 	uint8_t bytes[];
 };
@@ -70,7 +71,7 @@ struct memtable {
 	uint8_t *big; /* Memory reserved for the next entry larger than BIG. */
 	size_t big_size;
 	struct slot *slots;
-	uint32_t nslots; /* A power of two. */
+	uint32_t nslots; /* Size of the hash table; a power of two. */
 	uint32_t nentries;
 	uint32_t nstates;
 	size_t bytes;
@@ -201,7 +202,7 @@ memtable_count(const struct memtable *m)
 	return ((size_t)m->nentries + m->nstates);
 }
 
-/* The arena. */
+/* Functions that allocate memory for entries and ledger states. */
 
 static struct cell *
 cell_at(const struct memtable *m, uint32_t ref)
@@ -257,9 +258,9 @@ reserve(struct memtable *m, size_t size)
 	return (0);
 }
 
-/* Add the memory that reserve_big() allocated for one large entry to m->chunks,
- * and return the entry's reference. References are byte offsets divided by
- * UNIT, so the allocation occupies one array element per CHUNK bytes. */
+/* Add the buffer that reserve_big() allocated for a large entry to m->chunks,
+ * and return the entry's reference. cell_at() assumes that each array element
+ * covers CHUNK bytes, so a larger buffer takes several elements. */
 static uint32_t
 place_big(struct memtable *m)
 {
@@ -286,7 +287,8 @@ place_small(struct memtable *m, size_t size)
 	return (ref);
 }
 
-/* Copy bytes into previously reserved space, and return the reference. */
+/* Copy an entry or a ledger state into the space that reserve() set aside.
+ * Return the reference with which cell_at() finds the copy. */
 static uint32_t
 cell_new(struct memtable *m, struct bk_bytes bytes, uint32_t bits,
     uint32_t previous)
@@ -303,7 +305,7 @@ cell_new(struct memtable *m, struct bk_bytes bytes, uint32_t bits,
 	return (ref);
 }
 
-/* The hash table. */
+/* Functions that maintain and search the hash table. */
 
 static uint32_t
 tag_of(const struct memtable *m, int64_t ledger_id, int64_t entry_id)
@@ -475,11 +477,11 @@ memtable_discard(struct memtable *m, uint32_t ref)
 	cell->len |= CELL_DEAD;
 }
 
-/* Sorted listings for the flush. */
+/* Functions that list the contents in sorted order for a flush. */
 
-/* Fill `items` with the entries (`bits` is 0) or the ledger states (`bits` is
- * CELL_STATE), and return their count. Items of up to BIG bytes are listed in
- * insertion order. */
+/* List the memtable's entries in `items` if `bits` is 0, or its ledger states
+ * if `bits` is CELL_STATE. Return the number of items. They are in insertion
+ * order, except for items larger than BIG. */
 static size_t
 collect(const struct memtable *m, uint32_t bits, struct memtable_item *items)
 {

@@ -27,9 +27,9 @@ struct memtable_pool;
 struct memtable_pool *memtable_pool_new(void);
 void memtable_pool_free(struct memtable_pool *pool);
 
-/* Create a memtable that will be flushed to entry log `number`. The references
- * of its items start at `base`, which is either memtable_end() of the previous
- * memtable or memtable_base_first(). Return NULL with errno ENOMEM on
+/* Create a memtable that will be flushed to entry log `number`. Its items are
+ * addressed by references, which start at `base`. Pass memtable_end() of the
+ * previous memtable, or memtable_base_first(). Return NULL with errno ENOMEM on
  * failure. */
 struct memtable *memtable_new(struct memtable_pool *pool, uint32_t number,
     uint32_t base);
@@ -43,9 +43,9 @@ void memtable_renumber(struct memtable *m, uint32_t number);
 /* Return the first reference after this memtable's range, to pass to
  * memtable_new() as `base`. */
 uint32_t memtable_end(const struct memtable *m);
-/* Return the bytes in use, and the number of entries and states. The unused
- * part of the last 1 MiB chunk is not counted, so that a memtable with one
- * entry does not appear full. */
+/* memtable_bytes() returns the memory in use, and memtable_count() the number
+ * of entries and states. The unused part of the last 1 MiB chunk is not
+ * counted, so that a memtable with one entry does not appear full. */
 size_t memtable_bytes(const struct memtable *m);
 size_t memtable_count(const struct memtable *m);
 /* Return the bytes occupied by entries that memtable_discard() removed. */
@@ -69,7 +69,8 @@ enum memtable_status memtable_prepare(struct memtable *m, int64_t ledger_id,
  * ledger's newest entry so far. */
 uint32_t memtable_put(struct memtable *m, const struct memtable_slot *target,
     struct bk_bytes entry, uint32_t previous);
-/* Replace the entry that memtable_prepare() found, if the lengths are equal. */
+/* Overwrite the existing entry that memtable_prepare() found. Do nothing if
+ * `entry` has a different length. */
 void memtable_overwrite(struct memtable *m, const struct memtable_slot *target,
     struct bk_bytes entry);
 /* Reserve memory for one ledger state of len bytes. Return -1 on failure. */
@@ -83,11 +84,12 @@ struct bk_bytes memtable_find(const struct memtable *m, int64_t ledger_id,
 void memtable_prefetch(const struct memtable *m, int64_t ledger_id,
     int64_t entry_id);
 
-/* Return whether ref belongs to this memtable. */
+/* Return whether the item reference `ref` points into this memtable. */
 bool memtable_holds(const struct memtable *m, uint32_t ref);
 /* Return the entry or state at ref. Its data is NULL if it was discarded. */
 struct bk_bytes memtable_at(const struct memtable *m, uint32_t ref);
-/* Return the reference of the same ledger's previously added entry. */
+/* Return the reference of the entry that was added to the same ledger just
+ * before the entry at `ref`. */
 uint32_t memtable_previous(const struct memtable *m, uint32_t ref);
 /* Discard an entry of a deleted ledger. The writer thread must not be reading
  * the memtable. */
@@ -97,7 +99,7 @@ void memtable_discard(struct memtable *m, uint32_t ref);
 struct memtable_item {
 	uint64_t ledger_id;
 	uint64_t entry_id;
-	uint32_t ref; /* See memtable_at(). */
+	uint32_t ref; /* Pass this to memtable_at() to get the item. */
 };
 
 /* List all entries, sorted by ledger id and entry id, or the newest state of

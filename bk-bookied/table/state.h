@@ -17,16 +17,16 @@
 #include <stdint.h>
 
 struct ledger_state {
-	/* The ledger, or STATE_ALL for the state whose `limbo` flag applies to
-	 * all ledgers. */
+	/* The ledger id. The special id STATE_ALL means that the `limbo` flag
+	 * applies to all ledgers. */
 	int64_t ledger_id;
 	uint32_t log; /* The entry log that holds this state. */
-	/* Extents in lower-numbered logs belong to a deleted ledger with this
-	 * id. */
+	/* Ignore this ledger's extents in entry logs numbered below this. They
+	 * were written before the ledger was deleted. */
 	uint32_t min_log;
 	bool fenced;
 	bool limbo;
-	bool deleted; /* The state is a tombstone. */
+	bool deleted; /* The ledger was deleted. */
 	bool has_key; /* The master key is known. */
 	/* Unix time until which a deleted ledger stays fenced. */
 	int64_t fenced_until;

@@ -13,7 +13,9 @@ struct tombstone {
 	int64_t ledger_id;
 	/* The ledger's extents in logs numbered below this are deleted. */
 	uint32_t min_log;
-	bool is_expired; /* The tombstone itself may be dropped. */
+	/* The ledger is still deleted and has no unexpired fence, so a merge
+	 * may drop the tombstone. */
+	bool is_expired;
 };
 
 struct tombstones {
