@@ -59,7 +59,7 @@ list_print(struct bk_buf *out)
 	bk_buf_consume(out, bk_buf_len(out));
 }
 
-/* Listing hubs. */
+/* Functions that list the hubs. */
 
 static void
 put_hub(const struct options *o, const struct bk_hub_info *h, uint32_t shards,
@@ -183,7 +183,8 @@ list_hubs(const struct options *o)
 	enum bk_status status = bk_session_open(&config, &s);
 
 	if (status == BK_ENONODE)
-		return (EX_OK); /* The cluster does not exist yet. */
+		/* The cluster does not exist yet, so the list is empty. */
+		return (EX_OK);
 	if (status != BK_OK)
 		return (bk_status_exit(status));
 	hubs = bk_hub_list_new(&s->tree, bk_await_done, NULL, &listed);
@@ -203,7 +204,7 @@ list_hubs(const struct options *o)
 		bk_session_fail(status, "cannot read the list of hubs"));
 }
 
-/* Querying hubs. */
+/* Functions that query hubs. */
 
 static void
 on_response(void *arg, enum bk_status status, const struct bk_hub_response *r)
@@ -302,7 +303,7 @@ list_each(const struct options *o, struct query *a, list_hub_fn *fn, void *arg)
 		bk_session_fail(status, "cannot list %s", o->list));
 }
 
-/* Listing one topic. */
+/* Functions that list one topic. */
 
 static void
 put_sub(const struct options *o, const struct bk_hub_topic_state *t,

@@ -18,8 +18,8 @@
 
 /* The status of one remote region, summed over the hubs queried so far. */
 struct region_total {
-	/* Summed counters. Its name and state are unused; see the fields
-	 * below. */
+	/* The summed counters. all.name and all.state are unused; the fields
+	 * below hold those strings. */
 	struct region_status all;
 	char name[BK_REGION_NAME_MAX + 1];
 	char state[256];

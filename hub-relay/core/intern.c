@@ -30,9 +30,9 @@
  * With 10^7 strings, one resize then moves only 10^4 of them. */
 #define PARTS 1024
 #define CELL_HEAD 2
-/* A cell's length byte has this value if the text is allocated separately. */
+/* A string's length byte has this value if its text is allocated separately. */
 #define LONG_TEXT 255
-/* A cell's reference count has one byte. When the count overflows, this many
+/* A string's reference count has one byte. When the count overflows, this many
  * references move to a separate hash table. */
 #define CARRY 128
 /* Reference count of a string whose true count was lost for lack of memory.
@@ -57,7 +57,8 @@ struct intern_table {
 	struct table table;
 	uint8_t **chunks;
 	uint32_t nchunks;
-	/* Offset of the never-used space in `chunks`, in units of 4 bytes. */
+	/* Offset in `chunks` of the first space that has never been allocated,
+	 * in units of 4 bytes. */
 	uint32_t next;
 	/* Head of the free list for each cell size, or 0 if that list is
 	 * empty. */
@@ -139,7 +140,7 @@ intern_free(struct intern_table *n)
 	free(n);
 }
 
-/* Cell allocation. */
+/* Functions that allocate storage for strings. */
 
 static uint32_t
 cell_units(size_t len)
@@ -211,7 +212,8 @@ put_long_text(struct intern_table *n, uint8_t *cell, struct bk_bytes text)
 	return (0);
 }
 
-/* Free a cell and its separately allocated text, if it has one. */
+/* Free the storage of an interned string, including any separately allocated
+ * text. */
 static void
 destroy_cell(struct intern_table *n, uint32_t number)
 {
@@ -253,7 +255,7 @@ add_string(struct intern_table *n, struct bk_bytes text)
 	return (number);
 }
 
-/* Reference counting. */
+/* Functions that count the references to strings. */
 
 uint32_t
 intern_string(struct intern_table *n, struct bk_bytes text)
@@ -304,8 +306,9 @@ carry(struct intern_table *n, uint32_t number)
 	return (true);
 }
 
-/* Take back CARRY of the references that did not fit into a string's one-byte
- * count. Return false if there are none. */
+/* Remove CARRY references from the string's overflow count, so that the caller
+ * can add them to the one-byte count. Return false if the string has no
+ * overflow count. */
 static bool
 borrow(struct intern_table *n, uint32_t number)
 {
@@ -336,7 +339,8 @@ intern_unref(struct intern_table *n, uint32_t number)
 {
 	uint8_t *refs = cell_at(n, number);
 
-	/* A string whose reference count was lost is never freed. */
+	/* UNCOUNTED means that an allocation failure made the reference count
+	 * unknown. Such a string is never freed. */
 	if (*refs == UNCOUNTED || --*refs > 0)
 		return;
 	if (borrow(n, number)) {

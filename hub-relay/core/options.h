@@ -11,7 +11,9 @@
 
 struct options {
 	const char *advertise; /* HOST or HOST:PORT */
-	const char *region; /* region name; NULL accepts the cluster's region */
+	/* Region name, or NULL to use the name that is stored in the
+	 * cluster. */
+	const char *region;
 	struct bk_opt_list peers; /* remote regions; see remote.h */
 	/* HOST:PORT at which remote regions reach this hub. */
 	const char *peer_address;

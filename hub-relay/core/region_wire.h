@@ -33,8 +33,8 @@ struct region_msg {
 	uint32_t nshards;
 	/* FOLLOW: the epoch in which the requesting hub owns its shard. */
 	uint64_t epoch;
-	/* In a FOLLOW: the source region's instance id when the requesting
-	 * region last read from it. */
+	/* In a FOLLOW request: the instance id that the source region had when
+	 * the requesting region last read from it. */
 	struct bk_bytes source;
 	/* A position in the source's log. Ledger 0 means no position. */
 	uint32_t ledger, entry;
@@ -57,8 +57,8 @@ enum bk_status region_msg_decode(struct bk_bytes bytes, struct region_msg *r);
 struct region_item {
 	struct bk_bytes topic;
 	struct bk_bytes message; /* in a stream frame: an encoded Message */
-	/* In an INTEREST: the id, in the source region, of the topic's last
-	 * message that the requester has stored. */
+	/* In an INTEREST request: the topic's last message that the requester
+	 * has stored, identified by its id in the source region. */
 	uint64_t last;
 	bool removed; /* in an INTEREST: stop sending this topic */
 };
@@ -77,7 +77,8 @@ struct region_status {
 	uint64_t received;     /* messages stored from the region */
 	uint64_t repeated;     /* duplicate messages received from the region */
 	uint64_t sent;         /* messages sent to the region */
-	/* How long the region has lacked messages that were published here. */
+	/* For how long the remote region has been missing messages that were
+	 * published in this region. */
 	int64_t lag_ms;
 	/* At most this many messages were never sent to the region, because it
 	 * lagged beyond the retention limits. */

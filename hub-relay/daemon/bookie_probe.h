@@ -18,9 +18,10 @@ struct bookie_probe {
 	bool warned;  /* the lack of bookies has been logged */
 };
 
-/* Probe all bookies repeatedly until as many as the ack quorum accept this hub.
- * Then call serve(arg) once from the event loop. `b` must stay valid as long as
- * the hub's session. Return 0, or -1 when out of memory. */
+/* Probe all bookies repeatedly until enough of them for an ack quorum accept
+ * this hub's requests. Then call serve(arg) once from the event loop. `b` must
+ * stay valid as long as the hub's session. Return 0, or -1 when out of
+ * memory. */
 int bookie_probe_start(struct bookie_probe *b, struct hub *hub,
     void (*serve)(void *arg), void *arg);
 /* Stop probing. This is also safe on a zeroed struct. */

@@ -18,7 +18,7 @@
 struct direction {
 	int from, to;
 	uint8_t bytes[65536];
-	size_t begin, end; /* range of bytes that is not written yet */
+	size_t begin, end; /* range of the buffer that is not written yet */
 	bool input_closed;
 };
 

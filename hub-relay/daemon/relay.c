@@ -31,7 +31,7 @@
 #define STOP_LIMIT (2 * BK_SECOND)
 #define IDLE_CHECK_MAX BK_SECOND
 
-/* Shutdown. */
+/* Functions that shut the hub down. */
 
 static void
 connections_ended(void *arg)
@@ -186,6 +186,14 @@ on_failed(void *arg, enum bk_status status)
 	stop(r);
 }
 
+/*
+ * Return the reason that GET /ready reports, or NULL if the hub is ready.
+ *
+ * The fixed reason texts here and in ownership_problem() are part of the hub's
+ * output, and so are the texts in region/ and network/request.c that
+ * --list regions prints as a region's state. Scripts may compare these texts,
+ * so they must keep their wording.
+ */
 static const char *
 not_ready_reason(void *arg)
 {
@@ -200,7 +208,7 @@ not_ready_reason(void *arg)
 
 const struct bk_web_pages relay_pages = {relay_metrics, not_ready_reason};
 
-/* Signals. */
+/* Functions that handle signals. */
 
 static void
 print_metrics(struct relay *r)

@@ -180,7 +180,7 @@ watch_signals(struct relay *r)
 		0);
 }
 
-/* Opening the region. */
+/* Functions that open the region. */
 
 /* Wait for a call to the metadata store; give up after REGION_LIMIT. */
 static enum bk_status
@@ -306,7 +306,7 @@ set_remotes(struct relay *r)
 	return (relay_set_remotes(r, r->options));
 }
 
-/* The hub's identity and addresses. */
+/* Functions that determine the hub's identity and addresses. */
 
 static int
 find_address(struct relay *r)
@@ -374,7 +374,7 @@ init_self(struct relay *r)
 	return (find_address(r));
 }
 
-/* Starting the server. */
+/* Functions that start the server. */
 
 size_t
 relay_connections(const struct options *o)

@@ -172,8 +172,8 @@ deliver_tick(struct deliver *d)
 	}
 }
 
-/* Send a message that was read for one session to the other lagging sessions
- * that need it next. This saves them the read. */
+/* Send a message that was just read from the log to other lagging sessions
+ * whose next message it is. Those sessions then need not read it themselves. */
 static void
 share_message(const struct deliver *d, const struct record *m)
 {
@@ -236,9 +236,9 @@ read_next(struct sub_session *a)
 }
 
 /* End a catch-up that has reached the end of the index. If the topic's newest
- * messages were not found, report them as lost now, because no later message
- * will reveal the gap. Messages that are still being written are not in the
- * index yet, and must not be reported. */
+ * messages were not in the index, report them as lost now; a gap is otherwise
+ * noticed only when a later message is sent. Do not report messages that are
+ * still being written, since they are not indexed yet. */
 static void
 finish(struct sub_session *a)
 {

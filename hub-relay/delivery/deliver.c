@@ -131,8 +131,9 @@ release_resources(struct sub_session *a)
 	a->filter = NULL;
 }
 
-/* Attaching counts as a delivery attempt. Undo that if the subscriber detaches
- * with no unacknowledged messages, because it never received the next one. */
+/* Each attach counts as an attempt to deliver the first unconsumed message. If
+ * the subscriber detaches without having been sent that message, take the
+ * attempt off the count. */
 static void
 undo_delivery_attempt(const struct sub_session *a)
 {
@@ -166,9 +167,9 @@ deliver_detach(struct sub_session *a)
 		client_wake(c, 1);
 }
 
-/* Record the eviction in a newly allocated session. The old session cannot be
- * reused for that, because it may be in the catch-up queue, which does not
- * support removal. */
+/* Allocate a placeholder session to remember that this connection lost the
+ * subscription. The old session cannot serve as the placeholder, because it may
+ * be in the catch-up queue and cannot be removed from there. */
 void
 deliver_evict(struct sub_session *a)
 {
@@ -313,16 +314,17 @@ prefetch_sessions(const struct deliver *d, const uint32_t *next, size_t n)
 			continue;
 		a = session_at(d, next[i]);
 		__builtin_prefetch(a, 1);
-		/* The session's second cache line. */
+		/* A session spans two cache lines; prefetch the second one
+		 * too. */
 		__builtin_prefetch(&a->sent, 1);
 		found++;
 	}
 	return (found);
 }
 
-/* Each message goes to the list of sessions of its topic. Walk all of these
- * lists in lockstep, so that their CPU cache misses overlap. Two messages of
- * one topic still reach each session in order. */
+/* Each topic has a linked list of sessions. Walk the lists for all `n` messages
+ * in parallel, one step at a time, so that the CPU cache misses overlap.
+ * Messages of the same topic still reach each session in order. */
 void
 deliver_messages(struct deliver *d, const struct record *m, size_t n)
 {

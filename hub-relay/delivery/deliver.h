@@ -14,8 +14,8 @@
 
 /* These limits bound how many messages are delivered again after a hub crash.
  * Delivery to a subscriber pauses when it has consumed UNSTORED_MAX messages
- * beyond the consume position in the log. It also pauses when storing a newer
- * position takes UNSTORED_AGE. */
+ * beyond the consume position in the log. Delivery also pauses when the log
+ * takes UNSTORED_AGE or longer to store a position. */
 #define UNSTORED_MAX 10000
 #define UNSTORED_AGE (2 * BK_SECOND)
 
@@ -51,7 +51,9 @@ struct session_params {
 	uint32_t subscriber; /* interned name; the session takes a reference */
 	uint64_t consumed;   /* delivery starts after this id */
 	uint32_t window; /* limit on unconsumed messages; 0 means no limit */
-	uint8_t tries;   /* earlier delivery attempts of the first message */
+	/* How many times delivery of the first unconsumed message was already
+	 * attempted. */
+	uint8_t tries;
 	/* The client understands this toolkit's protocol extensions
 	 * (BK_SUB_EXTENDED). Apache's client does not. */
 	bool is_native;
@@ -62,7 +64,8 @@ struct session_params {
 	bool is_remote;
 	/* The filter's options as an encoded Map; copied. */
 	struct bk_bytes options;
-	/* Detects reuse of the session's number; pass it to deliver_start(). */
+	/* Distinguishes this session from others that get the same session
+	 * number. Pass the value to deliver_start(). */
 	uint64_t generation;
 };
 /* Return the session of a subscriber on a topic, or NULL if it is not
@@ -111,9 +114,9 @@ void deliver_saved(struct sub_session *a);
  * position is not stored yet. This is used when log writes are slow. */
 void deliver_throttle(struct deliver *d, bool throttled);
 
-/* While `limit_waived` is true, keep delivering however far consume positions
- * are ahead of the stored ones. A read-only shard needs this, because it cannot
- * store positions. */
+/* Delivery normally pauses when a subscriber gets too far ahead of its stored
+ * consume position. Disable that limit while `limit_waived` is true. A
+ * read-only shard needs this, because it cannot store positions. */
 void deliver_waive_limit(struct deliver *d, bool limit_waived);
 
 /* Deliver newly stored and indexed messages to the sessions that are up to

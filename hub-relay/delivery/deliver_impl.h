@@ -33,9 +33,9 @@ enum session_state {
 	SESSION_DETACHED, /* detached, but still in the catch-up queue */
 };
 
-/* The ids of the messages that a session was sent and has not consumed. They
- * are listed only if they are not consecutive and the session has a delivery
- * window. */
+/* The ids of the messages that were sent to a session and are not consumed yet.
+ * This list is used only if the ids are not consecutive and the session limits
+ * its unconsumed messages. */
 struct sparse {
 	uint64_t *ids;
 	size_t first, n, size; /* ring buffer; size is a power of 2 */
@@ -63,18 +63,20 @@ struct sub_session {
 	uint32_t topic, subscriber;
 	uint32_t window;      /* limit on `outstanding`; 0 means no limit */
 	uint32_t outstanding; /* messages sent and not consumed */
-	/* Messages consumed beyond the position that the bookies have
-	 * stored. */
+	/* Number of messages consumed after the last consume position that the
+	 * bookies have stored. */
 	uint32_t unstored;
-	/* Messages consumed beyond the position last appended to the log. */
+	/* Number of messages consumed after the last consume position that was
+	 * appended to the log. */
 	uint32_t unlogged;
 	uint32_t client_id; /* see session_params */
 	uint32_t topic_next, topic_prev;
 	uint32_t chain; /* next session in the hash bucket or free list */
-	/* Consume positions appended to the log but not stored yet. */
+	/* Number of this session's consume positions that are appended to the
+	 * log but not stored yet. */
 	uint16_t logged;
-	/* The number of this delivery attempt, sent with the session's first
-	 * message only; 0 afterwards. */
+	/* Which delivery attempt this is for the session's first message. The
+	 * value is sent with that message and then set to 0. */
 	uint16_t delivery;
 	uint8_t state;
 	uint8_t failures; /* failed reads since the last message */
@@ -123,8 +125,7 @@ session_at(const struct deliver *d, uint32_t number)
 	return (&d->chunks[number / POOL_CHUNK][number % POOL_CHUNK]);
 }
 
-/* Return true if a session's state means that it may need messages from the
- * log. */
+/* Return true if the session is blocked or is catching up from the log. */
 static inline bool
 session_is_behind(const struct sub_session *a)
 {
@@ -146,9 +147,10 @@ struct sub_session *session_table_alloc(struct deliver *d);
 void session_table_release(struct sub_session *a);
 int session_table_add(struct sub_session *a);
 void session_table_remove(struct sub_session *a);
-/* If `evicted` is NULL, return a subscriber's current session. Otherwise return
- * the SESSION_EVICTED entry that records that the connection `evicted` lost the
- * subscription. Return NULL if there is no match. */
+/* Look up a subscriber's session. If `evicted` is NULL, return the current
+ * session. Otherwise `evicted` is a connection that may have lost the
+ * subscription to another client; return its SESSION_EVICTED placeholder.
+ * Return NULL if there is no match. */
 struct sub_session *session_table_find(const struct deliver *d, uint32_t topic,
     uint32_t subscriber, const struct client *evicted);
 void session_table_fini(struct deliver *d);
@@ -171,11 +173,12 @@ void window_free(struct sub_session *a);
 /* Send one message to a session, or skip it if the session's filter rejects
  * it. */
 void session_send(struct sub_session *a, const struct record *m);
-/* Call this after skipping messages. If no sent message is unconsumed, it tells
- * the shard that the consume position has advanced. */
+/* Call this after skipping messages. If the subscriber has consumed everything
+ * that it was sent, the function tells the shard that the consume position has
+ * advanced. */
 void session_skipped(struct sub_session *a);
-/* Stop sending to a session. It will read the messages that it misses from the
- * log. */
+/* Stop sending new messages to a session. The session later catches up by
+ * reading them from the log. */
 void session_block(struct sub_session *a);
 /* Resume delivery to a session. If it has missed messages, queue it to read
  * them from the log first. */

@@ -57,16 +57,17 @@ notice_gap(struct sub_session *a, uint64_t last)
 	struct bk_bytes topic = topics_name(d->topics, a->topic);
 	char why[200];
 
-	/* Report nothing if the session is already past the gap. A closed
-	 * connection also misses messages, but those are not lost. */
+	/* Report nothing if the session is already past the missing ids. Also
+	 * report nothing if its connection has closed: such a session misses
+	 * messages even though they are not lost. */
 	if (last < a->next || client_out(a->client) == NULL)
 		return;
 	/* Report the loss only if it affects messages within the topic's
 	 * message bound. Subscribers expect older messages to be dropped. */
 	if (last >= bound_first(d->topics, a->topic)) {
 		(void)snprintf(why, sizeof(why),
-		    "any messages with ids %" PRIu64 " to %" PRIu64
-		    " are lost; skipping them",
+		    "skipping message ids %" PRIu64 " to %" PRIu64
+		    ": if messages with these ids existed, they are lost",
 		    a->next, last);
 		bk_log(BK_LOG_WARNING, "topic %.*s: %s", (int)topic.len,
 		    (const char *)topic.data, why);

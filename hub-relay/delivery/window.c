@@ -39,8 +39,8 @@ push(struct sparse *s, uint64_t id)
 	return (0);
 }
 
-/* Start listing each id that was sent and not consumed. A count is no longer
- * enough, because the ids will not be consecutive. */
+/* Start keeping a list of the ids that were sent but not consumed. Until now a
+ * count was enough, but the ids are about to have a gap. */
 static int
 track_ids(struct sub_session *a)
 {

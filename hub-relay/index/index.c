@@ -16,13 +16,14 @@
 
 #define MESSAGE_COST 32 /* bytes counted per message in addition to its body */
 #define SAVED_VERSION 1
-#define RADIX_BITS 12 /* two passes sort 24-bit topic numbers */
+/* Bits per pass of the radix sort. Two passes cover a 24-bit topic number. */
+#define RADIX_BITS 12
 #define RADIX (1 << RADIX_BITS)
 
 _Static_assert(TOPICS_MAX <= 1 << (2 * RADIX_BITS),
     "two radix passes must cover a topic number");
 
-/* Adding messages. */
+/* Functions that add messages to the index. */
 
 static int
 push(struct index *ix, const struct item *item)
@@ -69,7 +70,7 @@ index_due(const struct index *ix)
 	return (!ix->put && ix->bytes >= INDEX_SEGMENT_SIZE);
 }
 
-/* Encoding the open segment. */
+/* Types and functions that encode the index of the open segment. */
 
 struct head {
 	uint32_t topic;
@@ -92,9 +93,9 @@ sort_pass(const struct head *from, struct head *to, size_t n, int shift)
 		to[at[(from[i].topic >> shift) & (RADIX - 1)]++] = from[i];
 }
 
-/* Store the newest element of ix->items for each topic in `heads`, sorted by
- * topic. Return how many were stored. `heads` must have space for 2 * ix->n
- * elements. */
+/* For each topic, find its newest element in ix->items. Store the results in
+ * `heads`, sorted by topic, and return how many there are. `heads` must have
+ * space for 2 * ix->n elements. */
 static size_t
 find_heads(const struct index *ix, struct head *heads)
 {
@@ -186,7 +187,7 @@ index_put(struct index *ix, struct bk_buf *out)
 	return (rc);
 }
 
-/* Finishing a segment. */
+/* Functions that finish the open segment. */
 
 static int
 add_segment(struct index *ix, const struct index_segment *s)
@@ -199,11 +200,12 @@ add_segment(struct index *ix, const struct index_segment *s)
 }
 
 /*
- * Drop the in-memory index of the messages up to position `end`, because the
- * finished segment `number` now covers them. All items are first unlinked from
- * their topics, newest first. An item that no topic links to belongs to a
- * removed topic and is discarded. The remaining items after `end` are then
- * linked again.
+ * Drop the in-memory index of the messages up to log position `end`, because
+ * the index record of segment `number` now covers them.
+ *
+ * The first loop unlinks all items from their topics, newest first, and marks
+ * the items of removed topics. The second loop adds back the unmarked items
+ * that come after `end`.
  */
 static void
 close_items(struct index *ix, struct bk_shard_position end, uint32_t number)
@@ -274,7 +276,7 @@ index_skip_lost(struct index *ix, const struct record *r,
 	return (0);
 }
 
-/* Snapshots. */
+/* Functions that save the index in a snapshot and load it again. */
 
 static int
 save_item(const struct item *item, struct bk_buf *out)
@@ -290,9 +292,9 @@ save_item(const struct item *item, struct bk_buf *out)
 	return (bk_buf_put(out, bytes, (size_t)(p - bytes)));
 }
 
-/* Save the in-memory index, without the items of removed topics. Each topic
- * links to its newest item and each item to the previous one, so one backward
- * pass finds the items to save. */
+/* Save the in-memory index, but omit the items of removed topics. The items of
+ * each existing topic form a list from newest to oldest, so one backward pass
+ * over the array finds all of them. */
 static int
 save_items(const struct index *ix, struct bk_buf *out)
 {
@@ -377,7 +379,7 @@ index_load(struct index *ix, struct bk_bytes saved)
 	return (load_items(ix, &c));
 }
 
-/* Looking up finished segments. */
+/* Functions that look up finished segments. */
 
 uint32_t
 index_first(const struct index *ix)

@@ -39,10 +39,10 @@ int index_put(struct index *ix, struct bk_buf *out);
  * messages that it covers from the in-memory index. */
 enum bk_status index_apply(struct index *ix, const struct record *r,
     struct bk_shard_position pos);
-/* Call this before index_apply() if the replay skipped lost entries. `lost` is
- * the position of the last such entry. If REC_INDEX records before `r` were
- * lost, their segments are marked as finished. Return 0, or -1 when out of
- * memory. */
+/* Call this before index_apply() if the replay skipped lost log entries. `lost`
+ * is the position of the last lost entry. The lost entries may have held the
+ * index records of segments before `r`; this function marks those segments as
+ * finished. Return 0, or -1 when out of memory. */
 int index_skip_lost(struct index *ix, const struct record *r,
     struct bk_shard_position lost);
 /* Save or load the index as part of a snapshot: the list of finished segments,
@@ -58,7 +58,7 @@ struct index_segment {
 	/* Log position of the segment's REC_INDEX. The ledger is 0 if the
 	 * segment was reclaimed. */
 	struct bk_shard_position pos;
-	uint32_t low; /* ledger of its first message */
+	uint32_t low; /* ledger of the segment's first message */
 };
 uint32_t index_first(const struct index *ix);
 uint32_t index_end(const struct index *ix);

@@ -15,7 +15,7 @@ struct item {
 	uint32_t before; /* index + 1 of the topic's previous item, or 0 */
 	struct bk_shard_position pos;
 	uint64_t first;
-	uint32_t more; /* the last id is first + more */
+	uint32_t more; /* last message id minus `first` */
 	uint32_t bytes;
 };
 

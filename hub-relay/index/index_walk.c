@@ -37,8 +37,9 @@ struct index_walk {
 	struct log_read *read;
 	uint32_t reading; /* segment whose record is being read */
 	struct index_scan scan;
-	/* `back` may lack the topic, because the link to the right segment was
-	 * lost. */
+	/* The link to the topic's previous segment was lost, so older segments
+	 * are being checked one by one. Segment `back` may then have no message
+	 * of the topic. */
 	bool searching;
 	struct index_hit *hits;
 	size_t nhits, hits_size;
@@ -69,7 +70,7 @@ add_hit(struct index_walk *w, const struct index_hit *hit)
 	return (0);
 }
 
-/* Walking the finished segments. */
+/* Functions that find messages in the finished segments. */
 
 static int
 push_pending(struct index_walk *w, uint32_t number)
@@ -187,8 +188,9 @@ on_record(void *arg, enum bk_status status, const struct log_entry *entry)
 	} else if (!found && searching) {
 		search_older(w);
 	} else if (!found) {
-		/* The topic is missing from this index, so its messages here
-		 * and in older segments were reclaimed. */
+		/* This segment's index no longer lists the topic. That means
+		 * that the topic's messages in this segment and in all older
+		 * ones were reclaimed. */
 		skip_through(w, w->reading);
 		advance(w);
 	} else if (w->back == 0 || far_enough(w, row)) {
@@ -228,7 +230,7 @@ read_next(struct index_walk *w)
 	return (false);
 }
 
-/* Walking the open segment. */
+/* Functions that find messages in the open segment. */
 
 static void
 collect_open(struct index_walk *w)

@@ -25,7 +25,8 @@ struct run {
 	size_t first, n;
 	/* Estimated bytes of needed and of unneeded messages. */
 	size_t live, dead;
-	/* Index in survey.live of the first needed entry of these ledgers. */
+	/* Index in survey.live of the first log entry that is still needed in
+	 * this run of ledgers. */
 	size_t first_live;
 	size_t nlive;
 };
@@ -51,8 +52,8 @@ finish_ok(struct reclaim *r)
 	finish(r, BK_OK);
 }
 
-/* Deleting the ledgers that the shard's metadata no longer lists. If a deletion
- * fails, the next pass retries it. */
+/* Functions that delete the ledgers that the shard's metadata no longer lists.
+ * If a deletion fails, the next pass retries it. */
 
 static void
 delete_next(struct reclaim *r)
@@ -136,9 +137,10 @@ on_replaced(void *arg, enum bk_status status)
 {
 	struct reclaim *r = arg;
 
-	/* After any other error, the metadata update may have succeeded and
-	 * another hub may own the shard. Keep both the new ledger and the old
-	 * ones, because either could be in use. */
+	/* With BK_ENOMEM or BK_ETOOBIG, the shard's metadata is unchanged.
+	 * After any other error, the metadata may already list the new ledger.
+	 * Clear the new ledger's id in that case, so that failed() does not
+	 * delete the ledger. */
 	if (status != BK_OK && status != BK_ENOMEM && status != BK_ETOOBIG)
 		r->copy.ledger_id = 0;
 	if (status != BK_OK)
@@ -157,7 +159,7 @@ add_obsolete(struct reclaim *r, int64_t ledger_id)
 	return (0);
 }
 
-/* Measuring how much of each ledger is still needed. */
+/* Functions that measure how much of each ledger is still needed. */
 
 /* Return the index in s->live of the first position that is in `ledger` or a
  * later ledger. */
@@ -198,7 +200,7 @@ is_surveyed(const struct survey *s, const struct bk_shard_ledger *g)
 	return (g->first > s->above && g->last < s->below);
 }
 
-/* Choosing the ledgers to copy. */
+/* Functions that choose the ledgers to copy. */
 
 static bool
 is_worth_copying(const struct run *run)
@@ -207,8 +209,9 @@ is_worth_copying(const struct run *run)
 	    (run->n >= MANY || (run->dead >= run->live && run->dead >= HALF)));
 }
 
-/* Measure one ledger as a run of length 1. Return a run of length 0 if the
- * ledger was not fully examined, or holds too much needed data to be copied. */
+/* Return a struct run that describes only the ledger `g`. The result is empty
+ * (n is 0) if the ledger was not fully examined, or holds too much needed data
+ * to be copied. */
 static struct run
 candidate(const struct survey *s, const struct bk_shard_ledger *g)
 {
@@ -289,7 +292,7 @@ reclaim_copied(struct reclaim *r, enum bk_status status, int64_t ledger_id)
 		claim_change(r->claim, replace_in_node, on_replaced, r);
 }
 
-/* The steps of a pass. */
+/* The functions below are the steps of a reclamation pass. */
 
 void
 reclaim_surveyed(struct reclaim *r, enum bk_status status)

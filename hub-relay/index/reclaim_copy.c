@@ -16,7 +16,7 @@
 /* An entry that is being read or is waiting to be written. */
 struct copy_slot {
 	struct copier *copier;
-	/* NULL once the entry has been read into `out`. */
+	/* The pending read, or NULL once the entry has been read into `out`. */
 	struct log_read *read;
 	struct bk_buf out;
 };
@@ -44,7 +44,7 @@ end(struct copier *c, enum bk_status status)
 	reclaim_copied(r, status, id);
 }
 
-/* Removing unneeded records from an entry. */
+/* Functions that remove unneeded records from an entry. */
 
 /* Set *kept to the number of log entries in `row` that hold needed messages.
  * Return true if there are any. */
@@ -138,7 +138,7 @@ filter_entry(const struct reclaim *r, const struct log_entry *entry,
 	return (rc);
 }
 
-/* Reading the old entries and writing the copy. */
+/* Functions that read the old entries and write them to the new ledger. */
 
 static void
 on_read(void *arg, enum bk_status status, const struct log_entry *entry)
@@ -149,7 +149,8 @@ on_read(void *arg, enum bk_status status, const struct log_entry *entry)
 	at->read = NULL;
 	c->reclaim->copied_loss |= status == LOG_LOST;
 	if (status == BK_ENOENTRY)
-		/* Already reclaimed, so copy it as an empty entry. */
+		/* The entry was already reclaimed, so write an empty entry in
+		 * its place. */
 		status = BK_OK;
 	else if (status == LOG_LOST)
 		status = bk_buf_put(&at->out, "", COPY_LOST_SIZE) == 0 ?

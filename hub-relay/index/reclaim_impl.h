@@ -9,8 +9,8 @@
 
 /* The result of examining one index segment. */
 struct surveyed {
-	uint32_t low; /* ledger of its first message */
-	size_t bytes; /* total size of its messages */
+	uint32_t low; /* ledger of the segment's first message */
+	size_t bytes; /* total size of the segment's messages */
 	size_t live;  /* estimated size of the messages that are still needed */
 };
 
@@ -20,7 +20,8 @@ struct survey {
 	uint32_t next; /* next segment to examine */
 	/* The ledgers with above < number < below were examined completely. */
 	uint32_t above, below;
-	/* Segments with needed messages; segments examined. */
+	/* `nexamined` counts the segments examined so far. `nlive` counts those
+	 * that hold needed messages. */
 	unsigned nlive, nexamined;
 	struct log_read *read;
 	struct index_scan scan; /* used for a segment whose index is lost */
@@ -57,7 +58,8 @@ struct reclaim {
 	 * delete. */
 	int64_t *obsolete;
 	size_t nobsolete, obsolete_size;
-	void (*then)(struct reclaim *r); /* next step after the deletions */
+	/* called after the ledgers are deleted */
+	void (*then)(struct reclaim *r);
 	/* The new ledger that replaces those in `obsolete`. copy.first is 0 if
 	 * they are deleted without a replacement. */
 	struct bk_shard_ledger copy;

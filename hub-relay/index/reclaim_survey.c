@@ -13,9 +13,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A survey stops after this many segments with needed messages. */
+/* One reclamation pass examines at most this many segments that hold needed
+ * messages. */
 #define LIVE_MAX 128
-#define EXAMINED_MAX 4096 /* a survey stops after this many segments in total */
+#define EXAMINED_MAX 4096 /* maximum segments examined in one pass */
 #define POSITIONS_MAX ((size_t)4 * COPY_ENTRIES_MAX)
 
 static void examine_next(struct reclaim *r);
@@ -65,7 +66,8 @@ sort_positions(struct copy_table *t)
 	t->n = kept + 1;
 }
 
-/* End the survey, and determine which ledgers it covered completely. */
+/* End the search for needed messages, and determine which ledgers were examined
+ * completely. */
 static void
 finish(struct reclaim *r)
 {
@@ -148,10 +150,10 @@ on_scanned_record(void *arg, const struct record *rec,
 	return (add_live_pos(&r->survey, pos));
 }
 
-/* Finish a segment that was scanned because its index is lost. Keep it as long
- * as an older segment exists, even if it seems unneeded. A topic may reach its
- * older messages only through this segment, and index lookups stop at a
- * reclaimed segment. */
+/* Handle the end of a scan of a segment whose index record is lost. Keep the
+ * segment while any older segment exists, even if none of its own messages is
+ * needed. Index lookups go backwards and stop at a reclaimed segment, so
+ * reclaiming this one could hide older messages. */
 static void
 on_scanned(void *arg, enum bk_status status)
 {
@@ -228,8 +230,9 @@ examine_next(struct reclaim *r)
 		reclaim_surveyed(r, BK_ENOMEM);
 }
 
-/* Continue at the segment where the previous survey stopped. If that survey
- * reached the end, start again at the oldest segment. */
+/* Start searching the index for messages that are still needed. Begin at the
+ * segment where the previous search stopped, or at the oldest segment if that
+ * search reached the end. */
 void
 survey_begin(struct reclaim *r)
 {

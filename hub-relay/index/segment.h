@@ -23,9 +23,10 @@
 
 struct segment {
 	uint32_t number;
-	uint32_t low;                 /* ledger of its first message */
-	struct bk_shard_position end; /* position of its last message */
-	uint32_t bytes;               /* approximate size of its messages */
+	uint32_t low; /* ledger of the segment's first message */
+	/* position of the segment's last message */
+	struct bk_shard_position end;
+	uint32_t bytes; /* approximate size of the segment's messages */
 	uint32_t ntopics;
 	const uint8_t *table;
 	struct bk_bytes rows;

@@ -191,8 +191,9 @@ handover_flush(struct handover_queue *m, uint32_t shard)
 		refuse_if_damaged(m, shard);
 		return;
 	}
-	/* Move the requests to a private list first. While the shard's queue is
-	 * not empty, serving a request would only queue it again. */
+	/* Move all requests to a local list before serving them. A request that
+	 * is served while the shard's queue is not empty would be queued
+	 * again. */
 	while ((h = TAILQ_FIRST(list)) != NULL) {
 		dequeue(m, h);
 		TAILQ_INSERT_TAIL(&ready, h, of_shard);

@@ -80,8 +80,9 @@ serve_topics(struct client *c, struct bk_hub_request *r)
 	respond(c, r->txn_id, bk_hub_topics_page_put(&none, &result), &result);
 }
 
-/* Return true if the client has already tried this address ("HOST:PORT:-1"), or
- * would give up at another redirect. */
+/* Return true if the client would not follow a redirect to `address`
+ * ("HOST:PORT:-1"). That is the case if the client has already tried the
+ * address or has reached its limit of redirects. */
 static bool
 is_tried(const struct bk_hub_request *r, const char *address)
 {

@@ -16,9 +16,9 @@
 /* Time limit for receiving the rest of a frame. */
 #define FRAME_LIMIT (30 * BK_SECOND)
 
-/* Limits on unsent output. The limit per connection shrinks from OUT_HIGH to as
- * little as OUT_LOW, so that subscribers that do not read use about OUT_ALL in
- * total. */
+/* Limits on unsent output. The limit per connection is between OUT_LOW and
+ * OUT_HIGH. It shrinks as connections are added, so that all output buffers
+ * together hold at most about OUT_ALL bytes. */
 #define OUT_HIGH ((size_t)8 << 20)
 #define OUT_LOW ((size_t)16 * 1024)
 #define OUT_ALL ((size_t)256 << 20)
@@ -37,9 +37,9 @@ resume(void *arg)
 	repl_source_client_drained(c);
 }
 
-/* Adjust the output limit to the number of connections. If the limit rises,
- * resume the connections that are no longer full, because no other event would
- * do that. */
+/* Recompute the limit on each connection's unsent output from the number of
+ * connections. If the limit rises, resume the connections that are now below
+ * it, because no other event would resume them. */
 static void
 update_output_limit(struct server *s)
 {
@@ -149,7 +149,7 @@ on_accept(void *arg, int fd)
 	return (0);
 }
 
-/* Creating, controlling and freeing the server. */
+/* Functions that create, control and free the server. */
 
 /* There is no write timeout, because a subscriber may stop reading for as long
  * as it takes to process a message. */

@@ -88,8 +88,8 @@ on_opened(void *arg, enum bk_status status)
 	slot_changed(s);
 	slot_mark_checked(s);
 	o->events.settled(o->arg, slot_number(s));
-	/* At most TAKING_MAX shards are acquired at a time. This one is done,
-	 * so start any that had to wait. */
+	/* At most TAKING_MAX shards are acquired at a time. This acquisition
+	 * has finished, so another shard may now start. */
 	ownership_decide_all(o);
 }
 
@@ -130,7 +130,7 @@ static const struct shard_events shard_events = {
     .drained = on_drained,
 };
 
-/* Acquiring a shard. */
+/* Functions that acquire a shard. */
 
 static void
 on_claimed(void *arg, enum bk_status status, struct claim *c)
@@ -207,9 +207,9 @@ read_current(struct slot *s)
 	bk_meta_get(s->ownership->tree->meta, path, BK_NO_WATCH, on_current, s);
 }
 
-/* Handle the check whether the shard's owner is still registered. If it is, the
- * owner is alive and this hub's list of hubs was out of date, so the shard must
- * not be taken. */
+/* Handle the metadata store's answer to whether the shard's owner is still
+ * registered. If the owner is registered, this hub's list of hubs was out of
+ * date, and this hub must not take the shard. */
 static void
 on_owner(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
@@ -244,7 +244,7 @@ slot_take(struct slot *s)
 	bk_meta_exists(o->tree->meta, path, BK_NO_WATCH, on_owner, s);
 }
 
-/* Releasing a shard. */
+/* Functions that release a shard. */
 
 static void
 on_released(void *arg, enum bk_status status)

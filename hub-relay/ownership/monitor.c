@@ -11,8 +11,8 @@
 /* After this many seconds without a bookie response, the hub accepts no more
  * shards. */
 #define SLOW_TICKS 3
-/* Give up a shard after its writes have stalled for this many seconds. That
- * leaves enough time to replace a dead bookie. */
+/* Give up a shard after its writes have stalled for this many seconds. The
+ * limit is long enough for the writer to replace a dead bookie first. */
 #define STALLED_TICKS 10
 
 static void
@@ -43,9 +43,9 @@ probe(struct ownership *o)
 	bk_meta_exists(o->tree->meta, path, BK_NO_WATCH, on_probe, o);
 }
 
-/* Detect that neither the metadata store nor any other hub responds. The
- * silence is measured in calls of this function, not by the clock. A process
- * that was suspended thus gives its peers time to respond. */
+/* Detect that neither the metadata store nor any other hub responds. The time
+ * without a response is counted in calls of this function, not by the clock.
+ * Time during which this process was suspended therefore does not count. */
 static void
 check_connectivity(struct ownership *o)
 {
@@ -86,8 +86,9 @@ check_writable(struct ownership *o)
 		read_only += shard_is_read_only(o->slots[i].shard);
 	}
 	if (ours == 0)
-		/* The hub may be reopening its shards, so it is unknown whether
-		 * they are writable. */
+		/* The hub serves no shard, perhaps because it is reopening them
+		 * all. It cannot tell whether bookies are writable, so it logs
+		 * nothing. */
 		return;
 	if (read_only > 0 && c->candidates.need != NULL)
 		c->candidates.need(c->candidates.arg);

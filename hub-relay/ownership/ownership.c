@@ -24,7 +24,7 @@
 /* Delay between a change in the list of hubs and a rebalancing. */
 #define BALANCE_DELAY (2 * BK_SECOND)
 
-/* Ranking the hubs for a shard. */
+/* Functions that rank the hubs for a shard. */
 
 /* Return true if a hub is registered and not known to be dead. */
 static bool
@@ -201,8 +201,9 @@ release_to_others(struct ownership *o, bool all)
 		if (s->state != SLOT_OURS || rank(s) == 0 ||
 		    (!all && shard_shares_conn(s->shard)))
 			continue;
-		/* Keep a read-only shard unless the hub is drained. Its latest
-		 * consume positions exist only in memory and would be lost. */
+		/* Do not release a read-only shard unless the hub is being
+		 * drained. The shard's latest consume positions exist only in
+		 * memory, and a release would lose them. */
 		if (shard_is_read_only(s->shard) && !o->is_drained)
 			continue;
 		slot_release(s);
@@ -211,10 +212,13 @@ release_to_others(struct ownership *o, bool all)
 	return (n);
 }
 
-/* Release the shards for which another hub has priority, in two batches. The
- * second batch has the shards whose subscribers share a connection with other
- * topics. Releasing such a shard closes the whole connection. Going second lets
- * the client move all of its topics with a single reconnect. */
+/*
+ * Release the shards for which another hub has priority, in two batches.
+ *
+ * Releasing a shard closes its subscribers' connections. If an Apache client
+ * uses such a connection for other topics too, the shard goes in the second
+ * batch. The client can then move all of its topics with a single reconnect.
+ */
 void
 ownership_balance(struct ownership *o, int64_t now)
 {
@@ -236,7 +240,7 @@ ownership_balance(struct ownership *o, int64_t now)
 	    n);
 }
 
-/* Events from other hubs. */
+/* Functions that handle events from other hubs. */
 
 void
 ownership_notify_all(struct ownership *o, const char *owner)

@@ -67,10 +67,10 @@ void ownership_refresh(struct ownership *o, uint32_t shard);
  * use the addresses that hubs advertise to remote regions. Return 0, or -1 when
  * out of memory. */
 int ownership_map(struct ownership *o, bool outside, struct bk_buf *result);
-/* Handle another hub's report that it has owned a shard since `epoch`. The
- * report is verified by reading the metadata store. If the store is
- * unreachable, the shard's subscribers are disconnected as a precaution. They
- * reconnect to this hub if the report was wrong. */
+/* Handle another hub's report that it has owned a shard since `epoch`. This hub
+ * verifies the report in the metadata store. If the store is unreachable, this
+ * hub disconnects the shard's subscribers as a precaution. If the report was
+ * wrong, the subscribers reconnect here. */
 void ownership_hint(struct ownership *o, uint32_t shard, uint64_t epoch);
 /* Register again and read all shards' nodes, after the metadata session was
  * replaced. */
@@ -95,7 +95,7 @@ struct ownership_stats {
 	size_t hubs;            /* registered hubs, including this one */
 	unsigned store_silence; /* seconds since the metadata store responded */
 	size_t shards;          /* shards that this hub serves */
-	struct shard_stats in;  /* totals over those shards */
+	struct shard_stats in;  /* totals for the shards that this hub serves */
 };
 void ownership_stats(const struct ownership *o, struct ownership_stats *f);
 

@@ -42,16 +42,16 @@ struct slot {
 	/* The claim being taken; NULL once `shard` owns it. */
 	struct claim *claim;
 	struct shard *shard;
-	/* Id of the previous owner while it has yet to be told that it lost the
-	 * shard, or "". */
+	/* Id of the shard's previous owner, which must still be told that it
+	 * lost the shard; "" if no hub needs to be told. */
 	char former[BK_HUB_ID + 1];
 	char released_by[BK_HUB_ID + 1]; /* hub that last released the shard */
 	/* When the shard was first seen without a live owner (monotonic ns), or
 	 * 0. */
 	int64_t free_since;
 	int64_t not_before; /* earliest retry after a failure */
-	/* After losing the shard to another hub, the earliest time to take it
-	 * back. */
+	/* The earliest time at which this hub may take the shard back after
+	 * losing it to another hub. */
 	int64_t retake_after;
 	unsigned failures; /* consecutive failures to acquire the shard */
 	bool checked;    /* this shard no longer delays the ready() callback */
@@ -94,7 +94,8 @@ struct ownership {
 	bool read_only_logged;
 	bool is_stalled; /* the writes of a shard have stalled */
 	bool is_drained;
-	/* A rebalancing has more shards to release; see ownership_balance(). */
+	/* ownership_balance() has released its first batch of shards and must
+	 * still release the second. */
 	bool second_batch_due;
 	bool is_warned; /* check_address() has logged its warning */
 	bool probing;
@@ -129,15 +130,15 @@ ownership_end_call(struct ownership *o, enum bk_status status)
 #define CUT_OFF_TICKS 3
 
 /* ownership.c */
-/* Start acquiring a shard if it has no live owner, and the hubs with higher
- * priority have had their time to take it. */
+/* Start acquiring a shard if it has no live owner. If other hubs have priority
+ * for the shard, first wait long enough for them to acquire it. */
 void slot_decide(struct slot *s);
 void ownership_decide_all(struct ownership *o);
-/* Call this when a shard's owner has changed. It restarts the time that this
- * hub waits before taking over the shard. */
+/* Call this when a shard's owner has changed. A hub waits for a while before it
+ * takes over a shard, and this call restarts that wait. */
 void slot_changed(struct slot *s);
-/* Record that the startup no longer waits for this shard. Call ready() once
- * that holds for all shards. */
+/* Record that the hub's startup need not wait for this shard any longer. Call
+ * ready() when no shard is left to wait for. */
 void slot_mark_checked(struct slot *s);
 
 /* If a rebalancing is due, release the shards for which another hub has
@@ -159,7 +160,7 @@ void notify_former_owner(struct slot *s);
  */
 void slot_read(struct slot *s);
 void slot_unwatch(struct slot *s);
-/* Update a slot with the owner and epoch from the shard's node. */
+/* Record the owner and epoch that the shard's metadata node contains. */
 void slot_set_owner(struct slot *s, const char *owner, uint64_t epoch);
 
 /* acquire.c */

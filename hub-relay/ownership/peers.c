@@ -2,10 +2,11 @@
  * peers.c - connects to the other hubs and sends them a heartbeat once a
  * second.
  *
- * A heartbeat is a BK_QUERY_LOST request with epoch 0, which reports no loss.
- * The response carries the responding hub's id, and has the code BK_HUB_DOWN if
- * that hub accepts no shards. A hub also sends this response unsolicited when
- * it starts or stops accepting shards.
+ * A BK_QUERY_LOST request normally tells a hub that it has lost a shard. With
+ * epoch 0, the request is only a heartbeat. The response carries the responding
+ * hub's id, and has the code BK_HUB_DOWN if that hub accepts no shards. A hub
+ * also sends this response unsolicited when it starts or stops accepting
+ * shards.
  */
 #include "hub-relay/ownership/peers.h"
 
@@ -270,7 +271,8 @@ add(struct peers *ps, const struct bk_hub_info *info)
 	struct peer *p = calloc(1, sizeof(*p));
 
 	if (p == NULL)
-		/* The peer is added when the list of hubs next changes. */
+		/* Out of memory. Adding the peer is tried again when the list
+		 * of hubs next changes. */
 		return;
 	p->peers = ps;
 	p->info = *info;

@@ -53,9 +53,9 @@ ownership_register(struct ownership *o)
 	if (o->registering || o->left != NULL)
 		return;
 	o->registering = true;
-	/* If encoding fails, an empty registration is written. All hubs ignore
-	 * an empty one, so this hub misses itself in the list and registers
-	 * again. */
+	/* If encoding fails, the hub registers with empty data. Empty
+	 * registrations are left out of the list of hubs. This hub then notices
+	 * that it is not listed, and registers again. */
 	if (bk_hub_info_encode(&o->self, &text) == -1)
 		bk_log(BK_LOG_ERROR, "hub %s: out of memory", o->self.id);
 	(void)bk_hub_path(o->tree, o->self.id, path);

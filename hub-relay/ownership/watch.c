@@ -28,9 +28,10 @@ slot_set_owner(struct slot *s, const char *owner, uint64_t epoch)
 {
 	bool changed = strcmp(s->owner, owner) != 0 || s->epoch != epoch;
 
-	/* Remember which hub released the shard, if the node shows a release. A
-	 * changed epoch means that the shard had another owner in between, so
-	 * the releasing hub is unknown. */
+	/* If the owner was cleared in the same epoch, the previous owner has
+	 * released the shard; remember that hub. If the epoch changed too,
+	 * another hub owned the shard in between, and it is unknown which hub
+	 * released it. */
 	if (owner[0] != '\0' || epoch != s->epoch)
 		s->released_by[0] = '\0';
 	else if (s->owner[0] != '\0')
@@ -65,7 +66,9 @@ apply_node(struct slot *s, const char *owner, uint64_t epoch)
 		break;
 	case SLOT_TAKING:
 	case SLOT_LEAVING:
-		break; /* the node is read again when this state ends */
+		/* The shard's node is read again after the acquisition or
+		 * release has finished. */
+		break;
 	}
 }
 
@@ -131,8 +134,9 @@ on_node(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		return;
 	}
 	if (status == BK_OK) {
-		/* Set `watched` only if this read set a watch. A watch from an
-		 * earlier read may have fired in the meantime. */
+		/* Set `watched` only if this read set a watch on the node.
+		 * Otherwise leave the flag alone, because an earlier watch may
+		 * have fired during the read. */
 		s->watched |= s->sets_watch;
 		status = bk_shard_decode(reply->data, &shard);
 	}

@@ -20,8 +20,8 @@
 #include <string.h>
 
 #define RETRY_DELAY (200 * BK_MS)
-/* Stop retrying a release after this time. The shard then becomes free when the
- * metadata session expires. */
+/* How long the hub keeps trying to give up ownership of a shard. If it does not
+ * succeed, the shard becomes free when the hub's metadata session expires. */
 #define RELEASE_TIMEOUT (5 * BK_SECOND)
 
 struct change {
@@ -37,7 +37,7 @@ struct claim {
 	char path[BK_PATH_MAX + 1]; /* path of the shard's node */
 	int32_t version;            /* -1 if the node does not exist yet */
 	struct bk_shard at;
-	struct bk_shard next; /* the value being written */
+	struct bk_shard next; /* node content that is being written */
 	STAILQ_HEAD(, change) changes;
 	/* Callback of claim_take(); NULL once it has been called. */
 	claim_cb *taken;
@@ -45,7 +45,7 @@ struct claim {
 	bk_done_cb *released; /* callback of claim_release(), or NULL */
 	void *released_arg;
 	int64_t release_until;
-	int64_t began_ms; /* local time before the first write */
+	int64_t began_ms; /* local time when claim_take() was called */
 	/* Time of the last write, by the metadata store's clock; 0 if
 	 * unknown. */
 	int64_t written_ms;
@@ -157,7 +157,8 @@ commit_write(struct claim *c, const struct bk_node_stat *stat)
 	finish_step(c, BK_OK);
 }
 
-/* Finding out whether a write with a lost response took effect. */
+/* Functions that find out whether a write took effect after its response was
+ * lost. */
 
 static bool
 is_ours(const struct claim *c, struct bk_bytes node)
@@ -197,7 +198,8 @@ on_synced(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
 	struct claim *c = arg;
 
-	(void)status; /* the read may succeed even if the sync failed */
+	/* Ignore a failed sync, because the read below may still succeed. */
+	(void)status;
 	(void)reply;
 	if (!check_alive(c))
 		return;
@@ -221,15 +223,16 @@ on_paused(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	if (status != BK_OK)
 		finish_step(c, status);
 	else if (c->releasing)
-		/* Repeat a release without reading the node first. If the store
-		 * rejects the write, this hub no longer owns the shard
-		 * anyway. */
+		/* The lost write was the release of the shard. Repeat it
+		 * without reading the node first. If the store rejects the
+		 * repeated write, this hub no longer owns the shard, which is
+		 * the goal anyway. */
 		write_next(c);
 	else
 		reread_node(c);
 }
 
-/* Writing the node. */
+/* Functions that write the shard's metadata node. */
 
 static void
 response_lost(struct claim *c, enum bk_status status)
@@ -257,7 +260,9 @@ on_written(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	else if (status != BK_OK)
 		finish_step(c, refused ? BK_EFENCED : status);
 	else if (c->version == -1)
-		/* Read the timestamp, which the response to a create lacks. */
+		/* The node was just created. Read it back to get its
+		 * modification time, which the response to a create request
+		 * lacks. */
 		reread_node(c);
 	else
 		commit_write(c, &reply->stat);
@@ -300,8 +305,8 @@ write_next(struct claim *c)
 	bk_buf_fini(&text);
 }
 
-/* Running the queued changes. They run in the order of submission, and a
- * release runs after all of them. */
+/* Functions that run the queued changes in the order of submission. A release
+ * of the shard runs after all changes. */
 
 static void
 begin_release(struct claim *c)
@@ -429,7 +434,7 @@ void
 claim_set_term_start(struct claim *c, struct bk_shard_position before)
 {
 	c->at.terms[c->at.nterms - 1].before = before;
-	/* Also update the value that is being written. */
+	/* A write of the node may be in progress, so update its copy too. */
 	if (c->next.nterms > 0)
 		c->next.terms[c->next.nterms - 1].before = before;
 }

@@ -42,15 +42,15 @@ uint32_t claim_shard(const struct claim *c);
  * until the next loop iteration. */
 const struct bk_shard *claim_at(const struct claim *c);
 
-/* Return the minimum number of milliseconds by which the metadata store's clock
- * is ahead of the local clock. The result is negative if the store's clock is
- * behind. Call this right after the shard is acquired. */
+/* Estimate how many milliseconds the metadata store's clock is ahead of the
+ * local clock. The result is negative if the store's clock is behind, and never
+ * exaggerates the difference. Call this right after the shard is acquired. */
 int64_t claim_clock_offset(const struct claim *c);
 
-/* Record the position of the last log entry that earlier owners wrote (ledger 0
- * if there is none). The position is saved with the next change of the shard's
- * node. Such a change always happens before this owner writes its first
- * entry. */
+/* Record where this hub's part of the log begins. `before` is the position of
+ * the last entry that earlier owners wrote, with ledger 0 if there is none. The
+ * position is saved with the next update of the shard's metadata, which always
+ * precedes this hub's first entry. */
 void claim_set_term_start(struct claim *c, struct bk_shard_position before);
 
 /*

@@ -35,9 +35,9 @@ enum bk_status copy_table_decode(struct bk_bytes entry, struct copy_table *t);
  * position `pos`, or -1 if there is none. */
 int64_t copy_table_find(const struct copy_table *t,
     struct bk_shard_position pos);
-/* `pos` must not be in the table. Return the entry id just before the table's
- * next position in the same ledger, or UINT32_MAX if there is no such
- * position. */
+/* Find the end of the range of entries, starting at `pos`, that were not
+ * copied. `pos` must not be in the table. Return the last entry id of the
+ * range, or UINT32_MAX if the range extends to the end of the ledger. */
 uint32_t copy_table_gap_end(const struct copy_table *t,
     struct bk_shard_position pos);
 

@@ -38,7 +38,7 @@ log_fail(struct log *l, enum bk_status status)
 	log_wake(l);
 }
 
-/* Batching records. */
+/* Functions that batch records into entries. */
 
 struct bk_buf *
 log_out(struct log *l)
@@ -112,7 +112,7 @@ log_full(const struct log *l)
 	return (l->waiting_bytes >= QUEUED_MAX);
 }
 
-/* Sending entries. */
+/* Functions that send entries to the bookies. */
 
 /* Pass the first waiting entry to a ledger. Return false if the writer is full
  * or has failed. */
@@ -128,8 +128,8 @@ send_one(struct log *l, struct log_ledger *to)
 			log_fail(l, BK_ETOOBIG);
 		else if (errno == ENOMEM)
 			log_fail(l, BK_ENOMEM);
-		/* After EPIPE, the writer's failed() callback gives the
-		 * reason. */
+		/* EPIPE needs no handling here, because the writer reports that
+		 * failure through its failed() callback. */
 		return (false);
 	}
 	if (to->since == 0)

@@ -44,9 +44,10 @@ struct log_entry {
 	struct bk_bytes payload; /* see record.h for the format */
 	/* When this hub appended the first record, in monotonic ns. */
 	int64_t since;
-	/* 0 for a real entry. A replay reports a run of lost entries as one
-	 * log_entry with an empty payload, at the position of the last lost
-	 * entry. This field is then an upper bound of their size in bytes. */
+	/* This field is 0 for a real entry. A replay reports consecutive lost
+	 * entries as a single log_entry with an empty payload and the position
+	 * of the last lost entry. This field is then an upper bound on their
+	 * total size in bytes. */
 	uint64_t lost;
 };
 
@@ -93,8 +94,8 @@ struct bk_buf *log_out(struct log *l);
 uint64_t log_put(struct log *l);
 /* Finish the current entry, so that the next record starts a new one. */
 void log_end_entry(struct log *l);
-uint64_t log_tickets(const struct log *l); /* records appended */
-uint64_t log_stored(const struct log *l);  /* records stored */
+uint64_t log_tickets(const struct log *l); /* number of records appended */
+uint64_t log_stored(const struct log *l);  /* number of records stored */
 /* Return true if so much data waits for the bookies that the caller should stop
  * reading from publishers. */
 bool log_full(const struct log *l);

@@ -16,8 +16,9 @@ log_lost_through(const struct bk_reader *reader, int64_t entry)
 	if (entry > bk_reader_lac(reader) &&
 	    bk_ledger_meta_custom(m, BK_LOST_END_KEY) != NULL)
 		return (UINT32_MAX);
-	/* If this call runs out of memory, the entry is not recognized as lost.
-	 * Its read then fails like any other and is retried later. */
+	/* Ignore an allocation failure. The entry is then not recognized as
+	 * lost, so the read fails with an ordinary error and is retried
+	 * later. */
 	(void)bk_lost_read(m, &lost);
 	for (size_t i = 0; i < lost.n; i++)
 		if (lost.run[i].first <= entry && entry <= lost.run[i].last)

@@ -48,9 +48,9 @@ on_writer_failed(void *arg, enum bk_status status)
 {
 	struct log_ledger *g = arg;
 
-	/* The ledger may have been fenced by the shard's next owner or by an
-	 * operator's tool. BK_EFENCED would mean that the shard has a new
-	 * owner, which is not certain, so report BK_ECLOSED. */
+	/* Either the shard's next owner or an operator's tool may have fenced
+	 * the ledger. Report BK_ECLOSED, because callers would take BK_EFENCED
+	 * as proof that the shard has a new owner. */
 	if (g->state != LEDGER_CLOSING)
 		log_fail(g->log, status == BK_EFENCED ? BK_ECLOSED : status);
 }
@@ -61,7 +61,7 @@ static const struct bk_writer_events events = {
     .failed = on_writer_failed,
 };
 
-/* Creating a ledger. */
+/* Functions that create a ledger. */
 
 /* Handle a failure to create the next ledger. Normally the creation is retried
  * later. The log fails only if another hub owns the shard, or if an entry is
@@ -146,7 +146,7 @@ create(struct log *l)
 	ledger_create(l->client, l->shard, &events, g, on_created, g);
 }
 
-/* Closing a ledger. */
+/* Functions that close a ledger. */
 
 static void
 on_closed(void *arg, enum bk_status status)
@@ -210,7 +210,7 @@ log_ledgers_free(struct log *l)
 	}
 }
 
-/* Checking whether bookies accept writes. */
+/* Functions that check whether bookies accept writes. */
 
 static bool
 is_among(const char *id, const char *const *ids, size_t n)
@@ -251,7 +251,7 @@ log_is_writable(const struct log *l)
 	    n >= (size_t)c->ack_quorum || !has_readonly(l->current, ids, n));
 }
 
-/* Choosing the ledger for the next entry. */
+/* Functions that choose the ledger for the next entry. */
 
 /* Return true if a ledger is old enough for a rollover. A nearly empty ledger
  * never counts as old, because deleting it later would free too little

@@ -50,10 +50,11 @@ struct source {
 	int64_t ledger_id;
 	struct bk_reader *reader;
 	bool copy;
-	/* The reader is open, and `table` is loaded if this is a copy
-	 * ledger. */
+	/* Reads can start: the reader is open, and `table` is loaded if the
+	 * ledger has one. */
 	bool ready;
-	/* Original log positions of the entries of a copy ledger. */
+	/* If the ledger holds copies made by reclamation, this table gives the
+	 * original log position of each entry. */
 	struct copy_table table;
 	enum bk_status table_status;
 	/* Reads that wait for the ledger to be opened. */
@@ -78,7 +79,7 @@ RB_GENERATE(read_tree, log_read, link.tree, by_entry)
 static void submit(struct log_read *r, int64_t missing_ledger);
 static void read_next_run(struct source *s);
 
-/* Completing reads. */
+/* Functions that complete reads. */
 
 static void
 complete_read(struct log_read *r, enum bk_status status, struct cached_entry *k)
@@ -133,7 +134,7 @@ log_reads_complete(struct log *l)
 		log_wake(l);
 }
 
-/* Managing open ledgers. */
+/* Functions that manage the open ledgers. */
 
 static void
 source_free(struct source *s)
@@ -201,7 +202,7 @@ source_failed(struct source *s, enum bk_status status)
 	}
 }
 
-/* Reading entries. */
+/* Functions that read entries. */
 
 /* Complete all pending reads of one entry. */
 static void
@@ -265,9 +266,9 @@ on_entry(void *arg, const struct bk_read_entry *e)
 	return (true);
 }
 
-/* Return the status to report for a failed read. BK_ENOENTRY tells callers that
- * the entry was deleted on purpose. If no bookie has a confirmed entry, the
- * ledger is damaged, so return BK_EUNKNOWNSTATE instead. */
+/* Return the status to report for a failed read. Callers take BK_ENOENTRY to
+ * mean that the entry was deleted on purpose. If the entry was confirmed but no
+ * bookie has it, the ledger is damaged, so return BK_EUNKNOWNSTATE instead. */
 static enum bk_status
 classify(const struct source *s, int64_t entry_id, enum bk_status status)
 {
@@ -298,8 +299,9 @@ on_end(void *arg, enum bk_status status)
 static void
 read_next_run(struct source *s)
 {
-	/* The requested entries are known to be stored, so ignore the last add
-	 * confirmed that the bookies report for an open ledger. */
+	/* The hub requests only entries that it knows to be stored. Allow
+	 * reading beyond the last add confirmed, which can lag in an open
+	 * ledger. */
 	static const struct bk_read_options options = {.unconfirmed = true};
 	struct log_read *r, from = {.entry_id = s->next};
 	int64_t first;
@@ -334,9 +336,9 @@ insert_read(struct log_read *r)
 		complete_read(r, BK_ENOENTRY, NULL);
 		return;
 	}
-	/* Do not request an entry that was declared lost. A bookie that is
-	 * asked for it would notice the missing entry and put the ledger into
-	 * limbo again. */
+	/* Do not request an entry that an operator has declared lost. The
+	 * bookie would notice that the entry is missing and would mark the
+	 * ledger as damaged (in limbo) again. */
 	if (r->entry_id <= bk_reader_lac(s->reader) &&
 	    log_lost_through(s->reader, r->entry_id) >= 0) {
 		complete_read(r, LOG_LOST, NULL);
@@ -346,7 +348,7 @@ insert_read(struct log_read *r)
 	RB_INSERT(read_tree, &s->reads, r);
 }
 
-/* Opening a ledger. */
+/* Functions that open a ledger for reading. */
 
 static void
 source_ready(struct source *s)

@@ -28,8 +28,8 @@ struct replay {
 	size_t i; /* index of the current ledger in the shard's node */
 	/* The first position not yet passed to each(). */
 	struct bk_shard_position next;
-	/* Id of the entry being read. The entries from next.entry to just
-	 * before it are lost. */
+	/* Id of the entry being read. If it is greater than next.entry, the
+	 * entries that were passed over are lost. */
 	int64_t entry;
 	/* Bytes in the ledger up to and including the last entry read. */
 	int64_t length;

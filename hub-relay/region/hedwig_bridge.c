@@ -55,8 +55,8 @@ struct stream {
 	int64_t due;
 	struct remote_topic *topics;
 	STAILQ_HEAD(, unconfirmed) unconfirmed;
-	/* Counts received messages; stands in for the log position that
-	 * Apache's hubs lack. */
+	/* Number of messages received. Apache's hubs report no log position, so
+	 * this count is used as the position. */
 	uint64_t pos;
 	uint64_t number;
 	/* The sink's FOLLOW request has not been answered yet. */
@@ -118,7 +118,7 @@ schedule_flush(struct stream *s)
 		s->is_due = true;
 }
 
-/* Receiving messages. */
+/* Functions that receive messages from the remote region. */
 
 /* Queue a received message for the local shard, and remember to consume it
  * remotely once it is stored. Return 0, or -1 when out of memory. */
@@ -178,9 +178,9 @@ on_message(void *arg, const struct bk_hub_response *delivery)
 	return (!t->is_paused);
 }
 
-/* Mark a remote subscription as ended. BK_EBADREQ shows that the remote region
- * now runs hub-relay, because Apache's hubs never refuse this subscription. The
- * whole bridge is then obsolete. */
+/* Mark a remote subscription as ended. Only hub-relay refuses such a
+ * subscription with BK_EBADREQ, so that status shows that the remote region no
+ * longer runs Apache Hedwig. The bridge is then obsolete. */
 static void
 on_sub_ended(void *arg, enum bk_status status)
 {
@@ -203,7 +203,7 @@ on_ready(void *arg, enum bk_status status,
 static const struct bk_hub_sub_events sub_events = {on_ready, on_message,
     on_sub_ended, NULL};
 
-/* Managing remote subscriptions. */
+/* Functions that manage the subscriptions in the remote region. */
 
 /* Close a remote subscription. The remote hub will redeliver the messages that
  * were not consumed. */
@@ -292,7 +292,7 @@ remove_topic(struct stream *s, struct bk_bytes name)
 	    NULL, NULL);
 }
 
-/* Serving the requests of the sink. */
+/* Functions that serve the requests of the local replication sink. */
 
 static void
 confirm(struct stream *s, uint64_t pos)
@@ -343,8 +343,8 @@ clear(struct stream *s)
 	struct remote_topic *t, *next;
 	struct unconfirmed *o;
 
-	/* Free the unconfirmed list first, because dropping each topic scans
-	 * it. */
+	/* Free the list of unconfirmed messages first. Otherwise the list would
+	 * be scanned once for each topic that is dropped. */
 	while ((o = STAILQ_FIRST(&s->unconfirmed)) != NULL) {
 		STAILQ_REMOVE_HEAD(&s->unconfirmed, next);
 		free(o);
@@ -368,7 +368,7 @@ on_ended(void *arg, enum bk_hub_code code, const char *why)
 
 static const struct repl_sink_events repl_sink_events = {on_send, on_ended};
 
-/* Creating, maintaining and freeing the bridge. */
+/* Functions that create, maintain and free the bridge. */
 
 static void
 check_topics(struct stream *s, int64_t now)

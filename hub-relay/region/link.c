@@ -17,12 +17,14 @@
 #define SILENCE (30 * BK_SECOND)
 #define DIAL_LIMIT (10 * BK_SECOND)
 #define PAUSE_MIN (100 * BK_MS)
-#define PAUSE_STEPS 6 /* times that the reconnect delay is doubled */
+#define PAUSE_STEPS 6 /* maximum doublings of the reconnect delay */
 
 static const struct bk_conn_config config = {
     .max_frame = BK_HUB_FRAME_MAX,
-    /* No limit is needed, since the number of local topics bounds the
-     * output. */
+    /*
+ * The output buffer needs no limit, because the amount that this hub sends is
+ * bounded by its number of topics.
+ */
     .out_high = SIZE_MAX,
     .frame_timeout = 2 * SILENCE,
     .write_timeout = 2 * SILENCE,

@@ -21,18 +21,20 @@
 #include <string.h>
 
 #define TICK (200 * BK_MS)
-#define RETRY_DELAY BK_SECOND          /* after a temporary error */
-#define REFUSED_DELAY (10 * BK_SECOND) /* after a refusal */
-/* A list of shard owners with a lower version than the current one is ignored.
- * After this many in a row, the list is accepted, because the remote region was
- * probably recreated or restored. */
+/* Delay before replication is retried after a temporary error. */
+#define RETRY_DELAY BK_SECOND
+/* Delay before replication is retried after the remote hub refused it. */
+#define REFUSED_DELAY (10 * BK_SECOND)
+/* A list of shard owners is ignored if its version is lower than that of the
+ * current list. After this many such lists in a row, the hub accepts the lower
+ * version, because the remote region was probably recreated or restored. */
 #define OLDER_MAX 5
 /* The first stream id. It is large enough that no stream's transaction id can
  * be mistaken for PEERS_HEARTBEAT or a shard number. */
 #define FIRST_STREAM_ID (UINT64_C(1) << 20)
 #define SHARD_BITS 16
 
-/* Replication streams. */
+/* Functions that manage the replication streams. */
 
 static void
 on_send(void *arg, struct bk_hub_request *r)
@@ -93,11 +95,12 @@ check_stream(struct stream *s, struct shard *ours, int64_t now)
 		s->due = now + RETRY_DELAY;
 }
 
-/* Connections. */
+/* Functions that manage the connections. */
 
-/* Choose the one link that stays open to ask the remote region for its shard
- * owners. Prefer a link that is connecting, or is connected to a usable hub.
- * Otherwise choose the link whose retry is due first. */
+/* Choose the link on which to ask the remote region which hubs own its shards.
+ * That link stays open even if no shard uses it. Prefer a link that is
+ * connecting, or is connected to a usable hub. Otherwise choose the link whose
+ * retry is due first. */
 static struct link *
 pick_link(const struct region_links *rl)
 {
@@ -199,7 +202,7 @@ links_down(struct link *k, const char *why)
 			drop(&rl->streams[i]);
 }
 
-/* Responses. */
+/* Functions that handle the responses of remote hubs. */
 
 /* Check the region name and shard layout that a remote hub reported. Return why
  * they prevent replication, or NULL if they match. */
@@ -300,9 +303,9 @@ receive_owners(struct link *k, const struct bk_hub_response *r)
 
 	if (is_apache(r)) {
 		start_bridge(rl);
-		/* Returning false closes this connection. It is no longer
-		 * needed, because the bridge connects to Apache's hubs with a
-		 * separate Hedwig client. */
+		/* Return false to close this connection. A region that runs
+		 * Apache Hedwig is reached through hedwig_bridge.c, which opens
+		 * its own connections. */
 		return (false);
 	}
 	k->is_refused = r->forbidden;
@@ -335,8 +338,9 @@ links_receive(struct link *k, const struct bk_hub_response *r)
 	s = &rl->streams[shard];
 	if (s->sink == NULL || s->txn_id != r->txn_id ||
 	    !repl_sink_receive(s->sink, r))
-		/* Nothing more to do: the frame belongs to an old stream, or it
-		 * has ended the current one. */
+		/* Either the frame belongs to a stream that was replaced, or it
+		 * has just ended the current stream. Keep the connection
+		 * open. */
 		return (true);
 	if (repl_sink_is_full(s->sink) && !k->is_paused) {
 		k->is_paused = true;
@@ -360,7 +364,7 @@ links_resume(struct links *l)
 			}
 }
 
-/* Adding and removing remote regions. */
+/* Functions that add and remove remote regions. */
 
 static void
 region_links_free(struct region_links *rl)
@@ -408,7 +412,9 @@ region_links_new(struct links *l, struct remote *remote)
 		rl->streams[i].rl = rl;
 	rl->links = l;
 	rl->remote = remote;
-	remote->is_apache = false; /* until a response shows otherwise */
+	/* Assume that the region runs hub-relay until a response shows
+	 * otherwise. */
+	remote->is_apache = false;
 	TAILQ_INIT(&rl->hubs);
 	(void)strlcpy(rl->why, "not reached yet", sizeof(rl->why));
 	LIST_INSERT_HEAD(&l->regions, rl, next);
@@ -485,7 +491,7 @@ links_free(struct links *l)
 	free(l);
 }
 
-/* Status reports. */
+/* Functions that report the replication status. */
 
 static void
 count(const struct region_links *rl, struct region_status *state)

@@ -64,7 +64,8 @@ struct region_links {
 	unsigned older;
 	char why[200]; /* the last problem, for --list regions */
 	struct bk_log_ratelimit refused, unreachable;
-	char unreachable_reason[200]; /* the reason that was logged last */
+	/* The last logged reason why the region is unreachable. */
+	char unreachable_reason[200];
 };
 
 struct links {

@@ -39,9 +39,9 @@ repl_log_region(struct replication *rp, struct region_state *f)
 		shard_fail(rp->shard, BK_ENOMEM);
 }
 
-/* Called before a locally published message is appended to the log. Write a
- * REC_REGION for each region that has none yet, and remember the log sequence
- * number that the message will get. */
+/* This is called before a locally published message is appended to the log.
+ * Append a REC_REGION record for each remote region that has none in the log
+ * yet. Also remember the log sequence number that the message will get. */
 void
 repl_retention_publish(void *arg)
 {

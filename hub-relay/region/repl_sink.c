@@ -41,15 +41,18 @@ struct repl_sink {
 	 * outstanding at a time. Later changes accumulate in `wanted`. */
 	uint64_t number; /* number of the last INTEREST */
 	bool is_sent;    /* the source has not yet applied the last INTEREST */
-	/* The stream position (`received`) at the first topic change in the
-	 * outstanding INTEREST, and at the first one in `wanted`. The source
-	 * reads its log again from there, to send the messages of the added
-	 * topics. */
+	/*
+	 * Positions in the remote log from which the source must read again, to
+	 * send the messages of newly wanted topics. `sent_at` applies to the
+	 * outstanding INTEREST request, and `wanted_at` to the changes that are
+	 * collected in `wanted`. Each is the value that `received` had at the
+	 * first of those changes.
+	 */
 	struct bk_shard_position sent_at, wanted_at;
 	struct bk_buf wanted;
 
-	/* Log sequence number of the position record that is not stored yet, or
-	 * 0. */
+	/* Sequence number of the log record that saves the sink's position, or
+	 * 0 if no such record is waiting to be stored. */
 	uint64_t ticket;
 };
 
@@ -73,7 +76,7 @@ end(struct repl_sink *f, enum bk_hub_code code, const char *why)
 	events->ended(arg, code, why);
 }
 
-/* Sending requests. */
+/* Functions that send requests to the source. */
 
 static void
 send_request(struct repl_sink *f, enum bk_hub_query what,
@@ -172,8 +175,9 @@ repl_sink_new(struct shard *shard, struct remote *remote,
 	if (!shard_is_serving(rp->shard) || shard_is_read_only(rp->shard) ||
 	    (f = calloc(1, sizeof(*f))) == NULL)
 		return (NULL);
-	/* Create the region's state now, in case it was configured after the
-	 * last periodic call. */
+	/* The region may have been configured since the last
+	 * repl_retention_tick(). Call that function now to create the region's
+	 * state. */
 	repl_retention_tick(rp);
 	f->region = regions_find(&rp->regions, bk_text_bytes(remote->name));
 	if (f->region == NULL) {
@@ -201,7 +205,7 @@ repl_sink_new(struct shard *shard, struct remote *remote,
 	return (f);
 }
 
-/* Handling responses. */
+/* Functions that handle the source's responses. */
 
 /* Handle the response to FOLLOW, which gives the start of the stream. Return
  * false if the sink has ended. */
@@ -395,8 +399,8 @@ safe_position(const struct repl_sink *f)
 	return (pos);
 }
 
-/* Append the sink's position to the log. Return false if it has not
- * advanced. */
+/* Record in the local log how far the sink has read the remote log. Return
+ * false if that position has not advanced. */
 static bool
 log_position(struct repl_sink *f)
 {
@@ -419,7 +423,7 @@ repl_sinks_tick(struct replication *rp)
 			f->ticket = log_tickets(rp->log);
 }
 
-/* Save the sink's position in the local log before freeing the sink. If the
+/* Before freeing the sink, save how far it has read the remote log. If the
  * remote region is later restored from an older backup, the saved position
  * reveals that the backup lacks messages. */
 void

@@ -38,7 +38,7 @@ repl_source_end(struct repl_source *f, enum bk_hub_code code, const char *why)
 	repl_source_free(f);
 }
 
-/* Sending frames. */
+/* Functions that send frames to the remote region. */
 
 /* Encode a message and send it as a frame of the stream. */
 void
@@ -121,9 +121,9 @@ scan_entry(struct repl_source *f, const struct log_entry *entry)
 	return (status == BK_ENOENTRY ? BK_OK : status);
 }
 
-/* Return true if a frame is needed even without messages, to acknowledge an
- * INTEREST or to report a position that the remote region has yet to
- * confirm. */
+/* Return true if a frame must be sent even though there are no messages. Such a
+ * frame acknowledges an INTEREST request, or reports a log position that the
+ * remote region has yet to confirm. */
 static bool
 has_progress(const struct repl_source *f)
 {
@@ -132,7 +132,7 @@ has_progress(const struct repl_source *f)
 		pos_compare(f->reported, f->at) < 0));
 }
 
-/* Reading the log. */
+/* Functions that read the log. */
 
 static log_read_cb on_entry;
 

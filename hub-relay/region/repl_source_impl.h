@@ -35,8 +35,8 @@ struct repl_source {
 	 * the messages of newly wanted topics. */
 	struct bk_shard_position rescan_end;
 	struct bk_shard_position reported;
-	/* The previous log read returned LOG_LOST, so this gap is already
-	 * reported. */
+	/* The previous log read returned LOG_LOST. Further lost entries that
+	 * follow directly are not reported again. */
 	bool in_gap;
 	struct log_read *read;
 	struct bk_buf items;

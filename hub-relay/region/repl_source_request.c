@@ -63,14 +63,15 @@ is_same_instance(const struct replication *rp, const struct region_msg *req)
 
 /*
  * Return true if the local log still contains what the remote region has read
- * from it. After a restore from a backup it may not, and the shard's list of
- * past owners (terms) then shows the difference.
+ * from it. That can be false after a restore from a backup.
  *
- * The request names the term in which the remote region last connected. That
- * term must have the same owner here, and the requested position must not be
- * beyond the end of the term. If the term is no longer listed, only the
- * position is checked, against the start of the next listed term. A request
- * without a term comes from an older hub and is accepted.
+ * A term is the period in which one hub owned the shard, and the shard's
+ * metadata lists the recent terms. The request names the term in which the
+ * remote region last connected. That term must have the same owner in the list,
+ * and the requested position must not be beyond the end of the term. If the
+ * term is no longer listed, only the position is checked, against the start of
+ * the next listed term. A request without a term comes from an older hub and is
+ * accepted.
  */
 static bool
 has_same_history(const struct replication *rp, const struct region_msg *req)
@@ -93,13 +94,10 @@ has_same_history(const struct replication *rp, const struct region_msg *req)
 	return (true);
 }
 
-/*
- * Return the log position after which the stream to a remote region starts. A
- * region that was restored from a backup may request entries that it had
- * already confirmed. Old entries can be sent only if none of their topic
- * numbers has been reused since. If that prevents starting at the requested
- * position, set *gap.
- */
+/* Return the log position after which the stream to a remote region starts. A
+ * region that was restored from a backup may request old entries again. Those
+ * entries cannot be sent if any of their topic numbers has been reused since.
+ * In that case, start at a later position and set *gap. */
 static struct bk_shard_position
 start_position(const struct replication *rp, const struct region_state *region,
     const struct region_msg *req, bool *gap)
@@ -170,8 +168,9 @@ handle_follow(struct replication *rp, struct client *c, uint64_t txn_id,
 		client_respond_code(c, txn_id, BK_HUB_UNEXPECTED, error);
 		return;
 	}
-	/* Create the region's state now, in case it was configured after the
-	 * last periodic call. */
+	/* The region may have been configured since the last
+	 * repl_retention_tick(). Call that function now to create the region's
+	 * state. */
 	repl_retention_tick(rp);
 	region = regions_find(&rp->regions, req->region);
 	if (region == NULL || !supersede(rp, region, req->epoch) ||
@@ -202,9 +201,9 @@ handle_follow(struct replication *rp, struct client *c, uint64_t txn_id,
 		send_accept(f, gap);
 }
 
-/* Return true if the topic here has reached the last message id that the remote
- * region received from it. If not, this region has lost messages, for example
- * in a restore. */
+/* Return true if the local topic's last id is at least item->last, the last id
+ * that the remote region received from this region. A lower id means that this
+ * region has lost messages, for example in a restore from a backup. */
 static bool
 has_messages_up_to(const struct replication *rp, const struct region_item *item)
 {
@@ -215,8 +214,9 @@ has_messages_up_to(const struct replication *rp, const struct region_item *item)
 				      topics_at(rp->topics, topic)->last));
 }
 
-/* Refuse a region that wants too many topics. The limit is per hub, so adding
- * hubs helps. */
+/* Refuse to replicate to a region whose list of wanted topics needs too much
+ * memory. The limit applies per hub, so an operator can avoid it by adding
+ * hubs. */
 static void
 refuse_topics(struct repl_source *f)
 {
@@ -255,9 +255,10 @@ handle_interest(struct repl_source *f, const struct region_msg *relay)
 		client_end(f->client, MALFORMED);
 		return;
 	}
-	/* An INTEREST may span several requests. Pause the stream until the
-	 * last one arrives, and only then go back to the position that it
-	 * gives. */
+	/* A list of wanted topics may span several INTEREST requests. Pause the
+	 * stream until the last request arrives. Then rewind to the log
+	 * position in that request, to send the messages of the added
+	 * topics. */
 	f->is_partial = relay->more;
 	if (relay->more)
 		return;

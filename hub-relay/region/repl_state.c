@@ -113,7 +113,7 @@ region_renew(struct region_state *f, struct bk_bytes instance)
 	f->nlast = 0;
 }
 
-/* The newest remote message id of each topic. */
+/* Functions that track the newest remote message id of each topic. */
 
 uint64_t
 region_last(const struct region_state *f, uint32_t topic)
@@ -164,7 +164,7 @@ regions_vector(const struct region_set *rs, uint32_t topic, struct bk_buf *out)
 	return (0);
 }
 
-/* Saving and loading log records. */
+/* Functions that save the state as log records and load it again. */
 
 static int
 put(const struct region_state *f, enum record_type type, struct bk_buf *body,

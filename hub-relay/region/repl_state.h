@@ -20,7 +20,8 @@ struct region_state {
 	LIST_ENTRY(region_state) next;
 	char name[BK_REGION_NAME_MAX + 1];
 
-	/* Replication from the remote region to this one. */
+	/* The next fields describe replication from the remote region to this
+	 * one. */
 	/* The remote region's instance id; "" before the first contact. */
 	char instance[33];
 	/* Producer id that marks the region's messages in the local log, or
@@ -33,20 +34,23 @@ struct region_state {
 	uint64_t term, owner;
 	/* Timestamp of the newest message received from the region. */
 	int64_t newest_ms;
-	/* The value of newest_ms when the region was last restored from a
-	 * backup. Messages that are not newer are dropped as duplicates. */
+	/* The value of newest_ms when the remote region was last restored from
+	 * a backup. Messages from that region with this timestamp or an earlier
+	 * one are dropped as duplicates. */
 	int64_t former_ms;
 	/* For each topic number, the id in the remote region of the newest
 	 * message stored here. */
 	uint64_t *last;
 	uint32_t nlast;
 
-	/* Replication from this region to the remote one. */
+	/* The next fields describe replication from this region to the remote
+	 * one. */
 	/* The remote region has stored the local log up to this position. */
 	struct bk_shard_position confirmed;
 	/* When the remote region began to lag (Unix time in ms), or 0. */
 	int64_t behind_ms;
-	/* replication.npublished when the remote region was last up to date. */
+	/* The value of replication.npublished when the remote region was last
+	 * up to date. */
 	uint64_t mark;
 	/* The remote region has received messages that the local log no longer
 	 * has, as after a restore from a backup. Replication to the region is

@@ -12,7 +12,8 @@
 
 #include "hub-relay/shard/observer.h"
 
-/* The value for hub.observer. */
+/* The callbacks through which shards drive replication. Assign the address of
+ * this struct to hub.observer. */
 extern const struct shard_observer replication_observer;
 
 /* Return for how many ms a remote region has been missing messages that were

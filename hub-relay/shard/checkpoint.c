@@ -14,8 +14,8 @@
 
 #include "hub-relay/persistence/copy_table.h"
 
-/* The log must grow by this multiple of a snapshot's size before the next
- * one. */
+/* A new snapshot is due only when the log has grown by this many times the size
+ * of the previous snapshot. */
 #define LOGGED_FACTOR 4
 
 /* Remove topics that have no subscriber and no retention policy, and that were
@@ -26,9 +26,9 @@ forget_idle(struct shard *s)
 	uint32_t i = topics_next(s->topics, 0);
 	struct topic *t;
 
-	/* Remove nothing while a remote region has yet to receive records from
-	 * before the last snapshot. Those records identify topics by number, so
-	 * the numbers must not be reused. */
+	/* Remove no topic while a remote region has yet to receive records from
+	 * before the last snapshot. Those records identify topics by number,
+	 * and removing a topic would allow its number to be reused. */
 	if (pos_compare(s->observer->retention_floor(s->observer_arg),
 		s->checkpoint.end) < 0)
 		return;

@@ -70,8 +70,8 @@ deferred_new(struct shard *s, struct client *c, const struct bk_hub_request *r)
 	return (h);
 }
 
-/* Serve a deferred request again and free it. If the request must still wait,
- * serving it queues a new copy. */
+/* Retry a deferred request and free `h`. If the request still cannot be served,
+ * the retry defers a new copy of it. */
 static void
 serve_again(struct deferred *h)
 {
@@ -163,9 +163,10 @@ is_reserved(const struct shard *s, uint32_t topic, uint32_t subscriber)
 	    (slot != NULL && now < (int64_t)slot->value));
 }
 
-/* Our clients, which send a producer id, warn if a hub is silent for two
- * seconds. Such a client therefore gets BK_HUB_BUSY after RESERVED_TIMEOUT. It
- * then keeps repeating the request until after the reservation has expired. */
+/* This toolkit's clients, which set r->producer, print a warning if a hub is
+ * silent for two seconds. To avoid the warning, respond with BK_HUB_BUSY after
+ * RESERVED_TIMEOUT. The client then repeats the request for longer than the
+ * reservation lasts. */
 void
 defer_reserved(struct shard *s, struct client *c,
     const struct bk_hub_request *r, const struct deferral *deferral)

@@ -49,8 +49,9 @@ health_tick(struct shard *s)
 	health_update(s);
 	if (!was_read_only || !s->is_read_only || !has_unstored_records(s))
 		return (true);
-	/* The records in flight may or may not be stored. Fail the shard, so
-	 * that a new replay finds out and starts with no pending writes. */
+	/* It is unknown whether the records in flight were stored. Fail the
+	 * shard. It is then opened again, and the replay of its log shows which
+	 * records were stored. */
 	shard_fail(s, BK_ENOTENOUGH);
 	return (false);
 }

@@ -20,8 +20,8 @@
 /* Log positions that the shard keeps up to date for its observer. */
 struct shard_marks {
 	struct bk_shard_position head; /* the last stored entry */
-	/* Records before this position may use a topic number that now belongs
-	 * to a different topic. */
+	/* Topic numbers are reused. In log records before this position, a
+	 * number may mean a different topic than it does now. */
 	struct bk_shard_position topics_valid;
 };
 
@@ -51,8 +51,8 @@ struct shard_observer {
 	 * memory. */
 	int (*replay_message)(void *arg, const struct record *r,
 	    struct bk_shard_position pos);
-	/* The replay skipped an entry that may hold locally published
-	 * messages. */
+	/* The replay skipped a log entry, which may have held messages that
+	 * were published in this region. */
 	void (*replay_skipped)(void *arg, struct bk_shard_position pos);
 	/* The replay is complete and the shard now serves requests. */
 	void (*opened)(void *arg);

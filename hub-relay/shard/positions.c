@@ -208,8 +208,8 @@ positions_stored(struct shard *s, uint64_t ticket)
 	deliver_throttle(s->deliver, false);
 }
 
-/* Append the changed consume positions to the log. Throttle delivery if
- * positions that were appended earlier are still not stored. */
+/* Append the changed consume positions to the log. If the bookies have not yet
+ * stored the positions from an earlier call, throttle delivery. */
 void
 positions_tick(struct shard *s)
 {

@@ -23,8 +23,9 @@ respond_if_duplicate(struct shard *s, struct client *c,
 	return (true);
 }
 
-/* Return true if the producer pipelined this message after one that was
- * refused. Storing it would reorder the producer's messages. */
+/* Return true if the producer sent this message without waiting for the
+ * previous one, which was not stored. Storing this message would put the two
+ * out of order. */
 static bool
 overtakes(const struct shard *s, const struct bk_hub_request *r, uint32_t topic)
 {
@@ -35,8 +36,8 @@ overtakes(const struct shard *s, const struct bk_hub_request *r, uint32_t topic)
 		&id));
 }
 
-/* Encode a message into s->scratch. It includes the topic's newest message id
- * from each remote region. */
+/* Encode a message into s->scratch, together with its vector clock. The vector
+ * clock lists the topic's newest message id from each remote region. */
 static int
 encode(struct shard *s, uint32_t topic, struct bk_hub_message *m)
 {
@@ -105,7 +106,8 @@ publish(struct shard *s, struct client *c, const struct bk_hub_request *r)
 	    .number = r->number};
 
 	if (s->is_read_only) {
-		/* A duplicate needs no write, so it is still acknowledged. */
+		/* A read-only shard cannot store a new message. It can still
+		 * acknowledge a duplicate, which needs no write. */
 		m.topic = topics_find(s->topics, r->topic);
 		if (m.topic == TOPIC_NONE ||
 		    !respond_if_duplicate(s, c, r, m.topic))

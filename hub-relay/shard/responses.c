@@ -21,18 +21,23 @@
 /* The two highest bits of response.what give its kind, and the rest is a
  * value. */
 #define KIND UINT64_C(0xc000000000000000)
-/* A response to PUBLISH; the other bits are the message id. */
+/* A response to PUBLISH. The remaining bits of response.what are the message
+ * id. */
 #define PUBLISHED UINT64_C(0)
-/* An already encoded response. The other bits are its size in bytes. */
+/* A response that is already encoded. The remaining bits of response.what are
+ * its size in bytes. */
 #define FRAME UINT64_C(0x4000000000000000)
-/* Not a response, but the start of delivery to a session. The other bits are
- * the session's generation. */
+/* This kind of queue element starts delivery to a subscriber session instead of
+ * sending a response. The remaining bits of response.what are the session's
+ * generation. */
 #define START UINT64_C(0x8000000000000000)
 
 struct response {
 	uint64_t ticket;
 	struct client *client; /* NULL if the kind is START */
-	uint64_t txn_id; /* holds the session number if the kind is START */
+	/* In an element of kind START, this field holds a session number
+	 * instead. */
+	uint64_t txn_id;
 	uint64_t what;
 };
 

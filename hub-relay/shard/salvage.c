@@ -33,12 +33,15 @@
 struct topic_history {
 	/* The topic's last message id before the first lost entry. */
 	uint64_t last_known;
-	/* The earliest point (a value of replay.offset) at which the topic may
-	 * have become unused. */
+	/* The earliest replay offset at which the topic may have had no
+	 * subscription and no retention policy. Only such a topic can have been
+	 * removed. */
 	uint64_t idle_from;
 	/* No record has mentioned the topic since the last lost entry. */
 	bool unseen;
-	bool ambiguous; /* the number may belong to another topic now */
+	/* Lost log entries may have reassigned this topic number to another
+	 * topic. */
+	bool ambiguous;
 };
 
 void
@@ -81,11 +84,13 @@ start_history(struct replay *p, uint32_t topic, uint64_t last)
 }
 
 /*
- * Decide whether the lost entries, which end at replay offset `end`, could have
- * removed this topic and given its number to another. A topic is removed only
- * after it was unused from one snapshot to the next, so the loss must span at
- * least SNAPSHOT_DISTANCE bytes. For a topic that was in use, the shard's node
- * must also have moved on to a snapshot that is now lost.
+ * Decide whether lost log entries could have removed this topic and given its
+ * number to a new topic. `end` is the replay offset at which the lost entries
+ * end.
+ *
+ * A topic is removed only after it was unused from one snapshot to the next, so
+ * the loss must span at least SNAPSHOT_DISTANCE bytes. A topic that was still
+ * in use can have been removed only if the shard's newest snapshot is lost too.
  */
 static void
 check_reuse(struct shard *s, uint32_t topic, uint64_t end)
@@ -110,9 +115,9 @@ salvage_gap(struct shard *s, const struct log_entry *gap)
 	uint64_t end = p->offset + gap->lost;
 	bool first = p->lost.ledger == 0;
 
-	/* If this loss is in a later ledger than the previous one, the shard
-	 * may have changed owner in between. That writes a snapshot however
-	 * little was logged, so allow for one more snapshot. */
+	/* If the previous loss was in an earlier ledger, the shard may have
+	 * changed owner between the two losses. A change of owner writes an
+	 * extra snapshot, so add the distance between two snapshots. */
 	if (!first && p->lost.ledger != gap->pos.ledger)
 		end += SNAPSHOT_DISTANCE;
 	p->lost = gap->pos;
@@ -148,9 +153,9 @@ restore_subscription(struct shard *s, uint32_t topic, struct bk_bytes name,
 	return (BK_OK);
 }
 
-/* Recreate a topic whose name is lost. Give it a "lost+found" name that hashes
- * to this shard, and a subscription that retains the messages after id
- * `consumed`. */
+/* Recreate a topic whose name was lost with a log entry. Give the topic a
+ * "lost+found" name that hashes to this shard. Also add a subscription, so that
+ * the messages after id `consumed` are retained. */
 static enum bk_status
 restore_topic(struct shard *s, uint32_t topic, uint64_t consumed)
 {
@@ -184,8 +189,9 @@ forget_stale(struct shard *s, uint32_t topic)
 	shard_forget_topic(s, topic);
 }
 
-/* Move a topic's messages to a lost+found topic. This is needed when lost
- * entries may have given the topic's number to another topic. */
+/* Move a topic's messages to a lost+found topic. This is needed if lost log
+ * entries may have reassigned the topic's number, because messages with that
+ * number could then belong to either of two topics. */
 static enum bk_status
 quarantine(struct shard *s, uint32_t topic)
 {
@@ -210,9 +216,10 @@ quarantine(struct shard *s, uint32_t topic)
 	return (BK_OK);
 }
 
-/* After lost entries, check the topic number of a record. Create a lost+found
- * topic for a message whose topic is unknown, or if the number may have been
- * reused. Return BK_ENOENTRY if the record must be ignored. */
+/* Check the topic number of a record that follows lost log entries. If a
+ * message's topic is unknown, or if the number may now belong to another topic,
+ * create a lost+found topic. Return BK_ENOENTRY if the record must be
+ * ignored. */
 static enum bk_status
 resolve_topic(struct shard *s, const struct record *r)
 {

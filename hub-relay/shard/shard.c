@@ -123,7 +123,8 @@ report_failure(void *arg)
 {
 	struct shard *s = arg;
 
-	/* Resume paused clients, since a failed log never drains. */
+	/* Resume the clients that were paused because the log was full. A
+	 * failed log never drains, so they would otherwise wait forever. */
 	shard_drained(s);
 	deferred_fail(s);
 	responses_fail(s);

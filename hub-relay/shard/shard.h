@@ -16,7 +16,8 @@ struct shard;
 
 struct shard_events {
 	/* Called once, when the shard starts serving (BK_OK) or has failed to
-	 * open. After a failure its claim has been released. */
+	 * open. After a failure, this hub has already given up ownership of the
+	 * shard. */
 	void (*opened)(void *arg, enum bk_status status);
 	/*
 	 * The shard has stopped serving and must be freed. BK_EFENCED means
@@ -54,8 +55,8 @@ bool shard_full(const struct shard *s);
 
 /* Return true if too few bookies are writable, for example because their disks
  * are full. Stored messages are still delivered, but requests that need a log
- * write are refused. Consume positions are kept in memory without limit, and
- * are logged once bookies are writable again. */
+ * write are refused. New consume positions stay in memory until bookies are
+ * writable again. */
 bool shard_is_read_only(const struct shard *s);
 
 /* Return for how many seconds in a row the bookies have stored none of the

@@ -25,8 +25,8 @@
 #include "hub-relay/subscriptions/retention.h"
 #include "hub-relay/subscriptions/snapshot.h"
 
-/* The minimum number of log bytes between two snapshots, except at a
- * handover. */
+/* The minimum number of log bytes between two snapshots. The final snapshot
+ * before a change of owner may come sooner. */
 #define SNAPSHOT_DISTANCE (1 << 20)
 
 enum shard_state {
@@ -63,8 +63,9 @@ struct positions {
 	size_t nmoved, moved_size;
 	struct pending_position *ring;
 	size_t first, n, size;
-	/* When `ring` last became non-empty, or a position in it was last
-	 * stored. This detects slow log writes. */
+	/* When the log last stored one of the consume positions in `ring`, or
+	 * when `ring` became non-empty. An old time shows that log writes are
+	 * slow. */
 	int64_t since;
 };
 
@@ -81,16 +82,16 @@ struct checkpoint {
 	 * start. */
 	struct bk_shard_position pos;
 	struct bk_shard_position end; /* last entry of the newest snapshot */
-	/* The snapshot's position is being written to the shard's node. */
+	/* The snapshot's position is being saved in the metadata store. */
 	bool committing;
 	/* Sequence number of the REC_INDEX being stored, or 0. */
 	uint64_t index;
 	void (*done)(struct shard *s); /* set by checkpoint_last() */
 };
 
-/* A message that was appended but not yet stored when a snapshot was taken. It
- * precedes the snapshot in the log, but is missing from the snapshot's
- * index. */
+/* A message that the bookies had not yet stored when a snapshot was taken. The
+ * snapshot's index lacks such a message, so the replay must index it
+ * separately. */
 struct early_message {
 	uint32_t topic;
 	uint64_t id;
@@ -103,20 +104,23 @@ struct replay {
 	struct snapshot_loader *loader;
 	struct early_message *early;
 	size_t n_early, size;
-	struct bk_shard_position lost; /* the last lost entry; ledger 0: none */
+	/* Position of the last lost log entry. The ledger is 0 if no entry was
+	 * lost. */
+	struct bk_shard_position lost;
 	/* Bytes of the log replayed so far. Lost entries count with their
 	 * largest possible size. */
 	uint64_t offset;
-	/* What is known about each topic number after a loss. It is allocated
-	 * when the replay first meets lost entries. */
+	/* For each topic number, the state that is needed to recover from lost
+	 * log entries. The array is allocated when the replay first finds lost
+	 * entries. */
 	struct topic_history *history;
 	size_t nhistory;
 	enum bk_status status;
 };
 
-/* `from` is the position where a replay starts, and `snapshot` is the entry
- * with the first piece of the snapshot to load. Ledger 0 means the start of the
- * log in `from`, and no snapshot in `snapshot`. */
+/* `from` is the log position where a replay starts; ledger 0 means the start of
+ * the log. `snapshot` is the position of the first piece of the snapshot to
+ * load; ledger 0 means that there is no snapshot. */
 struct replay_start {
 	struct bk_shard_position from, snapshot;
 };
@@ -136,9 +140,11 @@ struct watermarks {
 	struct reclaim *reclaim;
 	uint64_t *first;
 	uint32_t n;
-	bool waits; /* reclamation starts once the record `ticket` is stored */
-	/* Sequence number of the last record that was appended when `first` was
-	 * computed. */
+	/* Reclamation is waiting until the log has stored the record with the
+	 * sequence number `ticket`. */
+	bool waits;
+	/* Sequence number of the newest log record at the time when the
+	 * watermarks in `first` were computed. */
 	uint64_t ticket;
 	bool running;
 	unsigned ticks; /* seconds since reclamation last started */
@@ -160,12 +166,14 @@ struct shard {
 	bool opened;
 	bool is_read_only; /* see shard_is_read_only(); updated once a second */
 	unsigned stalled;  /* see shard_stalled_ticks() */
-	uint64_t stored;   /* log_stored() at the last tick */
+	/* Number of records that the log had stored at the previous one-second
+	 * tick. */
+	uint64_t stored;
 	/* The error that ended the shard; valid in SHARD_OVER. */
 	enum bk_status why;
 	struct bk_timer *ending;
 	int64_t served_since; /* when the shard opened, in monotonic ns */
-	/* Offset from the monotonic clock to shard_clock_ms(). */
+	/* Adding this to the monotonic clock, in ms, gives shard_clock_ms(). */
 	int64_t epoch_ms;
 	/* How far shard_clock_ms() is ahead of the local clock. */
 	int64_t ahead_ms;
@@ -183,7 +191,7 @@ struct shard {
 	struct replay_start start;
 	struct snapshot_search search;
 	/* When a replay last found lost entries (Unix time in ms), or 0. The
-	 * next snapshot saves it in the shard's node. */
+	 * time is saved in the shard's metadata with the next snapshot. */
 	int64_t loss_ms;
 	char error[128]; /* see shard_error() */
 	struct watermarks watermarks;
@@ -227,8 +235,8 @@ void shard_forget_topic(struct shard *s, uint32_t topic);
  * memory. */
 int replay_begin(struct shard *s);
 void replay_entry(void *arg, const struct log_entry *entry);
-/* Finish the replay and return its result. LOG_LOST means that entries were
- * lost before the snapshot was complete. */
+/* Finish the replay and return its result. LOG_LOST means that the snapshot
+ * could not be loaded completely because log entries are lost. */
 enum bk_status replay_end(struct shard *s);
 void replay_fini(struct shard *s);
 
@@ -263,7 +271,7 @@ void respond_code(struct shard *s, struct client *c, uint64_t txn_id,
     enum bk_hub_code code, const char *text);
 void respond_when_stored(struct shard *s, struct client *c,
     const struct bk_hub_response *r);
-/* Start delivery to a session once all responses that are queued now have been
+/* Start delivery to a session after all currently queued responses have been
  * sent. */
 void start_when_stored(struct shard *s, uint32_t session, uint64_t generation);
 /* Return true if so many responses are queued that backpressure is needed. */
@@ -329,9 +337,9 @@ void defer_busy(struct shard *s, struct client *c,
  * then has priority if it has to reconnect. */
 void reserve_subscription(struct shard *s, uint32_t topic, uint32_t subscriber);
 bool is_reserved(const struct shard *s, uint32_t topic, uint32_t subscriber);
-/* Handle a request for a subscription that is reserved for another client.
- * Either retry the request later, or send an error that makes the client repeat
- * it. */
+/* Handle a request for a subscription that is reserved for its previous
+ * subscriber, which may be reconnecting. Either defer the request, or send an
+ * error that makes the requesting client try again. */
 void defer_reserved(struct shard *s, struct client *c,
     const struct bk_hub_request *r, const struct deferral *deferral);
 /* Look up the oldest retained id of a topic, and then serve the request
@@ -362,8 +370,8 @@ void checkpoint_stored(struct shard *s, uint64_t ticket,
 /* Start writing a snapshot if one is due, unless a snapshot or an index record
  * is still being stored. */
 void checkpoint_advance(struct shard *s);
-/* Write a final snapshot if the log has changed, and call done() once the
- * shard's node points to it. */
+/* Write a final snapshot if the log has changed. Call done() once the
+ * snapshot's position is saved in the metadata store. */
 void checkpoint_last(struct shard *s, void (*done)(struct shard *s));
 
 /* watermark.c */
@@ -371,9 +379,10 @@ uint64_t watermark_of(void *arg, uint32_t topic);
 void watermark_tick(struct shard *s);
 void watermark_stored(struct shard *s, uint64_t ticket);
 void watermark_fini(struct shard *s);
-/* Return the oldest message id that the topic's subscriptions or retention
- * policy refer to, or `limit` if that is lower. The ids that they refer to
- * cannot belong to an earlier topic with the same number. */
+/* Return the lowest of three message ids: the topic's oldest unconsumed id, the
+ * oldest id that its retention policy has recorded, and `limit`. Topic numbers
+ * are reused, but the first two ids never belong to an earlier topic with the
+ * same number. */
 uint64_t watermark_oldest_id(const struct shard *s, uint32_t topic,
     uint64_t limit);
 

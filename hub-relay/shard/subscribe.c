@@ -35,7 +35,7 @@ struct request {
 	 * invalidates the pointer. */
 	struct sub *sub;
 	bool is_transient, quiet, is_native;
-	uint64_t consumed; /* the position to start from */
+	uint64_t consumed; /* consume position at which delivery starts */
 };
 
 static bool
@@ -90,8 +90,8 @@ current_session(const struct request *q)
 	return (deliver_find(q->s->deliver, q->topic, q->subscriber));
 }
 
-/* Return true if merging the request's options would exceed the size limit.
- * Each SUBSCRIBE can add options to the stored ones. */
+/* Return true if adding the request's options to the subscription's stored
+ * options would exceed the size limit. */
 static bool
 has_too_many_options(const struct request *q)
 {
@@ -103,9 +103,9 @@ has_too_many_options(const struct request *q)
 	    !bk_hub_prefs_fit(&merged));
 }
 
-/* Return true if the subscriber is a hub-relay of a configured remote region.
- * Such a hub subscribes only if it believes that this region runs Apache
- * Hedwig. It should replicate the log directly instead. */
+/* Return true if the subscriber is a hub of a configured remote region that
+ * runs hub-relay. Such a hub subscribes only if it mistakes this region for an
+ * Apache Hedwig region. It should use log replication instead. */
 static bool
 should_use_replication(const struct request *q)
 {
@@ -231,8 +231,8 @@ is_resuming(const struct bk_hub_request *r)
 	return ((r->sub_flags & BK_SUB_RESUME) != 0);
 }
 
-/* Return true if the request must wait for a previous subscriber that may be
- * reconnecting. */
+/* Return true if the request must wait because the subscription is reserved for
+ * its previous subscriber, which may be reconnecting. */
 static bool
 must_yield(const struct request *q)
 {
@@ -360,10 +360,14 @@ store(struct request *q)
 	return (true);
 }
 
-/* Count a delivery attempt, set SUB_OPEN and log that change. A newly created
- * subscription needs no extra record, because its REC_SUB has the flag. A
- * read-only shard does not set the flag. That is safe, because a client that
- * attached to an existing subscription can attach again without it. */
+/*
+ * Record that a client has attached: count a delivery attempt, set SUB_OPEN and
+ * log the change. For a new subscription, the REC_SUB record already has the
+ * flag.
+ *
+ * A read-only shard only counts the attempt. That is safe because the
+ * subscription existed before, so its client can attach again without SUB_OPEN.
+ */
 static void
 mark_open(const struct request *q, bool created)
 {
@@ -469,9 +473,10 @@ apply_subscribe(struct request *q)
 	return (true);
 }
 
-/* Return true if the topic has a local subscription without a filter or message
- * bound, which keeps every message until it is consumed. For a client that may
- * not subscribe, also return true if the topic has a retention policy. */
+/* Return true if the topic has a subscription that keeps every message until it
+ * is consumed. Such a subscription belongs to this region and has no filter or
+ * message bound. If the client lacks permission to subscribe, a retention
+ * policy also counts. */
 static bool
 is_retained(const struct request *q)
 {
@@ -508,10 +513,10 @@ subscribe(struct shard *s, struct client *c, const struct bk_hub_request *r,
 		return;
 	}
 	q.deferral = deferral;
-	/* After another client took its subscription, Apache's client
-	 * subscribes again on the same connection. If that succeeded, the
-	 * client would then close the connection. Refuse the request and
-	 * disconnect the client instead. */
+	/* When Apache's client is evicted from a subscription, it subscribes
+	 * again on the same connection. Even if that request succeeded, the
+	 * client would close the connection afterwards. Refuse the request and
+	 * disconnect the client. */
 	if (q.topic != TOPIC_NONE && q.subscriber != 0 &&
 	    deliver_evicted(s->deliver, q.topic, q.subscriber, c) &&
 	    !q.is_native) {

@@ -60,9 +60,9 @@ first_of_topic(const struct shard *s, uint32_t topic)
 	if (first < bound)
 		first = bound;
 	if (t->has_policy) {
-		/* The shard's clock may be ahead of the local clock. Use the
-		 * earlier of the two, so that a message expires only if both
-		 * agree. */
+		/* Messages are timestamped by the shard's clock, which may be
+		 * ahead of the local clock. Use the earlier time, so that a
+		 * message is removed only if it has expired by both clocks. */
 		id = retention_first_id(s->retention, topic,
 		    shard_clock_ms(s) - s->ahead_ms);
 		if (id < first)
@@ -71,9 +71,9 @@ first_of_topic(const struct shard *s, uint32_t topic)
 	return (first);
 }
 
-/* Return the oldest message id that a topic still needs, as last computed. A
- * topic that was created since then has only ids at or above the result, so
- * none of its messages is reclaimed. */
+/* Return the oldest message id that a topic still needs, according to the last
+ * compute_watermarks(). For a topic that was created after that call, the
+ * result is low enough to keep all of its messages. */
 uint64_t
 watermark_of(void *arg, uint32_t topic)
 {

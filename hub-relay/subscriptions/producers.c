@@ -12,8 +12,9 @@
 #include <stdlib.h>
 
 #define PER_TOPIC 16 /* producers per topic before eviction starts */
-/* A producer that published within this many seconds is not evicted. Its next
- * pipelined message is accepted only if its previous one is remembered. */
+/* The state of a producer that published within this many seconds is not
+ * evicted. The producer may have more messages in flight, and the hub would
+ * refuse them without that state. */
 #define ACTIVE_S 10
 #define PER_TOPIC_MAX 1024 /* hard limit on producers per topic */
 #define EXPIRY_S 600       /* seconds that an idle producer is remembered */
@@ -28,7 +29,9 @@ struct producer {
 	uint64_t id;
 	struct seq_map numbers;
 	uint32_t topic;
-	uint32_t next[NCHAINS]; /* next index on each list, or NONE */
+	/* For each list that this producer is on, the index of the next
+	 * producer, or NONE. */
+	uint32_t next[NCHAINS];
 	uint32_t seen_s;
 };
 

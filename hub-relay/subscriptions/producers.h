@@ -17,8 +17,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Sequence numbers remembered per producer; no client has more unacknowledged
- * messages. */
+/* How many sequence numbers are remembered per producer. No client has more
+ * unacknowledged messages than this, so every resent message is recognized. */
 #define DEDUP_WINDOW 16384
 
 struct producers;

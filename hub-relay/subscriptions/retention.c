@@ -1,6 +1,6 @@
 /*
- * retention.c - keeps the marks of topics with a retention policy, sorted by
- * topic.
+ * retention.c - samples the message history of each topic that has a retention
+ * policy. The histories are sorted by topic number.
  */
 #include "hub-relay/subscriptions/retention.h"
 
@@ -130,9 +130,9 @@ retention_record(struct retention *k, uint32_t topic, uint64_t id,
 	if (q == NULL && (q = add(k, topic)) == NULL)
 		return (-1);
 	q->bytes += bytes;
-	/* The clock went backwards. Add a sample with the old, later time.
-	 * Otherwise the earlier messages would expire too soon, by the new
-	 * time. */
+	/* The clock went backwards. Add a sample with the time of the previous
+	 * message. Without that sample, the earlier messages would appear older
+	 * than they are and would expire too soon. */
 	if (time_ms < q->newest_ms &&
 	    push_mark(q, &(struct mark){id, q->bytes, q->newest_ms}) == -1)
 		return (-1);
@@ -154,8 +154,9 @@ retention_oldest_id(const struct retention *k, uint32_t topic)
 
 	if (q == NULL || q->n == 0)
 		return (UINT64_MAX);
-	/* A sample with 0 bytes was taken when the policy was set. The history
-	 * then starts with the message after the sample's id. */
+	/* A sample with 0 bytes marks the moment when the retention policy was
+	 * set. Its id is that of the last earlier message, so the recorded
+	 * history starts at the next id. */
 	return (q->marks[0].id + (q->marks[0].bytes == 0));
 }
 
@@ -171,10 +172,10 @@ retention_forget(struct retention *k, uint32_t topic)
 	memmove(q, q + 1, (size_t)(&k->items[k->n] - q) * sizeof(*k->items));
 }
 
-/* Return how many of a topic's oldest samples have expired by age. Counting
- * stops at the first unexpired sample, even if later ones have older times. A
- * sample whose time is in the future, after a clock change, does not stop the
- * count. */
+/* Return how many of a topic's samples, starting with the oldest, have expired
+ * by age. Counting stops at the first unexpired sample. As an exception,
+ * counting continues past a sample that a clock change has dated in the
+ * future. */
 static uint32_t
 count_expired(const struct topic_marks *q, int64_t age_ms, int64_t now_ms)
 {

@@ -23,9 +23,9 @@ void retention_free(struct retention *k);
 int retention_record(struct retention *k, uint32_t topic, uint64_t id,
     int64_t time_ms, size_t bytes);
 void retention_forget(struct retention *k, uint32_t topic);
-/* Return the oldest message id in the topic's recorded history, or UINT64_MAX
- * if there is no history. A policy that limits only the message count records
- * one sample just for this function. */
+/* Return the oldest message id that was recorded for the topic, or UINT64_MAX
+ * if none was. This also works for a policy that limits only the message
+ * count. */
 uint64_t retention_oldest_id(const struct retention *k, uint32_t topic);
 /* Return the oldest message id that the topic's policy retains. */
 uint64_t retention_first_id(struct retention *k, uint32_t topic,

@@ -107,7 +107,8 @@ seq_map_trim(struct seq_map *n)
 		seq_map_fini(n);
 }
 
-/* Make room to append one older run. Return 0, or -1 when out of memory. */
+/* Make room for one more element at the end of n->older. Return 0, or -1 when
+ * out of memory. */
 static int
 reserve_older(struct seq_map *n)
 {
@@ -133,7 +134,8 @@ reserve_older(struct seq_map *n)
 	return (0);
 }
 
-/* Insert a run among the older runs. It usually goes at the end. */
+/* Insert a run of sequence numbers into the sorted array n->older. The run
+ * usually belongs at the end. */
 static int
 add_older(struct seq_map *n, struct run r)
 {
@@ -151,7 +153,7 @@ add_older(struct seq_map *n, struct run r)
 	return (0);
 }
 
-/* Add a run whose sequence numbers are higher than all others. */
+/* Add a run of sequence numbers that are higher than all numbers in the map. */
 static int
 add_newest(struct seq_map *n, struct run r)
 {
@@ -200,8 +202,8 @@ put_run(struct bk_buf *out, struct run *before, struct run r)
 		0);
 }
 
-/* Each run is encoded relative to the previous one. The first run is encoded
- * relative to this dummy. */
+/* Each run of consecutive sequence numbers is encoded relative to the previous
+ * run. This constant serves as the previous run for the first one. */
 static const struct run initial_run = {.count = 1};
 
 int

@@ -34,7 +34,7 @@ enum snapshot_item {
 	 * of delivery attempts, plus 1 if the subscription is open. */
 	ITEM_SUB,
 	ITEM_PRODUCER, /* topic, producer id, encoded state (see producers.h) */
-	ITEM_EXTRA,    /* a part of the caller's extra data */
+	ITEM_EXTRA,    /* a part of the opaque data in snapshot.extra */
 	/* Fields: the first and last message id that the preceding topic
 	 * skipped after entries were lost. */
 	ITEM_SKIPPED,

@@ -12,8 +12,9 @@
 #define NUMBERS_MAX 5
 #define VARINT_MAX 10
 #define EXTRA_MAX (64 << 10)
-/* Multiplier that hashes the numbers of interned names to slots. The numbers
- * themselves are not evenly distributed. */
+/* Multiplier of the hash function that chooses a slot for a subscriber name.
+ * The function hashes the name's intern number, because those numbers are not
+ * evenly distributed. */
 #define SPREAD 2654435769U
 
 struct writer {

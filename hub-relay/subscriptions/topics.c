@@ -12,9 +12,9 @@
  * names. */
 #define PARTS 16
 #define CAPACITY_MIN 32
-/* Consume positions are stored as 32-bit offsets from topic.base. A new topic's
- * base is this far below its last message id, so that the offsets cover both
- * older and future messages. */
+/* Consume positions are stored as 32-bit offsets from topic.base. For a new
+ * topic, topic.base is set this far below the last message id. An offset can
+ * then refer to both earlier and later messages. */
 #define REACH (1ULL << 31)
 
 uint32_t
@@ -161,7 +161,8 @@ int
 topics_reserve(struct topics *t, const struct topics_capacity *capacity)
 {
 	if (t->n > 0)
-		/* The set has held topics before; keep its arrays. */
+		/* Topics were added earlier, so the arrays are already
+		 * allocated. */
 		return (0);
 	if (reserve_numbers(t, capacity->numbers + CAPACITY_MIN) == -1 ||
 	    table_reserve(&t->table, capacity->numbers) == -1)

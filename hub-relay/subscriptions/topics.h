@@ -25,7 +25,8 @@ struct topic {
 	uint64_t last; /* id of the last message appended to the log */
 	uint64_t base; /* message id that each sub.consumed is relative to */
 	uint32_t name; /* offset of the topic's name in topics_part.text */
-	/* Index of the topic's first subscription in topics_part.subs. */
+	/* Index of the topic's first subscription in the array
+	 * topics_part.subs, which several topics share. */
 	uint32_t subs;
 	uint32_t nsubs : 28;
 	bool used : 1;
@@ -37,7 +38,8 @@ struct topic {
 	uint32_t segment;
 	/* 1 + position of the topic's newest element in index.items, or 0. */
 	uint32_t recent;
-	uint32_t attached; /* number of its first subscriber session, or 0 */
+	/* Session number of the topic's first connected subscriber, or 0. */
+	uint32_t attached;
 };
 
 struct sub {
@@ -46,7 +48,8 @@ struct sub {
 	uint32_t consumed;
 	/* Number of the interned preferences; use topics_prefs(). */
 	uint16_t prefs;
-	/* Delivery attempts of the next message; saturates at 255. */
+	/* How many times delivery of the first unconsumed message was
+	 * attempted; stops at 255. */
 	uint8_t tries;
 	uint8_t flags;
 };
@@ -95,8 +98,8 @@ int topics_put(struct topics *t, uint32_t number, struct bk_bytes name,
 void topics_forget(struct topics *t, uint32_t number);
 struct topic *topics_at(const struct topics *t, uint32_t number);
 struct bk_bytes topics_name(const struct topics *t, uint32_t number);
-/* The floor is the highest message id of any removed topic. A new topic starts
- * above it, so that a topic that is recreated never reuses an id. */
+/* The floor is the highest message id of any removed topic. The ids of a new
+ * topic start above the floor, so that a recreated topic never reuses an id. */
 uint64_t topics_floor(const struct topics *t);
 void topics_raise_floor(struct topics *t, uint64_t id);
 
@@ -150,10 +153,10 @@ struct id_range {
 	uint64_t first, last;
 };
 struct id_range topics_skipped(const struct topics *t, uint32_t number);
-/* Record that a topic skipped a range of message ids. Each topic has only one
- * range, so a second call extends it, even over real messages in between.
- * Limits by message count may then keep too many messages, but never too few.
- * Return 0, or -1 when out of memory. */
+/* Record that a topic skipped a range of message ids. Only one range is kept
+ * per topic, so a second call extends the first range. The extended range may
+ * include real messages. A retention limit by message count may then keep too
+ * many messages, but never too few. Return 0, or -1 when out of memory. */
 int topics_skip(struct topics *t, uint32_t number, struct id_range range);
 /* Shorten the topic's range of skipped message ids, so that it ends before the
  * id `from`. */

@@ -8,8 +8,9 @@
 #define PREFS_MAX 65536
 
 struct prefs_kind {
-	/* The intern number of the encoded preferences. In an unused element,
-	 * this is instead the index of the next unused element, or 0. */
+	/* The number that identifies the encoded preferences in the intern
+	 * table. In an unused element, this field holds the index of the next
+	 * unused element, or 0. */
 	uint32_t name;
 	uint32_t uses;
 };

@@ -12,8 +12,8 @@
 #define HASH_NONFATAL_OOM 1
 #include <uthash.h>
 
-/* sub.consumed has this value if the position is in the hash table
- * topics.far. */
+/* This value in sub.consumed means that the consume position does not fit into
+ * that field. The position is then kept in the hash table topics.far. */
 #define FAR UINT32_MAX
 
 struct far_position {
@@ -100,7 +100,7 @@ topics_set_consumed(struct topics *t, uint32_t number, struct sub *s,
 	return (0);
 }
 
-/* Retention policies. */
+/* Functions for the retention policies of topics. */
 
 static struct policy_entry *
 find_policy(const struct topics *t, uint32_t number)
@@ -159,7 +159,8 @@ topics_set_policy(struct topics *t, uint32_t number,
 	return (0);
 }
 
-/* Skipped ids. */
+/* Functions for the message ids that a topic skipped after log entries were
+ * lost. */
 
 static struct skipped_ids *
 find_skipped(const struct topics *t, uint32_t number)

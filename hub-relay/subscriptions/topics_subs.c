@@ -84,8 +84,9 @@ copy_subs(const struct topics *t, uint32_t number, struct sub *to, uint32_t at)
 }
 
 /* Compact the subscriptions in t->parts[part] into a new array with space for
- * `need` more. Unless `grows` is TOPIC_NONE, the subscriptions of topic `grows`
- * are put last, so that they can grow in place. */
+ * `need` more. `grows` is the number of a topic that is about to get a
+ * subscription, or TOPIC_NONE. That topic's subscriptions are put last, next to
+ * the free space. */
 static int
 move_subs(struct topics *t, uint32_t part, uint32_t grows, uint32_t need)
 {
