@@ -13,22 +13,25 @@ put_server(struct bk_metrics *m, struct server *server)
 	struct server_counts c;
 
 	server_counts(server, &c);
-	bk_metrics_gauge(m, "connections", "Connections now.", connections->n);
+	bk_metrics_gauge(m, "connections", "Open client connections.",
+	    connections->n);
 	bk_metrics_counter(m, "accepts", "Connections accepted.",
 	    connections->accepted);
 	bk_metrics_counter(m, "broken_connections",
-	    "Connections ended for what came by them.", connections->broken);
+	    "Connections closed because of a protocol error.",
+	    connections->broken);
 	bk_metrics_gauge(m, "long_polls",
-	    "Readers that wait for the next entry.", server_polls(server));
-	bk_metrics_counter(m, "adds", "Entries that came to be added.", c.adds);
-	bk_metrics_counter(m, "reads", "Entries that were asked for.", c.reads);
+	    "Long-poll reads that are waiting for an entry.",
+	    server_polls(server));
+	bk_metrics_counter(m, "adds", "Add requests received.", c.adds);
+	bk_metrics_counter(m, "reads", "Entries requested by readers.",
+	    c.reads);
 	bk_metrics_counter(m, "fences", "Requests to fence a ledger.",
 	    c.fences);
-	bk_metrics_counter(m, "answers", "Requests done as asked.",
+	bk_metrics_counter(m, "answers", "Successful responses.",
 	    c.responses_ok);
 	bk_metrics_counter(m, "refusals",
-	    "Requests answered by an error, such as no such entry.",
-	    c.responses_failed);
+	    "Error responses, including no such entry.", c.responses_failed);
 }
 
 static void
@@ -39,12 +42,10 @@ put_latency(struct bk_metrics *m, const struct bookie *b)
 
 	store_sync_times(b->store, &syncs);
 	bk_metrics_histogram(m, "add_seconds",
-	    "From an entry's coming to its answer, once it is on disk.",
-	    &t->add);
-	bk_metrics_histogram(m, "read_seconds",
-	    "From a request for an entry to its answer.", &t->read);
+	    "Latency of an add, including the journal sync.", &t->add);
+	bk_metrics_histogram(m, "read_seconds", "Latency of a read.", &t->read);
 	bk_metrics_histogram(m, "sync_seconds",
-	    "To write a batch of the journal and sync it.", &syncs);
+	    "Time to write and sync a journal batch.", &syncs);
 }
 
 static void
@@ -55,22 +56,22 @@ put_store(struct bk_metrics *m, const struct store *store)
 	store_stats(store, &f);
 	bk_metrics_counter(m, "add_bytes", "Bytes of entries added.",
 	    f.add_bytes);
-	bk_metrics_gauge(m, "ledgers", "Ledgers with something here.",
+	bk_metrics_gauge(m, "ledgers", "Ledgers stored on this bookie.",
 	    f.ledgers);
-	bk_metrics_gauge(m, "memory_bytes", "Entries not in files yet.",
+	bk_metrics_gauge(m, "memory_bytes",
+	    "Bytes of entries not yet flushed to an entry log.",
 	    f.memtable_bytes);
 	bk_metrics_gauge(m, "journal_bytes",
-	    "What a start would have to replay.", f.journal_bytes);
-	bk_metrics_gauge(m, "index_files", "Files of the index.",
+	    "Journal bytes that a restart would replay.", f.journal_bytes);
+	bk_metrics_gauge(m, "index_files", "Number of index files.",
 	    f.index_files);
-	bk_metrics_gauge(m, "log_files", "Files of entries.", f.log_files);
-	bk_metrics_gauge(m, "log_bytes", "Size of those files.", f.log_bytes);
-	bk_metrics_gauge(m, "live_bytes", "What is still needed in them.",
-	    f.live_bytes);
-	bk_metrics_counter(m, "flushes", "Times that memory went to files.",
-	    f.flushes);
-	bk_metrics_counter(m, "merges", "Times that index files became one.",
-	    f.merges);
+	bk_metrics_gauge(m, "log_files", "Number of entry logs.", f.log_files);
+	bk_metrics_gauge(m, "log_bytes", "Total size of the entry logs.",
+	    f.log_bytes);
+	bk_metrics_gauge(m, "live_bytes",
+	    "Bytes of live data in the entry logs.", f.live_bytes);
+	bk_metrics_counter(m, "flushes", "Memtable flushes.", f.flushes);
+	bk_metrics_counter(m, "merges", "Index merges.", f.merges);
 }
 
 static void
@@ -80,18 +81,18 @@ put_maintenance(struct bk_metrics *m, const struct store *store)
 	struct store_scrubbing b;
 
 	store_compaction(store, &c);
-	bk_metrics_counter(m, "compacted_files", "Files compacted away.",
-	    c.replaced);
-	bk_metrics_counter(m, "compacted_bytes", "Bytes copied for that.",
+	bk_metrics_counter(m, "compacted_files",
+	    "Entry logs replaced by compaction.", c.replaced);
+	bk_metrics_counter(m, "compacted_bytes", "Bytes copied by compaction.",
 	    c.copied);
-	bk_metrics_counter(m, "freed_bytes", "Bytes gained by that.", c.freed);
+	bk_metrics_counter(m, "freed_bytes", "Bytes freed by compaction.",
+	    c.freed);
 	bk_metrics_gauge(m, "damaged_files",
-	    "Files found damaged, and left as they are.", c.set_aside);
+	    "Damaged entry logs that compaction skips.", c.set_aside);
 	store_scrubbing(store, &b);
-	bk_metrics_counter(m, "scrubs", "Times that all files were checked.",
-	    b.passes);
+	bk_metrics_counter(m, "scrubs", "Completed scrub passes.", b.passes);
 	bk_metrics_gauge(m, "damaged_places",
-	    "Places found damaged by the last check.", b.damaged);
+	    "Corrupt locations found by the last scrub.", b.damaged);
 }
 
 static void
@@ -102,15 +103,17 @@ put_disk(struct bk_metrics *m, struct store *store)
 	bool readonly = store_readonly(store, &why);
 
 	if (store_space(store, &total, &free_space) == 0) {
-		bk_metrics_gauge(m, "disk_size_bytes", "Size of its disks.",
-		    (uint64_t)total);
+		bk_metrics_gauge(m, "disk_size_bytes",
+		    "Total size of the data disks.", (uint64_t)total);
 		bk_metrics_gauge(m, "disk_free_bytes",
-		    "Usable space of its disks.", (uint64_t)free_space);
+		    "Usable free space on the data disks.",
+		    (uint64_t)free_space);
 	}
-	bk_metrics_gauge(m, "readonly", "1: it takes no new entries.",
+	bk_metrics_gauge(m, "readonly", "1 if the bookie is read-only.",
 	    readonly);
 	if (readonly && why != NULL)
-		bk_metrics_info(m, "readonly_why", "Why it takes none.", why);
+		bk_metrics_info(m, "readonly_why",
+		    "Reason why the bookie is read-only.", why);
 }
 
 void
@@ -121,8 +124,8 @@ bookie_metrics(void *bookie, struct bk_metrics *m)
 	if (b->server == NULL || b->store == NULL)
 		return;
 	bk_metrics_prefix(m, "bk_bookie");
-	bk_metrics_info(m, "id", "Its id in the cluster.", b->identity.id);
-	bk_metrics_gauge(m, "in_touch", "1: the metadata store answers it.",
+	bk_metrics_info(m, "id", "Id of the bookie.", b->identity.id);
+	bk_metrics_gauge(m, "in_touch", "1 if the metadata store is reachable.",
 	    session_is_connected(b->session));
 	put_server(m, b->server);
 	put_latency(m, b);

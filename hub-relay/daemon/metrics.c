@@ -13,16 +13,16 @@ put_server(struct bk_metrics *m, struct server *server)
 	const struct bk_conn_set *conns = server_conns(server);
 	const struct server_counters *c = server_counters(server);
 
-	bk_metrics_gauge(m, "connections", "Connections of clients now.",
+	bk_metrics_gauge(m, "connections", "Open client connections.",
 	    server_clients(server));
 	bk_metrics_counter(m, "accepts", "Connections accepted.",
 	    conns->accepted);
 	bk_metrics_counter(m, "broken_connections",
-	    "Connections ended for what came by them.", conns->broken);
-	bk_metrics_counter(m, "redirects", "Requests sent on to another hub.",
-	    c->redirects);
+	    "Connections closed because of a protocol error.", conns->broken);
+	bk_metrics_counter(m, "redirects",
+	    "Requests redirected to another hub.", c->redirects);
 	bk_metrics_counter(m, "held",
-	    "Requests that waited while their shard changed hands.", c->queued);
+	    "Requests deferred while their shard changed owner.", c->queued);
 }
 
 static void
@@ -31,45 +31,47 @@ put_shards(struct bk_metrics *m, const struct hub *hub)
 	struct ownership_stats f;
 
 	ownership_stats(hub->ownership, &f);
-	bk_metrics_gauge(m, "hubs", "Hubs of the region that it knows of.",
-	    f.hubs);
+	bk_metrics_gauge(m, "hubs", "Known hubs in this region.", f.hubs);
 	bk_metrics_gauge(m, "store_silence_seconds",
-	    "Since it heard the metadata store.", f.store_silence);
-	bk_metrics_gauge(m, "shards", "Shards it serves.", f.shards);
-	bk_metrics_counter(m, "shards_taken", "Shards it took over.",
+	    "Time since the last response from the metadata store.",
+	    f.store_silence);
+	bk_metrics_gauge(m, "shards", "Shards that this hub serves.", f.shards);
+	bk_metrics_counter(m, "shards_taken", "Shards that this hub took over.",
 	    hub->counters.taken);
-	bk_metrics_counter(m, "shards_lost", "Shards that were taken from it.",
-	    hub->counters.lost);
-	bk_metrics_counter(m, "shards_released", "Shards it gave to others.",
+	bk_metrics_counter(m, "shards_lost",
+	    "Shards that another hub took from this hub.", hub->counters.lost);
+	bk_metrics_counter(m, "shards_released",
+	    "Shards that this hub released to other hubs.",
 	    hub->counters.released);
-	bk_metrics_gauge(m, "topics", "Topics of its shards.", f.in.topics);
-	bk_metrics_gauge(m, "subscriptions", "Subscriptions to them.",
-	    f.in.subscriptions);
+	bk_metrics_gauge(m, "topics", "Topics in the shards of this hub.",
+	    f.in.topics);
+	bk_metrics_gauge(m, "subscriptions",
+	    "Subscriptions in the shards of this hub.", f.in.subscriptions);
 	bk_metrics_gauge(m, "subscribers", "Subscribers connected.",
 	    f.in.attached);
 	bk_metrics_gauge(m, "subscribers_behind",
-	    "Those that do not keep up, and read from the log.", f.in.behind);
-	bk_metrics_gauge(m, "topic_bytes", "Memory that all of them take.",
-	    f.in.bytes);
+	    "Subscribers that lag and are served from the log.", f.in.behind);
+	bk_metrics_gauge(m, "topic_bytes",
+	    "Memory used by topics and subscriptions.", f.in.bytes);
 }
 
 static void
 put_messages(struct bk_metrics *m, const struct hub_counters *c)
 {
 	bk_metrics_counter(m, "published", "Messages published.", c->published);
-	bk_metrics_counter(m, "publish_bytes", "Bytes of them.",
+	bk_metrics_counter(m, "publish_bytes", "Bytes of messages published.",
 	    c->publish_bytes);
 	bk_metrics_counter(m, "duplicates",
-	    "Messages that came again and were there already.", c->duplicates);
+	    "Duplicate messages that were already stored.", c->duplicates);
 	bk_metrics_counter(m, "delivered", "Messages sent to subscribers.",
 	    c->delivered);
-	bk_metrics_counter(m, "delivered_bytes", "Bytes of them.",
+	bk_metrics_counter(m, "delivered_bytes", "Bytes of messages delivered.",
 	    c->delivered_bytes);
-	bk_metrics_counter(m, "consumed", "Messages acknowledged by them.",
-	    c->consumed);
-	bk_metrics_counter(m, "subscribed", "Requests to subscribe, granted.",
+	bk_metrics_counter(m, "consumed",
+	    "Messages acknowledged by subscribers.", c->consumed);
+	bk_metrics_counter(m, "subscribed", "Successful subscribe requests.",
 	    c->subscribed);
-	bk_metrics_counter(m, "unsubscribed", "Subscriptions ended.",
+	bk_metrics_counter(m, "unsubscribed", "Subscriptions deleted.",
 	    c->unsubscribed);
 }
 
@@ -129,19 +131,19 @@ put_regions(struct bk_metrics *m, const struct links *links)
 	if (links_put_status(links, &all) == -1 || bk_buf_len(&all) == 0)
 		goto out;
 	bk_metrics_labeled_gauge(m, "region_cut_off_shards",
-	    "Shards of this hub that do not hear the other region.");
+	    "Shards that are disconnected from the remote region.");
 	put_each(m, &all, not_followed);
 	bk_metrics_labeled_gauge(m, "region_lag_seconds",
-	    "How long the other region has not had all of this one's.");
+	    "Replication lag of the remote region.");
 	put_each(m, &all, lag_seconds);
 	bk_metrics_labeled_counter(m, "region_received",
-	    "Messages of the other region, stored here.");
+	    "Messages received from the remote region.");
 	put_each(m, &all, received);
 	bk_metrics_labeled_counter(m, "region_sent",
-	    "Messages sent to the other region.");
+	    "Messages sent to the remote region.");
 	put_each(m, &all, sent);
 	bk_metrics_labeled_counter(m, "region_lost",
-	    "Messages given up for the other region, at most.");
+	    "Upper bound of messages that expired before replication.");
 	put_each(m, &all, lost);
 out:
 	bk_buf_fini(&all);
@@ -156,16 +158,18 @@ relay_metrics(void *relay, struct bk_metrics *m)
 	if (hub->ownership == NULL)
 		return;
 	bk_metrics_prefix(m, "bk_hub");
-	bk_metrics_info(m, "id", "Its id, new with each start.", hub->id);
-	bk_metrics_info(m, "region", "Its region.", hub->region.name);
+	bk_metrics_info(m, "id", "Id of the hub, which changes at each start.",
+	    hub->id);
+	bk_metrics_info(m, "region", "Name of the hub's region.",
+	    hub->region.name);
 	put_server(m, r->server);
 	put_shards(m, hub);
 	put_messages(m, &hub->counters);
 	put_regions(m, hub->links);
 	bk_metrics_histogram(m, "store_seconds",
-	    "To have messages stored by bookies, some together.",
+	    "Time to store a batch of messages on the bookies.",
 	    &hub->latency.store);
 	bk_metrics_histogram(m, "lag_seconds",
-	    "From a message's publishing to its delivery, each time.",
+	    "Time from publishing to each delivery of a message.",
 	    &hub->latency.lag);
 }

@@ -41,9 +41,9 @@ put_memory(struct bk_metrics *m)
 		return;
 	if (fscanf(f, "%" SCNu64 " %" SCNu64, &all, &resident) == 2) {
 		bk_metrics_gauge(m, "virtual_memory_bytes",
-		    "Size of its address space.", all * page);
+		    "Virtual memory size.", all * page);
 		bk_metrics_gauge(m, "resident_memory_bytes",
-		    "Memory it has now.", resident * page);
+		    "Resident memory size.", resident * page);
 	}
 	(void)fclose(f);
 }
@@ -60,8 +60,8 @@ put_descriptors(struct bk_metrics *m)
 		goto out;
 	while ((e = readdir(d)) != NULL)
 		n += e->d_name[0] != '.';
-	bk_metrics_gauge(m, "open_fds", "Descriptors in use.", n - 1);
-	bk_metrics_gauge(m, "max_fds", "Descriptors it may have.",
+	bk_metrics_gauge(m, "open_fds", "Open file descriptors.", n - 1);
+	bk_metrics_gauge(m, "max_fds", "Limit on open file descriptors.",
 	    limit.rlim_cur);
 out:
 	if (d != NULL)
@@ -105,5 +105,5 @@ bk_process_metrics(struct bk_metrics *m)
 	put_memory(m);
 	put_descriptors(m);
 	bk_metrics_gauge(m, "start_time_seconds",
-	    "When it was started, since 1970.", start_time());
+	    "Start time in seconds since the Unix epoch.", start_time());
 }

@@ -586,9 +586,9 @@ try_hand_over(const struct bk_input *in)
 		return (false);
 	}
 	bk_log(BK_LOG_ERROR,
-	    "%s: the unread input is not in the --unacked file; it "
-	    "remains in the pipe or socket, so run this command again to "
-	    "read it from there",
+	    "%s: the unread input is not in the --unacked file and "
+	    "remains in the pipe or socket; start another writer on the "
+	    "same stream",
 	    name);
 	return (true);
 }

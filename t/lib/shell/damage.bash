@@ -73,7 +73,7 @@ publish_large() {
 # to LAST or reported it as lost, and never both.
 accounts_for() {
 	await_text "$1.out" "^$2\$"
-	sed -n 's/.*ids \([0-9]*\) to \([0-9]*\) are lost.*/\1 \2/p' "$1.log" |
+	sed -n 's/.*ids \([0-9]*\) to \([0-9]*\): .* are lost.*/\1 \2/p' "$1.log" |
 	    xargs -r -n 2 seq | sort -n - "$1.out" | cmp - <(seq "$2")
 }
 

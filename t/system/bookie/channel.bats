@@ -20,7 +20,7 @@ setup() {
 declare -gA key
 as_server=(--key-file server.key --peers-file server.peers)
 as_client=(--key-file client.key --peers-file client.peers)
-denied="request denied: this program's key lacks the right in the bookie's peers file"
+denied="request denied: the bookie's peers file does not grant this right to this program's key"
 
 # start_recorder NAME PORT: starts a proxy for PORT that listens on
 # ${port[NAME]}. It saves the requests in NAME.sent and the responses in

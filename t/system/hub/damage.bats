@@ -23,7 +23,7 @@ SECOND_INDEX='\x01\0\0\0\0\0\0\x02\0\0\0\x01\0\0\0.\0\0..\0[\x10-\x20]'
 	give_up "$(sed -n "s/.*check --deep \([0-9]*\)'/\1/p" sub.log)"
 	accounts_for sub 4000
 	[ "$(wc -l <sub.out)" -gt 3900 ]
-	grep -q 'topic t: any messages with ids .* are lost' h1.log
+	grep -q 'topic t: skipping message ids .* are lost' h1.log
 }
 
 @test "a publisher reports a damaged shard and continues; ids are not reused" {

@@ -16,7 +16,7 @@ count_bookies() {
 	run --separate-stderr -0 bk-add t <in
 	[ -z "$output" ]
 	[ "${#stderr_lines[@]}" -eq 1 ]
-	[[ $stderr = *"on one disk, under $XDG_STATE_HOME/bk" ]]
+	[[ $stderr = *"on one disk (in the directory $XDG_STATE_HOME/bk)" ]]
 	[ "$(count_bookies)" -eq 3 ]
 	run --separate-stderr -0 bk-add t <in
 	[ -z "$stderr" ]

@@ -356,6 +356,6 @@ serve() {
 	bk-add -m new replaced
 	run -73 bk-ledger load <saved
 	grep 'named log grown .*differs from the dump' <<<"$output"
-	grep 'named log replaced: the name now belongs' <<<"$output"
+	grep 'named log replaced: not restored, because a different log now has this name' <<<"$output"
 	[[ $(grep truncat <<<"$output") = 'bk-ledger: named log cut '* ]]
 }
