@@ -306,8 +306,8 @@ forget_renamed(struct check *k)
 	if (status == BK_OK || status == BK_ENONODE)
 		return (BK_OK);
 	bk_log(BK_LOG_ERROR,
-	    "bookie %s: cannot clear the metadata that says whether an "
-	    "earlier bookie with this id was renamed: %s",
+	    "bookie %s: cannot remove the metadata left by an earlier "
+	    "bookie with this id, if any: %s",
 	    k->subject->bookie_id, bk_status_text(status));
 	return (status);
 }
@@ -342,7 +342,8 @@ create_cookies(struct check *k)
 	size_t i;
 
 	/* Delete any manifest generation that an earlier bookie with this id
-	 * stored. The new, empty directories would otherwise look outdated. */
+	 * left in the metadata store. The new bookie's generation is lower, so
+	 * its directories would otherwise be mistaken for an old backup. */
 	if (status == BK_OK)
 		status = generation_write(k->loop, k->tree,
 		    k->subject->bookie_id, 0);
@@ -361,8 +362,8 @@ create_cookies(struct check *k)
 	return (status);
 }
 
-/* Check that no cookie is missing, after the existing cookies were found to
- * match. If the bookie is new, create its cookies. */
+/* Check that no cookie is missing. The caller has already verified the cookies
+ * that exist. If the bookie is new, create its cookies. */
 static enum bk_status
 check_complete(struct check *k)
 {
@@ -390,9 +391,9 @@ check_complete(struct check *k)
 	else if (k->without != NULL && (k->stored || k->nwith > 0))
 		bk_log(BK_LOG_ERROR,
 		    "%s/current/VERSION: the cookie is missing, but "
-		    "bookie %s has used the directory; mount its disk, "
-		    "or write the output of 'bk-ledger bookie --cookie "
-		    "show %s' to that file",
+		    "bookie %s is not new; check that the disk is "
+		    "mounted; if it is, write the output of 'bk-ledger "
+		    "bookie --cookie show %s' to that file",
 		    k->without, id, id);
 	else if (k->without != NULL)
 		bk_log(BK_LOG_ERROR,

@@ -35,11 +35,15 @@ struct gc {
 	struct gc_config config;
 	struct bk_timer *timer;
 	struct ids local;
-	struct ids missing; /* Local ledgers that the cluster did not list. */
-	/* The `missing` ledgers that a direct lookup did not find either. */
+	/* Local ledgers that are not in the metadata store's list of
+	 * ledgers. */
+	struct ids missing;
+	/* The ledgers in `missing` whose absence was confirmed by looking each
+	 * one up in the metadata store. */
 	struct ids absent;
 	struct ids before; /* The previous pass's `absent` list. */
-	/* Number of local ids already compared with the cluster's list. */
+	/* Number of local ledger ids that have been compared with the cluster's
+	 * list of ledgers. */
 	size_t merged;
 	size_t at; /* Current index into `missing` or `absent`. */
 	/* The number of ledgers in the last warning that too many ledgers have
@@ -47,7 +51,8 @@ struct gc {
 	size_t held_back;
 	struct gc_found found;
 	bool is_running;
-	bool is_confirmed; /* gc_confirm() has been called. */
+	/* gc_confirm() has lifted the limit on ledgers removed per pass. */
+	bool is_confirmed;
 	bool is_stopping;
 	/* The callback of gc_run(), or NULL. */
 	void (*done)(void *arg, const struct gc_found *found);
@@ -179,8 +184,9 @@ on_lock(void *arg, enum bk_status status)
 		status = BK_OK;
 	} else if (status == BK_OK || status == BK_EHELD) {
 		bk_log(BK_LOG_INFO,
-		    "ledger %" PRId64 ": deleted, but kept while it is "
-		    "being replicated",
+		    "ledger %" PRId64 ": its metadata was deleted, but its "
+		    "entries are kept until a replication worker "
+		    "releases its lock on the ledger",
 		    g->absent.id[g->at]);
 		status = BK_OK;
 	}

@@ -14,7 +14,8 @@ struct node {
 	char text[24];
 };
 
-/* This is static because a response can arrive after an interrupted wait. */
+/* This variable is static because the metadata store can still respond after a
+ * signal has ended the wait. */
 static struct bk_await response;
 
 static void
@@ -33,8 +34,9 @@ finish(const char *bookie_id, enum bk_status status)
 		return (BK_OK);
 	if (status != BK_ECANCELED)
 		bk_log(BK_LOG_WARNING,
-		    "bookie %s: cannot access its generation in the metadata "
-		    "store: %s",
+		    "bookie %s: cannot read or write the counter in the "
+		    "metadata store that detects data directories "
+		    "restored from an old backup: %s",
 		    bookie_id, bk_status_text(status));
 	return (status);
 }

@@ -11,12 +11,14 @@
 
 #include "meta/ledger/ledger_tree.h"
 
-/* Read the generation, which is 0 if none is stored. This runs the loop until
- * the response arrives, and logs a failure. */
+/* Read the bookie's manifest generation from the metadata store. The value is 0
+ * if none is stored. Run the event loop until the response arrives. Failures
+ * are logged. */
 enum bk_status generation_read(struct bk_loop *loop, const struct bk_tree *tree,
     const char *bookie_id, uint64_t *generation);
-/* Store the generation, or delete it if it is 0. This runs the loop until the
- * response arrives, and logs a failure. */
+/* Write the bookie's manifest generation to the metadata store, or delete the
+ * stored value if `generation` is 0. Run the event loop until the response
+ * arrives. Failures are logged. */
 enum bk_status generation_write(struct bk_loop *loop,
     const struct bk_tree *tree, const char *bookie_id, uint64_t generation);
 /* Update the stored generation without waiting for the response. A failed

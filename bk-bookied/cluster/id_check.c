@@ -15,15 +15,17 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-/* Limit on metadata lookups per check. It bounds the startup delay in a cluster
- * whose clients choose all ledger ids themselves. */
+/* Limit on metadata lookups per check. Each local ledger with an id beyond the
+ * cluster's id counter needs a lookup. If clients choose their own ids, there
+ * can be enough such ledgers to delay the startup. */
 #define LOOKUPS_MAX 100
 
 struct check {
 	const struct bk_tree *tree;
 	int64_t *ids; /* In ascending order. */
 	size_t n;
-	size_t lookups; /* Number of ids looked up, from the highest down. */
+	/* Number of ledgers looked up so far, starting with the highest id. */
+	size_t lookups;
 	int64_t counter;
 	bk_done_cb *done;
 	void *arg;
@@ -36,8 +38,10 @@ finish(struct check *k, enum bk_status status)
 {
 	if (status != BK_OK && status != BK_ECANCELED)
 		bk_log(BK_LOG_WARNING,
-		    "cannot check or advance the ledger id counter: %s; if the "
-		    "metadata was restored, run 'bk-ledger cluster restored'",
+		    "cannot check or advance the ledger id counter: %s; "
+		    "if the metadata was restored from a backup, run "
+		    "'bk-ledger cluster restored' so that no ledger id "
+		    "is issued twice",
 		    bk_status_text(status));
 	if (k->done != NULL)
 		k->done(k->arg, status);
@@ -52,9 +56,11 @@ on_advanced(void *arg, enum bk_status status, int64_t counter)
 
 	if (status == BK_OK)
 		bk_log(BK_LOG_WARNING,
-		    "ledger %" PRId64 " is newer than the cluster's metadata; "
-		    "ledger ids continue at %" PRId64
-		    "; see RESTORING METADATA in bk-operate(7)",
+		    "ledger %" PRId64 " is newer than the cluster's "
+		    "metadata, which was probably restored from a "
+		    "backup; advanced the ledger id counter to %" PRId64 " "
+		    "so that no id is issued twice; see RESTORING "
+		    "METADATA in bk-operate(7)",
 		    k->ids[k->n - k->lookups], counter);
 	finish(k, status);
 }

@@ -34,8 +34,10 @@ struct limbo_repair {
 	struct bk_timer *timer; /* Starts a pass or resumes the reads. */
 	int64_t pause;
 	bool is_running, is_stopping;
-	bool is_woken;   /* Another pass must follow immediately. */
-	bool can_mark;   /* bk_underrep_open() has succeeded. */
+	bool is_woken; /* Another pass must follow immediately. */
+	/* Ledgers can be marked as under-replicated, because bk_underrep_open()
+	 * has succeeded. */
+	bool can_mark;
 	size_t repaired; /* Ledgers that left limbo in this pass. */
 
 	/* The ledgers to check: those in limbo, or every ledger of the cluster
@@ -43,8 +45,9 @@ struct limbo_repair {
 	int64_t *ids;
 	size_t n, cap, at;
 	bool all;
-	/* Used only if `all` is true. The first `named` elements of `ids` are
-	 * the ledgers found so far that have this bookie in an ensemble. */
+	/* The number of ledgers found so far that have this bookie in an
+	 * ensemble. Their ids are at the start of `ids`. This field is used
+	 * only if `all` is true. */
 	size_t named;
 
 	/* The ledger that is being checked. */
@@ -345,7 +348,9 @@ begin(struct limbo_repair *s)
 		check_next(s);
 		return;
 	}
-	/* Discard the local list, and check all ledgers of the cluster. */
+	/* Any ledger may have lost entries, even one that this bookie has no
+	 * record of. So list the ledgers in the metadata store instead of the
+	 * local ones. */
 	s->n = 0;
 	bk_meta_sync(s->config.tree->meta, s->config.tree->root, synced, s);
 }
@@ -381,7 +386,8 @@ on_timer(void *arg)
 	if (s->n == 0 && !s->all) {
 		free(s->ids);
 		s->ids = NULL;
-		s->is_running = false; /* Idle until limbo_repair_wake(). */
+		/* No ledger is in limbo. Wait for limbo_repair_wake(). */
+		s->is_running = false;
 	} else if (s->can_mark) {
 		begin(s);
 	} else {

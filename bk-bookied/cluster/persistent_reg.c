@@ -1,7 +1,10 @@
 /*
- * persistent_reg.c - maintains a persistent registration in three steps: create
- * the node in the wanted list, set its payload, and remove the node from the
- * other list. A mode change during these steps restarts them.
+ * persistent_reg.c - maintains a bookie registration that outlives its session.
+ *
+ * The metadata store has one list of writable bookies and one of read-only
+ * bookies. An update creates the bookie's node in the correct list, sets the
+ * node's payload, and removes the node from the other list. If the bookie's
+ * read-only state changes meanwhile, the update is repeated.
  */
 #include "bk-bookied/cluster/persistent_reg.h"
 
@@ -132,7 +135,8 @@ on_exists(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		    (struct bk_bytes){l->payload, l->len}, BK_ANY_VERSION,
 		    on_set, l);
 	else if (status == BK_OK || is_lost(status))
-		retry_later(l); /* Wait for an old ephemeral node to expire. */
+		/* Retry until the previous run's ephemeral node has expired. */
+		retry_later(l);
 	else
 		on_set(l, status, NULL);
 }

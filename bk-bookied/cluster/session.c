@@ -25,13 +25,13 @@ struct session {
 	struct bk_tree tree;
 	char *instance;
 	struct bk_await connected; /* The wait for the first connection. */
-	bool was_connected;        /* That wait has completed. */
+	bool was_connected; /* The first connection attempt has ended. */
 	int64_t lost; /* Monotonic time of the disconnect; 0 if connected. */
 	struct bk_registration *registration;
-	/* With --stay-listed, this replaces `registration`. */
+	/* With --stay-listed, this field is used instead of `registration`. */
 	struct persistent_reg *persistent_reg;
 	struct bk_await registered; /* The wait for the first registration. */
-	bool was_registered;        /* That wait has completed. */
+	bool was_registered; /* The first registration attempt has ended. */
 	bool is_closing;
 	void (*deregistered)(void *arg);
 	void *deregistered_arg;
@@ -350,8 +350,8 @@ session_register(struct session *s, const char *bookie_id,
 	if (status == BK_OK)
 		status = bk_await(&s->registered, s->loop);
 	/* BK_EEXIST means that the registration node from the bookie's previous
-	 * run still exists. That is not an error, because the old node keeps
-	 * the bookie listed until a new node replaces it. */
+	 * run still exists. That is not an error, because clients can find the
+	 * bookie through the old node until a new node replaces it. */
 	if (status == BK_EEXIST)
 		status = BK_OK;
 	if (is_transient(status)) {

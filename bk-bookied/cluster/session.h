@@ -47,9 +47,9 @@ const char *session_store_dir(const struct session *s);
 bool session_is_connected(const struct session *s);
 
 /* Register the bookie, and register it again whenever the session expires. If
- * `stays` is true, the registration outlives the session. This runs the event
- * loop until the bookie is registered, or until it finds the registration of
- * its previous run. The result is as for session_open(). */
+ * `stays` is true, the registration outlives the session. This function runs
+ * the event loop until the bookie is registered, or until a registration from
+ * the bookie's previous run is found. The result is as for session_open(). */
 enum bk_status session_register(struct session *s, const char *bookie_id,
     const struct bk_service_info *info, bool readonly, bool stays);
 /* Move the bookie between the lists of writable and read-only bookies. */

@@ -37,7 +37,8 @@ struct options {
 	 * set. */
 	bool inspect, check, rebuild_index, wipe, init, upgrade;
 	const char *add_dir;
-	bool json, live; /* Modifiers of --inspect. */
+	/* --json and --live, which change the output of --inspect. */
+	bool json, live;
 	bool yes, dry_run;
 	char **operands; /* Files to inspect. */
 	int noperands;

@@ -131,9 +131,9 @@ resolve_configured(struct paths *p, const struct options *o)
 {
 	if (o->data.n == 0 && o->journal.n == 0)
 		bk_usage("--cluster requires --data");
-	/* A bookie that exits when idle is restarted by the next connection.
-	 * Clients connect only to registered bookies, so it must stay
-	 * registered. */
+	/* After an idle exit, the service manager restarts the bookie when a
+	 * client connects. Clients connect only to registered bookies, so the
+	 * bookie must stay registered while it is not running. */
 	if (o->idle_exit > 0 && !o->stay_listed &&
 	    strncmp(bk_common.cluster, "local:", 6) != 0)
 		bk_usage("--idle-exit requires --stay-listed with a ZooKeeper "

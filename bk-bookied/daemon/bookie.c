@@ -264,8 +264,9 @@ set_readonly(struct bookie *b, bool readonly, const char *why)
 	update_mode(b);
 }
 
-/* Once the retire flag has been set, the bookie stays read-only even if that
- * flag is cleared. Its entries may already have moved to other bookies. */
+/* Apply the admin flags. Once the retire flag has been set, the bookie stays
+ * read-only even if that flag is cleared, because the bookie's entries may
+ * already have moved to other bookies. */
 void
 bookie_set_admin_flags(void *arg, unsigned which)
 {

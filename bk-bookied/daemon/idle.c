@@ -32,9 +32,10 @@ struct peer_bookie {
 struct idle {
 	struct idle_config config;
 	struct bk_timer *timer;
-	int64_t used;          /* Monotonic time of the last activity, in ns. */
-	int lock;              /* Descriptor of the held start.lock, or -1. */
-	bool clients_excluded; /* No new client can start during this check. */
+	int64_t used; /* Monotonic time of the last activity, in ns. */
+	int lock;     /* Descriptor of the held start.lock, or -1. */
+	/* take_lock() has succeeded, so new clients are kept waiting. */
+	bool clients_excluded;
 	bool is_stopped;
 	/* Node names of the registered bookies: "ID" or "readonly/ID". */
 	char names[BOOKIES_MAX][256];
@@ -75,7 +76,8 @@ seen_in_use(struct idle *i)
 	schedule_check(i);
 }
 
-/* Handle a check that found no client. Shut down if the timeout has expired. */
+/* Called when the idle check finds no client. Shut down if the idle timeout has
+ * expired. */
 static void
 seen_unused(struct idle *i)
 {
@@ -103,9 +105,9 @@ is_bookie(const struct idle *i, uint64_t session)
 {
 	size_t n;
 
-	/* Check for this bookie's own session first. With --stay-listed it is
-	 * missing from `peers`, because a persistent registration belongs to no
-	 * session. */
+	/* Check for this bookie's own session first. With --stay-listed, this
+	 * session is not in `peers`: that list holds the sessions that own
+	 * registration nodes, and a persistent node has no owner. */
 	if (session == bk_meta_session(i->config.tree->meta))
 		return (true);
 	for (n = 0; n < i->npeers; n++)
@@ -169,7 +171,9 @@ check_sessions(struct idle *i)
 	    bk_clock_now() - i->used < i->config.time)
 		seen_unused(i);
 	else if (take_lock(i))
-		list_bookies(i); /* Check again while holding the lock. */
+		/* Repeat the idle check now that the lock keeps new clients
+		 * out. */
+		list_bookies(i);
 	else
 		schedule_check(i);
 }

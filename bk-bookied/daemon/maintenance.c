@@ -16,7 +16,8 @@
 #include <string.h>
 
 #define POLL_INTERVAL (200 * BK_MS)
-#define PROGRESS_EVERY 25 /* Report progress once per this many polls. */
+/* Report progress on every Nth check of a running compaction or scrub. */
+#define PROGRESS_EVERY 25
 #define WAITING_MAX 32
 
 enum phase { IDLE, COLLECTING, COMPACTING };

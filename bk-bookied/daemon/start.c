@@ -209,9 +209,9 @@ read_generation(struct bookie *b)
 }
 
 /* Copy the manifest's generation counter to the metadata store before serving.
- * A later start can then detect directories that were restored from an old
- * backup. If the embedded store is full or locked, start anyway, so that
- * clients can still read. */
+ * If a later start finds a lower counter on disk, the directories were restored
+ * from an old backup. If the embedded metadata store is full or locked, start
+ * anyway, so that clients can still read. */
 static int
 write_generation(struct bookie *b)
 {
@@ -246,9 +246,9 @@ ballast(const struct bookie *b)
 	return (session_is_local(b->session) ? MIB : 64 * MIB);
 }
 
-/* Return how many file descriptors entry logs may use, given the process's
- * limit `all`. The same number is reserved for other files, and connections get
- * the rest. */
+/* Return how many file descriptors entry logs may use. `all` is the process's
+ * descriptor limit. Other files get as many descriptors as entry logs, and
+ * connections get the rest. */
 static size_t
 log_descriptors(long all)
 {

@@ -16,10 +16,10 @@
  * LEDGER_MAX extents. */
 #define LEDGER_SHARE 16
 
-/* Each extent counts as at least this many bytes, which limits the number of
- * cached extents. Freeing very many tiny extents would block the event loop,
- * and they are cheap to read again. There is one hash chain per MIN_CHARGE
- * bytes of cache. */
+/* Each extent counts as at least this many bytes toward the cache size, which
+ * limits the number of cached extents. Without that limit, freeing a cache full
+ * of tiny extents would block the event loop. The hash table has one chain per
+ * MIN_CHARGE bytes of cache. */
 #define MIN_CHARGE 4096
 
 TAILQ_HEAD(loaded_queue, loaded_extent);

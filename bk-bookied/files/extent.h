@@ -45,8 +45,9 @@ bool extent_peek(const uint8_t head[EXTENT_HEADER],
     struct index_entry *location);
 /* Return the combined size of the extent's header and table. */
 size_t extent_table_size(const struct index_entry *location);
-/* Return whether the extent is intact and matches its index entry.
- * extent_check_table() needs and verifies only the header and the table. */
+/* extent_check() returns whether the extent is intact and matches its index
+ * entry. extent_check_table() does the same, but reads only the extent's header
+ * and its table of entry ids. */
 bool extent_check_table(struct bk_bytes extent, uint32_t seed,
     const struct index_entry *location);
 bool extent_check(struct bk_bytes extent, uint32_t seed,

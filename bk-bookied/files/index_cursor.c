@@ -12,11 +12,13 @@
 struct index_cursor {
 	const struct index *ix;
 	enum index_kind kind;
-	/* Of the `n` pages of this kind, `next` is the first unread one. */
+	/* The file has `n` pages of the kind that this cursor reads, and `next`
+	 * is the index of the first unread one. */
 	size_t next, n;
 	uint8_t *pages;
 	uint32_t first; /* Page number of pages[0]. */
-	/* Of the `npages` buffered pages, `at` is the next to decode. */
+	/* `npages` pages are buffered, and `at` is the index of the next one to
+	 * decode. */
 	unsigned npages, at;
 	struct bk_cursor left; /* Unread part of the current page. */
 	unsigned nleft;

@@ -13,8 +13,9 @@
 struct page_key {
 	int64_t ledger_id;
 	int64_t first;
-	/* The page at which a search for this page's entry ids must start. It
-	 * is an earlier page if an extent listed there overlaps those ids. */
+	/* The page at which to start searching for an entry id in this page's
+	 * range. Normally that is this page. It is an earlier page if that page
+	 * lists an extent whose ids reach into this page's range. */
 	uint32_t from;
 	uint32_t page;
 };

@@ -43,12 +43,16 @@ struct index_writer {
 	size_t filter_size;
 	uint64_t nentries, nledgers;
 	struct page locations, states, replaced;
-	/* The ledger whose index entries are being written. `reaches` lists the
-	 * ledger's finished pages, each with its highest entry id. Searches of
-	 * that list start at byte `reach_at`, because the pages before it
-	 * cannot overlap any later page. */
+	/*
+	 * The ledger whose index entries are being written. `reaches` lists the
+	 * ledger's finished pages, each with its highest entry id.
+	 * first_overlapping_page() searches that list from byte offset
+	 * `reach_at`. The pages before that offset cannot overlap any page that
+	 * is still to be written.
+	 */
 	int64_t ledger_id;
-	struct bk_buf reaches; /* Pairs of u32 page and u64 entry id. */
+	/* Pairs of a page number (u32) and its highest entry id (u64). */
+	struct bk_buf reaches;
 	size_t reach_at;
 };
 

@@ -406,8 +406,8 @@ logs_acquire(struct logs *logs, uint32_t number, bool may_open,
 	struct log *log;
 	int r;
 
-	/* A caller that must not block only tries the lock, because another
-	 * thread may hold it during a slow open(2). */
+	/* If the caller must not block, use trylock, because another thread may
+	 * hold the lock during a slow open(2). */
 	if (may_open)
 		(void)pthread_mutex_lock(&logs->lock);
 	else if (pthread_mutex_trylock(&logs->lock) != 0) {

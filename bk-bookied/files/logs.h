@@ -20,11 +20,11 @@ struct report_limit;
 struct logs *logs_new(size_t open_max);
 void logs_free(struct logs *logs);
 
-/* Set the manifest from which logs_remove() deletes a log's record. */
+/* Set the manifest that logs_remove() updates when it deletes an entry log. */
 void logs_set_manifest(struct logs *logs, struct manifest *manifest);
-/* Protect a damaged log from removal and compaction. Its index omits the
- * entries that could not be read, so the log may look unused although it is
- * not. */
+/* Protect a damaged entry log from removal and compaction. The log's index
+ * omits the entries that could not be read, so the log may look unused although
+ * it still holds needed entries. */
 void logs_preserve(struct logs *logs, uint32_t number);
 /* Close a log's descriptor unless it is in use. The next use reopens the file,
  * and so notices if the file was deleted. */

@@ -209,8 +209,8 @@ is_overlapped(const struct lookup *l, size_t nfiles,
 		if (index_find(l->set->files[i], l->ledger_id, r->first,
 			r->last, r->log, l->may_wait, locations, &damage) == -1)
 			return (true);
-	/* The search always finds `r` itself, so only a second result is an
-	 * overlap. */
+	/* The results always include extent `r` itself, so an overlap exists
+	 * only if there is a second result. */
 	return (locations->n > 1);
 }
 
@@ -295,7 +295,7 @@ lookup_log_fault(struct logs *logs, const struct index_entry *damaged)
 	if (logs_acquire(logs, damaged->log, true, &use) == 0) {
 		if (fstat(use.fd, &st) == 0 &&
 		    st.st_size < (off_t)damaged->offset + damaged->length)
-			fault = "the file is shortened";
+			fault = "the file is truncated";
 		logs_release(logs, &use);
 	} else if (errno == EBADMSG)
 		fault = "the header of the file is missing or damaged";

@@ -37,7 +37,8 @@ struct lookup {
 	int64_t ledger_id;
 	int64_t entry_id;
 	uint32_t min_log; /* Ignore extents in lower-numbered logs. */
-	bool may_wait;    /* If false, use only the page cache. */
+	/* If false, the lookup reads only data that is in the page cache. */
+	bool may_wait;
 
 	/* True if the lookup met unreadable data; `damage` then holds the range
 	 * of affected ledgers. In that case, LOOKUP_ABSENT does not prove that
@@ -68,13 +69,10 @@ int lookup_load(struct logs *logs, const struct index_entry *location,
 int lookup_load_table(struct logs *logs, const struct index_entry *location,
     struct loaded_extent **loaded);
 
-/*
- * Return whether newer, intact extents hold all entries of a damaged extent.
- * This may block on the disk.
- *
- * Do not discard data based on the result, which can be wrong. If the damaged
- * extent's entry ids are unreadable, only the numbers of entries are compared.
- */
+/* Return whether newer, intact extents hold all entries of a damaged extent.
+ * This may block on the disk. If the damaged extent's entry ids are unreadable,
+ * only the entry counts are compared. The result can therefore be wrong, and
+ * must not be used to discard data. */
 bool lookup_is_repaired(const struct fileset *set, struct logs *logs,
     const struct index_entry *damaged);
 

@@ -52,7 +52,8 @@ lock_with_retry(int fd)
 	return (0);
 }
 
-/* The lock belongs to the open file, so process exit releases it. */
+/* The kernel releases the lock when the file is closed, so a crash leaves no
+ * stale lock. */
 enum bk_status
 dirlock_take(const char *dir, int *fd, char *why, size_t why_size)
 {

@@ -25,7 +25,7 @@
 #define SEQUENCE_AT 24
 #define CHECKSUM_AT 28
 #define BLOCK_SLOTS ((uint32_t)(DISK_BLOCK / SLOT))
-/* Free slots that only journal segments may use, not entry logs. */
+/* Number of free manifest slots that are reserved for journal segments. */
 #define SEGMENT_RESERVE 32
 
 struct header {
@@ -397,9 +397,10 @@ manifest_remove(struct manifest *m, enum manifest_kind kind, uint64_t number)
 	return (unlock(m, 0));
 }
 
-/* A manifest slot holds two alternating records. This function does not advance
- * f->sequence, so it always overwrites the same record. The other record is
- * already synced and survives a torn write. */
+/* A manifest slot holds two records, and f->sequence selects the one to
+ * overwrite. This function does not advance f->sequence, so it always
+ * overwrites the same record. The other record is already synced and survives a
+ * torn write. */
 int
 manifest_note_batch(struct manifest *m, const struct manifest_file *f,
     uint64_t offset)

@@ -34,8 +34,10 @@ struct manifest_file {
 	uint32_t size;
 	uint32_t seed;       /* The checksum seed of a log. */
 	uint32_t last_batch; /* The offset of a segment's last synced batch. */
-	uint32_t slot;       /* The record's position in the manifest, or 0. */
-	uint32_t sequence;   /* Number of writes to the manifest slot `slot`. */
+	/* Index of this record in the manifest file, or 0 if it has none
+	 * yet. */
+	uint32_t slot;
+	uint32_t sequence; /* Number of writes to the manifest slot `slot`. */
 };
 
 /* Read dir's manifest. Return NULL with errno ENOENT, EBADMSG if it is
@@ -57,13 +59,14 @@ int manifest_sync(struct manifest *m);
 int manifest_remove(struct manifest *m, enum manifest_kind kind,
     uint64_t number);
 /* Record that the journal batch at `offset` in segment `f` is synced. `f` must
- * already be in the manifest. This call delays every add, so to be fast it
- * neither locks nor syncs the manifest. */
+ * already be in the manifest. Every add waits for this call, so it neither
+ * locks nor syncs the manifest. */
 int manifest_note_batch(struct manifest *m, const struct manifest_file *f,
     uint64_t offset);
 
-/* Get and set the generation, a counter that grows while the bookie runs. A
- * value that is too low reveals an outdated copy of the directories. */
+/* Get and set the generation, a counter that grows while the bookie runs. The
+ * metadata store keeps a copy. If the manifest has a lower value than that
+ * copy, the directories were restored from an old backup. */
 uint64_t manifest_generation(struct manifest *m);
 int manifest_set_generation(struct manifest *m, uint64_t generation);
 /* Get and set the flag that puts all ledgers in limbo at the next start. The

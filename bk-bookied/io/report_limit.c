@@ -1,7 +1,9 @@
 /*
- * report_limit.c - a direct-mapped table of recently reported locations. A
- * collision evicts the older location, which can repeat a report but never
- * suppresses one.
+ * report_limit.c - a direct-mapped table of the corrupt locations that were
+ * logged recently.
+ *
+ * A collision evicts the older location. An error may then be logged again too
+ * soon, but no error is wrongly suppressed.
  */
 #include "bk-bookied/io/report_limit.h"
 

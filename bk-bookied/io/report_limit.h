@@ -13,8 +13,9 @@ struct report_limit;
 /* Return NULL if memory runs out. */
 struct report_limit *report_limit_new(void);
 void report_limit_free(struct report_limit *n);
-/* Return whether the location identified by a and b should be reported now, and
- * if so record the report. Any thread may call this. */
+/* Return whether corruption at a location should be logged now, and if so
+ * remember the time. `a` and `b` are any two numbers that identify the
+ * location. Any thread may call this. */
 bool report_limit_allow(struct report_limit *n, uint64_t a, uint64_t b);
 
 #endif

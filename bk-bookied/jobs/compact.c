@@ -1,11 +1,13 @@
 /*
- * compact.c - merges the extents of several logs by ledger and first entry id.
+ * compact.c - merges the extents of several entry logs by ledger and first
+ * entry id.
  *
  * Each log is read sequentially. An extent is live if the index lists it and
  * its ledger has not been deleted. An entry is skipped if a newer, readable
- * extent also has it, because the output log counts as newer than all existing
- * logs. Small extents of a ledger are combined. Finally, the current ledger
- * states in the input logs are copied and the index file is written.
+ * extent also has it. Reads prefer the output log to all existing logs, so
+ * copying the old entry would hide the newer one. Small extents of a ledger are
+ * combined. Finally, the current ledger states in the input logs are copied and
+ * the index file is written.
  */
 #include "bk-bookied/jobs/compact.h"
 
@@ -26,7 +28,7 @@
 struct source {
 	struct log_handle use;
 	uint32_t number;
-	bool is_used; /* The log handle `use` must be released. */
+	bool is_used; /* True if `use` holds a handle that must be released. */
 	bool is_bad;
 	bool at_end;
 	uint32_t offset;
@@ -185,8 +187,8 @@ drop_superseded(struct compact *c, const struct index_entry *newer,
 	size_t kept = 0;
 
 	if (lookup_load(c->config.logs, newer, true, &x) == -1)
-		/* If the newer extent is unreadable or missing, keep all
-		 * entries. */
+		/* An unreadable or missing newer extent cannot replace any
+		 * entry, so leave `items` unchanged. */
 		return (disk_is_exhausted(errno) ? -1 : 0);
 	for (size_t i = 0; i < *n; i++)
 		if (extent_find(x->bytes, items[i].entry_id).data == NULL)

@@ -63,8 +63,9 @@ struct compact *compact_new(const struct compact_config *config);
 int compact_step(struct compact *c, uint64_t *bytes);
 /* Get the result after compact_step() returned 0. The caller owns its index. */
 void compact_take(struct compact *c, struct compacted *result);
-/* Free c, which may be NULL, and remove its unfinished files. A completed log
- * stays on disk, where it is harmless. */
+/* Free c, which may be NULL, and remove its unfinished files. If the output log
+ * is already complete, it stays on disk; it only duplicates entries of the
+ * input logs. */
 void compact_free(struct compact *c);
 
 #endif

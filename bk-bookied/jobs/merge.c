@@ -8,9 +8,9 @@
 struct merging {
 	const struct merge *m;
 	struct index_writer *out;
-	/* An extent that was already written and has no gaps in its entry ids.
-	 * Among such extents, it is the one with the highest last id. An older
-	 * extent that lies within its id range is redundant and is dropped. */
+	/* Used to drop redundant extents. Of the extents already written that
+	 * have no gaps in their entry ids, this one has the highest last id. An
+	 * older extent within its id range is redundant. */
 	struct index_entry cover;
 	struct pause pause;
 };

@@ -122,8 +122,9 @@ scrub_by_index(struct scrub *s, uint64_t offset, bool missing)
 	if (r != 0 || s->ndamaged != before)
 		return (r);
 	/* Every live extent in the index is intact or has an intact, newer
-	 * copy. So do not log an error for a log that is truncated or has a bad
-	 * header. The exception is a log whose index may omit some extents. */
+	 * copy. No data is lost, so a truncated entry log or a bad header is
+	 * not reported as damage. That reasoning fails if the index may omit
+	 * some extents (s->is_preserved). */
 	if (repairs.is_cut_off && !s->is_preserved)
 		return (0);
 	if (resume > offset) {

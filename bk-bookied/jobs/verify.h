@@ -15,7 +15,8 @@
 #define VERIFY_WHY 768
 
 struct verify {
-	char *const *data; /* The first data directory holds the manifest. */
+	/* Data directories. The first one holds the manifest. */
+	char *const *data;
 	size_t ndata;
 	char *const *journal;
 	size_t njournal;

@@ -99,7 +99,8 @@ header_matches(const uint8_t *p, const struct batch_location *location)
 	    bk_be64_get(p + 24) == location->offset);
 }
 
-/* Decode one record. Its checksum is at payload.data[-BATCH_RECORD]. */
+/* Decode one record without verifying its checksum. The checksum is stored
+ * BATCH_RECORD bytes before the payload. */
 static bool
 decode_record(struct bk_cursor *c, struct batch_record *record)
 {

@@ -62,7 +62,8 @@ struct journal_config {
 	/* Minimum time between syncs under load, in ns; 0 selects 0.5 ms. */
 	int64_t sync_gap;
 	bool accept_damage;
-	struct manifest *manifest; /* Lists the segments; may be NULL. */
+	/* The manifest in which segments are recorded, or NULL. */
+	struct manifest *manifest;
 };
 
 struct journal_events {
@@ -135,9 +136,9 @@ void journal_end_iteration(struct journal *j);
 
 /* Return the last durable position. */
 uint64_t journal_synced(const struct journal *j);
-/* Return the lowest journal position that the next record could get. Existing
- * records may have this position too, but none has a higher one. So all records
- * with lower positions have already been appended. */
+/* Return the number of the journal batch that is being filled, or of the next
+ * batch if none is open. Existing records have this position or a lower one.
+ * Future records get this position or a higher one. */
 uint64_t journal_filling(const struct journal *j);
 /* Declare that all records up to and including position have been flushed.
  * Segments that hold only such records are recycled in the background.

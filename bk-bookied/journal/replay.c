@@ -24,9 +24,9 @@ struct replay {
 	struct journal_replay_info *found;
 	char *why;
 	struct window window;
-	/* The expected number of the next batch, or 0 to accept any number. The
-	 * first batch that is replayed may have a lower number than
-	 * expected. */
+	/* The number that the next batch should have, or 0 to accept any
+	 * number. The first replayed batch may have a lower number, because the
+	 * journal can still hold batches that were already flushed. */
 	uint64_t expected;
 
 	/* The parts read so far of a record that is split across batches. */
@@ -38,7 +38,7 @@ struct replay {
 	/* The last valid batch. */
 	struct segment *tail;
 	uint64_t tail_offset;
-	size_t tail_len; /* Length of that batch, with padding. */
+	size_t tail_len; /* Length of the last valid batch, with padding. */
 };
 
 /* Describe the damage to segment `s` in r->why. Return BK_EDAMAGE to stop the

@@ -10,7 +10,8 @@
 #include "bk-bookied/journal/segment.h"
 
 struct replay_config {
-	uint64_t checkpoint; /* Batches up to this one may be missing. */
+	/* Batches up to this number were flushed, so they need not exist. */
+	uint64_t checkpoint;
 	bool accept_damage;
 	bool (*each)(void *arg, const struct journal_record *record);
 	void *arg;

@@ -28,9 +28,10 @@ enum {
 #define SEGMENT_SIZE_MIN ((uint64_t)64 * 1024)
 #define SEGMENT_SIZE_MAX ((uint64_t)1024 * 1024 * 1024)
 
-/* Both segment format versions have the same layout. SEGMENT_VERSION_LISTED
- * means that the bookie also keeps a manifest. An older bookie that cannot
- * update the manifest refuses to open such a segment. */
+/* The two segment format versions have the same layout. A bookie that keeps a
+ * manifest writes SEGMENT_VERSION_LISTED. Older versions of bk-bookied refuse
+ * to open such a segment, which stops them from running without updating the
+ * manifest. */
 enum { SEGMENT_VERSION_UNLISTED = 1, SEGMENT_VERSION_LISTED = 2 };
 
 enum segment_state {

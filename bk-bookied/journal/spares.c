@@ -38,8 +38,10 @@ struct spares {
 	atomic_bool stop;
 	bool full; /* Creating a segment failed and will be retried. */
 	char error[256];
-	struct segment_list released; /* Awaiting recycling, oldest first. */
-	struct segment_list ready;    /* Sorted by epoch. */
+	/* Segments that wait to be recycled, oldest first. */
+	struct segment_list released;
+	/* Empty segments that are ready for use, sorted by epoch. */
+	struct segment_list ready;
 	size_t nready;
 	uint64_t size; /* Size of the next new segment. */
 	/* Bytes of empty segments to keep ready, besides the reserved
@@ -162,8 +164,8 @@ commit(struct spares *p, struct segment *s)
 	if (is_transient(error)) {
 		(void)segment_remove(s);
 	} else {
-		/* Keep the file, because the manifest on disk may already list
-		 * it. */
+		/* Do not delete the segment: the failed manifest update may
+		 * have reached the disk, and a listed file must exist. */
 		fail(p, "update the manifest", s->dir);
 		segment_free(s);
 	}
@@ -351,9 +353,9 @@ thread_main(void *arg)
 	while (!should_exit(p)) {
 		bool made = work_once(p);
 
-		/* Do not release the lock to call changed() when there is
-		 * nothing to report. A signal sent while the lock is released
-		 * would be missed by the wait below. */
+		/* Call changed() only if there is something to report. The call
+		 * requires releasing the lock, and wait_for_work() below would
+		 * miss a wakeup sent during that time. */
 		if (made || p->full || p->error[0] != '\0') {
 			(void)pthread_mutex_unlock(&p->lock);
 			p->config.changed(p->config.arg);

@@ -18,9 +18,10 @@ struct spares_config {
 	struct manifest *manifest;
 	uint64_t size_min;
 	uint64_t size_max;
-	uint64_t size;       /* Size of the next new segment. */
-	uint64_t next_epoch; /* Higher than every epoch used so far. */
-	uint64_t number;     /* Number of the next batch. */
+	uint64_t size; /* Size of the next new segment. */
+	/* Epoch for the next new segment; higher than all earlier epochs. */
+	uint64_t next_epoch;
+	uint64_t number; /* Number of the next batch. */
 	/* Called on the background thread when a segment becomes ready or none
 	 * can be created. */
 	void (*changed)(void *arg);
@@ -49,9 +50,9 @@ void spares_stop(struct spares *p);
 int spares_drain(struct spares *p);
 void spares_free(struct spares *p);
 
-/* Hand over a segment whose records are no longer needed. Pass segments oldest
- * first. They are emptied in that order, so a crash cannot leave a gap in the
- * journal. */
+/* Give the pool a segment whose records are no longer needed. Pass the oldest
+ * segment first. The pool recycles or removes segments in that order, so a
+ * crash cannot leave a gap in the journal. */
 void spares_release(struct spares *p, struct segment *s);
 /*
  * Take ownership of an empty segment. `number` is the number of the first batch

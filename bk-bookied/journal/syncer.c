@@ -21,8 +21,9 @@
 #include <time.h>
 
 #define MS INT64_C(1000000)
-/* A batch with at least this many records indicates heavy load. Its write waits
- * until `gap` ns after the previous write began, to collect more records. */
+/* A batch with at least this many records indicates heavy load. To collect more
+ * records, such a batch is not written until the minimum interval between syncs
+ * (`gap`) has passed. */
 #define BUSY_RECORDS 64
 /* The event loop thread may write and sync a batch itself if the average sync
  * takes less than this. */
@@ -171,7 +172,8 @@ write_slot(struct syncer *y, struct slot *slot)
 		return (FAILED);
 	}
 	/* Ignore a full disk here. The manifest then keeps the offset of an
-	 * earlier batch, which is safe. */
+	 * earlier batch. That is safe, because startup checks only that the
+	 * recorded batch still exists. */
 	if (manifest_note_batch(y->manifest, &s->listed, slot->offset) == -1 &&
 	    !disk_is_full(errno)) {
 		set_error(y, s, "update the manifest");

@@ -97,10 +97,15 @@ has_other_damage(const struct check *c, struct bad_log *log)
 	return (true);
 }
 
-/* Return whether the log is truncated or has no valid header, and some of its
- * lost extents have intact, newer copies. The caller then logs no error for the
- * file as a whole. check_extents() has already logged each lost extent that has
- * no such copy. */
+/*
+ * Return true if both of these conditions hold:
+ *
+ * - The entry log is truncated or has no valid header.
+ * - Some of its lost extents have intact, newer copies.
+ *
+ * The caller then does not report the whole file as damaged. check_extents()
+ * has already reported each lost extent that has no copy.
+ */
 static bool
 is_cut_off_and_repaired(const struct check *c, const struct bad_log *log)
 {
@@ -154,7 +159,7 @@ report_bad_logs(struct check *c)
 			continue;
 		report_damage(c, log->dir, name, log->offset,
 		    log->is_shortened && log->error == EBADMSG ?
-			"damaged; the file is shortened" :
+			"damaged; the file is truncated" :
 			error_text(log->error));
 	}
 }
@@ -354,10 +359,10 @@ check_indexed(struct check *c, const char *dir, uint32_t log)
 	c->status = 1;
 }
 
-/* Return whether `f` is an entry log with damaged extents that have intact,
- * newer copies. The caller then logs no error for the file as a whole.
- * check_extents() has already logged each damaged extent that has no such
- * copy. */
+/* Return whether `f` is an entry log in which some damaged extents have been
+ * repaired, meaning that intact, newer copies exist. If so, the caller does not
+ * report the whole file as damaged. check_extents() has already reported the
+ * extents that were not repaired. */
 static bool
 has_repairs(const struct check *c, const struct manifest_file *f)
 {

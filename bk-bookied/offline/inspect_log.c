@@ -115,7 +115,8 @@ read_live(struct index_entries *live, const struct paths *p, uint32_t number)
 
 struct scanning {
 	const struct inspect *inspect;
-	const struct index_entries *live; /* NULL to print everything. */
+	/* The extents to print, or NULL to print all of them. */
+	const struct index_entries *live;
 };
 
 static bool

@@ -42,7 +42,7 @@ run(struct options *o, const struct paths *p)
 
 	if (o->inspect)
 		return (inspect(o, p));
-	/* These two commands take the locks themselves. */
+	/* --rebuild-index and --add-dir lock the directories themselves. */
 	if (o->rebuild_index)
 		return (rebuild_run(o, p));
 	if (o->add_dir != NULL)

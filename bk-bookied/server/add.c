@@ -1,6 +1,9 @@
 /*
- * add.c - handles ADD requests. An add that allows a deferred sync still waits
- * for the sync, because the journal syncs every batch that it writes.
+ * add.c - handles ADD requests.
+ *
+ * A client may ask for a response before its entry is synced (deferred sync).
+ * This bookie responds after the sync anyway, because the journal syncs every
+ * batch that it writes.
  */
 #include "bk-bookied/server/client.h"
 #include "bk-bookied/server/request.h"

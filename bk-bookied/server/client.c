@@ -215,7 +215,8 @@ on_frame(void *arg, uint8_t *payload, size_t len)
 	return (true);
 }
 
-/* Outstanding responses are still sent after a half-close or a bad frame. */
+/* Called when the peer half-closes the connection or sends a bad frame.
+ * Outstanding responses are still sent. */
 static bool
 on_input_over(void *arg, enum bk_conn_end why, const char *what)
 {

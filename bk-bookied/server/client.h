@@ -39,7 +39,9 @@ struct client {
 	size_t counted;
 	TAILQ_ENTRY(client) all; /* Link in server.all or server.closed. */
 	TAILQ_ENTRY(client) with_pending; /* Link in server.with_pending. */
-	TAILQ_ENTRY(client) waiting;      /* Link in the list `*waits`. */
+	/* Link in the list of clients that have a deferred request; see
+	 * `waits`. */
+	TAILQ_ENTRY(client) waiting;
 	/* The list on which the client waits to retry its deferred request:
 	 * server.waiting (for storage capacity) or server.awaiting_name (for a
 	 * ledger's name). NULL if no request is deferred. */
@@ -74,7 +76,8 @@ struct server {
  * this. */
 #define CLIENT_QUEUED_MAX (1024 * 1024)
 
-/* The connection callbacks, and the function that serves a new connection. */
+/* client_events holds the callbacks of a client connection. client_serve()
+ * starts to serve a new connection. */
 extern const struct bk_conn_events client_events;
 int client_serve(void *server, int fd);
 /* Close and free a client immediately. It must have no disk read in
@@ -132,8 +135,9 @@ void client_break(struct client *c, const char *why);
  * before that call. */
 void client_read_started(struct client *c);
 void client_read_finished(struct client *c);
-/* Continue to close the connection, if it is closing. This does nothing while
- * the client waits for a disk read or a journal sync. */
+/* If client_end() has been called, take the next step in closing the
+ * connection. Do nothing while the client waits for a disk read or a journal
+ * sync. */
 void client_check_close(struct client *c);
 
 #endif

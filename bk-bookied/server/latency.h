@@ -22,7 +22,8 @@ struct latency {
 	struct bk_hist add, read; /* Latencies in ns. */
 };
 
-/* Call these before each request, and after the last request of a batch. */
+/* Call latency_request() before each request, and latency_batch_end() after the
+ * last request that one read from a connection returned. */
 void latency_request(struct latency *t);
 void latency_batch_end(struct latency *t);
 /* Record the completion of a read that arrived at the given time. */

@@ -1,9 +1,9 @@
 /*
  * longpoll.c - tracks the long polls of each ledger and responds to them.
  *
- * A change only marks its ledger. At the end of the loop iteration, each marked
- * ledger is examined once. A batch of adds thus costs one check, and the ledger
- * storage is never re-entered during a change.
+ * When a ledger changes, it is only marked as changed. Its polls are checked
+ * once, at the end of the loop iteration. A batch of adds thus costs one check,
+ * and the ledger storage is never re-entered during a change.
  */
 #include "bk-bookied/server/longpoll.h"
 #include "bk-bookied/server/client.h"
@@ -101,7 +101,7 @@ find_or_add_ledger(struct longpolls *l, int64_t id)
 	return (ledger);
 }
 
-/* Free a ledger's struct if it has no polls. */
+/* Free `ledger` if no long poll waits on it. */
 static void
 drop_if_idle(struct longpolls *l, struct polled_ledger *ledger)
 {
@@ -138,8 +138,9 @@ longpolls_drop(struct client *c)
 		poll_free(c->server->polls, p);
 }
 
-/* Return BK_OK if the ledger has an entry or an explicit LAC, and otherwise the
- * error status. A ledger in limbo is never reported as absent. */
+/* Return BK_OK if the ledger has an entry or an explicit LAC, and otherwise an
+ * error status. A ledger in limbo may have lost its entries, so its error
+ * status is BK_EUNKNOWNSTATE instead of "not found". */
 static enum bk_status
 status_of(const struct store_ledger *ledger)
 {
@@ -201,8 +202,9 @@ on_next_entry(const struct fetch *f, struct store_entry *entry)
 	respond_entry(c, &resp, entry, response_position(c, &f->req));
 }
 
-/* Respond to a poll, after checking the peer's permission again. lac_time_ms is
- * the time of the change that woke the poll, or 0 if no change did. */
+/* Check the peer's permission again, and respond to a long poll. `lac_time_ms`
+ * is the time of the ledger change that ended the wait, or 0 if the wait ended
+ * for another reason. */
 static void
 respond_poll(struct client *c, const struct bk_request *req,
     int64_t lac_time_ms)

@@ -94,8 +94,8 @@ static const struct operation {
     [BK_OP_UNSUPPORTED] = {unsupported, 0},
 };
 
-/* Check permissions. Fencing stops the writer, so it requires the right to
- * add. */
+/* Check the peer's permissions. Fencing stops a ledger's writer, so a fencing
+ * request needs permission to add entries. */
 static enum bk_status
 check_permission(struct client *c, const struct bk_request *req,
     const struct operation *op)

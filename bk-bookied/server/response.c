@@ -58,8 +58,9 @@ pending_mark(struct pending_responses *h, uint64_t position)
 	h->n++;
 }
 
-/* Remove the marks whose journal positions are durable, and return how many
- * bytes of pending responses may now be sent. */
+/* Return how many bytes of pending responses may be sent now that the journal
+ * is durable up to `synced`. Remove the elements of h->marks that describe
+ * those bytes. */
 static size_t
 pending_take_durable(struct pending_responses *h, uint64_t synced,
     struct latency *latency, int64_t now)

@@ -2,9 +2,9 @@
  * response.h - sends responses, delaying each one until the journal position on
  * which it depends is durable.
  *
- * A connection's pending responses are sent in the order in which they were
- * created. A response that does not have to wait may overtake them, which the
- * protocol allows; response_position() handles the exception.
+ * A connection's delayed responses are sent in the order in which they were
+ * created. The protocol allows a response that need not wait to be sent ahead
+ * of them. Responses to reads are an exception; see response_position().
  */
 #ifndef BOOKIE_RESPONSE_H
 #define BOOKIE_RESPONSE_H
@@ -18,9 +18,10 @@
 struct client;
 struct server;
 
-/* The number of distinct journal positions for which one connection's responses
- * can wait. Normally only a few positions are unsynced. Beyond this limit, a
- * response waits for a later position than necessary, which is safe. */
+/* The most journal positions that one connection tracks for its delayed
+ * responses. Normally only a few positions are unsynced. If there are more,
+ * some responses wait for a later position than they need, which only delays
+ * them. */
 #define PENDING_MARKS 8
 
 /* A connection's encoded responses that wait for a journal sync. Once the

@@ -34,7 +34,8 @@ struct dir_state {
 	dev_t device;
 	bool is_full;
 	bool has_ballast;
-	bool ballast_removed; /* The ballast has to be recreated. */
+	/* The ballast file was deleted to free space, and must be recreated. */
+	bool ballast_removed;
 	uint64_t total, avail;
 	/* Fraction of the disk in use, ignoring the blocks reserved for
 	 * root. */

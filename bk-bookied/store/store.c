@@ -285,10 +285,10 @@ summarize_replay(struct store *s, const struct journal_replay_info *found,
 	};
 }
 
-/* After accept_damage has allowed a start despite data loss, flush the ledgers'
- * limbo state and release the damaged journal segments. The next start then
- * does not need accept_damage, even after a crash. If the disks are full, do
- * nothing and return BK_OK. */
+/* Called when accept_damage has let the bookie start despite data loss. Write
+ * to disk which ledgers are in limbo, and stop using the damaged journal
+ * segments. The next start then does not need accept_damage, even after a
+ * crash. If the disks are full, do nothing and return BK_OK. */
 static enum bk_status
 commit_loss(struct store *s)
 {

@@ -40,7 +40,8 @@ struct store_config {
 	double low_mark;  /* Disk usage below which writing resumes. */
 	/* Start even if data was lost, and put all ledgers in limbo. */
 	bool accept_damage;
-	/* A manifest with a lower generation than this is an outdated copy. */
+	/* The metadata store's copy of the manifest's generation counter. A
+	 * manifest with a lower value was restored from an old backup. */
 	uint64_t generation;
 	uint64_t compact_rate; /* Compaction I/O in bytes/s; 0 is unlimited. */
 	int64_t scrub_every;   /* Scrub period in ns; 0 disables scrubbing. */
@@ -95,7 +96,8 @@ void store_close(struct store *s);
 /* The parameters of an add. */
 struct store_add {
 	struct bk_bytes master_key;
-	struct bk_bytes entry; /* Starts with the ledger id and entry id. */
+	/* The entry, which starts with its ledger id and entry id. */
+	struct bk_bytes entry;
 	/* A recovery add, which is accepted even if the ledger is fenced. */
 	bool recovery;
 	bool high_priority; /* Accept the add even in read-only mode. */
@@ -198,9 +200,9 @@ enum bk_status store_remove(struct store *s, int64_t ledger_id);
  * if memory runs out. */
 int store_limbo_list(const struct store *s, int64_t **ids, size_t *n,
     bool *all);
-/* Stop treating every possible ledger id as being in limbo. Afterwards, only
- * the ledgers stored on this bookie and those in `ids` are in limbo. Return -1
- * if the call must be retried. */
+/* End the state in which all ledgers, even unknown ones, are in limbo.
+ * Afterwards, only the ledgers stored on this bookie and those in `ids` are in
+ * limbo. Return -1 if the call must be retried. */
 int store_limbo_narrow(struct store *s, const int64_t *ids, size_t n);
 /* Take a closed ledger out of limbo. The caller must have verified that this
  * bookie has all the entries that it should have. Return -1 if the call must be

@@ -139,8 +139,8 @@ adopt_key(struct store *s, int64_t ledger_id, struct bk_bytes key,
 	}
 	if (l->deleted)
 		store_revive(s, l);
-	/* While all ledgers are in limbo, this one may have lost entries
-	 * too. */
+	/* If the bookie lost data of unknown ledgers, this ledger may be one of
+	 * them, so it starts in limbo. */
 	if (s->limbo_all)
 		l->limbo = 1;
 	l->key = number & KEYS_MAX;
@@ -152,11 +152,10 @@ adopt_key(struct store *s, int64_t ledger_id, struct bk_bytes key,
 
 /*
  * Find the ledger that a request modifies, and check its master key. If the
- * ledger has no key yet, set it to `key`. Only a recovery request may do that
- * if the bookie may have lost the original key.
- *
- * Return BK_OK or an error status. The error response must wait until the
- * journal is durable up to *position.
+ * ledger has no key yet, set it to `key`. If the bookie may have lost the
+ * original key, only a recovery request may set a new one. Return BK_OK or an
+ * error status. An error response must wait until the journal is durable up to
+ * *position.
  */
 static enum bk_status
 authorize_ledger(struct store *s, int64_t ledger_id, struct bk_bytes key,
@@ -252,9 +251,10 @@ check_duplicate(struct store *s, const struct store_add *add,
 	    (verdict == DUPLICATE_REPLACES && add->recovery))
 		return (BK_OK);
 	bk_log_ratelimited(&ratelimit, bk_clock_now(), BK_LOG_ERROR,
-	    "ledger %" PRId64 ": refused entry %" PRId64
-	    ": a different payload is stored under that id; see RESTORING "
-	    "METADATA in bk-operate(7)",
+	    "ledger %" PRId64 ": refused entry %" PRId64 ": a different "
+	    "payload is stored under that id; the ledger id may have "
+	    "been reused after the metadata was restored from a backup; "
+	    "see RESTORING METADATA in bk-operate(7)",
 	    l->id, entry_id);
 	/* BK_EFENCED makes an ordinary writer stop. BK_EIO makes a recovering
 	 * client use another bookie. */

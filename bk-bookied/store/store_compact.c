@@ -253,7 +253,9 @@ static void
 reserve_number(struct store *s)
 {
 	if (s->frozen != NULL)
-		return; /* Try again after the running flush. */
+		/* The number is reserved later, once the running flush has
+		 * ended. */
+		return;
 	s->tasks->number = s->next_log++;
 	if (memtable_count(s->active) == 0)
 		memtable_renumber(s->active, s->next_log++);
@@ -418,7 +420,8 @@ compact_done(struct bk_job *job)
 	int64_t next = c->began;
 
 	if (!job->was_run || s->is_closing)
-		return; /* store_close() frees the compaction. */
+		/* The storage is closing, and store_close() frees `c`. */
+		return;
 	if (c->more == -1) {
 		compact_failed(s, c);
 	} else if (c->more == 0) {
@@ -464,8 +467,8 @@ is_postponed(struct store_tasks *t)
 	return (true);
 }
 
-/* Return whether a log number has been reserved for the compaction's output and
- * can be used now. If not, try to reserve one. */
+/* Try to reserve a number for the compaction's output log, unless a usable
+ * number is already reserved. Return whether the number can be used now. */
 static bool
 has_number(struct store *s)
 {
@@ -500,10 +503,10 @@ task_start_compact(struct store *s)
 		return (false);
 	c->config.dir = space_choose(s->space);
 	if (t->usage.n == 0 || !choose_logs(s, c)) {
-		/* No log is worth compacting, so a compaction that the operator
-		 * requested is complete. Keep it pending only if the live data
-		 * is about to be recounted, because the new figures may make
-		 * more logs eligible. */
+		/* No entry log is worth compacting, so any compaction that the
+		 * operator requested is finished. The request stays pending,
+		 * however, if the live data is about to be recounted. The new
+		 * count may find more logs to compact. */
 		t->is_requested = t->is_requested && t->count_requested;
 		free(c);
 		return (false);

@@ -69,10 +69,10 @@ install_flushed(struct store *s, uint32_t number, const char *dir,
 	return (0);
 }
 
-/* Flush a memtable, and add the new entry log to the manifest. Unless the
- * journal is being replayed, also clear the manifest's limbo flag: the flush
- * has stored that state. After a failure, *dir is the directory that could not
- * be written. */
+/* Flush a memtable, and add the new entry log to the manifest. The flush also
+ * stores which ledgers are in limbo. The manifest's flag that puts all ledgers
+ * in limbo is then no longer needed, and is cleared except during journal
+ * replay. After a failure, *dir is the directory that could not be written. */
 static int
 write_files(struct store *s, const struct memtable *m, const char **dir,
     uint64_t position, struct flushed *flushed)
@@ -215,9 +215,10 @@ store_flush_free(struct store_flush *f)
 	free(f);
 }
 
-/* Return true if the flush has failed for lack of space more times in a row
- * than there are data directories. Deleting the ballast files has then not
- * helped. */
+/* Return true if the disks are too full to flush, even after all ballast files
+ * were deleted. Each failed attempt deletes one directory's ballast file, so
+ * this is the case after more consecutive failures than there are data
+ * directories. */
 bool
 store_flush_is_stuck(const struct store *s)
 {
@@ -238,11 +239,12 @@ clear_stale_ref(void *arg, struct ledger *l)
 /*
  * Create the memtable that follows the active one.
  *
- * Entries are addressed by 32-bit references, which wrap around at REF_LIMIT.
- * After a wrap, a ledger's old `newest` reference could point to an unrelated
- * entry. So the call that wraps clears every `newest` that points outside the
- * active memtable. The next call does the same, which clears the remaining old
- * references.
+ * Each ledger's `newest` field holds a 32-bit reference to its newest memtable
+ * entry. References wrap around at REF_LIMIT, after which a stale one could
+ * point to an unrelated entry. So at a wrap, this function clears every
+ * `newest` that points outside the active memtable. It does so again on the
+ * next call, when the remaining references from before the wrap have become
+ * stale.
  */
 static struct memtable *
 next_memtable(struct store *s)
@@ -271,8 +273,9 @@ age(struct store *s)
 int
 store_flush_now(struct store *s, const struct memtable *m, uint64_t position)
 {
-	/* Try each directory, and then once more, because a failed attempt
-	 * frees space by deleting a ballast file. */
+	/* Allow one attempt per data directory, plus one. The extra attempt can
+	 * succeed because each failure on a full disk deletes a ballast file,
+	 * which frees space. */
 	size_t tries = space_ndirs(s->space) + 1;
 	struct flushed flushed;
 	const char *dir;

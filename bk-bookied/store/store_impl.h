@@ -128,9 +128,9 @@ void store_save_packet(struct store *s, struct ledger *l,
 int store_load_state(struct store *s, const struct ledger_state *state);
 /* Turn a tombstone back into an empty, unfenced ledger. */
 void store_revive(struct store *s, struct ledger *l);
-/* Replace a ledger by a tombstone that hides all its flushed extents. The
- * tombstone stays fenced until the Unix time `until`, and is not fenced if
- * `until` is 0. Call store_prepare_state() just before. */
+/* Replace a ledger by a tombstone, so that reads ignore the ledger's extents on
+ * disk. The ledger stays fenced until the Unix time `until`, and is not fenced
+ * if `until` is 0. Call store_prepare_state() first. */
 void store_make_tombstone(struct store *s, struct ledger *l,
     struct ledger_extra *extra, int64_t until);
 
@@ -214,8 +214,9 @@ bool store_ensure_capacity(struct store *s);
  * is pointless. */
 bool store_flush_is_stuck(const struct store *s);
 /* Record that a deleted ledger has entries in the memtable that is being
- * flushed. `ref` is the reference of its newest entry there. A retry of the
- * flush skips those entries if the deletion is durable by then. */
+ * flushed. `ref` locates the ledger's newest entry in that memtable. If the
+ * flush fails and is retried, it skips those entries, provided that the
+ * deletion is durable by then. */
 void store_flush_exclude(struct store *s, uint32_t ref);
 /* Freeze the active memtable and start to flush it, even if it is not full. No
  * other flush may be in progress. Return false if memory runs out. */
@@ -233,7 +234,8 @@ int store_flush_active(struct store *s, uint64_t position);
 
 struct store_tasks *store_tasks_new(struct store *s);
 void store_tasks_free(struct store_tasks *t);
-/* Start the most important task that is due, unless one is in progress. */
+/* Start the background task (index merge, count of live data or compaction)
+ * that is due and has the highest priority. Do nothing if a task is running. */
 void task_start_next(struct store *s);
 /* Schedule a search for entry logs that deletions have left unused. */
 void store_reclaim(struct store *s);

@@ -104,9 +104,10 @@ store_limbo_range(struct store *s, int64_t low, int64_t high)
 		s->events.entered_limbo(s->arg, low, high);
 	if (r.n > 0)
 		bk_log(BK_LOG_ERROR,
-		    "ledgers %" PRId64 " to %" PRId64 ": %zu now in limbo: "
-		    "this bookie may have lost some of their entries; "
-		    "run 'bk-ledger replicate'",
+		    "ledgers %" PRId64 " to %" PRId64 ": %zu of these "
+		    "ledgers are now in limbo, because this bookie may "
+		    "have lost some of their entries; run 'bk-ledger "
+		    "replicate'",
 		    low, high, r.n);
 }
 
@@ -193,8 +194,8 @@ store_limbo_narrow(struct store *s, const int64_t *ids, size_t n)
 }
 
 /* Fence the ledger before it leaves limbo, because an earlier fence may have
- * been lost. A ledger without a master key has no data here, and is removed
- * instead. */
+ * been lost. If the ledger has no master key, this bookie holds none of its
+ * data, so remove the ledger instead. */
 int
 store_limbo_end(struct store *s, int64_t ledger_id)
 {

@@ -271,11 +271,10 @@ sort_logs(struct loader *st)
 
 /*
  * Check an entry log against its manifest record `f`. `log` is NULL if the file
- * was not found.
- *
- * If a lost log has an index, only the ledgers in that index are affected. The
- * log's record stays in the manifest until no ledger needs the log. The loss is
- * thus still detected if the index is lost later.
+ * was not found. If the log is lost but its index exists, only the ledgers in
+ * that index are affected. The record then stays in the manifest until no
+ * ledger needs the log, so that the loss is still detected if the index is lost
+ * too.
  */
 static enum bk_status
 check_log(struct loader *st, const struct manifest_file *f,
@@ -310,10 +309,13 @@ check_log(struct loader *st, const struct manifest_file *f,
 			return (fail_errno(st, missing.dir));
 		return (BK_OK);
 	}
-	/* The log has no index. Rebuilding the index will detect any
-	 * corruption, so do not report it here. A different checksum seed,
-	 * however, means that the file was replaced by another log. The rebuild
-	 * would miss that, so treat it as data loss. */
+	/*
+	 * This entry log has no index. Rebuilding the index scans the log and
+	 * detects any corruption, so do not report corruption here. The scan
+	 * cannot detect that a different, valid log has replaced the file. A
+	 * changed checksum seed reveals that case, which is treated as data
+	 * loss.
+	 */
 	if (status == BK_EDAMAGE && log != NULL &&
 	    (entrylog_seed(log->dir, log->low, &seed) == -1 || seed == f->seed))
 		return (BK_OK);
@@ -382,10 +384,10 @@ rebuild(struct loader *st, struct found_file *log)
 	return (mark_replaced(st, ix) == 0 ? BK_OK : fail_errno(st, log->dir));
 }
 
-/* Scan the part of an entry log after its last indexed extent for damage. An
- * index that was rebuilt from a damaged log omits the extents after the damage.
- * The manifest normally records such damage, so the scan is skipped if the
- * log's manifest record can be trusted. */
+/* Check for damage in the part of an entry log that follows its last indexed
+ * extent. If the index was rebuilt from a damaged log, that part may hold
+ * extents that the index omits. The manifest normally records such damage, so
+ * the check is skipped if the log has a valid manifest record. */
 static int
 check_unindexed(const struct store *s, struct found_file *log)
 {
@@ -397,9 +399,9 @@ check_unindexed(const struct store *s, struct found_file *log)
 	if (errno != EBADMSG && errno != EIO)
 		return (-1);
 	bk_log(BK_LOG_WARNING,
-	    "%s/%08" PRIx32 ".log: damaged at offset %" PRIu64
-	    "; its index may be incomplete, so the file is kept until you "
-	    "replace or delete it",
+	    "%s/%08" PRIx32 ".log: damaged at offset %" PRIu64 "; the file "
+	    "may hold entries that its index does not list, so the "
+	    "bookie keeps it until you replace or delete it",
 	    log->dir, log->low, scan.offset);
 	log->is_damaged = true;
 	log->is_listed = false;

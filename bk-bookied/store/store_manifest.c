@@ -2,10 +2,10 @@
  * store_manifest.c - checks the manifest when the ledger storage opens, and
  * keeps it up to date afterwards.
  *
- * Startup fails if data was lost and the affected ledgers are unknown. With
- * accept_damage, startup continues. The manifest's limbo flag is then synced
- * before the lost file's record is removed, so that a crash cannot hide the
- * loss.
+ * Startup fails if a file was lost and the affected ledgers are unknown. With
+ * accept_damage, startup continues and all ledgers enter limbo. The manifest
+ * records that fact durably before the lost file's record is removed, so that a
+ * crash cannot hide the loss.
  */
 #include "bk-bookied/store/store_impl.h"
 
@@ -85,9 +85,10 @@ store_manifest_open(struct store *s, uint64_t min_generation,
 	s->generation = manifest_generation(s->manifest);
 	if (status == BK_OK && s->generation < min_generation) {
 		(void)snprintf(v->why, sizeof(v->why),
-		    "%s/MANIFEST: the file or its directory was deleted or "
-		    "replaced by an older copy (generation %" PRIu64
-		    ", but the metadata store has %" PRIu64 ")",
+		    "%s/MANIFEST: the file or its directory was deleted "
+		    "or replaced by an older copy (its update counter is "
+		    "%" PRIu64 ", but the metadata store recorded "
+		    "%" PRIu64 ")",
 		    s->dirs[0], s->generation, min_generation);
 		status = BK_EDAMAGE;
 	}
@@ -120,8 +121,9 @@ store_manifest_prepare(struct store *s)
 	if (s->has_loss || !disk_is_full(errno))
 		return (-1);
 	bk_log(BK_LOG_WARNING,
-	    "%s/MANIFEST: no space to create it, so lost files cannot be "
-	    "detected; free some space and restart the bookie",
+	    "%s/MANIFEST: no space to create this list of the bookie's "
+	    "files; without it, lost files cannot be detected; free some "
+	    "space and restart the bookie",
 	    dir);
 	return (0);
 }

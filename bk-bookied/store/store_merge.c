@@ -58,10 +58,10 @@ merge_run(struct bk_job *job)
 		remove_inputs(&m->merge);
 }
 
-/* Call this after a merge that included the oldest index file. No index then
- * lists the extents of the ledgers that were deleted before the merge. So drop
- * their expired tombstones, and clear `min_log` of those that were
- * recreated. */
+/* Call this after a merge that included the oldest index file. That merge
+ * removed all extents of previously deleted ledgers from the index, so nothing
+ * is left for their tombstones to hide. Drop each such tombstone unless it is
+ * still fenced. If the ledger was recreated, clear its `min_log` instead. */
 static void
 drop_tombstones(struct store *s, const struct merging *m)
 {

@@ -380,7 +380,8 @@ serve_first(struct read_job *g)
 	else if (store_was_removed(s, l, g->lookup.min_log))
 		result_status(&entry, BK_ENOLEDGER);
 	else if (g->result != LOOKUP_FOUND && g->set != s->set)
-		/* A merge or compaction may have moved the entry, so retry. */
+		/* An index merge or compaction may have moved the entry. Leave
+		 * the read queued, so that it is retried. */
 		return;
 	else
 		result_lookup(s, l, &g->lookup, g->result, g->found, &entry);

@@ -10,8 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The pause between two counts of the live data is this many times the duration
- * of the last count. */
+/* After counting the live data in the entry logs, wait this many times as long
+ * as the count took before counting again. */
 #define COUNT_SHARE 20
 
 struct counting {

@@ -28,7 +28,8 @@ struct store_scrub {
 	struct store *s;
 	struct bk_timer *timer;
 	struct fileset *set; /* Index files of the pass; NULL between passes. */
-	struct tombstones tombstones; /* Ledgers deleted before the pass. */
+	/* Ledgers that were deleted before this scrub pass began. */
+	struct tombstones tombstones;
 	struct log_info *logs;
 	/* `at` is the file being scrubbed. The `nlogs` entry logs come first,
 	 * and then the index files. */
@@ -72,9 +73,9 @@ select_file(struct store_scrub *c)
 		c->part.file = c->set->files[c->at - c->nlogs];
 }
 
-/* Flush the memtables before a scrub pass, and return false while that is in
- * progress. A pass reads only files, so it would overlook repaired entries that
- * are still in memory. */
+/* Flush the memtables before a scrub pass, and return false until the flush has
+ * finished. A scrub reads only files. It would report a damaged entry as lost
+ * if the repaired copy were still in a memtable. */
 static bool
 flush_first(struct store_scrub *c)
 {

@@ -92,8 +92,9 @@ task_end(struct task *c)
 	c->s->tasks->is_busy = false;
 }
 
-/* Tasks run one at a time. Otherwise a merged index file could cover the log
- * number that a running compaction has reserved for its output. */
+/* Background tasks run one at a time. A compaction reserves a number for its
+ * output log. An index merge running at the same time could produce a file
+ * whose range of log numbers includes that number. */
 void
 task_start_next(struct store *s)
 {

@@ -18,8 +18,8 @@ struct store_tasks {
 	struct store *s;
 	bool is_busy; /* A task is in progress. */
 	/* Fields for index merges. */
-	/* If an index file is damaged, the highest log number to exclude from
-	 * merges. The exclusion lasts until the bookie restarts. */
+	/* After a merge finds a damaged index file, index files for entry logs
+	 * up to this number are not merged again until the bookie restarts. */
 	uint32_t bad_high;
 	/* Fields for the task that counts live data and removes unused logs. */
 	struct bk_timer *count;
@@ -31,8 +31,8 @@ struct store_tasks {
 	/* Fields for compaction. */
 	/* Timer for the next compaction step, or for the end of a pause. */
 	struct bk_timer *compact;
-	/* The most recently counted live data of each entry log. A log that was
-	 * compacted after that count has its size set to 0. */
+	/* The amount of live data in each entry log, as last counted. A log
+	 * that has been compacted since then has its size set to 0. */
 	struct usage usage;
 	uint64_t rate; /* Compaction limit in bytes/s; 0 is unlimited. */
 	int64_t paused_until;

@@ -19,8 +19,9 @@ struct key {
 
 struct keys {
 	struct key *table;
-	struct key **by_number; /* Element 0 is unused. */
-	uint32_t n;             /* Highest number issued, plus 1. */
+	/* The keys, indexed by key number. Element 0 is unused. */
+	struct key **by_number;
+	uint32_t n; /* Highest number issued, plus 1. */
 	size_t cap, unused_cap;
 	uint32_t *unused; /* Numbers below n that are free for reuse. */
 	uint32_t nunused;

@@ -35,8 +35,9 @@ struct ledgers {
 	struct hash_key hash_key;
 	struct keys *keys;
 	struct ledger_extra *extra;
-	/* The initial value of `changed` for a new ledger. It is a durable
-	 * journal position, so no response waits for it. */
+	/* The initial value of a new ledger's `changed` field. This journal
+	 * position is already durable, so responses about the ledger need not
+	 * wait for a sync. */
 	uint32_t initial_changed;
 };
 
@@ -374,7 +375,7 @@ put_lac(struct ledgers *t, struct ledger *l, int64_t lac)
 		return;
 	}
 	/* If the allocation below fails, ledgers_lac() returns -1. That is
-	 * safe, because the LAC may always be too low. */
+	 * safe, because clients treat a bookie's LAC only as a lower bound. */
 	l->lac_gap = LAC_IN_EXTRA;
 	extra = ledgers_extra_create(t, l);
 	if (extra != NULL)

@@ -102,9 +102,13 @@ bool ledgers_raise_lac(struct ledgers *t, struct ledger *l, int64_t lac);
 /* Raise last_entry to entry_id, if that is higher. */
 void ledgers_raise_last(struct ledgers *t, struct ledger *l, int64_t entry_id);
 
-/* Set each ledger's `changed` field to `synced` if its last change is durable.
- * This keeps the 32-bit field from wrapping around. Call this once the journal
- * is open, and then at least every 2^31 journal positions. */
+/*
+ * Each ledger's `changed` field holds only the low 32 bits of a journal
+ * position, so a very old value could be mistaken for a recent one. To prevent
+ * that, set the field to `synced` in every ledger whose last change is durable.
+ * Call this once the journal is open, and then at least every 2^31 journal
+ * positions.
+ */
 void ledgers_age(struct ledgers *t, uint64_t filling, uint64_t synced);
 
 /* Return the journal position of the ledger's last change. If that change is

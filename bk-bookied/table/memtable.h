@@ -40,8 +40,8 @@ void memtable_free(struct memtable *m);
 uint32_t memtable_number(const struct memtable *m);
 /* Change the log number of an empty memtable. */
 void memtable_renumber(struct memtable *m, uint32_t number);
-/* Return the first reference after this memtable's range, to pass to
- * memtable_new() as `base`. */
+/* Return the `base` to pass to memtable_new() for the next memtable. It is the
+ * first item reference that this memtable does not use. */
 uint32_t memtable_end(const struct memtable *m);
 /* memtable_bytes() returns the memory in use, and memtable_count() the number
  * of entries and states. The unused part of the last 1 MiB chunk is not
@@ -64,9 +64,9 @@ enum memtable_status { MEMTABLE_FREE, MEMTABLE_EXISTS, MEMTABLE_ENOMEM };
  * entry is already stored. */
 enum memtable_status memtable_prepare(struct memtable *m, int64_t ledger_id,
     int64_t entry_id, size_t len, struct memtable_slot *target);
-/* Store an entry after memtable_prepare(), and return its reference. The entry
- * starts with its ledger id and entry id. `previous` is the reference of the
- * ledger's newest entry so far. */
+/* Store an entry, and return the reference with which memtable_at() finds it.
+ * Call memtable_prepare() first. The entry starts with its ledger id and entry
+ * id. `previous` is the reference of the ledger's newest entry so far. */
 uint32_t memtable_put(struct memtable *m, const struct memtable_slot *target,
     struct bk_bytes entry, uint32_t previous);
 /* Overwrite the existing entry that memtable_prepare() found. Do nothing if
