@@ -76,16 +76,16 @@ report_problems(const char *bookie, const char *text)
 
 	if (held > 0)
 		bk_log(BK_LOG_ERROR,
-		    "bookie %s: kept %" PRId64 " ledgers that disappeared "
-		    "from the metadata store at the same time; if you "
-		    "deleted them, run 'bk-ledger compact --confirm "
-		    "--bookie %s'",
+		    "bookie %s: kept the data of %" PRId64 " ledgers as a "
+		    "precaution, because they all disappeared from the "
+		    "metadata store at the same time; if you deleted "
+		    "them, run 'bk-ledger compact --confirm --bookie %s'",
 		    bookie, held, bookie);
 	if (damaged > 0)
 		bk_log(BK_LOG_ERROR,
 		    "bookie %s: %" PRId64 " entry logs are corrupt and "
-		    "were not compacted; see the bookie's log for their "
-		    "names",
+		    "were not compacted; the bookie's diagnostic log "
+		    "names the files",
 		    bookie, damaged);
 	return (held > 0 || damaged > 0);
 }

@@ -1,8 +1,9 @@
 /*
  * retire.c - moves all ledgers off a bookie and removes it from the cluster.
  *
- * The bookie's cookie is deleted last. While the cookie exists, no bookie with
- * empty directories can start under the same id.
+ * The bookie's cookie is deleted last. Until then, the cookie prevents a bookie
+ * with empty directories from starting under this id while ledgers still refer
+ * to it.
  */
 #include "bk-ledger/bookies/retire.h"
 

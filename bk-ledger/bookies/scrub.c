@@ -24,9 +24,10 @@ scrub_bookie(struct bk_session *s, const char *bookie)
 		return (EX_OK);
 	bk_log(BK_LOG_ERROR,
 	    "bookie %s: the scrub found %" PRId64 " corrupt location%s, "
-	    "listed in the bookie's log; run 'bk-ledger replicate "
-	    "--deep'; if a new scrub still finds corruption, replace the "
-	    "bookie with 'bk-ledger bookie --retire --wait %s'",
+	    "listed in the bookie's diagnostic log; repair the data with "
+	    "'bk-ledger replicate --deep'; if a new scrub still finds "
+	    "corruption, replace the bookie with 'bk-ledger bookie "
+	    "--retire --wait %s'",
 	    bookie, damaged, damaged == 1 ? "" : "s", bookie);
 	return (1);
 }

@@ -107,9 +107,9 @@ check_combinations(void)
 	check_order("ack-quorum", "write-quorum");
 	check_order("ack-quorum", "ensemble");
 	check_order("write-quorum", "ensemble");
-	/* The minimum for "memory" applies only to bookies. A lower value is an
-	 * error if a data or journal directory is configured, and otherwise
-	 * only a warning. */
+	/* Only a bookie needs this much memory. Too low a value is an error if
+	 * a data or journal directory is configured, because that implies a
+	 * bookie. Otherwise it is only a warning. */
 	if (memory->number != 0 && memory->number < BK_BOOKIE_MEMORY_MIN) {
 		bk_log(has_bookie ? BK_LOG_ERROR : BK_LOG_WARNING,
 		    "%s: memory: a bookie needs at least %d MiB", memory->where,

@@ -1,4 +1,7 @@
-/* config_check.c - validates values with the parsers that the programs use. */
+/*
+ * config_check.c - validates the value of a setting with the same parser as the
+ * program that uses the setting.
+ */
 #include "bk-ledger/cluster/config_check.h"
 
 #include "base/log.h"
@@ -134,8 +137,8 @@ config_check(const struct bk_setting *s, const struct bk_config_line *line,
 		return (bk_setting_refusal(s, text, why));
 	if (is_default_description(s, text))
 		bk_log(BK_LOG_WARNING,
-		    "%s: %s: '%s' is taken literally; to get the "
-		    "default, omit the setting",
+		    "%s: %s: '%s' is taken literally and does not select "
+		    "the default; to get the default, omit the setting",
 		    line->where, s->name, text);
 	return (NULL);
 }

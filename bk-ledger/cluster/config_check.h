@@ -1,5 +1,6 @@
 /*
- * config_check.h - validates a setting on behalf of the programs that use it.
+ * config_check.h - checks whether the programs that use a setting would accept
+ * its value.
  */
 #ifndef LEDGER_CONFIG_CHECK_H
 #define LEDGER_CONFIG_CHECK_H

@@ -53,8 +53,8 @@ struct loading {
 	uint64_t number;    /* Number of the line being loaded. */
 	uint64_t read, bad; /* Lines read, and how many were malformed. */
 	int64_t counter;    /* The store's next ledger id before loading. */
-	/* Highest id that the dump contains or the metadata store has
-	 * issued. */
+	/* The highest ledger or chain id that is in the dump or was issued by
+	 * the metadata store. */
 	int64_t highest;
 	bool stopped; /* The remaining lines must not be loaded. */
 };
@@ -67,8 +67,8 @@ struct node {
 	/* True if the stored and dumped ledgers have different creation times,
 	 * and so are different ledgers. */
 	bool other_ledger;
-	/* The stored node decoded as a named log's metadata; zeroed if it is
-	 * not one. */
+	/* If the stored node holds a named log's metadata, this is the decoded
+	 * value. Otherwise it is all zeros. */
 	struct bk_chain old;
 	int32_t version;
 };
@@ -147,9 +147,9 @@ compare_stored(void *arg, enum bk_status status, const struct bk_meta_reply *r)
 	bk_await_done(&n->wait, status);
 }
 
-/* Restore a deleted named log by overwriting the tombstone that its deletion
- * left. Keep the higher of the stored and the dumped writer epoch, so that
- * writers from before the deletion stay fenced. */
+/* Restore a deleted named log by overwriting its record, which the deletion
+ * only marked as deleted. Keep the higher of the stored and the dumped writer
+ * epoch, so that writers from before the deletion stay fenced. */
 static enum bk_status
 undelete_chain(struct bk_session *s, const char *path, struct node *n)
 {
@@ -202,10 +202,10 @@ report_conflict(struct bk_session *s, const char *kind, const char *key,
 		    key);
 	else if (name != NULL && was_truncated(n))
 		bk_log(BK_LOG_ERROR,
-		    "named log %s (%s %s): not restored, because the log "
-		    "was truncated after the dump was taken; the ledgers "
-		    "that truncation removed can be read only by ledger "
-		    "id; see bk-operate(7)",
+		    "named log %s (%s %s): not restored, because the "
+		    "log's oldest ledgers were removed by truncation "
+		    "after the dump was taken; those ledgers can now be "
+		    "read only by ledger id; see bk-operate(7)",
 		    name, kind, key);
 	else if (name != NULL)
 		bk_log(BK_LOG_ERROR,
@@ -240,9 +240,9 @@ load_node(struct bk_session *s, struct loading *l, const char *kind,
 	if (status == BK_OK &&
 	    (n.other_ledger || strcmp(kind, "region") == 0)) {
 		bk_log(BK_LOG_ERROR,
-		    "line %" PRIu64 ": conflicts with a different %s in "
-		    "the cluster; loading stopped; load the dump into an "
-		    "empty store",
+		    "line %" PRIu64 ": the dumped %s would overwrite an "
+		    "unrelated one in the cluster; loading stopped; load "
+		    "the dump into an empty store",
 		    l->number, kind);
 		l->stopped = true;
 		return (EX_CANTCREAT);
@@ -279,8 +279,8 @@ has_cookies(struct bk_session *s, bool *found)
 	return (status == BK_ENONODE ? BK_OK : status);
 }
 
-/* Adopt the dump's instance id, unless a bookie has already joined this
- * cluster. */
+/* Replace the cluster's instance id with the one in the dump, unless a bookie
+ * has already joined this cluster. */
 static int
 load_instance(struct bk_session *s, struct loading *l, const uint8_t *data,
     size_t len)
@@ -305,9 +305,9 @@ load_instance(struct bk_session *s, struct loading *l, const uint8_t *data,
 		return (EX_CANTCREAT);
 	}
 	if (status == BK_OK && !opt.dry_run) {
-		/* Bookies with existing ledgers can join the cluster as soon as
-		 * the instance id is written. Advance the id counter first, so
-		 * that new ledgers do not reuse their ids. */
+		/* Once the instance id is written, bookies that still hold old
+		 * ledgers can join the cluster. Advance the ledger id counter
+		 * first, so that no new ledger gets the id of an old one. */
 		int code = id_counter_advance(s, l->counter);
 
 		if (code != EX_OK)
@@ -440,10 +440,14 @@ read_input(struct bk_session *s, struct loading *l)
 	return (status);
 }
 
-/* Check that the dump has all its lines, and return an exit status. If the
- * cluster has no bookies yet, an incomplete dump is an error: bookies that join
- * later would delete the ledgers that it omits. Otherwise loading only adds
- * ledgers, so a warning is enough. */
+/*
+ * Check that the dump has all its lines, and return an exit status.
+ *
+ * If the cluster has no bookies yet, an incomplete dump is an error. The
+ * omitted ledgers would have no metadata, so bookies that join later would
+ * delete their data. If the cluster already has bookies, loading only adds
+ * ledgers, and a warning is enough.
+ */
 static int
 check_complete(struct bk_session *s, const struct loading *l)
 {
@@ -465,8 +469,8 @@ check_complete(struct bk_session *s, const struct loading *l)
 	}
 	bk_log(BK_LOG_ERROR,
 	    "the dump has only %" PRIu64 " of %" PRId64 " lines; nothing was "
-	    "loaded, because bookies would delete the omitted ledgers; "
-	    "load a complete dump",
+	    "loaded, because bookies delete the data of any ledger that "
+	    "has no metadata; load a complete dump",
 	    l->complete, l->expected);
 	return (EX_DATAERR);
 }

@@ -1,4 +1,7 @@
-/* await_value.c - stores the number or text that a call returns. */
+/*
+ * await_value.c - callbacks that store the number or text that an asynchronous
+ * call returns.
+ */
 #include "bk-ledger/common/await_value.h"
 
 #include <stdio.h>

@@ -17,9 +17,11 @@ enum cluster_need {
 	/* The metadata store, which is created if it is local and does not
 	 * exist. */
 	NEED_NEW_STORE,
-	NEED_REGISTRY,    /* The store and the list of registered bookies. */
-	NEED_ANY_BOOKIE,  /* Also start the local bookies if none is running. */
-	NEED_ALL_BOOKIES, /* Also start every stopped local bookie. */
+	NEED_REGISTRY, /* The store and the list of registered bookies. */
+	/* As NEED_REGISTRY, and start the local bookies if none is running. */
+	NEED_ANY_BOOKIE,
+	/* As NEED_REGISTRY, and start every local bookie that is stopped. */
+	NEED_ALL_BOOKIES,
 	/* Enough bookies to write a ledger. The local cluster is created if it
 	 * does not exist. */
 	NEED_WRITABLE_CLUSTER,

@@ -10,9 +10,9 @@
 /* After a restore from a backup, the id counter skips up to this many blocks of
  * 2^32 ids. */
 #define BLOCKS 16384
-/* At or above this id, the counter no longer skips blocks of ids after a
- * restore. This keeps ids under 2^53, the limit of exact integers in many JSON
- * parsers. */
+/* After a restore from a backup, the ledger id counter skips extra blocks of
+ * ids, but only while it is below this value. The limit keeps ids under 2^53,
+ * above which many JSON parsers lose precision. */
 #define SPREAD_END (INT64_C(1) << 51)
 
 static int
@@ -42,8 +42,9 @@ id_counter_advance(struct bk_session *s, int64_t id)
 {
 	struct value_await r = {0};
 
-	/* Skip a number of ids that depends on the clock. If the same backup is
-	 * restored twice, the two restores then issue different ids. */
+	/* Use the clock to choose how many ids to skip. If the same backup is
+	 * restored twice, the cluster then issues different ledger ids each
+	 * time. */
 	if (bk_idgen_is_long(&s->tree) && id < SPREAD_END)
 		id += (bk_wall_ms() % BLOCKS) << 32;
 	bk_id_counter_advance(&s->tree, id, await_number, &r);

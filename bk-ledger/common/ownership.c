@@ -16,14 +16,15 @@
 #include <stdlib.h>
 
 struct chain_name {
-	int64_t chain_id; /* -1 if the name could not be read. */
+	int64_t chain_id; /* -1 if looking up the named log failed. */
 	char name[BK_NAME_MAX + 1];
 };
 
 /* Cache of the name and chain id of every named log, filled on first use. */
 static struct {
 	bool read;
-	bool unsure; /* At least one name could not be read. */
+	/* True if the chain id of some named log could not be read. */
+	bool unsure;
 	struct chain_name *all;
 	size_t n;
 } names;

@@ -12,9 +12,10 @@
 
 #include "tool/connect/session.h"
 
-/* Set *owner to the log name or a description of the owner, or to NULL if the
- * ledger is unused. The text is valid until the next call. Fail only if the
- * ledger's own metadata cannot be read. */
+/* Find out what uses a ledger. Set *owner to the name of a named log, to a
+ * description of another owner, or to NULL if the ledger is unused. The text is
+ * valid until the next call. Fail only if the ledger's own metadata cannot be
+ * read. */
 enum bk_status ownership_find(struct bk_session *s, int64_t ledger_id,
     const char **owner);
 
@@ -27,8 +28,9 @@ const char *ownership_find_shard(struct bk_session *s, int64_t ledger_id,
  * all names. The string stays valid until the process exits. */
 const char *ownership_chain_name(struct bk_session *s, int64_t chain_id);
 
-/* Return true if it is certain that no named log has this chain id. If the
- * chain id of any log cannot be read, the result is false. */
+/* A chain is a named log's list of ledgers. Return true if it is certain that
+ * no named log uses the chain with this id. If the chain id of any named log
+ * cannot be read, return false. */
 bool ownership_chain_is_orphan(struct bk_session *s, int64_t chain_id);
 
 #endif

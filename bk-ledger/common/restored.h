@@ -11,15 +11,17 @@
 
 #include "tool/connect/session.h"
 
-/* Return encoded ledger metadata with the "restored" mark added (if `marked`)
- * or removed. Any data other than the metadata of an open ledger is returned
- * unchanged. This initializes `buf`, which the caller must free. */
+/* `data` is encoded ledger metadata. Return it with the "restored from a
+ * backup" mark added if `marked` is true, and removed otherwise. Data that is
+ * not the metadata of an open ledger is returned unchanged. This function
+ * initializes `buf`, which the caller must free. */
 struct bk_bytes restored_recode(struct bk_bytes data, bool marked,
     struct bk_buf *buf);
 /* Mark all open ledgers as restored from a backup. Return an exit status. */
 int restored_mark_all(struct bk_session *s);
-/* If the ledger was restored from a backup and then closed as empty, record in
- * its metadata that its entries are lost, and print the loss. */
+/* A ledger that was restored from a backup may turn out to be empty when it is
+ * closed, because the bookies have deleted its entries. In that case, record
+ * the loss in the ledger's metadata and print it. */
 enum bk_status restored_give_up(struct bk_session *s, int64_t ledger_id);
 
 #endif

@@ -80,9 +80,10 @@ accept_loss(struct bk_session *s, int64_t ledger_id, bool by_name)
 	enum bk_status status = BK_OK;
 	int code;
 
-	/* Skip a ledger that is already closed, unless the user gave its id.
-	 * The user may have deliberately closed a restored ledger that was
-	 * never written, and that must not be recorded as a loss. */
+	/* If the user gave a log name, call close_with_loss() only for a ledger
+	 * that is not closed yet. That function records a loss for any restored
+	 * ledger that is closed and empty. The user may have closed such a
+	 * ledger deliberately, because it was never written. */
 	if (!by_name || !is_closed(s, ledger_id))
 		status = close_with_loss(s, ledger_id, &gave_up);
 	if (status != BK_OK)
@@ -133,8 +134,10 @@ find_unreadable_entry(struct bk_session *s, int64_t ledger_id,
     const struct bk_ledger_meta *m)
 {
 	struct probe p = {
-	    /* Recovery reads beyond the LAC, so do the same if the ledger is
-	     * in recovery. */
+	    /*
+	 * Ledger recovery needs the entries after the last add confirmed too.
+	 * If the ledger is in recovery, check that those can be read.
+	 */
 	    .options = {.unconfirmed = m->state == BK_LEDGER_IN_RECOVERY},
 	    .next = m->fragments[m->nfragments - 1].first_entry,
 	};

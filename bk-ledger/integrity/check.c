@@ -52,7 +52,7 @@ static const struct bk_rows_column columns[] = {
 struct slot {
 	struct bk_await wait;
 	int64_t ledger_id;
-	struct replica_check *running; /* NULL unless running. */
+	struct replica_check *running; /* The check in progress, or NULL. */
 	struct check_result *result;
 };
 
@@ -61,11 +61,12 @@ struct checking {
 	struct bk_session *session;
 	struct bk_rows *out;
 	bool deep;
-	const char *name; /* The log that owns the ledgers, or NULL. */
+	const char *name; /* The named log that owns the ledgers, or NULL. */
 	const int64_t *ids;
 	size_t n;
-	bool must_exist; /* A missing ledger is an error. */
-	size_t done;     /* Number of ledgers reported so far. */
+	/* If true, a ledger that does not exist is an error. */
+	bool must_exist;
+	size_t done; /* Number of ledgers reported so far. */
 	struct slot slots[SLOTS];
 };
 
@@ -139,9 +140,9 @@ may_come_back(const struct check_result *c, const struct fragment *f)
 	return (false);
 }
 
-/* Return whether an unavailable bookie of this fragment prevents closing a
- * ledger that was restored from a backup. Closing such a ledger needs all
- * bookies of its last fragment. */
+/* A ledger that was restored from a backup can be closed only if all bookies of
+ * its last fragment respond. Return whether `f` is the last fragment of such a
+ * ledger and has a bookie that is unavailable. */
 static bool
 blocks_recovery(const struct check_result *c, const struct fragment *f)
 {
@@ -211,10 +212,11 @@ check_open_fragment(struct checking *k, const struct slot *slot)
 		return (EX_OK);
 	if (collected)
 		bk_log(BK_LOG_WARNING,
-		    "ledger %" PRId64 ": open in the restored backup, but "
-		    "no bookie has any of its entries; if it was never "
-		    "written, run 'bk-ledger close %" PRId64 "'; otherwise "
-		    "run 'bk-ledger recover --lose-entries %" PRId64 "'",
+		    "ledger %" PRId64 ": restored from a backup as an open "
+		    "ledger, but no bookie has any of its entries; if it "
+		    "was never written, run 'bk-ledger close %" PRId64 "'; "
+		    "otherwise accept the loss with 'bk-ledger recover "
+		    "--lose-entries %" PRId64 "'",
 		    id, id, id);
 	/* Do not list an empty ledger that belongs to no named log or hub.
 	 * Users often create such a ledger long before they write to it. */
@@ -394,9 +396,10 @@ check_operands(struct bk_session *s, char **operands, int n, bool deep,
 	return (bk_rows_close(k.out, status));
 }
 
-/* Request an audit by rewriting the cluster's lost-delay setting with its
- * current value. The auditors of bk-ledger and of Apache BookKeeper both start
- * an audit when they see such a write. */
+/* Request an audit. The cluster's lost-delay setting is the time that a bookie
+ * may be down before it counts as lost. Writing that setting again with its
+ * current value makes the auditor start an audit. Apache BookKeeper's auditor
+ * does the same. */
 static int
 request_audit(struct bk_session *s)
 {
@@ -407,7 +410,8 @@ request_audit(struct bk_session *s)
 	if ((status = bk_await(&delay.wait, s->loop)) == BK_ENONODE) {
 		bk_log(BK_LOG_ERROR,
 		    "cannot request an audit: the cluster has no "
-		    "auditor; run 'bk-ledger replicate --follow'");
+		    "auditor; start one with 'bk-ledger replicate "
+		    "--follow'");
 		return (EX_UNAVAILABLE);
 	}
 	if (status == BK_OK) {

@@ -24,7 +24,7 @@ struct job {
 	struct bk_await wait;
 	struct batch *all;
 	int64_t ledger_id;
-	struct ledger_repair *running; /* NULL unless running. */
+	struct ledger_repair *running; /* The repair in progress, or NULL. */
 	struct ledger_repair_result result;
 };
 

@@ -29,7 +29,7 @@ struct service {
 	int code;
 };
 
-/* Events of the auditor. */
+/* The functions below handle events from the auditor. */
 
 static void
 on_elected(void *arg, bool auditor)
@@ -46,11 +46,11 @@ on_bookies_down(void *arg, size_t bookies)
 	if (bookies > 0)
 		bk_log(BK_LOG_WARNING,
 		    bookies == 1 ?
-			"%zu bookie is down; its ledgers will be repaired "
-			"unless it returns in time" :
-			"%zu bookies are down; their ledgers "
-			"will be repaired unless they return in "
-			"time",
+			"%zu bookie is down; unless it returns soon, "
+			"its ledgers will be copied to other bookies" :
+			"%zu bookies are down; unless they return "
+			"soon, their ledgers will be copied to other "
+			"bookies",
 		    bookies);
 	else
 		bk_log(BK_LOG_INFO, "all bookies are registered again");
@@ -102,7 +102,7 @@ static const struct auditor_events auditor_events = {
     .unreadable = on_unreadable,
 };
 
-/* Events of the repair worker. */
+/* The functions below handle events from the repair worker. */
 
 static void
 on_repair_done(void *arg, int64_t ledger_id, enum bk_status status,
@@ -160,7 +160,7 @@ static const struct repair_worker_events worker_events = {
     .failed = worker_failed,
 };
 
-/* Events of the metadata session. */
+/* The functions below handle events from the metadata session. */
 
 static void
 bookies_changed(void *arg)

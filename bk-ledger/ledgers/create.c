@@ -56,7 +56,8 @@ free_properties(struct bk_custom *c)
 	size_t i;
 
 	for (i = 0; c != NULL && i < opt.properties.n; i++)
-		free(c[i].key); /* This frees the value too. */
+		/* The value is in the same allocation as the key. */
+		free(c[i].key);
 	free(c);
 }
 

@@ -118,8 +118,8 @@ parse_first_column(char *line, bool has_ending, struct operand *t)
 		return ("no line ending, so the id or name may be truncated; "
 			"if it is complete, add a newline");
 	line[len] = '\0';
-	/* Parse the text as it is first, because a valid name may contain
-	 * typographic quotes. Remove quotes only if that fails. */
+	/* A valid log name may contain typographic quotes, so first parse the
+	 * line unchanged. Remove quotes only if that fails. */
 	if (operand_parse(line, t))
 		return (NULL);
 	line = bk_text_unquote(line, &why);

@@ -50,7 +50,9 @@ struct map {
 	struct part *parts;
 	size_t nparts;
 	int64_t entries;
-	int label, width; /* Widths of the row labels and of the cells. */
+	/* Widths, in characters, of a row's label and of the rest of the
+	 * row. */
+	int label, width;
 	struct row *rows;
 	size_t nrows;
 	int copies[WIDTH]; /* Lowest replica count per column, or -1. */
@@ -211,8 +213,8 @@ lacks_range(const struct member_check *k, int64_t first, int64_t last)
 	return (k->all || k->missing.n == 0 || (next != -1 && next <= last));
 }
 
-/* Draw the entry range [first, last] of a fragment into one column of the
- * map. */
+/* Fill in one column of the map for the entries `first` to `last` of a
+ * fragment. */
 static void
 draw_cell(struct map *m, const struct check_result *c, size_t fragment_index,
     int column, int64_t first, int64_t last)

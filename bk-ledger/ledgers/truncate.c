@@ -42,9 +42,9 @@ before_ledger(void)
 	return (id);
 }
 
-/* Count the ledgers that precede the one given with --before, and increase
- * *drop to that count if it is lower. Return -1 if that ledger is not in the
- * log. */
+/* *drop is the number of oldest ledgers to delete. Raise it, if necessary, to
+ * cover all ledgers before the one given with --before. Return -1 if that
+ * ledger is not in the named log. */
 static int
 count_before(const struct bk_named_log_ledger *ledgers, size_t n, size_t *drop)
 {
@@ -65,7 +65,7 @@ limits_from_options(void)
 	return ((struct bk_retention){
 	    .age_ms = opt.older / BK_MS,
 	    .bytes = opt.size > 0 ? opt.size : 0,
-	    /* A size or count of 0 still keeps the last ledger. */
+	    /* --size 0 and --count 0 mean "keep only the last ledger". */
 	    .count = opt.size == 0 || opt.count == 0 ? 1 :
 		opt.count > 0                        ? opt.count :
 						       0,

@@ -106,7 +106,8 @@ audit_abort(struct audit *a)
 		free_audit(a);
 }
 
-/* Step 2: scanning the ledgers. */
+/* The functions below scan the ledgers, which is the second step of an
+ * audit. */
 
 static bool
 is_lost(const struct audit *a, const char *id)
@@ -235,7 +236,7 @@ got_ledgers(void *arg, enum bk_status status, int64_t *ids, size_t n)
 	scan_more(a);
 }
 
-/* Step 1: listing the bookies. */
+/* The functions below list the bookies, which is the first step of an audit. */
 
 static void
 got_retiring(void *arg, enum bk_status status, const char *const *ids, size_t n)

@@ -17,7 +17,9 @@ struct audit_options {
 	/* If not NULL, only this bookie counts as lost, even if it is
 	 * running. */
 	const char *only;
-	int64_t now_ms; /* Wall-clock time for the under-replication marks. */
+	/* The wall-clock time to record when marking a ledger as
+	 * under-replicated. */
+	int64_t now_ms;
 	/* Called for each ledger whose metadata cannot be decoded. May be
 	 * NULL. */
 	void (*unreadable)(void *arg, int64_t ledger_id);

@@ -27,16 +27,18 @@ struct auditor {
 	void *arg;
 	struct bk_election *election;
 	bool is_auditor;
-	struct bk_timer *timer; /* Calls run_next(). */
+	struct bk_timer *timer; /* Starts the auditor's next operation. */
 	bool busy;              /* An operation is in progress. */
 	bool recount; /* The bookies that are down must be recounted. */
 
-	int64_t delay;   /* Nanoseconds before a down bookie counts as lost. */
-	int64_t delay_s; /* The lost-delay setting in seconds, or -1. */
+	int64_t delay; /* Nanoseconds before a down bookie counts as lost. */
+	/* The cluster's setting for how many seconds a bookie may be down
+	 * before it counts as lost, or -1. */
+	int64_t delay_s;
 	bool delay_known;
 	size_t bookies_down; /* Number of bookies that are down. */
-	/* When the audit for bookies that are down is due; 0 if none is
-	 * scheduled. */
+	/* When to start the audit that was scheduled because a bookie went
+	 * down, or 0. */
 	int64_t due;
 	bool audit_requested; /* An immediate audit was requested. */
 	int64_t next_audit;
@@ -205,8 +207,9 @@ got_cookies(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 static void on_delay_watch(void *arg, enum bk_watch_event event,
     const char *path);
 
-/* Called after the missing lost-delay setting was created with its default
- * value. As in Apache BookKeeper, the first auditor creates this setting. */
+/* If the cluster has no lost-delay setting, the auditor stores the default, as
+ * Apache BookKeeper's auditor does. This function is called when that write
+ * completes. */
 static void
 default_delay_stored(void *arg, enum bk_status status)
 {
@@ -254,9 +257,10 @@ on_delay_watch(void *arg, enum bk_watch_event event, const char *path)
 	struct auditor *a = arg;
 
 	(void)path;
-	/* Forget the known lost-delay value when the metadata session changes.
-	 * An unchanged value normally signals a request for an audit, so
-	 * rereading it would start one by mistake. */
+	/* A client requests an audit by rewriting the lost-delay setting with
+	 * the same value. After a session change, the auditor reads the setting
+	 * again although nobody wrote it. Forget the old value, so that this
+	 * read is not mistaken for such a request. */
 	if (event == BK_WATCH_SESSION)
 		a->delay_s = -1;
 	a->delay_known = false;

@@ -47,8 +47,8 @@ struct slot {
 	/* The fields below are used while the entry is being written. */
 	uint8_t *data;
 	size_t len;
-	/* Bit mask of the ensemble positions whose target has not acknowledged
-	 * the entry. */
+	/* Bit mask of the ensemble positions whose destination bookie has not
+	 * yet acknowledged the entry. */
 	uint64_t unacked;
 	int npending;
 	struct pending_add {
@@ -71,9 +71,10 @@ struct fragment_copy {
 	uint64_t fresh;
 	struct slot slots[WINDOW];
 	int64_t next;
-	size_t bytes;         /* Entry bytes buffered in the slots. */
-	size_t busy;          /* Number of slots in use. */
-	struct bk_aimd limit; /* Adaptive limit on the slots in use. */
+	size_t bytes; /* Total size of the entries held in memory. */
+	size_t busy;  /* Number of entries being copied now. */
+	/* Adaptive limit on how many entries are copied at once. */
+	struct bk_aimd limit;
 	/* Earliest time at which the rate limit lets the next entry be
 	 * copied. */
 	int64_t pace;
@@ -112,7 +113,7 @@ slot_done(struct slot *s)
 }
 
 /* Return whether the entry must be copied to the bookie at this ensemble
- * position. A replacement bookie needs every entry that is striped to the
+ * position. A replacement bookie needs every entry whose write set includes the
  * position. */
 static bool
 needs(const struct fragment_copy *p, int position, int64_t entry)
@@ -246,7 +247,8 @@ write_to(struct slot *s, int position)
 		s->npending++;
 }
 
-/* Send the entry to every target that has not acknowledged it yet. */
+/* Send the entry to every destination bookie that has not acknowledged it
+ * yet. */
 static void
 write_all(struct slot *s)
 {
@@ -278,13 +280,15 @@ read_failed(struct slot *s)
 		if (bk_runs_add(&p->result.lost, s->entry, s->entry) != 0)
 			fail(p, BK_ENOMEM);
 	} else {
-		/* Every bookie that did not respond has left the cluster, so
-		 * report the entry as missing instead of unreachable. */
+		/* If the only bookies that did not respond are no longer
+		 * registered, report the entry as missing instead of
+		 * unreachable. */
 		if (!s->may_exist && is_transient(s->error))
 			s->error = BK_ENOENTRY;
-		/* Choose the entry to name in the result. A lower entry
-		 * replaces the current choice only if its error matches the
-		 * copy's error in kind: both transient or both permanent. */
+		/* The result names one unreadable entry, preferably the lowest.
+		 * That entry must explain the copy's error, p->failure. Switch
+		 * to this entry only if the two errors are both transient or
+		 * both permanent. */
 		if (p->result.entry < 0 ||
 		    (s->entry < p->result.entry &&
 			is_transient(s->error) == is_transient(p->failure)))

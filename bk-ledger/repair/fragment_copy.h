@@ -30,7 +30,7 @@ struct fragment_copy_config {
 struct fragment_copy_result {
 	int64_t copied, bytes;
 	int64_t entry;      /* The first unreadable entry, or -1. */
-	const char *target; /* A bookie that failed a write, or NULL. */
+	const char *target; /* A bookie on which a write failed, or NULL. */
 	/* The entries that were skipped because no replica exists. Entries are
 	 * skipped only if config.lose is true. */
 	struct bk_runs lost;

@@ -432,9 +432,9 @@ recheck_later(struct ledger_repair *r, enum bk_status why, int64_t left)
 	    left < RECHECK_INTERVAL ? left : RECHECK_INTERVAL);
 }
 
-/* If the repair failed for lack of a replacement bookie, ask for one to be
- * started and schedule another check. Return false if the failure had another
- * cause or the time limit has passed. */
+/* If the repair failed for lack of a replacement bookie, request that another
+ * bookie be started, and schedule a new check of the ledger. Return false if
+ * the failure had another cause or the time limit has passed. */
 static bool
 wait_for_spare(struct ledger_repair *r)
 {

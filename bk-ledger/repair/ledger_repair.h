@@ -31,7 +31,8 @@ struct ledger_repair_options {
 	 * ledger's writer to replace a lost bookie. */
 	int64_t grace;
 	int64_t lock_wait; /* Nanoseconds to wait for another process's lock. */
-	const char *who;   /* Identifies this process in the lock. */
+	/* The name of this process, stored in the repair lock. */
+	const char *who;
 	/* If true, entries without any replica are recorded as lost and
 	 * skipped. */
 	bool lose;
@@ -39,9 +40,10 @@ struct ledger_repair_options {
 };
 
 struct ledger_repair_events {
-	/* Called when the replicas in [first, last] that the bookie `from`
-	 * lacked have been stored on the bookie `to`. `from` and `to` differ
-	 * only if the bookie was replaced. */
+	/* Called after the missing replicas of entries `first` to `last` have
+	 * been copied. `from` is the bookie that lacked them, and `to` is the
+	 * bookie that received them. The two differ only if the bookie was
+	 * replaced. */
 	void (*fragment_repaired)(void *arg, int64_t first, int64_t last,
 	    const char *from, const char *to);
 	/* Entries [first, last] have no replica left, and are now recorded as
@@ -64,7 +66,7 @@ struct ledger_repair_result {
 	int64_t bytes;     /* Total size of the copied entries. */
 	int64_t recovered; /* 1 if this repair closed the ledger. */
 	int64_t entry;     /* An entry that could not be read, or -1. */
-	char bookie[256];  /* A bookie that failed a write, or "". */
+	char bookie[256];  /* A bookie on which a write failed, or "". */
 	bool limbo;        /* A bookie reports that it may have lost entries. */
 };
 

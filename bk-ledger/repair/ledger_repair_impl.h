@@ -52,11 +52,12 @@ struct ledger_repair {
 	struct replica_check *check;
 	struct check_result *found;
 	struct bk_ledger_keys ledger;
-	size_t at;             /* Current index in found->fragments. */
-	bool copied;           /* A fragment was copied in this round. */
-	bool open_member_lost; /* The open last fragment has a lost bookie. */
-	bool unresponsive;     /* A registered bookie does not respond. */
-	bool retry_spare; /* A write failed, so try another spare bookie. */
+	size_t at;   /* Current index in found->fragments. */
+	bool copied; /* A fragment was copied since the latest replica check. */
+	/* The ledger is open, and a bookie of its last fragment is lost. */
+	bool open_member_lost;
+	bool unresponsive; /* A registered bookie does not respond. */
+	bool retry_spare;  /* A write failed, so try another spare bookie. */
 	struct bk_recovery *recovery;
 
 	/* State of the fragment being repaired. targets[i] is the bookie that

@@ -138,8 +138,9 @@ ledger_repair_plan(struct ledger_repair *r)
 	}
 	if (replace != 0)
 		any = find_spares(r, replace) || any;
-	/* Recording entries as lost is irreversible. Do not start the copy if
-	 * the repair will fail anyway for lack of a spare bookie. */
+	/* With options.lose, the copy gives up unreadable entries permanently.
+	 * Do not start it if the repair will fail anyway for lack of a spare
+	 * bookie. */
 	if (r->options.lose && r->failure == BK_ENOTENOUGH)
 		return (false);
 	return (any);

@@ -115,9 +115,9 @@ updated(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 	(void)version;
 	if (r == NULL)
 		return;
-	/* BK_EVERSION means that another process added one of the replacement
-	 * bookies to the ensemble. Neither that nor a deleted ledger is a
-	 * failure, because the ledger is checked again. */
+	/* Two errors do not fail the repair: the ledger was deleted, or another
+	 * process added one of our replacement bookies to the ensemble
+	 * (BK_EVERSION). The next check of the ledger sees the new state. */
 	if (status == BK_OK)
 		notify_repaired(r);
 	else if (status != BK_EVERSION && status != BK_ENOLEDGER)

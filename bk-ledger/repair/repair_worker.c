@@ -91,8 +91,8 @@ find_backoff(struct repair_worker *w, int64_t ledger_id)
 	return (NULL);
 }
 
-/* Allocate a backoff entry. If the table is full, reuse the one that expires
- * first. */
+/* Allocate the retry schedule for a ledger whose repair failed. If the table is
+ * full, reuse the schedule whose retry is due first. */
 static struct backoff *
 new_backoff(struct repair_worker *w)
 {

@@ -323,8 +323,9 @@ step(void *arg)
 		query_bookies(k);
 }
 
-/* Record the LAC of an open ledger. If the query fails, the check covers only
- * the entries before the last fragment. */
+/* Record the last add confirmed of an open ledger. If the query for it failed,
+ * no entry of the last fragment is known to be confirmed, so the check covers
+ * only the earlier fragments. */
 static void
 got_lac(void *arg, enum bk_status status, const struct bk_lac_result *result)
 {

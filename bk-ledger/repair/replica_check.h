@@ -24,15 +24,17 @@
 #include "client/core/runs.h"
 #include "quorum/quorum.h"
 
-/* The fault of an ensemble member, in ascending order of severity. */
+/* The faults that a bookie in an ensemble can have, from least to most
+ * severe. */
 enum member_fault {
 	FAULT_NONE,
-	/* Has all its entries, but shares a rack with all other replicas. */
+	/* The bookie has all its entries, but every replica is in the same
+	 * rack. */
 	FAULT_MISPLACED,
 	FAULT_MISSING_ENTRIES, /* Some entries are missing or unreadable. */
 	FAULT_BAD_DIGEST,      /* Some entries have an invalid digest. */
-	FAULT_UNRESPONSIVE,    /* Registered, but not responding. */
-	FAULT_LOST,            /* Not registered, or being retired. */
+	FAULT_UNRESPONSIVE, /* The bookie is registered but does not respond. */
+	FAULT_LOST, /* The bookie is not registered, or is being retired. */
 };
 
 struct member_check {
@@ -48,8 +50,10 @@ struct fragment {
 	size_t fragment_index;
 	int64_t key;         /* First entry id; identifies the fragment. */
 	int64_t first, last; /* Entry range; empty if last < first. */
-	bool closed;         /* No writer can add to it, so it may be copied. */
-	uint64_t bad;        /* Bit mask of the faulty ensemble positions. */
+	/* True if no writer can add entries to the fragment. Only then may it
+	 * be repaired. */
+	bool closed;
+	uint64_t bad; /* Bit mask of the faulty ensemble positions. */
 	struct member_check *members; /* One per ensemble position. */
 };
 
@@ -70,8 +74,9 @@ struct check_result {
 };
 
 struct replica_check_options {
-	bool deep;      /* Read every replica of every entry. */
-	bool placement; /* Also report replicas that all share one rack. */
+	bool deep; /* Read every replica of every entry. */
+	/* Also report a fault if all replicas are in the same rack. */
+	bool placement;
 	/* Bookies to treat as lost, because they are being retired. */
 	const char *const *avoid;
 	size_t navoid;

@@ -14,9 +14,10 @@ struct replica_check_bookie {
 	const char *id; /* Points into the ledger metadata. */
 	struct replica_check *check;
 	struct bk_peer *peer;
-	bool lost;          /* Not registered, or being retired. */
-	bool unresponsive;  /* A request got no usable response. */
-	bool listed;        /* `have` holds the bookie's entry list. */
+	bool lost; /* The bookie is not registered, or is being retired. */
+	bool unresponsive; /* A request got no usable response. */
+	/* True once the bookie's list of entry ids is stored in `have`. */
+	bool listed;
 	bool in_limbo;      /* The bookie may have lost entries. */
 	uint64_t responses; /* Number of responses other than "too busy". */
 	struct bk_runs have;
@@ -49,7 +50,8 @@ struct replica_check {
 	struct bk_ledger_keys ledger;
 	struct bk_lac_query *lac_query;
 
-	/* Holds all fragments, healthy or not, until the check ends. */
+	/* While the check runs, the result lists the healthy fragments too.
+	 * They are removed at the end. */
 	struct check_result *result;
 	struct replica_check_bookie *bookies;
 	size_t nbookies;
@@ -82,8 +84,8 @@ void replica_check_record_missing(struct replica_check *k,
     size_t fragment_index, int position, int64_t entry,
     enum member_fault fault);
 
-/* Ask each bookie for the list of entries that it stores. The _stop function
- * cancels those requests. */
+/* Ask each bookie for the list of entries that it stores.
+ * replica_check_list_stop() cancels those requests. */
 void replica_check_list(struct replica_check *k);
 void replica_check_list_stop(struct replica_check *k);
 

@@ -49,8 +49,8 @@ next_deep(struct replica_check *k, struct replica_check_probe *probe)
 }
 
 /* Return the next entry to read from the current bookie, or -1. Normally only
- * the first and the last entry that it stores in the fragment are read. If the
- * bookie may have lost entries, all of them are read. */
+ * the bookie's first and last entries in the fragment are read. If the bookie
+ * may have lost entries, all its entries in the fragment are read. */
 static int64_t
 next_entry_of_member(const struct replica_check *k, const struct fragment *f)
 {

@@ -21,7 +21,8 @@ enum bk_op {
 	BK_OP_READ,
 	BK_OP_BATCH_READ, /* v2 only */
 	BK_OP_AUTH,
-	BK_OP_WRITE_LAC, /* This operation and all below it exist only in v3. */
+	/* This operation and those listed after it exist only in v3. */
+	BK_OP_WRITE_LAC,
 	BK_OP_READ_LAC,
 	BK_OP_BOOKIE_INFO,
 	BK_OP_START_TLS,
@@ -99,7 +100,10 @@ struct bk_response {
 	uint64_t txn_id;
 	enum bk_status status; /* BK_OK or the bookie's error code */
 	int64_t ledger_id;
-	/* In v2, this is the entry id from the request, even if that was -1. */
+	/*
+	 * A v2 response repeats the entry id of the request, even if that was
+	 * -1 (the last entry).
+	 */
 	int64_t entry_id;
 	/* READ: the entry. READ_LAC: the last entry. LIST: the availability
 	 * list. BATCH_READ: the entries, each preceded by its size as an

@@ -22,11 +22,12 @@
 /* The largest frame in bytes, including its length prefix. This is Hedwig's
  * default limit. */
 #define BK_HUB_FRAME_MAX 1258291
-#define BK_HUB_BODY_MAX 1048576 /* bytes in a message body */
-#define BK_HUB_HEADER_MAX 65536 /* bytes in an encoded message header */
+#define BK_HUB_BODY_MAX 1048576 /* most bytes in a message body */
+#define BK_HUB_HEADER_MAX 65536 /* most bytes in an encoded message header */
 /* The most bytes in a subscription's options and filter name together. */
 #define BK_HUB_PREFS_MAX 65536
-#define BK_TOPIC_MAX 1000 /* bytes in a topic name; at least 1 */
+/* most bytes in a topic name, which must not be empty */
+#define BK_TOPIC_MAX 1000
 #define BK_SUBSCRIBER_MAX 255
 
 enum bk_hub_op {
@@ -44,7 +45,7 @@ enum bk_hub_code {
 	BK_HUB_OK = 0,
 	BK_HUB_MALFORMED = 401,
 	BK_HUB_NO_TOPIC = 402,
-	BK_HUB_SUBSCRIBED = 403,     /* CREATE of an existing subscription */
+	BK_HUB_SUBSCRIBED = 403, /* the subscription to create already exists */
 	BK_HUB_NOT_SUBSCRIBED = 404, /* no such subscription */
 	BK_HUB_BUSY = 406,     /* subscription in use on another connection */
 	BK_HUB_REDIRECT = 501, /* `text` has the topic owner's address */
@@ -170,13 +171,13 @@ enum {
 	 * meanwhile, the resuming client gets a forced-close event. */
 	BK_SUB_RESUME = 16,
 	/*
-	 * In a SUBSCRIBE request: do not subscribe, but check that the topic's
-	 * messages will be retained. The client needs only the permission to
-	 * publish.
+	 * In a SUBSCRIBE request: do not subscribe, but ask whether the hub
+	 * will keep the messages that are published to the topic. A publisher
+	 * uses this flag, so the request needs only the permission to publish.
 	 *
-	 * The check succeeds if some subscription retains every message. For a
-	 * client that may not subscribe, it also succeeds if the topic has a
-	 * retention policy.
+	 * The answer is yes if some subscription to the topic retains every
+	 * message. If the client lacks the permission to subscribe, a retention
+	 * policy on the topic is also enough.
 	 */
 	BK_SUB_CHECK = 32,
 };
@@ -213,8 +214,8 @@ struct bk_hub_request {
 	/* Hedwig's shouldClaim, which asks Apache's hub to take ownership of a
 	 * topic that has no owner. */
 	bool claim;
-	unsigned ntried;       /* number of triedServers entries */
-	struct bk_bytes tried; /* the last triedServers entry */
+	unsigned ntried;       /* how many hubs the client has already tried */
+	struct bk_bytes tried; /* the last hub that the client tried */
 	struct bk_bytes topic;
 	struct bk_bytes subscriber; /* for all operations but PUBLISH */
 
@@ -226,10 +227,12 @@ struct bk_hub_request {
 	/* Extension: the message's sequence number, counted from 1 for each
 	 * producer and topic. */
 	uint64_t number;
-	/* Extension: true if the producer's previous message (number - 1) is
-	 * still unacknowledged. A hub that has not seen the previous message
-	 * rejects this one with BK_HUB_DOWN. This keeps pipelined messages in
-	 * order when one of them is rejected. */
+	/*
+	 * Extension: true if the producer sent this message while its previous
+	 * one (number - 1) was still unacknowledged. If the hub has not seen
+	 * the previous message, it rejects this one with BK_HUB_DOWN. A later
+	 * message therefore cannot overtake an earlier one that was rejected.
+	 */
 	bool follows;
 
 	/* Fields for SUBSCRIBE. */
@@ -251,8 +254,9 @@ struct bk_hub_request {
 	/* For BK_QUERY_TOPICS: the `next` field of the previous page, or 0 for
 	 * the first page. */
 	uint64_t cursor;
-	/* The encoded replication message in a query from another region:
-	 * BK_QUERY_OWNERS, _FOLLOW, _INTEREST or _CONFIRM. */
+	/* The encoded parameters of a query that a hub of another region sends
+	 * for replication. Used with BK_QUERY_OWNERS, BK_QUERY_FOLLOW,
+	 * BK_QUERY_INTEREST and BK_QUERY_CONFIRM. */
 	struct bk_bytes relay;
 };
 

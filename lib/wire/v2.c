@@ -35,8 +35,8 @@ static const struct {
     {105, BK_EREADONLY},
     {106, BK_ETOOMANY},
     /*
- * This code is only decoded. Sending it would make Apache's v2 clients
- * disconnect.
+ * This status code is accepted but never sent, because Apache's v2 clients
+ * disconnect when they receive it.
  */
     {107, BK_EUNKNOWNSTATE},
 };

@@ -95,9 +95,9 @@ bk_v3_response_decode(const uint8_t *p, size_t len, struct bk_response *resp)
 	resp->txn_id = h.txn_id;
 	if (!bk_v3_envelope_message(&e, resp->op, &message))
 		return (BK_OK);
-	/* An error response needs no sub-message. A successful response without
-	 * one is decoded with empty fields, so that a missing entry body later
-	 * fails the digest check. */
+	/* A missing sub-message is normal in an error response. In a successful
+	 * response it is tolerated, and all fields stay empty. If an entry was
+	 * expected, the empty entry fails the digest check later. */
 	if (message.data == NULL)
 		return (BK_OK);
 	if (decode_message(message, resp, &inner) != BK_OK)

@@ -235,8 +235,9 @@ on_created(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	if (status == BK_OK) {
 		(void)strlcpy(g->path, reply->path, sizeof(g->path));
 		g->began = g->seen = bk_meta_now(g->tree->meta);
-		/* Count one extra request, so that `g` is not freed if a call
-		 * below fails immediately. */
+		/* Increment the count of pending requests. Otherwise a call
+		 * below that fails immediately could bring the count to zero
+		 * and free `g`. */
 		g->pending++;
 		read_node(g);
 		if (!g->ended)

@@ -136,7 +136,9 @@ bk_admin_remove_bookie(const struct bk_tree *tree, const char *bookie_id,
 struct retiring_op {
 	const struct bk_tree *tree;
 	char **ids;
-	size_t n, at, found; /* ids[0..found) have the retire flag */
+	/* The first `found` elements of `ids` are bookies with the retire
+	 * flag. */
+	size_t n, at, found;
 	bk_ids_cb *cb;
 	void *arg;
 };

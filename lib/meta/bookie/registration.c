@@ -27,10 +27,11 @@ struct bk_registration {
 	char *id;
 	uint8_t *payload;
 	size_t len;
-	bool readonly;     /* register as read-only, not as writable */
-	bool busy;         /* a registration attempt is in progress */
-	bool again;        /* make another attempt after this one */
-	bool created;      /* a node was created; delete it on close */
+	bool readonly; /* register as read-only, not as writable */
+	bool busy;     /* a registration attempt is in progress */
+	bool again;    /* make another attempt after this one */
+	/* a registration node was created and must be deleted later */
+	bool created;
 	bool store_closed; /* the store is closed */
 	/* True once the `state` callback has reported that an earlier session
 	 * still owns the bookie's node. */
@@ -272,9 +273,9 @@ on_replaced(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	}
 }
 
-/* Atomically replace a persistent registration node with an ephemeral node of
- * this session. An earlier bookie process left the persistent node so that the
- * bookie would stay listed. */
+/* An earlier bookie process may have left a persistent registration node, so
+ * that the bookie would stay listed after the process exited. Atomically
+ * replace that node with an ephemeral node of this session. */
 static void
 replace_persistent(struct bk_registration *r, int32_t version)
 {

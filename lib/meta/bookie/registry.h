@@ -35,9 +35,9 @@ struct bk_service_info {
 	char rack[128];
 };
 
-/* The encoder appends to out and returns 0, or -1 when out of memory. The
- * decoder returns BK_OK or BK_EBADMETA. If data is empty, it parses bookie_id
- * as host:port. */
+/* The encoder appends to `out` and returns 0, or -1 when out of memory. The
+ * decoder returns BK_OK or BK_EBADMETA. If `data` is empty, the decoder takes
+ * the bookie's address from `bookie_id`, which must then be host:port. */
 int bk_service_info_encode(const struct bk_service_info *info,
     struct bk_buf *out);
 enum bk_status bk_service_info_decode(struct bk_bytes data,

@@ -4,9 +4,9 @@
  *
  * One node holds the chain's record, which includes the number of ledgers.
  * Separate nodes, called pages, hold the ledger ids. A reader reads the record
- * first and then the last page. That page only changes together with the
- * record. The two reads are therefore consistent if the page has at least as
- * many ids as the record implies.
+ * first and then the last page, and a writer may change both in between. The
+ * reader detects a mismatch if the page has fewer ids than the record's count
+ * requires, and then reads both again.
  */
 #include "meta/chain/chain.h"
 #include "meta/ledger/tree_call.h"
@@ -50,9 +50,9 @@ read_finish(struct chain_read *op, enum bk_status status)
 	free(op);
 }
 
-/* Read the chain again, because it changed after its record was read and before
- * its last page was. No new watch is set, because the change fires the watch
- * from the first read. */
+/* Read the chain again, because it changed between the read of its record and
+ * the read of its last page of ledger ids. The first read already set the
+ * caller's watch, which that change fires, so no new watch is set. */
 static void
 read_again(struct chain_read *op)
 {
@@ -108,7 +108,8 @@ on_chain(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		read_finish(op, BK_EBADMETA);
 	} else if (op->at.chain.count == 0 ||
 	    op->at.chain.state == BK_CHAIN_DELETED) {
-		/* An empty or deleted chain has no page to read. */
+		/* An empty or deleted named log has no page of ledger ids to
+		 * read. */
 		op->at.last_page.n = 0;
 		op->at.page_version = -1;
 		read_finish(op, BK_OK);
@@ -200,7 +201,8 @@ bytes_of(const struct bk_buf *b)
 	return ((struct bk_bytes){bk_buf_head(b), bk_buf_len(b)});
 }
 
-/* Encode b into out, and set *same to whether a has the same encoding. */
+/* Encode the chain record `b` into `out`. Set *same to whether the record `a`
+ * has the same encoding. */
 static enum bk_status
 encode_chains(const struct bk_chain *a, const struct bk_chain *b,
     struct bk_buf *out, bool *same)

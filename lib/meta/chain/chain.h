@@ -19,7 +19,7 @@
 #include "meta/ledger/ledger_tree.h"
 
 #define BK_CHAIN_PAGE 1000
-#define BK_NAME_MAX 200 /* bytes in the name of a log */
+#define BK_NAME_MAX 200 /* most bytes in the name of a named log */
 
 enum bk_chain_state {
 	BK_CHAIN_WRITING = 1,
@@ -34,7 +34,8 @@ struct bk_chain {
 	int64_t id;
 	uint64_t epoch; /* incremented each time a writer opens the log */
 	enum bk_chain_state state;
-	uint64_t first; /* position of the oldest ledger kept */
+	/* Position of the oldest ledger that truncation has not removed. */
+	uint64_t first;
 	/* How many ledgers were ever added. This is also the position of the
 	 * next ledger. */
 	uint64_t count;
@@ -99,7 +100,8 @@ struct bk_chain_snapshot {
 	int32_t version;
 	/* The page that holds the id of the newest ledger. */
 	struct bk_chain_page last_page;
-	int32_t page_version; /* -1 if there is no page */
+	/* node version of last_page, or -1 if there is none */
+	int32_t page_version;
 };
 
 typedef void bk_chain_cb(void *arg, enum bk_status status,
@@ -119,9 +121,9 @@ void bk_chain_page_read(const struct bk_tree *t, int64_t chain_id,
 void bk_named_log_lookup(const struct bk_tree *t, const char *name,
     bk_id_cb *cb, void *arg);
 /* Create a named log with no ledgers, or report BK_EEXIST. Only the quorums,
- * limits and state are taken from `settings`. A state of 0 defaults to
- * BK_CHAIN_WRITING, which makes a reader that follows the new log wait for the
- * first writer. */
+ * limits and state are taken from `settings`. A state of 0 means
+ * BK_CHAIN_WRITING. In that state, a reader that follows the empty log waits
+ * for the first writer. */
 void bk_named_log_create(const struct bk_tree *t, const char *name,
     const struct bk_chain *settings, bk_id_cb *cb, void *arg);
 

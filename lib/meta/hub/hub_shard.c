@@ -87,8 +87,9 @@ bk_shard_find(const struct bk_shard *s, uint32_t number)
 	return (&s->ledgers[low]);
 }
 
-/* Check the invariants of a shard. The ledger numbers ascend without overlap
- * and are below s->next. The snapshot position is in one of the ledgers. */
+/* Check the invariants of a shard. The ranges of numbers that its ledgers cover
+ * must ascend, must not overlap, and must be below s->next. The position
+ * s->snapshot must be in one of those ledgers. */
 static bool
 valid(const struct bk_shard *s)
 {

@@ -49,9 +49,10 @@ enum bk_status bk_region_decode(struct bk_bytes text, struct bk_region *r);
 
 typedef void bk_region_cb(void *arg, enum bk_status status,
     const struct bk_region *r);
-/* Read the region record. If it is missing, create it from `make`, or report
- * BK_ENONODE if `make` is NULL. If several hubs race, all get the first record
- * created. Lost responses are retried as described in ledger_tree.h. */
+/* Read the region record, which holds the settings that all hubs of the cluster
+ * share. If it is missing, create it from `make`, or report BK_ENONODE if
+ * `make` is NULL. If several hubs race, all get the first record created. Lost
+ * responses are retried as described in ledger_tree.h. */
 void bk_region_open(const struct bk_tree *t, const struct bk_region *make,
     bk_region_cb *cb, void *arg);
 
@@ -78,7 +79,9 @@ enum bk_status bk_hub_info_decode(struct bk_bytes text, struct bk_hub_info *h);
 struct bk_shard_ledger {
 	uint32_t first, last;
 	int64_t ledger_id;
-	bool copy; /* holds live data copied from older ledgers */
+	/* True if the ledger was filled with the data still needed from older
+	 * ledgers. */
+	bool copy;
 };
 
 /* A position in a shard's log. A ledger number of 0 means no position. */
@@ -87,14 +90,15 @@ struct bk_shard_position {
 	uint32_t entry;
 };
 
-/* A term is a period during which one hub owned a shard. Comparing an earlier
- * list of a shard's terms with the current list reveals a restore from a
- * backup. The two histories diverge at the first term that differs. */
+/* A term is a period during which one hub owned a shard. A shard keeps a list
+ * of its recent terms. If the current list contradicts a copy saved earlier,
+ * the shard was restored from a backup in between. The first term that differs
+ * shows where the two histories diverge. */
 struct bk_shard_term {
 	uint64_t epoch;
-	uint64_t owner; /* the hub id as a number */
+	uint64_t owner; /* the owning hub's id, as a number */
 	struct bk_shard_position
-	    before; /* the last earlier log entry, if known */
+	    before; /* the shard's last log entry before this term, if known */
 };
 
 /* The most ledgers in one shard. Their list must fit into one metadata node. */
@@ -103,12 +107,15 @@ struct bk_shard_term {
 #define BK_SHARD_TERMS_MAX 32
 
 struct bk_shard {
-	char owner[BK_HUB_ID + 1];         /* hub id, or "" if unowned */
-	uint64_t epoch;                    /* incremented for each new owner */
-	struct bk_shard_position snapshot; /* start of the latest snapshot */
-	uint32_t next;                     /* number of the next ledger */
-	/* True if the shard's log has lost entries. The shard is then stored in
-	 * format version 2. */
+	char owner[BK_HUB_ID + 1]; /* hub id, or "" if unowned */
+	uint64_t epoch;            /* incremented for each new owner */
+	/* Where the latest snapshot of the shard's state starts in the shard's
+	 * log. */
+	struct bk_shard_position snapshot;
+	uint32_t next; /* number of the next ledger */
+	/* True if entries of the shard's log were lost. The shard's node is
+	 * then written in format version 2, so that older hubs reject it
+	 * instead of misreading the log. */
 	bool has_loss;
 	/* When a hub last skipped lost entries while replaying the shard's log,
 	 * or 0 if never. */
@@ -129,8 +136,8 @@ enum bk_status bk_shard_decode(struct bk_bytes text, struct bk_shard *s);
 /* Make `owner` the shard's owner, increment the epoch, and record the new
  * period of ownership in s->terms. */
 void bk_shard_next_term(struct bk_shard *s, const char *owner);
-/* Return the shard's ledger whose range from `first` to `last` includes
- * `number`, or NULL. */
+/* A shard numbers its ledgers, and one ledger can cover a range of numbers.
+ * Return the ledger that covers `number`, or NULL. */
 const struct bk_shard_ledger *bk_shard_find(const struct bk_shard *s,
     uint32_t number);
 

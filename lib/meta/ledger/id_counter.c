@@ -14,7 +14,8 @@
 
 #include <stdlib.h>
 
-/* The safety margin that is added when a 31-bit id counter is advanced. */
+/* How many extra ids to skip when a 31-bit id counter is advanced, in case
+ * higher ids are already in use. */
 #define MARGIN 100000
 /* How far one multi-operation request advances the id counter. */
 #define BATCH 500
@@ -73,8 +74,9 @@ on_stat(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	struct counter *op = arg;
 	int64_t value = op->high << 32;
 
-	/* Compute how many children were ever created. cversion is creations
-	 * plus deletions, and nchildren is creations minus deletions. */
+	/* Compute how many children were ever created. cversion counts
+	 * creations plus deletions, and nchildren is creations minus deletions.
+	 * Half their sum is therefore the number of creations. */
 	if (status == BK_OK)
 		value +=
 		    ((uint32_t)reply->stat.cversion + reply->stat.nchildren) /

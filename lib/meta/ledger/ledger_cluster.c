@@ -80,8 +80,9 @@ check_root(void *arg)
 	    bk_tree_call_then(op, create_layout), op);
 }
 
-/* A corrupt store can hide a node that exists, so verify the store before
- * creating a LAYOUT node that appears to be missing. */
+/* In a corrupt metadata store, an existing node can appear to be missing. If
+ * the LAYOUT node is not found, check the store's integrity before creating the
+ * node. */
 static void
 on_layout(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {

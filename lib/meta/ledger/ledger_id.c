@@ -20,8 +20,8 @@
 #define LOW_END INT64_C(2147483647)
 #define HIGH_MAX INT64_C(0x7fffffff)
 #define HIGH_FIRST 1
-/* How many of the id generator nodes "idgen-long/HOB-N" to keep. Older ones are
- * deleted. */
+/* Each node "idgen-long/HOB-N" generates the ledger ids whose high 32 bits are
+ * N. Only this many of the newest such nodes are kept. */
 #define HIGH_KEPT 3
 
 struct new_id {
@@ -263,9 +263,9 @@ on_long_ids_checked(void *arg, enum bk_status status,
 		bk_tree_call_finish(op, status);
 }
 
-/* First check for the node "idgen-long", which exists once the cluster has
- * switched to 63-bit ids. Apache's client remembers that the node was missing.
- * This function checks on every call, so that it notices the switch
+/* Generate a ledger id. First check for the node "idgen-long", which exists
+ * once the cluster has switched to 63-bit ids. Unlike Apache's client, this
+ * function repeats the check on every call, so that it notices the switch
  * immediately. */
 void
 bk_ledger_new_id(const struct bk_tree *tree, bk_id_cb *cb, void *arg)

@@ -40,8 +40,8 @@ struct level {
 struct walk {
 	const struct bk_tree *tree;
 	const struct shape *shape;
-	/* The layout's second path format, whose ledgers are listed next, or
-	 * NULL. */
+	/* A layout can have both short and long ledger paths. This is the path
+	 * format to walk after the current one, or NULL. */
 	const struct shape *then;
 	struct level levels[LEVELS_MAX];
 	int depth; /* depth of the directory being read */
@@ -154,9 +154,9 @@ save_level(struct walk *w, const struct bk_meta_reply *reply)
 	return (BK_OK);
 }
 
-/* Return whether the ledger with this id belongs in the current directory. It
- * does not if the id is out of range, or if the layout uses a different number
- * of digits for that id. Such a node is not a ledger. */
+/* Return whether the layout would store the ledger `id` in the directory being
+ * read. If not, the node is not a ledger, although its name looks like one.
+ * This happens if the id is out of range or has the wrong number of digits. */
 static bool
 is_canonical_path(const struct walk *w, int64_t id)
 {

@@ -22,7 +22,7 @@ struct bk_lmdb_batch {
 	bool open_session;
 	/* If true, the batch only ends the session and holds no calls. */
 	bool end_session;
-	bool reap; /* end the sessions of dead processes */
+	bool reap; /* end the sessions of processes that have exited */
 	struct bk_meta_calls calls;
 	enum bk_status status; /* result of the batch as a whole */
 };

@@ -113,7 +113,8 @@ bk_lmdb_status(int rc)
 const char *
 bk_lmdb_strerror(int rc)
 {
-	/* LMDB returns EAGAIN if a process in another namespace has our pid. */
+	/* LMDB tells its readers apart by pid. It returns EAGAIN if a process
+	 * in another pid namespace has the same pid as this one. */
 	if (rc == EAGAIN)
 		return ("the metadata store is in use from another pid "
 			"namespace");
@@ -184,9 +185,9 @@ small_map_fits(void)
  * Open the LMDB environment. After ENOMEM, retry with a smaller memory map,
  * because the address space may be limited.
  *
- * LMDB never maps less than the size recorded in the store. If all attempts
- * fail although there is room for a small map, the recorded size must be
- * corrupt.
+ * The store's file records a map size, and LMDB never maps less than that. If
+ * even the smallest request fails although a map of that size fits, the
+ * recorded size must be absurdly large, and so the store is corrupt.
  */
 static int
 open_env(struct bk_lmdb *s)

@@ -160,8 +160,8 @@ const char *
 bk_lmdb_lock_owner(struct bk_lmdb *store)
 {
 	static _Thread_local char text[64];
-	/* Test the whole file, to find the owner of WRITE_BYTE or of
-	 * QUEUE_BYTE. */
+	/* Query the locks on the whole file. This finds a process that either
+	 * holds the writer lock or is waiting for it. */
 	struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
 	char state;
 

@@ -202,10 +202,10 @@ bk_lmdb_reap(struct bk_lmdb_txn *tx)
 	}
 }
 
-/* Return whether a session file may be removed, provided that no process has it
- * locked. The file must stay while its session has a record in the store.
- * Removing a file that still has its temporary name is safe: the creator
- * notices and makes a new file. */
+/* Return whether a session file is no longer needed. The caller must also check
+ * that no process has it locked. A file is needed while its session has a
+ * record in the store. A file that still has its temporary name may always be
+ * removed: the process that is creating it notices and makes a new one. */
 static bool
 is_orphan(struct bk_lmdb_txn *tx, const char *name)
 {

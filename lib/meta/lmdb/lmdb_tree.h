@@ -38,7 +38,9 @@ struct bk_lmdb_state {
 struct bk_lmdb_txn {
 	struct bk_lmdb *store;
 	MDB_txn *txn;
-	int error; /* first LMDB error; prevents the commit */
+	/* The first LMDB error. If it is set, the transaction cannot be
+	 * committed. */
+	int error;
 	bool changed;
 	uint64_t zxid; /* sequence number of the change being made */
 	int64_t now_ms;

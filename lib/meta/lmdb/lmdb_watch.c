@@ -25,8 +25,9 @@
  * repeatedly, at intervals that double from PROBE_FIRST to PROBE_LAST. */
 #define PROBE_FIRST BK_MS
 #define PROBE_LAST BK_SECOND
-/* If a durable commit stays invisible to readers for more than this many timer
- * ticks, assume that its writer died while committing. */
+/* A commit can be on disk but not yet visible to LMDB's readers. If that lasts
+ * for more than this many timer ticks, assume that the writing process died
+ * while committing. */
 #define HIDDEN_TICKS 2
 
 bool
@@ -260,8 +261,8 @@ bk_lmdb_watch_begin(struct meta_lmdb *m)
 		m->notify = bk_lmdb_notify_new(m->q.loop, m->store,
 		    on_store_changed, on_session_file_closed, m);
 		m->no_inotify = m->notify == NULL;
-		/* inotify does not report processes that exited earlier, so
-		 * look for their sessions now. */
+		/* inotify cannot report processes that exited before it was set
+		 * up, so look for their leftover sessions now. */
 		check_dead_sessions(m);
 	}
 	if (m->watches.n == 0)

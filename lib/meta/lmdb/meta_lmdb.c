@@ -265,9 +265,10 @@ start_batch(struct meta_lmdb *m)
 		try_batch(m);
 }
 
-/* The callback of the retry timer. If a batch on the loop's thread is waiting
- * for the writer lock, try the lock again. Otherwise process the queue, which
- * bk_lmdb_schedule() could not schedule for lack of memory. */
+/* The callback of the retry timer, which has two uses. If a batch on the loop's
+ * thread is waiting for the writer lock, try the lock again. Otherwise
+ * bk_lmdb_schedule() ran out of memory and used this timer as a fallback, so
+ * process the queued calls. */
 static void
 retry(void *arg)
 {

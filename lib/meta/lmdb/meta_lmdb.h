@@ -51,8 +51,8 @@ struct meta_lmdb {
 	struct bk_timer *probe;
 	int64_t probe_delay;
 	size_t last_txn; /* LMDB's transaction id at the last poll */
-	/* How many polls in a row found the last commit on disk but not yet
-	 * visible to readers. */
+	/* How many consecutive polls found that the last commit was on disk but
+	 * not yet visible to LMDB's readers. */
 	unsigned hidden_ticks;
 	int64_t sweep_due;
 	int64_t check_due;
@@ -68,8 +68,9 @@ void bk_lmdb_run_reads(struct meta_lmdb *m);
 
 /* The remaining functions are in lmdb_watch.c. */
 
-/* Start the periodic checks for changes and dead sessions. Return BK_ECONFIG if
- * the store is in use from another pid namespace. */
+/* Start checking periodically for changes and for sessions whose process has
+ * exited. Return BK_ECONFIG if the store is in use from another pid
+ * namespace. */
 enum bk_status bk_lmdb_watch_start(struct meta_lmdb *m, const char **why);
 /* Start detecting other processes' changes quickly, through inotify and
  * frequent polling. Call this before setting a watch. */

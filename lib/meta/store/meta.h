@@ -50,8 +50,8 @@ enum bk_node_kind {
 
 /* The ZooKeeper access control list of a new node. */
 enum bk_node_acl {
-	/* With credentials configured, only the creator has access. Without
-	 * them, everyone has access. */
+	/* If ZooKeeper credentials are configured, only clients with those
+	 * credentials can access the node. Otherwise everyone can. */
 	BK_ACL_CONF,
 	BK_ACL_OPEN,
 };
@@ -205,7 +205,7 @@ struct bk_meta_config {
 	 * of on the loop's thread. */
 	bool own_thread;
 	bool read_only; /* Embedded store: only read, and start no session. */
-	bool create;    /* embedded: create the store if missing */
+	bool create;    /* Embedded store: create it if it is missing. */
 	/* Embedded store: the host name and pid that identify this process in
 	 * diagnostics. */
 	const char *label;

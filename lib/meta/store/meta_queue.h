@@ -27,9 +27,9 @@ struct bk_meta_queue {
 
 void bk_meta_queue_init(struct bk_meta_queue *q, struct bk_loop *loop);
 
-/* Enclose any code that runs user callbacks in these two calls, because a
- * callback may close the store. A closed store is not freed until the outermost
- * bk_meta_leave(). */
+/* Call bk_meta_enter() before running user callbacks and bk_meta_leave()
+ * afterwards. A callback may close the store, and the store is then not freed
+ * until the outermost bk_meta_leave(). */
 void bk_meta_enter(struct bk_meta_queue *q);
 void bk_meta_leave(struct bk_meta_queue *q);
 

@@ -111,9 +111,10 @@ find_entry(struct bk_watch_path *p, enum bk_watch_kind kind,
 	return (NULL);
 }
 
-/* If bk_watches_retire() disabled a watch of this kind on the same path, reuse
- * its entry for the new watch. The ZooKeeper server keeps a single watch for
- * both, so a second entry would count that watch twice. */
+/* A disabled watch keeps its table entry, because the ZooKeeper server still
+ * holds the watch. If there is such an entry for the same path and kind, reuse
+ * it for the new watch. The server merges the two watches, so the table must
+ * count them only once. */
 static struct bk_watch_entry *
 reuse_disabled(struct bk_watch_path *p, enum bk_watch_kind kind,
     const struct bk_watch *watch)

@@ -237,8 +237,8 @@ count_votes(struct bk_election *e)
 }
 
 /* The response to creating our vote node was lost, so search for a vote that
- * this session owns. If we simply created a second vote, we could wait forever
- * behind the first. */
+ * this session owns. Creating a second vote is unsafe: the lowest number wins,
+ * so the second vote would wait forever for our own first vote to disappear. */
 
 static void find_own_vote(struct bk_election *e);
 

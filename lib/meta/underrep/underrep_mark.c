@@ -292,8 +292,9 @@ on_read(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		mark.missing = (const char *const *)d.missing;
 		mark.nmissing = d.n;
 		mark.ctime_ms = d.ctime_ms;
-		/* Report a corrupt mark as one that lists no bookies, so that
-		 * the ledger is still repaired. */
+		/* If the ledger's under-replication mark is corrupt, report it
+		 * as valid with an empty list of bookies, so that the ledger is
+		 * still repaired. */
 		if (status == BK_EBADMETA)
 			status = BK_OK;
 	}

@@ -229,8 +229,8 @@ bk_underrep_set_switch(const struct bk_tree *tree, int64_t until_ms,
 		delete_node(tree, DISABLE, write_second_node, op);
 }
 
-/* The callback that receives the number stored in a node, once the node has
- * been read. */
+/* The state of reading a number from a node. It holds the callback that
+ * receives the number. */
 
 struct number {
 	bk_id_cb *cb;

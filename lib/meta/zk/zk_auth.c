@@ -31,10 +31,13 @@ check_file(const struct stat *st, const char *line)
 	return (NULL);
 }
 
-/* Return the logins to present to ZooKeeper, separated by newlines: `login`,
- * and the file's untrimmed first line if that differs. Version 0.1.0 logged in
- * with the untrimmed line, including a byte order mark and blanks. Nodes that
- * version 0.1.0 created are accessible only with that login. */
+/*
+ * Return the logins to present to ZooKeeper, separated by newlines. The first
+ * is `login`. If the file's untrimmed first line differs from `login`, that
+ * line is the second. Version 0.1.0 of these programs logged in without
+ * removing blanks or a byte order mark, so the nodes that it created need the
+ * untrimmed login.
+ */
 static char *
 list_logins(const char *login, struct bk_bytes file)
 {

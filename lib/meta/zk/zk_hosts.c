@@ -103,9 +103,9 @@ put_address(struct bk_zk_hosts *h, const char *address, uint16_t port)
 	    bk_buf_len(&h->list) > 0 ? "," : "", address, (unsigned)port));
 }
 
-/* Build the address list for the ZooKeeper client. If the number of addresses
- * is even, repeat the last one, because the client would otherwise try only
- * every other address. */
+/* Build the address list for the ZooKeeper client. Because of a flaw, the
+ * client tries only every second address of a list whose length is even. Repeat
+ * the last address if necessary to make the length odd. */
 static void
 build_list(struct bk_zk_hosts *h)
 {

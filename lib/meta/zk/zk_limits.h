@@ -15,7 +15,8 @@
  * quarter of ZooKeeper's default record size limit, jute.maxbuffer. */
 #define BK_ZK_EPHEMERAL_BYTES (256U << 10)
 /* Limit on the total length of the watched paths. After a reconnect, the client
- * sends all of them in one packet. */
+ * sends all these paths in one packet, which must not exceed the server's size
+ * limit. */
 #define BK_ZK_WATCH_BYTES (500U << 10)
 
 struct bk_zk_ephemeral;

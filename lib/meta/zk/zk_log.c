@@ -1,5 +1,6 @@
 /*
- * zk_log.c - log each distinct message of the ZooKeeper client once a minute.
+ * zk_log.c - log the ZooKeeper client's messages, repeating the same message at
+ * most once a minute.
  */
 #include "meta/zk/zk_log.h"
 
