@@ -46,8 +46,8 @@ bk_array_reserve(void *array_ptr, size_t *capacity, size_t need, size_t size)
 int
 bk_array_grow(void *array_ptr, size_t count, size_t size)
 {
-	/* The allocated size is always a power of two. The array can therefore
-	 * be full only if `count` is 0 or a power of two. */
+	/* The capacity is always a power of two. The array can therefore be
+	 * full only if `count` is 0 or a power of two. */
 	if ((count & (count - 1)) != 0)
 		return (0);
 	return (resize(array_ptr, count == 0 ? 1 : doubled(count), size));

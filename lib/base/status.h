@@ -37,7 +37,7 @@ enum bk_status {
 	BK_ENOTENOUGH,   /* Too few bookies are available. */
 	BK_ECLOSED,      /* The ledger is closed. */
 	BK_EUNDECIDED,   /* Recovery cannot determine if an entry exists. */
-	BK_EOUTCOME,     /* The write may or may not have been stored. */
+	BK_EOUTCOME,     /* It is unknown whether the data was stored. */
 	BK_ENOTCLOSED,   /* The ledger is still open. */
 	BK_ESEALED,      /* The data is encrypted, but no key was given. */
 	BK_EPLAIN,       /* A key was given, but the data is not encrypted. */
@@ -59,7 +59,7 @@ enum bk_status {
 	BK_ESESSION, /* The metadata store session has expired. */
 	BK_EACCESS,  /* The metadata store or a peer denied access. */
 	BK_EBADMETA, /* The metadata is unreadable or inconsistent. */
-	BK_ENEWER,   /* The metadata has an unknown format version. */
+	BK_ENEWER,   /* The metadata has a newer format version. */
 
 	/* Local errors. */
 	BK_ENONAME,   /* The named log does not exist. */

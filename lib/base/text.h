@@ -18,13 +18,14 @@
 
 /* The comment syntax of a file. Quoted text never starts a comment. */
 enum bk_comments {
-	/* Lines keep their comment characters and outer blanks. */
+	/* No comments: each line is returned whole, including leading and
+	 * trailing blanks. */
 	BK_COMMENTS_NONE,
 	BK_COMMENTS_ANYWHERE, /* Any "#" starts a comment. */
 	/* A comment starts at the word "//", or at any word that begins with
 	 * "#" or ";". */
 	BK_COMMENTS_CONFIG,
-	/* A comment starts at one or more "#" that stand alone as a word. */
+	/* A comment starts at a word that consists only of "#" characters. */
 	BK_COMMENTS_SPACED,
 };
 
@@ -69,8 +70,9 @@ int bk_text_load(int fd, size_t max, struct bk_buf *file);
 /* Wipe and free a buffer that bk_text_load() filled. */
 void bk_text_unload(struct bk_buf *file);
 
-/* Return whether two secrets are the same. Secrets that consist of one line of
- * text may differ in their encoding and line ending. */
+/* Return whether two secrets, such as passwords, are the same. If both are a
+ * single line of text, differences in encoding (UTF-8 or UTF-16) and line
+ * ending are ignored. */
 bool bk_text_same_secret(struct bk_bytes a, struct bk_bytes b);
 
 /* The following functions split a line in place (text_field.c). */

@@ -5,8 +5,9 @@
 
 #define BAD_QUOTES "unbalanced quotes; put one pair around the whole value"
 
-/* Characters that count as blanks. These include Ctrl-Z, which ends DOS files,
- * and the byte order mark, which appears inside concatenated files. */
+/* Characters that count as blanks. They include Ctrl-Z, which marks the end of
+ * a DOS file. They also include the byte order mark, which can appear in the
+ * middle of the text if files were concatenated. */
 static const char *const blanks[] = {" ", "\t", "\r", "\n", "\f", "\x1a",
     u8"\u00a0", u8"\u2002", u8"\u2003", u8"\u2007", u8"\u2009", u8"\u200b",
     u8"\u202f", u8"\u3000", u8"\ufeff", NULL};
@@ -158,8 +159,9 @@ bk_text_setting(char *line, char **value, const char **why)
 	    (separator == '=' && *line == '>'))
 		*why = "expected NAME VALUE or NAME = VALUE";
 	else if (((unsigned char)*line & 0xc0) == 0x80)
-		/* The first byte of the value cannot start a UTF-8 character.
-		 * It is probably a quote or a blank in a Windows code page. */
+		/* The first byte of the value is not valid UTF-8. The file was
+		 * probably saved in a Windows code page, where that byte is a
+		 * typographic quote or a non-breaking space. */
 		*why = "the value is not UTF-8; save the file as UTF-8";
 	else if ((separator == '\0' && *line == '\0') ||
 	    (*value = bk_text_unquote(line, why)) != NULL)

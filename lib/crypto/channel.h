@@ -32,8 +32,8 @@
 
 /* Maximum plaintext bytes in a batch (one encrypted block). */
 #define BK_BATCH_MAX 65536
-/* Size of the header of an encrypted block (batch): a 4-byte length and one
- * encrypted tag byte. */
+/* Size of the header of an encrypted block (batch): a 4-byte length and the
+ * byte that libsodium's secretstream uses for the message type. */
 #define BK_BATCH_HEAD 5
 #define BK_BATCH_TAIL 16 /* Trailer: the authentication tag. */
 /* Maximum size of an encrypted block (batch), without its length prefix. */

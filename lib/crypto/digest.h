@@ -30,9 +30,9 @@ enum bk_digest_type {
 #define BK_ENTRY_OVERHEAD_MAX (BK_ENTRY_HEADER + BK_DIGEST_MAX)
 #define BK_LAC_PACKET_MAX (16 + BK_DIGEST_MAX)
 #define BK_FRAME_MAX 5242880 /* Frame limit, including the length prefix. */
-/* The maximum number of bytes that a v3 read response adds to an entry.
- * BK_ENTRY_MAX leaves this much space, so that every accepted entry can be read
- * back in one frame. */
+/* The maximum number of bytes that a v3 read response adds to an entry. The
+ * entry size limit, BK_ENTRY_MAX, is the frame limit minus this overhead, so
+ * that every accepted entry can be read back in one frame. */
 #define BK_READ_RESPONSE_OVERHEAD 80
 #define BK_ENTRY_MAX (BK_FRAME_MAX - BK_READ_RESPONSE_OVERHEAD)
 /* The largest payload that fits into an entry with any digest type. */

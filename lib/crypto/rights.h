@@ -22,7 +22,8 @@ enum bk_right {
 	BK_MAY_ADD,
 	BK_MAY_READ,
 	BK_MAY_PUBLISH,
-	/* The rights below cannot be limited to a name pattern. */
+	/* The rights below cannot be limited to certain topics or named
+	 * logs. */
 	BK_MAY_SUBSCRIBE,
 	BK_MAY_ADMIN,
 	BK_MAY_RELAY,
@@ -38,8 +39,9 @@ struct bk_rights {
  * means an unknown right, or a pattern on a right that takes none. */
 int bk_rights_parse(struct bk_rights *r, char *text);
 void bk_rights_fini(struct bk_rights *r);
-/* Return whether r grants a right for a topic or named log. An empty name asks
- * whether the right is granted for all names. */
+/* Return whether r grants a right for the topic or named log `name`. If `name`
+ * is empty, return whether the right is granted for all topics or named
+ * logs. */
 bool bk_rights_allow(const struct bk_rights *r, enum bk_right right,
     struct bk_bytes name);
 /* Return whether r contains a grant of `right` that is limited to a name

@@ -45,9 +45,10 @@ int bk_trust_reload(struct bk_trust *t, char why[BK_TRUST_WHY]);
  * has changed, or 0 if t is NULL. Each increase invalidates all pointers to a
  * struct bk_peer_line. */
 uint64_t bk_trust_generation(const struct bk_trust *t);
-/* A callback that bk_trust_reload() calls when the peers have changed. The
- * callback must not remove another watch. The caller owns the struct and zeroes
- * it before use. bk_trust_unwatch() ignores a watch that is not registered. */
+/* The registration of a callback that bk_trust_reload() calls when the peers
+ * file has changed. The callback must not unregister other callbacks. The
+ * caller owns the struct and zeroes it before use. bk_trust_unwatch() ignores a
+ * struct that is not registered. */
 struct bk_trust_watch {
 	LIST_ENTRY(bk_trust_watch) next;
 	void (*changed)(void *arg); /* NULL unless this watch is registered. */
@@ -60,13 +61,15 @@ void bk_trust_unwatch(struct bk_trust_watch *w);
 void bk_trust_close(struct bk_trust *t);
 
 const struct bk_identity *bk_trust_self(const struct bk_trust *t);
-/* Return whether the identity comes from a key file and is not temporary. */
+/* Return whether this program's key pair was read from a key file, rather than
+ * generated for this run. */
 bool bk_trust_has_key(const struct bk_trust *t);
 /* Return the path of the peers file, or NULL if there is none. */
 const char *bk_trust_file(const struct bk_trust *t);
 
-/* How to connect to a peer, according to the peers file. The peer is either
- * unlisted, listed as unencrypted, or listed with a key for encryption. */
+/* How to connect to a peer, according to the peers file. The file may omit the
+ * peer, allow an unencrypted connection, or list a key and so require
+ * encryption. */
 enum bk_transport {
 	BK_TRANSPORT_UNLISTED,
 	BK_TRANSPORT_PLAIN,
@@ -74,7 +77,7 @@ enum bk_transport {
 };
 enum bk_transport bk_trust_transport(const struct bk_trust *t,
     const char *name);
-/* Return whether the peers file lists this key for this name. */
+/* Return whether the peers file lists `key` for the peer called `name`. */
 bool bk_trust_expects(const struct bk_trust *t, const char *name,
     const uint8_t key[BK_PUBLIC_KEY]);
 

@@ -159,7 +159,8 @@ int
 bk_advertise_test(const char *configured)
 {
 	char host[256];
-	/* Any nonzero default port lets --advertise omit the port. */
+	/* The port is optional in --advertise. A default of 0 would make the
+	 * parser require it, so pass a dummy value. */
 	uint16_t port = 1;
 
 	if (configured == NULL ||

@@ -74,7 +74,8 @@ bk_conn_set_limit(struct bk_conn_set *set, size_t max)
 	apply_limit(set);
 }
 
-/* A rejected client gets no error message; its connection is just closed. */
+/* If the client may not connect or the daemon is stopping, the connection is
+ * closed without an error message. */
 int
 bk_conn_set_adopt(struct bk_conn_set *set, int fd)
 {

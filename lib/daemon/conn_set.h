@@ -48,8 +48,10 @@ struct bk_conn_set {
 	struct bk_log_ratelimit reject_log;
 	/* Limits log lines about reaching the connection limit. */
 	struct bk_log_ratelimit limit_log;
-	struct bk_timer *limit;     /* Timeout for the shutdown. */
-	void (*stopped)(void *arg); /* Not NULL during the shutdown. */
+	struct bk_timer *limit; /* Timeout for the shutdown. */
+	/* Called when the shutdown is complete; NULL until the shutdown
+	 * begins. */
+	void (*stopped)(void *arg);
 	void *stopped_arg;
 };
 
@@ -69,8 +71,8 @@ void bk_conn_set_drain(struct bk_conn_set *set);
 int bk_conn_set_adopt(struct bk_conn_set *set, int fd);
 /* Change the connection limit. Existing connections stay open. */
 void bk_conn_set_limit(struct bk_conn_set *set, size_t max);
-/* Remove one connection from the count, after it has ended and nothing refers
- * to it. */
+/* Decrement the number of open connections. Call this once a connection has
+ * ended and nothing refers to it. */
 void bk_conn_set_remove(struct bk_conn_set *set);
 
 /* Stop accepting connections. The loop calls stopped(arg) once the daemon has

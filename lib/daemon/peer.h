@@ -13,9 +13,9 @@
 bool bk_peer_is_allowed(int fd);
 /* Enable TCP keepalive, which detects a dead peer after about 2 minutes. */
 void bk_peer_keep_alive(int fd);
-/* Shorten the keepalive so that a dead peer is detected within seconds. Returns
- * false if the peer already appears dead, because it has not acknowledged
- * retransmitted data. */
+/* Shorten the TCP keepalive intervals, so that an unreachable peer is detected
+ * within seconds. Returns false if the peer already appears unreachable,
+ * because it has not acknowledged retransmitted data. */
 bool bk_peer_probe(int fd);
 /* Format the peer's address: "10.0.0.1:4711", "[fe80::1]:4711" or "a local
  * process". */

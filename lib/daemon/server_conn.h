@@ -23,9 +23,9 @@ struct bk_server_conn {
 	struct bk_security security;
 	bool is_local; /* The connection uses a Unix socket. */
 	const struct bk_peer_line *line;
-	/* The value of bk_trust_generation() when `line` was looked up, or 0
-	 * before the first lookup. A different current value means that the
-	 * peers file has changed and `line` is invalid. */
+	/* The version of the peers file, from bk_trust_generation(), when
+	 * `line` was looked up; 0 before the first lookup. If the version has
+	 * changed since then, `line` is invalid. */
 	uint64_t generation;
 };
 
@@ -51,9 +51,9 @@ void bk_server_conn_log_end(struct bk_server_conn *c, enum bk_conn_end why,
  * `name` is empty, return whether it has `right` for all names. */
 bool bk_server_conn_has_right(struct bk_server_conn *c, enum bk_right right,
     struct bk_bytes name);
-/* Return whether the peer has `right` for some names only, as with
- * "read=logs-*". Call this only after finding that the peer does not have
- * `right` for all names. */
+/* Return whether the peers file grants the peer `right` for a pattern of topic
+ * or log names, as in "read=logs-*". Call this only after finding that the peer
+ * does not have `right` for all names. */
 bool bk_server_conn_has_named_right(struct bk_server_conn *c,
     enum bk_right right);
 /* Return whether the peer has all rights. */

@@ -121,8 +121,10 @@ bk_sockets_open(struct bk_sockets *s, const struct bk_opt_list *requested,
 		    "in sockets");
 	if (status == 0 && s->n == 0) {
 		bk_log(BK_LOG_ERROR,
-		    "no inherited socket is for clients; pass one that "
-		    "is not named 'metrics' or 'admin'");
+		    "no inherited socket is for clients: the socket "
+		    "names 'metrics' and 'admin' are reserved; have "
+		    "systemd pass a socket with another "
+		    "FileDescriptorName");
 		status = EX_CONFIG;
 	}
 	if (status != 0)

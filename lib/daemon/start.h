@@ -58,9 +58,10 @@ struct bk_daemon_options {
 	    .value = &(o)->syslog, .help = "log to syslog"}
 /* clang-format on */
 
-/* Find the inherited sockets, and exit with EX_CONFIG if they are invalid. In
- * inetd's wait mode, also arrange that an exit before bk_daemon_init() closes
- * the waiting connections (see bk_inetd_reject_pending()). */
+/* Find the inherited sockets, and exit with EX_CONFIG if they are invalid. If
+ * inetd started the daemon in wait mode, also install an exit handler that
+ * applies until bk_daemon_init(). It closes the waiting connections, so that
+ * inetd does not restart the daemon immediately. */
 void bk_daemon_preinit(const char *program, struct bk_inherited *in);
 /* Set up logging according to the parsed options. */
 void bk_daemon_init(const struct bk_daemon_options *o,

@@ -194,8 +194,8 @@ bk_conn_flush(struct bk_conn *c)
 	if (bk_loop_later(c->loop, on_iteration_end, c) == 0)
 		c->flush_scheduled = true;
 	else {
-		/* Deferring the flush ran out of memory. Flush when the socket
-		 * is next reported writable instead. */
+		/* bk_loop_later() ran out of memory. Write the output when the
+		 * socket is next reported writable instead. */
 		c->write_blocked = true;
 		watch(c);
 	}
@@ -455,8 +455,8 @@ bk_conn_new(struct bk_loop *loop, int fd, const struct bk_conn_config *config,
 	c->config = config;
 	c->events = events;
 	c->arg = arg;
-	/* Set only on success, so that cleanup does not close the caller's
-	 * fd. */
+	/* c->fd is set only once nothing can fail, so that the cleanup after an
+	 * error does not close the caller's descriptor. */
 	c->fd = -1;
 	c->state = OPEN;
 	bk_inq_init(&c->in, config->max_frame);

@@ -63,7 +63,8 @@ deliver_frames(struct bk_inq *q, uint8_t *data, size_t len, bool *keep_reading,
 
 /* Pass the complete frames to the callback, first those in the queue's buffer
  * and then those in `data`. Buffer the remaining bytes. If the callback stops
- * the delivery, the size of the next frame is not checked yet. */
+ * the delivery, an oversized next frame is reported only when delivery
+ * resumes. */
 static enum bk_inq_result
 deliver_and_buffer(struct bk_inq *q, uint8_t *data, size_t len,
     bk_inq_frame_fn *frame, void *arg)

@@ -15,8 +15,8 @@
 
 struct bk_outq_ref {
 	struct bk_bytes body; /* The part that is not sent yet. */
-	/* Position of `body` in the output. It is sent when the queue's `sent`
-	 * counter, which counts only copied bytes, reaches this value. */
+	/* Number of copied bytes that precede `body` in the output. `body` is
+	 * sent when the queue's `sent` counter reaches this value. */
 	uint64_t at;
 	void (*release)(void *arg);
 	void *arg;

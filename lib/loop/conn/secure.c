@@ -34,7 +34,8 @@ struct bk_secure {
 	/* Handshake messages or encrypted data that are not yet sent. */
 	struct bk_buf unsent;
 	char why[WHY_MAX];
-	/* The members below are valid only during bk_secure_read(). */
+	/* The members below hold the arguments of bk_secure_read() and are
+	 * valid only during that call. */
 	struct bk_inq *in;
 	bk_inq_frame_fn *frame;
 	void *arg;
@@ -58,8 +59,8 @@ needs_channel(const struct bk_security *how)
 	return (how->strict || bk_trust_file(how->trust) != NULL);
 }
 
-/* Return whether a server has a key or a peers file. With neither, it accepts
- * every client without encryption. */
+/* Return whether this server has a key file or a peers file. If it has neither,
+ * it accepts every client without encryption. */
 static bool
 may_use_encryption(const struct bk_trust *t)
 {
@@ -93,8 +94,8 @@ explain_key(struct bk_secure *s)
 	bk_public_key_print(bk_channel_peer(s->channel), key);
 	if (how->accepts)
 		(void)snprintf(s->why, sizeof(s->why),
-		    "unknown peer key; to accept it, add this line to "
-		    "%s: NAME %s",
+		    "unknown peer key; to accept it, choose a NAME for "
+		    "the peer and add this line to %s: NAME %s",
 		    file(s), key);
 	else if (bk_trust_transport(how->trust, how->name) ==
 	    BK_TRANSPORT_ENCRYPTED)
@@ -203,9 +204,9 @@ handshake_declined(struct bk_secure *s)
 	if (bk_channel_peer(s->channel) == NULL &&
 	    bk_trust_transport(s->how->trust, s->how->name) ==
 		BK_TRANSPORT_ENCRYPTED) {
-		/* Do not suggest adding a "plain" (unencrypted) line to the
-		 * peers file, because the listed key takes precedence over such
-		 * a line. */
+		/* The peers file lists a key for this peer, which makes
+		 * encryption mandatory. A "plain" line would not override that,
+		 * so the message does not suggest one. */
 		(void)snprintf(s->why, sizeof(s->why),
 		    "the peer does not offer encryption, although %s "
 		    "lists a key for it",
@@ -218,8 +219,8 @@ handshake_declined(struct bk_secure *s)
 	} else {
 		bk_public_key_print(bk_trust_self(s->how->trust)->public, key);
 		(void)snprintf(s->why, sizeof(s->why),
-		    "the peer rejected this program's key; add it to the "
-		    "peers file there: %s",
+		    "the peer rejected this program's key; add this "
+		    "public key to the peers file on the peer's host: %s",
 		    key);
 	}
 	return (refuse(s, NULL));

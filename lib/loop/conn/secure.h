@@ -17,13 +17,13 @@
 struct bk_security {
 	struct bk_trust *trust;
 	const struct bk_envelope *envelope;
-	/* On the connecting side, the server's name in the peers file. On the
-	 * accepting side, the client's address. */
+	/* The name to look up in the peers file. A client stores the server's
+	 * name here, and a server stores the client's address. */
 	const char *name;
 	bool accepts;
-	/* If true, an unencrypted connection is allowed only if the peers file
-	 * marks the peer as "plain". If false, it is also allowed when there is
-	 * no peers file. */
+	/* If true, the peers file must list a peer as "plain" to allow an
+	 * unencrypted connection. If false, such connections are also allowed
+	 * when no peers file is configured. */
 	bool strict;
 };
 

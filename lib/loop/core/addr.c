@@ -38,7 +38,7 @@ bk_addr_split(const char *text, char *host, size_t hostlen, uint16_t *port)
 	} else if (colon != NULL) {
 		end = colon;
 		if (strchr(text, ':') != colon)
-			return (-1); /* an IPv6 address needs brackets */
+			return (-1); /* An IPv6 address must be in brackets. */
 	}
 	len = (size_t)(end - begin);
 	if (len >= hostlen)

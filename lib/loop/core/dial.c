@@ -20,7 +20,8 @@
 #include <unistd.h>
 
 #define BACKLOG_RETRY (5 * BK_MS)
-#define LOST_AFTER_MS 10000 /* Timeout for unacknowledged TCP data. */
+/* A TCP connection fails if sent data stays unacknowledged for this long. */
+#define LOST_AFTER_MS 10000
 
 struct bk_dial {
 	struct bk_loop *loop;

@@ -72,9 +72,10 @@ struct bk_signal {
 	void *arg;
 };
 
-/* Log libevent's messages at debug level, because its return values already
- * report failures. The exception is EVENT_LOG_ERR, after which libevent exits,
- * for example if no descriptor is left for signal handling. */
+/* Log libevent's messages at debug level, because libevent also reports its
+ * failures through return values. EVENT_LOG_ERR messages are logged as errors,
+ * because libevent exits after them. That happens, for example, if no
+ * descriptor is left for signal handling. */
 static void
 on_log(int severity, const char *text)
 {
@@ -506,8 +507,9 @@ bk_signal_free(struct bk_signal *s)
 
 	if (s == NULL)
 		return;
-	/* event_free() restores the signal's previous action, which may kill
-	 * the process. Block the signal until it has been set to SIG_IGN. */
+	/* event_free() restores the signal's previous action. If the signal
+	 * arrived at that moment, it could kill the process, so block it until
+	 * its action is SIG_IGN. */
 	(void)sigemptyset(&set);
 	(void)sigaddset(&set, s->signo);
 	(void)sigprocmask(SIG_BLOCK, &set, &before);

@@ -94,7 +94,8 @@ bk_calls_release(struct bk_calls *calls, struct bk_rpc_call *call)
 		TAILQ_REMOVE(&call->timeouts->waiting, call, by_time);
 	call->timeouts = NULL;
 	call->cb = NULL;
-	/* Reuse this slot first, because it is still in the CPU cache. */
+	/* Put the struct at the front of the free list, so that it is reused
+	 * while it is still in the CPU cache. */
 	TAILQ_INSERT_HEAD(&calls->unused, call, in_queue);
 	call->queue = &calls->unused;
 }

@@ -125,10 +125,10 @@ match_response(const struct bk_link *link, const struct bk_response *resp)
 	return (call);
 }
 
-/* Return whether an EUA (unauthorized) response means missing authentication
- * rather than a wrong ledger password. A bookie that requires authentication
- * returns EUA even for requests that need no password. In v3, such a response
- * also lacks the ledger id. */
+/* Return whether an EUA (unauthorized) response means that the bookie requires
+ * authentication, rather than that the ledger password is wrong. This is the
+ * case if the request carried no password, or if a v3 response lacks the ledger
+ * id. */
 static bool
 is_auth_failure(const struct bk_rpc_call *call, const struct bk_response *resp)
 {
@@ -149,11 +149,12 @@ denial_status(struct bk_link *link)
 
 	if (!link->denial_logged)
 		bk_log(BK_LOG_WARNING, "bookie %s: %s", link->peer->id,
-		    is_known ? "request denied: the bookie's peers file "
-			       "does not grant this right to this program's "
-			       "key" :
-			       "request denied: the bookie serves only "
-			       "authenticated peers");
+		    is_known ?
+			"request denied: the bookie's peers file does not "
+			"grant this program's key the right to make this "
+			"request" :
+			"request denied: the bookie serves only "
+			"authenticated peers");
 	link->denial_logged = true;
 	return (is_known ? BK_EACCESS : BK_ESASL);
 }
@@ -163,9 +164,8 @@ reject_response(struct bk_link *link)
 {
 	if (bk_loop_later(rpc_of(link)->loop, drop_broken, link) == 0)
 		link->broken = true;
-	/* The frame callback returns this value, and false closes the
-	 * connection. The connection therefore closes even if bk_loop_later()
-	 * failed above. */
+	/* on_frame() returns this false to the connection, which then closes.
+	 * It therefore closes even if bk_loop_later() failed above. */
 	return (false);
 }
 

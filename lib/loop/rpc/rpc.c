@@ -107,8 +107,9 @@ bk_rpc_fail(struct bk_rpc *rpc, struct bk_rpc_call *call, enum bk_status status)
 	bk_rpc_call_enqueue(call, &rpc->failed);
 	call->status = status;
 	call->round = rpc->round;
-	/* If bk_loop_later() runs out of memory, the callback still runs when
-	 * the request times out. */
+	/* Schedule the callbacks of the failed requests. If that fails for lack
+	 * of memory, this request's callback runs later, when its timeout
+	 * expires. */
 	if (!rpc->report_scheduled &&
 	    bk_loop_later(rpc->loop, report_failed_calls, rpc) == 0)
 		rpc->report_scheduled = true;

@@ -238,9 +238,9 @@ open_local_hub(struct hubs *h)
 	return (h->status);
 }
 
-/* Called when no hub responds. Restarts the local hub, if one is in use. A
- * cluster needs no action, because the watch on its hub list reports new
- * hubs. */
+/* Called when no hub responds. Restarts the local hub, if one is in use. If the
+ * hubs come from a cluster's metadata store, nothing is done: that list is
+ * watched, so new hubs are found automatically. */
 static void
 on_need(void *arg)
 {

@@ -86,8 +86,10 @@ check_dir(struct bk_local *l, bool make)
 		return (no_dir(l->dir, strerror(errno)));
 	if (st.st_uid == geteuid())
 		return (BK_OK);
-	bk_log(BK_LOG_ERROR, "state directory %s: belongs to user %lu", l->dir,
-	    (unsigned long)st.st_uid);
+	bk_log(BK_LOG_ERROR,
+	    "state directory %s: belongs to user %lu, not to the current "
+	    "user",
+	    l->dir, (unsigned long)st.st_uid);
 	return (BK_EACCESS);
 }
 

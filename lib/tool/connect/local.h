@@ -42,10 +42,13 @@ char *bk_local_dir(void);
 char *bk_local_hub_address(const char *dir);
 
 /*
- * Find the state directory, create it if `make` is true, and take a shared lock
- * that keeps idle daemons from exiting. The lock is the hub's if l->hub is
- * true, and the bookies' otherwise. Returns BK_OK, or BK_ENONODE if the
- * directory does not exist. The other errors are logged:
+ * Find the state directory, and create it if `make` is true. Then take a shared
+ * lock on a file in it; idle daemons do not exit while that lock is held. The
+ * hub's lock file is used if l->hub is true, and the bookies' lock file
+ * otherwise.
+ *
+ * Returns BK_OK, or BK_ENONODE if the directory does not exist. The other
+ * errors are logged:
  *
  * - BK_ECONFIG: the directory is unusable.
  * - BK_EACCESS: the directory belongs to another user.

@@ -50,9 +50,10 @@ exec_found(char *const *argv)
 	(void)execvp(argv[0], argv);
 }
 
-/* Execute a local bookie with an empty config file. The user's settings are
- * meant for a single bookie. For example, the three local bookies cannot share
- * one metrics address. Relative paths would also be wrong after chdir("/"). */
+/* Execute a local bookie with an empty config file. The user's config file
+ * cannot be used, because it describes a single bookie. For example, the three
+ * local bookies cannot share one metrics address. Its relative paths would also
+ * be wrong, because the bookie runs in "/". */
 static void
 exec_bookie(const char *dir, int number)
 {
@@ -106,8 +107,9 @@ dup_above(int fd)
 	return (fd == -1 ? -1 : fcntl(fd, F_DUPFD_CLOEXEC, READY_FD + 1));
 }
 
-/* Create the daemon's directory, because the daemon binds its socket there
- * before it creates anything. */
+/* Create the daemon's directory. The daemon cannot do this itself, because it
+ * binds its socket in that directory before it creates any files or
+ * directories. */
 static int
 make_home(const char *dir, int number)
 {

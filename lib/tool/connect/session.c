@@ -1,4 +1,7 @@
-/* session.c - opens a session: the metadata store and the ledger tree in it. */
+/*
+ * session.c - opens a session: connects to the metadata store and locates the
+ * ledger metadata in it.
+ */
 #include "tool/connect/session.h"
 
 #include "base/log.h"
@@ -196,8 +199,9 @@ open_tree(struct bk_session_impl *in)
 		    "init'"));
 	if (status == BK_ECONFIG)
 		return (fail(in, status,
-		    "its LAYOUT node names a different ledger layout "
-		    "than the cluster URI does"));
+		    "the ledger layout in the cluster URI differs from "
+		    "the one that the metadata store records in its "
+		    "LAYOUT node"));
 	return (fail(in, status, bk_status_text(status)));
 }
 
@@ -224,8 +228,9 @@ bk_session_open(const struct bk_session_config *config,
 		status = open_store(in);
 	if (status == BK_OK)
 		status = open_tree(in);
-	/* Callers treat BK_ENONODE as an empty cluster. If the user named the
-	 * cluster, the name may be mistyped, so report an error instead. */
+	/* BK_ENONODE means that the metadata store does not exist, which
+	 * callers treat as an empty cluster. If the user named the cluster, the
+	 * name may be mistyped, so report an error instead. */
 	if (status == BK_ENONODE && config->cluster != NULL) {
 		bk_log(BK_LOG_ERROR, "cluster %s: does not exist",
 		    config->cluster);
@@ -323,7 +328,9 @@ bk_session_fail_no_store(const char *object)
 {
 	char *dir = bk_local_dir();
 
-	bk_log(BK_LOG_ERROR, "%s: not found: nothing is stored under %s yet",
+	bk_log(BK_LOG_ERROR,
+	    "%s: not found: no cluster is configured, and nothing is "
+	    "stored under %s yet",
 	    object, dir != NULL ? dir : "");
 	free(dir);
 	return (bk_status_exit(BK_ENONAME));

@@ -23,8 +23,8 @@ struct bk_session_config {
 	/* For repair: start each local bookie that is not running. Unlike
 	 * `need_bookies`, this does not create the metadata store. */
 	bool need_all;
-	/* Create the embedded metadata store if it is missing. `need_bookies`
-	 * implies this if no cluster is configured. */
+	/* Create the embedded metadata store if it is missing. If no cluster is
+	 * configured, setting `need_bookies` also creates the store. */
 	bool create;
 	int64_t timeout; /* Metadata store timeout (ns); 0 means 10 s. */
 	/* ZooKeeper session timeout (ns); 0 means 10 s. */

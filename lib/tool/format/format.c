@@ -1,4 +1,7 @@
-/* format.c - compiles format strings and prints items with them. */
+/*
+ * format.c - compiles format strings and uses them to print entries, messages
+ * and rows.
+ */
 #include "tool/format/format_impl.h"
 
 #include <stdio.h>
@@ -75,7 +78,8 @@ parse_token(const char **text, const char *tokens, struct bk_piece *p)
 
 	if (letter == '\0') {
 		(void)snprintf(problem, sizeof(problem),
-		    "the format ends in %% without a token letter");
+		    "the format ends in %% without a letter after it; "
+		    "write %%%% for a literal percent sign");
 		return (-1);
 	}
 	if (strchr(tokens, letter) == NULL) {

@@ -12,7 +12,8 @@ enum bk_encoding { BK_PLAIN, BK_HEX, BK_BASE64, BK_JSON, BK_ISO };
 /* One part of a compiled format: literal text followed by a token such as %s.
  * `letter` is 0 if no token follows. */
 struct bk_piece {
-	size_t from, len; /* Range of the text in the format's literals. */
+	/* Offset and length of the literal text in the format's text buffer. */
+	size_t from, len;
 	char letter;
 	enum bk_encoding encoding;
 };

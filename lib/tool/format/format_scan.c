@@ -30,11 +30,13 @@ bk_format_is_scannable(const struct bk_format *f, const char **why)
 		       "and {b64}";
 		if (p->encoding == BK_JSON || p->encoding == BK_ISO)
 			return (false);
-		*why = "an input format may contain each token only once";
+		*why = "an input format may contain each token (such as %s) "
+		       "only once";
 		for (const struct bk_piece *q = f->pieces; q < p; q++)
 			if (q->letter == p->letter)
 				return (false);
-		*why = "an input format needs a separator between tokens";
+		*why = "an input format needs a separator between tokens, "
+		       "such as the space in '%t %s'";
 		if (p > f->pieces && p->len == 0)
 			return (false);
 	}
@@ -64,8 +66,8 @@ decode(enum bk_encoding encoding, struct bk_buf *scratch, struct bk_bytes *v)
 	return (0);
 }
 
-/* Return the length of a token's value, which ends at the first occurrence of
- * the separator. Returns -1 if the separator is missing. */
+/* Return the length of the first field of `line`, which ends at the first
+ * occurrence of the separator. Returns -1 if the separator is missing. */
 static ssize_t
 find_end(struct bk_bytes line, struct bk_bytes separator)
 {
@@ -86,7 +88,8 @@ mismatch(const char *what, const struct bk_piece *p)
 	return (-1);
 }
 
-/* Consume one token's value and the following separator from the line. */
+/* Consume from the input line the value for one format token, such as %s, and
+ * the separator after it. */
 static int
 scan_token(const struct bk_format *f, const struct bk_piece *p,
     struct bk_bytes *line, struct bk_buf *scratch, struct bk_bytes *value)
@@ -125,8 +128,8 @@ bk_format_scan(const struct bk_format *f, struct bk_bytes line,
 	if (line.len < begin.len ||
 	    (begin.len > 0 && memcmp(line.data, begin.data, begin.len) != 0)) {
 		(void)snprintf(problem, sizeof(problem),
-		    "input does not match the format: missing the text "
-		    "at the start");
+		    "input does not match the format: it does not start "
+		    "with the literal text that begins the format");
 		return (-1);
 	}
 	line.data += begin.len;

@@ -106,7 +106,8 @@ bk_window_configure(const char *text, size_t *items, size_t *bytes)
 	    comma[4] == '\0')
 		bk_log(BK_LOG_WARNING,
 		    "window: '%s' means %zu entries or messages and %zu "
-		    "bytes; remove the comma if it separates thousands, "
-		    "or else add a unit to the byte limit",
+		    "bytes; if the comma separates thousands, remove it; "
+		    "otherwise, append B to the byte limit to silence "
+		    "this warning",
 		    text, *items, *bytes);
 }

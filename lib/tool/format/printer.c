@@ -1,4 +1,7 @@
-/* printer.c - prints items in the output format that the options select. */
+/*
+ * printer.c - prints entries or messages in the output format that the options
+ * select.
+ */
 #include "tool/format/printer.h"
 
 #include "tool/opt/opt.h"

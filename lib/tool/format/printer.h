@@ -19,7 +19,8 @@ struct bk_printer {
 	struct bk_framing_spec framing;
 	struct bk_format *format; /* The compiled -o format, or NULL. */
 	bool json;
-	bk_value_fn *value; /* Supplies the values of the format's tokens. */
+	/* Supplies the values for tokens such as %s in the -o format. */
+	bk_value_fn *value;
 	/* Appends the JSON members that precede the payload, each followed by a
 	 * comma. Returns 0, or -1 when out of memory. */
 	int (*members)(void *arg, struct bk_buf *out);

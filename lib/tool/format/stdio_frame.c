@@ -132,8 +132,8 @@ is_skipped(const struct bk_splitter *c, size_t len)
 	return (c->spec.skip_empty && len == 0 && !c->begun);
 }
 
-/* Handle an oversized entry: return its next piece if splitting is enabled, and
- * fail otherwise. */
+/* Handle an entry that exceeds the size limit. If splitting is enabled, return
+ * as much of the entry as the limit allows. Otherwise fail. */
 static enum bk_status
 too_big(struct bk_splitter *c, struct bk_split_entry *cut)
 {

@@ -44,9 +44,9 @@ struct bk_split_entry {
 	struct bk_bytes
 	    payload;     /* Valid until the next bk_splitter_reserve(). */
 	uint64_t number; /* Line or frame number of the entry, starting at 1. */
-	/* True if the entry was properly terminated. It is false for a last
-	 * line without a delimiter. If an oversized entry is split, it is true
-	 * only for the last piece. */
+	/* False if no delimiter follows this data in the input. That is the
+	 * case for an unterminated last line. It is also the case for all but
+	 * the last part of an oversized entry that is being split. */
 	bool ended;
 };
 
@@ -85,7 +85,7 @@ enum bk_status bk_splitter_next(struct bk_splitter *c,
     struct bk_split_entry *cut);
 /* Return the buffered input, starting at the incomplete or rejected entry. */
 struct bk_bytes bk_splitter_rest(const struct bk_splitter *c);
-/* Return the largest read size that cannot go past the end of the current
+/* Return how many bytes can be read without passing the end of the current
  * entry, or 0 if no entry has started. A program uses this to stop at an entry
  * boundary and leave the remaining input to another process. */
 size_t bk_splitter_needs(const struct bk_splitter *c);

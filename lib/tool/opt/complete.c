@@ -55,7 +55,8 @@ bk_complete_set_source(bk_complete_source_fn *words)
 void
 bk_complete_offer(const char *word, const char *help)
 {
-	/* A tab or newline in a name would break the line format. */
+	/* Skip a name that contains a tab or newline, because candidates are
+	 * printed as "WORD<TAB>HELP" lines. */
 	if (strncmp(word, prefix, strlen(prefix)) == 0 &&
 	    strpbrk(word, "\t\n") == NULL)
 		(void)bk_buf_printf(&output, "%s\t%s\n", word, help);
@@ -152,14 +153,15 @@ operand_word(const char *usage, int n, char word[WORD_MAX_BYTES])
 /* The result of parsing the command line up to the word that is being
  * completed. */
 struct typed {
-	struct bk_opt *waits; /* An option whose value is the next word. */
+	/* The option that takes the next word as its value. */
+	struct bk_opt *waits;
 	int operands;
 	bool ended; /* "--" has ended the options. */
 };
 
 /*
- * Apply an option value from the partial command line, because options such as
- * --cluster determine where the candidates come from.
+ * Set an option from the command line that is being completed. Options such as
+ * --cluster determine which cluster is asked for completion candidates.
  */
 static void
 apply_value(struct bk_opt *o, const char *text)

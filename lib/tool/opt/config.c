@@ -74,8 +74,8 @@ is_ascii_blank(char c)
 
 /* Return a copy of a setting's unparsed value: everything after the first word,
  * up to an LF or a "#" comment. Release 0.1.0 of these programs uses this text
- * unchanged as a directory name, so callers check whether that directory holds
- * data. */
+ * unchanged as a directory name. Callers need the text to detect data that was
+ * stored under that name. */
 static char *
 literal_value(const char *at, const char *end)
 {

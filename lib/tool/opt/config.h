@@ -73,8 +73,8 @@ struct bk_setting {
 	enum bk_opt_kind kind;
 	int64_t min, max; /* Numeric range; a max of 0 means no limit. */
 };
-/* The number of settings is capped deliberately, because administrators have to
- * consider each one. */
+/* Maximum number of settings. The limit keeps the configuration small enough
+ * for an administrator to review. */
 #define BK_SETTINGS_MAX 40
 /* The smallest "memory" setting that a bookie accepts. Hubs accept the lower
  * minimum that is listed in bk_settings. */
@@ -85,10 +85,10 @@ extern const struct bk_setting bk_settings[];
 /* Find a setting by name, ignoring letter case, "-" and "_". Returns NULL if
  * there is none. */
 const struct bk_setting *bk_setting_find(const char *name);
-/* Return the error text for an invalid `value` of the setting `s`; `s` may be
- * NULL. The result is normally `why`. However, "bk-ledger config" shows some
- * defaults as descriptions, such as "never". If `value` is such a description,
- * the result advises omitting the setting. */
+/* Return the error text for an invalid `value` of the setting `s`, which may be
+ * NULL. The result is normally `why`. However, "bk-ledger config" describes
+ * some defaults in words, such as "never", which are not valid values. If the
+ * user copied such a word, the result advises omitting the setting. */
 const char *bk_setting_refusal(const struct bk_setting *s, const char *value,
     const char *why);
 

@@ -23,7 +23,8 @@ bk_config_variable(const char *variable, struct bk_config_line *line)
 
 	if (text == NULL)
 		return (false);
-	/* Environment files often leave quotes or a CR in a value. */
+	/* Remove quotes and a trailing CR. A variable often contains them if it
+	 * was loaded from a file. */
 	if ((value = bk_text_unquote(bk_opt_keep(text), &why)) == NULL)
 		value = text;
 	*line = (struct bk_config_line){variable, value, text, variable};

@@ -74,10 +74,11 @@ struct bk_opt {
 
 struct bk_program {
 	const char *name;
-	const char *command;         /* subcommand ("list"), or NULL */
-	const char *usage;           /* "[-0rw] [-d DELIM] NAME [FILE...]" */
-	const char *purpose;         /* One-line description for --help. */
-	const char *const *examples; /* Three examples, followed by NULL. */
+	const char *command; /* subcommand ("list"), or NULL */
+	const char *usage;   /* "[-0rw] [-d DELIM] NAME [FILE...]" */
+	const char *purpose; /* One-line description for --help. */
+	/* Three example commands for --help, followed by NULL. */
+	const char *const *examples;
 	/* The option table, which ends with BK_COMMON_OPTS (common.h) and
 	 * BK_OPT_END. */
 	struct bk_opt *opts;

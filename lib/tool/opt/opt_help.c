@@ -62,8 +62,9 @@ bk_opt_invalid(const char *option, const char *value, const char *why)
 int
 bk_close_stdout(void)
 {
-	/* A standard output that was closed at startup is an error only if
-	 * something was written to it. */
+	/* If standard output was already closed at startup, fclose() fails with
+	 * EBADF. That is an error only if the program tried to write
+	 * something. */
 	if (fflush(stdout) == 0 && !ferror(stdout) &&
 	    (fclose(stdout) == 0 || errno == EBADF))
 		return (0);

@@ -4,7 +4,7 @@
 
 #include "tool/opt/opt.h"
 
-/* Set the program that usage errors refer to. */
+/* Set the program whose name appears in usage errors. */
 void bk_opt_help_init(const struct bk_program *p);
 /* Print the help, the version or the option table to standard output, and
  * exit. */
@@ -22,12 +22,11 @@ char *bk_opt_keep(const char *text);
 const char *bk_opt_expand_home(const char *path);
 /*
  * Like bk_opt_set(), but first expands "~" in paths and trims blanks in address
- * lists. `literal` is the unparsed value from a config file or environment
- * variable, or NULL for the command line.
- *
- * A directory option is rejected if its value looks like a typing error. It is
- * also rejected if the unparsed value names a different directory that holds
- * data.
+ * lists. A directory option is rejected if its value looks like a typing error.
+ * `literal` is the unparsed value from a config file or environment variable,
+ * or NULL for the command line. Release 0.1.0 uses that text as the directory
+ * name, so the option is also rejected if `literal` names a different directory
+ * that holds data.
  */
 int bk_opt_set_typed(struct bk_opt *o, const char *value, const char *literal,
     enum bk_opt_origin origin, const char *where, const char **why);

@@ -145,8 +145,9 @@ bk_parse_size(const char *text, int64_t *bytes, const char **why)
 	scale = t.nunit == 0 ? 1 : find_scale(&t, sizes);
 	if (scale == 1 && t.nfraction > 0)
 		return (refuse(why,
-		    "is ambiguous: bytes have no decimals; add a "
-		    "unit or remove the point"));
+		    "is ambiguous: a number of bytes cannot have a "
+		    "fraction; add a unit, as in 1.5M, or write digits "
+		    "only"));
 	if (scale == 0 || scale_term(&t, scale, &sum, why) == -1)
 		return (-1);
 	*bytes = sum;
@@ -165,13 +166,14 @@ bk_parse_time(const char *text, int64_t *ns, const char **why)
 			return (-1);
 		if (t.nunit == 1 && *t.unit == 'M' && previous != HOUR)
 			return (refuse(why,
-			    "is ambiguous: M can mean minutes or "
-			    "months; write min or a number of days"));
+			    "is ambiguous: M can mean minutes or months; "
+			    "write minutes as in 5min, and months in "
+			    "days, as in 150d"));
 		if (is_listed(t.unit, t.nunit,
 			"mo month months y yr year years"))
 			return (refuse(why,
 			    "is ambiguous: months and years vary in "
-			    "length; write a number of days"));
+			    "length; write a number of days, such as 30d"));
 		if (*t.unit == ':' ||
 		    (t.nunit == 0 && (previous != INT64_MAX || *text != '\0')))
 			return (refuse(why,

@@ -66,11 +66,11 @@ has_file(const char *dir, const char *name, struct stat *st)
 }
 
 /*
- * Detect data that is stored under the wrong directory name. `literal` is the
- * unparsed value of a setting, and `dir` is its parsed form. Release 0.1.0 of
- * these programs uses `literal` as the name, including any "=", quotes and "~".
- * Look for such a directory in the working directory and in "/", where services
- * run. Returns an error message if it holds data, or NULL.
+ * Detect data that release 0.1.0 stored under the wrong directory name. That
+ * release uses a setting's unparsed value, `literal`, as the name, including
+ * any "=", quotes and "~". `dir` is the parsed value. Look for `literal` in the
+ * working directory and in "/", where services run. Returns an error message if
+ * such a directory holds data, or NULL.
  */
 static const char *
 find_misplaced(const char *dir, const char *literal, const char *marker)
@@ -80,9 +80,10 @@ find_misplaced(const char *dir, const char *literal, const char *marker)
 	struct stat old, now;
 	char path[PATH_MAX];
 
-	/* There is nothing to check if parsing did not change the value. The
-	 * same is true if `literal` is empty, which happens for a line without
-	 * blanks, such as "data=DIR". */
+	/* Data can be in the wrong directory only if the unparsed value,
+	 * `literal`, differs from the parsed one, `dir`. `literal` is empty for
+	 * a config line without blanks, such as "data=DIR", and then names no
+	 * directory. */
 	if (*literal == '\0' || strcmp(dir, literal) == 0)
 		return (NULL);
 	for (size_t i = 0; i < 2; i++) {
@@ -91,9 +92,10 @@ find_misplaced(const char *dir, const char *literal, const char *marker)
 			old.st_ino == now.st_ino))
 			continue;
 		(void)snprintf(why, sizeof(why),
-		    "means '%.300s', but data is stored under the "
-		    "misread path '%.300s'; stop the programs that use "
-		    "that data, then move it to '%.200s'",
+		    "means '%.300s', but data is stored under '%.300s', "
+		    "where an earlier release put it by taking the value "
+		    "literally; stop the programs that use that data, "
+		    "then move it to '%.200s'",
 		    dir, realpath(places[i], path) != NULL ? path : places[i],
 		    dir);
 		return (why);
@@ -123,21 +125,22 @@ find_ambiguity(const char *dir)
 	if (*dir == '\0' || access(dir, F_OK) == 0)
 		return (NULL);
 	if (*dir == '~' || strchr(dir, '$') != NULL)
-		return (
-		    "is ambiguous: variables and unknown users are not "
-		    "expanded; write the full path, or create the directory first");
+		return ("is ambiguous: $VARIABLE is not expanded, nor is "
+			"~USER for an unknown user; write the full path, or "
+			"create the directory first if the name is meant "
+			"literally");
 	if (has_new_comma(dir) || strstr(dir, "; ") != NULL ||
 	    strstr(dir, ";/") != NULL || strstr(dir, ":/") != NULL ||
 	    strstr(dir, " /") != NULL)
-		return (
-		    "is ambiguous: it looks like several directories; write "
-		    "one per line, or create the directory first");
+		return ("is ambiguous: it looks like several directories; "
+			"write one per line, or create the directory first "
+			"if it is one name");
 	if (strpbrk(dir, "\"\\") != NULL ||
 	    strchr(",;'", dir[strlen(dir) - 1]) != NULL)
-		return (
-		    "is ambiguous: a quote, backslash or final punctuation "
-		    "mark would be part of the name; remove it, or create the "
-		    "directory first");
+		return ("is ambiguous: a quote, backslash or final "
+			"punctuation mark would be part of the name; remove "
+			"that character, or create the directory first if "
+			"the name is correct");
 	return (NULL);
 }
 

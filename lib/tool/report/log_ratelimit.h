@@ -16,8 +16,8 @@ struct bk_log_ratelimit {
 	uint64_t suppressed; /* Events suppressed since the last line. */
 };
 
-/* Log a message, unless one was already logged through k during the last
- * minute. `now` is the monotonic time in nanoseconds. */
+/* Log a message, unless the rate limiter `k` has let one through during the
+ * last minute. `now` is the monotonic time in nanoseconds. */
 void bk_log_ratelimited(struct bk_log_ratelimit *k, int64_t now,
     enum bk_severity severity, const char *fmt, ...)
     __attribute__((format(printf, 4, 5)));

@@ -16,14 +16,14 @@
 
 #define PERIOD (500 * BK_MS)
 #define FIRST_DRAW BK_SECOND /* Delay before the first line is drawn. */
-/* The rate ignores this much time at the start, because work often begins with
- * a burst. */
+/* The first part of an operation is left out of the rate calculation, because
+ * work often begins with a burst. This is the length of that part. */
 #define WARM_UP (FIRST_DRAW / 2)
 /* Interval between rate samples. A displayed rate is the average over the last
  * one to two intervals. */
 #define RATE_PERIOD (5 * BK_SECOND)
 #define COLUMNS 80 /* Used if the terminal width is unknown. */
-/* The estimated time left is shown only below this many seconds. */
+/* An estimated remaining time of this many seconds or more is not shown. */
 #define LEFT_MAX 8640000
 
 /* The progress at one point in time. */
@@ -260,8 +260,8 @@ on_timer(void *arg)
 	bk_timer_set(p->timer, PERIOD);
 }
 
-/* Print a log message in place of the progress line. The next timer tick
- * redraws the line below it. */
+/* Erase the progress line and print a diagnostic message. The next timer tick
+ * redraws the progress line below the message. */
 static void
 log_above(void *arg, enum bk_severity severity, const char *text)
 {

@@ -15,12 +15,13 @@
 
 /* The current progress. Unknown values are 0. */
 struct bk_progress_state {
-	uint64_t n, total; /* Items done, and their total. */
-	/* Progress of the unfinished items; two half-done items count as
-	 * 1.0. */
+	/* Units processed (such as entries), and the total to process. */
+	uint64_t n, total;
+	/* Partial progress to add to `n`. For example, two half-processed
+	 * ledgers count as 1.0. */
 	double part;
-	/* Bytes done, and their total. If known, these determine the time
-	 * estimate. */
+	/* Bytes processed, and the total to process. If known, they are used to
+	 * estimate the remaining time. */
 	uint64_t bytes, all_bytes;
 	bool resting; /* The operation is idle, so the line is hidden. */
 };
@@ -33,8 +34,9 @@ void bk_progress_copy(void *arg, struct bk_progress_state *now);
 
 /* Describes the operation. The strings are not copied. */
 struct bk_progress_work {
-	const char *target; /* The object operated on, such as a log name. */
-	const char *what;   /* What is counted, such as "entries stored". */
+	/* The object of the operation, such as a named log. */
+	const char *target;
+	const char *what; /* What is counted, such as "entries stored". */
 	bk_progress_fn *look;
 	void *arg;
 	/* True if the operation writes data to standard output. The progress

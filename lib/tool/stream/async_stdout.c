@@ -82,9 +82,9 @@ on_iteration_end(void *arg)
 	bk_async_stdout_flush(o);
 }
 
-/* Detect that the reader has closed its end. epoll always reports errors and
- * hang-ups, so an epoll descriptor with an empty event mask reports only those.
- * Regular files cannot be watched and do not need to be. */
+/* Watch for the reader of standard output to close its end of the pipe or
+ * socket. epoll always reports errors and hang-ups, so an empty event mask
+ * selects only those. Regular files have no reader and are not watched. */
 static void
 watch_reader(struct bk_async_stdout *o)
 {

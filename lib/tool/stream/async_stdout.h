@@ -58,8 +58,9 @@ int64_t bk_async_stdout_written(const struct bk_async_stdout *o);
  *   other files  bytes written
  */
 int64_t bk_async_stdout_consumed(struct bk_async_stdout *o);
-/* Return whether the reader is known to have closed its socket without reading
- * all data. A write or bk_async_stdout_consumed() detects this. */
+/* Return whether standard output is a socket whose peer closed it without
+ * reading all data. This becomes known only during a write or a call of
+ * bk_async_stdout_consumed(). */
 bool bk_async_stdout_was_reset(const struct bk_async_stdout *o);
 /* Syncs the written bytes of a regular file. Returns 0, or -1 with errno. */
 int bk_async_stdout_sync(struct bk_async_stdout *o);

@@ -47,13 +47,13 @@ begin_close(struct bk_ingest *f)
 		f->done = true;
 }
 
-/* Handle a failure of ops.add() for the current item. */
+/* Handle a failure of ops.add() for the current entry or message. */
 static void
 add_failed(struct bk_ingest *f, int error)
 {
-	/* The caller of this module handles these two errors. It later calls
-	 * bk_ingest_resume() after EAGAIN, or bk_ingest_failed() after
-	 * EPIPE. */
+	/* EAGAIN and EPIPE need no action here. The program that supplied
+	 * ops.add() later calls bk_ingest_resume() after EAGAIN, or
+	 * bk_ingest_failed() after EPIPE. */
 	if (error == EAGAIN || error == EPIPE)
 		return;
 	if (error == EBADMSG)
@@ -229,9 +229,10 @@ on_signal(struct bk_ingest *f, int signo)
 	if (signo != SIGTERM && signo != SIGINT)
 		limit_wait(f, SIGNAL_GRACE);
 	if (again && f->closing) {
-		/* If all input is acknowledged, still wait briefly for
-		 * ops.close(). Closing makes the last entries visible to
-		 * readers and lets the program exit with status 0. */
+		/* A second signal normally ends the wait at once. If all input
+		 * is acknowledged, however, wait briefly for ops.close().
+		 * Closing makes the last entries visible to readers and lets
+		 * the program exit with status 0. */
 		limit_wait(f,
 		    bk_pending_first(f->pending) == NULL ? CLOSE_GRACE : 0);
 	} else if (again || signo != SIGTERM || !f->opened) {
@@ -316,10 +317,13 @@ prepare(struct bk_ingest *f)
 	if (f->input == NULL || f->pending == NULL)
 		return (system_error(spec));
 	if (spec->unacked != NULL) {
-		/* Catch signals before creating the --unacked file, so that a
-		 * signal cannot leave the file empty. Skip this for a FIFO:
-		 * opening one can block, and a signal must then still terminate
-		 * the program. */
+		/*
+		 * Catch signals before creating the --unacked file. Otherwise a
+		 * signal could kill the program and leave an empty file, as if
+		 * all input had been stored. Skip this for a FIFO: opening one
+		 * can block, and a signal must then still terminate the
+		 * program.
+		 */
 		if (stat(spec->unacked, &st) == -1 || !S_ISFIFO(st.st_mode))
 			(void)bk_interrupt_catch();
 		f->reads_pipe = bk_input_has_pipe(&spec->input);

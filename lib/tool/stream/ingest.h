@@ -22,15 +22,17 @@
 #include "tool/stream/pending_items.h"
 
 struct bk_ingest_spec {
-	const char *target; /* Name of the log or topic, for diagnostics. */
+	/* Name of the destination (a named log or topic), for diagnostics. */
+	const char *target;
 	/* Label for the progress counter, such as "entries stored". */
 	const char *what;
 	struct bk_input_spec input;
-	struct bk_format *format; /* Printed for each stored item, or NULL. */
-	bool tee;            /* Copy each stored item to standard output. */
+	/* Format to print for each stored entry or message, or NULL. */
+	struct bk_format *format;
+	bool tee; /* Copy each stored entry or message to standard output. */
 	const char *unacked; /* File for unacknowledged input, or NULL. */
-	/* True if `format` prints payloads, which must then be kept until they
-	 * are stored. */
+	/* True if `format` prints payloads. Each payload must then stay in
+	 * memory until it is acknowledged and printed. */
 	bool keep;
 };
 
@@ -75,10 +77,13 @@ struct bk_ingest_ops {
 
 struct bk_ingest;
 
-/* Create the state for reading and storing input, and catch signals. Until
- * bk_ingest_start() or bk_ingest_opened() is called, a signal makes the program
- * save its input to the --unacked file and exit. *spec must stay valid, and
- * *ops is copied. Returns 0, or an exit status after logging an error. */
+/*
+ * Create the state for reading and storing input, and start catching signals.
+ * If a signal arrives before bk_ingest_start() or bk_ingest_opened() is called,
+ * the program saves its input to the --unacked file and exits. *spec must stay
+ * valid, and *ops is copied. Returns 0, or an exit status after logging an
+ * error.
+ */
 int bk_ingest_new(const struct bk_ingest_spec *spec,
     const struct bk_ingest_ops *ops, void *arg, struct bk_ingest **ingest);
 void bk_ingest_free(struct bk_ingest *f);
@@ -91,9 +96,9 @@ void bk_ingest_save_at_exit(const struct bk_ingest_spec *spec);
 /* Register the input, standard output and signals with the event loop. Returns
  * 0, or -1 with errno. */
 int bk_ingest_start(struct bk_ingest *f, struct bk_loop *loop);
-/* Report the result of opening the log or topic. With BK_OK, the calls of
- * ops.add() begin. Otherwise bk_ingest_run() ends, and the caller must have
- * logged the error. */
+/* Report the result of opening the destination (a named log or topic). If the
+ * status is BK_OK, input is now passed to ops.add(). Otherwise bk_ingest_run()
+ * ends, and the caller must have logged the error. */
 void bk_ingest_opened(struct bk_ingest *f, enum bk_status status);
 /* Report that ops.add(), which failed with EAGAIN, can accept data again and
  * should be retried. */
@@ -102,18 +107,18 @@ void bk_ingest_resume(struct bk_ingest *f);
  * failure determines the exit status. */
 void bk_ingest_failed(struct bk_ingest *f, enum bk_status status);
 
-/* Log why an item is invalid, with its position in the input. Returns -1 with
- * errno EBADMSG, for add() to return. */
+/* Log why an entry or message is invalid, with its position in the input.
+ * Returns -1 with errno EBADMSG, which ops.add() should return in turn. */
 int bk_ingest_reject(const struct bk_ingest *f,
     const struct bk_input_item *item, const char *why);
 
 /* Return the queue of entries or messages that were passed to ops.add() and not
  * yet removed by bk_ingest_pop(). */
 struct bk_pending_items *bk_ingest_pending(const struct bk_ingest *f);
-/* Remove the oldest entry or message from the pending queue, and print it if -o
- * or -T was given. Call this once that item is acknowledged. If a later item is
- * acknowledged first, set its `stored` flag instead and remove it when it
- * becomes the oldest. */
+/* Remove the oldest entry or message from the pending queue once it is
+ * acknowledged, and print it if -o or -T was given. Removal is in input order.
+ * If a newer one is acknowledged first, the caller sets its `stored` flag and
+ * removes it later. */
 void bk_ingest_pop(struct bk_ingest *f);
 
 /* Run the event loop until ops.close() has completed, or until the grace period

@@ -147,8 +147,9 @@ drain_wait(void *arg, int fd)
 	int64_t idle = BK_FOREVER, now;
 	struct stat st;
 
-	/* If no input arrives for a while, this copy may never finish. Make the
-	 * data copied so far visible in the --unacked file. */
+	/* The input is being copied to the --unacked file through a temporary
+	 * file. An idle input may never end, so rename the temporary file now
+	 * to make the saved data visible. */
 	if (f->signo == 0 &&
 	    !bk_interrupt_wait(fd, POLLIN, bk_clock_now() + DRAIN_IDLE))
 		bk_unacked_publish(f->unacked);
@@ -161,8 +162,9 @@ drain_wait(void *arg, int fd)
 			idle = now + DRAIN_IDLE;
 		if (f->stop_requested && f->drain_deadline == 0)
 			f->drain_deadline = now + DRAIN_TOTAL;
-		/* Give up after a timeout, or at once for a terminal or other
-		 * character device, whose input has no end to wait for. */
+		/* Stop waiting for more input after a timeout. For a terminal
+		 * or other character device, stop at once, because its input
+		 * may never end. */
 		if (now >= idle ||
 		    (f->stop_requested && now >= f->drain_deadline) ||
 		    (fstat(fd, &st) == 0 && S_ISCHR(st.st_mode)))
@@ -179,9 +181,10 @@ is_success(const struct bk_ingest *f)
 
 /*
  * Return whether to back up the previous content of the --unacked file before
- * replacing it. The user may be resending that content, and this run may not
- * have read all of it. That is possible if the first input file was unreadable,
- * if an input pipe was empty, or if a signal interrupted the reading of a pipe.
+ * replacing it. That content may be the input of this run, and any part that
+ * was not read would be lost. Reading may be incomplete if the first input file
+ * was unreadable, if an input pipe was empty, or if a signal interrupted the
+ * reading of a pipe.
  */
 static bool
 may_need_previous(const struct bk_ingest *f)
@@ -239,9 +242,9 @@ bk_ingest_finish(struct bk_ingest *f)
 	if (f->output_error != 0 && f->output_error != EPIPE)
 		bk_log(BK_LOG_ERROR, "standard output: %s",
 		    strerror(f->output_error));
-	/* Call save_unread() again. The earlier call is skipped if the run
-	 * looks successful, but writing to standard output may have failed
-	 * since then. */
+	/* Save the unread input if that has not been done yet. The first
+	 * attempt is skipped when the run appears successful, but a write to
+	 * standard output may have failed since then. */
 	return (saved && save_unread(f) ? exit_status(f) : EX_IOERR);
 }
 

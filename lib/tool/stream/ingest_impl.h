@@ -20,10 +20,11 @@ struct bk_ingest {
 	 * ops.add(). */
 	struct bk_input_item next_item;
 	bool has_next_item;
-	bool opened;  /* True once the log or topic is open. */
+	bool opened;  /* True once the named log or topic is open. */
 	bool closing; /* True once ops.add() will not be called again. */
 	bool done;
-	/* True after a signal other than SIGPIPE or SIGXFSZ. */
+	/* True once a signal has asked the program to stop. SIGPIPE and SIGXFSZ
+	 * do not count, because failed writes cause them. */
 	bool stop_requested;
 	int signo; /* the signal that ends the run, or 0 */
 	/* Monotonic time at which to stop waiting for acknowledgements and
@@ -35,11 +36,12 @@ struct bk_ingest {
 	 */
 	int64_t drain_deadline;
 	int output_error; /* The errno of a failed write to standard output. */
-	int bad;          /* exit status after an invalid item, or 0 */
+	int bad;          /* Exit status after invalid input, or 0. */
 	uint64_t nstored;
 	/* Payload bytes in flight, and payload bytes stored. */
 	uint64_t bytes_waiting, bytes_stored;
-	enum bk_status failed; /* The first error in storing, or BK_OK. */
+	/* The first error from storing the input, or BK_OK. */
+	enum bk_status failed;
 	enum bk_status closed; /* The result of ops.close(). */
 
 	/* True if some input is not stored at the end of the run. `source` and

@@ -1,4 +1,7 @@
-/* input.c - reads the input sources in order and splits each into items. */
+/*
+ * input.c - reads the input files in order and splits each into entries or
+ * messages.
+ */
 #include "tool/stream/input.h"
 
 #include "base/log.h"
@@ -24,14 +27,16 @@ struct bk_input {
 	void *arg;
 	size_t source;
 	size_t nsources;
-	int fd; /* The current source, or -1 if it is not open. */
+	int fd; /* Descriptor of the current input file, or -1. */
 	struct bk_splitter *splitter;
-	struct bk_fd *watch;    /* NULL if the source cannot be polled. */
-	struct bk_timer *timer; /* Schedules reads if `watch` is NULL. */
-	uint64_t number;        /* Number of the last item returned. */
+	struct bk_fd *watch; /* NULL if the source cannot be polled. */
+	/* Schedules the reads of a file that cannot be polled. */
+	struct bk_timer *timer;
+	/* Line or frame number of the last entry or message returned. */
+	uint64_t number;
 	/* Total input bytes (0 if unknown), and bytes read. */
 	uint64_t size, nread;
-	bool eof; /* The current source has ended. */
+	bool eof; /* The current input file has ended. */
 	bool stopping, aborted;
 	int exit;
 };
@@ -229,7 +234,7 @@ open_file(const char *path)
 	return (fd);
 }
 
-/* Open the current source. Returns 0, or an exit status with errno set. */
+/* Open the current input file. Returns 0, or an exit status with errno set. */
 static int
 open_source(struct bk_input *in)
 {
@@ -293,7 +298,7 @@ read_and_notify(void *arg)
 		return;
 	if (read_some(in) == -1) {
 		(void)fail_errno(in, EX_IOERR);
-		in->eof = true; /* Stop reading this source. */
+		in->eof = true; /* Stop reading this input file. */
 	}
 	in->ready(in->arg);
 }
@@ -460,9 +465,9 @@ is_stdin(const struct stat *st)
 }
 
 /* Return whether a pipe may hold input that would be lost when this process
- * exits. There are two such cases: a FIFO with unread data whose writer has
- * exited, and a shell process substitution, <(command). fd is -1 if the pipe is
- * not open yet. */
+ * exits. This applies to a shell process substitution, <(command). It also
+ * applies to a FIFO that still holds data after its writer has exited. fd is -1
+ * if the pipe is not open yet. */
 static bool
 stream_has_rest(const char *file, int fd, const struct stat *st)
 {
@@ -500,7 +505,8 @@ source_has_rest(const struct bk_input *in, size_t source)
 		return (true);
 	if (is_stream(&st))
 		return (stream_has_rest(file, is_open ? in->fd : -1, &st));
-	/* With --whole, even an empty file is an entry or message. */
+	/* With --whole, each file is one entry or message, even if the file is
+	 * empty. */
 	if (in->spec->framing.how == BK_FRAME_WHOLE)
 		return (true);
 	return (is_open ? !is_at_end(in->fd) : size_of(file) != 0);
@@ -580,15 +586,16 @@ try_hand_over(const struct bk_input *in)
 		return (true);
 	if (is_stdin(&st) && bk_is_sole_reader()) {
 		bk_log(BK_LOG_WARNING,
-		    "%s: no other process reads this pipe; saving the "
-		    "rest in the --unacked file for a retry",
+		    "%s: no other process reads this pipe, so its unread "
+		    "data would be lost at exit; saving the rest in the "
+		    "--unacked file for a retry",
 		    name);
 		return (false);
 	}
 	bk_log(BK_LOG_ERROR,
 	    "%s: the unread input is not in the --unacked file and "
-	    "remains in the pipe or socket; start another writer on the "
-	    "same stream",
+	    "remains in the pipe or socket; to store it, run this "
+	    "command again on the same pipe or socket",
 	    name);
 	return (true);
 }

@@ -15,13 +15,15 @@
 struct bk_input_spec {
 	struct bk_framing_spec framing;
 	const char *const *files; /* "-" is standard input */
-	size_t nfiles;            /* 0 selects standard input. */
-	/* The text of -m, which is then the whole input, or NULL. */
+	size_t nfiles; /* Number of files; if 0, standard input is read. */
+	/* The argument of the -m option, or NULL. If set, it is the only
+	 * input. */
 	const char *message;
 	const char *item; /* What diagnostics call one item, such as "entry". */
 };
 
-/* Return whether a regular file or FIFO is one of the input sources. */
+/* Return whether `file` is one of the input files. Only regular files and FIFOs
+ * can match. */
 bool bk_input_reads(const struct bk_input_spec *spec, const struct stat *file);
 /* Whether any source is a pipe or a socket. */
 bool bk_input_has_pipe(const struct bk_input_spec *spec);
@@ -29,13 +31,13 @@ bool bk_input_has_pipe(const struct bk_input_spec *spec);
 struct bk_input;
 
 enum bk_input_result {
-	BK_INPUT_ITEM, /* An item was returned. */
+	BK_INPUT_ITEM, /* An entry or message was returned. */
 	BK_INPUT_WAIT, /* No input is available yet; wait for ready(). */
 	BK_INPUT_END,
 	BK_INPUT_BAD, /* An error was logged, and the input has ended. */
 };
 
-/* An item and its origin. */
+/* An entry or message, and the input file that it came from. */
 struct bk_input_item {
 	struct bk_split_entry cut;
 	size_t source; /* Index of the input source. */
@@ -50,7 +52,8 @@ void bk_input_free(struct bk_input *in);
  */
 int bk_input_start(struct bk_input *in, struct bk_loop *loop,
     void (*ready)(void *arg), void *arg);
-/* Get the next item. Its payload is valid until the next call of ready(). */
+/* Get the next entry or message from the input. Its payload is valid until the
+ * ready() callback is next called. */
 enum bk_input_result bk_input_next(struct bk_input *in,
     struct bk_input_item *item);
 /* bk_input_size() returns the total input size in bytes, or 0 unless all
@@ -62,17 +65,18 @@ int bk_input_exit(const struct bk_input *in);
 /* Stop reading at the end of the current entry or message, so that another
  * process can continue with the rest of the input. */
 void bk_input_stop(struct bk_input *in);
-/* Stop reading, and return no more items, even from buffered input. */
+/* Stop reading, and return no more entries or messages, even if some are
+ * buffered. */
 void bk_input_abort(struct bk_input *in);
 
 /* Describe an input position, such as "line 42" or "FILE: frame 3". The result
  * is valid until the next call. */
 const char *bk_input_position(const struct bk_input *in, size_t source,
     uint64_t number);
-/* Return whether any input has not yet been returned by bk_input_next(). If so,
- * set *source to the index of its file and *number to its first line or frame
- * number. Data in a pipe on standard input does not count, because another
- * process can still read it. */
+/* Return whether some input remains that bk_input_next() has not returned. If
+ * so, *source is set to the index of the input file, and *number to the number
+ * of the first remaining line or frame. Data in a pipe on standard input does
+ * not count, because another process can still read it. */
 bool bk_input_has_rest(const struct bk_input *in, size_t *source,
     uint64_t *number);
 
@@ -80,8 +84,9 @@ struct bk_input_drain_ops {
 	/* Receives the next bytes of an input file. Returning -1 ends the
 	 * copy. */
 	int (*put)(void *arg, size_t source, struct bk_bytes bytes);
-	/* Wait until a pipe, socket or terminal is readable. Returning false
-	 * skips the rest of that input. Not called for regular files. */
+	/* Called to wait until a pipe, socket or terminal is readable. If it
+	 * returns false, the rest of that input is skipped. It is not called
+	 * for regular files. */
 	bool (*wait)(void *arg, int fd);
 };
 

@@ -53,8 +53,9 @@ catch_one(int signo)
 	case SIGSEGV:
 	case SIGTRAP:
 		/* These signals may come from a faulting instruction, which
-		 * runs again when the handler returns. Restore the default
-		 * action, so that the second fault terminates the process. */
+		 * runs again when the handler returns. SA_RESETHAND restores
+		 * the default action after the first signal, so the repeated
+		 * fault terminates the process instead of looping. */
 		act.sa_flags |= (int)SA_RESETHAND;
 		break;
 	default:
@@ -97,8 +98,9 @@ bk_interrupt_next(void)
 {
 	int signo = dequeue();
 
-	/* Skip UNWATCH, which is not a signal. The main thread may queue it
-	 * while the watcher thread is handling a signal. */
+	/* Skip UNWATCH, which is a request to stop the watcher thread and not a
+	 * real signal. The main thread may queue it while the watcher thread is
+	 * handling a signal. */
 	return (signo == UNWATCH ? dequeue() : signo);
 }
 

@@ -1,6 +1,6 @@
 /*
- * pending_items.c - keeps items in flight in a ring buffer, and their payloads
- * in a byte queue.
+ * pending_items.c - keeps the unacknowledged entries or messages in a ring
+ * buffer, and their payloads in a byte queue.
  */
 #include "tool/stream/pending_items.h"
 #include "base/ring.h"

@@ -1,6 +1,6 @@
 /*
- * pending_items.h - the queue of input items that were sent and are not yet
- * reported as stored, in input order.
+ * pending_items.h - the queue of entries or messages (items) that were sent and
+ * are not yet reported as stored, in input order.
  */
 #ifndef BK_PENDING_ITEMS_H
 #define BK_PENDING_ITEMS_H
@@ -16,7 +16,8 @@ struct bk_pending_item {
 	uint64_t number;
 	size_t len; /* Length of the payload. */
 	bool ended;
-	/* True once acknowledged. Earlier items may still be unacknowledged. */
+	/* True once this entry or message is acknowledged. Earlier ones may
+	 * still be unacknowledged. */
 	bool stored;
 };
 
@@ -26,20 +27,22 @@ struct bk_pending_items;
  * payloads. Returns NULL when out of memory. */
 struct bk_pending_items *bk_pending_new(bool keep);
 void bk_pending_free(struct bk_pending_items *p);
-/* Append an item. Returns 0, or -1 when out of memory. */
+/* Append an entry or message to the queue. Returns 0, or -1 when out of
+ * memory. */
 int bk_pending_push(struct bk_pending_items *p,
     const struct bk_input_item *item, int64_t ledger_id, int64_t id);
-/* bk_pending_first() returns the oldest item, or NULL. bk_pending_payload()
- * returns its payload, which is empty unless the queue stores payloads. Both
- * results are valid until the next push. */
+/* bk_pending_first() returns the oldest entry or message in the queue, or NULL.
+ * bk_pending_payload() returns its payload, which is empty unless the queue
+ * stores payloads. Both results are valid until the next push. */
 struct bk_pending_item *bk_pending_first(const struct bk_pending_items *p);
 struct bk_bytes bk_pending_payload(const struct bk_pending_items *p);
 void bk_pending_pop(struct bk_pending_items *p);
-/* Return the item with sequence number n, counted from 0 over all pushes. It
- * must still be in the queue. */
+/* Return the nth entry or message ever pushed, counting from 0. It must still
+ * be in the queue. */
 struct bk_pending_item *bk_pending_at(const struct bk_pending_items *p,
     uint64_t n);
-/* Return the total number of items pushed, and the total popped. */
+/* Return how many entries or messages have ever been pushed onto the queue, or
+ * popped from it. */
 uint64_t bk_pending_pushed(const struct bk_pending_items *p);
 uint64_t bk_pending_popped(const struct bk_pending_items *p);
 

@@ -9,9 +9,9 @@
  * process are not visible, because the parent may be a privileged supervisor
  * that keeps the pipe open. */
 bool bk_is_sole_reader(void);
-/* Return whether standard output is piped into another command, as in a shell
- * pipeline. That command must have the unnamed pipe as its standard input. The
- * parent process does not count. */
+/* Return whether standard output is an unnamed pipe that another process reads
+ * as its standard input, as in a shell pipeline. This program's parent does not
+ * count as such a process. */
 bool bk_stdout_feeds_pipeline(void);
 
 #endif

@@ -1,17 +1,20 @@
-/* tally.h - counts the items and bytes of the input, for dry runs. */
+/*
+ * tally.h - counts the entries or messages in the input, and their bytes, for
+ * dry runs.
+ */
 #ifndef BK_TALLY_H
 #define BK_TALLY_H
 
 #include "tool/stream/input.h"
 
-/* Validates an item. Returns 0, or -1 with the reason in *why. */
+/* Validates an entry or message. Returns 0, or -1 with the reason in *why. */
 typedef int bk_tally_fn(void *arg, const struct bk_input_item *item,
     const char **why);
 
-/* Read all input and print three lines: "WHAT N" with the number of items,
- * "bytes N" with their total size, and "largest N" with the largest size.
- * `check` validates each item and may be NULL. Returns the exit status, after
- * logging any invalid input. */
+/* Read all input and print three lines: the label `what` with the number of
+ * entries or messages, "bytes N" with their total size, and "largest N" with
+ * the largest size. `check` validates each entry or message and may be NULL.
+ * Returns the exit status, after logging any invalid input. */
 int bk_tally(const struct bk_input_spec *spec, const char *what,
     bk_tally_fn *check, void *arg);
 

@@ -27,13 +27,15 @@ struct bk_unacked {
 	int fd;
 	/* Descriptor for reading what the file held before this run, or -1. */
 	int old_fd;
-	struct stat old;       /* The file's status when it was opened. */
-	char target[PATH_MAX]; /* path without symbolic links */
+	struct stat old; /* The file's status when it was opened. */
+	/* The --unacked path with symbolic links resolved. */
+	char target[PATH_MAX];
 	/* The temporary file that fd writes to, or "" if fd is the file
 	 * itself. */
 	char temporary[TEMPORARY_MAX];
-	/* True if the temporary file can be renamed over `target`. That
-	 * requires both to have the same directory, owner and mode. */
+	/* True if the temporary file can be renamed over `target`. The two
+	 * files must be in the same directory and have the same owner and
+	 * mode. */
 	bool renamable;
 	bool regular;
 	bool written;
@@ -194,7 +196,8 @@ bk_unacked_put_item(struct bk_unacked *u, size_t source,
 	bk_buf_fini(&b);
 }
 
-/* Whether the file still has the content that it had before this run. */
+/* Return whether the --unacked file still has the content that it had before
+ * this run. */
 static bool
 is_stale(const struct bk_unacked *u)
 {
@@ -251,15 +254,17 @@ keep_old(const struct bk_unacked *u)
 
 	if (error == 0)
 		bk_log(BK_LOG_ERROR,
-		    "%s: its content from before this run is kept in %s; "
-		    "if this run was resending that content, retry with "
-		    "the copy as the input",
+		    "%s: the previous content of this --unacked file is "
+		    "backed up in %s, because this run may not have "
+		    "resent all of it; to resend that content, use the "
+		    "backup as the input",
 		    u->path, name);
 	else
 		bk_log(BK_LOG_ERROR,
-		    "%s: left unchanged, because its previous content "
-		    "cannot be backed up: %s; if this run was resending "
-		    "that content, retry with only this file as the input",
+		    "%s: left unchanged, because the previous content of "
+		    "this --unacked file cannot be backed up: %s; to "
+		    "resend that content, retry with only this file as "
+		    "the input",
 		    u->path, strerror(error));
 	if (error != 0 && name[0] != '\0')
 		(void)unlink(name);
@@ -300,8 +305,8 @@ bk_unacked_close(struct bk_unacked *u, bool keep_previous)
 		error = errno;
 	if (complete && error != 0)
 		bk_log(BK_LOG_ERROR,
-		    "%s: cannot be replaced: %s; resend the unacknowledged "
-		    "input from %s",
+		    "%s: cannot be replaced: %s; the unacknowledged "
+		    "input was saved in %s instead; resend it from there",
 		    u->path, strerror(error), u->temporary);
 	else if (u->temporary[0] != '\0')
 		(void)unlink(u->temporary);

@@ -17,7 +17,7 @@ struct bk_unacked *bk_unacked_open(const char *path,
 /* Append raw bytes from input file number `source`. Returns 0, or -1 if this or
  * an earlier write failed; bk_unacked_close() reports the error. */
 int bk_unacked_put(struct bk_unacked *u, size_t source, struct bk_bytes bytes);
-/* Append an item with its delimiter or length prefix. */
+/* Append an entry or message, with its delimiter or length prefix. */
 void bk_unacked_put_item(struct bk_unacked *u, size_t source,
     struct bk_bytes payload, bool ended);
 /* Rename the temporary file over the --unacked file, if possible, so that the
