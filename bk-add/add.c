@@ -1,6 +1,6 @@
 /*
- * add.c - passes each item that is read from the input to the sink (sink.h),
- * which stores it as an entry.
+ * add.c - reads the input and passes each line or other record to sink.c, which
+ * stores it as a ledger entry.
  */
 #include "bk-add/add.h"
 

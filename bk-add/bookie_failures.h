@@ -14,8 +14,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Maximum number of failed bookies to remember. The failure of any further
- * bookie is rate limited like a repeated failure. */
+/* Maximum number of failed bookies to remember. Once that many have failed,
+ * warnings about further bookies are logged at most once a minute. */
 enum { BOOKIE_FAILURES_MAX = 32 };
 
 /* A series of bookie failures. The series ends when no bookie has failed for a

@@ -20,8 +20,9 @@ struct sink {
 	void *arg;
 	struct bk_named_log_writer *name;
 	struct bk_writer *ledger;
-	/* claim_ledger() cannot be cancelled, so its callback uses this weak
-	 * reference to detect that the sink was freed. */
+	/* Weak reference to this struct. claim_ledger() cannot be cancelled, so
+	 * its callback checks this reference in case the struct was freed
+	 * meanwhile. */
 	struct bk_weakref *claim;
 	struct bookie_failures failures;
 	bool closing;
@@ -66,8 +67,8 @@ on_failed(void *arg, enum bk_status status)
 	/* If sink_close() is in progress, its callback reports the failure. */
 	if (k->closing)
 		return;
-	/* If another client closed the ledger, it fenced this writer first, so
-	 * report the fencing. */
+	/* Another client can close the ledger only after fencing it, so report
+	 * a closed ledger as fenced. */
 	if (status == BK_ECLOSED)
 		status = BK_EFENCED;
 	bk_log(BK_LOG_ERROR, "%s: %s", k->o->target, bk_status_text(status));

@@ -25,7 +25,9 @@
 #define SIGNAL_GRACE (2 * BK_SECOND)
 #define STALL_LIMIT (5 * BK_SECOND)
 #define POLL_MAX (100 * BK_MS)
-#define PRUNE_EVERY 4096 /* Call prune() after this many new positions. */
+/* Each time this many cursor positions have been queued, those of entries that
+ * the consumer has read are removed. */
+#define PRUNE_EVERY 4096
 
 static const int stop_signals[] = {SIGHUP, SIGINT, SIGTERM};
 #define NSIGNALS (sizeof(stop_signals) / sizeof(*stop_signals))
@@ -64,8 +66,9 @@ mark_at(const struct checkpoint *c, size_t i)
 	return (m);
 }
 
-/* Removes the queued cursor positions of all entries that end at or before this
- * output offset. The newest of them becomes the position to save. */
+/* Handles the consumer having read the output up to byte `offset`. The cursor
+ * positions of the entries that it has read leave the queue, and the newest one
+ * becomes the position to save. */
 static void
 prune(struct checkpoint *c, int64_t offset)
 {
@@ -130,8 +133,9 @@ checkpoint_finish(struct checkpoint *c)
 			    r->source);
 		} else if (stalled) {
 			bk_log(BK_LOG_ERROR,
-			    "%s: standard output is not being read; moving "
-			    "cursor %s past the unread entries",
+			    "%s: standard output is not being read; "
+			    "moving cursor %s past the unread entries, "
+			    "so the next run will skip them",
 			    r->source, r->o->cursor);
 			prune(c, output_written(r->out));
 			break;

@@ -96,8 +96,8 @@ put_line(FILE *out, const char *source, const struct cursor *c)
 		    (long long)c->successor);
 }
 
-/* Finds the position of a source in the cursor file. If `out` is not NULL,
- * copies the lines of all other sources to it. */
+/* Finds the position of the named log or ledger `source` in the cursor file. If
+ * `out` is not NULL, copies the lines of all other logs and ledgers to it. */
 static int
 scan(FILE *in, const char *path, const char *source, struct cursor *c,
     FILE *out)
@@ -119,8 +119,9 @@ scan(FILE *in, const char *path, const char *source, struct cursor *c,
 			if (matches)
 				*c = l.cursor;
 		} else if (!after_source) {
-			/* Drop a continuation line that does not follow a
-			 * source's line. */
+			/* A line that starts with a space belongs to the
+			 * position on the previous line. There is no such
+			 * position here, so drop the line. */
 			continue;
 		} else if (matches) {
 			c->chain = l.cursor.id;

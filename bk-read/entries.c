@@ -96,10 +96,10 @@ got_entry(void *arg, const struct bk_read_entry *e)
 	return (has_capacity);
 }
 
-/* Requires a key (--seal) for an encrypted ledger. If a key is given, an
- * unencrypted ledger is rejected, so that only entries from a writer with the
- * key are printed. --verify needs no key, because it can compare encrypted
- * replicas. */
+/* Checks that a key (--seal) was given if and only if the ledger is encrypted.
+ * Rejecting an unencrypted ledger ensures that only entries from a writer who
+ * has the key are printed. --verify needs no key, because it can compare
+ * encrypted replicas. */
 static enum bk_status
 check_encryption(const struct reading *r)
 {
@@ -264,7 +264,8 @@ report_restored_end(struct reading *r)
 		r->gap = true;
 	}
 	bk_log(BK_LOG_ERROR,
-	    "%s: ledger %lld was open in the restored backup and may have more "
-	    "entries; run 'bk-ledger close %s' and read again",
+	    "%s: ledger %lld was restored from a backup while open and "
+	    "may have more entries; run 'bk-ledger close %s' to find its "
+	    "end, then read again",
 	    r->source, (long long)r->ledger_id, r->source);
 }

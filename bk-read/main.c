@@ -25,9 +25,9 @@ drained(void *arg)
 }
 
 /* Handles a failed write to standard output. If the consumer has exited, the
- * cursor is saved only if the consumer had read all available entries.
- * Otherwise it may have discarded the data that it read last, and saving the
- * cursor would skip those entries. */
+ * cursor is saved only if the consumer had read all available entries. A
+ * consumer that exits earlier, such as head(1), may read entries without
+ * processing them, and the next run must not skip those. */
 static void
 failed(void *arg)
 {
@@ -93,7 +93,8 @@ read_sources(struct reading *r)
 		return (status);
 	/* The --count limit was reached before the remaining operands were
 	 * read. Save their starting positions, so that the next run can detect
-	 * whether they were truncated. */
+	 * whether truncation has removed entries from those named logs
+	 * meanwhile. */
 	for (; i < r->o->nsources; i++) {
 		code = save_unread_source(r, r->o->sources[i]);
 		status = code != EX_OK ? code : status;

@@ -189,9 +189,9 @@ output_close(struct output *out)
 
 	if (out->error != 0)
 		error = out->error;
-	/* EPIPE is not an error here. If the consumer had exited before reading
-	 * all entries, the failed() callback would already have ended the
-	 * process. */
+	/* EPIPE is not an error here, because the consumer has read every
+	 * entry. Had it exited earlier, the failed() callback would already
+	 * have ended the process. */
 	if (error == EPIPE)
 		error = 0;
 	bk_async_stdout_free(out->async_stdout);

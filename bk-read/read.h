@@ -81,8 +81,8 @@ struct cursor {
 	 *   position in that log of the next ledger to read.
 	 * - CURSOR_ORIGIN: reading has not begun, so -n and --range still
 	 *   apply. `id` is the named log's id, and `index` is the position of
-	 *   its oldest ledger. The next run uses them only to detect
-	 *   truncation.
+	 *   its oldest ledger. The next run uses these two values only to
+	 *   detect truncation.
 	 */
 	int64_t id, index;
 	/* If the cursor is at the end of a closed ledger, these are the id of
@@ -93,13 +93,16 @@ struct cursor {
 /* Placeholder id in a cursor that was saved before its named log existed. It
  * matches any log that is later created under that name. */
 #define ANY_CHAIN INT64_MAX
-/* Entry id saved in the cursor after reporting that the end of a ledger is
- * lost, so that the next run does not report it again. */
+/* A special entry id for the cursor. It records that bk-read has already
+ * reported the loss of this ledger's last entries, so that the next run does
+ * not report it again. */
 #define LOST_END_ENTRY (INT64_MAX - 1)
-/* Reads the position of a source; a missing file means CURSOR_NONE. Both this
- * and cursor_write() report errors and return an exit status. */
+/* Reads the saved position of the named log or ledger `source` from the cursor
+ * file. If the file does not exist, c->kind is CURSOR_NONE. This function and
+ * cursor_write() report errors and return an exit status. */
 int cursor_read(const char *path, const char *source, struct cursor *c);
-/* Atomically replaces the position of a source and keeps the other sources. */
+/* Atomically updates the position of the named log or ledger `source` in the
+ * cursor file. All other positions in the file are kept. */
 int cursor_write(const char *path, const char *source, const struct cursor *c);
 
 /* The state of one run of bk-read. */
@@ -148,7 +151,7 @@ enum bk_status reading_wait(struct reading *r);
 /* Like reading_wait(), but returns BK_ECANCELED once reading is stopped. */
 enum bk_status reading_wait_or_stop(struct reading *r);
 void reading_done(void *arg, enum bk_status status);
-/* Ends the reading of all sources. */
+/* Stops reading, and skips any remaining operands. */
 void reading_stop(struct reading *r);
 /* Opens a ledger as r->reader, retrying as reading_retry() allows. */
 enum bk_status reading_open(struct reading *r, int64_t ledger_id);
@@ -176,11 +179,13 @@ enum bk_status reading_last(struct reading *r, int64_t *last);
  * without finding its true end. Entries after the recorded end may then be
  * lost. */
 bool reading_end_lost(const struct reading *r);
-/* If the end of the current ledger is recorded as lost, logs an error. Does
- * nothing if the cursor shows that an earlier run already logged it. */
+/* Logs an error if the metadata says that the last entries of the current
+ * ledger may have been lost. Does nothing if the cursor shows that an earlier
+ * run already logged this error. */
 void report_lost_end(struct reading *r);
-/* If the current ledger is open because it was restored from a backup, warns
- * that it may have entries beyond the LAC, which were not printed. */
+/* Warns if the current ledger was restored from a backup and is still open.
+ * Such a ledger may have entries beyond the LAC, and bk-read has not printed
+ * those. */
 void report_restored_end(struct reading *r);
 
 /* The ledgers that a named log has now, or the one ledger given by id. */

@@ -1,4 +1,7 @@
-/* start.c - lists the ledgers of a source and finds the first entry to read. */
+/*
+ * start.c - lists the ledgers to read for an operand, and finds the first entry
+ * to read.
+ */
 #include "bk-read/read.h"
 
 #include "base/array.h"
@@ -76,8 +79,9 @@ position_before(const struct reading *r, const struct ledger_list *p, size_t i,
 }
 
 /* Returns a cursor that is positioned after the first `skip` entries. If there
- * are fewer entries, or they cannot be counted, the cursor is of kind
- * CURSOR_ORIGIN. The next run then skips the entries itself. */
+ * are fewer entries, or they cannot be counted, returns a cursor that means
+ * "reading has not begun" (CURSOR_ORIGIN). The next run of bk-read then tries
+ * again to skip the entries. */
 static struct cursor
 position_after(struct reading *r, const struct ledger_list *p, int64_t skip)
 {
@@ -184,8 +188,9 @@ start_at_cursor(struct reading *r, const struct ledger_list *p,
 	enum bk_status status;
 	int64_t n;
 
-	/* If the log now starts with the ledger after the cursor, truncation
-	 * removed only entries that were already read. */
+	/* Check whether truncation removed the cursor's ledger after it was
+	 * fully read. If the named log now starts with the next ledger, no
+	 * unread entries were lost. */
 	if (at->successor > 0 && at->chain == chain_id(r) && p->n > 0 &&
 	    p->items[0].position == (uint64_t)at->successor)
 		return (BK_OK);
@@ -218,15 +223,16 @@ start_at_cursor(struct reading *r, const struct ledger_list *p,
 	    "reading that ledger from its start",
 	    r->source, r->o->cursor, (long long)at->index, (long long)at->id);
 	r->gap = true;
-	/* Reset the cursor now, even if the ledger is empty. Otherwise the
-	 * ledger could grow past the old cursor, and the next run would skip
-	 * entries. */
+	/* The cursor points beyond the end of the ledger, so reset it now, even
+	 * if the ledger is empty. Otherwise the ledger could grow past the old
+	 * cursor, and the next run would skip entries. */
 	checkpoint_advance(r->checkpoint, position_before(r, p, b->ledger, 0));
 	return (BK_OK);
 }
 
-/* Returns true if the cursor can be ignored. That is the case if it was saved
- * before reading could begin (CURSOR_ORIGIN) and the log has not been truncated
+/* Returns whether to ignore the cursor and start where -n or --range says. That
+ * is the case if the cursor was saved before the first entry to read existed
+ * (CURSOR_ORIGIN), and no ledgers have been removed from the named log
  * since. */
 static bool
 is_intact_origin(const struct reading *r, const struct ledger_list *p,

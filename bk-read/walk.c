@@ -42,8 +42,8 @@ reading_stop(struct reading *r)
 	bk_loop_stop(r->s->loop);
 }
 
-/* This wait ignores reading_stop(), because the request may return a reader
- * that the caller must free. */
+/* Waits for the pending request even after reading_stop(). The request may be
+ * opening a reader, which would leak if nobody received the result. */
 enum bk_status
 reading_wait(struct reading *r)
 {
@@ -214,7 +214,8 @@ is_missing(enum bk_status status)
 	return (status == BK_ENOLEDGER || status == BK_ENONAME);
 }
 
-/* Opens the source, waiting up to timeout for it to be created. */
+/* Opens the named log or ledger, waiting up to `timeout` for it to be
+ * created. */
 static enum bk_status
 await_source(struct reading *r, int64_t timeout)
 {
@@ -292,9 +293,9 @@ next_ledger(struct reading *r, uint64_t position, struct source_ledger *ledger)
 	return (status);
 }
 
-/* If this ledger is closed and fully read, stores the position of the next
- * ledger in the cursor. Should truncation delete this ledger, the next run can
- * then tell that it has missed no entries. */
+/* If this ledger is closed and fully read, records in the cursor which ledger
+ * of the named log comes next. The next run can then tell that it has missed no
+ * entries, even if truncation has deleted this ledger. */
 static void
 record_successor(struct reading *r, const struct source_ledger *ledger)
 {
@@ -344,9 +345,10 @@ read_source_ledger(struct reading *r, const struct source_ledger *ledger,
 		report_gap(r, lac);
 		status = BK_OK;
 	}
-	/* Add this ledger's entry count to b->counted. In an open ledger,
-	 * reading may have reached the end of --range while the LAC is still
-	 * lower. In that case, count the entries up to the end of --range. */
+	/* Add this ledger's entry count, normally LAC + 1, to b->counted. If
+	 * reading stopped at the end of --range in an open ledger, the known
+	 * LAC may be lower than the last entry read. In that case, count the
+	 * entries up to the end of --range. */
 	b->counted += r->reader != NULL && !bk_reader_closed(r->reader) &&
 		r->next > limit ?
 	    limit + 1 :
@@ -453,11 +455,9 @@ walk(struct reading *r, const struct cursor *at)
 		bk_log(BK_LOG_INFO, "%s: waiting for it to be created",
 		    r->source);
 		status = await_source(r, r->o->wait_for);
-		/*
-		 * The source did not exist when bk-read started, so all its
-		 * entries are new. With -f or -F, print them all regardless of
-		 * -n.
-		 */
+		/* The named log or ledger did not exist when bk-read started,
+		 * so all its entries are new. With -f or -F, print them all
+		 * regardless of -n. */
 		if (r->o->follow && last >= 0)
 			last = INT64_MAX;
 	}
@@ -469,8 +469,8 @@ walk(struct reading *r, const struct cursor *at)
 		status = find_start(r, &p, at, last, &b);
 	if (status == BK_OK && r->o->follow)
 		bk_log(BK_LOG_INFO, "%s: following", r->source);
-	/* Counting opens every ledger, so do it only if progress is
-	 * displayed. */
+	/* Counting the entries requires opening every ledger, so count them
+	 * only if progress is displayed. */
 	if (status == BK_OK && !r->o->follow && r->o->nsources == 1 &&
 	    bk_progress_is_visible(r->progress))
 		r->ntotal = count_remaining(r, &p, &b);

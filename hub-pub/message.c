@@ -1,4 +1,7 @@
-/* message.c - builds messages from the input, the topic operand, -i and -H. */
+/*
+ * message.c - builds messages from the input, the topic operand and the options
+ * --input and --header.
+ */
 #include "hub-pub/message.h"
 
 #include "client/hub/hub_encrypt.h"

@@ -116,8 +116,8 @@ parse_rule(const char *rule, struct bk_hub_retention *keep)
 }
 
 /* Return whether the first comma in a --keep value looks like part of a number,
- * as in "1,500" or "1,5G". Reading such a value as two rules would keep only
- * one message. */
+ * as in "1,500" or "1,5G". A comma normally separates limits, so the leading
+ * "1" would be read as "keep only one message". */
 static bool
 has_numeric_comma(const char *text)
 {
@@ -148,9 +148,9 @@ parse_retention(const char *text, struct bk_hub_retention *keep)
 	while (at != NULL) {
 		at += strspn(at, " ");
 		if (has_numeric_comma(at))
-			bk_usage(
-			    "option --keep: '%s' is ambiguous: a comma separates "
-			    "rules; write 1.5G or 1500, or put the count last",
+			bk_usage("option --keep: '%s' is ambiguous because a "
+				 "comma separates limits; write one number as "
+				 "1.5G or 1500, or two limits as 5G,1",
 			    text);
 		parse_rule(strsep(&at, ","), keep);
 	}
@@ -229,8 +229,9 @@ parse_hubs(struct bk_hubs_config *h)
 		return;
 	bk_window_configure(given.window, &h->window_messages,
 	    &h->window_bytes);
-	/* Silently lower a --window above the maximum. A config file may set a
-	 * larger value for bk-add, which shares this setting. */
+	/* If --window is above the maximum, lower it without a warning. bk-add
+	 * shares this setting and allows more, so a configuration file may
+	 * contain a larger value. */
 	if (h->window_messages > WINDOW_MAX)
 		h->window_messages = WINDOW_MAX;
 }

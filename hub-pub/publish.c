@@ -21,20 +21,21 @@ struct publish {
 	bk_done_cb *done; /* called after the last response, or NULL */
 	void *done_arg;
 
-	/* The message that -o is printing. It is rebuilt from the oldest
-	 * pending input item. */
+	/* The stored message that is being printed for the -o option. It is
+	 * rebuilt from the saved input. */
 	struct builder printed_builder;
 	struct message printed;
-	/* number of the input item that `printed` was built from, counted from
-	 * 1; 0 if there is none */
+	/* position in the input of the message in `printed`, counted from 1; 0
+	 * if there is none */
 	uint64_t printed_number;
 	struct bk_buf headers;
 };
 
 /* The code that reads the input calls the functions below. */
 
-/* Publish one input item. The publish is tagged with the item's sequence
- * number, by which on_published() finds the item again. */
+/* Publish one piece of input, such as a line. The request is tagged with the
+ * piece's sequence number, so that on_published() can match the result to the
+ * input. */
 static int
 add(void *arg, const struct bk_input_item *item, int64_t *ledger_id,
     int64_t *id)
@@ -74,10 +75,9 @@ end(void *arg, bk_done_cb *done, void *done_arg)
 	p->done_arg = done_arg;
 }
 
-/*
- * Rebuild the message of the oldest pending input item in p->printed, so that
- * -o can print it. Return false on failure.
- */
+/* Rebuild the oldest pending message from its saved input, so that it can be
+ * printed for the -o option. Store it in p->printed. Return false on
+ * failure. */
 static bool
 build_printed(struct publish *p, const struct bk_pending_items *pending)
 {

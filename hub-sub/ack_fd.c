@@ -33,7 +33,7 @@ struct ack_fd {
 	struct bk_fd *watch;
 	struct bk_splitter *splitter;
 	struct topic_entry *known; /* hash table of topics by name */
-	struct topic *only;        /* the topic, if there is exactly one */
+	struct topic *only;        /* the topic, if hub-sub reads only one */
 	size_t out;
 	bool ended;
 	struct bk_log_ratelimit bad;
@@ -170,9 +170,9 @@ ack_fd_drain(struct ack_fd *a)
 	for (; a->out > 0 && !a->ended && now < end; now = bk_clock_now())
 		if (poll(&p, 1, (int)((end - now) / BK_MS)) == 1)
 			read_some(a);
-	/* Stop watching the descriptor. The loop above has consumed its data
-	 * without the event loop's knowledge, so a read by the event loop could
-	 * block. */
+	/* Stop watching the descriptor. The event loop may still consider it
+	 * readable although the reads above have emptied it, and another read
+	 * could then block. */
 	bk_fd_want(a->watch, 0);
 }
 

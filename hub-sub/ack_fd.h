@@ -19,9 +19,9 @@ void ack_fd_free(struct ack_fd *a);
 /* Record that the consumer has yet to write this message's id to the
  * descriptor. Return 0, or -1 if out of memory. */
 int ack_fd_expect(struct ack_fd *a, struct topic *t, uint64_t id);
-/* Wait briefly for the last acknowledged ids, and then stop reading. Call this
- * after the consumer has closed hub-sub's standard output. changed() is not
- * called. */
+/* Wait briefly for the consumer to write its remaining message ids, and then
+ * stop reading the descriptor. Call this after the consumer has stopped reading
+ * hub-sub's standard output. The changed() callback does not run. */
 void ack_fd_drain(struct ack_fd *a);
 /* Return the number of messages that the consumer has yet to acknowledge. */
 size_t ack_fd_pending(const struct ack_fd *a);

@@ -1,4 +1,4 @@
-/* ack_mode.c - checks file descriptors against the modes of --ack. */
+/* ack_mode.c - checks which --ack modes a file descriptor supports. */
 #include "hub-sub/ack_mode.h"
 
 #include <fcntl.h>

@@ -1,11 +1,12 @@
 /*
- * exec.c - the sink that runs a command for each message.
+ * exec.c - runs a command for each message.
  *
- * A job waits as READY until fewer than --jobs commands are running, and is
- * then RUNNING. Exit status 0 acknowledges the message. With --dead-letter,
- * status 65 makes the job DEAD_LETTER, and the message is acknowledged once the
- * dead-letter topic has stored it. After any other status the job is PAUSED for
- * a growing delay and then retried.
+ * Each message becomes a job. The job is READY until fewer than --jobs commands
+ * are running, and is then RUNNING. If the command exits with status 0, the
+ * message is acknowledged. With --dead-letter, status 65 makes the job
+ * DEAD_LETTER, and the message is acknowledged once the dead-letter topic has
+ * stored it. After any other status the job is PAUSED for a growing delay and
+ * then retried.
  *
  * Each topic has at most --jobs jobs at a time, or one with --in-order.
  */
@@ -259,7 +260,8 @@ dead_letter_failed(struct job *j, const char *why)
 {
 	bk_log_ratelimited(&j->e->dead_letter_errors, bk_clock_now(),
 	    BK_LOG_ERROR,
-	    "dead-letter topic %s: %s; message %llu of %.*s stays unacknowledged",
+	    "cannot publish to dead-letter topic %s: %s; message %llu "
+	    "from topic %.*s stays unacknowledged",
 	    options_of(j->e)->dead_letter, why, (unsigned long long)j->input.id,
 	    (int)j->topic->len, (char *)j->topic->name);
 	try_later(j);
@@ -284,8 +286,8 @@ on_retained(void *arg, enum bk_status status,
 
 /* Make sure that the dead-letter topic has a subscription, and then publish the
  * message there. Without a subscription the hub may discard the message. The
- * check runs every time, because an operator may unsubscribe while hub-sub
- * runs. */
+ * check is repeated for every message, because an operator may delete that
+ * subscription while hub-sub runs. */
 static void
 start_dead_letter(struct job *j)
 {
@@ -317,7 +319,7 @@ static void
 log_failure(struct job *j, const char *what, int number)
 {
 	bk_log_ratelimited(&j->e->failures, bk_clock_now(), BK_LOG_WARNING,
-	    "%.*s: message %llu: %s: %s %d; retrying in %.1f s",
+	    "%.*s: message %llu: command %s: %s %d; retrying in %.1f s",
 	    (int)j->topic->len, (char *)j->topic->name,
 	    (unsigned long long)j->input.id, options_of(j->e)->command[0], what,
 	    number, (double)j->pause / (double)BK_SECOND);

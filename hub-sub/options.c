@@ -219,9 +219,10 @@ parse_where(struct options *o)
 			    given.where.values[i]);
 		if (looks_mistyped(given.where.values[i]))
 			bk_log(BK_LOG_WARNING,
-			    "option --where: '%s' is matched literally, "
-			    "including blanks, quotes and commas; "
-			    "other messages are skipped",
+			    "option --where: '%s' may be mistyped: it is "
+			    "matched literally, with its blanks, quotes "
+			    "and commas, so messages without exactly "
+			    "this header are skipped",
 			    given.where.values[i]);
 	}
 	p->filter = bk_text_bytes(BK_HUB_FILTER);
@@ -300,9 +301,9 @@ parse_command(struct options *o)
 		o->count = 1;
 }
 
-/* Set the preferences that the hub stores with the subscription. With a
- * command, the default window is twice the number of jobs, so that the next
- * message is fetched while the command runs. */
+/* Set the preferences that the hub stores with the subscription. If a command
+ * is given, the default limit on unacknowledged messages is twice --jobs, so
+ * that the next message is fetched while the command runs. */
 static void
 parse_prefs(struct options *o)
 {

@@ -1,11 +1,11 @@
 /*
- * output.c - the sink that writes messages to standard output.
+ * output.c - writes messages to standard output.
  *
  * Depending on --ack, a message is acknowledged when its last byte has been
- * written, read or synced, or when its id comes back (ack_fd.h).
- *
- * The kernel does not signal that a pipe has been read. The amount of unread
- * data is therefore polled after each write, and then at growing intervals.
+ * written, read or synced, or when the consumer writes its id to a descriptor
+ * (see ack_fd.h). The kernel does not signal that a pipe has been read. The
+ * amount of unread data is therefore polled after each write, and then at
+ * growing intervals.
  */
 #include "base/log.h"
 #include "base/ring.h"
@@ -42,11 +42,14 @@ struct output {
 	struct bk_async_stdout *stream;
 	/* reads the acknowledged ids; NULL without --ack fd:N */
 	struct ack_fd *acks;
-	/* Ring buffer of the unacknowledged messages. With ACK_FD, a message
-	 * leaves the ring as soon as it is written. */
+	/* Ring buffer of the unacknowledged messages. With --ack fd:N, a
+	 * message leaves the ring as soon as it is written, because ack_fd.c
+	 * tracks it from then on. */
 	struct pending_message *ring;
-	size_t first, count, cap; /* cap is a power of two, or 0 */
-	uint64_t put;             /* total bytes queued for output */
+	/* index of the oldest message, number of messages, and size of the ring
+	 * (a power of two, or 0) */
+	size_t first, count, cap;
+	uint64_t put; /* total bytes queued for output */
 	/* number of messages that were discarded before they were written */
 	size_t withdrawn;
 	struct bk_timer *poll_timer;
@@ -54,7 +57,8 @@ struct output {
 	struct topics full; /* topics paused until the output drains */
 	bool failed;        /* true after an error; output has stopped */
 	bool finishing, finished;
-	int64_t give_up; /* deadline for finishing, in monotonic ns */
+	/* when shutdown stops waiting for the consumer, in monotonic ns */
+	int64_t give_up;
 };
 
 static struct run *
@@ -261,8 +265,9 @@ on_failed(void *arg, int error)
 	if (o->ack == ACK_READ && bk_async_stdout_was_reset(o->stream) &&
 	    bk_async_stdout_consumed(o->stream) > 0 && output_is_remote())
 		bk_log(BK_LOG_ERROR,
-		    "standard output: connection reset; the peer may not have "
-		    "read all acknowledged messages; use --ack=fd:N");
+		    "standard output: connection reset; the peer may not "
+		    "have read all acknowledged messages; use --ack=fd:N "
+		    "to let the peer confirm each message");
 	if (o->acks != NULL)
 		ack_fd_drain(o->acks);
 	o->failed = true;
@@ -293,8 +298,8 @@ on_acks(void *arg)
 
 	if (ack_fd_ended(o->acks) && awaits_ids(o)) {
 		bk_log(BK_LOG_ERROR,
-		    "descriptor %d: closed before all ids were returned; "
-		    "messages not acknowledged: %zu",
+		    "--ack descriptor %d: closed before all message ids "
+		    "were returned; messages not acknowledged: %zu",
 		    run_of(o)->o->ack_fd, ack_fd_pending(o->acks));
 		o->failed = true;
 		run_end(run_of(o), EX_TEMPFAIL);

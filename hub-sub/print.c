@@ -1,4 +1,4 @@
-/* print.c - supplies the format tokens and JSON members of a message. */
+/* print.c - formats a message for output, by a format string or as JSON. */
 #include "hub-sub/print.h"
 
 #include "tool/format/headers.h"

@@ -137,9 +137,11 @@ run_end(struct run *r, int status)
 		finish(r, r->exit == 0);
 }
 
-/* Begin an early shutdown, which drops the messages whose processing has not
- * started. If hub-sub is already shutting down because --count was reached,
- * that shutdown becomes an early one too. */
+/*
+ * Shut down without processing the messages that are still waiting. This also
+ * discards the waiting messages if a shutdown is already in progress because
+ * --count was reached.
+ */
 static void
 interrupt(struct run_state *w)
 {
@@ -296,8 +298,8 @@ make_names(struct run_state *w)
 }
 
 /* Supply the numbers for the progress display. A total is shown only while
- * hub-sub reads the messages that were waiting when it subscribed. After that,
- * the number of messages to come is unknown. */
+ * hub-sub reads the backlog that existed when it subscribed. After that, the
+ * number of messages to come is unknown. */
 static void
 get_progress(void *arg, struct bk_progress_state *now)
 {

@@ -39,13 +39,16 @@ struct topic {
 	/* true if delivery must start after the id in `seen` */
 	bool positioned;
 	unsigned busy; /* number of messages whose command has yet to succeed */
-	uint64_t seen; /* last message id accepted or filtered out */
-	uint64_t last; /* last id to print, for --peek */
+	/* id of the last message that was accepted for processing or skipped by
+	 * the filter */
+	uint64_t seen;
+	uint64_t last;   /* last id to print, for --peek */
 	uint8_t *filter; /* the subscription's filter, for --peek */
 	size_t filter_len;
 	/* tracks the unfinished messages, which may finish in any order */
 	struct ack_tracker *tracker;
-	/* true once ack_fd.c has added the topic to its lookup table */
+	/* true once the topic is in the table that ack_fd.c uses to find topics
+	 * by name */
 	bool named;
 	size_t len;
 	uint8_t name[];
@@ -61,14 +64,16 @@ topic_name(const struct topic *t)
 /* The operations of a sink, which is the destination of the messages. */
 struct sink_ops {
 	/* Accept a message, which is valid only during the call. Return false
-	 * to pause the topic until the sink calls topic_resume(). */
+	 * to pause delivery from this topic; call topic_resume() later to
+	 * continue. */
 	bool (*take)(struct sink *s, struct topic *t,
 	    const struct bk_hub_response *delivery);
 	/*
-	 * Tell the sink that no more messages will arrive. The sink calls
-	 * run_finished() once no message is pending. If `all` is true, the sink
-	 * completes every accepted message, however long that takes. If hub-sub
-	 * is interrupted meanwhile, finish() is called again with `all` false.
+	 * Report that no more messages will arrive. The implementation must
+	 * call run_finished() once no message is pending. If `all` is true, it
+	 * must first process every message that it has accepted, however long
+	 * that takes. If hub-sub is interrupted meanwhile, finish() is called
+	 * again with `all` false.
 	 */
 	void (*finish)(struct sink *s, bool all);
 	void (*free)(struct sink *s);
@@ -108,14 +113,14 @@ int run_topics(const struct options *o);
 /* Acknowledge all messages of a topic up to and including id. */
 void topic_consume(struct topic *t, uint64_t id);
 void topic_resume(struct topic *t);
-/* Shut down hub-sub with this exit status, after the pending messages are
- * finished or dropped. */
+/* Shut down hub-sub with this exit status, once the pending messages have been
+ * processed or discarded. */
 void run_end(struct run *r, int status);
 /* Call this when the consumer has closed the output. hub-sub sends its last
  * acknowledgements to the hubs and then terminates with SIGPIPE. */
 void run_output_closed(struct run *r);
-/* A sink calls this after finish(), once no message is pending. The
- * subscriptions are then closed. */
+/* Start closing the subscriptions. output.c or exec.c calls this during
+ * shutdown, once it has no pending messages left. */
 void run_finished(struct run *r);
 /* Handle the result of a publish to the dead-letter topic. */
 void exec_published(void *arg, void *tag, enum bk_status status, uint64_t id);

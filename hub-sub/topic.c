@@ -258,8 +258,8 @@ on_ready(void *arg, enum bk_status status,
 }
 
 /* Decrypt a message. On failure, shut down hub-sub and return false. The
- * message stays unacknowledged until a later run has the right key or skips the
- * message with --seek. */
+ * message then stays unacknowledged until the user runs hub-sub with the right
+ * key, or skips the message with --seek. */
 static bool
 decrypt(struct topic *t, struct bk_hub_message *m)
 {

@@ -11,16 +11,16 @@
 struct topic *topic_new(struct run *r, struct bk_bytes name);
 void topic_free(struct topic *t);
 
-/* Send the topic's first request to a hub. run_topic_started() is called after
- * the first response, and run_topic_ended() when nothing is left to do for the
- * topic. */
+/* Send the topic's first request to a hub. This module then calls
+ * run_topic_started() when the first response arrives, and run_topic_ended()
+ * when it has finished with the topic. */
 void topic_begin(struct topic *t);
 /* Stop delivery and have the hub store the acknowledgements. Return true if
  * run_closed() will be called with the result, or false if there is no
  * subscription to close. */
 bool topic_close(struct topic *t);
 
-/* Functions of run.c that topics call. */
+/* The functions below are defined in run.c and called by topic.c. */
 void run_topic_started(struct topic *t);
 /* Report that a topic has ended, with an exit status or 0. */
 void run_topic_ended(struct run *r, int status);

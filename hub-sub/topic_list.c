@@ -95,8 +95,9 @@ parse_line(struct topic_list *l, char *line, struct bk_bytes *topic)
 	if (name == line && (*name == '#' || strstr(name, " #") != NULL) &&
 	    ++l->suspects <= SUSPECTS_NAMED) {
 		bk_log(BK_LOG_WARNING,
-		    "%s:%u: '%s' is read as a topic; quote it, or put a "
-		    "space after # to start a comment",
+		    "%s:%u: '%s' is read as a topic name; if you meant a "
+		    "comment, put a space after #; otherwise quote the "
+		    "name",
 		    file_name(l), l->text.number, name);
 	}
 	return (LIST_TOPIC);

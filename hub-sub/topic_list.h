@@ -18,8 +18,8 @@ enum list_result {
 	LIST_BAD, /* an error was reported; no more topics follow */
 };
 
-/* Create the iterator. ready() is called when more input arrives after
- * LIST_WAIT. Return NULL if out of memory. */
+/* Create the iterator. If topic_list_next() returns LIST_WAIT, ready() is
+ * called once more input arrives. Return NULL if out of memory. */
 struct topic_list *topic_list_new(const struct options *o, struct bk_loop *loop,
     void (*ready)(void *arg), void *arg);
 void topic_list_free(struct topic_list *l);

@@ -34,15 +34,16 @@ uint64_t bk_quorum_write_set(const struct bk_quorum *q, int64_t entry_id);
  * entry, form an ack quorum. */
 bool bk_quorum_acked(const struct bk_quorum *q, uint64_t positions);
 /* Return whether every possible ack quorum includes a bookie from the bit mask
- * `known`. Once such a set of bookies is fenced, the writer cannot get another
- * entry acknowledged. */
+ * `known`. If so, fencing the bookies in `known` is enough to stop the writer
+ * from getting another entry acknowledged. */
 bool bk_quorum_covered(const struct bk_quorum *q, uint64_t known);
 
 /* What ledger recovery concludes from its reads of one entry. */
 enum bk_verdict {
 	BK_VERDICT_PENDING, /* more responses are needed */
 	BK_VERDICT_PRESENT, /* a replica returned the entry */
-	/* so many replicas lack the entry that it was never acknowledged */
+	/* so many replicas lack the entry that it cannot have been
+	 * acknowledged */
 	BK_VERDICT_ABSENT,
 	BK_VERDICT_UNDECIDED /* all replicas responded, but too many failed */
 };

@@ -58,9 +58,10 @@ struct bk_pipeline_member {
 	uint64_t probe;
 	/* true once the writer has reported this bookie's failure */
 	bool reported;
-	/* When the newest connection to this bookie was established. The
-	 * bookie's responses count only after a later metadata read shows that
-	 * the ledger is still open; see bk_pipeline_verified(). */
+	/* When the newest connection to this bookie was established. Responses
+	 * on that connection count towards an ack quorum only after a later
+	 * metadata read shows that the ledger is still open; see
+	 * bk_pipeline_verified(). */
 	int64_t connected_at;
 };
 
@@ -92,11 +93,11 @@ struct bk_pipeline_events {
 	 * bookie is down. */
 	void (*tick)(void *arg);
 	/*
-	 * Called when a bookie responds on a new connection. A different,
-	 * unfenced bookie may have taken over the address. The bookie's
-	 * responses therefore do not count towards an ack quorum until
-	 * bk_pipeline_verified() is called. If this callback is NULL, they
-	 * count immediately.
+	 * Called when a bookie responds on a new connection. A different bookie
+	 * may have taken over the address, and would accept adds even if the
+	 * ledger has been fenced. Responses on that connection therefore do not
+	 * count towards an ack quorum until bk_pipeline_verified() is called.
+	 * If this callback is NULL, they count immediately.
 	 */
 	void (*unverified)(void *arg);
 };
@@ -120,8 +121,8 @@ struct bk_pipeline {
 	uint64_t *write_sets;
 	uint64_t down;      /* bit mask of failed bookies */
 	uint64_t replacing; /* bit mask of bookies being replaced */
-	/* bit mask of bookies whose responses do not count until
-	 * bk_pipeline_verified() */
+	/* bit mask of the bookies on new connections; their responses do not
+	 * count towards an ack quorum until bk_pipeline_verified() */
 	uint64_t unverified;
 	int64_t verified_at;
 
@@ -136,13 +137,15 @@ struct bk_pipeline {
 	size_t kept_bytes;
 	int64_t acked_payload; /* payload bytes acknowledged so far */
 
-	/* True while too few bookies work to form an ack quorum. The entry
-	 * starving_head has been blocked since the tick starving_since. */
+	/* True while too few bookies are up to form an ack quorum. In that
+	 * case, `starving_head` is the id of the entry that cannot be
+	 * acknowledged, and `starving_since` is the tick at which it began to
+	 * wait. */
 	bool starving;
 	uint32_t starving_since;
 	int64_t starving_head;
-	/* true once candidates.need() has been called; requested_at is the tick
-	 * of the last call */
+	/* true once the application has been asked to restart bookies;
+	 * requested_at is the tick of the last such request */
 	bool requested;
 	uint32_t requested_at;
 
@@ -157,7 +160,8 @@ struct bk_pipeline_config {
 	struct bk_client *c;
 	int64_t ledger_id;
 	struct bk_quorum quorum;
-	unsigned flags;       /* ADD flags besides BK_REQ_KEY */
+	/* flags for each ADD request; BK_REQ_KEY is always added */
+	unsigned flags;
 	const uint8_t *key;   /* master key, BK_KEY_SIZE bytes */
 	int64_t first;        /* id of the first entry */
 	char *const *bookies; /* bookie ids of the ensemble; copied */
@@ -211,9 +215,9 @@ void bk_pipeline_retry(struct bk_pipeline *p);
 /* Return whether some pending entry cannot reach its ack quorum, because too
  * many bookies are down or being replaced. */
 bool bk_pipeline_blocked(const struct bk_pipeline *p);
-/* Return whether the pipeline has been blocked for replace_timeout because too
- * few bookies work. The timeout restarts whenever an entry is acknowledged.
- * Call this from every tick() callback. */
+/* Return whether too few bookies have been up to form an ack quorum, for at
+ * least replace_timeout. The timeout restarts whenever an entry is
+ * acknowledged. Call this from every tick() callback. */
 bool bk_pipeline_starved(struct bk_pipeline *p);
 
 /* Fill `ids` with the bookie ids of the ensemble, replacing as many failed
@@ -223,8 +227,9 @@ bool bk_pipeline_starved(struct bk_pipeline *p);
 uint64_t bk_pipeline_choose_spares(const struct bk_pipeline *p,
     const char **ids);
 
-/* Ask the program to start local bookies, by calling candidates.need() at most
- * once a second. Use this when a bookie has failed and there is no spare. */
+/* Ask the application to restart the bookies of a local cluster, by calling its
+ * need() callback at most once a second. Use this when a bookie has failed and
+ * no other bookie can replace it. */
 void bk_pipeline_request_bookies(struct bk_pipeline *p);
 
 static inline size_t

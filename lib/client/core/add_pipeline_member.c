@@ -81,9 +81,9 @@ bk_pipeline_cancel(struct bk_pipeline_member *m, int64_t from, int64_t to)
 	}
 }
 
-/* Record that a bookie stored an entry. This matters even if enough other
- * bookies have stored the entry, because their responses are discarded if they
- * are replaced. */
+/* Record that a bookie stored an entry. Do so even if the entry already has an
+ * ack quorum. A bookie of that quorum may yet be replaced, and its copy then no
+ * longer counts. */
 static void
 handle_stored(struct bk_pipeline_member *m, struct bk_pipeline_slot *s,
     int64_t entry_id)
@@ -116,9 +116,10 @@ handle_error(struct bk_pipeline_member *m, int64_t entry_id,
 		bk_pipeline_member_failed(m, status);
 }
 
-/* If the response came on a new connection, stop counting this bookie's
- * responses until the ledger is confirmed to be still open. A different,
- * unfenced bookie may have taken over the address. */
+/* If the response came on a new connection, do not count this bookie towards
+ * ack quorums until the metadata confirms that the ledger is still open. A
+ * different bookie may have taken over the address, and would accept adds even
+ * if the ledger has been fenced. */
 static void
 check_connection(struct bk_pipeline_member *m, const struct bk_response *resp)
 {

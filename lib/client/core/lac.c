@@ -32,8 +32,8 @@ struct bk_lac_query {
 	bk_lac_cb *cb; /* NULL once the result has been reported */
 	void *arg;
 	uint64_t known;
-	/* bit mask of the unregistered or damaged bookies whose failure is
-	 * treated as "no entries" */
+	/* bit mask of the unregistered or damaged bookies that are assumed to
+	 * have no entries */
 	uint64_t given_up;
 	int responded;
 	enum bk_status why;

@@ -23,10 +23,13 @@
 /* Return whether the ledger's metadata was restored from a backup and the
  * ledger has yet to be closed. */
 bool bk_is_restored_open(const struct bk_ledger_meta *m);
-/* Return whether a ledger that was restored from a backup may have lost all its
+/*
+ * Return whether a ledger that was restored from a backup may have lost all its
  * entries. That is suspected if the ledger is closed and empty, and its
- * metadata records no loss. Such a ledger was either never written, or was
- * deleted and garbage-collected after the backup. */
+ * metadata records no loss. Such a ledger may never have been written. It may
+ * also have been deleted after the backup, so that the bookies discarded its
+ * entries.
+ */
 bool bk_lost_is_suspected(const struct bk_ledger_meta *m);
 
 /* Add the entries that the ledger metadata records as lost to the set `lost`.

@@ -40,8 +40,9 @@ bk_placement_mark_failed(struct bk_client *c, const char *id)
 			if (c->failures[i].since < s->since)
 				s = &c->failures[i];
 	}
-	/* strlcpy() may truncate a very long bookie id. The only effect is that
-	 * this failed bookie may be chosen again. */
+	/* strlcpy() may truncate a very long bookie id. The id then never
+	 * matches, and the only effect is that this failed bookie may be chosen
+	 * again. */
 	(void)strlcpy(s->id, id, sizeof(s->id));
 	s->since = bk_now(c->env);
 }
@@ -103,9 +104,10 @@ choose_in_new_rack(struct bk_client *c, const char *const *fit, size_t nfit,
 	int step;
 
 	for (step = 0; step < 3; step++) {
-		/* Relax the rack rule in steps. Step 0 avoids the rack of every
-		 * bookie in `members`. Step 1 avoids only the rack of the last
-		 * of those bookies. Step 2 accepts any rack. */
+		/* Try three times, accepting more racks each time. Step 0
+		 * avoids the rack of every bookie in `members`. Step 1 avoids
+		 * only the rack of the last of those bookies. Step 2 accepts
+		 * any rack. */
 		size_t from = step == 0 ? 0 : last;
 
 		for (i = n = 0; i < nfit; i++)

@@ -18,9 +18,9 @@
 /*
  * Choose up to `n` distinct writable bookies that are not in `exclude`. Store
  * their ids in `out` and return their number. The ids are valid until control
- * returns to the event loop. If `spare` is true, a bookie that failed in the
- * last second is never chosen, so that two dead bookies do not keep replacing
- * each other.
+ * returns to the event loop. Pass true for `spare` when replacing a failed
+ * bookie. Bookies that failed in the last second are then skipped, so that two
+ * dead bookies do not keep replacing each other.
  */
 size_t bk_placement_choose(struct bk_client *c, const char *const *exclude,
     size_t nexclude, size_t n, bool spare, const char **out);

@@ -45,8 +45,9 @@ bk_hub_set_response_error(struct bk_hub_link *link,
 	bk_hub_set_error(link->hub, link,
 	    n > 0 ? text : "the request was refused without a reason");
 	/* BK_HUB_UNEXPECTED means that the hub cannot open the topic's shard.
-	 * The user should see this reason even after an earlier outage warning.
-	 * Clearing `troubled` allows a second warning. */
+	 * The user should see this reason even if an outage was already
+	 * reported. Only one warning is given while `troubled` is set, so clear
+	 * that flag. */
 	if (r->code == BK_HUB_UNEXPECTED && !link->hub->explained) {
 		link->hub->explained = true;
 		link->hub->troubled = false;
@@ -116,9 +117,9 @@ check_route(struct bk_hub_route *r, void *arg)
 		return;
 	scan->waits = true;
 	if (r->queue == &r->hub->throttled)
-		/* The client has too many SUBSCRIBE requests in flight and is
-		 * delaying these ones. That is not the hub's fault, so restart
-		 * their timeout. */
+		/* The client itself is holding back this route's requests,
+		 * because too many SUBSCRIBE requests are in flight. The delay
+		 * is not the hub's fault, so restart the timeout. */
 		r->since = scan->now;
 	if (scan->now - r->since > timeout)
 		bk_hub_route_set_queue(r, &scan->expired);
@@ -143,9 +144,10 @@ request_hub(struct bk_hub *h, int64_t now)
 	h->events.need(h->arg);
 }
 
-/* Call outage() when the hubs stop responding, and again when they recover. A
- * lack of stalled requests does not prove recovery, because they may have timed
- * out. A hub must therefore be connected too. */
+/* Call outage() when the hubs stop responding, and again when they recover.
+ * They count as recovered only if no request is stalled and a hub is connected.
+ * The first condition alone is not enough, because the stalled requests may
+ * simply have timed out. */
 static void
 report_outage(struct bk_hub *h, bool stuck)
 {

@@ -143,8 +143,8 @@ struct bk_hub_sub *bk_hub_subscribe(struct bk_hub *h,
     const struct bk_hub_sub_events *events, void *arg);
 void bk_hub_sub_resume(struct bk_hub_sub *s);
 /* Subscribe again. To keep reconnecting, call this when the ended() callback
- * reports EUNREACHABLE. If you called bk_hub_sub_resume() shortly before the
- * error, call it again too, because the error may have cancelled it. */
+ * reports EUNREACHABLE. That error can cancel a recent bk_hub_sub_resume(), so
+ * repeat any such call as well. */
 void bk_hub_sub_retry(struct bk_hub_sub *s);
 /* Acknowledge all messages up to and including id. The client sends one CONSUME
  * per loop iteration, and sends it again after a reconnect. */
@@ -162,10 +162,13 @@ void bk_hub_sub_free(struct bk_hub_sub *s);
  * EUNREACHABLE. Return 0, or -1 with errno. */
 int bk_hub_unsubscribe(struct bk_hub *h, struct bk_bytes topic,
     struct bk_bytes subscriber, bk_hub_done_cb *cb, void *arg);
-/* Make sure that a topic retains its messages until they are consumed. If no
- * existing subscription retains them, create one named `subscriber`. A client
- * without permission to subscribe still succeeds if the topic has a retention
- * policy. cb gets BK_OK or the error. Return 0, or -1 with errno. */
+/*
+ * Make sure that a topic retains its messages until they are consumed. If no
+ * existing subscription retains them, create a subscription named `subscriber`.
+ * If the topic has a retention policy, the call succeeds even without
+ * permission to subscribe. cb gets BK_OK or the error. Return 0, or -1 with
+ * errno.
+ */
 int bk_hub_retain(struct bk_hub *h, struct bk_bytes topic,
     struct bk_bytes subscriber, bk_hub_done_cb *cb, void *arg);
 /* Send an administrative query. BK_QUERY_TOPIC and BK_QUERY_SET_RETENTION go to

@@ -179,9 +179,9 @@ handle_refusal(struct bk_hub_call *c, const struct bk_hub_response *r)
 	if (r->code == BK_HUB_REDIRECT) {
 		bk_hub_redirected(route, c->link, r);
 	} else {
-		/* Remember that the refused request may still have taken
-		 * effect. The exception is BK_HUB_UNEXPECTED from hub-relay:
-		 * the hub could not open the topic's shard, so it changed
+		/* Remember that the request may have taken effect despite the
+		 * error. The exception is BK_HUB_UNEXPECTED from hub-relay: the
+		 * hub could not open the topic's shard, so it changed
 		 * nothing. */
 		if (r->code != BK_HUB_UNEXPECTED ||
 		    route->hub->region != BK_REGION_NATIVE)

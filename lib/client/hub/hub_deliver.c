@@ -35,8 +35,9 @@ defer(struct bk_hub_sub *s)
 	s->is_deferred = true;
 	TAILQ_INSERT_TAIL(&h->deferred, s, deferred_entry);
 	h->ndeferred++;
-	/* If bk_loop_later() runs out of memory, the subscription stays queued.
-	 * The next call of this function schedules run_deferred() instead. */
+	/* If bk_loop_later() runs out of memory, the subscription stays queued,
+	 * and the next call of this function tries again to schedule
+	 * run_deferred(). */
 	if (!h->deferred_scheduled &&
 	    bk_loop_later(h->loop, run_deferred, h) == 0)
 		h->deferred_scheduled = true;
@@ -251,9 +252,9 @@ bk_hub_sub_schedule_consume(struct bk_hub_sub *s)
 void
 bk_hub_consume(struct bk_hub_sub *s, uint64_t id)
 {
-	/* Ignore an id that is already acknowledged or is above the last id
-	 * received. The latter was delivered before the hubs' data was restored
-	 * or wiped, and may now belong to a new message. */
+	/* Ignore an id that is already acknowledged. Also ignore an id above
+	 * the last one received. Such an id dates from before the hubs' data
+	 * was restored or erased, and may now belong to a new message. */
 	if (id <= s->consumed || id > s->seen || s->state == BK_SUB_ENDED)
 		return;
 	s->consumed = id;

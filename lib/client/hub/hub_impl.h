@@ -36,8 +36,9 @@ TAILQ_HEAD(bk_hub_links, bk_hub_link);
 enum bk_hub_kind {
 	BK_CALL_NONE, /* not in use */
 	BK_CALL_PUBLISH,
-	/* A SUBSCRIBE request. Unlike other requests it is not in a route's
-	 * queue; its struct bk_hub_sub is queued there instead. */
+	/* A SUBSCRIBE request. Other requests wait in a queue until they are
+	 * sent, but for this kind the subscription (struct bk_hub_sub) is
+	 * queued instead. */
 	BK_CALL_SUBSCRIBE,
 	/* asks which hub owns each shard; sent directly, without a route */
 	BK_CALL_OWNERS,
@@ -96,8 +97,8 @@ struct bk_hub_sub {
 	struct bk_hub_call *call;
 	union {
 		const struct bk_hub_sub_events *events;
-		/* the callback passed to bk_hub_sub_close(); `events` is unused
-		 * from then on */
+		/* the callback passed to bk_hub_sub_close(); it replaces
+		 * `events` once the subscription is closing */
 		bk_hub_done_cb *closed;
 	};
 	void *arg;
@@ -146,13 +147,15 @@ struct bk_hub_route {
 	struct bk_hub_subs queued;
 	struct bk_hub_subs active;
 	TAILQ_ENTRY(bk_hub_route) waits;
-	/* the list of paused routes that this route is in, or NULL */
+	/* while sending is paused, the list that this struct is in; otherwise
+	 * NULL */
 	struct bk_hub_routes *queue;
 	int64_t due; /* end of the backoff */
 	/* The remaining fields are used only with Java hubs. */
 	unsigned redirects;         /* consecutive redirects */
 	struct bk_hub_link *target; /* target of a pending redirect */
-	struct bk_hub_link *tried;  /* hub that sent the redirect */
+	/* hub that last redirected these requests to another hub */
+	struct bk_hub_link *tried;
 	size_t topic_len;
 	uint8_t topic[];
 };
@@ -240,7 +243,8 @@ struct bk_hub {
 	uint8_t region_key[BK_HUB_KEY];
 	uint32_t nshards;
 	struct bk_hub_route **shards;
-	struct bk_hub_table topics; /* routes by topic, with Java hubs */
+	/* request queues by topic; used only with Java hubs */
+	struct bk_hub_table topics;
 	/* holds all requests until the client knows whether the hubs are
 	 * hub-relay or Java hubs */
 	struct bk_hub_route *start;
@@ -262,8 +266,8 @@ struct bk_hub {
 	int64_t timer_due;
 	int64_t tick_due; /* time of the next check for request timeouts */
 	struct bk_hub_routes paused[BK_HUB_BACKOFF_LEVELS];
-	/* Routes that wait because BK_HUB_SUBSCRIBES_MAX SUBSCRIBE requests are
-	 * already in flight. */
+	/* Request queues that are paused because the number of SUBSCRIBE
+	 * requests in flight has reached BK_HUB_SUBSCRIBES_MAX. */
 	struct bk_hub_routes throttled;
 	bool troubled;
 	/* when the application's need() callback was last called */
@@ -318,8 +322,8 @@ int bk_hub_publish_number(struct bk_hub *h, struct bk_hub_call *c,
     uint64_t hash);
 /* Choose a new producer id and restart all sequence numbers. */
 void bk_hub_publish_reset(struct bk_hub *h);
-/* Free a finished publish and run the published() callback. The publish must
- * already have been removed from its route. */
+/* Free a completed publish request and run the published() callback. The
+ * request must already have been removed from its queue. */
 void bk_hub_published(struct bk_hub *h, struct bk_hub_call *c,
     enum bk_status status, uint64_t id);
 /* Run the writable() callback if a publish got EAGAIN and a quarter of the
@@ -348,28 +352,30 @@ void bk_hub_route_add(struct bk_hub_route *r, struct bk_hub_call *c);
 void bk_hub_route_send(struct bk_hub_route *r);
 /* Remove a completed or failed request from its route's queue. */
 void bk_hub_route_remove(struct bk_hub_call *c);
-/* Restart the route's timeout, because a request has got a response that needs
- * no retry. */
+/* Restart the timeout of the request queue `r`, because one of its requests has
+ * received a final response. */
 void bk_hub_route_progressed(struct bk_hub_route *r);
-/* Pause the route because the hub refused the request `c`, and resend after a
- * backoff. `c` is NULL for a refused SUBSCRIBE. */
+/* Pause the request queue `r` because the hub refused the request `c`. The
+ * pending requests are resent after a backoff. `c` is NULL if the refused
+ * request was a SUBSCRIBE. */
 void bk_hub_route_refused(struct bk_hub_route *r, struct bk_hub_call *c);
 /* End a route's backoff and resend its pending requests. */
 void bk_hub_route_resume(struct bk_hub_route *r);
 /* Send a route's requests over `link` from now on, after a reconnect or a move
  * to another hub. Resend the pending requests and subscribe again. */
 void bk_hub_route_set_owner(struct bk_hub_route *r, struct bk_hub_link *link);
-/* Set the connection that a route uses, without resending anything. */
+/* Set the connection for the request queue `r`, without resending anything. */
 void bk_hub_route_link(struct bk_hub_route *r, struct bk_hub_link *link);
 /* Fail all pending requests of a route, and the subscriptions that are waiting
  * to send SUBSCRIBE. */
 void bk_hub_route_fail(struct bk_hub_route *r);
-/* Move a route to the list `queue`, such as a list of routes in backoff. If
- * `queue` is NULL, only remove the route from its current list. */
+/* Move the request queue `r` to the list `queue`, for example the list of those
+ * in backoff. If `queue` is NULL, only remove `r` from its current list. */
 void bk_hub_route_set_queue(struct bk_hub_route *r,
     struct bk_hub_routes *queue);
-/* Resume the routes that were held back by BK_HUB_SUBSCRIBES_MAX, once at most
- * half that many SUBSCRIBE requests are in flight. */
+/* Resume the request queues that were paused because BK_HUB_SUBSCRIBES_MAX
+ * SUBSCRIBE requests were in flight. Do nothing until at most half that many
+ * remain. */
 void bk_hub_route_unthrottle(struct bk_hub *h);
 
 /* hub_region.c */
@@ -379,11 +385,12 @@ void bk_hub_route_unthrottle(struct bk_hub *h);
 struct bk_hub_route *bk_hub_route_of(struct bk_hub *h, struct bk_bytes topic,
     uint64_t *hash);
 typedef void bk_hub_route_fn(struct bk_hub_route *r, void *arg);
-/* Call fn for every route. fn must not create a route for a new topic. */
+/* Call fn for every route (request queue). fn must not create a route for a new
+ * topic. */
 void bk_hub_each_route(struct bk_hub *h, bk_hub_route_fn *fn, void *arg);
-/* Create one route per shard of the hub-relay region that `o` describes, and
- * move all pending requests and subscriptions to those routes. Return 0, or -1
- * if out of memory. */
+/* Create one request queue for each hub-relay shard that `o` lists, and move
+ * all pending requests and subscriptions to those queues. Return 0, or -1 if
+ * out of memory. */
 int bk_hub_region_ours(struct bk_hub *h, const struct bk_hub_owners *o);
 void bk_hub_region_java(struct bk_hub *h);
 void bk_hub_region_fini(struct bk_hub *h);
@@ -404,9 +411,9 @@ struct bk_hub_route *bk_hub_topic_route(struct bk_hub *h,
 /* Record that a hub redirected a request of this route to another hub. */
 void bk_hub_redirected(struct bk_hub_route *r, struct bk_hub_link *from,
     const struct bk_hub_response *response);
-/* Move a route to the hub named in its last redirect. The route must have no
- * request in flight. Return false if there is no valid target or there were too
- * many redirects in a row. */
+/* Point the request queue `r` at the hub that the last redirect named. None of
+ * its requests may be in flight. Return false if there is no valid target or
+ * there were too many redirects in a row. */
 bool bk_hub_redirect_follow(struct bk_hub_route *r);
 /* After a redirect, set the shouldClaim and triedServers fields of a request,
  * as Apache's clients do. */
@@ -416,9 +423,9 @@ void bk_hub_redirect_annotate(const struct bk_hub_route *r,
 /* hub_link.c */
 /* Find or create the link to an address. Return NULL if out of memory. */
 struct bk_hub_link *bk_hub_link_get(struct bk_hub *h, struct bk_bytes address);
-/* Return the connection to use for `address`. The hub connected through `from`
- * has reported that this address is its own. If there is no connection to
- * `address` yet, `from` is used, which avoids a second connection to the same
+/* Return the connection to use for `address`, which the hub at the other end of
+ * `from` has reported as its own address. If there is no connection to
+ * `address` yet, return `from`, which avoids a second connection to the same
  * hub. */
 struct bk_hub_link *bk_hub_link_self(struct bk_hub_link *from,
     struct bk_bytes address);

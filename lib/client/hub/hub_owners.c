@@ -2,9 +2,9 @@
  * hub_owners.c - maintains the owner map, which says which hub owns each shard.
  *
  * The client queries the map when it first connects, and after each redirect or
- * lost connection. It also queries periodically, because a hung hub causes
- * neither. A Java hub rejects the query, and the client thereby learns that it
- * is talking to Java hubs.
+ * lost connection. It also queries periodically, because a hung hub neither
+ * redirects requests nor closes its connections. A Java hub rejects the query,
+ * which tells the client that it is talking to Java hubs.
  */
 #include "client/hub/hub_impl.h"
 
@@ -115,10 +115,10 @@ schedule_next_query(struct bk_hub *h)
 		return;
 	}
 	h->owners_due = now + bk_hub_backoff(h->owners_level);
-	/* Some shard still has no working owner, so back off further. At the
-	 * longest backoff, connect to one more hub as well. The connected hubs
-	 * may be cut off from the metadata store and have outdated
-	 * information. */
+	/* Some shard still has no working owner, so wait longer before the next
+	 * query. Once the delay is at its maximum, also connect to one more
+	 * hub. The hubs asked so far may be cut off from the metadata store and
+	 * have outdated information. */
 	if (h->owners_level < LEVEL_MAX)
 		h->owners_level++;
 	else
@@ -169,8 +169,9 @@ bk_hub_owners_schedule(struct bk_hub *h)
 }
 
 /* Choose the topic to put in the query that asks which hub owns each shard. A
- * Java hub rejects that query, but first looks up the topic's owner. Using the
- * topic of a waiting request means that this lookup is not wasted. */
+ * Java hub rejects that query, but only after looking up the owner of the topic
+ * in it. Choose the topic of a waiting request, because the hub will need that
+ * topic's owner anyway. */
 static struct bk_bytes
 query_topic(const struct bk_hub *h)
 {

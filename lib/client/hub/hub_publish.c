@@ -15,8 +15,8 @@
 #include <sodium.h>
 #include <string.h>
 
-/* width of a topic's count of unacknowledged messages, which can reach
- * BK_HUB_WINDOW */
+/* number of bits for a topic's count of unacknowledged messages; the count can
+ * reach BK_HUB_WINDOW */
 #define PENDING_BITS 16
 #define PENDING_MASK ((UINT64_C(1) << PENDING_BITS) - 1)
 /* width of the random id that identifies this publisher; 56 bits fit into an

@@ -42,13 +42,13 @@ bk_hub_each_route(struct bk_hub *h, bk_hub_route_fn *fn, void *arg)
 	}
 }
 
-/* The functions below redistribute the pending requests over new routes. That
+/* The functions below redistribute the pending requests over new queues. That
  * is needed when the client learns the type of the hubs or their number of
  * shards, and when either changes. */
 
-/* Move each pending request of `from` to the route that its topic now maps to.
- * A request fails if memory runs out; its callback runs later, from the event
- * loop. */
+/* Move each pending request from the queue `from` to the queue that now serves
+ * its topic. If memory runs out, the request fails, and its callback runs later
+ * from the event loop. */
 static void
 move_calls(struct bk_hub_route *from)
 {
@@ -80,8 +80,8 @@ move_subs(struct bk_hub_route *from)
 	while ((s = TAILQ_FIRST(&from->queued)) != NULL ||
 	    (s = TAILQ_FIRST(&from->active)) != NULL) {
 		to = bk_hub_route_of(from->hub, bk_hub_sub_topic(s), &hash);
-		/* If the topic's route cannot be allocated, use the default
-		 * hub's route. */
+		/* If there is no memory for the topic's own request queue, use
+		 * the default hub's queue. */
 		bk_hub_sub_move(s, to != NULL ? to : from->hub->any);
 	}
 }

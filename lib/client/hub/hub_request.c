@@ -62,9 +62,9 @@ bk_hub_other_send(struct bk_hub_call *c, struct bk_buf *out)
 	return (bk_hub_request_encode(r, out));
 }
 
-/* Send the follow-up request of bk_hub_retain(), if one is needed. A missing
- * subscription is created. On a Java hub, a subscription that the previous
- * request attached to is closed again. Return false if nothing was sent;
+/* Send the next request for bk_hub_retain(), if one is needed. If the previous
+ * request found no subscription, create one. If it attached to a subscription
+ * on a Java hub, close that subscription. Return false if nothing was sent;
  * *status is then the final result. */
 static bool
 continue_retain(struct bk_hub *h, const struct bk_hub_call *c,

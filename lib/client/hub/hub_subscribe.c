@@ -257,8 +257,9 @@ on_notice(struct bk_hub_sub *s, const struct bk_hub_response *r)
 	}
 	if (r->last != 0 && s->state != BK_SUB_ATTACHED &&
 	    s->state != BK_SUB_ENDED)
-		/* Ignore the notice of lost messages for now. The hub sends it
-		 * again after the next SUBSCRIBE. */
+		/* The subscription is not attached, so ignore this report of
+		 * lost messages. The hub repeats the report after the next
+		 * SUBSCRIBE. */
 		return;
 	if (r->last > s->reported)
 		s->reported = r->last;

@@ -91,8 +91,9 @@ bk_hub_table_add(struct bk_hub_table *t, uint64_t hash)
 	return (insert(t, hash));
 }
 
-/* Remove an item without leaving a tombstone. An empty slot ends a linear
- * probe, so the items that it would hide are moved back to fill the gap. */
+/* Remove an item without leaving a tombstone. A lookup stops at the first empty
+ * slot, so move later items into the gap if they could otherwise no longer be
+ * found. */
 void
 bk_hub_table_remove(struct bk_hub_table *t, struct bk_hub_slot *slot)
 {

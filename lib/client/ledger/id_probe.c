@@ -15,9 +15,9 @@
 
 #include <stdlib.h>
 
-/* Interval at which the bookies' responses are checked. The wait ends at the
- * first check after any bookie has responded. A stalled bookie therefore barely
- * delays ledger creation. */
+/* Interval between checks for responses from the bookies. One response is
+ * enough to end the wait at the next check, so a stalled bookie barely delays
+ * ledger creation. */
 #define TICK (200 * BK_MS)
 #define TICKS_MAX 15
 

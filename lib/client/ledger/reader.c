@@ -119,8 +119,8 @@ bk_reader_adopt_meta(struct bk_reader *r, const struct bk_ledger_meta *m,
 		r->lac = m->last_entry;
 		return (0);
 	}
-	/* A fragment starts at the writer's LAC + 1, so all entries before the
-	 * last fragment are confirmed. */
+	/* A writer starts each new fragment just after its last confirmed
+	 * entry, so all entries before the last fragment are confirmed. */
 	bk_reader_raise_lac(r, m->fragments[m->nfragments - 1].first_entry - 1);
 	return (0);
 }

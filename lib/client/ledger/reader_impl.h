@@ -93,8 +93,8 @@ struct bk_poll {
 	bool reading_lac; /* the pending request is a READ_LAC */
 	int64_t since;    /* when the poll was sent */
 	bool later;       /* if true, the next poll waits for poll_timer */
-	/* highest LAC that the bookie has claimed; it has no digest, so it is
-	 * not trusted */
+	/* highest LAC that the bookie has reported; no digest protects this
+	 * value, so it is only a hint */
 	int64_t seen;
 	/* the bookie's authentication or access error, or BK_OK */
 	enum bk_status refusal;
@@ -180,8 +180,9 @@ void bk_fetch_start(struct bk_fetch *f, int64_t entry_id,
 /* Try the next replica if no request is pending or the pending one is slow. The
  * fetch may be in state BK_FETCH_FAILED afterwards. */
 void bk_fetch_tick(struct bk_fetch *f);
-/* Return whether the entry of a failed fetch may have moved. That is so if the
- * current metadata lists a bookie for the entry that the fetch did not try. */
+/* After a failed fetch, return whether the entry may have moved to another
+ * bookie. That is so if the current metadata lists a replica that the fetch did
+ * not try. */
 bool bk_fetch_moved(struct bk_fetch *f);
 void bk_fetch_drop(struct bk_fetch *f);
 /* Restart a fetch that is in state BK_FETCH_BACKOFF. */

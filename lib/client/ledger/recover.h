@@ -11,9 +11,9 @@
 
 #include "client/core/client.h"
 
-/* Receives the last entry id and the length of the closed ledger, whether this
- * recovery or another client closed it. After an error, last_entry is -1 and
- * `length` is 0. */
+/* Receives the closed ledger's last entry id and length. The recovery also
+ * succeeds if another client closed the ledger first. After an error,
+ * last_entry is -1 and `length` is 0. */
 typedef void bk_recover_cb(void *arg, enum bk_status status, int64_t last_entry,
     int64_t length);
 

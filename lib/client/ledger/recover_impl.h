@@ -102,8 +102,8 @@ struct bk_recovery {
 	struct bk_fragment *changed;
 	size_t nchanged;
 
-	/* number of replicas asked for the last entry, whose header has the
-	 * ledger length */
+	/* number of replicas tried so far in reading the ledger length from the
+	 * last entry */
 	int length_tried;
 	uint64_t length_ticket;
 	int64_t length_deadline;

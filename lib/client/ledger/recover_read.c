@@ -100,9 +100,9 @@ bk_recover_read_stop(struct bk_recovery *rec)
 }
 
 /* Re-encode a recovered entry before it is written back, replacing the LAC in
- * its header with the LAC that the recovery started from. Readers must not see
- * a higher LAC, because a concurrent recovery may close the ledger at an
- * earlier entry. */
+ * its header with the LAC that the recovery started from. A higher LAC would
+ * let readers read entries that a concurrent recovery may still drop by closing
+ * the ledger before them. */
 static int
 reencode_entry(struct bk_recover_fetch *f, const struct bk_entry_header *found,
     struct bk_bytes payload)
@@ -327,9 +327,9 @@ write_back_head(struct bk_recovery *rec, struct bk_recover_fetch *f)
 	rec->head++;
 }
 
-/* Return whether an entry can now be treated as absent. Enough replicas have
- * reported it missing, but the others get a short grace period to return it.
- * The first call for an entry starts that period. */
+/* Return whether to stop waiting for an entry that enough replicas have
+ * reported missing. The remaining replicas get a short grace period to return
+ * the entry. The first call for an entry starts that period. */
 static bool
 is_absence_final(struct bk_recovery *rec, const struct bk_recover_fetch *f)
 {
@@ -360,10 +360,10 @@ end_reading(struct bk_recovery *rec)
 	bk_recover_step(rec);
 }
 
-/* Handle an entry that no replica returned, but that too few replicas reported
- * missing to prove that the ledger ends here. bk_recover_lossy() skips the
- * entry if every replica is damaged or missing. Otherwise the recovery attempt
- * fails. Return true if reading continues. */
+/* Handle an entry whose existence is unknown: no replica returned it, but too
+ * few reported it missing. If the recovery accepts data loss and every replica
+ * is damaged or missing, skip the entry. Otherwise fail the recovery attempt.
+ * Return true if reading continues. */
 static bool
 skip_damaged(struct bk_recovery *rec, const struct bk_recover_fetch *f)
 {
@@ -380,10 +380,13 @@ skip_damaged(struct bk_recovery *rec, const struct bk_recover_fetch *f)
 	return (false);
 }
 
-/* Return whether to keep reading after a missing entry. A ledger restored from
- * a backup may list an outdated ensemble, so later entries may still exist.
- * Reading continues until every listed bookie has reported some entry
- * missing. */
+/*
+ * Return whether to keep reading after a missing entry. A ledger restored from
+ * a backup may list bookies that its writer later replaced. One entry can then
+ * seem missing although later entries exist on the other bookies. Reading
+ * therefore continues until every listed bookie has reported some entry
+ * missing.
+ */
 static bool
 may_be_hole(const struct bk_recovery *rec)
 {

@@ -158,10 +158,10 @@ bk_writer_adopt_meta(struct bk_writer *w, const struct bk_ledger_meta *m,
 		bk_writer_fail(w, BK_ENOMEM);
 }
 
-/* Check freshly read metadata, and fail the writer if the ledger is no longer
- * its to write. Otherwise update the writer's copy. The copy is left alone
- * during an ensemble change, whose compare-and-set reads the newer metadata
- * anyway. */
+/* Check freshly read metadata, and fail the writer if it may no longer write to
+ * the ledger. Otherwise update the writer's copy of the metadata. Skip that
+ * update during an ensemble change, because the change reads the newer metadata
+ * itself. */
 void
 bk_writer_check_meta(void *arg, enum bk_status status,
     const struct bk_ledger_meta *m, int32_t version)
@@ -202,8 +202,8 @@ pipeline_init(struct bk_writer *w, const struct bk_password *password)
 	struct bk_bytes stored = {m->password, m->password_len};
 
 	/* The caller's password is accepted even if it differs from the stored
-	 * one in text encoding or line ending. Derive the keys from the stored
-	 * password, because readers do. */
+	 * one in text encoding or line ending. Readers derive their keys from
+	 * the stored password, so the writer must use that one too. */
 	if (stored.len > 0 && bk_text_same_secret(secret, stored))
 		secret = stored;
 	bk_master_key(secret.data, secret.len, key);

@@ -175,8 +175,9 @@ choose_spares(struct bk_writer *w)
 	return (chosen);
 }
 
-/* No spare bookie is available. Report each failed bookie once through
- * replaced(), and ask the program to start local bookies. */
+/* Continue without the failed bookies, because no replacement is available.
+ * Report each one once through the replaced() callback, and ask the application
+ * to restart the bookies of a local cluster. */
 static void
 continue_without_spare(struct bk_writer *w)
 {

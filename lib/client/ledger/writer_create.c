@@ -17,7 +17,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* maximum number of generated ledger ids to try before finding an unused one */
+/* maximum number of ledger ids to try in the search for an unused one */
 #define ATTEMPTS_MAX 16
 
 struct creation {
@@ -112,10 +112,10 @@ on_probed(void *arg, enum bk_status status)
 		else
 			bk_writer_encrypt(w, cr->keyring);
 	}
-	/* Another client may have fenced the ledger since its creation began,
-	 * and bk_id_probe() connected to the bookies in that time. Make the
-	 * writer reread the metadata before it counts responses on those
-	 * connections; see writer_verify.c. */
+	/* bk_id_probe() connected to the bookies after the ledger was created,
+	 * and another client may have fenced the ledger in between. Make the
+	 * writer confirm in the metadata that the ledger is still open before
+	 * it counts responses on those connections; see writer_verify.c. */
 	if (w != NULL)
 		w->pipeline.verified_at = cr->began;
 	finish(cr, status, w);

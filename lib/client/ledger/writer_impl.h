@@ -10,10 +10,11 @@
 
 /* The state of an ensemble change; see writer_change.c. */
 struct bk_change {
-	bool running;   /* a metadata update is pending */
-	bool unknown;   /* the last update may or may not have been applied */
-	uint32_t again; /* tick at which to retry if `unknown` is true */
-	int64_t first;  /* first entry of the new fragment */
+	bool running; /* a metadata update is pending */
+	bool unknown; /* the last update may or may not have been applied */
+	/* tick at which to retry a metadata update whose outcome is unknown */
+	uint32_t again;
+	int64_t first; /* first entry of the new fragment */
 	/* id of the failed bookie at each ensemble position, or NULL where the
 	 * bookie stays */
 	char **lost;
@@ -101,8 +102,8 @@ void bk_change_fini(struct bk_writer *w);
 /* writer_verify.c */
 int bk_writer_verify_init(struct bk_writer *w);
 /* If a bookie has responded on a new connection, read the metadata to confirm
- * that the ledger is still open. Until then, that bookie's responses do not
- * count. */
+ * that the ledger is still open. Until that is confirmed, the bookie's
+ * responses do not count towards an ack quorum. */
 void bk_writer_verify(void *arg);
 
 /* writer_lac.c */

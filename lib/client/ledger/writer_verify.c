@@ -63,8 +63,9 @@ bk_writer_verify(void *arg)
 }
 
 /* Connect to the bookies before the first add. Responses on a new connection
- * count only after a metadata read confirms that the ledger is still open.
- * Connecting early spares the first add that wait. */
+ * count towards an ack quorum only after a metadata read confirms that the
+ * ledger is still open. Connecting early means that the first add need not wait
+ * for that read. */
 static void
 connect_early(void *arg)
 {

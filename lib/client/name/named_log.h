@@ -71,8 +71,9 @@ struct bk_named_log_writer *bk_named_log_writer_open(struct bk_client *c,
  * while the writer is switching to a new ledger. */
 int bk_named_log_writer_add(struct bk_named_log_writer *w, const void *payload,
     size_t len, int64_t *ledger_id, int64_t *entry_id);
-/* Wait for the pending adds, close the ledger, mark the log as ended and
- * release the lock. The caller must still free the writer. */
+/* Wait for the pending adds, close the ledger and release the lock. Also mark
+ * the named log as ended, so that readers stop waiting for more entries. The
+ * caller must still free the writer. */
 void bk_named_log_writer_close(struct bk_named_log_writer *w, bk_done_cb *cb,
     void *arg);
 void bk_named_log_writer_free(struct bk_named_log_writer *w);
@@ -127,8 +128,8 @@ struct bk_retention {
  * limit costs one per kept ledger.
  *
  * Ages are measured by the metadata store's clock, and reading that clock
- * requires a write. With dry_run, this host's clock is used instead. Do not
- * truncate the log based on a dry run.
+ * requires a write. With dry_run, this host's clock is used instead. That clock
+ * may be wrong, so do not truncate the log based on a dry run.
  */
 typedef void bk_named_log_expired_cb(void *arg, enum bk_status status,
     uint64_t position);

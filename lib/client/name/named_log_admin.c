@@ -251,10 +251,13 @@ on_lock_node_read(void *arg, enum bk_status status,
 		commit(c);
 }
 
-/* Handle a log that was marked as deleted after its name was looked up. A
- * request to delete the log goes on to delete the ledgers. The request may have
- * set the mark itself, in an attempt whose response was lost. If another client
- * set the mark, both clients delete the same ledgers, which is harmless. */
+/*
+ * Handle a named log that turns out to be marked as deleted already. A delete
+ * operation still deletes the ledgers, because it may have set the mark itself
+ * in an attempt whose response was lost. If another client set the mark, both
+ * clients delete the same ledgers, which is harmless. Any other operation
+ * fails.
+ */
 static void
 handle_deleted_chain(struct change *c)
 {
@@ -277,10 +280,10 @@ chain_read(void *arg, enum bk_status status, const struct bk_chain_snapshot *at)
 		return;
 	}
 	c->at = *at;
-	/* Only the first attempt records the position at which deleting starts.
-	 * An attempt whose response was lost may have removed ledgers from the
-	 * log's list. A retry no longer sees those ledgers, but must still
-	 * delete them. */
+	/* Keep the position of the first ledger to delete from the first
+	 * attempt. If that attempt took effect but its response was lost, a
+	 * retry no longer finds the removed ledgers in the named log's list.
+	 * The retry must still delete them. */
 	if (!c->was_read)
 		c->from = at->chain.first;
 	c->was_read = true;

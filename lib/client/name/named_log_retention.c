@@ -41,8 +41,8 @@ struct retention_scan {
 	 * read */
 	int64_t now_ms;
 	int64_t expired_ms; /* start time of the ledger at position `keep` */
-	/* For the previous ledger: the creation time of its metadata node minus
-	 * the creation time that its writer recorded. See begun_ms(). */
+	/* How long before the creation of its metadata node the previous ledger
+	 * was started, according to its writer; see begun_ms(). */
 	int64_t lag_ms;
 };
 
@@ -72,17 +72,17 @@ begin_size(struct retention_scan *scan)
 }
 
 /*
- * Return when a ledger was started, which is when the previous ledger ended.
+ * Estimate when a ledger was started, and thus when the previous ledger ended.
  *
- * created_ms is when the metadata store created the ledger's node, and
- * m->ctime_ms is the creation time that the writer recorded. The lag is how
- * much earlier the writer's time is. A ledger has a lag if it was restored from
- * a dump, or if its writer's clock was slow.
+ * There are two sources: created_ms is when the metadata store created the
+ * ledger's node, and m->ctime_ms is the creation time that the writer recorded.
+ * The writer's time is earlier if the ledger was restored from a dump, or if
+ * the writer's clock was slow. Call the difference the ledger's lag.
  *
- * The result is created_ms minus the smaller of this ledger's lag and the
- * previous ledger's lag. Restored ledgers all have a lag, so they keep their
- * age. One writer with a slow clock cannot make another writer's ledger expire
- * early.
+ * Return created_ms minus the lag of this ledger or of the previous one,
+ * whichever is smaller. After a restore, both ledgers have a lag, so the result
+ * is close to the original time. If only one writer had a slow clock, the
+ * smaller lag is near 0, so no ledger expires early.
  */
 static int64_t
 begun_ms(struct retention_scan *scan, const struct bk_ledger_meta *m,
@@ -96,9 +96,10 @@ begun_ms(struct retention_scan *scan, const struct bk_ledger_meta *m,
 	return (created_ms - MIN(previous, scan->lag_ms));
 }
 
-/* Expire all earlier ledgers if this one was started before the age cutoff.
- * Skip this ledger if its start time is in the future or before that of an
- * earlier ledger, because such a time comes from a wrong clock. */
+/* If this ledger's start time is older than the age limit, so are all entries
+ * of the earlier ledgers, so mark those ledgers as expired. Ignore a start time
+ * that is in the future or precedes that of an earlier ledger, because it comes
+ * from a wrong clock. */
 static void
 check_age(struct retention_scan *scan, const struct bk_ledger_meta *m,
     int64_t created_ms)
@@ -175,7 +176,8 @@ on_ledger_found(void *arg, enum bk_status status,
 		finish(scan, status == BK_ENOENTRY ? BK_OK : status);
 		return;
 	}
-	/* A failure leaves an empty path, which the metadata store rejects. */
+	/* An error here needs no check: it leaves `path` empty, which makes
+	 * bk_meta_get() fail. */
 	(void)bk_ledger_path(tree, ledger->ledger_id, path);
 	bk_meta_get(tree->meta, path, BK_NO_WATCH, on_metadata, scan);
 }

@@ -112,10 +112,13 @@ on_open_aborted(void *arg, enum bk_status status)
 	opening_failed(w, w->status, NULL);
 }
 
-/* Fail bk_named_log_writer_open() and release the writer lock. If the previous
- * writer had marked the log as ended, restore that mark, so that readers do not
- * wait for more entries. If the metadata store is unreachable, do not try to
- * release the lock, because that would only time out. */
+/*
+ * Fail bk_named_log_writer_open() and release the writer lock. Acquiring the
+ * lock cleared the flag that says that no more entries will come. If the flag
+ * was set before, set it again, so that readers do not wait. If the metadata
+ * store is unreachable, do not try to release the lock, because that would only
+ * time out.
+ */
 static void
 abort_open(struct bk_named_log_writer *w, enum bk_status status)
 {

@@ -288,7 +288,8 @@ bk_writer_lock_append(struct bk_writer_lock *lock, int64_t ledger_id,
 
 /* Report the result of releasing the lock. A conflict or a lost response counts
  * as success, because the written entries are safe either way. If another
- * writer has taken the lock, that writer will mark the log as ended. */
+ * writer has taken the lock, it is now that writer's job to tell readers when
+ * the named log has ended. */
 static void
 finish_release(struct bk_writer_lock *lock, enum bk_status status)
 {

@@ -1,11 +1,12 @@
 /*
  * writer_lock.h - the exclusive right to append ledgers to a named log.
  *
- * The lock is an ephemeral node in the metadata store, below the log's chain
- * (its list of ledgers). The transaction that creates the node also increments
- * the chain's epoch, so every later change by the previous lock owner fails
- * with EFENCED. The lock survives an expired session unless another writer
- * takes over.
+ * The lock is an ephemeral node in the metadata store, below the node that
+ * lists the log's ledgers (the chain). The chain has a counter, its epoch,
+ * which the transaction that creates the lock node increments. The previous
+ * lock owner then has an outdated epoch, so its later changes fail with
+ * EFENCED. The lock survives an expired session unless another writer takes
+ * over.
  */
 #ifndef BK_WRITER_LOCK_H
 #define BK_WRITER_LOCK_H
@@ -49,7 +50,8 @@ int64_t bk_writer_lock_chain_id(const struct bk_writer_lock *lock);
  * time. */
 void bk_writer_lock_append(struct bk_writer_lock *lock, int64_t ledger_id,
     int32_t version, bk_done_cb *cb, void *arg);
-/* Return whether the log was marked as ended when the lock was acquired. */
+/* Return whether the previous writer had marked the named log as ended, which
+ * tells readers to expect no more entries. */
 bool bk_writer_lock_found_ended(const struct bk_writer_lock *lock);
 /* Release the lock. If `ended` is true, also mark the log as ended, so that
  * readers stop waiting for more entries. */

@@ -12,7 +12,8 @@ struct bk_writer_lock {
 	/* settings for the log if it has to be created */
 	struct bk_chain settings;
 	bool fence;
-	/* true if the log was marked as ended before the lock was acquired */
+	/* true if the previous writer had told readers to expect no more
+	 * entries */
 	bool found_ended;
 	enum { ACQUIRING, HELD, CHANGING, RELEASED } state;
 
@@ -33,8 +34,9 @@ struct bk_writer_lock {
 	/* process named in the existing lock node, or "" */
 	char lock_owner[128];
 	char lock_path[BK_PATH_MAX + 1];
-	bool append_lost;   /* the response to the append was lost */
-	bool release_ended; /* mark the log as ended on release */
+	bool append_lost; /* the response to the append was lost */
+	/* if true, the release tells readers to expect no more entries */
+	bool release_ended;
 	/* true if the lock must be released when the pending metadata update
 	 * completes */
 	bool release_waits;
