@@ -130,8 +130,9 @@ on_region(void *arg, enum bk_status status, const struct bk_region *region)
 	    (all->of = calloc(region->nshards, sizeof(*all->of))) == NULL)
 		status = BK_ENOMEM;
 	if (status != BK_OK) {
-		/* A cluster has no region until its first hub starts, which is
-		 * not an error. */
+		/* BK_ENONODE is not an error. It means that no hub has started
+		 * in this cluster yet, so the region's metadata does not
+		 * exist. */
 		bk_await_done(&all->wait,
 		    status == BK_ENONODE ? BK_OK : status);
 		return;
@@ -211,8 +212,8 @@ on_response(void *arg, enum bk_status status, const struct bk_hub_response *r)
 {
 	struct query *a = arg;
 
-	/* A query changes nothing, so report a lost response as an unreachable
-	 * hub rather than as an unknown outcome. */
+	/* BK_EOUTCOME warns that an unanswered request may have taken effect. A
+	 * query changes nothing, so report only that the hub is unreachable. */
 	if (status == BK_EOUTCOME)
 		status = BK_EUNREACHABLE;
 	a->code = r != NULL ? r->code : BK_HUB_OK;

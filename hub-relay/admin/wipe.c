@@ -113,7 +113,7 @@ wipe_region(struct bk_session *s, const struct options *o)
 	bk_region_open(&s->tree, NULL, bk_await_region, &w);
 	if ((opened = bk_await(&w.wait, s->loop)) == BK_ENONODE) {
 		bk_log(BK_LOG_ERROR,
-		    "nothing to wipe: the cluster has no region");
+		    "nothing to wipe: the cluster holds no hub data");
 		return (EX_NOINPUT);
 	}
 	if (opened != BK_OK)
@@ -142,7 +142,7 @@ wipe(const struct options *o)
 	opened = bk_session_open(&config, &s);
 	if (opened == BK_ENONODE) {
 		bk_log(BK_LOG_ERROR,
-		    "nothing to wipe: the cluster has no region");
+		    "nothing to wipe: the cluster holds no hub data");
 		return (EX_NOINPUT);
 	}
 	if (opened != BK_OK)

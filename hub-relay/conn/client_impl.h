@@ -14,7 +14,8 @@ struct handover_queue;
 /* Flags for the reasons why reading from a connection is paused. */
 enum {
 	PAUSED_OUTPUT = 1 << 0, /* the peer is not reading its responses */
-	PAUSED_BACKPRESSURE = 1 << 1, /* a shard has too much unstored data */
+	/* Too much of a shard's data is waiting for the bookies. */
+	PAUSED_BACKPRESSURE = 1 << 1,
 	/* Too many of the client's requests wait for a shard to change
 	 * owner. */
 	PAUSED_HANDOVER = 1 << 2,

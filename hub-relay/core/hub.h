@@ -25,10 +25,12 @@ struct hub_counters {
 	uint64_t published, publish_bytes, duplicates;
 	uint64_t delivered, delivered_bytes, consumed;
 	uint64_t subscribed, unsubscribed;
-	uint64_t taken, lost, released; /* changes of shard ownership */
+	/* Numbers of shards that this hub acquired, lost to another hub, and
+	 * released voluntarily. */
+	uint64_t taken, lost, released;
 };
 
-struct hub_latency { /* histograms, in ns */
+struct hub_latency { /* latency histograms, in ns */
 	/* Time from appending the first record of a log entry until the bookies
 	 * have stored the entry. */
 	struct bk_hist store;

@@ -25,7 +25,7 @@
 #include <uthash.h>
 
 #define UNIT 4
-#define CHUNK_UNITS 16384 /* units per 64 KiB chunk */
+#define CHUNK_UNITS 16384 /* 4-byte units per 64 KiB chunk */
 /* The hash table is split into this many parts, which are resized separately.
  * With 10^7 strings, one resize then moves only 10^4 of them. */
 #define PARTS 1024
@@ -48,7 +48,8 @@ struct long_text {
 
 struct ref_overflow {
 	uint32_t number;
-	/* Additional references, in units of CARRY; at least 1. */
+	/* The references that do not fit into the string's one-byte count,
+	 * divided by CARRY; at least 1. */
 	uint32_t carries;
 	UT_hash_handle hh;
 };
@@ -60,8 +61,8 @@ struct intern_table {
 	/* Offset in `chunks` of the first space that has never been allocated,
 	 * in units of 4 bytes. */
 	uint32_t next;
-	/* Head of the free list for each cell size, or 0 if that list is
-	 * empty. */
+	/* For each allocation size, the head of the list of freed blocks, or 0
+	 * if that list is empty. */
 	uint32_t free[CELL_UNITS_MAX + 1];
 	LIST_HEAD(, long_text) long_texts;
 	size_t long_bytes;

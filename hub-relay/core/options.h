@@ -31,8 +31,8 @@ struct options {
 	int64_t idle_exit;       /* in ns; 0 means never */
 	const char *keygen;      /* path of a key file to create */
 	/*
-	 * --restored: the data comes from a backup, so the region needs a new
-	 * instance id.
+	 * --restored: the region's data was restored from a backup, and remote
+	 * regions must be told so.
 	 */
 	bool restored;
 	bool test;

@@ -33,14 +33,16 @@ struct region_msg {
 	uint32_t nshards;
 	/* FOLLOW: the epoch in which the requesting hub owns its shard. */
 	uint64_t epoch;
-	/* In a FOLLOW request: the instance id that the source region had when
-	 * the requesting region last read from it. */
+	/* In a FOLLOW request: the instance id of the source region, as last
+	 * seen by the requester. The id changes when that region is restored
+	 * from a backup. */
 	struct bk_bytes source;
 	/* A position in the source's log. Ledger 0 means no position. */
 	uint32_t ledger, entry;
-	/* The epoch and owner of the source's shard, or 0 if unknown. The
-	 * response to FOLLOW has the current values. A FOLLOW repeats the last
-	 * values that the requester received. */
+	/* The epoch and owner of the shard in the sending region, or 0 if
+	 * unknown. The response to a FOLLOW request reports the current values.
+	 * The requester saves them and includes them in its next FOLLOW
+	 * request. */
 	uint64_t term, owner;
 	/* In an INTEREST request: its sequence number. In a stream frame: the
 	 * number of the last INTEREST that the source has applied. */
@@ -77,11 +79,11 @@ struct region_status {
 	uint64_t received;     /* messages stored from the region */
 	uint64_t repeated;     /* duplicate messages received from the region */
 	uint64_t sent;         /* messages sent to the region */
-	/* For how long the remote region has been missing messages that were
-	 * published in this region. */
+	/* Replication lag: for how long messages published in this region have
+	 * been waiting for the remote region to confirm them. */
 	int64_t lag_ms;
-	/* At most this many messages were never sent to the region, because it
-	 * lagged beyond the retention limits. */
+	/* Upper bound on the messages that were never sent to the region
+	 * because it lagged by more than --peer-keep or --peer-keep-size. */
 	uint64_t lost;
 };
 int region_status_put(const struct region_status *s, struct bk_buf *out);

@@ -29,8 +29,8 @@ struct remote {
 	uint64_t received;  /* messages stored from the region */
 	uint64_t repeated;  /* duplicate messages received from the region */
 	uint64_t sent;      /* messages sent to the region */
-	/* At most this many messages were never sent to the region, because it
-	 * lagged beyond the retention limits. */
+	/* Upper bound on the messages that were never sent to the region
+	 * because it lagged by more than --peer-keep or --peer-keep-size. */
 	uint64_t lost;
 	/* Memory used for the list of topics that the region wants. */
 	size_t interest_bytes;

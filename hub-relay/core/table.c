@@ -123,8 +123,8 @@ rehash(const struct table *t, const struct table_part *old)
 	} while (i < old->nslots);
 }
 
-/* Reallocate one part of the table, so that a third of its slots are free when
- * it holds `count` strings. */
+/* The hash table is split into parts. Reallocate one part, with a size that
+ * leaves a third of its slots free when it holds `count` strings. */
 static int
 rebuild(const struct table *t, struct table_part *part, uint32_t count)
 {

@@ -27,8 +27,9 @@ on_response(void *arg, const struct bk_response *resp)
 	case BK_ESASL:
 	case BK_EACCESS:
 		return;
-	/* Any other error shows that the bookie grants access. For example,
-	 * older Apache bookies reject the request as unknown. */
+	/* Any other status shows that the bookie is reachable and has not
+	 * denied access. For example, older Apache bookies reject the probe as
+	 * an unknown request. */
 	default:
 		break;
 	}
@@ -65,8 +66,8 @@ on_retry(void *arg)
 
 	if (!b->warned)
 		bk_log(BK_LOG_WARNING,
-		    "too few bookies accept requests from this hub; it "
-		    "cannot store messages yet");
+		    "this hub cannot store messages yet: too few bookies "
+		    "accept its requests");
 	b->warned = true;
 	probe_all(b);
 }

@@ -187,12 +187,11 @@ on_failed(void *arg, enum bk_status status)
 }
 
 /*
- * Return the reason that GET /ready reports, or NULL if the hub is ready.
+ * Return why the hub is not ready, for GET /ready, or NULL if it is ready.
  *
- * The fixed reason texts here and in ownership_problem() are part of the hub's
- * output, and so are the texts in region/ and network/request.c that
- * --list regions prints as a region's state. Scripts may compare these texts,
- * so they must keep their wording.
+ * Do not reword the texts here or in ownership_problem(), because scripts may
+ * compare them. The same applies to the texts in region/ and network/request.c
+ * that --list regions prints.
  */
 static const char *
 not_ready_reason(void *arg)
@@ -252,8 +251,8 @@ reload(struct relay *r)
 		bk_notify("READY=1");
 }
 
-/* Toggle draining, which moves the shards to other hubs before machine
- * maintenance. */
+/* Start or stop draining. Draining moves this hub's shards to other hubs, for
+ * example before maintenance of the machine. */
 static void
 drain(struct relay *r)
 {

@@ -142,8 +142,8 @@ relay_quorum(const struct options *o, struct bk_session *s)
 	if (bk_ledger_params_check(&p) != BK_OK) {
 		bk_log(BK_LOG_ERROR,
 		    "invalid quorum (ensemble %d, write quorum %d, ack "
-		    "quorum %d): each must be at least as large as the "
-		    "next",
+		    "quorum %d): expected ensemble >= write quorum >= "
+		    "ack quorum",
 		    p.ensemble_size, p.write_quorum, p.ack_quorum);
 		return (EX_USAGE);
 	}
@@ -255,9 +255,10 @@ find_region(struct relay *r)
 	return (0);
 }
 
-/* With --restored, give the region a new instance id. Remote regions may have
- * replicated messages that the backup lacks. The new id tells them that their
- * saved log positions are no longer valid. */
+/* With --restored, give the region a new instance id, which identifies this
+ * copy of its data. Remote regions may have replicated messages that the backup
+ * lacks. The new id tells them that their saved log positions are no longer
+ * valid. */
 static int
 renew_region(struct relay *r)
 {
@@ -323,8 +324,8 @@ find_address(struct relay *r)
 	int n = bk_advertise_find(&advertise, host, sizeof(host), &port, &why);
 
 	if (n == 0 && !r->hub.session->local) {
-		why = "other machines cannot reach a Unix socket; use "
-		      "--listen HOST:PORT";
+		why = "this hub has no TCP port, and other machines cannot "
+		      "reach a Unix socket; use --listen HOST:PORT";
 		n = -1;
 	}
 	if (n == -1) {

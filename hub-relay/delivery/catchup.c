@@ -235,10 +235,13 @@ read_next(struct sub_session *a)
 	}
 }
 
-/* End a catch-up that has reached the end of the index. If the topic's newest
- * messages were not in the index, report them as lost now; a gap is otherwise
- * noticed only when a later message is sent. Do not report messages that are
- * still being written, since they are not indexed yet. */
+/*
+ * End a session's catch-up, because the index lists no more of its messages. If
+ * the topic has newer stored messages, they are lost, so report them now.
+ * Otherwise the loss would go unnoticed until the next message is sent.
+ * Messages that are still being written are not indexed yet and do not count as
+ * lost.
+ */
 static void
 finish(struct sub_session *a)
 {
@@ -262,7 +265,8 @@ on_entry(void *arg, enum bk_status status, const struct log_entry *entry)
 	if (status == BK_OK)
 		status = entry_open(&reader, entry->payload);
 	if (c->hits[c->i].last < a->next) {
-		/* share_message() already sent this entry's messages. */
+		/* The session already got this entry's messages when another
+		 * session read them; see share_message(). */
 		read_next(a);
 	} else if (status == BK_ENOENTRY || status == LOG_LOST) {
 		c->missing = c->hits[c->i++].last;

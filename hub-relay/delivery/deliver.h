@@ -12,10 +12,13 @@
 #include "hub-relay/conn/client.h"
 #include "hub-relay/index/index.h"
 
-/* These limits bound how many messages are delivered again after a hub crash.
- * Delivery to a subscriber pauses when it has consumed UNSTORED_MAX messages
- * beyond the consume position in the log. Delivery also pauses when the log
- * takes UNSTORED_AGE or longer to store a position. */
+/*
+ * After a hub crash, delivery restarts at the last stored consume position.
+ * These limits bound how many messages are then delivered again. Delivery to a
+ * subscriber pauses when it has consumed UNSTORED_MAX messages beyond its
+ * stored position. Delivery also pauses when storing a position takes
+ * UNSTORED_AGE or longer.
+ */
 #define UNSTORED_MAX 10000
 #define UNSTORED_AGE (2 * BK_SECOND)
 
@@ -82,9 +85,9 @@ struct sub_session *deliver_attach(struct deliver *d,
     const struct session_params *p);
 uint32_t session_number(const struct sub_session *a);
 /* Start delivery to a session, after the response to its SUBSCRIBE has been
- * sent. Do nothing if the session has ended; `generation` detects that even if
- * a new session has the same number. No message is sent before this function
- * returns. */
+ * sent. Do nothing if the session has ended. Session numbers are reused, so
+ * `generation` must match too. The first message is sent only after this
+ * function has returned. */
 void deliver_start(struct deliver *d, uint32_t number, uint64_t generation);
 /* Stop delivery but keep the subscription. The client resumes by attaching
  * again. */
@@ -104,7 +107,7 @@ bool deliver_evicted(struct deliver *d, uint32_t topic, uint32_t subscriber,
 uint64_t deliver_consumed(struct sub_session *a, uint64_t id);
 uint64_t deliver_position(struct sub_session *a);
 /* Return how many messages a session has consumed since its position was last
- * logged. */
+ * appended to the shard's log. */
 uint32_t deliver_unlogged(const struct sub_session *a);
 /* Call deliver_logged() when a session's position is appended to the log, and
  * deliver_saved() when that record is stored. */

@@ -7,7 +7,8 @@
  */
 #include "hub-relay/delivery/deliver_impl.h"
 
-#define WAKE 64 /* sessions resumed when a connection drains */
+/* Number of sessions to resume when a connection's output buffer drains. */
+#define WAKE 64
 
 void
 client_join(struct sub_session *a)

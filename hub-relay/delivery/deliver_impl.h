@@ -27,7 +27,7 @@ enum session_state {
 	SESSION_QUEUED,  /* waiting in the catch-up queue */
 	SESSION_READING, /* catching up; has a struct catchup */
 	SESSION_RETRY,   /* a read failed; retried at the next tick */
-	/* Not a real session: records that another client took this
+	/* A placeholder, which records that another client took over this
 	 * connection's subscription. */
 	SESSION_EVICTED,
 	SESSION_DETACHED, /* detached, but still in the catch-up queue */
@@ -75,11 +75,11 @@ struct sub_session {
 	/* Number of this session's consume positions that are appended to the
 	 * log but not stored yet. */
 	uint16_t logged;
-	/* Which delivery attempt this is for the session's first message. The
-	 * value is sent with that message and then set to 0. */
+	/* Delivery attempt number of the session's first message. The value is
+	 * sent with that message and then set to 0. */
 	uint16_t delivery;
 	uint8_t state;
-	uint8_t failures; /* failed reads since the last message */
+	uint8_t failures; /* failed log reads since a message was last sent */
 	bool behind : 1, moved : 1, is_transient : 1, is_native : 1,
 	    is_remote : 1, paused : 1;
 	bool waits; /* waits for the output buffer of its connection to drain */
@@ -203,8 +203,9 @@ void client_leave(struct sub_session *a);
 /* Queue a blocked session on its full connection. client_wake() resumes the
  * session after the output has drained. */
 void client_wait(struct sub_session *a);
-/* Resume up to `n` sessions that wait for the connection's output to drain.
- * Each of them resumes one more session when it has caught up. */
+/* Resume up to `n` sessions that were waiting for the connection's output
+ * buffer to drain. When one of them has caught up with its topic, it resumes
+ * the next waiting session. */
 void client_wake(struct client *c, unsigned n);
 
 /* catchup.c */

@@ -1,7 +1,7 @@
 /*
- * notice.c - reports unreadable and lost messages in the hub's log and to the
- * subscriber (bk-wire(7)). Hedwig's protocol has no such event, so its clients
- * see only the gap in the ids.
+ * notice.c - reports unreadable and lost messages, both as a diagnostic and to
+ * the subscriber (see bk-wire(7)). Hedwig's protocol has no such notification,
+ * so Apache's clients see only a gap in the message ids.
  */
 #include "hub-relay/delivery/deliver_impl.h"
 
@@ -58,16 +58,17 @@ notice_gap(struct sub_session *a, uint64_t last)
 	char why[200];
 
 	/* Report nothing if the session is already past the missing ids. Also
-	 * report nothing if its connection has closed: such a session misses
-	 * messages even though they are not lost. */
+	 * report nothing if its connection has closed. Messages are no longer
+	 * sent to such a session, so a gap in its ids does not prove a loss. */
 	if (last < a->next || client_out(a->client) == NULL)
 		return;
 	/* Report the loss only if it affects messages within the topic's
 	 * message bound. Subscribers expect older messages to be dropped. */
 	if (last >= bound_first(d->topics, a->topic)) {
 		(void)snprintf(why, sizeof(why),
-		    "skipping message ids %" PRIu64 " to %" PRIu64
-		    ": if messages with these ids existed, they are lost",
+		    "skipping message ids %" PRIu64 " to %" PRIu64 ": they "
+		    "were not found in storage, so any messages with "
+		    "these ids are lost",
 		    a->next, last);
 		bk_log(BK_LOG_WARNING, "topic %.*s: %s", (int)topic.len,
 		    (const char *)topic.data, why);

@@ -14,7 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define MESSAGE_COST 32 /* bytes counted per message in addition to its body */
+#define MESSAGE_COST 32 /* estimated bytes of overhead per message */
 #define SAVED_VERSION 1
 /* Bits per pass of the radix sort. Two passes cover a 24-bit topic number. */
 #define RADIX_BITS 12
@@ -203,9 +203,9 @@ add_segment(struct index *ix, const struct index_segment *s)
  * Drop the in-memory index of the messages up to log position `end`, because
  * the index record of segment `number` now covers them.
  *
- * The first loop unlinks all items from their topics, newest first, and marks
- * the items of removed topics. The second loop adds back the unmarked items
- * that come after `end`.
+ * Each element of ix->items is on the list of its topic. The first loop empties
+ * those lists and marks the elements of removed topics. The second loop adds
+ * back the unmarked elements that come after `end`.
  */
 static void
 close_items(struct index *ix, struct bk_shard_position end, uint32_t number)
@@ -220,7 +220,8 @@ close_items(struct index *ix, struct bk_shard_position end, uint32_t number)
 
 		if (!topics_has(ix->topics, item->topic) ||
 		    (t = topics_at(ix->topics, item->topic))->recent != i + 1) {
-			item->bytes = 0; /* marks an item of a removed topic */
+			/* 0 means that the topic was removed */
+			item->bytes = 0;
 			continue;
 		}
 		t->recent = item->before;
@@ -292,9 +293,9 @@ save_item(const struct item *item, struct bk_buf *out)
 	return (bk_buf_put(out, bytes, (size_t)(p - bytes)));
 }
 
-/* Save the in-memory index, but omit the items of removed topics. The items of
- * each existing topic form a list from newest to oldest, so one backward pass
- * over the array finds all of them. */
+/* Save the in-memory index (ix->items), but omit the elements of removed
+ * topics. Each existing topic links its elements from newest to oldest, so one
+ * backward pass over the array finds all elements to keep. */
 static int
 save_items(const struct index *ix, struct bk_buf *out)
 {

@@ -39,10 +39,13 @@ int index_put(struct index *ix, struct bk_buf *out);
  * messages that it covers from the in-memory index. */
 enum bk_status index_apply(struct index *ix, const struct record *r,
     struct bk_shard_position pos);
-/* Call this before index_apply() if the replay skipped lost log entries. `lost`
- * is the position of the last lost entry. The lost entries may have held the
- * index records of segments before `r`; this function marks those segments as
- * finished. Return 0, or -1 when out of memory. */
+/*
+ * If the replay skipped lost log entries, call this before passing the index
+ * record `r` to index_apply(). The lost entries may have held the index records
+ * of earlier segments. This function adds those segments to the index, so that
+ * segment numbers stay consecutive. `lost` is the position of the last lost
+ * entry. Return 0, or -1 when out of memory.
+ */
 int index_skip_lost(struct index *ix, const struct record *r,
     struct bk_shard_position lost);
 /* Save or load the index as part of a snapshot: the list of finished segments,

@@ -12,7 +12,9 @@
  * one log entry. */
 struct item {
 	uint32_t topic;
-	uint32_t before; /* index + 1 of the topic's previous item, or 0 */
+	/* 1 plus the array index of the same topic's previous element, or 0 if
+	 * there is none. */
+	uint32_t before;
 	struct bk_shard_position pos;
 	uint64_t first;
 	uint32_t more; /* last message id minus `first` */

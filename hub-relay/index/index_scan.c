@@ -1,9 +1,8 @@
 /*
- * index_scan.c - reads a segment entry by entry when its index record is lost.
- *
- * The segment starts where the previous index record says that its own segment
- * ends. If that record is unavailable too, the scan starts at the beginning of
- * the ledger.
+ * index_scan.c - reads a segment of the log entry by entry when its index
+ * record is lost. The scan starts at the end of the previous segment, which
+ * that segment's index record gives. If that record is unavailable too, the
+ * scan starts at the beginning of the ledger.
  */
 #include "hub-relay/index/index_impl.h"
 

@@ -37,7 +37,8 @@ struct index_walk {
 	struct log_read *read;
 	uint32_t reading; /* segment whose record is being read */
 	struct index_scan scan;
-	/* The link to the topic's previous segment was lost, so older segments
+	/* Each index record names the previous segment that has messages of the
+	 * topic. This flag means that such a record was lost, so older segments
 	 * are being checked one by one. Segment `back` may then have no message
 	 * of the topic. */
 	bool searching;
@@ -112,8 +113,8 @@ far_enough(const struct index_walk *w, struct segment_row row)
 	    (segment_next(&row) && row.hit.first <= w->from));
 }
 
-/* Stop searching backwards, and never visit segment `number` or an older one
- * again. */
+/* End the backward search through the index segments. The walk will not visit
+ * segment `number` or an older one again. */
 static void
 skip_through(struct index_walk *w, uint32_t number)
 {
@@ -188,9 +189,9 @@ on_record(void *arg, enum bk_status status, const struct log_entry *entry)
 	} else if (!found && searching) {
 		search_older(w);
 	} else if (!found) {
-		/* This segment's index no longer lists the topic. That means
-		 * that the topic's messages in this segment and in all older
-		 * ones were reclaimed. */
+		/* Reclamation has removed the topic from this segment's index.
+		 * It frees a topic's oldest messages first, so older segments
+		 * have none of them either. */
 		skip_through(w, w->reading);
 		advance(w);
 	} else if (w->back == 0 || far_enough(w, row)) {
@@ -260,8 +261,9 @@ collect_open(struct index_walk *w)
 	complete(w, w->nhits > 0 ? BK_OK : BK_ENOENTRY);
 }
 
-/* Return true if the in-memory index reaches back to the next id that the walk
- * needs. No index record must be read in that case. */
+/* Return true if the in-memory index reaches back to the next message id that
+ * the walk needs. The walk then does not have to read an index record from the
+ * log. */
 static bool
 open_suffices(const struct index_walk *w, uint32_t recent)
 {

@@ -1,8 +1,8 @@
 /*
- * reclaim_copy.c - copies live entries into a new ledger.
- *
- * The ledger starts with the table of original positions (see copy_table.h).
- * Each entry follows without the records that are no longer needed.
+ * reclaim_copy.c - copies the log entries that are still needed into a new
+ * ledger. The ledger starts with the table of original positions (see
+ * copy_table.h). The entries follow, stripped of the records that are no longer
+ * needed.
  */
 #include "hub-relay/index/reclaim_impl.h"
 

@@ -18,7 +18,8 @@ struct surveyed {
  * ("live"). */
 struct survey {
 	uint32_t next; /* next segment to examine */
-	/* The ledgers with above < number < below were examined completely. */
+	/* Every ledger whose number is greater than `above` and less than
+	 * `below` was examined completely. */
 	uint32_t above, below;
 	/* `nexamined` counts the segments examined so far. `nlive` counts those
 	 * that hold needed messages. */
@@ -49,7 +50,8 @@ struct reclaim {
 	void *done_arg;
 
 	uint32_t keep_from; /* first ledger that this pass must not touch */
-	uint32_t from;      /* segment where the next survey starts */
+	/* Index segment where the next search for needed messages starts. */
+	uint32_t from;
 	struct survey survey;
 	struct copier *copier;
 	bool copied_loss; /* a lost entry was found while copying ledgers */

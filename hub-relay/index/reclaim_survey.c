@@ -1,10 +1,11 @@
 /*
- * reclaim_survey.c - finds the live entries of a shard's log.
+ * reclaim_survey.c - finds the entries of a shard's log that are still needed.
  *
- * A survey reads the indexes of finished segments in order and collects the
- * positions of live messages. It continues where the previous survey stopped.
- * Dead segments have a much higher limit per survey than live ones, so that
- * ledgers can be deleted as fast as they are filled.
+ * The search, called a survey, reads the indexes of finished segments in order
+ * and collects the positions of needed messages. Each survey examines a limited
+ * number of segments and continues where the previous one stopped. The limit is
+ * much higher for segments without needed messages, so that ledgers can be
+ * deleted as fast as they are filled.
  */
 #include "hub-relay/index/reclaim_impl.h"
 

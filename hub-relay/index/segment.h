@@ -44,8 +44,9 @@ bool segment_in_entry(const struct log_entry *entry, uint32_t number,
  * segment. */
 struct segment_row {
 	uint32_t topic;
-	uint32_t before; /* the topic's previous segment, or 0 */
-	uint32_t left;   /* entries not yet decoded */
+	/* The previous segment that has messages of this topic, or 0. */
+	uint32_t before;
+	uint32_t left; /* entries not yet decoded */
 	struct bk_cursor at;
 	struct index_hit hit; /* the entry decoded last */
 };

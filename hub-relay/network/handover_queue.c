@@ -22,7 +22,7 @@ struct queued_request {
 	struct client *client;
 	uint64_t txn_id;
 	uint32_t shard;
-	bool wants_response; /* false for a CONSUME */
+	bool wants_response; /* false for a CONSUME request */
 	int64_t until;
 	size_t len;
 	uint8_t payload[];
@@ -128,8 +128,8 @@ handover_has(const struct handover_queue *m, uint32_t shard)
 	return (!TAILQ_EMPTY(&m->shards[shard]));
 }
 
-/* Fail the queued requests of a damaged shard at once, because waiting will not
- * help. */
+/* If the shard's log is damaged, no hub can open the shard. Fail its queued
+ * requests at once instead of letting them time out. */
 static void
 refuse_if_damaged(struct handover_queue *m, uint32_t shard)
 {

@@ -47,8 +47,9 @@ request_send_hub_state(struct client *c, uint64_t txn_id)
 	    hub->id);
 }
 
-/* Handle another hub's report that it has taken over a shard. A report with
- * epoch 0 is only a heartbeat. The response carries this hub's id. */
+/* Handle another hub's report that it has taken over a shard. Hubs also send
+ * this request as a heartbeat, with epoch 0. The response carries this hub's
+ * id. */
 static void
 serve_lost(struct client *c, const struct bk_hub_request *r)
 {

@@ -30,9 +30,9 @@ void server_settled(struct server *s, uint32_t shard);
 void server_resume(struct server *s);
 /* Tell all connected hubs whether this hub accepts shards. */
 void server_notify_hubs(struct server *s);
-/* Apply a reloaded peers file. If it has changed, close the connections of all
- * clients with restricted permissions, so that they are checked again when they
- * reconnect. */
+/* Apply a reloaded peers file, which holds the access rules. If it has changed,
+ * close the connections of all clients with restricted permissions. The new
+ * rules then apply when those clients reconnect. */
 void server_reload_peers(struct server *s);
 /* Close every connection that has a subscriber session. */
 void server_end_subscribers(struct server *s, const char *why);

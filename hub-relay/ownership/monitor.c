@@ -106,8 +106,8 @@ check_writable(struct ownership *o)
 }
 
 /* Give up shards whose writes have stalled for a long time, but only if another
- * hub accepts shards. A hub stops accepting shards when its own writes stall,
- * so the other hub can probably reach the bookies. */
+ * hub is willing to take them. A hub with stalled writes is not willing, so a
+ * willing hub can probably reach the bookies. */
 static void
 check_bookies(struct ownership *o)
 {

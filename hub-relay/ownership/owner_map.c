@@ -57,9 +57,9 @@ ownership_refresh(struct ownership *o, uint32_t shard)
 	slot_read(&o->slots[shard]);
 }
 
-/* Return the version of the owner map. It is the same on all hubs that have
- * read the same nodes, and grows by one whenever a shard is acquired or
- * released. */
+/* Return the version of the list of shard owners. It grows by one whenever a
+ * shard is acquired or released. Hubs that have read the same shard metadata
+ * compute the same version. */
 static uint64_t
 version(const struct ownership *o)
 {

@@ -26,7 +26,8 @@
 
 /* Functions that rank the hubs for a shard. */
 
-/* Return true if a hub is registered and not known to be dead. */
+/* Return true if a hub is registered and its process is not known to have
+ * ended. */
 static bool
 is_alive(const struct ownership *o, const char *id)
 {
@@ -54,7 +55,8 @@ accepts_shards(const struct ownership *o, const char *id)
 	return (is_alive(o, id) && peers_state(o->peers, id) != PEER_LEAVING);
 }
 
-/* Return the number of hubs that have priority over this one for a shard. */
+/* Each shard ranks the hubs in the order in which they should acquire it.
+ * Return the number of hubs that rank ahead of this one. */
 static unsigned
 rank(const struct slot *s)
 {
@@ -213,11 +215,12 @@ release_to_others(struct ownership *o, bool all)
 }
 
 /*
- * Release the shards for which another hub has priority, in two batches.
+ * Release the shards that are assigned to other hubs, in two batches.
  *
- * Releasing a shard closes its subscribers' connections. If an Apache client
- * uses such a connection for other topics too, the shard goes in the second
- * batch. The client can then move all of its topics with a single reconnect.
+ * Releasing a shard closes the connections of its subscribers, and an Apache
+ * client may use one connection for many topics. Shards with such a client go
+ * in the second batch. The other shards have moved by then, so the client has
+ * to reconnect only once.
  */
 void
 ownership_balance(struct ownership *o, int64_t now)

@@ -74,7 +74,8 @@ struct ownership {
 	/* When the list of hubs last changed, in monotonic ns. */
 	int64_t list_changed;
 	int64_t balanced; /* time of the last rebalancing */
-	/* When a shard last failed to open or to reach its bookies, or 0. */
+	/* Time of this hub's last failure to open a shard or to reach a shard's
+	 * bookies, or 0. */
 	int64_t unable_since;
 	int64_t leaving_since; /* start of the shutdown, in monotonic ns */
 	/* Seconds without a response from any other hub or from the metadata
@@ -94,8 +95,8 @@ struct ownership {
 	bool read_only_logged;
 	bool is_stalled; /* the writes of a shard have stalled */
 	bool is_drained;
-	/* ownership_balance() has released its first batch of shards and must
-	 * still release the second. */
+	/* A rebalancing releases shards in two batches. This is true between
+	 * the first and the second. */
 	bool second_batch_due;
 	bool is_warned; /* check_address() has logged its warning */
 	bool probing;
@@ -130,23 +131,26 @@ ownership_end_call(struct ownership *o, enum bk_status status)
 #define CUT_OFF_TICKS 3
 
 /* ownership.c */
-/* Start acquiring a shard if it has no live owner. If other hubs have priority
- * for the shard, first wait long enough for them to acquire it. */
+/* Start acquiring a shard if it has no running owner. Each shard ranks the
+ * hubs. If other hubs rank ahead of this one, first wait long enough for one of
+ * them to acquire the shard. */
 void slot_decide(struct slot *s);
 void ownership_decide_all(struct ownership *o);
-/* Call this when a shard's owner has changed. A hub waits for a while before it
- * takes over a shard, and this call restarts that wait. */
+/* Call this when a shard's owner has changed. Before this hub acquires an
+ * ownerless shard, it gives higher-ranked hubs time to do so. This call
+ * restarts that delay. */
 void slot_changed(struct slot *s);
 /* Record that the hub's startup need not wait for this shard any longer. Call
  * ready() when no shard is left to wait for. */
 void slot_mark_checked(struct slot *s);
 
-/* If a rebalancing is due, release the shards for which another hub has
- * priority. Call this only just after the metadata store has responded. While
- * the store is unreachable, no hub could acquire the released shards. */
+/* If a rebalancing is due, release the shards that are now assigned to other
+ * hubs. Call this only just after the metadata store has responded. While the
+ * store is unreachable, no hub could acquire the released shards. */
 void ownership_balance(struct ownership *o, int64_t now);
-/* Call settled() for each shard of the hub whose id is `owner`, so that queued
- * requests are retried. If `owner` is NULL, call it for all shards. */
+/* Call the settled() callback, which retries queued requests, for each shard
+ * that the hub with id `owner` owns. If `owner` is NULL, call it for all
+ * shards. */
 void ownership_notify_all(struct ownership *o, const char *owner);
 
 /* Tell a shard's previous owner that it has lost the shard. Do nothing if there

@@ -12,8 +12,9 @@
 
 #include "hub-relay/core/hub.h"
 
-/* The transaction id of a heartbeat. A notification that a shard was lost uses
- * the shard's number as its id, which is always lower. */
+/* The transaction id of a heartbeat request. The only other request to a peer
+ * says that it has lost a shard. That request uses the shard's number as its
+ * transaction id, so the two never collide. */
 #define PEERS_HEARTBEAT (UINT64_C(1) << 32)
 
 struct peers;
@@ -24,7 +25,8 @@ struct peers_events {
 	/* A peer has responded on a new connection, so pending notifications
 	 * can be sent. */
 	void (*connected)(void *arg, const char *id);
-	/* A peer has acknowledged that it lost a shard. */
+	/* A peer has acknowledged the notification that this hub took over one
+	 * of its shards. */
 	void (*confirmed)(void *arg, const char *id, uint32_t shard);
 };
 
@@ -43,8 +45,9 @@ enum peer_state {
 struct peers *peers_new(const struct hub *hub, const char *self_id,
     const struct peers_events *events, void *arg);
 void peers_free(struct peers *p);
-/* Update the peers from the list of registered hubs. A hub that is no longer
- * registered is kept until it is dead, but for at most ten minutes. */
+/* Update the peers from the list of registered hubs. A hub that has left the
+ * list may still be running, so it remains a peer. It is dropped after ten
+ * minutes, or as soon as its process is known to have ended. */
 void peers_update(struct peers *p, const struct bk_hub_list *list);
 
 enum peer_state peers_state(const struct peers *p, const char *id);

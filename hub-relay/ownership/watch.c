@@ -28,10 +28,10 @@ slot_set_owner(struct slot *s, const char *owner, uint64_t epoch)
 {
 	bool changed = strcmp(s->owner, owner) != 0 || s->epoch != epoch;
 
-	/* If the owner was cleared in the same epoch, the previous owner has
-	 * released the shard; remember that hub. If the epoch changed too,
-	 * another hub owned the shard in between, and it is unknown which hub
-	 * released it. */
+	/* Remember which hub released the shard, if that is known. If the node
+	 * has no owner and its epoch is unchanged, the last known owner
+	 * released it. A new epoch means that some unknown hub owned the shard
+	 * in between. */
 	if (owner[0] != '\0' || epoch != s->epoch)
 		s->released_by[0] = '\0';
 	else if (s->owner[0] != '\0')

@@ -223,10 +223,10 @@ on_paused(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	if (status != BK_OK)
 		finish_step(c, status);
 	else if (c->releasing)
-		/* The lost write was the release of the shard. Repeat it
-		 * without reading the node first. If the store rejects the
-		 * repeated write, this hub no longer owns the shard, which is
-		 * the goal anyway. */
+		/* The write whose response was lost was the release of the
+		 * shard. Repeat it without reading the node first. If the store
+		 * rejects the repeated write, this hub no longer owns the
+		 * shard, which is the goal anyway. */
 		write_next(c);
 	else
 		reread_node(c);
@@ -434,7 +434,8 @@ void
 claim_set_term_start(struct claim *c, struct bk_shard_position before)
 {
 	c->at.terms[c->at.nterms - 1].before = before;
-	/* A write of the node may be in progress, so update its copy too. */
+	/* Also update c->next, the version of the shard's metadata that may be
+	 * being written. It replaces c->at when that write finishes. */
 	if (c->next.nterms > 0)
 		c->next.terms[c->next.nterms - 1].before = before;
 }

@@ -21,14 +21,16 @@ struct claim;
 typedef void claim_cb(void *arg, enum bk_status status, struct claim *c);
 
 /*
- * Become the owner of a shard, and increase its epoch by one. `at` and
- * `version` are the content and version of the shard's node as the caller read
- * it. `version` is -1 if there is no node. `at` is copied. The caller decides
- * whether the old owner may be replaced. `cb` gets BK_EVERSION if another hub
- * changed the node first.
+ * Become the owner of a shard, and increase its epoch by one. The caller must
+ * have checked that the old owner may be replaced.
  *
- * To cancel, pass the returned claim to claim_free(). On an error, `cb` gets
- * NULL and the claim is freed.
+ * `at` and `version` are the content and version of the shard's metadata node,
+ * as the caller read them. `at` is copied, and `version` is -1 if there is no
+ * node.
+ *
+ * On an error, `cb` gets a NULL claim and the claim is freed. The error is
+ * BK_EVERSION if another hub changed the node first. To cancel, pass the
+ * returned claim to claim_free().
  */
 struct claim *claim_take(const struct bk_tree *t, uint32_t shard,
     const struct bk_shard *at, int32_t version, const char *hub_id,
@@ -42,9 +44,13 @@ uint32_t claim_shard(const struct claim *c);
  * until the next loop iteration. */
 const struct bk_shard *claim_at(const struct claim *c);
 
-/* Estimate how many milliseconds the metadata store's clock is ahead of the
- * local clock. The result is negative if the store's clock is behind, and never
- * exaggerates the difference. Call this right after the shard is acquired. */
+/*
+ * Estimate how many milliseconds the metadata store's clock is ahead of the
+ * local clock. The result is negative if the store's clock is behind. Its
+ * magnitude is never larger than the true difference. The estimate uses the
+ * time of the last metadata write, so call this right after the shard is
+ * acquired.
+ */
 int64_t claim_clock_offset(const struct claim *c);
 
 /* Record where this hub's part of the log begins. `before` is the position of

@@ -30,9 +30,9 @@
 #define LOG_LEDGER_SIZE (32 << 20)
 #define LOG_LEDGER_AGE (600 * BK_SECOND)
 
-/* The status of reading an entry that is lost for good. Either an operator gave
- * it up with --lose-entries, or its ledger was deleted while the shard still
- * needed it. */
+/* The status of a read of a permanently lost entry. Either an operator declared
+ * the entry lost with --lose-entries, or its ledger was deleted while the shard
+ * still needed it. */
 #define LOG_LOST BK_EDAMAGE
 
 struct log;
@@ -42,12 +42,12 @@ struct cache;
 struct log_entry {
 	struct bk_shard_position pos;
 	struct bk_bytes payload; /* see record.h for the format */
-	/* When this hub appended the first record, in monotonic ns. */
+	/* Time at which this hub appended the entry's first record, in
+	 * monotonic ns. */
 	int64_t since;
-	/* This field is 0 for a real entry. A replay reports consecutive lost
-	 * entries as a single log_entry with an empty payload and the position
-	 * of the last lost entry. This field is then an upper bound on their
-	 * total size in bytes. */
+	/* Upper bound on the bytes that were lost, or 0 for a real entry. A
+	 * replay reports consecutive lost entries as one log_entry, which has
+	 * an empty payload and the position of the last lost entry. */
 	uint64_t lost;
 };
 

@@ -82,8 +82,8 @@ void log_fail(struct log *l, enum bk_status status);
 
 /* log_ledger.c */
 /* Return the ledger to which the next entry must be written. Return NULL if no
- * ledger is ready yet, or if a rollover is waiting for entries that are still
- * in flight. */
+ * ledger is ready yet, or if the switch to a new ledger must wait until the old
+ * ledger's entries are stored. */
 struct log_ledger *log_ledger(struct log *l);
 /* Start closing all open ledgers. log_ledgers_open() is true until that is
  * done. */

@@ -29,7 +29,7 @@ struct log_read {
 	 * source.waiting. */
 	bool sorted;
 	int64_t ledger_id; /* the ledger that is being read */
-	/* Entry id in that ledger; valid if `sorted` is true. */
+	/* Entry id in the ledger `ledger_id`; valid if `sorted` is true. */
 	int64_t entry_id;
 	uint64_t number; /* submission order, starting at 1 */
 	union {
@@ -50,11 +50,12 @@ struct source {
 	int64_t ledger_id;
 	struct bk_reader *reader;
 	bool copy;
-	/* Reads can start: the reader is open, and `table` is loaded if the
-	 * ledger has one. */
+	/* Reads can start: the ledger is open, and `table` is loaded if the
+	 * ledger is a compacted copy of other ledgers. */
 	bool ready;
-	/* If the ledger holds copies made by reclamation, this table gives the
-	 * original log position of each entry. */
+	/* Compaction copies the needed entries of several ledgers into a new
+	 * one. For such a ledger, this table gives the original log position of
+	 * each entry. */
 	struct copy_table table;
 	enum bk_status table_status;
 	/* Reads that wait for the ledger to be opened. */

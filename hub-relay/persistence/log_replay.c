@@ -29,7 +29,7 @@ struct replay {
 	/* The first position not yet passed to each(). */
 	struct bk_shard_position next;
 	/* Id of the entry being read. If it is greater than next.entry, the
-	 * entries that were passed over are lost. */
+	 * entries from next.entry to the one before it are lost. */
 	int64_t entry;
 	/* Bytes in the ledger up to and including the last entry read. */
 	int64_t length;

@@ -45,7 +45,8 @@ struct remote_topic {
 struct unconfirmed {
 	STAILQ_ENTRY(unconfirmed) next;
 	uint64_t pos;
-	struct remote_topic *topic; /* NULL if its subscription has ended */
+	/* NULL if the remote subscription has ended */
+	struct remote_topic *topic;
 	uint64_t id;
 };
 
@@ -120,8 +121,9 @@ schedule_flush(struct stream *s)
 
 /* Functions that receive messages from the remote region. */
 
-/* Queue a received message for the local shard, and remember to consume it
- * remotely once it is stored. Return 0, or -1 when out of memory. */
+/* Queue a received message for the local shard. Also remember the message, so
+ * that a CONSUME can be sent to the remote hub after the shard has stored it.
+ * Return 0, or -1 when out of memory. */
 static int
 queue_message(struct remote_topic *t, const struct bk_hub_message *m)
 {
@@ -162,8 +164,8 @@ on_message(void *arg, const struct bk_hub_response *delivery)
 	m.vector = (struct bk_bytes){NULL, 0};
 	if (!bk_bytes_equal(bk_text_bytes(j->remote->name), m.region)) {
 		bk_log_ratelimited(&j->misnamed, bk_clock_now(), BK_LOG_ERROR,
-		    "region %s: its hubs report the region name %.*s; "
-		    "use that name in --peer",
+		    "region %s: the hubs at the configured addresses "
+		    "call their region %.*s; use that name in --peer",
 		    j->remote->name, (int)m.region.len,
 		    (const char *)m.region.data);
 		t->is_over = true;
@@ -178,9 +180,10 @@ on_message(void *arg, const struct bk_hub_response *delivery)
 	return (!t->is_paused);
 }
 
-/* Mark a remote subscription as ended. Only hub-relay refuses such a
- * subscription with BK_EBADREQ, so that status shows that the remote region no
- * longer runs Apache Hedwig. The bridge is then obsolete. */
+/* Mark a remote subscription as ended. The status BK_EBADREQ comes only from
+ * hub-relay, never from an Apache hub. It therefore means that the remote
+ * region has switched to hub-relay, and that this bridge is no longer
+ * needed. */
 static void
 on_sub_ended(void *arg, enum bk_status status)
 {

@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define OVERHEAD 48 /* bytes counted per topic in addition to its name */
+#define OVERHEAD 48 /* estimated memory per topic, without its name */
 
 struct wanted_topic {
 	uint64_t sent;

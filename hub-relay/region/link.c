@@ -1,7 +1,7 @@
 /*
- * link.c - maintains one connection to a hub of a remote region.
- *
- * The link regularly requests the owner map, which also serves as a heartbeat.
+ * link.c - maintains one connection to a hub of a remote region. The link
+ * regularly asks which hub owns each shard. That request also serves as a
+ * heartbeat.
  */
 #include "hub-relay/region/links_impl.h"
 

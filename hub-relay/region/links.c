@@ -303,9 +303,9 @@ receive_owners(struct link *k, const struct bk_hub_response *r)
 
 	if (is_apache(r)) {
 		start_bridge(rl);
-		/* Return false to close this connection. A region that runs
-		 * Apache Hedwig is reached through hedwig_bridge.c, which opens
-		 * its own connections. */
+		/* The region runs Apache Hedwig, so hedwig_bridge.c replicates
+		 * from it over separate connections. This connection is not
+		 * needed; return false to close it. */
 		return (false);
 	}
 	k->is_refused = r->forbidden;
@@ -338,9 +338,9 @@ links_receive(struct link *k, const struct bk_hub_response *r)
 	s = &rl->streams[shard];
 	if (s->sink == NULL || s->txn_id != r->txn_id ||
 	    !repl_sink_receive(s->sink, r))
-		/* Either the frame belongs to a stream that was replaced, or it
-		 * has just ended the current stream. Keep the connection
-		 * open. */
+		/* This frame needs no more handling: its stream was replaced
+		 * earlier or has just ended. Keep the connection open for the
+		 * other streams. */
 		return (true);
 	if (repl_sink_is_full(s->sink) && !k->is_paused) {
 		k->is_paused = true;

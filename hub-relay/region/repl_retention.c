@@ -88,8 +88,8 @@ find(const struct replication *rp, const struct region_state *f)
 }
 
 /* Return true if a remote region runs Apache Hedwig. Such a region replicates
- * through ordinary subscriptions, so the log need not be retained for it
- * separately. */
+ * through ordinary subscriptions, which already retain the messages that it has
+ * not received. */
 static bool
 is_apache(const struct replication *rp, const struct region_state *f)
 {
@@ -218,7 +218,8 @@ repl_retention_tick(struct replication *rp)
 }
 
 /* Append the state of each remote region to the log, directly after a snapshot.
- * The snapshot is not used until these records are stored too. */
+ * These records complete the snapshot, so replays do not start from it until
+ * they are stored. */
 int
 repl_retention_save(void *arg)
 {

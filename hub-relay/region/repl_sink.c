@@ -39,14 +39,14 @@ struct repl_sink {
 
 	/* Only one INTEREST request, which adds and removes wanted topics, is
 	 * outstanding at a time. Later changes accumulate in `wanted`. */
-	uint64_t number; /* number of the last INTEREST */
+	uint64_t number; /* Sequence number of the last INTEREST request. */
 	bool is_sent;    /* the source has not yet applied the last INTEREST */
 	/*
-	 * Positions in the remote log from which the source must read again, to
-	 * send the messages of newly wanted topics. `sent_at` applies to the
-	 * outstanding INTEREST request, and `wanted_at` to the changes that are
-	 * collected in `wanted`. Each is the value that `received` had at the
-	 * first of those changes.
+	 * When a topic becomes wanted, the remote hub must go back in its log
+	 * to send the messages that it skipped. These fields hold the positions
+	 * to go back to. `sent_at` is for the topics in the outstanding
+	 * INTEREST request. `wanted_at` is for the topics that still wait in
+	 * `wanted`.
 	 */
 	struct bk_shard_position sent_at, wanted_at;
 	struct bk_buf wanted;
@@ -149,8 +149,8 @@ put_interest(struct repl_sink *f, uint32_t topic, bool wanted)
 		shard_fail(f->rp->shard, BK_ENOMEM);
 }
 
-/* Send the first INTEREST, which lists every topic that has a local
- * subscriber. */
+/* Send the first INTEREST request, which asks the remote hub for every topic
+ * that has a local subscriber. */
 static void
 send_all_interest(struct repl_sink *f)
 {
@@ -228,9 +228,9 @@ handle_accept(struct repl_sink *f, const struct region_msg *r)
 	}
 	if (r->more)
 		bk_log(BK_LOG_WARNING,
-		    "region %s: shard %u: that region no longer retains "
-		    "all messages after the requested position; some may "
-		    "be missing here",
+		    "region %s: shard %u: that region cannot resume "
+		    "replication where this region stopped; some of its "
+		    "messages may be missing here",
 		    f->remote->name, claim_shard(f->rp->claim));
 	f->is_open = true;
 	f->received = (struct bk_shard_position){r->ledger, r->entry};
@@ -288,15 +288,16 @@ store(struct repl_sink *f, const struct region_item *item)
 		0);
 }
 
-/* Report that the remote region lost log entries. Their topics are unknown, so
- * warn all subscribers of the shard. */
+/* Report that the remote region lost log entries. It is unknown which topics
+ * had messages in those entries, so warn all subscribers of the shard. */
 static void
 report_gap(const struct repl_sink *f)
 {
 	char why[200];
 
 	(void)snprintf(why, sizeof(why),
-	    "region %s lost entries; messages published there may be missing",
+	    "region %s lost ledger entries before they were replicated; "
+	    "some messages published there may never arrive here",
 	    f->remote->name);
 	bk_log(BK_LOG_WARNING, "shard %u: %s", claim_shard(f->rp->claim), why);
 	shard_notify_subscribers(f->rp->shard, why);
@@ -424,8 +425,8 @@ repl_sinks_tick(struct replication *rp)
 }
 
 /* Before freeing the sink, save how far it has read the remote log. If the
- * remote region is later restored from an older backup, the saved position
- * reveals that the backup lacks messages. */
+ * remote region is later restored from an older backup, its log will end before
+ * the saved position. That reveals the loss of messages. */
 void
 repl_sink_free(struct repl_sink *f)
 {

@@ -162,8 +162,9 @@ static void
 report_gap(struct repl_source *f)
 {
 	bk_log(BK_LOG_WARNING,
-	    "region %s: shard %u: entries were lost before they were "
-	    "replicated to that region; skipping them",
+	    "region %s: shard %u: local ledger entries were lost before "
+	    "they were replicated; that region will not receive their "
+	    "messages",
 	    f->remote->name, claim_shard(f->rp->claim));
 	flush_items(f, false);
 	repl_source_send(f, &(struct region_msg){.more = true});

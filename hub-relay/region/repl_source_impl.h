@@ -24,10 +24,13 @@ struct repl_source {
 	struct interest *interest;
 	/* An INTEREST (a list of wanted topics) has arrived only in part. */
 	bool is_partial;
-	/* The first INTEREST has arrived in full, so streaming has begun. */
+	/* The remote region's first list of wanted topics has arrived in full,
+	 * so streaming has begun. */
 	bool is_started;
-	uint64_t number;       /* number of the last INTEREST received */
-	uint64_t acked_number; /* number of the last INTEREST acknowledged */
+	/* Sequence number of the last INTEREST request received. */
+	uint64_t number;
+	/* Sequence number of the last INTEREST request acknowledged. */
+	uint64_t acked_number;
 	/* Position of the last log entry that was checked for messages to
 	 * send. */
 	struct bk_shard_position at;

@@ -52,8 +52,9 @@ refuse(struct repl_source *f, const char *why)
 	repl_source_end(f, BK_HUB_UNEXPECTED, why);
 }
 
-/* Return true if the request's log position was read from the current instance
- * of this region. A restore from a backup starts a new instance. */
+/* Return true if the request names this region's current instance id. A restore
+ * from a backup changes that id, which invalidates the log positions that other
+ * regions have saved. */
 static bool
 is_same_instance(const struct replication *rp, const struct region_msg *req)
 {
@@ -62,16 +63,19 @@ is_same_instance(const struct replication *rp, const struct region_msg *req)
 }
 
 /*
- * Return true if the local log still contains what the remote region has read
- * from it. That can be false after a restore from a backup.
+ * Return true if the local log still contains everything that the remote region
+ * has read from it. A restore from a backup can make that false.
  *
- * A term is the period in which one hub owned the shard, and the shard's
- * metadata lists the recent terms. The request names the term in which the
- * remote region last connected. That term must have the same owner in the list,
- * and the requested position must not be beyond the end of the term. If the
- * term is no longer listed, only the position is checked, against the start of
- * the next listed term. A request without a term comes from an older hub and is
- * accepted.
+ * The check uses terms. A term is a period in which one hub owned the shard,
+ * and the shard's metadata lists the recent ones. The request names the term in
+ * which the remote region last connected, and that term's owner.
+ *
+ * - If the term is listed, the owner must match, and the requested position
+ *   must not be beyond the end of the term.
+ * - If it is no longer listed, the position must not be beyond the start of the
+ *   next listed term.
+ * - A request without a term comes from an older version of the hub and is
+ *   accepted.
  */
 static bool
 has_same_history(const struct replication *rp, const struct region_msg *req)
@@ -94,10 +98,13 @@ has_same_history(const struct replication *rp, const struct region_msg *req)
 	return (true);
 }
 
-/* Return the log position after which the stream to a remote region starts. A
- * region that was restored from a backup may request old entries again. Those
- * entries cannot be sent if any of their topic numbers has been reused since.
- * In that case, start at a later position and set *gap. */
+/*
+ * Return the log position after which the stream to a remote region starts. A
+ * region that was restored from a backup may request old entries again. Entries
+ * identify topics by number, so they cannot be sent if a number may have been
+ * given to another topic since. In that case, return a later position and set
+ * *gap.
+ */
 static struct bk_shard_position
 start_position(const struct replication *rp, const struct region_state *region,
     const struct region_msg *req, bool *gap)
@@ -215,8 +222,8 @@ has_messages_up_to(const struct replication *rp, const struct region_item *item)
 }
 
 /* Refuse to replicate to a region whose list of wanted topics needs too much
- * memory. The limit applies per hub, so an operator can avoid it by adding
- * hubs. */
+ * memory. Each hub stores only the topics of its own shards, so adding hubs is
+ * a remedy. */
 static void
 refuse_topics(struct repl_source *f)
 {

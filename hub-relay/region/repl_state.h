@@ -22,24 +22,27 @@ struct region_state {
 
 	/* The next fields describe replication from the remote region to this
 	 * one. */
-	/* The remote region's instance id; "" before the first contact. */
+	/* The remote region's instance id, which changes when that region is
+	 * restored from a backup; "" before the first contact. */
 	char instance[33];
 	/* Producer id that marks the region's messages in the local log, or
 	 * 0. */
 	uint64_t id;
-	/* The position in the remote log up to which this region has stored the
-	 * messages. */
+	/* This region has stored the messages of the remote log up to this
+	 * position. */
 	struct bk_shard_position from;
 	/* The remote shard's last known epoch and owner, or 0. */
 	uint64_t term, owner;
 	/* Timestamp of the newest message received from the region. */
 	int64_t newest_ms;
-	/* The value of newest_ms when the remote region was last restored from
-	 * a backup. Messages from that region with this timestamp or an earlier
-	 * one are dropped as duplicates. */
+	/* The value that newest_ms had when the remote region was last restored
+	 * from a backup. A restored region may send old messages again, so
+	 * messages with this timestamp or an earlier one are dropped as
+	 * duplicates. */
 	int64_t former_ms;
-	/* For each topic number, the id in the remote region of the newest
-	 * message stored here. */
+	/* For each topic number, the newest message stored from the remote
+	 * region. The value is the id that the remote region gave the
+	 * message. */
 	uint64_t *last;
 	uint32_t nlast;
 
@@ -49,15 +52,17 @@ struct region_state {
 	struct bk_shard_position confirmed;
 	/* When the remote region began to lag (Unix time in ms), or 0. */
 	int64_t behind_ms;
-	/* The value of replication.npublished when the remote region was last
-	 * up to date. */
+	/* The count of locally published messages (replication.npublished) at
+	 * the last time when the remote region had confirmed all of them. */
 	uint64_t mark;
 	/* The remote region has received messages that the local log no longer
 	 * has, as after a restore from a backup. Replication to the region is
 	 * refused until the shard is reopened. */
 	bool is_ahead;
 	bool is_logged; /* the log has a REC_REGION for this region */
-	bool is_dirty;  /* the state has changed since it was logged */
+	/* The state has changed since it was last appended to the shard's
+	 * log. */
+	bool is_dirty;
 };
 
 struct region_set {

@@ -137,8 +137,8 @@ ended(void *arg, const char *why)
 {
 	struct replication *rp = arg;
 
-	/* In an orderly release, save the sinks' positions for the next
-	 * owner. */
+	/* If the shard is being released normally, save how far it has read
+	 * each remote log. The shard's next owner resumes from there. */
 	if (shard_is_serving(rp->shard) && !shard_is_read_only(rp->shard))
 		repl_sinks_tick(rp);
 	repl_sinks_end(rp);

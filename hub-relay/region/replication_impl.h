@@ -38,8 +38,10 @@ struct replication {
 	 * messages that are not stored yet. oldest_pending is 0 if all are
 	 * stored. */
 	uint64_t oldest_pending, newest_pending;
-	uint64_t npublished; /* local messages published or replayed */
-	unsigned ticks;      /* calls of repl_retention_tick() */
+	/* Count of locally published messages, including those found by the
+	 * replay. */
+	uint64_t npublished;
+	unsigned ticks; /* calls of repl_retention_tick() */
 	struct bk_buf scratch;
 };
 
@@ -55,7 +57,8 @@ void repl_sources_stored(struct replication *rp,
 /* Resume each outgoing stream, or end it if its region is no longer
  * configured. */
 void repl_sources_tick(struct replication *rp);
-/* End all sources with a temporary error, so that their regions try again. */
+/* End all outgoing streams with a temporary error, so that the remote regions
+ * request them again. */
 void repl_sources_end(struct replication *rp, const char *why);
 
 /* repl_sink.c */
@@ -66,7 +69,8 @@ void repl_sinks_stored(struct replication *rp, uint64_t ticket);
 /* For each incoming stream that has advanced, append its new position to the
  * local log. */
 void repl_sinks_tick(struct replication *rp);
-/* Free all sinks, and call their ended() callbacks with BK_HUB_OK. */
+/* Free all incoming streams (sinks), and call their ended() callbacks with
+ * BK_HUB_OK. */
 void repl_sinks_end(struct replication *rp);
 
 /* repl_retention.c */
@@ -79,8 +83,8 @@ void repl_retention_stored(struct replication *rp, uint64_t ticket);
  * regions that have not confirmed that position count as lagging. */
 void repl_retention_replayed(struct replication *rp,
     struct bk_shard_position pos, int64_t time_ms);
-/* Append a region's state to the log, or postpone that while the log is
- * read-only. */
+/* Append a region's replication state to the shard's log. If the shard is
+ * read-only, the write is postponed. */
 void repl_log_region(struct replication *rp, struct region_state *f);
 /* Start retaining the log for newly configured regions, and enforce --peer-keep
  * and --peer-keep-size. */

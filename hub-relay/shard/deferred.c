@@ -20,8 +20,8 @@
 #define BUSY_TIMEOUT (500 * BK_MS)
 #define RETRY_EVERY (20 * BK_MS)
 #define DEFERRED_MAX 1000 /* maximum number of deferred requests per shard */
-/* How long a subscription stays reserved; twice a client's longest reconnect
- * delay. */
+/* How long a subscription is held for its previous subscriber to reconnect.
+ * This is twice a client's longest reconnect delay. */
 #define RESERVE_TIME (3 * BK_SECOND)
 #define RESERVED_TIMEOUT (1 * BK_SECOND)
 
@@ -163,10 +163,10 @@ is_reserved(const struct shard *s, uint32_t topic, uint32_t subscriber)
 	    (slot != NULL && now < (int64_t)slot->value));
 }
 
-/* This toolkit's clients, which set r->producer, print a warning if a hub is
- * silent for two seconds. To avoid the warning, respond with BK_HUB_BUSY after
- * RESERVED_TIMEOUT. The client then repeats the request for longer than the
- * reservation lasts. */
+/* Clients of this toolkit, recognized by r->producer, print a warning if a
+ * request gets no response for two seconds. A reservation can last longer than
+ * that, so respond to them with BK_HUB_BUSY after RESERVED_TIMEOUT. They then
+ * keep retrying until after the reservation has expired. */
 void
 defer_reserved(struct shard *s, struct client *c,
     const struct bk_hub_request *r, const struct deferral *deferral)

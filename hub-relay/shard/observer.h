@@ -57,10 +57,12 @@ struct shard_observer {
 	/* The replay is complete and the shard now serves requests. */
 	void (*opened)(void *arg);
 
-	/* Serve a FOLLOW, INTEREST or CONFIRM request. */
+	/* Serve a replication request (FOLLOW, INTEREST or CONFIRM) from a
+	 * remote region. */
 	void (*request)(void *arg, struct client *c,
 	    const struct bk_hub_request *r);
-	/* Return true if a client must not publish under this producer id. */
+	/* Return true if this producer id marks the messages of a remote
+	 * region, so that clients must not publish with it. */
 	bool (*reserves_producer)(void *arg, uint64_t producer);
 	/* The shard is about to append a locally published message to the
 	 * log. */

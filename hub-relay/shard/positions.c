@@ -35,7 +35,8 @@ session_of(const struct shard *s, struct sub_key m)
 	return (a != NULL && !session_is_transient(a) ? a : NULL);
 }
 
-/* Add a subscription to the list of those whose position must be logged. */
+/* Note that a subscription's consume position has changed and must be appended
+ * to the shard's log. */
 static void
 mark_dirty(struct shard *s, struct sub *sub, struct sub_key m)
 {

@@ -23,9 +23,9 @@ respond_if_duplicate(struct shard *s, struct client *c,
 	return (true);
 }
 
-/* Return true if the producer sent this message without waiting for the
- * previous one, which was not stored. Storing this message would put the two
- * out of order. */
+/* Return true if storing this message would put the producer's messages out of
+ * order. That happens if the producer sent it while the previous message was
+ * still unacknowledged, and the previous message was not stored. */
 static bool
 overtakes(const struct shard *s, const struct bk_hub_request *r, uint32_t topic)
 {

@@ -34,9 +34,10 @@
 
 struct response {
 	uint64_t ticket;
-	struct client *client; /* NULL if the kind is START */
-	/* In an element of kind START, this field holds a session number
-	 * instead. */
+	/* NULL if the element starts delivery (kind START) */
+	struct client *client;
+	/* The request's transaction id. A queue element that starts delivery
+	 * (kind START) holds the session number here instead. */
 	uint64_t txn_id;
 	uint64_t what;
 };

@@ -26,16 +26,17 @@
 #define WARN_MS (INT64_C(7) * 24 * 3600 * 1000)
 #define FOUND "lost+found"
 #define MAYBE_LOST \
-	"subscription not found after the hub lost entries; if it existed, " \
-	"its position and unread messages are lost"
+	"subscription not found: it may have been stored in ledger " \
+	"entries that were lost; if so, its position and unread " \
+	"messages are lost too"
 
 /* What a replay that has met lost entries knows about one topic number. */
 struct topic_history {
 	/* The topic's last message id before the first lost entry. */
 	uint64_t last_known;
-	/* The earliest replay offset at which the topic may have had no
-	 * subscription and no retention policy. Only such a topic can have been
-	 * removed. */
+	/* Only a topic without subscriptions and without a retention policy can
+	 * be removed. This is the earliest offset in the replayed log at which
+	 * this topic may have been in that state. */
 	uint64_t idle_from;
 	/* No record has mentioned the topic since the last lost entry. */
 	bool unseen;
@@ -84,13 +85,14 @@ start_history(struct replay *p, uint32_t topic, uint64_t last)
 }
 
 /*
- * Decide whether lost log entries could have removed this topic and given its
- * number to a new topic. `end` is the replay offset at which the lost entries
- * end.
+ * Decide whether the lost log entries could have removed this topic and given
+ * its number to a new topic. `end` is the replay offset at which the lost
+ * entries end.
  *
- * A topic is removed only after it was unused from one snapshot to the next, so
- * the loss must span at least SNAPSHOT_DISTANCE bytes. A topic that was still
- * in use can have been removed only if the shard's newest snapshot is lost too.
+ * A topic is removed only if it stays unused between two snapshots, which are
+ * at least SNAPSHOT_DISTANCE bytes apart. A shorter loss therefore cannot hide
+ * a removal. If the topic was still in use before the loss, a removal is
+ * possible only if the shard's newest snapshot is lost too.
  */
 static void
 check_reuse(struct shard *s, uint32_t topic, uint64_t end)
@@ -115,9 +117,10 @@ salvage_gap(struct shard *s, const struct log_entry *gap)
 	uint64_t end = p->offset + gap->lost;
 	bool first = p->lost.ledger == 0;
 
-	/* If the previous loss was in an earlier ledger, the shard may have
-	 * changed owner between the two losses. A change of owner writes an
-	 * extra snapshot, so add the distance between two snapshots. */
+	/* check_reuse() assumes that snapshots are at least SNAPSHOT_DISTANCE
+	 * bytes apart, but a change of owner writes one sooner. If the previous
+	 * loss was in an earlier ledger, the owner may have changed since.
+	 * Allow for the extra snapshot by treating this loss as longer. */
 	if (!first && p->lost.ledger != gap->pos.ledger)
 		end += SNAPSHOT_DISTANCE;
 	p->lost = gap->pos;
@@ -173,8 +176,9 @@ restore_topic(struct shard *s, uint32_t topic, uint64_t consumed)
 	    start_history(&s->replay, topic, consumed) != BK_OK)
 		return (BK_ENOMEM);
 	bk_log(BK_LOG_WARNING,
-	    "shard %" PRIu32 ": the name of a topic is lost; read its "
-	    "messages with 'hub-sub -s lost+found %s'",
+	    "shard %" PRIu32 ": a topic's name was in a lost ledger entry, "
+	    "so the topic was renamed; read its messages with 'hub-sub "
+	    "-s lost+found %s'",
 	    shard, text);
 	return (restore_subscription(s, topic, bk_text_bytes(FOUND), consumed));
 }
@@ -202,8 +206,8 @@ quarantine(struct shard *s, uint32_t topic)
 	enum bk_status status;
 
 	bk_log(BK_LOG_WARNING,
-	    "topic %.*s: cannot be distinguished from a newer topic "
-	    "because log entries were lost; moving its messages to a "
+	    "topic %.*s: ledger entries were lost, so its messages may "
+	    "be mixed with those of a newer topic; moving them to a "
 	    "lost+found topic",
 	    (int)name.len, (const char *)name.data);
 	forget_stale(s, topic);
@@ -218,8 +222,8 @@ quarantine(struct shard *s, uint32_t topic)
 
 /* Check the topic number of a record that follows lost log entries. If a
  * message's topic is unknown, or if the number may now belong to another topic,
- * create a lost+found topic. Return BK_ENOENTRY if the record must be
- * ignored. */
+ * create a topic named "lost+found..." to hold the messages. Return BK_ENOENTRY
+ * if the record must be ignored. */
 static enum bk_status
 resolve_topic(struct shard *s, const struct record *r)
 {

@@ -88,8 +88,8 @@ on_given_up(void *arg, enum bk_status status)
 		s->events.opened(s->arg, s->why);
 }
 
-/* Give up ownership of the shard after a failure, so that another hub can try.
- * That hub may be able to reach the bookies. */
+/* Give up ownership of the shard after a failure. Another hub can then acquire
+ * it, and that hub may be able to reach the bookies. */
 static void
 give_up(struct shard *s)
 {

@@ -20,12 +20,14 @@ struct shard_events {
 	 * shard. */
 	void (*opened)(void *arg, enum bk_status status);
 	/*
-	 * The shard has stopped serving and must be freed. BK_EFENCED means
-	 * that another hub owns it. BK_EOUTCOME and BK_ETIMEOUT mean that the
-	 * bookies are unreachable, and the claim was released for another hub.
-	 * After any other error, the shard must be acquired again. Subscribers
-	 * have been disconnected, and pending requests have received
-	 * BK_HUB_DOWN.
+	 * The shard has stopped serving and must be freed. Subscribers have
+	 * been disconnected, and pending requests have received BK_HUB_DOWN.
+	 * The status gives the reason:
+	 *
+	 * - BK_EFENCED: another hub owns the shard.
+	 * - BK_EOUTCOME or BK_ETIMEOUT: the bookies are unreachable, and this
+	 *   hub has given up ownership so that another hub can try.
+	 * - Any other error: the shard must be acquired again.
 	 */
 	void (*lost)(void *arg, enum bk_status status);
 	/* Called when backpressure ends, and when the shard fails, so that
@@ -62,8 +64,8 @@ bool shard_is_read_only(const struct shard *s);
 /* Return for how many seconds in a row the bookies have stored none of the
  * shard's pending records. */
 unsigned shard_stalled_ticks(const struct shard *s);
-/* Give up a stalled shard so that another hub can try. lost() follows with
- * BK_ETIMEOUT. */
+/* Give up a shard whose writes have stalled, so that another hub can acquire
+ * it. The lost() callback follows with BK_ETIMEOUT. */
 void shard_abandon(struct shard *s);
 
 /* Return true if an Apache client subscribes to one of the shard's topics on a

@@ -43,8 +43,8 @@ struct response_queue {
 	struct response *ring;
 	size_t first, n, size; /* ring buffer; size is a power of 2 */
 	struct bk_buf frames;  /* encoded responses, in queue order */
-	/* Counter that gives each new subscriber session a unique
-	 * generation. */
+	/* Counter that gives each new subscriber session a unique value. The
+	 * value tells apart sessions that reuse the same session number. */
 	uint64_t generations;
 	bool was_full;
 };
@@ -63,9 +63,9 @@ struct positions {
 	size_t nmoved, moved_size;
 	struct pending_position *ring;
 	size_t first, n, size;
-	/* When the log last stored one of the consume positions in `ring`, or
-	 * when `ring` became non-empty. An old time shows that log writes are
-	 * slow. */
+	/* Start of the current wait for the bookies to store a consume position
+	 * from `ring`. The wait restarts whenever a position is stored. If it
+	 * lasts too long, delivery is throttled. */
 	int64_t since;
 };
 
@@ -128,8 +128,8 @@ struct replay_start {
  * part of the current snapshot is lost. */
 struct snapshot_search {
 	bool started;
-	/* Messages before this position are covered by an index record or a
-	 * snapshot. */
+	/* Messages before this log position are already indexed, either in a
+	 * REC_INDEX record or in a snapshot. */
 	struct bk_shard_position indexed;
 	struct replay_start candidate;
 };
@@ -173,7 +173,8 @@ struct shard {
 	enum bk_status why;
 	struct bk_timer *ending;
 	int64_t served_since; /* when the shard opened, in monotonic ns */
-	/* Adding this to the monotonic clock, in ms, gives shard_clock_ms(). */
+	/* Offset in ms from the monotonic clock to the clock that timestamps
+	 * messages, shard_clock_ms(). */
 	int64_t epoch_ms;
 	/* How far shard_clock_ms() is ahead of the local clock. */
 	int64_t ahead_ms;
@@ -182,9 +183,11 @@ struct shard {
 	struct positions positions;
 	struct deferred_list deferred;
 	size_t ndeferred;
-	/* For each reserved subscription, when the reservation expires. */
+	/* The subscriptions that are held for a subscriber that may reconnect.
+	 * Each value is the time when that reservation expires. */
 	struct bk_hub_table reservations;
-	int64_t reserved_until; /* when the last reservation expires */
+	/* When the last entry of `reservations` expires. */
+	int64_t reserved_until;
 	struct bk_timer *retry_timer;
 	struct checkpoint checkpoint;
 	struct replay replay;
@@ -252,8 +255,9 @@ enum bk_status salvage_gap(struct shard *s, const struct log_entry *gap);
  * that a record refers to if it is missing. Return BK_OK, BK_ENOMEM, or
  * BK_ENOENTRY if the record must be ignored. */
 enum bk_status salvage_record(struct shard *s, const struct record *r);
-/* Warn a client whose SUBSCRIBE names a subscription that may have been
- * lost. */
+/* If a SUBSCRIBE names an unknown subscription and the shard recently lost log
+ * entries, warn the client that the subscription may have been lost with
+ * them. */
 void salvage_warn(struct shard *s, struct client *c,
     const struct bk_hub_request *r);
 
@@ -379,10 +383,10 @@ uint64_t watermark_of(void *arg, uint32_t topic);
 void watermark_tick(struct shard *s);
 void watermark_stored(struct shard *s, uint64_t ticket);
 void watermark_fini(struct shard *s);
-/* Return the lowest of three message ids: the topic's oldest unconsumed id, the
- * oldest id that its retention policy has recorded, and `limit`. Topic numbers
- * are reused, but the first two ids never belong to an earlier topic with the
- * same number. */
+/* Return the lowest message id that is known to belong to this topic, or
+ * `limit` if that is lower. Topic numbers are reused, so older messages with
+ * this topic number may belong to a removed topic. The known ids are the oldest
+ * unconsumed one and the oldest one recorded for the retention policy. */
 uint64_t watermark_oldest_id(const struct shard *s, uint32_t topic,
     uint64_t limit);
 

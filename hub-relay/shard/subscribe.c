@@ -123,10 +123,11 @@ should_use_replication(const struct request *q)
  * Check a SUBSCRIBE against the existing subscription. If the check fails, send
  * the error and return false.
  *
- * Apache's client repeats its CREATE unchanged after a lost connection. A
- * CREATE for a subscription that was not closed is therefore treated as an
- * attach, unless this connection is already attached. That exception does not
- * apply to a request that starts no delivery (BK_SUB_QUIET).
+ * A request in CREATE mode normally fails if the subscription exists. However,
+ * Apache's client repeats its CREATE after a lost connection. If the
+ * subscription was never closed, the request therefore attaches to it. It still
+ * fails if this connection is already attached, or if it starts no delivery
+ * (BK_SUB_QUIET).
  */
 static bool
 validate(const struct request *q)
@@ -220,9 +221,10 @@ send_event(const struct request *q, struct client *c, enum bk_hub_code code,
 		.event = event});
 }
 
-/* Return true if the request comes from a subscriber that is reconnecting. A
- * client with an id sets BK_SUB_RESUME. A client without an id has no such
- * flag, but always reconnects in ATTACH mode. */
+/* Return true if the request comes from a subscriber that is reconnecting.
+ * Clients that send a client id set BK_SUB_RESUME in that case. Other clients
+ * never set the flag, so any request of theirs in ATTACH mode counts as a
+ * reconnect. */
 static bool
 is_resuming(const struct bk_hub_request *r)
 {
@@ -242,10 +244,10 @@ must_yield(const struct request *q)
 	    is_reserved(q->s, q->topic, q->subscriber));
 }
 
-/* Make sure that no other session has the subscription. Evict the other session
- * if the request has the force flag. Return false if the request was deferred
- * or refused. A request that neither seeks nor starts delivery (BK_SUB_QUIET)
- * leaves the current session alone. */
+/* Make sure that no other session is attached to the subscription. Evict such a
+ * session if the request has the force flag. Return false if the request was
+ * deferred or refused. A BK_SUB_QUIET request starts no delivery, so it leaves
+ * the other session alone unless it also seeks. */
 static bool
 claim_exclusive(const struct request *q)
 {
@@ -322,8 +324,8 @@ needs_write(const struct request *q)
 		!merge_prefs(q, &prefs, &same) || !same));
 }
 
-/* Create or update the subscription and log it. Return false when out of
- * memory. */
+/* Create or update the subscription, and append the change to the shard's log.
+ * Return false when out of memory. */
 static bool
 store(struct request *q)
 {
@@ -362,11 +364,12 @@ store(struct request *q)
 
 /*
  * Record that a client has attached: count a delivery attempt, set SUB_OPEN and
- * log the change. For a new subscription, the REC_SUB record already has the
- * flag.
+ * append the change to the log. A new subscription needs no append, because its
+ * REC_SUB record already has the flag.
  *
- * A read-only shard only counts the attempt. That is safe because the
- * subscription existed before, so its client can attach again without SUB_OPEN.
+ * A read-only shard cannot append, so it only counts the attempt. The client
+ * can still attach again later. Attaching requires SUB_OPEN only when a client
+ * repeats the request that created the subscription.
  */
 static void
 mark_open(const struct request *q, bool created)
@@ -473,10 +476,10 @@ apply_subscribe(struct request *q)
 	return (true);
 }
 
-/* Return true if the topic has a subscription that keeps every message until it
- * is consumed. Such a subscription belongs to this region and has no filter or
- * message bound. If the client lacks permission to subscribe, a retention
- * policy also counts. */
+/* Return true if some subscription keeps every message of the topic until it is
+ * consumed. Only a subscription of this region without a filter or message
+ * bound does so. If the client is not permitted to subscribe, also return true
+ * if the topic has a retention policy. */
 static bool
 is_retained(const struct request *q)
 {
@@ -513,10 +516,10 @@ subscribe(struct shard *s, struct client *c, const struct bk_hub_request *r,
 		return;
 	}
 	q.deferral = deferral;
-	/* When Apache's client is evicted from a subscription, it subscribes
-	 * again on the same connection. Even if that request succeeded, the
-	 * client would close the connection afterwards. Refuse the request and
-	 * disconnect the client. */
+	/* When Apache's client loses a subscription to another client, it
+	 * subscribes again on the same connection. It then closes that
+	 * connection even if the request succeeds, so granting the request
+	 * would be useless. Refuse it and disconnect the client. */
 	if (q.topic != TOPIC_NONE && q.subscriber != 0 &&
 	    deliver_evicted(s->deliver, q.topic, q.subscriber, c) &&
 	    !q.is_native) {

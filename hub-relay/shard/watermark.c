@@ -134,8 +134,8 @@ watermark_tick(struct shard *s)
 {
 	struct watermarks *w = &s->watermarks;
 
-	/* The open ledger is never reclaimed, so a pass needs at least two
-	 * ledgers. */
+	/* The ledger that is being written is never reclaimed, so do not start
+	 * a reclamation pass unless the shard has at least two ledgers. */
 	if (++w->ticks < (w->due || s->is_read_only ? TICKS : TICKS_IDLE) ||
 	    w->running || w->waits || claim_at(s->claim)->nledgers < 2)
 		return;

@@ -12,13 +12,15 @@
 #include <stdlib.h>
 
 #define PER_TOPIC 16 /* producers per topic before eviction starts */
-/* The state of a producer that published within this many seconds is not
- * evicted. The producer may have more messages in flight, and the hub would
- * refuse them without that state. */
+/* A producer that published within this many seconds is not forgotten to make
+ * room for another. It may have more messages in flight. The hub would refuse
+ * those as out of order if it had no record of the producer's previous
+ * message. */
 #define ACTIVE_S 10
 #define PER_TOPIC_MAX 1024 /* hard limit on producers per topic */
 #define EXPIRY_S 600       /* seconds that an idle producer is remembered */
-#define SWEEP_CALLS 60     /* calls of producers_expire() per full sweep */
+/* Number of producers_expire() calls that it takes to check all producers. */
+#define SWEEP_CALLS 60
 #define NONE UINT32_MAX
 #define CAPACITY_MIN 16
 #define BITS_MIN 4

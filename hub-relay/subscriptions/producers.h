@@ -4,9 +4,10 @@
  * A producer numbers its messages. For each topic and producer, this module
  * remembers the message id that each sequence number received, so that a resent
  * message is acknowledged without being stored again. It keeps the last
- * DEDUP_WINDOW numbers for 10 minutes after the producer's last message. A
- * topic keeps 16 producers, and more while they were active in the last few
- * seconds.
+ * DEDUP_WINDOW numbers for 10 minutes after the producer's last message.
+ *
+ * Once a topic has 16 producers, adding one evicts the producer that has been
+ * idle longest, unless that one published in the last few seconds.
  */
 #ifndef HUB_PRODUCERS_H
 #define HUB_PRODUCERS_H

@@ -10,7 +10,8 @@
 #include <string.h>
 
 #define MARKS 32
-/* Approximate number of samples within a policy's age or size limit. */
+/* A topic's history is sampled about this many times over the age or size that
+ * its retention policy keeps. */
 #define STEPS 16
 
 /* A sample of a topic's history. At time_ms, the topic had received the
@@ -154,9 +155,9 @@ retention_oldest_id(const struct retention *k, uint32_t topic)
 
 	if (q == NULL || q->n == 0)
 		return (UINT64_MAX);
-	/* A sample with 0 bytes marks the moment when the retention policy was
-	 * set. Its id is that of the last earlier message, so the recorded
-	 * history starts at the next id. */
+	/* If the first sample has 0 bytes, it was taken when the retention
+	 * policy was set. Its id is that of the last message before the policy,
+	 * so the recorded history starts at the next id. */
 	return (q->marks[0].id + (q->marks[0].bytes == 0));
 }
 
@@ -173,9 +174,9 @@ retention_forget(struct retention *k, uint32_t topic)
 }
 
 /* Return how many of a topic's samples, starting with the oldest, have expired
- * by age. Counting stops at the first unexpired sample. As an exception,
- * counting continues past a sample that a clock change has dated in the
- * future. */
+ * by age. Counting stops at the first unexpired sample. A sample with a time in
+ * the future does not stop it, because that time results from a clock
+ * change. */
 static uint32_t
 count_expired(const struct topic_marks *q, int64_t age_ms, int64_t now_ms)
 {

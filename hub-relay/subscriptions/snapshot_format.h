@@ -16,11 +16,12 @@ enum snapshot_item {
 	 * hints for preallocation. The hints are the numbers of topics, of
 	 * subscriptions and of bytes in topic names. */
 	ITEM_HEAD = 1,
-	/* Fields: a slot number, and the subscriber name that the slot now
-	 * stands for. */
+	/* Gives a subscriber name a number (a slot), by which later
+	 * subscriptions refer to it. Fields: the slot and the name. */
 	ITEM_NAME,
-	/* Fields: a slot number, and the encoded preferences that the slot now
-	 * stands for. Slot 0 always means no preferences. */
+	/* Gives encoded preferences a number (a slot), by which later
+	 * subscriptions refer to them. Fields: the slot and the preferences.
+	 * Slot 0 always means no preferences. */
 	ITEM_PREFS,
 	/* Fields: topic number, last message id, newest finished index segment
 	 * and name. */
@@ -28,10 +29,16 @@ enum snapshot_item {
 	/* Fields: the age, byte and count limits of the preceding topic's
 	 * retention policy. */
 	ITEM_KEEP,
-	/* A subscription to the preceding topic. Fields: the slot of the
-	 * subscriber name, the topic's last id minus the consume position, the
-	 * slot of the preferences, and a state. The state is twice the number
-	 * of delivery attempts, plus 1 if the subscription is open. */
+	/*
+	 * A subscription to the topic of the last ITEM_TOPIC. Its four fields
+	 * are:
+	 *
+	 * - the number that an ITEM_NAME gave to the subscriber name
+	 * - the topic's last message id minus the consume position
+	 * - the number that an ITEM_PREFS gave to the preferences
+	 * - twice the number of delivery attempts, plus 1 if the subscription
+	 *   is open
+	 */
 	ITEM_SUB,
 	ITEM_PRODUCER, /* topic, producer id, encoded state (see producers.h) */
 	ITEM_EXTRA,    /* a part of the opaque data in snapshot.extra */

@@ -12,9 +12,9 @@
 #define NUMBERS_MAX 5
 #define VARINT_MAX 10
 #define EXTRA_MAX (64 << 10)
-/* Multiplier of the hash function that chooses a slot for a subscriber name.
- * The function hashes the name's intern number, because those numbers are not
- * evenly distributed. */
+/* Multiplier of the hash function that maps an interned subscriber name to its
+ * slot in the snapshot's name table. The numbers of interned strings are not
+ * evenly distributed, so they cannot be used directly. */
 #define SPREAD 2654435769U
 
 struct writer {
@@ -75,9 +75,9 @@ put_item(struct writer *w, enum snapshot_item kind, const uint64_t *numbers,
 	return (0);
 }
 
-/* Set *slot to the slot number by which items refer to a subscriber name. If
- * that slot does not hold the name yet, first write an ITEM_NAME that assigns
- * it. */
+/* A snapshot refers to subscriber names by small numbers, called slots. Set
+ * *slot to the slot of this name. If the slot does not hold the name yet, first
+ * write an ITEM_NAME that assigns it. */
 static int
 put_name(struct writer *w, uint32_t name, uint64_t *slot)
 {

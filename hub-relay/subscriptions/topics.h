@@ -19,7 +19,7 @@
 #include <stdint.h>
 
 #define TOPIC_NONE UINT32_MAX
-#define TOPICS_MAX (1 << 24) /* topics per shard */
+#define TOPICS_MAX (1 << 24) /* maximum topics per shard */
 
 struct topic {
 	uint64_t last; /* id of the last message appended to the log */
@@ -56,7 +56,8 @@ struct sub {
 enum {
 	/* A client attached and has not closed the subscription. */
 	SUB_OPEN = 1,
-	/* The consume position has changed since it was logged. */
+	/* The consume position has changed since it was last appended to the
+	 * shard's log. */
 	SUB_DIRTY = 2,
 };
 
@@ -74,7 +75,7 @@ struct intern_table *topics_names(const struct topics *t);
 struct topics_capacity {
 	uint32_t numbers; /* length of the array of topics */
 	uint32_t subs;
-	uint32_t text; /* bytes of topic names */
+	uint32_t text; /* total size of the topic names, in bytes */
 };
 struct topics_capacity topics_used(const struct topics *t);
 int topics_reserve(struct topics *t, const struct topics_capacity *capacity);
@@ -133,8 +134,8 @@ struct sub *topics_sub_put(struct topics *t, uint32_t number, uint32_t name,
 
 uint64_t topics_consumed(const struct topics *t, uint32_t number,
     const struct sub *s);
-/* Set a subscription's consume position, without changing its tries or flags.
- * Return 0, or -1 when out of memory. */
+/* Set a subscription's consume position, without changing its `tries` or
+ * `flags` field. Return 0, or -1 when out of memory. */
 int topics_set_consumed(struct topics *t, uint32_t number, struct sub *s,
     uint64_t id);
 
@@ -153,10 +154,13 @@ struct id_range {
 	uint64_t first, last;
 };
 struct id_range topics_skipped(const struct topics *t, uint32_t number);
-/* Record that a topic skipped a range of message ids. Only one range is kept
- * per topic, so a second call extends the first range. The extended range may
- * include real messages. A retention limit by message count may then keep too
- * many messages, but never too few. Return 0, or -1 when out of memory. */
+/*
+ * Record that a topic skipped a range of message ids because log entries were
+ * lost. Only one range is kept per topic, so a second call extends the first
+ * range. Real messages between the two ranges then count as skipped. A
+ * retention limit by message count may therefore keep too many messages, but
+ * never too few. Return 0, or -1 when out of memory.
+ */
 int topics_skip(struct topics *t, uint32_t number, struct id_range range);
 /* Shorten the topic's range of skipped message ids, so that it ends before the
  * id `from`. */

@@ -1,8 +1,7 @@
 /*
  * topics_prefs.c - stores each distinct value of subscription preferences once.
- *
- * Each value, or kind, has a 16-bit number that fits into struct sub. Kind 0
- * means no preferences and has no reference count.
+ * The code calls such a value a "kind". Each has a 16-bit number, which is what
+ * struct sub stores. Number 0 means no preferences and has no reference count.
  */
 #include "hub-relay/subscriptions/topics_impl.h"
 
