@@ -25,7 +25,7 @@ struct session {
 	struct bk_tree tree;
 	char *instance;
 	struct bk_await connected; /* The wait for the first connection. */
-	bool was_connected; /* The first connection attempt has ended. */
+	bool was_connected;        /* The first connection attempt has ended. */
 	int64_t lost; /* Monotonic time of the disconnect; 0 if connected. */
 	struct bk_registration *registration;
 	/* With --stay-listed, this field is used instead of `registration`. */
@@ -163,8 +163,9 @@ open_tree(struct session *s)
 	}
 	if (status == BK_ECONFIG)
 		bk_log(BK_LOG_ERROR,
-		    "cluster %s: its LAYOUT node names a different "
-		    "ledger layout than the cluster URI does",
+		    "cluster %s: the ledger layout in the cluster URI "
+		    "differs from the one that the metadata store "
+		    "records in its LAYOUT node",
 		    s->config.cluster);
 	else if (status != BK_OK)
 		bk_log(BK_LOG_ERROR, "cluster %s: %s", s->config.cluster,

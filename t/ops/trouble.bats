@@ -8,7 +8,7 @@ load ../lib/shell/common
 # t/lib/shell/messages writes it as "*". Variable parts at the start ("NAME: ")
 # and at the end (": REASON") are dropped, because callers often add them.
 normalize() {
-	sed -E 's/\b[A-Z][A-Z_]*\b|\(s\)/*/g; s/ ?\*+/*/g; s/^(\*: )+//; s/(:\*?)+$//' |
+	sed -E 's/\b[A-Z][A-Z_]*\b|\(s\)|%[st]/*/g; s/ ?\*+/*/g; s/^(\*: )+//; s/(:\*?)+$//' |
 	    grep '[a-z]' | sort -u
 }
 

@@ -594,8 +594,8 @@ try_hand_over(const struct bk_input *in)
 	}
 	bk_log(BK_LOG_ERROR,
 	    "%s: the unread input is not in the --unacked file and "
-	    "remains in the pipe or socket; to store it, run this "
-	    "command again on the same pipe or socket",
+	    "remains in the pipe or socket; to store it, start another "
+	    "writer on that pipe or socket",
 	    name);
 	return (true);
 }

@@ -20,7 +20,7 @@ setup() {
 declare -gA key
 as_server=(--key-file server.key --peers-file server.peers)
 as_client=(--key-file client.key --peers-file client.peers)
-denied="request denied: the bookie's peers file does not grant this right to this program's key"
+denied="request denied: the bookie's peers file does not grant this program's key the right to make this request"
 
 # start_recorder NAME PORT: starts a proxy for PORT that listens on
 # ${port[NAME]}. It saves the requests in NAME.sent and the responses in
@@ -64,8 +64,8 @@ start_recorder() {
 	run --separate-stderr -77 bk-add --key-file stranger.key \
 	    --peers-file client.peers words <<<strange
 	echo "$stderr" | grep -qF \
-	    "rejected this program's key; add it to the peers file there: ${key[stranger]}"
-	grep -qF "accept it, add this line to server.peers: NAME ${key[stranger]}" \
+	    "rejected this program's key; add this public key to the peers file on the peer's host: ${key[stranger]}"
+	grep -qF "and add this line to server.peers: NAME ${key[stranger]}" \
 	    b1.log
 	run --separate-stderr -78 bk-add words <<<plain
 	echo "$stderr" | grep -q 'serves only authenticated peers'
@@ -223,7 +223,7 @@ hub-pub: weather: permission denied" ]
 	port[web]=$(free_port)
 	launch_hub h1 --key-file server.key --peers-file hub.peers \
 	    --metrics "127.0.0.1:${port[web]}"
-	wait_until 60 grep -q 'too few bookies accept requests from this hub' h1.log
+	wait_until 60 grep -q 'too few bookies accept its requests' h1.log
 	grep -qF "bookie 127.0.0.1:${port[b1]}: unknown peer key; to trust it, add" \
 	    h1.log
 	[ "$(readiness)" = $'too few bookies serve it\n503' ]

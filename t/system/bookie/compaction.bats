@@ -84,7 +84,7 @@ is_below() {
 	bk-ledger delete -y - <ids
 	bk-ledger compact
 	run --separate-stderr -1 bk-ledger compact
-	[[ $stderr == *"kept 150 ledgers that disappeared from the metadata store"* ]]
+	[[ $stderr == *"kept the data of 150 ledgers as a precaution"* ]]
 	[ "$(bk-ledger compact --status -o '%H\n')" = 150 ]
 	bk-ledger compact --confirm
 	[ "$(grep -c 'removed because its metadata was deleted' b1.log)" -eq 150 ]

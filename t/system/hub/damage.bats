@@ -115,7 +115,7 @@ SECOND_INDEX='\x01\0\0\0\0\0\0\x02\0\0\0\x01\0\0\0.\0\0..\0[\x10-\x20]'
 	give_up
 	start_hub h1
 	# While the killed hub is still listed, h1 can be ready without the shard.
-	await_text h1.log 'the name of a topic is lost'
+	await_text h1.log 'so the topic was renamed'
 	local found id
 	found=$(sed -n "s/.*'hub-sub -s lost+found \(.*\)'/\1/p" h1.log)
 	[[ $(timeout 60 hub-sub -s lost+found -c 1 "$found") == survivor* ]]
@@ -125,7 +125,7 @@ SECOND_INDEX='\x01\0\0\0\0\0\0\x02\0\0\0\x01\0\0\0.\0\0..\0[\x10-\x20]'
 	[ "$id" -gt 1 ]
 	kill -CONT "${pid[sub]}"
 	await_text sub.out "^$id\$"
-	grep -q 'subscription not found after the hub lost entries' sub.log
+	grep -q 'subscription not found: it may have been stored in' sub.log
 }
 
 @test "a lost subscription record is rebuilt from a later acknowledgement" {

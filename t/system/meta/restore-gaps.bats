@@ -79,7 +79,7 @@ add() {
 	bk-ledger create
 	run --separate-stderr -0 bk-ledger check
 	[ "${#stderr_lines[@]}" -eq 1 ]
-	[[ $stderr = *"ledger $id: open in the restored backup"* ]]
+	[[ $stderr = *"ledger $id: restored from a backup as an open ledger"* ]]
 	bk-ledger close "$id"
 	[ -z "$(bk-ledger check --deep 2>&1)" ]
 	bk-read "$id"
@@ -113,7 +113,7 @@ restore_collected() {
 	bk-ledger check --deep
 	start_hub h1
 	run -0 hub-sub -s billing -c 0 orders
-	[[ $output = *'after the hub lost entries'* ]]
+	[[ $output = *'subscription not found: it may have been stored in'* ]]
 	hub-pub -m new orders
 	[ "$(hub-sub -s billing -c 1 orders)" = new ]
 }

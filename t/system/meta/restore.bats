@@ -226,7 +226,7 @@ bookie_noticed() {
 	run -66 bk-read app
 	sed -i /^instance/d ledgers.dump
 	run -73 bk-ledger load <ledgers.dump
-	[[ $output = *'conflicts with a different ledger'* ]]
+	[[ $output = *'ledger would overwrite an unrelated one'* ]]
 	run -66 bk-read app
 }
 

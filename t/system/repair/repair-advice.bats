@@ -86,11 +86,11 @@ repair_clears_after() {
 }
 
 @test "a repair clears --scrub and --check after an entry log was shortened" {
-	repair_clears_after '*the file is shortened' truncate -s 5000
+	repair_clears_after '*the file is truncated' truncate -s 5000
 }
 
 @test "a repair clears --scrub and --check after an entry log was emptied" {
-	repair_clears_after '*the file is shortened' truncate -s 0
+	repair_clears_after '*the file is truncated' truncate -s 0
 }
 
 @test "a repair clears --scrub and --check after an entry log was replaced" {

@@ -75,7 +75,7 @@ count_bookies() {
 
 @test "a lookup before the first write exits 66 and names the state directory" {
 	run --separate-stderr -66 bk-read t
-	[ "$stderr" = "bk-read: t: not found: nothing is stored under $XDG_STATE_HOME/bk yet" ]
+	[ "$stderr" = "bk-read: t: not found: no cluster is configured, and nothing is stored under $XDG_STATE_HOME/bk yet" ]
 	run --separate-stderr -66 bk-ledger bookie b1
 	[[ $stderr = "bk-ledger: b1: not found: "* ]]
 	[ ! -e "$XDG_STATE_HOME/bk" ]

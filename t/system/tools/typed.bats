@@ -131,7 +131,7 @@ serve() {
 	stop b
 	echo 'cluster local:~/store' >config
 	run -78 hub-relay -t -C config
-	[[ $output = *"misread path '$dir/~/store'"* ]]
+	[[ $output = *"stored under '$dir/~/store'"* ]]
 	BK_CLUSTER='local:~/store' run -78 bk-read log
 	run -64 bk-bookied -t --cluster 'local:~/store' --data data
 	mv ./~/store home

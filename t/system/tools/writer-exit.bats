@@ -419,7 +419,7 @@ terminate_piped() {
 		for operand in mistyped directory; do
 			seq 5 >rest
 			run ! $program -q --unacked rest t $operand
-			[[ $output = *"kept in $(echo rest.old.*)"* ]]
+			[[ $output = *"backed up in $(echo rest.old.*)"* ]]
 			seq 5 | cmp - rest.old.*
 			rm rest.old.*
 		done

@@ -85,7 +85,7 @@ test_values(void)
 	    {bk_parse_size, ".1k", 102, NULL},
 	    {bk_parse_size, "9223372036854775807 bytes", INT64_MAX, NULL},
 	    {bk_parse_size, "1,5G", 0, "comma"},
-	    {bk_parse_size, "1.000", 0, "no decimals"},
+	    {bk_parse_size, "1.000", 0, "cannot have a fraction"},
 	    {bk_parse_size, "0.0001k", 0, "too small"},
 	    {bk_parse_size, "10Mbit", 0, "not a size"},
 	    {bk_parse_time, "30 Days", 2592000 * SECOND, NULL},
