@@ -11,16 +11,16 @@
 static int
 resize(void *array_ptr, size_t count, size_t size)
 {
-	void *array;
+	void *array, *resized;
 
 	if (count > SIZE_MAX / size) {
 		errno = ENOMEM;
 		return (-1);
 	}
 	memcpy(&array, array_ptr, sizeof(array));
-	if ((array = realloc(array, count * size)) == NULL)
+	if ((resized = realloc(array, count * size)) == NULL)
 		return (-1);
-	memcpy(array_ptr, &array, sizeof(array));
+	memcpy(array_ptr, &resized, sizeof(resized));
 	return (0);
 }
 
