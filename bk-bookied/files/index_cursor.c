@@ -91,7 +91,8 @@ cursor_read(struct index_cursor *c)
 	return (0);
 }
 
-/* Advance to the next page. Return 1, 0 at the end, or -1 with errno set. */
+/* Advance to the next page. Return 1 if there is one, 0 if there is none, or -1
+ * with errno set. */
 static int
 cursor_page(struct index_cursor *c)
 {

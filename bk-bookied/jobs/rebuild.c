@@ -22,7 +22,8 @@ struct state_ref {
 struct rebuild {
 	struct index_entries locations;
 	struct bk_buf states; /* The encoded states, concatenated. */
-	struct bk_buf refs;   /* One struct state_ref per state. */
+	/* A struct state_ref for each ledger state found in the entry log. */
+	struct bk_buf refs;
 	uint32_t replaced[ENTRYLOG_REPLACED];
 	size_t nreplaced;
 };

@@ -22,8 +22,8 @@ struct index;
 struct index *index_new(struct topics *topics, struct log *log);
 void index_free(struct index *ix);
 
-/* Index a stored or replayed message. Log positions, and the ids of each topic,
- * must ascend. Return 0, or -1 when out of memory. */
+/* Index a stored or replayed message. Log positions must ascend, and so must
+ * the message ids within each topic. Return 0, or -1 when out of memory. */
 int index_add(struct index *ix, uint32_t topic, uint64_t id,
     struct bk_shard_position pos, size_t bytes);
 /*

@@ -383,10 +383,10 @@ uint64_t watermark_of(void *arg, uint32_t topic);
 void watermark_tick(struct shard *s);
 void watermark_stored(struct shard *s, uint64_t ticket);
 void watermark_fini(struct shard *s);
-/* Return the lowest message id that is known to belong to this topic, or
- * `limit` if that is lower. Topic numbers are reused, so older messages with
- * this topic number may belong to a removed topic. The known ids are the oldest
- * unconsumed one and the oldest one recorded for the retention policy. */
+/* Return the lowest of three message ids: `limit`, the topic's oldest
+ * unconsumed id, and the oldest id recorded for its retention policy. Topic
+ * numbers are reused, so older messages with this topic number may belong to a
+ * removed topic. */
 uint64_t watermark_oldest_id(const struct shard *s, uint32_t topic,
     uint64_t limit);
 

@@ -305,8 +305,8 @@ bk_unacked_close(struct bk_unacked *u, bool keep_previous)
 		error = errno;
 	if (complete && error != 0)
 		bk_log(BK_LOG_ERROR,
-		    "%s: cannot be replaced: %s; the unacknowledged "
-		    "input was saved in %s instead; resend it from there",
+		    "%s: cannot be replaced: %s; resend the "
+		    "unacknowledged input from the temporary file %s",
 		    u->path, strerror(error), u->temporary);
 	else if (u->temporary[0] != '\0')
 		(void)unlink(u->temporary);
