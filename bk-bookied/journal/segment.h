@@ -68,9 +68,10 @@ TAILQ_HEAD(segment_list, segment);
  * with ECANCELED; `cancel` may be NULL. */
 struct segment *segment_create(const char *dir, uint64_t size, uint64_t epoch,
     uint64_t base, uint32_t version, const atomic_bool *cancel);
-/* Durably give a segment a new epoch, name and key. A crash leaves it either
- * unchanged or empty. Return 0, or -1 with errno set, after which the segment
- * must not be used. */
+/* Durably give a segment a new epoch, file name and checksum key, for batches
+ * numbered from `base` on. A crash leaves the segment either unchanged or
+ * empty. Return 0, or -1 with errno set, after which the segment must not be
+ * used. */
 int segment_recycle(struct segment *s, uint64_t epoch, uint64_t base);
 /* Remove the file, durably, and free the segment. A damaged file is renamed to
  * end in ".bad" instead. */

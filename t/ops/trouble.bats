@@ -12,10 +12,11 @@ normalize() {
 	    grep '[a-z]' | sort -u
 }
 
-# Print the message of each entry in the manual page.
+# Print the message of each entry in the manual page. The caller of a parser puts
+# the rejected 'VALUE' before the reason, so that prefix is removed.
 manual_entries() {
 	sed -n 's/^\.It "\(.*\)"$/\1/p' "$top/man/bk-trouble.7" |
-	    sed 's/\\(dq/"/g; s/\\e/\\/g'
+	    sed "s/^'VALUE' //" | sed 's/\\(dq/"/g; s/\\e/\\/g'
 }
 
 # The ledger metadata decoders are left out, because no program prints their

@@ -215,7 +215,7 @@ on_timer(void *arg)
 	request_hub(h, now);
 }
 
-/* The functions below create and free a client. */
+/* The functions below configure, create and free a client. */
 
 void
 bk_hub_addresses(struct bk_hub *h, const char *const *addresses, size_t n)
