@@ -68,7 +68,7 @@ TAILQ_HEAD(segment_list, segment);
  * with ECANCELED; `cancel` may be NULL. */
 struct segment *segment_create(const char *dir, uint64_t size, uint64_t epoch,
     uint64_t base, uint32_t version, const atomic_bool *cancel);
-/* Durably give a segment a new epoch, file name and checksum key, for batches
+/* Durably give a segment a new epoch, file name and MAC key, for batches
  * numbered from `base` on. A crash leaves the segment either unchanged or
  * empty. Return 0, or -1 with errno set, after which the segment must not be
  * used. */
