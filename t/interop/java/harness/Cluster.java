@@ -23,6 +23,7 @@ public final class Cluster extends ExternalResource {
     private final boolean byJava;
     private final List<Bookie> bookies = new ArrayList<>();
     private final List<Server> hubs = new ArrayList<>();
+    private boolean drainsFirstHub;
     private String fixedRoot;
     private String root;
     private int ours;
@@ -61,6 +62,16 @@ public final class Cluster extends ExternalResource {
         return this;
     }
 
+    /**
+     * Makes the rule start two hubs and drain the first, which then redirects all
+     * requests. No shard moves afterwards. Otherwise the hubs might rebalance
+     * during a test, which redelivers unacknowledged messages.
+     */
+    public Cluster withRedirectingHub() {
+        drainsFirstHub = true;
+        return withHubs(2);
+    }
+
     /** Makes the rule start n hub-relay processes. */
     public Cluster withHubs(int n) {
         relays = n;
@@ -81,6 +92,16 @@ public final class Cluster extends ExternalResource {
             hub().begin();
         }
         hubs.forEach(Server::await);
+        if (drainsFirstHub) {
+            drainFirstHub();
+        }
+    }
+
+    private void drainFirstHub() throws IOException, InterruptedException {
+        hubs.get(0).process().signal("USR2");
+        Wait.until(60, "the second hub has all 256 shards", () ->
+            run(null, "hub-relay", "--list", "hubs").ok().text().lines().anyMatch(
+                line -> line.contains(hubs.get(1).id()) && line.endsWith("\t256")));
     }
 
     @Override

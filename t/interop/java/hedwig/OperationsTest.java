@@ -24,7 +24,8 @@ import org.junit.Test;
 /** Tests every Hedwig operation with a client that knows one of two hubs. */
 public class OperationsTest extends HedwigTest {
     @ClassRule
-    public static final Cluster CLUSTER = Cluster.initializedByUs().withOurBookies(3).withHubs(2);
+    public static final Cluster CLUSTER =
+        Cluster.initializedByUs().withOurBookies(3).withRedirectingHub();
 
     private static final String MANUAL = "auto_send_consume_message_enabled=false";
 

@@ -13,7 +13,8 @@ import org.junit.Test;
 /** Tests hub-pub and hub-sub together with the Java client on the same topics. */
 public class ProgramsTest extends HedwigTest {
     @ClassRule
-    public static final Cluster CLUSTER = Cluster.initializedByUs().withOurBookies(3).withHubs(2);
+    public static final Cluster CLUSTER =
+        Cluster.initializedByUs().withOurBookies(3).withRedirectingHub();
 
     @Override
     protected Cluster cluster() {
