@@ -157,7 +157,7 @@ $(gen)/version.h: FORCE
 # a deleted source does not stay in an archive.
 
 $(BUILD)/sources: FORCE
-	$(call update,$(sort $(call sources,*) $(call sources,*/*)))
+	$(call update,$(sort $(foreach d,$(PROGRAMS) lib/* t/*,$(call sources,$d))))
 
 parts = $(filter %.o %.a %.so,$^)
 
