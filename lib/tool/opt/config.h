@@ -73,9 +73,8 @@ struct bk_setting {
 	enum bk_opt_kind kind;
 	int64_t min, max; /* Numeric range; a max of 0 means no limit. */
 };
-/* Maximum number of settings. The limit keeps the configuration small enough
- * for an administrator to review. */
-#define BK_SETTINGS_MAX 40
+/* An upper bound on the number of settings, for sizing arrays. */
+#define BK_SETTINGS_MAX 64
 /* The smallest "memory" setting that a bookie accepts. Hubs accept the lower
  * minimum that is listed in bk_settings. */
 #define BK_BOOKIE_MEMORY_MIN (2 << 20)

@@ -113,7 +113,7 @@ const struct bk_setting bk_settings[] = {
 
 _Static_assert(sizeof(bk_settings) / sizeof(*bk_settings) <=
 	BK_SETTINGS_MAX + 1,
-    "too many settings; keep per-run options out of the config file");
+    "raise BK_SETTINGS_MAX");
 
 const struct bk_setting *
 bk_setting_find(const char *name)

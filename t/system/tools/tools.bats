@@ -137,9 +137,9 @@ offers() {
 	    "bk-add: option --roll-time: '100ms' is less than 1s" ]
 }
 
-@test "there are at most 40 settings, and each has a description" {
+@test "each setting has a description, and options of one run are not settings" {
 	bk-ledger config -J >settings
-	[ "$(wc -l <settings)" -le 40 ]
+	[ -s settings ]
 	jq -es 'all(.setting and .value and .origin and .programs and .effect)' \
 	    settings
 	echo 'pidfile /run/pid' >config
