@@ -95,6 +95,7 @@ comma = ,
 
 # The power failure test, and the library that it preloads to record writes.
 powerloss = $(BUILD)/t/powerloss $(BUILD)/t/powerloss.so
+preloads = $(patsubst %.c,$(BUILD)/%.so,$(wildcard t/preload/*.c))
 
 # The programs share one dynamic library. Tests link it statically.
 libbk = $(BUILD)/libbk.a
@@ -124,7 +125,7 @@ test_archives = $(call archives,bk-bookied bk-ledger)
 
 all: $(libbk) $(programs:%=$(BUILD)/bin/%)
 
-tests: all $(units) $(helpers) $(cluster) $(powerloss)
+tests: all $(units) $(helpers) $(cluster) $(powerloss) $(preloads)
 
 benches: all $(benches)
 
@@ -218,9 +219,11 @@ $(BUILD)/t/powerloss: $(filter-out %/shim.o, \
 	$(link_program)
 
 $(BUILD)/t/powerloss.so: t/powerloss/shim.c t/powerloss/log.h
+$(preloads): $(BUILD)/%.so: %.c
+$(BUILD)/t/powerloss.so $(preloads):
 	@mkdir -p $(@D)
 	$(call step,CC) $(CC) -std=c11 -D_GNU_SOURCE -I. -O2 -g $(warnings) \
-	    -Wno-pedantic -shared -fPIC -o $@ $<
+	    -Wno-pedantic -shared -fPIC -o $@ $(filter %.c,$^)
 
 $(helpers): $(BUILD)/%: $(BUILD)/obj/%.o $(test_archives)
 	$(link_program)

@@ -52,7 +52,7 @@ make_target() {
 @test "make dist is reproducible, and its archive has a complete build" {
 	make_target dist
 	cp "$top"/build/bk-*.tar.gz first.tar.gz
-	(umask 077; faketime -f +400d env -u MAKEFLAGS make -s -C "$top" dist)
+	(umask 077; with_clock +400d env -u MAKEFLAGS make -s -C "$top" dist)
 	cmp first.tar.gz "$top"/build/bk-*.tar.gz
 	tar xf first.tar.gz
 	make -n -C bk-*/ all >plan

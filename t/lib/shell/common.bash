@@ -83,6 +83,18 @@ show_logs() {
 	done
 }
 
+# clock_preload: prints the value of LD_PRELOAD with which a program takes its time
+# from the FAKETIME variables of libfaketime.
+clock_preload() {
+	echo "$build/t/preload/no_semaphores.so" /usr/lib/*/faketime/libfaketimeMT.so.1
+}
+
+# with_clock SPEC COMMAND...: runs the command with a wrong clock. For example, the
+# SPEC +1d is a day ahead, and '+0 x60' runs 60 times too fast.
+with_clock() {
+	LD_PRELOAD=$(clock_preload) FAKETIME=$1 "${@:2}"
+}
+
 # fail TEXT: fails the test with a message.
 fail() {
 	echo "$*" >&2

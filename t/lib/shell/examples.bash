@@ -106,7 +106,7 @@ start_cron() {
 		mount -t tmpfs none /etc/cron.d
 		mount --bind /dev/null /etc/crontab
 		install -m 600 "$1" /var/spool/cron/crontabs/root
-		exec faketime -f "+0 x100" cron -f' sh "$1"
+		LD_PRELOAD=$2 FAKETIME="+0 x100" exec cron -f' sh "$1" "$(clock_preload)"
 }
 
 # cron_environment: prints the crontab lines that give jobs the test's environment.

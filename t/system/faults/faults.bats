@@ -170,7 +170,7 @@ begin_load_with_spares() {
 
 @test "writing continues when the clocks jump an hour forwards and backwards" {
 	local lib
-	lib=$(ls /usr/lib/*/faketime/libfaketimeMT.so.1)
+	lib=$(clock_preload)
 	export FAKETIME_TIMESTAMP_FILE=$dir/clock FAKETIME_NO_CACHE=1
 	export FAKETIME_DONT_FAKE_MONOTONIC=1
 	echo +0 >clock

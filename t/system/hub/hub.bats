@@ -378,9 +378,7 @@ one_is_served() {
 @test "--list exits 69 if the hub does not respond" {
 	region
 	suspend_process h1
-	local lib
-	lib=$(ls /usr/lib/*/faketime/libfaketimeMT.so.1)
-	run --separate-stderr -69 env LD_PRELOAD="$lib" FAKETIME='+0 x60' \
+	run --separate-stderr -69 with_clock '+0 x60' \
 	    hub-relay --list topics --hub "tcp://127.0.0.1:${port[h1]}"
 	[[ $stderr = *$'\nhub-relay: error: cannot read the list of hubs: server not reachable' ]]
 }

@@ -179,7 +179,7 @@ connect_tcp() {
 	minimal_region
 	echo +0 >clock
 	start consumer env FAKETIME_TIMESTAMP_FILE="$dir/clock" FAKETIME_NO_CACHE=1 \
-	    LD_PRELOAD="$(ls /usr/lib/*/faketime/libfaketimeMT.so.1)" \
+	    LD_PRELOAD="$(clock_preload)" \
 	    hub-sub -v -s x --create --seek end t
 	wait_until 60 connected_is true
 	stop h1

@@ -417,7 +417,7 @@ process; use --force to take it over" ]
 # offset in the file "clock". Its command runs until a file named after the
 # message exists.
 sub_with_fake_clock() {
-	LD_PRELOAD=$(ls /usr/lib/*/faketime/libfaketimeMT.so.1) \
+	LD_PRELOAD=$(clock_preload) \
 	    FAKETIME_TIMESTAMP_FILE=$dir/clock FAKETIME_NO_CACHE=1 \
 	    exec hub-sub -v -s x "$@" t -- env -u LD_PRELOAD sh -c 'read -r l
 		echo "$l" >>ran

@@ -9,13 +9,7 @@ setup() {
 	new_cluster
 	printf 'ensemble 1\nwrite-quorum 1\nack-quorum 1\n' >config
 	export BK_CONFIG=$dir/config FAKETIME_DONT_FAKE_MONOTONIC=1
-	faketime=$(ls /usr/lib/*/faketime/libfaketimeMT.so.1)
 	start_bookies 1
-}
-
-# shifted OFFSET COMMAND...: runs the command with a wrong wall clock.
-shifted() {
-	LD_PRELOAD=$faketime FAKETIME=$1 "${@:2}"
 }
 
 compacts_to() {
@@ -25,10 +19,10 @@ compacts_to() {
 check_offset() {
 	bk-ledger create --keep-time 30d log
 	bk-add -m 1 log
-	shifted "$1" bk-add -m 2 log
-	shifted "$1" bk-add -m 3 log
-	shifted "$1" bk-ledger compact
-	prints_nothing shifted "$1" bk-ledger truncate -y --older 30d log
+	with_clock "$1" bk-add -m 2 log
+	with_clock "$1" bk-add -m 3 log
+	with_clock "$1" bk-ledger compact
+	prints_nothing with_clock "$1" bk-ledger truncate -y --older 30d log
 	bk-add -m 4 log
 	prints_nothing bk-ledger truncate -y --older 30d log
 	compacts_to "$(seq 4)"
@@ -45,9 +39,9 @@ check_offset() {
 }
 
 @test "ledgers older than their metadata nodes, as after a load, keep their age" {
-	shifted -50d bk-add -m 1 log
-	shifted -40d bk-add -m 2 log
-	shifted -20d bk-add -m 3 log
+	with_clock -50d bk-add -m 1 log
+	with_clock -40d bk-add -m 2 log
+	with_clock -20d bk-add -m 3 log
 	bk-ledger set --keep-time 30d log
 	bk-add -m 4 log
 	[ "$(bk-read log)" = "$(seq 2 4)" ]
@@ -60,8 +54,8 @@ clock_reads() {
 }
 
 @test "an age check writes to the metadata store only if it drops a ledger" {
-	shifted -50d bk-add -m 1 log
-	shifted -40d bk-add -m 2 log
+	with_clock -50d bk-add -m 1 log
+	with_clock -40d bk-add -m 2 log
 	oldest=$(bk-read -c 1 -o %l log)
 	bk-ledger set --keep-time 30d log
 	[ "$(bk-ledger truncate -n --older 30d log)" = "$oldest" ]
@@ -75,9 +69,9 @@ clock_reads() {
 
 @test "hubs with wrong clocks date messages by the metadata store's clock" {
 	for offset in -400d +400d; do
-		shifted $offset start_hub h1 --shards 1
+		with_clock $offset start_hub h1 --shards 1
 		hub-pub --keep 30d topic
-		shifted +800d hub-pub -m message topic
+		with_clock +800d hub-pub -m message topic
 		ms=$(hub-sub --peek -J topic | jq -s 'last.ts')
 		days=$(((ms / 1000 - EPOCHSECONDS) / 86400))
 		[ "$days" -eq 0 ]
@@ -94,13 +88,13 @@ is_deleted() {
 @test "a fast hub keeps a slow hub's recent messages and drops expired ones" {
 	# Hubs drop whole ledgers, so each topic gets a ledger of its own.
 	for rule in recent:30d expired:1s; do
-		shifted -400d start_hub h1 --shards 1
+		with_clock -400d start_hub h1 --shards 1
 		hub-pub --keep "${rule#*:}" "${rule%:*}"
 		seq 3 | hub-pub "${rule%:*}"
 		stop h1
 	done
 	expired=$(bk-ledger list -o '%l\n' | tail -n 1)
-	shifted +400d start_hub h1 --shards 1
+	with_clock +400d start_hub h1 --shards 1
 	# This traffic causes a snapshot, after which old ledgers are reclaimed.
 	seq -f %0999.0f 3000 | hub-pub filler
 	wait_until 120 is_deleted "$expired"
