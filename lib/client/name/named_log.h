@@ -44,6 +44,21 @@ struct bk_named_log_events {
 	void (*failed)(void *arg, enum bk_status status);
 	void (*replaced)(void *arg, const char *lost, const char *spare,
 	    int64_t entry);
+	/*
+	 * Supplies custom metadata for a ledger that is about to be created, by
+	 * calling bk_ledger_meta_set_custom() on `next`. May be NULL.
+	 *
+	 * `previous` is the metadata of the log's last ledger, or NULL if the
+	 * log has no ledger or that ledger was deleted. The ledger is closed,
+	 * and acked() has reported every entry that this writer added to it.
+	 * The first call precedes the callback of the open. A creation that is
+	 * retried calls describe() again with the same `previous`.
+	 *
+	 * Any result but BK_OK fails the writer with that status. The callback
+	 * must not call the writer's functions.
+	 */
+	enum bk_status (*describe)(void *arg,
+	    const struct bk_ledger_meta *previous, struct bk_ledger_meta *next);
 };
 
 /*
@@ -71,6 +86,10 @@ struct bk_named_log_writer *bk_named_log_writer_open(struct bk_client *c,
  * while the writer is switching to a new ledger. */
 int bk_named_log_writer_add(struct bk_named_log_writer *w, const void *payload,
     size_t len, int64_t *ledger_id, int64_t *entry_id);
+/* Start a new ledger, even if the current one is empty. The next entry goes to
+ * a ledger for which describe() is called after this function has returned.
+ * Until that ledger exists, adds fail with EAGAIN. The log must be open. */
+void bk_named_log_writer_roll(struct bk_named_log_writer *w);
 /* Wait for the pending adds, close the ledger and release the lock. Also mark
  * the named log as ended, so that readers stop waiting for more entries. The
  * caller must still free the writer. */

@@ -67,6 +67,12 @@ struct bk_named_log_writer {
 	struct bk_recovery *recovery;
 	struct bk_writer *writer; /* writer of the current ledger */
 	int64_t ledger_bytes;     /* payload added to the current ledger */
+	/* metadata of the log's last closed ledger, if has_previous is true */
+	struct bk_ledger_meta previous;
+	bool has_previous;
+	/* true if the caller requested a rollover after describe() was last
+	 * called */
+	bool outdated;
 	/* starts a new ledger when the current one is too old */
 	struct bk_timer *age;
 	/* true if an add was refused and waits for the next ledger */
@@ -83,6 +89,7 @@ struct bk_named_log_writer {
 static void create_ledger(struct bk_named_log_writer *w);
 static void close_now(struct bk_named_log_writer *w);
 static void report_closed(struct bk_named_log_writer *w);
+static void roll(struct bk_named_log_writer *w);
 static void trim(struct bk_named_log_writer *w);
 
 static const struct bk_env_ops *
@@ -221,6 +228,8 @@ appended(void *arg, enum bk_status status)
 		opened(w->opened_arg, BK_OK, NULL, w);
 	else if (w->closed != NULL)
 		close_now(w);
+	else if (w->outdated)
+		roll(w);
 	else
 		w->events.writable(w->arg);
 }
@@ -271,6 +280,18 @@ static const struct bk_writer_events writer_events = {
     .replaced = writer_replaced,
 };
 
+/* Create a ledger again after an outdated one was deleted. If the deletion
+ * failed, compaction deletes that ledger, because no log lists it. */
+static void
+on_outdated_removed(void *arg, enum bk_status status)
+{
+	struct bk_named_log_writer *w = arg;
+
+	(void)status;
+	if (bk_unpin(&w->pins, w))
+		create_ledger(w);
+}
+
 static void
 ledger_created(void *arg, enum bk_status status, struct bk_writer *writer)
 {
@@ -291,33 +312,105 @@ ledger_created(void *arg, enum bk_status status, struct bk_writer *writer)
 		fail(w, status);
 		return;
 	}
+	if (w->outdated) {
+		int64_t id = bk_writer_ledger(writer);
+
+		bk_writer_free(writer);
+		bk_pin(&w->pins);
+		bk_ledger_remove(w->client->tree, id, on_outdated_removed, w);
+		return;
+	}
 	w->writer = writer;
 	(void)bk_writer_meta(writer, &version);
 	bk_writer_lock_append(w->lock, bk_writer_ledger(writer), version,
 	    appended, w);
 }
 
+/* Set the custom metadata of the next ledger in `m`. */
+static enum bk_status
+describe(struct bk_named_log_writer *w, struct bk_ledger_meta *m)
+{
+	enum bk_status status = BK_OK;
+	char id[24];
+
+	w->outdated = false;
+	if (w->events.describe != NULL)
+		status = w->events.describe(w->arg,
+		    w->has_previous ? &w->previous : NULL, m);
+	(void)snprintf(id, sizeof(id), "%lld",
+	    (long long)bk_writer_lock_chain_id(w->lock));
+	if (bk_ledger_meta_set_custom(m, BK_CHAIN_KEY, id, strlen(id)) != 0 ||
+	    bk_ledger_meta_set_custom(m, BK_NAME_KEY, w->name,
+		strlen(w->name)) != 0)
+		return (BK_ENOMEM);
+	return (status);
+}
+
 static void
 create_ledger(struct bk_named_log_writer *w)
 {
-	char chain_key[] = BK_CHAIN_KEY, name_key[] = BK_NAME_KEY, id[24];
-	struct bk_custom custom[] = {
-	    {chain_key, (uint8_t *)id, 0},
-	    {name_key, (uint8_t *)w->name, strlen(w->name)},
-	};
 	struct bk_ledger_params p = w->params.ledger;
+	struct bk_ledger_meta m;
+	enum bk_status status;
 
 	w->step = ROLLING;
-	custom[0].len = (size_t)snprintf(id, sizeof(id), "%lld",
-	    (long long)bk_writer_lock_chain_id(w->lock));
-	p.custom = custom;
-	p.ncustom = 2;
-	bk_pin(&w->pins);
-	bk_writer_create(w->client, &p, &writer_events, w, ledger_created, w);
+	bk_ledger_meta_init(&m);
+	if ((status = describe(w, &m)) == BK_OK) {
+		p.custom = m.custom;
+		p.ncustom = m.ncustom;
+		bk_pin(&w->pins);
+		bk_writer_create(w->client, &p, &writer_events, w,
+		    ledger_created, w);
+	} else {
+		fail(w, status);
+	}
+	bk_ledger_meta_fini(&m);
+}
+
+/* Create the ledger that follows the closed ledger with the metadata `m`. */
+static void
+create_successor(struct bk_named_log_writer *w, const struct bk_ledger_meta *m)
+{
+	bk_ledger_meta_fini(&w->previous);
+	w->has_previous = bk_ledger_meta_copy(&w->previous, m) == 0;
+	bk_writer_free(w->writer);
+	w->writer = NULL;
+	if (w->has_previous)
+		create_ledger(w);
+	else
+		fail(w, BK_ENOMEM);
 }
 
 /* The functions below recover the last ledger, which the previous writer may
  * have left open. */
+
+static void
+read_last_ledger(struct bk_named_log_writer *w, bk_ledger_meta_cb *cb)
+{
+	const struct bk_chain_page *page =
+	    &bk_writer_lock_chain(w->lock)->last_page;
+
+	bk_pin(&w->pins);
+	bk_ledger_read(w->client->tree, page->ledgers[page->n - 1], BK_NO_WATCH,
+	    cb, w);
+}
+
+static void
+on_recovered_read(void *arg, enum bk_status status,
+    const struct bk_ledger_meta *m, int32_t version)
+{
+	struct bk_named_log_writer *w = arg;
+
+	(void)version;
+	if (!bk_unpin(&w->pins, w))
+		return;
+	if (status == BK_OK)
+		create_successor(w, m);
+	else if (status == BK_ENOLEDGER)
+		create_ledger(w);
+	else
+		fail(w, status);
+}
 
 static void
 recovered(void *arg, enum bk_status status, int64_t last_entry, int64_t length)
@@ -331,7 +424,7 @@ recovered(void *arg, enum bk_status status, int64_t last_entry, int64_t length)
 	if (status != BK_OK && status != BK_ENOLEDGER)
 		fail(w, status);
 	else
-		create_ledger(w);
+		read_last_ledger(w, on_recovered_read);
 }
 
 static void
@@ -394,14 +487,10 @@ on_lock_acquired(void *arg, enum bk_status status, const char *lock_owner)
 		create_ledger(w);
 		return;
 	}
-	if (w->params.ledger.keyring != NULL) {
+	if (w->params.ledger.keyring != NULL)
 		recover(w);
-		return;
-	}
-	bk_pin(&w->pins);
-	bk_ledger_read(w->client->tree,
-	    at->last_page.ledgers[at->last_page.n - 1], BK_NO_WATCH,
-	    on_last_ledger_read, w);
+	else
+		read_last_ledger(w, on_last_ledger_read);
 }
 
 /* The functions below roll over: they close the current ledger and start a new
@@ -412,13 +501,10 @@ rolled(void *arg, enum bk_status status)
 {
 	struct bk_named_log_writer *w = arg;
 
-	if (status != BK_OK) {
+	if (status == BK_OK)
+		create_successor(w, bk_writer_meta(w->writer, NULL));
+	else
 		fail(w, status);
-		return;
-	}
-	bk_writer_free(w->writer);
-	w->writer = NULL;
-	create_ledger(w);
 }
 
 static void
@@ -449,6 +535,14 @@ on_roll_timer(void *arg)
 		 * timer instead. */
 		env(w)->timer_set(w->age, w->params.roll_age);
 	else
+		roll(w);
+}
+
+void
+bk_named_log_writer_roll(struct bk_named_log_writer *w)
+{
+	w->outdated = true;
+	if (w->step == WRITING)
 		roll(w);
 }
 
@@ -574,6 +668,7 @@ bk_named_log_writer_open(struct bk_client *c,
 		return (NULL);
 	}
 	w->client = c;
+	bk_ledger_meta_init(&w->previous);
 	w->events = *events;
 	w->arg = arg;
 	w->opened = cb;
@@ -617,6 +712,7 @@ bk_named_log_writer_free(struct bk_named_log_writer *w)
 	bk_recover_abort(w->recovery);
 	bk_writer_free(w->writer);
 	bk_env_timer_free(w->client->env, w->age);
+	bk_ledger_meta_fini(&w->previous);
 	free(w->password);
 	bk_free_when_unpinned(&w->pins, w);
 }

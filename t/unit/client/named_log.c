@@ -21,6 +21,10 @@ struct log_writer {
 	bool opened, closed, failed;
 	int64_t acked_ledger, acked_entry, acked;
 	int rooms;
+	/* the value that describe() stores in each new ledger */
+	char label;
+	/* last entry of the previous ledger as describe() saw it, or -2 */
+	int64_t previous_last;
 };
 
 static void
@@ -51,7 +55,20 @@ failed(void *arg, enum bk_status status)
 	a->failed_status = status;
 }
 
+static enum bk_status
+describe(void *arg, const struct bk_ledger_meta *previous,
+    struct bk_ledger_meta *next)
+{
+	struct log_writer *a = arg;
+
+	a->previous_last = previous != NULL ? previous->last_entry : -2;
+	if (bk_ledger_meta_set_custom(next, "label", &a->label, 1) != 0)
+		return (BK_ENOMEM);
+	return (BK_OK);
+}
+
 static const struct bk_named_log_events events = {.acked = acked,
+    .describe = describe,
     .writable = writable,
     .failed = failed};
 
@@ -242,6 +259,57 @@ test_roll(void)
 	(void)scan_log(&f, a.p, "log");
 	ok(f.ledgers == 6 && f.entries == 105,
 	    "the entries are in six ledgers");
+	sim_cluster_free(c);
+}
+
+/* Add one entry and return the label of the ledger that received it. */
+static char
+label_of_next_entry(struct log_writer *a)
+{
+	struct bk_ledger_meta m;
+	int32_t version;
+	char label;
+
+	(void)writer_add(a, 1);
+	sim_cluster_advance(a->c, BK_SECOND);
+	if (!sim_cluster_metadata(a->c, a->acked_ledger, &m, &version))
+		return ('?');
+	label = (char)bk_ledger_meta_custom(&m, "label")->value[0];
+	bk_ledger_meta_fini(&m);
+	return (label);
+}
+
+static void
+test_describe(void)
+{
+	struct sim_cluster *c = sim_cluster_new(8, 3);
+	struct log_writer a = {.label = 'a'}, b = {.params = {.fence = true}};
+	int current = 0;
+
+	tap_case("the caller supplies custom metadata for each ledger");
+	(void)writer_open(&a, c, "log");
+	is_int(a.previous_last, -2, "the first ledger has no predecessor");
+	(void)writer_add(&a, 7);
+	bk_named_log_writer_roll(a.w);
+	is_int(label_of_next_entry(&a), 'a', "the metadata is stored");
+	is_int(a.previous_last, 6, "a rollover passes the closed ledger");
+	/* The second request arrives at each stage of the first rollover. */
+	c->meta_delay_max = 5 * BK_MS;
+	for (int ms = 0; ms < 40; ms++) {
+		a.label = 'b';
+		bk_named_log_writer_roll(a.w);
+		sim_cluster_advance(c, ms * BK_MS);
+		a.label = 'c';
+		bk_named_log_writer_roll(a.w);
+		current += label_of_next_entry(&a) == 'c';
+	}
+	is_int(current, 40, "no entry goes to a ledger with outdated metadata");
+	(void)writer_add(&a, 2);
+	sim_cluster_advance(c, BK_SECOND);
+	(void)writer_open(&b, c, "log");
+	is_int(b.previous_last, 2, "an open passes the recovered ledger");
+	(void)writer_close(&a);
+	(void)writer_close(&b);
 	sim_cluster_free(c);
 }
 
@@ -560,6 +628,7 @@ main(void)
 {
 	test_reopen();
 	test_roll();
+	test_describe();
 	test_takeover();
 	test_truncate_and_delete();
 	test_lost_truncation();
