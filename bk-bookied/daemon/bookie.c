@@ -264,17 +264,15 @@ set_readonly(struct bookie *b, bool readonly, const char *why)
 	update_mode(b);
 }
 
-/* Apply the admin flags. Once the retire flag has been set, the bookie stays
- * read-only even if that flag is cleared, because the bookie's entries may
- * already have moved to other bookies. */
+/* Apply the admin flags. While the retire flag is set, neither a signal nor a
+ * reloaded configuration makes the bookie writable. */
 void
 bookie_set_admin_flags(void *arg, unsigned which)
 {
 	struct bookie *b = arg;
 
-	if ((which & BK_ADMIN_FLAG_RETIRE) != 0)
-		b->is_retired = true;
-	set_readonly(b, which != 0 || b->options->read_only || b->is_retired,
+	b->is_retired = (which & BK_ADMIN_FLAG_RETIRE) != 0;
+	set_readonly(b, which != 0 || b->options->read_only,
 	    "set by an admin command");
 }
 

@@ -39,7 +39,7 @@ struct bookie {
 	bool is_serving;
 	bool is_stopping;
 	bool operator_readonly;
-	bool is_retired; /* The bookie is permanently read-only. */
+	bool is_retired; /* The retire flag is set. */
 	int exit_status;
 };
 

@@ -4,7 +4,7 @@
  *   ROOT-bk/orders/BOOKIE             created by a bookie that accepts commands
  *   ROOT-bk/orders/BOOKIE/o-SEQUENCE  one command, as an ephemeral node
  *   ROOT-bk/orders/BOOKIE/read-only   flag: accept no new entries
- *   ROOT-bk/orders/BOOKIE/retire      flag: read-only permanently
+ *   ROOT-bk/orders/BOOKIE/retire      flag: read-only, ledgers are moved away
  *
  * A command is text: the line "bkorder 1", then "key value" lines for verb,
  * arg, state (given, taken or done), status and text. The bookie sets the state
@@ -84,6 +84,10 @@ typedef void bk_admin_flags_cb(void *arg, enum bk_status status,
     unsigned which);
 void bk_admin_flags_read(const struct bk_tree *tree, const char *bookie_id,
     bk_admin_flags_cb *cb, void *arg);
+/* Read the node status of an admin flag, which shows when the flag was set.
+ * Report BK_ENONODE if it is not set. */
+void bk_admin_flag_stat(const struct bk_tree *tree, const char *bookie_id,
+    unsigned which, bk_meta_cb *cb, void *arg);
 /* List the bookies with the retire flag. The ids are valid only during cb. */
 typedef void bk_ids_cb(void *arg, enum bk_status status, const char *const *ids,
     size_t n);
