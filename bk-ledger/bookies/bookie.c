@@ -8,11 +8,13 @@
  */
 #include "bk-ledger/bookies/rename.h"
 #include "bk-ledger/bookies/retire.h"
+#include "bk-ledger/bookies/retire_check.h"
 #include "bk-ledger/bookies/scrub.h"
 #include "bk-ledger/common/admin_command.h"
 #include "bk-ledger/common/bookie_list.h"
 #include "bk-ledger/common/command.h"
 #include "bk-ledger/common/connection.h"
+#include "bk-ledger/common/ensemble_need.h"
 
 #include "base/log.h"
 #include "tool/opt/common.h"
@@ -24,10 +26,11 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sysexits.h>
+#include <unistd.h>
 
 static struct {
 	const char *cookie, *rename;
-	bool read_only, writable, scrub, retire, wait;
+	bool read_only, writable, scrub, retire, wait, force;
 	bool yes, dry_run, json;
 } opt;
 
@@ -89,39 +92,34 @@ is_known(struct bk_session *s, const char *id)
 	return (bk_await(&w, s->loop) != BK_ENONODE);
 }
 
-/* Set or clear the read-only flag, and wait for a running bookie to apply it. A
- * bookie that is down applies the flag when it starts. */
+/* Set the read-only flag, or clear it and the retire flag, and wait for a
+ * running bookie to change its mode. A bookie that is down applies the flags
+ * when it starts. */
 static int
 set_mode(struct bk_session *s, const char *id, bool readonly)
 {
 	enum bk_status status;
-	unsigned which = 0;
 
+	if (readonly)
+		retire_check_read_only(s, id);
 	if (opt.dry_run) {
 		(void)printf("%s\t%s\n", id,
 		    readonly ? "read-only" : "writable");
 		return (EX_OK);
 	}
 	status = admin_flags_set(s, id, BK_ADMIN_FLAG_READ_ONLY, readonly);
+	if (status == BK_OK && !readonly)
+		status = retire_cancel(s, id);
 	if (status != BK_OK)
 		return (bk_session_fail(status, "bookie %s", id));
 	if (bk_registry_find(s->registry, id) == NULL ||
 	    admin_await_mode(s, id, readonly))
 		return (EX_OK);
-	/* The admin flags are read only to choose a better error message, so
-	 * ignore a failure to read them. */
-	(void)admin_flags_read(s, id, &which);
-	if (!readonly && (which & BK_ADMIN_FLAG_RETIRE) != 0)
-		bk_log(BK_LOG_ERROR,
-		    "bookie %s: cannot become writable because it is "
-		    "being retired",
-		    id);
-	else
-		bk_log(BK_LOG_ERROR, "bookie %s: %s", id,
-		    readonly ? "did not become read-only; check that it is a "
-			       "bk-bookied and accepts admin commands" :
-			       "still read-only after the read-only flag "
-			       "was cleared; see its log for the cause");
+	bk_log(BK_LOG_ERROR, "bookie %s: %s", id,
+	    readonly ? "did not become read-only; check that it is a "
+		       "bk-bookied and accepts admin commands" :
+		       "still read-only after the read-only flag "
+		       "was cleared; see its log for the cause");
 	return (EX_UNAVAILABLE);
 }
 
@@ -139,6 +137,19 @@ mode_text(const struct bookie_item *b)
 	return (b->writable ? "writable" : "read-only");
 }
 
+/* Print a number of bytes, with a unit if the output is a terminal. */
+static void
+print_size(const char *name, int64_t bytes)
+{
+	char text[24];
+
+	if (bytes >= 0 && isatty(STDOUT_FILENO))
+		bk_human_size(bytes, text);
+	else
+		(void)snprintf(text, sizeof(text), "%" PRId64, bytes);
+	(void)printf("%s\t%s\n", name, text);
+}
+
 static void
 print_bookie(const struct bookie_item *b, const char *ordered)
 {
@@ -148,9 +159,10 @@ print_bookie(const struct bookie_item *b, const char *ordered)
 		    b->address);
 	if (b->pid > 0)
 		(void)printf("pid\t%" PRId64 "\n", b->pid);
-	if (b->responded)
-		(void)printf("free\t%" PRId64 "\ntotal\t%" PRId64 "\n", b->free,
-		    b->total);
+	if (b->responded) {
+		print_size("free", b->free);
+		print_size("total", b->total);
+	}
 	(void)printf("cookie\t%s\nordered\t%s\n", b->has_cookie ? "yes" : "no",
 	    ordered);
 }
@@ -211,12 +223,14 @@ show_bookie(struct bk_session *s, const char *id)
 static int
 run(struct bk_session *s, const char *id)
 {
+	const struct retire_options retire = {opt.wait, opt.force, opt.dry_run};
+
 	if ((opt.retire || opt.read_only || opt.writable) && !is_known(s, id))
 		return (bookie_report_unknown(id));
 	if (opt.scrub)
 		return (scrub_bookie(s, id));
 	if (opt.retire)
-		return (retire_bookie(s, id, opt.wait, opt.dry_run));
+		return (retire_bookie(s, id, &retire));
 	if (opt.rename != NULL)
 		return (rename_bookie(s, id, opt.rename, opt.dry_run));
 	if (opt.read_only || opt.writable)
@@ -243,19 +257,22 @@ command_bookie(int argc, char **argv)
 	    {0, "scrub", BK_OPT_FLAG, .value = &opt.scrub,
 		.help = "verify the checksums of all stored data"},
 	    {0, "writable", BK_OPT_FLAG, .value = &opt.writable,
-		.help = "undo --read-only"},
+		.help = "undo --read-only, or cancel --retire"},
 	    {0, "retire", BK_OPT_FLAG, .value = &opt.retire,
 		.help = "decommission: move its ledgers to other bookies"},
 	    {0, "rename", BK_OPT_TEXT, .value = &opt.rename, .arg = "ID",
 		.help = "change the id of a stopped bookie; keep its data"},
 	    {0, "wait", BK_OPT_FLAG, .value = &opt.wait,
 		.help = "with --retire: copy the data now, then stop it"},
+	    {0, "force", BK_OPT_FLAG, .value = &opt.force,
+		.help = "with --retire: even if writers then lack bookies"},
 	    {'J', "json", BK_OPT_FLAG, .value = &opt.json,
 		.help = "print the bookie as a JSON object"},
 	    {'n', "dry-run", BK_OPT_FLAG, .value = &opt.dry_run,
 		.help = "show what would be done, but change nothing"},
 	    {'y', "yes", BK_OPT_FLAG, .value = &opt.yes,
 		.help = "do not ask for confirmation"},
+	    ENSEMBLE_SETTINGS,
 	    BK_COMMON_OPTS,
 	    BK_OPT_END,
 	};
@@ -283,9 +300,13 @@ command_bookie(int argc, char **argv)
 		bk_usage("'%s' is not a valid bookie id", opt.rename);
 	if (opt.wait && !opt.retire)
 		bk_usage("--wait requires --retire");
+	if (opt.force && !opt.retire)
+		bk_usage("--force requires --retire");
 	if (!bk_bookie_id_valid(argv[i]))
 		bk_usage("'%s' is not a valid bookie id", argv[i]);
-	if ((s = connect_cluster(NEED_REGISTRY)) == NULL)
+	s = connect_cluster(
+	    opt.retire && !opt.dry_run ? NEED_ANY_BOOKIE : NEED_REGISTRY);
+	if (s == NULL)
 		return (finish_without_cluster(1, argv + i));
 	status = run(s, argv[i]);
 	return (finish_command(s, status));

@@ -7,8 +7,8 @@
  */
 #include "bk-ledger/bookies/retire.h"
 
+#include "bk-ledger/bookies/retire_check.h"
 #include "bk-ledger/common/admin_command.h"
-#include "bk-ledger/common/ledger.h"
 #include "bk-ledger/common/repair_state.h"
 #include "bk-ledger/integrity/repair_batch.h"
 #include "bk-ledger/repair/audit.h"
@@ -17,9 +17,9 @@
 #include "base/log.h"
 #include "meta/underrep/underrep.h"
 #include "tool/connect/await.h"
-#include "tool/report/progress.h"
 
 #include <inttypes.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sysexits.h>
@@ -27,68 +27,66 @@
 #define ROUNDS 3
 #define JOBS 4
 
+struct retirement {
+	struct bk_session *session;
+	const char *bookie;
+	struct retire_check check;
+	bool flag_cleared; /* Another process has cancelled the retirement. */
+};
+
+/* The signal that has interrupted the command, or 0. */
+static volatile sig_atomic_t caught;
+
+static void
+on_signal(int signo)
+{
+	caught = signo;
+}
+
+/* Catch the usual terminating signals, except those that are ignored, for
+ * example under nohup(1). */
+static void
+catch_signals(void)
+{
+	static const int signals[] = {SIGHUP, SIGINT, SIGTERM};
+	struct sigaction old,
+	    sa = {.sa_handler = on_signal, .sa_flags = SA_RESTART};
+
+	for (size_t i = 0; i < sizeof(signals) / sizeof(*signals); i++)
+		if (sigaction(signals[i], NULL, &old) == 0 &&
+		    old.sa_handler != SIG_IGN)
+			(void)sigaction(signals[i], &sa, NULL);
+}
+
+/* Return whether a signal has arrived or the retire flag has been cleared. */
 static bool
-depends_on(const struct bk_ledger_meta *m, const char *bookie)
+must_stop(void *arg)
 {
-	size_t s;
+	struct retirement *r = arg;
+	unsigned flags;
 
-	for (s = 0; s < m->nfragments; s++)
-		if (bk_fragment_needed(m, s) &&
-		    bk_fragment_has_bookie(m, &m->fragments[s], bookie))
-			return (true);
-	return (false);
+	if (caught == 0 &&
+	    admin_flags_read(r->session, r->bookie, &flags) == BK_OK &&
+	    (flags & BK_ADMIN_FLAG_RETIRE) == 0)
+		r->flag_cleared = true;
+	return (caught != 0 || r->flag_cleared);
 }
 
-/* List the ledgers that still depend on the bookie. The caller frees *ids. */
-static enum bk_status
-find_dependent_ledgers(struct bk_session *s, const char *bookie, int64_t **ids,
-    size_t *n)
-{
-	enum bk_status status = ledger_list_all(s, ids, n);
-	struct bk_progress_state now = {.total = *n};
-	const struct bk_progress_work work = {
-	    .target = bookie,
-	    .what = "ledgers scanned",
-	    .look = bk_progress_copy,
-	    .arg = &now,
-	};
-	struct bk_progress *progress = bk_progress_new(s->loop, &work);
-	struct bk_ledger_meta m;
-	size_t i, kept = 0;
-
-	for (i = 0; status == BK_OK && i < *n; now.n = ++i) {
-		status = ledger_read(s, (*ids)[i], &m, NULL);
-		if (status == BK_ENOLEDGER) {
-			status = BK_OK;
-			continue;
-		}
-		if (status != BK_OK)
-			break;
-		if (depends_on(&m, bookie))
-			(*ids)[kept++] = (*ids)[i];
-		bk_ledger_meta_fini(&m);
-	}
-	bk_progress_free(progress);
-	*n = kept;
-	return (status);
-}
-
+/* Print the ledgers that depend on the bookie, and warn about any obstacle. */
 static int
-print_dependent_ledgers(struct bk_session *s, const char *bookie)
+dry_run(struct retirement *r)
 {
-	int64_t *ids = NULL;
-	size_t i, n;
-	enum bk_status status = find_dependent_ledgers(s, bookie, &ids, &n);
+	int64_t *ids;
+	size_t n;
+	int code = retire_list_ledgers(r->session, r->bookie, &ids, &n);
 
-	if (status != BK_OK) {
-		free(ids);
-		return (bk_session_fail(status,
-		    "cannot find the ledgers of the bookie"));
-	}
-	for (i = 0; i < n; i++)
+	for (size_t i = 0; code == EX_OK && i < n; i++)
 		(void)printf("%" PRId64 "\n", ids[i]);
 	free(ids);
-	return (EX_OK);
+	r->check.severity = BK_LOG_WARNING;
+	if (code == EX_OK)
+		(void)retire_check(r->session, &r->check);
+	return (code);
 }
 
 static void
@@ -117,43 +115,38 @@ mark_all(struct bk_session *s, const char *bookie)
 
 /* Repair ledgers until none depends on the bookie or a repair fails. */
 static int
-move_ledgers(struct bk_session *s, const char *bookie)
+move_ledgers(struct retirement *r)
 {
-	const char *avoid[] = {bookie};
 	struct repair_batch_options o = {
 	    .replicate =
 		{
-		    .check = {.avoid = avoid, .navoid = 1},
+		    .check = {.avoid = &r->bookie, .navoid = 1},
 		    .grace = LEDGER_REPAIR_GRACE,
 		    .lock_wait = 2 * LEDGER_REPAIR_GRACE,
 		},
 	    .jobs = JOBS,
-	    .target = bookie,
+	    .target = r->bookie,
+	    .must_stop = must_stop,
+	    .arg = r,
 	};
-	int round, code = EX_OK;
 
-	for (round = 0; round < ROUNDS; round++) {
-		int64_t *ids = NULL;
-		size_t n = 0;
-		enum bk_status status =
-		    find_dependent_ledgers(s, bookie, &ids, &n);
+	for (int round = 0; round < ROUNDS; round++) {
+		int64_t *ids;
+		size_t n;
+		int code = retire_list_ledgers(r->session, r->bookie, &ids, &n);
 
-		if (status != BK_OK || n == 0) {
-			free(ids);
-			return (status == BK_OK ?
-				EX_OK :
-				bk_session_fail(status,
-				    "cannot find the ledgers of the bookie"));
-		}
-		code = repair_batch_run(s, ids, n, &o);
+		if (code == EX_OK && must_stop(r))
+			code = EX_TEMPFAIL;
+		if (code == EX_OK && n > 0)
+			code = repair_batch_run(r->session, ids, n, &o);
 		free(ids);
-		if (code != EX_OK)
+		if (code != EX_OK || n == 0)
 			return (code);
 	}
 	bk_log(BK_LOG_ERROR,
 	    "bookie %s: cannot be retired yet because writers keep "
 	    "placing new ledgers on it; run this command again",
-	    bookie);
+	    r->bookie);
 	return (EX_TEMPFAIL);
 }
 
@@ -183,46 +176,143 @@ remove_identity(struct bk_session *s, const char *bookie)
  * flags. A bookie that does not accept admin commands must be stopped by the
  * operator. */
 static int
-stop_and_remove(struct bk_session *s, const char *bookie)
+stop_and_remove(struct retirement *r)
 {
+	struct bk_session *s = r->session;
 	char text[256];
 
-	if (bk_registry_find(s->registry, bookie) != NULL)
-		(void)admin_command_send(s, bookie, "leave", "", text,
+	if (bk_registry_find(s->registry, r->bookie) != NULL)
+		(void)admin_command_send(s, r->bookie, "leave", "", text,
 		    sizeof(text));
-	if (admin_await_exit(s, bookie))
-		return (remove_identity(s, bookie));
-	bk_log(BK_LOG_ERROR,
-	    "bookie %s: no ledger uses it any more, but it is still "
-	    "running; stop it, then run this command again",
-	    bookie);
-	return (EX_TEMPFAIL);
+	if (!admin_await_exit(s, r->bookie, &caught)) {
+		bk_log(BK_LOG_ERROR,
+		    "bookie %s: no ledger uses it any more, but it is still "
+		    "running; stop it, then run this command again",
+		    r->bookie);
+		return (EX_TEMPFAIL);
+	}
+	/* If the retirement was cancelled at the last moment, the bookie may
+	 * have accepted new entries, so it must keep its cookie. */
+	(void)must_stop(r);
+	return (r->flag_cleared || caught != 0 ? EX_TEMPFAIL :
+						 remove_identity(s, r->bookie));
 }
 
-int
-retire_bookie(struct bk_session *s, const char *bookie, bool wait, bool dry)
+struct flag_wait {
+	struct bk_await wait;
+	int64_t set_ms;
+};
+
+static void
+got_flag(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
-	bool is_running = bk_registry_find(s->registry, bookie) != NULL;
+	struct flag_wait *f = arg;
+
+	if (status == BK_OK)
+		f->set_ms = reply->stat.created_ms;
+	bk_await_done(&f->wait, status);
+}
+
+enum bk_status
+retire_cancel(struct bk_session *s, const char *bookie)
+{
+	struct flag_wait f = {0};
 	enum bk_status status;
+
+	bk_admin_flag_stat(&s->tree, bookie, BK_ADMIN_FLAG_RETIRE, got_flag,
+	    &f);
+	if ((status = bk_await(&f.wait, s->loop)) != BK_OK)
+		return (status == BK_ENONODE ? BK_OK : status);
+	status = admin_flags_set(s, bookie, BK_ADMIN_FLAG_RETIRE, false);
+	if (status != BK_OK)
+		return (status);
+	bk_log(BK_LOG_WARNING,
+	    "bookie %s: retirement cancelled; the bookie stays in the cluster",
+	    bookie);
+	/* The ledgers of a bookie that is down do lack replicas. */
+	if (bk_registry_find(s->registry, bookie) == NULL)
+		return (BK_OK);
+	return (repair_state_unmark(s, bookie, f.set_ms));
+}
+
+/* Make the bookie read-only and mark its ledgers. */
+static int
+begin(struct retirement *r)
+{
+	struct bk_session *s = r->session;
+	bool is_running = bk_registry_find(s->registry, r->bookie) != NULL;
+	enum bk_status status =
+	    admin_flags_set(s, r->bookie, BK_ADMIN_FLAG_RETIRE, true);
 	int code;
 
-	if (dry)
-		return (print_dependent_ledgers(s, bookie));
-	status = admin_flags_set(s, bookie, BK_ADMIN_FLAG_RETIRE, true);
 	if (status != BK_OK)
-		return (bk_session_fail(status, "bookie %s", bookie));
-	if (is_running && !admin_await_mode(s, bookie, true)) {
-		(void)admin_flags_set(s, bookie, BK_ADMIN_FLAG_RETIRE, false);
+		return (bk_session_fail(status, "bookie %s", r->bookie));
+	if (is_running && !admin_await_mode(s, r->bookie, true)) {
 		bk_log(BK_LOG_ERROR,
 		    "bookie %s: did not become read-only, so it cannot "
 		    "be retired while running; stop it first",
-		    bookie);
+		    r->bookie);
 		return (EX_UNAVAILABLE);
 	}
-	if ((status = mark_all(s, bookie)) != BK_OK)
+	/* Check again, because another bookie may have begun to retire at the
+	 * same time, and each check would have counted on the other bookie. */
+	if ((code = retire_check(s, &r->check)) != EX_OK)
+		return (code);
+	if ((status = mark_all(s, r->bookie)) != BK_OK)
+		return (bk_session_fail(status, "bookie %s", r->bookie));
+	return (must_stop(r) ? EX_TEMPFAIL : EX_OK);
+}
+
+/* Cancel the retirement after a failure. `flags` are the admin flags that the
+ * bookie had before. */
+static void
+roll_back(struct retirement *r, unsigned flags)
+{
+	struct bk_session *s = r->session;
+	enum bk_status status = retire_cancel(s, r->bookie);
+
+	if (status != BK_OK)
+		bk_log(BK_LOG_ERROR,
+		    "bookie %s: cannot cancel the retirement: %s; run "
+		    "'bk-ledger bookie --writable %s'",
+		    r->bookie, bk_status_text(status), r->bookie);
+	else if (flags == 0 && bk_registry_find(s->registry, r->bookie) != NULL)
+		(void)admin_await_mode(s, r->bookie, false);
+}
+
+int
+retire_bookie(struct bk_session *s, const char *bookie,
+    const struct retire_options *o)
+{
+	struct retirement r = {.session = s,
+	    .bookie = bookie,
+	    .check = {bookie, o->force, BK_LOG_ERROR}};
+	enum bk_status status;
+	unsigned flags;
+	int code;
+
+	if (o->dry_run)
+		return (dry_run(&r));
+	if ((code = retire_check(s, &r.check)) != EX_OK)
+		return (code);
+	if ((status = admin_flags_read(s, bookie, &flags)) != BK_OK)
 		return (bk_session_fail(status, "bookie %s", bookie));
-	if (!wait)
-		return (EX_OK);
-	code = move_ledgers(s, bookie);
-	return (code == EX_OK ? stop_and_remove(s, bookie) : code);
+	catch_signals();
+	if ((code = begin(&r)) == EX_OK && o->wait)
+		code = move_ledgers(&r);
+	if (code == EX_OK && o->wait)
+		code = stop_and_remove(&r);
+	else if (code != EX_OK && (flags & BK_ADMIN_FLAG_RETIRE) == 0 &&
+	    !r.flag_cleared)
+		roll_back(&r, flags);
+	if (r.flag_cleared)
+		bk_log(BK_LOG_ERROR,
+		    "bookie %s: not retired, because another command cancelled "
+		    "the retirement",
+		    bookie);
+	if (caught != 0 && code != EX_OK) {
+		(void)signal(caught, SIG_DFL);
+		(void)raise(caught);
+	}
+	return (code);
 }

@@ -1,18 +1,32 @@
-/* retire.h - permanently decommissions a bookie. */
+/* retire.h - permanently decommissions a bookie, or cancels that. */
 #ifndef LEDGER_RETIRE_H
 #define LEDGER_RETIRE_H
 
 #include "tool/connect/session.h"
 
+struct retire_options {
+	/* Move the ledgers in this process, then stop the bookie and delete its
+	 * cookie. */
+	bool wait;
+	bool force;   /* See struct retire_check. */
+	bool dry_run; /* Only print the ledgers that depend on the bookie. */
+};
+
 /*
  * Set the retire flag, which makes the bookie read-only, and mark all its
- * ledgers as under-replicated so that the repair services move them.
+ * ledgers as under-replicated so that the repair services move them. Return an
+ * exit status.
  *
- * If `wait` is true, also move the ledgers in this process, then stop the
- * bookie and delete its cookie. If `dry` is true, only print the ledgers that
- * depend on the bookie. Return an exit status.
+ * If the cluster cannot do without the bookie, change nothing. If this call
+ * sets the flag and then fails to move the ledgers, or a signal interrupts it,
+ * cancel the retirement. After a signal, the process dies of that signal.
  */
-int retire_bookie(struct bk_session *s, const char *bookie, bool wait,
-    bool dry);
+int retire_bookie(struct bk_session *s, const char *bookie,
+    const struct retire_options *o);
+
+/* Clear the retire flag, if it is set, and remove the under-replication marks
+ * that the retirement caused. Ledgers that have already moved stay on their new
+ * bookies. */
+enum bk_status retire_cancel(struct bk_session *s, const char *bookie);
 
 #endif

@@ -14,6 +14,7 @@
 #include "bk-ledger/common/repair_state.h"
 #include "bk-ledger/common/restored.h"
 
+#include "base/clock.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "bk-ledger/common/await_value.h"
@@ -97,7 +98,7 @@ show(struct bk_session *s)
 		return (bk_session_fail(status, "cannot list the bookies"));
 	if ((status = ledger_list_all(s, &ids, &n)) != BK_OK)
 		return (bk_session_fail(status, "cannot list the ledgers"));
-	if ((status = repair_state_read(s, &repair)) != BK_OK)
+	if ((status = repair_state_read(s, bk_wall_ms(), &repair)) != BK_OK)
 		return (
 		    bk_session_fail(status, "cannot read the repair status"));
 	for (i = 0; i < l.n; i++)

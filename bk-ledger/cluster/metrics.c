@@ -96,7 +96,9 @@ gather(struct bk_session *s, struct bk_buf *out)
 
 	if ((status = bookie_list_read(s, &c.bookies)) != BK_OK)
 		return (status);
-	if ((status = repair_state_count_marked(s, &c.marked)) == BK_OK &&
+	status = repair_state_list_marked(s, &ids, &c.marked);
+	free(ids);
+	if (status == BK_OK &&
 	    (status = ledger_list_all(s, &ids, &c.ledgers)) == BK_OK) {
 		free(ids);
 		if (bk_metrics_text(put_metrics, &c, out) == -1)

@@ -143,13 +143,14 @@ admin_await_mode(struct bk_session *s, const char *bookie, bool readonly)
 }
 
 bool
-admin_await_exit(struct bk_session *s, const char *bookie)
+admin_await_exit(struct bk_session *s, const char *bookie,
+    const volatile sig_atomic_t *stop)
 {
 	int64_t end = bk_now(s->env) + EXIT_TIMEOUT;
 
 	do {
 		if (bk_registry_find(s->registry, bookie) == NULL)
 			return (true);
-	} while (poll_until(s, end));
+	} while (*stop == 0 && poll_until(s, end));
 	return (false);
 }

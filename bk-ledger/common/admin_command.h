@@ -11,6 +11,7 @@
 #include "meta/bookie/admin_cmd.h"
 #include "tool/connect/session.h"
 
+#include <signal.h>
 #include <stddef.h>
 
 /*
@@ -38,9 +39,10 @@ enum bk_status admin_flags_read(struct bk_session *s, const char *bookie,
     unsigned *which);
 
 /* admin_await_mode() waits up to 10 seconds for the bookie to become read-only
- * or writable. admin_await_exit() waits up to a minute for it to unregister.
- * Both return false on timeout. */
+ * or writable. admin_await_exit() waits up to a minute for it to unregister,
+ * or until *stop is not 0. Both return false on timeout. */
 bool admin_await_mode(struct bk_session *s, const char *bookie, bool readonly);
-bool admin_await_exit(struct bk_session *s, const char *bookie);
+bool admin_await_exit(struct bk_session *s, const char *bookie,
+    const volatile sig_atomic_t *stop);
 
 #endif

@@ -4,9 +4,12 @@
  */
 #include "bk-ledger/common/bookie_list.h"
 
+#include "bk-ledger/common/admin_command.h"
+
 #include "base/array.h"
 #include "base/log.h"
 #include "tool/connect/await.h"
+#include "tool/connect/local.h"
 
 #include <bsd/string.h>
 #include <stdio.h>
@@ -189,6 +192,46 @@ bookie_list_read(struct bk_session *s, struct bookie_list *l)
 		if (l->item[i].registered)
 			query_space(&g, &l->item[i]);
 	return (g.npending == 0 ? BK_OK : bk_await(&g.wait, s->loop));
+}
+
+enum bk_status
+bookie_list_read_all(struct bk_session *s, struct bookie_list *l)
+{
+	enum bk_status status = bookie_list_read(s, l);
+	struct bookie_item *b;
+	char name[16];
+
+	for (int i = 1; status == BK_OK && s->demand && i <= BK_LOCAL_BOOKIES;
+	     i++) {
+		if ((b = find_or_add(l, bk_local_name(i, name))) == NULL)
+			status = BK_ENOMEM;
+		else
+			b->on_demand = true;
+	}
+	for (size_t i = 0; status == BK_OK && i < l->n; i++)
+		status = admin_flags_read(s, l->item[i].id, &l->item[i].flags);
+	if (status != BK_OK)
+		bookie_list_fini(l);
+	else if (l->n > 0)
+		qsort(l->item, l->n, sizeof(*l->item), by_id);
+	return (status);
+}
+
+bool
+bookie_is_usable(const struct bookie_item *b)
+{
+	return (b->flags == 0 &&
+	    (b->registered ? b->responded && b->writable : b->on_demand));
+}
+
+int
+bookie_list_count_usable(const struct bookie_list *l)
+{
+	int n = 0;
+
+	for (size_t i = 0; i < l->n; i++)
+		n += bookie_is_usable(&l->item[i]);
+	return (n);
 }
 
 void

@@ -19,6 +19,9 @@ struct bookie_item {
 	int64_t total, free; /* Disk space in bytes, or -1 if unknown. */
 	int64_t pid;         /* 0 if unknown. */
 	char address[1100];  /* "host:port", "unix:PATH", or "" if unknown. */
+	/* Only bookie_list_read_all() sets the remaining members. */
+	unsigned flags; /* The admin flags, a mask of BK_ADMIN_FLAG_* bits. */
+	bool on_demand; /* A writer starts this bookie if it is stopped. */
 };
 
 struct bookie_list {
@@ -30,6 +33,14 @@ struct bookie_list {
  * return BK_ENOMEM or the error of the metadata store, and leave the list
  * empty. */
 enum bk_status bookie_list_read(struct bk_session *s, struct bookie_list *l);
+/* Like bookie_list_read(), but also read the admin flags, and include the
+ * bookies that would be created on demand. */
+enum bk_status bookie_list_read_all(struct bk_session *s,
+    struct bookie_list *l);
+/* Return whether a writer can place a new ledger on the bookie, or count such
+ * bookies. The list must come from bookie_list_read_all(). */
+bool bookie_is_usable(const struct bookie_item *b);
+int bookie_list_count_usable(const struct bookie_list *l);
 void bookie_list_fini(struct bookie_list *l);
 /* Return the bookie with this id, or NULL. */
 struct bookie_item *bookie_list_find(const struct bookie_list *l,

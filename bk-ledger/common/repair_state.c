@@ -12,6 +12,7 @@
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sysexits.h>
 
 /* Format a wall-clock time. An unknown time (ms <= 0) yields "". */
@@ -49,14 +50,15 @@ await_failed(struct bk_session *s, struct bk_await *w, enum bk_status *status)
 }
 
 enum bk_status
-repair_state_read(struct bk_session *s, struct repair_state *state)
+repair_state_read(struct bk_session *s, int64_t now_ms,
+    struct repair_state *state)
 {
 	struct state_wait r = {.state = state};
 	struct value_await v = {0};
 	enum bk_status status;
 
 	*state = (struct repair_state){.delay_s = -1, .checked_ms = -1};
-	bk_underrep_switch(&s->tree, bk_wall_ms(), got_switch, &r);
+	bk_underrep_switch(&s->tree, now_ms, got_switch, &r);
 	if (await_failed(s, &r.wait, &status))
 		return (status);
 	bk_election_auditor(&s->tree, await_text, &v);
@@ -108,7 +110,8 @@ struct mark {
 	struct bk_await wait;
 	/* Comma-separated ids of the bookies that lack replicas. */
 	char missing[1024];
-	int64_t ctime_ms;
+	int64_t ctime_ms, created_ms;
+	int32_t version;
 	/* Owner of the repair lock, or "" if it is unlocked. */
 	char lock_owner[256];
 };
@@ -124,7 +127,11 @@ got_mark(void *arg, enum bk_status status, const struct bk_mark *mark)
 			(void)strlcat(m->missing, ",", sizeof(m->missing));
 		(void)strlcat(m->missing, mark->missing[i], sizeof(m->missing));
 	}
-	m->ctime_ms = status == BK_OK ? mark->ctime_ms : 0;
+	if (status == BK_OK) {
+		m->ctime_ms = mark->ctime_ms;
+		m->created_ms = mark->created_ms;
+		m->version = mark->version;
+	}
 	bk_await_done(&m->wait, status);
 }
 
@@ -219,12 +226,34 @@ read_marks(struct bk_session *s, struct marks *marks)
 }
 
 enum bk_status
-repair_state_count_marked(struct bk_session *s, size_t *n)
+repair_state_list_marked(struct bk_session *s, int64_t **ids, size_t *n)
 {
 	struct marks marks;
 	enum bk_status status = read_marks(s, &marks);
 
+	*ids = marks.ids;
 	*n = marks.n;
+	return (status);
+}
+
+enum bk_status
+repair_state_unmark(struct bk_session *s, const char *bookie, int64_t since_ms)
+{
+	struct marks marks;
+	struct mark m;
+	enum bk_status status = read_marks(s, &marks);
+
+	for (size_t i = 0; status == BK_OK && i < marks.n; i++) {
+		status = read_mark(s, marks.ids[i], &m);
+		if (status == BK_OK && m.created_ms >= since_ms &&
+		    strcmp(m.missing, bookie) == 0) {
+			bk_underrep_unmark(&s->tree, marks.ids[i], m.version,
+			    bk_await_done, &m.wait);
+			status = bk_await(&m.wait, s->loop);
+		}
+		if (status == BK_ENONODE || status == BK_EVERSION)
+			status = BK_OK;
+	}
 	free(marks.ids);
 	return (status);
 }
@@ -235,7 +264,7 @@ repair_state_print(struct bk_session *s, bool json)
 	struct marks marks = {.n = 0};
 	struct repair_state state;
 	struct mark mark;
-	enum bk_status status = repair_state_read(s, &state);
+	enum bk_status status = repair_state_read(s, bk_wall_ms(), &state);
 	json_t *object = NULL, *list = NULL;
 	size_t i;
 	int code = EX_OK;

@@ -21,12 +21,21 @@ struct repair_state {
 	int64_t checked_ms;
 };
 
-/* Read the state. Return BK_OK or the error of the metadata store. */
-enum bk_status repair_state_read(struct bk_session *s, struct repair_state *r);
+/* Read the state. If repair was disabled until a time before now_ms, enable it
+ * again; 0 prevents that change. Return BK_OK or the error of the metadata
+ * store. */
+enum bk_status repair_state_read(struct bk_session *s, int64_t now_ms,
+    struct repair_state *r);
 /* Print the state and every under-replicated ledger. Return an exit status. */
 int repair_state_print(struct bk_session *s, bool json);
-/* Count the ledgers that are marked as under-replicated. */
-enum bk_status repair_state_count_marked(struct bk_session *s, size_t *n);
+/* List the ledgers that are marked as under-replicated, in no particular order.
+ * The caller frees *ids, even after a failure. */
+enum bk_status repair_state_list_marked(struct bk_session *s, int64_t **ids,
+    size_t *n);
+/* Remove the under-replication marks that name only this bookie, except those
+ * that were created before since_ms by the clock of the metadata store. */
+enum bk_status repair_state_unmark(struct bk_session *s, const char *bookie,
+    int64_t since_ms);
 /*
  * Disable automatic repair for off_for nanoseconds, or enable it if off_for is
  * 0. Return an exit status.

@@ -19,6 +19,7 @@
 #include <unistd.h>
 
 #define EXIT_DATA_LOSS 1 /* Exit status if an entry has no intact replica. */
+#define STOP_INTERVAL (250 * BK_MS) /* Time between calls of must_stop(). */
 
 struct job {
 	struct bk_await wait;
@@ -36,8 +37,9 @@ struct batch {
 	size_t n;
 	struct job *jobs; /* Array of options->jobs slots. */
 	struct bk_progress *progress;
-	size_t ended;   /* Ledgers finished, including failures. */
-	int64_t copied; /* Bytes copied for the finished ledgers. */
+	size_t ended;          /* Ledgers finished, including failures. */
+	int64_t copied;        /* Bytes copied for the finished ledgers. */
+	int64_t stop_check_at; /* When must_stop() is called next. */
 };
 
 const char *
@@ -228,6 +230,24 @@ probe_open(struct batch *m, struct job *j)
 	bk_ledger_meta_fini(&meta);
 }
 
+/* Wait for a job to end. Return false if the whole batch must stop. */
+static bool
+await_job(struct batch *m, struct job *j)
+{
+	const struct repair_batch_options *o = m->options;
+
+	do {
+		if (o->must_stop != NULL &&
+		    bk_clock_now() >= m->stop_check_at) {
+			if (o->must_stop(o->arg))
+				return (false);
+			m->stop_check_at = bk_clock_now() + STOP_INTERVAL;
+		}
+	} while (!bk_loop_run_until(m->session->loop, &j->wait.done,
+	    bk_clock_now() + STOP_INTERVAL));
+	return (true);
+}
+
 /* Keep all job slots busy, and report the results in the order of the ids. */
 static int
 run_jobs(struct batch *m)
@@ -242,7 +262,12 @@ run_jobs(struct batch *m)
 			start_job(m, &m->jobs[begun % njobs], m->ids[begun]);
 			begun++;
 		}
-		if (bk_await(&j->wait, m->session->loop) == BK_OK)
+		if (!await_job(m, j)) {
+			for (size_t k = 0; k < njobs; k++)
+				ledger_repair_abort(m->jobs[k].running);
+			return (EX_TEMPFAIL);
+		}
+		if (j->wait.status == BK_OK)
 			probe_open(m, j);
 		if (j->wait.status != BK_OK)
 			code = report_failure(m->session, j);

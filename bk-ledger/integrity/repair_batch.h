@@ -19,6 +19,11 @@ struct repair_batch_options {
 	/* *gave_up is set to true if any entry is recorded as lost. The pointer
 	 * must not be NULL if replicate.lose is true. */
 	bool *gave_up;
+	/* If not NULL, this function is called a few times per second, outside
+	 * the event loop. Once it returns true, the repairs are aborted and the
+	 * exit status is EX_TEMPFAIL. */
+	bool (*must_stop)(void *arg);
+	void *arg;
 };
 
 /* Repair the ledgers and return an exit status. With -v, log each repaired

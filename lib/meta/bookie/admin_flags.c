@@ -27,6 +27,16 @@ bk_admin_flag_set(const struct bk_tree *tree, const char *bookie_id,
 		bk_tree_delete(tree, path, BK_ANY_VERSION, cb, arg);
 }
 
+void
+bk_admin_flag_stat(const struct bk_tree *tree, const char *bookie_id,
+    unsigned which, bk_meta_cb *cb, void *arg)
+{
+	char path[BK_PATH_MAX + 1];
+
+	bk_admin_cmd_path(tree, bookie_id, flag_name(which), path);
+	bk_meta_exists(tree->meta, path, BK_NO_WATCH, cb, arg);
+}
+
 struct read_op {
 	bk_admin_flags_cb *flags_cb;
 	bk_ids_cb *ids;

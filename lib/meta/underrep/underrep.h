@@ -23,6 +23,7 @@ struct bk_mark {
 	size_t nmissing;
 	/* When the ledger was marked (wall clock time), or 0 if unknown. */
 	int64_t ctime_ms;
+	int64_t created_ms; /* The same by the clock of the metadata store. */
 	int32_t version;
 };
 

@@ -288,6 +288,7 @@ on_read(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	free(arg);
 	if (status == BK_OK) {
 		mark.version = reply->stat.version;
+		mark.created_ms = reply->stat.created_ms;
 		status = decode(reply->data, 0, &d);
 		mark.missing = (const char *const *)d.missing;
 		mark.nmissing = d.n;

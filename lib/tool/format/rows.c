@@ -140,7 +140,7 @@ cell_text(const struct bk_rows *o, size_t column, const struct cell *c,
 	case TEXT:
 		return (c->text);
 	case INTEGER:
-		if (o->style.human && o->columns[column].size)
+		if ((o->style.human || o->table) && o->columns[column].size)
 			bk_human_size(c->number, number);
 		else
 			(void)snprintf(number, 24, "%" PRId64, c->number);

@@ -319,17 +319,6 @@ bytes_written() {
 	bk-ledger check --deep
 }
 
-# bats test_tags=slow
-@test "--retire exits 69 and keeps the cookie if there is no spare bookie" {
-	start_cluster 2
-	seq 1 200 | bk-add -E 2 -W 2 -A 2 x
-	mapfile -t original < <(members x)
-	run -69 bk-ledger bookie --retire --wait "${original[1]}"
-	bk-ledger bookie --cookie show "${original[1]}" >cookie
-	bk-ledger bookie "${original[1]}" | grep -qx "ordered	retire"
-	bk-ledger check --deep
-}
-
 @test "--rename gives a bookie a new id and keeps its replicas" {
 	start_cluster 3
 	seq 500 | bk-add -E 3 -W 3 -A 3 numbers

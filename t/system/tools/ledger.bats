@@ -379,17 +379,6 @@ older_than() {
 	[ -z "$output" ]
 }
 
-# bats test_tags=slow
-@test "--writable exits 69 for a bookie that is being retired" {
-	new_cluster
-	start_bookies 2
-	local id=127.0.0.1:${port[b1]}
-	bk-ledger bookie --retire "$id"
-	run --separate-stderr -69 bk-ledger bookie --writable "$id"
-	[ "$stderr" = \
-	    "bk-ledger: bookie $id: cannot become writable because it is being retired" ]
-}
-
 @test "check exits 0 for intact ledgers and 1 for under-replicated ones" {
 	cluster_with_numbers
 	bk-ledger check

@@ -1,0 +1,331 @@
+/*
+ * retire_check.c - compares a bookie's ledgers, and the ensemble sizes in use,
+ * with the bookies that would remain without it. The check reads only metadata
+ * and disk sizes, so it does not notice damaged entries.
+ */
+#include "bk-ledger/bookies/retire_check.h"
+
+#include "bk-ledger/common/bookie_list.h"
+#include "bk-ledger/common/ensemble_need.h"
+#include "bk-ledger/common/ledger.h"
+
+#include "client/core/lost.h"
+#include "meta/bookie/admin_cmd.h"
+#include "quorum/quorum.h"
+#include "tool/report/progress.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sysexits.h>
+
+/* A bookie becomes read-only when 1/20 of its disk space is left. */
+#define RESERVE_DIVISOR 20
+
+/* What one of the remaining bookies would have to store. */
+struct load {
+	bool is_spare; /* It can take at least one fragment. */
+	double forced; /* Bytes that no other bookie can take. */
+};
+
+/* The state of one pass over the metadata of all ledgers. */
+struct scan {
+	const char *bookie;
+	struct bk_progress_state progress;
+	/* All ledger ids. The `n` ledgers that depend on the bookie are moved
+	 * to the front. */
+	int64_t *ids;
+	size_t n;
+	int64_t newest; /* The highest ledger id, or -1. */
+
+	/* The remaining members are used only if `loads` is not NULL. */
+	struct bookie_list bookies;
+	struct load *loads; /* One for each element of `bookies`. */
+	double bytes;       /* Estimate of the data to be copied. */
+	/* The first ledger that lacks a spare bookie, and the first that lacks
+	 * a running bookie to copy from. Each is -1 if there is none. */
+	int64_t no_spare, no_source;
+};
+
+static bool
+remains(const struct scan *scan, const struct bookie_item *b)
+{
+	return (bookie_is_usable(b) && strcmp(b->id, scan->bookie) != 0);
+}
+
+/* Return a bit mask of the ensemble positions whose bookie is down or has one
+ * of the admin flags in `flags`. */
+static uint64_t
+absent_members(const struct scan *scan, const struct bk_ledger_meta *m,
+    const struct bk_fragment *f, unsigned flags)
+{
+	uint64_t mask = 0;
+
+	for (int i = 0; i < m->ensemble_size; i++) {
+		const struct bookie_item *b =
+		    bookie_list_find(&scan->bookies, f->bookies[i]);
+
+		if (b == NULL || !b->registered || (b->flags & flags) != 0 ||
+		    (flags != 0 && strcmp(b->id, scan->bookie) == 0))
+			mask |= UINT64_C(1) << i;
+	}
+	return (mask);
+}
+
+/* Return whether all replicas of one of the entries from f->first_entry to
+ * `last` are on bookies that are down. */
+static bool
+lacks_source(const struct scan *scan, const struct bk_ledger_meta *m,
+    const struct bk_fragment *f, int64_t last)
+{
+	struct bk_quorum q = {m->ensemble_size, m->write_quorum, m->ack_quorum};
+	uint64_t down = absent_members(scan, m, f, 0);
+
+	if (bk_ledger_meta_custom(m, BK_LOST_KEY) != NULL)
+		return (false);
+	for (int i = 0; i < q.ensemble_size && i <= last - f->first_entry; i++)
+		if ((bk_quorum_write_set(&q, f->first_entry + i) & ~down) == 0)
+			return (true);
+	return (false);
+}
+
+static void
+assess_fragment(struct scan *scan, int64_t id, const struct bk_ledger_meta *m,
+    size_t index)
+{
+	const struct bk_fragment *f = &m->fragments[index];
+	int64_t last =
+	    index + 1 < m->nfragments ? f[1].first_entry - 1 : m->last_entry;
+	struct load *spare = NULL;
+	double bytes = 0;
+	int nspares = 0;
+
+	/* The metadata of an open ledger has no length. */
+	if (m->last_entry >= 0 && last >= f->first_entry)
+		bytes = (double)m->length * m->write_quorum / m->ensemble_size *
+		    ((double)(last - f->first_entry) + 1) /
+		    ((double)m->last_entry + 1);
+	for (size_t i = 0; i < scan->bookies.n; i++) {
+		const struct bookie_item *b = &scan->bookies.item[i];
+
+		if (remains(scan, b) && !bk_fragment_has_bookie(m, f, b->id)) {
+			spare = &scan->loads[i];
+			spare->is_spare = true;
+			nspares++;
+		}
+	}
+	scan->bytes += bytes;
+	if (nspares == 1)
+		spare->forced += bytes;
+	/* A repair replaces all lost and retiring members together. */
+	if (scan->no_spare < 0 &&
+	    nspares < __builtin_popcountll(
+			  absent_members(scan, m, f, BK_ADMIN_FLAG_RETIRE)))
+		scan->no_spare = id;
+	if (scan->no_source < 0 && lacks_source(scan, m, f, last))
+		scan->no_source = id;
+}
+
+static void
+visit_ledger(void *arg, int64_t id, const struct bk_ledger_meta *m)
+{
+	struct scan *scan = arg;
+	bool depends = false;
+
+	scan->progress.n++;
+	for (size_t i = 0; i < m->nfragments; i++) {
+		if (!bk_fragment_needed(m, i) ||
+		    !bk_fragment_has_bookie(m, &m->fragments[i], scan->bookie))
+			continue;
+		depends = true;
+		if (scan->loads != NULL)
+			assess_fragment(scan, id, m, i);
+	}
+	if (depends)
+		scan->ids[scan->n++] = id;
+}
+
+static int
+scan_ledgers(struct bk_session *s, struct scan *scan)
+{
+	const struct bk_progress_work work = {
+	    .target = scan->bookie,
+	    .what = "ledgers scanned",
+	    .look = bk_progress_copy,
+	    .arg = &scan->progress,
+	};
+	struct bk_progress *progress;
+	size_t n;
+	enum bk_status status = ledger_list_all(s, &scan->ids, &n);
+	int code;
+
+	if (status != BK_OK)
+		return (bk_session_fail(status,
+		    "cannot find the ledgers of the bookie"));
+	scan->newest = n > 0 ? scan->ids[n - 1] : -1;
+	scan->progress.total = n;
+	progress = bk_progress_new(s->loop, &work);
+	code = ledger_read_each(s, scan->ids, n, visit_ledger, scan);
+	bk_progress_free(progress);
+	return (code);
+}
+
+int
+retire_list_ledgers(struct bk_session *s, const char *bookie, int64_t **ids,
+    size_t *n)
+{
+	struct scan scan = {.bookie = bookie};
+	int code = scan_ledgers(s, &scan);
+
+	*ids = scan.ids;
+	*n = scan.n;
+	return (code);
+}
+
+static int
+check_ledgers(const struct scan *scan, const struct retire_check *c)
+{
+	if (scan->no_spare >= 0) {
+		bk_log(c->severity,
+		    "bookie %s: cannot be retired: ledger %" PRId64 " has no "
+		    "spare bookie to move to; start another writable bookie "
+		    "first",
+		    c->bookie, scan->no_spare);
+		return (EX_UNAVAILABLE);
+	}
+	if (scan->no_source >= 0) {
+		bk_log(c->severity,
+		    "bookie %s: cannot be retired: ledger %" PRId64 " has "
+		    "entries that no running bookie stores; start its bookies, "
+		    "or accept the loss with 'bk-ledger recover --lose-entries "
+		    "%" PRId64 "'",
+		    c->bookie, scan->no_source, scan->no_source);
+		return (EX_TEMPFAIL);
+	}
+	return (EX_OK);
+}
+
+static int
+report_no_space(const struct retire_check *c, double bytes, int64_t room)
+{
+	char needed[16], available[16];
+
+	bk_human_size(bytes < 0x1p62 ? (int64_t)bytes : INT64_MAX, needed);
+	bk_human_size(room, available);
+	bk_log(c->severity,
+	    "bookie %s: cannot be retired: %s of its data must move to bookies "
+	    "that have room for %s; free disk space or start another bookie "
+	    "first, or use --force",
+	    c->bookie, needed, available);
+	return (EX_UNAVAILABLE);
+}
+
+static int
+check_space(const struct scan *scan, const struct retire_check *c)
+{
+	double all = 0;
+
+	for (size_t i = 0; i < scan->bookies.n; i++) {
+		const struct bookie_item *b = &scan->bookies.item[i];
+		int64_t room = b->free - b->total / RESERVE_DIVISOR;
+
+		if (!scan->loads[i].is_spare)
+			continue;
+		if (b->free < 0 || b->total < 0)
+			return (EX_OK);
+		room = room > 0 ? room : 0;
+		if (scan->loads[i].forced > (double)room)
+			return (
+			    report_no_space(c, scan->loads[i].forced, room));
+		all += (double)room;
+	}
+	return (scan->bytes > all ?
+		report_no_space(c, scan->bytes, (int64_t)all) :
+		EX_OK);
+}
+
+/* Return the number of bookies that writers can use besides `bookie`. */
+static int
+count_others(const struct bookie_list *l, const char *bookie)
+{
+	const struct bookie_item *b = bookie_list_find(l, bookie);
+
+	return (
+	    bookie_list_count_usable(l) - (b != NULL && bookie_is_usable(b)));
+}
+
+static int
+check_writers(struct bk_session *s, const struct scan *scan,
+    const struct retire_check *c)
+{
+	int others = count_others(&scan->bookies, c->bookie);
+	struct ensemble_need need;
+	enum bk_status status;
+
+	/* Retiring a bookie that is down takes nothing from the writers. */
+	if (bk_registry_find(s->registry, c->bookie) == NULL)
+		return (EX_OK);
+	status = ensemble_need_read(s, scan->newest, BK_FOREVER, &need);
+	if (status != BK_OK)
+		return (bk_session_fail(status, "bookie %s", c->bookie));
+	if (others >= need.size)
+		return (EX_OK);
+	bk_log(c->severity,
+	    "bookie %s: cannot be retired: %d writable bookie(s) would remain, "
+	    "but the ensemble size of %s is %d; start another bookie first, or "
+	    "use --force",
+	    c->bookie, others, need.user, need.size);
+	return (EX_UNAVAILABLE);
+}
+
+int
+retire_check(struct bk_session *s, const struct retire_check *c)
+{
+	struct scan scan = {.bookie = c->bookie,
+	    .no_spare = -1,
+	    .no_source = -1};
+	enum bk_status status = bookie_list_read_all(s, &scan.bookies);
+	int code;
+
+	if (status != BK_OK)
+		return (bk_session_fail(status, "cannot list the bookies"));
+	scan.loads = calloc(scan.bookies.n + 1, sizeof(*scan.loads));
+	if (scan.loads == NULL) {
+		bookie_list_fini(&scan.bookies);
+		return (bk_session_fail(BK_ENOMEM, "bookie %s", c->bookie));
+	}
+	code = scan_ledgers(s, &scan);
+	if (code == EX_OK)
+		code = check_ledgers(&scan, c);
+	if (code == EX_OK && !c->force)
+		code = check_writers(s, &scan, c);
+	if (code == EX_OK && !c->force)
+		code = check_space(&scan, c);
+	free(scan.ids);
+	free(scan.loads);
+	bookie_list_fini(&scan.bookies);
+	return (code);
+}
+
+void
+retire_check_read_only(struct bk_session *s, const char *bookie)
+{
+	struct ensemble_need need;
+	struct bookie_list l;
+	int others;
+
+	/* The warning is only advice, so errors are left to the caller's next
+	 * request to the metadata store. */
+	if (bookie_list_read_all(s, &l) != BK_OK)
+		return;
+	others = count_others(&l, bookie);
+	bookie_list_fini(&l);
+	if (ensemble_need_read(s, -1, bk_clock_now() + 2 * BK_SECOND, &need) ==
+		BK_OK &&
+	    others < need.size)
+		bk_log(BK_LOG_WARNING,
+		    "bookie %s: writers will fail while it is read-only: %d "
+		    "writable bookie(s) remain, but the ensemble size of %s is "
+		    "%d; undo this with 'bk-ledger bookie --writable %s'",
+		    bookie, others, need.user, need.size, bookie);
+}

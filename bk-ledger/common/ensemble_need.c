@@ -1,0 +1,168 @@
+/* ensemble_need.c - finds the largest ensemble size that is in use. */
+#include "bk-ledger/common/ensemble_need.h"
+
+#include "bk-ledger/common/ledger.h"
+#include "bk-ledger/common/name_list.h"
+#include "bk-ledger/common/named_log.h"
+
+#include "tool/connect/await.h"
+
+#include <bsd/string.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/param.h>
+
+struct quorum_settings ensemble_settings;
+
+/* Return the ensemble size of a writer that is given no options. */
+static int
+default_size(const struct bk_session *s)
+{
+	struct bk_ledger_params p = {
+	    .ensemble_size = (int)ensemble_settings.ensemble,
+	    .write_quorum = (int)ensemble_settings.write,
+	    .ack_quorum = (int)ensemble_settings.ack,
+	};
+
+	bk_session_quorum(s, &p);
+	return (p.ensemble_size);
+}
+
+/* Record an ensemble size if it is the largest so far. `log` may be "". */
+static void
+raise_need(struct ensemble_need *need, int size, const char *user,
+    const char *log)
+{
+	if (size <= need->size)
+		return;
+	need->size = size;
+	(void)strlcpy(need->log, log, sizeof(need->log));
+	(void)snprintf(need->user, sizeof(need->user), "%s%s%s", user,
+	    log[0] != '\0' ? " " : "", log);
+}
+
+/* Ignore the errors that concern only one node of the metadata store. */
+static enum bk_status
+store_error(enum bk_status status)
+{
+	return (status == BK_ENONODE || status == BK_ENONAME ||
+		    status == BK_ENOLEDGER || status == BK_EBADMETA ||
+		    status == BK_ENEWER ?
+		BK_OK :
+		status);
+}
+
+/* Record the ensemble size of a ledger, or the default size if the ledger is -1
+ * or cannot be decoded. */
+static enum bk_status
+add_ledger(struct bk_session *s, int64_t id, const char *user,
+    struct ensemble_need *need)
+{
+	struct bk_ledger_meta m;
+	enum bk_status status =
+	    id >= 0 ? ledger_read(s, id, &m, NULL) : BK_ENOLEDGER;
+
+	if (status == BK_OK) {
+		raise_need(need, m.ensemble_size, user, "");
+		bk_ledger_meta_fini(&m);
+	} else {
+		raise_need(need, default_size(s), "the default", "");
+	}
+	return (store_error(status));
+}
+
+static enum bk_status
+add_logs(struct bk_session *s, int64_t deadline, struct ensemble_need *need)
+{
+	struct bk_chain c;
+	char **names;
+	size_t n;
+	enum bk_status status = name_list_logs(s, &names, &n);
+
+	for (size_t i = 0; status == BK_OK && i < n; i++) {
+		status = named_log_chain(s, names[i], &c);
+		if (status == BK_OK)
+			raise_need(need,
+			    c.ensemble_size > 0 ? c.ensemble_size :
+						  default_size(s),
+			    "log", names[i]);
+		else if (status == BK_EBADMETA)
+			(void)snprintf(need->corrupt, sizeof(need->corrupt),
+			    "log %s", names[i]);
+		status = store_error(status);
+		if (deadline != BK_FOREVER && bk_clock_now() > deadline)
+			break;
+	}
+	name_list_free(names, n);
+	return (status);
+}
+
+/* The state of reading the nodes of all hub shards at once. */
+struct shard_scan {
+	struct bk_await wait;
+	struct ensemble_need *need;
+	uint32_t unread;
+	enum bk_status status;
+	int64_t newest; /* The highest ledger id of any shard, or -1. */
+};
+
+static void
+got_shard(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	struct shard_scan *scan = arg;
+	struct bk_shard shard;
+
+	if (status == BK_OK)
+		status = bk_shard_decode(reply->data, &shard);
+	if (status == BK_OK) {
+		for (size_t i = 0; i < shard.nledgers; i++)
+			scan->newest =
+			    MAX(scan->newest, shard.ledgers[i].ledger_id);
+		bk_shard_fini(&shard);
+	} else if (status == BK_EBADMETA) {
+		(void)strlcpy(scan->need->corrupt, "a hub shard",
+		    sizeof(scan->need->corrupt));
+	} else if (store_error(status) != BK_OK) {
+		scan->status = status;
+	}
+	if (--scan->unread == 0)
+		bk_await_done(&scan->wait, scan->status);
+}
+
+static enum bk_status
+add_hubs(struct bk_session *s, struct ensemble_need *need)
+{
+	struct shard_scan scan = {.need = need, .newest = -1};
+	struct bk_region_await r = {0};
+	char path[BK_PATH_MAX + 1];
+	enum bk_status status;
+
+	bk_region_open(&s->tree, NULL, bk_await_region, &r);
+	if ((status = bk_await(&r.wait, s->loop)) != BK_OK)
+		return (store_error(status));
+	scan.unread = r.region.nshards;
+	for (uint32_t i = 0; i < r.region.nshards; i++) {
+		(void)bk_shard_path(&s->tree, i, path);
+		bk_meta_get(s->meta, path, BK_NO_WATCH, got_shard, &scan);
+	}
+	if ((status = bk_await(&scan.wait, s->loop)) != BK_OK)
+		return (status);
+	return (add_ledger(s, scan.newest, "the hubs", need));
+}
+
+enum bk_status
+ensemble_need_read(struct bk_session *s, int64_t newest, int64_t deadline,
+    struct ensemble_need *need)
+{
+	const struct quorum_settings *q = &ensemble_settings;
+	enum bk_status status;
+
+	memset(need, 0, sizeof(*need));
+	if (q->ensemble > 0 || q->write > 0 || q->ack > 0)
+		raise_need(need, default_size(s), "the configuration", "");
+	if ((status = add_hubs(s, need)) == BK_OK)
+		status = add_logs(s, deadline, need);
+	if (status == BK_OK && need->size == 0)
+		status = add_ledger(s, newest, "the newest ledger", need);
+	return (status);
+}

@@ -1,0 +1,53 @@
+/*
+ * ensemble_need.h - how many writable bookies the cluster's writers need.
+ *
+ * A new ledger needs as many writable bookies as its ensemble size, so writers
+ * fail if the largest ensemble size in use exceeds that number.
+ */
+#ifndef LEDGER_ENSEMBLE_NEED_H
+#define LEDGER_ENSEMBLE_NEED_H
+
+#include "meta/chain/chain.h"
+#include "tool/connect/session.h"
+#include "tool/opt/opt.h"
+
+/* The quorum settings of the configuration files, or 0 where unset. */
+struct quorum_settings {
+	int64_t ensemble, write, ack;
+};
+
+extern struct quorum_settings ensemble_settings;
+
+/* The entries of an option table that fill ensemble_settings. */
+/* clang-format off */
+#define ENSEMBLE_SETTING(name, member) \
+	{0, name, BK_OPT_INT, BK_OPT_CONFIG | BK_OPT_HIDDEN, \
+	    .value = &ensemble_settings.member, .arg = "N", \
+	    .help = "assume that writers use this setting"}
+#define ENSEMBLE_SETTINGS \
+	ENSEMBLE_SETTING("ensemble", ensemble), \
+	ENSEMBLE_SETTING("write-quorum", write), \
+	ENSEMBLE_SETTING("ack-quorum", ack)
+/* clang-format on */
+
+struct ensemble_need {
+	int size; /* The largest ensemble size in use. */
+	/* The named log that has this size, or "" if there is none. */
+	char log[BK_NAME_MAX + 1];
+	char user[BK_NAME_MAX + 32]; /* What has this size, for messages. */
+	/* A named log or hub shard whose metadata is corrupt, or "". */
+	char corrupt[BK_NAME_MAX + 32];
+};
+
+/*
+ * Find the largest ensemble size among the configured one, those of the named
+ * logs, and that of the hubs' newest ledger. Without any of these, use the size
+ * of the ledger `newest`, or the default size if `newest` is -1.
+ *
+ * Named logs that have not been read by `deadline`, a time of bk_clock_now() or
+ * BK_FOREVER, are skipped. Return BK_OK or the error of the metadata store.
+ */
+enum bk_status ensemble_need_read(struct bk_session *s, int64_t newest,
+    int64_t deadline, struct ensemble_need *need);
+
+#endif
