@@ -64,6 +64,8 @@ struct bk_client {
 	/* bookie protocol version, 2 or 3; 0 leaves the choice to the network
 	 * layer (`env`) */
 	unsigned wire_version;
+	/* Writers send high-priority adds, which read-only bookies accept. */
+	bool high_priority;
 	/* Quorum sizes for the ledgers of a named log, used if neither the log
 	 * nor its writer sets them. The defaults are 3, 3 and 2. */
 	int ensemble_size, write_quorum, ack_quorum;

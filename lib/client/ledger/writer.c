@@ -195,6 +195,7 @@ pipeline_init(struct bk_writer *w, const struct bk_password *password)
 	    .ledger_id = w->ledger_id,
 	    .quorum = {m->ensemble_size, m->write_quorum, m->ack_quorum},
 	    .key = key,
+	    .flags = w->c->high_priority ? BK_REQ_HIGH_PRIORITY : 0,
 	    .first = last->first_entry,
 	    .bookies = last->bookies,
 	};
