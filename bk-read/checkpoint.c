@@ -34,15 +34,16 @@ static const int stop_signals[] = {SIGHUP, SIGINT, SIGTERM};
 
 struct mark {
 	int64_t offset;
+	struct reading *r;
 	struct cursor cursor;
 };
 
 struct checkpoint {
-	struct reading *r;
+	struct run *run;
 	struct bk_buf marks; /* Queue of struct mark, oldest first. */
-	/* Position after the last entry that the consumer has read. */
-	struct cursor consumed;
-	bool dirty;           /* `consumed` is not saved yet. */
+	/* The positions to save next, at most one for each source. */
+	struct cursor_update *updates;
+	size_t nupdates;
 	int status;           /* Exit status of the first failure. */
 	int64_t stall_offset; /* Bytes consumed at the last poll, or -1. */
 	/* When the count of consumed bytes last changed. */
@@ -66,15 +67,25 @@ mark_at(const struct checkpoint *c, size_t i)
 	return (m);
 }
 
+/* Makes a position the next one to save for its source. */
+static void
+set_consumed(struct checkpoint *c, const struct mark *m)
+{
+	if (m->r->update == NULL)
+		m->r->update = &c->updates[c->nupdates++];
+	*m->r->update = (struct cursor_update){m->r->source, m->cursor};
+}
+
 /* Handles the consumer having read the output up to byte `offset`. The cursor
  * positions of the entries that it has read leave the queue, and the newest one
- * becomes the position to save. */
+ * of each source becomes the position to save. */
 static void
 prune(struct checkpoint *c, int64_t offset)
 {
 	while (count_marks(c) > 0 && mark_at(c, 0).offset <= offset) {
-		c->consumed = mark_at(c, 0).cursor;
-		c->dirty = true;
+		struct mark m = mark_at(c, 0);
+
+		set_consumed(c, &m);
 		bk_buf_consume(&c->marks, sizeof(struct mark));
 	}
 }
@@ -82,16 +93,18 @@ prune(struct checkpoint *c, int64_t offset)
 int
 checkpoint_save(struct checkpoint *c)
 {
-	struct reading *r = c->r;
+	struct run *run = c->run;
 
-	prune(c, output_consumed(r->out));
-	if (c->dirty && c->status == EX_OK)
-		c->status = output_sync(r->out) == 0 ?
-		    cursor_write(r->o->cursor, r->source, &c->consumed) :
+	prune(c, output_consumed(run->out));
+	if (c->nupdates > 0 && c->status == EX_OK)
+		c->status = output_sync(run->out) == 0 ?
+		    cursor_write(run->o->cursor, c->updates, c->nupdates) :
 		    EX_IOERR;
-	c->dirty = false;
+	c->nupdates = 0;
+	for (size_t i = 0; i < run->n; i++)
+		run->readings[i].update = NULL;
 	if (c->status != EX_OK)
-		reading_stop(r);
+		run_stop(run);
 	return (c->status);
 }
 
@@ -99,7 +112,7 @@ checkpoint_save(struct checkpoint *c)
 static bool
 is_stalled(struct checkpoint *c)
 {
-	struct output *out = c->r->out;
+	struct output *out = c->run->out;
 	int64_t offset = output_consumed(out), now = bk_clock_now();
 
 	if (offset != c->stall_offset) {
@@ -115,14 +128,14 @@ is_stalled(struct checkpoint *c)
  * progress, because a parent process may read the pipe only after bk-read has
  * exited. */
 int
-checkpoint_finish(struct checkpoint *c)
+checkpoint_finish(struct checkpoint *c, const char *source)
 {
-	struct reading *r = c->r;
+	struct run *run = c->run;
 	int64_t pause = BK_MS;
 	bool in_pipeline = false;
 
-	while (count_marks(c) > 0 && output_error(r->out) == 0 &&
-	    output_consumed(r->out) < output_queued(r->out)) {
+	while (count_marks(c) > 0 && output_error(run->out) == 0 &&
+	    output_consumed(run->out) < output_queued(run->out)) {
 		bool stalled = !in_pipeline && is_stalled(c);
 
 		if (stalled && bk_stdout_feeds_pipeline()) {
@@ -130,17 +143,17 @@ checkpoint_finish(struct checkpoint *c)
 			bk_log(BK_LOG_INFO,
 			    "%s: standard output is not being read; "
 			    "waiting for the next command of the pipeline",
-			    r->source);
+			    source);
 		} else if (stalled) {
 			bk_log(BK_LOG_ERROR,
 			    "%s: standard output is not being read; "
 			    "moving cursor %s past the unread entries, "
 			    "so the next run will skip them",
-			    r->source, r->o->cursor);
-			prune(c, output_written(r->out));
+			    source, run->o->cursor);
+			prune(c, output_written(run->out));
 			break;
 		}
-		bk_await_sleep(r->s->loop, pause);
+		bk_await_sleep(run->s->loop, pause);
 		pause = MIN(pause * 2, POLL_MAX);
 	}
 	return (checkpoint_save(c));
@@ -161,7 +174,7 @@ static void
 on_signal(void *arg, int signo)
 {
 	struct checkpoint *c = arg;
-	int64_t end = output_written(c->r->out);
+	int64_t end = output_written(c->run->out);
 
 	for (size_t i = 0; i < count_marks(c); i++) {
 		if (mark_at(c, i).offset >= end) {
@@ -171,33 +184,37 @@ on_signal(void *arg, int signo)
 	}
 	/* Stop reading first. The queued output is about to be discarded, and
 	 * printing later entries would leave a gap. */
-	reading_stop(c->r);
-	output_end_at(c->r->out, end, bk_clock_now() + SIGNAL_GRACE);
+	run_stop(c->run);
+	output_end_at(c->run->out, end, bk_clock_now() + SIGNAL_GRACE);
 	(void)checkpoint_save(c);
 	bk_end_by_signal(signo);
 }
 
 void
-checkpoint_advance(struct checkpoint *c, struct cursor cursor)
+checkpoint_advance(struct reading *r, struct cursor cursor)
 {
+	struct checkpoint *c = r->run->checkpoint;
 	struct mark m;
 
-	if (c == NULL || output_error(c->r->out) != 0)
+	if (c == NULL || output_error(c->run->out) != 0)
 		return;
-	c->r->at = cursor;
-	m = (struct mark){output_queued(c->r->out), cursor};
-	if (count_marks(c) == 0 && !c->dirty)
+	r->at = cursor;
+	m = (struct mark){output_queued(c->run->out), r, cursor};
+	if (count_marks(c) == 0 && c->nupdates == 0)
 		bk_timer_set(c->timer, SAVE_INTERVAL);
-	if (bk_buf_put(&c->marks, &m, sizeof(m)) != 0) {
-		c->status = bk_session_fail(BK_ENOMEM, "%s", c->r->source);
-		reading_stop(c->r);
+	/* A starting position need not wait for the output of other logs. */
+	if (!r->printed) {
+		set_consumed(c, &m);
+	} else if (bk_buf_put(&c->marks, &m, sizeof(m)) != 0) {
+		c->status = bk_session_fail(BK_ENOMEM, "%s", r->source);
+		run_stop(c->run);
 	} else if (count_marks(c) % PRUNE_EVERY == 0) {
-		prune(c, output_consumed(c->r->out));
+		prune(c, output_consumed(c->run->out));
 	}
 }
 
 struct checkpoint *
-checkpoint_new(struct reading *r)
+checkpoint_new(struct run *run)
 {
 	struct checkpoint *c = calloc(1, sizeof(*c));
 	struct sigaction inherited;
@@ -205,17 +222,18 @@ checkpoint_new(struct reading *r)
 
 	if (c == NULL)
 		return (NULL);
-	c->r = r;
+	c->run = run;
+	c->updates = calloc(run->n, sizeof(*c->updates));
 	c->stall_offset = -1;
 	bk_buf_init(&c->marks);
-	c->timer = bk_timer_new(r->s->loop, on_timer, c);
-	ok = c->timer != NULL;
+	c->timer = bk_timer_new(run->s->loop, on_timer, c);
+	ok = c->updates != NULL && c->timer != NULL;
 	for (size_t i = 0; ok && i < NSIGNALS; i++) {
 		if (sigaction(stop_signals[i], NULL, &inherited) == 0 &&
 		    inherited.sa_handler == SIG_IGN)
 			continue;
 		c->signals[i] =
-		    bk_signal_new(r->s->loop, stop_signals[i], on_signal, c);
+		    bk_signal_new(run->s->loop, stop_signals[i], on_signal, c);
 		ok = c->signals[i] != NULL;
 	}
 	if (ok)
@@ -234,5 +252,6 @@ checkpoint_free(struct checkpoint *c)
 	if (c->timer != NULL)
 		bk_timer_free(c->timer);
 	bk_buf_fini(&c->marks);
+	free(c->updates);
 	free(c);
 }

@@ -96,14 +96,24 @@ put_line(FILE *out, const char *source, const struct cursor *c)
 		    (long long)c->successor);
 }
 
-/* Finds the position of the named log or ledger `source` in the cursor file. If
- * `out` is not NULL, copies the lines of all other logs and ledgers to it. */
 static int
-scan(FILE *in, const char *path, const char *source, struct cursor *c,
-    FILE *out)
+by_source(const void *a, const void *b)
+{
+	const struct cursor_update *x = a, *y = b;
+
+	return (strcmp(x->source, y->source));
+}
+
+/* Searches the cursor file for the `n` sorted `sources`, and sets *c to the last
+ * position found. If `out` is not NULL, copies the lines of all other logs and
+ * ledgers to it. */
+static int
+scan(FILE *in, const char *path, const struct cursor_update *sources, size_t n,
+    struct cursor *c, FILE *out)
 {
 	char text[LINE_BYTES];
 	struct line l;
+	const struct cursor_update key = {.source = l.source};
 	bool matches = false, after_source = false;
 
 	while (fgets(text, sizeof(text), in) != NULL) {
@@ -115,7 +125,8 @@ scan(FILE *in, const char *path, const char *source, struct cursor *c,
 			return (EX_DATAERR);
 		}
 		if (l.source[0] != '\0') {
-			matches = strcmp(l.source, source) == 0;
+			matches = bsearch(&key, sources, n, sizeof(key),
+				      by_source) != NULL;
 			if (matches)
 				*c = l.cursor;
 		} else if (!after_source) {
@@ -135,14 +146,15 @@ scan(FILE *in, const char *path, const char *source, struct cursor *c,
 }
 
 static int
-scan_file(const char *path, const char *source, struct cursor *c, FILE *out)
+scan_file(const char *path, const struct cursor_update *sources, size_t n,
+    struct cursor *c, FILE *out)
 {
 	FILE *in = fopen(path, "re");
 	int status;
 
 	if (in == NULL)
 		return (errno == ENOENT ? EX_OK : fail(path));
-	status = scan(in, path, source, c, out);
+	status = scan(in, path, sources, n, c, out);
 	(void)fclose(in);
 	return (status);
 }
@@ -150,8 +162,10 @@ scan_file(const char *path, const char *source, struct cursor *c, FILE *out)
 int
 cursor_read(const char *path, const char *source, struct cursor *c)
 {
+	const struct cursor_update key = {.source = source};
+
 	c->kind = CURSOR_NONE;
-	return (scan_file(path, source, c, NULL));
+	return (scan_file(path, &key, 1, c, NULL));
 }
 
 static bool
@@ -203,22 +217,23 @@ open_temporary(const char *path)
 }
 
 static int
-write_temporary(FILE *next, const char *path, const char *source,
-    const struct cursor *c)
+write_temporary(FILE *next, const char *path,
+    const struct cursor_update *updates, size_t n)
 {
 	struct cursor before;
-	int status = scan_file(path, source, &before, next);
+	int status = scan_file(path, updates, n, &before, next);
 
 	if (status != EX_OK)
 		return (status);
-	put_line(next, source, c);
+	for (size_t i = 0; i < n; i++)
+		put_line(next, updates[i].source, &updates[i].cursor);
 	if (fflush(next) != 0 || ferror(next) || fsync(fileno(next)) != 0)
 		return (fail(path));
 	return (EX_OK);
 }
 
 int
-cursor_write(const char *path, const char *source, const struct cursor *c)
+cursor_write(const char *path, struct cursor_update *updates, size_t n)
 {
 	char temporary[PATH_MAX];
 	FILE *next;
@@ -231,7 +246,8 @@ cursor_write(const char *path, const char *source, const struct cursor *c)
 	}
 	if ((next = open_temporary(temporary)) == NULL)
 		return (fail(temporary));
-	status = write_temporary(next, path, source, c);
+	qsort(updates, n, sizeof(*updates), by_source);
+	status = write_temporary(next, path, updates, n);
 	if (status == EX_OK && rename(temporary, path) == -1)
 		status = fail(path);
 	(void)fclose(next); /* This releases the lock. */

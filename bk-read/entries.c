@@ -9,6 +9,12 @@
 #include <sys/param.h>
 #include <sysexits.h>
 
+/* When several logs have entries waiting, each log prints about this many bytes
+ * per round, even if another log has already filled the output buffer. */
+#define TURN_BYTES (32 * 1024)
+/* The read-ahead in bytes, which the logs that are read at once share. */
+#define READ_AHEAD (4 * 1024 * 1024)
+
 static bool
 discard_entry(void *arg, const struct bk_read_entry *e)
 {
@@ -70,30 +76,63 @@ advance(struct reading *r, int64_t entry)
 {
 	r->next = entry + 1;
 	r->caught_up = false;
-	checkpoint_advance(r->checkpoint,
+	checkpoint_advance(r,
 	    (struct cursor){CURSOR_AFTER, .id = r->ledger_id, .index = entry});
+}
+
+void
+run_next_round(void *arg)
+{
+	struct run *run = arg;
+
+	if (run->stop || output_full(run->out))
+		return;
+	for (size_t i = 0; i < run->n; i++) {
+		struct reading *r = &run->readings[i];
+
+		if (r->reader != NULL &&
+		    (run->concurrent == 1 || r->turn_bytes >= TURN_BYTES))
+			bk_reader_resume(r->reader);
+		r->turn_bytes = 0;
+	}
+}
+
+/* Charges an entry of `size` bytes to the current turn of this log. Returns
+ * false if the log must pause until the next round. */
+static bool
+turn_continues(struct reading *r, int64_t size)
+{
+	r->turn_bytes += size + 1; /* An empty entry must count too. */
+	if (r->turn_bytes < TURN_BYTES)
+		return (true);
+	bk_timer_set(r->run->round, 0);
+	return (false);
 }
 
 static bool
 got_entry(void *arg, const struct bk_read_entry *e)
 {
 	struct reading *r = arg;
+	struct run *run = r->run;
+	int64_t before = output_queued(run->out);
 	bool has_capacity;
 
-	if (r->stop)
+	if (run->stop)
 		return (false);
-	has_capacity = output_put(r->out, e, r->ledger_id, r->name,
+	has_capacity = output_put(run->out, e, r->ledger_id, r->name,
 	    bk_reader_lac(r->reader));
+	r->printed = true;
 	advance(r, e->entry_id);
-	r->nread++;
-	r->nbytes += (int64_t)e->payload.len;
-	r->unreachable_since = 0;
-	r->retried = false;
-	if (r->left > 0 && --r->left == 0) {
-		reading_stop(r);
+	run->nread++;
+	run->nbytes += (int64_t)e->payload.len;
+	reading_progressed(r);
+	if (run->left > 0 && --run->left == 0) {
+		run_stop(run);
 		return (false);
 	}
-	return (has_capacity);
+	if (run->concurrent == 1)
+		return (has_capacity);
+	return (turn_continues(r, output_queued(run->out) - before));
 }
 
 /* Checks that a key (--seal) was given if and only if the ledger is encrypted.
@@ -119,14 +158,15 @@ read_run(struct reading *r, int64_t last)
 {
 	struct bk_read_options options = {.unconfirmed = true,
 	    .bookie = r->o->bookie,
-	    .keyring = r->o->keyring};
+	    .keyring = r->o->keyring,
+	    .window_bytes = MAX(READ_AHEAD / r->run->concurrent, TURN_BYTES)};
 	enum bk_status status = check_encryption(r);
 
 	if (status != BK_OK)
 		return (status);
 	if (r->o->verify) {
 		if (verify_entries(r, r->next, last) != EX_OK)
-			r->gap = true;
+			r->run->gap = true;
 		r->next = last + 1;
 		return (BK_OK);
 	}
@@ -153,7 +193,7 @@ read_skipping_lost(struct reading *r, int64_t last, const struct bk_runs *lost)
 	enum bk_status status = BK_OK;
 	size_t i = 0;
 
-	while (status == BK_OK && !r->stop && !is_finished(r, last)) {
+	while (status == BK_OK && !r->run->stop && !is_finished(r, last)) {
 		if (i == lost->n) {
 			status = read_run(r, last);
 		} else if (r->next < lost->run[i].first) {
@@ -168,7 +208,7 @@ read_skipping_lost(struct reading *r, int64_t last, const struct bk_runs *lost)
 			    "as lost; skipping them",
 			    r->source, (long long)r->ledger_id,
 			    (long long)r->next, (long long)end);
-			r->gap = true;
+			r->run->gap = true;
 			advance(r, end);
 		}
 	}
@@ -212,21 +252,40 @@ read_available(struct reading *r, int64_t limit)
 	return (status != BK_OK || last >= limit ? status : found);
 }
 
+/* Waits until the current ledger has new entries or is closed. With --wait, an
+ * outage of all its bookies is handled like a failed read. */
+static enum bk_status
+await_entries(struct reading *r)
+{
+	enum bk_status status;
+
+	if (r->o->wait)
+		bk_reader_watch_outages(r->reader);
+	r->caught_up = true;
+	do {
+		bk_reader_wait(r->reader, r->next - 1,
+		    r->outage.since != 0 ? BK_SECOND : BK_FOREVER, reading_done,
+		    r);
+		status = reading_wait_or_stop(r);
+		if (status == BK_OK || status == BK_ETIMEOUT)
+			status = bk_reader_in_outage(r->reader) ?
+			    BK_EUNREACHABLE :
+			    BK_OK;
+	} while (reading_retry(r, status));
+	return (status);
+}
+
 enum bk_status
 read_ledger(struct reading *r, int64_t limit)
 {
 	enum bk_status status = read_available(r, limit);
 
-	if (status == BK_OK && r->o->follow && !r->stop &&
+	if (status == BK_OK && r->o->follow && !r->run->stop &&
 	    !is_finished(r, limit))
 		report_restored_end(r);
-	while (status == BK_OK && r->o->follow && !r->stop &&
+	while (status == BK_OK && r->o->follow && !r->run->stop &&
 	    !is_finished(r, limit)) {
-		r->caught_up = true;
-		bk_reader_wait(r->reader, r->next - 1, BK_FOREVER, reading_done,
-		    r);
-		status = reading_wait_or_stop(r);
-		if (status == BK_OK || status == BK_ETIMEOUT)
+		if ((status = await_entries(r)) == BK_OK)
 			status = read_available(r, limit);
 	}
 	return (status);
@@ -242,7 +301,7 @@ report_lost_end(struct reading *r)
 	    "skipping them",
 	    r->source, (long long)r->ledger_id,
 	    (long long)bk_reader_lac(r->reader) + 1);
-	r->gap = true;
+	r->run->gap = true;
 	advance(r, LOST_END_ENTRY);
 }
 
@@ -261,7 +320,7 @@ report_restored_end(struct reading *r)
 		if (reading_probe(r, bk_reader_lac(r->reader) + 1) ==
 		    BK_ENOENTRY)
 			return;
-		r->gap = true;
+		r->run->gap = true;
 	}
 	bk_log(BK_LOG_ERROR,
 	    "%s: ledger %lld was restored from a backup while open and "

@@ -10,18 +10,19 @@
 #include "tool/stream/async_stdout.h"
 
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sysexits.h>
 
 #define EXIT_GAP 1 /* Exit status if entries are missing. */
 
-static void
-drained(void *arg)
+static bool
+is_caught_up(const struct run *run)
 {
-	struct reading *r = arg;
-
-	if (r->reader != NULL && !r->stop)
-		bk_reader_resume(r->reader);
+	for (size_t i = 0; i < run->started; i++)
+		if (!run->readings[i].caught_up)
+			return (false);
+	return (true);
 }
 
 /* Handles a failed write to standard output. If the consumer has exited, the
@@ -31,15 +32,15 @@ drained(void *arg)
 static void
 failed(void *arg)
 {
-	struct reading *r = arg;
+	struct run *run = arg;
 
-	reading_stop(r);
-	if (output_error(r->out) != EPIPE)
+	run_stop(run);
+	if (output_error(run->out) != EPIPE)
 		return;
-	if (r->checkpoint != NULL && r->caught_up &&
-	    output_consumed(r->out) == output_queued(r->out)) {
-		(void)checkpoint_save(r->checkpoint);
-		if (r->complete)
+	if (run->checkpoint != NULL && is_caught_up(run) &&
+	    output_consumed(run->out) == output_queued(run->out)) {
+		(void)checkpoint_save(run->checkpoint);
+		if (run->complete)
 			return;
 	}
 	bk_end_by_sigpipe();
@@ -48,58 +49,129 @@ failed(void *arg)
 static void
 get_progress(void *arg, struct bk_progress_state *now)
 {
-	const struct reading *r = arg;
+	const struct run *run = arg;
 
-	now->n = (uint64_t)r->nread;
-	now->total = (uint64_t)r->ntotal;
-	now->bytes = (uint64_t)r->nbytes;
+	now->n = (uint64_t)run->nread;
+	now->total = (uint64_t)run->ntotal;
+	now->bytes = (uint64_t)run->nbytes;
+}
+
+static void
+record_status(struct run *run, int status)
+{
+	if (status != EX_OK)
+		run->status = status;
+}
+
+static void
+read_source(void *arg)
+{
+	struct reading *r = arg;
+
+	record_status(r->run, walk_source(r));
+	r->caught_up = true;
+}
+
+/* Reads the next operand or, with -f or -F, all operands. Then waits until the
+ * output is consumed, and saves the cursor. */
+static void
+read_next_sources(struct run *run)
+{
+	size_t first = run->started;
+	int error;
+
+	run->started += run->concurrent;
+	error = tasks_run(&run->tasks[first], run->concurrent, read_source);
+	if (error != 0) {
+		bk_log(BK_LOG_ERROR,
+		    "cannot follow %zu logs at once: %s; raise the limit on "
+		    "threads, or follow fewer logs",
+		    run->concurrent, strerror(error));
+		run->status = EX_OSERR;
+	}
+	run->complete = run->stop || run->started == run->n;
+	if (run->checkpoint != NULL)
+		record_status(run,
+		    checkpoint_finish(run->checkpoint, run->o->sources[first]));
 }
 
 static int
-read_sources(struct reading *r)
+read_sources(struct run *run)
 {
+	const struct options *o = run->o;
 	const struct bk_progress_work work = {
-	    .target = r->o->sources[0],
+	    .target = o->sources[0],
 	    .what = "entries read",
 	    .look = get_progress,
-	    .arg = r,
+	    .arg = run,
 	    .prints = true,
 	};
-	int i, code, status = EX_OK;
+	int error;
 
-	r->out = output_open(r->s->loop, r->o, drained, failed, r);
-	if (r->out == NULL)
+	run->out = output_open(run->s->loop, o, run_next_round, failed, run);
+	if (run->out == NULL)
 		return (bk_session_fail(BK_ESYS, "standard output"));
-	if (r->o->cursor != NULL && !r->o->verify &&
-	    (r->checkpoint = checkpoint_new(r)) == NULL) {
-		status = bk_session_fail(BK_ENOMEM, "%s", r->o->cursor);
-		r->stop = true;
+	if (o->cursor != NULL && !o->verify &&
+	    (run->checkpoint = checkpoint_new(run)) == NULL) {
+		run->status = bk_session_fail(BK_ENOMEM, "%s", o->cursor);
+		run->stop = true;
 	}
-	r->progress = bk_progress_new(r->s->loop, &work);
-	for (i = 0; i < r->o->nsources && !r->stop; i++) {
-		code = walk_source(r, r->o->sources[i]);
-		status = code != EX_OK ? code : status;
-	}
-	if (status == EX_OK && r->gap)
-		status = EXIT_GAP;
-	checkpoint_free(r->checkpoint);
-	r->checkpoint = NULL;
-	bk_progress_free(r->progress);
-	if ((code = output_close(r->out)) != 0) {
-		bk_log(BK_LOG_ERROR, "standard output: %s", strerror(code));
+	run->progress = bk_progress_new(run->s->loop, &work);
+	while (run->started < run->n && !run->stop)
+		read_next_sources(run);
+	if (run->status == EX_OK && run->gap)
+		run->status = EXIT_GAP;
+	bk_timer_stop(run->round);
+	checkpoint_free(run->checkpoint);
+	run->checkpoint = NULL;
+	bk_progress_free(run->progress);
+	if ((error = output_close(run->out)) != 0) {
+		bk_log(BK_LOG_ERROR, "standard output: %s", strerror(error));
 		return (EX_IOERR);
 	}
-	if (r->o->cursor == NULL || r->o->verify || r->left != 0)
-		return (status);
-	/* The --count limit was reached before the remaining operands were
-	 * read. Save their starting positions, so that the next run can detect
-	 * whether truncation has removed entries from those named logs
+	if (o->cursor == NULL || o->verify || run->left != 0)
+		return (run->status);
+	/* The --count limit may have been reached before some operands had a
+	 * position. Save their starting positions, so that the next run can
+	 * detect whether truncation has removed entries from those named logs
 	 * meanwhile. */
-	for (; i < r->o->nsources; i++) {
-		code = save_unread_source(r, r->o->sources[i]);
-		status = code != EX_OK ? code : status;
+	for (size_t i = 0; i < run->n; i++)
+		if (i >= run->started || run->readings[i].interrupted)
+			record_status(run,
+			    save_unread_source(&run->readings[i]));
+	return (run->status);
+}
+
+/* Allocates the state of each operand. Returns false when out of memory. */
+static bool
+prepare(struct run *run)
+{
+	const struct options *o = run->o;
+
+	run->n = (size_t)o->nsources;
+	run->concurrent = o->follow ? run->n : 1;
+	run->left = o->count;
+	/*
+	 * -c 0 prints nothing, so there is normally no work to do. With both -n
+	 * N and --cursor, however, the starting position must still be found
+	 * and saved.
+	 */
+	run->stop = o->count == 0 && (o->cursor == NULL || o->last < 0);
+	run->round = bk_timer_new(run->s->loop, run_next_round, run);
+	run->readings = calloc(run->n, sizeof(*run->readings));
+	run->tasks = calloc(run->n, sizeof(*run->tasks));
+	if (run->round == NULL || run->readings == NULL || run->tasks == NULL)
+		return (false);
+	for (size_t i = 0; i < run->n; i++) {
+		run->readings[i] = (struct reading){.run = run,
+		    .o = o,
+		    .s = run->s,
+		    .task = &run->tasks[i],
+		    .source = o->sources[i]};
+		run->tasks[i].loop = run->s->loop;
+		run->tasks[i].arg = &run->readings[i];
 	}
-	return (status);
+	return (true);
 }
 
 int
@@ -107,7 +179,7 @@ main(int argc, char **argv)
 {
 	struct options o;
 	struct bk_session_config config;
-	struct reading r = {.o = &o};
+	struct run run = {.o = &o};
 	enum bk_status status;
 	int code;
 
@@ -120,19 +192,16 @@ main(int argc, char **argv)
 	    .need_any = true,
 	    .create = o.wait && bk_common.cluster == NULL,
 	};
-	status = bk_session_open(&config, &r.s);
+	status = run_connect(&run, &config);
 	if (status == BK_ENONODE)
 		return (bk_session_fail_no_store(o.sources[0]));
 	if (status != BK_OK)
 		return (bk_status_exit(status));
-	r.left = o.count;
-	/*
-	 * -c 0 prints nothing, so there is normally no work to do. With both -n
-	 * N and --cursor, however, the starting position must still be found
-	 * and saved.
-	 */
-	r.stop = o.count == 0 && (o.cursor == NULL || o.last < 0);
-	code = read_sources(&r);
-	bk_session_close(r.s);
+	code = prepare(&run) ? read_sources(&run) :
+			       bk_session_fail(BK_ENOMEM, "%s", o.sources[0]);
+	bk_timer_free(run.round);
+	bk_session_close(run.s);
+	free(run.readings);
+	free(run.tasks);
 	return (code);
 }

@@ -45,7 +45,7 @@ static struct bk_opt table[] = {
     {0, "cursor", BK_OPT_TEXT, .value = &given.cursor, .arg = "FILE",
 	.help = "resume at the position in FILE, and update it"},
     {0, "wait", BK_OPT_OPTTEXT, .value = &given.wait, .arg = "TIME",
-	.help = "wait for the log or ledger to be created"},
+	.help = "wait for the log; with -f or -F, through outages"},
     {0, "verify", BK_OPT_FLAG, .value = &given.verify,
 	.help = "compare all replicas; exit 1 if they differ"},
     {0, "bookie", BK_OPT_TEXT, BK_OPT_HIDDEN, &given.bookie, .arg = "BOOKIE",
@@ -119,18 +119,6 @@ parse_number(struct options *o)
 }
 
 static void
-parse_wait(struct options *o)
-{
-	const char *why;
-
-	o->wait = given.wait != NULL;
-	o->wait_for = BK_FOREVER;
-	if (o->wait && given.wait[0] != '\0' &&
-	    bk_parse_time(given.wait, &o->wait_for, &why) != 0)
-		bk_opt_invalid("wait", given.wait, why);
-}
-
-static void
 read_password(struct options *o)
 {
 	char failed[512];
@@ -139,6 +127,24 @@ read_password(struct options *o)
 
 	if (status != BK_OK)
 		exit(bk_session_fail(status, "%s", failed));
+}
+
+/* A cursor file has one position per source, so each is followed only once. */
+static void
+drop_repeated_sources(struct options *o)
+{
+	int n = 0;
+
+	for (int i = 0; i < o->nsources; i++) {
+		int first = 0;
+
+		while (
+		    first < n && strcmp(o->sources[first], o->sources[i]) != 0)
+			first++;
+		if (first == n)
+			o->sources[n++] = o->sources[i];
+	}
+	o->nsources = n;
 }
 
 void
@@ -156,7 +162,8 @@ options_parse(struct options *o, int argc, char **argv)
 	bk_printer_configure(&given.print, TOKENS, &o->printer);
 	parse_range(o);
 	parse_number(o);
-	parse_wait(o);
+	o->wait = given.wait != NULL;
+	o->wait_for = bk_opt_wait(given.wait);
 	read_password(o);
 	o->keyring = bk_keyring_load(given.keyring_file);
 	o->follow = given.follow || given.follow_name;
@@ -167,8 +174,11 @@ options_parse(struct options *o, int argc, char **argv)
 	o->bookie = given.bookie;
 	o->cursor = given.cursor;
 	o->count = given.count;
-	if (o->follow && o->nsources > 1)
-		bk_usage("-f and -F can follow only one ledger or named log");
+	if (o->follow)
+		drop_repeated_sources(o);
+	if (o->follow && o->nsources > 1 && given.raw)
+		bk_usage("--raw would mix the bytes of several logs; follow "
+			 "one log, or use -r or -o");
 	if (o->follow && o->verify)
 		bk_usage("--verify cannot be used with -f or -F");
 }

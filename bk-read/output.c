@@ -21,6 +21,7 @@ struct output {
 	void (*failed)(void *arg);
 	void *arg;
 	int error;
+	bool names; /* JSON objects include the name of the log. */
 	/* The entry being formatted, for the tokens of --format. */
 	const struct bk_read_entry *entry;
 	int64_t ledger_id, lac;
@@ -83,6 +84,10 @@ put_members(void *arg, struct bk_buf *b)
 {
 	const struct output *out = arg;
 
+	/* A valid log name has no character that JSON would escape. */
+	if (out->names && out->name != NULL &&
+	    bk_buf_printf(b, "\"name\":\"%s\",", out->name) == -1)
+		return (-1);
 	return (bk_buf_printf(b, "\"ledger\":%lld,\"entry\":%lld,\"size\":%zu,",
 	    (long long)out->ledger_id, (long long)out->entry->entry_id,
 	    out->entry->payload.len));
@@ -99,6 +104,7 @@ output_open(struct bk_loop *loop, const struct options *o,
 	out->printer = o->printer;
 	out->printer.value = value_of;
 	out->printer.members = put_members;
+	out->names = o->follow && o->nsources > 1;
 	out->drained = drained;
 	out->failed = failed;
 	out->arg = arg;
@@ -129,7 +135,13 @@ output_put(struct output *out, const struct bk_read_entry *e, int64_t ledger_id,
 		return (false);
 	}
 	bk_async_stdout_schedule(out->async_stdout);
-	return (!bk_async_stdout_full(out->async_stdout));
+	return (!output_full(out));
+}
+
+bool
+output_full(const struct output *out)
+{
+	return (bk_async_stdout_full(out->async_stdout));
 }
 
 int64_t

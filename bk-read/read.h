@@ -1,15 +1,17 @@
 /*
  * read.h - the state and internal interfaces of bk-read.
  *
- * A source is an operand: a named log or a single ledger. bk-read handles one
- * source at a time and walks through its ledgers in order. The code is
- * sequential; each step starts a request and runs the event loop until it
- * completes. LAC stands for last add confirmed, the last entry that is safe to
+ * A source is an operand: a named log or a single ledger. A task (task.h) walks
+ * through the ledgers of one source in order. Its code is sequential; each step
+ * starts a request and suspends the task until the request completes. With -f
+ * or -F, the tasks of all sources run at once, and otherwise one after another.
+ * LAC stands for last add confirmed, the last entry that is safe to
  * read.
  */
 #ifndef READ_READ_H
 #define READ_READ_H
 
+#include "bk-read/task.h"
 #include "client/name/named_log.h"
 #include "tool/connect/await.h"
 #include "tool/connect/session.h"
@@ -28,7 +30,7 @@ struct options {
 	/* -n N: print only the last N entries. -1 if not given. */
 	int64_t last;
 	int64_t count;    /* Value of --count, or -1 for no limit. */
-	int64_t wait_for; /* Limit of --wait in ns, or BK_FOREVER. */
+	int64_t wait_for; /* Limit of --wait in ns; see bk_opt_wait(). */
 	struct bk_password password;
 	bool has_password;
 	struct bk_keyring *keyring; /* Decryption keys from --seal, or NULL. */
@@ -53,6 +55,7 @@ struct output *output_open(struct bk_loop *loop, const struct options *o,
 /* Queue an entry. Returns false if the caller must pause until drained(). */
 bool output_put(struct output *out, const struct bk_read_entry *e,
     int64_t ledger_id, const char *name, int64_t lac);
+bool output_full(const struct output *out);
 /* Byte counts for standard output. output_queued() counts all formatted bytes,
  * and output_written() those written to the descriptor. output_consumed() is a
  * lower bound of the bytes that the consumer has read from a pipe or socket. */
@@ -101,69 +104,112 @@ struct cursor {
  * file. If the file does not exist, c->kind is CURSOR_NONE. This function and
  * cursor_write() report errors and return an exit status. */
 int cursor_read(const char *path, const char *source, struct cursor *c);
-/* Atomically updates the position of the named log or ledger `source` in the
- * cursor file. All other positions in the file are kept. */
-int cursor_write(const char *path, const char *source, const struct cursor *c);
+struct cursor_update {
+	const char *source;
+	struct cursor cursor;
+};
+/* Atomically updates the positions of `n` different sources in the cursor file,
+ * and sorts `updates`. All other positions in the file are kept. */
+int cursor_write(const char *path, struct cursor_update *updates, size_t n);
 
-/* The state of one run of bk-read. */
-struct reading {
+/* The state of one run of bk-read, which all sources share. */
+struct run {
 	const struct options *o;
 	struct bk_session *s;
 	struct output *out;
 	struct bk_progress *progress;
+	/* Updates the cursor file; NULL if none is being updated. */
+	struct checkpoint *checkpoint;
+	struct reading *readings; /* The state of each source. */
+	struct task *tasks;       /* The task of each source. */
+	size_t n;                 /* Number of sources. */
+	size_t started;         /* Number of sources whose task has started. */
+	size_t concurrent;      /* Number of sources that are read at once. */
+	struct bk_timer *round; /* Calls run_next_round(). */
+	/* How many more entries --count allows, or -1 for no limit. */
+	int64_t left;
+	int64_t nread, nbytes; /* Entries and payload bytes output. */
+	int64_t ntotal;        /* Expected entry count, or 0 if unknown. */
+	int status;            /* Exit status of the last failure. */
+	bool complete;         /* All operands have been read. */
+	bool restarting;       /* The local bookies are being restarted. */
+	bool gap;  /* Entries were missing, so exit with status 1. */
+	bool stop; /* run_stop() was called. */
+};
+
+/* The state of an outage that a source is waiting through; zeroed if none. */
+struct outage {
+	int64_t since;  /* When the first pause began, or 0. */
+	bool retried;   /* A request timed out and was repeated at once. */
+	bool restarted; /* A restart of the local bookies was tried. */
+	bool logged;
+};
+
+/* The state of reading one source. */
+struct reading {
+	struct run *run;
+	const struct options *o;
+	struct bk_session *s;
+	struct task *task;
 	const char *source;
 	const char *name; /* The log name, or NULL for a ledger id. */
 	struct bk_named_log_reader *chain;
 	struct bk_reader *reader; /* Reader of the current ledger. */
 	int64_t ledger_id;        /* Id of the current ledger. */
-	/* How many more entries --count allows, or -1 for no limit. */
-	int64_t left;
-	int64_t next;          /* Next entry id in the current ledger. */
-	int64_t nread, nbytes; /* Entries and payload bytes output. */
-	int64_t ntotal;        /* Expected entry count, or 0 if unknown. */
-	/* Updates the cursor file; NULL if none is being updated. */
-	struct checkpoint *checkpoint;
+	int64_t next;             /* Next entry id in the current ledger. */
+	int64_t turn_bytes;       /* Bytes output in the current round. */
 	struct cursor at; /* Cursor position after the last queued entry. */
+	/* The position that checkpoint.c saves next, or NULL. */
+	struct cursor_update *update;
+	bool printed; /* At least one entry was queued for output. */
 	/* True if every entry that exists so far is queued for output. */
 	bool caught_up;
-	bool complete;  /* All operands have been read. */
 	bool following; /* True with -f or -F, once a ledger has been opened. */
-	int64_t unreachable_since; /* When bookies became unreachable, or 0. */
-	/* True if this run has already tried to restart the local bookies. */
-	bool restarted_bookies;
-	bool retried;         /* The last request timed out and was retried. */
-	bool gap;             /* Entries were missing, so exit with status 1. */
-	bool stop;            /* --count was reached, or the output failed. */
+	bool interrupted; /* The run stopped before the source had a cursor. */
+	struct outage outage;
 	struct bk_await wait; /* The pending request. */
 };
 
+/* Opens run->s like bk_session_open(), but waits as --wait allows. */
+enum bk_status run_connect(struct run *run,
+    const struct bk_session_config *config);
+/* Stops reading, and skips any remaining operands. */
+void run_stop(struct run *run);
+/* Suspends the task until reading_done() is called, and returns the status that
+ * was passed to it. */
+enum bk_status reading_wait(struct reading *r);
+/* Like reading_wait(), but returns BK_ECANCELED once reading is stopped. */
+enum bk_status reading_wait_or_stop(struct reading *r);
+void reading_done(void *arg, enum bk_status status);
+/* Suspends the task for `duration` ns, or until reading is stopped. */
+void reading_sleep(struct reading *r, int64_t duration);
+/* Returns whether this error ends when bookies or the metadata store return. */
+bool is_outage(enum bk_status status);
+/* Returns whether to repeat a request that ended with this status. Before
+ * returning true, it may sleep briefly or start the local bookies again. */
+bool reading_retry(struct reading *r, enum bk_status status);
+/* Records that a request has succeeded, which ends any outage. */
+void reading_progressed(struct reading *r);
+
 /* Reads one named log or ledger to its end. Returns an exit status. */
-int walk_source(struct reading *r, const char *source);
+int walk_source(struct reading *r);
 /*
  * Saves the starting position of a log or ledger that was not read because the
  * --count limit was reached first. A position that is already in the cursor
  * file is kept. Returns an exit status.
  */
-int save_unread_source(struct reading *r, const char *source);
-/* Runs the event loop until reading_done() is called, and returns the status
- * that was passed to it. */
-enum bk_status reading_wait(struct reading *r);
-/* Like reading_wait(), but returns BK_ECANCELED once reading is stopped. */
-enum bk_status reading_wait_or_stop(struct reading *r);
-void reading_done(void *arg, enum bk_status status);
-/* Stops reading, and skips any remaining operands. */
-void reading_stop(struct reading *r);
+int save_unread_source(struct reading *r);
 /* Opens a ledger as r->reader, retrying as reading_retry() allows. */
 enum bk_status reading_open(struct reading *r, int64_t ledger_id);
 void reading_close(struct reading *r);
-/* Returns whether to repeat a request that failed with this status. Before
- * returning true, it may sleep briefly or start the local bookies again. */
-bool reading_retry(struct reading *r, enum bk_status status);
 /* Finds the first ledger of the named log at or after a position. Returns
  * BK_ENOENTRY if there is none. */
 enum bk_status reading_ledger_at(struct reading *r, uint64_t position,
     struct source_ledger *ledger);
 
+/* Lets all paused sources print again, unless the output buffer is full. `arg`
+ * is the struct run. */
+void run_next_round(void *arg);
 /* Prints the entries of the current ledger from r->next to `last`. */
 enum bk_status read_to(struct reading *r, int64_t last);
 /* Reads the current ledger up to the entry `limit` or to its end, whichever
@@ -218,16 +264,16 @@ int64_t count_remaining(struct reading *r, const struct ledger_list *p,
     const struct start *b);
 
 /* checkpoint.c: saves the cursor periodically and on HUP, INT and TERM. */
-struct checkpoint *checkpoint_new(struct reading *r);
+struct checkpoint *checkpoint_new(struct run *run);
 void checkpoint_free(struct checkpoint *c);
-/* Queues `cursor` to be saved once the consumer has read all output so far. `c`
- * may be NULL. */
-void checkpoint_advance(struct checkpoint *c, struct cursor cursor);
+/* Queues `cursor` to be saved once the consumer has read all output so far. Does
+ * nothing if no cursor file is being updated. */
+void checkpoint_advance(struct reading *r, struct cursor cursor);
 /* Saves the position of the last entry that the consumer has read from standard
  * output. Returns an exit status. */
 int checkpoint_save(struct checkpoint *c);
-/* Like checkpoint_save(), but first waits for the output to be consumed. */
-int checkpoint_finish(struct checkpoint *c);
+/* Like checkpoint_save(), but first waits for the output to be consumed. Diagnostics name `source`. */
+int checkpoint_finish(struct checkpoint *c, const char *source);
 
 /* Compares all replicas of the entries [first, last] and logs each fault.
  * Returns 0 if all are valid, 1 if any is faulty, or another exit status after

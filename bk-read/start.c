@@ -117,10 +117,9 @@ start_at_last(struct reading *r, const struct ledger_list *p, int64_t wanted,
 	}
 	/* Save the starting position now, so that the next run continues from
 	 * it even if this run prints nothing. */
-	checkpoint_advance(r->checkpoint,
-	    position_before(r, p, b->ledger, b->entry));
-	if (r->checkpoint != NULL)
-		(void)checkpoint_save(r->checkpoint);
+	checkpoint_advance(r, position_before(r, p, b->ledger, b->entry));
+	if (r->run->checkpoint != NULL)
+		(void)checkpoint_save(r->run->checkpoint);
 	return (BK_OK);
 }
 
@@ -152,7 +151,7 @@ count_remaining(struct reading *r, const struct ledger_list *p,
 		end += n;
 	}
 	n = MIN(end - 1, r->o->to) + 1 - first;
-	return (MAX(r->left >= 0 ? MIN(n, r->left) : n, 0));
+	return (MAX(r->run->left >= 0 ? MIN(n, r->run->left) : n, 0));
 }
 
 /* Returns BK_ENOENTRY if the cursor is beyond the end of its ledger. An earlier
@@ -203,7 +202,7 @@ start_at_cursor(struct reading *r, const struct ledger_list *p,
 		    "exists, so entries may be missing; reading from the "
 		    "oldest entry",
 		    r->source, r->o->cursor);
-		r->gap = true;
+		r->run->gap = true;
 		b->ledger = 0;
 		return (BK_OK);
 	}
@@ -222,11 +221,11 @@ start_at_cursor(struct reading *r, const struct ledger_list *p,
 	    "%s: cursor %s is at entry %lld, beyond the end of ledger %lld; "
 	    "reading that ledger from its start",
 	    r->source, r->o->cursor, (long long)at->index, (long long)at->id);
-	r->gap = true;
+	r->run->gap = true;
 	/* The cursor points beyond the end of the ledger, so reset it now, even
 	 * if the ledger is empty. Otherwise the ledger could grow past the old
 	 * cursor, and the next run would skip entries. */
-	checkpoint_advance(r->checkpoint, position_before(r, p, b->ledger, 0));
+	checkpoint_advance(r, position_before(r, p, b->ledger, 0));
 	return (BK_OK);
 }
 
@@ -265,10 +264,9 @@ find_start(struct reading *r, struct ledger_list *p, const struct cursor *at,
 	b->from = r->o->from;
 	/* This run may print nothing. Record its starting position anyway, so
 	 * that the next run can detect a truncation. */
-	if (r->checkpoint != NULL &&
+	if (r->run->checkpoint != NULL &&
 	    (b->from > 0 || p->n == 0 ||
 		(count_entries(r, p, 0, &n) == BK_OK && n == 0)))
-		checkpoint_advance(r->checkpoint,
-		    position_after(r, p, b->from));
+		checkpoint_advance(r, position_after(r, p, b->from));
 	return (BK_OK);
 }

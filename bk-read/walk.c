@@ -19,50 +19,12 @@
 #include <sys/param.h>
 #include <sysexits.h>
 
-/* Pause between attempts to open a missing log or ledger, or to reach a
- * bookie. */
+/* Pause between attempts to open a missing log or ledger. It is multiplied by
+ * the number of logs that are followed, up to POLL_INTERVAL_MAX. */
 #define POLL_INTERVAL (100 * BK_MS)
-/* How long -f and -F wait for unreachable bookies. */
-#define FOLLOW_RETRY_LIMIT (60 * BK_SECOND)
+#define POLL_INTERVAL_MAX BK_SECOND
 
-/* The functions below wait for an asynchronous request to complete. */
-
-void
-reading_done(void *arg, enum bk_status status)
-{
-	struct reading *r = arg;
-
-	bk_await_done(&r->wait, status);
-}
-
-void
-reading_stop(struct reading *r)
-{
-	r->stop = true;
-	bk_loop_stop(r->s->loop);
-}
-
-/* Waits for the pending request even after reading_stop(). The request may be
- * opening a reader, which would leak if nobody received the result. */
-enum bk_status
-reading_wait(struct reading *r)
-{
-	while (!bk_loop_run_until(r->s->loop, &r->wait.done, BK_FOREVER))
-		continue;
-	return (bk_await(&r->wait, r->s->loop));
-}
-
-/* If reading_stop() ends this wait, the request may still be pending. The
- * caller cancels the request by freeing its reader. */
-enum bk_status
-reading_wait_or_stop(struct reading *r)
-{
-	if (r->stop && !r->wait.done)
-		return (BK_ECANCELED);
-	return (bk_await(&r->wait, r->s->loop));
-}
-
-/* The functions below open a ledger and retry after transient failures. */
+/* The functions below open and close a ledger. */
 
 static void
 opened(void *arg, enum bk_status status, struct bk_reader *reader)
@@ -71,63 +33,6 @@ opened(void *arg, enum bk_status status, struct bk_reader *reader)
 
 	r->reader = reader;
 	reading_done(r, status);
-}
-
-static bool
-is_unreachable(enum bk_status status)
-{
-	return (status == BK_EUNREACHABLE || status == BK_ETIMEOUT ||
-	    status == BK_ENOTENOUGH);
-}
-
-/* If the local cluster's bookies are started on demand, restarts those that
- * have exited. This is tried at most once per run. */
-static bool
-restart_local_bookies(struct reading *r)
-{
-	if (r->restarted_bookies || !r->s->demand)
-		return (false);
-	r->restarted_bookies = true;
-	bk_session_restart_bookies(r->s, reading_done, r);
-	return (reading_wait(r) == BK_OK);
-}
-
-/* With -f or -F, sleeps briefly and returns true, which tells the caller to
- * retry. Returns false once the bookies have been unreachable for
- * FOLLOW_RETRY_LIMIT. */
-static bool
-wait_for_bookies(struct reading *r)
-{
-	int64_t now = bk_clock_now();
-
-	if (!r->following || r->stop)
-		return (false);
-	if (r->unreachable_since == 0) {
-		r->unreachable_since = now;
-		bk_log(BK_LOG_WARNING,
-		    "%s: ledger %lld: its bookies are not responding; "
-		    "trying again",
-		    r->source, (long long)r->ledger_id);
-	}
-	if (now - r->unreachable_since >= FOLLOW_RETRY_LIMIT)
-		return (false);
-	bk_await_sleep(r->s->loop, POLL_INTERVAL);
-	return (true);
-}
-
-bool
-reading_retry(struct reading *r, enum bk_status status)
-{
-	if (status == BK_OK)
-		r->retried = false;
-	/* Retry once after a timeout. The cause may be that this process was
-	 * suspended or blocked on a disk, not that the bookies failed. */
-	if (status == BK_ETIMEOUT && !r->retried) {
-		r->retried = true;
-		return (true);
-	}
-	return (is_unreachable(status) &&
-	    (restart_local_bookies(r) || wait_for_bookies(r)));
 }
 
 enum bk_status
@@ -141,8 +46,6 @@ reading_open(struct reading *r, int64_t ledger_id)
 		    r->o->has_password ? &r->o->password : NULL, opened, r);
 		status = reading_wait(r);
 	} while (reading_retry(r, status));
-	if (status == BK_OK)
-		r->unreachable_since = 0;
 	return (status);
 }
 
@@ -188,8 +91,10 @@ reading_ledger_at(struct reading *r, uint64_t position,
 	struct position_wait g = {.r = r};
 	enum bk_status status;
 
-	bk_named_log_reader_at(r->chain, position, got_ledger, &g);
-	status = reading_wait(r);
+	do {
+		bk_named_log_reader_at(r->chain, position, got_ledger, &g);
+		status = reading_wait(r);
+	} while (reading_retry(r, status));
 	*ledger = g.ledger;
 	return (status);
 }
@@ -199,12 +104,15 @@ open_source(struct reading *r)
 {
 	enum bk_status status;
 
-	if (r->name != NULL) {
-		bk_named_log_reader_open(&r->s->client, r->name, got_chain, r);
-		return (reading_wait(r));
+	if (r->name == NULL) {
+		status = reading_open(r, r->ledger_id);
+		reading_close(r);
+		return (status);
 	}
-	status = reading_open(r, r->ledger_id);
-	reading_close(r);
+	do {
+		bk_named_log_reader_open(&r->s->client, r->name, got_chain, r);
+		status = reading_wait(r);
+	} while (reading_retry(r, status));
 	return (status);
 }
 
@@ -219,13 +127,13 @@ is_missing(enum bk_status status)
 static enum bk_status
 await_source(struct reading *r, int64_t timeout)
 {
-	int64_t deadline =
-	    timeout == BK_FOREVER ? BK_FOREVER : bk_clock_now() + timeout;
+	int64_t since = bk_clock_now();
+	int64_t pause = POLL_INTERVAL * (int64_t)r->run->concurrent;
 	enum bk_status status;
 
-	while (is_missing(status = open_source(r)) && !r->stop &&
-	    bk_clock_now() < deadline)
-		bk_await_sleep(r->s->loop, POLL_INTERVAL);
+	while (is_missing(status = open_source(r)) && !r->run->stop &&
+	    bk_clock_now() - since < timeout)
+		reading_sleep(r, MIN(pause, POLL_INTERVAL_MAX));
 	return (status);
 }
 
@@ -233,7 +141,7 @@ await_source(struct reading *r, int64_t timeout)
 static void
 report_gap(struct reading *r, int64_t lac)
 {
-	r->gap = true;
+	r->run->gap = true;
 	if (lac >= r->next)
 		bk_log(BK_LOG_ERROR,
 		    "%s: skipped %" PRId64 " entries because their ledger "
@@ -277,7 +185,7 @@ next_ledger(struct reading *r, uint64_t position, struct source_ledger *ledger)
 		if ((status == BK_OK ? ledger->position : chain->first) >
 		    position)
 			report_gap(r, -1);
-		if (status != BK_ENOENTRY || r->stop ||
+		if (status != BK_ENOENTRY || r->run->stop ||
 		    (!r->o->follow_name && chain->state != BK_CHAIN_WRITING))
 			return (status);
 		r->caught_up = true;
@@ -312,7 +220,7 @@ record_successor(struct reading *r, const struct source_ledger *ledger)
 	at.chain = bk_named_log_reader_chain(r->chain)->id;
 	at.successor = (int64_t)ledger->position + 1;
 	if (at.chain != r->at.chain || at.successor != r->at.successor)
-		checkpoint_advance(r->checkpoint, at);
+		checkpoint_advance(r, at);
 }
 
 /*
@@ -335,9 +243,9 @@ read_source_ledger(struct reading *r, const struct source_ledger *ledger,
 				    read_to(r, MIN(size - 1, limit));
 		lac = bk_reader_lac(r->reader);
 	}
-	if (status == BK_OK && !r->stop && first <= lac + 1 && limit > lac)
+	if (status == BK_OK && !r->run->stop && first <= lac + 1 && limit > lac)
 		report_lost_end(r);
-	if (status == BK_OK && !r->stop && limit > lac)
+	if (status == BK_OK && !r->run->stop && limit > lac)
 		report_restored_end(r);
 	if (r->reader != NULL && r->chain != NULL)
 		record_successor(r, ledger);
@@ -366,7 +274,7 @@ walk_ledgers(struct reading *r, const struct ledger_list *p, struct start *b)
 	struct source_ledger ledger;
 	enum bk_status status = BK_OK;
 
-	while (status == BK_OK && !r->stop && b->counted <= r->o->to) {
+	while (status == BK_OK && !r->run->stop && b->counted <= r->o->to) {
 		if (b->ledger < p->n) {
 			ledger = p->items[b->ledger];
 			if (ledger.position != position)
@@ -403,7 +311,7 @@ recover_last(struct reading *r, const struct ledger_list *p)
 			r) == NULL)
 			return (BK_ENOMEM);
 		status = reading_wait(r);
-	} while (is_unreachable(status) && restart_local_bookies(r));
+	} while (reading_retry(r, status));
 	return (status);
 }
 
@@ -412,7 +320,8 @@ report_error(const struct reading *r, enum bk_status status)
 {
 	if (r->chain != NULL || r->name == NULL)
 		if (status != BK_ENOLEDGER && status != BK_ENONAME &&
-		    status != BK_EUA) {
+		    status != BK_EUA && status != BK_ESTORE &&
+		    status != BK_ESESSION) {
 			bk_log(BK_LOG_ERROR, "%s: ledger %lld entry %lld: %s",
 			    r->source, (long long)r->ledger_id,
 			    (long long)r->next,
@@ -431,10 +340,10 @@ report_error(const struct reading *r, enum bk_status status)
 }
 
 static void
-parse_source(struct reading *r, const char *source)
+parse_source(struct reading *r)
 {
-	r->source = source;
-	r->name = NULL;
+	const char *source = r->source;
+
 	if (isdigit((unsigned char)source[0]) &&
 	    bk_parse_int(source, 0, INT64_MAX, &r->ledger_id) == 0)
 		return;
@@ -472,58 +381,51 @@ walk(struct reading *r, const struct cursor *at)
 	/* Counting the entries requires opening every ledger, so count them
 	 * only if progress is displayed. */
 	if (status == BK_OK && !r->o->follow && r->o->nsources == 1 &&
-	    bk_progress_is_visible(r->progress))
-		r->ntotal = count_remaining(r, &p, &b);
-	if (status == BK_OK && r->left != 0)
+	    bk_progress_is_visible(r->run->progress))
+		r->run->ntotal = count_remaining(r, &p, &b);
+	if (status == BK_OK && r->run->left != 0)
 		status = walk_ledgers(r, &p, &b);
 	free(p.items);
 	return (status);
 }
 
-/* Waits until the output is consumed, then saves the cursor. */
-static int
-save_at_end(struct reading *r)
-{
-	if (r->checkpoint == NULL)
-		return (EX_OK);
-	r->caught_up = true;
-	r->complete = r->stop || r->source == r->o->sources[r->o->nsources - 1];
-	return (checkpoint_finish(r->checkpoint));
-}
-
 int
-walk_source(struct reading *r, const char *source)
+walk_source(struct reading *r)
 {
 	struct cursor at = {.kind = CURSOR_NONE};
 	enum bk_status status;
-	int code, saved;
+	int code;
 
-	parse_source(r, source);
-	r->next = 0;
+	parse_source(r);
 	if (r->o->cursor != NULL &&
-	    (code = cursor_read(r->o->cursor, source, &at)) != EX_OK)
+	    (code = cursor_read(r->o->cursor, r->source, &at)) != EX_OK)
 		return (code);
 	r->at = at;
 	status = walk(r, &at);
 	reading_close(r);
-	code = status == BK_OK || r->stop ? EX_OK : report_error(r, status);
+	r->interrupted = r->run->stop && r->at.kind == CURSOR_NONE;
+	code =
+	    status == BK_OK || r->run->stop ? EX_OK : report_error(r, status);
 	bk_named_log_reader_free(r->chain);
 	r->chain = NULL;
-	saved = save_at_end(r);
-	return (code != EX_OK ? code : saved);
+	/* With -F, the other logs would never end, so a supervisor would not
+	 * learn that this log needs a restart of bk-read. */
+	if (r->o->follow_name && is_outage(status))
+		run_stop(r->run);
+	return (code);
 }
 
 int
-save_unread_source(struct reading *r, const char *source)
+save_unread_source(struct reading *r)
 {
 	struct ledger_list p = {.last_size = -1};
 	struct cursor at;
 	enum bk_status status;
 	int code;
 
-	parse_source(r, source);
-	r->next = 0;
-	code = cursor_read(r->o->cursor, source, &at);
+	parse_source(r);
+	r->wait.done = false; /* A canceled request may have completed. */
+	code = cursor_read(r->o->cursor, r->source, &at);
 	if (code != EX_OK || at.kind != CURSOR_NONE)
 		return (code);
 	if (is_missing(status = open_source(r))) {
@@ -532,8 +434,10 @@ save_unread_source(struct reading *r, const char *source)
 	} else if (status == BK_OK && (status = list_ledgers(r, &p)) == BK_OK) {
 		status = find_first_position(r, &p, &at);
 	}
-	code = status == BK_OK ? cursor_write(r->o->cursor, source, &at) :
-				 report_error(r, status);
+	code = status == BK_OK ?
+	    cursor_write(r->o->cursor, &(struct cursor_update){r->source, at},
+		1) :
+	    report_error(r, status);
 	free(p.items);
 	bk_named_log_reader_free(r->chain);
 	r->chain = NULL;

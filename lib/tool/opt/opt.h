@@ -114,6 +114,9 @@ void bk_usage(const char *fmt, ...)
  * from the command line or the environment. */
 void bk_opt_invalid(const char *option, const char *value, const char *why)
     __attribute__((noreturn));
+/* Return the limit in ns that --wait[=TIME] sets: 0 if `value` is NULL, and
+ * INT64_MAX if it is empty. Exits if the value is not a time. */
+int64_t bk_opt_wait(const char *value);
 
 /* Flush and close standard output. Every program calls this before exiting, to
  * detect errors such as a full disk. Returns 0, or EX_IOERR after logging the

@@ -48,6 +48,18 @@ bk_usage(const char *fmt, ...)
 	exit(EX_USAGE);
 }
 
+int64_t
+bk_opt_wait(const char *value)
+{
+	int64_t limit = value != NULL ? INT64_MAX : 0;
+	const char *why;
+
+	if (value != NULL && *value != '\0' &&
+	    bk_parse_time(value, &limit, &why) != 0)
+		bk_opt_invalid("wait", value, why);
+	return (limit);
+}
+
 void
 bk_opt_invalid(const char *option, const char *value, const char *why)
 {

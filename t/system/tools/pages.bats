@@ -16,7 +16,7 @@ run_block() {
 }
 
 @test "bk-read(1) example: -f prints the matching line" {
-	has_blocks bk-read.1 3
+	has_blocks bk-read.1 4
 	printf 'an ERROR\nno more\n' | bk-add -q app
 	run_block bk-read.1 1
 	[ "$output" = 'an ERROR' ]
@@ -37,6 +37,15 @@ run_block() {
 	tar c file | zstd -q | bk-add -q --raw backup
 	run_block bk-read.1 3
 	[ "$output" = file ]
+}
+
+@test "bk-read(1) example: -F labels the lines of two logs" {
+	bk-add -q -m one app
+	page_block bk-read.1 4 | commands >script
+	start reader bash -e script
+	bk-add -m two web
+	wait_until 60 grep -qx 'app: one' reader.out
+	wait_until 60 grep -qx 'web: two' reader.out
 }
 
 @test "bk-ledger(1) example: only logs whose writer was killed are closed" {

@@ -98,7 +98,7 @@ predict() {
 }
 
 has_started() {
-	grep -q ': following$' "$1.log" || has_ended "${pid[$1]}"
+	grep -q " $source: following$" "$1.log" || has_ended "${pid[$1]}"
 }
 
 # check_readers MODE: compares the output of each reader in this mode with the
@@ -122,10 +122,14 @@ check_readers() {
 
 # shellcheck disable=SC2086 # options are split into words
 check_model() {
-	local i
+	local i beside=('' empty)
+	bk-add -E 1 -W 1 -A 1 empty </dev/null
 	for ((i = 0; i < ${MODEL_READERS:-16}; i++)); do
 		choose $i
-		start "r$i" bk-read -v ${mode[i]} ${options[i]} "$source" 6>&-
+		# An empty second log must not change the output.
+		[ "$source" = log ] || beside=()
+		start "r$i" bk-read -v ${mode[i]} ${options[i]} ${beside[i % 2]:-} \
+		    "$source" 6>&-
 	done
 	check_readers ''
 	for i in "${!mode[@]}"; do

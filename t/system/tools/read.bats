@@ -71,7 +71,7 @@ add() {
 		[ "$(bk-read --bookie "127.0.0.1:${port[$b]}" -o '%b ' one)" = \
 		    "127.0.0.1:${port[$b]} 127.0.0.1:${port[$b]} " ]
 	done
-	run -64 bk-read -f one two
+	run -64 bk-read -f --raw one two
 }
 
 @test "-o and -J preserve quotes and binary data" {

@@ -1,0 +1,203 @@
+/* wait.c - waits for requests to complete, and retries them during outages. */
+#include "bk-read/read.h"
+
+#include "base/log.h"
+
+#include <bsd/string.h>
+#include <poll.h>
+#include <sys/param.h>
+
+/* Bounds of the pause between two attempts during an outage. */
+#define PAUSE_MIN (100 * BK_MS)
+#define PAUSE_MAX BK_SECOND
+/* How long -f and -F tolerate an outage once reading has begun, unless --wait
+ * allows more. */
+#define FOLLOW_RETRY_LIMIT (60 * BK_SECOND)
+#define ERROR_SIZE 1024
+
+void
+run_stop(struct run *run)
+{
+	run->stop = true;
+	for (size_t i = 0; i < run->n; i++)
+		task_wake(&run->tasks[i]);
+}
+
+void
+reading_done(void *arg, enum bk_status status)
+{
+	struct reading *r = arg;
+
+	bk_await_done(&r->wait, status);
+	task_wake(r->task);
+}
+
+/* Waits for the pending request even after run_stop(). The request may be
+ * opening a reader, which would leak if nobody received the result. */
+enum bk_status
+reading_wait(struct reading *r)
+{
+	while (!r->wait.done)
+		task_suspend(r->task, BK_FOREVER);
+	r->wait.done = false;
+	return (r->wait.status);
+}
+
+/* If run_stop() ends this wait, the request may still be pending. The caller
+ * cancels the request by freeing its reader. */
+enum bk_status
+reading_wait_or_stop(struct reading *r)
+{
+	while (!r->wait.done && !r->run->stop)
+		task_suspend(r->task, BK_FOREVER);
+	return (r->wait.done ? reading_wait(r) : BK_ECANCELED);
+}
+
+void
+reading_sleep(struct reading *r, int64_t duration)
+{
+	int64_t deadline = bk_clock_now() + duration;
+
+	while (!r->run->stop && bk_clock_now() < deadline)
+		task_suspend(r->task, deadline);
+}
+
+static bool
+is_store_outage(enum bk_status status)
+{
+	return (status == BK_ESTORE || status == BK_ESESSION);
+}
+
+bool
+is_outage(enum bk_status status)
+{
+	return (status == BK_EUNREACHABLE || status == BK_ETIMEOUT ||
+	    status == BK_ENOTENOUGH || status == BK_ETOOMANY ||
+	    status == BK_EUNKNOWNSTATE || status == BK_EUNDECIDED ||
+	    is_store_outage(status));
+}
+
+/* Keeps the last error of an attempt to connect, and logs all other lines. */
+static void
+keep_error(void *arg, enum bk_severity severity, const char *line)
+{
+	char *error = arg;
+
+	bk_log_to(NULL, NULL);
+	if (severity != BK_LOG_ERROR || error[0] != '\0')
+		bk_log(severity, "%s", severity != BK_LOG_ERROR ? line : error);
+	if (severity == BK_LOG_ERROR)
+		(void)strlcpy(error, line, ERROR_SIZE);
+	bk_log_to(keep_error, arg);
+}
+
+enum bk_status
+run_connect(struct run *run, const struct bk_session_config *config)
+{
+	int64_t began = bk_clock_now();
+	char error[ERROR_SIZE];
+	enum bk_status status;
+	bool warned = false;
+
+	for (;;) {
+		error[0] = '\0';
+		bk_log_to(keep_error, error);
+		status = bk_session_open(config, &run->s);
+		bk_log_to(NULL, NULL);
+		if (!run->o->follow ||
+		    bk_clock_now() - began >= run->o->wait_for ||
+		    !(is_store_outage(status) || status == BK_ETIMEOUT ||
+			status == BK_EHELD))
+			break;
+		if (!warned)
+			bk_log(BK_LOG_WARNING, "%s; waiting", error);
+		warned = true;
+		(void)poll(NULL, 0, PAUSE_MIN / BK_MS);
+	}
+	if (error[0] != '\0')
+		bk_log(BK_LOG_ERROR, "%s", error);
+	if (status == BK_OK && warned)
+		bk_log(BK_LOG_WARNING, "%s: the outage is over; continuing",
+		    "metadata store");
+	return (status);
+}
+
+/* If the local cluster's bookies are started on demand, restarts those that
+ * have exited. This is tried once per outage. Returns whether to retry. */
+static bool
+restart_local_bookies(struct reading *r)
+{
+	bool restarted;
+
+	if (r->outage.restarted || !r->s->demand)
+		return (false);
+	/* The session allows only one restart at a time. */
+	if (r->run->restarting) {
+		reading_sleep(r, PAUSE_MIN);
+		return (!r->run->stop);
+	}
+	r->outage.restarted = r->run->restarting = true;
+	bk_session_restart_bookies(r->s, reading_done, r);
+	restarted = reading_wait(r) == BK_OK;
+	r->run->restarting = false;
+	return (restarted);
+}
+
+/* Returns how long an outage may last before reading fails. */
+static int64_t
+outage_limit(const struct reading *r)
+{
+	int64_t limit = r->o->follow ? r->o->wait_for : 0;
+
+	return (r->following ? MAX(limit, FOLLOW_RETRY_LIMIT) : limit);
+}
+
+/* Sleeps and returns true, unless the outage has lasted too long. An outage of
+ * the metadata store is not logged here, because the session logs it. */
+static bool
+wait_out(struct reading *r, enum bk_status status)
+{
+	struct outage *o = &r->outage;
+	int64_t now = bk_clock_now();
+
+	if (o->since == 0)
+		o->since = now;
+	if (r->run->stop || now - o->since >= outage_limit(r))
+		return (false);
+	if (!o->logged && !is_store_outage(status)) {
+		o->logged = true;
+		bk_log(BK_LOG_WARNING,
+		    "%s: ledger %lld: its bookies are not responding; "
+		    "trying again",
+		    r->source, (long long)r->ledger_id);
+	}
+	reading_sleep(r, MIN(PAUSE_MIN + (now - o->since) / 4, PAUSE_MAX));
+	return (!r->run->stop);
+}
+
+void
+reading_progressed(struct reading *r)
+{
+	if (r->outage.logged)
+		bk_log(BK_LOG_WARNING, "%s: the outage is over; continuing",
+		    r->source);
+	r->outage = (struct outage){0};
+}
+
+bool
+reading_retry(struct reading *r, enum bk_status status)
+{
+	if (status == BK_OK || status == BK_ENONAME ||
+	    bk_status_is_absent(status))
+		reading_progressed(r);
+	if (!is_outage(status))
+		return (false);
+	/* Retry once after a timeout. The cause may be that this process was
+	 * suspended or blocked on a disk, not that the bookies failed. */
+	if (status == BK_ETIMEOUT && !r->outage.retried) {
+		r->outage.retried = true;
+		return (true);
+	}
+	return ((!is_store_outage(status) && restart_local_bookies(r)) ||
+	    wait_out(r, status));
+}
