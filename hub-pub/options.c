@@ -10,6 +10,7 @@
 #include <errno.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/param.h>
 
 #define TOKENS "tisShR"   /* letters allowed after % in the -o format */
 #define LINE_TOKENS "tsh" /* letters allowed after % in the -i format */
@@ -17,11 +18,13 @@
  * headers and the expansion of encoded fields. */
 #define LINE_MAX_BYTES (2 * (BK_HUB_BODY_MAX + BK_HUB_HEADER_MAX))
 #define WINDOW_MAX 16384
+/* The shortest limit of --wait. A healthy hub may need this long to respond. */
+#define WAIT_MIN (2 * BK_SECOND)
 
 static struct {
 	struct bk_ingest_opts feed;
 	struct bk_opt_list headers;
-	const char *line, *window, *keep, *hub, *keyring_file;
+	const char *line, *window, *keep, *wait, *hub, *keyring_file;
 	bool dry_run, probe;
 } given;
 
@@ -50,9 +53,11 @@ static struct bk_opt table[] = {
 	.help = "copy each message to standard output once stored"},
     {0, "unacked", BK_OPT_TEXT, .value = &given.feed.unacked, .arg = "FILE",
 	.help = "save unacknowledged messages to FILE"},
+    {0, "wait", BK_OPT_OPTTEXT, .value = &given.wait, .arg = "TIME",
+	.help = "wait through outages instead of failing"},
     {'n', "dry-run", BK_OPT_FLAG, .value = &given.dry_run,
 	.help = "count messages and list hubs without publishing"},
-    {0, "probe", BK_OPT_FLAG, .value = &given.probe,
+    {0, "probe", BK_OPT_FLAG, BK_OPT_HIDDEN, &given.probe,
 	.help = "print the round-trip time of a test message in ms"},
     {0, "keep", BK_OPT_TEXT, .value = &given.keep, .arg = "RULE",
 	.help = "set the topic's retention: 7d, 100M, 1000 or none"},
@@ -225,6 +230,10 @@ parse_hubs(struct bk_hubs_config *h)
 	h->hub = given.hub;
 	h->cluster = bk_common.cluster;
 	h->auth_file = bk_common.auth_file;
+	/* --probe is a health check, so it must not hide a missing hub. */
+	h->await_hub = !given.probe || given.wait != NULL;
+	if (given.wait != NULL)
+		h->wait = h->timeout = MAX(bk_opt_wait(given.wait), WAIT_MIN);
 	if (given.window == NULL)
 		return;
 	bk_window_configure(given.window, &h->window_messages,

@@ -132,13 +132,13 @@ probe(const struct options *o)
 		status = BK_ENOMEM;
 	else
 		status = run(&p);
+	if (status != BK_OK)
+		bk_log(BK_LOG_ERROR, "%s: %s", o->topic,
+		    bk_hubs_status_text(p.hubs, status));
 	bk_hubs_close(p.hubs);
 	bk_buf_fini(&p.header);
-	if (status != BK_OK) {
-		bk_log(BK_LOG_ERROR, "%s: %s", o->topic,
-		    bk_status_text(status));
+	if (status != BK_OK)
 		return (1);
-	}
 	printf("%.3f\n", (double)(p.received - p.sent) / (double)BK_MS);
 	return (bk_close_stdout());
 }

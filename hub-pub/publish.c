@@ -138,7 +138,7 @@ fail(struct publish *p, enum bk_status status)
 {
 	if (!p->failed)
 		bk_log(BK_LOG_ERROR, "%s: %s", p->o->feed.target,
-		    bk_status_text(status));
+		    bk_hubs_status_text(p->hubs, status));
 	p->failed = true;
 	bk_ingest_failed(p->feed, status);
 }

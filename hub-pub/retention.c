@@ -4,8 +4,8 @@
  */
 #include "hub-pub/publish.h"
 
+#include "base/log.h"
 #include "tool/connect/await.h"
-#include "tool/connect/session.h"
 
 static void
 on_response(void *arg, enum bk_status status,
@@ -34,6 +34,9 @@ keep(const struct options *o)
 		status = bk_await(&w, hubs->loop);
 	else
 		status = BK_ENOMEM;
+	if (status != BK_OK)
+		bk_log(BK_LOG_ERROR, "%s: %s", o->topic,
+		    bk_hubs_status_text(hubs, status));
 	bk_hubs_close(hubs);
-	return (status == BK_OK ? 0 : bk_session_fail(status, "%s", o->topic));
+	return (bk_status_exit(status));
 }

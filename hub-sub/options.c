@@ -335,18 +335,6 @@ parse_printer(struct options *o)
 	bk_printer_configure(&given.print, TOKENS, &o->printer);
 }
 
-static void
-parse_wait(struct options *o)
-{
-	const char *why;
-
-	o->wait = given.wait != NULL;
-	o->wait_for = BK_FOREVER;
-	if (o->wait && given.wait[0] != '\0' &&
-	    bk_parse_time(given.wait, &o->wait_for, &why) == -1)
-		bk_opt_invalid("wait", given.wait, why);
-}
-
 /* Split off the command that follows "--", and return the new argc. Do nothing
  * when hub-sub is run for shell completion (--complete). */
 static int
@@ -390,11 +378,14 @@ options_parse(struct options *o, int argc, char **argv)
 	parse_ack(o);
 	parse_prefs(o);
 	parse_printer(o);
-	parse_wait(o);
+	o->wait = given.wait != NULL;
+	o->wait_for = bk_opt_wait(given.wait);
 	o->keyring = bk_keyring_load(given.keyring_file);
 	o->hubs = (struct bk_hubs_config){.hub = given.hub,
 	    .cluster = bk_common.cluster,
-	    .auth_file = bk_common.auth_file};
+	    .auth_file = bk_common.auth_file,
+	    .await_hub = true,
+	    .wait = o->wait_for};
 	if (given.unsubscribe)
 		bk_confirm(given.yes, "unsubscribe %s from %s%s", o->subscriber,
 		    o->ntopics > 0 ? o->topics[0] : o->list,

@@ -33,9 +33,6 @@ struct topic {
 	TAILQ_ENTRY(topic) waits;
 	enum { TOPIC_ACTIVE, TOPIC_PAUSED, TOPIC_RETRIED, TOPIC_ENDED } state;
 	bool beginning; /* true until a hub first responds for this topic */
-	/* true if the subscription was in use or did not exist at the last
-	 * attempt */
-	bool standby;
 	/* true if delivery must start after the id in `seen` */
 	bool positioned;
 	unsigned busy; /* number of messages whose command has yet to succeed */

@@ -54,7 +54,7 @@ end_topic(struct topic *t, int status)
 }
 
 static const char *
-reason(enum bk_status status)
+reason(const struct topic *t, enum bk_status status)
 {
 	switch (status) {
 	case BK_ENOENTRY:
@@ -70,7 +70,7 @@ reason(enum bk_status status)
 		return ("the hub does not support the subscription's message "
 			"filter");
 	default:
-		return (bk_status_text(status));
+		return (bk_hubs_status_text(t->run->hubs, status));
 	}
 }
 
@@ -81,7 +81,7 @@ fail(struct topic *t, enum bk_status status)
 
 	bk_log(BK_LOG_ERROR, "%.*s%s%s: %s", (int)t->len, (char *)t->name,
 	    subscriber != NULL ? ": " : "",
-	    subscriber != NULL ? subscriber : "", reason(status));
+	    subscriber != NULL ? subscriber : "", reason(t, status));
 	end_topic(t, bk_status_exit(status));
 }
 
@@ -237,9 +237,9 @@ on_ready(void *arg, enum bk_status status,
 	struct run *r = t->run;
 
 	run_topic_started(t);
-	t->standby = status == BK_EHELD || status == BK_ENOENTRY ||
-	    (status == BK_EUNREACHABLE && t->standby);
-	if (t->standby && run_retry_topic(t))
+	if ((status == BK_EHELD || status == BK_ENOENTRY ||
+		status == BK_EUNREACHABLE) &&
+	    run_retry_topic(t))
 		return;
 	/* With --create, report "already exists" rather than "in use" when
 	 * another process is using the subscription. */

@@ -10,7 +10,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define DEFAULT_TIMEOUT (60 * BK_SECOND)
 #define WINDOW_BYTES (16 * 1024 * 1024)
 #define PAUSE_MIN (10 * BK_MS)
 #define TICK (1 * BK_SECOND)
@@ -19,15 +18,55 @@
 /* Interval at which the client asks again which hub owns each shard. This
  * reveals when another hub has taken over from a hung one. */
 #define OWNERS_REFRESH (3 * BK_SECOND)
+/* A lasting error recurs within this time, because the client keeps retrying.
+ * An older error does not explain a current outage. */
+#define ERROR_LIFETIME (5 * BK_SECOND)
 
 /* The functions below record hub errors and report outages. */
+
+static bool
+has_current_error(const struct bk_hub *h)
+{
+	return (h->why[0] != '\0' &&
+	    (h->refused || bk_clock_now() - h->why_at < ERROR_LIFETIME));
+}
 
 void
 bk_hub_set_error(struct bk_hub *h, const struct bk_hub_link *link,
     const char *what)
 {
+	/* A hub that refuses requests explains an outage better than another
+	 * hub that cannot be reached, and may have left the cluster long ago. */
+	if (h->why_from != NULL && h->why_from != link && has_current_error(h))
+		return;
 	(void)snprintf(h->why, sizeof(h->why), "hub %s: %s", link->address,
 	    what);
+	h->why_at = bk_clock_now();
+	h->why_from = NULL;
+}
+
+const char *
+bk_hub_error(const struct bk_hub *h)
+{
+	return (has_current_error(h) ? h->why : "no hub is responding");
+}
+
+bool
+bk_hub_is_connected(const struct bk_hub *h)
+{
+	const struct bk_hub_link *link;
+
+	TAILQ_FOREACH(link, &h->links, next) {
+		if (link->state == BK_LINK_IS_UP)
+			return (true);
+	}
+	return (false);
+}
+
+bool
+bk_hub_is_stalled(const struct bk_hub *h)
+{
+	return (h->troubled);
 }
 
 void
@@ -42,8 +81,10 @@ bk_hub_set_response_error(struct bk_hub_link *link,
 		    (char)r->text.data[n] :
 		    '?';
 	text[n] = '\0';
+	link->hub->why_from = NULL;
 	bk_hub_set_error(link->hub, link,
 	    n > 0 ? text : "the request was refused without a reason");
+	link->hub->why_from = link;
 	/* BK_HUB_UNEXPECTED means that the hub cannot open the topic's shard.
 	 * The user should see this reason even if an outage was already
 	 * reported. Only one warning is given while `troubled` is set, so clear
@@ -127,8 +168,19 @@ check_route(struct bk_hub_route *r, void *arg)
 		scan->stuck = true;
 }
 
-/* If every known hub is unreachable, run the need() callback so that the
- * program can start or find a hub. Do so at most once a second. */
+/* Return whether a hub is responding, or has yet to be tried. */
+static bool
+may_serve(const struct bk_hub_link *link, int64_t now)
+{
+	if (link->state != BK_LINK_IS_UP)
+		return (link->failures == 0);
+	return (link->owners_query == NULL ||
+	    now - link->queried_at <= STALL_WARNING);
+}
+
+/* If requests are stalled, or every known hub is unreachable or hung, run the
+ * need() callback so that the program can start or find a hub. Do so at most
+ * once a second. */
 static void
 request_hub(struct bk_hub *h, int64_t now)
 {
@@ -137,7 +189,7 @@ request_hub(struct bk_hub *h, int64_t now)
 	if (h->events.need == NULL || now < h->needed + TICK)
 		return;
 	TAILQ_FOREACH(link, &h->links, next) {
-		if (link->state == BK_LINK_IS_UP || link->failures == 0)
+		if (!h->troubled && may_serve(link, now))
 			return;
 	}
 	h->needed = now;
@@ -161,8 +213,7 @@ report_outage(struct bk_hub *h, bool stuck)
 	if (h->events.outage == NULL)
 		return;
 	if (stuck)
-		h->events.outage(h->arg, false,
-		    h->why[0] != '\0' ? h->why : "no hub is responding");
+		h->events.outage(h->arg, false, bk_hub_error(h));
 	else
 		h->events.outage(h->arg, true, "hubs are responding again");
 }
@@ -251,7 +302,7 @@ bk_hub_new(struct bk_loop *loop, const struct bk_hub_config *config,
 	h->trust = config->trust;
 	h->events = *events;
 	h->arg = arg;
-	h->timeout = config->timeout > 0 ? config->timeout : DEFAULT_TIMEOUT;
+	h->timeout = config->timeout > 0 ? config->timeout : BK_HUB_TIMEOUT;
 	h->window_messages = config->window_messages;
 	if (h->window_messages == 0 || h->window_messages > BK_HUB_WINDOW)
 		h->window_messages = BK_HUB_WINDOW;

@@ -19,6 +19,8 @@
 #include "loop/core/loop.h"
 #include "wire/hedwig.h"
 
+#define BK_HUB_TIMEOUT (60 * BK_SECOND) /* the default request timeout */
+
 struct bk_hub;
 struct bk_hub_sub;
 struct bk_trust;
@@ -65,7 +67,7 @@ struct bk_hub_events {
 	 * called once for each hub that denies this client a permission. May be
 	 * NULL. */
 	void (*outage)(void *arg, bool over, const char *what);
-	/* Called repeatedly while no known hub is reachable. The callback may
+	/* Called repeatedly while requests are stalled or no known hub responds. The callback may
 	 * start a hub, or find other hubs and pass them to bk_hub_addresses().
 	 * May be NULL. */
 	void (*need)(void *arg);
@@ -84,6 +86,14 @@ bool bk_hub_address_valid(struct bk_bytes address);
 /* Add hub addresses. For an address that is already known, cancel any reconnect
  * delay. */
 void bk_hub_addresses(struct bk_hub *h, const char *const *addresses, size_t n);
+/* Describe why requests currently fail. The text is valid until the loop runs
+ * again. */
+const char *bk_hub_error(const struct bk_hub *h);
+/* Return whether the client has a connection to at least one hub. */
+bool bk_hub_is_connected(const struct bk_hub *h);
+/* Return whether outage() has reported stalled requests, and not yet the end of
+ * that outage. */
+bool bk_hub_is_stalled(const struct bk_hub *h);
 
 /* Publish a message. `header` is an encoded MessageHeader or empty. The data is
  * copied, and `tag` is passed to published(). Return 0, or -1 with errno EAGAIN

@@ -178,6 +178,7 @@ struct bk_hub_link {
 	int64_t due;       /* earliest time to reconnect */
 	/* pending query that asks which hub owns each shard, or NULL */
 	struct bk_hub_call *owners_query;
+	int64_t queried_at; /* when `owners_query` was sent */
 	LIST_HEAD(, bk_hub_route) routes;
 	/* queue of the queries addressed to this particular hub, or NULL */
 	struct bk_hub_route *own;
@@ -272,7 +273,10 @@ struct bk_hub {
 	bool troubled;
 	/* when the application's need() callback was last called */
 	int64_t needed;
-	char why[400]; /* description of the last error */
+	char why[400];  /* description of the last error */
+	int64_t why_at; /* when the last error occurred */
+	/* the hub that sent the last error in a response, or NULL */
+	const struct bk_hub_link *why_from;
 	/* true once a hub has reported why requests currently fail */
 	bool explained;
 	/* True if the last error was a failure to authenticate or authorize. */

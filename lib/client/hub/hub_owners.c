@@ -202,6 +202,7 @@ send_query(struct bk_hub_link *link)
 	}
 	c->link = link;
 	link->owners_query = c;
+	link->queried_at = bk_clock_now();
 }
 
 /* Return the least recently queried hub that is connected and has no query

@@ -5,18 +5,17 @@
 #include "tool/connect/hubs.h"
 
 #include "base/log.h"
-#include "meta/hub/hub_tree.h"
+#include "tool/connect/hubs_lookup.h"
 #include "tool/connect/local.h"
-#include "tool/connect/session.h"
 #include "tool/keys/trust_config.h"
 
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define ADDRESSES_MAX 64
-#define LIST_TIMEOUT (10 * BK_SECOND) /* Timeout for listing the hubs. */
 
 struct addresses {
 	char *texts[ADDRESSES_MAX];
@@ -31,8 +30,9 @@ struct hubs {
 	void *arg;
 	struct addresses found;
 	/* Used if the hubs are listed in a cluster's metadata store. */
-	struct bk_session *session;
-	struct bk_hub_list *list;
+	struct bk_cluster_uri uri;
+	struct bk_hubs_lookup *lookup;
+	char lookup_error[1200]; /* Why the last lookup found no hub, or "". */
 	/* Used if a local hub is started on demand. */
 	struct bk_local local;
 	struct bk_starter *starter;
@@ -80,9 +80,6 @@ use_configured(struct hubs *h)
 	enum bk_status status = BK_OK;
 	size_t len;
 
-	h->h.loop = bk_loop_new();
-	if (h->h.loop == NULL)
-		return (BK_ESYS);
 	for (; status == BK_OK; at += len + 1) {
 		len = strcspn(at, ",");
 		if (!bk_hub_address_valid(
@@ -103,14 +100,14 @@ use_configured(struct hubs *h)
 /* Hubs listed in the metadata store. */
 
 static enum bk_status
-use_registered(struct hubs *h)
+use_registered(struct hubs *h, const struct bk_hub_list *list)
 {
 	enum bk_status status = BK_OK;
 	char *text;
 
 	clear_addresses(&h->found);
-	for (size_t i = 0; i < bk_hub_list_count(h->list); i++) {
-		const struct bk_hub_info *at = bk_hub_list_at(h->list, i);
+	for (size_t i = 0; i < bk_hub_list_count(list); i++) {
+		const struct bk_hub_info *at = bk_hub_list_at(list, i);
 		int n;
 
 		if (at->tcp[0] != '\0')
@@ -133,45 +130,82 @@ update_client(struct hubs *h)
 }
 
 static void
-on_change(void *arg)
+on_lookup(void *arg, enum bk_status status, const struct bk_hub_list *list,
+    const char *reason)
 {
 	struct hubs *h = arg;
 
-	if (use_registered(h) == BK_OK)
+	if (status == BK_OK && (status = use_registered(h, list)) != BK_OK) {
+		reason = bk_status_text(status);
+	} else if (status == BK_OK && h->found.n == 0) {
+		status = BK_EUNREACHABLE;
+		reason = "no hub is running; start one with 'hub-relay'";
+	}
+	h->lookup_error[0] = '\0';
+	if (status == BK_OK)
 		update_client(h);
+	else
+		(void)snprintf(h->lookup_error, sizeof(h->lookup_error),
+		    "cluster %s: %s", h->config.cluster, reason);
+	done(h, status);
+}
+
+/* Return for how long to repeat the first lookup after it has ended with this
+ * status. `limit` is the result for the previous attempt, or 0. */
+static int64_t
+retry_limit(const struct bk_hubs_config *c, enum bk_status status,
+    int64_t limit)
+{
+	if (c->look)
+		return (0);
+	if (status == BK_EUNREACHABLE && c->await_hub)
+		return (MAX(c->wait, c->timeout));
+	if (status == BK_ESTORE || status == BK_ESESSION ||
+	    status == BK_ETIMEOUT || status == BK_EHELD)
+		return (MAX(c->wait, limit));
+	return (0);
+}
+
+/* Look up the hubs until one is listed or the wait has lasted too long. */
+static enum bk_status
+await_listed_hub(struct hubs *h)
+{
+	int64_t began = bk_clock_now(), deadline = BK_FOREVER, limit = 0;
+	bool warned = false;
+
+	for (;;) {
+		h->waited = false;
+		bk_hubs_lookup_start(h->lookup);
+		(void)bk_loop_run_until(h->h.loop, &h->waited, deadline);
+		limit = retry_limit(&h->config, h->status, limit);
+		if (bk_clock_now() - began >= limit)
+			break;
+		deadline =
+		    limit < BK_FOREVER - began ? began + limit : BK_FOREVER;
+		if (!warned)
+			bk_log(BK_LOG_WARNING, "%s; waiting", h->lookup_error);
+		warned = true;
+	}
+	if (h->status != BK_OK)
+		bk_log(BK_LOG_ERROR, "%s", h->lookup_error);
+	else if (warned)
+		bk_log(BK_LOG_WARNING, "cluster %s: found a hub; continuing",
+		    h->config.cluster);
+	return (h->status);
 }
 
 static enum bk_status
 open_list(struct hubs *h)
 {
-	struct bk_session_config config = {
-	    .cluster = h->config.cluster,
-	    .auth_file = h->config.auth_file,
-	};
-	enum bk_status status = bk_session_open(&config, &h->session);
+	const char *why = "";
 
-	if (status != BK_OK)
-		return (status);
-	h->h.loop = h->session->loop;
-	h->list = bk_hub_list_new(&h->session->tree, done, on_change, h);
-	if (h->list == NULL)
-		return (BK_ENOMEM);
-	if (!bk_loop_run_until(h->h.loop, &h->waited,
-		bk_clock_now() + LIST_TIMEOUT))
-		h->status = BK_ESTORE;
-	if (h->status == BK_OK)
-		h->status = use_registered(h);
-	if (h->status == BK_OK && h->found.n == 0)
-		h->status = BK_EUNREACHABLE;
-	if (h->status == BK_EUNREACHABLE)
-		bk_log(BK_LOG_ERROR,
-		    "cluster %s: no hub is running; start one with "
-		    "'hub-relay'",
-		    h->config.cluster);
-	else if (h->status != BK_OK)
-		bk_log(BK_LOG_ERROR, "cluster %s: cannot list the hubs: %s",
-		    h->config.cluster, bk_status_text(h->status));
-	return (h->status);
+	if (bk_cluster_uri_parse(h->config.cluster, &h->uri, &why) == -1) {
+		bk_log(BK_LOG_ERROR, "cluster %s: %s", h->config.cluster, why);
+		return (BK_ECONFIG);
+	}
+	h->lookup = bk_hubs_lookup_new(h->h.loop, &h->uri, h->config.auth_file,
+	    h->config.timeout, on_lookup, h);
+	return (h->lookup != NULL ? await_listed_hub(h) : BK_ENOMEM);
 }
 
 /* The local hub, started on demand. */
@@ -212,9 +246,6 @@ open_local_hub(struct hubs *h)
 {
 	enum bk_status status;
 
-	h->h.loop = bk_loop_new();
-	if (h->h.loop == NULL)
-		return (BK_ESYS);
 	h->local.hub = true;
 	if (h->config.look)
 		return (find_local_hub(h));
@@ -238,15 +269,17 @@ open_local_hub(struct hubs *h)
 	return (h->status);
 }
 
-/* Called when no hub responds. Restarts the local hub, if one is in use. If the
- * hubs come from a cluster's metadata store, nothing is done: that list is
- * watched, so new hubs are found automatically. */
+/* Called when the known hubs do not serve the client. Looks for other hubs in
+ * the metadata store, or restarts the local hub. */
 static void
 on_need(void *arg)
 {
 	struct hubs *h = arg;
 
-	if (h->local.dir != NULL && h->starter == NULL)
+	if (h->lookup != NULL)
+		bk_hubs_lookup_start(h->lookup);
+	else if (h->local.dir != NULL && h->starter == NULL &&
+	    !bk_hub_is_connected(h->h.hub))
 		(void)start(h);
 }
 
@@ -277,8 +310,12 @@ on_outage(void *arg, bool over, const char *what)
 
 	if (h->events.outage != NULL)
 		h->events.outage(h->arg, over, what);
+	else if (h->config.wait > 0 && bk_hub_is_stalled(h->h.hub))
+		bk_log(BK_LOG_WARNING, "%s; waiting", what);
 	else
-		bk_log(over ? BK_LOG_INFO : BK_LOG_WARNING, "%s", what);
+		bk_log(over && h->config.wait == 0 ? BK_LOG_INFO :
+						     BK_LOG_WARNING,
+		    "%s", what);
 }
 
 static enum bk_status
@@ -315,9 +352,13 @@ bk_hubs_open(const struct bk_hubs_config *config,
 	if (h == NULL)
 		return (BK_ENOMEM);
 	h->config = *config;
+	if (config->timeout == 0)
+		h->config.timeout = BK_HUB_TIMEOUT;
 	h->events = *events;
 	h->arg = arg;
-	if (config->hub != NULL)
+	if ((h->h.loop = bk_loop_new()) == NULL)
+		status = BK_ESYS;
+	else if (config->hub != NULL)
 		status = use_configured(h);
 	else if (config->cluster != NULL)
 		status = open_list(h);
@@ -337,6 +378,24 @@ bk_hubs_open(const struct bk_hubs_config *config,
 	return (status);
 }
 
+const char *
+bk_hubs_status_text(const struct bk_hubs *hubs, enum bk_status status)
+{
+	const struct hubs *h = (const struct hubs *)hubs;
+	static char text[1800];
+	const char *also;
+
+	if (status != BK_EUNREACHABLE && status != BK_EOUTCOME &&
+	    status != BK_ETIMEOUT)
+		return (bk_status_text(status));
+	also = bk_hub_is_connected(hubs->hub) ? "" : h->lookup_error;
+	if (status == BK_EUNREACHABLE && bk_hub_is_connected(hubs->hub))
+		status = BK_ETIMEOUT;
+	(void)snprintf(text, sizeof(text), "%s: %s%s%s", bk_status_text(status),
+	    bk_hub_error(hubs->hub), also[0] != '\0' ? "; " : "", also);
+	return (text);
+}
+
 void
 bk_hubs_close(struct bk_hubs *hubs)
 {
@@ -345,13 +404,11 @@ bk_hubs_close(struct bk_hubs *hubs)
 	if (h == NULL)
 		return;
 	bk_hub_free(h->h.hub);
-	bk_hub_list_free(h->list);
+	bk_hubs_lookup_free(h->lookup);
+	bk_cluster_uri_fini(&h->uri);
 	bk_starter_free(h->starter);
 	bk_local_close(&h->local);
-	if (h->session != NULL)
-		bk_session_close(h->session);
-	else
-		bk_loop_free(h->h.loop);
+	bk_loop_free(h->h.loop);
 	clear_addresses(&h->found);
 	free(h);
 }

@@ -3,7 +3,8 @@
  * client. The first of these sources applies:
  *
  * - the addresses in --hub or the HUB variable;
- * - the hub list in the cluster's metadata store, which is then watched;
+ * - the hub list in the cluster's metadata store, which is read again
+ *   whenever the known hubs fail (hubs_lookup.h);
  * - a local hub that is started on demand and exits when idle (local.h).
  */
 #ifndef BK_HUBS_H
@@ -30,6 +31,12 @@ struct bk_hubs_config {
 	int64_t timeout;
 	size_t window_messages;
 	size_t window_bytes;
+	/* If the metadata store lists no hub, wait for one until `timeout` or
+	 * `wait` has passed, whichever is longer. */
+	bool await_hub;
+	/* The limit of --wait in ns, or 0. An unreachable metadata store is
+	 * tried for this long, and the end of each outage is logged. */
+	int64_t wait;
 	/* Only find the addresses; start no hub and create no client. */
 	bool look;
 };
@@ -46,17 +53,20 @@ struct bk_hubs {
  * Find the hubs, running the loop until the initial addresses are known.
  * *events is copied, and its callbacks may be NULL. If events->outage is NULL,
  * connection problems are logged. events->need is never called, because this
- * module itself watches the hub list and restarts a local hub.
+ * module itself looks for other hubs and restarts a local hub.
  *
  * Returns BK_OK on success. Otherwise logs an error, sets *hubs to NULL and
  * returns:
  *
  * - BK_ECONFIG if config->hub is not a list of addresses;
  * - BK_EUNREACHABLE if the cluster has no hub, or none could be started;
- * - any error of bk_session_open().
+ * - an error of the metadata store, as for bk_session_open().
  */
 enum bk_status bk_hubs_open(const struct bk_hubs_config *config,
     const struct bk_hub_events *events, void *arg, struct bk_hubs **hubs);
+/* Like bk_status_text() for the result of a request, but adds the cause if the
+ * request failed for lack of a response. The text is valid until the next call. */
+const char *bk_hubs_status_text(const struct bk_hubs *h, enum bk_status status);
 /* Free the hub client and the loop. All objects that use them must have been
  * freed. h may be NULL. */
 void bk_hubs_close(struct bk_hubs *h);

@@ -1,0 +1,69 @@
+#!/usr/bin/env bats
+# hub-pub and hub-sub wait for a hub that is not running, and say why they give up.
+# stores: local zk
+
+load ../../lib/shell/common
+
+setup() {
+	enter_own_folder
+	new_cluster
+	printf 'ensemble 1\nwrite-quorum 1\nack-quorum 1\n' >config
+	export BK_CONFIG=$dir/config
+	start_bookies 1
+}
+
+has_lines() {
+	[ "$(wc -l <"$1")" -ge "$2" ]
+}
+
+@test "hub-pub and hub-sub wait for a hub that starts after them" {
+	start_hub h1
+	hub-sub -s x -c 0 t
+	stop h1
+	start pub hub-pub -m one t
+	start sub hub-sub -s x -c 1 t
+	wait_until 60 grep -q 'no hub is running.*; waiting$' pub.log
+	wait_until 60 grep -q 'no hub is running.*; waiting$' sub.log
+	start_hub h2
+	await pub
+	[ "$status" -eq 0 ]
+	await sub
+	[ "$status" -eq 0 ]
+	[ "$(cat sub.out)" = one ]
+	[ "$(grep -c 'no hub is running' pub.log)" -eq 1 ]
+	grep -q 'found a hub; continuing$' pub.log
+}
+
+@test "a client that gives up names the cause, even with -q" {
+	local address
+	run -69 hub-pub -q --wait=2s -m one t
+	[[ $output = *': no hub is running; '* ]]
+	address=tcp://127.0.0.1:$(free_port)
+	run -69 with_clock '+0 x60' hub-sub -q --hub "$address" t
+	[[ ${output,,} = *"hub $address: connection refused" ]]
+}
+
+@test "hub-pub --wait outlasts a long outage and stores each message once" {
+	start_hub h1
+	hub-sub -s x -c 0 t
+	mkfifo pipe
+	start pub with_clock '+0 x100' \
+	    sh -c 'exec hub-pub --wait --window 100 -o "%s\n" t <pipe'
+	exec 6>pipe
+	seq 10 >&6
+	wait_until 60 has_lines pub.out 10
+	stop b1 KILL
+	start feeder sh -c 'exec seq 11 30000 >pipe'
+	# The clock of "pub" passes the default limit before this command gives up.
+	run ! hub-pub --wait=2s -m other elsewhere
+	run ! has_ended "${pid[feeder]}"
+	grep -q '; waiting$' pub.log
+	stop h1 KILL
+	start_bookie b1 6>&-
+	start_hub h2 6>&-
+	await feeder
+	exec 6>&-
+	await pub
+	[ "$status" -eq 0 ]
+	hub-sub -s x --peek t | cmp - <(seq 30000)
+}
