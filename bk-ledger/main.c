@@ -18,6 +18,8 @@ struct command {
 };
 
 static const struct command commands[] = {
+    {"status", "show whether the cluster is healthy, and how to fix it",
+	command_status},
     {"list", "list ledgers or named logs", command_list},
     {"show", "show the metadata of a ledger or named log", command_show},
     {"du", "show the disk usage of each named log", command_du},
@@ -33,8 +35,9 @@ static const struct command commands[] = {
     {"compact", "reclaim the disk space of deleted ledgers", command_compact},
     {"check", "find missing or corrupt replicas", command_check},
     {"replicate", "repair under-replicated ledgers", command_replicate},
-    {"bookies", "list bookies and their status", command_bookies},
-    {"bookie", "show or administer one bookie", command_bookie},
+    {"bookies", "list all bookies, or show and administer one",
+	command_bookies},
+    {"bookie", NULL, command_bookie},
     {"cluster", "show, create, configure or destroy the cluster",
 	command_cluster},
     {"dump", "back up and restore the cluster metadata", command_dump},

@@ -27,6 +27,7 @@ int command_recover(int argc, char **argv);
 int command_replicate(int argc, char **argv);
 int command_set(int argc, char **argv);
 int command_show(int argc, char **argv);
+int command_status(int argc, char **argv);
 int command_truncate(int argc, char **argv);
 
 #endif

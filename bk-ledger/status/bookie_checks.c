@@ -1,0 +1,318 @@
+/*
+ * bookie_checks.c - checks that the bookies run, accept entries, have disk
+ * space and reclaim the space of deleted ledgers.
+ */
+#include "bk-ledger/status/checks.h"
+
+#include "bk-ledger/common/named_log.h"
+#include "bk-ledger/common/reply_fields.h"
+
+#include "meta/bookie/admin_cmd.h"
+#include "tool/connect/await.h"
+#include "tool/connect/local.h"
+
+#include <bsd/string.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+#include <sys/statvfs.h>
+
+/* A disk with less than this share of free space is a problem. A bookie becomes
+ * read-only at 5%, and stays so until 10% is free. */
+#define FREE_PERCENT_MIN 10
+#define COLLECTION_TIMEOUT (5 * BK_SECOND)
+
+static double
+free_percent(int64_t free_bytes, int64_t total)
+{
+	return (total > 0 && free_bytes >= 0 ?
+		100 * (double)free_bytes / (double)total :
+		100);
+}
+
+static bool
+is_nearly_full(const struct bookie_item *b)
+{
+	return (free_percent(b->free, b->total) < FREE_PERCENT_MIN);
+}
+
+static void
+report_down(struct health *h, const struct bookie_item *b)
+{
+	health_problem(h, HEALTH_BOOKIES, "bookie %s is down", b->id);
+	if (b->on_demand) {
+		health_fix_ledger(h, "replicate", NULL,
+		    "starts it and restores its replicas");
+		return;
+	}
+	health_fix(h, "systemctl start bk-bookied", "on its machine");
+	health_fix_ledger(h, "bookie --retire --wait", b->id, "if it is lost");
+}
+
+static void
+report_silent(struct health *h, const struct bookie_item *b)
+{
+	char command[64];
+
+	health_problem(h, HEALTH_BOOKIES, "bookie %s does not respond", b->id);
+	if (!b->on_demand || b->pid <= 0) {
+		health_fix(h, "systemctl restart bk-bookied", "on its machine");
+		return;
+	}
+	(void)snprintf(command, sizeof(command),
+	    "kill -9 %" PRId64 "; bk-ledger replicate", b->pid);
+	health_fix(h, command, "restarts it");
+}
+
+static void
+report_bookie(const struct survey *v, const struct bookie_item *b)
+{
+	struct health *h = v->health;
+	bool is_down = !b->registered || b->refused;
+
+	if ((b->flags & BK_ADMIN_FLAG_RETIRE) != 0) {
+		health_problem(h, HEALTH_BOOKIES,
+		    "the retirement of bookie %s is unfinished", b->id);
+		health_fix_ledger(h, "bookie --retire --wait", b->id, "");
+		health_fix_ledger(h, "bookie --writable", b->id, "cancels it");
+		return;
+	}
+	/* A writer starts an idle cluster, and creates the on-demand bookies
+	 * that do not exist yet. */
+	if (is_down && !(b->on_demand && (v->is_idle || !b->has_cookie)))
+		report_down(h, b);
+	else if (!is_down && !b->responded)
+		report_silent(h, b);
+	if (b->flags != 0) {
+		health_problem(h, HEALTH_BOOKIES,
+		    "bookie %s was made read-only", b->id);
+		health_fix_ledger(h, "bookie --writable", b->id, "");
+	} else if (b->responded && !b->writable && !is_nearly_full(b)) {
+		health_problem(h, HEALTH_BOOKIES,
+		    "bookie %s is read-only because of its disks or settings",
+		    b->id);
+		if (b->on_demand)
+			health_fix_ledger(h, "compact", NULL,
+			    "if that fails, see bookie.log in the state directory");
+		else
+			health_fix(h, "journalctl -u bk-bookied -g read-only",
+			    "on its machine, for the cause");
+	}
+}
+
+/* Report that new ledgers would lack bookies even if all bookies worked. */
+static void
+report_too_few(const struct survey *v)
+{
+	struct health *h = v->health;
+	struct bk_ledger_params p = {.ensemble_size = (int)v->bookies.n};
+	struct bk_chain log;
+	char words[64];
+
+	health_problem(h, HEALTH_BOOKIES,
+	    "the cluster has %zu bookie(s), but the ensemble size of %s is %d",
+	    v->bookies.n, v->need.user, v->need.size);
+	if (!v->session->demand || v->need.log[0] == '\0')
+		health_fix(h, "systemctl start bk-bookied",
+		    "on another machine");
+	if (v->need.log[0] == '\0' || v->bookies.n == 0)
+		return;
+	/* Lower the quorums of the log only as far as necessary. */
+	if (named_log_chain(v->session, v->need.log, &log) == BK_OK) {
+		p.write_quorum = MIN(log.write_quorum, p.ensemble_size);
+		p.ack_quorum = MIN(log.ack_quorum, p.ensemble_size);
+	}
+	bk_session_quorum(v->session, &p);
+	(void)snprintf(words, sizeof(words), "set -E %d -W %d -A %d",
+	    p.ensemble_size, p.write_quorum, p.ack_quorum);
+	health_fix_ledger(h, words, v->need.log, "may keep fewer copies");
+}
+
+enum bk_status
+check_bookies(struct survey *v)
+{
+	const struct bookie_list *l = &v->bookies;
+	struct health *h = v->health;
+	int usable = bookie_list_count_usable(l), up = 0;
+
+	if (l->n < (size_t)v->need.size)
+		report_too_few(v);
+	for (size_t i = 0; i < l->n; i++) {
+		up += l->item[i].responded;
+		report_bookie(v, &l->item[i]);
+	}
+	if (v->is_idle)
+		health_summary(h, HEALTH_BOOKIES, "idle; %d start on demand",
+		    BK_LOCAL_BOOKIES);
+	else
+		health_summary(h, HEALTH_BOOKIES, "%d of %zu up", up, l->n);
+	health_summary(h, HEALTH_BOOKIES, ", %d writable, %d needed%s", usable,
+	    v->need.size, usable < v->need.size ? ": writes fail" : "");
+	health_number(h, HEALTH_BOOKIES, "total", (int64_t)l->n);
+	health_number(h, HEALTH_BOOKIES, "up", up);
+	health_number(h, HEALTH_BOOKIES, "writable", usable);
+	health_number(h, HEALTH_BOOKIES, "needed", v->need.size);
+	return (BK_OK);
+}
+
+/* The bookies of an idle cluster cannot report their disk space, so give them
+ * that of the state directory. */
+static void
+measure_state_dir(struct bookie_list *l)
+{
+	char *dir = bk_local_dir();
+	struct statvfs fs;
+
+	if (dir != NULL && statvfs(dir, &fs) == 0)
+		for (size_t i = 0; i < l->n; i++) {
+			if (!l->item[i].on_demand)
+				continue;
+			l->item[i].total = (int64_t)(fs.f_blocks * fs.f_frsize);
+			l->item[i].free = (int64_t)(fs.f_bavail * fs.f_frsize);
+		}
+	free(dir);
+}
+
+enum bk_status
+check_disk(struct survey *v)
+{
+	const struct bookie_item *fullest = NULL;
+	struct health *h = v->health;
+	char left[32], total[32];
+
+	if (v->is_idle)
+		measure_state_dir(&v->bookies);
+	for (size_t i = 0; i < v->bookies.n; i++) {
+		const struct bookie_item *b = &v->bookies.item[i];
+
+		if (b->total <= 0 || b->free < 0)
+			continue;
+		if (fullest == NULL ||
+		    free_percent(b->free, b->total) <
+			free_percent(fullest->free, fullest->total))
+			fullest = b;
+		if (!is_nearly_full(b))
+			continue;
+		health_problem(h, HEALTH_DISK,
+		    "bookie %s has only %s of %s free", b->id,
+		    health_size(h, b->free, left),
+		    health_size(h, b->total, total));
+		health_fix_ledger(h, "compact", NULL, "");
+		health_fix_ledger(h, "du", NULL,
+		    "shows which logs to truncate");
+	}
+	if (fullest == NULL) {
+		health_unknown(h, HEALTH_DISK,
+		    "no bookie reports its disk space");
+		return (BK_OK);
+	}
+	health_summary(h, HEALTH_DISK,
+	    "%s of %s free on the fullest bookie, %s",
+	    health_size(h, fullest->free, left),
+	    health_size(h, fullest->total, total), fullest->id);
+	health_number(h, HEALTH_DISK, "free", fullest->free);
+	health_number(h, HEALTH_DISK, "total", fullest->total);
+	return (BK_OK);
+}
+
+/* The request for the compaction status of one bookie. */
+struct collection_query {
+	struct bk_await wait;
+	char reply[BK_ADMIN_CMD_TEXT_MAX + 1];
+};
+
+static void
+got_compaction(void *arg, enum bk_status status, const char *text)
+{
+	struct collection_query *q = arg;
+
+	(void)strlcpy(q->reply, text, sizeof(q->reply));
+	bk_await_done(&q->wait, status);
+}
+
+static void
+report_held(struct health *h, const char *id, const char *reply)
+{
+	char why[REPLY_FIELD_SIZE] = "", bytes[32];
+
+	(void)reply_field(reply, "held_why", why);
+	health_problem(h, HEALTH_COLLECTION,
+	    "bookie %s keeps %" PRId64 " ledger(s) that have no metadata (%s; "
+	    "cause: %s)",
+	    id, reply_field_number(reply, "held"),
+	    health_size(h, reply_field_number(reply, "held_bytes"), bytes),
+	    why[0] != '\0' ? why : "unknown");
+	if (strcmp(why, "replaced") == 0)
+		health_fix(h, "man bk-operate", "see RESTORING METADATA");
+	else
+		health_fix_ledger(h, "compact --confirm --bookie", id,
+		    "deletes their data for good");
+}
+
+static void
+report_collection(struct health *h, const char *id, const char *reply)
+{
+	if (reply_field_number(reply, "held") > 0)
+		report_held(h, id, reply);
+	if (reply_field_number(reply, "pause") > 0) {
+		health_problem(h, HEALTH_COLLECTION,
+		    "compaction is paused on bookie %s", id);
+		health_fix_ledger(h, "compact --pause 0 --bookie", id, "");
+	}
+	if (reply_field_number(reply, "damaged") > 0) {
+		health_problem(h, HEALTH_COLLECTION,
+		    "bookie %s cannot compact its corrupt entry logs", id);
+		health_fix_ledger(h, "bookie --retire --wait", id,
+		    "then replace its disk");
+	}
+}
+
+enum bk_status
+check_collection(struct survey *v)
+{
+	const struct bookie_list *l = &v->bookies;
+	struct health *h = v->health;
+	int64_t held = 0, bytes = 0;
+	int64_t deadline = bk_clock_now() + COLLECTION_TIMEOUT;
+	enum bk_status failure = BK_OK;
+	size_t replies = 0;
+
+	if ((v->queries = calloc(l->n + 1, sizeof(*v->queries))) == NULL)
+		return (BK_ENOMEM);
+	for (size_t i = 0; i < l->n; i++)
+		if (l->item[i].responded)
+			bk_admin_cmd_send(&v->session->tree, l->item[i].id,
+			    "compact", "status", COLLECTION_TIMEOUT, NULL,
+			    got_compaction, &v->queries[i]);
+	for (size_t i = 0; i < l->n; i++) {
+		struct collection_query *q = &v->queries[i];
+		enum bk_status status;
+
+		if (!l->item[i].responded)
+			continue;
+		status = bk_await_until(&q->wait, v->session->loop, deadline);
+		/* An admin command is a write to the metadata store. */
+		if (status == BK_ENOSPACE || status == BK_EHELD)
+			failure = status;
+		if (status != BK_OK)
+			continue;
+		replies++;
+		held += reply_field_number(q->reply, "held");
+		bytes += reply_field_number(q->reply, "held_bytes");
+		report_collection(h, l->item[i].id, q->reply);
+	}
+	if (replies == 0) {
+		health_unknown(h, HEALTH_COLLECTION, "%s",
+		    v->is_idle ? "the bookies are not running" :
+				 "no bookie reports its garbage collection");
+		return (failure);
+	}
+	health_summary(h, HEALTH_COLLECTION,
+	    "%" PRId64 " ledger(s) held back; %zu of %zu bookies checked", held,
+	    replies, l->n);
+	health_number(h, HEALTH_COLLECTION, "held", held);
+	health_number(h, HEALTH_COLLECTION, "held_bytes", bytes);
+	return (failure);
+}

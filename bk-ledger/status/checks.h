@@ -1,0 +1,42 @@
+/*
+ * checks.h - the checks of "bk-ledger status".
+ *
+ * Each check adds its findings to the report, and returns BK_OK or an error of
+ * the metadata store. It waits only a few seconds for bookies and hubs, starts
+ * none of them, and changes no stored data.
+ */
+#ifndef LEDGER_CHECKS_H
+#define LEDGER_CHECKS_H
+
+#include "bk-ledger/common/bookie_list.h"
+#include "bk-ledger/common/ensemble_need.h"
+#include "bk-ledger/status/health.h"
+
+/* What the checks know about the cluster. */
+struct survey {
+	struct bk_session *session;
+	struct health *health;
+	struct bookie_list bookies;
+	/* The bookies start on demand, and none of them is running. */
+	bool is_idle;
+	int64_t *ledgers; /* All ledger ids, in ascending order. */
+	size_t nledgers;
+	struct ensemble_need need;
+	/* The state of check_collection(). Admin commands cannot be cancelled,
+	 * so free this only after the session is closed. */
+	struct collection_query *queries;
+};
+
+/* These checks are in bookie_checks.c. */
+enum bk_status check_bookies(struct survey *v);
+enum bk_status check_disk(struct survey *v);
+enum bk_status check_collection(struct survey *v);
+
+/* These checks are in repair_checks.c. */
+enum bk_status check_replicas(struct survey *v);
+enum bk_status check_repair(struct survey *v);
+
+/* This check is in hub_check.c. */
+enum bk_status check_hubs(struct survey *v);
+
+#endif

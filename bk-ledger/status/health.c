@@ -1,0 +1,404 @@
+/* health.c - collects the findings of "bk-ledger status" and prints them. */
+#include "bk-ledger/status/health.h"
+
+#include "base/array.h"
+#include "base/log.h"
+#include "tool/format/format.h"
+#include "tool/opt/opt.h"
+
+#include <ctype.h>
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sysexits.h>
+#include <unistd.h>
+
+#define SCREEN_COLUMNS 80
+/* The lines of a screen of 24 that are left for the checks and the problems,
+ * after an empty line, the count of omitted problems and the next prompt. */
+#define SCREEN_LINES 21
+#define LABEL_WIDTH 12 /* Width of the first column on a terminal. */
+#define STATE_WIDTH 9
+#define FIXES 2
+
+static const char *const names[HEALTH_CHECKS] = {"metadata", "bookies", "disk",
+    "replicas", "repair", "collection", "hubs"};
+
+struct finding {
+	bool is_known, has_problem;
+	struct bk_buf summary;
+	struct bk_buf numbers; /* JSON members, each after a comma. */
+};
+
+struct problem {
+	enum health_check check;
+	const char *kind;
+	struct bk_buf text;
+	struct bk_buf command[FIXES], note[FIXES];
+	int nfixes;
+	bool is_shown;
+};
+
+struct health {
+	struct health_style style;
+	bool terminal;
+	struct bk_buf options; /* Quoted options, each after a space. */
+	struct finding findings[HEALTH_CHECKS];
+	struct problem *problems;
+	size_t nproblems;
+};
+
+static void
+require_memory(bool allocated)
+{
+	if (allocated)
+		return;
+	bk_log(BK_LOG_ERROR, "out of memory");
+	exit(EX_OSERR);
+}
+
+static void
+put(struct bk_buf *out, const char *text)
+{
+	require_memory(bk_buf_put(out, text, strlen(text)) == 0);
+}
+
+/* Append formatted text, with control characters replaced by "?". */
+static void __attribute__((format(printf, 2, 0)))
+put_line(struct bk_buf *out, const char *fmt, va_list ap)
+{
+	char text[1024];
+
+	(void)vsnprintf(text, sizeof(text), fmt, ap);
+	for (char *p = text; *p != '\0'; p++)
+		if (iscntrl((unsigned char)*p))
+			*p = '?';
+	put(out, text);
+}
+
+/* Append a space and a word that is quoted for the shell, on one line. */
+static void
+put_word(struct bk_buf *out, const char *word)
+{
+	bool is_plain = word[0] != '\0';
+	char piece[16];
+
+	for (const char *p = word; *p != '\0'; p++)
+		if (!isalnum((unsigned char)*p) &&
+		    strchr("+,-./:@_", *p) == NULL)
+			is_plain = false;
+	put(out, is_plain ? " " : " '");
+	for (const char *p = word; *p != '\0'; p++) {
+		if (iscntrl((unsigned char)*p))
+			(void)snprintf(piece, sizeof(piece), "'$'\\%03o''",
+			    (unsigned)(unsigned char)*p);
+		else
+			(void)snprintf(piece, sizeof(piece), "%c", *p);
+		put(out, *p == '\'' ? "'\\''" : piece);
+	}
+	put(out, is_plain ? "" : "'");
+}
+
+struct health *
+health_new(const struct health_style *style)
+{
+	struct health *h = calloc(1, sizeof(*h));
+
+	require_memory(h != NULL);
+	h->style = *style;
+	h->terminal = !style->json && isatty(STDOUT_FILENO);
+	return (h);
+}
+
+void
+health_option(struct health *h, const char *name, const char *value)
+{
+	put(&h->options, " --");
+	put(&h->options, name);
+	put_word(&h->options, value);
+}
+
+void
+health_summary(struct health *h, enum health_check check, const char *fmt, ...)
+{
+	va_list ap;
+
+	h->findings[check].is_known = true;
+	va_start(ap, fmt);
+	put_line(&h->findings[check].summary, fmt, ap);
+	va_end(ap);
+}
+
+void
+health_unknown(struct health *h, enum health_check check, const char *fmt, ...)
+{
+	va_list ap;
+
+	va_start(ap, fmt);
+	put_line(&h->findings[check].summary, fmt, ap);
+	va_end(ap);
+}
+
+void
+health_number(struct health *h, enum health_check check, const char *key,
+    int64_t value)
+{
+	require_memory(bk_buf_printf(&h->findings[check].numbers,
+			   ",\"%s\":%" PRId64, key, value) == 0);
+}
+
+const char *
+health_size(const struct health *h, int64_t bytes, char text[32])
+{
+	if (h->terminal || h->style.human)
+		bk_human_size(bytes, text);
+	else
+		(void)snprintf(text, 32, "%" PRId64 " bytes", bytes);
+	return (text);
+}
+
+void
+health_problem(struct health *h, enum health_check check, const char *fmt, ...)
+{
+	struct problem *p;
+	va_list ap;
+
+	require_memory(BK_ARRAY_GROW(h->problems, h->nproblems) == 0);
+	p = &h->problems[h->nproblems++];
+	*p = (struct problem){.check = check, .kind = fmt};
+	h->findings[check].has_problem = true;
+	va_start(ap, fmt);
+	put_line(&p->text, fmt, ap);
+	va_end(ap);
+}
+
+/* Add a fix to the latest problem, and return the buffer for its command. */
+static struct bk_buf *
+add_fix(struct health *h, const char *note)
+{
+	struct problem *p = &h->problems[h->nproblems - 1];
+
+	put(&p->note[p->nfixes], note);
+	return (&p->command[p->nfixes++]);
+}
+
+void
+health_fix(struct health *h, const char *command, const char *note)
+{
+	put(add_fix(h, note), command);
+}
+
+void
+health_fix_ledger(struct health *h, const char *words, const char *operand,
+    const char *note)
+{
+	struct bk_buf *out = add_fix(h, note);
+	size_t n = strcspn(words, " ");
+
+	put(out, "bk-ledger ");
+	require_memory(bk_buf_put(out, words, n) == 0);
+	if (bk_buf_len(&h->options) > 0)
+		require_memory(bk_buf_put(out, bk_buf_head(&h->options),
+				   bk_buf_len(&h->options)) == 0);
+	put(out, words + n);
+	if (operand == NULL)
+		return;
+	/* The argument of --bookie is never taken for an option. */
+	if (operand[0] == '-' && strstr(words, "--bookie") == NULL)
+		put(out, " --");
+	put_word(out, operand);
+}
+
+static const char *
+state_of(const struct finding *f)
+{
+	if (f->has_problem)
+		return ("problem");
+	return (f->is_known ? "ok" : "unknown");
+}
+
+/* The functions below print the report as text. */
+
+static void
+print_buf(const struct bk_buf *b)
+{
+	if (bk_buf_len(b) > 0)
+		(void)fwrite(bk_buf_head(b), 1, bk_buf_len(b), stdout);
+}
+
+/* Print a column, aligned on a terminal and followed by a tab otherwise. */
+static void
+print_column(const struct health *h, const char *text, int width)
+{
+	if (h->terminal)
+		(void)printf("%-*s", width, text);
+	else
+		(void)printf("%s\t", text);
+}
+
+/* Return the lines that `width` characters fill after the first column. */
+static size_t
+lines_of(size_t width)
+{
+	return ((LABEL_WIDTH + width + SCREEN_COLUMNS - 1) / SCREEN_COLUMNS);
+}
+
+static size_t
+problem_lines(const struct problem *p)
+{
+	size_t n = lines_of(bk_buf_len(&p->text));
+
+	for (int i = 0; i < p->nfixes; i++)
+		n += lines_of(bk_buf_len(&p->command[i]) + strlen("  # ") +
+		    bk_buf_len(&p->note[i]));
+	return (n);
+}
+
+static bool
+is_first_of_kind(const struct health *h, size_t index)
+{
+	for (size_t i = 0; i < index; i++)
+		if (strcmp(h->problems[i].kind, h->problems[index].kind) == 0)
+			return (false);
+	return (true);
+}
+
+/* Choose the problems that fit on the screen: one of each kind, and then the
+ * others. The first problem is always chosen. Return the number omitted. */
+static size_t
+choose_problems(struct health *h)
+{
+	size_t used = 0, omitted = h->nproblems;
+
+	for (int i = 0; i < HEALTH_CHECKS; i++)
+		used +=
+		    lines_of(STATE_WIDTH + bk_buf_len(&h->findings[i].summary));
+	for (int pass = 0; pass < 2; pass++)
+		for (size_t i = 0; i < h->nproblems; i++) {
+			struct problem *p = &h->problems[i];
+			size_t lines = problem_lines(p);
+
+			if (p->is_shown ||
+			    (pass == 0 && !is_first_of_kind(h, i)) ||
+			    (i > 0 && !h->style.all &&
+				used + lines > SCREEN_LINES))
+				continue;
+			p->is_shown = true;
+			used += lines;
+			omitted--;
+		}
+	return (omitted);
+}
+
+static void
+print_problem(const struct health *h, const struct problem *p)
+{
+	print_column(h, "problem", LABEL_WIDTH);
+	print_buf(&p->text);
+	(void)putchar('\n');
+	for (int i = 0; i < p->nfixes; i++) {
+		print_column(h, i == 0 ? "fix" : "or", LABEL_WIDTH);
+		print_buf(&p->command[i]);
+		if (bk_buf_len(&p->note[i]) > 0)
+			(void)fputs(h->terminal ? "  # " : "\t# ", stdout);
+		print_buf(&p->note[i]);
+		(void)putchar('\n');
+	}
+}
+
+static void
+print_text(struct health *h)
+{
+	size_t omitted = choose_problems(h);
+
+	for (int i = 0; i < HEALTH_CHECKS; i++) {
+		print_column(h, names[i], LABEL_WIDTH);
+		print_column(h, state_of(&h->findings[i]), STATE_WIDTH);
+		print_buf(&h->findings[i].summary);
+		(void)putchar('\n');
+	}
+	if (h->terminal && h->nproblems > 0)
+		(void)putchar('\n');
+	for (size_t i = 0; i < h->nproblems; i++)
+		if (h->problems[i].is_shown)
+			print_problem(h, &h->problems[i]);
+	if (omitted > 0) {
+		print_column(h, "more", LABEL_WIDTH);
+		(void)printf("%zu more problem(s); --all shows them\n",
+		    omitted);
+	}
+}
+
+/* The functions below print the report as JSON. */
+
+/* Print a member after a comma. An empty text is printed as null. */
+static void
+print_member(const char *key, const struct bk_buf *text)
+{
+	struct bk_buf out = {0};
+
+	if (bk_buf_len(text) == 0)
+		put(&out, "null");
+	else
+		require_memory(bk_json_string(&out, bk_buf_content(text)) == 0);
+	(void)printf(",\"%s\":", key);
+	print_buf(&out);
+	bk_buf_fini(&out);
+}
+
+static void
+print_json(const struct health *h)
+{
+	(void)printf("{\"healthy\":%s", h->nproblems == 0 ? "true" : "false");
+	for (int i = 0; i < HEALTH_CHECKS; i++) {
+		const struct finding *f = &h->findings[i];
+
+		(void)printf(",\"%s\":{\"state\":\"%s\"", names[i],
+		    state_of(f));
+		print_member("summary", &f->summary);
+		print_buf(&f->numbers);
+		(void)putchar('}');
+	}
+	(void)printf(",\"problems\":[");
+	for (size_t i = 0; i < h->nproblems; i++) {
+		const struct problem *p = &h->problems[i];
+
+		(void)printf("%s{\"check\":\"%s\"", i > 0 ? "," : "",
+		    names[p->check]);
+		print_member("problem", &p->text);
+		print_member("fix", &p->command[0]);
+		print_member("fix_note", &p->note[0]);
+		print_member("alternative", &p->command[1]);
+		print_member("alternative_note", &p->note[1]);
+		(void)putchar('}');
+	}
+	(void)printf("]}\n");
+}
+
+bool
+health_finish(struct health *h)
+{
+	bool healthy = h->nproblems == 0;
+
+	if (h->style.json)
+		print_json(h);
+	else
+		print_text(h);
+	for (int i = 0; i < HEALTH_CHECKS; i++) {
+		bk_buf_fini(&h->findings[i].summary);
+		bk_buf_fini(&h->findings[i].numbers);
+	}
+	for (size_t i = 0; i < h->nproblems; i++) {
+		bk_buf_fini(&h->problems[i].text);
+		for (int k = 0; k < FIXES; k++) {
+			bk_buf_fini(&h->problems[i].command[k]);
+			bk_buf_fini(&h->problems[i].note[k]);
+		}
+	}
+	bk_buf_fini(&h->options);
+	free(h->problems);
+	free(h);
+	return (healthy);
+}

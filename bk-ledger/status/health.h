@@ -1,0 +1,69 @@
+/*
+ * health.h - the findings of "bk-ledger status", and their output.
+ *
+ * Each check has a state, a one-line summary and some numbers for the JSON
+ * output. Each problem belongs to a check, and has a command that fixes it and
+ * possibly an alternative. These functions exit the program when out of memory.
+ */
+#ifndef LEDGER_HEALTH_H
+#define LEDGER_HEALTH_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+enum health_check {
+	HEALTH_METADATA,
+	HEALTH_BOOKIES,
+	HEALTH_DISK,
+	HEALTH_REPLICAS,
+	HEALTH_REPAIR,
+	HEALTH_COLLECTION,
+	HEALTH_HUBS,
+	HEALTH_CHECKS
+};
+
+struct health_style {
+	bool json;
+	bool human; /* Print sizes with units, even if not on a terminal. */
+	bool all;   /* Print all problems, even if they exceed one screen. */
+};
+
+struct health;
+
+/* Create a report in which the state of every check is "unknown". */
+struct health *health_new(const struct health_style *style);
+/* Add an option that every printed bk-ledger command must repeat. */
+void health_option(struct health *h, const char *name, const char *value);
+
+/* Append to the summary of a check. health_summary() also changes the state
+ * from "unknown" to "ok", whereas health_unknown() keeps the state. */
+void health_summary(struct health *h, enum health_check check, const char *fmt,
+    ...) __attribute__((format(printf, 3, 4)));
+void health_unknown(struct health *h, enum health_check check, const char *fmt,
+    ...) __attribute__((format(printf, 3, 4)));
+/* Add a member to the JSON object of a check. */
+void health_number(struct health *h, enum health_check check, const char *key,
+    int64_t value);
+/* Format a number of bytes in the style of the report, and return `text`. */
+const char *health_size(const struct health *h, int64_t bytes, char text[32]);
+
+/* Record a problem. Problems with the same format string are of one kind, and
+ * a report that is too long shows one problem of each kind first. */
+void health_problem(struct health *h, enum health_check check, const char *fmt,
+    ...) __attribute__((format(printf, 3, 4)));
+/*
+ * Give the latest problem its fix or, on the second call, an alternative.
+ * `note` says where or when to run the command, and may be "".
+ *
+ * health_fix() takes a complete shell command. health_fix_ledger() builds a
+ * bk-ledger command from `words`, which start with the subcommand, and from
+ * `operand`, which it quotes and which may be NULL.
+ */
+void health_fix(struct health *h, const char *command, const char *note);
+void health_fix_ledger(struct health *h, const char *words, const char *operand,
+    const char *note);
+
+/* Print the report and free it. Return whether it had no problem. */
+bool health_finish(struct health *h);
+
+#endif

@@ -1,0 +1,147 @@
+/* hub_check.c - checks that a cluster with topics has hubs that respond. */
+#include "bk-ledger/status/checks.h"
+
+#include "client/hub/hub.h"
+#include "tool/connect/await.h"
+#include "tool/keys/trust_config.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#define PROBE_TIMEOUT (4 * BK_SECOND)
+
+/* A query to one hub. Each has its own client, so that no other hub can respond
+ * instead. */
+struct probe {
+	struct bk_await wait;
+	struct bk_hub *client;
+	struct bk_hub_info hub;
+	char address[sizeof(((struct bk_hub_info *)0)->unix_path) + 8];
+};
+
+/* A hub that denies this client access has responded too. */
+static void
+on_response(void *arg, enum bk_status status, const struct bk_hub_response *r)
+{
+	bk_await_done(arg, r != NULL || status == BK_EACCESS ? BK_OK : status);
+}
+
+static bool
+start_probe(struct bk_loop *loop, struct probe *p)
+{
+	const struct bk_hub_request request = {.op = BK_HUB_PUBLISH,
+	    .query = BK_QUERY_OWNERS};
+	const struct bk_hub_events events = {0};
+	const char *address = p->address;
+	struct bk_hub_config config = {.addresses = &address,
+	    .naddresses = 1,
+	    .timeout = PROBE_TIMEOUT};
+
+	if (p->hub.tcp[0] != '\0')
+		(void)snprintf(p->address, sizeof(p->address), "tcp://%s",
+		    p->hub.tcp);
+	else
+		(void)snprintf(p->address, sizeof(p->address), "unix:%s",
+		    p->hub.unix_path);
+	return (bk_trust_config_open(&config.trust) == 0 &&
+	    (p->client = bk_hub_new(loop, &config, &events, NULL)) != NULL &&
+	    bk_hub_send_query(p->client, address, &request, on_response,
+		&p->wait) == 0);
+}
+
+static void
+report_silent(const struct survey *v, const struct probe *p)
+{
+	char command[32];
+
+	health_problem(v->health, HEALTH_HUBS, "hub %s on %s does not respond",
+	    p->address, p->hub.host);
+	if (!v->session->demand || p->hub.pid <= 0) {
+		health_fix(v->health, "systemctl restart hub-relay",
+		    "on its machine");
+		return;
+	}
+	(void)snprintf(command, sizeof(command), "kill -9 %" PRId64,
+	    p->hub.pid);
+	health_fix(v->health, command, "the next client starts a new hub");
+}
+
+/* Query all `n` hubs of the list at once, and count the responses in *up. */
+static enum bk_status
+probe_hubs(const struct survey *v, const struct bk_hub_list *list, size_t n,
+    size_t *up)
+{
+	struct probe *probes = calloc(n + 1, sizeof(*probes));
+	int64_t deadline = bk_clock_now() + PROBE_TIMEOUT;
+	bool started = true;
+
+	if (probes == NULL)
+		return (BK_ENOMEM);
+	for (size_t i = 0; started && i < n; i++) {
+		probes[i].hub = *bk_hub_list_at(list, i);
+		started = start_probe(v->session->loop, &probes[i]);
+	}
+	for (size_t i = 0; started && i < n; i++)
+		if (bk_await_until(&probes[i].wait, v->session->loop,
+			deadline) == BK_OK)
+			(*up)++;
+		/* A hub that has left the list meanwhile has just exited. */
+		else if (bk_hub_list_find(list, probes[i].hub.id) != NULL)
+			report_silent(v, &probes[i]);
+	for (size_t i = 0; i < n; i++)
+		bk_hub_free(probes[i].client);
+	free(probes);
+	return (started ? BK_OK : BK_ENOMEM);
+}
+
+/* Report on a cluster in which no hub is running. */
+static enum bk_status
+report_no_hub(const struct survey *v)
+{
+	struct bk_session *s = v->session;
+	struct bk_region_await r = {0};
+	enum bk_status status;
+
+	bk_region_open(&s->tree, NULL, bk_await_region, &r);
+	status = bk_await(&r.wait, s->loop);
+	if (status != BK_OK && status != BK_ENONODE)
+		return (status);
+	if (status == BK_ENONODE) {
+		health_summary(v->health, HEALTH_HUBS, "not used");
+	} else if (s->demand) {
+		health_summary(v->health, HEALTH_HUBS,
+		    "idle; a hub starts on demand");
+	} else {
+		health_summary(v->health, HEALTH_HUBS, "none is running");
+		health_problem(v->health, HEALTH_HUBS,
+		    "no hub serves the topics of region %s", r.region.name);
+		health_fix(v->health, "systemctl start hub-relay",
+		    "on a machine for hubs");
+	}
+	return (BK_OK);
+}
+
+enum bk_status
+check_hubs(struct survey *v)
+{
+	struct bk_await listed = {0};
+	struct bk_hub_list *list =
+	    bk_hub_list_new(&v->session->tree, bk_await_done, NULL, &listed);
+	enum bk_status status = list == NULL ?
+	    BK_ENOMEM :
+	    bk_await_until(&listed, v->session->loop,
+		bk_clock_now() + 10 * BK_SECOND);
+	size_t n = status == BK_OK ? bk_hub_list_count(list) : 0, up = 0;
+
+	if (status == BK_OK)
+		status = n > 0 ? probe_hubs(v, list, n, &up) : report_no_hub(v);
+	bk_hub_list_free(list);
+	if (status != BK_OK)
+		return (status);
+	if (n > 0)
+		health_summary(v->health, HEALTH_HUBS, "%zu of %zu up", up, n);
+	health_number(v->health, HEALTH_HUBS, "total", (int64_t)n);
+	health_number(v->health, HEALTH_HUBS, "up", (int64_t)up);
+	return (BK_OK);
+}

@@ -1,0 +1,193 @@
+/*
+ * status.c - "bk-ledger status": shows whether the cluster is healthy.
+ *
+ * This file checks the metadata store and runs the other checks. After the
+ * first error of the store, the remaining checks are skipped.
+ */
+#include "bk-ledger/common/command.h"
+#include "bk-ledger/common/ledger.h"
+#include "bk-ledger/status/checks.h"
+
+#include "base/log.h"
+#include "tool/opt/common.h"
+
+#include <bsd/string.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sysexits.h>
+
+#define EXIT_PROBLEM 1
+/* Time limits for reading the settings of the named logs, and for retrying a
+ * request to the metadata store. */
+#define LOGS_TIMEOUT (2 * BK_SECOND)
+#define RETRY_TIMEOUT (3 * BK_SECOND)
+#define REASON_SIZE 1001
+
+/* Keep the latest diagnostic, which then appears in the report instead of on
+ * standard error. */
+static void
+keep_reason(void *arg, enum bk_severity severity, const char *line)
+{
+	if (severity == BK_LOG_ERROR)
+		(void)strlcpy(arg, line, REASON_SIZE);
+}
+
+static void
+report_store(struct health *h, enum bk_status status, const char *reason)
+{
+	bool is_zookeeper = bk_common.cluster != NULL &&
+	    strncmp(bk_common.cluster, "zk", 2) == 0;
+
+	health_summary(h, HEALTH_METADATA, "cannot be used");
+	health_problem(h, HEALTH_METADATA, "%s",
+	    reason[0] != '\0' ? reason : bk_status_text(status));
+	if (strstr(reason, "'bk-ledger cluster init'") != NULL)
+		health_fix_ledger(h, "cluster init", NULL,
+		    "if the URI is right");
+	else if (is_zookeeper &&
+	    (bk_response_lost(status) || status == BK_ETIMEOUT))
+		health_fix(h, "systemctl restart zookeeper",
+		    "on the ZooKeeper servers that fail");
+	else if (status == BK_ENOLEDGER || status == BK_ECONFIG)
+		health_fix_ledger(h, "config", NULL,
+		    "shows where the settings come from");
+	else
+		health_fix(h, "man bk-trouble",
+		    "has the remedy for this error");
+}
+
+/* Read what several checks need. */
+static enum bk_status
+read_cluster(struct survey *v)
+{
+	struct bk_session *s = v->session;
+	enum bk_status status = bookie_list_read_all(s, &v->bookies);
+
+	if (status == BK_OK)
+		status = ledger_list_all(s, &v->ledgers, &v->nledgers);
+	if (status != BK_OK)
+		return (status);
+	v->is_idle = s->demand;
+	for (size_t i = 0; i < v->bookies.n; i++)
+		if (v->bookies.item[i].registered &&
+		    !v->bookies.item[i].refused)
+			v->is_idle = false;
+	return (ensemble_need_read(s,
+	    v->nledgers > 0 ? v->ledgers[v->nledgers - 1] : -1,
+	    bk_clock_now() + LOGS_TIMEOUT, &v->need));
+}
+
+static enum bk_status
+check_cluster(struct survey *v)
+{
+	/* The collection check is last, because it alone writes to the metadata
+	 * store and so fails if the store is full or locked. */
+	static enum bk_status (*const steps[])(struct survey *) = {read_cluster,
+	    check_bookies, check_disk, check_replicas, check_repair, check_hubs,
+	    check_collection};
+	struct bk_session *s = v->session;
+	enum bk_status status = BK_OK;
+
+	s->tree.retry_timeout = RETRY_TIMEOUT;
+	for (size_t i = 0;
+	     status == BK_OK && i < sizeof(steps) / sizeof(*steps); i++)
+		status = steps[i](v);
+	if (status != BK_OK)
+		return (status);
+	health_summary(v->health, HEALTH_METADATA, "%s",
+	    s->demand ? "embedded store of the local cluster" :
+			bk_common.cluster);
+	if (v->need.corrupt[0] != '\0') {
+		health_problem(v->health, HEALTH_METADATA,
+		    "the metadata of %s is corrupt", v->need.corrupt);
+		health_fix_ledger(v->health, "load <ledgers.dump", NULL,
+		    "with your latest dump");
+	}
+	return (BK_OK);
+}
+
+static void
+check_all(struct health *h)
+{
+	const struct bk_session_config config = {.cluster = bk_common.cluster,
+	    .auth_file = bk_common.auth_file,
+	    .bookies = true};
+	struct survey v = {.health = h};
+	char reason[REASON_SIZE] = "";
+	enum bk_status status;
+
+	if (bk_common.verbose == 0)
+		bk_log_to(keep_reason, reason);
+	status = bk_session_open(&config, &v.session);
+	bk_log_to(NULL, NULL);
+	if (status == BK_ENONODE && bk_common.cluster == NULL) {
+		health_summary(h, HEALTH_METADATA,
+		    "no cluster is configured, and nothing is stored yet");
+		for (int i = HEALTH_BOOKIES; i < HEALTH_CHECKS; i++)
+			health_summary(h, (enum health_check)i, "not used");
+		return;
+	}
+	if (status != BK_OK)
+		report_store(h, status, reason);
+	else if ((status = check_cluster(&v)) != BK_OK)
+		report_store(h, status, "");
+	bk_session_close(v.session);
+	bookie_list_fini(&v.bookies);
+	free(v.ledgers);
+	free(v.queries);
+}
+
+/* Make the printed commands repeat the options that select the cluster. */
+static void
+repeat_options(struct health *h, const struct bk_program *program)
+{
+	static const char *const names[] = {"config", "cluster", "auth-file",
+	    "key-file", "peers-file"};
+
+	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++) {
+		const struct bk_opt *o = bk_opt_find(program, names[i]);
+
+		if (o->origin == BK_FROM_LINE)
+			health_option(h, o->name, *(const char **)o->value);
+	}
+}
+
+int
+command_status(int argc, char **argv)
+{
+	static const char *const examples[] = {"bk-ledger status",
+	    "bk-ledger status --all | grep ^problem",
+	    "bk-ledger status -J | jq -r '.problems[].fix'", NULL};
+	struct health_style style = {0};
+	struct bk_opt opts[] = {
+	    {0, "all", BK_OPT_FLAG, .value = &style.all,
+		.help = "print all problems, even if they exceed one screen"},
+	    {'J', "json", BK_OPT_FLAG, .value = &style.json,
+		.help = "print the report as one JSON object"},
+	    {0, "human", BK_OPT_FLAG, .value = &style.human,
+		.help = "print sizes with units, such as 71G"},
+	    ENSEMBLE_SETTINGS,
+	    BK_COMMON_OPTS,
+	    BK_OPT_END,
+	};
+	struct bk_program program = {.name = "bk-ledger",
+	    .command = "status",
+	    .usage = "[OPTION...]",
+	    .purpose = "show whether the cluster is healthy, and how to fix "
+		       "each problem",
+	    .examples = examples,
+	    .opts = opts};
+	struct health *h;
+	bool healthy;
+	int closed;
+
+	if (bk_opt_parse(&program, argc, argv) != argc)
+		bk_usage("status takes no operands");
+	h = health_new(&style);
+	repeat_options(h, &program);
+	check_all(h);
+	healthy = health_finish(h);
+	if ((closed = bk_close_stdout()) != EX_OK)
+		return (closed);
+	return (healthy ? EX_OK : EXIT_PROBLEM);
+}

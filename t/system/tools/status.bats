@@ -1,0 +1,217 @@
+#!/usr/bin/env bats
+# bk-ledger status finds each kind of problem, and the commands that it prints fix them.
+# stores: local zk
+# limit: 240 s
+
+# shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and common.bash
+load ../../lib/shell/common
+load ../../lib/shell/disks
+
+id_of() { echo "127.0.0.1:${port[$1]}"; }
+
+is_healthy() {
+	bk-ledger status "$@" >report
+}
+
+# healthy_cluster N [OPTION...]: starts N bookies and, with ZooKeeper, a repair service.
+healthy_cluster() {
+	new_cluster
+	start_bookies "$@"
+	[ "$store" != zk ] || start repair bk-ledger replicate --follow --grace 1h
+	wait_until 60 is_healthy
+}
+
+# has_problem CHECK PATTERN [OPTION...]: status exits 1, and a problem of this check
+# matches the regular expression. Sets $fix and $alternative to its commands.
+has_problem() {
+	local code=0
+	bk-ledger status -J "${@:3}" >json || code=$?
+	cat json
+	[ "$code" -eq 1 ] &&
+	    jq -e --arg c "$1" --arg p "$2" 'select(.healthy == false and
+		.[$c].state == "problem") | [.problems[] |
+		select(.check == $c and (.problem | test($p)))][0]' json >problem &&
+	    fix=$(jq -r .fix problem) && alternative=$(jq -r .alternative problem)
+}
+
+# run_fix NAME: runs $fix. The test's servers do not run under systemd, so this
+# function stands in for systemctl, and starts the server NAME.
+run_fix() {
+	case $fix in
+	'systemctl start bk-bookied') start_bookie "$1" ;;
+	'systemctl restart bk-bookied') stop "$1" KILL && start_bookie "$1" ;;
+	'systemctl start hub-relay') start_hub "$1" --shards 2 ;;
+	'systemctl restart hub-relay') stop "$1" KILL && start_hub "$1" --shards 2 ;;
+	*) fail "unexpected fix: $fix" ;;
+	esac
+}
+
+# bats test_tags=store:local
+@test "an unused and an idle local cluster are healthy, and stay as they are" {
+	is_healthy
+	[ ! -e "$XDG_STATE_HOME" ]
+	seq 10 | bk-add -q app
+	hub-sub -s reader -c 0 topic
+	is_healthy
+	[ "$(cut -f 1,2 report | xargs)" = \
+	    'metadata ok bookies ok disk ok replicas ok repair ok collection ok hubs ok' ]
+	local process
+	for process in $(hub-relay --list hubs | cut -f 3) $(bk-ledger bookies -o '%p\n'); do
+		kill "$process"
+		wait_until 60 has_ended "$process"
+	done
+	bk-ledger dump >before
+	is_healthy
+	[ "$(grep -c 'idle; .* on demand' report)" -eq 2 ]
+	bk-ledger dump | cmp - before
+	[ "$(bk-ledger bookies -o '%s\n' | sort -u)" = down ]
+	[ -z "$(hub-relay --list hubs)" ]
+}
+
+# bats test_tags=store:local
+@test "the printed commands restart a local bookie and fit a log to the cluster" {
+	seq 10 | bk-add -q app
+	local process
+	process=$(bk-ledger bookies -o '%p\n' b2)
+	kill -9 "$process"
+	wait_until 60 has_ended "$process"
+	has_problem bookies 'b2 is down'
+	sh -c "$fix"
+	is_healthy
+	bk-ledger set -E 5 -W 4 -A 2 app
+	has_problem bookies 'ensemble size of log app is 5'
+	[ "$fix" = 'bk-ledger set -E 3 -W 3 -A 2 app' ]
+	sh -c "$fix"
+	is_healthy
+	bk-add -m more app
+}
+
+@test "the printed commands undo a read-only flag, a suspension and a pause" {
+	healthy_cluster 3
+	bk-ledger bookie -q --read-only "$(id_of b1)"
+	bk-ledger replicate --off=1h
+	bk-ledger compact --pause 1h --bookie "$(id_of b2)"
+	run -1 bk-ledger status
+	[ "$(grep -c '^problem' <<<"$output")" -eq 3 ]
+	grep '^fix' <<<"$output" | cut -f 2- | sh -e
+	is_healthy
+}
+
+@test "the printed commands replace a lost bookie and restore its replicas" {
+	healthy_cluster 3
+	seq 100 | bk-add -E 3 -W 3 -A 3 app
+	stop b1
+	has_problem bookies "$(id_of b1) is down"
+	jq -e '.bookies.summary | endswith("writes fail")' json
+	run_fix b1
+	is_healthy
+
+	start_bookie b4
+	stop b1
+	has_problem replicas '1 ledger'
+	sh -c "$fix"
+	has_problem bookies 'is down'
+	jq -e '.replicas | .state == "ok" and .checked == 1' json
+	sh -c "$alternative"
+	is_healthy
+
+	start_bookie b5
+	bk-ledger bookie --retire "$(id_of b2)"
+	has_problem bookies 'retirement .* is unfinished'
+	sh -c "$fix"
+	is_healthy
+}
+
+# bats test_tags=store:local
+@test "the printed commands quote the cluster and the bookie's id" {
+	local uri=local:$dir/$'it\'s a $(touch pwned)\tstore'
+	start_bookie b1 --cluster "$uri" --id -x
+	start_bookie b2 --cluster "$uri"
+	bk-ledger bookie -q --cluster "$uri" --read-only -- -x
+	has_problem bookies 'made read-only' --cluster "$uri"
+	bash -c "$fix"
+	is_healthy --cluster "$uri"
+	[ "$(wc -l <report)" -eq 7 ]
+	[ ! -e pwned ]
+}
+
+# bats test_tags=store:local
+@test "the printed command frees a nearly full disk" {
+	new_cluster
+	one_copy
+	small_disk 64M
+	start_bookie b1 --memory 2M --journal-size 1M --gc-interval 1h
+	lines | head -n 20000 | bk-add app
+	stop b1
+	start_bookie b1 --memory 2M --journal-size 1M --gc-interval 1h
+	bk-ledger delete -y app
+	fallocate -l $(($(bk-ledger bookies -o %f) - 5 * 2 ** 20)) "$disk/fill"
+	has_problem disk 'has only [0-9]+ bytes of 67108864 bytes free'
+	# A bookie removes a ledger once two passes have found it missing.
+	sh -c "$fix && $fix"
+	is_healthy
+}
+
+# bats test_tags=store:local,slow
+@test "status ends although a bookie and a hub hang" {
+	healthy_cluster 3
+	seq 10 | bk-add -E 3 -W 3 -A 2 app
+	start_hub h1 --shards 2
+	is_healthy
+	suspend_process b1
+	has_problem bookies "$(id_of b1) does not respond"
+	run_fix b1
+	wait_until 60 is_healthy
+	suspend_process h1
+	has_problem hubs 'does not respond'
+	run_fix h1
+	wait_until 60 is_healthy
+	stop h1
+	wait_until 60 has_problem hubs 'no hub serves'
+	run_fix h1
+	is_healthy
+}
+
+# bats test_tags=store:zk
+@test "the printed commands set up a ZooKeeper cluster" {
+	export BK_CLUSTER=zk://$ZK/new
+	has_problem metadata 'does not exist'
+	sh -c "$fix"
+	for b in b1 b2 b3; do
+		has_problem bookies 'ensemble size of the default is 3'
+		run_fix $b
+	done
+	has_problem repair 'nothing restores'
+	start repair sh -c "exec $alternative"
+	wait_until 60 is_healthy
+}
+
+# bats test_tags=store:zk,slow
+@test "an unreachable metadata store is a problem" {
+	BK_CLUSTER=zk://127.0.0.1:$(free_port)/ledgers
+	export BK_CLUSTER
+	has_problem metadata 127.0.0.1
+	[ "$fix" = 'systemctl restart zookeeper' ]
+	jq -e '.bookies.state == "unknown"' json
+}
+
+# bats test_tags=store:local
+@test "the report on 100 bookies fits on one screen, with sizes in units" {
+	healthy_cluster 2
+	bk-ledger dump >backup
+	for i in {100..197}; do
+		awk -v id="bookie-$i.example.org:3181" -v OFS='\t' \
+		    '$1 == "cookie" { $2 = id; print; exit }' backup
+	done | bk-ledger load
+	bk-ledger replicate --off=1h
+	run -1 script -qec 'bk-ledger status' /dev/null
+	[ "$(tr -d '\r' <<<"$output" | fold -w 80 | wc -l)" -le 23 ]
+	[[ $output == *'2 of 100 up'*'bk-ledger replicate --on'*'more problem(s)'* ]]
+	[[ $output =~ [0-9][MGT]\ of\ [0-9.]+[MGT]\ free ]]
+	[ "$(bk-ledger status --all | grep -c ^problem)" -eq 99 ]
+	[ "$(bk-ledger status -J | jq '.problems | length')" -eq 99 ]
+
+	run -0 script -qec "bk-ledger bookies $(id_of b1)" /dev/null
+	[[ $output =~ writable\ +[0-9.]+[MGT]\  ]]
+	[[ $(bk-ledger bookies "$(id_of b1)") =~ writable$'\t'[0-9]+$ ]]
+}
