@@ -12,6 +12,7 @@
 #include "base/log.h"
 #include "bk-bookied/cluster/cookiefile.h"
 #include "bk-bookied/cluster/generation.h"
+#include "bk-bookied/cluster/history.h"
 #include "meta/bookie/renamed.h"
 #include "tool/connect/await.h"
 #include "tool/opt/config.h"
@@ -224,6 +225,9 @@ handle_mismatch(const struct check *k, const char *dir,
 	if (status == BK_OK)
 		status = generation_write(k->loop, k->tree,
 		    k->expected.bookie_id, generation);
+	if (status == BK_OK)
+		status = history_rename(k->loop, k->tree, c->bookie_id,
+		    k->expected.bookie_id);
 	return (status == BK_OK ? write_file(dir, &k->expected) : status);
 }
 

@@ -33,6 +33,7 @@ struct ids {
 
 struct gc {
 	struct gc_config config;
+	struct history *history;
 	struct bk_timer *timer;
 	struct ids local;
 	/* Local ledgers that are not in the metadata store's list of
@@ -430,6 +431,8 @@ gc_stop(struct gc *g)
 {
 	g->is_stopping = true;
 	bk_timer_stop(g->timer);
+	if (g->history != NULL)
+		history_stop(g->history);
 }
 
 void
@@ -437,10 +440,50 @@ gc_free(struct gc *g)
 {
 	if (g == NULL)
 		return;
+	history_free(g->history);
 	bk_timer_free(g->timer);
 	ids_fini(&g->local);
 	ids_fini(&g->missing);
 	ids_fini(&g->absent);
 	ids_fini(&g->before);
 	free(g);
+}
+
+static void
+on_suspected(void *arg)
+{
+	(void)arg;
+}
+
+struct gc *
+gc_open(struct bk_loop *loop, const struct history_config *config)
+{
+	struct gc *g = gc_new(loop,
+	    &(struct gc_config){config->tree, config->store,
+		config->instance_id, 600 * BK_SECOND});
+
+	if (g != NULL &&
+	    (g->history = history_new(loop, config, on_suspected, g)) != NULL)
+		return (g);
+	gc_free(g);
+	return (NULL);
+}
+
+void
+gc_set_schedule(struct gc *g, int64_t interval, bool may_hurry)
+{
+	(void)may_hurry;
+	gc_set_interval(g, interval);
+}
+
+void
+gc_start(struct gc *g, bk_done_cb *cb, void *arg)
+{
+	history_check(g->history, cb, arg);
+}
+
+struct history *
+gc_history(struct gc *g)
+{
+	return (g->history);
 }

@@ -5,7 +5,7 @@
 #ifndef BOOKIE_GC_H
 #define BOOKIE_GC_H
 
-#include "meta/ledger/ledger_tree.h"
+#include "bk-bookied/cluster/history.h"
 
 #include <stdint.h>
 
@@ -29,6 +29,12 @@ void gc_stop(struct gc *g);
  * outstanding. g may be NULL. */
 void gc_free(struct gc *g);
 void gc_set_interval(struct gc *g, int64_t interval);
+
+/* Create and start a collector that also keeps the bookie's history. */
+struct gc *gc_open(struct bk_loop *loop, const struct history_config *config);
+void gc_set_schedule(struct gc *g, int64_t interval, bool may_hurry);
+void gc_start(struct gc *g, bk_done_cb *cb, void *arg);
+struct history *gc_history(struct gc *g);
 
 /* The result of a garbage collection pass. */
 struct gc_found {

@@ -180,6 +180,14 @@ on_advanced(void *arg, uint64_t generation)
 		    generation);
 }
 
+static void
+on_ledger_added(void *arg, int64_t ledger_id)
+{
+	struct bookie *b = arg;
+
+	history_ledger_added(gc_history(b->gc), ledger_id);
+}
+
 const struct store_events bookie_store_events = {
     .synced = on_synced,
     .capacity = on_capacity,
@@ -188,6 +196,7 @@ const struct store_events bookie_store_events = {
     .ledger_changed = on_ledger_changed,
     .entered_limbo = on_entered_limbo,
     .advanced = on_advanced,
+    .ledger_added = on_ledger_added,
 };
 
 void
@@ -292,7 +301,8 @@ apply_options(struct bookie *b, const struct options *fresh)
 		    "set by the reloaded configuration");
 	*b->options = *fresh;
 	if (b->gc != NULL)
-		gc_set_interval(b->gc, bookie_gc_interval(fresh));
+		gc_set_schedule(b->gc, bookie_gc_interval(fresh),
+		    fresh->gc_interval < 0);
 	store_compact_rate(b->store, (uint64_t)fresh->compact_rate);
 	store_scrub_every(b->store, fresh->scrub_every);
 	bk_log(BK_LOG_INFO, "configuration reloaded");

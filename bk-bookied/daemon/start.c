@@ -137,15 +137,17 @@ open_web(struct bookie *b)
 	return (EX_OSERR);
 }
 
-/* Check the ledger id counter again, because the metadata may have been
- * restored from a backup while the connection was down. */
+/* Check the history and the id counter again, because the metadata may have
+ * been restored from a backup while the connection was down. */
 static void
 on_reconnected(void *arg)
 {
 	struct bookie *b = arg;
 
-	if (b->store != NULL && !b->is_stopping)
-		id_check(session_tree(b->session), b->store, NULL, NULL);
+	if (b->gc == NULL || b->is_stopping)
+		return;
+	history_reconnected(gc_history(b->gc));
+	id_check(session_tree(b->session), b->store, NULL, NULL);
 }
 
 static int
@@ -297,6 +299,33 @@ open_store(struct bookie *b)
 	return (0);
 }
 
+/* Start garbage collection. Its first check must precede check_ids(), because
+ * advancing the id counter would hide a restore. */
+static int
+start_collection(struct bookie *b)
+{
+	/* This is static because the callback can still write to it after a
+	 * signal has ended the wait. */
+	static struct bk_await checked;
+	struct history_config config = {
+	    .tree = session_tree(b->session),
+	    .store = b->store,
+	    .bookie_id = b->identity.id,
+	    .instance_id = session_instance(b->session),
+	    .dir = b->paths.data_current[0],
+	};
+
+	if ((b->gc = gc_open(b->loop, &config)) == NULL) {
+		bk_log(BK_LOG_ERROR, "out of memory");
+		return (EX_OSERR);
+	}
+	gc_set_schedule(b->gc, bookie_gc_interval(b->options),
+	    b->options->gc_interval < 0);
+	gc_start(b->gc, bk_await_done, &checked);
+	(void)bk_await(&checked, b->loop);
+	return (0);
+}
+
 static int
 start_server(struct bookie *b)
 {
@@ -389,24 +418,16 @@ register_bookie(struct bookie *b)
 }
 
 static int
-start_background_work(struct bookie *b)
+start_limbo_repair(struct bookie *b)
 {
-	const struct options *o = b->options;
-	struct gc_config gc = {
-	    .tree = session_tree(b->session),
-	    .store = b->store,
-	    .instance_id = session_instance(b->session),
-	    .interval = bookie_gc_interval(o),
-	};
 	struct limbo_repair_config limbo_repair = {
 	    .tree = session_tree(b->session),
 	    .store = b->store,
 	    .bookie_id = b->identity.id,
 	};
 
-	b->gc = gc_new(b->loop, &gc);
 	b->limbo_repair = limbo_repair_new(b->loop, &limbo_repair);
-	if (b->gc != NULL && b->limbo_repair != NULL)
+	if (b->limbo_repair != NULL)
 		return (0);
 	bk_log(BK_LOG_ERROR, "out of memory");
 	return (EX_OSERR);
@@ -460,8 +481,8 @@ bookie_start(struct bookie *b)
 {
 	static int (*const steps[])(struct bookie * b) = {create_loop,
 	    bind_sockets, open_web, join_cluster, find_identity, check_cookies,
-	    read_generation, open_store, write_generation, start_server,
-	    check_ids, start_background_work, start_admin_commands,
+	    read_generation, open_store, write_generation, start_collection,
+	    start_server, check_ids, start_limbo_repair, start_admin_commands,
 	    register_bookie, start_idle_timer, report_ready};
 	size_t i;
 	int status = 0;

@@ -129,8 +129,11 @@ ignore_change(void *arg, int64_t ledger_id, bool fenced, bool deleted)
 static int
 open_and_close(const struct options *o, const struct paths *p)
 {
-	static const struct store_events events = {ignore_synced,
-	    ignore_capacity, ignore_mode, on_failed, ignore_change, NULL, NULL};
+	static const struct store_events events = {.synced = ignore_synced,
+	    .capacity = ignore_capacity,
+	    .mode = ignore_mode,
+	    .failed = on_failed,
+	    .ledger_changed = ignore_change};
 	struct store_config config = {
 	    .journal_dirs = (const char *const *)p->journal_current,
 	    .njournal_dirs = p->njournal,

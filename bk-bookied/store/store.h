@@ -71,6 +71,8 @@ struct store_events {
 	 * also called from store_open() and store_close(). If this callback is
 	 * NULL, the generation is never incremented. */
 	void (*advanced)(void *arg, uint64_t generation);
+	/* A request has created a ledger on this bookie. May be NULL. */
+	void (*ledger_added)(void *arg, int64_t ledger_id);
 };
 
 struct store_replay { /* Summary of the journal replay. */
@@ -190,6 +192,8 @@ void store_list(struct store *s, int64_t ledger_id, store_list_cb *cb,
 int store_ledgers(struct store *s, int64_t **ids, size_t *n);
 /* Like store_ledgers(), but include removed ledgers that have a tombstone. */
 int store_used_ids(struct store *s, int64_t **ids, size_t *n);
+/* Return the bytes that a ledger's entries occupy. This may block on the disk. */
+uint64_t store_ledger_bytes(struct store *s, int64_t ledger_id);
 /* Remove a ledger whose metadata was deleted. A fenced ledger stays fenced for
  * 7 days, so that its old writer cannot resume. Each request that the fence
  * refuses restarts that period. */

@@ -147,6 +147,8 @@ adopt_key(struct store *s, int64_t ledger_id, struct bk_bytes key,
 	l->changed = (uint32_t)position;
 	store_save_state(s, l);
 	*found = l;
+	if (s->events.ledger_added != NULL)
+		s->events.ledger_added(s->arg, ledger_id);
 	return (BK_OK);
 }
 

@@ -24,6 +24,19 @@ static struct {
 	bool dry_run, yes, force;
 } opt;
 
+static enum bk_status
+remove_ledger(struct bk_session *s, int64_t id, bool is_forced)
+{
+	struct bk_await w = {0};
+
+	if (is_forced) {
+		bk_ledger_mark_forced(&s->tree, id, bk_await_done, &w);
+		if (bk_await(&w, s->loop) != BK_OK)
+			return (w.status);
+	}
+	return (ledger_remove(s, id));
+}
+
 static int
 delete_ledger(struct bk_session *s, int64_t id)
 {
@@ -39,7 +52,9 @@ delete_ledger(struct bk_session *s, int64_t id)
 		    (long long)id, owner);
 		return (EX_NOPERM);
 	}
-	if (!opt.dry_run && (status = ledger_remove(s, id)) != BK_OK)
+	if (!opt.dry_run &&
+	    (status = remove_ledger(s, id, owner != NULL || status != BK_OK)) !=
+		BK_OK)
 		return (bk_session_fail(status, "ledger %lld", (long long)id));
 	(void)printf("%lld\n", (long long)id);
 	return (EX_OK);

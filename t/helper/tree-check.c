@@ -10,6 +10,7 @@
  * 	keys ID         print the number of custom keys of a ledger
  * 	list            print all ledger ids
  * 	corrupt SUFFIX  overwrite the node ROOT + SUFFIX with garbage
+ * 	remove SUFFIX   delete the node ROOT + SUFFIX and all nodes below it
  * 	get SUFFIX      print the data of the node ROOT + SUFFIX
  * 	register ID     register a bookie until the process is killed
  * 	follow N        print the bookies as ID:w, ID:r or ID:wr,
@@ -18,6 +19,7 @@
 #include "loop/core/loop.h"
 #include "meta/bookie/registry.h"
 #include "meta/chain/chain.h"
+#include "meta/ledger/tree_call.h"
 #include "t/lib/tap.h"
 
 #include <bsd/string.h>
@@ -580,6 +582,38 @@ command_follow(const char *argument, int64_t number)
 	follow((int)number);
 }
 
+/* Append the name of the first child, if there is one, to the path `arg`. */
+static void
+on_first_child(void *arg, enum bk_status s, const struct bk_meta_reply *reply)
+{
+	if (s == BK_OK && reply->nchildren > 0) {
+		(void)strlcat(arg, "/", BK_PATH_MAX + 1);
+		(void)strlcat(arg, reply->children[0], BK_PATH_MAX + 1);
+	}
+	on_done(NULL, s);
+}
+
+static void
+command_remove(const char *argument, int64_t number)
+{
+	char path[BK_PATH_MAX + 1];
+	size_t top, len;
+
+	(void)number;
+	(void)strlcpy(path, tree.root, sizeof(path));
+	top = strlcat(path, argument, sizeof(path));
+	while ((len = strlen(path)) >= top) {
+		bk_meta_children(tree.meta, path, BK_NO_WATCH, on_first_child,
+		    path);
+		must(path);
+		if (strlen(path) > len)
+			continue;
+		bk_tree_delete(&tree, path, BK_ANY_VERSION, on_done, NULL);
+		must(path);
+		*strrchr(path, '/') = '\0';
+	}
+}
+
 static const struct {
 	const char *name;
 	void (*run)(const char *argument, int64_t number);
@@ -592,6 +626,7 @@ static const struct {
     {"keys", command_keys},
     {"list", command_list},
     {"corrupt", command_corrupt},
+    {"remove", command_remove},
     {"get", command_get},
     {"register", command_register},
     {"follow", command_follow},

@@ -146,8 +146,11 @@ on_moved(void *arg, int64_t ledger_id, bool fenced, bool deleted)
 static void
 open_store(struct opened *o, const struct bookie_dirs *dirs)
 {
-	static const struct store_events events = {on_synced, on_capacity,
-	    on_mode, on_failed, on_moved, NULL, NULL};
+	static const struct store_events events = {.synced = on_synced,
+	    .capacity = on_capacity,
+	    .mode = on_mode,
+	    .failed = on_failed,
+	    .ledger_changed = on_moved};
 	struct store_config config = {
 	    .journal_dirs = &dirs->journal,
 	    .njournal_dirs = 1,

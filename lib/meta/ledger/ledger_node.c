@@ -7,6 +7,7 @@
  */
 #include "meta/ledger/tree_call.h"
 
+#include <inttypes.h>
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
@@ -274,4 +275,35 @@ bk_ledger_remove(const struct bk_tree *tree, int64_t ledger_id, bk_done_cb *cb,
 		return;
 	(void)bk_ledger_path(tree, ledger_id, op->path);
 	bk_tree_delete(tree, op->path, BK_ANY_VERSION, on_removed, op);
+}
+
+#define FORCED_PATH "-bk/forced/%" PRId64
+
+void
+bk_ledger_mark_forced(const struct bk_tree *tree, int64_t ledger_id,
+    bk_done_cb *cb, void *arg)
+{
+	char path[BK_PATH_MAX + 1];
+
+	bk_tree_path(tree, path, FORCED_PATH, ledger_id);
+	bk_tree_ensure(tree, path, (struct bk_bytes){NULL, 0}, cb, arg);
+}
+
+static void
+on_forced(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	(void)reply;
+	bk_tree_call_finish(arg, status);
+}
+
+void
+bk_ledger_was_forced(const struct bk_tree *tree, int64_t ledger_id,
+    bk_done_cb *cb, void *arg)
+{
+	struct bk_tree_call *op = bk_tree_call_new(sizeof(*op), tree, cb, arg);
+	char path[BK_PATH_MAX + 1];
+
+	bk_tree_path(tree, path, FORCED_PATH, ledger_id);
+	if (op != NULL)
+		bk_meta_exists(tree->meta, path, BK_NO_WATCH, on_forced, op);
 }

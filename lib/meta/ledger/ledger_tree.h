@@ -142,6 +142,14 @@ void bk_ledger_update(const struct bk_tree *tree, int64_t ledger_id,
 void bk_ledger_remove(const struct bk_tree *tree, int64_t ledger_id,
     bk_done_cb *cb, void *arg);
 
+/* Record that a ledger is about to be deleted although a named log or a hub
+ * still uses it. Without this record, bookies keep the ledger's entries.
+ * bk_ledger_was_forced() reports BK_OK if the record exists, or BK_ENONODE. */
+void bk_ledger_mark_forced(const struct bk_tree *tree, int64_t ledger_id,
+    bk_done_cb *cb, void *arg);
+void bk_ledger_was_forced(const struct bk_tree *tree, int64_t ledger_id,
+    bk_done_cb *cb, void *arg);
+
 /*
  * Call each(arg, id) in ascending order for every ledger that exists when the
  * walk starts. If each() returns false, the walk ends with BK_ECANCELED. A

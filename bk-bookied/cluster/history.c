@@ -1,0 +1,517 @@
+/*
+ * history.c - reads, checks and updates the bookie's history node.
+ *
+ * Each update has a higher sequence number, which is copied to a local file
+ * once the metadata store has confirmed the update. Only this bookie writes the
+ * node, so no other activity can make a restored store look current.
+ *
+ * A crash or a lost connection can leave the newest ledgers without an update.
+ * The node therefore also has the highest local ledger id, and after such an
+ * interruption, the ledgers with higher ids become suspect. For the same
+ * reason, the local file needs no sync.
+ */
+#include "bk-bookied/cluster/history.h"
+
+#include "base/log.h"
+#include "bk-bookied/store/store.h"
+#include "meta/ledger/tree_call.h"
+#include "tool/connect/await.h"
+#include "tool/opt/opt.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+#include <unistd.h>
+
+#define FILE_NAME "HISTORY"
+#define NODE_PATH "-bk/history/%s"
+#define RETRY_AFTER (2 * BK_SECOND)
+/* Beyond this many ranges of suspect ids, the last range is widened. */
+#define RANGES_MAX 64
+/* Space for one decimal number and its separator. */
+#define NUMBER_SIZE 22
+#define TEXT_SIZE ((3 + 2 * RANGES_MAX) * NUMBER_SIZE)
+
+struct suspects {
+	struct {
+		int64_t low, high;
+	} ranges[RANGES_MAX];
+	size_t n;
+};
+
+/* The content of a history node. */
+struct node {
+	int64_t sequence; /* 0 if the node does not exist. */
+	/* The creation time of the node INSTANCEID. It reveals a cluster that
+	 * was deleted and loaded from a dump while the history node stayed. */
+	int64_t created_ms;
+	int64_t highest; /* The highest local ledger id, or -1. */
+	struct suspects suspects;
+};
+
+struct history {
+	struct history_config config;
+	void (*suspected)(void *arg);
+	void *arg;
+	struct bk_timer *retry;
+	char path[BK_PATH_MAX + 1];
+	/* The node for the next update, with the last sequence number used. */
+	struct node next;
+	/* The lowest sequence number that the stored node can have without a
+	 * restore. */
+	int64_t expected;
+	int64_t covered; /* The highest ledger id that the store has known. */
+	int64_t sent;    /* The highest ledger id in the pending update. */
+	int32_t version; /* Version of the stored node; -1 if it is missing. */
+	int64_t created_ms;    /* The creation time that this check has read. */
+	enum bk_status status; /* The first error of this check. */
+	bk_done_cb *cb;        /* The callback of history_check(), or NULL. */
+	void *cb_arg;
+	bool is_requested; /* history_check() needs a read to be started. */
+	bool was_read;     /* Some check has succeeded. */
+	/* The connection has not been interrupted since the last check. */
+	bool is_continuous;
+	bool is_dirty; /* `next` needs to be written. */
+	bool is_busy;
+	bool is_stopped;
+};
+
+static void advance(struct history *h);
+
+static void
+suspects_add(struct suspects *s, int64_t low, int64_t high)
+{
+	if (s->n == RANGES_MAX) {
+		s->n--;
+		low = MIN(low, s->ranges[s->n].low);
+		high = MAX(high, s->ranges[s->n].high);
+	}
+	s->ranges[s->n].low = low;
+	s->ranges[s->n++].high = high;
+}
+
+/* Functions that encode and decode the node and the local file. */
+
+static void
+node_encode(const struct node *n, char text[TEXT_SIZE])
+{
+	char *end = text + TEXT_SIZE;
+
+	text += snprintf(text, TEXT_SIZE, "%" PRId64 " %" PRId64 " %" PRId64,
+	    n->sequence, n->created_ms, n->highest);
+	for (size_t i = 0; i < n->suspects.n; i++)
+		text += snprintf(text, (size_t)(end - text),
+		    " %" PRId64 " %" PRId64, n->suspects.ranges[i].low,
+		    n->suspects.ranges[i].high);
+}
+
+/* Consume one number and its separator. Return false if there is none. */
+static bool
+take_number(char **text, int64_t *value)
+{
+	const char *word = strsep(text, " \n");
+
+	return (word != NULL && bk_parse_int(word, -1, INT64_MAX, value) == 0);
+}
+
+static bool
+node_decode(struct bk_bytes data, struct node *n)
+{
+	char copy[TEXT_SIZE], *text = copy;
+	int64_t low, high;
+
+	if (data.len == 0 || data.len >= sizeof(copy))
+		return (false);
+	*(char *)mempcpy(copy, data.data, data.len) = '\0';
+	if (!take_number(&text, &n->sequence) ||
+	    !take_number(&text, &n->created_ms) ||
+	    !take_number(&text, &n->highest))
+		return (false);
+	while (text != NULL) {
+		if (!take_number(&text, &low) || !take_number(&text, &high))
+			return (false);
+		suspects_add(&n->suspects, low, high);
+	}
+	return (n->sequence > 0 && n->sequence < INT64_MAX / 2);
+}
+
+static int
+file_open(const struct history *h, int flags)
+{
+	char path[PATH_MAX];
+	int n = snprintf(path, sizeof(path), "%s/" FILE_NAME, h->config.dir);
+
+	if (n < 0 || (size_t)n >= sizeof(path))
+		return (-1);
+	return (open(path, flags | O_CLOEXEC, 0600));
+}
+
+/* Return the sequence number in the local file, or 0 if it has none. */
+static int64_t
+file_read(const struct history *h)
+{
+	char copy[NUMBER_SIZE] = "", *text = copy;
+	int fd = file_open(h, O_RDONLY);
+	int64_t sequence;
+
+	if (fd == -1)
+		return (0);
+	if (pread(fd, copy, sizeof(copy) - 1, 0) == -1 ||
+	    !take_number(&text, &sequence) || sequence < 0 ||
+	    sequence >= INT64_MAX / 2)
+		sequence = 0;
+	(void)close(fd);
+	return (sequence);
+}
+
+/* Overwrite the local file in place, which needs no disk space. A failure is
+ * ignored, because the highest id in the node still reveals a restore. */
+static void
+file_write(const struct history *h)
+{
+	char text[NUMBER_SIZE];
+	int fd = file_open(h, O_WRONLY | O_CREAT);
+
+	(void)snprintf(text, sizeof(text), "%019" PRId64 "\n", h->expected);
+	if (fd == -1)
+		return;
+	if (pwrite(fd, text, strlen(text), 0) == -1)
+		bk_log(BK_LOG_DEBUG, "%s/" FILE_NAME ": %s", h->config.dir,
+		    strerror(errno));
+	(void)close(fd);
+}
+
+/* Functions that update the node. */
+
+static void
+on_written(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	struct history *h = arg;
+
+	(void)reply;
+	h->is_busy = false;
+	if (status == BK_ECANCELED)
+		return;
+	if (status == BK_OK) {
+		h->version++;
+		h->expected = h->next.sequence;
+		h->covered = h->sent;
+		file_write(h);
+		advance(h);
+		return;
+	}
+	h->is_dirty = true;
+	if (bk_response_lost(status) || status == BK_EVERSION ||
+	    status == BK_ENONODE || status == BK_EEXIST)
+		h->is_continuous = false;
+	bk_timer_set(h->retry, h->is_requested ? 0 : RETRY_AFTER);
+}
+
+static void
+write_node(struct history *h)
+{
+	struct bk_meta *meta = h->config.tree->meta;
+	char text[TEXT_SIZE];
+
+	h->is_busy = true;
+	h->is_dirty = false;
+	h->next.sequence++;
+	h->sent = h->next.highest;
+	node_encode(&h->next, text);
+	if (h->version == -1)
+		bk_meta_create_path(meta, h->path, bk_text_bytes(text),
+		    BK_NODE_PERSISTENT, BK_ACL_CONF, on_written, h);
+	else
+		bk_meta_set(meta, h->path, bk_text_bytes(text), h->version,
+		    on_written, h);
+}
+
+/* Functions that check the node. */
+
+/* Set h->next.highest to the highest id of the local ledgers. */
+static enum bk_status
+find_highest(struct history *h)
+{
+	int64_t *ids;
+	size_t n;
+
+	if (h->is_stopped)
+		return (BK_ECANCELED);
+	if (store_ledgers(h->config.store, &ids, &n) == -1)
+		return (BK_ENOMEM);
+	h->next.highest = n > 0 ? ids[n - 1] : -1;
+	free(ids);
+	return (BK_OK);
+}
+
+/* Make the local ledgers with ids above h->covered suspect. */
+static enum bk_status
+suspect_uncovered(struct history *h)
+{
+	enum bk_status status = find_highest(h);
+
+	if (status == BK_OK && h->next.highest > h->covered) {
+		suspects_add(&h->next.suspects, h->covered + 1,
+		    h->next.highest);
+		h->is_dirty = true;
+		h->suspected(h->arg);
+	}
+	return (status);
+}
+
+static void
+check_end(struct history *h, enum bk_status status)
+{
+	bk_done_cb *cb = h->is_requested ? NULL : h->cb;
+
+	if (status == BK_OK && !h->is_continuous)
+		status = suspect_uncovered(h);
+	h->is_busy = false;
+	h->is_continuous = status == BK_OK;
+	if (cb != NULL)
+		h->cb = NULL;
+	if (status == BK_OK)
+		advance(h);
+	else if (status != BK_ECANCELED)
+		bk_timer_set(h->retry, h->is_requested ? 0 : RETRY_AFTER);
+	if (cb != NULL)
+		cb(h->cb_arg, status);
+}
+
+/* A bookie without a history trusts the ids that the store has issued. It trusts
+ * none if the id counter has jumped to a later block of 2^32 ids, because that
+ * is the sign of a restore. */
+static void
+on_counter(void *arg, enum bk_status status, int64_t counter)
+{
+	struct history *h = arg;
+
+	if (status == BK_OK && (status = find_highest(h)) == BK_OK) {
+		h->covered = counter >> 32 > MAX(h->next.highest, 0) >> 32 ?
+		    -1 :
+		    counter - 1;
+		h->was_read = true;
+	}
+	check_end(h, status);
+}
+
+static void
+on_node(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	struct history *h = arg;
+	bool exists = status == BK_OK, is_first = !h->was_read, is_restored;
+	struct node stored = {0};
+
+	if (h->status != BK_OK || (!exists && status != BK_ENONODE)) {
+		check_end(h, h->status != BK_OK ? h->status : status);
+		return;
+	}
+	if (!exists || !node_decode(reply->data, &stored)) {
+		stored = (struct node){0};
+		is_restored = h->expected > 0 || (exists && is_first);
+	} else
+		is_restored = stored.sequence < h->expected ||
+		    (is_first ? stored.created_ms : h->next.created_ms) !=
+			h->created_ms;
+	h->version = exists ? reply->stat.version : -1;
+	h->is_dirty = h->is_dirty || is_restored || !exists;
+	h->next.created_ms = h->created_ms;
+	h->next.sequence = MAX(h->next.sequence, stored.sequence);
+	h->expected = stored.sequence;
+	if (is_restored) {
+		h->covered = -1;
+		h->is_continuous = false;
+	} else if (is_first && !exists) {
+		bk_id_counter_read(h->config.tree, on_counter, h);
+		return;
+	} else if (is_first) {
+		h->covered = stored.highest;
+		h->next.suspects = stored.suspects;
+		if (stored.suspects.n > 0)
+			h->suspected(h->arg);
+	}
+	h->was_read = true;
+	check_end(h, BK_OK);
+}
+
+static void
+on_instance(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	struct history *h = arg;
+	const char *ours = h->config.instance_id;
+
+	h->created_ms = status == BK_OK ? reply->stat.created_ms : 0;
+	if (status == BK_ENONODE)
+		status = ours == NULL ? BK_OK : BK_ECONFIG;
+	else if (status == BK_OK &&
+	    (ours == NULL || !bk_bytes_equal(reply->data, bk_text_bytes(ours))))
+		status = BK_ECONFIG;
+	if (h->status == BK_OK)
+		h->status = status;
+}
+
+static void
+on_synced(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	struct history *h = arg;
+
+	(void)reply;
+	h->status = status;
+}
+
+/* The metadata store responds to the three requests in order. */
+static void
+read_node(struct history *h)
+{
+	const struct bk_tree *tree = h->config.tree;
+	char path[BK_PATH_MAX + 1];
+
+	h->is_busy = true;
+	h->is_requested = false;
+	bk_tree_path(tree, path, "/INSTANCEID");
+	bk_meta_sync(tree->meta, tree->root, on_synced, h);
+	bk_meta_get(tree->meta, path, BK_NO_WATCH, on_instance, h);
+	bk_meta_get(tree->meta, h->path, BK_NO_WATCH, on_node, h);
+}
+
+/* Start the next read or write of the node, if one is needed. */
+static void
+advance(struct history *h)
+{
+	if (h->is_busy)
+		return;
+	if (!h->is_stopped && (h->is_requested || !h->is_continuous))
+		read_node(h);
+	else if (h->is_continuous && h->is_dirty)
+		write_node(h);
+}
+
+static void
+on_retry(void *arg)
+{
+	advance(arg);
+}
+
+/* The public interface. */
+
+struct history *
+history_new(struct bk_loop *loop, const struct history_config *config,
+    void (*suspected)(void *arg), void *arg)
+{
+	struct history *h = calloc(1, sizeof(*h));
+
+	if (h == NULL || (h->retry = bk_timer_new(loop, on_retry, h)) == NULL) {
+		free(h);
+		return (NULL);
+	}
+	h->config = *config;
+	h->suspected = suspected;
+	h->arg = arg;
+	h->next.sequence = h->expected = file_read(h);
+	bk_tree_path(config->tree, h->path, NODE_PATH, config->bookie_id);
+	return (h);
+}
+
+void
+history_stop(struct history *h)
+{
+	h->is_stopped = true;
+}
+
+void
+history_free(struct history *h)
+{
+	if (h == NULL)
+		return;
+	bk_timer_free(h->retry);
+	free(h);
+}
+
+void
+history_check(struct history *h, bk_done_cb *cb, void *arg)
+{
+	h->cb = cb;
+	h->cb_arg = arg;
+	h->is_requested = true;
+	advance(h);
+}
+
+void
+history_ledger_added(struct history *h, int64_t ledger_id)
+{
+	h->next.highest = MAX(h->next.highest, ledger_id);
+	h->is_dirty = true;
+	advance(h);
+}
+
+void
+history_reconnected(struct history *h)
+{
+	h->is_continuous = false;
+	advance(h);
+}
+
+bool
+history_is_suspect(const struct history *h, int64_t ledger_id)
+{
+	const struct suspects *s = &h->next.suspects;
+
+	for (size_t i = 0; i < s->n; i++)
+		if (s->ranges[i].low <= ledger_id &&
+		    ledger_id <= s->ranges[i].high)
+			return (true);
+	return (false);
+}
+
+void
+history_narrow(struct history *h, const int64_t *local, size_t nlocal,
+    const int64_t *kept, size_t nkept)
+{
+	struct suspects *old = &h->next.suspects, s = {0};
+
+	for (size_t i = 0, k = 0; i < nlocal && k < nkept; i++) {
+		if (local[i] != kept[k])
+			continue;
+		if (k > 0 && local[i - 1] == kept[k - 1])
+			s.ranges[s.n - 1].high = kept[k];
+		else
+			suspects_add(&s, kept[k], kept[k]);
+		k++;
+	}
+	if (s.n == old->n &&
+	    memcmp(s.ranges, old->ranges, s.n * sizeof(s.ranges[0])) == 0)
+		return;
+	*old = s;
+	h->is_dirty = true;
+	advance(h);
+}
+
+enum bk_status
+history_rename(struct bk_loop *loop, const struct bk_tree *tree,
+    const char *old_id, const char *new_id)
+{
+	/* This variable is static because the metadata store can still respond
+	 * after a signal has ended the wait. */
+	static struct bk_await w;
+	char path[BK_PATH_MAX + 1];
+	enum bk_status status;
+
+	bk_tree_path(tree, path, NODE_PATH, old_id);
+	bk_meta_get(tree->meta, path, BK_NO_WATCH, bk_await_copy_reply, &w);
+	if ((status = bk_await(&w, loop)) != BK_OK)
+		return (status == BK_ENONODE ? BK_OK : status);
+	bk_tree_path(tree, path, NODE_PATH, new_id);
+	bk_tree_delete(tree, path, BK_ANY_VERSION, bk_await_done, &w);
+	if ((status = bk_await(&w, loop)) == BK_OK) {
+		bk_tree_ensure(tree, path, bk_await_data(&w), bk_await_done,
+		    &w);
+		status = bk_await(&w, loop);
+	}
+	bk_await_fini(&w);
+	return (status);
+}

@@ -1,0 +1,56 @@
+/*
+ * history.h - detects that the metadata store was replaced or has gone back in
+ * time, and remembers which ledgers it may have lost that way.
+ *
+ * A ledger's metadata is created before its first entry arrives. After each new
+ * ledger, the bookie updates its history node in the metadata store. A store
+ * that has the latest update therefore knew all local ledgers, and a ledger
+ * that it lacks was deleted. In any other store, the local ledgers become
+ * suspect: their absence proves nothing. See bk-disk(5) for the formats.
+ */
+#ifndef BOOKIE_HISTORY_H
+#define BOOKIE_HISTORY_H
+
+#include "meta/ledger/ledger_tree.h"
+
+struct history;
+struct store;
+
+struct history_config {
+	const struct bk_tree *tree;
+	struct store *store;
+	const char *bookie_id;
+	const char *instance_id; /* The cluster's instance id, or NULL. */
+	const char *dir;         /* The directory of the file HISTORY. */
+};
+
+/* `suspected` is called whenever ledgers have become suspect. The objects that
+ * config points to must outlive the result. Return NULL if memory runs out. */
+struct history *history_new(struct bk_loop *loop,
+    const struct history_config *config, void (*suspected)(void *arg),
+    void *arg);
+/* Stop using the ledger storage. A pending update is still sent. */
+void history_stop(struct history *h);
+/* Call this only after the metadata store is closed. h may be NULL. */
+void history_free(struct history *h);
+
+/* Compare the metadata store with the bookie's history. cb gets BK_ECONFIG if
+ * the store is empty or belongs to another cluster. Only one check may be
+ * outstanding. The check succeeds even if the store is full. */
+void history_check(struct history *h, bk_done_cb *cb, void *arg);
+/* Report a new local ledger, or a new connection to the metadata store. */
+void history_ledger_added(struct history *h, int64_t ledger_id);
+void history_reconnected(struct history *h);
+
+bool history_is_suspect(const struct history *h, int64_t ledger_id);
+/* Clear all suspects except `kept`, which is a subset of the local ledgers
+ * `local`. Both arrays are in ascending order. */
+void history_narrow(struct history *h, const int64_t *local, size_t nlocal,
+    const int64_t *kept, size_t nkept);
+
+/* Copy the history node of a renamed bookie to its new id. Run the event loop
+ * until that is done. */
+enum bk_status history_rename(struct bk_loop *loop, const struct bk_tree *tree,
+    const char *old_id, const char *new_id);
+
+#endif
