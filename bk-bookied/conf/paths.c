@@ -5,13 +5,18 @@
 #include "tool/connect/local.h"
 #include "tool/opt/common.h"
 
+#include <bsd/string.h>
 #include <errno.h>
+#include <libgen.h>
 #include <limits.h>
+#include <pwd.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <sysexits.h>
+#include <unistd.h>
 
 #define LOCAL_PREFIX "local:"
 #define FIRST_ID "b1"
@@ -200,4 +205,42 @@ paths_is_data(const struct paths *p, const char *dir)
 		if (strcmp(p->data[i], dir) == 0)
 			return (true);
 	return (false);
+}
+
+/* Log the remedy if this process cannot write to `path`, which is `dir` or a
+ * directory in it. A missing path is judged by its nearest existing parent. */
+static void
+explain_dir(const char *dir, const char *path)
+{
+	const struct passwd *user = getpwuid(geteuid());
+	char copy[PATH_MAX], *at = copy;
+	struct statvfs fs;
+
+	(void)strlcpy(copy, path, sizeof(copy));
+	while (access(at, F_OK) == -1 && errno == ENOENT && strlen(at) > 1)
+		at = dirname(at);
+	if (statvfs(at, &fs) == 0 && (fs.f_flag & ST_RDONLY) != 0)
+		bk_log(BK_LOG_ERROR,
+		    "%s: the directory is read-only for this process; under "
+		    "systemd, create it, run 'systemctl edit bk-bookied' and "
+		    "add 'ReadWritePaths=%s' to the section [Service]",
+		    dir, dir);
+	else if (access(at, W_OK | X_OK) == -1 && errno == EACCES)
+		bk_log(BK_LOG_ERROR,
+		    "%s: user %s cannot write to the directory; as root, "
+		    "create it and give it and its contents to that user",
+		    dir, user != NULL ? user->pw_name : "(unnamed)");
+}
+
+void
+paths_explain_unwritable(const struct paths *p)
+{
+	for (size_t i = 0; i < p->njournal; i++)
+		if (!paths_is_data(p, p->journal[i]))
+			explain_dir(p->journal[i], p->journal_current[i]);
+	for (size_t i = 0; i < p->ndata; i++)
+		explain_dir(p->data[i], p->data_current[i]);
+	if (p->is_local)
+		explain_dir(p->cluster + strlen(LOCAL_PREFIX),
+		    p->cluster + strlen(LOCAL_PREFIX));
 }

@@ -28,6 +28,9 @@ int paths_resolve(struct paths *p, const struct options *o);
 void paths_fini(struct paths *p);
 /* Return whether dir is spelled exactly like one of the data directories. */
 bool paths_is_data(const struct paths *p, const char *dir);
+/* After a failed start, log the remedy for each directory that this process
+ * cannot write to. */
+void paths_explain_unwritable(const struct paths *p);
 
 /* Return the state directory of the embedded cluster, which the caller frees.
  * On failure, log the error and return NULL. */

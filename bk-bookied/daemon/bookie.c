@@ -386,8 +386,8 @@ bookie_run(struct options *o, const struct bk_inherited *in)
 	status = paths_resolve(&b->paths, o);
 	if (status == 0)
 		status = apache_check(&b->paths);
-	if (status == 0)
-		status = bookie_start(b);
+	if (status == 0 && (status = bookie_start(b)) != 0)
+		paths_explain_unwritable(&b->paths);
 	if (status == 0 && b->is_serving) {
 		if (bk_loop_run(b->loop) == -1) {
 			bk_log(BK_LOG_ERROR, "event loop failed: %s",

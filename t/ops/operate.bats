@@ -8,7 +8,8 @@ load ../lib/shell/examples
 # localize: replaces the page's addresses and directories with those of the test.
 localize() {
 	sed "s,//zk1\,zk2\,zk3/,//$ZK/,; s,/etc/bk/config,$dir/config,
-	    s,/srv/,$dir/srv/,; s,10\.0\.0\.2:3181,127.0.0.1:${port[b2]:-},
+	    s,/srv/,$dir/srv/,; s,-\([ou]\) bk ,-\1 $(id -un) ,
+	    s,10\.0\.0\.2:3181,127.0.0.1:${port[b2]:-},
 	    s,10\.0\.0\.4:3181,127.0.0.1:${port[b4]:-},"
 }
 
@@ -85,8 +86,9 @@ mode_of() {
 }
 
 @test "the monitoring commands show a subscription made for a Hedwig migration" {
-	# t/system/meta/restore.bats runs the four displays of RESTORING METADATA.
-	has_displays bk-operate.7 17
+	# t/system/meta/restore.bats runs the four displays of RESTORING METADATA, and
+	# units.bats runs the display that creates the directories.
+	has_displays bk-operate.7 18
 	printf 'orders\nbills\n' >topics
 	run_display 'FROM HEDWIG'
 	echo order | hub-pub orders
