@@ -2,222 +2,8 @@
  * named_log.c - tests named logs in a simulated cluster: reopening, rollover,
  * takeover, truncation, retention, deletion and session expiry.
  */
-#include "client/name/named_log.h"
 #include "t/lib/tap.h"
-#include "t/sim/sim_cluster.h"
-
-#include <errno.h>
-
-#define MINUTE (60 * BK_SECOND)
-
-/* A writer of a named log and the results of its callbacks. */
-struct log_writer {
-	struct sim_cluster *c;
-	struct sim_process *p;
-	struct bk_named_log_params params;
-	struct bk_named_log_writer *w;
-	enum bk_status open_status, end_status, failed_status;
-	char lock_owner[128];
-	bool opened, closed, failed;
-	int64_t acked_ledger, acked_entry, acked;
-	int rooms;
-	/* the value that describe() stores in each new ledger */
-	char label;
-	/* last entry of the previous ledger as describe() saw it, or -2 */
-	int64_t previous_last;
-};
-
-static void
-acked(void *arg, int64_t ledger_id, int64_t entry_id)
-{
-	struct log_writer *a = arg;
-
-	a->acked += ledger_id == a->acked_ledger ? entry_id - a->acked_entry :
-						   entry_id + 1;
-	a->acked_ledger = ledger_id;
-	a->acked_entry = entry_id;
-}
-
-static void
-writable(void *arg)
-{
-	struct log_writer *a = arg;
-
-	a->rooms++;
-}
-
-static void
-failed(void *arg, enum bk_status status)
-{
-	struct log_writer *a = arg;
-
-	a->failed = true;
-	a->failed_status = status;
-}
-
-static enum bk_status
-describe(void *arg, const struct bk_ledger_meta *previous,
-    struct bk_ledger_meta *next)
-{
-	struct log_writer *a = arg;
-
-	a->previous_last = previous != NULL ? previous->last_entry : -2;
-	if (bk_ledger_meta_set_custom(next, "label", &a->label, 1) != 0)
-		return (BK_ENOMEM);
-	return (BK_OK);
-}
-
-static const struct bk_named_log_events events = {.acked = acked,
-    .describe = describe,
-    .writable = writable,
-    .failed = failed};
-
-static void
-opened(void *arg, enum bk_status status, const char *lock_owner,
-    struct bk_named_log_writer *w)
-{
-	struct log_writer *a = arg;
-
-	a->opened = true;
-	a->open_status = status;
-	a->w = w;
-	(void)snprintf(a->lock_owner, sizeof(a->lock_owner), "%s",
-	    lock_owner == NULL ? "" : lock_owner);
-}
-
-static void
-closed(void *arg, enum bk_status status)
-{
-	struct log_writer *a = arg;
-
-	a->closed = true;
-	a->end_status = status;
-}
-
-static enum bk_status
-writer_open(struct log_writer *a, struct sim_cluster *c, const char *name)
-{
-	struct bk_named_log_params params = a->params;
-
-	a->c = c;
-	if (a->p == NULL)
-		a->p = sim_process_new(c, 3);
-	a->opened = a->closed = a->failed = false;
-	a->acked_ledger = a->acked_entry = -1;
-	a->acked = 0;
-	params.name = name;
-	params.ledger.ledger_id = -1;
-	params.ledger.ensemble_size = 2;
-	params.ledger.write_quorum = 2;
-	params.ledger.ack_quorum = 2;
-	params.ledger.digest = BK_DIGEST_CRC32C;
-	bk_named_log_writer_open(&a->p->client, &params, &events, a, opened, a);
-	if (!sim_cluster_run(c, &a->opened, MINUTE))
-		return (BK_ETIMEOUT);
-	return (a->open_status);
-}
-
-/* Add n entries, waiting after EAGAIN. Return the number added. */
-static int
-writer_add(struct log_writer *a, int n)
-{
-	int64_t ledger, entry;
-	int i = 0, waits = 0;
-
-	while (i < n && waits < 10000 && !a->failed) {
-		if (bk_named_log_writer_add(a->w, "hello", 5, &ledger,
-			&entry) == 0) {
-			i++;
-			continue;
-		}
-		if (errno != EAGAIN)
-			break;
-		waits++;
-		sim_cluster_advance(a->c, BK_MS);
-	}
-	return (i);
-}
-
-static enum bk_status
-writer_close(struct log_writer *a)
-{
-	bk_named_log_writer_close(a->w, closed, a);
-	if (!sim_cluster_run(a->c, &a->closed, MINUTE))
-		a->end_status = BK_ETIMEOUT;
-	bk_named_log_writer_free(a->w);
-	a->w = NULL;
-	return (a->end_status);
-}
-
-/* The result of an operation, and the totals of a log's ledgers and entries. */
-struct found {
-	bool done;
-	enum bk_status status;
-	struct bk_named_log_reader *reader;
-	struct bk_named_log_ledger place;
-	int ledgers;
-	int64_t entries;
-	enum bk_chain_state state;
-};
-
-static void
-found_reader(void *arg, enum bk_status status, struct bk_named_log_reader *r)
-{
-	struct found *f = arg;
-
-	f->done = true;
-	f->status = status;
-	f->reader = r;
-}
-
-static void
-found_place(void *arg, enum bk_status status,
-    const struct bk_named_log_ledger *p)
-{
-	struct found *f = arg;
-
-	f->done = true;
-	f->status = status;
-	if (status == BK_OK)
-		f->place = *p;
-}
-
-static void
-count_ledger(struct found *f, const struct sim_cluster *c)
-{
-	struct bk_ledger_meta m;
-	int32_t version;
-
-	f->ledgers++;
-	if (sim_cluster_metadata(c, f->place.ledger_id, &m, &version)) {
-		f->entries += m.last_entry + 1;
-		bk_ledger_meta_fini(&m);
-	}
-}
-
-static enum bk_status
-scan_log(struct found *f, struct sim_process *p, const char *name)
-{
-	uint64_t position = 0;
-
-	memset(f, 0, sizeof(*f));
-	bk_named_log_reader_open(&p->client, name, found_reader, f);
-	(void)sim_cluster_run(p->cluster, &f->done, MINUTE);
-	if (f->status != BK_OK)
-		return (f->status);
-	f->state = bk_named_log_reader_chain(f->reader)->state;
-	for (;;) {
-		f->done = false;
-		bk_named_log_reader_at(f->reader, position, found_place, f);
-		(void)sim_cluster_run(p->cluster, &f->done, MINUTE);
-		if (f->status != BK_OK)
-			break;
-		count_ledger(f, p->cluster);
-		position = f->place.position + 1;
-	}
-	bk_named_log_reader_free(f->reader);
-	return (f->status == BK_ENOENTRY ? BK_OK : f->status);
-}
+#include "t/sim/sim_named_log.h"
 
 static void
 test_reopen(void)
@@ -347,15 +133,6 @@ test_takeover(void)
 }
 
 static void
-done(void *arg, enum bk_status status)
-{
-	struct found *f = arg;
-
-	f->done = true;
-	f->status = status;
-}
-
-static void
 test_truncate_and_delete(void)
 {
 	struct sim_cluster *c = sim_cluster_new(4, 3);
@@ -370,14 +147,14 @@ test_truncate_and_delete(void)
 		(void)writer_close(&a);
 	}
 	memset(&f, 0, sizeof(f));
-	bk_named_log_truncate(&a.p->client, "log", 2, done, &f);
+	bk_named_log_truncate(&a.p->client, "log", 2, found_done, &f);
 	(void)sim_cluster_run(c, &f.done, MINUTE);
 	is_int(f.status, BK_OK, "the truncation succeeds");
 	(void)scan_log(&f, a.p, "log");
 	ok(f.ledgers == 2 && f.entries == 3 + 4,
 	    "the two newest ledgers remain");
 	memset(&f, 0, sizeof(f));
-	bk_named_log_truncate(&a.p->client, "log", 99, done, &f);
+	bk_named_log_truncate(&a.p->client, "log", 99, found_done, &f);
 	(void)sim_cluster_run(c, &f.done, MINUTE);
 	(void)scan_log(&f, a.p, "log");
 	ok(f.ledgers == 1 && f.entries == 4,
@@ -385,13 +162,13 @@ test_truncate_and_delete(void)
 
 	(void)writer_open(&a, c, "log");
 	memset(&f, 0, sizeof(f));
-	bk_named_log_delete(&a.p->client, "log", done, &f);
+	bk_named_log_delete(&a.p->client, "log", found_done, &f);
 	(void)sim_cluster_run(c, &f.done, MINUTE);
 	is_int(f.status, BK_EHELD,
 	    "a log with a live writer cannot be deleted");
 	(void)writer_close(&a);
 	memset(&f, 0, sizeof(f));
-	bk_named_log_delete(&a.p->client, "log", done, &f);
+	bk_named_log_delete(&a.p->client, "log", found_done, &f);
 	(void)sim_cluster_run(c, &f.done, MINUTE);
 	is_int(f.status, BK_OK, "the deletion succeeds");
 	is_int(scan_log(&f, a.p, "log"), BK_ENONAME,
@@ -438,11 +215,11 @@ test_lost_truncation(void)
 		}
 		c->lose_response = 300;
 		memset(&f, 0, sizeof(f));
-		bk_named_log_truncate(&a.p->client, "log", 2, done, &f);
+		bk_named_log_truncate(&a.p->client, "log", 2, found_done, &f);
 		(void)sim_cluster_run(c, &f.done, MINUTE);
 		truncated += f.status == BK_OK && count_ledgers(c) == 2;
 		memset(&f, 0, sizeof(f));
-		bk_named_log_delete(&a.p->client, "log", done, &f);
+		bk_named_log_delete(&a.p->client, "log", found_done, &f);
 		(void)sim_cluster_run(c, &f.done, MINUTE);
 		deleted += f.status == BK_OK && count_ledgers(c) == 0;
 		sim_cluster_free(c);
@@ -466,20 +243,20 @@ test_concurrent_changes(void)
 	(void)writer_open(&a, c, "log");
 	is_int(writer_add(&a, 25), 25, "the writer rolls over");
 	memset(&f, 0, sizeof(f));
-	bk_named_log_truncate(&p->client, "log", 2, done, &f);
+	bk_named_log_truncate(&p->client, "log", 2, found_done, &f);
 	(void)sim_cluster_run(c, &f.done, MINUTE);
 	is_int(f.status, BK_OK, "another client truncates the log");
 	is_int(writer_add(&a, 25), 25,
 	    "the writer rolls over after the truncation");
 	memset(&f, 0, sizeof(f));
-	bk_named_log_set(&p->client, "log", &settings, done, &f);
+	bk_named_log_set(&p->client, "log", &settings, found_done, &f);
 	(void)sim_cluster_run(c, &f.done, MINUTE);
 	is_int(f.status, BK_OK, "another client changes the settings");
 	mem_client_expire(a.p->tree.meta);
 	is_int(writer_add(&a, 25), 25,
 	    "the writer rolls over after its session expired");
 	memset(&f, 0, sizeof(f));
-	bk_named_log_truncate(&p->client, "log", 4, done, &f);
+	bk_named_log_truncate(&p->client, "log", 4, found_done, &f);
 	(void)sim_cluster_run(c, &f.done, MINUTE);
 	is_int(writer_close(&a), BK_OK, "the writer closes");
 	(void)scan_log(&f, p, "log");
@@ -500,7 +277,7 @@ write_limited(struct found *f, const struct bk_chain *limits)
 	(void)writer_open(&a, c, "log");
 	(void)writer_close(&a);
 	memset(f, 0, sizeof(*f));
-	bk_named_log_set(&a.p->client, "log", limits, done, f);
+	bk_named_log_set(&a.p->client, "log", limits, found_done, f);
 	(void)sim_cluster_run(c, &f->done, MINUTE);
 	is_int(f->status, BK_OK, "the retention policy is set");
 	(void)writer_open(&a, c, "log");

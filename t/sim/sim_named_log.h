@@ -1,0 +1,55 @@
+/*
+ * sim_named_log.h - blocking operations on named logs in a simulated cluster.
+ */
+#ifndef T_SIM_NAMED_LOG_H
+#define T_SIM_NAMED_LOG_H
+
+#include "client/name/named_log.h"
+#include "t/sim/sim_cluster.h"
+
+#define MINUTE (60 * BK_SECOND)
+#define LOG_ENTRY_MAX 16384
+
+/* A writer of a named log and the results of its callbacks. */
+struct log_writer {
+	struct sim_cluster *c;
+	struct sim_process *p;
+	struct bk_named_log_params params;
+	size_t entry_len; /* bytes per entry; 0 selects 5 */
+	struct bk_named_log_writer *w;
+	enum bk_status open_status, end_status, failed_status;
+	char lock_owner[128];
+	bool opened, closed, failed;
+	int64_t acked_ledger, acked_entry, acked;
+	int rooms;
+	/* the value that describe() stores in each new ledger */
+	char label;
+	/* last entry of the previous ledger as describe() saw it, or -2 */
+	int64_t previous_last;
+};
+
+/* The result of an operation, and the totals of a log's ledgers and entries. */
+struct found {
+	bool done;
+	enum bk_status status;
+	struct bk_named_log_reader *reader;
+	struct bk_named_log_ledger place;
+	int ledgers;
+	int64_t entries;
+	enum bk_chain_state state;
+};
+
+/* Open a named log with a->params. The default quorum sizes are 2. */
+enum bk_status writer_open(struct log_writer *a, struct sim_cluster *c,
+    const char *name);
+/* Add n entries, waiting up to 10 s after EAGAIN. Return the number added. */
+int writer_add(struct log_writer *a, int n);
+/* Close and free the writer. */
+enum bk_status writer_close(struct log_writer *a);
+/* Count the ledgers of a named log, and the entries of its closed ledgers. */
+enum bk_status scan_log(struct found *f, struct sim_process *p,
+    const char *name);
+/* Store the result of an operation in the struct found `arg`. */
+bk_done_cb found_done;
+
+#endif
