@@ -140,10 +140,13 @@ ledger_claimed(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 static void
 open_name(struct sink *k)
 {
+	const struct bk_framing_spec *framing = &k->o->feed.input.framing;
 	struct bk_named_log_params p = {
 	    .name = k->o->target,
 	    .ledger = k->o->params,
 	    .fence = k->o->fence,
+	    .stream = framing->how == BK_FRAME_RAW ||
+		(framing->how == BK_FRAME_WHOLE && framing->split),
 	    .roll_bytes = k->o->roll_size,
 	    .roll_age = k->o->roll_time,
 	};

@@ -5,10 +5,8 @@
 #include "client/name/named_log.h"
 #include "meta/ledger/all_ledgers.h"
 #include "tool/connect/await.h"
-#include "tool/opt/opt.h"
 
 #include <stdlib.h>
-#include <string.h>
 #include <sys/param.h>
 #include <sysexits.h>
 
@@ -147,21 +145,7 @@ ledger_remove(struct bk_session *s, int64_t ledger_id)
 }
 
 int64_t
-ledger_custom_id(const struct bk_ledger_meta *m, const char *key)
-{
-	const struct bk_custom *c = bk_ledger_meta_custom(m, key);
-	char text[24];
-	int64_t id;
-
-	if (c == NULL || c->len == 0 || c->len >= sizeof(text))
-		return (-1);
-	memcpy(text, c->value, c->len);
-	text[c->len] = '\0';
-	return (bk_parse_int(text, 0, INT64_MAX, &id) == 0 ? id : -1);
-}
-
-int64_t
 ledger_chain_id(const struct bk_ledger_meta *m)
 {
-	return (ledger_custom_id(m, BK_CHAIN_KEY));
+	return (bk_ledger_meta_number(m, BK_CHAIN_KEY));
 }

@@ -14,6 +14,7 @@ struct log_wait {
 	struct bk_await wait;
 	struct bk_named_log_reader *reader;
 	struct bk_named_log_ledger ledger;
+	struct bk_expiry expiry;
 };
 
 static void
@@ -99,25 +100,25 @@ named_log_ledger_ids(struct bk_session *s, const char *name, int64_t **ids,
 }
 
 static void
-got_position(void *arg, enum bk_status status, uint64_t position)
+got_expiry(void *arg, enum bk_status status, const struct bk_expiry *expiry)
 {
 	struct log_wait *a = arg;
 
-	a->ledger.position = position;
+	a->expiry = *expiry;
 	bk_await_done(&a->wait, status);
 }
 
 enum bk_status
-named_log_retention_start(struct bk_session *s, const char *name,
-    const struct bk_retention *limits, bool dry_run, uint64_t *position)
+named_log_find_expired(struct bk_session *s, const char *name,
+    const struct bk_retention *limits, bool dry_run, struct bk_expiry *expiry)
 {
 	struct log_wait a = {0};
 	enum bk_status status;
 
-	bk_named_log_find_expired(&s->client, name, limits, dry_run,
-	    got_position, &a);
+	bk_named_log_find_expired(&s->client, name, limits, dry_run, got_expiry,
+	    &a);
 	status = bk_await(&a.wait, s->loop);
-	*position = a.ledger.position;
+	*expiry = a.expiry;
 	return (status);
 }
 

@@ -23,10 +23,10 @@ enum bk_status named_log_ledgers(struct bk_session *s, const char *name,
 enum bk_status named_log_ledger_ids(struct bk_session *s, const char *name,
     int64_t **ids, size_t *n);
 
-/* Set *position to the index, within the log, of the oldest ledger that the
- * retention limits keep. If `limits` is NULL, use the log's own limits. */
-enum bk_status named_log_retention_start(struct bk_session *s, const char *name,
-    const struct bk_retention *limits, bool dry_run, uint64_t *position);
+/* Find the oldest ledger that the retention limits keep. If `limits` is NULL,
+ * use the log's own limits. */
+enum bk_status named_log_find_expired(struct bk_session *s, const char *name,
+    const struct bk_retention *limits, bool dry_run, struct bk_expiry *expiry);
 
 /* Return the state of a named log for display: "writing" or "ended". */
 const char *named_log_state(const struct bk_chain *chain);

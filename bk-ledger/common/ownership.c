@@ -114,7 +114,7 @@ ownership_find_shard(struct bk_session *s, int64_t ledger_id,
     const struct bk_ledger_meta *m)
 {
 	static char text[40];
-	int64_t number = ledger_custom_id(m, BK_SHARD_KEY);
+	int64_t number = bk_ledger_meta_number(m, BK_SHARD_KEY);
 	bool in_use;
 
 	if (number < 0 || number >= BK_SHARDS_MAX)

@@ -221,7 +221,7 @@ check_open_fragment(struct checking *k, const struct slot *slot)
 	/* Do not list an empty ledger that belongs to no named log or hub.
 	 * Users often create such a ledger long before they write to it. */
 	if (collected && ledger_chain_id(&slot->result->meta) < 0 &&
-	    ledger_custom_id(&slot->result->meta, BK_SHARD_KEY) < 0)
+	    bk_ledger_meta_number(&slot->result->meta, BK_SHARD_KEY) < 0)
 		return (EX_OK);
 	(void)snprintf(text, sizeof(text), "%" PRId64, id);
 	bk_rows_text(k->out, 'n', k->name != NULL ? k->name : text);

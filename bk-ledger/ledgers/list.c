@@ -67,7 +67,7 @@ is_orphan(struct bk_session *s, int64_t id, const struct bk_ledger_meta *m)
 {
 	if (ledger_chain_id(m) >= 0)
 		return (ownership_chain_is_orphan(s, ledger_chain_id(m)));
-	return (ledger_custom_id(m, BK_SHARD_KEY) >= 0 &&
+	return (bk_ledger_meta_number(m, BK_SHARD_KEY) >= 0 &&
 	    ownership_find_shard(s, id, m) == NULL);
 }
 

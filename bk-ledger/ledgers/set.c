@@ -2,8 +2,8 @@
  * set.c - "bk-ledger set": changes the quorum, rollover and retention settings
  * of named logs.
  *
- * A running writer applies new retention limits from its next ledger on, and
- * the other settings when it is restarted.
+ * A running writer watches the settings. It applies new rollover and retention
+ * limits at once, and a new quorum to its next ledger.
  */
 #include "bk-ledger/ledgers/set.h"
 

@@ -2,44 +2,50 @@
  * truncate.c - "bk-ledger truncate": deletes the oldest ledgers of a named log.
  *
  * Only whole ledgers are deleted, and never the last one. "--before L:E"
- * therefore keeps all of ledger L.
+ * therefore keeps all of ledger L. The command warns if the last ledger is open
+ * and has entries that the options select.
  */
 #include "bk-ledger/ledgers/truncate.h"
 
 #include "bk-ledger/common/command.h"
 #include "bk-ledger/common/connection.h"
+#include "bk-ledger/common/ledger.h"
 #include "bk-ledger/common/named_log.h"
 #include "bk-ledger/common/operand.h"
+#include "bk-ledger/ledgers/open_ledger.h"
 
+#include "base/clock.h"
+#include "base/log.h"
 #include "tool/opt/common.h"
 #include "tool/opt/confirm.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sysexits.h>
 
 static struct {
 	bool dry_run, yes;
 	const char *before;
+	int64_t before_ledger, before_entry; /* The two parts of `before`. */
 	int64_t older, size, count;
 } opt = {.size = -1, .count = -1};
 
-/* Return the ledger id of the --before option, which is "L" or "L:E". */
-static int64_t
-before_ledger(void)
+/* Parse the --before option, which is "L" or "L:E". */
+static void
+parse_before(void)
 {
 	char text[64];
-	int64_t id, entry;
 	char *colon;
 
 	(void)snprintf(text, sizeof(text), "%s", opt.before);
 	if ((colon = strchr(text, ':')) != NULL)
 		*colon++ = '\0';
-	if (bk_parse_int(text, 0, INT64_MAX, &id) != 0 ||
-	    (colon != NULL && bk_parse_int(colon, 0, INT64_MAX, &entry) != 0))
+	if (bk_parse_int(text, 0, INT64_MAX, &opt.before_ledger) != 0 ||
+	    (colon != NULL &&
+		bk_parse_int(colon, 0, INT64_MAX, &opt.before_entry) != 0))
 		bk_usage("'%s' is not LEDGER or LEDGER:ENTRY", opt.before);
-	return (id);
 }
 
 /* *drop is the number of oldest ledgers to delete. Raise it, if necessary, to
@@ -48,10 +54,9 @@ before_ledger(void)
 static int
 count_before(const struct bk_named_log_ledger *ledgers, size_t n, size_t *drop)
 {
-	int64_t id = before_ledger();
 	size_t i;
 
-	for (i = 0; i < n && ledgers[i].ledger_id != id; i++)
+	for (i = 0; i < n && ledgers[i].ledger_id != opt.before_ledger; i++)
 		;
 	if (i == n)
 		return (-1);
@@ -59,40 +64,17 @@ count_before(const struct bk_named_log_ledger *ledgers, size_t n, size_t *drop)
 	return (0);
 }
 
-static struct bk_retention
-limits_from_options(void)
+/* Return how many of a log's `n` ledgers precede `position`, not counting the
+ * last ledger. */
+static size_t
+count_expired(const struct bk_named_log_ledger *ledgers, size_t n,
+    uint64_t position)
 {
-	return ((struct bk_retention){
-	    .age_ms = opt.older / BK_MS,
-	    .bytes = opt.size > 0 ? opt.size : 0,
-	    /* --size 0 and --count 0 mean "keep only the last ledger". */
-	    .count = opt.size == 0 || opt.count == 0 ? 1 :
-		opt.count > 0                        ? opt.count :
-						       0,
-	});
-}
+	size_t drop = 0;
 
-/* List the ledgers of a named log in *places, oldest first. Set *drop to the
- * number that must be deleted to meet the limits `keep`, or the log's own
- * limits if `keep` is NULL. On success the caller frees *places. */
-static enum bk_status
-find_excess(struct bk_session *s, const char *name,
-    const struct bk_retention *keep, bool dry_run,
-    struct bk_named_log_ledger **ledgers, size_t *n, size_t *drop)
-{
-	enum bk_status status = named_log_ledgers(s, name, ledgers, n);
-	uint64_t position = 0;
-
-	*drop = 0;
-	if (status != BK_OK)
-		return (status);
-	if ((status = named_log_retention_start(s, name, keep, dry_run,
-		 &position)) != BK_OK)
-		free(*ledgers);
-	while (status == BK_OK && *drop + 1 < *n &&
-	    (*ledgers)[*drop].position < position)
-		(*drop)++;
-	return (status);
+	while (drop + 1 < n && ledgers[drop].position < position)
+		drop++;
+	return (drop);
 }
 
 static enum bk_status
@@ -104,46 +86,122 @@ drop_before(struct bk_session *s, const char *name, uint64_t position)
 	return (bk_await(&w, s->loop));
 }
 
+/*
+ * Examine the log's last ledger, which cannot be deleted. If the ledger is open
+ * and has entries that an option selects, return the name of that option, and
+ * otherwise NULL. If --size needs the ledger's length, store it in `keep`.
+ */
+static const char *
+check_open_ledger(struct bk_session *s, int64_t id, struct bk_retention *keep)
+{
+	const char *unmet = NULL;
+	struct bk_ledger_meta m;
+	struct open_ledger size;
+	bool is_open;
+
+	if (ledger_read(s, id, &m, NULL) != BK_OK)
+		return (NULL);
+	is_open = m.state != BK_LEDGER_CLOSED;
+	if (opt.older > 0 && m.has_ctime &&
+	    m.ctime_ms < bk_wall_ms() - keep->age_ms)
+		unmet = "older";
+	else if (opt.count == 0)
+		unmet = "count";
+	else if (opt.before_entry > 0 && opt.before_ledger == id)
+		unmet = "before";
+	bk_ledger_meta_fini(&m);
+	if (!is_open || (unmet == NULL && opt.size < 0))
+		return (NULL);
+	/* If the bookies do not respond, assume that the ledger has entries. */
+	if (open_ledger_measure(s, id, &size) != BK_OK)
+		return (unmet);
+	keep->open_id = id;
+	keep->open_bytes = size.length;
+	if (opt.size >= 0 && size.length > opt.size)
+		return ("size");
+	return (size.entries > 0 ? unmet : NULL);
+}
+
+/* Apply the options to a log that has the `n` given ledgers. */
+static int
+truncate_ledgers(struct bk_session *s, const char *name,
+    const struct bk_named_log_ledger *ledgers, size_t n)
+{
+	struct bk_retention keep = {
+	    .age_ms = opt.older / BK_MS,
+	    .bytes = opt.size == 0 ? -1 : MAX(opt.size, 0),
+	    .count = opt.count == 0 ? 1 : MAX(opt.count, 0),
+	};
+	const char *unmet = n > 0 ?
+	    check_open_ledger(s, ledgers[n - 1].ledger_id, &keep) :
+	    NULL;
+	struct bk_expiry expiry;
+	enum bk_status status;
+	size_t drop;
+
+	status = named_log_find_expired(s, name, &keep, opt.dry_run, &expiry);
+	if (status != BK_OK)
+		return (bk_session_fail(status, "%s", name));
+	drop = count_expired(ledgers, n, expiry.position);
+	if (opt.before != NULL && count_before(ledgers, n, &drop) != 0)
+		return (
+		    bk_session_fail(BK_ENOLEDGER, "%s: %s", name, opt.before));
+	if (n > 0 && (drop > 0 || expiry.needs_truncation) && !opt.dry_run &&
+	    (status = drop_before(s, name, ledgers[drop].position)) != BK_OK)
+		return (bk_session_fail(status, "%s", name));
+	for (size_t i = 0; i < drop; i++)
+		(void)printf("%lld\n", (long long)ledgers[i].ledger_id);
+	if (unmet != NULL)
+		bk_log(BK_LOG_WARNING,
+		    "%s: cannot meet --%s, because ledger %lld is still open; "
+		    "for smaller ledgers, store the limit with 'bk-ledger set'",
+		    name, unmet, (long long)ledgers[n - 1].ledger_id);
+	return (EX_OK);
+}
+
 static int
 truncate_log(struct bk_session *s, const char *name)
 {
-	struct bk_retention keep = limits_from_options();
 	struct bk_named_log_ledger *ledgers;
-	enum bk_status status;
-	size_t n, drop;
+	size_t n;
+	enum bk_status status = named_log_ledgers(s, name, &ledgers, &n);
+	int code;
 
-	status = find_excess(s, name, &keep, opt.dry_run, &ledgers, &n, &drop);
 	if (status != BK_OK)
 		return (bk_session_fail(status, "%s", name));
-	if (opt.before != NULL && count_before(ledgers, n, &drop) != 0) {
-		free(ledgers);
-		return (
-		    bk_session_fail(BK_ENOLEDGER, "%s: %s", name, opt.before));
-	}
-	if (drop > 0 && !opt.dry_run)
-		status = drop_before(s, name, ledgers[drop].position);
-	for (size_t i = 0; status == BK_OK && i < drop; i++)
-		(void)printf("%lld\n", (long long)ledgers[i].ledger_id);
+	code = truncate_ledgers(s, name, ledgers, n);
 	free(ledgers);
-	return (status == BK_OK ? EX_OK : bk_session_fail(status, "%s", name));
+	return (code);
+}
+
+/* Print the log's name and the id of each ledger before `position`. */
+static enum bk_status
+print_expired(struct bk_session *s, const char *name, uint64_t position)
+{
+	struct bk_named_log_ledger *ledgers;
+	size_t n, drop;
+	enum bk_status status = named_log_ledgers(s, name, &ledgers, &n);
+
+	if (status != BK_OK)
+		return (status);
+	drop = count_expired(ledgers, n, position);
+	for (size_t i = 0; i < drop; i++)
+		(void)printf("%s\t%lld\n", name,
+		    (long long)ledgers[i].ledger_id);
+	free(ledgers);
+	return (BK_OK);
 }
 
 int
 truncate_to_limits(struct bk_session *s, const char *name, bool dry_run)
 {
-	struct bk_named_log_ledger *ledgers;
-	enum bk_status status;
-	size_t n, drop;
+	struct bk_expiry expiry;
+	enum bk_status status =
+	    named_log_find_expired(s, name, NULL, dry_run, &expiry);
 
-	status = find_excess(s, name, NULL, dry_run, &ledgers, &n, &drop);
-	if (status != BK_OK)
-		return (bk_session_fail(status, "%s", name));
-	for (size_t i = 0; dry_run && i < drop; i++)
-		(void)printf("%s\t%lld\n", name,
-		    (long long)ledgers[i].ledger_id);
-	if (drop > 0 && !dry_run)
-		status = drop_before(s, name, ledgers[drop].position);
-	free(ledgers);
+	if (status == BK_OK && expiry.needs_truncation)
+		status = dry_run ? print_expired(s, name, expiry.position) :
+				   drop_before(s, name, expiry.position);
 	return (status == BK_OK ? EX_OK : bk_session_fail(status, "%s", name));
 }
 
@@ -185,10 +243,12 @@ command_truncate(int argc, char **argv)
 	    opt.count < 0)
 		bk_usage("missing limit; give --before, --older, --size or "
 			 "--count");
+	if (opt.before != NULL)
+		parse_before();
 	operand_require_names(argv + i, argc - i);
 	bk_confirm(opt.yes || opt.dry_run, "truncate %s%s", argv[i],
 	    argc - i > 1 ? " and more" : "");
-	if ((s = connect_cluster(NEED_STORE)) == NULL)
+	if ((s = connect_cluster(NEED_REGISTRY)) == NULL)
 		return (finish_without_cluster(argc - i, argv + i));
 	for (; i < argc; i++) {
 		code = truncate_log(s, argv[i]);

@@ -24,11 +24,14 @@ struct bk_named_log_params {
 	struct bk_ledger_params ledger;
 	/* if true, take the writer lock even from a running writer */
 	bool fence;
+	/* If true, the entries are pieces of one byte stream that is useless
+	 * without its start. The writer then does no automatic rollover. */
+	bool stream;
 	/* start a new ledger after this many payload bytes; 0 selects the log's
-	 * setting */
+	 * setting, or else an automatic limit */
 	int64_t roll_bytes;
 	/* start a new ledger after this many nanoseconds; 0 selects the log's
-	 * setting */
+	 * setting, or else an automatic limit */
 	int64_t roll_age;
 };
 
@@ -136,27 +139,43 @@ void bk_named_log_reader_wait(struct bk_named_log_reader *r, bk_done_cb *cb,
  * of 0 means no limit. */
 struct bk_retention {
 	int64_t age_ms; /* drop ledgers whose newest entry is older than this */
-	/* keep only the newest ledgers that add up to this many bytes */
+	/* keep only the newest ledgers that add up to this many bytes; -1 keeps
+	 * only the last ledger */
 	int64_t bytes;
-	int64_t count; /* keep this many of the newest ledgers */
+	int64_t count; /* keep this many of the newest runs; see BK_RUN_KEY */
+	/*
+	 * The id and length of the log's open ledger, if the caller has asked
+	 * the bookies. The length counts towards `bytes` only if the ledger
+	 * continues a run. An unfinished byte stream thus never displaces the
+	 * finished one before it.
+	 */
+	int64_t open_id, open_bytes;
 };
+
+struct bk_expiry {
+	uint64_t position; /* position of the oldest ledger to keep */
+	/* true if the log has ledgers before `position`, or an interrupted
+	 * truncation has left ledgers to delete */
+	bool needs_truncation;
+};
+
 /*
  * Find the position of the oldest ledger that a retention policy keeps; the
  * ledgers before it have expired. If `limits` is NULL, use the log's own
- * policy. An age limit costs one metadata read per expired ledger, and a size
- * limit costs one per kept ledger.
+ * policy. An age limit costs one metadata read per expired ledger, a size limit
+ * one per kept ledger, and a count limit one per kept run.
  *
  * Ages are measured by the metadata store's clock, and reading that clock
  * requires a write. With dry_run, this host's clock is used instead. That clock
  * may be wrong, so do not truncate the log based on a dry run.
  */
 typedef void bk_named_log_expired_cb(void *arg, enum bk_status status,
-    uint64_t position);
+    const struct bk_expiry *expiry);
 void bk_named_log_find_expired(struct bk_client *c, const char *name,
     const struct bk_retention *limits, bool dry_run,
     bk_named_log_expired_cb *cb, void *arg);
 /* Remove the ledgers before `position` from a named log, then delete them. The
- * last ledger is never removed. */
+ * last ledger is never removed. Also finish an interrupted truncation. */
 void bk_named_log_truncate(struct bk_client *c, const char *name,
     uint64_t position, bk_done_cb *cb, void *arg);
 /* Delete a named log and its ledgers. The metadata node that listed the ledgers

@@ -2,8 +2,9 @@
  * named_log_admin.c - truncates, deletes, reconfigures and lists named logs.
  *
  * Truncation and deletion remove ledgers from the log's list (its chain) before
- * deleting them. A crash in between leaves unreferenced ledgers, but never a
- * log that lists deleted ones.
+ * deleting them, so a log never lists deleted ledgers. A truncation records how
+ * many ledgers it has yet to delete. After a crash, the next truncation deletes
+ * them.
  */
 #include "client/name/named_log.h"
 
@@ -13,11 +14,13 @@
 #include <bsd/string.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 struct change {
 	struct bk_client *client;
 	char name[BK_NAME_MAX + 1];
-	enum { TRUNCATE, DELETE, SET } kind;
+	/* A TRUNCATE becomes an END_TRUNCATE once its ledgers are deleted. */
+	enum { TRUNCATE, END_TRUNCATE, DELETE, SET } kind;
 	uint64_t position;        /* first position to keep, for TRUNCATE */
 	struct bk_chain settings; /* new settings, for SET */
 	bk_done_cb *done;
@@ -36,10 +39,15 @@ struct change {
 
 static void read_chain(struct change *c);
 static void delete_next(struct change *c);
+static void commit(struct change *c);
 
 static void
 finish(struct change *c, enum bk_status status)
 {
+	/* The ledgers are deleted, even if the log's metadata does not say so
+	 * yet. */
+	if (c->kind == END_TRUNCATE)
+		status = BK_OK;
 	c->done(c->arg, status == BK_ENONODE ? BK_ENONAME : status);
 	free(c);
 }
@@ -147,13 +155,17 @@ delete_next(struct change *c)
 {
 	uint64_t page = c->from / BK_CHAIN_PAGE;
 
-	if (c->from >= c->to)
+	if (c->from >= c->to && c->kind == TRUNCATE) {
+		c->kind = END_TRUNCATE;
+		commit(c);
+	} else if (c->from >= c->to) {
 		finish(c, BK_OK);
-	else if (c->from % BK_CHAIN_PAGE == 0 || !c->has_page)
+	} else if (c->from % BK_CHAIN_PAGE == 0 || !c->has_page) {
 		bk_chain_page_read(c->client->tree, c->chain_id, page,
 		    page_read, c);
-	else
+	} else {
 		delete_from_page(c);
+	}
 }
 
 /* The functions below update the log's metadata by compare-and-set. */
@@ -163,15 +175,15 @@ committed(void *arg, enum bk_status status, const struct bk_chain_snapshot *at)
 {
 	struct change *c = arg;
 
-	(void)at;
 	if (status == BK_EVERSION || bk_response_lost(status)) {
 		read_chain(c); /* conflict or unknown outcome; retry */
 		return;
 	}
-	if (status != BK_OK || c->kind == SET) {
+	if (status != BK_OK || c->kind == SET || c->kind == END_TRUNCATE) {
 		finish(c, status);
 		return;
 	}
+	c->at = *at;
 	c->to = c->next.chain.first;
 	delete_next(c);
 }
@@ -211,11 +223,17 @@ commit(struct change *c)
 	case TRUNCATE:
 		if (next->count > 0 && c->position > next->count - 1)
 			c->position = next->count - 1;
-		if (c->position > next->first)
+		if (c->position > next->first) {
+			next->undeleted += c->position - next->first;
 			next->first = c->position;
+		}
+		break;
+	case END_TRUNCATE:
+		next->undeleted = MIN(next->undeleted, next->first - c->to);
 		break;
 	case DELETE:
 		next->first = next->count;
+		next->undeleted = 0;
 		next->state = BK_CHAIN_DELETED;
 		next->deleted_ms = bk_wall_ms();
 		if (bk_named_log_path(c->client->tree, c->name, path) == 0)
@@ -285,7 +303,7 @@ chain_read(void *arg, enum bk_status status, const struct bk_chain_snapshot *at)
 	 * retry no longer finds the removed ledgers in the named log's list.
 	 * The retry must still delete them. */
 	if (!c->was_read)
-		c->from = at->chain.first;
+		c->from = at->chain.first - at->chain.undeleted;
 	c->was_read = true;
 	if (at->chain.state == BK_CHAIN_DELETED)
 		handle_deleted_chain(c);

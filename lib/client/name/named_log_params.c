@@ -2,27 +2,85 @@
 #include "client/name/named_log_params.h"
 
 #include <string.h>
+#include <sys/param.h>
 
-void
-bk_named_log_params_merge(struct bk_named_log_params *p,
+/* The range of the automatic rollover limits. */
+#define ROLL_BYTES_MIN ((int64_t)64 << 10)
+#define ROLL_BYTES_MAX ((int64_t)1 << 30)
+#define ROLL_MS_MIN 1000
+#define ROLL_MS_MAX 3600000
+/* The number of ledgers into which a retention limit is divided. */
+#define LEDGERS_PER_LIMIT 10
+
+struct bk_ledger_params
+bk_named_log_ledger_params(const struct bk_named_log_params *p,
     const struct bk_chain *c, const struct bk_client *client)
 {
-	struct bk_ledger_params *l = &p->ledger;
+	struct bk_ledger_params l = p->ledger;
 
-	if (l->ensemble_size == 0) {
-		l->ensemble_size = c->ensemble_size;
-		l->write_quorum = c->write_quorum;
-		l->ack_quorum = c->ack_quorum;
+	if (l.ensemble_size == 0) {
+		l.ensemble_size = c->ensemble_size;
+		l.write_quorum = c->write_quorum;
+		l.ack_quorum = c->ack_quorum;
 	}
-	if (l->ensemble_size == 0) {
-		l->ensemble_size = client->ensemble_size;
-		l->write_quorum = client->write_quorum;
-		l->ack_quorum = client->ack_quorum;
+	if (l.ensemble_size == 0) {
+		l.ensemble_size = client->ensemble_size;
+		l.write_quorum = client->write_quorum;
+		l.ack_quorum = client->ack_quorum;
 	}
-	if (p->roll_bytes == 0)
-		p->roll_bytes = c->roll_bytes;
-	if (p->roll_age == 0)
-		p->roll_age = c->roll_age_ms * BK_MS;
+	return (l);
+}
+
+static int64_t
+to_ns(int64_t ms)
+{
+	return (MIN(ms, INT64_MAX / BK_MS) * BK_MS);
+}
+
+struct bk_roll_limit
+bk_named_log_user_limit(const struct bk_named_log_params *p,
+    const struct bk_chain *c)
+{
+	return ((struct bk_roll_limit){
+	    .bytes = p->roll_bytes > 0 ? p->roll_bytes : c->roll_bytes,
+	    .age = p->roll_age > 0 ? p->roll_age : to_ns(c->roll_age_ms),
+	});
+}
+
+/*
+ * Return the automatic rollover limit for the retention limit `keep`, which is
+ * a size or an age, or 0.
+ *
+ * Programs that do not know BK_RUN_KEY count every ledger against the log's
+ * count limit. A log with that limit therefore rolls over only for `keep`, and
+ * so rarely that keep_count - 1 closed ledgers cover all of `keep`.
+ */
+static int64_t
+share_of(int64_t keep, int64_t keep_count, int64_t min, int64_t max)
+{
+	int64_t ledgers;
+
+	if (keep == 0)
+		return (keep_count > 0 ? 0 : max);
+	if (keep_count == 0)
+		return (MIN(MAX(keep / LEDGERS_PER_LIMIT, min), max));
+	ledgers = MIN(MAX(keep_count - 1, 1), LEDGERS_PER_LIMIT);
+	return (MAX((keep - 1) / ledgers + 1, min));
+}
+
+struct bk_roll_limit
+bk_named_log_automatic_limit(const struct bk_named_log_params *p,
+    const struct bk_chain *c)
+{
+	struct bk_roll_limit user = bk_named_log_user_limit(p, c), l = {0, 0};
+
+	if (!p->stream && user.bytes == 0)
+		l.bytes = share_of(c->keep_bytes, c->keep_count, ROLL_BYTES_MIN,
+		    ROLL_BYTES_MAX);
+	if (!p->stream && user.age == 0)
+		l.age = to_ns(share_of(c->keep_age_ms, c->keep_count,
+		    ROLL_MS_MIN, ROLL_MS_MAX));
+	return (l);
 }
 
 struct bk_chain

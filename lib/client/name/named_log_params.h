@@ -7,10 +7,24 @@
 
 #include "client/name/named_log.h"
 
-/* Fill in the fields of `p` that are 0 from the log's stored settings `c`. If
- * the quorum sizes are still 0, use the client's defaults. */
-void bk_named_log_params_merge(struct bk_named_log_params *p,
-    const struct bk_chain *c, const struct bk_client *client);
+/* The payload bytes and the age in nanoseconds at which a writer starts a new
+ * ledger. A value of 0 means no limit. */
+struct bk_roll_limit {
+	int64_t bytes, age;
+};
+
+/* Return the parameters of a new ledger. Quorum sizes of 0 are replaced with
+ * the log's settings `c`, or else with the client's defaults. */
+struct bk_ledger_params bk_named_log_ledger_params(
+    const struct bk_named_log_params *p, const struct bk_chain *c,
+    const struct bk_client *client);
+/* Return the rollover limits that the user set for the writer or the log. */
+struct bk_roll_limit bk_named_log_user_limit(const struct bk_named_log_params
+						 *p,
+    const struct bk_chain *c);
+/* Return the rollover limits that apply where the user set none. */
+struct bk_roll_limit bk_named_log_automatic_limit(
+    const struct bk_named_log_params *p, const struct bk_chain *c);
 /* Return the settings for a new named log, taken from the writer's
  * parameters. */
 struct bk_chain bk_named_log_params_chain(const struct bk_named_log_params *p);

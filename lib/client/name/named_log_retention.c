@@ -2,10 +2,11 @@
  * named_log_retention.c - finds the ledgers of a named log that its retention
  * policy no longer keeps.
  *
- * The count limit needs only the number of ledgers. The age limit scans from
- * the oldest ledger: a ledger has expired if its successor was created before
- * the cutoff, because all of its entries are then older. The size limit adds up
- * ledgers from the newest until they reach the limit.
+ * The count limit steps from run to run, starting at the newest. The age limit
+ * scans from the oldest ledger: a ledger has expired if its successor was
+ * created before the cutoff, because all of its entries are then older. The
+ * size limit adds up ledgers from the newest until they reach the limit. The
+ * ledgers' metadata is read in batches that grow as a scan goes on.
  *
  * Ages are measured by the metadata store's clock, which all writers share. A
  * wrong local clock can therefore only delay expiry. Reading the store's clock
@@ -20,6 +21,22 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#define BATCH_MAX 256
+
+/* The part of a ledger's metadata that the limits need. */
+struct summary {
+	struct retention_scan *scan;
+	int64_t ledger_id;
+	/* BK_ENONODE if the ledger was deleted manually, and BK_ENOENTRY if the
+	 * log no longer lists it. The fields below are set only with BK_OK. */
+	enum bk_status status;
+	int64_t length;
+	int64_t run_position; /* the value of BK_RUN_KEY, or -1 */
+	/* when the metadata store created the ledger's node */
+	int64_t created_ms;
+	int64_t lag_ms; /* see begun_ms() */
+};
+
 struct retention_scan {
 	struct bk_client *client;
 	bool own_limits;
@@ -28,11 +45,12 @@ struct retention_scan {
 	void *arg;
 
 	struct bk_named_log_reader *reader;
-	enum { BY_AGE, BY_SIZE } by;
+	struct bk_chain chain; /* the log's metadata when the scan began */
+	enum { BY_COUNT, BY_AGE, BY_SIZE, DONE } by;
 	uint64_t keep;     /* position of the oldest ledger to keep, so far */
 	uint64_t position; /* position of the ledger being examined */
-	/* total size of the ledgers examined so far for the size limit */
-	int64_t bytes;
+	/* the runs and bytes that the count and size limits have seen so far */
+	int64_t runs, bytes;
 
 	/* true if the metadata store's clock must be read before a ledger may
 	 * expire */
@@ -41,169 +59,235 @@ struct retention_scan {
 	 * read */
 	int64_t now_ms;
 	int64_t expired_ms; /* start time of the ledger at position `keep` */
-	/* How long before the creation of its metadata node the previous ledger
-	 * was started, according to its writer; see begun_ms(). */
-	int64_t lag_ms;
+	int64_t lag_ms;     /* lag of the previous ledger; see begun_ms() */
+
+	/* the summaries of batch_len ledgers, from position batch_first on */
+	struct summary batch[BATCH_MAX];
+	uint64_t batch_first;
+	size_t batch_len;
+	size_t next_len;        /* maximum length of the next batch */
+	size_t requested, read; /* progress of reading the batch */
 };
 
-static void examine_next(struct retention_scan *scan);
-static void read_clock(struct retention_scan *scan);
+static void run_scan(struct retention_scan *scan);
 
 static void
 finish(struct retention_scan *scan, enum bk_status status)
 {
+	struct bk_expiry expiry = {.position = scan->keep,
+	    .needs_truncation =
+		scan->keep > scan->chain.first || scan->chain.undeleted > 0};
+
 	bk_named_log_reader_free(scan->reader);
-	scan->cb(scan->arg, status, scan->keep);
+	scan->cb(scan->arg, status, &expiry);
 	free(scan);
 }
 
-static void
-begin_size(struct retention_scan *scan)
-{
-	const struct bk_chain *chain = bk_named_log_reader_chain(scan->reader);
+/* The functions below read a batch of ledger metadata. */
 
-	if (scan->limits.bytes == 0) {
-		finish(scan, BK_OK);
-		return;
-	}
-	scan->by = BY_SIZE;
-	scan->position = chain->count - 1;
-	examine_next(scan);
+static void
+summary_done(struct summary *s, enum bk_status status)
+{
+	s->status = status;
+	if (++s->scan->read == s->scan->batch_len)
+		run_scan(s->scan);
 }
 
-/*
- * Estimate when a ledger was started, and thus when the previous ledger ended.
- *
- * There are two sources: created_ms is when the metadata store created the
- * ledger's node, and m->ctime_ms is the creation time that the writer recorded.
- * The writer's time is earlier if the ledger was restored from a dump, or if
- * the writer's clock was slow. Call the difference the ledger's lag.
- *
- * Return created_ms minus the lag of this ledger or of the previous one,
- * whichever is smaller. After a restore, both ledgers have a lag, so the result
- * is close to the original time. If only one writer had a slow clock, the
- * smaller lag is near 0, so no ledger expires early.
- */
-static int64_t
-begun_ms(struct retention_scan *scan, const struct bk_ledger_meta *m,
-    int64_t created_ms)
+static void
+summarize(struct summary *s, const struct bk_ledger_meta *m, int64_t created_ms)
 {
-	int64_t previous = scan->lag_ms;
+	const struct bk_retention *limits = &s->scan->limits;
 
-	scan->lag_ms = 0;
+	s->run_position = bk_ledger_meta_number(m, BK_RUN_KEY);
+	s->length = m->length;
+	if (m->state != BK_LEDGER_CLOSED && s->run_position >= 0 &&
+	    s->ledger_id == limits->open_id)
+		s->length = limits->open_bytes;
+	s->created_ms = created_ms;
 	if (m->has_ctime && m->ctime_ms >= 0 && m->ctime_ms < created_ms)
-		scan->lag_ms = created_ms - m->ctime_ms;
-	return (created_ms - MIN(previous, scan->lag_ms));
+		s->lag_ms = created_ms - m->ctime_ms;
 }
 
-/* If this ledger's start time is older than the age limit, so are all entries
- * of the earlier ledgers, so mark those ledgers as expired. Ignore a start time
- * that is in the future or precedes that of an earlier ledger, because it comes
- * from a wrong clock. */
-static void
-check_age(struct retention_scan *scan, const struct bk_ledger_meta *m,
-    int64_t created_ms)
-{
-	int64_t limit = MIN(scan->now_ms, bk_wall_ms()) - scan->limits.age_ms;
-	int64_t begun = m != NULL ? begun_ms(scan, m, created_ms) : -1;
-
-	if (begun >= scan->expired_ms && begun <= scan->now_ms) {
-		if (begun >= limit) {
-			begin_size(scan);
-			return;
-		}
-		if (scan->position > scan->keep && scan->must_read_clock) {
-			read_clock(scan);
-			return;
-		}
-		scan->keep = scan->position;
-		scan->expired_ms = begun;
-	}
-	scan->position++;
-	examine_next(scan);
-}
-
-static void
-check_size(struct retention_scan *scan, const struct bk_ledger_meta *m)
-{
-	scan->bytes += m != NULL ? m->length : 0;
-	if (scan->bytes >= scan->limits.bytes) {
-		scan->keep = scan->position;
-		finish(scan, BK_OK);
-		return;
-	}
-	scan->position--;
-	examine_next(scan);
-}
-
-/* Apply the age or size limit to one ledger. A ledger that was deleted manually
- * has no metadata, and is skipped. */
 static void
 on_metadata(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
-	struct retention_scan *scan = arg;
 	struct bk_ledger_meta m;
 
 	bk_ledger_meta_init(&m);
 	if (status == BK_OK)
 		status = bk_ledger_meta_decode(reply->data, &m, NULL);
-	/* When applying the age limit, skip a ledger with corrupt metadata, so
-	 * that later ledgers can still expire. */
-	if (scan->by == BY_AGE && status == BK_EBADMETA)
-		status = BK_ENONODE;
-	if (status != BK_OK && status != BK_ENONODE)
-		finish(scan, status);
-	else if (scan->by == BY_AGE)
-		check_age(scan, status == BK_OK ? &m : NULL,
-		    reply->stat.created_ms);
-	else
-		check_size(scan, status == BK_OK ? &m : NULL);
+	if (status == BK_OK)
+		summarize(arg, &m, reply->stat.created_ms);
 	bk_ledger_meta_fini(&m);
+	summary_done(arg, status);
 }
 
+/* Give the rest of the batch the status of a failed lookup. */
+static void
+abandon_batch(struct retention_scan *scan, enum bk_status status)
+{
+	size_t len = scan->batch_len;
+
+	/* The last summary may end the scan and free it. */
+	for (size_t i = scan->requested; i < len; i++) {
+		scan->batch[i] = (struct summary){.scan = scan};
+		summary_done(&scan->batch[i], status);
+	}
+}
+
+/* Request the metadata of one ledger of the batch, and look up the next
+ * ledger. */
 static void
 on_ledger_found(void *arg, enum bk_status status,
     const struct bk_named_log_ledger *ledger)
 {
 	struct retention_scan *scan = arg;
 	const struct bk_tree *tree = scan->client->tree;
+	uint64_t position = scan->batch_first + scan->requested;
+	struct summary *s = &scan->batch[scan->requested];
 	char path[BK_PATH_MAX + 1];
+	bool more;
 
-	if (status != BK_OK || ledger->position != scan->position) {
-		/* Either the ledger could not be looked up, or another process
-		 * is truncating the log. Stop, and report the expired ledgers
-		 * found so far. */
-		finish(scan, status == BK_ENOENTRY ? BK_OK : status);
+	if (status != BK_OK || ledger->position != position) {
+		abandon_batch(scan, status == BK_OK ? BK_ENOENTRY : status);
 		return;
 	}
+	*s = (struct summary){.scan = scan, .ledger_id = ledger->ledger_id};
+	more = ++scan->requested < scan->batch_len;
 	/* An error here needs no check: it leaves `path` empty, which makes
 	 * bk_meta_get() fail. */
 	(void)bk_ledger_path(tree, ledger->ledger_id, path);
-	bk_meta_get(tree->meta, path, BK_NO_WATCH, on_metadata, scan);
+	bk_meta_get(tree->meta, path, BK_NO_WATCH, on_metadata, s);
+	if (more)
+		bk_named_log_reader_at(scan->reader, position + 1,
+		    on_ledger_found, scan);
 }
 
+/* Read the metadata of the ledger being examined, and of the ledgers that the
+ * current limit would examine next. */
 static void
-examine_next(struct retention_scan *scan)
+read_batch(struct retention_scan *scan)
 {
-	const struct bk_chain *chain = bk_named_log_reader_chain(scan->reader);
+	if (scan->by == BY_AGE) {
+		scan->batch_len = (size_t)MIN(scan->next_len,
+		    scan->chain.count - scan->position);
+		scan->batch_first = scan->position;
+	} else {
+		scan->batch_len = (size_t)MIN(scan->next_len,
+		    scan->position - scan->keep + 1);
+		scan->batch_first = scan->position + 1 - scan->batch_len;
+	}
+	scan->next_len = MIN(scan->next_len * 2, BATCH_MAX);
+	scan->requested = scan->read = 0;
+	bk_named_log_reader_at(scan->reader, scan->batch_first, on_ledger_found,
+	    scan);
+}
 
-	if (scan->by == BY_AGE && scan->position >= chain->count)
-		begin_size(scan);
-	else if (scan->by == BY_SIZE && scan->position <= scan->keep)
-		finish(scan, BK_OK);
-	else
-		bk_named_log_reader_at(scan->reader, scan->position,
-		    on_ledger_found, scan);
+/* The functions below apply the limits, one after the other. */
+
+static void
+begin_size(struct retention_scan *scan)
+{
+	scan->position = scan->chain.count - 1;
+	scan->by = scan->limits.bytes != 0 && scan->position > scan->keep ?
+	    BY_SIZE :
+	    DONE;
+	scan->next_len = 2;
 }
 
 static void
 begin_age(struct retention_scan *scan, int64_t now_ms)
 {
+	scan->by = BY_AGE;
 	scan->now_ms = now_ms;
 	scan->expired_ms = 0;
 	scan->lag_ms = INT64_MAX;
 	scan->position = scan->keep;
-	examine_next(scan);
+	scan->next_len = 2;
+	if (scan->limits.age_ms == 0 || scan->keep + 1 >= scan->chain.count)
+		begin_size(scan);
+}
+
+/* Count the run that ends with the ledger being examined. A ledger without
+ * readable metadata may be a continuation, so it does not count. */
+static void
+check_count(struct retention_scan *scan, const struct summary *s)
+{
+	if (s->status == BK_OK)
+		scan->runs++;
+	if (s->status == BK_OK && s->run_position >= 0 &&
+	    (uint64_t)s->run_position < scan->position) {
+		scan->position = (uint64_t)s->run_position;
+		scan->next_len = 1;
+	}
+	if (scan->runs == scan->limits.count)
+		scan->keep = MAX(scan->keep, scan->position);
+	if (scan->position > scan->keep)
+		scan->position--;
+	else
+		begin_age(scan, bk_host_ms());
+}
+
+/*
+ * Estimate when a ledger was started, and thus when the previous ledger ended.
+ *
+ * There are two sources: the time at which the metadata store created the
+ * ledger's node, and the creation time that the writer recorded. The writer's
+ * time is earlier if the ledger was restored from a dump, or if the writer's
+ * clock was slow. Call the difference the ledger's lag.
+ *
+ * Return the store's time minus the lag of this ledger or of the previous one,
+ * whichever is smaller. After a restore, both ledgers have a lag, so the result
+ * is close to the original time. If only one writer had a slow clock, the
+ * smaller lag is near 0, so no ledger expires early.
+ */
+static int64_t
+begun_ms(struct retention_scan *scan, const struct summary *s)
+{
+	int64_t previous = scan->lag_ms;
+
+	scan->lag_ms = s->lag_ms;
+	return (s->created_ms - MIN(previous, s->lag_ms));
+}
+
+/*
+ * If this ledger's start time is older than the age limit, so are all entries
+ * of the earlier ledgers, so mark those ledgers as expired. Ignore a start time
+ * that is in the future or precedes that of an earlier ledger, because it comes
+ * from a wrong clock. Return false if the metadata store's clock must be read
+ * first.
+ */
+static bool
+check_age(struct retention_scan *scan, const struct summary *s)
+{
+	int64_t limit = MIN(scan->now_ms, bk_wall_ms()) - scan->limits.age_ms;
+	int64_t begun = s->status == BK_OK ? begun_ms(scan, s) : -1;
+
+	if (begun >= scan->expired_ms && begun <= scan->now_ms) {
+		if (begun >= limit) {
+			begin_size(scan);
+			return (true);
+		}
+		if (scan->position > scan->keep && scan->must_read_clock)
+			return (false);
+		scan->keep = scan->position;
+		scan->expired_ms = begun;
+	}
+	if (++scan->position == scan->chain.count)
+		begin_size(scan);
+	return (true);
+}
+
+static void
+check_size(struct retention_scan *scan, const struct summary *s)
+{
+	scan->bytes += s->status == BK_OK ? s->length : 0;
+	if (scan->bytes >= scan->limits.bytes)
+		scan->keep = scan->position;
+	else
+		scan->position--;
+	if (scan->position == scan->keep)
+		scan->by = DONE;
 }
 
 static void
@@ -211,11 +295,13 @@ clock_read(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
 	struct retention_scan *scan = arg;
 
-	scan->must_read_clock = false;
-	if (status == BK_OK)
-		begin_age(scan, reply->stat.modified_ms);
-	else
+	if (status != BK_OK) {
 		finish(scan, status);
+		return;
+	}
+	scan->must_read_clock = false;
+	begin_age(scan, reply->stat.modified_ms);
+	run_scan(scan);
 }
 
 /* Read the metadata store's clock, by writing to an empty node and taking the
@@ -230,23 +316,68 @@ read_clock(struct retention_scan *scan)
 	    BK_ANY_VERSION, clock_read, scan);
 }
 
+/* Return whether the scan can continue past this ledger. Corrupt metadata stops
+ * only the size limit, so that later ledgers can still expire. */
+static bool
+is_usable(const struct retention_scan *scan, const struct summary *s)
+{
+	return (s->status == BK_OK || s->status == BK_ENONODE ||
+	    (s->status == BK_EBADMETA && scan->by != BY_SIZE));
+}
+
+/* Examine ledgers until the scan ends or has to wait for the metadata store. If
+ * another process is truncating the log, report the ledgers found so far. */
+static void
+run_scan(struct retention_scan *scan)
+{
+	const struct summary *s;
+
+	while (scan->by != DONE) {
+		if (scan->position < scan->batch_first ||
+		    scan->position >= scan->batch_first + scan->batch_len) {
+			read_batch(scan);
+			return;
+		}
+		s = &scan->batch[scan->position - scan->batch_first];
+		if (!is_usable(scan, s)) {
+			finish(scan,
+			    s->status == BK_ENOENTRY ? BK_OK : s->status);
+			return;
+		}
+		if (scan->by == BY_COUNT) {
+			check_count(scan, s);
+		} else if (scan->by == BY_SIZE) {
+			check_size(scan, s);
+		} else if (!check_age(scan, s)) {
+			read_clock(scan);
+			return;
+		}
+	}
+	finish(scan, BK_OK);
+}
+
 static void
 begin(struct retention_scan *scan, const struct bk_chain *chain)
 {
 	uint64_t n = chain->count - chain->first;
 
 	if (scan->own_limits)
-		scan->limits = (struct bk_retention){chain->keep_age_ms,
-		    chain->keep_bytes, chain->keep_count};
+		scan->limits =
+		    (struct bk_retention){.age_ms = chain->keep_age_ms,
+			.bytes = chain->keep_bytes,
+			.count = chain->keep_count};
+	scan->chain = *chain;
 	scan->keep = chain->first;
-	if (scan->limits.count > 0 && n > (uint64_t)scan->limits.count)
-		scan->keep = chain->count - (uint64_t)scan->limits.count;
-	if (n < 2)
-		finish(scan, BK_OK);
-	else if (scan->limits.age_ms > 0)
+	if (n < 2) {
+		scan->by = DONE;
+	} else if (scan->limits.count > 0 && n > (uint64_t)scan->limits.count) {
+		scan->by = BY_COUNT;
+		scan->position = chain->count - 1;
+		scan->next_len = (size_t)MIN(scan->limits.count, BATCH_MAX);
+	} else {
 		begin_age(scan, bk_host_ms());
-	else
-		begin_size(scan);
+	}
+	run_scan(scan);
 }
 
 static void
@@ -269,7 +400,7 @@ bk_named_log_find_expired(struct bk_client *c, const char *name,
 	struct retention_scan *scan = calloc(1, sizeof(*scan));
 
 	if (scan == NULL) {
-		cb(arg, BK_ENOMEM, 0);
+		cb(arg, BK_ENOMEM, &(struct bk_expiry){0});
 		return;
 	}
 	scan->client = c;

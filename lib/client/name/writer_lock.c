@@ -9,6 +9,8 @@
  */
 #include "client/name/writer_lock_impl.h"
 
+#include "meta/ledger/tree_call.h"
+
 #include <bsd/string.h>
 #include <stdlib.h>
 #include <string.h>
@@ -54,6 +56,52 @@ still_owned(const struct bk_writer_lock *lock,
 {
 	return (at->chain.epoch == lock->at.chain.epoch &&
 	    at->chain.state == BK_CHAIN_WRITING);
+}
+
+/* The functions below watch the log's settings. */
+
+static void watch_settings(struct bk_writer_lock *lock);
+
+static void
+on_settings_event(void *arg, enum bk_watch_event event, const char *path)
+{
+	(void)event;
+	(void)path;
+	watch_settings(arg);
+}
+
+static void
+on_settings_read(void *arg, enum bk_status status,
+    const struct bk_chain_snapshot *at)
+{
+	struct bk_writer_lock *lock = arg;
+
+	if (!bk_unpin(&lock->pins, lock) || lock->settings_cb == NULL)
+		return;
+	if (bk_response_lost(status))
+		bk_writer_lock_retry(lock);
+	else if (status == BK_OK && still_owned(lock, at))
+		lock->settings_cb(lock->settings_arg, &at->chain);
+}
+
+static void
+watch_settings(struct bk_writer_lock *lock)
+{
+	if (lock->settings_cb == NULL)
+		return;
+	bk_meta_unwatch(lock->client->tree->meta, on_settings_event, lock);
+	bk_pin(&lock->pins);
+	bk_chain_read(lock->client->tree, lock->chain_id,
+	    (struct bk_watch){on_settings_event, lock}, on_settings_read, lock);
+}
+
+void
+bk_writer_lock_watch_settings(struct bk_writer_lock *lock,
+    bk_writer_lock_settings_cb *cb, void *arg)
+{
+	lock->settings_cb = cb;
+	lock->settings_arg = arg;
+	watch_settings(lock);
 }
 
 /* The functions below recreate the lock node after a session expires. */
@@ -157,8 +205,9 @@ bk_writer_lock_watch(struct bk_writer_lock *lock)
 static void
 retry_while_held(struct bk_writer_lock *lock)
 {
-	/* Set the watch before calling append(), which may fail immediately and
-	 * run a callback that frees the lock. */
+	/* Set the watches before calling append(), which may finish immediately
+	 * and run a callback that frees the lock. */
+	watch_settings(lock);
 	bk_writer_lock_watch(lock);
 	if (lock->changed != NULL && lock->state == HELD)
 		/* Start the append that was waiting for the lock node to be
@@ -191,8 +240,9 @@ change_done(struct bk_writer_lock *lock, enum bk_status status,
 	lock->changed = NULL;
 	if (status == BK_OK)
 		lock->at = *at;
-	changed(lock->changed_arg,
-	    bk_writer_lock_is_conflict(status) ? BK_EFENCED : status);
+	if (bk_writer_lock_is_conflict(status) && !bk_response_lost(status))
+		status = BK_EFENCED;
+	changed(lock->changed_arg, status);
 }
 
 /*
@@ -256,6 +306,11 @@ append(struct bk_writer_lock *lock)
 
 	lock->state = CHANGING;
 	lock->next = lock->at;
+	if (page->n > 0 && page->ledgers[page->n - 1] == lock->append_ledger) {
+		/* An earlier attempt with an unknown outcome succeeded. */
+		change_done(lock, BK_OK, &lock->next);
+		return;
+	}
 	if (lock->at.chain.count % BK_CHAIN_PAGE == 0) {
 		page->n = 0;
 		lock->next.page_version = -1;
@@ -363,6 +418,7 @@ bk_writer_lock_release(struct bk_writer_lock *lock, bool ended, bk_done_cb *cb,
 	bk_meta_unwatch(lock->client->tree->meta, on_node_event, lock);
 	lock->changed = cb;
 	lock->changed_arg = arg;
+	lock->settings_cb = NULL;
 	lock->release_ended = ended;
 	lock->release_until =
 	    bk_meta_now(lock->client->tree->meta) + RELEASE_TIMEOUT;
@@ -408,6 +464,7 @@ bk_writer_lock_free(struct bk_writer_lock *lock)
 	if (lock == NULL)
 		return;
 	bk_meta_unwatch(lock->client->tree->meta, on_node_event, lock);
+	bk_meta_unwatch(lock->client->tree->meta, on_settings_event, lock);
 	lock->client->env->ops->timer_free(lock->retry);
 	bk_free_when_unpinned(&lock->pins, lock);
 }

@@ -44,10 +44,18 @@ const struct bk_chain_snapshot *bk_writer_lock_chain(
     const struct bk_writer_lock *lock);
 int64_t bk_writer_lock_chain_id(const struct bk_writer_lock *lock);
 
+/* Pass the log's metadata to cb whenever it may have changed, until the lock is
+ * released or lost. The lock must be held. */
+typedef void bk_writer_lock_settings_cb(void *arg,
+    const struct bk_chain *chain);
+void bk_writer_lock_watch_settings(struct bk_writer_lock *lock,
+    bk_writer_lock_settings_cb *cb, void *arg);
+
 /* Append a ledger to the log's list of ledgers. The transaction fails unless
  * the ledger's metadata still has this version. cb gets EFENCED if another
- * writer has taken the lock. Only one append or release may be pending at a
- * time. */
+ * writer has taken the lock. After ESTORE or ESESSION the outcome is unknown,
+ * and the caller may append the same ledger again. Only one append or release
+ * may be pending at a time. */
 void bk_writer_lock_append(struct bk_writer_lock *lock, int64_t ledger_id,
     int32_t version, bk_done_cb *cb, void *arg);
 /* Return whether the previous writer had marked the named log as ended, which

@@ -23,6 +23,8 @@ struct bk_writer_lock {
 	void *acquired_arg;
 	bk_done_cb *changed; /* callback of the pending append or release */
 	void *changed_arg;
+	bk_writer_lock_settings_cb *settings_cb; /* may be NULL */
+	void *settings_arg;
 
 	int64_t chain_id;
 	/* the log's metadata as last read or written */

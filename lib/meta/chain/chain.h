@@ -36,6 +36,9 @@ struct bk_chain {
 	enum bk_chain_state state;
 	/* Position of the oldest ledger that truncation has not removed. */
 	uint64_t first;
+	/* How many of the ledgers directly before `first` may still exist,
+	 * because their truncation has not finished. */
+	uint64_t undeleted;
 	/* How many ledgers were ever added. This is also the position of the
 	 * next ledger. */
 	uint64_t count;
@@ -92,6 +95,13 @@ int bk_chain_lock_path(const struct bk_tree *t, int64_t chain_id,
  * which the ledger was created. A peer's permissions can be restricted to
  * ledgers with certain log names. */
 #define BK_NAME_KEY "bk.name"
+/*
+ * A run is a ledger together with its continuations, the ledgers that follow it
+ * through a rollover that the user did not configure. A limit on the number of
+ * ledgers counts runs. This key is in the custom metadata of each continuation,
+ * and holds the position of the run's first ledger.
+ */
+#define BK_RUN_KEY "bk.run"
 
 /* A snapshot of a chain, with the node versions that bk_chain_commit()
  * needs. */

@@ -27,6 +27,7 @@ static const struct field {
     {"id", FIELD_I64, offsetof(struct bk_chain, id)},
     {"epoch", FIELD_U64, offsetof(struct bk_chain, epoch)},
     {"first", FIELD_U64, offsetof(struct bk_chain, first)},
+    {"undeleted", FIELD_U64, offsetof(struct bk_chain, undeleted)},
     {"count", FIELD_U64, offsetof(struct bk_chain, count)},
     {"ensemble-size", FIELD_I32, offsetof(struct bk_chain, ensemble_size)},
     {"write-quorum", FIELD_I32, offsetof(struct bk_chain, write_quorum)},
@@ -159,6 +160,8 @@ bk_chain_decode(struct bk_bytes data, struct bk_chain *c)
 	}
 	if (c->id < 0 || c->state == 0 || c->first > c->count)
 		return (BK_EBADMETA);
+	if (c->undeleted > c->first)
+		c->undeleted = c->first;
 	return (BK_OK);
 }
 

@@ -244,6 +244,24 @@ bk_ledger_meta_set_custom(struct bk_ledger_meta *m, const char *key,
 	return (0);
 }
 
+int64_t
+bk_ledger_meta_number(const struct bk_ledger_meta *m, const char *key)
+{
+	const struct bk_custom *c = bk_ledger_meta_custom(m, key);
+	int64_t n = 0;
+
+	if (c == NULL || c->len == 0)
+		return (-1);
+	for (size_t i = 0; i < c->len; i++) {
+		int digit = c->value[i] - '0';
+
+		if (digit < 0 || digit > 9 || n > (INT64_MAX - digit) / 10)
+			return (-1);
+		n = n * 10 + digit;
+	}
+	return (n);
+}
+
 int
 bk_ledger_meta_set_password(struct bk_ledger_meta *m, const void *password,
     size_t len)

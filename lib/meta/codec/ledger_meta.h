@@ -119,6 +119,9 @@ void bk_ledger_meta_remove_custom(struct bk_ledger_meta *m, const char *key);
 /* Return the custom metadata with this key, or NULL. */
 const struct bk_custom *bk_ledger_meta_custom(const struct bk_ledger_meta *m,
     const char *key);
+/* Return the decimal number in the custom metadata with this key, or -1 if the
+ * key is missing or has another value. */
+int64_t bk_ledger_meta_number(const struct bk_ledger_meta *m, const char *key);
 /* Copy a password into m. Return 0, or -1 with errno set to ENOMEM, or to E2BIG
  * if it is longer than BK_PASSWORD_MAX. */
 int bk_ledger_meta_set_password(struct bk_ledger_meta *m, const void *password,

@@ -18,6 +18,7 @@ static const char full_text[] = "bkchain 1\n"
 				"id 12\n"
 				"epoch 3\n"
 				"first 1\n"
+				"undeleted 1\n"
 				"count 2\n"
 				"ensemble-size 3\n"
 				"write-quorum 2\n"
@@ -30,7 +31,7 @@ static const char full_text[] = "bkchain 1\n"
 				"roll-age-ms 9223372036854775807\n"
 				"holder host 1 boot 2\n";
 
-static const struct bk_chain full = {12, 3, BK_CHAIN_WRITING, 1, 2,
+static const struct bk_chain full = {12, 3, BK_CHAIN_WRITING, 1, 1, 2,
     "host 1 boot 2", 3, 2, 2, 4, 5, 6, 7, 8, INT64_MAX};
 
 static void

@@ -1,0 +1,198 @@
+/*
+ * named_log_rollover.c - decides when the writer of a named log starts a new
+ * ledger.
+ *
+ * A limit that the user set starts a rollover at once. An automatic rollover
+ * must not stop a writer that could continue in its open ledger. It is
+ * therefore postponed until the metadata store responds and enough bookies are
+ * writable.
+ *
+ * Age does not roll over an empty ledger. A writer that becomes idle thus
+ * starts one more ledger, whose creation time lets the earlier entries expire.
+ */
+#include "client/name/named_log_writer_impl.h"
+
+#include <sys/param.h>
+
+/* How long adds wait for the metadata store's response before an automatic
+ * rollover. Without that wait, a fast writer would exceed the size limit by its
+ * whole window. */
+#define PROBE_WAIT BK_SECOND
+/* Interval between attempts to start a postponed rollover. */
+#define POSTPONE_DELAY BK_SECOND
+
+static bool
+is_full(const struct bk_roll_meter *m)
+{
+	return (m->limit.bytes > 0 && m->bytes >= m->limit.bytes);
+}
+
+/* Return the time until the age limit is reached, or INT64_MAX if there is no
+ * limit. */
+static int64_t
+time_left(const struct bk_roll_meter *m, int64_t now)
+{
+	return (m->limit.age > 0 ? m->limit.age - (now - m->began) : INT64_MAX);
+}
+
+static bool
+is_due(const struct bk_roll_meter *m, int64_t now)
+{
+	return (m->entries > 0 && (is_full(m) || time_left(m, now) <= 0));
+}
+
+static void
+restart(struct bk_roll_meter *m, int64_t now)
+{
+	m->began = now;
+	m->entries = m->bytes = 0;
+}
+
+static void
+set_age_timer(struct bk_named_log_writer *w, int64_t now)
+{
+	int64_t delay = MIN(time_left(&w->run, now),
+	    w->postponed ? POSTPONE_DELAY : time_left(&w->ledger, now));
+
+	if (delay != INT64_MAX)
+		bk_named_log_set_timer(w, MAX(delay, 0));
+}
+
+static void
+on_probed(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	struct bk_named_log_writer *w = arg;
+
+	(void)reply;
+	if (!bk_unpin(&w->pins, w))
+		return;
+	w->probe_pending = false;
+	if (!bk_named_log_has_ledger(w))
+		return;
+	if (status == BK_OK && is_due(&w->ledger, bk_now(w->client->env)) &&
+	    bk_named_log_choose_quorum(w))
+		bk_named_log_next_ledger(w, ROLL_AUTOMATIC);
+	else if (w->step == PROBING)
+		bk_named_log_set_timer(w, 0);
+}
+
+/* Start an automatic rollover if the metadata store responds. Adds wait only
+ * during the first attempt. */
+static void
+probe(struct bk_named_log_writer *w)
+{
+	bool possible = !w->probe_pending && bk_named_log_choose_quorum(w);
+
+	if (possible && !w->postponed) {
+		w->step = PROBING;
+		bk_named_log_set_timer(w, PROBE_WAIT);
+	} else {
+		w->postponed = true;
+		set_age_timer(w, bk_now(w->client->env));
+	}
+	if (!possible)
+		return;
+	w->probe_pending = true;
+	bk_pin(&w->pins);
+	bk_meta_sync(w->client->tree->meta, w->client->tree->root, on_probed,
+	    w);
+}
+
+/* Start the age limits again where they have passed without an entry. An idle
+ * writer appends no ledgers, so it deletes the expired ones here. */
+static void
+continue_idle(struct bk_named_log_writer *w, int64_t now)
+{
+	bool run_passed = time_left(&w->run, now) <= 0;
+	bool ledger_passed = time_left(&w->ledger, now) <= 0;
+
+	if (run_passed)
+		restart(&w->run, now);
+	if (ledger_passed)
+		restart(&w->ledger, now);
+	if ((run_passed || ledger_passed) && w->settings.keep_age_ms > 0 &&
+	    w->settings.count - w->settings.first > 1)
+		bk_named_log_trim(w);
+}
+
+static void
+check_limits(struct bk_named_log_writer *w)
+{
+	int64_t now = bk_now(w->client->env);
+
+	if (is_due(&w->run, now)) {
+		bk_named_log_next_ledger(w, ROLL_SETTING);
+	} else if (is_due(&w->ledger, now)) {
+		probe(w);
+	} else {
+		w->postponed = false;
+		continue_idle(w, now);
+		set_age_timer(w, now);
+	}
+}
+
+void
+bk_named_log_on_timer(void *arg)
+{
+	struct bk_named_log_writer *w = arg;
+
+	if (w->step == WRITING) {
+		check_limits(w);
+	} else if (w->step == PROBING) {
+		w->step = WRITING;
+		w->postponed = true;
+		w->add_waits = false;
+		set_age_timer(w, bk_now(w->client->env));
+		w->events.writable(w->arg);
+	} else if (w->step == RETRYING) {
+		w->step = ROLLING;
+		w->retry(w);
+	}
+}
+
+void
+bk_named_log_count_entry(struct bk_named_log_writer *w, size_t len)
+{
+	w->ledger.entries++;
+	w->ledger.bytes += (int64_t)len;
+	w->run.entries++;
+	w->run.bytes += (int64_t)len;
+	if (is_full(&w->run))
+		bk_named_log_next_ledger(w, ROLL_SETTING);
+	else if (is_full(&w->ledger) && !w->postponed)
+		probe(w);
+}
+
+void
+bk_named_log_reset_meters(struct bk_named_log_writer *w)
+{
+	int64_t now = bk_now(w->client->env);
+
+	restart(&w->ledger, now);
+	if (!bk_named_log_continues_run(w)) {
+		restart(&w->run, now);
+		w->run_position = w->settings.count - 1;
+	}
+	w->postponed = false;
+	set_age_timer(w, now);
+}
+
+void
+bk_named_log_use_settings(void *arg, const struct bk_chain *settings)
+{
+	struct bk_named_log_writer *w = arg;
+
+	w->settings = *settings;
+	w->run.limit = bk_named_log_user_limit(&w->params, settings);
+	w->ledger.limit = bk_named_log_automatic_limit(&w->params, settings);
+	if (w->step == WRITING)
+		bk_named_log_set_timer(w, 0);
+}
+
+void
+bk_named_log_writer_roll(struct bk_named_log_writer *w)
+{
+	w->outdated = true;
+	if (bk_named_log_has_ledger(w))
+		bk_named_log_next_ledger(w, ROLL_REQUEST);
+}

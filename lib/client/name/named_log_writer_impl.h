@@ -1,0 +1,159 @@
+/*
+ * named_log_writer_impl.h - the state of a named log's writer, shared by
+ * named_log_writer.c, named_log_rollover.c and named_log_next.c.
+ */
+#ifndef BK_NAMED_LOG_WRITER_IMPL_H
+#define BK_NAMED_LOG_WRITER_IMPL_H
+
+#include "base/pin.h"
+#include "client/name/named_log.h"
+#include "client/name/named_log_params.h"
+#include "client/name/writer_lock.h"
+
+enum bk_named_log_step {
+	OPENING, /* acquiring the lock and recovering the last ledger */
+	WRITING,
+	/* refusing adds while checking that an automatic rollover can succeed */
+	PROBING,
+	ROLLING,  /* closing a full ledger, or creating and appending one */
+	RETRYING, /* waiting to repeat a step of a rollover */
+	PAUSED,   /* too few bookies for a new ledger; the next add retries */
+	CLOSING,
+	FAILED,
+	CLOSED,
+};
+
+enum bk_roll_cause {
+	ROLL_OPEN,      /* the first ledger of this writer */
+	ROLL_SETTING,   /* the user's roll-size or roll-time */
+	ROLL_AUTOMATIC, /* a limit that the writer chose */
+	ROLL_REQUEST,   /* bk_named_log_writer_roll() */
+};
+
+/* The entries added since a point in time, and the size and age at which they
+ * cause a rollover. */
+struct bk_roll_meter {
+	struct bk_roll_limit limit;
+	int64_t began;
+	int64_t entries, bytes;
+};
+
+struct bk_named_log_writer {
+	struct bk_client *client;
+	enum bk_named_log_step step;
+	char name[BK_NAME_MAX + 1];
+	/* the caller's parameters, which point to `name` and `password` */
+	struct bk_named_log_params params;
+	uint8_t *password;
+	struct bk_chain settings; /* the log's settings as last read */
+	/* parameters for the next ledger, with the quorum sizes filled in */
+	struct bk_ledger_params ledger_params;
+
+	struct bk_named_log_events events;
+	void *arg;
+	bk_named_log_writer_cb *opened; /* callback of the pending open */
+	void *opened_arg;
+	bk_done_cb *closed; /* callback of the pending close */
+	void *closed_arg;
+	/* the error that failed the writer, or the result of closing it */
+	enum bk_status status;
+
+	struct bk_writer_lock *lock;
+	struct bk_recovery *recovery;
+	struct bk_writer *writer; /* writer of the current ledger */
+	/* the error that `writer` has reported, or BK_OK */
+	enum bk_status writer_status;
+	/* metadata of the log's last closed ledger, if has_previous is true */
+	struct bk_ledger_meta previous;
+	bool has_previous;
+	/* true if the caller requested a rollover after describe() was last
+	 * called */
+	bool outdated;
+
+	/* The current ledger has the automatic limits. The current run (see
+	 * BK_RUN_KEY) has the user's limits. */
+	struct bk_roll_meter ledger, run;
+	uint64_t run_position;    /* position of the run's first ledger */
+	enum bk_roll_cause cause; /* why the newest ledger was started */
+	bool probe_pending;       /* the metadata store has not responded yet */
+	/* true if an automatic rollover is due, but could not be started */
+	bool postponed;
+	/* ends the steps PROBING and RETRYING, and checks the age limits */
+	struct bk_timer *timer;
+	/* the step of the rollover to repeat after RETRYING or PAUSED */
+	void (*retry)(struct bk_named_log_writer *w);
+	/* true if an add has waited for the next ledger since waits_since */
+	bool add_waits;
+	int64_t waits_since;
+
+	bool trimming; /* the retention policy is being applied */
+	/* true if the retention policy must be applied again, because a ledger
+	 * was appended meanwhile */
+	bool trim_again;
+	/* keeps the struct allocated while uncancellable operations are
+	 * pending */
+	struct bk_pins pins;
+};
+
+/* The functions below are in named_log_writer.c. */
+
+/* Stop the writer with an error. The error goes to the open or close callback
+ * if one is pending, and otherwise to failed(). */
+void bk_named_log_fail(struct bk_named_log_writer *w, enum bk_status status);
+/* Close the current ledger and release the writer lock. No rollover may be in
+ * progress. */
+void bk_named_log_close_now(struct bk_named_log_writer *w);
+/* Accept adds, now that a new ledger has been appended to the log. */
+void bk_named_log_ledger_ready(struct bk_named_log_writer *w);
+/* Apply the log's retention policy in the background. */
+void bk_named_log_trim(struct bk_named_log_writer *w);
+
+/* The functions below are in named_log_rollover.c. */
+
+/* Use the limits in `settings` from now on. `arg` is the writer. */
+bk_writer_lock_settings_cb bk_named_log_use_settings;
+/* Start measuring the size and age of a new ledger. */
+void bk_named_log_reset_meters(struct bk_named_log_writer *w);
+/* Count an added entry, and start a rollover if a size limit is reached. */
+void bk_named_log_count_entry(struct bk_named_log_writer *w, size_t len);
+/* The callback of the writer's timer. */
+void bk_named_log_on_timer(void *arg);
+
+/* The functions below are in named_log_next.c. */
+
+/* Recover the log's last ledger, if there is one, and append a new ledger. */
+void bk_named_log_first_ledger(struct bk_named_log_writer *w);
+/* Close the current ledger and append a new one. */
+void bk_named_log_next_ledger(struct bk_named_log_writer *w,
+    enum bk_roll_cause cause);
+/* Select the quorum sizes of the next ledger, and return whether enough bookies
+ * are writable for it. */
+bool bk_named_log_choose_quorum(struct bk_named_log_writer *w);
+
+static inline void
+bk_named_log_set_timer(struct bk_named_log_writer *w, int64_t delay)
+{
+	w->client->env->ops->timer_set(w->timer, delay);
+}
+
+static inline void
+bk_named_log_stop_timer(struct bk_named_log_writer *w)
+{
+	w->client->env->ops->timer_stop(w->timer);
+}
+
+/* Return whether the writer has an open ledger that it is not closing. */
+static inline bool
+bk_named_log_has_ledger(const struct bk_named_log_writer *w)
+{
+	return (w->step == WRITING || w->step == PROBING);
+}
+
+/* Return whether the newest ledger belongs to the run of its predecessor. */
+static inline bool
+bk_named_log_continues_run(const struct bk_named_log_writer *w)
+{
+	return (w->cause == ROLL_AUTOMATIC || w->cause == ROLL_REQUEST);
+}
+
+#endif

@@ -1,0 +1,172 @@
+#!/usr/bin/env bats
+# Retention of named logs whose rollover the user has not configured.
+# stores: local zk
+
+load ../../lib/shell/common
+
+setup() {
+	enter_own_folder
+	new_cluster
+	printf 'ensemble 1\nwrite-quorum 1\nack-quorum 1\n' >config
+	export BK_CONFIG=$dir/config
+	start_bookies 1
+}
+
+# kilobytes N: prints N numbered lines of 1 KiB.
+kilobytes() { seq -f %01023.0f "$1"; }
+
+count_ledgers() { bk-ledger list log | wc -l; }
+
+has_ledgers() { [ "$(count_ledgers)" -eq "$1" ]; }
+
+log_is() { [ "$(bk-read log)" = "$1" ]; }
+
+# start_writer [OPTION...]: starts a bk-add that reads from descriptor 7.
+start_writer() {
+	mkfifo lines
+	start writer sh -c 'exec "$@" <lines' sh bk-add "$@" log
+	exec 7>lines
+}
+
+# send: passes standard input to the writer, and waits until it can be read.
+send() {
+	tee sent >&7
+	wait_until 60 ends_with "$(tail -n 1 sent)"
+}
+
+ends_with() { [ "$(bk-read -n 1 log)" = "$1" ]; }
+
+finish_writer() {
+	exec 7>&-
+	await writer
+	[ "$status" -eq 0 ]
+}
+
+@test "--keep-size alone bounds a log that one writer fills" {
+	bk-ledger create --keep-size 1M log
+	kilobytes 5000 | bk-add log
+	bk-ledger compact
+	bk-read log >kept
+	n=$(wc -l <kept)
+	((n >= 1024 && n < 2048))
+	kilobytes 5000 | tail -n "$n" | cmp - kept
+	[ "$(bk-ledger list | wc -l)" -eq "$(count_ledgers)" ]
+}
+
+@test "a running writer applies a new --keep-size" {
+	start_writer
+	kilobytes 200 | send
+	has_ledgers 1
+	bk-ledger set --keep-size 100k log
+	wait_until 60 has_ledgers 2
+	kilobytes 500 | tr 0 x | send
+	finish_writer
+	bk-ledger compact
+	run -1 grep -q 0 <(bk-read log)
+	[ "$(bk-read log | wc -l)" -ge 100 ]
+}
+
+@test "the last entries of an idle writer expire under --keep-time" {
+	start_writer
+	seq 10 | send
+	bk-ledger set --keep-time 1s log
+	wait_until 60 log_is ''
+	has_ledgers 1
+	bk-ledger set --keep-time 0 log
+	echo 11 | send
+	finish_writer
+}
+
+has_rolled() { bk-ledger show -J log | jq -e '.first + (.ledgers | length) == 2'; }
+
+truncates_everything() {
+	bk-ledger truncate -y --older 1s log && log_is ''
+}
+
+@test "truncate --older deletes the last entries of an idle writer" {
+	# This limit makes the writer roll over after two seconds, not an hour.
+	bk-ledger create --keep-time 20s log
+	start_writer -T
+	seq 10 >&7
+	wait_until 60 grep -qx 10 writer.out
+	wait_until 60 has_rolled
+	bk-ledger set --keep-time 0 log
+	wait_until 60 truncates_everything
+	is_silent --older 1ms
+	finish_writer
+}
+
+# warns OPTION VALUE: truncate succeeds, and names the open ledger.
+warns() {
+	run -0 --separate-stderr bk-ledger truncate -y "$1" "$2" log
+	[[ $stderr = *"log: cannot meet $1, because ledger $open is still open"* ]]
+}
+
+is_silent() {
+	run -0 bk-ledger truncate -y "$@" log
+	[ -z "$output" ]
+}
+
+@test "truncate warns if the open ledger keeps it from meeting the request" {
+	start_writer
+	wait_until 60 has_ledgers 1
+	open=$(bk-ledger list -o %l log)
+	is_silent --older 1ms --size 0
+	kilobytes 20 | send
+	warns --older 1ms
+	warns --size 10k
+	warns --count 0
+	warns --before "$open:5"
+	is_silent --older 1h --size 20k --count 1 --before "$open:0"
+	finish_writer
+	is_silent --older 1ms --size 10k
+}
+
+@test "truncate --size counts the open ledger after an automatic rollover" {
+	bk-ledger create --keep-size 1M log
+	start_writer
+	kilobytes 103 | send
+	wait_until 60 has_ledgers 2
+	kilobytes 50 | send
+	is_silent --size 60k
+	bk-ledger truncate -y --size 40k log
+	log_is "$(kilobytes 50)"
+	finish_writer
+}
+
+@test "count limits do not count automatic rollovers" {
+	bk-ledger create --keep-size 1M log
+	bk-add -m first log
+	kilobytes 300 | bk-add log
+	bk-add -m last log
+	[ "$(count_ledgers)" -gt 3 ]
+	is_silent --count 3
+	bk-ledger set --keep-count 2 log
+	bk-ledger compact
+	log_is "$(kilobytes 300; echo last)"
+}
+
+@test "retention never cuts the start off a byte stream" {
+	head -c 6M /dev/urandom >stream
+	bk-ledger create --keep-size 100k log
+	for options in --raw '--whole --split'; do
+		# shellcheck disable=SC2086
+		bk-add $options log stream
+		bk-ledger compact
+		bk-ledger truncate -y --size 0 --older 1ms log
+		bk-read --raw log | cmp - stream
+	done
+}
+
+@test "readers and -o %l work across automatic rollovers of an encrypted log" {
+	bk-ledger keygen key
+	bk-ledger create --keep-size 1M log
+	start follower bk-read -F -c 500 --seal key log
+	kilobytes 500 | bk-add --seal key -o '%l:%e\n' log >acked
+	[ "$(count_ledgers)" -gt 1 ]
+	bk-read --seal key -o '%l:%e\n' log | cmp - acked
+	bk-read --seal key --range 99:399 log | cmp - <(kilobytes 400 | tail -n +100)
+	await follower
+	kilobytes 500 | cmp - follower.out
+	run -77 bk-add -m plain log
+}
