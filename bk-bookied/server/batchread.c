@@ -37,6 +37,7 @@ static void
 batchread_free(struct batchread *b)
 {
 	b->client->server->queued_bytes -= b->counted;
+	b->client->assembling -= b->counted;
 	bk_buf_fini(&b->body);
 	free(b);
 }
@@ -71,7 +72,7 @@ batchread_append(struct batchread *b, struct store_entry *entry)
 	bool is_first = bk_buf_len(&b->body) == 0;
 	bool is_taken;
 
-	client_limit_read(b->client, entry);
+	overload_limit_read(b->client, entry);
 	is_taken =
 	    entry->status == BK_OK && (is_first || b->size + more <= b->limit);
 	if (is_first)
@@ -85,6 +86,7 @@ batchread_append(struct batchread *b, struct store_entry *entry)
 	}
 	if (is_taken) {
 		b->counted += more;
+		b->client->assembling += more;
 		b->client->server->queued_bytes += more;
 	}
 	store_entry_release(entry);

@@ -18,24 +18,22 @@
 void
 client_account(struct client *c)
 {
-	size_t queued_bytes = 0;
+	size_t unsent = 0, held;
 
 	if (c->peer.conn != NULL)
-		queued_bytes = bk_conn_queued(c->peer.conn) +
+		unsent = bk_conn_queued(c->peer.conn) +
 		    bk_buf_len(&c->pending.bytes);
-	c->server->queued_bytes += queued_bytes - c->counted;
-	c->counted = queued_bytes;
+	if (unsent != c->unsent)
+		c->progress_at = bk_clock_coarse();
+	c->unsent = unsent;
+	if (unsent == 0)
+		c->largest = 0;
+	held = unsent > c->largest ? unsent : c->largest;
+	c->server->queued_bytes += held - c->counted;
+	c->counted = held;
+	overload_check(c->server);
 	bk_server_conn_pause(&c->peer, PAUSED_OUTPUT,
-	    queued_bytes > CLIENT_QUEUED_MAX);
-}
-
-void
-client_limit_read(const struct client *c, struct store_entry *entry)
-{
-	if (entry->status != BK_OK || !server_is_overloaded(c->server))
-		return;
-	store_entry_release(entry);
-	*entry = (struct store_entry){.status = BK_ETOOMANY};
+	    unsent > CLIENT_QUEUED_MAX);
 }
 
 void

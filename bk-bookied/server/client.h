@@ -37,6 +37,14 @@ struct client {
 	struct poll_list polls; /* The client's waiting long polls. */
 	/* This client's share of server.queued_bytes. */
 	size_t counted;
+	/* Bytes of the batch responses that are still being assembled. */
+	size_t assembling;
+	/* Length of the largest response body since the output was last empty.
+	 * A body stays in memory until its last byte is sent. */
+	size_t largest;
+	/* The number of unsent bytes, and the time at which it last changed. */
+	size_t unsent;
+	int64_t progress_at;
 	TAILQ_ENTRY(client) all; /* Link in server.all or server.closed. */
 	TAILQ_ENTRY(client) with_pending; /* Link in server.with_pending. */
 	/* Link in the list of clients that have a deferred request; see
@@ -61,9 +69,10 @@ struct server {
 	struct client_list awaiting_name;
 	/* Closed clients, which are freed at the end of the loop iteration. */
 	struct client_list closed;
-	size_t queued_bytes; /* Unsent response bytes of all clients. */
-	/* Reads are refused while queued_bytes exceeds this. */
-	size_t max_queued_bytes;
+	size_t queued_bytes;     /* Unsent response bytes of all clients. */
+	size_t max_queued_bytes; /* See overload.c. */
+	struct bk_timer *sweep;
+	bool sweep_scheduled;
 	uint64_t synced; /* The last durable journal position. */
 	struct longpolls *polls;
 	struct ledger_names *names;
@@ -93,15 +102,19 @@ void server_schedule_free(struct client *c);
 /* Update the queued byte counts and the backpressure after responses were
  * queued, sent or dropped. */
 void client_account(struct client *c);
-/* Return whether so many response bytes are queued that reads are refused. */
-static inline bool
-server_is_overloaded(const struct server *s)
-{
-	return (s->queued_bytes > s->max_queued_bytes);
-}
-/* Replace the result of a disk read by BK_ETOOMANY if the server has become
- * overloaded in the meantime. */
-void client_limit_read(const struct client *c, struct store_entry *entry);
+
+/* Functions in overload.c. */
+
+/* Return whether the server is too overloaded to queue `len` more bytes of
+ * entries for the client. */
+bool overload_refuses(const struct client *c, size_t len);
+/* Replace the result of a read by BK_ETOOMANY if overload_refuses() it. */
+void overload_limit_read(const struct client *c, struct store_entry *entry);
+/* Schedule a sweep if the queued bytes approach their limit. */
+void overload_check(struct server *s);
+/* The callback of server.sweep, which closes connections that do not read. */
+void overload_sweep(void *server);
+
 /* Return whether a response can still be sent to the client. */
 static inline bool
 client_can_respond(const struct client *c)

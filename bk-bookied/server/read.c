@@ -12,17 +12,23 @@
 #include <stdlib.h>
 
 static void
+deliver(const struct fetch *f, struct store_entry *entry)
+{
+	overload_limit_read(f->client, entry);
+	f->done(f, entry);
+	client_account(f->client);
+}
+
+static void
 fetch_arrived(void *arg, struct store_entry *entry)
 {
 	struct fetch *f = arg;
 	struct client *c = f->client;
 
 	client_read_finished(c);
-	if (client_can_respond(c)) {
-		client_limit_read(c, entry);
-		f->done(f, entry);
-		client_account(c);
-	} else
+	if (client_can_respond(c))
+		deliver(f, entry);
+	else
 		store_entry_release(entry);
 	free(f);
 	client_check_close(c);
@@ -44,7 +50,7 @@ fetch(const struct fetch *what)
 	*f = *what;
 	if (store_read(c->server->store, f->req.ledger_id, f->entry_id, urgent,
 		&entry, fetch_arrived, f)) {
-		f->done(f, &entry);
+		deliver(f, &entry);
 		free(f);
 		return;
 	}

@@ -131,13 +131,11 @@ static enum bk_status
 admit(struct client *c, const struct bk_request *req,
     const struct operation *op)
 {
-	const struct server *s = c->server;
-
 	/* Refuse negative ledger ids, which Apache's bookie reserves for its
 	 * own journal records. */
 	if ((op->flags & OF_LEDGER) != 0 && req->ledger_id < 0)
 		return (BK_EBADREQ);
-	if ((op->flags & FOR_ENTRIES) != 0 && server_is_overloaded(s))
+	if ((op->flags & FOR_ENTRIES) != 0 && overload_refuses(c, 0))
 		return (BK_ETOOMANY);
 	return (BK_OK);
 }

@@ -21,8 +21,9 @@ struct server_config {
 	struct bk_trust *trust; /* Trusted peers; NULL disables encryption. */
 	const struct bk_tree *tree; /* Used to look up the names of ledgers. */
 	size_t max_connections;
-	/* Reads fail with BK_ETOOMANY while more response bytes than this are
-	 * unsent. */
+	/* The limit on unsent response bytes. Near it, the server closes the
+	 * connections that do not read. Above it, large reads fail with
+	 * BK_ETOOMANY. */
 	size_t max_queued_bytes;
 	/* Time limit in ns for receiving the rest of a partial frame. */
 	int64_t frame_timeout;

@@ -192,3 +192,63 @@ add_big() {
 	stop b1
 	[ "$status" -eq 0 ]
 }
+
+# open_readers N REQUEST: opens N connections that each send the request twice and
+# read nothing. It returns once the bookie has served the first requests.
+open_readers() {
+	local i fd
+	xxd -r -p <<<"$2$2" >requests
+	for ((i = 0; i < $1; i++)); do
+		exec {fd}<>"/dev/tcp/127.0.0.1/${port[b1]}"
+		cat requests >&"$fd"
+	done
+	timeout 60 head -c 1 <&"$fd" >/dev/null
+}
+
+# blocks_no_reads REQUEST: other clients can read small and large entries although
+# 150 connections wait with unread responses to REQUEST.
+blocks_no_reads() {
+	head -c 4000000 /dev/zero >input
+	bk-add -E 1 -W 1 -A 1 --raw=4M large input
+	still_serves 0
+	open_readers 150 "$1"
+	expect "$addr" "$(read2 99 0)" "$(got2 99 0 "$(entry 99 0)")"
+	[ "$(resident_kib)" -lt 600000 ]
+	bk-read --raw large | cmp - input
+	wait_until 30 grep -q "the peer does not read its responses" b1.log
+}
+
+# bats test_tags=slow
+@test "many clients that do not read large entries block no other reader" {
+	local fd
+	exec {fd}<>"/dev/tcp/127.0.0.1/${port[b1]}"
+	write_large_add 77 0 5000000 >&"$fd"
+	[ "$(timeout 60 head -c 28 <&"$fd" | xxd -p)" = "$(added2 0 77 0)" ]
+	blocks_no_reads "$(read2 77 0)"
+}
+
+# bats test_tags=slow
+@test "many clients that do not read batches block no other reader" {
+	local fd i
+	exec {fd}<>"/dev/tcp/127.0.0.1/${port[b1]}"
+	for i in {0..9}; do
+		write_large_add 77 "$i" 500000 >&"$fd"
+	done
+	timeout 60 head -c 280 <&"$fd" >/dev/null
+	blocks_no_reads "$(v2 7 0000 "$(i64 77)$(i64 0)$(i64 1)0000000a$(i64 5242880)")"
+}
+
+# Together, the responses exceed the bookie's limit on unsent bytes.
+@test "responses that idle clients have read do not count as unsent" {
+	local fd i
+	exec {fd}<>"/dev/tcp/127.0.0.1/${port[b1]}"
+	write_large_add 77 0 1000000 >&"$fd"
+	[ "$(timeout 60 head -c 28 <&"$fd" | xxd -p)" = "$(added2 0 77 0)" ]
+	read2 77 0 | xxd -r -p >request
+	for ((i = 0; i < 280; i++)); do
+		exec {fd}<>"/dev/tcp/127.0.0.1/${port[b1]}"
+		cat request >&"$fd"
+		timeout 20 head -c 1000028 <&"$fd" >/dev/null
+	done
+	run ! grep 'closing the connection' b1.log
+}

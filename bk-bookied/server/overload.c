@@ -1,0 +1,76 @@
+/*
+ * overload.c - bounds the memory of unsent responses without letting clients
+ * that do not read block the others.
+ *
+ * Near the limit, a periodic sweep closes the connections whose output has
+ * stopped moving. Above the limit, reads are refused, except that every
+ * connection may still queue a few small entries.
+ */
+#include "bk-bookied/server/client.h"
+
+/* Response bytes that a connection may queue even above the server's limit. */
+#define ALLOWANCE ((size_t)32 * 1024)
+#define SWEEP_INTERVAL (50 * BK_MS)
+/* A sweep may close a connection that has read nothing for this long. */
+#define STALLED_AFTER (2 * BK_SECOND)
+
+bool
+overload_refuses(const struct client *c, size_t len)
+{
+	return (c->server->queued_bytes > c->server->max_queued_bytes &&
+	    c->counted + c->assembling + len > ALLOWANCE);
+}
+
+void
+overload_limit_read(const struct client *c, struct store_entry *entry)
+{
+	if (entry->status != BK_OK || !overload_refuses(c, entry->bytes.len))
+		return;
+	store_entry_release(entry);
+	*entry = (struct store_entry){.status = BK_ETOOMANY};
+}
+
+static bool
+is_near_limit(const struct server *s)
+{
+	return (s->queued_bytes > s->max_queued_bytes / 4 * 3);
+}
+
+void
+overload_check(struct server *s)
+{
+	if (s->sweep_scheduled || !is_near_limit(s))
+		return;
+	s->sweep_scheduled = true;
+	bk_timer_set(s->sweep, SWEEP_INTERVAL);
+}
+
+static bool
+is_stalled(const struct client *c, int64_t now)
+{
+	return (c->counted > ALLOWANCE && bk_conn_queued(c->peer.conn) > 0 &&
+	    now - c->progress_at >= STALLED_AFTER);
+}
+
+void
+overload_sweep(void *arg)
+{
+	struct server *s = arg;
+	int64_t now = bk_clock_coarse();
+	struct client *c, *next;
+
+	/* A connection does not report every write, so the counts include bytes
+	 * that have been sent. */
+	TAILQ_FOREACH(c, &s->all, all)
+		client_account(c);
+	for (c = TAILQ_FIRST(&s->all); c != NULL && is_near_limit(s);
+	     c = next) {
+		next = TAILQ_NEXT(c, all);
+		if (is_stalled(c, now))
+			client_events.end(c, BK_CONN_STALLED,
+			    "the peer does not read its responses, and other "
+			    "clients need the memory");
+	}
+	s->sweep_scheduled = false;
+	overload_check(s);
+}
