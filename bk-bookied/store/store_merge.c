@@ -18,6 +18,8 @@
 /* Number of index files that one merge combines. All must have the same tier
  * (merge level). */
 #define TIER 8
+/* The minimum number of tombstones that justifies merging all index files. */
+#define TOMBSTONES_MIN 64
 
 struct merging {
 	struct task task; /* This member must be the first. */
@@ -163,10 +165,27 @@ find_run(const struct store *s)
 	return (set->n);
 }
 
+/* Return whether so many tombstones could be dropped that all index files
+ * should be merged. Only a merge that includes the oldest file drops
+ * tombstones, and the tiers alone make such merges ever rarer. The threshold
+ * grows with the stored data, which bounds the cost per deleted ledger. */
+static bool
+has_many_tombstones(const struct store *s, const struct tombstones *tombstones)
+{
+	uint32_t high = index_high(s->set->files[0]);
+	size_t n = 0;
+
+	for (size_t i = 0; i < tombstones->n; i++)
+		n += tombstones->items[i].is_expired &&
+		    tombstones->items[i].min_log <= high;
+	return (n >= TOMBSTONES_MIN && n >= logs_count(s->logs) &&
+	    n >= ledgers_count(s->ledgers) / 2);
+}
+
 bool
 task_start_merge(struct store *s)
 {
-	size_t first = find_run(s);
+	size_t first = find_run(s), n = TIER;
 	struct merging *m;
 
 	if (space_readonly(s->space) || first == s->set->n)
@@ -176,13 +195,18 @@ task_start_merge(struct store *s)
 		free(m);
 		return (false);
 	}
+	if (s->tasks->bad_high == 0 &&
+	    has_many_tombstones(s, &m->task.tombstones)) {
+		first = 0;
+		n = s->set->n;
+	}
 	m->merge = (struct merge){
 	    .files = &m->task.set->files[first],
-	    .n = TIER,
+	    .n = n,
 	    .dir = space_choose(s->space),
 	    .logs = s->logs,
 	    .tombstones = &m->task.tombstones,
-	    .is_oldest = first + TIER == m->task.set->n,
+	    .is_oldest = first + n == m->task.set->n,
 	};
 	if (task_submit(&m->task) == 0)
 		return (true);

@@ -159,6 +159,40 @@ test_merge_retry(void)
 	st_fini(&f);
 }
 
+/* Each round deletes 20 ledgers and flushes. Without merges of all index files,
+ * the tombstones of rounds 9 to 63 would stay until round 64. */
+static void
+test_tombstones_level_off(void)
+{
+	struct store_stats stats;
+	struct store_fixture f;
+	int64_t id = 2;
+
+	tap_case("the tombstones of deleted ledgers do not accumulate");
+	st_init(&f, 1);
+	st_reopen(&f);
+	for (int round = 0; round < 40; round++) {
+		for (int i = 0; i < 20; i++, id++) {
+			st_add_run(&f, id, 0, 0);
+			(void)store_remove(f.store, id);
+		}
+		(void)st_add(&f, 1, round);
+		(void)flush(&f);
+		while (f.store->tasks->is_busy)
+			st_run_for(&f, BK_MS);
+	}
+	store_stats(f.store, &stats);
+	ok(stats.ledgers < 400, "%d of 801 ledgers are still in memory",
+	    (int)stats.ledgers);
+	st_reopen(&f);
+	store_stats(f.store, &stats);
+	ok(stats.ledgers < 400, "%d of 801 ledgers are loaded at a restart",
+	    (int)stats.ledgers);
+	is_str(st_list(&f, 1), "0-39", "the live ledger is complete");
+	is_str(st_list(&f, 300), "ENOLEDGER", "a deleted ledger stays deleted");
+	st_fini(&f);
+}
+
 struct listing {
 	enum bk_status status;
 	size_t n;
@@ -304,6 +338,7 @@ main(void)
 	test_full();
 	test_compact_full();
 	test_merge_retry();
+	test_tombstones_level_off();
 	test_list_during_merge();
 	test_read_during_removal();
 	test_damaged_index_page();
