@@ -269,6 +269,7 @@ open_store(struct bookie *b)
 	    .memtable_bytes = (size_t)o->memory,
 	    .journal_max = (size_t)o->journal_size,
 	    .ballast_bytes = ballast(b),
+	    .limits_ballast = o->ballast < 0,
 	    .high_mark = 0.95,
 	    .low_mark = 0.90,
 	    .accept_damage = o->accept_damage,

@@ -272,14 +272,17 @@ disk_overwrites_in_place(const char *dir)
 	}
 }
 
-uint64_t
-disk_size(const char *dir)
+struct disk_space
+disk_space(const char *dir)
 {
 	struct statfs fs;
 
 	if (statfs(dir, &fs) == -1 || fs.f_blocks == 0)
-		return (UINT64_MAX);
-	return ((uint64_t)fs.f_blocks * (uint64_t)fs.f_bsize);
+		return ((struct disk_space){UINT64_MAX, UINT64_MAX});
+	return ((struct disk_space){
+	    .size = (uint64_t)fs.f_blocks * (uint64_t)fs.f_bsize,
+	    .avail = (uint64_t)fs.f_bavail * (uint64_t)fs.f_bsize,
+	});
 }
 
 bool

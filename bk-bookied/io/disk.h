@@ -54,8 +54,12 @@ int disk_remove(const char *dir, const char *name);
 /* Return 1 if dir's file system overwrites data in place, or 0 if it allocates
  * new blocks, as btrfs and ZFS do. */
 int disk_overwrites_in_place(const char *dir);
-/* Return the size of dir's file system in bytes, or UINT64_MAX if unknown. */
-uint64_t disk_size(const char *dir);
+/* The size of a file system and its usable free space, in bytes. */
+struct disk_space {
+	uint64_t size, avail;
+};
+/* Measure dir's file system. Both values are UINT64_MAX if they are unknown. */
+struct disk_space disk_space(const char *dir);
 
 /* Classify an errno value: the disk is full, or the system is out of memory or
  * file descriptors. These are the only errors that are worth retrying. */

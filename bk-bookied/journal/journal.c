@@ -1,6 +1,5 @@
 /*
- * journal.c - opens and closes the journal, delivers its events and releases
- * segments that a checkpoint covers.
+ * journal.c - opens and closes the journal, and delivers its events.
  *
  * Even with several directories there is one sequence of batches, which replay
  * reads in the order of the segments' epochs. Two threads assist the event
@@ -9,7 +8,6 @@
  */
 #include "bk-bookied/journal/journal_impl.h"
 
-#include "bk-bookied/io/disk.h"
 #include "bk-bookied/journal/replay.h"
 
 #include <assert.h>
@@ -20,22 +18,6 @@
 #include <string.h>
 
 #define SYNC_GAP (BK_MS / 2)
-#define DISK_SHARE 32 /* A segment takes at most 1/32 of its disk. */
-
-/* Recycle the segments whose records are all durable and checkpointed. */
-static void
-release_segments(struct journal *j)
-{
-	uint64_t safe =
-	    j->checkpoint < j->reported ? j->checkpoint : j->reported;
-	struct segment *s;
-
-	while ((s = TAILQ_FIRST(&j->live)) != NULL && s != j->current &&
-	    s->last <= safe) {
-		TAILQ_REMOVE(&j->live, s, link);
-		spares_release(j->spares, s);
-	}
-}
 
 static const char *
 thread_error(struct journal *j)
@@ -50,6 +32,7 @@ journal_deliver(struct journal *j)
 {
 	const char *what = thread_error(j);
 	uint64_t synced = syncer_synced(j->syncer);
+	bool was_full = j->full;
 
 	/* Assert that reported <= synced < next. The subtractions keep the test
 	 * valid even if batch numbers read from disk wrap around. */
@@ -61,13 +44,13 @@ journal_deliver(struct journal *j)
 		j->events.failed(j->arg, what);
 		return;
 	}
-	j->full = spares_full(j->spares) || syncer_full(j->syncer);
+	journal_update_full(j);
 	if (synced > j->reported) {
 		j->reported = synced;
-		release_segments(j);
 		j->events.synced(j->arg, synced);
 	}
-	if (j->refused) {
+	journal_release_segments(j);
+	if (j->refused || j->full || was_full) {
 		j->refused = false;
 		j->events.capacity(j->arg);
 	}
@@ -92,31 +75,6 @@ uint64_t
 journal_synced(const struct journal *j)
 {
 	return (syncer_synced(j->syncer));
-}
-
-void
-journal_checkpoint(struct journal *j, uint64_t position)
-{
-	if (position > j->checkpoint)
-		j->checkpoint = position;
-	release_segments(j);
-}
-
-uint64_t
-journal_live_bytes(const struct journal *j)
-{
-	uint64_t bytes = 0;
-	struct segment *s;
-
-	TAILQ_FOREACH(s, &j->live, link)
-		bytes += s->end - SEGMENT_BEGIN;
-	return (bytes);
-}
-
-bool
-journal_full(const struct journal *j)
-{
-	return (j->full);
 }
 
 void
@@ -174,25 +132,6 @@ first_number(const struct journal *j, const struct journal_config *config,
 	return (number);
 }
 
-static uint64_t
-clamp(uint64_t n, uint64_t min, uint64_t max)
-{
-	return (n < min ? min : n > max ? max : n);
-}
-
-/* Limit the segment size so that spare segments cannot fill a small disk. */
-static uint64_t
-size_limit(const struct journal_config *config)
-{
-	uint64_t limit = config->segment_max, share;
-
-	for (size_t i = 0; i < config->ndirs; i++) {
-		share = disk_size(config->dirs[i]) / DISK_SHARE;
-		limit = share < limit ? share : limit;
-	}
-	return (limit);
-}
-
 static void
 spares_config_init(struct spares_config *c, struct journal *j,
     const struct journal_config *config)
@@ -202,16 +141,16 @@ spares_config_init(struct spares_config *c, struct journal *j,
 	c->dirs = config->dirs;
 	c->ndirs = config->ndirs;
 	c->manifest = config->manifest;
-	c->size_min =
-	    clamp(config->segment_min, SEGMENT_SIZE_MIN, SEGMENT_SIZE_MAX);
-	c->size_max = clamp(size_limit(config), c->size_min, SEGMENT_SIZE_MAX);
+	c->size_min = j->size_min;
+	c->size_max = j->size_max;
 	c->size = c->size_min;
 	c->next_epoch = 1;
 	c->number = j->next;
 	c->changed = wake_loop;
 	c->arg = j;
 	TAILQ_FOREACH(s, &j->live, link) {
-		c->size = clamp(s->size, c->size, c->size_max);
+		if (s->size > c->size)
+			c->size = s->size < c->size_max ? s->size : c->size_max;
 		if (s->epoch >= c->next_epoch)
 			c->next_epoch = s->epoch + 1;
 	}
@@ -224,6 +163,7 @@ start(struct journal *j, struct bk_loop *loop,
 	struct spares_config spares;
 	int64_t gap = config->sync_gap > 0 ? config->sync_gap : SYNC_GAP;
 
+	journal_space_init(j);
 	spares_config_init(&spares, j, config);
 	j->wake = bk_wake_new(loop, on_wakeup, j);
 	if (j->wake == NULL)
@@ -290,6 +230,7 @@ journal_open(struct bk_loop *loop, const struct journal_config *config,
 		free(j);
 		return (startup_error(NULL));
 	}
+	j->config = *config;
 	j->events = *events;
 	j->arg = arg;
 	j->checkpoint = config->checkpoint;
@@ -305,7 +246,7 @@ journal_open(struct bk_loop *loop, const struct journal_config *config,
 		journal_free(j);
 		return (status);
 	}
-	release_segments(j);
+	journal_release_segments(j);
 	*journal = j;
 	return (BK_OK);
 }
@@ -316,6 +257,7 @@ journal_release_replayed(struct journal *j, const char **why)
 	struct segment *s;
 
 	assert(j->current == NULL);
+	(void)journal_begin_flush(j);
 	while ((s = TAILQ_FIRST(&j->live)) != NULL) {
 		TAILQ_REMOVE(&j->live, s, link);
 		spares_release(j->spares, s);

@@ -51,11 +51,14 @@ struct journal_record {
 
 struct journal_config {
 	/* One or more existing directories. New segments are created in them in
-	 * rotation. */
+	 * rotation. The array must outlive the journal. */
 	const char *const *dirs;
 	size_t ndirs;
+	/* The journal lowers the next three sizes on a small or full disk. */
 	size_t segment_min; /* Initial segment size in bytes. */
 	size_t segment_max; /* Maximum segment size in bytes. */
+	/* Bytes of unflushed batches at which the journal needs a flush. */
+	uint64_t flush_bytes;
 	/* The last position whose records the ledger storage has flushed, or 0
 	 * if unknown. Replay reports damage if any later batch is missing. */
 	uint64_t checkpoint;
@@ -73,7 +76,9 @@ struct journal_events {
 	void (*synced)(void *arg, uint64_t position);
 	/* A write or sync failed. No further request may be acknowledged. */
 	void (*failed)(void *arg, const char *what);
-	/* An append that failed with EAGAIN or ENOSPC may now succeed. */
+	/* An append that failed with EAGAIN or ENOSPC may now succeed, or
+	 * the result of journal_full() or journal_can_recycle() may have
+	 * changed. */
 	void (*capacity)(void *arg);
 };
 
@@ -122,7 +127,8 @@ int journal_close(struct journal *j);
  * Return the record's position. On failure, append nothing and return 0 with
  * errno set to:
  *
- * - ENOSPC if no segment is left; the caller must refuse the change
+ * - ENOSPC if the disk has no space for another segment; the caller must refuse
+ *   the change, unless journal_can_recycle() is true
  * - EAGAIN if too many batches are queued or the next segment is not ready; the
  *   caller should retry after the capacity() event
  * - EMSGSIZE if the record exceeds JOURNAL_RECORD_MAX
@@ -140,6 +146,23 @@ uint64_t journal_synced(const struct journal *j);
  * batch if none is open. Existing records have this position or a lower one.
  * Future records get this position or a higher one. */
 uint64_t journal_filling(const struct journal *j);
+
+enum journal_need {
+	JOURNAL_NEEDS_NOTHING,
+	/* A flush would release segments that are old or needed again. */
+	JOURNAL_WANTS_FLUSH,
+	/* The caller should append no more entries until a flush has begun. */
+	JOURNAL_AT_LIMIT,
+};
+/* Return how urgently the journal needs a flush of the records that were
+ * appended since the last journal_begin_flush(). */
+enum journal_need journal_need(const struct journal *j);
+/* Close the open batch, because all records so far are about to be flushed.
+ * Return the position to pass to journal_checkpoint() after the flush. */
+uint64_t journal_begin_flush(struct journal *j);
+/* Adapt the journal to the free disk space and to the recent load. Call this
+ * every few seconds. It may deliver events. */
+void journal_tick(struct journal *j);
 /* Declare that all records up to and including position have been flushed.
  * Segments that hold only such records are recycled in the background.
  * Replaying a flushed record is harmless. */
@@ -154,6 +177,12 @@ uint64_t journal_live_bytes(const struct journal *j);
 /* Return whether appends without the `reserve` flag are refused for lack of
  * disk space. */
 bool journal_full(const struct journal *j);
+/* Return whether a full journal may get empty segments without new disk space,
+ * by recycling the segments that a flush releases. */
+bool journal_can_recycle(const struct journal *j);
+/* Return the monotonic time since which the journal has been waiting for one
+ * write or for an empty segment, or 0 if it is not waiting. */
+int64_t journal_blocked_since(const struct journal *j);
 /* Copy the histogram of sync latencies since startup, in nanoseconds. */
 void journal_sync_latency(const struct journal *j, struct bk_hist *times);
 

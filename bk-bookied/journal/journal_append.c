@@ -30,9 +30,11 @@ static void
 update_segment_end(struct journal *j)
 {
 	const struct slot *slot = j->filling;
+	uint64_t end = slot->offset + batch_padded(slot->batch.len);
 
 	assert(slot->segment == j->current && slot->batch.records > 0);
-	j->current->end = slot->offset + batch_padded(slot->batch.len);
+	journal_count_written(j, end - j->current->end);
+	j->current->end = end;
 	assert(j->current->end <= j->current->size);
 }
 
@@ -88,7 +90,7 @@ next_segment(struct journal *j, bool reserve)
 		return (-1);
 	j->current = s;
 	TAILQ_INSERT_TAIL(&j->live, s, link);
-	j->full = spares_full(j->spares);
+	j->unflushed.segments++;
 	return (0);
 }
 
@@ -123,15 +125,14 @@ segment_capacity(const struct journal *j)
 {
 	const struct segment *s = j->current;
 
-	if (j->filling != NULL)
+	/* The syncer thread may already have freed an offered batch. */
+	if (j->filling != NULL && !j->offered)
 		return (s->size - j->filling->offset - j->filling->batch.len);
 	return (s != NULL ? s->size - s->end : 0);
 }
 
-/* Return whether the current segment and the ready spares can hold a record of
- * len bytes. If not, request more spares. */
-static bool
-spares_can_hold(struct journal *j, size_t len, bool reserve)
+bool
+journal_can_hold(struct journal *j, size_t len, bool reserve)
 {
 	size_t nspares, batches;
 	uint64_t capacity, need;
@@ -166,9 +167,14 @@ check_capacity(struct journal *j, size_t len, bool reserve)
 		return (0);
 	if (syncer_waiting(j->syncer) >= most)
 		return (EAGAIN);
-	if (spares_can_hold(j, len, reserve))
+	if (journal_can_hold(j, len, reserve))
 		return (0);
-	return (spares_exhausted(j->spares) ? ENOSPC : EAGAIN);
+	if (len > j->lacking) {
+		j->lacking = len;
+		bk_wake_up(j->wake);
+	}
+	journal_update_full(j);
+	return (j->full ? ENOSPC : EAGAIN);
 }
 
 /* Functions that append records. */

@@ -1,5 +1,5 @@
 /*
- * journal_impl.h - the state that journal.c and journal_append.c share. It
+ * journal_impl.h - the state that the journal*.c files share. It
  * belongs to the event loop thread.
  */
 #ifndef BOOKIE_JOURNAL_IMPL_H
@@ -10,7 +10,16 @@
 #include "bk-bookied/journal/spares.h"
 #include "bk-bookied/journal/syncer.h"
 
+/* The batches that were written since the last journal_begin_flush(). */
+struct unflushed {
+	uint64_t bytes;
+	size_t segments; /* Number of segments that they began. */
+	int64_t since;   /* Time of the first batch. */
+	bool is_overdue; /* journal_tick() found that a flush is due. */
+};
+
 struct journal {
+	struct journal_config config;
 	struct journal_events events;
 	void *arg;
 	struct bk_wake *wake;
@@ -30,11 +39,40 @@ struct journal {
 	bool full;
 	bool refused; /* An append was refused, so a capacity() event is due. */
 	bool failed;
+
+	/* The remaining fields are for journal_space.c. */
+	uint64_t size_min, size_max; /* Bounds on the size of new segments. */
+	uint64_t flush_limit;        /* Limit on unflushed.bytes. */
+	struct unflushed unflushed;
+	/* The journal was last busy at `busy_at`, and has written
+	 * `recent_bytes` since. */
+	int64_t busy_at;
+	uint64_t recent_bytes;
+	bool is_quiet;
+	/* Length of a record that the empty segments could not hold, or 0. */
+	size_t lacking;
+	/* Time since which appends have lacked an empty segment, or 0. */
+	int64_t blocked_since;
 };
 
 /* Deliver the failed(), synced() and capacity() events that are due. */
 void journal_deliver(struct journal *j);
 /* Close the open batch, if any, and queue it for writing. */
 void journal_push(struct journal *j);
+/* Return whether the current segment and the ready spares can hold a record of
+ * len bytes. If not, request more spares. */
+bool journal_can_hold(struct journal *j, size_t len, bool reserve);
+
+/* Functions in journal_space.c. */
+
+/* Set the size limits and count the replayed batches. */
+void journal_space_init(struct journal *j);
+/* Record that the batches have grown by this many bytes. */
+void journal_count_written(struct journal *j, uint64_t bytes);
+/* Recycle the segments whose records are all durable and checkpointed. The
+ * current segment is included only if the journal is quiet or full. */
+void journal_release_segments(struct journal *j);
+/* Recompute j->full, j->lacking and j->blocked_since. */
+void journal_update_full(struct journal *j);
 
 #endif

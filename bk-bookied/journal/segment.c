@@ -195,6 +195,7 @@ segment_recycle(struct segment *s, uint64_t epoch, uint64_t base)
 	segment_name(s->epoch, old);
 	segment_name(epoch, new);
 	begin_epoch(s, epoch, base);
+	s->is_recycled = true;
 	if (write_header(s, true) == -1)
 		return (-1);
 	return (disk_rename(s->dir, old, new));

@@ -55,6 +55,7 @@ struct segment {
 	/* The segment is damaged, so its file is kept for inspection and is
 	 * never recycled. */
 	bool is_damaged;
+	bool is_recycled; /* The file still holds records of earlier epochs. */
 	enum segment_state state;
 	uint64_t end; /* Offset of the next batch. */
 	/* Journal position of the newest record that is wholly or partly in

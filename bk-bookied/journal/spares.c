@@ -3,11 +3,11 @@
  *
  * The thread keeps SPARES_RESERVE + 1 empty segments ready. A segment that the
  * journal no longer needs is recycled under a new epoch. The segment is removed
- * instead if it is smaller than new segments, if enough segments are ready, or
- * if the file system is copy-on-write.
+ * instead if it is smaller than new segments or larger than the limit, if
+ * enough segments are ready, or if the file system is copy-on-write.
  *
  * The size of new segments doubles whenever the journal fills a segment within
- * a second.
+ * a second, and returns to the minimum when the pool is trimmed.
  */
 #include "bk-bookied/journal/spares.h"
 #include "base/log.h"
@@ -36,7 +36,9 @@ struct spares {
 	pthread_mutex_t lock;
 	pthread_cond_t cond;
 	atomic_bool stop;
-	bool full; /* Creating a segment failed and will be retried. */
+	bool full;     /* Creating a segment failed and will be retried. */
+	bool is_stuck; /* Removing a segment from the manifest failed. */
+	bool trims;    /* spares_trim() is in effect. */
 	char error[256];
 	/* Segments that wait to be recycled, oldest first. */
 	struct segment_list released;
@@ -53,7 +55,6 @@ struct spares {
 	/* The remaining fields belong to the background thread. */
 	uint64_t next_epoch;
 	size_t next_dir;
-	bool is_stuck; /* Removing a segment from the manifest failed. */
 };
 
 struct spares *
@@ -260,8 +261,7 @@ recycle_or_remove(struct spares *p, struct segment *s, uint64_t number,
 	const char *dir = s->dir;
 	int overwrites = disk_overwrites_in_place(dir);
 
-	if (keep && !s->is_damaged && overwrites == 1 &&
-	    s->size >= p->config.size_min) {
+	if (keep && !s->is_damaged && overwrites == 1) {
 		s->version = segment_version(p);
 		if (segment_recycle(s, p->next_epoch++, number) == 0)
 			return (commit(p, s));
@@ -288,6 +288,58 @@ has_enough(const struct spares *p, size_t count)
 	    ready_bytes(p, usable(p, false)) >= p->wanted);
 }
 
+/* Return a ready segment that a trim should remove, or NULL. The reserved
+ * segments always stay, so unwanted segments are replaced one at a time. */
+static struct segment *
+find_surplus(const struct spares *p)
+{
+	struct segment *s;
+
+	if (!p->trims || p->nready < READY_WANTED)
+		return (NULL);
+	TAILQ_FOREACH(s, &p->ready, link)
+		if (s->is_recycled || s->size > p->config.size_min)
+			return (s);
+	return (p->nready > READY_WANTED ? TAILQ_FIRST(&p->ready) : NULL);
+}
+
+/* Return whether a released segment should be recycled instead of removed. */
+static bool
+is_worth_keeping(const struct spares *p, const struct segment *s)
+{
+	if (has_enough(p, READY_MAX))
+		return (false);
+	/* A removed segment may be impossible to replace. */
+	if (p->full || (p->nready < SPARES_RESERVE && s->size >= p->size))
+		return (true);
+	return (
+	    !p->trims && s->size >= p->size && s->size <= p->config.size_max);
+}
+
+/* Recycle or remove the oldest released segment. Return false if that is not
+ * possible now. The lock is held on entry and on return. */
+static bool
+dispose_released(struct spares *p, bool keep)
+{
+	struct segment *s = TAILQ_FIRST(&p->released);
+	uint64_t number = p->number;
+	bool is_stuck;
+
+	(void)pthread_mutex_unlock(&p->lock);
+	is_stuck = unlist_segment(p, s) == -1;
+	(void)pthread_mutex_lock(&p->lock);
+	p->full = p->is_stuck = is_stuck;
+	if (is_stuck)
+		return (false);
+	TAILQ_REMOVE(&p->released, s, link);
+	(void)pthread_mutex_unlock(&p->lock);
+	s = recycle_or_remove(p, s, number, keep);
+	(void)pthread_mutex_lock(&p->lock);
+	if (s != NULL)
+		note_ready(p, s);
+	return (true);
+}
+
 /* Recycle, remove or create one segment. Return false if nothing was needed or
  * possible. The lock is held on entry and on return. */
 static bool
@@ -295,30 +347,31 @@ work_once(struct spares *p)
 {
 	struct segment *s = TAILQ_FIRST(&p->released);
 	uint64_t size = p->size, number = p->number;
-	bool released = s != NULL, keep;
+	int error;
 
-	if (p->error[0] != '\0' || (!released && has_enough(p, READY_WANTED)))
+	if (p->error[0] != '\0')
 		return (false);
-	keep = !has_enough(p, READY_MAX) && released &&
-	    (s->size >= size || p->full);
-	if (released)
-		TAILQ_REMOVE(&p->released, s, link);
-	(void)pthread_mutex_unlock(&p->lock);
-	if (released && unlist_segment(p, s) == -1) {
-		(void)pthread_mutex_lock(&p->lock);
-		TAILQ_INSERT_HEAD(&p->released, s, link);
-		p->full = p->is_stuck = true;
+	if (s != NULL)
+		return (dispose_released(p, is_worth_keeping(p, s)));
+	if ((s = find_surplus(p)) != NULL) {
+		TAILQ_REMOVE(&p->ready, s, link);
+		p->nready--;
+		TAILQ_INSERT_TAIL(&p->released, s, link);
+		return (dispose_released(p, false));
+	}
+	if (has_enough(p, READY_WANTED)) {
+		p->full = false;
 		return (false);
 	}
-	p->is_stuck = false;
-	s = released ? recycle_or_remove(p, s, number, keep) :
-		       create(p, size, number);
+	(void)pthread_mutex_unlock(&p->lock);
+	s = create(p, size, number);
+	error = errno;
 	(void)pthread_mutex_lock(&p->lock);
 	if (s != NULL)
 		note_ready(p, s);
-	else if (!released)
-		p->full = is_transient(errno);
-	return (released || s != NULL);
+	else
+		p->full = is_transient(error);
+	return (s != NULL);
 }
 
 static void
@@ -464,6 +517,7 @@ spares_capacity(struct spares *p, bool reserve, size_t *n)
 	uint64_t bytes;
 
 	(void)pthread_mutex_lock(&p->lock);
+	p->trims = false;
 	*n = usable(p, reserve);
 	bytes = ready_bytes(p, *n);
 	(void)pthread_mutex_unlock(&p->lock);
@@ -479,6 +533,40 @@ spares_request(struct spares *p, uint64_t bytes)
 		(void)pthread_cond_signal(&p->cond);
 	}
 	(void)pthread_mutex_unlock(&p->lock);
+}
+
+void
+spares_limit(struct spares *p, uint64_t size_max)
+{
+	(void)pthread_mutex_lock(&p->lock);
+	p->config.size_max = size_max;
+	if (p->size > size_max)
+		p->size = size_max;
+	(void)pthread_mutex_unlock(&p->lock);
+}
+
+void
+spares_trim(struct spares *p)
+{
+	(void)pthread_mutex_lock(&p->lock);
+	p->trims = true;
+	p->size = p->config.size_min;
+	p->wanted = 0;
+	if (find_surplus(p) != NULL)
+		(void)pthread_cond_signal(&p->cond);
+	(void)pthread_mutex_unlock(&p->lock);
+}
+
+bool
+spares_can_refill(struct spares *p, bool will_release)
+{
+	bool can;
+
+	(void)pthread_mutex_lock(&p->lock);
+	can = !p->is_stuck &&
+	    (will_release || !TAILQ_EMPTY(&p->released) || !p->full);
+	(void)pthread_mutex_unlock(&p->lock);
+	return (can);
 }
 
 bool
@@ -519,7 +607,8 @@ spares_empty(struct spares *p, struct segment *s)
 {
 	p->is_stuck = p->is_stuck || unlist_segment(p, s) == -1;
 	if (!p->is_stuck)
-		s = recycle_or_remove(p, s, p->number, p->nready++ < READY_MAX);
+		s = recycle_or_remove(p, s, p->number,
+		    p->nready++ < READY_MAX && s->size >= p->config.size_min);
 	segment_free(s);
 	return (spares_error(p) == NULL ? 0 : -1);
 }

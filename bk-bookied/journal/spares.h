@@ -64,11 +64,20 @@ void spares_release(struct spares *p, struct segment *s);
  */
 struct segment *spares_take(struct spares *p, bool reserve, uint64_t number);
 /* Return the total capacity in bytes of the segments that spares_take() could
- * return now, and store their count in *n. */
+ * return now, and store their count in *n. This cancels spares_trim(), so that
+ * the segments stay available. */
 uint64_t spares_capacity(struct spares *p, bool reserve, size_t *n);
-/* From now on, keep at least `bytes` bytes of empty segments ready, in addition
- * to the reserved segments. */
+/* Until the next spares_trim(), keep at least `bytes` bytes of empty segments
+ * ready, in addition to the reserved segments. */
 void spares_request(struct spares *p, uint64_t bytes);
+/* Change the maximum size of new and recycled segments. */
+void spares_limit(struct spares *p, uint64_t size_max);
+/* Shrink the pool to SPARES_RESERVE + 1 segments of the minimum size that hold
+ * no old records. */
+void spares_trim(struct spares *p);
+/* Return whether more segments may become ready although the disk stays as full
+ * as it is. `will_release` says whether the caller has segments to release. */
+bool spares_can_refill(struct spares *p, bool will_release);
 /* Return whether the last attempt to create a segment failed for lack of disk
  * space, memory or descriptors. */
 bool spares_exhausted(struct spares *p);

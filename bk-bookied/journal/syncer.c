@@ -42,7 +42,8 @@ struct syncer {
 	pthread_cond_t cond;
 	STAILQ_HEAD(, slot) queue; /* Batches that wait to be written. */
 	struct slot *offered;
-	bool writing;        /* The thread is writing a batch. */
+	/* Start time of the write that the thread is doing, or 0. */
+	int64_t writing_since;
 	bool waits_for_work; /* The thread is sleeping without a timeout. */
 	bool stop;
 	bool full;
@@ -247,11 +248,11 @@ write_or_requeue(struct syncer *y, struct slot *slot)
 	int64_t began = bk_clock_now();
 	enum outcome outcome;
 
-	y->writing = true;
+	y->writing_since = began;
 	(void)pthread_mutex_unlock(&y->lock);
 	outcome = write_slot(y, slot);
 	(void)pthread_mutex_lock(&y->lock);
-	y->writing = false;
+	y->writing_since = 0;
 	if (outcome == WRITTEN) {
 		note_written(y, slot, began);
 		return;
@@ -330,8 +331,8 @@ may_write_now(struct syncer *y)
 	bool may;
 
 	(void)pthread_mutex_lock(&y->lock);
-	may = !y->writing && STAILQ_EMPTY(&y->queue) && y->error[0] == '\0' &&
-	    y->sync_ns < FAST_SYNC;
+	may = y->writing_since == 0 && STAILQ_EMPTY(&y->queue) &&
+	    y->error[0] == '\0' && y->sync_ns < FAST_SYNC;
 	(void)pthread_mutex_unlock(&y->lock);
 	return (may);
 }
@@ -384,6 +385,17 @@ syncer_full(struct syncer *y)
 	full = y->full;
 	(void)pthread_mutex_unlock(&y->lock);
 	return (full);
+}
+
+int64_t
+syncer_writing_since(struct syncer *y)
+{
+	int64_t since;
+
+	(void)pthread_mutex_lock(&y->lock);
+	since = y->writing_since;
+	(void)pthread_mutex_unlock(&y->lock);
+	return (since);
 }
 
 void

@@ -70,6 +70,9 @@ uint64_t syncer_synced(const struct syncer *y);
 const char *syncer_error(struct syncer *y);
 /* Return whether a write is waiting for disk space. */
 bool syncer_full(struct syncer *y);
+/* Return the monotonic time at which the thread began to write the current
+ * batch, or 0 if it is not writing. */
+int64_t syncer_writing_since(struct syncer *y);
 /* Copy the histogram of write and sync times per batch, in nanoseconds. */
 void syncer_latency(struct syncer *y, struct bk_hist *times);
 

@@ -5,6 +5,7 @@
 #include "bk-bookied/store/store_impl.h"
 
 #include "base/log.h"
+#include "bk-bookied/io/disk.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -16,7 +17,11 @@
  * MiB. */
 #define MEMTABLE_MIN ((size_t)2 * 1024 * 1024)
 #define MEMTABLE_MAX ((size_t)1024 * 1024 * 1024)
+#define MEMTABLE_DEFAULT ((size_t)64 * 1024 * 1024)
 #define JOURNAL_MIN ((size_t)1024 * 1024)
+/* One flush, and the ballast file that makes room for it, take at most 1/16 of
+ * a data disk. */
+#define FLUSH_SHARE 16
 
 static _Thread_local char why_text[STORE_WHY];
 
@@ -51,8 +56,9 @@ store_schedule_sync(struct store *s)
 		end_iteration(s);
 }
 
-void
-store_notify_capacity(struct store *s)
+/* Deliver the capacity() event if a change is waiting for it. */
+static void
+notify_capacity(struct store *s)
 {
 	if (!s->wants_capacity || s->is_closing)
 		return;
@@ -60,30 +66,12 @@ store_notify_capacity(struct store *s)
 	s->events.capacity(s->arg);
 }
 
-/* Return why changes are refused for lack of disk space, or NULL. */
-static const char *
-why_full(const struct store *s)
+void
+store_update(struct store *s)
 {
-	if (space_readonly(s->space))
-		return (space_why(s->space));
-	return (journal_full(s->journal) ? "no room for the journal" : NULL);
-}
-
-/* Deliver the mode() event if the disks have become full or have space
- * again. */
-static void
-report_mode(struct store *s)
-{
-	const char *why;
-
-	if (s->is_closing)
-		return;
-	why = why_full(s);
-	if ((why != NULL) == s->was_full)
-		return;
-	s->was_full = why != NULL;
-	s->events.mode(s->arg, s->was_full || s->is_readonly,
-	    why != NULL ? why : "disk space is available again");
+	store_flush_if_due(s);
+	store_report_mode(s);
+	notify_capacity(s);
 }
 
 void
@@ -101,6 +89,7 @@ synced(void *arg, uint64_t position)
 	struct store *s = arg;
 
 	s->events.synced(s->arg, position);
+	store_flush_if_due(s);
 }
 
 static void
@@ -112,19 +101,7 @@ journal_failed(void *arg, const char *what)
 static void
 on_journal_capacity(void *arg)
 {
-	report_mode(arg);
-	store_notify_capacity(arg);
-}
-
-/* On a full disk, flush the memtable early if most of it belongs to deleted
- * ledgers. Such a flush writes little. It lets the journal release its old
- * segments, which may free disk space. */
-static void
-flush_to_free_journal(struct store *s)
-{
-	if (why_full(s) != NULL && s->frozen == NULL && !s->is_closing &&
-	    memtable_discarded(s->active) > memtable_bytes(s->active) / 2)
-		(void)store_freeze(s);
+	store_update(arg);
 }
 
 /* Called after each periodic check of the disk usage. */
@@ -134,15 +111,20 @@ on_space_checked(void *arg)
 	struct store *s = arg;
 
 	/* No events are delivered before store_open() has finished. */
-	if (s->reads == NULL)
+	if (s->reads == NULL || s->is_closing)
 		return;
-	report_mode(s);
-	flush_to_free_journal(s);
+	journal_tick(s->journal);
 	store_advance_if_due(s);
-	store_notify_capacity(s);
+	store_update(s);
 }
 
 /* Functions that open the ledger storage. */
+
+static uint64_t
+clamp(uint64_t n, uint64_t min, uint64_t max)
+{
+	return (n < min ? min : n > max ? max : n);
+}
 
 static enum bk_status
 no_memory(void)
@@ -175,6 +157,20 @@ copy_dirs(struct store *s, const struct store_config *c)
 	return (0);
 }
 
+/* Return `bytes`, or the size limit of a flush if that is less. */
+static size_t
+fit_data_disks(const struct store_config *c, size_t bytes)
+{
+	uint64_t share;
+
+	for (size_t i = 0; i < c->nledger_dirs; i++) {
+		share = disk_space(c->ledger_dirs[i]).size / FLUSH_SHARE;
+		if (share < bytes && bytes > MEMTABLE_MIN)
+			bytes = (size_t)clamp(share, MEMTABLE_MIN, bytes);
+	}
+	return (bytes);
+}
+
 static enum bk_status
 open_space(struct store *s, const struct store_config *c)
 {
@@ -183,8 +179,10 @@ open_space(struct store *s, const struct store_config *c)
 	    .nledger_dirs = c->nledger_dirs,
 	    .journal_dirs = (const char *const *)s->dirs + c->nledger_dirs,
 	    .njournal_dirs = c->njournal_dirs,
-	    .ballast_bytes = c->ballast_bytes,
-	    .flush_bytes = s->memtable_bytes,
+	    .ballast_bytes = c->limits_ballast ?
+		fit_data_disks(c, c->ballast_bytes) :
+		c->ballast_bytes,
+	    .flush_bytes = s->flush_bytes,
 	    .high_mark = c->high_mark,
 	    .low_mark = c->low_mark,
 	};
@@ -233,6 +231,19 @@ flushed_position(const struct store *s)
 	return (position);
 }
 
+/* Return how many bytes of unflushed batches the journal may hold: two segments
+ * of the maximum size. The limit grows with a memtable that is larger than the
+ * default, so that the journal does not keep that memory from being used. */
+static uint64_t
+journal_limit(const struct store *s, const struct store_config *c)
+{
+	uint64_t segment = clamp(c->journal_max, JOURNAL_MIN, MEMTABLE_MAX);
+
+	if (s->memtable_bytes <= MEMTABLE_DEFAULT)
+		return (2 * segment);
+	return (2 * segment * s->memtable_bytes / MEMTABLE_DEFAULT);
+}
+
 static enum bk_status
 open_journal(struct store *s, const struct store_config *c,
     struct journal_replay_info *found)
@@ -244,6 +255,7 @@ open_journal(struct store *s, const struct store_config *c,
 	    .ndirs = c->njournal_dirs,
 	    .segment_min = JOURNAL_MIN,
 	    .segment_max = c->journal_max,
+	    .flush_bytes = journal_limit(s, c),
 	    .checkpoint = flushed_position(s),
 	    .accept_damage = c->accept_damage,
 	    .manifest = s->manifest,
@@ -346,13 +358,13 @@ open_all(struct store *s, const struct store_config *c,
 	store_scrub_every(s, c->scrub_every);
 	/* Record whether the disks are full now. The mode() callback runs only
 	 * when that changes. */
-	s->was_full = why_full(s) != NULL;
+	s->was_full = store_why_full(s) != NULL;
 	store_advance_now(s);
 	/* If commit_loss() could not flush because the disks were full, retry
 	 * the flush in the background. */
 	if (s->has_loss && memtable_count(s->active) > 0)
 		(void)store_freeze(s);
-	(void)store_ensure_capacity(s);
+	store_flush_if_due(s);
 	task_start_next(s);
 	store_reclaim(s);
 	return (BK_OK);
@@ -379,12 +391,6 @@ store_free(struct store *s)
 		free(s->dirs[i]);
 	free(s->dirs);
 	free(s);
-}
-
-static size_t
-clamp(size_t n, size_t min, size_t max)
-{
-	return (n < min ? min : n > max ? max : n);
 }
 
 static void
@@ -415,7 +421,8 @@ store_open(struct bk_loop *loop, const struct store_config *config,
 	s->arg = arg;
 	s->accept_damage = config->accept_damage;
 	s->memtable_bytes =
-	    clamp(config->memtable_bytes, MEMTABLE_MIN, MEMTABLE_MAX);
+	    (size_t)clamp(config->memtable_bytes, MEMTABLE_MIN, MEMTABLE_MAX);
+	s->flush_bytes = fit_data_disks(config, s->memtable_bytes);
 	status = copy_dirs(s, config) == -1 ? no_memory() :
 					      open_all(s, config, replay);
 	if (status == BK_OK) {
@@ -468,7 +475,7 @@ store_close(struct store *s)
 	store_free(s);
 }
 
-/* Functions that query the ledger storage and set its mode. */
+/* Functions that query the ledger storage. */
 
 void
 store_ledger(struct store *s, int64_t ledger_id, struct store_ledger *out)
@@ -555,23 +562,6 @@ int
 store_used_ids(struct store *s, int64_t **ids, size_t *n)
 {
 	return (list_ids(s, true, ids, n));
-}
-
-void
-store_set_readonly(struct store *s, bool readonly)
-{
-	s->is_readonly = readonly;
-}
-
-bool
-store_readonly(const struct store *s, const char **why)
-{
-	const char *reason;
-
-	reason = s->is_readonly ? "set by the operator" : why_full(s);
-	if (reason != NULL && why != NULL)
-		*why = reason;
-	return (reason != NULL);
 }
 
 int

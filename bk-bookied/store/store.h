@@ -31,11 +31,13 @@ struct store_config {
 	size_t njournal_dirs;
 	const char *const *ledger_dirs;
 	size_t nledger_dirs;
-	/* Size at which a memtable is flushed. Two memtables may exist at the
-	 * same time. */
+	/* Maximum size of a memtable. Two memtables may exist at the same time.
+	 * A memtable is flushed earlier if the journal needs that or a data
+	 * disk is small. */
 	size_t memtable_bytes;
 	size_t journal_max;   /* Maximum size of a journal segment. */
 	size_t ballast_bytes; /* Reserved space per data directory. */
+	bool limits_ballast;  /* Reserve less on a small data disk. */
 	double high_mark; /* Disk usage (0 to 1) that forces read-only mode. */
 	double low_mark;  /* Disk usage below which writing resumes. */
 	/* Start even if data was lost, and put all ledgers in limbo. */
@@ -216,6 +218,9 @@ int store_limbo_end(struct store *s, int64_t ledger_id);
 /* Turn the operator's read-only setting on or off. */
 void store_set_readonly(struct store *s, bool readonly);
 bool store_readonly(const struct store *s, const char **why);
+/* Return why an ordinary add would be refused or would time out now, or NULL if
+ * it can succeed. */
+const char *store_why_unready(const struct store *s);
 /* Get the total and free bytes of the data directories' file systems. */
 int store_space(struct store *s, int64_t *total, int64_t *free);
 

@@ -66,7 +66,11 @@ append_error(struct store *s)
 {
 	switch (errno) {
 	case ENOSPC:
-		return (BK_EREADONLY);
+		if (store_why_full(s) != NULL)
+			return (BK_EREADONLY);
+		/* The journal is about to recycle a segment. */
+		s->wants_capacity = true;
+		return (BK_ECANCELED);
 	case EMSGSIZE:
 		return (BK_EBADREQ);
 	case EAGAIN:
@@ -201,12 +205,16 @@ check_entry(const struct store_add *add)
 static enum bk_status
 check_mode(struct store *s, const struct store_add *add)
 {
-	if ((s->is_readonly || space_readonly(s->space)) && !add->high_priority)
+	if ((s->is_readonly || space_readonly(s->space) ||
+		store_flush_is_stuck(s)) &&
+	    !add->high_priority)
 		return (BK_EREADONLY);
 	if (store_ensure_capacity(s))
 		return (BK_OK);
 	if (store_flush_is_stuck(s))
-		return (BK_EREADONLY);
+		return (memtable_bytes(s->active) < s->memtable_bytes ?
+			BK_OK :
+			BK_EREADONLY);
 	s->wants_capacity = true;
 	return (BK_ECANCELED);
 }

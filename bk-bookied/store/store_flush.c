@@ -1,7 +1,8 @@
 /*
  * store_flush.c - schedules the flushing of memtables.
  *
- * A full memtable is frozen and replaced by an empty one. The writer thread
+ * A memtable is frozen and replaced by an empty one when it is full or when the
+ * journal needs to release segments. The writer thread
  * writes it to an entry log and an index file. The event loop then installs
  * those files and advances the journal's checkpoint. If disk space, memory or
  * descriptors run out, the frozen memtable is kept and the flush is retried.
@@ -21,6 +22,8 @@
 #include <string.h>
 
 #define RETRY_AFTER BK_SECOND
+/* Allowance for the index file and the headers that a flush writes. */
+#define FLUSH_OVERHEAD (UINT64_C(256) * 1024)
 
 /* Call ledgers_age() after this many journal positions, because struct ledger
  * stores only the low 32 bits of a position. */
@@ -40,6 +43,8 @@ struct store_flush {
 	/* Number of consecutive flush attempts that failed because a disk was
 	 * full. */
 	size_t nfull;
+	/* Time since which adds have had to wait for a flush, or 0. */
+	int64_t blocked_since;
 
 	/* The ledgers that were deleted after the memtable was frozen. Each
 	 * element is the memtable reference of one ledger's newest entry. */
@@ -131,12 +136,13 @@ flush_done(struct bk_job *job)
 		f->error = ENOMEM;
 	if (f->error == 0) {
 		f->nfull = f->nremoved = 0;
+		f->blocked_since = 0;
 		memtable_free(s->frozen);
 		s->frozen = NULL;
 		journal_checkpoint(s->journal, s->frozen_position);
 		store_reads_flushed(s);
 		task_start_next(s);
-		store_notify_capacity(s);
+		store_update(s);
 	} else if (!disk_is_full(f->error) && !disk_is_exhausted(f->error)) {
 		(void)snprintf(what, sizeof(what),
 		    "%s: cannot flush entries to disk: %s", f->dir,
@@ -330,17 +336,32 @@ store_freeze(struct store *s)
 		return (false);
 	s->next_log++;
 	s->frozen = s->active;
-	s->frozen_position = journal_filling(s->journal) - 1;
+	s->frozen_position = journal_begin_flush(s->journal);
+	s->flush->blocked_since = 0;
 	s->active = next;
 	age(s);
 	flush_start(s->flush);
 	return (true);
 }
 
+/* Functions that decide when to flush. */
+
+static bool
+is_at_limit(const struct store *s)
+{
+	/* A flush during replay frees no journal space, so it is done only to
+	 * save memory. */
+	if (s->journal == NULL)
+		return (memtable_bytes(s->active) >= s->memtable_bytes);
+	return (memtable_count(s->active) > 0 &&
+	    (memtable_bytes(s->active) >= s->flush_bytes ||
+		journal_need(s->journal) == JOURNAL_AT_LIMIT));
+}
+
 bool
 store_ensure_capacity(struct store *s)
 {
-	if (memtable_bytes(s->active) < s->memtable_bytes)
+	if (!is_at_limit(s))
 		return (true);
 	/* During journal replay, flush on this thread. If the disks are full,
 	 * let the memtable grow instead. The growth is bounded, because the
@@ -348,5 +369,51 @@ store_ensure_capacity(struct store *s)
 	if (s->journal == NULL)
 		return (
 		    space_readonly(s->space) || store_flush_active(s, 0) != -1);
-	return (s->frozen == NULL && store_freeze(s));
+	if (s->frozen == NULL && store_freeze(s))
+		return (true);
+	if (s->flush->blocked_since == 0)
+		s->flush->blocked_since = bk_clock_now();
+	return (false);
+}
+
+int64_t
+store_flush_blocked_since(const struct store *s)
+{
+	return (s->flush->blocked_since);
+}
+
+/* Return whether every data disk has room for the active memtable. */
+static bool
+fits_on_disk(const struct store *s)
+{
+	uint64_t bytes = memtable_bytes(s->active) -
+	    memtable_discarded(s->active) + FLUSH_OVERHEAD;
+
+	for (size_t i = 0; i < space_ndirs(s->space); i++)
+		if (space_avail(s->space, space_dir(s->space, i)) < bytes)
+			return (false);
+	return (true);
+}
+
+/* Return whether the active memtable should be flushed before it reaches a
+ * limit. On a full disk, that includes a memtable that mostly belongs to
+ * deleted ledgers, because its flush writes little and frees the journal. */
+static bool
+is_worth_flushing(const struct store *s)
+{
+	if (s->was_full &&
+	    memtable_discarded(s->active) > memtable_bytes(s->active) / 2)
+		return (true);
+	return (journal_need(s->journal) != JOURNAL_NEEDS_NOTHING &&
+	    (!space_readonly(s->space) || fits_on_disk(s)));
+}
+
+void
+store_flush_if_due(struct store *s)
+{
+	if (s->is_closing || s->has_failed)
+		return;
+	if (store_ensure_capacity(s) && s->frozen == NULL &&
+	    memtable_count(s->active) > 0 && is_worth_flushing(s))
+		(void)store_freeze(s);
 }

@@ -77,7 +77,8 @@ struct store {
 	struct memtable *frozen; /* The memtable being flushed, or NULL. */
 	/* Flushing `frozen` stores all journal records up to this position. */
 	uint64_t frozen_position;
-	size_t memtable_bytes; /* Size at which `active` is flushed. */
+	size_t memtable_bytes; /* Maximum size of `active`. */
+	size_t flush_bytes;    /* Size at which `active` is flushed. */
 	/* A change failed with BK_ECANCELED, so a capacity() event is due. */
 	bool wants_capacity;
 
@@ -97,6 +98,7 @@ struct store {
 	struct store_reads *reads; /* NULL until the storage is open. */
 	bool is_readonly; /* The operator has made the bookie read-only. */
 	bool was_full;    /* The disks were full at the last mode() event. */
+	bool was_stalled; /* A stall of adds has been logged. */
 	bool has_failed;
 	bool is_closing;
 
@@ -207,9 +209,16 @@ void store_advance_if_due(struct store *s);
 /* Return NULL if memory runs out. */
 struct store_flush *store_flush_new(struct store *s);
 void store_flush_free(struct store_flush *f);
-/* Make sure that the active memtable has space, freezing it if it is full.
- * Return false if the previous flush is still running or memory runs out. */
+/* Make sure that the active memtable and the journal are below their limits,
+ * freezing the memtable if they are not. Return false if the previous flush is
+ * still running or memory runs out. */
 bool store_ensure_capacity(struct store *s);
+/* Start a flush if a limit is reached, or if a flush would let the journal
+ * release old segments. */
+void store_flush_if_due(struct store *s);
+/* Return the monotonic time since which adds have had to wait for a flush, or 0
+ * if they need not wait. */
+int64_t store_flush_blocked_since(const struct store *s);
 /* Return whether full disks block the flush, so that waiting for memtable space
  * is pointless. */
 bool store_flush_is_stuck(const struct store *s);
@@ -261,12 +270,21 @@ void store_reads_flushed(struct store *s);
 /* Evict a deleted ledger's extents from the cache. */
 void store_reads_forget(struct store *s, int64_t ledger_id);
 
+/* Functions in store_mode.c. */
+
+/* Return why changes are refused for lack of disk space, or NULL. */
+const char *store_why_full(const struct store *s);
+/* Deliver the mode() event if the disks have become full or have space again.
+ * Log the start and the end of a stall. */
+void store_report_mode(struct store *s);
+
 /* Functions in store.c. */
 
+/* After a change in the state of the disks, start a flush if one is due, and
+ * deliver the mode() and capacity() events. */
+void store_update(struct store *s);
 /* Schedule journal_end_iteration() after an append to the journal. */
 void store_schedule_sync(struct store *s);
-/* Deliver the capacity() event if a change is waiting for it. */
-void store_notify_capacity(struct store *s);
 /* Deliver the failed() event, at most once. */
 void store_failed(struct store *s, const char *what);
 /* Return the Unix time in seconds. */

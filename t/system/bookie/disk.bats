@@ -120,9 +120,9 @@ has_acked() {
 	[ "$(bk-read open)" = "$(seq 1 1000)" ]
 }
 
-# The bookie's memory is larger than the disk, so only the journal fills it.
+# The bookie has default settings, so its memory is larger than the disk.
 # bats test_tags=slow
-@test "a disk that the journal filled is freed by deleting the ledgers" {
+@test "a small full disk is freed after a crash by deleting the ledgers" {
 	small_disk 24m
 	start_bookie b1 --gc-interval 300ms
 	one_copy
@@ -162,8 +162,11 @@ has_acked() {
 	bk-read kept | cmp - before
 }
 
+# The journal is on another disk. The first flush does not fit beside the ballast file.
 @test "a disk that filled during a flush is freed by deleting the ledgers" {
-	small_disk 100m
+	small_disk 2500k
+	mkdir journal
+	ln -s "$dir/journal" "$disk/journal"
 	start_bookie b1 --gc-interval 300ms
 	one_copy
 	fill big
@@ -184,6 +187,7 @@ has_acked() {
 	bk-ledger close "$(bk-ledger list big -o '%l\n')"
 	has_acked "$n"
 	stop b1 KILL
+	fill_disk
 	small_bookie
 	mode_is read-only
 	[ "$(bk-read kept)" = kept ]

@@ -291,7 +291,7 @@ test_superseded_entries(void)
 
 	tap_case("superseded entries are compacted in bounded memory");
 	st_init(&f, 1);
-	f.config.memtable_bytes = 64 << 20;
+	f.config.memtable_bytes = f.config.journal_max = 64 << 20;
 	is_int(st_open(&f), BK_OK, "the storage opens with a large memtable");
 	st_add_run(&f, 1, 0, 249999);
 	st_add_run(&f, 2, 0, 49999);

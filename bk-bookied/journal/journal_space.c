@@ -1,0 +1,232 @@
+/*
+ * journal_space.c - keeps the journal within its share of the disk.
+ *
+ * Only a flush lets the journal release segments, and the size of the memtable
+ * says little about the size of the journal: every batch takes at least 4 KiB.
+ * The journal therefore decides by itself when it needs a flush. While it is
+ * quiet, it also gives back the segments that earlier load required.
+ */
+#include "bk-bookied/journal/journal_impl.h"
+
+#include "bk-bookied/io/disk.h"
+
+/* The unflushed batches may take 1/32 of the disk, and 1/8 of the space that
+ * other files leave. A segment grows to a quarter of that. */
+#define DISK_SHARE 32
+#define FREE_SHARE 8
+#define SEGMENTS_PER_SHARE 4
+/* The smallest segment takes at most 1/64 of the disk. */
+#define MIN_SEGMENT_SHARE 64
+/* The limit on unflushed segments, each of which needs a descriptor. */
+#define SEGMENTS_MAX 32
+/* The journal is quiet if it needs longer than this to write as many bytes as
+ * the smallest segment holds. */
+#define QUIET_AFTER (15 * BK_SECOND)
+/* A record waits at most this long for a flush. */
+#define FLUSH_AFTER (300 * BK_SECOND)
+
+static uint64_t
+clamp(uint64_t n, uint64_t min, uint64_t max)
+{
+	return (n < min ? min : n > max ? max : n);
+}
+
+/* Get the size of the smallest journal disk, and the free bytes of the journal
+ * disk that has the most. */
+static void
+measure_disks(const struct journal *j, uint64_t *size, uint64_t *avail)
+{
+	struct disk_space space;
+
+	*size = UINT64_MAX;
+	*avail = 0;
+	for (size_t i = 0; i < j->config.ndirs; i++) {
+		space = disk_space(j->config.dirs[i]);
+		*size = space.size < *size ? space.size : *size;
+		*avail = space.avail > *avail ? space.avail : *avail;
+	}
+}
+
+/* Return the total file size of the segments in use. */
+static uint64_t
+live_size(const struct journal *j)
+{
+	uint64_t bytes = 0;
+	struct segment *s;
+
+	TAILQ_FOREACH(s, &j->live, link)
+		bytes += s->size;
+	return (bytes);
+}
+
+/* Adapt the flush limit and the maximum segment size to the free space. */
+static void
+update_limits(struct journal *j)
+{
+	uint64_t size, avail, share;
+
+	measure_disks(j, &size, &avail);
+	share = clamp(avail / FREE_SHARE + live_size(j) / FREE_SHARE, 0,
+	    size / DISK_SHARE);
+	j->flush_limit = clamp(clamp(share, 0, j->config.flush_bytes),
+	    j->size_min, UINT64_MAX);
+	j->size_max =
+	    clamp(clamp(share / SEGMENTS_PER_SHARE, 0, j->config.segment_max),
+		j->size_min, SEGMENT_SIZE_MAX);
+	j->size_max -= j->size_max % BATCH_BLOCK;
+}
+
+void
+journal_space_init(struct journal *j)
+{
+	uint64_t size, avail;
+	struct segment *s;
+
+	measure_disks(j, &size, &avail);
+	j->size_min =
+	    clamp(clamp(size / MIN_SEGMENT_SHARE, 0, j->config.segment_min),
+		SEGMENT_SIZE_MIN, SEGMENT_SIZE_MAX);
+	j->size_min -= j->size_min % BATCH_BLOCK;
+	update_limits(j);
+	TAILQ_FOREACH(s, &j->live, link)
+		if (s->last > j->checkpoint && s->end > SEGMENT_BEGIN)
+			journal_count_written(j, s->end - SEGMENT_BEGIN);
+	j->busy_at = bk_clock_now();
+}
+
+void
+journal_count_written(struct journal *j, uint64_t bytes)
+{
+	if (j->unflushed.bytes == 0)
+		j->unflushed.since = bk_clock_now();
+	j->unflushed.bytes += bytes;
+	j->recent_bytes += bytes;
+	if (j->recent_bytes < j->size_min)
+		return;
+	j->recent_bytes = 0;
+	j->busy_at = bk_clock_now();
+	j->is_quiet = false;
+}
+
+void
+journal_release_segments(struct journal *j)
+{
+	uint64_t safe =
+	    j->checkpoint < j->reported ? j->checkpoint : j->reported;
+	struct segment *s;
+
+	while ((s = TAILQ_FIRST(&j->live)) != NULL && s->last <= safe) {
+		if (s == j->current) {
+			if (j->filling != NULL || !(j->is_quiet || j->full))
+				break;
+			j->current = NULL;
+		}
+		TAILQ_REMOVE(&j->live, s, link);
+		spares_release(j->spares, s);
+	}
+}
+
+void
+journal_tick(struct journal *j)
+{
+	int64_t now = bk_clock_now();
+
+	update_limits(j);
+	spares_limit(j->spares, j->size_max);
+	j->is_quiet = now - j->busy_at >= QUIET_AFTER;
+	j->unflushed.is_overdue = j->unflushed.bytes > 0 &&
+	    (now - j->unflushed.since >= FLUSH_AFTER ||
+		(j->is_quiet && live_size(j) > j->size_min));
+	journal_release_segments(j);
+	/* One large record that did not fit must not keep the journal full for
+	 * small records. */
+	if (j->is_quiet && j->full && !journal_can_recycle(j))
+		j->lacking = 0;
+	if (j->is_quiet && j->lacking == 0)
+		spares_trim(j->spares);
+	journal_deliver(j);
+}
+
+/* Functions that detect a lack of segments. */
+
+void
+journal_update_full(struct journal *j)
+{
+	bool exhausted = spares_exhausted(j->spares);
+	bool lacks = (j->lacking > 0 || j->full || exhausted) &&
+	    !journal_can_hold(j, j->lacking, false);
+
+	if (!lacks)
+		j->lacking = 0;
+	j->full = (lacks && (exhausted || j->full)) || spares_full(j->spares) ||
+	    syncer_full(j->syncer);
+	if (!lacks && !j->full)
+		j->blocked_since = 0;
+	else if (j->blocked_since == 0)
+		j->blocked_since = bk_clock_now();
+}
+
+bool
+journal_full(const struct journal *j)
+{
+	return (j->full);
+}
+
+bool
+journal_can_recycle(const struct journal *j)
+{
+	return (!syncer_full(j->syncer) &&
+	    spares_can_refill(j->spares, !TAILQ_EMPTY(&j->live)));
+}
+
+int64_t
+journal_blocked_since(const struct journal *j)
+{
+	int64_t writing = syncer_writing_since(j->syncer);
+
+	if (writing != 0 &&
+	    (j->blocked_since == 0 || writing < j->blocked_since))
+		return (writing);
+	return (j->blocked_since);
+}
+
+/* Functions that coordinate flushes. */
+
+enum journal_need
+journal_need(const struct journal *j)
+{
+	const struct unflushed *u = &j->unflushed;
+
+	if (u->bytes >= j->flush_limit || u->segments >= SEGMENTS_MAX)
+		return (JOURNAL_AT_LIMIT);
+	if (u->bytes > 0 && (u->is_overdue || j->full))
+		return (JOURNAL_WANTS_FLUSH);
+	return (JOURNAL_NEEDS_NOTHING);
+}
+
+uint64_t
+journal_begin_flush(struct journal *j)
+{
+	journal_push(j);
+	j->unflushed = (struct unflushed){0};
+	return (j->next - 1);
+}
+
+void
+journal_checkpoint(struct journal *j, uint64_t position)
+{
+	if (position > j->checkpoint)
+		j->checkpoint = position;
+	journal_release_segments(j);
+}
+
+uint64_t
+journal_live_bytes(const struct journal *j)
+{
+	uint64_t bytes = 0;
+	struct segment *s;
+
+	TAILQ_FOREACH(s, &j->live, link)
+		bytes += s->end - SEGMENT_BEGIN;
+	return (bytes);
+}

@@ -1,0 +1,102 @@
+/*
+ * store_mode.c - determines whether the ledger storage can accept adds, and
+ * reports when that changes.
+ */
+#include "bk-bookied/store/store_impl.h"
+
+#include "base/log.h"
+
+/* Adds count as stalled once they have been blocked for this long. Clients give
+ * up on a request after the same time by default. */
+#define STALL_AFTER (5 * BK_SECOND)
+
+const char *
+store_why_full(const struct store *s)
+{
+	if (space_readonly(s->space))
+		return (space_why(s->space));
+	if (store_flush_is_stuck(s))
+		return ("no room to flush entries");
+	/* If the journal can recycle segments, adds only wait for that. A
+	 * read-only bookie stays read-only until the segments are ready. */
+	if (journal_full(s->journal) &&
+	    (s->was_full || !journal_can_recycle(s->journal)))
+		return ("no room for the journal");
+	return (NULL);
+}
+
+/* Return whether a wait that began at `since` counts as a stall. `since` is 0
+ * if nothing waits. */
+static bool
+is_stall(int64_t since)
+{
+	return (since != 0 && bk_clock_now() - since >= STALL_AFTER);
+}
+
+/* Return why adds are stalled, or NULL. */
+static const char *
+why_stalled(const struct store *s)
+{
+	if (is_stall(store_flush_blocked_since(s)))
+		return ("a flush to the data disk is not finishing");
+	if (is_stall(journal_blocked_since(s->journal)))
+		return ("a write to the journal disk is not finishing");
+	return (NULL);
+}
+
+static void
+report_stall(struct store *s)
+{
+	const char *why = s->was_full ? NULL : why_stalled(s);
+
+	if (why != NULL && !s->was_stalled)
+		bk_log(BK_LOG_WARNING, "adds are stalled: %s; check the disk",
+		    why);
+	else if (why == NULL && s->was_stalled && !s->was_full)
+		bk_log(BK_LOG_INFO, "adds are no longer stalled");
+	s->was_stalled = why != NULL;
+}
+
+void
+store_report_mode(struct store *s)
+{
+	const char *why;
+
+	if (s->is_closing)
+		return;
+	why = store_why_full(s);
+	if ((why != NULL) != s->was_full) {
+		s->was_full = why != NULL;
+		s->events.mode(s->arg, s->was_full || s->is_readonly,
+		    why != NULL ? why : "disk space is available again");
+	}
+	report_stall(s);
+}
+
+void
+store_set_readonly(struct store *s, bool readonly)
+{
+	s->is_readonly = readonly;
+}
+
+bool
+store_readonly(const struct store *s, const char **why)
+{
+	const char *reason;
+
+	reason = s->is_readonly ? "set by the operator" : store_why_full(s);
+	if (reason != NULL && why != NULL)
+		*why = reason;
+	return (reason != NULL);
+}
+
+const char *
+store_why_unready(const struct store *s)
+{
+	if (store_readonly(s, NULL))
+		return (s->is_readonly ? "read-only: set by the operator" :
+					 "read-only: a disk is full");
+	if (s->limbo_all)
+		return ("all ledgers are in limbo");
+	return (why_stalled(s));
+}
