@@ -242,7 +242,7 @@ not_ready_reason(void *arg)
 
 	if (b->is_stopping)
 		return ("ending");
-	return (b->is_serving ? NULL : "starting");
+	return (b->is_serving ? store_why_unready(b->store) : "starting");
 }
 
 const struct bk_web_pages bookie_pages = {bookie_metrics, not_ready_reason};

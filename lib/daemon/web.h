@@ -2,7 +2,7 @@
  * web.h - a daemon's HTTP endpoints for monitoring, on separate sockets:
  *
  *	/metrics   all metrics, in the Prometheus text format
- *	/ready     200 while serving clients, otherwise 503 with the reason
+ *	/ready     200 while writes can succeed, otherwise 503 with the reason
  *	/live      200 as long as the event loop runs
  *
  * The endpoints are read-only and have no authentication, so they should be
@@ -16,6 +16,7 @@
 
 struct bk_web;
 
+/* The callbacks run on the daemon's event loop. */
 struct bk_web_pages {
 	bk_metrics_cb *metrics;
 	/* Returns NULL if the daemon is ready. Otherwise returns a short
