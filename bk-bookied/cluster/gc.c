@@ -3,28 +3,38 @@
  *
  * A pass takes these steps:
  *
- * - List the local ledgers first, so that ledgers created later are ignored.
- * - Check the cluster's instance id, so that another cluster is not trusted.
+ * - Check that the metadata store is the same one as before; see history.h.
+ * - List the local ledgers, so that ledgers created later are ignored.
  * - Have the metadata store verify its own integrity.
  * - List the cluster's ledgers.
  * - Sync, and individually look up each local ledger that was not listed.
+ * - Find out whether a named log or a hub still uses an absent ledger.
+ * - Check the metadata store again, because it may have changed meanwhile.
  *
  * Any error ends the pass, because an incomplete list would destroy data. A
  * ledger is removed when it is absent in two consecutive passes, unless it is
- * locked for replication or so many are absent that a mistake is likely.
+ * suspect, in use or locked for replication.
  */
 #include "bk-bookied/cluster/gc.h"
 #include "base/log.h"
+#include "bk-bookied/cluster/in_use.h"
 #include "bk-bookied/store/store.h"
 #include "meta/underrep/underrep.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
 
-/* The operator must confirm a pass that would remove more than MANY ledgers and
- * more than 1/SHARE of the local ledgers. */
-#define MANY 100
-#define SHARE 20
+/* A pass runs early once the entries added since the last pass amount to
+ * 1/ADDED_SHARE of the free space, or if less than 1/FREE_SHARE of the disks is
+ * free. */
+#define ADDED_SHARE 16
+#define FREE_SHARE 8
+/* The pause before an early pass is at least HURRY_PAUSE, and HURRY_SHARE times
+ * as long as the last pass took. */
+#define HURRY_PAUSE (2 * BK_SECOND)
+#define HURRY_SHARE 20
 
 struct ids {
 	int64_t *id; /* In ascending order. */
@@ -32,33 +42,40 @@ struct ids {
 };
 
 struct gc {
-	struct gc_config config;
+	struct history_config config;
 	struct history *history;
 	struct bk_timer *timer;
+	int64_t interval;
+	bool may_hurry;
+	int64_t began, ended; /* The start and the end of the last pass. */
+	uint64_t added;       /* Bytes that had been added at `began`. */
 	struct ids local;
 	/* Local ledgers that are not in the metadata store's list of
 	 * ledgers. */
 	struct ids missing;
 	/* The ledgers in `missing` whose absence was confirmed by looking each
-	 * one up in the metadata store. */
-	struct ids absent;
+	 * one up. Those that are suspect are in `suspect` instead. */
+	struct ids absent, suspect;
+	bool *is_in_use;   /* One flag for each ledger in `absent`. */
 	struct ids before; /* The previous pass's `absent` list. */
 	/* Number of local ledger ids that have been compared with the cluster's
 	 * list of ledgers. */
 	size_t merged;
-	size_t at; /* Current index into `missing` or `absent`. */
-	/* The number of ledgers in the last warning that too many ledgers have
-	 * disappeared. The warning is repeated only if the number changes. */
-	size_t held_back;
+	size_t at;              /* Current index into `missing` or `absent`. */
+	struct gc_found counts; /* The results of the running pass. */
 	struct gc_found found;
+	bool is_started;
 	bool is_running;
-	/* gc_confirm() has lifted the limit on ledgers removed per pass. */
-	bool is_confirmed;
+	/* Ledgers became suspect after the last pass listed the ledgers. */
+	bool is_outdated;
+	bool is_confirmed; /* gc_confirm() has been called. */
 	bool is_stopping;
-	/* The callback of gc_run(), or NULL. */
-	void (*done)(void *arg, const struct gc_found *found);
+	bk_done_cb *started; /* The callback of gc_start(). */
+	void *started_arg;
+	void (*done)(void *arg); /* The callback of gc_run(), or NULL. */
 	void *arg;
-	bool is_requested; /* The pass that gc_run() requested has started. */
+	/* Number of passes that have started since gc_run() was called. */
+	unsigned npasses;
 };
 
 static void
@@ -92,29 +109,80 @@ compare(const void *a, const void *b)
 	return ((*x > *y) - (*x < *y));
 }
 
-static bool
-ids_have(const struct ids *s, int64_t id)
+static const int64_t *
+ids_find(const struct ids *s, int64_t id)
 {
 	return (
-	    s->n > 0 && bsearch(&id, s->id, s->n, sizeof(id), compare) != NULL);
+	    s->n > 0 ? bsearch(&id, s->id, s->n, sizeof(id), compare) : NULL);
 }
 
-/* Report the finished pass to the caller of gc_run(). If gc_run() was called in
- * the middle of that pass, start another pass instead. */
-static void
-pass_report(struct gc *g)
-{
-	void (*done)(void *arg, const struct gc_found *found) = g->done;
+/* Functions that schedule and end the passes. */
 
-	if (done == NULL)
+static bool
+are_disks_filling(const struct gc *g)
+{
+	struct store_stats stats;
+	int64_t total, avail;
+
+	store_stats(g->config.store, &stats);
+	return (store_space(g->config.store, &total, &avail) == 0 &&
+	    (avail < total / FREE_SHARE ||
+		stats.add_bytes - g->added > (uint64_t)avail / ADDED_SHARE));
+}
+
+/* Return the time until the next pass, in ns. */
+static int64_t
+time_left(const struct gc *g)
+{
+	int64_t idle = bk_clock_now() - g->ended;
+
+	if (g->done != NULL || g->is_outdated ||
+	    (g->may_hurry && idle >= HURRY_PAUSE &&
+		idle / HURRY_SHARE >= g->ended - g->began &&
+		are_disks_filling(g)))
+		return (0);
+	return (MAX(g->interval - idle, 0));
+}
+
+static void
+schedule(struct gc *g)
+{
+	int64_t left;
+
+	if (!g->is_started || g->is_running || g->is_stopping)
 		return;
-	if (!g->is_requested) {
-		bk_timer_set(g->timer, 0);
+	left = time_left(g);
+	bk_timer_set(g->timer, g->may_hurry ? MIN(left, HURRY_PAUSE) : left);
+}
+
+/* Publish the results of a pass, and log any change in the held ledgers. */
+static void
+pass_publish(struct gc *g)
+{
+	const struct gc_found *c = &g->counts;
+	bool is_new = c->held != g->found.held ||
+	    strcmp(c->held_why, g->found.held_why) != 0;
+
+	g->found = *c;
+	if (!is_new || c->held == 0)
 		return;
-	}
-	g->done = NULL;
-	g->is_requested = false;
-	done(g->arg, &g->found);
+	if (strcmp(c->held_why, "damaged") == 0)
+		bk_log(BK_LOG_ERROR,
+		    "garbage collection: skipped because the metadata "
+		    "store is damaged");
+	else if (strcmp(c->held_why, "replaced") == 0)
+		bk_log(BK_LOG_ERROR,
+		    "garbage collection: skipped because the metadata "
+		    "store is empty or belongs to another cluster");
+	else
+		bk_log(BK_LOG_WARNING,
+		    "garbage collection: keeping %zu ledgers that have no "
+		    "metadata, because %s; load a dump that has them, or "
+		    "delete them with 'bk-ledger compact --confirm'",
+		    c->held,
+		    strcmp(c->held_why, "restored") == 0 ?
+			"the metadata may have been restored from a backup" :
+			"named logs or hubs still use them");
 }
 
 /* End a pass. If the pass ran to completion (`whole`), remember the ledgers
@@ -122,35 +190,67 @@ pass_report(struct gc *g)
 static void
 pass_end(struct gc *g, bool whole)
 {
+	void (*done)(void *arg) = g->done;
+
 	ids_fini(&g->before);
 	if (whole) {
 		g->before = g->absent;
 		g->absent = (struct ids){NULL, 0};
+		pass_publish(g);
 	}
 	ids_fini(&g->local);
 	ids_fini(&g->missing);
 	ids_fini(&g->absent);
+	ids_fini(&g->suspect);
+	free(g->is_in_use);
+	g->is_in_use = NULL;
 	g->is_running = false;
-	g->is_confirmed = g->is_confirmed && !whole;
+	g->ended = bk_clock_now();
 	if (g->is_stopping)
 		return;
-	bk_timer_set(g->timer, g->config.interval);
-	pass_report(g);
+	if (done != NULL && g->npasses > 0 && !g->is_outdated &&
+	    (g->npasses > 1 || !whole || g->found.waiting == 0)) {
+		g->done = NULL;
+		g->is_confirmed = false;
+		done(g->arg);
+	}
+	schedule(g);
 }
 
-/* Return whether the pass can continue. After an error or gc_stop(), end the
- * pass and return false. */
+/* Return whether the pass can continue. Otherwise end the pass. */
 static bool
 pass_continues(struct gc *g, enum bk_status status, const char *what)
 {
-	if (status == BK_OK && !g->is_stopping)
+	struct store_stats stats;
+
+	if (status == BK_OK && !g->is_stopping && !g->is_outdated)
 		return (true);
-	if (status != BK_OK && !g->is_stopping)
+	if (status == BK_ECANCELED) /* The metadata store was closed. */
+		gc_stop(g);
+	if (g->is_stopping || status == BK_OK) {
+		pass_end(g, false);
+		return (false);
+	}
+	if (status == BK_ECONFIG || status == BK_EBADMETA) {
+		store_stats(g->config.store, &stats);
+		g->counts = (struct gc_found){.held = g->local.n,
+		    .held_bytes = stats.live_bytes + stats.memtable_bytes,
+		    .held_why = status == BK_ECONFIG ? "replaced" : "damaged"};
+		pass_publish(g);
+	} else
 		bk_log(BK_LOG_INFO,
 		    "garbage collection: cannot %s: %s; retrying later", what,
 		    bk_status_text(status));
 	pass_end(g, false);
 	return (false);
+}
+
+static void
+hold(struct gc *g, int64_t ledger_id, const char *why)
+{
+	if (g->counts.held++ == 0)
+		g->counts.held_why = why;
+	g->counts.held_bytes += store_ledger_bytes(g->config.store, ledger_id);
 }
 
 /* Functions that remove the deleted ledgers. */
@@ -163,7 +263,7 @@ remove_ledger(struct gc *g, int64_t ledger_id)
 	enum bk_status status = store_remove(g->config.store, ledger_id);
 
 	if (status == BK_OK) {
-		g->found.removed++;
+		g->counts.removed++;
 		bk_log(BK_LOG_INFO,
 		    "ledger %" PRId64 ": removed because its metadata was "
 		    "deleted",
@@ -180,7 +280,7 @@ on_lock(void *arg, enum bk_status status)
 {
 	struct gc *g = arg;
 
-	if (status == BK_ENONODE && !g->is_stopping) {
+	if (status == BK_ENONODE && !g->is_stopping && !g->is_outdated) {
 		remove_ledger(g, g->absent.id[g->at]);
 		status = BK_OK;
 	} else if (status == BK_OK || status == BK_EHELD) {
@@ -198,71 +298,101 @@ on_lock(void *arg, enum bk_status status)
 }
 
 static void
-remove_next(struct gc *g)
+on_forced(void *arg, enum bk_status status)
 {
-	while (
-	    g->at < g->absent.n && !ids_have(&g->before, g->absent.id[g->at]))
-		g->at++;
-	if (g->at == g->absent.n) {
-		pass_end(g, true);
+	struct gc *g = arg;
+
+	if (!pass_continues(g, status == BK_ENONODE ? BK_OK : status,
+		"look up a forced deletion"))
 		return;
-	}
-	bk_underrep_check_lock(g->config.tree, g->absent.id[g->at], on_lock, g);
-}
-
-static size_t
-count_removable(const struct gc *g)
-{
-	size_t i, n = 0;
-
-	for (i = 0; i < g->absent.n; i++)
-		n += ids_have(&g->before, g->absent.id[i]);
-	return (n);
+	if (status == BK_OK)
+		g->is_in_use[g->at] = false;
+	else
+		hold(g, g->absent.id[g->at++], "removed");
+	remove_next(g);
 }
 
 static void
-remove_absent(struct gc *g)
+remove_next(struct gc *g)
 {
-	size_t n = count_removable(g);
-
-	g->found.waiting = g->absent.n - n;
-	if (!g->is_confirmed && n > MANY && n > g->local.n / SHARE) {
-		if (n != g->held_back)
-			bk_log(BK_LOG_WARNING,
-			    "garbage collection: stopped: %zu of %zu "
-			    "ledgers disappeared from the metadata store "
-			    "at the same time; if they were deleted on "
-			    "purpose, run 'bk-ledger compact --confirm'",
-			    n, g->local.n);
-		g->held_back = n;
-		g->found.held_back = n;
+	for (; g->at < g->absent.n &&
+	     ids_find(&g->before, g->absent.id[g->at]) == NULL;
+	     g->at++)
+		g->counts.waiting++;
+	if (g->at == g->absent.n)
 		pass_end(g, true);
+	else if (g->is_in_use[g->at])
+		bk_ledger_was_forced(g->config.tree, g->absent.id[g->at],
+		    on_forced, g);
+	else
+		bk_underrep_check_lock(g->config.tree, g->absent.id[g->at],
+		    on_lock, g);
+}
+
+static void
+on_rechecked(void *arg, enum bk_status status)
+{
+	struct gc *g = arg;
+
+	if (!pass_continues(g, status, "check the metadata store's history"))
 		return;
-	}
-	g->held_back = 0;
+	history_narrow(g->history, g->local.id, g->local.n, g->suspect.id,
+	    g->suspect.n);
 	g->at = 0;
 	remove_next(g);
+}
+
+static void
+on_in_use(void *arg, int64_t ledger_id)
+{
+	struct gc *g = arg;
+	const int64_t *id = ids_find(&g->absent, ledger_id);
+
+	if (id != NULL)
+		g->is_in_use[id - g->absent.id] = true;
+}
+
+static void
+on_in_use_listed(void *arg, enum bk_status status)
+{
+	struct gc *g = arg;
+
+	if (pass_continues(g, status, "read the named logs and hub shards"))
+		history_check(g->history, on_rechecked, g);
 }
 
 /* Functions that look up each local ledger that the cluster did not list. */
 
 static void look_up_next(struct gc *g);
 
+/* A confirmation applies only to the passes of its own request. */
+static bool
+is_confirmed(const struct gc *g)
+{
+	return (g->is_confirmed && g->npasses > 0);
+}
+
 static void
 on_ledger(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
     int32_t version)
 {
 	struct gc *g = arg;
+	int64_t id = g->missing.id[g->at];
 
 	(void)m;
 	(void)version;
-	if (status == BK_ENOLEDGER) {
-		ids_add(&g->absent, g->missing.id[g->at]);
-		status = BK_OK;
-	} else if (status == BK_EBADMETA)
-		status = BK_OK; /* The ledger exists, so keep it. */
-	if (!pass_continues(g, status, "read ledger metadata"))
+	/* A ledger with invalid metadata exists, so keep it. */
+	if (!pass_continues(g,
+		status == BK_ENOLEDGER || status == BK_EBADMETA ? BK_OK :
+								  status,
+		"read ledger metadata"))
 		return;
+	if (status == BK_ENOLEDGER && !is_confirmed(g) &&
+	    history_is_suspect(g->history, id)) {
+		ids_add(&g->suspect, id);
+		hold(g, id, "restored");
+	} else if (status == BK_ENOLEDGER)
+		ids_add(&g->absent, id);
 	g->at++;
 	look_up_next(g);
 }
@@ -270,11 +400,13 @@ on_ledger(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 static void
 look_up_next(struct gc *g)
 {
-	if (g->at == g->missing.n)
-		remove_absent(g);
-	else
+	if (g->at < g->missing.n)
 		bk_ledger_read(g->config.tree, g->missing.id[g->at],
 		    BK_NO_WATCH, on_ledger, g);
+	else if (g->absent.n > 0 && g->before.n > 0 && !is_confirmed(g))
+		in_use_list(g->config.tree, on_in_use, on_in_use_listed, g);
+	else
+		history_check(g->history, on_rechecked, g);
 }
 
 static void
@@ -339,100 +471,142 @@ on_verified(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	struct gc *g = arg;
 
 	(void)reply;
-	if (status == BK_EBADMETA)
-		bk_log(BK_LOG_ERROR,
-		    "garbage collection: skipped because the metadata "
-		    "store is damaged");
 	if (pass_continues(g, status, "verify the metadata store"))
 		bk_meta_sync(g->config.tree->meta, g->config.tree->root,
 		    on_sync, g);
 }
 
 static void
-on_instance(void *arg, enum bk_status status, const char *text)
+on_checked(void *arg, enum bk_status status)
 {
 	struct gc *g = arg;
-	const char *ours = g->config.instance_id;
 
-	if (status == BK_ENONODE && ours == NULL)
-		status = BK_OK;
-	else if (status == BK_OK && (ours == NULL || strcmp(text, ours) != 0)) {
-		bk_log(BK_LOG_ERROR,
-		    "garbage collection: skipped because the metadata "
-		    "store now belongs to another cluster (instance %s)",
-		    text);
-		status = BK_ECONFIG;
-	}
-	if (pass_continues(g, status, "verify the cluster's instance id"))
+	g->is_outdated = false;
+	if (!g->is_stopping && status != BK_ECANCELED &&
+	    (store_ledgers(g->config.store, &g->local.id, &g->local.n) == -1 ||
+		ids_alloc(&g->missing, g->local.n) == -1 ||
+		ids_alloc(&g->absent, g->local.n) == -1 ||
+		ids_alloc(&g->suspect, g->local.n) == -1 ||
+		(g->is_in_use = calloc(g->local.n + 1, sizeof(bool))) == NULL))
+		status = BK_ENOMEM;
+	if (!pass_continues(g, status, "start a pass"))
+		return;
+	if (g->local.n == 0)
+		on_rechecked(g, BK_OK);
+	else
 		bk_meta_verify(g->config.tree->meta, on_verified, g);
 }
 
 static void
-pass_begin(void *arg)
+on_timer(void *arg)
+{
+	struct gc *g = arg;
+	struct store_stats stats;
+
+	if (time_left(g) > 0) {
+		schedule(g);
+		return;
+	}
+	store_stats(g->config.store, &stats);
+	g->added = stats.add_bytes;
+	g->began = bk_clock_now();
+	g->is_running = true;
+	g->npasses += g->done != NULL;
+	g->counts = (struct gc_found){.held_why = "none"};
+	g->merged = 0;
+	history_check(g->history, on_checked, g);
+}
+
+/* Run a pass at once, to clear the suspects that still have metadata. */
+static void
+on_suspected(void *arg)
 {
 	struct gc *g = arg;
 
-	g->is_running = true;
-	g->is_requested = g->done != NULL;
-	g->found = (struct gc_found){0};
-	g->merged = 0;
-	if (store_ledgers(g->config.store, &g->local.id, &g->local.n) == -1 ||
-	    ids_alloc(&g->missing, g->local.n) == -1 ||
-	    ids_alloc(&g->absent, g->local.n) == -1)
-		(void)pass_continues(g, BK_ENOMEM, "list the local ledgers");
-	else if (g->local.n == 0)
-		pass_end(g, true);
-	else
-		bk_tree_instance(g->config.tree, on_instance, g);
+	g->is_outdated = true;
+	schedule(g);
 }
 
+/* The public interface. */
+
 struct gc *
-gc_new(struct bk_loop *loop, const struct gc_config *config)
+gc_open(struct bk_loop *loop, const struct history_config *config)
 {
 	struct gc *g = calloc(1, sizeof(*g));
 
 	if (g == NULL)
 		return (NULL);
 	g->config = *config;
-	if ((g->timer = bk_timer_new(loop, pass_begin, g)) == NULL) {
-		free(g);
-		return (NULL);
-	}
-	bk_timer_set(g->timer, config->interval);
-	return (g);
+	g->found.held_why = "none";
+	g->timer = bk_timer_new(loop, on_timer, g);
+	g->history = history_new(loop, config, on_suspected, g);
+	if (g->timer != NULL && g->history != NULL)
+		return (g);
+	gc_free(g);
+	return (NULL);
 }
 
 void
-gc_set_interval(struct gc *g, int64_t interval)
+gc_set_schedule(struct gc *g, int64_t interval, bool may_hurry)
 {
-	g->config.interval = interval;
-	if (!g->is_running && !g->is_stopping)
-		bk_timer_set(g->timer, interval);
+	g->interval = interval;
+	g->may_hurry = may_hurry;
+	schedule(g);
+}
+
+static void
+on_started(void *arg, enum bk_status status)
+{
+	struct gc *g = arg;
+
+	g->is_started = status != BK_ECANCELED;
+	g->began = g->ended = bk_clock_now();
+	schedule(g);
+	g->started(g->started_arg, status);
 }
 
 void
-gc_run(struct gc *g, void (*done)(void *arg, const struct gc_found *found),
-    void *arg)
+gc_start(struct gc *g, bk_done_cb *cb, void *arg)
+{
+	g->started = cb;
+	g->started_arg = arg;
+	history_check(g->history, on_started, g);
+}
+
+struct history *
+gc_history(struct gc *g)
+{
+	return (g->history);
+}
+
+const struct gc_found *
+gc_found(const struct gc *g)
+{
+	return (&g->found);
+}
+
+void
+gc_run(struct gc *g, void (*done)(void *arg), void *arg)
 {
 	g->done = done;
 	g->arg = arg;
-	if (!g->is_running)
-		bk_timer_set(g->timer, 0);
+	g->npasses = 0;
+	schedule(g);
 }
 
 void
 gc_confirm(struct gc *g)
 {
 	g->is_confirmed = true;
+	g->npasses = 0;
 }
 
 void
 gc_stop(struct gc *g)
 {
 	g->is_stopping = true;
+	history_stop(g->history);
 	bk_timer_stop(g->timer);
-	if (g->history != NULL)
-		history_stop(g->history);
 }
 
 void
@@ -445,45 +619,8 @@ gc_free(struct gc *g)
 	ids_fini(&g->local);
 	ids_fini(&g->missing);
 	ids_fini(&g->absent);
+	ids_fini(&g->suspect);
 	ids_fini(&g->before);
+	free(g->is_in_use);
 	free(g);
-}
-
-static void
-on_suspected(void *arg)
-{
-	(void)arg;
-}
-
-struct gc *
-gc_open(struct bk_loop *loop, const struct history_config *config)
-{
-	struct gc *g = gc_new(loop,
-	    &(struct gc_config){config->tree, config->store,
-		config->instance_id, 600 * BK_SECOND});
-
-	if (g != NULL &&
-	    (g->history = history_new(loop, config, on_suspected, g)) != NULL)
-		return (g);
-	gc_free(g);
-	return (NULL);
-}
-
-void
-gc_set_schedule(struct gc *g, int64_t interval, bool may_hurry)
-{
-	(void)may_hurry;
-	gc_set_interval(g, interval);
-}
-
-void
-gc_start(struct gc *g, bk_done_cb *cb, void *arg)
-{
-	history_check(g->history, cb, arg);
-}
-
-struct history *
-gc_history(struct gc *g)
-{
-	return (g->history);
 }

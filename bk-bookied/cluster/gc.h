@@ -10,48 +10,47 @@
 #include <stdint.h>
 
 struct gc;
-struct store;
 
-struct gc_config {
-	const struct bk_tree *tree;
-	struct store *store;
-	const char *instance_id; /* The cluster's instance id, or NULL. */
-	int64_t interval;        /* Time between passes, in ns. */
-};
-
-/* Start the collector; its first pass runs after one interval. The objects that
- * config points to must outlive it. Return NULL if memory runs out. */
-struct gc *gc_new(struct bk_loop *loop, const struct gc_config *config);
+/* The objects that config points to must outlive the collector. Return NULL if
+ * memory runs out. */
+struct gc *gc_open(struct bk_loop *loop, const struct history_config *config);
+/* Set the time between passes, in ns. If `may_hurry` is true, passes run sooner
+ * while the disks are filling up. */
+void gc_set_schedule(struct gc *g, int64_t interval, bool may_hurry);
+/* Check whether the metadata store was restored, call cb, and start the
+ * periodic passes, even if the check has failed. */
+void gc_start(struct gc *g, bk_done_cb *cb, void *arg);
 /* Stop the collector, so that the ledger storage can be closed. A running pass
  * ends at its next callback. */
 void gc_stop(struct gc *g);
 /* Call this only after the metadata store is closed, so that no callback is
  * outstanding. g may be NULL. */
 void gc_free(struct gc *g);
-void gc_set_interval(struct gc *g, int64_t interval);
-
-/* Create and start a collector that also keeps the bookie's history. */
-struct gc *gc_open(struct bk_loop *loop, const struct history_config *config);
-void gc_set_schedule(struct gc *g, int64_t interval, bool may_hurry);
-void gc_start(struct gc *g, bk_done_cb *cb, void *arg);
+/* Return the history, to which new ledgers and connections must be reported. */
 struct history *gc_history(struct gc *g);
 
-/* The result of a garbage collection pass. */
+/* The result of the latest garbage collection pass. */
 struct gc_found {
 	size_t removed;
 	/* Ledgers that this pass first found missing from the metadata store.
 	 * The next pass removes them. */
 	size_t waiting;
-	/* Number of deleted ledgers that were kept because so many deletions
-	 * suggest a mistake; see gc_confirm(). */
-	size_t held_back;
+	/* Ledgers that are kept because the metadata store may have lost them,
+	 * and the bytes of their entries. */
+	size_t held;
+	uint64_t held_bytes;
+	/* "none", or what happened to the metadata: "restored", "removed",
+	 * "replaced" or "damaged". */
+	const char *held_why;
 };
-/* Run a garbage collection pass now, or after the running pass, and then call
- * done(). Only one such request may be outstanding. */
-void gc_run(struct gc *g, void (*done)(void *arg, const struct gc_found *found),
-    void *arg);
-/* Lift the safety limit on the number of ledgers that one pass may remove. The
- * limit returns after the next complete pass. */
+const struct gc_found *gc_found(const struct gc *g);
+
+/* Collect garbage now, or after the running pass, and then call done(). A
+ * second pass follows at once if the first one finds deleted ledgers. Only one
+ * such request may be outstanding. */
+void gc_run(struct gc *g, void (*done)(void *arg), void *arg);
+/* Let the outstanding or next gc_run() remove the ledgers that are held
+ * back. */
 void gc_confirm(struct gc *g);
 
 #endif

@@ -29,9 +29,6 @@ struct maintenance {
 	struct bk_timer *compact_timer;
 	enum phase phase;
 	unsigned npolls;
-	/* Result of the garbage collection pass for the last "compact"
-	 * command. */
-	struct gc_found found;
 	uint64_t waiting[WAITING_MAX];
 	size_t nwaiting;
 	struct bk_timer *scrub_timer;
@@ -52,16 +49,18 @@ state_of(const struct store_compaction *c)
 static void
 format_compaction(const struct maintenance *u, char text[BK_ADMIN_CMD_TEXT_MAX])
 {
+	const struct gc_found *found = gc_found(u->gc);
 	struct store_compaction c;
 
 	store_compaction(u->store, &c);
 	(void)snprintf(text, BK_ADMIN_CMD_TEXT_MAX,
 	    "state=%s logs=%" PRIu64 " needed=%" PRIu64 " freed=%" PRIu64
 	    " replaced=%" PRIu64 " damaged=%" PRIu64 " rate=%" PRIu64
-	    " pause=%" PRId64 " removed=%zu waiting=%zu held=%zu",
+	    " pause=%" PRId64 " removed=%zu waiting=%zu held=%zu"
+	    " held_bytes=%" PRIu64 " held_why=%s",
 	    state_of(&c), c.log_bytes, c.live_bytes, c.freed, c.replaced,
-	    c.set_aside, c.rate, c.pause / BK_SECOND, u->found.removed,
-	    u->found.waiting, u->found.held_back);
+	    c.set_aside, c.rate, c.pause / BK_SECOND, found->removed,
+	    found->waiting, found->held, found->held_bytes, found->held_why);
 }
 
 static void
@@ -103,11 +102,10 @@ poll_compaction(void *arg)
 }
 
 static void
-on_collected(void *arg, const struct gc_found *found)
+on_collected(void *arg)
 {
 	struct maintenance *u = arg;
 
-	u->found = *found;
 	u->phase = COMPACTING;
 	store_compact(u->store);
 	bk_timer_set(u->compact_timer, BK_MS);

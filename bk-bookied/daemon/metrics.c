@@ -1,6 +1,7 @@
 /* metrics.c - defines the bookie's metrics; see bk-metrics(7). */
 #include "bk-bookied/daemon/metrics.h"
 
+#include "bk-bookied/cluster/gc.h"
 #include "bk-bookied/cluster/session.h"
 #include "bk-bookied/daemon/bookie_impl.h"
 #include "bk-bookied/server/latency.h"
@@ -96,6 +97,19 @@ put_maintenance(struct bk_metrics *m, const struct store *store)
 }
 
 static void
+put_collection(struct bk_metrics *m, const struct gc_found *found)
+{
+	bk_metrics_gauge(m, "gc_held_ledgers",
+	    "Ledgers that garbage collection holds back.", found->held);
+	bk_metrics_gauge(m, "gc_held_bytes",
+	    "Bytes that garbage collection holds back.", found->held_bytes);
+	if (found->held > 0)
+		bk_metrics_info(m, "gc_held_why",
+		    "Reason why garbage collection holds ledgers back.",
+		    found->held_why);
+}
+
+static void
 put_disk(struct bk_metrics *m, struct store *store)
 {
 	int64_t total = 0, free_space = 0;
@@ -131,5 +145,6 @@ bookie_metrics(void *bookie, struct bk_metrics *m)
 	put_latency(m, b);
 	put_store(m, b->store);
 	put_maintenance(m, b->store);
+	put_collection(m, gc_found(b->gc));
 	put_disk(m, b->store);
 }

@@ -58,6 +58,17 @@ groups:
             The bookie becomes read-only at 5% free space. Delete or truncate
             unneeded data, or add a directory or a bookie.
 
+      - alert: BookieCollectionHeld
+        expr: bk_bookie_gc_held_ledgers > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Bookie {{ $labels.instance }} keeps {{ $value }} ledgers whose metadata may be lost"
+          description: >-
+            The reason is in bk_bookie_gc_held_why_info. Restore the metadata,
+            or delete the ledgers with bk-ledger compact --confirm.
+
       - alert: BookieDamaged
         expr: bk_bookie_damaged_places + bk_bookie_damaged_files > 0
         labels:

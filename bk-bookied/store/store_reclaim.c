@@ -171,3 +171,30 @@ task_start_removal(struct store *s, const uint32_t *logs, size_t n)
 	free(d);
 	return (false);
 }
+
+uint64_t
+store_ledger_bytes(struct store *s, int64_t ledger_id)
+{
+	const struct ledger *l = ledgers_find(s->ledgers, ledger_id);
+	const struct memtable *tables[] = {s->active, s->frozen};
+	struct index_entries found = {0};
+	struct index_damage damage;
+	uint64_t bytes = 0;
+	uint32_t ref;
+
+	if (l == NULL || l->deleted)
+		return (0);
+	ref = l->newest;
+	for (size_t i = 0; i < 2 && tables[i] != NULL; i++)
+		for (; memtable_holds(tables[i], ref);
+		     ref = memtable_previous(tables[i], ref))
+			bytes += memtable_at(tables[i], ref).len;
+	/* After an error, count the extents that were found. */
+	(void)fileset_find(s->set, ledger_id, 0, INT64_MAX, store_min_log(s, l),
+	    true, &found, &damage);
+	for (size_t i = 0; i < found.n; i++)
+		if (!logs_is_replaced(s->logs, found.items[i].log))
+			bytes += found.items[i].length;
+	index_entries_fini(&found);
+	return (bytes);
+}

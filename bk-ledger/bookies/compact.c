@@ -44,6 +44,8 @@ static const struct bk_rows_column columns[] = {
     {'H', "held", false, true},
     {'p', "pause", false, true},
     {'R', "rate", true, true},
+    {'B', "held_bytes", true, true},
+    {'W', "held_why", false, true},
 };
 
 #define NCOLUMNS (sizeof(columns) / sizeof(columns[0]))
@@ -73,13 +75,21 @@ report_problems(const char *bookie, const char *text)
 {
 	int64_t held = reply_field_number(text, "held");
 	int64_t damaged = reply_field_number(text, "damaged");
+	char why[REPLY_FIELD_SIZE] = "";
 
-	if (held > 0)
+	(void)reply_field(text, "held_why", why);
+	if (held > 0 &&
+	    (strcmp(why, "replaced") == 0 || strcmp(why, "damaged") == 0))
+		bk_log(BK_LOG_ERROR,
+		    "bookie %s: collected no garbage, because the metadata "
+		    "store was %s; see RESTORING METADATA in bk-operate(7)",
+		    bookie, why);
+	else if (held > 0)
 		bk_log(BK_LOG_ERROR,
 		    "bookie %s: kept the data of %" PRId64 " ledgers as a "
-		    "precaution, because they all disappeared from the "
-		    "metadata store at the same time; if you deleted "
-		    "them, run 'bk-ledger compact --confirm --bookie %s'",
+		    "precaution, because their metadata may have been lost; "
+		    "if you do not need them, run "
+		    "'bk-ledger compact --confirm --bookie %s'",
 		    bookie, held, bookie);
 	if (damaged > 0)
 		bk_log(BK_LOG_ERROR,
@@ -262,7 +272,7 @@ command_compact(int argc, char **argv)
 	    {0, "now", BK_OPT_FLAG, .value = &opt.now,
 		.help = "compact now and wait for the result (default)"},
 	    {0, "confirm", BK_OPT_FLAG, .value = &opt.confirm,
-		.help = "compact even if many ledgers vanished at once"},
+		.help = "also delete the ledgers that bookies hold back"},
 	    {0, "pause", BK_OPT_TIME, .value = &opt.pause, .arg = "TIME",
 		.help = "pause compaction for TIME; 0 resumes it",
 		.max = INT64_MAX / 2},

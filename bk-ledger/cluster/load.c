@@ -444,8 +444,7 @@ read_input(struct bk_session *s, struct loading *l)
  * Check that the dump has all its lines, and return an exit status.
  *
  * If the cluster has no bookies yet, an incomplete dump is an error. The
- * omitted ledgers would have no metadata, so bookies that join later would
- * delete their data. If the cluster already has bookies, loading only adds
+ * omitted ledgers would be lost. If the cluster already has bookies, loading only adds
  * ledgers, and a warning is enough.
  */
 static int
@@ -469,8 +468,8 @@ check_complete(struct bk_session *s, const struct loading *l)
 	}
 	bk_log(BK_LOG_ERROR,
 	    "the dump has only %" PRIu64 " of %" PRId64 " lines; nothing was "
-	    "loaded, because bookies delete the data of any ledger that "
-	    "has no metadata; load a complete dump",
+	    "loaded, because the omitted ledgers would be lost; "
+	    "load a complete dump",
 	    l->complete, l->expected);
 	return (EX_DATAERR);
 }

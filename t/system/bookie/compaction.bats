@@ -31,8 +31,6 @@ is_below() {
 	before=$(log_bytes b1)
 	[ "$before" -gt 9000000 ]
 	bk-ledger delete -y gone
-	# A ledger is removed only after two passes have found it deleted.
-	bk-ledger compact
 	bk-ledger compact
 	wait_until 60 is_below $((before / 2)) log_bytes b1
 	bk-read kept | cmp - <(seq 1 50000)
@@ -75,20 +73,6 @@ is_below() {
 	[[ $stderr == "bk-ledger: bookie nobody:1: "* ]]
 	run -0 bk-ledger compact -n
 	[ "$output" = "$(bk-ledger bookies -o '%i\n')" ]
-}
-
-@test "a mass deletion of ledgers is collected only after compact --confirm" {
-	start_bookies 1 --gc-interval 1h
-	seq 150 | xargs -P 2 -I {} bk-ledger create -E 1 -W 1 -A 1 >ids
-	xargs -P 2 -n 1 bk-add -m x <ids
-	bk-ledger delete -y - <ids
-	bk-ledger compact
-	run --separate-stderr -1 bk-ledger compact
-	[[ $stderr == *"kept the data of 150 ledgers as a precaution"* ]]
-	[ "$(bk-ledger compact --status -o '%H\n')" = 150 ]
-	bk-ledger compact --confirm
-	[ "$(grep -c 'removed because its metadata was deleted' b1.log)" -eq 150 ]
-	run -0 bk-ledger compact
 }
 
 @test "bookie --scrub finds a corrupt entry log, and the bookie logs the offset" {

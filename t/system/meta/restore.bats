@@ -84,7 +84,7 @@ new_log_is_separate() {
 	[ "$(bk-read fresh)" = "$(seq 2)" ]
 }
 
-@test "load skips the ids on a stopped bookie, which later collects only lost ledgers" {
+@test "load skips the ids on a stopped bookie, which keeps the lost ledgers" {
 	start_bookie b2
 	stop b2
 	write_past_backup
@@ -92,8 +92,8 @@ new_log_is_separate() {
 	restore_dump
 	start_bookie b2
 	new_log_is_separate
-	start_bookie b1 --gc-interval 100ms
-	wait_until 60 grep -q "ledger $newest: removed" b1.log
+	start_bookie b1
+	wait_until 60 grep -q 'collection: keeping 2 ledgers' b1.log
 	documented 'After either procedure'
 	[ "$(bk-read before)" = kept ]
 }
@@ -246,4 +246,67 @@ bookie_noticed() {
 	echo 3 | hub-pub orders
 	[ "$(hub-sub -s billing --lag orders)" -eq 3 ]
 	[ "$(hub-sub -s billing -c 3 orders)" = "$(seq 3)" ]
+}
+
+# holds N: after a collection, b1 holds N ledgers back because of a restore.
+holds() {
+	run -1 bk-ledger compact
+	[ "$(bk-ledger compact --status -o '%H %W')" = "$1 restored" ]
+}
+
+@test "ledgers lost in a restore are kept until confirmed, and others collected" {
+	write_past_backup
+	stop b1 KILL
+	replace_files copy
+	# The restored store moves past its old counters.
+	tree-check "$BK_CLUSTER" create 20 | bk-ledger delete -y --force -
+	start_bookie b1
+	holds 2
+	stop b1 KILL
+	start_bookie b1
+	add -m x later
+	bk-ledger delete -y before later
+	holds 2
+	[ "$(grep -c 'removed because' b1.log)" -eq 2 ]
+	[ "$(bk-ledger compact --status -o '%B')" -gt 0 ]
+	kill -USR1 "${pid[b1]}"
+	wait_until 60 grep -q 'gc_held_ledgers": *2\b' b1.log
+	bk-ledger compact --confirm
+	grep -q "ledger $newest: removed" b1.log
+	bk-ledger compact
+}
+
+@test "a restore is detected even if the lost ledger has a low, chosen id" {
+	start_bookie b1
+	bk-ledger create -E 1 -W 1 -A 1 --id 900 | xargs bk-add -m x
+	bk-ledger compact
+	cp -a "$files" copy
+	bk-ledger create -E 1 -W 1 -A 1 --id 800 | xargs bk-add -m x
+	stop b1
+	replace_files copy
+	start_bookie b1
+	holds 1
+}
+
+@test "a bookie that has no history yet keeps the ledgers lost in a restore" {
+	write_past_backup
+	stop b1
+	rm b1/data/current/HISTORY
+	restore_dump
+	start_bookie b1
+	holds 2
+}
+
+# bats test_tags=store:zk,slow
+@test "a running bookie keeps the ledgers lost when ZooKeeper is restored" {
+	start_bookie b1
+	add -m kept before
+	cp -a "$files" copy
+	add -m lost after
+	suspend_process b1
+	replace_files copy
+	tree-check "$BK_CLUSTER" create 100 | bk-ledger delete -y --force -
+	kill -CONT "${pid[b1]}"
+	wait_until 60 grep -q 'collection: keeping 1 ledgers' b1.log
+	run ! grep -q 'removed because' b1.log
 }
