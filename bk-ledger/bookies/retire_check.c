@@ -39,6 +39,7 @@ struct scan {
 	int64_t newest; /* The highest ledger id, or -1. */
 
 	/* The remaining members are used only if `loads` is not NULL. */
+	bool is_down; /* The retiring bookie is not registered. */
 	struct bookie_list bookies;
 	struct load *loads; /* One for each element of `bookies`. */
 	double bytes;       /* Estimate of the data to be copied. */
@@ -47,10 +48,16 @@ struct scan {
 	int64_t no_spare, no_source;
 };
 
+/* Return whether `b` can take over replicas. A bookie that does not respond may
+ * only be busy. It counts if the retiring bookie is down, because an attempt
+ * then takes nothing from the writers. */
 static bool
 remains(const struct scan *scan, const struct bookie_item *b)
 {
-	return (bookie_is_usable(b) && strcmp(b->id, scan->bookie) != 0);
+	if (strcmp(b->id, scan->bookie) == 0)
+		return (false);
+	return (bookie_is_usable(b) ||
+	    (scan->is_down && b->writable && !b->refused && b->flags == 0));
 }
 
 /* Return a bit mask of the ensemble positions whose bookie is down or has one
@@ -263,7 +270,7 @@ check_writers(struct bk_session *s, const struct scan *scan,
 	enum bk_status status;
 
 	/* Retiring a bookie that is down takes nothing from the writers. */
-	if (bk_registry_find(s->registry, c->bookie) == NULL)
+	if (scan->is_down)
 		return (EX_OK);
 	status = ensemble_need_read(s, scan->newest, BK_FOREVER, &need);
 	if (status != BK_OK)
@@ -282,6 +289,7 @@ int
 retire_check(struct bk_session *s, const struct retire_check *c)
 {
 	struct scan scan = {.bookie = c->bookie,
+	    .is_down = bk_registry_find(s->registry, c->bookie) == NULL,
 	    .no_spare = -1,
 	    .no_source = -1};
 	enum bk_status status = bookie_list_read_all(s, &scan.bookies);
