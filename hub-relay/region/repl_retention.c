@@ -147,10 +147,16 @@ exceeds_limits(const struct replication *rp, const struct region_state *f,
     int64_t now_ms)
 {
 	const struct remotes *rs = rp->hub->remotes;
-	uint64_t ledgers = claim_at(rp->claim)->next - f->confirmed.ledger;
+	const struct bk_shard *node = claim_at(rp->claim);
+	uint64_t ledgers = 0;
 	size_t size =
 	    rp->hub->ledger_size != 0 ? rp->hub->ledger_size : LOG_LEDGER_SIZE;
 
+	/* The confirmed position does not advance while there is nothing to
+	 * replicate, so do not count the ledgers of such a period. */
+	for (size_t i = 0; i < node->nledgers; i++)
+		ledgers += node->ledgers[i].first >= f->confirmed.ledger &&
+		    node->ledgers[i].first >= f->mark_ledger;
 	return ((rs->keep_ms != 0 && now_ms - f->behind_ms > rs->keep_ms) ||
 	    (rs->keep_bytes != 0 && ledgers * size > rs->keep_bytes));
 }
@@ -184,6 +190,7 @@ check_region(struct replication *rp, struct region_state *f, int64_t now_ms)
 	if (remote == NULL || !repl_is_lagging(rp, f)) {
 		f->behind_ms = 0;
 		f->mark = rp->npublished;
+		f->mark_ledger = rp->marks->head.ledger;
 	} else if (f->behind_ms == 0) {
 		f->behind_ms = now_ms;
 	} else if (exceeds_limits(rp, f, now_ms)) {
@@ -226,12 +233,17 @@ repl_retention_save(void *arg)
 	struct replication *rp = arg;
 	struct region_state *f;
 
-	LIST_FOREACH(f, &rp->regions.all, next)
+	LIST_FOREACH(f, &rp->regions.all, next) {
+		/* This time tells the next owner that messages before the
+		 * snapshot are unconfirmed. */
+		if (f->behind_ms == 0 && repl_is_lagging(rp, f))
+			f->behind_ms = shard_clock_ms(rp->shard);
 		if (f->is_logged &&
 		    (region_save(f, &rp->scratch, put, rp->shard) == -1 ||
 			region_save_vector(f, &rp->scratch, put, rp->shard) ==
 			    -1))
 			return (-1);
+	}
 	return (0);
 }
 

@@ -38,8 +38,14 @@ static enum bk_status
 replay_state(void *arg, const struct record *r)
 {
 	struct replication *rp = arg;
+	enum bk_status status = regions_load(&rp->regions, r);
+	const struct region_state *f = regions_find(&rp->regions, r->name);
 
-	return (regions_load(&rp->regions, r));
+	/* If a region was lagging and the replay has met no local message, the
+	 * unconfirmed messages precede the snapshot. */
+	if (f != NULL && f->behind_ms != 0 && rp->published.ledger == 0)
+		rp->published = rp->marks->head;
+	return (status);
 }
 
 static int
