@@ -40,6 +40,9 @@ struct hub_latency { /* latency histograms, in ns */
 struct hub {
 	/* Event loop, metadata store and bookie client. */
 	struct bk_session *session;
+	/* A client that can write to read-only bookies, or NULL. It writes only
+	 * the snapshots and copies that let the hub free more space. */
+	struct bk_client *reserve;
 	struct bk_region region;
 	struct bk_trust *trust; /* known peers and their keys */
 	char id[BK_HUB_ID + 1];

@@ -30,6 +30,8 @@
 /* Time limit for sending the last responses. */
 #define STOP_LIMIT (2 * BK_SECOND)
 #define IDLE_CHECK_MAX BK_SECOND
+/* Time limit for reclaiming space before an idle exit. */
+#define RECLAIM_LIMIT (30 * BK_SECOND)
 
 /* Functions that shut the hub down. */
 
@@ -76,6 +78,21 @@ stop(struct relay *r)
 	server_notify_hubs(r->server);
 }
 
+/* Start or continue freeing log space before an idle exit, because no hub may
+ * run for a long time afterwards. Return true when the hub may exit. */
+static bool
+reclaim_before_exit(struct relay *r)
+{
+	if (r->hub.ownership == NULL)
+		return (true);
+	if (r->reclaim_since <= server_conns(r->server)->active) {
+		r->reclaim_since = bk_clock_now();
+		ownership_reclaim(r->hub.ownership);
+	}
+	return (!ownership_is_reclaiming(r->hub.ownership) ||
+	    bk_clock_now() - r->reclaim_since > RECLAIM_LIMIT);
+}
+
 /* Shut down if no client has been connected for the --idle-exit time.
  * Connections in the listen backlog are accepted first, and prevent the
  * shutdown. */
@@ -91,7 +108,8 @@ relay_check_idle(void *arg)
 		return;
 	bk_timer_set(r->idle, pause);
 	if (server_clients(r->server) > 0 ||
-	    bk_clock_now() - server_conns(r->server)->active < time)
+	    bk_clock_now() - server_conns(r->server)->active < time ||
+	    !reclaim_before_exit(r))
 		return;
 	bk_conn_set_drain(server_conns(r->server));
 	if (server_clients(r->server) > 0)

@@ -21,6 +21,7 @@ struct relay {
 	struct bk_sockets web_sockets;
 	struct bk_web *web;
 	struct hub hub;
+	struct bk_client reserve; /* see hub.reserve */
 	struct bk_hub_info self;
 	struct server *server;
 	struct remotes remotes;
@@ -29,6 +30,8 @@ struct relay {
 	struct bk_timer *idle;  /* timer for the --idle-exit check */
 	struct bk_timer *limit; /* timeout for releasing the shards */
 	struct bk_watchdog *watchdog;
+	/* When the hub began to reclaim space for an idle exit, or 0. */
+	int64_t reclaim_since;
 	bool is_ready;
 	bool is_drained;
 	bool is_stopping;

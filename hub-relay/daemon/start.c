@@ -37,7 +37,7 @@
  * every client receives it. Regions must share the key to replicate from each
  * other. */
 #define SHARD_KEY "bk topics shards"
-#define REGION_LIMIT (10 * BK_SECOND)
+#define RETRY_SECONDS 1 /* pause between attempts to reach the metadata store */
 /* File descriptors reserved for uses other than client connections. */
 #define DESCRIPTORS_KEPT 256
 
@@ -188,10 +188,38 @@ relay_quorum(const struct options *o, struct bk_session *s)
 	return (0);
 }
 
-static int
-set_quorum(struct relay *r)
+static size_t
+list_registered(void *arg, const char **ids, size_t max)
 {
-	return (relay_quorum(r->options, r->hub.session));
+	const struct bk_registry *all = arg;
+	size_t n;
+
+	for (n = 0; n < max && n < bk_registry_count(all); n++)
+		ids[n] = bk_registry_at(all, n)->id;
+	return (n);
+}
+
+static bool
+is_registered(void *arg, const char *id)
+{
+	return (bk_registry_find(arg, id) != NULL);
+}
+
+/* Set the quorum sizes, and derive the reserve client from the session's client.
+ * The reserve client treats every registered bookie as writable. */
+static int
+set_up_clients(struct relay *r)
+{
+	struct bk_session *session = r->hub.session;
+	int status = relay_quorum(r->options, session);
+
+	r->reserve = session->client;
+	r->reserve.high_priority = true;
+	r->reserve.candidates = (struct bk_candidates){.arg = session->registry,
+	    .writable = list_registered,
+	    .known = is_registered};
+	r->hub.reserve = &r->reserve;
+	return (status);
 }
 
 static int
@@ -413,6 +441,7 @@ init_self(struct relay *r)
 	(void)strlcpy(r->hub.id, r->self.id, sizeof(r->hub.id));
 	(void)gethostname(r->self.host, sizeof(r->self.host) - 1);
 	r->self.pid = getpid();
+	r->self.reclaims = true;
 	for (i = 0; i < r->sockets.n; i++)
 		if (strncmp(r->sockets.names[i], "unix:", 5) == 0)
 			(void)strlcpy(r->self.unix_path,
@@ -461,12 +490,14 @@ int
 relay_start(struct relay *r)
 {
 	static int (*const steps[])(struct relay * r) = {listen_at,
-	    join_cluster, open_web, set_quorum, watch_signals, find_region,
+	    join_cluster, open_web, set_up_clients, watch_signals, find_region,
 	    renew_region, set_remotes, init_self, serve};
 	size_t i;
 	int status = 0;
 
-	for (i = 0; i < sizeof(steps) / sizeof(steps[0]) && status == 0; i++)
+	for (i = 0; i < sizeof(steps) / sizeof(steps[0]) && status == 0 &&
+	     !r->is_stopping;
+	     i++)
 		status = steps[i](r);
 	return (status);
 }

@@ -433,6 +433,22 @@ deliver_behind(const struct deliver *d)
 	return (d->nbehind);
 }
 
+uint64_t
+deliver_first_unsent(const struct deliver *d, uint32_t topic, bool blocked)
+{
+	uint64_t first = UINT64_MAX;
+	const struct sub_session *a;
+
+	for (uint32_t i = topics_at(d->topics, topic)->attached; i != 0;
+	     i = a->topic_next) {
+		a = session_at(d, i);
+		if (a->is_transient && a->state != SESSION_EVICTED &&
+		    a->next < first && (blocked || a->state != SESSION_BLOCKED))
+			first = a->next;
+	}
+	return (first);
+}
+
 size_t
 deliver_bytes(const struct deliver *d)
 {

@@ -145,6 +145,10 @@ void deliver_tick(struct deliver *d);
 size_t deliver_count(const struct deliver *d);
 /* Return the number of sessions that must catch up from the log. */
 size_t deliver_behind(const struct deliver *d);
+/* Return the lowest message id that a topic's transient sessions have yet to
+ * receive, or UINT64_MAX. Blocked sessions count only if `blocked` is true. */
+uint64_t deliver_first_unsent(const struct deliver *d, uint32_t topic,
+    bool blocked);
 /* Return the memory use in bytes. */
 size_t deliver_bytes(const struct deliver *d);
 

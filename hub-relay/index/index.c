@@ -240,6 +240,27 @@ close_items(struct index *ix, struct bk_shard_position end, uint32_t number)
 	}
 }
 
+void
+index_prune(struct index *ix, index_keep_fn *keep, void *arg)
+{
+	static const struct bk_shard_position nothing = {0, 0};
+	struct index_hit hit;
+
+	/* First drop the items of removed topics, so that only those of
+	 * existing topics are passed to keep(). */
+	close_items(ix, nothing, 0);
+	for (size_t i = 0; i < ix->n; i++) {
+		struct item *item = &ix->items[i];
+
+		hit = hit_of(item);
+		if (keep(arg, item->topic, &hit, item->bytes))
+			continue;
+		item->bytes = 0;
+		topics_at(ix->topics, item->topic)->segment = 0;
+	}
+	close_items(ix, nothing, 0);
+}
+
 enum bk_status
 index_apply(struct index *ix, const struct record *r,
     struct bk_shard_position pos)
@@ -262,7 +283,8 @@ int
 index_skip_lost(struct index *ix, const struct record *r,
     struct bk_shard_position lost)
 {
-	struct index_segment missing = {lost, index_open_ledger(ix)};
+	struct index_segment missing = {lost,
+	    ix->n > 0 ? ix->items[0].pos.ledger : lost.ledger};
 	struct segment next;
 
 	if (segment_open(r->body, &next) != BK_OK ||
@@ -418,12 +440,6 @@ index_reclaimed(struct index *ix, uint32_t number)
 	ix->first += (uint32_t)dropped;
 	memmove(ix->segments, ix->segments + dropped,
 	    ix->nsegments * sizeof(*ix->segments));
-}
-
-uint32_t
-index_open_ledger(const struct index *ix)
-{
-	return (ix->n > 0 ? ix->items[0].pos.ledger : UINT32_MAX);
 }
 
 struct bk_shard_position

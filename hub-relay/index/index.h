@@ -69,9 +69,6 @@ struct index_segment index_segment(const struct index *ix, uint32_t number);
 /* Mark a segment as reclaimed, because none of its messages is needed any
  * more. */
 void index_reclaimed(struct index *ix, uint32_t number);
-/* Return the ledger of the oldest message that is indexed only in memory, or
- * UINT32_MAX if there is none. */
-uint32_t index_open_ledger(const struct index *ix);
 /* Return the position of the newest message that is indexed only in memory. The
  * ledger is 0 if there is none. */
 struct bk_shard_position index_open_end(const struct index *ix);
@@ -98,6 +95,14 @@ void index_walk_free(struct index_walk *w);
  * index record is lost. Topic numbers are reused, so a scan for lower ids could
  * find the messages of an earlier topic with the same number. */
 void index_walk_limit(struct index_walk *w, uint64_t id);
+
+/* Pass each hit of the open segment, with the approximate size of its messages,
+ * to keep(), and remove the hit if the result is false. A topic's hits must be
+ * removed oldest first. Walks then no longer reach any older message of the
+ * topic, so that they meet no gap. */
+typedef bool index_keep_fn(void *arg, uint32_t topic,
+    const struct index_hit *hit, size_t bytes);
+void index_prune(struct index *ix, index_keep_fn *keep, void *arg);
 
 /*
  * A scan reads a segment of the log entry by entry, because its REC_INDEX is

@@ -17,14 +17,19 @@
 #include <stdlib.h>
 
 #define HALF (LOG_LEDGER_SIZE / 2)
-/* This many consecutive small ledgers are always worth merging. */
+/* Merging small ledgers pays off from this many. */
 #define MANY 4
+#define RUN_MAX 64 /* maximum number of ledgers that one copy replaces */
+/* While the bookies are read-only, a copy must free this many times its size. */
+#define RESERVE_GAIN 4
 
 /* A run of consecutive ledgers in the shard's list of ledgers. */
 struct run {
 	size_t first, n;
 	/* Estimated bytes of needed and of unneeded messages. */
 	size_t live, dead;
+	uint64_t messages; /* number of needed messages */
+	size_t largest;    /* the most needed bytes in one of the ledgers */
 	/* Index in survey.live of the first log entry that is still needed in
 	 * this run of ledgers. */
 	size_t first_live;
@@ -159,118 +164,96 @@ add_obsolete(struct reclaim *r, int64_t ledger_id)
 	return (0);
 }
 
-/* Functions that measure how much of each ledger is still needed. */
-
-/* Return the index in s->live of the first position that is in `ledger` or a
- * later ledger. */
-static size_t
-first_live_index(const struct survey *s, uint32_t ledger)
-{
-	size_t low = 0, high = s->live.n, mid;
-
-	while (low < high) {
-		mid = low + (high - low) / 2;
-		if (s->live.positions[mid].ledger < ledger)
-			low = mid + 1;
-		else
-			high = mid;
-	}
-	return (low);
-}
-
-static struct run
-measure_ledger(const struct survey *s, const struct bk_shard_ledger *g)
-{
-	struct run run = {.n = 1};
-
-	run.first_live = first_live_index(s, g->first);
-	run.nlive = first_live_index(s, g->last + 1) - run.first_live;
-	for (size_t i = 0; i < s->n; i++)
-		if (s->segments[i].low >= g->first &&
-		    s->segments[i].low <= g->last) {
-			run.live += s->segments[i].live;
-			run.dead += s->segments[i].bytes - s->segments[i].live;
-		}
-	return (run);
-}
-
-static bool
-is_surveyed(const struct survey *s, const struct bk_shard_ledger *g)
-{
-	return (g->first > s->above && g->last < s->below);
-}
-
 /* Functions that choose the ledgers to copy. */
 
+/* A copy pays off if it frees at least its own size, or if it merges many
+ * ledgers. A merge must at least double the largest ledger, so that a message is
+ * copied only a few times however long it stays. */
 static bool
-is_worth_copying(const struct run *run)
+is_worth_copying(const struct reclaim *r, const struct run *run)
 {
-	return (run->nlive > 0 &&
-	    (run->n >= MANY || (run->dead >= run->live && run->dead >= HALF)));
+	bool frees = run->dead >= RECLAIM_MIN;
+
+	if (r->mode.reserve != NULL)
+		return (frees && run->dead / RESERVE_GAIN >= run->live);
+	return ((frees && run->dead >= run->live) ||
+	    (run->n >= MANY &&
+		(run->largest <= run->live / 2 || run->live <= RECLAIM_MIN)));
 }
 
-/* Return a struct run that describes only the ledger `g`. The result is empty
- * (n is 0) if the ledger was not fully examined, or holds too much needed data
- * to be copied. */
-static struct run
-candidate(const struct survey *s, const struct bk_shard_ledger *g)
-{
-	struct run none = {0}, run;
-
-	if (!is_surveyed(s, g))
-		return (none);
-	run = measure_ledger(s, g);
-	return (run.live <= HALF && run.nlive <= COPY_ENTRIES_MAX ? run : none);
-}
-
+/* Add the following ledger to a run. Return false if that ledger was not fully
+ * examined, or holds too much needed data. */
 static bool
-fit_together(const struct run *a, const struct run *b)
+extend_run(const struct reclaim *r, struct run *run)
 {
-	return (a->live + b->live <= LOG_LEDGER_SIZE &&
-	    a->nlive + b->nlive <= COPY_ENTRIES_MAX);
+	const struct survey *s = &r->survey;
+	size_t i = run->first + run->n;
+	const struct usage *u;
+
+	if (i == s->n || run->n == RUN_MAX ||
+	    !is_surveyed(s, &claim_at(r->claim)->ledgers[i]))
+		return (false);
+	u = &s->ledgers[i];
+	if (u->live > HALF || run->live + u->live > LOG_LEDGER_SIZE ||
+	    run->nlive + u->nlive > COPY_ENTRIES_MAX)
+		return (false);
+	if (run->n++ == 0)
+		run->first_live = u->first_live;
+	run->live += u->live;
+	run->dead += u->dead;
+	run->messages += u->messages;
+	run->nlive = u->first_live + u->nlive - run->first_live;
+	if (run->largest < u->live)
+		run->largest = u->live;
+	return (run->nlive <= COPY_ENTRIES_MAX);
 }
 
-/* Return the first run of consecutive ledgers that is worth merging, or a run
- * of length 0. Each ledger of the run is small or mostly unneeded, and all of
- * their needed data fits into one ledger. */
+/* Return the first run of consecutive ledgers that is worth copying, as long as
+ * possible, or a run of length 0. */
 static struct run
 find_run(const struct reclaim *r)
 {
-	const struct bk_shard *node = claim_at(r->claim);
-	struct run run = {0}, one;
+	struct run best = {0}, run;
 
-	for (size_t i = 0; i < node->nledgers; i++) {
-		one = candidate(&r->survey, &node->ledgers[i]);
-		one.first = i;
-		if (one.n > 0 && run.n > 0 && fit_together(&run, &one)) {
-			run.n++;
-			run.live += one.live;
-			run.dead += one.dead;
-			run.nlive += one.nlive;
-			continue;
-		}
-		if (is_worth_copying(&run))
-			return (run);
-		run = one;
-	}
-	if (!is_worth_copying(&run))
-		run.n = 0;
-	return (run);
+	for (size_t i = 0; i < r->survey.n && best.n == 0; i++)
+		for (run = (struct run){.first = i}; extend_run(r, &run);)
+			if (is_worth_copying(r, &run))
+				best = run;
+	return (best);
+}
+
+/* Remove the deleted ledgers, which had no needed entry, from the survey, so
+ * that it matches the shard's node again. */
+static void
+drop_deleted(struct reclaim *r)
+{
+	struct survey *s = &r->survey;
+	size_t kept = 0;
+
+	for (size_t i = 0; i < s->n; i++)
+		if (!s->ledgers[i].deleted)
+			s->ledgers[kept++] = s->ledgers[i];
+	s->n = kept;
 }
 
 static void
 copy_next(struct reclaim *r)
 {
 	const struct bk_shard_ledger *g = claim_at(r->claim)->ledgers;
-	struct run run = find_run(r);
-	struct copy_table positions = {r->survey.live.positions +
-		run.first_live,
-	    run.nlive};
+	struct copy_table positions;
+	struct run run;
 
-	if (run.n == 0) {
+	drop_deleted(r);
+	if (r->mode.delete_only || (run = find_run(r)).n == 0) {
 		finish(r, BK_OK);
 		return;
 	}
+	positions =
+	    (struct copy_table){r->survey.live.positions + run.first_live,
+		run.nlive};
+	/* The next pass looks for another run in the same part of the log. */
+	r->from = r->survey.start;
+	r->result.more = true;
 	r->copy = (struct bk_shard_ledger){.first = g[run.first].first,
 	    .last = g[run.first + run.n - 1].last,
 	    .copy = true};
@@ -279,7 +262,7 @@ copy_next(struct reclaim *r)
 			failed(r, BK_ENOMEM);
 			return;
 		}
-	copier_start(r, &positions);
+	copier_start(r, &positions, run.messages);
 }
 
 void
@@ -299,12 +282,12 @@ reclaim_surveyed(struct reclaim *r, enum bk_status status)
 {
 	const struct bk_shard *node = claim_at(r->claim);
 
-	for (size_t i = 0; i < node->nledgers && status == BK_OK; i++) {
+	for (size_t i = 0; i < r->survey.n && status == BK_OK; i++) {
 		const struct bk_shard_ledger *g = &node->ledgers[i];
+		struct usage *u = &r->survey.ledgers[i];
 
-		if (is_surveyed(&r->survey, g) &&
-		    measure_ledger(&r->survey, g).nlive == 0 &&
-		    add_obsolete(r, g->ledger_id) != 0)
+		u->deleted = is_surveyed(&r->survey, g) && u->nlive == 0;
+		if (u->deleted && add_obsolete(r, g->ledger_id) != 0)
 			status = BK_ENOMEM;
 	}
 	if (status != BK_OK)
@@ -316,28 +299,32 @@ reclaim_surveyed(struct reclaim *r, enum bk_status status)
 }
 
 static void
-start_survey(struct reclaim *r)
-{
-	if (claim_at(r->claim)->snapshot.ledger == 0)
-		finish(r, BK_OK);
-	else
-		survey_begin(r);
-}
-
-static void
 begin(void *arg)
 {
-	delete_obsolete(arg, start_survey);
+	delete_obsolete(arg, survey_begin);
 }
 
 void
 reclaim_run(struct reclaim *r, uint32_t ledger, bk_done_cb *done, void *arg)
 {
+	r->result = (struct reclaim_result){0};
 	r->keep_from = ledger;
 	r->done = done;
 	r->done_arg = arg;
 	r->copy = (struct bk_shard_ledger){.first = 0};
 	r->client->env->ops->timer_set(r->begin, 0);
+}
+
+void
+reclaim_set_mode(struct reclaim *r, struct reclaim_mode mode)
+{
+	r->mode = mode;
+}
+
+struct reclaim_result
+reclaim_result(const struct reclaim *r)
+{
+	return (r->result);
 }
 
 struct reclaim *

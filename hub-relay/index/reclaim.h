@@ -9,15 +9,34 @@
  * orphan ledger but loses no message.
  *
  * watermark.c decides which messages are live. Ledgers from the snapshot
- * onwards are needed for replay and are never reclaimed, so they accumulate
- * until the next snapshot.
+ * onwards, called the tail, are needed for replay and are never reclaimed. A
+ * pass only measures them, so that the caller can decide to replace the tail.
  */
 #ifndef HUB_RECLAIM_H
 #define HUB_RECLAIM_H
 
 #include "hub-relay/index/index.h"
 
+/* Fewer unneeded bytes than this are not worth the creation of a ledger. */
+#define RECLAIM_MIN (16 << 10)
+
 struct reclaim;
+
+struct reclaim_mode {
+	bool delete_only; /* copy no ledgers */
+	/* If this is not NULL, the bookies are read-only. This client then
+	 * writes the copies, which are limited to those that free far more
+	 * space than they use. */
+	struct bk_client *reserve;
+};
+
+struct reclaim_result {
+	/* Part of the log remains to be examined by the next pass. */
+	bool more;
+	/* Estimated bytes of needed messages in the tail, and of the rest of the
+	 * tail. Both are 0 if the pass did not get that far. */
+	size_t tail_live, tail_dead;
+};
 
 /* Return a topic's low watermark: the lowest message id that is still needed,
  * or UINT64_MAX if none is. This is also called for the numbers of removed
@@ -37,5 +56,9 @@ void reclaim_free(struct reclaim *r);
  * may run at a time. A failed pass loses no message. */
 void reclaim_run(struct reclaim *r, uint32_t ledger, bk_done_cb *done,
     void *arg);
+/* Set the mode of later passes. The initial mode is all zeros. */
+void reclaim_set_mode(struct reclaim *r, struct reclaim_mode mode);
+/* Return the result of the last pass, which must have succeeded. */
+struct reclaim_result reclaim_result(const struct reclaim *r);
 
 #endif

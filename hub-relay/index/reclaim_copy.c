@@ -268,7 +268,8 @@ on_created(void *arg, enum bk_status status, struct bk_writer *w)
 }
 
 void
-copier_start(struct reclaim *r, const struct copy_table *positions)
+copier_start(struct reclaim *r, const struct copy_table *positions,
+    uint64_t messages)
 {
 	static const struct bk_writer_events events = {.acked = on_acked,
 	    .writable = on_writer_ready,
@@ -282,7 +283,8 @@ copier_start(struct reclaim *r, const struct copy_table *positions)
 	r->copier = c;
 	c->reclaim = r;
 	c->positions = *positions;
-	ledger_create(r->client, claim_shard(r->claim), &events, c, on_created,
+	ledger_create(r->mode.reserve != NULL ? r->mode.reserve : r->client,
+	    r->claim, messages, &events, c, on_created,
 	    bk_weakref_acquire(r->weakref));
 }
 

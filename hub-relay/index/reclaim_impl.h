@@ -7,17 +7,21 @@
 #include "hub-relay/index/segment.h"
 #include "hub-relay/persistence/copy_table.h"
 
-/* The result of examining one index segment. */
-struct surveyed {
-	uint32_t low; /* ledger of the segment's first message */
-	size_t bytes; /* total size of the segment's messages */
-	size_t live;  /* estimated size of the messages that are still needed */
+/* What a survey has found out about one ledger. The sizes are estimates. */
+struct usage {
+	size_t live;       /* bytes of the messages that are still needed */
+	uint64_t messages; /* number of those messages */
+	size_t dead;       /* bytes that a copy would omit */
+	/* The entries that are still needed, as a range of survey.live. */
+	size_t first_live, nlive;
+	bool deleted; /* the current pass deletes the ledger without a copy */
 };
 
 /* The result of searching the index for messages that are still needed
  * ("live"). */
 struct survey {
-	uint32_t next; /* next segment to examine */
+	uint32_t start; /* first segment examined */
+	uint32_t next;  /* next segment to examine */
 	/* Every ledger whose number is greater than `above` and less than
 	 * `below` was examined completely. */
 	uint32_t above, below;
@@ -26,9 +30,12 @@ struct survey {
 	unsigned nlive, nexamined;
 	struct log_read *read;
 	struct index_scan scan; /* used for a segment whose index is lost */
-	struct surveyed scanned;
-	struct surveyed *segments;
+	bool scan_found_live;
+	/* One element for each ledger in the shard's node, in the same order. */
+	struct usage *ledgers;
 	size_t n, size;
+	size_t measured; /* ledgers whose length has been looked up */
+	enum bk_status status;
 	/* Positions of the log entries that are still needed; sorted when the
 	 * survey ends. */
 	struct copy_table live;
@@ -49,6 +56,8 @@ struct reclaim {
 	bk_done_cb *done; /* set while a pass is running */
 	void *done_arg;
 
+	struct reclaim_mode mode;
+	struct reclaim_result result;
 	uint32_t keep_from; /* first ledger that this pass must not touch */
 	/* Index segment where the next search for needed messages starts. */
 	uint32_t from;
@@ -77,6 +86,12 @@ reclaim_end(const struct reclaim *r)
 	return (snapshot < r->keep_from ? snapshot : r->keep_from);
 }
 
+static inline bool
+is_surveyed(const struct survey *s, const struct bk_shard_ledger *g)
+{
+	return (g->first > s->above && g->last < s->below);
+}
+
 /* reclaim_survey.c */
 /* Start searching the index for messages that are still needed.
  * reclaim_surveyed() is called at the end. */
@@ -93,8 +108,9 @@ is_live(const struct reclaim *r, uint32_t topic, const struct index_hit *hit)
 /* reclaim_copy.c */
 /* Copy the entries at the given log positions to a new ledger, without the
  * records that are no longer needed. Then call reclaim_copied(). The positions
- * must stay valid until then. */
-void copier_start(struct reclaim *r, const struct copy_table *positions);
+ * must stay valid until then. `messages` is the number of needed messages in them. */
+void copier_start(struct reclaim *r, const struct copy_table *positions,
+    uint64_t messages);
 void copier_free(struct copier *c);
 void reclaim_copied(struct reclaim *r, enum bk_status status,
     int64_t ledger_id);

@@ -1,15 +1,19 @@
 /*
  * reclaim_survey.c - finds the entries of a shard's log that are still needed.
  *
- * The search, called a survey, reads the indexes of finished segments in order
- * and collects the positions of needed messages. Each survey examines a limited
+ * The search, called a survey, reads the indexes of finished segments in order,
+ * then that of the open segment, and collects the positions of needed messages. Each survey examines a limited
  * number of segments and continues where the previous one stopped. The limit is
  * much higher for segments without needed messages, so that ledgers can be
  * deleted as fast as they are filled.
+ *
+ * The index covers only messages. The survey finally looks up the lengths of
+ * the ledgers, so that all other records count as unneeded bytes too.
  */
 #include "hub-relay/index/reclaim_impl.h"
 
 #include "base/array.h"
+#include "hub-relay/persistence/ledger.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -27,7 +31,7 @@ survey_fini(struct survey *s)
 {
 	log_read_cancel(s->read);
 	log_read_cancel(s->scan.read);
-	free(s->segments);
+	free(s->ledgers);
 	copy_table_fini(&s->live);
 	memset(s, 0, sizeof(*s));
 }
@@ -67,73 +71,243 @@ sort_positions(struct copy_table *t)
 	t->n = kept + 1;
 }
 
+/* Extend s->ledgers to cover the ledgers that the log has added to the shard's
+ * node during the survey. Return 0, or -1 when out of memory. */
+static int
+cover_ledgers(struct reclaim *r)
+{
+	size_t n = claim_at(r->claim)->nledgers;
+	struct survey *s = &r->survey;
+
+	if (BK_ARRAY_RESERVE(s->ledgers, s->size, n) == -1)
+		return (-1);
+	while (s->n < n)
+		s->ledgers[s->n++] = (struct usage){0};
+	return (0);
+}
+
+/* If a topic's messages in one log entry are needed, count them with their size
+ * in `bytes`, and return true. Set s->status when out of memory. */
+static bool
+count_hit(struct reclaim *r, uint32_t topic, const struct index_hit *hit,
+    size_t bytes)
+{
+	const struct bk_shard *node = claim_at(r->claim);
+	const struct bk_shard_ledger *g = bk_shard_find(node, hit->pos.ledger);
+	struct survey *s = &r->survey;
+	uint64_t first = r->watermark(r->watermark_arg, topic), n;
+	struct usage *u;
+
+	if (hit->last < first)
+		return (false);
+	if (cover_ledgers(r) != 0 || add_live_pos(s, hit->pos) != 0) {
+		s->status = BK_ENOMEM;
+	} else if (g != NULL) {
+		n = hit->last - (first > hit->first ? first : hit->first) + 1;
+		u = &s->ledgers[g - node->ledgers];
+		u->messages += n;
+		u->live += (size_t)(bytes * n / (hit->last - hit->first + 1));
+	}
+	return (true);
+}
+
+/* Functions that measure the ledgers. */
+
+static void measure_next(struct reclaim *r);
+
+static bool
+is_in_tail(const struct reclaim *r, const struct bk_shard_ledger *g)
+{
+	return (
+	    r->from == 0 && g->first >= claim_at(r->claim)->snapshot.ledger);
+}
+
+/* Return the part of `length` that remains if `now` of `before` items remain.
+ * Return all of it if `before` is unknown (not positive). */
+static size_t
+remaining_share(int64_t length, uint64_t now, int64_t before)
+{
+	return ((size_t)(before > 0 && now < (uint64_t)before ?
+		(double)length * (double)now / (double)before :
+		(double)length));
+}
+
+/* Estimate the needed bytes of a copy ledger from how many of its messages and
+ * entries are still needed. The sizes in the index are too rough for this: they
+ * could make a fresh copy seem worth copying again, without end. */
+static size_t
+live_in_copy(const struct usage *u, const struct bk_ledger_meta *m)
+{
+	size_t by_messages =
+	    remaining_share(m->length, u->messages, ledger_messages(m));
+	size_t by_entries = remaining_share(m->length, u->nlive, m->last_entry);
+
+	return (by_messages < by_entries ? by_messages : by_entries);
+}
+
+/* Complete the usage of the ledger s->measured, given its length in bytes. The
+ * length is 0 if it is unknown. */
+static void
+set_length(struct reclaim *r, size_t length)
+{
+	struct survey *s = &r->survey;
+	const struct bk_shard_ledger *g =
+	    &claim_at(r->claim)->ledgers[s->measured];
+	struct usage *u = &s->ledgers[s->measured++];
+
+	u->dead = length > u->live ? length - u->live : 0;
+	if (is_in_tail(r, g)) {
+		r->result.tail_live += u->live;
+		r->result.tail_dead += u->dead;
+	}
+}
+
+static void
+on_metadata(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
+    int32_t version)
+{
+	struct reclaim *r = bk_weakref_release(arg);
+	struct usage *u;
+
+	(void)version;
+	if (r == NULL)
+		return;
+	if (status == BK_OK) {
+		u = &r->survey.ledgers[r->survey.measured];
+		if (claim_at(r->claim)->ledgers[r->survey.measured].copy)
+			u->live = live_in_copy(u, m);
+		set_length(r, (size_t)m->length);
+	} else if (status == BK_ENOLEDGER || status == BK_EBADMETA) {
+		set_length(r, 0);
+	} else {
+		reclaim_surveyed(r, status);
+		return;
+	}
+	measure_next(r);
+}
+
+/* Look up the lengths of the ledgers that are in the tail or may be copied. */
+static void
+measure_next(struct reclaim *r)
+{
+	struct survey *s = &r->survey;
+	const struct bk_shard_ledger *g;
+	int64_t length;
+
+	while (s->measured < s->n) {
+		g = &claim_at(r->claim)->ledgers[s->measured];
+		if (!is_in_tail(r, g) &&
+		    (!is_surveyed(s, g) ||
+			s->ledgers[s->measured].nlive == 0)) {
+			s->measured++;
+		} else if ((length = log_open_length(r->log, g->first)) >= 0) {
+			set_length(r, (size_t)length);
+		} else {
+			bk_ledger_read(r->client->tree, g->ledger_id,
+			    BK_NO_WATCH, on_metadata,
+			    bk_weakref_acquire(r->weakref));
+			return;
+		}
+	}
+	reclaim_surveyed(r, BK_OK);
+}
+
+/* Give each ledger its range of the sorted positions in s->live. */
+static void
+assign_positions(struct reclaim *r)
+{
+	const struct bk_shard_ledger *g = claim_at(r->claim)->ledgers;
+	struct survey *s = &r->survey;
+	size_t at = 0;
+
+	for (size_t i = 0; i < s->n; i++) {
+		while (
+		    at < s->live.n && s->live.positions[at].ledger < g[i].first)
+			at++;
+		s->ledgers[i].first_live = at;
+		while (
+		    at < s->live.n && s->live.positions[at].ledger <= g[i].last)
+			at++;
+		s->ledgers[i].nlive = at - s->ledgers[i].first_live;
+	}
+}
+
+/* Functions that examine the index. */
+
+/* Count a hit of the open segment. Return false to remove the hit from the
+ * index, if it is unneeded and its ledger is about to be reclaimed. */
+static bool
+examine_open_hit(void *arg, uint32_t topic, const struct index_hit *hit,
+    size_t bytes)
+{
+	struct reclaim *r = arg;
+
+	return (count_hit(r, topic, hit, bytes) ||
+	    hit->pos.ledger >= r->survey.below);
+}
+
 /* End the search for needed messages, and determine which ledgers were examined
  * completely. */
 static void
 finish(struct reclaim *r)
 {
 	struct survey *s = &r->survey;
-	uint32_t stays = reclaim_end(r);
-	uint32_t open = index_open_ledger(r->index);
+	bool at_end = s->next >= index_end(r->index);
+	uint32_t low =
+	    at_end ? UINT32_MAX : index_segment(r->index, s->next).low;
 
-	s->below = stays < open ? stays : open;
-	if (s->next < index_end(r->index) &&
-	    index_segment(r->index, s->next).low < s->below)
-		s->below = index_segment(r->index, s->next).low;
-	r->from = s->next;
+	s->below = low < reclaim_end(r) ? low : reclaim_end(r);
+	r->from = at_end ? 0 : s->next;
+	r->result.more = low < reclaim_end(r);
+	index_prune(r->index, examine_open_hit, r);
+	if (s->status != BK_OK || cover_ledgers(r) != 0) {
+		reclaim_surveyed(r, BK_ENOMEM);
+		return;
+	}
 	sort_positions(&s->live);
-	reclaim_surveyed(r, BK_OK);
+	assign_positions(r);
+	measure_next(r);
 }
 
-static int
-add_result(struct survey *s, const struct surveyed *what)
-{
-	if (BK_ARRAY_RESERVE(s->segments, s->size, s->n + 1) == -1)
-		return (-1);
-	s->segments[s->n++] = *what;
-	return (0);
-}
-
-/* Record how much of the current segment is still needed. If `needed` is true,
- * keep the entry with the segment's index; otherwise mark the segment as
- * reclaimed. */
-static int
-finish_segment(struct reclaim *r, bool needed, const struct surveyed *result)
+/* If the current segment is needed, keep the entry with its index. Otherwise
+ * mark the segment as reclaimed. A segment in the tail is only measured. */
+static void
+finish_segment(struct reclaim *r, bool needed)
 {
 	struct survey *s = &r->survey;
+	struct index_segment segment = index_segment(r->index, s->next);
 
+	if (segment.low >= reclaim_end(r))
+		needed = true;
+	else
+		s->nlive += needed;
 	if (!needed)
 		index_reclaimed(r->index, s->next);
-	else if (add_live_pos(s, index_segment(r->index, s->next).pos) != 0)
-		return (-1);
-	s->nlive += needed;
-	return (add_result(s, result));
+	else if (add_live_pos(s, segment.pos) != 0)
+		s->status = BK_ENOMEM;
 }
 
-/* Collect the log positions of a segment's messages that are still needed. */
-static int
+/* Collect the log positions of a segment's messages that are still needed. The
+ * index has only their total size, so assume that all have the same size. */
+static void
 examine_segment(struct reclaim *r, const struct segment *st)
 {
-	struct survey *s = &r->survey;
-	uint64_t all = 0, live = 0, n;
 	struct segment_row row;
+	uint64_t all = 0, n;
+	bool needed = false;
 
-	for (uint32_t i = 0; i < st->ntopics; i++) {
-		if (!segment_row_at(st, i, &row))
-			continue;
-		while (segment_next(&row)) {
+	for (uint32_t i = 0; i < st->ntopics; i++)
+		for (bool ok = segment_row_at(st, i, &row);
+		     ok && segment_next(&row);)
+			all += row.hit.last - row.hit.first + 1;
+	for (uint32_t i = 0; i < st->ntopics && all > 0; i++)
+		for (bool ok = segment_row_at(st, i, &row);
+		     ok && segment_next(&row);) {
 			n = row.hit.last - row.hit.first + 1;
-			all += n;
-			if (!is_live(r, row.topic, &row.hit))
-				continue;
-			live += n;
-			if (add_live_pos(s, row.hit.pos) != 0)
-				return (-1);
+			needed |= count_hit(r, row.topic, &row.hit,
+			    (size_t)(st->bytes * n / all));
 		}
-	}
-	return (finish_segment(r, live > 0,
-	    &(struct surveyed){st->low, st->bytes,
-		live == 0 ? 0 : (size_t)(st->bytes * live / all)}));
+	finish_segment(r, needed);
 }
 
 static int
@@ -142,13 +316,10 @@ on_scanned_record(void *arg, const struct record *rec,
 {
 	struct reclaim *r = arg;
 
-	if (rec->type != REC_MSG)
-		return (0);
-	r->survey.scanned.bytes += rec->body.len;
-	if (!is_live(r, rec->topic, &(struct index_hit){.last = rec->id}))
-		return (0);
-	r->survey.scanned.live += rec->body.len;
-	return (add_live_pos(&r->survey, pos));
+	if (rec->type == REC_MSG)
+		r->survey.scan_found_live |= count_hit(r, rec->topic,
+		    &(struct index_hit){pos, rec->id, rec->id}, rec->body.len);
+	return (0);
 }
 
 /* Handle the end of a scan of a segment whose index record is lost. Keep the
@@ -160,14 +331,13 @@ on_scanned(void *arg, enum bk_status status)
 {
 	struct reclaim *r = arg;
 	struct survey *s = &r->survey;
-	bool needed = s->scanned.live > 0 || s->next > index_first(r->index);
 
-	if (status == BK_OK && finish_segment(r, needed, &s->scanned) != 0)
-		status = BK_ENOMEM;
 	if (status != BK_OK) {
 		reclaim_surveyed(r, status);
 		return;
 	}
+	finish_segment(r,
+	    s->scan_found_live || s->next > index_first(r->index));
 	s->next++;
 	examine_next(r);
 }
@@ -182,8 +352,7 @@ on_index(void *arg, enum bk_status status, const struct log_entry *entry)
 
 	s->read = NULL;
 	if (status == LOG_LOST) {
-		s->scanned = (struct surveyed){
-		    .low = index_segment(r->index, number).low};
+		s->scan_found_live = false;
 		s->scan = (struct index_scan){.each = on_scanned_record,
 		    .done = on_scanned,
 		    .arg = r};
@@ -197,8 +366,8 @@ on_index(void *arg, enum bk_status status, const struct log_entry *entry)
 		index_reclaimed(r->index, number);
 	} else if (status == BK_OK && !segment_in_entry(entry, number, &st)) {
 		status = BK_EBADMETA;
-	} else if (status == BK_OK && examine_segment(r, &st) != 0) {
-		status = BK_ENOMEM;
+	} else if (status == BK_OK) {
+		examine_segment(r, &st);
 	}
 	if (status != BK_OK && status != BK_ENOENTRY) {
 		reclaim_surveyed(r, status);
@@ -208,10 +377,22 @@ on_index(void *arg, enum bk_status status, const struct log_entry *entry)
 	examine_next(r);
 }
 
+/* Return true if the survey ends before a segment that starts in this ledger. It
+ * continues into the tail unless the caller keeps the ledgers before it. */
+static bool
+stops_before(const struct reclaim *r, uint32_t ledger)
+{
+	const struct survey *s = &r->survey;
+
+	if (ledger >= reclaim_end(r))
+		return (r->keep_from < claim_at(r->claim)->snapshot.ledger);
+	return (s->nlive >= LIVE_MAX || s->nexamined >= EXAMINED_MAX ||
+	    s->live.n >= POSITIONS_MAX);
+}
+
 static void
 examine_next(struct reclaim *r)
 {
-	uint32_t stays = reclaim_end(r);
 	struct survey *s = &r->survey;
 	struct index_segment next;
 
@@ -219,9 +400,7 @@ examine_next(struct reclaim *r)
 	    index_segment(r->index, s->next).pos.ledger == 0)
 		s->next++;
 	next = index_segment(r->index, s->next);
-	if (s->next >= index_end(r->index) || next.low >= stays ||
-	    s->nlive >= LIVE_MAX || s->nexamined >= EXAMINED_MAX ||
-	    s->live.n >= POSITIONS_MAX) {
+	if (s->next >= index_end(r->index) || stops_before(r, next.low)) {
 		finish(r);
 		return;
 	}
@@ -246,6 +425,7 @@ survey_begin(struct reclaim *r)
 	if (s->next < first || s->next >= end ||
 	    index_segment(r->index, s->next).low >= stays)
 		s->next = first;
+	s->start = s->next;
 	for (uint32_t i = s->next; i > first && s->above == 0; i--)
 		s->above = index_segment(r->index, i - 1).pos.ledger;
 	examine_next(r);

@@ -1,9 +1,14 @@
 /*
  * monitor.c - checks once a second whether the hub can reach the metadata store
  * and other hubs, and whether bookies accept the writes of its shards.
+ *
+ * The probe of the metadata store also looks for a request to reclaim space; see
+ * bk_hub_request_path().
  */
 #include "base/log.h"
 #include "hub-relay/ownership/ownership_impl.h"
+
+#include <string.h>
 
 /* Seconds to wait before warning that shards are read-only, since bookies may
  * return quickly. */
@@ -14,6 +19,55 @@
 /* Give up a shard after its writes have stalled for this many seconds. The
  * limit is long enough for the writer to replace a dead bookie first. */
 #define STALLED_TICKS 10
+#define TOO_FEW_BOOKIES "too few writable bookies"
+
+void
+ownership_reclaim(struct ownership *o)
+{
+	orphans_scan(o);
+	for (uint32_t i = 0; i < o->hub->region.nshards; i++)
+		if (o->slots[i].state == SLOT_OURS)
+			shard_reclaim(o->slots[i].shard);
+}
+
+bool
+ownership_is_reclaiming(const struct ownership *o)
+{
+	for (uint32_t i = 0; i < o->hub->region.nshards; i++)
+		if (o->slots[i].state == SLOT_OURS &&
+		    shard_is_reclaiming(o->slots[i].shard))
+			return (true);
+	return (false);
+}
+
+static void
+on_request_removed(void *arg, enum bk_status status,
+    const struct bk_meta_reply *reply)
+{
+	(void)reply;
+	/* After a failure, the next probe finds the request again. */
+	(void)ownership_end_call(arg, status);
+}
+
+/* Start serving a request to reclaim space, or delete its node once the work is
+ * done. */
+static void
+serve_request(struct ownership *o)
+{
+	char path[BK_PATH_MAX + 1];
+
+	if (!o->reclaiming && o->ntaking == 0) {
+		o->reclaiming = true;
+		ownership_reclaim(o);
+	}
+	if (!o->reclaiming || ownership_is_reclaiming(o))
+		return;
+	o->reclaiming = false;
+	(void)bk_hub_request_path(o->tree, o->self.id, path);
+	bk_pin(&o->pins);
+	bk_meta_remove(o->tree->meta, path, BK_ANY_VERSION, on_request_removed,
+	    o);
+}
 
 static void
 on_probe(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
@@ -27,6 +81,10 @@ on_probe(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	if (status != BK_OK && status != BK_ENONODE)
 		return;
 	o->store_responded = true;
+	if (status == BK_OK)
+		serve_request(o);
+	else
+		o->reclaiming = false;
 	ownership_balance(o, bk_clock_now());
 }
 
@@ -38,7 +96,7 @@ probe(struct ownership *o)
 	if (o->probing)
 		return;
 	o->probing = true;
-	(void)bk_region_path(o->tree, path);
+	(void)bk_hub_request_path(o->tree, o->self.id, path);
 	bk_pin(&o->pins);
 	bk_meta_exists(o->tree->meta, path, BK_NO_WATCH, on_probe, o);
 }
@@ -134,6 +192,49 @@ check_bookies(struct ownership *o)
 		    left);
 }
 
+/* Return why the shards that this hub should serve cannot store messages, or
+ * NULL. */
+static const char *
+shards_problem(const struct ownership *o)
+{
+	bool serves = false, has_ledger = false;
+
+	for (uint32_t i = 0; i < o->hub->region.nshards; i++) {
+		const struct slot *s = &o->slots[i];
+
+		if (s->state == SLOT_OURS) {
+			if (shard_is_read_only(s->shard))
+				return (TOO_FEW_BOOKIES);
+			serves = true;
+			has_ledger |= shard_has_ledger(s->shard);
+		} else if (s->failures > 0 &&
+		    (s->owner[0] == '\0' ||
+			strcmp(s->owner, o->self.id) == 0)) {
+			return ("a shard cannot be opened");
+		}
+	}
+	if (o->store_silence >= CUT_OFF_TICKS && !has_ledger &&
+	    (serves || !peers_any(o->peers)))
+		return ("the metadata store does not respond");
+	return (NULL);
+}
+
+const char *
+ownership_problem(const struct ownership *o)
+{
+	const struct bk_client *c = &o->hub->session->client;
+	const char *ids[BK_ENSEMBLE_MAX];
+
+	if (o->is_cut_off)
+		return ("neither the store nor another hub is heard");
+	if (o->is_stalled)
+		return ("bookies do not answer");
+	if (c->candidates.writable(c->candidates.arg, ids, BK_ENSEMBLE_MAX) <
+	    (size_t)c->ack_quorum)
+		return (TOO_FEW_BOOKIES);
+	return (shards_problem(o));
+}
+
 void
 ownership_tick(void *arg)
 {
@@ -155,5 +256,6 @@ ownership_tick(void *arg)
 	}
 	check_writable(o);
 	check_bookies(o);
+	orphans_tick(o);
 	ownership_decide_all(o);
 }

@@ -404,14 +404,6 @@ ownership_takes_shards(const struct ownership *o)
 		bk_clock_now() - o->unable_since > AFTER_FAILURE));
 }
 
-const char *
-ownership_problem(const struct ownership *o)
-{
-	if (o->is_cut_off)
-		return ("neither the store nor another hub is heard");
-	return (o->is_stalled ? "bookies do not answer" : NULL);
-}
-
 void
 ownership_drain(struct ownership *o, bool drain)
 {

@@ -87,7 +87,12 @@ void ownership_drain(struct ownership *o, bool drain);
  * the bookies. */
 bool ownership_takes_shards(const struct ownership *o);
 
-/* Return a short reason why the hub cannot serve its shards now, or NULL if it
+/* Make all shards free their unneeded log space without the usual delays.
+ * ownership_is_reclaiming() returns true until they have finished. */
+void ownership_reclaim(struct ownership *o);
+bool ownership_is_reclaiming(const struct ownership *o);
+
+/* Return a short reason why the hub cannot store messages now, or NULL if it
  * can. */
 const char *ownership_problem(const struct ownership *o);
 

@@ -6,6 +6,7 @@
  *   acquire.c    acquires and releases one shard
  *   register.c   registers the hub in the list of hubs
  *   monitor.c    runs the periodic health checks
+ *   orphans.c    deletes the ledgers that earlier owners left behind
  *   owner_map.c  reports the owners of shards
  */
 #ifndef HUB_OWNERSHIP_IMPL_H
@@ -60,6 +61,15 @@ struct slot {
 	int64_t error_until;
 };
 
+struct orphan_scan {
+	bool running;
+	int64_t *ids; /* all ledgers of the cluster; the scan works backwards */
+	size_t n;
+	/* hub_counters.taken at the last scan, and at the last tick. */
+	uint64_t scanned, taken;
+	unsigned wait; /* seconds until a scan may start */
+};
+
 struct ownership {
 	struct hub *hub;
 	const struct bk_tree *tree;
@@ -100,6 +110,8 @@ struct ownership {
 	bool second_batch_due;
 	bool is_warned; /* check_address() has logged its warning */
 	bool probing;
+	bool reclaiming; /* the hub is serving a request to reclaim space */
+	struct orphan_scan orphans;
 	/* Rate limit for log messages about shard metadata that cannot be
 	 * decoded. */
 	struct bk_log_ratelimit unreadable;
@@ -181,6 +193,12 @@ void slot_drop(struct slot *s);
 
 /* monitor.c */
 void ownership_tick(void *arg);
+
+/* orphans.c */
+/* Start a scan for orphans if one is due. Call this once a second. */
+void orphans_tick(struct ownership *o);
+/* Start a scan now, if the hub has acquired a shard since the last one. */
+void orphans_scan(struct ownership *o);
 
 /* register.c */
 void ownership_register(struct ownership *o);

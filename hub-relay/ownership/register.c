@@ -98,6 +98,7 @@ ownership_free(struct ownership *o)
 		return;
 	for (i = 0; i < o->hub->region.nshards; i++)
 		slot_drop(&o->slots[i]);
+	free(o->orphans.ids);
 	bk_hub_list_free(o->list);
 	peers_free(o->peers);
 	bk_timer_free(o->timer);

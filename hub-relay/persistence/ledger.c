@@ -1,28 +1,91 @@
-/* ledger.c - creates the ledgers of shards. */
+/* ledger.c - creates the ledgers of shards, and recognizes their orphans. */
 #include "hub-relay/persistence/ledger.h"
 
-#include "meta/hub/hub_tree.h"
+#include "meta/ledger/tree_call.h"
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
+
+#define TERM_KEY "bk.term"
+#define MESSAGES_KEY "bk.messages"
+#define TERM_SIZE 40
+
+static size_t
+term_text(const struct bk_shard_term *t, char text[TERM_SIZE])
+{
+	return ((size_t)snprintf(text, TERM_SIZE, "%" PRIu64 "-%016" PRIx64,
+	    t->epoch, t->owner));
+}
 
 void
-ledger_create(struct bk_client *c, uint32_t shard,
+ledger_create(struct bk_client *c, const struct claim *claim, uint64_t messages,
     const struct bk_writer_events *events, void *arg, bk_writer_cb *cb,
     void *cb_arg)
 {
-	char key[] = BK_SHARD_KEY, text[12];
-	struct bk_custom custom = {key, (uint8_t *)text, 0};
+	const struct bk_shard *node = claim_at(claim);
+	char shard_key[] = BK_SHARD_KEY, shard[12];
+	char term_key[] = TERM_KEY, term[TERM_SIZE];
+	char count_key[] = MESSAGES_KEY, count[24];
+	struct bk_custom custom[] = {{shard_key, (uint8_t *)shard, 0},
+	    {term_key, (uint8_t *)term, 0}, {count_key, (uint8_t *)count, 0}};
 	struct bk_ledger_params p = {
 	    .ledger_id = -1,
 	    .ensemble_size = c->ensemble_size,
 	    .write_quorum = c->write_quorum,
 	    .ack_quorum = c->ack_quorum,
 	    .digest = BK_DIGEST_CRC32C,
-	    .custom = &custom,
-	    .ncustom = 1,
+	    .custom = custom,
+	    .ncustom = messages > 0 ? 3 : 2,
 	};
 
-	custom.len = (size_t)snprintf(text, sizeof(text), "%" PRIu32, shard);
+	custom[0].len = (size_t)snprintf(shard, sizeof(shard), "%" PRIu32,
+	    claim_shard(claim));
+	custom[1].len = term_text(&node->terms[node->nterms - 1], term);
+	custom[2].len =
+	    (size_t)snprintf(count, sizeof(count), "%" PRIu64, messages);
 	bk_writer_create(c, &p, events, arg, cb, cb_arg);
+}
+
+/* Return the number that a key of the custom metadata holds, or -1. */
+static int64_t
+custom_number(const struct bk_ledger_meta *m, const char *key)
+{
+	const struct bk_custom *custom = bk_ledger_meta_custom(m, key);
+	char text[24] = "";
+
+	if (custom == NULL || custom->len == 0 || custom->len >= sizeof(text))
+		return (-1);
+	memcpy(text, custom->value, custom->len);
+	return (bk_digits_value(text));
+}
+
+int64_t
+ledger_messages(const struct bk_ledger_meta *m)
+{
+	return (custom_number(m, MESSAGES_KEY));
+}
+
+int64_t
+ledger_shard(const struct bk_ledger_meta *m)
+{
+	return (custom_number(m, BK_SHARD_KEY));
+}
+
+bool
+ledger_is_orphan(const struct claim *claim, int64_t ledger_id,
+    const struct bk_ledger_meta *m)
+{
+	const struct bk_custom *term = bk_ledger_meta_custom(m, TERM_KEY);
+	const struct bk_shard *node = claim_at(claim);
+	char text[TERM_SIZE];
+
+	for (size_t i = 0; i < node->nledgers; i++)
+		if (node->ledgers[i].ledger_id == ledger_id)
+			return (false);
+	for (size_t i = 0; term != NULL && i + 1 < node->nterms; i++)
+		if (term_text(&node->terms[i], text) == term->len &&
+		    memcmp(text, term->value, term->len) == 0)
+			return (true);
+	return (false);
 }

@@ -1,13 +1,26 @@
-/* ledger.h - creates ledgers with the parameters that all shards use. */
+/* ledger.h - creates the ledgers of shards, and recognizes their orphans. */
 #ifndef HUB_LEDGER_H
 #define HUB_LEDGER_H
 
 #include "client/ledger/writer.h"
+#include "hub-relay/persistence/claim.h"
 
-/* Create a ledger with the client's quorum sizes and with the shard's number in
- * its custom metadata. The other arguments are those of bk_writer_create(). */
-void ledger_create(struct bk_client *c, uint32_t shard,
-    const struct bk_writer_events *events, void *arg, bk_writer_cb *cb,
-    void *cb_arg);
+/* Create a ledger with the client's quorum sizes. Its custom metadata names the
+ * claimed shard and the current term (period of ownership). For a copy ledger, it also gives the number of `messages`; pass 0 for other ledgers. The other arguments
+ * are those of bk_writer_create(). */
+void ledger_create(struct bk_client *c, const struct claim *claim,
+    uint64_t messages, const struct bk_writer_events *events, void *arg,
+    bk_writer_cb *cb, void *cb_arg);
+
+/* Return the `messages` that a ledger was created with, or -1 if it was 0. */
+int64_t ledger_messages(const struct bk_ledger_meta *m);
+/* Return the shard that a ledger was created for, or -1 if there is none. */
+int64_t ledger_shard(const struct bk_ledger_meta *m);
+/* Return true if an earlier owner of the claimed shard created this ledger and
+ * the shard's node does not list it. That owner can no longer change the node,
+ * so the ledger will never be used. The node must list the owner's term: a node
+ * that was deleted or damaged is no evidence that a ledger is unused. */
+bool ledger_is_orphan(const struct claim *claim, int64_t ledger_id,
+    const struct bk_ledger_meta *m);
 
 #endif

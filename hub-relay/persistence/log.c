@@ -132,8 +132,6 @@ send_one(struct log *l, struct log_ledger *to)
 		 * failure through its failed() callback. */
 		return (false);
 	}
-	if (to->since == 0)
-		to->since = bk_now(l->client->env);
 	to->bytes += len;
 	k->entry.pos = (struct bk_shard_position){to->number, (uint32_t)entry};
 	STAILQ_REMOVE_HEAD(&l->waiting, queue);
@@ -149,6 +147,9 @@ send_due(struct log *l)
 {
 	struct log_ledger *to;
 
+	/* A requested rollover must advance even if there is nothing to send. */
+	if (l->status == BK_OK && l->rolled != NULL)
+		(void)log_ledger(l);
 	while (l->status == BK_OK && l->nsent < LOG_IN_FLIGHT_MAX) {
 		if (STAILQ_EMPTY(&l->waiting) && l->nsent == 0)
 			log_end_entry(l);
@@ -214,6 +215,16 @@ notify_closed(struct log *l)
 	closed(l->closed_arg, l->status);
 }
 
+static void
+notify_rolled(struct log *l)
+{
+	bk_done_cb *rolled = l->rolled;
+
+	l->rolled = NULL;
+	l->roll_ended = false;
+	rolled(l->rolled_arg, l->roll_status);
+}
+
 /* Complete finished reads, send entries, and report a close or a failure. Any
  * callback may free the log, so each step checks for that first. */
 static void
@@ -227,6 +238,9 @@ on_wake(void *arg)
 	log_reads_complete(l);
 	if (!l->pins.freed && l->status == BK_OK)
 		send_due(l);
+	if (!l->pins.freed && l->status == BK_OK && l->rolled != NULL &&
+	    l->roll_ended)
+		notify_rolled(l);
 	if (!l->pins.freed && l->closed != NULL) {
 		idle = l->nrecords == 0 && STAILQ_EMPTY(&l->waiting) &&
 		    l->nsent == 0;
@@ -244,6 +258,7 @@ on_wake(void *arg)
 void
 log_close(struct log *l, bk_done_cb *cb, void *arg)
 {
+	l->rolled = NULL;
 	l->closed = cb;
 	l->closed_arg = arg;
 	log_wake(l);

@@ -11,9 +11,8 @@
  * flight.
  *
  * A ledger is listed in the shard's node before its first entry is sent. The
- * log rolls over to a new ledger at LOG_LEDGER_SIZE bytes, or with the first
- * record after LOG_LEDGER_AGE if the ledger has 1/32 of that size. While the
- * metadata store is unreachable, the current ledger keeps growing.
+ * log rolls over to a new ledger at LOG_LEDGER_SIZE bytes, or on request. While
+ * the metadata store is unreachable, the current ledger keeps growing.
  *
  * Any write failure is final: unconfirmed records may or may not be stored, and
  * the shard must be acquired again. The caller records the position of its
@@ -28,7 +27,6 @@
 #define LOG_ENTRY_SIZE 65536
 #define LOG_IN_FLIGHT_MAX 4
 #define LOG_LEDGER_SIZE (32 << 20)
-#define LOG_LEDGER_AGE (600 * BK_SECOND)
 
 /* The status of a read of a permanently lost entry. Either an operator declared
  * the entry lost with --lose-entries, or its ledger was deleted while the shard
@@ -74,6 +72,25 @@ void log_free(struct log *l);
 struct bk_env *log_env(const struct log *l);
 /* Set the ledger size at which the log rolls over. */
 void log_roll_at(struct log *l, size_t bytes);
+/*
+ * Roll over now. Appends continue meanwhile. `cb` gets BK_OK once all entries
+ * of the old ledger are stored and later ones go to the new ledger, or else the
+ * reason why no ledger could be created. It is not called after log_close() or
+ * a failure of the log. Return false if the log is busy with a ledger creation.
+ *
+ * If `reserve` is not NULL, all records must be stored, and that client writes
+ * the new ledger. The log then counts as not writable until the creation fails
+ * or log_end_reserve() closes the ledger.
+ */
+bool log_roll(struct log *l, struct bk_client *reserve, bk_done_cb *cb,
+    void *arg);
+bool log_uses_reserve(const struct log *l);
+void log_end_reserve(struct log *l);
+/* Return the bytes written to the ledger with this number if it is the current
+ * ledger, or else -1. */
+int64_t log_open_length(const struct log *l, uint32_t number);
+/* Return true if appends need no new ledger from the metadata store. */
+bool log_has_ledger(const struct log *l);
 
 /* Recover the ledgers and pass each entry to each(), in order. The replay
  * starts at the snapshot position, or at the start of the log if there is no

@@ -22,7 +22,6 @@ struct log_ledger {
 		LEDGER_CLOSING,
 	} state;
 	uint32_t number;
-	int64_t since; /* when the first entry was sent, or 0 */
 	size_t bytes;
 };
 
@@ -57,6 +56,13 @@ struct log {
 	LIST_HEAD(, log_ledger) closing;
 	/* Earliest time to retry a failed ledger creation. */
 	int64_t create_after;
+	/* The arguments of a log_roll() that is in progress, and its result if
+	 * it has one. `reserve` stays set until log_end_reserve(). */
+	struct bk_client *reserve;
+	bk_done_cb *rolled;
+	void *rolled_arg;
+	bool roll_ended;
+	enum bk_status roll_status;
 
 	struct replay *replay;
 	LIST_HEAD(, source) sources; /* ledgers open for reading */

@@ -1,8 +1,8 @@
 /*
  * log_ledger.c - creates, rolls over and closes the ledgers of a log.
  *
- * The next ledger is prepared when the current one is three quarters full or
- * old: it is created and then added to the shard's node. Until it is ready,
+ * The next ledger is prepared when the current one is three quarters full, or
+ * on request: it is created and then added to the shard's node. Until it is ready,
  * entries go to the current ledger, even beyond the size limit. The switch
  * waits until all sent entries are stored, so that a ledger never has an entry
  * while an earlier ledger can still lose one.
@@ -63,6 +63,23 @@ static const struct bk_writer_events events = {
 
 /* Functions that create a ledger. */
 
+static bool
+is_rolling(const struct log *l)
+{
+	return (l->rolled != NULL && !l->roll_ended);
+}
+
+/* If log_roll() is waiting, schedule its callback. */
+static void
+end_roll(struct log *l, enum bk_status status)
+{
+	if (!is_rolling(l))
+		return;
+	l->roll_ended = true;
+	l->roll_status = status;
+	log_wake(l);
+}
+
 /* Handle a failure to create the next ledger. Normally the creation is retried
  * later. The log fails only if another hub owns the shard, or if an entry is
  * waiting and there is no current ledger. */
@@ -73,6 +90,8 @@ create_failed(struct log *l, enum bk_status status)
 
 	l->next = NULL;
 	ledger_free(g);
+	l->reserve = NULL;
+	end_roll(l, status);
 	l->create_after = bk_now(l->client->env) + CREATE_RETRY_DELAY;
 	if (status == BK_EFENCED ||
 	    (l->current == NULL && !STAILQ_EMPTY(&l->waiting)))
@@ -143,7 +162,8 @@ create(struct log *l)
 	}
 	g->log = l;
 	l->next = g;
-	ledger_create(l->client, l->shard, &events, g, on_created, g);
+	ledger_create(l->reserve != NULL ? l->reserve : l->client, l->claim, 0,
+	    &events, g, on_created, g);
 }
 
 /* Functions that close a ledger. */
@@ -245,6 +265,8 @@ log_is_writable(const struct log *l)
 	size_t n =
 	    c->candidates.writable(c->candidates.arg, ids, BK_ENSEMBLE_MAX);
 
+	if (l->reserve != NULL)
+		return (false);
 	if (l->current == NULL)
 		return (l->next != NULL || n >= (size_t)c->ensemble_size);
 	return (
@@ -253,23 +275,12 @@ log_is_writable(const struct log *l)
 
 /* Functions that choose the ledger for the next entry. */
 
-/* Return true if a ledger is old enough for a rollover. A nearly empty ledger
- * never counts as old, because deleting it later would free too little
- * space. */
-static bool
-is_old(const struct log *l, const struct log_ledger *g)
-{
-	return (g->bytes >= l->ledger_size / 32 &&
-	    bk_now(l->client->env) - g->since >= LOG_LEDGER_AGE);
-}
-
-/* Return true if there is no current ledger, or if the current ledger is old or
- * has at least `size` bytes. */
+/* Return true if there is no current ledger, if the current ledger has at least `size` bytes, or if a rollover was requested. */
 static bool
 needs_rollover(const struct log *l, size_t size)
 {
-	return (l->current == NULL || l->current->bytes >= size ||
-	    is_old(l, l->current));
+	return (
+	    l->current == NULL || l->current->bytes >= size || is_rolling(l));
 }
 
 struct log_ledger *
@@ -287,5 +298,53 @@ log_ledger(struct log *l)
 		begin_close(l, l->current);
 	l->current = l->next;
 	l->next = NULL;
+	end_roll(l, BK_OK);
 	return (l->current);
+}
+
+bool
+log_roll(struct log *l, struct bk_client *reserve, bk_done_cb *cb, void *arg)
+{
+	if ((l->next != NULL && l->next->state != LEDGER_READY) ||
+	    bk_now(l->client->env) < l->create_after)
+		return (false);
+	if (reserve != NULL)
+		log_ledgers_close(l);
+	l->reserve = reserve;
+	l->rolled = cb;
+	l->rolled_arg = arg;
+	log_wake(l);
+	return (true);
+}
+
+bool
+log_uses_reserve(const struct log *l)
+{
+	return (l->reserve != NULL);
+}
+
+void
+log_end_reserve(struct log *l)
+{
+	if (l->reserve == NULL)
+		return;
+	l->reserve = NULL;
+	if (l->stored < l->tickets)
+		log_fail(l, BK_ENOTENOUGH);
+	else
+		log_ledgers_close(l);
+}
+
+int64_t
+log_open_length(const struct log *l, uint32_t number)
+{
+	return (l->current != NULL && l->current->number == number ?
+		(int64_t)l->current->bytes :
+		-1);
+}
+
+bool
+log_has_ledger(const struct log *l)
+{
+	return (l->current != NULL);
 }

@@ -12,39 +12,9 @@
  */
 #include "hub-relay/shard/shard_impl.h"
 
-#include "hub-relay/persistence/copy_table.h"
-
 /* A new snapshot is due only when the log has grown by this many times the size
  * of the previous snapshot. */
 #define LOGGED_FACTOR 4
-
-/* Remove topics that have no subscriber and no retention policy, and that were
- * not used between two snapshots. */
-static void
-forget_idle(struct shard *s)
-{
-	uint32_t i = topics_next(s->topics, 0);
-	struct topic *t;
-
-	/* Remove no topic while a remote region has yet to receive records from
-	 * before the last snapshot. Those records identify topics by number,
-	 * and removing a topic would allow its number to be reused. */
-	if (pos_compare(s->observer->retention_floor(s->observer_arg),
-		s->checkpoint.end) < 0)
-		return;
-	for (; i != TOPIC_NONE; i = topics_next(s->topics, i + 1)) {
-		t = topics_at(s->topics, i);
-		if (t->nsubs != 0 || t->attached != 0 || t->has_policy)
-			continue;
-		if (!t->idle) {
-			t->idle = true;
-			continue;
-		}
-		(void)shard_put(s,
-		    &(struct record){.type = REC_FORGET, .topic = i});
-		shard_forget_topic(s, i);
-	}
-}
 
 static int
 put_piece(void *arg, const struct record *piece)
@@ -65,7 +35,11 @@ write_snapshot(struct shard *s)
 	struct checkpoint *cp = &s->checkpoint;
 	struct snapshot what = {.topics = s->topics, .producers = s->producers};
 
-	forget_idle(s);
+	cp->on_request = cp->requested;
+	cp->requested = false;
+	unused_remove(s, !cp->on_request);
+	if (cp->on_request)
+		watermarks_prune(s);
 	cp->size = 0;
 	cp->pos.ledger = 0;
 	bk_buf_consume(&s->scratch2, bk_buf_len(&s->scratch2));
@@ -79,6 +53,8 @@ write_snapshot(struct shard *s)
 	    s->observer->save(s->observer_arg) == -1)
 		shard_fail(s, BK_ENOMEM);
 	cp->last = log_tickets(s->log);
+	/* Later records start a new entry, so that cp->logged counts them. */
+	log_end_entry(s->log);
 	bk_buf_fini(&s->scratch2);
 }
 
@@ -90,7 +66,7 @@ checkpoint_advance(struct shard *s)
 
 	if (cp->last != 0 || cp->committing || cp->index != 0)
 		return;
-	if ((done != NULL && cp->logged > 0) ||
+	if (cp->requested || (done != NULL && cp->logged > 0) ||
 	    s->loss_ms != claim_at(s->claim)->loss_ms) {
 		write_snapshot(s);
 	} else if (done != NULL) {
@@ -123,7 +99,11 @@ on_committed(void *arg, enum bk_status status)
 		shard_fail(s, status);
 		return;
 	}
-	s->watermarks.due = true;
+	if (s->claim == NULL || s->state == SHARD_OVER)
+		return;
+	s->cleanup.due = true;
+	if (s->checkpoint.on_request)
+		cleanup_snapshot_saved(s);
 	checkpoint_advance(s);
 }
 
@@ -151,7 +131,8 @@ checkpoint_stored(struct shard *s, uint64_t ticket,
 		if (cp->last > ticket)
 			return;
 		cp->last = 0;
-		cp->end = entry->pos;
+		if (!cp->on_request)
+			s->unused.end = entry->pos;
 		cp->logged = 0;
 		cp->committing = true;
 		claim_change(s->claim, set_snapshot_in_node, on_committed, s);
@@ -165,5 +146,12 @@ void
 checkpoint_last(struct shard *s, void (*done)(struct shard *s))
 {
 	s->checkpoint.done = done;
+	checkpoint_advance(s);
+}
+
+void
+checkpoint_request(struct shard *s)
+{
+	s->checkpoint.requested = true;
 	checkpoint_advance(s);
 }

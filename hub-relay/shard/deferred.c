@@ -187,7 +187,8 @@ on_first_id(void *arg, enum bk_status status, const struct index_hit *hits,
 	struct deferred *h = arg;
 
 	if (status == BK_OK && n > 0) {
-		h->deferral.first = hits[0].first;
+		h->deferral.first =
+		    watermark_first_stored(h->s, h->topic, hits, n);
 	} else if (status != BK_ENOENTRY) {
 		client_respond_code(h->client, h->deferral.txn_id, BK_HUB_DOWN,
 		    bk_status_text(status));
@@ -238,6 +239,7 @@ defer_for_first_id(struct shard *s, struct client *c,
 	h->ticket = log_tickets(s->log);
 	h->last = topics_at(s->topics, topic)->last;
 	topics_at(s->topics, topic)->idle = false;
+	topics_at(s->topics, topic)->active = true;
 	find_first_id(h);
 }
 

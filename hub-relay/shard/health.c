@@ -18,6 +18,12 @@ shard_stalled_ticks(const struct shard *s)
 	return (s->stalled);
 }
 
+bool
+shard_has_ledger(const struct shard *s)
+{
+	return (log_has_ledger(s->log));
+}
+
 void
 shard_abandon(struct shard *s)
 {
@@ -47,7 +53,8 @@ health_tick(struct shard *s)
 	s->stalled = stalled ? s->stalled + 1 : 0;
 	s->stored = log_stored(s->log);
 	health_update(s);
-	if (!was_read_only || !s->is_read_only || !has_unstored_records(s))
+	if (!was_read_only || !s->is_read_only || !has_unstored_records(s) ||
+	    log_uses_reserve(s->log))
 		return (true);
 	/* It is unknown whether the records in flight were stored. Fail the
 	 * shard. It is then opened again, and the replay of its log shows which

@@ -237,10 +237,10 @@ replay_entry(void *arg, const struct log_entry *entry)
 	struct replay *p = &s->replay;
 	struct entry_reader reader;
 	struct record r;
+	bool changed = false;
 
 	if (p->status != BK_OK)
 		return;
-	s->checkpoint.logged += entry->payload.len;
 	p->offset += entry->payload.len;
 	s->marks.head = entry->pos;
 	if (entry->lost != 0) {
@@ -252,10 +252,17 @@ replay_entry(void *arg, const struct log_entry *entry)
 	}
 	p->status = entry_open(&reader, entry->payload);
 	while (p->status == BK_OK &&
-	    (p->status = entry_next(&reader, &r)) == BK_OK)
+	    (p->status = entry_next(&reader, &r)) == BK_OK) {
+		changed |= p->loader == NULL && r.type != REC_REGION &&
+		    r.type != REC_VECTOR;
 		p->status = p->loader != NULL ?
 		    apply_before_snapshot(s, &r, entry->pos) :
 		    apply(s, &r, entry->pos);
+	}
+	/* The snapshot and the replication state that follows it do not count,
+	 * or every owner would write a new snapshot of an unchanged shard. */
+	if (changed)
+		s->checkpoint.logged += entry->payload.len;
 	if (p->status == BK_ENOENTRY)
 		p->status = BK_OK;
 	else
@@ -263,6 +270,16 @@ replay_entry(void *arg, const struct log_entry *entry)
 		    "shard %u: cannot replay ledger %u entry %u: %s",
 		    claim_shard(s->claim), entry->pos.ledger, entry->pos.entry,
 		    bk_status_text(p->status));
+}
+
+/* Return true unless a message's ledger was reclaimed after the snapshot. */
+static bool
+is_still_stored(void *arg, uint32_t topic, const struct index_hit *hit,
+    size_t bytes)
+{
+	(void)topic;
+	(void)bytes;
+	return (bk_shard_find(claim_at(arg), hit->pos.ledger) != NULL);
 }
 
 enum bk_status
@@ -274,6 +291,8 @@ replay_end(struct shard *s)
 		status = BK_EBADMETA;
 	if (status == BK_OK && s->replay.lost.ledger != 0)
 		s->loss_ms = shard_clock_ms(s);
+	if (status == BK_OK)
+		index_prune(s->index, is_still_stored, s->claim);
 	replay_fini(s);
 	return (status);
 }

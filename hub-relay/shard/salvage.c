@@ -92,7 +92,9 @@ start_history(struct replay *p, uint32_t topic, uint64_t last)
  * A topic is removed only if it stays unused between two snapshots, which are
  * at least SNAPSHOT_DISTANCE bytes apart. A shorter loss therefore cannot hide
  * a removal. If the topic was still in use before the loss, a removal is
- * possible only if the shard's newest snapshot is lost too.
+ * possible only if the shard's newest snapshot is lost too. The first snapshot
+ * in a ledger may come sooner. If the newest snapshot is lost, any loss can
+ * therefore hide the removal of a topic that was already unused.
  */
 static void
 check_reuse(struct shard *s, uint32_t topic, uint64_t end)
@@ -104,8 +106,9 @@ check_reuse(struct shard *s, uint32_t topic, uint64_t end)
 	if (in_use && !h->unseen)
 		h->idle_from = s->replay.offset;
 	h->unseen = true;
-	h->ambiguous = end - h->idle_from >= SNAPSHOT_DISTANCE &&
-	    (!in_use || s->search.started);
+	h->ambiguous = end - h->idle_from >= SNAPSHOT_DISTANCE ?
+	    !in_use || s->search.started :
+	    !in_use && s->search.started;
 }
 
 enum bk_status

@@ -67,7 +67,8 @@ free_workers(struct shard *s)
 {
 	deliver_free(s->deliver);
 	s->deliver = NULL;
-	watermark_fini(s);
+	reclaim_free(s->cleanup.reclaim);
+	s->cleanup = (struct cleanup){.reclaim = NULL};
 	index_free(s->index);
 	s->index = NULL;
 	log_free(s->log);
@@ -165,6 +166,7 @@ shard_topic(struct shard *s, struct bk_bytes name)
 			return (TOPIC_NONE);
 	}
 	topics_at(s->topics, topic)->idle = false;
+	topics_at(s->topics, topic)->active = true;
 	return (topic);
 }
 
@@ -241,7 +243,8 @@ on_stored(void *arg, uint64_t ticket, const struct log_entry *entry)
 	s->observer->stored(s->observer_arg, ticket, previous, entry);
 	responses_stored(s, ticket);
 	positions_stored(s, ticket);
-	watermark_stored(s, ticket);
+	s->cleanup.stored_bytes += entry->payload.len;
+	cleanup_stored(s, ticket);
 	checkpoint_stored(s, ticket, entry);
 }
 
@@ -281,6 +284,8 @@ on_replayed(void *arg, enum bk_status status)
 		return;
 	}
 	claim_set_term_start(s->claim, s->marks.head);
+	s->unused.end = s->unused.checked = s->marks.head;
+	s->cleanup.due = true;
 	s->state = SHARD_SERVING;
 	s->opened = true;
 	s->served_since = bk_now(s->hub->session->env);
@@ -335,12 +340,12 @@ create_parts(struct shard *s)
 	    &deliver_events, s);
 	if (s->deliver == NULL)
 		return (false);
-	s->watermarks.reclaim = reclaim_new(&s->hub->session->client, s->claim,
+	s->cleanup.reclaim = reclaim_new(&s->hub->session->client, s->claim,
 	    s->log, s->index, watermark_of, s);
 	s->observer_arg = s->observer->create(s,
 	    (struct shard_parts){s->hub, s->claim, s->log, s->topics,
 		&s->marks});
-	return (s->watermarks.reclaim != NULL && s->observer_arg != NULL &&
+	return (s->cleanup.reclaim != NULL && s->observer_arg != NULL &&
 	    replay_begin(s) == 0);
 }
 
@@ -387,6 +392,7 @@ shard_free(struct shard *s)
 	positions_fini(s);
 	replay_fini(s);
 	free_workers(s);
+	free(s->watermarks.first);
 	retention_free(s->retention);
 	producers_free(s->producers);
 	topics_free(s->topics);
@@ -493,14 +499,16 @@ shard_tick(struct shard *s)
 {
 	if (s->state != SHARD_SERVING || !health_tick(s))
 		return;
-	producers_expire(s->producers, shard_clock_ms(s));
+	if (++s->ticks >= RECONNECT_TICKS)
+		producers_expire(s->producers, shard_clock_ms(s));
 	deliver_tick(s->deliver);
 	if (!s->is_read_only) {
 		positions_tick(s);
 		checkpoint_advance(s);
 	}
 	s->observer->tick(s->observer_arg);
-	watermark_tick(s);
+	unused_tick(s);
+	cleanup_advance(s);
 }
 
 static void
@@ -556,6 +564,12 @@ shard_release(struct shard *s, bk_done_cb *done, void *arg)
 		close_log(s);
 	else
 		checkpoint_last(s, close_log);
+}
+
+const struct claim *
+shard_claim(const struct shard *s)
+{
+	return (s->state == SHARD_SERVING ? s->claim : NULL);
 }
 
 void

@@ -61,6 +61,9 @@ bool shard_full(const struct shard *s);
  * writable again. */
 bool shard_is_read_only(const struct shard *s);
 
+/* Return true if the shard can store records without the metadata store. */
+bool shard_has_ledger(const struct shard *s);
+
 /* Return for how many seconds in a row the bookies have stored none of the
  * shard's pending records. */
 unsigned shard_stalled_ticks(const struct shard *s);
@@ -78,6 +81,12 @@ void shard_end_subscribers(struct shard *s, const char *why);
 /* Save consume positions, write snapshots and reclaim log space. Call this once
  * a second. */
 void shard_tick(struct shard *s);
+/* Free all log space that can be freed, without the usual delays.
+ * shard_is_reclaiming() returns true until that has finished or failed. */
+void shard_reclaim(struct shard *s);
+bool shard_is_reclaiming(const struct shard *s);
+/* Return the shard's claim, or NULL if the shard is not serving. */
+const struct claim *shard_claim(const struct shard *s);
 /* Release the shard in an orderly way: save the consume positions, disconnect
  * the subscribers, write a snapshot, close the log and give up ownership. The
  * caller must free the shard once done() has been called. */

@@ -11,8 +11,10 @@
  *   responses.c   responses that wait for the log
  *   deferred.c    requests that are retried later
  *   health.c      detects read-only and unresponsive bookies
- *   checkpoint.c  snapshots, index records and removal of idle topics
+ *   checkpoint.c  snapshots and index records
+ *   unused.c      removes unused topics
  *   watermark.c   decides what may be reclaimed
+ *   cleanup.c     decides when to reclaim
  */
 #ifndef HUB_SHARD_IMPL_H
 #define HUB_SHARD_IMPL_H
@@ -26,8 +28,11 @@
 #include "hub-relay/subscriptions/snapshot.h"
 
 /* The minimum number of log bytes between two snapshots. The final snapshot
- * before a change of owner may come sooner. */
+ * before a change of owner, and the first one in a ledger, may come sooner. */
 #define SNAPSHOT_DISTANCE (1 << 20)
+/* Seconds that clients get to reconnect to a newly opened shard before it
+ * forgets any producer or topic because of its age. */
+#define RECONNECT_TICKS 20
 
 enum shard_state {
 	SHARD_OPENING,
@@ -81,7 +86,8 @@ struct checkpoint {
 	/* The log position at which a replay from the newest snapshot must
 	 * start. */
 	struct bk_shard_position pos;
-	struct bk_shard_position end; /* last entry of the newest snapshot */
+	bool requested;  /* see checkpoint_request() */
+	bool on_request; /* the snapshot being stored was requested */
 	/* The snapshot's position is being saved in the metadata store. */
 	bool committing;
 	/* Sequence number of the REC_INDEX being stored, or 0. */
@@ -134,21 +140,49 @@ struct snapshot_search {
 	struct replay_start candidate;
 };
 
-/* The state of log space reclamation. first[topic] is the topic's low
- * watermark, the oldest message id that is still needed. */
+struct unused_topics {
+	/* No record after this log position refers to a topic marked as idle. */
+	struct bk_shard_position end;
+	/* The end of the log at the previous check for unused topics. */
+	struct bk_shard_position checked;
+	bool due; /* enough topics are marked to be worth a snapshot */
+};
+
+/* first[topic] is the topic's low watermark, the oldest message id that is
+ * still needed. */
 struct watermarks {
-	struct reclaim *reclaim;
 	uint64_t *first;
 	uint32_t n;
-	/* Reclamation is waiting until the log has stored the record with the
-	 * sequence number `ticket`. */
-	bool waits;
-	/* Sequence number of the newest log record at the time when the
-	 * watermarks in `first` were computed. */
+	uint64_t others; /* the watermark of all other topic numbers */
+	uint64_t hash;   /* changes when any watermark does */
+	/* The values of shard.ticks and cleanup.stored_bytes when no transient
+	 * session last held a watermark back. */
+	unsigned free_tick;
+	uint64_t free_bytes;
+};
+
+struct cleanup {
+	struct reclaim *reclaim;
+	enum {
+		CLEANUP_IDLE,
+		CLEANUP_WAITING, /* for the log to store the record `ticket` */
+		CLEANUP_PASS,
+		CLEANUP_ROLLING, /* to a new ledger, and writing a snapshot there */
+	} step;
+	/* Sequence number of the newest log record when the last pass began. */
 	uint64_t ticket;
-	bool running;
-	unsigned ticks; /* seconds since reclamation last started */
-	bool due;
+	/* Summary of the state that the last pass from the start of the log saw. */
+	uint64_t seen;
+	bool due;       /* the next pass must run even if nothing has changed */
+	bool more;      /* see struct reclaim_result */
+	bool requested; /* see shard_reclaim() */
+	bool rolled;    /* a rollover was tried since that request */
+	unsigned pass_tick,
+	    roll_tick; /* shard.ticks at the last pass and rollover */
+	/* The end of the log when the last two passes began, newest first. */
+	struct bk_shard_position heads[2];
+	size_t gain; /* bytes that a rollover would free, by the last pass */
+	uint64_t stored_bytes; /* bytes stored since the shard opened */
 };
 
 struct shard {
@@ -197,7 +231,10 @@ struct shard {
 	 * time is saved in the shard's metadata with the next snapshot. */
 	int64_t loss_ms;
 	char error[128]; /* see shard_error() */
+	unsigned ticks;  /* seconds since the shard opened */
+	struct unused_topics unused;
 	struct watermarks watermarks;
+	struct cleanup cleanup;
 	struct shard_marks marks;
 	const struct shard_observer *observer;
 	void *observer_arg;
@@ -377,12 +414,37 @@ void checkpoint_advance(struct shard *s);
 /* Write a final snapshot if the log has changed. Call done() once the
  * snapshot's position is saved in the metadata store. */
 void checkpoint_last(struct shard *s, void (*done)(struct shard *s));
+/* Write a snapshot as soon as possible, and then call cleanup_snapshot_saved(). */
+void checkpoint_request(struct shard *s);
+
+/* unused.c */
+
+/* Remove the topics that are marked as idle, directly before a snapshot. If the
+ * snapshot is `regular`, also mark the other unused topics. */
+void unused_remove(struct shard *s, bool regular);
+/* Mark the topics that have been unused for a long time. Call this once a
+ * second. */
+void unused_tick(struct shard *s);
+
+/* cleanup.c */
+
+/* Start the next step of freeing log space, if one is due and none is running.
+ * Call this once a second. */
+void cleanup_advance(struct shard *s);
+void cleanup_stored(struct shard *s, uint64_t ticket);
+void cleanup_snapshot_saved(struct shard *s);
 
 /* watermark.c */
 uint64_t watermark_of(void *arg, uint32_t topic);
-void watermark_tick(struct shard *s);
-void watermark_stored(struct shard *s, uint64_t ticket);
-void watermark_fini(struct shard *s);
+/* Return the oldest id that can still be read, given a topic's first `n` hits in
+ * the index. The index may list messages that were reclaimed. */
+uint64_t watermark_first_stored(const struct shard *s, uint32_t topic,
+    const struct index_hit *hits, size_t n);
+/* Compute the watermarks from the positions in memory. Return 0, or -1 when out
+ * of memory. */
+int watermarks_compute(struct shard *s);
+/* Remove the messages that are no longer needed from the index in memory. */
+void watermarks_prune(struct shard *s);
 /* Return the lowest of three message ids: `limit`, the topic's oldest
  * unconsumed id, and the oldest id recorded for its retention policy. Topic
  * numbers are reused, so older messages with this topic number may belong to a

@@ -1,28 +1,21 @@
 /*
- * watermark.c - computes each topic's low watermark and starts reclamation
- * passes.
+ * watermark.c - computes each topic's low watermark, the oldest message id that
+ * is still needed.
  *
- * The low watermark is the oldest message id that is still needed. It may rely
- * only on stored consume positions. So all positions are first appended to the
- * log, the watermarks are computed, and the pass starts when those records are
- * stored.
- *
- * A read-only shard cannot store positions, so it uses those in memory.
- * Consuming a backlog can then free the disk space that writes are waiting for.
- * If the hub crashes, the reclaimed messages are not redelivered, but they had
- * been consumed.
+ * A transient session has no right to messages, but its subscriber should not
+ * miss any merely because it reads slowly for a while. Such a session therefore
+ * holds the watermark back, within limits of time and size.
  */
 #include "hub-relay/shard/shard_impl.h"
 
-#include "base/log.h"
 #include "hub-relay/subscriptions/bound.h"
 
 #include <stdlib.h>
 
-#define TICKS 10 /* minimum seconds between two reclamation passes */
-/* Seconds between reclamation passes if no new snapshot triggers one. Passes
- * are still needed then, because messages also expire by age. */
-#define TICKS_IDLE 60
+/* How long, in seconds and in bytes of log, a blocked transient session can hold
+ * messages back. */
+#define TRANSIENT_TICKS 600
+#define TRANSIENT_BYTES LOG_LEDGER_SIZE
 
 /* Return the lowest message id that some subscription has not consumed, or
  * `first` if that is lower. */
@@ -71,89 +64,93 @@ first_of_topic(const struct shard *s, uint32_t topic)
 	return (first);
 }
 
+uint64_t
+watermark_first_stored(const struct shard *s, uint32_t topic,
+    const struct index_hit *hits, size_t n)
+{
+	const struct bk_shard_ledger *g;
+	uint64_t needed;
+	size_t i = 0;
+
+	while (i < n &&
+	    (g = bk_shard_find(claim_at(s->claim), hits[i].pos.ledger)) !=
+		NULL &&
+	    !g->copy)
+		i++;
+	needed = i < n && topics_has(s->topics, topic) ?
+	    first_of_topic(s, topic) :
+	    0;
+	return (needed > hits[0].first ? needed : hits[0].first);
+}
+
 /* Return the oldest message id that a topic still needs, according to the last
- * compute_watermarks(). For a topic that was created after that call, the
- * result is low enough to keep all of its messages. */
+ * watermarks_compute(). For a topic that was created after that call, the result
+ * is low enough to keep all of its messages. */
 uint64_t
 watermark_of(void *arg, uint32_t topic)
 {
-	const struct shard *s = arg;
+	const struct watermarks *w = &((const struct shard *)arg)->watermarks;
 
-	return (topic < s->watermarks.n ? s->watermarks.first[topic] : 0);
+	return (topic < w->n ? w->first[topic] : w->others);
 }
 
+/* Lower the watermarks for the transient sessions that lag. */
 static void
-compute_watermarks(struct shard *s)
+wait_for_transients(struct shard *s)
 {
 	struct watermarks *w = &s->watermarks;
-	uint32_t i, last = 0;
+	bool lagging = false;
+	bool patient = s->ticks - w->free_tick < TRANSIENT_TICKS &&
+	    s->cleanup.stored_bytes - w->free_bytes < TRANSIENT_BYTES;
+	uint64_t id;
 
-	for (i = topics_next(s->topics, 0); i != TOPIC_NONE;
-	     i = topics_next(s->topics, i + 1))
-		last = i;
-	free(w->first);
-	w->n = 0;
-	if ((w->first = calloc((size_t)last + 1, sizeof(*w->first))) == NULL)
-		return;
-	w->n = last + 1;
-	for (i = 0; i <= last; i++)
-		w->first[i] = topics_has(s->topics, i) ?
-		    first_of_topic(s, i) :
-		    topics_floor(s->topics) + 1;
+	for (uint32_t i = topics_next(s->topics, 0); i != TOPIC_NONE;
+	     i = topics_next(s->topics, i + 1)) {
+		if (deliver_first_unsent(s->deliver, i, true) >= w->first[i])
+			continue;
+		lagging = true;
+		id = deliver_first_unsent(s->deliver, i, patient);
+		if (id < w->first[i])
+			w->first[i] = id;
+	}
+	if (!lagging) {
+		w->free_tick = s->ticks;
+		w->free_bytes = s->cleanup.stored_bytes;
+	}
 }
 
-static void
-on_reclaimed(void *arg, enum bk_status status)
+int
+watermarks_compute(struct shard *s)
 {
-	struct shard *s = arg;
+	struct watermarks *w = &s->watermarks;
+	uint32_t n = topics_used(s->topics).numbers;
+	uint64_t *first = reallocarray(w->first, (size_t)n + 1, sizeof(*first));
 
-	s->watermarks.running = false;
-	/* BK_ENOTENOUGH needs no warning. It means that too few bookies are
-	 * writable to compact ledgers now, and a later pass retries. */
-	if (status != BK_OK && status != BK_ENOTENOUGH)
-		bk_log(BK_LOG_WARNING, "shard %u: cannot reclaim log space: %s",
-		    claim_shard(s->claim), bk_status_text(status));
+	if (first == NULL)
+		return (-1);
+	w->first = first;
+	w->n = n;
+	w->hash = w->others = topics_floor(s->topics) + 1;
+	for (uint32_t i = 0; i < n; i++)
+		first[i] =
+		    topics_has(s->topics, i) ? first_of_topic(s, i) : w->others;
+	if (!s->is_read_only)
+		wait_for_transients(s);
+	for (uint32_t i = 0; i < n; i++)
+		w->hash = w->hash * UINT64_C(0x9e3779b97f4a7c15) + first[i];
+	return (0);
+}
+
+static bool
+is_needed(void *arg, uint32_t topic, const struct index_hit *hit, size_t bytes)
+{
+	(void)bytes;
+	return (hit->last >= watermark_of(arg, topic));
 }
 
 void
-watermark_stored(struct shard *s, uint64_t ticket)
+watermarks_prune(struct shard *s)
 {
-	struct watermarks *w = &s->watermarks;
-
-	if (!w->waits || w->ticket > ticket)
-		return;
-	w->waits = false;
-	w->running = true;
-	reclaim_run(w->reclaim,
-	    s->observer->retention_floor(s->observer_arg).ledger, on_reclaimed,
-	    s);
-}
-
-void
-watermark_tick(struct shard *s)
-{
-	struct watermarks *w = &s->watermarks;
-
-	/* The ledger that is being written is never reclaimed, so do not start
-	 * a reclamation pass unless the shard has at least two ledgers. */
-	if (++w->ticks < (w->due || s->is_read_only ? TICKS : TICKS_IDLE) ||
-	    w->running || w->waits || claim_at(s->claim)->nledgers < 2)
-		return;
-	w->ticks = 0;
-	w->due = false;
-	positions_flush(s);
-	compute_watermarks(s);
-	if (w->first == NULL)
-		return;
-	w->waits = true;
-	w->ticket = log_tickets(s->log);
-	watermark_stored(s, log_stored(s->log));
-}
-
-void
-watermark_fini(struct shard *s)
-{
-	reclaim_free(s->watermarks.reclaim);
-	free(s->watermarks.first);
-	s->watermarks = (struct watermarks){.reclaim = NULL};
+	if (watermarks_compute(s) == 0)
+		index_prune(s->index, is_needed, s);
 }

@@ -264,6 +264,16 @@ producers_record(struct producers *p, uint32_t topic, uint64_t producer,
 	return (0);
 }
 
+bool
+producers_any(const struct producers *p, uint32_t topic, int64_t now_ms)
+{
+	uint32_t i = topic < p->nheads ? p->heads[topic] : NONE;
+
+	while (i != NONE && now_ms / 1000 - p->items[i].seen_s > EXPIRY_S)
+		i = p->items[i].next[BY_TOPIC];
+	return (i != NONE);
+}
+
 void
 producers_forget_topic(struct producers *p, uint32_t topic)
 {

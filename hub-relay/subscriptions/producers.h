@@ -33,6 +33,8 @@ bool producers_seen(const struct producers *p, uint32_t topic,
 /* Record the id of a stored message. Return 0, or -1 when out of memory. */
 int producers_record(struct producers *p, uint32_t topic, uint64_t producer,
     uint64_t number, uint64_t id, int64_t now_ms);
+/* Return true if a producer of the topic has not expired yet. */
+bool producers_any(const struct producers *p, uint32_t topic, int64_t now_ms);
 void producers_forget_topic(struct producers *p, uint32_t topic);
 /* Remove some of the producers that have been idle for too long. It takes 60
  * calls to check all producers. */

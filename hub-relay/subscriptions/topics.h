@@ -28,10 +28,11 @@ struct topic {
 	/* Index of the topic's first subscription in the array
 	 * topics_part.subs, which several topics share. */
 	uint32_t subs;
-	uint32_t nsubs : 28;
+	uint32_t nsubs : 27;
 	bool used : 1;
 	bool has_policy : 1; /* has a retention policy */
-	bool idle : 1;       /* unused since the last snapshot */
+	bool idle : 1;       /* unused for long enough to be removed */
+	bool active : 1;     /* used since the last check for unused topics */
 	/* A message was appended since this hub opened the shard. */
 	bool written : 1;
 	/* Newest finished index segment with a message of this topic, or 0. */

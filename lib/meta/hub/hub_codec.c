@@ -158,7 +158,8 @@ bk_hub_info_encode(const struct bk_hub_info *h, struct bk_buf *out)
 	    put_text(out, "tcp", h->tcp) == 0 &&
 	    put_text(out, "outside", h->outside) == 0 &&
 	    put_text(out, "unix", h->unix_path) == 0 &&
-	    put_text(out, "host", h->host) == 0)
+	    put_text(out, "host", h->host) == 0 &&
+	    put_text(out, "reclaims", h->reclaims ? "1" : "") == 0)
 		return (0);
 	out->end = out->start + before;
 	return (-1);
@@ -179,6 +180,7 @@ parse_hub_field(struct bk_hub_info *h, const char *key, const char *value)
 		return (copy_text(h->host, sizeof(h->host), value));
 	if (strcmp(key, "pid") == 0)
 		h->pid = bk_digits_value(value);
+	h->reclaims |= strcmp(key, "reclaims") == 0;
 	return (true);
 }
 
@@ -224,6 +226,14 @@ int
 bk_hub_path(const struct bk_tree *t, const char *id, char path[BK_PATH_MAX + 1])
 {
 	bk_tree_path(t, path, "-bk/hubs/%s", id);
+	return (path_result(path));
+}
+
+int
+bk_hub_request_path(const struct bk_tree *t, const char *id,
+    char path[BK_PATH_MAX + 1])
+{
+	bk_tree_path(t, path, "-bk/reclaim-%s", id);
 	return (path_result(path));
 }
 

@@ -6,8 +6,9 @@
  *   hubs/ID       struct bk_hub_info; ephemeral, one for each running hub
  *   shards/NNNNN  struct bk_shard: the owner, epoch and ledgers in one node,
  *                 so that one compare-and-set changes them together
+ *   reclaim-ID    empty and ephemeral; see bk_hub_request_path()
  *
- * Each node is text. The first line gives the kind and the format version, and
+ * Each other node is text. The first line gives the kind and the format version, and
  * the others are "key value". Decoders ignore unknown keys and return BK_ENEWER
  * for an unsupported version.
  */
@@ -68,6 +69,7 @@ struct bk_hub_info {
 	 * which unix_path is valid. */
 	char host[64];
 	int64_t pid;
+	bool reclaims; /* the hub serves requests to reclaim space */
 };
 int bk_hub_info_encode(const struct bk_hub_info *h, struct bk_buf *out);
 enum bk_status bk_hub_info_decode(struct bk_bytes text, struct bk_hub_info *h);
@@ -146,6 +148,10 @@ const struct bk_shard_ledger *bk_shard_find(const struct bk_shard *s,
 int bk_region_path(const struct bk_tree *t, char path[BK_PATH_MAX + 1]);
 int bk_hubs_path(const struct bk_tree *t, char path[BK_PATH_MAX + 1]);
 int bk_hub_path(const struct bk_tree *t, const char *id,
+    char path[BK_PATH_MAX + 1]);
+/* Creating this node asks a hub to free its unneeded log space now. The hub
+ * notices the node within a second, and deletes it when the work is done. */
+int bk_hub_request_path(const struct bk_tree *t, const char *id,
     char path[BK_PATH_MAX + 1]);
 int bk_shard_path(const struct bk_tree *t, uint32_t shard,
     char path[BK_PATH_MAX + 1]);

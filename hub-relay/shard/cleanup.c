@@ -1,0 +1,242 @@
+/*
+ * cleanup.c - decides when a shard frees log space.
+ *
+ * A reclamation pass (reclaim.h) frees the ledgers before the snapshot, and
+ * measures the rest of the log, called the tail. If most of the tail is no
+ * longer needed, the shard rolls over to a new ledger and writes a snapshot
+ * there, so that the next pass can free the old tail. Nothing is read or written
+ * while the log and the watermarks stay the same.
+ *
+ * A pass may rely only on stored consume positions. So all positions are first
+ * appended to the log, and the pass starts when those records are stored.
+ *
+ * A read-only shard cannot store positions, so it uses those in memory, and
+ * writes its snapshot and copies with the hub's reserve client. Consuming a
+ * backlog can then free the disk space that writes are waiting for. If the hub
+ * crashes, the reclaimed messages are not redelivered, but they had been
+ * consumed.
+ */
+#include "hub-relay/shard/shard_impl.h"
+
+#include "base/log.h"
+#include "hub-relay/core/remote.h"
+#include "hub-relay/persistence/copy_table.h"
+
+#define TICKS 10 /* minimum seconds between two passes, and two rollovers */
+/* Seconds between passes while the log does not grow. Passes are still needed
+ * then, because messages also expire by age. */
+#define TICKS_IDLE 60
+/* A rollover is due when the bytes that it frees, times the seconds since the
+ * previous one, reach this value. That is after 10 seconds for a megabyte, and
+ * after 512 seconds for RECLAIM_MIN. Light traffic thus creates few ledgers. */
+#define BYTE_SECONDS ((uint64_t)8 << 20)
+/* A rollover must free this many times the size of the snapshot that it costs. */
+#define SNAPSHOT_FACTOR 3
+
+static struct bk_client *
+reserve_of(const struct shard *s)
+{
+	return (s->is_read_only ? s->hub->reserve : NULL);
+}
+
+/* End a step that has failed. The next regular pass tries again. */
+static void
+step_failed(struct shard *s, enum bk_status status)
+{
+	struct cleanup *c = &s->cleanup;
+
+	c->step = CLEANUP_IDLE;
+	c->due = true;
+	c->requested = c->more = false;
+	/* A lack of writable bookies and an outage of the metadata store affect
+	 * all shards, and are logged elsewhere. */
+	if (status != BK_ENOTENOUGH && !bk_response_lost(status))
+		bk_log(BK_LOG_WARNING, "shard %u: cannot reclaim log space: %s",
+		    claim_shard(s->claim), bk_status_text(status));
+}
+
+/* Functions that run a reclamation pass. */
+
+/* Return true if the tail consists of a snapshot and nothing else. */
+static bool
+is_tail_minimal(const struct shard *s)
+{
+	struct bk_shard_position snapshot = claim_at(s->claim)->snapshot;
+
+	return (s->checkpoint.logged == 0 && snapshot.entry == 0 &&
+	    snapshot.ledger == s->marks.head.ledger);
+}
+
+static void
+on_reclaimed(void *arg, enum bk_status status)
+{
+	struct shard *s = arg;
+	struct cleanup *c = &s->cleanup;
+	struct reclaim_result result = reclaim_result(c->reclaim);
+
+	c->gain = !is_tail_minimal(s) && result.tail_dead >= result.tail_live ?
+	    result.tail_dead :
+	    0;
+	if (status != BK_OK) {
+		step_failed(s, status);
+		return;
+	}
+	c->step = CLEANUP_IDLE;
+	c->more = result.more;
+	cleanup_advance(s);
+}
+
+void
+cleanup_stored(struct shard *s, uint64_t ticket)
+{
+	struct cleanup *c = &s->cleanup;
+
+	if (c->step != CLEANUP_WAITING || c->ticket > ticket)
+		return;
+	c->step = CLEANUP_PASS;
+	reclaim_run(c->reclaim,
+	    s->observer->retention_floor(s->observer_arg).ledger, on_reclaimed,
+	    s);
+}
+
+/* Start a pass, unless it would find the same as the previous one. */
+static void
+begin_pass(struct shard *s, bool delete_only)
+{
+	struct cleanup *c = &s->cleanup;
+	uint64_t state;
+
+	c->pass_tick = s->ticks;
+	c->heads[1] = c->heads[0];
+	c->heads[0] = s->marks.head;
+	positions_flush(s);
+	if (watermarks_compute(s) == -1) {
+		step_failed(s, BK_ENOMEM);
+		return;
+	}
+	c->ticket = log_tickets(s->log);
+	state = s->watermarks.hash ^ c->ticket << 1 ^ s->is_read_only ^
+	    (uint64_t)s->observer->retention_floor(s->observer_arg).ledger
+		<< 32;
+	if (!c->more) {
+		if (!c->due && state == c->seen)
+			return;
+		c->seen = state;
+		c->due = false;
+	}
+	c->due |= delete_only;
+	c->step = CLEANUP_WAITING;
+	reclaim_set_mode(c->reclaim,
+	    (struct reclaim_mode){delete_only, reserve_of(s)});
+	cleanup_stored(s, log_stored(s->log));
+}
+
+/* Functions that replace the tail. */
+
+void
+cleanup_snapshot_saved(struct shard *s)
+{
+	struct cleanup *c = &s->cleanup;
+
+	log_end_reserve(s->log);
+	c->step = CLEANUP_IDLE;
+	c->due = true;
+	/* Subscribers that keep up are about to consume the last messages of the
+	 * old tail, so leave the copying to the following pass. */
+	if (s->state == SHARD_SERVING)
+		begin_pass(s, !c->requested && !s->is_read_only);
+}
+
+static void
+on_rolled(void *arg, enum bk_status status)
+{
+	struct shard *s = arg;
+
+	if (s->state != SHARD_SERVING)
+		return;
+	if (status != BK_OK)
+		step_failed(s, status);
+	else
+		checkpoint_request(s);
+}
+
+/* Return true if a remote region lags so far that a rollover would free nothing.
+ * --peer-keep-size counts every ledger as full, so with that limit any lag
+ * prevents a rollover. */
+static bool
+is_kept_for_region(const struct shard *s)
+{
+	struct bk_shard_position floor =
+	    s->observer->retention_floor(s->observer_arg);
+
+	return (floor.ledger != UINT32_MAX &&
+	    (s->hub->remotes->keep_bytes != 0 ||
+		pos_compare(floor, s->cleanup.heads[1]) <= 0));
+}
+
+static bool
+is_roll_due(const struct shard *s)
+{
+	const struct cleanup *c = &s->cleanup;
+	unsigned age = s->ticks - c->roll_tick;
+
+	if (c->requested ? c->rolled || c->due : age < TICKS)
+		return (false);
+	if (is_kept_for_region(s) ||
+	    (s->is_read_only &&
+		(s->hub->reserve == NULL || has_unstored_records(s))))
+		return (false);
+	if (s->unused.due && !s->is_read_only)
+		return (true);
+	return (c->gain >= RECLAIM_MIN &&
+	    c->gain / SNAPSHOT_FACTOR >= s->checkpoint.size &&
+	    (c->requested || s->is_read_only ||
+		(uint64_t)c->gain * age >= BYTE_SECONDS));
+}
+
+static bool
+is_pass_due(const struct shard *s)
+{
+	const struct cleanup *c = &s->cleanup;
+	bool busy = c->due || c->more || s->is_read_only ||
+	    c->ticket != log_tickets(s->log);
+
+	return (s->ticks - c->pass_tick >= (busy ? TICKS : TICKS_IDLE));
+}
+
+void
+cleanup_advance(struct shard *s)
+{
+	struct cleanup *c = &s->cleanup;
+
+	if (c->step != CLEANUP_IDLE || s->state != SHARD_SERVING)
+		return;
+	if (claim_at(s->claim)->nledgers == 0) {
+		c->requested = false;
+	} else if (is_roll_due(s) &&
+	    log_roll(s->log, reserve_of(s), on_rolled, s)) {
+		c->step = CLEANUP_ROLLING;
+		c->roll_tick = s->ticks;
+		c->rolled = true;
+		c->gain = 0;
+		s->unused.due = false;
+	} else {
+		c->requested = c->requested && (c->due || c->more);
+		if (c->requested || is_pass_due(s))
+			begin_pass(s, false);
+	}
+}
+
+void
+shard_reclaim(struct shard *s)
+{
+	s->cleanup.requested = s->cleanup.due = true;
+	s->cleanup.rolled = false;
+	cleanup_advance(s);
+}
+
+bool
+shard_is_reclaiming(const struct shard *s)
+{
+	return (s->state == SHARD_SERVING && s->cleanup.requested);
+}

@@ -1,0 +1,86 @@
+/*
+ * unused.c - removes the topics that have no subscriber and no retention policy.
+ *
+ * Such a topic is first marked as idle, and any use clears the mark. The next
+ * snapshot removes the marked topics. Under heavy traffic, each regular snapshot
+ * marks them. Otherwise a periodic check does, once the topic's producers have
+ * expired, and cleanup.c writes a snapshot in a new ledger.
+ *
+ * A topic that is used again continues with higher ids; see topics_floor().
+ */
+#include "hub-relay/shard/shard_impl.h"
+
+#include "hub-relay/persistence/copy_table.h"
+
+#define CHECK_TICKS 60 /* seconds between checks for unused topics */
+/* A snapshot above this size is not written just to remove topics, unless one in
+ * SHARE topics is idle. */
+#define SNAPSHOT_SMALL (64 << 10)
+#define SHARE 16
+
+static bool
+is_unused(const struct topic *t)
+{
+	return (t->nsubs == 0 && t->attached == 0 && !t->has_policy);
+}
+
+/* Return true if a remote region has yet to receive records of the marked
+ * topics. Those records identify topics by number, and removing a topic would
+ * allow its number to be reused. */
+static bool
+is_needed_by_region(const struct shard *s)
+{
+	return (pos_compare(s->observer->retention_floor(s->observer_arg),
+		    s->unused.end) < 0);
+}
+
+void
+unused_remove(struct shard *s, bool regular)
+{
+	struct topic *t;
+
+	if (is_needed_by_region(s))
+		return;
+	for (uint32_t i = topics_next(s->topics, 0); i != TOPIC_NONE;
+	     i = topics_next(s->topics, i + 1)) {
+		t = topics_at(s->topics, i);
+		if (!is_unused(t))
+			continue;
+		if (!t->idle) {
+			t->idle = regular;
+		} else if (regular ||
+		    !producers_any(s->producers, i, shard_clock_ms(s))) {
+			(void)shard_put(s,
+			    &(struct record){.type = REC_FORGET, .topic = i});
+			shard_forget_topic(s, i);
+		}
+	}
+}
+
+void
+unused_tick(struct shard *s)
+{
+	struct unused_topics *u = &s->unused;
+	int64_t now_ms = shard_clock_ms(s);
+	size_t idle = 0;
+	struct topic *t;
+
+	if (s->ticks % CHECK_TICKS != RECONNECT_TICKS || s->stalled > 0)
+		return;
+	for (uint32_t i = topics_next(s->topics, 0); i != TOPIC_NONE;
+	     i = topics_next(s->topics, i + 1)) {
+		t = topics_at(s->topics, i);
+		if (is_unused(t) && !t->active &&
+		    !producers_any(s->producers, i, now_ms)) {
+			t->idle = true;
+			idle++;
+		}
+		t->active = !is_unused(t);
+	}
+	if (pos_compare(u->end, u->checked) < 0)
+		u->end = u->checked;
+	u->checked = s->marks.head;
+	u->due = idle > 0 && !is_needed_by_region(s) &&
+	    (s->checkpoint.size <= SNAPSHOT_SMALL ||
+		idle * SHARE >= topics_count(s->topics));
+}

@@ -1,0 +1,56 @@
+#!/usr/bin/env bats
+# A hub waits for the servers that it needs, and is not ready without them.
+# limit: 300 s
+
+load ../../lib/shell/common
+
+# ready_is TEXT: the hub's /ready page has this body.
+ready_is() {
+	[ "$(curl -s --max-time 10 "127.0.0.1:${port[web]}/ready")" = "$1" ]
+}
+
+launch_with_web() {
+	port[web]=$(free_port)
+	launch_hub h1 -E 1 -W 1 -A 1 --shards 2 --metrics "127.0.0.1:${port[web]}"
+}
+
+@test "/ready fails before the bookies start, and while they are read-only or gone" {
+	new_cluster
+	launch_with_web
+	wait_until 60 ready_is starting
+	start_bookie b1
+	wait_until 60 ready_is ready
+	hub-pub -m one t
+	bk-ledger bookie --read-only "127.0.0.1:${port[b1]}"
+	wait_until 60 ready_is 'too few writable bookies'
+	bk-ledger bookie --writable "127.0.0.1:${port[b1]}"
+	wait_until 60 ready_is ready
+	stop b1 KILL
+	wait_until 60 ready_is 'too few writable bookies'
+	start_bookie b1
+	wait_until 60 ready_is ready
+	hub-pub -m two t
+}
+
+# bats test_tags=slow
+@test "a hub that starts before ZooKeeper waits for it, and can be stopped meanwhile" {
+	start_zookeeper
+	export BK_CLUSTER=zk://$ZK/ledgers
+	bk-ledger cluster init
+	stop_zookeeper
+	launch_with_web
+	launch_hub h2
+	wait_until 120 grep -q 'waits until the metadata store responds' h1.log
+	ready_is starting
+	stop h2
+	[ "$status" -eq 0 ]
+	restart_zookeeper
+	start_bookie b1
+	wait_until 120 ready_is ready
+	kill -STOP "$ZK_PID"
+	wait_until 60 ready_is 'the metadata store does not respond'
+	kill -CONT "$ZK_PID"
+	wait_until 60 ready_is ready
+	hub-pub -m one t
+	stop_zookeeper
+}

@@ -1,0 +1,394 @@
+/*
+ * hub_cleanup.c - tests that a shard with the default ledger size frees space
+ * and topics when traffic is light or has stopped.
+ */
+#include "hub-relay/core/remote.h"
+#include "hub-relay/persistence/ledger.h"
+#include "t/lib/fixtures/hub_client_ops.h"
+#include "tool/opt/opt.h"
+
+#define SIZE 10000      /* message size in bytes */
+#define LEFT (16 << 10) /* what a shard may keep without any needed message */
+#define MINUTE (60 * BK_SECOND)
+
+static struct sim_cluster *cluster;
+static struct rig hub;
+static struct client *pub, *sub;
+static struct bk_client reserve;
+static struct remotes *remotes;
+
+static size_t
+all_bookies(void *arg, const char **ids, size_t max)
+{
+	size_t n;
+
+	(void)arg;
+	for (n = 0; n < max && n < (size_t)cluster->nbookies; n++)
+		ids[n] = sim_bookie_id(cluster->bookies[n]);
+	return (n);
+}
+
+static void
+start(const char *id)
+{
+	hub = (struct rig){.hub.remotes = remotes};
+	is_int(rig_open(&hub, cluster, id), BK_OK, "hub %s opens the shard",
+	    id);
+	reserve = hub.session->client;
+	reserve.high_priority = true;
+	reserve.candidates.writable = all_bookies;
+	hub.hub.reserve = &reserve;
+	pub = rig_connect(&hub);
+	sub = rig_connect(&hub);
+}
+
+static void
+stop(bool cleanly)
+{
+	rig_close(pub);
+	rig_close(sub);
+	if (cleanly)
+		is_int(rig_release(&hub), BK_OK, "the hub releases the shard");
+	rig_kill(&hub);
+}
+
+static void
+begin(const char *name)
+{
+	tap_case("%s", name);
+	cluster = sim_cluster_new(1, 3);
+	start("a");
+}
+
+static void
+end(void)
+{
+	is_str(cluster->fault, "", "the simulator found no fault");
+	stop(false);
+	rig_finish(cluster);
+}
+
+static void
+create_subscription(const char *topic)
+{
+	struct bk_hub_request r = make_request(BK_HUB_SUBSCRIBE, topic, "s");
+	struct client *c = rig_connect(&hub);
+
+	r.sub_flags = BK_SUB_QUIET;
+	is_int(request_code(c, r), BK_HUB_OK, "%s gets a subscription", topic);
+	rig_close(c);
+}
+
+static void
+publish_big(const char *topic, int n)
+{
+	static char body[SIZE + 1];
+
+	memset(body, 'x', SIZE);
+	while (n-- > 0)
+		if (publish_to(pub, topic, body) == 0)
+			sim_fail(cluster, "a publish failed");
+}
+
+static const struct bk_shard *
+node(void)
+{
+	return (claim_at(shard_claim(hub.shard)));
+}
+
+/* Return the bytes in the shard's ledgers. An open ledger has no length in its
+ * metadata, so restart the hub first, which closes all ledgers. */
+static int64_t
+bytes_after_restart(const char *id)
+{
+	struct bk_ledger_meta m;
+	int64_t bytes = 0;
+	int32_t version;
+
+	stop(false);
+	start(id);
+	for (size_t i = 0; i < node()->nledgers; i++)
+		if (sim_cluster_metadata(cluster, node()->ledgers[i].ledger_id,
+			&m, &version)) {
+			bytes += m.length;
+			bk_ledger_meta_fini(&m);
+		}
+	return (bytes);
+}
+
+static size_t
+topics(void)
+{
+	struct shard_stats stats;
+
+	shard_stats(hub.shard, &stats);
+	return (stats.topics);
+}
+
+static struct mem_plan
+count_call(void *arg, const struct mem_call *call)
+{
+	(void)call;
+	++*(int *)arg;
+	return ((struct mem_plan){.fate = MEM_DO});
+}
+
+static void
+test_stopped_traffic(void)
+{
+	uint32_t next;
+	int calls = 0;
+
+	begin("consumed messages are freed after a restart, and then the shard "
+	      "writes nothing");
+	create_subscription("t");
+	publish_big("t", 250);
+	rig_advance(&hub, 20 * MINUTE);
+	is_int(node()->next, 2, "a backlog causes no new ledger");
+	send_consume(sub, "t", "s", 250);
+	stop(true);
+	start("b");
+	rig_advance(&hub, MINUTE);
+	ok(bytes_after_restart("c") < LEFT, "the messages are freed");
+	next = node()->next;
+	rig_advance(&hub, MINUTE);
+	mem_store_plan(cluster->store, count_call, &calls);
+	rig_advance(&hub, 30 * MINUTE);
+	mem_store_plan(cluster->store, NULL, NULL);
+	is_int(calls, 0, "an idle shard does not use the metadata store");
+	stop(true);
+	start("d");
+	is_int(node()->next, next,
+	    "neither idling nor a restart adds a ledger");
+	is_int(publish_to(pub, "t", "next"), 251, "the ids continue");
+	(void)subscribe_to(sub, "t", "s");
+	is_int(count_from(sub, 251), 1,
+	    "the subscription gets the new message");
+	end();
+}
+
+static void
+test_trickle(void)
+{
+	begin("a trickle is freed around the messages of an absent subscriber");
+	create_subscription("absent");
+	create_subscription("t");
+	for (uint64_t i = 1; i <= 300; i++) {
+		(void)publish_to(pub, "absent", "kept");
+		publish_big("t", 1);
+		send_consume(sub, "t", "s", i);
+		rig_advance(&hub, 10 * BK_SECOND);
+	}
+	ok(node()->nledgers <= 10, "the ledgers are merged (%zu remain)",
+	    node()->nledgers);
+	ok(node()->next < 60, "few ledgers were created (%u)", node()->next);
+	ok(bytes_after_restart("b") < 20 * SIZE, "the trickle is freed");
+	(void)subscribe_to(sub, "absent", "s");
+	is_int(count_from(sub, 1), 300, "the absent subscriber misses nothing");
+	end();
+}
+
+/* The index record in the later ledger still lists the messages that the copy of
+ * the earlier ledger omits. */
+static void
+test_copied_once(void)
+{
+	begin("a ledger with few needed messages is copied only once");
+	create_subscription("t");
+	create_subscription("absent");
+	(void)publish_to(pub, "absent", "kept");
+	publish_big("t", 90);
+	stop(true);
+	start("b");
+	publish_big("t", 30);
+	send_consume(sub, "t", "s", 120);
+	rig_advance(&hub, 2 * MINUTE);
+	shard_reclaim(hub.shard);
+	rig_advance(&hub, BK_SECOND);
+	ok(!shard_is_reclaiming(hub.shard), "a request to reclaim space ends");
+	ok(node()->ledgers[0].ledger_id < 10, "few ledgers were created");
+	ok(bytes_after_restart("c") < LEFT, "the consumed messages are freed");
+	end();
+}
+
+static void
+test_expiry(void)
+{
+	begin("messages that expire are freed without traffic");
+	is_int(request_code(pub,
+		   (struct bk_hub_request){.op = BK_HUB_PUBLISH,
+		       .topic = rig_text("t"),
+		       .query = BK_QUERY_SET_RETENTION,
+		       .keep.age_ms = 600000}),
+	    BK_HUB_OK, "a retention of ten minutes is set");
+	publish_big("t", 20);
+	rig_advance(&hub, 9 * MINUTE);
+	ok(bytes_after_restart("b") > 20 * SIZE, "young messages stay");
+	rig_advance(&hub, 12 * MINUTE);
+	ok(bytes_after_restart("c") < LEFT, "old messages are freed");
+	is_int(topics(), 1, "the topic stays for its retention rule");
+	end();
+}
+
+static void
+set_full(bool full)
+{
+	for (int i = 0; i < cluster->nbookies; i++)
+		sim_bookie_faults(cluster->bookies[i])->readonly = full;
+}
+
+static void
+test_full_disks(void)
+{
+	begin("the only ledger of a shard is freed while the disks are full");
+	create_subscription("t");
+	create_subscription("absent");
+	(void)publish_to(pub, "absent", "kept");
+	publish_big("t", 50);
+	set_full(true);
+	rig_advance(&hub, 5 * BK_SECOND);
+	send_consume(sub, "t", "s", 50);
+	rig_advance(&hub, MINUTE);
+	ok(!hub.lost && shard_is_read_only(hub.shard),
+	    "the shard stays read-only");
+	is_int(publish_to(pub, "t", "refused"), 0, "a publish is refused");
+	ok(bytes_after_restart("b") < LEFT, "the consumed messages are freed");
+	set_full(false);
+	rig_advance(&hub, 2 * BK_SECOND);
+	is_int(publish_to(pub, "t", "next"), 51, "publishing resumes");
+	(void)subscribe_to(sub, "t", "s");
+	is_int(count_from(sub, 51), 1,
+	    "no consumed message is delivered again");
+	(void)subscribe_to(sub, "absent", "s");
+	is_int(count_from(sub, 1), 1, "the unconsumed message is intact");
+	end();
+}
+
+static void
+test_slow_reader(void)
+{
+	struct bk_hub_request r = make_request(BK_HUB_SUBSCRIBE, "t", "live");
+
+	begin("a slow subscriber without a subscription misses nothing");
+	r.sub_flags = BK_SUB_LIVE;
+	r.mode = BK_HUB_CREATE_OR_ATTACH;
+	is_int(request_code(sub, r), BK_HUB_OK, "the subscriber attaches");
+	sub->output_limit = SIZE;
+	publish_big("t", 200);
+	rig_advance(&hub, 5 * MINUTE);
+	is_int(count_from(sub, 1), 200,
+	    "it gets all messages five minutes later");
+	end();
+}
+
+static void
+test_unused_topics(void)
+{
+	struct bk_hub_request numbered = {.op = BK_HUB_PUBLISH,
+	    .topic = rig_text("numbered"),
+	    .message.body = rig_text("once"),
+	    .producer = 7,
+	    .number = 1};
+
+	begin(
+	    "unused topics are removed, but not while they detect duplicates");
+	create_subscription("subscribed");
+	publish_many(pub, "unused", 5);
+	is_int(request_code(pub, numbered), BK_HUB_OK,
+	    "a numbered message is stored");
+	publish_big("last", 5);
+	rig_advance(&hub, 9 * MINUTE);
+	is_int(topics(), 2, "the topics without a producer are removed");
+	is_int(request_code(pub, numbered), BK_HUB_OK,
+	    "the message is sent again");
+	is_int(hub.hub.counters.duplicates, 1,
+	    "it is recognized as a duplicate");
+	rig_advance(&hub, 3 * MINUTE);
+	is_int(topics(), 1, "its topic is removed after ten minutes");
+	ok(bytes_after_restart("b") < LEFT, "the topics' messages are freed");
+	is_int(topics(), 1, "the snapshot has only the subscribed topic");
+	ok(publish_to(pub, "unused", "again") > 5, "no message id is reused");
+	end();
+}
+
+static void
+test_lagging_region(void)
+{
+	struct bk_opt_list peers = {.n = 1};
+	const char *value = "far=unix:/far", *why;
+	struct remotes far = {.keep_ms = 0};
+
+	peers.values = &value;
+	if (remotes_set(&far, &peers, "here", &why) != 0)
+		abort();
+	remotes = &far;
+	begin("messages stay for an unreachable region across restarts");
+	publish_big("t", 20);
+	stop(true);
+	start("b");
+	create_subscription("other");
+	stop(true);
+	start("c");
+	rig_advance(&hub, 30 * MINUTE);
+	is_int(topics(), 2, "the topic stays");
+	ok(bytes_after_restart("d") > 20 * SIZE, "its messages stay");
+	end();
+	remotes = NULL;
+	remotes_fini(&far);
+}
+
+static void
+on_created(void *arg, enum bk_status status, struct bk_writer *w)
+{
+	*(int64_t *)arg = status == BK_OK ? bk_writer_ledger(w) : -1;
+	bk_writer_free(w);
+}
+
+static bool
+is_orphan(int64_t id)
+{
+	struct bk_ledger_meta m;
+	int32_t version;
+	bool orphan;
+
+	if (!sim_cluster_metadata(cluster, id, &m, &version))
+		abort();
+	orphan = ledger_is_orphan(shard_claim(hub.shard), id, &m);
+	bk_ledger_meta_fini(&m);
+	return (orphan);
+}
+
+static void
+test_orphans(void)
+{
+	static const struct bk_writer_events events;
+	int64_t unlisted = -1;
+
+	begin("only an earlier owner's unlisted ledger is an orphan");
+	create_subscription("t");
+	ledger_create(&hub.session->client, shard_claim(hub.shard), 0, &events,
+	    NULL, on_created, &unlisted);
+	rig_advance(&hub, BK_SECOND);
+	ok(!is_orphan(unlisted), "the current owner may still list its ledger");
+	stop(false);
+	start("b");
+	ok(is_orphan(unlisted), "the next owner finds the orphan");
+	ok(!is_orphan(node()->ledgers[0].ledger_id),
+	    "a listed ledger is no orphan");
+	end();
+}
+
+int
+main(void)
+{
+	test_stopped_traffic();
+	test_trickle();
+	test_copied_once();
+	test_expiry();
+	test_full_disks();
+	test_slow_reader();
+	test_unused_topics();
+	test_lagging_region();
+	test_orphans();
+	return (tap_done());
+}
