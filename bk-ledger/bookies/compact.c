@@ -1,12 +1,14 @@
 /*
  * compact.c - "bk-ledger compact": reclaims disk space.
  *
- * The command first truncates each named log according to its retention policy.
+ * The command first truncates each named log according to its retention policy,
+ * and makes the hubs delete the ledgers that they no longer need.
  * It then sends an admin command to each bookie in turn, which makes the bookie
  * collect deleted ledgers and compact its entry logs. This suits a nightly
  * cron(8) job. Options show the status of compaction, limit its rate or pause
  * it.
  */
+#include "bk-ledger/bookies/compact_hubs.h"
 #include "bk-ledger/common/admin_command.h"
 #include "bk-ledger/common/command.h"
 #include "bk-ledger/common/connection.h"
@@ -222,8 +224,11 @@ run_all(struct bk_session *s, struct bk_rows *o)
 	bool compacts = !opt.status && opt.pause < 0 &&
 	    (opt.rate < 0 || opt.now || opt.confirm);
 	int status = compacts ? apply_retention(s) : EX_OK;
-	int code = compact_all(s, o);
+	int code;
 
+	if (compacts && !opt.dry_run)
+		compact_hubs(s);
+	code = compact_all(s, o);
 	return (code != EX_OK ? code : status);
 }
 

@@ -1,0 +1,112 @@
+/*
+ * compact_hubs.c - makes the hubs delete the ledgers that they no longer need.
+ *
+ * A request is a node in the metadata store, which the hub deletes when it has
+ * finished; see bk_hub_request_path().
+ */
+#include "bk-ledger/bookies/compact_hubs.h"
+
+#include "base/log.h"
+#include "tool/connect/await.h"
+#include "tool/connect/local.h"
+
+#include <bsd/string.h>
+#include <string.h>
+
+#define TIMEOUT (120 * BK_SECOND)
+#define POLL_INTERVAL (50 * BK_MS)
+
+static enum bk_status
+find_node(struct bk_session *s, const char *path)
+{
+	struct bk_await w = {0};
+
+	bk_meta_exists(s->meta, path, BK_NO_WATCH, bk_await_reply, &w);
+	return (bk_await(&w, s->loop));
+}
+
+/* Start the local hub if it has ever run. Messages expire while it is down. */
+static void
+start_local_hub(struct bk_session *s)
+{
+	struct bk_local local = {.hub = true};
+	char path[BK_PATH_MAX + 1];
+	struct bk_await w = {0};
+
+	(void)bk_region_path(&s->tree, path);
+	if (find_node(s, path) == BK_OK &&
+	    bk_local_open(&local, false) == BK_OK) {
+		bk_local_unlock(&local);
+		if (!bk_local_is_up(&local, BK_LOCAL_HUB) &&
+		    bk_starter_new(s->loop, &local, bk_await_done, &w) != NULL)
+			(void)bk_await(&w, s->loop);
+	}
+	bk_local_close(&local);
+}
+
+/* Send a request to one hub, and wait until the hub has finished or exited. */
+static enum bk_status
+compact_hub(struct bk_session *s, const struct bk_hub_list *hubs,
+    const char *id)
+{
+	int64_t end = bk_clock_now() + TIMEOUT;
+	char path[BK_PATH_MAX + 1];
+	struct bk_await w = {0};
+	enum bk_status status;
+
+	(void)bk_hub_request_path(&s->tree, id, path);
+	bk_meta_create(s->meta, path, (struct bk_bytes){0}, BK_NODE_EPHEMERAL,
+	    BK_ACL_CONF, bk_await_reply, &w);
+	if ((status = bk_await(&w, s->loop)) != BK_OK && status != BK_EEXIST)
+		return (status);
+	while ((status = find_node(s, path)) == BK_OK &&
+	    bk_hub_list_find(hubs, id) != NULL) {
+		if (bk_clock_now() > end)
+			return (BK_ETIMEOUT);
+		bk_await_sleep(s->loop, POLL_INTERVAL);
+	}
+	return (status == BK_ENONODE ? BK_OK : status);
+}
+
+/* Replace `id` with the next higher id of a hub that serves requests. Return
+ * false if there is none. The list may change between two calls. */
+static bool
+next_hub(const struct bk_hub_list *hubs, char id[BK_HUB_ID + 1])
+{
+	const struct bk_hub_info *h;
+
+	for (size_t i = 0; i < bk_hub_list_count(hubs); i++) {
+		h = bk_hub_list_at(hubs, i);
+		if (h->reclaims && strcmp(h->id, id) > 0) {
+			(void)strlcpy(id, h->id, BK_HUB_ID + 1);
+			return (true);
+		}
+	}
+	return (false);
+}
+
+static void
+warn_of(enum bk_status status)
+{
+	if (status != BK_OK)
+		bk_log(BK_LOG_WARNING,
+		    "cannot make the hubs free their space now: %s; they "
+		    "will free it later",
+		    bk_status_text(status));
+}
+
+void
+compact_hubs(struct bk_session *s)
+{
+	char id[BK_HUB_ID + 1] = "";
+	struct bk_await w = {0};
+	struct bk_hub_list *hubs;
+
+	if (s->demand)
+		start_local_hub(s);
+	hubs = bk_hub_list_new(&s->tree, bk_await_done, NULL, &w);
+	warn_of(hubs != NULL ? bk_await(&w, s->loop) : BK_ENOMEM);
+	while (hubs != NULL && next_hub(hubs, id))
+		warn_of(compact_hub(s, hubs, id));
+	bk_hub_list_free(hubs);
+}
