@@ -120,19 +120,52 @@ make_home(const char *dir, int number)
 	return (bk_dir_make(path, NULL));
 }
 
-/* Detach from the calling program. This resets the signals, session, umask,
- * working directory and descriptors, and keeps only the environment. */
+/* Return whether an environment entry describes the caller's service or the
+ * message that hub-sub gave it. See systemd.exec(5) for most of the names. */
+static bool
+belongs_to_caller(const char *entry)
+{
+	static const char *const prefixes[] = {"NOTIFY_SOCKET=", "WATCHDOG_",
+	    "LISTEN_", "FDSTORE=", "JOURNAL_STREAM=", "LOG_NAMESPACE=",
+	    "INVOCATION_ID=", "MAINPID", "MANAGERPID",
+	    "SYSTEMD_EXEC_PID=", "PIDFILE=", "CREDENTIALS_DIRECTORY=",
+	    "RUNTIME_DIRECTORY=", "STATE_DIRECTORY=", "CACHE_DIRECTORY=",
+	    "LOGS_DIRECTORY=", "CONFIGURATION_DIRECTORY=", "MEMORY_PRESSURE_",
+	    "SERVICE_RESULT=", "EXIT_CODE=", "EXIT_STATUS=", "MONITOR_",
+	    "TRIGGER_", "REMOTE_ADDR=", "REMOTE_PORT=", "HUB_"};
+
+	for (size_t i = 0; i < sizeof(prefixes) / sizeof(*prefixes); i++)
+		if (strncmp(entry, prefixes[i], strlen(prefixes[i])) == 0)
+			return (true);
+	return (false);
+}
+
+static void
+clean_environment(void)
+{
+	char **kept = environ;
+
+	for (char **entry = environ; *entry != NULL; entry++)
+		if (!belongs_to_caller(*entry))
+			*kept++ = *entry;
+	*kept = NULL;
+}
+
+/* Detach from the calling program and its service. This resets the signals,
+ * session, umask, working directory and descriptors. The daemon keeps the rest
+ * of the environment, which locates the state directory and the libraries. */
 static int
 detach(const char *dir, int number, int report)
 {
 	int log, null;
 	sigset_t none;
 
-	for (int signo = 1; signo < SIGRTMIN; signo++)
-		/* This fails harmlessly for SIGKILL and SIGSTOP. */
+	for (int signo = 1; signo <= SIGRTMAX; signo++)
+		/* This fails harmlessly for signals that cannot be caught. */
 		(void)signal(signo, SIG_DFL);
 	(void)sigemptyset(&none);
 	(void)sigprocmask(SIG_SETMASK, &none, NULL);
+	clean_environment();
 	(void)setsid();
 	(void)umask(077);
 	/* Move `report`, `log` and `null` to descriptor numbers above 3 first.
