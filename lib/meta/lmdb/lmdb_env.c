@@ -24,9 +24,11 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-/* Address space for the memory map, large enough that it never has to grow. */
-#define MAP_SIZE ((size_t)1 << 40)
+/* Address space for the memory map, large enough that it never has to grow. A
+ * 32-bit process can spare 1 GiB. */
+#define MAP_SIZE ((size_t)1 << (SIZE_MAX > UINT32_MAX ? 40 : 30))
 #define MAP_SIZE_MIN ((size_t)1 << 26)
+_Static_assert(MAP_SIZE >= MAP_SIZE_MIN, "the map size must fit in size_t");
 /* The size of LMDB's lock file with the default of 126 reader slots. */
 #define LOCK_FILE_SIZE 8192
 /* A write error is attributed to a full disk if fewer bytes than this are
@@ -127,7 +129,7 @@ bk_lmdb_full(struct bk_lmdb *store)
 	struct statvfs fs;
 
 	return (fstatvfs(store->dir_fd, &fs) == 0 &&
-	    fs.f_bavail * fs.f_frsize < FREE_BYTES_MIN);
+	    (uint64_t)fs.f_bavail * fs.f_frsize < FREE_BYTES_MIN);
 }
 
 enum bk_status
