@@ -24,12 +24,14 @@ int bk_addr_split(const char *text, char *host, size_t hostlen, uint16_t *port);
  *
  * The loop later frees the struct bk_dial and calls done(arg, fd, error). On
  * success, `error` is 0 and the callback owns fd, a non-blocking, close-on-exec
- * socket. On failure, fd is -1 and `error` is an errno value or BK_ENOHOST.
- * Until then, bk_dial_cancel() aborts the attempt without a callback.
+ * socket. On failure, fd is -1 and `error` is an errno value or one of the
+ * three codes below. Until then, bk_dial_cancel() aborts the attempt without a callback.
  *
  * A TCP connection fails if sent data stays unacknowledged for 10 seconds.
  */
-#define BK_ENOHOST ENODATA /* The host name does not resolve. */
+#define BK_ENOHOST ENODATA    /* The host name does not exist. */
+#define BK_EDNSSILENT ETIME   /* No name server responded. */
+#define BK_EDNSFAIL EREMOTEIO /* A name server responded without an address. */
 struct bk_dial;
 typedef void bk_dial_cb(void *arg, int fd, int error);
 struct bk_dial *bk_dial(struct bk_loop *loop, const char *host, uint16_t port,

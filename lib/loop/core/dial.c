@@ -188,7 +188,7 @@ on_timer(void *arg)
 	if (d->path == NULL)
 		d->error = ETIMEDOUT;
 	if (d->lookup != NULL)
-		finish(d, ETIMEDOUT);
+		finish(d, bk_lookup_error(d->lookup));
 	else
 		try_next(d);
 }
@@ -252,7 +252,16 @@ numeric(const char *host, uint16_t port)
 const char *
 bk_dial_strerror(int error)
 {
-	return (error == BK_ENOHOST ? "unknown host" : strerror(error));
+	switch (error) {
+	case BK_ENOHOST:
+		return ("unknown host");
+	case BK_EDNSSILENT:
+		return ("no response from the DNS server");
+	case BK_EDNSFAIL:
+		return ("the DNS server returned no address");
+	default:
+		return (strerror(error));
+	}
 }
 
 struct bk_dial *

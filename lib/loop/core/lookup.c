@@ -1,10 +1,15 @@
 /*
  * lookup.c - resolves host names with evdns.
  *
+ * evdns spreads the requests of one lookup over all name servers, so a single
+ * dead server delays or fails it. A lookup therefore runs a separate query for
+ * each server. The queries start in turn, a short time apart, and the first one
+ * that finds an address wins.
+ *
  * evdns can call its callback before evdns_getaddrinfo() returns, and also
  * calls it for a canceled query. That callback must neither free the evdns base
  * nor run the caller's callback. The result is therefore delivered at the end
- * of the loop iteration, and even a canceled lookup lives until then.
+ * of the loop iteration, and even a canceled query lives until then.
  */
 #include "loop/core/lookup.h"
 
@@ -19,18 +24,43 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define SERVERS_MAX 8
+/* How long a name server may take before the next one is queried too. */
+#define HEAD_START (250 * BK_MS)
+#define LOOKUP_TIMEOUT (8 * BK_SECOND)
+
 const char *bk_resolv_conf = "/etc/resolv.conf";
+
+/* The part of a lookup that uses one name server. */
+struct query {
+	struct bk_loop *loop;
+	struct bk_lookup *lookup; /* NULL if the query was canceled. */
+	int server;               /* Index of the name server. */
+	struct evdns_base *dns;
+	/* NULL once evdns has responded. */
+	struct evdns_getaddrinfo_request *request;
+	struct evutil_addrinfo *found;
+	int error;
+};
 
 struct bk_lookup {
 	struct bk_loop *loop;
-	struct evdns_base *dns;
-	/* NULL once evdns has responded. */
-	struct evdns_getaddrinfo_request *query;
-	struct evutil_addrinfo *found;
-	int error;
-	bk_lookup_cb *cb; /* NULL if the lookup was canceled. */
+	/* Fires to start the next query, or at the deadline. */
+	struct bk_timer *timer;
+	int64_t deadline;
+	struct query *queries[SERVERS_MAX]; /* NULL unless running. */
+	int nservers, nstarted;
+	/* The first server that reported that the name does not exist, or
+	 * SERVERS_MAX. */
+	int denied_by;
+	int error; /* The result if no further response arrives. */
+	bk_lookup_cb *cb;
 	void *arg;
+	char service[8];
+	char host[];
 };
+
+static void advance(void *arg);
 
 static int
 errno_of(int result)
@@ -44,39 +74,102 @@ errno_of(int result)
 	case EVUTIL_EAI_MEMORY:
 		return (ENOMEM);
 	default:
-		return (ETIMEDOUT);
+		return (BK_EDNSFAIL);
 	}
+}
+
+static void
+finish(struct bk_lookup *l, struct addrinfo *found, int error)
+{
+	bk_lookup_cb *cb = l->cb;
+	void *arg = l->arg;
+
+	bk_lookup_cancel(l);
+	cb(arg, found, error);
+}
+
+/* Return whether waiting cannot produce an address. A report that the name does
+ * not exist is final only when all earlier servers have failed, because a
+ * private server is often followed by a public one that lacks its names. */
+static bool
+is_hopeless(const struct bk_lookup *l)
+{
+	for (int i = 0; i < l->nservers && i < l->denied_by; i++)
+		if (i >= l->nstarted || l->queries[i] != NULL)
+			return (false);
+	return (true);
 }
 
 static void
 deliver(void *arg)
 {
-	struct bk_lookup l = *(struct bk_lookup *)arg;
+	struct query q = *(struct query *)arg;
+	struct bk_lookup *l = q.lookup;
 
 	free(arg);
-	evdns_base_free(l.dns, 0);
-	if (l.cb != NULL)
-		l.cb(l.arg, l.found, l.error);
-	else if (l.found != NULL)
-		evutil_freeaddrinfo(l.found);
+	evdns_base_free(q.dns, 0);
+	if (l == NULL) {
+		if (q.found != NULL)
+			evutil_freeaddrinfo(q.found);
+		return;
+	}
+	l->queries[q.server] = NULL;
+	if (q.error == BK_ENOHOST && q.server < l->denied_by)
+		l->denied_by = q.server;
+	if (l->error != BK_ENOHOST)
+		l->error = q.error;
+	if (q.error == 0)
+		finish(l, q.found, 0);
+	else if (is_hopeless(l))
+		finish(l, NULL, l->error);
+	else
+		advance(l);
 }
 
 static void
 on_result(int result, struct evutil_addrinfo *found, void *arg)
 {
-	struct bk_lookup *l = arg;
+	struct query *q = arg;
 
-	l->query = NULL;
-	l->found = found;
-	l->error = errno_of(result);
+	q->request = NULL;
+	q->found = found;
+	q->error = errno_of(result);
 	/* If bk_loop_later() runs out of memory, the result is never delivered
-	 * and the caller times out. */
-	(void)bk_loop_later(l->loop, deliver, l);
+	 * and the lookup times out. */
+	(void)bk_loop_later(q->loop, deliver, q);
 }
 
-struct bk_lookup *
-bk_lookup_new(struct bk_loop *loop, const char *host, uint16_t port,
-    bk_lookup_cb *cb, void *arg)
+/* Load the resolver configuration, but keep only one of its name servers.
+ * Return the number of servers in the configuration. */
+static int
+configure(struct evdns_base *dns, int server)
+{
+	struct sockaddr_storage address;
+	struct sockaddr *sa = (struct sockaddr *)&address;
+	int n, len;
+
+	/* Ignore a missing resolv.conf, because the hosts file still works. */
+	(void)evdns_base_resolv_conf_parse(dns, DNS_OPTIONS_ALL,
+	    bk_resolv_conf);
+	/* Resend a request every second, for longer than LOOKUP_TIMEOUT. A
+	 * failure that evdns reports is then never mere silence. */
+	(void)evdns_base_set_option(dns, "timeout", "1");
+	(void)evdns_base_set_option(dns, "attempts", "10");
+	(void)evdns_base_set_option(dns, "max-timeouts", "255");
+	n = evdns_base_count_nameservers(dns);
+	len = evdns_base_get_nameserver_addr(dns, server, sa, sizeof(address));
+	if (n > 1 && len > 0) {
+		(void)evdns_base_clear_nameservers_and_suspend(dns);
+		(void)evdns_base_nameserver_sockaddr_add(dns, sa,
+		    (socklen_t)len, 0);
+		(void)evdns_base_resume(dns);
+	}
+	return (n < 1 ? 1 : n > SERVERS_MAX ? SERVERS_MAX : n);
+}
+
+/* Query the next name server. Return false when out of memory. */
+static bool
+start_query(struct bk_lookup *l)
 {
 	const struct evutil_addrinfo hints = {
 	    .ai_family = AF_UNSPEC,
@@ -84,38 +177,87 @@ bk_lookup_new(struct bk_loop *loop, const char *host, uint16_t port,
 	    .ai_protocol = IPPROTO_TCP,
 	    .ai_flags = EVUTIL_AI_ADDRCONFIG,
 	};
-	struct evdns_getaddrinfo_request *query;
-	struct bk_lookup *l;
-	char service[8];
+	struct query *q = calloc(1, sizeof(*q));
 
-	l = calloc(1, sizeof(*l));
+	if (q != NULL)
+		q->dns = evdns_base_new(bk_loop_base(l->loop), 0);
+	if (q == NULL || q->dns == NULL) {
+		free(q);
+		return (false);
+	}
+	q->loop = l->loop;
+	q->lookup = l;
+	q->server = l->nstarted++;
+	l->queries[q->server] = q;
+	l->nservers = configure(q->dns, q->server);
+	q->request = evdns_getaddrinfo(q->dns, l->host, l->service, &hints,
+	    on_result, q);
+	bk_timer_set(l->timer, HEAD_START);
+	return (true);
+}
+
+/* Query the next name server, wait for the deadline, or time out. */
+static void
+advance(void *arg)
+{
+	struct bk_lookup *l = arg;
+	int64_t left = l->deadline - bk_clock_now();
+
+	if (left <= 0)
+		finish(l, NULL, l->error);
+	else if (l->nstarted >= l->nservers)
+		bk_timer_set(l->timer, left);
+	else if (!start_query(l))
+		finish(l, NULL, ENOMEM);
+}
+
+struct bk_lookup *
+bk_lookup_new(struct bk_loop *loop, const char *host, uint16_t port,
+    bk_lookup_cb *cb, void *arg)
+{
+	size_t size = strlen(host) + 1;
+	struct bk_lookup *l;
+
+	l = calloc(1, sizeof(*l) + size);
 	if (l == NULL)
 		return (NULL);
 	l->loop = loop;
+	l->deadline = bk_clock_now() + LOOKUP_TIMEOUT;
+	l->denied_by = SERVERS_MAX;
+	l->error = BK_EDNSSILENT;
 	l->cb = cb;
 	l->arg = arg;
-	l->dns = evdns_base_new(bk_loop_base(loop), 0);
-	if (l->dns == NULL) {
-		free(l);
+	(void)snprintf(l->service, sizeof(l->service), "%u", port);
+	memcpy(l->host, host, size);
+	l->timer = bk_timer_new(loop, advance, l);
+	if (l->timer == NULL || !start_query(l)) {
+		bk_lookup_cancel(l);
 		errno = ENOMEM;
 		return (NULL);
 	}
-	/* Ignore a missing resolv.conf, because the hosts file still works. */
-	(void)evdns_base_resolv_conf_parse(l->dns, DNS_OPTIONS_ALL,
-	    bk_resolv_conf);
-	(void)snprintf(service, sizeof(service), "%u", port);
-	query = evdns_getaddrinfo(l->dns, host, service, &hints, on_result, l);
-	if (query != NULL)
-		l->query = query;
 	return (l);
+}
+
+int
+bk_lookup_error(const struct bk_lookup *l)
+{
+	return (l->error);
 }
 
 void
 bk_lookup_cancel(struct bk_lookup *l)
 {
+	struct query *q;
+
 	if (l == NULL)
 		return;
-	l->cb = NULL;
-	if (l->query != NULL)
-		evdns_getaddrinfo_cancel(l->query);
+	for (int i = 0; i < l->nstarted; i++) {
+		if ((q = l->queries[i]) == NULL)
+			continue;
+		q->lookup = NULL;
+		if (q->request != NULL)
+			evdns_getaddrinfo_cancel(q->request);
+	}
+	bk_timer_free(l->timer);
+	free(l);
 }

@@ -1,12 +1,12 @@
 /*
  * loop_dial.c - tests connecting to numeric addresses, host names and Unix
- * sockets. Host names go to a name server in this process, so no query leaves
+ * sockets. Host names go to name servers in this process, so no query leaves
  * the machine.
  */
 #include "loop/core/addr.h"
-#include "loop/core/lookup.h"
 #include "loop/listen/listen.h"
 #include "t/lib/free_port.h"
+#include "t/lib/name_server.h"
 #include "t/lib/tap.h"
 
 #include <errno.h>
@@ -25,56 +25,7 @@ struct dialing {
 	int error;
 };
 
-/* A name server on loopback that knows no names. */
-static struct {
-	char config[32]; /* Path of the resolv.conf that lists this server. */
-	int fd;
-	struct bk_fd *watch;
-	int queries; /* Number of queries that got a response. */
-} dns = {.config = "/tmp/resolv-XXXXXX"};
-
-/* Return a query to its sender, marked as the response "no such name". */
-static void
-on_query(void *arg, int fd, int what)
-{
-	struct sockaddr_in from;
-	socklen_t len = sizeof(from);
-	uint8_t packet[512];
-	ssize_t n = recvfrom(fd, packet, sizeof(packet), 0,
-	    (struct sockaddr *)&from, &len);
-
-	(void)arg;
-	(void)what;
-	if (n < 4)
-		return;
-	packet[2] |= 0x80; /* QR: a response */
-	packet[3] = 3;     /* RCODE: NXDOMAIN */
-	if (sendto(fd, packet, (size_t)n, 0, (struct sockaddr *)&from, len) ==
-	    n)
-		dns.queries++;
-}
-
-/* Start the name server and direct all lookups to it. */
-static void
-start_name_server(struct bk_loop *loop)
-{
-	struct sockaddr_in sin = {.sin_family = AF_INET,
-	    .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-	socklen_t len = sizeof(sin);
-	int file = mkstemp(dns.config);
-
-	dns.fd = socket(AF_INET, SOCK_DGRAM | SOCK_NONBLOCK, 0);
-	if (file == -1 || bind(dns.fd, (struct sockaddr *)&sin, len) == -1 ||
-	    getsockname(dns.fd, (struct sockaddr *)&sin, &len) == -1 ||
-	    dprintf(file, "nameserver 127.0.0.1:%u\n", ntohs(sin.sin_port)) <
-		0 ||
-	    close(file) == -1)
-		abort();
-	dns.watch = bk_fd_new(loop, dns.fd, BK_READABLE, on_query, NULL);
-	if (dns.watch == NULL)
-		abort();
-	bk_resolv_conf = dns.config;
-}
+static struct name_server dns[2];
 
 static void
 on_done(void *arg, int fd, int error)
@@ -136,23 +87,48 @@ test_tcp(struct dialing *d)
 	    "a canceled dial does not call back");
 }
 
-static void
-test_unknown_host(struct dialing *d)
+/* Dial a host while the two name servers are in the given modes. */
+static int
+dial_with(struct dialing *d, enum name_server_mode first,
+    enum name_server_mode second, const char *host, int port, int64_t limit)
 {
+	dns[0].mode = first;
+	dns[1].mode = second;
+	(void)bk_dial(d->loop, host, (uint16_t)port, limit, on_done, d);
+	return (result(d));
+}
+
+static void
+test_name_servers(struct dialing *d)
+{
+	const enum name_server_mode good = NAME_SERVER_WORKING,
+				    silent = NAME_SERVER_SILENT,
+				    failing = NAME_SERVER_FAILING;
+	int port;
+	int fd = bind_one(free_loopback_address(), &port);
 	struct bk_dial *dial;
 
-	tap_case("a dial to an unknown host fails and can be canceled");
-	(void)bk_dial(d->loop, "no.such.host.invalid", 1, LIMIT, on_done, d);
-	is_int(result(d), BK_ENOHOST, "an unknown host name fails");
-	ok(dns.queries > 0, "the test's own name server was queried");
+	tap_case("one working name server is enough");
+	is_int(dial_with(d, silent, good, "a.good.test", port, LIMIT), 0,
+	    "the first server is silent");
+	is_int(dial_with(d, good, silent, "a", port, LIMIT), 0,
+	    "the second server is silent, and the search list is needed");
+	is_int(dial_with(d, failing, good, "a", port, LIMIT), 0,
+	    "the first server fails");
+	dns[0].ignore = 2;
+	is_int(dial_with(d, good, NAME_SERVER_DENYING, "a.good.test", port,
+		   LIMIT),
+	    0, "a slow first server overrules a second that lacks the name");
+	(void)close(fd);
 
-	/* From here on, the name server does not respond. */
-	bk_fd_free(dns.watch);
-	(void)bk_dial(d->loop, "no.such.host.invalid", 1, 20 * BK_MS, on_done,
-	    d);
-	is_int(result(d), ETIMEDOUT, "a lookup without a response times out");
-	dial =
-	    bk_dial(d->loop, "no.such.host.invalid", 1, BK_SECOND, on_done, d);
+	tap_case("a failed lookup reports what the name servers did");
+	is_int(dial_with(d, NAME_SERVER_DENYING, silent, "a.invalid", 1, LIMIT),
+	    BK_ENOHOST, "the name does not exist");
+	is_int(dial_with(d, failing, failing, "a.invalid", 1, LIMIT),
+	    BK_EDNSFAIL, "both servers fail");
+	is_int(dial_with(d, silent, silent, "a.invalid", 1, 20 * BK_MS),
+	    BK_EDNSSILENT, "no server responds");
+	dial = bk_dial(d->loop, "a.invalid", 1, BK_SECOND, on_done, d);
 	bk_dial_cancel(dial);
 	ok(!bk_loop_run_until(d->loop, &d->done, bk_clock_now() + 5 * BK_MS),
 	    "a canceled lookup does not call back");
@@ -210,18 +186,20 @@ main(void)
 	struct dialing d = {.loop = bk_loop_new()};
 	struct bk_dial *dial;
 
-	start_name_server(d.loop);
+	name_server_start(&dns[0], d.loop);
+	name_server_start(&dns[1], d.loop);
+	name_server_use(dns, 2);
 	test_tcp(&d);
-	test_unknown_host(&d);
+	test_name_servers(&d);
 	test_unix(&d);
 
 	tap_case("a loop can be freed directly after canceling a lookup");
 	dial =
 	    bk_dial(d.loop, "no.such.host.invalid", 1, BK_SECOND, on_done, &d);
 	bk_dial_cancel(dial);
+	name_server_stop(&dns[0]);
+	name_server_stop(&dns[1]);
 	bk_loop_free(d.loop);
 	ok(!d.done, "the callback is not called");
-	(void)close(dns.fd);
-	(void)unlink(dns.config);
 	return (tap_done());
 }
