@@ -279,6 +279,23 @@ has_cookies(struct bk_session *s, bool *found)
 	return (status == BK_ENONODE ? BK_OK : status);
 }
 
+/* Keep the daemons that were left running from reconnecting until this process
+ * has exited. */
+static enum bk_status
+mark_loading(struct bk_session *s)
+{
+	char path[BK_PATH_MAX + 1];
+	struct bk_await wait = {0};
+	enum bk_status status;
+
+	(void)snprintf(path, sizeof(path), "%.480s" BK_META_LOADING,
+	    s->tree.root);
+	bk_meta_create_path(s->meta, path, (struct bk_bytes){NULL, 0},
+	    BK_NODE_EPHEMERAL, BK_ACL_CONF, bk_await_reply, &wait);
+	status = bk_await(&wait, s->loop);
+	return (status == BK_EEXIST ? BK_OK : status);
+}
+
 /* Replace the cluster's instance id with the one in the dump, unless a bookie
  * has already joined this cluster. */
 static int
@@ -312,6 +329,9 @@ load_instance(struct bk_session *s, struct loading *l, const uint8_t *data,
 
 		if (code != EX_OK)
 			return (code);
+		status = mark_loading(s);
+	}
+	if (status == BK_OK && !opt.dry_run) {
 		bk_meta_set(s->meta, path, (struct bk_bytes){data, len},
 		    BK_ANY_VERSION, bk_await_reply, &n.wait);
 		status = bk_await(&n.wait, s->loop);

@@ -250,7 +250,7 @@ is_valid_zk_name(struct bk_bytes name)
 	    memchr(name.data, '\0', name.len) != NULL)
 		return (false);
 	memcpy(path + 1, name.data, name.len);
-	return (bk_meta_path_valid(path));
+	return (bk_meta_path_portable(path));
 }
 
 static void

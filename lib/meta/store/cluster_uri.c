@@ -173,7 +173,7 @@ parse_zk(const char *text, struct bk_cluster_uri *uri, const char **why)
 		       "such as zk://localhost/ledgers";
 		return (-1);
 	}
-	if (!bk_meta_path_valid(root)) {
+	if (!bk_meta_path_portable(root)) {
 		*why = "invalid ledgers root path: expected a ZooKeeper "
 		       "path such as /ledgers";
 		return (-1);

@@ -89,6 +89,14 @@ bk_meta_path_valid(const char *path)
 	return (true);
 }
 
+bool
+bk_meta_path_portable(const char *path)
+{
+	/* These bytes start the UTF-8 characters above U+FFFF. */
+	return (bk_meta_path_valid(path) &&
+	    strpbrk(path, "\xf0\xf1\xf2\xf3\xf4") == NULL);
+}
+
 static enum bk_status
 check_request(const char *path, struct bk_bytes data)
 {

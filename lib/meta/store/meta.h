@@ -36,6 +36,15 @@
 #define BK_PATH_MAX 500
 #define BK_NODE_MAX 1000000
 #define BK_ANY_VERSION (-1)
+/* The default time to wait for the first connection. */
+#define BK_META_TIMEOUT (10 * BK_SECOND)
+/* With the default timeout, connections and calls wait this much longer if most
+ * ZooKeeper servers are running. By default, they take 10 s to notice that
+ * their leader hangs, and must then elect another. */
+#define BK_META_ELECTION_GRACE (20 * BK_SECOND)
+/* The ephemeral node that exists while a dump is loaded into an empty store.
+ * This text is appended to the ledgers root path. */
+#define BK_META_LOADING "-bk/loading"
 
 struct bk_meta;
 
@@ -251,9 +260,12 @@ int64_t bk_meta_now(struct bk_meta *m);
 void bk_meta_verify(struct bk_meta *m, bk_meta_cb *cb, void *arg);
 
 /* Return whether a path is valid: absolute, in UTF-8, at most BK_PATH_MAX bytes
- * long, with no characters that ZooKeeper rejects and no empty, "." or ".."
- * component. */
+ * long, with no control, private-use or special (U+FFF0 to U+FFFF) characters,
+ * and no empty, "." or ".." component. Both backends accept exactly these. */
 bool bk_meta_path_valid(const char *path);
+/* Return whether a path is valid and has no character above U+FFFF. ZooKeeper
+ * stores such a path unchanged, so Apache's programs can use it too. */
+bool bk_meta_path_portable(const char *path);
 
 /* Create a node, and any missing parents as empty persistent nodes. Retry if
  * another client deletes a parent in the meantime. */

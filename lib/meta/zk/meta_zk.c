@@ -4,12 +4,12 @@
 #include "meta/store/meta_stores.h"
 #include "meta/zk/zk_auth.h"
 
+#include <bsd/string.h>
 #include <stdlib.h>
 
 #define SESSION_DEFAULT (10 * BK_SECOND)
 #define SESSION_MIN BK_SECOND
 #define SESSION_MAX (600 * BK_SECOND)
-#define CONNECT_DEFAULT (10 * BK_SECOND)
 
 static struct meta_zk *
 to_zk(struct bk_meta *m)
@@ -80,7 +80,6 @@ destroy(struct bk_meta_queue *q)
 
 	bk_zk_close_client(m);
 	bk_zk_auth_free(m->auth);
-	free(m->list);
 	free(m);
 }
 
@@ -150,7 +149,7 @@ connect_deadline(const struct bk_meta_config *config)
 	int64_t now = bk_clock_now(), timeout = config->connect_timeout;
 
 	if (timeout == 0)
-		timeout = CONNECT_DEFAULT;
+		timeout = BK_META_TIMEOUT;
 	return (timeout < BK_FOREVER - now ? now + timeout : BK_FOREVER);
 }
 
@@ -173,6 +172,10 @@ bk_meta_zk_open(struct bk_loop *loop, const struct bk_cluster_uri *uri,
 	m->q.destroy = destroy;
 	m->session_timeout = m->lease = session_timeout(config);
 	m->connect_deadline = connect_deadline(config);
+	if (config->connect_timeout == 0 ||
+	    config->connect_timeout == BK_META_TIMEOUT)
+		m->election_grace = BK_META_ELECTION_GRACE;
+	(void)strlcpy(m->root, uri->root, sizeof(m->root));
 	STAILQ_INIT(&m->resend);
 	STAILQ_INIT(&m->in_flight);
 	bk_watches_init(&m->watches);

@@ -4,7 +4,7 @@
  * meta_zk.c queues calls, zk_request.c passes them to ZooKeeper's
  * single-threaded C client, and zk_response.c handles its completions.
  * zk_drive.c runs the client from the event loop, and zk_session.c manages the
- * session. The client's handle must never be closed from inside one of its
+ * session, which zk_verify.c checks before it is used. The client's handle must never be closed from inside one of its
  * callbacks.
  */
 #ifndef BK_META_ZK_H
@@ -14,7 +14,6 @@
 #include "meta/store/watch_table.h"
 #include "meta/zk/zk_hosts.h"
 #include "meta/zk/zk_limits.h"
-#include "meta/zk/zk_probe.h"
 
 #include <sys/types.h>
 #include <zookeeper/zookeeper.h>
@@ -28,14 +27,16 @@
 
 struct meta_zk {
 	struct bk_meta_queue q;
-	zhandle_t *zh; /* NULL until the server names are resolved */
+	zhandle_t *zh; /* NULL until a server has an address */
 	struct bk_zk_hosts *hosts;
-	char *list; /* the address list passed to the client */
-	char *auth; /* "user:password", or NULL */
+	char root[BK_PATH_MAX + 1]; /* the ledgers root path */
+	char *auth;                 /* "user:password", or NULL */
 	int64_t session_timeout;
 	/* The deadline for the first connection; BK_FOREVER once that has
 	 * succeeded. */
 	int64_t connect_deadline;
+	/* How much longer deadlines last while most servers are running. */
+	int64_t election_grace;
 
 	/* Nesting depth of the calls into the ZooKeeper client that are in
 	 * progress. */
@@ -46,33 +47,34 @@ struct meta_zk {
 	bool connected; /* the state last reported was "connected" */
 	bool serving;   /* the server has responded on this connection */
 	bool expired;
-	/* True while the first request on a new connection awaits its response.
-	 * That request tests whether the server is usable. */
-	bool awaiting_initial;
+	bool verifying; /* a request of zk_verify.c awaits its response */
+	/* Why zk_verify.c rejects the open connection, or NULL. */
+	const char *rejected;
+	int64_t verify_due;    /* when to check a rejected connection again */
+	char instance[64];     /* the cluster's instance id, or "" if unknown */
 	uint64_t session;      /* id of the last working session, or 0 */
 	enum bk_status failed; /* BK_OK, or the permanent error */
 	bool failure_reported;
-	char reason[400];      /* why the store failed or is not connected */
+	char reason[1000];     /* why the store failed or is not connected */
 	int64_t last_received; /* when data last arrived from the server */
 	int64_t lease;         /* negotiated session timeout, in ns */
 	bool lease_over;
+	int64_t log_due; /* when the cause of an outage may be logged again */
 
 	/* The client's socket, and the timers. */
 	struct bk_fd *fd; /* NULL if no socket is being polled */
 	int dup;
 	ino_t ino;
 	int64_t dialed; /* when the client opened the socket */
+	bool abandoned; /* the socket was shut down for lack of a response */
+	int64_t attempt_timeout; /* how long a server may take to connect */
+	int64_t attempt_due; /* when the next connection attempt may start */
 	/* When the event loop last ran the ZooKeeper client. */
 	int64_t last_run;
 	struct bk_timer *timer; /* timeout from zookeeper_interest() */
 	/* Fires periodically while there is no connection. */
 	struct bk_timer *tick;
-	struct bk_zk_probe *probe;
-	/* If there is still no connection at this time, the servers are probed
-	 * to find the cause. */
-	int64_t first_probe_due;
-	int64_t probe_due;
-	int64_t resolve_due;
+	int64_t probe_due; /* when to probe the servers, if still unconnected */
 
 	struct bk_meta_calls resend;    /* calls to resend, before new ones */
 	struct bk_meta_calls in_flight; /* calls awaiting a response */
@@ -97,10 +99,9 @@ void bk_zk_unschedule(struct meta_zk *m);
 void bk_zk_drive_timer(void *arg);
 /* Stop polling the client's socket. */
 void bk_zk_forget_fd(struct meta_zk *m);
-/* Shut down a connection on which the server has not responded for 10 seconds,
- * so that the client tries the next server. Call this only while
- * disconnected. */
-void bk_zk_drop_silent(struct meta_zk *m, int64_t now);
+/* Shut down the socket of a connection attempt, so that the client moves on to
+ * the next server. */
+void bk_zk_abandon(struct meta_zk *m);
 
 /* Functions in zk_session.c. */
 
@@ -110,9 +111,9 @@ enum bk_status bk_zk_start(struct meta_zk *m, const char *hosts);
 void bk_zk_update_state(struct meta_zk *m);
 /* Replace an expired session with a new one. */
 void bk_zk_renew(struct meta_zk *m);
-/* After a failed connection attempt, probe the servers to find the cause. Do
- * nothing if a session has ever been established. */
-void bk_zk_diagnose(struct meta_zk *m);
+/* Direct the client to the next server after it has closed its socket with the
+ * error rc. */
+void bk_zk_next_server(struct meta_zk *m, int rc);
 /* Fail the store permanently. Queued and later calls complete with status. */
 void bk_zk_fail(struct meta_zk *m, enum bk_status status, const char *reason);
 /* Close the client and its session. Never call this from a client callback. */
@@ -128,8 +129,10 @@ void bk_zk_send_queued(struct meta_zk *m);
 void bk_zk_expire_calls(struct meta_zk *m, int64_t now);
 /* Fail all unsent writes with status. */
 void bk_zk_fail_writes(struct meta_zk *m, enum bk_status status);
-/* Send the first request on a new connection. Its response proves that the
- * server is usable. */
-void bk_zk_send_initial(struct meta_zk *m);
+
+/* Functions in zk_verify.c. */
+
+/* Check a new connection, and set m->serving if it may be used. */
+void bk_zk_verify(struct meta_zk *m);
 
 #endif

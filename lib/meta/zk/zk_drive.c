@@ -15,9 +15,7 @@
 #include <unistd.h>
 
 #define MESSAGES_PER_RUN 1000
-#define INTEREST_TRIES 3
 #define RETRY (20 * BK_MS)
-#define SILENT_TIMEOUT (10 * BK_SECOND)
 
 static void drive(struct meta_zk *m, int events);
 
@@ -58,6 +56,7 @@ begin_fd(struct meta_zk *m, int fd, ino_t ino, int want)
 	(void)fcntl(fd, F_SETFD, FD_CLOEXEC);
 	m->ino = ino;
 	m->dialed = bk_clock_now();
+	m->abandoned = false;
 	m->dup = fcntl(fd, F_DUPFD_CLOEXEC, 0);
 	if (m->dup != -1)
 		m->fd = bk_fd_new(m->q.loop, m->dup, want, fd_ready, m);
@@ -86,16 +85,10 @@ watch_fd(struct meta_zk *m, int fd, int what)
 	}
 }
 
-/* Drop a connection on which the server has stayed silent. A server that is
- * starting may accept a connection and never serve it. The ZooKeeper client
- * would wait for two thirds of the session timeout before trying the next
- * server. */
 void
-bk_zk_drop_silent(struct meta_zk *m, int64_t now)
+bk_zk_abandon(struct meta_zk *m)
 {
-	if (m->fd == NULL || now - m->dialed < SILENT_TIMEOUT)
-		return;
-	m->dialed = now;
+	m->abandoned = true;
 	(void)shutdown(m->dup, SHUT_RDWR);
 }
 
@@ -112,8 +105,8 @@ process(struct meta_zk *m, int events)
 	    ++n < MESSAGES_PER_RUN);
 	if (received)
 		m->last_received = bk_clock_now();
-	if (rc != ZOK && rc != ZNOTHING && is_usable(m))
-		bk_zk_diagnose(m);
+	if (rc != ZOK && rc != ZNOTHING && rc != ZINVALIDSTATE && is_usable(m))
+		bk_zk_next_server(m, rc);
 }
 
 /* Return whether the ZooKeeper client has not run for a while and has input
@@ -133,28 +126,27 @@ has_input(const struct meta_zk *m)
 static void
 update_interest(struct meta_zk *m)
 {
+	int64_t pause = m->attempt_due - bk_clock_now();
 	struct timeval tv = {0, 0};
-	int fd, what;
+	int fd, what, rc;
 
-	for (int i = 0; i < INTEREST_TRIES; i++) {
-		if (zookeeper_interest(m->zh, &fd, &what, &tv) == ZOK) {
-			if (!is_usable(m))
-				return;
-			bk_timer_set(m->timer,
-			    tv.tv_sec * BK_SECOND + tv.tv_usec * 1000);
-			watch_fd(m, fd, what);
-			return;
-		}
-		if (!is_usable(m))
-			return;
-		if (is_unrecoverable(m->zh)) {
-			m->expired = true;
-			return;
-		}
-		bk_zk_diagnose(m);
+	if (pause > 0) {
+		bk_timer_set(m->timer, pause);
+		return;
 	}
-	bk_zk_forget_fd(m);
-	bk_timer_set(m->timer, RETRY);
+	rc = zookeeper_interest(m->zh, &fd, &what, &tv);
+	if (!is_usable(m))
+		return;
+	if (rc == ZOK) {
+		bk_timer_set(m->timer,
+		    tv.tv_sec * BK_SECOND + tv.tv_usec * 1000);
+		watch_fd(m, fd, what);
+	} else if (is_unrecoverable(m->zh)) {
+		m->expired = true;
+	} else {
+		bk_zk_next_server(m, rc);
+		bk_timer_set(m->timer, RETRY);
+	}
 }
 
 static void

@@ -1,39 +1,151 @@
-/* zk_hosts.c - asynchronous name resolution for ZooKeeper servers. */
+/* zk_hosts.c - resolve, probe and choose among the ZooKeeper servers. */
 #include "meta/zk/zk_hosts.h"
 
-#include "base/buf.h"
 #include "loop/core/addr.h"
 #include "loop/core/lookup.h"
+#include "meta/zk/zk_probe.h"
 
 #include <arpa/inet.h>
+#include <bsd/string.h>
 #include <errno.h>
 #include <event2/util.h>
 #include <netdb.h>
+#include <sodium.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define ADDRESSES_MAX 16 /* most addresses kept for one host name */
+
+/* One address of a host. */
+struct server {
+	const struct host *host;
+	char address[INET6_ADDRSTRLEN]; /* empty if this slot is unused */
+	struct bk_zk_probe *probe;
+	enum bk_zk_health health;
+	int64_t since; /* when `health` took its value */
+	int error;     /* for BK_ZK_UNREACHABLE */
+	/* For BK_ZK_CLOSING: the fewest connections from this machine that any
+	 * probe has counted. The minimum leaves out short-lived attempts. */
+	unsigned connections;
+	bool refused; /* for BK_ZK_SERVING: it ended the last attempt */
+};
 
 struct host {
 	struct bk_zk_hosts *all;
 	char name[256];
 	uint16_t port;
 	bool numeric;
-	bool denied; /* DNS reported that the name does not exist */
 	struct bk_lookup *lookup;
-	size_t naddresses;
-	char addresses[ADDRESSES_MAX][INET6_ADDRSTRLEN];
+	int error; /* why the last lookup failed, or 0 */
+	struct server servers[ADDRESSES_MAX];
 };
 
 struct bk_zk_hosts {
 	struct bk_loop *loop;
-	bk_timer_cb *done;
+	bk_timer_cb *resolved;
 	void *arg;
-	size_t pending;
-	struct bk_buf list;
+	struct server *chosen; /* NULL before the first attempt */
+	size_t position; /* the slot of `chosen`, counted over all hosts */
+	char chosen_text[INET6_ADDRSTRLEN + 8];
 	size_t n;
 	struct host hosts[];
 };
+
+static bool
+is_used(const struct server *s)
+{
+	return (s->address[0] != '\0');
+}
+
+static struct server *
+slot(struct bk_zk_hosts *h, size_t i)
+{
+	return (&h->hosts[i / ADDRESSES_MAX].servers[i % ADDRESSES_MAX]);
+}
+
+static void
+forget(struct server *s)
+{
+	bk_zk_probe_cancel(s->probe);
+	s->probe = NULL;
+	s->health = BK_ZK_UNKNOWN;
+	s->refused = false;
+}
+
+void
+bk_zk_hosts_forget(struct bk_zk_hosts *h)
+{
+	for (size_t i = 0; i < h->n * ADDRESSES_MAX; i++)
+		forget(slot(h, i));
+}
+
+/* Return the host's slot with this address, or NULL. An empty address finds an
+ * unused slot. */
+static struct server *
+find(struct host *host, const char *address)
+{
+	for (size_t i = 0; i < ADDRESSES_MAX; i++)
+		if (strcmp(host->servers[i].address, address) == 0)
+			return (&host->servers[i]);
+	return (NULL);
+}
+
+static bool
+format_address(const struct addrinfo *ai, char text[INET6_ADDRSTRLEN])
+{
+	return (getnameinfo(ai->ai_addr, ai->ai_addrlen, text, INET6_ADDRSTRLEN,
+		    NULL, 0, NI_NUMERICHOST) == 0);
+}
+
+static bool
+is_listed(const struct addrinfo *ai, const char *address)
+{
+	char text[INET6_ADDRSTRLEN];
+
+	for (; ai != NULL; ai = ai->ai_next)
+		if (format_address(ai, text) && strcmp(text, address) == 0)
+			return (true);
+	return (false);
+}
+
+/* Store the result of a lookup. If it failed, keep the previous addresses. An
+ * address that is still listed keeps its slot, and thus its probe result. */
+static void
+on_lookup(void *arg, struct addrinfo *list, int error)
+{
+	char text[INET6_ADDRSTRLEN];
+	struct host *host = arg;
+	struct server *s;
+
+	host->lookup = NULL;
+	host->error = error;
+	if (list == NULL)
+		return;
+	for (s = host->servers; s < host->servers + ADDRESSES_MAX; s++) {
+		if (!is_listed(list, s->address)) {
+			forget(s);
+			s->address[0] = '\0';
+		}
+	}
+	for (struct addrinfo *ai = list; ai != NULL; ai = ai->ai_next)
+		if (format_address(ai, text) && find(host, text) == NULL &&
+		    (s = find(host, "")) != NULL)
+			(void)strlcpy(s->address, text, sizeof(s->address));
+	evutil_freeaddrinfo(list);
+	host->all->resolved(host->all->arg);
+}
+
+static void
+resolve(struct host *host)
+{
+	if (host->numeric || host->lookup != NULL)
+		return;
+	host->lookup = bk_lookup_new(host->all->loop, host->name, host->port,
+	    on_lookup, host);
+	if (host->lookup == NULL)
+		host->error = ENOMEM;
+}
 
 static bool
 is_numeric(const char *name)
@@ -44,23 +156,29 @@ is_numeric(const char *name)
 	    inet_pton(AF_INET6, name, address) == 1);
 }
 
-static int
-set_host(struct host *h, const char *text, size_t len)
+static void
+add_host(struct bk_zk_hosts *h, const char *text, size_t len)
 {
-	char copy[sizeof(h->name) + 16];
+	struct host *host = &h->hosts[h->n];
+	char copy[sizeof(host->name) + 16];
 
-	if (len >= sizeof(copy))
-		return (-1);
-	memcpy(copy, text, len);
-	copy[len] = '\0';
-	if (bk_addr_split(copy, h->name, sizeof(h->name), &h->port) != 0)
-		return (-1);
-	h->numeric = is_numeric(h->name);
-	return (0);
+	(void)snprintf(copy, sizeof(copy), "%.*s", (int)len, text);
+	if (bk_addr_split(copy, host->name, sizeof(host->name), &host->port) !=
+	    0)
+		return;
+	h->n++;
+	host->all = h;
+	for (size_t i = 0; i < ADDRESSES_MAX; i++)
+		host->servers[i].host = host;
+	host->numeric = is_numeric(host->name);
+	if (host->numeric)
+		(void)strlcpy(host->servers[0].address, host->name,
+		    INET6_ADDRSTRLEN);
+	resolve(host);
 }
 
 struct bk_zk_hosts *
-bk_zk_hosts_new(struct bk_loop *loop, const char *text, bk_timer_cb *done,
+bk_zk_hosts_new(struct bk_loop *loop, const char *text, bk_timer_cb *resolved,
     void *arg)
 {
 	struct bk_zk_hosts *h;
@@ -72,14 +190,11 @@ bk_zk_hosts_new(struct bk_loop *loop, const char *text, bk_timer_cb *done,
 	if (h == NULL)
 		return (NULL);
 	h->loop = loop;
-	h->done = done;
+	h->resolved = resolved;
 	h->arg = arg;
-	bk_buf_init(&h->list);
 	while (*text != '\0') {
 		len = strcspn(text, ",");
-		h->hosts[h->n].all = h;
-		if (set_host(&h->hosts[h->n], text, len) == 0)
-			h->n++;
+		add_host(h, text, len);
 		text += len + (text[len] == ',');
 	}
 	return (h);
@@ -90,164 +205,202 @@ bk_zk_hosts_free(struct bk_zk_hosts *h)
 {
 	if (h == NULL)
 		return;
+	bk_zk_hosts_forget(h);
 	for (size_t i = 0; i < h->n; i++)
 		bk_lookup_cancel(h->hosts[i].lookup);
-	bk_buf_fini(&h->list);
 	free(h);
 }
 
-static int
-put_address(struct bk_zk_hosts *h, const char *address, uint16_t port)
-{
-	return (bk_buf_printf(&h->list, "%s%s:%u",
-	    bk_buf_len(&h->list) > 0 ? "," : "", address, (unsigned)port));
-}
-
-/* Build the address list for the ZooKeeper client. Because of a flaw, the
- * client tries only every second address of a list whose length is even. Repeat
- * the last address if necessary to make the length odd. */
 static void
-build_list(struct bk_zk_hosts *h)
+on_probe(void *arg, enum bk_zk_health health, int error)
 {
-	const struct host *last = NULL;
-	size_t n = 0;
-	int r = 0;
+	struct server *s = arg;
+	unsigned n = 0;
 
-	bk_buf_consume(&h->list, bk_buf_len(&h->list));
-	for (size_t i = 0; i < h->n; i++) {
-		for (size_t j = 0; r == 0 && j < h->hosts[i].naddresses; j++) {
-			last = &h->hosts[i];
-			r = put_address(h, last->addresses[j], last->port);
-			n++;
-		}
+	s->probe = NULL;
+	if (health == BK_ZK_CLOSING)
+		n = bk_zk_count_connections(s->address, s->host->port);
+	if (health != s->health || n < s->connections)
+		s->connections = n;
+	if (health != s->health) {
+		s->since = bk_clock_now();
+		s->refused = false;
 	}
-	if (r == 0 && last != NULL && n % 2 == 0)
-		r = put_address(h, last->addresses[last->naddresses - 1],
-		    last->port);
-	if (r == 0 && last != NULL)
-		r = bk_buf_put_u8(&h->list, 0);
-	if (r != 0)
-		bk_buf_fini(&h->list);
-}
-
-static void
-lookup_done(struct bk_zk_hosts *h)
-{
-	if (--h->pending > 0)
-		return;
-	build_list(h);
-	h->done(h->arg);
-}
-
-static void
-add_address(struct host *host, const struct addrinfo *ai)
-{
-	char *text = host->addresses[host->naddresses];
-	const void *address;
-
-	if (ai->ai_family == AF_INET)
-		address =
-		    &((const struct sockaddr_in *)(const void *)ai->ai_addr)
-			 ->sin_addr;
-	else if (ai->ai_family == AF_INET6)
-		address =
-		    &((const struct sockaddr_in6 *)(const void *)ai->ai_addr)
-			 ->sin6_addr;
-	else
-		return;
-	if (inet_ntop(ai->ai_family, address, text, INET6_ADDRSTRLEN) != NULL)
-		host->naddresses++;
-}
-
-/* Store the result of a lookup. If it failed, keep the previous addresses. */
-static void
-on_lookup(void *arg, struct addrinfo *list, int error)
-{
-	struct host *host = arg;
-
-	host->lookup = NULL;
-	host->denied = error == BK_ENOHOST;
-	if (list != NULL) {
-		host->naddresses = 0;
-		for (struct addrinfo *ai = list;
-		     ai != NULL && host->naddresses < ADDRESSES_MAX;
-		     ai = ai->ai_next)
-			add_address(host, ai);
-		evutil_freeaddrinfo(list);
-	}
-	lookup_done(host->all);
-}
-
-static void
-resolve_host(struct host *host)
-{
-	if (host->numeric) {
-		memcpy(host->addresses[0], host->name, INET6_ADDRSTRLEN);
-		host->naddresses = 1;
-	} else {
-		host->lookup = bk_lookup_new(host->all->loop, host->name,
-		    host->port, on_lookup, host);
-	}
-	if (host->lookup == NULL)
-		host->all->pending--;
+	s->health = health;
+	s->error = error;
 }
 
 void
-bk_zk_hosts_resolve(struct bk_zk_hosts *h)
+bk_zk_hosts_probe(struct bk_zk_hosts *h)
 {
-	if (h->pending > 0)
-		return;
-	h->pending = h->n + 1;
+	struct server *s;
+
 	for (size_t i = 0; i < h->n; i++)
-		resolve_host(&h->hosts[i]);
-	lookup_done(h);
+		resolve(&h->hosts[i]);
+	for (size_t i = 0; i < h->n * ADDRESSES_MAX; i++) {
+		s = slot(h, i);
+		if (is_used(s) && s->probe == NULL)
+			s->probe = bk_zk_probe_new(h->loop, s->address,
+			    s->host->port, on_probe, s);
+	}
 }
 
-bool
-bk_zk_hosts_named(const struct bk_zk_hosts *h)
+/* Move to the next server whose health is at least `least`. Return false if
+ * there is none. */
+static bool
+advance(struct bk_zk_hosts *h, enum bk_zk_health least)
 {
-	for (size_t i = 0; i < h->n; i++) {
-		if (!h->hosts[i].numeric)
+	size_t nslots = h->n * ADDRESSES_MAX;
+	struct server *s;
+
+	for (size_t i = 0; i < nslots; i++) {
+		h->position = (h->position + 1) % nslots;
+		s = slot(h, h->position);
+		if (is_used(s) && s->health >= least) {
+			h->chosen = s;
 			return (true);
+		}
 	}
 	return (false);
 }
 
 const char *
-bk_zk_hosts_list(const struct bk_zk_hosts *h)
+bk_zk_hosts_next(struct bk_zk_hosts *h)
 {
-	return (bk_buf_len(&h->list) > 0 ? (const char *)bk_buf_head(&h->list) :
-					   NULL);
+	uint32_t skip = 0;
+
+	/* Start at a random server, to spread the clients over the ensemble. */
+	if (h->chosen == NULL)
+		skip = randombytes_uniform(
+		    (uint32_t)bk_zk_hosts_survey(h).nservers);
+	while (skip-- > 0)
+		(void)advance(h, BK_ZK_UNKNOWN);
+	if (!advance(h, BK_ZK_SERVING) && !advance(h, BK_ZK_UNKNOWN))
+		return (NULL);
+	(void)snprintf(h->chosen_text, sizeof(h->chosen_text), "%s:%u",
+	    h->chosen->address, (unsigned)h->chosen->host->port);
+	return (h->chosen_text);
 }
 
-const char *
-bk_zk_hosts_unknown(const struct bk_zk_hosts *h, const char **why)
+void
+bk_zk_hosts_failed(struct bk_zk_hosts *h, bool refused)
 {
-	for (size_t i = 0; i < h->n; i++) {
-		if (h->hosts[i].naddresses > 0)
-			continue;
-		*why = h->hosts[i].denied ? "unknown host" :
-					    "no response from the DNS server";
-		return (h->hosts[i].name);
+	h->chosen->refused = refused && h->chosen->health == BK_ZK_SERVING;
+}
+
+/* Return the host's server with the most telling result, or NULL if the host
+ * has no address. */
+static const struct server *
+best_server(const struct host *host)
+{
+	const struct server *s, *best = NULL;
+
+	for (s = host->servers; s < host->servers + ADDRESSES_MAX; s++)
+		if (is_used(s) && (best == NULL || s->health > best->health))
+			best = s;
+	return (best);
+}
+
+struct bk_zk_survey
+bk_zk_hosts_survey(const struct bk_zk_hosts *h)
+{
+	size_t count[BK_ZK_SERVING + 1] = {0}, running = 0, members = h->n;
+	struct bk_zk_survey survey = {0};
+	int64_t now = bk_clock_now();
+	const struct server *s;
+
+	for (const struct host *host = h->hosts; host < h->hosts + h->n;
+	     host++) {
+		for (s = host->servers; s < host->servers + ADDRESSES_MAX;
+		     s++) {
+			survey.nservers += is_used(s);
+			count[s->health] += is_used(s);
+			if (s->refused && now - s->since > survey.refusing_for)
+				survey.refusing_for = now - s->since;
+		}
+		s = best_server(host);
+		running += s != NULL && s->health >= BK_ZK_NOT_SERVING;
 	}
-	return (NULL);
+	/* A single name may stand for the whole ensemble. */
+	if (h->n == 1) {
+		members = survey.nservers;
+		running = count[BK_ZK_NOT_SERVING] + count[BK_ZK_SERVING];
+	}
+	survey.complete = count[BK_ZK_UNKNOWN] == 0;
+	survey.has_better = count[BK_ZK_SERVING] > 0 && h->chosen != NULL &&
+	    h->chosen->health != BK_ZK_SERVING;
+	survey.majority_runs = members > 1 && running > members / 2;
+	survey.needs_tls = count[BK_ZK_TLS] > 0 && count[BK_ZK_SERVING] == 0;
+	return (survey);
 }
 
-size_t
-bk_zk_hosts_count(const struct bk_zk_hosts *h)
+static const char *
+describe(const struct server *s, char *text, size_t size)
 {
-	return (h->n);
+	switch (s->health) {
+	case BK_ZK_UNKNOWN:
+		break;
+	case BK_ZK_UNREACHABLE:
+		return (bk_dial_strerror(s->error));
+	case BK_ZK_SILENT:
+		return (
+		    "the server accepted the connection but did not respond");
+	case BK_ZK_CLOSING:
+		if (s->connections == 0)
+			return ("the server closed the connection without "
+				"responding");
+		(void)snprintf(text, size,
+		    "the server closes new connections, and this machine "
+		    "already has %u open to it; compare that with "
+		    "ZooKeeper's connection limit, maxClientCnxns",
+		    s->connections);
+		return (text);
+	case BK_ZK_FOREIGN:
+		return ("not a ZooKeeper server");
+	case BK_ZK_TLS:
+		return ("the ZooKeeper server requires TLS, which is not "
+			"supported");
+	case BK_ZK_NOT_SERVING:
+		return (
+		    "the ZooKeeper server is running but not serving requests");
+	case BK_ZK_SERVING:
+		return (s->refused ?
+			"the ZooKeeper server is running but refused the session" :
+			"the ZooKeeper server is running but did not open a session");
+	}
+	return ("no response from the ZooKeeper server");
 }
 
-const char *
-bk_zk_hosts_name(const struct bk_zk_hosts *h, size_t i, uint16_t *port)
+static void
+explain_host(const struct host *host, char *text, size_t size)
 {
-	*port = h->hosts[i].port;
-	return (h->hosts[i].name);
+	const struct server *s = best_server(host);
+	char detail[200];
+	int error = host->error;
+
+	if (s == NULL && error == 0 && host->lookup != NULL)
+		error = bk_lookup_error(host->lookup);
+	if (s == NULL)
+		(void)snprintf(text, size, "%s: %s", host->name,
+		    bk_dial_strerror(error));
+	else
+		(void)snprintf(text, size,
+		    strchr(host->name, ':') != NULL ? "[%s]:%u: %s" :
+						      "%s:%u: %s",
+		    host->name, (unsigned)host->port,
+		    describe(s, detail, sizeof(detail)));
 }
 
-bool
-bk_zk_hosts_known(const struct bk_zk_hosts *h, size_t i)
+void
+bk_zk_hosts_explain(const struct bk_zk_hosts *h, char *text, size_t size)
 {
-	return (h->hosts[i].naddresses > 0);
+	char part[500];
+
+	text[0] = '\0';
+	for (size_t i = 0; i < h->n; i++) {
+		explain_host(&h->hosts[i], part, sizeof(part));
+		if (i > 0)
+			(void)strlcat(text, "; ", size);
+		(void)strlcat(text, part, size);
+	}
 }

@@ -1,9 +1,12 @@
-/* zk_probe.c - diagnose ZooKeeper servers that do not respond. */
+/* zk_probe.c - find out the condition of one ZooKeeper server. */
 #include "meta/zk/zk_probe.h"
 
 #include "loop/core/addr.h"
 
+#include <arpa/inet.h>
 #include <errno.h>
+#include <inttypes.h>
+#include <netinet/tcp.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,6 +14,10 @@
 #include <unistd.h>
 
 #define PROBE_TIMEOUT (2 * BK_SECOND)
+
+/* The line ending makes the command as long as the header of a TLS record, so
+ * that a TLS server does not wait for more. */
+static const char command[] = "srvr\n";
 
 /* A minimal TLS 1.2 ClientHello: one cipher suite, no session or extensions. */
 static const uint8_t hello[] = {
@@ -27,26 +34,26 @@ static const uint8_t hello[] = {
 
 struct bk_zk_probe {
 	struct bk_loop *loop;
-	const struct bk_zk_hosts *hosts;
-	size_t next;
+	char address[INET6_ADDRSTRLEN];
+	uint16_t port;
 	bk_zk_probe_cb *done;
 	void *arg;
 	struct bk_dial *dial;
 	struct bk_fd *watch;
 	struct bk_timer *timer;
 	int fd;
-	enum bk_status status;
-	char reason[400];
+	bool tries_tls; /* this is the second connection */
+	size_t len;
+	char response[1024];
 };
 
-static void probe_next(struct bk_zk_probe *p);
+static void on_connected(void *arg, int fd, int error);
 
 static void
 disconnect(struct bk_zk_probe *p)
 {
 	bk_dial_cancel(p->dial);
 	bk_fd_free(p->watch);
-	bk_timer_stop(p->timer);
 	if (p->fd != -1)
 		(void)close(p->fd);
 	p->dial = NULL;
@@ -64,54 +71,67 @@ bk_zk_probe_cancel(struct bk_zk_probe *p)
 	free(p);
 }
 
-/* Record why one server is unusable, and probe the next. Only the first reason
- * is kept, except that "requires TLS" replaces an earlier reason. */
 static void
-found(struct bk_zk_probe *p, enum bk_status status, const char *text)
+finish(struct bk_zk_probe *p, enum bk_zk_health health, int error)
 {
-	uint16_t port;
-	const char *name = bk_zk_hosts_name(p->hosts, p->next, &port);
-	bool v6;
+	bk_zk_probe_cb *done = p->done;
+	void *arg = p->arg;
 
-	if (p->status == BK_OK || status == BK_ETLS) {
-		p->status = status;
-		v6 = strchr(name, ':') != NULL;
-		(void)snprintf(p->reason, sizeof(p->reason),
-		    v6 ? "[%s]:%u: %s" : "%s:%u: %s", name, (unsigned)port,
-		    text);
-	}
-	p->next++;
-	probe_next(p);
+	bk_zk_probe_cancel(p);
+	done(arg, health, error);
+}
+
+static bool
+dial(struct bk_zk_probe *p)
+{
+	disconnect(p);
+	bk_timer_stop(p->timer);
+	p->dial = bk_dial(p->loop, p->address, p->port, PROBE_TIMEOUT,
+	    on_connected, p);
+	return (p->dial != NULL);
+}
+
+static enum bk_zk_health
+classify(const char *response)
+{
+	if ((response[0] == 0x15 || response[0] == 0x16) && response[1] == 0x03)
+		return (BK_ZK_TLS);
+	if (strstr(response, "is not currently serving requests") != NULL ||
+	    strstr(response, "READ-ONLY mode") != NULL)
+		return (BK_ZK_NOT_SERVING);
+	if (strstr(response, "Zookeeper version: ") != NULL)
+		return (BK_ZK_SERVING);
+	return (BK_ZK_FOREIGN);
 }
 
 static void
 on_readable(void *arg, int fd, int what)
 {
 	struct bk_zk_probe *p = arg;
-	uint8_t record[3];
 	ssize_t n;
 
 	(void)what;
-	n = recv(fd, record, sizeof(record), 0);
+	n = recv(fd, p->response + p->len, sizeof(p->response) - 1 - p->len, 0);
 	if (n == -1 && (errno == EAGAIN || errno == EINTR))
 		return;
-	if (n >= 2 && (record[0] == 0x15 || record[0] == 0x16) &&
-	    record[1] == 0x03)
-		found(p, BK_ETLS,
-		    "the ZooKeeper server requires TLS, which is not "
-		    "supported");
-	else if (n > 0)
-		found(p, BK_ESTORE, "not a ZooKeeper server");
+	if (n > 0)
+		p->len += (size_t)n;
+	if (n > 0 && p->len < sizeof(p->response) - 1)
+		return;
+	if (p->len > 0)
+		finish(p, classify(p->response), 0);
+	else if (p->tries_tls || !dial(p))
+		finish(p, BK_ZK_CLOSING, 0);
 	else
-		found(p, BK_ESTORE,
-		    "the server closed the connection without responding");
+		p->tries_tls = true;
 }
 
 static void
 on_timeout(void *arg)
 {
-	found(arg, BK_ESTORE,
-	    "the server accepted the connection but did not respond");
+	struct bk_zk_probe *p = arg;
+
+	finish(p, p->len > 0 ? classify(p->response) : BK_ZK_SILENT, 0);
 }
 
 static void
@@ -120,66 +140,30 @@ on_connected(void *arg, int fd, int error)
 	struct bk_zk_probe *p = arg;
 
 	p->dial = NULL;
+	/* ZooKeeper resets a connection that it does not want, and the reset
+	 * can arrive before the connection is reported as open. */
 	if (fd == -1) {
-		found(p, BK_ESTORE,
-		    bk_zk_hosts_known(p->hosts, p->next) ?
-			bk_dial_strerror(error) :
-			"unknown host");
+		finish(p,
+		    error == ECONNRESET ? BK_ZK_CLOSING : BK_ZK_UNREACHABLE,
+		    error);
 		return;
 	}
 	p->fd = fd;
 	p->watch = bk_fd_new(p->loop, fd, BK_READABLE, on_readable, p);
+	if (p->watch == NULL) {
+		finish(p, BK_ZK_UNREACHABLE, errno);
+		return;
+	}
 	/* Ignore a send error, because the following read then fails too. */
-	(void)send(fd, hello, sizeof(hello), MSG_NOSIGNAL);
+	if (p->tries_tls)
+		(void)send(fd, hello, sizeof(hello), MSG_NOSIGNAL);
+	else
+		(void)send(fd, command, sizeof(command) - 1, MSG_NOSIGNAL);
 	bk_timer_set(p->timer, PROBE_TIMEOUT);
 }
 
-static void
-finish(struct bk_zk_probe *p)
-{
-	bk_zk_probe_cb *done = p->done;
-	struct bk_zk_probe copy = *p;
-
-	bk_zk_probe_cancel(p);
-	done(copy.arg, copy.status, copy.reason);
-}
-
-static void
-probe_next(struct bk_zk_probe *p)
-{
-	const char *name;
-	uint16_t port;
-
-	disconnect(p);
-	if (p->next == bk_zk_hosts_count(p->hosts)) {
-		finish(p);
-		return;
-	}
-	name = bk_zk_hosts_name(p->hosts, p->next, &port);
-	p->dial = bk_dial(p->loop, name, port, PROBE_TIMEOUT, on_connected, p);
-	if (p->dial == NULL)
-		found(p, BK_ENOMEM, "out of memory");
-}
-
-static void
-begin(void *arg)
-{
-	probe_next(arg);
-}
-
-static void
-timer(void *arg)
-{
-	struct bk_zk_probe *p = arg;
-
-	if (p->fd == -1)
-		begin(p);
-	else
-		on_timeout(p);
-}
-
 struct bk_zk_probe *
-bk_zk_probe_new(struct bk_loop *loop, const struct bk_zk_hosts *hosts,
+bk_zk_probe_new(struct bk_loop *loop, const char *address, uint16_t port,
     bk_zk_probe_cb *done, void *arg)
 {
 	struct bk_zk_probe *p;
@@ -188,15 +172,50 @@ bk_zk_probe_new(struct bk_loop *loop, const struct bk_zk_hosts *hosts,
 	if (p == NULL)
 		return (NULL);
 	p->loop = loop;
-	p->hosts = hosts;
+	(void)snprintf(p->address, sizeof(p->address), "%s", address);
+	p->port = port;
 	p->done = done;
 	p->arg = arg;
 	p->fd = -1;
-	p->timer = bk_timer_new(loop, timer, p);
-	if (p->timer == NULL) {
-		free(p);
+	p->timer = bk_timer_new(loop, on_timeout, p);
+	if (p->timer == NULL || !dial(p)) {
+		bk_zk_probe_cancel(p);
 		return (NULL);
 	}
-	bk_timer_set(p->timer, 0);
 	return (p);
+}
+
+/* Count the established connections to a peer in a table such as /proc/net/tcp.
+ * The table shows an address as n words of 32 bits in hexadecimal. */
+static unsigned
+count_in(const char *table, const uint32_t *words, size_t n, uint16_t port)
+{
+	char line[512], peer[40], remote[40];
+	unsigned state, count = 0;
+	FILE *f = fopen(table, "re");
+
+	if (f == NULL)
+		return (0);
+	for (size_t i = 0; i < n; i++)
+		(void)snprintf(peer + 8 * i, 9, "%08" PRIX32, words[i]);
+	(void)snprintf(peer + 8 * n, 6, ":%04X", (unsigned)port);
+	while (fgets(line, sizeof(line), f) != NULL)
+		count += sscanf(line, "%*s %*s %39s %x", remote, &state) == 2 &&
+		    state == TCP_ESTABLISHED && strcmp(remote, peer) == 0;
+	(void)fclose(f);
+	return (count);
+}
+
+unsigned
+bk_zk_count_connections(const char *address, uint16_t port)
+{
+	/* Java clients reach an IPv4 server through a mapped IPv6 address. */
+	uint32_t words[4] = {0, 0, htonl(0xffff), 0};
+	unsigned count = 0;
+
+	if (inet_pton(AF_INET, address, &words[3]) == 1)
+		count = count_in("/proc/net/tcp", &words[3], 1, port);
+	else if (inet_pton(AF_INET6, address, words) != 1)
+		return (0);
+	return (count + count_in("/proc/net/tcp6", words, 4, port));
 }

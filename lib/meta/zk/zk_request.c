@@ -2,6 +2,7 @@
  * zk_request.c - pass queued calls to ZooKeeper's C client. Each request that
  * the client accepts is completed exactly once, in zk_response.c.
  */
+#include "meta/zk/zk_path.h"
 #include "meta/zk/zk_response.h"
 
 #include <stdlib.h>
@@ -31,24 +32,25 @@ flags_of(enum bk_node_kind kind)
 }
 
 static void
-set_op(const struct meta_zk *m, const struct bk_meta_op *op, zoo_op_t *zop)
+set_op(const struct meta_zk *m, const struct bk_meta_op *op, const char *path,
+    zoo_op_t *zop)
 {
 	const char *data = (const char *)op->data.data;
 	int len = (int)op->data.len;
 
 	switch (op->kind) {
 	case BK_OP_CREATE:
-		zoo_create_op_init(zop, op->path, data, len, acl_of(m, op->acl),
+		zoo_create_op_init(zop, path, data, len, acl_of(m, op->acl),
 		    flags_of(op->node), NULL, 0);
 		break;
 	case BK_OP_SET:
-		zoo_set_op_init(zop, op->path, data, len, op->version, NULL);
+		zoo_set_op_init(zop, path, data, len, op->version, NULL);
 		break;
 	case BK_OP_DELETE:
-		zoo_delete_op_init(zop, op->path, op->version);
+		zoo_delete_op_init(zop, path, op->version);
 		break;
 	case BK_OP_CHECK:
-		zoo_check_op_init(zop, op->path, op->version);
+		zoo_check_op_init(zop, path, op->version);
 		break;
 	}
 }
@@ -59,22 +61,27 @@ static int
 send_multi(struct meta_zk *m, struct bk_meta_call *call)
 {
 	zoo_op_result_t *results;
+	char(*paths)[BK_ZK_PATH_SIZE];
 	zoo_op_t *zops;
 	int rc;
 
 	bk_meta_call_reset(call);
 	results = calloc(call->nops + 1, sizeof(*results));
 	zops = calloc(call->nops + 1, sizeof(*zops));
-	if (results == NULL || zops == NULL) {
+	paths = reallocarray(NULL, call->nops + 1, sizeof(*paths));
+	if (results == NULL || zops == NULL || paths == NULL) {
 		free(results);
+		free(paths);
 		free(zops);
 		return (ZSYSTEMERROR);
 	}
 	for (size_t i = 0; i < call->nops; i++)
-		set_op(m, &call->ops[i], &zops[i]);
+		set_op(m, &call->ops[i],
+		    bk_zk_path_encode(call->ops[i].path, paths[i]), &zops[i]);
 	call->owned = results;
 	rc = zoo_amulti(m->zh, (int)call->nops, zops, results, bk_zk_multi_done,
 	    call);
+	free(paths);
 	free(zops);
 	return (rc);
 }
@@ -85,29 +92,31 @@ submit(struct meta_zk *m, struct bk_meta_call *call)
 	watcher_fn watcher = call->watch.fn != NULL ? bk_zk_watcher : NULL;
 	const char *data = (const char *)call->data.data;
 	int len = (int)call->data.len;
+	char path[BK_ZK_PATH_SIZE];
 
+	(void)bk_zk_path_encode(call->path, path);
 	switch (call->kind) {
 	case BK_META_CALL_GET:
-		return (zoo_awget(m->zh, call->path, watcher, m,
-		    bk_zk_data_done, call));
+		return (
+		    zoo_awget(m->zh, path, watcher, m, bk_zk_data_done, call));
 	case BK_META_CALL_EXISTS:
-		return (zoo_awexists(m->zh, call->path, watcher, m,
-		    bk_zk_stat_done, call));
+		return (zoo_awexists(m->zh, path, watcher, m, bk_zk_stat_done,
+		    call));
 	case BK_META_CALL_CHILDREN:
-		return (zoo_awget_children2(m->zh, call->path, watcher, m,
+		return (zoo_awget_children2(m->zh, path, watcher, m,
 		    bk_zk_strings_done, call));
 	case BK_META_CALL_SYNC:
-		return (zoo_async(m->zh, call->path, bk_zk_string_done, call));
+		return (zoo_async(m->zh, path, bk_zk_string_done, call));
 	case BK_META_CALL_CREATE:
-		return (zoo_acreate(m->zh, call->path, data, len,
-		    acl_of(m, call->acl), flags_of(call->node),
-		    bk_zk_string_done, call));
+		return (
+		    zoo_acreate(m->zh, path, data, len, acl_of(m, call->acl),
+			flags_of(call->node), bk_zk_string_done, call));
 	case BK_META_CALL_SET:
-		return (zoo_aset(m->zh, call->path, data, len, call->version,
+		return (zoo_aset(m->zh, path, data, len, call->version,
 		    bk_zk_stat_done, call));
 	case BK_META_CALL_REMOVE:
-		return (zoo_adelete(m->zh, call->path, call->version,
-		    bk_zk_void_done, call));
+		return (zoo_adelete(m->zh, path, call->version, bk_zk_void_done,
+		    call));
 	case BK_META_CALL_MULTI:
 		return (send_multi(m, call));
 	case BK_META_CALL_VERIFY:
@@ -247,31 +256,4 @@ bk_zk_fail_writes(struct meta_zk *m, enum bk_status status)
 {
 	finish_where(m, &m->resend, is_write, 0, status);
 	finish_where(m, &m->q.calls, is_write, 0, status);
-}
-
-static void
-on_initial_response(int rc, const struct Stat *stat, const void *data)
-{
-	struct meta_zk *m = (struct meta_zk *)(uintptr_t)data;
-	enum bk_status status = bk_zk_status(rc);
-
-	(void)stat;
-	m->awaiting_initial = false;
-	if (m->q.closed)
-		return;
-	if (status == BK_ESASL)
-		bk_zk_fail_by_sasl(m);
-	else if (status != BK_ESTORE && status != BK_ESESSION)
-		m->serving = true;
-}
-
-void
-bk_zk_send_initial(struct meta_zk *m)
-{
-	if (m->awaiting_initial)
-		return;
-	m->awaiting_initial =
-	    zoo_aexists(m->zh, "/", 0, on_initial_response, m) == ZOK;
-	/* Run the ZooKeeper client, so that it finishes sending the request. */
-	bk_zk_schedule(m);
 }

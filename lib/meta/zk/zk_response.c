@@ -6,6 +6,8 @@
  */
 #include "meta/zk/zk_response.h"
 
+#include "meta/zk/zk_path.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -116,7 +118,7 @@ should_resend(struct meta_zk *m, struct bk_meta_call *call)
 	return (bk_meta_call_reads(call) && !m->q.closed &&
 	    m->failed == BK_OK &&
 	    (call->status == BK_ESTORE || call->status == BK_ESESSION) &&
-	    call->tries < BK_ZK_TRIES && call->deadline > bk_clock_now());
+	    call->tries < BK_ZK_TRIES);
 }
 
 static void
@@ -187,12 +189,14 @@ void
 bk_zk_string_done(int rc, const char *value, const void *data)
 {
 	struct bk_meta_call *call = (struct bk_meta_call *)(uintptr_t)data;
+	char path[BK_ZK_PATH_SIZE];
 
 	if (rc == ZOK && call->kind == BK_META_CALL_CREATE && value != NULL) {
-		call->reply.path = value;
+		(void)snprintf(path, sizeof(path), "%s", value);
+		bk_zk_path_decode(path);
+		call->reply.path = path;
 		if (bk_zk_makes_ephemeral(call))
-			bk_zk_ephemerals_add(&store_of(call)->ephemerals,
-			    value);
+			bk_zk_ephemerals_add(&store_of(call)->ephemerals, path);
 	}
 	complete_call(call, rc);
 }
@@ -203,7 +207,7 @@ compare_names(const void *a, const void *b)
 	return (strcmp(*(const char *const *)a, *(const char *const *)b));
 }
 
-/* Complete a request for the children of a node. Sorting the names in place is
+/* Complete a request for the children of a node. Changing the names in place is
  * safe, because the ZooKeeper client only frees them afterwards. */
 void
 bk_zk_strings_done(int rc, const struct String_vector *strings,
@@ -214,6 +218,8 @@ bk_zk_strings_done(int rc, const struct String_vector *strings,
 	if (rc == ZOK && stat != NULL)
 		set_stat(call, stat);
 	if (rc == ZOK && strings != NULL && strings->count > 0) {
+		for (int32_t i = 0; i < strings->count; i++)
+			bk_zk_path_decode(strings->data[i]);
 		qsort(strings->data, (size_t)strings->count,
 		    sizeof(strings->data[0]), compare_names);
 		call->reply.children =
@@ -247,14 +253,17 @@ bk_zk_multi_done(int rc, const void *data)
 }
 
 void
-bk_zk_watcher(zhandle_t *zh, int type, int state, const char *path, void *ctx)
+bk_zk_watcher(zhandle_t *zh, int type, int state, const char *stored, void *ctx)
 {
 	struct meta_zk *m = ctx;
+	char path[BK_ZK_PATH_SIZE];
 
 	(void)zh;
 	(void)state;
-	if (m->q.closed || path == NULL)
+	if (m->q.closed || stored == NULL)
 		return;
+	(void)snprintf(path, sizeof(path), "%s", stored);
+	bk_zk_path_decode(path);
 	if (type == ZOO_CREATED_EVENT)
 		bk_watches_fire(&m->watches, path, BK_WATCH_CREATED);
 	else if (type == ZOO_CHANGED_EVENT)

@@ -1,10 +1,10 @@
 /*
  * zk_session.c - establish, monitor and renew the ZooKeeper session.
  *
- * The C client reports "connected" before the server has agreed to serve it, so
- * an initial request must succeed before any call is sent. The client also
- * reports nothing while no server is reachable, so a local timer warns when the
- * session may have expired.
+ * The C client reports nothing while no server is reachable, and waits two
+ * thirds of the session timeout for a server that hangs. While there is no
+ * connection, a timer therefore probes all servers, steers the client to one
+ * that works, and reports what the probes found.
  */
 #include "meta/zk/meta_zk.h"
 
@@ -18,34 +18,54 @@
 #include <string.h>
 
 #define TICK (100 * BK_MS)
-/* If the first connection takes longer than this, probe the servers to find the
- * cause. */
-#define PROBE_DELAY BK_SECOND
+/* If there is no connection after this time, the servers are probed. */
+#define PROBE_DELAY (200 * BK_MS)
 #define PROBE_INTERVAL (2 * BK_SECOND)
-#define RESOLVE_FIRST BK_SECOND
-#define RESOLVE_AGAIN (30 * BK_SECOND)
+/* The time that a server has to connect if another one is known to work. */
+#define HEAD_START (500 * BK_MS)
+/* The longest wait for a silent server. A server that is starting may accept a
+ * connection and never serve it. */
+#define ATTEMPT_MAX (10 * BK_SECOND)
+/* The shortest time in which all servers are tried once. */
+#define ROUND_MIN (200 * BK_MS)
 
-static void open_client(struct meta_zk *m);
+static void open_client(void *arg);
 
 static void
-on_probe_done(void *arg, enum bk_status status, const char *reason)
+begin_outage(struct meta_zk *m)
 {
-	struct meta_zk *m = arg;
+	m->probe_due = bk_clock_now() + PROBE_DELAY;
+	m->attempt_timeout = m->lease / 4;
+	bk_timer_set(m->tick, TICK);
+}
 
-	m->probe = NULL;
-	m->probe_due = bk_clock_now() + PROBE_INTERVAL;
-	(void)snprintf(m->reason, sizeof(m->reason), "%s", reason);
-	if (status == BK_ETLS)
-		bk_zk_fail(m, BK_ETLS, reason);
+/* The client ignores a new list that differs from its own only in the ports. It
+ * does compare the lengths, so first give it a list of two. */
+static void
+set_server(struct meta_zk *m, const char *server)
+{
+	char twice[128];
+
+	(void)snprintf(twice, sizeof(twice), "%s,%s", server, server);
+	(void)zoo_set_servers(m->zh, twice);
+	(void)zoo_set_servers(m->zh, server);
 }
 
 void
-bk_zk_diagnose(struct meta_zk *m)
+bk_zk_next_server(struct meta_zk *m, int rc)
 {
-	if (m->session == 0 && m->probe == NULL &&
-	    bk_clock_now() >= m->probe_due)
-		m->probe =
-		    bk_zk_probe_new(m->q.loop, m->hosts, on_probe_done, m);
+	const char *server;
+
+	if (zoo_state(m->zh) == ZOO_CONNECTED_STATE)
+		return;
+	bk_zk_hosts_failed(m->hosts, rc == ZCONNECTIONLOSS && !m->abandoned);
+	bk_zk_forget_fd(m);
+	m->rejected = NULL;
+	if ((server = bk_zk_hosts_next(m->hosts)) == NULL)
+		return;
+	set_server(m, server);
+	m->attempt_due = bk_clock_now() +
+	    ROUND_MIN / (int64_t)bk_zk_hosts_survey(m->hosts).nservers;
 }
 
 static void
@@ -55,8 +75,8 @@ set_serving(struct meta_zk *m)
 	bool fresh = m->session != 0 && m->session != session;
 
 	bk_timer_stop(m->tick);
-	bk_zk_probe_cancel(m->probe);
-	m->probe = NULL;
+	bk_zk_hosts_forget(m->hosts);
+	m->rejected = NULL;
 	m->session = session;
 	m->connect_deadline = BK_FOREVER;
 	m->lease = zoo_recv_timeout(m->zh) * BK_MS;
@@ -70,8 +90,7 @@ static void
 set_lost(struct meta_zk *m)
 {
 	m->connected = m->serving = false;
-	bk_timer_set(m->tick, TICK);
-	m->resolve_due = bk_clock_now() + RESOLVE_AGAIN;
+	begin_outage(m);
 	bk_meta_report_state(&m->q, BK_META_CONNECTING, BK_ESTORE,
 	    "the connection to ZooKeeper was lost");
 }
@@ -83,8 +102,8 @@ bk_zk_update_state(struct meta_zk *m)
 {
 	bool connected = zoo_state(m->zh) == ZOO_CONNECTED_STATE;
 
-	if (connected && !m->connected)
-		bk_zk_send_initial(m);
+	if (connected && !m->serving)
+		bk_zk_verify(m);
 	if (connected && m->serving && !m->connected) {
 		m->connected = true;
 		set_serving(m);
@@ -102,7 +121,8 @@ bk_zk_close_client(struct meta_zk *m)
 
 	bk_zk_forget_fd(m);
 	m->zh = NULL;
-	m->awaiting_initial = m->connected = m->serving = false;
+	m->verifying = m->connected = m->serving = false;
+	m->rejected = NULL;
 	m->in_client++;
 	if (zh != NULL)
 		(void)zookeeper_close(zh);
@@ -128,7 +148,7 @@ bk_zk_renew(struct meta_zk *m)
 	bk_watches_fire_all(&m->watches, BK_WATCH_SESSION);
 	bk_zk_deliver_events(m);
 	if (!m->q.closed) {
-		bk_timer_set(m->tick, TICK);
+		begin_outage(m);
 		open_client(m);
 	}
 }
@@ -165,13 +185,19 @@ add_auth(struct meta_zk *m)
 	return (r);
 }
 
+/* Create the client, unless it exists or no server has an address yet. */
 static void
-open_client(struct meta_zk *m)
+open_client(void *arg)
 {
+	struct meta_zk *m = arg;
 	int timeout = (int)(m->session_timeout / BK_MS);
+	const char *server;
 
+	if (m->zh != NULL || m->failed != BK_OK ||
+	    (server = bk_zk_hosts_next(m->hosts)) == NULL)
+		return;
 	bk_zk_log_level();
-	m->zh = zookeeper_init2(m->list, session_event, timeout, NULL, m,
+	m->zh = zookeeper_init2(server, session_event, timeout, NULL, m,
 	    ZOO_NO_LOG_CLIENTENV, bk_zk_log);
 	if (m->zh == NULL) {
 		bk_zk_fail(m, errno == ENOMEM ? BK_ENOMEM : BK_ESTORE,
@@ -188,28 +214,21 @@ open_client(struct meta_zk *m)
 	bk_zk_schedule(m);
 }
 
+/* Log why an outage has outlasted the session timeout, once for each cause. */
 static void
-on_resolved(void *arg)
+log_cause(struct meta_zk *m, int64_t now)
 {
-	struct meta_zk *m = arg;
-	const char *list = bk_zk_hosts_list(m->hosts);
-	char *copy;
+	char cause[sizeof(m->reason)];
 
-	m->resolve_due =
-	    bk_clock_now() + (list == NULL ? RESOLVE_FIRST : RESOLVE_AGAIN);
-	if (list == NULL)
-		return;
-	if (m->list != NULL && strcmp(list, m->list) == 0)
-		return;
-	copy = strdup(list);
-	if (copy == NULL)
-		return;
-	free(m->list);
-	m->list = copy;
-	if (m->zh == NULL)
-		open_client(m);
+	if (m->rejected != NULL)
+		(void)snprintf(cause, sizeof(cause), "%s", m->rejected);
 	else
-		(void)zoo_set_servers(m->zh, m->list);
+		bk_zk_hosts_explain(m->hosts, cause, sizeof(cause));
+	if (now < m->log_due || strcmp(cause, m->reason) == 0)
+		return;
+	m->log_due = now + m->lease;
+	memcpy(m->reason, cause, sizeof(cause));
+	bk_log(BK_LOG_WARNING, "metadata store: cannot reconnect: %s", cause);
 }
 
 static void
@@ -222,8 +241,7 @@ check_session_timeout(struct meta_zk *m, int64_t now)
 		return;
 	m->lease_over = true;
 	(void)snprintf(reason, sizeof(reason),
-	    "no response from ZooKeeper for %lld s; the session may have "
-	    "expired",
+	    "no response from ZooKeeper for %lld s",
 	    (long long)(m->lease / BK_SECOND));
 	bk_meta_report_state(&m->q, BK_META_CONNECTING, BK_ESESSION, reason);
 }
@@ -257,50 +275,89 @@ bk_zk_fail(struct meta_zk *m, enum bk_status status, const char *reason)
 	bk_timer_set(m->tick, 0);
 }
 
+/* End a connection attempt that takes too long. The time limit doubles with each
+ * use, so that the client also reaches an ensemble that is merely slow. */
 static void
-give_up(struct meta_zk *m)
+check_attempt(struct meta_zk *m, const struct bk_zk_survey *survey, int64_t now)
 {
-	const char *host, *why;
-	uint16_t port;
+	int64_t waited = now - m->dialed;
 
-	if (m->list == NULL) {
-		host = bk_zk_hosts_unknown(m->hosts, &why);
-		(void)snprintf(m->reason, sizeof(m->reason), "%s: %s", host,
-		    why);
-	} else if (m->reason[0] == '\0') {
-		host = bk_zk_hosts_name(m->hosts, 0, &port);
-		(void)snprintf(m->reason, sizeof(m->reason),
-		    "%s:%u: no response from the ZooKeeper server", host,
-		    (unsigned)port);
+	if (m->fd == NULL || m->abandoned)
+		return;
+	if (waited >= ATTEMPT_MAX ||
+	    (survey->has_better && waited >= HEAD_START)) {
+		bk_zk_abandon(m);
+	} else if (survey->nservers > 1 && waited >= m->attempt_timeout) {
+		m->attempt_timeout *= 2;
+		bk_zk_abandon(m);
 	}
-	bk_zk_fail(m, BK_ESTORE, m->reason);
+}
+
+/* Return whether to give up the session without being told that it has expired.
+ * A server that was restored from a backup never says so: it disconnects every
+ * client that has seen a later transaction. Once a server has been serving for
+ * a whole session timeout without accepting us, the session is over anyway. */
+static bool
+is_session_refused(const struct meta_zk *m, const struct bk_zk_survey *survey)
+{
+	return (m->zh != NULL && zoo_client_id(m->zh)->client_id != 0 &&
+	    zoo_state(m->zh) != ZOO_CONNECTED_STATE &&
+	    survey->refusing_for > m->lease);
+}
+
+/* Probe the servers and act on the results, while no connection is open. */
+static void
+find_server(struct meta_zk *m, const struct bk_zk_survey *survey, int64_t now)
+{
+	if (now >= m->probe_due) {
+		m->probe_due = now + PROBE_INTERVAL;
+		bk_zk_hosts_probe(m->hosts);
+	}
+	check_attempt(m, survey, now);
+	if (!is_session_refused(m, survey))
+		return;
+	bk_log(BK_LOG_WARNING,
+	    "metadata store: ZooKeeper is running but has refused the "
+	    "session for %lld s; starting a new session",
+	    (long long)(survey->refusing_for / BK_SECOND));
+	bk_zk_hosts_forget(m->hosts);
+	bk_zk_renew(m);
 }
 
 static void
 tick(void *arg)
 {
 	struct meta_zk *m = arg;
-	int64_t now = bk_clock_now();
+	int64_t now = bk_clock_now(), grace;
+	struct bk_zk_survey survey;
+	bool needs_tls;
 
 	if (m->failed != BK_OK) {
 		end_failed(m);
 		return;
 	}
 	bk_timer_set(m->tick, TICK);
-	if (now >= m->connect_deadline) {
-		give_up(m);
+	survey = bk_zk_hosts_survey(m->hosts);
+	grace = survey.majority_runs ? m->election_grace : 0;
+	needs_tls = m->session == 0 && survey.complete && survey.needs_tls;
+	if (needs_tls || now - grace >= m->connect_deadline) {
+		bk_zk_hosts_explain(m->hosts, m->reason, sizeof(m->reason));
+		bk_zk_fail(m, needs_tls ? BK_ETLS : BK_ESTORE, m->reason);
 		return;
 	}
-	if (now >= m->first_probe_due)
-		bk_zk_diagnose(m);
-	bk_zk_drop_silent(m, now);
-	if (m->resolve_due <= now &&
-	    (m->list == NULL || bk_zk_hosts_named(m->hosts)))
-		bk_zk_hosts_resolve(m->hosts);
 	bk_meta_enter(&m->q);
-	check_session_timeout(m, now);
+	if (m->rejected != NULL)
+		bk_zk_schedule(m);
+	else
+		find_server(m, &survey, now);
 	if (!m->q.closed)
-		bk_zk_expire_calls(m, now);
+		check_session_timeout(m, now);
+	if (!m->q.closed &&
+	    (m->rejected != NULL ||
+		(m->lease_over && bk_zk_hosts_survey(m->hosts).complete)))
+		log_cause(m, now);
+	if (!m->q.closed)
+		bk_zk_expire_calls(m, now - grace);
 	bk_meta_leave(&m->q);
 }
 
@@ -309,12 +366,11 @@ bk_zk_start(struct meta_zk *m, const char *hosts)
 {
 	m->timer = bk_timer_new(m->q.loop, bk_zk_drive_timer, m);
 	m->tick = bk_timer_new(m->q.loop, tick, m);
-	m->hosts = bk_zk_hosts_new(m->q.loop, hosts, on_resolved, m);
+	m->hosts = bk_zk_hosts_new(m->q.loop, hosts, open_client, m);
 	if (m->timer == NULL || m->tick == NULL || m->hosts == NULL)
 		return (BK_ENOMEM);
-	m->first_probe_due = bk_clock_now() + PROBE_DELAY;
-	bk_timer_set(m->tick, TICK);
-	bk_zk_hosts_resolve(m->hosts);
+	begin_outage(m);
+	open_client(m);
 	return (BK_OK);
 }
 
@@ -322,11 +378,9 @@ void
 bk_zk_stop(struct meta_zk *m)
 {
 	bk_zk_unschedule(m);
-	bk_zk_probe_cancel(m->probe);
 	bk_zk_hosts_free(m->hosts);
 	bk_timer_free(m->timer);
 	bk_timer_free(m->tick);
-	m->probe = NULL;
 	m->hosts = NULL;
 	m->timer = m->tick = NULL;
 }

@@ -16,7 +16,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#define TIMEOUT (10 * BK_SECOND)
 /* Extra time to wait beyond the metadata store's timeout, so that the store
  * reports its own timeout first. */
 #define SLACK BK_SECOND
@@ -24,8 +23,11 @@
 enum bk_status
 bk_session_await(struct bk_session_impl *in, struct bk_await *wait)
 {
-	return (bk_await_until(wait, in->s.loop,
-	    bk_clock_now() + in->config.timeout + SLACK));
+	int64_t limit = in->config.timeout + SLACK;
+
+	if (!in->s.local && in->config.timeout == BK_META_TIMEOUT)
+		limit += BK_META_ELECTION_GRACE;
+	return (bk_await_until(wait, in->s.loop, bk_clock_now() + limit));
 }
 
 static const char *
@@ -222,7 +224,7 @@ bk_session_open(const struct bk_session_config *config,
 	in->config.need_all |= config->need_bookies;
 	in->config.create |= config->need_bookies && config->cluster == NULL;
 	if (in->config.timeout == 0)
-		in->config.timeout = TIMEOUT;
+		in->config.timeout = BK_META_TIMEOUT;
 	status = find_cluster(in);
 	if (status == BK_OK)
 		status = open_store(in);

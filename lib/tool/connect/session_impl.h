@@ -13,7 +13,7 @@ struct bk_session_impl {
 	struct bk_cluster_uri uri;
 	struct bk_local local;
 	struct bk_await connected, step;
-	char reason[600]; /* Why the metadata store is not connected. */
+	char reason[1000]; /* Why the metadata store is not connected. */
 	/* True while the metadata store connection is lost; prevents repeated
 	 * warnings. */
 	bool lost;

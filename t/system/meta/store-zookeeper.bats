@@ -22,7 +22,7 @@ use_zookeeper() {
 	    'bk-ledger list' 'bk-ledger bookies' 'bk-ledger dump'
 	    'bk-ledger cluster init'
 	    "bk-bookied -q --data $dir/b --listen 127.0.0.1:0")
-	start unknown bk-ledger list --cluster zk://nowhere.invalid/ledgers
+	start unknown with-dns w bk-ledger list --cluster zk://nowhere.invalid/ledgers
 	for i in "${!commands[@]}"; do
 		# shellcheck disable=SC2086 # a program and its arguments
 		start "c$i" ${commands[i]}
@@ -36,8 +36,7 @@ use_zookeeper() {
 	done
 	await unknown
 	[ "$status" -eq 69 ]
-	[[ $(<unknown.log) == *"nowhere.invalid: unknown host"* ||
-	    $(<unknown.log) == *"nowhere.invalid: no response from the DNS server"* ]]
+	[[ $(<unknown.log) == *"nowhere.invalid: unknown host" ]]
 }
 
 # bats test_tags=extra

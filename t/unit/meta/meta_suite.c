@@ -551,6 +551,52 @@ test_reopen(void)
 	meta_client_close(&c);
 }
 
+/* U+20BB7 and U+10FFEF, which ZooKeeper refuses unless they are escaped. */
+#define LETTER "\xf0\xa0\xae\xb7"
+#define LAST "\xf4\x8f\xbf\xaf"
+
+static void
+test_characters(void)
+{
+	/* The ends of the ranges that ZooKeeper refuses, and their neighbors. */
+	static const char *const refused[] = {"/u/\x01", "/u/\x1f", "/u/\x7f",
+	    "/u/\xc2\x9f", "/u/\xed\xa0\x80", "/u/\xee\x80\x80",
+	    "/u/\xef\xa3\xbf", "/u/\xef\xbf\xb0", "/u/\xef\xbf\xbf"};
+	static const char *const accepted[] = {"/u/ ", "/u/%F0", "/u/\xc2\xa0",
+	    "/u/\xed\x9f\xbf", "/u/\xef\xa4\x80", "/u/\xef\xbf\xaf",
+	    "/u/\xf0\x90\x80\x80", ("/u/" LAST)};
+	const struct bk_meta_op op = {.kind = BK_OP_DELETE,
+	    .path = "/u/" LETTER,
+	    .version = BK_ANY_VERSION};
+	struct meta_client c;
+
+	tap_case("%s: paths may have characters above U+FFFF", kind);
+	open_client(&c);
+	is_int(meta_create_path(&c, "/u/" LETTER, "x"), BK_OK, "create a node");
+	is_str(c.result.path, "/u/" LETTER, "the reply has its path");
+	(void)meta_create(&c, "/u/z", "", BK_NODE_PERSISTENT);
+	is_int(meta_children(&c, "/u", BK_NO_WATCH), BK_OK,
+	    "list the children");
+	is_str(c.result.names, "z " LETTER " ", "the sorted names");
+	is_int(meta_get(&c, "/u/" LETTER, meta_watch(&c)), BK_OK,
+	    "set a watch");
+	is_int(meta_multi(&c, &op, 1), BK_OK, "delete the node in a multi");
+	ok(meta_await_events(&c, 1), "the watch fires");
+	is_str(meta_event_text(&c, 0), "deleted /u/" LETTER,
+	    "the event's path");
+	for (size_t i = 0; i < sizeof(refused) / sizeof(*refused); i++)
+		is_int(meta_create(&c, refused[i], "", BK_NODE_PERSISTENT),
+		    BK_EINVAL, "invalid path %zu is refused", i);
+	for (size_t i = 0; i < sizeof(accepted) / sizeof(*accepted); i++) {
+		is_int(meta_create(&c, accepted[i], "", BK_NODE_PERSISTENT),
+		    BK_OK, "valid path %zu is accepted", i);
+		is_str(c.result.path, accepted[i], "it is unchanged");
+	}
+	ok(!bk_meta_path_portable("/" LETTER),
+	    "Apache's programs cannot use it");
+	meta_client_close(&c);
+}
+
 static void
 run_suite(void)
 {
@@ -571,6 +617,7 @@ run_suite(void)
 	test_own_watches(&c);
 	test_event_order(&c, &d);
 	test_ephemeral_nodes(&c);
+	test_characters();
 	test_close();
 	test_pause(&c);
 	is_int(meta_verify(&c), BK_OK, "%s: the store verifies", kind);

@@ -9,6 +9,7 @@
 
 #include <arpa/inet.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/socket.h>
@@ -77,11 +78,13 @@ test_one_server_silent(void)
 	    "start a silent server");
 	(void)snprintf(hosts, sizeof(hosts), "127.0.0.1:%u,%s",
 	    (unsigned)ntohs(sin.sin_port), zk.address);
-	zoo_deterministic_conn_order(1);
-	open_at(&c, hosts, &lasting);
-	is_int(meta_sync(&c), BK_OK, "the working server is found");
-	meta_client_close(&c);
-	zoo_deterministic_conn_order(0);
+	/* The client starts at a random server. Repeat until the silent server
+	 * has a pending connection. */
+	do {
+		open_at(&c, hosts, &lasting);
+		is_int(meta_sync(&c), BK_OK, "the working server is found");
+		meta_client_close(&c);
+	} while (poll(&(struct pollfd){fd, POLLIN, 0}, 1, 0) == 0);
 	(void)close(fd);
 }
 
@@ -241,10 +244,7 @@ test_stopped_server(void)
 		(void)meta_pause(&c, 100 * BK_MS);
 	is_int(c.state_status, BK_ESESSION,
 	    "a possible session expiry is reported");
-	is_str(c.reason,
-	    "no response from ZooKeeper for 1 s; the session may have "
-	    "expired",
-	    "the reason");
+	is_str(c.reason, "no response from ZooKeeper for 1 s", "the reason");
 	is_int(meta_exists(&c, "/x", BK_NO_WATCH), BK_ESTORE,
 	    "a read times out");
 	(void)kill(zk.pid, SIGCONT);
@@ -307,6 +307,45 @@ test_expired_session(void)
 	is_int(meta_set(&c, "/exp", "", BK_ANY_VERSION), BK_OK, "set the node");
 	is_str(meta_event_text(&c, 1), "changed /exp", "the new watch fires");
 	meta_client_close(&c);
+}
+
+/* Wait until the client rejects its connection for a reason with this text. */
+static bool
+await_rejection(struct meta_client *c, const char *text)
+{
+	const struct meta_zk *m = (struct meta_zk *)c->meta;
+	int64_t deadline = bk_clock_now() + META_LIMIT;
+
+	while (m->rejected == NULL || strstr(m->rejected, text) == NULL)
+		if (meta_pause(c, 20 * BK_MS) != BK_OK ||
+		    bk_clock_now() > deadline)
+			return (false);
+	return (true);
+}
+
+static void
+test_other_cluster(void)
+{
+	struct meta_client c, d;
+
+	tap_case(
+	    "a new session waits for the same instance id and a complete load");
+	open_client(&d);
+	(void)meta_create_path(&d, "/ledgers/INSTANCEID", "ours");
+	open_client(&c);
+	(void)meta_set(&d, "/ledgers/INSTANCEID", "theirs", BK_ANY_VERSION);
+	steal_session(&c);
+	ok(await_rejection(&c, "instance id"), "another id is rejected");
+	(void)meta_create_path(&d, "/ledgers" BK_META_LOADING, "");
+	(void)meta_set(&d, "/ledgers/INSTANCEID", "ours", BK_ANY_VERSION);
+	ok(await_rejection(&c, "load"), "a running load is awaited");
+	is_int(c.nstates[BK_META_NEW_SESSION], 0,
+	    "the session is not used yet");
+	(void)meta_remove(&d, "/ledgers" BK_META_LOADING, BK_ANY_VERSION);
+	ok(meta_await_state(&c, BK_META_NEW_SESSION, 1), "the session is used");
+	(void)meta_remove(&d, "/ledgers/INSTANCEID", BK_ANY_VERSION);
+	meta_client_close(&c);
+	meta_client_close(&d);
 }
 
 /* The sleep exceeds two thirds of the session timeout, after which ZooKeeper's
@@ -492,6 +531,7 @@ main(void)
 	test_late_server();
 	test_stopped_server();
 	test_expired_session();
+	test_other_cluster();
 	test_slow_loop();
 	test_credentials();
 	test_path_limits();

@@ -4,6 +4,7 @@
  */
 #include "t/lib/fixtures/zk_world.h"
 #include "t/lib/free_port.h"
+#include "t/lib/name_server.h"
 
 #include <arpa/inet.h>
 #include <sys/socket.h>
@@ -123,20 +124,20 @@ test_failure(const char *hosts, const struct bk_meta_config *how,
 	meta_client_close(&c);
 }
 
-/* The reason depends on whether the machine can reach a DNS server. */
 static void
 test_unknown_name(void)
 {
-	struct meta_client c;
+	struct name_server dns;
 
-	tap_case("an unresolvable host name is reported");
-	open_at(&c, "nowhere.invalid:1", &impatient);
-	is_int(meta_sync(&c), BK_ESTORE, "the call fails");
-	ok(strcmp(c.reason, "nowhere.invalid: unknown host") == 0 ||
-		strcmp(c.reason,
-		    "nowhere.invalid: no response from the DNS server") == 0,
-	    "the reason is %s", c.reason);
-	meta_client_close(&c);
+	name_server_start(&dns, loop);
+	name_server_use(&dns, 1);
+	dns.mode = NAME_SERVER_DENYING;
+	test_failure("nowhere.invalid:1", &impatient, BK_ESTORE,
+	    "nowhere.invalid", "unknown host");
+	dns.mode = NAME_SERVER_SILENT;
+	test_failure("nowhere.invalid:1", &impatient, BK_ESTORE,
+	    "nowhere.invalid", "no response from the DNS server");
+	name_server_stop(&dns);
 }
 
 static void
@@ -144,10 +145,13 @@ test_unusable_servers(void)
 {
 	static const char http[] = "HTTP/1.1 400 Bad Request\r\n\r\n";
 	static const char alert[] = "\x15\x03\x03\x00\x02\x02\x28";
+	static const char no_quorum[] =
+	    "This ZooKeeper instance is not currently serving requests\n";
 	const struct bk_meta_config patient = {.connect_timeout = META_LIMIT};
 	const struct bk_meta_config some = {.connect_timeout = 10 * BK_SECOND};
 	const char *at;
-	char both[100];
+	unsigned port;
+	char both[100], refused[100];
 
 	at = fake_start(NULL, 0);
 	fake_stop();
@@ -164,11 +168,18 @@ test_unusable_servers(void)
 	at = fake_start(http, sizeof(http) - 1);
 	test_failure(at, &impatient, BK_ESTORE, at, "not a ZooKeeper server");
 	fake_stop();
+	at = fake_start(no_quorum, sizeof(no_quorum) - 1);
+	test_failure(at, &impatient, BK_ESTORE, at,
+	    "the ZooKeeper server is running but not serving requests");
+	fake_stop();
 	at = fake_start(alert, sizeof(alert) - 1);
 	test_failure(at, &patient, BK_ETLS, at,
 	    "the ZooKeeper server requires TLS, which is not supported");
-	(void)snprintf(both, sizeof(both), "127.0.0.1:1,%s", at);
-	test_failure(both, &patient, BK_ETLS, at,
+	port = free_port();
+	(void)snprintf(both, sizeof(both), "127.0.0.1:%u,%s", port, at);
+	(void)snprintf(refused, sizeof(refused),
+	    "127.0.0.1:%u: Connection refused; %s", port, at);
+	test_failure(both, &patient, BK_ETLS, refused,
 	    "the ZooKeeper server requires TLS, which is not supported");
 	fake_stop();
 }

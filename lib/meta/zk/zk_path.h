@@ -1,0 +1,20 @@
+/*
+ * zk_path.h - translate paths to and from the form that ZooKeeper stores.
+ *
+ * ZooKeeper refuses characters above U+FFFF, which the metadata store allows.
+ * Each of the four UTF-8 bytes of such a character is stored as "%XX". No name
+ * of a log or bookie contains "%", so the translation is reversible.
+ */
+#ifndef BK_ZK_PATH_H
+#define BK_ZK_PATH_H
+
+#include "meta/store/meta.h"
+
+#define BK_ZK_PATH_SIZE (3 * BK_PATH_MAX + 1)
+
+/* Write the stored form of a valid path to `stored`, and return `stored`. */
+const char *bk_zk_path_encode(const char *path, char stored[BK_ZK_PATH_SIZE]);
+/* Convert a stored path or node name back, in place. */
+void bk_zk_path_decode(char *text);
+
+#endif

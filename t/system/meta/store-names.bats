@@ -1,0 +1,32 @@
+#!/usr/bin/env bats
+# Both metadata stores accept the same names.
+# stores: local zk
+
+load ../../lib/shell/common
+
+@test "a log name may have characters above U+FFFF, also in a loaded dump" {
+	local name longest
+	longest=$(printf '𠮷%.0s' {1..50})
+	for name in 𠮷田 "$longest" zebra; do
+		bk-add -q -m "in $name" "$name"
+	done
+	bk-ledger list --names -o '%n\n' >names
+	bk-ledger dump >ledgers.dump
+	new_cluster
+	bk-ledger load <ledgers.dump
+	bk-ledger list --names -o '%n\n' | cmp - names
+	bk-ledger dump | grep ^name | cmp - <(grep ^name ledgers.dump)
+	start_bookie other
+	seq 3 | bk-add -E 1 -W 1 -A 1 📦
+	[ "$(bk-read 📦)" = "$(seq 3)" ]
+	bk-ledger delete -y 📦
+	run -66 bk-read 📦
+}
+
+@test "a log name with a control, private-use or special character exits 64" {
+	local name
+	new_cluster
+	for name in $'a\u0085' $'a\ue000' $'a\uf8ff' $'a\ufffd' a%F0%A0%AE%B7; do
+		run -64 bk-add -m line "$name"
+	done
+}

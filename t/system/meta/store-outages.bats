@@ -1,0 +1,196 @@
+#!/usr/bin/env bats
+# The programs continue while ZooKeeper servers hang, after ZooKeeper is restored,
+# and while a name server is dead. ZooKeeper runs with its default settings.
+# limit: 400 s
+# shellcheck disable=SC2034 # variables that common.bash reads
+
+load ../../lib/shell/common
+
+setup() {
+	enter_own_folder
+	ZK=127.0.0.1:$(free_port)
+	ZK_HOME=$dir/zookeeper
+	write_zookeeper "$ZK_HOME" "$ZK"
+	sed -i '/^maxClientCnxns=/d; s/^tickTime=.*/tickTime=2000/' "$ZK_HOME/zoo.cfg"
+	restart_zookeeper
+	export BK_CLUSTER=zk://$ZK/ledgers BK_CONFIG=$dir/config
+	printf 'ensemble 1\nwrite-quorum 1\nack-quorum 1\n' >config
+	bk-ledger cluster init
+}
+
+# start_servers NAME...: starts a proxy to ZooKeeper for each name, and sets
+# $ensemble to a cluster URI that lists them as its servers.
+start_servers() {
+	local name list=
+	for name; do
+		port["$name"]=$(free_port)
+		start "$name" wan "${port[$name]}" "${ZK#*:}"
+		wait_until 60 grep -q listening "$name.out"
+		list+=,127.0.0.1:${port[$name]}
+	done
+	ensemble=zk://${list#,}/ledgers
+}
+
+start_daemons() {
+	start_bookie b1 "$@"
+	start_hub h1 --shards 1 "$@"
+	start repair with_ready_fd repair.ready bk-ledger replicate --follow \
+	    --ready-fd 5 "$@"
+	await_ready repair
+}
+
+# reconnected N: each daemon has reconnected N times.
+reconnected() {
+	local name
+	for name in b1 h1 repair; do
+		[ "$(grep -c 'store: reconnected' $name.log)" -ge "$1" ] || return
+	done
+}
+
+# registered: the bookie and the hub are listed, and the repair service has voted
+# in the election of the auditor, each with its current session.
+registered() {
+	local sessions
+	sessions=$(ask_zookeeper dump | sed -n '/^Sessions with Eph/,/^Connections/p')
+	[ "$(grep -c '/available/\|/hubs/\|/auditorelection/' <<<"$sessions")" -eq 3 ] &&
+	    [ "$(grep -o '^0x[0-9a-f]*' <<<"$sessions" |
+	        grep -cFf - <(ask_zookeeper cons))" -eq 3 ]
+}
+
+# replace_data DIRECTORY: restarts ZooKeeper with these files.
+replace_data() {
+	pid[zookeeper]=$ZK_PID
+	stop zookeeper KILL
+	rm -r "$ZK_HOME/data"
+	mv "$1" "$ZK_HOME/data"
+	restart_zookeeper
+}
+
+# Gives the daemons a later transaction id than a restored server reaches soon.
+write_past_backup() {
+	local i
+	for i in {1..50}; do
+		echo "cookie	old$i	eA=="
+	done >cookies
+	for i in {1..10}; do
+		sed "s/old/old$i-/" cookies
+	done | bk-ledger load
+	start_bookie b2
+	stop b2
+}
+
+@test "tools connect without a warning while two of five servers hang" {
+	local i
+	start_servers z1 z2 z3 z4 z5
+	suspend_process z2 z3
+	for i in {1..12}; do
+		start "c$i" bk-ledger list --cluster "$ensemble"
+	done
+	for i in {1..12}; do
+		await "c$i"
+		[ "$status" -eq 0 ]
+		[ ! -s "c$i.log" ]
+	done
+}
+
+# bats test_tags=slow
+@test "daemons and a writer move to another server when theirs hangs" {
+	start_servers z1 z2 z3
+	suspend_process z2 z3
+	start_daemons --cluster "$ensemble"
+	mkfifo in
+	bk-add --cluster "$ensemble" -o '%s\n' t <in >acked 2>add.log 3>&- 6>&- &
+	pid[writer]=$!
+	exec 6>in
+	echo 1 >&6
+	wait_until 60 grep -qx 1 acked
+	kill -CONT "${pid[z2]}" "${pid[z3]}"
+	suspend_process z1
+	echo 2 >&6
+	exec 6>&-
+	await writer
+	[ "$status" -eq 0 ]
+	run ! grep 'could not be closed' add.log
+	[ "$(bk-read t)" = "$(seq 2)" ]
+	wait_until 60 reconnected 1
+	wait_until 60 registered
+	hub-pub -m hello news
+}
+
+# bats test_tags=slow
+@test "daemons register again after ZooKeeper is restored, and no id is reused" {
+	local newest
+	start_daemons
+	hub-sub -s billing -c 0 news
+	hub-pub -m 1 news
+	cp -a "$ZK_HOME/data" copy
+	write_past_backup
+	seq 5 | bk-add lost
+	newest=$(bk-ledger list -o '%l\n' lost)
+	hub-pub -m 2 news
+	replace_data copy
+	wait_until 60 grep -q 'has refused the session .* starting a new' b1.log
+	wait_until 60 reconnected 1
+	wait_until 60 registered
+	wait_until 60 grep -q 'is newer than' b1.log
+	seq 2 | bk-add fresh
+	[ "$(bk-ledger list -o '%l\n' fresh)" -gt "$newest" ]
+	[ "$(bk-read fresh)" = "$(seq 2)" ]
+	hub-pub -m 3 news
+	[ "$(hub-sub -s billing -c 3 news)" = "$(seq 3)" ]
+}
+
+# bats test_tags=slow
+@test "daemons stay out of a wiped ZooKeeper until its dump is loaded" {
+	local name
+	start_daemons
+	bk-add -m kept app
+	bk-ledger dump >ledgers.dump
+	write_past_backup
+	mkdir empty
+	replace_data empty
+	bk-ledger cluster init
+	for name in b1 h1 repair; do
+		wait_until 60 grep -q 'cannot reconnect: .*instance id' $name.log
+	done
+	prints_nothing bk-ledger bookies
+	bk-ledger load <ledgers.dump
+	wait_until 60 reconnected 1
+	wait_until 60 registered
+	[ "$(bk-read app)" = kept ]
+}
+
+# bats test_tags=slow
+@test "the error names the condition of each server, and the connection limit" {
+	local i closed
+	start_servers z1
+	suspend_process z1
+	closed=127.0.0.1:$(free_port)
+	for i in {1..60}; do
+		exec {fd}<>"/dev/tcp/${ZK/://}"
+		# A request for a new session of 40 s.
+		printf '\0\0\0\55%b\0\0\234\100%b\0\0\0\20%b' '\0\0\0\0\0\0\0\0\0\0\0\0' \
+		    '\0\0\0\0\0\0\0\0' '\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0' >&"$fd"
+		read -r -N 1 -t 60 -u "$fd"
+	done
+	run --separate-stderr -69 bk-ledger list \
+	    --cluster "zk://$closed,127.0.0.1:${port[z1]},$ZK/ledgers"
+	[[ $stderr = *": $closed: Connection refused; "* ]]
+	[[ $stderr = *":${port[z1]}: the server accepted the connection but did not respond; "* ]]
+	[[ $stderr = *"; $ZK: the server closes new connections, and this machine already has 60 open"*maxClientCnxns ]]
+}
+
+@test "ZooKeeper, a bookie and a hub are found while one name server is dead" {
+	local servers named=zk://zk.good.test:${ZK#*:}/ledgers
+	start_bookie b1 --advertise b1.good.test
+	port[h1]=$(free_port)
+	start h1 with_ready_fd h1.ready with-dns sw hub-relay --cluster "$named" \
+	    --shards 1 --listen "127.0.0.1:${port[h1]}" --advertise h1.good.test \
+	    --ready-fd 5
+	await_ready h1
+	for servers in sw ws ssw; do
+		with-dns $servers bk-add --cluster "$named" -m $servers t
+		with-dns $servers hub-pub --cluster "$named" -m $servers news
+	done
+	[ "$(with-dns sw bk-read t)" = $'sw\nws\nssw' ]
+}
