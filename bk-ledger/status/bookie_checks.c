@@ -244,7 +244,7 @@ report_held(struct health *h, const char *id, const char *reply)
 	    id, reply_field_number(reply, "held"),
 	    health_size(h, reply_field_number(reply, "held_bytes"), bytes),
 	    why[0] != '\0' ? why : "unknown");
-	if (strcmp(why, "replaced") == 0)
+	if (strcmp(why, "replaced") == 0 || strcmp(why, "damaged") == 0)
 		health_fix(h, "man bk-operate", "see RESTORING METADATA");
 	else
 		health_fix_ledger(h, "compact --confirm --bookie", id,

@@ -12,6 +12,7 @@
 #include "tool/opt/common.h"
 
 #include <bsd/string.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sysexits.h>
@@ -22,6 +23,8 @@
 #define LOGS_TIMEOUT (2 * BK_SECOND)
 #define RETRY_TIMEOUT (3 * BK_SECOND)
 #define REASON_SIZE 1001
+/* The text before the process id in the diagnostic about a locked store. */
+#define LOCK_OWNER "held by pid "
 
 /* Keep the latest diagnostic, which then appears in the report instead of on
  * standard error. */
@@ -30,6 +33,23 @@ keep_reason(void *arg, enum bk_severity severity, const char *line)
 {
 	if (severity == BK_LOG_ERROR)
 		(void)strlcpy(arg, line, REASON_SIZE);
+}
+
+/* If the embedded store is locked by the process that `reason` names, give the
+ * command that resumes that process and return true. */
+static bool
+fix_lock(struct health *h, const char *reason)
+{
+	const char *owner = strstr(reason, LOCK_OWNER);
+	long pid =
+	    owner != NULL ? strtol(owner + strlen(LOCK_OWNER), NULL, 10) : 0;
+	char command[40];
+
+	if (pid <= 0)
+		return (false);
+	(void)snprintf(command, sizeof(command), "kill -CONT %ld", pid);
+	health_fix(h, command, "if that process is suspended");
+	return (true);
 }
 
 static void
@@ -51,7 +71,7 @@ report_store(struct health *h, enum bk_status status, const char *reason)
 	else if (status == BK_ENOLEDGER || status == BK_ECONFIG)
 		health_fix_ledger(h, "config", NULL,
 		    "shows where the settings come from");
-	else
+	else if (!fix_lock(h, reason))
 		health_fix(h, "man bk-trouble",
 		    "has the remedy for this error");
 }

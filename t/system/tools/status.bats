@@ -136,6 +136,25 @@ run_fix() {
 }
 
 # bats test_tags=store:local
+@test "the printed command releases garbage collection after a restore" {
+	healthy_cluster 2
+	stop b1
+	stop b2
+	cp -a cluster backup
+	start_bookies 2
+	seq 100 | bk-add app
+	stop b1
+	stop b2
+	rm -r cluster
+	mv backup cluster
+	start_bookies 2
+	run -1 bk-ledger compact
+	has_problem collection 'keeps 1 ledger.*restored'
+	jq -r '.problems[].fix' json | sh -e
+	is_healthy
+}
+
+# bats test_tags=store:local
 @test "the printed command frees a nearly full disk" {
 	new_cluster
 	one_copy
@@ -147,8 +166,7 @@ run_fix() {
 	bk-ledger delete -y app
 	fallocate -l $(($(bk-ledger bookies -o %f) - 5 * 2 ** 20)) "$disk/fill"
 	has_problem disk 'has only [0-9]+ bytes of 67108864 bytes free'
-	# A bookie removes a ledger once two passes have found it missing.
-	sh -c "$fix && $fix"
+	sh -c "$fix"
 	is_healthy
 }
 
@@ -170,6 +188,21 @@ run_fix() {
 	wait_until 60 has_problem hubs 'no hub serves'
 	run_fix h1
 	is_healthy
+}
+
+# bats test_tags=store:local,slow
+@test "the printed command resumes a process that has locked the embedded store" {
+	healthy_cluster 2
+	# shellcheck disable=SC2016 # Perl variables
+	start holder perl -MFcntl -e 'open(F, "+<", "cluster/writer") or die;
+	    my $lock = pack("s x62", F_WRLCK);
+	    fcntl(F, F_SETLKW, $lock) or die;
+	    kill STOP => $$'
+	wait_until 60 is_stopped "${pid[holder]}"
+	has_problem metadata 'write lock'
+	sh -c "$fix"
+	await holder
+	wait_until 60 is_healthy
 }
 
 # bats test_tags=store:zk
