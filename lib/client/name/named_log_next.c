@@ -194,7 +194,8 @@ describe(struct bk_named_log_writer *w, struct bk_ledger_meta *m)
 		status = w->events.describe(w->arg,
 		    w->has_previous ? &w->previous : NULL, m);
 	if (bk_named_log_continues_run(w) &&
-	    set_number(m, BK_RUN_KEY, (int64_t)w->run_position) != 0)
+	    (set_number(m, BK_RUN_KEY, (int64_t)w->run_position) != 0 ||
+		set_number(m, BK_RUN_OFFSET_KEY, w->run_offset) != 0))
 		return (BK_ENOMEM);
 	if (set_number(m, BK_CHAIN_KEY, bk_writer_lock_chain_id(w->lock)) !=
 		0 ||
@@ -246,6 +247,7 @@ create_ledger(struct bk_named_log_writer *w)
 static void
 create_successor(struct bk_named_log_writer *w, const struct bk_ledger_meta *m)
 {
+	w->run_offset += m->length;
 	bk_ledger_meta_fini(&w->previous);
 	w->has_previous = bk_ledger_meta_copy(&w->previous, m) == 0;
 	bk_writer_free(w->writer);
@@ -281,6 +283,7 @@ on_recovered_read(void *arg, enum bk_status status,
 	(void)version;
 	if (!bk_unpin(&w->pins, w))
 		return;
+	w->has_previous = false;
 	if (status == BK_OK)
 		create_successor(w, m);
 	else if (status == BK_ENOLEDGER)

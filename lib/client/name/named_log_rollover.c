@@ -172,6 +172,7 @@ bk_named_log_reset_meters(struct bk_named_log_writer *w)
 	if (!bk_named_log_continues_run(w)) {
 		restart(&w->run, now);
 		w->run_position = w->settings.count - 1;
+		w->run_offset = 0;
 	}
 	w->postponed = false;
 	set_age_timer(w, now);
