@@ -14,6 +14,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define ADDRESSES_MAX 16 /* most addresses kept for one host name */
 
@@ -23,12 +24,14 @@ struct server {
 	char address[INET6_ADDRSTRLEN]; /* empty if this slot is unused */
 	struct bk_zk_probe *probe;
 	enum bk_zk_health health;
-	int64_t since; /* when `health` took its value */
-	int error;     /* for BK_ZK_UNREACHABLE */
+	int64_t probed; /* when the last probe finished */
+	int error;      /* for BK_ZK_UNREACHABLE */
 	/* For BK_ZK_CLOSING: the fewest connections from this machine that any
 	 * probe has counted. The minimum leaves out short-lived attempts. */
 	unsigned connections;
-	bool refused; /* for BK_ZK_SERVING: it ended the last attempt */
+	/* For BK_ZK_SERVING: the times of the first and the last of an unbroken
+	 * series of refused attempts. first_refusal is 0 if there is none. */
+	int64_t first_refusal, last_refusal;
 };
 
 struct host {
@@ -70,7 +73,7 @@ forget(struct server *s)
 	bk_zk_probe_cancel(s->probe);
 	s->probe = NULL;
 	s->health = BK_ZK_UNKNOWN;
-	s->refused = false;
+	s->first_refusal = 0;
 }
 
 void
@@ -222,10 +225,9 @@ on_probe(void *arg, enum bk_zk_health health, int error)
 		n = bk_zk_count_connections(s->address, s->host->port);
 	if (health != s->health || n < s->connections)
 		s->connections = n;
-	if (health != s->health) {
-		s->since = bk_clock_now();
-		s->refused = false;
-	}
+	if (health != BK_ZK_SERVING)
+		s->first_refusal = 0;
+	s->probed = bk_clock_now();
 	s->health = health;
 	s->error = error;
 }
@@ -285,7 +287,24 @@ bk_zk_hosts_next(struct bk_zk_hosts *h)
 void
 bk_zk_hosts_failed(struct bk_zk_hosts *h, bool refused)
 {
-	h->chosen->refused = refused && h->chosen->health == BK_ZK_SERVING;
+	struct server *s = h->chosen;
+
+	s->last_refusal = bk_clock_now();
+	if (!refused || s->health != BK_ZK_SERVING)
+		s->first_refusal = 0;
+	else if (s->first_refusal == 0)
+		s->first_refusal = s->last_refusal;
+}
+
+/* Return how long a server has refused all attempts while it was serving. Only
+ * refusals that a later probe confirms count, because a server also disconnects
+ * its clients when it stops serving. */
+static int64_t
+refusing_for(const struct server *s)
+{
+	if (s->first_refusal == 0)
+		return (0);
+	return (MIN(s->probed, s->last_refusal) - s->first_refusal);
 }
 
 /* Return the host's server with the most telling result, or NULL if the host
@@ -306,7 +325,6 @@ bk_zk_hosts_survey(const struct bk_zk_hosts *h)
 {
 	size_t count[BK_ZK_SERVING + 1] = {0}, running = 0, members = h->n;
 	struct bk_zk_survey survey = {0};
-	int64_t now = bk_clock_now();
 	const struct server *s;
 
 	for (const struct host *host = h->hosts; host < h->hosts + h->n;
@@ -315,8 +333,8 @@ bk_zk_hosts_survey(const struct bk_zk_hosts *h)
 		     s++) {
 			survey.nservers += is_used(s);
 			count[s->health] += is_used(s);
-			if (s->refused && now - s->since > survey.refusing_for)
-				survey.refusing_for = now - s->since;
+			survey.refusing_for =
+			    MAX(survey.refusing_for, refusing_for(s));
 		}
 		s = best_server(host);
 		running += s != NULL && s->health >= BK_ZK_NOT_SERVING;
@@ -364,7 +382,7 @@ describe(const struct server *s, char *text, size_t size)
 		return (
 		    "the ZooKeeper server is running but not serving requests");
 	case BK_ZK_SERVING:
-		return (s->refused ?
+		return (refusing_for(s) > 0 ?
 			"the ZooKeeper server is running but refused the session" :
 			"the ZooKeeper server is running but did not open a session");
 	}

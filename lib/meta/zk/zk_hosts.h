@@ -44,8 +44,8 @@ struct bk_zk_survey {
 	/* There are several servers, and most of them respond as ZooKeeper. */
 	bool majority_runs;
 	bool needs_tls; /* a server requires TLS, and none is serving */
-	/* The longest time for which a server that refused the last attempt has
-	 * been serving, in ns, or 0. */
+	/* The longest time for which a serving server has refused all
+	 * attempts, in ns, or 0. */
 	int64_t refusing_for;
 };
 struct bk_zk_survey bk_zk_hosts_survey(const struct bk_zk_hosts *h);

@@ -60,7 +60,6 @@ find_slot(uint64_t hash)
 void
 bk_zk_log(const char *line)
 {
-	enum bk_severity severity = BK_LOG_INFO;
 	const char *text, *place;
 	int64_t now = bk_clock_now();
 	struct recent_message *recent_message;
@@ -69,10 +68,6 @@ bk_zk_log(const char *line)
 	place = strstr(line, ":ZOO_");
 	text = place == NULL ? NULL : strstr(place + 5, ": ");
 	text = text == NULL ? line : text + 2;
-	if (place != NULL &&
-	    (strncmp(place + 5, "INFO", 4) == 0 ||
-		strncmp(place + 5, "DEBUG", 5) == 0))
-		severity = BK_LOG_DEBUG;
 	len = strcspn(text, "\n");
 	recent_message = find_slot(hash_text(text, len));
 	if (recent_message->since != 0 &&
@@ -81,10 +76,10 @@ bk_zk_log(const char *line)
 		return;
 	}
 	if (recent_message->suppressed > 0)
-		bk_log(severity, "zookeeper: %.*s (%u more times)", (int)len,
-		    text, recent_message->suppressed);
+		bk_log(BK_LOG_DEBUG, "zookeeper: %.*s (%u more times)",
+		    (int)len, text, recent_message->suppressed);
 	else
-		bk_log(severity, "zookeeper: %.*s", (int)len, text);
+		bk_log(BK_LOG_DEBUG, "zookeeper: %.*s", (int)len, text);
 	recent_message->since = now;
 	recent_message->suppressed = 0;
 }
@@ -94,8 +89,6 @@ bk_zk_log_level(void)
 {
 	if (bk_log_shows(BK_LOG_DEBUG))
 		zoo_set_debug_level(ZOO_LOG_LEVEL_INFO);
-	else if (bk_log_shows(BK_LOG_INFO))
-		zoo_set_debug_level(ZOO_LOG_LEVEL_WARN);
 	else
 		zoo_set_debug_level((ZooLogLevel)0);
 }

@@ -149,6 +149,39 @@ use_zookeeper() {
 	cat acked rest | cmp - <(seq 1 200)
 }
 
+# find_leader: all three servers are serving. Sets $leader to the name of one.
+find_leader() {
+	local name mode
+	for name in z1 z2 z3; do
+		mode=$(ZK=127.0.0.1:${port[$name]} ask_zookeeper srvr 2>/dev/null |
+		    grep '^Mode: ') || return
+		[ "$mode" != 'Mode: leader' ] || leader=$name
+	done
+}
+
+# The other servers need 10 s to notice the hang, which is a tool's usual timeout.
+# bats test_tags=slow
+@test "a tool waits for the election that follows when ZooKeeper's leader hangs" {
+	local i list='' leader
+	printf '%s\n' tickTime=2000 initLimit=10 syncLimit=5 >ensemble
+	for i in 1 2 3; do
+		port[z$i]=$(free_port)
+		list+=,127.0.0.1:${port[z$i]}
+		echo "server.$i=127.0.0.1:$(free_port):$(free_port)" >>ensemble
+	done
+	for i in 1 2 3; do
+		write_zookeeper "$dir/z$i" "127.0.0.1:${port[z$i]}"
+		cat ensemble >>"z$i/zoo.cfg"
+		echo "$i" >"z$i/data/myid"
+		start "z$i" run_zookeeper "$dir/z$i"
+	done
+	wait_until 120 find_leader
+	export BK_CLUSTER=zk://${list#,}/ledgers
+	bk-ledger cluster init
+	suspend_process "$leader"
+	prints_nothing bk-ledger list
+}
+
 @test "cluster destroy needs the cluster id and no running daemon" {
 	use_zookeeper
 	bk-ledger cluster init

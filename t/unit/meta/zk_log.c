@@ -26,6 +26,10 @@ test_log_filter(void)
 		 "rate-limited");
 	bk_log_init("t", BK_LOG_INFO, false);
 	bk_log_to(keep_line, NULL);
+	bk_zk_log("2026-12-01 05:00:00,1:12:ZOO_ERROR@g@1: Host is down");
+	is_int(nlines, 0, "a line is logged only at the debug level");
+	bk_log_init("t", BK_LOG_DEBUG, false);
+	bk_log_to(keep_line, NULL);
 	for (int i = 0; i < 100; i++) {
 		(void)snprintf(line, sizeof(line),
 		    "2026-12-01 05:00:00,%03d:12:ZOO_ERROR@f@%d: Socket "
@@ -40,8 +44,6 @@ test_log_filter(void)
 	    "the time and location are removed");
 	bk_zk_log("2026-12-01 05:00:00,1:12:ZOO_WARN@g@1: something else");
 	is_int(nlines, 2, "a different line is logged");
-	bk_zk_log("2026-12-01 05:00:00,1:12:ZOO_INFO@g@1: chatter");
-	is_int(nlines, 2, "an INFO line is not logged");
 	bk_zk_log("odd");
 	is_int(nlines, 3, "a line in an unknown format is logged");
 	bk_log_init("t", BK_LOG_WARNING, false);
