@@ -87,6 +87,8 @@ exec_bookie(const struct child *c, const char *cluster, const char *dir,
 	if (o->run.log_time)
 		argv[n++] = (char *)(uintptr_t) "--log-time";
 	argv[n] = NULL;
+	/* Only the parent process reports to the service manager. */
+	(void)unsetenv("NOTIFY_SOCKET");
 	if (dup2(ready, READY_FD) == READY_FD)
 		(void)execv("/proc/self/exe", argv);
 	bk_log(BK_LOG_ERROR, "cannot start bookie %s: %s", c->id,
