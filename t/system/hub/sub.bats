@@ -125,16 +125,9 @@ confirmation without a terminal; use -y to confirm" ]
 
 # bats test_tags=store:local
 @test "a hub name that does not resolve is reported as an unknown host" {
-	wait_until 60 reports_unknown_host
-}
-
-# hub-sub reports only its first failure, which may be a timeout of the name
-# server. The caller therefore retries.
-reports_unknown_host() {
-	start sub hub-sub --hub tcp://nobody.invalid:4080 t
-	wait_until 60 test -s sub.log || return
-	stop sub KILL
-	grep -qx 'hub-sub: hub tcp://nobody.invalid:4080: unknown host' sub.log
+	start sub with-dns w hub-sub --hub tcp://nobody.invalid:4080 t
+	wait_until 60 grep -q '^hub-sub: hub tcp://nobody.invalid:4080: unknown host' \
+	    sub.log
 }
 
 @test "-j runs commands concurrently, and --in-order runs one per topic at a time" {
