@@ -10,6 +10,7 @@
 
 #include <bsd/string.h>
 #include <errno.h>
+#include <pthread.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -40,7 +41,8 @@ static void
 connected(struct bk_session_impl *in, enum bk_status status)
 {
 	if (in->lost)
-		bk_log(BK_LOG_INFO, "metadata store: reconnected");
+		bk_log(in->s.log_reconnect ? BK_LOG_WARNING : BK_LOG_INFO,
+		    "metadata store: reconnected");
 	in->lost = false;
 	bk_await_done(&in->connected, status);
 }
@@ -250,6 +252,53 @@ bk_session_open(const struct bk_session_config *config,
 		*session = &in->s;
 	else
 		bk_session_close(&in->s);
+	return (status);
+}
+
+/* The diagnostics of the attempts to open a session. */
+struct attempts {
+	pthread_t thread;
+	bool repeated;
+	char error[1024]; /* The last error of the current attempt. */
+};
+
+/* Keep the last error of an attempt, and print the other lines of the first
+ * attempt. The lines of other threads are all printed. */
+static void
+keep_error(void *arg, enum bk_severity severity, const char *line)
+{
+	struct attempts *a = arg;
+	bool connecting = pthread_equal(a->thread, pthread_self());
+
+	if (connecting && severity == BK_LOG_ERROR) {
+		if (*a->error != '\0' && !a->repeated)
+			(void)fprintf(stderr, "%s: %s\n", bk_log_program(),
+			    a->error);
+		(void)strlcpy(a->error, line, sizeof(a->error));
+	} else if (!connecting || !a->repeated) {
+		(void)fprintf(stderr, "%s: %s\n", bk_log_program(), line);
+	}
+}
+
+enum bk_status
+bk_session_open_retrying(const struct bk_session_config *config,
+    bk_session_retry_fn *retry, void *arg, struct bk_session **session)
+{
+	struct attempts a = {.thread = pthread_self()};
+	enum bk_status status;
+
+	for (;; a.repeated = true) {
+		*a.error = '\0';
+		bk_log_to(keep_error, &a);
+		status = bk_session_open(config, session);
+		bk_log_to(NULL, NULL);
+		if (status == BK_OK ||
+		    !retry(arg, status,
+			*a.error != '\0' ? a.error : bk_status_text(status)))
+			break;
+	}
+	if (*a.error != '\0')
+		bk_log(BK_LOG_ERROR, "%s", a.error);
 	return (status);
 }
 

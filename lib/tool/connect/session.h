@@ -61,6 +61,9 @@ struct bk_session {
 	void (*renewed)(void *arg);
 	void (*failed)(void *arg, enum bk_status status);
 	void *arg;
+	/* The program may set this to show the end of an outage of the metadata
+	 * store even without -v. */
+	bool log_reconnect;
 	bool local;  /* The metadata store is embedded. */
 	bool demand; /* Bookies are started on demand. */
 };
@@ -79,6 +82,14 @@ struct bk_session {
  */
 enum bk_status bk_session_open(const struct bk_session_config *config,
     struct bk_session **session);
+/* Return whether to open the session again after it failed with this status and
+ * diagnostic. The function should pause before it returns true. */
+typedef bool bk_session_retry_fn(void *arg, enum bk_status status,
+    const char *error);
+/* Repeat bk_session_open() while retry() asks for that, and log only the error
+ * of the last attempt. The program must be logging to standard error. */
+enum bk_status bk_session_open_retrying(const struct bk_session_config *config,
+    bk_session_retry_fn *retry, void *arg, struct bk_session **session);
 /* Free the session, which may be NULL. Any reader, writer or metadata operation
  * that is still active must be able to handle BK_ECANCELED. */
 void bk_session_close(struct bk_session *s);
