@@ -27,6 +27,9 @@ struct bk_named_log_params {
 	/* If true, the entries are pieces of one byte stream that is useless
 	 * without its start. The writer then does no automatic rollover. */
 	bool stream;
+	/* If true, the caller is reopening the log after a failure, and the new
+	 * ledger continues the run of the last one; see BK_RUN_KEY. */
+	bool continues;
 	/* start a new ledger after this many payload bytes; 0 selects the log's
 	 * setting, or else an automatic limit */
 	int64_t roll_bytes;

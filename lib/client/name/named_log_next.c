@@ -24,6 +24,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define RETRY_DELAY BK_SECOND
 
@@ -183,6 +184,15 @@ set_number(struct bk_ledger_meta *m, const char *key, int64_t n)
 	return (bk_ledger_meta_set_custom(m, key, text, strlen(text)));
 }
 
+static int
+mark_continuation(const struct bk_named_log_writer *w, struct bk_ledger_meta *m)
+{
+	if (set_number(m, BK_RUN_KEY, (int64_t)w->run_position) != 0 ||
+	    set_number(m, BK_RUN_OFFSET_KEY, w->run_offset) != 0)
+		return (-1);
+	return (w->params.stream ? set_number(m, BK_STREAM_KEY, 1) : 0);
+}
+
 /* Set the custom metadata of the next ledger in `m`. */
 static enum bk_status
 describe(struct bk_named_log_writer *w, struct bk_ledger_meta *m)
@@ -193,9 +203,7 @@ describe(struct bk_named_log_writer *w, struct bk_ledger_meta *m)
 	if (w->events.describe != NULL)
 		status = w->events.describe(w->arg,
 		    w->has_previous ? &w->previous : NULL, m);
-	if (bk_named_log_continues_run(w) &&
-	    (set_number(m, BK_RUN_KEY, (int64_t)w->run_position) != 0 ||
-		set_number(m, BK_RUN_OFFSET_KEY, w->run_offset) != 0))
+	if (bk_named_log_continues_run(w) && mark_continuation(w, m) != 0)
 		return (BK_ENOMEM);
 	if (set_number(m, BK_CHAIN_KEY, bk_writer_lock_chain_id(w->lock)) !=
 		0 ||
@@ -274,6 +282,19 @@ read_last_ledger(struct bk_named_log_writer *w, bk_ledger_meta_cb *cb)
 	    cb, w);
 }
 
+/* Make the writer's first ledger continue the run of the log's last ledger,
+ * which has the metadata `m`. */
+static void
+join_run(struct bk_named_log_writer *w, const struct bk_ledger_meta *m)
+{
+	int64_t position = bk_ledger_meta_number(m, BK_RUN_KEY);
+
+	w->cause = ROLL_REQUEST;
+	w->run_position =
+	    position >= 0 ? (uint64_t)position : w->settings.count - 1;
+	w->run_offset = MAX(bk_ledger_meta_number(m, BK_RUN_OFFSET_KEY), 0);
+}
+
 static void
 on_recovered_read(void *arg, enum bk_status status,
     const struct bk_ledger_meta *m, int32_t version)
@@ -284,6 +305,8 @@ on_recovered_read(void *arg, enum bk_status status,
 	if (!bk_unpin(&w->pins, w))
 		return;
 	w->has_previous = false;
+	if (status == BK_OK && w->opened != NULL && w->params.continues)
+		join_run(w, m);
 	if (status == BK_OK)
 		create_successor(w, m);
 	else if (status == BK_ENOLEDGER)

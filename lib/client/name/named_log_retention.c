@@ -34,6 +34,7 @@ struct summary {
 	int64_t length;
 	int64_t run_position; /* the value of BK_RUN_KEY, or -1 */
 	int64_t run_offset;   /* the value of BK_RUN_OFFSET_KEY, or -1 */
+	bool in_stream;       /* true if the ledger has BK_STREAM_KEY */
 	/* when the metadata store created the ledger's node */
 	int64_t created_ms;
 	int64_t lag_ms; /* see begun_ms() */
@@ -48,7 +49,7 @@ struct retention_scan {
 
 	struct bk_named_log_reader *reader;
 	struct bk_chain chain; /* the log's metadata when the scan began */
-	enum { BY_COUNT, BY_AGE, BY_SIZE, BY_OFFSET, DONE } by;
+	enum { BY_COUNT, BY_AGE, BY_SIZE, BY_OFFSET, BY_STREAM, DONE } by;
 	uint64_t keep;     /* position of the oldest ledger to keep, so far */
 	uint64_t position; /* position of the ledger being examined */
 	/* the runs and bytes that the count and size limits have seen so far */
@@ -105,6 +106,7 @@ summarize(struct summary *s, const struct bk_ledger_meta *m, int64_t created_ms)
 
 	s->run_position = bk_ledger_meta_number(m, BK_RUN_KEY);
 	s->run_offset = bk_ledger_meta_number(m, BK_RUN_OFFSET_KEY);
+	s->in_stream = bk_ledger_meta_custom(m, BK_STREAM_KEY) != NULL;
 	s->length = MAX(m->length, 0);
 	if (m->state != BK_LEDGER_CLOSED && s->run_position >= 0 &&
 	    s->ledger_id == limits->open_id)
@@ -192,13 +194,20 @@ read_batch(struct retention_scan *scan)
 /* The functions below apply the limits, one after the other. */
 
 static void
+begin_stream(struct retention_scan *scan)
+{
+	scan->by = scan->keep > scan->chain.first ? BY_STREAM : DONE;
+	scan->position = scan->keep;
+}
+
+static void
 begin_size(struct retention_scan *scan)
 {
+	scan->by = BY_SIZE;
 	scan->position = scan->chain.count - 1;
-	scan->by = scan->limits.bytes != 0 && scan->position > scan->keep ?
-	    BY_SIZE :
-	    DONE;
 	scan->next_len = 2;
+	if (scan->limits.bytes == 0 || scan->position == scan->keep)
+		begin_stream(scan);
 }
 
 static void
@@ -297,7 +306,7 @@ check_size(struct retention_scan *scan, const struct summary *s)
 		start = MIN(start, (uint64_t)s->run_position);
 	if (missing <= 0) {
 		scan->keep = scan->position;
-		scan->by = DONE;
+		begin_stream(scan);
 	} else if (start < scan->position && missing <= s->run_offset) {
 		scan->by = BY_OFFSET;
 		scan->max_offset = s->run_offset - missing;
@@ -305,7 +314,7 @@ check_size(struct retention_scan *scan, const struct summary *s)
 		scan->position = scan->keep + 1;
 		scan->next_len = 2;
 	} else if (start <= scan->keep + 1) {
-		scan->by = DONE;
+		begin_stream(scan);
 	} else {
 		scan->bytes += s->length;
 		if (start < scan->position) {
@@ -322,12 +331,25 @@ static void
 check_offset(struct retention_scan *scan, const struct summary *s)
 {
 	if (s->status == BK_OK &&
-	    (s->run_offset < 0 || s->run_offset > scan->max_offset))
-		scan->by = DONE;
-	else if (s->status == BK_OK)
+	    (s->run_offset < 0 || s->run_offset > scan->max_offset)) {
+		begin_stream(scan);
+		return;
+	}
+	if (s->status == BK_OK)
 		scan->keep = scan->position;
 	if (++scan->position == scan->chain.count)
-		scan->by = DONE;
+		begin_stream(scan);
+}
+
+/* If the oldest ledger to keep continues a byte stream, keep the start of that
+ * stream too. */
+static void
+check_stream(struct retention_scan *scan, const struct summary *s)
+{
+	if (s->in_stream && s->run_position >= 0)
+		scan->keep = MAX(scan->chain.first,
+		    MIN(scan->keep, (uint64_t)s->run_position));
+	scan->by = DONE;
 }
 
 static void
@@ -366,7 +388,7 @@ is_usable(const struct retention_scan *scan, const struct summary *s)
 }
 
 /* Examine ledgers until the scan ends or has to wait for the metadata store. If
- * another process is truncating the log, report the ledgers found so far. */
+ * another process is truncating the log, leave the expired ledgers to the next scan. */
 static void
 run_scan(struct retention_scan *scan)
 {
@@ -380,6 +402,7 @@ run_scan(struct retention_scan *scan)
 		}
 		s = &scan->batch[scan->position - scan->batch_first];
 		if (!is_usable(scan, s)) {
+			scan->keep = scan->chain.first;
 			finish(scan,
 			    s->status == BK_ENOENTRY ? BK_OK : s->status);
 			return;
@@ -390,6 +413,8 @@ run_scan(struct retention_scan *scan)
 			check_size(scan, s);
 		} else if (scan->by == BY_OFFSET) {
 			check_offset(scan, s);
+		} else if (scan->by == BY_STREAM) {
+			check_stream(scan, s);
 		} else if (!check_age(scan, s)) {
 			read_clock(scan);
 			return;

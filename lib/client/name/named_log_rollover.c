@@ -169,8 +169,9 @@ bk_named_log_reset_meters(struct bk_named_log_writer *w)
 	int64_t now = bk_now(w->client->env);
 
 	restart(&w->ledger, now);
-	if (!bk_named_log_continues_run(w)) {
+	if (!bk_named_log_continues_run(w) || w->opened != NULL)
 		restart(&w->run, now);
+	if (!bk_named_log_continues_run(w)) {
 		w->run_position = w->settings.count - 1;
 		w->run_offset = 0;
 	}

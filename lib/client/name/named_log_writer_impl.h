@@ -27,7 +27,7 @@ enum bk_roll_cause {
 	ROLL_OPEN,      /* the first ledger of this writer */
 	ROLL_SETTING,   /* the user's roll-size or roll-time */
 	ROLL_AUTOMATIC, /* a limit that the writer chose */
-	ROLL_REQUEST,   /* bk_named_log_writer_roll() */
+	ROLL_REQUEST,   /* bk_named_log_writer_roll(), or params.continues */
 };
 
 /* The entries added since a point in time, and the size and age at which they

@@ -426,6 +426,28 @@ test_size_of_runs(void)
 	sim_cluster_free(c);
 }
 
+static void
+test_reopened_stream(void)
+{
+	struct sim_cluster *c = sim_cluster_new(8, 2);
+	struct log_writer a = {.params = {.stream = true}};
+
+	tap_case("retention keeps the start of a stream that was reopened");
+	for (int i = 0; i < 5; i++) {
+		/* The second stream has the positions 1 to 3. */
+		a.params.continues = i == 2 || i == 3;
+		(void)writer_open(&a, c, "log");
+		(void)writer_add(&a, 1);
+		(void)writer_close(&a);
+	}
+	for (int64_t n = 1; n <= 5; n++)
+		is_int(oldest_kept(&a, (struct bk_retention){.bytes = 5 * n}),
+		    n == 1 ? 4 : n < 5, "a limit of %d entries", (int)n);
+	is_int(oldest_kept(&a, (struct bk_retention){.count = 2}), 1,
+	    "the stream counts as one ledger");
+	sim_cluster_free(c);
+}
+
 int
 main(void)
 {
@@ -437,5 +459,6 @@ main(void)
 	test_outage_during_rollover();
 	test_long_log();
 	test_size_of_runs();
+	test_reopened_stream();
 	return (tap_done());
 }
