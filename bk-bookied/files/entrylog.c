@@ -372,7 +372,7 @@ window_at(struct window *v, uint64_t at, size_t len, struct bk_bytes *bytes)
 		v->len = (size_t)n;
 	}
 	bytes->data = v->data + (at - v->offset);
-	bytes->len = v->offset + v->len - at;
+	bytes->len = (size_t)(v->offset + v->len - at);
 	if (bytes->len >= len)
 		return (0);
 	return (disk_damaged());

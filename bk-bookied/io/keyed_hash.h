@@ -16,14 +16,30 @@ struct hash_key {
 	uint64_t b;
 };
 
+/* Compute fold_multiply() without a 128-bit type, which 32-bit systems lack. */
+static inline uint64_t
+fold_multiply_halves(uint64_t x, uint64_t y)
+{
+	uint64_t x0 = x & UINT32_MAX, x1 = x >> 32;
+	uint64_t y0 = y & UINT32_MAX, y1 = y >> 32;
+	uint64_t first = x1 * y0 + (x0 * y0 >> 32);
+	uint64_t second = x0 * y1 + (first & UINT32_MAX);
+
+	return (x * y ^ (x1 * y1 + (first >> 32) + (second >> 32)));
+}
+
 /* Multiply x by y, and fold the 128-bit product into 64 bits. */
 static inline uint64_t
 fold_multiply(uint64_t x, uint64_t y)
 {
+#ifdef __SIZEOF_INT128__
 	__extension__ unsigned __int128 product = x;
 
 	product *= y;
 	return ((uint64_t)product ^ (uint64_t)(product >> 64));
+#else
+	return (fold_multiply_halves(x, y));
+#endif
 }
 
 static inline uint64_t

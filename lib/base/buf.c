@@ -27,16 +27,16 @@ bk_cursor_left(const struct bk_cursor *c)
 }
 
 struct bk_bytes
-bk_cursor_bytes(struct bk_cursor *c, size_t len)
+bk_cursor_bytes(struct bk_cursor *c, uint64_t len)
 {
-	struct bk_bytes b = {c->p, len};
+	struct bk_bytes b = {c->p, (size_t)len};
 
 	if (c->failed || len > bk_cursor_left(c)) {
 		c->failed = true;
 		c->p = c->end;
 		return ((struct bk_bytes){c->end, 0});
 	}
-	c->p += len;
+	c->p += b.len;
 	return (b);
 }
 

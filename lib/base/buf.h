@@ -10,6 +10,14 @@
 #include <stdint.h>
 #include <string.h>
 
+/* Convert a configured size, which is not negative, to size_t. On a 32-bit
+ * system, a size of 2 GiB or more is reduced instead of wrapping around. */
+static inline size_t
+bk_clamp_size(int64_t size)
+{
+	return ((uint64_t)size < SIZE_MAX / 2 ? (size_t)size : SIZE_MAX / 2);
+}
+
 /* A slice of bytes. It does not own the memory that it points to. */
 struct bk_bytes {
 	const uint8_t *data;
@@ -104,7 +112,7 @@ uint16_t bk_cursor_u16(struct bk_cursor *c);
 uint32_t bk_cursor_u32(struct bk_cursor *c);
 uint64_t bk_cursor_u64(struct bk_cursor *c);
 /* Return a slice of the next len bytes, without copying them. */
-struct bk_bytes bk_cursor_bytes(struct bk_cursor *c, size_t len);
+struct bk_bytes bk_cursor_bytes(struct bk_cursor *c, uint64_t len);
 /* Read a protobuf varint of up to ten bytes. */
 uint64_t bk_cursor_varint(struct bk_cursor *c);
 /* Return true if no read failed and all input was consumed. */

@@ -21,6 +21,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#define ARM_MAX (86400 * BK_SECOND)
 #define NS_PER_US 1000
 
 struct later {
@@ -338,9 +339,13 @@ timer_arm(struct bk_timer *t, int64_t delay)
 	struct timeval tv;
 	int64_t us;
 
+	/* A 32-bit time_t cannot hold every delay. timer_event() rearms the
+	 * timer for the rest. */
+	if (delay > ARM_MAX)
+		delay = ARM_MAX;
 	us = delay <= 0 ? 0 : (delay + NS_PER_US - 1) / NS_PER_US;
-	tv.tv_sec = us / 1000000;
-	tv.tv_usec = us % 1000000;
+	tv.tv_sec = (time_t)(us / 1000000);
+	tv.tv_usec = (suseconds_t)(us % 1000000);
 	(void)evtimer_add(t->event, &tv);
 }
 

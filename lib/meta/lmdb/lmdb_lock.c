@@ -91,7 +91,7 @@ try_until(struct bk_lmdb *store, bool (*try)(struct bk_lmdb *),
 	while (!try(store)) {
 		if (bk_clock_now() >= deadline)
 			return (false);
-		ts.tv_nsec = nap;
+		ts.tv_nsec = (long)nap;
 		(void)nanosleep(&ts, NULL);
 		nap = nap * 2 < SLEEP_MAX ? nap * 2 : SLEEP_MAX;
 	}
