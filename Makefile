@@ -69,9 +69,13 @@ ifneq ($(findstring s,$(firstword -$(MAKEFLAGS))),)
 step =
 endif
 
+# A 32-bit system needs this definition for files and disks above 2 GiB.
+long_size := $(shell echo __SIZEOF_LONG__ | $(CC) $(CFLAGS) -E -P -)
+large_files = $(if $(filter 4,$(long_size)),-D_FILE_OFFSET_BITS=64)
+
 gen = $(BUILD)/gen
 compile = $(CC) -std=c11 -D_GNU_SOURCE -Ilib -I$(gen) -I. -MMD -MP \
-	$(sanitize) $(CPPFLAGS) $(CFLAGS) -fPIC -pthread
+	$(strip $(large_files) $(sanitize) $(CPPFLAGS) $(CFLAGS)) -fPIC -pthread
 link = $(CC) $(sanitize) $(CFLAGS) $(LDFLAGS) -pthread
 
 # Sources and the files that are built from them.
@@ -233,11 +237,12 @@ $(foreach t,$(benches),$(eval \
 
 # Fuzz targets are built by clang, into build/fuzz.
 
+fuzz_sanitize = -fsanitize=fuzzer-no-link,address,undefined \
+	-fno-sanitize-recover=all
 fuzz:
 	$(MAKE) fuzzers BUILD=build/fuzz CC=clang \
 	    CFLAGS='-O1 -g -fno-omit-frame-pointer' \
-	    sanitize='-fsanitize=fuzzer-no-link,address,undefined \
-	    -fno-sanitize-recover=all'
+	    sanitize='$(fuzz_sanitize)'
 
 fuzzers: $(fuzzers)
 

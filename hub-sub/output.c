@@ -130,7 +130,7 @@ withdraw_unwritten(struct output *o)
 		last = &o->ring[(o->first + o->count - 1) & (o->cap - 1)];
 		if (o->put - last->start > bk_buf_len(out))
 			break;
-		out->end -= o->put - last->start;
+		out->end -= (size_t)(o->put - last->start);
 		o->put = last->start;
 	}
 }

@@ -244,7 +244,7 @@ static size_t
 ballast(const struct bookie *b)
 {
 	if (b->options->ballast >= 0)
-		return ((size_t)b->options->ballast);
+		return (bk_clamp_size(b->options->ballast));
 	return (session_is_local(b->session) ? MIB : 64 * MIB);
 }
 
@@ -266,8 +266,8 @@ open_store(struct bookie *b)
 	    .njournal_dirs = b->paths.njournal,
 	    .ledger_dirs = (const char *const *)b->paths.data_current,
 	    .nledger_dirs = b->paths.ndata,
-	    .memtable_bytes = (size_t)o->memory,
-	    .journal_max = (size_t)o->journal_size,
+	    .memtable_bytes = bk_clamp_size(o->memory),
+	    .journal_max = bk_clamp_size(o->journal_size),
 	    .ballast_bytes = ballast(b),
 	    .limits_ballast = o->ballast < 0,
 	    .high_mark = 0.95,

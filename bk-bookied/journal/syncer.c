@@ -206,7 +206,8 @@ note_written(struct syncer *y, struct slot *slot, int64_t began)
 static void
 sleep_until(struct syncer *y, int64_t when)
 {
-	struct timespec t = {when / BK_SECOND, when % BK_SECOND};
+	struct timespec t = {(time_t)(when / BK_SECOND),
+	    (long)(when % BK_SECOND)};
 
 	y->waits_for_work = when == 0;
 	if (when != 0)

@@ -106,7 +106,7 @@ ledgers_free(struct ledgers *t)
 static inline size_t
 directory_index(const struct ledgers *t, uint64_t hash)
 {
-	return (t->depth == 0 ? 0 : hash >> (64 - t->depth));
+	return (t->depth == 0 ? 0 : (size_t)(hash >> (64 - t->depth)));
 }
 
 static inline unsigned

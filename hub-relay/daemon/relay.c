@@ -243,7 +243,7 @@ apply_options(struct relay *r, const struct options *fresh)
 {
 	*r->options = *fresh;
 	if (r->hub.ownership != NULL) {
-		cache_resize(r->hub.cache, (size_t)fresh->memory);
+		cache_resize(r->hub.cache, bk_clamp_size(fresh->memory));
 		bk_conn_set_limit(server_conns(r->server),
 		    relay_connections(fresh));
 		server_reload_peers(r->server);

@@ -472,10 +472,10 @@ serve(struct relay *r)
 	if (bk_trust_config_open(&hub->trust) == -1)
 		return (EX_CONFIG);
 	randombytes_buf(hub->key, sizeof(hub->key));
-	hub->ledger_size = (size_t)r->options->ledger_size;
+	hub->ledger_size = bk_clamp_size(r->options->ledger_size);
 	hub->observer = &replication_observer;
 	hub->names = intern_new();
-	hub->cache = cache_new((size_t)r->options->memory);
+	hub->cache = cache_new(bk_clamp_size(r->options->memory));
 	r->server = server_new(hub, relay_connections(r->options));
 	if (hub->names == NULL || hub->cache == NULL || r->server == NULL)
 		return (fail("cannot start the hub"));

@@ -15,8 +15,8 @@
 #define BUCKETS_FIRST 64
 #define SESSION_SIZE 128 /* two cache lines, which processors fetch together */
 
-_Static_assert(sizeof(struct sub_session) == SESSION_SIZE,
-    "must fill two cache lines");
+_Static_assert(sizeof(void *) < 8 || sizeof(struct sub_session) == SESSION_SIZE,
+    "must fill two cache lines on a 64-bit system");
 
 static int
 grow_pool(struct deliver *d)

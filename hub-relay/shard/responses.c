@@ -145,7 +145,7 @@ send_response(struct shard *s, const struct response *a)
 			.id = value});
 		break;
 	case FRAME:
-		send_frame(s, a->client, value);
+		send_frame(s, a->client, (size_t)value);
 		break;
 	default:
 		deliver_start(s->deliver, (uint32_t)a->txn_id, value);

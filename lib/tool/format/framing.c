@@ -90,7 +90,7 @@ bk_window_parse(const char *text, size_t *items, size_t *bytes)
 			"comma inside a number");
 	*items = (size_t)n;
 	if (comma != NULL)
-		*bytes = (size_t)size;
+		*bytes = bk_clamp_size(size);
 	return (NULL);
 }
 
