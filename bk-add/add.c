@@ -1,11 +1,11 @@
 /*
- * add.c - reads the input and passes each line or other record to sink.c, which
- * stores it as a ledger entry.
+ * add.c - connects the input to appender.c, which stores each line or other
+ * record as a ledger entry.
  */
 #include "bk-add/add.h"
 
 #include "base/log.h"
-#include "bk-add/sink.h"
+#include "bk-add/appender.h"
 #include "tool/opt/common.h"
 #include "tool/stream/async_stdout.h"
 #include "tool/stream/ingest.h"
@@ -17,10 +17,12 @@ struct add {
 	const struct options *o;
 	struct bk_session *s;
 	struct bk_ingest *feed;
-	struct sink *sink;
+	struct follow *follow; /* NULL without --resume and -F */
+	struct appender *appender;
+	struct waiting waiting;
 };
 
-/* Callbacks through which the input reader adds entries and closes the sink. */
+/* Callbacks through which the input reader adds entries and closes the log. */
 
 static int
 add_entry(void *arg, const struct bk_input_item *item, int64_t *ledger_id,
@@ -28,15 +30,16 @@ add_entry(void *arg, const struct bk_input_item *item, int64_t *ledger_id,
 {
 	struct add *a = arg;
 
-	return (sink_add(a->sink, item->cut.payload, ledger_id, entry_id));
+	return (
+	    appender_add(a->appender, item->cut.payload, ledger_id, entry_id));
 }
 
 static void
-close_sink(void *arg, bk_done_cb *done, void *done_arg)
+close_log(void *arg, bk_done_cb *done, void *done_arg)
 {
 	struct add *a = arg;
 
-	sink_close(a->sink, done, done_arg);
+	appender_close(a->appender, done, done_arg);
 }
 
 static void
@@ -66,56 +69,34 @@ format_value(void *arg, char letter, struct bk_value *v)
 	}
 }
 
-static const struct bk_ingest_ops feed_ops = {
-    .add = add_entry,
-    .close = close_sink,
-    .value = format_value,
-};
-
-/* Callbacks that pass the events of the ledger writer to the input reader. */
-
 static void
-on_opened(void *arg, enum bk_status status)
+stop(void *arg)
 {
 	struct add *a = arg;
 
-	bk_ingest_opened(a->feed, status);
+	if (a->follow != NULL)
+		follow_stop(a->follow);
+	if (a->appender != NULL)
+		appender_stop(a->appender);
 }
 
-static void
-on_acked(void *arg, int64_t ledger_id, int64_t entry_id)
-{
-	struct add *a = arg;
-	struct bk_pending_items *pending = bk_ingest_pending(a->feed);
-	const struct bk_pending_item *e;
-
-	while ((e = bk_pending_first(pending)) != NULL &&
-	    (e->ledger_id != ledger_id || e->id <= entry_id))
-		bk_ingest_pop(a->feed);
-}
-
-static void
-on_writable(void *arg)
+static enum bk_input_result
+next_line(void *arg, struct bk_input_item *item)
 {
 	struct add *a = arg;
 
-	bk_ingest_resume(a->feed);
+	return (follow_next(a->follow, item));
 }
 
-static void
-on_failed(void *arg, enum bk_status status)
+/* The lines that -F has not read are left to its next run. */
+static bool
+has_rest(void *arg)
 {
-	struct add *a = arg;
+	const struct add *a = arg;
 
-	bk_ingest_failed(a->feed, status);
+	return (!a->o->follow &&
+	    (a->follow == NULL || !follow_is_complete(a->follow)));
 }
-
-static const struct sink_events sink_events = {
-    .opened = on_opened,
-    .acked = on_acked,
-    .writable = on_writable,
-    .failed = on_failed,
-};
 
 static void
 run(struct add *a)
@@ -128,15 +109,18 @@ run(struct add *a)
 	    .window_entries = a->o->window_entries,
 	    .window_bytes = a->o->window_bytes,
 	};
-	enum bk_status status = bk_session_open(&config, &a->s);
+	enum bk_status status = waiting_connect(&a->waiting, &config, &a->s);
 
 	if (status != BK_OK) {
 		bk_ingest_opened(a->feed, status);
 		return;
 	}
-	if (bk_ingest_start(a->feed, a->s->loop) == 0)
-		a->sink = sink_open(a->s, a->o, &sink_events, a);
-	if (a->sink != NULL) {
+	if (bk_ingest_start(a->feed, a->s->loop) == 0 &&
+	    (a->o->resume == NULL ||
+		(a->follow = follow_new(a->s->loop, a->o, a->feed)) != NULL))
+		a->appender =
+		    appender_new(a->s, a->o, a->feed, a->follow, &a->waiting);
+	if (a->appender != NULL) {
 		bk_ingest_run(a->feed);
 		return;
 	}
@@ -148,15 +132,26 @@ run(struct add *a)
 int
 add_run(const struct options *o)
 {
-	struct add a = {.o = o};
-	int signo, status = bk_ingest_new(&o->feed, &feed_ops, &a, &a.feed);
+	const struct bk_ingest_ops ops = {
+	    .add = add_entry,
+	    .close = close_log,
+	    .value = format_value,
+	    .stop = stop,
+	    .next = o->resume != NULL ? next_line : NULL,
+	    .has_rest = has_rest,
+	};
+	struct add a = {.o = o, .waiting.o = o};
+	int signo, status = bk_ingest_new(&o->feed, &ops, &a, &a.feed);
 
 	if (status != 0)
 		return (status);
 	run(&a);
 	status = bk_ingest_finish(a.feed);
 	signo = bk_ingest_signal(a.feed);
-	sink_free(a.sink);
+	if (a.follow != NULL && follow_exit(a.follow) != 0)
+		status = follow_exit(a.follow);
+	appender_free(a.appender);
+	follow_free(a.follow);
 	bk_ingest_free(a.feed);
 	bk_session_close(a.s);
 	if (signo != 0)

@@ -19,12 +19,18 @@
 
 static struct {
 	struct bk_ingest_opts feed;
-	const char *window, *digest, *password_file, *keyring_file;
-	bool dry_run, fence;
+	const char *window, *digest, *password_file, *keyring_file, *wait;
+	bool dry_run, fence, resume, follow;
 	int64_t ensemble, write_quorum, ack_quorum, roll_size, roll_time;
 } given;
 
 static struct bk_opt table[] = {
+    {'F', "follow", BK_OPT_FLAG, .value = &given.follow,
+	.help = "like --resume --wait, and keep following FILE"},
+    {0, "resume", BK_OPT_FLAG, .value = &given.resume,
+	.help = "store the lines of FILE that NAME does not have"},
+    {0, "wait", BK_OPT_OPTTEXT, .value = &given.wait, .arg = "TIME",
+	.help = "wait for the current writer and through outages"},
     {'m', "message", BK_OPT_TEXT, .value = &given.feed.message, .arg = "TEXT",
 	.help = "store TEXT as one entry instead of reading input"},
     {'0', "null", BK_OPT_FLAG, .value = &given.feed.framing.null,
@@ -49,7 +55,8 @@ static struct bk_opt table[] = {
 	.help = "count the input and list bookies; store nothing"},
     {0, "fence", BK_OPT_FLAG, .value = &given.fence,
 	.help = "take over a named log from its current writer"},
-    {'E', "ensemble", BK_OPT_INT, BK_OPT_CONFIG, &given.ensemble, .arg = "N",
+    {'E', "ensemble", BK_OPT_INT, BK_OPT_CONFIG | BK_OPT_HIDDEN,
+	&given.ensemble, .arg = "N",
 	.help = "number of bookies to stripe the entries over"},
     {'W', "write-quorum", BK_OPT_INT, BK_OPT_CONFIG | BK_OPT_HIDDEN,
 	&given.write_quorum, .arg = "N",
@@ -82,7 +89,7 @@ static struct bk_opt table[] = {
 
 static const char *const examples[] = {
     "seq 1 1000 | bk-add numbers",
-    "tail -F app.log | bk-add -o '%e %s\\n' app",
+    "bk-add -F app /var/log/app.log",
     "find . -print0 | bk-add -0 paths",
     NULL,
 };
@@ -180,7 +187,44 @@ check_target_options(const struct options *o)
 	if (o->fence)
 		bk_usage("--fence applies only to named logs; a ledger cannot "
 			 "change its writer");
+	if (o->wait != 0 || o->resume != NULL)
+		bk_usage("--wait, --resume and -F apply only to named logs; a "
+			 "ledger cannot be reopened");
 	reject_new_ledger_options(o);
+}
+
+static void
+parse_wait(struct options *o)
+{
+	const char *why;
+
+	if (given.wait != NULL || given.follow)
+		o->wait = BK_FOREVER;
+	if (given.wait != NULL && *given.wait != '\0' &&
+	    bk_parse_time(given.wait, &o->wait, &why) == -1)
+		bk_opt_invalid("wait", given.wait, why);
+}
+
+/* Check the options of --resume and -F. They derive the position in the file
+ * from the number and size of the entries, so every line must be an entry. */
+static void
+parse_resume(struct options *o)
+{
+	static const char *const conflicts[] = {"message", "framed", "whole",
+	    "raw", "skip-empty", "unacked", "dry-run"};
+	const struct bk_input_spec *in = &o->feed.input;
+
+	if (!given.resume && !given.follow)
+		return;
+	for (size_t i = 0; i < sizeof(conflicts) / sizeof(*conflicts); i++)
+		if (bk_opt_find(&program, conflicts[i])->origin == BK_FROM_LINE)
+			bk_usage("--%s cannot be used with --resume or -F",
+			    conflicts[i]);
+	if (in->nfiles != 1 || strcmp(in->files[0], "-") == 0)
+		bk_usage("--resume and -F need exactly one FILE, and cannot "
+			 "read standard input");
+	o->resume = in->files[0];
+	o->follow = given.follow;
 }
 
 void
@@ -203,6 +247,9 @@ options_parse(struct options *o, int argc, char **argv)
 	    given.keyring_file != NULL ? BK_PAYLOAD_MAX - BK_ENCRYPT_OVERHEAD :
 					 BK_PAYLOAD_MAX,
 	    TOKENS, &o->feed);
+	parse_wait(o);
+	parse_resume(o);
+	o->feed.keep |= o->wait != 0 || o->resume != NULL;
 	o->fence = given.fence;
 	o->dry_run = given.dry_run;
 	o->roll_size = given.roll_size;

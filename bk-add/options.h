@@ -12,6 +12,12 @@ struct options {
 	/* How to split the input into entries and print acknowledgements. */
 	struct bk_ingest_spec feed;
 	bool dry_run;
+	/* Time limit of each wait for the log or the cluster. It is 0 if the
+	 * program does not wait, and BK_FOREVER if there is no limit. */
+	int64_t wait;
+	/* The file that --resume or -F continues, or NULL. */
+	const char *resume;
+	bool follow;
 
 	/* Settings for new ledgers. An omitted ensemble or quorum size is 0. */
 	struct bk_ledger_params params;

@@ -9,6 +9,7 @@
 #include "client/core/weakref.h"
 #include "client/name/named_log.h"
 
+#include <bsd/string.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -25,6 +26,7 @@ struct sink {
 	 * meanwhile. */
 	struct bk_weakref *claim;
 	struct bookie_failures failures;
+	char lock_owner[128];
 	bool closing;
 };
 
@@ -71,7 +73,6 @@ on_failed(void *arg, enum bk_status status)
 	 * a closed ledger as fenced. */
 	if (status == BK_ECLOSED)
 		status = BK_EFENCED;
-	bk_log(BK_LOG_ERROR, "%s: %s", k->o->target, bk_status_text(status));
 	k->events.failed(k->arg, status);
 }
 
@@ -84,7 +85,17 @@ on_replaced(void *arg, const char *lost, const char *spare, int64_t entry)
 	    spare, entry);
 }
 
+static enum bk_status
+describe(void *arg, const struct bk_ledger_meta *previous,
+    struct bk_ledger_meta *next)
+{
+	struct sink *k = arg;
+
+	return (k->events.describe(k->arg, previous, next));
+}
+
 static const struct bk_named_log_events name_events = {
+    .describe = describe,
     .acked = on_acked_name,
     .writable = on_writable,
     .failed = on_failed,
@@ -103,16 +114,10 @@ name_opened(void *arg, enum bk_status status, const char *lock_owner,
     struct bk_named_log_writer *w)
 {
 	struct sink *k = arg;
-	char who[BK_LOCK_OWNER_TEXT];
 
 	k->name = w;
-	if (status == BK_EHELD && lock_owner != NULL) {
-		bk_lock_owner_text(lock_owner, who);
-		bk_log(BK_LOG_ERROR, "%s: %s: %s; use --fence to take over",
-		    k->o->target, bk_status_text(status), who);
-	} else if (status != BK_OK)
-		bk_log(BK_LOG_ERROR, "%s: %s", k->o->target,
-		    bk_session_status_text(k->s, status));
+	if (lock_owner != NULL)
+		(void)strlcpy(k->lock_owner, lock_owner, sizeof(k->lock_owner));
 	k->events.opened(k->arg, status);
 }
 
@@ -138,15 +143,15 @@ ledger_claimed(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 }
 
 static void
-open_name(struct sink *k)
+open_name(struct sink *k, bool fence)
 {
 	const struct bk_framing_spec *framing = &k->o->feed.input.framing;
 	struct bk_named_log_params p = {
 	    .name = k->o->target,
 	    .ledger = k->o->params,
-	    .fence = k->o->fence,
 	    .stream = framing->how == BK_FRAME_RAW ||
 		(framing->how == BK_FRAME_WHOLE && framing->split),
+	    .fence = fence,
 	    .roll_bytes = k->o->roll_size,
 	    .roll_age = k->o->roll_time,
 	};
@@ -159,7 +164,7 @@ open_name(struct sink *k)
 }
 
 struct sink *
-sink_open(struct bk_session *s, const struct options *o,
+sink_open(struct bk_session *s, const struct options *o, bool fence,
     const struct sink_events *events, void *arg)
 {
 	struct sink *k = calloc(1, sizeof(*k));
@@ -173,7 +178,7 @@ sink_open(struct bk_session *s, const struct options *o,
 	k->events = *events;
 	k->arg = arg;
 	if (o->is_name)
-		open_name(k);
+		open_name(k, fence);
 	else
 		claim_ledger(s, o, ledger_claimed,
 		    bk_weakref_acquire(k->claim));
@@ -190,6 +195,18 @@ sink_free(struct sink *k)
 	bk_writer_free(k->ledger);
 	bookie_failures_fini(&k->failures);
 	free(k);
+}
+
+const char *
+sink_lock_owner(const struct sink *k)
+{
+	return (k->lock_owner);
+}
+
+void
+sink_roll(struct sink *k)
+{
+	bk_named_log_writer_roll(k->name);
 }
 
 int

@@ -1,8 +1,8 @@
 /*
  * sink.h - the destination of bk-add's entries.
  *
- * A sink writes either to a named log or to a single existing ledger. It logs
- * its own errors before it passes them to a callback.
+ * A sink writes either to a named log or to a single existing ledger. It cannot
+ * be used after a failure; appender.h opens a new one.
  */
 #ifndef ADD_SINK_H
 #define ADD_SINK_H
@@ -22,13 +22,23 @@ struct sink_events {
 	void (*writable)(void *arg);
 	/* The writer has failed and stores no more entries. */
 	void (*failed)(void *arg, enum bk_status status);
+	/* Sets the custom metadata of each new ledger of a named log; see
+	 * struct bk_named_log_events. */
+	enum bk_status (*describe)(void *arg,
+	    const struct bk_ledger_meta *previous, struct bk_ledger_meta *next);
 };
 
-/* Start opening the log or ledger; events->opened reports the result. Return
- * NULL if out of memory. */
+/* Start opening the log or ledger; events->opened reports the result. A
+ * failure to open a single ledger is also logged. Return NULL if out of
+ * memory. */
 struct sink *sink_open(struct bk_session *s, const struct options *o,
-    const struct sink_events *events, void *arg);
+    bool fence, const struct sink_events *events, void *arg);
 void sink_free(struct sink *k);
+/* Return the lock owner string of the writer that made the open fail with
+ * BK_EHELD, or "". */
+const char *sink_lock_owner(const struct sink *k);
+/* Make the next entry the first of a new ledger of the named log. */
+void sink_roll(struct sink *k);
 /* Queue an entry and set *ledger_id and *entry_id to its position. The return
  * value is that of bk_writer_add(). */
 int sink_add(struct sink *k, struct bk_bytes payload, int64_t *ledger_id,

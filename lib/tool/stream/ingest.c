@@ -80,7 +80,8 @@ pump(void *arg)
 	    (f->out == NULL || f->signo != 0 ||
 		!bk_async_stdout_full(f->out))) {
 		if (!f->has_next_item) {
-			enum bk_input_result r =
+			enum bk_input_result r = f->ops.next != NULL ?
+			    f->ops.next(f->arg, &f->next_item) :
 			    bk_input_next(f->input, &f->next_item);
 
 			if (r == BK_INPUT_WAIT)
@@ -109,7 +110,8 @@ pump(void *arg)
 void
 bk_ingest_resume(struct bk_ingest *f)
 {
-	pump(f);
+	if (f->opened)
+		pump(f);
 }
 
 void
@@ -179,6 +181,15 @@ bk_ingest_pop(struct bk_ingest *f)
 	bk_pending_pop(f->pending);
 }
 
+void
+bk_ingest_discard(struct bk_ingest *f)
+{
+	while (bk_pending_first(f->pending) != NULL)
+		bk_pending_pop(f->pending);
+	f->bytes_waiting = 0;
+	f->has_next_item = false;
+}
+
 /* Report the progress. If all inputs are regular files, their total size is
  * known, so progress is measured in input bytes. */
 static void
@@ -188,7 +199,7 @@ look(void *arg, struct bk_progress_state *now)
 
 	now->n = f->nstored;
 	now->bytes = f->bytes_stored;
-	now->all_bytes = bk_input_size(f->input);
+	now->all_bytes = f->ops.next != NULL ? 0 : bk_input_size(f->input);
 	if (now->all_bytes > 0)
 		now->bytes = bk_input_read(f->input) - f->bytes_waiting;
 }
@@ -226,6 +237,8 @@ on_signal(struct bk_ingest *f, int signo)
 	}
 	if (f->signo == 0 || f->signo == SIGTERM)
 		f->signo = signo;
+	if (f->ops.stop != NULL)
+		f->ops.stop(f->arg);
 	if (signo != SIGTERM && signo != SIGINT)
 		limit_wait(f, SIGNAL_GRACE);
 	if (again && f->closing) {

@@ -31,8 +31,8 @@ struct bk_ingest_spec {
 	struct bk_format *format;
 	bool tee; /* Copy each stored entry or message to standard output. */
 	const char *unacked; /* File for unacknowledged input, or NULL. */
-	/* True if `format` prints payloads. Each payload must then stay in
-	 * memory until it is acknowledged and printed. */
+	/* True if each payload must stay in memory until it is acknowledged,
+	 * because `format` prints it or the program may send it again. */
 	bool keep;
 };
 
@@ -73,6 +73,17 @@ struct bk_ingest_ops {
 	/* Supplies the values for the -o format, for the stored entry or
 	 * message that is being printed. */
 	bk_value_fn *value;
+	/* Called when a signal stops the program, so that it can stop waiting
+	 * for the destination. It must not call bk_ingest functions, and may
+	 * run on another thread before bk_ingest_start(). May be NULL. */
+	void (*stop)(void *arg);
+	/* If not NULL, this function supplies the items in place of
+	 * bk_input_next(). After BK_INPUT_WAIT, call bk_ingest_resume() when
+	 * there is more input. After stop(), it must end the input. */
+	enum bk_input_result (*next)(void *arg, struct bk_input_item *item);
+	/* Used with next(). Returns whether the run leaves input unread that it
+	 * should have stored. */
+	bool (*has_rest)(void *arg);
 };
 
 struct bk_ingest;
@@ -120,6 +131,9 @@ struct bk_pending_items *bk_ingest_pending(const struct bk_ingest *f);
  * If a newer one is acknowledged first, the caller sets its `stored` flag and
  * removes it later. */
 void bk_ingest_pop(struct bk_ingest *f);
+/* Drop all items that were read but are not acknowledged, because ops.next() is
+ * about to continue at a different position. */
+void bk_ingest_discard(struct bk_ingest *f);
 
 /* Run the event loop until ops.close() has completed, or until the grace period
  * after a signal has expired. */

@@ -98,7 +98,7 @@ static void
 report(const struct bk_ingest *f)
 {
 	bool explained = bk_input_exit(f->input) != 0 || f->bad != 0 ||
-	    (!f->opened && f->failed != BK_OK);
+	    (!f->opened && f->failed != BK_OK) || f->ops.next != NULL;
 
 	/* Print no error if the reader of standard output has exited (EPIPE),
 	 * as is usual for Unix filters. */
@@ -228,7 +228,8 @@ bk_ingest_finish(struct bk_ingest *f)
 	if (f->has_next_item)
 		save_item(f, f->next_item.source, f->next_item.cut);
 	if (!f->has_rest)
-		f->has_rest =
+		f->has_rest = f->ops.next != NULL ?
+		    f->ops.has_rest(f->arg) :
 		    bk_input_has_rest(f->input, &f->source, &f->number);
 	/* Flush standard output before saving the input, because the process
 	 * that writes the input may be waiting for that output. After a signal,

@@ -13,6 +13,7 @@ struct bk_pending_items {
 	size_t cap; /* a power of two, or 0 */
 	size_t first, count;
 	uint64_t popped;
+	uint64_t pushed_bytes;
 	struct bk_buf payloads;
 };
 
@@ -60,7 +61,9 @@ bk_pending_push(struct bk_pending_items *p, const struct bk_input_item *item,
 		.source = item->source,
 		.number = item->cut.number,
 		.len = payload->len,
+		.offset = p->pushed_bytes,
 		.ended = item->cut.ended};
+	p->pushed_bytes += payload->len;
 	return (0);
 }
 
@@ -71,14 +74,20 @@ bk_pending_first(const struct bk_pending_items *p)
 }
 
 struct bk_bytes
+bk_pending_payload_of(const struct bk_pending_items *p,
+    const struct bk_pending_item *item)
+{
+	if (!p->keep || item == NULL || item->len == 0)
+		return ((struct bk_bytes){NULL, 0});
+	return ((struct bk_bytes){bk_buf_head(&p->payloads) +
+		(item->offset - p->ring[p->first].offset),
+	    item->len});
+}
+
+struct bk_bytes
 bk_pending_payload(const struct bk_pending_items *p)
 {
-	struct bk_bytes none = {NULL, 0};
-
-	if (!p->keep || p->count == 0 || p->ring[p->first].len == 0)
-		return (none);
-	return ((
-	    struct bk_bytes){bk_buf_head(&p->payloads), p->ring[p->first].len});
+	return (bk_pending_payload_of(p, bk_pending_first(p)));
 }
 
 void

@@ -14,7 +14,8 @@ struct bk_pending_item {
 	int64_t id;
 	size_t source;
 	uint64_t number;
-	size_t len; /* Length of the payload. */
+	size_t len;      /* Length of the payload. */
+	uint64_t offset; /* Total length of all earlier payloads. */
 	bool ended;
 	/* True once this entry or message is acknowledged. Earlier ones may
 	 * still be unacknowledged. */
@@ -41,6 +42,9 @@ void bk_pending_pop(struct bk_pending_items *p);
  * be in the queue. */
 struct bk_pending_item *bk_pending_at(const struct bk_pending_items *p,
     uint64_t n);
+/* Like bk_pending_payload(), for any item in the queue. */
+struct bk_bytes bk_pending_payload_of(const struct bk_pending_items *p,
+    const struct bk_pending_item *item);
 /* Return how many entries or messages have ever been pushed onto the queue, or
  * popped from it. */
 uint64_t bk_pending_pushed(const struct bk_pending_items *p);

@@ -1,0 +1,616 @@
+/*
+ * appender.c - opens the sink, and opens it again after a failure.
+ *
+ * Each attempt first probes the log and its writer lock, and then takes the
+ * first of these steps that applies:
+ *
+ * - Give up if the log was deleted or deliberately taken over.
+ * - Recover the ledger that had entries in flight. Its last entry shows which of
+ *   them are stored, even if another writer has recovered it first.
+ * - Wait until another writer releases the lock.
+ * - For --resume and -F, search the log for the file's position.
+ * - Open the log, and send the entries that are not stored.
+ *
+ * The failed writer's lock stays in place until the last step, so that a
+ * takeover can be detected.
+ */
+#include "bk-add/appender.h"
+
+#include "base/log.h"
+#include "bk-add/lock_probe.h"
+#include "bk-add/resume.h"
+#include "bk-add/sink.h"
+#include "client/ledger/recover.h"
+#include "client/name/named_log.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+/* Upper bounds of the pause between two attempts in an outage, and of the pause
+ * that spreads out the writers that wait for one lock. */
+#define OUTAGE_PAUSE (3 * BK_SECOND)
+#define LOCK_PAUSE (500 * BK_MS)
+/* How often to check whether the owner of the lock has died. */
+#define LOCK_CHECK (3 * BK_SECOND)
+/* An attempt that takes longer than this starts a wait. */
+#define SLOW_ATTEMPT (15 * BK_SECOND)
+
+struct appender {
+	struct bk_session *s;
+	const struct options *o;
+	struct bk_ingest *feed;
+	struct bk_pending_items *pending;
+	struct follow *follow; /* NULL without --resume and -F */
+	struct resume *resume; /* NULL without --resume and -F */
+	struct waiting *waiting;
+	struct sink *sink;
+	enum { OPENING, WRITING, FAILED } state;
+	bool sink_opened; /* True if `sink` has been open and can be closed. */
+	bool was_open;    /* True once any sink has been open. */
+	/* The pending items before this number were passed to a sink. */
+	uint64_t sent;
+	int64_t ledger_id; /* The ledger of the last entry sent, or -1. */
+
+	bk_done_cb *closed; /* The callback of appender_close(), or NULL. */
+	void *closed_arg;
+	bool close_sent; /* True while sink_close() is in progress. */
+	bool stopping;
+
+	struct bk_timer *attempt; /* Starts the next attempt. */
+	struct bk_timer *limit;   /* Enforces the time limit of a wait. */
+	struct lock_probe probe;
+	struct bk_recovery *recovery;
+	bool searched; /* This attempt has searched for the file's position. */
+	int64_t
+	    chain_id; /* Identifies the log once it was open; otherwise -1. */
+	/* The metadata store session in which this process had the lock, or 0.
+	 * While that session lasts, only a takeover can remove the lock. */
+	uint64_t lock_session;
+	/* The last failure, and its description. */
+	enum bk_status status;
+	char why[256];
+};
+
+static void probe(void *arg);
+static void on_sink_failed(void *arg, enum bk_status status);
+
+static bool
+has_in_flight(const struct appender *a)
+{
+	return (bk_pending_popped(a->pending) < a->sent);
+}
+
+/* Return whether the input has ended and all of it is stored. */
+static bool
+is_all_stored(const struct appender *a)
+{
+	return (a->closed != NULL && bk_pending_first(a->pending) == NULL);
+}
+
+static void
+cancel_attempt(struct appender *a)
+{
+	bk_timer_stop(a->attempt);
+	lock_probe_cancel(&a->probe);
+	bk_recover_abort(a->recovery);
+	a->recovery = NULL;
+	if (a->resume != NULL)
+		resume_cancel(a->resume);
+}
+
+static void
+drop_sink(struct appender *a)
+{
+	sink_free(a->sink);
+	a->sink = NULL;
+	a->sink_opened = false;
+}
+
+/* The functions below close the sink and handle failures. */
+
+static void
+report_closed(struct appender *a, enum bk_status status)
+{
+	a->state = FAILED;
+	a->close_sent = true;
+	cancel_attempt(a);
+	bk_timer_stop(a->limit);
+	a->closed(a->closed_arg, status);
+}
+
+static void
+on_sink_closed(void *arg, enum bk_status status)
+{
+	struct appender *a = arg;
+
+	/* Until the ledger is closed, readers may not see its last entries. */
+	if (a->state == WRITING && a->o->wait != 0 && !a->stopping &&
+	    (waiting_can_help(status) || status == BK_EFENCED)) {
+		a->close_sent = false;
+		a->lock_session = 0;
+		on_sink_failed(a, status);
+	} else {
+		report_closed(a, status);
+	}
+}
+
+/* Close the sink if that was requested. A writer that may have to send entries
+ * again waits for their acknowledgements first. */
+static void
+close_if_due(struct appender *a)
+{
+	if (a->closed == NULL || a->close_sent || a->state == OPENING ||
+	    (a->state == WRITING && a->o->wait != 0 && !is_all_stored(a)))
+		return;
+	if (!a->sink_opened) {
+		report_closed(a, a->status);
+		return;
+	}
+	a->close_sent = true;
+	sink_close(a->sink, on_sink_closed, a);
+}
+
+static void
+set_failure(struct appender *a, enum bk_status status, const char *lock_owner)
+{
+	char who[BK_LOCK_OWNER_TEXT] = "";
+
+	a->status = status;
+	if (status == BK_EHELD && *lock_owner != '\0')
+		bk_lock_owner_text(lock_owner, who);
+	(void)snprintf(a->why, sizeof(a->why), "%s%s%s",
+	    bk_session_status_text(a->s, status), *who != '\0' ? ": " : "",
+	    who);
+}
+
+/* End the run with the last failure. */
+static void
+give_up(struct appender *a)
+{
+	a->state = FAILED;
+	cancel_attempt(a);
+	bk_timer_stop(a->limit);
+	if (is_all_stored(a)) {
+		report_closed(a, a->status);
+		return;
+	}
+	if (a->status == BK_EHELD && a->o->wait == 0)
+		bk_log(BK_LOG_ERROR,
+		    "%s: %s; use --wait to wait for it, or --fence to take over",
+		    a->o->target, a->why);
+	else if (a->follow == NULL || follow_exit(a->follow) == 0)
+		bk_log(BK_LOG_ERROR, "%s: %s", a->o->target, a->why);
+	if (!a->was_open) {
+		bk_ingest_opened(a->feed, a->status);
+		return;
+	}
+	bk_ingest_failed(a->feed, a->status);
+	close_if_due(a);
+}
+
+/* Start or continue waiting for the last failure to end. Return false after
+ * giving up instead. */
+static bool
+keep_waiting(struct appender *a)
+{
+	int64_t left = 0;
+
+	if (!a->stopping && waiting_can_help(a->status))
+		left = waiting_continue(a->waiting, a->status, a->why);
+	if (left == 0)
+		give_up(a);
+	else if (left == BK_FOREVER)
+		bk_timer_stop(a->limit);
+	else
+		bk_timer_set(a->limit, left);
+	return (left != 0);
+}
+
+static void
+retry_later(struct appender *a)
+{
+	if (!keep_waiting(a))
+		return;
+	a->state = OPENING;
+	a->searched = false;
+	bk_timer_set(a->attempt,
+	    waiting_pause(a->waiting,
+		a->status == BK_EHELD ? LOCK_PAUSE : OUTAGE_PAUSE));
+	if (a->status != BK_EHELD && a->s->client.candidates.need != NULL)
+		a->s->client.candidates.need(a->s->client.candidates.arg);
+}
+
+static void
+attempt_failed(struct appender *a, enum bk_status status)
+{
+	set_failure(a, status, "");
+	retry_later(a);
+}
+
+/* Try again at once. The next probe shows whether there is anything to wait
+ * for. */
+static void
+retry_now(struct appender *a)
+{
+	a->state = OPENING;
+	a->searched = false;
+	bk_timer_set(a->attempt, 0);
+	if (a->o->wait != 0 && a->waiting->since == 0)
+		bk_timer_set(a->limit, SLOW_ATTEMPT);
+	else if (a->o->wait != 0)
+		(void)keep_waiting(a);
+}
+
+static void
+on_sink_failed(void *arg, enum bk_status status)
+{
+	struct appender *a = arg;
+
+	/* A writer whose session has expired can find its ledger recovered or
+	 * even removed by the log's next writer. */
+	if (a->o->wait != 0 && !a->stopping &&
+	    (status == BK_EFENCED ||
+		(status == BK_ENOLEDGER &&
+		    a->lock_session != bk_meta_session(a->s->meta)))) {
+		set_failure(a, BK_EOUTCOME, "");
+		retry_now(a);
+	} else {
+		attempt_failed(a, status);
+	}
+}
+
+/* Give up after a signal or at the time limit, unless a sink is open. An
+ * attempt that gets no response counts as a failure here. */
+static void
+on_limit(void *arg)
+{
+	struct appender *a = arg;
+
+	if (a->state != OPENING)
+		return;
+	if (a->waiting->since == 0 && !a->stopping)
+		set_failure(a, BK_ETIMEOUT, "");
+	if (!a->stopping &&
+	    waiting_continue(a->waiting, a->status, a->why) > 0) {
+		(void)keep_waiting(a);
+		return;
+	}
+	drop_sink(a);
+	give_up(a);
+}
+
+/* The functions below send entries and receive the events of the sink. */
+
+static int
+send_entry(struct appender *a, struct bk_bytes payload, int64_t *ledger_id,
+    int64_t *entry_id)
+{
+	if (a->follow != NULL && follow_needs_ledger(a->follow))
+		sink_roll(a->sink);
+	if (sink_add(a->sink, payload, ledger_id, entry_id) == -1)
+		return (-1);
+	/* A rollover succeeds only while this process has the lock. */
+	if (a->ledger_id != -1 && a->ledger_id != *ledger_id)
+		a->lock_session = bk_meta_session(a->s->meta);
+	a->ledger_id = *ledger_id;
+	a->sent++;
+	return (0);
+}
+
+int
+appender_add(struct appender *a, struct bk_bytes payload, int64_t *ledger_id,
+    int64_t *entry_id)
+{
+	if (a->state == WRITING && a->sent == bk_pending_pushed(a->pending))
+		return (send_entry(a, payload, ledger_id, entry_id));
+	errno = EAGAIN;
+	return (-1);
+}
+
+/* Send the entries that an earlier sink did not store, and then new input. */
+static void
+on_writable(void *arg)
+{
+	struct appender *a = arg;
+	struct bk_pending_item *item;
+
+	while (a->state == WRITING && a->sent < bk_pending_pushed(a->pending)) {
+		item = bk_pending_at(a->pending, a->sent);
+		if (send_entry(a, bk_pending_payload_of(a->pending, item),
+			&item->ledger_id, &item->id) == 0)
+			continue;
+		if (errno != EAGAIN && errno != EPIPE)
+			attempt_failed(a, BK_ENOMEM);
+		return;
+	}
+	bk_ingest_resume(a->feed);
+}
+
+static void
+pop_stored(struct appender *a, int64_t ledger_id, int64_t entry_id)
+{
+	while (has_in_flight(a) &&
+	    (bk_pending_first(a->pending)->ledger_id != ledger_id ||
+		bk_pending_first(a->pending)->id <= entry_id)) {
+		if (a->follow != NULL)
+			follow_stored(a->follow);
+		bk_ingest_pop(a->feed);
+	}
+}
+
+static void
+on_acked(void *arg, int64_t ledger_id, int64_t entry_id)
+{
+	struct appender *a = arg;
+
+	waiting_end(a->waiting);
+	pop_stored(a, ledger_id, entry_id);
+	close_if_due(a);
+}
+
+static enum bk_status
+describe(void *arg, const struct bk_ledger_meta *previous,
+    struct bk_ledger_meta *next)
+{
+	struct appender *a = arg;
+	enum bk_status status = position_carry(previous, next);
+
+	if (status != BK_OK || a->resume == NULL ||
+	    (a->state == OPENING && is_all_stored(a)))
+		return (status);
+	return (resume_describe(a->resume, previous, next));
+}
+
+static void
+on_identified(void *arg, enum bk_status status)
+{
+	struct appender *a = arg;
+
+	if (status == BK_OK)
+		a->chain_id = a->probe.chain_id;
+}
+
+static void
+open_failed(struct appender *a, enum bk_status status)
+{
+	if (!a->o->is_name) {
+		a->state = FAILED;
+		bk_ingest_opened(a->feed, status);
+	} else if (status == BK_EVERSION && a->resume != NULL) {
+		retry_now(a);
+	} else {
+		/* BK_EFENCED also results from a lost response. */
+		set_failure(a,
+		    status == BK_EFENCED && a->o->wait != 0 ? BK_EVERSION :
+							      status,
+		    sink_lock_owner(a->sink));
+		retry_later(a);
+	}
+}
+
+static void
+on_opened(void *arg, enum bk_status status)
+{
+	struct appender *a = arg;
+	bool first = !a->was_open;
+
+	if (status != BK_OK) {
+		open_failed(a, status);
+		return;
+	}
+	a->state = WRITING;
+	a->sink_opened = a->was_open = true;
+	a->lock_session = bk_meta_session(a->s->meta);
+	a->ledger_id = -1;
+	bk_timer_stop(a->limit);
+	/* If entries are waiting, only their acknowledgement ends the wait. */
+	if (bk_pending_first(a->pending) == NULL)
+		waiting_end(a->waiting);
+	if (a->chain_id == -1 && a->o->wait != 0)
+		lock_probe(&a->probe, a->s, a->o->target, BK_NO_WATCH,
+		    on_identified, a);
+	if (first)
+		bk_ingest_opened(a->feed, BK_OK);
+	else
+		on_writable(a);
+	close_if_due(a);
+}
+
+/* The functions below are the steps of an attempt to open the log. */
+
+static bool
+may_fence(const struct appender *a)
+{
+	return (a->o->fence && !a->was_open);
+}
+
+static void
+open_sink(void *arg, enum bk_status status)
+{
+	static const struct sink_events events = {
+	    .opened = on_opened,
+	    .acked = on_acked,
+	    .writable = on_writable,
+	    .failed = on_sink_failed,
+	    .describe = describe,
+	};
+	struct appender *a = arg;
+
+	a->lock_session = 0;
+	lock_probe_cancel(&a->probe);
+	if (status != BK_OK)
+		attempt_failed(a, status);
+	else if ((a->sink = sink_open(a->s, a->o, may_fence(a), &events, a)) ==
+	    NULL)
+		attempt_failed(a, BK_ENOMEM);
+}
+
+static void
+on_recovered(void *arg, enum bk_status status, int64_t last_entry,
+    int64_t length)
+{
+	struct appender *a = arg;
+
+	(void)length;
+	a->recovery = NULL;
+	/* A ledger that ends early has lost acknowledged entries. */
+	if (status == BK_OK &&
+	    last_entry + 1 < bk_pending_first(a->pending)->id)
+		status = BK_ECLOSED;
+	/* If retention has removed the ledger, the log has none of its entries. */
+	if (status != BK_OK && status != BK_ENOLEDGER) {
+		attempt_failed(a, status);
+		return;
+	}
+	pop_stored(a, a->ledger_id, last_entry);
+	a->sent = bk_pending_popped(a->pending);
+	probe(a);
+}
+
+static void
+on_searched(void *arg, enum bk_status status)
+{
+	struct appender *a = arg;
+
+	/* The search may have discarded the pending entries. */
+	a->sent = bk_pending_popped(a->pending);
+	a->searched = true;
+	if (status == BK_OK)
+		probe(a);
+	else
+		attempt_failed(a, status);
+}
+
+static void
+on_lock_released(void *arg, enum bk_watch_event event, const char *path)
+{
+	struct appender *a = arg;
+
+	(void)event;
+	(void)path;
+	if (a->state == OPENING && a->probe.request == NULL &&
+	    a->probe.lock == LOCK_TAKEN && a->status == BK_EHELD)
+		bk_timer_set(a->attempt, waiting_pause(a->waiting, LOCK_PAUSE));
+}
+
+static void
+wait_for_lock(struct appender *a)
+{
+	if (is_all_stored(a)) {
+		/* The other writer closes the last ledger. */
+		report_closed(a, BK_OK);
+		return;
+	}
+	set_failure(a, BK_EHELD, a->probe.owner);
+	a->searched = false;
+	if (keep_waiting(a))
+		bk_timer_set(a->attempt, LOCK_CHECK);
+}
+
+static void
+on_probed(void *arg, enum bk_status status)
+{
+	struct appender *a = arg;
+	const struct lock_probe *p = &a->probe;
+
+	if (status == BK_OK && a->was_open &&
+	    (p->chain_id == -1 ||
+		(a->chain_id != -1 && p->chain_id != a->chain_id)))
+		status = BK_ENONAME;
+	if (status == BK_OK && p->lock != LOCK_OURS && !is_all_stored(a) &&
+	    a->lock_session != 0 &&
+	    a->lock_session == bk_meta_session(a->s->meta))
+		status = BK_EFENCED;
+	if (status != BK_OK) {
+		attempt_failed(a, status);
+	} else if (has_in_flight(a)) {
+		a->recovery = bk_recover(&a->s->client, a->ledger_id,
+		    &a->o->params.password, on_recovered, a);
+		if (a->recovery == NULL)
+			attempt_failed(a, BK_ENOMEM);
+	} else if (p->lock == LOCK_TAKEN && !may_fence(a)) {
+		wait_for_lock(a);
+	} else if (a->resume != NULL && !a->searched && !is_all_stored(a)) {
+		resume_search(a->resume, on_searched, a);
+	} else if (p->lock == LOCK_OURS) {
+		a->lock_session = 0;
+		lock_probe_release(&a->probe, open_sink, a);
+	} else {
+		open_sink(a, BK_OK);
+	}
+}
+
+static void
+probe(void *arg)
+{
+	struct appender *a = arg;
+
+	cancel_attempt(a);
+	drop_sink(a);
+	if (a->o->wait == 0 && a->resume == NULL)
+		open_sink(a, BK_OK);
+	else
+		lock_probe(&a->probe, a->s, a->o->target,
+		    (struct bk_watch){on_lock_released, a}, on_probed, a);
+}
+
+/* The functions below start and end the run. */
+
+struct appender *
+appender_new(struct bk_session *s, const struct options *o,
+    struct bk_ingest *feed, struct follow *follow, struct waiting *waiting)
+{
+	struct appender *a = malloc(sizeof(*a));
+
+	if (a == NULL)
+		return (NULL);
+	*a = (struct appender){.s = s,
+	    .o = o,
+	    .feed = feed,
+	    .pending = bk_ingest_pending(feed),
+	    .follow = follow,
+	    .resume = follow != NULL ? resume_new(s, o, follow) : NULL,
+	    .waiting = waiting,
+	    .attempt = bk_timer_new(s->loop, probe, a),
+	    .limit = bk_timer_new(s->loop, on_limit, a),
+	    .chain_id = -1};
+	if (a->attempt == NULL || a->limit == NULL ||
+	    (follow != NULL && a->resume == NULL)) {
+		appender_free(a);
+		return (NULL);
+	}
+	set_failure(a, BK_ETIMEOUT, "");
+	retry_now(a);
+	return (a);
+}
+
+void
+appender_free(struct appender *a)
+{
+	if (a == NULL)
+		return;
+	lock_probe_cancel(&a->probe);
+	bk_recover_abort(a->recovery);
+	sink_free(a->sink);
+	resume_free(a->resume);
+	bk_timer_free(a->attempt);
+	bk_timer_free(a->limit);
+	free(a);
+}
+
+void
+appender_close(struct appender *a, bk_done_cb *cb, void *arg)
+{
+	a->closed = cb;
+	a->closed_arg = arg;
+	close_if_due(a);
+}
+
+void
+appender_stop(struct appender *a)
+{
+	a->stopping = true;
+	if (a->was_open)
+		bk_timer_set(a->limit, 0);
+}

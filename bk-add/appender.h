@@ -1,0 +1,25 @@
+/*
+ * appender.h - passes the input to a sink and reports the results to the input
+ * reader. With --wait, it replaces a sink that has failed.
+ */
+#ifndef ADD_APPENDER_H
+#define ADD_APPENDER_H
+
+#include "bk-add/follow.h"
+#include "bk-add/waiting.h"
+
+struct appender;
+
+/* Start opening the log or ledger; the result goes to bk_ingest_opened().
+ * `follow` is NULL without --resume and -F. Return NULL if out of memory. */
+struct appender *appender_new(struct bk_session *s, const struct options *o,
+    struct bk_ingest *feed, struct follow *follow, struct waiting *waiting);
+void appender_free(struct appender *a);
+
+/* These functions implement add(), close() and stop() of struct bk_ingest_ops. */
+int appender_add(struct appender *a, struct bk_bytes payload,
+    int64_t *ledger_id, int64_t *entry_id);
+void appender_close(struct appender *a, bk_done_cb *cb, void *arg);
+void appender_stop(struct appender *a);
+
+#endif

@@ -1,0 +1,64 @@
+/*
+ * backlog.h - the versions of a log file that remain to be read, oldest first.
+ *
+ * The files are kept open, so they stay readable even if a rotation compresses
+ * or deletes them.
+ */
+#ifndef ADD_BACKLOG_H
+#define ADD_BACKLOG_H
+
+#include "bk-add/rotation.h"
+
+struct backlog_file {
+	int fd; /* -1 if there is no file */
+	uint64_t inode;
+	int64_t size;
+	/* Monotonic time at which the file last grew or was rotated. */
+	int64_t changed;
+};
+
+struct backlog {
+	const char *path;
+	struct backlog_file current; /* The file that is being read. */
+	struct backlog_file *queue;  /* The rotated files that follow it. */
+	size_t n;
+	struct backlog_file live; /* The file that has the name `path` now. */
+	struct backlog_file done; /* The file that was finished last. */
+	/* The newest modification time of the files that were read. */
+	int64_t mtime;
+	/* The newest modification time of the files reported as lost. */
+	int64_t reported;
+	/* The directory at its last listing, and its modification time then. */
+	char dir[PATH_MAX];
+	int64_t dir_mtime;
+	int error; /* The errno of the last warning about `path`, or 0. */
+};
+
+void backlog_init(struct backlog *b, const char *path);
+/* Close all files. The backlog can be used again. */
+void backlog_clear(struct backlog *b);
+/* Skip the files that are already rotated. Return 0, or -1 with errno. */
+int backlog_skip_rotated(struct backlog *b);
+/* Make an open file the current one, or with `finished` the last finished one.
+ * The backlog takes over the descriptor. */
+void backlog_adopt(struct backlog *b, int fd, const struct stat *st,
+    bool finished);
+/* Close the current file. It is still watched for late writes for a while,
+ * unless it is the live file. */
+void backlog_finish(struct backlog *b);
+/* Make the first queued file, or else the live file, the current one. Return 0,
+ * or -1 with errno. */
+int backlog_advance(struct backlog *b);
+bool backlog_is_live(const struct backlog *b);
+
+/* Look for rotations, and warn about files that cannot be read any more. Unless
+ * `force` is true, an unchanged directory is not listed again. Return false if
+ * the queue may be incomplete; a later call tries again. */
+bool backlog_refresh(struct backlog *b, bool force);
+/* Warn if numbered files that are newer than the current one are missing. */
+void backlog_check_gaps(const struct backlog *b);
+/* Return whether a rotated file has been unchanged for so long that the
+ * application has presumably reopened its log. */
+bool backlog_is_quiet(struct backlog_file *file);
+
+#endif

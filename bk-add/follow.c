@@ -1,0 +1,537 @@
+/*
+ * follow.c - reads a log file for --resume and -F.
+ *
+ * After each read, two samples of the bytes read earlier are compared with the
+ * file. A difference means that the file was truncated, even if it has grown
+ * back since; reading then continues in its copy. The next file is started only
+ * when it has a line and every line of the previous file is stored, so that one
+ * position describes all that is stored.
+ */
+#include "bk-add/follow.h"
+
+#include "base/log.h"
+#include "bk-add/backlog.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <sysexits.h>
+#include <unistd.h>
+
+/* The file is polled often while it is busy, and less often while it is idle. */
+#define POLL_MIN (5 * BK_MS)
+#define POLL_MAX (200 * BK_MS)
+
+struct follow {
+	const struct options *o;
+	const struct bk_framing_spec *framing;
+	struct bk_ingest *feed;
+	struct bk_timer *timer;
+	int64_t interval;
+	struct backlog files;
+	/* Holds the bytes that were read and not yet returned. It is NULL between
+	 * two files. */
+	struct bk_splitter *splitter;
+	/* Samples of the current file: the start of its first line, the last
+	 * bytes that were read and the last bytes that were stored. */
+	struct sample head, read, stored;
+	uint64_t inode; /* The inode of the file that the samples come from. */
+	/* True if no application writes to the current file, because it is a
+	 * copy. */
+	bool is_copy;
+	bool has_predecessor; /* An earlier version of the file was read. */
+	bool live_was_empty;  /* The live file had no line at the last check. */
+	/* True if the last entry that was returned had no delimiter. */
+	bool unterminated;
+	bool draining; /* Reading waits until all entries are stored. */
+	bool needs_ledger, stopping, complete;
+	int exit;
+};
+
+/* The result of an attempt to obtain more input. */
+enum progress { PROGRESS, AT_END, NOT_YET, FAILED };
+
+static enum progress
+fail(struct follow *f, int status)
+{
+	bk_log(BK_LOG_ERROR, "%s: %s", f->o->resume,
+	    errno == EINVAL ? "not a regular file" : strerror(errno));
+	f->exit = status;
+	return (FAILED);
+}
+
+static struct bk_bytes
+delimiter(const struct follow *f)
+{
+	return ((struct bk_bytes){(const uint8_t *)f->framing->delim,
+	    f->framing->delim_len});
+}
+
+static void
+report_lost(const struct follow *f, int64_t offset)
+{
+	bk_log(BK_LOG_WARNING,
+	    "%s: lines may be missing from the log: the file was truncated, "
+	    "compressed or deleted, and anything after its byte %" PRId64
+	    " cannot be read; continuing with the newer files",
+	    f->o->resume, offset);
+}
+
+/* Start reading the current file after the sample f->stored. */
+static enum progress
+begin_reading(struct follow *f)
+{
+	f->read = f->stored;
+	f->inode = f->files.current.inode;
+	f->is_copy = false;
+	f->needs_ledger = f->has_predecessor = true;
+	f->splitter = bk_splitter_new(f->framing);
+	return (f->splitter != NULL ? PROGRESS : fail(f, EX_OSERR));
+}
+
+/* The functions below move from one file to the next. */
+
+/* Return the offset of the first line. An application that does not open its
+ * log for appending keeps its offset after a truncation, which leaves a run of
+ * NUL bytes at the start of the file. */
+static int64_t
+first_line(const struct follow *f, int fd)
+{
+	uint8_t data[4096];
+	int64_t at;
+	ssize_t n;
+
+	if (!f->has_predecessor ||
+	    memchr(f->framing->delim, '\0', f->framing->delim_len) != NULL ||
+	    (at = lseek(fd, 0, SEEK_DATA)) == -1)
+		return (0);
+	while ((n = pread(fd, data, sizeof(data), at)) > 0)
+		for (ssize_t i = 0; i < n; i++, at++)
+			if (data[i] != '\0')
+				return (at);
+	return (at);
+}
+
+/* Sample the first line of a file. Return false if that line is unfinished and
+ * too short to identify the file. */
+static bool
+read_head(const struct follow *f, int fd, struct sample *head)
+{
+	int64_t start = first_line(f, fd);
+	ssize_t n = pread(fd, head->data, SAMPLE_MAX, start);
+	const uint8_t *end = n <= 0 ?
+	    NULL :
+	    memmem(head->data, (size_t)n, f->framing->delim,
+		f->framing->delim_len);
+
+	head->len = n > 0 ? (size_t)n : 0;
+	if (end != NULL)
+		head->len = (size_t)(end - head->data) + f->framing->delim_len;
+	head->end = start + (int64_t)head->len;
+	return (end != NULL || n == SAMPLE_MAX);
+}
+
+/* Start the oldest unread file, if it has a line. */
+static enum progress
+start_next(struct follow *f)
+{
+	struct backlog *b = &f->files;
+	struct sample head;
+	bool ready;
+
+	if (!backlog_refresh(b, false))
+		return (NOT_YET);
+	if (b->n == 0) {
+		if (b->live.fd == -1 || !read_head(f, b->live.fd, &head))
+			return (AT_END);
+		/* Look for copies after taking the sample. A copy made earlier
+		 * is queued now, and one made later contains the sample. */
+		if (!backlog_refresh(b, true) ||
+		    (b->n == 0 && !sample_matches(&head, b->live.fd)))
+			return (NOT_YET);
+	}
+	if (b->n > 0) {
+		ready = read_head(f, b->queue[0].fd, &head);
+		if (!ready && !backlog_is_quiet(&b->queue[0]))
+			return (NOT_YET);
+	}
+	if (backlog_advance(b) == -1)
+		return (fail(f, EX_OSERR));
+	if (head.len == 0) {
+		backlog_finish(b);
+		return (PROGRESS);
+	}
+	f->head = head;
+	f->stored = (struct sample){.end = head.end - (int64_t)head.len};
+	return (begin_reading(f));
+}
+
+/* Stop reading the current file. Its unfinished last line becomes an entry. */
+static enum progress
+finish_file(struct follow *f)
+{
+	bk_splitter_eof(f->splitter);
+	backlog_finish(&f->files);
+	return (PROGRESS);
+}
+
+static bool
+has_samples(const struct follow *f, int fd)
+{
+	return (sample_matches(&f->head, fd) && sample_matches(&f->read, fd));
+}
+
+/* Continue in the copy of a file that was truncated or replaced. */
+static enum progress
+relocate(struct follow *f)
+{
+	struct position p = {.inode = f->inode,
+	    .mtime = f->files.mtime,
+	    .offset = f->read.end,
+	    .key_id = -1,
+	    .head = sample_fingerprint(&f->head, NULL),
+	    .last = sample_fingerprint(&f->read, NULL)};
+	struct location at;
+
+	if (rotation_locate(f->o->resume, &p, NULL, &at) == -1)
+		return (errno == EAGAIN ? NOT_YET : fail(f, EX_IOERR));
+	if (at.found == FOUND_FILE) {
+		backlog_adopt(&f->files, at.fd, &at.st, false);
+		f->is_copy = true;
+		return (PROGRESS);
+	}
+	(void)finish_file(f);
+	if (at.found == FOUND_SHORT_COPY)
+		backlog_adopt(&f->files, at.fd, &at.st, true);
+	else if (at.found == FOUND_COMPRESSED)
+		f->files.reported = at.mtime;
+	else
+		report_lost(f, f->read.end);
+	return (PROGRESS);
+}
+
+/* Return whether a newer file than the current one has something to store. */
+static bool
+has_successor(const struct follow *f)
+{
+	const struct backlog *b = &f->files;
+	struct sample head;
+
+	for (size_t i = 0; i < b->n; i++)
+		if (b->queue[i].size > 0)
+			return (true);
+	return (b->live.fd != -1 && read_head(f, b->live.fd, &head));
+}
+
+/* Decide what to do at the end of the current file. */
+static enum progress
+at_end_of_file(struct follow *f, const struct stat *st)
+{
+	struct backlog *b = &f->files;
+	bool quiet;
+
+	if (!backlog_refresh(b, false))
+		return (NOT_YET);
+	if (backlog_is_live(b)) {
+		f->is_copy = false;
+		return (AT_END);
+	}
+	/* Programs such as rsync replace a file with a longer version. */
+	if (st->st_nlink == 0 && b->n == 0 && b->live.fd != -1 &&
+	    has_samples(f, b->live.fd)) {
+		f->inode = b->live.inode;
+		return (backlog_advance(b) == 0 ? PROGRESS : fail(f, EX_OSERR));
+	}
+	if (!has_successor(f)) {
+		f->live_was_empty = true;
+		return (AT_END);
+	}
+	/* The processes of an application reopen their log one after another,
+	 * so the grace period starts again when the first one has done so. */
+	if (f->live_was_empty)
+		b->current.changed = bk_clock_now();
+	f->live_was_empty = false;
+	quiet = backlog_is_quiet(&b->current);
+	if (b->current.size > f->read.end || (!quiet && !f->is_copy))
+		return (NOT_YET);
+	return (finish_file(f));
+}
+
+static enum progress
+read_more(struct follow *f)
+{
+	int fd = f->files.current.fd;
+	struct stat st;
+	size_t space;
+	uint8_t *to = bk_splitter_reserve(f->splitter, &space);
+	ssize_t n;
+
+	if (to == NULL)
+		return (fail(f, EX_OSERR));
+	if (fstat(fd, &st) == -1 ||
+	    (n = pread(fd, to, space, f->read.end)) == -1)
+		return (fail(f, EX_IOERR));
+	if (!has_samples(f, fd))
+		return (relocate(f));
+	if (stat_mtime(&st) > f->files.mtime)
+		f->files.mtime = stat_mtime(&st);
+	if (n == 0)
+		return (at_end_of_file(f, &st));
+	bk_splitter_commit(f->splitter, (size_t)n);
+	sample_append(&f->read, (struct bk_bytes){to, (size_t)n});
+	if (f->interval > POLL_MIN)
+		bk_timer_set(f->timer, f->interval = POLL_MIN);
+	return (PROGRESS);
+}
+
+/* Return whether all entries are stored. If not, poll again once they are. */
+static bool
+is_drained(struct follow *f)
+{
+	f->draining = bk_pending_first(bk_ingest_pending(f->feed)) != NULL;
+	return (!f->draining);
+}
+
+static enum progress
+obtain_more(struct follow *f)
+{
+	if (f->files.current.fd != -1)
+		return (read_more(f));
+	if (!is_drained(f))
+		return (NOT_YET);
+	bk_splitter_free(f->splitter);
+	f->splitter = NULL;
+	return (start_next(f));
+}
+
+enum bk_input_result
+follow_next(struct follow *f, struct bk_input_item *item)
+{
+	enum progress progress = PROGRESS;
+	enum bk_status status;
+
+	if (f->stopping)
+		return (BK_INPUT_END);
+	/* Only the last entry of a ledger may lack a delimiter. */
+	if (f->unterminated && !is_drained(f))
+		return (BK_INPUT_WAIT);
+	while (progress == PROGRESS) {
+		status = f->splitter == NULL ?
+		    BK_ENOENTRY :
+		    bk_splitter_next(f->splitter, &item->cut);
+		if (status == BK_OK) {
+			f->needs_ledger |= f->unterminated;
+			f->unterminated = !item->cut.ended;
+			item->source = 0;
+			return (BK_INPUT_ITEM);
+		}
+		if (status != BK_ENOENTRY) {
+			bk_log(BK_LOG_ERROR,
+			    "%s: the line at byte %" PRId64 " exceeds the size "
+			    "limit of %zu bytes; use --split to store it in parts",
+			    f->o->resume,
+			    f->read.end -
+				(int64_t)bk_splitter_rest(f->splitter).len,
+			    f->framing->max);
+			f->exit = EX_DATAERR;
+			return (BK_INPUT_BAD);
+		}
+		progress = obtain_more(f);
+	}
+	if (progress == FAILED)
+		return (BK_INPUT_BAD);
+	f->complete = progress == AT_END && !f->o->follow && is_drained(f);
+	return (f->complete ? BK_INPUT_END : BK_INPUT_WAIT);
+}
+
+/* Look for rotations even while the log accepts no entries, so that rotated
+ * files are open before they are compressed or deleted. */
+static void
+on_timer(void *arg)
+{
+	struct follow *f = arg;
+
+	f->interval = f->interval < POLL_MAX / 2 ? 2 * f->interval : POLL_MAX;
+	bk_timer_set(f->timer, f->interval);
+	(void)backlog_refresh(&f->files, false);
+	bk_ingest_resume(f->feed);
+}
+
+/* The functions below get and set the position. */
+
+void
+follow_stored(struct follow *f)
+{
+	const struct bk_pending_items *pending = bk_ingest_pending(f->feed);
+
+	sample_append(&f->stored, bk_pending_payload(pending));
+	if (bk_pending_first(pending)->ended)
+		sample_append(&f->stored, delimiter(f));
+	if (f->draining &&
+	    bk_pending_pushed(pending) == bk_pending_popped(pending) + 1)
+		bk_timer_set(f->timer, 0);
+}
+
+bool
+follow_needs_ledger(const struct follow *f)
+{
+	return (f->needs_ledger);
+}
+
+void
+follow_position(struct follow *f, struct position *p)
+{
+	const struct bk_keyring *keyring = f->o->params.keyring;
+	const struct bk_encrypt_key *key =
+	    keyring != NULL ? keyring->keys : NULL;
+
+	*p = (struct position){.inode = f->inode,
+	    .mtime = f->files.mtime,
+	    .offset = f->stored.end,
+	    .delim_len = (int64_t)f->framing->delim_len,
+	    .key_id = key != NULL ? (int64_t)key->id : -1,
+	    .head = sample_fingerprint(&f->head, key),
+	    .last = sample_fingerprint(&f->stored, key)};
+	f->needs_ledger = false;
+}
+
+/* Continue in the file that contains a position. */
+static enum progress
+resume_file(struct follow *f, const struct position *p,
+    const struct location *at)
+{
+	struct bk_bytes delim = delimiter(f);
+	int64_t offset = p->offset, start = p->head.end - p->head.len;
+	struct sample next;
+
+	backlog_adopt(&f->files, at->fd, &at->st, false);
+	if (p->before_delim &&
+	    sample_read(&next, at->fd, offset + (int64_t)delim.len,
+		delim.len) &&
+	    memcmp(next.data, delim.data, delim.len) == 0)
+		offset = next.end;
+	if (offset - start > SAMPLE_MAX)
+		start = offset - SAMPLE_MAX;
+	if (!sample_read(&f->head, at->fd, p->head.end, (size_t)p->head.len) ||
+	    !sample_read(&f->stored, at->fd, offset,
+		(size_t)(offset - start)) ||
+	    !rotation_contains(at->fd, p, f->o->params.keyring))
+		return (NOT_YET);
+	if (stat_mtime(&at->st) > f->files.mtime)
+		f->files.mtime = stat_mtime(&at->st);
+	return (begin_reading(f));
+}
+
+/* Open the file to which a position refers. Return NOT_YET if the file was
+ * truncated meanwhile. */
+static enum progress
+seek_once(struct follow *f, const struct position *p)
+{
+	struct location at;
+	struct stat st;
+	int fd;
+
+	backlog_clear(&f->files);
+	f->head = f->stored = (struct sample){0};
+	if ((fd = open_regular(f->o->resume, &st)) != -1)
+		(void)close(fd);
+	else if (errno != ENOENT)
+		return (fail(f, EX_NOINPUT));
+	if (p == NULL)
+		return (backlog_skip_rotated(&f->files) == 0 ?
+			PROGRESS :
+			fail(f, EX_NOINPUT));
+	f->files.mtime = p->mtime;
+	if (p->head.len == 0)
+		return (PROGRESS);
+	if (rotation_locate(f->o->resume, p, f->o->params.keyring, &at) == -1)
+		return (fail(f, EX_NOINPUT));
+	if (at.found == FOUND_FILE)
+		return (resume_file(f, p, &at));
+	if (at.found == FOUND_SHORT_COPY)
+		backlog_adopt(&f->files, at.fd, &at.st, true);
+	else if (at.found == FOUND_COMPRESSED)
+		f->files.reported = at.mtime;
+	else
+		report_lost(f,
+		    p->offset + (p->before_delim ? p->delim_len : 0));
+	return (PROGRESS);
+}
+
+bool
+follow_seek(struct follow *f, const struct position *p)
+{
+	enum progress progress;
+
+	bk_ingest_discard(f->feed);
+	bk_splitter_free(f->splitter);
+	f->splitter = NULL;
+	f->unterminated = false;
+	f->has_predecessor = p != NULL;
+	while ((progress = seek_once(f, p)) == NOT_YET)
+		continue;
+	if (progress == FAILED)
+		return (false);
+	(void)backlog_refresh(&f->files, true);
+	if (!backlog_is_live(&f->files))
+		backlog_check_gaps(&f->files);
+	if (f->files.current.fd == -1 && start_next(f) == FAILED)
+		return (false);
+	if (f->files.live.fd == -1 && f->files.current.fd == -1) {
+		errno = ENOENT;
+		if (p == NULL && !f->o->follow)
+			return (fail(f, EX_NOINPUT) != FAILED);
+		if (f->o->follow)
+			bk_log(BK_LOG_WARNING,
+			    "%s: the file does not exist yet; waiting for it",
+			    f->o->resume);
+	}
+	bk_timer_set(f->timer, f->interval = POLL_MIN);
+	return (true);
+}
+
+struct follow *
+follow_new(struct bk_loop *loop, const struct options *o,
+    struct bk_ingest *feed)
+{
+	struct follow *f = calloc(1, sizeof(*f));
+
+	if (f == NULL || (f->timer = bk_timer_new(loop, on_timer, f)) == NULL) {
+		free(f);
+		return (NULL);
+	}
+	f->o = o;
+	f->framing = &o->feed.input.framing;
+	f->feed = feed;
+	backlog_init(&f->files, o->resume);
+	return (f);
+}
+
+void
+follow_free(struct follow *f)
+{
+	if (f == NULL)
+		return;
+	backlog_clear(&f->files);
+	bk_splitter_free(f->splitter);
+	bk_timer_free(f->timer);
+	free(f);
+}
+
+void
+follow_stop(struct follow *f)
+{
+	f->stopping = true;
+}
+
+int
+follow_exit(const struct follow *f)
+{
+	return (f->exit);
+}
+
+bool
+follow_is_complete(const struct follow *f)
+{
+	return (f->complete);
+}

@@ -1,0 +1,41 @@
+/*
+ * follow.h - reads the complete lines of a log file across its rotations, and
+ * tracks the position up to which they are stored.
+ */
+#ifndef ADD_FOLLOW_H
+#define ADD_FOLLOW_H
+
+#include "bk-add/options.h"
+#include "bk-add/position.h"
+
+struct follow;
+
+/* Prepare to read o->resume. bk_ingest_resume() is called on `feed` whenever
+ * there may be more input. Return NULL if out of memory. */
+struct follow *follow_new(struct bk_loop *loop, const struct options *o,
+    struct bk_ingest *feed);
+void follow_free(struct follow *f);
+
+/* Drop all input that is not stored, and continue at a position. If `p` is
+ * NULL, start at the beginning of the file. Return false after logging an
+ * error. */
+bool follow_seek(struct follow *f, const struct position *p);
+/* Get the next line, as bk_input_next() does. */
+enum bk_input_result follow_next(struct follow *f, struct bk_input_item *item);
+/* End the input early. */
+void follow_stop(struct follow *f);
+/* Advance the position past the oldest pending entry, which is now stored. */
+void follow_stored(struct follow *f);
+
+/* Return whether the next entry must start a new ledger, because the position
+ * in the current ledger's metadata does not lead to that entry. */
+bool follow_needs_ledger(const struct follow *f);
+/* Get the position for a new ledger. The caller sets p->id. */
+void follow_position(struct follow *f, struct position *p);
+
+/* Return the exit status for an input error, or 0. */
+int follow_exit(const struct follow *f);
+/* Return whether --resume has stored the file up to its end. */
+bool follow_is_complete(const struct follow *f);
+
+#endif

@@ -1,0 +1,334 @@
+/*
+ * resume.c - searches the ledgers of a named log, newest first, for the
+ * position of a file.
+ *
+ * The search then continues to the ledger with the last stored line. That line
+ * identifies the file better than its start, which may be a fixed header.
+ */
+#include "bk-add/resume.h"
+
+#include "bk-add/rotation.h"
+#include "client/core/placement.h"
+#include "client/core/weakref.h"
+#include "client/name/named_log.h"
+
+#include <bsd/string.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+struct resume {
+	struct bk_session *s;
+	const struct options *o;
+	struct follow *follow;
+	char key[POSITION_KEY_SIZE];
+
+	/* The search in progress. `search` is NULL if there is none. */
+	struct bk_weakref *search;
+	struct bk_named_log_reader *log;
+	struct bk_reader *reader;
+	uint64_t
+	    next; /* The ledgers before this position are not searched yet. */
+	int64_t ledger_id;
+	bk_done_cb *cb;
+	void *arg;
+
+	/* The result of the search. It is not valid if the last ledger was open.
+	 * `found_key` is "" if the log has no position for the file. It differs
+	 * from `key` if the file was recorded under another path or host name. */
+	bool valid;
+	char found_key[POSITION_KEY_SIZE];
+	struct position found;
+
+	/* True once follow_seek() was called. `base` is the record from which
+	 * the reader continues; its id is 0 if there is none. */
+	bool started;
+	struct position base;
+	/* The id of the last record that this process made, which is not known
+	 * to be in the log yet. */
+	uint64_t written;
+};
+
+static void search_older(struct resume *r);
+
+void
+resume_cancel(struct resume *r)
+{
+	bk_weakref_invalidate(r->search);
+	bk_named_log_reader_free(r->log);
+	bk_reader_free(r->reader);
+	r->search = NULL;
+	r->log = NULL;
+	r->reader = NULL;
+}
+
+/* Return whether the reader's position is the successor of this record. */
+static bool
+continues(const struct resume *r, const struct position *p)
+{
+	return (r->started &&
+	    ((p->id != 0 && p->id == r->written) ||
+		(p->id == r->base.id && p->offset == r->base.offset)));
+}
+
+static void
+finish(struct resume *r, enum bk_status status)
+{
+	resume_cancel(r);
+	if (status == BK_OK && r->valid && !continues(r, &r->found)) {
+		r->started = true;
+		r->base = r->found;
+		r->written = 0;
+		if (!follow_seek(r->follow,
+			*r->found_key != '\0' ? &r->found : NULL))
+			status = BK_ESYS;
+	}
+	r->cb(r->arg, status);
+}
+
+/* The functions below read the last stored line. */
+
+static bool
+on_last_line(void *arg, const struct bk_read_entry *entry)
+{
+	struct resume *r = arg;
+	const struct bk_keyring *keyring = r->o->params.keyring;
+	struct sample s = {
+	    .end = r->found.offset - (int64_t)entry->payload.len};
+
+	if (entry->payload.len == 0)
+		return (true);
+	sample_append(&s, entry->payload);
+	if (r->found.key_id == -1)
+		r->found.last = sample_fingerprint(&s, NULL);
+	for (size_t i = 0; keyring != NULL && i < keyring->nkeys; i++)
+		if (keyring->keys[i].id == r->found.key_id)
+			r->found.last =
+			    sample_fingerprint(&s, &keyring->keys[i]);
+	return (true);
+}
+
+/* A line that is lost or cannot be decrypted must not stop the shipping, so
+ * ignore the error unless the bookies are down. */
+static void
+on_last_line_read(void *arg, enum bk_status status)
+{
+	struct resume *r = arg;
+
+	if (status != BK_OK && r->reader != NULL)
+		finish(r,
+		    bk_placement_check_writable(&r->s->client,
+			bk_reader_meta(r->reader)->ack_quorum));
+	else
+		finish(r, BK_OK);
+}
+
+static void
+on_ledger_opened(void *arg, enum bk_status status, struct bk_reader *reader)
+{
+	struct resume *r = bk_weakref_release(arg);
+	struct bk_read_options options = {0};
+	const struct bk_ledger_meta *m;
+
+	if (r == NULL) {
+		bk_reader_free(reader);
+		return;
+	}
+	if (status != BK_OK) {
+		finish(r, bk_response_lost(status) ? status : BK_OK);
+		return;
+	}
+	r->reader = reader;
+	m = bk_reader_meta(reader);
+	if (bk_ledger_meta_custom(m, BK_ENCRYPT_MARK) != NULL &&
+	    (options.keyring = r->o->params.keyring) == NULL)
+		finish(r, BK_ESEALED);
+	else
+		bk_reader_read(reader, m->last_entry, m->last_entry, &options,
+		    on_last_line, on_last_line_read, r);
+}
+
+/* The functions below search the metadata of the ledgers. */
+
+/* Return whether a position that was recorded under another path or host name
+ * refers to this file or one of its rotated versions. */
+static bool
+is_alias(const struct resume *r, const struct position *p)
+{
+	struct location at;
+
+	if (p->head.len == 0 ||
+	    rotation_locate(r->o->resume, p, r->o->params.keyring, &at) == -1)
+		return (false);
+	if (at.fd != -1)
+		(void)close(at.fd);
+	return (at.same_file);
+}
+
+static enum bk_status
+find_position(struct resume *r, const struct bk_ledger_meta *m)
+{
+	const char *key = r->key;
+	struct position p;
+	enum bk_status status = position_get(m, key, &p);
+
+	for (size_t i = 0; status == BK_ENOENTRY && i < m->ncustom; i++) {
+		key = m->custom[i].key;
+		if (position_is_key(key) && position_get(m, key, &p) == BK_OK &&
+		    is_alias(r, &p))
+			status = BK_OK;
+	}
+	if (status == BK_OK) {
+		(void)strlcpy(r->found_key, key, sizeof(r->found_key));
+		r->found = p;
+	}
+	return (status == BK_ENOENTRY ? BK_OK : status);
+}
+
+static void
+on_ledger_read(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
+    int32_t version)
+{
+	struct resume *r = bk_weakref_release(arg);
+	struct position p;
+
+	(void)version;
+	if (r == NULL)
+		return;
+	if (status == BK_ENOLEDGER) {
+		search_older(r);
+		return;
+	}
+	if (status == BK_OK && m->state != BK_LEDGER_CLOSED &&
+	    r->next + 1 == bk_named_log_reader_chain(r->log)->count) {
+		/* Opening the log recovers this ledger. */
+		r->valid = false;
+		finish(r, BK_OK);
+		return;
+	}
+	if (status == BK_OK && *r->found_key == '\0')
+		status = find_position(r, m);
+	if (status != BK_OK ||
+	    (*r->found_key != '\0' &&
+		(!r->found.before_delim || continues(r, &r->found))))
+		finish(r, status);
+	else if (*r->found_key == '\0' || !position_is_source(m, r->found_key))
+		search_older(r);
+	else if (position_get(m, r->found_key, &p) == BK_OK &&
+	    p.id == r->found.id)
+		bk_reader_open(&r->s->client, r->ledger_id,
+		    &r->o->params.password, on_ledger_opened,
+		    bk_weakref_acquire(r->search));
+	else
+		finish(r, BK_OK);
+}
+
+static void
+on_ledger_found(void *arg, enum bk_status status,
+    const struct bk_named_log_ledger *ledger)
+{
+	struct resume *r = arg;
+
+	if (status != BK_OK || ledger->position != r->next) {
+		/* A truncation has removed the rest of the log. */
+		finish(r, status == BK_ENOENTRY ? BK_OK : status);
+		return;
+	}
+	r->ledger_id = ledger->ledger_id;
+	bk_ledger_read(&r->s->tree, r->ledger_id, BK_NO_WATCH, on_ledger_read,
+	    bk_weakref_acquire(r->search));
+}
+
+static void
+search_older(struct resume *r)
+{
+	if (r->next <= bk_named_log_reader_chain(r->log)->first)
+		finish(r, BK_OK);
+	else
+		bk_named_log_reader_at(r->log, --r->next, on_ledger_found, r);
+}
+
+static void
+on_log_opened(void *arg, enum bk_status status, struct bk_named_log_reader *log)
+{
+	struct resume *r = bk_weakref_release(arg);
+
+	if (r == NULL) {
+		bk_named_log_reader_free(log);
+	} else if (status != BK_OK) {
+		finish(r, status == BK_ENONAME ? BK_OK : status);
+	} else {
+		r->log = log;
+		r->next = bk_named_log_reader_chain(log)->count;
+		search_older(r);
+	}
+}
+
+void
+resume_search(struct resume *r, bk_done_cb *cb, void *arg)
+{
+	r->cb = cb;
+	r->arg = arg;
+	r->valid = true;
+	*r->found_key = '\0';
+	r->found = (struct position){0};
+	if ((r->search = bk_weakref_new(r)) == NULL)
+		cb(arg, BK_ENOMEM);
+	else
+		bk_named_log_reader_open(&r->s->client, r->o->target,
+		    on_log_opened, bk_weakref_acquire(r->search));
+}
+
+/* Return whether the position at the end of the log's last ledger is one that
+ * the reader continues. A ledger without a position changes nothing. */
+static bool
+is_current(struct resume *r, const struct bk_ledger_meta *previous)
+{
+	struct position p;
+	enum bk_status status = position_get(previous, r->key, &p);
+
+	if (status == BK_ENOENTRY && *r->found_key != '\0')
+		status = position_get(previous, r->found_key, &p);
+	if (!r->valid || status != BK_OK)
+		return (r->valid && status == BK_ENOENTRY);
+	if (!continues(r, &p))
+		return (false);
+	r->base = p;
+	return (true);
+}
+
+enum bk_status
+resume_describe(struct resume *r, const struct bk_ledger_meta *previous,
+    struct bk_ledger_meta *next)
+{
+	struct position p;
+
+	if (!is_current(r, previous))
+		return (BK_EVERSION);
+	follow_position(r->follow, &p);
+	r->s->env->ops->random(r->s->env, &p.id, sizeof(p.id));
+	r->written = p.id |= 1;
+	bk_ledger_meta_remove_custom(next, r->found_key);
+	return (position_set_source(next, r->key, &p));
+}
+
+struct resume *
+resume_new(struct bk_session *s, const struct options *o, struct follow *follow)
+{
+	struct resume *r = calloc(1, sizeof(*r));
+
+	if (r == NULL)
+		return (NULL);
+	r->s = s;
+	r->o = o;
+	r->follow = follow;
+	position_key(o->resume, r->key);
+	return (r);
+}
+
+void
+resume_free(struct resume *r)
+{
+	if (r != NULL)
+		resume_cancel(r);
+	free(r);
+}

@@ -1,0 +1,393 @@
+/* rotation.c - finds and orders the rotated versions of a log file. */
+#include "bk-add/rotation.h"
+
+#include "base/array.h"
+#include "base/dir.h"
+#include "env/env.h"
+
+#include <bsd/string.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#define DIGITS "0123456789"
+/* A number with more digits than this is a date. */
+#define NUMBER_DIGITS_MAX 5
+/* How often to start again because a rotation is in progress. */
+#define ATTEMPTS_MAX 1000
+
+int64_t
+stat_mtime(const struct stat *st)
+{
+	return (st->st_mtim.tv_sec * BK_SECOND + st->st_mtim.tv_nsec);
+}
+
+int
+open_regular(const char *path, struct stat *st)
+{
+	int fd;
+
+	/* Check first, because opening a FIFO or a device has side effects. */
+	if (stat(path, st) == -1)
+		return (-1);
+	errno = EINVAL;
+	if (!S_ISREG(st->st_mode) ||
+	    (fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC)) == -1)
+		return (-1);
+	if (fstat(fd, st) == 0)
+		return (fd);
+	(void)close(fd);
+	return (-1);
+}
+
+/* The functions below list a directory. */
+
+/* Return whether `name` is `base` with a number or date inserted at the offset
+ * `at`. If so, set *number to the number, or to -1 for a date. */
+static bool
+has_stamp(const char *name, const char *base, size_t at, long *number)
+{
+	size_t len = strlen(name), base_len = strlen(base), n;
+	char stamp[NAME_MAX + 1];
+
+	if (len < base_len + 2 || strncmp(name, base, at) != 0 ||
+	    strcmp(name + len - (base_len - at), base + at) != 0 ||
+	    strchr(".-_", name[at]) == NULL)
+		return (false);
+	n = len - base_len - 1;
+	(void)strlcpy(stamp, name + at + 1, n + 1);
+	if (n <= NUMBER_DIGITS_MAX) {
+		*number = strtol(stamp, NULL, 10);
+		return (name[at] == '.' && strspn(stamp, DIGITS) == n);
+	}
+	*number = -1;
+	return (
+	    strspn(stamp, DIGITS) > 0 && strspn(stamp, DIGITS ".-_:T") == n);
+}
+
+static void
+classify(struct rotated *f, const char *base)
+{
+	static const char *const suffixes[] = {".gz", ".bz2", ".xz", ".zst",
+	    ".lz4", ".lz", ".lzo", ".lzma", ".Z", ".zip", ".br"};
+	const char *suffix = strrchr(f->name, '.'), *dot = strrchr(base, '.');
+	char plain[NAME_MAX + 1];
+
+	for (size_t i = 0; i < sizeof(suffixes) / sizeof(*suffixes); i++)
+		f->compressed |=
+		    suffix != NULL && strcmp(suffix, suffixes[i]) == 0;
+	f->plain_len =
+	    f->compressed ? (size_t)(suffix - f->name) : strlen(f->name);
+	(void)strlcpy(plain, f->name, f->plain_len + 1);
+	if (has_stamp(plain, base, strlen(base), &f->number)) {
+		f->naming = f->number < 0 ? NAMED_DATE : NAMED_NUMBER;
+	} else if (dot != NULL &&
+	    has_stamp(plain, base, (size_t)(dot - base), &f->number)) {
+		f->naming =
+		    f->number < 0 ? NAMED_INNER_DATE : NAMED_INNER_NUMBER;
+	} else {
+		f->number = -1;
+		f->naming = strncmp(plain, base, strlen(base)) == 0 ?
+		    NAMED_SIMILAR :
+		    NAMED_OTHER;
+	}
+}
+
+static int
+compare(const void *left, const void *right)
+{
+	const struct rotated *a = left, *b = right;
+
+	if (a->naming != b->naming)
+		return (a->naming < b->naming ? -1 : 1);
+	if (a->number != b->number)
+		return (a->number > b->number ? -1 : 1);
+	return (strverscmp(a->name, b->name));
+}
+
+static int
+list_once(struct rotation *r, const char *base, uint64_t inode)
+{
+	DIR *d = opendir(r->dir);
+	const char *name;
+	struct stat st;
+	int more;
+
+	if (d == NULL)
+		return (errno == ENOENT ? 0 : -1);
+	while ((more = bk_dir_next(d, &name)) == 1) {
+		struct rotated f = {0};
+
+		(void)strlcpy(f.name, name, sizeof(f.name));
+		classify(&f, base);
+		if ((f.naming == NAMED_OTHER && inode == 0) ||
+		    strcmp(name, base) == 0 ||
+		    fstatat(dirfd(d), name, &st, AT_SYMLINK_NOFOLLOW) == -1 ||
+		    !S_ISREG(st.st_mode) ||
+		    (f.naming == NAMED_OTHER && st.st_ino != inode))
+			continue;
+		if ((more = BK_ARRAY_GROW(r->files, r->n)) == -1)
+			break;
+		f.inode = st.st_ino;
+		f.mtime = stat_mtime(&st);
+		f.size = st.st_size;
+		r->files[r->n++] = f;
+	}
+	(void)closedir(d);
+	if (r->n > 0)
+		qsort(r->files, r->n, sizeof(*r->files), compare);
+	return (more);
+}
+
+static bool
+same_listing(const struct rotation *a, const struct rotation *b)
+{
+	for (size_t i = 0; i < a->n && i < b->n; i++)
+		if (a->files[i].inode != b->files[i].inode ||
+		    strcmp(a->files[i].name, b->files[i].name) != 0)
+			return (false);
+	return (a->n == b->n);
+}
+
+int
+rotation_list(struct rotation *r, const char *path, uint64_t inode)
+{
+	char real[PATH_MAX], base[NAME_MAX + 1];
+	struct rotation before;
+	bool stable = false;
+
+	/* The target of a symbolic link is rotated in its own directory. */
+	if (realpath(path, real) == NULL)
+		(void)strlcpy(real, path, sizeof(real));
+	*r = (struct rotation){0};
+	(void)strlcpy(base, basename(real), sizeof(base));
+	(void)strlcpy(r->dir, dirname(real), sizeof(r->dir));
+	/* readdir() can miss a file that is being renamed, so list the directory
+	 * until two listings agree. */
+	for (int i = 0; i < ATTEMPTS_MAX && !stable; i++) {
+		before = *r;
+		r->files = NULL;
+		r->n = 0;
+		if (list_once(r, base, inode) == -1) {
+			rotation_fini(&before);
+			break;
+		}
+		stable = i > 0 && same_listing(r, &before);
+		rotation_fini(&before);
+		errno = EAGAIN;
+	}
+	if (!stable)
+		rotation_fini(r);
+	return (stable ? 0 : -1);
+}
+
+void
+rotation_fini(struct rotation *r)
+{
+	free(r->files);
+	r->files = NULL;
+	r->n = 0;
+}
+
+int
+rotation_open(const struct rotation *r, const struct rotated *file,
+    struct stat *st)
+{
+	char path[PATH_MAX + NAME_MAX + 1];
+	int fd;
+
+	(void)snprintf(path, sizeof(path), "%s/%s", r->dir, file->name);
+	fd = open_regular(path, st);
+	if (fd == -1 ? errno != ENOENT : st->st_ino == file->inode)
+		return (fd);
+	if (fd != -1)
+		(void)close(fd);
+	errno = EAGAIN;
+	return (-1);
+}
+
+int64_t
+rotation_gzip_size(const struct rotation *r, const struct rotated *file)
+{
+	struct sample s;
+	struct stat st;
+	int64_t size = 0;
+	bool got;
+	int fd;
+
+	if (strcmp(file->name + file->plain_len, ".gz") != 0 ||
+	    (fd = rotation_open(r, file, &st)) == -1)
+		return (-1);
+	/* A gzip file ends with that size as a little-endian 32-bit integer. */
+	got = sample_read(&s, fd, st.st_size, 4);
+	(void)close(fd);
+	for (int i = 3; got && i >= 0; i--)
+		size = size << 8 | s.data[i];
+	return (got ? size : -1);
+}
+
+/* The functions below find the file that contains a position. */
+
+/* How well a file matches a position, from worst to best. */
+enum rank {
+	RANK_NONE,
+	RANK_SHORT_COPY,
+	RANK_OLD_CONTENT, /* The content matches, but the file is too old. */
+	RANK_CONTENT,
+	RANK_INODE, /* The content and the inode match. */
+};
+
+struct search {
+	const struct position *p;
+	const struct bk_encrypt_key *key;
+	bool key_missing; /* The content cannot be compared. */
+	bool truncated;   /* The log file has the inode but not the content. */
+	enum rank best;
+	struct location *at;
+};
+
+static bool
+has_fingerprint(const struct search *s, int fd, const struct fingerprint *f)
+{
+	struct sample sample;
+
+	return (sample_read(&sample, fd, f->end, (size_t)f->len) &&
+	    (s->key_missing ||
+		sample_fingerprint(&sample, s->key).hash == f->hash));
+}
+
+static enum rank
+rank(const struct search *s, int fd, const struct stat *st)
+{
+	const struct position *p = s->p;
+	bool same_inode = st->st_ino == p->inode;
+
+	if ((s->key_missing && !same_inode) ||
+	    !has_fingerprint(s, fd, &p->head) ||
+	    (st->st_size >= p->last.end && !has_fingerprint(s, fd, &p->last)))
+		return (RANK_NONE);
+	if (st->st_size < p->offset || st->st_size < p->last.end)
+		return (s->truncated && stat_mtime(st) >= p->mtime ?
+			RANK_SHORT_COPY :
+			RANK_NONE);
+	if (same_inode)
+		return (RANK_INODE);
+	return (stat_mtime(st) >= p->mtime ? RANK_CONTENT : RANK_OLD_CONTENT);
+}
+
+/* Keep the file if it is the best match so far, and close it otherwise. */
+static void
+consider(struct search *s, int fd, const struct stat *st, enum naming naming)
+{
+	enum rank r = rank(s, fd, st);
+
+	if (r < s->best || (r == s->best && r != RANK_OLD_CONTENT)) {
+		(void)close(fd);
+		return;
+	}
+	if (s->at->fd != -1)
+		(void)close(s->at->fd);
+	s->best = r;
+	*s->at = (struct location){r == RANK_SHORT_COPY ? FOUND_SHORT_COPY :
+							  FOUND_FILE,
+	    fd, *st, stat_mtime(st), r == RANK_INODE && naming < NAMED_SIMILAR};
+}
+
+/* Check whether the oldest gzip file that is new enough ended at the position. */
+static void
+consider_compressed(struct search *s, const struct rotation *r)
+{
+	const struct position *p = s->p;
+	int64_t end = p->offset + (p->before_delim ? p->delim_len : 0);
+
+	for (size_t i = 0; i < r->n; i++) {
+		if (!r->files[i].compressed || r->files[i].mtime < p->mtime)
+			continue;
+		if (rotation_gzip_size(r, &r->files[i]) == (end & UINT32_MAX)) {
+			s->at->found = FOUND_COMPRESSED;
+			s->at->mtime = r->files[i].mtime;
+		}
+		return;
+	}
+}
+
+static int
+search_once(struct search *s, const char *path)
+{
+	struct rotation r;
+	struct stat st;
+	int error = 0, fd = open_regular(path, &st);
+
+	/* Examine the log file before listing the directory. If it has been
+	 * truncated, the listing then includes its copy. */
+	if (fd == -1 && errno != ENOENT)
+		return (-1);
+	if (fd != -1) {
+		consider(s, fd, &st, NAMED_NUMBER);
+		s->truncated = st.st_ino == s->p->inode;
+	}
+	if (s->best == RANK_INODE)
+		return (0);
+	if (rotation_list(&r, path, s->p->inode) == -1)
+		return (-1);
+	for (size_t i = 0; i < r.n && error == 0; i++) {
+		if (r.files[i].compressed)
+			continue;
+		if ((fd = rotation_open(&r, &r.files[i], &st)) != -1)
+			consider(s, fd, &st, r.files[i].naming);
+		else if (errno != EACCES || r.files[i].mtime >= s->p->mtime)
+			error = errno;
+	}
+	if (s->best == RANK_NONE)
+		consider_compressed(s, &r);
+	rotation_fini(&r);
+	errno = error;
+	return (error == 0 || s->best == RANK_INODE ? 0 : -1);
+}
+
+static struct search
+new_search(const struct position *p, const struct bk_keyring *keyring)
+{
+	struct search s = {.p = p};
+
+	for (size_t i = 0; keyring != NULL && i < keyring->nkeys; i++)
+		if (keyring->keys[i].id == p->key_id)
+			s.key = &keyring->keys[i];
+	s.key_missing = p->key_id != -1 && s.key == NULL;
+	return (s);
+}
+
+bool
+rotation_contains(int fd, const struct position *p,
+    const struct bk_keyring *keyring)
+{
+	struct search s = new_search(p, keyring);
+	struct stat st;
+
+	return (fstat(fd, &st) == 0 && rank(&s, fd, &st) > RANK_SHORT_COPY);
+}
+
+int
+rotation_locate(const char *path, const struct position *p,
+    const struct bk_keyring *keyring, struct location *at)
+{
+	struct search s = new_search(p, keyring);
+
+	s.at = at;
+	for (int i = 0; i < ATTEMPTS_MAX; i++) {
+		*at = (struct location){.fd = -1};
+		s.best = RANK_NONE;
+		s.truncated = false;
+		if (search_once(&s, path) == 0)
+			return (0);
+		if (at->fd != -1)
+			(void)close(at->fd);
+		at->fd = -1;
+		if (errno != EAGAIN)
+			break;
+	}
+	return (-1);
+}

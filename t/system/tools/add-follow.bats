@@ -1,0 +1,281 @@
+#!/usr/bin/env bats
+# bk-add --resume and -F store each line of a file exactly once.
+# stores: local zk
+# limit: 300 s
+
+# shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and common.bash
+load ../../lib/shell/common
+
+setup() {
+	enter_own_folder
+	new_cluster
+	start_bookies 1
+	mkdir -p logs "$XDG_CONFIG_HOME/bk"
+	echo 'ensemble 1' >"$XDG_CONFIG_HOME/bk/config"
+	file=$dir/logs/app.log
+}
+
+# resume [OPTION...]: runs bk-add --resume, which must succeed without a warning.
+resume() {
+	run -0 bk-add --resume "$@" log "$file"
+	[ -z "$output" ]
+}
+
+# has N: the log consists of the lines 1 to N.
+has() {
+	bk-read log 2>/dev/null | cmp -s - <(seq "$1")
+}
+
+# rotate DIRECTIVE...: rotates the file with logrotate.
+rotate() {
+	printf '%s\n' "$file {" 'rotate 100' missingok "$@" '}' >logrotate.conf
+	chmod 644 logrotate.conf
+	chmod 755 logs
+	PATH=$PATH:/usr/sbin logrotate -f -s logrotate.state logrotate.conf
+}
+
+@test "--resume stores only new and complete lines" {
+	printf '1\n2\n3' >"$file"
+	resume
+	has 2
+	resume
+	has 2
+	printf '\n4\n' >>"$file"
+	(cd logs && bk-add --resume log app.log)
+	has 4
+	echo 5 >>"$file"
+	ln -s logs link
+	bk-add --resume log link/app.log
+	resume
+	has 5
+}
+
+@test "--resume reads the files that were rotated since the last run" {
+	echo old >"$file.1"
+	seq 3 >"$file"
+	resume
+	printf 4 >>"$file"
+	rotate create
+	seq 5 6 >>"$file"
+	rotate create
+	rotate create
+	echo 7 >>"$file"
+	resume
+	has 7
+}
+
+@test "--resume continues in the copy after copytruncate" {
+	seq 3 >"$file"
+	resume
+	echo 4 >>"$file"
+	rotate copytruncate dateext
+	seq 5 50 >>"$file"
+	resume
+	has 50
+}
+
+@test "a file is identified by its content, not by its inode" {
+	printf 'header\n1\n' >"$file"
+	resume
+	cp -a logs moved
+	rm -r logs
+	mv moved logs
+	echo 2 >>"$file"
+	resume
+	# The inode, the first line and the length stay the same.
+	printf 'header\n3\n4\n' >"$file"
+	run -0 bk-add --resume log "$file"
+	[[ $output = *'lines may be missing from the log'*'byte 11 '* ]]
+	resume
+	[ "$(bk-read log | xargs)" = 'header 1 2 header 3 4' ]
+}
+
+@test "the last stored line tells apart two files with the same header" {
+	echo header >"$file"
+	start w bk-add -T -F log "$file"
+	wait_until 60 test -s w.out
+	echo 1 >>"$file"
+	wait_until 60 grep -q 1 w.out
+	stop w KILL
+	rotate copytruncate
+	printf 'header\n2\n' >>"$file"
+	resume
+	[ "$(bk-read log | xargs)" = 'header 1 header 2' ]
+}
+
+@test "lines in compressed or deleted files are reported once" {
+	seq 2 >"$file"
+	resume
+	rotate create compress
+	echo 3 >>"$file"
+	resume
+	echo lost >>"$file"
+	rotate create compress
+	echo lost >>"$file"
+	rotate create compress
+	run -0 bk-add --resume log "$file"
+	[[ $output = *'may be missing'*'app.log.1.gz was compressed'* ]]
+	resume
+	echo 4 >>"$file"
+	resume
+	rm logs/*.gz
+	mv "$file" "$file.2"
+	run -0 bk-add --resume log "$file"
+	[[ $output = *'deleted before they were read: 1' ]]
+	has 4
+}
+
+@test "the position survives other writers, other files and retention" {
+	seq 2 >"$file"
+	seq 2 >logs/second.log
+	resume
+	bk-add --resume log logs/second.log
+	bk-add -m other log
+	echo 3 >>"$file"
+	resume
+	[ "$(bk-read log | xargs)" = '1 2 1 2 other 3' ]
+	bk-add -m other log
+	bk-ledger truncate -y --count 1 log
+	echo 4 | tee -a "$file" >>logs/second.log
+	resume
+	bk-add --resume log logs/second.log
+	[ "$(bk-read log | xargs)" = 'other 4 4' ]
+}
+
+@test "an encrypted log resumes, and its metadata depends on the key" {
+	bk-ledger keygen key
+	bk-ledger keygen key2
+	printf 'secret--b--' >"$file"
+	resume --seal key -d --
+	printf 'c--' >>"$file"
+	resume --seal key -d --
+	[ "$(bk-read --seal key log | xargs)" = 'secret b c' ]
+	bk-add --resume --seal key2 -d -- log2 "$file"
+	bk-ledger dump >metadata
+	run ! grep -a secret metadata
+}
+
+@test "an oversized line stops the run until --split is given" {
+	{
+		echo 1
+		head -c 6000000 /dev/zero | tr '\0' x
+		printf '\n2\n'
+	} >"$file"
+	run -65 bk-add --resume log "$file"
+	[[ $output = *'the line at byte 2 exceeds'* ]]
+	has 1
+	resume --split
+	echo 3 >>"$file"
+	resume
+	[ "$(bk-read -o '%S ' log)" = '1 5242748 757252 1 1 ' ]
+}
+
+@test "options and files that cannot be resumed are refused" {
+	for option in -r -w --raw --skip-empty --unacked=rest -n; do
+		run -64 bk-add -F "$option" log "$file"
+	done
+	run -64 bk-add -F log
+	run -64 bk-add -F log -
+	run -64 bk-add --resume log "$file" "$file"
+	run -64 bk-add --resume 7 "$file"
+	run -66 bk-add --resume log "$file"
+	mkfifo "$file"
+	run -66 bk-add -F log "$file"
+	[[ $output = *'not a regular file' ]]
+	run -66 bk-read log
+}
+
+@test "-F waits for the file and reads late writes to the renamed file" {
+	start w bk-add -F log "$file"
+	wait_until 60 grep -q 'does not exist yet' w.log
+	exec 7>>"$file"
+	echo 1 >&7
+	wait_until 60 has 1
+	rotate create 7>&-
+	echo 2 >&7
+	wait_until 60 has 2
+	suspend_process w
+	echo 5 >>"$file"
+	printf '3\n4' >&7
+	kill -CONT "${pid[w]}"
+	wait_until 60 has 5
+	stop w
+	[ "$status" -eq 0 ]
+	resume
+	has 5
+}
+
+@test "-F follows copytruncate even if the application does not append" {
+	exec 7>"$file"
+	seq 2000 >&7
+	start w bk-add -F log "$file" 7>&-
+	wait_until 60 has 2000
+	suspend_process w
+	echo 2001 >&7
+	rotate copytruncate 7>&-
+	seq 2002 2010 >&7
+	kill -CONT "${pid[w]}"
+	wait_until 60 has 2010
+	stop w KILL
+	[ ! -s w.log ]
+	echo 2011 >&7
+	resume
+	has 2011
+}
+
+@test "a second -F takes over where the first one was killed" {
+	seq 3 >"$file"
+	start w bk-add -F log "$file"
+	wait_until 60 has 3
+	start standby bk-add -F log "$file"
+	wait_until 60 grep -q waiting standby.log
+	run -75 bk-add --resume log "$file"
+	seq 4 6 >>"$file"
+	stop w KILL
+	wait_until 60 has 6
+}
+
+# bats test_tags=slow
+@test "-F keeps rotated files open through an outage" {
+	echo 1 >"$file"
+	start w bk-add -F log "$file"
+	wait_until 60 has 1
+	stop b1 KILL
+	echo 2 >>"$file"
+	wait_until 120 grep -q waiting w.log
+	echo 3 >>"$file"
+	rotate create compress
+	echo 4 >>"$file"
+	start_bookie b1
+	wait_until 60 has 4
+	run ! grep missing w.log
+}
+
+# bats test_tags=slow
+@test "each line is stored once despite random kills and rotations" {
+	local n=0 round
+	: >"$file"
+	resume
+	for ((round = 0; round < 30; round++)); do
+		start w bk-add -F --roll-size 20k log "$file"
+		for _ in 1 2 3; do
+			seq $((n + 1)) $((n += RANDOM % 3000 + 1)) >>"$file"
+			# The pause only varies the moment of the kill.
+			sleep "0.0$((RANDOM % 9))"
+			case $((RANDOM % 20)) in
+			0) rotate create ;;
+			1) rotate copytruncate ;;
+			esac
+		done
+		stop w KILL
+		run ! grep missing w.log
+	done
+	resume
+	has "$n"
+}
+
+@test "systemd accepts the unit" {
+	sed "s|/usr/local/bin|$build/bin|" "$top/bk-add/etc/bk-add@.service" \
+	    >bk-add@app.service
+	verify_units ./bk-add@app.service
+}
