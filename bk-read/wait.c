@@ -3,7 +3,6 @@
 
 #include "base/log.h"
 
-#include <bsd/string.h>
 #include <poll.h>
 #include <sys/param.h>
 
@@ -13,7 +12,12 @@
 /* How long -f and -F tolerate an outage once reading has begun, unless --wait
  * allows more. */
 #define FOLLOW_RETRY_LIMIT (60 * BK_SECOND)
-#define ERROR_SIZE 1024
+
+/* The state of the attempts to connect at startup. */
+struct connecting {
+	int64_t since, limit;
+	bool logged;
+};
 
 void
 run_stop(struct run *run)
@@ -77,49 +81,46 @@ is_outage(enum bk_status status)
 	    is_store_outage(status));
 }
 
-/* Keeps the last error of an attempt to connect, and logs all other lines. */
-static void
-keep_error(void *arg, enum bk_severity severity, const char *line)
+/* Returns the pause before the next attempt in an outage of this duration. */
+static int64_t
+pause_after(int64_t duration)
 {
-	char *error = arg;
+	return (MIN(PAUSE_MIN + duration / 4, PAUSE_MAX));
+}
 
-	bk_log_to(NULL, NULL);
-	if (severity != BK_LOG_ERROR || error[0] != '\0')
-		bk_log(severity, "%s", severity != BK_LOG_ERROR ? line : error);
-	if (severity == BK_LOG_ERROR)
-		(void)strlcpy(error, line, ERROR_SIZE);
-	bk_log_to(keep_error, arg);
+/* Decides whether to connect again after a failure at startup, and pauses if
+ * so. `arg` is a struct connecting. */
+static bool
+retry_connect(void *arg, enum bk_status status, const char *error)
+{
+	struct connecting *c = arg;
+	int64_t waited = bk_clock_now() - c->since;
+
+	if (waited >= c->limit ||
+	    !(is_store_outage(status) || status == BK_ETIMEOUT ||
+		status == BK_EHELD))
+		return (false);
+	if (!c->logged)
+		bk_log(BK_LOG_WARNING, "%s; waiting", error);
+	c->logged = true;
+	(void)poll(NULL, 0, (int)(pause_after(waited) / BK_MS));
+	return (true);
 }
 
 enum bk_status
 run_connect(struct run *run, const struct bk_session_config *config)
 {
-	int64_t began = bk_clock_now();
-	char error[ERROR_SIZE];
-	enum bk_status status;
-	bool warned = false;
+	struct connecting c = {.since = bk_clock_now(),
+	    .limit = run->o->follow ? run->o->wait_for : 0};
+	enum bk_status status =
+	    bk_session_open_retrying(config, retry_connect, &c, &run->s);
 
-	for (;;) {
-		error[0] = '\0';
-		bk_log_to(keep_error, error);
-		status = bk_session_open(config, &run->s);
-		bk_log_to(NULL, NULL);
-		if (!run->o->follow ||
-		    bk_clock_now() - began >= run->o->wait_for ||
-		    !(is_store_outage(status) || status == BK_ETIMEOUT ||
-			status == BK_EHELD))
-			break;
-		if (!warned)
-			bk_log(BK_LOG_WARNING, "%s; waiting", error);
-		warned = true;
-		(void)poll(NULL, 0, PAUSE_MIN / BK_MS);
-	}
-	if (error[0] != '\0')
-		bk_log(BK_LOG_ERROR, "%s", error);
-	if (status == BK_OK && warned)
-		bk_log(BK_LOG_WARNING, "%s: the outage is over; continuing",
-		    "metadata store");
-	return (status);
+	if (status != BK_OK)
+		return (status);
+	if (c.logged)
+		bk_log(BK_LOG_WARNING, "metadata store: reconnected");
+	run->s->log_reconnect = c.limit > 0;
+	return (BK_OK);
 }
 
 /* If the local cluster's bookies are started on demand, restarts those that
@@ -171,7 +172,7 @@ wait_out(struct reading *r, enum bk_status status)
 		    "trying again",
 		    r->source, (long long)r->ledger_id);
 	}
-	reading_sleep(r, MIN(PAUSE_MIN + (now - o->since) / 4, PAUSE_MAX));
+	reading_sleep(r, pause_after(now - o->since));
 	return (!r->run->stop);
 }
 

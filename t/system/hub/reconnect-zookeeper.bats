@@ -97,6 +97,7 @@ all_received() {
 	await reader
 	[ "$status" -eq 0 ]
 	seq 6 | cmp - reader.out
+	[ "$(grep -c 'metadata store: reconnected' reader.log)" -ge 2 ]
 }
 
 has_one_session() {

@@ -132,3 +132,23 @@ entries_of() {
 	add --password-file right -m secret log
 	run -77 timeout 60 bk-read -F --wait --password-file wrong log
 }
+
+is_closed() {
+	[ "$(bk-ledger list -J "$1" | jq -sr 'last.state | ascii_downcase')" = closed ]
+}
+
+@test "-f keeps following a writer that has closed its ledger while idle" {
+	mkfifo pipe
+	start writer sh -c 'exec bk-add -E 1 -W 1 -A 1 --roll-time 1s log <pipe'
+	exec 6>pipe
+	echo one >&6
+	bk-read --wait -f -c 1 log
+	wait_until 60 is_closed log
+	start reader bk-read -f log 6>&-
+	wait_until 60 has_line one
+	echo two >&6
+	exec 6>&-
+	await reader
+	[ "$status" -eq 0 ]
+	[ "$(cat reader.out)" = $'one\ntwo' ]
+}
