@@ -264,8 +264,8 @@ await_entries(struct reading *r)
 	r->caught_up = true;
 	do {
 		bk_reader_wait(r->reader, r->next - 1,
-		    r->outage.since != 0 ? BK_SECOND : BK_FOREVER, reading_done,
-		    r);
+		    bk_reader_in_outage(r->reader) ? BK_SECOND : BK_FOREVER,
+		    reading_done, r);
 		status = reading_wait_or_stop(r);
 		if (status == BK_OK || status == BK_ETIMEOUT)
 			status = bk_reader_in_outage(r->reader) ?

@@ -139,9 +139,10 @@ struct run {
 
 /* The state of an outage that a source is waiting through; zeroed if none. */
 struct outage {
-	int64_t since;  /* When the first pause began, or 0. */
-	bool retried;   /* A request timed out and was repeated at once. */
-	bool restarted; /* A restart of the local bookies was tried. */
+	int64_t since;      /* When the first pause began, or 0. */
+	bool retried;       /* A request timed out and was repeated at once. */
+	bool restarted;     /* A restart of the local bookies was tried. */
+	int64_t restart_at; /* When the restart may be repeated. */
 	bool logged;
 };
 

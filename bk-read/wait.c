@@ -9,6 +9,7 @@
 /* Bounds of the pause between two attempts during an outage. */
 #define PAUSE_MIN (100 * BK_MS)
 #define PAUSE_MAX BK_SECOND
+#define RESTART_INTERVAL (2 * BK_SECOND)
 /* How long -f and -F tolerate an outage once reading has begun, unless --wait
  * allows more. */
 #define FOLLOW_RETRY_LIMIT (60 * BK_SECOND)
@@ -124,7 +125,7 @@ run_connect(struct run *run, const struct bk_session_config *config)
 }
 
 /* If the local cluster's bookies are started on demand, restarts those that
- * have exited. This is tried once per outage. Returns whether to retry. */
+ * have exited. wait_out() decides when to try again. Returns whether to retry. */
 static bool
 restart_local_bookies(struct reading *r)
 {
@@ -141,6 +142,8 @@ restart_local_bookies(struct reading *r)
 	bk_session_restart_bookies(r->s, reading_done, r);
 	restarted = reading_wait(r) == BK_OK;
 	r->run->restarting = false;
+	r->outage.restart_at =
+	    restarted ? bk_clock_now() + RESTART_INTERVAL : BK_FOREVER;
 	return (restarted);
 }
 
@@ -165,6 +168,9 @@ wait_out(struct reading *r, enum bk_status status)
 		o->since = now;
 	if (r->run->stop || now - o->since >= outage_limit(r))
 		return (false);
+	/* A restart skips a bookie that is still in the course of exiting. */
+	if (now >= o->restart_at)
+		o->restarted = false;
 	if (!o->logged && !is_store_outage(status)) {
 		o->logged = true;
 		bk_log(BK_LOG_WARNING,

@@ -133,8 +133,8 @@ entries_of() {
 	run -77 timeout 60 bk-read -F --wait --password-file wrong log
 }
 
-is_closed() {
-	[ "$(bk-ledger list -J "$1" | jq -sr 'last.state | ascii_downcase')" = closed ]
+has_closed_ledger() {
+	bk-ledger list "$1" | grep -q CLOSED
 }
 
 @test "-f keeps following a writer that has closed its ledger while idle" {
@@ -143,7 +143,7 @@ is_closed() {
 	exec 6>pipe
 	echo one >&6
 	bk-read --wait -f -c 1 log
-	wait_until 60 is_closed log
+	wait_until 60 has_closed_ledger log
 	start reader bk-read -f log 6>&-
 	wait_until 60 has_line one
 	echo two >&6
@@ -151,4 +151,25 @@ is_closed() {
 	await reader
 	[ "$status" -eq 0 ]
 	[ "$(cat reader.out)" = $'one\ntwo' ]
+}
+
+# bats test_tags=store:local
+@test "-F --wait restarts killed local bookies for all of its logs" {
+	local log
+	unset BK_CLUSTER
+	seq -f %0999.0f 3000 >expected
+	for log in a b; do
+		bk-add -q $log <expected
+	done
+	mkfifo pipe
+	start reader sh -c 'exec bk-read -F --wait -c 6000 -o "%n %s\n" a b >pipe'
+	exec 6<pipe
+	IFS= read -r log <&6
+	bk-ledger bookies -o '%p\n' | xargs kill -KILL
+	{
+		echo "$log"
+		timeout 60 cat <&6
+	} >got
+	entries_of a got | cmp - expected
+	entries_of b got | cmp - expected
 }
