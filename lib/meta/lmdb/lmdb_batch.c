@@ -12,9 +12,22 @@
 #include "meta/lmdb/lmdb_batch.h"
 
 #include "base/log.h"
+#include "meta/lmdb/lmdb_reserve.h"
 
 #include <errno.h>
 #include <string.h>
+
+/* Create a node, unless it would permanently take space that is saved for
+ * deletions. */
+static enum bk_status
+create(struct bk_lmdb_txn *tx, const char *path, struct bk_bytes data,
+    enum bk_node_kind kind, uint64_t session, char made[BK_PATH_MAX + 1])
+{
+	if (tx->store->is_short && data.len > 0 &&
+	    (kind == BK_NODE_PERSISTENT || kind == BK_NODE_SEQUENTIAL))
+		return (BK_ENOSPACE);
+	return (bk_lmdb_create(tx, path, data, kind, session, made));
+}
 
 static enum bk_status
 apply_op(struct bk_lmdb_txn *tx, const struct bk_meta_op *op, uint64_t session)
@@ -24,8 +37,8 @@ apply_op(struct bk_lmdb_txn *tx, const struct bk_meta_op *op, uint64_t session)
 
 	switch (op->kind) {
 	case BK_OP_CREATE:
-		return (bk_lmdb_create(tx, op->path, op->data, op->node,
-		    session, made));
+		return (
+		    create(tx, op->path, op->data, op->node, session, made));
 	case BK_OP_SET:
 		return (
 		    bk_lmdb_set(tx, op->path, op->data, op->version, &stat));
@@ -63,8 +76,7 @@ apply_create(struct bk_lmdb_txn *tx, struct bk_meta_call *call,
 	char made[BK_PATH_MAX + 1];
 	enum bk_status status;
 
-	status = bk_lmdb_create(tx, call->path, call->data, call->node, session,
-	    made);
+	status = create(tx, call->path, call->data, call->node, session, made);
 	if (status == BK_OK && bk_meta_call_copy_path(call, made) != 0)
 		status = bk_lmdb_fail(tx, ENOMEM);
 	return (status);
@@ -219,6 +231,7 @@ bk_lmdb_batch_run(struct bk_lmdb_batch *batch)
 
 	if (batch->open_session)
 		(void)mdb_reader_check(batch->store->env, &dead);
+	batch->store->is_short = !bk_lmdb_reserve(batch->store);
 	run(batch);
 	if ((batch->status == BK_ENOSPACE || batch->status == BK_EIO) &&
 	    !batch->open_session && several(&batch->calls))

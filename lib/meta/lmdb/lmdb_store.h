@@ -39,6 +39,9 @@ struct bk_lmdb {
 	uint64_t pid_namespace;
 	MDB_env *env;
 	atomic_bool panic; /* LMDB returned MDB_PANIC */
+	/* The disk is full, and the remaining reserve is saved for deletions.
+	 * The writer lock protects this field. */
+	bool is_short;
 	MDB_dbi dbi;
 	/* Lets only one thread of this process hold the writer lock. */
 	pthread_mutex_t mutex;

@@ -1,0 +1,45 @@
+/* lmdb_reserve.c - allocates blocks beyond the end of data.mdb. */
+#include "meta/lmdb/lmdb_reserve.h"
+
+#include <fcntl.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+
+#define KIB INT64_C(1024)
+#define RESERVE (2048 * KIB)
+#define REFILL_BELOW (1536 * KIB)
+/* The space that is saved for deletions. It includes room for the store's log
+ * of changes to reach its full length. */
+#define SAVED (768 * KIB)
+
+/* Allocating beyond the process's file size limit could raise SIGXFSZ. */
+static bool
+allocate(int fd, off_t size)
+{
+	struct rlimit limit;
+
+	return (getrlimit(RLIMIT_FSIZE, &limit) == 0 &&
+	    (rlim_t)size <= limit.rlim_cur &&
+	    fallocate(fd, FALLOC_FL_KEEP_SIZE, 0, size) == 0);
+}
+
+bool
+bk_lmdb_reserve(struct bk_lmdb *store)
+{
+	struct statvfs fs;
+	struct stat st;
+	int64_t left;
+	int fd;
+
+	if (mdb_env_get_fd(store->env, &fd) != 0 || fstat(fd, &st) == -1)
+		return (true);
+	left = (int64_t)st.st_blocks * 512 - st.st_size;
+	if (left >= REFILL_BELOW || allocate(fd, st.st_size + RESERVE) ||
+	    fstatvfs(fd, &fs) == -1)
+		return (true);
+	/* A compressed file has fewer blocks than its size needs. */
+	if (left < 0)
+		left = 0;
+	return ((uint64_t)left + (uint64_t)fs.f_bavail * fs.f_frsize >= SAVED);
+}
