@@ -144,7 +144,8 @@ on_connected(void *arg, int fd, int error)
 	 * can arrive before the connection is reported as open. */
 	if (fd == -1) {
 		finish(p,
-		    error == ECONNRESET ? BK_ZK_CLOSING : BK_ZK_UNREACHABLE,
+		    error == ECONNRESET || error == EPIPE ? BK_ZK_CLOSING :
+							    BK_ZK_UNREACHABLE,
 		    error);
 		return;
 	}
