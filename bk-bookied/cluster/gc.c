@@ -27,9 +27,10 @@
 #include <sys/param.h>
 
 /* A pass runs early once the entries added since the last pass amount to
- * 1/ADDED_SHARE of the free space, or if less than 1/FREE_SHARE of the disks is
- * free. */
+ * 1/ADDED_SHARE of the free space, or if less than FREE_MIN bytes or
+ * 1/FREE_SHARE of the disks are free. */
 #define ADDED_SHARE 16
+#define FREE_MIN (INT64_C(1) << 30)
 #define FREE_SHARE 8
 /* The pause before an early pass is at least HURRY_PAUSE, and HURRY_SHARE times
  * as long as the last pass took. */
@@ -126,7 +127,7 @@ are_disks_filling(const struct gc *g)
 
 	store_stats(g->config.store, &stats);
 	return (store_space(g->config.store, &total, &avail) == 0 &&
-	    (avail < total / FREE_SHARE ||
+	    (avail < MAX(FREE_MIN, total / FREE_SHARE) ||
 		stats.add_bytes - g->added > (uint64_t)avail / ADDED_SHARE));
 }
 

@@ -87,7 +87,9 @@ count_states(struct counting *c)
 
 	while (w != NULL && (r = walk_state(w, &state, &encoded)) == 1) {
 		log = find(c, state.log);
-		if (log != NULL) {
+		if (log != NULL &&
+		    !tombstones_hide(c->tombstones, state.ledger_id,
+			state.log)) {
 			log->is_pinned = true;
 			log->live += encoded.len;
 			c->u->live += encoded.len;

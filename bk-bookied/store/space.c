@@ -19,12 +19,20 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <time.h>
 #include <unistd.h>
 
 #define CHECK_INTERVAL (2 * BK_SECOND)
+/* Compaction must copy the live part of an entry log before it can delete the
+ * log. On a disk with less than ROOMY bytes free, the ballast file therefore
+ * grows to 1/BALLAST_SHARE of a flush. */
+#define ROOMY (UINT64_C(4) << 30)
+#define BALLAST_SHARE 3
+/* A disk is nearly full this many flushes before the low mark. */
+#define TIGHT_FLUSHES 4
 
 struct dir_state {
 	const char *dir;
@@ -33,9 +41,10 @@ struct dir_state {
 	int lock;
 	dev_t device;
 	bool is_full;
-	bool has_ballast;
-	/* The ballast file was deleted to free space, and must be recreated. */
-	bool ballast_removed;
+	uint64_t ballast; /* Size of the ballast file, or 0 if there is none. */
+	/* Size of the ballast file that was deleted to free space, until that
+	 * file is recreated. */
+	uint64_t released;
 	uint64_t total, avail;
 	/* Fraction of the disk in use, ignoring the blocks reserved for
 	 * root. */
@@ -106,10 +115,10 @@ read_usage(struct dir_state *p)
 static void
 drop_ballast(struct dir_state *p)
 {
-	if (!p->has_ballast)
+	if (p->ballast == 0)
 		return;
-	p->has_ballast = false;
-	p->ballast_removed = true;
+	p->released = p->ballast;
+	p->ballast = 0;
 	if (disk_remove(p->dir, FILENAME_BALLAST) == -1)
 		bk_log(BK_LOG_WARNING,
 		    "%s/%s: cannot remove the ballast file: %s", p->dir,
@@ -121,8 +130,22 @@ drop_ballast(struct dir_state *p)
 		    p->dir);
 }
 
-/* Reuse the ballast file of an earlier run, or delete it if its size is
- * wrong. */
+/* Return the most that one flush writes to a directory. */
+static uint64_t
+flush_size(const struct space *sp, const struct dir_state *p)
+{
+	return (MIN(sp->flush_bytes, p->total / 8));
+}
+
+static uint64_t
+ballast_size(const struct space *sp, const struct dir_state *p)
+{
+	if (sp->ballast_bytes == 0 || p->avail + p->ballast >= ROOMY)
+		return (sp->ballast_bytes);
+	return (MAX(sp->ballast_bytes, flush_size(sp, p) / BALLAST_SHARE));
+}
+
+/* Reuse the ballast file of an earlier run, unless it is too large. */
 static void
 find_ballast(const struct space *sp, struct dir_state *p)
 {
@@ -130,51 +153,50 @@ find_ballast(const struct space *sp, struct dir_state *p)
 	struct stat st;
 
 	if (disk_path(path, p->dir, FILENAME_BALLAST) == -1 ||
-	    stat(path, &st) == -1)
+	    stat(path, &st) == -1 || read_usage(p) == -1)
 		return;
-	p->has_ballast = st.st_size == (off_t)sp->ballast_bytes;
-	if (!p->has_ballast)
+	if ((uint64_t)st.st_size <= ballast_size(sp, p))
+		p->ballast = (uint64_t)st.st_size;
+	else
 		(void)unlink(path);
 }
 
-/* Create the ballast file, which reserves disk space for a last flush. Errors
- * are ignored, and only leave the bookie without that reserve. */
+/* Create or enlarge the ballast file. Errors are ignored, and only leave the
+ * bookie without that reserve. */
 static void
 make_ballast(const struct space *sp, struct dir_state *p)
 {
+	uint64_t size = ballast_size(sp, p);
 	char path[PATH_MAX];
-	int fd, error;
+	int fd;
 
-	if (p->has_ballast || sp->ballast_bytes == 0 ||
-	    p->avail < 2 * sp->ballast_bytes ||
+	if (p->ballast >= size || p->avail < 2 * size ||
 	    disk_path(path, p->dir, FILENAME_BALLAST) == -1)
 		return;
 	fd = disk_open(path, O_WRONLY | O_CREAT, 0600);
 	if (fd == -1)
 		return;
-	error = posix_fallocate(fd, 0, (off_t)sp->ballast_bytes);
-	if (error == 0) {
-		p->has_ballast = true;
-		p->ballast_removed = false;
-	} else {
+	if (posix_fallocate(fd, 0, (off_t)size) == 0) {
+		p->ballast = size;
+		p->released = 0;
+	} else if (p->ballast == 0) {
 		(void)unlink(path);
 	}
 	disk_close(fd);
 }
 
 /* Return whether a full directory can be written to again. Its usage must be
- * below the low mark, and it needs room for one flush or 1/8 of the disk,
- * whichever is less. The space of a deleted ballast file counts as used, so
- * that the deletion alone does not make the bookie writable. */
+ * below the low mark, and it needs room for one flush. The space of a deleted
+ * ballast file counts as used, so that the deletion alone does not make the
+ * bookie writable. */
 static bool
 has_space(const struct space *sp, const struct dir_state *p)
 {
-	uint64_t flush =
-	    sp->flush_bytes < p->total / 8 ? sp->flush_bytes : p->total / 8;
-	size_t ballast = p->ballast_removed ? sp->ballast_bytes : 0;
-	double share = p->total > 0 ? (double)ballast / (double)p->total : 0;
+	double share =
+	    p->total > 0 ? (double)p->released / (double)p->total : 0;
 
-	return (p->usage + share < sp->low_mark && p->avail > flush + ballast);
+	return (p->usage + share < sp->low_mark &&
+	    p->avail > flush_size(sp, p) + p->released);
 }
 
 static void
@@ -320,18 +342,41 @@ space_choose(struct space *sp)
 	return (best->dir);
 }
 
+/* Return the state of `dir`, which must be a data directory. */
+static struct dir_state *
+find_dir(const struct space *sp, const char *dir)
+{
+	size_t i = 0;
+
+	while (i + 1 < sp->ndata && strcmp(sp->dirs[i].dir, dir) != 0)
+		i++;
+	return (&sp->dirs[i]);
+}
+
 void
 space_full(struct space *sp, const char *dir)
 {
-	for (size_t i = 0; i < sp->ndata; i++) {
-		if (strcmp(sp->dirs[i].dir, dir) != 0)
-			continue;
-		drop_ballast(&sp->dirs[i]);
-		(void)read_usage(&sp->dirs[i]);
-		sp->dirs[i].is_full = true;
-	}
+	find_dir(sp, dir)->is_full = true;
+	space_release(sp, dir);
 	update_mode(sp);
 	sp->checked(sp->arg);
+}
+
+void
+space_release(struct space *sp, const char *dir)
+{
+	struct dir_state *p = find_dir(sp, dir);
+
+	if (read_usage(p) == 0 && (p->is_full || p->usage >= sp->high_mark))
+		drop_ballast(p);
+	(void)read_usage(p);
+}
+
+void
+space_freed(struct space *sp)
+{
+	if (space_is_tight(sp))
+		bk_timer_set(sp->timer, 0);
 }
 
 bool
@@ -349,8 +394,10 @@ space_why(const struct space *sp)
 bool
 space_is_tight(const struct space *sp)
 {
-	for (size_t i = 0; i < sp->ndata; i++)
-		if (sp->dirs[i].is_full || sp->dirs[i].usage >= sp->low_mark)
+	for (struct dir_state *p = sp->dirs; p < sp->dirs + sp->ndata; p++)
+		if (p->is_full ||
+		    (sp->low_mark - p->usage) * (double)p->total <
+			(double)(TIGHT_FLUSHES * flush_size(sp, p)))
 			return (true);
 	return (false);
 }
@@ -358,10 +405,14 @@ space_is_tight(const struct space *sp)
 uint64_t
 space_avail(const struct space *sp, const char *dir)
 {
-	for (size_t i = 0; i < sp->ndata; i++)
-		if (strcmp(sp->dirs[i].dir, dir) == 0)
-			return (sp->dirs[i].avail);
-	return (0);
+	return (find_dir(sp, dir)->avail);
+}
+
+uint64_t
+space_measure(struct space *sp, const char *dir)
+{
+	(void)read_usage(find_dir(sp, dir));
+	return (space_avail(sp, dir));
 }
 
 int

@@ -3,8 +3,8 @@
  * the event loop thread may call these functions.
  *
  * Each data directory holds a ballast file that reserves disk space. The file
- * is removed when a write finds the disk full, so that the memtable can still
- * be flushed. It is recreated when space is available again.
+ * is removed when the disk is full, so that the memtable can still be flushed
+ * and entry logs can still be compacted. It is recreated when space is available again.
  */
 #ifndef BOOKIE_SPACE_H
 #define BOOKIE_SPACE_H
@@ -23,7 +23,8 @@ struct space_config {
 	size_t nledger_dirs;
 	const char *const *journal_dirs;
 	size_t njournal_dirs;
-	size_t ballast_bytes;
+	size_t
+	    ballast_bytes;  /* The least size of a ballast file; 0 for none. */
 	size_t flush_bytes; /* The most disk space that one flush needs. */
 	double high_mark;
 	double low_mark;
@@ -48,16 +49,22 @@ const char *space_choose(struct space *sp);
  * directory's ballast file to free some space. The directory counts as full
  * until enough space is available again. */
 void space_full(struct space *sp, const char *dir);
+/* Delete the ballast file of `dir` if that directory is full. */
+void space_release(struct space *sp, const char *dir);
+/* Check the disk usage at once, because files were deleted. */
+void space_freed(struct space *sp);
 
 /* Return whether all data directories are full; space_why() gives the
  * details. */
 bool space_readonly(const struct space *sp);
 const char *space_why(const struct space *sp);
 /* Return whether some data directory is full or nearly full, which means that
- * its disk usage is at least `low_mark`. */
+ * a few flushes would bring its disk usage to `low_mark`. */
 bool space_is_tight(const struct space *sp);
 /* Return the free bytes in dir as of the last check. */
 uint64_t space_avail(const struct space *sp, const char *dir);
+/* Return the free bytes in dir now. */
+uint64_t space_measure(struct space *sp, const char *dir);
 /* Get the total and free bytes of the data directories, counting each file
  * system once. Return 0, or -1 with errno set. */
 int space_usage(const struct space *sp, int64_t *total, int64_t *free_bytes);

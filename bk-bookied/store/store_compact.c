@@ -48,10 +48,19 @@
 #define TARGET_MIN (8 * MIB)
 #define TARGET_MAX (256 * MIB)
 #define EXTENTS_MAX (1024 * 1024)
+/* The output is also limited to 1/FREE_SHARE of the free space, so that it does
+ * not fill the disk and can later be compacted itself. A single input log may
+ * exceed these limits. */
+#define FREE_SHARE 16
+/* Allowance for the headers of the output log and its index. */
+#define OUTPUT_OVERHEAD (32 * UINT64_C(1024))
 
 #define STEPS_PER_SECOND 20
 #define STEP_UNBOUND (8 * MIB)
 #define RETRY_AFTER (60 * BK_SECOND)
+/* The delays after a lack of disk space, and after a repeated lack. */
+#define RETRY_FULL BK_SECOND
+#define RETRY_FULL_AGAIN (10 * BK_SECOND)
 
 struct compacting {
 	struct task task; /* This member must be the first. */
@@ -183,10 +192,10 @@ minimum_gain(const struct store *s)
 }
 
 static uint64_t
-size_limit(const struct store *s, const char *dir)
+size_limit(const struct store *s, uint64_t avail)
 {
 	uint64_t bytes = s->tasks->rate * TARGET_SECONDS;
-	uint64_t capacity = space_avail(s->space, dir) / 2;
+	uint64_t capacity = avail / FREE_SHARE;
 
 	if (s->tasks->rate == 0 || bytes > TARGET_MAX)
 		bytes = TARGET_MAX;
@@ -203,36 +212,58 @@ by_number(const void *a, const void *b)
 	return (*x < *y ? -1 : *x > *y);
 }
 
-/* Choose the input logs of one compaction. Return false if none is
- * worthwhile. */
-static bool
-choose_logs(struct store *s, struct compacting *c)
+/* Choose as many of the candidates as one compaction can copy. Return the
+ * number of bytes that it will free. */
+static uint64_t
+take_logs(struct store *s, struct compacting *c, struct log_usage **list,
+    size_t n)
 {
-	uint64_t limit = size_limit(s, c->config.dir);
-	uint64_t live = 0, gain = 0, extents = 0;
-	bool small = has_many_small(s->tasks);
-	struct log_usage **list;
-	size_t n;
+	uint64_t avail = space_measure(s->space, c->config.dir);
+	uint64_t limit = size_limit(s, avail);
+	uint64_t output = OUTPUT_OVERHEAD, gain = 0, extents = 0, size;
 
-	list = list_candidates(s, small, &n);
 	for (size_t i = 0; i < n && c->config.nold < COMPACT_LOGS; i++) {
-		if (live + list[i]->live > limit ||
+		size = list[i]->live +
+		    (uint64_t)list[i]->extents * 2 * INDEX_ENTRY_SIZE;
+		if (output + size > (c->config.nold == 0 ? avail : limit) ||
 		    (c->config.nold > 0 &&
 			extents + list[i]->extents > EXTENTS_MAX))
 			continue;
-		live += list[i]->live;
+		output += size;
 		gain += dead_bytes(list[i]);
 		extents += list[i]->extents;
 		c->old[c->config.nold++] = list[i]->number;
 	}
+	return (gain);
+}
+
+/* Choose the input logs of one compaction. Return false if none is worthwhile
+ * or fits on the disk. */
+static bool
+choose_logs(struct store *s, struct compacting *c)
+{
+	bool small = has_many_small(s->tasks);
+	uint64_t dead = 0, gain = 0;
+	struct log_usage **list;
+	size_t n;
+
+	list = list_candidates(s, small, &n);
+	for (size_t i = 0; i < n; i++)
+		dead += dead_bytes(list[i]);
+	if (small || dead >= minimum_gain(s))
+		gain = take_logs(s, c, list, n);
+	if (gain == 0 && dead > 0 && dead >= minimum_gain(s)) {
+		/* No log with dead data fits. Use the reserve, and try again
+		 * later, because other programs may free space too. */
+		c->config.nold = 0;
+		space_release(s->space, c->config.dir);
+		gain = take_logs(s, c, list, n);
+		bk_timer_set(s->tasks->compact, RETRY_FULL);
+	}
 	free(list);
-	if (!small && gain < minimum_gain(s))
-		return (false);
-	/* Compacting a single fully live log gains nothing. */
-	if (gain == 0 && c->config.nold < 2)
-		return (false);
 	qsort(c->old, c->config.nold, sizeof(c->old[0]), by_number);
-	return (c->config.nold > 0);
+	/* Compacting a single fully live log gains nothing. */
+	return (gain > 0 || c->config.nold > 1);
 }
 
 /* Functions that reserve a log number for the compaction's output. */
@@ -311,6 +342,8 @@ static void
 compact_failed(struct store *s, struct compacting *c)
 {
 	struct store_tasks *t = s->tasks;
+	int64_t now = bk_clock_now(), delay = RETRY_AFTER;
+	bool is_repeated = t->retry_at != 0 && now - t->retry_at < RETRY_AFTER;
 	int error = c->task.error;
 
 	if (error != ECANCELED)
@@ -318,12 +351,15 @@ compact_failed(struct store *s, struct compacting *c)
 		    c->config.dir,
 		    error == EBADMSG ? "an index file is damaged" :
 				       strerror(error));
-	if (disk_is_full(error))
+	if (disk_is_full(error)) {
 		space_full(s->space, c->config.dir);
-	else if (!disk_is_exhausted(error))
+		delay = is_repeated ? RETRY_FULL_AGAIN : RETRY_FULL;
+		/* Do not keep the operator waiting for space to appear. */
+		t->is_requested = t->is_requested && !is_repeated;
+	} else if (!disk_is_exhausted(error))
 		add_bad(t, c->old, c->config.nold);
-	t->retry_at = bk_clock_now() + RETRY_AFTER;
-	bk_timer_set(t->compact, RETRY_AFTER);
+	t->retry_at = now + delay;
+	bk_timer_set(t->compact, delay);
 	end_compaction(s, c);
 }
 
@@ -515,6 +551,7 @@ task_start_compact(struct store *s)
 		free(c);
 		return (false);
 	}
+	bk_timer_stop(t->compact);
 	t->compacting = c;
 	t->is_busy = true;
 	next_step(s, c);

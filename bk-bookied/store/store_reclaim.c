@@ -18,6 +18,7 @@ struct counting {
 	struct task task; /* This member must be the first. */
 	struct usage usage;
 	size_t removed;
+	uint64_t freed; /* Excludes the logs that compaction has counted. */
 	int64_t took;
 };
 
@@ -33,6 +34,8 @@ remove_unused_logs(struct counting *c)
 		    logs_remove(s->logs, c->usage.logs[i].number) == -1)
 			return (-1);
 		c->removed++;
+		if (!c->usage.logs[i].is_replaced)
+			c->freed += c->usage.logs[i].bytes;
 	}
 	return (0);
 }
@@ -60,11 +63,13 @@ store_usage_result(struct store *s, struct counting *c)
 	usage_fini(&t->usage);
 	t->usage = c->usage;
 	t->count_error = 0;
+	t->stats.freed += c->freed;
 	c->usage = (struct usage){0};
-	if (c->removed > 0)
-		bk_log(BK_LOG_INFO,
-		    "removed %zu entry logs that hold no live data",
-		    c->removed);
+	if (c->removed == 0)
+		return;
+	bk_log(BK_LOG_INFO, "removed %zu entry logs that hold no live data",
+	    c->removed);
+	space_freed(s->space);
 }
 
 /* Log that the search for unused logs failed. Every ledger deletion triggers
@@ -150,6 +155,7 @@ drop_done(struct bk_job *job)
 	if (d->task.error != 0)
 		bk_log(BK_LOG_WARNING, "cannot remove unused entry logs: %s",
 		    strerror(d->task.error));
+	space_freed(s->space);
 	task_fini(&d->task);
 	free(d);
 	task_start_next(s);
