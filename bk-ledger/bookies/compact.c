@@ -218,15 +218,22 @@ apply_retention(struct bk_session *s)
 	return (status);
 }
 
+/* Return whether the options request compaction, not only a setting or the
+ * status. */
+static bool
+compacts(void)
+{
+	return (!opt.status && opt.pause < 0 &&
+	    (opt.rate < 0 || opt.now || opt.confirm));
+}
+
 static int
 run_all(struct bk_session *s, struct bk_rows *o)
 {
-	bool compacts = !opt.status && opt.pause < 0 &&
-	    (opt.rate < 0 || opt.now || opt.confirm);
-	int status = compacts ? apply_retention(s) : EX_OK;
+	int status = compacts() ? apply_retention(s) : EX_OK;
 	int code;
 
-	if (compacts && !opt.dry_run)
+	if (compacts() && !opt.dry_run)
 		compact_hubs(s);
 	code = compact_all(s, o);
 	return (code != EX_OK ? code : status);
@@ -304,7 +311,9 @@ command_compact(int argc, char **argv)
 	if (i < argc)
 		bk_usage("unexpected operand '%s'", argv[i]);
 	check_options();
-	if ((s = connect_cluster(NEED_REGISTRY)) == NULL)
+	s = connect_cluster(
+	    compacts() && !opt.dry_run ? NEED_ALL_BOOKIES : NEED_REGISTRY);
+	if (s == NULL)
 		return (finish_without_cluster(0, NULL));
 	status = run(s);
 	bk_session_close(s);
