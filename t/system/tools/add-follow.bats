@@ -34,6 +34,12 @@ rotate() {
 	PATH=$PATH:/usr/sbin logrotate -f -s logrotate.state logrotate.conf
 }
 
+# head_hash NAME: prints the hash of the first line that the log has recorded.
+head_hash() {
+	bk-ledger show "$(bk-ledger list -o '%l\n' "$1" | tail -n 1)" |
+	    awk '$2 ~ /^bk.file./ { print $13 }'
+}
+
 @test "--resume stores only new and complete lines" {
 	printf '1\n2\n3' >"$file"
 	resume
@@ -151,8 +157,13 @@ rotate() {
 	resume --seal key -d --
 	[ "$(bk-read --seal key log | xargs)" = 'secret b c' ]
 	bk-add --resume --seal key2 -d -- log2 "$file"
-	bk-ledger dump >metadata
-	run ! grep -a secret metadata
+	bk-add --resume -d -- plain "$file"
+	bk-add --resume -d -- plain2 "$file"
+	[ "$(head_hash plain)" = "$(head_hash plain2)" ]
+	for name in log log2 plain; do
+		head_hash $name
+	done >hashes
+	[ "$(sort -u hashes | wc -l)" -eq 3 ]
 }
 
 @test "an oversized line stops the run until --split is given" {
@@ -274,6 +285,7 @@ rotate() {
 	has "$n"
 }
 
+# bats test_tags=extra
 @test "systemd accepts the unit" {
 	sed "s|/usr/local/bin|$build/bin|" "$top/bk-add/etc/bk-add@.service" \
 	    >bk-add@app.service
