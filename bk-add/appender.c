@@ -441,7 +441,7 @@ open_sink(void *arg, enum bk_status status)
 	lock_probe_cancel(&a->probe);
 	if (status != BK_OK)
 		attempt_failed(a, status);
-	else if ((a->sink = sink_open(a->s, a->o, may_fence(a), &events, a)) ==
+	else if ((a->sink = sink_open(a->s, a->o, a->was_open, &events, a)) ==
 	    NULL)
 		attempt_failed(a, BK_ENOMEM);
 }

@@ -143,7 +143,7 @@ ledger_claimed(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 }
 
 static void
-open_name(struct sink *k, bool fence)
+open_name(struct sink *k, bool again)
 {
 	const struct bk_framing_spec *framing = &k->o->feed.input.framing;
 	struct bk_named_log_params p = {
@@ -151,7 +151,8 @@ open_name(struct sink *k, bool fence)
 	    .ledger = k->o->params,
 	    .stream = framing->how == BK_FRAME_RAW ||
 		(framing->how == BK_FRAME_WHOLE && framing->split),
-	    .fence = fence,
+	    .fence = k->o->fence && !again,
+	    .continues = again,
 	    .roll_bytes = k->o->roll_size,
 	    .roll_age = k->o->roll_time,
 	};
@@ -164,7 +165,7 @@ open_name(struct sink *k, bool fence)
 }
 
 struct sink *
-sink_open(struct bk_session *s, const struct options *o, bool fence,
+sink_open(struct bk_session *s, const struct options *o, bool again,
     const struct sink_events *events, void *arg)
 {
 	struct sink *k = calloc(1, sizeof(*k));
@@ -178,7 +179,7 @@ sink_open(struct bk_session *s, const struct options *o, bool fence,
 	k->events = *events;
 	k->arg = arg;
 	if (o->is_name)
-		open_name(k, fence);
+		open_name(k, again);
 	else
 		claim_ledger(s, o, ledger_claimed,
 		    bk_weakref_acquire(k->claim));

@@ -30,9 +30,10 @@ struct sink_events {
 
 /* Start opening the log or ledger; events->opened reports the result. A
  * failure to open a single ledger is also logged. Return NULL if out of
- * memory. */
+ * memory. `again` means that this process has had the log open before. It then
+ * continues its run of ledgers, and ignores --fence. */
 struct sink *sink_open(struct bk_session *s, const struct options *o,
-    bool fence, const struct sink_events *events, void *arg);
+    bool again, const struct sink_events *events, void *arg);
 void sink_free(struct sink *k);
 /* Return the lock owner string of the writer that made the open fail with
  * BK_EHELD, or "". */

@@ -130,6 +130,18 @@ finishes_with() {
 	cat w.out rest | cmp - <(seq 9)
 }
 
+@test "retention keeps the start of a --raw stream that --wait continued" {
+	cluster
+	start_writer --wait --raw
+	bk-ledger close "$(bk-ledger list -o %l log)"
+	seq 2 9 >&7
+	exec 7>&-
+	await w
+	[ "$(bk-ledger list log | wc -l)" -gt 1 ]
+	prints_nothing bk-ledger truncate -y --size 1 --count 1 log
+	bk-read --raw log | cmp - <(seq 9)
+}
+
 @test "--wait continues after its ledger is closed by another client" {
 	cluster
 	start_writer --wait
