@@ -16,6 +16,8 @@ struct publish {
 	struct bk_ingest *feed;
 	struct builder builder; /* builds the messages to publish */
 	size_t npending;
+	bool
+	    running; /* the hub client exists, and the main thread handles signals */
 	bool failed;      /* a failure has been reported */
 	bool sent;        /* true once a hub may have stored a message */
 	bk_done_cb *done; /* called after the last response, or NULL */
@@ -125,10 +127,21 @@ format_token(void *arg, char letter, struct bk_value *v)
 	}
 }
 
+/* After a signal, wait for the hubs no longer than without --wait. */
+static void
+stop(void *arg)
+{
+	struct publish *p = arg;
+
+	if (p->running)
+		bk_hub_limit_timeout(p->hubs->hub, BK_HUB_TIMEOUT);
+}
+
 static const struct bk_ingest_ops feed_ops = {
     .add = add,
     .close = end,
     .value = format_token,
+    .stop = stop,
 };
 
 /* The hub client calls the functions below. */
@@ -189,7 +202,8 @@ run(struct publish *p)
 		status = BK_ESYS;
 	}
 	bk_ingest_opened(p->feed, status);
-	if (status == BK_OK)
+	p->running = status == BK_OK;
+	if (p->running)
 		bk_ingest_run(p->feed);
 }
 

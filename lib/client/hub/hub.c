@@ -288,6 +288,13 @@ bk_hub_addresses(struct bk_hub *h, const char *const *addresses, size_t n)
 		bk_hub_wake(h, h->owners_due = 0);
 }
 
+void
+bk_hub_limit_timeout(struct bk_hub *h, int64_t timeout)
+{
+	if (timeout < h->timeout)
+		h->timeout = timeout;
+}
+
 struct bk_hub *
 bk_hub_new(struct bk_loop *loop, const struct bk_hub_config *config,
     const struct bk_hub_events *events, void *arg)

@@ -86,6 +86,8 @@ bool bk_hub_address_valid(struct bk_bytes address);
 /* Add hub addresses. For an address that is already known, cancel any reconnect
  * delay. */
 void bk_hub_addresses(struct bk_hub *h, const char *const *addresses, size_t n);
+/* Lower the request timeout to `timeout` ns, also for pending requests. */
+void bk_hub_limit_timeout(struct bk_hub *h, int64_t timeout);
 /* Describe why requests currently fail. The text is valid until the loop runs
  * again. */
 const char *bk_hub_error(const struct bk_hub *h);

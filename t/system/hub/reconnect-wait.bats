@@ -67,3 +67,12 @@ has_lines() {
 	[ "$status" -eq 0 ]
 	hub-sub -s x --peek t | cmp - <(seq 30000)
 }
+
+@test "SIGTERM ends the unlimited wait of hub-pub, and --unacked saves the input" {
+	start pub env "LD_PRELOAD=$(clock_preload)" FAKETIME='+0 x100' hub-pub --wait \
+	    --hub "tcp://127.0.0.1:$(free_port)" --unacked rest -m one t
+	wait_until 60 grep -q '; waiting$' pub.log
+	stop pub
+	[ "$status" -eq 69 ]
+	[ "$(cat rest)" = one ]
+}
