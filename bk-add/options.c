@@ -193,18 +193,6 @@ check_target_options(const struct options *o)
 	reject_new_ledger_options(o);
 }
 
-static void
-parse_wait(struct options *o)
-{
-	const char *why;
-
-	if (given.wait != NULL || given.follow)
-		o->wait = BK_FOREVER;
-	if (given.wait != NULL && *given.wait != '\0' &&
-	    bk_parse_time(given.wait, &o->wait, &why) == -1)
-		bk_opt_invalid("wait", given.wait, why);
-}
-
 /* Check the options of --resume and -F. They derive the position in the file
  * from the number and size of the entries, so every line must be an entry. */
 static void
@@ -247,7 +235,8 @@ options_parse(struct options *o, int argc, char **argv)
 	    given.keyring_file != NULL ? BK_PAYLOAD_MAX - BK_ENCRYPT_OVERHEAD :
 					 BK_PAYLOAD_MAX,
 	    TOKENS, &o->feed);
-	parse_wait(o);
+	o->wait = given.follow && given.wait == NULL ? BK_FOREVER :
+						       bk_opt_wait(given.wait);
 	parse_resume(o);
 	o->feed.keep |= o->wait != 0 || o->resume != NULL;
 	o->fence = given.fence;

@@ -3,12 +3,9 @@
 
 #include "base/log.h"
 
-#include <bsd/string.h>
 #include <inttypes.h>
 #include <poll.h>
-#include <pthread.h>
 #include <sodium.h>
-#include <stdio.h>
 
 #define PAUSE_MIN (20 * BK_MS)
 
@@ -58,57 +55,33 @@ waiting_end(struct waiting *w)
 	*w = (struct waiting){.o = w->o};
 }
 
-/* The diagnostics of the attempts to connect. */
-struct attempts {
-	pthread_t thread;
-	bool repeated;
-	char error[1024]; /* The last error of the current attempt. */
+/* The state of the attempts to connect. */
+struct connecting {
+	struct waiting *w;
+	int64_t began;
 };
 
-/* Keep the last error of an attempt, and print the other lines of the first
- * attempt. The thread that handles signals prints all its lines. */
-static void
-keep_error(void *arg, enum bk_severity severity, const char *line)
+static bool
+retry_connect(void *arg, enum bk_status status, const char *error)
 {
-	struct attempts *a = arg;
-	bool connecting = pthread_equal(a->thread, pthread_self());
+	struct connecting *c = arg;
 
-	if (connecting && severity == BK_LOG_ERROR) {
-		if (*a->error != '\0' && !a->repeated)
-			(void)fprintf(stderr, "%s: %s\n", bk_log_program(),
-			    a->error);
-		(void)strlcpy(a->error, line, sizeof(a->error));
-	} else if (!connecting || !a->repeated) {
-		(void)fprintf(stderr, "%s: %s\n", bk_log_program(), line);
-	}
+	if (!waiting_can_help(status))
+		return (false);
+	c->w->since = c->began;
+	if (waiting_continue(c->w, BK_ESTORE, error) == 0)
+		return (false);
+	(void)poll(NULL, 0, (int)(waiting_pause(c->w, 2 * BK_SECOND) / BK_MS));
+	return (true);
 }
 
 enum bk_status
 waiting_connect(struct waiting *w, const struct bk_session_config *config,
     struct bk_session **session)
 {
-	struct attempts a = {.thread = pthread_self()};
-	int64_t began = bk_clock_now();
-	enum bk_status status;
+	struct connecting c = {w, bk_clock_now()};
 
 	if (w->o->wait == 0)
 		return (bk_session_open(config, session));
-	for (;; a.repeated = true) {
-		*a.error = '\0';
-		bk_log_to(keep_error, &a);
-		status = bk_session_open(config, session);
-		bk_log_to(NULL, NULL);
-		if (!waiting_can_help(status))
-			break;
-		w->since = began;
-		if (waiting_continue(w, BK_ESTORE,
-			*a.error != '\0' ? a.error : bk_status_text(status)) ==
-		    0)
-			break;
-		(void)poll(NULL, 0,
-		    (int)(waiting_pause(w, 2 * BK_SECOND) / BK_MS));
-	}
-	if (*a.error != '\0')
-		bk_log(BK_LOG_ERROR, "%s", a.error);
-	return (status);
+	return (bk_session_open_retrying(config, retry_connect, &c, session));
 }
