@@ -31,7 +31,7 @@ teardown_file() {
 }
 
 @test "each example in the README has a test" {
-	[ "$(grep -c '^```sh' "$top/README")" -eq 4 ]
+	[ "$(grep -c '^```sh' "$top/README")" -eq 5 ]
 }
 
 @test "lines are stored and read back without any configuration" {
@@ -39,8 +39,16 @@ teardown_file() {
 	run_printed
 }
 
+@test "a log file is shipped, with a retention limit" {
+	echo 'the first line of app.log' >app.log
+	readme_block 2 | commands | sed "s,/var/log/,$dir/," >script
+	echo 'kill $!; wait $!' >>script
+	run -0 bash -e script
+	[ "$output" = "$(cat app.log)" ]
+}
+
 @test "a write completes although a bookie is killed" {
-	readme_block 2 >printed
+	readme_block 3 >printed
 	commands <printed >script
 	run -0 --separate-stderr bash -e script
 	patterns <printed >want
@@ -50,7 +58,7 @@ teardown_file() {
 @test "a subscriber runs a command for a message published earlier" {
 	printf '#!/bin/sh\ncat >>charged\n' >charge
 	chmod +x charge
-	readme_block 3 | commands >script
+	readme_block 4 | commands >script
 	start pubsub bash script
 	wait_until 60 grep -qx '{"id":1}' charged
 	[ "$(cat pubsub.out)" = 1 ]
@@ -60,7 +68,7 @@ teardown_file() {
 
 @test "a new ZooKeeper cluster lists its three bookies" {
 	start_zookeeper
-	readme_block 4 | sed "s,zk1\,zk2\,zk3/ledgers,$ZK/cluster," >printed
+	readme_block 5 | sed "s,zk1\,zk2\,zk3/ledgers,$ZK/cluster," >printed
 	grep -v bk-bookied printed | commands | sed '$d' >script
 	export BK_CLUSTER=zk://$ZK/cluster
 	bash -e script

@@ -54,7 +54,7 @@ as() {
 	run inside systemctl is-enabled bk-bookied.socket hub-relay.service
 	[ "$output" = $'disabled\ndisabled' ]
 	printf '[Service]\nExecStart=/nowhere\n' >"$fresh/tmp/wrong.service"
-	run inside systemd-analyze verify --man=no bk-bookied.service \
+	run inside systemd-analyze verify --man=no bk-add@app.service bk-bookied.service \
 	    bk-bookied.socket bk-replicate.service hub-relay.service \
 	    hub-relay.socket /tmp/wrong.service
 	[[ $output = *wrong.service:* ]]
