@@ -42,6 +42,14 @@ void bk_dial_cancel(struct bk_dial *d);
 /* Return the message for an error passed to a bk_dial_cb. */
 const char *bk_dial_strerror(int error);
 
+/* Return whether a bk_dial_cb error means that the host name was not resolved. */
+static inline bool
+bk_dial_is_lookup_error(int error)
+{
+	return (error == BK_ENOHOST || error == BK_EDNSSILENT ||
+	    error == BK_EDNSFAIL);
+}
+
 /* Return the PATH of an address "unix:PATH", or NULL for any other address. */
 static inline const char *
 bk_addr_unix_path(const char *text)

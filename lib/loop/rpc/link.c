@@ -254,6 +254,12 @@ on_dialed(void *arg, int fd, int error)
 			(void)close(fd);
 		}
 	}
+	/* Callers report only that the bookie is unreachable, which would hide a
+	 * problem with the name servers. */
+	if (bk_dial_is_lookup_error(error) && link->failures == 0)
+		bk_log(BK_LOG_WARNING,
+		    "bookie %s: cannot resolve its host name: %s",
+		    link->peer->id, bk_dial_strerror(error));
 	if (error != 0) {
 		link_failed(link, BK_EUNREACHABLE, bk_dial_strerror(error));
 		return;

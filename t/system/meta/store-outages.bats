@@ -194,3 +194,11 @@ write_past_backup() {
 	done
 	[ "$(with-dns sw bk-read t)" = $'sw\nws\nssw' ]
 }
+
+# bats test_tags=slow
+@test "a reader names the cause when no name server responds" {
+	start_bookie b1 --advertise b1.good.test
+	with-dns w bk-add -m line t
+	run --separate-stderr -69 with-dns ss bk-read t
+	[[ $stderr = *"cannot resolve its host name: no response from the DNS server"* ]]
+}
