@@ -80,6 +80,31 @@ backlog_is_quiet(struct backlog_file *file)
 	return (bk_clock_now() - file->changed >= GRACE);
 }
 
+size_t
+backlog_count_queued(const struct backlog *b)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < b->n; i++)
+		n += b->queue[i].size > 0;
+	return (n);
+}
+
+bool
+backlog_current_is_complete(struct backlog *b)
+{
+	size_t newer = backlog_count_queued(b);
+	struct stat st;
+
+	if (backlog_is_quiet(&b->current))
+		return (true);
+	/* Each further rotation halves the grace period and no longer restarts
+	 * it, so that reading keeps up even with very frequent rotations. */
+	return (newer > 0 && fstat(b->current.fd, &st) == 0 &&
+	    bk_wall_ms() * BK_MS - stat_mtime(&st) >= GRACE >>
+		(newer < 8 ? newer : 8));
+}
+
 static bool
 is_file(const struct backlog_file *file, uint64_t inode)
 {

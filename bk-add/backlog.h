@@ -60,5 +60,10 @@ void backlog_check_gaps(const struct backlog *b);
 /* Return whether a rotated file has been unchanged for so long that the
  * application has presumably reopened its log. */
 bool backlog_is_quiet(struct backlog_file *file);
+/* Return the number of queued files that are not empty. */
+size_t backlog_count_queued(const struct backlog *b);
+/* Return whether the current file is complete, given that a newer file has a
+ * line. This also updates b->current.size. */
+bool backlog_current_is_complete(struct backlog *b);
 
 #endif

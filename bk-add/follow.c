@@ -197,7 +197,7 @@ relocate(struct follow *f)
 		return (errno == EAGAIN ? NOT_YET : fail(f, EX_IOERR));
 	if (at.found == FOUND_FILE) {
 		backlog_adopt(&f->files, at.fd, &at.st, false);
-		f->is_copy = true;
+		f->is_copy = !backlog_is_live(&f->files);
 		return (PROGRESS);
 	}
 	(void)finish_file(f);
@@ -217,10 +217,8 @@ has_successor(const struct follow *f)
 	const struct backlog *b = &f->files;
 	struct sample head;
 
-	for (size_t i = 0; i < b->n; i++)
-		if (b->queue[i].size > 0)
-			return (true);
-	return (b->live.fd != -1 && read_head(f, b->live.fd, &head));
+	return (backlog_count_queued(b) > 0 ||
+	    (b->live.fd != -1 && read_head(f, b->live.fd, &head)));
 }
 
 /* Decide what to do at the end of the current file. */
@@ -228,14 +226,12 @@ static enum progress
 at_end_of_file(struct follow *f, const struct stat *st)
 {
 	struct backlog *b = &f->files;
-	bool quiet;
+	bool complete;
 
 	if (!backlog_refresh(b, false))
 		return (NOT_YET);
-	if (backlog_is_live(b)) {
-		f->is_copy = false;
+	if (backlog_is_live(b))
 		return (AT_END);
-	}
 	/* Programs such as rsync replace a file with a longer version. */
 	if (st->st_nlink == 0 && b->n == 0 && b->live.fd != -1 &&
 	    has_samples(f, b->live.fd)) {
@@ -251,8 +247,8 @@ at_end_of_file(struct follow *f, const struct stat *st)
 	if (f->live_was_empty)
 		b->current.changed = bk_clock_now();
 	f->live_was_empty = false;
-	quiet = backlog_is_quiet(&b->current);
-	if (b->current.size > f->read.end || (!quiet && !f->is_copy))
+	complete = backlog_current_is_complete(b) || f->is_copy;
+	if (b->current.size > f->read.end || !complete)
 		return (NOT_YET);
 	return (finish_file(f));
 }
@@ -473,6 +469,10 @@ follow_seek(struct follow *f, const struct position *p)
 	if (progress == FAILED)
 		return (false);
 	(void)backlog_refresh(&f->files, true);
+	/* If the file has kept its inode but not its content, reading continues
+	 * in a copy. */
+	f->is_copy = p != NULL && p->inode == f->files.live.inode &&
+	    !backlog_is_live(&f->files);
 	if (!backlog_is_live(&f->files))
 		backlog_check_gaps(&f->files);
 	if (f->files.current.fd == -1 && start_next(f) == FAILED)
