@@ -351,6 +351,7 @@ relay_run(struct options *o, const struct bk_inherited *in)
 	if (status == 0 && !r->is_stopping) {
 		r->hub.session->renewed = on_renewed;
 		r->hub.session->failed = on_failed;
+		r->hub.session->bookies_changed = relay_bookies_changed;
 		r->hub.session->arg = r;
 		if (bk_loop_run(r->hub.session->loop) == -1) {
 			bk_log(BK_LOG_ERROR, "event loop failed: %s",

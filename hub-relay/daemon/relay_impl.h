@@ -21,7 +21,7 @@ struct relay {
 	struct bk_sockets web_sockets;
 	struct bk_web *web;
 	struct hub hub;
-	struct bk_client reserve; /* see hub.reserve */
+	struct bk_client reserve, degraded; /* see struct hub */
 	struct bk_hub_info self;
 	struct server *server;
 	struct remotes remotes;
@@ -52,6 +52,13 @@ size_t relay_connections(const struct options *o);
 /* Apply the --peer options. Return 0, or the exit status after logging the
  * error. */
 int relay_set_remotes(struct relay *r, const struct options *o);
+
+/* clients.c */
+/* Derive hub.reserve and hub.degraded from the session's client, whose quorum
+ * sizes must be set. */
+void relay_derive_clients(struct relay *r);
+/* Tell the writers of those clients that the bookie registry has changed. */
+void relay_bookies_changed(void *arg);
 
 /* relay.c */
 void relay_signal(void *arg, int signo);

@@ -188,37 +188,12 @@ relay_quorum(const struct options *o, struct bk_session *s)
 	return (0);
 }
 
-static size_t
-list_registered(void *arg, const char **ids, size_t max)
-{
-	const struct bk_registry *all = arg;
-	size_t n;
-
-	for (n = 0; n < max && n < bk_registry_count(all); n++)
-		ids[n] = bk_registry_at(all, n)->id;
-	return (n);
-}
-
-static bool
-is_registered(void *arg, const char *id)
-{
-	return (bk_registry_find(arg, id) != NULL);
-}
-
-/* Set the quorum sizes, and derive the reserve client from the session's client.
- * The reserve client treats every registered bookie as writable. */
 static int
 set_up_clients(struct relay *r)
 {
-	struct bk_session *session = r->hub.session;
-	int status = relay_quorum(r->options, session);
+	int status = relay_quorum(r->options, r->hub.session);
 
-	r->reserve = session->client;
-	r->reserve.high_priority = true;
-	r->reserve.candidates = (struct bk_candidates){.arg = session->registry,
-	    .writable = list_registered,
-	    .known = is_registered};
-	r->hub.reserve = &r->reserve;
+	relay_derive_clients(r);
 	return (status);
 }
 

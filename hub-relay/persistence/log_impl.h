@@ -56,9 +56,10 @@ struct log {
 	LIST_HEAD(, log_ledger) closing;
 	/* Earliest time to retry a failed ledger creation. */
 	int64_t create_after;
+	bool uses_reserve; /* see log_roll() */
 	/* The arguments of a log_roll() that is in progress, and its result if
-	 * it has one. `reserve` stays set until log_end_reserve(). */
-	struct bk_client *reserve;
+	 * it has one. */
+	struct bk_client *roll_client;
 	bk_done_cb *rolled;
 	void *rolled_arg;
 	bool roll_ended;

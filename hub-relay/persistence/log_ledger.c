@@ -90,7 +90,7 @@ create_failed(struct log *l, enum bk_status status)
 
 	l->next = NULL;
 	ledger_free(g);
-	l->reserve = NULL;
+	l->uses_reserve = false;
 	end_roll(l, status);
 	l->create_after = bk_now(l->client->env) + CREATE_RETRY_DELAY;
 	if (status == BK_EFENCED ||
@@ -162,7 +162,7 @@ create(struct log *l)
 	}
 	g->log = l;
 	l->next = g;
-	ledger_create(l->reserve != NULL ? l->reserve : l->client, l->claim, 0,
+	ledger_create(is_rolling(l) ? l->roll_client : l->client, l->claim, 0,
 	    &events, g, on_created, g);
 }
 
@@ -265,7 +265,7 @@ log_is_writable(const struct log *l)
 	size_t n =
 	    c->candidates.writable(c->candidates.arg, ids, BK_ENSEMBLE_MAX);
 
-	if (l->reserve != NULL)
+	if (l->uses_reserve)
 		return (false);
 	if (l->current == NULL)
 		return (l->next != NULL || n >= (size_t)c->ensemble_size);
@@ -303,14 +303,15 @@ log_ledger(struct log *l)
 }
 
 bool
-log_roll(struct log *l, struct bk_client *reserve, bk_done_cb *cb, void *arg)
+log_roll(struct log *l, struct bk_client *c, bk_done_cb *cb, void *arg)
 {
 	if ((l->next != NULL && l->next->state != LEDGER_READY) ||
 	    bk_now(l->client->env) < l->create_after)
 		return (false);
-	if (reserve != NULL)
+	if (c->high_priority)
 		log_ledgers_close(l);
-	l->reserve = reserve;
+	l->uses_reserve = c->high_priority;
+	l->roll_client = c;
 	l->rolled = cb;
 	l->rolled_arg = arg;
 	log_wake(l);
@@ -320,15 +321,15 @@ log_roll(struct log *l, struct bk_client *reserve, bk_done_cb *cb, void *arg)
 bool
 log_uses_reserve(const struct log *l)
 {
-	return (l->reserve != NULL);
+	return (l->uses_reserve);
 }
 
 void
 log_end_reserve(struct log *l)
 {
-	if (l->reserve == NULL)
+	if (!l->uses_reserve)
 		return;
-	l->reserve = NULL;
+	l->uses_reserve = false;
 	if (l->stored < l->tickets)
 		log_fail(l, BK_ENOTENOUGH);
 	else

@@ -174,6 +174,22 @@ is_kept_for_region(const struct shard *s)
 		pos_compare(floor, s->cleanup.heads[1]) <= 0));
 }
 
+/* Return the client that writes the ledger after a rollover. */
+static struct bk_client *
+client_for_roll(const struct shard *s)
+{
+	struct bk_client *c = &s->hub->session->client;
+	const char *ids[BK_ENSEMBLE_MAX];
+
+	if (s->is_read_only)
+		return (s->hub->reserve);
+	if (s->hub->degraded != NULL &&
+	    c->candidates.writable(c->candidates.arg, ids, BK_ENSEMBLE_MAX) <
+		(size_t)c->ensemble_size)
+		return (s->hub->degraded);
+	return (c);
+}
+
 static bool
 is_roll_due(const struct shard *s)
 {
@@ -214,7 +230,7 @@ cleanup_advance(struct shard *s)
 	if (claim_at(s->claim)->nledgers == 0) {
 		c->requested = false;
 	} else if (is_roll_due(s) &&
-	    log_roll(s->log, reserve_of(s), on_rolled, s)) {
+	    log_roll(s->log, client_for_roll(s), on_rolled, s)) {
 		c->step = CLEANUP_ROLLING;
 		c->roll_tick = s->ticks;
 		c->rolled = true;

@@ -75,6 +75,25 @@ consume() {
 	[ -z "$(said)" ]
 }
 
+@test "a hub frees the space of a read-only bookie while it writes to the other two" {
+	new_cluster
+	start_bookies 3
+	start_hub h1 --shards 1 -E 3 -W 3 -A 2
+	echo t >topics
+	hub-sub -s x -c 0 t
+	publish_rounds 500
+	local old
+	old=$(bk-ledger list -o '%l\n')
+	bk-ledger bookie --read-only "127.0.0.1:${port[b3]}"
+	consume 500
+	bk-ledger compact
+	is_deleted "$old"
+	hub-pub -m later t
+	stop h1 KILL
+	start_hub h1 -E 3 -W 3 -A 2
+	[ "$(timeout 60 hub-sub -s x --peek t)" = later ]
+}
+
 # orphan TERM: creates a ledger as the owner of shard 0 does in that term.
 orphan() {
 	bk-ledger create -E 1 -W 1 -A 1 --property bk.shard=0 --property "bk.term=$1"

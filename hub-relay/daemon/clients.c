@@ -1,0 +1,75 @@
+/*
+ * clients.c - sets up the ledger clients with which a hub frees space while
+ * bookies are read-only. They differ from the session's client in the bookies
+ * that they treat as writable; see struct hub.
+ */
+#include "hub-relay/daemon/relay_impl.h"
+
+/* List the writable bookies, and then read-only ones as far as an ensemble needs
+ * them. List no read-only bookie if more than `limit` would be needed. */
+static size_t
+list_bookies(const struct bk_session *s, const char **ids, size_t max,
+    int limit)
+{
+	const struct bk_candidates *c = &s->client.candidates;
+	size_t n = c->writable(c->arg, ids, max);
+	size_t needed = (size_t)s->client.ensemble_size;
+	const struct bk_bookie_info *b;
+
+	if (n + (size_t)limit < needed)
+		return (n);
+	for (size_t i = 0;
+	     i < bk_registry_count(s->registry) && n < needed && n < max; i++)
+		if ((b = bk_registry_at(s->registry, i))->readonly)
+			ids[n++] = b->id;
+	return (n);
+}
+
+/* Every write set must keep an ack quorum of writable bookies. */
+static size_t
+list_for_degraded(void *arg, const char **ids, size_t max)
+{
+	const struct bk_session *s = arg;
+
+	return (list_bookies(s, ids, max,
+	    s->client.write_quorum - s->client.ack_quorum));
+}
+
+static size_t
+list_for_reserve(void *arg, const char **ids, size_t max)
+{
+	return (list_bookies(arg, ids, max, BK_ENSEMBLE_MAX));
+}
+
+static bool
+is_registered(void *arg, const char *id)
+{
+	const struct bk_session *s = arg;
+
+	return (bk_registry_find(s->registry, id) != NULL);
+}
+
+void
+relay_derive_clients(struct relay *r)
+{
+	struct bk_session *s = r->hub.session;
+
+	r->degraded = s->client;
+	r->degraded.candidates = (struct bk_candidates){.arg = s,
+	    .writable = list_for_degraded,
+	    .known = is_registered};
+	r->reserve = r->degraded;
+	r->reserve.candidates.writable = list_for_reserve;
+	r->reserve.high_priority = true;
+	r->hub.degraded = &r->degraded;
+	r->hub.reserve = &r->reserve;
+}
+
+void
+relay_bookies_changed(void *arg)
+{
+	struct relay *r = arg;
+
+	bk_client_bookies_changed(&r->degraded);
+	bk_client_bookies_changed(&r->reserve);
+}
