@@ -10,17 +10,24 @@ struct cache {
 	size_t nbuckets;
 	size_t n;
 	size_t bytes, max;
+	uint32_t last_key;
 	TAILQ_HEAD(lru_list, cached_entry) lru; /* most recently used first */
 };
 
+uint32_t
+cache_new_key(struct cache *c)
+{
+	return (++c->last_key);
+}
+
 struct cached_entry *
-cached_new(uint32_t shard, uint8_t *data, size_t len)
+cached_new(uint32_t key, uint8_t *data, size_t len)
 {
 	struct cached_entry *k = calloc(1, sizeof(*k));
 
 	if (k == NULL)
 		return (NULL);
-	k->shard = shard;
+	k->key = key;
 	k->data = data;
 	k->entry.payload = (struct bk_bytes){data, len};
 	k->refs = 1;
@@ -53,21 +60,21 @@ entry_size(const struct cached_entry *k)
  * force collisions, so a multiplicative hash is enough. Use its high bits,
  * which depend on all input bits. */
 static struct cached_entry **
-bucket(const struct cache *c, uint32_t shard, struct bk_shard_position pos)
+bucket(const struct cache *c, uint32_t key, struct bk_shard_position pos)
 {
 	uint64_t h = (uint64_t)pos.ledger << 32 | pos.entry;
 
-	h = (h ^ (uint64_t)shard << 48) * UINT64_C(0x9e3779b97f4a7c15);
+	h = (h ^ (uint64_t)key << 48) * UINT64_C(0x9e3779b97f4a7c15);
 	return (&c->buckets[((h >> 32) * c->nbuckets) >> 32]);
 }
 
 static struct cached_entry **
-slot(const struct cache *c, uint32_t shard, struct bk_shard_position pos)
+slot(const struct cache *c, uint32_t key, struct bk_shard_position pos)
 {
-	struct cached_entry **at = bucket(c, shard, pos);
+	struct cached_entry **at = bucket(c, key, pos);
 
 	while (*at != NULL &&
-	    ((*at)->shard != shard || (*at)->entry.pos.entry != pos.entry ||
+	    ((*at)->key != key || (*at)->entry.pos.entry != pos.entry ||
 		(*at)->entry.pos.ledger != pos.ledger))
 		at = &(*at)->next;
 	return (at);
@@ -76,7 +83,7 @@ slot(const struct cache *c, uint32_t shard, struct bk_shard_position pos)
 static void
 evict(struct cache *c, struct cached_entry *k)
 {
-	*slot(c, k->shard, k->entry.pos) = k->next;
+	*slot(c, k->key, k->entry.pos) = k->next;
 	TAILQ_REMOVE(&c->lru, k, lru_link);
 	c->n--;
 	c->bytes -= entry_size(k);
@@ -98,7 +105,7 @@ grow(struct cache *c)
 	c->buckets = buckets;
 	c->nbuckets = n;
 	TAILQ_FOREACH(k, &c->lru, lru_link) {
-		at = bucket(c, k->shard, k->entry.pos);
+		at = bucket(c, k->key, k->entry.pos);
 		k->next = *at;
 		*at = k;
 	}
@@ -127,7 +134,7 @@ cache_add(struct cache *c, struct cached_entry *k)
 		return;
 	if (c->n >= c->nbuckets)
 		grow(c);
-	at = slot(c, k->shard, k->entry.pos);
+	at = slot(c, k->key, k->entry.pos);
 	if (*at != NULL)
 		return;
 	*at = cached_ref(k);
@@ -139,9 +146,9 @@ cache_add(struct cache *c, struct cached_entry *k)
 }
 
 struct cached_entry *
-cache_find(struct cache *c, uint32_t shard, struct bk_shard_position pos)
+cache_find(struct cache *c, uint32_t key, struct bk_shard_position pos)
 {
-	struct cached_entry *k = *slot(c, shard, pos);
+	struct cached_entry *k = *slot(c, key, pos);
 
 	if (k != NULL) {
 		TAILQ_REMOVE(&c->lru, k, lru_link);

@@ -16,7 +16,7 @@ struct cached_entry {
 	struct log_entry entry;
 	uint8_t *data; /* the allocation that holds the payload */
 	unsigned refs;
-	uint32_t shard;
+	uint32_t key; /* from cache_new_key() */
 	/* Sequence number (see log_put()) of the entry's last record. */
 	uint64_t ticket;
 	STAILQ_ENTRY(cached_entry) queue; /* link in the log's write queues */
@@ -25,10 +25,15 @@ struct cached_entry {
 	TAILQ_ENTRY(cached_entry) lru_link;
 };
 
+/* Return a new key for the entries of one log. A shard gets another key each
+ * time it is acquired, because a position can name a different entry after the
+ * metadata has been restored from a backup. */
+uint32_t cache_new_key(struct cache *c);
+
 /* Return a new entry with one reference. The entry takes ownership of `data`,
  * which must come from malloc(). Return NULL when out of memory; the caller
  * then still owns `data`. */
-struct cached_entry *cached_new(uint32_t shard, uint8_t *data, size_t len);
+struct cached_entry *cached_new(uint32_t key, uint8_t *data, size_t len);
 struct cached_entry *cached_ref(struct cached_entry *k);
 /* Drop a reference. k may be NULL. */
 void cached_unref(struct cached_entry *k);
@@ -38,7 +43,7 @@ void cached_unref(struct cached_entry *k);
 void cache_add(struct cache *c, struct cached_entry *k);
 /* Return the cached entry at a position, or NULL. To keep the entry beyond the
  * current loop iteration, the caller must take a reference. */
-struct cached_entry *cache_find(struct cache *c, uint32_t shard,
+struct cached_entry *cache_find(struct cache *c, uint32_t key,
     struct bk_shard_position pos);
 
 #endif

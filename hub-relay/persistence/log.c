@@ -61,7 +61,7 @@ log_end_entry(struct log *l)
 
 	if (l->nrecords == 0 || l->status != BK_OK)
 		return;
-	if ((k = cached_new(l->shard, l->out.data, len)) == NULL) {
+	if ((k = cached_new(l->cache_key, l->out.data, len)) == NULL) {
 		log_fail(l, BK_ENOMEM);
 		return;
 	}
@@ -275,6 +275,7 @@ log_new(struct bk_client *c, struct claim *claim, struct cache *cache,
 	l->client = c;
 	l->claim = claim;
 	l->cache = cache;
+	l->cache_key = cache_new_key(cache);
 	l->events = *events;
 	l->arg = arg;
 	l->shard = claim_shard(claim);

@@ -34,6 +34,7 @@ struct log {
 	struct bk_client *client;
 	struct claim *claim;
 	struct cache *cache;
+	uint32_t cache_key; /* identifies the entries of this log in `cache` */
 	struct log_events events;
 	void *arg;
 	uint32_t shard;

@@ -235,7 +235,7 @@ cache_payload(struct source *s, struct bk_shard_position pos,
 		return (NULL);
 	if (payload.len > 0)
 		memcpy(data, payload.data, payload.len);
-	if ((k = cached_new(s->log->shard, data, payload.len)) == NULL) {
+	if ((k = cached_new(s->log->cache_key, data, payload.len)) == NULL) {
 		free(data);
 		return (NULL);
 	}
@@ -499,7 +499,7 @@ log_read(struct log *l, struct bk_shard_position pos, log_read_cb *cb,
 	r->pos = pos;
 	r->cb = cb;
 	r->arg = arg;
-	if ((k = cache_find(l->cache, l->shard, pos)) != NULL)
+	if ((k = cache_find(l->cache, l->cache_key, pos)) != NULL)
 		complete_read(r, BK_OK, k);
 	else
 		submit(r, -1);
