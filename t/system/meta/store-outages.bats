@@ -129,7 +129,7 @@ write_past_backup() {
 	newest=$(bk-ledger list -o '%l\n' lost)
 	hub-pub -m 2 news
 	replace_data copy
-	wait_until 60 grep -q 'has refused the session .* starting a new' b1.log
+	wait_until 60 grep -q 'has refused the session .* starting a new' b1.log h1.log
 	wait_until 60 reconnected 1
 	wait_until 60 registered
 	wait_until 60 grep -q 'is newer than' b1.log
@@ -138,6 +138,24 @@ write_past_backup() {
 	[ "$(bk-read fresh)" = "$(seq 2)" ]
 	hub-pub -m 3 news
 	[ "$(hub-sub -s billing -c 3 news)" = "$(seq 3)" ]
+}
+
+# bats test_tags=slow
+@test "a running hub delivers new messages after a restore takes its newest ledgers" {
+	start_bookie b1
+	start_hub h1 --shards 1 --ledger-size 64K
+	hub-sub -s billing -c 0 news
+	hub-pub -m first news
+	cp -a "$ZK_HOME/data" copy
+	seq 50000 | hub-pub news
+	write_past_backup
+	replace_data copy
+	wait_until 60 grep -q 'shard 0: this hub lost ownership' h1.log
+	wait_until 60 grep -q 'store: reconnected' b1.log
+	hub-pub -m last news
+	start sub hub-sub -s billing news
+	wait_until 60 grep -qx last sub.out
+	[ "$(head -n 1 sub.out)" = first ]
 }
 
 # bats test_tags=slow
