@@ -1,9 +1,9 @@
 /*
  * web.c - serves /metrics, /ready and /live with libevent's HTTP server.
  *
- * The HTTP server runs on its own thread, so that /ready can report a daemon
- * whose event loop is blocked, for example in a sync. All other responses are
- * composed on the daemon's event loop.
+ * The HTTP server runs on its own thread, so that it can report a daemon whose
+ * event loop is blocked, for example in a sync. For each request, the thread
+ * waits while the daemon's event loop composes the page.
  */
 #include "daemon/web.h"
 
@@ -11,7 +11,6 @@
 #include "base/thread.h"
 #include "daemon/process_metrics.h"
 
-#include <bsd/sys/queue.h>
 #include <errno.h>
 #include <event2/buffer.h>
 #include <event2/http.h>
@@ -28,120 +27,114 @@
  * blocked once the record is older than BLOCKED_AFTER. */
 #define HEARTBEAT (2 * BK_SECOND)
 #define BLOCKED_AFTER (HEARTBEAT + 4 * BK_SECOND)
-#define QUERIES_MAX 256 /* Limit on requests that wait for the event loop. */
 
-/* An HTTP request on its way to the daemon's event loop and back. */
-struct query {
-	STAILQ_ENTRY(query) link;
-	struct evhttp_request *req; /* Only the HTTP thread may use this. */
-	void (*compose)(struct bk_web *web, struct query *q);
+struct page {
 	int code;
 	const char *type;
 	struct bk_buf body;
 };
 
-/* A queue that passes queries to an event loop. */
-struct mailbox {
-	STAILQ_HEAD(, query) queries;
-	struct bk_wake *wake;
-};
+typedef struct page compose_fn(struct bk_web *web);
 
 struct bk_web {
 	struct bk_web_pages pages;
 	void *arg;
+	/* These run on the daemon's event loop, and are NULL if it has none. */
 	struct bk_timer *heartbeat;
+	struct bk_wake *request;
+
+	/* These belong to the HTTP thread while it runs. */
+	struct bk_loop *loop;
+	struct bk_wake *stop;
+	struct evhttp *http;
+
 	pthread_t thread;
 	bool is_running;
 
-	/* These fields belong to the HTTP thread while it runs. */
-	struct bk_loop *loop;
-	struct evhttp *http;
-	size_t nqueries;
-
 	pthread_mutex_t lock; /* Protects the remaining fields. */
-	struct mailbox requests, responses;
-	int64_t alive_at;
+	pthread_cond_t cond;
+	/* The HTTP thread sets `wanted`. The daemon's event loop calls it,
+	 * stores the result in `page` and clears `wanted`. */
+	compose_fn *wanted;
+	struct page page;
+	int64_t alive_at; /* Time of the last heartbeat. */
 	bool is_stopping;
 };
 
-static void
-post(struct bk_web *web, struct mailbox *box, struct query *q)
-{
-	(void)pthread_mutex_lock(&web->lock);
-	STAILQ_INSERT_TAIL(&box->queries, q, link);
-	(void)pthread_mutex_unlock(&web->lock);
-	bk_wake_up(box->wake);
-}
+/* Functions that compose pages. */
 
-static struct query *
-take(struct bk_web *web, struct mailbox *box)
+static struct page
+line_page(int code, const char *line)
 {
-	struct query *q;
+	struct page page = {.code = code, .type = "text/plain"};
 
-	(void)pthread_mutex_lock(&web->lock);
-	if ((q = STAILQ_FIRST(&box->queries)) != NULL)
-		STAILQ_REMOVE_HEAD(&box->queries, link);
-	(void)pthread_mutex_unlock(&web->lock);
-	return (q);
+	(void)bk_buf_printf(&page.body, "%s\n", line);
+	return (page);
 }
 
 static void
-set_line(struct query *q, int code, const char *line)
+collect_metrics(void *arg, struct bk_metrics *m)
 {
-	q->code = code;
-	q->type = "text/plain";
-	bk_buf_fini(&q->body);
-	(void)bk_buf_printf(&q->body, "%s\n", line);
+	const struct bk_web *web = arg;
+
+	if (web->pages.metrics != NULL)
+		web->pages.metrics(web->arg, m);
+	bk_process_metrics(m);
+}
+
+static struct page
+compose_metrics(struct bk_web *web)
+{
+	struct page page = {.code = HTTP_OK, .type = METRICS_TYPE};
+
+	if (bk_metrics_text(collect_metrics, web, &page.body) == 0)
+		return (page);
+	bk_buf_fini(&page.body);
+	return (line_page(HTTP_INTERNAL, "out of memory"));
+}
+
+static struct page
+compose_ready(struct bk_web *web)
+{
+	const char *why = web->pages.unready != NULL ?
+	    web->pages.unready(web->arg) :
+	    "starting";
+
+	return (why == NULL ? line_page(HTTP_OK, "ready") :
+			      line_page(HTTP_SERVUNAVAIL, why));
+}
+
+static struct page
+compose_live(struct bk_web *web)
+{
+	(void)web;
+	return (line_page(HTTP_OK, "live"));
 }
 
 /* Functions for the daemon's event loop. */
 
 static void
-collect_metrics(void *arg, struct bk_metrics *m)
+on_request(void *arg)
 {
 	struct bk_web *web = arg;
+	compose_fn *compose;
+	struct page page;
 
-	web->pages.metrics(web->arg, m);
-	bk_process_metrics(m);
-}
-
-static void
-compose_metrics(struct bk_web *web, struct query *q)
-{
-	q->code = HTTP_OK;
-	q->type = METRICS_TYPE;
-	if (bk_metrics_text(collect_metrics, web, &q->body) != 0)
-		set_line(q, HTTP_INTERNAL, "out of memory");
-}
-
-static void
-compose_ready(struct bk_web *web, struct query *q)
-{
-	const char *why = web->pages.unready(web->arg);
-
-	if (why == NULL)
-		set_line(q, HTTP_OK, "ready");
-	else
-		set_line(q, HTTP_SERVUNAVAIL, why);
-}
-
-static void
-compose_live(struct bk_web *web, struct query *q)
-{
-	(void)web;
-	set_line(q, HTTP_OK, "live");
-}
-
-static void
-on_requests(void *arg)
-{
-	struct bk_web *web = arg;
-	struct query *q;
-
-	while ((q = take(web, &web->requests)) != NULL) {
-		q->compose(web, q);
-		post(web, &web->responses, q);
-	}
+	(void)pthread_mutex_lock(&web->lock);
+	compose = web->wanted;
+	(void)pthread_mutex_unlock(&web->lock);
+	if (compose == NULL)
+		return;
+	page = compose(web);
+	(void)pthread_mutex_lock(&web->lock);
+	/* The HTTP thread may have stopped waiting in the meantime. */
+	if (web->wanted == compose) {
+		web->page = page;
+		web->wanted = NULL;
+		(void)pthread_cond_signal(&web->cond);
+	} else
+		bk_buf_fini(&page.body);
+	(void)pthread_mutex_unlock(&web->lock);
 }
 
 static void
@@ -157,89 +150,72 @@ on_heartbeat(void *arg)
 
 /* Functions for the HTTP thread. */
 
-/* Send the response and free its body. If the client has disconnected, libevent
- * only frees the request. */
-static void
-send_response(struct query *q)
+/* Have the daemon's event loop compose a page. Return an error page instead if
+ * that loop is blocked or the server is stopping. */
+static struct page
+await_page(struct bk_web *web, compose_fn *compose)
 {
-	struct evbuffer *body = evhttp_request_get_output_buffer(q->req);
-	struct bk_bytes text = bk_buf_content(&q->body);
+	struct timespec t;
+	struct page page;
+	int64_t limit;
 
-	if (evhttp_add_header(evhttp_request_get_output_headers(q->req),
-		"Content-Type", q->type) == -1 ||
-	    evbuffer_add(body, text.data, text.len) == -1)
-		q->code = HTTP_INTERNAL;
-	evhttp_send_reply(q->req, q->code, NULL, NULL);
-	bk_buf_fini(&q->body);
-}
-
-static void
-send_unavailable(struct evhttp_request *req, const char *why)
-{
-	struct query q = {.req = req};
-
-	set_line(&q, HTTP_SERVUNAVAIL, why);
-	send_response(&q);
-}
-
-static void
-on_responses(void *arg)
-{
-	struct bk_web *web = arg;
-	struct query *q;
-
-	while ((q = take(web, &web->responses)) != NULL) {
-		send_response(q);
-		free(q);
-		web->nqueries--;
-	}
 	(void)pthread_mutex_lock(&web->lock);
-	if (web->is_stopping)
-		bk_loop_stop(web->loop);
+	web->wanted = compose;
+	bk_wake_up(web->request);
+	while (web->wanted != NULL && !web->is_stopping &&
+	    (limit = web->alive_at + BLOCKED_AFTER) > bk_clock_now()) {
+		t = (struct timespec){(time_t)(limit / BK_SECOND),
+		    (long)(limit % BK_SECOND)};
+		(void)pthread_cond_timedwait(&web->cond, &web->lock, &t);
+	}
+	if (web->wanted == NULL)
+		page = web->page;
+	else
+		page = line_page(HTTP_SERVUNAVAIL,
+		    web->is_stopping ? "ending" : "the event loop is blocked");
+	web->wanted = NULL;
 	(void)pthread_mutex_unlock(&web->lock);
+	return (page);
 }
 
-/* Pass a request to the daemon's event loop. */
 static void
-forward(struct bk_web *web, struct evhttp_request *req,
-    void (*compose)(struct bk_web *web, struct query *q))
+respond(struct bk_web *web, struct evhttp_request *req, compose_fn *compose)
 {
-	struct query *q;
+	struct page page =
+	    web->request != NULL ? await_page(web, compose) : compose(web);
+	struct evbuffer *body = evhttp_request_get_output_buffer(req);
+	struct bk_bytes text = bk_buf_content(&page.body);
 
-	if (web->nqueries >= QUERIES_MAX || (q = malloc(sizeof(*q))) == NULL) {
-		send_unavailable(req, "too many requests");
-		return;
-	}
-	*q = (struct query){.req = req, .compose = compose};
-	web->nqueries++;
-	post(web, &web->requests, q);
+	if (evhttp_add_header(evhttp_request_get_output_headers(req),
+		"Content-Type", page.type) == -1 ||
+	    evbuffer_add(body, text.data, text.len) == -1)
+		page.code = HTTP_INTERNAL;
+	evhttp_send_reply(req, page.code, NULL, NULL);
+	bk_buf_fini(&page.body);
 }
 
 static void
 on_metrics(struct evhttp_request *req, void *arg)
 {
-	forward(arg, req, compose_metrics);
+	respond(arg, req, compose_metrics);
 }
 
 static void
 on_ready(struct evhttp_request *req, void *arg)
 {
-	struct bk_web *web = arg;
-	bool is_blocked;
-
-	(void)pthread_mutex_lock(&web->lock);
-	is_blocked = bk_clock_now() - web->alive_at >= BLOCKED_AFTER;
-	(void)pthread_mutex_unlock(&web->lock);
-	if (is_blocked)
-		send_unavailable(req, "the event loop is blocked");
-	else
-		forward(web, req, compose_ready);
+	respond(arg, req, compose_ready);
 }
 
 static void
 on_live(struct evhttp_request *req, void *arg)
 {
-	forward(arg, req, compose_live);
+	respond(arg, req, compose_live);
+}
+
+static void
+on_stop(void *loop)
+{
+	bk_loop_stop(loop);
 }
 
 static void *
@@ -296,36 +272,30 @@ set_up(struct bk_web *web, struct event_base *base, const struct bk_sockets *s)
 static int
 start(struct bk_web *web, struct bk_loop *loop, const struct bk_sockets *s)
 {
-	if ((web->loop = bk_loop_new()) == NULL)
-		return (-1);
-	web->heartbeat = bk_timer_new(loop, on_heartbeat, web);
-	web->requests.wake = bk_wake_new(loop, on_requests, web);
-	web->responses.wake = bk_wake_new(web->loop, on_responses, web);
-	if (web->heartbeat == NULL || web->requests.wake == NULL ||
-	    web->responses.wake == NULL ||
+	if ((web->loop = bk_loop_new()) == NULL ||
+	    (web->stop = bk_wake_new(web->loop, on_stop, web->loop)) == NULL ||
 	    set_up(web, bk_loop_base(web->loop), s) == -1)
 		return (-1);
-	on_heartbeat(web);
+	if (loop != NULL) {
+		web->heartbeat = bk_timer_new(loop, on_heartbeat, web);
+		web->request = bk_wake_new(loop, on_request, web);
+		if (web->heartbeat == NULL || web->request == NULL)
+			return (-1);
+		on_heartbeat(web);
+	}
 	web->is_running = bk_thread_start(&web->thread, thread_main, web) == 0;
 	return (web->is_running ? 0 : -1);
 }
 
-/* Stop the HTTP thread, and complete the requests that it has forwarded. */
 static void
 stop(struct bk_web *web)
 {
-	struct query *q;
-
 	(void)pthread_mutex_lock(&web->lock);
 	web->is_stopping = true;
+	(void)pthread_cond_signal(&web->cond);
 	(void)pthread_mutex_unlock(&web->lock);
-	bk_wake_up(web->responses.wake);
+	bk_wake_up(web->stop);
 	(void)pthread_join(web->thread, NULL);
-	while ((q = take(web, &web->requests)) != NULL) {
-		send_unavailable(q->req, "ending");
-		free(q);
-	}
-	on_responses(web);
 }
 
 struct bk_web *
@@ -340,11 +310,11 @@ bk_web_new(struct bk_loop *loop, const struct bk_sockets *s,
 		return (NULL);
 	for (i = 0; i < s->n; i++)
 		bk_log(BK_LOG_INFO, "metrics: %s", s->names[i]);
-	web->pages = *pages;
+	if (pages != NULL)
+		web->pages = *pages;
 	web->arg = arg;
 	(void)pthread_mutex_init(&web->lock, NULL);
-	STAILQ_INIT(&web->requests.queries);
-	STAILQ_INIT(&web->responses.queries);
+	bk_cond_init(&web->cond);
 	if (start(web, loop, s) == 0)
 		return (web);
 	bk_web_free(web);
@@ -361,10 +331,11 @@ bk_web_free(struct bk_web *web)
 		stop(web);
 	if (web->http != NULL)
 		evhttp_free(web->http);
-	bk_wake_free(web->requests.wake);
-	bk_wake_free(web->responses.wake);
+	bk_wake_free(web->request);
+	bk_wake_free(web->stop);
 	bk_timer_free(web->heartbeat);
 	bk_loop_free(web->loop);
+	(void)pthread_cond_destroy(&web->cond);
 	(void)pthread_mutex_destroy(&web->lock);
 	free(web);
 }

@@ -5,6 +5,8 @@
  *	/ready     200 while writes can succeed, otherwise 503 with the reason
  *	/live      200 as long as the event loop runs
  *
+ * All three return 503 while the event loop is blocked.
+ *
  * The endpoints are read-only and have no authentication, so they should be
  * bound only to an address that trusted clients can reach.
  */
@@ -25,8 +27,9 @@ struct bk_web_pages {
 };
 
 /* Serve HTTP on the sockets in s, which the caller must keep open. *pages is
- * copied. Returns NULL with errno ENOMEM on failure, or with errno 0 if s has
- * no sockets. */
+ * copied. A daemon that has no event loop yet passes NULL for loop and pages,
+ * and /ready then reports that it is starting. Returns NULL with errno ENOMEM
+ * on failure, or with errno 0 if s has no sockets. */
 struct bk_web *bk_web_new(struct bk_loop *loop, const struct bk_sockets *s,
     const struct bk_web_pages *pages, void *arg);
 /* Stop the HTTP server and free web, which may be NULL. */
