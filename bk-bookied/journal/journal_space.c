@@ -208,6 +208,12 @@ uint64_t
 journal_begin_flush(struct journal *j)
 {
 	journal_push(j);
+	/* A quiet journal moves on to a new segment. Otherwise a record that
+	 * arrives during the flush would keep a large segment in use, and the
+	 * next tick would ask for another flush. */
+	if (j->is_quiet && !j->full && j->current != NULL &&
+	    j->current->size > j->size_min)
+		j->current = NULL;
 	j->unflushed = (struct unflushed){0};
 	return (j->next - 1);
 }

@@ -2,7 +2,7 @@
  * journal.c - tests journal appends, replay, checkpoints and segment handling.
  */
 #include "bk-bookied/io/disk.h"
-#include "bk-bookied/journal/segment.h"
+#include "bk-bookied/journal/journal_impl.h"
 #include "t/lib/journal_fixture.h"
 #include "t/lib/tap.h"
 
@@ -263,6 +263,34 @@ test_growth(struct journal_fixture *f)
 	f->config.segment_max = 64 * 1024;
 }
 
+static void
+test_trickle(struct journal_fixture *f)
+{
+	uint64_t position;
+
+	tap_case(
+	    "a quiet journal releases a large segment despite new records");
+	f->config.checkpoint = 0;
+	f->config.segment_min = f->config.flush_bytes = 1 << 20;
+	is_int(journal_fixture_open(f), BK_OK, "the journal opens");
+	(void)journal_fixture_add(f, "before", 10);
+	/* Make the segment count as large, and the journal as quiet. */
+	f->journal->size_min = SEGMENT_SIZE_MIN;
+	f->journal->busy_at -= 60 * BK_SECOND;
+	journal_tick(f->journal);
+	is_int(journal_need(f->journal), JOURNAL_WANTS_FLUSH, "a flush is due");
+	position = journal_begin_flush(f->journal);
+	(void)journal_fixture_add(f, "during the flush", 20);
+	journal_checkpoint(f->journal, position);
+	is_int(journal_live_bytes(f->journal), BATCH_BLOCK,
+	    "only the unflushed batch is kept");
+	is_int(journal_fixture_close(f), 0, "the journal closes");
+	f->config.checkpoint = position;
+	is_int(journal_fixture_open(f), BK_OK, "the journal opens again");
+	is_int(f->found.last, position + 1, "the unflushed batch is replayed");
+	is_int(journal_fixture_close(f), 0, "the journal closes again");
+}
+
 int
 main(void)
 {
@@ -280,6 +308,8 @@ main(void)
 	test_dirs(&f);
 	journal_fixture_clear(&f);
 	test_growth(&f);
+	journal_fixture_clear(&f);
+	test_trickle(&f);
 	journal_fixture_fini(&f);
 	return (tap_done());
 }
