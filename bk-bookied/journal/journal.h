@@ -139,6 +139,9 @@ uint64_t journal_append(struct journal *j, enum journal_kind kind,
 /* Submit the open batch for writing. Call this once at the end of each loop
  * iteration in which records were appended. */
 void journal_end_iteration(struct journal *j);
+/* Close the open batch, if any, and queue it for writing. Unlike
+ * journal_end_iteration(), this delivers no events. */
+void journal_push(struct journal *j);
 
 /* Return the last durable position. */
 uint64_t journal_synced(const struct journal *j);

@@ -1,6 +1,6 @@
 /*
- * journal_impl.h - the state that the journal*.c files share. It
- * belongs to the event loop thread.
+ * journal_impl.h - the state that the journal*.c files share. It belongs to
+ * the event loop thread.
  */
 #ifndef BOOKIE_JOURNAL_IMPL_H
 #define BOOKIE_JOURNAL_IMPL_H
@@ -57,8 +57,6 @@ struct journal {
 
 /* Deliver the failed(), synced() and capacity() events that are due. */
 void journal_deliver(struct journal *j);
-/* Close the open batch, if any, and queue it for writing. */
-void journal_push(struct journal *j);
 /* Return whether the current segment and the ready spares can hold a record of
  * len bytes. If not, request more spares. */
 bool journal_can_hold(struct journal *j, size_t len, bool reserve);

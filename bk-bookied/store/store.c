@@ -50,10 +50,12 @@ store_schedule_sync(struct store *s)
 {
 	if (s->sync_scheduled)
 		return;
+	/* The caller is in the middle of a change, so no journal event may be
+	 * delivered here: the event could freeze the memtable. */
 	if (bk_loop_later(s->loop, end_iteration, s) == 0)
 		s->sync_scheduled = true;
 	else
-		end_iteration(s);
+		journal_push(s->journal);
 }
 
 /* Deliver the capacity() event if a change is waiting for it. */

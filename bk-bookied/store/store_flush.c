@@ -2,11 +2,10 @@
  * store_flush.c - schedules the flushing of memtables.
  *
  * A memtable is frozen and replaced by an empty one when it is full or when the
- * journal needs to release segments. The writer thread
- * writes it to an entry log and an index file. The event loop then installs
- * those files and advances the journal's checkpoint. If disk space, memory or
- * descriptors run out, the frozen memtable is kept and the flush is retried.
- * Any other failure is fatal.
+ * journal needs to release segments. The writer thread writes it to an entry
+ * log and an index file. The event loop then installs those files and advances
+ * the journal's checkpoint. If disk space, memory or descriptors run out, the
+ * frozen memtable is kept and the flush is retried. Any other failure is fatal.
  */
 #include "bk-bookied/store/store_impl.h"
 
