@@ -1,19 +1,23 @@
 /*
  * bookie.c - the power failure test of bk-bookied. The recording covers three
  * runs: the first ends with SIGKILL and the others with SIGTERM. Power failures
- * therefore fall under load, during journal replay and during shutdown.
+ * therefore fall under load, during journal replay and during shutdown. The
+ * second run also pauses until the idle bookie has shrunk its journal.
  */
 #include "t/powerloss/check.h"
 #include "t/powerloss/load.h"
 #include "t/powerloss/subject.h"
 
 #include <err.h>
+#include <glob.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 
 #define REQUESTS 1500
+#define IDLE_SEGMENTS 3 /* Number of segments in a shrunken journal. */
 
 struct paths {
 	char cluster[PATH_MAX + 16], journal[PATH_MAX], data[PATH_MAX];
@@ -50,18 +54,47 @@ start(const struct workspace *s, bool recorded)
 	return (workspace_spawn(s, args, recorded));
 }
 
+/* Wait until the idle bookie has only IDLE_SEGMENTS segments, and has kept that
+ * number for a second. */
 static void
-record_run(struct workspace *s, int64_t first_ledger, uint64_t seed, int signo)
+await_shrink(const struct workspace *s, const struct paths *p)
+{
+	char pattern[PATH_MAX + 32];
+	int unchanged = 0;
+	glob_t g;
+
+	(void)snprintf(pattern, sizeof(pattern), "%s/journal.*",
+	    p->journal_current);
+	for (int i = 0; unchanged < 10; i++) {
+		if (i == 1200 || glob(pattern, 0, NULL, &g) != 0)
+			errx(1, "the journal did not shrink; see %s/log",
+			    s->dir);
+		unchanged = g.gl_pathc == IDLE_SEGMENTS ? unchanged + 1 : 0;
+		globfree(&g);
+		(void)poll(NULL, 0, 100);
+	}
+}
+
+static void
+record_run(struct workspace *s, int64_t first_ledger, uint64_t seed, int signo,
+    bool pauses)
 {
 	struct wire_client c;
 	struct paths p;
 	pid_t pid = start(s, true);
+	bool served;
 	int status;
 
 	find_paths(s, &p);
-	if (!wire_open(&c, p.socket) ||
-	    !load_bookie(&c, s->recording, first_ledger, seed, REQUESTS,
-		&s->acks))
+	served = wire_open(&c, p.socket) &&
+	    load_bookie(&c, s->recording, first_ledger, seed, REQUESTS,
+		&s->acks);
+	if (served && pauses) {
+		await_shrink(s, &p);
+		served = load_bookie(&c, s->recording, first_ledger + 500, seed,
+		    REQUESTS / 10, &s->acks);
+	}
+	if (!served)
 		errx(1, "the bookie failed to serve the load; see %s/log",
 		    s->dir);
 	status = process_stop(pid, signo);
@@ -86,9 +119,9 @@ save_acks(const struct workspace *s)
 static void
 record(struct workspace *s, uint64_t seed)
 {
-	record_run(s, 0, seed * 3, SIGKILL);
-	record_run(s, 1000, seed * 3 + 1, SIGTERM);
-	record_run(s, 2000, seed * 3 + 2, SIGTERM);
+	record_run(s, 0, seed * 3, SIGKILL, false);
+	record_run(s, 1000, seed * 3 + 1, SIGTERM, true);
+	record_run(s, 2000, seed * 3 + 2, SIGTERM, false);
 	save_acks(s);
 }
 

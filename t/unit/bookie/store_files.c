@@ -171,6 +171,9 @@ test_tombstones_level_off(void)
 	tap_case("the tombstones of deleted ledgers do not accumulate");
 	st_init(&f, 1);
 	st_reopen(&f);
+	st_add_run(&f, 9000, 0, 0);
+	(void)st_fence(&f, 9000);
+	(void)store_remove(f.store, 9000);
 	for (int round = 0; round < 40; round++) {
 		for (int i = 0; i < 20; i++, id++) {
 			st_add_run(&f, id, 0, 0);
@@ -182,14 +185,17 @@ test_tombstones_level_off(void)
 			st_run_for(&f, BK_MS);
 	}
 	store_stats(f.store, &stats);
-	ok(stats.ledgers < 400, "%d of 801 ledgers are still in memory",
+	ok(stats.ledgers < 400, "%d of 802 ledgers are still in memory",
 	    (int)stats.ledgers);
 	st_reopen(&f);
 	store_stats(f.store, &stats);
-	ok(stats.ledgers < 400, "%d of 801 ledgers are loaded at a restart",
+	ok(stats.ledgers < 400, "%d of 802 ledgers are loaded at a restart",
 	    (int)stats.ledgers);
 	is_str(st_list(&f, 1), "0-39", "the live ledger is complete");
 	is_str(st_list(&f, 300), "ENOLEDGER", "a deleted ledger stays deleted");
+	is_str(st_list(&f, 9000), "ENOLEDGER", "a fenced ledger stays deleted");
+	is_int(st_add(&f, 9000, 1), BK_EFENCED,
+	    "a deleted ledger stays fenced");
 	st_fini(&f);
 }
 
