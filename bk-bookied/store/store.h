@@ -56,8 +56,8 @@ struct store_events {
 	void (*synced)(void *arg, uint64_t position);
 	/* A change that failed with BK_ECANCELED may now be retried. */
 	void (*capacity)(void *arg);
-	/* The disks became full or have space again. `why` describes the
-	 * change. */
+	/* A full or hung disk has made the bookie read-only, or no longer
+	 * does. `why` describes the change. */
 	void (*mode)(void *arg, bool readonly, const char *why);
 	/* The journal or the storage failed permanently. The bookie must exit
 	 * immediately, without sending another response. */

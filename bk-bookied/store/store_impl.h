@@ -99,6 +99,8 @@ struct store {
 	bool is_readonly; /* The operator has made the bookie read-only. */
 	bool was_full;    /* The disks were full at the last mode() event. */
 	bool was_stalled; /* A stall of adds has been logged. */
+	/* The reason for a stall that has made the bookie read-only, or NULL. */
+	const char *long_stall;
 	bool has_failed;
 	bool is_closing;
 
@@ -274,8 +276,8 @@ void store_reads_forget(struct store *s, int64_t ledger_id);
 
 /* Return why changes are refused for lack of disk space, or NULL. */
 const char *store_why_full(const struct store *s);
-/* Deliver the mode() event if the disks have become full or have space again.
- * Log the start and the end of a stall. */
+/* Deliver the mode() event if a full or hung disk has made the bookie read-only,
+ * or no longer does. Log the start and the end of a stall. */
 void store_report_mode(struct store *s);
 
 /* Functions in store.c. */

@@ -9,6 +9,10 @@
 /* Adds count as stalled once they have been blocked for this long. Clients give
  * up on a request after the same time by default. */
 #define STALL_AFTER (5 * BK_SECOND)
+/* A stall of this length makes the bookie report itself as read-only, so that
+ * new ledgers avoid it. A disk that is merely overloaded must not cause that,
+ * because the cluster may have no other bookie to use. */
+#define READONLY_AFTER (15 * BK_SECOND)
 
 const char *
 store_why_full(const struct store *s)
@@ -25,21 +29,16 @@ store_why_full(const struct store *s)
 	return (NULL);
 }
 
-/* Return whether a wait that began at `since` counts as a stall. `since` is 0
- * if nothing waits. */
-static bool
-is_stall(int64_t since)
-{
-	return (since != 0 && bk_clock_now() - since >= STALL_AFTER);
-}
-
-/* Return why adds are stalled, or NULL. */
+/* Return why adds have been blocked for at least `ns`, or NULL. */
 static const char *
-why_stalled(const struct store *s)
+why_stalled(const struct store *s, int64_t ns)
 {
-	if (is_stall(store_flush_blocked_since(s)))
+	int64_t flush = store_flush_blocked_since(s);
+	int64_t journal = journal_blocked_since(s->journal);
+
+	if (flush != 0 && bk_clock_now() - flush >= ns)
 		return ("a flush to the data disk is not finishing");
-	if (is_stall(journal_blocked_since(s->journal)))
+	if (journal != 0 && bk_clock_now() - journal >= ns)
 		return ("a write to the journal disk is not finishing");
 	return (NULL);
 }
@@ -47,7 +46,7 @@ why_stalled(const struct store *s)
 static void
 report_stall(struct store *s)
 {
-	const char *why = s->was_full ? NULL : why_stalled(s);
+	const char *why = s->was_full ? NULL : why_stalled(s, STALL_AFTER);
 
 	if (why != NULL && !s->was_stalled)
 		bk_log(BK_LOG_WARNING, "adds are stalled: %s; check the disk",
@@ -60,16 +59,21 @@ report_stall(struct store *s)
 void
 store_report_mode(struct store *s)
 {
+	bool was_unwritable = s->was_full || s->long_stall != NULL;
+	const char *recovery = s->was_full ? "disk space is available again" :
+					     "the disk is responding again";
 	const char *why;
 
 	if (s->is_closing)
 		return;
 	why = store_why_full(s);
-	if ((why != NULL) != s->was_full) {
-		s->was_full = why != NULL;
-		s->events.mode(s->arg, s->was_full || s->is_readonly,
-		    why != NULL ? why : "disk space is available again");
-	}
+	s->was_full = why != NULL;
+	s->long_stall = s->was_full ? NULL : why_stalled(s, READONLY_AFTER);
+	if (why == NULL)
+		why = s->long_stall;
+	if ((why != NULL) != was_unwritable)
+		s->events.mode(s->arg, why != NULL || s->is_readonly,
+		    why != NULL ? why : recovery);
 	report_stall(s);
 }
 
@@ -85,6 +89,8 @@ store_readonly(const struct store *s, const char **why)
 	const char *reason;
 
 	reason = s->is_readonly ? "set by the operator" : store_why_full(s);
+	if (reason == NULL)
+		reason = s->long_stall;
 	if (reason != NULL && why != NULL)
 		*why = reason;
 	return (reason != NULL);
@@ -93,10 +99,11 @@ store_readonly(const struct store *s, const char **why)
 const char *
 store_why_unready(const struct store *s)
 {
-	if (store_readonly(s, NULL))
-		return (s->is_readonly ? "read-only: set by the operator" :
-					 "read-only: a disk is full");
+	if (s->is_readonly)
+		return ("read-only: set by the operator");
+	if (store_why_full(s) != NULL)
+		return ("read-only: a disk is full");
 	if (s->limbo_all)
 		return ("all ledgers are in limbo");
-	return (why_stalled(s));
+	return (why_stalled(s, STALL_AFTER));
 }

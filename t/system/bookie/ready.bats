@@ -75,6 +75,22 @@ recovers() {
 	recovers
 }
 
+# bats test_tags=slow
+@test "a bookie whose adds stay stalled is read-only until its disk responds" {
+	start_watched
+	echo '*/journal.*1' >hung
+	start adds frame "$addr" send "$(add2 1 0)$(add2 2 0)$(add2 3 0)" recv 3
+	wait_until 60 mode_is read-only
+	grep -q 'read-only: a write to the journal disk is not finishing' b1.log
+	run -1 bk-ledger status
+	[[ $output = *"bookie $addr is read-only"* ]]
+	curl -sSf --noproxy '*' --unix-socket web http://localhost/metrics |
+	    grep -x 'bk_bookie_readonly 1'
+	rm hung
+	wait_until 60 mode_is writable
+	recovers
+}
+
 # The event loop writes the first batch itself if it is small.
 # bats test_tags=slow
 @test "/ready fails while a journal sync hangs on the event loop" {
@@ -82,6 +98,7 @@ recovers() {
 	echo '*/journal.*1' >hung
 	start adds frame "$addr" send "$(add2 1 0)" recv 1
 	wait_until 60 readiness_is 'the event loop is blocked 503'
+	run -22 curl -sf -m 30 --noproxy '*' --unix-socket web http://localhost/live
 	rm hung
 	await adds
 	[ "$status" -eq 0 ]
