@@ -6,6 +6,7 @@
 
 # shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and common.bash
 load ../../lib/shell/common
+load ../../lib/shell/disks
 
 cluster() {
 	new_cluster
@@ -142,6 +143,21 @@ finishes_with() {
 	bk-read --raw log | cmp - <(seq 9)
 }
 
+# bats test_tags=store:local,slow
+@test "--wait continues when a full disk has space again" {
+	new_cluster
+	small_disk 48m
+	small_bookie
+	one_copy
+	start_writer --wait
+	fill_disk
+	wait_until 60 mode_is read-only
+	seq 2 5000 >&7
+	says w waiting
+	rm "$disk/fill"
+	finishes_with 5000
+}
+
 @test "--wait continues after its ledger is closed by another client" {
 	cluster
 	start_writer --wait
@@ -211,4 +227,16 @@ has_no_lock() {
 	await second
 	[ "$status" -eq 0 ]
 	[ "$(bk-read log | grep -c other)" -eq 1 ]
+}
+
+# bats test_tags=store:zk,slow
+@test "--wait closes the log after ZooKeeper is back" {
+	start_zookeeper
+	cluster
+	start_writer --wait
+	kill -KILL "$ZK_PID"
+	exec 7>&-
+	says w waiting
+	restart_zookeeper
+	finishes_with 1
 }
