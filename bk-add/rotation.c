@@ -18,6 +18,8 @@
 #define NUMBER_DIGITS_MAX 5
 /* How often to start again because a rotation is in progress. */
 #define ATTEMPTS_MAX 1000
+/* The longest time between the copy of a file and its truncation. */
+#define TRUNCATE_DELAY (10 * BK_SECOND)
 
 int64_t
 stat_mtime(const struct stat *st)
@@ -234,6 +236,9 @@ rotation_gzip_size(const struct rotation *r, const struct rotated *file)
 /* How well a file matches a position, from worst to best. */
 enum rank {
 	RANK_NONE,
+	/* A copy that ends before the position. An early one was complete before
+	 * the last line was read. */
+	RANK_EARLY_COPY,
 	RANK_SHORT_COPY,
 	RANK_OLD_CONTENT, /* The content matches, but the file is too old. */
 	RANK_CONTENT,
@@ -269,29 +274,33 @@ rank(const struct search *s, int fd, const struct stat *st)
 	    !has_fingerprint(s, fd, &p->head) ||
 	    (st->st_size >= p->last.end && !has_fingerprint(s, fd, &p->last)))
 		return (RANK_NONE);
-	if (st->st_size < p->offset || st->st_size < p->last.end)
-		return (s->truncated && stat_mtime(st) >= p->mtime ?
-			RANK_SHORT_COPY :
-			RANK_NONE);
+	if (st->st_size < p->offset || st->st_size < p->last.end) {
+		if (!s->truncated || stat_mtime(st) + TRUNCATE_DELAY < p->mtime)
+			return (RANK_NONE);
+		return (stat_mtime(st) >= p->mtime ? RANK_SHORT_COPY :
+						     RANK_EARLY_COPY);
+	}
 	if (same_inode)
 		return (RANK_INODE);
 	return (stat_mtime(st) >= p->mtime ? RANK_CONTENT : RANK_OLD_CONTENT);
 }
 
-/* Keep the file if it is the best match so far, and close it otherwise. */
+/* Keep the file if it is the best match so far, and close it otherwise. Of two
+ * equal matches, the one closer in time to the position is the better. */
 static void
 consider(struct search *s, int fd, const struct stat *st, enum naming naming)
 {
 	enum rank r = rank(s, fd, st);
 
-	if (r < s->best || (r == s->best && r != RANK_OLD_CONTENT)) {
+	if (r < s->best ||
+	    (r == s->best && r != RANK_OLD_CONTENT && r != RANK_EARLY_COPY)) {
 		(void)close(fd);
 		return;
 	}
 	if (s->at->fd != -1)
 		(void)close(s->at->fd);
 	s->best = r;
-	*s->at = (struct location){r == RANK_SHORT_COPY ? FOUND_SHORT_COPY :
+	*s->at = (struct location){r <= RANK_SHORT_COPY ? FOUND_SHORT_COPY :
 							  FOUND_FILE,
 	    fd, *st, stat_mtime(st), r == RANK_INODE && naming < NAMED_SIMILAR};
 }

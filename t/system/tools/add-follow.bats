@@ -80,6 +80,17 @@ head_hash() {
 	has 50
 }
 
+@test "lines stored between the copy and the truncation cause no warning" {
+	seq 3 >"$file"
+	cp "$file" "$file.1"
+	echo 4 >>"$file"
+	touch -r "$file" -d '-1 second' "$file.1"
+	resume
+	echo 5 >"$file"
+	resume
+	has 5
+}
+
 @test "a file is identified by its content, not by its inode" {
 	printf 'header\n1\n' >"$file"
 	resume
