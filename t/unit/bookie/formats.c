@@ -178,8 +178,21 @@ embedded_store(void)
 static void
 chains_and_orders(void)
 {
-	const struct bk_chain chain = {12, 3, BK_CHAIN_WRITING, 1, 2,
-	    "host 1 boot 2", 3, 2, 2, 4, 5, 6, 7, 8, 9};
+	const struct bk_chain chain = {.id = 12,
+	    .epoch = 3,
+	    .state = BK_CHAIN_WRITING,
+	    .first = 1,
+	    .count = 2,
+	    .lock_owner = "host 1 boot 2",
+	    .ensemble_size = 3,
+	    .write_quorum = 2,
+	    .ack_quorum = 2,
+	    .deleted_ms = 4,
+	    .keep_age_ms = 5,
+	    .keep_bytes = 6,
+	    .keep_count = 7,
+	    .roll_bytes = 8,
+	    .roll_age_ms = 9};
 	struct bk_chain_page page = {.ledgers = {-1, 1017}, .n = 2};
 	struct bk_admin_cmd order = {.verb = "compact",
 	    .arg = "all",
