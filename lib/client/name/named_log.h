@@ -165,8 +165,8 @@ struct bk_expiry {
 /*
  * Find the position of the oldest ledger that a retention policy keeps; the
  * ledgers before it have expired. If `limits` is NULL, use the log's own
- * policy. The search costs about one metadata read per expired ledger, and for
- * a size or count limit one more per kept run.
+ * policy. An age limit costs one metadata read per expired ledger, a size limit
+ * one per kept ledger, and a count limit one per kept run.
  *
  * Ages are measured by the metadata store's clock, and reading that clock
  * requires a write. With dry_run, this host's clock is used instead. That clock

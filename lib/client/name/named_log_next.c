@@ -24,7 +24,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/param.h>
 
 #define RETRY_DELAY BK_SECOND
 
@@ -137,18 +136,6 @@ static const struct bk_writer_events writer_events = {
     .replaced = writer_replaced,
 };
 
-/* Create a ledger again after an outdated one was deleted. A failed deletion
- * leaves only an empty ledger that no log lists. */
-static void
-on_outdated_removed(void *arg, enum bk_status status)
-{
-	struct bk_named_log_writer *w = arg;
-
-	(void)status;
-	if (bk_unpin(&w->pins, w))
-		create_ledger(w);
-}
-
 static void
 ledger_created(void *arg, enum bk_status status, struct bk_writer *writer)
 {
@@ -160,14 +147,6 @@ ledger_created(void *arg, enum bk_status status, struct bk_writer *writer)
 	}
 	if (status != BK_OK) {
 		step_failed(w, status, create_ledger);
-		return;
-	}
-	if (w->outdated) {
-		int64_t id = bk_writer_ledger(writer);
-
-		bk_writer_free(writer);
-		bk_pin(&w->pins);
-		bk_ledger_remove(w->client->tree, id, on_outdated_removed, w);
 		return;
 	}
 	w->writer = writer;
@@ -184,15 +163,6 @@ set_number(struct bk_ledger_meta *m, const char *key, int64_t n)
 	return (bk_ledger_meta_set_custom(m, key, text, strlen(text)));
 }
 
-static int
-mark_continuation(const struct bk_named_log_writer *w, struct bk_ledger_meta *m)
-{
-	if (set_number(m, BK_RUN_KEY, (int64_t)w->run_position) != 0 ||
-	    set_number(m, BK_RUN_OFFSET_KEY, w->run_offset) != 0)
-		return (-1);
-	return (w->params.stream ? set_number(m, BK_STREAM_KEY, 1) : 0);
-}
-
 /* Set the custom metadata of the next ledger in `m`. */
 static enum bk_status
 describe(struct bk_named_log_writer *w, struct bk_ledger_meta *m)
@@ -203,7 +173,9 @@ describe(struct bk_named_log_writer *w, struct bk_ledger_meta *m)
 	if (w->events.describe != NULL)
 		status = w->events.describe(w->arg,
 		    w->has_previous ? &w->previous : NULL, m);
-	if (bk_named_log_continues_run(w) && mark_continuation(w, m) != 0)
+	if (bk_named_log_continues_run(w) &&
+	    (set_number(m, BK_RUN_KEY, (int64_t)w->run_position) != 0 ||
+		(w->params.stream && set_number(m, BK_STREAM_KEY, 1) != 0)))
 		return (BK_ENOMEM);
 	if (set_number(m, BK_CHAIN_KEY, bk_writer_lock_chain_id(w->lock)) !=
 		0 ||
@@ -255,7 +227,6 @@ create_ledger(struct bk_named_log_writer *w)
 static void
 create_successor(struct bk_named_log_writer *w, const struct bk_ledger_meta *m)
 {
-	w->run_offset += m->length;
 	bk_ledger_meta_fini(&w->previous);
 	w->has_previous = bk_ledger_meta_copy(&w->previous, m) == 0;
 	bk_writer_free(w->writer);
@@ -292,7 +263,6 @@ join_run(struct bk_named_log_writer *w, const struct bk_ledger_meta *m)
 	w->cause = ROLL_REQUEST;
 	w->run_position =
 	    position >= 0 ? (uint64_t)position : w->settings.count - 1;
-	w->run_offset = MAX(bk_ledger_meta_number(m, BK_RUN_OFFSET_KEY), 0);
 }
 
 static void

@@ -5,9 +5,8 @@
  * The count limit steps from run to run, starting at the newest. The age limit
  * scans from the oldest ledger: a ledger has expired if its successor was
  * created before the cutoff, because all of its entries are then older. The
- * size limit adds up runs from the newest, and scans the run that reaches the
- * limit from its oldest ledger. The ledgers' metadata is read in batches that
- * grow as a scan goes on.
+ * size limit adds up ledgers from the newest until they reach the limit. The
+ * ledgers' metadata is read in batches that grow as a scan goes on.
  *
  * Ages are measured by the metadata store's clock, which all writers share. A
  * wrong local clock can therefore only delay expiry. Reading the store's clock
@@ -33,7 +32,6 @@ struct summary {
 	enum bk_status status;
 	int64_t length;
 	int64_t run_position; /* the value of BK_RUN_KEY, or -1 */
-	int64_t run_offset;   /* the value of BK_RUN_OFFSET_KEY, or -1 */
 	bool in_stream;       /* true if the ledger has BK_STREAM_KEY */
 	/* when the metadata store created the ledger's node */
 	int64_t created_ms;
@@ -49,14 +47,11 @@ struct retention_scan {
 
 	struct bk_named_log_reader *reader;
 	struct bk_chain chain; /* the log's metadata when the scan began */
-	enum { BY_COUNT, BY_AGE, BY_SIZE, BY_OFFSET, BY_STREAM, DONE } by;
+	enum { BY_COUNT, BY_AGE, BY_SIZE, BY_STREAM, DONE } by;
 	uint64_t keep;     /* position of the oldest ledger to keep, so far */
 	uint64_t position; /* position of the ledger being examined */
 	/* the runs and bytes that the count and size limits have seen so far */
 	int64_t runs, bytes;
-	/* In the run that reaches the size limit, the oldest ledger to keep is the
-	 * last one whose offset does not exceed this value. */
-	int64_t max_offset;
 
 	/* true if the metadata store's clock must be read before a ledger may
 	 * expire */
@@ -105,7 +100,6 @@ summarize(struct summary *s, const struct bk_ledger_meta *m, int64_t created_ms)
 	const struct bk_retention *limits = &s->scan->limits;
 
 	s->run_position = bk_ledger_meta_number(m, BK_RUN_KEY);
-	s->run_offset = bk_ledger_meta_number(m, BK_RUN_OFFSET_KEY);
 	s->in_stream = bk_ledger_meta_custom(m, BK_STREAM_KEY) != NULL;
 	s->length = MAX(m->length, 0);
 	if (m->state != BK_LEDGER_CLOSED && s->run_position >= 0 &&
@@ -176,7 +170,7 @@ on_ledger_found(void *arg, enum bk_status status,
 static void
 read_batch(struct retention_scan *scan)
 {
-	if (scan->by == BY_AGE || scan->by == BY_OFFSET) {
+	if (scan->by == BY_AGE) {
 		scan->batch_len = (size_t)MIN(scan->next_len,
 		    scan->chain.count - scan->position);
 		scan->batch_first = scan->position;
@@ -293,51 +287,15 @@ check_age(struct retention_scan *scan, const struct summary *s)
 	return (true);
 }
 
-/* Add the ledger being examined, and the earlier ledgers of its run, to the
- * size of the newest ledgers. If the limit is reached among those earlier
- * ledgers, continue with check_offset(). */
 static void
 check_size(struct retention_scan *scan, const struct summary *s)
 {
-	int64_t missing = MAX(scan->limits.bytes, 0) - scan->bytes - s->length;
-	uint64_t start = scan->position;
-
-	if (s->run_offset > 0 && s->run_position >= 0)
-		start = MIN(start, (uint64_t)s->run_position);
-	if (missing <= 0) {
+	scan->bytes += s->length;
+	if (scan->bytes >= scan->limits.bytes)
 		scan->keep = scan->position;
-		begin_stream(scan);
-	} else if (start < scan->position && missing <= s->run_offset) {
-		scan->by = BY_OFFSET;
-		scan->max_offset = s->run_offset - missing;
-		scan->keep = MAX(scan->keep, start);
-		scan->position = scan->keep + 1;
-		scan->next_len = 2;
-	} else if (start <= scan->keep + 1) {
-		begin_stream(scan);
-	} else {
-		scan->bytes += s->length;
-		if (start < scan->position) {
-			scan->bytes += s->run_offset;
-			scan->next_len = 1;
-		}
-		scan->position = start - 1;
-	}
-}
-
-/* Mark the ledgers before the one being examined as expired, if the size limit
- * is still reached without them. */
-static void
-check_offset(struct retention_scan *scan, const struct summary *s)
-{
-	if (s->status == BK_OK &&
-	    (s->run_offset < 0 || s->run_offset > scan->max_offset)) {
-		begin_stream(scan);
-		return;
-	}
-	if (s->status == BK_OK)
-		scan->keep = scan->position;
-	if (++scan->position == scan->chain.count)
+	if (scan->position > scan->keep + 1)
+		scan->position--;
+	else
 		begin_stream(scan);
 }
 
@@ -388,7 +346,8 @@ is_usable(const struct retention_scan *scan, const struct summary *s)
 }
 
 /* Examine ledgers until the scan ends or has to wait for the metadata store. If
- * another process is truncating the log, leave the expired ledgers to the next scan. */
+ * another process is truncating the log, leave the expired ledgers to the next
+ * scan. */
 static void
 run_scan(struct retention_scan *scan)
 {
@@ -411,8 +370,6 @@ run_scan(struct retention_scan *scan)
 			check_count(scan, s);
 		} else if (scan->by == BY_SIZE) {
 			check_size(scan, s);
-		} else if (scan->by == BY_OFFSET) {
-			check_offset(scan, s);
 		} else if (scan->by == BY_STREAM) {
 			check_stream(scan, s);
 		} else if (!check_age(scan, s)) {

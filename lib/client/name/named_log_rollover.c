@@ -171,10 +171,8 @@ bk_named_log_reset_meters(struct bk_named_log_writer *w)
 	restart(&w->ledger, now);
 	if (!bk_named_log_continues_run(w) || w->opened != NULL)
 		restart(&w->run, now);
-	if (!bk_named_log_continues_run(w)) {
+	if (!bk_named_log_continues_run(w))
 		w->run_position = w->settings.count - 1;
-		w->run_offset = 0;
-	}
 	w->postponed = false;
 	set_age_timer(w, now);
 }

@@ -74,7 +74,6 @@ struct bk_named_log_writer {
 	 * BK_RUN_KEY) has the user's limits. */
 	struct bk_roll_meter ledger, run;
 	uint64_t run_position;    /* position of the run's first ledger */
-	int64_t run_offset;       /* length of the run's closed ledgers */
 	enum bk_roll_cause cause; /* why the newest ledger was started */
 	bool probe_pending;       /* the metadata store has not responded yet */
 	/* true if an automatic rollover is due, but could not be started */

@@ -102,9 +102,6 @@ int bk_chain_lock_path(const struct bk_tree *t, int64_t chain_id,
  * and holds the position of the run's first ledger.
  */
 #define BK_RUN_KEY "bk.run"
-/* The key in a continuation's custom metadata that holds the total length of
- * the earlier ledgers of its run. */
-#define BK_RUN_OFFSET_KEY "bk.run-offset"
 /* The key that marks a continuation of a byte stream. Retention keeps such a
  * ledger only together with the start of its run. */
 #define BK_STREAM_KEY "bk.stream"
