@@ -2,8 +2,8 @@
  * set.c - "bk-ledger set": changes the quorum, rollover and retention settings
  * of named logs.
  *
- * A running writer watches the settings. It applies new rollover and retention
- * limits at once, and a new quorum to its next ledger.
+ * A running writer watches the settings. It applies new rollover limits at
+ * once, and new retention limits and a new quorum from its next ledger on.
  */
 #include "bk-ledger/ledgers/set.h"
 

@@ -2,8 +2,9 @@
  * truncate.c - "bk-ledger truncate": deletes the oldest ledgers of a named log.
  *
  * Only whole ledgers are deleted, and never the last one. "--before L:E"
- * therefore keeps all of ledger L. The command warns if the last ledger is open
- * and has entries that the options select.
+ * therefore keeps all of ledger L. If the last ledger is open and has entries
+ * that the options select, the command warns. For --older and --size it also
+ * requests a rollover, so that a later truncation can delete those entries.
  */
 #include "bk-ledger/ledgers/truncate.h"
 
@@ -122,6 +123,19 @@ check_open_ledger(struct bk_session *s, int64_t id, struct bk_retention *keep)
 	return (size.entries > 0 ? unmet : NULL);
 }
 
+/* A failure is ignored, because the next truncation repeats the request. */
+static void
+request_rollover(struct bk_session *s, const char *name)
+{
+	struct bk_await w = {0};
+	struct bk_chain settings;
+
+	memset(&settings, -1, sizeof(settings));
+	settings.roll_requested = 1;
+	bk_named_log_set(&s->client, name, &settings, bk_await_done, &w);
+	(void)bk_await(&w, s->loop);
+}
+
 /* Apply the options to a log that has the `n` given ledgers. */
 static int
 truncate_ledgers(struct bk_session *s, const char *name,
@@ -151,11 +165,15 @@ truncate_ledgers(struct bk_session *s, const char *name,
 		return (bk_session_fail(status, "%s", name));
 	for (size_t i = 0; i < drop; i++)
 		(void)printf("%lld\n", (long long)ledgers[i].ledger_id);
-	if (unmet != NULL)
-		bk_log(BK_LOG_WARNING,
-		    "%s: cannot meet --%s, because ledger %lld is still open; "
-		    "for smaller ledgers, store the limit with 'bk-ledger set'",
-		    name, unmet, (long long)ledgers[n - 1].ledger_id);
+	if (unmet == NULL)
+		return (EX_OK);
+	bk_log(BK_LOG_WARNING,
+	    "%s: cannot meet --%s, because ledger %lld is still open; "
+	    "try again later, or store the limit with 'bk-ledger set'",
+	    name, unmet, (long long)ledgers[n - 1].ledger_id);
+	if (!opt.dry_run &&
+	    (strcmp(unmet, "older") == 0 || strcmp(unmet, "size") == 0))
+		request_rollover(s, name);
 	return (EX_OK);
 }
 

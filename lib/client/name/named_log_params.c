@@ -74,10 +74,14 @@ bk_named_log_automatic_limit(const struct bk_named_log_params *p,
 {
 	struct bk_roll_limit user = bk_named_log_user_limit(p, c), l = {0, 0};
 
-	if (!p->stream && user.bytes == 0)
+	if (p->stream)
+		return (l);
+	if (c->roll_requested && c->keep_count == 0)
+		l.bytes = 1;
+	else if (user.bytes == 0)
 		l.bytes = share_of(c->keep_bytes, c->keep_count, ROLL_BYTES_MIN,
 		    ROLL_BYTES_MAX);
-	if (!p->stream && user.age == 0)
+	if (user.age == 0)
 		l.age = to_ns(share_of(c->keep_age_ms, c->keep_count,
 		    ROLL_MS_MIN, ROLL_MS_MAX));
 	return (l);

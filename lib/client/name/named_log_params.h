@@ -19,10 +19,10 @@ struct bk_ledger_params bk_named_log_ledger_params(
     const struct bk_named_log_params *p, const struct bk_chain *c,
     const struct bk_client *client);
 /* Return the rollover limits that the user set for the writer or the log. */
-struct bk_roll_limit bk_named_log_user_limit(const struct bk_named_log_params
-						 *p,
-    const struct bk_chain *c);
-/* Return the rollover limits that apply where the user set none. */
+struct bk_roll_limit bk_named_log_user_limit(const struct bk_named_log_params *,
+    const struct bk_chain *);
+/* Return the limits for automatic rollover. They apply where the user set none,
+ * and after a truncation has requested a rollover. */
 struct bk_roll_limit bk_named_log_automatic_limit(
     const struct bk_named_log_params *p, const struct bk_chain *c);
 /* Return the settings for a new named log, taken from the writer's

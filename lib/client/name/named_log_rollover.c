@@ -183,7 +183,10 @@ bk_named_log_use_settings(void *arg, const struct bk_chain *settings)
 	struct bk_named_log_writer *w = arg;
 
 	w->settings = *settings;
-	w->run.limit = bk_named_log_user_limit(&w->params, settings);
+	/* A rollover limit lets retention delete the start of a byte stream, so
+	 * a stream that began without one must not get one later. */
+	if (!w->params.stream || w->step == OPENING)
+		w->run.limit = bk_named_log_user_limit(&w->params, settings);
 	w->ledger.limit = bk_named_log_automatic_limit(&w->params, settings);
 	if (w->step == WRITING)
 		bk_named_log_set_timer(w, 0);

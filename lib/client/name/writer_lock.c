@@ -317,6 +317,7 @@ append(struct bk_writer_lock *lock)
 	}
 	page->ledgers[page->n++] = lock->append_ledger;
 	lock->next.chain.count++;
+	lock->next.chain.roll_requested = 0;
 	if (bk_ledger_path(lock->client->tree, lock->append_ledger, path) !=
 	    0) {
 		change_done(lock, BK_EBADMETA, NULL);

@@ -38,6 +38,7 @@ static const struct field {
     {"keep-count", FIELD_I64, offsetof(struct bk_chain, keep_count)},
     {"roll-bytes", FIELD_I64, offsetof(struct bk_chain, roll_bytes)},
     {"roll-age-ms", FIELD_I64, offsetof(struct bk_chain, roll_age_ms)},
+    {"roll-requested", FIELD_I32, offsetof(struct bk_chain, roll_requested)},
 };
 
 #define NFIELDS (sizeof(fields) / sizeof(*fields))

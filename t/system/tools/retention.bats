@@ -77,28 +77,18 @@ finish_writer() {
 	finish_writer
 }
 
-has_rolled() { bk-ledger show -J log | jq -e '.first + (.ledgers | length) == 2'; }
+# has_started N: the log has had N ledgers, including the deleted ones.
+has_started() {
+	bk-ledger show -J log | jq -e ".first + (.ledgers | length) == $1"
+}
 
 truncates_everything() {
 	bk-ledger truncate -y --older 1s log && log_is ''
 }
 
-@test "truncate --older deletes the last entries of an idle writer" {
-	# This limit makes the writer roll over after two seconds, not an hour.
-	bk-ledger create --keep-time 20s log
-	start_writer -T
-	seq 10 >&7
-	wait_until 60 grep -qx 10 writer.out
-	wait_until 60 has_rolled
-	bk-ledger set --keep-time 0 log
-	wait_until 60 truncates_everything
-	is_silent --older 1ms
-	finish_writer
-}
-
-# warns OPTION VALUE: truncate succeeds, and names the open ledger.
+# warns OPTION VALUE: a dry run of truncate succeeds, and names the open ledger.
 warns() {
-	run -0 --separate-stderr bk-ledger truncate -y "$1" "$2" log
+	run -0 --separate-stderr bk-ledger truncate -n "$1" "$2" log
 	[[ $stderr = *"log: cannot meet $1, because ledger $open is still open"* ]]
 }
 
@@ -118,8 +108,29 @@ is_silent() {
 	warns --count 0
 	warns --before "$open:5"
 	is_silent --older 1h --size 20k --count 1 --before "$open:0"
+	has_started 1
+	run -0 bk-ledger truncate -y --size 10k log
+	[[ $output = *"cannot meet --size"* ]]
+	wait_until 60 has_started 2
 	finish_writer
-	is_silent --older 1ms --size 10k
+	bk-add -m closed log
+	run -0 --separate-stderr bk-ledger truncate -y --older 1ms --size 0 log
+	[ -z "$stderr" ]
+}
+
+@test "repeated truncation alone bounds the log of a running writer" {
+	start_writer
+	for round in 1 2 3; do
+		kilobytes 20 | tr 0 "$round" | send
+		bk-ledger truncate -y --size 10k log
+		wait_until 60 has_started $((round + 1))
+	done
+	log_is "$(kilobytes 20 | tr 0 3)"
+	is_silent --count 1
+	echo last | send
+	wait_until 60 truncates_everything
+	has_started 5
+	finish_writer
 }
 
 @test "truncate --size counts the open ledger after an automatic rollover" {
@@ -156,6 +167,17 @@ is_silent() {
 		bk-ledger truncate -y --size 0 --older 1ms log
 		bk-read --raw log | cmp - stream
 	done
+}
+
+@test "limits that are set later do not cut the start off a byte stream" {
+	start_writer --raw
+	seq 10 | tee stream >&7
+	wait_until 60 log_is "$(seq 10)"
+	bk-ledger set --keep-size 1k --keep-time 1s --roll-size 1k log
+	bk-ledger truncate -y --size 0 --older 1ms log
+	kilobytes 2000 | tee -a stream >&7
+	finish_writer
+	bk-read --raw log | cmp - stream
 }
 
 @test "readers and -o %l work across automatic rollovers of an encrypted log" {

@@ -29,10 +29,11 @@ static const char full_text[] = "bkchain 1\n"
 				"keep-count 7\n"
 				"roll-bytes 8\n"
 				"roll-age-ms 9223372036854775807\n"
+				"roll-requested 1\n"
 				"holder host 1 boot 2\n";
 
 static const struct bk_chain full = {12, 3, BK_CHAIN_WRITING, 1, 1, 2,
-    "host 1 boot 2", 3, 2, 2, 4, 5, 6, 7, 8, INT64_MAX};
+    "host 1 boot 2", 3, 2, 2, 4, 5, 6, 7, 8, INT64_MAX, 1};
 
 static void
 encodes_to(const struct bk_chain *c, const char *want)
