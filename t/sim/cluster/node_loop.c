@@ -140,6 +140,12 @@ bk_clock_now(void)
 	return (n != NULL ? sim_now(n->sim) : 0);
 }
 
+int64_t
+bk_clock_coarse(void)
+{
+	return (bk_clock_now());
+}
+
 /* Timers. */
 
 struct bk_timer *
