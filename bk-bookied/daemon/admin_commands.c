@@ -33,7 +33,9 @@ on_command(void *arg, uint64_t id, const char *verb, const char *command_arg)
 		    "unknown admin command");
 		return;
 	}
-	bk_log(BK_LOG_INFO, "admin command: %s %s", verb, command_arg);
+	/* A monitoring system may query the status every minute. */
+	if (!is_compact || strcmp(command_arg, "status") != 0)
+		bk_log(BK_LOG_INFO, "admin command: %s %s", verb, command_arg);
 	if (is_leave) {
 		bk_admin_cmd_respond(o->receiver, id, BK_OK, "");
 		o->config.retired(o->config.arg);

@@ -107,7 +107,8 @@ struct bk_admin_inbox_events {
 	void (*command)(void *arg, uint64_t id, const char *verb,
 	    const char *cmd_arg);
 	/* Called when the bookie's admin flags change. `which` is the new mask
-	 * of BK_ADMIN_FLAG_* bits; the initial mask is 0. */
+	 * of BK_ADMIN_FLAG_* bits; the initial mask is 0. The retire flag also
+	 * counts as set while the bookie has no cookie. */
 	void (*flags)(void *arg, unsigned which);
 };
 
