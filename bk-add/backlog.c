@@ -155,6 +155,7 @@ int
 backlog_advance(struct backlog *b)
 {
 	close_file(&b->current);
+	b->mtime = later_mtime(b->mtime, b->n > 0 ? &b->queue[0] : &b->live);
 	if (b->n > 0) {
 		b->current = b->queue[0];
 		memmove(b->queue, b->queue + 1, --b->n * sizeof(*b->queue));

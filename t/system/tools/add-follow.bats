@@ -126,6 +126,9 @@ head_hash() {
 	rotate create compress
 	echo 3 >>"$file"
 	resume
+	rotate create compress
+	echo 4 >>"$file"
+	resume
 	echo lost >>"$file"
 	rotate create compress
 	echo lost >>"$file"
@@ -133,13 +136,13 @@ head_hash() {
 	run -0 bk-add --resume log "$file"
 	[[ $output = *'may be missing'*'app.log.1.gz was compressed'* ]]
 	resume
-	echo 4 >>"$file"
+	echo 5 >>"$file"
 	resume
 	rm logs/*.gz
 	mv "$file" "$file.2"
 	run -0 bk-add --resume log "$file"
 	[[ $output = *'deleted before they were read: 1' ]]
-	has 4
+	has 5
 }
 
 @test "the position survives other writers, other files and retention" {
