@@ -120,7 +120,7 @@ make_old() {
 }
 
 @test "bk-add(1) examples: lines are stored, and -o prints their ids" {
-	has_blocks bk-add.1 4
+	has_blocks bk-add.1 5
 	run_block bk-add.1 1
 	[ "$(bk-read numbers)" = "$(seq 1 1000)" ]
 	run_block bk-add.1 2
@@ -141,6 +141,12 @@ make_old() {
 	run_block bk-add.1 4
 	[ "$(bk-read export)" = "$(seq 1 9)" ]
 	[ ! -s rest ]
+}
+
+@test "bk-add(1) example: --resume stores each line once" {
+	run_block bk-add.1 5
+	run_block bk-add.1 5
+	bk-read app | cmp - app.log
 }
 
 @test "bk(7) examples: a log file is followed, and an order is processed" {
