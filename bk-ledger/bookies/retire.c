@@ -58,17 +58,23 @@ catch_signals(void)
 			(void)sigaction(signals[i], &sa, NULL);
 }
 
-/* Return whether a signal has arrived or the retire flag has been cleared. */
+/* Return whether a signal has arrived, or the retire flag has been cleared or
+ * cannot be read. */
 static bool
 must_stop(void *arg)
 {
 	struct retirement *r = arg;
+	enum bk_status status;
 	unsigned flags;
 
-	if (caught == 0 &&
-	    admin_flags_read(r->session, r->bookie, &flags) == BK_OK &&
-	    (flags & BK_ADMIN_FLAG_RETIRE) == 0)
-		r->flag_cleared = true;
+	if (caught != 0)
+		return (true);
+	if ((status = admin_flags_read(r->session, r->bookie, &flags)) !=
+	    BK_OK) {
+		(void)bk_session_fail(status, "bookie %s", r->bookie);
+		return (true);
+	}
+	r->flag_cleared = (flags & BK_ADMIN_FLAG_RETIRE) == 0;
 	return (caught != 0 || r->flag_cleared);
 }
 
@@ -150,20 +156,13 @@ move_ledgers(struct retirement *r)
 	return (EX_TEMPFAIL);
 }
 
-static void
-removed(void *arg, enum bk_status status, const struct bk_meta_reply *r)
-{
-	(void)r;
-	bk_await_done(arg, status == BK_ENONODE ? BK_OK : status);
-}
-
 static int
 remove_identity(struct bk_session *s, const char *bookie)
 {
 	struct bk_await w = {0};
 
-	bk_cookie_remove(&s->tree, bookie, removed, &w);
-	if (bk_await(&w, s->loop) == BK_OK) {
+	bk_cookie_remove(&s->tree, bookie, bk_await_reply, &w);
+	if (bk_await(&w, s->loop) == BK_OK || w.status == BK_ENONODE) {
 		bk_admin_remove_bookie(&s->tree, bookie, bk_await_done, &w);
 		(void)bk_await(&w, s->loop);
 	}
@@ -180,6 +179,7 @@ stop_and_remove(struct retirement *r)
 {
 	struct bk_session *s = r->session;
 	char text[256];
+	int code;
 
 	if (bk_registry_find(s->registry, r->bookie) != NULL)
 		(void)admin_command_send(s, r->bookie, "leave", "", text,
@@ -191,11 +191,11 @@ stop_and_remove(struct retirement *r)
 		    r->bookie);
 		return (EX_TEMPFAIL);
 	}
-	/* If the retirement was cancelled at the last moment, the bookie may
-	 * have accepted new entries, so it must keep its cookie. */
-	(void)must_stop(r);
-	return (r->flag_cleared || caught != 0 ? EX_TEMPFAIL :
-						 remove_identity(s, r->bookie));
+	/* The bookie may have accepted entries if the retirement was cancelled
+	 * in the meantime. Check the ledgers and the retire flag again, now that
+	 * it can accept no more. */
+	code = move_ledgers(r);
+	return (code == EX_OK ? remove_identity(s, r->bookie) : code);
 }
 
 struct flag_wait {

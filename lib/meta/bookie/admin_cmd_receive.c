@@ -3,10 +3,10 @@
  *
  * Each bookie has one parent node, whose children are its commands and flags.
  * The bookie reads them in rounds. A round creates the parent node if
- * necessary, and lists and watches its children. It then reads each new
- * command, sets the command's state to "taken", and passes the command to the
- * bookie. If the watch fires or the session expires during a round, another
- * round follows.
+ * necessary, lists and watches its children, and checks the bookie's cookie. It
+ * then reads each new command, sets the command's state to "taken", and passes
+ * the command to the bookie. If a watch fires or the session expires during a
+ * round, another round follows.
  */
 #include "meta/bookie/admin_cmd_impl.h"
 #include "meta/ledger/tree_call.h"
@@ -41,7 +41,8 @@ struct bk_admin_inbox {
 	void *arg;
 	LIST_HEAD(, received_cmd) commands;
 	uint64_t next_id;
-	unsigned flags;
+	unsigned flags;        /* The flags that were last reported. */
+	unsigned listed_flags; /* The flags that this round has found. */
 	bool busy, again, stopped;
 };
 
@@ -248,10 +249,32 @@ drop_withdrawn(struct bk_admin_inbox *o)
 	}
 }
 
+/* A completed retirement deletes the cookie and then the retire flag. A bookie
+ * that is still running must stay read-only, because it cannot start again. */
+static void
+on_cookie(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	struct bk_admin_inbox *o = arg;
+
+	(void)reply;
+	if (o->stopped || (status != BK_OK && status != BK_ENONODE)) {
+		end_round(o, status);
+		return;
+	}
+	if (status == BK_ENONODE)
+		o->listed_flags |= BK_ADMIN_FLAG_RETIRE;
+	if (o->listed_flags != o->flags) {
+		o->flags = o->listed_flags;
+		o->events->flags(o->arg, o->flags);
+	}
+	dispatch_next(o);
+}
+
 static void
 on_list(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
 	struct bk_admin_inbox *o = arg;
+	char path[BK_PATH_MAX + 1];
 	unsigned flags = 0;
 	size_t i;
 
@@ -269,11 +292,10 @@ on_list(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		return;
 	}
 	drop_withdrawn(o);
-	if (flags != o->flags) {
-		o->flags = flags;
-		o->events->flags(o->arg, flags);
-	}
-	dispatch_next(o);
+	o->listed_flags = flags;
+	bk_tree_path(o->tree, path, "/cookies/%s", o->bookie_id);
+	bk_meta_exists(o->tree->meta, path, (struct bk_watch){on_watch, o},
+	    on_cookie, o);
 }
 
 static void
