@@ -43,6 +43,14 @@ ledger_list_all(struct bk_session *s, int64_t **ids, size_t *n)
 	return (status == BK_ENONODE ? BK_EBADMETA : status);
 }
 
+int
+ledger_id_compare(const void *a, const void *b)
+{
+	const int64_t *x = a, *y = b;
+
+	return ((*x > *y) - (*x < *y));
+}
+
 struct metadata_wait {
 	struct bk_await wait;
 	struct bk_ledger_meta meta;

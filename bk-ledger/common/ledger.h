@@ -10,6 +10,8 @@
 
 /* List all ledger ids in ascending order. The caller frees *ids. */
 enum bk_status ledger_list_all(struct bk_session *s, int64_t **ids, size_t *n);
+/* Compare two ledger ids for qsort() or bsearch(). */
+int ledger_id_compare(const void *a, const void *b);
 
 /* Read a ledger's metadata and, unless version is NULL, the version of its
  * node. On success, the caller frees m with bk_ledger_meta_fini(). */

@@ -81,18 +81,47 @@ repair_operand(struct bk_session *s, const char *operand,
 	return (repair_batch_run(s, &t.ledger_id, 1, o));
 }
 
+/* Repair the marked ledgers that are not among the `n` sorted `ids`. The repair
+ * of a deleted ledger removes its under-replication mark. */
+static int
+repair_unlisted(struct bk_session *s, const int64_t *ids, size_t n,
+    const struct repair_batch_options *o)
+{
+	int64_t *marked;
+	size_t nmarked, unlisted = 0;
+	enum bk_status status = repair_state_list_marked(s, &marked, &nmarked);
+	int code = EX_OK;
+
+	for (size_t i = 0; i < nmarked; i++)
+		if (n == 0 ||
+		    bsearch(&marked[i], ids, n, sizeof(*ids),
+			ledger_id_compare) == NULL)
+			marked[unlisted++] = marked[i];
+	if (status != BK_OK)
+		code = bk_session_fail(status,
+		    "cannot access the list of under-replicated ledgers");
+	else if (unlisted > 0)
+		code = repair_batch_run(s, marked, unlisted, o);
+	free(marked);
+	return (code);
+}
+
 static int
 repair_all(struct bk_session *s, const struct repair_batch_options *o)
 {
 	int64_t *ids;
 	size_t n;
 	enum bk_status status = ledger_list_all(s, &ids, &n);
-	int code = status == BK_OK ?
-	    repair_batch_run(s, ids, n, o) :
-	    bk_session_fail(status, "cannot list the ledgers");
+	int code, unlisted_code;
 
+	if (status != BK_OK) {
+		free(ids);
+		return (bk_session_fail(status, "cannot list the ledgers"));
+	}
+	code = repair_batch_run(s, ids, n, o);
+	unlisted_code = repair_unlisted(s, ids, n, o);
 	free(ids);
-	return (code);
+	return (code != EX_OK ? code : unlisted_code);
 }
 
 static int
