@@ -90,8 +90,10 @@ add_logs(struct bk_session *s, int64_t deadline, struct ensemble_need *need)
 			(void)snprintf(need->corrupt, sizeof(need->corrupt),
 			    "log %s", names[i]);
 		status = store_error(status);
-		if (deadline != BK_FOREVER && bk_clock_now() > deadline)
+		if (bk_clock_now() > deadline) {
+			need->skipped_logs = n - 1 - i;
 			break;
+		}
 	}
 	name_list_free(names, n);
 	return (status);

@@ -35,8 +35,9 @@ struct ensemble_need {
 	/* The named log that has this size, or "" if there is none. */
 	char log[BK_NAME_MAX + 1];
 	char user[BK_NAME_MAX + 32]; /* What has this size, for messages. */
-	/* A named log or hub shard whose metadata is corrupt, or "". */
+	/* An object whose metadata is corrupt, such as "log app", or "". */
 	char corrupt[BK_NAME_MAX + 32];
+	size_t skipped_logs; /* Named logs that were not read in time. */
 };
 
 /*

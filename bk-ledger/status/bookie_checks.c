@@ -9,7 +9,6 @@
 
 #include "meta/bookie/admin_cmd.h"
 #include "tool/connect/await.h"
-#include "tool/connect/local.h"
 
 #include <bsd/string.h>
 #include <inttypes.h>
@@ -17,7 +16,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
-#include <sys/statvfs.h>
 
 /* A disk with less than this share of free space is a problem. A bookie becomes
  * read-only at 5%, and stays so until 10% is free. */
@@ -79,9 +77,8 @@ report_bookie(const struct survey *v, const struct bookie_item *b)
 		health_fix_ledger(h, "bookie --writable", b->id, "cancels it");
 		return;
 	}
-	/* A writer starts an idle cluster, and creates the on-demand bookies
-	 * that do not exist yet. */
-	if (is_down && !(b->on_demand && (v->is_idle || !b->has_cookie)))
+	/* A writer creates the on-demand bookies that do not exist yet. */
+	if (is_down && (b->has_cookie || !b->on_demand))
 		report_down(h, b);
 	else if (!is_down && !b->responded)
 		report_silent(h, b);
@@ -89,6 +86,13 @@ report_bookie(const struct survey *v, const struct bookie_item *b)
 		health_problem(h, HEALTH_BOOKIES,
 		    "bookie %s was made read-only", b->id);
 		health_fix_ledger(h, "bookie --writable", b->id, "");
+	} else if (b->responded && !b->writable && !b->has_cookie) {
+		health_problem(h, HEALTH_BOOKIES,
+		    "bookie %s is read-only because it has no cookie", b->id);
+		health_fix(h, "systemctl stop bk-bookied",
+		    "on its machine, if it was retired");
+		health_fix_ledger(h, "load <ledgers.dump", NULL,
+		    "with your latest dump");
 	} else if (b->responded && !b->writable && !is_nearly_full(b)) {
 		health_problem(h, HEALTH_BOOKIES,
 		    "bookie %s is read-only because of its disks or settings",
@@ -143,36 +147,14 @@ check_bookies(struct survey *v)
 		up += l->item[i].responded;
 		report_bookie(v, &l->item[i]);
 	}
-	if (v->is_idle)
-		health_summary(h, HEALTH_BOOKIES, "idle; %d start on demand",
-		    BK_LOCAL_BOOKIES);
-	else
-		health_summary(h, HEALTH_BOOKIES, "%d of %zu up", up, l->n);
-	health_summary(h, HEALTH_BOOKIES, ", %d writable, %d needed%s", usable,
+	health_summary(h, HEALTH_BOOKIES,
+	    "%d of %zu up, %d writable, %d needed%s", up, l->n, usable,
 	    v->need.size, usable < v->need.size ? ": writes fail" : "");
 	health_number(h, HEALTH_BOOKIES, "total", (int64_t)l->n);
 	health_number(h, HEALTH_BOOKIES, "up", up);
 	health_number(h, HEALTH_BOOKIES, "writable", usable);
 	health_number(h, HEALTH_BOOKIES, "needed", v->need.size);
 	return (BK_OK);
-}
-
-/* The bookies of an idle cluster cannot report their disk space, so give them
- * that of the state directory. */
-static void
-measure_state_dir(struct bookie_list *l)
-{
-	char *dir = bk_local_dir();
-	struct statvfs fs;
-
-	if (dir != NULL && statvfs(dir, &fs) == 0)
-		for (size_t i = 0; i < l->n; i++) {
-			if (!l->item[i].on_demand)
-				continue;
-			l->item[i].total = (int64_t)(fs.f_blocks * fs.f_frsize);
-			l->item[i].free = (int64_t)(fs.f_bavail * fs.f_frsize);
-		}
-	free(dir);
 }
 
 enum bk_status
@@ -182,8 +164,6 @@ check_disk(struct survey *v)
 	struct health *h = v->health;
 	char left[32], total[32];
 
-	if (v->is_idle)
-		measure_state_dir(&v->bookies);
 	for (size_t i = 0; i < v->bookies.n; i++) {
 		const struct bookie_item *b = &v->bookies.item[i];
 
@@ -303,15 +283,12 @@ check_collection(struct survey *v)
 		bytes += reply_field_number(q->reply, "held_bytes");
 		report_collection(h, l->item[i].id, q->reply);
 	}
-	if (replies == 0) {
-		health_unknown(h, HEALTH_COLLECTION, "%s",
-		    v->is_idle ? "the bookies are not running" :
-				 "no bookie reports its garbage collection");
-		return (failure);
-	}
-	health_summary(h, HEALTH_COLLECTION,
-	    "%" PRId64 " ledger(s) held back; %zu of %zu bookies checked", held,
-	    replies, l->n);
+	if (replies == l->n)
+		health_summary(h, HEALTH_COLLECTION,
+		    "%" PRId64 " ledger(s) held back", held);
+	else
+		health_unknown(h, HEALTH_COLLECTION,
+		    "only %zu of %zu bookies checked", replies, l->n);
 	health_number(h, HEALTH_COLLECTION, "held", held);
 	health_number(h, HEALTH_COLLECTION, "held_bytes", bytes);
 	return (failure);

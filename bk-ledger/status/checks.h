@@ -2,8 +2,8 @@
  * checks.h - the checks of "bk-ledger status".
  *
  * Each check adds its findings to the report, and returns BK_OK or an error of
- * the metadata store. It waits only a few seconds for bookies and hubs, starts
- * none of them, and changes no stored data.
+ * the metadata store. It waits only a few seconds for bookies and hubs, and
+ * changes no stored data.
  */
 #ifndef LEDGER_CHECKS_H
 #define LEDGER_CHECKS_H
@@ -17,8 +17,6 @@ struct survey {
 	struct bk_session *session;
 	struct health *health;
 	struct bookie_list bookies;
-	/* The bookies start on demand, and none of them is running. */
-	bool is_idle;
 	int64_t *ledgers; /* All ledger ids, in ascending order. */
 	size_t nledgers;
 	struct ensemble_need need;

@@ -36,7 +36,8 @@ struct health *health_new(const struct health_style *style);
 void health_option(struct health *h, const char *name, const char *value);
 
 /* Append to the summary of a check. health_summary() also changes the state
- * from "unknown" to "ok", whereas health_unknown() keeps the state. */
+ * from "unknown" to "ok". An incomplete check uses health_unknown(), which keeps
+ * the state. */
 void health_summary(struct health *h, enum health_check check, const char *fmt,
     ...) __attribute__((format(printf, 3, 4)));
 void health_unknown(struct health *h, enum health_check check, const char *fmt,

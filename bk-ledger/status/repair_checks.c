@@ -2,11 +2,13 @@
  * repair_checks.c - checks that no ledger lacks replicas and that automatic
  * repair runs.
  *
- * Checking every ledger can take hours. The marks that the auditor has set
- * cover the old ledgers, and only the newest ledgers are checked directly.
+ * Checking every ledger can take hours, so the check goes from the newest ledger
+ * to the oldest and has a time limit. The marks that an auditor has set count
+ * for all ledgers.
  */
 #include "bk-ledger/status/checks.h"
 
+#include "bk-ledger/common/ledger.h"
 #include "bk-ledger/common/repair_state.h"
 #include "bk-ledger/repair/replica_check.h"
 
@@ -14,84 +16,89 @@
 #include "tool/connect/await.h"
 #include "tool/format/rows.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 
-#define SAMPLE_LEDGERS 256
-#define SAMPLE_TIMEOUT (3 * BK_SECOND)
+#define CHECK_TIMEOUT (5 * BK_SECOND)
 #define SLOTS 8 /* Ledgers checked concurrently. */
 /* The time within which a repair service ends an expired suspension. */
 #define RESUME_MS 60000
 
+/* What is known about one ledger. */
+enum verdict { UNCHECKED, INTACT, UNDER_REPLICATED, CORRUPT_METADATA };
+
 struct slot {
-	struct bk_await wait;
+	bool done;
 	struct replica_check *running; /* The check in progress, or NULL. */
-	bool lacks_replicas;
+	enum verdict *verdict;
 };
 
-/* Record whether the ledger lacks replicas. A bookie that merely responded too
- * slowly does not count, because check_bookies() reports those that hang. */
+/* A bookie that responds too slowly leaves the ledger unchecked, because it may
+ * well have its replicas. check_bookies() reports the bookies that hang. */
+static enum verdict
+judge(const struct check_result *c)
+{
+	enum verdict verdict = INTACT;
+
+	for (size_t i = 0; i < c->nfragments; i++)
+		for (int k = 0; k < c->quorum.ensemble_size; k++) {
+			enum member_fault f = c->fragments[i].members[k].fault;
+
+			if (f == FAULT_UNRESPONSIVE)
+				verdict = UNCHECKED;
+			else if (f != FAULT_NONE)
+				return (UNDER_REPLICATED);
+		}
+	return (verdict);
+}
+
 static void
 on_checked(void *arg, enum bk_status status, struct check_result *c)
 {
 	struct slot *slot = arg;
 
 	slot->running = NULL;
-	for (size_t i = 0; status == BK_OK && i < c->nfragments; i++)
-		for (int k = 0; k < c->quorum.ensemble_size; k++) {
-			enum member_fault f = c->fragments[i].members[k].fault;
-
-			if (f != FAULT_NONE && f != FAULT_UNRESPONSIVE)
-				slot->lacks_replicas = true;
-		}
+	slot->done = true;
 	if (status == BK_OK)
-		check_result_free(c);
-	bk_await_done(&slot->wait, status);
+		*slot->verdict = judge(c);
+	else if (status == BK_EBADMETA)
+		*slot->verdict = CORRUPT_METADATA;
+	else if (status == BK_ENOLEDGER)
+		*slot->verdict = INTACT;
+	check_result_free(c);
 }
 
-/* Check the newest ledgers until the time is up, and return how many were
- * checked. Set the elements of `lacking` for those that lack replicas. */
-static size_t
-check_newest(const struct survey *v, bool *lacking)
+/* Check the ledgers, newest first, until the time is up. */
+static void
+check_ledgers(const struct survey *v, enum verdict *verdicts)
 {
 	const struct replica_check_options options = {.deep = false};
-	size_t n = v->nledgers < SAMPLE_LEDGERS ? v->nledgers : SAMPLE_LEDGERS;
-	int64_t deadline = bk_clock_now() + SAMPLE_TIMEOUT;
+	int64_t deadline = bk_clock_now() + CHECK_TIMEOUT;
 	struct slot slots[SLOTS] = {0};
-	size_t done, begun = 0;
+	size_t n = v->nledgers, begun = 0;
 
-	for (done = 0; done < n; done++) {
-		struct slot *slot = &slots[done % SLOTS];
-
+	for (size_t done = 0; done < n && bk_clock_now() < deadline; done++) {
 		for (; begun < n && begun < done + SLOTS; begun++) {
 			struct slot *next = &slots[begun % SLOTS];
+			size_t at = n - 1 - begun;
 
-			*next = (struct slot){0};
+			*next = (struct slot){.verdict = &verdicts[at]};
 			next->running = replica_check_start(&v->session->client,
-			    v->ledgers[v->nledgers - 1 - begun], &options,
-			    on_checked, next);
+			    v->ledgers[at], &options, on_checked, next);
 		}
-		if (!bk_loop_run_until(v->session->loop, &slot->wait.done,
-			deadline))
+		if (!bk_loop_run_until(v->session->loop,
+			&slots[done % SLOTS].done, deadline))
 			break;
-		lacking[v->nledgers - 1 - done] = slot->lacks_replicas;
 	}
 	for (size_t i = 0; i < SLOTS; i++)
 		replica_check_abort(slots[i].running);
-	return (done);
 }
 
-static int
-by_value(const void *a, const void *b)
-{
-	int64_t x = *(const int64_t *)a, y = *(const int64_t *)b;
-
-	return ((x > y) - (x < y));
-}
-
-/* Set the elements of `lacking` for the ledgers that are marked as
- * under-replicated. The mark of a deleted ledger is ignored. */
+/* Count the marked ledgers as under-replicated. The mark of a deleted ledger is
+ * ignored. */
 static enum bk_status
-add_marks(const struct survey *v, bool *lacking)
+add_marks(const struct survey *v, enum verdict *verdicts)
 {
 	int64_t *ids;
 	size_t n;
@@ -99,10 +106,11 @@ add_marks(const struct survey *v, bool *lacking)
 
 	for (size_t i = 0; i < n && v->nledgers > 0; i++) {
 		const int64_t *found = bsearch(&ids[i], v->ledgers, v->nledgers,
-		    sizeof(*ids), by_value);
+		    sizeof(*ids), ledger_id_compare);
 
-		if (found != NULL)
-			lacking[found - v->ledgers] = true;
+		if (found != NULL &&
+		    verdicts[found - v->ledgers] != CORRUPT_METADATA)
+			verdicts[found - v->ledgers] = UNDER_REPLICATED;
 	}
 	free(ids);
 	return (status);
@@ -112,26 +120,31 @@ enum bk_status
 check_replicas(struct survey *v)
 {
 	struct health *h = v->health;
-	bool *lacking = calloc(v->nledgers + 1, sizeof(*lacking));
+	enum verdict *verdicts = calloc(v->nledgers + 1, sizeof(*verdicts));
 	size_t checked = 0, n = 0;
 	enum bk_status status;
 
-	if (lacking == NULL)
+	if (verdicts == NULL)
 		return (BK_ENOMEM);
-	if (!v->is_idle)
-		checked = check_newest(v, lacking);
-	status = add_marks(v, lacking);
-	for (size_t i = 0; i < v->nledgers; i++)
-		n += lacking[i];
-	free(lacking);
+	check_ledgers(v, verdicts);
+	status = add_marks(v, verdicts);
+	for (size_t i = 0; i < v->nledgers; i++) {
+		n += verdicts[i] == UNDER_REPLICATED;
+		checked +=
+		    verdicts[i] == UNDER_REPLICATED || verdicts[i] == INTACT;
+		if (verdicts[i] == CORRUPT_METADATA)
+			(void)snprintf(v->need.corrupt, sizeof(v->need.corrupt),
+			    "ledger %" PRId64, v->ledgers[i]);
+	}
+	free(verdicts);
 	if (status != BK_OK)
 		return (status);
 	if (checked == v->nledgers)
 		health_summary(h, HEALTH_REPLICAS,
 		    "%zu of %zu ledger(s) under-replicated", n, v->nledgers);
 	else
-		health_summary(h, HEALTH_REPLICAS,
-		    "%zu known to be under-replicated; %zu of %zu checked", n,
+		health_unknown(h, HEALTH_REPLICAS,
+		    "only %zu of %zu ledger(s) checked; run 'bk-ledger check'",
 		    checked, v->nledgers);
 	health_number(h, HEALTH_REPLICAS, "ledgers", (int64_t)v->nledgers);
 	health_number(h, HEALTH_REPLICAS, "checked", (int64_t)checked);

@@ -9,6 +9,7 @@
 #include "bk-ledger/status/checks.h"
 
 #include "base/log.h"
+#include "tool/connect/await.h"
 #include "tool/opt/common.h"
 
 #include <bsd/string.h>
@@ -87,24 +88,31 @@ read_cluster(struct survey *v)
 		status = ledger_list_all(s, &v->ledgers, &v->nledgers);
 	if (status != BK_OK)
 		return (status);
-	v->is_idle = s->demand;
-	for (size_t i = 0; i < v->bookies.n; i++)
-		if (v->bookies.item[i].registered &&
-		    !v->bookies.item[i].refused)
-			v->is_idle = false;
 	return (ensemble_need_read(s,
 	    v->nledgers > 0 ? v->ledgers[v->nledgers - 1] : -1,
 	    bk_clock_now() + LOGS_TIMEOUT, &v->need));
 }
 
+/* Check that the metadata store still responds. The earlier checks take a
+ * timeout of the store for a slow bookie. */
+static enum bk_status
+check_store(struct survey *v)
+{
+	struct bk_session *s = v->session;
+	struct bk_await w = {0};
+
+	bk_meta_exists(s->meta, s->tree.root, BK_NO_WATCH, bk_await_reply, &w);
+	return (bk_await(&w, s->loop));
+}
+
 static enum bk_status
 check_cluster(struct survey *v)
 {
-	/* The collection check is last, because it alone writes to the metadata
-	 * store and so fails if the store is full or locked. */
+	/* The collection check comes late, because it alone writes to the
+	 * metadata store and so fails if the store is full or locked. */
 	static enum bk_status (*const steps[])(struct survey *) = {read_cluster,
 	    check_bookies, check_disk, check_replicas, check_repair, check_hubs,
-	    check_collection};
+	    check_collection, check_store};
 	struct bk_session *s = v->session;
 	enum bk_status status = BK_OK;
 
@@ -114,9 +122,14 @@ check_cluster(struct survey *v)
 		status = steps[i](v);
 	if (status != BK_OK)
 		return (status);
-	health_summary(v->health, HEALTH_METADATA, "%s",
-	    s->demand ? "embedded store of the local cluster" :
-			bk_common.cluster);
+	if (v->need.skipped_logs > 0)
+		health_unknown(v->health, HEALTH_METADATA,
+		    "reachable, but %zu named log(s) not checked",
+		    v->need.skipped_logs);
+	else
+		health_summary(v->health, HEALTH_METADATA, "%s",
+		    s->demand ? "embedded store of the local cluster" :
+				bk_common.cluster);
 	if (v->need.corrupt[0] != '\0') {
 		health_problem(v->health, HEALTH_METADATA,
 		    "the metadata of %s is corrupt", v->need.corrupt);
@@ -131,7 +144,8 @@ check_all(struct health *h)
 {
 	const struct bk_session_config config = {.cluster = bk_common.cluster,
 	    .auth_file = bk_common.auth_file,
-	    .bookies = true};
+	    .bookies = true,
+	    .need_any = true};
 	struct survey v = {.health = h};
 	char reason[REASON_SIZE] = "";
 	enum bk_status status;
@@ -147,10 +161,17 @@ check_all(struct health *h)
 			health_summary(h, (enum health_check)i, "not used");
 		return;
 	}
-	if (status != BK_OK)
+	if (status == BK_EUNREACHABLE && bk_common.cluster == NULL) {
+		health_summary(h, HEALTH_BOOKIES, "none can be started");
+		health_problem(h, HEALTH_BOOKIES, "%s",
+		    reason[0] != '\0' ? reason : bk_status_text(status));
+		health_fix(h, "man bk-trouble",
+		    "has the remedy for this error");
+	} else if (status != BK_OK) {
 		report_store(h, status, reason);
-	else if ((status = check_cluster(&v)) != BK_OK)
+	} else if ((status = check_cluster(&v)) != BK_OK) {
 		report_store(h, status, "");
+	}
 	bk_session_close(v.session);
 	bookie_list_fini(&v.bookies);
 	free(v.ledgers);

@@ -118,6 +118,34 @@ is_refused() {
 	bk-ledger check --deep
 }
 
+@test "a bookie that outlives its retirement stays read-only" {
+	start_bookies 4
+	bk-ledger dump >backup
+	bk-ledger bookie --retire "$(id_of b1)"
+	# These are the last steps of a retirement, which a bookie can witness if
+	# it has just been restarted or was cut off from ZooKeeper.
+	tree-check "$BK_CLUSTER" remove "/cookies/$(id_of b1)"
+	tree-check "$BK_CLUSTER" remove "-bk/orders/$(id_of b1)/retire"
+	# The bookie reads its flags before it runs an admin command.
+	bk-ledger compact --status --bookie "$(id_of b1)"
+	run -69 bk-add -E 4 -W 4 -A 4 -m lost app
+	run -1 bk-ledger status
+	[[ $output == *"$(id_of b1) is read-only because it has no cookie"* ]]
+	bk-ledger load <backup
+	wait_until 60 state_is b1 'writable none'
+}
+
+@test "replicate removes the marks of deleted ledgers" {
+	start_bookies 2
+	bk-add -E 2 -W 2 -A 2 -m one app
+	start_bookie b3
+	bk-ledger bookie --retire "$(id_of b1)"
+	bk-ledger delete -y app
+	[ "$(marked)" -eq 1 ]
+	bk-ledger replicate
+	[ "$(marked)" -eq 0 ]
+}
+
 # start_blocked_retirement: starts to retire b1 as the job "retire". The job has to
 # wait, because a suspended writer keeps a ledger open on b1.
 start_blocked_retirement() {

@@ -5,12 +5,28 @@
 
 # shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and common.bash
 load ../../lib/shell/common
+load ../../lib/shell/damage
 load ../../lib/shell/disks
 
 id_of() { echo "127.0.0.1:${port[$1]}"; }
 
 is_healthy() {
 	bk-ledger status "$@" >report
+}
+
+# all_ok: every check is complete and finds no problem.
+all_ok() {
+	is_healthy && [ "$(cut -f 1,2 report | xargs)" = \
+	    'metadata ok bookies ok disk ok replicas ok repair ok collection ok hubs ok' ]
+}
+
+# stop_local_cluster: stops the daemons that were started on demand.
+stop_local_cluster() {
+	local process
+	for process in $(hub-relay --list hubs | cut -f 3) $(bk-ledger bookies -o '%p\n'); do
+		kill "$process"
+		wait_until 60 has_ended "$process"
+	done
 }
 
 # healthy_cluster N [OPTION...]: starts N bookies and, with ZooKeeper, a repair service.
@@ -34,6 +50,12 @@ has_problem() {
 	    fix=$(jq -r .fix problem) && alternative=$(jq -r .alternative problem)
 }
 
+# has_queued_input PORT: a connection to this local port has unread data.
+has_queued_input() {
+	grep -Eq "^ *[0-9]+: [0-9A-F]+:$(printf %04X "$1") [^ ]+ 01 [0-9A-F]+:0*[1-9A-F]" \
+	    /proc/net/tcp
+}
+
 # run_fix NAME: runs $fix. The test's servers do not run under systemd, so this
 # function stands in for systemctl, and starts the server NAME.
 run_fix() {
@@ -47,25 +69,83 @@ run_fix() {
 }
 
 # bats test_tags=store:local
-@test "an unused and an idle local cluster are healthy, and stay as they are" {
+@test "an unused and an idle local cluster are healthy" {
 	is_healthy
 	[ ! -e "$XDG_STATE_HOME" ]
 	seq 10 | bk-add -q app
 	hub-sub -s reader -c 0 topic
-	is_healthy
-	[ "$(cut -f 1,2 report | xargs)" = \
-	    'metadata ok bookies ok disk ok replicas ok repair ok collection ok hubs ok' ]
-	local process
-	for process in $(hub-relay --list hubs | cut -f 3) $(bk-ledger bookies -o '%p\n'); do
-		kill "$process"
-		wait_until 60 has_ended "$process"
-	done
-	bk-ledger dump >before
-	is_healthy
-	[ "$(grep -c 'idle; .* on demand' report)" -eq 2 ]
-	bk-ledger dump | cmp - before
-	[ "$(bk-ledger bookies -o '%s\n' | sort -u)" = down ]
+	wait_until 60 all_ok
+	stop_local_cluster
+	wait_until 60 all_ok
 	[ -z "$(hub-relay --list hubs)" ]
+}
+
+# bats test_tags=store:local
+@test "status finds held-back ledgers and damaged bookies in an idle local cluster" {
+	bk-add -q -m one app
+	stop_local_cluster
+	cp -a "$XDG_STATE_HOME/bk/store" backup
+	bk-add -m two app
+	stop_local_cluster
+	rm -r "$XDG_STATE_HOME/bk/store"
+	mv backup "$XDG_STATE_HOME/bk/store"
+	wait_until 60 has_problem collection 'keeps 1 ledger.*restored'
+	stop_local_cluster
+	rm "$XDG_STATE_HOME"/bk/b?/current/VERSION
+	has_problem bookies 'did not start.*bookie.log'
+}
+
+# bats test_tags=store:local
+@test "status finds a damaged copy of the oldest of 300 ledgers" {
+	healthy_cluster 2
+	bk-add -m precious-line old
+	for _ in {1..299}; do echo x; done | bk-add --roll-size 1 app
+	corrupt b1 precious-line
+	# The slow clock keeps the time limit of the check from expiring.
+	run -1 with_clock '+0 x0.05' bk-ledger status -J
+	jq -e '.replicas | .underreplicated == 1 and .checked >= 300' <<<"$output"
+	jq -r '.problems[].fix' <<<"$output" | sh -e
+	is_healthy
+}
+
+@test "status adds nothing to the log of a bookie" {
+	healthy_cluster 3 -v
+	wait_until 60 all_ok
+	bk-ledger compact
+	[ "$(grep -c 'admin command' b1.log)" -eq 1 ]
+}
+
+@test "the printed command replaces corrupt metadata" {
+	healthy_cluster 3
+	bk-add -m one app
+	start_hub h1 --shards 1
+	bk-ledger dump >ledgers.dump
+	local id node
+	id=$(bk-ledger list app | cut -f 1)
+	for node in "ledger $id:/00/0000/L$(printf %04d "$id")" \
+	    "log app:-bk/chains/$(awk '$1 == "chain" { print $2 }' ledgers.dump)" \
+	    'a hub shard:-bk/shards/00000'; do
+		tree-check "$BK_CLUSTER" corrupt "${node#*:}"
+		has_problem metadata "metadata of ${node%:*} is corrupt"
+		sh -c "$fix"
+		wait_until 60 all_ok
+	done
+	[ "$(bk-read app)" = one ]
+}
+
+# bats test_tags=store:local
+@test "the printed command replaces a bookie that cannot compact a corrupt entry log" {
+	healthy_cluster 2
+	numbered 1 300 | bk-add kept
+	lines | head -n 2000 | bk-add deleted
+	corrupt b1 "$(numbered 150 150 | cut -c 1-20)"
+	start_bookie b3
+	bk-ledger delete -y deleted
+	run -1 bk-ledger compact
+	has_problem collection 'corrupt entry logs'
+	sh -c "$fix"
+	is_healthy
+	numbered 1 300 | cmp - <(bk-read kept)
 }
 
 # bats test_tags=store:local
@@ -178,6 +258,7 @@ run_fix() {
 	is_healthy
 	suspend_process b1
 	has_problem bookies "$(id_of b1) does not respond"
+	jq -e '.replicas.state == "unknown" and .collection.state == "unknown"' json
 	run_fix b1
 	wait_until 60 is_healthy
 	suspend_process h1
@@ -226,6 +307,22 @@ run_fix() {
 	has_problem metadata 127.0.0.1
 	[ "$fix" = 'systemctl restart zookeeper' ]
 	jq -e '.bookies.state == "unknown"' json
+}
+
+# bats test_tags=store:zk,slow
+@test "a ZooKeeper server that hangs during the checks is a problem" {
+	healthy_cluster 3
+	start_hub h1 --shards 1
+	# The suspended hub keeps status waiting after its first checks.
+	suspend_process h1
+	start report bk-ledger status -J
+	wait_until 60 has_queued_input "${port[h1]}"
+	kill -STOP "$ZK_PID"
+	await report || :
+	kill -CONT "$ZK_PID"
+	[ "$status" -eq 1 ]
+	jq -e '.metadata.state == "problem" and .bookies.state == "ok"' report.out
+	jq -r '.problems[].fix' report.out | grep -x 'systemctl restart zookeeper'
 }
 
 # bats test_tags=store:local
