@@ -33,7 +33,8 @@
 #define FREE_MIN (INT64_C(1) << 30)
 #define FREE_SHARE 8
 /* The pause before an early pass is at least HURRY_PAUSE, and HURRY_SHARE times
- * as long as the last pass took. */
+ * as long as the last pass took. Writers may be waiting for a read-only bookie,
+ * so its pause is only as long as the last pass. */
 #define HURRY_PAUSE (2 * BK_SECOND)
 #define HURRY_SHARE 20
 
@@ -136,11 +137,11 @@ static int64_t
 time_left(const struct gc *g)
 {
 	int64_t idle = bk_clock_now() - g->ended;
+	int share = store_readonly(g->config.store, NULL) ? 1 : HURRY_SHARE;
 
 	if (g->done != NULL || g->is_outdated ||
 	    (g->may_hurry && idle >= HURRY_PAUSE &&
-		idle / HURRY_SHARE >= g->ended - g->began &&
-		are_disks_filling(g)))
+		idle / share >= g->ended - g->began && are_disks_filling(g)))
 		return (0);
 	return (MAX(g->interval - idle, 0));
 }
