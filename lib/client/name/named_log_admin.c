@@ -91,8 +91,8 @@ remove_page(struct change *c)
 {
 	char path[BK_PATH_MAX + 1];
 
+	/* An error leaves `path` empty, which makes bk_meta_remove() fail. */
 	(void)bk_chain_page_path(c->client->tree, c->chain_id,
-	    /* an error leaves `path` empty, which makes bk_meta_remove() fail */
 	    (c->from - 1) / BK_CHAIN_PAGE, path);
 	bk_meta_remove(c->client->tree->meta, path, BK_ANY_VERSION,
 	    page_removed, c);

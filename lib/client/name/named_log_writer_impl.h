@@ -13,7 +13,7 @@
 enum bk_named_log_step {
 	OPENING, /* acquiring the lock and recovering the last ledger */
 	WRITING,
-	/* refusing adds while checking that an automatic rollover can succeed */
+	/* refusing adds while checking that a rollover can succeed */
 	PROBING,
 	ROLLING,  /* closing a full ledger, or creating and appending one */
 	RETRYING, /* waiting to repeat a step of a rollover */
