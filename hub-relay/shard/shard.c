@@ -286,6 +286,7 @@ on_replayed(void *arg, enum bk_status status)
 	claim_set_term_start(s->claim, s->marks.head);
 	s->unused.end = s->unused.checked = s->marks.head;
 	s->cleanup.due = true;
+	producers_keep_idle(s->producers);
 	s->state = SHARD_SERVING;
 	s->opened = true;
 	s->served_since = bk_now(s->hub->session->env);

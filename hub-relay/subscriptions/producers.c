@@ -48,6 +48,7 @@ struct producers {
 	/* Random odd multipliers, so that clients cannot force collisions. */
 	uint64_t secret[2];
 	uint32_t cursor; /* where producers_expire() continues */
+	bool keep_idle;  /* see producers_keep_idle() */
 };
 
 struct producers *
@@ -168,7 +169,8 @@ evict_if_full(struct producers *p, uint32_t topic, uint32_t now_s)
 		if (p->items[i].seen_s < p->items[oldest].seen_s)
 			oldest = i;
 	if (n >= PER_TOPIC_MAX ||
-	    (n >= PER_TOPIC && p->items[oldest].seen_s + ACTIVE_S < now_s))
+	    (n >= PER_TOPIC && !p->keep_idle &&
+		p->items[oldest].seen_s + ACTIVE_S < now_s))
 		remove_at(p, oldest);
 }
 
@@ -282,11 +284,18 @@ producers_forget_topic(struct producers *p, uint32_t topic)
 }
 
 void
+producers_keep_idle(struct producers *p)
+{
+	p->keep_idle = true;
+}
+
+void
 producers_expire(struct producers *p, int64_t now_ms)
 {
 	int64_t now_s = now_ms / 1000;
 	struct producer *q;
 
+	p->keep_idle = false;
 	for (uint32_t i = p->cap / SWEEP_CALLS + 1; i > 0 && p->cursor < p->n;
 	     i--) {
 		q = &p->items[p->cursor];

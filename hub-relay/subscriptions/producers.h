@@ -36,6 +36,9 @@ int producers_record(struct producers *p, uint32_t topic, uint64_t producer,
 /* Return true if a producer of the topic has not expired yet. */
 bool producers_any(const struct producers *p, uint32_t topic, int64_t now_ms);
 void producers_forget_topic(struct producers *p, uint32_t topic);
+/* Evict no idle producer until the next call of producers_expire(). After an
+ * outage, a producer that seems idle may be about to resend its messages. */
+void producers_keep_idle(struct producers *p);
 /* Remove some of the producers that have been idle for too long. It takes 60
  * calls to check all producers. */
 void producers_expire(struct producers *p, int64_t now_ms);

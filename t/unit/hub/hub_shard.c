@@ -2,6 +2,7 @@
  * hub_shard.c - tests the response to each operation on a shard, and the state
  * that a new owner of the shard finds.
  */
+#include "hub-relay/shard/shard_impl.h"
 #include "t/lib/fixtures/hub_world.h"
 
 static void
@@ -342,6 +343,32 @@ test_deduplication(void)
 }
 
 static void
+test_deduplication_after_outage(void)
+{
+	struct world w;
+	struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
+	    .topic = rig_text("t"),
+	    .message.body = rig_text("x"),
+	    .producer = 99,
+	    .number = 1};
+	struct bk_hub_request other = r;
+	int stored = 0;
+
+	tap_case("new producers do not evict one that has yet to reconnect");
+	world_begin(&w);
+	is_int(request_code(w.pub, r), BK_HUB_OK, "a message is stored");
+	take_over(&w);
+	w.hub.shard->epoch_ms += 3600 * 1000; /* The outage took an hour. */
+	rig_advance(&w.hub, 5 * BK_SECOND);
+	for (other.producer = 1; other.producer <= 20; other.producer++)
+		stored += request_code(w.pub, other) == BK_HUB_OK;
+	is_int(stored, 20, "20 other producers reach the new hub first");
+	is_int(request_code(w.pub, r), BK_HUB_OK, "the message is resent");
+	is_int(publish_to(w.pub, "t", "y"), 22, "it was not stored twice");
+	world_end(&w);
+}
+
+static void
 test_queries(void)
 {
 	struct world w;
@@ -452,6 +479,7 @@ main(void)
 	test_positions();
 	test_seek();
 	test_deduplication();
+	test_deduplication_after_outage();
 	test_queries();
 	test_response_backpressure();
 	test_transient_with_same_name();
