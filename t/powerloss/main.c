@@ -77,7 +77,7 @@ static void
 try_all(struct run *r)
 {
 	size_t n = recording_count(r->recording);
-	struct cut cut;
+	struct cut cut = {0};
 
 	for (cut.at = 0; cut.at <= n; cut.at++)
 		for (cut.seed = 0; cut.seed < WAYS; cut.seed++)
@@ -112,7 +112,7 @@ number(const char *text)
 static void
 try_saved(struct run *r, const char *what)
 {
-	struct cut cut;
+	struct cut cut = {0};
 
 	if (sscanf(what, "%zu:%" SCNu64, &cut.at, &cut.seed) != 2)
 		errx(64, "%s: expected AT:SEED", what);
