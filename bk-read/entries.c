@@ -252,29 +252,6 @@ read_available(struct reading *r, int64_t limit)
 	return (status != BK_OK || last >= limit ? status : found);
 }
 
-/* Waits until the current ledger has new entries or is closed. With --wait, an
- * outage of all its bookies is handled like a failed read. */
-static enum bk_status
-await_entries(struct reading *r)
-{
-	enum bk_status status;
-
-	if (r->o->wait)
-		bk_reader_watch_outages(r->reader);
-	r->caught_up = true;
-	do {
-		bk_reader_wait(r->reader, r->next - 1,
-		    bk_reader_in_outage(r->reader) ? BK_SECOND : BK_FOREVER,
-		    reading_done, r);
-		status = reading_wait_or_stop(r);
-		if (status == BK_OK || status == BK_ETIMEOUT)
-			status = bk_reader_in_outage(r->reader) ?
-			    BK_EUNREACHABLE :
-			    BK_OK;
-	} while (reading_retry(r, status));
-	return (status);
-}
-
 enum bk_status
 read_ledger(struct reading *r, int64_t limit)
 {
@@ -285,7 +262,11 @@ read_ledger(struct reading *r, int64_t limit)
 		report_restored_end(r);
 	while (status == BK_OK && r->o->follow && !r->run->stop &&
 	    !is_finished(r, limit)) {
-		if ((status = await_entries(r)) == BK_OK)
+		r->caught_up = true;
+		bk_reader_wait(r->reader, r->next - 1, BK_FOREVER, reading_done,
+		    r);
+		status = reading_wait_or_stop(r);
+		if (status == BK_OK || status == BK_ETIMEOUT)
 			status = read_available(r, limit);
 	}
 	return (status);

@@ -5,8 +5,7 @@
  * through the ledgers of one source in order. Its code is sequential; each step
  * starts a request and suspends the task until the request completes. With -f
  * or -F, the tasks of all sources run at once, and otherwise one after another.
- * LAC stands for last add confirmed, the last entry that is safe to
- * read.
+ * LAC stands for last add confirmed, the last entry that is safe to read.
  */
 #ifndef READ_READ_H
 #define READ_READ_H
@@ -143,7 +142,7 @@ struct outage {
 	bool retried;       /* A request timed out and was repeated at once. */
 	bool restarted;     /* A restart of the local bookies was tried. */
 	int64_t restart_at; /* When the restart may be repeated. */
-	bool logged;
+	bool logged;        /* The outage was reported. */
 };
 
 /* The state of reading one source. */
@@ -273,7 +272,8 @@ void checkpoint_advance(struct reading *r, struct cursor cursor);
 /* Saves the position of the last entry that the consumer has read from standard
  * output. Returns an exit status. */
 int checkpoint_save(struct checkpoint *c);
-/* Like checkpoint_save(), but first waits for the output to be consumed. Diagnostics name `source`. */
+/* Like checkpoint_save(), but first waits for the output to be consumed.
+ * Diagnostics name `source`. */
 int checkpoint_finish(struct checkpoint *c, const char *source);
 
 /* Compares all replicas of the entries [first, last] and logs each fault.

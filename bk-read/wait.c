@@ -168,15 +168,16 @@ wait_out(struct reading *r, enum bk_status status)
 		o->since = now;
 	if (r->run->stop || now - o->since >= outage_limit(r))
 		return (false);
-	/* A restart skips a bookie that is still in the course of exiting. */
+	/* Repeat the restart, because it skips a bookie that is still exiting. */
 	if (now >= o->restart_at)
 		o->restarted = false;
 	if (!o->logged && !is_store_outage(status)) {
 		o->logged = true;
-		bk_log(BK_LOG_WARNING,
-		    "%s: ledger %lld: its bookies are not responding; "
-		    "trying again",
-		    r->source, (long long)r->ledger_id);
+		bk_log(BK_LOG_WARNING, "%s: ledger %lld: %s; trying again",
+		    r->source, (long long)r->ledger_id,
+		    status == BK_EUNREACHABLE || status == BK_ETIMEOUT ?
+			"its bookies are not responding" :
+			bk_status_text(status));
 	}
 	reading_sleep(r, pause_after(now - o->since));
 	return (!r->run->stop);

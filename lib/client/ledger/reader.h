@@ -94,12 +94,6 @@ void bk_reader_resume(struct bk_reader *r);
  */
 void bk_reader_wait(struct bk_reader *r, int64_t known, int64_t timeout_ns,
     bk_done_cb *cb, void *arg);
-/* From now on, also end bk_reader_wait() with BK_OK when all bookies of the
- * ensemble have stopped responding, and when one of them responds again. */
-void bk_reader_watch_outages(struct bk_reader *r);
-/* Return whether the last wait ended without new entries while no bookie was
- * responding. This requires bk_reader_watch_outages(). */
-bool bk_reader_in_outage(const struct bk_reader *r);
 
 /* Read one entry from one specific bookie, to check that replica. cb gets the
  * status of the response and, if the digest is valid, the header and

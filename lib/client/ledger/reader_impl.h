@@ -98,7 +98,6 @@ struct bk_poll {
 	int64_t seen;
 	/* the bookie's authentication or access error, or BK_OK */
 	enum bk_status refusal;
-	bool down; /* outages are watched, and the last poll got no response */
 };
 
 /* The state of bk_reader_wait(); see reader_wait.c. */
@@ -116,8 +115,6 @@ struct bk_follow {
 	struct bk_timer *poll_timer;
 	struct bk_timer *deadline;
 	bool deleted;
-	bool watch_outages; /* bk_reader_watch_outages() was called */
-	bool outage;        /* all bookies were down when the last wait ended */
 };
 
 struct bk_single_read; /* a pending bk_reader_read_from() */

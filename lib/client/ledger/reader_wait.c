@@ -64,33 +64,10 @@ refusal(const struct bk_follow *w)
 }
 
 static bool
-all_down(const struct bk_follow *w)
-{
-	for (int i = 0; i < w->npolls; i++)
-		if (!w->polls[i].down)
-			return (false);
-	return (w->npolls > 0);
-}
-
-static bool
 satisfied(const struct bk_reader *r)
 {
-	const struct bk_follow *w = &r->follow;
-
-	return (r->closed || r->lac > w->known || w->deleted ||
-	    refusal(w) != BK_OK || all_down(w) != w->outage);
-}
-
-void
-bk_reader_watch_outages(struct bk_reader *r)
-{
-	r->follow.watch_outages = true;
-}
-
-bool
-bk_reader_in_outage(const struct bk_reader *r)
-{
-	return (r->follow.outage && !r->closed && r->lac <= r->follow.known);
+	return (r->closed || r->lac > r->follow.known || r->follow.deleted ||
+	    refusal(&r->follow) != BK_OK);
 }
 
 void
@@ -109,7 +86,6 @@ bk_follow_notify(struct bk_reader *r)
 		/* All bookies rejected this client. Discard those errors, so
 		 * that the next wait asks the bookies again. */
 		cancel_polls(r);
-	w->outage = all_down(w);
 	w->active = false;
 	w->poll_scheduled = false;
 	r->c->env->ops->timer_stop(w->poll_timer);
@@ -190,9 +166,8 @@ poll_bookie(struct bk_poll *p)
 	if (r->c->wire_version != 2) {
 		req.flags = BK_REQ_PREVIOUS_LAC | BK_REQ_TIMEOUT;
 		req.previous_lac = p->seen > r->lac ? p->seen : r->lac;
-		/* A short poll shows at once that a bookie has returned. */
-		req.timeout_ms = p->down ? 1 : POLL_TIMEOUT / BK_MS;
-		timeout += p->down ? 0 : POLL_TIMEOUT;
+		req.timeout_ms = POLL_TIMEOUT / BK_MS;
+		timeout += POLL_TIMEOUT;
 	}
 	send_request(p, &req, timeout);
 }
@@ -232,8 +207,6 @@ on_response(void *arg, const struct bk_response *resp)
 
 	p->ticket = 0;
 	p->refusal = is_access_error(resp->status) ? resp->status : BK_OK;
-	p->down = r->follow.watch_outages &&
-	    (resp->status == BK_EUNREACHABLE || resp->status == BK_ETIMEOUT);
 	if (is_usable(resp))
 		bk_reader_raise_lac(r,
 		    bk_lac_of(resp, &r->digester, r->ledger_id, &digest, NULL));

@@ -96,33 +96,52 @@ entries_of() {
 	done
 }
 
-@test "-F --wait outlasts a long outage of the bookies that began before it started" {
+# start_with_clock NAME COMMAND...: starts a command whose clock skip_an_hour moves.
+start_with_clock() {
+	[ -e clock ] || echo +0 >clock
+	start "$1" env FAKETIME_TIMESTAMP_FILE="$dir/clock" FAKETIME_NO_CACHE=1 \
+	    LD_PRELOAD="$(clock_preload)" "${@:2}"
+}
+
+skip_an_hour() {
+	echo +1h >clock.new
+	mv clock.new clock
+}
+
+@test "-F --wait outlasts a long outage of the bookies, and reports it once" {
 	seq 3 | add a
 	seq 4 6 | add b
 	stop b1 KILL
-	# The clock of "patient" passes the default limit long before that of "brief".
-	start patient with_clock '+0 x200' bk-read -F --wait -c 6 a b
-	run -69 with_clock '+0 x100' bk-read -F --wait=2m a b
+	start_with_clock unlimited bk-read -F --wait -c 6 a b
+	start_with_clock limited bk-read -F --wait=2m a b
+	wait_until 60 grep -q 'its bookies are not responding' unlimited.log
+	wait_until 60 grep -q 'its bookies are not responding' limited.log
+	skip_an_hour
+	await limited
+	[ "$status" -eq 69 ]
 	start_bookie b1
-	await patient
+	await unlimited
 	[ "$status" -eq 0 ]
-	sort patient.out | cmp - <(seq 6)
+	sort unlimited.out | cmp - <(seq 6)
+	[ "$(grep -c ' a: .*; trying again$' unlimited.log)" -eq 1 ]
+	[ "$(grep -c ' a: the outage is over' unlimited.log)" -eq 1 ]
 }
 
-@test "-F --wait reports the start and the end of an outage once while it is idle" {
+@test "the limit of --wait does not end a follower that is idle during an outage" {
 	open_writer log
 	echo one >&6
-	start reader bk-read -F --wait log 6>&-
+	start_with_clock reader bk-read -F --wait=1m log 6>&-
 	wait_until 60 has_line one
 	stop writer KILL
 	stop b1 KILL
-	wait_until 60 grep -q 'its bookies are not responding' reader.log
+	# Each failing command gives the reader time to notice the preceding event.
+	run ! add --wait=1s -m lost other
+	skip_an_hour
+	run ! add --wait=2s -m lost other
 	start_bookie b1
-	wait_until 60 grep -q 'continuing$' reader.log
-	add -m two log
+	add --wait -m two log
 	wait_until 60 has_line two
 	[ "$(cat reader.out)" = $'one\ntwo' ]
-	[ "$(wc -l <reader.log)" -eq 2 ]
 }
 
 @test "-F --wait does not wait after a wrong password" {
