@@ -231,7 +231,7 @@ parse_hubs(struct bk_hubs_config *h)
 	h->cluster = bk_common.cluster;
 	h->auth_file = bk_common.auth_file;
 	/* --probe is a health check, so it must not hide a missing hub. */
-	h->await_hub = !given.probe || given.wait != NULL;
+	h->await_hub = !given.probe && given.wait == NULL;
 	if (given.wait != NULL)
 		h->wait = h->timeout = MAX(bk_opt_wait(given.wait), WAIT_MIN);
 	if (given.window == NULL)

@@ -16,8 +16,8 @@ struct publish {
 	struct bk_ingest *feed;
 	struct builder builder; /* builds the messages to publish */
 	size_t npending;
-	bool
-	    running; /* the hub client exists, and the main thread handles signals */
+	/* the hub client exists, and the main thread handles signals */
+	bool running;
 	bool failed;      /* a failure has been reported */
 	bool sent;        /* true once a hub may have stored a message */
 	bk_done_cb *done; /* called after the last response, or NULL */

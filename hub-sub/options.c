@@ -384,7 +384,7 @@ options_parse(struct options *o, int argc, char **argv)
 	o->hubs = (struct bk_hubs_config){.hub = given.hub,
 	    .cluster = bk_common.cluster,
 	    .auth_file = bk_common.auth_file,
-	    .await_hub = true,
+	    .await_hub = !o->wait,
 	    .wait = o->wait_for};
 	if (given.unsubscribe)
 		bk_confirm(given.yes, "unsubscribe %s from %s%s", o->subscriber,

@@ -67,9 +67,9 @@ struct bk_hub_events {
 	 * called once for each hub that denies this client a permission. May be
 	 * NULL. */
 	void (*outage)(void *arg, bool over, const char *what);
-	/* Called repeatedly while requests are stalled or no known hub responds. The callback may
-	 * start a hub, or find other hubs and pass them to bk_hub_addresses().
-	 * May be NULL. */
+	/* Called repeatedly while requests are stalled or no known hub
+	 * responds. The callback may start a hub, or find other hubs and pass
+	 * them to bk_hub_addresses(). May be NULL. */
 	void (*need)(void *arg);
 };
 

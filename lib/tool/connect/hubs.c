@@ -158,8 +158,8 @@ retry_limit(const struct bk_hubs_config *c, enum bk_status status,
 {
 	if (c->look)
 		return (0);
-	if (status == BK_EUNREACHABLE && c->await_hub)
-		return (MAX(c->wait, c->timeout));
+	if (status == BK_EUNREACHABLE)
+		return (c->await_hub ? c->timeout : c->wait);
 	if (status == BK_ESTORE || status == BK_ESESSION ||
 	    status == BK_ETIMEOUT || status == BK_EHELD)
 		return (MAX(c->wait, limit));

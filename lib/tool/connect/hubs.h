@@ -31,11 +31,12 @@ struct bk_hubs_config {
 	int64_t timeout;
 	size_t window_messages;
 	size_t window_bytes;
-	/* If the metadata store lists no hub, wait for one until `timeout` or
-	 * `wait` has passed, whichever is longer. */
+	/* If the metadata store lists no hub, wait for one for `timeout` ns
+	 * instead of `wait` ns. */
 	bool await_hub;
-	/* The limit of --wait in ns, or 0. An unreachable metadata store is
-	 * tried for this long, and the end of each outage is logged. */
+	/* The limit of --wait in ns, or 0: how long to wait for the metadata
+	 * store and a listed hub. If it is set, the end of an outage is logged
+	 * even without -v. */
 	int64_t wait;
 	/* Only find the addresses; start no hub and create no client. */
 	bool look;

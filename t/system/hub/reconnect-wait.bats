@@ -38,26 +38,31 @@ has_lines() {
 	local address
 	run -69 hub-pub -q --wait=2s -m one t
 	[[ $output = *': no hub is running; '* ]]
+	run -69 timeout 50 hub-sub -q --wait=1s -s x t
+	[[ $output = *': no hub is running; '* ]]
 	address=tcp://127.0.0.1:$(free_port)
 	run -69 with_clock '+0 x60' hub-sub -q --hub "$address" t
 	[[ ${output,,} = *"hub $address: connection refused" ]]
 }
 
-@test "hub-pub --wait outlasts a long outage and stores each message once" {
+@test "hub-pub --wait outlasts an outage of an hour and stores each message once" {
 	start_hub h1
 	hub-sub -s x -c 0 t
 	mkfifo pipe
-	start pub with_clock '+0 x100' \
+	echo +0 >clock
+	start pub env FAKETIME_TIMESTAMP_FILE="$dir/clock" FAKETIME_NO_CACHE=1 \
+	    LD_PRELOAD="$(clock_preload)" \
 	    sh -c 'exec hub-pub --wait --window 100 -o "%s\n" t <pipe'
 	exec 6>pipe
 	seq 10 >&6
 	wait_until 60 has_lines pub.out 10
 	stop b1 KILL
 	start feeder sh -c 'exec seq 11 30000 >pipe'
-	# The clock of "pub" passes the default limit before this command gives up.
+	wait_until 60 grep -q '; waiting$' pub.log
+	echo +1h >clock.new
+	mv clock.new clock
 	run ! hub-pub --wait=2s -m other elsewhere
 	run ! has_ended "${pid[feeder]}"
-	grep -q '; waiting$' pub.log
 	stop h1 KILL
 	start_bookie b1 6>&-
 	start_hub h2 6>&-
