@@ -44,8 +44,8 @@ groups:
         annotations:
           summary: "Bookie {{ $labels.instance }} is read-only"
           description: >-
-            An operator made it read-only, or its disks are full. The reason is
-            in bk_bookie_readonly_why_info.
+            An operator made it read-only, or a disk is full or hung. The reason
+            is in bk_bookie_readonly_why_info.
 
       - alert: BookieDiskFills
         expr: bk_bookie_disk_free_bytes / bk_bookie_disk_size_bytes < 0.15

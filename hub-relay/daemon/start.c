@@ -10,7 +10,6 @@
 #include "base/log.h"
 #include "daemon/advertise.h"
 #include "daemon/process.h"
-#include "hub-relay/daemon/early_web.h"
 #include "hub-relay/daemon/relay_impl.h"
 #include "hub-relay/persistence/log.h"
 #include "hub-relay/region/links.h"
@@ -115,7 +114,7 @@ exit_at_once(int signo)
 static enum bk_status
 await_session(struct relay *r, const struct bk_session_config *config)
 {
-	struct early_web *web = early_web_start(&r->web_sockets);
+	struct bk_web *web = bk_web_new(NULL, &r->web_sockets, NULL, NULL);
 	enum bk_status status;
 	bool warned = false;
 
@@ -130,7 +129,7 @@ await_session(struct relay *r, const struct bk_session_config *config)
 		warned = true;
 		(void)sleep(RETRY_SECONDS);
 	}
-	early_web_stop(web);
+	bk_web_free(web);
 	return (status);
 }
 
