@@ -106,10 +106,11 @@ run(struct add *a)
 	    .auth_file = bk_common.auth_file,
 	    .bookies = true,
 	    .need_bookies = true,
+	    .wait = a->o->wait,
 	    .window_entries = a->o->window_entries,
 	    .window_bytes = a->o->window_bytes,
 	};
-	enum bk_status status = waiting_connect(&a->waiting, &config, &a->s);
+	enum bk_status status = bk_session_open(&config, &a->s);
 
 	if (status != BK_OK) {
 		bk_ingest_opened(a->feed, status);

@@ -126,7 +126,7 @@ on_sink_closed(void *arg, enum bk_status status)
 
 	/* Until the ledger is closed, readers may not see its last entries. */
 	if (a->state == WRITING && a->o->wait != 0 && !a->stopping &&
-	    (waiting_can_help(status) || status == BK_EFENCED)) {
+	    (bk_waiting_can_help(status) || status == BK_EFENCED)) {
 		a->close_sent = false;
 		a->lock_session = 0;
 		on_sink_failed(a, status);
@@ -196,7 +196,7 @@ keep_waiting(struct appender *a)
 {
 	int64_t left = 0;
 
-	if (!a->stopping && waiting_can_help(a->status))
+	if (!a->stopping && bk_waiting_can_help(a->status))
 		left = waiting_continue(a->waiting, a->status, a->why);
 	if (left == 0)
 		give_up(a);

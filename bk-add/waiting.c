@@ -4,18 +4,9 @@
 #include "base/log.h"
 
 #include <inttypes.h>
-#include <poll.h>
 #include <sodium.h>
 
 #define PAUSE_MIN (20 * BK_MS)
-
-bool
-waiting_can_help(enum bk_status status)
-{
-	return (bk_status_exit(status) == bk_status_exit(BK_ESTORE) ||
-	    bk_status_exit(status) == bk_status_exit(BK_EHELD) ||
-	    status == BK_EIO || status == BK_ENOSPACE);
-}
 
 int64_t
 waiting_continue(struct waiting *w, enum bk_status status, const char *why)
@@ -53,35 +44,4 @@ waiting_end(struct waiting *w)
 		    "%s: continuing after a wait of %" PRId64 " s",
 		    w->o->target, (bk_clock_now() - w->since) / BK_SECOND);
 	*w = (struct waiting){.o = w->o};
-}
-
-/* The state of the attempts to connect. */
-struct connecting {
-	struct waiting *w;
-	int64_t began;
-};
-
-static bool
-retry_connect(void *arg, enum bk_status status, const char *error)
-{
-	struct connecting *c = arg;
-
-	if (!waiting_can_help(status))
-		return (false);
-	c->w->since = c->began;
-	if (waiting_continue(c->w, BK_ESTORE, error) == 0)
-		return (false);
-	(void)poll(NULL, 0, (int)(waiting_pause(c->w, 2 * BK_SECOND) / BK_MS));
-	return (true);
-}
-
-enum bk_status
-waiting_connect(struct waiting *w, const struct bk_session_config *config,
-    struct bk_session **session)
-{
-	struct connecting c = {w, bk_clock_now()};
-
-	if (w->o->wait == 0)
-		return (bk_session_open(config, session));
-	return (bk_session_open_retrying(config, retry_connect, &c, session));
 }

@@ -1,5 +1,5 @@
 /*
- * waiting.h - the policy of --wait: which failures to wait for, for how long,
+ * waiting.h - the policy of --wait once the session is open: how long to wait,
  * and what to report.
  */
 #ifndef ADD_WAITING_H
@@ -17,8 +17,6 @@ struct waiting {
 	bool reported_lock, reported_outage;
 };
 
-/* Return whether a failure can end without a change to the command. */
-bool waiting_can_help(enum bk_status status);
 /* Start or continue a wait, and log its reason `why` if that is new. Return the
  * time that remains, which is 0 if the program must give up. */
 int64_t waiting_continue(struct waiting *w, enum bk_status status,
@@ -28,9 +26,5 @@ int64_t waiting_continue(struct waiting *w, enum bk_status status,
 int64_t waiting_pause(struct waiting *w, int64_t max);
 /* End the wait, if there is one, and log that. */
 void waiting_end(struct waiting *w);
-
-/* Like bk_session_open(), but wait while the cluster is unreachable. */
-enum bk_status waiting_connect(struct waiting *w,
-    const struct bk_session_config *config, struct bk_session **session);
 
 #endif

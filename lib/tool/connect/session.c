@@ -10,16 +10,22 @@
 
 #include <bsd/string.h>
 #include <errno.h>
+#include <poll.h>
 #include <pthread.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
+#include <sysexits.h>
 #include <unistd.h>
 
 /* Extra time to wait beyond the metadata store's timeout, so that the store
  * reports its own timeout first. */
 #define SLACK BK_SECOND
+/* Bounds of the pause between two attempts to open a session. */
+#define PAUSE_MIN (100 * BK_MS)
+#define PAUSE_MAX (2 * BK_SECOND)
 
 enum bk_status
 bk_session_await(struct bk_session_impl *in, struct bk_await *wait)
@@ -41,7 +47,9 @@ static void
 connected(struct bk_session_impl *in, enum bk_status status)
 {
 	if (in->lost)
-		bk_log(in->s.log_reconnect ? BK_LOG_WARNING : BK_LOG_INFO,
+		bk_log(in->s.log_reconnect || in->config.wait > 0 ?
+			BK_LOG_WARNING :
+			BK_LOG_INFO,
 		    "metadata store: reconnected");
 	in->lost = false;
 	bk_await_done(&in->connected, status);
@@ -209,9 +217,8 @@ open_tree(struct bk_session_impl *in)
 	return (fail(in, status, bk_status_text(status)));
 }
 
-enum bk_status
-bk_session_open(const struct bk_session_config *config,
-    struct bk_session **session)
+static enum bk_status
+open_once(const struct bk_session_config *config, struct bk_session **session)
 {
 	struct bk_session_impl *in = calloc(1, sizeof(*in));
 	enum bk_status status;
@@ -280,6 +287,46 @@ keep_error(void *arg, enum bk_severity severity, const char *line)
 	}
 }
 
+bool
+bk_waiting_can_help(enum bk_status status)
+{
+	return (bk_status_exit(status) == EX_UNAVAILABLE ||
+	    bk_status_exit(status) == EX_TEMPFAIL || status == BK_EIO ||
+	    status == BK_ENOSPACE);
+}
+
+enum bk_status
+bk_session_open(const struct bk_session_config *config,
+    struct bk_session **session)
+{
+	struct attempts a = {.thread = pthread_self()};
+	int64_t began = bk_clock_now(), waited;
+	enum bk_status status;
+
+	if (config->wait == 0)
+		return (open_once(config, session));
+	for (;; a.repeated = true) {
+		*a.error = '\0';
+		bk_log_to(keep_error, &a);
+		status = open_once(config, session);
+		bk_log_to(NULL, NULL);
+		waited = bk_clock_now() - began;
+		if (!bk_waiting_can_help(status) || waited >= config->wait)
+			break;
+		if (!a.repeated)
+			bk_log(BK_LOG_WARNING, "%s; waiting",
+			    *a.error != '\0' ? a.error :
+					       bk_status_text(status));
+		(void)poll(NULL, 0,
+		    (int)(MIN(PAUSE_MIN + waited / 4, PAUSE_MAX) / BK_MS));
+	}
+	if (*a.error != '\0')
+		bk_log(BK_LOG_ERROR, "%s", a.error);
+	if (status == BK_OK && a.repeated)
+		bk_log(BK_LOG_WARNING, "metadata store: reconnected");
+	return (status);
+}
+
 enum bk_status
 bk_session_open_retrying(const struct bk_session_config *config,
     bk_session_retry_fn *retry, void *arg, struct bk_session **session)
@@ -290,7 +337,7 @@ bk_session_open_retrying(const struct bk_session_config *config,
 	for (;; a.repeated = true) {
 		*a.error = '\0';
 		bk_log_to(keep_error, &a);
-		status = bk_session_open(config, session);
+		status = open_once(config, session);
 		bk_log_to(NULL, NULL);
 		if (status == BK_OK ||
 		    !retry(arg, status,

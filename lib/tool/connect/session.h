@@ -27,6 +27,11 @@ struct bk_session_config {
 	 * configured, setting `need_bookies` also creates the store. */
 	bool create;
 	int64_t timeout; /* Metadata store timeout (ns); 0 means 10 s. */
+	/* The limit of --wait (ns), or 0: how long bk_session_open() repeats an
+	 * attempt that fails because of an outage. If it is set, the end of each
+	 * outage of the metadata store is logged even without -v, and the
+	 * program must be logging to standard error. */
+	int64_t wait;
 	/* ZooKeeper session timeout (ns); 0 means 10 s. */
 	int64_t session_timeout;
 	/* Write to the embedded metadata store on a separate thread, so that a
@@ -90,6 +95,8 @@ typedef bool bk_session_retry_fn(void *arg, enum bk_status status,
  * of the last attempt. The program must be logging to standard error. */
 enum bk_status bk_session_open_retrying(const struct bk_session_config *config,
     bk_session_retry_fn *retry, void *arg, struct bk_session **session);
+/* Return whether a failure can end without a change to the command. */
+bool bk_waiting_can_help(enum bk_status status);
 /* Free the session, which may be NULL. Any reader, writer or metadata operation
  * that is still active must be able to handle BK_ECANCELED. */
 void bk_session_close(struct bk_session *s);
