@@ -191,8 +191,9 @@ main(int argc, char **argv)
 	    .bookies = true,
 	    .need_any = true,
 	    .create = o.wait && bk_common.cluster == NULL,
+	    .wait = o.follow ? o.wait_for : 0,
 	};
-	status = run_connect(&run, &config);
+	status = bk_session_open(&config, &run.s);
 	if (status == BK_ENONODE)
 		return (bk_session_fail_no_store(o.sources[0]));
 	if (status != BK_OK)

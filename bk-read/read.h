@@ -170,9 +170,6 @@ struct reading {
 	struct bk_await wait; /* The pending request. */
 };
 
-/* Opens run->s like bk_session_open(), but waits as --wait allows. */
-enum bk_status run_connect(struct run *run,
-    const struct bk_session_config *config);
 /* Stops reading, and skips any remaining operands. */
 void run_stop(struct run *run);
 /* Suspends the task until reading_done() is called, and returns the status that

@@ -3,7 +3,6 @@
 
 #include "base/log.h"
 
-#include <poll.h>
 #include <sys/param.h>
 
 /* Bounds of the pause between two attempts during an outage. */
@@ -13,12 +12,6 @@
 /* How long -f and -F tolerate an outage once reading has begun, unless --wait
  * allows more. */
 #define FOLLOW_RETRY_LIMIT (60 * BK_SECOND)
-
-/* The state of the attempts to connect at startup. */
-struct connecting {
-	int64_t since, limit;
-	bool logged;
-};
 
 void
 run_stop(struct run *run)
@@ -82,48 +75,6 @@ is_outage(enum bk_status status)
 	    is_store_outage(status));
 }
 
-/* Returns the pause before the next attempt in an outage of this duration. */
-static int64_t
-pause_after(int64_t duration)
-{
-	return (MIN(PAUSE_MIN + duration / 4, PAUSE_MAX));
-}
-
-/* Decides whether to connect again after a failure at startup, and pauses if
- * so. `arg` is a struct connecting. */
-static bool
-retry_connect(void *arg, enum bk_status status, const char *error)
-{
-	struct connecting *c = arg;
-	int64_t waited = bk_clock_now() - c->since;
-
-	if (waited >= c->limit ||
-	    !(is_store_outage(status) || status == BK_ETIMEOUT ||
-		status == BK_EHELD))
-		return (false);
-	if (!c->logged)
-		bk_log(BK_LOG_WARNING, "%s; waiting", error);
-	c->logged = true;
-	(void)poll(NULL, 0, (int)(pause_after(waited) / BK_MS));
-	return (true);
-}
-
-enum bk_status
-run_connect(struct run *run, const struct bk_session_config *config)
-{
-	struct connecting c = {.since = bk_clock_now(),
-	    .limit = run->o->follow ? run->o->wait_for : 0};
-	enum bk_status status =
-	    bk_session_open_retrying(config, retry_connect, &c, &run->s);
-
-	if (status != BK_OK)
-		return (status);
-	if (c.logged)
-		bk_log(BK_LOG_WARNING, "metadata store: reconnected");
-	run->s->log_reconnect = c.limit > 0;
-	return (BK_OK);
-}
-
 /* If the local cluster's bookies are started on demand, restarts those that
  * have exited. wait_out() decides when to try again. Returns whether to retry. */
 static bool
@@ -179,7 +130,7 @@ wait_out(struct reading *r, enum bk_status status)
 			"its bookies are not responding" :
 			bk_status_text(status));
 	}
-	reading_sleep(r, pause_after(now - o->since));
+	reading_sleep(r, MIN(PAUSE_MIN + (now - o->since) / 4, PAUSE_MAX));
 	return (!r->run->stop);
 }
 
