@@ -47,9 +47,7 @@ static void
 connected(struct bk_session_impl *in, enum bk_status status)
 {
 	if (in->lost)
-		bk_log(in->s.log_reconnect || in->config.wait > 0 ?
-			BK_LOG_WARNING :
-			BK_LOG_INFO,
+		bk_log(in->config.wait > 0 ? BK_LOG_WARNING : BK_LOG_INFO,
 		    "metadata store: reconnected");
 	in->lost = false;
 	bk_await_done(&in->connected, status);
@@ -324,28 +322,6 @@ bk_session_open(const struct bk_session_config *config,
 		bk_log(BK_LOG_ERROR, "%s", a.error);
 	if (status == BK_OK && a.repeated)
 		bk_log(BK_LOG_WARNING, "metadata store: reconnected");
-	return (status);
-}
-
-enum bk_status
-bk_session_open_retrying(const struct bk_session_config *config,
-    bk_session_retry_fn *retry, void *arg, struct bk_session **session)
-{
-	struct attempts a = {.thread = pthread_self()};
-	enum bk_status status;
-
-	for (;; a.repeated = true) {
-		*a.error = '\0';
-		bk_log_to(keep_error, &a);
-		status = open_once(config, session);
-		bk_log_to(NULL, NULL);
-		if (status == BK_OK ||
-		    !retry(arg, status,
-			*a.error != '\0' ? a.error : bk_status_text(status)))
-			break;
-	}
-	if (*a.error != '\0')
-		bk_log(BK_LOG_ERROR, "%s", a.error);
 	return (status);
 }
 

@@ -66,9 +66,6 @@ struct bk_session {
 	void (*renewed)(void *arg);
 	void (*failed)(void *arg, enum bk_status status);
 	void *arg;
-	/* The program may set this to show the end of an outage of the metadata
-	 * store even without -v. */
-	bool log_reconnect;
 	bool local;  /* The metadata store is embedded. */
 	bool demand; /* Bookies are started on demand. */
 };
@@ -87,14 +84,6 @@ struct bk_session {
  */
 enum bk_status bk_session_open(const struct bk_session_config *config,
     struct bk_session **session);
-/* Return whether to open the session again after it failed with this status and
- * diagnostic. The function should pause before it returns true. */
-typedef bool bk_session_retry_fn(void *arg, enum bk_status status,
-    const char *error);
-/* Repeat bk_session_open() while retry() asks for that, and log only the error
- * of the last attempt. The program must be logging to standard error. */
-enum bk_status bk_session_open_retrying(const struct bk_session_config *config,
-    bk_session_retry_fn *retry, void *arg, struct bk_session **session);
 /* Return whether a failure can end without a change to the command. */
 bool bk_waiting_can_help(enum bk_status status);
 /* Free the session, which may be NULL. Any reader, writer or metadata operation
