@@ -34,6 +34,28 @@ has_lines() {
 	grep -q 'found a hub; continuing$' pub.log
 }
 
+@test "an idle publisher and subscriber follow hubs that are added and replaced" {
+	start_hub h1
+	hub-sub -s x -c 0 t
+	mkfifo pipe
+	start sub hub-sub -s x t
+	start pub sh -c 'exec hub-pub t <pipe'
+	exec 6>pipe
+	echo one >&6
+	wait_until 60 grep -qx one sub.out
+	start_hub h2 6>&-
+	stop h1
+	echo two >&6
+	wait_until 60 grep -qx two sub.out
+	stop h2
+	start_hub h3 6>&-
+	echo three >&6
+	exec 6>&-
+	await pub
+	[ "$status" -eq 0 ]
+	wait_until 60 grep -qx three sub.out
+}
+
 @test "a client that gives up names the cause, even with -q" {
 	local address
 	run -69 hub-pub -q --wait=2s -m one t
@@ -42,7 +64,8 @@ has_lines() {
 	[[ $output = *': no hub is running; '* ]]
 	address=tcp://127.0.0.1:$(free_port)
 	run -69 with_clock '+0 x60' hub-sub -q --hub "$address" t
-	[[ ${output,,} = *"hub $address: connection refused" ]]
+	run -69 hub-pub -q --wait=2s --hub "$address" -m one t
+	[[ ${output,,} = *"hub $address: connection refused"* ]]
 }
 
 @test "hub-pub --wait outlasts an outage of an hour and stores each message once" {

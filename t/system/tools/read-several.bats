@@ -96,6 +96,19 @@ entries_of() {
 	done
 }
 
+@test "-F with several logs ends by SIGPIPE when its consumer exits, and skips nothing" {
+	local log
+	for log in a b; do
+		seq 50000 | add $log
+	done
+	run -141 timeout 60 bash -o pipefail -c \
+	    'bk-read -F --cursor cursor -o "%n %s\n" a b | head -c 1 >/dev/null'
+	bk-read --cursor cursor -o '%n %s\n' a b >got
+	for log in a b; do
+		entries_of $log got | cmp - <(seq 50000)
+	done
+}
+
 # start_with_clock NAME COMMAND...: starts a command whose clock skip_an_hour moves.
 start_with_clock() {
 	[ -e clock ] || echo +0 >clock
