@@ -1,7 +1,6 @@
 /*
  * start.c - starts a hub, with one function for each step.
  *
- * The hub waits for ZooKeeper and for the bookies without a time limit.
  * Connections wait in the listen backlog until the server exists, and requests
  * are queued until the owners of their shards are known. The hub reports that
  * it is ready once its own shards are serving.
@@ -36,7 +35,7 @@
  * every client receives it. Regions must share the key to replicate from each
  * other. */
 #define SHARD_KEY "bk topics shards"
-#define RETRY_SECONDS 1 /* pause between attempts to reach the metadata store */
+#define REGION_LIMIT (10 * BK_SECOND)
 /* File descriptors reserved for uses other than client connections. */
 #define DESCRIPTORS_KEPT 256
 
@@ -102,37 +101,6 @@ listen_at(struct relay *r)
 	return (status);
 }
 
-static void
-exit_at_once(int signo)
-{
-	(void)signo;
-	_exit(EX_OK);
-}
-
-/* Open a session with ZooKeeper, however long that takes. Each failed attempt
- * logs its reason. The hub owns nothing yet, so a signal can end it at once. */
-static enum bk_status
-await_session(struct relay *r, const struct bk_session_config *config)
-{
-	struct bk_web *web = bk_web_new(NULL, &r->web_sockets, NULL, NULL);
-	enum bk_status status;
-	bool warned = false;
-
-	(void)signal(SIGTERM, exit_at_once);
-	(void)signal(SIGINT, exit_at_once);
-	while ((status = bk_session_open(config, &r->hub.session)) ==
-		BK_ETIMEOUT ||
-	    bk_response_lost(status)) {
-		if (!warned)
-			bk_log(BK_LOG_WARNING,
-			    "this hub waits until the metadata store responds");
-		warned = true;
-		(void)sleep(RETRY_SECONDS);
-	}
-	bk_web_free(web);
-	return (status);
-}
-
 static int
 join_cluster(struct relay *r)
 {
@@ -145,9 +113,7 @@ join_cluster(struct relay *r)
 	    .session_timeout = r->options->session_timeout,
 	    .own_thread = true,
 	};
-	enum bk_status status = is_local() ?
-	    bk_session_open(&config, &r->hub.session) :
-	    await_session(r, &config);
+	enum bk_status status = bk_session_open(&config, &r->hub.session);
 
 	return (status == BK_OK ? 0 : bk_status_exit(status));
 }
@@ -219,25 +185,15 @@ watch_signals(struct relay *r)
 
 /* Functions that open the region. */
 
-/* Wait for a call to the metadata store, which leaves its result in w->status.
- * Return true if the response was lost and the call must be repeated. */
-static bool
-must_retry(struct relay *r, struct bk_await *w)
+/* Wait for a call to the metadata store; give up after REGION_LIMIT. */
+static enum bk_status
+await_store(struct relay *r, struct bk_await *w)
 {
-	struct bk_session *session = r->hub.session;
+	enum bk_status status = bk_await_until(w, r->hub.session->loop,
+	    bk_clock_now() + REGION_LIMIT);
 
-	if (!bk_response_lost(bk_await(w, session->loop)) || session->local)
-		return (false);
-	bk_await_sleep(session->loop, RETRY_SECONDS * BK_SECOND);
-	return (!r->is_stopping);
-}
-
-/* Return the exit status for a failed call, which is 0 if a signal ended it. */
-static int
-region_failed(const struct relay *r, enum bk_status status, const char *name)
-{
-	return (
-	    r->is_stopping ? 0 : bk_session_fail(status, "region %s", name));
+	return (status == BK_ETIMEOUT || status == BK_ECANCELED ? BK_ESTORE :
+								  status);
 }
 
 static void
@@ -274,20 +230,18 @@ static int
 find_region(struct relay *r)
 {
 	/* Static, because the callback may still write to `w` after this
-	 * function was interrupted and has returned. */
+	 * function has timed out and returned. */
 	static struct bk_region_await w;
 	const struct options *o = r->options;
 	struct bk_region make;
+	enum bk_status opened;
 	int status = default_region(o, &make);
 
 	if (status != 0)
 		return (status);
-	do
-		bk_region_open(&r->hub.session->tree, &make, bk_await_region,
-		    &w);
-	while (must_retry(r, &w.wait));
-	if (w.wait.status != BK_OK)
-		return (region_failed(r, w.wait.status, make.name));
+	bk_region_open(&r->hub.session->tree, &make, bk_await_region, &w);
+	if ((opened = await_store(r, &w.wait)) != BK_OK)
+		return (bk_session_fail(opened, "region %s", make.name));
 	r->hub.region = w.region;
 	if (o->region != NULL && strcmp(r->hub.region.name, o->region) != 0) {
 		bk_log(BK_LOG_ERROR,
@@ -312,11 +266,12 @@ static int
 renew_region(struct relay *r)
 {
 	/* Static, because the callback may still write to `w` after this
-	 * function was interrupted and has returned. */
+	 * function has timed out and returned. */
 	static struct bk_await w;
 	struct bk_session *session = r->hub.session;
 	char path[BK_PATH_MAX + 1];
 	struct bk_buf record = {0};
+	enum bk_status status;
 
 	if (!r->options->restored)
 		return (0);
@@ -324,14 +279,13 @@ renew_region(struct relay *r)
 	(void)bk_region_path(&session->tree, path);
 	if (bk_region_encode(&r->hub.region, &record) == -1)
 		return (fail("cannot encode the region's metadata"));
-	do
-		bk_meta_set(session->tree.meta, path, bk_buf_content(&record),
-		    BK_ANY_VERSION, bk_await_reply, &w);
-	while (must_retry(r, &w));
+	bk_meta_set(session->tree.meta, path, bk_buf_content(&record),
+	    BK_ANY_VERSION, bk_await_reply, &w);
 	bk_buf_fini(&record);
-	return (w.status == BK_OK ?
-		0 :
-		region_failed(r, w.status, r->hub.region.name));
+	if ((status = await_store(r, &w)) != BK_OK)
+		return (
+		    bk_session_fail(status, "region %s", r->hub.region.name));
+	return (0);
 }
 
 int

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# A hub waits for the servers that it needs, and is not ready without them.
+# A hub is not ready while it lacks the servers that it needs.
 # limit: 300 s
 
 load ../../lib/shell/common
@@ -33,19 +33,12 @@ launch_with_web() {
 }
 
 # bats test_tags=slow
-@test "a hub that starts before ZooKeeper waits for it, and can be stopped meanwhile" {
+@test "/ready fails while ZooKeeper hangs and no shard has an open ledger" {
 	start_zookeeper
 	export BK_CLUSTER=zk://$ZK/ledgers
 	bk-ledger cluster init
-	stop_zookeeper
-	launch_with_web
-	launch_hub h2
-	wait_until 120 grep -q 'waits until the metadata store responds' h1.log
-	ready_is starting
-	stop h2
-	[ "$status" -eq 0 ]
-	restart_zookeeper
 	start_bookie b1
+	launch_with_web
 	wait_until 120 ready_is ready
 	kill -STOP "$ZK_PID"
 	wait_until 60 ready_is 'the metadata store does not respond'
