@@ -11,7 +11,9 @@
 #include "tool/stream/ingest.h"
 
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 struct add {
 	const struct options *o;
@@ -110,9 +112,14 @@ run(struct add *a)
 	    .window_entries = a->o->window_entries,
 	    .window_bytes = a->o->window_bytes,
 	};
-	enum bk_status status = bk_session_open(&config, &a->s);
+	enum bk_status status;
 
-	if (status != BK_OK) {
+	if (config.wait != 0) {
+		int64_t attempt = waiting_begin(&a->waiting);
+
+		config.timeout = MIN(attempt, BK_META_TIMEOUT);
+	}
+	if ((status = bk_session_open(&config, &a->s)) != BK_OK) {
 		bk_ingest_opened(a->feed, status);
 		return;
 	}
@@ -151,6 +158,9 @@ add_run(const struct options *o)
 	signo = bk_ingest_signal(a.feed);
 	if (a.follow != NULL && follow_exit(a.follow) != 0)
 		status = follow_exit(a.follow);
+	else if (status == 0 && a.follow != NULL && !o->follow &&
+	    follow_lost_lines(a.follow))
+		status = EXIT_FAILURE;
 	appender_free(a.appender);
 	follow_free(a.follow);
 	bk_ingest_free(a.feed);

@@ -33,8 +33,6 @@
 #define LOCK_PAUSE (500 * BK_MS)
 /* How often to check whether the owner of the lock has died. */
 #define LOCK_CHECK (3 * BK_SECOND)
-/* An attempt that takes longer than this starts a wait. */
-#define SLOW_ATTEMPT (15 * BK_SECOND)
 
 struct appender {
 	struct bk_session *s;
@@ -45,7 +43,7 @@ struct appender {
 	struct resume *resume; /* NULL without --resume and -F */
 	struct waiting *waiting;
 	struct sink *sink;
-	enum { OPENING, WRITING, FAILED } state;
+	enum { OPENING, WRITING, ENDED } state;
 	bool sink_opened; /* True if `sink` has been open and can be closed. */
 	bool was_open;    /* True once any sink has been open. */
 	/* The pending items before this number were passed to a sink. */
@@ -62,8 +60,8 @@ struct appender {
 	struct lock_probe probe;
 	struct bk_recovery *recovery;
 	bool searched; /* This attempt has searched for the file's position. */
-	int64_t
-	    chain_id; /* Identifies the log once it was open; otherwise -1. */
+	/* Identifies the log once it was open; otherwise -1. */
+	int64_t chain_id;
 	/* The metadata store session in which this process had the lock, or 0.
 	 * While that session lasts, only a takeover can remove the lock. */
 	uint64_t lock_session;
@@ -112,7 +110,7 @@ drop_sink(struct appender *a)
 static void
 report_closed(struct appender *a, enum bk_status status)
 {
-	a->state = FAILED;
+	a->state = ENDED;
 	a->close_sent = true;
 	cancel_attempt(a);
 	bk_timer_stop(a->limit);
@@ -168,7 +166,7 @@ set_failure(struct appender *a, enum bk_status status, const char *lock_owner)
 static void
 give_up(struct appender *a)
 {
-	a->state = FAILED;
+	a->state = ENDED;
 	cancel_attempt(a);
 	bk_timer_stop(a->limit);
 	if (is_all_stored(a)) {
@@ -236,10 +234,8 @@ retry_now(struct appender *a)
 	a->state = OPENING;
 	a->searched = false;
 	bk_timer_set(a->attempt, 0);
-	if (a->o->wait != 0 && a->waiting->since == 0)
-		bk_timer_set(a->limit, SLOW_ATTEMPT);
-	else if (a->o->wait != 0)
-		(void)keep_waiting(a);
+	if (a->o->wait != 0)
+		bk_timer_set(a->limit, waiting_begin(a->waiting));
 }
 
 static void
@@ -269,7 +265,7 @@ on_limit(void *arg)
 
 	if (a->state != OPENING)
 		return;
-	if (a->waiting->since == 0 && !a->stopping)
+	if (!waiting_is_reported(a->waiting) && !a->stopping)
 		set_failure(a, BK_ETIMEOUT, "");
 	if (!a->stopping &&
 	    waiting_continue(a->waiting, a->status, a->why) > 0) {
@@ -375,7 +371,7 @@ static void
 open_failed(struct appender *a, enum bk_status status)
 {
 	if (!a->o->is_name) {
-		a->state = FAILED;
+		a->state = ENDED;
 		bk_ingest_opened(a->feed, status);
 	} else if (status == BK_EVERSION && a->resume != NULL) {
 		retry_now(a);
@@ -476,10 +472,18 @@ on_searched(void *arg, enum bk_status status)
 	/* The search may have discarded the pending entries. */
 	a->sent = bk_pending_popped(a->pending);
 	a->searched = true;
-	if (status == BK_OK)
-		probe(a);
-	else
+	if (status != BK_OK) {
 		attempt_failed(a, status);
+	} else if (!a->was_open && !a->o->fence &&
+	    resume_is_recorded(a->resume) && follow_end_if_idle(a->follow)) {
+		/* Opening the log would add an empty ledger. */
+		waiting_end(a->waiting);
+		a->state = ENDED;
+		a->status = BK_OK;
+		bk_ingest_opened(a->feed, BK_OK);
+	} else {
+		probe(a);
+	}
 }
 
 static void

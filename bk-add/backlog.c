@@ -47,6 +47,8 @@ backlog_init(struct backlog *b, const char *path)
 void
 backlog_clear(struct backlog *b)
 {
+	bool lost = b->lost;
+
 	close_file(&b->current);
 	close_file(&b->live);
 	close_file(&b->done);
@@ -54,6 +56,7 @@ backlog_clear(struct backlog *b)
 		close_file(&b->queue[--b->n]);
 	free(b->queue);
 	backlog_init(b, b->path);
+	b->lost = lost;
 }
 
 /* Describe a file that was found in the directory. Its rotation may have been
@@ -293,11 +296,13 @@ report_compressed(struct backlog *b, const struct rotation *r,
 		    strncmp(r->files[i].name, file->name, file->plain_len) == 0)
 			return;
 	b->reported = file->mtime;
-	if (rotation_gzip_size(r, file) != 0)
-		bk_log(BK_LOG_WARNING,
-		    "%s: lines are missing from the log: the rotated file %s "
-		    "was compressed before it was read to its end",
-		    b->path, file->name);
+	if (rotation_gzip_size(r, file) == 0)
+		return;
+	b->lost = true;
+	bk_log(BK_LOG_WARNING,
+	    "%s: lines are missing from the log: the rotated file %s "
+	    "was compressed before it was read to its end",
+	    b->path, file->name);
 }
 
 static bool
@@ -350,6 +355,7 @@ prune(struct backlog *b)
 	if (b->done.fd == -1 || fstat(b->done.fd, &st) == -1)
 		return;
 	if (st.st_size > b->done.size && b->current.fd != -1) {
+		b->lost = true;
 		bk_log(BK_LOG_WARNING,
 		    "%s: lines are missing from the log: the application still "
 		    "writes to the rotated file, after byte %" PRId64
@@ -417,16 +423,18 @@ count_gaps(const struct backlog *b)
 }
 
 void
-backlog_check_gaps(const struct backlog *b)
+backlog_check_gaps(struct backlog *b)
 {
 	long missing;
 
 	if (count_gaps(b) == 0)
 		return;
 	(void)usleep(RENUMBER_US);
-	if ((missing = count_gaps(b)) > 0)
-		bk_log(BK_LOG_WARNING,
-		    "%s: lines are missing from the log: rotated files were "
-		    "deleted before they were read: %ld",
-		    b->path, missing);
+	if ((missing = count_gaps(b)) <= 0)
+		return;
+	b->lost = true;
+	bk_log(BK_LOG_WARNING,
+	    "%s: lines are missing from the log: rotated files were "
+	    "deleted before they were read: %ld",
+	    b->path, missing);
 }

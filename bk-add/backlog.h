@@ -32,6 +32,7 @@ struct backlog {
 	char dir[PATH_MAX];
 	int64_t dir_mtime;
 	int error; /* The errno of the last warning about `path`, or 0. */
+	bool lost; /* True after a warning about missing lines. */
 };
 
 void backlog_init(struct backlog *b, const char *path);
@@ -56,7 +57,7 @@ bool backlog_is_live(const struct backlog *b);
  * the queue may be incomplete; a later call tries again. */
 bool backlog_refresh(struct backlog *b, bool force);
 /* Warn if numbered files that are newer than the current one are missing. */
-void backlog_check_gaps(const struct backlog *b);
+void backlog_check_gaps(struct backlog *b);
 /* Return whether a rotated file has been unchanged for so long that the
  * application has presumably reopened its log. */
 bool backlog_is_quiet(struct backlog_file *file);

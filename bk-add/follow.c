@@ -67,14 +67,23 @@ delimiter(const struct follow *f)
 	    f->framing->delim_len});
 }
 
+/* Move past a file of which nothing after `offset` can be read. Warn unless the
+ * file is known to have ended there. */
 static void
-report_lost(const struct follow *f, int64_t offset)
+skip_file(struct follow *f, const struct location *at, int64_t offset)
 {
-	bk_log(BK_LOG_WARNING,
-	    "%s: lines may be missing from the log: the file was truncated, "
-	    "compressed or deleted, and anything after its byte %" PRId64
-	    " cannot be read; continuing with the newer files",
-	    f->o->resume, offset);
+	if (at->found == FOUND_SHORT_COPY) {
+		backlog_adopt(&f->files, at->fd, &at->st, true);
+	} else if (at->found == FOUND_COMPRESSED) {
+		f->files.reported = at->mtime;
+	} else {
+		f->files.lost = true;
+		bk_log(BK_LOG_WARNING,
+		    "%s: lines may be missing from the log: the file was truncated, "
+		    "compressed or deleted, and anything after its byte %" PRId64
+		    " cannot be read; continuing with the newer files",
+		    f->o->resume, offset);
+	}
 }
 
 /* Start reading the current file after the sample f->stored. */
@@ -181,7 +190,33 @@ has_samples(const struct follow *f, int fd)
 	return (sample_matches(&f->head, fd) && sample_matches(&f->read, fd));
 }
 
-/* Continue in the copy of a file that was truncated or replaced. */
+/* Return whether the current file is a copy of the live file, which has been
+ * truncated since. `inode` is that of the file from which the copy was made. */
+static bool
+is_final_copy(const struct follow *f, uint64_t inode)
+{
+	const struct backlog *b = &f->files;
+
+	return (inode == b->live.inode && !backlog_is_live(b) &&
+	    !has_samples(f, b->live.fd));
+}
+
+/* Return whether the current file may have been truncated and written again
+ * since the last read, although its samples still match. */
+static bool
+may_be_rewritten(const struct follow *f, const struct stat *st)
+{
+	const struct backlog *b = &f->files;
+	struct stat named;
+
+	return (stat_mtime(st) > b->mtime &&
+	    is_repetitive(b->current.fd, f->head.end, (int64_t)f->head.len,
+		f->read.end) &&
+	    stat(b->path, &named) == 0 && named.st_ino == st->st_ino);
+}
+
+/* Find the file that has the bytes read so far, and make it the current one. It
+ * is a copy if the current file was truncated or replaced. */
 static enum progress
 relocate(struct follow *f)
 {
@@ -195,18 +230,14 @@ relocate(struct follow *f)
 
 	if (rotation_locate(f->o->resume, &p, NULL, &at) == -1)
 		return (errno == EAGAIN ? NOT_YET : fail(f, EX_IOERR));
-	if (at.found == FOUND_FILE) {
-		backlog_adopt(&f->files, at.fd, &at.st, false);
-		f->is_copy = !backlog_is_live(&f->files);
+	if (at.found != FOUND_FILE) {
+		(void)finish_file(f);
+		skip_file(f, &at, f->read.end);
 		return (PROGRESS);
 	}
-	(void)finish_file(f);
-	if (at.found == FOUND_SHORT_COPY)
-		backlog_adopt(&f->files, at.fd, &at.st, true);
-	else if (at.found == FOUND_COMPRESSED)
-		f->files.reported = at.mtime;
-	else
-		report_lost(f, f->read.end);
+	backlog_adopt(&f->files, at.fd, &at.st, false);
+	f->is_copy = is_final_copy(f, f->inode);
+	f->inode = at.st.st_ino;
 	return (PROGRESS);
 }
 
@@ -269,6 +300,14 @@ read_more(struct follow *f)
 		return (fail(f, EX_IOERR));
 	if (!has_samples(f, fd))
 		return (relocate(f));
+	if (may_be_rewritten(f, &st)) {
+		enum progress progress = relocate(f);
+
+		/* The bytes just read are valid if the file is still current. */
+		if (progress != PROGRESS || f->files.current.fd == -1 ||
+		    f->files.current.inode != st.st_ino)
+			return (progress);
+	}
 	if (stat_mtime(&st) > f->files.mtime)
 		f->files.mtime = stat_mtime(&st);
 	if (n == 0)
@@ -444,13 +483,7 @@ seek_once(struct follow *f, const struct position *p)
 		return (fail(f, EX_NOINPUT));
 	if (at.found == FOUND_FILE)
 		return (resume_file(f, p, &at));
-	if (at.found == FOUND_SHORT_COPY)
-		backlog_adopt(&f->files, at.fd, &at.st, true);
-	else if (at.found == FOUND_COMPRESSED)
-		f->files.reported = at.mtime;
-	else
-		report_lost(f,
-		    p->offset + (p->before_delim ? p->delim_len : 0));
+	skip_file(f, &at, p->offset + (p->before_delim ? p->delim_len : 0));
 	return (PROGRESS);
 }
 
@@ -469,10 +502,7 @@ follow_seek(struct follow *f, const struct position *p)
 	if (progress == FAILED)
 		return (false);
 	(void)backlog_refresh(&f->files, true);
-	/* If the file has kept its inode but not its content, reading continues
-	 * in a copy. */
-	f->is_copy = p != NULL && p->inode == f->files.live.inode &&
-	    !backlog_is_live(&f->files);
+	f->is_copy = p != NULL && is_final_copy(f, p->inode);
 	if (!backlog_is_live(&f->files))
 		backlog_check_gaps(&f->files);
 	if (f->files.current.fd == -1 && start_next(f) == FAILED)
@@ -488,6 +518,18 @@ follow_seek(struct follow *f, const struct position *p)
 	}
 	bk_timer_set(f->timer, f->interval = POLL_MIN);
 	return (true);
+}
+
+bool
+follow_end_if_idle(struct follow *f)
+{
+	const struct backlog *b = &f->files;
+
+	f->complete = !f->o->follow && !b->lost && b->current.fd != -1 &&
+	    b->current.size == f->stored.end &&
+	    (backlog_is_live(b) || !has_successor(f));
+	f->stopping |= f->complete;
+	return (f->complete);
 }
 
 struct follow *
@@ -528,6 +570,12 @@ int
 follow_exit(const struct follow *f)
 {
 	return (f->exit);
+}
+
+bool
+follow_lost_lines(const struct follow *f)
+{
+	return (f->files.lost);
 }
 
 bool

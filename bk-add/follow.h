@@ -20,6 +20,9 @@ void follow_free(struct follow *f);
  * NULL, start at the beginning of the file. Return false after logging an
  * error. */
 bool follow_seek(struct follow *f, const struct position *p);
+/* If --resume has nothing to store or record after follow_seek(), end the input
+ * and return true. */
+bool follow_end_if_idle(struct follow *f);
 /* Get the next line, as bk_input_next() does. */
 enum bk_input_result follow_next(struct follow *f, struct bk_input_item *item);
 /* End the input early. */
@@ -35,6 +38,8 @@ void follow_position(struct follow *f, struct position *p);
 
 /* Return the exit status for an input error, or 0. */
 int follow_exit(const struct follow *f);
+/* Return whether lines were reported as missing. */
+bool follow_lost_lines(const struct follow *f);
 /* Return whether --resume has stored the file up to its end. */
 bool follow_is_complete(const struct follow *f);
 

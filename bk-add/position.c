@@ -18,8 +18,8 @@
 #define VERSION 1
 #define NFIELDS 14
 #define TEXT_MAX (NFIELDS * 21 + 1)
-/* The most positions that are copied to a new ledger. Further positions are
- * found in older ledgers. */
+/* The most positions that are copied to a new ledger. The position of the least
+ * recently modified file is dropped first; it remains in the older ledgers. */
 #define CARRIED_MAX 64
 /* A limit on offsets that keeps their sums from overflowing. */
 #define OFFSET_MAX (INT64_MAX / 4)
@@ -199,16 +199,27 @@ position_carry(const struct bk_ledger_meta *previous,
     struct bk_ledger_meta *next)
 {
 	enum bk_status status = BK_OK;
+	const char *oldest = NULL;
+	int64_t oldest_mtime = 0;
+	size_t n = 0;
 	struct position p;
 
-	for (size_t i = 0; previous != NULL && i < previous->ncustom &&
-	     next->ncustom < CARRIED_MAX && status == BK_OK;
+	for (size_t i = 0;
+	     previous != NULL && i < previous->ncustom && status == BK_OK;
 	     i++) {
 		const char *key = previous->custom[i].key;
 
-		if (position_is_key(key) &&
-		    position_get(previous, key, &p) == BK_OK)
-			status = encode(next, key, &p);
+		if (!position_is_key(key) ||
+		    position_get(previous, key, &p) != BK_OK)
+			continue;
+		if (n++ == 0 || p.mtime < oldest_mtime) {
+			oldest = key;
+			oldest_mtime = p.mtime;
+		}
+		status = encode(next, key, &p);
 	}
+	/* Each ledger adds at most one position, so dropping one is enough. */
+	if (n > CARRIED_MAX)
+		bk_ledger_meta_remove_custom(next, oldest);
 	return (status);
 }

@@ -9,7 +9,7 @@
  * its length and its number of entries.
  *
  * Every bk-add copies the positions from the previous ledger to the next one.
- * Retention never removes the last ledger, so it never removes a position.
+ * Retention never removes the last ledger, so the copied positions survive it.
  */
 #ifndef ADD_POSITION_H
 #define ADD_POSITION_H

@@ -26,8 +26,10 @@ struct resume {
 	struct bk_weakref *search;
 	struct bk_named_log_reader *log;
 	struct bk_reader *reader;
-	uint64_t
-	    next; /* The ledgers before this position are not searched yet. */
+	/* The ledgers before this position are not searched yet. */
+	uint64_t next;
+	/* True once a ledger with positions of other files was searched. */
+	bool aliases_checked;
 	int64_t ledger_id;
 	bk_done_cb *cb;
 	void *arg;
@@ -38,6 +40,7 @@ struct resume {
 	bool valid;
 	char found_key[POSITION_KEY_SIZE];
 	struct position found;
+	bool found_in_last; /* The log's last ledger has the position. */
 
 	/* True once follow_seek() was called. `base` is the record from which
 	 * the reader continues; its id is 0 if there is none. */
@@ -164,22 +167,35 @@ is_alias(const struct resume *r, const struct position *p)
 	return (at.same_file);
 }
 
+static bool
+is_last_ledger(const struct resume *r)
+{
+	return (r->next + 1 == bk_named_log_reader_chain(r->log)->count);
+}
+
+/* Look for the file's position in one ledger. Each check for an alias lists the
+ * directory, so skip the positions that a newer ledger has carried over. */
 static enum bk_status
 find_position(struct resume *r, const struct bk_ledger_meta *m)
 {
 	const char *key = r->key;
 	struct position p;
 	enum bk_status status = position_get(m, key, &p);
+	bool source_only = r->aliases_checked;
 
 	for (size_t i = 0; status == BK_ENOENTRY && i < m->ncustom; i++) {
 		key = m->custom[i].key;
-		if (position_is_key(key) && position_get(m, key, &p) == BK_OK &&
-		    is_alias(r, &p))
+		if (!position_is_key(key) ||
+		    (source_only && !position_is_source(m, key)))
+			continue;
+		r->aliases_checked = true;
+		if (position_get(m, key, &p) == BK_OK && is_alias(r, &p))
 			status = BK_OK;
 	}
 	if (status == BK_OK) {
 		(void)strlcpy(r->found_key, key, sizeof(r->found_key));
 		r->found = p;
+		r->found_in_last = is_last_ledger(r);
 	}
 	return (status == BK_ENOENTRY ? BK_OK : status);
 }
@@ -199,7 +215,7 @@ on_ledger_read(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 		return;
 	}
 	if (status == BK_OK && m->state != BK_LEDGER_CLOSED &&
-	    r->next + 1 == bk_named_log_reader_chain(r->log)->count) {
+	    is_last_ledger(r)) {
 		/* Opening the log recovers this ledger. */
 		r->valid = false;
 		finish(r, BK_OK);
@@ -269,6 +285,7 @@ resume_search(struct resume *r, bk_done_cb *cb, void *arg)
 	r->cb = cb;
 	r->arg = arg;
 	r->valid = true;
+	r->aliases_checked = r->found_in_last = false;
 	*r->found_key = '\0';
 	r->found = (struct position){0};
 	if ((r->search = bk_weakref_new(r)) == NULL)
@@ -276,6 +293,12 @@ resume_search(struct resume *r, bk_done_cb *cb, void *arg)
 	else
 		bk_named_log_reader_open(&r->s->client, r->o->target,
 		    on_log_opened, bk_weakref_acquire(r->search));
+}
+
+bool
+resume_is_recorded(const struct resume *r)
+{
+	return (r->found_in_last && strcmp(r->found_key, r->key) == 0);
 }
 
 /* Return whether the position at the end of the log's last ledger is one that

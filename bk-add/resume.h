@@ -22,6 +22,9 @@ void resume_free(struct resume *r);
  * since the last search, call follow_seek(). cb gets BK_ESYS if that has logged
  * an error. */
 void resume_search(struct resume *r, bk_done_cb *cb, void *arg);
+/* Return whether the search found the position under the file's own key in the
+ * log's last ledger. Otherwise the position must be recorded again. */
+bool resume_is_recorded(const struct resume *r);
 /* Cancel a search. Its callback does not run. */
 void resume_cancel(struct resume *r);
 /* Record the position in a new ledger. Return BK_EVERSION if the last search is

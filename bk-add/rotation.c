@@ -11,6 +11,7 @@
 #include <libgen.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #define DIGITS "0123456789"
@@ -243,13 +244,18 @@ enum rank {
 	RANK_OLD_CONTENT, /* The content matches, but the file is too old. */
 	RANK_CONTENT,
 	RANK_INODE, /* The content and the inode match. */
+	/* A copy of a repetitive log file that is newer than the position. */
+	RANK_NEW_COPY,
 };
 
 struct search {
 	const struct position *p;
 	const struct bk_encrypt_key *key;
 	bool key_missing; /* The content cannot be compared. */
-	bool truncated;   /* The log file has the inode but not the content. */
+	bool live_inode;  /* The log file has the inode of the position. */
+	/* The log file has the inode and the content, but the content is
+	 * repetitive, so the file may have been truncated and written again. */
+	bool ambiguous;
 	enum rank best;
 	struct location *at;
 };
@@ -264,6 +270,38 @@ has_fingerprint(const struct search *s, int fd, const struct fingerprint *f)
 		sample_fingerprint(&sample, s->key).hash == f->hash));
 }
 
+bool
+is_repetitive(int fd, int64_t head_end, int64_t head_len, int64_t end)
+{
+	int64_t len = MIN(end - head_end, SAMPLE_MAX);
+	struct sample s;
+
+	if (len <= 0)
+		return (true);
+	if (!sample_read(&s, fd, end, (size_t)len))
+		return (false);
+	s.end -= head_len;
+	return (sample_matches(&s, fd));
+}
+
+static bool
+is_weak_match(const struct search *s)
+{
+	const struct position *p = s->p;
+
+	return (s->best >= RANK_OLD_CONTENT &&
+	    is_repetitive(s->at->fd, p->head.end, p->head.len, p->offset));
+}
+
+static void
+forget_match(struct search *s)
+{
+	if (s->at->fd != -1)
+		(void)close(s->at->fd);
+	*s->at = (struct location){.fd = -1};
+	s->best = RANK_NONE;
+}
+
 static enum rank
 rank(const struct search *s, int fd, const struct stat *st)
 {
@@ -275,7 +313,8 @@ rank(const struct search *s, int fd, const struct stat *st)
 	    (st->st_size >= p->last.end && !has_fingerprint(s, fd, &p->last)))
 		return (RANK_NONE);
 	if (st->st_size < p->offset || st->st_size < p->last.end) {
-		if (!s->truncated || stat_mtime(st) + TRUNCATE_DELAY < p->mtime)
+		if (!s->live_inode ||
+		    stat_mtime(st) + TRUNCATE_DELAY < p->mtime)
 			return (RANK_NONE);
 		return (stat_mtime(st) >= p->mtime ? RANK_SHORT_COPY :
 						     RANK_EARLY_COPY);
@@ -285,6 +324,22 @@ rank(const struct search *s, int fd, const struct stat *st)
 	return (stat_mtime(st) >= p->mtime ? RANK_CONTENT : RANK_OLD_CONTENT);
 }
 
+/* Return whether a copy of an ambiguous log file, which is the best match so far,
+ * shows that the log file was truncated after the position was recorded. */
+static bool
+shows_truncation(const struct search *s, int fd, const struct stat *st)
+{
+	const struct position *p = s->p;
+	struct sample tail;
+
+	if (stat_mtime(st) <= p->mtime || s->at->mtime < stat_mtime(st))
+		return (false);
+	return (is_repetitive(fd, p->head.end, p->head.len, st->st_size) ||
+	    (sample_read(&tail, fd, st->st_size,
+		 (size_t)MIN(st->st_size, SAMPLE_MAX)) &&
+		!sample_matches(&tail, s->at->fd)));
+}
+
 /* Keep the file if it is the best match so far, and close it otherwise. Of two
  * equal matches, the one closer in time to the position is the better. */
 static void
@@ -292,20 +347,25 @@ consider(struct search *s, int fd, const struct stat *st, enum naming naming)
 {
 	enum rank r = rank(s, fd, st);
 
+	if (r == RANK_CONTENT && s->ambiguous && s->best == RANK_INODE &&
+	    naming < NAMED_SIMILAR && shows_truncation(s, fd, st))
+		r = RANK_NEW_COPY;
 	if (r < s->best ||
 	    (r == s->best && r != RANK_OLD_CONTENT && r != RANK_EARLY_COPY)) {
 		(void)close(fd);
 		return;
 	}
-	if (s->at->fd != -1)
-		(void)close(s->at->fd);
+	forget_match(s);
 	s->best = r;
 	*s->at = (struct location){r <= RANK_SHORT_COPY ? FOUND_SHORT_COPY :
 							  FOUND_FILE,
-	    fd, *st, stat_mtime(st), r == RANK_INODE && naming < NAMED_SIMILAR};
+	    fd, *st, stat_mtime(st),
+	    (r == RANK_INODE || s->live_inode) && naming < NAMED_SIMILAR};
 }
 
-/* Check whether the oldest gzip file that is new enough ended at the position. */
+/* Examine the oldest compressed file that can contain the position. It takes the
+ * place of a newer file whose match is weak. If no file matches, check whether
+ * the compressed file ended at the position. */
 static void
 consider_compressed(struct search *s, const struct rotation *r)
 {
@@ -313,11 +373,19 @@ consider_compressed(struct search *s, const struct rotation *r)
 	int64_t end = p->offset + (p->before_delim ? p->delim_len : 0);
 
 	for (size_t i = 0; i < r->n; i++) {
-		if (!r->files[i].compressed || r->files[i].mtime < p->mtime)
+		const struct rotated *file = &r->files[i];
+		bool ends_there;
+
+		if (!file->compressed || file->mtime < p->mtime)
 			continue;
-		if (rotation_gzip_size(r, &r->files[i]) == (end & UINT32_MAX)) {
+		ends_there = rotation_gzip_size(r, file) == (end & UINT32_MAX);
+		if (file->naming < NAMED_SIMILAR &&
+		    file->mtime < s->at->mtime &&
+		    (file->mtime > p->mtime || ends_there) && is_weak_match(s))
+			forget_match(s);
+		if (s->best == RANK_NONE && ends_there) {
 			s->at->found = FOUND_COMPRESSED;
-			s->at->mtime = r->files[i].mtime;
+			s->at->mtime = file->mtime;
 		}
 		return;
 	}
@@ -336,10 +404,15 @@ search_once(struct search *s, const char *path)
 		return (-1);
 	if (fd != -1) {
 		consider(s, fd, &st, NAMED_NUMBER);
-		s->truncated = st.st_ino == s->p->inode;
+		s->live_inode = st.st_ino == s->p->inode;
 	}
-	if (s->best == RANK_INODE)
+	if (is_weak_match(s)) {
+		s->ambiguous = s->live_inode;
+		if (!s->live_inode)
+			forget_match(s);
+	} else if (s->best == RANK_INODE) {
 		return (0);
+	}
 	if (rotation_list(&r, path, s->p->inode) == -1)
 		return (-1);
 	for (size_t i = 0; i < r.n && error == 0; i++) {
@@ -350,11 +423,11 @@ search_once(struct search *s, const char *path)
 		else if (errno != EACCES || r.files[i].mtime >= s->p->mtime)
 			error = errno;
 	}
-	if (s->best == RANK_NONE)
-		consider_compressed(s, &r);
+	consider_compressed(s, &r);
 	rotation_fini(&r);
 	errno = error;
-	return (error == 0 || s->best == RANK_INODE ? 0 : -1);
+	return (
+	    error == 0 || (s->best == RANK_INODE && !s->ambiguous) ? 0 : -1);
 }
 
 static struct search
@@ -386,15 +459,12 @@ rotation_locate(const char *path, const struct position *p,
 	struct search s = new_search(p, keyring);
 
 	s.at = at;
+	*at = (struct location){.fd = -1};
 	for (int i = 0; i < ATTEMPTS_MAX; i++) {
-		*at = (struct location){.fd = -1};
-		s.best = RANK_NONE;
-		s.truncated = false;
+		s.live_inode = s.ambiguous = false;
 		if (search_once(&s, path) == 0)
 			return (0);
-		if (at->fd != -1)
-			(void)close(at->fd);
-		at->fd = -1;
+		forget_match(&s);
 		if (errno != EAGAIN)
 			break;
 	}

@@ -68,13 +68,19 @@ struct location {
 	int fd; /* The caller closes it. It is -1 if there is no open file. */
 	struct stat st;
 	int64_t mtime;
-	/* True if the file has the recorded inode and a name derived from `path`. */
+	/* True if the file has a name derived from `path`, and the file or `path`
+	 * has the recorded inode. */
 	bool same_file;
 };
 
-/* Find the file to which a position refers, by its content. The inode only
- * decides between files with the same content. `keyring` may be NULL. Return 0,
- * or -1 with errno. */
+/* Return whether the bytes before the offset `end` are repetitions of the file's
+ * first line, which has the given length and ends at `head_end`. Such bytes do
+ * not identify the file, because its next version may start in the same way. */
+bool is_repetitive(int fd, int64_t head_end, int64_t head_len, int64_t end);
+
+/* Find the file to which a position refers, by its content. Inodes and
+ * modification times decide between files with the same content. `keyring` may
+ * be NULL. Return 0, or -1 with errno. */
 int rotation_locate(const char *path, const struct position *p,
     const struct bk_keyring *keyring, struct location *at);
 /* Return whether an open file contains a position. */

@@ -5,8 +5,30 @@
 
 #include <inttypes.h>
 #include <sodium.h>
+#include <sys/param.h>
 
 #define PAUSE_MIN (20 * BK_MS)
+/* The time that an attempt gets before it counts as a failure. The minimum
+ * applies even if the time limit of the wait is shorter. */
+#define ATTEMPT_MIN (2 * BK_SECOND)
+#define ATTEMPT_MAX (15 * BK_SECOND)
+
+int64_t
+waiting_begin(struct waiting *w)
+{
+	int64_t now = bk_clock_now();
+
+	if (w->since == 0)
+		w->since = now;
+	return (
+	    MAX(ATTEMPT_MIN, MIN(w->o->wait - (now - w->since), ATTEMPT_MAX)));
+}
+
+bool
+waiting_is_reported(const struct waiting *w)
+{
+	return (w->reported_lock || w->reported_outage);
+}
 
 int64_t
 waiting_continue(struct waiting *w, enum bk_status status, const char *why)
@@ -39,7 +61,7 @@ waiting_pause(struct waiting *w, int64_t max)
 void
 waiting_end(struct waiting *w)
 {
-	if (w->reported_lock || w->reported_outage)
+	if (waiting_is_reported(w))
 		bk_log(BK_LOG_WARNING,
 		    "%s: continuing after a wait of %" PRId64 " s",
 		    w->o->target, (bk_clock_now() - w->since) / BK_SECOND);

@@ -1,6 +1,5 @@
 /*
- * waiting.h - the policy of --wait once the session is open: how long to wait,
- * and what to report.
+ * waiting.h - the policy of --wait: how long to wait, and what to report.
  */
 #ifndef ADD_WAITING_H
 #define ADD_WAITING_H
@@ -8,8 +7,8 @@
 #include "bk-add/options.h"
 #include "tool/connect/session.h"
 
-/* One wait, from a failure until entries can be stored again. The caller sets
- * `o` and zeroes the rest. */
+/* One wait, from the program's start or a failure until entries can be stored.
+ * The caller sets `o` and zeroes the rest. */
 struct waiting {
 	const struct options *o;
 	int64_t since; /* Monotonic time at which the wait began, or 0. */
@@ -17,6 +16,11 @@ struct waiting {
 	bool reported_lock, reported_outage;
 };
 
+/* Start a wait without logging it, unless one is in progress. Return how long
+ * an attempt may take before it counts as a failure. */
+int64_t waiting_begin(struct waiting *w);
+/* Return whether a reason for the current wait has been logged. */
+bool waiting_is_reported(const struct waiting *w);
 /* Start or continue a wait, and log its reason `why` if that is new. Return the
  * time that remains, which is 0 if the program must give up. */
 int64_t waiting_continue(struct waiting *w, enum bk_status status,

@@ -34,6 +34,16 @@ rotate() {
 	PATH=$PATH:/usr/sbin logrotate -f -s logrotate.state logrotate.conf
 }
 
+# repeat N: appends N identical lines to the file.
+repeat() {
+	yes same | head -n "$1" >>"$file"
+}
+
+# has_repeated N: the log consists of N of those lines.
+has_repeated() {
+	bk-read log 2>/dev/null | cmp -s - <(yes same | head -n "$1")
+}
+
 # head_hash NAME: prints the hash of the first line that the log has recorded.
 head_hash() {
 	bk-ledger show "$(bk-ledger list -o '%l\n' "$1" | tail -n 1)" |
@@ -101,7 +111,7 @@ head_hash() {
 	resume
 	# The inode, the first line and the length stay the same.
 	printf 'header\n3\n4\n' >"$file"
-	run -0 bk-add --resume log "$file"
+	run -1 bk-add --resume log "$file"
 	[[ $output = *'lines may be missing from the log'*'byte 11 '* ]]
 	resume
 	[ "$(bk-read log | xargs)" = 'header 1 2 header 3 4' ]
@@ -120,6 +130,94 @@ head_hash() {
 	[ "$(bk-read log | xargs)" = 'header 1 header 2' ]
 }
 
+@test "a rotation is noticed even if all lines are identical" {
+	repeat 3
+	resume
+	repeat 1
+	rotate copytruncate
+	repeat 5
+	resume
+	has_repeated 9
+	rotate create compress
+	repeat 6
+	resume
+	has_repeated 15
+	repeat 1
+	mkdir old
+	rotate create "olddir $dir/old"
+	repeat 7
+	run -1 bk-add --resume log "$file"
+	resume
+	has_repeated 22
+}
+
+@test "-F notices a truncation even if identical lines refill the file" {
+	repeat 3
+	start w bk-add -F log "$file"
+	wait_until 60 has_repeated 3
+	suspend_process w
+	repeat 1
+	rotate copytruncate
+	repeat 5
+	kill -CONT "${pid[w]}"
+	wait_until 60 has_repeated 9
+	repeat 1
+	wait_until 60 has_repeated 10
+	stop w
+	resume
+	has_repeated 10
+}
+
+@test "a copy without a truncation repeats no line" {
+	echo 1 >"$file"
+	resume
+	seq 2 4 >>"$file"
+	rotate copy
+	echo 5 >>"$file"
+	resume
+	has 5
+}
+
+@test "--resume finds the copy of a file that is given by another path" {
+	seq 3 >"$file"
+	resume
+	echo 4 >>"$file"
+	rotate copytruncate
+	echo 5 >>"$file"
+	bk-add --resume log logs/../logs/app.log
+	has 5
+}
+
+@test "empty lines, CRLF and NUL bytes are resumed byte for byte" {
+	for part in '\n' '\n\n' 'a\r' '\n\r\n' '\0\n\0' 'b\0\n' '\n'; do
+		printf %b "$part" >>"$file"
+		resume
+	done
+	bk-read log | cmp - "$file"
+}
+
+@test "--resume adds no ledger if there is no new line" {
+	seq 3 >"$file"
+	resume
+	resume
+	rotate create
+	resume
+	[ "$(bk-ledger list -o '%l\n' log | wc -l)" -eq 1 ]
+}
+
+# bats test_tags=store:local,slow
+@test "a log keeps the positions of its newest files, and no more than 65" {
+	for day in {1..68}; do
+		echo "$day" >"logs/day$day"
+		bk-add --resume log "logs/day$day"
+	done
+	last=$(bk-ledger list -o '%l\n' log | tail -n 1)
+	[ "$(bk-ledger show "$last" | awk '$2 ~ /^bk.file./' | wc -l)" -eq 65 ]
+	bk-ledger truncate -y --count 1 log
+	bk-add --resume log logs/day67
+	[ "$(bk-read log)" = 68 ]
+}
+
 @test "lines in compressed or deleted files are reported once" {
 	seq 2 >"$file"
 	resume
@@ -133,14 +231,14 @@ head_hash() {
 	rotate create compress
 	echo lost >>"$file"
 	rotate create compress
-	run -0 bk-add --resume log "$file"
+	run -1 bk-add --resume log "$file"
 	[[ $output = *'may be missing'*'app.log.1.gz was compressed'* ]]
 	resume
 	echo 5 >>"$file"
 	resume
 	rm logs/*.gz
 	mv "$file" "$file.2"
-	run -0 bk-add --resume log "$file"
+	run -1 bk-add --resume log "$file"
 	[[ $output = *'deleted before they were read: 1' ]]
 	has 5
 }

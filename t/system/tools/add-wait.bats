@@ -83,6 +83,17 @@ finishes_with() {
 	finishes_with 1
 }
 
+# bats test_tags=store:zk
+@test "a short time limit also shortens the attempt to connect" {
+	start_zookeeper
+	new_cluster
+	kill -STOP "$ZK_PID"
+	# Without --wait, the attempt takes 10 seconds or more.
+	run timeout -s KILL 9 bk-add --wait=1s -m 1 log
+	kill -CONT "$ZK_PID"
+	[ "$status" -eq 69 ]
+}
+
 @test "--wait waits for bookies at the start" {
 	cluster
 	stop b2
