@@ -19,6 +19,8 @@
 /* How long to retry releasing the lock. After that, the lock remains until the
  * metadata store session ends. */
 #define RELEASE_TIMEOUT (5 * BK_SECOND)
+/* A node version that makes a change fail with a version conflict. */
+#define STALE_VERSION (INT32_MAX - 1)
 
 static void append(struct bk_writer_lock *lock);
 static void release(struct bk_writer_lock *lock);
@@ -49,13 +51,15 @@ bk_writer_lock_delete_node(struct bk_writer_lock *lock)
 
 /* Return whether the freshly read log metadata `at` shows that this process
  * still holds the writer lock. Truncating the log or changing its settings does
- * not affect the lock. */
+ * not affect the lock. The epoch alone is no proof, because it is issued again
+ * after the metadata is restored from a backup. */
 static bool
 still_owned(const struct bk_writer_lock *lock,
     const struct bk_chain_snapshot *at)
 {
 	return (at->chain.epoch == lock->at.chain.epoch &&
-	    at->chain.state == BK_CHAIN_WRITING);
+	    at->chain.state == BK_CHAIN_WRITING &&
+	    strcmp(at->chain.lock_owner, lock->self) == 0);
 }
 
 /* The functions below watch the log's settings. */
@@ -170,9 +174,14 @@ restore_node(struct bk_writer_lock *lock)
 static void
 on_node_event(void *arg, enum bk_watch_event event, const char *path)
 {
-	(void)event;
+	struct bk_writer_lock *lock = arg;
+
 	(void)path;
-	bk_writer_lock_watch(arg);
+	/* A new session may be with a restored store, in which another writer
+	 * has reached the same version. Make the next change read the chain. */
+	if (event == BK_WATCH_SESSION)
+		lock->at.version = STALE_VERSION;
+	bk_writer_lock_watch(lock);
 }
 
 static void
