@@ -3,7 +3,7 @@
  *
  * ZooKeeper refuses characters above U+FFFF, which the metadata store allows.
  * Each of the four UTF-8 bytes of such a character is stored as "%XX". No name
- * of a log or bookie contains "%", so the translation is reversible.
+ * below the ledgers root path contains "%", so the translation is reversible.
  */
 #ifndef BK_ZK_PATH_H
 #define BK_ZK_PATH_H

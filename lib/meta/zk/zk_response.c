@@ -185,6 +185,18 @@ bk_zk_data_done(int rc, const char *value, int len, const struct Stat *stat,
 	complete_call(call, rc);
 }
 
+/* Convert a stored path back. The ledgers root path is never escaped, and may
+ * contain text that looks like an escaped character. */
+static void
+decode_path(const struct meta_zk *m, const char *stored,
+    char path[BK_ZK_PATH_SIZE])
+{
+	size_t n = strlen(m->root);
+
+	(void)snprintf(path, BK_ZK_PATH_SIZE, "%s", stored);
+	bk_zk_path_decode(strncmp(path, m->root, n) == 0 ? path + n : path);
+}
+
 void
 bk_zk_string_done(int rc, const char *value, const void *data)
 {
@@ -192,8 +204,7 @@ bk_zk_string_done(int rc, const char *value, const void *data)
 	char path[BK_ZK_PATH_SIZE];
 
 	if (rc == ZOK && call->kind == BK_META_CALL_CREATE && value != NULL) {
-		(void)snprintf(path, sizeof(path), "%s", value);
-		bk_zk_path_decode(path);
+		decode_path(store_of(call), value, path);
 		call->reply.path = path;
 		if (bk_zk_makes_ephemeral(call))
 			bk_zk_ephemerals_add(&store_of(call)->ephemerals, path);
@@ -262,8 +273,7 @@ bk_zk_watcher(zhandle_t *zh, int type, int state, const char *stored, void *ctx)
 	(void)state;
 	if (m->q.closed || stored == NULL)
 		return;
-	(void)snprintf(path, sizeof(path), "%s", stored);
-	bk_zk_path_decode(path);
+	decode_path(m, stored, path);
 	if (type == ZOO_CREATED_EVENT)
 		bk_watches_fire(&m->watches, path, BK_WATCH_CREATED);
 	else if (type == ZOO_CHANGED_EVENT)

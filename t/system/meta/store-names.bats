@@ -30,3 +30,15 @@ load ../../lib/shell/common
 		run -64 bk-add -m line "$name"
 	done
 }
+
+# bats test_tags=store:zk
+@test "a ledgers root path may contain text that looks like an escaped character" {
+	export BK_CLUSTER=zk://$ZK/%F0%A0%AE%B7
+	bk-ledger cluster init
+	start_bookie b1
+	bk-add -E 1 -W 1 -A 1 -m one 📦
+	start reader bk-read -F 📦
+	wait_until 60 grep -qx one reader.out
+	bk-add -m two 📦
+	wait_until 60 grep -qx two reader.out
+}
