@@ -25,7 +25,8 @@ int bk_addr_split(const char *text, char *host, size_t hostlen, uint16_t *port);
  * The loop later frees the struct bk_dial and calls done(arg, fd, error). On
  * success, `error` is 0 and the callback owns fd, a non-blocking, close-on-exec
  * socket. On failure, fd is -1 and `error` is an errno value or one of the
- * three codes below. Until then, bk_dial_cancel() aborts the attempt without a callback.
+ * three codes below. Until then, bk_dial_cancel() aborts the attempt without a
+ * callback.
  *
  * A TCP connection fails if sent data stays unacknowledged for 10 seconds.
  */
@@ -42,7 +43,7 @@ void bk_dial_cancel(struct bk_dial *d);
 /* Return the message for an error passed to a bk_dial_cb. */
 const char *bk_dial_strerror(int error);
 
-/* Return whether a bk_dial_cb error means that the host name was not resolved. */
+/* Return whether a bk_dial_cb error is a failure to resolve the host name. */
 static inline bool
 bk_dial_is_lookup_error(int error)
 {

@@ -13,8 +13,9 @@ struct bk_lookup;
 extern const char *bk_resolv_conf;
 
 /* Receives the addresses in `found` and must free them with
- * evutil_freeaddrinfo(). On failure, `found` is NULL and `error` is one of those
- * that addr.h lists for bk_dial(). The struct bk_lookup is freed before this call. */
+ * evutil_freeaddrinfo(). On failure, `found` is NULL and `error` is one of
+ * those that addr.h lists for bk_dial(). The struct bk_lookup is freed before
+ * this call. */
 typedef void bk_lookup_cb(void *arg, struct addrinfo *found, int error);
 
 /* Start a lookup, using the current resolver configuration and hosts file. The

@@ -254,8 +254,8 @@ on_dialed(void *arg, int fd, int error)
 			(void)close(fd);
 		}
 	}
-	/* Callers report only that the bookie is unreachable, which would hide a
-	 * problem with the name servers. */
+	/* Callers report only that the bookie is unreachable, which would hide
+	 * a problem with the name servers. */
 	if (bk_dial_is_lookup_error(error) && link->failures == 0)
 		bk_log(BK_LOG_WARNING,
 		    "bookie %s: cannot resolve its host name: %s",

@@ -4,8 +4,8 @@
  * meta_zk.c queues calls, zk_request.c passes them to ZooKeeper's
  * single-threaded C client, and zk_response.c handles its completions.
  * zk_drive.c runs the client from the event loop, and zk_session.c manages the
- * session, which zk_verify.c checks before it is used. The client's handle must never be closed from inside one of its
- * callbacks.
+ * session, which zk_verify.c checks before it is used. The client's handle must
+ * never be closed from inside one of its callbacks.
  */
 #ifndef BK_META_ZK_H
 #define BK_META_ZK_H
@@ -35,8 +35,12 @@ struct meta_zk {
 	/* The deadline for the first connection; BK_FOREVER once that has
 	 * succeeded. */
 	int64_t connect_deadline;
-	/* How much longer deadlines last while most servers are running. */
+	/* How much longer deadlines last if `majority_seen` is true. */
 	int64_t election_grace;
+	/* Most servers were running at some time during this outage. Servers
+	 * drop their connections when an election starts, so a later probe may
+	 * fail. */
+	bool majority_seen;
 
 	/* Nesting depth of the calls into the ZooKeeper client that are in
 	 * progress. */

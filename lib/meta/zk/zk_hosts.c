@@ -307,7 +307,7 @@ refusing_for(const struct server *s)
 	return (MIN(s->probed, s->last_refusal) - s->first_refusal);
 }
 
-/* Return the host's server with the most telling result, or NULL if the host
+/* Return the host's server with the highest health value, or NULL if the host
  * has no address. */
 static const struct server *
 best_server(const struct host *host)

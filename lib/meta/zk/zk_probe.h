@@ -2,9 +2,10 @@
  * zk_probe.h - find out the condition of one ZooKeeper server.
  *
  * The C client retries without giving a reason. A probe opens its own
- * connection and sends "srvr", a status command that ZooKeeper always allows.
- * If the server disconnects without a response, the probe connects again and
- * sends a TLS ClientHello, to which a TLS server responds with a TLS record.
+ * connection and sends "srvr", a status command that ZooKeeper allows even with
+ * an empty 4lw.commands.whitelist. If the server disconnects without a
+ * response, the probe connects again and sends a TLS ClientHello, to which a
+ * TLS server responds with a TLS record.
  */
 #ifndef BK_ZK_PROBE_H
 #define BK_ZK_PROBE_H

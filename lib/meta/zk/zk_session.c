@@ -36,6 +36,7 @@ begin_outage(struct meta_zk *m)
 {
 	m->probe_due = bk_clock_now() + PROBE_DELAY;
 	m->attempt_timeout = m->lease / 4;
+	m->majority_seen = false;
 	bk_timer_set(m->tick, TICK);
 }
 
@@ -275,8 +276,8 @@ bk_zk_fail(struct meta_zk *m, enum bk_status status, const char *reason)
 	bk_timer_set(m->tick, 0);
 }
 
-/* End a connection attempt that takes too long. The time limit doubles with each
- * use, so that the client also reaches an ensemble that is merely slow. */
+/* End a connection attempt that takes too long. The time limit doubles each
+ * time, so that the client also reaches an ensemble that is merely slow. */
 static void
 check_attempt(struct meta_zk *m, const struct bk_zk_survey *survey, int64_t now)
 {
@@ -296,7 +297,7 @@ check_attempt(struct meta_zk *m, const struct bk_zk_survey *survey, int64_t now)
 /* Return whether to give up the session without being told that it has expired.
  * A server that was restored from a backup never says so: it disconnects every
  * client that has seen a later transaction. Once a server has been serving for
- * a whole session timeout without accepting us, the session is over anyway. */
+ * a whole session timeout without accepting the session, it is over anyway. */
 static bool
 is_session_refused(const struct meta_zk *m, const struct bk_zk_survey *survey)
 {
@@ -338,7 +339,8 @@ tick(void *arg)
 	}
 	bk_timer_set(m->tick, TICK);
 	survey = bk_zk_hosts_survey(m->hosts);
-	grace = survey.majority_runs ? m->election_grace : 0;
+	m->majority_seen |= survey.majority_runs;
+	grace = m->majority_seen ? m->election_grace : 0;
 	needs_tls = m->session == 0 && survey.complete && survey.needs_tls;
 	if (needs_tls || now - grace >= m->connect_deadline) {
 		bk_zk_hosts_explain(m->hosts, m->reason, sizeof(m->reason));
