@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# Daemons that start on demand take nothing from the service of their caller.
+# The daemons of a local cluster do not act for the service that started them.
 
 load ../../lib/shell/common
 
@@ -21,4 +21,16 @@ load ../../lib/shell/common
 	echo end | socat -u - UNIX-SENDTO:notify
 	wait_until 60 grep -q end manager.out
 	[ "$(<manager.out)" = end ]
+}
+
+@test "bk-bookied --local notifies the service manager, and its bookies do not" {
+	start manager socat -u UNIX-RECV:notify -
+	wait_until 60 test -S notify
+	NOTIFY_SOCKET=$dir/notify start local bk-bookied --local 2 --ready-fd 7 7>ready
+	wait_until 60 test -s ready
+	stop local
+	[ "$status" -eq 0 ]
+	echo end | socat -u - UNIX-SENDTO:notify
+	wait_until 60 grep -q end manager.out
+	[ "$(grep -o 'READY=1\|STOPPING=1' manager.out)" = READY=1 ]
 }
