@@ -158,6 +158,42 @@ write_past_backup() {
 	[ "$(head -n 1 sub.out)" = first ]
 }
 
+# start_writer NAME FD: starts a writer of the log "app" that reads descriptor FD,
+# and waits until it has stored the line NAME.
+start_writer() {
+	mkfifo "$1.in"
+	bk-add -v -o '%s\n' app <"$1.in" >"$1.out" 2>"$1.log" 3>&- 6>&- 7>&- &
+	pid[$1]=$!
+	eval "exec $2>$1.in"
+	echo "$1" >&"$2"
+	wait_until 60 grep -qx "$1" "$1.out"
+}
+
+# Both writers get the same epoch and node version, because the restore undoes
+# the changes of the first.
+# bats test_tags=slow
+@test "a writer from before a restore leaves the lock of a later writer alone" {
+	start_bookie b1
+	bk-add -m first app
+	cp -a "$ZK_HOME/data" copy
+	start_writer old 6
+	write_past_backup 6>&-
+	suspend_process old
+	replace_data copy 6>&-
+	wait_until 60 grep -q 'is newer than' b1.log
+	start_writer new 7
+	kill -CONT "${pid[old]}"
+	wait_until 60 grep -q 'store: reconnected' old.log
+	exec 6>&-
+	await old
+	[ "$status" -ne 0 ]
+	run -75 bk-add -m third app
+	exec 7>&-
+	await new
+	[ "$status" -eq 0 ]
+	[ "$(bk-read app)" = $'first\nnew' ]
+}
+
 # bats test_tags=slow
 @test "daemons stay out of a wiped ZooKeeper until its dump is loaded" {
 	local name
