@@ -17,6 +17,7 @@
  */
 #include "bk-bookied/cluster/gc.h"
 #include "base/log.h"
+#include "bk-bookied/cluster/ids.h"
 #include "bk-bookied/cluster/in_use.h"
 #include "bk-bookied/store/store.h"
 #include "meta/underrep/underrep.h"
@@ -33,15 +34,9 @@
 #define FREE_MIN (INT64_C(1) << 30)
 #define FREE_SHARE 8
 /* The pause before an early pass is at least HURRY_PAUSE, and HURRY_SHARE times
- * as long as the last pass took. Writers may be waiting for a read-only bookie,
- * so its pause is only as long as the last pass. */
+ * as long as the last pass took. */
 #define HURRY_PAUSE (2 * BK_SECOND)
 #define HURRY_SHARE 20
-
-struct ids {
-	int64_t *id; /* In ascending order. */
-	size_t n;
-};
 
 struct gc {
 	struct history_config config;
@@ -51,6 +46,8 @@ struct gc {
 	bool may_hurry;
 	int64_t began, ended; /* The start and the end of the last pass. */
 	uint64_t added;       /* Bytes that had been added at `began`. */
+	/* Number of consecutive passes that have found no deleted ledger. */
+	int64_t nempty;
 	struct ids local;
 	/* Local ledgers that are not in the metadata store's list of
 	 * ledgers. */
@@ -80,56 +77,25 @@ struct gc {
 	unsigned npasses;
 };
 
-static void
-ids_fini(struct ids *s)
-{
-	free(s->id);
-	*s = (struct ids){NULL, 0};
-}
-
-/* Append an id. The array has room for all local ledgers, so it cannot
- * overflow. */
-static void
-ids_add(struct ids *s, int64_t id)
-{
-	s->id[s->n++] = id;
-}
-
-static int
-ids_alloc(struct ids *s, size_t n)
-{
-	ids_fini(s);
-	s->id = reallocarray(NULL, n + 1, sizeof(*s->id));
-	return (s->id != NULL ? 0 : -1);
-}
-
-static int
-compare(const void *a, const void *b)
-{
-	const int64_t *x = a, *y = b;
-
-	return ((*x > *y) - (*x < *y));
-}
-
-static const int64_t *
-ids_find(const struct ids *s, int64_t id)
-{
-	return (
-	    s->n > 0 ? bsearch(&id, s->id, s->n, sizeof(id), compare) : NULL);
-}
-
 /* Functions that schedule and end the passes. */
 
+/* Return whether an early pass is due, `idle` ns after the last pass. Writers
+ * may be waiting for a read-only bookie, so it starts with short pauses. A disk
+ * can stay full for months, so each pass that finds nothing lengthens them. */
 static bool
-are_disks_filling(const struct gc *g)
+must_hurry(const struct gc *g, int64_t idle)
 {
+	int64_t share = store_readonly(g->config.store, NULL) ? 1 : HURRY_SHARE;
+	int64_t took = g->ended - g->began, total, avail;
 	struct store_stats stats;
-	int64_t total, avail;
 
+	if (!g->may_hurry || idle < HURRY_PAUSE || idle / share < took ||
+	    store_space(g->config.store, &total, &avail) == -1)
+		return (false);
 	store_stats(g->config.store, &stats);
-	return (store_space(g->config.store, &total, &avail) == 0 &&
-	    (avail < MAX(FREE_MIN, total / FREE_SHARE) ||
-		stats.add_bytes - g->added > (uint64_t)avail / ADDED_SHARE));
+	return (stats.add_bytes - g->added > (uint64_t)avail / ADDED_SHARE ||
+	    (avail < MAX(FREE_MIN, total / FREE_SHARE) &&
+		idle / (share + g->nempty) >= took));
 }
 
 /* Return the time until the next pass, in ns. */
@@ -137,11 +103,8 @@ static int64_t
 time_left(const struct gc *g)
 {
 	int64_t idle = bk_clock_now() - g->ended;
-	int share = store_readonly(g->config.store, NULL) ? 1 : HURRY_SHARE;
 
-	if (g->done != NULL || g->is_outdated ||
-	    (g->may_hurry && idle >= HURRY_PAUSE &&
-		idle / share >= g->ended - g->began && are_disks_filling(g)))
+	if (g->done != NULL || g->is_outdated || must_hurry(g, idle))
 		return (0);
 	return (MAX(g->interval - idle, 0));
 }
@@ -194,6 +157,8 @@ pass_end(struct gc *g, bool whole)
 {
 	void (*done)(void *arg) = g->done;
 
+	g->nempty =
+	    g->counts.waiting + g->counts.removed > 0 ? 0 : g->nempty + 1;
 	ids_fini(&g->before);
 	if (whole) {
 		g->before = g->absent;
@@ -338,8 +303,7 @@ on_rechecked(void *arg, enum bk_status status)
 
 	if (!pass_continues(g, status, "check the metadata store's history"))
 		return;
-	history_narrow(g->history, g->local.id, g->local.n, g->suspect.id,
-	    g->suspect.n);
+	history_narrow(g->history, g->local, g->suspect);
 	g->at = 0;
 	remove_next(g);
 }
@@ -412,8 +376,7 @@ look_up_next(struct gc *g)
 }
 
 static void
-on_second_sync(void *arg, enum bk_status status,
-    const struct bk_meta_reply *reply)
+on_synced(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
 	struct gc *g = arg;
 
@@ -453,18 +416,7 @@ on_walked(void *arg, enum bk_status status)
 		return;
 	while (g->merged < g->local.n)
 		ids_add(&g->missing, g->local.id[g->merged++]);
-	bk_meta_sync(g->config.tree->meta, g->config.tree->root, on_second_sync,
-	    g);
-}
-
-static void
-on_sync(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
-{
-	struct gc *g = arg;
-
-	(void)reply;
-	if (pass_continues(g, status, "sync with the metadata store"))
-		bk_ledger_walk(g->config.tree, on_listed, on_walked, g);
+	bk_meta_sync(g->config.tree->meta, g->config.tree->root, on_synced, g);
 }
 
 static void
@@ -474,8 +426,7 @@ on_verified(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 
 	(void)reply;
 	if (pass_continues(g, status, "verify the metadata store"))
-		bk_meta_sync(g->config.tree->meta, g->config.tree->root,
-		    on_sync, g);
+		bk_ledger_walk(g->config.tree, on_listed, on_walked, g);
 }
 
 static void

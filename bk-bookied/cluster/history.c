@@ -5,10 +5,10 @@
  * once the metadata store has confirmed the update. Only this bookie writes the
  * node, so no other activity can make a restored store look current.
  *
- * A crash or a lost connection can leave the newest ledgers without an update.
- * The node therefore also has the highest local ledger id, and after such an
- * interruption, the ledgers with higher ids become suspect. For the same
- * reason, the local file needs no sync.
+ * A crash or a lost connection can leave the newest ledgers without an update,
+ * and those ledgers then become suspect. The local file has their ids. It is
+ * not synced, so the node also has the highest ledger id, which reveals newer
+ * ledgers after a power failure.
  */
 #include "bk-bookied/cluster/history.h"
 
@@ -37,10 +37,14 @@
 #define NUMBER_SIZE 22
 #define TEXT_SIZE ((3 + 2 * RANGES_MAX) * NUMBER_SIZE)
 
+/* An inclusive range of ledger ids. It is empty if low > high. */
+struct range {
+	int64_t low, high;
+};
+static const struct range no_ids = {INT64_MAX, -1};
+
 struct suspects {
-	struct {
-		int64_t low, high;
-	} ranges[RANGES_MAX];
+	struct range ranges[RANGES_MAX];
 	size_t n;
 };
 
@@ -65,8 +69,9 @@ struct history {
 	/* The lowest sequence number that the stored node can have without a
 	 * restore. */
 	int64_t expected;
-	int64_t covered; /* The highest ledger id that the store has known. */
-	int64_t sent;    /* The highest ledger id in the pending update. */
+	/* The new ledgers that the running update reports, and those that
+	 * wait for the next update. */
+	struct range sent, unsent;
 	int32_t version; /* Version of the stored node; -1 if it is missing. */
 	int64_t created_ms;    /* The creation time that this check has read. */
 	enum bk_status status; /* The first error of this check. */
@@ -83,16 +88,18 @@ struct history {
 
 static void advance(struct history *h);
 
-static void
-suspects_add(struct suspects *s, int64_t low, int64_t high)
+static struct range
+join(struct range a, struct range b)
 {
-	if (s->n == RANGES_MAX) {
-		s->n--;
-		low = MIN(low, s->ranges[s->n].low);
-		high = MAX(high, s->ranges[s->n].high);
-	}
-	s->ranges[s->n].low = low;
-	s->ranges[s->n++].high = high;
+	return ((struct range){MIN(a.low, b.low), MAX(a.high, b.high)});
+}
+
+static void
+suspects_add(struct suspects *s, struct range r)
+{
+	if (s->n == RANGES_MAX)
+		r = join(r, s->ranges[--s->n]);
+	s->ranges[s->n++] = r;
 }
 
 /* Functions that encode and decode the node and the local file. */
@@ -120,10 +127,16 @@ take_number(char **text, int64_t *value)
 }
 
 static bool
+take_range(char **text, struct range *r)
+{
+	return (take_number(text, &r->low) && take_number(text, &r->high));
+}
+
+static bool
 node_decode(struct bk_bytes data, struct node *n)
 {
 	char copy[TEXT_SIZE], *text = copy;
-	int64_t low, high;
+	struct range r;
 
 	if (data.len == 0 || data.len >= sizeof(copy))
 		return (false);
@@ -133,9 +146,9 @@ node_decode(struct bk_bytes data, struct node *n)
 	    !take_number(&text, &n->highest))
 		return (false);
 	while (text != NULL) {
-		if (!take_number(&text, &low) || !take_number(&text, &high))
+		if (!take_range(&text, &r))
 			return (false);
-		suspects_add(&n->suspects, low, high);
+		suspects_add(&n->suspects, r);
 	}
 	return (n->sequence > 0 && n->sequence < INT64_MAX / 2);
 }
@@ -151,22 +164,24 @@ file_open(const struct history *h, int flags)
 	return (open(path, flags | O_CLOEXEC, 0600));
 }
 
-/* Return the sequence number in the local file, or 0 if it has none. */
-static int64_t
-file_read(const struct history *h)
+/* Set h->expected and h->unsent from the local file, if it is valid. */
+static void
+file_read(struct history *h)
 {
-	char copy[NUMBER_SIZE] = "", *text = copy;
+	char copy[3 * NUMBER_SIZE] = "", *text = copy;
 	int fd = file_open(h, O_RDONLY);
 	int64_t sequence;
+	struct range r;
 
 	if (fd == -1)
-		return (0);
-	if (pread(fd, copy, sizeof(copy) - 1, 0) == -1 ||
-	    !take_number(&text, &sequence) || sequence < 0 ||
-	    sequence >= INT64_MAX / 2)
-		sequence = 0;
+		return;
+	if (pread(fd, copy, sizeof(copy) - 1, 0) != -1 &&
+	    take_number(&text, &sequence) && take_range(&text, &r) &&
+	    sequence >= 0 && sequence < INT64_MAX / 2) {
+		h->expected = sequence;
+		h->unsent = r;
+	}
 	(void)close(fd);
-	return (sequence);
 }
 
 /* Overwrite the local file in place, which needs no disk space. A failure is
@@ -174,10 +189,13 @@ file_read(const struct history *h)
 static void
 file_write(const struct history *h)
 {
-	char text[NUMBER_SIZE];
+	struct range r = join(h->sent, h->unsent);
+	char text[3 * NUMBER_SIZE];
 	int fd = file_open(h, O_WRONLY | O_CREAT);
 
-	(void)snprintf(text, sizeof(text), "%019" PRId64 "\n", h->expected);
+	(void)snprintf(text, sizeof(text),
+	    "%019" PRId64 " %019" PRId64 " %019" PRId64 "\n", h->expected,
+	    r.low, r.high);
 	if (fd == -1)
 		return;
 	if (pwrite(fd, text, strlen(text), 0) == -1)
@@ -195,12 +213,14 @@ on_written(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 
 	(void)reply;
 	h->is_busy = false;
+	if (status != BK_OK)
+		h->unsent = join(h->sent, h->unsent);
+	h->sent = no_ids;
 	if (status == BK_ECANCELED)
 		return;
 	if (status == BK_OK) {
 		h->version++;
 		h->expected = h->next.sequence;
-		h->covered = h->sent;
 		file_write(h);
 		advance(h);
 		return;
@@ -221,7 +241,8 @@ write_node(struct history *h)
 	h->is_busy = true;
 	h->is_dirty = false;
 	h->next.sequence++;
-	h->sent = h->next.highest;
+	h->sent = h->unsent;
+	h->unsent = no_ids;
 	node_encode(&h->next, text);
 	if (h->version == -1)
 		bk_meta_create_path(meta, h->path, bk_text_bytes(text),
@@ -249,19 +270,13 @@ find_highest(struct history *h)
 	return (BK_OK);
 }
 
-/* Make the local ledgers with ids above h->covered suspect. */
-static enum bk_status
-suspect_uncovered(struct history *h)
+/* Add the local ledgers with ids above `known` to h->unsent. */
+static void
+unsent_add_above(struct history *h, int64_t known)
 {
-	enum bk_status status = find_highest(h);
-
-	if (status == BK_OK && h->next.highest > h->covered) {
-		suspects_add(&h->next.suspects, h->covered + 1,
-		    h->next.highest);
-		h->is_dirty = true;
-		h->suspected(h->arg);
-	}
-	return (status);
+	if (h->next.highest > known)
+		h->unsent =
+		    join(h->unsent, (struct range){known + 1, h->next.highest});
 }
 
 static void
@@ -269,8 +284,12 @@ check_end(struct history *h, enum bk_status status)
 {
 	bk_done_cb *cb = h->is_requested ? NULL : h->cb;
 
-	if (status == BK_OK && !h->is_continuous)
-		status = suspect_uncovered(h);
+	if (status == BK_OK && !h->is_continuous &&
+	    h->unsent.low <= h->unsent.high) {
+		suspects_add(&h->next.suspects, h->unsent);
+		h->is_dirty = true;
+		h->suspected(h->arg);
+	}
 	h->is_busy = false;
 	h->is_continuous = status == BK_OK;
 	if (cb != NULL)
@@ -283,18 +302,18 @@ check_end(struct history *h, enum bk_status status)
 		cb(h->cb_arg, status);
 }
 
-/* A bookie without a history trusts the ids that the store has issued. It trusts
- * none if the id counter has jumped to a later block of 2^32 ids, because that
- * is the sign of a restore. */
+/* A bookie without a history trusts the ids that the store has issued. It
+ * trusts none if the id counter has jumped to a later block of 2^32 ids,
+ * because that is the sign of a restore. */
 static void
 on_counter(void *arg, enum bk_status status, int64_t counter)
 {
 	struct history *h = arg;
 
-	if (status == BK_OK && (status = find_highest(h)) == BK_OK) {
-		h->covered = counter >> 32 > MAX(h->next.highest, 0) >> 32 ?
-		    -1 :
-		    counter - 1;
+	if (status == BK_OK) {
+		bool has_jumped = counter >> 32 > MAX(h->next.highest, 0) >> 32;
+
+		unsent_add_above(h, has_jumped ? -1 : counter - 1);
 		h->was_read = true;
 	}
 	check_end(h, status);
@@ -318,19 +337,24 @@ on_node(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		is_restored = stored.sequence < h->expected ||
 		    (is_first ? stored.created_ms : h->next.created_ms) !=
 			h->created_ms;
+	if ((is_first || is_restored) && (status = find_highest(h)) != BK_OK) {
+		check_end(h, status);
+		return;
+	}
 	h->version = exists ? reply->stat.version : -1;
-	h->is_dirty = h->is_dirty || is_restored || !exists;
+	h->is_dirty = h->is_dirty || is_restored || !exists ||
+	    h->next.highest < stored.highest;
 	h->next.created_ms = h->created_ms;
 	h->next.sequence = MAX(h->next.sequence, stored.sequence);
 	h->expected = stored.sequence;
 	if (is_restored) {
-		h->covered = -1;
+		unsent_add_above(h, -1);
 		h->is_continuous = false;
 	} else if (is_first && !exists) {
 		bk_id_counter_read(h->config.tree, on_counter, h);
 		return;
 	} else if (is_first) {
-		h->covered = stored.highest;
+		unsent_add_above(h, stored.highest);
 		h->next.suspects = stored.suspects;
 		if (stored.suspects.n > 0)
 			h->suspected(h->arg);
@@ -412,7 +436,9 @@ history_new(struct bk_loop *loop, const struct history_config *config,
 	h->config = *config;
 	h->suspected = suspected;
 	h->arg = arg;
-	h->next.sequence = h->expected = file_read(h);
+	h->sent = h->unsent = no_ids;
+	file_read(h);
+	h->next.sequence = h->expected;
 	bk_tree_path(config->tree, h->path, NODE_PATH, config->bookie_id);
 	return (h);
 }
@@ -444,7 +470,11 @@ history_check(struct history *h, bk_done_cb *cb, void *arg)
 void
 history_ledger_added(struct history *h, int64_t ledger_id)
 {
-	h->next.highest = MAX(h->next.highest, ledger_id);
+	h->unsent = join(h->unsent, (struct range){ledger_id, ledger_id});
+	if (ledger_id > h->next.highest)
+		h->next.highest = ledger_id;
+	else /* The highest id in the node cannot reveal this ledger. */
+		file_write(h);
 	h->is_dirty = true;
 	advance(h);
 }
@@ -469,18 +499,18 @@ history_is_suspect(const struct history *h, int64_t ledger_id)
 }
 
 void
-history_narrow(struct history *h, const int64_t *local, size_t nlocal,
-    const int64_t *kept, size_t nkept)
+history_narrow(struct history *h, struct ids local, struct ids kept)
 {
 	struct suspects *old = &h->next.suspects, s = {0};
 
-	for (size_t i = 0, k = 0; i < nlocal && k < nkept; i++) {
-		if (local[i] != kept[k])
+	for (size_t i = 0, k = 0; i < local.n && k < kept.n; i++) {
+		if (local.id[i] != kept.id[k])
 			continue;
-		if (k > 0 && local[i - 1] == kept[k - 1])
-			s.ranges[s.n - 1].high = kept[k];
+		if (k > 0 && local.id[i - 1] == kept.id[k - 1])
+			s.ranges[s.n - 1].high = kept.id[k];
 		else
-			suspects_add(&s, kept[k], kept[k]);
+			suspects_add(&s,
+			    (struct range){kept.id[k], kept.id[k]});
 		k++;
 	}
 	if (s.n == old->n &&

@@ -11,6 +11,7 @@
 #ifndef BOOKIE_HISTORY_H
 #define BOOKIE_HISTORY_H
 
+#include "bk-bookied/cluster/ids.h"
 #include "meta/ledger/ledger_tree.h"
 
 struct history;
@@ -44,9 +45,8 @@ void history_reconnected(struct history *h);
 
 bool history_is_suspect(const struct history *h, int64_t ledger_id);
 /* Clear all suspects except `kept`, which is a subset of the local ledgers
- * `local`. Both arrays are in ascending order. */
-void history_narrow(struct history *h, const int64_t *local, size_t nlocal,
-    const int64_t *kept, size_t nkept);
+ * `local`. */
+void history_narrow(struct history *h, struct ids local, struct ids kept);
 
 /* Copy the history node of a renamed bookie to its new id. Run the event loop
  * until that is done. */

@@ -77,6 +77,20 @@ lacks_ledger() {
 	[ "$(grep -c 'removed because its metadata was deleted' b1.log)" -eq 150 ]
 }
 
+@test "ledgers that are deleted right after their creation are not held back" {
+	local i
+	start_bookie b1
+	bk-ledger create -E 1 -W 1 -A 1 --id 5000000 | xargs bk-add -m x
+	for i in 1 2 3 4 5; do
+		bk-add -E 1 -W 1 -A 1 -m x "log$i"
+		bk-ledger delete -y "log$i"
+	done
+	stop b1
+	start_bookie b1
+	bk-ledger compact
+	[ "$(grep -c 'removed because its metadata was deleted' b1.log)" -eq 5 ]
+}
+
 @test "a ledger with a chosen id is collected" {
 	start_bookie b1
 	bk-ledger create -E 1 -W 1 -A 1 --id 5000000

@@ -5,6 +5,7 @@
 
 load ../../lib/shell/common
 load ../../lib/shell/examples
+load ../../lib/shell/frames
 
 # Tests replace the data of ZooKeeper, so each one has its own server.
 setup_file() {
@@ -283,6 +284,23 @@ holds() {
 	cp -a "$files" copy
 	bk-ledger create -E 1 -W 1 -A 1 --id 800 | xargs bk-add -m x
 	stop b1
+	replace_files copy
+	start_bookie b1
+	holds 1
+}
+
+# bats test_tags=store:zk,slow
+@test "a ledger whose first entry arrived during an outage survives a restore" {
+	local id
+	start_bookie b1
+	bk-ledger create -E 1 -W 1 -A 1 --id 900 | xargs bk-add -m x
+	bk-ledger compact
+	cp -a "$files" copy
+	id=$(bk-ledger create -E 1 -W 1 -A 1)
+	kill -STOP "$ZK_PID"
+	wait_until 60 is_stopped "$ZK_PID"
+	expect "127.0.0.1:${port[b1]}" "$(add2 "$id" 0)" "$(added2 0 "$id" 0)"
+	stop b1 KILL
 	replace_files copy
 	start_bookie b1
 	holds 1
