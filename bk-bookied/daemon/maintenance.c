@@ -14,9 +14,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
-#define POLL_INTERVAL (200 * BK_MS)
-/* Report progress on every Nth check of a running compaction or scrub. */
+/* The pause between checks of a compaction grows by 1 ms up to this limit. */
+#define POLL_MAX (200 * BK_MS)
+/* Report progress on every Nth check of a running compaction. */
 #define PROGRESS_EVERY 25
 #define WAITING_MAX 32
 
@@ -98,7 +100,7 @@ poll_compaction(void *arg)
 		for (size_t i = 0; i < u->nwaiting; i++)
 			bk_admin_cmd_progress(u->inbox, u->waiting[i], text);
 	}
-	bk_timer_set(u->compact_timer, POLL_INTERVAL);
+	bk_timer_set(u->compact_timer, MIN(u->npolls * BK_MS, POLL_MAX));
 }
 
 static void
@@ -107,6 +109,7 @@ on_collected(void *arg)
 	struct maintenance *u = arg;
 
 	u->phase = COMPACTING;
+	u->npolls = 0;
 	store_compact(u->store);
 	bk_timer_set(u->compact_timer, BK_MS);
 }

@@ -96,7 +96,9 @@ count_done(struct bk_job *job)
 		store_usage_result(s, c);
 	else if (job->was_run)
 		count_failed(t, c->task.error);
-	t->count_pause = BK_SECOND + c->took * COUNT_SHARE;
+	/* An operator who has requested compaction is waiting for the count. */
+	t->count_pause =
+	    (t->is_requested ? 20 * BK_MS : BK_SECOND) + c->took * COUNT_SHARE;
 	if (t->count_requested && !s->is_closing)
 		bk_timer_set(t->count, t->count_pause);
 	usage_fini(&c->usage);
