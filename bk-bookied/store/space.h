@@ -4,7 +4,8 @@
  *
  * Each data directory holds a ballast file that reserves disk space. The file
  * is removed when the disk is full, so that the memtable can still be flushed
- * and entry logs can still be compacted. It is recreated when space is available again.
+ * and entry logs can still be compacted. It is recreated when space is
+ * available again.
  */
 #ifndef BOOKIE_SPACE_H
 #define BOOKIE_SPACE_H
@@ -23,8 +24,8 @@ struct space_config {
 	size_t nledger_dirs;
 	const char *const *journal_dirs;
 	size_t njournal_dirs;
-	size_t
-	    ballast_bytes;  /* The least size of a ballast file; 0 for none. */
+	/* The minimum size of a ballast file, or 0 for no ballast file. */
+	size_t ballast_bytes;
 	size_t flush_bytes; /* The most disk space that one flush needs. */
 	double high_mark;
 	double low_mark;

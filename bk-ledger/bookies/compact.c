@@ -2,11 +2,10 @@
  * compact.c - "bk-ledger compact": reclaims disk space.
  *
  * The command first truncates each named log according to its retention policy,
- * and makes the hubs delete the ledgers that they no longer need.
- * It then sends an admin command to each bookie in turn, which makes the bookie
- * collect deleted ledgers and compact its entry logs. This suits a nightly
- * cron(8) job. Options show the status of compaction, limit its rate or pause
- * it.
+ * and makes the hubs delete the ledgers that they no longer need. It then sends
+ * an admin command to each bookie in turn, which makes the bookie collect
+ * deleted ledgers and compact its entry logs. This suits a nightly cron(8) job.
+ * Options show the status of compaction, limit its rate or pause it.
  */
 #include "bk-ledger/bookies/compact_hubs.h"
 #include "bk-ledger/common/admin_command.h"

@@ -464,8 +464,8 @@ read_input(struct bk_session *s, struct loading *l)
  * Check that the dump has all its lines, and return an exit status.
  *
  * If the cluster has no bookies yet, an incomplete dump is an error. The
- * omitted ledgers would be lost. If the cluster already has bookies, loading only adds
- * ledgers, and a warning is enough.
+ * omitted ledgers would be lost. If the cluster already has bookies, loading
+ * only adds ledgers, and a warning is enough.
  */
 static int
 check_complete(struct bk_session *s, const struct loading *l)

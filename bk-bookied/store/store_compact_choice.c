@@ -1,0 +1,240 @@
+/*
+ * store_compact_choice.c - chooses the entry logs to compact.
+ *
+ * A log is compacted automatically once at least half of its bytes are dead,
+ * that is, no longer needed. The threshold is lower when the disks are nearly
+ * full or an operator requests compaction.
+ */
+#include "bk-bookied/store/store_compact_choice.h"
+
+#include "base/array.h"
+
+#include <stdlib.h>
+
+#define MIB (UINT64_C(1024) * 1024)
+
+/* A log is compacted once this percentage of its bytes is obsolete. AUTO is the
+ * normal threshold. TIGHT applies when the disks are nearly full, and REQUESTED
+ * when an operator requests compaction. */
+#define DEAD_PERCENT_AUTO 50
+#define DEAD_PERCENT_TIGHT 10
+#define DEAD_PERCENT_REQUESTED 5
+/* The minimum number of bytes that an automatic compaction must free. */
+#define GAIN_MIN (4 * MIB)
+/* Replaces GAIN_MIN when the disks are nearly full. */
+#define GAIN_MIN_TIGHT (128 * UINT64_C(1024))
+#define OVERHEAD 8192 /* Allowance for a log's header and trailer. */
+
+/* Once there are SMALL_MANY logs of less than SMALL bytes, they are combined
+ * even if they hold no obsolete data. */
+#define SMALL MIB
+#define SMALL_MANY 16
+
+/* A compaction blocks the other background tasks. Its input is therefore
+ * limited to what it can copy in this many seconds at the configured rate. */
+#define TARGET_SECONDS 8
+#define TARGET_MIN (8 * MIB)
+#define TARGET_MAX (256 * MIB)
+#define EXTENTS_MAX (1024 * 1024)
+/* The output is also limited to 1/FREE_SHARE of the free space, so that it does
+ * not fill the disk and can later be compacted itself. A single input log may
+ * exceed these limits. */
+#define FREE_SHARE 16
+/* Allowance for the headers of the output log and its index. */
+#define OUTPUT_OVERHEAD (32 * UINT64_C(1024))
+
+static bool
+is_bad(const struct store_tasks *t, uint32_t log)
+{
+	for (size_t i = 0; i < t->nbad_logs; i++)
+		if (t->bad_logs[i] == log)
+			return (true);
+	return (false);
+}
+
+void
+mark_bad(struct store_tasks *t, const uint32_t *logs, size_t n)
+{
+	for (size_t i = 0; i < n; i++) {
+		/* If memory runs out, leave the log off the list. A later
+		 * compaction then finds the damage again. */
+		if (is_bad(t, logs[i]) ||
+		    BK_ARRAY_GROW(t->bad_logs, t->nbad_logs) == -1)
+			continue;
+		t->bad_logs[t->nbad_logs++] = logs[i];
+		t->stats.set_aside++;
+	}
+}
+
+static uint64_t
+dead_bytes(const struct log_usage *l)
+{
+	uint64_t need = l->live + OVERHEAD;
+
+	return (need < l->bytes ? l->bytes - need : 0);
+}
+
+/* Sort logs by their fraction of dead bytes, highest first. */
+static int
+by_dead_fraction(const void *a, const void *b)
+{
+	const struct log_usage *const *x = a, *const *y = b;
+	double p = (double)dead_bytes(*x) / (double)(*x)->bytes;
+	double q = (double)dead_bytes(*y) / (double)(*y)->bytes;
+
+	return (p > q ? -1 : p < q);
+}
+
+static unsigned
+dead_threshold(const struct store *s)
+{
+	if (s->tasks->is_requested)
+		return (DEAD_PERCENT_REQUESTED);
+	return (
+	    space_is_tight(s->space) ? DEAD_PERCENT_TIGHT : DEAD_PERCENT_AUTO);
+}
+
+/* Return whether log `l` can be compacted. mark_compacted() sets l->bytes to 0
+ * for a log that was already compacted. */
+static bool
+is_candidate(const struct store_tasks *t, const struct log_usage *l)
+{
+	return (
+	    l->bytes > 0 && !log_usage_is_unused(l) && !is_bad(t, l->number));
+}
+
+static bool
+has_many_small(const struct store_tasks *t)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < t->usage.n && n < SMALL_MANY; i++)
+		if (t->usage.logs[i].bytes < SMALL &&
+		    is_candidate(t, &t->usage.logs[i]))
+			n++;
+	return (n == SMALL_MANY);
+}
+
+/* List the logs worth compacting, best first. The caller frees the array. */
+static struct log_usage **
+list_candidates(const struct store *s, bool small, size_t *n)
+{
+	struct store_tasks *t = s->tasks;
+	unsigned share = dead_threshold(s);
+	struct log_usage **list;
+	struct log_usage *l;
+
+	*n = 0;
+	list = calloc(t->usage.n + 1, sizeof(struct log_usage *));
+	for (size_t i = 0; list != NULL && i < t->usage.n; i++) {
+		l = &t->usage.logs[i];
+		if (is_candidate(t, l) &&
+		    ((small && l->bytes < SMALL) ||
+			(dead_bytes(l) > 0 &&
+			    dead_bytes(l) >= l->bytes / 100 * share)))
+			list[(*n)++] = l;
+	}
+	if (*n > 0)
+		qsort(list, *n, sizeof(struct log_usage *), by_dead_fraction);
+	return (list);
+}
+
+/* Return the minimum number of bytes that a compaction must free. The minimum
+ * is lower on a nearly full disk, which may have space only for the output of a
+ * small compaction. */
+static uint64_t
+minimum_gain(const struct store *s)
+{
+	if (s->tasks->is_requested)
+		return (0);
+	return (space_is_tight(s->space) ? GAIN_MIN_TIGHT : GAIN_MIN);
+}
+
+static uint64_t
+size_limit(const struct store *s, uint64_t avail)
+{
+	uint64_t bytes = s->tasks->rate * TARGET_SECONDS;
+	uint64_t capacity = avail / FREE_SHARE;
+
+	if (s->tasks->rate == 0 || bytes > TARGET_MAX)
+		bytes = TARGET_MAX;
+	if (bytes < TARGET_MIN)
+		bytes = TARGET_MIN;
+	return (bytes < capacity ? bytes : capacity);
+}
+
+static int
+by_number(const void *a, const void *b)
+{
+	const uint32_t *x = a, *y = b;
+
+	return (*x < *y ? -1 : *x > *y);
+}
+
+/* Choose as many of the candidates as one compaction can copy. Return the
+ * number of bytes that it will free. */
+static uint64_t
+take_logs(struct store *s, struct compact_config *c, uint32_t *old,
+    struct log_usage **list, size_t n)
+{
+	uint64_t avail = space_measure(s->space, c->dir);
+	uint64_t limit = size_limit(s, avail);
+	uint64_t output = OUTPUT_OVERHEAD, gain = 0, extents = 0, size;
+
+	for (size_t i = 0; i < n && c->nold < COMPACT_LOGS; i++) {
+		size = list[i]->live +
+		    (uint64_t)list[i]->extents * 2 * INDEX_ENTRY_SIZE;
+		if (output + size > (c->nold == 0 ? avail : limit) ||
+		    (c->nold > 0 && extents + list[i]->extents > EXTENTS_MAX))
+			continue;
+		output += size;
+		gain += dead_bytes(list[i]);
+		extents += list[i]->extents;
+		old[c->nold++] = list[i]->number;
+	}
+	return (gain);
+}
+
+bool
+choose_logs(struct store *s, struct compact_config *c, uint32_t *old)
+{
+	bool small = has_many_small(s->tasks);
+	uint64_t dead = 0, gain = 0;
+	struct log_usage **list;
+	size_t n;
+
+	list = list_candidates(s, small, &n);
+	for (size_t i = 0; i < n; i++)
+		dead += dead_bytes(list[i]);
+	if (small || dead >= minimum_gain(s))
+		gain = take_logs(s, c, old, list, n);
+	if (gain == 0 && dead > 0 && dead >= minimum_gain(s)) {
+		/* No log with dead data fits. Use the reserve, and try again
+		 * later, because other programs may free space too. */
+		c->nold = 0;
+		space_release(s->space, c->dir);
+		gain = take_logs(s, c, old, list, n);
+		bk_timer_set(s->tasks->compact, RETRY_FULL);
+	}
+	free(list);
+	qsort(old, c->nold, sizeof(old[0]), by_number);
+	/* Compacting a single fully live log gains nothing. */
+	return (gain > 0 || c->nold > 1);
+}
+
+uint64_t
+mark_compacted(struct store_tasks *t, const uint32_t *logs, size_t n)
+{
+	struct log_usage *l;
+	uint64_t bytes = 0;
+
+	for (size_t i = 0; n > 0 && i < t->usage.n; i++) {
+		l = &t->usage.logs[i];
+		if (bsearch(&l->number, logs, n, sizeof(*logs), by_number) ==
+		    NULL)
+			continue;
+		bytes += l->bytes;
+		l->bytes = 0;
+	}
+	return (bytes);
+}
