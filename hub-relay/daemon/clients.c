@@ -5,8 +5,8 @@
  */
 #include "hub-relay/daemon/relay_impl.h"
 
-/* List the writable bookies, and then read-only ones as far as an ensemble needs
- * them. List no read-only bookie if more than `limit` would be needed. */
+/* List the writable bookies, and then read-only ones as far as an ensemble
+ * needs them. List no read-only bookie if more than `limit` would be needed. */
 static size_t
 list_bookies(const struct bk_session *s, const char **ids, size_t max,
     int limit)

@@ -20,7 +20,7 @@
 /* Merging small ledgers pays off from this many. */
 #define MANY 4
 #define RUN_MAX 64 /* maximum number of ledgers that one copy replaces */
-/* While the bookies are read-only, a copy must free this many times its size. */
+/* A copy to read-only bookies must free this many times its size. */
 #define RESERVE_GAIN 4
 
 /* A run of consecutive ledgers in the shard's list of ledgers. */
@@ -167,8 +167,8 @@ add_obsolete(struct reclaim *r, int64_t ledger_id)
 /* Functions that choose the ledgers to copy. */
 
 /* A copy pays off if it frees at least its own size, or if it merges many
- * ledgers. A merge must at least double the largest ledger, so that a message is
- * copied only a few times however long it stays. */
+ * ledgers. A merge must at least double the largest ledger, so that a message
+ * is copied only a few times however long it stays. */
 static bool
 is_worth_copying(const struct reclaim *r, const struct run *run)
 {

@@ -33,8 +33,8 @@ struct reclaim_mode {
 struct reclaim_result {
 	/* Part of the log remains to be examined by the next pass. */
 	bool more;
-	/* Estimated bytes of needed messages in the tail, and of the rest of the
-	 * tail. Both are 0 if the pass did not get that far. */
+	/* Estimated bytes of needed messages in the tail, and of the rest of
+	 * the tail. Both are 0 if the pass did not get that far. */
 	size_t tail_live, tail_dead;
 };
 

@@ -31,7 +31,7 @@ struct survey {
 	struct log_read *read;
 	struct index_scan scan; /* used for a segment whose index is lost */
 	bool scan_found_live;
-	/* One element for each ledger in the shard's node, in the same order. */
+	/* One element for each ledger in the shard's node, in that order. */
 	struct usage *ledgers;
 	size_t n, size;
 	size_t measured; /* ledgers whose length has been looked up */
@@ -108,7 +108,8 @@ is_live(const struct reclaim *r, uint32_t topic, const struct index_hit *hit)
 /* reclaim_copy.c */
 /* Copy the entries at the given log positions to a new ledger, without the
  * records that are no longer needed. Then call reclaim_copied(). The positions
- * must stay valid until then. `messages` is the number of needed messages in them. */
+ * must stay valid until then. `messages` is the number of needed messages in
+ * them. */
 void copier_start(struct reclaim *r, const struct copy_table *positions,
     uint64_t messages);
 void copier_free(struct copier *c);

@@ -2,10 +2,10 @@
  * reclaim_survey.c - finds the entries of a shard's log that are still needed.
  *
  * The search, called a survey, reads the indexes of finished segments in order,
- * then that of the open segment, and collects the positions of needed messages. Each survey examines a limited
- * number of segments and continues where the previous one stopped. The limit is
- * much higher for segments without needed messages, so that ledgers can be
- * deleted as fast as they are filled.
+ * then that of the open segment, and collects the positions of needed messages.
+ * Each survey examines a limited number of segments and continues where the
+ * previous one stopped. The limit is much higher for segments without needed
+ * messages, so that ledgers can be deleted as fast as they are filled.
  *
  * The index covers only messages. The survey finally looks up the lengths of
  * the ledgers, so that all other records count as unneeded bytes too.
@@ -377,8 +377,8 @@ on_index(void *arg, enum bk_status status, const struct log_entry *entry)
 	examine_next(r);
 }
 
-/* Return true if the survey ends before a segment that starts in this ledger. It
- * continues into the tail unless the caller keeps the ledgers before it. */
+/* Return true if the survey ends before a segment that starts in this ledger.
+ * It continues into the tail unless the caller keeps the ledgers before it. */
 static bool
 stops_before(const struct reclaim *r, uint32_t ledger)
 {

@@ -2,8 +2,8 @@
  * monitor.c - checks once a second whether the hub can reach the metadata store
  * and other hubs, and whether bookies accept the writes of its shards.
  *
- * The probe of the metadata store also looks for a request to reclaim space; see
- * bk_hub_request_path().
+ * The probe of the metadata store also looks for a request to reclaim space;
+ * see bk_hub_request_path().
  */
 #include "base/log.h"
 #include "hub-relay/ownership/ownership_impl.h"

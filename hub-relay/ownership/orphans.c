@@ -3,9 +3,9 @@
  * behind.
  *
  * A ledger is created before the shard's node lists it, and deleted after the
- * node has dropped it. An owner that stops in between leaves an orphan. After it
- * has acquired shards, the hub therefore checks all ledgers of the cluster, one
- * at a time.
+ * node has dropped it. An owner that stops in between leaves an orphan. After
+ * it has acquired shards, the hub therefore checks all ledgers of the cluster,
+ * one at a time.
  */
 #include "hub-relay/ownership/ownership_impl.h"
 #include "hub-relay/persistence/ledger.h"

@@ -6,13 +6,14 @@
 #include "hub-relay/persistence/claim.h"
 
 /* Create a ledger with the client's quorum sizes. Its custom metadata names the
- * claimed shard and the current term (period of ownership). For a copy ledger, it also gives the number of `messages`; pass 0 for other ledgers. The other arguments
- * are those of bk_writer_create(). */
+ * claimed shard and the current term (period of ownership). For a copy ledger,
+ * it also gives the number of `messages`; pass 0 for other ledgers. The other
+ * arguments are those of bk_writer_create(). */
 void ledger_create(struct bk_client *c, const struct claim *claim,
     uint64_t messages, const struct bk_writer_events *events, void *arg,
     bk_writer_cb *cb, void *cb_arg);
 
-/* Return the `messages` that a ledger was created with, or -1 if it was 0. */
+/* Return the number of messages in a copy ledger, or -1 if it is unknown. */
 int64_t ledger_messages(const struct bk_ledger_meta *m);
 /* Return the shard that a ledger was created for, or -1 if there is none. */
 int64_t ledger_shard(const struct bk_ledger_meta *m);

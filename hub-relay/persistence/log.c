@@ -147,7 +147,7 @@ send_due(struct log *l)
 {
 	struct log_ledger *to;
 
-	/* A requested rollover must advance even if there is nothing to send. */
+	/* A requested rollover must advance even with nothing to send. */
 	if (l->status == BK_OK && l->rolled != NULL)
 		(void)log_ledger(l);
 	while (l->status == BK_OK && l->nsent < LOG_IN_FLIGHT_MAX) {

@@ -78,9 +78,10 @@ void log_roll_at(struct log *l, size_t bytes);
  * reason why no ledger could be created. It is not called after log_close() or
  * a failure of the log. Return false if the log is busy with a ledger creation.
  *
- * The client `c` writes the new ledger. If it sends high-priority adds, it is the
- * hub's reserve client, and all records must be stored. The log then counts as not
- * writable until the creation fails or log_end_reserve() closes the ledger.
+ * The client `c` writes the new ledger. A client that sends high-priority adds
+ * (hub.reserve) may be passed only while no record is unstored. The log then
+ * counts as not writable until the creation fails or log_end_reserve() closes
+ * the ledger.
  */
 bool log_roll(struct log *l, struct bk_client *c, bk_done_cb *cb, void *arg);
 bool log_uses_reserve(const struct log *l);

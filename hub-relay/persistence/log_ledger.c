@@ -2,10 +2,10 @@
  * log_ledger.c - creates, rolls over and closes the ledgers of a log.
  *
  * The next ledger is prepared when the current one is three quarters full, or
- * on request: it is created and then added to the shard's node. Until it is ready,
- * entries go to the current ledger, even beyond the size limit. The switch
- * waits until all sent entries are stored, so that a ledger never has an entry
- * while an earlier ledger can still lose one.
+ * on request: it is created and then added to the shard's node. Until it is
+ * ready, entries go to the current ledger, even beyond the size limit. The
+ * switch waits until all sent entries are stored, so that a ledger never has an
+ * entry while an earlier ledger can still lose one.
  */
 #include "hub-relay/persistence/log_impl.h"
 
@@ -275,7 +275,8 @@ log_is_writable(const struct log *l)
 
 /* Functions that choose the ledger for the next entry. */
 
-/* Return true if there is no current ledger, if the current ledger has at least `size` bytes, or if a rollover was requested. */
+/* Return true if there is no current ledger, if the current ledger has at least
+ * `size` bytes, or if a rollover was requested. */
 static bool
 needs_rollover(const struct log *l, size_t size)
 {

@@ -4,8 +4,8 @@
  * A reclamation pass (reclaim.h) frees the ledgers before the snapshot, and
  * measures the rest of the log, called the tail. If most of the tail is no
  * longer needed, the shard rolls over to a new ledger and writes a snapshot
- * there, so that the next pass can free the old tail. Nothing is read or written
- * while the log and the watermarks stay the same.
+ * there, so that the next pass can free the old tail. Nothing is read or
+ * written while the log and the watermarks stay the same.
  *
  * A pass may rely only on stored consume positions. So all positions are first
  * appended to the log, and the pass starts when those records are stored.
@@ -30,7 +30,7 @@
  * previous one, reach this value. That is after 10 seconds for a megabyte, and
  * after 512 seconds for RECLAIM_MIN. Light traffic thus creates few ledgers. */
 #define BYTE_SECONDS ((uint64_t)8 << 20)
-/* A rollover must free this many times the size of the snapshot that it costs. */
+/* A rollover must free this many times the size of its snapshot. */
 #define SNAPSHOT_FACTOR 3
 
 static struct bk_client *
@@ -141,8 +141,8 @@ cleanup_snapshot_saved(struct shard *s)
 	log_end_reserve(s->log);
 	c->step = CLEANUP_IDLE;
 	c->due = true;
-	/* Subscribers that keep up are about to consume the last messages of the
-	 * old tail, so leave the copying to the following pass. */
+	/* Subscribers that keep up are about to consume the last messages of
+	 * the old tail, so leave the copying to the following pass. */
 	if (s->state == SHARD_SERVING)
 		begin_pass(s, !c->requested && !s->is_read_only);
 }
@@ -160,9 +160,9 @@ on_rolled(void *arg, enum bk_status status)
 		checkpoint_request(s);
 }
 
-/* Return true if a remote region lags so far that a rollover would free nothing.
- * --peer-keep-size counts every ledger as full, so with that limit any lag
- * prevents a rollover. */
+/* Return true if a remote region lags so far that a rollover would free
+ * nothing. --peer-keep-size counts every ledger as full, so with that limit any
+ * lag prevents a rollover. */
 static bool
 is_kept_for_region(const struct shard *s)
 {

@@ -141,7 +141,8 @@ struct snapshot_search {
 };
 
 struct unused_topics {
-	/* No record after this log position refers to a topic marked as idle. */
+	/* No record after this log position refers to a topic marked as
+	 * idle. */
 	struct bk_shard_position end;
 	/* The end of the log at the previous check for unused topics. */
 	struct bk_shard_position checked;
@@ -165,23 +166,24 @@ struct cleanup {
 	struct reclaim *reclaim;
 	enum {
 		CLEANUP_IDLE,
-		CLEANUP_WAITING, /* for the log to store the record `ticket` */
-		CLEANUP_PASS,
-		CLEANUP_ROLLING, /* to a new ledger, and writing a snapshot there */
+		CLEANUP_WAITING, /* the record `ticket` is not stored yet */
+		CLEANUP_PASS,    /* a reclamation pass is running */
+		CLEANUP_ROLLING, /* a new ledger and snapshot are under way */
 	} step;
 	/* Sequence number of the newest log record when the last pass began. */
 	uint64_t ticket;
-	/* Summary of the state that the last pass from the start of the log saw. */
+	/* Hash of the state at the last pass from the start of the log. */
 	uint64_t seen;
 	bool due;       /* the next pass must run even if nothing has changed */
 	bool more;      /* see struct reclaim_result */
 	bool requested; /* see shard_reclaim() */
 	bool rolled;    /* a rollover was tried since that request */
-	unsigned pass_tick,
-	    roll_tick; /* shard.ticks at the last pass and rollover */
+	unsigned pass_tick; /* shard.ticks at the last pass */
+	unsigned roll_tick; /* shard.ticks at the last rollover */
 	/* The end of the log when the last two passes began, newest first. */
 	struct bk_shard_position heads[2];
-	size_t gain; /* bytes that a rollover would free, by the last pass */
+	/* The last pass's estimate of the bytes that a rollover would free. */
+	size_t gain;
 	uint64_t stored_bytes; /* bytes stored since the shard opened */
 };
 
@@ -414,7 +416,7 @@ void checkpoint_advance(struct shard *s);
 /* Write a final snapshot if the log has changed. Call done() once the
  * snapshot's position is saved in the metadata store. */
 void checkpoint_last(struct shard *s, void (*done)(struct shard *s));
-/* Write a snapshot as soon as possible, and then call cleanup_snapshot_saved(). */
+/* Write a snapshot as soon as possible, then call cleanup_snapshot_saved(). */
 void checkpoint_request(struct shard *s);
 
 /* unused.c */
@@ -431,13 +433,15 @@ void unused_tick(struct shard *s);
 /* Start the next step of freeing log space, if one is due and none is running.
  * Call this once a second. */
 void cleanup_advance(struct shard *s);
+/* Start a waiting pass if the log is stored up to its record. */
 void cleanup_stored(struct shard *s, uint64_t ticket);
+/* End a rollover, whose snapshot the shard's node now records. */
 void cleanup_snapshot_saved(struct shard *s);
 
 /* watermark.c */
 uint64_t watermark_of(void *arg, uint32_t topic);
-/* Return the oldest id that can still be read, given a topic's first `n` hits in
- * the index. The index may list messages that were reclaimed. */
+/* Return the oldest id that can still be read, given a topic's first `n` hits
+ * in the index. The index may list messages that were reclaimed. */
 uint64_t watermark_first_stored(const struct shard *s, uint32_t topic,
     const struct index_hit *hits, size_t n);
 /* Compute the watermarks from the positions in memory. Return 0, or -1 when out

@@ -1,10 +1,10 @@
 /*
- * unused.c - removes the topics that have no subscriber and no retention policy.
+ * unused.c - removes topics without subscribers or a retention policy.
  *
  * Such a topic is first marked as idle, and any use clears the mark. The next
- * snapshot removes the marked topics. Under heavy traffic, each regular snapshot
- * marks them. Otherwise a periodic check does, once the topic's producers have
- * expired, and cleanup.c writes a snapshot in a new ledger.
+ * snapshot removes the marked topics. Under heavy traffic, each regular
+ * snapshot marks them. Otherwise a periodic check does, once the topic's
+ * producers have expired, and cleanup.c writes a snapshot in a new ledger.
  *
  * A topic that is used again continues with higher ids; see topics_floor().
  */
@@ -13,8 +13,8 @@
 #include "hub-relay/persistence/copy_table.h"
 
 #define CHECK_TICKS 60 /* seconds between checks for unused topics */
-/* A snapshot above this size is not written just to remove topics, unless one in
- * SHARE topics is idle. */
+/* A snapshot larger than SNAPSHOT_SMALL is written just to remove topics only
+ * if at least one in SHARE topics is idle. */
 #define SNAPSHOT_SMALL (64 << 10)
 #define SHARE 16
 

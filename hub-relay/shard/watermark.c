@@ -12,8 +12,8 @@
 
 #include <stdlib.h>
 
-/* How long, in seconds and in bytes of log, a blocked transient session can hold
- * messages back. */
+/* How long, in seconds and in bytes of log, a blocked transient session can
+ * hold messages back. */
 #define TRANSIENT_TICKS 600
 #define TRANSIENT_BYTES LOG_LEDGER_SIZE
 
@@ -84,8 +84,8 @@ watermark_first_stored(const struct shard *s, uint32_t topic,
 }
 
 /* Return the oldest message id that a topic still needs, according to the last
- * watermarks_compute(). For a topic that was created after that call, the result
- * is low enough to keep all of its messages. */
+ * watermarks_compute(). For a topic that was created after that call, the
+ * result is low enough to keep all of its messages. */
 uint64_t
 watermark_of(void *arg, uint32_t topic)
 {
@@ -100,7 +100,7 @@ wait_for_transients(struct shard *s)
 {
 	struct watermarks *w = &s->watermarks;
 	bool lagging = false;
-	bool patient = s->ticks - w->free_tick < TRANSIENT_TICKS &&
+	bool within_limits = s->ticks - w->free_tick < TRANSIENT_TICKS &&
 	    s->cleanup.stored_bytes - w->free_bytes < TRANSIENT_BYTES;
 	uint64_t id;
 
@@ -109,7 +109,7 @@ wait_for_transients(struct shard *s)
 		if (deliver_first_unsent(s->deliver, i, true) >= w->first[i])
 			continue;
 		lagging = true;
-		id = deliver_first_unsent(s->deliver, i, patient);
+		id = deliver_first_unsent(s->deliver, i, within_limits);
 		if (id < w->first[i])
 			w->first[i] = id;
 	}

@@ -8,9 +8,9 @@
  *                 so that one compare-and-set changes them together
  *   reclaim-ID    empty and ephemeral; see bk_hub_request_path()
  *
- * Each other node is text. The first line gives the kind and the format version, and
- * the others are "key value". Decoders ignore unknown keys and return BK_ENEWER
- * for an unsupported version.
+ * The other nodes are text. The first line gives the kind and the format
+ * version, and the others are "key value". Decoders ignore unknown keys and
+ * return BK_ENEWER for an unsupported version.
  */
 #ifndef BK_HUB_TREE_H
 #define BK_HUB_TREE_H
