@@ -144,7 +144,9 @@ struct unused_topics {
 	/* No record after this log position refers to a topic marked as
 	 * idle. */
 	struct bk_shard_position end;
-	/* The end of the log at the previous check for unused topics. */
+	/* The newest record at the previous check for unused topics, or 0 once
+	 * that record is stored. It is then at or before `checked`. */
+	uint64_t ticket;
 	struct bk_shard_position checked;
 	bool due; /* enough topics are marked to be worth a snapshot */
 };

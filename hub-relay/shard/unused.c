@@ -65,7 +65,11 @@ unused_tick(struct shard *s)
 	size_t idle = 0;
 	struct topic *t;
 
-	if (s->ticks % CHECK_TICKS != RECONNECT_TICKS || s->stalled > 0)
+	if (u->ticket != 0 && u->ticket <= log_stored(s->log)) {
+		u->checked = s->marks.head;
+		u->ticket = 0;
+	}
+	if (s->ticks % CHECK_TICKS != RECONNECT_TICKS || u->ticket != 0)
 		return;
 	for (uint32_t i = topics_next(s->topics, 0); i != TOPIC_NONE;
 	     i = topics_next(s->topics, i + 1)) {
@@ -79,7 +83,7 @@ unused_tick(struct shard *s)
 	}
 	if (pos_compare(u->end, u->checked) < 0)
 		u->end = u->checked;
-	u->checked = s->marks.head;
+	u->ticket = log_tickets(s->log);
 	u->due = idle > 0 && !is_needed_by_region(s) &&
 	    (s->checkpoint.size <= SNAPSHOT_SMALL ||
 		idle * SHARE >= topics_count(s->topics));

@@ -4,6 +4,7 @@
  */
 #include "hub-relay/core/remote.h"
 #include "hub-relay/persistence/ledger.h"
+#include "hub-relay/region/replication_impl.h"
 #include "t/lib/fixtures/hub_client_ops.h"
 #include "tool/opt/opt.h"
 
@@ -15,7 +16,7 @@ static struct sim_cluster *cluster;
 static struct rig hub;
 static struct client *pub, *sub;
 static struct bk_client reserve;
-static struct remotes *remotes;
+static struct remotes far, *remotes;
 
 static size_t
 all_bookies(void *arg, const char **ids, size_t max)
@@ -66,6 +67,9 @@ end(void)
 	is_str(cluster->fault, "", "the simulator found no fault");
 	stop(false);
 	rig_finish(cluster);
+	if (remotes != NULL)
+		remotes_fini(remotes);
+	remotes = NULL;
 }
 
 static void
@@ -188,8 +192,8 @@ test_trickle(void)
 	end();
 }
 
-/* The index record in the later ledger still lists the messages that the copy of
- * the earlier ledger omits. */
+/* The index record in the later ledger still lists the messages that the copy
+ * of the earlier ledger omits. */
 static void
 test_copied_once(void)
 {
@@ -311,18 +315,26 @@ test_unused_topics(void)
 	end();
 }
 
+/* Begin a case with the unreachable remote region "far". */
 static void
-test_lagging_region(void)
+begin_with_region(const char *name)
 {
 	struct bk_opt_list peers = {.n = 1};
 	const char *value = "far=unix:/far", *why;
-	struct remotes far = {.keep_ms = 0};
 
+	far = (struct remotes){.keep_ms = 0};
 	peers.values = &value;
 	if (remotes_set(&far, &peers, "here", &why) != 0)
 		abort();
 	remotes = &far;
-	begin("messages stay for an unreachable region across restarts");
+	begin(name);
+}
+
+static void
+test_lagging_region(void)
+{
+	begin_with_region(
+	    "messages stay for an unreachable region across restarts");
 	publish_big("t", 20);
 	stop(true);
 	start("b");
@@ -333,8 +345,33 @@ test_lagging_region(void)
 	is_int(topics(), 2, "the topic stays");
 	ok(bytes_after_restart("d") > 20 * SIZE, "its messages stay");
 	end();
-	remotes = NULL;
-	remotes_fini(&far);
+}
+
+/* The first check for unused topics comes 20 seconds after the shard opens. */
+static void
+test_message_in_flight(void)
+{
+	struct replication *rp;
+
+	begin_with_region("a topic stays for a region that fails during the "
+			  "check for unused topics");
+	rig_advance(&hub, 19 * BK_SECOND);
+	create_subscription("other");
+	rp = shard_observer_state(hub.shard);
+	repl_retention_confirm(rp, regions_find(&rp->regions, rig_text("far")),
+	    rp->marks->head);
+	for (int i = 0; i < cluster->nbookies; i++) {
+		struct sim_bookie_faults *f =
+		    sim_bookie_faults(cluster->bookies[i]);
+
+		f->sync_min = f->sync_max = 1500 * BK_MS;
+	}
+	is_int(publish_to(pub, "t", "unsent"), 1, "a message is stored slowly");
+	rig_advance(&hub, 90 * BK_SECOND);
+	stop(true);
+	start("b");
+	is_int(topics(), 2, "its topic stays");
+	end();
 }
 
 static void
@@ -389,6 +426,7 @@ main(void)
 	test_slow_reader();
 	test_unused_topics();
 	test_lagging_region();
+	test_message_in_flight();
 	test_orphans();
 	return (tap_done());
 }
