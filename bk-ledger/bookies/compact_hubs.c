@@ -86,7 +86,7 @@ next_hub(const struct bk_hub_list *hubs, char id[BK_HUB_ID + 1])
 }
 
 static void
-warn_of(enum bk_status status)
+warn_if_failed(enum bk_status status)
 {
 	if (status != BK_OK)
 		bk_log(BK_LOG_WARNING,
@@ -105,8 +105,8 @@ compact_hubs(struct bk_session *s)
 	if (s->demand)
 		start_local_hub(s);
 	hubs = bk_hub_list_new(&s->tree, bk_await_done, NULL, &w);
-	warn_of(hubs != NULL ? bk_await(&w, s->loop) : BK_ENOMEM);
+	warn_if_failed(hubs != NULL ? bk_await(&w, s->loop) : BK_ENOMEM);
 	while (hubs != NULL && next_hub(hubs, id))
-		warn_of(compact_hub(s, hubs, id));
+		warn_if_failed(compact_hub(s, hubs, id));
 	bk_hub_list_free(hubs);
 }

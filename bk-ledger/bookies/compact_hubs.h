@@ -1,4 +1,4 @@
-/* compact_hubs.h - makes the hubs delete the ledgers that they no longer need. */
+/* compact_hubs.h - makes the hubs delete their unneeded ledgers. */
 #ifndef LEDGER_COMPACT_HUBS_H
 #define LEDGER_COMPACT_HUBS_H
 

@@ -39,7 +39,7 @@ typedef struct page compose_fn(struct bk_web *web);
 struct bk_web {
 	struct bk_web_pages pages;
 	void *arg;
-	/* These run on the daemon's event loop, and are NULL if it has none. */
+	/* These run on the daemon's event loop. */
 	struct bk_timer *heartbeat;
 	struct bk_wake *request;
 
@@ -77,8 +77,7 @@ collect_metrics(void *arg, struct bk_metrics *m)
 {
 	const struct bk_web *web = arg;
 
-	if (web->pages.metrics != NULL)
-		web->pages.metrics(web->arg, m);
+	web->pages.metrics(web->arg, m);
 	bk_process_metrics(m);
 }
 
@@ -96,9 +95,7 @@ compose_metrics(struct bk_web *web)
 static struct page
 compose_ready(struct bk_web *web)
 {
-	const char *why = web->pages.unready != NULL ?
-	    web->pages.unready(web->arg) :
-	    "starting";
+	const char *why = web->pages.unready(web->arg);
 
 	return (why == NULL ? line_page(HTTP_OK, "ready") :
 			      line_page(HTTP_SERVUNAVAIL, why));
@@ -181,8 +178,7 @@ await_page(struct bk_web *web, compose_fn *compose)
 static void
 respond(struct bk_web *web, struct evhttp_request *req, compose_fn *compose)
 {
-	struct page page =
-	    web->request != NULL ? await_page(web, compose) : compose(web);
+	struct page page = await_page(web, compose);
 	struct evbuffer *body = evhttp_request_get_output_buffer(req);
 	struct bk_bytes text = bk_buf_content(&page.body);
 
@@ -276,13 +272,11 @@ start(struct bk_web *web, struct bk_loop *loop, const struct bk_sockets *s)
 	    (web->stop = bk_wake_new(web->loop, on_stop, web->loop)) == NULL ||
 	    set_up(web, bk_loop_base(web->loop), s) == -1)
 		return (-1);
-	if (loop != NULL) {
-		web->heartbeat = bk_timer_new(loop, on_heartbeat, web);
-		web->request = bk_wake_new(loop, on_request, web);
-		if (web->heartbeat == NULL || web->request == NULL)
-			return (-1);
-		on_heartbeat(web);
-	}
+	web->heartbeat = bk_timer_new(loop, on_heartbeat, web);
+	web->request = bk_wake_new(loop, on_request, web);
+	if (web->heartbeat == NULL || web->request == NULL)
+		return (-1);
+	on_heartbeat(web);
 	web->is_running = bk_thread_start(&web->thread, thread_main, web) == 0;
 	return (web->is_running ? 0 : -1);
 }
@@ -310,8 +304,7 @@ bk_web_new(struct bk_loop *loop, const struct bk_sockets *s,
 		return (NULL);
 	for (i = 0; i < s->n; i++)
 		bk_log(BK_LOG_INFO, "metrics: %s", s->names[i]);
-	if (pages != NULL)
-		web->pages = *pages;
+	web->pages = *pages;
 	web->arg = arg;
 	(void)pthread_mutex_init(&web->lock, NULL);
 	bk_cond_init(&web->cond);

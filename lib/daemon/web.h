@@ -27,9 +27,8 @@ struct bk_web_pages {
 };
 
 /* Serve HTTP on the sockets in s, which the caller must keep open. *pages is
- * copied. A daemon that has no event loop yet passes NULL for loop and pages,
- * and /ready then reports that it is starting. Returns NULL with errno ENOMEM
- * on failure, or with errno 0 if s has no sockets. */
+ * copied. Returns NULL with errno ENOMEM on failure, or with errno 0 if s has
+ * no sockets. */
 struct bk_web *bk_web_new(struct bk_loop *loop, const struct bk_sockets *s,
     const struct bk_web_pages *pages, void *arg);
 /* Stop the HTTP server and free web, which may be NULL. */
