@@ -26,7 +26,9 @@ struct probe {
 	bk_done_cb *cb; /* NULL once the result is reported */
 	void *arg;
 	int sent, received, ticks;
-	uint64_t tickets[BK_ENSEMBLE_MAX];
+	int64_t *free_space;
+	size_t ntickets;
+	uint64_t tickets[2 * BK_ENSEMBLE_MAX];
 };
 
 static void
@@ -37,7 +39,7 @@ report(struct probe *p, enum bk_status status)
 	if (cb == NULL)
 		return;
 	p->cb = NULL;
-	for (int i = 0; i < p->sent; i++)
+	for (size_t i = 0; i < p->ntickets; i++)
 		p->c->env->ops->cancel(p->c->env, p->tickets[i]);
 	cb(p->arg, status);
 }
@@ -51,6 +53,28 @@ on_response(void *arg, const struct bk_response *resp)
 		report(p, BK_EEXIST);
 	else if (++p->received == p->sent)
 		report(p, BK_OK);
+}
+
+static void
+on_space(void *arg, const struct bk_response *resp)
+{
+	struct probe *p = arg;
+
+	if (resp->status == BK_OK && (resp->present & BK_RESP_FREE) != 0 &&
+	    resp->free_space < *p->free_space)
+		*p->free_space = resp->free_space;
+}
+
+static bool
+send_request(struct probe *p, struct bk_peer *peer,
+    const struct bk_request *req, bk_reply_cb *cb)
+{
+	uint64_t ticket = p->c->env->ops->send(p->c->env, peer, req,
+	    p->c->add_timeout, cb, p);
+
+	if (ticket != 0)
+		p->tickets[p->ntickets++] = ticket;
+	return (ticket != 0);
 }
 
 static void
@@ -70,8 +94,14 @@ on_tick(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 
 void
 bk_id_probe(struct bk_client *c, int64_t ledger_id,
-    const struct bk_ledger_meta *m, bk_done_cb *cb, void *arg)
+    const struct bk_ledger_meta *m, int64_t *free_space, bk_done_cb *cb,
+    void *arg)
 {
+	static const struct bk_request info = {
+	    .op = BK_OP_BOOKIE_INFO,
+	    .version = 3,
+	    .requested_info = BK_INFO_FREE,
+	};
 	struct bk_request req = {
 	    .op = BK_OP_READ,
 	    .version = (uint8_t)c->wire_version,
@@ -85,14 +115,19 @@ bk_id_probe(struct bk_client *c, int64_t ledger_id,
 		cb(arg, BK_ENOMEM);
 		return;
 	}
-	*p = (struct probe){.c = c, .cb = cb, .arg = arg};
+	*p = (struct probe){.c = c,
+	    .cb = cb,
+	    .arg = arg,
+	    .free_space = free_space};
 	for (int i = 0; i < m->ensemble_size; i++) {
 		peer = c->env->ops->peer(c->env, m->fragments[0].bookies[i]);
 		if (peer == NULL)
 			continue;
-		p->tickets[p->sent] = c->env->ops->send(c->env, peer, &req,
-		    c->add_timeout, on_response, p);
-		if (p->tickets[p->sent] != 0)
+		/* This request goes first, because the probe does not wait for
+		 * its response. */
+		if (free_space != NULL && c->wire_version != 2)
+			(void)send_request(p, peer, &info, on_space);
+		if (send_request(p, peer, &req, on_response))
 			p->sent++;
 	}
 	bk_meta_pause(c->tree->meta, TICK, on_tick, p);

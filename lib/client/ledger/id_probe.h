@@ -7,8 +7,10 @@
 /* Check that the bookies of a new ledger have no entries under its id. The
  * callback gets BK_OK, EEXIST if a bookie has such an entry, ECANCELED if the
  * metadata store was closed, or ENOMEM. Bookies that fail or respond late are
- * ignored. */
+ * ignored. Unless free_space is NULL, also lower *free_space to the free disk
+ * space of each bookie that reports it in time. */
 void bk_id_probe(struct bk_client *c, int64_t ledger_id,
-    const struct bk_ledger_meta *m, bk_done_cb *cb, void *arg);
+    const struct bk_ledger_meta *m, int64_t *free_space, bk_done_cb *cb,
+    void *arg);
 
 #endif

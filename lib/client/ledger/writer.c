@@ -243,6 +243,7 @@ bk_writer_adopt(struct bk_client *c, int64_t ledger_id,
 		return (NULL);
 	w->c = c;
 	w->ledger_id = ledger_id;
+	w->free_space = INT64_MAX;
 	w->version = version;
 	w->events = *events;
 	w->arg = arg;
@@ -372,6 +373,12 @@ int64_t
 bk_writer_pushed(const struct bk_writer *w)
 {
 	return (w->pipeline.next - 1);
+}
+
+int64_t
+bk_writer_space(const struct bk_writer *w)
+{
+	return (w->free_space);
 }
 
 int64_t

@@ -27,6 +27,8 @@ struct creation {
 	/* when the creation started, before any metadata was written */
 	int64_t began;
 	int attempts;
+	bool query_space;
+	int64_t free_space;
 	struct bk_ledger_meta meta;
 	struct bk_keyring *keyring;
 	struct bk_writer_events events;
@@ -116,8 +118,10 @@ on_probed(void *arg, enum bk_status status)
 	 * and another client may have fenced the ledger in between. Make the
 	 * writer confirm in the metadata that the ledger is still open before
 	 * it counts responses on those connections; see writer_verify.c. */
-	if (w != NULL)
+	if (w != NULL) {
 		w->pipeline.verified_at = cr->began;
+		w->free_space = cr->free_space;
+	}
 	finish(cr, status, w);
 }
 
@@ -128,7 +132,8 @@ created(void *arg, enum bk_status status, int64_t id)
 
 	cr->id = id;
 	if (status == BK_OK)
-		bk_id_probe(cr->c, id, &cr->meta, on_probed, cr);
+		bk_id_probe(cr->c, id, &cr->meta,
+		    cr->query_space ? &cr->free_space : NULL, on_probed, cr);
 	else
 		finish(cr, status, NULL);
 }
@@ -194,6 +199,8 @@ bk_writer_create(struct bk_client *c, const struct bk_ledger_params *p,
 	cr->c = c;
 	cr->ledger_id = p->ledger_id;
 	cr->keyring = p->keyring;
+	cr->query_space = p->query_space;
+	cr->free_space = INT64_MAX;
 	cr->events = *events;
 	cr->arg = arg;
 	cr->cb = cb;

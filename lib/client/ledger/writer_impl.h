@@ -24,6 +24,7 @@ struct bk_change {
 struct bk_lac_push;
 
 struct bk_writer {
+	int64_t free_space; /* see bk_writer_space() */
 	LIST_ENTRY(bk_writer) link;
 	struct bk_client *c;
 	struct bk_weakref *weakref;

@@ -210,6 +210,7 @@ create_ledger(struct bk_named_log_writer *w)
 	w->step = ROLLING;
 	(void)bk_named_log_choose_quorum(w);
 	p = w->ledger_params;
+	p.query_space = true;
 	bk_ledger_meta_init(&m);
 	if ((status = describe(w, &m)) == BK_OK) {
 		p.custom = m.custom;

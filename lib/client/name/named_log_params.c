@@ -11,6 +11,10 @@
 #define ROLL_MS_MAX 3600000
 /* The number of ledgers into which a retention limit is divided. */
 #define LEDGERS_PER_LIMIT 10
+/* A log's last ledger cannot be deleted, so it must not be able to fill a disk.
+ * It may take this fraction of the free space, but at least SPACE_BYTES_MIN. */
+#define LEDGERS_PER_DISK 32
+#define SPACE_BYTES_MIN ((int64_t)1 << 20)
 
 struct bk_ledger_params
 bk_named_log_ledger_params(const struct bk_named_log_params *p,
@@ -70,9 +74,10 @@ share_of(int64_t keep, int64_t keep_count, int64_t min, int64_t max)
 
 struct bk_roll_limit
 bk_named_log_automatic_limit(const struct bk_named_log_params *p,
-    const struct bk_chain *c)
+    const struct bk_chain *c, int64_t free_space)
 {
 	struct bk_roll_limit user = bk_named_log_user_limit(p, c), l = {0, 0};
+	int64_t space = MAX(free_space / LEDGERS_PER_DISK, SPACE_BYTES_MIN);
 
 	if (p->stream)
 		return (l);
@@ -80,7 +85,7 @@ bk_named_log_automatic_limit(const struct bk_named_log_params *p,
 		l.bytes = 1;
 	else if (user.bytes == 0)
 		l.bytes = share_of(c->keep_bytes, c->keep_count, ROLL_BYTES_MIN,
-		    ROLL_BYTES_MAX);
+		    MIN(space, ROLL_BYTES_MAX));
 	if (user.age == 0)
 		l.age = to_ns(share_of(c->keep_age_ms, c->keep_count,
 		    ROLL_MS_MIN, ROLL_MS_MAX));

@@ -22,9 +22,11 @@ struct bk_ledger_params bk_named_log_ledger_params(
 struct bk_roll_limit bk_named_log_user_limit(const struct bk_named_log_params *,
     const struct bk_chain *);
 /* Return the limits for automatic rollover. They apply where the user set none,
- * and after a truncation has requested a rollover. */
+ * and after a truncation has requested a rollover. `free_space` is the free disk
+ * space of the ledger's fullest bookie. */
 struct bk_roll_limit bk_named_log_automatic_limit(
-    const struct bk_named_log_params *p, const struct bk_chain *c);
+    const struct bk_named_log_params *p, const struct bk_chain *c,
+    int64_t free_space);
 /* Return the settings for a new named log, taken from the writer's
  * parameters. */
 struct bk_chain bk_named_log_params_chain(const struct bk_named_log_params *p);

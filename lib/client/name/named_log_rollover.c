@@ -187,7 +187,8 @@ bk_named_log_use_settings(void *arg, const struct bk_chain *settings)
 	 * a stream that began without one must not get one later. */
 	if (!w->params.stream || w->step == OPENING)
 		w->run.limit = bk_named_log_user_limit(&w->params, settings);
-	w->ledger.limit = bk_named_log_automatic_limit(&w->params, settings);
+	w->ledger.limit = bk_named_log_automatic_limit(&w->params, settings,
+	    w->writer != NULL ? bk_writer_space(w->writer) : INT64_MAX);
 	if (w->step == WRITING)
 		bk_named_log_set_timer(w, 0);
 }

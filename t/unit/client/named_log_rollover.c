@@ -109,11 +109,16 @@ test_limits(void)
 	tap_case("the automatic limits follow from the settings");
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
 		got = bk_named_log_automatic_limit(&cases[i].params,
-		    &cases[i].log);
+		    &cases[i].log, INT64_MAX);
 		ok(got.bytes == cases[i].expected.bytes &&
 			got.age == cases[i].expected.age,
 		    "%s", cases[i].name);
 	}
+	got = bk_named_log_automatic_limit(&cases[0].params, &cases[0].log,
+	    64 * MIB);
+	ok(got.bytes == 2 * MIB, "a small disk lowers the size limit");
+	got = bk_named_log_automatic_limit(&cases[0].params, &cases[0].log, 0);
+	ok(got.bytes == MIB, "a full disk does not cause tiny ledgers");
 }
 
 /* Add an entry in the middle of each of the next `hours` hours. */
