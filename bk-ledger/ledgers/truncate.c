@@ -2,9 +2,9 @@
  * truncate.c - "bk-ledger truncate": deletes the oldest ledgers of a named log.
  *
  * Only whole ledgers are deleted, and never the last one. "--before L:E"
- * therefore keeps all of ledger L. If the last ledger is open and has entries
- * that the options select, the command warns. For --older and --size it also
- * requests a rollover, so that a later truncation can delete those entries.
+ * therefore keeps all of ledger L. If the last ledger has entries that the
+ * options select, the command warns. If that ledger is open, --older and --size
+ * also request a rollover, so that a later truncation can delete those entries.
  */
 #include "bk-ledger/ledgers/truncate.h"
 
@@ -87,24 +87,48 @@ drop_before(struct bk_session *s, const char *name, uint64_t position)
 	return (bk_await(&w, s->loop));
 }
 
+/* Warn if the log's closed last ledger exceeds --size, or is kept despite
+ * --older. A finished log is exempt from the second warning, because a periodic
+ * job would otherwise repeat it forever. */
+static void
+check_closed_ledger(struct bk_session *s, const char *name, int64_t id,
+    int64_t length, bool is_old)
+{
+	bool is_large = opt.size >= 0 && length > opt.size;
+	struct bk_chain chain;
+
+	if (is_large ||
+	    (is_old && length > 0 &&
+		named_log_chain(s, name, &chain) == BK_OK &&
+		chain.state != BK_CHAIN_ENDED))
+		bk_log(BK_LOG_WARNING,
+		    "%s: cannot meet --%s, because the last ledger, %lld, is "
+		    "always kept; append to the log first, or delete the log",
+		    name, is_large ? "size" : "older", (long long)id);
+}
+
 /*
  * Examine the log's last ledger, which cannot be deleted. If the ledger is open
  * and has entries that an option selects, return the name of that option, and
  * otherwise NULL. If --size needs the ledger's length, store it in `keep`.
  */
 static const char *
-check_open_ledger(struct bk_session *s, int64_t id, struct bk_retention *keep)
+check_last_ledger(struct bk_session *s, const char *name, int64_t id,
+    struct bk_retention *keep)
 {
 	const char *unmet = NULL;
 	struct bk_ledger_meta m;
 	struct open_ledger size;
-	bool is_open;
+	bool is_open, is_old;
 
 	if (ledger_read(s, id, &m, NULL) != BK_OK)
 		return (NULL);
 	is_open = m.state != BK_LEDGER_CLOSED;
-	if (opt.older > 0 && m.has_ctime &&
-	    m.ctime_ms < bk_wall_ms() - keep->age_ms)
+	is_old = opt.older > 0 && m.has_ctime &&
+	    m.ctime_ms < bk_wall_ms() - keep->age_ms;
+	if (!is_open)
+		check_closed_ledger(s, name, id, m.length, is_old);
+	if (is_old)
 		unmet = "older";
 	else if (opt.count == 0)
 		unmet = "count";
@@ -147,7 +171,7 @@ truncate_ledgers(struct bk_session *s, const char *name,
 	    .count = opt.count == 0 ? 1 : MAX(opt.count, 0),
 	};
 	const char *unmet = n > 0 ?
-	    check_open_ledger(s, ledgers[n - 1].ledger_id, &keep) :
+	    check_last_ledger(s, name, ledgers[n - 1].ledger_id, &keep) :
 	    NULL;
 	struct bk_expiry expiry;
 	enum bk_status status;

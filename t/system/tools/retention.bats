@@ -114,8 +114,21 @@ is_silent() {
 	wait_until 60 has_started 2
 	finish_writer
 	bk-add -m closed log
-	run -0 --separate-stderr bk-ledger truncate -y --older 1ms --size 0 log
+	run -0 --separate-stderr bk-ledger truncate -y --older 1ms --size 6 log
 	[ -z "$stderr" ]
+}
+
+@test "truncate warns about a closed last ledger, but not about the age of a finished log" {
+	start_writer
+	kilobytes 20 | send
+	bk-ledger close "$(bk-ledger list -o %l log)"
+	run -0 bk-ledger truncate -y --older 1ms log
+	[[ $output = *"log: cannot meet --older, because the last ledger"* ]]
+	bk-add --fence -m finished log
+	run -0 bk-ledger truncate -y --older 1ms --size 7 log
+	[[ $output = *"log: cannot meet --size, because the last ledger"* ]]
+	is_silent --older 1ms --size 8
+	log_is finished
 }
 
 @test "repeated truncation alone bounds the log of a running writer" {
