@@ -9,6 +9,7 @@
 #include "bk-ledger/bookies/rename.h"
 #include "bk-ledger/bookies/retire.h"
 #include "bk-ledger/bookies/retire_check.h"
+#include "bk-ledger/bookies/retire_local.h"
 #include "bk-ledger/bookies/scrub.h"
 #include "bk-ledger/common/admin_command.h"
 #include "bk-ledger/common/bookie_list.h"
@@ -79,14 +80,14 @@ delete_cookie(struct bk_session *s, const char *id)
 	return (EX_OK);
 }
 
-/* Return whether the bookie is registered or has a cookie. Callers check this
+/* Return whether the bookie is registered, local or has a cookie. Callers check this
  * so that they do not store admin flags under a mistyped id. */
 static bool
 is_known(struct bk_session *s, const char *id)
 {
 	struct bk_await w = {0};
 
-	if (bk_registry_find(s->registry, id) != NULL)
+	if (bk_registry_find(s->registry, id) != NULL || retire_is_local(s, id))
 		return (true);
 	bk_cookie_read(&s->tree, id, bk_await_reply, &w);
 	return (bk_await(&w, s->loop) != BK_ENONODE);
@@ -305,7 +306,7 @@ command_bookie(int argc, char **argv)
 	if (!bk_bookie_id_valid(argv[i]))
 		bk_usage("'%s' is not a valid bookie id", argv[i]);
 	s = connect_cluster(
-	    opt.retire && !opt.dry_run ? NEED_ANY_BOOKIE : NEED_REGISTRY);
+	    opt.retire && !opt.dry_run ? NEED_ALL_BOOKIES : NEED_REGISTRY);
 	if (s == NULL)
 		return (finish_without_cluster(1, argv + i));
 	status = run(s, argv[i]);

@@ -8,6 +8,7 @@
 #include "bk-ledger/bookies/retire.h"
 
 #include "bk-ledger/bookies/retire_check.h"
+#include "bk-ledger/bookies/retire_local.h"
 #include "bk-ledger/common/admin_command.h"
 #include "bk-ledger/common/repair_state.h"
 #include "bk-ledger/integrity/repair_batch.h"
@@ -173,9 +174,9 @@ remove_identity(struct bk_session *s, const char *bookie)
 
 /* Tell the bookie to exit, wait until it has, and delete its cookie and admin
  * flags. A bookie that does not accept admin commands must be stopped by the
- * operator. */
+ * operator. If `local` is not NULL, also delete the bookie's files. */
 static int
-stop_and_remove(struct retirement *r)
+stop_and_remove(struct retirement *r, const struct bk_local *local)
 {
 	struct bk_session *s = r->session;
 	char text[256];
@@ -195,7 +196,28 @@ stop_and_remove(struct retirement *r)
 	 * in the meantime. Check the ledgers and the retire flag again, now that
 	 * it can accept no more. */
 	code = move_ledgers(r);
+	if (code == EX_OK && local != NULL)
+		code = retire_local_erase(local, r->bookie);
 	return (code == EX_OK ? remove_identity(s, r->bookie) : code);
+}
+
+/* Remove a bookie of the local cluster, and start an empty one in its place. */
+static int
+replace_local(struct retirement *r)
+{
+	struct bk_local local = {0};
+	struct bk_await w = {0};
+	int code = retire_local_lock(&local);
+
+	if (code == EX_OK)
+		code = stop_and_remove(r, &local);
+	bk_local_close(&local);
+	if (code == EX_OK) {
+		/* A failure to start is logged, and the next writer retries. */
+		bk_session_restart_bookies(r->session, bk_await_done, &w);
+		(void)bk_await(&w, r->session->loop);
+	}
+	return (code);
 }
 
 struct flag_wait {
@@ -301,7 +323,8 @@ retire_bookie(struct bk_session *s, const char *bookie,
 	if ((code = begin(&r)) == EX_OK && o->wait)
 		code = move_ledgers(&r);
 	if (code == EX_OK && o->wait)
-		code = stop_and_remove(&r);
+		code = retire_is_local(s, bookie) ? replace_local(&r) :
+						    stop_and_remove(&r, NULL);
 	else if (code != EX_OK && (flags & BK_ADMIN_FLAG_RETIRE) == 0 &&
 	    !r.flag_cleared)
 		roll_back(&r, flags);

@@ -297,6 +297,11 @@ retire_check(struct bk_session *s, const struct retire_check *c)
 
 	if (status != BK_OK)
 		return (bk_session_fail(status, "cannot list the bookies"));
+	/* Except in a dry run, a local bookie that is down has just failed to
+	 * start. */
+	for (size_t i = 0; i < scan.bookies.n; i++)
+		scan.bookies.item[i].cannot_start |=
+		    c->severity == BK_LOG_ERROR;
 	scan.loads = calloc(scan.bookies.n + 1, sizeof(*scan.loads));
 	if (scan.loads == NULL) {
 		bookie_list_fini(&scan.bookies);

@@ -12,10 +12,12 @@
 #include "tool/connect/local.h"
 
 #include <bsd/string.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sysexits.h>
+#include <unistd.h>
 
 /* Timeout of a disk space query, long enough for a busy bookie to respond. */
 #define QUERY_TIMEOUT (4 * BK_SECOND)
@@ -194,6 +196,19 @@ bookie_list_read(struct bk_session *s, struct bookie_list *l)
 	return (g.npending == 0 ? BK_OK : bk_await(&g.wait, s->loop));
 }
 
+static void
+describe_local(struct bookie_item *b)
+{
+	char *dir = bk_local_dir(), path[PATH_MAX];
+
+	b->on_demand = true;
+	if (dir == NULL)
+		return;
+	(void)snprintf(path, sizeof(path), "%s/%s/current/VERSION", dir, b->id);
+	b->cannot_start = b->has_cookie != (access(path, F_OK) == 0);
+	free(dir);
+}
+
 enum bk_status
 bookie_list_read_all(struct bk_session *s, struct bookie_list *l)
 {
@@ -206,7 +221,7 @@ bookie_list_read_all(struct bk_session *s, struct bookie_list *l)
 		if ((b = find_or_add(l, bk_local_name(i, name))) == NULL)
 			status = BK_ENOMEM;
 		else
-			b->on_demand = true;
+			describe_local(b);
 	}
 	for (size_t i = 0; status == BK_OK && i < l->n; i++)
 		status = admin_flags_read(s, l->item[i].id, &l->item[i].flags);
@@ -221,7 +236,8 @@ bool
 bookie_is_usable(const struct bookie_item *b)
 {
 	return (b->flags == 0 &&
-	    (b->registered ? b->responded && b->writable : b->on_demand));
+	    (b->registered ? b->responded && b->writable :
+			     b->on_demand && !b->cannot_start));
 }
 
 int

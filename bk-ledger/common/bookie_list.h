@@ -22,6 +22,8 @@ struct bookie_item {
 	/* Only bookie_list_read_all() sets the remaining members. */
 	unsigned flags; /* The admin flags, a mask of BK_ADMIN_FLAG_* bits. */
 	bool on_demand; /* A writer starts this bookie if it is stopped. */
+	/* The on-demand bookie would fail to start, for example because its directory or its cookie is missing. */
+	bool cannot_start;
 };
 
 struct bookie_list {

@@ -66,7 +66,7 @@ add_ledger(struct bk_session *s, int64_t id, const char *user,
 		raise_need(need, m.ensemble_size, user, "");
 		bk_ledger_meta_fini(&m);
 	} else {
-		raise_need(need, default_size(s), "the default", "");
+		raise_need(need, default_size(s), "a new log", "");
 	}
 	return (store_error(status));
 }

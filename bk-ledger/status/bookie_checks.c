@@ -37,16 +37,24 @@ is_nearly_full(const struct bookie_item *b)
 }
 
 static void
+fix_space(struct health *h)
+{
+	health_fix_ledger(h, "compact", NULL, "");
+	health_fix_ledger(h, "du", NULL, "shows which logs to truncate");
+}
+
+static void
 report_down(struct health *h, const struct bookie_item *b)
 {
 	health_problem(h, HEALTH_BOOKIES, "bookie %s is down", b->id);
-	if (b->on_demand) {
+	if (!b->on_demand)
+		health_fix(h, "systemctl start bk-bookied", "on its machine");
+	else if (!b->cannot_start)
 		health_fix_ledger(h, "replicate", NULL,
 		    "starts it and restores its replicas");
-		return;
-	}
-	health_fix(h, "systemctl start bk-bookied", "on its machine");
-	health_fix_ledger(h, "bookie --retire --wait", b->id, "if it is lost");
+	health_fix_ledger(h, "bookie --retire --wait", b->id,
+	    b->on_demand ? "replaces it with an empty bookie" :
+			   "if it is lost");
 }
 
 static void
@@ -78,7 +86,7 @@ report_bookie(const struct survey *v, const struct bookie_item *b)
 		return;
 	}
 	/* A writer creates the on-demand bookies that do not exist yet. */
-	if (is_down && (b->has_cookie || !b->on_demand))
+	if (is_down && (b->has_cookie || !b->on_demand || b->cannot_start))
 		report_down(h, b);
 	else if (!is_down && !b->responded)
 		report_silent(h, b);
@@ -139,20 +147,30 @@ check_bookies(struct survey *v)
 {
 	const struct bookie_list *l = &v->bookies;
 	struct health *h = v->health;
-	int usable = bookie_list_count_usable(l), up = 0;
+	int up = 0, writable = 0, full = 0;
 
 	if (l->n < (size_t)v->need.size)
 		report_too_few(v);
 	for (size_t i = 0; i < l->n; i++) {
-		up += l->item[i].responded;
-		report_bookie(v, &l->item[i]);
+		const struct bookie_item *b = &l->item[i];
+
+		up += b->responded;
+		writable += b->responded && bookie_is_usable(b);
+		full += !b->writable && b->flags == 0 && is_nearly_full(b);
+		report_bookie(v, b);
+	}
+	if (full > 0) {
+		health_problem(h, HEALTH_BOOKIES,
+		    "%d bookie(s) are read-only for lack of disk space", full);
+		fix_space(h);
 	}
 	health_summary(h, HEALTH_BOOKIES,
-	    "%d of %zu up, %d writable, %d needed%s", up, l->n, usable,
-	    v->need.size, usable < v->need.size ? ": writes fail" : "");
+	    "%d of %zu up, %d writable, %d needed%s", up, l->n, writable,
+	    v->need.size,
+	    bookie_list_count_usable(l) < v->need.size ? ": writes fail" : "");
 	health_number(h, HEALTH_BOOKIES, "total", (int64_t)l->n);
 	health_number(h, HEALTH_BOOKIES, "up", up);
-	health_number(h, HEALTH_BOOKIES, "writable", usable);
+	health_number(h, HEALTH_BOOKIES, "writable", writable);
 	health_number(h, HEALTH_BOOKIES, "needed", v->need.size);
 	return (BK_OK);
 }
@@ -179,9 +197,7 @@ check_disk(struct survey *v)
 		    "bookie %s has only %s of %s free", b->id,
 		    health_size(h, b->free, left),
 		    health_size(h, b->total, total));
-		health_fix_ledger(h, "compact", NULL, "");
-		health_fix_ledger(h, "du", NULL,
-		    "shows which logs to truncate");
+		fix_space(h);
 	}
 	if (fullest == NULL) {
 		health_unknown(h, HEALTH_DISK,
@@ -257,7 +273,7 @@ check_collection(struct survey *v)
 	int64_t held = 0, bytes = 0;
 	int64_t deadline = bk_clock_now() + COLLECTION_TIMEOUT;
 	enum bk_status failure = BK_OK;
-	size_t replies = 0;
+	size_t replies = 0, stalled = 0;
 
 	if ((v->queries = calloc(l->n + 1, sizeof(*v->queries))) == NULL)
 		return (BK_ENOMEM);
@@ -281,9 +297,14 @@ check_collection(struct survey *v)
 		replies++;
 		held += reply_field_number(q->reply, "held");
 		bytes += reply_field_number(q->reply, "held_bytes");
+		stalled += reply_field_number(q->reply, "pause") > 0 ||
+		    reply_field_number(q->reply, "damaged") > 0;
 		report_collection(h, l->item[i].id, q->reply);
 	}
-	if (replies == l->n)
+	if (stalled > 0)
+		health_summary(h, HEALTH_COLLECTION,
+		    "compaction is paused or fails on %zu bookie(s)", stalled);
+	else if (replies == l->n)
 		health_summary(h, HEALTH_COLLECTION,
 		    "%" PRId64 " ledger(s) held back", held);
 	else

@@ -177,6 +177,9 @@ check_repair(struct survey *v)
 	if (runs)
 		health_summary(h, HEALTH_REPAIR, "%s; the auditor is %s",
 		    r.off ? "suspended" : "running", r.auditor);
+	else if (r.off)
+		health_summary(h, HEALTH_REPAIR,
+		    "suspended; no repair service");
 	else
 		health_summary(h, HEALTH_REPAIR, "no repair service%s",
 		    v->session->local ? "; one machine needs none" : "");

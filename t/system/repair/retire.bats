@@ -49,7 +49,7 @@ is_refused() {
 
 @test "a retirement is refused if an ensemble size in use needs the bookie" {
 	start_bookies 2
-	is_refused 69 b1 '1 writable bookie(s) would remain, * of the default is [23];*'
+	is_refused 69 b1 '1 writable bookie(s) would remain, * of a new log is [23];*'
 	bk-ledger create -E 1 -W 1 -A 1 narrow
 	echo 'ensemble 2' >config
 	is_refused 69 b1 '* of the configuration is 2;*' -C config

@@ -156,6 +156,7 @@ run_fix() {
 	kill -9 "$process"
 	wait_until 60 has_ended "$process"
 	has_problem bookies 'b2 is down'
+	jq -e '.bookies | .up == 2 and .writable == 2' json
 	sh -c "$fix"
 	is_healthy
 	bk-ledger set -E 5 -W 4 -A 2 app
@@ -173,6 +174,7 @@ run_fix() {
 	bk-ledger compact --pause 1h --bookie "$(id_of b2)"
 	run -1 bk-ledger status
 	[ "$(grep -c '^problem' <<<"$output")" -eq 3 ]
+	[[ $output == *$'repair\tproblem\tsuspended'*$'problem\tcompaction is paused or'* ]]
 	grep '^fix' <<<"$output" | cut -f 2- | sh -e
 	is_healthy
 }
@@ -248,6 +250,8 @@ run_fix() {
 	has_problem disk 'has only [0-9]+ bytes of 67108864 bytes free'
 	sh -c "$fix"
 	is_healthy
+	fallocate -l $(($(bk-ledger bookies -o %f) - 2 ** 20)) "$disk/more"
+	wait_until 60 has_problem bookies 'read-only for lack of disk space'
 }
 
 # bats test_tags=store:local,slow
@@ -292,7 +296,7 @@ run_fix() {
 	has_problem metadata 'does not exist'
 	sh -c "$fix"
 	for b in b1 b2 b3; do
-		has_problem bookies 'ensemble size of the default is 3'
+		has_problem bookies 'ensemble size of a new log is 3'
 		run_fix $b
 	done
 	has_problem repair 'nothing restores'
