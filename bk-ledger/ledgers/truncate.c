@@ -155,7 +155,7 @@ request_rollover(struct bk_session *s, const char *name)
 	struct bk_chain settings;
 
 	memset(&settings, -1, sizeof(settings));
-	settings.roll_requested = 1;
+	settings.roll_requested = BK_ROLL_FOR_TRUNCATION;
 	bk_named_log_set(&s->client, name, &settings, bk_await_done, &w);
 	(void)bk_await(&w, s->loop);
 }

@@ -206,8 +206,7 @@ apply_settings(struct bk_chain *c, const struct bk_chain *s)
 		c->roll_bytes = s->roll_bytes;
 	if (s->roll_age_ms >= 0)
 		c->roll_age_ms = s->roll_age_ms;
-	if (s->roll_requested >= 0)
-		c->roll_requested = s->roll_requested;
+	c->roll_requested = MAX(c->roll_requested, s->roll_requested);
 }
 
 static void

@@ -41,6 +41,14 @@ is_due(const struct bk_roll_meter *m, int64_t now)
 	return (m->entries > 0 && (is_full(m) || time_left(m, now) <= 0));
 }
 
+static bool
+is_automatic_due(const struct bk_named_log_writer *w, int64_t now)
+{
+	return (is_due(&w->ledger, now) ||
+	    (w->settings.roll_requested == BK_ROLL_FOR_REPAIR &&
+		!w->params.stream));
+}
+
 static void
 restart(struct bk_roll_meter *m, int64_t now)
 {
@@ -69,7 +77,7 @@ on_probed(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	w->probe_pending = false;
 	if (!bk_named_log_has_ledger(w))
 		return;
-	if (status == BK_OK && is_due(&w->ledger, bk_now(w->client->env)) &&
+	if (status == BK_OK && is_automatic_due(w, bk_now(w->client->env)) &&
 	    bk_named_log_choose_quorum(w))
 		bk_named_log_next_ledger(w, ROLL_AUTOMATIC);
 	else if (w->step == PROBING)
@@ -122,7 +130,7 @@ check_limits(struct bk_named_log_writer *w)
 
 	if (is_due(&w->run, now)) {
 		bk_named_log_next_ledger(w, ROLL_SETTING);
-	} else if (is_due(&w->ledger, now)) {
+	} else if (is_automatic_due(w, now)) {
 		probe(w);
 	} else {
 		w->postponed = false;

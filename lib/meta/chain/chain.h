@@ -50,10 +50,15 @@ struct bk_chain {
 	/* The retention and rollover limits of the log; 0 means not set. */
 	int64_t keep_age_ms, keep_bytes, keep_count;
 	int64_t roll_bytes, roll_age_ms;
-	/* 1 if a truncation needs the last ledger to be closed, which makes an
-	 * automatic rollover due. Appending a ledger resets the field to 0. */
+	/* A BK_ROLL_FOR_ value if the last ledger needs to be closed, which
+	 * makes an automatic rollover due. Appending a ledger resets the field
+	 * to 0. */
 	int32_t roll_requested;
 };
+
+/* A request for a repair is the stronger one: it also applies to an empty
+ * ledger and to a log with a count limit. */
+enum { BK_ROLL_FOR_TRUNCATION = 1, BK_ROLL_FOR_REPAIR };
 
 /* Append the encoded record to out. Return 0, or -1 with errno set to ENOMEM,
  * or to EINVAL if c->lock_owner contains control characters. */
