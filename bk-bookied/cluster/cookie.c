@@ -407,8 +407,8 @@ check_complete(struct check *k)
 	else
 		bk_log(BK_LOG_ERROR,
 		    "bookie %s has data, but no cookie in the metadata "
-		    "store: either --cluster is wrong or the cookie was "
-		    "deleted",
+		    "store: the bookie was retired, its cookie was "
+		    "deleted, or --cluster is wrong",
 		    id);
 	return (BK_ECONFIG);
 }
