@@ -39,8 +39,12 @@ end_episode(struct bookie_failures *l)
 
 void
 bookie_failures_report(struct bookie_failures *l, int64_t now,
-    const char *target, const char *failed, const char *spare, int64_t entry)
+    const char *target, const char *failed, enum bk_status why,
+    const char *spare, int64_t entry)
 {
+	const char *cause = why == BK_EREADONLY ?
+	    " (read-only, probably because its disk is full)" :
+	    "";
 	char what[160];
 
 	if (spare != NULL)
@@ -53,12 +57,13 @@ bookie_failures_report(struct bookie_failures *l, int64_t now,
 	if (record_failure(l, failed)) {
 		l->nrepeats++;
 		bk_log_ratelimited(&l->repeats, now, BK_LOG_WARNING,
-		    "%s: bookie %s failed again at entry %" PRId64 "; %s",
-		    target, failed, entry, what);
+		    "%s: bookie %s failed again at entry %" PRId64 "%s; %s",
+		    target, failed, entry, cause, what);
 		return;
 	}
-	bk_log(BK_LOG_WARNING, "%s: bookie %s failed at entry %" PRId64 "; %s",
-	    target, failed, entry, what);
+	bk_log(BK_LOG_WARNING,
+	    "%s: bookie %s failed at entry %" PRId64 "%s; %s", target, failed,
+	    entry, cause, what);
 	l->repeats.last = now;
 }
 

@@ -9,6 +9,7 @@
 #ifndef ADD_BOOKIE_FAILURES_H
 #define ADD_BOOKIE_FAILURES_H
 
+#include "base/status.h"
 #include "tool/report/log_ratelimit.h"
 
 #include <stddef.h>
@@ -29,10 +30,11 @@ struct bookie_failures {
 	int64_t latest;    /* Monotonic time of the latest failure. */
 };
 
-/* Log that the bookie `failed` has failed. `spare` is the bookie that replaces
- * it, or NULL. */
+/* Log that the bookie `failed` has failed with `why`. `spare` is the bookie that
+ * replaces it, or NULL. */
 void bookie_failures_report(struct bookie_failures *l, int64_t now,
-    const char *target, const char *failed, const char *spare, int64_t entry);
+    const char *target, const char *failed, enum bk_status why,
+    const char *spare, int64_t entry);
 /* Call this when entries are acknowledged. If no bookie has failed recently,
  * forget the recorded failures and log a summary of any repeated ones. */
 void bookie_failures_on_ack(struct bookie_failures *l, int64_t now,

@@ -77,12 +77,13 @@ on_failed(void *arg, enum bk_status status)
 }
 
 static void
-on_replaced(void *arg, const char *lost, const char *spare, int64_t entry)
+on_replaced(void *arg, const char *lost, enum bk_status why, const char *spare,
+    int64_t entry)
 {
 	struct sink *k = arg;
 
 	bookie_failures_report(&k->failures, bk_clock_now(), k->o->target, lost,
-	    spare, entry);
+	    why, spare, entry);
 }
 
 static enum bk_status

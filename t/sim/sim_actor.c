@@ -177,10 +177,12 @@ failed(void *arg, enum bk_status status)
 }
 
 static void
-replaced(void *arg, const char *lost, const char *spare, int64_t entry)
+replaced(void *arg, const char *lost, enum bk_status why, const char *spare,
+    int64_t entry)
 {
 	struct sim_writer *a = arg;
 
+	(void)why;
 	sim_trace(a->process->cluster, "writer: %s -> %s from %" PRId64, lost,
 	    spare != NULL ? spare : "none", entry);
 	if (spare != NULL)

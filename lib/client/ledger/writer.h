@@ -53,12 +53,12 @@ struct bk_writer_events {
 	 * - EUA, ETLS, ESASL, EACCESS: bookies rejected this client.
 	 */
 	void (*failed)(void *arg, enum bk_status status);
-	/* Reports that the failed bookie `lost` was replaced by the bookie
-	 * `spare`, starting at the id `entry`. `spare` is NULL if the writer
-	 * continues without a replacement. This callback is meant for logging,
-	 * and may be NULL. */
-	void (*replaced)(void *arg, const char *lost, const char *spare,
-	    int64_t entry);
+	/* Reports that the bookie `lost`, which failed with `why`, was replaced
+	 * by the bookie `spare`, starting at the id `entry`. `spare` is NULL if
+	 * the writer continues without a replacement. This callback is meant
+	 * for logging, and may be NULL. */
+	void (*replaced)(void *arg, const char *lost, enum bk_status why,
+	    const char *spare, int64_t entry);
 };
 
 typedef void bk_writer_cb(void *arg, enum bk_status status,

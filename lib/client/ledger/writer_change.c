@@ -106,7 +106,8 @@ report(struct bk_writer *w)
 	for (i = 0; i < w->meta.ensemble_size; i++)
 		if (w->change.spare[i] != NULL)
 			w->events.replaced(w->arg, w->change.lost[i],
-			    w->change.spare[i], w->change.first);
+			    w->pipeline.members[i].why, w->change.spare[i],
+			    w->change.first);
 }
 
 static void
@@ -190,7 +191,7 @@ continue_without_spare(struct bk_writer *w)
 			continue;
 		m->reported = true;
 		if (w->events.replaced != NULL)
-			w->events.replaced(w->arg, m->id, NULL,
+			w->events.replaced(w->arg, m->id, m->why, NULL,
 			    w->pipeline.head);
 	}
 	bk_pipeline_request_bookies(&w->pipeline);

@@ -48,8 +48,8 @@ struct bk_named_log_events {
 	void (*acked)(void *arg, int64_t ledger_id, int64_t entry_id);
 	void (*writable)(void *arg);
 	void (*failed)(void *arg, enum bk_status status);
-	void (*replaced)(void *arg, const char *lost, const char *spare,
-	    int64_t entry);
+	void (*replaced)(void *arg, const char *lost, enum bk_status why,
+	    const char *spare, int64_t entry);
 	/*
 	 * Supplies custom metadata for a ledger that is about to be created, by
 	 * calling bk_ledger_meta_set_custom() on `next`. May be NULL.

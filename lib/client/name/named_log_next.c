@@ -121,12 +121,13 @@ writer_failed(void *arg, enum bk_status status)
 }
 
 static void
-writer_replaced(void *arg, const char *lost, const char *spare, int64_t entry)
+writer_replaced(void *arg, const char *lost, enum bk_status why,
+    const char *spare, int64_t entry)
 {
 	struct bk_named_log_writer *w = arg;
 
 	if (w->events.replaced != NULL)
-		w->events.replaced(w->arg, lost, spare, entry);
+		w->events.replaced(w->arg, lost, why, spare, entry);
 }
 
 static const struct bk_writer_events writer_events = {

@@ -374,13 +374,25 @@ bk_session_quorum(const struct bk_session *s, struct bk_ledger_params *p)
 const char *
 bk_session_status_text(const struct bk_session *s, enum bk_status status)
 {
-	static char text[128];
+	static char text[192];
 	const struct bk_client *c = &s->client;
+	size_t readonly = 0;
+	int len;
 
-	if (status != BK_ENOTENOUGH || c->needed == 0)
+	if ((status != BK_ENOTENOUGH && status != BK_EOUTCOME) ||
+	    s->registry == NULL)
 		return (bk_status_text(status));
-	(void)snprintf(text, sizeof(text), "%s: %d needed, %d writable",
-	    bk_status_text(status), c->needed, c->writable);
+	for (size_t i = 0; i < bk_registry_count(s->registry); i++)
+		readonly += !bk_registry_at(s->registry, i)->writable;
+	len = status == BK_ENOTENOUGH && c->needed != 0 ?
+	    snprintf(text, sizeof(text), "%s: %d needed, %d writable",
+		bk_status_text(status), c->needed, c->writable) :
+	    snprintf(text, sizeof(text), "%s", bk_status_text(status));
+	if (readonly > 0)
+		(void)snprintf(text + len, sizeof(text) - (size_t)len,
+		    "; %zu bookie(s) read-only, probably because the disk is "
+		    "full; run 'bk-ledger status'",
+		    readonly);
 	return (text);
 }
 

@@ -102,7 +102,8 @@ void bk_session_restart_bookies(struct bk_session *s, bk_done_cb *cb,
 void bk_session_quorum(const struct bk_session *s, struct bk_ledger_params *p);
 
 /* Like bk_status_text(), but adds the numbers of required and writable bookies
- * to BK_ENOTENOUGH. The result is valid until the next call. */
+ * to BK_ENOTENOUGH, and the number of read-only bookies to that status and to
+ * BK_EOUTCOME. The result is valid until the next call. */
 const char *bk_session_status_text(const struct bk_session *s,
     enum bk_status status);
 /* Log the formatted object name followed by the status message, and return the
