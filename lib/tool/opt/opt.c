@@ -257,6 +257,7 @@ parse_command_line(const struct bk_program *p, int argc, char **argv)
 	char letters[2 * 256 + 2];
 	const char *why;
 	struct bk_opt *o;
+	int64_t ns;
 	int c;
 
 	short_options(p, letters);
@@ -270,6 +271,13 @@ parse_command_line(const struct bk_program *p, int argc, char **argv)
 			missing_value(p, optopt);
 		o = c >= LONG_BASE ? &p->opts[c - LONG_BASE] :
 				     find_letter(p, c);
+		if ((o->flags & BK_OPT_ATTACHED_TIME) != 0 && optarg == NULL &&
+		    optind < argc &&
+		    bk_parse_time(argv[optind], &ns, &why) == 0)
+			bk_usage(
+			    "option --%s: '%s' is ambiguous; write --%s=%s, "
+			    "or put -- before it if it is a name",
+			    o->name, argv[optind], o->name, argv[optind]);
 		if (bk_opt_set_typed(o, optarg, NULL, BK_FROM_LINE,
 			"command line", &why) == -1)
 			bk_usage("option --%s: '%s' %s", o->name,
