@@ -339,6 +339,41 @@ queue_rotated(struct backlog *b, const struct rotation *r)
 	return (true);
 }
 
+static void
+report_late_write(struct backlog *b, uint64_t inode, int64_t old_size,
+    int64_t new_size)
+{
+	if (inode == b->previous_inode)
+		b->previous_size = new_size;
+	b->lost = true;
+	bk_log(BK_LOG_WARNING,
+	    "%s: lines are missing from the log: the application still "
+	    "writes to the rotated file, after byte %" PRId64
+	    "; make it reopen its log file at each rotation",
+	    b->path, old_size);
+}
+
+void
+backlog_check_previous(struct backlog *b)
+{
+	struct rotation r;
+
+	/* An open file with that inode is a newer file that has reused it. */
+	if (b->previous_inode == 0 || is_open(b, b->previous_inode) ||
+	    rotation_list(&r, b->path, 0) == -1)
+		return;
+	for (size_t i = 0; i < r.n; i++) {
+		const struct rotated *file = &r.files[i];
+
+		if (file->inode == b->previous_inode && !file->compressed &&
+		    file->naming < NAMED_SIMILAR &&
+		    file->size > b->previous_size)
+			report_late_write(b, file->inode, b->previous_size,
+			    file->size);
+	}
+	rotation_fini(&r);
+}
+
 /* Close the queued files that stayed empty, and check the finished file. */
 static void
 prune(struct backlog *b)
@@ -355,12 +390,7 @@ prune(struct backlog *b)
 	if (b->done.fd == -1 || fstat(b->done.fd, &st) == -1)
 		return;
 	if (st.st_size > b->done.size && b->current.fd != -1) {
-		b->lost = true;
-		bk_log(BK_LOG_WARNING,
-		    "%s: lines are missing from the log: the application still "
-		    "writes to the rotated file, after byte %" PRId64
-		    "; make it reopen its log file at each rotation",
-		    b->path, b->done.size);
+		report_late_write(b, st.st_ino, b->done.size, st.st_size);
 		close_file(&b->done);
 	} else if (st.st_nlink == 0 ||
 	    (b->current.fd != -1 &&

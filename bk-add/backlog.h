@@ -24,6 +24,9 @@ struct backlog {
 	size_t n;
 	struct backlog_file live; /* The file that has the name `path` now. */
 	struct backlog_file done; /* The file that was finished last. */
+	/* The members of struct position that have the same names. */
+	uint64_t previous_inode;
+	int64_t previous_size;
 	/* The newest modification time of the files that were read. */
 	int64_t mtime;
 	/* The newest modification time of the files reported as lost. */
@@ -58,6 +61,8 @@ bool backlog_is_live(const struct backlog *b);
 bool backlog_refresh(struct backlog *b, bool force);
 /* Warn if numbered files that are newer than the current one are missing. */
 void backlog_check_gaps(struct backlog *b);
+/* Warn if the file b->previous_inode has grown. Call backlog_refresh() first. */
+void backlog_check_previous(struct backlog *b);
 /* Return whether a rotated file has been unchanged for so long that the
  * application has presumably reopened its log. */
 bool backlog_is_quiet(struct backlog_file *file);

@@ -79,9 +79,10 @@ skip_file(struct follow *f, const struct location *at, int64_t offset)
 	} else {
 		f->files.lost = true;
 		bk_log(BK_LOG_WARNING,
-		    "%s: lines may be missing from the log: the file was truncated, "
-		    "compressed or deleted, and anything after its byte %" PRId64
-		    " cannot be read; continuing with the newer files",
+		    "%s: lines may be missing from the log or repeated: the "
+		    "file that was read up to byte %" PRId64 " was edited, "
+		    "truncated, compressed or deleted; storing its newer "
+		    "versions from the beginning",
 		    f->o->resume, offset);
 	}
 }
@@ -180,6 +181,9 @@ static enum progress
 finish_file(struct follow *f)
 {
 	bk_splitter_eof(f->splitter);
+	f->files.previous_inode =
+	    f->is_copy || backlog_is_live(&f->files) ? 0 : f->inode;
+	f->files.previous_size = f->read.end;
 	backlog_finish(&f->files);
 	return (PROGRESS);
 }
@@ -426,7 +430,9 @@ follow_position(struct follow *f, struct position *p)
 	    .delim_len = (int64_t)f->framing->delim_len,
 	    .key_id = key != NULL ? (int64_t)key->id : -1,
 	    .head = sample_fingerprint(&f->head, key),
-	    .last = sample_fingerprint(&f->stored, key)};
+	    .last = sample_fingerprint(&f->stored, key),
+	    .previous_inode = f->files.previous_inode,
+	    .previous_size = f->files.previous_size};
 	f->needs_ledger = false;
 }
 
@@ -477,6 +483,8 @@ seek_once(struct follow *f, const struct position *p)
 			PROGRESS :
 			fail(f, EX_NOINPUT));
 	f->files.mtime = p->mtime;
+	f->files.previous_inode = p->previous_inode;
+	f->files.previous_size = p->previous_size;
 	if (p->head.len == 0)
 		return (PROGRESS);
 	if (rotation_locate(f->o->resume, p, f->o->params.keyring, &at) == -1)
@@ -502,6 +510,7 @@ follow_seek(struct follow *f, const struct position *p)
 	if (progress == FAILED)
 		return (false);
 	(void)backlog_refresh(&f->files, true);
+	backlog_check_previous(&f->files);
 	f->is_copy = p != NULL && is_final_copy(f, p->inode);
 	if (!backlog_is_live(&f->files))
 		backlog_check_gaps(&f->files);

@@ -16,7 +16,9 @@
 #define PREFIX "bk.file."
 #define SOURCE_KEY "bk.source"
 #define VERSION 1
-#define NFIELDS 14
+#define NFIELDS 16
+/* The fields after this many are optional, and default to 0. */
+#define NREQUIRED 14
 #define TEXT_MAX (NFIELDS * 21 + 1)
 /* The most positions that are copied to a new ledger. The position of the least
  * recently modified file is dropped first; it remains in the older ledgers. */
@@ -118,7 +120,8 @@ encode(struct bk_ledger_meta *m, const char *key, const struct position *p)
 	    (int64_t)p->inode, p->mtime, p->offset, p->before_delim,
 	    p->delim_len, p->key_id, p->head.end, p->head.len,
 	    (int64_t)p->head.hash, p->last.end, p->last.len,
-	    (int64_t)p->last.hash};
+	    (int64_t)p->last.hash, (int64_t)p->previous_inode,
+	    p->previous_size};
 	char text[TEXT_MAX];
 	size_t len = 0;
 
@@ -147,14 +150,14 @@ decode(const struct bk_custom *c, struct position *p)
 		    c->len < TEXT_MAX ? c->len : TEXT_MAX - 1);
 	for (size_t i = 0; i < NFIELDS; i++, at = end) {
 		v[i] = strtoll(at, &end, 10);
-		if (end == at)
+		if (end == at && i < NREQUIRED)
 			return (BK_EBADMETA);
 		if (v[0] != VERSION)
 			return (BK_ENEWER);
 	}
 	*p = (struct position){(uint64_t)v[1], (uint64_t)v[2], v[3], v[4],
 	    v[5] != 0, v[6], v[7], {v[8], v[9], (uint64_t)v[10]},
-	    {v[11], v[12], (uint64_t)v[13]}};
+	    {v[11], v[12], (uint64_t)v[13]}, (uint64_t)v[14], v[15]};
 	return (p->offset >= 0 && p->offset <= OFFSET_MAX && p->delim_len > 0 &&
 		    p->offset >= p->head.end - p->head.len &&
 		    p->delim_len <= UINT8_MAX && is_valid(&p->head) &&

@@ -49,6 +49,10 @@ struct position {
 	/* The start of the first line, and the end of a recently stored line. If
 	 * `head` is empty, no file has been started. */
 	struct fingerprint head, last;
+	/* The inode of the rotated file that was finished last, or 0, and the
+	 * number of its bytes that are stored or were reported as missing. */
+	uint64_t previous_inode;
+	int64_t previous_size;
 };
 
 /* Append bytes that follow the sample in the file, and keep the newest ones. */

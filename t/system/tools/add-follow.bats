@@ -243,6 +243,53 @@ head_hash() {
 	has 5
 }
 
+@test "late writes to a rotated file are reported once by a later run" {
+	seq 3 >"$file"
+	resume
+	rotate create
+	echo 4 >>"$file"
+	resume
+	echo 5 >>"$file"
+	resume
+	bk-add -m 6 log
+	echo late >>"$file.1"
+	run -1 bk-add --resume log "$file"
+	[[ $output = *'still writes to the rotated file, after byte 6;'* ]]
+	resume
+	echo later >>"$file.1"
+	rotate create
+	echo 7 >>"$file"
+	run -1 bk-add --resume log "$file"
+	[[ $output = *'still writes to the rotated file, after byte 11;'* ]]
+	resume
+	has 7
+}
+
+@test "the warning about an edited file says that it is stored again" {
+	seq 4 >"$file"
+	resume
+	sed -i 3d "$file"
+	run -1 bk-add --resume log "$file"
+	[[ $output = *'or repeated'*edited*'from the beginning' ]]
+	resume
+	[ "$(bk-read log | xargs)" = '1 2 3 4 1 2 4' ]
+}
+
+@test "a time that is separated from --wait is refused" {
+	seq 3 >"$file"
+	run -64 bk-add --wait 30s "$file"
+	[[ $output = *'write --wait=30s'* ]]
+	run -66 bk-read 30s
+	run -64 bk-add log --wait 30 </dev/null
+	[[ $output = *'write --wait=30,'* ]]
+	run -64 hub-pub --wait 30 topic
+	[[ $output = *'write --wait=30,'* ]]
+	bk-add --wait -- 30s "$file"
+	bk-add --wait=5 30s "$file"
+	bk-add 30s "$file" --wait
+	[ "$(bk-read --wait 30s | xargs)" = '1 2 3 1 2 3 1 2 3' ]
+}
+
 @test "the position survives other writers, other files and retention" {
 	seq 2 >"$file"
 	seq 2 >logs/second.log
