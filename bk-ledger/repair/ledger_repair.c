@@ -16,8 +16,9 @@
  *
  * A round is one check followed by the repair of each faulty fragment. Rounds
  * repeat until a check finds no fault, and the mark is then removed. A fragment
- * that may still have a writer is not copied. Instead, after the grace period,
- * the ledger is recovered and checked again.
+ * that may still have a writer is not copied. Instead, the writer of a named log
+ * is asked to roll over. If the ledger is still open after the grace period, it
+ * is recovered and checked again.
  */
 #include "bk-ledger/repair/ledger_repair_impl.h"
 
@@ -454,11 +455,15 @@ wait_for_spare(struct ledger_repair *r)
 static void
 conclude_round(struct ledger_repair *r)
 {
-	int64_t left = r->checked_at + r->options.grace - bk_now(r->c->env);
+	int64_t end = r->open_member_lost ? r->writer_deadline :
+					    r->checked_at + r->options.grace;
+	int64_t left = end - bk_now(r->c->env);
 
 	if (r->copied || (r->retry_spare && r->rounds < ROUNDS_MAX)) {
 		r->rounds++;
 		start_check(r);
+	} else if (r->open_member_lost && !r->writer_notified) {
+		ledger_repair_notify_writer(r);
 	} else if (r->open_member_lost && left <= 0) {
 		start_recovery(r);
 	} else if (r->open_member_lost || (r->unresponsive && left > 0)) {
@@ -475,16 +480,21 @@ conclude_round(struct ledger_repair *r)
  * and the writer does not replace it within the grace period, the ledger will
  * be recovered. An unresponsive bookie never causes recovery, because the
  * writer may still be able to reach it. Corrupt entries are ignored until the
- * ledger is closed.
+ * ledger is closed. The writer of a named log is left alone while it has too few
+ * bookies for a new ledger, because the repair then lacks a spare bookie too.
  */
 static void
 examine_open_fragment(struct ledger_repair *r)
 {
 	const struct fragment *f = ledger_repair_fragment(r);
-	int i;
+	int i, size = r->found->quorum.ensemble_size;
+	bool lacks_spare = ledger_repair_find_log(r) &&
+	    bk_placement_check_writable(r->c, size) != BK_OK;
 
-	for (i = 0; i < r->found->quorum.ensemble_size; i++) {
-		if (f->members[i].fault == FAULT_LOST)
+	for (i = 0; i < size; i++) {
+		if (f->members[i].fault == FAULT_LOST && lacks_spare)
+			r->failure = BK_ENOTENOUGH;
+		else if (f->members[i].fault == FAULT_LOST)
 			r->open_member_lost = true;
 		if (f->members[i].fault != FAULT_UNRESPONSIVE)
 			continue;

@@ -12,9 +12,9 @@
  * into the ensemble. The ledger is then checked again.
  *
  * The last fragment of an open ledger is never copied, because its writer may
- * be running and replaces lost members itself. If the writer has not done so
- * after the grace period, the repair recovers the ledger, which fences the
- * writer and closes the ledger.
+ * be running and replaces lost members itself. The writer of a named log is
+ * also asked to roll over. If the lost member is still in use after the grace
+ * period, the repair recovers the ledger, which fences the writer.
  */
 #ifndef LEDGER_LEDGER_REPAIR_H
 #define LEDGER_LEDGER_REPAIR_H

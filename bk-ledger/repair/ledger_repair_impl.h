@@ -7,6 +7,7 @@
 
 #include "client/core/weakref.h"
 #include "client/ledger/recover.h"
+#include "meta/chain/chain.h"
 
 enum repair_phase {
 	PHASE_MARK, /* Reading the under-replication mark. */
@@ -32,8 +33,13 @@ struct ledger_repair {
 	struct bk_timer *step;
 	enum repair_phase phase;
 	int64_t began;
-	/* Time of the first replica check. options.grace counts from here. */
+	/* Time of the first replica check. The grace period of an unresponsive bookie counts from here. */
 	int64_t checked_at;
+	/* The time by which the writer must have left a lost bookie. It is
+	 * valid if writer_notified is true. */
+	int64_t writer_deadline;
+	bool writer_notified;
+	char log[BK_NAME_MAX + 1]; /* The name of the ledger's log. */
 	bool marked, locked;
 	int32_t mark_version;
 	/* One bit for each reason already passed to events->waiting, so that no
@@ -78,6 +84,12 @@ const char *ledger_repair_member(const struct ledger_repair *r, int position);
  * Return false if there is nothing to copy. */
 bool ledger_repair_plan(struct ledger_repair *r);
 void ledger_repair_clear_plan(struct ledger_repair *r);
+
+/* Copy the name of the ledger's log to r->log. Return false if it has none. */
+bool ledger_repair_find_log(struct ledger_repair *r);
+/* Start the writer's grace period, request a rollover if the ledger belongs to
+ * a named log, and then check the ledger again. */
+void ledger_repair_notify_writer(struct ledger_repair *r);
 
 /* Record the replacement bookies in the ledger metadata, then continue with the
  * next fragment. */

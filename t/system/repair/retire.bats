@@ -211,3 +211,44 @@ is_back_in_service() {
 	run -0 bk-ledger bookie --read-only "$(id_of b2)"
 	[[ $output == *"writers will fail"*"log app is 2"*"--writable $(id_of b2)'" ]]
 }
+
+# start_idle_writer [SETTING...]: starts the job "writer", which has a ledger open on b1
+# and b2 and reads descriptor 7.
+start_idle_writer() {
+	start_bookies 2
+	bk-ledger create -E 2 -W 2 -A 2 app
+	[ $# -eq 0 ] || bk-ledger set "$@" app
+	mkfifo input
+	start writer bk-add -T app input
+	exec 7<>input
+	echo one >&7
+	wait_until 60 test -s writer.out
+}
+
+writer_has_survived() {
+	echo two >&7
+	exec 7>&-
+	await writer
+	[ "$status" -eq 0 ]
+	[ "$(bk-read app | xargs)" = 'one two' ]
+	bk-ledger check --deep
+}
+
+@test "an idle writer survives retirements, even if its ledger is empty" {
+	start_idle_writer --keep-count 5
+	start_bookie b3 7>&-
+	bk-ledger bookie --retire --wait "$(id_of b1)"
+	start_bookie b4 7>&-
+	bk-ledger bookie --retire --wait "$(id_of b2)"
+	writer_has_survived
+}
+
+# bats test_tags=slow
+@test "an idle writer survives a repair, with and without a spare bookie" {
+	start_idle_writer
+	stop b1
+	run -69 bk-ledger replicate --grace 1s app
+	start_bookie b3 7>&-
+	bk-ledger replicate app
+	writer_has_survived
+}
