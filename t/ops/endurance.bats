@@ -1,0 +1,11 @@
+#!/usr/bin/env bats
+# The short form of the endurance test, which t/endurance/run describes.
+# stores: local zk
+# limit: 600 s
+
+load ../lib/shell/common
+load ../endurance/endure
+
+@test "resources level off while 20 times a disk of 96 MiB is written" {
+	endure 96 0
+}
