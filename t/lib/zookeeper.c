@@ -58,7 +58,7 @@ run_java(const struct zookeeper *z)
 		_exit(1);
 	(void)execlp("java", "java", "-Xmx96m", "-XX:+UseSerialGC",
 	    "-XX:TieredStopAtLevel=1", "-Dzookeeper.forceSync=no", "-cp",
-	    JARS "/zookeeper.jar:/etc/zookeeper/conf:" JARS "/*",
+	    JARS "/zookeeper.jar",
 	    "org.apache.zookeeper.server.quorum.QuorumPeerMain", config,
 	    (char *)NULL);
 	_exit(127);

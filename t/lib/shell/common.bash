@@ -314,9 +314,10 @@ write_zookeeper() {
 
 # run_zookeeper FOLDER: execs the server that is configured in FOLDER.
 run_zookeeper() {
-	local jars=/usr/share/java/zookeeper.jar:/etc/zookeeper/conf
+	local jars=/usr/share/java/zookeeper.jar:/usr/share/java/slf4j-simple.jar
 	exec java -Xmx128m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 \
-	    -Dzookeeper.forceSync=no -cp "$jars:/usr/share/java/*" \
+	    -Dzookeeper.forceSync=no -cp "$jars" \
+	    -Dorg.slf4j.simpleLogger.defaultLogLevel=warn \
 	    org.apache.zookeeper.server.quorum.QuorumPeerMain "$1/zoo.cfg"
 }
 
@@ -335,9 +336,12 @@ stop_zookeeper() {
 	"$top/t/lib/shell/reap" "$ZK_HOME"
 }
 
-zookeeper_answers() {
-	[ "$(ask_zookeeper ruok 2>/dev/null)" = imok ]
-}
+# A starting server may leave a connection open after it has responded, so this
+# function does not wait for the end of the response.
+zookeeper_answers() (
+	exec 5<>"/dev/tcp/${ZK%:*}/${ZK#*:}" && printf srvr >&5 &&
+	    read -r -t 5 -u 5 && [[ $REPLY = 'Zookeeper version:'* ]]
+) 2>/dev/null
 
 # ask_zookeeper WORD: prints the response to a four-letter command.
 ask_zookeeper() {
