@@ -48,7 +48,9 @@ BUILD = build/san
 CFLAGS ?= -O1 -g -fno-omit-frame-pointer
 sanitize = -fsanitize=address,undefined -fno-sanitize-recover=all
 endif
-CFLAGS ?= -O2 -g
+# With this option, the tables for backtraces become debugging information, which
+# "make install" strips. They would be a sixth of the installed programs.
+CFLAGS ?= -O2 -g -fno-asynchronous-unwind-tables
 ifdef DEV
 warnings = -Wall -Wextra -Wpedantic -Wshadow -Wconversion \
 	-Wstrict-prototypes -Wmissing-prototypes -Wwrite-strings \
