@@ -86,7 +86,7 @@ has_acked() {
 	bk-ledger close "$open"
 	[ "$(bk-ledger list open -o '%S %e\n')" = 'CLOSED 999' ]
 	[ "$(bk-read open)" = "$(seq 1 1000)" ]
-	bk-ledger close "$(bk-ledger list big -o '%l\n')"
+	bk-ledger close "$(bk-ledger list big -o '%l\n' | tail -n 1)"
 	has_acked "$n"
 	expect "$addr" "$(add2 "$late" 0 late 0006)" "$(added2 0 "$late" 0)"
 	expect "$addr" "$(read2 "$late" 0)" \
@@ -184,7 +184,7 @@ has_acked() {
 	fill big fill_disk
 	n=$(wc -l <acked)
 	[ "$(bk-read kept)" = kept ]
-	bk-ledger close "$(bk-ledger list big -o '%l\n')"
+	bk-ledger close "$(bk-ledger list big -o '%l\n' | tail -n 1)"
 	has_acked "$n"
 	stop b1 KILL
 	fill_disk
