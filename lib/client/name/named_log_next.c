@@ -30,14 +30,20 @@
 static void create_ledger(struct bk_named_log_writer *w);
 
 /* Return whether to repeat a failed step. An automatic rollover waits for the
- * end of an outage, until an add has waited for the client's add timeout. */
+ * end of an outage, until an add has waited for the client's add timeout.
+ * Without an ack quorum, it waits only as long as an open ledger would. */
 static bool
 may_retry(const struct bk_named_log_writer *w, enum bk_status status)
 {
+	const struct bk_client *c = w->client;
+	bool no_quorum = status == BK_ENOTENOUGH &&
+	    c->writable < w->ledger_params.ack_quorum;
+
 	if (w->cause != ROLL_AUTOMATIC || w->closed != NULL)
 		return (false);
 	if (w->add_waits &&
-	    bk_now(w->client->env) - w->waits_since >= w->client->add_timeout)
+	    bk_now(c->env) - w->waits_since >=
+		(no_quorum ? c->replace_timeout : c->add_timeout))
 		return (false);
 	return (bk_response_lost(status) || status == BK_ENOTENOUGH ||
 	    status == BK_EUNDECIDED);

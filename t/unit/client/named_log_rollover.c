@@ -2,7 +2,7 @@
  * named_log_rollover.c - tests automatic rollover, and its effect on retention,
  * in a simulated cluster.
  */
-#include "client/name/named_log_params.h"
+#include "client/name/named_log_writer_impl.h"
 #include "t/lib/tap.h"
 #include "t/sim/sim_named_log.h"
 
@@ -318,6 +318,41 @@ test_outage_during_rollover(void)
 			    applies);
 }
 
+static size_t
+none_writable(void *arg, const char **ids, size_t max)
+{
+	(void)arg;
+	(void)ids;
+	(void)max;
+	return (0);
+}
+
+static void
+test_read_only_during_rollover(void)
+{
+	struct sim_cluster *c = sim_cluster_new(9, 2);
+	struct log_writer a = {0};
+	static const char big[64 << 10];
+	int64_t ledger, entry;
+
+	tap_case(
+	    "a rollover without writable bookies soon fails a waiting add");
+	open_with_size_limit(&a, c);
+	while (bk_named_log_writer_add(a.w, big, sizeof(big), &ledger,
+		   &entry) == 0)
+		;
+	/* Advance until the rollover has begun to close the ledger. */
+	for (int i = 0; i < 100000 && a.w->step != ROLLING; i++)
+		sim_cluster_advance(c, BK_MS / 100);
+	a.p->client.candidates.writable = none_writable;
+	is_int(bk_named_log_writer_add(a.w, "x", 1, &ledger, &entry), -1,
+	    "the add waits");
+	sim_cluster_advance(c, 15 * BK_SECOND);
+	ok(a.failed, "the writer fails long before the add timeout");
+	(void)writer_close(&a);
+	sim_cluster_free(c);
+}
+
 static bool
 page_exists(struct log_writer *a, int64_t chain_id, uint64_t page)
 {
@@ -453,6 +488,7 @@ main(void)
 	test_new_settings();
 	test_postponed();
 	test_outage_during_rollover();
+	test_read_only_during_rollover();
 	test_long_log();
 	test_size_of_runs();
 	test_reopened_stream();
