@@ -25,8 +25,9 @@
 #define SIGNAL_GRACE (2 * BK_SECOND)
 #define STALL_LIMIT (5 * BK_SECOND)
 #define POLL_MAX (100 * BK_MS)
-/* Each time this many cursor positions have been queued, those of entries that
- * the consumer has read are removed. */
+/* The queue of cursor positions is pruned after every this many additions.
+ * Pruning removes the positions of entries that the consumer has already
+ * read. */
 #define PRUNE_EVERY 4096
 
 static const int stop_signals[] = {SIGHUP, SIGINT, SIGTERM};
@@ -76,9 +77,9 @@ set_consumed(struct checkpoint *c, const struct mark *m)
 	*m->r->update = (struct cursor_update){m->r->source, m->cursor};
 }
 
-/* Handles the consumer having read the output up to byte `offset`. The cursor
- * positions of the entries that it has read leave the queue, and the newest one
- * of each source becomes the position to save. */
+/* Record that the consumer has read the output up to byte `offset`. The cursor
+ * positions of those entries are removed from the queue, and the newest one of
+ * each source becomes the position to save. */
 static void
 prune(struct checkpoint *c, int64_t offset)
 {
@@ -202,7 +203,9 @@ checkpoint_advance(struct reading *r, struct cursor cursor)
 	m = (struct mark){output_queued(c->run->out), r, cursor};
 	if (count_marks(c) == 0 && c->nupdates == 0)
 		bk_timer_set(c->timer, SAVE_INTERVAL);
-	/* A starting position need not wait for the output of other logs. */
+	/* A position can normally be saved only once the consumer has read the
+	 * output before it. This source has printed nothing yet, so its
+	 * position can be saved without waiting. */
 	if (!r->printed) {
 		set_consumed(c, &m);
 	} else if (bk_buf_put(&c->marks, &m, sizeof(m)) != 0) {

@@ -9,10 +9,11 @@
 #include <sys/param.h>
 #include <sysexits.h>
 
-/* When several logs have entries waiting, each log prints about this many bytes
- * per round, even if another log has already filled the output buffer. */
+/* Keeps one busy log from starving the others. Logs with waiting entries print
+ * in rounds, and each may print about this many bytes per round, even if
+ * another log has already filled the output buffer. */
 #define TURN_BYTES (32 * 1024)
-/* The read-ahead in bytes, which the logs that are read at once share. */
+/* Total bytes to read ahead, divided among the logs that are read at once. */
 #define READ_AHEAD (4 * 1024 * 1024)
 
 static bool
@@ -97,12 +98,14 @@ run_next_round(void *arg)
 	}
 }
 
-/* Charges an entry of `size` bytes to the current turn of this log. Returns
- * false if the log must pause until the next round. */
+/* Adds an entry of `size` bytes to what this log has printed in the current
+ * round (see TURN_BYTES). Returns false if the log must pause so that the other
+ * logs can print. */
 static bool
 turn_continues(struct reading *r, int64_t size)
 {
-	r->turn_bytes += size + 1; /* An empty entry must count too. */
+	/* Add 1, so that a log of empty entries also uses up its share. */
+	r->turn_bytes += size + 1;
 	if (r->turn_bytes < TURN_BYTES)
 		return (true);
 	bk_timer_set(r->run->round, 0);

@@ -129,7 +129,9 @@ read_password(struct options *o)
 		exit(bk_session_fail(status, "%s", failed));
 }
 
-/* A cursor file has one position per source, so each is followed only once. */
+/* Removes duplicate operands. The cursor file holds one position per log or
+ * ledger, so two readers of the same one would overwrite each other's
+ * position. */
 static void
 drop_repeated_sources(struct options *o)
 {

@@ -157,7 +157,8 @@ struct reading {
 	struct bk_reader *reader; /* Reader of the current ledger. */
 	int64_t ledger_id;        /* Id of the current ledger. */
 	int64_t next;             /* Next entry id in the current ledger. */
-	int64_t turn_bytes;       /* Bytes output in the current round. */
+	/* Bytes printed since the logs last took turns; see TURN_BYTES. */
+	int64_t turn_bytes;
 	struct cursor at; /* Cursor position after the last queued entry. */
 	/* The position that checkpoint.c saves next, or NULL. */
 	struct cursor_update *update;
@@ -165,7 +166,8 @@ struct reading {
 	/* True if every entry that exists so far is queued for output. */
 	bool caught_up;
 	bool following; /* True with -f or -F, once a ledger has been opened. */
-	bool interrupted; /* The run stopped before the source had a cursor. */
+	/* Reading was stopped before this source had a cursor position. */
+	bool interrupted;
 	struct outage outage;
 	struct bk_await wait; /* The pending request. */
 };
@@ -180,7 +182,8 @@ enum bk_status reading_wait_or_stop(struct reading *r);
 void reading_done(void *arg, enum bk_status status);
 /* Suspends the task for `duration` ns, or until reading is stopped. */
 void reading_sleep(struct reading *r, int64_t duration);
-/* Returns whether this error ends when bookies or the metadata store return. */
+/* Returns whether this error means that bookies or the metadata store are
+ * unavailable, so that a later retry may succeed. */
 bool is_outage(enum bk_status status);
 /* Returns whether to repeat a request that ended with this status. Before
  * returning true, it may sleep briefly or start the local bookies again. */

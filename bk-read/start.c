@@ -262,8 +262,9 @@ find_start(struct reading *r, struct ledger_list *p, const struct cursor *at,
 	if (last >= 0)
 		return (start_at_last(r, p, last, b));
 	b->from = r->o->from;
-	/* This run may print nothing. Record its starting position anyway, so
-	 * that the next run can detect a truncation. */
+	/* Save the starting position even though this run of bk-read may print
+	 * nothing. The next run needs it to detect that the log was truncated
+	 * in between. */
 	if (r->run->checkpoint != NULL &&
 	    (b->from > 0 || p->n == 0 ||
 		(count_entries(r, p, 0, &n) == BK_OK && n == 0)))

@@ -9,8 +9,8 @@
 #define PAUSE_MIN (100 * BK_MS)
 #define PAUSE_MAX BK_SECOND
 #define RESTART_INTERVAL (2 * BK_SECOND)
-/* How long -f and -F tolerate an outage once reading has begun, unless --wait
- * allows more. */
+/* With -f and -F, how long to keep retrying during an outage that starts after
+ * reading has begun. A longer --wait overrides this limit. */
 #define FOLLOW_RETRY_LIMIT (60 * BK_SECOND)
 
 void
@@ -84,7 +84,8 @@ restart_local_bookies(struct reading *r)
 
 	if (r->outage.restarted || !r->s->demand)
 		return (false);
-	/* The session allows only one restart at a time. */
+	/* Several logs may notice the outage at once, but only one of them at a
+	 * time may restart the bookies. */
 	if (r->run->restarting) {
 		reading_sleep(r, PAUSE_MIN);
 		return (!r->run->stop);
@@ -119,7 +120,8 @@ wait_out(struct reading *r, enum bk_status status)
 		o->since = now;
 	if (r->run->stop || now - o->since >= outage_limit(r))
 		return (false);
-	/* Repeat the restart, because it skips a bookie that is still exiting. */
+	/* Try again to start the local bookies. The previous attempt may have
+	 * skipped a bookie that was still exiting. */
 	if (now >= o->restart_at)
 		o->restarted = false;
 	if (!o->logged && !is_store_outage(status)) {

@@ -19,8 +19,9 @@
 #include <sys/param.h>
 #include <sysexits.h>
 
-/* Pause between attempts to open a missing log or ledger. It is multiplied by
- * the number of logs that are followed, up to POLL_INTERVAL_MAX. */
+/* Pause between attempts to open a missing log or ledger. To limit the load on
+ * the metadata store, the pause is multiplied by the number of logs being
+ * followed, up to POLL_INTERVAL_MAX. */
 #define POLL_INTERVAL (100 * BK_MS)
 #define POLL_INTERVAL_MAX BK_SECOND
 
@@ -408,8 +409,9 @@ walk_source(struct reading *r)
 	    status == BK_OK || r->run->stop ? EX_OK : report_error(r, status);
 	bk_named_log_reader_free(r->chain);
 	r->chain = NULL;
-	/* With -F, the other logs would never end, so a supervisor would not
-	 * learn that this log needs a restart of bk-read. */
+	/* If an outage made this log fail under -F, stop reading all logs and
+	 * exit, so that a supervisor can restart bk-read. Otherwise the other
+	 * logs would keep the process running while this one goes unread. */
 	if (r->o->follow_name && is_outage(status))
 		run_stop(r->run);
 	return (code);
@@ -424,7 +426,9 @@ save_unread_source(struct reading *r)
 	int code;
 
 	parse_source(r);
-	r->wait.done = false; /* A canceled request may have completed. */
+	/* Clear the completion flag, which an earlier, canceled request may
+	 * have set. */
+	r->wait.done = false;
 	code = cursor_read(r->o->cursor, r->source, &at);
 	if (code != EX_OK || at.kind != CURSOR_NONE)
 		return (code);

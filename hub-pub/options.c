@@ -18,7 +18,8 @@
  * headers and the expansion of encoded fields. */
 #define LINE_MAX_BYTES (2 * (BK_HUB_BODY_MAX + BK_HUB_HEADER_MAX))
 #define WINDOW_MAX 16384
-/* The shortest limit of --wait. A healthy hub may need this long to respond. */
+/* A shorter --wait is raised to this value, because even a healthy hub may need
+ * this long to respond. */
 #define WAIT_MIN (2 * BK_SECOND)
 
 static struct {
@@ -230,7 +231,9 @@ parse_hubs(struct bk_hubs_config *h)
 	h->hub = given.hub;
 	h->cluster = bk_common.cluster;
 	h->auth_file = bk_common.auth_file;
-	/* --probe is a health check, so it must not hide a missing hub. */
+	/* By default, wait for a hub to appear if the cluster lists none.
+	 * --wait sets its own limit for that, and --probe is a health check
+	 * that must report a missing hub at once. */
 	h->await_hub = !given.probe && given.wait == NULL;
 	if (given.wait != NULL)
 		h->wait = h->timeout = MAX(bk_opt_wait(given.wait), WAIT_MIN);

@@ -127,7 +127,8 @@ format_token(void *arg, char letter, struct bk_value *v)
 	}
 }
 
-/* After a signal, wait for the hubs no longer than without --wait. */
+/* Called when a signal stops hub-pub. Lower the request timeout to the default,
+ * BK_HUB_TIMEOUT, so that a long --wait does not delay the exit. */
 static void
 stop(void *arg)
 {

@@ -154,7 +154,7 @@ bk_channel_decrypt(struct bk_channel *c, uint8_t *ciphertext, size_t len,
 	return (BK_OK);
 }
 
-/* The handshake. */
+/* The functions below perform the handshake. */
 
 static size_t
 write_next(struct bk_channel *c, uint8_t out[BK_HANDSHAKE_MAX])

@@ -46,7 +46,7 @@ message_ad(struct bk_buf *ad, struct bk_bytes topic, struct bk_bytes headers)
 	return (0);
 }
 
-/* Encryption and decryption. */
+/* The functions below encrypt and decrypt data. */
 
 static void
 encrypt_data(struct bk_keyring *s, struct bk_bytes ad, struct bk_bytes text,

@@ -22,9 +22,9 @@ enum bk_right {
 	BK_MAY_ADD,
 	BK_MAY_READ,
 	BK_MAY_PUBLISH,
+	BK_MAY_SUBSCRIBE,
 	/* The rights below cannot be limited to certain topics or named
 	 * logs. */
-	BK_MAY_SUBSCRIBE,
 	BK_MAY_ADMIN,
 	BK_MAY_RELAY,
 	BK_NRIGHTS

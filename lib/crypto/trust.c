@@ -41,7 +41,7 @@ set_reason(char why[BK_TRUST_WHY], const char *fmt, ...)
 	va_end(ap);
 }
 
-/* Loading the files. */
+/* The functions below load the key file and the peers file. */
 
 static void
 lines_fini(struct lines *l)
@@ -241,7 +241,7 @@ bk_trust_close(struct bk_trust *t)
 	free(t);
 }
 
-/* Lookups. */
+/* The functions below look up peers in the loaded peers file. */
 
 uint64_t
 bk_trust_generation(const struct bk_trust *t)

@@ -1,4 +1,5 @@
-/* inetd.c - prepares a filter whose standard input is a network connection. */
+/* inetd.c - sets up keepalive and logging for a program whose standard input is
+ * a network connection. */
 #include "daemon/inetd.h"
 
 #include "daemon/logging.h"

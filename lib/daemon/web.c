@@ -53,15 +53,17 @@ struct bk_web {
 
 	pthread_mutex_t lock; /* Protects the remaining fields. */
 	pthread_cond_t cond;
-	/* The HTTP thread sets `wanted`. The daemon's event loop calls it,
-	 * stores the result in `page` and clears `wanted`. */
+	/* Passes a page request between the threads. The HTTP thread sets
+	 * `wanted` to the function that composes the page. The daemon's event
+	 * loop calls that function, stores the result in `page` and clears
+	 * `wanted`. */
 	compose_fn *wanted;
 	struct page page;
 	int64_t alive_at; /* Time of the last heartbeat. */
 	bool is_stopping;
 };
 
-/* Functions that compose pages. */
+/* The functions below compose the HTTP responses. */
 
 static struct page
 line_page(int code, const char *line)
@@ -108,7 +110,7 @@ compose_live(struct bk_web *web)
 	return (line_page(HTTP_OK, "live"));
 }
 
-/* Functions for the daemon's event loop. */
+/* The functions below run on the daemon's event loop. */
 
 static void
 on_request(void *arg)
@@ -145,7 +147,7 @@ on_heartbeat(void *arg)
 	bk_timer_set(web->heartbeat, HEARTBEAT);
 }
 
-/* Functions for the HTTP thread. */
+/* The functions below run on the HTTP thread. */
 
 /* Have the daemon's event loop compose a page. Return an error page instead if
  * that loop is blocked or the server is stopping. */

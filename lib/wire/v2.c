@@ -35,9 +35,9 @@ static const struct {
     {105, BK_EREADONLY},
     {106, BK_ETOOMANY},
     /*
- * This status code is accepted but never sent, because Apache's v2 clients
- * disconnect when they receive it.
- */
+     * BK_EUNKNOWNSTATE is decoded but never sent in v2, because Apache's v2
+     * clients disconnect when they receive its code.
+     */
     {107, BK_EUNKNOWNSTATE},
 };
 

@@ -74,8 +74,8 @@ struct bk_client {
 	struct bk_writer_list writers;
 	struct bk_recent_failure failures[BK_RECENT_FAILURES_MAX];
 	size_t nfailures;
-	/* how many bookies were needed and writable at the last ENOTENOUGH
-	 * error */
+	/* the numbers of required and of writable bookies when BK_ENOTENOUGH
+	 * last occurred, for the error message */
 	int needed, writable;
 };
 

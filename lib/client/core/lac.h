@@ -3,9 +3,9 @@
  * highest entry that the writer is known to have acknowledged.
  *
  * A query goes to all bookies of one fragment (a range of entries that share an
- * ensemble). It succeeds once the bookies that responded intersect every ack
- * quorum. A reader only reads the LAC; a recovery fences the bookies with the
- * same request.
+ * ensemble). It succeeds once so many bookies have responded that the others
+ * cannot form an ack quorum. A reader only reads the LAC; a recovery fences the
+ * bookies with the same request.
  */
 #ifndef BK_LAC_H
 #define BK_LAC_H
@@ -36,10 +36,10 @@ struct bk_lac_result {
 	bool lossy; /* true if a failed bookie was assumed to have no entries */
 };
 
-/* Receives the result of a LAC query. `status` is BK_OK once every possible ack
- * quorum includes a bookie that has responded. It is EUA as soon as a bookie
- * rejects the master key. If too few bookies respond, it is the most
- * informative of their errors. */
+/* Receives the result of a LAC query. `status` is BK_OK once so many bookies
+ * have responded that the others cannot form an ack quorum. It is EUA as soon
+ * as a bookie rejects the master key. If too few bookies respond, it is the
+ * most informative of their errors. */
 typedef void bk_lac_cb(void *arg, enum bk_status status,
     const struct bk_lac_result *result);
 

@@ -18,8 +18,9 @@
 /* Interval at which the client asks again which hub owns each shard. This
  * reveals when another hub has taken over from a hung one. */
 #define OWNERS_REFRESH (3 * BK_SECOND)
-/* A lasting error recurs within this time, because the client keeps retrying.
- * An older error does not explain a current outage. */
+/* How long the last error is reported as the cause of an outage. The client
+ * keeps retrying, so an error that still applies would have occurred again
+ * within this time. */
 #define ERROR_LIFETIME (5 * BK_SECOND)
 
 /* The functions below record hub errors and report outages. */
@@ -35,8 +36,9 @@ void
 bk_hub_set_error(struct bk_hub *h, const struct bk_hub_link *link,
     const char *what)
 {
-	/* A hub that refuses requests explains an outage better than another
-	 * hub that cannot be reached, and may have left the cluster long ago. */
+	/* Keep a recent error response from another hub instead of overwriting
+	 * it. Such a response explains an outage better than a failure to reach
+	 * this hub, which may have left the cluster long ago. */
 	if (h->why_from != NULL && h->why_from != link && has_current_error(h))
 		return;
 	(void)snprintf(h->why, sizeof(h->why), "hub %s: %s", link->address,
@@ -87,8 +89,7 @@ bk_hub_set_response_error(struct bk_hub_link *link,
 	link->hub->why_from = link;
 	/* BK_HUB_UNEXPECTED means that the hub cannot open the topic's shard.
 	 * The user should see this reason even if an outage was already
-	 * reported. Only one warning is given while `troubled` is set, so clear
-	 * that flag. */
+	 * reported, so clear `troubled`, which suppresses further warnings. */
 	if (r->code == BK_HUB_UNEXPECTED && !link->hub->explained) {
 		link->hub->explained = true;
 		link->hub->troubled = false;
@@ -168,7 +169,8 @@ check_route(struct bk_hub_route *r, void *arg)
 		scan->stuck = true;
 }
 
-/* Return whether a hub is responding, or has yet to be tried. */
+/* Return whether any hub may be usable: it is responding, or it has not been
+ * tried yet. */
 static bool
 may_serve(const struct bk_hub_link *link, int64_t now)
 {

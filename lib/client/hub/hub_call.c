@@ -186,9 +186,9 @@ handle_refusal(struct bk_hub_call *c, const struct bk_hub_response *r)
 		if (r->code != BK_HUB_UNEXPECTED ||
 		    route->hub->region != BK_REGION_NATIVE)
 			c->tried = true;
-		/* Save the error text of the first refused request only. The
-		 * hub refuses the following requests merely because it refused
-		 * the first. */
+		/* When a hub refuses several requests in a row, save the error
+		 * text of the first only. The later ones are refused merely to
+		 * keep the requests in order. */
 		if (route->state == BK_ROUTE_ACTIVE)
 			bk_hub_set_response_error(c->link, r);
 	}

@@ -25,9 +25,9 @@ set_start(const struct bk_hub_sub *s, struct bk_hub_request *r)
 	r->seek = (enum bk_hub_seek)s->seek;
 	r->seek_to = s->seek_to;
 	if (!s->ready && s->seek == BK_SEEK_SKIP) {
-		/* Do not send "skip N messages" to the hub, because a resent
-		 * request would skip twice. Query the position first, and later
-		 * seek to an absolute id. */
+		/* To skip N messages, first query the subscription's position,
+		 * and later seek to an absolute id. A relative seek is not safe
+		 * to resend, because the hub would skip twice. */
 		r->seek = BK_SEEK_NONE;
 		r->sub_flags |= BK_SUB_QUIET;
 	} else if (!s->ready && s->requested && s->mode == BK_HUB_CREATE &&

@@ -15,8 +15,8 @@
 
 #include <stdlib.h>
 
-/* Interval between checks for responses from the bookies. One response is
- * enough to end the wait at the next check, so a stalled bookie barely delays
+/* Interval between checks for responses from the bookies. The probe ends at the
+ * next check once any bookie has responded, so a stalled bookie barely delays
  * ledger creation. */
 #define TICK (200 * BK_MS)
 #define TICKS_MAX 15
@@ -123,8 +123,9 @@ bk_id_probe(struct bk_client *c, int64_t ledger_id,
 		peer = c->env->ops->peer(c->env, m->fragments[0].bookies[i]);
 		if (peer == NULL)
 			continue;
-		/* This request goes first, because the probe does not wait for
-		 * its response. */
+		/* Ask for the free disk space before probing the ledger id. The
+		 * probe does not wait for this response, so sending the request
+		 * first gives it the best chance to arrive in time. */
 		if (free_space != NULL && c->wire_version != 2)
 			(void)send_request(p, peer, &info, on_space);
 		if (send_request(p, peer, &req, on_response))

@@ -119,8 +119,9 @@ bk_reader_adopt_meta(struct bk_reader *r, const struct bk_ledger_meta *m,
 		r->lac = m->last_entry;
 		return (0);
 	}
-	/* A writer starts each new fragment just after its last confirmed
-	 * entry, so all entries before the last fragment are confirmed. */
+	/* Raise the LAC to the entry before the last fragment. All entries up
+	 * to there are confirmed, because a writer starts each new fragment
+	 * just after its last confirmed entry. */
 	bk_reader_raise_lac(r, m->fragments[m->nfragments - 1].first_entry - 1);
 	return (0);
 }

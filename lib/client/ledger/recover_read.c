@@ -8,8 +8,9 @@
  * first, and all others if it fails or is slow. Entries are read ahead but
  * evaluated in order, and those after the first absent entry are ignored.
  *
- * An entry is absent only if Qw - Qa + 1 replicas explicitly report it missing.
- * The other replicas then get a short grace period to return it. The entry was
+ * An entry is absent only if so many replicas explicitly report it missing that
+ * the others cannot form an ack quorum (write quorum - ack quorum + 1). The
+ * other replicas then get a short grace period to return it. The entry was
  * never acknowledged, so keeping it and dropping it are both safe.
  *
  * The metadata of a restored ledger may list bookies that its writer replaced

@@ -26,7 +26,8 @@ struct bk_ledger_params {
 	size_t ncustom;
 	/* Keys to encrypt entries with, or NULL. Must outlive the writer. */
 	struct bk_keyring *keyring;
-	/* Query the free disk space of the bookies; see bk_writer_space(). */
+	/* If true, ask the bookies for their free disk space while creating the
+	 * ledger. bk_writer_space() returns the result. */
 	bool query_space;
 };
 
@@ -124,8 +125,9 @@ int64_t bk_writer_lac(const struct bk_writer *w); /* last acked entry, or -1 */
 /* id of the last entry added, or -1 */
 int64_t bk_writer_pushed(const struct bk_writer *w);
 int64_t bk_writer_length(const struct bk_writer *w); /* acked payload bytes */
-/* Return the free disk space of the ensemble's fullest bookie when the ledger
- * was created with query_space, or INT64_MAX if it is unknown. */
+/* Return the free disk space of the fullest bookie in the ensemble, as measured
+ * when the ledger was created. Return INT64_MAX if that is unknown, for example
+ * because query_space was not set. */
 int64_t bk_writer_space(const struct bk_writer *w);
 /* Return the writer's copy of the metadata. version may be NULL. */
 const struct bk_ledger_meta *bk_writer_meta(const struct bk_writer *w,

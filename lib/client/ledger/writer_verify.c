@@ -57,7 +57,8 @@ bk_writer_verify(void *arg)
 		return;
 	w->verifying = true;
 	w->verify_time = bk_now(w->c->env);
-	/* Without a sync, a ZooKeeper follower may return stale metadata. */
+	/* Sync before reading the ledger's metadata, because a ZooKeeper
+	 * follower may otherwise return an outdated version. */
 	bk_meta_sync(w->c->tree->meta, w->c->tree->root, on_synced,
 	    bk_weakref_acquire(w->weakref));
 }

@@ -24,11 +24,14 @@ struct bk_named_log_params {
 	struct bk_ledger_params ledger;
 	/* if true, take the writer lock even from a running writer */
 	bool fence;
-	/* If true, the entries are pieces of one byte stream that is useless
-	 * without its start. The writer then does no automatic rollover. */
+	/* If true, the entries are pieces of one byte stream, such as an
+	 * archive, that is useless without its start. The writer then starts no
+	 * new ledgers on its own, so that retention cannot delete the start
+	 * alone. */
 	bool stream;
-	/* If true, the caller is reopening the log after a failure, and the new
-	 * ledger continues the run of the last one; see BK_RUN_KEY. */
+	/* Set this when reopening the log after a failure. The new ledger and
+	 * the log's last ledger then count as one against the log's limit on
+	 * the number of ledgers; see BK_RUN_KEY. */
 	bool continues;
 	/* start a new ledger after this many payload bytes; 0 selects the log's
 	 * setting, or else an automatic limit */
@@ -92,9 +95,10 @@ struct bk_named_log_writer *bk_named_log_writer_open(struct bk_client *c,
  * while the writer is switching to a new ledger. */
 int bk_named_log_writer_add(struct bk_named_log_writer *w, const void *payload,
     size_t len, int64_t *ledger_id, int64_t *entry_id);
-/* Start a new ledger, even if the current one is empty. The next entry goes to
- * a ledger for which describe() is called after this function has returned.
- * Until that ledger exists, adds fail with EAGAIN. The log must be open. */
+/* Start a new ledger, even if the current one is empty. describe() is called
+ * for the new ledger after this function has returned, so the caller can use
+ * this to store new custom metadata before its next entry. Until the new ledger
+ * exists, adds fail with EAGAIN. The log must be open. */
 void bk_named_log_writer_roll(struct bk_named_log_writer *w);
 /* Wait for the pending adds, close the ledger and release the lock. Also mark
  * the named log as ended, so that readers stop waiting for more entries. The
@@ -145,12 +149,15 @@ struct bk_retention {
 	/* keep only the newest ledgers that add up to this many bytes; -1 keeps
 	 * only the last ledger */
 	int64_t bytes;
-	int64_t count; /* keep this many of the newest runs; see BK_RUN_KEY */
+	/* keep this many of the newest ledgers; a ledger and its continuations
+	 * count as one (see BK_RUN_KEY) */
+	int64_t count;
 	/*
-	 * The id and length of the log's open ledger, if the caller has asked
-	 * the bookies. The length counts towards `bytes` only if the ledger
-	 * continues a run. An unfinished byte stream thus never displaces the
-	 * finished one before it.
+	 * The id and current length of the log's open ledger, if the caller has
+	 * obtained the length from the bookies. That length counts towards
+	 * `bytes` only if the ledger is a continuation (see BK_RUN_KEY).
+	 * Otherwise a large backup that is still being written could make the
+	 * previous, complete one expire.
 	 */
 	int64_t open_id, open_bytes;
 };
@@ -166,7 +173,7 @@ struct bk_expiry {
  * Find the position of the oldest ledger that a retention policy keeps; the
  * ledgers before it have expired. If `limits` is NULL, use the log's own
  * policy. An age limit costs one metadata read per expired ledger, a size limit
- * one per kept ledger, and a count limit one per kept run.
+ * one per kept ledger, and a count limit of N about N reads.
  *
  * Ages are measured by the metadata store's clock, and reading that clock
  * requires a write. With dry_run, this host's clock is used instead. That clock

@@ -19,7 +19,9 @@
 struct change {
 	struct bk_client *client;
 	char name[BK_NAME_MAX + 1];
-	/* A TRUNCATE becomes an END_TRUNCATE once its ledgers are deleted. */
+	/* The requested operation. A TRUNCATE changes to END_TRUNCATE after
+	 * deleting its ledgers, when it only has to record that in the log's
+	 * metadata. */
 	enum { TRUNCATE, END_TRUNCATE, DELETE, SET } kind;
 	uint64_t position;        /* first position to keep, for TRUNCATE */
 	struct bk_chain settings; /* new settings, for SET */
@@ -44,8 +46,8 @@ static void commit(struct change *c);
 static void
 finish(struct change *c, enum bk_status status)
 {
-	/* The ledgers are deleted, even if the log's metadata does not say so
-	 * yet. */
+	/* Report success even if the last metadata update of a truncation
+	 * failed, because the ledgers have already been deleted. */
 	if (c->kind == END_TRUNCATE)
 		status = BK_OK;
 	c->done(c->arg, status == BK_ENONODE ? BK_ENONAME : status);
@@ -299,10 +301,10 @@ chain_read(void *arg, enum bk_status status, const struct bk_chain_snapshot *at)
 		return;
 	}
 	c->at = *at;
-	/* Keep the position of the first ledger to delete from the first
-	 * attempt. If that attempt took effect but its response was lost, a
-	 * retry no longer finds the removed ledgers in the named log's list.
-	 * The retry must still delete them. */
+	/* Set the start of the range to delete only on the first attempt. If
+	 * that attempt took effect but its response was lost, the log no longer
+	 * lists the removed ledgers, and a retry that started from the current
+	 * list would never delete them. */
 	if (!c->was_read)
 		c->from = at->chain.first - at->chain.undeleted;
 	c->was_read = true;

@@ -29,9 +29,14 @@
 
 static void create_ledger(struct bk_named_log_writer *w);
 
-/* Return whether to repeat a failed step. An automatic rollover waits for the
- * end of an outage, until an add has waited for the client's add timeout.
- * Without an ack quorum, it waits only as long as an open ledger would. */
+/*
+ * Return whether to retry a failed step of a rollover. Only automatic rollovers
+ * are retried, and only after errors that an outage can cause.
+ *
+ * Retrying ends once an add has been blocked for add_timeout. If too few
+ * bookies are writable for an ack quorum, the limit is replace_timeout instead,
+ * as it is for a writer with an open ledger.
+ */
 static bool
 may_retry(const struct bk_named_log_writer *w, enum bk_status status)
 {
@@ -114,8 +119,9 @@ writer_writable(void *arg)
 		w->events.writable(w->arg);
 }
 
-/* While the ledger is being closed, the callback of bk_writer_close() reports
- * the error. While it is being appended, appended() does. */
+/* Record the failure of the current ledger's writer, and fail the log's writer
+ * if that ledger is in use. If the ledger is being closed or appended to the
+ * log, the callback of that operation reports the error instead. */
 static void
 writer_failed(void *arg, enum bk_status status)
 {
@@ -261,8 +267,9 @@ read_last_ledger(struct bk_named_log_writer *w, bk_ledger_meta_cb *cb)
 	    cb, w);
 }
 
-/* Make the writer's first ledger continue the run of the log's last ledger,
- * which has the metadata `m`. */
+/* Mark the writer's first ledger as a continuation of the log's last ledger,
+ * whose metadata is `m`. Retention then counts the two as one ledger; see
+ * BK_RUN_KEY. */
 static void
 join_run(struct bk_named_log_writer *w, const struct bk_ledger_meta *m)
 {

@@ -9,10 +9,12 @@
 #define ROLL_BYTES_MAX ((int64_t)1 << 30)
 #define ROLL_MS_MIN 1000
 #define ROLL_MS_MAX 3600000
-/* The number of ledgers into which a retention limit is divided. */
+/* Automatic rollover aims at this many ledgers per retention limit. For
+ * example, a log that keeps 1 GB rolls over every 100 MB. */
 #define LEDGERS_PER_LIMIT 10
-/* A log's last ledger cannot be deleted, so it must not be able to fill a disk.
- * It may take this fraction of the free space, but at least SPACE_BYTES_MIN. */
+/* Retention cannot delete a log's last ledger, so roll over before that ledger
+ * can fill a disk: at 1/LEDGERS_PER_DISK of the free space, or at
+ * SPACE_BYTES_MIN if that is larger. */
 #define LEDGERS_PER_DISK 32
 #define SPACE_BYTES_MIN ((int64_t)1 << 20)
 
@@ -52,12 +54,14 @@ bk_named_log_user_limit(const struct bk_named_log_params *p,
 }
 
 /*
- * Return the automatic rollover limit for the retention limit `keep`, which is
- * a size or an age, or 0.
+ * Return the size or age at which to roll over automatically, or 0 for never.
+ * `keep` is the log's retention limit in the same unit, or 0 if it has none.
  *
- * Programs that do not know BK_RUN_KEY count every ledger against the log's
- * count limit. A log with that limit therefore rolls over only for `keep`, and
- * so rarely that keep_count - 1 closed ledgers cover all of `keep`.
+ * A log that also keeps only `keep_count` ledgers needs larger ones. Older
+ * programs count every ledger against that limit, and would delete data too
+ * early if the ledgers were small. With 1 GB and 5 ledgers to keep, for
+ * example, the result is 250 MB, so that the 4 closed ledgers hold the whole 1
+ * GB.
  */
 static int64_t
 share_of(int64_t keep, int64_t keep_count, int64_t min, int64_t max)

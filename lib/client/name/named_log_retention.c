@@ -2,11 +2,12 @@
  * named_log_retention.c - finds the ledgers of a named log that its retention
  * policy no longer keeps.
  *
- * The count limit steps from run to run, starting at the newest. The age limit
- * scans from the oldest ledger: a ledger has expired if its successor was
- * created before the cutoff, because all of its entries are then older. The
- * size limit adds up ledgers from the newest until they reach the limit. The
- * ledgers' metadata is read in batches that grow as a scan goes on.
+ * The count limit counts backwards from the newest ledger, and treats a ledger
+ * and its continuations as one (a "run"; see BK_RUN_KEY). The age limit scans
+ * from the oldest ledger: a ledger has expired if its successor was created
+ * before the cutoff, because all of its entries are then older. The size limit
+ * adds up ledgers from the newest until they reach the limit. The ledgers'
+ * metadata is read in batches that grow as a scan goes on.
  *
  * Ages are measured by the metadata store's clock, which all writers share. A
  * wrong local clock can therefore only delay expiry. Reading the store's clock
@@ -31,11 +32,15 @@ struct summary {
 	 * log no longer lists it. The fields below are 0 unless it is BK_OK. */
 	enum bk_status status;
 	int64_t length;
-	int64_t run_position; /* the value of BK_RUN_KEY, or -1 */
-	bool in_stream;       /* true if the ledger has BK_STREAM_KEY */
+	/* if this ledger continues an earlier one, the position of the first
+	 * ledger in that series (BK_RUN_KEY); otherwise -1 */
+	int64_t run_position;
+	bool in_stream; /* true if the ledger has BK_STREAM_KEY */
 	/* when the metadata store created the ledger's node */
 	int64_t created_ms;
-	int64_t lag_ms; /* see begun_ms() */
+	/* how much earlier the writer's recorded creation time is than
+	 * created_ms; see begun_ms() */
+	int64_t lag_ms;
 };
 
 struct retention_scan {
@@ -50,7 +55,8 @@ struct retention_scan {
 	enum { BY_COUNT, BY_AGE, BY_SIZE, BY_STREAM, DONE } by;
 	uint64_t keep;     /* position of the oldest ledger to keep, so far */
 	uint64_t position; /* position of the ledger being examined */
-	/* the runs and bytes that the count and size limits have seen so far */
+	/* Totals so far, for the count limit and the size limit. `runs` counts
+	 * a ledger and its continuations as one. */
 	int64_t runs, bytes;
 
 	/* true if the metadata store's clock must be read before a ledger may
@@ -130,7 +136,8 @@ abandon_batch(struct retention_scan *scan, enum bk_status status)
 {
 	size_t len = scan->batch_len;
 
-	/* The last summary may end the scan and free it. */
+	/* The loop uses a copy of the batch length, because the last call of
+	 * summary_done() may finish the scan and free it. */
 	for (size_t i = scan->requested; i < len; i++) {
 		scan->batch[i] = (struct summary){.scan = scan};
 		summary_done(&scan->batch[i], status);
@@ -217,8 +224,10 @@ begin_age(struct retention_scan *scan, int64_t now_ms)
 		begin_size(scan);
 }
 
-/* Count the run that ends with the ledger being examined. A ledger without
- * readable metadata may be a continuation, so it does not count. */
+/* Apply the count limit to the ledger being examined. A ledger and its
+ * continuations count as one, so skip back to the first ledger of that series.
+ * A ledger whose metadata is unreadable is not counted, because it may be a
+ * continuation. */
 static void
 check_count(struct retention_scan *scan, const struct summary *s)
 {
@@ -299,8 +308,8 @@ check_size(struct retention_scan *scan, const struct summary *s)
 		begin_stream(scan);
 }
 
-/* If the oldest ledger to keep continues a byte stream, keep the start of that
- * stream too. */
+/* A byte stream is useless without its start. If the oldest ledger to keep is
+ * in the middle of a stream, also keep the earlier ledgers of that stream. */
 static void
 check_stream(struct retention_scan *scan, const struct summary *s)
 {
@@ -336,8 +345,9 @@ read_clock(struct retention_scan *scan)
 	    BK_ANY_VERSION, clock_read, scan);
 }
 
-/* Return whether the scan can continue past this ledger. Corrupt metadata stops
- * it only while sizes are added up, so that later ledgers can still expire. */
+/* Return whether the scan can continue past this ledger. Corrupt metadata is an
+ * error for the size limit, which needs every ledger's length. The other limits
+ * skip such a ledger, so that later ledgers can still expire. */
 static bool
 is_usable(const struct retention_scan *scan, const struct summary *s)
 {

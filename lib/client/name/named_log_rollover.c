@@ -7,16 +7,18 @@
  * therefore postponed until the metadata store responds and enough bookies are
  * writable.
  *
- * Age does not roll over an empty ledger. A writer that becomes idle thus
- * starts one more ledger, whose creation time lets the earlier entries expire.
+ * The age limit applies only to a ledger that has entries. A writer that
+ * becomes idle therefore rolls over once more and then stays on the empty
+ * ledger. Retention uses that ledger's creation time to tell when the earlier
+ * entries expire.
  */
 #include "client/name/named_log_writer_impl.h"
 
 #include <sys/param.h>
 
-/* How long adds wait for the metadata store's response before an automatic
- * rollover. Without that wait, a fast writer would exceed the size limit by its
- * whole window. */
+/* Before an automatic rollover, the writer checks that the metadata store
+ * responds. Adds are blocked for at most this long during the check. Otherwise
+ * a fast writer would overshoot the size limit by a whole window of adds. */
 #define PROBE_WAIT BK_SECOND
 /* Interval between attempts to start a postponed rollover. */
 #define POSTPONE_DELAY BK_SECOND
@@ -84,8 +86,9 @@ on_probed(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		bk_named_log_set_timer(w, 0);
 }
 
-/* Start an automatic rollover if the metadata store responds. Adds wait only
- * during the first attempt. */
+/* Check that the metadata store responds, and start an automatic rollover if it
+ * does. Adds are blocked during the first check, but not during the later
+ * checks of a postponed rollover. */
 static void
 probe(struct bk_named_log_writer *w)
 {
@@ -106,8 +109,9 @@ probe(struct bk_named_log_writer *w)
 	    w);
 }
 
-/* Start the age limits again where they have passed without an entry. An idle
- * writer appends no ledgers, so it deletes the expired ones here. */
+/* Handle an age limit that has passed while no entry was added: restart its
+ * clock instead of rolling over. Also delete expired ledgers. That normally
+ * happens at a rollover, which an idle writer never reaches. */
 static void
 continue_idle(struct bk_named_log_writer *w, int64_t now)
 {
@@ -191,8 +195,10 @@ bk_named_log_use_settings(void *arg, const struct bk_chain *settings)
 	struct bk_named_log_writer *w = arg;
 
 	w->settings = *settings;
-	/* A rollover limit lets retention delete the start of a byte stream, so
-	 * a stream that began without one must not get one later. */
+	/* Apply the user's rollover limits, except to a byte stream that is
+	 * already being written. A new limit would split the stream into
+	 * ledgers that retention deletes separately, and the stream could lose
+	 * its start. */
 	if (!w->params.stream || w->step == OPENING)
 		w->run.limit = bk_named_log_user_limit(&w->params, settings);
 	w->ledger.limit = bk_named_log_automatic_limit(&w->params, settings,

@@ -41,11 +41,10 @@ on_open_aborted(void *arg, enum bk_status status)
 }
 
 /*
- * Fail bk_named_log_writer_open() and release the writer lock. Acquiring the
- * lock cleared the flag that says that no more entries will come. If the flag
- * was set before, set it again, so that readers do not wait. If the metadata
- * store is unreachable, do not try to release the lock, because that would only
- * time out.
+ * Fail bk_named_log_writer_open() and release the writer lock. If the log was
+ * marked as ended before the lock was acquired, restore that mark, so that
+ * readers do not wait for more entries. If the metadata store is unreachable,
+ * do not try to release the lock, because that would only time out.
  */
 static void
 abort_open(struct bk_named_log_writer *w, enum bk_status status)
@@ -191,8 +190,8 @@ ledger_closed(void *arg, enum bk_status status)
 	bk_writer_lock_release(w->lock, status == BK_OK, finish_close, w);
 }
 
-/* A failed writer only releases the lock, so that the next writer need not wait
- * for this process to exit. */
+/* Closing a writer that has failed only releases the writer lock, so that the
+ * next writer need not wait for this process to exit. */
 void
 bk_named_log_close_now(struct bk_named_log_writer *w)
 {

@@ -70,19 +70,25 @@ struct bk_named_log_writer {
 	 * called */
 	bool outdated;
 
-	/* The current ledger has the automatic limits. The current run (see
-	 * BK_RUN_KEY) has the user's limits. */
+	/* Progress towards the next rollover. `ledger` measures the current
+	 * ledger against the automatic limits. `run` measures it together with
+	 * the ledgers that it continues (see BK_RUN_KEY) against the limits
+	 * that the user set. */
 	struct bk_roll_meter ledger, run;
-	uint64_t run_position;    /* position of the run's first ledger */
+	/* the log position that continuation ledgers store in BK_RUN_KEY: that
+	 * of the first ledger in their series */
+	uint64_t run_position;
 	enum bk_roll_cause cause; /* why the newest ledger was started */
-	bool probe_pending;       /* the metadata store has not responded yet */
+	/* true while a check that the metadata store responds is pending */
+	bool probe_pending;
 	/* true if an automatic rollover is due, but could not be started */
 	bool postponed;
 	/* ends the steps PROBING and RETRYING, and checks the age limits */
 	struct bk_timer *timer;
 	/* the step of the rollover to repeat after RETRYING or PAUSED */
 	void (*retry)(struct bk_named_log_writer *w);
-	/* true if an add has waited for the next ledger since waits_since */
+	/* true if an add is blocked until the next ledger exists; waits_since
+	 * is when it was first refused */
 	bool add_waits;
 	int64_t waits_since;
 
@@ -149,7 +155,8 @@ bk_named_log_has_ledger(const struct bk_named_log_writer *w)
 	return (w->step == WRITING || w->step == PROBING);
 }
 
-/* Return whether the newest ledger belongs to the run of its predecessor. */
+/* Return whether the newest ledger is a continuation of the previous one, so
+ * that retention counts the two as one ledger; see BK_RUN_KEY. */
 static inline bool
 bk_named_log_continues_run(const struct bk_named_log_writer *w)
 {

@@ -3,9 +3,10 @@
  * it. Acquisition is in writer_lock_acquire.c.
  *
  * The lock's ephemeral node is watched. If it disappears with an expired
- * session and no other writer has taken over, it is created again. A named log
- * may be truncated while it is written, so a change that fails with a version
- * conflict is retried as long as the chain still has this lock's epoch.
+ * session and no other writer has taken over, it is created again. A version
+ * conflict need not mean that the lock is lost, because a truncation also
+ * changes the log's metadata. The change is therefore retried as long as this
+ * process still holds the lock.
  */
 #include "client/name/writer_lock_impl.h"
 
@@ -51,8 +52,9 @@ bk_writer_lock_delete_node(struct bk_writer_lock *lock)
 
 /* Return whether the freshly read log metadata `at` shows that this process
  * still holds the writer lock. Truncating the log or changing its settings does
- * not affect the lock. The epoch alone is no proof, because it is issued again
- * after the metadata is restored from a backup. */
+ * not affect the lock. Comparing the epoch, which counts lock acquisitions, is
+ * not enough: after a restore from a backup, another writer can get the same
+ * epoch. */
 static bool
 still_owned(const struct bk_writer_lock *lock,
     const struct bk_chain_snapshot *at)
@@ -177,8 +179,10 @@ on_node_event(void *arg, enum bk_watch_event event, const char *path)
 	struct bk_writer_lock *lock = arg;
 
 	(void)path;
-	/* A new session may be with a restored store, in which another writer
-	 * has reached the same version. Make the next change read the chain. */
+	/* After a session change, force the next update to read the log's
+	 * metadata again, by making the cached version invalid. The store may
+	 * have been restored from a backup, and the same version number could
+	 * then belong to another writer's update. */
 	if (event == BK_WATCH_SESSION)
 		lock->at.version = STALE_VERSION;
 	bk_writer_lock_watch(lock);
@@ -316,7 +320,8 @@ append(struct bk_writer_lock *lock)
 	lock->state = CHANGING;
 	lock->next = lock->at;
 	if (page->n > 0 && page->ledgers[page->n - 1] == lock->append_ledger) {
-		/* An earlier attempt with an unknown outcome succeeded. */
+		/* The update is already in the store: an earlier attempt
+		 * succeeded, but its response was lost. */
 		change_done(lock, BK_OK, &lock->next);
 		return;
 	}

@@ -64,7 +64,7 @@ struct bk_conn {
 
 static void on_iteration_end(void *arg);
 
-/* Termination. */
+/* The functions below end a connection. */
 
 static void
 release_resources(struct bk_conn *c)
@@ -137,7 +137,7 @@ write_some(struct bk_conn *c)
 	return (n);
 }
 
-/* Stall detection. */
+/* The functions below detect a connection that makes no progress. */
 
 static void
 on_frame_timeout(void *arg)
@@ -171,7 +171,7 @@ on_write_timeout(void *arg)
 		bk_stall_timer_start(&c->write_stall, c->written);
 }
 
-/* Output. */
+/* The functions below write queued output to the socket. */
 
 /* Register for the socket events that the current state needs. */
 static void
@@ -281,7 +281,7 @@ begin_finish(struct bk_conn *c, enum bk_conn_end why, const char *what)
 	bk_conn_flush(c);
 }
 
-/* Input. */
+/* The functions below read from the socket and deliver frames. */
 
 static bool
 on_frame(void *arg, uint8_t *payload, size_t len)
@@ -411,7 +411,7 @@ handle_input_result(struct bk_conn *c, enum bk_inq_result r)
 	return (false);
 }
 
-/* Event callbacks. */
+/* The event loop calls the functions below. */
 
 /* At the end of a loop iteration, deliver the input that was buffered during a
  * pause, then write the output. */
@@ -439,7 +439,7 @@ on_event(void *arg, int fd, int what)
 		(void)handle_input_result(c, process_input(c, false));
 }
 
-/* Public functions. */
+/* The functions below implement conn.h. */
 
 struct bk_conn *
 bk_conn_new(struct bk_loop *loop, int fd, const struct bk_conn_config *config,

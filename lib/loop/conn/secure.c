@@ -128,7 +128,7 @@ bk_secure_is_allowed(const struct bk_security *how, const struct bk_secure *s)
 	return (how->accepts ? may_be_plain(how) : !needs_channel(how));
 }
 
-/* The handshake. */
+/* The functions below perform the handshake. */
 
 static bool
 refuse(struct bk_secure *s, const char *why)
@@ -375,7 +375,7 @@ bk_secure_buffered(const struct bk_secure *s)
 	return (bk_buf_len(&s->wire.buffered));
 }
 
-/* Output. */
+/* The functions below encrypt and send output. */
 
 bool
 bk_secure_can_send(const struct bk_secure *s)

@@ -53,7 +53,8 @@ struct bk_lookup {
 	/* The first server that reported that the name does not exist, or
 	 * SERVERS_MAX. */
 	int denied_by;
-	int error; /* The result if no further response arrives. */
+	/* The error to report if no other name server responds. */
+	int error;
 	bk_lookup_cb *cb;
 	void *arg;
 	char service[8];
@@ -88,9 +89,10 @@ finish(struct bk_lookup *l, struct addrinfo *found, int error)
 	cb(arg, found, error);
 }
 
-/* Return whether waiting cannot produce an address. A report that the name does
- * not exist is final only when all earlier servers have failed, because a
- * private server is often followed by a public one that lacks its names. */
+/* Return whether the lookup can fail now, without waiting for more responses.
+ * "No such name" from one server is final only after all servers listed before
+ * it have failed. An earlier server may be a private one that knows names which
+ * a later, public server does not. */
 static bool
 is_hopeless(const struct bk_lookup *l)
 {
@@ -151,8 +153,10 @@ configure(struct evdns_base *dns, int server)
 	/* Ignore a missing resolv.conf, because the hosts file still works. */
 	(void)evdns_base_resolv_conf_parse(dns, DNS_OPTIONS_ALL,
 	    bk_resolv_conf);
-	/* Resend a request every second, for longer than LOOKUP_TIMEOUT. A
-	 * failure that evdns reports is then never mere silence. */
+	/* Make evdns resend its request every second and keep trying beyond
+	 * LOOKUP_TIMEOUT. A silent server then hits our own timeout, instead of
+	 * being reported by evdns like a server that responded with an
+	 * error. */
 	(void)evdns_base_set_option(dns, "timeout", "1");
 	(void)evdns_base_set_option(dns, "attempts", "10");
 	(void)evdns_base_set_option(dns, "max-timeouts", "255");

@@ -135,7 +135,7 @@ bk_clock_coarse(void)
 	return (ts.tv_sec * BK_SECOND + ts.tv_nsec);
 }
 
-/* Running the loop. */
+/* The functions below run and stop the loop. */
 
 static void
 run_later(struct bk_loop *loop)
@@ -224,7 +224,7 @@ bk_loop_stop(struct bk_loop *loop)
 	loop->stop = true;
 }
 
-/* Deferred callbacks. */
+/* The functions below defer callbacks to the end of a loop iteration. */
 
 int
 bk_loop_later(struct bk_loop *loop, bk_timer_cb *cb, void *arg)
@@ -253,7 +253,7 @@ bk_loop_later_cancel(struct bk_loop *loop, bk_timer_cb *cb, const void *arg)
 	cancel_in(&loop->running, cb, arg);
 }
 
-/* Descriptors. */
+/* The functions below watch file descriptors. */
 
 static void
 fd_event(evutil_socket_t fd, short what, void *arg)
@@ -331,7 +331,7 @@ bk_fd_free(struct bk_fd *w)
 	free(w);
 }
 
-/* Timers. */
+/* The functions below implement timers. */
 
 static void
 timer_arm(struct bk_timer *t, int64_t delay)
@@ -412,7 +412,7 @@ bk_timer_free(struct bk_timer *t)
 	free(t);
 }
 
-/* Wake-ups from other threads. */
+/* The functions below let other threads wake the loop. */
 
 static void
 wake_event(void *arg, int fd, int what)
@@ -474,7 +474,7 @@ bk_wake_free(struct bk_wake *w)
 	free(w);
 }
 
-/* Signals. */
+/* The functions below deliver signals as callbacks. */
 
 static void
 signal_event(evutil_socket_t signo, short what, void *arg)

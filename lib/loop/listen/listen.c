@@ -77,7 +77,7 @@ close_all(const struct binding *b)
 	return (-1);
 }
 
-/* Unix sockets. */
+/* The functions below bind Unix sockets. */
 
 /* Return whether a process listens on path. *owner is set to its pid, or to 0
  * if that is unknown. */
@@ -147,7 +147,7 @@ listen_path(const struct binding *b, const char *path)
 	return (0);
 }
 
-/* TCP. */
+/* The code below binds TCP sockets. */
 
 union address {
 	struct sockaddr sa;

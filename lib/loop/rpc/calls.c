@@ -18,7 +18,9 @@
 #define CHUNK ((size_t)256)
 #define SLOT_BITS 24
 #define SLOTS ((size_t)1 << SLOT_BITS)
-#define TIMEOUT_BITS 5 /* Significant bits kept when rounding a timeout. */
+/* Timeouts are rounded up to this many significant bits, so that similar
+ * timeouts can share one queue. */
+#define TIMEOUT_BITS 5
 
 struct bk_timeouts {
 	int64_t timeout;

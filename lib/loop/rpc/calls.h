@@ -35,9 +35,9 @@ struct bk_rpc_call {
 	/* The connection whose table of v2 requests holds this request, or
 	 * NULL. */
 	struct bk_link *index;
-	/* The value of the counter rpc->round when the request failed.
-	 * report_failed_calls() compares the two to recognize requests that
-	 * failed during its own run, and leaves those for the next run. */
+	/* The value of rpc->round when the request failed.
+	 * report_failed_calls() uses it to skip the requests that fail while it
+	 * is running callbacks; its next call reports those. */
 	unsigned round;
 	bool is_v2;
 	bool has_key; /* the request carried a password */

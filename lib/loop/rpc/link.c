@@ -44,7 +44,7 @@ rpc_of(const struct bk_link *link)
 	return (link->peer->rpc);
 }
 
-/* Connection failures. */
+/* The functions below handle connection failures. */
 
 static void
 close_link(struct bk_link *link)
@@ -108,7 +108,7 @@ link_failed(struct bk_link *link, enum bk_status status, const char *what)
 	fail_calls(link, status);
 }
 
-/* Responses. */
+/* The functions below match responses to requests and check them. */
 
 static struct bk_rpc_call *
 match_response(const struct bk_link *link, const struct bk_response *resp)
@@ -164,8 +164,8 @@ reject_response(struct bk_link *link)
 {
 	if (bk_loop_later(rpc_of(link)->loop, drop_broken, link) == 0)
 		link->broken = true;
-	/* on_frame() returns this false to the connection, which then closes.
-	 * It therefore closes even if bk_loop_later() failed above. */
+	/* Returning false makes the connection close, even if bk_loop_later()
+	 * failed above. */
 	return (false);
 }
 
@@ -254,8 +254,9 @@ on_dialed(void *arg, int fd, int error)
 			(void)close(fd);
 		}
 	}
-	/* Callers report only that the bookie is unreachable, which would hide
-	 * a problem with the name servers. */
+	/* Log a failure to resolve the host name here. Callers report only that
+	 * the bookie is unreachable, which would hide a problem with the name
+	 * servers. */
 	if (bk_dial_is_lookup_error(error) && link->failures == 0)
 		bk_log(BK_LOG_WARNING,
 		    "bookie %s: cannot resolve its host name: %s",

@@ -27,7 +27,7 @@ rpc_of(struct bk_env *env)
 	return ((struct bk_rpc *)env);
 }
 
-/* Clock, random bytes, timers. */
+/* The functions below provide the clock, random bytes and timers. */
 
 static int64_t
 env_now(struct bk_env *env)
@@ -49,7 +49,7 @@ env_timer_new(struct bk_env *env, bk_timer_cb *cb, void *arg)
 	return (bk_timer_new(rpc_of(env)->loop, cb, arg));
 }
 
-/* Completion of calls. */
+/* The functions below complete requests and run their callbacks. */
 
 void
 bk_rpc_discard(struct bk_rpc *rpc, struct bk_rpc_call *call)
@@ -115,7 +115,7 @@ bk_rpc_fail(struct bk_rpc *rpc, struct bk_rpc_call *call, enum bk_status status)
 		rpc->report_scheduled = true;
 }
 
-/* Timeouts. */
+/* The functions below fail the requests that time out. */
 
 static void
 set_timer(struct bk_rpc *rpc, int64_t deadline, int64_t now)
@@ -149,7 +149,7 @@ start_timeout(struct bk_rpc *rpc, struct bk_rpc_call *call, int64_t timeout)
 	return (0);
 }
 
-/* Peers and requests. */
+/* The functions below look up bookies and send requests to them. */
 
 static bool
 is_bookie_id(const char *id)

@@ -129,7 +129,8 @@ oldest_undispatched(struct bk_admin_inbox *o)
 {
 	struct received_cmd *t, *first = NULL;
 
-	/* The list is newest first, so the last match is the oldest command. */
+	/* Find the oldest matching command. The list is sorted newest first, so
+	 * that is the last match. */
 	LIST_FOREACH(t, &o->commands, link)
 		if (!t->dispatched)
 			first = t;
@@ -249,8 +250,10 @@ drop_withdrawn(struct bk_admin_inbox *o)
 	}
 }
 
-/* A completed retirement deletes the cookie and then the retire flag. A bookie
- * that is still running must stay read-only, because it cannot start again. */
+/* Receive the result of checking the bookie's cookie, and treat a missing
+ * cookie as a set retire flag. Retiring a bookie ends by deleting its cookie
+ * and then the flag. If the bookie is still running, it must stay read-only,
+ * because without the cookie it cannot restart to serve new entries. */
 static void
 on_cookie(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {

@@ -50,14 +50,15 @@ struct bk_chain {
 	/* The retention and rollover limits of the log; 0 means not set. */
 	int64_t keep_age_ms, keep_bytes, keep_count;
 	int64_t roll_bytes, roll_age_ms;
-	/* A BK_ROLL_FOR_ value if the last ledger needs to be closed, which
-	 * makes an automatic rollover due. Appending a ledger resets the field
-	 * to 0. */
+	/* Asks the log's writer to close the last ledger and start a new one.
+	 * The value is a BK_ROLL_FOR_ constant that gives the reason, or 0 for
+	 * no request. Appending a ledger resets it to 0. */
 	int32_t roll_requested;
 };
 
-/* A request for a repair is the stronger one: it also applies to an empty
- * ledger and to a log with a count limit. */
+/* Reasons for requesting a rollover. The writer ignores a truncation's request
+ * while its ledger is empty, or if the log limits its number of ledgers. It
+ * follows a repair's request in those cases too. */
 enum { BK_ROLL_FOR_TRUNCATION = 1, BK_ROLL_FOR_REPAIR };
 
 /* Append the encoded record to out. Return 0, or -1 with errno set to ENOMEM,
@@ -104,14 +105,18 @@ int bk_chain_lock_path(const struct bk_tree *t, int64_t chain_id,
  * ledgers with certain log names. */
 #define BK_NAME_KEY "bk.name"
 /*
- * A run is a ledger together with its continuations, the ledgers that follow it
- * through a rollover that the user did not configure. A limit on the number of
- * ledgers counts runs. This key is in the custom metadata of each continuation,
- * and holds the position of the run's first ledger.
+ * Keeps automatic rollovers from using up a log's limit on the number of
+ * ledgers. A ledger started by a rollover that the user did not configure is a
+ * "continuation" of the previous ledger. A ledger and its continuations form a
+ * "run", which the limit counts as one ledger.
+ *
+ * Each continuation has this key in its custom metadata. The value is the log
+ * position of the run's first ledger.
  */
 #define BK_RUN_KEY "bk.run"
-/* The key that marks a continuation of a byte stream. Retention keeps such a
- * ledger only together with the start of its run. */
+/* The custom metadata key of a ledger that holds a later part of a byte stream.
+ * As long as retention keeps such a ledger, it also keeps the earlier ledgers
+ * of the stream. */
 #define BK_STREAM_KEY "bk.stream"
 
 /* A snapshot of a chain, with the node versions that bk_chain_commit()

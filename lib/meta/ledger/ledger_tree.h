@@ -87,10 +87,10 @@ void bk_id_counter_read(const struct bk_tree *tree, bk_id_cb *cb, void *arg);
  * cb gets BK_ETOOBIG before this function returns. */
 void bk_id_counter_advance(const struct bk_tree *tree, int64_t used,
     bk_id_cb *cb, void *arg);
-/* `counter` is the ledger id counter in a backup. Return a generous upper bound
- * on the ids that the cluster can have generated since that backup. A higher id
- * was probably chosen by a user. Do not advance the counter past such an id,
- * because that could use up most of the remaining ids. */
+/* Return the highest ledger id that the cluster can plausibly have generated
+ * since a backup, with a generous margin. `counter` is the id counter in that
+ * backup. A higher id was probably chosen by a user. Do not advance the counter
+ * past such an id, because that could use up most of the remaining ids. */
 int64_t bk_id_counter_reach(const struct bk_tree *tree, int64_t counter);
 
 /*

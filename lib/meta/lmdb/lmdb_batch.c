@@ -17,8 +17,8 @@
 #include <errno.h>
 #include <string.h>
 
-/* Create a node, unless it would permanently take space that is saved for
- * deletions. */
+/* Create a node. When the disk is nearly full, refuse a persistent node with
+ * data, because the remaining space is reserved for deletions. */
 static enum bk_status
 create(struct bk_lmdb_txn *tx, const char *path, struct bk_bytes data,
     enum bk_node_kind kind, uint64_t session, char made[BK_PATH_MAX + 1])

@@ -187,9 +187,9 @@ small_map_fits(void)
  * Open the LMDB environment. After ENOMEM, retry with a smaller memory map,
  * because the address space may be limited.
  *
- * The store's file records a map size, and LMDB never maps less than that. If
- * even the smallest request fails although a map of that size fits, the
- * recorded size must be absurdly large, and so the store is corrupt.
+ * If even the smallest map fails although there is address space for it, report
+ * a corrupt store. LMDB never maps less than the size recorded in the store's
+ * file, so that size must be absurdly large.
  */
 static int
 open_env(struct bk_lmdb *s)

@@ -9,8 +9,8 @@
 #define KIB INT64_C(1024)
 #define RESERVE (2048 * KIB)
 #define REFILL_BELOW (1536 * KIB)
-/* The space that is saved for deletions. It includes room for the store's log
- * of changes to reach its full length. */
+/* Disk space that only deletions may use. It is large enough for the store's
+ * change log to grow to its maximum length as well. */
 #define SAVED (768 * KIB)
 
 /* Allocating beyond the process's file size limit could raise SIGXFSZ. */
@@ -38,7 +38,8 @@ bk_lmdb_reserve(struct bk_lmdb *store)
 	if (left >= REFILL_BELOW || allocate(fd, st.st_size + RESERVE) ||
 	    fstatvfs(fd, &fs) == -1)
 		return (true);
-	/* A compressed file has fewer blocks than its size needs. */
+	/* `left` can be negative on a file system that compresses files, where
+	 * a file occupies fewer bytes than its size. */
 	if (left < 0)
 		left = 0;
 	return ((uint64_t)left + (uint64_t)fs.f_bavail * fs.f_frsize >= SAVED);

@@ -29,8 +29,9 @@ enum bk_status
 bk_lmdb_fail(struct bk_lmdb_txn *tx, int rc)
 {
 	if (rc == EINVAL)
-		/* The arguments passed to LMDB are always valid, so EINVAL
-		 * means corrupt data. */
+		/* Treat EINVAL as corruption. This code passes only valid
+		 * arguments to LMDB, so the invalid value must come from the
+		 * store's file. */
 		rc = MDB_CORRUPTED;
 	if (rc == MDB_PANIC)
 		tx->store->panic = true;
@@ -177,7 +178,9 @@ bk_lmdb_commit(struct bk_lmdb_txn *tx)
 	tx->txn = NULL;
 	bk_buf_fini(&tx->touched);
 	if (rc == EIO && bk_lmdb_full(tx->store))
-		rc = ENOSPC; /* LMDB reports a short write as EIO */
+		/* Report a full disk as ENOSPC, although LMDB returns EIO for a
+		 * short write. */
+		rc = ENOSPC;
 	if (rc != 0)
 		return (bk_lmdb_fail(tx, rc));
 	bk_lmdb_announce(tx->store, tx->state.zxid);

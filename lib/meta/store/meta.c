@@ -92,7 +92,8 @@ bk_meta_path_valid(const char *path)
 bool
 bk_meta_path_portable(const char *path)
 {
-	/* These bytes start the UTF-8 characters above U+FFFF. */
+	/* In UTF-8, every character above U+FFFF starts with one of the bytes
+	 * F0 to F4. */
 	return (bk_meta_path_valid(path) &&
 	    strpbrk(path, "\xf0\xf1\xf2\xf3\xf4") == NULL);
 }

@@ -38,12 +38,13 @@
 #define BK_ANY_VERSION (-1)
 /* The default time to wait for the first connection. */
 #define BK_META_TIMEOUT (10 * BK_SECOND)
-/* With the default timeout, connections and calls wait this much longer if most
- * ZooKeeper servers are running. By default, they take 10 s to notice that
- * their leader hangs, and must then elect another. */
+/* Extra time for a ZooKeeper leader election. It is added to the default
+ * timeout of connections and calls if most servers are running. With their
+ * default settings, the servers take 10 s to notice that the leader hangs, and
+ * must then elect a new one. */
 #define BK_META_ELECTION_GRACE (20 * BK_SECOND)
-/* The ephemeral node that exists while a dump is loaded into an empty store.
- * This text is appended to the ledgers root path. */
+/* Appended to the ledgers root path, this names the ephemeral node that exists
+ * while a dump is being loaded into an empty store. */
 #define BK_META_LOADING "-bk/loading"
 
 struct bk_meta;

@@ -111,10 +111,10 @@ find_entry(struct bk_watch_path *p, enum bk_watch_kind kind,
 	return (NULL);
 }
 
-/* A disabled watch keeps its table entry, because the ZooKeeper server still
- * holds the watch. If there is such an entry for the same path and kind, reuse
- * it for the new watch. The server merges the two watches, so the table must
- * count them only once. */
+/* Return the entry of a disabled watch with the same path and kind, for reuse
+ * by a new watch. A disabled watch stays in the table because the ZooKeeper
+ * server still holds it. The server merges it with the new watch, so the table
+ * must count the two only once. */
 static struct bk_watch_entry *
 reuse_disabled(struct bk_watch_path *p, enum bk_watch_kind kind,
     const struct bk_watch *watch)

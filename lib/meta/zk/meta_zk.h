@@ -37,9 +37,10 @@ struct meta_zk {
 	int64_t connect_deadline;
 	/* How much longer deadlines last if `majority_seen` is true. */
 	int64_t election_grace;
-	/* Most servers were running at some time during this outage. Servers
-	 * drop their connections when an election starts, so a later probe may
-	 * fail. */
+	/* True if a probe during this outage found most servers running, so
+	 * that a leader election may end the outage. It stays true if a later
+	 * probe fails, because servers drop their connections when an election
+	 * starts. */
 	bool majority_seen;
 
 	/* Nesting depth of the calls into the ZooKeeper client that are in

@@ -26,11 +26,14 @@ struct server {
 	enum bk_zk_health health;
 	int64_t probed; /* when the last probe finished */
 	int error;      /* for BK_ZK_UNREACHABLE */
-	/* For BK_ZK_CLOSING: the fewest connections from this machine that any
-	 * probe has counted. The minimum leaves out short-lived attempts. */
+	/* For BK_ZK_CLOSING: the number of connections from this machine to the
+	 * server, which may have hit its per-client limit. This is the lowest
+	 * count of any probe, so that short-lived connection attempts are left
+	 * out. */
 	unsigned connections;
-	/* For BK_ZK_SERVING: the times of the first and the last of an unbroken
-	 * series of refused attempts. first_refusal is 0 if there is none. */
+	/* For BK_ZK_SERVING: when the server first and last refused our
+	 * connection attempts, in the current series of consecutive refusals.
+	 * first_refusal is 0 if there is no such series. */
 	int64_t first_refusal, last_refusal;
 };
 
@@ -296,9 +299,9 @@ bk_zk_hosts_failed(struct bk_zk_hosts *h, bool refused)
 		s->first_refusal = s->last_refusal;
 }
 
-/* Return how long a server has refused all attempts while it was serving. Only
- * refusals that a later probe confirms count, because a server also disconnects
- * its clients when it stops serving. */
+/* Return how long a working server has been refusing all our connection
+ * attempts. Count only up to the last probe that found it serving, because
+ * refusals after that may just mean that the server has stopped serving. */
 static int64_t
 refusing_for(const struct server *s)
 {
@@ -339,7 +342,8 @@ bk_zk_hosts_survey(const struct bk_zk_hosts *h)
 		s = best_server(host);
 		running += s != NULL && s->health >= BK_ZK_NOT_SERVING;
 	}
-	/* A single name may stand for the whole ensemble. */
+	/* If only one host name is configured, it may resolve to all servers of
+	 * the ensemble, so count each of its addresses as a member. */
 	if (h->n == 1) {
 		members = survey.nservers;
 		running = count[BK_ZK_NOT_SERVING] + count[BK_ZK_SERVING];

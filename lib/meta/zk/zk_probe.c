@@ -15,8 +15,9 @@
 
 #define PROBE_TIMEOUT (2 * BK_SECOND)
 
-/* The line ending makes the command as long as the header of a TLS record, so
- * that a TLS server does not wait for more. */
+/* The status command that a probe sends. The newline pads it to the 5 bytes of
+ * a TLS record header, so that a TLS server rejects it at once instead of
+ * waiting for more input. */
 static const char command[] = "srvr\n";
 
 /* A minimal TLS 1.2 ClientHello: one cipher suite, no session or extensions. */

@@ -12,8 +12,8 @@
 
 #include "loop/core/loop.h"
 
-/* The result of a probe. A later value says more about a host than an earlier
- * one. */
+/* The result of a probe. If a host has several addresses, the highest value
+ * among them describes the host. */
 enum bk_zk_health {
 	BK_ZK_UNKNOWN,     /* no probe has finished */
 	BK_ZK_UNREACHABLE, /* the connection could not be opened */

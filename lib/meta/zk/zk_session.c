@@ -21,12 +21,14 @@
 /* If there is no connection after this time, the servers are probed. */
 #define PROBE_DELAY (200 * BK_MS)
 #define PROBE_INTERVAL (2 * BK_SECOND)
-/* The time that a server has to connect if another one is known to work. */
+/* Abandon a connection attempt after this time if another server is known to
+ * work. */
 #define HEAD_START (500 * BK_MS)
 /* The longest wait for a silent server. A server that is starting may accept a
  * connection and never serve it. */
 #define ATTEMPT_MAX (10 * BK_SECOND)
-/* The shortest time in which all servers are tried once. */
+/* Limits the rate of reconnection: one pass over all servers takes at least
+ * this long. */
 #define ROUND_MIN (200 * BK_MS)
 
 static void open_client(void *arg);
@@ -40,8 +42,10 @@ begin_outage(struct meta_zk *m)
 	bk_timer_set(m->tick, TICK);
 }
 
-/* The client ignores a new list that differs from its own only in the ports. It
- * does compare the lengths, so first give it a list of two. */
+/* Point the ZooKeeper client at one server. zoo_set_servers() ignores a new
+ * list that differs from the current one only in the ports, but it does notice
+ * a different length. So first set a list with the server twice, then the real
+ * list. */
 static void
 set_server(struct meta_zk *m, const char *server)
 {
@@ -294,10 +298,11 @@ check_attempt(struct meta_zk *m, const struct bk_zk_survey *survey, int64_t now)
 	}
 }
 
-/* Return whether to give up the session without being told that it has expired.
- * A server that was restored from a backup never says so: it disconnects every
- * client that has seen a later transaction. Once a server has been serving for
- * a whole session timeout without accepting the session, it is over anyway. */
+/* Return whether to treat the session as expired although no server has
+ * reported that. A server restored from a backup never reports it, but just
+ * disconnects each client that has seen a newer transaction. If a working
+ * server has refused the session for a whole session timeout, the session has
+ * expired in any case. */
 static bool
 is_session_refused(const struct meta_zk *m, const struct bk_zk_survey *survey)
 {

@@ -16,8 +16,10 @@
 
 #define RETRY_DELAY BK_SECOND
 
-/* Return the store if a response shows the state of the node. Otherwise end
- * this verification and return NULL. */
+/* Check the response to a verification request. Return the store, which is
+ * passed in `data`, if the server reported the node as existing, missing or
+ * access-protected. After any other result, return NULL to end the
+ * verification. */
 static struct meta_zk *
 check_response(int rc, const void *data)
 {

@@ -71,7 +71,7 @@ done(void *arg, enum bk_status status)
 	h->status = status;
 }
 
-/* Hubs given with --hub. */
+/* The code below handles the hubs that are given with --hub. */
 
 static enum bk_status
 use_configured(struct hubs *h)
@@ -97,7 +97,7 @@ use_configured(struct hubs *h)
 	return (status);
 }
 
-/* Hubs listed in the metadata store. */
+/* The functions below look up the hubs in the metadata store. */
 
 static enum bk_status
 use_registered(struct hubs *h, const struct bk_hub_list *list)
@@ -150,8 +150,9 @@ on_lookup(void *arg, enum bk_status status, const struct bk_hub_list *list,
 	done(h, status);
 }
 
-/* Return for how long to repeat the first lookup after it has ended with this
- * status. `limit` is the result for the previous attempt, or 0. */
+/* Return how long to keep retrying the initial lookup of hubs, given that the
+ * latest attempt ended with `status`. 0 means no retry. `limit` is what this
+ * function returned for the previous attempt, or 0. */
 static int64_t
 retry_limit(const struct bk_hubs_config *c, enum bk_status status,
     int64_t limit)
@@ -208,7 +209,7 @@ open_list(struct hubs *h)
 	return (h->lookup != NULL ? await_listed_hub(h) : BK_ENOMEM);
 }
 
-/* The local hub, started on demand. */
+/* The functions below find the local hub or start it on demand. */
 
 static void
 started(void *arg, enum bk_status status)

@@ -1,10 +1,11 @@
 /*
  * hubs_lookup.c - reads the list of hubs over a short-lived connection.
  *
- * Before a process connects to ZooKeeper, it takes one of the host's SLOTS
- * slots by binding a Unix socket to an abstract address. Those addresses need
- * no file or permission, are released when a process dies, and belong to the
- * network namespace, as does the IP address by which ZooKeeper counts.
+ * ZooKeeper limits the connections per client IP address, so at most SLOTS
+ * processes of a host look up hubs at once. A process takes a slot by binding a
+ * Unix socket to an abstract address. Such an address needs no file or
+ * permission, and is released when the process dies. Like an IP address, it
+ * belongs to the network namespace.
  */
 #include "tool/connect/hubs_lookup.h"
 
@@ -167,8 +168,9 @@ on_tree(void *arg, enum bk_status status)
 		finish(l, BK_ENOMEM, NULL);
 }
 
-/* Ignore the result of the sync, because the next request fails in the same
- * way. */
+/* Continue the lookup after syncing with the metadata store. A failed sync
+ * needs no handling here, because the next request then fails with the same
+ * error. */
 static void
 on_synced(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {

@@ -25,8 +25,9 @@ typedef void bk_hubs_lookup_cb(void *arg, enum bk_status status,
 struct bk_hubs_lookup *bk_hubs_lookup_new(struct bk_loop *loop,
     const struct bk_cluster_uri *uri, const char *auth_file, int64_t timeout,
     bk_hubs_lookup_cb *cb, void *arg);
-/* Read the list, unless that is already in progress or the list is watched.
- * Lookups that follow each other closely are delayed more and more. */
+/* Start reading the list of hubs. Does nothing if a read is in progress or a
+ * watch already keeps the list current. If lookups follow each other closely,
+ * each is delayed longer than the previous one. */
 void bk_hubs_lookup_start(struct bk_hubs_lookup *l);
 /* Free the lookup, which may be NULL. */
 void bk_hubs_lookup_free(struct bk_hubs_lookup *l);

@@ -120,8 +120,10 @@ make_home(const char *dir, int number)
 	return (bk_dir_make(path, NULL));
 }
 
-/* Return whether an environment entry describes the caller's service or the
- * message that hub-sub gave it. See systemd.exec(5) for most of the names. */
+/* Return whether an environment variable must be hidden from the daemon,
+ * because it applies only to the caller. That is true of the variables that
+ * systemd sets for a service (see systemd.exec(5)), and those that hub-sub sets
+ * for a message. */
 static bool
 belongs_to_caller(const char *entry)
 {

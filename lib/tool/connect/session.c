@@ -267,8 +267,10 @@ struct attempts {
 	char error[1024]; /* The last error of the current attempt. */
 };
 
-/* Keep the last error of an attempt, and print the other lines of the first
- * attempt. The lines of other threads are all printed. */
+/* Log callback that keeps retries from repeating the same diagnostics. It saves
+ * the last error of each connection attempt instead of printing it, and prints
+ * the other lines only during the first attempt. Lines from other threads are
+ * always printed. */
 static void
 keep_error(void *arg, enum bk_severity severity, const char *line)
 {

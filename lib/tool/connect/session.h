@@ -27,10 +27,10 @@ struct bk_session_config {
 	 * configured, setting `need_bookies` also creates the store. */
 	bool create;
 	int64_t timeout; /* Metadata store timeout (ns); 0 means 10 s. */
-	/* The limit of --wait (ns), or 0: how long bk_session_open() repeats an
-	 * attempt that fails because of an outage. If it is set, the end of each
-	 * outage of the metadata store is logged even without -v, and the
-	 * program must be logging to standard error. */
+	/* The limit of --wait in ns, or 0: how long bk_session_open() keeps
+	 * retrying during an outage. A nonzero value also logs the end of each
+	 * metadata store outage, even without -v. It requires that the program
+	 * logs to standard error. */
 	int64_t wait;
 	/* ZooKeeper session timeout (ns); 0 means 10 s. */
 	int64_t session_timeout;
@@ -84,7 +84,8 @@ struct bk_session {
  */
 enum bk_status bk_session_open(const struct bk_session_config *config,
     struct bk_session **session);
-/* Return whether a failure can end without a change to the command. */
+/* Return whether this failure may be temporary, so that the same command could
+ * succeed later. */
 bool bk_waiting_can_help(enum bk_status status);
 /* Free the session, which may be NULL. Any reader, writer or metadata operation
  * that is still active must be able to handle BK_ECANCELED. */
@@ -101,9 +102,9 @@ void bk_session_restart_bookies(struct bk_session *s, bk_done_cb *cb,
  * otherwise. They are adjusted to be consistent with the nonzero values. */
 void bk_session_quorum(const struct bk_session *s, struct bk_ledger_params *p);
 
-/* Like bk_status_text(), but adds the numbers of required and writable bookies
- * to BK_ENOTENOUGH, and the number of read-only bookies to that status and to
- * BK_EOUTCOME. The result is valid until the next call. */
+/* Like bk_status_text(), but with bookie counts. For BK_ENOTENOUGH, it adds how
+ * many bookies are required, writable and read-only. For BK_EOUTCOME, it adds
+ * how many are read-only. The result is valid until the next call. */
 const char *bk_session_status_text(const struct bk_session *s,
     enum bk_status status);
 /* Log the formatted object name followed by the status message, and return the

@@ -9,7 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define READ_SIZE 131072 /* Twice the default capacity of a pipe. */
+/* Bytes to read at once: twice the default capacity of a pipe. */
+#define READ_SIZE 131072
 #define LENGTH_SIZE 4
 
 struct bk_splitter {

@@ -34,8 +34,9 @@ struct bk_opt_list {
 enum {
 	BK_OPT_CONFIG = 1, /* Can also be set in a config file (config.h). */
 	BK_OPT_HIDDEN = 2, /* Omitted from --help, but in the manual page. */
-	/* The optional value is a time. If the value is omitted, refuse a time
-	 * in the next argument, which would become an operand. */
+	/* The option takes an optional time, which must be attached, as in
+	 * "--wait=5s". "--wait 5s" is rejected, because "5s" would be taken as
+	 * an operand. */
 	BK_OPT_ATTACHED_TIME = 4,
 };
 

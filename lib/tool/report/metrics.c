@@ -60,7 +60,7 @@ summary(struct bk_metrics *m, const struct bk_hist *h)
 	return (o);
 }
 
-/* The Prometheus text format. */
+/* The functions below write the Prometheus text format. */
 
 static void
 put(struct bk_metrics *m, const char *text)

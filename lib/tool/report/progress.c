@@ -284,7 +284,7 @@ on_sigusr1(void *arg, int signo)
 	bk_buf_fini(&line);
 }
 
-/* Creation and cleanup. */
+/* The functions below create and free a progress display. */
 
 static bool
 should_draw(const struct bk_progress_work *work)

@@ -204,7 +204,7 @@ look(void *arg, struct bk_progress_state *now)
 		now->bytes = bk_input_read(f->input) - f->bytes_waiting;
 }
 
-/* Signals and standard output. */
+/* The functions below handle signals and events on standard output. */
 
 static void
 limit_wait(struct bk_ingest *f, int64_t delay)
@@ -307,7 +307,7 @@ static const struct bk_async_stdout_events stdout_events = {
     .failed = on_output_failed,
 };
 
-/* Setup and the main loop. */
+/* The functions below set up and run the main loop. */
 
 static int
 system_error(const struct bk_ingest_spec *spec)

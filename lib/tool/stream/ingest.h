@@ -81,8 +81,8 @@ struct bk_ingest_ops {
 	 * bk_input_next(). After BK_INPUT_WAIT, call bk_ingest_resume() when
 	 * there is more input. After stop(), it must end the input. */
 	enum bk_input_result (*next)(void *arg, struct bk_input_item *item);
-	/* Used with next(). Returns whether the run leaves input unread that it
-	 * should have stored. */
+	/* Used only with next(). Returns whether the program is stopping with
+	 * unread input that it should have stored. */
 	bool (*has_rest)(void *arg);
 };
 

@@ -147,9 +147,9 @@ drain_wait(void *arg, int fd)
 	int64_t idle = BK_FOREVER, now;
 	struct stat st;
 
-	/* The input is being copied to the --unacked file through a temporary
-	 * file. An idle input may never end, so rename the temporary file now
-	 * to make the saved data visible. */
+	/* Make the input saved so far visible, by renaming the temporary file
+	 * to the --unacked file now. Waiting for the end of the copy is not
+	 * enough, because an idle input may never end. */
 	if (f->signo == 0 &&
 	    !bk_interrupt_wait(fd, POLLIN, bk_clock_now() + DRAIN_IDLE))
 		bk_unacked_publish(f->unacked);
@@ -196,10 +196,10 @@ may_need_previous(const struct bk_ingest *f)
 	    (status == EX_NOINPUT || status == EX_IOERR ||
 		(f->reads_pipe && !f->has_rest)))
 		return (true);
-	/* A signal such as SIGINT may have killed the process that writes to
-	 * the pipe, and so cut the input short. This process may have received
-	 * the same signal without handling it yet, so check the signal queue
-	 * too. */
+	/* Treat a pipe as incompletely read after a signal such as SIGINT,
+	 * which may also have killed the process that writes to the pipe. Check
+	 * the signal queue too, because this process may not have handled the
+	 * signal yet. */
 	return (f->reads_pipe && (f->signo != 0 || poll(&signals, 1, 0) == 1));
 }
 
