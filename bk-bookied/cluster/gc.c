@@ -27,14 +27,16 @@
 #include <string.h>
 #include <sys/param.h>
 
-/* A pass runs early once the entries added since the last pass amount to
- * 1/ADDED_SHARE of the free space, or if less than FREE_MIN bytes or
- * 1/FREE_SHARE of the disks are free. */
+/* A pass runs early if the disks are filling up. That is the case if the
+ * entries added since the last pass exceed 1/ADDED_SHARE of the free space. It
+ * is also the case if the free space is below FREE_MIN bytes, or below
+ * 1/FREE_SHARE of the total disk size. */
 #define ADDED_SHARE 16
 #define FREE_MIN (INT64_C(1) << 30)
 #define FREE_SHARE 8
-/* The pause before an early pass is at least HURRY_PAUSE, and HURRY_SHARE times
- * as long as the last pass took. */
+/* These limits keep early passes from loading the metadata store. The pause
+ * before an early pass is at least HURRY_PAUSE. On a writable bookie, it is
+ * also at least HURRY_SHARE times the duration of the last pass. */
 #define HURRY_PAUSE (2 * BK_SECOND)
 #define HURRY_SHARE 20
 
@@ -45,17 +47,21 @@ struct gc {
 	int64_t interval;
 	bool may_hurry;
 	int64_t began, ended; /* The start and the end of the last pass. */
-	uint64_t added;       /* Bytes that had been added at `began`. */
+	/* The storage's count of added bytes when the last pass began. */
+	uint64_t added;
 	/* Number of consecutive passes that have found no deleted ledger. */
 	int64_t nempty;
 	struct ids local;
 	/* Local ledgers that are not in the metadata store's list of
 	 * ledgers. */
 	struct ids missing;
-	/* The ledgers in `missing` whose absence was confirmed by looking each
-	 * one up. Those that are suspect are in `suspect` instead. */
+	/* The ledgers from `missing` for which an individual lookup also found
+	 * no metadata. A ledger goes in `suspect` if the metadata store may
+	 * have lost it (see history.h), and otherwise in `absent`. */
 	struct ids absent, suspect;
-	bool *is_in_use;   /* One flag for each ledger in `absent`. */
+	/* is_in_use[i] is true if a named log or a hub still refers to the i-th
+	 * ledger in `absent`. */
+	bool *is_in_use;
 	struct ids before; /* The previous pass's `absent` list. */
 	/* Number of local ledger ids that have been compared with the cluster's
 	 * list of ledgers. */
@@ -65,7 +71,8 @@ struct gc {
 	struct gc_found found;
 	bool is_started;
 	bool is_running;
-	/* Ledgers became suspect after the last pass listed the ledgers. */
+	/* Another pass is needed at once, because more ledgers became suspect
+	 * (see history.h) after the last pass made its list. */
 	bool is_outdated;
 	bool is_confirmed; /* gc_confirm() has been called. */
 	bool is_stopping;
@@ -79,9 +86,13 @@ struct gc {
 
 /* Functions that schedule and end the passes. */
 
-/* Return whether an early pass is due, `idle` ns after the last pass. Writers
- * may be waiting for a read-only bookie, so it starts with short pauses. A disk
- * can stay full for months, so each pass that finds nothing lengthens them. */
+/*
+ * Return whether the next pass should start early because the disks are filling
+ * up. `idle` is the time since the last pass, in ns. A read-only bookie pauses
+ * less between passes, because writers may be waiting for space. Each pass that
+ * finds no deleted ledger lengthens the pause, because a disk can stay full for
+ * months.
+ */
 static bool
 must_hurry(const struct gc *g, int64_t idle)
 {
@@ -120,7 +131,9 @@ schedule(struct gc *g)
 	bk_timer_set(g->timer, g->may_hurry ? MIN(left, HURRY_PAUSE) : left);
 }
 
-/* Publish the results of a pass, and log any change in the held ledgers. */
+/* Make the results of a pass available to status queries. If the pass kept
+ * ledgers that have no metadata, log that, unless their number and the reason
+ * are the same as before. */
 static void
 pass_publish(struct gc *g)
 {
@@ -331,7 +344,9 @@ on_in_use_listed(void *arg, enum bk_status status)
 
 static void look_up_next(struct gc *g);
 
-/* A confirmation applies only to the passes of its own request. */
+/* Return whether the operator has allowed this pass to remove the ledgers that
+ * are normally kept as a precaution. gc_confirm() applies only to passes that
+ * started after the gc_run() call. */
 static bool
 is_confirmed(const struct gc *g)
 {
@@ -470,7 +485,9 @@ on_timer(void *arg)
 	history_check(g->history, on_checked, g);
 }
 
-/* Run a pass at once, to clear the suspects that still have metadata. */
+/* Start a pass at once, because some ledgers have become suspect (see
+ * history.h). The pass clears the suspicion for each ledger that still has
+ * metadata. */
 static void
 on_suspected(void *arg)
 {

@@ -26,7 +26,8 @@ void gc_stop(struct gc *g);
 /* Call this only after the metadata store is closed, so that no callback is
  * outstanding. g may be NULL. */
 void gc_free(struct gc *g);
-/* Return the history, to which new ledgers and connections must be reported. */
+/* Return the collector's history object (see history.h). The caller must report
+ * to it each new ledger and each reconnection to the metadata store. */
 struct history *gc_history(struct gc *g);
 
 /* The result of the latest garbage collection pass. */
@@ -49,8 +50,8 @@ const struct gc_found *gc_found(const struct gc *g);
  * second pass follows at once if the first one finds deleted ledgers. Only one
  * such request may be outstanding. */
 void gc_run(struct gc *g, void (*done)(void *arg), void *arg);
-/* Let the outstanding or next gc_run() remove the ledgers that are held
- * back. */
+/* Allow the outstanding or next gc_run() to remove the ledgers that are
+ * normally kept because the metadata store may have lost them. */
 void gc_confirm(struct gc *g);
 
 #endif

@@ -1,14 +1,16 @@
 /*
  * history.c - reads, checks and updates the bookie's history node.
  *
- * Each update has a higher sequence number, which is copied to a local file
- * once the metadata store has confirmed the update. Only this bookie writes the
- * node, so no other activity can make a restored store look current.
+ * Each update increments a sequence number in the node. Once the metadata store
+ * has confirmed the update, the number is copied to a local file. A node with a
+ * lower number than the file shows that the store was restored from a backup.
+ * Only this bookie writes the node, so no other program can hide a restore.
  *
- * A crash or a lost connection can leave the newest ledgers without an update,
- * and those ledgers then become suspect. The local file has their ids. It is
- * not synced, so the node also has the highest ledger id, which reveals newer
- * ledgers after a power failure.
+ * A crash or a lost connection can prevent the update for the newest ledgers.
+ * Those ledgers then become suspect (see history.h), and the local file
+ * supplies their ids. A power failure can lose that file's content, because it
+ * is not synced. The node therefore also records the highest local ledger id,
+ * and any local ledger with a higher id is known to have missed its update.
  */
 #include "bk-bookied/cluster/history.h"
 
@@ -31,7 +33,8 @@
 #define FILE_NAME "HISTORY"
 #define NODE_PATH "-bk/history/%s"
 #define RETRY_AFTER (2 * BK_SECOND)
-/* Beyond this many ranges of suspect ids, the last range is widened. */
+/* The maximum number of ranges of suspect ledger ids. Further ids are recorded
+ * by widening the last range. */
 #define RANGES_MAX 64
 /* Space for one decimal number and its separator. */
 #define NUMBER_SIZE 22
@@ -51,8 +54,9 @@ struct suspects {
 /* The content of a history node. */
 struct node {
 	int64_t sequence; /* 0 if the node does not exist. */
-	/* The creation time of the node INSTANCEID. It reveals a cluster that
-	 * was deleted and loaded from a dump while the history node stayed. */
+	/* The creation time of the cluster's INSTANCEID node. If this time
+	 * changes, the cluster was deleted and loaded from a dump, even if the
+	 * history node survived. */
 	int64_t created_ms;
 	int64_t highest; /* The highest local ledger id, or -1. */
 	struct suspects suspects;
@@ -64,21 +68,25 @@ struct history {
 	void *arg;
 	struct bk_timer *retry;
 	char path[BK_PATH_MAX + 1];
-	/* The node for the next update, with the last sequence number used. */
+	/* The content that the next update will write. Its sequence number is
+	 * incremented just before the write. */
 	struct node next;
-	/* The lowest sequence number that the stored node can have without a
-	 * restore. */
+	/* The lowest acceptable sequence number in the stored node. A lower
+	 * number means that the metadata store was restored from a backup. */
 	int64_t expected;
-	/* The new ledgers that the running update reports, and those that
-	 * wait for the next update. */
+	/* Ids of new local ledgers. `sent` is covered by the node update in
+	 * progress, and `unsent` waits for the next update. */
 	struct range sent, unsent;
 	int32_t version; /* Version of the stored node; -1 if it is missing. */
-	int64_t created_ms;    /* The creation time that this check has read. */
+	/* The creation time of the INSTANCEID node, as read by the current
+	 * check. */
+	int64_t created_ms;
 	enum bk_status status; /* The first error of this check. */
 	bk_done_cb *cb;        /* The callback of history_check(), or NULL. */
 	void *cb_arg;
-	bool is_requested; /* history_check() needs a read to be started. */
-	bool was_read;     /* Some check has succeeded. */
+	/* History_check() was called, and its read has not started yet.. */
+	bool is_requested;
+	bool was_read; /* At least one check has succeeded. */
 	/* The connection has not been interrupted since the last check. */
 	bool is_continuous;
 	bool is_dirty; /* `next` needs to be written. */
@@ -184,8 +192,10 @@ file_read(struct history *h)
 	(void)close(fd);
 }
 
-/* Overwrite the local file in place, which needs no disk space. A failure is
- * ignored, because the highest id in the node still reveals a restore. */
+/* Save the sequence number and the ids of unreported ledgers in the local file.
+ * The file is overwritten in place, which works on a full disk. Errors are
+ * ignored, because a restore can also be detected from the highest ledger id in
+ * the history node. */
 static void
 file_write(const struct history *h)
 {
@@ -302,9 +312,11 @@ check_end(struct history *h, enum bk_status status)
 		cb(h->cb_arg, status);
 }
 
-/* A bookie without a history trusts the ids that the store has issued. It
- * trusts none if the id counter has jumped to a later block of 2^32 ids,
- * because that is the sign of a restore. */
+/* Decide which local ledgers are suspect when the bookie has no history yet. A
+ * ledger is suspect if the metadata store's id counter has not yet issued its
+ * id. All ledgers are suspect if the counter is in a later block of 2^32 ids
+ * than every local ledger, because the counter jumps like that after a
+ * restore. */
 static void
 on_counter(void *arg, enum bk_status status, int64_t counter)
 {
@@ -473,7 +485,10 @@ history_ledger_added(struct history *h, int64_t ledger_id)
 	h->unsent = join(h->unsent, (struct range){ledger_id, ledger_id});
 	if (ledger_id > h->next.highest)
 		h->next.highest = ledger_id;
-	else /* The highest id in the node cannot reveal this ledger. */
+	else
+		/* Save this ledger's id in the local file. After a crash, the
+		 * history node would reveal only the ledgers with ids above its
+		 * highest id. */
 		file_write(h);
 	h->is_dirty = true;
 	advance(h);

@@ -1,12 +1,16 @@
 /*
- * history.h - detects that the metadata store was replaced or has gone back in
- * time, and remembers which ledgers it may have lost that way.
+ * history.h - detects that the metadata store was replaced or restored from a
+ * backup, so that garbage collection does not mistake lost metadata for deleted
+ * ledgers.
  *
  * A ledger's metadata is created before its first entry arrives. After each new
  * ledger, the bookie updates its history node in the metadata store. A store
- * that has the latest update therefore knew all local ledgers, and a ledger
- * that it lacks was deleted. In any other store, the local ledgers become
- * suspect: their absence proves nothing. See bk-disk(5) for the formats.
+ * that has the latest update has therefore had metadata for every local ledger,
+ * and missing metadata means that the ledger was deleted.
+ *
+ * If the store lacks the latest update, the local ledgers become "suspect":
+ * their metadata may be missing although nobody deleted them. See bk-disk(5)
+ * for the formats.
  */
 #ifndef BOOKIE_HISTORY_H
 #define BOOKIE_HISTORY_H
@@ -44,8 +48,8 @@ void history_ledger_added(struct history *h, int64_t ledger_id);
 void history_reconnected(struct history *h);
 
 bool history_is_suspect(const struct history *h, int64_t ledger_id);
-/* Clear all suspects except `kept`, which is a subset of the local ledgers
- * `local`. */
+/* Reduce the set of suspect ledgers to those in `kept`. `local` lists the local
+ * ledgers, and `kept` must be a subset of it. */
 void history_narrow(struct history *h, struct ids local, struct ids kept);
 
 /* Copy the history node of a renamed bookie to its new id. Run the event loop

@@ -22,7 +22,7 @@
 
 struct check {
 	const struct bk_tree *tree;
-	int64_t *ids; /* In ascending order. */
+	int64_t *ids; /* Local ledger ids, in ascending order. */
 	size_t n;
 	/* Number of ledgers looked up so far, starting with the highest id. */
 	size_t lookups;

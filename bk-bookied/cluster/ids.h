@@ -6,7 +6,7 @@
 #include <stdlib.h>
 
 struct ids {
-	int64_t *id; /* In ascending order. */
+	int64_t *id; /* Ledger ids, in ascending order. */
 	size_t n;
 };
 

@@ -14,7 +14,9 @@ struct listing {
 	void (*each)(void *arg, int64_t ledger_id);
 	bk_done_cb *cb;
 	void *arg;
-	bool is_shards; /* The named logs have been read. */
+	/* All named logs have been read, and the hub shards are being read
+	 * now. */
+	bool is_shards;
 	/* The names of the unread nodes, each terminated by a NUL. */
 	struct bk_buf unread;
 	struct bk_chain chain; /* The named log being read. */

@@ -1,8 +1,9 @@
 /*
  * in_use.h - lists the ledgers that named logs and hub shards refer to.
  *
- * The programs remove such a reference before they delete the ledger. A ledger
- * that is in use but has no metadata was therefore removed by mistake.
+ * A program that deletes such a ledger first removes the reference to it. If a
+ * ledger is still referred to but has no metadata, its metadata was therefore
+ * removed by mistake.
  */
 #ifndef BOOKIE_IN_USE_H
 #define BOOKIE_IN_USE_H

@@ -35,8 +35,8 @@ struct limbo_repair {
 	int64_t pause;
 	bool is_running, is_stopping;
 	bool is_woken; /* Another pass must follow immediately. */
-	/* Ledgers can be marked as under-replicated, because bk_underrep_open()
-	 * has succeeded. */
+	/* bk_underrep_open() has succeeded, so ledgers can be marked as
+	 * under-replicated. */
 	bool can_mark;
 	size_t repaired; /* Ledgers that left limbo in this pass. */
 
@@ -45,9 +45,8 @@ struct limbo_repair {
 	int64_t *ids;
 	size_t n, cap, at;
 	bool all;
-	/* The number of ledgers found so far that have this bookie in an
-	 * ensemble. Their ids are at the start of `ids`. This field is used
-	 * only if `all` is true. */
+	/* If `all` is true, the number of ledgers found so far whose ensembles
+	 * include this bookie. Their ids are at the start of `ids`. */
 	size_t named;
 
 	/* The ledger that is being checked. */

@@ -23,13 +23,15 @@ struct options {
 	/* Disk space reserved per data directory, in bytes; -1 for the
 	 * default. */
 	int64_t ballast;
-	int64_t gc_interval;  /* In ns; -1 for the default. */
+	/* Time between garbage collection passes, in ns; -1 for the default. */
+	int64_t gc_interval;
 	int64_t compact_rate; /* Bytes per second; 0 is unlimited. */
-	int64_t scrub_every;  /* In ns; 0 means never. */
-	int64_t idle_exit;    /* In ns; 0 means never. */
+	int64_t scrub_every;  /* Scrub period in ns; 0 means never. */
+	/* Idle time in ns after which the bookie exits; 0 means never. */
+	int64_t idle_exit;
 	bool stay_listed;
 	int64_t max_connections;
-	int64_t session_timeout; /* In ns. */
+	int64_t session_timeout; /* Metadata session timeout, in ns. */
 
 	const char *keygen; /* Key file to create. */
 	bool test;

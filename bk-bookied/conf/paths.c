@@ -207,8 +207,9 @@ paths_is_data(const struct paths *p, const char *dir)
 	return (false);
 }
 
-/* Log the remedy if this process cannot write to `path`, which is `dir` or a
- * directory in it. A missing path is judged by its nearest existing parent. */
+/* If this process cannot write to `path`, log how to fix that. `path` is `dir`
+ * or a directory in it. If `path` does not exist, check its nearest existing
+ * parent instead. */
 static void
 explain_dir(const char *dir, const char *path)
 {

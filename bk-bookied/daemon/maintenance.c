@@ -16,7 +16,8 @@
 #include <string.h>
 #include <sys/param.h>
 
-/* The pause between checks of a compaction grows by 1 ms up to this limit. */
+/* The longest pause between two checks of whether a compaction has finished.
+ * The pause grows by 1 ms after each check. */
 #define POLL_MAX (200 * BK_MS)
 /* Report progress on every Nth check of a running compaction. */
 #define PROGRESS_EVERY 25

@@ -300,8 +300,9 @@ open_store(struct bookie *b)
 	return (0);
 }
 
-/* Start garbage collection. Its first check must precede check_ids(), because
- * advancing the id counter would hide a restore. */
+/* Start garbage collection, which first checks whether the metadata store was
+ * restored from a backup. Call this before check_ids(), which may advance the
+ * ledger id counter and so erase the evidence of a restore. */
 static int
 start_collection(struct bookie *b)
 {

@@ -24,8 +24,9 @@ block_of(uint64_t hash, size_t size)
 	    (size_t)((hash >> 32) * (size / BLOOM_BLOCK) >> 32) * BLOOM_BLOCK);
 }
 
-/* The ledger id's hash selects a block. Hashing that value again yields nine
- * bits per probe, which select a bit within the block. */
+/* Add a ledger id to the Bloom filter. The id's hash selects a block. Hashing
+ * that value again yields nine bits per probe, which select a bit within the
+ * block. */
 void
 bloom_add(uint8_t *filter, size_t size, int64_t ledger_id)
 {

@@ -27,7 +27,7 @@ LIST_HEAD(loaded_list, loaded_extent);
 
 struct cache {
 	struct hash_key hash_key;
-	size_t size, used;          /* In bytes. */
+	size_t size, used;          /* Capacity and current size, in bytes. */
 	unsigned ledger_max;        /* Limit on extents per ledger. */
 	struct loaded_queue by_use; /* Most recently used first. */
 	size_t nchains;

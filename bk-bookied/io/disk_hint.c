@@ -12,9 +12,9 @@ disk_read_cached(int fd, void *data, size_t len, uint64_t offset)
 	ssize_t n;
 
 	n = preadv2(fd, &iov, 1, (off_t)offset, RWF_NOWAIT);
-	/* A short read may mean end of file or uncached data, and some file
-	 * systems lack RWF_NOWAIT. EAGAIN makes the caller use a blocking
-	 * read. */
+	/* Fail with EAGAIN, so that the caller repeats the read in blocking
+	 * mode. A short read may mean either end of file or uncached data, and
+	 * some file systems do not support RWF_NOWAIT. */
 	if ((n >= 0 && (size_t)n < len) || (n == -1 && errno == EOPNOTSUPP)) {
 		errno = EAGAIN;
 		return (-1);

@@ -8,9 +8,10 @@
 struct merging {
 	const struct merge *m;
 	struct index_writer *out;
-	/* Used to drop redundant extents. Of the extents already written that
-	 * have no gaps in their entry ids, this one has the highest last id. An
-	 * older extent within its id range is redundant. */
+	/* The merged extent against which later ones are checked for
+	 * redundancy. Among the extents written so far that have no gaps in
+	 * their entry ids, it has the highest last id. An older extent within
+	 * its id range is dropped. */
 	struct index_entry cover;
 	struct pause pause;
 };

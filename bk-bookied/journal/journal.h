@@ -54,10 +54,12 @@ struct journal_config {
 	 * rotation. The array must outlive the journal. */
 	const char *const *dirs;
 	size_t ndirs;
-	/* The journal lowers the next three sizes on a small or full disk. */
+	/* The journal may use lower values than the next three fields specify
+	 * if its disk is small or nearly full. */
 	size_t segment_min; /* Initial segment size in bytes. */
 	size_t segment_max; /* Maximum segment size in bytes. */
-	/* Bytes of unflushed batches at which the journal needs a flush. */
+	/* Request a memtable flush when the batches written since the last
+	 * flush reach this many bytes. */
 	uint64_t flush_bytes;
 	/* The last position whose records the ledger storage has flushed, or 0
 	 * if unknown. Replay reports damage if any later batch is missing. */
@@ -152,7 +154,8 @@ uint64_t journal_filling(const struct journal *j);
 
 enum journal_need {
 	JOURNAL_NEEDS_NOTHING,
-	/* A flush would release segments that are old or needed again. */
+	/* A flush is useful, because it would free segments that are old or
+	 * whose space the journal needs. */
 	JOURNAL_WANTS_FLUSH,
 	/* The caller should append no more entries until a flush has begun. */
 	JOURNAL_AT_LIMIT,
@@ -180,8 +183,9 @@ uint64_t journal_live_bytes(const struct journal *j);
 /* Return whether appends without the `reserve` flag are refused for lack of
  * disk space. */
 bool journal_full(const struct journal *j);
-/* Return whether a full journal may get empty segments without new disk space,
- * by recycling the segments that a flush releases. */
+/* Return whether a full journal can get empty segments by reusing its existing
+ * files. Those files become reusable after a flush, and need no additional disk
+ * space. */
 bool journal_can_recycle(const struct journal *j);
 /* Return the monotonic time since which the journal has been waiting for one
  * write or for an empty segment, or 0 if it is not waiting. */

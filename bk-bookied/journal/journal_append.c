@@ -125,7 +125,8 @@ segment_capacity(const struct journal *j)
 {
 	const struct segment *s = j->current;
 
-	/* The syncer thread may already have freed an offered batch. */
+	/* Check `offered` before using the batch. Once a batch is offered to
+	 * the syncer thread, that thread may write and free it at any time. */
 	if (j->filling != NULL && !j->offered)
 		return (s->size - j->filling->offset - j->filling->batch.len);
 	return (s != NULL ? s->size - s->end : 0);

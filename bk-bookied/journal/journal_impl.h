@@ -13,7 +13,7 @@
 /* The batches that were written since the last journal_begin_flush(). */
 struct unflushed {
 	uint64_t bytes;
-	size_t segments; /* Number of segments that they began. */
+	size_t segments; /* Number of segments that these batches started. */
 	int64_t since;   /* Time of the first batch. */
 	bool is_overdue; /* journal_tick() found that a flush is due. */
 };
@@ -44,12 +44,13 @@ struct journal {
 	uint64_t size_min, size_max; /* Bounds on the size of new segments. */
 	uint64_t flush_limit;        /* Limit on unflushed.bytes. */
 	struct unflushed unflushed;
-	/* The journal was last busy at `busy_at`, and has written
-	 * `recent_bytes` since. */
+	/* `busy_at` is the last time at which the journal counted as busy.
+	 * `recent_bytes` is how much it has written since then. */
 	int64_t busy_at;
 	uint64_t recent_bytes;
 	bool is_quiet;
-	/* Length of a record that the empty segments could not hold, or 0. */
+	/* Length of the record that was refused because the empty segments were
+	 * too small for it, or 0 if there is no such record. */
 	size_t lacking;
 	/* Time since which appends have lacked an empty segment, or 0. */
 	int64_t blocked_since;
@@ -68,7 +69,8 @@ void journal_space_init(struct journal *j);
 /* Record that the batches have grown by this many bytes. */
 void journal_count_written(struct journal *j, uint64_t bytes);
 /* Recycle the segments whose records are all durable and checkpointed. The
- * current segment is included only if the journal is quiet or full. */
+ * segment being written is recycled too, but only if the journal is lightly
+ * loaded or full. */
 void journal_release_segments(struct journal *j);
 /* Recompute j->full, j->lacking and j->blocked_since. */
 void journal_update_full(struct journal *j);

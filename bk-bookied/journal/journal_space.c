@@ -1,26 +1,30 @@
 /*
- * journal_space.c - keeps the journal within its share of the disk.
+ * journal_space.c - limits the disk space that the journal uses.
  *
- * Only a flush lets the journal release segments, and the size of the memtable
- * says little about the size of the journal: every batch takes at least 4 KiB.
- * The journal therefore decides by itself when it needs a flush. While it is
- * quiet, it also gives back the segments that earlier load required.
+ * The journal can release a segment only after the memtable has been flushed.
+ * Waiting for the memtable to fill is not enough: every batch takes at least 4
+ * KiB, so small entries fill the journal much faster than the memtable. The
+ * journal therefore requests flushes itself. Under light load, it also removes
+ * the extra segments that it created under heavy load.
  */
 #include "bk-bookied/journal/journal_impl.h"
 
 #include "bk-bookied/io/disk.h"
 
-/* The unflushed batches may take 1/32 of the disk, and 1/8 of the space that
- * other files leave. A segment grows to a quarter of that. */
+/* The journal needs a flush when its unflushed batches take 1/DISK_SHARE of the
+ * disk, or 1/FREE_SHARE of the space not used by other files, whichever is
+ * less. The maximum segment size is that limit divided by
+ * SEGMENTS_PER_SHARE. */
 #define DISK_SHARE 32
 #define FREE_SHARE 8
 #define SEGMENTS_PER_SHARE 4
-/* The smallest segment takes at most 1/64 of the disk. */
+/* On a small disk, the minimum segment size is lowered to 1/64 of the disk. */
 #define MIN_SEGMENT_SHARE 64
-/* The limit on unflushed segments, each of which needs a descriptor. */
+/* The journal needs a flush when this many segments are unflushed, because each
+ * of them keeps a file descriptor open. */
 #define SEGMENTS_MAX 32
-/* The journal is quiet if it needs longer than this to write as many bytes as
- * the smallest segment holds. */
+/* The journal counts as quiet (lightly loaded) if, within this time, it writes
+ * fewer bytes than a segment of the minimum size holds. */
 #define QUIET_AFTER (15 * BK_SECOND)
 /* A record waits at most this long for a flush. */
 #define FLUSH_AFTER (300 * BK_SECOND)
@@ -138,8 +142,9 @@ journal_tick(struct journal *j)
 	    (now - j->unflushed.since >= FLUSH_AFTER ||
 		(j->is_quiet && live_size(j) > j->size_min));
 	journal_release_segments(j);
-	/* One large record that did not fit must not keep the journal full for
-	 * small records. */
+	/* Forget the size of a refused record. Otherwise one large record would
+	 * keep the journal marked as full, although smaller records still
+	 * fit. */
 	if (j->is_quiet && j->full && !journal_can_recycle(j))
 		j->lacking = 0;
 	if (j->is_quiet && j->lacking == 0)
@@ -208,9 +213,9 @@ uint64_t
 journal_begin_flush(struct journal *j)
 {
 	journal_push(j);
-	/* A quiet journal moves on to a new segment. Otherwise a record that
-	 * arrives during the flush would keep a large segment in use, and the
-	 * next tick would ask for another flush. */
+	/* Under light load, stop writing to a large segment, so that this flush
+	 * can release it. Otherwise a record that arrives during the flush
+	 * would keep the segment in use, and another flush would be needed. */
 	if (j->is_quiet && !j->full && j->current != NULL &&
 	    j->current->size > j->size_min)
 		j->current = NULL;

@@ -288,8 +288,9 @@ has_enough(const struct spares *p, size_t count)
 	    ready_bytes(p, usable(p, false)) >= p->wanted);
 }
 
-/* Return a ready segment that a trim should remove, or NULL. The reserved
- * segments always stay, so unwanted segments are replaced one at a time. */
+/* Return a spare segment that should be removed to shrink the pool, or NULL.
+ * The pool never shrinks below its reserve, so unwanted segments are replaced
+ * one at a time. */
 static struct segment *
 find_surplus(const struct spares *p)
 {
@@ -309,7 +310,8 @@ is_worth_keeping(const struct spares *p, const struct segment *s)
 {
 	if (has_enough(p, READY_MAX))
 		return (false);
-	/* A removed segment may be impossible to replace. */
+	/* Keep the segment if the disk is full or the reserve is incomplete,
+	 * because creating a replacement might fail. */
 	if (p->full || (p->nready < SPARES_RESERVE && s->size >= p->size))
 		return (true);
 	return (

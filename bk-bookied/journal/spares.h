@@ -75,8 +75,9 @@ void spares_limit(struct spares *p, uint64_t size_max);
 /* Shrink the pool to SPARES_RESERVE + 1 segments of the minimum size that hold
  * no old records. */
 void spares_trim(struct spares *p);
-/* Return whether more segments may become ready although the disk stays as full
- * as it is. `will_release` says whether the caller has segments to release. */
+/* Return whether the pool can get more empty segments without more free disk
+ * space. `will_release` is true if the caller has used segments that it will
+ * return to the pool. */
 bool spares_can_refill(struct spares *p, bool will_release);
 /* Return whether the last attempt to create a segment failed for lack of disk
  * space, memory or descriptors. */

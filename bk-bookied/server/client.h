@@ -69,8 +69,9 @@ struct server {
 	struct client_list awaiting_name;
 	/* Closed clients, which are freed at the end of the loop iteration. */
 	struct client_list closed;
-	size_t queued_bytes;     /* Unsent response bytes of all clients. */
-	size_t max_queued_bytes; /* See overload.c. */
+	size_t queued_bytes; /* Unsent response bytes of all clients. */
+	/* The limit on unsent response bytes; see overload.c. */
+	size_t max_queued_bytes;
 	struct bk_timer *sweep;
 	bool sweep_scheduled;
 	uint64_t synced; /* The last durable journal position. */
@@ -110,7 +111,8 @@ void client_account(struct client *c);
 bool overload_refuses(const struct client *c, size_t len);
 /* Replace the result of a read by BK_ETOOMANY if overload_refuses() it. */
 void overload_limit_read(const struct client *c, struct store_entry *entry);
-/* Schedule a sweep if the queued bytes approach their limit. */
+/* Schedule overload_sweep() if the unsent responses approach their memory
+ * limit. */
 void overload_check(struct server *s);
 /* The callback of server.sweep, which closes connections that do not read. */
 void overload_sweep(void *server);

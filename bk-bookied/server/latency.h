@@ -1,9 +1,9 @@
 /*
  * latency.h - measures request latency from arrival to response.
  *
- * The requests returned by one read from a connection form a batch. To keep the
- * overhead low, the clock is read once when a batch starts and once for each
- * group of responses.
+ * Requests that arrive together, in a single read(2) on a connection, form a
+ * batch. To keep the overhead low, the clock is read once when a batch starts
+ * and once for each group of responses.
  */
 #ifndef BOOKIE_LATENCY_H
 #define BOOKIE_LATENCY_H
@@ -22,8 +22,8 @@ struct latency {
 	struct bk_hist add, read; /* Latencies in ns. */
 };
 
-/* Call latency_request() before each request, and latency_batch_end() after the
- * last request that one read from a connection returned. */
+/* Call latency_request() before handling each request. Call latency_batch_end()
+ * after handling all requests that arrived together on a connection. */
 void latency_request(struct latency *t);
 void latency_batch_end(struct latency *t);
 /* Record the completion of a read that arrived at the given time. */

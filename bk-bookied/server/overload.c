@@ -1,17 +1,18 @@
 /*
- * overload.c - bounds the memory of unsent responses without letting clients
- * that do not read block the others.
+ * overload.c - limits the memory used by unsent responses, and keeps clients
+ * that do not read their responses from blocking other clients.
  *
- * Near the limit, a periodic sweep closes the connections whose output has
- * stopped moving. Above the limit, reads are refused, except that every
- * connection may still queue a few small entries.
+ * Near the limit, a periodic check (the sweep) closes the connections whose
+ * peers have stopped reading. Above the limit, read requests are refused,
+ * except that every connection may still queue a few small entries.
  */
 #include "bk-bookied/server/client.h"
 
 /* Response bytes that a connection may queue even above the server's limit. */
 #define ALLOWANCE ((size_t)32 * 1024)
 #define SWEEP_INTERVAL (50 * BK_MS)
-/* A sweep may close a connection that has read nothing for this long. */
+/* When memory is short, a connection may be closed if its peer has read no
+ * response data for this long. */
 #define STALLED_AFTER (2 * BK_SECOND)
 
 bool
@@ -59,8 +60,8 @@ overload_sweep(void *arg)
 	int64_t now = bk_clock_coarse();
 	struct client *c, *next;
 
-	/* A connection does not report every write, so the counts include bytes
-	 * that have been sent. */
+	/* Recount each connection's unsent bytes first. The stored counts can
+	 * be too high, because they are not updated after every write. */
 	TAILQ_FOREACH(c, &s->all, all)
 		client_account(c);
 	for (c = TAILQ_FIRST(&s->all); c != NULL && is_near_limit(s);

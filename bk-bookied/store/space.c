@@ -26,12 +26,14 @@
 #include <unistd.h>
 
 #define CHECK_INTERVAL (2 * BK_SECOND)
-/* Compaction must copy the live part of an entry log before it can delete the
- * log. On a disk with less than ROOMY bytes free, the ballast file therefore
- * grows to 1/BALLAST_SHARE of a flush. */
+/* The ballast file reserves disk space for compaction, which must copy the live
+ * part of an entry log before it can delete the log. On a disk with less than
+ * ROOMY bytes free, the file is enlarged to 1/BALLAST_SHARE of the maximum size
+ * of a memtable flush. */
 #define ROOMY (UINT64_C(4) << 30)
 #define BALLAST_SHARE 3
-/* A disk is nearly full this many flushes before the low mark. */
+/* A disk counts as nearly full if this many memtable flushes would raise its
+ * usage to `low_mark`. */
 #define TIGHT_FLUSHES 4
 
 struct dir_state {
@@ -130,7 +132,8 @@ drop_ballast(struct dir_state *p)
 		    p->dir);
 }
 
-/* Return the most that one flush writes to a directory. */
+/* Return the maximum number of bytes that one memtable flush is expected to
+ * write to a directory. */
 static uint64_t
 flush_size(const struct space *sp, const struct dir_state *p)
 {

@@ -19,8 +19,8 @@
 #define MEMTABLE_MAX ((size_t)1024 * 1024 * 1024)
 #define MEMTABLE_DEFAULT ((size_t)64 * 1024 * 1024)
 #define JOURNAL_MIN ((size_t)1024 * 1024)
-/* One flush, and the ballast file that makes room for it, take at most 1/16 of
- * a data disk. */
+/* On a small data disk, the memtable and the default ballast file are each
+ * reduced to 1/FLUSH_SHARE of the disk, but not below MEMTABLE_MIN. */
 #define FLUSH_SHARE 16
 
 static _Thread_local char why_text[STORE_WHY];
@@ -233,9 +233,10 @@ flushed_position(const struct store *s)
 	return (position);
 }
 
-/* Return how many bytes of unflushed batches the journal may hold: two segments
- * of the maximum size. The limit grows with a memtable that is larger than the
- * default, so that the journal does not keep that memory from being used. */
+/* Return how many bytes the journal may write before it needs a memtable flush.
+ * The limit is normally two segments of the maximum size. It is higher if the
+ * memtable is larger than the default, because the journal would otherwise
+ * force a flush before that memtable is full. */
 static uint64_t
 journal_limit(const struct store *s, const struct store_config *c)
 {

@@ -37,7 +37,9 @@ struct store_config {
 	size_t memtable_bytes;
 	size_t journal_max;   /* Maximum size of a journal segment. */
 	size_t ballast_bytes; /* Reserved space per data directory. */
-	bool limits_ballast;  /* Reserve less on a small data disk. */
+	/* Use a ballast file smaller than ballast_bytes on a small data
+	 * disk. */
+	bool limits_ballast;
 	double high_mark; /* Disk usage (0 to 1) that forces read-only mode. */
 	double low_mark;  /* Disk usage below which writing resumes. */
 	/* Start even if data was lost, and put all ledgers in limbo. */

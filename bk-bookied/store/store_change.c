@@ -68,7 +68,8 @@ append_error(struct store *s)
 	case ENOSPC:
 		if (store_why_full(s) != NULL)
 			return (BK_EREADONLY);
-		/* The journal is about to recycle a segment. */
+		/* Have the caller retry later, because the journal is about to
+		 * get space by recycling a segment. */
 		s->wants_capacity = true;
 		return (BK_ECANCELED);
 	case EMSGSIZE:

@@ -20,7 +20,8 @@
 #define STEPS_PER_SECOND 20
 #define STEP_UNBOUND (UINT64_C(8) << 20)
 #define RETRY_AFTER (60 * BK_SECOND)
-/* Replaces RETRY_FULL when compaction fails repeatedly on a full disk. */
+/* The delay before compaction is retried after repeated failures on a full
+ * disk. The first retry uses RETRY_FULL. */
 #define RETRY_FULL_AGAIN (10 * BK_SECOND)
 
 struct compacting {
@@ -131,7 +132,8 @@ compact_failed(struct store *s, struct compacting *c)
 	if (disk_is_full(error)) {
 		space_full(s->space, c->config.dir);
 		delay = is_repeated ? RETRY_FULL_AGAIN : RETRY_FULL;
-		/* Do not keep the operator waiting for space to appear. */
+		/* After repeated failures, end the operator's request, so that
+		 * the command does not wait indefinitely for free space. */
 		t->is_requested = t->is_requested && !is_repeated;
 	} else if (!disk_is_exhausted(error))
 		mark_bad(t, c->old, c->config.nold);
@@ -184,9 +186,9 @@ compact_finish(struct store *s, struct compacting *c)
 	size_t n = c->result.nreplaced;
 
 	if (c->result.index != NULL && install_output(s, c) == -1) {
-		/* Retry in a second. The output files are already on disk, so
-		 * no other task may run until install_output() has
-		 * succeeded. */
+		/* Installing the compaction's output failed, so retry in a
+		 * second. The output files are already on disk, and no other
+		 * task may run until install_output() has succeeded. */
 		bk_timer_set(s->tasks->compact, BK_SECOND);
 		return;
 	}

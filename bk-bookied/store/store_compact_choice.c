@@ -209,8 +209,10 @@ choose_logs(struct store *s, struct compact_config *c, uint32_t *old)
 	if (small || dead >= minimum_gain(s))
 		gain = take_logs(s, c, old, list, n);
 	if (gain == 0 && dead > 0 && dead >= minimum_gain(s)) {
-		/* No log with dead data fits. Use the reserve, and try again
-		 * later, because other programs may free space too. */
+		/* The free space is too small to compact any log that has dead
+		 * data. Delete the ballast file to gain space, and choose
+		 * again. Also schedule a retry, because other programs may free
+		 * space too. */
 		c->nold = 0;
 		space_release(s->space, c->dir);
 		gain = take_logs(s, c, old, list, n);

@@ -27,9 +27,9 @@
 /* Call ledgers_age() after this many journal positions, because struct ledger
  * stores only the low 32 bits of a position. */
 #define AGE_EVERY (UINT64_C(1) << 30)
-/* Memtable entries are addressed by 32-bit references, which keep growing from
- * one memtable to the next. At this limit they wrap around, so that they never
- * overflow. */
+/* The limit at which references to memtable entries restart from the beginning.
+ * References keep growing from one memtable to the next, and would otherwise
+ * overflow their 32 bits. */
 #define REF_LIMIT 0xe0000000U
 
 struct store_flush {
@@ -348,8 +348,8 @@ store_freeze(struct store *s)
 static bool
 is_at_limit(const struct store *s)
 {
-	/* A flush during replay frees no journal space, so it is done only to
-	 * save memory. */
+	/* During journal replay, flush only when the memtable is full. An
+	 * earlier flush would free no journal space. */
 	if (s->journal == NULL)
 		return (memtable_bytes(s->active) >= s->memtable_bytes);
 	return (memtable_count(s->active) > 0 &&
@@ -394,9 +394,10 @@ fits_on_disk(const struct store *s)
 	return (true);
 }
 
-/* Return whether the active memtable should be flushed before it reaches a
- * limit. On a full disk, that includes a memtable that mostly belongs to
- * deleted ledgers, because its flush writes little and frees the journal. */
+/* Return whether to flush the active memtable before it is full. That is useful
+ * if the journal wants to release segments. On a full disk, it is also useful
+ * if most of the memtable belongs to deleted ledgers, because such a flush
+ * writes little and still frees journal space. */
 static bool
 is_worth_flushing(const struct store *s)
 {

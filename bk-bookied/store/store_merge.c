@@ -165,10 +165,13 @@ find_run(const struct store *s)
 	return (set->n);
 }
 
-/* Return whether so many tombstones could be dropped that all index files
- * should be merged. Only a merge that includes the oldest file drops
- * tombstones, and the tiers alone make such merges ever rarer. The threshold
- * grows with the stored data, which bounds the cost per deleted ledger. */
+/*
+ * Return whether to merge all index files in order to drop the tombstones of
+ * deleted ledgers. Only a merge that includes the oldest file can drop
+ * tombstones, and ordinary merges include that file less often as the index
+ * grows. A larger index requires more tombstones, which bounds the merge cost
+ * per deleted ledger.
+ */
 static bool
 has_many_tombstones(const struct store *s, const struct tombstones *tombstones)
 {

@@ -9,9 +9,10 @@
 /* Adds count as stalled once they have been blocked for this long. Clients give
  * up on a request after the same time by default. */
 #define STALL_AFTER (5 * BK_SECOND)
-/* A stall of this length makes the bookie report itself as read-only, so that
- * new ledgers avoid it. A disk that is merely overloaded must not cause that,
- * because the cluster may have no other bookie to use. */
+/* If adds are blocked for this long, the bookie reports itself as read-only, so
+ * that clients put new ledgers elsewhere. The time is long enough that a merely
+ * slow disk does not trigger it, because the cluster may have no other bookie
+ * to use. */
 #define READONLY_AFTER (15 * BK_SECOND)
 
 const char *
@@ -21,8 +22,9 @@ store_why_full(const struct store *s)
 		return (space_why(s->space));
 	if (store_flush_is_stuck(s))
 		return ("no room to flush entries");
-	/* If the journal can recycle segments, adds only wait for that. A
-	 * read-only bookie stays read-only until the segments are ready. */
+	/* A full journal does not make the bookie read-only if segments can be
+	 * recycled, because adds then only have to wait. A bookie that is
+	 * already read-only stays so until the segments are ready. */
 	if (journal_full(s->journal) &&
 	    (s->was_full || !journal_can_recycle(s->journal)))
 		return ("no room for the journal");

@@ -18,7 +18,9 @@ struct counting {
 	struct task task; /* This member must be the first. */
 	struct usage usage;
 	size_t removed;
-	uint64_t freed; /* Excludes the logs that compaction has counted. */
+	/* Bytes of the removed logs, except those that compaction already
+	 * counted as freed. */
+	uint64_t freed;
 	int64_t took;
 };
 
@@ -96,7 +98,8 @@ count_done(struct bk_job *job)
 		store_usage_result(s, c);
 	else if (job->was_run)
 		count_failed(t, c->task.error);
-	/* An operator who has requested compaction is waiting for the count. */
+	/* Pause before the next count of live data. Keep the pause short if an
+	 * operator is waiting for a requested compaction. */
 	t->count_pause =
 	    (t->is_requested ? 20 * BK_MS : BK_SECOND) + c->took * COUNT_SHARE;
 	if (t->count_requested && !s->is_closing)

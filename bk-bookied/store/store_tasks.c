@@ -92,9 +92,9 @@ task_end(struct task *c)
 	c->s->tasks->is_busy = false;
 }
 
-/* Background tasks run one at a time. A compaction reserves a number for its
- * output log. An index merge running at the same time could produce a file
- * whose range of log numbers includes that number. */
+/* Start the next background task that is due. Only one runs at a time, because
+ * a compaction reserves a number for its output log. A concurrent index merge
+ * could produce a file whose range of log numbers includes that number. */
 void
 task_start_next(struct store *s)
 {

@@ -192,9 +192,10 @@ stop_and_remove(struct retirement *r, const struct bk_local *local)
 		    r->bookie);
 		return (EX_TEMPFAIL);
 	}
-	/* The bookie may have accepted entries if the retirement was cancelled
-	 * in the meantime. Check the ledgers and the retire flag again, now that
-	 * it can accept no more. */
+	/* Check the ledgers and the retire flag once more, now that the bookie
+	 * can accept no entries. Another process may have cancelled the
+	 * retirement in the meantime, which would have let the bookie store new
+	 * entries. */
 	code = move_ledgers(r);
 	if (code == EX_OK && local != NULL)
 		code = retire_local_erase(local, r->bookie);
@@ -251,7 +252,8 @@ retire_cancel(struct bk_session *s, const char *bookie)
 	bk_log(BK_LOG_WARNING,
 	    "bookie %s: retirement cancelled; the bookie stays in the cluster",
 	    bookie);
-	/* The ledgers of a bookie that is down do lack replicas. */
+	/* If the bookie is down, leave its ledgers marked as under-replicated,
+	 * because they still need repair. */
 	if (bk_registry_find(s->registry, bookie) == NULL)
 		return (BK_OK);
 	return (repair_state_unmark(s, bookie, f.set_ms));
@@ -276,8 +278,9 @@ begin(struct retirement *r)
 		    r->bookie);
 		return (EX_UNAVAILABLE);
 	}
-	/* Check again, because another bookie may have begun to retire at the
-	 * same time, and each check would have counted on the other bookie. */
+	/* Repeat the check now that the retire flag is set. If two bookies
+	 * begin to retire at the same time, the first check of each assumes
+	 * that the other one stays. */
 	if ((code = retire_check(s, &r->check)) != EX_OK)
 		return (code);
 	if ((status = mark_all(s, r->bookie)) != BK_OK)

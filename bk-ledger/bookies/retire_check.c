@@ -19,13 +19,16 @@
 #include <string.h>
 #include <sysexits.h>
 
-/* A bookie becomes read-only when 1/20 of its disk space is left. */
+/* A bookie becomes read-only when 1/20 of its disk space is left, so that part
+ * does not count as available. */
 #define RESERVE_DIVISOR 20
 
 /* What one of the remaining bookies would have to store. */
 struct load {
-	bool is_spare; /* It can take at least one fragment. */
-	double forced; /* Bytes that no other bookie can take. */
+	/* The bookie can replace the retiring one in at least one fragment. */
+	bool is_spare;
+	/* Bytes that must go to this bookie, because no other can take them. */
+	double forced;
 };
 
 /* The state of one pass over the metadata of all ledgers. */
@@ -48,9 +51,10 @@ struct scan {
 	int64_t no_spare, no_source;
 };
 
-/* Return whether `b` can take over replicas. A bookie that does not respond may
- * only be busy. It counts if the retiring bookie is down, because an attempt
- * then takes nothing from the writers. */
+/* Return whether bookie `b` can take over replicas from the retiring bookie.
+ * Normally `b` must respond to requests. If the retiring bookie is already
+ * down, a `b` that is registered as writable is enough: it may only be busy,
+ * and a failed retirement would not leave writers with fewer bookies. */
 static bool
 remains(const struct scan *scan, const struct bookie_item *b)
 {
@@ -107,7 +111,8 @@ assess_fragment(struct scan *scan, int64_t id, const struct bk_ledger_meta *m,
 	double bytes = 0;
 	int nspares = 0;
 
-	/* The metadata of an open ledger has no length. */
+	/* Estimate the fragment's size only for a closed ledger, because the
+	 * metadata of an open ledger has no length. */
 	if (m->last_entry >= 0 && last >= f->first_entry)
 		bytes = (double)m->length * m->write_quorum / m->ensemble_size *
 		    ((double)(last - f->first_entry) + 1) /
@@ -124,7 +129,8 @@ assess_fragment(struct scan *scan, int64_t id, const struct bk_ledger_meta *m,
 	scan->bytes += bytes;
 	if (nspares == 1)
 		spare->forced += bytes;
-	/* A repair replaces all lost and retiring members together. */
+	/* A repair replaces all of the ensemble's bookies that are down or
+	 * retiring in one step, so it needs a spare bookie for each of them. */
 	if (scan->no_spare < 0 &&
 	    nspares < __builtin_popcountll(
 			  absent_members(scan, m, f, BK_ADMIN_FLAG_RETIRE)))
@@ -269,7 +275,8 @@ check_writers(struct bk_session *s, const struct scan *scan,
 	struct ensemble_need need;
 	enum bk_status status;
 
-	/* Retiring a bookie that is down takes nothing from the writers. */
+	/* Skip this check if the bookie is already down, because writers then
+	 * have the same bookies after the retirement as before. */
 	if (scan->is_down)
 		return (EX_OK);
 	status = ensemble_need_read(s, scan->newest, BK_FOREVER, &need);
@@ -297,8 +304,9 @@ retire_check(struct bk_session *s, const struct retire_check *c)
 
 	if (status != BK_OK)
 		return (bk_session_fail(status, "cannot list the bookies"));
-	/* Except in a dry run, a local bookie that is down has just failed to
-	 * start. */
+	/* Do not count on local bookies that are down, because the command has
+	 * just tried to start them. A dry run, which logs obstacles only as
+	 * warnings, has not tried that. */
 	for (size_t i = 0; i < scan.bookies.n; i++)
 		scan.bookies.item[i].cannot_start |=
 		    c->severity == BK_LOG_ERROR;
@@ -327,8 +335,8 @@ retire_check_read_only(struct bk_session *s, const char *bookie)
 	struct bookie_list l;
 	int others;
 
-	/* The warning is only advice, so errors are left to the caller's next
-	 * request to the metadata store. */
+	/* Ignore errors, because this function only gives advice. If the
+	 * metadata store is failing, the caller's next request reports that. */
 	if (bookie_list_read_all(s, &l) != BK_OK)
 		return;
 	others = count_others(&l, bookie);

@@ -33,7 +33,8 @@ try_start_lock(int fd)
 	return (flock(fd, LOCK_EX | LOCK_NB));
 }
 
-/* A bookie holds this lock on its LOCK file until it exits. */
+/* Try to lock a bookie's LOCK file. This succeeds only after the bookie has
+ * exited, because a running bookie holds that lock. */
 static int
 try_bookie_lock(int fd)
 {

@@ -1,6 +1,7 @@
 /*
- * retire_local.h - erases a retired bookie of the local cluster. That cluster
- * always has the same bookie ids, so the bookie then rejoins as a new one.
+ * retire_local.h - erases a retired bookie of the local cluster. The local
+ * cluster has a fixed set of bookie ids, so the erased bookie later starts
+ * again, empty, under the same id.
  */
 #ifndef LEDGER_RETIRE_LOCAL_H
 #define LEDGER_RETIRE_LOCAL_H

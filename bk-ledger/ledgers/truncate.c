@@ -87,9 +87,9 @@ drop_before(struct bk_session *s, const char *name, uint64_t position)
 	return (bk_await(&w, s->loop));
 }
 
-/* Warn if the log's closed last ledger exceeds --size, or is kept despite
- * --older. A finished log is exempt from the second warning, because a periodic
- * job would otherwise repeat it forever. */
+/* Warn if --size or --older cannot be met because the log's last ledger, which
+ * is closed, is always kept. Omit the warning about --older if the log has been
+ * ended, because a periodic job would repeat it forever. */
 static void
 check_closed_ledger(struct bk_session *s, const char *name, int64_t id,
     int64_t length, bool is_old)
@@ -108,9 +108,10 @@ check_closed_ledger(struct bk_session *s, const char *name, int64_t id,
 }
 
 /*
- * Examine the log's last ledger, which cannot be deleted. If the ledger is open
- * and has entries that an option selects, return the name of that option, and
- * otherwise NULL. If --size needs the ledger's length, store it in `keep`.
+ * Check whether the log's last ledger, which cannot be deleted, holds entries
+ * that --older or --size should remove. If it does and the ledger is open,
+ * return the name of that option. Otherwise return NULL. If --size needs the
+ * ledger's length, store the length in `keep`.
  */
 static const char *
 check_last_ledger(struct bk_session *s, const char *name, int64_t id,
@@ -147,7 +148,8 @@ check_last_ledger(struct bk_session *s, const char *name, int64_t id,
 	return (size.entries > 0 ? unmet : NULL);
 }
 
-/* A failure is ignored, because the next truncation repeats the request. */
+/* Ask the log's writer to start a new ledger. A failure is ignored, because the
+ * next truncation repeats the request. */
 static void
 request_rollover(struct bk_session *s, const char *name)
 {

@@ -212,8 +212,8 @@ on_response(void *arg, enum bk_status status, const struct bk_hub_response *r)
 {
 	struct query *a = arg;
 
-	/* BK_EOUTCOME warns that an unanswered request may have taken effect. A
-	 * query changes nothing, so report only that the hub is unreachable. */
+	/* Report BK_EOUTCOME ("the request may have taken effect") as an
+	 * unreachable hub, because a query changes nothing. */
 	if (status == BK_EOUTCOME)
 		status = BK_EUNREACHABLE;
 	a->code = r != NULL ? r->code : BK_HUB_OK;

@@ -43,10 +43,10 @@ struct hub {
 	/* A client that can write to read-only bookies, or NULL. It writes only
 	 * the snapshots and copies that let the hub free more space. */
 	struct bk_client *reserve;
-	/* A client that completes an ensemble with read-only bookies, or NULL.
-	 * A shard that already writes without a full bookie uses it for its
-	 * next ledger, so that the old ledger can be deleted from that
-	 * bookie. */
+	/* A client that adds read-only bookies to an ensemble if too few are
+	 * writable, or NULL. It lets a shard roll over while one of its bookies
+	 * is full. The old ledger can then be deleted, which frees space on
+	 * that bookie. */
 	struct bk_client *degraded;
 	struct bk_region region;
 	struct bk_trust *trust; /* known peers and their keys */

@@ -27,9 +27,10 @@ struct options {
 	int64_t ledger_size; /* in bytes; 0 means the default */
 	int64_t ensemble, write_quorum, ack_quorum; /* 0 means the default */
 	int64_t max_connections;
-	int64_t session_timeout; /* in ns */
-	int64_t idle_exit;       /* in ns; 0 means never */
-	const char *keygen;      /* path of a key file to create */
+	int64_t session_timeout; /* Metadata session timeout, in ns. */
+	/* Idle time in ns after which the hub exits; 0 means never. */
+	int64_t idle_exit;
+	const char *keygen; /* path of a key file to create */
 	/*
 	 * --restored: the region's data was restored from a backup, and remote
 	 * regions must be told so.

@@ -88,8 +88,8 @@ set_bytes_field(struct region_msg *r, uint32_t number, struct bk_bytes bytes)
 	}
 }
 
-/* The items are the last fields of a message, so decoding stops at the first
- * item. */
+/* Decode the fields of a message that precede its items. The items come last,
+ * and are left encoded for region_item_next(). */
 enum bk_status
 region_msg_decode(struct bk_bytes bytes, struct region_msg *r)
 {

@@ -5,8 +5,9 @@
  */
 #include "hub-relay/daemon/relay_impl.h"
 
-/* List the writable bookies, and then read-only ones as far as an ensemble
- * needs them. List no read-only bookie if more than `limit` would be needed. */
+/* Store the ids of the writable bookies in `ids`, and return the number of ids
+ * stored. If there are too few for an ensemble, add read-only bookies to make
+ * up the difference, provided that at most `limit` are needed. */
 static size_t
 list_bookies(const struct bk_session *s, const char **ids, size_t max,
     int limit)
@@ -25,7 +26,8 @@ list_bookies(const struct bk_session *s, const char **ids, size_t max,
 	return (n);
 }
 
-/* Every write set must keep an ack quorum of writable bookies. */
+/* List the bookies for hub.degraded. Allow only so many read-only bookies that
+ * each entry can still be acknowledged by an ack quorum of writable ones. */
 static size_t
 list_for_degraded(void *arg, const char **ids, size_t max)
 {

@@ -21,7 +21,8 @@ struct relay {
 	struct bk_sockets web_sockets;
 	struct bk_web *web;
 	struct hub hub;
-	struct bk_client reserve, degraded; /* see struct hub */
+	/* The clients that hub.reserve and hub.degraded point to. */
+	struct bk_client reserve, degraded;
 	struct bk_hub_info self;
 	struct server *server;
 	struct remotes remotes;
@@ -57,7 +58,8 @@ int relay_set_remotes(struct relay *r, const struct options *o);
 /* Derive hub.reserve and hub.degraded from the session's client, whose quorum
  * sizes must be set. */
 void relay_derive_clients(struct relay *r);
-/* Tell the writers of those clients that the bookie registry has changed. */
+/* Tell the writers of hub.reserve and hub.degraded that the bookie registry has
+ * changed. */
 void relay_bookies_changed(void *arg);
 
 /* relay.c */

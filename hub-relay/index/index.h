@@ -96,10 +96,13 @@ void index_walk_free(struct index_walk *w);
  * find the messages of an earlier topic with the same number. */
 void index_walk_limit(struct index_walk *w, uint64_t id);
 
-/* Pass each hit of the open segment, with the approximate size of its messages,
- * to keep(), and remove the hit if the result is false. A topic's hits must be
- * removed oldest first. Walks then no longer reach any older message of the
- * topic, so that they meet no gap. */
+/*
+ * Remove unneeded messages from the index of the open segment. keep() is called
+ * for each hit (a topic's messages in one log entry) with its approximate size,
+ * and returns false to remove the hit. It must remove a topic's hits oldest
+ * first. After a removal, index walks also skip all older messages of the
+ * topic, so that readers see no gap.
+ */
 typedef bool index_keep_fn(void *arg, uint32_t topic,
     const struct index_hit *hit, size_t bytes);
 void index_prune(struct index *ix, index_keep_fn *keep, void *arg);

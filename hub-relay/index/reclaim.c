@@ -17,10 +17,11 @@
 #include <stdlib.h>
 
 #define HALF (LOG_LEDGER_SIZE / 2)
-/* Merging small ledgers pays off from this many. */
+/* The minimum number of small ledgers that are worth merging into one. */
 #define MANY 4
 #define RUN_MAX 64 /* maximum number of ledgers that one copy replaces */
-/* A copy to read-only bookies must free this many times its size. */
+/* While the bookies are read-only, ledgers are copied only if that frees at
+ * least this many times the bytes that the copy writes. */
 #define RESERVE_GAIN 4
 
 /* A run of consecutive ledgers in the shard's list of ledgers. */
@@ -29,9 +30,9 @@ struct run {
 	/* Estimated bytes of needed and of unneeded messages. */
 	size_t live, dead;
 	uint64_t messages; /* number of needed messages */
-	size_t largest;    /* the most needed bytes in one of the ledgers */
-	/* Index in survey.live of the first log entry that is still needed in
-	 * this run of ledgers. */
+	size_t largest;    /* needed bytes of the ledger that has the most */
+	/* Index in survey.live of the first needed log entry in these
+	 * ledgers. */
 	size_t first_live;
 	size_t nlive;
 };
@@ -166,9 +167,13 @@ add_obsolete(struct reclaim *r, int64_t ledger_id)
 
 /* Functions that choose the ledgers to copy. */
 
-/* A copy pays off if it frees at least its own size, or if it merges many
- * ledgers. A merge must at least double the largest ledger, so that a message
- * is copied only a few times however long it stays. */
+/*
+ * Return whether a sequence of consecutive ledgers should be replaced by one
+ * copy of their needed data. That is worthwhile if it frees at least as many
+ * bytes as it writes, or if it merges many small ledgers. Unless the result of
+ * a merge is tiny, it must be at least twice as large as its largest input.
+ * This keeps long-lived messages from being copied over and over.
+ */
 static bool
 is_worth_copying(const struct reclaim *r, const struct run *run)
 {
@@ -181,8 +186,9 @@ is_worth_copying(const struct reclaim *r, const struct run *run)
 		(run->largest <= run->live / 2 || run->live <= RECLAIM_MIN)));
 }
 
-/* Add the following ledger to a run. Return false if that ledger was not fully
- * examined, or holds too much needed data. */
+/* Extend `run`, a sequence of consecutive ledgers to be copied together, by the
+ * next ledger. Return false if that ledger was not fully examined, or holds too
+ * much needed data. */
 static bool
 extend_run(const struct reclaim *r, struct run *run)
 {
@@ -208,8 +214,8 @@ extend_run(const struct reclaim *r, struct run *run)
 	return (run->nlive <= COPY_ENTRIES_MAX);
 }
 
-/* Return the first run of consecutive ledgers that is worth copying, as long as
- * possible, or a run of length 0. */
+/* Find the first sequence of consecutive ledgers that is worth replacing by one
+ * copy, and make it as long as possible. Its length is 0 if there is none. */
 static struct run
 find_run(const struct reclaim *r)
 {
@@ -222,8 +228,8 @@ find_run(const struct reclaim *r)
 	return (best);
 }
 
-/* Remove the deleted ledgers, which had no needed entry, from the survey, so
- * that it matches the shard's node again. */
+/* Remove the ledgers that this pass has deleted from the survey results, so
+ * that the results again list the same ledgers as the shard's node. */
 static void
 drop_deleted(struct reclaim *r)
 {
@@ -251,7 +257,8 @@ copy_next(struct reclaim *r)
 	positions =
 	    (struct copy_table){r->survey.live.positions + run.first_live,
 		run.nlive};
-	/* The next pass looks for another run in the same part of the log. */
+	/* Make the next pass examine the same part of the log, which may have
+	 * more ledgers worth copying. */
 	r->from = r->survey.start;
 	r->result.more = true;
 	r->copy = (struct bk_shard_ledger){.first = g[run.first].first,

@@ -24,17 +24,18 @@ struct reclaim;
 
 struct reclaim_mode {
 	bool delete_only; /* copy no ledgers */
-	/* If this is not NULL, the bookies are read-only. This client then
-	 * writes the copies, which are limited to those that free far more
-	 * space than they use. */
+	/* The client that writes the copies while the bookies are read-only,
+	 * and otherwise NULL. With this client, a ledger is copied only if that
+	 * frees far more space than it uses. */
 	struct bk_client *reserve;
 };
 
 struct reclaim_result {
 	/* Part of the log remains to be examined by the next pass. */
 	bool more;
-	/* Estimated bytes of needed messages in the tail, and of the rest of
-	 * the tail. Both are 0 if the pass did not get that far. */
+	/* Estimated bytes in the tail (the ledgers from the snapshot onwards):
+	 * needed messages, and everything else. Both are 0 if the pass ended
+	 * before the tail. */
 	size_t tail_live, tail_dead;
 };
 

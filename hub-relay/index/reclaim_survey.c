@@ -122,8 +122,9 @@ is_in_tail(const struct reclaim *r, const struct bk_shard_ledger *g)
 	    r->from == 0 && g->first >= claim_at(r->claim)->snapshot.ledger);
 }
 
-/* Return the part of `length` that remains if `now` of `before` items remain.
- * Return all of it if `before` is unknown (not positive). */
+/* Return the size that is left of `length` bytes when only `now` of the
+ * original `before` items remain, assuming items of equal size. Return `length`
+ * if `before` is unknown (not positive). */
 static size_t
 remaining_share(int64_t length, uint64_t now, int64_t before)
 {
@@ -132,9 +133,10 @@ remaining_share(int64_t length, uint64_t now, int64_t before)
 		(double)length));
 }
 
-/* Estimate the needed bytes of a copy ledger from how many of its messages and
- * entries are still needed. The sizes in the index are too rough for this: they
- * could make a fresh copy seem worth copying again, without end. */
+/* Estimate how many bytes of a copy ledger are still needed, from the fraction
+ * of its messages and entries that are still needed. Do not use the sizes in
+ * the index. They are so rough that a new copy could seem mostly unneeded, and
+ * would then be copied again and again. */
 static size_t
 live_in_copy(const struct usage *u, const struct bk_ledger_meta *m)
 {
@@ -234,8 +236,9 @@ assign_positions(struct reclaim *r)
 
 /* Functions that examine the index. */
 
-/* Count a hit of the open segment. Return false to remove the hit from the
- * index, if it is unneeded and its ledger is about to be reclaimed. */
+/* Add a hit (a topic's messages in one log entry) of the open segment to the
+ * survey. Return false to remove the hit from the index, if its messages are
+ * unneeded and its ledger is about to be reclaimed. */
 static bool
 examine_open_hit(void *arg, uint32_t topic, const struct index_hit *hit,
     size_t bytes)
@@ -377,8 +380,11 @@ on_index(void *arg, enum bk_status status, const struct log_entry *entry)
 	examine_next(r);
 }
 
-/* Return true if the survey ends before a segment that starts in this ledger.
- * It continues into the tail unless the caller keeps the ledgers before it. */
+/* Return true if the survey should stop before the index segment that starts in
+ * `ledger`. It stops when it reaches its work limits. It also stops at the
+ * ledgers that may not be reclaimed, but only if the caller retains ledgers
+ * older than the snapshot. Otherwise it goes on to measure the rest of the
+ * log. */
 static bool
 stops_before(const struct reclaim *r, uint32_t ledger)
 {

@@ -45,7 +45,8 @@ on_request_removed(void *arg, enum bk_status status,
     const struct bk_meta_reply *reply)
 {
 	(void)reply;
-	/* After a failure, the next probe finds the request again. */
+	/* Ignore a failure to delete the request's node, because the next probe
+	 * finds the request again. */
 	(void)ownership_end_call(arg, status);
 }
 
@@ -163,9 +164,9 @@ check_writable(struct ownership *o)
 	}
 }
 
-/* Give up shards whose writes have stalled for a long time, but only if another
- * hub is willing to take them. A hub with stalled writes is not willing, so a
- * willing hub can probably reach the bookies. */
+/* If a shard's writes have stalled for a long time, give the shard up, but only
+ * if another hub offers to take shards. Hubs withdraw that offer when their own
+ * writes stall, so the other hub can probably reach the bookies. */
 static void
 check_bookies(struct ownership *o)
 {

@@ -13,8 +13,8 @@
 
 #include <stdlib.h>
 
-/* Seconds from the last acquisition of a shard to the scan, so that one scan
- * covers a whole takeover. */
+/* Seconds to wait after acquiring a shard before scanning for orphans. The
+ * delay lets one scan cover all shards that are taken over together. */
 #define SETTLE_TICKS 10
 #define REPEAT_TICKS 600 /* minimum seconds between two scans */
 

@@ -65,7 +65,8 @@ struct orphan_scan {
 	bool running;
 	int64_t *ids; /* all ledgers of the cluster; the scan works backwards */
 	size_t n;
-	/* hub_counters.taken at the last scan, and at the last tick. */
+	/* The number of shard acquisitions (hub_counters.taken) at the last
+	 * scan, and at the last tick. */
 	uint64_t scanned, taken;
 	unsigned wait; /* seconds until a scan may start */
 };

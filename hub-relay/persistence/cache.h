@@ -25,9 +25,10 @@ struct cached_entry {
 	TAILQ_ENTRY(cached_entry) lru_link;
 };
 
-/* Return a new key for the entries of one log. A shard gets another key each
- * time it is acquired, because a position can name a different entry after the
- * metadata has been restored from a backup. */
+/* Return a new key that identifies one log's entries in the cache. A shard gets
+ * a new key each time it is acquired, so that its old cached entries are
+ * ignored. They could be wrong if the metadata was restored from a backup,
+ * because log positions are then used again. */
 uint32_t cache_new_key(struct cache *c);
 
 /* Return a new entry with one reference. The entry takes ownership of `data`,

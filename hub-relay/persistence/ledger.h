@@ -17,10 +17,14 @@ void ledger_create(struct bk_client *c, const struct claim *claim,
 int64_t ledger_messages(const struct bk_ledger_meta *m);
 /* Return the shard that a ledger was created for, or -1 if there is none. */
 int64_t ledger_shard(const struct bk_ledger_meta *m);
-/* Return true if an earlier owner of the claimed shard created this ledger and
- * the shard's node does not list it. That owner can no longer change the node,
- * so the ledger will never be used. The node must list the owner's term: a node
- * that was deleted or damaged is no evidence that a ledger is unused. */
+/*
+ * Return true if this ledger is an orphan that can be deleted: an earlier owner
+ * of the claimed shard created it, and the shard's node does not list it. That
+ * owner can no longer change the node, so the ledger will never be used. Return
+ * false if the node has no record of that owner's term (period of ownership).
+ * The node may then have been deleted or damaged, and the ledger may hold
+ * needed data.
+ */
 bool ledger_is_orphan(const struct claim *claim, int64_t ledger_id,
     const struct bk_ledger_meta *m);
 

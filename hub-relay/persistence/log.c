@@ -147,7 +147,8 @@ send_due(struct log *l)
 {
 	struct log_ledger *to;
 
-	/* A requested rollover must advance even with nothing to send. */
+	/* Continue a rollover that log_roll() requested, even if there is no
+	 * entry to send. */
 	if (l->status == BK_OK && l->rolled != NULL)
 		(void)log_ledger(l);
 	while (l->status == BK_OK && l->nsent < LOG_IN_FLIGHT_MAX) {

@@ -73,15 +73,16 @@ struct bk_env *log_env(const struct log *l);
 /* Set the ledger size at which the log rolls over. */
 void log_roll_at(struct log *l, size_t bytes);
 /*
- * Roll over now. Appends continue meanwhile. `cb` gets BK_OK once all entries
- * of the old ledger are stored and later ones go to the new ledger, or else the
- * reason why no ledger could be created. It is not called after log_close() or
- * a failure of the log. Return false if the log is busy with a ledger creation.
+ * Switch the log to a new ledger, which the client `c` writes. Appends may
+ * continue meanwhile. Return false if a ledger is already being created.
  *
- * The client `c` writes the new ledger. A client that sends high-priority adds
- * (hub.reserve) may be passed only while no record is unstored. The log then
- * counts as not writable until the creation fails or log_end_reserve() closes
- * the ledger.
+ * `cb` gets BK_OK once all entries of the old ledger are stored and later ones
+ * go to the new ledger. If no ledger can be created, it gets the error. It is
+ * not called after log_close() or a failure of the log.
+ *
+ * Pass hub.reserve, the client for read-only bookies, only when all appended
+ * records are stored. The log then counts as not writable until the creation
+ * fails or log_end_reserve() closes the ledger.
  */
 bool log_roll(struct log *l, struct bk_client *c, bk_done_cb *cb, void *arg);
 bool log_uses_reserve(const struct log *l);
@@ -89,7 +90,8 @@ void log_end_reserve(struct log *l);
 /* Return the bytes written to the ledger with this number if it is the current
  * ledger, or else -1. */
 int64_t log_open_length(const struct log *l, uint32_t number);
-/* Return true if appends need no new ledger from the metadata store. */
+/* Return true if the log has a ledger to append to, so that appends work
+ * without the metadata store. */
 bool log_has_ledger(const struct log *l);
 
 /* Recover the ledgers and pass each entry to each(), in order. The replay

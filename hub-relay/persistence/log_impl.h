@@ -57,7 +57,7 @@ struct log {
 	LIST_HEAD(, log_ledger) closing;
 	/* Earliest time to retry a failed ledger creation. */
 	int64_t create_after;
-	bool uses_reserve; /* see log_roll() */
+	bool uses_reserve; /* log_roll() was called with hub.reserve */
 	/* The arguments of a log_roll() that is in progress, and its result if
 	 * it has one. */
 	struct bk_client *roll_client;

@@ -27,7 +27,8 @@
 #include <uthash.h>
 
 #define RETRY_DELAY (5 * BK_SECOND)
-#define NO_TIMEOUT (INT64_C(1) << 60) /* in ns; effectively unlimited */
+/* An effectively unlimited timeout, in ns. */
+#define NO_TIMEOUT (INT64_C(1) << 60)
 #define ADDRESSES_MAX 64
 
 struct remote_topic {

@@ -152,8 +152,10 @@ exceeds_limits(const struct replication *rp, const struct region_state *f,
 	size_t size =
 	    rp->hub->ledger_size != 0 ? rp->hub->ledger_size : LOG_LEDGER_SIZE;
 
-	/* The confirmed position does not advance while there is nothing to
-	 * replicate, so do not count the ledgers of such a period. */
+	/* Count the ledgers that the remote region has yet to confirm. Skip
+	 * those before mark_ledger, when the region was last up to date. They
+	 * hold nothing to replicate, although f->confirmed may not have
+	 * advanced past them. */
 	for (size_t i = 0; i < node->nledgers; i++)
 		ledgers += node->ledgers[i].first >= f->confirmed.ledger &&
 		    node->ledgers[i].first >= f->mark_ledger;
@@ -234,8 +236,9 @@ repl_retention_save(void *arg)
 	struct region_state *f;
 
 	LIST_FOREACH(f, &rp->regions.all, next) {
-		/* This time tells the next owner that messages before the
-		 * snapshot are unconfirmed. */
+		/* If the region is lagging, make sure that behind_ms is set. A
+		 * nonzero value tells the shard's next owner that the region
+		 * has not confirmed all messages before the snapshot. */
 		if (f->behind_ms == 0 && repl_is_lagging(rp, f))
 			f->behind_ms = shard_clock_ms(rp->shard);
 		if (f->is_logged &&

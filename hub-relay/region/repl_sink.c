@@ -175,9 +175,8 @@ repl_sink_new(struct shard *shard, struct remote *remote,
 	if (!shard_is_serving(rp->shard) || shard_is_read_only(rp->shard) ||
 	    (f = calloc(1, sizeof(*f))) == NULL)
 		return (NULL);
-	/* The region may have been configured since the last
-	 * repl_retention_tick(). Call that function now to create the region's
-	 * state. */
+	/* Create the remote region's state now if it is missing. The region may
+	 * have been configured since the last repl_retention_tick(). */
 	repl_retention_tick(rp);
 	f->region = regions_find(&rp->regions, bk_text_bytes(remote->name));
 	if (f->region == NULL) {

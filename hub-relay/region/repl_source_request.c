@@ -175,9 +175,8 @@ handle_follow(struct replication *rp, struct client *c, uint64_t txn_id,
 		client_respond_code(c, txn_id, BK_HUB_UNEXPECTED, error);
 		return;
 	}
-	/* The region may have been configured since the last
-	 * repl_retention_tick(). Call that function now to create the region's
-	 * state. */
+	/* Create the remote region's state now if it is missing. The region may
+	 * have been configured since the last repl_retention_tick(). */
 	repl_retention_tick(rp);
 	region = regions_find(&rp->regions, req->region);
 	if (region == NULL || !supersede(rp, region, req->epoch) ||

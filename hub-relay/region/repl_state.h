@@ -55,7 +55,8 @@ struct region_state {
 	/* The count of locally published messages (replication.npublished) at
 	 * the last time when the remote region had confirmed all of them. */
 	uint64_t mark;
-	/* The ledger that ended the local log at that time, or 0 if unknown. */
+	/* The newest ledger of the local log when `mark` was set, or 0 if
+	 * unknown. */
 	uint32_t mark_ledger;
 	/* The remote region has received messages that the local log no longer
 	 * has, as after a restore from a backup. Replication to the region is

@@ -41,8 +41,10 @@ replay_state(void *arg, const struct record *r)
 	enum bk_status status = regions_load(&rp->regions, r);
 	const struct region_state *f = regions_find(&rp->regions, r->name);
 
-	/* If a region was lagging and the replay has met no local message, the
-	 * unconfirmed messages precede the snapshot. */
+	/* A lagging region still needs messages from before the snapshot, which
+	 * the replay does not read. If the replay found no locally published
+	 * message, use the end of the log as the position of the last one, so
+	 * that the region still counts as lagging. */
 	if (f != NULL && f->behind_ms != 0 && rp->published.ledger == 0)
 		rp->published = rp->marks->head;
 	return (status);

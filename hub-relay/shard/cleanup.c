@@ -26,11 +26,16 @@
 /* Seconds between passes while the log does not grow. Passes are still needed
  * then, because messages also expire by age. */
 #define TICKS_IDLE 60
-/* A rollover is due when the bytes that it frees, times the seconds since the
- * previous one, reach this value. That is after 10 seconds for a megabyte, and
- * after 512 seconds for RECLAIM_MIN. Light traffic thus creates few ledgers. */
+/*
+ * Limits how often a shard rolls over to free space, so that light traffic
+ * creates few ledgers. A rollover is due when the bytes that it would free,
+ * multiplied by the seconds since the last rollover, reach this value. For
+ * example, freeing 1 MiB is due after 8 seconds, and freeing 16 KiB after 512
+ * seconds.
+ */
 #define BYTE_SECONDS ((uint64_t)8 << 20)
-/* A rollover must free this many times the size of its snapshot. */
+/* A rollover writes a new snapshot, so it is done only if it frees at least
+ * this many times the snapshot's size. */
 #define SNAPSHOT_FACTOR 3
 
 static struct bk_client *
@@ -57,7 +62,8 @@ step_failed(struct shard *s, enum bk_status status)
 
 /* Functions that run a reclamation pass. */
 
-/* Return true if the tail consists of a snapshot and nothing else. */
+/* Return true if the part of the log that a replay needs (the tail) consists of
+ * a snapshot and nothing else. */
 static bool
 is_tail_minimal(const struct shard *s)
 {
@@ -99,7 +105,8 @@ cleanup_stored(struct shard *s, uint64_t ticket)
 	    s);
 }
 
-/* Start a pass, unless it would find the same as the previous one. */
+/* Start a reclamation pass, unless nothing has changed since the previous
+ * pass. */
 static void
 begin_pass(struct shard *s, bool delete_only)
 {
@@ -131,7 +138,7 @@ begin_pass(struct shard *s, bool delete_only)
 	cleanup_stored(s, log_stored(s->log));
 }
 
-/* Functions that replace the tail. */
+/* Functions that roll over to a new ledger and write a snapshot there. */
 
 void
 cleanup_snapshot_saved(struct shard *s)
@@ -141,8 +148,10 @@ cleanup_snapshot_saved(struct shard *s)
 	log_end_reserve(s->log);
 	c->step = CLEANUP_IDLE;
 	c->due = true;
-	/* Subscribers that keep up are about to consume the last messages of
-	 * the old tail, so leave the copying to the following pass. */
+	/* Start a pass to free the ledgers before the new snapshot. Unless
+	 * space is needed urgently, only delete ledgers and copy none.
+	 * Subscribers will probably consume the remaining messages soon, which
+	 * makes a copy unnecessary. */
 	if (s->state == SHARD_SERVING)
 		begin_pass(s, !c->requested && !s->is_read_only);
 }
@@ -160,9 +169,10 @@ on_rolled(void *arg, enum bk_status status)
 		checkpoint_request(s);
 }
 
-/* Return true if a remote region lags so far that a rollover would free
- * nothing. --peer-keep-size counts every ledger as full, so with that limit any
- * lag prevents a rollover. */
+/* Return true if a rollover should be skipped because of a lagging remote
+ * region. The log is retained for a region that lags far behind, so a rollover
+ * would free nothing. With --peer-keep-size, skip it for any lag: that limit
+ * counts every ledger as full, so extra ledgers would reach it too early. */
 static bool
 is_kept_for_region(const struct shard *s)
 {

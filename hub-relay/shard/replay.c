@@ -259,8 +259,10 @@ replay_entry(void *arg, const struct log_entry *entry)
 		    apply_before_snapshot(s, &r, entry->pos) :
 		    apply(s, &r, entry->pos);
 	}
-	/* The snapshot and the replication state that follows it do not count,
-	 * or every owner would write a new snapshot of an unchanged shard. */
+	/* Count only entries that changed the shard toward the next snapshot.
+	 * If the snapshot itself and the replication state after it counted,
+	 * every new owner would write another snapshot of an unchanged
+	 * shard. */
 	if (changed)
 		s->checkpoint.logged += entry->payload.len;
 	if (p->status == BK_ENOENTRY)
@@ -272,7 +274,8 @@ replay_entry(void *arg, const struct log_entry *entry)
 		    bk_status_text(p->status));
 }
 
-/* Return true unless a message's ledger was reclaimed after the snapshot. */
+/* Return whether a message's ledger still exists. It may have been reclaimed
+ * after the snapshot was written. */
 static bool
 is_still_stored(void *arg, uint32_t topic, const struct index_hit *hit,
     size_t bytes)

@@ -30,8 +30,8 @@
 /* The minimum number of log bytes between two snapshots. The final snapshot
  * before a change of owner, and the first one in a ledger, may come sooner. */
 #define SNAPSHOT_DISTANCE (1 << 20)
-/* Seconds that clients get to reconnect to a newly opened shard before it
- * forgets any producer or topic because of its age. */
+/* Seconds after a shard opens during which it expires no producer or topic, so
+ * that clients have time to reconnect. */
 #define RECONNECT_TICKS 20
 
 enum shard_state {
@@ -141,14 +141,16 @@ struct snapshot_search {
 };
 
 struct unused_topics {
-	/* No record after this log position refers to a topic marked as
-	 * idle. */
+	/* The topics marked as idle were last used at or before this log
+	 * position. */
 	struct bk_shard_position end;
-	/* The newest record at the previous check for unused topics, or 0 once
-	 * that record is stored. It is then at or before `checked`. */
+	/* Sequence number of the newest log record at the previous check for
+	 * unused topics. Once that record is stored, this field becomes 0 and
+	 * `checked` is set to the end of the log. */
 	uint64_t ticket;
 	struct bk_shard_position checked;
-	bool due; /* enough topics are marked to be worth a snapshot */
+	/* Enough topics are idle to justify a snapshot that removes them. */
+	bool due;
 };
 
 /* first[topic] is the topic's low watermark, the oldest message id that is
@@ -158,8 +160,9 @@ struct watermarks {
 	uint32_t n;
 	uint64_t others; /* the watermark of all other topic numbers */
 	uint64_t hash;   /* changes when any watermark does */
-	/* The values of shard.ticks and cleanup.stored_bytes when no transient
-	 * session last held a watermark back. */
+	/* The values of shard.ticks and cleanup.stored_bytes when all transient
+	 * sessions were last up to date. The limits on keeping messages for a
+	 * slow session count from these values. */
 	unsigned free_tick;
 	uint64_t free_bytes;
 };
@@ -168,18 +171,20 @@ struct cleanup {
 	struct reclaim *reclaim;
 	enum {
 		CLEANUP_IDLE,
-		CLEANUP_WAITING, /* the record `ticket` is not stored yet */
+		CLEANUP_WAITING, /* waiting for record `ticket` to be stored */
 		CLEANUP_PASS,    /* a reclamation pass is running */
 		CLEANUP_ROLLING, /* a new ledger and snapshot are under way */
 	} step;
 	/* Sequence number of the newest log record when the last pass began. */
 	uint64_t ticket;
-	/* Hash of the state at the last pass from the start of the log. */
+	/* Hash of the watermarks and log state when a pass last began at the
+	 * start of the log. A new pass is skipped while the hash is
+	 * unchanged. */
 	uint64_t seen;
 	bool due;       /* the next pass must run even if nothing has changed */
-	bool more;      /* see struct reclaim_result */
+	bool more;      /* part of the log remains to be examined */
 	bool requested; /* see shard_reclaim() */
-	bool rolled;    /* a rollover was tried since that request */
+	bool rolled;    /* a rollover was tried since shard_reclaim() */
 	unsigned pass_tick; /* shard.ticks at the last pass */
 	unsigned roll_tick; /* shard.ticks at the last rollover */
 	/* The end of the log when the last two passes began, newest first. */
@@ -423,8 +428,9 @@ void checkpoint_request(struct shard *s);
 
 /* unused.c */
 
-/* Remove the topics that are marked as idle, directly before a snapshot. If the
- * snapshot is `regular`, also mark the other unused topics. */
+/* Remove the topics that are marked as idle. Call this directly before a
+ * snapshot. If `regular` is true, also mark the remaining unused topics as
+ * idle, so that the next snapshot can remove them. */
 void unused_remove(struct shard *s, bool regular);
 /* Mark the topics that have been unused for a long time. Call this once a
  * second. */
@@ -435,9 +441,11 @@ void unused_tick(struct shard *s);
 /* Start the next step of freeing log space, if one is due and none is running.
  * Call this once a second. */
 void cleanup_advance(struct shard *s);
-/* Start a waiting pass if the log is stored up to its record. */
+/* Report that the log is stored up to record `ticket`. This starts a
+ * reclamation pass that was waiting for that record. */
 void cleanup_stored(struct shard *s, uint64_t ticket);
-/* End a rollover, whose snapshot the shard's node now records. */
+/* Report that the shard's node now points to the requested snapshot, which
+ * completes the rollover. */
 void cleanup_snapshot_saved(struct shard *s);
 
 /* watermark.c */

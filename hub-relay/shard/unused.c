@@ -1,20 +1,22 @@
 /*
  * unused.c - removes topics without subscribers or a retention policy.
  *
- * Such a topic is first marked as idle, and any use clears the mark. The next
- * snapshot removes the marked topics. Under heavy traffic, each regular
- * snapshot marks them. Otherwise a periodic check does, once the topic's
- * producers have expired, and cleanup.c writes a snapshot in a new ledger.
+ * Removal takes two steps. A topic is first marked as idle, and any use clears
+ * the mark. The next snapshot then removes the topics that are still marked.
  *
- * A topic that is used again continues with higher ids; see topics_floor().
+ * Under heavy traffic, snapshots are frequent, and each one also marks the
+ * unused topics. Under light traffic, a periodic check marks a topic once its
+ * producers have expired, and cleanup.c then requests a snapshot. If a removed
+ * topic is used again, it continues with higher message ids; see
+ * topics_floor().
  */
 #include "hub-relay/shard/shard_impl.h"
 
 #include "hub-relay/persistence/copy_table.h"
 
 #define CHECK_TICKS 60 /* seconds between checks for unused topics */
-/* A snapshot larger than SNAPSHOT_SMALL is written just to remove topics only
- * if at least one in SHARE topics is idle. */
+/* Removing idle topics requires a snapshot. If the snapshot is larger than
+ * SNAPSHOT_SMALL bytes, wait until at least 1/SHARE of the topics are idle. */
 #define SNAPSHOT_SMALL (64 << 10)
 #define SHARE 16
 

@@ -2,9 +2,9 @@
  * watermark.c - computes each topic's low watermark, the oldest message id that
  * is still needed.
  *
- * A transient session has no right to messages, but its subscriber should not
- * miss any merely because it reads slowly for a while. Such a session therefore
- * holds the watermark back, within limits of time and size.
+ * Messages are not guaranteed to be kept for a transient session, which has no
+ * stored subscription. Its unsent messages are nevertheless kept for a limited
+ * time and log size, so that a briefly slow subscriber misses nothing.
  */
 #include "hub-relay/shard/shard_impl.h"
 
@@ -12,8 +12,8 @@
 
 #include <stdlib.h>
 
-/* How long, in seconds and in bytes of log, a blocked transient session can
- * hold messages back. */
+/* Messages are kept for a transient session that has stopped reading until this
+ * many seconds have passed, or the log has grown by this many bytes. */
 #define TRANSIENT_TICKS 600
 #define TRANSIENT_BYTES LOG_LEDGER_SIZE
 
@@ -94,7 +94,8 @@ watermark_of(void *arg, uint32_t topic)
 	return (topic < w->n ? w->first[topic] : w->others);
 }
 
-/* Lower the watermarks for the transient sessions that lag. */
+/* Lower the watermarks to keep the messages that transient sessions have not
+ * received yet. */
 static void
 wait_for_transients(struct shard *s)
 {

@@ -56,8 +56,8 @@ is_outside_window(const struct seq_map *n, uint64_t number)
 	return (number < last && last - number >= DEDUP_WINDOW);
 }
 
-/* Return the index of the first run in `o` that ends at or after the sequence
- * number `number`. */
+/* Return the index of the first range of sequence numbers in `o` that ends at
+ * or after `number`. */
 static uint32_t
 older_index(const struct older_runs *o, uint64_t number)
 {
@@ -134,8 +134,8 @@ reserve_older(struct seq_map *n)
 	return (0);
 }
 
-/* Insert a run of sequence numbers into the sorted array n->older. The run
- * usually belongs at the end. */
+/* Insert a range of consecutive sequence numbers into the sorted array
+ * n->older. The range usually belongs at the end. */
 static int
 add_older(struct seq_map *n, struct run r)
 {
@@ -202,8 +202,9 @@ put_run(struct bk_buf *out, struct run *before, struct run r)
 		0);
 }
 
-/* Each run of consecutive sequence numbers is encoded relative to the previous
- * run. This constant serves as the previous run for the first one. */
+/* Sequence numbers are encoded as ranges of consecutive numbers (runs), each
+ * relative to the previous range. The first range is encoded relative to this
+ * constant. */
 static const struct run initial_run = {.count = 1};
 
 int

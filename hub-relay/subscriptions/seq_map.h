@@ -31,7 +31,7 @@ void seq_map_fini(struct seq_map *n);
 bool seq_map_seen(const struct seq_map *n, uint64_t number, uint64_t *id);
 /* Add a number that is not in the map. Return 0, or -1 when out of memory. */
 int seq_map_add(struct seq_map *n, uint64_t number, uint64_t id);
-/* Forget the runs whose sequence numbers are all older than the last
+/* Forget each range of sequence numbers that lies entirely before the last
  * DEDUP_WINDOW numbers. */
 void seq_map_trim(struct seq_map *n);
 
