@@ -42,9 +42,8 @@ bookie_failures_report(struct bookie_failures *l, int64_t now,
     const char *target, const char *failed, enum bk_status why,
     const char *spare, int64_t entry)
 {
-	const char *cause = why == BK_EREADONLY ?
-	    " (read-only, probably because its disk is full)" :
-	    "";
+	const char *cause =
+	    why == BK_EREADONLY ? " (read-only; run 'bk-ledger status')" : "";
 	char what[160];
 
 	if (spare != NULL)

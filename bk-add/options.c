@@ -161,7 +161,9 @@ parse_target(struct options *o, const char *target)
 		return;
 	o->is_name = true;
 	if (!bk_named_log_valid(target))
-		bk_usage("'%s' is not a valid ledger id or log name", target);
+		bk_usage("'%s' is not a valid ledger id or log name; a name "
+			 "has at most %d bytes, and bk(7) lists its characters",
+		    target, BK_NAME_MAX);
 }
 
 /* Reject command-line options that cannot apply to an existing ledger. The same

@@ -349,7 +349,9 @@ parse_source(struct reading *r)
 	    bk_parse_int(source, 0, INT64_MAX, &r->ledger_id) == 0)
 		return;
 	if (!bk_named_log_valid(source))
-		bk_usage("'%s' is not a valid ledger id or log name", source);
+		bk_usage("'%s' is not a valid ledger id or log name; a name "
+			 "has at most %d bytes, and bk(7) lists its characters",
+		    source, BK_NAME_MAX);
 	r->name = source;
 }
 

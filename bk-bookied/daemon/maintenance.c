@@ -48,22 +48,29 @@ state_of(const struct store_compaction *c)
 	return (c->pause > 0 ? "paused" : "idle");
 }
 
-/* Format the compaction statistics as "key=value" fields. */
+/* Format the compaction statistics and the state of the disks as "key=value"
+ * fields. The field readonly_why must stay last, because it has spaces. */
 static void
 format_compaction(const struct maintenance *u, char text[BK_ADMIN_CMD_TEXT_MAX])
 {
 	const struct gc_found *found = gc_found(u->gc);
 	struct store_compaction c;
+	const char *why = "";
+	int64_t total, free_bytes;
 
 	store_compaction(u->store, &c);
+	store_journal_disk(u->store, &total, &free_bytes);
+	(void)store_readonly(u->store, &why);
 	(void)snprintf(text, BK_ADMIN_CMD_TEXT_MAX,
 	    "state=%s logs=%" PRIu64 " needed=%" PRIu64 " freed=%" PRIu64
 	    " replaced=%" PRIu64 " damaged=%" PRIu64 " rate=%" PRIu64
 	    " pause=%" PRId64 " removed=%zu waiting=%zu held=%zu"
-	    " held_bytes=%" PRIu64 " held_why=%s",
+	    " held_bytes=%" PRIu64 " held_why=%s journal_total=%" PRId64
+	    " journal_free=%" PRId64 " readonly_why=%s",
 	    state_of(&c), c.log_bytes, c.live_bytes, c.freed, c.replaced,
 	    c.set_aside, c.rate, c.pause / BK_SECOND, found->removed,
-	    found->waiting, found->held, found->held_bytes, found->held_why);
+	    found->waiting, found->held, found->held_bytes, found->held_why,
+	    total, free_bytes, why);
 }
 
 static void

@@ -439,3 +439,17 @@ space_usage(const struct space *sp, int64_t *total, int64_t *free_bytes)
 	}
 	return (0);
 }
+
+void
+space_journal_usage(const struct space *sp, int64_t *total, int64_t *free_bytes)
+{
+	*total = *free_bytes = 0;
+	for (size_t i = sp->ndata; i < sp->ndirs; i++) {
+		struct dir_state p = sp->dirs[i];
+
+		if (read_usage(&p) == 0 && (int64_t)p.avail >= *free_bytes) {
+			*total = (int64_t)p.total;
+			*free_bytes = (int64_t)p.avail;
+		}
+	}
+}

@@ -140,6 +140,8 @@ copy_dirs(struct store *s, const struct store_config *c)
 {
 	const char *dir;
 
+	(void)snprintf(s->journal_full, sizeof(s->journal_full),
+	    "no room for the journal in %s", c->journal_dirs[0]);
 	s->ndirs = c->nledger_dirs + c->njournal_dirs;
 	s->dirs = calloc(s->ndirs, sizeof(char *));
 	if (s->dirs == NULL)

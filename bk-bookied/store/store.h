@@ -220,6 +220,10 @@ int store_limbo_end(struct store *s, int64_t ledger_id);
 /* Turn the operator's read-only setting on or off. */
 void store_set_readonly(struct store *s, bool readonly);
 bool store_readonly(const struct store *s, const char **why);
+/* Get the total and free bytes of the journal's disk; see
+ * space_journal_usage(). */
+void store_journal_disk(const struct store *s, int64_t *total,
+    int64_t *free_bytes);
 /* Return why an ordinary add would be refused or would time out now, or NULL if
  * it can succeed. */
 const char *store_why_unready(const struct store *s);

@@ -101,6 +101,7 @@ struct store {
 	bool was_stalled; /* A stall of adds has been logged. */
 	/* The reason for a stall that has made the bookie read-only, or NULL. */
 	const char *long_stall;
+	char journal_full[512]; /* The reason to give for a full journal. */
 	bool has_failed;
 	bool is_closing;
 

@@ -27,7 +27,7 @@ store_why_full(const struct store *s)
 	 * already read-only stays so until the segments are ready. */
 	if (journal_full(s->journal) &&
 	    (s->was_full || !journal_can_recycle(s->journal)))
-		return ("no room for the journal");
+		return (s->journal_full);
 	return (NULL);
 }
 
@@ -59,11 +59,31 @@ report_stall(struct store *s)
 }
 
 void
+store_journal_disk(const struct store *s, int64_t *total, int64_t *free_bytes)
+{
+	space_journal_usage(s->space, total, free_bytes);
+}
+
+/* Return why a bookie that was full or stalled is writable again. The journal
+ * can recover on a full disk, by recycling its segments. */
+static const char *
+why_recovered(const struct store *s, bool was_full)
+{
+	int64_t total, free_bytes;
+
+	if (!was_full)
+		return ("the disk is responding again");
+	store_journal_disk(s, &total, &free_bytes);
+	return (free_bytes < total / 20 ?
+		"the journal accepts entries, but its disk is nearly full" :
+		"disk space is available again");
+}
+
+void
 store_report_mode(struct store *s)
 {
 	bool was_unwritable = s->was_full || s->long_stall != NULL;
-	const char *recovery = s->was_full ? "disk space is available again" :
-					     "the disk is responding again";
+	bool was_full = s->was_full;
 	const char *why;
 
 	if (s->is_closing)
@@ -75,7 +95,7 @@ store_report_mode(struct store *s)
 		why = s->long_stall;
 	if ((why != NULL) != was_unwritable)
 		s->events.mode(s->arg, why != NULL || s->is_readonly,
-		    why != NULL ? why : recovery);
+		    why != NULL ? why : why_recovered(s, was_full));
 	report_stall(s);
 }
 

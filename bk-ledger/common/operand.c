@@ -23,7 +23,9 @@ operand_require(const char *operand)
 	struct operand t;
 
 	if (!operand_parse(operand, &t))
-		bk_usage("'%s' is not a valid ledger id or log name", operand);
+		bk_usage("'%s' is not a valid ledger id or log name; a name "
+			 "has at most %d bytes, and bk(7) lists its characters",
+		    operand, BK_NAME_MAX);
 	return (t);
 }
 

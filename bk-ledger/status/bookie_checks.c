@@ -48,7 +48,7 @@ report_down(struct health *h, const struct bookie_item *b)
 {
 	health_problem(h, HEALTH_BOOKIES, "bookie %s is down", b->id);
 	if (!b->on_demand)
-		health_fix(h, "systemctl start bk-bookied", "on its machine");
+		health_fix(h, "systemctl restart bk-bookied", "on its machine");
 	else if (!b->cannot_start)
 		health_fix_ledger(h, "replicate", NULL,
 		    "starts it and restores its replicas");
@@ -101,17 +101,50 @@ report_bookie(const struct survey *v, const struct bookie_item *b)
 		    "on its machine, if it was retired");
 		health_fix_ledger(h, "load <ledgers.dump", NULL,
 		    "with your latest dump");
-	} else if (b->responded && !b->writable && !is_nearly_full(b)) {
-		health_problem(h, HEALTH_BOOKIES,
-		    "bookie %s is read-only because of its disks or settings",
-		    b->id);
-		if (b->on_demand)
-			health_fix_ledger(h, "compact", NULL,
-			    "if that fails, see bookie.log in the state directory");
-		else
-			health_fix(h, "journalctl -u bk-bookied -g read-only",
-			    "on its machine, for the cause");
 	}
+}
+
+/* Report a read-only bookie for which check_bookies() finds no cause. `reply`
+ * is the bookie's compaction status, or "" if the bookie sent none. */
+static void
+report_readonly(struct health *h, const struct bookie_item *b,
+    const char *reply)
+{
+	static const char key[] = " readonly_why=";
+	const char *why = strstr(reply, key);
+
+	if (b->writable || b->flags != 0 || !b->has_cookie || is_nearly_full(b))
+		return;
+	why = why != NULL ? why + strlen(key) : "";
+	health_problem(h, HEALTH_BOOKIES, "bookie %s is read-only: %s", b->id,
+	    why[0] != '\0' ? why : "it reports no reason");
+	if (b->on_demand)
+		health_fix_ledger(h, "compact", NULL,
+		    "if that fails, see bookie.log in the state directory");
+	else if (why[0] != '\0')
+		health_fix(h, "man bk-trouble",
+		    "has the remedy for this cause");
+	else
+		health_fix(h, "journalctl -u bk-bookied -g read-only",
+		    "on its machine, for the cause");
+}
+
+/* Report a nearly full journal disk. It is skipped if check_disk() reports the
+ * bookie's data disk, which is often the same disk. */
+static void
+report_journal(struct health *h, const struct bookie_item *b, const char *reply)
+{
+	int64_t size = reply_field_number(reply, "journal_total");
+	int64_t avail = reply_field_number(reply, "journal_free");
+	char left[32], total[32];
+
+	if (is_nearly_full(b) || free_percent(avail, size) >= FREE_PERCENT_MIN)
+		return;
+	health_problem(h, HEALTH_DISK,
+	    "the journal disk of bookie %s has only %s of %s free", b->id,
+	    health_size(h, avail, left), health_size(h, size, total));
+	health_fix(h, "df -h",
+	    "on its machine; remove other files from that disk");
 }
 
 /* Report that new ledgers would lack bookies even if all bookies worked. */
@@ -129,6 +162,9 @@ report_too_few(const struct survey *v)
 	if (!v->session->demand || v->need.log[0] == '\0')
 		health_fix(h, "systemctl start bk-bookied",
 		    "on another machine");
+	if (!v->session->demand && v->bookies.n == 0)
+		health_fix_ledger(h, "load <ledgers.dump", NULL,
+		    "instead, if the metadata was lost");
 	if (v->need.log[0] == '\0' || v->bookies.n == 0)
 		return;
 	/* Lower the quorums of the log only as far as necessary. */
@@ -205,7 +241,7 @@ check_disk(struct survey *v)
 		return (BK_OK);
 	}
 	health_summary(h, HEALTH_DISK,
-	    "%s of %s free on the fullest bookie, %s",
+	    "%s of %s free on %s (lowest percentage)",
 	    health_size(h, fullest->free, left),
 	    health_size(h, fullest->total, total), fullest->id);
 	health_number(h, HEALTH_DISK, "free", fullest->free);
@@ -240,11 +276,14 @@ report_held(struct health *h, const char *id, const char *reply)
 	    id, reply_field_number(reply, "held"),
 	    health_size(h, reply_field_number(reply, "held_bytes"), bytes),
 	    why[0] != '\0' ? why : "unknown");
-	if (strcmp(why, "replaced") == 0 || strcmp(why, "damaged") == 0)
+	if (strcmp(why, "replaced") == 0 || strcmp(why, "damaged") == 0) {
 		health_fix(h, "man bk-operate", "see RESTORING METADATA");
-	else
-		health_fix_ledger(h, "compact --confirm --bookie", id,
-		    "deletes their data for good");
+		return;
+	}
+	health_fix_ledger(h, "load <ledgers.dump", NULL,
+	    "with a newer dump that has them");
+	health_fix_ledger(h, "compact --confirm --bookie", id,
+	    "deletes their data for good");
 }
 
 static void
@@ -273,7 +312,7 @@ check_collection(struct survey *v)
 	int64_t held = 0, bytes = 0;
 	int64_t deadline = bk_clock_now() + COLLECTION_TIMEOUT;
 	enum bk_status failure = BK_OK;
-	size_t replies = 0, stalled = 0;
+	size_t replies = 0, stalled = 0, holding = 0;
 
 	if ((v->queries = calloc(l->n + 1, sizeof(*v->queries))) == NULL)
 		return (BK_ENOMEM);
@@ -292,9 +331,12 @@ check_collection(struct survey *v)
 		/* An admin command is a write to the metadata store. */
 		if (status == BK_ENOSPACE || status == BK_EHELD)
 			failure = status;
+		report_readonly(h, &l->item[i], q->reply);
 		if (status != BK_OK)
 			continue;
+		report_journal(h, &l->item[i], q->reply);
 		replies++;
+		holding += reply_field_number(q->reply, "held") > 0;
 		held += reply_field_number(q->reply, "held");
 		bytes += reply_field_number(q->reply, "held_bytes");
 		stalled += reply_field_number(q->reply, "pause") > 0 ||
@@ -306,7 +348,7 @@ check_collection(struct survey *v)
 		    "compaction is paused or fails on %zu bookie(s)", stalled);
 	else if (replies == l->n)
 		health_summary(h, HEALTH_COLLECTION,
-		    "%" PRId64 " ledger(s) held back", held);
+		    "ledgers held back on %zu bookie(s)", holding);
 	else
 		health_unknown(h, HEALTH_COLLECTION,
 		    "only %zu of %zu bookies checked", replies, l->n);

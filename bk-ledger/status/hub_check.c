@@ -116,7 +116,7 @@ report_no_hub(const struct survey *v)
 		health_summary(v->health, HEALTH_HUBS, "none is running");
 		health_problem(v->health, HEALTH_HUBS,
 		    "no hub serves the topics of region %s", r.region.name);
-		health_fix(v->health, "systemctl start hub-relay",
+		health_fix(v->health, "systemctl restart hub-relay",
 		    "on a machine for hubs");
 	}
 	return (BK_OK);

@@ -26,7 +26,7 @@
 #define RESUME_MS 60000
 
 /* What is known about one ledger. */
-enum verdict { UNCHECKED, INTACT, UNDER_REPLICATED, CORRUPT_METADATA };
+enum verdict { UNCHECKED, INTACT, UNDER_REPLICATED, NO_COPY, CORRUPT_METADATA };
 
 struct slot {
 	bool done;
@@ -41,15 +41,21 @@ judge(const struct check_result *c)
 {
 	enum verdict verdict = INTACT;
 
-	for (size_t i = 0; i < c->nfragments; i++)
-		for (int k = 0; k < c->quorum.ensemble_size; k++) {
-			enum member_fault f = c->fragments[i].members[k].fault;
+	for (size_t i = 0; i < c->nfragments; i++) {
+		const struct fragment *f = &c->fragments[i];
+		bool slow = false;
 
-			if (f == FAULT_UNRESPONSIVE)
-				verdict = UNCHECKED;
-			else if (f != FAULT_NONE)
-				return (UNDER_REPLICATED);
-		}
+		for (int k = 0; k < c->quorum.ensemble_size; k++)
+			if (f->members[k].fault == FAULT_UNRESPONSIVE)
+				slow = true;
+			else if (f->members[k].fault != FAULT_NONE)
+				verdict = UNDER_REPLICATED;
+		if (slow && verdict == INTACT)
+			verdict = UNCHECKED;
+		if (!slow && f->last >= f->first &&
+		    fragment_min_replicas(c, f) == 0)
+			return (NO_COPY);
+	}
 	return (verdict);
 }
 
@@ -109,7 +115,8 @@ add_marks(const struct survey *v, enum verdict *verdicts)
 		    sizeof(*ids), ledger_id_compare);
 
 		if (found != NULL &&
-		    verdicts[found - v->ledgers] != CORRUPT_METADATA)
+		    verdicts[found - v->ledgers] != CORRUPT_METADATA &&
+		    verdicts[found - v->ledgers] != NO_COPY)
 			verdicts[found - v->ledgers] = UNDER_REPLICATED;
 	}
 	free(ids);
@@ -121,7 +128,7 @@ check_replicas(struct survey *v)
 {
 	struct health *h = v->health;
 	enum verdict *verdicts = calloc(v->nledgers + 1, sizeof(*verdicts));
-	size_t checked = 0, n = 0;
+	size_t checked = 0, n = 0, lost = 0;
 	enum bk_status status;
 
 	if (verdicts == NULL)
@@ -129,9 +136,10 @@ check_replicas(struct survey *v)
 	check_ledgers(v, verdicts);
 	status = add_marks(v, verdicts);
 	for (size_t i = 0; i < v->nledgers; i++) {
-		n += verdicts[i] == UNDER_REPLICATED;
+		lost += verdicts[i] == NO_COPY;
+		n += verdicts[i] == UNDER_REPLICATED || verdicts[i] == NO_COPY;
 		checked +=
-		    verdicts[i] == UNDER_REPLICATED || verdicts[i] == INTACT;
+		    verdicts[i] != UNCHECKED && verdicts[i] != CORRUPT_METADATA;
 		if (verdicts[i] == CORRUPT_METADATA)
 			(void)snprintf(v->need.corrupt, sizeof(v->need.corrupt),
 			    "ledger %" PRId64, v->ledgers[i]);
@@ -149,10 +157,16 @@ check_replicas(struct survey *v)
 	health_number(h, HEALTH_REPLICAS, "ledgers", (int64_t)v->nledgers);
 	health_number(h, HEALTH_REPLICAS, "checked", (int64_t)checked);
 	health_number(h, HEALTH_REPLICAS, "underreplicated", (int64_t)n);
-	if (n > 0) {
+	if (lost > 0) {
+		health_problem(h, HEALTH_REPLICAS,
+		    "%zu ledger(s) have entries with no available copy", lost);
+		health_fix_ledger(h, "check", NULL,
+		    "prints the remedy for each ledger");
+	}
+	if (n > lost) {
 		health_problem(h, HEALTH_REPLICAS,
 		    "%s%zu ledger(s) have too few copies",
-		    checked < v->nledgers ? "at least " : "", n);
+		    checked < v->nledgers ? "at least " : "", n - lost);
 		health_fix_ledger(h, "replicate", NULL, "");
 	}
 	return (BK_OK);
@@ -194,7 +208,7 @@ check_repair(struct survey *v)
 	if (!runs && !v->session->local) {
 		health_problem(h, HEALTH_REPAIR,
 		    "nothing restores the replicas of a lost bookie");
-		health_fix(h, "systemctl start bk-replicate",
+		health_fix(h, "systemctl restart bk-replicate",
 		    "on two machines");
 		health_fix_ledger(h, "replicate --follow", NULL,
 		    "without systemd");

@@ -62,10 +62,12 @@ report_store(struct health *h, enum bk_status status, const char *reason)
 	health_summary(h, HEALTH_METADATA, "cannot be used");
 	health_problem(h, HEALTH_METADATA, "%s",
 	    reason[0] != '\0' ? reason : bk_status_text(status));
-	if (strstr(reason, "'bk-ledger cluster init'") != NULL)
+	if (strstr(reason, "'bk-ledger cluster init'") != NULL) {
 		health_fix_ledger(h, "cluster init", NULL,
 		    "if the URI is right");
-	else if (is_zookeeper &&
+		health_fix(h, "man bk-operate",
+		    "if the cluster existed before, see RESTORING METADATA");
+	} else if (is_zookeeper &&
 	    (bk_response_lost(status) || status == BK_ETIMEOUT))
 		health_fix(h, "systemctl restart zookeeper",
 		    "on the ZooKeeper servers that fail");

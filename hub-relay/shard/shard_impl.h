@@ -258,8 +258,7 @@ struct deferral;
 
 /* The error text for a request that needs a log write while the shard is
  * read-only. */
-#define NOT_WRITABLE \
-	"too few writable bookies; check whether their disks are full"
+#define NOT_WRITABLE "too few writable bookies; run 'bk-ledger status'"
 
 /* shard.c */
 

@@ -72,7 +72,7 @@ on_instance(int rc, const char *value, int len, const struct Stat *stat,
 	} else if (strcmp(id, m->instance) != 0) {
 		reject(m,
 		    "the cluster's instance id in ZooKeeper is missing or has "
-		    "changed; restore the metadata, or restart this program");
+		    "changed; see RESTORING METADATA in bk-operate(7)");
 	} else {
 		(void)snprintf(path, sizeof(path), "%s" BK_META_LOADING,
 		    m->root);

@@ -392,8 +392,7 @@ bk_session_status_text(const struct bk_session *s, enum bk_status status)
 	    snprintf(text, sizeof(text), "%s", bk_status_text(status));
 	if (readonly > 0)
 		(void)snprintf(text + len, sizeof(text) - (size_t)len,
-		    "; %zu bookie(s) read-only, probably because the disk is "
-		    "full; run 'bk-ledger status'",
+		    "; %zu bookie(s) read-only; run 'bk-ledger status'",
 		    readonly);
 	return (text);
 }

@@ -31,7 +31,7 @@ logged_once() {
 	start_hub h1 --ledger-size 1M
 	hub-sub -s x -c 0 t
 	start pub fill_topic
-	wait_until 120 grep -q 'too few writable bookies.*disks' pub.log
+	wait_until 120 grep -q 'too few writable bookies.*bk-ledger status' pub.log
 	stop pub KILL
 	sed '$d' pub.out >acked
 	n=$(wc -l <acked)

@@ -131,7 +131,7 @@ fill_topics() {
 	seq -f t%g 8 >topics
 	hub-sub -s x -c 0 --topics topics
 	start pub fill_topics
-	wait_until 120 grep -q 'too few writable bookies.*disks' pub.log
+	wait_until 120 grep -q 'too few writable bookies.*bk-ledger status' pub.log
 	stop pub KILL
 	start sub hub-sub -s x --topics topics
 	wait_until 180 mode_is writable

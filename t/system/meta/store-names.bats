@@ -42,3 +42,14 @@ load ../../lib/shell/common
 	bk-add -m two 📦
 	wait_until 60 grep -qx two reader.out
 }
+
+@test "the error for a log name that is too long gives the limit" {
+	local command
+	new_cluster
+	start_bookie b1
+	for command in 'bk-add -m x' bk-read 'bk-ledger create'; do
+		# shellcheck disable=SC2086 # the command has several words
+		run -64 $command "$(printf 'n%.0s' {1..201})"
+		[[ $output == *'at most 200 bytes'* ]]
+	done
+}

@@ -18,7 +18,7 @@ fill_by_following() {
 	lines | head -n 30000 >app.log
 	start w bk-add -F app app.log
 	wait_until 120 grep -q 'waiting: ' w.log
-	grep -Eq 'waiting: .*(disk is full|no space left)' w.log
+	grep -Eq 'waiting: .*(read-only; run|no space left)' w.log
 	run ! grep 'failed at entry [0-9]*; continuing' w.log
 }
 

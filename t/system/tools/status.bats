@@ -56,14 +56,17 @@ has_queued_input() {
 	    /proc/net/tcp
 }
 
+kill_if_running() {
+	[ -z "${pid[$1]-}" ] || has_ended "${pid[$1]}" || stop "$1" KILL
+}
+
 # run_fix NAME: runs $fix. The test's servers do not run under systemd, so this
 # function stands in for systemctl, and starts the server NAME.
 run_fix() {
 	case $fix in
 	'systemctl start bk-bookied') start_bookie "$1" ;;
-	'systemctl restart bk-bookied') stop "$1" KILL && start_bookie "$1" ;;
-	'systemctl start hub-relay') start_hub "$1" --shards 2 ;;
-	'systemctl restart hub-relay') stop "$1" KILL && start_hub "$1" --shards 2 ;;
+	'systemctl restart bk-bookied') kill_if_running "$1" && start_bookie "$1" ;;
+	'systemctl restart hub-relay') kill_if_running "$1" && start_hub "$1" --shards 2 ;;
 	*) fail "unexpected fix: $fix" ;;
 	esac
 }
@@ -185,6 +188,7 @@ run_fix() {
 	stop b1
 	has_problem bookies "$(id_of b1) is down"
 	jq -e '.bookies.summary | endswith("writes fail")' json
+	[ "$fix" = 'systemctl restart bk-bookied' ]
 	run_fix b1
 	is_healthy
 
@@ -218,22 +222,72 @@ run_fix() {
 }
 
 # bats test_tags=store:local
-@test "the printed command releases garbage collection after a restore" {
+@test "the printed commands restore or delete the ledgers that a restore left out" {
 	healthy_cluster 2
 	stop b1
 	stop b2
 	cp -a cluster backup
 	start_bookies 2
 	seq 100 | bk-add app
+	bk-ledger dump >ledgers.dump
+	seq 100 | bk-add later
 	stop b1
 	stop b2
 	rm -r cluster
 	mv backup cluster
 	start_bookies 2
 	run -1 bk-ledger compact
+	has_problem collection 'keeps 2 ledger.*restored'
+	sh -c "$fix"
+	bk-read app | cmp - <(seq 100)
+	run -1 bk-ledger compact
 	has_problem collection 'keeps 1 ledger.*restored'
-	jq -r '.problems[].fix' json | sh -e
+	jq -e '.collection.summary == "ledgers held back on 2 bookie(s)"' json
+	jq -r '.problems[].alternative' json | sh -e
 	is_healthy
+}
+
+# bats test_tags=store:local
+@test "status refers to check for a ledger that has no copy left" {
+	healthy_cluster 3
+	bk-add -E 3 -W 1 -A 1 app < <(seq 3)
+	stop b1
+	has_problem replicas '1 ledger.*no available copy'
+	run -1 sh -c "$fix"
+	[[ $output == *'recover --lose-entries'* ]]
+}
+
+# bats test_tags=store:local,slow
+@test "status and the bookie's log name a full journal disk" {
+	new_cluster
+	one_copy
+	small_disk 16m
+	start b1 with_ready_fd b1.ready bk-bookied --listen 127.0.0.1:0 --id b1 \
+	    --journal "$dir/b1/journal" --data "$dir/data" --ready-fd 5
+	await_ready b1
+	fill_disk
+	head -c 4000000 /dev/zero >input
+	start add bk-add --raw=4M big input
+	wait_until 60 has_problem bookies "read-only: no room for the journal in $dir/b1/journal"
+	stop add KILL
+	grep "read-only: no room for the journal in $dir/b1/journal" b1.log
+	# The bookie soon accepts small entries again, although the disk is still full.
+	wait_until 60 grep 'writable: ' b1.log
+	run ! grep 'space is available' b1.log
+	has_problem disk 'journal disk of bookie b1 has only'
+	rm "$disk/fill"
+	wait_until 60 is_healthy
+	grep 'lowest percentage' report
+}
+
+# bats test_tags=store:local
+@test "writers do not guess why bookies are not writable" {
+	new_cluster
+	one_copy
+	start_bookie b1 --read-only
+	run -69 bk-add -m x app
+	[[ $output == *"1 bookie(s) read-only; run 'bk-ledger status'" ]]
+	has_problem bookies 'read-only: set by the operator'
 }
 
 # bats test_tags=store:local
@@ -294,7 +348,10 @@ run_fix() {
 @test "the printed commands set up a ZooKeeper cluster" {
 	export BK_CLUSTER=zk://$ZK/new
 	has_problem metadata 'does not exist'
+	jq -e '.alternative_note | test("RESTORING METADATA")' problem
 	sh -c "$fix"
+	has_problem bookies 'has 0 bookie'
+	[ "$alternative" = 'bk-ledger load <ledgers.dump' ]
 	for b in b1 b2 b3; do
 		has_problem bookies 'ensemble size of a new log is 3'
 		run_fix $b

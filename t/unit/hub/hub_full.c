@@ -36,7 +36,7 @@ says_why(struct client *c)
 	(void)send_publish(c, "t", "x");
 	f = rig_next(c);
 	does = f != NULL && f->r.code == BK_HUB_DOWN &&
-	    memmem(f->r.text.data, f->r.text.len, "disks", 5) != NULL;
+	    memmem(f->r.text.data, f->r.text.len, "writable", 8) != NULL;
 	free(f);
 	return (does);
 }
