@@ -1,11 +1,12 @@
 /*
- * repair_service.c - runs an auditor and a repair worker until SIGTERM or
- * SIGINT, and logs their events.
+ * repair_service.c - runs an auditor, a repair worker and a refill until
+ * SIGTERM or SIGINT, and logs their events.
  */
 #include "bk-ledger/integrity/repair_service.h"
 
 #include "bk-ledger/integrity/repair_batch.h"
 #include "bk-ledger/repair/auditor.h"
+#include "bk-ledger/repair/refill.h"
 #include "bk-ledger/repair/repair_worker.h"
 
 #include "base/clock.h"
@@ -26,6 +27,7 @@ struct service {
 	struct bk_session *session;
 	struct auditor *auditor;
 	struct repair_worker *worker;
+	struct refill *refill;
 	int code;
 };
 
@@ -160,6 +162,15 @@ static const struct repair_worker_events worker_events = {
     .failed = worker_failed,
 };
 
+static void
+on_refilled(int64_t ledger_id, int64_t entries)
+{
+	bk_log(BK_LOG_INFO,
+	    "ledger %" PRId64 ": restored missing replicas of %" PRId64
+	    " entries",
+	    ledger_id, entries);
+}
+
 /* The functions below handle events from the metadata session. */
 
 static void
@@ -197,14 +208,14 @@ on_signal(void *arg, int signo)
 	bk_loop_stop(s->session->loop);
 }
 
-/* Stop the auditor and worker. Closing the session removes any remaining
- * locks. */
+/* Stop all repair work. Closing the session removes any remaining locks. */
 static void
 stop_service(struct service *s)
 {
 	s->session->bookies_changed = NULL;
 	s->session->renewed = NULL;
 	s->session->failed = NULL;
+	refill_free(s->refill);
 	repair_worker_free(s->worker);
 	auditor_free(s->auditor);
 }
@@ -218,6 +229,12 @@ start_service(struct service *s, const struct repair_service_options *o)
 	    .jobs = o->jobs,
 	    .interval = INTERVAL,
 	    .wall = bk_wall_ms,
+	};
+	const struct refill_options refill = {
+	    .interval =
+		o->replicate.grace > BK_SECOND ? o->replicate.grace : BK_SECOND,
+	    .rate = o->replicate.rate,
+	    .copied = on_refilled,
 	};
 
 	audit = (struct auditor_options){
@@ -234,7 +251,8 @@ start_service(struct service *s, const struct repair_service_options *o)
 		return (-1);
 	s->worker =
 	    repair_worker_new(&s->session->client, &work, &worker_events, s);
-	return (s->worker == NULL ? -1 : 0);
+	s->refill = refill_new(&s->session->client, &refill);
+	return (s->worker == NULL || s->refill == NULL ? -1 : 0);
 }
 
 int

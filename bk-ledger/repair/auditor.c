@@ -36,7 +36,9 @@ struct auditor {
 	 * before it counts as lost, or -1. */
 	int64_t delay_s;
 	bool delay_known;
-	size_t bookies_down; /* Number of bookies that are down. */
+	size_t bookies_down;  /* Number of bookies that are down. */
+	size_t bookies_up;    /* Number of bookies that are registered. */
+	size_t reported_down; /* The number last passed to bookies_down(). */
 	/* When to start the audit that was scheduled because a bookie went
 	 * down, or 0. */
 	int64_t due;
@@ -62,6 +64,14 @@ operation_done(struct auditor *a, enum bk_status status)
 		run_next(a);
 	else if (status != BK_ECANCELED)
 		a->c->env->ops->timer_set(a->timer, RETRY_DELAY);
+}
+
+static void
+report_down(struct auditor *a, size_t down)
+{
+	if (down != a->reported_down)
+		a->events->bookies_down(a->arg, down);
+	a->reported_down = down;
 }
 
 /* The functions below run an audit, which finds the ledgers of lost bookies. */
@@ -97,6 +107,7 @@ start_audit(struct auditor *a)
 	    .unreadable = unreadable,
 	};
 
+	report_down(a, a->bookies_down);
 	a->audit = audit_start(a->c, &o, audited, a);
 	if (a->audit == NULL)
 		operation_done(a, BK_ENOMEM);
@@ -177,19 +188,23 @@ static void
 got_cookies(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
 	struct auditor *a = bk_weakref_release(arg);
-	size_t down = 0;
+	size_t down = 0, up = 0;
 
 	if (a == NULL)
 		return;
-	if (status == BK_OK)
+	if (status == BK_OK) {
 		down = count_down(a, reply);
-	else if (status != BK_ENONODE) {
+		up = reply->nchildren - down;
+	} else if (status != BK_ENONODE) {
 		operation_done(a, status);
 		return;
 	}
 	a->recount = false;
-	if (down != a->bookies_down)
-		a->events->bookies_down(a->arg, down);
+	/* A starting bookie has a cookie before it registers. Unless a bookie
+	 * has left, report a higher count only when the audit is due. */
+	if (up < a->bookies_up || down < a->reported_down)
+		report_down(a, down);
+	a->bookies_up = up;
 	/* Each time that a bookie goes down, schedule the audit for a->delay
 	 * from now. Cancel it when all bookies are back. */
 	if (down > a->bookies_down)
@@ -278,11 +293,13 @@ got_switch(void *arg, enum bk_status status, const struct bk_underrep_switch *s)
 
 	if (a == NULL)
 		return;
+	now = bk_now(a->c->env);
+	if (a->due != 0 && a->due <= now)
+		report_down(a, a->bookies_down);
 	if (status != BK_OK || s->off) {
 		operation_done(a, status != BK_OK ? status : BK_EHELD);
 		return;
 	}
-	now = bk_now(a->c->env);
 	if (a->audit_requested || (a->due != 0 && a->due <= now) ||
 	    a->next_audit <= now)
 		start_audit(a);
@@ -355,7 +372,7 @@ on_election(void *arg, bool auditor)
 	a->is_auditor = auditor;
 	a->events->elected(a->arg, auditor);
 	a->recount = true;
-	a->bookies_down = 0;
+	a->bookies_down = a->bookies_up = a->reported_down = 0;
 	a->next_check = 0;
 	a->next_audit = bk_now(a->c->env) + a->options->delay;
 	if (!auditor) {

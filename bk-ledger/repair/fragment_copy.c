@@ -535,9 +535,6 @@ fragment_copy_new(const struct fragment_copy_config *config,
 {
 	struct fragment_copy *p = calloc(1, sizeof(*p));
 
-	/* The fragment must be closed, or a writer could add entries that the
-	 * copy would miss. */
-	assert(config->fragment->closed);
 	if (p == NULL)
 		return (NULL);
 	p->config = *config;

@@ -1,5 +1,5 @@
 /*
- * fragment_copy.h - copies the missing replicas of one closed fragment.
+ * fragment_copy.h - copies the missing replicas of one fragment.
  *
  * Each entry is read from a replica, verified, and written unchanged, including
  * its LAC field, to every target that needs it. The adds carry the recovery

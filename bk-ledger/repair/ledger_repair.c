@@ -26,6 +26,7 @@
 #include "client/core/placement.h"
 #include "meta/underrep/underrep.h"
 
+#include <assert.h>
 #include <bsd/string.h>
 #include <errno.h>
 #include <stdlib.h>
@@ -388,6 +389,9 @@ start_copy(struct ledger_repair *r)
 	    .rate = r->options.rate,
 	};
 
+	/* A bookie may be replaced only in a closed fragment, or a writer could
+	 * add entries that the copy would miss. */
+	assert(config.fragment->closed);
 	fragment_copy_free(r->copy);
 	r->phase = PHASE_COPY;
 	if ((r->copy = fragment_copy_new(&config, copied, r)) == NULL)

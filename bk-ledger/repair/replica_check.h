@@ -14,8 +14,8 @@
  * too long) is judged by the reads alone.
  *
  * Adds may be in flight to the last fragment of an open ledger, so missing
- * entries are not reported there. Entries that were deliberately given up are
- * never reported. The check changes nothing.
+ * entries are reported there only on request. Entries that were deliberately
+ * given up are never reported. The check changes nothing.
  */
 #ifndef LEDGER_REPLICA_CHECK_H
 #define LEDGER_REPLICA_CHECK_H
@@ -50,8 +50,8 @@ struct fragment {
 	size_t fragment_index;
 	int64_t key;         /* First entry id; identifies the fragment. */
 	int64_t first, last; /* Entry range; empty if last < first. */
-	/* True if no writer can add entries to the fragment. Only then may it
-	 * be repaired. */
+	/* True if no writer can add entries to the fragment. Only then may its
+	 * bookies be replaced. */
 	bool closed;
 	uint64_t bad; /* Bit mask of the faulty ensemble positions. */
 	struct member_check *members; /* One per ensemble position. */
@@ -75,6 +75,9 @@ struct check_result {
 
 struct replica_check_options {
 	bool deep; /* Read every replica of every entry. */
+	/* Also report the confirmed entries that are missing from the last
+	 * fragment of an open ledger. */
+	bool open;
 	/* Also report a fault if all replicas are in the same rack. */
 	bool placement;
 	/* Bookies to treat as lost, because they are being retired. */

@@ -70,7 +70,7 @@ compare_all(struct replica_check *k)
 	int p;
 
 	for (s = 0; s < r->nfragments; s++) {
-		if (!r->fragments[s].closed)
+		if (!r->fragments[s].closed && !k->options.open)
 			continue;
 		for (p = 0; p < r->meta.ensemble_size; p++) {
 			const struct replica_check_bookie *b =

@@ -69,6 +69,71 @@ has_logged() {
 	[ "$status" -eq 0 ]
 }
 
+# start_writer: starts a writer of log "live" that reads descriptor 7 and uses
+# all four bookies, so that it has no spare.
+start_writer() {
+	mkfifo input
+	exec 7<>input
+	start writer sh -c 'exec bk-add -E 4 -W 4 -A 2 live <input 7>&-'
+}
+
+has_lines() {
+	[ "$(bk-read live)" = "$(seq 1 "$1")" ]
+}
+
+# write_lines FIRST LAST: appends the numbers and waits until they can be read.
+write_lines() {
+	seq "$1" "$2" >&7
+	wait_until 60 has_lines "$2"
+}
+
+@test "a bookie that returns gets the entries it missed, and the writer continues" {
+	bk-ledger cluster set lost-delay=1h
+	start_service one
+	wait_until 60 has_logged one 'audit: '
+	start_writer
+	write_lines 1 100
+	ledger=$(bk-ledger list live -o '%l\n')
+	stop b1
+	write_lines 101 200
+	start_bookie b1 7>&-
+	wait_until 60 has_logged one "ledger $ledger: restored missing replicas"
+	write_lines 201 300
+	none_marked
+	exec 7>&-
+	await writer
+	[ "$status" -eq 0 ]
+	[ "$(bk-ledger list live -o '%l\n')" = "$ledger" ]
+	wait_until 60 fully_replicated
+}
+
+@test "a new service restores the entries that a bookie missed before it started" {
+	# The first service performs the weekly check of all ledgers.
+	start_service one
+	wait_until 60 has_logged one 'check: '
+	start_writer
+	write_lines 1 100
+	stop one
+	stop b1
+	write_lines 101 200
+	exec 7>&-
+	await writer
+	start_bookie b1
+	run -1 bk-ledger check
+	start_service two
+	wait_until 60 fully_replicated
+}
+
+@test "the service does not warn of a bookie that has yet to start" {
+	bk-ledger cluster set lost-delay=1h
+	stop b1
+	start_service one --grace 1h
+	wait_until 60 has_logged one 'check: '
+	run -1 has_logged one 'is down'
+	stop b2
+	wait_until 60 has_logged one '2 bookies are down'
+}
+
 @test "another service finishes the repair when the first is killed" {
 	start_service one --rate 1k
 	wait_until 60 has_logged one 'now the auditor'
