@@ -5,8 +5,8 @@
  * first of these steps that applies:
  *
  * - Give up if the log was deleted or deliberately taken over.
- * - Recover the ledger that had entries in flight. Its last entry shows which of
- *   them are stored, even if another writer has recovered it first.
+ * - Recover the ledger that had entries in flight, and read back which of them
+ *   are stored. This works even if another writer has recovered it first.
  * - Wait until another writer releases the lock.
  * - For --resume and -F, search the log for the file's position.
  * - Open the log, and send the entries that are not stored.
@@ -18,12 +18,14 @@
 
 #include "base/log.h"
 #include "bk-add/lock_probe.h"
+#include "bk-add/read_back.h"
 #include "bk-add/resume.h"
 #include "bk-add/sink.h"
 #include "client/ledger/recover.h"
 #include "client/name/named_log.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -59,6 +61,7 @@ struct appender {
 	struct bk_timer *limit;   /* Enforces the time limit of a wait. */
 	struct lock_probe probe;
 	struct bk_recovery *recovery;
+	struct read_back read_back;
 	bool searched; /* This attempt has searched for the file's position. */
 	/* Identifies the log once it was open; otherwise -1. */
 	int64_t chain_id;
@@ -93,6 +96,7 @@ cancel_attempt(struct appender *a)
 	lock_probe_cancel(&a->probe);
 	bk_recover_abort(a->recovery);
 	a->recovery = NULL;
+	read_back_cancel(&a->read_back);
 	if (a->resume != NULL)
 		resume_cancel(a->resume);
 }
@@ -443,6 +447,32 @@ open_sink(void *arg, enum bk_status status)
 }
 
 static void
+on_read_back(void *arg, enum bk_status status)
+{
+	struct appender *a = arg;
+
+	if (status == BK_EEXIST) {
+		a->status = status;
+		(void)snprintf(a->why, sizeof(a->why),
+		    "ledger %" PRId64
+		    " holds another log's entries, because its "
+		    "id was reused; run 'bk-ledger cluster restored', and see "
+		    "bk-trouble(7) before you use this log again",
+		    a->ledger_id);
+		give_up(a);
+	} else if (status != BK_OK && status != BK_ENOLEDGER) {
+		attempt_failed(a, status);
+	} else {
+		/* If retention has removed the ledger, the log has none of its
+		 * entries. */
+		pop_stored(a, a->ledger_id,
+		    status == BK_OK ? a->read_back.last_entry : -1);
+		a->sent = bk_pending_popped(a->pending);
+		probe(a);
+	}
+}
+
+static void
 on_recovered(void *arg, enum bk_status status, int64_t last_entry,
     int64_t length)
 {
@@ -454,14 +484,17 @@ on_recovered(void *arg, enum bk_status status, int64_t last_entry,
 	if (status == BK_OK &&
 	    last_entry + 1 < bk_pending_first(a->pending)->id)
 		status = BK_ECLOSED;
-	/* If retention has removed the ledger, the log has none of its entries. */
-	if (status != BK_OK && status != BK_ENOLEDGER) {
-		attempt_failed(a, status);
-		return;
-	}
-	pop_stored(a, a->ledger_id, last_entry);
-	a->sent = bk_pending_popped(a->pending);
-	probe(a);
+	a->read_back = (struct read_back){.o = a->o,
+	    .pending = a->pending,
+	    .ledger_id = a->ledger_id,
+	    .last_entry = last_entry,
+	    .sent = a->sent,
+	    .cb = on_read_back,
+	    .arg = a};
+	if (status == BK_OK)
+		read_back_start(&a->read_back, &a->s->client);
+	else
+		on_read_back(a, status);
 }
 
 static void
@@ -596,6 +629,7 @@ appender_free(struct appender *a)
 		return;
 	lock_probe_cancel(&a->probe);
 	bk_recover_abort(a->recovery);
+	read_back_cancel(&a->read_back);
 	sink_free(a->sink);
 	resume_free(a->resume);
 	bk_timer_free(a->attempt);

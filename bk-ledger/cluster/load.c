@@ -1,10 +1,11 @@
 /*
  * load.c - "bk-ledger load": restores metadata from the output of dump.c.
  *
- * The whole input is read and counted before anything is changed. Missing,
- * deleted and corrupt nodes are then restored. Other existing nodes are kept,
- * and reported if they differ from the dump. If the dump has ids that the store
- * has not issued yet, the id counter is advanced past them.
+ * The whole input is read, counted and checked for unrelated metadata before
+ * anything is changed. Missing, deleted and corrupt nodes are then restored.
+ * Other existing nodes are kept, and reported if they differ from the dump. If
+ * the dump has ids that the store has not issued yet, the id counter is
+ * advanced past them.
  */
 #include "bk-ledger/common/command.h"
 #include "bk-ledger/common/connection.h"
@@ -56,7 +57,12 @@ struct loading {
 	/* The highest ledger or chain id that is in the dump or was issued by
 	 * the metadata store. */
 	int64_t highest;
-	bool stopped; /* The remaining lines must not be loaded. */
+	/* The last chain id of the dump that belongs to another log in the
+	 * cluster, or -1. */
+	int64_t foreign_chain;
+	uint64_t kept_shards; /* Number of shards that differ from the dump. */
+	bool checking; /* True in the first pass, which changes nothing. */
+	bool stopped;  /* The remaining lines must not be loaded. */
 };
 
 struct node {
@@ -210,12 +216,13 @@ report_conflict(struct bk_session *s, const char *kind, const char *key,
 	else if (name != NULL)
 		bk_log(BK_LOG_ERROR,
 		    "named log %s (%s %s): differs from the dump and was not "
-		    "restored; the cluster keeps its current version",
+		    "restored; to restore it, load the dump into an empty "
+		    "store",
 		    name, kind, key);
 	else
 		bk_log(BK_LOG_ERROR,
-		    "%s %s: differs from the dump and was not restored; the "
-		    "cluster keeps its current version",
+		    "%s %s: differs from the dump and was not restored; to "
+		    "restore it, load the dump into an empty store",
 		    kind, key);
 	return (EX_CANTCREAT);
 }
@@ -229,23 +236,28 @@ load_node(struct bk_session *s, struct loading *l, const char *kind,
 
 	bk_meta_get(s->meta, path, BK_NO_WATCH, compare_stored, &n);
 	status = bk_await(&n.wait, s->loop);
-	if (status == BK_OK && !n.same &&
-	    corrupt_metadata_replace(s, kind, path,
-		(struct bk_bytes){data, len}, opt.dry_run) == BK_OK)
-		return (EX_OK);
-	/* Running hubs update their shard nodes constantly, so a shard that
-	 * differs from the dump is not a conflict. */
-	if (status == BK_OK && (n.same || strcmp(kind, "shard") == 0))
+	if (status == BK_OK && n.same)
 		return (EX_OK);
 	if (status == BK_OK &&
 	    (n.other_ledger || strcmp(kind, "region") == 0)) {
 		bk_log(BK_LOG_ERROR,
 		    "line %" PRIu64 ": the dumped %s would overwrite an "
-		    "unrelated one in the cluster; loading stopped; load "
-		    "the dump into an empty store",
+		    "unrelated one in the cluster; stop all hubs and writers, "
+		    "and load the dump into an empty store",
 		    l->number, kind);
 		l->stopped = true;
 		return (EX_CANTCREAT);
+	}
+	if (l->checking ||
+	    (status == BK_OK &&
+		corrupt_metadata_replace(s, kind, path,
+		    (struct bk_bytes){data, len}, opt.dry_run) == BK_OK))
+		return (EX_OK);
+	/* Running hubs update their shard nodes constantly, so a shard that
+	 * differs from the dump is not a conflict. */
+	if (status == BK_OK && strcmp(kind, "shard") == 0) {
+		l->kept_shards++;
+		return (EX_OK);
 	}
 	if (status == BK_OK)
 		status = n.old.state == BK_CHAIN_DELETED ?
@@ -321,7 +333,9 @@ load_instance(struct bk_session *s, struct loading *l, const uint8_t *data,
 		    "store");
 		return (EX_CANTCREAT);
 	}
-	if (status == BK_OK && !opt.dry_run) {
+	if (status == BK_OK && (opt.dry_run || l->checking))
+		return (EX_OK);
+	if (status == BK_OK) {
 		/* Once the instance id is written, bookies that still hold old
 		 * ledgers can join the cluster. Advance the ledger id counter
 		 * first, so that no new ledger gets the id of an old one. */
@@ -331,7 +345,7 @@ load_instance(struct bk_session *s, struct loading *l, const uint8_t *data,
 			return (code);
 		status = mark_loading(s);
 	}
-	if (status == BK_OK && !opt.dry_run) {
+	if (status == BK_OK) {
 		bk_meta_set(s->meta, path, (struct bk_bytes){data, len},
 		    BK_ANY_VERSION, bk_await_reply, &n.wait);
 		status = bk_await(&n.wait, s->loop);
@@ -494,6 +508,30 @@ check_complete(struct bk_session *s, const struct loading *l)
 	return (EX_DATAERR);
 }
 
+/* Return whether a "name" line points to a chain that belongs to another log in
+ * the cluster, and report it if so. After a restore, a new log can get the
+ * chain id of a lost one. */
+static bool
+has_foreign_chain(struct bk_session *s, struct loading *l, const struct line *p)
+{
+	char text[24];
+	const char *owner;
+	int64_t id;
+
+	(void)snprintf(text, sizeof(text), "%.*s", (int)p->len,
+	    (const char *)p->data);
+	id = strtoll(text, NULL, 10);
+	if ((owner = ownership_chain_name(s, id)) == NULL ||
+	    strcmp(owner, p->key) == 0)
+		return (false);
+	bk_log(BK_LOG_ERROR,
+	    "named log %s: not restored, because the log %s now has its "
+	    "chain id; to restore it, load the dump into an empty store",
+	    p->key, owner);
+	l->foreign_chain = id;
+	return (true);
+}
+
 static int
 load_line(struct bk_session *s, struct loading *l, const struct line *p)
 {
@@ -510,6 +548,15 @@ load_line(struct bk_session *s, struct loading *l, const struct line *p)
 		l->stopped = code != EX_OK;
 		return (code);
 	}
+	if (l->checking && strcmp(p->kind, "ledger") != 0 &&
+	    strcmp(p->kind, "region") != 0)
+		return (EX_OK);
+	if (strcmp(p->kind, "name") == 0 && has_foreign_chain(s, l, p))
+		return (EX_CANTCREAT);
+	/* In a dump, a log's chain and pages follow its name. */
+	if ((strcmp(p->kind, "chain") == 0 || strcmp(p->kind, "page") == 0) &&
+	    strtoll(p->key, NULL, 10) == l->foreign_chain)
+		return (EX_OK);
 	note_id(s, l, p->kind, p->key);
 	(void)node_path(s, p->kind, p->key, path);
 	data = restored_recode(data, true, &buf);
@@ -521,7 +568,9 @@ load_line(struct bk_session *s, struct loading *l, const struct line *p)
 static int
 load(struct bk_session *s)
 {
-	struct loading l = {.lines = STAILQ_HEAD_INITIALIZER(l.lines)};
+	struct loading l = {.lines = STAILQ_HEAD_INITIALIZER(l.lines),
+	    .foreign_chain = -1,
+	    .checking = true};
 	struct line *p;
 	int status = read_input(s, &l), code;
 
@@ -532,12 +581,23 @@ load(struct bk_session *s)
 		l.stopped = true;
 	}
 	l.highest = l.counter - 1;
+	STAILQ_FOREACH(p, &l.lines, link)
+		if (!l.stopped && (code = load_line(s, &l, p)) != EX_OK)
+			status = code;
+	l.checking = false;
 	while ((p = STAILQ_FIRST(&l.lines)) != NULL) {
 		STAILQ_REMOVE_HEAD(&l.lines, link);
 		if (!l.stopped && (code = load_line(s, &l, p)) != EX_OK)
 			status = code;
 		free(p);
 	}
+	if (l.kept_shards > 0)
+		bk_log(BK_LOG_WARNING,
+		    "%" PRIu64
+		    " hub shard(s) differ from the dump and were not "
+		    "restored; if the dump is newer, load it into an empty "
+		    "store",
+		    l.kept_shards);
 	if (l.highest >= l.counter && !l.stopped && !opt.dry_run &&
 	    (code = id_counter_advance(s, l.highest)) != EX_OK)
 		status = code;

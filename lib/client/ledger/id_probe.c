@@ -19,13 +19,14 @@
  * next check once any bookie has responded, so a stalled bookie barely delays
  * ledger creation. */
 #define TICK (200 * BK_MS)
-#define TICKS_MAX 15
 
 struct probe {
 	struct bk_client *c;
 	bk_done_cb *cb; /* NULL once the result is reported */
 	void *arg;
-	int sent, received, ticks;
+	int pending;    /* reads without a result */
+	bool responded; /* true once a bookie has responded to a read */
+	int64_t time_left;
 	int64_t *free_space;
 	size_t ntickets;
 	uint64_t tickets[2 * BK_ENSEMBLE_MAX];
@@ -49,10 +50,12 @@ on_response(void *arg, const struct bk_response *resp)
 {
 	struct probe *p = arg;
 
+	if (resp->status != BK_EUNREACHABLE && resp->status != BK_ETIMEOUT)
+		p->responded = true;
 	if (resp->status == BK_OK)
 		report(p, BK_EEXIST);
-	else if (++p->received == p->sent)
-		report(p, BK_OK);
+	else if (--p->pending == 0)
+		report(p, p->responded ? BK_OK : resp->status);
 }
 
 static void
@@ -83,10 +86,12 @@ on_tick(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	struct probe *p = arg;
 
 	(void)reply;
-	if (status == BK_OK && p->cb != NULL && p->received == 0 &&
-	    ++p->ticks < TICKS_MAX) {
-		bk_meta_pause(p->c->tree->meta, TICK, on_tick, p);
-		return;
+	if (status == BK_OK && p->cb != NULL && !p->responded) {
+		if (p->pending > 0 && (p->time_left -= TICK) > 0) {
+			bk_meta_pause(p->c->tree->meta, TICK, on_tick, p);
+			return;
+		}
+		status = p->pending > 0 ? BK_ETIMEOUT : BK_EUNREACHABLE;
 	}
 	report(p, status);
 	free(p);
@@ -94,8 +99,8 @@ on_tick(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 
 void
 bk_id_probe(struct bk_client *c, int64_t ledger_id,
-    const struct bk_ledger_meta *m, int64_t *free_space, bk_done_cb *cb,
-    void *arg)
+    const struct bk_ledger_meta *m, int64_t timeout, int64_t *free_space,
+    bk_done_cb *cb, void *arg)
 {
 	static const struct bk_request info = {
 	    .op = BK_OP_BOOKIE_INFO,
@@ -118,6 +123,7 @@ bk_id_probe(struct bk_client *c, int64_t ledger_id,
 	*p = (struct probe){.c = c,
 	    .cb = cb,
 	    .arg = arg,
+	    .time_left = timeout,
 	    .free_space = free_space};
 	for (int i = 0; i < m->ensemble_size; i++) {
 		peer = c->env->ops->peer(c->env, m->fragments[0].bookies[i]);
@@ -129,7 +135,7 @@ bk_id_probe(struct bk_client *c, int64_t ledger_id,
 		if (free_space != NULL && c->wire_version != 2)
 			(void)send_request(p, peer, &info, on_space);
 		if (send_request(p, peer, &req, on_response))
-			p->sent++;
+			p->pending++;
 	}
 	bk_meta_pause(c->tree->meta, TICK, on_tick, p);
 }

@@ -6,11 +6,12 @@
 
 /* Check that the bookies of a new ledger have no entries under its id. The
  * callback gets BK_OK, EEXIST if a bookie has such an entry, ECANCELED if the
- * metadata store was closed, or ENOMEM. Bookies that fail or respond late are
- * ignored. Unless free_space is NULL, also lower *free_space to the free disk
- * space of each bookie that reports it in time. */
+ * metadata store was closed, or ENOMEM. One bookie's response is enough. If
+ * there is none, the result is EUNREACHABLE, or ETIMEOUT after `timeout`.
+ * Unless free_space is NULL, also lower *free_space to the free disk space of
+ * each bookie that reports it in time. */
 void bk_id_probe(struct bk_client *c, int64_t ledger_id,
-    const struct bk_ledger_meta *m, int64_t *free_space, bk_done_cb *cb,
-    void *arg);
+    const struct bk_ledger_meta *m, int64_t timeout, int64_t *free_space,
+    bk_done_cb *cb, void *arg);
 
 #endif

@@ -70,8 +70,8 @@ typedef void bk_writer_cb(void *arg, enum bk_status status,
 enum bk_status bk_ledger_params_check(const struct bk_ledger_params *p);
 
 /* Choose an ensemble, create a ledger and pass its writer to cb. If too few
- * bookies are writable, cb gets ENOTENOUGH and nothing is created. `p` and
- * `events` are copied. */
+ * bookies are writable or none responds, cb gets ENOTENOUGH and nothing is
+ * created. `p` and `events` are copied. */
 void bk_writer_create(struct bk_client *c, const struct bk_ledger_params *p,
     const struct bk_writer_events *events, void *arg, bk_writer_cb *cb,
     void *cb_arg);

@@ -1,7 +1,8 @@
 /*
  * writer_create.c - creates a ledger: chooses an ensemble, stores the metadata,
  * checks that the bookies have no entries under the new id, and then passes a
- * writer to the caller.
+ * writer to the caller. If none of the bookies responds, the id may be in use,
+ * so the metadata is removed and the creation starts again.
  *
  * The work starts from a timer, so that no error is reported from inside
  * bk_writer_create(), except for running out of memory before the timer exists.
@@ -19,6 +20,9 @@
 
 /* maximum number of ledger ids to try in the search for an unused one */
 #define ATTEMPTS_MAX 16
+/* time that the bookies get to respond to the first check of an id */
+#define PROBE_TIMEOUT (3 * BK_SECOND)
+#define RETRY_DELAY (500 * BK_MS)
 
 struct creation {
 	struct bk_client *c;
@@ -27,6 +31,8 @@ struct creation {
 	/* when the creation started, before any metadata was written */
 	int64_t began;
 	int attempts;
+	int64_t requested;     /* when bk_writer_create() was called */
+	enum bk_status probed; /* result of the last bk_id_probe() */
 	bool query_space;
 	int64_t free_space;
 	struct bk_ledger_meta meta;
@@ -64,6 +70,7 @@ finish(struct creation *cr, enum bk_status status, struct bk_writer *w)
 }
 
 static bk_id_cb created;
+static void begin(void *arg);
 
 static void
 counter_advanced(void *arg, enum bk_status status, int64_t counter)
@@ -95,6 +102,43 @@ on_duplicate_removed(void *arg, enum bk_status status)
 }
 
 static void
+on_paused(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	struct creation *cr = arg;
+
+	(void)reply;
+	cr->status = status;
+	begin(cr);
+}
+
+/* None of the ensemble's bookies responded, so the new metadata has been
+ * removed again. Retry, preferably with other bookies, for as long as an add
+ * would have waited for them. */
+static void
+on_unchecked_removed(void *arg, enum bk_status status)
+{
+	struct creation *cr = arg;
+	struct bk_client *c = cr->c;
+	int64_t limit =
+	    cr->probed == BK_ETIMEOUT ? c->add_timeout : c->replace_timeout;
+
+	if (status == BK_OK && bk_now(c->env) - cr->requested >= limit) {
+		c->needed = cr->meta.ensemble_size;
+		c->writable = 0;
+		status = BK_ENOTENOUGH;
+	}
+	if (status != BK_OK) {
+		finish(cr, status, NULL);
+		return;
+	}
+	for (int i = 0; i < cr->meta.ensemble_size; i++)
+		bk_placement_mark_failed(c, cr->meta.fragments[0].bookies[i]);
+	if (c->candidates.need != NULL)
+		c->candidates.need(c->candidates.arg);
+	bk_meta_pause(c->tree->meta, RETRY_DELAY, on_paused, cr);
+}
+
+static void
 on_probed(void *arg, enum bk_status status)
 {
 	struct creation *cr = arg;
@@ -104,6 +148,11 @@ on_probed(void *arg, enum bk_status status)
 
 	if (status == BK_EEXIST) {
 		bk_ledger_remove(cr->c->tree, cr->id, on_duplicate_removed, cr);
+		return;
+	}
+	if (status == BK_EUNREACHABLE || status == BK_ETIMEOUT) {
+		cr->probed = status;
+		bk_ledger_remove(cr->c->tree, cr->id, on_unchecked_removed, cr);
 		return;
 	}
 	if (status == BK_OK) {
@@ -131,8 +180,10 @@ created(void *arg, enum bk_status status, int64_t id)
 	struct creation *cr = arg;
 
 	cr->id = id;
+	/* Each retry waits longer, so that slow bookies can respond. */
 	if (status == BK_OK)
 		bk_id_probe(cr->c, id, &cr->meta,
+		    PROBE_TIMEOUT + cr->began - cr->requested,
 		    cr->query_space ? &cr->free_space : NULL, on_probed, cr);
 	else
 		finish(cr, status, NULL);
@@ -152,7 +203,9 @@ begin(void *arg)
 		BK_OK ||
 	    bk_placement_choose(cr->c, NULL, 0, e, false, bookies) < e)
 		finish(cr, BK_ENOTENOUGH, NULL);
-	else if (bk_ledger_meta_append(&cr->meta, 0, bookies) != 0)
+	else if (cr->meta.nfragments == 0 ?
+		bk_ledger_meta_append(&cr->meta, 0, bookies) != 0 :
+		bk_placement_set_ensemble(&cr->meta, 0, bookies) != BK_OK)
 		finish(cr, BK_ENOMEM, NULL);
 	else
 		bk_ledger_create_node(cr->c->tree, cr->ledger_id, &cr->meta,
@@ -197,6 +250,7 @@ bk_writer_create(struct bk_client *c, const struct bk_ledger_params *p,
 		return;
 	}
 	cr->c = c;
+	cr->requested = bk_now(c->env);
 	cr->ledger_id = p->ledger_id;
 	cr->keyring = p->keyring;
 	cr->query_space = p->query_space;

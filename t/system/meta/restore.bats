@@ -328,3 +328,123 @@ holds() {
 	wait_until 60 grep -q 'collection: keeping 1 ledgers' b1.log
 	run ! grep -q 'removed because' b1.log
 }
+
+# lose_payroll: writes the log "payroll" to b1, dumps the metadata, stops b1 and
+# restores older metadata without 'cluster restored'.
+lose_payroll() {
+	start_bookie b1
+	cp -a "$files" copy
+	seq 3 | add payroll
+	bk-ledger dump >ledgers.dump
+	stop b1
+	replace_files copy
+}
+
+has_ledger() {
+	[ -n "$(last_id "$1")" ]
+}
+
+writes_or_waits() {
+	has_ledger web || grep -q waiting: writer.log
+}
+
+# The embedded store does not list a bookie whose process has exited.
+# bats test_tags=store:zk,slow
+@test "a writer does not use an id while none of its bookies responds" {
+	lose_payroll
+	start writer bk-add -E 1 -W 1 -A 1 --wait -m web1 web
+	wait_until 60 writes_or_waits
+	start_bookie b1
+	await writer
+	[ "$status" -eq 0 ]
+	[ "$(bk-read web)" = web1 ]
+}
+
+@test "load does not point a name at the chain of another log" {
+	lose_payroll
+	bk-ledger create -E 1 -W 1 -A 1 web
+	start_bookie b1
+	add -m web1 web
+	run -73 bk-ledger load <ledgers.dump
+	run -66 bk-read payroll
+	run -73 bk-ledger load <ledgers.dump
+	[[ $output = *'payroll: not restored, because the log web'*'empty store' ]]
+	[ "$(bk-read web)" = web1 ]
+}
+
+@test "load says that a newer dump needs an empty store, and that works" {
+	start_bookies 3
+	start_hub h1 --shards 1
+	hub-sub -s billing -c 0 orders
+	stop h1
+	add -m 1 app
+	cp -a "$files" copy
+	add -m 2 app
+	start_hub h1
+	echo 1 | hub-pub orders
+	bk-ledger dump >ledgers.dump
+	for name in h1 b1 b2 b3; do stop $name; done
+	replace_files copy
+	run -73 bk-ledger load <ledgers.dump
+	grep 'named log app .*into an empty store' <<<"$output"
+	grep '1 hub shard.*into an empty store' <<<"$output"
+	restore_dump
+	start_bookies 3
+	start_hub h1
+	[ "$(bk-read app)" = "$(seq 2)" ]
+	[ "$(hub-sub -s billing -c 1 orders)" = 1 ]
+}
+
+has_region() {
+	bk-ledger dump | grep ^region
+}
+
+@test "load changes nothing if a hub has used the new store" {
+	start_bookies 3
+	add -m kept app
+	start_hub h1 --shards 1
+	bk-ledger dump >ledgers.dump
+	stop h1
+	BK_CLUSTER+=.new
+	bk-ledger cluster init
+	launch_hub h2 --shards 2
+	wait_until 60 has_region
+	stop h2
+	bk-ledger dump >before
+	run -73 bk-ledger load <ledgers.dump
+	bk-ledger dump | cmp - before
+	[[ $output = *'region would overwrite'*'stop all hubs'* ]]
+}
+
+# write_over LINE...: gives a waiting writer the id of a lost ledger with these
+# lines, whose bookie does not respond while the writer checks the id.
+write_over() {
+	start_bookie b1
+	bk-ledger create -E 1 -W 1 -A 1 --id 1
+	printf '%s\n' "$@" | bk-add 1
+	bk-ledger delete -y 1
+	start_bookie b2
+	suspend_process b1
+	mkfifo pipe
+	start writer bk-add -E 2 -W 2 -A 1 --wait --unacked rest web pipe
+	exec 7>pipe
+	wait_until 60 has_ledger web
+	stop b2
+	kill -CONT "${pid[b1]}"
+	echo ours >&7
+	exec 7>&-
+	wait_until 60 grep -q 'refused entry 0' b1.log
+	start_bookie b2
+	await writer
+	[ "$status" -eq 73 ]
+	grep "ledger 1 holds another log's entries" writer.log
+	[ "$(cat rest)" = ours ]
+}
+
+@test "a writer does not count a recovered entry of the same size as its own" {
+	write_over mine
+}
+
+@test "a writer fails if its recovered ledger has more entries than it sent" {
+	write_over 1 2 3
+}
