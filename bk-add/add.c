@@ -90,7 +90,9 @@ next_line(void *arg, struct bk_input_item *item)
 	return (follow_next(a->follow, item));
 }
 
-/* The lines that -F has not read are left to its next run. */
+/* Return whether unread input may remain that should be reported as not stored.
+ * With -F there is none, because the next run continues where this one
+ * stops. */
 static bool
 has_rest(void *arg)
 {

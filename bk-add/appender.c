@@ -1,18 +1,20 @@
 /*
- * appender.c - opens the sink, and opens it again after a failure.
+ * appender.c - opens the sink (the log or ledger that receives the entries),
+ * and opens it again after a failure.
  *
- * Each attempt first probes the log and its writer lock, and then takes the
+ * Each attempt first looks up the log and its writer lock, and then takes the
  * first of these steps that applies:
  *
  * - Give up if the log was deleted or deliberately taken over.
  * - Recover the ledger that had entries in flight, and read back which of them
  *   are stored. This works even if another writer has recovered it first.
  * - Wait until another writer releases the lock.
- * - For --resume and -F, search the log for the file's position.
+ * - For --resume and -F, search the log for how much of the file it has.
  * - Open the log, and send the entries that are not stored.
  *
- * The failed writer's lock stays in place until the last step, so that a
- * takeover can be detected.
+ * After a failure, this process keeps its writer lock until the last step. If
+ * the lock disappears earlier in the same metadata session, another writer has
+ * taken over.
  */
 #include "bk-add/appender.h"
 
@@ -29,11 +31,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-/* Upper bounds of the pause between two attempts in an outage, and of the pause
- * that spreads out the writers that wait for one lock. */
+/* The longest random pause before the next attempt to open the log.
+ * OUTAGE_PAUSE applies during an outage. LOCK_PAUSE applies while waiting for
+ * the writer lock, so that the waiting writers do not all try at once. */
 #define OUTAGE_PAUSE (3 * BK_SECOND)
 #define LOCK_PAUSE (500 * BK_MS)
-/* How often to check whether the owner of the lock has died. */
+/* Time between checks of whether the owner of the writer lock has died. */
 #define LOCK_CHECK (3 * BK_SECOND)
 
 struct appender {
@@ -46,9 +49,10 @@ struct appender {
 	struct waiting *waiting;
 	struct sink *sink;
 	enum { OPENING, WRITING, ENDED } state;
-	bool sink_opened; /* True if `sink` has been open and can be closed. */
+	bool sink_opened; /* True if `sink` was opened successfully. */
 	bool was_open;    /* True once any sink has been open. */
-	/* The pending items before this number were passed to a sink. */
+	/* Number of input items passed to a sink so far. It is also the index
+	 * in `pending` of the next item to send. */
 	uint64_t sent;
 	int64_t ledger_id; /* The ledger of the last entry sent, or -1. */
 
@@ -62,8 +66,10 @@ struct appender {
 	struct lock_probe probe;
 	struct bk_recovery *recovery;
 	struct read_back read_back;
-	bool searched; /* This attempt has searched for the file's position. */
-	/* Identifies the log once it was open; otherwise -1. */
+	/* True once this attempt to open the log has run resume_search(). */
+	bool searched;
+	/* The log's chain id, or -1 until the log has been opened. A different
+	 * id later means that the log was deleted and created again. */
 	int64_t chain_id;
 	/* The metadata store session in which this process had the lock, or 0.
 	 * While that session lasts, only a takeover can remove the lock. */
@@ -126,7 +132,8 @@ on_sink_closed(void *arg, enum bk_status status)
 {
 	struct appender *a = arg;
 
-	/* Until the ledger is closed, readers may not see its last entries. */
+	/* If the close failed, reopen the log and close it again, because
+	 * readers may not see the last entries of a ledger that stays open. */
 	if (a->state == WRITING && a->o->wait != 0 && !a->stopping &&
 	    (bk_waiting_can_help(status) || status == BK_EFENCED)) {
 		a->close_sent = false;
@@ -137,8 +144,9 @@ on_sink_closed(void *arg, enum bk_status status)
 	}
 }
 
-/* Close the sink if that was requested. A writer that may have to send entries
- * again waits for their acknowledgements first. */
+/* Close the sink if appender_close() has been called. With --wait, delay that
+ * until all entries are acknowledged, because a failure before then requires
+ * sending them again. */
 static void
 close_if_due(struct appender *a)
 {
@@ -166,7 +174,8 @@ set_failure(struct appender *a, enum bk_status status, const char *lock_owner)
 	    who);
 }
 
-/* End the run with the last failure. */
+/* Stop trying, and report the failure in a->status to the user and to the input
+ * reader. */
 static void
 give_up(struct appender *a)
 {
@@ -191,8 +200,9 @@ give_up(struct appender *a)
 	close_if_due(a);
 }
 
-/* Start or continue waiting for the last failure to end. Return false after
- * giving up instead. */
+/* Start or continue waiting after the failure in a->status, and return true.
+ * Give up and return false if waiting cannot help, the time limit has passed or
+ * the program is stopping. */
 static bool
 keep_waiting(struct appender *a)
 {
@@ -230,8 +240,7 @@ attempt_failed(struct appender *a, enum bk_status status)
 	retry_later(a);
 }
 
-/* Try again at once. The next probe shows whether there is anything to wait
- * for. */
+/* Start a new attempt to open the log without a pause. */
 static void
 retry_now(struct appender *a)
 {
@@ -247,8 +256,9 @@ on_sink_failed(void *arg, enum bk_status status)
 {
 	struct appender *a = arg;
 
-	/* A writer whose session has expired can find its ledger recovered or
-	 * even removed by the log's next writer. */
+	/* With --wait, a fenced or deleted ledger need not be fatal: this
+	 * writer's session may have expired, which lets the next writer recover
+	 * or remove the ledger. Look at the log again to find out. */
 	if (a->o->wait != 0 && !a->stopping &&
 	    (status == BK_EFENCED ||
 		(status == BK_ENOLEDGER &&
@@ -260,8 +270,9 @@ on_sink_failed(void *arg, enum bk_status status)
 	}
 }
 
-/* Give up after a signal or at the time limit, unless a sink is open. An
- * attempt that gets no response counts as a failure here. */
+/* Timer callback for a log that is still being opened. Give up if a signal has
+ * arrived or the time limit of --wait has passed. Otherwise keep waiting, and
+ * log a timeout if no other reason for the wait has been logged. */
 static void
 on_limit(void *arg)
 {
@@ -290,7 +301,8 @@ send_entry(struct appender *a, struct bk_bytes payload, int64_t *ledger_id,
 		sink_roll(a->sink);
 	if (sink_add(a->sink, payload, ledger_id, entry_id) == -1)
 		return (-1);
-	/* A rollover succeeds only while this process has the lock. */
+	/* A new ledger id means that the log has rolled over, which requires
+	 * the writer lock. Remember the session that holds the lock. */
 	if (a->ledger_id != -1 && a->ledger_id != *ledger_id)
 		a->lock_session = bk_meta_session(a->s->meta);
 	a->ledger_id = *ledger_id;
@@ -380,7 +392,9 @@ open_failed(struct appender *a, enum bk_status status)
 	} else if (status == BK_EVERSION && a->resume != NULL) {
 		retry_now(a);
 	} else {
-		/* BK_EFENCED also results from a lost response. */
+		/* A lost response can also make the open fail with BK_EFENCED.
+		 * With --wait, treat that as a version conflict, which is
+		 * retried. */
 		set_failure(a,
 		    status == BK_EFENCED && a->o->wait != 0 ? BK_EVERSION :
 							      status,
@@ -404,7 +418,8 @@ on_opened(void *arg, enum bk_status status)
 	a->lock_session = bk_meta_session(a->s->meta);
 	a->ledger_id = -1;
 	bk_timer_stop(a->limit);
-	/* If entries are waiting, only their acknowledgement ends the wait. */
+	/* The wait of --wait ends here only if there is nothing to send.
+	 * Otherwise on_acked() ends it, once an entry has been stored. */
 	if (bk_pending_first(a->pending) == NULL)
 		waiting_end(a->waiting);
 	if (a->chain_id == -1 && a->o->wait != 0)
@@ -463,8 +478,9 @@ on_read_back(void *arg, enum bk_status status)
 	} else if (status != BK_OK && status != BK_ENOLEDGER) {
 		attempt_failed(a, status);
 	} else {
-		/* If retention has removed the ledger, the log has none of its
-		 * entries. */
+		/* Drop the pending entries that the ledger has stored. If
+		 * retention has removed the ledger, send all its unacknowledged
+		 * entries again. */
 		pop_stored(a, a->ledger_id,
 		    status == BK_OK ? a->read_back.last_entry : -1);
 		a->sent = bk_pending_popped(a->pending);
@@ -480,7 +496,9 @@ on_recovered(void *arg, enum bk_status status, int64_t last_entry,
 
 	(void)length;
 	a->recovery = NULL;
-	/* A ledger that ends early has lost acknowledged entries. */
+	/* Fail if the recovered ledger lacks entries that were already
+	 * acknowledged, because this process no longer has them to send
+	 * again. */
 	if (status == BK_OK &&
 	    last_entry + 1 < bk_pending_first(a->pending)->id)
 		status = BK_ECLOSED;
@@ -502,14 +520,16 @@ on_searched(void *arg, enum bk_status status)
 {
 	struct appender *a = arg;
 
-	/* The search may have discarded the pending entries. */
+	/* resume_search() may have discarded the pending entries in order to
+	 * read the file from another position, so update the count. */
 	a->sent = bk_pending_popped(a->pending);
 	a->searched = true;
 	if (status != BK_OK) {
 		attempt_failed(a, status);
 	} else if (!a->was_open && !a->o->fence &&
 	    resume_is_recorded(a->resume) && follow_end_if_idle(a->follow)) {
-		/* Opening the log would add an empty ledger. */
+		/* The file has no new lines. Finish without opening the log,
+		 * which would add an empty ledger. */
 		waiting_end(a->waiting);
 		a->state = ENDED;
 		a->status = BK_OK;
@@ -535,7 +555,8 @@ static void
 wait_for_lock(struct appender *a)
 {
 	if (is_all_stored(a)) {
-		/* The other writer closes the last ledger. */
+		/* All entries are stored, so finish without the lock. The
+		 * writer that holds it closes this process's last ledger. */
 		report_closed(a, BK_OK);
 		return;
 	}

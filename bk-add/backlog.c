@@ -17,12 +17,15 @@
 #define GRACE (3 * BK_SECOND)
 /* How long a finished file is watched for late writes. */
 #define WATCH_DONE (300 * BK_SECOND)
-/* The most rotated files that are kept open. */
+/* Maximum number of rotated files that are kept open. */
 #define QUEUE_MAX 256
-/* A file that was last modified this long before the files that were read
- * cannot follow them, whatever its name. */
+/* Guards against stale files whose names suggest that they are new. A rotated
+ * file is skipped if it is this much older than the newest file already
+ * read. */
 #define ORDER_SLACK (600 * BK_SECOND)
-/* A rotation leaves a gap in the numbers for less than this many microseconds. */
+/* A rotation renames the numbered files one by one, which briefly leaves a gap
+ * in the numbers. Wait this many microseconds before reporting a gap as lost
+ * files. */
 #define RENUMBER_US 300000
 
 static const struct backlog_file no_file = {.fd = -1};
@@ -59,8 +62,9 @@ backlog_clear(struct backlog *b)
 	b->lost = lost;
 }
 
-/* Describe a file that was found in the directory. Its rotation may have been
- * its last change, so the age comes from the inode's change time. */
+/* Build the backlog entry for an open file. Its `changed` time comes from the
+ * inode's ctime, which covers both the last write and the rename by a
+ * rotation. */
 static struct backlog_file
 found_file(int fd, const struct stat *st)
 {
@@ -101,8 +105,10 @@ backlog_current_is_complete(struct backlog *b)
 
 	if (backlog_is_quiet(&b->current))
 		return (true);
-	/* Each further rotation halves the grace period and no longer restarts
-	 * it, so that reading keeps up even with very frequent rotations. */
+	/* When newer rotated files are waiting, wait less for late writes, so
+	 * that reading keeps up with frequent rotations. Each waiting file
+	 * halves GRACE, and the time counts from the current file's last
+	 * write. */
 	return (newer > 0 && fstat(b->current.fd, &st) == 0 &&
 	    bk_wall_ms() * BK_MS - stat_mtime(&st) >= GRACE >>
 		(newer < 8 ? newer : 8));
@@ -185,7 +191,8 @@ backlog_skip_rotated(struct backlog *b)
 	return (0);
 }
 
-/* Warn once about an error that a later attempt may not have. Return false. */
+/* Warn that the file cannot be read and will be tried again. The same errno is
+ * logged only once in a row. Always return false. */
 static bool
 cannot_read(struct backlog *b)
 {
@@ -218,7 +225,8 @@ live_is_current(const struct backlog *b)
 					   is_file(&b->live, st.st_ino));
 }
 
-/* Open the file that has the log's name now, and queue its predecessor. */
+/* Make b->live the file that is now at b->path. After a rotation, queue the
+ * previous live file unless it is already being read. Return false on error. */
 static bool
 refresh_live(struct backlog *b)
 {
@@ -237,7 +245,8 @@ refresh_live(struct backlog *b)
 	close_file(&b->live);
 	if ((fd = open_regular(b->path, &st)) == -1)
 		return (errno == ENOENT || cannot_read(b));
-	/* A file can be renamed and then get its old name back. */
+	/* If the file was renamed and then renamed back, remove it from the
+	 * queue so that it is not read twice. */
 	if (b->n > 0 && is_file(&b->queue[b->n - 1], st.st_ino))
 		close_file(&b->queue[--b->n]);
 	b->live = found_file(fd, &st);
@@ -254,7 +263,8 @@ is_open(const struct backlog *b, uint64_t inode)
 	    is_file(&b->live, inode));
 }
 
-/* Return the listed file that is being read or was read last, or NULL. */
+/* Find the file that is being read, or else the one read last, in the listing
+ * `r`. Return NULL if it is not there under a numbered or dated name. */
 static const struct rotated *
 find_anchor(const struct backlog *b, const struct rotation *r)
 {
@@ -268,8 +278,8 @@ find_anchor(const struct backlog *b, const struct rotation *r)
 	return (NULL);
 }
 
-/* Return whether a rotated file follows the files that were read. Names give
- * the order where possible, because late writes change modification times. */
+/* Return whether a rotated file is newer than the files already read. Compare
+ * names where possible, because a late write can make an old file look new. */
 static bool
 follows(const struct backlog *b, const struct rotated *anchor,
     const struct rotated *file)
@@ -279,7 +289,8 @@ follows(const struct backlog *b, const struct rotated *anchor,
 	return (file->naming <= NAMED_NUMBER && file->mtime > b->mtime);
 }
 
-/* Warn about a compressed file, unless its lines were or will be read. */
+/* Warn that lines are missing because a rotated file was compressed before it
+ * was read. Stay silent if its lines were or will be read from the original. */
 static void
 report_compressed(struct backlog *b, const struct rotation *r,
     const struct rotated *file)
@@ -290,7 +301,7 @@ report_compressed(struct backlog *b, const struct rotation *r,
 		known = later_mtime(known, &b->queue[i]);
 	if (file->mtime <= known || file->mtime <= b->reported)
 		return;
-	/* The original file exists until the compression is complete. */
+	/* If the uncompressed original still exists, no lines are lost. */
 	for (size_t i = 0; i < r->n; i++)
 		if (strlen(r->files[i].name) == file->plain_len &&
 		    strncmp(r->files[i].name, file->name, file->plain_len) == 0)
@@ -358,7 +369,8 @@ backlog_check_previous(struct backlog *b)
 {
 	struct rotation r;
 
-	/* An open file with that inode is a newer file that has reused it. */
+	/* Skip the check if one of the open files has the previous file's
+	 * inode. The inode has then been reused for a newer file. */
 	if (b->previous_inode == 0 || is_open(b, b->previous_inode) ||
 	    rotation_list(&r, b->path, 0) == -1)
 		return;
@@ -374,7 +386,8 @@ backlog_check_previous(struct backlog *b)
 	rotation_fini(&r);
 }
 
-/* Close the queued files that stayed empty, and check the finished file. */
+/* Close the queued files that stayed empty. Warn if the last finished file has
+ * grown, and close it once it no longer needs watching. */
 static void
 prune(struct backlog *b)
 {
@@ -412,7 +425,9 @@ backlog_refresh(struct backlog *b, bool force)
 		return (false);
 	if (backlog_is_live(b))
 		return (true);
-	/* Two changes in quick succession can leave the same time stamp. */
+	/* An unchanged modification time lets us skip listing the directory.
+	 * Trust it only if it is older than GRACE, because two changes in quick
+	 * succession can leave the same time. */
 	if (stat(b->dir, &st) == 0 &&
 	    stat_mtime(&st) < bk_wall_ms() * BK_MS - GRACE)
 		dir_mtime = stat_mtime(&st);
@@ -429,8 +444,9 @@ backlog_refresh(struct backlog *b, bool force)
 	return (complete);
 }
 
-/* Return how many numbers between the current file and the newest one are not
- * in use. */
+/* Count the missing rotated files that are newer than the current one. For
+ * example, return 1 if app.log.3 is being read and only app.log.1 also
+ * exists. */
 static long
 count_gaps(const struct backlog *b)
 {

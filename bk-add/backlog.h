@@ -22,16 +22,19 @@ struct backlog {
 	struct backlog_file current; /* The file that is being read. */
 	struct backlog_file *queue;  /* The rotated files that follow it. */
 	size_t n;
-	struct backlog_file live; /* The file that has the name `path` now. */
+	/* The live file, which is the one at `path` now. */
+	struct backlog_file live;
 	struct backlog_file done; /* The file that was finished last. */
-	/* The members of struct position that have the same names. */
+	/* The inode of the rotated file that was finished last, or 0, and its
+	 * size then. A larger size later reveals lines that were missed. */
 	uint64_t previous_inode;
 	int64_t previous_size;
 	/* The newest modification time of the files that were read. */
 	int64_t mtime;
 	/* The newest modification time of the files reported as lost. */
 	int64_t reported;
-	/* The directory at its last listing, and its modification time then. */
+	/* The directory of the rotated files, and its modification time when it
+	 * was last listed. */
 	char dir[PATH_MAX];
 	int64_t dir_mtime;
 	int error; /* The errno of the last warning about `path`, or 0. */
@@ -43,12 +46,12 @@ void backlog_init(struct backlog *b, const char *path);
 void backlog_clear(struct backlog *b);
 /* Skip the files that are already rotated. Return 0, or -1 with errno. */
 int backlog_skip_rotated(struct backlog *b);
-/* Make an open file the current one, or with `finished` the last finished one.
- * The backlog takes over the descriptor. */
+/* Make the open file `fd` the one that is being read. If `finished` is true,
+ * treat it as already read to its end. The backlog closes the descriptor. */
 void backlog_adopt(struct backlog *b, int fd, const struct stat *st,
     bool finished);
-/* Close the current file. It is still watched for late writes for a while,
- * unless it is the live file. */
+/* Finish reading the current file. A rotated file stays open for a while, so
+ * that late writes to it can be reported. */
 void backlog_finish(struct backlog *b);
 /* Make the first queued file, or else the live file, the current one. Return 0,
  * or -1 with errno. */
@@ -61,15 +64,17 @@ bool backlog_is_live(const struct backlog *b);
 bool backlog_refresh(struct backlog *b, bool force);
 /* Warn if numbered files that are newer than the current one are missing. */
 void backlog_check_gaps(struct backlog *b);
-/* Warn if the file b->previous_inode has grown. Call backlog_refresh() first. */
+/* Warn if the rotated file that was finished last (b->previous_inode) has grown
+ * since. Call backlog_refresh() first. */
 void backlog_check_previous(struct backlog *b);
 /* Return whether a rotated file has been unchanged for so long that the
  * application has presumably reopened its log. */
 bool backlog_is_quiet(struct backlog_file *file);
 /* Return the number of queued files that are not empty. */
 size_t backlog_count_queued(const struct backlog *b);
-/* Return whether the current file is complete, given that a newer file has a
- * line. This also updates b->current.size. */
+/* Return whether the application has presumably stopped writing to the current
+ * file. Call this only once a newer file has a line. It also updates
+ * b->current.size. */
 bool backlog_current_is_complete(struct backlog *b);
 
 #endif

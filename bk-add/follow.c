@@ -1,11 +1,13 @@
 /*
  * follow.c - reads a log file for --resume and -F.
  *
- * After each read, two samples of the bytes read earlier are compared with the
- * file. A difference means that the file was truncated, even if it has grown
- * back since; reading then continues in its copy. The next file is started only
- * when it has a line and every line of the previous file is stored, so that one
- * position describes all that is stored.
+ * To detect a rotation by copy and truncation, the reader keeps samples of the
+ * file's first line and of the last bytes read. It compares them with the file
+ * after each read. A difference means that the file was truncated, even if it
+ * has grown back since. Reading then continues in the rotated copy.
+ *
+ * The next file is started only when it has a line and every line of the
+ * previous file is stored. One offset in one file thus describes all progress.
  */
 #include "bk-add/follow.h"
 
@@ -29,8 +31,8 @@ struct follow {
 	struct bk_timer *timer;
 	int64_t interval;
 	struct backlog files;
-	/* Holds the bytes that were read and not yet returned. It is NULL between
-	 * two files. */
+	/* Splits the bytes read from the current file into lines. It is NULL
+	 * after one file is finished and before the next is started. */
 	struct bk_splitter *splitter;
 	/* Samples of the current file: the start of its first line, the last
 	 * bytes that were read and the last bytes that were stored. */
@@ -67,8 +69,9 @@ delimiter(const struct follow *f)
 	    f->framing->delim_len});
 }
 
-/* Move past a file of which nothing after `offset` can be read. Warn unless the
- * file is known to have ended there. */
+/* Give up on a file whose content after `offset` is no longer available. Warn
+ * of missing lines, unless a shorter copy or a compressed version of the file
+ * was found. */
 static void
 skip_file(struct follow *f, const struct location *at, int64_t offset)
 {
@@ -87,7 +90,7 @@ skip_file(struct follow *f, const struct location *at, int64_t offset)
 	}
 }
 
-/* Start reading the current file after the sample f->stored. */
+/* Start reading the current file where its stored part ends (f->stored.end). */
 static enum progress
 begin_reading(struct follow *f)
 {
@@ -101,9 +104,9 @@ begin_reading(struct follow *f)
 
 /* The functions below move from one file to the next. */
 
-/* Return the offset of the first line. An application that does not open its
- * log for appending keeps its offset after a truncation, which leaves a run of
- * NUL bytes at the start of the file. */
+/* Return the offset of the first line, skipping leading NUL bytes. These appear
+ * when a file is truncated while an application writes to it without
+ * O_APPEND. */
 static int64_t
 first_line(const struct follow *f, int fd)
 {
@@ -154,8 +157,10 @@ start_next(struct follow *f)
 	if (b->n == 0) {
 		if (b->live.fd == -1 || !read_head(f, b->live.fd, &head))
 			return (AT_END);
-		/* Look for copies after taking the sample. A copy made earlier
-		 * is queued now, and one made later contains the sample. */
+		/* The live file may be copied and truncated at any moment, so
+		 * list the rotated files again now that its first line is
+		 * sampled. An earlier copy is queued now, and a later copy can
+		 * be recognized by the sample. */
 		if (!backlog_refresh(b, true) ||
 		    (b->n == 0 && !sample_matches(&head, b->live.fd)))
 			return (NOT_YET);
@@ -194,8 +199,8 @@ has_samples(const struct follow *f, int fd)
 	return (sample_matches(&f->head, fd) && sample_matches(&f->read, fd));
 }
 
-/* Return whether the current file is a copy of the live file, which has been
- * truncated since. `inode` is that of the file from which the copy was made. */
+/* Return whether the current file is the finished copy of a copy-and-truncate
+ * rotation, and so cannot grow. `inode` identifies the original file. */
 static bool
 is_final_copy(const struct follow *f, uint64_t inode)
 {
@@ -205,8 +210,9 @@ is_final_copy(const struct follow *f, uint64_t inode)
 	    !has_samples(f, b->live.fd));
 }
 
-/* Return whether the current file may have been truncated and written again
- * since the last read, although its samples still match. */
+/* Return whether a truncation of the current file could have gone unnoticed.
+ * That is possible if the file was modified and repeats the same line, because
+ * new content would then match the samples too. */
 static bool
 may_be_rewritten(const struct follow *f, const struct stat *st)
 {
@@ -267,7 +273,9 @@ at_end_of_file(struct follow *f, const struct stat *st)
 		return (NOT_YET);
 	if (backlog_is_live(b))
 		return (AT_END);
-	/* Programs such as rsync replace a file with a longer version. */
+	/* If the file was deleted and its replacement has the content already
+	 * read, continue in the replacement at the same offset. Programs such
+	 * as rsync update a file in this way. */
 	if (st->st_nlink == 0 && b->n == 0 && b->live.fd != -1 &&
 	    has_samples(f, b->live.fd)) {
 		f->inode = b->live.inode;
@@ -277,8 +285,9 @@ at_end_of_file(struct follow *f, const struct stat *st)
 		f->live_was_empty = true;
 		return (AT_END);
 	}
-	/* The processes of an application reopen their log one after another,
-	 * so the grace period starts again when the first one has done so. */
+	/* The new live file has just received its first line. Restart the wait
+	 * for late writes to the old file, because other processes of the
+	 * application may not have reopened their log yet. */
 	if (f->live_was_empty)
 		b->current.changed = bk_clock_now();
 	f->live_was_empty = false;
@@ -307,7 +316,8 @@ read_more(struct follow *f)
 	if (may_be_rewritten(f, &st)) {
 		enum progress progress = relocate(f);
 
-		/* The bytes just read are valid if the file is still current. */
+		/* Use the bytes just read only if relocate() chose the same
+		 * file again. */
 		if (progress != PROGRESS || f->files.current.fd == -1 ||
 		    f->files.current.inode != st.st_ino)
 			return (progress);
@@ -323,7 +333,8 @@ read_more(struct follow *f)
 	return (PROGRESS);
 }
 
-/* Return whether all entries are stored. If not, poll again once they are. */
+/* Return whether all entries read so far are stored. If not, arrange for
+ * reading to continue once they are. */
 static bool
 is_drained(struct follow *f)
 {
@@ -351,7 +362,9 @@ follow_next(struct follow *f, struct bk_input_item *item)
 
 	if (f->stopping)
 		return (BK_INPUT_END);
-	/* Only the last entry of a ledger may lack a delimiter. */
+	/* A line without a delimiter must be the last entry of its ledger (see
+	 * position.h). Wait until it is stored before returning another
+	 * line. */
 	if (f->unterminated && !is_drained(f))
 		return (BK_INPUT_WAIT);
 	while (progress == PROGRESS) {
@@ -396,7 +409,8 @@ on_timer(void *arg)
 	bk_ingest_resume(f->feed);
 }
 
-/* The functions below get and set the position. */
+/* The functions below get and set the position up to which the file is
+ * stored. */
 
 void
 follow_stored(struct follow *f)
@@ -436,7 +450,8 @@ follow_position(struct follow *f, struct position *p)
 	f->needs_ledger = false;
 }
 
-/* Continue in the file that contains a position. */
+/* Continue reading at position `p`, in the file that rotation_locate() found.
+ * Return NOT_YET if the file has changed since it was found. */
 static enum progress
 resume_file(struct follow *f, const struct position *p,
     const struct location *at)

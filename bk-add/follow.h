@@ -20,8 +20,8 @@ void follow_free(struct follow *f);
  * NULL, start at the beginning of the file. Return false after logging an
  * error. */
 bool follow_seek(struct follow *f, const struct position *p);
-/* If --resume has nothing to store or record after follow_seek(), end the input
- * and return true. */
+/* Call this after follow_seek(). If --resume finds that the whole file is
+ * already stored, end the input and return true. */
 bool follow_end_if_idle(struct follow *f);
 /* Get the next line, as bk_input_next() does. */
 enum bk_input_result follow_next(struct follow *f, struct bk_input_item *item);
@@ -30,10 +30,12 @@ void follow_stop(struct follow *f);
 /* Advance the position past the oldest pending entry, which is now stored. */
 void follow_stored(struct follow *f);
 
-/* Return whether the next entry must start a new ledger, because the position
- * in the current ledger's metadata does not lead to that entry. */
+/* Return whether the next entry must start a new ledger. A ledger holds one
+ * contiguous range of one file, so this is true after a change of file, a seek,
+ * or a line without a delimiter. */
 bool follow_needs_ledger(const struct follow *f);
-/* Get the position for a new ledger. The caller sets p->id. */
+/* Get the position up to which the file is stored, for the metadata of a new
+ * ledger. The caller sets p->id. */
 void follow_position(struct follow *f, struct position *p);
 
 /* Return the exit status for an input error, or 0. */

@@ -14,7 +14,8 @@ finish(struct lock_probe *p, enum bk_status status)
 	p->cb(p->arg, status == BK_ENONODE ? BK_OK : status);
 }
 
-/* Prepare a request. Return false after reporting an error. */
+/* Cancel any pending request and set up a new one. If out of memory, call `cb`
+ * with BK_ENOMEM and return false. */
 static bool
 begin(struct lock_probe *p, bk_done_cb *cb, void *arg)
 {
@@ -64,7 +65,8 @@ on_looked_up(void *arg, enum bk_status status, int64_t chain_id)
 	    bk_weakref_acquire(p->request));
 }
 
-/* An error of the sync is ignored, because the following read reports it. */
+/* Ignore the result of bk_meta_sync(). If the metadata store has failed, the
+ * read that follows the sync reports the error. */
 static void
 on_synced(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
@@ -84,7 +86,8 @@ lock_probe(struct lock_probe *p, struct bk_session *s, const char *name,
 	p->chain_id = -1;
 	p->lock = LOCK_FREE;
 	*p->owner = '\0';
-	/* The sync makes a takeover through another ZooKeeper server visible. */
+	/* Sync first, because our ZooKeeper server may lag and not yet show
+	 * that another writer has taken the lock. */
 	bk_meta_sync(s->meta, s->tree.root, on_synced, NULL);
 	bk_named_log_lookup(&s->tree, name, on_looked_up,
 	    bk_weakref_acquire(p->request));

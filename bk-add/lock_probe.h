@@ -9,7 +9,7 @@ struct lock_probe {
 	int64_t chain_id; /* -1 if the log does not exist */
 	enum {
 		LOCK_FREE, /* The lock has no owner, or its owner is dead. */
-		LOCK_OURS, /* A failed writer of this process left the lock. */
+		LOCK_OURS, /* This process still holds the lock. */
 		LOCK_TAKEN,
 	} lock;
 	char owner[128];

@@ -196,8 +196,9 @@ check_target_options(const struct options *o)
 	reject_new_ledger_options(o);
 }
 
-/* Check the options of --resume and -F. They derive the position in the file
- * from the number and size of the entries, so every line must be an entry. */
+/* Reject options that conflict with --resume and -F. These modes compute the
+ * position in the file from the number and size of the stored entries, so each
+ * line must become one entry. */
 static void
 parse_resume(struct options *o)
 {

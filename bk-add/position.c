@@ -17,11 +17,12 @@
 #define SOURCE_KEY "bk.source"
 #define VERSION 1
 #define NFIELDS 16
-/* The fields after this many are optional, and default to 0. */
+/* A stored position must have this many fields. Later fields default to 0. */
 #define NREQUIRED 14
 #define TEXT_MAX (NFIELDS * 21 + 1)
-/* The most positions that are copied to a new ledger. The position of the least
- * recently modified file is dropped first; it remains in the older ledgers. */
+/* Maximum number of file positions that a new ledger inherits from the previous
+ * one. Beyond that, the position of the least recently modified file is
+ * dropped; it remains in the older ledgers. */
 #define CARRIED_MAX 64
 /* A limit on offsets that keeps their sums from overflowing. */
 #define OFFSET_MAX (INT64_MAX / 4)

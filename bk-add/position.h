@@ -1,15 +1,19 @@
 /*
- * position.h - the record of how much of a file a named log contains.
+ * position.h - records how much of a file has been stored in a named log.
  *
- * Each ledger that --resume or -F writes has two custom metadata keys. The key
- * "bk.file.HASH", where HASH stands for the host and the path, holds the
- * position of the ledger's first entry in the file. The key "bk.source" names
- * that key. Every entry of the ledger except the last is followed by a
- * delimiter in the file, so the position at the end of the ledger follows from
- * its length and its number of entries.
+ * A position is an offset in a file, together with data that identifies the
+ * file. Each ledger that --resume or -F writes has two custom metadata keys:
+ *
+ * - "bk.file.HASH" holds the position of the ledger's first entry. HASH is
+ *   derived from the host name and the file's path.
+ * - "bk.source" names the "bk.file" key of the file that the entries come from.
+ *
+ * The position at the end of a ledger is computed from the ledger's length and
+ * number of entries. This works because every entry except the last is followed
+ * by one delimiter in the file.
  *
  * Every bk-add copies the positions from the previous ledger to the next one.
- * Retention never removes the last ledger, so the copied positions survive it.
+ * Retention never removes a log's last ledger, so it cannot lose them.
  */
 #ifndef ADD_POSITION_H
 #define ADD_POSITION_H
@@ -40,14 +44,17 @@ struct position {
 	 * files that are newer than this have not been read. */
 	int64_t mtime;
 	int64_t offset; /* The bytes before this offset are stored. */
-	/* True if `offset` is the end of an entry, which a delimiter may follow. */
+	/* True if `offset` is at the end of a line's text, so that the line's
+	 * delimiter must be skipped when reading resumes. */
 	bool before_delim;
 	int64_t delim_len;
-	/* The encryption key with which the hashes are keyed, or -1. The keyed
-	 * hashes of an encrypted log reveal nothing about its content. */
+	/* The id of the encryption key used for the hashes in `head` and
+	 * `last`, or -1. Keyed hashes reveal nothing about the content of an
+	 * encrypted log. */
 	int64_t key_id;
-	/* The start of the first line, and the end of a recently stored line. If
-	 * `head` is empty, no file has been started. */
+	/* These identify the file by its content: the start of its first line,
+	 * and the end of a recently stored line. If `head` is empty, no file
+	 * has been started. */
 	struct fingerprint head, last;
 	/* The inode of the rotated file that was finished last, or 0, and the
 	 * number of its bytes that are stored or were reported as missing. */
@@ -55,7 +62,8 @@ struct position {
 	int64_t previous_size;
 };
 
-/* Append bytes that follow the sample in the file, and keep the newest ones. */
+/* Extend the sample with the next bytes of the file. Only the last SAMPLE_MAX
+ * bytes are kept. */
 void sample_append(struct sample *s, struct bk_bytes bytes);
 /* Fill the sample from a file. Return false if the file is too short. */
 bool sample_read(struct sample *s, int fd, int64_t end, size_t len);

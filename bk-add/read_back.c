@@ -18,8 +18,8 @@ finish(void *arg, enum bk_status status)
 	struct read_back *r = arg;
 
 	read_back_cancel(r);
-	/* An entry that does not decrypt was written with another key, or
-	 * without one. */
+	/* An entry that cannot be decrypted with our keys came from another
+	 * writer, so report it as such (BK_EEXIST). */
 	r->cb(r->arg,
 	    status == BK_ESEAL || status == BK_ENOKEY ? BK_EEXIST : status);
 }

@@ -3,7 +3,8 @@
  * writer sent.
  *
  * After the metadata is restored from a backup, a new ledger can get the id of
- * an old one. Its recovery then finds the old ledger's entries.
+ * an old one. Recovery then finds the old ledger's entries, which must not be
+ * mistaken for proof that the new entries are stored.
  */
 #ifndef ADD_READ_BACK_H
 #define ADD_READ_BACK_H
@@ -17,8 +18,7 @@ struct read_back {
 	const struct options *o;
 	const struct bk_pending_items *pending;
 	int64_t ledger_id, last_entry;
-	/* The pending items before this number were sent. The last of them went
-	 * to ledger_id. */
+	/* Number of input items sent so far. The last one went to ledger_id. */
 	uint64_t sent;
 	bk_done_cb *cb;
 	void *arg;

@@ -1,9 +1,10 @@
 /*
  * resume.c - searches the ledgers of a named log, newest first, for the
- * position of a file.
+ * position up to which a file is stored.
  *
- * The search then continues to the ledger with the last stored line. That line
- * identifies the file better than its start, which may be a fixed header.
+ * It also reads the file's last stored line from the log, to recognize the file
+ * after a rotation. The first line alone is not enough, because every version
+ * of the file may start with the same header.
  */
 #include "bk-add/resume.h"
 
@@ -26,28 +27,31 @@ struct resume {
 	struct bk_weakref *search;
 	struct bk_named_log_reader *log;
 	struct bk_reader *reader;
-	/* The ledgers before this position are not searched yet. */
+	/* Index in the log of the ledger being searched. It counts down. */
 	uint64_t next;
-	/* True once a ledger with positions of other files was searched. */
+	/* True once one ledger's positions of other paths have been tried with
+	 * is_alias(). */
 	bool aliases_checked;
 	int64_t ledger_id;
 	bk_done_cb *cb;
 	void *arg;
 
-	/* The result of the search. It is not valid if the last ledger was open.
-	 * `found_key` is "" if the log has no position for the file. It differs
-	 * from `key` if the file was recorded under another path or host name. */
+	/* The result of the search. `valid` is false if the log's last ledger
+	 * was still open. `found_key` is the metadata key of the position, or
+	 * "" if there is none. It differs from `key` if the file was recorded
+	 * under another path or host name. */
 	bool valid;
 	char found_key[POSITION_KEY_SIZE];
 	struct position found;
 	bool found_in_last; /* The log's last ledger has the position. */
 
-	/* True once follow_seek() was called. `base` is the record from which
-	 * the reader continues; its id is 0 if there is none. */
+	/* `started` is true once follow_seek() has been called. `base` is the
+	 * stored position from which reading continues; its id is 0 if there is
+	 * none. */
 	bool started;
 	struct position base;
-	/* The id of the last record that this process made, which is not known
-	 * to be in the log yet. */
+	/* The id of the position that this process last put in a new ledger's
+	 * metadata. That ledger may or may not have been added to the log. */
 	uint64_t written;
 };
 
@@ -64,7 +68,8 @@ resume_cancel(struct resume *r)
 	r->reader = NULL;
 }
 
-/* Return whether the reader's position is the successor of this record. */
+/* Return whether reading can go on without a seek, given that the log ends at
+ * position `p`. That is so if this process wrote `p` or resumed from it. */
 static bool
 continues(const struct resume *r, const struct position *p)
 {
@@ -110,8 +115,9 @@ on_last_line(void *arg, const struct bk_read_entry *entry)
 	return (true);
 }
 
-/* A line that is lost or cannot be decrypted must not stop the shipping, so
- * ignore the error unless the bookies are down. */
+/* The last stored line only helps to identify the file. If it is lost or cannot
+ * be decrypted, continue without it. Fail only if too few bookies are
+ * writable. */
 static void
 on_last_line_read(void *arg, enum bk_status status)
 {
@@ -173,8 +179,9 @@ is_last_ledger(const struct resume *r)
 	return (r->next + 1 == bk_named_log_reader_chain(r->log)->count);
 }
 
-/* Look for the file's position in one ledger. Each check for an alias lists the
- * directory, so skip the positions that a newer ledger has carried over. */
+/* Look for the file's position in one ledger's metadata. If its own key is
+ * absent, try the positions recorded under other paths or host names. Each try
+ * lists the directory, so skip positions already tried in a newer ledger. */
 static enum bk_status
 find_position(struct resume *r, const struct bk_ledger_meta *m)
 {
@@ -216,7 +223,8 @@ on_ledger_read(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 	}
 	if (status == BK_OK && m->state != BK_LEDGER_CLOSED &&
 	    is_last_ledger(r)) {
-		/* Opening the log recovers this ledger. */
+		/* The end of an open ledger is unknown. The search is repeated
+		 * after opening the log has recovered the ledger. */
 		r->valid = false;
 		finish(r, BK_OK);
 		return;
@@ -245,7 +253,8 @@ on_ledger_found(void *arg, enum bk_status status,
 	struct resume *r = arg;
 
 	if (status != BK_OK || ledger->position != r->next) {
-		/* A truncation has removed the rest of the log. */
+		/* End the search. A missing ledger is not an error: the older
+		 * part of the log has been deleted. */
 		finish(r, status == BK_ENOENTRY ? BK_OK : status);
 		return;
 	}
@@ -301,8 +310,9 @@ resume_is_recorded(const struct resume *r)
 	return (r->found_in_last && strcmp(r->found_key, r->key) == 0);
 }
 
-/* Return whether the position at the end of the log's last ledger is one that
- * the reader continues. A ledger without a position changes nothing. */
+/* Return whether the result of the search still holds, given the log's last
+ * ledger `previous`. It does not if another process has stored more of the file
+ * since, or if that ledger was open during the search. */
 static bool
 is_current(struct resume *r, const struct bk_ledger_meta *previous)
 {

@@ -1,8 +1,9 @@
 /*
- * resume.h - finds the position of the file in the named log before the log is
- * opened, and records the position in each new ledger.
+ * resume.h - finds out how much of the file the named log already has, and
+ * records that position in each new ledger.
  *
- * The search runs without the writer lock. Its result is checked against the
+ * The search runs before the log is opened, without the writer lock, so another
+ * writer can make its result stale. The result is therefore checked against the
  * log's last ledger once the lock is held and that ledger is recovered.
  */
 #ifndef ADD_RESUME_H
@@ -18,9 +19,10 @@ struct resume *resume_new(struct bk_session *s, const struct options *o,
     struct follow *follow);
 void resume_free(struct resume *r);
 
-/* Search the log for the file's position. If another process has changed it
- * since the last search, call follow_seek(). cb gets BK_ESYS if that has logged
- * an error. */
+/* Search the log for the position up to which the file is stored. Move the
+ * reader there with follow_seek() on the first search, or if another process
+ * has changed the position. If follow_seek() fails, it logs the error and cb
+ * gets BK_ESYS. */
 void resume_search(struct resume *r, bk_done_cb *cb, void *arg);
 /* Return whether the search found the position under the file's own key in the
  * log's last ledger. Otherwise the position must be recorded again. */

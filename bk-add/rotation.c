@@ -15,11 +15,13 @@
 #include <unistd.h>
 
 #define DIGITS "0123456789"
-/* A number with more digits than this is a date. */
+/* In a rotated file's name, a number with more digits than this is a date. */
 #define NUMBER_DIGITS_MAX 5
-/* How often to start again because a rotation is in progress. */
+/* Maximum number of attempts to list or search a directory whose files are
+ * being renamed by a rotation. */
 #define ATTEMPTS_MAX 1000
-/* The longest time between the copy of a file and its truncation. */
+/* The longest time that a rotation is assumed to take between copying a file
+ * and truncating the original. */
 #define TRUNCATE_DELAY (10 * BK_SECOND)
 
 int64_t
@@ -224,7 +226,8 @@ rotation_gzip_size(const struct rotation *r, const struct rotated *file)
 	if (strcmp(file->name + file->plain_len, ".gz") != 0 ||
 	    (fd = rotation_open(r, file, &st)) == -1)
 		return (-1);
-	/* A gzip file ends with that size as a little-endian 32-bit integer. */
+	/* The last 4 bytes of a gzip file hold its uncompressed size,
+	 * little-endian. */
 	got = sample_read(&s, fd, st.st_size, 4);
 	(void)close(fd);
 	for (int i = 3; got && i >= 0; i--)
@@ -237,24 +240,29 @@ rotation_gzip_size(const struct rotation *r, const struct rotated *file)
 /* How well a file matches a position, from worst to best. */
 enum rank {
 	RANK_NONE,
-	/* A copy that ends before the position. An early one was complete before
-	 * the last line was read. */
+	/* These two ranks are for a copy that ends before the position. The
+	 * copy is "early" if it is older than the position's modification
+	 * time. */
 	RANK_EARLY_COPY,
 	RANK_SHORT_COPY,
-	RANK_OLD_CONTENT, /* The content matches, but the file is too old. */
+	/* The content matches, but the file is older than the position. */
+	RANK_OLD_CONTENT,
 	RANK_CONTENT,
 	RANK_INODE, /* The content and the inode match. */
-	/* A copy of a repetitive log file that is newer than the position. */
+	/* The content matches, and the file is a copy which shows that the live
+	 * file was truncated later. See shows_truncation(). */
 	RANK_NEW_COPY,
 };
 
 struct search {
 	const struct position *p;
 	const struct bk_encrypt_key *key;
-	bool key_missing; /* The content cannot be compared. */
-	bool live_inode;  /* The log file has the inode of the position. */
-	/* The log file has the inode and the content, but the content is
-	 * repetitive, so the file may have been truncated and written again. */
+	/* The encryption key is missing, so hashes cannot be compared. */
+	bool key_missing;
+	/* The live file has the inode recorded in the position. */
+	bool live_inode;
+	/* The live file matches by inode and content, but it repeats one line.
+	 * It would also match if it had been truncated and written again. */
 	bool ambiguous;
 	enum rank best;
 	struct location *at;
@@ -324,8 +332,9 @@ rank(const struct search *s, int fd, const struct stat *st)
 	return (stat_mtime(st) >= p->mtime ? RANK_CONTENT : RANK_OLD_CONTENT);
 }
 
-/* Return whether a copy of an ambiguous log file, which is the best match so far,
- * shows that the log file was truncated after the position was recorded. */
+/* A live file that repeats one line matches the position even after it was
+ * truncated and written again. Return whether the rotated copy `fd` is evidence
+ * of such a truncation, in which case the position belongs to the copy. */
 static bool
 shows_truncation(const struct search *s, int fd, const struct stat *st)
 {
@@ -363,9 +372,11 @@ consider(struct search *s, int fd, const struct stat *st, enum naming naming)
 	    (r == RANK_INODE || s->live_inode) && naming < NAMED_SIMILAR};
 }
 
-/* Examine the oldest compressed file that can contain the position. It takes the
- * place of a newer file whose match is weak. If no file matches, check whether
- * the compressed file ended at the position. */
+/* Check whether the position is in a file that has since been compressed. Only
+ * the oldest compressed file that is recent enough is examined. If the best
+ * match so far is newer and merely repeats one line, discard that match. If no
+ * match remains and the uncompressed size equals the position, report
+ * FOUND_COMPRESSED. */
 static void
 consider_compressed(struct search *s, const struct rotation *r)
 {
@@ -398,8 +409,9 @@ search_once(struct search *s, const char *path)
 	struct stat st;
 	int error = 0, fd = open_regular(path, &st);
 
-	/* Examine the log file before listing the directory. If it has been
-	 * truncated, the listing then includes its copy. */
+	/* Examine the live file before listing the directory. In that order, if
+	 * a rotation has truncated the file, the listing is sure to include its
+	 * copy. */
 	if (fd == -1 && errno != ENOENT)
 		return (-1);
 	if (fd != -1) {

@@ -17,7 +17,8 @@ enum naming {
 	NAMED_INNER_DATE,   /* app-20261225.log */
 	NAMED_INNER_NUMBER, /* app.1.log */
 	NAMED_SIMILAR,      /* app.log.old */
-	NAMED_OTHER,        /* a name that is listed because of its inode */
+	/* any other name; the file was found by its inode */
+	NAMED_OTHER,
 };
 
 struct rotated {
@@ -68,19 +69,21 @@ struct location {
 	int fd; /* The caller closes it. It is -1 if there is no open file. */
 	struct stat st;
 	int64_t mtime;
-	/* True if the file has a name derived from `path`, and the file or `path`
-	 * has the recorded inode. */
+	/* True if the match rests on more than content: the file is `path` or
+	 * is named like a rotation of it, and it or `path` has the position's
+	 * inode. */
 	bool same_file;
 };
 
-/* Return whether the bytes before the offset `end` are repetitions of the file's
- * first line, which has the given length and ends at `head_end`. Such bytes do
- * not identify the file, because its next version may start in the same way. */
+/* Return whether the file seems to repeat its first line up to the offset
+ * `end`. That line is `head_len` bytes long and ends at `head_end`. Such
+ * content cannot identify a file, because the file's next version may look the
+ * same. */
 bool is_repetitive(int fd, int64_t head_end, int64_t head_len, int64_t end);
 
-/* Find the file to which a position refers, by its content. Inodes and
- * modification times decide between files with the same content. `keyring` may
- * be NULL. Return 0, or -1 with errno. */
+/* Find the version of `path`, live or rotated, in which position `p` was
+ * recorded. Files are matched by content; inodes and modification times break
+ * ties. `keyring` may be NULL. Return 0, or -1 with errno. */
 int rotation_locate(const char *path, const struct position *p,
     const struct bk_keyring *keyring, struct location *at);
 /* Return whether an open file contains a position. */

@@ -28,15 +28,18 @@ struct sink_events {
 	    const struct bk_ledger_meta *previous, struct bk_ledger_meta *next);
 };
 
-/* Start opening the log or ledger; events->opened reports the result. A
- * failure to open a single ledger is also logged. Return NULL if out of
- * memory. `again` means that this process has had the log open before. It then
- * continues its run of ledgers, and ignores --fence. */
+/*
+ * Start opening the log or ledger; events->opened reports the result. A failure
+ * to open a single ledger is also logged. Return NULL if out of memory.
+ *
+ * Set `again` when reopening the log after a failure. --fence is then ignored,
+ * and the new ledger and the previous one count as one for --keep-count.
+ */
 struct sink *sink_open(struct bk_session *s, const struct options *o,
     bool again, const struct sink_events *events, void *arg);
 void sink_free(struct sink *k);
-/* Return the lock owner string of the writer that made the open fail with
- * BK_EHELD, or "". */
+/* If the open failed with BK_EHELD, return the string that identifies the owner
+ * of the writer lock. Otherwise return "". */
 const char *sink_lock_owner(const struct sink *k);
 /* Make the next entry the first of a new ledger of the named log. */
 void sink_roll(struct sink *k);

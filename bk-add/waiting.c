@@ -8,8 +8,8 @@
 #include <sys/param.h>
 
 #define PAUSE_MIN (20 * BK_MS)
-/* The time that an attempt gets before it counts as a failure. The minimum
- * applies even if the time limit of the wait is shorter. */
+/* Bounds on how long an attempt to open the log may take before it counts as
+ * failed. The minimum applies even if --wait allows less time. */
 #define ATTEMPT_MIN (2 * BK_SECOND)
 #define ATTEMPT_MAX (15 * BK_SECOND)
 

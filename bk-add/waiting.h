@@ -7,8 +7,9 @@
 #include "bk-add/options.h"
 #include "tool/connect/session.h"
 
-/* One wait, from the program's start or a failure until entries can be stored.
- * The caller sets `o` and zeroes the rest. */
+/* The state of one wait. A wait begins when the program starts or the writer
+ * fails, and ends when entries can be stored. The caller sets `o` and zeroes
+ * the rest. */
 struct waiting {
 	const struct options *o;
 	int64_t since; /* Monotonic time at which the wait began, or 0. */
@@ -16,8 +17,8 @@ struct waiting {
 	bool reported_lock, reported_outage;
 };
 
-/* Start a wait without logging it, unless one is in progress. Return how long
- * an attempt may take before it counts as a failure. */
+/* Record that a wait has begun, if none is in progress, without logging it.
+ * Return how long the next attempt to open the log may take. */
 int64_t waiting_begin(struct waiting *w);
 /* Return whether a reason for the current wait has been logged. */
 bool waiting_is_reported(const struct waiting *w);
@@ -25,10 +26,10 @@ bool waiting_is_reported(const struct waiting *w);
  * time that remains, which is 0 if the program must give up. */
 int64_t waiting_continue(struct waiting *w, enum bk_status status,
     const char *why);
-/* Return a random pause before the next attempt. Its bound doubles with each
- * call, up to `max`. */
+/* Return a random pause before the next attempt. The longest possible pause
+ * doubles with each call, up to `max`. */
 int64_t waiting_pause(struct waiting *w, int64_t max);
-/* End the wait, if there is one, and log that. */
+/* End the current wait. If its reason was logged, log that it is over. */
 void waiting_end(struct waiting *w);
 
 #endif

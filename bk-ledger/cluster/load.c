@@ -57,8 +57,8 @@ struct loading {
 	/* The highest ledger or chain id that is in the dump or was issued by
 	 * the metadata store. */
 	int64_t highest;
-	/* The last chain id of the dump that belongs to another log in the
-	 * cluster, or -1. */
+	/* The latest chain id in the dump that the cluster already uses for a
+	 * different log, or -1. The dump's lines for that chain are skipped. */
 	int64_t foreign_chain;
 	uint64_t kept_shards; /* Number of shards that differ from the dump. */
 	bool checking; /* True in the first pass, which changes nothing. */
@@ -291,8 +291,9 @@ has_cookies(struct bk_session *s, bool *found)
 	return (status == BK_ENONODE ? BK_OK : status);
 }
 
-/* Keep the daemons that were left running from reconnecting until this process
- * has exited. */
+/* Create an ephemeral node which shows that a dump is being loaded. Daemons
+ * that are still running do not reconnect until this process exits and the node
+ * disappears. */
 static enum bk_status
 mark_loading(struct bk_session *s)
 {
@@ -508,9 +509,9 @@ check_complete(struct bk_session *s, const struct loading *l)
 	return (EX_DATAERR);
 }
 
-/* Return whether a "name" line points to a chain that belongs to another log in
- * the cluster, and report it if so. After a restore, a new log can get the
- * chain id of a lost one. */
+/* Return whether the log on a "name" line of the dump has a chain id that the
+ * cluster already uses for a different log, and report the conflict. This can
+ * happen when a log created after a restore reuses the id of a lost log. */
 static bool
 has_foreign_chain(struct bk_session *s, struct loading *l, const struct line *p)
 {
@@ -553,7 +554,8 @@ load_line(struct bk_session *s, struct loading *l, const struct line *p)
 		return (EX_OK);
 	if (strcmp(p->kind, "name") == 0 && has_foreign_chain(s, l, p))
 		return (EX_CANTCREAT);
-	/* In a dump, a log's chain and pages follow its name. */
+	/* Skip the chain and page lines of a log whose name line was just
+	 * rejected because its chain id is in use. */
 	if ((strcmp(p->kind, "chain") == 0 || strcmp(p->kind, "page") == 0) &&
 	    strtoll(p->key, NULL, 10) == l->foreign_chain)
 		return (EX_OK);

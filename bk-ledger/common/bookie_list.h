@@ -39,8 +39,8 @@ enum bk_status bookie_list_read(struct bk_session *s, struct bookie_list *l);
  * bookies that would be created on demand. */
 enum bk_status bookie_list_read_all(struct bk_session *s,
     struct bookie_list *l);
-/* Return whether a writer can place a new ledger on the bookie, or count such
- * bookies. The list must come from bookie_list_read_all(). */
+/* A bookie is usable if a writer can place a new ledger on it. Both functions
+ * below need a list from bookie_list_read_all(). */
 bool bookie_is_usable(const struct bookie_item *b);
 int bookie_list_count_usable(const struct bookie_list *l);
 void bookie_list_fini(struct bookie_list *l);

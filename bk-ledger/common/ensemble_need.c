@@ -41,7 +41,8 @@ raise_need(struct ensemble_need *need, int size, const char *user,
 	    log[0] != '\0' ? " " : "", log);
 }
 
-/* Ignore the errors that concern only one node of the metadata store. */
+/* Return `status` if the metadata store as a whole has failed. Return BK_OK if
+ * only one node is missing or cannot be decoded. */
 static enum bk_status
 store_error(enum bk_status status)
 {

@@ -34,16 +34,19 @@ struct ensemble_need {
 	int size; /* The largest ensemble size in use. */
 	/* The named log that has this size, or "" if there is none. */
 	char log[BK_NAME_MAX + 1];
-	char user[BK_NAME_MAX + 32]; /* What has this size, for messages. */
+	/* A description of what uses this ensemble size, such as "log app", for
+	 * messages. */
+	char user[BK_NAME_MAX + 32];
 	/* An object whose metadata is corrupt, such as "log app", or "". */
 	char corrupt[BK_NAME_MAX + 32];
 	size_t skipped_logs; /* Named logs that were not read in time. */
 };
 
 /*
- * Find the largest ensemble size among the configured one, those of the named
- * logs, and that of the hubs' newest ledger. Without any of these, use the size
- * of the ledger `newest`, or the default size if `newest` is -1.
+ * Find the largest ensemble size that writers use. The candidates are the
+ * configured size, the size of each named log, and the size of the hubs' newest
+ * ledger. If there are none, use the size of the ledger `newest`, or the
+ * default size if `newest` is -1.
  *
  * Named logs that have not been read by `deadline`, a time of bk_clock_now() or
  * BK_FOREVER, are skipped. Return BK_OK or the error of the metadata store.

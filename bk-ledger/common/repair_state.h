@@ -21,9 +21,9 @@ struct repair_state {
 	int64_t checked_ms;
 };
 
-/* Read the state. If repair was disabled until a time before now_ms, enable it
- * again; 0 prevents that change. Return BK_OK or the error of the metadata
- * store. */
+/* Read the state of automatic repair. If repair was switched off for a period
+ * that has ended by now_ms, also switch it on again. Pass 0 as now_ms to change
+ * nothing. Return BK_OK or the error of the metadata store. */
 enum bk_status repair_state_read(struct bk_session *s, int64_t now_ms,
     struct repair_state *r);
 /* Print the state and every under-replicated ledger. Return an exit status. */
@@ -32,8 +32,9 @@ int repair_state_print(struct bk_session *s, bool json);
  * The caller frees *ids, even after a failure. */
 enum bk_status repair_state_list_marked(struct bk_session *s, int64_t **ids,
     size_t *n);
-/* Remove the under-replication marks that name only this bookie, except those
- * that were created before since_ms by the clock of the metadata store. */
+/* Undo the under-replication marks that retiring a bookie created: remove each
+ * mark that names only this bookie and was created at or after since_ms, by the
+ * clock of the metadata store. */
 enum bk_status repair_state_unmark(struct bk_session *s, const char *bookie,
     int64_t since_ms);
 /*

@@ -80,10 +80,11 @@ accept_loss(struct bk_session *s, int64_t ledger_id, bool by_name)
 	enum bk_status status = BK_OK;
 	int code;
 
-	/* If the user gave a log name, call close_with_loss() only for a ledger
-	 * that is not closed yet. That function records a loss for any restored
-	 * ledger that is closed and empty. The user may have closed such a
-	 * ledger deliberately, because it was never written. */
+	/* A restored ledger that is closed and empty looks as if it had lost
+	 * its entries, and close_with_loss() records that loss. But the user
+	 * may have closed a never-written ledger deliberately. So pass it a
+	 * closed ledger only if the user gave the ledger's id, not a log
+	 * name. */
 	if (!by_name || !is_closed(s, ledger_id))
 		status = close_with_loss(s, ledger_id, &gave_up);
 	if (status != BK_OK)

@@ -1,6 +1,8 @@
 /*
- * repair_service.c - runs an auditor, a repair worker and a refill until
- * SIGTERM or SIGINT, and logs their events.
+ * repair_service.c - runs automatic repair until SIGTERM or SIGINT, and logs
+ * its events. The auditor finds under-replicated ledgers, the worker repairs
+ * them, and the refill copies entries that a bookie missed during a short
+ * outage.
  */
 #include "bk-ledger/integrity/repair_service.h"
 

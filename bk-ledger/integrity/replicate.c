@@ -81,8 +81,8 @@ repair_operand(struct bk_session *s, const char *operand,
 	return (repair_batch_run(s, &t.ledger_id, 1, o));
 }
 
-/* Repair the marked ledgers that are not among the `n` sorted `ids`. The repair
- * of a deleted ledger removes its under-replication mark. */
+/* Repair the ledgers that are marked as under-replicated but are not among the
+ * `n` sorted `ids`. This clears the leftover marks of deleted ledgers. */
 static int
 repair_unlisted(struct bk_session *s, const int64_t *ids, size_t n,
     const struct repair_batch_options *o)

@@ -200,8 +200,10 @@ got_cookies(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		return;
 	}
 	a->recount = false;
-	/* A starting bookie has a cookie before it registers. Unless a bookie
-	 * has left, report a higher count only when the audit is due. */
+	/* Report the number of down bookies now only if a bookie has
+	 * unregistered or the number has fallen. Any other rise may be a new
+	 * bookie that has written its cookie but not yet registered, so it is
+	 * reported only when the audit is due. */
 	if (up < a->bookies_up || down < a->reported_down)
 		report_down(a, down);
 	a->bookies_up = up;

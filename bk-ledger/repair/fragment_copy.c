@@ -285,10 +285,9 @@ read_failed(struct slot *s)
 		 * unreachable. */
 		if (!s->may_exist && is_transient(s->error))
 			s->error = BK_ENOENTRY;
-		/* The result names one unreadable entry, preferably the lowest.
-		 * That entry must explain the copy's error, p->failure. Switch
-		 * to this entry only if the two errors are both transient or
-		 * both permanent. */
+		/* Choose the unreadable entry to report. Prefer the lowest one,
+		 * but only if its error is of the same kind (transient or
+		 * permanent) as the error that the copy reports, p->failure. */
 		if (p->result.entry < 0 ||
 		    (s->entry < p->result.entry &&
 			is_transient(s->error) == is_transient(p->failure)))

@@ -480,12 +480,17 @@ conclude_round(struct ledger_repair *r)
 }
 
 /*
- * Record the faults in the last fragment of an open ledger. If a bookie is lost
- * and the writer does not replace it within the grace period, the ledger will
- * be recovered. An unresponsive bookie never causes recovery, because the
- * writer may still be able to reach it. Corrupt entries are ignored until the
- * ledger is closed. The writer of a named log is left alone while it has too few
- * bookies for a new ledger, because the repair then lacks a spare bookie too.
+ * Decide how to handle faulty bookies in the last fragment of an open ledger,
+ * which the writer may still be using:
+ *
+ * - A lost bookie (unregistered or being retired) must be replaced by the
+ *   writer within the grace period. Otherwise the repair recovers the ledger.
+ *   As an exception, a named log's writer is not disturbed while too few
+ *   bookies are writable for a new ledger, because the repair has no spare
+ *   bookie either.
+ * - An unresponsive bookie (registered, but not responding to us) never causes
+ *   recovery, because the writer may still be able to reach it.
+ * - Corrupt entries are ignored until the ledger is closed.
  */
 static void
 examine_open_fragment(struct ledger_repair *r)

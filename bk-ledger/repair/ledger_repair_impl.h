@@ -33,10 +33,12 @@ struct ledger_repair {
 	struct bk_timer *step;
 	enum repair_phase phase;
 	int64_t began;
-	/* Time of the first replica check. The grace period of an unresponsive bookie counts from here. */
+	/* Time of the first replica check. The grace period of an unresponsive
+	 * bookie starts at this time. */
 	int64_t checked_at;
-	/* The time by which the writer must have left a lost bookie. It is
-	 * valid if writer_notified is true. */
+	/* The time by which the ledger's writer must have stopped using a lost
+	 * bookie, or the ledger is recovered. Valid only if writer_notified is
+	 * true. */
 	int64_t writer_deadline;
 	bool writer_notified;
 	char log[BK_NAME_MAX + 1]; /* The name of the ledger's log. */

@@ -1,8 +1,9 @@
 /*
  * ledger_repair_roll.c - asks the writer of a named log to roll over.
  *
- * An idle writer does not notice a lost or retiring bookie. The request makes
- * it close its ledger, so that the repair need not fence it.
+ * An idle writer does not notice that one of its bookies is gone or being
+ * retired. The request makes the writer close its ledger and start a new one,
+ * so that the repair can proceed without fencing the writer.
  */
 #include "bk-ledger/repair/ledger_repair_impl.h"
 
@@ -31,7 +32,8 @@ rollover_requested(void *arg, enum bk_status status)
 
 	if (r == NULL)
 		return;
-	/* Repeat a request that an outage may have lost. */
+	/* If the response was lost, the rollover request may not have been
+	 * stored, so send it again later. */
 	if (bk_response_lost(status))
 		r->writer_notified = false;
 	ledger_repair_continue(r);

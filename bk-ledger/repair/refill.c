@@ -1,9 +1,10 @@
 /*
  * refill.c - checks open and new ledgers, and copies their missing entries.
  *
- * A pass lists the ledger ids and visits the unsettled ledgers one at a time,
- * newest first. A ledger is settled once it is closed and fully replicated, and
- * is not read again. Any failure leaves the ledger for the next pass.
+ * A ledger is "settled" once it is closed and fully replicated, and is then
+ * never checked again. Each pass lists all ledgers and visits the unsettled
+ * ones, one at a time and newest first. After a failure, the ledger is tried
+ * again in the next pass.
  */
 #include "bk-ledger/repair/refill.h"
 
@@ -17,11 +18,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A ledger that was closed this long before the refill started is settled
- * without a check. The auditor's full check covers it. */
+/* Skip ledgers that were closed more than this long before the service started.
+ * The auditor's periodic full check covers them. */
 #define HISTORY_MS (86400 * INT64_C(1000))
-/* To limit the load, the pause after a pass grows by PAUSE_FACTOR times the
- * duration of the pass, but by no more than PAUSE_MAX. */
+/* To limit the load, a slow pass is followed by a longer pause. The extra pause
+ * is PAUSE_FACTOR times the duration of the pass, up to PAUSE_MAX. For example,
+ * a pass of 1 s adds 20 s. */
 #define PAUSE_FACTOR 20
 #define PAUSE_MAX (60 * BK_SECOND)
 #define BOOKIES_MAX 4096
@@ -31,11 +33,12 @@ struct refill {
 	struct bk_weakref *weakref;
 	struct refill_options options;
 	struct bk_timer *pass, *step;
-	int64_t oldest_ms; /* The start time minus HISTORY_MS. */
+	int64_t oldest_ms; /* Ledgers closed before this time are skipped. */
 	int64_t began;     /* When the current pass began. */
 	int64_t *ids;      /* All ledgers, in ascending order. */
-	bool *settled;     /* One flag for each element of `ids`. */
-	size_t n, at;      /* The pass is visiting ids[at]. */
+	/* settled[i] is true if ids[i] needs no more checks. */
+	bool *settled;
+	size_t n, at; /* The pass is visiting ids[at]. */
 
 	/* The state of the visit to one ledger. */
 	struct replica_check *check;
@@ -65,7 +68,8 @@ proceed(struct refill *r, enum bk_status status)
 		r->c->env->ops->timer_set(r->step, 0);
 }
 
-/* A read-only bookie would accept the copies, but its disk may be full. */
+/* Return whether missing entries may be copied to this bookie. A read-only
+ * bookie would accept them, but is excluded because its disk may be full. */
 static bool
 is_writable(const struct refill *r, const char *id)
 {
@@ -195,7 +199,7 @@ step(void *arg)
 	    bk_weakref_acquire(r->weakref));
 }
 
-/* Replace the list of ledgers, and keep the flags of those that still exist. */
+/* Replace r->ids with a new listing. Ledgers that were settled stay settled. */
 static void
 got_ledgers(void *arg, enum bk_status status, int64_t *ids, size_t n)
 {

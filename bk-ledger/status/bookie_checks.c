@@ -85,7 +85,8 @@ report_bookie(const struct survey *v, const struct bookie_item *b)
 		health_fix_ledger(h, "bookie --writable", b->id, "cancels it");
 		return;
 	}
-	/* A writer creates the on-demand bookies that do not exist yet. */
+	/* Report a bookie that is down, unless it is an on-demand bookie that
+	 * does not exist yet and that a writer can create when needed. */
 	if (is_down && (b->has_cookie || !b->on_demand || b->cannot_start))
 		report_down(h, b);
 	else if (!is_down && !b->responded)
@@ -104,8 +105,9 @@ report_bookie(const struct survey *v, const struct bookie_item *b)
 	}
 }
 
-/* Report a read-only bookie for which check_bookies() finds no cause. `reply`
- * is the bookie's compaction status, or "" if the bookie sent none. */
+/* Report a read-only bookie with the reason that it gives in `reply`, its
+ * compaction status ("" if it sent none). Skip the causes that other checks
+ * report: an admin flag, a missing cookie or a nearly full disk. */
 static void
 report_readonly(struct health *h, const struct bookie_item *b,
     const char *reply)
@@ -147,7 +149,8 @@ report_journal(struct health *h, const struct bookie_item *b, const char *reply)
 	    "on its machine; remove other files from that disk");
 }
 
-/* Report that new ledgers would lack bookies even if all bookies worked. */
+/* Report that the cluster has fewer bookies than a new ledger needs, even
+ * counting those that are down. */
 static void
 report_too_few(const struct survey *v)
 {
@@ -167,7 +170,8 @@ report_too_few(const struct survey *v)
 		    "instead, if the metadata was lost");
 	if (v->need.log[0] == '\0' || v->bookies.n == 0)
 		return;
-	/* Lower the quorums of the log only as far as necessary. */
+	/* Suggest settings that fit the existing bookies, keeping the log's
+	 * write and ack quorums as high as possible. */
 	if (named_log_chain(v->session, v->need.log, &log) == BK_OK) {
 		p.write_quorum = MIN(log.write_quorum, p.ensemble_size);
 		p.ack_quorum = MIN(log.ack_quorum, p.ensemble_size);
@@ -328,7 +332,8 @@ check_collection(struct survey *v)
 		if (!l->item[i].responded)
 			continue;
 		status = bk_await_until(&q->wait, v->session->loop, deadline);
-		/* An admin command is a write to the metadata store. */
+		/* Sending the query writes to the metadata store, so these
+		 * errors mean that the store is full or locked. */
 		if (status == BK_ENOSPACE || status == BK_EHELD)
 			failure = status;
 		report_readonly(h, &l->item[i], q->reply);

@@ -16,8 +16,8 @@
 #include <unistd.h>
 
 #define SCREEN_COLUMNS 80
-/* The lines of a screen of 24 that are left for the checks and the problems,
- * after an empty line, the count of omitted problems and the next prompt. */
+/* Lines available for checks and problems on a 24-line screen. The other three
+ * are for an empty line, the count of omitted problems and the shell prompt. */
 #define SCREEN_LINES 21
 #define LABEL_WIDTH 12 /* Width of the first column on a terminal. */
 #define STATE_WIDTH 9
@@ -205,7 +205,8 @@ health_fix_ledger(struct health *h, const char *words, const char *operand,
 	put(out, words + n);
 	if (operand == NULL)
 		return;
-	/* The argument of --bookie is never taken for an option. */
+	/* Put "--" before an operand that looks like an option. After --bookie,
+	 * the operand is that option's argument and needs no "--". */
 	if (operand[0] == '-' && strstr(words, "--bookie") == NULL)
 		put(out, " --");
 	put_word(out, operand);
@@ -238,7 +239,8 @@ print_column(const struct health *h, const char *text, int width)
 		(void)printf("%s\t", text);
 }
 
-/* Return the lines that `width` characters fill after the first column. */
+/* Return how many screen lines a text of `width` characters takes when it is
+ * printed after the label column. */
 static size_t
 lines_of(size_t width)
 {

@@ -11,8 +11,8 @@
 
 #define PROBE_TIMEOUT (4 * BK_SECOND)
 
-/* A query to one hub. Each has its own client, so that no other hub can respond
- * instead. */
+/* A query to one hub. Each query has its own client, so that it cannot fail
+ * over to another hub. */
 struct probe {
 	struct bk_await wait;
 	struct bk_hub *client;
@@ -20,7 +20,7 @@ struct probe {
 	char address[sizeof(((struct bk_hub_info *)0)->unix_path) + 8];
 };
 
-/* A hub that denies this client access has responded too. */
+/* An "access denied" response also shows that the hub is running. */
 static void
 on_response(void *arg, enum bk_status status, const struct bk_hub_response *r)
 {
@@ -86,7 +86,8 @@ probe_hubs(const struct survey *v, const struct bk_hub_list *list, size_t n,
 		if (bk_await_until(&probes[i].wait, v->session->loop,
 			deadline) == BK_OK)
 			(*up)++;
-		/* A hub that has left the list meanwhile has just exited. */
+		/* Report a hub that did not respond only if it is still
+		 * registered. Otherwise it has just exited. */
 		else if (bk_hub_list_find(list, probes[i].hub.id) != NULL)
 			report_silent(v, &probes[i]);
 	for (size_t i = 0; i < n; i++)

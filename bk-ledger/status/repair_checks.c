@@ -2,9 +2,9 @@
  * repair_checks.c - checks that no ledger lacks replicas and that automatic
  * repair runs.
  *
- * Checking every ledger can take hours, so the check goes from the newest ledger
- * to the oldest and has a time limit. The marks that an auditor has set count
- * for all ledgers.
+ * Checking every ledger can take hours, so the check goes from the newest
+ * ledger to the oldest and has a time limit. A ledger that an auditor has
+ * marked as under-replicated is reported even if the check does not reach it.
  */
 #include "bk-ledger/status/checks.h"
 
@@ -22,7 +22,8 @@
 
 #define CHECK_TIMEOUT (5 * BK_SECOND)
 #define SLOTS 8 /* Ledgers checked concurrently. */
-/* The time within which a repair service ends an expired suspension. */
+/* Time allowed for a repair service to switch repair back on after a timed
+ * suspension has expired. */
 #define RESUME_MS 60000
 
 /* What is known about one ledger. */
@@ -34,8 +35,9 @@ struct slot {
 	enum verdict *verdict;
 };
 
-/* A bookie that responds too slowly leaves the ledger unchecked, because it may
- * well have its replicas. check_bookies() reports the bookies that hang. */
+/* Turn the result of a replica check into a verdict. If a bookie timed out, the
+ * ledger counts as unchecked, because the bookie may well have its replicas.
+ * check_bookies() reports unresponsive bookies. */
 static enum verdict
 judge(const struct check_result *c)
 {
@@ -101,8 +103,8 @@ check_ledgers(const struct survey *v, enum verdict *verdicts)
 		replica_check_abort(slots[i].running);
 }
 
-/* Count the marked ledgers as under-replicated. The mark of a deleted ledger is
- * ignored. */
+/* Add the ledgers that have an under-replication mark in the metadata store to
+ * `verdicts`. Marks of deleted ledgers are ignored. */
 static enum bk_status
 add_marks(const struct survey *v, enum verdict *verdicts)
 {
@@ -183,8 +185,9 @@ check_repair(struct survey *v)
 
 	if (status != BK_OK)
 		return (status);
-	/* An expired suspension matters only if the running service, such as
-	 * Apache's, does not end it. */
+	/* Treat an expired suspension of repair as over, unless a running
+	 * repair service, such as Apache's, has failed to lift it within
+	 * RESUME_MS. */
 	if (r.until_ms > 0 && r.until_ms <= bk_wall_ms() &&
 	    (!runs || bk_wall_ms() - r.until_ms < RESUME_MS))
 		r.off = false;

@@ -36,8 +36,8 @@ keep_reason(void *arg, enum bk_severity severity, const char *line)
 		(void)strlcpy(arg, line, REASON_SIZE);
 }
 
-/* If the embedded store is locked by the process that `reason` names, give the
- * command that resumes that process and return true. */
+/* If the error message `reason` names a process that has the embedded store
+ * locked, suggest the command that resumes that process and return true. */
 static bool
 fix_lock(struct health *h, const char *reason)
 {
@@ -95,8 +95,8 @@ read_cluster(struct survey *v)
 	    bk_clock_now() + LOGS_TIMEOUT, &v->need));
 }
 
-/* Check that the metadata store still responds. The earlier checks take a
- * timeout of the store for a slow bookie. */
+/* Check that the metadata store still responds. If it has stopped responding,
+ * the earlier checks may have mistaken its timeouts for slow bookies. */
 static enum bk_status
 check_store(struct survey *v)
 {
@@ -110,8 +110,9 @@ check_store(struct survey *v)
 static enum bk_status
 check_cluster(struct survey *v)
 {
-	/* The collection check comes late, because it alone writes to the
-	 * metadata store and so fails if the store is full or locked. */
+	/* check_collection() runs late, because it is the only check that
+	 * writes to the metadata store, and so fails if the store is full or
+	 * locked. */
 	static enum bk_status (*const steps[])(struct survey *) = {read_cluster,
 	    check_bookies, check_disk, check_replicas, check_repair, check_hubs,
 	    check_collection, check_store};
