@@ -116,8 +116,8 @@ on_last_line(void *arg, const struct bk_read_entry *entry)
 }
 
 /* The last stored line only helps to identify the file. If it is lost or cannot
- * be decrypted, continue without it. Fail only if too few bookies are
- * writable. */
+ * be decrypted, continue without it. If too few bookies are writable, the read
+ * probably failed because of an outage, so report that outage instead. */
 static void
 on_last_line_read(void *arg, enum bk_status status)
 {

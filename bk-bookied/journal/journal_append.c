@@ -300,8 +300,8 @@ journal_end_iteration(struct journal *j)
 uint64_t
 journal_filling(const struct journal *j)
 {
-	/* Do not read j->filling here, because the syncer thread may already
-	 * have written and freed that batch. */
+	/* Once the batch j->filling has been offered to the syncer thread, that
+	 * thread may free it at any time. Use the saved batch number then. */
 	if (j->offered)
 		return (j->offered_number);
 	return (j->filling != NULL ? j->filling->number : j->next);

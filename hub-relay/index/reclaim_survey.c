@@ -214,7 +214,8 @@ measure_next(struct reclaim *r)
 	reclaim_surveyed(r, BK_OK);
 }
 
-/* Give each ledger its range of the sorted positions in s->live. */
+/* s->live is the sorted list of the log entries that are still needed. Record
+ * for each ledger which part of that list refers to the ledger's entries. */
 static void
 assign_positions(struct reclaim *r)
 {

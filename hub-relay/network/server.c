@@ -23,8 +23,8 @@
 #define OUT_LOW ((size_t)16 * 1024)
 #define OUT_ALL ((size_t)256 << 20)
 
-/* Resume reading, delivery and replication on a connection, unless it is still
- * full. */
+/* Resume reading, delivery and replication on a connection, unless its output
+ * queue is still full. */
 static void
 resume(void *arg)
 {

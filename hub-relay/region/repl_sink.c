@@ -227,9 +227,9 @@ handle_accept(struct repl_sink *f, const struct region_msg *r)
 	}
 	if (r->more)
 		bk_log(BK_LOG_WARNING,
-		    "region %s: shard %u: that region cannot resume "
-		    "replication where this region stopped; some of its "
-		    "messages may be missing here",
+		    "region %s: shard %u: the remote region cannot resume "
+		    "replication at the last message received; the local "
+		    "region may lack some of its messages",
 		    f->remote->name, claim_shard(f->rp->claim));
 	f->is_open = true;
 	f->received = (struct bk_shard_position){r->ledger, r->entry};

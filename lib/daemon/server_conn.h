@@ -56,7 +56,8 @@ bool bk_server_conn_has_right(struct bk_server_conn *c, enum bk_right right,
  * does not have `right` for all names. */
 bool bk_server_conn_has_named_right(struct bk_server_conn *c,
     enum bk_right right);
-/* Return whether the peer has all rights. */
+/* Return whether the peer is unrestricted, because the peers file does not
+ * apply to it or lists it without limiting its rights. */
 bool bk_server_conn_has_all_rights(struct bk_server_conn *c);
 
 #endif

@@ -373,8 +373,8 @@ describe(const struct server *s, char *text, size_t size)
 				"responding");
 		(void)snprintf(text, size,
 		    "the server closes new connections, and this machine "
-		    "already has %u open to it; compare that with "
-		    "ZooKeeper's connection limit, maxClientCnxns",
+		    "already has %u connections to it; check whether that "
+		    "reaches ZooKeeper's limit, maxClientCnxns",
 		    s->connections);
 		return (text);
 	case BK_ZK_FOREIGN:

@@ -231,7 +231,7 @@ start_writer() {
 	    --cluster "zk://$closed,127.0.0.1:${port[z1]},$ZK/ledgers"
 	[[ $stderr = *": $closed: Connection refused; "* ]]
 	[[ $stderr = *":${port[z1]}: the server accepted the connection but did not respond; "* ]]
-	[[ $stderr = *"; $ZK: the server closes new connections, and this machine already has 60 open"*maxClientCnxns ]]
+	[[ $stderr = *"; $ZK: the server closes new connections, and this machine already has 60 connections"*maxClientCnxns ]]
 }
 
 @test "ZooKeeper, a bookie and a hub are found while one name server is dead" {
