@@ -43,6 +43,7 @@ struct slot {
 	/* True if a registered bookie did not respond, so the entry may still
 	 * exist there. */
 	bool may_exist;
+	bool unanswered; /* True if any bookie did not respond to a read. */
 
 	/* The fields below are used while the entry is being written. */
 	uint8_t *data;
@@ -79,6 +80,10 @@ struct fragment_copy {
 	 * copied. */
 	int64_t pace;
 	enum bk_status failure;
+	/* The read error of result.entry, if a best-effort copy skipped it. */
+	enum bk_status skipped;
+	/* Number of unanswered entries since an entry was last copied. */
+	int unanswered;
 	bool completed;
 	struct fragment_copy_result result;
 };
@@ -178,6 +183,7 @@ written(struct slot *s)
 	struct fragment_copy *p = s->copy;
 
 	p->result.copied++;
+	p->unanswered = 0;
 	p->result.bytes += (int64_t)s->len;
 	bk_aimd_increase(&p->limit);
 	slot_done(s);
@@ -237,7 +243,8 @@ write_to(struct slot *s, int position)
 
 	/* When restoring an entry to its original bookie, use high priority.
 	 * That bookie may be read-only, and would then reject a normal add. */
-	if (p->targets[position] == p->members[position])
+	if (p->targets[position] == p->members[position] &&
+	    !p->config.best_effort)
 		req.flags |= BK_REQ_HIGH_PRIORITY;
 	to->slot = s;
 	to->position = position;
@@ -279,6 +286,15 @@ read_failed(struct slot *s)
 	if (p->config.lose && !s->may_exist) {
 		if (bk_runs_add(&p->result.lost, s->entry, s->entry) != 0)
 			fail(p, BK_ENOMEM);
+	} else if (p->config.best_effort) {
+		if (p->result.entry < 0 || s->entry < p->result.entry) {
+			p->result.entry = s->entry;
+			p->skipped = s->error;
+		}
+		/* Stop if bookies keep failing to respond, because each
+		 * further entry could wait for a timeout. */
+		if (s->unanswered && ++p->unanswered >= WINDOW)
+			fail(p, p->skipped);
 	} else {
 		/* If the only bookies that did not respond are no longer
 		 * registered, report the entry as missing instead of
@@ -335,6 +351,8 @@ note_failure(struct slot *s, int position, enum bk_status status)
 	s->error = bk_error_most_informative(s->error, status);
 	if (status == BK_ETOOMANY)
 		bk_aimd_decrease(&s->copy->limit);
+	if (is_transient(status))
+		s->unanswered = true;
 	if (is_transient(status) && candidates->known(candidates->arg, id))
 		s->may_exist = true;
 }
@@ -427,7 +445,7 @@ begin_entry(struct fragment_copy *p, int64_t entry)
 	s->entry = entry;
 	s->tries = 0;
 	s->error = BK_ENOENTRY;
-	s->may_exist = false;
+	s->may_exist = s->unanswered = false;
 	p->busy++;
 	choose_replicas(s);
 	read_next(s);
@@ -487,7 +505,8 @@ step(void *arg)
 	if (p->busy > 0 || p->completed)
 		return;
 	p->completed = true;
-	p->cb(p->arg, p->failure, &p->result);
+	p->cb(p->arg, p->failure != BK_OK ? p->failure : p->skipped,
+	    &p->result);
 }
 
 static struct bk_peer *

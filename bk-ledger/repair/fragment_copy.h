@@ -24,6 +24,9 @@ struct fragment_copy_config {
 	 * ensemble position i, or NULL. */
 	const char *const *targets;
 	bool lose;
+	/* If true, a read-only target refuses the adds, and the copy continues
+	 * after an unreadable entry and reports that error when it ends. */
+	bool best_effort;
 	int64_t rate;
 };
 
@@ -31,8 +34,8 @@ struct fragment_copy_result {
 	int64_t copied, bytes;
 	int64_t entry;      /* The first unreadable entry, or -1. */
 	const char *target; /* A bookie on which a write failed, or NULL. */
-	/* The entries that were skipped because no replica exists. Entries are
-	 * skipped only if config.lose is true. */
+	/* The entries that were skipped because no replica exists. They are
+	 * recorded only if config.lose is true. */
 	struct bk_runs lost;
 };
 

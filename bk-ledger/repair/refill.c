@@ -14,7 +14,9 @@
 #include "client/core/weakref.h"
 #include "meta/ledger/all_ledgers.h"
 #include "meta/underrep/underrep.h"
+#include "tool/report/log_ratelimit.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -39,6 +41,7 @@ struct refill {
 	/* settled[i] is true if ids[i] needs no more checks. */
 	bool *settled;
 	size_t n, at; /* The pass is visiting ids[at]. */
+	struct bk_log_ratelimit unreadable_log, failure_log;
 
 	/* The state of the visit to one ledger. */
 	struct replica_check *check;
@@ -68,8 +71,7 @@ proceed(struct refill *r, enum bk_status status)
 		r->c->env->ops->timer_set(r->step, 0);
 }
 
-/* Return whether missing entries may be copied to this bookie. A read-only
- * bookie would accept them, but is excluded because its disk may be full. */
+/* Return whether the bookie is registered as writable. */
 static bool
 is_writable(const struct refill *r, const char *id)
 {
@@ -88,8 +90,17 @@ copied(void *arg, enum bk_status status,
     const struct fragment_copy_result *result)
 {
 	struct refill *r = arg;
+	int64_t now = bk_now(r->c->env);
 
-	(void)status;
+	if (result->entry >= 0 && result->target == NULL)
+		bk_log_ratelimited(&r->unreadable_log, now, BK_LOG_WARNING,
+		    "ledger %" PRId64 " entry %" PRId64 ": cannot read any "
+		    "replica: %s; trying again later",
+		    r->ids[r->at], result->entry, bk_status_text(status));
+	else if (status != BK_OK)
+		bk_log_ratelimited(&r->failure_log, now, BK_LOG_WARNING,
+		    "ledger %" PRId64 ": repair failed: %s; trying again later",
+		    r->ids[r->at], bk_status_text(status));
 	if (result->copied > 0)
 		r->options.copied(r->ids[r->at], result->copied);
 	proceed(r, BK_OK);
@@ -109,6 +120,7 @@ start_copy(struct refill *r, const struct fragment *f)
 	    .checked = r->found,
 	    .fragment = f,
 	    .targets = r->targets,
+	    .best_effort = true,
 	    .rate = r->options.rate,
 	};
 	bool any = false;
