@@ -10,6 +10,7 @@
 #include "hub-relay/persistence/log_impl.h"
 
 #include "hub-relay/persistence/ledger.h"
+#include "tool/report/log_ratelimit.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -136,6 +137,7 @@ on_appended(void *arg, enum bk_status status)
 static void
 on_created(void *arg, enum bk_status status, struct bk_writer *w)
 {
+	static struct bk_log_ratelimit unresponsive; /* for all shards */
 	struct log_ledger *g = arg;
 
 	g->writer = w;
@@ -143,6 +145,11 @@ on_created(void *arg, enum bk_status status, struct bk_writer *w)
 		ledger_free(g);
 		return;
 	}
+	if (status == BK_ENOTENOUGH && g->log->client->unresponsive)
+		bk_log_ratelimited(&unresponsive, bk_now(g->log->client->env),
+		    BK_LOG_WARNING,
+		    "cannot create a ledger: the chosen bookies are overloaded "
+		    "or do not respond; run 'bk-ledger status'");
 	if (status != BK_OK) {
 		create_failed(g->log, status);
 		return;

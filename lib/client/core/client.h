@@ -77,6 +77,9 @@ struct bk_client {
 	/* the numbers of required and of writable bookies when BK_ENOTENOUGH
 	 * last occurred, for the error message */
 	int needed, writable;
+	/* true if that BK_ENOTENOUGH occurred because the bookies of a new
+	 * ledger did not respond; `writable` is then 0 */
+	bool unresponsive;
 };
 
 struct bk_password {

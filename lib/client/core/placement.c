@@ -202,6 +202,7 @@ bk_placement_check_writable(struct bk_client *c, int n)
 		return (BK_OK);
 	c->needed = n;
 	c->writable = (int)count;
+	c->unresponsive = false;
 	return (BK_ENOTENOUGH);
 }
 

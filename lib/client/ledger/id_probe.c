@@ -25,7 +25,8 @@ struct probe {
 	bk_done_cb *cb; /* NULL once the result is reported */
 	void *arg;
 	int pending;    /* reads without a result */
-	bool responded; /* true once a bookie has responded to a read */
+	bool responded; /* true once a bookie has looked up the ledger */
+	enum bk_status failure; /* result if no bookie looks up the ledger */
 	int64_t time_left;
 	int64_t *free_space;
 	size_t ntickets;
@@ -50,12 +51,16 @@ on_response(void *arg, const struct bk_response *resp)
 {
 	struct probe *p = arg;
 
-	if (resp->status != BK_EUNREACHABLE && resp->status != BK_ETIMEOUT)
+	/* An overloaded bookie refuses the read whether or not it has the
+	 * ledger. */
+	if (resp->status == BK_ETIMEOUT || resp->status == BK_ETOOMANY)
+		p->failure = BK_ETIMEOUT;
+	else if (resp->status != BK_EUNREACHABLE)
 		p->responded = true;
 	if (resp->status == BK_OK)
 		report(p, BK_EEXIST);
 	else if (--p->pending == 0)
-		report(p, p->responded ? BK_OK : resp->status);
+		report(p, p->responded ? BK_OK : p->failure);
 }
 
 static void
@@ -123,6 +128,7 @@ bk_id_probe(struct bk_client *c, int64_t ledger_id,
 	*p = (struct probe){.c = c,
 	    .cb = cb,
 	    .arg = arg,
+	    .failure = BK_EUNREACHABLE,
 	    .time_left = timeout,
 	    .free_space = free_space};
 	for (int i = 0; i < m->ensemble_size; i++) {

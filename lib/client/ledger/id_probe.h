@@ -8,6 +8,7 @@
  * callback gets BK_OK, EEXIST if a bookie has such an entry, ECANCELED if the
  * metadata store was closed, or ENOMEM. One bookie's response is enough. If
  * there is none, the result is EUNREACHABLE, or ETIMEOUT after `timeout`.
+ * A refusal by an overloaded bookie counts as a timeout.
  * Unless free_space is NULL, also lower *free_space to the free disk space of
  * each bookie that reports it in time. */
 void bk_id_probe(struct bk_client *c, int64_t ledger_id,

@@ -125,6 +125,7 @@ on_unchecked_removed(void *arg, enum bk_status status)
 	if (status == BK_OK && bk_now(c->env) - cr->requested >= limit) {
 		c->needed = cr->meta.ensemble_size;
 		c->writable = 0;
+		c->unresponsive = true;
 		status = BK_ENOTENOUGH;
 	}
 	if (status != BK_OK) {
@@ -178,12 +179,15 @@ static void
 created(void *arg, enum bk_status status, int64_t id)
 {
 	struct creation *cr = arg;
+	/* Each retry waits longer, so that slow bookies can respond. */
+	int64_t timeout = PROBE_TIMEOUT + cr->began - cr->requested;
+	int64_t left =
+	    cr->c->add_timeout - (bk_now(cr->c->env) - cr->requested);
 
 	cr->id = id;
-	/* Each retry waits longer, so that slow bookies can respond. */
 	if (status == BK_OK)
 		bk_id_probe(cr->c, id, &cr->meta,
-		    PROBE_TIMEOUT + cr->began - cr->requested,
+		    timeout < left ? timeout : left,
 		    cr->query_space ? &cr->free_space : NULL, on_probed, cr);
 	else
 		finish(cr, status, NULL);

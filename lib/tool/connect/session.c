@@ -384,6 +384,13 @@ bk_session_status_text(const struct bk_session *s, enum bk_status status)
 	if ((status != BK_ENOTENOUGH && status != BK_EOUTCOME) ||
 	    s->registry == NULL)
 		return (bk_status_text(status));
+	if (status == BK_ENOTENOUGH && c->unresponsive) {
+		(void)snprintf(text, sizeof(text),
+		    "%s: the chosen bookies are overloaded or do not respond; "
+		    "run 'bk-ledger status'",
+		    bk_status_text(status));
+		return (text);
+	}
 	for (size_t i = 0; i < bk_registry_count(s->registry); i++)
 		readonly += !bk_registry_at(s->registry, i)->writable;
 	len = status == BK_ENOTENOUGH && c->needed != 0 ?

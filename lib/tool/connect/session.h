@@ -103,8 +103,9 @@ void bk_session_restart_bookies(struct bk_session *s, bk_done_cb *cb,
 void bk_session_quorum(const struct bk_session *s, struct bk_ledger_params *p);
 
 /* Like bk_status_text(), but with bookie counts. For BK_ENOTENOUGH, it adds how
- * many bookies are required, writable and read-only. For BK_EOUTCOME, it adds
- * how many are read-only. The result is valid until the next call. */
+ * many bookies are required, writable and read-only, or that they did not
+ * respond. For BK_EOUTCOME, it adds how many are read-only. The result is valid
+ * until the next call. */
 const char *bk_session_status_text(const struct bk_session *s,
     enum bk_status status);
 /* Log the formatted object name followed by the status message, and return the
