@@ -20,6 +20,7 @@
 #include "tool/connect/await.h"
 
 #include <inttypes.h>
+#include <limits.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -32,6 +33,9 @@ struct retirement {
 	struct bk_session *session;
 	const char *bookie;
 	struct retire_check check;
+	int64_t flag_set_ms; /* When the retire flag was set. */
+	/* The local bookie has reported that it holds back no ledger. */
+	bool may_erase;
 	bool flag_cleared; /* Another process has cancelled the retirement. */
 };
 
@@ -59,23 +63,52 @@ catch_signals(void)
 			(void)sigaction(signals[i], &sa, NULL);
 }
 
-/* Return whether a signal has arrived, or the retire flag has been cleared or
- * cannot be read. */
+struct flag_wait {
+	struct bk_await wait;
+	int64_t set_ms;
+};
+
+static void
+got_flag(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	struct flag_wait *f = arg;
+
+	if (status == BK_OK)
+		f->set_ms = reply->stat.created_ms;
+	bk_await_done(&f->wait, status);
+}
+
+/* Get the time at which the bookie's retire flag was set. Return BK_ENONODE if
+ * the flag is not set. */
+static enum bk_status
+read_flag_time(struct bk_session *s, const char *bookie, int64_t *set_ms)
+{
+	struct flag_wait f = {0};
+
+	bk_admin_flag_stat(&s->tree, bookie, BK_ADMIN_FLAG_RETIRE, got_flag,
+	    &f);
+	(void)bk_await(&f.wait, s->loop);
+	*set_ms = f.set_ms;
+	return (f.wait.status);
+}
+
+/* Return whether a signal has arrived, or the retire flag cannot be read or has
+ * been cleared, even if it was set again afterwards. */
 static bool
 must_stop(void *arg)
 {
 	struct retirement *r = arg;
 	enum bk_status status;
-	unsigned flags;
+	int64_t set_ms;
 
 	if (caught != 0)
 		return (true);
-	if ((status = admin_flags_read(r->session, r->bookie, &flags)) !=
-	    BK_OK) {
+	status = read_flag_time(r->session, r->bookie, &set_ms);
+	if (status != BK_OK && status != BK_ENONODE) {
 		(void)bk_session_fail(status, "bookie %s", r->bookie);
 		return (true);
 	}
-	r->flag_cleared = (flags & BK_ADMIN_FLAG_RETIRE) == 0;
+	r->flag_cleared = status == BK_ENONODE || set_ms != r->flag_set_ms;
 	return (caught != 0 || r->flag_cleared);
 }
 
@@ -172,47 +205,77 @@ remove_identity(struct bk_session *s, const char *bookie)
 	return (EX_OK);
 }
 
-/* Tell the bookie to exit, wait until it has, and delete its cookie and admin
- * flags. A bookie that does not accept admin commands must be stopped by the
- * operator. If `local` is not NULL, also delete the bookie's files. */
+/* Tell the bookie to exit, and wait until it has. A bookie that does not accept
+ * admin commands must be stopped by the operator. `local` is NULL unless the
+ * bookie belongs to the local cluster. */
 static int
-stop_and_remove(struct retirement *r, const struct bk_local *local)
+stop_bookie(struct retirement *r, const struct bk_local *local)
 {
 	struct bk_session *s = r->session;
 	char text[256];
-	int code;
 
 	if (bk_registry_find(s->registry, r->bookie) != NULL)
 		(void)admin_command_send(s, r->bookie, "leave", "", text,
 		    sizeof(text));
-	if (!admin_await_exit(s, r->bookie, &caught)) {
-		bk_log(BK_LOG_ERROR,
-		    "bookie %s: no ledger uses it any more, but it is still "
-		    "running; stop it, then run this command again",
-		    r->bookie);
-		return (EX_TEMPFAIL);
-	}
+	if ((local == NULL || retire_local_await_exit(local, r->bookie)) &&
+	    admin_await_exit(s, r->bookie, &caught))
+		return (EX_OK);
+	bk_log(BK_LOG_ERROR,
+	    "bookie %s: no ledger uses it any more, but it is still "
+	    "running; stop it, then run this command again",
+	    r->bookie);
+	return (EX_TEMPFAIL);
+}
+
+/* Stop the bookie, and delete its cookie and admin flags. */
+static int
+stop_and_remove(struct retirement *r)
+{
+	int code = stop_bookie(r, NULL);
+
 	/* Check the ledgers and the retire flag once more, now that the bookie
 	 * can accept no entries. Another process may have cancelled the
 	 * retirement in the meantime, which would have let the bookie store new
 	 * entries. */
-	code = move_ledgers(r);
-	if (code == EX_OK && local != NULL)
-		code = retire_local_erase(local, r->bookie);
-	return (code == EX_OK ? remove_identity(s, r->bookie) : code);
+	if (code == EX_OK)
+		code = move_ledgers(r);
+	return (code == EX_OK ? remove_identity(r->session, r->bookie) : code);
 }
 
-/* Remove a bookie of the local cluster, and start an empty one in its place. */
+/*
+ * Remove a bookie of the local cluster, and start an empty one in its place.
+ *
+ * The start lock keeps other processes from restarting the bookie. It also
+ * blocks every new client, so the ledgers are not scanned again under it. The
+ * last scan remains valid while the retire flag has kept the bookie read-only.
+ */
 static int
 replace_local(struct retirement *r)
 {
 	struct bk_local local = {0};
 	struct bk_await w = {0};
+	char old[PATH_MAX] = "";
 	int code = retire_local_lock(&local);
 
 	if (code == EX_OK)
-		code = stop_and_remove(r, &local);
+		code = stop_bookie(r, &local);
+	if (code == EX_OK && must_stop(r))
+		code = EX_TEMPFAIL;
+	if (code == EX_OK)
+		code = retire_local_move(&local, r->bookie, old);
+	if (code == EX_OK)
+		code = remove_identity(r->session, r->bookie);
 	bk_local_close(&local);
+	if (old[0] != '\0' && r->may_erase) {
+		int erased = retire_local_erase(old);
+
+		code = code == EX_OK ? erased : code;
+	} else if (old[0] != '\0')
+		bk_log(BK_LOG_WARNING,
+		    "bookie %s: its files were moved to %s, because they may "
+		    "hold ledgers that the metadata store has lost; delete that "
+		    "directory if no data is missing",
+		    r->bookie, old);
 	if (code == EX_OK) {
 		/* A failure to start is logged, and the next writer retries. */
 		bk_session_restart_bookies(r->session, bk_await_done, &w);
@@ -221,30 +284,13 @@ replace_local(struct retirement *r)
 	return (code);
 }
 
-struct flag_wait {
-	struct bk_await wait;
-	int64_t set_ms;
-};
-
-static void
-got_flag(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
-{
-	struct flag_wait *f = arg;
-
-	if (status == BK_OK)
-		f->set_ms = reply->stat.created_ms;
-	bk_await_done(&f->wait, status);
-}
-
 enum bk_status
 retire_cancel(struct bk_session *s, const char *bookie)
 {
-	struct flag_wait f = {0};
-	enum bk_status status;
+	int64_t set_ms;
+	enum bk_status status = read_flag_time(s, bookie, &set_ms);
 
-	bk_admin_flag_stat(&s->tree, bookie, BK_ADMIN_FLAG_RETIRE, got_flag,
-	    &f);
-	if ((status = bk_await(&f.wait, s->loop)) != BK_OK)
+	if (status != BK_OK)
 		return (status == BK_ENONODE ? BK_OK : status);
 	status = admin_flags_set(s, bookie, BK_ADMIN_FLAG_RETIRE, false);
 	if (status != BK_OK)
@@ -256,7 +302,7 @@ retire_cancel(struct bk_session *s, const char *bookie)
 	 * because they still need repair. */
 	if (bk_registry_find(s->registry, bookie) == NULL)
 		return (BK_OK);
-	return (repair_state_unmark(s, bookie, f.set_ms));
+	return (repair_state_unmark(s, bookie, set_ms));
 }
 
 /* Make the bookie read-only and mark its ledgers. */
@@ -269,6 +315,8 @@ begin(struct retirement *r)
 	    admin_flags_set(s, r->bookie, BK_ADMIN_FLAG_RETIRE, true);
 	int code;
 
+	if (status == BK_OK)
+		status = read_flag_time(s, r->bookie, &r->flag_set_ms);
 	if (status != BK_OK)
 		return (bk_session_fail(status, "bookie %s", r->bookie));
 	if (is_running && !admin_await_mode(s, r->bookie, true)) {
@@ -320,6 +368,9 @@ retire_bookie(struct bk_session *s, const char *bookie,
 		return (dry_run(&r));
 	if ((code = retire_check(s, &r.check)) != EX_OK)
 		return (code);
+	if (o->wait && retire_is_local(s, bookie) &&
+	    (code = retire_check_held(s, &r.check, &r.may_erase)) != EX_OK)
+		return (code);
 	if ((status = admin_flags_read(s, bookie, &flags)) != BK_OK)
 		return (bk_session_fail(status, "bookie %s", bookie));
 	catch_signals();
@@ -327,7 +378,7 @@ retire_bookie(struct bk_session *s, const char *bookie,
 		code = move_ledgers(&r);
 	if (code == EX_OK && o->wait)
 		code = retire_is_local(s, bookie) ? replace_local(&r) :
-						    stop_and_remove(&r, NULL);
+						    stop_and_remove(&r);
 	else if (code != EX_OK && (flags & BK_ADMIN_FLAG_RETIRE) == 0 &&
 	    !r.flag_cleared)
 		roll_back(&r, flags);

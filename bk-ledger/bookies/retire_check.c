@@ -1,13 +1,15 @@
 /*
  * retire_check.c - compares a bookie's ledgers, and the ensemble sizes in use,
- * with the bookies that would remain without it. The check reads only metadata
- * and disk sizes, so it does not notice damaged entries.
+ * with the bookies that would remain without it. The check reads no entries, so
+ * it does not notice damaged ones.
  */
 #include "bk-ledger/bookies/retire_check.h"
 
+#include "bk-ledger/common/admin_command.h"
 #include "bk-ledger/common/bookie_list.h"
 #include "bk-ledger/common/ensemble_need.h"
 #include "bk-ledger/common/ledger.h"
+#include "bk-ledger/common/reply_fields.h"
 
 #include "client/core/lost.h"
 #include "meta/bookie/admin_cmd.h"
@@ -326,6 +328,32 @@ retire_check(struct bk_session *s, const struct retire_check *c)
 	free(scan.loads);
 	bookie_list_fini(&scan.bookies);
 	return (code);
+}
+
+int
+retire_check_held(struct bk_session *s, const struct retire_check *c,
+    bool *holds_none)
+{
+	char text[BK_ADMIN_CMD_TEXT_MAX];
+	int64_t held;
+
+	*holds_none = false;
+	/* Request a new garbage collection pass, because a bookie that has just
+	 * started reports no held-back ledgers until its first pass. */
+	if (bk_registry_find(s->registry, c->bookie) == NULL ||
+	    admin_command_send(s, c->bookie, "compact", "now", text,
+		sizeof(text)) != BK_OK)
+		return (EX_OK);
+	held = reply_field_number(text, "held");
+	*holds_none = held == 0;
+	if (held == 0 || c->force)
+		return (EX_OK);
+	bk_log(c->severity,
+	    "bookie %s: cannot be retired: it holds back %" PRId64 " ledger(s) "
+	    "whose metadata may have been lost; load a dump that has them, "
+	    "delete them with 'bk-ledger compact --confirm', or use --force",
+	    c->bookie, held);
+	return (EX_UNAVAILABLE);
 }
 
 void

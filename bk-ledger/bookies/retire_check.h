@@ -7,8 +7,8 @@
 
 struct retire_check {
 	const char *bookie;
-	/* Check only that each ledger can be moved, and ignore the disk space
-	 * and the needs of writers. */
+	/* Check only that each ledger can be moved, and ignore the disk space,
+	 * the needs of writers and held-back ledgers. */
 	bool force;
 	enum bk_severity severity; /* How to log an obstacle. */
 };
@@ -19,6 +19,12 @@ struct retire_check {
  * nothing. Log the first obstacle, and return an exit status.
  */
 int retire_check(struct bk_session *s, const struct retire_check *c);
+
+/* Check that the bookie holds back no ledgers, which have no metadata and so
+ * cannot be moved, and return an exit status. A bookie that cannot report
+ * passes the check, but *holds_none is then false. */
+int retire_check_held(struct bk_session *s, const struct retire_check *c,
+    bool *holds_none);
 
 /* Warn if writers will fail while the bookie is read-only. */
 void retire_check_read_only(struct bk_session *s, const char *bookie);

@@ -1,12 +1,13 @@
 /* retire_local.c - erases a retired bookie of the local cluster. */
 #include "bk-ledger/bookies/retire_local.h"
 
+#include "base/clock.h"
 #include "base/log.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <ftw.h>
-#include <limits.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
@@ -15,6 +16,9 @@
 #include <unistd.h>
 
 #define LOCK_TIMEOUT (30 * BK_SECOND)
+/* The start lock is held while a bookie exits, so this limit must be well below
+ * the 30 seconds for which new clients wait for that lock. */
+#define EXIT_TIMEOUT (15 * BK_SECOND)
 
 bool
 retire_is_local(const struct bk_session *s, const char *bookie)
@@ -43,34 +47,68 @@ try_bookie_lock(int fd)
 	return (fcntl(fd, F_OFD_SETLK, &lock));
 }
 
-static int
-await_lock(int (*try_lock)(int fd), int fd, const char *path)
+static bool
+await_lock(int (*try_lock)(int fd), int fd, int64_t timeout)
 {
 	const struct timespec pause = {0, 5 * BK_MS};
-	int64_t end = bk_clock_now() + LOCK_TIMEOUT;
+	int64_t end = bk_clock_now() + timeout;
 
 	while (try_lock(fd) == -1) {
-		if (bk_clock_now() > end) {
-			bk_log(BK_LOG_ERROR,
-			    "%s: timed out waiting for another process "
-			    "to release this lock",
-			    path);
-			return (EX_TEMPFAIL);
-		}
+		if (bk_clock_now() > end)
+			return (false);
 		(void)nanosleep(&pause, NULL);
 	}
-	return (EX_OK);
+	return (true);
 }
 
 int
 retire_local_lock(struct bk_local *l)
 {
-	char path[PATH_MAX];
-
 	if (bk_local_open(l, false) != BK_OK)
 		return (EX_TEMPFAIL);
-	(void)snprintf(path, sizeof(path), "%s/start.lock", l->dir);
-	return (await_lock(try_start_lock, l->lock, path));
+	if (await_lock(try_start_lock, l->lock, LOCK_TIMEOUT))
+		return (EX_OK);
+	bk_log(BK_LOG_ERROR,
+	    "%s/start.lock: timed out waiting for another process "
+	    "to release this lock",
+	    l->dir);
+	return (EX_TEMPFAIL);
+}
+
+bool
+retire_local_await_exit(const struct bk_local *l, const char *bookie)
+{
+	char path[PATH_MAX];
+	bool has_exited;
+	int fd;
+
+	(void)snprintf(path, sizeof(path), "%s/%s/current/LOCK", l->dir,
+	    bookie);
+	if ((fd = open(path, O_RDWR | O_CLOEXEC)) == -1)
+		return (true);
+	has_exited = await_lock(try_bookie_lock, fd, EXIT_TIMEOUT);
+	(void)close(fd);
+	return (has_exited);
+}
+
+int
+retire_local_move(const struct bk_local *l, const char *bookie,
+    char old[PATH_MAX])
+{
+	char dir[PATH_MAX];
+	int error;
+
+	(void)snprintf(dir, sizeof(dir), "%s/%s/current", l->dir, bookie);
+	(void)snprintf(old, PATH_MAX, "%s/%s/retired.%" PRId64, l->dir, bookie,
+	    bk_wall_ms());
+	if (rename(dir, old) == 0)
+		return (EX_OK);
+	error = errno;
+	old[0] = '\0';
+	if (error == ENOENT)
+		return (EX_OK);
+	bk_log(BK_LOG_ERROR, "%s: %s", dir, strerror(error));
+	return (EX_IOERR);
 }
 
 static int
@@ -83,22 +121,10 @@ remove_file(const char *path, const struct stat *st, int type, struct FTW *at)
 }
 
 int
-retire_local_erase(const struct bk_local *l, const char *bookie)
+retire_local_erase(const char *old)
 {
-	char dir[PATH_MAX], lock[PATH_MAX + 8];
-	int fd, code = EX_OK;
-
-	(void)snprintf(dir, sizeof(dir), "%s/%s/current", l->dir, bookie);
-	(void)snprintf(lock, sizeof(lock), "%s/LOCK", dir);
-	if ((fd = open(lock, O_RDWR | O_CLOEXEC)) != -1) {
-		code = await_lock(try_bookie_lock, fd, lock);
-		(void)close(fd);
-	}
-	if (code == EX_OK &&
-	    nftw(dir, remove_file, 4, FTW_DEPTH | FTW_PHYS) == -1 &&
-	    errno != ENOENT) {
-		bk_log(BK_LOG_ERROR, "%s: %s", dir, strerror(errno));
-		code = EX_IOERR;
-	}
-	return (code);
+	if (nftw(old, remove_file, 4, FTW_DEPTH | FTW_PHYS) == 0)
+		return (EX_OK);
+	bk_log(BK_LOG_ERROR, "%s: %s", old, strerror(errno));
+	return (EX_IOERR);
 }

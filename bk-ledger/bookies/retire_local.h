@@ -9,6 +9,8 @@
 #include "tool/connect/local.h"
 #include "tool/connect/session.h"
 
+#include <limits.h>
+
 /* Return whether the bookie is one of those that start on demand. */
 bool retire_is_local(const struct bk_session *s, const char *bookie);
 
@@ -16,8 +18,15 @@ bool retire_is_local(const struct bk_session *s, const char *bookie);
  * called. Return an exit status. */
 int retire_local_lock(struct bk_local *l);
 
-/* Wait until the bookie's process has exited, and delete the bookie's files.
- * Return an exit status. */
-int retire_local_erase(const struct bk_local *l, const char *bookie);
+/* Wait until the bookie's process has exited. Return false on timeout. */
+bool retire_local_await_exit(const struct bk_local *l, const char *bookie);
+
+/* Move the files of a stopped bookie to a new directory, and copy its path to
+ * `old`, or "" if no files were moved. Return an exit status. */
+int retire_local_move(const struct bk_local *l, const char *bookie,
+    char old[PATH_MAX]);
+
+/* Delete a directory from retire_local_move(). Return an exit status. */
+int retire_local_erase(const char *old);
 
 #endif

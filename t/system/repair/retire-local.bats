@@ -32,6 +32,7 @@ run_first_fix() {
 @test "each local bookie can be retired in turn" {
 	for b in b3 b1 b2; do
 		bk-ledger bookie --retire --wait $b
+		[ -z "$(find "$XDG_STATE_HOME/bk" -name "retired.*")" ]
 	done
 	is_whole
 }
@@ -54,5 +55,47 @@ run_first_fix() {
 	kill_local b3
 	bk-ledger bookie --cookie delete -y b3
 	run_first_fix
+	is_whole
+}
+
+stop_local_cluster() {
+	local process
+	for process in $(bk-ledger bookies -o '%p\n'); do
+		kill "$process"
+		wait_until 60 has_ended "$process"
+	done
+}
+
+# restore_old_store: restore a metadata store from before the entry "precious"
+# was written, and set b to a bookie that holds back the entry's ledger.
+restore_old_store() {
+	stop_local_cluster
+	cp -a "$XDG_STATE_HOME/bk/store" backup
+	bk-add -q -m precious newer
+	stop_local_cluster
+	rm -r "$XDG_STATE_HOME/bk/store"
+	mv backup "$XDG_STATE_HOME/bk/store"
+	b=$(cd "$XDG_STATE_HOME/bk" && grep -rl precious b? | sed -n '1s,/.*,,p')
+}
+
+@test "a local bookie that holds back ledgers is retired only with --force" {
+	restore_old_store
+	run -69 bk-ledger bookie --retire --wait "$b"
+	[[ $output == *"$b: cannot be retired: it holds back 1 ledger"* ]]
+	# The bookie must also find the ledger after a restart.
+	stop_local_cluster
+	run -69 bk-ledger bookie --retire --wait "$b"
+	grep -rq precious "$XDG_STATE_HOME/bk/$b/current"
+	bk-ledger bookie --retire --wait --force "$b"
+	grep -rq precious "$XDG_STATE_HOME/bk/$b"/retired.*
+}
+
+@test "retiring a local bookie that cannot start keeps its files" {
+	restore_old_store
+	rm "$XDG_STATE_HOME/bk/$b/current/VERSION"
+	run -0 bk-ledger bookie --retire --wait "$b"
+	kept=$(echo "$XDG_STATE_HOME/bk/$b"/retired.*)
+	grep -rq precious "$kept"
+	[[ $output == *"its files were moved to $kept,"* ]]
 	is_whole
 }
