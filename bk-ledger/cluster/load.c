@@ -248,6 +248,12 @@ load_node(struct bk_session *s, struct loading *l, const char *kind,
 		l->stopped = true;
 		return (EX_CANTCREAT);
 	}
+	/* A node that cannot be read may hide a conflict. */
+	if (l->checking && status != BK_OK && status != BK_ENONODE &&
+	    status != BK_EBADMETA) {
+		l->stopped = true;
+		return (bk_session_fail(status, "%s %s", kind, key));
+	}
 	if (l->checking ||
 	    (status == BK_OK &&
 		corrupt_metadata_replace(s, kind, path,
