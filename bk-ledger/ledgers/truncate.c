@@ -103,7 +103,8 @@ check_closed_ledger(struct bk_session *s, const char *name, int64_t id,
 		chain.state != BK_CHAIN_ENDED))
 		bk_log(BK_LOG_WARNING,
 		    "%s: cannot meet --%s, because the last ledger, %lld, is "
-		    "always kept; append to the log first, or delete the log",
+		    "always kept; it can be deleted once a writer has started "
+		    "a newer ledger",
 		    name, is_large ? "size" : "older", (long long)id);
 }
 
