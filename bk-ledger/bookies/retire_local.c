@@ -64,14 +64,17 @@ await_lock(int (*try_lock)(int fd), int fd, int64_t timeout)
 int
 retire_local_lock(struct bk_local *l)
 {
+	char path[PATH_MAX];
+
 	if (bk_local_open(l, false) != BK_OK)
 		return (EX_TEMPFAIL);
 	if (await_lock(try_start_lock, l->lock, LOCK_TIMEOUT))
 		return (EX_OK);
+	(void)snprintf(path, sizeof(path), "%s/start.lock", l->dir);
 	bk_log(BK_LOG_ERROR,
-	    "%s/start.lock: timed out waiting for another process "
+	    "%s: timed out waiting for another process "
 	    "to release this lock",
-	    l->dir);
+	    path);
 	return (EX_TEMPFAIL);
 }
 
