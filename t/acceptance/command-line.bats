@@ -88,6 +88,7 @@ prepare_failures() {
 status_table() {
 	cat <<-'END'
 	bk-add 0 = -m x t
+	bk-add 1 in t/system/tools/add-follow.bats
 	bk-add 64 = --xyzzy
 	bk-add 65 = t large
 	bk-add 66 = t nowhere
