@@ -228,6 +228,7 @@ bk_v2_response_decode(const uint8_t *p, size_t len, struct bk_response *resp)
 	unsigned flags;
 
 	bk_cursor_init(&c, p, len);
+	resp->v2 = true;
 	if (decode_word(bk_cursor_u32(&c), &resp->version, &resp->op,
 		&resp->raw_op, &flags) != 0)
 		return (BK_EPROTO);

@@ -138,6 +138,7 @@ test_heads(void)
 			got.body.len == sizeof(body) &&
 			memcmp(got.body.data, body, sizeof(body)) == 0,
 		    "v%d: the joined frame decodes correctly", version);
+		is_int(got.v2, version == 2, "the frame's layout is reported");
 		bk_buf_fini(&out);
 	}
 }
