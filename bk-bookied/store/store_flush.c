@@ -14,6 +14,7 @@
 #include "bk-bookied/io/disk.h"
 #include "bk-bookied/jobs/flush.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <limits.h>
 #include <stdio.h>
@@ -331,6 +332,7 @@ store_freeze(struct store *s)
 {
 	struct memtable *next = next_memtable(s);
 
+	assert(s->frozen == NULL);
 	if (next == NULL)
 		return (false);
 	s->next_log++;

@@ -36,15 +36,19 @@ hold_done(struct bk_job *job)
 }
 
 static bool
+wait_flush(struct store_fixture *f)
+{
+	for (int i = 0; f->store->frozen != NULL && i < 30000; i++)
+		st_run_for(f, BK_MS);
+	return (f->store->frozen == NULL);
+}
+
+/* Flush the active memtable. A flush that the ledger storage has started by
+ * itself, for example for a compaction, must end first. */
+static bool
 flush(struct store_fixture *f)
 {
-	struct store *s = f->store;
-
-	if (!store_freeze(s))
-		return (false);
-	for (int i = 0; s->frozen != NULL && i < 3000; i++)
-		st_run_for(f, BK_MS);
-	return (s->frozen == NULL);
+	return (wait_flush(f) && store_freeze(f->store) && wait_flush(f));
 }
 
 /* Add an entry and flush it, n times. */
