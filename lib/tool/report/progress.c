@@ -145,7 +145,7 @@ put_size(struct bk_buf *line, const struct view *v)
 {
 	char done[16], all[16];
 
-	if (v->now.bytes == 0)
+	if (v->now.bytes == 0 && v->now.all_bytes == 0)
 		return;
 	bk_human_size((int64_t)v->now.bytes, done);
 	bk_human_size((int64_t)v->now.all_bytes, all);
