@@ -3,19 +3,23 @@
  *
  * Readers learn that an entry is confirmed from the LAC in later entries, so
  * they would not see the last entries before a pause. An idle writer therefore
- * sends its LAC to the write set of its last entry. A lost request only delays
- * readers. Protocol v2 has no such request. Sending continues during a close,
- * which may fail and leave the ledger open.
+ * sends its LAC to the write set of its last entry. A bookie may be read-only
+ * or restarting, so the writer repeats the request until an ack quorum has
+ * stored the LAC. Protocol v2 has no such request. Sending continues during a
+ * close, which may fail and leave the ledger open.
  */
 #include "client/ledger/writer_impl.h"
 
 #include <stdlib.h>
 
 #define IDLE (20 * BK_MS)
+#define RETRY_DELAY (2 * BK_SECOND)
 
 struct bk_lac_push {
 	struct bk_writer *writer;
 	uint64_t ticket; /* pending request, or 0 */
+	/* true if the bookie has stored lac_sent, or will never accept it */
+	bool done;
 };
 
 static void
@@ -25,6 +29,8 @@ on_response(void *arg, const struct bk_response *resp)
 	struct bk_writer *w = push->writer;
 
 	push->ticket = 0;
+	push->done = resp->status == BK_OK || resp->status == BK_EBADREQ ||
+	    resp->status == BK_EUA;
 	if (resp->status == BK_OK &&
 	    ++w->lac_stored == w->pipeline.quorum.ack_quorum)
 		w->shared = w->lac_sent;
@@ -45,14 +51,14 @@ send_lac(struct bk_writer *w, struct bk_lac_push *push,
 	    .body = packet,
 	};
 
-	bk_env_cancel(env, &push->ticket);
-	if (m->state == BK_MEMBER_UP && m->peer != NULL)
+	if (!push->done && push->ticket == 0 && m->state == BK_MEMBER_UP &&
+	    m->peer != NULL)
 		push->ticket = env->ops->send(env, m->peer, &req,
 		    w->c->request_timeout, on_response, push);
 }
 
-/* Send the LAC to the bookies now that the writer is idle. If the LAC has
- * advanced since the timer was set, wait again instead. */
+/* Send the LAC to the bookies that lack it, now that the writer is idle. If the
+ * LAC has advanced since the timer was set, wait again instead. */
 static void
 on_idle(void *arg)
 {
@@ -67,8 +73,10 @@ on_idle(void *arg)
 		bk_writer_schedule_lac(w);
 		return;
 	}
+	if (w->lac_stored >= w->pipeline.quorum.ack_quorum)
+		return;
+	w->c->env->ops->timer_set(w->idle, RETRY_DELAY);
 	len = bk_lac_encode(&w->digester, w->ledger_id, w->lac_sent, packet);
-	w->lac_stored = 0;
 	for (i = 0; i < w->pipeline.quorum.write_quorum; i++)
 		send_lac(w, &w->pushes[i],
 		    &w->pipeline.members[bk_quorum_position(&w->pipeline.quorum,
@@ -83,6 +91,12 @@ bk_writer_schedule_lac(struct bk_writer *w)
 	    bk_pipeline_pending(&w->pipeline) > 0 || w->c->wire_version == 2 ||
 	    w->closed)
 		return;
+	/* Responses for an earlier LAC must not count for this one. */
+	for (int i = 0; i < w->pipeline.quorum.write_quorum; i++) {
+		bk_env_cancel(w->c->env, &w->pushes[i].ticket);
+		w->pushes[i].done = false;
+	}
+	w->lac_stored = 0;
 	w->lac_sent = bk_writer_lac(w);
 	w->c->env->ops->timer_set(w->idle, IDLE);
 }

@@ -110,6 +110,35 @@ test_open_ledger(unsigned version)
 	end(&w, "open");
 }
 
+/* The bookies fail between the last acknowledgement and the explicit LAC. */
+static void
+test_lac_after_outage(bool restart)
+{
+	struct world w;
+
+	tap_case("an idle writer's last entries are readable after %s",
+	    restart ? "the bookies restart" : "the bookies were busy");
+	begin(&w, 3, 2, 2, 2, 10, false);
+	sim_writer_more(&w.a, 20);
+	for (int i = 0; w.a.acked < 19 && i < 60000; i++)
+		sim_cluster_advance(w.c, BK_MS);
+	for (int i = 0; i < w.c->nbookies; i++)
+		if (restart)
+			sim_cluster_kill(w.c, i, false, false);
+		else
+			sim_bookie_faults(w.c->bookies[i])->busy = 1000;
+	sim_cluster_advance(w.c, MINUTE);
+	for (int i = 0; i < w.c->nbookies; i++)
+		if (restart)
+			sim_cluster_start(w.c, i);
+		else
+			sim_bookie_faults(w.c->bookies[i])->busy = 0;
+	sim_cluster_advance(w.c, MINUTE);
+	ok(read_all(&w) && w.r.status == BK_OK, "the open ledger is read");
+	is_int(w.r.next, 20, "all acknowledged entries are delivered");
+	end(&w, "outage");
+}
+
 static void
 test_empty(void)
 {
@@ -506,6 +535,8 @@ main(void)
 	test_closed_ledger(2, 3, 2, 2);
 	test_open_ledger(3);
 	test_open_ledger(2);
+	test_lac_after_outage(false);
+	test_lac_after_outage(true);
 	test_empty();
 	test_pause();
 	test_dead_bookies();
