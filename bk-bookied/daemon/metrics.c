@@ -103,10 +103,9 @@ put_collection(struct bk_metrics *m, const struct gc_found *found)
 	    "Ledgers that garbage collection holds back.", found->held);
 	bk_metrics_gauge(m, "gc_held_bytes",
 	    "Bytes that garbage collection holds back.", found->held_bytes);
-	if (found->held > 0)
-		bk_metrics_info(m, "gc_held_why",
-		    "Reason why garbage collection holds ledgers back.",
-		    found->held_why);
+	bk_metrics_info(m, "gc_held_why",
+	    "Reason why garbage collection holds ledgers back.",
+	    found->held_why);
 }
 
 static void
