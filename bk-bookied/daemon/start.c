@@ -336,6 +336,7 @@ start_server(struct bookie *b)
 	struct server_config config = {
 	    .tree = session_tree(b->session),
 	    .max_connections = (size_t)b->options->max_connections,
+	    .max_frame = (size_t)bk_common.max_frame,
 	    .max_queued_bytes = QUEUED_BYTES_LIMIT,
 	    .frame_timeout = FRAME_LIMIT,
 	    .write_timeout = WRITE_LIMIT,

@@ -378,6 +378,21 @@ window_at(struct window *v, uint64_t at, size_t len, struct bk_bytes *bytes)
 	return (disk_damaged());
 }
 
+/* Enlarge the window's allocated buffer to at least `size` bytes. */
+static int
+window_grow(struct window *v, size_t size)
+{
+	uint8_t *grown;
+
+	if (size <= v->size)
+		return (0);
+	if ((grown = realloc(v->data, size)) == NULL)
+		return (-1);
+	v->data = grown;
+	v->size = size;
+	return (0);
+}
+
 static int
 scan_extent(struct window *v, struct bk_bytes bytes, struct entrylog_scan *scan)
 {
@@ -386,7 +401,8 @@ scan_extent(struct window *v, struct bk_bytes bytes, struct entrylog_scan *scan)
 
 	if (bytes.len < EXTENT_HEADER || !extent_peek(bytes.data, &location))
 		return (disk_damaged());
-	if (window_at(v, scan->offset, location.length, &bytes) == -1)
+	if (window_grow(v, location.length) == -1 ||
+	    window_at(v, scan->offset, location.length, &bytes) == -1)
 		return (-1);
 	bytes.len = location.length;
 	if (!extent_check(bytes, v->seed, &location))

@@ -18,6 +18,7 @@
 
 #include "base/buf.h"
 #include "base/status.h"
+#include "crypto/digest.h"
 #include "loop/core/loop.h"
 
 #include <stdbool.h>
@@ -27,7 +28,7 @@
 struct bk_hist;
 
 /* Size limit of a record: the largest entry plus a margin. */
-#define JOURNAL_RECORD_MAX (6 * 1024 * 1024)
+#define JOURNAL_RECORD_MAX (BK_ENTRY_MAX + 1024)
 
 struct journal;
 struct manifest;

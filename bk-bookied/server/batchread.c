@@ -138,7 +138,7 @@ size_limit(int64_t requested)
 {
 	if (requested < 0)
 		return (0);
-	return (requested < BK_FRAME_MAX ? (size_t)requested : BK_FRAME_MAX);
+	return (requested < BK_FRAME_MIN ? (size_t)requested : BK_FRAME_MIN);
 }
 
 enum served

@@ -62,6 +62,7 @@ struct client {
 
 struct server {
 	struct store *store;
+	size_t max_frame; /* The setting max-frame-size. */
 	struct bk_conn_set connections;
 	struct client_list all;
 	struct client_list with_pending;

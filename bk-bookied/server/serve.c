@@ -31,13 +31,15 @@ server_new(struct bk_loop *loop, struct store *store,
 		return (NULL);
 	s->store = store;
 	s->max_queued_bytes = config->max_queued_bytes;
+	s->max_frame =
+	    config->max_frame > 0 ? config->max_frame : BK_FRAME_DEFAULT;
 	s->connections = (struct bk_conn_set){
 	    .loop = loop,
 	    .trust = config->trust,
 	    .envelope = &bk_bookie_envelope,
 	    .config =
 		{
-		    .max_frame = BK_FRAME_MAX,
+		    .max_frame = s->max_frame + BK_FRAME_SLACK,
 		    .out_high = CLIENT_QUEUED_MAX,
 		    .frame_timeout = config->frame_timeout,
 		    .write_timeout = config->write_timeout,

@@ -21,6 +21,7 @@ struct server_config {
 	struct bk_trust *trust; /* Trusted peers; NULL disables encryption. */
 	const struct bk_tree *tree; /* Used to look up the names of ledgers. */
 	size_t max_connections;
+	size_t max_frame; /* The frame limit; 0 selects BK_FRAME_DEFAULT. */
 	/* The limit on unsent response bytes. Near it, the server closes the
 	 * connections that do not read. Above it, large reads fail with
 	 * BK_ETOOMANY. */

@@ -29,14 +29,28 @@ enum bk_digest_type {
 #define BK_DIGEST_MAX 20   /* Size of the largest digest. */
 #define BK_ENTRY_OVERHEAD_MAX (BK_ENTRY_HEADER + BK_DIGEST_MAX)
 #define BK_LAC_PACKET_MAX (16 + BK_DIGEST_MAX)
-#define BK_FRAME_MAX 5242880 /* Frame limit, including the length prefix. */
-/* The maximum number of bytes that a v3 read response adds to an entry. The
- * entry size limit, BK_ENTRY_MAX, is the frame limit minus this overhead, so
- * that every accepted entry can be read back in one frame. */
-#define BK_READ_RESPONSE_OVERHEAD 80
-#define BK_ENTRY_MAX (BK_FRAME_MAX - BK_READ_RESPONSE_OVERHEAD)
-/* The largest payload that fits into an entry with any digest type. */
-#define BK_PAYLOAD_MAX (BK_ENTRY_MAX - BK_ENTRY_OVERHEAD_MAX)
+
+/* Frame limits of the bookie protocol, including the length prefix. The setting
+ * max-frame-size selects the limit. Its minimum is the default of Apache
+ * BookKeeper, and its default is that of Apache Pulsar. */
+#define BK_FRAME_MIN 5242880
+#define BK_FRAME_DEFAULT 5253120
+#define BK_FRAME_MAX (128 * 1024 * 1024)
+/* The bytes that a v2 add or read response adds to an entry. A bookie accepts
+ * every entry whose v2 frame is within the limit, as Apache's bookie does. */
+#define BK_V2_OVERHEAD 28
+/* Bytes by which a frame may exceed the limit, so that the largest entry also
+ * fits in the longer frames of protocol v3. */
+#define BK_FRAME_SLACK 1024
+/* The largest entry that the storage formats hold. It does not depend on the
+ * setting, so that stored entries stay readable if the setting is lowered. */
+#define BK_ENTRY_MAX (BK_FRAME_MAX - BK_V2_OVERHEAD)
+/* The largest entry that Apache's client can read with its default settings. A
+ * v3 read response adds at most 80 bytes to an entry. */
+#define BK_PORTABLE_ENTRY_MAX (BK_FRAME_MIN - 80)
+/* The largest payload that our writers accept. It fits into a portable entry
+ * with any digest type. */
+#define BK_PAYLOAD_MAX (BK_PORTABLE_ENTRY_MAX - BK_ENTRY_OVERHEAD_MAX)
 
 /* The digest settings of one ledger. The struct may be copied. */
 struct bk_digester {

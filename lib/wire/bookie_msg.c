@@ -112,7 +112,7 @@ bk_frame_begin(struct bk_buf *out, size_t inline_len, size_t extra)
 	uint8_t *p;
 
 	if (extra > BK_FRAME_MAX || inline_len > BK_FRAME_MAX ||
-	    4 + inline_len + extra > BK_FRAME_MAX) {
+	    4 + inline_len + extra > BK_FRAME_MAX + BK_FRAME_SLACK) {
 		errno = EMSGSIZE;
 		return (NULL);
 	}

@@ -142,7 +142,7 @@ enum bk_status bk_response_decode(const uint8_t *payload, size_t len,
     struct bk_response *resp);
 
 /* Append a complete frame, including its length, to out. Return 0, or -1 with
- * errno set to ENOMEM, EMSGSIZE (larger than BK_FRAME_MAX) or EINVAL (the
+ * errno set to ENOMEM, EMSGSIZE (over every frame limit) or EINVAL (the
  * protocol version lacks this operation). Protocol v2 sends BK_EUNKNOWNSTATE as
  * BK_EIO. */
 int bk_request_encode(const struct bk_request *req, struct bk_buf *out);

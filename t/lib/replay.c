@@ -222,6 +222,23 @@ same_normalized(const struct frame *f, const uint8_t *want, size_t len)
 	return (same);
 }
 
+/* Return whether the frame has `total` bytes and starts with `want`, as it is or
+ * after normalization. */
+static bool
+same_prefix(const struct frame *f, const uint8_t *want, size_t len,
+    size_t total)
+{
+	struct bk_buf a;
+	bool same;
+
+	bk_buf_init(&a);
+	same = (f->len == total && memcmp(f->bytes, want, len) == 0) ||
+	    (normalize(f->bytes, f->len, &a) && bk_buf_len(&a) == total &&
+		memcmp(bk_buf_head(&a), want, len) == 0);
+	bk_buf_fini(&a);
+	return (same);
+}
+
 static bool
 matches_step(const struct replay *r, const struct frame *f,
     const struct step *s)
@@ -231,7 +248,7 @@ matches_step(const struct replay *r, const struct frame *f,
 	bool same;
 
 	if (total != 0)
-		same = f->len == total && memcmp(f->bytes, want, len) == 0;
+		same = same_prefix(f, want, len, total);
 	else
 		same = (f->len == len && memcmp(f->bytes, want, len) == 0) ||
 		    same_normalized(f, want, len);

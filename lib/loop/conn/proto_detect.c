@@ -2,6 +2,7 @@
 #include "loop/conn/proto_detect.h"
 
 #include "base/buf.h"
+#include "crypto/digest.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -29,6 +30,12 @@ bk_proto_detect(const uint8_t head[4], char text[BK_PROTO_DETECT_TEXT])
 	else if (is_http(head))
 		(void)snprintf(text, BK_PROTO_DETECT_TEXT,
 		    "wrong protocol: the peer uses HTTP");
+	else if (bk_be32_get(head) > BK_FRAME_MIN)
+		(void)snprintf(text, BK_PROTO_DETECT_TEXT,
+		    "the peer announced an oversized frame of %" PRIu32 " "
+		    "bytes; for large ledger entries, raise the setting "
+		    "max-frame-size",
+		    bk_be32_get(head));
 	else
 		(void)snprintf(text, BK_PROTO_DETECT_TEXT,
 		    "the peer announced an oversized frame of %" PRIu32 " "

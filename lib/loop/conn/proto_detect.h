@@ -8,7 +8,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define BK_PROTO_DETECT_TEXT 64
+#define BK_PROTO_DETECT_TEXT 128
 
 /* Write an error message for the 4 bytes received in place of a valid length
  * prefix. Returns whether they are the start of a TLS record. */

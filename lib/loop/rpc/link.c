@@ -24,18 +24,6 @@
  * loop iteration. */
 #define EARLY_WRITE_BYTES ((size_t)128 * 1024)
 
-/* Bytes by which a response may exceed the frame limit. A Java bookie sends
- * such a response when an entry of the maximum size was added with protocol v2
- * and is read with v3. */
-#define FRAME_SLACK 1024
-
-static const struct bk_conn_config conn_config = {
-    .max_frame = BK_FRAME_MAX + FRAME_SLACK,
-    .out_high = SIZE_MAX,
-    .frame_timeout = 30 * BK_SECOND,
-    .write_timeout = 30 * BK_SECOND,
-};
-
 static void drop_broken(void *arg);
 
 static struct bk_rpc *
@@ -52,6 +40,7 @@ close_link(struct bk_link *link)
 	if (link->broken)
 		bk_loop_later_cancel(rpc_of(link)->loop, drop_broken, link);
 	link->broken = false;
+	link->largest_sent = 0;
 	bk_dial_cancel(link->dial);
 	link->dial = NULL;
 	bk_conn_free(link->conn);
@@ -98,9 +87,10 @@ link_failed(struct bk_link *link, enum bk_status status, const char *what)
 		    bk_clock_now() + backoff_delay(link->failures);
 	}
 	if (!TAILQ_EMPTY(&link->calls) || status != BK_EUNREACHABLE)
-		bk_log(link->failures > 1    ? BK_LOG_DEBUG :
-			status == BK_EACCESS ? BK_LOG_WARNING :
-					       BK_LOG_INFO,
+		bk_log(link->failures > 1 ? BK_LOG_DEBUG :
+			status == BK_EACCESS || status == BK_EPROTO ?
+					    BK_LOG_WARNING :
+					    BK_LOG_INFO,
 		    "bookie %s: %s", link->peer->id, what);
 	link->why = status;
 	link->got_response = false;
@@ -198,6 +188,20 @@ on_frame(void *arg, uint8_t *payload, size_t len)
 	return (true);
 }
 
+/* A bookie closes the connection without a response if a request exceeds its
+ * frame limit. Point that out if it is a possible cause. */
+static void
+suspect_frame_limit(const struct bk_link *link)
+{
+	if (link->largest_sent > BK_PORTABLE_ENTRY_MAX && link->failures == 0 &&
+	    !TAILQ_EMPTY(&link->calls))
+		bk_log(BK_LOG_WARNING,
+		    "bookie %s: closed the connection after an entry of %zu "
+		    "bytes; check the bookie's max-frame-size "
+		    "(nettyMaxFrameSizeBytes on Apache's bookie)",
+		    link->peer->id, link->largest_sent);
+}
+
 static void
 on_end(void *arg, enum bk_conn_end why, const char *what)
 {
@@ -219,6 +223,8 @@ on_end(void *arg, enum bk_conn_end why, const char *what)
 	case BK_CONN_EOF:
 	case BK_CONN_ERROR:
 	case BK_CONN_STALLED:
+		if (why != BK_CONN_STALLED)
+			suspect_frame_limit(link);
 		link_failed(link, BK_EUNREACHABLE, what);
 		break;
 	}
@@ -247,8 +253,8 @@ on_dialed(void *arg, int fd, int error)
 
 	link->dial = NULL;
 	if (error == 0) {
-		link->conn = bk_conn_new(rpc_of(link)->loop, fd, &conn_config,
-		    &conn_events, link);
+		link->conn = bk_conn_new(rpc_of(link)->loop, fd,
+		    &rpc_of(link)->conn_config, &conn_events, link);
 		if (link->conn == NULL) {
 			error = errno;
 			(void)close(fd);
@@ -330,6 +336,8 @@ bk_link_send(struct bk_link *link, struct bk_rpc_call *call,
 		return (-1);
 	}
 	bk_rpc_call_enqueue(call, &link->calls);
+	if (req->body.len > link->largest_sent)
+		link->largest_sent = req->body.len;
 	if (link->state != BK_LINK_UP)
 		return (0);
 	bk_conn_flush(link->conn);

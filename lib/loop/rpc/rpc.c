@@ -12,6 +12,7 @@
  */
 #include "loop/rpc/rpc.h"
 
+#include "crypto/digest.h"
 #include "loop/rpc/rpc_impl.h"
 
 #include <errno.h>
@@ -196,6 +197,10 @@ version_for(const struct bk_rpc *rpc, const struct bk_request *req)
 		requested = rpc->config.version;
 	if (req->op == BK_OP_BATCH_READ)
 		return (2);
+	/* Apache's bookie accepts its largest entries only in the shorter
+	 * frames of v2. Only repair and recovery send such entries. */
+	if (req->op == BK_OP_ADD && req->body.len > BK_PORTABLE_ENTRY_MAX)
+		return (2);
 	if (requested == 2 &&
 	    (req->op == BK_OP_ADD || (req->op == BK_OP_READ && !fences)))
 		return (2);
@@ -272,6 +277,13 @@ bk_rpc_new(struct bk_loop *loop, const struct bk_rpc_config *config,
 	rpc->env.ops = &ops;
 	rpc->loop = loop;
 	rpc->config = *config;
+	rpc->conn_config = (struct bk_conn_config){
+	    .max_frame = BK_FRAME_SLACK +
+		(config->max_frame > 0 ? config->max_frame : BK_FRAME_DEFAULT),
+	    .out_high = SIZE_MAX,
+	    .frame_timeout = 30 * BK_SECOND,
+	    .write_timeout = 30 * BK_SECOND,
+	};
 	rpc->resolve = resolve;
 	rpc->resolve_arg = arg;
 	bk_calls_init(&rpc->calls);

@@ -41,7 +41,8 @@ struct bk_rpc_config {
 	 * v3. A request can override it. */
 	unsigned version;
 	int64_t connect_timeout; /* In nanoseconds. */
-	struct bk_trust *trust;  /* Trusted peers; NULL disables encryption. */
+	size_t max_frame; /* The frame limit; 0 selects BK_FRAME_DEFAULT. */
+	struct bk_trust *trust; /* Trusted peers; NULL disables encryption. */
 };
 
 /* Create a struct bk_env that connects to real bookies, or return NULL with

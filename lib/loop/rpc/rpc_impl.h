@@ -2,6 +2,7 @@
 #ifndef BK_RPC_IMPL_H
 #define BK_RPC_IMPL_H
 
+#include "loop/conn/conn.h"
 #include "loop/conn/secure.h"
 #include "loop/rpc/calls.h"
 #include "loop/rpc/rpc.h"
@@ -49,6 +50,8 @@ struct bk_link {
 	/* True if an invalid response arrived and the connection is about to be
 	 * closed. */
 	bool broken;
+	/* Size of the largest entry sent on this connection. */
+	size_t largest_sent;
 	bool denial_logged; /* A denied request has been logged. */
 };
 
@@ -65,6 +68,7 @@ struct bk_rpc {
 	struct bk_env env; /* Must be first, for the cast in rpc_of(). */
 	struct bk_loop *loop;
 	struct bk_rpc_config config;
+	struct bk_conn_config conn_config;
 	bk_resolve_fn *resolve;
 	void *resolve_arg;
 	struct bk_peer *peers;

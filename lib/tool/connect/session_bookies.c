@@ -6,6 +6,7 @@
 #include "loop/rpc/rpc.h"
 #include "tool/connect/session_impl.h"
 #include "tool/keys/trust_config.h"
+#include "tool/opt/common.h"
 
 #include <errno.h>
 #include <string.h>
@@ -203,6 +204,7 @@ bk_session_open_client(struct bk_session_impl *in)
 	struct bk_rpc_config rpc = {
 	    .version = in->config.wire_version,
 	    .connect_timeout = CONNECT_TIMEOUT,
+	    .max_frame = (size_t)bk_common.max_frame,
 	};
 	struct bk_client *c = &in->s.client;
 

@@ -19,6 +19,7 @@ struct bk_common {
 	const char *auth_file; /* File with ZooKeeper credentials, or NULL. */
 	const char *key_file;  /* File with this program's key, or NULL. */
 	const char *peers_file;
+	int64_t max_frame; /* Bookie frame limit; 0 for the default. */
 	bool quiet;
 	int verbose;
 	bool help, version, complete;
@@ -44,6 +45,9 @@ extern struct bk_common bk_common;
 	{0, "peers-file", BK_OPT_TEXT, BK_OPT_CONFIG | BK_OPT_HIDDEN, \
 	    .value = &bk_common.peers_file, .arg = "FILE", \
 	    .help = "read the keys and rights of peers from FILE"}, \
+	{0, "max-frame-size", BK_OPT_SIZE, BK_OPT_CONFIG | BK_OPT_HIDDEN, \
+	    .value = &bk_common.max_frame, .arg = "SIZE", \
+	    .help = "size limit of a bookie request or response"}, \
 	{'q', "quiet", BK_OPT_FLAG, .value = &bk_common.quiet, \
 	    .help = "log errors only"}, \
 	{'v', "verbose", BK_OPT_COUNT, .value = &bk_common.verbose, \

@@ -7,6 +7,7 @@
 #include "tool/opt/config.h"
 
 #include "base/text.h"
+#include "crypto/digest.h"
 #include "env/env.h"
 #include "meta/hub/hub_tree.h"
 
@@ -59,6 +60,9 @@ const struct bk_setting bk_settings[] = {
 	BK_OPT_FLAG, 0, 0},
     {"max-connections", "10000", "bk-bookied hub-relay",
 	"served at a time: the next ones wait", BK_OPT_INT, 1, INT_MAX},
+    {"max-frame-size", "5253120", "all",
+	"size limit of a bookie request or response", BK_OPT_SIZE, BK_FRAME_MIN,
+	BK_FRAME_MAX},
     {"memory", "64M", "bk-bookied hub-relay",
 	"bytes of entries, or messages, held: when a bookie's is full, writers wait",
 	BK_OPT_SIZE, MIB, 0},

@@ -25,7 +25,7 @@ closes_after() {
 
 @test "a malformed frame closes the connection" {
 	closes_after 00000000
-	closes_after 004ffffd
+	closes_after 00502bfd
 	closes_after ffffffff
 	closes_after 474554202f20485454502f312e310d0a486f73743a20780d0a0d0a
 	closes_after 16030100050100000100
@@ -80,29 +80,6 @@ closes_after() {
 @test "v2 and v3 frames may follow each other on one connection" {
 	expect "$addr" "$(add2 1 0)$(add3 5 1 1)$(add2 1 2)" \
 	    "$(added2 0 1 0)" "$(added3 5 0 1 1)" "$(added2 0 1 2)"
-}
-
-# write_large_add LEDGER ENTRY SIZE: prints a v2 add of SIZE bytes, in binary.
-write_large_add() {
-	printf '%08x02010000%s%016x%016x%016x' $((24 + $3)) "$key" "$1" "$2" -1 |
-	    xxd -r -p
-	head -c $(($3 - 24)) /dev/zero
-}
-
-@test "an entry that is too large for a v3 read response is refused" {
-	local size got
-	for size in 5242800 5242801; do
-		write_large_add 1 $size $size >add.$size
-	done
-	exec {bookie}<>"/dev/tcp/127.0.0.1/${port[b1]}"
-	cat add.5242800 add.5242801 >&"$bookie"
-	# The refusal may overtake the first response, which waits for a sync.
-	got=$(timeout 60 head -c 56 <&"$bookie" | xxd -p | tr -d '\n')
-	[ "$got" = "$(added2 0 1 5242800)$(added2 100 1 5242801)" ] ||
-	    [ "$got" = "$(added2 100 1 5242801)$(added2 0 1 5242800)" ]
-	exec {bookie}>&-
-	frame "$addr" send "$(read3 1 1 5242800)" recv 1 | head -c 8 >length
-	[ $((16#$(cat length) + 4)) -le 5242880 ]
 }
 
 @test "100 silent connections and 100 partial frames use little memory" {

@@ -149,7 +149,7 @@ test_limits(void)
 	struct bk_response resp, got;
 	struct bk_request req;
 	struct bk_buf out;
-	uint8_t *big = calloc(1, BK_FRAME_MAX);
+	uint8_t *big = calloc(1, BK_PORTABLE_ENTRY_MAX);
 
 	tap_case("encoders enforce the frame limit and the limits of v2");
 	bk_buf_init(&out);
@@ -161,11 +161,12 @@ test_limits(void)
 	resp.txn_id = UINT64_MAX;
 	resp.max_lac = -1;
 	resp.lac_time_ms = -1;
-	resp.body = (struct bk_bytes){big, BK_ENTRY_MAX};
-	ok(bk_response_encode(&resp, &out) == 0,
-	    "the largest entry fits in a v3 response");
+	resp.body = (struct bk_bytes){big, BK_PORTABLE_ENTRY_MAX};
+	ok(bk_response_encode(&resp, &out) == 0 &&
+		bk_buf_len(&out) <= BK_FRAME_MIN,
+	    "a portable entry fits in a v3 response of Apache's default size");
 	bk_buf_fini(&out);
-	resp.body.len = BK_FRAME_MAX;
+	resp.body.len = BK_FRAME_MAX + BK_FRAME_SLACK;
 	ok(bk_response_encode(&resp, &out) == -1 && errno == EMSGSIZE,
 	    "an oversized frame is rejected");
 

@@ -68,7 +68,7 @@ test_master_keys(struct store_fixture *f)
 static void
 test_bad_requests(struct store_fixture *f)
 {
-	static uint8_t big[BK_ENTRY_MAX + 1];
+	static uint8_t big[32];
 	struct store_add add = {.master_key = st_key};
 	uint64_t position;
 
@@ -78,13 +78,13 @@ test_bad_requests(struct store_fixture *f)
 	add.entry = (struct bk_bytes){big, 23};
 	is_int(store_add(f->store, &add, &position), BK_EBADREQ,
 	    "an entry of 23 bytes is refused");
-	add.entry.len = sizeof(big);
+	add.entry.len = BK_ENTRY_MAX + 1;
 	is_int(store_add(f->store, &add, &position), BK_EBADREQ,
 	    "an entry over the size limit is refused");
 	is_int(store_fence(f->store, -5, st_key, &position), BK_EBADREQ,
 	    "a fence of a negative ledger id is refused");
-	is_int(st_add_as(f, &add, 20, 0, BK_ENTRY_MAX - 32, 1), BK_OK,
-	    "an entry at the limit is taken");
+	is_int(st_add_as(f, &add, 20, 0, BK_FRAME_DEFAULT, 1), BK_OK,
+	    "an entry of 5 MiB is taken");
 }
 
 static void
@@ -258,7 +258,7 @@ check_all(struct store_fixture *f, const char *when)
 	is_int(st_add(f, 31, 0), BK_EFENCED,
 	    "%s: the fence of an empty ledger holds", when);
 	entry = st_read(f, 20, 0);
-	ok(st_is_entry(entry.bytes, 20, 0, BK_ENTRY_MAX - 32, 1),
+	ok(st_is_entry(entry.bytes, 20, 0, BK_FRAME_DEFAULT, 1),
 	    "%s: the largest entry is readable", when);
 	store_entry_release(&entry);
 	store_ledger(f->store, 1, &l);

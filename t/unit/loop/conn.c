@@ -91,7 +91,8 @@ test_invalid_prefix(struct bk_loop *loop)
 		"bytes"},
 	    {"\xff\xff\xff\xff", 4, BK_CONN_OVERSIZE,
 		"the peer announced an oversized frame of 4294967295 "
-		"bytes"},
+		"bytes; for large ledger entries, raise the setting "
+		"max-frame-size"},
 	    {"GET / HTTP/1.1\r\n", 16, BK_CONN_OVERSIZE,
 		"wrong protocol: the peer uses HTTP"},
 	    {"HTTP/1.1 400 \r\n", 15, BK_CONN_OVERSIZE,

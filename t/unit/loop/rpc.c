@@ -604,17 +604,17 @@ test_error_responses(void)
 static void
 test_limits(void)
 {
-	static uint8_t big[BK_FRAME_MAX];
+	static uint8_t big[100000];
 	struct bk_request req = request(BK_OP_ADD, 1);
 	struct client a;
 
 	tap_case("an oversized request is rejected");
 	client_open(&a, 3, "127.0.0.1:0");
-	req.body = (struct bk_bytes){big, sizeof(big)};
+	req.body = (struct bk_bytes){big, BK_FRAME_MAX + BK_FRAME_SLACK};
 	errno = 0;
 	ok(send_request(&a, &req, LIMIT) == 0 && errno == EMSGSIZE,
 	    "an oversized entry fails with EMSGSIZE");
-	req.body.len = 100000;
+	req.body.len = sizeof(big);
 	ok(send_request(&a, &req, LIMIT) != 0, "a smaller entry is queued");
 	a.responses = 0;
 	client_close(&a);
