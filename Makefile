@@ -58,7 +58,7 @@ warnings = -Wall -Wextra -Wpedantic -Wshadow -Wconversion \
 endif
 
 packages = libevent_core libevent_extra libprotobuf-c libsodium libbsd libmd \
-	libisal jansson lmdb
+	libisal libzstd jansson lmdb
 LIBS = $(shell $(PKG_CONFIG) --libs $(packages)) -lzookeeper_st -pthread
 
 # Prints one short line for a build step, or its command if V=1.

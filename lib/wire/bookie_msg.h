@@ -28,6 +28,10 @@ enum bk_op {
 	BK_OP_START_TLS,
 	BK_OP_FORCE,
 	BK_OP_LIST,
+	/* Adds the entry batch in `body`, whose first entry is `entry_id`; see
+	 * wire/batch.h. This is an extension of the protocol. A bookie without it
+	 * stores nothing, and the client gets BK_EBADVERSION. */
+	BK_OP_ADD_BATCH,
 	/* Stands for the v3 operation numbers 3, 4 and 12, for which the
 	 * protocol defines no request or response message. */
 	BK_OP_UNSUPPORTED,
@@ -44,6 +48,10 @@ enum {
 	/* previous_lac is present, which makes the read a long poll. */
 	BK_REQ_PREVIOUS_LAC = 1 << 6,
 	BK_REQ_TIMEOUT = 1 << 7, /* timeout_ms is present */
+	/* A v3 READ accepts entry batches in its response: about max_size bytes
+	 * of them, for the max_count ids that start at entry_id. This is an
+	 * extension of the protocol. A bookie without it returns one entry. */
+	BK_REQ_BATCHES = 1 << 8,
 };
 
 /* Bits of requested_info in a BOOKIE_INFO request. */
@@ -68,6 +76,9 @@ struct bk_request {
 	/* For WRITE_LAC, the same last add confirmed value that is encoded in
 	 * `body`. It is only informational. */
 	int64_t lac;
+	/* For a v3 ADD, the Unix time at which the entry was first added, or 0.
+	 * This is an extension of the protocol, which other bookies ignore. */
+	int64_t time_ms;
 	int64_t previous_lac;
 	int64_t timeout_ms;
 	int32_t max_count;      /* BATCH_READ: most entries to return */
@@ -89,6 +100,10 @@ enum {
 	BK_RESP_LAC_BODY = 1 << 3,
 	BK_RESP_TOTAL = 1 << 4,
 	BK_RESP_FREE = 1 << 5,
+	/* The body of a READ response is not an entry, but one or more entry
+	 * batches in ascending order. The first one has the requested entry.
+	 * They may also have entries outside the requested range. */
+	BK_RESP_BATCHES = 1 << 6,
 };
 
 struct bk_response {

@@ -26,6 +26,10 @@ static const struct {
     {BK_OP_START_TLS, BK_V3_START_TLS, 106},
     {BK_OP_FORCE, BK_V3_FORCE, 107},
     {BK_OP_LIST, BK_V3_LIST, 108},
+    /* A batch travels in extension fields of BOOKIE_INFO, which is harmless for
+     * a bookie that skips them. An unknown operation would close the
+     * connection. */
+    {BK_OP_ADD_BATCH, BK_V3_BOOKIE_INFO, 105},
 };
 
 static const struct {

@@ -38,6 +38,10 @@ enum {
 	BK_V3_F_LAST_MESSAGE = 108
 };
 
+/* The field numbers of this project's extensions start here. Other
+ * implementations skip fields that they do not know. */
+#define BK_V3_EXTENSION 1000
+
 /*
  * Convert between our operations and statuses and their v3 numbers.
  * bk_v3_op_field() returns the field number of an operation's sub-message, or
@@ -89,7 +93,7 @@ struct bk_v3_parts {
 	size_t npre;
 	struct bk_bytes body;
 	uint32_t body_field; /* field number of the body, or 0 if none */
-	uint8_t post[64];
+	uint8_t post[80];
 	size_t npost;
 	bool failed;
 };

@@ -32,6 +32,11 @@ read_field(struct bk_request *req, const struct bk_pb_field *f)
 	} else if (bk_pb_is(f, 5, BK_PB_VARINT)) {
 		req->timeout_ms = (int64_t)f->varint;
 		req->flags |= BK_REQ_TIMEOUT;
+	} else if (bk_pb_is(f, BK_V3_EXTENSION, BK_PB_VARINT)) {
+		req->max_size = (int64_t)f->varint;
+		req->flags |= BK_REQ_BATCHES;
+	} else if (bk_pb_is(f, BK_V3_EXTENSION + 1, BK_PB_VARINT)) {
+		req->max_count = (int32_t)f->varint;
 	} else if (bk_pb_is(f, 100, BK_PB_VARINT)) {
 		if (f->varint == BK_V3_FLAG_FENCE)
 			req->flags |= BK_REQ_FENCE;
@@ -62,8 +67,9 @@ decode_read(struct bk_bytes bytes, struct bk_request *req)
 	return (finish(&c, seen, SEEN(1) | SEEN(2)));
 }
 
+/* Decode the fields of an ADD, whose numbers are raised by `base`. */
 static enum bk_status
-decode_add(struct bk_bytes bytes, struct bk_request *req)
+decode_add(struct bk_bytes bytes, uint32_t base, struct bk_request *req)
 {
 	struct bk_cursor c;
 	struct bk_pb_field f;
@@ -71,6 +77,9 @@ decode_add(struct bk_bytes bytes, struct bk_request *req)
 
 	bk_cursor_init(&c, bytes.data, bytes.len);
 	while (bk_pb_next(&c, &f)) {
+		if (f.number < base)
+			continue;
+		f.number -= base;
 		if (f.number < 8)
 			seen |= SEEN(f.number);
 		if (bk_pb_is(&f, 1, BK_PB_VARINT)) {
@@ -87,6 +96,8 @@ decode_add(struct bk_bytes bytes, struct bk_request *req)
 		} else if (bk_pb_is(&f, 100, BK_PB_VARINT)) {
 			if (f.varint == BK_V3_FLAG_RECOVERY)
 				req->flags |= BK_REQ_RECOVERY;
+		} else if (bk_pb_is(&f, BK_V3_EXTENSION, BK_PB_VARINT)) {
+			req->time_ms = (int64_t)f.varint;
 		} else if (f.number < 8) {
 			/* A field with the wrong wire type counts as absent. */
 			seen &= ~SEEN(f.number);
@@ -140,6 +151,19 @@ decode_number(struct bk_bytes bytes, bool required, int64_t *number)
 	return (finish(&c, seen, required ? SEEN(1) : 0));
 }
 
+/* Decode BOOKIE_INFO, or the ADD_BATCH that it carries. */
+static enum bk_status
+decode_info(struct bk_bytes bytes, struct bk_request *req)
+{
+	struct bk_request add = *req;
+
+	if (decode_add(bytes, BK_V3_EXTENSION, &add) != BK_OK)
+		return (decode_number(bytes, false, &req->requested_info));
+	*req = add;
+	req->op = BK_OP_ADD_BATCH;
+	return (BK_OK);
+}
+
 static enum bk_status
 decode_empty(struct bk_bytes bytes)
 {
@@ -159,7 +183,7 @@ decode_message(struct bk_bytes bytes, struct bk_request *req)
 	case BK_OP_READ:
 		return (decode_read(bytes, req));
 	case BK_OP_ADD:
-		return (decode_add(bytes, req));
+		return (decode_add(bytes, 0, req));
 	case BK_OP_AUTH:
 		return (bk_auth_message_decode(bytes, &req->auth_plugin,
 		    &req->auth_payload));
@@ -170,7 +194,7 @@ decode_message(struct bk_bytes bytes, struct bk_request *req)
 	case BK_OP_LIST:
 		return (decode_number(bytes, true, &req->ledger_id));
 	case BK_OP_BOOKIE_INFO:
-		return (decode_number(bytes, false, &req->requested_info));
+		return (decode_info(bytes, req));
 	default:
 		return (decode_empty(bytes));
 	}
@@ -217,19 +241,25 @@ encode_read(const struct bk_request *req, struct bk_v3_parts *m)
 		bk_v3_put_int(m, 100, BK_V3_FLAG_FENCE);
 	else if ((req->flags & BK_REQ_PIGGYBACK) != 0)
 		bk_v3_put_int(m, 100, BK_V3_FLAG_PIGGYBACK);
+	if ((req->flags & BK_REQ_BATCHES) != 0) {
+		bk_v3_put_int(m, BK_V3_EXTENSION, req->max_size);
+		bk_v3_put_int(m, BK_V3_EXTENSION + 1, req->max_count);
+	}
 }
 
 static void
-encode_add(const struct bk_request *req, struct bk_v3_parts *m)
+encode_add(const struct bk_request *req, uint32_t base, struct bk_v3_parts *m)
 {
-	bk_v3_put_int(m, 1, req->ledger_id);
-	bk_v3_put_int(m, 2, req->entry_id);
-	bk_v3_put_bytes(m, 3, req->master_key);
-	bk_v3_put_body(m, 4, req->body);
+	bk_v3_put_int(m, base + 1, req->ledger_id);
+	bk_v3_put_int(m, base + 2, req->entry_id);
+	bk_v3_put_bytes(m, base + 3, req->master_key);
+	bk_v3_put_body(m, base + 4, req->body);
 	if ((req->flags & BK_REQ_DEFERRED_SYNC) != 0)
-		bk_v3_put_int(m, 5, BK_V3_WRITE_DEFERRED_SYNC);
+		bk_v3_put_int(m, base + 5, BK_V3_WRITE_DEFERRED_SYNC);
 	if ((req->flags & BK_REQ_RECOVERY) != 0)
-		bk_v3_put_int(m, 100, BK_V3_FLAG_RECOVERY);
+		bk_v3_put_int(m, base + 100, BK_V3_FLAG_RECOVERY);
+	if (req->time_ms != 0)
+		bk_v3_put_int(m, base + BK_V3_EXTENSION, req->time_ms);
 }
 
 static void
@@ -240,7 +270,10 @@ encode_message(const struct bk_request *req, struct bk_v3_parts *m)
 		encode_read(req, m);
 		break;
 	case BK_OP_ADD:
-		encode_add(req, m);
+		encode_add(req, 0, m);
+		break;
+	case BK_OP_ADD_BATCH:
+		encode_add(req, BK_V3_EXTENSION, m);
 		break;
 	case BK_OP_AUTH:
 		bk_v3_put_bytes(m, 1, req->auth_plugin);

@@ -21,6 +21,9 @@ decode_optional(struct bk_response *resp, const struct bk_pb_field *f)
 	} else if (resp->op == BK_OP_READ && f->number == 6 && number) {
 		resp->lac_time_ms = (int64_t)f->varint;
 		resp->present |= BK_RESP_LAC_TIME;
+	} else if (resp->op == BK_OP_READ && f->number == BK_V3_EXTENSION &&
+	    number) {
+		resp->present |= BK_RESP_BATCHES;
 	} else if (resp->op == BK_OP_READ_LAC && f->number == 3 && bytes) {
 		resp->lac_body = f->bytes;
 		resp->present |= BK_RESP_LAC_BODY;
@@ -31,10 +34,16 @@ decode_optional(struct bk_response *resp, const struct bk_pb_field *f)
 	}
 }
 
+/* Decode a field of BOOKIE_INFO, or of the ADD_BATCH that it carries. */
 static void
 decode_info(struct bk_response *resp, const struct bk_pb_field *f)
 {
-	if (f->number == 2) {
+	if (bk_pb_is(f, BK_V3_EXTENSION + 2, BK_PB_VARINT)) {
+		resp->op = BK_OP_ADD_BATCH;
+		resp->ledger_id = (int64_t)f->varint;
+	} else if (bk_pb_is(f, BK_V3_EXTENSION + 3, BK_PB_VARINT)) {
+		resp->entry_id = (int64_t)f->varint;
+	} else if (f->number == 2) {
 		resp->total_space = (int64_t)f->varint;
 		resp->present |= BK_RESP_TOTAL;
 	} else if (f->number == 3) {
@@ -61,7 +70,7 @@ decode_message(struct bk_bytes bytes, struct bk_response *resp,
 			if (bk_v3_status_of(f.varint, status) != 0)
 				return (BK_EPROTO);
 			has_status = true;
-		} else if (resp->op == BK_OP_BOOKIE_INFO) {
+		} else if (resp->raw_op == BK_V3_BOOKIE_INFO) {
 			decode_info(resp, &f);
 		} else if (bk_pb_is(&f, 2, BK_PB_VARINT)) {
 			resp->ledger_id = (int64_t)f.varint;
@@ -117,6 +126,8 @@ encode_read(const struct bk_response *resp, struct bk_v3_parts *m)
 		bk_v3_put_int(m, 5, resp->max_lac);
 	if ((resp->present & BK_RESP_LAC_TIME) != 0)
 		bk_v3_put_int(m, 6, resp->lac_time_ms);
+	if ((resp->present & BK_RESP_BATCHES) != 0)
+		bk_v3_put_int(m, BK_V3_EXTENSION, 1);
 }
 
 static void
@@ -141,6 +152,11 @@ encode_message(const struct bk_response *resp, struct bk_v3_parts *m)
 	bk_v3_put_int(m, 1, bk_v3_code_of(resp->status));
 	if (resp->op == BK_OP_BOOKIE_INFO) {
 		encode_info(resp, m);
+		return;
+	}
+	if (resp->op == BK_OP_ADD_BATCH) {
+		bk_v3_put_int(m, BK_V3_EXTENSION + 2, resp->ledger_id);
+		bk_v3_put_int(m, BK_V3_EXTENSION + 3, resp->entry_id);
 		return;
 	}
 	bk_v3_put_int(m, 2, resp->ledger_id);

@@ -11,6 +11,7 @@
 #define BK_READER_H
 
 #include "client/core/client.h"
+#include "wire/batch.h"
 
 struct bk_reader;
 struct bk_keyring;
@@ -41,6 +42,8 @@ struct bk_read_entry {
 	int64_t entry_id;
 	struct bk_bytes payload;
 	struct bk_entry_header header;
+	/* the Unix time at which the entry was added, or BK_TIME_UNKNOWN */
+	int64_t time_ms;
 	const char *bookie;
 };
 

@@ -100,6 +100,15 @@ link_failed(struct bk_link *link, enum bk_status status, const char *what)
 
 /* The functions below match responses to requests and check them. */
 
+/* Return whether the response is for the call's operation. A bookie that does
+ * not know batches responds to the BOOKIE_INFO request that carries one. */
+static bool
+has_op(const struct bk_rpc_call *call, const struct bk_response *resp)
+{
+	return (call->op == resp->op ||
+	    (call->op == BK_OP_ADD_BATCH && resp->op == BK_OP_BOOKIE_INFO));
+}
+
 static struct bk_rpc_call *
 match_response(const struct bk_link *link, const struct bk_response *resp)
 {
@@ -110,7 +119,7 @@ match_response(const struct bk_link *link, const struct bk_response *resp)
 		    resp->entry_id, resp->op));
 	call = bk_calls_find(&rpc_of(link)->calls, resp->txn_id);
 	if (call == NULL || call->queue != &link->calls ||
-	    call->op != resp->op || (resp->version == 3) == call->is_v2)
+	    !has_op(call, resp) || (resp->version == 3) == call->is_v2)
 		return (NULL);
 	return (call);
 }
@@ -175,7 +184,11 @@ on_frame(void *arg, uint8_t *payload, size_t len)
 		return (true);
 	if (is_auth_failure(call, &resp))
 		resp.status = denial_status(link);
-	if (resp.status == BK_OK && resp.op == BK_OP_ADD &&
+	if (resp.status == BK_OK && resp.op != call->op)
+		resp.status = BK_EBADVERSION;
+	resp.op = call->op;
+	if (resp.status == BK_OK &&
+	    (resp.op == BK_OP_ADD || resp.op == BK_OP_ADD_BATCH) &&
 	    (resp.ledger_id != call->ledger_id ||
 		resp.entry_id != call->entry_id))
 		return (reject_response(link));
