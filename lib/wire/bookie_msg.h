@@ -52,6 +52,10 @@ enum {
 	 * of them, for the max_count ids that start at entry_id. This is an
 	 * extension of the protocol. A bookie without it returns one entry. */
 	BK_REQ_BATCHES = 1 << 8,
+	/* A LIST also asks for the bytes that the ledger occupies on the bookie,
+	 * which arrive in total_space. This is an extension of the protocol. A
+	 * bookie without it does not set BK_RESP_TOTAL. */
+	BK_REQ_USAGE = 1 << 9,
 };
 
 /* Bits of requested_info in a BOOKIE_INFO request. */

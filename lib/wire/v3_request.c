@@ -165,6 +165,19 @@ decode_info(struct bk_bytes bytes, struct bk_request *req)
 }
 
 static enum bk_status
+decode_list(struct bk_bytes bytes, struct bk_request *req)
+{
+	struct bk_cursor c;
+	struct bk_pb_field f;
+
+	bk_cursor_init(&c, bytes.data, bytes.len);
+	while (bk_pb_next(&c, &f))
+		if (bk_pb_is(&f, BK_V3_EXTENSION, BK_PB_VARINT))
+			req->flags |= BK_REQ_USAGE;
+	return (decode_number(bytes, true, &req->ledger_id));
+}
+
+static enum bk_status
 decode_empty(struct bk_bytes bytes)
 {
 	struct bk_cursor c;
@@ -191,8 +204,9 @@ decode_message(struct bk_bytes bytes, struct bk_request *req)
 		return (decode_write_lac(bytes, req));
 	case BK_OP_READ_LAC:
 	case BK_OP_FORCE:
-	case BK_OP_LIST:
 		return (decode_number(bytes, true, &req->ledger_id));
+	case BK_OP_LIST:
+		return (decode_list(bytes, req));
 	case BK_OP_BOOKIE_INFO:
 		return (decode_info(bytes, req));
 	default:
@@ -292,6 +306,8 @@ encode_message(const struct bk_request *req, struct bk_v3_parts *m)
 		break;
 	default:
 		bk_v3_put_int(m, 1, req->ledger_id);
+		if (req->op == BK_OP_LIST && (req->flags & BK_REQ_USAGE) != 0)
+			bk_v3_put_int(m, BK_V3_EXTENSION, 1);
 		break;
 	}
 }

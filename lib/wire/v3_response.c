@@ -24,6 +24,10 @@ decode_optional(struct bk_response *resp, const struct bk_pb_field *f)
 	} else if (resp->op == BK_OP_READ && f->number == BK_V3_EXTENSION &&
 	    number) {
 		resp->present |= BK_RESP_BATCHES;
+	} else if (resp->op == BK_OP_LIST && f->number == BK_V3_EXTENSION &&
+	    number) {
+		resp->total_space = (int64_t)f->varint;
+		resp->present |= BK_RESP_TOTAL;
 	} else if (resp->op == BK_OP_READ_LAC && f->number == 3 && bytes) {
 		resp->lac_body = f->bytes;
 		resp->present |= BK_RESP_LAC_BODY;
@@ -171,6 +175,8 @@ encode_message(const struct bk_response *resp, struct bk_v3_parts *m)
 		bk_v3_put_body(m, 4, resp->body);
 	if (resp->op == BK_OP_LIST && (resp->present & BK_RESP_BODY) != 0)
 		bk_v3_put_body(m, 3, resp->body);
+	if (resp->op == BK_OP_LIST && (resp->present & BK_RESP_TOTAL) != 0)
+		bk_v3_put_int(m, BK_V3_EXTENSION, resp->total_space);
 }
 
 /* The response normally gets a new header. It echoes the request's header
