@@ -136,7 +136,7 @@ bk_buf_reserve(struct bk_buf *b, size_t need)
 	}
 	/* Move the content to the front instead of growing the buffer, but only
 	 * if that reclaims at least half of the capacity. */
-	if (len + need <= b->cap && b->start >= b->cap / 2) {
+	if (b->data != NULL && len + need <= b->cap && b->start >= b->cap / 2) {
 		compact(b);
 		return (b->data + b->end);
 	}
