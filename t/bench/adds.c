@@ -171,6 +171,22 @@ on_response(void *arg, const struct bk_response *resp)
 	pump_later();
 }
 
+/* Make a payload that the bookie cannot compress, so that it has to write every
+ * byte. */
+static void
+fill_payload(uint8_t *p)
+{
+	static uint64_t state = 1;
+
+	for (size_t i = 0; i + sizeof(state) <= opt.size; i += sizeof(state)) {
+		uint64_t word;
+
+		state = state * UINT64_C(6364136223846793005) + 1;
+		word = state ^ state >> 32;
+		memcpy(p + i, &word, sizeof(word));
+	}
+}
+
 static void
 make_request(int64_t number, struct bk_request *req)
 {
@@ -189,6 +205,7 @@ make_request(int64_t number, struct bk_request *req)
 		req->op = BK_OP_READ;
 		return;
 	}
+	fill_payload(run.entry + BK_ENTRY_OVERHEAD_MAX);
 	(void)bk_entry_encode(&run.digester, &h, payload, start);
 	req->op = BK_OP_ADD;
 	req->flags = BK_REQ_KEY;

@@ -110,7 +110,7 @@ measure_add_latency() {
 		[ "$i" = 3 ] || b+=("$("$tools/raw_echo" "$dir/raw" | first)")
 	done
 	compare "p50 us, one add at a time" "raw synced echo" \
-	    "$(middle "${a[@]}")" "$(middle "${b[@]}")" "<= 1.3"
+	    "$(middle "${a[@]}")" "$(middle "${b[@]}")" "<= 1.15"
 }
 
 measure_replicas() {

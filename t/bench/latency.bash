@@ -68,7 +68,7 @@ measure_backlog() {
 		stop "${readers[@]}"
 	done
 	compare "p99 us, adds with 4 backlog readers" "raw group commit" \
-	    "$(middle "${a[@]}")" "$(middle "${b[@]}")" "<= 3"
+	    "$(middle "${a[@]}")" "$(middle "${b[@]}")" "<= 2"
 }
 
 stop() {

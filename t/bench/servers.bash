@@ -5,7 +5,7 @@
 start_bookie() {
 	local home=$dir/$1
 	mkdir -p "$home"
-	"$bin/bk-bookied" --cluster "local:$dir/store" --id "$1" \
+	"$bin/bk-bookied" --cluster "local:$dir/${store:-store}" --id "$1" \
 	    --listen 127.0.0.1:0 --journal "$home" --data "$home" "${bookie_options[@]}" \
 	    --ports-file "$home/ports" --ready-fd 5 \
 	    5>"$home/ready" >"$home/log" 2>&1 &

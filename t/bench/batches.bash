@@ -1,0 +1,102 @@
+# batches.bash: how bk-add, bk-read and repair behave with other kinds and sizes of
+# input. Loaded by run.
+# shellcheck shell=bash disable=SC2034,SC2154
+
+# usage COMMAND...: prints the command's seconds and its peak memory in KiB.
+usage() {
+	/usr/bin/time -f '%e %M' -o "$dir/usage" "$@" >/dev/null || die "$*"
+	cat "$dir/usage"
+}
+
+# Prints the median time to find the middle one of the log's entries by its time.
+search_ms() { # NAME ENTRIES
+	local time
+	time=$("$bin/bk-read" -n +$(($2 / 2)) -c 1 -o '%T{iso}' "$1") ||
+	    die "bk-read $1"
+	median_ms "$bin/bk-read" --since "$time" -c 1 "$1"
+}
+
+# Compares an access log with one of ten times its size, each on a new bookie.
+measure_growth() {
+	local n add=() read=() search=() bookie=()
+	local -x BK_CLUSTER=local:$dir/store
+	for n in 1 10; do
+		reset_servers
+		access_log "$access_lines" >"$dir/one"
+		repeated $n "$dir/one" >"$dir/input"
+		sync
+		start_bookie b1
+		add[n]=$(usage "$bin/bk-add" -E 1 -W 1 -A 1 log "$dir/input")
+		read[n]=$(usage "$bin/bk-read" log)
+		search[n]=$(search_ms log $((n * access_lines)))
+		bookie[n]=$(peak "${pids[-1]}")
+	done
+	growth "s, bk-add" "${add[10]% *}" "${add[1]% *}" "<= 12"
+	growth "s, bk-read" "${read[10]% *}" "${read[1]% *}" "<= 12"
+	growth "ms, bk-read --since" "${search[10]}" "${search[1]}" "<= 2"
+	growth "peak kB, bk-add" "${add[10]#* }" "${add[1]#* }" "<= 1.5"
+	growth "peak kB, bk-read" "${read[10]#* }" "${read[1]#* }" "<= 1.5"
+	growth "peak kB, bookie" "${bookie[10]}" "${bookie[1]}" "<= 3"
+	sleep 30
+	report "MB resident, bookie 30 s after that" \
+	    "$(resident_mb "${pids[-1]}")" "<= 8"
+}
+
+growth() { compare "$1, 10 access logs" "1 access log" "${@:2}"; }
+
+# Compares adding random bytes with and without the attempt to compress them. The
+# second row is for lines that are each acknowledged before the next is written.
+measure_compression() {
+	local a=() b=() i line writer
+	local -x BK_CLUSTER=local:$dir/store
+	reset_servers
+	start_bookie b1
+	head -c 200000000 /dev/urandom >"$dir/random"
+	echo 'compression = none' >"$dir/none.conf"
+	for i in 1 2 3; do
+		a+=("$(duration one_copy bk-add "zstd$i" "$dir/random")")
+		b+=("$(BK_CONFIG=$dir/none.conf duration one_copy bk-add "none$i" \
+		    "$dir/random")")
+	done
+	compare "ms, bk-add of random bytes" "no compression" \
+	    "$(middle "${a[@]}")" "$(middle "${b[@]}")" "<= 1.1"
+
+	reset_servers
+	start_bookie b1
+	access_log 30000 >"$dir/input"
+	coproc one_copy bk-add -o '%e\n' log
+	writer=$!
+	while IFS= read -r line; do
+		echo "$line" >&"${COPROC[1]}"
+		read -r _ <&"${COPROC[0]}" || die "bk-add of single lines"
+	done <"$dir/input"
+	i=${COPROC[1]}
+	exec {i}>&-
+	wait "$writer" || die "bk-add of single lines"
+	compare "kB on disk, lines added one at a time" "their size" \
+	    "$(data_kb b1)" "$(du -k "$dir/input" | cut -f1)" "<= 0.25"
+}
+
+# Kills one of the two bookies that have a log, and repairs the log on a third.
+measure_repair() {
+	local a=() b=() i
+	local -x BK_CLUSTER=local:$dir/store
+	for i in 1 2 3; do
+		reset_servers
+		access_log "$access_lines" >"$dir/input"
+		start_bookie b1
+		b+=("$(duration one_copy bk-add one "$dir/input")")
+		start_bookie b2
+		"$bin/bk-add" -E 2 -W 2 -A 2 two "$dir/input" || die "bk-add"
+		stop "${pids[-1]}"
+		start_bookie b3
+		a+=("$(duration "$bin/bk-ledger" replicate -q two)")
+		stop "${pids[0]}"
+		prints "$dir/input" "$bin/bk-read" two || die "read-back"
+	done
+	compare "entries/s, bk-ledger replicate" bk-add \
+	    "$(per_second "$(middle "${a[@]}")")" \
+	    "$(per_second "$(middle "${b[@]}")")" ">= 0.5"
+}
+
+per_second() { awk -v n="$access_lines" -v ms="$1" 'BEGIN {print n * 1000 / ms}'; }

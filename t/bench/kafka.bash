@@ -1,0 +1,100 @@
+# kafka.bash: stores and reads log files with our commands, and with kcat and Kafka.
+# Loaded by run.
+#
+# Each side keeps one copy, uses TCP on the loopback interface, and syncs before it
+# acknowledges. Kafka gets its best result among no compression, lz4 and zstd. The
+# output of every read is compared with the input.
+# shellcheck shell=bash disable=SC2034,SC2154
+
+# start_kafka: starts a broker, and sets $broker to its address.
+start_kafka() {
+	local home=$dir/kafka controller path
+	broker=127.0.0.1:$(t/lib/shell/free-port)
+	controller=127.0.0.1:$(t/lib/shell/free-port)
+	mkdir -p "$home"
+	mvn -B -q -f t/bench/kafka/pom.xml "-Dmdep.outputFile=$home/classpath" \
+	    dependency:build-classpath >&2 || die "Maven cannot download Kafka"
+	path=$(cat "$home/classpath")
+	printf '%s\n' node.id=1 process.roles=controller,broker \
+	    "listeners=CONTROLLER://$controller,PLAINTEXT://$broker" \
+	    controller.listener.names=CONTROLLER \
+	    "controller.quorum.voters=1@$controller" "log.dirs=$home/data" \
+	    log.flush.interval.messages=1 offsets.topic.replication.factor=1 \
+	    >"$home/properties"
+	java -cp "$path" kafka.tools.StorageTool format -c "$home/properties" \
+	    -t AAAAAAAAAAAAAAAAAAAAbw >"$home/log" 2>&1 ||
+	    die "Kafka: $(tail -n 3 "$home/log")"
+	java -Xmx1g -cp "$path" kafka.Kafka "$home/properties" >"$home/log" 2>&1 &
+	pids+=($!)
+	for _ in $(seq 120); do
+		kcat -b "$broker" -L -m 1 >/dev/null 2>&1 && return
+		sleep 0.5
+	done
+	die "Kafka did not start: $(tail -n 3 "$home/log")"
+}
+
+produce() {
+	kcat -b "$broker" -q -P -X acks=all \
+	    -X queue.buffering.max.messages=1000000 "$@"
+}
+
+# consume TOPIC: prints all messages but the first, which created the topic. The
+# default limits of kcat's queue would make it pause.
+consume() {
+	kcat -b "$broker" -q -C -t "$1" -o 1 -e -X fetch.wait.max.ms=10 \
+	    -X queued.min.messages=10000000 -X queued.max.messages.kbytes=2000000
+}
+
+# kafka_round TOPIC FILE CODEC: appends the times of writing and reading the file to
+# $dir/times/kafka-{write,read}-CODEC, and the topic's size to kafka-disk-CODEC.
+kafka_round() {
+	echo first | produce -t "$1" || die "Kafka cannot create $1"
+	duration produce -t "$1" -z "$3" -l "$2" >>"$dir/times/kafka-write-$3"
+	duration prints "$2" consume "$1" >>"$dir/times/kafka-read-$3"
+	du -sk "$dir/kafka/data/$1-0" | cut -f1 >>"$dir/times/kafka-disk-$3"
+}
+
+# kafka_best write|read|disk: prints the lowest of the medians of the codecs.
+kafka_best() {
+	local file
+	for file in "$dir/times/kafka-$1"-*; do
+		median <"$file"
+	done | sort -g | head -n 1
+}
+
+# kafka_versus NAME TEXT ROUNDS CODEC...: prints the three rows for $dir/NAME.log.
+# The result is Kafka's, so that the ratio is our advantage.
+kafka_versus() {
+	local name=$1 text=$2 rounds=$3 file=$dir/$1.log i codec
+	local -x BK_CLUSTER=local:$dir/store-$name
+	rm -rf "$dir/times"
+	mkdir "$dir/times"
+	store=store-$name start_bookie "$name"
+	for ((i = 0; i < rounds; i++)); do
+		for codec in "${@:4}"; do
+			kafka_round "$name-$codec-$i" "$file" "$codec"
+		done
+		duration one_copy bk-add "log$i" "$file" >>"$dir/times/add"
+		duration prints "$file" "$bin/bk-read" "log$i" >>"$dir/times/read"
+	done
+	compare "ms for Kafka to write $text" bk-add \
+	    "$(kafka_best write)" "$(median <"$dir/times/add")" ">= 2"
+	compare "ms for Kafka to read $text" bk-read \
+	    "$(kafka_best read)" "$(median <"$dir/times/read")" ">= 3"
+	compare "kB in Kafka for $text" bk-bookied \
+	    "$(kafka_best disk)" $(($(data_kb "$name") / rounds)) ">= 1"
+}
+
+measure_kafka() {
+	local broker
+	reset_servers
+	access_log "$access_lines" >"$dir/access.log"
+	machine_log >"$dir/machine.log"
+	start_kafka
+	produce -t warm-up -l "$dir/access.log" || die "Kafka's first run"
+	kafka_versus access "an access log" 3 none lz4 zstd
+	kafka_versus machine /var/log 3 none lz4 zstd
+	repeated 10 "$dir/access.log" >"$dir/large.log"
+	kafka_versus large "10 access logs" 1 lz4 zstd
+	reset_servers
+}
