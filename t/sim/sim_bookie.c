@@ -76,6 +76,21 @@ sim_bookie_holds(const struct sim_bookie *b, int64_t ledger_id,
 	return (true);
 }
 
+int64_t
+sim_bookie_time(const struct sim_bookie *b, int64_t ledger_id, int64_t entry_id)
+{
+	const struct sim_entry *s =
+	    sim_entry_of(sim_ledger_of(&b->ledgers, ledger_id), entry_id);
+
+	return (s != NULL ? s->time_ms : 0);
+}
+
+size_t
+sim_bookie_requests(const struct sim_bookie *b, enum bk_op op)
+{
+	return (b->requests[op]);
+}
+
 bool
 sim_bookie_acked(const struct sim_bookie *b, int64_t ledger_id,
     int64_t entry_id)

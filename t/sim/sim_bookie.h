@@ -3,9 +3,9 @@
  *
  * t/sim/sim_bookie.c is an in-memory model for client unit tests. It supports
  * master keys, fencing, adds that are acknowledged after a sync, reads of the
- * last entry and the LAC, and long polls. t/sim/cluster/bookie.c runs the real
- * bk-bookied code on a simulated disk. In both, a crash may lose any part of
- * the unsynced data and nothing else.
+ * last entry and the LAC, long polls, batches and times. t/sim/cluster/bookie.c
+ * runs the real bk-bookied code on a simulated disk. In both, a crash may lose
+ * any part of the unsynced data and nothing else.
  */
 #ifndef T_SIM_BOOKIE_H
 #define T_SIM_BOOKIE_H
@@ -54,6 +54,8 @@ enum {
 struct sim_bookie_faults {
 	int64_t sync_min, sync_max; /* Duration of a sync, in ns. */
 	bool readonly;
+	/* The bookie lacks the batch and time extensions, as Apache's does. */
+	bool no_extensions;
 	unsigned busy;          /* ETOOMANY responses per 1000 requests. */
 	unsigned broken;        /* EIO responses per 1000 requests. */
 	unsigned drop_response; /* Dropped responses per 1000 requests. */
@@ -68,6 +70,11 @@ struct sim_bookie_faults *sim_bookie_faults(struct sim_bookie *b);
  * valid until the next lookup or change. */
 bool sim_bookie_holds(const struct sim_bookie *b, int64_t ledger_id,
     int64_t entry_id, struct bk_bytes *entry);
+/* Return the time of a stored entry, or 0 if it has none. Model only. */
+int64_t sim_bookie_time(const struct sim_bookie *b, int64_t ledger_id,
+    int64_t entry_id);
+/* Return how many requests of one kind have arrived. Model only. */
+size_t sim_bookie_requests(const struct sim_bookie *b, enum bk_op op);
 bool sim_bookie_fenced(const struct sim_bookie *b, int64_t ledger_id);
 /* Return whether the bookie has acknowledged the entry. */
 bool sim_bookie_acked(const struct sim_bookie *b, int64_t ledger_id,

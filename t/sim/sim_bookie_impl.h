@@ -35,6 +35,7 @@ struct sim_bookie {
 	int64_t paused_until;
 	struct sim_bookie_faults faults;
 	struct sim_ledgers ledgers;
+	size_t requests[BK_OP_UNSUPPORTED + 1]; /* Counts by operation. */
 	/* Last change that is durable, or being synced. */
 	uint64_t durable, syncing;
 	struct sim_event sync;

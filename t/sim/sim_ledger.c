@@ -2,6 +2,8 @@
 #include "t/sim/sim_ledger.h"
 #include "t/sim/sim.h"
 
+#include "wire/batch.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -71,7 +73,7 @@ sim_ledger_with_key(struct sim_ledgers *s, const struct bk_request *req)
 	return (l);
 }
 
-void
+struct sim_entry *
 sim_entry_put(struct sim_ledgers *s, struct sim_ledger *l, int64_t entry_id,
     struct bk_bytes entry)
 {
@@ -79,7 +81,7 @@ sim_entry_put(struct sim_ledgers *s, struct sim_ledger *l, int64_t entry_id,
 
 	s->last++;
 	if (i < l->count && l->entries[i].entry_id == entry_id)
-		return;
+		return (NULL);
 	if (l->count == l->capacity) {
 		l->capacity = l->capacity * 2 + 16;
 		l->entries = sim_checked(
@@ -89,8 +91,57 @@ sim_entry_put(struct sim_ledgers *s, struct sim_ledger *l, int64_t entry_id,
 	    (l->count - i) * sizeof(*l->entries));
 	l->count++;
 	l->entries[i] = (struct sim_entry){entry_id, s->last,
-	    sim_checked(malloc(entry.len + 1)), entry.len};
+	    sim_checked(malloc(entry.len + 1)), entry.len, 0, -1};
 	memcpy(l->entries[i].bytes, entry.data, entry.len);
+	return (&l->entries[i]);
+}
+
+/* Append one batch that starts at `s`. Return the entry that follows it. */
+static const struct sim_entry *
+put_batch(const struct sim_entry *s, const struct sim_entry *end,
+    struct bk_zstd *z, struct bk_buf *out)
+{
+	struct bk_batch_builder b = {0};
+	struct bk_batch_entry e;
+	int64_t batch = s->batch;
+
+	for (; s < end && s->batch == batch; s++) {
+		if (bk_batch_entry_parse((struct bk_bytes){s->bytes, s->len},
+			s->time_ms, &e) != 0)
+			abort();
+		if (!bk_batch_fits(&b, &e))
+			break;
+		if (bk_batch_add(&b, &e) != 0)
+			abort();
+	}
+	if (bk_batch_finish(&b, batch != -1 ? z : NULL, out) != 0)
+		abort();
+	bk_batch_builder_fini(&b);
+	return (s);
+}
+
+void
+sim_ledger_batches(const struct sim_ledger *l, const struct sim_entry *entry,
+    const struct bk_request *req, struct bk_buf *out)
+{
+	const struct sim_entry *s = entry, *end = entry + 1;
+	const struct sim_entry *all = l->entries + l->count;
+	struct bk_zstd z = {0};
+
+	while (s > l->entries && s->batch != -1 && s[-1].batch == s->batch)
+		s--;
+	while (end < all &&
+	    (end->entry_id - entry->entry_id < req->max_count ||
+		(end->batch != -1 && end->batch == end[-1].batch)))
+		end++;
+	while (s <= entry) {
+		bk_buf_consume(out, bk_buf_len(out));
+		s = put_batch(s, end, &z, out);
+	}
+	while (s < end && (int64_t)bk_buf_len(out) < req->max_size &&
+	    s->len <= BK_BATCH_PAYLOAD_MAX)
+		s = put_batch(s, end, &z, out);
+	bk_zstd_fini(&z);
 }
 
 bool

@@ -16,6 +16,9 @@ struct sim_entry {
 	uint64_t number;
 	uint8_t *bytes;
 	size_t len;
+	int64_t time_ms; /* The time that came with the entry, or 0. */
+	/* The id of the first entry of the batch that brought it, or -1. */
+	int64_t batch;
 };
 
 struct sim_ledger {
@@ -55,9 +58,15 @@ struct sim_ledger *sim_ledger_with_key(struct sim_ledgers *s,
 /* Return an entry (the last if entry_id is -1), or NULL. l may be NULL. */
 struct sim_entry *sim_entry_of(const struct sim_ledger *l, int64_t entry_id);
 /* Store an entry. An existing copy is kept, as in Java's
- * SortedLedgerStorage. */
-void sim_entry_put(struct sim_ledgers *s, struct sim_ledger *l,
+ * SortedLedgerStorage. Return the new entry, or NULL if there is a copy. */
+struct sim_entry *sim_entry_put(struct sim_ledgers *s, struct sim_ledger *l,
     int64_t entry_id, struct bk_bytes entry);
+/* Append the entries of `l` to `out` as batches. The first batch has `entry`,
+ * and more follow up to the limits of the READ request. Entries that arrived in
+ * one batch are returned in one. */
+void sim_ledger_batches(const struct sim_ledger *l,
+    const struct sim_entry *entry, const struct bk_request *req,
+    struct bk_buf *out);
 /* Delete an entry. Return false if it did not exist. */
 bool sim_entry_drop(struct sim_ledger *l, int64_t entry_id);
 

@@ -7,6 +7,7 @@
 #include "t/sim/sim_bookie_impl.h"
 
 #include "crypto/digest.h"
+#include "wire/batch.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -131,6 +132,7 @@ respond_to_read(struct sim_bookie *b, const struct sim_origin *from,
 {
 	struct sim_ledger *l = sim_ledger_of(&b->ledgers, req->ledger_id);
 	const struct sim_entry *s = sim_entry_of(l, req->entry_id);
+	struct bk_buf batches = {0};
 	struct bk_response resp;
 
 	bk_response_to(req, BK_OK, &resp);
@@ -138,6 +140,11 @@ respond_to_read(struct sim_bookie *b, const struct sim_origin *from,
 		resp.status = BK_ENOLEDGER;
 	} else if (s == NULL) {
 		resp.status = BK_ENOENTRY;
+	} else if ((req->flags & BK_REQ_BATCHES) != 0 &&
+	    s->len <= BK_PORTABLE_ENTRY_MAX) {
+		sim_ledger_batches(l, s, req, &batches);
+		resp.body = bk_buf_content(&batches);
+		resp.present |= BK_RESP_BODY | BK_RESP_BATCHES;
 	} else {
 		resp.body = (struct bk_bytes){s->bytes, s->len};
 		resp.present |= BK_RESP_BODY;
@@ -151,6 +158,7 @@ respond_to_read(struct sim_bookie *b, const struct sim_origin *from,
 		respond_when_synced(b, from, &resp);
 	else
 		respond(b, from, &resp);
+	bk_buf_fini(&batches);
 }
 
 static void
@@ -186,35 +194,82 @@ raise_lac(struct sim_bookie *b, struct sim_ledger *l, int64_t lac)
 
 /* Requests. */
 
+/* Return whether the body of an add is well-formed, and store its highest LAC.
+ * A batch is opened in `r`. */
+static bool
+open_body(const struct bk_request *req, struct bk_batch_reader *r, int64_t *lac)
+{
+	struct bk_entry_header h = {0};
+	struct bk_zstd z = {0};
+	bool valid;
+
+	if (req->op == BK_OP_ADD) {
+		valid = bk_entry_header_get(req->body, &h) == 0;
+		*lac = h.lac;
+		return (valid);
+	}
+	valid = bk_batch_open(r, &z, req->body) == BK_OK &&
+	    r->header.size == req->body.len &&
+	    r->header.ledger_id == req->ledger_id &&
+	    r->header.first == req->entry_id;
+	*lac = r->header.lac;
+	bk_zstd_fini(&z);
+	return (valid);
+}
+
+static void
+put_entries(struct sim_bookie *b, struct sim_ledger *l,
+    const struct bk_request *req, struct bk_batch_reader *r)
+{
+	const struct bk_batch_entry *e;
+	struct sim_entry *s;
+
+	if (req->op == BK_OP_ADD) {
+		s = sim_entry_put(&b->ledgers, l, req->entry_id, req->body);
+		if (s != NULL)
+			s->time_ms = req->time_ms;
+		return;
+	}
+	while ((e = bk_batch_next(r)) != NULL) {
+		struct bk_buf entry = {0};
+
+		if (bk_batch_entry_rebuild(e, &entry) != 0)
+			abort();
+		s = sim_entry_put(&b->ledgers, l, e->header.entry_id,
+		    bk_buf_content(&entry));
+		if (s != NULL) {
+			s->time_ms = e->time_ms;
+			s->batch = req->entry_id;
+		}
+		bk_buf_fini(&entry);
+	}
+}
+
 static void
 add(struct sim_bookie *b, const struct sim_origin *from,
     const struct bk_request *req)
 {
 	bool recovery = (req->flags & BK_REQ_RECOVERY) != 0;
-	struct bk_entry_header h;
+	struct bk_batch_reader r = {0};
 	struct bk_response resp;
 	struct sim_ledger *l;
+	int64_t lac;
 
 	if (b->faults.readonly && (req->flags & BK_REQ_HIGH_PRIORITY) == 0) {
 		respond_status(b, from, req, BK_EREADONLY);
-		return;
-	}
-	if (bk_entry_header_get(req->body, &h) != 0) {
+	} else if (!open_body(req, &r, &lac)) {
 		respond_status(b, from, req, BK_EBADREQ);
-		return;
-	}
-	if ((l = sim_ledger_with_key(&b->ledgers, req)) == NULL) {
+	} else if ((l = sim_ledger_with_key(&b->ledgers, req)) == NULL) {
 		respond_status(b, from, req, BK_EUA);
-		return;
-	}
-	if (l->fence != 0 && !recovery) {
+	} else if (l->fence != 0 && !recovery) {
 		respond_status(b, from, req, BK_EFENCED);
-		return;
+	} else {
+		put_entries(b, l, req, &r);
+		raise_lac(b, l, lac);
+		bk_response_to(req, BK_OK, &resp);
+		respond_when_synced(b, from, &resp);
 	}
-	sim_entry_put(&b->ledgers, l, req->entry_id, req->body);
-	raise_lac(b, l, h.lac);
-	bk_response_to(req, BK_OK, &resp);
-	respond_when_synced(b, from, &resp);
+	bk_batch_reader_fini(&r);
 }
 
 static bool
@@ -332,6 +387,10 @@ static void
 handle(struct sim_bookie *b, const struct sim_origin *from,
     const struct bk_request *req)
 {
+	if (req->op == BK_OP_ADD_BATCH && b->faults.no_extensions) {
+		respond_status(b, from, req, BK_EBADVERSION);
+		return;
+	}
 	if (sim_chance(b->sim, b->faults.busy)) {
 		respond_status(b, from, req, BK_ETOOMANY);
 		return;
@@ -342,6 +401,7 @@ handle(struct sim_bookie *b, const struct sim_origin *from,
 	}
 	switch (req->op) {
 	case BK_OP_ADD:
+	case BK_OP_ADD_BATCH:
 		add(b, from, req);
 		break;
 	case BK_OP_READ:
@@ -389,6 +449,11 @@ sim_requests_serve(void *arg, const struct sim_origin *from,
 
 	if (bk_request_decode(payload.data, payload.len, &req) != BK_OK)
 		return;
+	b->requests[req.op]++;
+	if (b->faults.no_extensions) {
+		req.time_ms = 0;
+		req.flags &= ~(unsigned)BK_REQ_BATCHES;
+	}
 	if (b->paused_until <= now) {
 		handle(b, from, &req);
 		return;

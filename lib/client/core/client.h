@@ -44,6 +44,14 @@ struct bk_recent_failure {
 	int64_t since;
 };
 
+/* A bookie that has refused a batch on the connection that was established at
+ * `connected_at`; see batch_add.h. */
+#define BK_BATCHLESS_MAX 32
+struct bk_batchless {
+	const struct bk_peer *peer;
+	int64_t connected_at;
+};
+
 /* A timeout or limit of 0 selects the default. Times are in nanoseconds. */
 struct bk_client {
 	struct bk_env *env;
@@ -64,6 +72,8 @@ struct bk_client {
 	/* bookie protocol version, 2 or 3; 0 leaves the choice to the network
 	 * layer (`env`) */
 	unsigned wire_version;
+	/* Batches are not compressed; the setting "compression none". */
+	bool uncompressed;
 	/* Writers send high-priority adds, which read-only bookies accept. */
 	bool high_priority;
 	/* Quorum sizes for the ledgers of a named log, used if neither the log
@@ -74,6 +84,9 @@ struct bk_client {
 	struct bk_writer_list writers;
 	struct bk_recent_failure failures[BK_RECENT_FAILURES_MAX];
 	size_t nfailures;
+	struct bk_batchless batchless[BK_BATCHLESS_MAX];
+	size_t nbatchless; /* counts insertions; the oldest item is replaced */
+	LIST_HEAD(, bk_fallback) fallbacks;
 	/* the numbers of required and of writable bookies when BK_ENOTENOUGH
 	 * last occurred, for the error message */
 	int needed, writable;
