@@ -12,6 +12,7 @@
  */
 #include "loop/rpc/rpc.h"
 
+#include "base/clock.h"
 #include "crypto/digest.h"
 #include "loop/rpc/rpc_impl.h"
 
@@ -35,6 +36,13 @@ env_now(struct bk_env *env)
 {
 	(void)env;
 	return (bk_clock_now());
+}
+
+static int64_t
+env_wall_ms(struct bk_env *env)
+{
+	(void)env;
+	return (bk_wall_ms());
 }
 
 static void
@@ -251,6 +259,7 @@ env_cancel(struct bk_env *env, uint64_t ticket)
 
 static const struct bk_env_ops ops = {
     .now = env_now,
+    .wall_ms = env_wall_ms,
     .random = env_random,
     .timer_new = env_timer_new,
     .timer_set = bk_timer_set,

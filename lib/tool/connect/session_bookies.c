@@ -228,6 +228,7 @@ bk_session_open_client(struct bk_session_impl *in)
 	}
 	c->window_entries = in->config.window_entries;
 	c->window_bytes = in->config.window_bytes;
+	c->uncompressed = bk_common_uncompressed();
 	c->wire_version = in->config.wire_version;
 	bk_client_defaults(c);
 	return (BK_OK);

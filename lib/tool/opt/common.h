@@ -19,13 +19,17 @@ struct bk_common {
 	const char *auth_file; /* File with ZooKeeper credentials, or NULL. */
 	const char *key_file;  /* File with this program's key, or NULL. */
 	const char *peers_file;
-	int64_t max_frame; /* Bookie frame limit; 0 for the default. */
+	const char *compression; /* "zstd", "none", or NULL for zstd. */
+	int64_t max_frame;       /* Bookie frame limit; 0 for the default. */
 	bool quiet;
 	int verbose;
 	bool help, version, complete;
 };
 
 extern struct bk_common bk_common;
+
+/* Return whether the setting "compression" is "none". */
+bool bk_common_uncompressed(void);
 
 /* clang-format off */
 #define BK_COMMON_OPTS \
@@ -45,6 +49,9 @@ extern struct bk_common bk_common;
 	{0, "peers-file", BK_OPT_TEXT, BK_OPT_CONFIG | BK_OPT_HIDDEN, \
 	    .value = &bk_common.peers_file, .arg = "FILE", \
 	    .help = "read the keys and rights of peers from FILE"}, \
+	{0, "compression", BK_OPT_TEXT, BK_OPT_CONFIG | BK_OPT_HIDDEN, \
+	    .value = &bk_common.compression, .arg = "NAME", \
+	    .help = "compression of entries: zstd or none"}, \
 	{0, "max-frame-size", BK_OPT_SIZE, BK_OPT_CONFIG | BK_OPT_HIDDEN, \
 	    .value = &bk_common.max_frame, .arg = "SIZE", \
 	    .help = "size limit of a bookie request or response"}, \

@@ -31,6 +31,8 @@ const struct bk_setting bk_settings[] = {
     {"compact-rate", "64M", "bk-bookied",
 	"bytes a second that compaction takes from the disks; 0: all",
 	BK_OPT_SIZE, 0, 0},
+    {"compression", "zstd", "bk-add bk-bookied bk-ledger hub-relay",
+	"how entries are compressed: zstd or none", BK_OPT_TEXT, 0, 0},
     {"data", "the state directory", "bk-bookied",
 	"directories that entries are kept in", BK_OPT_LIST, 0, 0},
     {"digest", "crc32c", "bk-add bk-ledger",
