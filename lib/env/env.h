@@ -36,6 +36,8 @@ typedef void bk_reply_cb(void *arg, const struct bk_response *resp);
 struct bk_env_ops {
 	/* Return the monotonic time in nanoseconds. */
 	int64_t (*now)(struct bk_env *env);
+	/* Return the Unix time in milliseconds. This clock can jump. */
+	int64_t (*wall_ms)(struct bk_env *env);
 	void (*random)(struct bk_env *env, void *out, size_t len);
 
 	/* timer_new() returns a stopped timer, or NULL when out of memory.

@@ -73,7 +73,8 @@ request_failed(void *arg)
 
 	if (mutant_is(MUTANT_TIMEOUT_AS_MISSING) && r->op == BK_OP_READ)
 		resp.status = BK_ENOENTRY;
-	if (mutant_is(MUTANT_PHANTOM) && r->op == BK_OP_ADD)
+	if (mutant_is(MUTANT_PHANTOM) &&
+	    (r->op == BK_OP_ADD || r->op == BK_OP_ADD_BATCH))
 		resp.status = BK_OK;
 	if (!sim_process_pauses(r->process, &r->event))
 		sim_request_complete(r, &resp);
@@ -118,6 +119,13 @@ static int64_t
 env_now(struct bk_env *env)
 {
 	return (sim_now(((struct process *)env)->net->sim));
+}
+
+static int64_t
+env_wall_ms(struct bk_env *env)
+{
+	return (SIM_EPOCH_MS + env_now(env) / BK_MS +
+	    ((struct process *)env)->clock_offset_ms);
 }
 
 static void
@@ -239,6 +247,7 @@ env_cancel(struct bk_env *env, uint64_t ticket)
 
 static const struct bk_env_ops ops = {
     .now = env_now,
+    .wall_ms = env_wall_ms,
     .random = env_random,
     .timer_new = env_timer_new,
     .timer_set = env_timer_set,
@@ -283,6 +292,12 @@ void
 sim_env_pause(struct bk_env *env, int64_t until)
 {
 	((struct process *)env)->paused_until = until;
+}
+
+void
+sim_env_shift_clock(struct bk_env *env, int64_t ms)
+{
+	((struct process *)env)->clock_offset_ms += ms;
 }
 
 void

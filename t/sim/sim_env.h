@@ -56,6 +56,10 @@ struct bk_env *sim_env_new(struct sim_net *n, unsigned version);
 void sim_env_free(struct bk_env *env);
 /* Suspend the timers and responses of a process until the given time. */
 void sim_env_pause(struct bk_env *env, int64_t until);
+/* The wall clock of a process when the simulation starts. */
+#define SIM_EPOCH_MS INT64_C(1700000000000)
+/* Set the process's wall clock forwards or backwards. */
+void sim_env_shift_clock(struct bk_env *env, int64_t ms);
 /* Start or stop dropping all frames between a process and a bookie. */
 void sim_env_cut(struct bk_env *env, const char *id, bool cut);
 /* Limit the bytes in transit to each bookie. Beyond the limit, sending fails

@@ -34,6 +34,7 @@ struct process {
 	uint64_t id;
 	unsigned version;
 	uint64_t tickets;
+	int64_t clock_offset_ms;
 	int64_t paused_until;
 	size_t queue_max;
 	LIST_HEAD(, request) requests;

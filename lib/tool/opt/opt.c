@@ -151,6 +151,12 @@ set_value(struct bk_opt *o, const char *text, bool again, const char **why)
 		if (strcmp(o->name, "metrics") == 0 && text != NULL &&
 		    strcasecmp(text, "none") == 0)
 			text = NULL;
+		if (strcmp(o->name, "compression") == 0 && text != NULL &&
+		    strcasecmp(text, "zstd") != 0 &&
+		    strcasecmp(text, "none") != 0) {
+			*why = "is not zstd or none";
+			return (-1);
+		}
 		*(const char **)o->value = text;
 		return (0);
 	case BK_OPT_LIST:
