@@ -27,6 +27,7 @@ struct bk_trust {
 	bool has_key;
 	char *file;
 	struct lines lines;
+	struct bk_tls *tls;
 	uint64_t generation;
 	LIST_HEAD(, bk_trust_watch) watches;
 };
@@ -54,9 +55,9 @@ lines_fini(struct lines *l)
 	*l = (struct lines){.n = 0};
 }
 
-/* Parse the peer's name and its key (or "plain") at the start of *rest, and
- * advance *rest past them. Returns the name, or NULL if either field is missing
- * or invalid. */
+/* Parse the peer's name and its key, "plain" or "tls" at the start of *rest,
+ * and advance *rest past them. Returns the name, or NULL if either field is
+ * missing or invalid. */
 static char *
 parse_peer(char **rest, const char *separators, struct bk_peer_line *line)
 {
@@ -70,10 +71,15 @@ parse_peer(char **rest, const char *separators, struct bk_peer_line *line)
 	last = name + strlen(name) - 1;
 	if (last > name && *last == ':' && last[-1] != ':')
 		*last = '\0';
-	line->is_plain = bk_text_same_name(key, "plain");
-	return (line->is_plain || bk_public_key_parse(key, line->key) == 0 ?
-		name :
-		NULL);
+	if (bk_text_same_name(key, "plain"))
+		line->kind = BK_PEER_PLAIN;
+	else if (bk_text_same_name(key, "tls"))
+		line->kind = BK_PEER_TLS;
+	else if (bk_public_key_parse(key, line->key) == 0)
+		line->kind = BK_PEER_KEY;
+	else
+		return (NULL);
+	return (name);
 }
 
 /* Parse one line and append it to l. Returns 0, or -1 with errno. For EINVAL,
@@ -91,7 +97,7 @@ parse_line(struct lines *l, char *rest, const char **missing)
 	 * contain "=", as in "CN=web1". */
 	separators = parse_peer(&at, "=", &line) != NULL ? "=" : "";
 	free(copy);
-	*missing = "expected NAME followed by a public key or 'plain'";
+	*missing = "expected NAME followed by a public key, 'plain' or 'tls'";
 	if ((name = parse_peer(&rest, separators, &line)) == NULL) {
 		errno = EINVAL;
 		return (-1);
@@ -145,7 +151,7 @@ read_peers(const struct bk_trust *t, struct lines *l, char why[BK_TRUST_WHY])
 	if (read_lines(t->file, l, why) == -1)
 		return (-1);
 	for (size_t i = 0; i < l->n && !t->has_key; i++)
-		if (!l->all[i].is_plain) {
+		if (l->all[i].kind == BK_PEER_KEY) {
 			set_reason(why,
 			    "%s: the peers file lists public keys, so "
 			    "this program needs its own key; set "
@@ -208,12 +214,29 @@ bk_trust_open(const char *key_file, const char *peers_file,
 }
 
 int
+bk_trust_use_tls(struct bk_trust *t, const struct bk_tls_config *config,
+    char why[BK_TRUST_WHY])
+{
+	struct bk_tls *fresh;
+
+	if (!bk_tls_is_configured(config))
+		return (0);
+	if ((fresh = bk_tls_open(config, why)) == NULL)
+		return (-1);
+	bk_tls_close(t->tls);
+	t->tls = fresh;
+	return (0);
+}
+
+int
 bk_trust_reload(struct bk_trust *t, char why[BK_TRUST_WHY])
 {
 	struct lines fresh = {.n = 0};
 	struct bk_trust_watch *w;
 
-	if (read_peers(t, &fresh, why) == -1) {
+	if (read_peers(t, &fresh, why) == -1 ||
+	    (t->tls != NULL &&
+		bk_trust_use_tls(t, bk_tls_config(t->tls), why) == -1)) {
 		lines_fini(&fresh);
 		return (-1);
 	}
@@ -236,6 +259,7 @@ bk_trust_close(struct bk_trust *t)
 	if (t == NULL)
 		return;
 	lines_fini(&t->lines);
+	bk_tls_close(t->tls);
 	bk_identity_fini(&t->self);
 	free(t->file);
 	free(t);
@@ -284,6 +308,12 @@ bk_trust_file(const struct bk_trust *t)
 	return (t->file);
 }
 
+struct bk_tls *
+bk_trust_tls(const struct bk_trust *t)
+{
+	return (t->tls);
+}
+
 /* Return whether a line of the peers file matches a client's address, with or
  * without the port. The port is optional because a client's source port is
  * usually arbitrary. */
@@ -310,9 +340,10 @@ bk_trust_transport(const struct bk_trust *t, const char *name)
 	enum bk_transport way = BK_TRANSPORT_UNLISTED;
 
 	for (size_t i = 0; i < t->lines.n; i++) {
-		if (!bk_name_matches(t->lines.all[i].name, name))
+		if (t->lines.all[i].kind == BK_PEER_TLS ||
+		    !bk_name_matches(t->lines.all[i].name, name))
 			continue;
-		if (!t->lines.all[i].is_plain)
+		if (t->lines.all[i].kind == BK_PEER_KEY)
 			return (BK_TRANSPORT_ENCRYPTED);
 		way = BK_TRANSPORT_PLAIN;
 	}
@@ -322,7 +353,7 @@ bk_trust_transport(const struct bk_trust *t, const char *name)
 static bool
 has_key(const struct bk_peer_line *line, const uint8_t key[BK_PUBLIC_KEY])
 {
-	return (!line->is_plain &&
+	return (line->kind == BK_PEER_KEY &&
 	    sodium_memcmp(line->key, key, BK_PUBLIC_KEY) == 0);
 }
 
@@ -344,10 +375,22 @@ bk_trust_find(const struct bk_trust *t, const char *address, const uint8_t *key)
 
 	for (size_t i = 0; i < t->lines.n; i++) {
 		line = &t->lines.all[i];
-		if (key != NULL ?
-			has_key(line, key) :
-			line->is_plain && matches_address(line, address))
+		if (key != NULL ? has_key(line, key) :
+				  line->kind == BK_PEER_PLAIN &&
+			    matches_address(line, address))
 			return (line);
 	}
+	return (NULL);
+}
+
+const struct bk_peer_line *
+bk_trust_find_tls(const struct bk_trust *t, const char *name)
+{
+	if (name == NULL || *name == '\0')
+		return (NULL);
+	for (size_t i = 0; i < t->lines.n; i++)
+		if (t->lines.all[i].kind == BK_PEER_TLS &&
+		    bk_name_matches(t->lines.all[i].name, name))
+			return (&t->lines.all[i]);
 	return (NULL);
 }

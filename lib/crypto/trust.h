@@ -4,18 +4,22 @@
  *
  *	NAME  KEY    [RIGHT...]
  *	NAME  plain  [RIGHT...]
+ *	NAME  tls    [RIGHT...]
  *
  * NAME is an address, a bookie id, a region name or a shell pattern. KEY is the
  * peer's public key. Several lines may give different keys for one name, which
  * allows key rotation. "plain" permits unencrypted connections to or from the
- * peer, but a connection to a peer that has a key is always encrypted. rights.h
- * describes RIGHT. "#" starts a comment.
+ * peer, but a connection to a peer that has a key is always encrypted. "tls"
+ * permits TLS connections to the bookie NAME, and from a client whose
+ * certificate has the common name NAME. rights.h describes RIGHT. "#" starts a
+ * comment.
  */
 #ifndef BK_TRUST_H
 #define BK_TRUST_H
 
 #include "crypto/identity.h"
 #include "crypto/rights.h"
+#include "crypto/tls.h"
 
 #include <bsd/sys/queue.h>
 
@@ -24,7 +28,7 @@ struct bk_trust;
 /* One line of the peers file. */
 struct bk_peer_line {
 	char *name;
-	bool is_plain;
+	enum { BK_PEER_KEY, BK_PEER_PLAIN, BK_PEER_TLS } kind;
 	uint8_t key[BK_PUBLIC_KEY];
 	struct bk_rights rights;
 };
@@ -35,11 +39,15 @@ struct bk_peer_line {
  * key in a handshake. A key file is required if the peers file lists public
  * keys. Returns NULL, with a message in `why`, if a file is missing or invalid.
  */
-#define BK_TRUST_WHY 512
+#define BK_TRUST_WHY BK_TLS_WHY
 struct bk_trust *bk_trust_open(const char *key_file, const char *peers_file,
     char why[BK_TRUST_WHY]);
-/* Reload the peers file. Returns 0, or -1 with a message in `why`. After a
- * failure, the previous list of peers stays in effect. */
+/* Enable TLS if `config` has any setting. Call this at most once, before any
+ * connection uses t. Returns 0, or -1 with a message in `why`. */
+int bk_trust_use_tls(struct bk_trust *t, const struct bk_tls_config *config,
+    char why[BK_TRUST_WHY]);
+/* Reload the peers file and the TLS files. Returns 0, or -1 with a message in
+ * `why`. After a failure, the previous contents of all files stay in effect. */
 int bk_trust_reload(struct bk_trust *t, char why[BK_TRUST_WHY]);
 /* Return a number that increases whenever a reload finds that the peers file
  * has changed, or 0 if t is NULL. Each increase invalidates all pointers to a
@@ -66,10 +74,12 @@ const struct bk_identity *bk_trust_self(const struct bk_trust *t);
 bool bk_trust_has_key(const struct bk_trust *t);
 /* Return the path of the peers file, or NULL if there is none. */
 const char *bk_trust_file(const struct bk_trust *t);
+/* Return the TLS state, valid until the next reload, or NULL if TLS is off. */
+struct bk_tls *bk_trust_tls(const struct bk_trust *t);
 
 /* How to connect to a peer, according to the peers file. The file may omit the
  * peer, allow an unencrypted connection, or list a key and so require
- * encryption. */
+ * encryption. "tls" lines are not considered. */
 enum bk_transport {
 	BK_TRANSPORT_UNLISTED,
 	BK_TRANSPORT_PLAIN,
@@ -87,5 +97,9 @@ bool bk_trust_expects(const struct bk_trust *t, const char *name,
  * next reload. */
 const struct bk_peer_line *bk_trust_find(const struct bk_trust *t,
     const char *address, const uint8_t *key);
+/* Return the first "tls" line that matches `name`, or NULL. No line matches a
+ * name that is NULL or empty. The result is valid until the next reload. */
+const struct bk_peer_line *bk_trust_find_tls(const struct bk_trust *t,
+    const char *name);
 
 #endif

@@ -14,6 +14,13 @@
 struct bk_envelope;
 struct bk_trust;
 
+/* Limits the log lines about peers that are rejected with one message. */
+#define BK_REJECT_LOGS 8
+struct bk_reject_log {
+	uint32_t hash; /* Hash of the message. */
+	struct bk_log_ratelimit limit;
+};
+
 struct bk_conn_set {
 	/* The daemon sets the following members before it calls
 	 * bk_conn_set_init(). */
@@ -44,8 +51,7 @@ struct bk_conn_set {
 	bool is_full; /* True while `max` is reached and accepting is paused. */
 	struct bk_log_ratelimit
 	    protocol_log; /* Limits log lines about protocol errors. */
-	/* Limits log lines about rejected peers. */
-	struct bk_log_ratelimit reject_log;
+	struct bk_reject_log reject_logs[BK_REJECT_LOGS];
 	/* Limits log lines about reaching the connection limit. */
 	struct bk_log_ratelimit limit_log;
 	struct bk_timer *limit; /* Timeout for the shutdown. */

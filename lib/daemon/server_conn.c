@@ -49,6 +49,30 @@ bk_server_conn_protocol_error(struct bk_server_conn *c, const char *why)
 	    BK_LOG_WARNING, "closing the connection from %s: %s", c->name, why);
 }
 
+/* Return the rate limit for rejections with the message `what`. Each message has
+ * its own limit, so that one misconfigured client cannot hide the error of
+ * another. If too many messages are recent, the rest share the last limit. */
+static struct bk_log_ratelimit *
+reject_log(struct bk_conn_set *set, const char *what)
+{
+	struct bk_reject_log *log = set->reject_logs;
+	struct bk_reject_log *last = log + BK_REJECT_LOGS - 1, *unused = last;
+	uint32_t hash = 0;
+
+	for (; *what != '\0'; what++)
+		hash = hash * 31 + (uint8_t)*what;
+	for (; log < last; log++) {
+		if (log->hash == hash)
+			return (&log->limit);
+		if (log->limit.last == 0 ||
+		    bk_clock_now() - log->limit.last >= BK_LOG_INTERVAL)
+			unused = log;
+	}
+	if (unused != last)
+		*unused = (struct bk_reject_log){.hash = hash};
+	return (&unused->limit);
+}
+
 /* Rejected peers and protocol errors are logged with separate rate limits.
  * Otherwise frequent protocol errors could suppress the message that explains
  * how to authorize a rejected peer. */
@@ -60,7 +84,7 @@ bk_server_conn_log_end(struct bk_server_conn *c, enum bk_conn_end why,
 		bk_server_conn_protocol_error(c, what);
 	else if (why == BK_CONN_REFUSED) {
 		c->all->broken++;
-		bk_log_ratelimited(&c->all->reject_log, bk_clock_now(),
+		bk_log_ratelimited(reject_log(c->all, what), bk_clock_now(),
 		    BK_LOG_WARNING, "connection from %s: %s", c->name, what);
 	}
 }
@@ -79,8 +103,10 @@ peer_line(struct bk_server_conn *c)
 	const struct bk_trust *trust = c->security.trust;
 
 	if (c->generation != bk_trust_generation(trust)) {
-		c->line = bk_trust_find(trust, c->security.name,
-		    bk_conn_peer_key(c->conn));
+		c->line = bk_trust_find_tls(trust, bk_conn_peer_name(c->conn));
+		if (c->line == NULL)
+			c->line = bk_trust_find(trust, c->security.name,
+			    bk_conn_peer_key(c->conn));
 		c->generation = bk_trust_generation(trust);
 	}
 	return (c->line);

@@ -206,6 +206,8 @@ bk_conn_flush(struct bk_conn *c)
 static void
 flushed(struct bk_conn *c)
 {
+	if (c->secure != NULL)
+		bk_secure_shutdown(c->secure, c->fd);
 	if (c->eof || shutdown(c->fd, SHUT_WR) == -1) {
 		terminate(c, c->why, c->what);
 		return;
@@ -231,7 +233,10 @@ on_write_error(struct bk_conn *c, int error)
 	}
 	while (t == BK_INQ_OK && !c->paused && !c->finishing)
 		t = process_input(c, false);
-	terminate_errno(c, error);
+	if (t == BK_INQ_REFUSED)
+		terminate(c, BK_CONN_REFUSED, bk_secure_why(c->secure));
+	else
+		terminate_errno(c, error);
 }
 
 static void
@@ -307,7 +312,7 @@ process_secure_input(struct bk_conn *c, bool buffered_only)
 		bk_timer_set(c->handshake, HANDSHAKE_TIMEOUT);
 	else if (was_handshaking && !is_handshaking)
 		bk_timer_stop(c->handshake);
-	if (was_handshaking || is_handshaking)
+	if (was_handshaking || bk_secure_unsent(c->secure) > 0)
 		bk_conn_flush(c);
 	if (bk_secure_is_plain(c->secure)) {
 		bk_secure_free(c->secure);
@@ -538,6 +543,12 @@ const uint8_t *
 bk_conn_peer_key(const struct bk_conn *c)
 {
 	return (c->secure != NULL ? bk_secure_peer(c->secure) : NULL);
+}
+
+const char *
+bk_conn_peer_name(const struct bk_conn *c)
+{
+	return (c->secure != NULL ? bk_secure_peer_name(c->secure) : NULL);
 }
 
 struct bk_buf *

@@ -86,9 +86,9 @@ struct bk_conn *bk_conn_new(struct bk_loop *loop, int fd,
 void bk_conn_free(struct bk_conn *conn);
 
 /*
- * Encrypt and authenticate the connection if the peers file requires it
- * (secure.h). Call this directly after bk_conn_new(). *how must outlive the
- * connection.
+ * Encrypt and authenticate the connection if the peers file or the TLS settings
+ * require it (secure.h). Call this directly after bk_conn_new(). *how must
+ * outlive the connection.
  *
  * Unix sockets are never encrypted, because the kernel identifies the peer.
  * Queued output waits for the handshake, and is lost if the connection closes
@@ -98,6 +98,9 @@ void bk_conn_free(struct bk_conn *conn);
 void bk_conn_secure(struct bk_conn *conn, const struct bk_security *how);
 /* Return the peer's authenticated public key, or NULL if there is none. */
 const uint8_t *bk_conn_peer_key(const struct bk_conn *conn);
+/* Return the common name in the peer's verified TLS certificate, or "" if there
+ * is none. Returns NULL if the connection does not use TLS. */
+const char *bk_conn_peer_name(const struct bk_conn *conn);
 
 /* Return the output buffer. Append complete frames to it, then call
  * bk_conn_flush(). */

@@ -152,8 +152,8 @@ partial_read_size(const struct bk_inq *q, bool *ends)
 	return (*ends ? rest : most);
 }
 
-static enum bk_inq_result
-result_of(ssize_t n)
+enum bk_inq_result
+bk_inq_result_of(ssize_t n)
 {
 	if (n > 0)
 		return (BK_INQ_OK);
@@ -180,7 +180,7 @@ bk_inq_read(struct bk_inq *q, int fd, bk_inq_frame_fn *frame, void *arg)
 	}
 	n = readv(fd, iov, ends ? 2 : 1);
 	if (n <= 0)
-		return (result_of(n));
+		return (bk_inq_result_of(n));
 	if ((size_t)n < capacity)
 		capacity = (size_t)n;
 	bk_buf_commit(&q->buffered, capacity);
@@ -191,5 +191,5 @@ bk_inq_read(struct bk_inq *q, int fd, bk_inq_frame_fn *frame, void *arg)
 enum bk_inq_result
 bk_inq_discard(int fd)
 {
-	return (result_of(read(fd, shared, sizeof(shared))));
+	return (bk_inq_result_of(read(fd, shared, sizeof(shared))));
 }

@@ -10,6 +10,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/types.h>
 
 struct bk_inq {
 	struct bk_buf
@@ -49,5 +50,7 @@ enum bk_inq_result bk_inq_resume(struct bk_inq *q, bk_inq_frame_fn *frame,
     void *arg);
 /* Read from fd once and discard the data. */
 enum bk_inq_result bk_inq_discard(int fd);
+/* Convert the return value of read(2), and errno, to a result. */
+enum bk_inq_result bk_inq_result_of(ssize_t n);
 
 #endif

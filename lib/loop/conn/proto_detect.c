@@ -26,7 +26,7 @@ bk_proto_detect(const uint8_t head[4], char text[BK_PROTO_DETECT_TEXT])
 
 	if (is_tls)
 		(void)snprintf(text, BK_PROTO_DETECT_TEXT,
-		    "the peer uses TLS, which is not supported");
+		    "wrong protocol: the peer uses TLS without START_TLS");
 	else if (is_http(head))
 		(void)snprintf(text, BK_PROTO_DETECT_TEXT,
 		    "wrong protocol: the peer uses HTTP");

@@ -8,40 +8,26 @@
  *
  * The connecting side starts in HANDSHAKE. Batches are encrypted in a buffer
  * that all connections of a thread share, so an idle connection needs none.
+ * If the first frame is a START_TLS request, secure_tls.c takes over.
  */
-#include "loop/conn/secure.h"
+#include "loop/conn/secure_impl.h"
 
 #include "crypto/channel.h"
 
 #include <errno.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #define BATCH (BK_BATCH_HEAD + BK_BATCH_MAX + BK_BATCH_TAIL)
-#define BATCHES 4 /* Maximum encrypted blocks per send(2) call. */
-#define WHY_MAX 512
+#define BATCHES 4      /* Maximum encrypted blocks per send(2) call. */
 #define FIRST_MAX 4096 /* Frame size limit before authentication. */
+#define TLS_READ_BYTES (sizeof(shared) / 2)
 
 static _Thread_local uint8_t shared[BATCHES * BATCH];
-
-struct bk_secure {
-	const struct bk_security *how;
-	struct bk_channel *channel;
-	enum { START, HANDSHAKE, OPEN, PLAIN, REFUSED } stage;
-	struct bk_inq wire; /* Encrypted input from the peer. */
-	/* Handshake messages or encrypted data that are not yet sent. */
-	struct bk_buf unsent;
-	char why[WHY_MAX];
-	/* The members below hold the arguments of bk_secure_read() and are
-	 * valid only during that call. */
-	struct bk_inq *in;
-	bk_inq_frame_fn *frame;
-	void *arg;
-	bool keep_reading;
-	enum bk_inq_result result;
-};
 
 /* Functions that decide whether a peer is allowed. */
 
@@ -59,17 +45,24 @@ needs_channel(const struct bk_security *how)
 	return (how->strict || bk_trust_file(how->trust) != NULL);
 }
 
-/* Return whether this server has a key file or a peers file. If it has neither,
- * it accepts every client without encryption. */
+/* Return whether a connection needs this layer. A server without a key file, a
+ * peers file or a certificate accepts every client without encryption. */
 static bool
-may_use_encryption(const struct bk_trust *t)
+may_use_encryption(const struct bk_security *how)
 {
-	return (bk_trust_has_key(t) || bk_trust_file(t) != NULL);
+	if (bk_secure_tls_applies(how))
+		return (true);
+	if (!how->accepts)
+		return (needs_channel(how));
+	return (
+	    bk_trust_has_key(how->trust) || bk_trust_file(how->trust) != NULL);
 }
 
 static bool
 may_be_plain(const struct bk_security *how)
 {
+	if (bk_secure_tls_is_required(how))
+		return (false);
 	if (bk_trust_file(how->trust) == NULL)
 		return (!how->strict);
 	return (bk_trust_find(how->trust, how->name, NULL) != NULL);
@@ -83,28 +76,27 @@ file(const struct bk_secure *s)
 	return (name != NULL ? name : "the peers file");
 }
 
-/* Write an error message to s->why that says that the peer's key is not
- * trusted. */
+/* Refuse a peer whose key is not trusted. */
 static void
-explain_key(struct bk_secure *s)
+refuse_key(struct bk_secure *s)
 {
 	const struct bk_security *how = s->how;
 	char key[BK_PUBLIC_KEY_TEXT];
 
 	bk_public_key_print(bk_channel_peer(s->channel), key);
 	if (how->accepts)
-		(void)snprintf(s->why, sizeof(s->why),
+		(void)bk_secure_refuse(s,
 		    "unknown peer key; to accept it, choose a NAME for "
 		    "the peer and add this line to %s: NAME %s",
 		    file(s), key);
 	else if (bk_trust_transport(how->trust, how->name) ==
 	    BK_TRANSPORT_ENCRYPTED)
-		(void)snprintf(s->why, sizeof(s->why),
+		(void)bk_secure_refuse(s,
 		    "the peer's key %s does not match the key in %s; "
 		    "another host may be impersonating the peer",
 		    key, file(s));
 	else
-		(void)snprintf(s->why, sizeof(s->why),
+		(void)bk_secure_refuse(s,
 		    "unknown peer key; to trust it, add this line to %s: "
 		    "%s %s",
 		    file(s), how->name, key);
@@ -113,8 +105,11 @@ explain_key(struct bk_secure *s)
 static bool
 is_trusted(const struct bk_secure *s)
 {
-	const uint8_t *key = bk_channel_peer(s->channel);
+	const uint8_t *key;
 
+	if (s->tls != NULL)
+		return (bk_secure_tls_is_listed(s));
+	key = bk_channel_peer(s->channel);
 	if (s->how->accepts)
 		return (bk_trust_find(s->how->trust, NULL, key) != NULL);
 	return (bk_trust_expects(s->how->trust, s->how->name, key));
@@ -125,21 +120,24 @@ bk_secure_is_allowed(const struct bk_security *how, const struct bk_secure *s)
 {
 	if (s != NULL)
 		return (s->stage != OPEN || is_trusted(s));
-	return (how->accepts ? may_be_plain(how) : !needs_channel(how));
+	return (how->accepts ? may_be_plain(how) : !may_use_encryption(how));
 }
 
 /* The functions below perform the handshake. */
 
-static bool
-refuse(struct bk_secure *s, const char *why)
+bool
+bk_secure_refuse(struct bk_secure *s, const char *fmt, ...)
 {
-	if (why != NULL)
-		(void)snprintf(s->why, sizeof(s->why), "%s", why);
+	va_list ap;
+
+	va_start(ap, fmt);
+	(void)vsnprintf(s->why, sizeof(s->why), fmt, ap);
+	va_end(ap);
 	s->stage = REFUSED;
 	return (false);
 }
 
-/* Reject a client, and queue a response that tells it so. */
+/* Queue a response that tells a refused client so. Returns false. */
 static bool
 reject_client(struct bk_secure *s, struct bk_bytes frame)
 {
@@ -147,16 +145,20 @@ reject_client(struct bk_secure *s, struct bk_bytes frame)
 	 * close. */
 	(void)s->how->envelope->wrap_response(frame, (struct bk_bytes){NULL, 0},
 	    &s->unsent);
-	s->stage = REFUSED;
 	return (false);
 }
 
 static void
-explain_plain(struct bk_secure *s)
+refuse_plain(struct bk_secure *s)
 {
-	(void)snprintf(s->why, sizeof(s->why),
-	    "the peer does not use encryption, and %s does not allow that",
-	    file(s));
+	if (bk_secure_tls_is_required(s->how))
+		(void)bk_secure_refuse(s,
+		    "the peer does not use TLS, which --tls-only or "
+		    "--tls-client-auth requires");
+	else
+		(void)bk_secure_refuse(s,
+		    "the peer does not use encryption, and %s does not allow that",
+		    file(s));
 }
 
 /* On the server, handle a frame that arrives before the handshake is complete.
@@ -170,26 +172,28 @@ on_client_frame(struct bk_secure *s, struct bk_bytes frame)
 	struct bk_bytes message;
 	size_t len;
 
+	if (s->stage == START && bk_secure_tls_on_request(s, frame))
+		return (false);
 	if (!envelope->unwrap_request(frame, &message)) {
 		if (s->stage == START && may_be_plain(s->how)) {
 			s->stage = PLAIN;
 			return (
 			    s->frame(s->arg, (uint8_t *)frame.data, frame.len));
 		}
-		explain_plain(s);
+		refuse_plain(s);
 		return (reject_client(s, frame));
 	}
 	s->stage = HANDSHAKE;
 	if (bk_channel_handshake(s->channel, message, reply, &len) != BK_OK)
-		return (
-		    refuse(s, "the peer sent an invalid encryption handshake"));
+		return (bk_secure_refuse(s,
+		    "the peer sent an invalid encryption handshake"));
 	if (bk_channel_peer(s->channel) != NULL && !is_trusted(s)) {
-		explain_key(s);
+		refuse_key(s);
 		return (reject_client(s, frame));
 	}
 	if (envelope->wrap_response(frame, (struct bk_bytes){reply, len},
 		&s->unsent) == -1)
-		return (refuse(s, strerror(errno)));
+		return (bk_secure_refuse(s, "%s", strerror(errno)));
 	if (!bk_channel_can_receive(s->channel))
 		return (true);
 	s->stage = OPEN;
@@ -207,23 +211,23 @@ handshake_declined(struct bk_secure *s)
 		/* The peers file lists a key for this peer, which makes
 		 * encryption mandatory. A "plain" line would not override that,
 		 * so the message does not suggest one. */
-		(void)snprintf(s->why, sizeof(s->why),
+		(void)bk_secure_refuse(s,
 		    "the peer does not offer encryption, although %s "
 		    "lists a key for it",
 		    file(s));
 	} else if (bk_channel_peer(s->channel) == NULL) {
-		(void)snprintf(s->why, sizeof(s->why),
+		(void)bk_secure_refuse(s,
 		    "the peer does not offer encryption; to connect "
 		    "without it, add this line to %s: %s plain",
 		    file(s), s->how->name);
 	} else {
 		bk_public_key_print(bk_trust_self(s->how->trust)->public, key);
-		(void)snprintf(s->why, sizeof(s->why),
+		(void)bk_secure_refuse(s,
 		    "the peer rejected this program's key; add this "
 		    "public key to the peers file on the peer's host: %s",
 		    key);
 	}
-	return (refuse(s, NULL));
+	return (false);
 }
 
 /* On the client, handle a handshake message from the server. The client's next
@@ -237,22 +241,26 @@ on_server_frame(struct bk_secure *s, struct bk_bytes frame)
 	struct bk_bytes message;
 	size_t len;
 
+	if (s->channel == NULL) {
+		bk_secure_tls_on_response(s, frame);
+		return (false);
+	}
 	if (!envelope->unwrap_response(frame, &message))
 		return (handshake_declined(s));
 	if (bk_channel_handshake(s->channel, message, next, &len) != BK_OK)
-		return (
-		    refuse(s, "the peer sent an invalid encryption handshake"));
+		return (bk_secure_refuse(s,
+		    "the peer sent an invalid encryption handshake"));
 	if (bk_channel_can_receive(s->channel)) {
 		s->stage = OPEN;
 		return (false);
 	}
 	if (!is_trusted(s)) {
-		explain_key(s);
-		return (refuse(s, NULL));
+		refuse_key(s);
+		return (false);
 	}
 	if (envelope->wrap_request((struct bk_bytes){next, len}, &s->unsent) ==
 	    -1)
-		return (refuse(s, strerror(errno)));
+		return (bk_secure_refuse(s, "%s", strerror(errno)));
 	return (true);
 }
 
@@ -286,7 +294,7 @@ on_batch(void *arg, uint8_t *payload, size_t len)
 	struct bk_bytes plain;
 
 	if (bk_channel_decrypt(s->channel, payload, len, &plain) != BK_OK)
-		return (refuse(s,
+		return (bk_secure_refuse(s,
 		    "cannot decrypt data from the peer: it was modified "
 		    "in transit"));
 	s->result =
@@ -317,10 +325,36 @@ read_batches(struct bk_secure *s, int fd)
 	r = fd == -1 ? bk_inq_resume(&s->wire, on_batch, s) :
 		       bk_inq_read(&s->wire, fd, on_batch, s);
 	if (r == BK_INQ_OVERSIZE)
-		(void)refuse(s,
+		(void)bk_secure_refuse(s,
 		    "cannot decrypt data from the peer: it was modified "
 		    "in transit");
 	return (r != BK_INQ_OK ? r : s->result);
+}
+
+/* Switch to TLS. Any bytes received after the START_TLS frame must be TLS
+ * records, and must never be delivered as frames. */
+static enum bk_inq_result
+switch_to_tls(struct bk_secure *s)
+{
+	struct bk_buf rest = s->in->buffered;
+	enum bk_inq_result r;
+
+	bk_buf_init(&s->in->buffered);
+	r = bk_secure_tls_feed(s, bk_buf_content(&rest));
+	bk_buf_fini(&rest);
+	return (r);
+}
+
+/* The frame callbacks may reuse `shared`, because all input is decrypted before
+ * the first frame is delivered. */
+static enum bk_inq_result
+read_tls(struct bk_secure *s, int fd)
+{
+	ssize_t n = 0;
+
+	if (fd != -1 && (n = read(fd, shared, TLS_READ_BYTES)) <= 0)
+		return (bk_inq_result_of(n));
+	return (bk_secure_tls_feed(s, (struct bk_bytes){shared, (size_t)n}));
 }
 
 static enum bk_inq_result
@@ -340,8 +374,7 @@ read_handshake(struct bk_secure *s, int fd)
 	 * frame. */
 	if (r == BK_INQ_OVERSIZE && s->stage == START &&
 	    bk_be32_get(bk_buf_head(&s->in->buffered)) < max_frame) {
-		explain_plain(s);
-		(void)refuse(s, NULL);
+		refuse_plain(s);
 	}
 	return (r);
 }
@@ -357,11 +390,15 @@ bk_secure_read(struct bk_secure *s, struct bk_inq *in, int fd,
 	s->arg = arg;
 	s->keep_reading = true;
 	s->result = BK_INQ_OK;
-	if (s->stage == OPEN) {
+	if (s->tls != NULL) {
+		r = read_tls(s, fd);
+	} else if (s->stage == OPEN) {
 		r = read_batches(s, fd);
 	} else {
 		r = read_handshake(s, fd);
-		if (s->stage == OPEN) {
+		if (s->tls != NULL) {
+			r = switch_to_tls(s);
+		} else if (s->stage == OPEN) {
 			switch_to_batches(s);
 			r = read_batches(s, -1);
 		}
@@ -372,6 +409,8 @@ bk_secure_read(struct bk_secure *s, struct bk_inq *in, int fd,
 size_t
 bk_secure_buffered(const struct bk_secure *s)
 {
+	if (s->tls != NULL)
+		return (bk_tls_has_partial(s->tls) ? 1 : 0);
 	return (bk_buf_len(&s->wire.buffered));
 }
 
@@ -380,6 +419,8 @@ bk_secure_buffered(const struct bk_secure *s)
 bool
 bk_secure_can_send(const struct bk_secure *s)
 {
+	if (s->tls != NULL || s->channel == NULL)
+		return (s->stage == OPEN);
 	return (s->stage == PLAIN ||
 	    (s->stage != REFUSED && bk_channel_can_send(s->channel)));
 }
@@ -428,7 +469,10 @@ bk_secure_write(struct bk_secure *s, struct bk_outq *out, int fd)
 
 	if (s->stage == PLAIN)
 		return (bk_outq_write(out, fd));
-	if (bk_buf_len(&s->unsent) > 0) {
+	if (s->tls != NULL && bk_buf_len(&s->unsent) == 0 &&
+	    bk_secure_tls_encrypt(s, out) == -1)
+		return (-1);
+	if (s->tls != NULL || bk_buf_len(&s->unsent) > 0) {
 		n = write_some(fd, bk_buf_head(&s->unsent),
 		    bk_buf_len(&s->unsent));
 		if (n > 0)
@@ -446,41 +490,62 @@ bk_secure_write(struct bk_secure *s, struct bk_outq *out, int fd)
 	return (n);
 }
 
+void
+bk_secure_shutdown(struct bk_secure *s, int fd)
+{
+	if (s->tls == NULL || s->stage != OPEN)
+		return;
+	bk_tls_shutdown(s->tls);
+	(void)write_some(fd, bk_buf_head(&s->unsent), bk_buf_len(&s->unsent));
+	bk_buf_fini(&s->unsent);
+}
+
 /* Functions that create the encryption layer and query its state. */
+
+/* Prepare the handshake. A client also queues its first message. Returns 0, or
+ * -1 when out of memory. */
+static int
+start(struct bk_secure *s)
+{
+	const struct bk_security *how = s->how;
+	uint8_t first[BK_HANDSHAKE_MAX];
+	size_t len;
+
+	s->stage = how->accepts ? START : HANDSHAKE;
+	if (!how->accepts && bk_secure_tls_applies(how))
+		return (bk_secure_tls_request(s));
+	s->channel = bk_channel_new(!how->accepts, bk_trust_self(how->trust),
+	    how->envelope->protocol);
+	if (s->channel == NULL)
+		return (-1);
+	if (how->accepts)
+		return (0);
+	if (bk_channel_handshake(s->channel, (struct bk_bytes){NULL, 0}, first,
+		&len) != BK_OK)
+		return (-1);
+	return (how->envelope->wrap_request((struct bk_bytes){first, len},
+	    &s->unsent));
+}
 
 int
 bk_secure_new(const struct bk_security *how, struct bk_secure **secure)
 {
 	struct bk_secure *s;
-	uint8_t first[BK_HANDSHAKE_MAX];
-	size_t len;
 
 	*secure = NULL;
-	if (how->accepts ? !may_use_encryption(how->trust) :
-			   !needs_channel(how))
+	if (!may_use_encryption(how))
 		return (0);
 	s = calloc(1, sizeof(*s));
 	if (s == NULL)
 		return (-1);
 	s->how = how;
 	bk_inq_init(&s->wire, 4 + BK_BATCH_CIPHERTEXT_MAX);
-	s->channel = bk_channel_new(!how->accepts, bk_trust_self(how->trust),
-	    how->envelope->protocol);
-	if (s->channel == NULL)
-		goto fail;
-	if (!how->accepts) {
-		s->stage = HANDSHAKE;
-		if (bk_channel_handshake(s->channel, (struct bk_bytes){NULL, 0},
-			first, &len) != BK_OK ||
-		    how->envelope->wrap_request((struct bk_bytes){first, len},
-			&s->unsent) == -1)
-			goto fail;
+	if (start(s) == -1) {
+		bk_secure_free(s);
+		return (-1);
 	}
 	*secure = s;
 	return (0);
-fail:
-	bk_secure_free(s);
-	return (-1);
 }
 
 void
@@ -489,6 +554,7 @@ bk_secure_free(struct bk_secure *s)
 	if (s == NULL)
 		return;
 	bk_channel_free(s->channel);
+	bk_tls_free(s->tls);
 	bk_inq_fini(&s->wire);
 	bk_buf_fini(&s->unsent);
 	free(s);
@@ -510,7 +576,15 @@ bk_secure_is_plain(const struct bk_secure *s)
 const uint8_t *
 bk_secure_peer(const struct bk_secure *s)
 {
-	return (s->stage == OPEN ? bk_channel_peer(s->channel) : NULL);
+	return (s->stage == OPEN && s->tls == NULL ?
+		bk_channel_peer(s->channel) :
+		NULL);
+}
+
+const char *
+bk_secure_peer_name(const struct bk_secure *s)
+{
+	return (s->tls != NULL ? bk_tls_peer_name(s->tls) : NULL);
 }
 
 const char *

@@ -1,8 +1,8 @@
 /*
  * secure.h - the encryption layer between a connection's queues and its socket.
- * It runs the handshake, checks the peer against the peers file, and encrypts
- * and decrypts the data. The owner of a connection fills in a struct
- * bk_security; only conn.c calls the functions.
+ * It runs the handshake of the channel (crypto/channel.h) or of TLS, checks the
+ * peer against the peers file, and encrypts and decrypts the data. The owner of
+ * a connection fills in a struct bk_security; only conn.c calls the functions.
  */
 #ifndef BK_SECURE_H
 #define BK_SECURE_H
@@ -20,6 +20,9 @@ struct bk_security {
 	/* The name to look up in the peers file. A client stores the server's
 	 * name here, and a server stores the client's address. */
 	const char *name;
+	/* For a client of a bookie: the host name or address that the bookie's
+	 * TLS certificate must list. */
+	const char *host;
 	bool accepts;
 	/* If true, the peers file must list a peer as "plain" to allow an
 	 * unencrypted connection. If false, such connections are also allowed
@@ -49,6 +52,8 @@ bool bk_secure_is_handshaking(const struct bk_secure *s);
 bool bk_secure_is_plain(const struct bk_secure *s);
 /* Return the peer's authenticated public key, or NULL. */
 const uint8_t *bk_secure_peer(const struct bk_secure *s);
+/* See bk_conn_peer_name(). */
+const char *bk_secure_peer_name(const struct bk_secure *s);
 /* Return the error message after bk_secure_read() has returned BK_INQ_REFUSED.
  * The message lives as long as s. */
 const char *bk_secure_why(const struct bk_secure *s);
@@ -58,7 +63,7 @@ const char *bk_secure_why(const struct bk_secure *s);
  * the decrypted frames. */
 enum bk_inq_result bk_secure_read(struct bk_secure *s, struct bk_inq *in,
     int fd, bk_inq_frame_fn *frame, void *arg);
-/* Return the number of encrypted input bytes that are buffered. */
+/* Return a non-zero value if encrypted input is buffered. */
 size_t bk_secure_buffered(const struct bk_secure *s);
 
 /* Return whether the handshake has advanced far enough to send application
@@ -71,5 +76,8 @@ size_t bk_secure_unsent(const struct bk_secure *s);
  * unsent; if there are none, encrypt and send data from `out`. Returns the
  * number of bytes written, or -1 with errno. */
 ssize_t bk_secure_write(struct bk_secure *s, struct bk_outq *out, int fd);
+/* After all output is written, send the alert that ends a TLS connection. The
+ * alert is omitted if the socket is full. */
+void bk_secure_shutdown(struct bk_secure *s, int fd);
 
 #endif

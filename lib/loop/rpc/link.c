@@ -14,6 +14,7 @@
 
 #include <errno.h>
 #include <sodium.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -45,6 +46,8 @@ close_link(struct bk_link *link)
 	link->dial = NULL;
 	bk_conn_free(link->conn);
 	link->conn = NULL;
+	free((char *)link->security.host);
+	link->security.host = NULL;
 	bk_buf_fini(&link->waiting);
 	link->state = BK_LINK_DOWN;
 }
@@ -144,7 +147,8 @@ is_auth_failure(const struct bk_rpc_call *call, const struct bk_response *resp)
 static enum bk_status
 denial_status(struct bk_link *link)
 {
-	bool is_known = bk_conn_peer_key(link->conn) != NULL;
+	bool is_known = bk_conn_peer_key(link->conn) != NULL ||
+	    bk_conn_peer_name(link->conn) != NULL;
 
 	if (!link->denial_logged)
 		bk_log(BK_LOG_WARNING, "bookie %s: %s", link->peer->id,
@@ -153,7 +157,7 @@ denial_status(struct bk_link *link)
 			"grant this program's key the right to make this "
 			"request" :
 			"request denied: the bookie serves only "
-			"authenticated peers");
+			"authenticated peers; set --tls-ca or --key-file");
 	link->denial_logged = true;
 	return (is_known ? BK_EACCESS : BK_ESASL);
 }
@@ -174,16 +178,24 @@ on_frame(void *arg, uint8_t *payload, size_t len)
 	struct bk_link *link = arg;
 	struct bk_response resp;
 	struct bk_rpc_call *call;
+	bool is_first = !link->got_response;
 
 	if (bk_response_decode(payload, len, &resp) != BK_OK)
 		return (reject_response(link));
 	link->got_response = true;
+	link->why = BK_EUNREACHABLE;
 	call = match_response(link, &resp);
 	if (call == NULL)
 		/* Ignore a response to a timed-out or canceled request. */
 		return (true);
-	if (is_auth_failure(call, &resp))
+	if (is_auth_failure(call, &resp)) {
 		resp.status = denial_status(link);
+		/* A bookie that refuses a peer denies the first request and
+		 * closes the connection. The other requests then fail with the
+		 * same status, instead of being retried as unreachable. */
+		if (is_first)
+			link->why = resp.status;
+	}
 	if (resp.status == BK_OK && resp.op != call->op)
 		resp.status = BK_EBADVERSION;
 	resp.op = call->op;
@@ -238,7 +250,7 @@ on_end(void *arg, enum bk_conn_end why, const char *what)
 	case BK_CONN_STALLED:
 		if (why != BK_CONN_STALLED)
 			suspect_frame_limit(link);
-		link_failed(link, BK_EUNREACHABLE, what);
+		link_failed(link, link->why, what);
 		break;
 	}
 }
@@ -311,6 +323,11 @@ dial(struct bk_link *link)
 		    on_dialed, link);
 	if (link->dial == NULL)
 		return (-1);
+	link->security.host = strdup(target.host);
+	if (link->security.host == NULL) {
+		close_link(link);
+		return (-1);
+	}
 	link->state = BK_LINK_DIALING;
 	return (0);
 }

@@ -6,8 +6,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#define LOG_INTERVAL (60 * BK_SECOND)
-
 void
 bk_log_ratelimited(struct bk_log_ratelimit *k, int64_t now,
     enum bk_severity severity, const char *fmt, ...)
@@ -15,7 +13,7 @@ bk_log_ratelimited(struct bk_log_ratelimit *k, int64_t now,
 	char text[512];
 	va_list ap;
 
-	if (k->last != 0 && now - k->last < LOG_INTERVAL) {
+	if (k->last != 0 && now - k->last < BK_LOG_INTERVAL) {
 		k->suppressed++;
 		return;
 	}

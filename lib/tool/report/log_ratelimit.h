@@ -10,6 +10,8 @@
 
 #include <stdint.h>
 
+#define BK_LOG_INTERVAL INT64_C(60000000000) /* One minute, in ns. */
+
 /* The rate limit for one kind of event. Initialize it to zero. */
 struct bk_log_ratelimit {
 	int64_t last;        /* Monotonic time (ns) of the last line, or 0. */

@@ -1,0 +1,427 @@
+/* tls.c - loads OpenSSL and the PEM files, and runs TLS sessions. */
+#include "crypto/tls.h"
+
+#include <dlfcn.h>
+#include <errno.h>
+#include <openssl/err.h>
+#include <openssl/ssl.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define LIBRARY "libssl.so." OPENSSL_MSTR(OPENSSL_SHLIB_VERSION)
+#define NAME_SIZE 258 /* A common name has at most 64 UTF-8 characters. */
+
+/* The OpenSSL functions that this file calls, through the table `ssl`. */
+/* clang-format off */
+#define FUNCTIONS(F) \
+	F(BIO_get_data) F(BIO_meth_new) F(BIO_meth_set_ctrl) \
+	F(BIO_meth_set_read) F(BIO_meth_set_write) F(BIO_new) F(BIO_set_data) \
+	F(BIO_set_flags) F(ERR_clear_error) F(ERR_peek_error) \
+	F(ERR_reason_error_string) F(SSL_CTX_check_private_key) \
+	F(SSL_CTX_ctrl) F(SSL_CTX_free) F(SSL_CTX_get0_param) \
+	F(SSL_CTX_load_verify_file) F(SSL_CTX_new) \
+	F(SSL_CTX_set_default_passwd_cb_userdata) \
+	F(SSL_CTX_set_default_verify_paths) F(SSL_CTX_set_num_tickets) \
+	F(SSL_CTX_set_options) F(SSL_CTX_use_PrivateKey_file) \
+	F(SSL_CTX_use_certificate_chain_file) F(SSL_free) \
+	F(SSL_get0_peer_certificate) F(SSL_get_error) F(SSL_get_verify_result) \
+	F(SSL_has_pending) F(SSL_is_init_finished) F(SSL_new) F(SSL_read) \
+	F(SSL_set1_host) F(SSL_set_accept_state) F(SSL_set_bio) \
+	F(SSL_set_connect_state) F(SSL_set_verify) F(SSL_shutdown) \
+	F(SSL_write) F(TLS_method) F(X509_NAME_get_text_by_NID) \
+	F(X509_VERIFY_PARAM_set_flags) F(X509_get_subject_name) \
+	F(X509_verify_cert_error_string)
+#define POINTER(name) __typeof__(name) *name;
+#define NAME(name) #name "\0"
+/* clang-format on */
+
+static struct {
+	FUNCTIONS(POINTER)
+} ssl;
+
+/* Connects OpenSSL to a session's buffers. NULL until the library is loaded. */
+static BIO_METHOD *buffers;
+
+struct bk_tls {
+	struct bk_tls_config config;
+	SSL_CTX *context;
+};
+
+struct bk_tls_session {
+	SSL *ssl;
+	struct bk_cursor input; /* Valid during bk_tls_read(). */
+	struct bk_buf *out;
+	bool has_input; /* The peer has sent at least one byte. */
+	bool is_open;   /* The handshake is complete. */
+	/* Output was lost, so no later output may be sent. */
+	bool write_failed;
+	char peer_name[NAME_SIZE];
+};
+
+/* Write a message to `why` and return -1. */
+static int __attribute__((format(printf, 2, 3)))
+fail(char why[BK_TLS_WHY], const char *fmt, ...)
+{
+	va_list ap;
+
+	va_start(ap, fmt);
+	(void)vsnprintf(why, BK_TLS_WHY, fmt, ap);
+	va_end(ap);
+	return (-1);
+}
+
+/* Describe the first error in OpenSSL's error queue. */
+static const char *
+reason(void)
+{
+	unsigned long error = ssl.ERR_peek_error();
+	const char *text = ERR_SYSTEM_ERROR(error) ?
+	    strerror(ERR_GET_REASON(error)) :
+	    ssl.ERR_reason_error_string(error);
+
+	return (text != NULL ? text : "out of memory");
+}
+
+/* OpenSSL calls the functions below to read and write encrypted bytes. */
+
+static int
+buffers_read(BIO *bio, char *to, int max)
+{
+	struct bk_tls_session *s = ssl.BIO_get_data(bio);
+	size_t n = bk_cursor_left(&s->input);
+
+	if (n == 0) {
+		ssl.BIO_set_flags(bio, BIO_FLAGS_READ | BIO_FLAGS_SHOULD_RETRY);
+		return (-1);
+	}
+	if (n > (size_t)max)
+		n = (size_t)max;
+	memcpy(to, bk_cursor_bytes(&s->input, n).data, n);
+	return ((int)n);
+}
+
+static int
+buffers_write(BIO *bio, const char *data, int len)
+{
+	struct bk_tls_session *s = ssl.BIO_get_data(bio);
+
+	return (bk_buf_put(s->out, data, (size_t)len) == 0 ? len : -1);
+}
+
+static long
+buffers_control(BIO *bio, int command, long number, void *pointer)
+{
+	(void)bio;
+	(void)number;
+	(void)pointer;
+	return (command == BIO_CTRL_FLUSH);
+}
+
+/* The functions below load the library and the files. */
+
+static int
+load_library(char why[BK_TLS_WHY])
+{
+	void *library = dlopen(LIBRARY, RTLD_NOW | RTLD_LOCAL);
+	void *functions[sizeof(ssl) / sizeof(void *)];
+	const char *name = FUNCTIONS(NAME);
+
+	for (size_t i = 0; i < sizeof(ssl) / sizeof(void *); i++) {
+		if (library == NULL ||
+		    (functions[i] = dlsym(library, name)) == NULL)
+			return (fail(why, "cannot load OpenSSL for TLS: %s",
+			    dlerror()));
+		name += strlen(name) + 1;
+	}
+	memcpy(&ssl, functions, sizeof(ssl));
+	buffers = ssl.BIO_meth_new(BIO_TYPE_SOURCE_SINK, "bk");
+	if (buffers == NULL)
+		return (fail(why, "%s", reason()));
+	(void)ssl.BIO_meth_set_read(buffers, buffers_read);
+	(void)ssl.BIO_meth_set_write(buffers, buffers_write);
+	(void)ssl.BIO_meth_set_ctrl(buffers, buffers_control);
+	return (0);
+}
+
+static int
+load_files(SSL_CTX *context, const struct bk_tls_config *c,
+    char why[BK_TLS_WHY])
+{
+	static char no_passphrase[] = "";
+	const char *key = c->key != NULL ? c->key : c->cert;
+
+	/* Without a passphrase, OpenSSL would prompt for one. */
+	ssl.SSL_CTX_set_default_passwd_cb_userdata(context, no_passphrase);
+	if (c->cert != NULL &&
+	    ssl.SSL_CTX_use_certificate_chain_file(context, c->cert) != 1)
+		return (fail(why,
+		    "%s: cannot load a PEM certificate for --tls-cert: %s",
+		    c->cert, reason()));
+	if (key != NULL &&
+	    (ssl.SSL_CTX_use_PrivateKey_file(context, key, SSL_FILETYPE_PEM) !=
+		    1 ||
+		ssl.SSL_CTX_check_private_key(context) != 1))
+		return (fail(why,
+		    "%s: cannot load the certificate's PEM key, without a "
+		    "passphrase, for --tls-key: %s",
+		    key, reason()));
+	if (c->ca == NULL)
+		(void)ssl.SSL_CTX_set_default_verify_paths(context);
+	else if (ssl.SSL_CTX_load_verify_file(context, c->ca) != 1)
+		return (fail(why,
+		    "%s: cannot load PEM certificates for --tls-ca: %s", c->ca,
+		    reason()));
+	return (0);
+}
+
+static void
+set_protocol(SSL_CTX *context)
+{
+	/* The system's OpenSSL configuration may set a higher minimum. */
+	if (ssl.SSL_CTX_ctrl(context, SSL_CTRL_GET_MIN_PROTO_VERSION, 0, NULL) <
+	    TLS1_2_VERSION)
+		(void)ssl.SSL_CTX_ctrl(context, SSL_CTRL_SET_MIN_PROTO_VERSION,
+		    TLS1_2_VERSION, NULL);
+	/* Disable resumption, so that every connection verifies its peer. */
+	(void)ssl.SSL_CTX_set_options(context,
+	    SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION);
+	(void)ssl.SSL_CTX_set_num_tickets(context, 0);
+	(void)ssl.SSL_CTX_ctrl(context, SSL_CTRL_SET_SESS_CACHE_MODE,
+	    SSL_SESS_CACHE_OFF, NULL);
+	(void)ssl.SSL_CTX_ctrl(context, SSL_CTRL_MODE, SSL_MODE_RELEASE_BUFFERS,
+	    NULL);
+	/* Like Java, trust a listed CA even if it is not a root. */
+	(void)ssl.X509_VERIFY_PARAM_set_flags(ssl.SSL_CTX_get0_param(context),
+	    X509_V_FLAG_PARTIAL_CHAIN);
+}
+
+static int
+check_config(const struct bk_tls_config *c, char why[BK_TLS_WHY])
+{
+	if (c->cert == NULL && (c->key != NULL || c->only || c->client_auth))
+		return (fail(why,
+		    "--tls-key, --tls-only and --tls-client-auth need a "
+		    "certificate; set --tls-cert"));
+	if (c->client_auth && c->ca == NULL)
+		return (fail(why,
+		    "--tls-client-auth needs the CA of the client "
+		    "certificates; set --tls-ca"));
+	return (0);
+}
+
+bool
+bk_tls_is_configured(const struct bk_tls_config *c)
+{
+	return (c->cert != NULL || c->key != NULL || c->ca != NULL || c->only ||
+	    c->client_auth);
+}
+
+struct bk_tls *
+bk_tls_open(const struct bk_tls_config *config, char why[BK_TLS_WHY])
+{
+	struct bk_tls *tls;
+
+	if (check_config(config, why) == -1 ||
+	    (buffers == NULL && load_library(why) == -1))
+		return (NULL);
+	ssl.ERR_clear_error();
+	tls = calloc(1, sizeof(*tls));
+	if (tls == NULL ||
+	    (tls->context = ssl.SSL_CTX_new(ssl.TLS_method())) == NULL) {
+		(void)fail(why, "cannot load OpenSSL for TLS: %s", reason());
+	} else if (load_files(tls->context, config, why) == 0) {
+		set_protocol(tls->context);
+		tls->config = *config;
+		return (tls);
+	}
+	bk_tls_close(tls);
+	return (NULL);
+}
+
+void
+bk_tls_close(struct bk_tls *tls)
+{
+	if (tls != NULL)
+		ssl.SSL_CTX_free(tls->context);
+	free(tls);
+}
+
+const struct bk_tls_config *
+bk_tls_config(const struct bk_tls *tls)
+{
+	return (&tls->config);
+}
+
+/* The functions below implement sessions. */
+
+static struct bk_tls_session *
+session_new(struct bk_tls *tls, int verify, struct bk_buf *out)
+{
+	struct bk_tls_session *s = calloc(1, sizeof(*s));
+	BIO *bio;
+
+	if (s == NULL || (s->ssl = ssl.SSL_new(tls->context)) == NULL ||
+	    (bio = ssl.BIO_new(buffers)) == NULL) {
+		bk_tls_free(s);
+		return (NULL);
+	}
+	s->out = out;
+	ssl.BIO_set_data(bio, s);
+	ssl.SSL_set_bio(s->ssl, bio, bio);
+	ssl.SSL_set_verify(s->ssl, verify, NULL);
+	return (s);
+}
+
+struct bk_tls_session *
+bk_tls_connect(struct bk_tls *tls, const char *host, struct bk_buf *out)
+{
+	struct bk_tls_session *s = session_new(tls, SSL_VERIFY_PEER, out);
+
+	/* OpenSSL would accept every host if the name were empty. */
+	if (s == NULL || *host == '\0' ||
+	    ssl.SSL_set1_host(s->ssl, host) != 1) {
+		bk_tls_free(s);
+		return (NULL);
+	}
+	ssl.SSL_set_connect_state(s->ssl);
+	return (s);
+}
+
+struct bk_tls_session *
+bk_tls_accept(struct bk_tls *tls, bool wants_name, struct bk_buf *out)
+{
+	struct bk_tls_session *s;
+	int verify = SSL_VERIFY_NONE;
+
+	if (tls->config.client_auth)
+		verify = SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT;
+	else if (wants_name && tls->config.ca != NULL)
+		verify = SSL_VERIFY_PEER;
+	if ((s = session_new(tls, verify, out)) != NULL)
+		ssl.SSL_set_accept_state(s->ssl);
+	return (s);
+}
+
+void
+bk_tls_free(struct bk_tls_session *s)
+{
+	if (s != NULL)
+		ssl.SSL_free(s->ssl);
+	free(s);
+}
+
+/* Save the peer's common name. A name that is too long or contains a NUL is
+ * ignored, because its first part could match another peer's name. */
+static void
+save_peer_name(struct bk_tls_session *s)
+{
+	X509 *cert = ssl.SSL_get0_peer_certificate(s->ssl);
+	int len;
+
+	if (cert == NULL)
+		return;
+	len = ssl.X509_NAME_get_text_by_NID(ssl.X509_get_subject_name(cert),
+	    NID_commonName, s->peer_name, NAME_SIZE);
+	if (len >= NAME_SIZE - 1 || len != (int)strlen(s->peer_name))
+		s->peer_name[0] = '\0';
+}
+
+static int
+explain_failure(const struct bk_tls_session *s, char why[BK_TLS_WHY])
+{
+	long verdict = ssl.SSL_get_verify_result(s->ssl);
+	unsigned long error = ssl.ERR_peek_error();
+	int code =
+	    ERR_GET_LIB(error) == ERR_LIB_SSL ? ERR_GET_REASON(error) : 0;
+
+	if (verdict == X509_V_ERR_HOSTNAME_MISMATCH ||
+	    verdict == X509_V_ERR_IP_ADDRESS_MISMATCH)
+		return (fail(why,
+		    "the peer's TLS certificate is for another host; it must "
+		    "list the host name or address that the bookie advertises"));
+	if (verdict == X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY ||
+	    verdict == X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT ||
+	    verdict == X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN)
+		return (fail(why,
+		    "the peer's TLS certificate is from an unknown CA; check "
+		    "--tls-ca"));
+	if (verdict != X509_V_OK)
+		return (fail(why, "the peer's TLS certificate is invalid: %s",
+		    ssl.X509_verify_cert_error_string(verdict)));
+	if (code == SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE)
+		return (fail(why,
+		    "the peer sent no TLS certificate, which --tls-client-auth "
+		    "requires"));
+	/* The codes from this offset on stand for alerts from the peer. */
+	if (code >= SSL_AD_REASON_OFFSET)
+		return (fail(why,
+		    "the peer refused the TLS connection (%s); check "
+		    "--tls-cert and the peer's log",
+		    reason()));
+	return (fail(why, "TLS failed: %s", reason()));
+}
+
+int
+bk_tls_read(struct bk_tls_session *s, struct bk_bytes input,
+    struct bk_buf *plain, char why[BK_TLS_WHY])
+{
+	uint8_t *to;
+	int n, error;
+
+	if (!s->has_input && input.len > 0 &&
+	    input.data[0] != SSL3_RT_HANDSHAKE &&
+	    input.data[0] != SSL3_RT_ALERT)
+		return (fail(why, "the peer sent plaintext after START_TLS"));
+	s->has_input |= input.len > 0;
+	bk_cursor_init(&s->input, input.data, input.len);
+	ssl.ERR_clear_error();
+	do {
+		to = bk_buf_reserve(plain,
+		    bk_cursor_left(&s->input) + BK_TLS_RECORD);
+		if (to == NULL)
+			return (fail(why, "%s", strerror(errno)));
+		if ((n = ssl.SSL_read(s->ssl, to, BK_TLS_RECORD)) > 0)
+			bk_buf_commit(plain, (size_t)n);
+	} while (n > 0);
+	/* The peer's closing alert needs no action, because the end of the TCP
+	 * stream follows it. */
+	error = ssl.SSL_get_error(s->ssl, n);
+	if (error != SSL_ERROR_WANT_READ && error != SSL_ERROR_ZERO_RETURN)
+		return (explain_failure(s, why));
+	if (!s->is_open && ssl.SSL_is_init_finished(s->ssl)) {
+		s->is_open = true;
+		save_peer_name(s);
+	}
+	return (0);
+}
+
+bool
+bk_tls_has_partial(const struct bk_tls_session *s)
+{
+	return (ssl.SSL_has_pending(s->ssl) == 1);
+}
+
+const char *
+bk_tls_peer_name(const struct bk_tls_session *s)
+{
+	return (s->is_open ? s->peer_name : NULL);
+}
+
+int
+bk_tls_write(struct bk_tls_session *s, struct bk_bytes data)
+{
+	if (!s->write_failed &&
+	    ssl.SSL_write(s->ssl, data.data, (int)data.len) == (int)data.len)
+		return (0);
+	s->write_failed = true;
+	errno = EPROTO;
+	return (-1);
+}
+
+void
+bk_tls_shutdown(struct bk_tls_session *s)
+{
+	(void)ssl.SSL_shutdown(s->ssl);
+}

@@ -1,0 +1,75 @@
+/*
+ * tls.h - TLS 1.2 and 1.3 with OpenSSL, on buffers in memory.
+ *
+ * The first bk_tls_open() loads OpenSSL with dlopen(3). Linking the library
+ * would add about 2 MB of resident memory and 1.5 ms of startup time to every
+ * program, including those that do not use TLS.
+ */
+#ifndef BK_TLS_H
+#define BK_TLS_H
+
+#include "base/buf.h"
+
+#include <stdbool.h>
+
+#define BK_TLS_WHY 512      /* Size of a buffer for an error message. */
+#define BK_TLS_RECORD 16384 /* Maximum plaintext bytes in one TLS record. */
+
+/* The --tls-* settings. The files are in PEM format, and each may be NULL. */
+struct bk_tls_config {
+	const char *cert; /* This program's certificate chain. */
+	const char *key;  /* Its private key; by default in the `cert` file. */
+	/* The trusted CAs. By default, a client trusts the system's CAs, and a
+	 * server trusts no client certificate. */
+	const char *ca;
+	bool only; /* A server refuses unencrypted connections. */
+	/* A server also refuses TLS clients that have no valid certificate. */
+	bool client_auth;
+};
+
+struct bk_tls;
+struct bk_tls_session;
+
+/* Return whether any setting is present. */
+bool bk_tls_is_configured(const struct bk_tls_config *config);
+/* Read the files. Returns NULL with a message in `why` if a file is invalid or
+ * the settings are incomplete. *config is copied, but its strings are not. */
+struct bk_tls *bk_tls_open(const struct bk_tls_config *config,
+    char why[BK_TLS_WHY]);
+/* Free tls, which may be NULL. Its sessions remain usable. */
+void bk_tls_close(struct bk_tls *tls);
+const struct bk_tls_config *bk_tls_config(const struct bk_tls *tls);
+
+/*
+ * Create a session, or return NULL on failure. The session appends all bytes
+ * for the peer to *out. The first bk_tls_read() starts the handshake.
+ *
+ * A client accepts only a certificate for `host`, a name or an IP address. If
+ * wants_name is true, a server asks for a client certificate even if it does
+ * not require one.
+ */
+struct bk_tls_session *bk_tls_connect(struct bk_tls *tls, const char *host,
+    struct bk_buf *out);
+struct bk_tls_session *bk_tls_accept(struct bk_tls *tls, bool wants_name,
+    struct bk_buf *out);
+/* Free s, which may be NULL. */
+void bk_tls_free(struct bk_tls_session *s);
+
+/* Process all of `input` from the peer, and append the decrypted bytes to
+ * *plain. Returns 0, or -1 with a message in `why`. After a failure, the output
+ * buffer may hold an alert for the peer, and s may only be freed. */
+int bk_tls_read(struct bk_tls_session *s, struct bk_bytes input,
+    struct bk_buf *plain, char why[BK_TLS_WHY]);
+/* Return whether the session holds an incomplete record. */
+bool bk_tls_has_partial(const struct bk_tls_session *s);
+/* Return the common name (CN) in the peer's verified certificate, or "" if
+ * there is none. Returns NULL until the handshake is complete. */
+const char *bk_tls_peer_name(const struct bk_tls_session *s);
+
+/* Encrypt data, which must not be empty, after the handshake. Returns 0, or -1
+ * with errno. */
+int bk_tls_write(struct bk_tls_session *s, struct bk_bytes data);
+/* Append the alert that announces the end of the output. */
+void bk_tls_shutdown(struct bk_tls_session *s);
+
+#endif

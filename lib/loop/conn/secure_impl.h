@@ -1,0 +1,53 @@
+/* secure_impl.h - the state that secure.c and secure_tls.c share. */
+#ifndef BK_SECURE_IMPL_H
+#define BK_SECURE_IMPL_H
+
+#include "loop/conn/secure.h"
+
+struct bk_secure {
+	const struct bk_security *how;
+	struct bk_channel *channel; /* NULL on a client that uses TLS. */
+	struct bk_tls_session *tls; /* NULL until START_TLS has succeeded. */
+	enum { START, HANDSHAKE, OPEN, PLAIN, REFUSED } stage;
+	struct bk_inq wire; /* Encrypted input of the channel. */
+	/* Handshake messages or encrypted data that are not yet sent. */
+	struct bk_buf unsent;
+	char why[BK_TLS_WHY];
+	/* The members below hold the arguments of bk_secure_read() and are
+	 * valid only during that call. */
+	struct bk_inq *in;
+	bk_inq_frame_fn *frame;
+	void *arg;
+	bool keep_reading;
+	enum bk_inq_result result;
+};
+
+/* Refuse the peer, and save the message for bk_secure_why(). Returns false,
+ * which stops the delivery of frames. */
+bool bk_secure_refuse(struct bk_secure *s, const char *fmt, ...)
+    __attribute__((format(printf, 2, 3)));
+
+/* The functions below are in secure_tls.c. */
+
+/* Return whether a client must use TLS, or whether a server offers it. */
+bool bk_secure_tls_applies(const struct bk_security *how);
+/* Return whether a server's TLS settings forbid unencrypted connections. */
+bool bk_secure_tls_is_required(const struct bk_security *how);
+/* Return whether the peers file, if there is one, lists the TLS peer. */
+bool bk_secure_tls_is_listed(const struct bk_secure *s);
+
+/* On a client, queue the START_TLS request. Returns 0, or -1 with errno. */
+int bk_secure_tls_request(struct bk_secure *s);
+/* On a server, handle the first frame and return true if it is a START_TLS
+ * request that TLS applies to. Otherwise do nothing and return false. */
+bool bk_secure_tls_on_request(struct bk_secure *s, struct bk_bytes frame);
+/* On a client, handle the response to START_TLS. */
+void bk_secure_tls_on_response(struct bk_secure *s, struct bk_bytes frame);
+
+/* Decrypt `input`, which may be empty, and deliver the complete frames. */
+enum bk_inq_result bk_secure_tls_feed(struct bk_secure *s,
+    struct bk_bytes input);
+/* Encrypt the start of `out` into s->unsent. Returns 0, or -1 with errno. */
+int bk_secure_tls_encrypt(struct bk_secure *s, struct bk_outq *out);
+
+#endif
