@@ -72,7 +72,7 @@ static struct bk_opt table[] = {
 	.help = "limit the unacknowledged messages and bytes"},
     BK_KEYRING_OPT(given.keyring_file, "encrypt messages with the key in FILE"),
     BK_HUBS_OPT(given.hub),
-    BK_COMMON_OPTS,
+    BK_COMMON_OPTS_WITHOUT_TLS,
     BK_OPT_END,
 };
 

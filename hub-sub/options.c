@@ -85,7 +85,7 @@ static struct bk_opt table[] = {
     BK_KEYRING_OPT(given.keyring_file,
 	"decrypt messages with the keys in FILE"),
     BK_HUBS_OPT(given.hub),
-    BK_COMMON_OPTS,
+    BK_COMMON_OPTS_WITHOUT_TLS,
     BK_OPT_END,
 };
 

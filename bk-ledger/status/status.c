@@ -186,7 +186,7 @@ static void
 repeat_options(struct health *h, const struct bk_program *program)
 {
 	static const char *const names[] = {"config", "cluster", "auth-file",
-	    "key-file", "peers-file"};
+	    "key-file", "peers-file", "tls-ca", "tls-cert", "tls-key"};
 
 	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++) {
 		const struct bk_opt *o = bk_opt_find(program, names[i]);

@@ -53,7 +53,7 @@ parse_operands(struct options *o, char **operands, int n)
 static int
 parse(struct options *o, bool again)
 {
-	static struct bk_opt opts[48];
+	static struct bk_opt opts[64];
 	static const struct bk_program program = {
 	    .name = "hub-relay",
 	    .usage =

@@ -11,6 +11,7 @@
 #ifndef BK_COMMON_H
 #define BK_COMMON_H
 
+#include "crypto/tls.h"
 #include "tool/opt/opt.h"
 
 struct bk_common {
@@ -21,6 +22,7 @@ struct bk_common {
 	const char *peers_file;
 	const char *compression; /* "zstd", "none", or NULL for zstd. */
 	int64_t max_frame;       /* Bookie frame limit; 0 for the default. */
+	struct bk_tls_config tls;
 	bool quiet;
 	int verbose;
 	bool help, version, complete;
@@ -33,6 +35,18 @@ bool bk_common_uncompressed(void);
 
 /* clang-format off */
 #define BK_COMMON_OPTS \
+	{0, "tls-ca", BK_OPT_TEXT, BK_OPT_CONFIG | BK_OPT_HIDDEN, \
+	    .value = &bk_common.tls.ca, .arg = "FILE", \
+	    .help = "use TLS to bookies, and trust the CAs in FILE"}, \
+	{0, "tls-cert", BK_OPT_TEXT, BK_OPT_CONFIG | BK_OPT_HIDDEN, \
+	    .value = &bk_common.tls.cert, .arg = "FILE", \
+	    .help = "read this program's TLS certificate from FILE"}, \
+	{0, "tls-key", BK_OPT_TEXT, BK_OPT_CONFIG | BK_OPT_HIDDEN, \
+	    .value = &bk_common.tls.key, .arg = "FILE", \
+	    .help = "read the key of the TLS certificate from FILE"}, \
+	BK_COMMON_OPTS_WITHOUT_TLS
+/* For the programs that connect only to hubs, which do not support TLS. */
+#define BK_COMMON_OPTS_WITHOUT_TLS \
 	{'C', "config", BK_OPT_TEXT, .value = &bk_common.config, \
 	    .arg = "FILE", .help = "read settings from FILE only", \
 	    .env = "BK_CONFIG"}, \

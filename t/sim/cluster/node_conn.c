@@ -314,6 +314,13 @@ bk_conn_secure(struct bk_conn *conn, const struct bk_security *how)
 	(void)how;
 }
 
+const char *
+bk_conn_peer_name(const struct bk_conn *conn)
+{
+	(void)conn;
+	return (NULL);
+}
+
 const uint8_t *
 bk_conn_peer_key(const struct bk_conn *conn)
 {

@@ -98,9 +98,9 @@ test_invalid_prefix(struct bk_loop *loop)
 	    {"HTTP/1.1 400 \r\n", 15, BK_CONN_OVERSIZE,
 		"wrong protocol: the peer uses HTTP"},
 	    {"\x16\x03\x01\x02\x00\x01", 6, BK_CONN_TLS,
-		"the peer uses TLS, which is not supported"},
+		"wrong protocol: the peer uses TLS without START_TLS"},
 	    {"\x15\x03\x03\x00\x02\x02\x28", 7, BK_CONN_TLS,
-		"the peer uses TLS, which is not supported"},
+		"wrong protocol: the peer uses TLS without START_TLS"},
 	};
 	struct side s;
 
