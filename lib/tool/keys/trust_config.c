@@ -1,5 +1,5 @@
 /*
- * trust_config.c - loads the program's key file and peers file, and implements
+ * trust_config.c - loads the program's key, peers and TLS files, and implements
  * --keygen.
  */
 #include "tool/keys/trust_config.h"
@@ -20,9 +20,15 @@ bk_trust_config_open(struct bk_trust **trust)
 {
 	char why[BK_TRUST_WHY];
 
-	if (trust_config == NULL)
+	if (trust_config == NULL) {
 		trust_config = bk_trust_open(bk_common.key_file,
 		    bk_common.peers_file, why);
+		if (trust_config != NULL &&
+		    bk_trust_use_tls(trust_config, &bk_common.tls, why) == -1) {
+			bk_trust_close(trust_config);
+			trust_config = NULL;
+		}
+	}
 	if (trust_config == NULL)
 		bk_log(BK_LOG_ERROR, "%s", why);
 	*trust = trust_config;

@@ -1,6 +1,6 @@
 /*
- * trust_config.h - the process-wide trust configuration from --key-file and
- * --peers-file, which all connections of a program share.
+ * trust_config.h - the process-wide trust configuration from --key-file,
+ * --peers-file and the TLS options, which all connections of a program share.
  */
 #ifndef BK_TRUST_CONFIG_H
 #define BK_TRUST_CONFIG_H
@@ -8,11 +8,9 @@
 #include "crypto/trust.h"
 
 /* Set *trust to this program's key and trusted peers, which live until the
- * program exits. The first call loads --key-file and --peers-file. Returns 0,
- * or -1 after logging an error; the caller should then exit with EX_CONFIG. */
+ * program exits. The first call loads the files. Returns 0, or -1 after logging an error; the caller should then exit with EX_CONFIG. */
 int bk_trust_config_open(struct bk_trust **trust);
-/* Reload the peers file. Returns 0, or -1 after logging an error, with the
- * previous peers still in effect. */
+/* Reload the peers file and the TLS files. Returns 0, or -1 after logging an error, with their previous contents still in effect. */
 int bk_trust_config_reload(void);
 
 /* Create a key file and print its public key, for --keygen. Returns the exit

@@ -1,0 +1,298 @@
+#!/usr/bin/env bats
+# TLS between bookies and their clients, with valid and invalid certificates.
+
+load ../../lib/shell/common
+load ../../lib/shell/frames
+
+setup() {
+	enter_own_folder
+	new_cluster
+	printf 'ensemble 1\nwrite-quorum 1\nack-quorum 1\n' >config
+	export BK_CONFIG=$dir/config
+	make_cert ca server
+}
+
+make_cert() {
+	"$top/t/lib/shell/make-cert" "$@"
+}
+
+as_server=(--tls-cert server.pem --tls-key server.key --tls-ca ca.pem)
+as_client=(--tls-cert client.pem --tls-key client.key --tls-ca ca.pem)
+start_tls=$(v3 9 1 106 '')
+start_tls_accepted=0000000d0a060803100918011000d20600
+
+# refused STATUS TEXT OPTION...: bk-add with these options exits with STATUS and
+# prints TEXT.
+refused() {
+	run --separate-stderr "-$1" bk-add "${@:3}" words <<<secret || return
+	[[ $stderr = *"$2"* ]] || fail "expected '$2' in: $stderr"
+}
+
+# logs TEXT: the bookie b1 logs that it refused a connection for this reason.
+logs() {
+	wait_until 60 grep -q "warning: connection from 127.0.0.1:[0-9]*: $1" b1.log
+}
+
+# reload NAME: sends SIGHUP and waits for the daemon to accept the configuration.
+reload() {
+	local before
+	before=$(grep -c 'configuration reloaded' "$1.log") || :
+	kill -HUP "${pid[$1]}"
+	wait_until 60 has_reloaded "$1" "$before"
+}
+
+has_reloaded() {
+	[ "$(grep -c 'configuration reloaded' "$1.log")" -gt "$2" ]
+}
+
+# start_recorded_bookie OPTION...: starts b1 behind a proxy that saves the requests in
+# wire.sent and the responses in wire.got.
+start_recorded_bookie() {
+	port[b1]=$(free_port) port[wire]=$(free_port)
+	start wire socat -r wire.sent -R wire.got \
+	    "TCP-LISTEN:${port[wire]},bind=127.0.0.1,reuseaddr,fork" \
+	    "TCP:127.0.0.1:${port[b1]}"
+	wait_until 60 listens "${port[wire]}"
+	start_bookie b1 --advertise "127.0.0.1:${port[wire]}" "$@"
+}
+
+@test "small and large entries are encrypted, and plaintext clients still work" {
+	start_recorded_bookie "${as_server[@]}"
+	{
+		seq -f 'secret %g' 20000
+		yes secret | tr -d '\n' | head -c 5000000
+		echo
+	} >lines
+	bk-add --tls-ca ca.pem words <lines
+	bk-read --tls-ca ca.pem words | cmp - lines
+	[ "$(stat -c %s wire.sent)" -gt 5000000 ]
+	[ "$(stat -c %s wire.got)" -gt 5000000 ]
+	run -1 grep -qa secret wire.sent wire.got
+	bk-read words | cmp - lines
+	grep -qa secret wire.got
+	run -1 grep 'connection from' b1.log
+}
+
+@test "a client refuses an expired, wrong-host or unknown-CA certificate" {
+	local invalid="the peer's TLS certificate is"
+	make_cert ca server IP:127.0.0.1 -1
+	start_bookie b1 "${as_server[@]}"
+	refused 77 "$invalid invalid: certificate has expired" --tls-ca ca.pem
+	logs 'the peer refused the TLS connection (.*certificate expired)'
+	make_cert ca server DNS:localhost
+	reload b1
+	refused 77 "$invalid for another host" --tls-ca ca.pem
+	make_cert other-ca server
+	reload b1
+	refused 77 "$invalid from an unknown CA" --tls-ca ca.pem
+	logs 'the peer refused the TLS connection (.*unknown ca)'
+	# Without --tls-ca, a client trusts only the system's CAs.
+	make_cert other-ca client
+	refused 77 "$invalid from an unknown CA" --tls-cert client.pem --tls-key client.key
+	bk-add --tls-ca other-ca.pem words <<<accepted
+	[ "$(bk-read words)" = accepted ]
+}
+
+@test "a client verifies the advertised host name, not the bookie id or address" {
+	port[b1]=$(free_port)
+	start_bookie b1 "${as_server[@]}" --id first --advertise "localhost:${port[b1]}"
+	refused 77 'certificate is for another host' --tls-ca ca.pem
+	make_cert ca server DNS:localhost
+	reload b1
+	bk-add --tls-ca ca.pem words <<<accepted
+}
+
+@test "a client never falls back to plaintext" {
+	start_recorded_bookie
+	refused 77 'the peer does not offer TLS' --tls-ca ca.pem
+	echo '* plain' >peers
+	refused 77 'the peer does not offer TLS' --tls-ca ca.pem --peers-file peers
+	echo '127.0.0.1:* tls' >>peers
+	refused 77 'the peer does not offer TLS' --peers-file peers
+	run -1 grep -qa secret wire.sent
+}
+
+@test "--tls-only refuses plaintext clients of both protocol versions" {
+	start_bookie b1 "${as_server[@]}" --tls-only
+	refused 78 'serves only authenticated peers; set --tls-ca'
+	logs 'the peer does not use TLS, which --tls-only'
+	[ "$(frame "127.0.0.1:${port[b1]}" send "$(add2 7 0)" recv 1 end)" = \
+	    "$(added2 102 7 0)"$'\nend' ]
+	bk-add --tls-ca ca.pem words <<<accepted
+}
+
+@test "--tls-client-auth requires a valid client certificate" {
+	start_bookie b1 "${as_server[@]}" --tls-client-auth
+	refused 78 'serves only authenticated peers'
+	logs 'the peer does not use TLS'
+	refused 77 'certificate required); check --tls-cert' --tls-ca ca.pem
+	logs 'the peer sent no TLS certificate'
+	make_cert ca client DNS:client -1
+	refused 77 'certificate expired); check --tls-cert' "${as_client[@]}"
+	logs "the peer's TLS certificate is invalid: certificate has expired"
+	make_cert other-ca client DNS:client
+	refused 77 'unknown ca); check --tls-cert' "${as_client[@]}"
+	logs "the peer's TLS certificate is from an unknown CA"
+	make_cert ca client DNS:client
+	cat client.key client.pem >both.pem
+	bk-add --tls-cert both.pem --tls-ca ca.pem words <<<accepted
+	[ "$(bk-read "${as_client[@]}" words)" = accepted ]
+}
+
+@test "a plaintext request after START_TLS is not served" {
+	start_bookie b1 "${as_server[@]}"
+	local at=127.0.0.1:${port[b1]}
+	[ "$(frame "$at" send "$start_tls$(add2 7 0)" recv 1 end)" = \
+	    "$start_tls_accepted"$'\nend' ]
+	logs 'the peer sent plaintext after START_TLS'
+	[ "$(frame "$at" send "$start_tls" recv 1 send "$(add3 2 7 0)" end)" = \
+	    "$start_tls_accepted"$'\nend' ]
+	expect "$at" "$(read2 7 0)" "$(failed2 1 7 0)"
+}
+
+@test "the peers file decides the rights of TLS clients" {
+	local denied='request denied'
+	make_cert ca client DNS:client
+	echo 'other tls' >peers
+	start_bookie b1 "${as_server[@]}" --peers-file peers
+	refused 77 "$denied" "${as_client[@]}"
+	logs 'unknown TLS peer; to trust it, add this line to peers: "client" tls'
+	printf '%s\n' '"client" tls add=news read' '* tls' >peers
+	reload b1
+	bk-add "${as_client[@]}" news <<<accepted
+	refused 77 "$denied" "${as_client[@]}"
+	refused 78 "$denied"
+	# "*" does not match a client without a certificate.
+	refused 77 "$denied" --tls-ca ca.pem
+	logs 'the TLS peer has no verified certificate name'
+	make_cert other-ca client DNS:client
+	run -77 bk-read "${as_client[@]}" news
+
+	# A TLS client without a "tls" line has the rights of its address.
+	echo '127.0.0.1 plain read' >peers
+	reload b1
+	[ "$(bk-read --tls-ca ca.pem news)" = accepted ]
+	refused 77 "$denied" --tls-ca ca.pem
+}
+
+@test "removing a TLS client from the peers file closes its connection" {
+	make_cert ca client DNS:client
+	printf '%s\n' 'client tls read' 'server tls' >peers
+	start_bookie b1 "${as_server[@]}" --peers-file peers
+	mkfifo pipe
+	start writer sh -c 'exec bk-add "$@" words <pipe' sh "${as_server[@]}"
+	exec 7>pipe
+	echo one >&7
+	start reader bk-read "${as_client[@]}" --wait -f words 7>&-
+	wait_until 60 grep -q one reader.out
+	sed -i /^client/d peers
+	reload b1
+	logs 'the peer was removed from the peers file'
+	await reader
+	[ "$status" -eq 77 ]
+	echo two >&7
+	exec 7>&-
+	await writer
+	[ "$status" -eq 0 ]
+}
+
+@test "a client's peers file must list a TLS bookie, and a listed key overrides TLS" {
+	local public
+	public=$(bk-bookied --keygen key)
+	printf '%s\n' "anyone $public" '127.0.0.1 plain' >server.peers
+	start_bookie b1 "${as_server[@]}" --tls-only --key-file key --peers-file server.peers
+	: >peers
+	refused 77 "add this line to peers: \"127.0.0.1:${port[b1]}\" tls" \
+	    --tls-ca ca.pem --peers-file peers
+	echo "\"127.0.0.1:${port[b1]}\" tls" >peers
+	refused 77 'peers requires TLS for this peer; set --tls-ca' --peers-file peers
+	bk-add --tls-ca ca.pem --peers-file peers words <<<one
+	make_cert other-ca client
+	echo "127.0.0.1:* $public" >>peers
+	[ "$(bk-read --tls-ca other-ca.pem --key-file key --peers-file peers words)" = one ]
+}
+
+@test "SIGHUP keeps open connections, and keeps the certificate if a file is invalid" {
+	start_bookie b1 "${as_server[@]}"
+	mkfifo pipe
+	start writer sh -c 'exec bk-add --tls-ca ca.pem words <pipe'
+	exec 7>pipe
+	echo one >&7
+	bk-read --wait -f -c 1 words
+	make_cert other-ca server
+	reload b1
+	echo two >&7
+	exec 7>&-
+	await writer
+	[ "$status" -eq 0 ]
+	echo broken >server.key
+	kill -HUP "${pid[b1]}"
+	wait_until 60 grep -q "server.key: cannot load the certificate's PEM key" b1.log
+	[ "$(bk-read --tls-ca other-ca.pem words)" = $'one\ntwo' ]
+}
+
+@test "hubs and repair use TLS, and a hub reloads its files on SIGHUP" {
+	make_cert ca client DNS:client
+	cp client.pem client.key ca.pem home
+	start_bookie b1 "${as_server[@]}" --tls-client-auth
+	printf 'tls-%s\n' 'cert home/client.pem' 'key home/client.key' 'ca home/ca.pem' >>config
+	make_cert other-ca home/client
+	launch_hub h1 --shards 1
+	wait_until 60 grep -q 'the peer refused the TLS connection' h1.log
+	cp client.pem client.key home
+	kill -HUP "${pid[h1]}"
+	await_ready h1
+	hub-sub -s x -c 0 news
+	hub-pub -m hello news
+	[ "$(hub-sub -s x -c 1 news)" = hello ]
+	run -64 hub-pub --tls-ca ca.pem -m hello news
+	stop h1
+
+	seq 1000 | bk-add words
+	start_bookie b2 "${as_server[@]}" --tls-client-auth
+	bk-ledger bookie --retire --wait "127.0.0.1:${port[b1]}"
+	await b1
+	bk-read words | cmp - <(seq 1000)
+}
+
+@test "invalid TLS settings exit 78 and name the file or the missing option" {
+	rejects() {
+		run --separate-stderr -78 bk-bookied --test --data data "${@:2}" || return
+		[[ $stderr = *"$1"* ]] || fail "expected '$1' in: $stderr"
+	}
+	make_cert ca client
+	openssl pkey -in server.key -aes256 -passout pass:secret -out locked.key
+	rejects 'missing: cannot load a PEM certificate for --tls-cert: No such file' \
+	    --tls-cert missing
+	rejects "server.pem: cannot load the certificate's PEM key" --tls-cert server.pem
+	rejects 'key values mismatch' --tls-cert server.pem --tls-key client.key
+	rejects 'locked.key: cannot load' --tls-cert server.pem --tls-key locked.key
+	rejects 'config: cannot load PEM certificates for --tls-ca' --tls-ca config
+	rejects 'set --tls-cert' --tls-only
+	rejects 'set --tls-ca' --tls-cert server.pem --tls-key server.key --tls-client-auth
+	start_bookie b1
+	refused 78 'missing: cannot load PEM certificates' --tls-ca missing
+}
+
+@test "a bookie loads OpenSSL only if TLS is configured" {
+	start_bookie b1
+	start_bookie b2 "${as_server[@]}"
+	run -1 grep -E 'libssl|libcrypto' "/proc/${pid[b1]}/maps"
+	grep -q libssl "/proc/${pid[b2]}/maps"
+}
+
+# example N: prints the Nth example in the subsection "TLS" of bk(7).
+example() {
+	sed -n '/^\.Ss TLS/,/^\.Ss Seals/p' "$top/man/bk.7" |
+	    awk -v n="$1" '/^\.Ed/ { inside = 0 } inside; /^\.Bd/ { inside = ++seen == n }'
+}
+
+@test "the TLS examples in bk(7) admit a broker" {
+	make_cert ca host
+	make_cert ca broker-1 DNS:broker-1
+	example 1 | sed "s|/etc/bk|$dir|" >>config
+	example 2 >peers
+	start_bookie b1 --id bk1.ams:3181 --peers-file peers
+	bk-add --tls-cert broker-1.pem --tls-key broker-1.key --peers-file peers words <<<one
+	refused 77 'request denied'
+}
