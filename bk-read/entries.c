@@ -77,8 +77,10 @@ advance(struct reading *r, int64_t entry)
 {
 	r->next = entry + 1;
 	r->caught_up = false;
-	checkpoint_advance(r,
-	    (struct cursor){CURSOR_AFTER, .id = r->ledger_id, .index = entry});
+	if (r->run->checkpoint != NULL)
+		checkpoint_advance(r,
+		    (struct cursor){CURSOR_AFTER, .id = r->ledger_id,
+			.index = entry});
 }
 
 void
@@ -117,7 +119,7 @@ got_entry(void *arg, const struct bk_read_entry *e)
 {
 	struct reading *r = arg;
 	struct run *run = r->run;
-	int64_t before = output_queued(run->out);
+	int64_t before = run->concurrent > 1 ? output_queued(run->out) : 0;
 	bool has_capacity;
 
 	if (run->stop)

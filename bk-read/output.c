@@ -4,24 +4,30 @@
 #include "tool/stream/async_stdout.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#define HIGH_WATER (1 << 20)
-/* Output buffer limit with --cursor. It is lower than usual, because a cursor
- * position is also kept in memory for each buffered entry. */
-#define CURSOR_HIGH_WATER (1 << 17)
+/* The output buffer is small enough to stay in the processor's cache. */
+#define HIGH_WATER (1 << 17)
+/* The capacity to request for a pipe, so that bk-read and its consumer can work
+ * at the same time. This is the most that Linux allows by default. */
+#define PIPE_CAPACITY (1 << 20)
 
 struct output {
 	struct bk_printer printer;
 	struct bk_async_stdout *async_stdout;
+	struct bk_buf *buf; /* The buffer of async_stdout. */
 	void (*drained)(void *arg);
 	void (*failed)(void *arg);
 	void *arg;
 	int error;
-	bool names; /* JSON objects include the name of the log. */
+	bool
+	    lines; /* Each entry is printed as it is, with a one-byte delimiter. */
+	bool grow_pipe; /* Enlarge the pipe when the buffer first fills. */
+	bool names;     /* JSON objects include the name of the log. */
 	/* The entry being formatted, for the tokens of --format. */
 	const struct bk_read_entry *entry;
 	int64_t ledger_id, lac;
@@ -108,22 +114,50 @@ output_open(struct bk_loop *loop, const struct options *o,
 	out->drained = drained;
 	out->failed = failed;
 	out->arg = arg;
-	out->async_stdout = bk_async_stdout_new(loop, STDOUT_FILENO,
-	    o->cursor != NULL ? CURSOR_HIGH_WATER : HIGH_WATER, &events, out);
+	out->lines = !o->printer.json && o->printer.format == NULL &&
+	    o->printer.framing.how == BK_FRAME_DELIM &&
+	    o->printer.framing.delim_len == 1;
+	/* After a signal, the next run repeats the entries that are still in the
+	 * pipe, so the pipe stays small if there is a cursor. */
+	out->grow_pipe = o->cursor == NULL;
+	out->async_stdout =
+	    bk_async_stdout_new(loop, STDOUT_FILENO, HIGH_WATER, &events, out);
 	if (out->async_stdout == NULL) {
 		free(out);
 		return (NULL);
 	}
+	out->buf = bk_async_stdout_buf(out->async_stdout);
 	return (out);
+}
+
+static void
+grow_pipe(struct output *out)
+{
+	int capacity = fcntl(STDOUT_FILENO, F_GETPIPE_SZ);
+
+	if (capacity != -1 && capacity < PIPE_CAPACITY)
+		(void)fcntl(STDOUT_FILENO, F_SETPIPE_SZ, PIPE_CAPACITY);
+	out->grow_pipe = false;
 }
 
 bool
 output_put(struct output *out, const struct bk_read_entry *e, int64_t ledger_id,
     const char *name, int64_t lac)
 {
-	struct bk_buf *b = bk_async_stdout_buf(out->async_stdout);
-	size_t before = bk_buf_len(b);
+	struct bk_buf *b = out->buf;
+	size_t before = bk_buf_len(b), len = e->payload.len;
 
+	/* This is the usual case: a write is already scheduled for the buffer,
+	 * and the line neither fills it nor makes it grow. */
+	if (out->lines && before > 0 && len > 0 && len < b->cap - b->end &&
+	    before + len + 1 < HIGH_WATER) {
+		uint8_t *p = b->data + b->end;
+
+		b->end += len + 1;
+		p[len] = (uint8_t)out->printer.framing.delim[0];
+		memcpy(p, e->payload.data, len);
+		return (true);
+	}
 	out->entry = e;
 	out->ledger_id = ledger_id;
 	out->name = name;
@@ -135,7 +169,11 @@ output_put(struct output *out, const struct bk_read_entry *e, int64_t ledger_id,
 		return (false);
 	}
 	bk_async_stdout_schedule(out->async_stdout);
-	return (!output_full(out));
+	if (!output_full(out))
+		return (true);
+	if (out->grow_pipe)
+		grow_pipe(out);
+	return (false);
 }
 
 bool
@@ -147,8 +185,7 @@ output_full(const struct output *out)
 int64_t
 output_queued(const struct output *out)
 {
-	return (output_written(out) +
-	    (int64_t)bk_buf_len(bk_async_stdout_buf(out->async_stdout)));
+	return (output_written(out) + (int64_t)bk_buf_len(out->buf));
 }
 
 int64_t
@@ -172,8 +209,7 @@ output_end_at(struct output *out, int64_t offset, int64_t deadline)
 {
 	struct pollfd hangup = {.fd = STDOUT_FILENO};
 
-	bk_async_stdout_buf(out->async_stdout)->end -=
-	    (size_t)(output_queued(out) - offset);
+	out->buf->end -= (size_t)(output_queued(out) - offset);
 	while (out->error == 0 && output_consumed(out) < offset &&
 	    bk_clock_now() < deadline && poll(&hangup, 1, 5) <= 0)
 		bk_async_stdout_flush(out->async_stdout);
