@@ -74,6 +74,16 @@ bk_runs_next(const struct bk_runs *r, int64_t entry)
 	return (r->run[i].first > entry ? r->run[i].first : entry);
 }
 
+int64_t
+bk_runs_skip(const struct bk_runs *r, int64_t entry)
+{
+	size_t i = find(r, entry);
+
+	if (i == r->n || r->run[i].first > entry)
+		return (entry);
+	return (r->run[i].last < INT64_MAX ? r->run[i].last + 1 : INT64_MAX);
+}
+
 bool
 bk_runs_cover(const struct bk_runs *r, int64_t first, int64_t last)
 {

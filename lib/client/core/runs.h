@@ -28,6 +28,8 @@ int bk_runs_add(struct bk_runs *r, int64_t first, int64_t last);
 bool bk_runs_contain(const struct bk_runs *r, int64_t entry);
 /* Return the smallest id in the set that is at least `entry`, or -1. */
 int64_t bk_runs_next(const struct bk_runs *r, int64_t entry);
+/* Return the smallest id that is at least `entry` and not in the set. */
+int64_t bk_runs_skip(const struct bk_runs *r, int64_t entry);
 /* Return whether the set contains every id from `first` to `last`. */
 bool bk_runs_cover(const struct bk_runs *r, int64_t first, int64_t last);
 
