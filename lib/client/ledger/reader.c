@@ -1,7 +1,7 @@
 /*
  * reader.c - opens and frees a ledger reader, and tracks the ledger's metadata
- * and LAC. Reading is in reader_range.c and reader_fetch.c, and waiting for new
- * entries is in reader_wait.c.
+ * and LAC. Reading starts in reader_range.c, and waiting for new entries is in
+ * reader_wait.c.
  */
 #include "client/ledger/reader.h"
 
@@ -73,14 +73,13 @@ on_tick(void *arg)
 	r->ticking = false;
 	r->tick++;
 	bk_range_tick(r);
-	bk_reader_start_ticker(r);
 }
 
 /* Start the tick timer if any entry is being fetched. */
 void
 bk_reader_start_ticker(struct bk_reader *r)
 {
-	if (r->ticking || !r->range.active || r->range.next == r->range.head)
+	if (r->ticking || !r->range.active || r->window.count == 0)
 		return;
 	r->ticking = true;
 	r->c->env->ops->timer_set(r->ticker, BK_READER_TICK);
@@ -206,6 +205,7 @@ bk_reader_open(struct bk_client *c, int64_t ledger_id,
 	r->ensemble_of = SIZE_MAX;
 	r->open_cb = cb;
 	r->open_arg = arg;
+	TAILQ_INIT(&r->window.fetches);
 	bk_ledger_meta_init(&r->meta);
 	if (bk_credential_init(&r->credential, password) != 0 ||
 	    (r->weakref = bk_weakref_new(r)) == NULL || timers_new(r) != 0) {
@@ -222,7 +222,7 @@ bk_reader_free(struct bk_reader *r)
 {
 	if (r == NULL)
 		return;
-	bk_range_stop(r);
+	bk_window_close(r, false);
 	bk_follow_stop(r);
 	bk_single_reads_free(r);
 	bk_lac_query_free(r->lac_query);

@@ -6,6 +6,9 @@
  * failure. It never fences the ledger or changes its metadata. It delivers no
  * entry above the last add confirmed (LAC) unless the caller asks for
  * unconfirmed entries.
+ *
+ * The reader fetches whole entry batches from the bookies that can supply them,
+ * and prefers those bookies, because only batches have the entries' times.
  */
 #ifndef BK_READER_H
 #define BK_READER_H
@@ -59,9 +62,9 @@ struct bk_read_options {
 	 * an entry fails to authenticate during decryption, the next replica is
 	 * tried. */
 	struct bk_keyring *keyring;
-	size_t window_entries; /* entries to read ahead; 0 selects 512 */
-	/* Bytes to read ahead; 0 selects 4 MiB. An entry larger than this limit
-	 * can still be read. */
+	size_t window_entries; /* requests to send ahead; 0 selects 512 */
+	/* Bytes to read ahead, counted before decompression; 0 selects 4 MiB. An
+	 * entry or batch larger than this limit can still be read. */
 	size_t window_bytes;
 };
 
@@ -69,7 +72,8 @@ struct bk_read_options {
  * Deliver the entries from `first` to `last` in order, then call `done`. A
  * reader runs one read at a time. If `last` is INT64_MAX, read up to the LAC as
  * known now, or with options->unconfirmed up to the first entry that no bookie
- * has.
+ * has. The reader keeps the batch in which a read ends, so that reading a
+ * nearby entry next needs no request.
  *
  * After a failure, all earlier entries have been delivered. Errors include:
  *

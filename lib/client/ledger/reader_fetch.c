@@ -1,343 +1,260 @@
 /*
- * reader_fetch.c - fetches one entry from any of its replicas.
+ * reader_fetch.c - fetches one entry from any of its replicas, together with
+ * the later entries that the replica supplies in batches.
  *
  * The replicas are tried one at a time. After two seconds without a response,
  * the next replica is tried in parallel, and the first valid response wins. If
  * all fail and one of them was overloaded, the whole fetch is retried later.
+ *
+ * An ordinary entry has no time. When one arrives, the fetch probes the
+ * replicas that have never had a chance to supply a batch: it asks them too,
+ * and waits briefly for their responses.
  */
 #include "client/core/error_rank.h"
 #include "client/ledger/reader_impl.h"
-#include "crypto/encrypt.h"
-
-#include <stdlib.h>
-#include <string.h>
 
 #define SPECULATE_TICKS ((uint32_t)(2 * BK_SECOND / BK_READER_TICK))
-#define SUSPECT_TICKS ((uint32_t)(60 * BK_SECOND / BK_READER_TICK))
+#define PROBE_TICKS ((uint32_t)(500 * BK_MS / BK_READER_TICK))
 
-struct bk_replica *
-bk_reader_replica(struct bk_reader *r, const char *id)
-{
-	struct bk_replica *rep;
-
-	SLIST_FOREACH(rep, &r->replicas, link)
-		if (strcmp(rep->id, id) == 0)
-			return (rep);
-	if ((rep = calloc(1, sizeof(*rep))) == NULL)
-		return (NULL);
-	if ((rep->id = strdup(id)) == NULL) {
-		free(rep);
-		return (NULL);
-	}
-	rep->peer = r->c->env->ops->peer(r->c->env, id);
-	SLIST_INSERT_HEAD(&r->replicas, rep, link);
-	return (rep);
-}
+static void on_response(void *arg, const struct bk_response *resp);
 
 void
-bk_replicas_free(struct bk_reader *r)
+bk_fetch_cancel(struct bk_fetch *f)
 {
-	struct bk_replica *rep;
-
-	while ((rep = SLIST_FIRST(&r->replicas)) != NULL) {
-		SLIST_REMOVE_HEAD(&r->replicas, link);
-		free(rep->id);
-		free(rep);
-	}
-	free(r->ensemble);
-}
-
-/* Return the ensemble that stores an entry, or NULL if out of memory. */
-static struct bk_replica **
-ensemble_of(struct bk_reader *r, int64_t entry_id)
-{
-	size_t fragment = bk_ledger_meta_find_fragment(&r->meta, entry_id);
-	size_t i, e = (size_t)r->quorum.ensemble_size;
-
-	if (fragment == r->ensemble_of)
-		return (r->ensemble);
-	if (r->ensemble == NULL &&
-	    (r->ensemble = calloc(e, sizeof(struct bk_replica *))) == NULL)
-		return (NULL);
-	r->ensemble_of = SIZE_MAX;
-	for (i = 0; i < e; i++) {
-		r->ensemble[i] = bk_reader_replica(r,
-		    r->meta.fragments[fragment].bookies[i]);
-		if (r->ensemble[i] == NULL)
-			return (NULL);
-	}
-	r->ensemble_of = fragment;
-	return (r->ensemble);
-}
-
-static bool
-is_suspect(const struct bk_reader *r, const struct bk_replica *rep)
-{
-	const struct bk_candidates *c = &r->c->candidates;
-
-	return (rep->peer == NULL ||
-	    (rep->failing && r->tick - rep->failed < SUSPECT_TICKS) ||
-	    (c->known != NULL && !c->known(c->arg, rep->id)));
-}
-
-/* Decide in which order to try the replicas of an entry: write set order, with
- * recently failed or unregistered bookies last. If every bookie has every
- * entry, all reads start at the same bookie, so that it can read its disk
- * sequentially. */
-static int
-order_replicas(struct bk_fetch *f)
-{
-	struct bk_reader *r = f->reader;
-	const struct bk_quorum *q = &r->quorum;
-	struct bk_replica **ensemble = ensemble_of(r, f->entry_id);
-	int64_t first = f->entry_id;
-	int i, suspect;
-
-	f->nrequests = 0;
-	if (ensemble == NULL)
-		return (-1);
-	if (q->ensemble_size == q->write_quorum)
-		first = r->preferred;
-	for (suspect = 0; suspect <= 1; suspect++) {
-		for (i = 0; i < q->write_quorum; i++) {
-			struct bk_replica *rep;
-
-			rep = ensemble[bk_quorum_position(q, first, i)];
-			if (is_suspect(r, rep) == (suspect != 0))
-				f->requests[f->nrequests++].replica = rep;
-		}
-	}
-	return (0);
-}
-
-static void
-fail(struct bk_fetch *f, enum bk_status status)
-{
-	f->state = BK_FETCH_FAILED;
-	f->status = bk_error_most_informative(f->status, status);
-}
-
-static void
-cancel_requests(struct bk_fetch *f)
-{
-	struct bk_env *env = f->reader->c->env;
-	int i;
-
-	for (i = 0; i < f->tried; i++) {
-		bk_env_cancel(env, &f->requests[i].ticket);
-	}
+	for (int i = 0; i < f->nrequests; i++)
+		bk_env_cancel(f->reader->c->env, &f->requests[i].ticket);
 	f->outstanding = 0;
 }
 
-/* Try the bookie `rep` first for later entries. This applies only if every
- * bookie of the ensemble stores every entry. */
-static void
-prefer(struct bk_fetch *f, const struct bk_replica *rep)
-{
-	struct bk_reader *r = f->reader;
-	struct bk_replica **ensemble;
-	int i;
-
-	if (rep == f->requests[0].replica ||
-	    r->quorum.ensemble_size != r->quorum.write_quorum ||
-	    (ensemble = ensemble_of(r, f->entry_id)) == NULL)
-		return;
-	for (i = 0; i < r->quorum.ensemble_size; i++)
-		if (ensemble[i] == rep)
-			r->preferred = (unsigned)i;
-}
-
-static void
-accept_entry(struct bk_fetch *f, struct bk_replica *rep, struct bk_bytes entry)
-{
-	cancel_requests(f);
-	prefer(f, rep);
-	rep->failing = false;
-	rep->good = f->reader->tick;
-	f->from = rep;
-	f->state = BK_FETCH_READY;
-	bk_reader_raise_lac(f->reader, f->header.lac);
-	bk_range_accept(f, entry);
-}
-
-static bool try_next_replica(struct bk_fetch *f);
-
-/* Handle a fetch that failed on every replica. Return true if the failure is
- * final, or false if the fetch will be retried because of overload. */
+/* Return false if the bookie's send queue is full. */
 static bool
-handle_all_failed(struct bk_fetch *f)
+send_request(struct bk_fetch_request *request)
 {
-	f->state = f->busy && bk_range_overloaded(f) ? BK_FETCH_BACKOFF :
-						       BK_FETCH_FAILED;
-	return (f->state == BK_FETCH_FAILED);
+	struct bk_fetch *f = request->fetch;
+	struct bk_reader *r = f->reader;
+	struct bk_request req = {
+	    .op = BK_OP_READ,
+	    .version = (uint8_t)r->c->wire_version,
+	    .flags = BK_REQ_BATCHES,
+	    .ledger_id = r->ledger_id,
+	    .entry_id = f->entry_id,
+	    .max_count = 1,
+	};
+
+	if (f->last > f->entry_id) {
+		req.max_count = (int32_t)(f->last - f->entry_id + 1);
+		req.max_size = (int64_t)f->size;
+	}
+	request->tick = r->tick;
+	request->ticket =
+	    r->c->env->ops->send(r->c->env, request->replica->peer, &req,
+		r->c->request_timeout, on_response, request);
+	f->outstanding += request->ticket != 0;
+	return (request->ticket != 0);
 }
 
-/* Verify and, if requested, decrypt the entry in a response. On success, *body
- * is the buffer that contains the payload. */
-static enum bk_status
-verify_entry(struct bk_fetch *f, struct bk_bytes *body)
+/* Send the read to the next replica. If that is impossible now, the next timer
+ * tick tries again. If all replicas have failed, the fetch fails, or waits if
+ * one of them was overloaded. */
+static void
+try_next_replica(struct bk_fetch *f)
+{
+	for (int i = 0; i < f->nrequests; i++) {
+		struct bk_fetch_request *request = &f->requests[i];
+
+		if (request->failed || request->ticket != 0)
+			continue;
+		if (request->replica->peer != NULL) {
+			(void)send_request(request);
+			return;
+		}
+		request->failed = true;
+		f->status =
+		    bk_error_most_informative(f->status, BK_EUNREACHABLE);
+	}
+	if (f->outstanding > 0)
+		return;
+	f->state = BK_FETCH_FAILED;
+	if (f->busy && bk_range_overloaded(f->reader)) {
+		f->state = BK_FETCH_BACKOFF;
+		f->reader->window.nbackoff++;
+	}
+}
+
+/* "No such entry" does not mark the bookie as failing, because a healthy
+ * replica may lack an entry. */
+static void
+request_failed(struct bk_fetch_request *request, enum bk_status status)
+{
+	struct bk_fetch *f = request->fetch;
+
+	request->failed = true;
+	f->status = bk_error_most_informative(f->status, status);
+	f->busy |= status == BK_ETOOMANY;
+	if (!bk_status_is_absent(status))
+		bk_replica_failed(f->reader, request->replica);
+}
+
+/* Settle on the fetch's unit. A bookie that is still keeping the fetch waiting
+ * is tried last from now on. */
+static void
+complete(struct bk_fetch *f)
 {
 	struct bk_reader *r = f->reader;
-	enum bk_status status = bk_entry_verify(&r->digester, *body,
-	    r->ledger_id, f->entry_id, &f->header, &f->payload);
 
-	if (status != BK_OK || r->range.keyring == NULL)
-		return (status);
-	status = bk_decrypt_entry(r->range.keyring, r->ledger_id, f->entry_id,
-	    f->payload, &f->payload);
-	*body = f->payload;
-	return (status);
+	for (int i = 0; i < f->nrequests; i++) {
+		struct bk_fetch_request *request = &f->requests[i];
+
+		if (request->ticket != 0 &&
+		    r->tick - request->tick >= PROBE_TICKS)
+			bk_replica_failed(r, request->replica);
+		if (request->failed && !request->replica->failing)
+			request->replica->probed = true;
+	}
+	bk_fetch_cancel(f);
+	f->state = BK_FETCH_READY;
+	r->range.stuck = false;
+	bk_replicas_succeeded(f);
+	bk_window_arrived(f);
 }
 
-/* Accept the entry in a read response, or try the next replica after an error.
- * "No such entry" does not mark the bookie as failing, because a healthy
- * replica may lack an entry. */
+/* Ask the replicas that may be able to supply a batch. Return whether to wait
+ * for a response. Protocol v2 has no batches. */
+static bool
+probe(struct bk_fetch *f, bool v2)
+{
+	bool wait = false;
+
+	for (int i = 0; i < f->nrequests; i++) {
+		struct bk_fetch_request *request = &f->requests[i];
+
+		request->replica->probed |= v2;
+		if (!request->failed &&
+		    bk_replica_needs_probe(f->reader, request->replica))
+			wait |= request->ticket != 0 || send_request(request);
+	}
+	return (wait);
+}
+
+/* Make the response the fetch's unit, unless it is no better than the unit that
+ * the fetch has already. */
+static enum bk_status
+take_response(struct bk_fetch *f, struct bk_replica *rep,
+    const struct bk_response *resp)
+{
+	struct bk_reader *r = f->reader;
+	struct bk_unit unit;
+	enum bk_status status =
+	    bk_unit_init(&unit, resp, &r->digester, r->ledger_id, f->entry_id);
+	bool wait, due;
+
+	if (status != BK_OK)
+		return (status);
+	rep->probed = true;
+	if (f->from != NULL && unit.nbatches == 0)
+		return (BK_OK);
+	wait = unit.nbatches == 0 && probe(f, resp->v2);
+	/* An ordinary entry that is due is delivered from the response. */
+	due = unit.nbatches == 0 && !wait && f->entry_id == r->range.head &&
+	    !r->range.paused && !r->range.refreshing;
+	if (!due && bk_unit_copy(&unit) != 0)
+		return (BK_ENOMEM);
+	bk_unit_fini(&f->unit);
+	f->unit = unit;
+	f->from = rep;
+	if (!wait)
+		complete(f);
+	return (BK_OK);
+}
+
 static void
 on_response(void *arg, const struct bk_response *resp)
 {
 	struct bk_fetch_request *request = arg;
 	struct bk_fetch *f = request->fetch;
-	struct bk_reader *r = f->reader;
 	enum bk_status status = resp->status;
-	struct bk_bytes body = resp->body;
 
 	request->ticket = 0;
 	f->outstanding--;
 	if (status == BK_OK)
-		status = verify_entry(f, &body);
-	if (status == BK_OK) {
-		accept_entry(f, request->replica, body);
-		return;
+		status = take_response(f, request->replica, resp);
+	if (status != BK_OK)
+		request_failed(request, status);
+	if (f->state == BK_FETCH_PENDING && f->outstanding == 0) {
+		if (f->from != NULL)
+			complete(f);
+		else
+			try_next_replica(f);
 	}
-	f->status = bk_error_most_informative(f->status, status);
-	f->busy |= status == BK_ETOOMANY;
-	if (!bk_status_is_absent(status)) {
-		request->replica->failing = true;
-		request->replica->failed = r->tick;
-	}
-	if (f->outstanding > 0 || try_next_replica(f) ||
-	    f->tried < f->nrequests)
-		return;
-	if (handle_all_failed(f))
-		bk_range_failed(f);
-}
-
-/* Send the read to the next replica. Return whether a request was sent. */
-static bool
-try_next_replica(struct bk_fetch *f)
-{
-	struct bk_reader *r = f->reader;
-	struct bk_request req = {
-	    .op = BK_OP_READ,
-	    .version = (uint8_t)r->c->wire_version,
-	    .ledger_id = r->ledger_id,
-	    .entry_id = f->entry_id,
-	};
-
-	while (f->tried < f->nrequests) {
-		struct bk_fetch_request *request = &f->requests[f->tried];
-
-		request->fetch = f;
-		if (request->replica->peer != NULL) {
-			request->ticket = r->c->env->ops->send(r->c->env,
-			    request->replica->peer, &req, r->c->request_timeout,
-			    on_response, request);
-			if (request->ticket == 0)
-				/* The bookie's send queue is full. The next
-				 * timer tick tries again. */
-				return (false);
-			f->tried++;
-			f->outstanding++;
-			f->tick = r->tick;
-			return (true);
-		}
-		f->status =
-		    bk_error_most_informative(f->status, BK_EUNREACHABLE);
-		f->tried++;
-	}
-	return (false);
+	if (f->state == BK_FETCH_READY || f->state == BK_FETCH_FAILED)
+		bk_range_advance(f->reader);
 }
 
 void
-bk_fetch_start(struct bk_fetch *f, int64_t entry_id, struct bk_replica *only)
+bk_fetch_start(struct bk_fetch *f)
 {
-	f->state = BK_FETCH_PENDING;
-	f->entry_id = entry_id;
-	f->status = BK_OK;
-	f->tried = 0;
-	f->outstanding = 0;
-	f->busy = false;
-	f->tick = f->reader->tick;
-	if (only != NULL) {
-		f->requests[0].replica = only;
-		f->nrequests = 1;
-	} else if (order_replicas(f) != 0) {
-		fail(f, BK_ENOMEM);
-		return;
+	for (int i = 0; i < f->nrequests; i++) {
+		f->requests[i].fetch = f;
+		f->requests[i].failed = false;
 	}
-	if (!try_next_replica(f) && f->tried == f->nrequests)
-		fail(f, BK_EUNREACHABLE);
+	f->state = BK_FETCH_PENDING;
+	f->busy = false;
+	f->started = f->last > f->entry_id ? bk_now(f->reader->c->env) : 0;
+	try_next_replica(f);
+	if (f->state == BK_FETCH_FAILED)
+		bk_reader_notify(f->reader);
 }
 
-/* Try the next replica if the read has stalled. A read does not count as
- * stalled while its bookie is still returning other entries, because the bookie
- * is then working through earlier requests. */
+void
+bk_fetch_restart(struct bk_fetch *f)
+{
+	if (f->state == BK_FETCH_BACKOFF)
+		f->reader->window.nbackoff--;
+	f->status = bk_replicas_order(f) == 0 ? BK_OK : BK_ENOMEM;
+	bk_fetch_start(f);
+}
+
+void
+bk_fetch_reject(struct bk_fetch *f, enum bk_status status)
+{
+	for (int i = 0; i < f->nrequests; i++)
+		if (f->requests[i].replica == f->from)
+			request_failed(&f->requests[i], status);
+	bk_unit_fini(&f->unit);
+	f->from = NULL;
+	f->state = BK_FETCH_PENDING;
+	/* The claim came from the rejected data, so it may be far too large. */
+	f->last = f->entry_id;
+	f->reader->window.stale = true;
+	try_next_replica(f);
+}
+
+/* Return whether every pending request has waited for `ticks` ticks. A request
+ * does not count as waiting while its bookie is still returning other entries,
+ * because the bookie is then working through earlier requests. */
+static bool
+is_stalled(const struct bk_fetch *f, uint32_t ticks)
+{
+	uint32_t now = f->reader->tick;
+
+	for (int i = 0; i < f->nrequests; i++) {
+		const struct bk_fetch_request *request = &f->requests[i];
+
+		if (request->ticket != 0 &&
+		    (now - request->tick < ticks ||
+			now - request->replica->good < ticks))
+			return (false);
+	}
+	return (true);
+}
+
 void
 bk_fetch_tick(struct bk_fetch *f)
 {
-	uint32_t now = f->reader->tick;
-	const struct bk_replica *rep;
-
-	if (f->state != BK_FETCH_PENDING || f->tried == f->nrequests)
+	if (f->state != BK_FETCH_PENDING)
 		return;
-	if (f->outstanding > 0) {
-		rep = f->requests[f->tried - 1].replica;
-		if (now - f->tick < SPECULATE_TICKS ||
-		    now - rep->good < SPECULATE_TICKS)
-			return;
-	}
-	if (!try_next_replica(f) && f->outstanding == 0 &&
-	    f->tried == f->nrequests)
-		(void)handle_all_failed(f);
-}
-
-bool
-bk_fetch_moved(struct bk_fetch *f)
-{
-	struct bk_reader *r = f->reader;
-	struct bk_replica **ensemble = ensemble_of(r, f->entry_id);
-	int i, j;
-
-	if (ensemble == NULL)
-		return (false);
-	for (i = 0; i < r->quorum.write_quorum; i++) {
-		struct bk_replica *rep =
-		    ensemble[bk_quorum_position(&r->quorum, f->entry_id, i)];
-
-		for (j = 0; j < f->nrequests && f->requests[j].replica != rep;
-		     j++)
-			;
-		if (j == f->nrequests)
-			return (true);
-	}
-	return (false);
-}
-
-void
-bk_fetch_resume(struct bk_fetch *f)
-{
-	struct bk_range *range = &f->reader->range;
-
-	range->nbackoff--;
-	bk_fetch_start(f, f->entry_id, range->only);
-}
-
-void
-bk_fetch_drop(struct bk_fetch *f)
-{
-	cancel_requests(f);
-	if (f->state == BK_FETCH_BACKOFF)
-		f->reader->range.nbackoff--;
-	free(f->copy);
-	f->copy = NULL;
+	if (f->from != NULL && is_stalled(f, PROBE_TICKS))
+		complete(f);
+	else if (f->from == NULL && is_stalled(f, SPECULATE_TICKS))
+		try_next_replica(f);
 }

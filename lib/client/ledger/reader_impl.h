@@ -9,8 +9,11 @@
 #include "client/core/watch.h"
 #include "client/core/weakref.h"
 #include "client/ledger/reader.h"
+#include "client/ledger/reader_unit.h"
 
-/* A bookie that the reader uses, and its recent health. */
+#define BK_LANES_MAX 64 /* the largest ensemble size */
+
+/* A bookie that the reader uses; see reader_replica.c. */
 struct bk_replica {
 	SLIST_ENTRY(bk_replica) link;
 	char *id;
@@ -19,17 +22,27 @@ struct bk_replica {
 	bool failing;
 	uint32_t failed; /* tick of the last failure */
 	uint32_t good;   /* tick of the last successful read */
+	bool batches;    /* the bookie has supplied a batch */
+	bool probed;     /* the bookie has had a chance to supply a batch */
+	/* The number of ids and of bytes to request in a fetch that starts at
+	 * this bookie. Both are 0 until such a fetch has succeeded. */
+	int64_t span;
+	size_t size;
 };
 
-/* A request for one entry to one replica. */
+/* A request of a fetch to one replica. */
 struct bk_fetch_request {
 	struct bk_fetch *fetch;
 	struct bk_replica *replica;
 	uint64_t ticket; /* handle of the pending request, or 0 */
+	uint32_t tick;   /* tick at which the request was sent */
+	bool failed;     /* the replica cannot supply the entry */
 };
 
-/* The fetch of one entry from any of its replicas; see reader_fetch.c. */
+/* The fetch of one entry from any of its replicas, together with as many later
+ * entries as that replica supplies; see reader_fetch.c. */
 struct bk_fetch {
+	TAILQ_ENTRY(bk_fetch) link;
 	struct bk_reader *reader;
 	enum {
 		BK_FETCH_PENDING,
@@ -37,19 +50,40 @@ struct bk_fetch {
 		BK_FETCH_READY,
 		BK_FETCH_FAILED
 	} state;
+	/* The fetch claims the ids from entry_id to `last` whose lanes are in the
+	 * bit mask `lanes`; see reader_window.c. */
 	int64_t entry_id;
-	struct bk_fetch_request
-	    *requests; /* one per replica, in the order to try */
-	int nrequests;
-	int tried;
+	int64_t last;
+	uint64_t lanes;
+	size_t size;     /* bytes that the fetch holds or is expected to hold */
+	int64_t started; /* when the first request was sent */
 	int outstanding;
-	bool busy;             /* a replica responded that it is overloaded */
-	enum bk_status status; /* most informative error so far */
-	uint32_t tick;         /* tick at which the last request was sent */
-	uint8_t *copy;         /* verified entry that waits for delivery */
-	struct bk_bytes payload;
-	struct bk_entry_header header;
-	struct bk_replica *from;
+	bool busy;               /* a replica responded that it is overloaded */
+	enum bk_status status;   /* most informative error so far */
+	struct bk_replica *from; /* the bookie that supplied `unit`, or NULL */
+	struct bk_unit unit;
+	int nrequests;
+	/* one per replica, in the order to try */
+	struct bk_fetch_request requests[];
+};
+
+/* The fetches of a reader; see reader_window.c. */
+struct bk_window {
+	TAILQ_HEAD(, bk_fetch) fetches; /* sorted by entry_id */
+	size_t count;
+	size_t bytes;    /* sum of the fetches' sizes */
+	size_t nbackoff; /* fetches in state BK_FETCH_BACKOFF */
+	/* adaptive limit on `count`, which falls when a bookie is overloaded */
+	struct bk_aimd limit;
+	size_t max_bytes;
+	/* Adaptive limit on `bytes` for fetches of several ids. It falls when
+	 * responses are slow, so that requests do not time out on a slow link. */
+	size_t budget;
+	unsigned nlanes;
+	/* For each lane, the lowest id that no fetch before `scan` claims. */
+	uint64_t unclaimed[BK_LANES_MAX];
+	struct bk_fetch *scan;
+	bool stale; /* `unclaimed` and `scan` must be computed again */
 };
 
 /* The state of the active bk_reader_read(); see reader_range.c. */
@@ -60,24 +94,15 @@ struct bk_range {
 	/* if true, read past the LAC until no bookie has the next entry */
 	bool to_the_end;
 	int64_t head; /* next entry to deliver */
-	int64_t next; /* next entry to fetch */
 	int64_t last;
 	/* id of the entry whose failed read last caused the metadata to be
 	 * reread */
 	int64_t refreshed;
-	size_t window; /* number of slots in `ring` */
-	size_t window_bytes;
-	size_t estimate; /* expected size of an entry */
-	/* adaptive limit on the number of entries read ahead */
-	struct bk_aimd limit;
-	size_t nbackoff; /* fetches in state BK_FETCH_BACKOFF */
 	/* true if no entry has arrived since a bookie reported overload */
 	bool stuck;
 	uint32_t stuck_since; /* tick at which `stuck` became true */
 	struct bk_replica *only;
 	struct bk_keyring *keyring; /* decryption keys, or NULL */
-	struct bk_fetch *ring;      /* indexed by entry id modulo `window` */
-	struct bk_fetch_request *requests;
 	enum bk_status status; /* error that prevents the read from starting */
 	bk_entry_cb *each;
 	bk_done_cb *done;
@@ -140,6 +165,9 @@ struct bk_reader {
 	unsigned preferred;
 
 	struct bk_range range;
+	struct bk_window window;
+	struct bk_zstd zstd;
+	struct bk_buf scratch; /* for bk_batch_entry_verify() */
 	struct bk_follow follow;
 	LIST_HEAD(, bk_single_read) single_reads;
 	struct bk_ledger_watch *watch;
@@ -170,41 +198,72 @@ void bk_reader_raise_lac(struct bk_reader *r, int64_t lac);
 /* Schedule the application's callbacks to run from the event loop. */
 void bk_reader_notify(struct bk_reader *r);
 
-/* reader_fetch.c */
+#define BK_READER_TICK (250 * BK_MS)
+void bk_reader_start_ticker(struct bk_reader *r);
+
+/* reader_replica.c */
 struct bk_replica *bk_reader_replica(struct bk_reader *r, const char *id);
 void bk_replicas_free(struct bk_reader *r);
-/* Start or restart reading one entry. If `only` is not NULL, read from that
- * bookie alone. */
-void bk_fetch_start(struct bk_fetch *f, int64_t entry_id,
-    struct bk_replica *only);
-/* Try the next replica if no request is pending or the pending one is slow. The
- * fetch may be in state BK_FETCH_FAILED afterwards. */
-void bk_fetch_tick(struct bk_fetch *f);
+void bk_replica_failed(const struct bk_reader *r, struct bk_replica *rep);
+/* Return whether to ask a bookie for batches although another bookie has
+ * supplied an ordinary entry. */
+bool bk_replica_needs_probe(const struct bk_reader *r,
+    const struct bk_replica *rep);
+/* Fill in the replicas of f->requests. Return 0, or -1 if out of memory. */
+int bk_replicas_order(struct bk_fetch *f);
+/* Record which bookie a fetch has succeeded with. */
+void bk_replicas_succeeded(struct bk_fetch *f);
+/* Return the bit mask of the positions that a bookie has in the ensemble of an
+ * entry. The result is 0 if out of memory. */
+uint64_t bk_replica_positions(struct bk_reader *r, const struct bk_replica *rep,
+    int64_t entry_id);
 /* After a failed fetch, return whether the entry may have moved to another
  * bookie. That is so if the current metadata lists a replica that the fetch did
  * not try. */
 bool bk_fetch_moved(struct bk_fetch *f);
-void bk_fetch_drop(struct bk_fetch *f);
-/* Restart a fetch that is in state BK_FETCH_BACKOFF. */
-void bk_fetch_resume(struct bk_fetch *f);
 
-#define BK_READER_TICK (250 * BK_MS)
-void bk_reader_start_ticker(struct bk_reader *r);
+/* reader_fetch.c. Each function may leave the fetch in any state. */
+/* Start a fetch whose replicas are ordered. */
+void bk_fetch_start(struct bk_fetch *f);
+/* Order the replicas again, and start the fetch from the beginning. */
+void bk_fetch_restart(struct bk_fetch *f);
+/* Try the next replica if no request is pending or the pending one is slow. */
+void bk_fetch_tick(struct bk_fetch *f);
+/* Discard the unit of a ready fetch, because it has no valid copy of the entry
+ * f->entry_id, and try the remaining replicas. */
+void bk_fetch_reject(struct bk_fetch *f, enum bk_status status);
+void bk_fetch_cancel(struct bk_fetch *f);
 
-/*
- * reader_range.c
- *
- * Deliver a verified entry to the application, or copy it if it cannot be
- * delivered yet. `entry` is valid only during the call.
- */
-void bk_range_accept(struct bk_fetch *f, struct bk_bytes entry);
-void bk_range_failed(struct bk_fetch *f);
+/* reader_window.c */
+/* Prepare the window for the read in r->range. */
+void bk_window_open(struct bk_reader *r, const struct bk_read_options *o);
+/* Drop the fetches. If `keep` is true, keep the batches that have entries after
+ * the end of the read, because the next read probably needs them. */
+void bk_window_close(struct bk_reader *r, bool keep);
+/* Start as many fetches as the limits allow. Return 0, or -1 if out of memory. */
+int bk_window_fill(struct bk_reader *r);
+/* Adjust the claim and the size of a fetch that has become ready. */
+void bk_window_arrived(struct bk_fetch *f);
+/* Cancel and free a fetch. */
+void bk_window_drop(struct bk_fetch *f);
+
+/* Return the bit of an entry's lane. */
+static inline uint64_t
+bk_window_lane(const struct bk_window *w, int64_t entry_id)
+{
+	return (
+	    w->nlanes == 1 ? 1 : UINT64_C(1) << (uint64_t)entry_id % w->nlanes);
+}
+
+/* reader_range.c */
+/* Deliver the entries that are ready and start more fetches. The reader may be
+ * freed on return, so the caller must not touch it afterwards. */
+void bk_range_advance(struct bk_reader *r);
 /* Reduce the read-ahead because a bookie is overloaded. Return whether to retry
  * reading the entry. */
-bool bk_range_overloaded(struct bk_fetch *f);
+bool bk_range_overloaded(struct bk_reader *r);
 void bk_range_notify(struct bk_reader *r);
 void bk_range_tick(struct bk_reader *r);
-void bk_range_stop(struct bk_reader *r);
 
 /* reader_wait.c */
 void bk_follow_notify(struct bk_reader *r);

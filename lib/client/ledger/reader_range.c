@@ -1,42 +1,17 @@
 /*
  * reader_range.c - reads a range of entries and delivers them in order.
  *
- * Entries are fetched ahead, within limits on their number and expected size.
- * An entry that arrives in order is delivered straight from the response; one
- * that arrives early is copied. Before a failure is reported, the metadata is
- * reread, because a repair may have moved the entry to other bookies.
+ * The entries come from the fetches that reader_window.c starts. Before a
+ * failure is reported, the metadata is reread, because a repair may have moved
+ * the entry to other bookies.
  */
 #include "client/ledger/reader_impl.h"
+#include "crypto/encrypt.h"
 
 #include <assert.h>
-#include <stdlib.h>
 #include <string.h>
 
-#define WINDOW_ENTRIES 512
-#define WINDOW_BYTES ((size_t)4 * 1024 * 1024)
 #define OVERLOAD_TICKS ((uint32_t)(30 * BK_SECOND / BK_READER_TICK))
-/* Number of entries to read ahead when the last entry id is unknown. */
-#define OPEN_ENDED_WINDOW 16
-
-static struct bk_fetch *
-slot(const struct bk_range *range, int64_t entry_id)
-{
-	return (&range->ring[(size_t)entry_id % range->window]);
-}
-
-/* Cancel all fetches, which makes the reader available for another read. */
-void
-bk_range_stop(struct bk_reader *r)
-{
-	struct bk_range *range = &r->range;
-	int64_t e;
-
-	for (e = range->head; range->ring != NULL && e < range->next; e++)
-		bk_fetch_drop(slot(range, e));
-	free(range->ring);
-	free(range->requests);
-	memset(range, 0, sizeof(*range));
-}
 
 /* End the read. The callback may free the reader or start another read. */
 static void
@@ -45,84 +20,116 @@ finish(struct bk_reader *r, enum bk_status status)
 	bk_done_cb *done = r->range.done;
 	void *arg = r->range.arg;
 
-	bk_range_stop(r);
+	bk_window_close(r, status == BK_OK);
+	memset(&r->range, 0, sizeof(r->range));
 	done(arg, status);
 }
 
-/* Return the number of entries that may be fetched ahead. */
-static int64_t
-read_ahead_limit(const struct bk_range *range)
-{
-	size_t n = range->window_bytes / range->estimate;
-
-	if (n > range->window)
-		n = range->window;
-	if (n > range->limit.now)
-		n = range->limit.now;
-	if (range->to_the_end && n > OPEN_ENDED_WINDOW)
-		n = OPEN_ENDED_WINDOW;
-	return (n == 0 ? 1 : (int64_t)n);
-}
-
-/* Retry the reads that overloaded bookies rejected, as far as the current
- * read-ahead limit allows. */
-static void
-retry_overloaded(struct bk_reader *r)
-{
-	struct bk_range *range = &r->range;
-	int64_t e, end = range->head + read_ahead_limit(range);
-
-	for (e = range->head; range->nbackoff > 0 && e < range->next && e < end;
-	     e++) {
-		struct bk_fetch *f = slot(range, e);
-
-		if (f->state != BK_FETCH_BACKOFF)
-			continue;
-		bk_fetch_resume(f);
-		if (f->state == BK_FETCH_FAILED)
-			bk_reader_notify(r);
-	}
-}
-
-static void
-fill_window(struct bk_reader *r)
-{
-	struct bk_range *range = &r->range;
-
-	retry_overloaded(r);
-	while (!range->paused && range->next <= range->last &&
-	    range->next - range->head < read_ahead_limit(range)) {
-		struct bk_fetch *f = slot(range, range->next);
-
-		bk_fetch_start(f, range->next, range->only);
-		if (f->state == BK_FETCH_FAILED)
-			bk_reader_notify(r);
-		range->next++;
-	}
-	bk_reader_start_ticker(r);
-}
-
-/* Pass the next entry to the application's callback. Return false if the
- * callback freed the reader. */
 static bool
-deliver(struct bk_reader *r, const struct bk_fetch *f)
+claims(const struct bk_fetch *f, int64_t entry_id)
+{
+	return (entry_id <= f->last &&
+	    (f->lanes & bk_window_lane(&f->reader->window, entry_id)) != 0);
+}
+
+/* Return the fetch that is closest to supplying the next entry, or NULL if no
+ * fetch claims that entry. Drop the fetches that are no longer needed. */
+static struct bk_fetch *
+find_source(struct bk_reader *r)
+{
+	struct bk_fetch *f, *next, *best = NULL;
+	int64_t head = r->range.head;
+
+	for (f = TAILQ_FIRST(&r->window.fetches);
+	     f != NULL && f->entry_id <= head; f = next) {
+		next = TAILQ_NEXT(f, link);
+		if (f->last < head || f->lanes == 0) {
+			bk_window_drop(f);
+		} else if (f->state == BK_FETCH_FAILED && f->entry_id < head) {
+			/* Another fetch supplied the entry that failed. */
+			bk_window_drop(f);
+			r->window.stale = true;
+		} else if (claims(f, head)) {
+			if (f->state == BK_FETCH_READY)
+				return (f);
+			if (best == NULL || best->state == BK_FETCH_FAILED)
+				best = f;
+		}
+	}
+	return (best);
+}
+
+/* Find, verify and, if requested, decrypt the next entry. */
+static enum bk_status
+get_entry(struct bk_reader *r, struct bk_fetch *f, struct bk_read_entry *entry)
+{
+	const struct bk_batch_entry *e;
+	struct bk_batch_entry verified;
+	enum bk_status status;
+
+	status = bk_unit_find(&f->unit, &r->zstd, r->range.head, &e);
+	if (status != BK_OK)
+		return (status);
+	if (e->digest != (int)r->digester.type) {
+		verified = *e;
+		e = &verified;
+		status =
+		    bk_batch_entry_verify(&r->digester, &verified, &r->scratch);
+		if (status != BK_OK)
+			return (status);
+	}
+	entry->entry_id = r->range.head;
+	entry->header = e->header;
+	entry->payload = e->payload;
+	entry->time_ms = e->time_ms;
+	if (r->range.keyring == NULL)
+		return (BK_OK);
+	return (bk_decrypt_entry(r->range.keyring, r->ledger_id,
+	    entry->entry_id, e->payload, &entry->payload));
+}
+
+/* Handle a ready fetch that has no valid copy of the next entry. If the fetch
+ * requested that entry, it tries its other replicas. Otherwise it withdraws its
+ * claim, so that a new fetch requests the entry. A bookie may omit any entry
+ * except the requested one. */
+static void
+entry_unusable(struct bk_reader *r, struct bk_fetch *f, enum bk_status status)
+{
+	if (f->entry_id == r->range.head && f->nrequests > 0) {
+		bk_fetch_reject(f, status == BK_ENOENTRY ? BK_EDIGEST : status);
+		return;
+	}
+	if (status != BK_ENOENTRY)
+		bk_replica_failed(r, f->from);
+	f->lanes &= ~bk_window_lane(&r->window, r->range.head);
+	r->window.stale = true;
+}
+
+/* Pass consecutive entries of a ready fetch to the application's callback.
+ * Return false if the callback freed the reader. */
+static bool
+deliver(struct bk_reader *r, struct bk_fetch *f)
 {
 	struct bk_range *range = &r->range;
-	struct bk_read_entry entry = {
-	    .entry_id = f->entry_id,
-	    .payload = f->payload,
-	    .header = f->header,
-	    .bookie = f->from->id,
-	};
+	struct bk_read_entry entry = {.bookie = f->from->id};
+	enum bk_status status;
 	bool more;
 
 	bk_pin(&r->pins);
-	more = range->each(range->arg, &entry);
-	if (!bk_unpin(&r->pins, r))
-		return (false);
-	if (!more)
-		range->paused = true;
-	return (true);
+	do {
+		if ((status = get_entry(r, f, &entry)) != BK_OK) {
+			entry_unusable(r, f, status);
+			break;
+		}
+		if (entry.header.lac > r->lac)
+			bk_reader_raise_lac(r, entry.header.lac);
+		more = range->each(range->arg, &entry);
+		if (r->pins.freed)
+			break;
+		range->paused = !more;
+		range->head++;
+	} while (more && range->head <= range->last && claims(f, range->head));
+	return (bk_unpin(&r->pins, r));
 }
 
 static void refresh_metadata(struct bk_reader *r);
@@ -148,17 +155,23 @@ head_failed(struct bk_reader *r, const struct bk_fetch *f)
 		finish(r, absent ? BK_ENOENTRY : f->status);
 }
 
-/* Deliver the entries that are ready and start more fetches. The reader may be
- * freed on return, so the caller must not touch it afterwards. */
+/* If the ledger has been closed, cut the range off at its last entry. */
 static void
-advance(struct bk_reader *r)
+clamp(struct bk_reader *r)
+{
+	if (r->closed && r->range.last > r->lac)
+		r->range.last = r->lac;
+}
+
+void
+bk_range_advance(struct bk_reader *r)
 {
 	struct bk_range *range = &r->range;
+	struct bk_fetch *f;
 
-	while (
-	    !range->paused && !range->refreshing && range->head < range->next) {
-		struct bk_fetch *f = slot(range, range->head);
-
+	clamp(r);
+	while (!range->paused && !range->refreshing &&
+	    range->head <= range->last && (f = find_source(r)) != NULL) {
 		if (f->state == BK_FETCH_FAILED) {
 			head_failed(r, f);
 			return;
@@ -167,85 +180,26 @@ advance(struct bk_reader *r)
 			break;
 		if (!deliver(r, f))
 			return;
-		bk_fetch_drop(f);
-		range->head++;
 	}
-	if (range->head > range->last && !range->paused) {
-		finish(r, BK_OK);
-		return;
+	if (range->head > range->last) {
+		if (!range->paused)
+			finish(r, BK_OK);
+	} else if (bk_window_fill(r) != 0) {
+		finish(r, BK_ENOMEM);
 	}
-	fill_window(r);
-}
-
-static void
-update_estimate(struct bk_range *range, size_t len)
-{
-	size_t fading = range->estimate - range->estimate / 16;
-
-	len += sizeof(struct bk_fetch);
-	range->estimate = len > fading ? len : fading;
-}
-
-void
-bk_range_accept(struct bk_fetch *f, struct bk_bytes entry)
-{
-	struct bk_reader *r = f->reader;
-	struct bk_range *range = &r->range;
-
-	update_estimate(range, entry.len);
-	bk_aimd_increase(&range->limit);
-	range->stuck = false;
-	if (f->entry_id != range->head || range->paused || range->refreshing) {
-		size_t head = (size_t)(f->payload.data - entry.data);
-
-		if ((f->copy = malloc(entry.len + 1)) == NULL) {
-			finish(r, BK_ENOMEM);
-			return;
-		}
-		memcpy(f->copy, entry.data, entry.len);
-		f->payload.data = f->copy + head;
-		return;
-	}
-	advance(r);
 }
 
 bool
-bk_range_overloaded(struct bk_fetch *f)
+bk_range_overloaded(struct bk_reader *r)
 {
-	struct bk_reader *r = f->reader;
 	struct bk_range *range = &r->range;
 
-	bk_aimd_decrease(&range->limit);
+	bk_aimd_decrease(&r->window.limit);
 	if (!range->stuck) {
 		range->stuck = true;
 		range->stuck_since = r->tick;
-	} else if (r->tick - range->stuck_since >= OVERLOAD_TICKS)
-		return (false);
-	range->nbackoff++;
-	return (true);
-}
-
-void
-bk_range_failed(struct bk_fetch *f)
-{
-	if (f->entry_id == f->reader->range.head)
-		advance(f->reader);
-}
-
-/* If the ledger has been closed, cut the range off at its last entry. */
-static void
-clamp(struct bk_reader *r)
-{
-	struct bk_range *range = &r->range;
-	int64_t e;
-
-	if (!r->closed || range->last <= r->lac)
-		return;
-	range->last = r->lac > range->head - 1 ? r->lac : range->head - 1;
-	for (e = range->last + 1; e < range->next; e++)
-		bk_fetch_drop(slot(range, e));
-	if (range->next > range->last + 1)
-		range->next = range->last + 1;
+	}
+	return (r->tick - range->stuck_since < OVERLOAD_TICKS);
 }
 
 static void
@@ -254,7 +208,7 @@ on_refreshed(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 {
 	struct bk_reader *r = bk_weakref_release(arg);
 	struct bk_range *range;
-	int64_t e;
+	struct bk_fetch *f;
 
 	if (r == NULL || !r->range.refreshing)
 		return;
@@ -265,15 +219,11 @@ on_refreshed(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 		finish(r, status == BK_OK ? BK_ENOMEM : status);
 		return;
 	}
-	clamp(r);
-	for (e = range->head; e < range->next; e++) {
-		struct bk_fetch *f = slot(range, e);
-
+	TAILQ_FOREACH(f, &r->window.fetches, link)
 		if (f->state == BK_FETCH_FAILED && range->only == NULL &&
 		    bk_fetch_moved(f))
-			bk_fetch_start(f, e, NULL);
-	}
-	advance(r);
+			bk_fetch_restart(f);
+	bk_range_advance(r);
 }
 
 static void
@@ -288,15 +238,14 @@ refresh_metadata(struct bk_reader *r)
 void
 bk_range_tick(struct bk_reader *r)
 {
-	struct bk_range *range = &r->range;
-	int64_t e;
+	struct bk_fetch *f;
 
-	if (!range->active)
+	if (!r->range.active)
 		return;
-	for (e = range->head; e < range->next; e++)
-		bk_fetch_tick(slot(range, e));
+	TAILQ_FOREACH(f, &r->window.fetches, link)
+		bk_fetch_tick(f);
 	bk_reader_start_ticker(r);
-	advance(r);
+	bk_range_notify(r);
 }
 
 void
@@ -307,35 +256,7 @@ bk_range_notify(struct bk_reader *r)
 	if (r->range.status != BK_OK)
 		finish(r, r->range.status);
 	else
-		advance(r);
-}
-
-static enum bk_status
-prepare(struct bk_reader *r, const struct bk_read_options *o)
-{
-	struct bk_range *range = &r->range;
-	size_t i, qw = (size_t)r->quorum.write_quorum;
-
-	range->window =
-	    o->window_entries != 0 ? o->window_entries : WINDOW_ENTRIES;
-	range->window_bytes =
-	    o->window_bytes != 0 ? o->window_bytes : WINDOW_BYTES;
-	if ((uint64_t)(range->last - range->head) < range->window)
-		range->window = (size_t)(range->last - range->head) + 1;
-	range->estimate = range->window_bytes / 8 + 1;
-	range->limit = (struct bk_aimd){range->window, range->window};
-	if (o->bookie != NULL &&
-	    (range->only = bk_reader_replica(r, o->bookie)) == NULL)
-		return (BK_ENOMEM);
-	range->ring = calloc(range->window, sizeof(*range->ring));
-	range->requests = calloc(range->window * qw, sizeof(*range->requests));
-	if (range->ring == NULL || range->requests == NULL)
-		return (BK_ENOMEM);
-	for (i = 0; i < range->window; i++) {
-		range->ring[i].reader = r;
-		range->ring[i].requests = range->requests + i * qw;
-	}
-	return (BK_OK);
+		bk_range_advance(r);
 }
 
 void
@@ -352,7 +273,6 @@ bk_reader_read(struct bk_reader *r, int64_t first, int64_t last,
 	    .active = true,
 	    .to_the_end = o->unconfirmed && last == INT64_MAX && !r->closed,
 	    .head = first,
-	    .next = first,
 	    .last = last,
 	    .refreshed = -1,
 	    .keyring = o->keyring,
@@ -368,8 +288,11 @@ bk_reader_read(struct bk_reader *r, int64_t first, int64_t last,
 		range->status = BK_EINVAL;
 	if (first < 0)
 		range->status = BK_EINVAL;
-	if (range->status == BK_OK && range->last >= first)
-		range->status = prepare(r, o);
+	if (o->bookie != NULL &&
+	    (range->only = bk_reader_replica(r, o->bookie)) == NULL)
+		range->status = BK_ENOMEM;
+	if (range->status == BK_OK)
+		bk_window_open(r, o);
 	bk_reader_notify(r);
 }
 

@@ -1,0 +1,42 @@
+/*
+ * reader_unit.h - the entries that one read response supplies: either entry
+ * batches or one ordinary entry.
+ *
+ * An ordinary entry is verified when it arrives. A batch stays compressed until
+ * one of its entries is needed, and is verified then.
+ */
+#ifndef BK_READER_UNIT_H
+#define BK_READER_UNIT_H
+
+#include "wire/batch.h"
+#include "wire/bookie_msg.h"
+
+struct bk_unit {
+	struct bk_bytes bytes; /* the usable part of the response's body */
+	uint8_t *copy;         /* the memory of `bytes`, if the unit owns it */
+	/* The lowest and the highest entry id. Ids between them may be
+	 * missing. */
+	int64_t first, last;
+	size_t nbatches;              /* 0 for an ordinary entry */
+	struct bk_batch_entry single; /* the ordinary entry */
+	struct bk_batch_reader batch; /* the batch that was opened last */
+	size_t offset;                /* where that batch starts in `bytes` */
+};
+
+/* Make a unit that points into a successful response to a read of `entry_id`.
+ * Return BK_OK, or BK_EDIGEST if the response does not supply that entry. */
+enum bk_status bk_unit_init(struct bk_unit *u, const struct bk_response *resp,
+    const struct bk_digester *digester, int64_t ledger_id, int64_t entry_id);
+/* Copy the data of a new unit, so that the unit can outlive the response.
+ * Return 0, or -1 if out of memory. */
+int bk_unit_copy(struct bk_unit *u);
+/* Free the memory and zero the unit. Accepts a zeroed unit. */
+void bk_unit_fini(struct bk_unit *u);
+
+/* Find an entry, and store it in *e. It is valid until the unit is used again,
+ * and the caller must pass it to bk_batch_entry_verify(). Return BK_OK,
+ * BK_ENOENTRY, BK_ENOMEM, or BK_EDIGEST if the entry's batch is malformed. */
+enum bk_status bk_unit_find(struct bk_unit *u, struct bk_zstd *z,
+    int64_t entry_id, const struct bk_batch_entry **e);
+
+#endif

@@ -1,0 +1,374 @@
+/*
+ * reader_window.c - decides which entries to fetch ahead of their delivery.
+ *
+ * A bookie returns one entry or many, and the reader cannot know where its
+ * batches end. Each fetch therefore claims the ids that it expects to get,
+ * judging by earlier responses, and the next fetch starts at the lowest id that
+ * is unclaimed. A response corrects the claim. A wrong guess costs only time,
+ * because any id that a fetch turns out not to supply becomes unclaimed again.
+ *
+ * If the ensemble is larger than the write quorum, a bookie has only some of
+ * the ids. The ids that have the same write set form a lane, and a fetch claims
+ * only the lanes of its bookie. Otherwise there is one lane.
+ */
+#include "client/ledger/reader_impl.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+
+#define WINDOW_FETCHES 512
+#define WINDOW_BYTES ((size_t)4 * 1024 * 1024)
+/* Number of fetches to start when the last entry id is unknown. */
+#define OPEN_ENDED_FETCHES 16
+#define BUDGET_FIRST ((size_t)256 * 1024)
+#define BUDGET_MIN ((size_t)32 * 1024)
+/* Number of ids to request from a bookie at first, and at most. */
+#define SPAN_FIRST 1024
+#define SPAN_MAX (1 << 20)
+/* A request is sized for this many batches, if the budget allows. Consecutive
+ * requests usually share one batch, which is then transferred twice. */
+#define REQUEST_BATCHES 8
+
+/* Claims. */
+
+/* Return the last id of the fragment that has `entry_id`. */
+static int64_t
+fragment_end(const struct bk_ledger_meta *m, int64_t entry_id)
+{
+	size_t next = bk_ledger_meta_find_fragment(m, entry_id) + 1;
+
+	return (next < m->nfragments ? m->fragments[next].first_entry - 1 :
+				       INT64_MAX);
+}
+
+/* Claim the ids up to `last` that the metadata assigns to a bookie. The bookie
+ * may have other entries too, such as those after the end of its fragment.
+ * Those are used only if the application has named the bookie. */
+static void
+set_claim(struct bk_fetch *f, const struct bk_replica *rep, int64_t last)
+{
+	struct bk_reader *r = f->reader;
+	uint64_t positions;
+
+	f->last = MAX(f->entry_id, MIN(last, r->range.last));
+	f->lanes = bk_window_lane(&r->window, f->entry_id);
+	if (f->last == f->entry_id || r->range.only != NULL)
+		return;
+	f->last = MIN(f->last, fragment_end(&r->meta, f->entry_id));
+	positions = bk_replica_positions(r, rep, f->entry_id);
+	if (positions == 0) /* The ensemble changed during the fetch. */
+		f->last = f->entry_id;
+	for (unsigned lane = 0; lane < r->window.nlanes; lane++)
+		if ((bk_quorum_write_set(&r->quorum, lane) & positions) != 0)
+			f->lanes |= UINT64_C(1) << lane;
+}
+
+/* Return the lowest id of a lane that is at least `from`. */
+static uint64_t
+first_in_lane(const struct bk_window *w, unsigned lane, uint64_t from)
+{
+	return (from + (lane + w->nlanes - from % w->nlanes) % w->nlanes);
+}
+
+static uint64_t
+lowest_unclaimed(const struct bk_window *w)
+{
+	uint64_t id = w->unclaimed[0];
+
+	for (unsigned lane = 1; lane < w->nlanes; lane++)
+		id = MIN(id, w->unclaimed[lane]);
+	return (id);
+}
+
+/* Return the lowest id that is neither delivered nor claimed. Afterwards,
+ * w->scan is the first fetch that starts after that id. */
+static uint64_t
+next_to_fetch(struct bk_window *w, uint64_t head)
+{
+	uint64_t id;
+
+	if (w->stale || lowest_unclaimed(w) < head) {
+		for (unsigned lane = 0; lane < w->nlanes; lane++)
+			w->unclaimed[lane] = first_in_lane(w, lane, head);
+		w->scan = TAILQ_FIRST(&w->fetches);
+		w->stale = false;
+	}
+	for (id = lowest_unclaimed(w);
+	     w->scan != NULL && (uint64_t)w->scan->entry_id <= id;
+	     id = lowest_unclaimed(w)) {
+		uint64_t last = (uint64_t)w->scan->last;
+
+		for (unsigned lane = 0; lane < w->nlanes; lane++)
+			if ((w->scan->lanes >> lane & 1) != 0 &&
+			    w->unclaimed[lane] <= last)
+				w->unclaimed[lane] =
+				    first_in_lane(w, lane, last + 1);
+		w->scan = TAILQ_NEXT(w->scan, link);
+	}
+	return (id);
+}
+
+/* Starting fetches. */
+
+static size_t
+budget_of(const struct bk_window *w)
+{
+	return (MIN(w->budget, w->max_bytes));
+}
+
+/* Choose the claim and the size of a new fetch. */
+static void
+plan(struct bk_fetch *f)
+{
+	struct bk_reader *r = f->reader;
+	struct bk_window *w = &r->window;
+	const struct bk_replica *rep = f->requests[0].replica;
+	uint64_t lane = bk_window_lane(w, f->entry_id);
+	int64_t span = rep->span != 0 ? rep->span : SPAN_FIRST;
+	int64_t last = f->entry_id + MIN(span - 1, r->range.last - f->entry_id);
+
+	for (const struct bk_fetch *g = w->scan;
+	     g != NULL && g->entry_id <= last; g = TAILQ_NEXT(g, link))
+		if ((g->lanes & lane) != 0)
+			last = g->entry_id - 1;
+	set_claim(f, rep, last);
+	f->size = rep->size != 0 ? rep->size : budget_of(w) / 4;
+}
+
+/* Return whether it is still unknown if a fetch will get batches. */
+static bool
+is_undecided(const struct bk_fetch *f)
+{
+	if (f->requests[0].replica->batches)
+		return (false);
+	for (int i = 0; i < f->nrequests; i++)
+		if (bk_replica_needs_probe(f->reader, f->requests[i].replica))
+			return (true);
+	return (false);
+}
+
+/* Return whether a planned fetch may start before its entry is due. */
+static bool
+may_fetch_ahead(const struct bk_window *w, const struct bk_fetch *f)
+{
+	return (w->bytes + f->size <=
+		(f->last > f->entry_id ? budget_of(w) : w->max_bytes) &&
+	    !is_undecided(f));
+}
+
+static void
+insert(struct bk_window *w, struct bk_fetch *f)
+{
+	if (w->scan != NULL)
+		TAILQ_INSERT_BEFORE(w->scan, f, link);
+	else
+		TAILQ_INSERT_TAIL(&w->fetches, f, link);
+	w->scan = f;
+	w->count++;
+	w->bytes += f->size;
+}
+
+/* Retry the fetches that overloaded bookies rejected, as far as the current
+ * limit allows. A fetch of the next entry is always retried. */
+static void
+retry_overloaded(struct bk_reader *r)
+{
+	struct bk_window *w = &r->window;
+	struct bk_fetch *f = TAILQ_FIRST(&w->fetches);
+
+	for (size_t n = 0; w->nbackoff > 0 && f != NULL &&
+	     (n < w->limit.now || f->entry_id <= r->range.head);
+	     n++, f = TAILQ_NEXT(f, link))
+		if (f->state == BK_FETCH_BACKOFF)
+			bk_fetch_restart(f);
+}
+
+int
+bk_window_fill(struct bk_reader *r)
+{
+	struct bk_window *w = &r->window;
+	uint64_t id, head = (uint64_t)r->range.head;
+	struct bk_fetch *f;
+
+	retry_overloaded(r);
+	while ((id = next_to_fetch(w, head)) <= (uint64_t)r->range.last &&
+	    (id == head || w->count < w->limit.now)) {
+		f = calloc(1,
+		    sizeof(*f) +
+			(size_t)r->quorum.write_quorum * sizeof(*f->requests));
+		if (f == NULL)
+			return (-1);
+		f->reader = r;
+		f->entry_id = (int64_t)id;
+		if (bk_replicas_order(f) != 0) {
+			free(f);
+			return (-1);
+		}
+		plan(f);
+		if (id != head && !may_fetch_ahead(w, f)) {
+			free(f);
+			break;
+		}
+		insert(w, f);
+		bk_fetch_start(f);
+	}
+	bk_reader_start_ticker(r);
+	return (0);
+}
+
+void
+bk_window_drop(struct bk_fetch *f)
+{
+	struct bk_window *w = &f->reader->window;
+
+	if (w->scan == f)
+		w->scan = TAILQ_NEXT(f, link);
+	TAILQ_REMOVE(&w->fetches, f, link);
+	w->count--;
+	w->bytes -= f->size;
+	w->nbackoff -= f->state == BK_FETCH_BACKOFF;
+	bk_fetch_cancel(f);
+	bk_unit_fini(&f->unit);
+	free(f);
+}
+
+/* Learning from responses. */
+
+/* Raise the budget while responses are fast, and lower it well before requests
+ * start to time out. */
+static void
+adapt_budget(struct bk_window *w, const struct bk_fetch *f)
+{
+	const struct bk_client *c = f->reader->c;
+	int64_t elapsed = bk_now(c->env) - f->started;
+	size_t len = f->unit.bytes.len;
+
+	if (elapsed < c->request_timeout / 8)
+		w->budget = MIN(w->budget + len, w->max_bytes);
+	else if (elapsed > c->request_timeout / 4)
+		w->budget -= MIN(w->budget / 2, len);
+	w->budget = MAX(w->budget, BUDGET_MIN);
+}
+
+/* Size the next requests to a bookie for responses like `u`. They ask for
+ * fewer ids than fit, so that the size limit rarely cuts a response short. */
+static void
+adapt_requests(const struct bk_window *w, struct bk_replica *rep,
+    const struct bk_unit *u)
+{
+	size_t len = u->bytes.len + sizeof(struct bk_fetch), batch;
+	uint64_t ids;
+
+	if (u->nbatches == 0) {
+		rep->span = 1;
+		rep->size = MAX(len, rep->size - rep->size / 16);
+		return;
+	}
+	batch = len / u->nbatches;
+	ids = (uint64_t)MIN(u->last - u->first, SPAN_MAX) + 1;
+	rep->size = MAX(batch * REQUEST_BATCHES, budget_of(w) / 16);
+	rep->size = MAX(batch, MIN(rep->size, budget_of(w) / 4));
+	ids = MAX(ids * (rep->size / 4 * 3) / u->bytes.len, ids / u->nbatches);
+	rep->span = (int64_t)MIN(ids, SPAN_MAX);
+}
+
+/* Drop the later fetches whose claims lie within the claim of `f`. */
+static void
+drop_covered(struct bk_fetch *f)
+{
+	struct bk_fetch *g, *next;
+
+	for (g = TAILQ_NEXT(f, link); g != NULL && g->entry_id <= f->last;
+	     g = next) {
+		next = TAILQ_NEXT(g, link);
+		if (g->last <= f->last && (g->lanes & ~f->lanes) == 0)
+			bk_window_drop(g);
+	}
+}
+
+void
+bk_window_arrived(struct bk_fetch *f)
+{
+	struct bk_window *w = &f->reader->window;
+	int64_t last = f->last;
+	uint64_t lanes = f->lanes;
+
+	bk_aimd_increase(&w->limit);
+	if (f->last > f->entry_id)
+		adapt_budget(w, f);
+	/* If the first choice has failed, its later fetches will probably end at
+	 * the same bookie as this one. */
+	adapt_requests(w, f->requests[0].replica, &f->unit);
+	if (f->from != f->requests[0].replica)
+		adapt_requests(w, f->from, &f->unit);
+	w->bytes += f->unit.bytes.len - f->size;
+	f->size = f->unit.bytes.len;
+	set_claim(f, f->from, f->unit.last);
+	w->stale |= f->last != last || f->lanes != lanes;
+	if (f->last > f->entry_id)
+		drop_covered(f);
+}
+
+/* The start and the end of a read. */
+
+/* Let a fetch that was kept from the previous read supply entries from the
+ * start of this read. Return false if it cannot. */
+static bool
+reuse(struct bk_fetch *f)
+{
+	struct bk_reader *r = f->reader;
+	int64_t first = r->range.head;
+
+	if (first < f->unit.first || first > f->unit.last)
+		return (false);
+	f->entry_id = first;
+	f->nrequests = 0;
+	set_claim(f, f->from, f->unit.last);
+	if (r->range.only != NULL)
+		return (f->from == r->range.only);
+	return ((bk_replica_positions(r, f->from, first) &
+		    bk_quorum_write_set(&r->quorum, first)) != 0);
+}
+
+void
+bk_window_open(struct bk_reader *r, const struct bk_read_options *o)
+{
+	struct bk_window *w = &r->window;
+	const struct bk_quorum *q = &r->quorum;
+	size_t n = o->window_entries != 0 ? o->window_entries : WINDOW_FETCHES;
+	struct bk_fetch *f, *next;
+
+	if (r->range.to_the_end)
+		n = MIN(n, OPEN_ENDED_FETCHES);
+	w->limit = (struct bk_aimd){n, n};
+	w->max_bytes = o->window_bytes != 0 ? o->window_bytes : WINDOW_BYTES;
+	if (w->budget == 0)
+		w->budget = BUDGET_FIRST;
+	w->nlanes = 1;
+	if (r->range.only == NULL && q->ensemble_size > q->write_quorum)
+		w->nlanes = (unsigned)q->ensemble_size;
+	w->stale = true;
+	for (f = TAILQ_FIRST(&w->fetches); f != NULL; f = next) {
+		next = TAILQ_NEXT(f, link);
+		if (!reuse(f))
+			bk_window_drop(f);
+	}
+}
+
+void
+bk_window_close(struct bk_reader *r, bool keep)
+{
+	struct bk_fetch *f, *next;
+	int64_t head = r->range.head;
+
+	for (f = TAILQ_FIRST(&r->window.fetches); f != NULL; f = next) {
+		next = TAILQ_NEXT(f, link);
+		if (!keep || f->state != BK_FETCH_READY ||
+		    f->unit.nbatches == 0 || f->entry_id > head ||
+		    f->unit.last < head)
+			bk_window_drop(f);
+	}
+	bk_buf_fini(&r->scratch);
+	if (r->window.count == 0)
+		bk_zstd_fini(&r->zstd);
+}
