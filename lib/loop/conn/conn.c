@@ -304,6 +304,7 @@ static enum bk_inq_result
 process_secure_input(struct bk_conn *c, bool buffered_only)
 {
 	bool was_handshaking = bk_secure_is_handshaking(c->secure);
+	size_t unsent = bk_secure_unsent(c->secure);
 	enum bk_inq_result r = bk_secure_read(c->secure, &c->in,
 	    buffered_only ? -1 : c->fd, on_frame, c);
 	bool is_handshaking = bk_secure_is_handshaking(c->secure);
@@ -312,7 +313,8 @@ process_secure_input(struct bk_conn *c, bool buffered_only)
 		bk_timer_set(c->handshake, HANDSHAKE_TIMEOUT);
 	else if (was_handshaking && !is_handshaking)
 		bk_timer_stop(c->handshake);
-	if (was_handshaking || bk_secure_unsent(c->secure) > 0)
+	if (was_handshaking != is_handshaking ||
+	    bk_secure_unsent(c->secure) > unsent)
 		bk_conn_flush(c);
 	if (bk_secure_is_plain(c->secure)) {
 		bk_secure_free(c->secure);

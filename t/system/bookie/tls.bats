@@ -150,6 +150,15 @@ start_recorded_bookie() {
 	expect "$at" "$(read2 7 0)" "$(failed2 1 7 0)"
 }
 
+@test "a bookie sleeps while it waits for the rest of a handshake" {
+	start_bookie b1 "${as_server[@]}"
+	exec 7<>"/dev/tcp/127.0.0.1/${port[b1]}"
+	xxd -r -p <<<"${start_tls}160303" >&7
+	[ "$(head -c 17 <&7 | xxd -p)" = "$start_tls_accepted" ]
+	wait_until 60 grep -q '^State:.S' "/proc/${pid[b1]}/status"
+	run -1 grep 'timed out' b1.log
+}
+
 @test "the peers file decides the rights of TLS clients" {
 	local denied='request denied'
 	make_cert ca client DNS:client
