@@ -240,6 +240,7 @@ start_recorded_bookie() {
 	[ "$(bk-read --tls-ca other-ca.pem words)" = $'one\ntwo' ]
 }
 
+# bats test_tags=slow
 @test "hubs and repair use TLS, and a hub reloads its files on SIGHUP" {
 	make_cert ca client DNS:client
 	cp client.pem client.key ca.pem home
