@@ -91,6 +91,8 @@ request_failed(struct bk_fetch_request *request, enum bk_status status)
 	request->failed = true;
 	f->status = bk_error_most_informative(f->status, status);
 	f->busy |= status == BK_ETOOMANY;
+	if (status == BK_ETIMEOUT)
+		bk_window_timed_out(&f->reader->window, request->replica);
 	if (!bk_status_is_absent(status))
 		bk_replica_failed(f->reader, request->replica);
 }

@@ -244,6 +244,8 @@ void bk_window_close(struct bk_reader *r, bool keep);
 int bk_window_fill(struct bk_reader *r);
 /* Adjust the claim and the size of a fetch that has become ready. */
 void bk_window_arrived(struct bk_fetch *f);
+/* Request less after a timeout, in case the link to the bookie is slow. */
+void bk_window_timed_out(struct bk_window *w, struct bk_replica *rep);
 /* Cancel and free a fetch. */
 void bk_window_drop(struct bk_fetch *f);
 

@@ -20,7 +20,7 @@
 #define WINDOW_BYTES ((size_t)4 * 1024 * 1024)
 /* Number of fetches to start when the last entry id is unknown. */
 #define OPEN_ENDED_FETCHES 16
-#define BUDGET_FIRST ((size_t)256 * 1024)
+#define BUDGET_FIRST ((size_t)128 * 1024)
 #define BUDGET_MIN ((size_t)32 * 1024)
 /* Number of ids to request from a bookie at first, and at most. */
 #define SPAN_FIRST 1024
@@ -41,26 +41,42 @@ fragment_end(const struct bk_ledger_meta *m, int64_t entry_id)
 				       INT64_MAX);
 }
 
-/* Claim the ids up to `last` that the metadata assigns to a bookie. The bookie
- * may have other entries too, such as those after the end of its fragment.
- * Those are used only if the application has named the bookie. */
+/* Claim the ids up to `last` that the metadata assigns to a bookie, within the
+ * fragment of f->entry_id. The bookie may have other entries too, such as those
+ * after the end of its fragment. Those are used only if the application has
+ * named the bookie. */
 static void
-set_claim(struct bk_fetch *f, const struct bk_replica *rep, int64_t last)
+claim_assigned(struct bk_fetch *f, const struct bk_replica *rep, int64_t last)
 {
 	struct bk_reader *r = f->reader;
-	uint64_t positions;
+	uint64_t positions = bk_replica_positions(r, rep, f->entry_id);
 
-	f->last = MAX(f->entry_id, MIN(last, r->range.last));
-	f->lanes = bk_window_lane(&r->window, f->entry_id);
-	if (f->last == f->entry_id || r->range.only != NULL)
+	f->last = MIN(last, r->range.last);
+	if (r->range.only != NULL) {
+		f->lanes = rep == r->range.only;
 		return;
+	}
 	f->last = MIN(f->last, fragment_end(&r->meta, f->entry_id));
-	positions = bk_replica_positions(r, rep, f->entry_id);
-	if (positions == 0) /* The ensemble changed during the fetch. */
-		f->last = f->entry_id;
+	f->lanes = 0;
 	for (unsigned lane = 0; lane < r->window.nlanes; lane++)
 		if ((bk_quorum_write_set(&r->quorum, lane) & positions) != 0)
 			f->lanes |= UINT64_C(1) << lane;
+}
+
+/* Like claim_assigned(), but always claim the requested entry, even if the
+ * metadata has changed since the request. */
+static void
+set_claim(struct bk_fetch *f, const struct bk_replica *rep, int64_t last)
+{
+	uint64_t lane = bk_window_lane(&f->reader->window, f->entry_id);
+
+	if (last > f->entry_id) {
+		claim_assigned(f, rep, last);
+		if (f->last > f->entry_id && (f->lanes & lane) != 0)
+			return;
+	}
+	f->last = f->entry_id;
+	f->lanes = lane;
 }
 
 /* Return the lowest id of a lane that is at least `from`. */
@@ -250,6 +266,16 @@ adapt_budget(struct bk_window *w, const struct bk_fetch *f)
 	w->budget = MAX(w->budget, BUDGET_MIN);
 }
 
+void
+bk_window_timed_out(struct bk_window *w, struct bk_replica *rep)
+{
+	w->budget = BUDGET_MIN;
+	if (rep->span > 1) {
+		rep->span = 0;
+		rep->size = 0;
+	}
+}
+
 /* Size the next requests to a bookie for responses like `u`. They ask for
  * fewer ids than fit, so that the size limit rarely cuts a response short. */
 static void
@@ -316,18 +342,15 @@ bk_window_arrived(struct bk_fetch *f)
 static bool
 reuse(struct bk_fetch *f)
 {
-	struct bk_reader *r = f->reader;
+	const struct bk_reader *r = f->reader;
 	int64_t first = r->range.head;
 
 	if (first < f->unit.first || first > f->unit.last)
 		return (false);
 	f->entry_id = first;
 	f->nrequests = 0;
-	set_claim(f, f->from, f->unit.last);
-	if (r->range.only != NULL)
-		return (f->from == r->range.only);
-	return ((bk_replica_positions(r, f->from, first) &
-		    bk_quorum_write_set(&r->quorum, first)) != 0);
+	claim_assigned(f, f->from, f->unit.last);
+	return (f->lanes != 0);
 }
 
 void
