@@ -35,14 +35,14 @@ replica_check_bookie_at(const struct replica_check *k, size_t fragment_index,
 
 void
 replica_check_record_missing(struct replica_check *k, size_t fragment_index,
-    int position, int64_t entry, enum member_fault fault)
+    int position, int64_t first, int64_t last, enum member_fault fault)
 {
 	struct member_check *m =
 	    &k->result->fragments[fragment_index].members[position];
 
 	if (fault > m->fault)
 		m->fault = fault;
-	if (bk_runs_add(&m->missing, entry, entry) != 0)
+	if (bk_runs_add(&m->missing, first, last) != 0)
 		k->failure = BK_ENOMEM;
 }
 
@@ -183,10 +183,11 @@ free_check(struct replica_check *k)
 	size_t i;
 
 	replica_check_list_stop(k);
-	replica_check_read_stop(k);
 	bk_lac_query_free(k->lac_query);
-	for (i = 0; i < k->nbookies; i++)
+	for (i = 0; i < k->nbookies; i++) {
+		bk_scan_free(k->bookies[i].scan);
 		bk_runs_fini(&k->bookies[i].have);
+	}
 	free(k->bookies);
 	free(k->bookie_index);
 	check_result_free(k->result);
@@ -415,17 +416,4 @@ replica_check_start(struct bk_client *c, int64_t ledger_id,
 	bk_ledger_read(c->tree, ledger_id, BK_NO_WATCH, got_metadata,
 	    bk_weakref_acquire(k->weakref));
 	return (k);
-}
-
-double
-replica_check_progress(const struct replica_check *k)
-{
-	const struct check_result *r = k->result;
-	const struct fragment *f;
-
-	if (!k->reading || k->fragment_index >= r->nfragments)
-		return (k->reading ? 1 : 0);
-	f = &r->fragments[k->fragment_index];
-	return ((double)(k->entry < f->first ? f->first : k->entry) /
-	    (double)(r->fragments[r->nfragments - 1].last + 1));
 }

@@ -4,10 +4,10 @@
 
 #include "bk-ledger/repair/replica_check.h"
 
-#include "client/core/aimd.h"
 #include "client/core/credentials.h"
 #include "client/core/lac.h"
 #include "client/core/weakref.h"
+#include "client/ledger/replica_scan.h"
 
 /* A bookie that appears in at least one ensemble of the ledger. */
 struct replica_check_bookie {
@@ -18,26 +18,12 @@ struct replica_check_bookie {
 	bool unresponsive; /* A request got no usable response. */
 	/* True once the bookie's list of entry ids is stored in `have`. */
 	bool listed;
-	bool in_limbo;      /* The bookie may have lost entries. */
-	uint64_t responses; /* Number of responses other than "too busy". */
+	bool in_limbo; /* The bookie may have lost entries. */
 	struct bk_runs have;
 	uint64_t ticket; /* Handle of the pending entry list request, or 0. */
+	struct bk_scan *scan;
+	int64_t next; /* The lowest entry that may still have to be read. */
 };
-
-/* A read request for one replica of an entry. */
-struct replica_check_probe {
-	struct replica_check *check;
-	bool busy;
-	uint64_t ticket;
-	size_t fragment_index;
-	int position;
-	int64_t entry;
-	int tries; /* Retries since the bookie last made progress. */
-	uint64_t responses;
-	struct bk_timer *retry_timer;
-};
-
-#define CHECK_WINDOW 64
 
 struct replica_check {
 	struct bk_client *c;
@@ -60,18 +46,6 @@ struct replica_check {
 	size_t *bookie_index;
 	size_t listing; /* Number of pending entry list requests. */
 	bool reading;
-
-	/* The remaining fields track which replica to read next, and the reads
-	 * that are pending. */
-	size_t fragment_index;
-	/* Entry id at which the search for the next entry to read starts. */
-	int64_t entry;
-	/* The next bookie to read from, as an ensemble position. In a deep
-	 * check, it is an index into the entry's write set instead. */
-	int member;
-	struct replica_check_probe probes[CHECK_WINDOW];
-	struct bk_aimd limit; /* Adaptive limit on pending reads. */
-	size_t pending;
 	enum bk_status failure;
 };
 
@@ -79,9 +53,9 @@ void replica_check_finish(struct replica_check *k, enum bk_status status);
 struct replica_check_bookie *replica_check_bookie_at(const struct replica_check
 							 *k,
     size_t fragment_index, int position);
-/* Record that the member at this position lacks the entry, and why. */
+/* Record that the member at this position lacks the entries from `first` to `last`, and why. */
 void replica_check_record_missing(struct replica_check *k,
-    size_t fragment_index, int position, int64_t entry,
+    size_t fragment_index, int position, int64_t first, int64_t last,
     enum member_fault fault);
 
 /* Ask each bookie for the list of entries that it stores.
@@ -89,9 +63,8 @@ void replica_check_record_missing(struct replica_check *k,
 void replica_check_list(struct replica_check *k);
 void replica_check_list_stop(struct replica_check *k);
 
-/* Send read requests up to the concurrency limit, and finish the check when
- * nothing is left to read. This is called again after each response. */
+/* Record the results of the reads so far, and finish the check when nothing is
+ * left to read. */
 void replica_check_read(struct replica_check *k);
-void replica_check_read_stop(struct replica_check *k);
 
 #endif

@@ -34,11 +34,17 @@ record_gap(struct replica_check *k, size_t fragment_index, int position,
 	const struct check_result *r = k->result;
 	int64_t e;
 
+	if (r->quorum.write_quorum == r->quorum.ensemble_size &&
+	    r->lost.n == 0 && first <= last) {
+		replica_check_record_missing(k, fragment_index, position, first,
+		    last, FAULT_MISSING_ENTRIES);
+		return;
+	}
 	for (e = first; e <= last; e++)
 		if ((bk_quorum_write_set(&r->quorum, e) >> position & 1) != 0 &&
 		    !bk_runs_contain(&r->lost, e))
 			replica_check_record_missing(k, fragment_index,
-			    position, e, FAULT_MISSING_ENTRIES);
+			    position, e, e, FAULT_MISSING_ENTRIES);
 }
 
 static void
@@ -90,7 +96,6 @@ all_lists_received(struct replica_check *k)
 		if (!k->bookies[i].listed || k->bookies[i].have.n > 0)
 			k->result->empty = false;
 	compare_all(k);
-	k->limit = (struct bk_aimd){CHECK_WINDOW, CHECK_WINDOW};
 	k->reading = true;
 	k->c->env->ops->timer_set(k->step, 0);
 }

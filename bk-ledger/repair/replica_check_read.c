@@ -3,107 +3,87 @@
  *
  * Normally, only the first and last entry that each bookie stores in a fragment
  * are read. A deep check reads all entries. All entries are also read from any
- * bookie that reports that it may have lost some. The number of pending reads
- * is limited.
+ * bookie that reports that it may have lost some. The bookies are read
+ * concurrently, each with its own scan.
  */
 #include "bk-ledger/repair/replica_check_impl.h"
 
-/* Return false if the replica is already known to be missing or unreachable. */
-static bool
-should_read(const struct replica_check *k, size_t fragment_index, int position,
-    int64_t entry)
-{
-	const struct fragment *f = &k->result->fragments[fragment_index];
-	const struct replica_check_bookie *b =
-	    replica_check_bookie_at(k, fragment_index, position);
+#include <sys/param.h>
 
-	return (!b->lost && !b->unresponsive &&
-	    !fragment_lacks(&k->result->quorum, f, position, entry) &&
-	    !bk_runs_contain(&k->result->lost, entry));
+/* Return the bookie's ensemble position in a fragment, or -1. */
+static int
+position_in(const struct replica_check_bookie *b, size_t fragment_index)
+{
+	for (int p = 0; p < b->check->result->quorum.ensemble_size; p++)
+		if (replica_check_bookie_at(b->check, fragment_index, p) == b)
+			return (p);
+	return (-1);
 }
 
-/* Choose the next replica for a deep check. Return false if none remain. */
 static bool
-next_deep(struct replica_check *k, struct replica_check_probe *probe)
+reads_all(const struct replica_check_bookie *b)
 {
-	const struct check_result *r = k->result;
-
-	for (; k->fragment_index < r->nfragments; k->fragment_index++) {
-		const struct fragment *f = &r->fragments[k->fragment_index];
-
-		if (k->entry < f->first)
-			k->entry = f->first;
-		for (; k->entry <= f->last; k->entry++, k->member = 0) {
-			while (k->member < r->quorum.write_quorum) {
-				probe->fragment_index = k->fragment_index;
-				probe->entry = k->entry;
-				probe->position = bk_quorum_position(&r->quorum,
-				    k->entry, k->member++);
-				if (should_read(k, k->fragment_index,
-					probe->position, k->entry))
-					return (true);
-			}
-		}
-	}
-	return (false);
+	return (b->check->options.deep || b->in_limbo);
 }
 
-/* Return the next entry to read from the current bookie, or -1. Normally only
- * the bookie's first and last entries in the fragment are read. If the bookie
- * may have lost entries, all its entries in the fragment are read. */
+/* Return the lowest entry of the fragment, at or above `from`, that is to be read
+ * from the bookie, or -1. Replicas that are known to be missing are skipped. */
 static int64_t
-next_entry_of_member(const struct replica_check *k, const struct fragment *f)
+next_in_fragment(const struct replica_check_bookie *b, const struct fragment *f,
+    int64_t from)
 {
-	const struct bk_quorum *q = &k->result->quorum;
-	int64_t from = k->entry < f->first ? f->first : k->entry;
-	bool begins = from == f->first;
+	const struct check_result *r = b->check->result;
+	const struct bk_quorum *q = &r->quorum;
+	int position = position_in(b, f->fragment_index);
 
-	if (begins ||
-	    replica_check_bookie_at(k, k->fragment_index, k->member)->in_limbo)
-		return (bk_quorum_first_on(q, k->member, from, f->last));
-	return (bk_quorum_last_on(q, k->member, from, f->last));
+	if (position < 0 || f->members[position].all ||
+	    (!f->closed && !b->check->options.deep))
+		return (-1);
+	for (from = MAX(from, f->first);;) {
+		int64_t entry = reads_all(b) || from == f->first ?
+		    bk_quorum_first_on(q, position, from, f->last) :
+		    bk_quorum_last_on(q, position, from, f->last);
+
+		if (entry < 0)
+			return (-1);
+		from = bk_runs_skip(&r->lost,
+		    bk_runs_skip(&f->members[position].missing, entry));
+		if (from == entry)
+			return (entry);
+	}
 }
 
-static bool
-next_sample(struct replica_check *k, struct replica_check_probe *probe)
+/* Return the lowest entry at or above `from` that is to be read from the bookie,
+ * or -1. */
+static int64_t
+next_entry(void *arg, int64_t from)
 {
-	const struct check_result *r = k->result;
+	const struct replica_check_bookie *b = arg;
+	const struct check_result *r = b->check->result;
+	int64_t entry = -1;
 
-	for (; k->fragment_index < r->nfragments;
-	     k->fragment_index++, k->member = 0) {
-		const struct fragment *f = &r->fragments[k->fragment_index];
-
-		for (; f->closed && k->member < r->quorum.ensemble_size;
-		     k->member++, k->entry = 0) {
-			while (
-			    (probe->entry = next_entry_of_member(k, f)) >= 0) {
-				k->entry = probe->entry + 1;
-				probe->fragment_index = k->fragment_index;
-				probe->position = k->member;
-				if (should_read(k, k->fragment_index, k->member,
-					probe->entry))
-					return (true);
-			}
-		}
-	}
-	return (false);
+	for (size_t i = bk_ledger_meta_find_fragment(&r->meta, from);
+	     i < r->nfragments && entry < 0; i++)
+		entry = next_in_fragment(b, &r->fragments[i], from);
+	return (entry);
 }
 
 static void
-record_result(struct replica_check *k, const struct replica_check_probe *p,
+record_error(struct replica_check_bookie *b, int64_t entry,
     enum bk_status status)
 {
-	const struct fragment *f = &k->result->fragments[p->fragment_index];
-	struct replica_check_bookie *b =
-	    replica_check_bookie_at(k, p->fragment_index, p->position);
+	struct replica_check *k = b->check;
+	size_t index = bk_ledger_meta_find_fragment(&k->result->meta, entry);
+	struct fragment *f = &k->result->fragments[index];
+	int position = position_in(b, index);
 
 	switch (status) {
-	case BK_OK:
-		k->result->entries++;
+	case BK_ENOMEM:
+		k->failure = status;
 		break;
 	case BK_EDIGEST:
-		replica_check_record_missing(k, p->fragment_index, p->position,
-		    p->entry, FAULT_BAD_DIGEST);
+		replica_check_record_missing(k, index, position, entry, entry,
+		    FAULT_BAD_DIGEST);
 		break;
 	case BK_ENOENTRY:
 	case BK_ENOLEDGER:
@@ -113,12 +93,10 @@ record_result(struct replica_check *k, const struct replica_check_probe *p,
 		 * because the writer may still be adding it. */
 		if (!f->closed)
 			break;
-		replica_check_record_missing(k, p->fragment_index, p->position,
-		    p->entry, FAULT_MISSING_ENTRIES);
+		replica_check_record_missing(k, index, position, entry, entry,
+		    FAULT_MISSING_ENTRIES);
 		if (!b->listed && !b->in_limbo)
-			k->result->fragments[p->fragment_index]
-			    .members[p->position]
-			    .all = true;
+			f->members[position].all = true;
 		break;
 	default:
 		/* Any other error marks the bookie as unresponsive in every
@@ -128,100 +106,66 @@ record_result(struct replica_check *k, const struct replica_check_probe *p,
 	}
 }
 
-static void send_read(void *arg);
-
-/* Schedule a retry after a "too busy" response. The retry count is reset
- * whenever the bookie answers another read. Return false if the read must be
- * abandoned. */
-static bool
-schedule_retry(struct replica_check_probe *p)
+static int64_t
+last_entry(const struct check_result *r)
 {
-	struct replica_check *k = p->check;
-	struct bk_env *env = k->c->env;
-	uint64_t responses =
-	    replica_check_bookie_at(k, p->fragment_index, p->position)
-		->responses;
-
-	bk_aimd_decrease(&k->limit);
-	if (p->responses != responses)
-		p->tries = 0;
-	p->responses = responses;
-	if (++p->tries > BK_AIMD_RETRIES)
-		return (false);
-	if (p->retry_timer == NULL)
-		p->retry_timer = env->ops->timer_new(env, send_read, p);
-	if (p->retry_timer == NULL)
-		return (false);
-	env->ops->timer_set(p->retry_timer, bk_aimd_backoff(p->tries));
-	return (true);
+	return (MAX(r->lac, r->fragments[r->nfragments - 1].first - 1));
 }
 
 static void
-probe_done(struct replica_check_probe *p, enum bk_status status)
+scan_ready(void *arg)
 {
-	struct replica_check *k = p->check;
-	struct bk_env *env = k->c->env;
+	const struct replica_check_bookie *b = arg;
 
-	if (status == BK_ETOOMANY && schedule_retry(p))
-		return;
-	if (status != BK_ETOOMANY) {
-		replica_check_bookie_at(k, p->fragment_index, p->position)
-		    ->responses++;
-		bk_aimd_increase(&k->limit);
-	}
-	record_result(k, p, status);
-	p->busy = false;
-	k->pending--;
-	env->ops->timer_set(k->step, 0);
+	replica_check_read(b->check);
 }
 
-static void
-on_response(void *arg, const struct bk_response *resp)
+static struct bk_scan *
+new_scan(struct replica_check_bookie *b)
 {
-	struct replica_check_probe *p = arg;
-	const struct replica_check *k = p->check;
-	enum bk_status status = resp->status;
-	struct bk_entry_header h;
-	struct bk_bytes payload;
-
-	p->ticket = 0;
-	if (status == BK_OK)
-		status = bk_entry_verify(&k->ledger.digester, resp->body,
-		    k->ledger_id, p->entry, &h, &payload);
-	probe_done(p, status);
-}
-
-static void
-send_read(void *arg)
-{
-	struct replica_check_probe *p = arg;
-	struct replica_check *k = p->check;
-	struct bk_env *env = k->c->env;
-	struct bk_peer *peer =
-	    replica_check_bookie_at(k, p->fragment_index, p->position)->peer;
-	struct bk_request req = {
-	    .op = BK_OP_READ,
-	    .version = (uint8_t)k->c->wire_version,
+	struct replica_check *k = b->check;
+	const struct bk_scan_config config = {
+	    .c = k->c,
 	    .ledger_id = k->ledger_id,
-	    .entry_id = p->entry,
+	    .digester = &k->ledger.digester,
+	    .bookie = b->id,
+	    .last = last_entry(k->result),
+	    .sample = !reads_all(b),
+	    .predict = next_entry,
+	    .ready = scan_ready,
+	    .arg = b,
 	};
 
-	if (peer != NULL)
-		p->ticket = env->ops->send(env, peer, &req,
-		    k->c->request_timeout, on_response, p);
-	if (p->ticket == 0)
-		probe_done(p, BK_EUNREACHABLE);
+	return (bk_scan_new(&config));
 }
 
-static struct replica_check_probe *
-find_idle_probe(struct replica_check *k)
+/* Record the results that the bookie has returned so far. Return whether nothing
+ * is left to read from it. */
+static bool
+read_bookie(struct replica_check_bookie *b)
 {
-	size_t i;
+	struct replica_check *k = b->check;
+	const struct bk_scan_result *r;
+	int64_t entry;
 
-	for (i = 0; i < CHECK_WINDOW; i++)
-		if (!k->probes[i].busy)
-			return (&k->probes[i]);
-	return (NULL);
+	while (k->failure == BK_OK && !b->lost && !b->unresponsive &&
+	    (entry = next_entry(b, b->next)) >= 0) {
+		if (b->scan == NULL && (b->scan = new_scan(b)) == NULL) {
+			k->failure = BK_ENOMEM;
+			break;
+		}
+		if ((r = bk_scan_get(b->scan, entry)) == NULL)
+			return (false);
+		if (r->status == BK_OK)
+			k->result->entries++;
+		else
+			record_error(b, entry, r->status);
+		b->next = entry + 1;
+	}
+	bk_scan_free(b->scan);
+	b->scan = NULL;
+	b->next = last_entry(k->result) + 1;
+	return (true);
 }
 
 /* If a bookie did not answer a request, record all its replicas as missing. */
@@ -247,34 +191,26 @@ mark_unresponsive(struct replica_check *k)
 void
 replica_check_read(struct replica_check *k)
 {
-	struct replica_check_probe *p;
+	bool done = true;
 
-	while (k->failure == BK_OK && k->pending < k->limit.now &&
-	    (p = find_idle_probe(k)) != NULL) {
-		if (!(k->options.deep ? next_deep(k, p) : next_sample(k, p)))
-			break;
-		p->check = k;
-		p->busy = true;
-		p->tries = 0;
-		k->pending++;
-		send_read(p);
-	}
-	if (k->pending > 0)
+	for (size_t i = 0; i < k->nbookies; i++)
+		done = read_bookie(&k->bookies[i]) && done;
+	if (!done)
 		return;
 	mark_unresponsive(k);
 	replica_check_finish(k, k->failure);
 }
 
-void
-replica_check_read_stop(struct replica_check *k)
+double
+replica_check_progress(const struct replica_check *k)
 {
-	struct bk_env *env = k->c->env;
-	size_t i;
+	int64_t slowest = INT64_MAX;
 
-	for (i = 0; i < CHECK_WINDOW; i++) {
-		if (k->probes[i].ticket != 0)
-			env->ops->cancel(env, k->probes[i].ticket);
-		if (k->probes[i].retry_timer != NULL)
-			env->ops->timer_free(k->probes[i].retry_timer);
-	}
+	if (!k->reading)
+		return (0);
+	for (size_t i = 0; i < k->nbookies; i++)
+		slowest = MIN(slowest, k->bookies[i].next);
+	return (slowest > last_entry(k->result) ?
+		1 :
+		(double)slowest / (double)(last_entry(k->result) + 1));
 }

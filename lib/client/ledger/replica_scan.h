@@ -1,0 +1,61 @@
+/*
+ * replica_scan.h - reads and verifies the replicas that one bookie has of a
+ * ledger's entries.
+ *
+ * Unlike a reader, a scan never tries another bookie, and it continues after an
+ * error: each entry has its own result. The caller requests entries in ascending
+ * order, and the scan reads ahead, in batches if the bookie supports them. It
+ * buffers a few MiB at most, or two entries if they are larger.
+ */
+#ifndef BK_REPLICA_SCAN_H
+#define BK_REPLICA_SCAN_H
+
+#include "client/core/client.h"
+#include "wire/batch.h"
+
+struct bk_scan_config {
+	struct bk_client *c;
+	int64_t ledger_id;
+	const struct bk_digester *digester; /* Must outlive the scan. */
+	const char *bookie;
+	int64_t last; /* The highest entry id that the caller may request. */
+	/* True if the caller samples entries, so that batches are no use. */
+	bool sample;
+	/* Return the lowest entry id at or above `from` that the caller expects
+	 * to request, or -1. A wrong prediction only costs time. */
+	int64_t (*predict)(void *arg, int64_t from);
+	/* Called from the event loop when bk_scan_get() should be tried again.
+	 * It may free the scan. */
+	void (*ready)(void *arg);
+	void *arg;
+};
+
+/* The result for one entry. Unless `status` is BK_OK, no other field is set. */
+struct bk_scan_result {
+	/* The bookie's status, or BK_EDIGEST if the replica is corrupt. A read
+	 * that gets BK_ETOOMANY is retried for some seconds first. */
+	enum bk_status status;
+	/* The entry's real header, payload and time. */
+	const struct bk_batch_entry *entry;
+	/* The same entry in the form that bk_batch_add() needs. */
+	const struct bk_batch_entry *stored;
+	/* The batch in which the entry arrived, or NULL, and its encoding. */
+	const struct bk_batch_header *batch;
+	const uint8_t *batch_data;
+};
+
+struct bk_scan;
+/* Create a scan, or return NULL if out of memory. It reads nothing yet. */
+struct bk_scan *bk_scan_new(const struct bk_scan_config *config);
+/* Cancel any pending requests and free `s`, which may be NULL. */
+void bk_scan_free(struct bk_scan *s);
+
+/* Return the result for an entry, which is valid until the next call for this
+ * scan. Return NULL if the caller has to wait for config.ready. An entry can be
+ * requested repeatedly. So can an earlier entry of the current batch, without
+ * any wait. */
+const struct bk_scan_result *bk_scan_get(struct bk_scan *s, int64_t entry_id);
+/* Discard all results, so that the bookie is asked again. */
+void bk_scan_reset(struct bk_scan *s);
+
+#endif
