@@ -2,10 +2,10 @@
  * fragment_copy.h - copies the missing replicas of one fragment.
  *
  * Each entry is read from a replica, verified, and written unchanged, including
- * its LAC field, to every target that needs it. The adds carry the recovery
- * flag, so fencing does not reject them. An entry counts as copied once all its
- * targets have stored it durably. Entries are copied concurrently and in no
- * fixed order. The ledger metadata is not changed.
+ * its LAC field and its time, to every target that needs it. A replica that has
+ * the time is preferred. Entries are read and written in batches. The adds carry
+ * the recovery flag, so fencing does not reject them. The ledger metadata is not
+ * changed.
  */
 #ifndef LEDGER_FRAGMENT_COPY_H
 #define LEDGER_FRAGMENT_COPY_H
@@ -27,10 +27,12 @@ struct fragment_copy_config {
 	/* If true, a read-only target refuses the adds, and the copy continues
 	 * after an unreadable entry and reports that error when it ends. */
 	bool best_effort;
+	/* Bytes to write per second, before compression; 0 for no limit. */
 	int64_t rate;
 };
 
 struct fragment_copy_result {
+	/* The entries that were stored, and their size before compression. */
 	int64_t copied, bytes;
 	int64_t entry;      /* The first unreadable entry, or -1. */
 	const char *target; /* A bookie on which a write failed, or NULL. */

@@ -1,0 +1,120 @@
+/* fragment_copy_impl.h - the state that the fragment_copy*.c files share. */
+#ifndef LEDGER_FRAGMENT_COPY_IMPL_H
+#define LEDGER_FRAGMENT_COPY_IMPL_H
+
+#include "bk-ledger/repair/fragment_copy.h"
+
+#include "client/core/aimd.h"
+#include "client/ledger/replica_scan.h"
+
+#define COPY_RETRIES 5
+#define COPY_RETRY_DELAY (200 * BK_MS)
+
+/* A member of the fragment's ensemble, as a source of entries. */
+struct copy_source {
+	struct fragment_copy *copy;
+	int position;
+	struct bk_scan *scan;
+	/* The outcome of the latest read, from best to worst. */
+	enum { SOURCE_GOOD, SOURCE_NO_TIME, SOURCE_ERROR, SOURCE_DOWN } state;
+};
+
+/* What a batch adds to the result of the copy once it is stored. An entry with
+ * several targets counts only for the first. */
+struct copy_count {
+	int64_t entries, bytes;
+};
+
+/* The bookie that receives the entries of one ensemble position. */
+struct copy_target {
+	struct bk_peer *peer; /* NULL if the position needs no entries. */
+	bool replacement;     /* The bookie is not yet in the ensemble. */
+	struct bk_batch_builder builder; /* Entries that are not yet sent. */
+	struct copy_count count;         /* The count for those entries. */
+	int64_t bytes;                   /* The size of all those entries. */
+};
+
+struct copy_write;
+
+struct fragment_copy {
+	struct fragment_copy_config config;
+	const struct bk_quorum *quorum;
+	fragment_copy_cb *cb;
+	void *arg;
+	struct bk_env *env;
+	struct bk_timer *step;
+	int64_t next; /* The first entry whose copy has not started. */
+	/* The copy reads nothing before this time, because of the rate limit or
+	 * a failed read. */
+	int64_t resume_at;
+	enum bk_status failure;
+	bool completed;
+	struct fragment_copy_result result;
+
+	struct copy_source sources[BK_ENSEMBLE_MAX];
+	/* The entry at which sources that had no time or an error get another
+	 * chance. */
+	int64_t reconsider_at;
+	int retries; /* Retries since an entry was last read. */
+	/* The read error of result.entry, if a best-effort copy skipped it. */
+	enum bk_status skipped;
+	/* Entries skipped for lack of a response since one was last read. */
+	int unanswered;
+
+	struct copy_target targets[BK_ENSEMBLE_MAX];
+	uint64_t target_mask; /* Bit mask of the positions to copy to. */
+	struct bk_zstd zstd;
+	LIST_HEAD(, copy_write) writes; /* The batches in flight. */
+	size_t nwrites, write_bytes;
+	struct bk_aimd limit; /* Adaptive limit on nwrites. */
+};
+
+static inline bool
+copy_is_transient(enum bk_status status)
+{
+	return (status == BK_ETOOMANY || status == BK_EUNREACHABLE ||
+	    status == BK_ETIMEOUT);
+}
+
+/* Continue the copy in the next loop iteration. */
+void copy_continue(struct fragment_copy *p);
+/* End the copy with this status once the pending writes are done. */
+void copy_fail(struct fragment_copy *p, enum bk_status status);
+/* Return the lowest entry at or above `from` that a target needs, or -1. */
+int64_t copy_next_needed(const struct fragment_copy *p, int64_t from);
+/* Copy more entries now. This is the callback of the timer and the scans. */
+void copy_step(void *arg);
+
+/* fragment_copy_read.c */
+
+/* Return 0, or -1 if out of memory. */
+int copy_sources_init(struct fragment_copy *p);
+void copy_sources_fini(struct fragment_copy *p);
+/* Read entry p->next from the best source. Return false if the copy has to wait.
+ * Otherwise set *from to a scan that has an intact replica, or to NULL if there
+ * is none; the entry has then been skipped, or the copy has failed. */
+bool copy_read(struct fragment_copy *p, struct bk_scan **from);
+
+/* fragment_copy_write.c */
+
+/* Return 0, or -1 if out of memory. */
+int copy_targets_init(struct fragment_copy *p);
+void copy_targets_fini(struct fragment_copy *p);
+/* Return whether there is capacity for more writes. */
+bool copy_may_write(const struct fragment_copy *p);
+/* Return the size of an entry in BookKeeper's format. */
+int64_t copy_entry_size(const struct fragment_copy *p,
+    const struct bk_scan_result *r);
+/* Return the most bytes of entries that the rate limit allows in one batch. */
+int64_t copy_batch_limit(const struct fragment_copy *p);
+/* Write an entry to the targets in the bit mask `positions`. The entry may wait
+ * for further entries, until copy_flush() is called. */
+void copy_write_entry(struct fragment_copy *p, uint64_t positions,
+    const struct bk_scan_result *r);
+/* Write all of the batch in which `r` arrived, unchanged. `bytes` is the size of
+ * its entries. */
+void copy_write_batch(struct fragment_copy *p, uint64_t positions,
+    const struct bk_scan_result *r, int64_t bytes);
+void copy_flush(struct fragment_copy *p);
+
+#endif

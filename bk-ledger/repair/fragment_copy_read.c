@@ -1,0 +1,254 @@
+/*
+ * fragment_copy_read.c - chooses the replica from which each entry is copied.
+ *
+ * The copy stays with one source for as long as that source returns intact
+ * entries with their times, so that the source can be read in large batches.
+ */
+#include "bk-ledger/repair/fragment_copy_impl.h"
+
+#include "client/core/error_rank.h"
+
+/* After this many entries, the copy tries again the sources that had no time or
+ * an error. Either may apply to only a part of the fragment. */
+#define RECONSIDER_ENTRIES 4096
+/* A prediction examines at most this many entries. */
+#define PREDICT_MAX 256
+/* A best-effort copy stops after this many entries without a response, because
+ * each further entry could wait for a timeout. */
+#define UNANSWERED_MAX 64
+
+/* The reasons why an entry could not be read. */
+struct read_errors {
+	enum bk_status status; /* The error that best explains the failure. */
+	bool unanswered;       /* A bookie did not respond. */
+	/* A registered bookie did not respond, so the entry may exist there. */
+	bool may_exist;
+};
+
+static const char *
+source_id(const struct fragment_copy *p, int position)
+{
+	return (p->config.checked->meta
+		    .fragments[p->config.fragment->fragment_index]
+		    .bookies[position]);
+}
+
+/* Return how promising a source is for an entry; the lowest number is the best.
+ * Healthy bookies come first, then unresponsive or lost ones. Bookies whose
+ * replica is known to be missing or corrupt come last. */
+static int
+rank(const struct fragment_copy *p, int position, int64_t entry)
+{
+	const struct member_check *m = &p->config.fragment->members[position];
+	int health = 0, size = p->quorum->ensemble_size;
+
+	if (m->all || bk_runs_contain(&m->missing, entry))
+		health = m->fault >= FAULT_UNRESPONSIVE ? 1 : 2;
+	return ((health * (SOURCE_DOWN + 1) + (int)p->sources[position].state) *
+		size +
+	    position);
+}
+
+/* Return the best source among the positions in a bit mask that is not 0. */
+static int
+best_source(const struct fragment_copy *p, uint64_t positions, int64_t entry)
+{
+	int best = INT32_MAX;
+
+	for (; positions != 0; positions &= positions - 1) {
+		int r = rank(p, __builtin_ctzll(positions), entry);
+
+		if (r < best)
+			best = r;
+	}
+	return (best % p->quorum->ensemble_size);
+}
+
+/* Return whether the entry will probably be read from this source. That is so if
+ * all better sources are failing. */
+static bool
+is_expected(const struct copy_source *s, int64_t entry)
+{
+	const struct fragment_copy *p = s->copy;
+	uint64_t left = bk_quorum_write_set(p->quorum, entry);
+
+	while ((left >> s->position & 1) != 0) {
+		int best = best_source(p, left, entry);
+
+		if (best == s->position)
+			return (true);
+		if (p->sources[best].state < SOURCE_ERROR)
+			break;
+		left &= ~(UINT64_C(1) << best);
+	}
+	return (false);
+}
+
+static int64_t
+predict(void *arg, int64_t from)
+{
+	const struct copy_source *s = arg;
+
+	for (int i = 0; i < PREDICT_MAX; i++, from++)
+		if ((from = copy_next_needed(s->copy, from)) < 0 ||
+		    is_expected(s, from))
+			return (from);
+	return (-1);
+}
+
+static void
+source_ready(void *arg)
+{
+	const struct copy_source *s = arg;
+
+	copy_step(s->copy);
+}
+
+static void
+note_error(struct copy_source *s, enum bk_status status, struct read_errors *e)
+{
+	const struct bk_candidates *candidates = &s->copy->config.c->candidates;
+
+	e->status = bk_error_most_informative(e->status, status);
+	s->state = copy_is_transient(status) ? SOURCE_DOWN : SOURCE_ERROR;
+	if (s->state != SOURCE_DOWN)
+		return;
+	e->unanswered = true;
+	if (candidates->known(candidates->arg, source_id(s->copy, s->position)))
+		e->may_exist = true;
+}
+
+/* Read the entry again after a delay. Return false if no retry is left. */
+static bool
+schedule_retry(struct fragment_copy *p)
+{
+	if (p->retries == COPY_RETRIES)
+		return (false);
+	p->resume_at = bk_now(p->env) + ++p->retries * COPY_RETRY_DELAY;
+	for (int i = 0; i < p->quorum->ensemble_size; i++)
+		bk_scan_reset(p->sources[i].scan);
+	copy_continue(p);
+	return (true);
+}
+
+/* Skip an entry that no source returned, or fail the copy. */
+static void
+give_up(struct fragment_copy *p, const struct read_errors *e)
+{
+	if (e->status == BK_ENOMEM) {
+		copy_fail(p, BK_ENOMEM);
+	} else if (p->config.lose && !e->may_exist) {
+		if (bk_runs_add(&p->result.lost, p->next, p->next) != 0)
+			copy_fail(p, BK_ENOMEM);
+	} else if (p->config.best_effort) {
+		if (p->result.entry < 0) {
+			p->result.entry = p->next;
+			p->skipped = e->status;
+		}
+		if (e->unanswered && ++p->unanswered >= UNANSWERED_MAX)
+			copy_fail(p, p->skipped);
+	} else {
+		/* If the only bookies that did not respond are no longer
+		 * registered, report the entry as missing instead of
+		 * unreachable. */
+		p->result.entry = p->next;
+		copy_fail(p,
+		    !e->may_exist && copy_is_transient(e->status) ?
+			BK_ENOENTRY :
+			e->status);
+	}
+}
+
+static void
+reconsider_sources(struct fragment_copy *p)
+{
+	for (int i = 0; i < p->quorum->ensemble_size; i++)
+		if (p->sources[i].state != SOURCE_DOWN)
+			p->sources[i].state = SOURCE_GOOD;
+	p->reconsider_at = p->next + RECONSIDER_ENTRIES;
+}
+
+/* Return whether a source may have the time of an entry that was read without
+ * one. */
+static bool
+may_have_time(const struct fragment_copy *p, int position)
+{
+	return (p->sources[position].state == SOURCE_GOOD &&
+	    !fragment_lacks(p->quorum, p->config.fragment, position, p->next));
+}
+
+bool
+copy_read(struct fragment_copy *p, struct bk_scan **from)
+{
+	uint64_t left = bk_quorum_write_set(p->quorum, p->next);
+	struct read_errors errors = {.status = BK_ENOENTRY};
+
+	if (p->next >= p->reconsider_at)
+		reconsider_sources(p);
+	for (*from = NULL; left != 0;) {
+		struct copy_source *s =
+		    &p->sources[best_source(p, left, p->next)];
+		const struct bk_scan_result *r;
+
+		if (*from != NULL && !may_have_time(p, s->position))
+			break;
+		if ((r = bk_scan_get(s->scan, p->next)) == NULL)
+			return (false);
+		left &= ~(UINT64_C(1) << s->position);
+		if (r->status != BK_OK) {
+			note_error(s, r->status, &errors);
+			continue;
+		}
+		*from = s->scan;
+		s->state = r->entry->time_ms != BK_TIME_UNKNOWN ?
+		    SOURCE_GOOD :
+		    SOURCE_NO_TIME;
+		if (s->state == SOURCE_GOOD)
+			break;
+	}
+	if (*from == NULL) {
+		if (errors.may_exist && schedule_retry(p))
+			return (false);
+		give_up(p, &errors);
+		return (true);
+	}
+	/* A best-effort copy that has skipped an entry gets no new retries, or
+	 * it could wait for them again at every other entry. */
+	if (p->skipped == BK_OK)
+		p->retries = 0;
+	p->unanswered = 0;
+	return (true);
+}
+
+int
+copy_sources_init(struct fragment_copy *p)
+{
+	for (int i = 0; i < p->quorum->ensemble_size; i++) {
+		struct copy_source *s = &p->sources[i];
+		const struct bk_scan_config config = {
+		    .c = p->config.c,
+		    .ledger_id = p->config.ledger_id,
+		    .digester = &p->config.ledger->digester,
+		    .bookie = source_id(p, i),
+		    .last = p->config.fragment->last,
+		    .predict = predict,
+		    .ready = source_ready,
+		    .arg = s,
+		};
+
+		s->copy = p;
+		s->position = i;
+		if ((s->scan = bk_scan_new(&config)) == NULL)
+			return (-1);
+	}
+	return (0);
+}
+
+void
+copy_sources_fini(struct fragment_copy *p)
+{
+	for (int i = 0; i < p->quorum->ensemble_size; i++) {
+		bk_scan_free(p->sources[i].scan);
+		p->sources[i].scan = NULL;
+	}
+}

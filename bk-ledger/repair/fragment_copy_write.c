@@ -1,0 +1,289 @@
+/*
+ * fragment_copy_write.c - collects copied entries into batches and stores those
+ * on the targets.
+ *
+ * The number of batches in flight grows while the targets respond quickly, and
+ * shrinks when they are slow or overloaded.
+ */
+#include "bk-ledger/repair/fragment_copy_impl.h"
+
+#include "client/core/batch_add.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define WINDOW_START 4
+#define WINDOW 64
+#define WINDOW_BYTES ((size_t)8 * 1024 * 1024)
+/* With a rate limit, a batch has at most this fraction of a second's bytes. */
+#define RATE_DIVISOR 10
+
+/* A batch or a large entry that is being stored on one target. */
+struct copy_write {
+	LIST_ENTRY(copy_write) link;
+	struct fragment_copy *copy;
+	int position;
+	struct bk_request req;
+	struct bk_buf body;
+	struct copy_count count;
+	struct bk_batch_call *call;
+	int64_t sent_at;
+	int tries; /* Retries; reset whenever another write succeeds. */
+	int64_t copied;
+	struct bk_timer *retry_timer;
+};
+
+static void
+free_write(struct copy_write *w)
+{
+	struct fragment_copy *p = w->copy;
+
+	LIST_REMOVE(w, link);
+	p->nwrites--;
+	p->write_bytes -= bk_buf_len(&w->body);
+	bk_batch_cancel(w->call);
+	bk_env_timer_free(p->env, w->retry_timer);
+	bk_buf_fini(&w->body);
+	free(w);
+}
+
+static bk_timer_cb send_write;
+
+static bool
+schedule_retry(struct copy_write *w, enum bk_status status)
+{
+	struct fragment_copy *p = w->copy;
+	bool busy = status == BK_ETOOMANY;
+
+	if (w->copied != p->result.copied)
+		w->tries = 0;
+	w->copied = p->result.copied;
+	if (!copy_is_transient(status) || p->failure != BK_OK ||
+	    ++w->tries > (busy ? BK_AIMD_RETRIES : COPY_RETRIES))
+		return (false);
+	if (w->retry_timer == NULL)
+		w->retry_timer = p->env->ops->timer_new(p->env, send_write, w);
+	if (w->retry_timer == NULL)
+		return (false);
+	p->env->ops->timer_set(w->retry_timer,
+	    busy ? bk_aimd_backoff(w->tries) : w->tries * COPY_RETRY_DELAY);
+	return (true);
+}
+
+static void
+write_done(struct copy_write *w, enum bk_status status)
+{
+	struct fragment_copy *p = w->copy;
+
+	if (status == BK_OK &&
+	    bk_now(p->env) - w->sent_at < p->config.c->request_timeout / 2)
+		bk_aimd_increase(&p->limit);
+	else
+		bk_aimd_decrease(&p->limit);
+	if (status == BK_OK) {
+		p->result.copied += w->count.entries;
+		p->result.bytes += w->count.bytes;
+		copy_continue(p);
+	} else if (schedule_retry(w, status)) {
+		return;
+	} else {
+		p->result.target = p->config.targets[w->position];
+		copy_fail(p, status);
+	}
+	free_write(w);
+}
+
+static void
+on_response(void *arg, const struct bk_response *resp)
+{
+	struct copy_write *w = arg;
+
+	w->call = NULL;
+	write_done(w, resp->status);
+}
+
+static void
+send_write(void *arg)
+{
+	struct copy_write *w = arg;
+	struct fragment_copy *p = w->copy;
+
+	w->sent_at = bk_now(p->env);
+	w->call = bk_batch_send(p->config.c, p->targets[w->position].peer,
+	    &w->req, p->config.c->request_timeout, on_response, w);
+	if (w->call == NULL)
+		write_done(w, BK_EUNREACHABLE);
+}
+
+/* Start the write that `draft` describes, and take over its body. `built` is the
+ * result of building the body, 0 or -1. */
+static void
+start_write(struct fragment_copy *p, struct copy_write *draft, int built)
+{
+	const struct bk_ledger_keys *keys = p->config.ledger;
+	struct copy_write *w = built == 0 ? malloc(sizeof(*w)) : NULL;
+
+	if (w == NULL) {
+		bk_buf_fini(&draft->body);
+		copy_fail(p, BK_ENOMEM);
+		return;
+	}
+	*w = *draft;
+	w->copy = p;
+	w->req.flags = BK_REQ_RECOVERY | BK_REQ_KEY;
+	w->req.ledger_id = p->config.ledger_id;
+	w->req.master_key = (struct bk_bytes){keys->key, sizeof(keys->key)};
+	w->req.body = bk_buf_content(&w->body);
+	/* When restoring an entry to its original bookie, use high priority.
+	 * That bookie may be read-only, and would then reject a normal add. */
+	if (!p->targets[w->position].replacement && !p->config.best_effort)
+		w->req.flags |= BK_REQ_HIGH_PRIORITY;
+	LIST_INSERT_HEAD(&p->writes, w, link);
+	p->nwrites++;
+	p->write_bytes += w->req.body.len;
+	send_write(w);
+}
+
+/* Send the entries that wait in the target's builder, if any. */
+static void
+flush_target(struct fragment_copy *p, int position)
+{
+	struct copy_target *t = &p->targets[position];
+	struct copy_write w = {.position = position,
+	    .req = {.op = BK_OP_ADD_BATCH, .entry_id = t->builder.header.first},
+	    .count = t->count};
+	bool compress;
+
+	if (t->builder.header.count == 0)
+		return;
+	compress = !p->config.c->uncompressed &&
+	    !bk_batch_unsupported(p->config.c, t->peer);
+	t->count = (struct copy_count){0};
+	t->bytes = 0;
+	start_write(p, &w,
+	    bk_batch_finish(&t->builder, compress ? &p->zstd : NULL, &w.body));
+}
+
+void
+copy_flush(struct fragment_copy *p)
+{
+	for (int i = 0; i < p->quorum->ensemble_size; i++)
+		flush_target(p, i);
+}
+
+int64_t
+copy_entry_size(const struct fragment_copy *p, const struct bk_scan_result *r)
+{
+	return ((int64_t)(BK_ENTRY_HEADER + p->config.ledger->digester.size +
+	    r->entry->payload.len));
+}
+
+int64_t
+copy_batch_limit(const struct fragment_copy *p)
+{
+	return (p->config.rate > 0 ? p->config.rate / RATE_DIVISOR : INT64_MAX);
+}
+
+/* Add an entry to the target's next batch, or send it alone if it is too large
+ * for one. A batch does not span entries that the target already has. */
+static void
+add_entry(struct fragment_copy *p, int position, const struct bk_batch_entry *e,
+    int64_t size, struct copy_count count)
+{
+	struct copy_target *t = &p->targets[position];
+
+	if (!bk_batch_fits(&t->builder, e) ||
+	    e->header.entry_id - t->builder.header.last >
+		p->quorum->ensemble_size - p->quorum->write_quorum + 1)
+		flush_target(p, position);
+	if (e->payload.len > BK_BATCH_PAYLOAD_MAX) {
+		struct copy_write w = {.position = position,
+		    .req = {.op = BK_OP_ADD,
+			.entry_id = e->header.entry_id,
+			.time_ms = e->time_ms},
+		    .count = count};
+
+		start_write(p, &w, bk_batch_entry_rebuild(e, &w.body));
+		return;
+	}
+	if (bk_batch_add(&t->builder, e) != 0) {
+		copy_fail(p, BK_ENOMEM);
+		return;
+	}
+	t->count.entries += count.entries;
+	t->count.bytes += count.bytes;
+	if ((t->bytes += size) >= copy_batch_limit(p))
+		flush_target(p, position);
+}
+
+void
+copy_write_entry(struct fragment_copy *p, uint64_t positions,
+    const struct bk_scan_result *r)
+{
+	int64_t size = copy_entry_size(p, r);
+	struct copy_count count = {1, size};
+
+	for (; positions != 0; positions &= positions - 1) {
+		add_entry(p, __builtin_ctzll(positions), r->stored, size,
+		    count);
+		count = (struct copy_count){0};
+	}
+}
+
+void
+copy_write_batch(struct fragment_copy *p, uint64_t positions,
+    const struct bk_scan_result *r, int64_t bytes)
+{
+	struct copy_count count = {r->batch->count, bytes};
+
+	for (; positions != 0; positions &= positions - 1) {
+		struct copy_write w = {.position = __builtin_ctzll(positions),
+		    .req = {.op = BK_OP_ADD_BATCH, .entry_id = r->batch->first},
+		    .count = count};
+
+		flush_target(p, w.position);
+		start_write(p, &w,
+		    bk_buf_put(&w.body, r->batch_data, r->batch->size));
+		count = (struct copy_count){0};
+	}
+}
+
+bool
+copy_may_write(const struct fragment_copy *p)
+{
+	return (p->nwrites < p->limit.now && p->write_bytes < WINDOW_BYTES);
+}
+
+int
+copy_targets_init(struct fragment_copy *p)
+{
+	const struct bk_fragment *f =
+	    &p->config.checked->meta
+		 .fragments[p->config.fragment->fragment_index];
+
+	p->limit = (struct bk_aimd){WINDOW_START, WINDOW};
+	for (int i = 0; i < p->quorum->ensemble_size; i++) {
+		const char *id = p->config.targets[i];
+
+		if (id == NULL)
+			continue;
+		p->targets[i].peer = p->env->ops->peer(p->env, id);
+		if (p->targets[i].peer == NULL)
+			return (-1);
+		p->targets[i].replacement = strcmp(id, f->bookies[i]) != 0;
+		p->target_mask |= UINT64_C(1) << i;
+	}
+	return (0);
+}
+
+void
+copy_targets_fini(struct fragment_copy *p)
+{
+	struct copy_write *w, *next;
+
+	LIST_FOREACH_SAFE(w, &p->writes, link, next)
+		free_write(w);
+	for (int i = 0; i < p->quorum->ensemble_size; i++)
+		bk_batch_builder_fini(&p->targets[i].builder);
+	bk_zstd_fini(&p->zstd);
+}
