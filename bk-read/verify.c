@@ -5,34 +5,31 @@
  * must match the other replicas. Only the payload and the ledger length are
  * compared, because the LAC field may differ between replicas.
  *
- * Many entries are read at once, but they are evaluated in order. Consecutive
- * replicas of one bookie with the same fault are reported in one line.
+ * One fragment is verified at a time, with a scan of each of its bookies.
+ * Consecutive replicas of one bookie with the same fault are reported in one
+ * line.
  */
 #include "bk-read/read.h"
 
 #include "base/log.h"
-#include "quorum/quorum.h"
+#include "client/core/credentials.h"
+#include "client/ledger/replica_scan.h"
 #include "tool/keys/keyring_file.h"
 
 #include <bsd/string.h>
-#include <sodium.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sysexits.h>
 
 #define DIFFERENCE 1
-#define WINDOW 64 /* Entries read concurrently. */
 #define WHY_SIZE 80
 
-/* The result of reading one replica of an entry. */
-struct replica {
+/* A bookie of the fragment that is being verified. */
+struct member {
 	struct verify *v;
-	int64_t entry;
 	const char *bookie;
-	char why[WHY_SIZE]; /* The fault, or "" if the replica is valid. */
-	int64_t length;
-	uint8_t hash[crypto_generichash_BYTES]; /* Hash of the payload. */
+	int position;
+	struct bk_scan *scan;
 };
 
 /* A run of consecutive replicas on one bookie that have the same fault. */
@@ -44,64 +41,13 @@ struct fault {
 
 struct verify {
 	struct reading *r;
-	struct replica *replicas; /* Ring buffer for WINDOW entries. */
-	int missing[WINDOW];      /* Pending responses per entry. */
-	/* Ids of the next entry to request and of the next entry to compare. */
-	int64_t requested, compared;
-	struct bk_quorum quorum;
+	struct bk_ledger_keys keys;
+	struct member members[BK_ENSEMBLE_MAX];
+	int64_t last; /* The last entry to verify in the current fragment. */
 	struct fault faults[BK_ENSEMBLE_MAX];
 	size_t nfaults;
 	int status;
 };
-
-static struct replica *
-replicas_of(const struct verify *v, int64_t entry)
-{
-	return (&v->replicas[entry % WINDOW * v->quorum.write_quorum]);
-}
-
-static void
-got_replica(void *arg, enum bk_status status, const struct bk_read_entry *e)
-{
-	struct replica *c = arg;
-	struct verify *v = c->v;
-	struct bk_keyring *keyring = v->r->o->keyring;
-	struct bk_bytes opened;
-
-	if (status == BK_OK && keyring != NULL)
-		status = bk_decrypt_entry(keyring, v->r->ledger_id, e->entry_id,
-		    e->payload, &opened);
-	c->bookie = e->bookie;
-	c->why[0] = '\0';
-	if (status == BK_OK) {
-		c->length = e->header.length;
-		(void)crypto_generichash(c->hash, sizeof(c->hash),
-		    e->payload.data, e->payload.len, NULL, 0);
-	} else
-		(void)strlcpy(c->why, bk_decrypt_status_text(keyring, status),
-		    sizeof(c->why));
-	if (--v->missing[c->entry % WINDOW] == 0 && c->entry == v->compared)
-		reading_done(v->r, BK_OK);
-}
-
-static void
-read_replicas(struct verify *v, int64_t entry)
-{
-	const struct bk_ledger_meta *m = bk_reader_meta(v->r->reader);
-	const struct bk_fragment *s =
-	    &m->fragments[bk_ledger_meta_find_fragment(m, entry)];
-	struct replica *c = replicas_of(v, entry);
-	int i;
-
-	v->missing[entry % WINDOW] = v->quorum.write_quorum;
-	for (i = 0; i < v->quorum.write_quorum; i++) {
-		c[i].v = v;
-		c[i].entry = entry;
-		bk_reader_read_from(v->r->reader,
-		    s->bookies[bk_quorum_position(&v->quorum, entry, i)], entry,
-		    got_replica, &c[i]);
-	}
-}
 
 /* Logs a range of entries that have the same fault on one bookie, and removes
  * the range from v->faults. */
@@ -136,9 +82,10 @@ fault_of(struct verify *v, const char *bookie)
 /* Records the result for one replica. `why` describes its fault, or is "" if it
  * is valid. Consecutive equal faults on one bookie are logged together. */
 static void
-record_fault(struct verify *v, const struct replica *c, const char *why)
+record_fault(struct verify *v, const char *bookie, int64_t entry,
+    const char *why)
 {
-	struct fault *f = fault_of(v, c->bookie);
+	struct fault *f = fault_of(v, bookie);
 
 	if (f != NULL && strcmp(f->why, why) != 0) {
 		report_fault(v, f);
@@ -151,61 +98,152 @@ record_fault(struct verify *v, const struct replica *c, const char *why)
 		if (v->nfaults == BK_ENSEMBLE_MAX)
 			report_fault(v, &v->faults[0]);
 		f = &v->faults[v->nfaults++];
-		f->bookie = c->bookie;
-		f->first = c->entry;
+		f->bookie = bookie;
+		f->first = entry;
 		(void)strlcpy(f->why, why, sizeof(f->why));
 	}
-	f->last = c->entry;
+	f->last = entry;
 }
 
 static bool
-same(const struct replica *a, const struct replica *b)
+same(const struct bk_batch_entry *a, const struct bk_batch_entry *b)
 {
-	return (a->length == b->length &&
-	    memcmp(a->hash, b->hash, sizeof(a->hash)) == 0);
+	return (a->header.length == b->header.length &&
+	    a->payload.len == b->payload.len &&
+	    memcmp(a->payload.data, b->payload.data, a->payload.len) == 0);
+}
+
+/* Returns the fault of a replica, or "" if it is valid. *good is the first valid
+ * replica of the entry, or NULL if there is none yet. */
+static const char *
+examine(const struct verify *v, const struct bk_scan_result *replica,
+    const struct bk_batch_entry **good)
+{
+	struct bk_keyring *keyring = v->r->o->keyring;
+	enum bk_status status = replica->status;
+	struct bk_bytes opened;
+
+	if (status == BK_OK && *good != NULL && same(replica->entry, *good))
+		return ("");
+	if (status == BK_OK && keyring != NULL)
+		status = bk_decrypt_entry(keyring, v->r->ledger_id,
+		    replica->entry->header.entry_id, replica->entry->payload,
+		    &opened);
+	if (status != BK_OK)
+		return (bk_decrypt_status_text(keyring, status));
+	if (*good != NULL)
+		return ("replica differs from the first valid replica");
+	*good = replica->entry;
+	return ("");
+}
+
+/* Compares the replicas of an entry. Returns false if some have yet to
+ * arrive. */
+static bool
+compare_replicas(struct verify *v, int64_t entry)
+{
+	const struct bk_quorum *q = &v->keys.quorum;
+	const struct bk_scan_result *replicas[BK_ENSEMBLE_MAX];
+	const struct member *members[BK_ENSEMBLE_MAX];
+	const struct bk_batch_entry *good = NULL;
+	int n = q->write_quorum;
+	bool complete = true;
+
+	for (int i = 0; i < n; i++) {
+		members[i] = &v->members[bk_quorum_position(q, entry, i)];
+		replicas[i] = bk_scan_get(members[i]->scan, entry);
+		complete = complete && replicas[i] != NULL;
+	}
+	for (int i = 0; complete && i < n; i++)
+		record_fault(v, members[i]->bookie, entry,
+		    examine(v, replicas[i], &good));
+	return (complete);
+}
+
+static int64_t
+predict(void *arg, int64_t from)
+{
+	const struct member *m = arg;
+
+	return (bk_quorum_first_on(&m->v->keys.quorum, m->position, from,
+	    m->v->last));
 }
 
 static void
-compare_replicas(struct verify *v, int64_t entry)
+scan_ready(void *arg)
 {
-	const struct replica *c = replicas_of(v, entry), *good = NULL;
-	const char *why;
-	int i;
+	const struct member *m = arg;
 
-	for (i = 0; i < v->quorum.write_quorum; i++, c++) {
-		why = c->why;
-		if (good == NULL && why[0] == '\0')
-			good = c;
-		if (why[0] == '\0' && !same(c, good))
-			why = "replica differs from the first valid replica";
-		record_fault(v, c, why);
+	reading_done(m->v->r, BK_OK);
+}
+
+/* Verifies the entries from `first` to v->last, which are in this fragment.
+ * Returns BK_OK or BK_ENOMEM. */
+static enum bk_status
+verify_fragment(struct verify *v, const struct bk_fragment *f, int64_t first)
+{
+	struct bk_scan_config config = {
+	    .c = &v->r->s->client,
+	    .ledger_id = v->r->ledger_id,
+	    .digester = &v->keys.digester,
+	    .last = v->last,
+	    .predict = predict,
+	    .ready = scan_ready,
+	};
+	int size = v->keys.quorum.ensemble_size;
+	enum bk_status status = BK_OK;
+
+	for (int i = 0; i < size; i++) {
+		config.bookie = f->bookies[i];
+		config.arg = &v->members[i];
+		v->members[i] =
+		    (struct member){v, f->bookies[i], i, bk_scan_new(&config)};
+		if (v->members[i].scan == NULL)
+			status = BK_ENOMEM;
 	}
+	for (int64_t entry = first; status == BK_OK && entry <= v->last;
+	     entry++)
+		while (!compare_replicas(v, entry))
+			(void)reading_wait(v->r);
+	for (int i = 0; i < size; i++)
+		bk_scan_free(v->members[i].scan);
+	return (status);
+}
+
+static enum bk_status
+derive_keys(struct verify *v, const struct bk_ledger_meta *m)
+{
+	const struct options *o = v->r->o;
+	struct bk_credential credential;
+	enum bk_status status;
+
+	if (bk_credential_init(&credential,
+		o->has_password ? &o->password : NULL) != 0)
+		return (BK_ENOMEM);
+	status = bk_credential_derive_keys(m, &credential, &v->keys);
+	bk_credential_fini(&credential);
+	return (status);
 }
 
 int
 verify_entries(struct reading *r, int64_t first, int64_t last)
 {
 	const struct bk_ledger_meta *m = bk_reader_meta(r->reader);
-	struct verify v = {.r = r,
-	    .requested = first,
-	    .compared = first,
-	    .quorum = {m->ensemble_size, m->write_quorum, m->ack_quorum}};
+	struct verify v = {.r = r};
+	enum bk_status status = derive_keys(&v, m);
 
-	v.replicas =
-	    calloc((size_t)(WINDOW * m->write_quorum), sizeof(*v.replicas));
-	if (v.replicas == NULL)
-		return (bk_session_fail(BK_ENOMEM, "ledger %lld",
-		    (long long)r->ledger_id));
-	for (; v.compared <= last; v.compared++) {
-		for (; v.requested <= last && v.requested < v.compared + WINDOW;
-		     v.requested++)
-			read_replicas(&v, v.requested);
-		r->wait.done = v.missing[v.compared % WINDOW] == 0;
-		(void)reading_wait(r);
-		compare_replicas(&v, v.compared);
+	for (; status == BK_OK && first <= last; first = v.last + 1) {
+		size_t i = bk_ledger_meta_find_fragment(m, first);
+
+		v.last = i + 1 < m->nfragments ?
+		    MIN(last, m->fragments[i + 1].first_entry - 1) :
+		    last;
+		status = verify_fragment(&v, &m->fragments[i], first);
 	}
 	while (v.nfaults > 0)
 		report_fault(&v, &v.faults[0]);
-	free(v.replicas);
+	if (status != BK_OK)
+		return (bk_session_fail(status, "ledger %lld",
+		    (long long)r->ledger_id));
 	return (v.status);
 }
