@@ -10,6 +10,8 @@
 #define MINUTE (60 * BK_SECOND)
 #define KEY 7
 #define SIZE 300
+/* At this rate, copying 3000 entries takes about 100 ms. */
+#define SLOW_RATE 5000000
 #define MARK \
 	"/ledgers/underreplication/ledgers/0000/0000/0000/0000/" \
 	"urL0000000000"
@@ -408,6 +410,7 @@ test_killed_repair(void)
 		sim_cluster_kill(w.c, dead, false, true);
 		sim_cluster_advance(w.c, BK_SECOND);
 		mark(&w);
+		w.options.rate = SLOW_RATE;
 		start(&w, &w.one);
 		sim_cluster_advance(w.c, i * 15 * BK_MS);
 		ledger_repair_abort(w.one.r);
@@ -441,6 +444,7 @@ test_lost_lock(void)
 	dead = sim_writer_member(&w.a, 0);
 	sim_cluster_kill(w.c, dead, false, false);
 	sim_cluster_advance(w.c, BK_SECOND);
+	w.options.rate = SLOW_RATE;
 	start(&w, &w.one);
 	sim_cluster_advance(w.c, 30 * BK_MS);
 	mem_client_expire(w.one.process->tree.meta);
