@@ -7,6 +7,7 @@
 
 #include "bk-ledger/common/admin_command.h"
 #include "bk-ledger/common/bookie_list.h"
+#include "bk-ledger/common/disk_usage.h"
 #include "bk-ledger/common/ensemble_need.h"
 #include "bk-ledger/common/ledger.h"
 #include "bk-ledger/common/reply_fields.h"
@@ -46,8 +47,9 @@ struct scan {
 	/* The remaining members are used only if `loads` is not NULL. */
 	bool is_down; /* The retiring bookie is not registered. */
 	struct bookie_list bookies;
-	struct load *loads; /* One for each element of `bookies`. */
-	double bytes;       /* Estimate of the data to be copied. */
+	struct load *loads;     /* One for each element of `bookies`. */
+	double bytes;           /* Estimate of the data to be copied. */
+	struct disk_usage disk; /* The closed ledgers that are to be copied. */
 	/* The first ledger that lacks a spare bookie, and the first that lacks
 	 * a running bookie to copy from. Each is -1 if there is none. */
 	int64_t no_spare, no_source;
@@ -110,15 +112,9 @@ assess_fragment(struct scan *scan, int64_t id, const struct bk_ledger_meta *m,
 	int64_t last =
 	    index + 1 < m->nfragments ? f[1].first_entry - 1 : m->last_entry;
 	struct load *spare = NULL;
-	double bytes = 0;
+	double bytes = disk_usage_of_fragment(m, index);
 	int nspares = 0;
 
-	/* Estimate the fragment's size only for a closed ledger, because the
-	 * metadata of an open ledger has no length. */
-	if (m->last_entry >= 0 && last >= f->first_entry)
-		bytes = (double)m->length * m->write_quorum / m->ensemble_size *
-		    ((double)(last - f->first_entry) + 1) /
-		    ((double)m->last_entry + 1);
 	for (size_t i = 0; i < scan->bookies.n; i++) {
 		const struct bookie_item *b = &scan->bookies.item[i];
 
@@ -158,6 +154,8 @@ visit_ledger(void *arg, int64_t id, const struct bk_ledger_meta *m)
 	}
 	if (depends)
 		scan->ids[scan->n++] = id;
+	if (depends && scan->loads != NULL && m->state == BK_LEDGER_CLOSED)
+		disk_usage_add(&scan->disk, id, m, 0);
 }
 
 static int
@@ -235,28 +233,64 @@ report_no_space(const struct retire_check *c, double bytes, int64_t room)
 	return (EX_UNAVAILABLE);
 }
 
-static int
-check_space(const struct scan *scan, const struct retire_check *c)
+/* Return the uncompressed size of data that the spare bookies may have no room
+ * for, or 0 if all data fits. The data shrinks by `factor` when it is stored.
+ * Set *room to the space that is available for that data. */
+static double
+find_excess(const struct scan *scan, double factor, int64_t *room)
 {
 	double all = 0;
 
 	for (size_t i = 0; i < scan->bookies.n; i++) {
 		const struct bookie_item *b = &scan->bookies.item[i];
-		int64_t room = b->free - b->total / RESERVE_DIVISOR;
 
 		if (!scan->loads[i].is_spare)
 			continue;
 		if (b->free < 0 || b->total < 0)
-			return (EX_OK);
-		room = room > 0 ? room : 0;
-		if (scan->loads[i].forced > (double)room)
-			return (
-			    report_no_space(c, scan->loads[i].forced, room));
-		all += (double)room;
+			return (0);
+		*room = b->free - b->total / RESERVE_DIVISOR;
+		*room = *room > 0 ? *room : 0;
+		if (scan->loads[i].forced * factor > (double)*room)
+			return (scan->loads[i].forced);
+		all += (double)*room;
 	}
-	return (scan->bytes > all ?
-		report_no_space(c, scan->bytes, (int64_t)all) :
-		EX_OK);
+	if (scan->bytes * factor <= all)
+		return (0);
+	*room = (int64_t)all;
+	return (scan->bytes);
+}
+
+/* Return the factor by which compression shrinks the ledgers on the bookies that
+ * respond, or 1 if it is unknown. */
+static double
+measure_compression(struct bk_session *s, struct disk_usage *u)
+{
+	double stored = 0, uncompressed = 0;
+
+	if (disk_usage_measure(u, s) != BK_OK)
+		return (1);
+	for (size_t i = 0; i < u->nshares; i++) {
+		if (!u->shares[i].responded || u->shares[i].bytes == 0)
+			continue;
+		stored += (double)u->shares[i].bytes;
+		uncompressed += (double)u->shares[i].uncompressed;
+	}
+	return (stored < uncompressed ? stored / uncompressed : 1);
+}
+
+/* The bookies are queried only if the data would not fit uncompressed. */
+static int
+check_space(struct bk_session *s, struct scan *scan,
+    const struct retire_check *c)
+{
+	double factor, bytes;
+	int64_t room = 0;
+
+	if (find_excess(scan, 1, &room) <= 0)
+		return (EX_OK);
+	factor = measure_compression(s, &scan->disk);
+	bytes = find_excess(scan, factor, &room) * factor;
+	return (bytes > 0 ? report_no_space(c, bytes, room) : EX_OK);
 }
 
 /* Return the number of bookies that writers can use besides `bookie`. */
@@ -323,7 +357,8 @@ retire_check(struct bk_session *s, const struct retire_check *c)
 	if (code == EX_OK && !c->force)
 		code = check_writers(s, &scan, c);
 	if (code == EX_OK && !c->force)
-		code = check_space(&scan, c);
+		code = check_space(s, &scan, c);
+	disk_usage_fini(&scan.disk);
 	free(scan.ids);
 	free(scan.loads);
 	bookie_list_fini(&scan.bookies);

@@ -2,16 +2,19 @@
  * du.c - "bk-ledger du": prints the disk usage of each named log.
  *
  * The usage of a ledger is its length times its write quorum. An open ledger
- * counts as 0, because its metadata has no length yet.
+ * counts as 0, because its metadata has no length yet. With --disk, the bookies
+ * also report the space that they really use.
  */
 #include "bk-ledger/common/command.h"
 #include "bk-ledger/common/connection.h"
+#include "bk-ledger/common/disk_usage.h"
 #include "bk-ledger/common/ledger.h"
 #include "bk-ledger/common/named_log.h"
 #include "bk-ledger/common/operand.h"
 #include "bk-ledger/common/ownership.h"
 
 #include "base/array.h"
+#include "base/log.h"
 #include "tool/format/rows.h"
 #include "tool/opt/common.h"
 
@@ -20,20 +23,20 @@
 #include <sysexits.h>
 
 static struct {
+	bool disk;
 	struct bk_rows_style style;
 } opt;
 
 static const struct bk_rows_column columns[] = {
-    {'n', "name", false, false},
-    {'s', "stored", true, false},
-    {'N', "ledgers", false, false},
-    {'L', "length", true, true},
+    {'n', "name", false, false}, {'s', "stored", true, false},
+    {'N', "ledgers", false, false}, {'L', "length", true, true},
+    {'d', "disk", true, false}, /* The last column exists only with --disk. */
 };
 
 /* The usage of one ledger, or the sum for one named log. */
 struct usage {
 	const char *name; /* NULL for ledgers outside any named log. */
-	int64_t stored, length, ledgers;
+	int64_t stored, length, ledgers, disk;
 };
 
 struct usage_list {
@@ -41,6 +44,7 @@ struct usage_list {
 	struct usage *all;
 	size_t n;
 	bool failed;
+	struct disk_usage disk; /* Its tags are indexes into `all`. */
 };
 
 static void
@@ -50,13 +54,14 @@ add_ledger(void *arg, int64_t id, const struct bk_ledger_meta *m)
 	int64_t chain = ledger_chain_id(m);
 	struct usage *one;
 
-	(void)id;
 	if (sh->failed)
 		return;
 	if (BK_ARRAY_GROW(sh->all, sh->n) != 0) {
 		sh->failed = true;
 		return;
 	}
+	if (opt.disk)
+		disk_usage_add(&sh->disk, id, m, sh->n);
 	one = &sh->all[sh->n++];
 	*one = (struct usage){.ledgers = 1};
 	if (chain >= 0)
@@ -92,6 +97,7 @@ put_totals(struct bk_rows *o, struct usage_list *sh)
 		for (; i < sh->n && by_log_name(&sum, &sh->all[i]) == 0; i++) {
 			sum.stored += sh->all[i].stored;
 			sum.length += sh->all[i].length;
+			sum.disk += sh->all[i].disk;
 			sum.ledgers++;
 		}
 		if (sum.name != NULL)
@@ -99,6 +105,8 @@ put_totals(struct bk_rows *o, struct usage_list *sh)
 		bk_rows_int(o, 's', sum.stored);
 		bk_rows_int(o, 'N', sum.ledgers);
 		bk_rows_int(o, 'L', sum.length);
+		if (opt.disk)
+			bk_rows_int(o, 'd', sum.disk);
 		bk_rows_emit(o);
 	}
 }
@@ -124,14 +132,38 @@ gather(struct usage_list *sh, const char *name)
 	return (sh->failed ? bk_session_fail(BK_ENOMEM, "ledgers") : code);
 }
 
+/* Fill in the disk space of each ledger, and return an exit status. */
+static int
+measure(struct usage_list *sh)
+{
+	struct disk_usage *u = &sh->disk;
+	enum bk_status status = disk_usage_measure(u, sh->s);
+
+	if (status != BK_OK)
+		return (bk_session_fail(status, "ledgers"));
+	for (size_t i = 0; i < u->nshares; i++)
+		sh->all[u->shares[i].tag].disk += u->shares[i].bytes;
+	for (size_t i = 0; i < u->nbookies; i++)
+		if (u->bookies[i].problem != BK_OK)
+			bk_log(BK_LOG_WARNING,
+			    "bookie %s: did not report its disk use, so its "
+			    "closed ledgers count with their uncompressed size: "
+			    "%s",
+			    u->bookies[i].id,
+			    bk_status_text(u->bookies[i].problem));
+	return (EX_OK);
+}
+
 int
 command_du(int argc, char **argv)
 {
 	static const char *const examples[] = {"bk-ledger du --human",
-	    "bk-ledger du numbers", "bk-ledger du -o '%s %n\\n' | sort -n",
-	    NULL};
-	struct bk_opt opts[] = {BK_ROWS_OPTS(opt.style), BK_COMMON_OPTS,
-	    BK_OPT_END};
+	    "bk-ledger du --disk numbers",
+	    "bk-ledger du -o '%s %n\\n' | sort -n", NULL};
+	struct bk_opt opts[] =
+	    {{0, "disk", BK_OPT_FLAG, .value = &opt.disk,
+		 .help = "also show the space used after compression"},
+		BK_ROWS_OPTS(opt.style), BK_COMMON_OPTS, BK_OPT_END};
 	struct bk_program program = {.name = "bk-ledger",
 	    .command = "du",
 	    .usage = "[OPTION...] [NAME...]",
@@ -144,7 +176,8 @@ command_du(int argc, char **argv)
 	struct bk_rows *o;
 
 	operand_require_names(argv + i, argc - i);
-	if ((sh.s = connect_cluster(NEED_STORE)) == NULL)
+	sh.s = connect_cluster(opt.disk ? NEED_ALL_BOOKIES : NEED_STORE);
+	if (sh.s == NULL)
 		return (finish_without_cluster(argc - i, argv + i));
 	if (i == argc)
 		status = gather(&sh, NULL);
@@ -152,9 +185,13 @@ command_du(int argc, char **argv)
 		code = gather(&sh, argv[k]);
 		status = code != EX_OK ? code : status;
 	}
-	o = bk_rows_open(columns, sizeof(columns) / sizeof(*columns),
+	if (opt.disk && (code = measure(&sh)) != EX_OK)
+		status = code;
+	o = bk_rows_open(columns,
+	    sizeof(columns) / sizeof(*columns) - (opt.disk ? 0 : 1),
 	    &opt.style);
 	put_totals(o, &sh);
+	disk_usage_fini(&sh.disk);
 	free(sh.all);
 	bk_session_close(sh.s);
 	return (bk_rows_close(o, status));

@@ -1,0 +1,162 @@
+/* disk_usage.c - asks bookies how much disk space ledgers use. */
+#include "bk-ledger/common/disk_usage.h"
+
+#include "base/array.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define WINDOW 16 /* Concurrent queries. */
+
+double
+disk_usage_of_fragment(const struct bk_ledger_meta *m, size_t index)
+{
+	const struct bk_fragment *f = &m->fragments[index];
+	int64_t last =
+	    index + 1 < m->nfragments ? f[1].first_entry - 1 : m->last_entry;
+
+	if (m->last_entry < 0 || last < f->first_entry)
+		return (0);
+	return ((double)m->length * m->write_quorum / m->ensemble_size *
+	    ((double)(last - f->first_entry) + 1) /
+	    ((double)m->last_entry + 1));
+}
+
+/* Return the index of a bookie, adding it if necessary, or SIZE_MAX if out of
+ * memory. */
+static size_t
+find_bookie(struct disk_usage *u, const char *id)
+{
+	char *copy;
+
+	for (size_t i = 0; i < u->nbookies; i++)
+		if (strcmp(u->bookies[i].id, id) == 0)
+			return (i);
+	if (BK_ARRAY_GROW(u->bookies, u->nbookies) != 0 ||
+	    (copy = strdup(id)) == NULL)
+		return (SIZE_MAX);
+	u->bookies[u->nbookies] = (struct disk_bookie){copy, BK_OK};
+	return (u->nbookies++);
+}
+
+/* Return a bookie's share among those from index `first` on, adding it if
+ * necessary, or NULL if out of memory. */
+static struct disk_share *
+find_share(struct disk_usage *u, size_t first, const char *id)
+{
+	size_t bookie = find_bookie(u, id);
+
+	for (size_t i = first; i < u->nshares; i++)
+		if (u->shares[i].bookie == bookie)
+			return (&u->shares[i]);
+	if (bookie == SIZE_MAX || BK_ARRAY_GROW(u->shares, u->nshares) != 0)
+		return (NULL);
+	u->shares[u->nshares] =
+	    (struct disk_share){.usage = u, .bookie = bookie};
+	return (&u->shares[u->nshares++]);
+}
+
+void
+disk_usage_add(struct disk_usage *u, int64_t ledger_id,
+    const struct bk_ledger_meta *m, size_t tag)
+{
+	size_t first = u->nshares;
+
+	for (size_t i = 0; i < m->nfragments; i++) {
+		for (int p = 0; p < m->ensemble_size; p++) {
+			struct disk_share *share =
+			    find_share(u, first, m->fragments[i].bookies[p]);
+			double sum = disk_usage_of_fragment(m, i);
+
+			if (share == NULL) {
+				u->out_of_memory = true;
+				return;
+			}
+			sum += (double)share->uncompressed;
+			share->ledger_id = ledger_id;
+			share->tag = tag;
+			share->bytes = share->uncompressed = sum < 0x1p52 ?
+			    (int64_t)(sum + 0.5) :
+			    INT64_C(1) << 52;
+		}
+	}
+}
+
+static bool
+is_silent(enum bk_status status)
+{
+	return (status == BK_EUNREACHABLE || status == BK_ETIMEOUT);
+}
+
+static void
+on_response(void *arg, const struct bk_response *resp)
+{
+	struct disk_share *share = arg;
+	struct disk_usage *u = share->usage;
+
+	share->ticket = 0;
+	share->responded = !is_silent(resp->status);
+	if (bk_status_is_absent(resp->status))
+		share->bytes = 0;
+	else if (resp->status != BK_OK)
+		u->bookies[share->bookie].problem = resp->status;
+	else if ((resp->present & BK_RESP_TOTAL) == 0 || resp->total_space < 0)
+		u->bookies[share->bookie].problem = BK_EBADVERSION;
+	else
+		share->bytes = resp->total_space;
+	u->pending--;
+	bk_await_done(&u->wait, BK_OK);
+}
+
+static void
+query(struct bk_client *c, struct disk_share *share)
+{
+	struct disk_bookie *b = &share->usage->bookies[share->bookie];
+	struct bk_request req = {
+	    .op = BK_OP_LIST,
+	    .version = 3,
+	    .flags = BK_REQ_USAGE,
+	    .ledger_id = share->ledger_id,
+	};
+	struct bk_peer *peer;
+
+	/* Do not wait for a timeout again, or make a bookie list its entries
+	 * for nothing. */
+	share->responded = b->problem == BK_EBADVERSION;
+	if (share->responded || is_silent(b->problem))
+		return;
+	if ((peer = c->env->ops->peer(c->env, b->id)) != NULL)
+		share->ticket = c->env->ops->send(c->env, peer, &req,
+		    c->request_timeout, on_response, share);
+	if (share->ticket != 0)
+		share->usage->pending++;
+	else
+		b->problem = BK_EUNREACHABLE;
+}
+
+enum bk_status
+disk_usage_measure(struct disk_usage *u, struct bk_session *s)
+{
+	enum bk_status status = u->out_of_memory ? BK_ENOMEM : BK_OK;
+	size_t next = 0;
+
+	bk_client_defaults(&s->client);
+	while (status == BK_OK && (next < u->nshares || u->pending > 0)) {
+		if (next < u->nshares && u->pending < WINDOW)
+			query(&s->client, &u->shares[next++]);
+		else
+			status = bk_await(&u->wait, s->loop);
+	}
+	for (size_t i = 0; i < next; i++)
+		bk_env_cancel(s->client.env, &u->shares[i].ticket);
+	return (status);
+}
+
+void
+disk_usage_fini(struct disk_usage *u)
+{
+	for (size_t i = 0; i < u->nbookies; i++)
+		free(u->bookies[i].id);
+	free(u->bookies);
+	free(u->shares);
+}
