@@ -3,7 +3,7 @@
  * bookies.
  *	adds [-s SIZE] [-l LEDGERS] [-o OUTSTANDING] [-n ADDS] [-r RATE]
  *	    [-A ACKS] [-v 2|3] [-b FIRST_LEDGER] [-k KEY_FILE -K PEERS_FILE]
- *	    [-R [-p N]] ADDRESS...
+ *	    [-T CA_FILE] [-R [-p N]] ADDRESS...
  *
  * Each add goes to every address ("host:port" or "unix:path") and completes
  * when ACKS bookies have responded. Ledgers are written in round-robin order,
@@ -52,6 +52,7 @@ static struct {
 	bool read;
 	int nbookies;
 	const char *key_file, *peers_file; /* for encrypted connections */
+	struct bk_tls_config tls;
 	const char *address[BOOKIES_MAX];
 } opt = {.size = 128,
     .ledgers = 400,
@@ -262,7 +263,7 @@ parse(int argc, char **argv)
 {
 	int c;
 
-	while ((c = getopt(argc, argv, "s:l:o:n:r:A:v:b:p:k:K:R")) != -1) {
+	while ((c = getopt(argc, argv, "s:l:o:n:r:A:v:b:p:k:K:T:R")) != -1) {
 		switch (c) {
 		case 's':
 			opt.size = strtoul(optarg, NULL, 10);
@@ -297,6 +298,9 @@ parse(int argc, char **argv)
 		case 'K':
 			opt.peers_file = optarg;
 			break;
+		case 'T':
+			opt.tls.ca = optarg;
+			break;
 		case 'R':
 			opt.read = true;
 			break;
@@ -321,7 +325,8 @@ prepare(void)
 	char why[BK_TRUST_WHY];
 
 	config.trust = bk_trust_open(opt.key_file, opt.peers_file, why);
-	if (config.trust == NULL)
+	if (config.trust == NULL ||
+	    bk_trust_use_tls(config.trust, &opt.tls, why) == -1)
 		errx(1, "%s", why);
 	run.loop = bk_loop_new();
 	run.env = run.loop == NULL ?

@@ -191,18 +191,23 @@ adds_1k() { # OPTION...
 }
 
 measure_channel() {
-	local a=() b=() i at out
+	local a=() b=() c=() i at out
 	at=$(mktemp -d "$dir.keys.XXXXXX")
 	"$bin/bk-bookied" --keygen "$at/key" | sed 's/^/* /' >"$at/peers"
+	t/lib/shell/make-cert "$at/ca" "$at/host" || die make-cert
 	for i in 1 2 3; do
 		bookie_options=(--key-file "$at/key" --peers-file "$at/peers")
 		a+=("$(adds_1k -k "$at/key" -K "$at/peers")")
+		bookie_options=(--tls-cert "$at/host.pem" --tls-key "$at/host.key" --tls-only)
+		c+=("$(adds_1k -T "$at/ca.pem")")
 		bookie_options=()
 		[ "$i" = 3 ] || b+=("$(adds_1k)")
 	done
 	rm -r "$at"
 	compare "adds/s, 1 KiB, encrypted connection" "no encryption" \
 	    "$(middle "${a[@]}")" "$(middle "${b[@]}")" ">= 0.5"
+	compare "adds/s, 1 KiB, TLS" "no encryption" \
+	    "$(middle "${c[@]}")" "$(middle "${b[@]}")" ">= 0.7"
 	out=$("$tools/cipher") || die cipher
 	compare "bytes/s encrypted, 16 KiB batches" "raw libsodium" \
 	    "$(first <<<"$out")" "$(second <<<"$out")" ">= 0.9"
