@@ -441,57 +441,29 @@ test_open_errors(void)
 	end(&w, "refusals");
 }
 
-struct one {
-	bool done;
-	enum bk_status status;
-	size_t len;
-};
-
-static void
-have_one(void *arg, enum bk_status status, const struct bk_read_entry *entry)
-{
-	struct one *o = arg;
-
-	o->done = true;
-	o->status = status;
-	o->len = entry->payload.len;
-}
-
 static void
 test_single_bookie(void)
 {
 	struct world w;
-	struct one o = {false, BK_OK, 0};
-	const char *id;
-	int i, holder = 0, other = 0;
-	uint8_t payload[SIM_PAYLOAD_MAX];
 	struct bk_bytes entry;
 
 	tap_case("entries can be read from one specific bookie");
 	begin(&w, 3, 4, 2, 2, 10, true);
-	(void)read_all(&w);
-	for (i = 0; i < 4; i++) {
-		if (sim_bookie_holds(w.c->bookies[sim_writer_member(&w.a, i)],
-			w.a.ledger_id, 5, &entry))
-			holder = sim_writer_member(&w.a, i);
-		else
-			other = sim_writer_member(&w.a, i);
+	for (int i = 0; i < 4; i++) {
+		const struct sim_bookie *b =
+		    w.c->bookies[sim_writer_member(&w.a, i)];
+		int64_t missing = 5;
+
+		while (sim_bookie_holds(b, w.a.ledger_id, missing, &entry))
+			missing++;
+		w.r.bookie = sim_bookie_id(b);
+		w.r.first = 5;
+		ok(read_all(&w) && w.r.status == BK_ENOENTRY,
+		    "a read from one bookie fails at a missing entry");
+		is_int(w.r.next, missing,
+		    "the entries before it are delivered");
+		sim_reader_stop(&w.r);
 	}
-	id = sim_bookie_id(w.c->bookies[holder]);
-	bk_reader_read_from(w.r.r, id, 5, have_one, &o);
-	(void)sim_cluster_run(w.c, &o.done, MINUTE);
-	ok(o.status == BK_OK && o.len == sim_payload(w.a.key, 5, 500, payload),
-	    "a bookie that has the entry returns it");
-	o.done = false;
-	id = sim_bookie_id(w.c->bookies[other]);
-	bk_reader_read_from(w.r.r, id, 5, have_one, &o);
-	(void)sim_cluster_run(w.c, &o.done, MINUTE);
-	is_int(o.status, BK_ENOENTRY,
-	    "a bookie that lacks the entry gives ENOENTRY");
-	sim_reader_stop(&w.r);
-	w.r.bookie = id;
-	ok(read_all(&w) && w.r.status == BK_ENOENTRY,
-	    "a read from one bookie stops at its first missing entry");
 	end(&w, "one bookie");
 }
 
