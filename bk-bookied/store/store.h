@@ -220,6 +220,9 @@ int store_limbo_end(struct store *s, int64_t ledger_id);
 /* Turn the operator's read-only setting on or off. */
 void store_set_readonly(struct store *s, bool readonly);
 bool store_readonly(const struct store *s, const char **why);
+/* Return whether high-priority adds can be stored. A read-only bookie accepts
+ * them as long as it can flush its memtables. */
+bool store_takes_high_priority(const struct store *s);
 /* Get the total and free bytes of the journal's disk; see
  * space_journal_usage(). */
 void store_journal_disk(const struct store *s, int64_t *total,

@@ -118,6 +118,12 @@ store_readonly(const struct store *s, const char **why)
 	return (reason != NULL);
 }
 
+bool
+store_takes_high_priority(const struct store *s)
+{
+	return (!store_flush_is_stuck(s));
+}
+
 const char *
 store_why_unready(const struct store *s)
 {

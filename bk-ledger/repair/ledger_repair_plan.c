@@ -76,6 +76,11 @@ find_spares(struct ledger_repair *r, uint64_t replace)
 	bool any = false;
 	int i;
 
+	/* A failed bookie does not count as using its rack, so its replacement
+	 * can come from the same rack. Treat a retiring bookie likewise. */
+	for (i = 0; (size_t)i < e; i++)
+		if ((replace >> i & 1) != 0)
+			bk_placement_mark_failed(r->c, s->bookies[i]);
 	n = bk_placement_choose(r->c, (const char *const *)s->bookies, e,
 	    (size_t)__builtin_popcountll(replace), true, spares);
 	for (i = 0; (size_t)i < e; i++) {

@@ -57,7 +57,7 @@ static void
 report_store(struct health *h, enum bk_status status, const char *reason)
 {
 	bool is_zookeeper = bk_common.cluster != NULL &&
-	    strncmp(bk_common.cluster, "zk", 2) == 0;
+	    strncmp(bk_common.cluster, "local:", 6) != 0;
 
 	health_summary(h, HEALTH_METADATA, "cannot be used");
 	health_problem(h, HEALTH_METADATA, "%s",

@@ -223,7 +223,8 @@ not_ready_reason(void *arg)
 	return (r->bookies.warned ? "too few bookies serve it" : "starting");
 }
 
-const struct bk_web_pages relay_pages = {relay_metrics, not_ready_reason};
+const struct bk_web_pages relay_pages = {.metrics = relay_metrics,
+    .unready = not_ready_reason};
 
 /* Functions that handle signals. */
 
