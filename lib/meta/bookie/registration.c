@@ -332,7 +332,7 @@ check_owner(struct bk_registration *r)
 }
 
 static void
-on_list_created(void *arg, enum bk_status status,
+on_lists_created(void *arg, enum bk_status status,
     const struct bk_meta_reply *reply)
 {
 	struct bk_registration *r = arg;
@@ -344,18 +344,6 @@ on_list_created(void *arg, enum bk_status status,
 	} else {
 		retry_or_fail(r, status);
 	}
-}
-
-/* Create the missing parent node of the read-only registrations. This fails if
- * the cluster does not exist. */
-static void
-create_readonly_list(struct bk_registration *r)
-{
-	char path[BK_PATH_MAX + 1];
-
-	bk_tree_path(r->tree, path, "/available/readonly");
-	bk_meta_create(r->tree->meta, path, (struct bk_bytes){NULL, 0},
-	    BK_NODE_PERSISTENT, BK_ACL_CONF, on_list_created, r);
 }
 
 static void
@@ -372,8 +360,8 @@ on_created(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		end_round(r);
 	else if (status == BK_OK || status == BK_EEXIST)
 		check_owner(r);
-	else if (status == BK_ENONODE && r->readonly)
-		create_readonly_list(r);
+	else if (status == BK_ENONODE)
+		bk_registry_create_lists(r->tree, on_lists_created, r);
 	else
 		retry_or_fail(r, status);
 }

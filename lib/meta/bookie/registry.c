@@ -7,10 +7,12 @@
  * burst of events causes one callback.
  */
 #include "meta/bookie/registry.h"
+#include "meta/bookie/rack_map.h"
 #include "meta/ledger/tree_call.h"
 #include "meta/store/children.h"
 
 #include "base/array.h"
+#include "base/log.h"
 #include "env/env.h"
 
 #include <stdio.h>
@@ -37,12 +39,14 @@ struct bk_registry {
 	struct list lists[2];
 	struct bookie **bookies; /* sorted by id */
 	size_t n;
+	struct bk_rack_map *racks; /* NULL if there is no rack map. */
+	char racks_path[BK_PATH_MAX + sizeof("/bookies")];
 	bool ready;   /* ready() was called */
 	bool changed; /* a change has not been reported yet */
 	/* The user has freed the registry. Its memory is released when the last
 	 * pending request completes. */
 	bool freed;
-	size_t reads; /* pending reads of service infos */
+	size_t reads; /* Pending requests, except those of `lists`. */
 	/* Number of failed reads that are waiting to be retried. */
 	size_t pauses;
 	bk_done_cb *on_ready;
@@ -74,6 +78,7 @@ destroy(struct bk_registry *r)
 	for (size_t i = 0; i < r->n; i++)
 		bookie_free(r->bookies[i]);
 	free(r->bookies);
+	bk_rack_map_free(r->racks);
 	free(r);
 }
 
@@ -103,6 +108,17 @@ report_if_idle(struct bk_registry *r, enum bk_status status)
 		if (r->on_changed != NULL)
 			r->on_changed(r->arg);
 	}
+}
+
+/* Account for a completed request. This may free the registry. */
+static void
+request_done(struct bk_registry *r, enum bk_status status)
+{
+	r->reads--;
+	if (r->freed)
+		destroy_unless_busy(r);
+	else
+		report_if_idle(r, status);
 }
 
 /* Return the index at which this id is stored or would be inserted. */
@@ -253,11 +269,7 @@ on_service(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		f = NULL;
 	}
 	free(f);
-	r->reads--;
-	if (r->freed)
-		destroy_unless_busy(r);
-	else
-		report_if_idle(r, BK_OK);
+	request_done(r, BK_OK);
 }
 
 /* Read and watch a bookie's service info. If the bookie is not in the writable
@@ -339,18 +351,124 @@ update_list(struct list *l, const struct bk_meta_reply *reply)
 	drop_absent(r);
 }
 
+static void
+ignore_reply(void *arg, enum bk_status status,
+    const struct bk_meta_reply *reply)
+{
+	(void)arg;
+	(void)status;
+	(void)reply;
+}
+
+void
+bk_registry_create_lists(const struct bk_tree *tree, bk_meta_cb *cb, void *arg)
+{
+	char path[BK_PATH_MAX + 1];
+
+	bk_tree_path(tree, path, "/available");
+	bk_meta_create(tree->meta, path, (struct bk_bytes){NULL, 0},
+	    BK_NODE_PERSISTENT, BK_ACL_CONF, ignore_reply, NULL);
+	bk_tree_path(tree, path, "/available/readonly");
+	bk_meta_create(tree->meta, path, (struct bk_bytes){NULL, 0},
+	    BK_NODE_PERSISTENT, BK_ACL_CONF, cb, arg);
+}
+
+static void
+on_lists_created(void *arg, enum bk_status status,
+    const struct bk_meta_reply *reply)
+{
+	(void)reply;
+	request_done(arg, status == BK_ENONODE ? status : BK_OK);
+}
+
 /* Handle a new listing of the writable or the read-only bookies. A missing or
  * unreadable read-only list is not reported as an error. */
 static void
 on_list(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
 	struct list *l = arg;
+	struct bk_registry *r = l->registry;
 
-	if (status == BK_OK || (status == BK_ENONODE && l->readonly))
+	if (status == BK_OK || status == BK_ENONODE)
 		update_list(l, reply);
+	if (status == BK_ENONODE && !l->readonly && !r->ready) {
+		r->reads++;
+		bk_registry_create_lists(r->tree, on_lists_created, r);
+		return;
+	}
 	if (l->readonly && status != BK_ECANCELED)
 		status = BK_OK;
-	report_if_idle(l->registry, status);
+	report_if_idle(r, status);
+}
+
+/* The functions below read and watch Pulsar's rack map. */
+
+static void
+on_racks_event(void *arg, enum bk_watch_event event, const char *path)
+{
+	(void)event;
+	(void)path;
+	bk_registry_watch_racks(arg);
+}
+
+static void
+on_racks_again(void *arg, enum bk_status status,
+    const struct bk_meta_reply *reply)
+{
+	struct bk_registry *r = arg;
+
+	(void)reply;
+	if (!r->freed && status == BK_OK)
+		bk_registry_watch_racks(r);
+	request_done(r, BK_OK);
+}
+
+static void
+on_racks(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	struct bk_registry *r = arg;
+
+	if (!r->freed && bk_response_lost(status)) {
+		bk_meta_pause(r->tree->meta, RETRY_DELAY, on_racks_again, r);
+		return;
+	}
+	bk_rack_map_free(r->racks);
+	r->racks = NULL;
+	if (status == BK_OK && reply->data.len > 0 &&
+	    (r->racks = bk_rack_map_decode(reply->data)) == NULL)
+		bk_log(BK_LOG_WARNING,
+		    "metadata node %s: not a valid Pulsar rack map; "
+		    "placing replicas without it",
+		    r->racks_path);
+	request_done(r, BK_OK);
+}
+
+/* Read the map once the watch is set. */
+static void
+on_racks_watched(void *arg, enum bk_status status,
+    const struct bk_meta_reply *reply)
+{
+	struct bk_registry *r = arg;
+
+	if (!r->freed && status == BK_OK)
+		bk_meta_get(r->tree->meta, r->racks_path, BK_NO_WATCH, on_racks,
+		    r);
+	else
+		on_racks(r, status == BK_OK ? BK_ECANCELED : status, reply);
+}
+
+void
+bk_registry_watch_racks(struct bk_registry *r)
+{
+	const char *root = r->tree->root;
+
+	(void)snprintf(r->racks_path, sizeof(r->racks_path), "%.*s/bookies",
+	    (int)(strrchr(root, '/') - root), root);
+	r->reads++;
+	/* Only an existence check can watch a node that is missing. */
+	bk_meta_unwatch(r->tree->meta, on_racks_event, r);
+	bk_meta_exists(r->tree->meta, r->racks_path,
+	    (struct bk_watch){on_racks_event, r}, on_racks_watched, r);
 }
 
 static bool
@@ -392,6 +510,7 @@ bk_registry_free(struct bk_registry *r)
 	if (r == NULL)
 		return;
 	bk_meta_unwatch(r->tree->meta, on_bookie_event, r);
+	bk_meta_unwatch(r->tree->meta, on_racks_event, r);
 	bk_children_free(r->lists[0].ids);
 	bk_children_free(r->lists[1].ids);
 	r->freed = true;
@@ -416,4 +535,19 @@ bk_registry_find(const struct bk_registry *r, const char *bookie_id)
 	struct bookie *b = find(r, bookie_id);
 
 	return (b != NULL ? &b->info : NULL);
+}
+
+const char *
+bk_registry_rack(const struct bk_registry *r, const char *bookie_id)
+{
+	const struct bookie *b = find(r, bookie_id);
+	const struct bk_service_info *s = b != NULL ? b->info.service : NULL;
+	const char *rack = NULL;
+
+	if (r->racks != NULL)
+		rack = bk_rack_map_find(r->racks, bookie_id,
+		    s != NULL ? bk_service_endpoint(s) : NULL);
+	if (rack == NULL)
+		rack = s != NULL ? s->rack : "";
+	return (rack + strspn(rack, "/"));
 }

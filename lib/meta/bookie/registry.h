@@ -89,6 +89,13 @@ void bk_cookie_set(const struct bk_tree *tree, const char *bookie_id,
 void bk_cookie_remove(const struct bk_tree *tree, const char *bookie_id,
     bk_meta_cb *cb, void *arg);
 
+/* Create the writable and the read-only list if they are missing, as they are
+ * in a cluster that Pulsar's metadata driver initialized. cb gets the result
+ * for the read-only list: BK_OK, BK_EEXIST, or an error, which is BK_ENONODE if
+ * there is no cluster. */
+void bk_registry_create_lists(const struct bk_tree *tree, bk_meta_cb *cb,
+    void *arg);
+
 /* A client's view of the registered bookies. It watches the writable and
  * read-only lists, and caches each bookie's service info. A program needs only
  * one registry. */
@@ -107,14 +114,18 @@ struct bk_bookie_info {
  * ids are ignored. Return NULL when out of memory.
  *
  * ready() is called once, after the writable list, the read-only list and all
- * service infos have been read. If the writable list cannot be read, ready()
- * gets that error (BK_ENONODE if there is no cluster), and watching continues.
+ * service infos have been read. A missing writable list is created. If it
+ * cannot be read, ready() gets that error (BK_ENONODE if there is no cluster),
+ * and watching continues.
  *
  * changed(), which may be NULL, is called after later changes. Changes that
  * arrive together cause one call.
  */
 struct bk_registry *bk_registry_new(const struct bk_tree *tree,
     bk_done_cb *ready, void (*changed)(void *arg), void *arg);
+/* Also read and watch Pulsar's rack map (rack_map.h). Call this directly after
+ * bk_registry_new(), so that ready() waits for the map. */
+void bk_registry_watch_racks(struct bk_registry *r);
 /* Free the registry, which may be NULL. Call this before closing the metadata
  * store. No callback runs afterwards. */
 void bk_registry_free(struct bk_registry *r);
@@ -124,6 +135,10 @@ size_t bk_registry_count(const struct bk_registry *r);
 const struct bk_bookie_info *bk_registry_at(const struct bk_registry *r,
     size_t index);
 const struct bk_bookie_info *bk_registry_find(const struct bk_registry *r,
+    const char *bookie_id);
+/* Return a bookie's rack without a leading slash, or "" if it is unknown.
+ * Pulsar's rack map overrides the rack that the bookie advertises. */
+const char *bk_registry_rack(const struct bk_registry *r,
     const char *bookie_id);
 
 /* A bookie's own registration, which is renewed after a session expiry. */

@@ -2,16 +2,19 @@
  * cluster_uri.c - parse a cluster URI, which has one of these forms:
  * 	zk://HOST[:PORT]{,HOST[:PORT]}/ROOT
  * 	zk+LAYOUT://HOST[:PORT]{;HOST[:PORT]}/ROOT
+ * 	metadata-store:zk:HOST[:PORT]{,HOST[:PORT]}[/CHROOT][?OPTIONS]
  * 	local:DIR
  */
 #include "base/buf.h"
 #include "meta/store/meta.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
 #define ZK_PORT "2181"
+#define PULSAR_SCHEME "metadata-store:"
 #define HOSTS_MAX 64
 #define HOST_MAX 255
 #define TEXT_MAX 20000
@@ -153,6 +156,19 @@ parse_hosts(const char *text, size_t len, struct bk_cluster_uri *uri,
 }
 
 static int
+set_root(const char *root, struct bk_cluster_uri *uri, const char **why)
+{
+	if (!bk_meta_path_portable(root)) {
+		*why = "invalid ledgers root path: expected a ZooKeeper "
+		       "path such as /ledgers";
+		return (-1);
+	}
+	*why = "out of memory";
+	uri->root = strdup(root);
+	return (uri->root == NULL ? -1 : 0);
+}
+
+static int
 parse_zk(const char *text, struct bk_cluster_uri *uri, const char **why)
 {
 	const char *authority = strstr(text, "://"), *root;
@@ -173,14 +189,33 @@ parse_zk(const char *text, struct bk_cluster_uri *uri, const char **why)
 		       "such as zk://localhost/ledgers";
 		return (-1);
 	}
-	if (!bk_meta_path_portable(root)) {
-		*why = "invalid ledgers root path: expected a ZooKeeper "
-		       "path such as /ledgers";
+	return (set_root(root, uri, why));
+}
+
+/* Parse the URI of Pulsar's metadata driver. Its path is a ZooKeeper chroot,
+ * below which the ledgers root is always /ledgers. Its options configure only
+ * Pulsar's own client, so they are ignored. */
+static int
+parse_pulsar(const char *text, struct bk_cluster_uri *uri, const char **why)
+{
+	char root[2 * BK_PATH_MAX];
+	size_t len;
+
+	uri->kind = BK_CLUSTER_ZK;
+	if (strncmp(text, "zk:", 3) != 0 || text[3] == '/') {
+		*why = "unsupported metadata store: expected "
+		       "metadata-store:zk:HOST:PORT";
 		return (-1);
 	}
-	*why = "out of memory";
-	uri->root = strdup(root);
-	return (uri->root == NULL ? -1 : 0);
+	text += 3;
+	len = strcspn(text, "/?");
+	if (parse_hosts(text, len, uri, why) != 0)
+		return (-1);
+	text += len;
+	len = strcspn(text, "?");
+	(void)snprintf(root, sizeof(root), "%.*s/ledgers",
+	    len > 1 ? (int)len : 0, text);
+	return (set_root(root, uri, why));
 }
 
 static int
@@ -209,6 +244,8 @@ bk_cluster_uri_parse(const char *text, struct bk_cluster_uri *uri,
 	else if (strncasecmp(text, "zk", 2) == 0 && strchr(":+", text[2]) &&
 	    text[2] != '\0')
 		r = parse_zk(text + 2, uri, why);
+	else if (strncasecmp(text, PULSAR_SCHEME, strlen(PULSAR_SCHEME)) == 0)
+		r = parse_pulsar(text + strlen(PULSAR_SCHEME), uri, why);
 	else if (strncasecmp(text, "local:", 6) == 0)
 		r = parse_local(text + 6, uri, why);
 	else

@@ -198,9 +198,9 @@ struct bk_cluster_uri {
 	char *layout;
 };
 
-/* Parse "zk://h1,h2:2181/ledgers", "zk+hierarchical://h1;h2/ledgers" or
- * "local:DIR". Return 0, or -1 with a static error message in *why. Free the
- * result with bk_cluster_uri_fini(). */
+/* Parse "zk://h1,h2:2181/ledgers", "zk+hierarchical://h1;h2/ledgers",
+ * "metadata-store:zk:h1,h2" or "local:DIR". Return 0, or -1 with a static error
+ * message in *why. Free the result with bk_cluster_uri_fini(). */
 int bk_cluster_uri_parse(const char *text, struct bk_cluster_uri *uri,
     const char **why);
 void bk_cluster_uri_fini(struct bk_cluster_uri *uri);

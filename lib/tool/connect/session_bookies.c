@@ -54,9 +54,10 @@ is_known(void *arg, const char *id)
 static const char *
 rack_of(void *arg, const char *id)
 {
-	const struct bk_bookie_info *b = find_bookie(arg, id);
+	const struct bk_session_impl *in = arg;
 
-	return (b != NULL && b->service != NULL ? b->service->rack : NULL);
+	return (in->s.registry != NULL ? bk_registry_rack(in->s.registry, id) :
+					 NULL);
 }
 
 static int
@@ -181,6 +182,8 @@ watch_bookies(struct bk_session_impl *in)
 	in->s.registry = bk_registry_new(&in->s.tree, on_listed, on_change, in);
 	if (in->s.registry == NULL)
 		return (BK_ENOMEM);
+	if (!in->s.local)
+		bk_registry_watch_racks(in->s.registry);
 	status = bk_session_await(in, &in->step);
 	if (status != BK_OK)
 		bk_log(BK_LOG_ERROR, "cannot list the bookies: %s",

@@ -94,6 +94,12 @@ main(void)
 	test_zk_uri("zk://[::1],[fd00::2]:1/l", "[::1]:2181,[fd00::2]:1", "/l",
 	    NULL);
 	test_zk_uri("zk://10.0.0.1:65535/l", "10.0.0.1:65535", "/l", NULL);
+	test_zk_uri("metadata-store:zk:a:1;b,c", "a:1,b:2181,c:2181",
+	    "/ledgers", NULL);
+	test_zk_uri("metadata-store:zk:h/", "h:2181", "/ledgers", NULL);
+	test_zk_uri("metadata-store:zk:h?a=/b", "h:2181", "/ledgers", NULL);
+	test_zk_uri("metadata-store:zk:h/p/q?a=b", "h:2181", "/p/q/ledgers",
+	    NULL);
 	test_local_uri("local:/var/lib/bk", "/var/lib/bk");
 	test_local_uri("LOCAL:here", "here");
 
@@ -101,6 +107,10 @@ main(void)
 	test_invalid_uri("zk", "invalid cluster URI");
 	test_invalid_uri("zks://h/l", "invalid cluster URI");
 	test_invalid_uri("etcd://h/l", "invalid cluster URI");
+	test_invalid_uri("metadata-store:oxia://h/l", "unsupported metadata");
+	test_invalid_uri("metadata-store:zk://h/l", "unsupported metadata");
+	test_invalid_uri("metadata-store:zk:", "missing host");
+	test_invalid_uri("metadata-store:zk:h/..", "invalid ledgers root path");
 	test_invalid_uri("zk:h/l", "missing \"://\"");
 	test_invalid_uri("zk+://h/l", "unknown layout");
 	test_invalid_uri("zk+legacyhierarchical://h/l", "unknown layout");

@@ -114,6 +114,12 @@ test_read_only_start(void)
 	own_init(&o, true);
 	mem_remove(o.f.store, "/ledgers/available/readonly");
 	mem_remove(o.f.store, "/ledgers/available");
+	is_str(lists_of(&o), "r", "both missing lists are created");
+	own_fini(&o);
+	own_init(&o, false);
+	mem_remove(o.f.store, "/ledgers/available/readonly");
+	mem_remove(o.f.store, "/ledgers/available");
+	mem_remove(o.f.store, "/ledgers");
 	is_str(lists_of(&o), "", "a missing cluster is not created");
 	is_int(o.failed, BK_ENONODE, "the missing cluster is reported");
 	own_fini(&o);
