@@ -44,6 +44,9 @@ bool bk_common_uncompressed(void);
 	{0, "tls-key", BK_OPT_TEXT, BK_OPT_CONFIG | BK_OPT_HIDDEN, \
 	    .value = &bk_common.tls.key, .arg = "FILE", \
 	    .help = "read the key of the TLS certificate from FILE"}, \
+	{0, "max-frame-size", BK_OPT_SIZE, BK_OPT_CONFIG | BK_OPT_HIDDEN, \
+	    .value = &bk_common.max_frame, .arg = "SIZE", \
+	    .help = "size limit of a bookie request or response"}, \
 	BK_COMMON_OPTS_WITHOUT_TLS
 /* For the programs that connect only to hubs, which do not support TLS. */
 #define BK_COMMON_OPTS_WITHOUT_TLS \
@@ -66,9 +69,6 @@ bool bk_common_uncompressed(void);
 	{0, "compression", BK_OPT_TEXT, BK_OPT_CONFIG | BK_OPT_HIDDEN, \
 	    .value = &bk_common.compression, .arg = "NAME", \
 	    .help = "compression of entries: zstd or none"}, \
-	{0, "max-frame-size", BK_OPT_SIZE, BK_OPT_CONFIG | BK_OPT_HIDDEN, \
-	    .value = &bk_common.max_frame, .arg = "SIZE", \
-	    .help = "size limit of a bookie request or response"}, \
 	{'q', "quiet", BK_OPT_FLAG, .value = &bk_common.quiet, \
 	    .help = "log errors only"}, \
 	{'v', "verbose", BK_OPT_COUNT, .value = &bk_common.verbose, \
