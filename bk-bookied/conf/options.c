@@ -20,6 +20,7 @@ static const struct options defaults = {
     .memory = 64 * MIB,
     .journal_size = 64 * MIB,
     .ballast = -1,
+    .disk_full = 95,
     .gc_interval = -1,
     .compact_rate = 64 * MIB,
     .scrub_every = 14 * 24 * 3600 * BK_SECOND,
@@ -38,7 +39,7 @@ static char **arguments;
 static int
 parse(struct options *o, bool again)
 {
-	static struct bk_opt opts[64];
+	static struct bk_opt opts[80];
 	static const struct bk_program program = {
 	    .name = "bk-bookied",
 	    .usage = "[-t] [--local N] [--data DIR]... [OPTION]...",
@@ -67,6 +68,12 @@ parse(struct options *o, bool again)
 	    {0, "ballast", BK_OPT_SIZE, BK_OPT_CONFIG | BK_OPT_HIDDEN,
 		&o->ballast, .arg = "SIZE",
 		.help = "disk space reserved per data directory"},
+	    {0, "disk-full", BK_OPT_INT, BK_OPT_CONFIG | BK_OPT_HIDDEN,
+		&o->disk_full, .arg = "PERCENT",
+		.help = "become read-only at this disk usage"},
+	    {0, "disk-resume", BK_OPT_INT, BK_OPT_CONFIG | BK_OPT_HIDDEN,
+		&o->disk_resume, .arg = "PERCENT",
+		.help = "become writable below this disk usage"},
 	    {0, "gc-interval", BK_OPT_TIME, BK_OPT_CONFIG | BK_OPT_HIDDEN,
 		&o->gc_interval, .arg = "TIME",
 		.help = "time between checks for deleted ledgers"},
@@ -146,6 +153,10 @@ parse(struct options *o, bool again)
 		bk_usage("give only one of --inspect, --check, "
 			 "--rebuild-index, --add-dir, --wipe, --init and "
 			 "--upgrade");
+	if (o->disk_resume > o->disk_full)
+		bk_usage("disk-resume must not exceed disk-full");
+	if (o->disk_resume == 0)
+		o->disk_resume = o->disk_full > 5 ? o->disk_full - 5 : 1;
 	return (0);
 }
 

@@ -23,6 +23,9 @@ struct options {
 	/* Disk space reserved per data directory, in bytes; -1 for the
 	 * default. */
 	int64_t ballast;
+	/* Disk usage in percent at which the bookie becomes read-only, and below
+	 * which it becomes writable again. */
+	int64_t disk_full, disk_resume;
 	/* Time between garbage collection passes, in ns; -1 for the default. */
 	int64_t gc_interval;
 	int64_t compact_rate; /* Bytes per second; 0 is unlimited. */

@@ -245,7 +245,8 @@ not_ready_reason(void *arg)
 	return (b->is_serving ? store_why_unready(b->store) : "starting");
 }
 
-const struct bk_web_pages bookie_pages = {bookie_metrics, not_ready_reason};
+const struct bk_web_pages bookie_pages = {bookie_metrics, not_ready_reason,
+    bookie_probes};
 
 /* Functions that handle signals and admin commands. */
 

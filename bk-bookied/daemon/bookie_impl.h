@@ -1,6 +1,6 @@
 /*
- * bookie_impl.h - the state of a whole bookie, shared by start.c, bookie.c and
- * metrics.c.
+ * bookie_impl.h - the state of a whole bookie, shared by the files of this
+ * folder.
  */
 #ifndef BOOKIE_IMPL_H
 #define BOOKIE_IMPL_H
@@ -52,6 +52,9 @@ int bookie_start(struct bookie *b);
 int bookie_create(struct bookie *b);
 /* Return the time between garbage collection passes, in nanoseconds. */
 int64_t bookie_gc_interval(const struct options *o);
+
+/* The routes of Apache's bookie, from probes.c. */
+extern const struct bk_web_probe bookie_probes[BK_WEB_PROBES];
 
 /* The callbacks in bookie.c that start.c passes to the components. */
 extern const struct store_events bookie_store_events;

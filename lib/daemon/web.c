@@ -1,5 +1,5 @@
 /*
- * web.c - serves /metrics, /ready and /live with libevent's HTTP server.
+ * web.c - serves metrics and health checks with libevent's HTTP server.
  *
  * The HTTP server runs on its own thread, so that it can report a daemon whose
  * event loop is blocked, for example in a sync. For each request, the thread
@@ -18,6 +18,7 @@
 #include <event2/util.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define REQUEST_MAX 8192  /* Size limit of the request headers. */
 #define CLIENT_SECONDS 10 /* Timeout for reading from or writing to a client. */
@@ -27,6 +28,8 @@
  * blocked once the record is older than BLOCKED_AFTER. */
 #define HEARTBEAT (2 * BK_SECOND)
 #define BLOCKED_AFTER (HEARTBEAT + 4 * BK_SECOND)
+/* How long a probe waits for the event loop before it repeats its last reply. */
+#define PROBE_WAIT (500 * BK_MS)
 
 struct page {
 	int code;
@@ -36,9 +39,16 @@ struct page {
 
 typedef struct page compose_fn(struct bk_web *web);
 
+struct probe {
+	struct bk_web *web;
+	struct bk_web_reply last; /* Protected by web->lock. */
+};
+
 struct bk_web {
 	struct bk_web_pages pages;
 	void *arg;
+	struct probe probes[BK_WEB_PROBES];
+	size_t nprobes;
 	/* These run on the daemon's event loop. */
 	struct bk_timer *heartbeat;
 	struct bk_wake *request;
@@ -110,6 +120,21 @@ compose_live(struct bk_web *web)
 	return (line_page(HTTP_OK, "live"));
 }
 
+/* Update the replies of all probes. The returned page is empty. */
+static struct page
+compose_probes(struct bk_web *web)
+{
+	for (size_t i = 0; i < web->nprobes; i++) {
+		struct bk_web_reply reply =
+		    web->pages.probes[i].compose(web->arg);
+
+		(void)pthread_mutex_lock(&web->lock);
+		web->probes[i].last = reply;
+		(void)pthread_mutex_unlock(&web->lock);
+	}
+	return ((struct page){0});
+}
+
 /* The functions below run on the daemon's event loop. */
 
 static void
@@ -141,6 +166,7 @@ on_heartbeat(void *arg)
 {
 	struct bk_web *web = arg;
 
+	(void)compose_probes(web);
 	(void)pthread_mutex_lock(&web->lock);
 	web->alive_at = bk_clock_now();
 	(void)pthread_mutex_unlock(&web->lock);
@@ -150,9 +176,9 @@ on_heartbeat(void *arg)
 /* The functions below run on the HTTP thread. */
 
 /* Have the daemon's event loop compose a page. Return an error page instead if
- * that loop is blocked or the server is stopping. */
+ * that loop is blocked, the time `deadline` passes, or the server is stopping. */
 static struct page
-await_page(struct bk_web *web, compose_fn *compose)
+await_page(struct bk_web *web, compose_fn *compose, int64_t deadline)
 {
 	struct timespec t;
 	struct page page;
@@ -162,7 +188,8 @@ await_page(struct bk_web *web, compose_fn *compose)
 	web->wanted = compose;
 	bk_wake_up(web->request);
 	while (web->wanted != NULL && !web->is_stopping &&
-	    (limit = web->alive_at + BLOCKED_AFTER) > bk_clock_now()) {
+	    (limit = MIN(web->alive_at + BLOCKED_AFTER, deadline)) >
+		bk_clock_now()) {
 		t = (struct timespec){(time_t)(limit / BK_SECOND),
 		    (long)(limit % BK_SECOND)};
 		(void)pthread_cond_timedwait(&web->cond, &web->lock, &t);
@@ -178,9 +205,8 @@ await_page(struct bk_web *web, compose_fn *compose)
 }
 
 static void
-respond(struct bk_web *web, struct evhttp_request *req, compose_fn *compose)
+respond(struct evhttp_request *req, struct page page)
 {
-	struct page page = await_page(web, compose);
 	struct evbuffer *body = evhttp_request_get_output_buffer(req);
 	struct bk_bytes text = bk_buf_content(&page.body);
 
@@ -195,19 +221,35 @@ respond(struct bk_web *web, struct evhttp_request *req, compose_fn *compose)
 static void
 on_metrics(struct evhttp_request *req, void *arg)
 {
-	respond(arg, req, compose_metrics);
+	respond(req, await_page(arg, compose_metrics, INT64_MAX));
 }
 
 static void
 on_ready(struct evhttp_request *req, void *arg)
 {
-	respond(arg, req, compose_ready);
+	respond(req, await_page(arg, compose_ready, INT64_MAX));
 }
 
 static void
 on_live(struct evhttp_request *req, void *arg)
 {
-	respond(arg, req, compose_live);
+	respond(req, await_page(arg, compose_live, INT64_MAX));
+}
+
+static void
+on_probe(struct evhttp_request *req, void *arg)
+{
+	struct probe *p = arg;
+	struct page page =
+	    await_page(p->web, compose_probes, bk_clock_now() + PROBE_WAIT);
+
+	bk_buf_fini(&page.body);
+	(void)pthread_mutex_lock(&p->web->lock);
+	page = (struct page){.code = p->last.code, .type = p->last.type};
+	if (bk_buf_printf(&page.body, "%s", p->last.body) == -1)
+		page.code = HTTP_INTERNAL;
+	(void)pthread_mutex_unlock(&p->web->lock);
+	respond(req, page);
 }
 
 static void
@@ -261,6 +303,12 @@ set_up(struct bk_web *web, struct event_base *base, const struct bk_sockets *s)
 	    evhttp_set_cb(web->http, "/ready", on_ready, web) != 0 ||
 	    evhttp_set_cb(web->http, "/live", on_live, web) != 0)
 		return (-1);
+	for (i = 0; i < web->nprobes; i++) {
+		web->probes[i].web = web;
+		if (evhttp_set_cb(web->http, web->pages.probes[i].path,
+			on_probe, &web->probes[i]) != 0)
+			return (-1);
+	}
 	for (i = 0; i < s->n; i++)
 		if (listen_on(web, base, s->fds[i]) == -1)
 			return (-1);
@@ -308,6 +356,7 @@ bk_web_new(struct bk_loop *loop, const struct bk_sockets *s,
 		bk_log(BK_LOG_INFO, "metrics: %s", s->names[i]);
 	web->pages = *pages;
 	web->arg = arg;
+	web->nprobes = pages->probes != NULL ? BK_WEB_PROBES : 0;
 	(void)pthread_mutex_init(&web->lock, NULL);
 	bk_cond_init(&web->cond);
 	if (start(web, loop, s) == 0)

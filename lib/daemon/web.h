@@ -5,7 +5,8 @@
  *	/ready     200 while writes can succeed, otherwise 503 with the reason
  *	/live      200 as long as the event loop runs
  *
- * All three return 503 while the event loop is blocked.
+ * All three return 503 while the event loop is blocked. A daemon can add
+ * probes, which instead repeat their last reply during that time.
  *
  * The endpoints are read-only and have no authentication, so they should be
  * bound only to an address that trusted clients can reach.
@@ -18,12 +19,26 @@
 
 struct bk_web;
 
+struct bk_web_reply {
+	int code;
+	const char *type; /* The content type. */
+	char body[160];
+};
+
+/* A further route that reports the daemon's state. */
+struct bk_web_probe {
+	const char *path;
+	struct bk_web_reply (*compose)(void *arg);
+};
+#define BK_WEB_PROBES 4
+
 /* The callbacks run on the daemon's event loop. */
 struct bk_web_pages {
 	bk_metrics_cb *metrics;
 	/* Returns NULL if the daemon is ready. Otherwise returns a short
 	 * reason, which is valid until the next call. */
 	const char *(*unready)(void *arg);
+	const struct bk_web_probe *probes; /* BK_WEB_PROBES probes, or NULL. */
 };
 
 /* Serve HTTP on the sockets in s, which the caller must keep open. *pages is

@@ -1,0 +1,28 @@
+#!/usr/bin/env bats
+# The settings disk-full and disk-resume.
+
+load ../../lib/shell/common
+load ../../lib/shell/disks
+
+# bats test_tags=slow
+@test "a bookie is read-only from disk-full until it is below disk-resume" {
+	new_cluster
+	small_disk 100m
+	printf 'disk-full 60\ndisk-resume 30\n' >config
+	start_bookie b1 -C config
+	mode_is writable
+	fallocate -l 35M "$disk/first"
+	fallocate -l 30M "$disk/second"
+	wait_until 60 mode_is read-only
+	grep 'writable again below 30.0 %' b1.log
+	rm "$disk/first" "$disk/second"
+	wait_until 60 mode_is writable
+}
+
+@test "disk thresholds are whole percentages in the right order" {
+	bk-bookied -t --disk-full 80
+	run -64 bk-bookied -t --disk-full 0.95
+	run -64 bk-bookied -t --disk-full 101
+	run -64 bk-bookied -t --disk-full 80 --disk-resume 90
+	[[ $output = *'disk-resume must not exceed disk-full'* ]]
+}
