@@ -4,7 +4,8 @@ Maven project for the interoperability tests. The script "run" uses it to fetch
 Apache BookKeeper, compile the sources in java/ and write the class path.
 
 Each profile selects a BookKeeper version. Profile bk-4.17.3, the reference
-version, compiles every package except old and hedwig. The other profiles
+version, compiles every package except old, hedwig and pulsar. Profile bk-pulsar
+adds Pulsar's metadata driver for the package pulsar. The other profiles
 compile only old and harness. Profile bk-4.3.2 adds hedwig, with Apache's hub and
 its client, and omits the classes whose names start with "Later".
 -->
@@ -19,6 +20,7 @@ its client, and omits the classes whose names start with "Later".
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <maven.compiler.release>17</maven.compiler.release>
+    <folder>${bookkeeper}</folder>
     <mdep.outputFile>${project.build.directory}/classpath</mdep.outputFile>
   </properties>
 
@@ -37,7 +39,7 @@ its client, and omits the classes whose names start with "Later".
 
   <build>
     <sourceDirectory>java</sourceDirectory>
-    <directory>../../build/interop/${bookkeeper}</directory>
+    <directory>../../build/interop/${folder}</directory>
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
@@ -67,12 +69,32 @@ its client, and omits the classes whose names start with "Later".
       <id>bk-4.17.3</id>
       <properties>
         <bookkeeper>4.17.3</bookkeeper>
-        <others>%regex[(old|hedwig)/.*]</others>
+        <others>%regex[(old|hedwig|pulsar)/.*]</others>
       </properties>
       <dependencies>
         <dependency>
           <groupId>org.apache.bookkeeper</groupId>
           <artifactId>bookkeeper-benchmark</artifactId>
+          <version>4.17.3</version>
+        </dependency>
+      </dependencies>
+    </profile>
+    <profile>
+      <id>bk-pulsar</id>
+      <properties>
+        <bookkeeper>4.17.3</bookkeeper>
+        <folder>pulsar</folder>
+        <others>%regex[^(?!pulsar/|harness/|peer/).*]</others>
+      </properties>
+      <dependencies>
+        <dependency>
+          <groupId>org.apache.pulsar</groupId>
+          <artifactId>pulsar-metadata</artifactId>
+          <version>4.2.4</version>
+        </dependency>
+        <dependency>
+          <groupId>org.apache.bookkeeper.http</groupId>
+          <artifactId>vertx-http-server</artifactId>
           <version>4.17.3</version>
         </dependency>
       </dependencies>

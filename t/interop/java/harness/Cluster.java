@@ -120,6 +120,11 @@ public final class Cluster extends ExternalResource {
         }
     }
 
+    /** Uses an initialized cluster. Call this instead of begin(). */
+    public void adopt(String existingRoot) {
+        root = existingRoot;
+    }
+
     /** Kills all hubs and bookies of the cluster. */
     public void end() {
         Stream.of(hubs, bookies).flatMap(List::stream)
