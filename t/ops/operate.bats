@@ -87,8 +87,9 @@ mode_of() {
 
 @test "the monitoring commands show a subscription made for a Hedwig migration" {
 	# t/system/meta/restore.bats runs the four displays of RESTORING METADATA, and
-	# units.bats runs the display that creates the directories.
-	has_displays bk-operate.7 18
+	# units.bats runs the display that creates the directories, and
+	# zookeeper-tls.bats runs the two displays of "ZooKeeper with TLS".
+	has_displays bk-operate.7 20
 	printf 'orders\nbills\n' >topics
 	run_display 'FROM HEDWIG'
 	echo order | hub-pub orders
