@@ -161,7 +161,8 @@ take_response(struct bk_fetch *f, struct bk_replica *rep,
 	    !r->range.paused && !r->range.refreshing;
 	if (!due && bk_unit_copy(&unit) != 0)
 		return (BK_ENOMEM);
-	bk_unit_fini(&f->unit);
+	if (f->from != NULL)
+		bk_unit_fini(&f->unit);
 	f->unit = unit;
 	f->from = rep;
 	if (!wait)
@@ -197,8 +198,10 @@ bk_fetch_start(struct bk_fetch *f)
 {
 	for (int i = 0; i < f->nrequests; i++) {
 		f->requests[i].fetch = f;
+		f->requests[i].ticket = 0;
 		f->requests[i].failed = false;
 	}
+	f->outstanding = 0;
 	f->state = BK_FETCH_PENDING;
 	f->busy = false;
 	f->started = f->last > f->entry_id ? bk_now(f->reader->c->env) : 0;

@@ -17,7 +17,7 @@ take_batches(struct bk_unit *u, struct bk_bytes body, int64_t ledger_id)
 	struct bk_batch_header h;
 
 	u->last = -1;
-	u->bytes.data = body.data;
+	u->bytes = (struct bk_bytes){body.data, 0};
 	while (u->bytes.len < body.len &&
 	    bk_batch_peek(bytes_from(body, u->bytes.len), &h) &&
 	    h.ledger_id == ledger_id && h.first > u->last) {
@@ -32,7 +32,8 @@ enum bk_status
 bk_unit_init(struct bk_unit *u, const struct bk_response *resp,
     const struct bk_digester *digester, int64_t ledger_id, int64_t entry_id)
 {
-	*u = (struct bk_unit){.first = entry_id, .last = entry_id};
+	bk_unit_clear(u);
+	u->first = u->last = entry_id;
 	if ((resp->present & BK_RESP_BATCHES) != 0) {
 		take_batches(u, resp->body, ledger_id);
 		return (u->first <= entry_id && entry_id <= u->last ?
@@ -40,6 +41,7 @@ bk_unit_init(struct bk_unit *u, const struct bk_response *resp,
 			BK_EDIGEST);
 	}
 	u->bytes = resp->body;
+	u->single.time_ms = BK_TIME_UNKNOWN;
 	u->single.digest = (int)digester->type;
 	return (bk_entry_verify(digester, resp->body, ledger_id, entry_id,
 	    &u->single.header, &u->single.payload));
@@ -62,8 +64,10 @@ void
 bk_unit_fini(struct bk_unit *u)
 {
 	free(u->copy);
-	bk_batch_reader_fini(&u->batch);
-	memset(u, 0, sizeof(*u));
+	if (u->batch != NULL)
+		bk_batch_reader_fini(u->batch);
+	free(u->batch);
+	bk_unit_clear(u);
 }
 
 /* Open the first batch that ends at or after `entry_id`. */
@@ -72,28 +76,37 @@ open_batch(struct bk_unit *u, struct bk_zstd *z, int64_t entry_id)
 {
 	struct bk_batch_header h;
 
-	if (u->batch.header.count == 0 || entry_id < u->batch.header.first)
+	if (u->batch == NULL &&
+	    (u->batch = calloc(1, sizeof(*u->batch))) == NULL)
+		return (BK_ENOMEM);
+	if (u->batch->header.count == 0 || entry_id < u->batch->header.first)
 		u->offset = 0;
 	while (bk_batch_peek(bytes_from(u->bytes, u->offset), &h) &&
 	    h.last < entry_id && h.last < u->last)
 		u->offset += h.size;
-	return (bk_batch_open(&u->batch, z, bytes_from(u->bytes, u->offset)));
+	return (bk_batch_open(u->batch, z, bytes_from(u->bytes, u->offset)));
+}
+
+static bool
+is_open_at(const struct bk_batch_reader *b, int64_t entry_id)
+{
+	return (b != NULL && b->header.count > 0 &&
+	    b->header.first <= entry_id && entry_id <= b->header.last);
 }
 
 enum bk_status
 bk_unit_find(struct bk_unit *u, struct bk_zstd *z, int64_t entry_id,
     const struct bk_batch_entry **e)
 {
-	const struct bk_batch_header *h = &u->batch.header;
 	enum bk_status status;
 
 	if (u->nbatches == 0)
 		*e = &u->single;
-	else if ((h->count == 0 || entry_id < h->first || entry_id > h->last) &&
+	else if (!is_open_at(u->batch, entry_id) &&
 	    (status = open_batch(u, z, entry_id)) != BK_OK)
 		return (status);
 	else
-		*e = bk_batch_seek(&u->batch, entry_id);
+		*e = bk_batch_seek(u->batch, entry_id);
 	return (*e != NULL && (*e)->header.entry_id == entry_id ? BK_OK :
 								  BK_ENOENTRY);
 }

@@ -19,8 +19,9 @@ struct bk_unit {
 	int64_t first, last;
 	size_t nbatches;              /* 0 for an ordinary entry */
 	struct bk_batch_entry single; /* the ordinary entry */
-	struct bk_batch_reader batch; /* the batch that was opened last */
-	size_t offset;                /* where that batch starts in `bytes` */
+	/* the batch that was opened last, or NULL */
+	struct bk_batch_reader *batch;
+	size_t offset; /* where that batch starts in `bytes` */
 };
 
 /* Make a unit that points into a successful response to a read of `entry_id`.
@@ -30,7 +31,16 @@ enum bk_status bk_unit_init(struct bk_unit *u, const struct bk_response *resp,
 /* Copy the data of a new unit, so that the unit can outlive the response.
  * Return 0, or -1 if out of memory. */
 int bk_unit_copy(struct bk_unit *u);
-/* Free the memory and zero the unit. Accepts a zeroed unit. */
+/* Make a unit that has no entries and owns no memory. */
+static inline void
+bk_unit_clear(struct bk_unit *u)
+{
+	u->copy = NULL;
+	u->batch = NULL;
+	u->nbatches = 0;
+}
+
+/* Free the unit's memory and clear it. */
 void bk_unit_fini(struct bk_unit *u);
 
 /* Find an entry, and store it in *e. It is valid until the unit is used again,

@@ -83,6 +83,8 @@ set_claim(struct bk_fetch *f, const struct bk_replica *rep, int64_t last)
 static uint64_t
 first_in_lane(const struct bk_window *w, unsigned lane, uint64_t from)
 {
+	if (w->nlanes == 1)
+		return (from);
 	return (from + (lane + w->nlanes - from % w->nlanes) % w->nlanes);
 }
 
@@ -151,6 +153,29 @@ plan(struct bk_fetch *f)
 	f->size = rep->size != 0 ? rep->size : budget_of(w) / 4;
 }
 
+/* Return a planned fetch, or NULL if out of memory. Bookies without batches need
+ * a fetch for every entry, so this avoids the cost of zeroing all of it. */
+static struct bk_fetch *
+new_fetch(struct bk_reader *r, int64_t entry_id)
+{
+	struct bk_fetch *f = malloc(
+	    sizeof(*f) + (size_t)r->quorum.write_quorum * sizeof(*f->requests));
+
+	if (f == NULL)
+		return (NULL);
+	f->reader = r;
+	f->entry_id = entry_id;
+	f->status = BK_OK;
+	f->from = NULL;
+	bk_unit_clear(&f->unit);
+	if (bk_replicas_order(f) != 0) {
+		free(f);
+		return (NULL);
+	}
+	plan(f);
+	return (f);
+}
+
 /* Return whether it is still unknown if a fetch will get batches. */
 static bool
 is_undecided(const struct bk_fetch *f)
@@ -209,18 +234,8 @@ bk_window_fill(struct bk_reader *r)
 	retry_overloaded(r);
 	while ((id = next_to_fetch(w, head)) <= (uint64_t)r->range.last &&
 	    (id == head || w->count < w->limit.now)) {
-		f = calloc(1,
-		    sizeof(*f) +
-			(size_t)r->quorum.write_quorum * sizeof(*f->requests));
-		if (f == NULL)
+		if ((f = new_fetch(r, (int64_t)id)) == NULL)
 			return (-1);
-		f->reader = r;
-		f->entry_id = (int64_t)id;
-		if (bk_replicas_order(f) != 0) {
-			free(f);
-			return (-1);
-		}
-		plan(f);
 		if (id != head && !may_fetch_ahead(w, f)) {
 			free(f);
 			break;
