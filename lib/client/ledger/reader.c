@@ -224,7 +224,6 @@ bk_reader_free(struct bk_reader *r)
 		return;
 	bk_window_close(r, false);
 	bk_follow_stop(r);
-	bk_single_reads_free(r);
 	bk_lac_query_free(r->lac_query);
 	bk_ledger_watch_free(r->watch);
 	bk_weakref_invalidate(r->weakref);

@@ -102,12 +102,4 @@ void bk_reader_resume(struct bk_reader *r);
 void bk_reader_wait(struct bk_reader *r, int64_t known, int64_t timeout_ns,
     bk_done_cb *cb, void *arg);
 
-/* Read one entry from one specific bookie, to check that replica. cb gets the
- * status of the response and, if the digest is valid, the header and
- * payload. */
-typedef void bk_single_read_cb(void *arg, enum bk_status status,
-    const struct bk_read_entry *entry);
-void bk_reader_read_from(struct bk_reader *r, const char *bookie,
-    int64_t entry_id, bk_single_read_cb *cb, void *arg);
-
 #endif

@@ -142,8 +142,6 @@ struct bk_follow {
 	bool deleted;
 };
 
-struct bk_single_read; /* a pending bk_reader_read_from() */
-
 struct bk_reader {
 	struct bk_client *c;
 	struct bk_weakref *weakref;
@@ -169,7 +167,6 @@ struct bk_reader {
 	struct bk_zstd zstd;
 	struct bk_buf scratch; /* for bk_batch_entry_verify() */
 	struct bk_follow follow;
-	LIST_HEAD(, bk_single_read) single_reads;
 	struct bk_ledger_watch *watch;
 	struct bk_timer *notify;
 	struct bk_timer *ticker;
@@ -270,8 +267,5 @@ void bk_range_tick(struct bk_reader *r);
 /* reader_wait.c */
 void bk_follow_notify(struct bk_reader *r);
 void bk_follow_stop(struct bk_reader *r);
-
-/* reader_single.c */
-void bk_single_reads_free(struct bk_reader *r);
 
 #endif
