@@ -125,6 +125,7 @@ run(struct add *a)
 		bk_ingest_opened(a->feed, status);
 		return;
 	}
+	a->s->client.thread_loop = a->s->loop;
 	if (bk_ingest_start(a->feed, a->s->loop) == 0 &&
 	    (a->o->resume == NULL ||
 		(a->follow = follow_new(a->s->loop, a->o, a->feed)) != NULL))

@@ -1,7 +1,8 @@
 /*
- * add_pipeline.c - the ring buffer of entries that are being written. An entry
- * is appended at `next`, acknowledged at `head` and removed at `tail`. The
- * requests to individual bookies are in add_pipeline_member.c.
+ * add_pipeline.c - the ring buffer of units that are being written. A unit is
+ * appended at `end`, acknowledged at `head` and removed at `tail`. Units are
+ * built in add_pipeline_unit.c, and the requests to individual bookies are in
+ * add_pipeline_member.c.
  */
 #include "client/core/add_pipeline.h"
 
@@ -12,7 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define RING_INITIAL 64
+#define RING_INITIAL 16
 
 static void on_tick(void *arg);
 
@@ -23,7 +24,6 @@ member_init(struct bk_pipeline *p, int position, const char *id)
 
 	m->pipeline = p;
 	m->position = position;
-	m->cursor = p->head;
 	m->highest = -1;
 	if ((m->id = strdup(id)) == NULL)
 		return (-1);
@@ -63,20 +63,22 @@ bk_pipeline_init(struct bk_pipeline *p, const struct bk_pipeline_config *config,
 	    .ledger_id = config->ledger_id,
 	    .quorum = config->quorum,
 	    .flags = config->flags | BK_REQ_KEY,
-	    .tail = config->first,
+	    .digester = *config->digester,
+	    .stamps = config->stamps,
 	    .head = config->first,
 	    .next = config->first,
 	    .cap = RING_INITIAL,
 	    .verified_at = bk_now(config->c->env),
 	};
 	memcpy(p->key, config->key, sizeof(p->key));
-	p->ring = calloc(p->cap, sizeof(*p->ring));
-	p->tickets = calloc(p->cap * (size_t)p->quorum.write_quorum,
-	    sizeof(*p->tickets));
+	p->ring = calloc(p->cap, sizeof(struct bk_unit *));
+	p->packer = bk_packer_acquire(p->c);
+	p->flush = p->env->ops->timer_new(p->env, bk_pipeline_flush, p);
 	p->ticker = p->env->ops->timer_new(p->env, on_tick, p);
 	p->resume = p->env->ops->timer_new(p->env, bk_pipeline_resume, p);
-	if (p->ring == NULL || p->tickets == NULL || p->ticker == NULL ||
-	    p->resume == NULL || members_init(p, config->bookies) != 0) {
+	if (p->ring == NULL || p->packer == NULL || p->flush == NULL ||
+	    p->ticker == NULL || p->resume == NULL ||
+	    members_init(p, config->bookies) != 0) {
 		bk_pipeline_fini(p);
 		return (-1);
 	}
@@ -86,7 +88,6 @@ bk_pipeline_init(struct bk_pipeline *p, const struct bk_pipeline_config *config,
 void
 bk_pipeline_fini(struct bk_pipeline *p)
 {
-	int64_t e;
 	int i;
 
 	if (p->members != NULL) {
@@ -94,14 +95,16 @@ bk_pipeline_fini(struct bk_pipeline *p)
 		for (i = 0; i < p->quorum.ensemble_size; i++)
 			free(p->members[i].id);
 	}
-	for (e = p->tail; e < p->next; e++)
-		free(bk_pipeline_slot(p, e)->entry);
+	for (int64_t n = p->units.tail; n < p->units.end; n++)
+		bk_unit_free(bk_pipeline_unit(p, n));
+	bk_packer_release(p->packer);
+	bk_buf_fini(&p->scratch);
+	bk_env_timer_free(p->env, p->flush);
 	bk_env_timer_free(p->env, p->ticker);
 	bk_env_timer_free(p->env, p->resume);
 	free(p->members);
 	free(p->write_sets);
 	free(p->ring);
-	free(p->tickets);
 	memset(p, 0, sizeof(*p));
 }
 
@@ -114,9 +117,10 @@ bk_pipeline_stop(struct bk_pipeline *p)
 	for (i = 0; i < p->quorum.ensemble_size; i++) {
 		struct bk_pipeline_member *m = &p->members[i];
 
-		bk_pipeline_cancel(m, p->tail, p->next);
+		bk_pipeline_cancel(m, p->units.tail, p->units.end);
 		bk_env_cancel(p->env, &m->probe);
 	}
+	p->env->ops->timer_stop(p->flush);
 	p->env->ops->timer_stop(p->ticker);
 	p->env->ops->timer_stop(p->resume);
 }
@@ -125,98 +129,80 @@ bk_pipeline_stop(struct bk_pipeline *p)
 static int
 grow(struct bk_pipeline *p)
 {
-	size_t cap = p->cap * 2, qw = (size_t)p->quorum.write_quorum;
-	struct bk_pipeline_slot *ring = calloc(cap, sizeof(*ring));
-	uint64_t *tickets = calloc(cap * qw, sizeof(*tickets));
-	int64_t e;
+	size_t cap = p->cap * 2;
+	struct bk_unit **ring = calloc(cap, sizeof(struct bk_unit *));
 
-	if (ring == NULL || tickets == NULL) {
-		free(ring);
-		free(tickets);
-		errno = ENOMEM;
+	if (ring == NULL)
 		return (-1);
-	}
-	for (e = p->tail; e < p->next; e++) {
-		size_t from = (size_t)e & (p->cap - 1);
-		size_t to = (size_t)e & (cap - 1);
-
-		ring[to] = p->ring[from];
-		memcpy(&tickets[to * qw], &p->tickets[from * qw],
-		    qw * sizeof(*tickets));
-	}
+	for (int64_t n = p->units.tail; n < p->units.end; n++)
+		ring[(size_t)n & (cap - 1)] = bk_pipeline_unit(p, n);
 	free(p->ring);
-	free(p->tickets);
 	p->ring = ring;
-	p->tickets = tickets;
 	p->cap = cap;
 	return (0);
 }
 
 int
-bk_pipeline_push(struct bk_pipeline *p, uint8_t *entry, size_t len,
-    size_t payload)
+bk_pipeline_append(struct bk_pipeline *p, struct bk_unit *u)
 {
-	int64_t e = p->next;
-	int i, position;
-
-	if ((size_t)(p->next - p->tail) == p->cap && grow(p) != 0)
+	if ((size_t)(p->units.end - p->units.tail) == p->cap && grow(p) != 0)
 		return (-1);
-	assert((size_t)(p->next - p->tail) < p->cap);
-	*bk_pipeline_slot(p, e) = (struct bk_pipeline_slot){
-	    .entry = entry,
-	    .len = (uint32_t)len,
-	    .payload = (uint32_t)payload,
-	    .tick = p->tick,
-	};
-	p->next++;
-	p->bytes += len;
-	position = bk_quorum_position(&p->quorum, e, 0);
-	for (i = 0; i < p->quorum.write_quorum && !p->stopped; i++) {
-		bk_pipeline_send(&p->members[position]);
-		if (++position == p->quorum.ensemble_size)
-			position = 0;
-	}
+	p->ring[(size_t)p->units.end++ & (p->cap - 1)] = u;
 	bk_pipeline_start_ticker(p);
 	return (0);
 }
 
+/* Return whether the bookies in `positions` include an ack quorum for every
+ * entry of the unit. */
 static bool
-has_ack_quorum(const struct bk_pipeline *p, const struct bk_pipeline_slot *s)
+has_ack_quorums(const struct bk_unit *u, uint64_t positions)
 {
-	return (bk_quorum_acked(&p->quorum,
-	    s->acked & ~(p->replacing | p->unverified)));
+	const struct bk_pipeline *p = u->pipeline;
+
+	for (int i = 0; i < bk_unit_write_sets(u); i++)
+		if (!bk_quorum_acked(&p->quorum,
+			positions & bk_pipeline_write_set(p, u->first + i)))
+			return (false);
+	return (true);
 }
 
-/* Acknowledge the oldest pending entry, which has reached its ack quorum.
- * Return a bit mask of the lagging bookies. Those are working, but are so far
- * behind that the entry has not been sent to them yet. */
-static uint64_t
-acknowledge_head(struct bk_pipeline *p, struct bk_pipeline_slot *s)
+void
+bk_unit_shrink(struct bk_unit *u)
 {
-	uint64_t unsent =
-	    bk_pipeline_write_set(p, p->head) & ~s->acked & ~s->inflight;
-	uint64_t idle = s->inflight & p->down, lagging = 0;
+	/* A batch that is in flight may yet be sent as ordinary adds. */
+	if (u->done && (u->count == 1 || u->inflight == 0))
+		bk_unit_free_bodies(u);
+}
+
+/* Acknowledge the oldest pending unit, which has reached its ack quorums.
+ * Return a bit mask of the lagging bookies. Those are working, but are so far
+ * behind that the unit has not been sent to them yet. */
+static uint64_t
+acknowledge_head(struct bk_pipeline *p, struct bk_unit *u)
+{
+	uint64_t unsent = u->positions & ~u->acked & ~u->inflight;
+	uint64_t idle = u->inflight & p->down, lagging = 0;
 	int i;
 
-	assert(s->entry != NULL && p->bytes >= s->len);
-	p->bytes -= s->len;
-	p->acked_payload += s->payload;
+	assert(u->ready && u->first == p->head && p->bytes >= u->size);
+	p->bytes -= u->size;
+	p->acked_payload += (int64_t)u->payload;
 	for (i = 0; idle != 0 && i < p->quorum.ensemble_size; i++)
 		if ((idle >> i & 1) != 0)
-			bk_pipeline_cancel(&p->members[i], p->head,
-			    p->head + 1);
+			bk_pipeline_cancel(&p->members[i], p->units.head,
+			    p->units.head + 1);
 	for (i = 0; unsent != 0 && i < p->quorum.ensemble_size; i++)
 		if ((unsent >> i & 1) != 0 &&
 		    p->members[i].state == BK_MEMBER_UP)
 			lagging |= UINT64_C(1) << i;
-	if ((unsent & p->replacing) != 0 &&
-	    p->kept_bytes + s->len <= p->c->window_bytes) {
-		p->kept_bytes += s->len;
-	} else {
-		free(s->entry);
-		s->entry = NULL;
-	}
-	p->head++;
+	u->kept = (unsent & p->replacing) != 0 &&
+	    p->kept_bytes + u->size <= p->c->window_bytes;
+	if (u->kept)
+		p->kept_bytes += u->size;
+	u->done = !u->kept;
+	bk_unit_shrink(u);
+	p->head += u->count;
+	p->units.head++;
 	return (lagging);
 }
 
@@ -227,12 +213,13 @@ bk_pipeline_advance(struct bk_pipeline *p)
 	int64_t before = p->head;
 	int i;
 
-	while (p->head < p->next && !p->stopped) {
-		struct bk_pipeline_slot *s = bk_pipeline_slot(p, p->head);
+	while (p->units.head < p->units.end && !p->stopped) {
+		struct bk_unit *u = bk_pipeline_unit(p, p->units.head);
 
-		if (!has_ack_quorum(p, s))
+		if (!has_ack_quorums(u,
+			u->acked & ~(p->replacing | p->unverified)))
 			break;
-		lagging |= acknowledge_head(p, s);
+		lagging |= acknowledge_head(p, u);
 	}
 	if (p->head == before)
 		return;
@@ -247,16 +234,16 @@ bk_pipeline_trim(struct bk_pipeline *p)
 {
 	bool moved = false;
 
-	assert(p->tail <= p->head && p->head <= p->next);
-	while (p->tail < p->head) {
-		const struct bk_pipeline_slot *s = bk_pipeline_slot(p, p->tail);
+	while (p->units.tail < p->units.head) {
+		struct bk_unit *u = bk_pipeline_unit(p, p->units.tail);
 
-		if (s->inflight != 0 || s->entry != NULL)
+		if (u->inflight != 0 || u->kept)
 			return;
-		p->tail++;
+		bk_unit_free(u);
+		p->units.tail++;
 		moved = true;
 	}
-	if (moved && p->tail == p->next)
+	if (moved && bk_pipeline_empty(p))
 		p->events->idle(p->arg);
 }
 
@@ -283,12 +270,11 @@ static void
 replace_member(struct bk_pipeline_member *m, char *id, struct bk_peer *peer)
 {
 	struct bk_pipeline *p = m->pipeline;
-	int64_t e;
 
-	bk_pipeline_cancel(m, p->tail, p->next);
+	bk_pipeline_cancel(m, p->units.tail, p->units.end);
 	assert(m->inflight == 0 && m->inflight_bytes == 0);
-	for (e = p->head; e < p->next; e++)
-		bk_pipeline_slot(p, e)->acked &= ~bk_pipeline_bit(m);
+	for (int64_t n = p->units.head; n < p->units.end; n++)
+		bk_pipeline_unit(p, n)->acked &= ~bk_pipeline_bit(m);
 	bk_env_cancel(p->env, &m->probe);
 	free(m->id);
 	*m = (struct bk_pipeline_member){
@@ -296,7 +282,7 @@ replace_member(struct bk_pipeline_member *m, char *id, struct bk_peer *peer)
 	    .id = id,
 	    .peer = peer,
 	    .position = m->position,
-	    .cursor = p->tail,
+	    .cursor = p->units.tail,
 	    .highest = -1,
 	    .joined = p->tick,
 	    .since = p->tick,
@@ -305,22 +291,22 @@ replace_member(struct bk_pipeline_member *m, char *id, struct bk_peer *peer)
 	p->unverified &= ~bk_pipeline_bit(m);
 }
 
-/* Free the acknowledged entries that were kept in order to send them to a
+/* Release the acknowledged units that were kept in order to send them to a
  * replacement bookie. The ensemble change is over, so they are no longer
  * needed. */
 static void
 release_kept(struct bk_pipeline *p)
 {
-	int64_t e;
+	for (int64_t n = p->units.tail; p->kept_bytes > 0 && n < p->units.head;
+	     n++) {
+		struct bk_unit *u = bk_pipeline_unit(p, n);
 
-	for (e = p->tail; p->kept_bytes > 0 && e < p->head; e++) {
-		struct bk_pipeline_slot *s = bk_pipeline_slot(p, e);
-
-		if (s->entry == NULL)
+		if (!u->kept)
 			continue;
-		p->kept_bytes -= s->len;
-		free(s->entry);
-		s->entry = NULL;
+		p->kept_bytes -= u->size;
+		u->kept = false;
+		u->done = true;
+		bk_unit_shrink(u);
 	}
 	assert(p->kept_bytes == 0);
 }
@@ -360,13 +346,11 @@ bool
 bk_pipeline_blocked(const struct bk_pipeline *p)
 {
 	uint64_t out = p->down | p->replacing;
-	int64_t e;
 
-	for (e = p->head; e < p->next; e++) {
-		uint64_t may = bk_pipeline_slot(p, e)->acked & ~p->replacing;
+	for (int64_t n = p->units.head; n < p->units.end; n++) {
+		const struct bk_unit *u = bk_pipeline_unit(p, n);
 
-		may |= bk_pipeline_write_set(p, e) & ~out;
-		if (!bk_quorum_acked(&p->quorum, may))
+		if (!has_ack_quorums(u, (u->acked & ~p->replacing) | ~out))
 			return (true);
 	}
 	return (false);
@@ -426,7 +410,7 @@ bk_pipeline_request_bookies(struct bk_pipeline *p)
 void
 bk_pipeline_start_ticker(struct bk_pipeline *p)
 {
-	if (p->ticking || p->stopped || (p->tail == p->next && p->down == 0))
+	if (p->ticking || p->stopped || (bk_pipeline_empty(p) && p->down == 0))
 		return;
 	p->ticking = true;
 	p->env->ops->timer_set(p->ticker, BK_PIPELINE_TICK);
@@ -442,7 +426,7 @@ on_tick(void *arg)
 	p->ticking = false;
 	p->tick++;
 	if (p->head < p->next &&
-	    p->tick - bk_pipeline_slot(p, p->head)->tick > limit) {
+	    p->tick - bk_pipeline_unit(p, p->units.head)->tick > limit) {
 		p->events->fatal(p->arg, BK_ETIMEOUT);
 		return;
 	}
@@ -453,6 +437,7 @@ on_tick(void *arg)
 		else
 			bk_pipeline_send(&p->members[i]);
 	}
+	bk_pipeline_report_drained(p);
 	if (!p->stopped)
 		p->events->tick(p->arg);
 	bk_pipeline_trim(p);

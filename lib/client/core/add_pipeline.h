@@ -6,26 +6,32 @@
  * bookies and reports them through lost(). Its owner chooses the replacements,
  * stores the new ensemble and calls bk_pipeline_set_ensemble().
  *
- * The entries are kept in a ring, with tail <= head <= next:
+ * The pipeline works on units. A unit has the consecutive entries that were
+ * added in one iteration of the event loop, up to the size of a batch. Each
+ * bookie gets its share of a unit in one request: an ordinary add if the unit
+ * has one entry, and otherwise a batch. A unit is acknowledged as a whole.
  *
- *	tail           head           next
+ * The units are numbered and kept in a ring, with tail <= head <= end:
+ *
+ *	tail           head           end
  *	 | acknowledged | pending      |
  *
- * Pending entries are waiting for their ack quorum. An acknowledged entry stays
+ * Pending units are waiting for their ack quorums. An acknowledged unit stays
  * in the ring while a slow bookie has yet to respond, or while it is kept for a
- * replacement bookie. The last add confirmed (LAC) is head - 1.
+ * replacement bookie.
  *
  * A member of the ensemble is up, throttled (the bookie is overloaded) or down.
  * A member that is down gets no entries, only periodic probes, but its
  * responses to earlier requests still count.
  *
- * Time is counted in ticks of a timer that runs only while an entry is in the
- * ring or a member is down, so adding an entry does not read the clock.
+ * Time is counted in ticks of a timer that runs only while a unit is in the
+ * ring or a member is down.
  */
 #ifndef BK_ADD_PIPELINE_H
 #define BK_ADD_PIPELINE_H
 
-#include "client/core/client.h"
+#include "client/core/batch_add.h"
+#include "client/core/packer.h"
 #include "quorum/quorum.h"
 
 struct bk_pipeline;
@@ -39,11 +45,16 @@ struct bk_pipeline_member {
 	int position;
 	enum bk_member_state state;
 	enum bk_status why; /* status of the last failure */
-	/* lowest entry id that may still have to be sent to this bookie */
+	/* number of the first unit that may still have to be sent to this bookie */
 	int64_t cursor;
 	int64_t highest; /* highest entry the bookie has stored, or -1 */
-	size_t inflight; /* number of adds awaiting a response */
+	size_t inflight; /* entries in the units awaiting a response */
 	size_t inflight_bytes;
+	/* true if the bookie stored its last batch without falling back to
+	 * ordinary adds */
+	bool takes_batches;
+	/* tick of the last response, or of the request that ended a pause */
+	uint32_t active;
 	uint32_t joined; /* tick at which the state last became BK_MEMBER_UP */
 	/* tick at which overdue adds were last resent, or at which the bookie
 	 * joined the ensemble */
@@ -65,15 +76,34 @@ struct bk_pipeline_member {
 	int64_t connected_at;
 };
 
-/* One entry that is being written, and its replication state. */
-struct bk_pipeline_slot {
-	uint8_t *entry; /* encoded entry; NULL once no longer needed */
-	uint32_t len;
-	uint32_t payload; /* length of the payload alone */
-	/* bit mask of the ensemble positions that stored the entry */
-	uint64_t acked;
-	uint64_t inflight; /* bit mask of the positions yet to respond */
-	uint32_t tick;     /* tick at which the entry was added */
+/* The state of a unit for one position of the ensemble. */
+struct bk_unit_part {
+	/* The encoded entry or batch, or NULL. Unless the unit is striped, all
+	 * bookies get the body of the first part. */
+	uint8_t *body;
+	size_t len;
+	int64_t first;              /* id of the first entry in `body` */
+	struct bk_batch_call *call; /* the pending request, or NULL */
+};
+
+/* Consecutive entries that are written together, and their replication state. */
+struct bk_unit {
+	struct bk_pipeline *pipeline;
+	int64_t first; /* id of the first entry */
+	uint32_t count;
+	uint32_t tick;   /* tick at which the first entry was added */
+	int64_t time_ms; /* time of the first entry */
+	size_t size;     /* size of the entries in BookKeeper's format */
+	size_t payload;  /* size of their payloads alone */
+	struct bk_pack_job *job; /* the batches until they are encoded */
+	bool striped;            /* each bookie has a batch of its own */
+	bool ready;              /* the bodies are encoded */
+	bool kept; /* acknowledged, but kept for a replacement bookie */
+	bool done; /* acknowledged and not kept, so it is not sent again */
+	/* Bit masks of ensemble positions: those that get a part, those that
+	 * have stored their part, and those that have yet to respond. */
+	uint64_t positions, acked, inflight;
+	struct bk_unit_part parts[];
 };
 
 struct bk_pipeline_events {
@@ -83,12 +113,14 @@ struct bk_pipeline_events {
 	/* Called when a bookie of the ensemble has failed. */
 	void (*lost)(void *arg);
 	/* Called when a bookie rejects an add permanently (EFENCED or EUA), or
-	 * an add takes longer than add_timeout (ETIMEOUT). The callback must
-	 * call bk_pipeline_stop(). */
+	 * an add takes longer than add_timeout (ETIMEOUT), or memory runs out.
+	 * The callback must call bk_pipeline_stop(). */
 	void (*fatal)(void *arg, enum bk_status status);
 	/* Called when the pipeline becomes empty: all entries are acknowledged,
 	 * and none is waiting for a slow bookie's response. */
 	void (*idle)(void *arg);
+	/* Called when bk_pipeline_congested() may have become false. */
+	void (*drained)(void *arg);
 	/* Called every BK_PIPELINE_TICK while the pipeline holds entries or a
 	 * bookie is down. */
 	void (*tick)(void *arg);
@@ -113,6 +145,19 @@ struct bk_pipeline {
 	struct bk_quorum quorum;
 	unsigned flags; /* flags of each ADD request */
 	uint8_t key[BK_KEY_SIZE];
+	struct bk_digester digester;
+	bool stamps;     /* see struct bk_pipeline_config */
+	int64_t time_ms; /* the time that the last entry was given */
+
+	struct bk_packer *packer;
+	struct bk_unit *open;   /* the unit that takes new entries, or NULL */
+	size_t entry_max;       /* a larger payload does not join `open` */
+	struct bk_timer *flush; /* sends `open` */
+	struct bk_buf scratch;
+	/* The owner sets this if no entry will compress, as with encryption. */
+	bool incompressible;
+	/* Compression pauses for `skip` more units, out of `last_skip`. */
+	unsigned skip, last_skip;
 
 	/* the bookies, indexed by ensemble position */
 	struct bk_pipeline_member *members;
@@ -126,12 +171,16 @@ struct bk_pipeline {
 	uint64_t unverified;
 	int64_t verified_at;
 
-	struct bk_pipeline_slot *ring; /* indexed by entry id modulo cap */
-	/* request handles, write_quorum of them per entry in the ring */
-	uint64_t *tickets;
-	size_t cap; /* number of slots in `ring`; a power of two */
-	int64_t tail, head, next;
-	size_t bytes; /* size of the pending entries */
+	struct bk_unit **ring; /* indexed by unit number modulo cap */
+	size_t cap;            /* number of slots in `ring`; a power of two */
+	struct {
+		int64_t tail, head, end;
+	} units;
+	/* The ids of the first pending entry and of the next entry to be added.
+	 * The last add confirmed (LAC) is head - 1. */
+	int64_t head, next;
+	size_t bytes;   /* uncompressed size of the pending entries */
+	bool congested; /* true if drained() is due */
 	/* size of the acknowledged entries that are kept for a replacement
 	 * bookie */
 	size_t kept_bytes;
@@ -162,7 +211,11 @@ struct bk_pipeline_config {
 	struct bk_quorum quorum;
 	/* flags for each ADD request; BK_REQ_KEY is always added */
 	unsigned flags;
-	const uint8_t *key;   /* master key, BK_KEY_SIZE bytes */
+	const uint8_t *key;                 /* master key, BK_KEY_SIZE bytes */
+	const struct bk_digester *digester; /* copied */
+	/* If true, entries get the time at which they are added, which never
+	 * decreases. Otherwise they keep the time that they come with. */
+	bool stamps;
 	int64_t first;        /* id of the first entry */
 	char *const *bookies; /* bookie ids of the ensemble; copied */
 };
@@ -176,11 +229,14 @@ int bk_pipeline_init(struct bk_pipeline *p,
  * the pipeline. */
 void bk_pipeline_fini(struct bk_pipeline *p);
 
-/* Append an encoded entry, whose id must be p->next, and send it. On success
- * the pipeline takes ownership of `entry`, which must come from malloc().
- * Return 0, or -1 if out of memory. */
-int bk_pipeline_push(struct bk_pipeline *p, uint8_t *entry, size_t len,
-    size_t payload);
+/* Append a copy of an entry, whose id must be p->next. The caller sets its
+ * header, payload and time, and the function may change the last. Return 0, or
+ * -1 if out of memory. */
+int bk_pipeline_add(struct bk_pipeline *p, struct bk_batch_entry *e);
+
+/* Return whether new entries should wait for a bookie that takes them one at a
+ * time. If so, drained() will be called. */
+bool bk_pipeline_congested(struct bk_pipeline *p);
 
 /* Cancel all requests and make no more callbacks. Entries that were
  * acknowledged stay acknowledged. */
@@ -238,8 +294,15 @@ bk_pipeline_pending(const struct bk_pipeline *p)
 	return ((size_t)(p->next - p->head));
 }
 
-/* The functions below are private to add_pipeline.c and
- * add_pipeline_member.c. */
+/* Return whether all entries are acknowledged, and none is waiting for a slow
+ * bookie's response. */
+static inline bool
+bk_pipeline_empty(const struct bk_pipeline *p)
+{
+	return (p->units.tail == p->units.end);
+}
+
+/* The functions below are private to add_pipeline*.c. */
 
 static inline uint64_t
 bk_pipeline_bit(const struct bk_pipeline_member *m)
@@ -247,10 +310,10 @@ bk_pipeline_bit(const struct bk_pipeline_member *m)
 	return (UINT64_C(1) << m->position);
 }
 
-static inline struct bk_pipeline_slot *
-bk_pipeline_slot(const struct bk_pipeline *p, int64_t entry_id)
+static inline struct bk_unit *
+bk_pipeline_unit(const struct bk_pipeline *p, int64_t number)
 {
-	return (&p->ring[(size_t)entry_id & (p->cap - 1)]);
+	return (p->ring[(size_t)number & (p->cap - 1)]);
 }
 
 static inline uint64_t
@@ -259,16 +322,37 @@ bk_pipeline_write_set(const struct bk_pipeline *p, int64_t entry_id)
 	return (p->write_sets[entry_id % p->quorum.ensemble_size]);
 }
 
-/* Acknowledge, in order, the pending entries that have their ack quorum. */
+/* Return how many of the unit's first entries have different write sets. */
+static inline int
+bk_unit_write_sets(const struct bk_unit *u)
+{
+	int e = u->pipeline->quorum.ensemble_size;
+
+	if (!u->striped)
+		return (1);
+	return (u->count < (uint32_t)e ? (int)u->count : e);
+}
+
+void bk_unit_free(struct bk_unit *u);
+void bk_unit_free_bodies(struct bk_unit *u);
+/* Free the unit's bodies if no request needs them, now or later. */
+void bk_unit_shrink(struct bk_unit *u);
+/* Append a unit to the ring. Return 0, or -1 if out of memory. */
+int bk_pipeline_append(struct bk_pipeline *p, struct bk_unit *u);
+/* Timer callback: encode and send the open unit, if there is one. */
+void bk_pipeline_flush(void *arg);
+/* Run the drained() callback if the owner is waiting for it. */
+void bk_pipeline_report_drained(struct bk_pipeline *p);
+/* Acknowledge, in order, the pending units that have their ack quorums. */
 void bk_pipeline_advance(struct bk_pipeline *p);
-/* Remove the oldest acknowledged entries from the ring, once no bookie still
+/* Remove the oldest acknowledged units from the ring, once no bookie still
  * needs them. */
 void bk_pipeline_trim(struct bk_pipeline *p);
 /* Start the periodic timer if the ring holds entries or a bookie is down. */
 void bk_pipeline_start_ticker(struct bk_pipeline *p);
-/* Send a bookie the entries it lacks, up to its limit of bytes in flight. */
+/* Send a bookie the units it lacks, up to its limit of bytes in flight. */
 void bk_pipeline_send(struct bk_pipeline_member *m);
-/* Cancel the adds sent to one bookie for the entries in [from, to). */
+/* Cancel the adds sent to one bookie for the units in [from, to). */
 void bk_pipeline_cancel(struct bk_pipeline_member *m, int64_t from, int64_t to);
 /* Mark a bookie as down and run the lost() callback. */
 void bk_pipeline_member_failed(struct bk_pipeline_member *m,

@@ -1,5 +1,5 @@
 /*
- * add_pipeline_member.c - sends entries to one member of the ensemble, handles
+ * add_pipeline_member.c - sends units to one member of the ensemble, handles
  * its responses and detects its failure.
  *
  * Adds are sent with the long add_timeout. A member is late if it has not
@@ -19,12 +19,16 @@
 /* first delay after an overload response; doubles each time */
 #define BACKOFF_INITIAL (10 * BK_MS)
 #define PROBE_TICKS_MAX 16
-/* estimated size of a request without its entry; counts towards a bookie's
+/* estimated size of a request without its body; counts towards a bookie's
  * limit on bytes in flight */
 #define REQUEST_OVERHEAD 64
+/* entries that may wait for a bookie that takes them one at a time */
+#define SLOW_WINDOW 16384
+/* A bookie that has not responded for this many ticks is not waited for. */
+#define ACTIVE_TICKS ((uint32_t)(BK_SECOND / BK_PIPELINE_TICK))
 
 static void member_up(struct bk_pipeline_member *m);
-static void throttle(struct bk_pipeline_member *m, int64_t entry_id);
+static void throttle(struct bk_pipeline_member *m, int64_t number);
 
 /* Return the number of ticks after which a response is late. */
 static uint32_t
@@ -40,78 +44,70 @@ later_tick(uint32_t a, uint32_t b)
 	return ((int32_t)(a - b) > 0 ? a : b);
 }
 
-static size_t
-ticket_index(const struct bk_pipeline_member *m, int64_t entry_id)
+/* Return the part of a unit whose body the bookie gets. */
+static const struct bk_unit_part *
+body_for(const struct bk_pipeline_member *m, const struct bk_unit *u)
 {
-	const struct bk_pipeline *p = m->pipeline;
-	int e = p->quorum.ensemble_size;
-	int first = (int)(entry_id % e);
-	int replica = m->position - first + (m->position < first ? e : 0);
-
-	/* The bookie must be in the entry's write set, or the entry would not
-	 * have been sent to it. */
-	assert(replica < p->quorum.write_quorum);
-	return (
-	    ((size_t)entry_id & (p->cap - 1)) * (size_t)p->quorum.write_quorum +
-	    (size_t)replica);
+	return (&u->parts[u->striped ? m->position : 0]);
 }
 
 static void
-end_request(struct bk_pipeline_member *m, struct bk_pipeline_slot *s)
+end_request(struct bk_pipeline_member *m, struct bk_unit *u)
 {
-	assert((s->inflight & bk_pipeline_bit(m)) != 0 && m->inflight > 0);
-	s->inflight &= ~bk_pipeline_bit(m);
-	m->inflight--;
-	m->inflight_bytes -= s->len + REQUEST_OVERHEAD;
+	assert((u->inflight & bk_pipeline_bit(m)) != 0 && m->inflight > 0);
+	u->inflight &= ~bk_pipeline_bit(m);
+	u->parts[m->position].call = NULL;
+	m->inflight -= u->count;
+	m->inflight_bytes -= body_for(m, u)->len + REQUEST_OVERHEAD;
+	bk_unit_shrink(u);
 }
 
 void
 bk_pipeline_cancel(struct bk_pipeline_member *m, int64_t from, int64_t to)
 {
-	struct bk_pipeline *p = m->pipeline;
-	int64_t e;
+	for (int64_t n = from; m->inflight > 0 && n < to; n++) {
+		struct bk_unit *u = bk_pipeline_unit(m->pipeline, n);
 
-	for (e = from; m->inflight > 0 && e < to; e++) {
-		struct bk_pipeline_slot *s = bk_pipeline_slot(p, e);
-
-		if ((s->inflight & bk_pipeline_bit(m)) == 0)
+		if ((u->inflight & bk_pipeline_bit(m)) == 0)
 			continue;
-		p->env->ops->cancel(p->env, p->tickets[ticket_index(m, e)]);
-		end_request(m, s);
+		bk_batch_cancel(u->parts[m->position].call);
+		end_request(m, u);
 	}
 }
 
-/* Record that a bookie stored an entry. Do so even if the entry already has an
- * ack quorum. A bookie of that quorum may yet be replaced, and its copy then no
- * longer counts. */
+/* Record that a bookie stored its part of a unit. Do so even if the unit already
+ * has its ack quorums. A bookie of those quorums may yet be replaced, and its
+ * copy then no longer counts. */
 static void
-handle_stored(struct bk_pipeline_member *m, struct bk_pipeline_slot *s,
-    int64_t entry_id)
+handle_stored(struct bk_pipeline_member *m, int64_t number)
 {
 	struct bk_pipeline *p = m->pipeline;
+	struct bk_unit *u = bk_pipeline_unit(p, number);
 
-	s->acked |= bk_pipeline_bit(m);
+	u->acked |= bk_pipeline_bit(m);
 	m->failures = 0;
 	m->timeout = 0;
-	if (entry_id > m->highest)
-		m->highest = entry_id;
+	if (u->count > 1)
+		m->takes_batches = !bk_batch_unsupported(p->c, m->peer);
+	if (u->first > m->highest)
+		m->highest = u->first + u->count - 1;
 	if (m->state == BK_MEMBER_DOWN)
 		member_up(m);
-	else if (m->cursor < p->next)
+	else
 		bk_pipeline_send(m);
-	if (entry_id == p->head)
+	if (number == p->units.head)
 		bk_pipeline_advance(p);
 }
 
 static void
-handle_error(struct bk_pipeline_member *m, int64_t entry_id,
+handle_error(struct bk_pipeline_member *m, int64_t number,
     enum bk_status status)
 {
 	if (status == BK_EFENCED || status == BK_EUA)
 		m->pipeline->events->fatal(m->pipeline->arg, status);
 	else if (status == BK_ETOOMANY && m->state != BK_MEMBER_DOWN &&
 	    m->failures < REFUSALS_MAX)
-		throttle(m, entry_id);
+		throttle(m, number);
 	else
 		bk_pipeline_member_failed(m, status);
 }
@@ -134,57 +130,72 @@ check_connection(struct bk_pipeline_member *m, const struct bk_response *resp)
 	p->events->unverified(p->arg);
 }
 
+/* Return the number of the unit that has an entry, which must be in the ring. */
+static int64_t
+find_unit(const struct bk_pipeline *p, int64_t entry_id)
+{
+	int64_t low = p->units.tail, high = p->units.end - 1;
+
+	while (low < high) {
+		int64_t middle = low + (high - low + 1) / 2;
+
+		if (bk_pipeline_unit(p, middle)->first <= entry_id)
+			low = middle;
+		else
+			high = middle - 1;
+	}
+	return (low);
+}
+
 static void
 on_add_response(void *arg, const struct bk_response *resp)
 {
 	struct bk_pipeline_member *m = arg;
 	struct bk_pipeline *p = m->pipeline;
-	int64_t e = resp->entry_id;
-	struct bk_pipeline_slot *s;
+	int64_t number = find_unit(p, resp->entry_id);
 
-	if (e < p->tail || e >= p->next)
-		return;
-	s = bk_pipeline_slot(p, e);
-	if ((s->inflight & bk_pipeline_bit(m)) == 0)
-		return;
-	end_request(m, s);
+	end_request(m, bk_pipeline_unit(p, number));
+	m->active = p->tick;
 	check_connection(m, resp);
 	if (resp->status == BK_OK)
-		handle_stored(m, s, e);
+		handle_stored(m, number);
 	else
-		handle_error(m, e, resp->status);
+		handle_error(m, number, resp->status);
+	bk_pipeline_report_drained(p);
 	if (!p->stopped)
 		bk_pipeline_trim(p);
 }
 
-/* Send one entry to a bookie. Return false if the bookie cannot take more
+/* Send a bookie its part of a unit. Return false if the bookie cannot take more
  * requests now. */
 static bool
-send_one(struct bk_pipeline_member *m, struct bk_pipeline_slot *s,
-    int64_t entry_id)
+send_one(struct bk_pipeline_member *m, struct bk_unit *u)
 {
 	struct bk_pipeline *p = m->pipeline;
+	const struct bk_unit_part *part = body_for(m, u);
 	struct bk_request req = {
-	    .op = BK_OP_ADD,
-	    .version = (uint8_t)p->c->wire_version,
+	    .op = u->count > 1 ? BK_OP_ADD_BATCH : BK_OP_ADD,
 	    .flags = p->flags,
 	    .ledger_id = p->ledger_id,
-	    .entry_id = entry_id,
+	    .entry_id = part->first,
+	    .time_ms = u->count > 1 ? BK_TIME_UNKNOWN : u->time_ms,
 	    .master_key = {p->key, sizeof(p->key)},
-	    .body = {s->entry, s->len},
+	    .body = {part->body, part->len},
 	};
-	uint64_t ticket;
+	struct bk_batch_call *call;
 
-	if (m->inflight > 0 && m->inflight_bytes + s->len > p->c->peer_bytes)
+	if (m->inflight > 0 && m->inflight_bytes + part->len > p->c->peer_bytes)
 		return (false);
-	ticket = p->env->ops->send(p->env, m->peer, &req, p->c->add_timeout,
+	call = bk_batch_send(p->c, m->peer, &req, p->c->add_timeout,
 	    on_add_response, m);
-	if (ticket == 0)
+	if (call == NULL)
 		return (false);
-	p->tickets[ticket_index(m, entry_id)] = ticket;
-	s->inflight |= bk_pipeline_bit(m);
-	m->inflight++;
-	m->inflight_bytes += s->len + REQUEST_OVERHEAD;
+	if (m->inflight == 0)
+		m->active = p->tick;
+	u->parts[m->position].call = call;
+	u->inflight |= bk_pipeline_bit(m);
+	m->inflight += u->count;
+	m->inflight_bytes += part->len + REQUEST_OVERHEAD;
 	return (true);
 }
 
@@ -200,17 +211,53 @@ bk_pipeline_send(struct bk_pipeline_member *m)
 		bk_pipeline_member_failed(m, BK_EUNREACHABLE);
 		return;
 	}
-	if (m->cursor < p->tail)
-		m->cursor = p->tail;
-	for (; m->cursor < p->next; m->cursor++) {
-		struct bk_pipeline_slot *s = bk_pipeline_slot(p, m->cursor);
+	if (m->cursor < p->units.tail)
+		m->cursor = p->units.tail;
+	for (; m->cursor < p->units.end; m->cursor++) {
+		struct bk_unit *u = bk_pipeline_unit(p, m->cursor);
 
-		if ((bk_pipeline_write_set(p, m->cursor) & bit) == 0 ||
-		    ((s->acked | s->inflight) & bit) != 0 || s->entry == NULL)
+		if (!u->ready)
+			return;
+		if ((u->positions & ~u->acked & ~u->inflight & bit) == 0 ||
+		    u->done)
 			continue;
-		if (!send_one(m, s, m->cursor))
+		if (!send_one(m, u))
 			return;
 	}
+}
+
+/*
+ * A bookie without batches is many times slower than one with them, so the full
+ * window would make its responses late. If the other bookies form an ack quorum
+ * with batches, it would also fall behind until it counts as failed. Both are
+ * prevented by a smaller window, which applies until a bookie has shown that it
+ * takes batches.
+ */
+bool
+bk_pipeline_congested(struct bk_pipeline *p)
+{
+	bool fast = false, slow = false, behind = false;
+
+	for (int i = 0; i < p->quorum.ensemble_size; i++) {
+		const struct bk_pipeline_member *m = &p->members[i];
+
+		if (m->state == BK_MEMBER_DOWN)
+			continue;
+		fast |= m->takes_batches;
+		slow |= !m->takes_batches;
+		behind |= !m->takes_batches && m->inflight >= SLOW_WINDOW &&
+		    p->tick - m->active <= ACTIVE_TICKS;
+	}
+	p->congested =
+	    (slow && bk_pipeline_pending(p) >= SLOW_WINDOW) || (fast && behind);
+	return (p->congested);
+}
+
+void
+bk_pipeline_report_drained(struct bk_pipeline *p)
+{
+	if (p->congested && !p->stopped && !bk_pipeline_congested(p))
+		p->events->drained(p->arg);
 }
 
 static void
@@ -219,7 +266,7 @@ member_up(struct bk_pipeline_member *m)
 	struct bk_pipeline *p = m->pipeline;
 
 	m->state = BK_MEMBER_UP;
-	m->cursor = p->head;
+	m->cursor = p->units.head;
 	m->joined = p->tick;
 	p->down &= ~bk_pipeline_bit(m);
 	bk_placement_mark_healthy(p->c, m->id);
@@ -243,20 +290,20 @@ bk_pipeline_member_failed(struct bk_pipeline_member *m, enum bk_status why)
 	bk_placement_mark_failed(p->c, m->id);
 	/* Stop waiting for this bookie to store the entries that are already
 	 * acknowledged. */
-	bk_pipeline_cancel(m, p->tail, p->head);
+	bk_pipeline_cancel(m, p->units.tail, p->units.head);
 	bk_pipeline_start_ticker(p);
 	p->events->lost(p->arg);
 }
 
-/* The bookie is overloaded. Resend the entry after a randomized backoff. */
+/* The bookie is overloaded. Resend the unit after a randomized backoff. */
 static void
-throttle(struct bk_pipeline_member *m, int64_t entry_id)
+throttle(struct bk_pipeline_member *m, int64_t number)
 {
 	struct bk_pipeline *p = m->pipeline;
 	int64_t pause = BACKOFF_INITIAL << m->failures;
 
-	if (entry_id < m->cursor)
-		m->cursor = entry_id;
+	if (number < m->cursor)
+		m->cursor = number;
 	if (m->state == BK_MEMBER_THROTTLED)
 		return;
 	m->state = BK_MEMBER_THROTTLED;
@@ -291,18 +338,17 @@ cancel_overdue_adds(struct bk_pipeline_member *m)
 {
 	struct bk_pipeline *p = m->pipeline;
 	bool any = false;
-	int64_t e;
 
 	if (m->timeout == 0)
 		m->timeout = 4 * late_ticks(p);
-	for (e = p->head; e < p->next; e++) {
-		struct bk_pipeline_slot *s = bk_pipeline_slot(p, e);
-		uint32_t sent = later_tick(s->tick, m->since);
+	for (int64_t n = p->units.head; n < p->units.end; n++) {
+		const struct bk_unit *u = bk_pipeline_unit(p, n);
+		uint32_t sent = later_tick(u->tick, m->since);
 
-		if ((s->inflight & bk_pipeline_bit(m)) == 0 ||
+		if ((u->inflight & bk_pipeline_bit(m)) == 0 ||
 		    p->tick - sent < m->timeout)
 			continue;
-		bk_pipeline_cancel(m, e, e + 1);
+		bk_pipeline_cancel(m, n, n + 1);
 		any = true;
 	}
 	if (any) {
@@ -383,9 +429,9 @@ bk_pipeline_retry(struct bk_pipeline *p)
 }
 
 static uint32_t
-age(const struct bk_pipeline_member *m, const struct bk_pipeline_slot *s)
+age(const struct bk_pipeline_member *m, const struct bk_unit *u)
 {
-	return (m->pipeline->tick - later_tick(s->tick, m->joined));
+	return (m->pipeline->tick - later_tick(u->tick, m->joined));
 }
 
 /* Return a bit mask of the bookies that have left an add unanswered for at
@@ -396,22 +442,21 @@ late_positions(const struct bk_pipeline *p, uint32_t limit, int64_t *oldest,
     uint32_t *oldest_age)
 {
 	uint64_t late = 0;
-	int64_t e;
 	int i;
 
-	for (e = p->tail; e < p->next; e++) {
-		const struct bk_pipeline_slot *s = bk_pipeline_slot(p, e);
-		uint64_t overdue = s->inflight & ~p->down & ~late;
+	for (int64_t n = p->units.tail; n < p->units.end; n++) {
+		const struct bk_unit *u = bk_pipeline_unit(p, n);
+		uint64_t overdue = u->inflight & ~p->down & ~late;
 
-		if (p->tick - s->tick < limit)
+		if (p->tick - u->tick < limit)
 			break;
 		for (i = 0; overdue != 0 && i < p->quorum.ensemble_size; i++) {
-			uint32_t a = age(&p->members[i], s);
+			uint32_t a = age(&p->members[i], u);
 
 			if ((overdue >> i & 1) == 0 || a < limit)
 				continue;
 			if (late == 0) {
-				*oldest = e;
+				*oldest = u->first;
 				*oldest_age = a;
 			}
 			late |= UINT64_C(1) << i;

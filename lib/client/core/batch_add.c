@@ -75,7 +75,8 @@ find_batchless(const struct bk_client *c, const struct bk_peer *peer)
 bool
 bk_batch_unsupported(const struct bk_client *c, const struct bk_peer *peer)
 {
-	return (c->wire_version == 2 || find_batchless(c, peer) != -1);
+	return (c->wire_version == 2 || peer == NULL ||
+	    find_batchless(c, peer) != -1);
 }
 
 static void

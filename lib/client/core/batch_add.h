@@ -16,7 +16,7 @@ struct bk_batch_call;
 
 /*
  * Send a BK_OP_ADD_BATCH or BK_OP_ADD request, like the env's send(). The
- * protocol version is the client's. The body and the master key are not copied,
+ * protocol version is the client's. A batch and its master key are not copied,
  * and must stay valid until the call ends. `timeout` applies to each request
  * that is sent for the call.
  *

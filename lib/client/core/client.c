@@ -13,7 +13,7 @@ bk_client_defaults(struct bk_client *c)
 	if (c->add_timeout == 0)
 		c->add_timeout = 120 * BK_SECOND;
 	if (c->window_entries == 0)
-		c->window_entries = 16384;
+		c->window_entries = 131072;
 	if (c->window_bytes == 0)
 		c->window_bytes = 16 * MIB;
 	if (c->peer_bytes == 0)

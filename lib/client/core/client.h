@@ -63,9 +63,10 @@ struct bk_client {
 	/* how long to wait for a spare bookie; default 10 s */
 	int64_t replace_timeout;
 	int64_t add_timeout; /* total time for one add; default 120 s */
-	/* limit on unacknowledged adds per writer; default 16384 */
+	/* limit on unacknowledged adds per writer; default 131072 */
 	size_t window_entries;
-	/* limit on unacknowledged bytes per writer; default 16 MiB */
+	/* limit on unacknowledged bytes per writer, before compression;
+	 * default 16 MiB */
 	size_t window_bytes;
 	/* limit on bytes in flight per bookie; default 32 MiB */
 	size_t peer_bytes;
@@ -74,6 +75,9 @@ struct bk_client {
 	unsigned wire_version;
 	/* Batches are not compressed; the setting "compression none". */
 	bool uncompressed;
+	/* If not NULL, this is the event loop of `env`, and writers may use
+	 * threads to compress bulk input. */
+	struct bk_loop *thread_loop;
 	/* Writers send high-priority adds, which read-only bookies accept. */
 	bool high_priority;
 	/* Quorum sizes for the ledgers of a named log, used if neither the log
@@ -87,6 +91,7 @@ struct bk_client {
 	struct bk_batchless batchless[BK_BATCHLESS_MAX];
 	size_t nbatchless; /* counts insertions; the oldest item is replaced */
 	LIST_HEAD(, bk_fallback) fallbacks;
+	struct bk_packer *packer;
 	/* the numbers of required and of writable bookies when BK_ENOTENOUGH
 	 * last occurred, for the error message */
 	int needed, writable;

@@ -35,6 +35,7 @@ static const struct bk_pipeline_events events = {
     .lost = on_progress,
     .fatal = on_fatal,
     .idle = on_progress,
+    .drained = on_progress,
     .tick = on_progress,
 };
 
@@ -47,6 +48,7 @@ bk_recover_add_start(struct bk_recovery *rec, int64_t first)
 	    .quorum = rec->ledger.quorum,
 	    .flags = BK_REQ_RECOVERY | BK_REQ_HIGH_PRIORITY,
 	    .key = rec->ledger.key,
+	    .digester = &rec->ledger.digester,
 	    .first = first,
 	    .bookies = bk_recover_last_fragment(rec)->bookies,
 	};
@@ -163,7 +165,7 @@ bk_recover_add_done(struct bk_recovery *rec)
 {
 	if (rec->failure != BK_OK || bk_pipeline_pending(&rec->pipeline) > 0)
 		return (false);
-	if (rec->pipeline.tail == rec->pipeline.next)
+	if (bk_pipeline_empty(&rec->pipeline))
 		return (true);
 	if (!rec->lingering) {
 		rec->lingering = true;

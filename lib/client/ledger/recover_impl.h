@@ -30,14 +30,16 @@ struct bk_recover_fetch {
 	int negative;
 	int damaged;   /* number of replicas whose copy is damaged or lost */
 	uint32_t tick; /* tick at which the last request was sent */
-	/* the entry, re-encoded for writing back; from malloc(), or NULL if not
-	 * found yet */
-	uint8_t *entry;
-	size_t len;
-	size_t payload;
-	/* total payload bytes of the ledger up to this entry, from the entry's
-	 * header */
-	int64_t length;
+	/* the entry, once it is found; `copy` holds its payload, from malloc() */
+	struct bk_batch_entry entry;
+	uint8_t *copy;
+};
+
+/* The batches that one bookie returned last; see recover_batch.c. */
+struct bk_recover_batches {
+	struct bk_buf bytes; /* starts with the batch that `reader` has open */
+	struct bk_batch_reader reader;
+	bool is_open;
 };
 
 enum bk_recover_phase {
@@ -82,6 +84,15 @@ struct bk_recovery {
 	struct bk_peer **peers; /* bookies of the last fragment */
 	/* bit mask of failed or slow bookies, which are tried last */
 	uint64_t silent;
+	/* bit mask of the bookies that returned an entry without a batch, and so
+	 * without its time */
+	uint64_t plain;
+	struct bk_recover_batches *batches; /* one per bookie */
+	/* id of the last entry whose read also asks for the following ones, or
+	 * -1 */
+	int64_t bulk_for;
+	struct bk_zstd zstd;
+	struct bk_buf scratch;
 	int64_t head, next; /* entries in [head, next) are being read */
 	size_t estimate;    /* expected size of an entry */
 	/* Id of an entry that enough replicas have reported missing, or -1. The
@@ -128,6 +139,17 @@ void bk_recover_read_step(struct bk_recovery *rec);
 void bk_recover_read_stop(struct bk_recovery *rec);
 void bk_recover_on_tick(void *arg);
 void bk_recover_grace_over(void *arg);
+
+/* recover_batch.c */
+/* Replace the batches with those in a read response. Return 0, or -1 if out of
+ * memory. */
+int bk_recover_batches_set(struct bk_recovery *rec,
+    struct bk_recover_batches *b, struct bk_bytes body);
+/* Return whether the batches have a valid copy of the entry, and describe it in
+ * *e until the next call. Batches before that entry are dropped. */
+bool bk_recover_batches_find(struct bk_recovery *rec,
+    struct bk_recover_batches *b, int64_t entry_id, struct bk_batch_entry *e);
+void bk_recover_batches_fini(struct bk_recover_batches *b);
 
 /* recover_add.c */
 int bk_recover_add_start(struct bk_recovery *rec, int64_t first);

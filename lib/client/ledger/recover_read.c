@@ -8,6 +8,10 @@
  * first, and all others if it fails or is slow. Entries are read ahead but
  * evaluated in order, and those after the first absent entry are ignored.
  *
+ * Reads ask for batches, which carry the entries' times and often show that
+ * many following entries are present. Bookies without batches are tried after
+ * the others, and get one read per entry.
+ *
  * An entry is absent only if so many replicas explicitly report it missing that
  * the others cannot form an ack quorum (write quorum - ack quorum + 1). The
  * other replicas then get a short grace period to return it. The entry was
@@ -29,6 +33,9 @@
 
 #define WINDOW 64
 #define WINDOW_BYTES ((size_t)16 * 1024 * 1024)
+/* The limits of a read that also asks for the following entries. */
+#define BULK_BYTES (1024 * 1024)
+#define BULK_ENTRIES 16384
 #define SPECULATE (2 * BK_SECOND)
 #define GRACE (300 * BK_MS)
 /* Number of consecutive unreadable entries after which bk_recover_lossy()
@@ -52,7 +59,9 @@ bk_recover_read_start(struct bk_recovery *rec)
 	rec->ring = calloc(WINDOW, sizeof(*rec->ring));
 	rec->requests = calloc(WINDOW * qw, sizeof(*rec->requests));
 	rec->peers = calloc(e, sizeof(struct bk_peer *));
-	if (rec->ring == NULL || rec->requests == NULL || rec->peers == NULL)
+	rec->batches = calloc(e, sizeof(*rec->batches));
+	if (rec->ring == NULL || rec->requests == NULL || rec->peers == NULL ||
+	    rec->batches == NULL)
 		return (-1);
 	for (i = 0; i < WINDOW; i++) {
 		rec->ring[i].rec = rec;
@@ -63,6 +72,8 @@ bk_recover_read_start(struct bk_recovery *rec)
 		    bk_recover_last_fragment(rec)->bookies[i]);
 	rec->head = rec->next = rec->confirmed_lac + 1;
 	rec->silent = 0;
+	rec->plain = rec->c->wire_version == 2 ? UINT64_MAX : 0;
+	rec->bulk_for = -1;
 	rec->estimate = WINDOW_BYTES / 8;
 	rec->grace_for = -1;
 	return (0);
@@ -86,8 +97,15 @@ bk_recover_read_stop(struct bk_recovery *rec)
 
 	for (e = rec->head; rec->ring != NULL && e < rec->next; e++) {
 		cancel_requests(slot(rec, e));
-		free(slot(rec, e)->entry);
+		free(slot(rec, e)->copy);
 	}
+	for (int i = 0;
+	     rec->batches != NULL && i < rec->ledger.quorum.ensemble_size; i++)
+		bk_recover_batches_fini(&rec->batches[i]);
+	bk_zstd_fini(&rec->zstd);
+	bk_buf_fini(&rec->scratch);
+	free(rec->batches);
+	rec->batches = NULL;
 	rec->head = rec->next = 0;
 	free(rec->ring);
 	free(rec->requests);
@@ -100,31 +118,26 @@ bk_recover_read_stop(struct bk_recovery *rec)
 	rec->ticking = false;
 }
 
-/* Re-encode a recovered entry before it is written back, replacing the LAC in
- * its header with the LAC that the recovery started from. A higher LAC would
+/* Keep a copy of a recovered entry until it is written back, replacing the LAC
+ * in its header with the LAC that the recovery started from. A higher LAC would
  * let readers read entries that a concurrent recovery may still drop by closing
- * the ledger before them. */
-static int
-reencode_entry(struct bk_recover_fetch *f, const struct bk_entry_header *found,
-    struct bk_bytes payload)
+ * the ledger before them. Return false after failing the attempt. */
+static bool
+keep_entry(struct bk_recover_fetch *f, const struct bk_batch_entry *e)
 {
-	struct bk_recovery *rec = f->rec;
-	size_t head = BK_ENTRY_HEADER + rec->ledger.digester.size;
-	struct bk_entry_header h = *found;
-
-	h.lac = rec->confirmed_lac;
-	if ((f->entry = malloc(head + payload.len)) == NULL)
-		return (-1);
-	if (payload.len > 0)
-		memcpy(f->entry + head, payload.data, payload.len);
-	bk_entry_encode(&rec->ledger.digester, &h,
-	    (struct bk_bytes){f->entry + head, payload.len}, f->entry);
-	f->len = head + payload.len;
-	f->payload = payload.len;
-	f->length = h.length;
-	return (0);
+	if ((f->copy = malloc(e->payload.len + 1)) == NULL) {
+		bk_recover_fail(f->rec, BK_ENOMEM);
+		return (false);
+	}
+	if (e->payload.len > 0)
+		memcpy(f->copy, e->payload.data, e->payload.len);
+	f->entry = *e;
+	f->entry.payload.data = f->copy;
+	f->entry.header.lac = f->rec->confirmed_lac;
+	return (true);
 }
 
+static void start_fetch(struct bk_recovery *rec, int64_t entry_id);
 static void try_all_replicas(struct bk_recover_fetch *f);
 
 static void
@@ -170,28 +183,69 @@ record_response(struct bk_recover_fetch *f, int position, enum bk_status status)
 	update_verdict(f);
 }
 
+/* Extract and verify the requested entry of a successful response. */
+static enum bk_status
+decode_entry(const struct bk_recover_request *request,
+    const struct bk_response *resp, struct bk_batch_entry *e)
+{
+	struct bk_recovery *rec = request->fetch->rec;
+	struct bk_recover_batches *b = &rec->batches[request->position];
+	int64_t entry_id = request->fetch->entry_id;
+
+	if ((resp->present & BK_RESP_BATCHES) == 0)
+		return (bk_entry_verify(&rec->ledger.digester, resp->body,
+		    rec->ledger_id, entry_id, &e->header, &e->payload));
+	if (bk_recover_batches_set(rec, b, resp->body) != 0)
+		return (BK_ENOMEM);
+	return (
+	    bk_recover_batches_find(rec, b, entry_id, e) ? BK_OK : BK_EDIGEST);
+}
+
+/* Return the replicas of an entry that are expected to respond with batches. */
+static uint64_t
+batch_sources(const struct bk_recovery *rec, int64_t entry_id)
+{
+	return (bk_quorum_write_set(&rec->ledger.quorum, entry_id) &
+	    ~(rec->plain | rec->silent));
+}
+
+/* Record that a bookie returned an entry without its time. If that is news, and
+ * no other replica has been tried, read the entry again from a replica that may
+ * have the time, and return true. */
+static bool
+retry_for_time(struct bk_recover_fetch *f, int position)
+{
+	struct bk_recovery *rec = f->rec;
+	uint64_t before = rec->plain;
+
+	rec->plain |= UINT64_C(1) << position;
+	if (rec->plain == before || f->tried > 1 ||
+	    batch_sources(rec, f->entry_id) == 0)
+		return (false);
+	start_fetch(rec, f->entry_id);
+	return (true);
+}
+
 static void
 on_response(void *arg, const struct bk_response *resp)
 {
 	struct bk_recover_request *request = arg;
 	struct bk_recover_fetch *f = request->fetch;
-	struct bk_recovery *rec = f->rec;
 	enum bk_status status = resp->status;
-	struct bk_entry_header h;
-	struct bk_bytes payload;
+	struct bk_batch_entry e = {.time_ms = BK_TIME_UNKNOWN};
 
 	request->ticket = 0;
-	if (status == BK_EUA) {
-		bk_recover_fail(rec, BK_EUA);
-		return;
-	}
 	if (status == BK_OK)
-		status = bk_entry_verify(&rec->ledger.digester, resp->body,
-		    rec->ledger_id, f->entry_id, &h, &payload);
-	if (status == BK_OK && reencode_entry(f, &h, payload) != 0) {
-		bk_recover_fail(rec, BK_ENOMEM);
+		status = decode_entry(request, resp, &e);
+	if (status == BK_EUA || status == BK_ENOMEM) {
+		bk_recover_fail(f->rec, status);
 		return;
 	}
+	if (status == BK_OK && (resp->present & BK_RESP_BATCHES) == 0 &&
+	    retry_for_time(f, request->position))
+		return;
+	if (status == BK_OK && !keep_entry(f, &e))
+		return;
 	record_response(f, request->position, status);
 	if (status != BK_OK)
 		try_all_replicas(f);
@@ -210,8 +264,12 @@ try_next_replica(struct bk_recover_fetch *f)
 	    .ledger_id = rec->ledger_id,
 	    .entry_id = f->entry_id,
 	    .master_key = {rec->ledger.key, sizeof(rec->ledger.key)},
+	    .max_count = rec->bulk_for == f->entry_id ? BULK_ENTRIES : 1,
+	    .max_size = rec->bulk_for == f->entry_id ? BULK_BYTES : 0,
 	};
 
+	if (rec->c->wire_version != 2)
+		req.flags |= BK_REQ_BATCHES;
 	assert(f->tried <= rec->ledger.quorum.write_quorum);
 	f->tick = rec->tick;
 	if (peer != NULL)
@@ -229,14 +287,10 @@ try_all_replicas(struct bk_recover_fetch *f)
 		try_next_replica(f);
 }
 
-/* Start reading an entry. Replicas are tried in write set order, except that
- * those that failed or were slow before come last. */
-static void
-start_fetch(struct bk_recovery *rec, int64_t entry_id)
+static struct bk_recover_fetch *
+reset_fetch(struct bk_recovery *rec, int64_t entry_id)
 {
 	struct bk_recover_fetch *f = slot(rec, entry_id);
-	const struct bk_quorum *q = &rec->ledger.quorum;
-	int i, n = 0, silent;
 
 	assert(entry_id - rec->head < WINDOW);
 	*f = (struct bk_recover_fetch){
@@ -245,11 +299,33 @@ start_fetch(struct bk_recovery *rec, int64_t entry_id)
 	    .verdict = BK_VERDICT_PENDING,
 	    .requests = f->requests,
 	};
-	for (silent = 0; silent <= 1; silent++) {
-		for (i = 0; i < q->write_quorum; i++) {
+	return (f);
+}
+
+/* Return the group in which a replica is tried: first those with batches, then
+ * those without, and last those that failed or were slow before. */
+static int
+rank(const struct bk_recovery *rec, int position)
+{
+	if ((rec->silent >> position & 1) != 0)
+		return (2);
+	return ((int)(rec->plain >> position & 1));
+}
+
+/* Start reading an entry. Replicas of equal rank are tried in write set
+ * order. */
+static void
+start_fetch(struct bk_recovery *rec, int64_t entry_id)
+{
+	struct bk_recover_fetch *f = reset_fetch(rec, entry_id);
+	const struct bk_quorum *q = &rec->ledger.quorum;
+	int n = 0;
+
+	for (int group = 0; group <= 2; group++) {
+		for (int i = 0; i < q->write_quorum; i++) {
 			int position = bk_quorum_position(q, entry_id, i);
 
-			if ((int)(rec->silent >> position & 1) == silent)
+			if (rank(rec, position) == group)
 				f->requests[n++] =
 				    (struct bk_recover_request){.fetch = f,
 					.position = position};
@@ -260,18 +336,40 @@ start_fetch(struct bk_recovery *rec, int64_t entry_id)
 		try_all_replicas(f);
 }
 
+/* Take an entry from the batches that its replicas have already returned. Return
+ * whether it was there. */
+static bool
+fetch_from_batches(struct bk_recovery *rec, int64_t entry_id)
+{
+	const struct bk_quorum *q = &rec->ledger.quorum;
+	struct bk_recover_fetch *f;
+	struct bk_batch_entry e;
+
+	for (int i = 0; i < q->write_quorum; i++) {
+		if (!bk_recover_batches_find(rec,
+			&rec->batches[bk_quorum_position(q, entry_id, i)],
+			entry_id, &e))
+			continue;
+		f = reset_fetch(rec, entry_id);
+		if (keep_entry(f, &e))
+			f->verdict = BK_VERDICT_PRESENT;
+		return (true);
+	}
+	return (false);
+}
+
 /* Return whether another read fits within the memory limits. */
 static bool
-can_read_ahead(const struct bk_recovery *rec)
+can_read_ahead(struct bk_recovery *rec)
 {
-	size_t n = WINDOW_BYTES / rec->estimate;
+	size_t reading = (size_t)(rec->next - rec->head);
 
-	if (n > WINDOW)
-		n = WINDOW;
-	return (rec->next == rec->head ||
-	    ((size_t)(rec->next - rec->head) < n &&
-		rec->pipeline.bytes < WINDOW_BYTES &&
-		bk_pipeline_pending(&rec->pipeline) < rec->c->window_entries));
+	return (rec->failure == BK_OK &&
+	    (reading == 0 ||
+		(reading < WINDOW && reading < WINDOW_BYTES / rec->estimate)) &&
+	    rec->pipeline.bytes < WINDOW_BYTES &&
+	    bk_pipeline_pending(&rec->pipeline) < rec->c->window_entries &&
+	    !bk_pipeline_congested(&rec->pipeline));
 }
 
 static void
@@ -286,8 +384,21 @@ start_ticker(struct bk_recovery *rec)
 static void
 read_ahead(struct bk_recovery *rec)
 {
-	while (can_read_ahead(rec))
-		start_fetch(rec, rec->next++);
+	for (; can_read_ahead(rec); rec->next++) {
+		if (fetch_from_batches(rec, rec->next))
+			continue;
+		/* Ask for the following entries too, in one read at a time,
+		 * unless the previous entry was unreadable. */
+		if (batch_sources(rec, rec->next) != 0 &&
+		    rec->head == rec->pipeline.next) {
+			if (rec->bulk_for >= rec->head &&
+			    slot(rec, rec->bulk_for)->verdict !=
+				BK_VERDICT_PRESENT)
+				break;
+			rec->bulk_for = rec->next;
+		}
+		start_fetch(rec, rec->next);
+	}
 	start_ticker(rec);
 }
 
@@ -296,8 +407,9 @@ static void
 write_back_head(struct bk_recovery *rec, struct bk_recover_fetch *f)
 {
 	size_t fading = rec->estimate - rec->estimate / 16;
+	size_t size = BK_ENTRY_HEADER + f->entry.payload.len;
 
-	assert(f->entry_id == rec->head && f->entry != NULL);
+	assert(f->entry_id == rec->head && f->copy != NULL);
 	if (rec->pipeline.next != rec->head) {
 		if (!rec->lose) {
 			bk_recover_fail(rec, BK_EUNDECIDED);
@@ -317,14 +429,14 @@ write_back_head(struct bk_recovery *rec, struct bk_recover_fetch *f)
 			return;
 		}
 	}
-	rec->estimate = f->len > fading ? f->len : fading;
-	rec->length = f->length;
-	if (bk_pipeline_push(&rec->pipeline, f->entry, f->len, f->payload) !=
-	    0) {
+	rec->estimate = size > fading ? size : fading;
+	rec->length = f->entry.header.length;
+	if (bk_pipeline_add(&rec->pipeline, &f->entry) != 0) {
 		bk_recover_fail(rec, BK_ENOMEM);
 		return;
 	}
-	f->entry = NULL;
+	free(f->copy);
+	f->copy = NULL;
 	rec->head++;
 }
 
@@ -401,9 +513,13 @@ may_be_hole(const struct bk_recovery *rec)
 void
 bk_recover_read_step(struct bk_recovery *rec)
 {
-	while (rec->failure == BK_OK && rec->head < rec->next) {
+	while (rec->failure == BK_OK) {
 		struct bk_recover_fetch *f = slot(rec, rec->head);
 
+		if (rec->head == rec->next)
+			read_ahead(rec);
+		if (rec->head == rec->next || rec->failure != BK_OK)
+			return;
 		switch (f->verdict) {
 		case BK_VERDICT_PRESENT:
 			write_back_head(rec, f);

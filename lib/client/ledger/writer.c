@@ -17,10 +17,12 @@
 /* Return whether enough pending adds have completed to tell the application,
  * through writable(), that it may add entries again. */
 static bool
-has_capacity(const struct bk_writer *w)
+has_capacity(struct bk_writer *w)
 {
 	size_t pending = bk_pipeline_pending(&w->pipeline);
 
+	if (bk_pipeline_congested(&w->pipeline))
+		return (false);
 	return (pending == 0 ||
 	    (pending <= w->c->window_entries / 4 * 3 &&
 		w->pipeline.bytes <= w->c->window_bytes / 4 * 3));
@@ -85,11 +87,18 @@ on_idle(void *arg)
 	bk_writer_close_step(arg);
 }
 
+static void
+on_drained(void *arg)
+{
+	bk_writer_notify(arg);
+}
+
 static const struct bk_pipeline_events pipeline_events = {
     .advanced = on_advanced,
     .lost = bk_writer_on_member_lost,
     .fatal = on_fatal,
     .idle = on_idle,
+    .drained = on_drained,
     .tick = bk_writer_tick,
     .unverified = bk_writer_verify,
 };
@@ -195,6 +204,8 @@ pipeline_init(struct bk_writer *w, const struct bk_password *password)
 	    .ledger_id = w->ledger_id,
 	    .quorum = {m->ensemble_size, m->write_quorum, m->ack_quorum},
 	    .key = key,
+	    .digester = &w->digester,
+	    .stamps = true,
 	    .flags = w->c->high_priority ? BK_REQ_HIGH_PRIORITY : 0,
 	    .first = last->first_entry,
 	    .bookies = last->bookies,
@@ -284,6 +295,7 @@ bk_writer_free(struct bk_writer *w)
 	bk_env_timer_free(w->c->env, w->connect);
 	bk_env_timer_free(w->c->env, w->notify);
 	bk_ledger_meta_fini(&w->meta);
+	bk_buf_fini(&w->encrypted);
 	bk_free_when_unpinned(&w->pins, w);
 }
 
@@ -291,42 +303,50 @@ void
 bk_writer_encrypt(struct bk_writer *w, struct bk_keyring *keyring)
 {
 	w->keyring = keyring;
+	w->pipeline.incompressible = keyring != NULL;
 }
 
-/* Encode the next entry, encrypting the payload if the writer has keys. Every
- * replica and every retry gets these same bytes. `stored` is the payload length
- * after encryption. */
-static uint8_t *
-encode_entry(const struct bk_writer *w, struct bk_bytes payload, size_t stored)
+/* Replace the entry's payload with its encrypted form, which is valid until the
+ * next call. */
+static int
+encrypt_payload(struct bk_writer *w, struct bk_batch_entry *e)
 {
-	struct bk_entry_header h = {
-	    .ledger_id = w->ledger_id,
-	    .entry_id = w->pipeline.next,
-	    .lac = bk_writer_lac(w),
-	    .length = w->length + (int64_t)stored,
-	};
-	size_t head = BK_ENTRY_HEADER + w->digester.size;
-	uint8_t *entry;
+	size_t len = e->payload.len + BK_ENCRYPT_OVERHEAD;
+	uint8_t *to = bk_buf_reserve(&w->encrypted, len);
 
-	if ((entry = malloc(head + stored)) == NULL)
-		return (NULL);
-	if (w->keyring != NULL)
-		bk_encrypt_entry(w->keyring, h.ledger_id, h.entry_id, payload,
-		    entry + head);
-	else if (payload.len > 0)
-		memcpy(entry + head, payload.data, payload.len);
-	bk_entry_encode(&w->digester, &h,
-	    (struct bk_bytes){entry + head, stored}, entry);
-	return (entry);
+	if (to == NULL)
+		return (-1);
+	bk_encrypt_entry(w->keyring, e->header.ledger_id, e->header.entry_id,
+	    e->payload, to);
+	e->payload = (struct bk_bytes){to, len};
+	return (0);
+}
+
+/* Return whether an entry with `stored` payload bytes must wait. Congestion is
+ * checked only at intervals, because that takes time. */
+static bool
+is_window_full(struct bk_writer *w, size_t stored)
+{
+	struct bk_pipeline *p = &w->pipeline;
+	size_t pending = bk_pipeline_pending(p);
+
+	return ((pending > 0 &&
+		    (pending >= w->c->window_entries ||
+			p->bytes + stored > w->c->window_bytes)) ||
+	    (p->next % BK_BATCH_COUNT_MAX == 0 && bk_pipeline_congested(p)));
 }
 
 int
 bk_writer_add(struct bk_writer *w, const void *payload, size_t len,
     int64_t *entry_id)
 {
-	uint8_t *entry;
-	size_t pending = bk_pipeline_pending(&w->pipeline);
 	size_t stored = w->keyring == NULL ? len : len + BK_ENCRYPT_OVERHEAD;
+	struct bk_batch_entry e = {
+	    .header = {.ledger_id = w->ledger_id,
+		.entry_id = w->pipeline.next,
+		.lac = bk_writer_lac(w)},
+	    .payload = {payload, len},
+	};
 
 	if (w->status != BK_OK || w->closing) {
 		errno = EPIPE;
@@ -336,24 +356,18 @@ bk_writer_add(struct bk_writer *w, const void *payload, size_t len,
 		errno = EMSGSIZE;
 		return (-1);
 	}
-	if (pending > 0 &&
-	    (pending >= w->c->window_entries ||
-		w->pipeline.bytes + stored > w->c->window_bytes)) {
+	if (is_window_full(w, stored)) {
 		w->wants_capacity = true;
 		errno = EAGAIN;
 		return (-1);
 	}
-	entry = encode_entry(w, (struct bk_bytes){payload, len}, stored);
-	if (entry == NULL)
+	e.header.length = w->length + (int64_t)stored;
+	if ((w->keyring != NULL && encrypt_payload(w, &e) != 0) ||
+	    bk_pipeline_add(&w->pipeline, &e) != 0)
 		return (-1);
-	*entry_id = w->pipeline.next;
-	w->shared = bk_writer_lac(w);
-	if (bk_pipeline_push(&w->pipeline, entry,
-		BK_ENTRY_HEADER + w->digester.size + stored, stored) != 0) {
-		free(entry);
-		return (-1);
-	}
-	w->length += (int64_t)stored;
+	*entry_id = e.header.entry_id;
+	w->shared = e.header.lac;
+	w->length = e.header.length;
 	return (0);
 }
 

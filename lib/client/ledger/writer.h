@@ -94,8 +94,10 @@ struct bk_writer *bk_writer_adopt(struct bk_client *c, int64_t ledger_id,
 void bk_writer_encrypt(struct bk_writer *w, struct bk_keyring *keyring);
 
 /*
- * Add an entry, copying the payload. Return 0 and store its id in *entry_id, or
- * return -1 without using an id and set errno:
+ * Add an entry, copying the payload. The entry gets the current time, and is
+ * sent in one batch with the other entries of this event loop iteration. Return
+ * 0 and store its id in *entry_id, or return -1 without using an id and set
+ * errno:
  *
  * - EAGAIN: the window is full; wait for writable().
  * - EMSGSIZE: the payload, after encryption, exceeds BK_PAYLOAD_MAX.

@@ -59,7 +59,7 @@ on_closed(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 static void
 linger(struct bk_writer *w)
 {
-	if (w->pipeline.tail < w->pipeline.next &&
+	if (!bk_pipeline_empty(&w->pipeline) &&
 	    w->pipeline.tick - w->closed_at <= LINGER)
 		return;
 	bk_pipeline_stop(&w->pipeline);

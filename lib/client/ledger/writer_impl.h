@@ -33,6 +33,7 @@ struct bk_writer {
 	int32_t version;
 	struct bk_digester digester;
 	struct bk_keyring *keyring; /* encryption keys, or NULL */
+	struct bk_buf encrypted;    /* space for an encrypted payload */
 	struct bk_pipeline pipeline;
 	struct bk_ledger_watch *watch;
 	struct bk_change change;

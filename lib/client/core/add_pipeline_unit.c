@@ -1,0 +1,295 @@
+/*
+ * add_pipeline_unit.c - collects entries into units and encodes them.
+ *
+ * A unit starts as one entry in BookKeeper's format, and becomes a batch when a
+ * second entry joins it. It is sent when it is full, or as soon as control
+ * returns to the event loop.
+ */
+#include "client/core/add_pipeline.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <stdlib.h>
+
+/* Unless it is compressed, an entry of this size gains nothing from a batch. */
+#define LARGE_ENTRY ((size_t)8 * 1024)
+/* A smaller batch says little about how well the input compresses. */
+#define SAMPLE_MIN 4096
+/* The most units that stay uncompressed after a batch that did not shrink. */
+#define SKIP_MAX 64
+
+void
+bk_unit_free_bodies(struct bk_unit *u)
+{
+	for (int i = 0; i < u->pipeline->quorum.ensemble_size; i++) {
+		free(u->parts[i].body);
+		u->parts[i].body = NULL;
+	}
+}
+
+void
+bk_unit_free(struct bk_unit *u)
+{
+	bk_pack_job_free(u->job);
+	bk_unit_free_bodies(u);
+	free(u);
+}
+
+/* Return whether to compress the next batch. */
+static bool
+should_compress(const struct bk_pipeline *p)
+{
+	if (p->c->uncompressed || p->incompressible || p->skip > 0)
+		return (false);
+	for (int i = 0; i < p->quorum.ensemble_size; i++)
+		if (!bk_batch_unsupported(p->c, p->members[i].peer))
+			return (true);
+	return (false);
+}
+
+/* Record whether a batch shrank. Each one that did not doubles the number of
+ * units that are sent without an attempt to compress them. */
+static void
+adapt_compression(struct bk_pipeline *p, const struct bk_batch_header *h)
+{
+	if (h->compressed) {
+		p->last_skip = 0;
+	} else if (h->decoded >= SAMPLE_MIN) {
+		if (p->last_skip < SKIP_MAX)
+			p->last_skip = p->last_skip > 0 ? 2 * p->last_skip : 1;
+		p->skip = p->last_skip;
+	}
+}
+
+static void
+send_unit(struct bk_unit *u)
+{
+	struct bk_pipeline *p = u->pipeline;
+
+	u->ready = true;
+	for (int i = 0; i < p->quorum.ensemble_size && !p->stopped; i++)
+		bk_pipeline_send(&p->members[i]);
+}
+
+/* Move the encoded batches from the job to the unit, and send them. */
+static void
+on_packed(void *arg)
+{
+	struct bk_unit *u = arg;
+	struct bk_pipeline *p = u->pipeline;
+	struct bk_pack_job *job = u->job;
+	bool complete = true;
+
+	for (int i = 0; i < job->npacks; i++) {
+		struct bk_unit_part *part = &u->parts[i];
+		struct bk_batch_header h;
+
+		if (job->npacks > 1 && (u->positions >> i & 1) == 0)
+			continue;
+		part->body = job->packs[i].batch;
+		part->len = job->packs[i].len;
+		job->packs[i].batch = NULL;
+		if (part->body == NULL ||
+		    !bk_batch_peek((struct bk_bytes){part->body, part->len},
+			&h)) {
+			complete = false;
+			continue;
+		}
+		part->first = h.first;
+		if (job->compress)
+			adapt_compression(p, &h);
+	}
+	bk_pack_job_free(job);
+	u->job = NULL;
+	if (complete)
+		send_unit(u);
+	else if (!p->stopped)
+		p->events->fatal(p->arg, BK_ENOMEM);
+}
+
+void
+bk_pipeline_flush(void *arg)
+{
+	struct bk_pipeline *p = arg;
+	struct bk_unit *u = p->open;
+	bool compress;
+
+	if (u == NULL || p->stopped)
+		return;
+	p->open = NULL;
+	compress = should_compress(p);
+	if (p->skip > 0)
+		p->skip--;
+	for (int i = 0; i < bk_unit_write_sets(u); i++)
+		u->positions |= bk_pipeline_write_set(p, u->first + i);
+	if (u->job == NULL)
+		send_unit(u);
+	else if (bk_pack_job_run(u->job, compress, on_packed, u))
+		on_packed(u);
+}
+
+/* Write the entry in BookKeeper's format to `out`. */
+static void
+encode_entry(const struct bk_pipeline *p, const struct bk_batch_entry *e,
+    uint8_t *out)
+{
+	size_t head =
+	    bk_entry_encode(&p->digester, &e->header, e->payload, out);
+
+	if (e->payload.len > 0)
+		memcpy(out + head, e->payload.data, e->payload.len);
+}
+
+static size_t
+entry_size(const struct bk_pipeline *p, const struct bk_batch_entry *e)
+{
+	return (BK_ENTRY_HEADER + p->digester.size + e->payload.len);
+}
+
+/* Start a unit with one entry. */
+static int
+open_unit(struct bk_pipeline *p, struct bk_batch_entry *e)
+{
+	struct bk_unit *u = calloc(1,
+	    sizeof(*u) + (size_t)p->quorum.ensemble_size * sizeof(*u->parts));
+	size_t size = entry_size(p, e);
+
+	if (u == NULL)
+		return (-1);
+	u->pipeline = p;
+	u->parts[0] = (struct bk_unit_part){.body = malloc(size),
+	    .len = size,
+	    .first = p->next};
+	if (u->parts[0].body == NULL || bk_pipeline_append(p, u) != 0) {
+		bk_unit_free(u);
+		return (-1);
+	}
+	if (p->stamps) {
+		int64_t now = p->env->ops->wall_ms(p->env);
+
+		if (now > p->time_ms)
+			p->time_ms = now;
+		e->time_ms = p->time_ms;
+	}
+	encode_entry(p, e, u->parts[0].body);
+	u->first = p->next;
+	u->time_ms = e->time_ms;
+	u->tick = p->tick;
+	p->open = u;
+	p->entry_max = should_compress(p) ? BK_BATCH_PAYLOAD_MAX : LARGE_ENTRY;
+	if (!p->stopped)
+		p->env->ops->timer_set(p->flush, 0);
+	return (0);
+}
+
+/* Add an entry to the batches of its write set. */
+static int
+add_to_batches(const struct bk_pipeline *p, struct bk_pack_job *job,
+    const struct bk_batch_entry *e)
+{
+	uint64_t set;
+
+	if (job->npacks == 1)
+		return (bk_batch_add(&job->packs[0].builder, e));
+	for (set = bk_pipeline_write_set(p, e->header.entry_id); set != 0;
+	     set &= set - 1)
+		if (bk_batch_add(&job->packs[__builtin_ctzll(set)].builder,
+			e) != 0)
+			return (-1);
+	return (0);
+}
+
+/* Add an entry that is in BookKeeper's format to the batches of its write set.
+ * A bookie cannot compute an HMAC, so such an entry keeps its digest. */
+static int
+add_encoded(const struct bk_pipeline *p, struct bk_pack_job *job,
+    struct bk_bytes entry, int64_t time_ms)
+{
+	struct bk_batch_entry e = {.time_ms = time_ms,
+	    .digest = (int)p->digester.type};
+	size_t head = BK_ENTRY_HEADER + p->digester.size;
+
+	(void)bk_entry_header_get(entry, &e.header);
+	if (p->digester.type == BK_DIGEST_HMAC) {
+		e.digest = BK_BATCH_OPAQUE;
+		head = BK_ENTRY_HEADER - sizeof(e.header.length);
+	}
+	e.payload = (struct bk_bytes){entry.data + head, entry.len - head};
+	return (add_to_batches(p, job, &e));
+}
+
+/* Move the unit's only entry into a batch, or into one batch per bookie if the
+ * entries are striped. */
+static int
+start_batches(struct bk_pipeline *p, struct bk_unit *u)
+{
+	const struct bk_quorum *q = &p->quorum;
+	struct bk_unit_part *only = &u->parts[0];
+
+	u->striped = q->write_quorum < q->ensemble_size;
+	u->job = bk_pack_job_new(p->packer, u->striped ? q->ensemble_size : 1);
+	if (u->job == NULL ||
+	    add_encoded(p, u->job, (struct bk_bytes){only->body, only->len},
+		u->time_ms) != 0)
+		return (-1);
+	bk_unit_free_bodies(u);
+	return (0);
+}
+
+static int
+extend_unit(struct bk_pipeline *p, struct bk_unit *u, struct bk_batch_entry *e)
+{
+	size_t size = entry_size(p, e);
+	uint8_t *entry;
+
+	if (u->job == NULL && start_batches(p, u) != 0)
+		return (-1);
+	if (p->stamps)
+		e->time_ms = p->time_ms;
+	e->digest = (int)p->digester.type;
+	if (p->digester.type != BK_DIGEST_HMAC)
+		return (add_to_batches(p, u->job, e));
+	if ((entry = bk_buf_reserve(&p->scratch, size)) == NULL)
+		return (-1);
+	encode_entry(p, e, entry);
+	return (
+	    add_encoded(p, u->job, (struct bk_bytes){entry, size}, e->time_ms));
+}
+
+static bool
+fits(const struct bk_pipeline *p, const struct bk_unit *u,
+    const struct bk_batch_entry *e)
+{
+	/* The payloads of an opaque batch include most of each header. */
+	size_t total = p->digester.type == BK_DIGEST_HMAC ?
+	    u->size + entry_size(p, e) :
+	    u->payload + e->payload.len;
+
+	return (u->count < BK_BATCH_COUNT_MAX &&
+	    total <= BK_BATCH_PAYLOAD_MAX && e->payload.len <= p->entry_max);
+}
+
+int
+bk_pipeline_add(struct bk_pipeline *p, struct bk_batch_entry *e)
+{
+	struct bk_unit *u = p->open;
+
+	assert(e->header.entry_id == p->next);
+	if (u == NULL || !fits(p, u, e)) {
+		bk_pipeline_flush(p);
+		if (open_unit(p, e) != 0)
+			return (-1);
+		u = p->open;
+	} else if (extend_unit(p, u, e) != 0) {
+		/* The unit's batches may now disagree with each other. */
+		p->events->fatal(p->arg, BK_ENOMEM);
+		errno = ENOMEM;
+		return (-1);
+	}
+	u->count++;
+	u->payload += e->payload.len;
+	u->size += entry_size(p, e);
+	p->bytes += entry_size(p, e);
+	p->next++;
+	return (0);
+}

@@ -1,0 +1,226 @@
+/* packer.c - encodes batches on the event loop's thread or on worker threads. */
+#include "client/core/packer.h"
+
+#include <sched.h>
+#include <stdlib.h>
+
+/* One thread fills batches about as fast as three threads compress them. */
+#define WORKERS_MAX 3
+#define JOBS_PER_WORKER 4
+/* Unused jobs that keep their buffers. */
+#define SPARES_MAX (WORKERS_MAX * JOBS_PER_WORKER + 2)
+/* Passing a smaller job to a thread costs more than it saves. */
+#define BULK_BYTES ((size_t)24 * 1024)
+
+/* The working memory of one thread. */
+struct bk_pack_worker {
+	struct bk_worker_thread *thread;
+	int jobs; /* Jobs that are queued or running. */
+	struct bk_zstd zstd;
+	struct bk_buf scratch;
+};
+
+struct bk_packer {
+	struct bk_client *c;
+	unsigned refs;
+	SLIST_HEAD(, bk_pack_job) spares;
+	int nspares;
+	struct bk_pack_worker own; /* For the event loop's thread. */
+	struct bk_pack_worker workers[WORKERS_MAX];
+	int nworkers;
+};
+
+/* Return the number of workers, which leaves one CPU to the event loop. */
+static int
+count_workers(const struct bk_client *c)
+{
+	cpu_set_t cpus;
+
+	if (c->thread_loop == NULL ||
+	    sched_getaffinity(0, sizeof(cpus), &cpus) == -1)
+		return (0);
+	return (CPU_COUNT(&cpus) > WORKERS_MAX ? WORKERS_MAX :
+						 CPU_COUNT(&cpus) - 1);
+}
+
+struct bk_packer *
+bk_packer_acquire(struct bk_client *c)
+{
+	if (c->packer == NULL) {
+		if ((c->packer = calloc(1, sizeof(*c->packer))) == NULL)
+			return (NULL);
+		c->packer->c = c;
+		c->packer->nworkers = count_workers(c);
+	}
+	c->packer->refs++;
+	return (c->packer);
+}
+
+static void
+worker_fini(struct bk_pack_worker *w)
+{
+	bk_worker_thread_free(w->thread);
+	bk_zstd_fini(&w->zstd);
+	bk_buf_fini(&w->scratch);
+}
+
+static void
+job_destroy(struct bk_pack_job *job)
+{
+	for (int i = 0; i < job->npacks; i++)
+		bk_batch_builder_fini(&job->packs[i].builder);
+	free(job);
+}
+
+static struct bk_pack_job *
+take_spare(struct bk_packer *p)
+{
+	struct bk_pack_job *job = SLIST_FIRST(&p->spares);
+
+	if (job != NULL) {
+		SLIST_REMOVE_HEAD(&p->spares, link);
+		p->nspares--;
+	}
+	return (job);
+}
+
+void
+bk_packer_release(struct bk_packer *p)
+{
+	struct bk_pack_job *job;
+
+	if (p == NULL || --p->refs > 0)
+		return;
+	for (int i = 0; i < p->nworkers; i++)
+		worker_fini(&p->workers[i]);
+	worker_fini(&p->own);
+	while ((job = take_spare(p)) != NULL)
+		job_destroy(job);
+	p->c->packer = NULL;
+	free(p);
+}
+
+struct bk_pack_job *
+bk_pack_job_new(struct bk_packer *p, int npacks)
+{
+	struct bk_pack_job *job = take_spare(p);
+
+	if (job != NULL && job->npacks == npacks)
+		return (job);
+	if (job != NULL)
+		job_destroy(job);
+	job = calloc(1, sizeof(*job) + (size_t)npacks * sizeof(*job->packs));
+	if (job == NULL)
+		return (NULL);
+	job->packer = p;
+	job->npacks = npacks;
+	return (job);
+}
+
+void
+bk_pack_job_free(struct bk_pack_job *job)
+{
+	bool is_empty = true;
+
+	if (job == NULL)
+		return;
+	job->done = NULL;
+	if (job->worker != NULL)
+		return; /* on_job_done() frees it. */
+	for (int i = 0; i < job->npacks; i++) {
+		free(job->packs[i].batch);
+		job->packs[i].batch = NULL;
+		is_empty &= job->packs[i].builder.header.count == 0;
+	}
+	if (!is_empty || job->packer->nspares == SPARES_MAX) {
+		job_destroy(job);
+		return;
+	}
+	SLIST_INSERT_HEAD(&job->packer->spares, job, link);
+	job->packer->nspares++;
+}
+
+/* Encode each batch into an allocation of its exact size. */
+static void
+encode(struct bk_pack_job *job, struct bk_pack_worker *w)
+{
+	for (int i = 0; i < job->npacks; i++) {
+		struct bk_pack *pack = &job->packs[i];
+
+		w->scratch.end = 0;
+		if (pack->builder.header.count == 0 ||
+		    bk_batch_finish(&pack->builder,
+			job->compress ? &w->zstd : NULL, &w->scratch) != 0)
+			continue;
+		pack->len = w->scratch.end;
+		if ((pack->batch = malloc(pack->len)) != NULL)
+			memcpy(pack->batch, w->scratch.data, pack->len);
+	}
+}
+
+static void
+run_job(struct bk_job *base)
+{
+	struct bk_pack_job *job = (struct bk_pack_job *)base;
+
+	encode(job, job->worker);
+}
+
+static void
+on_job_done(struct bk_job *base)
+{
+	struct bk_pack_job *job = (struct bk_pack_job *)base;
+
+	job->worker->jobs--;
+	job->worker = NULL;
+	if (job->done != NULL)
+		job->done(job->arg);
+	else
+		bk_pack_job_free(job);
+}
+
+static bool
+is_bulk(const struct bk_pack_job *job)
+{
+	size_t bytes = 0;
+
+	for (int i = 0; i < job->npacks; i++)
+		bytes += bk_buf_len(&job->packs[i].builder.payloads);
+	return (bytes >= BULK_BYTES);
+}
+
+/* Pass the job to the least busy worker. Return false if none can take it. */
+static bool
+submit(struct bk_packer *p, struct bk_pack_job *job)
+{
+	struct bk_pack_worker *w = &p->workers[0];
+
+	for (int i = 1; i < p->nworkers; i++)
+		if (p->workers[i].jobs < w->jobs)
+			w = &p->workers[i];
+	if (p->nworkers == 0 || w->jobs == JOBS_PER_WORKER ||
+	    (w->thread == NULL &&
+		(w->thread = bk_worker_thread_new(p->c->thread_loop)) == NULL))
+		return (false);
+	job->job = (struct bk_job){.run = run_job, .done = on_job_done};
+	job->worker = w;
+	if (bk_worker_thread_submit(w->thread, &job->job, false) == -1) {
+		job->worker = NULL;
+		return (false);
+	}
+	w->jobs++;
+	return (true);
+}
+
+bool
+bk_pack_job_run(struct bk_pack_job *job, bool compress, void (*done)(void *arg),
+    void *arg)
+{
+	job->compress = compress;
+	job->done = done;
+	job->arg = arg;
+	if (compress && is_bulk(job) && submit(job->packer, job))
+		return (false);
+	encode(job, &job->packer->own);
+	return (true);
+}

@@ -1,0 +1,52 @@
+/*
+ * packer.h - encodes and compresses the batches of a client's add pipelines.
+ *
+ * The pipelines share one packer, so that an idle ledger holds no buffers. If
+ * the client has a `thread_loop`, large batches are compressed on worker
+ * threads, which start with the first such batch. While all workers are busy,
+ * the caller's thread does the work itself, which bounds the queue.
+ */
+#ifndef BK_PACKER_H
+#define BK_PACKER_H
+
+#include "client/core/client.h"
+#include "loop/core/worker.h"
+#include "wire/batch.h"
+
+/* One batch of a job. */
+struct bk_pack {
+	struct bk_batch_builder builder;
+	/* The encoded batch, from malloc(). It is NULL if the builder was empty
+	 * or memory ran out. The job's owner may take it and store NULL. */
+	uint8_t *batch;
+	size_t len;
+};
+
+/* A set of batches that are filled and encoded together. */
+struct bk_pack_job {
+	struct bk_job job; /* This must be the first member. */
+	SLIST_ENTRY(bk_pack_job) link;
+	struct bk_packer *packer;
+	struct bk_pack_worker *worker; /* The thread that has it, or NULL. */
+	void (*done)(void *arg);
+	void *arg;
+	bool compress;
+	int npacks;
+	struct bk_pack packs[];
+};
+
+/* Return the client's packer with a new reference, or NULL if out of memory. */
+struct bk_packer *bk_packer_acquire(struct bk_client *c);
+/* Drop a reference, after freeing its jobs. Accepts NULL. */
+void bk_packer_release(struct bk_packer *p);
+
+/* Return a job with `npacks` empty builders, or NULL if out of memory. */
+struct bk_pack_job *bk_pack_job_new(struct bk_packer *p, int npacks);
+/* Encode the job's batches. Return true if that is complete. Otherwise a thread
+ * has the job, and done() runs later, from the event loop. */
+bool bk_pack_job_run(struct bk_pack_job *job, bool compress,
+    void (*done)(void *arg), void *arg);
+/* Free a job, which may be NULL or running. done() is not called afterwards. */
+void bk_pack_job_free(struct bk_pack_job *job);
+
+#endif
