@@ -20,6 +20,11 @@ mutant_name(enum mutant m)
 	    [MUTANT_PHANTOM] = "a failed add reported as stored",
 	    [MUTANT_BLIND_SET] = "a metadata store that ignores versions",
 	    [MUTANT_LOST_SET] = "a metadata store that loses updates",
+	    [MUTANT_BATCH_CUT] = "a bookie that stores only part of a batch",
+	    [MUTANT_BATCH_UNFENCED] = "a fenced bookie that accepts batches",
+	    [MUTANT_BATCH_IGNORED] = "an unsupported batch reported as stored",
+	    [MUTANT_TIME_CHANGED] =
+		"a bookie that changes the time of an entry",
 	};
 
 	return (names[m]);

@@ -22,6 +22,10 @@ enum mutant {
 	MUTANT_PHANTOM,            /* An unanswered add yields success. */
 	MUTANT_BLIND_SET,          /* Metadata updates ignore the version. */
 	MUTANT_LOST_SET,           /* Some metadata updates are dropped. */
+	MUTANT_BATCH_CUT,          /* A bookie drops a batch's last entry. */
+	MUTANT_BATCH_UNFENCED,     /* A fenced bookie accepts batches. */
+	MUTANT_BATCH_IGNORED,      /* An unsupported batch yields success. */
+	MUTANT_TIME_CHANGED,       /* A bookie changes the time of an add. */
 	MUTANTS,
 };
 

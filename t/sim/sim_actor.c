@@ -4,6 +4,8 @@
  */
 #include "t/sim/sim_actor.h"
 
+#include "client/ledger/writer_impl.h"
+
 #include <bsd/string.h>
 #include <errno.h>
 #include <inttypes.h>
@@ -34,7 +36,10 @@ sim_payload(uint64_t key, int64_t entry_id, size_t max,
 
 	for (i = 0; i < len; i++) {
 		if (i % 8 == 0)
-			x = mix(key ^ (uint64_t)entry_id << 20 ^ i);
+			x = mix(key ^ i ^
+			    (i > 0 && SIM_COMPRESSIBLE(key) ?
+				    0 :
+				    (uint64_t)entry_id << 20));
 		out[i] = (uint8_t)(x >> i % 8 * 8);
 	}
 	return (len);
@@ -51,6 +56,19 @@ sim_payload_sum(uint64_t key, int64_t entry_id, size_t max)
 }
 
 /* Writers. */
+
+/* Record the time that the writer gave to the entry that was just added. */
+static void
+record_time(struct sim_writer *a, int64_t id)
+{
+	if (a->times == NULL)
+		return;
+	a->times[id] = a->w->pipeline.time_ms;
+	if (a->times[id] < (id > 0 ? a->times[id - 1] : 1))
+		sim_fail(a->process->cluster,
+		    "time: entry %" PRId64 " is older than its predecessor",
+		    id);
+}
 
 static void
 write_more(void *arg)
@@ -75,6 +93,7 @@ write_more(void *arg)
 			break;
 		}
 		a->pushed = id + 1;
+		record_time(a, id);
 		if (id != e)
 			sim_fail(a->process->cluster,
 			    "entry %" PRId64 " got id %" PRId64, e, id);
@@ -350,6 +369,12 @@ each(void *arg, const struct bk_read_entry *entry)
 	    (len > 0 && memcmp(entry->payload.data, want, len) != 0))
 		sim_fail(a->process->cluster,
 		    "durability: entry %" PRId64 " has the wrong payload",
+		    entry->entry_id);
+	if (a->writer->times != NULL &&
+	    entry->time_ms != a->writer->times[entry->entry_id] &&
+	    (entry->time_ms != BK_TIME_UNKNOWN || a->writer->keeps_times))
+		sim_fail(a->process->cluster,
+		    "time: entry %" PRId64 " has the wrong time",
 		    entry->entry_id);
 	a->from = entry->bookie;
 	a->next = entry->entry_id + 1;

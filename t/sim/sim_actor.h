@@ -12,6 +12,8 @@
 #include "t/sim/sim_cluster.h"
 
 #define SIM_PAYLOAD_MAX 4096
+/* The payloads of half of the keys compress well, and the others not at all. */
+#define SIM_COMPRESSIBLE(key) (((key)&8) != 0)
 
 /* Generate the payload of an entry from the writer's key and the entry ID.
  * Return its length, which is at most max. */
@@ -30,6 +32,10 @@ struct sim_writer {
 	int64_t pace;    /* ns between bursts; 0 for no delay. */
 	int burst;
 	bool close; /* Close the ledger after the last ack or a failure. */
+	/* If not NULL, this receives the time of each entry, and readers check
+	 * it. Unless `keeps_times` is set, they also accept an unknown time. */
+	int64_t *times;
+	bool keeps_times;
 	/* Called when entries first to w->acked are acknowledged. May be
 	 * NULL. */
 	void (*on_acked)(void *arg, const struct sim_writer *w, int64_t first);

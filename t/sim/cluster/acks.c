@@ -2,6 +2,8 @@
 #include "t/sim/cluster/acks.h"
 #include "t/sim/sim.h"
 
+#include "wire/batch.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -49,48 +51,72 @@ acks_free(struct acks *p)
 	}
 }
 
+/* Record the ids of the entries in a batch. */
+static void
+list_entries(struct tracked_request *t, struct bk_bytes batch)
+{
+	struct bk_batch_reader r = {0};
+	const struct bk_batch_entry *e;
+	struct bk_zstd z = {0};
+
+	(void)bk_batch_open(&r, &z, batch);
+	t->ids = sim_checked(calloc(r.header.count + 1, sizeof(*t->ids)));
+	while ((e = bk_batch_next(&r)) != NULL)
+		t->ids[t->nids++] = e->header.entry_id;
+	bk_batch_reader_fini(&r);
+	bk_zstd_fini(&z);
+}
+
 void
 acks_on_request(struct acks *p, uint64_t process, const struct bk_request *req)
 {
-	struct fencing *f;
+	struct tracked_request *t;
 
-	if (req->op != BK_OP_READ || (req->flags & BK_REQ_FENCE) == 0)
+	if (req->op != BK_OP_ADD_BATCH &&
+	    (req->op != BK_OP_READ || (req->flags & BK_REQ_FENCE) == 0))
 		return;
-	f = sim_checked(calloc(1, sizeof(*f)));
-	*f = (struct fencing){.process = process,
+	t = sim_checked(calloc(1, sizeof(*t)));
+	*t = (struct tracked_request){.process = process,
+	    .op = req->op,
 	    .txn_id = req->txn_id,
 	    .ledger_id = req->ledger_id,
 	    .entry_id = req->entry_id};
-	LIST_INSERT_HEAD(&p->fencing, f, link);
+	if (req->op == BK_OP_ADD_BATCH)
+		list_entries(t, req->body);
+	LIST_INSERT_HEAD(&p->requests, t, link);
+}
+
+static void
+untrack(struct tracked_request *t)
+{
+	LIST_REMOVE(t, link);
+	free(t->ids);
+	free(t);
 }
 
 void
 acks_drop_pending(struct acks *p)
 {
-	struct fencing *f;
+	struct tracked_request *t, *next;
 
-	while ((f = LIST_FIRST(&p->fencing)) != NULL) {
-		LIST_REMOVE(f, link);
-		free(f);
-	}
+	LIST_FOREACH_SAFE(t, &p->requests, link, next)
+		untrack(t);
 }
 
-/* If resp belongs to a pending fencing read, remove that and return true. */
-static bool
-was_fencing(struct acks *p, uint64_t process, const struct bk_response *resp)
+/* Return the tracked request that a response belongs to, or NULL. */
+static struct tracked_request *
+find_request(const struct acks *p, uint64_t process,
+    const struct bk_response *resp)
 {
-	struct fencing *f;
+	struct tracked_request *t;
 
-	LIST_FOREACH(f, &p->fencing, link) {
-		if (f->process != process || f->ledger_id != resp->ledger_id ||
-		    f->entry_id != resp->entry_id ||
-		    (!resp->v2 && f->txn_id != resp->txn_id))
-			continue;
-		LIST_REMOVE(f, link);
-		free(f);
-		return (true);
-	}
-	return (false);
+	LIST_FOREACH(t, &p->requests, link)
+		if (t->process == process && t->op == resp->op &&
+		    t->ledger_id == resp->ledger_id &&
+		    t->entry_id == resp->entry_id &&
+		    (resp->v2 || t->txn_id == resp->txn_id))
+			return (t);
+	return (NULL);
 }
 
 static void
@@ -112,11 +138,18 @@ void
 acks_on_response(struct acks *p, uint64_t process,
     const struct bk_response *resp)
 {
+	struct tracked_request *t = find_request(p, process, resp);
+
 	if (resp->op == BK_OP_ADD && resp->status == BK_OK)
 		add_entry(p, resp->ledger_id, resp->entry_id);
-	else if (resp->op == BK_OP_READ && was_fencing(p, process, resp) &&
+	if (t == NULL)
+		return;
+	for (size_t i = 0; resp->status == BK_OK && i < t->nids; i++)
+		add_entry(p, resp->ledger_id, t->ids[i]);
+	if (resp->op == BK_OP_READ &&
 	    (resp->status == BK_OK || resp->status == BK_ENOENTRY))
 		find_or_add_ledger(p, resp->ledger_id)->fenced = true;
+	untrack(t);
 }
 
 bool

@@ -17,18 +17,22 @@ struct ledger_acks {
 	struct ledger_acks *next;
 };
 
-/* A pending fencing read. Its response acknowledges the fence. */
-struct fencing {
-	LIST_ENTRY(fencing) link;
+/* A pending fencing read or batch. The response alone does not show what it
+ * acknowledges. */
+struct tracked_request {
+	LIST_ENTRY(tracked_request) link;
+	enum bk_op op;
 	uint64_t process;
 	uint64_t txn_id;
 	int64_t ledger_id, entry_id;
+	int64_t *ids; /* The entries of a batch. */
+	size_t nids;
 };
 
 /* A zeroed structure is empty. */
 struct acks {
 	struct ledger_acks *first;
-	LIST_HEAD(, fencing) fencing;
+	LIST_HEAD(, tracked_request) requests;
 };
 
 void acks_free(struct acks *p);

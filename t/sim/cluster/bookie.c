@@ -16,6 +16,7 @@
 #include "t/sim/cluster/seeded_sodium.h"
 #include "t/sim/image.h"
 #include "t/sim/mutant.h"
+#include "wire/batch.h"
 
 #include <err.h>
 #include <inttypes.h>
@@ -195,6 +196,57 @@ forward_modified(struct sim_bookie *b, uint64_t process,
 	bk_buf_fini(&frame);
 }
 
+/* Replace the request's batch with one that lacks its last entry. */
+static void
+cut_batch(struct bk_request *req, struct bk_buf *out)
+{
+	struct bk_batch_builder b = {0};
+	struct bk_batch_reader r = {0};
+	struct bk_zstd z = {0};
+
+	if (bk_batch_open(&r, &z, req->body) == BK_OK && r.header.count > 1) {
+		while (b.header.count < r.header.count - 1)
+			if (bk_batch_add(&b, bk_batch_next(&r)) != 0)
+				abort();
+		if (bk_batch_finish(&b, NULL, out) != 0)
+			abort();
+		req->body = bk_buf_content(out);
+	}
+	bk_batch_builder_fini(&b);
+	bk_batch_reader_fini(&r);
+	bk_zstd_fini(&z);
+}
+
+/* Pass a request to the server, as changed by the mutant and by a lack of
+ * extensions. */
+static void
+forward(struct sim_bookie *b, uint64_t process, struct bk_request *req,
+    struct bk_bytes payload)
+{
+	bool is_batch = req->op == BK_OP_ADD_BATCH;
+	struct bk_buf cut = {0};
+
+	if (mutant == MUTANT_NONE && !b->faults.no_extensions) {
+		links_receive(b->links, process, payload);
+		return;
+	}
+	if (b->faults.no_extensions) {
+		req->time_ms = 0;
+		req->flags &= ~(unsigned)BK_REQ_BATCHES;
+	}
+	if (mutant_is(MUTANT_FENCE_IGNORED) && req->op == BK_OP_READ)
+		req->flags &= ~(unsigned)BK_REQ_FENCE;
+	if ((mutant_is(MUTANT_FENCE_PASSED) && req->op == BK_OP_ADD) ||
+	    (mutant_is(MUTANT_BATCH_UNFENCED) && is_batch))
+		req->flags |= BK_REQ_RECOVERY;
+	if (mutant_is(MUTANT_TIME_CHANGED) && req->time_ms != 0)
+		req->time_ms++;
+	if (mutant_is(MUTANT_BATCH_CUT) && is_batch)
+		cut_batch(req, &cut);
+	forward_modified(b, process, req);
+	bk_buf_fini(&cut);
+}
+
 static void
 serve(void *arg, const struct sim_origin *from, struct bk_bytes payload)
 {
@@ -203,8 +255,14 @@ serve(void *arg, const struct sim_origin *from, struct bk_bytes payload)
 
 	if (bk_request_decode(payload.data, payload.len, &req) != BK_OK)
 		return;
-	if (req.op == BK_OP_ADD && b->watch.requested != NULL)
+	if ((req.op == BK_OP_ADD || req.op == BK_OP_ADD_BATCH) &&
+	    b->watch.requested != NULL)
 		b->watch.requested(b->watch.arg, req.ledger_id);
+	if (req.op == BK_OP_ADD_BATCH && b->faults.no_extensions) {
+		refuse(b, from, &req,
+		    mutant_is(MUTANT_BATCH_IGNORED) ? BK_OK : BK_EBADVERSION);
+		return;
+	}
 	if (sim_chance(b->sim, b->faults.busy)) {
 		refuse(b, from, &req, BK_ETOOMANY);
 		return;
@@ -227,15 +285,7 @@ serve(void *arg, const struct sim_origin *from, struct bk_bytes payload)
 	b->node->sync_fails = b->faults.sync_fails;
 	b->node->full = b->faults.full;
 	acks_on_request(&b->acks, from->process, &req);
-	if (mutant_is(MUTANT_FENCE_IGNORED) && req.op == BK_OP_READ)
-		req.flags &= ~(unsigned)BK_REQ_FENCE;
-	else if (mutant_is(MUTANT_FENCE_PASSED) && req.op == BK_OP_ADD)
-		req.flags |= BK_REQ_RECOVERY;
-	else {
-		links_receive(b->links, from->process, payload);
-		return;
-	}
-	forward_modified(b, from->process, &req);
+	forward(b, from->process, &req, payload);
 }
 
 /* After each start, verify that all acknowledged data has survived. */

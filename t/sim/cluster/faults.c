@@ -18,6 +18,10 @@ kill_or_start(struct scenario *s)
 
 	if (!sim_bookie_running(s->c->bookies[b])) {
 		sim_trace(s->c, "b%d starts", b);
+		/* Some restarts are upgrades. */
+		if (sim_chance(s->c->sim, 300))
+			sim_bookie_faults(s->c->bookies[b])->no_extensions =
+			    false;
 		sim_cluster_start(s->c, b);
 		return;
 	}
@@ -45,6 +49,7 @@ change_bookie_faults(struct scenario *s)
 
 	sim_trace(s->c, "b%d gets new fault settings", b);
 	*m = (struct sim_bookie_faults){
+	    .no_extensions = m->no_extensions,
 	    .sync_min = 100 * 1000,
 	    .sync_max = sim_between(sim, BK_MS, 100 * BK_MS),
 	};
@@ -164,6 +169,7 @@ freeze(struct scenario *s)
 	if (p == NULL)
 		return;
 	sim_trace(s->c, "a process is suspended for %d ms", (int)(ns / BK_MS));
+	sim_env_shift_clock(p->env, sim_between(s->c->sim, 0, 20000) - 10000);
 	sim_process_pause(p, ns, sim_between(s->c->sim, 0, 2 * BK_SECOND));
 }
 
@@ -190,7 +196,7 @@ start_recovery(struct scenario *s)
 	r = &s->recoveries[s->nrecoveries++];
 	sim_trace(s->c, "a recovery of ledger %" PRId64 " begins",
 	    w->ledger_id);
-	r->process = sim_process_new(s->c, sim_chance(s->c->sim, 500) ? 3 : 2);
+	r->process = scenario_process(s, 500);
 	r->ledger_id = w->ledger_id;
 	sim_recovery_start(r);
 }
@@ -205,7 +211,7 @@ start_reader(struct scenario *s)
 		return;
 	r = &s->readers[s->nreaders++];
 	sim_trace(s->c, "a reader of ledger %" PRId64 " starts", w->ledger_id);
-	r->process = sim_process_new(s->c, sim_chance(s->c->sim, 700) ? 3 : 2);
+	r->process = scenario_process(s, 300);
 	r->writer = w;
 	r->ledger_id = w->ledger_id;
 	r->follow = sim_chance(s->c->sim, 700);
@@ -311,6 +317,7 @@ heal_bookie(struct scenario *s, int b)
 	int i;
 
 	*sim_bookie_faults(bookie) = (struct sim_bookie_faults){
+	    .no_extensions = sim_bookie_faults(bookie)->no_extensions,
 	    .sync_min = 200 * 1000,
 	    .sync_max = 200 * 1000,
 	};

@@ -5,8 +5,9 @@
  * that run the real server and storage code. Bookies crash, with or without
  * losing unsynced data, and their disks fill up, fail or corrupt data. The
  * network drops, duplicates and reorders frames. The metadata store loses
- * responses, and processes are suspended. The seed determines the whole run,
- * which is checked against the invariants listed in t/sim/sim_oracle.h.
+ * responses, processes are suspended and clocks jump. Some bookies lack
+ * batches. The seed determines the whole run, which is checked against the
+ * invariants listed in t/sim/sim_oracle.h.
  *
  * Usage:
  *	cluster FIRST LAST          run the seeds in this range
@@ -24,8 +25,8 @@
 #include <err.h>
 #include <stdlib.h>
 
-/* Seeds within which each mutant must be detected. The hardest one is detected
- * by about 1 seed in 600. */
+/* Seeds within which each mutant must be detected. The hardest one needs
+ * several hundred. */
 #define MUTANT_SEEDS 10000
 
 static uint64_t

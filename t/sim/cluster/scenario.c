@@ -5,6 +5,16 @@
 
 #include <string.h>
 
+struct sim_process *
+scenario_process(struct scenario *s, unsigned v2)
+{
+	struct sim_process *p = sim_process_new(s->c,
+	    !s->is_current && sim_chance(s->c->sim, v2) ? 2 : 3);
+
+	p->client.uncompressed = sim_chance(s->c->sim, 150);
+	return (p);
+}
+
 static void
 setup_writer(struct scenario *s, struct sim_writer *w, uint64_t key)
 {
@@ -18,7 +28,7 @@ setup_writer(struct scenario *s, struct sim_writer *w, uint64_t key)
 	int qa = 1 + (int)sim_random(sim, (uint64_t)qw);
 
 	*w = (struct sim_writer){
-	    .process = sim_process_new(s->c, sim_chance(sim, 700) ? 3 : 2),
+	    .process = scenario_process(s, 300),
 	    .params = {.ledger_id = -1,
 		.ensemble_size = e,
 		.write_quorum = qw,
@@ -26,8 +36,11 @@ setup_writer(struct scenario *s, struct sim_writer *w, uint64_t key)
 		.digest = digests[sim_random(sim, 4)],
 		.password = {(const uint8_t *)"pw", sim_random(sim, 3)}},
 	    .key = key,
+	    .times = s->times[w - s->writers],
+	    .keeps_times = false,
 	    .size_max = (size_t)sim_between(sim, 0, big ? 4000 : 300),
-	    .entries = sim_between(sim, 0, big ? 400 : 1000) / s->nwriters,
+	    .entries =
+		sim_between(sim, 0, big ? 400 : SCENARIO_ENTRIES) / s->nwriters,
 	    .close = sim_chance(sim, 700),
 	    .burst = 1 + (int)sim_random(sim, 20),
 	};
@@ -61,6 +74,10 @@ setup(struct scenario *s, uint64_t seed, bool verbose)
 	s->ends = sim_now(sim) + sim_between(sim, BK_SECOND, 15 * BK_SECOND);
 	s->nwriters = sim_chance(sim, 600) ? 1 : 2 + (int)sim_random(sim, 2);
 	sim_trace(s->c, "%d bookies, faults 0x%x", s->c->nbookies, s->kinds);
+	s->is_current = sim_chance(sim, 400);
+	for (i = 0; i < s->c->nbookies && !s->is_current; i++)
+		sim_bookie_faults(s->c->bookies[i])->no_extensions =
+		    sim_chance(sim, 400);
 	for (i = 0; i < s->nwriters; i++)
 		setup_writer(s, &s->writers[i], seed * 8 + (uint64_t)i);
 }

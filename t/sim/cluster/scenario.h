@@ -8,6 +8,7 @@
 #include "bk-ledger/repair/ledger_repair.h"
 #include "t/sim/sim_oracle.h"
 
+#define SCENARIO_ENTRIES 1000 /* The most entries of one writer. */
 #define SCENARIO_RECOVERIES 6
 #define SCENARIO_READERS 6
 #define SCENARIO_REPAIRS 4
@@ -41,7 +42,10 @@ struct scenario {
 	struct sim_cluster *c;
 	struct sim_oracle oracle;
 	unsigned kinds;
+	/* All bookies have the protocol extensions, and all clients use them. */
+	bool is_current;
 	struct sim_writer writers[SIM_WRITERS_MAX];
+	int64_t times[SIM_WRITERS_MAX][SCENARIO_ENTRIES];
 	struct sim_recovery recoveries[SCENARIO_RECOVERIES];
 	struct sim_reader readers[SCENARIO_READERS];
 	struct scenario_repair repairs[SCENARIO_REPAIRS];
@@ -55,6 +59,10 @@ struct scenario {
  * invariant violation in fault, or "" if there is none. The second argument
  * enables printing of all events. */
 uint64_t scenario_run(uint64_t seed, bool verbose, char fault[200]);
+
+/* Start a client process. Unless the scenario is current, `v2` of 1000 such
+ * processes use version 2 of the protocol. */
+struct sim_process *scenario_process(struct scenario *s, unsigned v2);
 
 /* scenario_repair() starts repairing a ledger, and scenario_repair_stop()
  * aborts that as a crash would. scenario_repair_all() is a final check: it
