@@ -30,6 +30,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 /* The longest random pause before the next attempt to open the log.
  * OUTAGE_PAUSE applies during an outage. LOCK_PAUSE applies while waiting for
@@ -339,15 +340,24 @@ on_writable(void *arg)
 	bk_ingest_resume(a->feed);
 }
 
+/* Remove the pending entries up to an acknowledged one, including those of
+ * earlier ledgers. The entries of one ledger have consecutive ids. */
 static void
 pop_stored(struct appender *a, int64_t ledger_id, int64_t entry_id)
 {
-	while (has_in_flight(a) &&
-	    (bk_pending_first(a->pending)->ledger_id != ledger_id ||
-		bk_pending_first(a->pending)->id <= entry_id)) {
+	while (has_in_flight(a)) {
+		const struct bk_pending_item *first =
+		    bk_pending_first(a->pending);
+		uint64_t n = 1;
+
+		if (first->ledger_id == ledger_id && first->id > entry_id)
+			return;
+		if (first->ledger_id == ledger_id)
+			n = MIN((uint64_t)(entry_id - first->id) + 1,
+			    a->sent - bk_pending_popped(a->pending));
 		if (a->follow != NULL)
-			follow_stored(a->follow);
-		bk_ingest_pop(a->feed);
+			follow_stored(a->follow, (size_t)n);
+		bk_ingest_pop_many(a->feed, (size_t)n);
 	}
 }
 

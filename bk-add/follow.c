@@ -413,15 +413,26 @@ on_timer(void *arg)
  * stored. */
 
 void
-follow_stored(struct follow *f)
+follow_stored(struct follow *f, size_t n)
 {
 	const struct bk_pending_items *pending = bk_ingest_pending(f->feed);
+	uint64_t end = bk_pending_popped(pending) + n;
+	const struct bk_pending_item *last = bk_pending_at(pending, end - 1);
 
-	sample_append(&f->stored, bk_pending_payload(pending));
-	if (bk_pending_first(pending)->ended)
-		sample_append(&f->stored, delimiter(f));
-	if (f->draining &&
-	    bk_pending_pushed(pending) == bk_pending_popped(pending) + 1)
+	for (uint64_t i = end - n; i < end; i++) {
+		const struct bk_pending_item *item = bk_pending_at(pending, i);
+		size_t delim_len = item->ended ? f->framing->delim_len : 0;
+
+		/* Later entries would push this one out of the sample. */
+		if (last->offset >= item->offset + item->len + SAMPLE_MAX) {
+			f->stored.end += (int64_t)(item->len + delim_len);
+			continue;
+		}
+		sample_append(&f->stored, bk_pending_payload_of(pending, item));
+		if (item->ended)
+			sample_append(&f->stored, delimiter(f));
+	}
+	if (f->draining && bk_pending_pushed(pending) == end)
 		bk_timer_set(f->timer, 0);
 }
 

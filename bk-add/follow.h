@@ -27,8 +27,9 @@ bool follow_end_if_idle(struct follow *f);
 enum bk_input_result follow_next(struct follow *f, struct bk_input_item *item);
 /* End the input early. */
 void follow_stop(struct follow *f);
-/* Advance the position past the oldest pending entry, which is now stored. */
-void follow_stored(struct follow *f);
+/* Advance the position past the `n` oldest pending entries, which are now
+ * stored. */
+void follow_stored(struct follow *f, size_t n);
 
 /* Return whether the next entry must start a new ledger. A ledger holds one
  * contiguous range of one file, so this is true after a change of file, a seek,

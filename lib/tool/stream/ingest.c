@@ -20,6 +20,9 @@
 
 /* Reading pauses when this many bytes wait for standard output. */
 #define OUTPUT_MAX 1048576
+/* ops.next() does not wait for the event loop between reads. Return to the loop
+ * after this many bytes, so that sending overlaps with reading. */
+#define SLICE_BYTES (120 * 1024)
 /* How long to wait for outstanding acknowledgements after a signal other than
  * SIGTERM or SIGINT. */
 #define SIGNAL_GRACE (5 * BK_SECOND)
@@ -72,6 +75,7 @@ pump(void *arg)
 {
 	struct bk_ingest *f = arg;
 	int64_t ledger_id = 0, id = 0;
+	uint64_t limit = f->bytes_waiting + SLICE_BYTES;
 
 	/* After a signal, keep reading even if the standard output buffer is
 	 * full. The buffer cannot grow much, because reading stops at the end
@@ -79,6 +83,10 @@ pump(void *arg)
 	while (!f->closing &&
 	    (f->out == NULL || f->signo != 0 ||
 		!bk_async_stdout_full(f->out))) {
+		if (f->ops.next != NULL && f->bytes_waiting > limit) {
+			bk_timer_set(f->next_slice, 0);
+			return;
+		}
 		if (!f->has_next_item) {
 			enum bk_input_result r = f->ops.next != NULL ?
 			    f->ops.next(f->arg, &f->next_item) :
@@ -169,23 +177,34 @@ print_stored(struct bk_ingest *f, const struct bk_pending_item *item)
 }
 
 void
+bk_ingest_pop_many(struct bk_ingest *f, size_t n)
+{
+	size_t step = f->out != NULL ? 1 : n;
+
+	for (; n > 0; n -= step) {
+		uint64_t bytes;
+
+		if (f->out != NULL)
+			print_stored(f, bk_pending_first(f->pending));
+		bytes = bk_pending_pop(f->pending, step);
+		f->bytes_waiting -= bytes;
+		f->bytes_stored += bytes;
+		f->nstored += step;
+	}
+}
+
+void
 bk_ingest_pop(struct bk_ingest *f)
 {
-	const struct bk_pending_item *item = bk_pending_first(f->pending);
-
-	if (f->out != NULL)
-		print_stored(f, item);
-	f->bytes_waiting -= item->len;
-	f->bytes_stored += item->len;
-	f->nstored++;
-	bk_pending_pop(f->pending);
+	bk_ingest_pop_many(f, 1);
 }
 
 void
 bk_ingest_discard(struct bk_ingest *f)
 {
-	while (bk_pending_first(f->pending) != NULL)
-		bk_pending_pop(f->pending);
+	(void)bk_pending_pop(f->pending,
+	    (size_t)(bk_pending_pushed(f->pending) -
+		bk_pending_popped(f->pending)));
 	f->bytes_waiting = 0;
 	f->has_next_item = false;
 }
@@ -383,6 +402,7 @@ bk_ingest_free(struct bk_ingest *f)
 	bk_input_free(f->input);
 	bk_pending_free(f->pending);
 	bk_fd_free(f->signals);
+	bk_timer_free(f->next_slice);
 	(void)bk_unacked_close(f->unacked, false);
 	free(f);
 }
@@ -406,7 +426,8 @@ bk_ingest_start(struct bk_ingest *f, struct bk_loop *loop)
 		.look = look,
 		.arg = f,
 		.prints = f->out != NULL});
-	if (f->signals == NULL)
+	f->next_slice = bk_timer_new(loop, pump, f);
+	if (f->signals == NULL || f->next_slice == NULL)
 		return (-1);
 	return (bk_input_start(f->input, loop, pump, f));
 }

@@ -131,6 +131,8 @@ struct bk_pending_items *bk_ingest_pending(const struct bk_ingest *f);
  * If a newer one is acknowledged first, the caller sets its `stored` flag and
  * removes it later. */
 void bk_ingest_pop(struct bk_ingest *f);
+/* Like bk_ingest_pop(), for the `n` oldest items. */
+void bk_ingest_pop_many(struct bk_ingest *f, size_t n);
 /* Drop all items that were read but are not acknowledged, because ops.next() is
  * about to continue at a different position. */
 void bk_ingest_discard(struct bk_ingest *f);

@@ -50,7 +50,7 @@ save_pending(struct bk_ingest *f)
 		save_item(f, item->source,
 		    (struct bk_split_entry){bk_pending_payload(f->pending),
 			item->number, item->ended});
-		bk_pending_pop(f->pending);
+		(void)bk_pending_pop(f->pending, 1);
 	}
 }
 

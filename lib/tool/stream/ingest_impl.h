@@ -14,6 +14,7 @@ struct bk_ingest {
 	struct bk_async_stdout *out; /* standard output, or NULL */
 	struct bk_progress *progress;
 	struct bk_fd *signals;
+	struct bk_timer *next_slice; /* Continues reading from ops.next(). */
 	bool reads_pipe; /* True if an input source is a pipe or a socket. */
 	struct bk_unacked *unacked; /* NULL without --unacked */
 	/* An entry or message that was read but not yet accepted by

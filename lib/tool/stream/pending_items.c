@@ -7,16 +7,6 @@
 
 #include <stdlib.h>
 
-struct bk_pending_items {
-	bool keep;
-	struct bk_pending_item *ring;
-	size_t cap; /* a power of two, or 0 */
-	size_t first, count;
-	uint64_t popped;
-	uint64_t pushed_bytes;
-	struct bk_buf payloads;
-};
-
 struct bk_pending_items *
 bk_pending_new(bool keep)
 {
@@ -90,30 +80,20 @@ bk_pending_payload(const struct bk_pending_items *p)
 	return (bk_pending_payload_of(p, bk_pending_first(p)));
 }
 
-void
-bk_pending_pop(struct bk_pending_items *p)
+uint64_t
+bk_pending_pop(struct bk_pending_items *p, size_t n)
 {
+	uint64_t start, end = p->pushed_bytes;
+
+	if (n == 0)
+		return (0);
+	start = p->ring[p->first].offset;
+	p->first = (p->first + n) & (p->cap - 1);
+	p->count -= n;
+	p->popped += n;
+	if (p->count > 0)
+		end = p->ring[p->first].offset;
 	if (p->keep)
-		bk_buf_consume(&p->payloads, p->ring[p->first].len);
-	p->first = (p->first + 1) & (p->cap - 1);
-	p->count--;
-	p->popped++;
-}
-
-struct bk_pending_item *
-bk_pending_at(const struct bk_pending_items *p, uint64_t n)
-{
-	return (&p->ring[(p->first + (n - p->popped)) & (p->cap - 1)]);
-}
-
-uint64_t
-bk_pending_pushed(const struct bk_pending_items *p)
-{
-	return (p->popped + p->count);
-}
-
-uint64_t
-bk_pending_popped(const struct bk_pending_items *p)
-{
-	return (p->popped);
+		bk_buf_consume(&p->payloads, (size_t)(end - start));
+	return (end - start);
 }

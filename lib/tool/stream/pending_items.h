@@ -22,7 +22,17 @@ struct bk_pending_item {
 	bool stored;
 };
 
-struct bk_pending_items;
+/* The fields are private. They are here so that the functions that run for each
+ * line can be inline. */
+struct bk_pending_items {
+	bool keep;
+	struct bk_pending_item *ring;
+	size_t cap; /* a power of two, or 0 */
+	size_t first, count;
+	uint64_t popped;
+	uint64_t pushed_bytes;
+	struct bk_buf payloads;
+};
 
 /* Create a queue. If `keep` is true, the queue also stores copies of the
  * payloads. Returns NULL when out of memory. */
@@ -37,17 +47,32 @@ int bk_pending_push(struct bk_pending_items *p,
  * stores payloads. Both results are valid until the next push. */
 struct bk_pending_item *bk_pending_first(const struct bk_pending_items *p);
 struct bk_bytes bk_pending_payload(const struct bk_pending_items *p);
-void bk_pending_pop(struct bk_pending_items *p);
-/* Return the nth entry or message ever pushed, counting from 0. It must still
- * be in the queue. */
-struct bk_pending_item *bk_pending_at(const struct bk_pending_items *p,
-    uint64_t n);
+/* Remove the `n` oldest items. Return the total length of their payloads. */
+uint64_t bk_pending_pop(struct bk_pending_items *p, size_t n);
 /* Like bk_pending_payload(), for any item in the queue. */
 struct bk_bytes bk_pending_payload_of(const struct bk_pending_items *p,
     const struct bk_pending_item *item);
+
+/* Return the nth entry or message ever pushed, counting from 0. It must still
+ * be in the queue. */
+static inline struct bk_pending_item *
+bk_pending_at(const struct bk_pending_items *p, uint64_t n)
+{
+	return (&p->ring[(p->first + (n - p->popped)) & (p->cap - 1)]);
+}
+
 /* Return how many entries or messages have ever been pushed onto the queue, or
  * popped from it. */
-uint64_t bk_pending_pushed(const struct bk_pending_items *p);
-uint64_t bk_pending_popped(const struct bk_pending_items *p);
+static inline uint64_t
+bk_pending_pushed(const struct bk_pending_items *p)
+{
+	return (p->popped + p->count);
+}
+
+static inline uint64_t
+bk_pending_popped(const struct bk_pending_items *p)
+{
+	return (p->popped);
+}
 
 #endif
