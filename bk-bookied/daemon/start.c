@@ -276,6 +276,7 @@ open_store(struct bookie *b)
 	    .generation = b->generation,
 	    .compact_rate = (uint64_t)o->compact_rate,
 	    .scrub_every = o->scrub_every,
+	    .no_compression = bk_common_uncompressed(),
 	    .open_logs = log_descriptors(bk_daemon_raise_descriptors()),
 	};
 	struct store_replay replay = {0};

@@ -80,7 +80,7 @@ chain_of(struct cache *c, int64_t ledger_id)
 static size_t
 charged_size(const struct loaded_extent *x)
 {
-	size_t size = sizeof(*x) + x->bytes.len;
+	size_t size = loaded_extent_size(x);
 
 	return (size < MIN_CHARGE ? MIN_CHARGE : size);
 }
@@ -122,25 +122,41 @@ cache_put(struct cache *c, struct loaded_extent *x)
 		evict(c, TAILQ_LAST(&c->by_use, loaded_queue));
 }
 
+static struct loaded_extent *
+mark_used(struct cache *c, struct loaded_extent *x)
+{
+	TAILQ_REMOVE(&c->by_use, x, by_use);
+	TAILQ_INSERT_HEAD(&c->by_use, x, by_use);
+	LIST_REMOVE(x, chain);
+	LIST_INSERT_HEAD(chain_of(c, x->location.ledger_id), x, chain);
+	return (x);
+}
+
 struct loaded_extent *
-cache_find(struct cache *c, int64_t ledger_id, int64_t entry_id,
-    struct bk_bytes *entry)
+cache_find(struct cache *c, int64_t ledger_id, int64_t entry_id)
 {
 	struct loaded_extent *x;
 
-	LIST_FOREACH(x, chain_of(c, ledger_id), chain) {
-		if (x->location.ledger_id != ledger_id ||
-		    x->location.first > entry_id || x->location.last < entry_id)
-			continue;
-		*entry = extent_find(x->bytes, entry_id);
-		if (entry->data == NULL)
-			continue;
-		TAILQ_REMOVE(&c->by_use, x, by_use);
-		TAILQ_INSERT_HEAD(&c->by_use, x, by_use);
-		LIST_REMOVE(x, chain);
-		LIST_INSERT_HEAD(chain_of(c, ledger_id), x, chain);
-		return (x);
-	}
+	LIST_FOREACH(x, chain_of(c, ledger_id), chain)
+		if (x->location.ledger_id == ledger_id &&
+		    x->location.first <= entry_id &&
+		    x->location.last >= entry_id &&
+		    !bk_runs_contain(&x->superseded, entry_id) &&
+		    loaded_extent_find(x, entry_id) != NULL)
+			return (mark_used(c, x));
+	return (NULL);
+}
+
+struct loaded_extent *
+cache_find_at(struct cache *c, const struct index_entry *location)
+{
+	struct loaded_extent *x;
+
+	LIST_FOREACH(x, chain_of(c, location->ledger_id), chain)
+		if (x->location.ledger_id == location->ledger_id &&
+		    x->location.log == location->log &&
+		    x->location.offset == location->offset)
+			return (mark_used(c, x));
 	return (NULL);
 }
 

@@ -1,24 +1,28 @@
 /*
  * cache.h - a cache of recently read extents, so that sequential readers load
- * each extent from disk only once. Only the event loop thread may use it.
+ * and decompress each extent only once. Only the event loop thread may use it.
  */
 #ifndef BOOKIE_CACHE_H
 #define BOOKIE_CACHE_H
 
-#include "bk-bookied/files/lookup.h"
+#include "bk-bookied/files/loaded.h"
 
 struct cache;
 
 /* Create a cache of size bytes. Return NULL if memory runs out. */
 struct cache *cache_new(size_t size);
 void cache_free(struct cache *c);
-/* Add an extent that is not cached yet, taking a reference to it. The least
- * recently used extents are evicted as needed. */
+/* Add an opened extent, taking a reference to it. The least recently used
+ * extents are evicted as needed. */
 void cache_put(struct cache *c, struct loaded_extent *x);
-/* Return a cached extent that contains the entry and set *entry, or return
- * NULL. No reference is added. */
+/* Return a cached extent that has the newest flushed copy of the entry, or NULL.
+ * No reference is added. */
 struct loaded_extent *cache_find(struct cache *c, int64_t ledger_id,
-    int64_t entry_id, struct bk_bytes *entry);
+    int64_t entry_id);
+/* Return the cached extent with the ledger, log and offset of `location`, or
+ * NULL. No reference is added. */
+struct loaded_extent *cache_find_at(struct cache *c,
+    const struct index_entry *location);
 /* Evict the extents of one ledger, or of all ledgers. */
 void cache_evict_ledger(struct cache *c, int64_t ledger_id);
 void cache_clear(struct cache *c);

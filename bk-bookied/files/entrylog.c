@@ -177,14 +177,16 @@ reserve_buffer(struct entrylog *w, size_t len)
 }
 
 int
-entrylog_extent(struct entrylog *w, const struct extent_item *items, size_t n,
-    size_t size, struct index_entry *location)
+entrylog_extent(struct entrylog *w, struct bk_bytes batch,
+    struct index_entry *location)
 {
+	size_t size = EXTENT_HEADER + batch.len;
+
 	if (reserve_buffer(w, size) == -1)
 		return (-1);
 	location->log = w->number;
 	location->offset = (uint32_t)(w->written + w->used);
-	extent_encode(items, n, w->seed, w->buffer + w->used, size, location);
+	extent_encode(batch, w->seed, w->buffer + w->used, location);
 	w->used += size;
 	return (0);
 }
@@ -305,7 +307,7 @@ entrylog_read_header(int fd, uint32_t number, uint32_t *seed)
 		seeded_crc32c(0, head, HEADER_CHECKSUM_AT) ||
 	    bk_be32_get(head + 12) != number)
 		return (disk_damaged());
-	if (bk_be32_get(head + 8) != ENTRYLOG_VERSION) {
+	if (bk_be32_get(head + 8) > ENTRYLOG_VERSION) {
 		errno = ENOTSUP;
 		return (-1);
 	}

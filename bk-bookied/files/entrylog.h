@@ -14,7 +14,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define ENTRYLOG_VERSION 1
+#define ENTRYLOG_VERSION 2
 #define ENTRYLOG_HEADER 24
 /* Offsets in a log are 32-bit numbers. */
 #define ENTRYLOG_MAX UINT32_MAX
@@ -29,11 +29,10 @@ void entrylog_abort(struct entrylog *w);
 /* Remove a finished log whose index did not fit on the disk, so that it can be
  * written again, possibly in another directory. errno is preserved. */
 void entrylog_drop(const char *dir, uint32_t number);
-/* Append the `n` items to the log as one extent. `n` and `size` come from
- * extent_fit(). The caller sets location->ledger_id, and this function sets the
- * other fields. Return 0, or -1 with errno set (EFBIG if the log is full). */
-int entrylog_extent(struct entrylog *w, const struct extent_item *items,
-    size_t n, size_t size, struct index_entry *location);
+/* Append a valid entry batch to the log as one extent, and describe it in
+ * *location. Return 0, or -1 with errno set (EFBIG if the log is full). */
+int entrylog_extent(struct entrylog *w, struct bk_bytes batch,
+    struct index_entry *location);
 /* Append an encoded ledger state. No extent may be appended after it. */
 int entrylog_state(struct entrylog *w, struct bk_bytes state);
 /* The contents of a log's trailer. */

@@ -1,13 +1,17 @@
 /*
  * extent.c - encodes and decodes extents. The layout, by byte offset, is:
  *
- *    0 magic    4 checksum of bytes 8 to the end of the table
+ *    0 magic    4 checksum of bytes 8 to the end of the head
  *    8 ledger id    16 first entry id    24 span    28 LAC gap
  *   32 log    36 offset    40 length    44 count
- *   48 table: for each entry, its id minus the first id, and its offset
+ *   48 an entry batch
  *
- * The entries follow the table, and the last 4 bytes are their checksum. Bytes
- * 8 to 47 are a copy of the extent's index entry.
+ * Bytes 8 to 47 are a copy of the extent's index entry. The head ends with the
+ * header of the batch, which holds the checksum of the batch.
+ *
+ * In version 1, the head ends with a table at offset 48, which has the id minus
+ * the first id, and the offset, of each entry. The entries follow the table,
+ * and the last 4 bytes are their checksum.
  */
 #include "bk-bookied/files/extent.h"
 
@@ -15,201 +19,196 @@
 
 #include <string.h>
 
-#define MAGIC 0x424b7831U /* "BKx1" */
+#define MAGIC 0x424b7832U    /* "BKx2" */
+#define MAGIC_V1 0x424b7831U /* "BKx1" */
 #define CHECKSUM_AT 4
 #define INDEX_ENTRY_AT 8
-#define LAC_AT 16 /* Offset of the LAC in an entry. */
+#define HEAD (EXTENT_HEADER + BK_BATCH_HEADER)
+#define V1_SLOT 8 /* Table bytes per entry. */
+#define V1_TAIL 4
+#define ENTRY_HEAD 24 /* An entry's ledger id, entry id and LAC. */
+
+/* Functions that decode version 1. */
+
+bool
+extent_is_v1(struct bk_bytes extent)
+{
+	return (bk_be32_get(extent.data) == MAGIC_V1);
+}
+
+static uint64_t
+v1_head_size(const struct index_entry *location)
+{
+	return (EXTENT_HEADER + (uint64_t)location->count * V1_SLOT);
+}
 
 static const uint8_t *
-slot_at(struct bk_bytes extent, uint32_t i)
+v1_slot(struct bk_bytes extent, uint32_t i)
 {
-	return (extent.data + EXTENT_HEADER + (size_t)i * EXTENT_SLOT);
+	return (extent.data + EXTENT_HEADER + (size_t)i * V1_SLOT);
 }
 
-size_t
-extent_fit(const struct extent_item *items, size_t n, size_t *size)
+static bool
+v1_is_plausible(const struct index_entry *location)
 {
-	size_t total = EXTENT_HEADER + EXTENT_TAIL;
-	size_t more;
-	size_t i;
-
-	for (i = 0; i < n; i++) {
-		more = EXTENT_SLOT + items[i].bytes.len;
-		if (i > 0 &&
-		    (total + more > EXTENT_MAX ||
-			items[i].entry_id - items[0].entry_id >
-			    INDEX_ENTRY_SPAN_MAX))
-			break;
-		total += more;
-	}
-	*size = total;
-	return (i);
+	return ((location->count == 1 || location->length <= EXTENT_MAX) &&
+	    location->length >= v1_head_size(location) + V1_TAIL);
 }
 
-/* Return the highest LAC in the headers of the entries, or -1. */
-static int64_t
-greatest_lac(const struct extent_item *items, size_t n)
+/* Return whether ids ascend, and each entry lies within the extent and is long
+ * enough to have a LAC. */
+static bool
+v1_is_table_valid(struct bk_bytes extent, const struct index_entry *location)
 {
-	int64_t greatest = -1;
-	int64_t lac;
+	uint64_t offset = v1_head_size(location);
+	int64_t last = -1;
 
-	for (size_t i = 0; i < n; i++) {
-		lac = (int64_t)bk_be64_get(items[i].bytes.data + LAC_AT);
-		if (lac > greatest)
-			greatest = lac;
+	for (uint32_t i = 0; i < location->count; i++) {
+		const uint8_t *slot = v1_slot(extent, i);
+
+		if (bk_be32_get(slot) <= last || bk_be32_get(slot + 4) < offset)
+			return (false);
+		last = bk_be32_get(slot);
+		offset = (uint64_t)bk_be32_get(slot + 4) + ENTRY_HEAD;
 	}
-	return (greatest);
+	return (bk_be32_get(v1_slot(extent, 0)) == 0 &&
+	    last == location->last - location->first &&
+	    offset <= location->length - V1_TAIL);
+}
+
+static bool
+v1_check_entries(struct bk_bytes extent, uint32_t seed,
+    const struct index_entry *location)
+{
+	size_t begin = (size_t)v1_head_size(location);
+	size_t end = extent.len - V1_TAIL;
+
+	return (bk_be32_get(extent.data + end) ==
+	    seeded_crc32c(seed, extent.data + begin, end - begin));
+}
+
+int
+extent_convert_v1(struct bk_bytes extent, const struct index_entry *location,
+    struct bk_buf *out)
+{
+	struct bk_batch_entry e = {.header.ledger_id = location->ledger_id,
+	    .digest = BK_BATCH_OPAQUE};
+	struct bk_batch_builder b = {0};
+	int r = 0;
+
+	for (uint32_t i = 0; r == 0 && i < location->count; i++) {
+		const uint8_t *slot = v1_slot(extent, i);
+		size_t begin = bk_be32_get(slot + 4) + (size_t)ENTRY_HEAD;
+		size_t end = i + 1 < location->count ?
+		    bk_be32_get(slot + V1_SLOT + 4) :
+		    extent.len - V1_TAIL;
+
+		e.header.entry_id = location->first + bk_be32_get(slot);
+		e.header.lac = (int64_t)bk_be64_get(extent.data + begin - 8);
+		e.payload = (struct bk_bytes){extent.data + begin, end - begin};
+		r = bk_batch_add(&b, &e);
+	}
+	if (r == 0)
+		r = bk_batch_finish(&b, NULL, out);
+	bk_batch_builder_fini(&b);
+	return (r);
+}
+
+/* Functions that encode and verify extents. */
+
+void
+extent_describe(const struct bk_batch_header *h, struct index_entry *location)
+{
+	location->ledger_id = h->ledger_id;
+	location->first = h->first;
+	location->last = h->last;
+	location->lac = h->lac;
+	location->length = EXTENT_HEADER + h->size;
+	location->count = h->count;
+}
+
+static uint32_t
+head_checksum(const uint8_t *head, size_t size, uint32_t seed)
+{
+	return (
+	    seeded_crc32c(seed, head + INDEX_ENTRY_AT, size - INDEX_ENTRY_AT));
 }
 
 void
-extent_encode(const struct extent_item *items, size_t n, uint32_t seed,
-    uint8_t *out, size_t size, struct index_entry *location)
+extent_encode(struct bk_bytes batch, uint32_t seed, uint8_t *out,
+    struct index_entry *location)
 {
-	size_t at = EXTENT_HEADER + n * EXTENT_SLOT;
-	size_t data = at;
-	uint8_t *slot = out + EXTENT_HEADER;
+	struct bk_batch_header h = {0};
 
-	location->first = items[0].entry_id;
-	location->last = items[n - 1].entry_id;
-	location->lac = greatest_lac(items, n);
-	location->length = (uint32_t)size;
-	location->count = (uint32_t)n;
+	(void)bk_batch_peek(batch, &h);
+	extent_describe(&h, location);
 	bk_be32_put(out, MAGIC);
 	index_entry_encode(location, out + INDEX_ENTRY_AT);
-	for (size_t i = 0; i < n; i++, slot += EXTENT_SLOT) {
-		bk_be32_put(slot,
-		    (uint32_t)(items[i].entry_id - location->first));
-		bk_be32_put(slot + 4, (uint32_t)at);
-		memcpy(out + at, items[i].bytes.data, items[i].bytes.len);
-		at += items[i].bytes.len;
-	}
-	bk_be32_put(out + CHECKSUM_AT,
-	    seeded_crc32c(seed, out + INDEX_ENTRY_AT, data - INDEX_ENTRY_AT));
-	bk_be32_put(out + at, seeded_crc32c(seed, out + data, at - data));
+	memcpy(out + EXTENT_HEADER, batch.data, batch.len);
+	bk_be32_put(out + CHECKSUM_AT, head_checksum(out, HEAD, seed));
 }
 
 bool
 extent_peek(const uint8_t head[EXTENT_HEADER], struct index_entry *location)
 {
+	uint32_t magic = bk_be32_get(head);
 	struct index_entry found;
 
-	if (bk_be32_get(head) != MAGIC ||
+	if ((magic != MAGIC && magic != MAGIC_V1) ||
 	    !index_entry_decode(head + INDEX_ENTRY_AT, &found))
 		return (false);
 	if (found.log != location->log || found.offset != location->offset ||
 	    found.length > EXTENT_LIMIT ||
-	    (found.count > 1 && found.length > EXTENT_MAX) ||
-	    found.length < extent_table_size(&found) + EXTENT_TAIL)
+	    (magic == MAGIC ? found.length < HEAD : !v1_is_plausible(&found)))
 		return (false);
 	*location = found;
 	return (true);
 }
 
 size_t
-extent_table_size(const struct index_entry *location)
+extent_head_size(const struct index_entry *location)
 {
-	return (EXTENT_HEADER + (size_t)location->count * EXTENT_SLOT);
-}
+	/* The version is not known before the head is read. */
+	uint64_t size =
+	    v1_head_size(location) > HEAD ? v1_head_size(location) : HEAD;
 
-static uint32_t
-offset_at(struct bk_bytes extent, uint32_t i)
-{
-	return (bk_be32_get(slot_at(extent, i) + 4));
-}
-
-/* Return whether ids and offsets ascend and stay within the extent's bounds. */
-static bool
-is_table_valid(struct bk_bytes extent, const struct index_entry *location)
-{
-	uint32_t offset = (uint32_t)extent_table_size(location);
-	int64_t last = -1;
-
-	for (uint32_t i = 0; i < location->count; i++) {
-		if (bk_be32_get(slot_at(extent, i)) <= last ||
-		    offset_at(extent, i) < offset)
-			return (false);
-		last = bk_be32_get(slot_at(extent, i));
-		offset = offset_at(extent, i);
-	}
-	return (last == location->last - location->first &&
-	    offset <= location->length - EXTENT_TAIL);
+	return (size < location->length ? (size_t)size : location->length);
 }
 
 bool
-extent_check_table(struct bk_bytes extent, uint32_t seed,
+extent_check_head(struct bk_bytes head, uint32_t seed,
     const struct index_entry *location)
 {
-	size_t size = extent_table_size(location);
+	struct index_entry found = *location;
 	uint8_t expected[INDEX_ENTRY_SIZE];
+	size_t size;
 
 	index_entry_encode(location, expected);
-	return (extent.len >= size && bk_be32_get(extent.data) == MAGIC &&
-	    memcmp(extent.data + INDEX_ENTRY_AT, expected, INDEX_ENTRY_SIZE) ==
-		0 &&
-	    bk_be32_get(extent.data + CHECKSUM_AT) ==
-		seeded_crc32c(seed, extent.data + INDEX_ENTRY_AT,
-		    size - INDEX_ENTRY_AT) &&
-	    is_table_valid(extent, location));
+	if (head.len < EXTENT_HEADER || !extent_peek(head.data, &found) ||
+	    memcmp(head.data + INDEX_ENTRY_AT, expected, INDEX_ENTRY_SIZE) != 0)
+		return (false);
+	size = extent_is_v1(head) ? (size_t)v1_head_size(location) : HEAD;
+	return (head.len >= size &&
+	    bk_be32_get(head.data + CHECKSUM_AT) ==
+		head_checksum(head.data, size, seed) &&
+	    (!extent_is_v1(head) || v1_is_table_valid(head, location)));
 }
 
 bool
 extent_check(struct bk_bytes extent, uint32_t seed,
     const struct index_entry *location)
 {
-	size_t begin = extent_table_size(location);
-	size_t end = extent.len - EXTENT_TAIL;
+	struct bk_batch_header h;
+	struct bk_bytes batch;
 
-	return (extent.len == location->length &&
-	    extent_check_table(extent, seed, location) &&
-	    bk_be32_get(extent.data + end) ==
-		seeded_crc32c(seed, extent.data + begin, end - begin));
-}
-
-static uint32_t
-count_of(struct bk_bytes extent)
-{
-	return (
-	    bk_be32_get(extent.data + INDEX_ENTRY_AT + INDEX_ENTRY_SIZE - 4));
-}
-
-static int64_t
-first_of(struct bk_bytes extent)
-{
-	return ((int64_t)bk_be64_get(extent.data + INDEX_ENTRY_AT + 8));
-}
-
-int64_t
-extent_id(struct bk_bytes extent, uint32_t i)
-{
-	return (first_of(extent) + bk_be32_get(slot_at(extent, i)));
-}
-
-struct extent_item
-extent_item(struct bk_bytes extent, uint32_t i)
-{
-	size_t begin = offset_at(extent, i);
-	size_t end = i + 1 < count_of(extent) ? offset_at(extent, i + 1) :
-						extent.len - EXTENT_TAIL;
-
-	return ((struct extent_item){extent_id(extent, i),
-	    {extent.data + begin, end - begin}});
-}
-
-struct bk_bytes
-extent_find(struct bk_bytes extent, int64_t entry_id)
-{
-	uint32_t n = count_of(extent);
-	uint32_t low = 0, high = n;
-	uint32_t middle;
-
-	while (low < high) {
-		middle = low + (high - low) / 2;
-		if (extent_id(extent, middle) < entry_id)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	if (low == n || extent_id(extent, low) != entry_id)
-		return ((struct bk_bytes){0});
-	return (extent_item(extent, low).bytes);
+	if (extent.len != location->length ||
+	    !extent_check_head(extent, seed, location))
+		return (false);
+	if (extent_is_v1(extent))
+		return (v1_check_entries(extent, seed, location));
+	batch = (struct bk_bytes){extent.data + EXTENT_HEADER,
+	    extent.len - EXTENT_HEADER};
+	return (bk_batch_intact(batch, &h) && h.size == batch.len &&
+	    h.ledger_id == location->ledger_id && h.first == location->first &&
+	    h.last == location->last && h.count == location->count);
 }

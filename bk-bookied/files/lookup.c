@@ -2,10 +2,7 @@
 #include "bk-bookied/files/lookup.h"
 
 #include "base/log.h"
-#include "bk-bookied/io/disk.h"
-#include "bk-bookied/io/disk_hint.h"
 #include "bk-bookied/io/report_limit.h"
-#include "client/core/runs.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -13,96 +10,11 @@
 #include <string.h>
 #include <sys/stat.h>
 
-void
-loaded_extent_unref(struct loaded_extent *x)
-{
-	if (x != NULL && --x->refs == 0)
-		free(x);
-}
-
 bool
 lookup_is_damage(int error)
 {
 	return (error == EBADMSG || error == EIO || error == ENOENT ||
 	    error == ENOTSUP);
-}
-
-static struct loaded_extent *
-loaded_new(const struct index_entry *location, size_t len)
-{
-	struct loaded_extent *x = malloc(sizeof(*x) + len);
-
-	if (x == NULL)
-		return (NULL);
-	x->refs = 1;
-	x->is_overlapped = false;
-	x->location = *location;
-	x->bytes.data = x->data;
-	x->bytes.len = len;
-	return (x);
-}
-
-static int
-load_bytes(const struct log_handle *use, bool may_wait, struct loaded_extent *x)
-{
-	ssize_t n;
-
-	n = may_wait ?
-	    disk_read(use->fd, x->data, x->bytes.len, x->location.offset) :
-	    disk_read_cached(use->fd, x->data, x->bytes.len,
-		x->location.offset);
-	if (n == -1)
-		return (-1);
-	if ((size_t)n != x->bytes.len)
-		return (disk_damaged());
-	return (0);
-}
-
-/* Read the first len bytes of an extent, and verify them with check(). */
-static int
-load(struct logs *logs, const struct index_entry *location, size_t len,
-    bool may_wait,
-    bool (*check)(struct bk_bytes extent, uint32_t seed,
-	const struct index_entry *location),
-    struct loaded_extent **loaded)
-{
-	struct log_handle use;
-	struct loaded_extent *x;
-	int r, saved;
-
-	if (location->length > EXTENT_LIMIT || len > location->length)
-		return (disk_damaged());
-	if (logs_acquire(logs, location->log, may_wait, &use) == -1)
-		return (-1);
-	x = loaded_new(location, len);
-	r = x == NULL ? -1 : load_bytes(&use, may_wait, x);
-	if (r == 0 && !check(x->bytes, use.seed, location))
-		r = disk_damaged();
-	saved = errno;
-	logs_release(logs, &use);
-	if (r == -1) {
-		free(x);
-		errno = saved;
-		return (-1);
-	}
-	*loaded = x;
-	return (0);
-}
-
-int
-lookup_load(struct logs *logs, const struct index_entry *location,
-    bool may_wait, struct loaded_extent **loaded)
-{
-	return (load(logs, location, location->length, may_wait, extent_check,
-	    loaded));
-}
-
-int
-lookup_load_table(struct logs *logs, const struct index_entry *location,
-    struct loaded_extent **loaded)
-{
-	return (load(logs, location, extent_table_size(location), true,
-	    extent_check_table, loaded));
 }
 
 /* Order extents from newest to oldest. */
@@ -145,23 +57,46 @@ report_page(const struct lookup *l, const struct index *file,
 		    damage->low, damage->high, error_text(error));
 }
 
+/* Load a candidate extent. Return 1 if it has the entry, 0 if not, or -1 with
+ * errno set. */
+static int
+try_extent(const struct lookup *l, const struct index_entry *r,
+    struct loaded_extent **found)
+{
+	struct loaded_extent *x;
+	int has = 1;
+
+	if (loaded_extent_read(l->logs, r, l->may_wait, &x) == -1)
+		return (-1);
+	if (!l->is_raw || !index_entry_is_dense(r))
+		has = loaded_extent_open(x, l->zstd) == -1 ?
+		    -1 :
+		    loaded_extent_find(x, l->entry_id) != NULL;
+	if (has == 1)
+		*found = x;
+	else
+		loaded_extent_unref(x);
+	return (has);
+}
+
 /* Search the candidate extents from one index file, newest first. */
 static enum lookup_result
 search_extents(struct lookup *l, struct index_entries *locations,
     struct loaded_extent **found)
 {
 	const struct index_entry *r;
+	int has;
 
 	if (locations->n > 1)
 		qsort(locations->items, locations->n, sizeof(*r), newest_first);
 	for (size_t i = 0; i < locations->n; i++) {
 		r = &locations->items[i];
-		if (lookup_load(l->logs, r, l->may_wait, found) == 0) {
-			if (extent_find((*found)->bytes, l->entry_id).data !=
-			    NULL)
-				return (LOOKUP_FOUND);
-			loaded_extent_unref(*found);
-		} else if (errno == EAGAIN) {
+		has = try_extent(l, r, found);
+		if (has == 1)
+			return (LOOKUP_FOUND);
+		if (has == 0)
+			continue;
+		if (errno == EAGAIN) {
 			return (LOOKUP_WOULD_WAIT);
 		} else if (errno == ESTALE) {
 			/* Compaction replaced this log. If the entry is still
@@ -196,22 +131,45 @@ search_file(struct lookup *l, const struct index *file,
 	return (LOOKUP_ABSENT);
 }
 
-/* Return whether another extent in the first nfiles files may supersede entries
- * of extent r. Return true if the index cannot be read. */
-static bool
-is_overlapped(const struct lookup *l, size_t nfiles,
-    const struct index_entry *r, struct index_entries *locations)
+/* Add the ids of extent `newer` to x->superseded. If its ids have gaps and
+ * cannot be read, add its whole range. Return -1 if memory runs out or the read
+ * would block. */
+static int
+add_superseded(const struct lookup *l, const struct index_entry *newer,
+    struct loaded_extent *x)
 {
+	if (!index_entry_is_dense(newer)) {
+		if (loaded_extent_ids(l->logs, newer, l->may_wait, l->zstd,
+			&x->superseded) == 0)
+			return (0);
+		if (errno == EAGAIN)
+			return (-1);
+	}
+	errno = ENOMEM;
+	return (bk_runs_add(&x->superseded, newer->first, newer->last));
+}
+
+/* Fill in x->superseded from the first `nfiles` index files. If the index
+ * cannot be read, all ids count as superseded. */
+static int
+find_superseded(const struct lookup *l, size_t nfiles, struct loaded_extent *x,
+    struct index_entries *locations)
+{
+	const struct index_entry *r = &x->location;
 	struct index_damage damage;
 
 	locations->n = 0;
 	for (size_t i = 0; i < nfiles; i++)
 		if (index_find(l->set->files[i], l->ledger_id, r->first,
 			r->last, r->log, l->may_wait, locations, &damage) == -1)
-			return (true);
-	/* The results always include extent `r` itself, so an overlap exists
-	 * only if there is a second result. */
-	return (locations->n > 1);
+			return (errno == EAGAIN ?
+				-1 :
+				bk_runs_add(&x->superseded, r->first, r->last));
+	for (size_t i = 0; i < locations->n; i++)
+		if (newest_first(&locations->items[i], r) < 0 &&
+		    add_superseded(l, &locations->items[i], x) == -1)
+			return (-1);
+	return (0);
 }
 
 enum lookup_result
@@ -224,31 +182,71 @@ lookup_entry(struct lookup *l, struct loaded_extent **found)
 	l->is_damaged = false;
 	for (i = 0; i < l->set->n && result == LOOKUP_ABSENT; i++)
 		result = search_file(l, l->set->files[i], &locations, found);
-	if (result == LOOKUP_FOUND)
-		(*found)->is_overlapped =
-		    is_overlapped(l, i, &(*found)->location, &locations);
+	if (result == LOOKUP_FOUND &&
+	    find_superseded(l, i, *found, &locations) == -1) {
+		result = errno == EAGAIN ? LOOKUP_WOULD_WAIT : LOOKUP_FAILED;
+		loaded_extent_unref(*found);
+		*found = NULL;
+	}
 	index_entries_fini(&locations);
 	return (result);
 }
 
-/* Add to `ids` the ids of the entries in extent `newer` that lie in the id
- * range of extent `damaged`. */
-static void
-add_copies(struct bk_runs *ids, struct logs *logs,
-    const struct index_entry *newer, const struct index_entry *damaged)
+static int
+by_index_order(const void *a, const void *b)
 {
+	return (index_entry_compare(a, b));
+}
+
+/* List the live extents that have ids from `first` to `last`, in ascending
+ * order. Leave the list empty if the index cannot be read. */
+static void
+list_range(const struct lookup *l, int64_t first, int64_t last,
+    struct index_entries *list)
+{
+	struct index_damage damage;
+	size_t kept = 0;
+
+	list->n = 0;
+	if (fileset_find(l->set, l->ledger_id, first, last, l->min_log,
+		l->may_wait, list, &damage) == -1)
+		list->n = 0;
+	for (size_t i = 0; i < list->n; i++)
+		if (!logs_is_replaced(l->logs, list->items[i].log))
+			list->items[kept++] = list->items[i];
+	list->n = kept;
+	if (kept > 1)
+		qsort(list->items, kept, sizeof(*list->items), by_index_order);
+}
+
+int
+lookup_batches(const struct lookup *l, const struct loaded_extent *found,
+    int64_t last, size_t max_size, struct bk_buf *out)
+{
+	struct index_entries list = {0};
+	int64_t end = found->location.last;
 	struct loaded_extent *x;
+	int r = bk_buf_put(out, found->batch.data, found->batch.len);
 
-	if (lookup_load(logs, newer, true, &x) == -1)
-		return;
-	for (uint32_t i = 0; i < newer->count; i++) {
-		int64_t id = extent_id(x->bytes, i);
+	if (r == -1 || end >= last || found->batch.len >= max_size)
+		return (r);
+	/* An extent that overlaps the last one only after id `last` is missed,
+	 * which is harmless, because the client ignores those ids. */
+	list_range(l, end + 1, last, &list);
+	for (size_t i = 0; r == 0 && i < list.n; i++) {
+		const struct index_entry *next = &list.items[i];
 
-		if (id >= damaged->first && id <= damaged->last &&
-		    bk_runs_add(ids, id, id) != 0)
+		if (next->first <= end ||
+		    (i + 1 < list.n && next[1].first <= next->last) ||
+		    bk_buf_len(out) + next->length > max_size ||
+		    loaded_extent_read(l->logs, next, l->may_wait, &x) == -1)
 			break;
+		r = bk_buf_put(out, x->batch.data, x->batch.len);
+		loaded_extent_unref(x);
+		end = next->last;
 	}
-	loaded_extent_unref(x);
+	index_entries_fini(&list);
+	return (r);
 }
 
 bool
@@ -257,27 +255,30 @@ lookup_is_repaired(const struct fileset *set, struct logs *logs,
 {
 	struct index_entries found = {0};
 	struct bk_runs ids = {0};
+	struct bk_zstd zstd = {0};
 	struct index_damage damage;
-	struct loaded_extent *table;
 	int64_t copies = 0;
 	int saved = errno;
 
-	/* Ignore a failed search. At worst, some newer copies are missed, and
-	 * the extent then counts as not repaired. */
+	/* Ignore failed searches and reads. At worst, some newer copies are
+	 * missed, and the extent then counts as not repaired. */
 	(void)fileset_find(set, damaged->ledger_id, damaged->first,
 	    damaged->last, damaged->log, true, &found, &damage);
 	for (size_t i = 0; i < found.n; i++)
 		if (newest_first(&found.items[i], damaged) < 0)
-			add_copies(&ids, logs, &found.items[i], damaged);
-	if (lookup_load_table(logs, damaged, &table) == 0) {
-		for (uint32_t i = 0; i < damaged->count; i++)
-			copies +=
-			    bk_runs_contain(&ids, extent_id(table->bytes, i));
-		loaded_extent_unref(table);
-	} else if (errno == EBADMSG || errno == EIO || errno == ENOENT) {
-		for (size_t i = 0; i < ids.n; i++)
-			copies += ids.run[i].last - ids.run[i].first + 1;
+			(void)loaded_extent_ids(logs, &found.items[i], true,
+			    &zstd, &ids);
+	for (size_t i = 0; i < ids.n; i++) {
+		struct bk_run run = ids.run[i];
+
+		if (run.first < damaged->first)
+			run.first = damaged->first;
+		if (run.last > damaged->last)
+			run.last = damaged->last;
+		if (run.first <= run.last)
+			copies += run.last - run.first + 1;
 	}
+	bk_zstd_fini(&zstd);
 	bk_runs_fini(&ids);
 	index_entries_fini(&found);
 	errno = saved;

@@ -8,27 +8,11 @@
 #ifndef BOOKIE_LOOKUP_H
 #define BOOKIE_LOOKUP_H
 
-#include "bk-bookied/files/extent.h"
 #include "bk-bookied/files/fileset.h"
-#include "bk-bookied/files/logs.h"
+#include "bk-bookied/files/loaded.h"
 
-#include <bsd/sys/queue.h>
 #include <stdbool.h>
 #include <stdint.h>
-
-/* A verified extent in memory. Its reference count is not thread-safe. */
-struct loaded_extent {
-	unsigned refs;
-	/* Newer extents may hold newer copies of some of its entries. */
-	bool is_overlapped;
-	struct index_entry location;
-	TAILQ_ENTRY(loaded_extent) by_use; /* Links that cache.c uses. */
-	LIST_ENTRY(loaded_extent) chain;
-	struct bk_bytes bytes; /* Points to the data[] member below. */
-	uint8_t data[];
-};
-
-void loaded_extent_unref(struct loaded_extent *x);
 
 /* The parameters of a lookup, and the damage that it encountered. */
 struct lookup {
@@ -39,6 +23,10 @@ struct lookup {
 	uint32_t min_log; /* Ignore extents in lower-numbered logs. */
 	/* If false, the lookup reads only data that is in the page cache. */
 	bool may_wait;
+	/* The caller wants the batch as it is stored, so the extent is opened only
+	 * if that is needed to tell whether it has the entry. */
+	bool is_raw;
+	struct bk_zstd *zstd; /* Belongs to the thread that runs the lookup. */
 
 	/* True if the lookup met unreadable data; `damage` then holds the range
 	 * of affected ledgers. In that case, LOOKUP_ABSENT does not prove that
@@ -60,19 +48,17 @@ enum lookup_result {
  * reference to the extent *found. */
 enum lookup_result lookup_entry(struct lookup *l, struct loaded_extent **found);
 
-/* Read and verify one extent. Return 0, or -1 with errno set to EAGAIN (would
- * block), EBADMSG (damaged), ENOENT (no such log), ESTALE (the log was
- * replaced) or another system error. */
-int lookup_load(struct logs *logs, const struct index_entry *location,
-    bool may_wait, struct loaded_extent **loaded);
-/* Like lookup_load(), but read only the header and table, for extent_id(). */
-int lookup_load_table(struct logs *logs, const struct index_entry *location,
-    struct loaded_extent **loaded);
+/* Append the batch of `found`, the result of lookup_entry(), to `out`. Then
+ * append the batches that follow it, up to the one with entry `last`, while
+ * `out` stays within `max_size` bytes. Stop early at an extent that is
+ * unreadable or overlaps another. Return -1 if memory runs out. */
+int lookup_batches(const struct lookup *l, const struct loaded_extent *found,
+    int64_t last, size_t max_size, struct bk_buf *out);
 
 /* Return whether newer, intact extents hold all entries of a damaged extent.
- * This may block on the disk. If the damaged extent's entry ids are unreadable,
- * only the entry counts are compared. The result can therefore be wrong, and
- * must not be used to discard data. */
+ * This may block on the disk. The damaged extent's entry ids are unreadable,
+ * so only the entry counts are compared. The result can therefore be wrong if
+ * the ids have gaps, and must not be used to discard data. */
 bool lookup_is_repaired(const struct fileset *set, struct logs *logs,
     const struct index_entry *damaged);
 

@@ -11,12 +11,11 @@
  */
 #include "bk-bookied/jobs/compact.h"
 
-#include "base/array.h"
 #include "base/log.h"
-#include "bk-bookied/files/entrylog.h"
-#include "bk-bookied/files/lookup.h"
+#include "bk-bookied/files/loaded.h"
 #include "bk-bookied/files/walk.h"
 #include "bk-bookied/io/disk.h"
+#include "bk-bookied/jobs/packer.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -36,22 +35,11 @@ struct source {
 	    next; /* The extent at `offset`, unless `at_end` is true. */
 };
 
-/* Entries collected for the next output extent, and the input extents that hold
- * their bytes. */
-struct pending {
-	int64_t ledger_id;
-	struct extent_item *items;
-	size_t n, cap;
-	size_t bytes;
-	struct loaded_extent **extents;
-	size_t nextents, extents_cap;
-};
-
 struct compact {
 	struct compact_config config;
 	struct source sources[COMPACT_LOGS];
 	struct entrylog *log;
-	struct pending pending;
+	struct packer packer;
 	struct index_entries written;
 	struct index_entries
 	    newer; /* Newer extents that overlap the current one. */
@@ -178,99 +166,45 @@ find_newer(struct compact *c, const struct index_entry *r)
 	return (is_live);
 }
 
-/* Remove from `items` the entries that extent `newer` also contains. */
+/* Fill in x->superseded from the extents in c->newer. An unreadable or missing
+ * extent cannot replace any entry. */
 static int
-drop_superseded(struct compact *c, const struct index_entry *newer,
-    struct extent_item *items, size_t *n)
+find_superseded(struct compact *c, struct loaded_extent *x)
 {
-	struct loaded_extent *x;
-	size_t kept = 0;
-
-	if (lookup_load(c->config.logs, newer, true, &x) == -1)
-		/* An unreadable or missing newer extent cannot replace any
-		 * entry, so leave `items` unchanged. */
-		return (disk_is_exhausted(errno) ? -1 : 0);
-	for (size_t i = 0; i < *n; i++)
-		if (extent_find(x->bytes, items[i].entry_id).data == NULL)
-			items[kept++] = items[i];
-	*n = kept;
-	loaded_extent_unref(x);
+	for (size_t i = 0; i < c->newer.n; i++)
+		if (loaded_extent_ids(c->config.logs, &c->newer.items[i], true,
+			&c->packer.zstd, &x->superseded) == -1 &&
+		    disk_is_exhausted(errno))
+			return (-1);
 	return (0);
 }
 
 /* Functions that write extents to the output log. */
 
 static int
-write_pending(struct compact *c)
+on_written(void *arg, const struct index_entry *location)
 {
-	struct pending *p = &c->pending;
-	struct index_entry location;
-	size_t n, size;
+	struct compact *c = arg;
 
-	for (size_t i = 0; i < p->n; i += n) {
-		n = extent_fit(p->items + i, p->n - i, &size);
-		location = (struct index_entry){.ledger_id = p->ledger_id};
-		if (entrylog_extent(c->log, p->items + i, n, size, &location) ==
-			-1 ||
-		    index_entries_add(&c->written, &location) == -1)
-			return (-1);
-	}
-	for (size_t i = 0; i < p->nextents; i++)
-		loaded_extent_unref(p->extents[i]);
-	p->n = p->nextents = 0;
-	p->bytes = 0;
-	return (0);
+	return (index_entries_add(&c->written, location));
 }
 
+/* Write the entries of `x` that have no newer copy. */
 static int
-pending_reserve(struct pending *p, size_t n)
+copy_live_entries(struct compact *c, struct loaded_extent *x)
 {
-	if (BK_ARRAY_RESERVE(p->items, p->cap, p->n + n) == -1)
+	const struct bk_batch_entry *e;
+
+	if (find_superseded(c, x) == -1)
 		return (-1);
-	return (BK_ARRAY_RESERVE(p->extents, p->extents_cap, p->nextents + 1));
-}
-
-/* Return whether the entries of `x` can join the output extent being built. The
- * ledger must match, the ids must ascend, and the size must fit. */
-static bool
-fits_pending(const struct pending *p, const struct loaded_extent *x)
-{
-	return (p->n == 0 ||
-	    (p->ledger_id == x->location.ledger_id &&
-		p->items[p->n - 1].entry_id < x->location.first &&
-		p->bytes + x->location.length <= EXTENT_MAX));
-}
-
-/* Add the entries of `x` that have no newer copy to the output extent being
- * built. This consumes the caller's reference to `x`. */
-static int
-add_live_entries(struct compact *c, struct loaded_extent *x)
-{
-	struct pending *p = &c->pending;
-	struct extent_item *items;
-	size_t n = x->location.count;
-
-	if ((!fits_pending(p, x) && write_pending(c) == -1) ||
-	    pending_reserve(p, n) == -1) {
-		loaded_extent_unref(x);
+	if (x->superseded.n == 0 && !x->was_v1)
+		return (packer_batch(&c->packer, x->batch));
+	if (packer_open(&c->packer, x->batch) == -1)
 		return (-1);
-	}
-	items = p->items + p->n;
-	for (uint32_t i = 0; i < x->location.count; i++)
-		items[i] = extent_item(x->bytes, i);
-	p->extents[p->nextents++] = x;
-	for (size_t i = 0; n > 0 && i < c->newer.n; i++)
-		if (drop_superseded(c, &c->newer.items[i], items, &n) == -1)
+	while ((e = bk_batch_next(&c->packer.reader)) != NULL)
+		if (!bk_runs_contain(&x->superseded, e->header.entry_id) &&
+		    packer_batch_entry(&c->packer, e) == -1)
 			return (-1);
-	if (n == 0) {
-		/* No entry of this extent is needed. Free it now, because many
-		 * such extents could otherwise pile up in memory. */
-		loaded_extent_unref(p->extents[--p->nextents]);
-		return (0);
-	}
-	p->ledger_id = x->location.ledger_id;
-	p->n += n;
-	p->bytes += x->location.length;
 	return (0);
 }
 
@@ -278,21 +212,23 @@ static int
 copy_extent(struct compact *c, struct source *s)
 {
 	struct loaded_extent *x;
-	int is_live;
+	int is_live = find_newer(c, &s->next), r;
 
-	is_live = find_newer(c, &s->next);
 	if (is_live == -1)
 		return (exclude_log(c, s));
 	/* Verify the extent's header even if the extent is not copied, because
 	 * the header gives the offset of the next extent. */
-	if ((is_live ? lookup_load(c->config.logs, &s->next, true, &x) :
-		       lookup_load_table(c->config.logs, &s->next, &x)) == -1)
+	if ((is_live ?
+		    loaded_extent_read(c->config.logs, &s->next, true, &x) :
+		    loaded_extent_check_head(c->config.logs, &s->next)) == -1)
 		return (exclude_log(c, s));
-	c->read += x->bytes.len;
-	if (!is_live)
+	c->read += is_live ? s->next.length : extent_head_size(&s->next);
+	if (is_live) {
+		r = copy_live_entries(c, x);
 		loaded_extent_unref(x);
-	else if (add_live_entries(c, x) == -1)
-		return (-1);
+		if (r == -1)
+			return (errno == EBADMSG ? exclude_log(c, s) : -1);
+	}
 	s->offset += s->next.length;
 	return (source_peek(c, s));
 }
@@ -391,7 +327,7 @@ finish(struct compact *c)
 			    config->old[i];
 	if (c->result.nreplaced == 0)
 		return (0);
-	if (write_pending(c) == -1)
+	if (packer_finish(&c->packer) == -1)
 		return (-1);
 	w = index_writer_new(config->dir, config->number, config->number, 0, 0,
 	    c->written.n);
@@ -415,6 +351,10 @@ compact_new(const struct compact_config *config)
 		return (NULL);
 	c->config = *config;
 	c->log = entrylog_new(config->dir, config->number);
+	c->packer = (struct packer){.log = c->log,
+	    .compresses = config->compresses,
+	    .written = on_written,
+	    .arg = c};
 	for (size_t i = 0; c->log != NULL && i < config->nold; i++)
 		if (source_open(c, &c->sources[i], config->old[i]) == -1) {
 			compact_free(c);
@@ -464,12 +404,9 @@ compact_free(struct compact *c)
 	for (size_t i = 0; i < c->config.nold; i++)
 		if (c->sources[i].is_used)
 			logs_release(c->config.logs, &c->sources[i].use);
-	for (size_t i = 0; i < c->pending.nextents; i++)
-		loaded_extent_unref(c->pending.extents[i]);
 	entrylog_abort(c->log);
 	index_unref(c->result.index);
-	free(c->pending.items);
-	free(c->pending.extents);
+	packer_fini(&c->packer);
 	index_entries_fini(&c->written);
 	index_entries_fini(&c->newer);
 	free(c);

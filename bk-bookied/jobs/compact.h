@@ -38,6 +38,7 @@ struct compact_config {
 	 * that `set` covers, and lower than the log number of every unflushed
 	 * memtable. */
 	uint32_t number;
+	bool compresses; /* Compress the extents that are merged. */
 	struct pause pause;
 };
 

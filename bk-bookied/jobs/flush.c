@@ -4,9 +4,8 @@
  */
 #include "bk-bookied/jobs/flush.h"
 
-#include "base/array.h"
-#include "bk-bookied/files/entrylog.h"
 #include "bk-bookied/io/disk.h"
+#include "bk-bookied/jobs/packer.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -16,9 +15,10 @@ struct flush {
 	const struct memtable *memtable;
 	struct entrylog *log;
 	struct index_writer *index;
-	/* The entries of the ledger that is being written. */
-	struct extent_item *items;
-	size_t nitems, cap;
+	struct packer packer;
+	/* The next entry of a batch that is being interleaved with single entries,
+	 * or NULL. */
+	const struct bk_batch_entry *next;
 };
 
 /* Count the distinct ledgers in a sorted array of items. */
@@ -33,53 +33,79 @@ count_ledgers(const struct memtable_item *items, size_t n)
 	return (ledgers);
 }
 
-/* Load f->items with the first n items, which belong to one ledger. */
 static int
-gather(struct flush *f, const struct memtable_item *items, size_t n)
+on_written(void *arg, const struct index_entry *location)
 {
-	if (BK_ARRAY_RESERVE(f->items, f->cap, n) == -1)
-		return (-1);
-	for (size_t i = 0; i < n; i++) {
-		f->items[i].entry_id = (int64_t)items[i].entry_id;
-		f->items[i].bytes = memtable_at(f->memtable, items[i].ref);
+	struct flush *f = arg;
+
+	return (index_writer_entry(f->index, location));
+}
+
+/* Write the entries of the interleaved batch that sort before `item`, or all of
+ * them if `item` is NULL. Skip the entry that `item` replaces. */
+static int
+write_interleaved(struct flush *f, const struct memtable_item *item)
+{
+	for (; f->next != NULL; f->next = bk_batch_next(&f->packer.reader)) {
+		const struct bk_entry_header *h = &f->next->header;
+
+		if (item != NULL && item->ledger_id == (uint64_t)h->ledger_id) {
+			if (item->entry_id < (uint64_t)h->entry_id)
+				break;
+			if (item->entry_id == (uint64_t)h->entry_id)
+				continue;
+		}
+		if (packer_batch_entry(&f->packer, f->next) == -1)
+			return (-1);
 	}
-	f->nitems = n;
 	return (0);
 }
 
-/* Write f->items as one or more extents. */
+/* Write the batch items[i], or open it for write_interleaved() if single entries
+ * lie within its range. */
 static int
-write_ledger(struct flush *f, int64_t ledger_id)
+write_batch(struct flush *f, const struct memtable_item *items, size_t i,
+    size_t n)
 {
-	struct index_entry location;
-	size_t n, size;
+	struct bk_bytes batch = memtable_at(f->memtable, items[i].ref);
+	struct bk_batch_header h = {0};
+	bool replaces_first = i > 0 &&
+	    items[i - 1].ledger_id == items[i].ledger_id &&
+	    items[i - 1].entry_id == items[i].entry_id;
 
-	for (size_t i = 0; i < f->nitems; i += n) {
-		n = extent_fit(f->items + i, f->nitems - i, &size);
-		location = (struct index_entry){.ledger_id = ledger_id};
-		if (entrylog_extent(f->log, f->items + i, n, size, &location) ==
-			-1 ||
-		    index_writer_entry(f->index, &location) == -1)
-			return (-1);
-	}
+	(void)bk_batch_peek(batch, &h);
+	if (!replaces_first &&
+	    (i + 1 == n || items[i + 1].ledger_id != items[i].ledger_id ||
+		items[i + 1].entry_id > (uint64_t)h.last))
+		return (packer_batch(&f->packer, batch));
+	if (packer_open(&f->packer, batch) == -1)
+		return (-1);
+	if (replaces_first)
+		(void)bk_batch_next(&f->packer.reader);
+	f->next = bk_batch_next(&f->packer.reader);
 	return (0);
 }
 
 static int
 write_entries(struct flush *f, const struct memtable_item *items, size_t n)
 {
-	size_t count;
+	const struct memtable *m = f->memtable;
+	int r = 0;
 
-	for (size_t i = 0; i < n; i += count) {
-		for (count = 1; i + count < n &&
-		     items[i + count].ledger_id == items[i].ledger_id;
-		     count++)
-			continue;
-		if (gather(f, items + i, count) == -1 ||
-		    write_ledger(f, (int64_t)items[i].ledger_id) == -1)
+	for (size_t i = 0; r == 0 && i < n; i++) {
+		uint32_t ref = items[i].ref;
+
+		if (write_interleaved(f, &items[i]) == -1)
 			return (-1);
+		if (memtable_is_batch(m, ref))
+			r = write_batch(f, items, i, n);
+		else
+			r = packer_entry(&f->packer, memtable_at(m, ref),
+			    memtable_time(m, ref));
 	}
-	return (0);
+	if (r == -1 || write_interleaved(f, NULL) == -1)
+		return (-1);
+	return (packer_finish(&f->packer));
 }
 
 static int
@@ -128,7 +154,7 @@ finish(struct flush *f, const char *dir, uint64_t position,
 
 int
 flush_memtable(const struct memtable *m, const char *dir, uint64_t position,
-    struct flushed *flushed)
+    bool compresses, struct flushed *flushed)
 {
 	uint32_t number = memtable_number(m);
 	struct flush f = {.memtable = m};
@@ -139,6 +165,10 @@ flush_memtable(const struct memtable *m, const char *dir, uint64_t position,
 	if (memtable_entries(m, &items, &n) == -1)
 		return (-1);
 	f.log = entrylog_new(dir, number);
+	f.packer = (struct packer){.log = f.log,
+	    .compresses = compresses,
+	    .written = on_written,
+	    .arg = &f};
 	if (f.log != NULL)
 		f.index = index_writer_new(dir, number, number, 0, position,
 		    count_ledgers(items, n));
@@ -147,7 +177,7 @@ flush_memtable(const struct memtable *m, const char *dir, uint64_t position,
 		r = finish(&f, dir, position, flushed);
 	entrylog_abort(f.log);
 	index_writer_abort(f.index);
-	free(f.items);
+	packer_fini(&f.packer);
 	free(items);
 	return (r);
 }

@@ -25,6 +25,6 @@ struct flushed {
  * complete log behind, which a retry replaces.
  */
 int flush_memtable(const struct memtable *m, const char *dir, uint64_t position,
-    struct flushed *flushed);
+    bool compresses, struct flushed *flushed);
 
 #endif

@@ -67,7 +67,7 @@ check_extents(struct scrub *s, const struct index_entries *locations,
 		s->bytes += r->length;
 		if (tombstones_hide(s->tombstones, r->ledger_id, r->log))
 			continue;
-		if (lookup_load(s->logs, r, true, &x) == 0) {
+		if (loaded_extent_read(s->logs, r, true, &x) == 0) {
 			loaded_extent_unref(x);
 			continue;
 		}

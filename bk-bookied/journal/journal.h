@@ -40,6 +40,8 @@ enum journal_kind {
 	JOURNAL_LAC = 4,    /* An explicit-LAC packet. */
 	JOURNAL_REMOVE = 5, /* Ledger id, then 1 if the ledger stays fenced. */
 	JOURNAL_LIMBO = 6,  /* Ledger id, then the limbo flag (1 or 0). */
+	JOURNAL_TIMED_ENTRY = 7, /* An entry, then its time as a u64. */
+	JOURNAL_ENTRY_BATCH = 8, /* An entry batch, as the client sent it. */
 };
 
 /* A replayed record. Its bytes are valid only during the callback. */

@@ -261,7 +261,7 @@ read_header(struct segment *s, char why[SEGMENT_WHY])
 			continue;
 		if (!header_get(blocks[i], &h))
 			continue;
-		if (h.version > SEGMENT_VERSION_LISTED) {
+		if (h.version > SEGMENT_VERSION) {
 			(void)snprintf(why, SEGMENT_WHY,
 			    "%s/journal.%016" PRIx64 ": format version "
 			    "%" PRIu32 " is newer than this program "

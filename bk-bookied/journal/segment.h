@@ -28,11 +28,14 @@ enum {
 #define SEGMENT_SIZE_MIN ((uint64_t)64 * 1024)
 #define SEGMENT_SIZE_MAX ((uint64_t)1024 * 1024 * 1024)
 
-/* The two segment format versions have the same layout. A bookie that keeps a
- * manifest writes SEGMENT_VERSION_LISTED. Older versions of bk-bookied refuse
- * to open such a segment, which stops them from running without updating the
- * manifest. */
-enum { SEGMENT_VERSION_UNLISTED = 1, SEGMENT_VERSION_LISTED = 2 };
+/* All versions of a segment have the same layout. From SEGMENT_VERSION_LISTED on,
+ * a segment shows that the bookie keeps a manifest. SEGMENT_VERSION may also
+ * hold timed entries and entry batches, which older programs would skip. */
+enum {
+	SEGMENT_VERSION_UNLISTED = 1,
+	SEGMENT_VERSION_LISTED = 2,
+	SEGMENT_VERSION = 3,
+};
 
 enum segment_state {
 	SEGMENT_USED, /* The header has the same epoch as the file name. */

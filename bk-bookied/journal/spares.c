@@ -136,7 +136,7 @@ is_transient(int error)
 static uint32_t
 segment_version(const struct spares *p)
 {
-	return (p->config.manifest != NULL ? SEGMENT_VERSION_LISTED :
+	return (p->config.manifest != NULL ? SEGMENT_VERSION :
 					     SEGMENT_VERSION_UNLISTED);
 }
 

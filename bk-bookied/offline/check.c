@@ -273,7 +273,7 @@ check_extent(struct check *c, const struct fileset *set,
 	if (tombstones_hide(&c->tombstones, r->ledger_id, r->log) ||
 	    logs_is_replaced(c->logs, r->log))
 		return;
-	if (lookup_load(c->logs, r, true, &x) == 0) {
+	if (loaded_extent_read(c->logs, r, true, &x) == 0) {
 		loaded_extent_unref(x);
 		return;
 	}

@@ -8,6 +8,7 @@
 #include "bk-bookied/journal/batch.h"
 #include "bk-bookied/journal/journal.h"
 #include "bk-bookied/journal/replay.h"
+#include "wire/batch.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -17,7 +18,7 @@ static const char *
 kind_name(const struct batch_record *r)
 {
 	static const char *const names[] = {"unknown", "entry", "key", "fence",
-	    "lac", "remove", "doubt"};
+	    "lac", "remove", "doubt", "entry", "entries"};
 
 	if (r->flags & BATCH_CONTINUES)
 		return ("rest");
@@ -30,14 +31,27 @@ put_record(struct row *row, const struct batch_record *r)
 {
 	struct bk_bytes p = r->payload;
 	bool is_whole = !(r->flags & BATCH_CONTINUES) && p.len >= 8;
+	bool is_timed = r->kind == JOURNAL_TIMED_ENTRY;
+	bool has_time = is_timed && r->flags == 0 && p.len >= 8;
+	struct bk_batch_header h;
 
 	row_begin(row, kind_name(r));
-	row_int(row, "bytes", (int64_t)p.len);
+	row_int(row, "bytes", (int64_t)p.len - (has_time ? 8 : 0));
 	if (is_whole)
 		row_int(row, "ledger", (int64_t)bk_be64_get(p.data));
-	if (is_whole && r->kind == JOURNAL_ENTRY && p.len >= 24) {
+	if (is_whole && r->kind == JOURNAL_ENTRY_BATCH &&
+	    bk_batch_peek(p, &h)) {
+		row_int(row, "first", h.first);
+		row_int(row, "last", h.last);
+		row_int(row, "count", h.count);
+		row_int(row, "lac", h.lac);
+	} else if (is_whole && (r->kind == JOURNAL_ENTRY || is_timed) &&
+	    p.len >= 24) {
 		row_int(row, "entry", (int64_t)bk_be64_get(p.data + 8));
 		row_int(row, "lac", (int64_t)bk_be64_get(p.data + 16));
+		if (has_time)
+			row_int(row, "time",
+			    (int64_t)bk_be64_get(p.data + p.len - 8));
 	} else if (is_whole && r->kind == JOURNAL_LAC && p.len >= 16)
 		row_int(row, "lac", (int64_t)bk_be64_get(p.data + 8));
 	row_flag(row, "unfinished", r->flags & BATCH_UNFINISHED);

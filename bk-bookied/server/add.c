@@ -1,5 +1,5 @@
 /*
- * add.c - handles ADD requests.
+ * add.c - handles ADD and ADD_BATCH requests.
  *
  * A client may ask for a response before its entry is synced (deferred sync).
  * This bookie responds after the sync anyway, because the journal syncs every
@@ -10,6 +10,7 @@
 #include "bk-bookied/server/request.h"
 #include "crypto/digest.h"
 #include "tool/report/log_ratelimit.h"
+#include "wire/batch.h"
 
 #include <inttypes.h>
 
@@ -29,6 +30,20 @@ check_size(const struct server *s, const struct bk_request *req)
 	return (BK_EBADREQ);
 }
 
+/* Check that a batch has the ids that the request names, for which the peer's
+ * permission was checked, and store its number of entries in *count. */
+static enum bk_status
+check_batch(const struct bk_request *req, uint32_t *count)
+{
+	struct bk_batch_header h;
+
+	if (!bk_batch_peek(req->body, &h) || h.ledger_id != req->ledger_id ||
+	    h.first != req->entry_id)
+		return (BK_EBADREQ);
+	*count = h.count;
+	return (BK_OK);
+}
+
 enum served
 add_entry(struct client *c, const struct bk_request *req)
 {
@@ -36,17 +51,22 @@ add_entry(struct client *c, const struct bk_request *req)
 	struct store_add add = {
 	    .master_key = req->master_key,
 	    .entry = req->body,
+	    .time_ms = req->time_ms,
+	    .is_batch = req->op == BK_OP_ADD_BATCH,
+	    .entry_max = s->max_frame - BK_V2_OVERHEAD,
 	    .recovery = (req->flags & BK_REQ_RECOVERY) != 0,
 	    .high_priority = (req->flags & BK_REQ_HIGH_PRIORITY) != 0,
 	};
 	uint64_t position = 0;
-	enum bk_status status = check_size(s, req);
+	uint32_t count = 1;
+	enum bk_status status =
+	    add.is_batch ? check_batch(req, &count) : check_size(s, req);
 
 	if (status == BK_OK)
 		status = store_add(s->store, &add, &position);
 	if (status == BK_ECANCELED)
 		return (SERVED_DEFERRED);
-	s->counts.adds++;
+	s->counts.adds += count;
 	respond_add(c, req, status, position,
 	    c->waits != NULL ? c->since : s->latency.arrival);
 	return (SERVED);

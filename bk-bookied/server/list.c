@@ -35,6 +35,11 @@ respond_list(struct client *c, const struct bk_request *req,
 	bk_response_to(req, BK_OK, &resp);
 	if (encode(&entries, runs, n) == 0)
 		resp.body = bk_availability_finish(&entries);
+	if ((req->flags & BK_REQ_USAGE) != 0) {
+		resp.present |= BK_RESP_TOTAL;
+		resp.total_space = (int64_t)store_ledger_bytes(c->server->store,
+		    req->ledger_id);
+	}
 	if (resp.body.data != NULL) {
 		resp.present |= BK_RESP_BODY;
 		respond(c, &resp, response_position(c, req));

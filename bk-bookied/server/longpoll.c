@@ -199,7 +199,7 @@ on_next_entry(const struct fetch *f, struct store_entry *entry)
 		resp.present |= BK_RESP_LAC_TIME;
 		resp.lac_time_ms = f->lac_time_ms;
 	}
-	respond_entry(c, &resp, entry, response_position(c, &f->req));
+	respond_entry(c, &f->req, &resp, entry, response_position(c, &f->req));
 }
 
 /* Check the peer's permission again, and respond to a long poll. `lac_time_ms`

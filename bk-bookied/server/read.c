@@ -11,6 +11,9 @@
 
 #include <stdlib.h>
 
+/* The limit on the batches of one response, if the client allows more. */
+#define BATCHES_MAX (INT64_C(1024) * 1024)
+
 static void
 deliver(const struct fetch *f, struct store_entry *entry)
 {
@@ -34,13 +37,32 @@ fetch_arrived(void *arg, struct store_entry *entry)
 	client_check_close(c);
 }
 
+/* Start the read. The result is as for store_read(). */
+static bool
+start_fetch(struct fetch *f, struct store_entry *entry)
+{
+	const struct bk_request *req = &f->req;
+	struct store *store = f->client->server->store;
+	bool urgent = (req->flags & (BK_REQ_FENCE | BK_REQ_HIGH_PRIORITY)) != 0;
+	struct store_range range = {.max_count = req->max_count};
+
+	if ((req->flags & BK_REQ_BATCHES) == 0)
+		return (store_read(store, req->ledger_id, f->entry_id, urgent,
+		    entry, fetch_arrived, f));
+	/* Under overload, a short response is more useful than a refusal. */
+	if (req->max_size > 0 && !overload_refuses(f->client, BATCHES_MAX))
+		range.max_size =
+		    (size_t)(req->max_size < BATCHES_MAX ? req->max_size :
+							   BATCHES_MAX);
+	return (store_read_batches(store, req->ledger_id, f->entry_id, &range,
+	    urgent, entry, fetch_arrived, f));
+}
+
 void
 fetch(const struct fetch *what)
 {
 	struct client *c = what->client;
 	struct fetch *f = malloc(sizeof(*f));
-	bool urgent =
-	    (what->req.flags & (BK_REQ_FENCE | BK_REQ_HIGH_PRIORITY)) != 0;
 	struct store_entry entry;
 
 	if (f == NULL) {
@@ -48,8 +70,7 @@ fetch(const struct fetch *what)
 		return;
 	}
 	*f = *what;
-	if (store_read(c->server->store, f->req.ledger_id, f->entry_id, urgent,
-		&entry, fetch_arrived, f)) {
+	if (start_fetch(f, &entry)) {
 		deliver(f, &entry);
 		free(f);
 		return;
@@ -92,7 +113,7 @@ read_done(const struct fetch *f, struct store_entry *entry)
 		resp.present |= BK_RESP_MAX_LAC;
 		resp.max_lac = ledger.lac;
 	}
-	respond_entry(c, &resp, entry, position);
+	respond_entry(c, &f->req, &resp, entry, position);
 }
 
 void

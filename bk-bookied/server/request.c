@@ -57,13 +57,6 @@ refuse_tls(struct client *c, const struct bk_request *req)
 	return (SERVED);
 }
 
-static enum served
-refuse_batch(struct client *c, const struct bk_request *req)
-{
-	respond_status(c, req, BK_EBADVERSION, 0);
-	return (SERVED);
-}
-
 /* Close the connection after an unsupported operation. Clients that send such
  * operations recover from a closed connection, but not from an error
  * response. */
@@ -98,7 +91,7 @@ static const struct operation {
     [BK_OP_START_TLS] = {refuse_tls, 0},
     [BK_OP_FORCE] = {force_ledger, OF_LEDGER | FOR_WRITERS},
     [BK_OP_LIST] = {list_entries, OF_LEDGER | FOR_ENTRIES | FOR_READERS},
-    [BK_OP_ADD_BATCH] = {refuse_batch, 0},
+    [BK_OP_ADD_BATCH] = {add_entry, OF_LEDGER | FOR_WRITERS},
     [BK_OP_UNSUPPORTED] = {unsupported, 0},
 };
 

@@ -7,6 +7,7 @@
  */
 #include "bk-bookied/server/response.h"
 #include "bk-bookied/server/client.h"
+#include "wire/batch.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -263,13 +264,34 @@ release_entry(void *arg)
 	free(lent);
 }
 
+/* Count the entries of a response's batches, up to the requested number. */
+static uint64_t
+count_entries(const struct bk_request *req, struct bk_bytes batches)
+{
+	struct bk_batch_header h;
+	int64_t count = 0;
+
+	for (; bk_batch_peek(batches, &h); batches.len -= h.size) {
+		count += h.count;
+		batches.data += h.size;
+	}
+	if (req->max_count > 0 && count > req->max_count)
+		count = req->max_count;
+	return ((uint64_t)count);
+}
+
 void
-respond_entry(struct client *c, struct bk_response *resp,
-    struct store_entry *entry, uint64_t position)
+respond_entry(struct client *c, const struct bk_request *req,
+    struct bk_response *resp, struct store_entry *entry, uint64_t position)
 {
 	struct store_entry *lent = NULL;
 
 	resp->present |= BK_RESP_BODY;
+	if ((req->flags & BK_REQ_BATCHES) != 0) {
+		resp->present |= BK_RESP_BATCHES;
+		/* The request itself was counted as one entry. */
+		c->server->counts.reads += count_entries(req, entry->bytes) - 1;
+	}
 	resp->body = entry->bytes;
 	if (entry->bytes.len >= LEND_MIN &&
 	    (lent = malloc(sizeof(*lent))) != NULL) {

@@ -213,12 +213,14 @@ create_components(struct store *s, size_t open_logs)
 	s->writer = bk_worker_thread_new(s->loop);
 	s->pause = (struct pause){.yield = yield_writer, .arg = s};
 	s->reader = bk_worker_thread_new(s->loop);
+	s->cache = cache_new(s->memtable_bytes);
 	s->flush = store_flush_new(s);
 	s->tasks = store_tasks_new(s);
 	s->scrub = store_scrub_new(s);
 	return (s->ledgers != NULL && s->pool != NULL && s->logs != NULL &&
 		    s->writer != NULL && s->reader != NULL &&
-		    s->flush != NULL && s->tasks != NULL && s->scrub != NULL ?
+		    s->cache != NULL && s->flush != NULL && s->tasks != NULL &&
+		    s->scrub != NULL ?
 		0 :
 		-1);
 }
@@ -384,6 +386,10 @@ store_free(struct store *s)
 	store_tasks_free(s->tasks);
 	store_scrub_free(s->scrub);
 	store_reads_free(s->reads);
+	cache_free(s->cache);
+	bk_zstd_fini(&s->zstd);
+	bk_batch_reader_fini(&s->added);
+	bk_buf_fini(&s->added_entry);
 	memtable_free(s->frozen);
 	memtable_free(s->active);
 	memtable_pool_free(s->pool);
@@ -424,6 +430,7 @@ store_open(struct bk_loop *loop, const struct store_config *config,
 	s->loop = loop;
 	s->events = *events;
 	s->arg = arg;
+	s->compresses = !config->no_compression;
 	s->accept_damage = config->accept_damage;
 	s->memtable_bytes =
 	    (size_t)clamp(config->memtable_bytes, MEMTABLE_MIN, MEMTABLE_MAX);

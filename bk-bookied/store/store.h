@@ -49,7 +49,8 @@ struct store_config {
 	uint64_t generation;
 	uint64_t compact_rate; /* Compaction I/O in bytes/s; 0 is unlimited. */
 	int64_t scrub_every;   /* Scrub period in ns; 0 disables scrubbing. */
-	size_t open_logs; /* Limit on open entry logs; 0 for the default. */
+	bool no_compression; /* Do not compress the entries that are merged. */
+	size_t open_logs;    /* Limit on open entry logs; 0 for the default. */
 };
 
 struct store_events {
@@ -104,13 +105,19 @@ struct store_add {
 	struct bk_bytes master_key;
 	/* The entry, which starts with its ledger id and entry id. */
 	struct bk_bytes entry;
+	int64_t time_ms; /* The time of the entry, or BK_TIME_UNKNOWN. */
+	/* `entry` is an entry batch (wire/batch.h), in which no entry may be longer
+	 * than `entry_max` bytes. */
+	bool is_batch;
+	size_t entry_max;
 	/* A recovery add, which is accepted even if the ledger is fenced. */
 	bool recovery;
 	bool high_priority; /* Accept the add even in read-only mode. */
 };
 
 /*
- * Add an entry and return the status of the response. The response must wait
+ * Add an entry or a batch and return the status of the response. An entry that
+ * is stored with a time keeps that time. The response must wait
  * until the journal is durable up to *position, unless that is 0. The status
  * is:
  *
@@ -119,7 +126,8 @@ struct store_add {
  * - BK_EFENCED if the ledger is fenced, or has a different entry with this id
  * - BK_EIO if the ledger is in limbo, or if a recovery add finds a different
  *   entry with this id
- * - BK_EBADREQ if an id is negative or the entry is too short or too long
+ * - BK_EBADREQ if an id is negative or the entry is too short or too long, or if
+ *   the batch is malformed
  * - BK_ECANCELED if the storage is out of capacity; send no response, and retry
  *   the request after the capacity() event
  */
@@ -159,9 +167,7 @@ void store_ledger(struct store *s, int64_t ledger_id, struct store_ledger *l);
 size_t store_explicit_lac(struct store *s, int64_t ledger_id,
     uint8_t packet[BK_LAC_PACKET_MAX]);
 
-/* The result of a read. The bytes are valid until store_entry_release(), which
- * must be called on the event loop thread. Until then, the entry may keep an
- * extent of up to 64 KiB in memory. */
+/* The result of a read. The bytes are valid until store_entry_release(). */
 struct store_entry {
 	/* BK_OK, BK_ENOLEDGER, BK_ENOENTRY, BK_EBADREQ, BK_EIO,
 	 * BK_EUNKNOWNSTATE (not found, but the ledger is in limbo) or
@@ -178,6 +184,17 @@ typedef void store_read_cb(void *arg, struct store_entry *entry);
  * loop. Urgent reads, used for fencing and recovery, run before other reads. */
 bool store_read(struct store *s, int64_t ledger_id, int64_t entry_id,
     bool urgent, struct store_entry *entry, store_read_cb *cb, void *arg);
+/* The limits of a read of entry batches. The first batch may exceed them. */
+struct store_range {
+	int32_t max_count; /* The number of ids, or 0 for no limit. */
+	size_t max_size;
+};
+/* Like store_read(), but return one or more entry batches in ascending order, of
+ * which the first has the entry. They may omit any other entry, and may have
+ * outdated copies of entries outside the range. */
+bool store_read_batches(struct store *s, int64_t ledger_id, int64_t entry_id,
+    const struct store_range *range, bool urgent, struct store_entry *entry,
+    store_read_cb *cb, void *arg);
 /* A range of consecutive entry ids. */
 struct store_run {
 	int64_t first, last;

@@ -285,6 +285,7 @@ prepare(struct store *s, struct compacting *c)
 	c->config.tombstones = &c->task.tombstones;
 	c->config.old = c->old;
 	c->config.number = s->tasks->number;
+	c->config.compresses = s->compresses;
 	c->config.pause = s->pause;
 	return (0);
 }

@@ -82,7 +82,7 @@ static int
 write_files(struct store *s, const struct memtable *m, const char **dir,
     uint64_t position, struct flushed *flushed)
 {
-	if (flush_memtable(m, *dir, position, flushed) == -1)
+	if (flush_memtable(m, *dir, position, s->compresses, flushed) == -1)
 		return (-1);
 	if (store_commit_log(s, &flushed->index, flushed->log_bytes) == -1) {
 		*dir = s->dirs[0];

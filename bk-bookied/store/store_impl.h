@@ -8,8 +8,9 @@
 #ifndef BOOKIE_STORE_IMPL_H
 #define BOOKIE_STORE_IMPL_H
 
+#include "bk-bookied/files/cache.h"
 #include "bk-bookied/files/fileset.h"
-#include "bk-bookied/files/logs.h"
+#include "bk-bookied/files/lookup.h"
 #include "bk-bookied/jobs/pause.h"
 #include "bk-bookied/jobs/verify.h"
 #include "bk-bookied/journal/journal.h"
@@ -82,6 +83,12 @@ struct store {
 	/* A change failed with BK_ECANCELED, so a capacity() event is due. */
 	bool wants_capacity;
 
+	bool compresses;     /* Flushes and compactions compress entries. */
+	struct bk_zstd zstd; /* For the event loop thread. */
+	/* The batch that is being added, and one of its entries. */
+	struct bk_batch_reader added;
+	struct bk_buf added_entry;
+
 	/* The entry logs and index files, and the jobs that work on them. */
 	uint32_t next_log;
 	struct fileset *set;
@@ -95,6 +102,7 @@ struct store {
 	struct store_flush *flush;
 	struct store_tasks *tasks;
 	struct store_scrub *scrub;
+	struct cache *cache;       /* Opened extents and memtable batches. */
 	struct store_reads *reads; /* NULL until the storage is open. */
 	bool is_readonly; /* The operator has made the bookie read-only. */
 	bool was_full;    /* The disks were full at the last mode() event. */
@@ -162,11 +170,40 @@ bool store_save_limbo(struct store *s);
 uint64_t store_append(struct store *s, enum journal_kind kind,
     int64_t ledger_id, struct bk_bytes rest, bool reserve);
 
-/* Copy an entry into the active memtable, at the slot `target` that
- * memtable_prepare() chose. `position` is the entry's journal position. */
+/* Like store_append(), but the record consists of `pieces` only. */
+uint64_t store_append_pieces(struct store *s, enum journal_kind kind,
+    const struct bk_bytes *pieces, size_t npieces, bool reserve);
+/* Map the errno of a failed journal append to the status of the response. */
+enum bk_status store_append_error(struct store *s);
+/* Return the status of a change that ran out of memory. */
+enum bk_status store_no_memory(struct store *s);
+/* Return the journal position that must be durable before a response about
+ * ledger `l` is sent, or 0 if the response need not wait. */
+uint64_t store_required_position(const struct store *s, const struct ledger *l);
+/* Find or create the ledger that an add modifies, and check its master key. An
+ * error response must wait until the journal is durable up to *position. */
+enum bk_status store_authorize_add(struct store *s, const struct store_add *add,
+    struct ledger **found, uint64_t *position);
+/* Raise the ledger's LAC, and wake its long polls if the LAC changed. */
+void store_raise_lac(struct store *s, struct ledger *l, int64_t lac);
+
+/* Functions in store_add.c. */
+
+/* Copy an entry into the active memtable, at the slot `target` for which
+ * memtable_prepare() returned `prepared`. */
 void store_insert(struct store *s, struct ledger *l,
-    const struct memtable_slot *target, struct bk_bytes entry, int64_t entry_id,
-    uint64_t position);
+    const struct memtable_slot *target, enum memtable_status prepared,
+    struct bk_bytes entry, int64_t time_ms);
+/* Return whether the active memtable can hold the batch as one item. */
+bool store_batch_fits(const struct store *s, const struct ledger *l,
+    const struct bk_batch_header *h);
+/* Copy a batch that fits into the active memtable. Call
+ * memtable_prepare_batch() just before. */
+void store_insert_batch(struct store *s, struct ledger *l,
+    const struct bk_batch_header *h, struct bk_bytes batch);
+/* Rebuild an entry of a batch in s->added_entry. The result's data is NULL if
+ * memory runs out. */
+struct bk_bytes store_rebuild(struct store *s, const struct bk_batch_entry *e);
 
 /* store_replay.c: apply a replayed journal record. Return false on ENOMEM. */
 bool store_replay_record(void *arg, const struct journal_record *record);
@@ -257,16 +294,62 @@ void store_reclaim(struct store *s);
 struct store_scrub *store_scrub_new(struct store *s);
 void store_scrub_free(struct store_scrub *c);
 
+/* Functions in store_copy.c. */
+
+/* Where a copy of an entry is stored. It is valid until the next change. */
+struct copy {
+	int64_t entry_id;
+	/* The memtable item that has the entry; `memtable` is NULL if the entry
+	 * was flushed. */
+	const struct memtable *memtable;
+	uint32_t ref;
+	/* A reference to the extent or batch that has the entry, or NULL. */
+	struct loaded_extent *extent;
+};
+/* Return the frozen memtable if it can hold entries of the ledger, or NULL. */
+const struct memtable *store_frozen_for(const struct store *s,
+    const struct ledger *l);
+/* Search the memtables. Return 1 and fill in *copy if they have the entry, 0 if
+ * they do not, or -1 if memory runs out. */
+int copy_find_unflushed(struct store *s, const struct ledger *l,
+    int64_t entry_id, struct copy *copy);
+/* Fill in *copy for an entry of `x`, taking a reference to `x`. */
+void copy_of_extent(struct copy *copy, struct loaded_extent *x,
+    int64_t entry_id);
+/* Describe the entry in *e, which points into the copy. Return -1 if memory runs
+ * out. */
+int copy_decode(struct store *s, struct copy *copy, struct bk_batch_entry *e);
+/* Append the entry to `out` in BookKeeper's format, and store its time in
+ * *time_ms. Return -1 if memory runs out. */
+int copy_rebuild(struct store *s, struct copy *copy, struct bk_buf *out,
+    int64_t *time_ms);
+void copy_release(struct copy *copy);
+
+/* Functions in store_gather.c. */
+
+/* Return the last id that a read of batches from `entry_id` on should cover. */
+int64_t store_range_end(const struct ledger *l, int64_t entry_id,
+    const struct store_range *range);
+/* Append the response to a read of batches to `out`, starting with the entry
+ * `first` and using only data that is in memory. Return -1 if memory runs out. */
+int store_gather(struct store *s, const struct ledger *l, struct copy *first,
+    const struct store_range *range, struct bk_buf *out);
+/* Remove flushed batches from the end of `batches`, until none of them has an
+ * entry with a newer copy in a memtable. */
+void store_drop_rewritten(const struct store *s, const struct ledger *l,
+    struct bk_buf *batches);
+
 /* Functions in store_read.c. */
 
 struct store_reads *store_reads_new(struct store *s);
 void store_reads_free(struct store_reads *r);
-/* Find an entry, blocking on the disk if necessary. entry->status becomes
- * BK_OK, BK_ENOENTRY, BK_EDAMAGE or BK_EIO. An entry in a memtable is not
- * copied: entry->owner is NULL, and the bytes are valid only until the next
- * change. */
-void store_find(struct store *s, const struct ledger *l, int64_t entry_id,
-    struct store_entry *entry);
+/* Find the newest copy of an entry, blocking on the disk if necessary. Return
+ * BK_OK, BK_ENOENTRY, BK_EDAMAGE or BK_EIO. After BK_OK, the caller must pass
+ * *copy to copy_release(). */
+enum bk_status store_find(struct store *s, const struct ledger *l,
+    int64_t entry_id, struct copy *copy);
+/* Add an opened extent to the cache, if it is worth keeping. */
+void store_cache_extent(struct store *s, struct loaded_extent *x);
 /* Empty the extent cache, because a flush may have superseded cached
  * entries. */
 void store_reads_flushed(struct store *s);

@@ -2,7 +2,7 @@
  * store_list.c - lists the stored entry ids of a ledger.
  *
  * The memtables are listed on the event loop thread. The reader thread adds the
- * ids from the index files, and reads the table of each extent that has gaps.
+ * ids from the index files, and opens each batch or extent that has gaps.
  */
 #include "bk-bookied/store/store_impl.h"
 
@@ -24,6 +24,9 @@ struct list_job {
 	uint32_t min_log;
 	struct fileset *set;
 	struct runs runs;
+	struct bk_buf
+	    sparse; /* Copies of the memtables' batches that have gaps. */
+	struct bk_zstd zstd;
 	bool is_damaged;
 	bool is_stale; /* Compaction replaced a log during the listing. */
 	struct index_damage damage;
@@ -77,22 +80,61 @@ runs_normalize(struct runs *r)
 	r->n = kept + 1;
 }
 
-/* Add the ids of a ledger's entries in memtable `m` to `runs`. The entries form
- * a linked list from newest to oldest, which starts at *ref. On return, *ref is
- * the first link that points outside `m`. */
+/* Add the ids of an entry or a batch in a memtable. */
 static int
-add_memtable(const struct memtable *m, uint32_t *ref, struct runs *runs)
+add_item(struct list_job *c, const struct memtable *m, uint32_t ref)
 {
-	struct bk_bytes bytes;
+	struct bk_bytes bytes = memtable_at(m, ref);
+	struct bk_batch_header h;
 	int64_t id;
 
-	for (; memtable_holds(m, *ref); *ref = memtable_previous(m, *ref)) {
-		bytes = memtable_at(m, *ref);
-		if (bytes.data == NULL)
-			continue;
-		id = (int64_t)bk_be64_get(bytes.data + 8);
-		if (runs_add(runs, id, id) == -1)
+	if (bytes.data == NULL)
+		return (0);
+	id = (int64_t)bk_be64_get(bytes.data + 8);
+	if (!memtable_is_batch(m, ref) || !bk_batch_peek(bytes, &h))
+		return (runs_add(&c->runs, id, id));
+	if (h.last - h.first == h.count - 1)
+		return (runs_add(&c->runs, h.first, h.last));
+	return (bk_buf_put(&c->sparse, bytes.data, bytes.len));
+}
+
+/* Add the ids of a ledger's entries in memtable `m`. The entries form a linked
+ * list from newest to oldest, which starts at *ref. On return, *ref is the first
+ * link that points outside `m`. */
+static int
+add_memtable(struct list_job *c, const struct memtable *m, uint32_t *ref)
+{
+	for (; memtable_holds(m, *ref); *ref = memtable_previous(m, *ref))
+		if (add_item(c, m, *ref) == -1)
 			return (-1);
+	return (0);
+}
+
+/* Add the ids of one batch, and free them. */
+static int
+take_ids(struct list_job *c, struct bk_runs *ids)
+{
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < ids->n; i++)
+		r = runs_add(&c->runs, ids->run[i].first, ids->run[i].last);
+	bk_runs_fini(ids);
+	return (r);
+}
+
+static int
+add_sparse(struct list_job *c)
+{
+	struct bk_batch_header h;
+
+	while (bk_batch_peek(bk_buf_content(&c->sparse), &h)) {
+		struct bk_runs ids = {0};
+		int r = loaded_batch_ids(bk_buf_content(&c->sparse), &c->zstd,
+		    &ids);
+
+		if (take_ids(c, &ids) == -1 || r == -1)
+			return (-1);
+		bk_buf_consume(&c->sparse, h.size);
 	}
 	return (0);
 }
@@ -100,29 +142,24 @@ add_memtable(const struct memtable *m, uint32_t *ref, struct runs *runs)
 static int
 add_extent(struct list_job *c, const struct index_entry *location)
 {
-	struct loaded_extent *x;
-	int64_t id;
-	int r = 0;
+	struct bk_runs ids = {0};
+	int error;
 
 	if (index_entry_is_dense(location))
 		return (runs_add(&c->runs, location->first, location->last));
-	if (lookup_load_table(c->s->logs, location, &x) == -1) {
-		if (errno == ESTALE) {
-			c->is_stale = true;
-			return (0);
-		}
-		if (!lookup_is_damage(errno))
-			return (-1);
+	if (loaded_extent_ids(c->s->logs, location, true, &c->zstd, &ids) == 0)
+		return (take_ids(c, &ids));
+	error = errno;
+	bk_runs_fini(&ids);
+	errno = error;
+	if (error == ESTALE)
+		c->is_stale = true;
+	else if (lookup_is_damage(error))
 		index_damage_add(&c->damage, &c->is_damaged, c->ledger_id,
 		    c->ledger_id);
-		return (0);
-	}
-	for (uint32_t i = 0; r == 0 && i < location->count; i++) {
-		id = extent_id(x->bytes, i);
-		r = runs_add(&c->runs, id, id);
-	}
-	loaded_extent_unref(x);
-	return (r);
+	else
+		return (-1);
+	return (0);
 }
 
 static int
@@ -150,7 +187,7 @@ list_job_run(struct bk_job *job)
 {
 	struct list_job *c = (struct list_job *)(void *)job;
 	struct index_entries locations = {0};
-	int r = 0;
+	int r = add_sparse(c);
 
 	for (size_t i = 0; r == 0 && i < c->set->n; i++)
 		r = add_file(c, c->set->files[i], &locations);
@@ -168,6 +205,8 @@ list_job_complete(void *arg)
 	    c->status == BK_OK ? c->runs.n : 0);
 	fileset_unref(c->set);
 	free(c->runs.items);
+	bk_buf_fini(&c->sparse);
+	bk_zstd_fini(&c->zstd);
 	free(c);
 }
 
@@ -216,10 +255,10 @@ begin(struct list_job *c)
 		return (BK_ENOLEDGER);
 	c->min_log = store_min_log(s, l);
 	ref = l->newest;
-	if (add_memtable(s->active, &ref, &c->runs) == -1)
+	if (add_memtable(c, s->active, &ref) == -1)
 		return (BK_ENOMEM);
-	if (s->frozen != NULL && memtable_number(s->frozen) >= c->min_log &&
-	    add_memtable(s->frozen, &ref, &c->runs) == -1)
+	if (store_frozen_for(s, l) != NULL &&
+	    add_memtable(c, s->frozen, &ref) == -1)
 		return (BK_ENOMEM);
 	c->set = fileset_ref(s->set);
 	return (bk_worker_thread_submit(s->reader, &c->job, false) == -1 ?

@@ -6,12 +6,12 @@
  * otherwise on the reader thread. Each ledger has at most one ordinary and one
  * urgent disk read in progress. Further reads queue behind it, and usually find
  * their entry in the extent that it loaded.
+ *
+ * A read of batches copies many extents without opening them. It always uses
+ * the reader thread for that, so that readers of a backlog do not delay adds.
  */
 #include "bk-bookied/store/store_impl.h"
 
-#include "bk-bookied/files/cache.h"
-
-#include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -20,10 +20,12 @@
 #define WAITING_MAX 16384
 #define IDLE_AFTER (10 * BK_SECOND)
 
-/* A queued read. */
+/* A read, which may have to be queued. */
 struct waiter {
 	int64_t entry_id;
 	bool is_urgent;
+	bool wants_batches;
+	struct store_range range;
 	store_read_cb *cb;
 	void *arg;
 	STAILQ_ENTRY(waiter) link;
@@ -44,13 +46,17 @@ struct read_job {
 	struct lookup lookup;
 	enum lookup_result result;
 	struct loaded_extent *found;
+	/* For a read of batches: its limits, and the batches that were read. */
+	int64_t last;
+	size_t max_size;
+	struct bk_buf batches;
 	bool add_failed; /* Set by uthash if memory ran out. */
 };
 
 struct store_reads {
 	struct store *s;
 	struct read_job *table;
-	struct cache *cache;
+	struct bk_zstd zstd; /* For the reader thread. */
 	struct bk_timer *idle_timer;
 	size_t nwaiting;
 	/* An extent was loaded since `idle_timer` was set. If none was, the
@@ -64,7 +70,7 @@ on_idle(void *arg)
 	struct store_reads *r = arg;
 
 	if (!r->was_used) {
-		cache_clear(r->cache);
+		cache_clear(r->s->cache);
 		return;
 	}
 	r->was_used = false;
@@ -79,9 +85,8 @@ store_reads_new(struct store *s)
 	if (r == NULL)
 		return (NULL);
 	r->s = s;
-	r->cache = cache_new(s->memtable_bytes);
 	r->idle_timer = bk_timer_new(s->loop, on_idle, r);
-	if (r->cache == NULL || r->idle_timer == NULL) {
+	if (r->idle_timer == NULL) {
 		store_reads_free(r);
 		errno = ENOMEM;
 		return (NULL);
@@ -94,7 +99,7 @@ store_reads_free(struct store_reads *r)
 {
 	if (r == NULL)
 		return;
-	cache_free(r->cache);
+	bk_zstd_fini(&r->zstd);
 	bk_timer_free(r->idle_timer);
 	free(r);
 }
@@ -102,13 +107,13 @@ store_reads_free(struct store_reads *r)
 void
 store_reads_flushed(struct store *s)
 {
-	cache_clear(s->reads->cache);
+	cache_clear(s->cache);
 }
 
 void
 store_reads_forget(struct store *s, int64_t ledger_id)
 {
-	cache_evict_ledger(s->reads->cache, ledger_id);
+	cache_evict_ledger(s->cache, ledger_id);
 }
 
 /* Functions that fill in and release the result of a read. */
@@ -119,36 +124,47 @@ result_status(struct store_entry *entry, enum bk_status status)
 	*entry = (struct store_entry){.status = status};
 }
 
+/* Move the contents of `bytes` to the result. */
 static void
-result_loaded(struct store_entry *entry, struct loaded_extent *x,
-    struct bk_bytes bytes)
+result_take(struct bk_buf *bytes, struct store_entry *entry)
 {
-	assert(x != NULL);
-	x->refs++;
-	*entry =
-	    (struct store_entry){.status = BK_OK, .bytes = bytes, .owner = x};
+	*entry = (struct store_entry){.status = BK_OK,
+	    .bytes = bk_buf_content(bytes),
+	    .owner = bytes->data};
+	bk_buf_init(bytes);
 }
 
-/* Copy an entry out of a memtable, which a flush may free at any time. */
+/* Make the result from a copy of the requested entry, and release the copy. */
 static void
-result_copy(struct store_entry *entry, struct bk_bytes bytes)
+result_copy(struct store *s, const struct ledger *l, const struct waiter *w,
+    struct copy *copy, struct store_entry *entry)
 {
-	struct loaded_extent *x = malloc(sizeof(*x) + bytes.len);
+	struct bk_buf bytes = {0};
+	int64_t time_ms;
 
-	if (x == NULL) {
+	if ((w->wants_batches ? store_gather(s, l, copy, &w->range, &bytes) :
+				copy_rebuild(s, copy, &bytes, &time_ms)) == 0)
+		result_take(&bytes, entry);
+	else
 		result_status(entry, BK_EIO);
-		return;
-	}
-	x->refs = 0;
-	x->is_overlapped = false;
-	memcpy(x->data, bytes.data, bytes.len);
-	result_loaded(entry, x, (struct bk_bytes){x->data, bytes.len});
+	bk_buf_fini(&bytes);
+	copy_release(copy);
+}
+
+static void
+result_extent(struct store *s, const struct ledger *l, const struct waiter *w,
+    struct loaded_extent *x, struct store_entry *entry)
+{
+	struct copy copy;
+
+	copy_of_extent(&copy, x, w->entry_id);
+	result_copy(s, l, w, &copy, entry);
 }
 
 void
 store_entry_release(struct store_entry *entry)
 {
-	loaded_extent_unref(entry->owner);
+	free(entry->owner);
 	entry->owner = NULL;
 }
 
@@ -177,46 +193,33 @@ from_ledger(const struct store *s, const struct ledger *l, int64_t *entry_id,
 	return (true);
 }
 
-static struct bk_bytes
-in_memtables(const struct store *s, const struct ledger *l, int64_t entry_id)
+static bool
+from_memtables(struct store *s, const struct ledger *l, const struct waiter *w,
+    struct store_entry *entry)
 {
-	struct bk_bytes bytes;
+	struct copy copy;
+	int r = copy_find_unflushed(s, l, w->entry_id, &copy);
 
-	bytes = memtable_find(s->active, l->id, entry_id);
-	if (bytes.data == NULL && s->frozen != NULL &&
-	    memtable_number(s->frozen) >= store_min_log(s, l))
-		bytes = memtable_find(s->frozen, l->id, entry_id);
-	return (bytes);
+	if (r == 1)
+		result_copy(s, l, w, &copy, entry);
+	else if (r == -1)
+		result_status(entry, BK_EIO);
+	return (r != 0);
 }
 
 static bool
-from_memory(const struct store *s, const struct ledger *l, int64_t entry_id,
+from_cache(struct store *s, const struct ledger *l, const struct waiter *w,
     struct store_entry *entry)
 {
-	struct bk_bytes bytes = in_memtables(s, l, entry_id);
+	struct loaded_extent *x = cache_find(s->cache, l->id, w->entry_id);
 
-	if (bytes.data == NULL)
-		return (false);
-	result_copy(entry, bytes);
-	return (true);
-}
-
-static bool
-from_cache(const struct store *s, const struct ledger *l, int64_t entry_id,
-    struct store_entry *entry)
-{
-	struct bk_bytes bytes;
-	struct loaded_extent *x;
-
-	x = cache_find(s->reads->cache, l->id, entry_id, &bytes);
-	if (x == NULL)
-		return (false);
-	result_loaded(entry, x, bytes);
-	return (true);
+	if (x != NULL)
+		result_extent(s, l, w, x, entry);
+	return (x != NULL);
 }
 
 static void
-lookup_init(const struct store *s, const struct ledger *l, int64_t entry_id,
+lookup_init(struct store *s, const struct ledger *l, int64_t entry_id,
     bool may_wait, struct lookup *lookup)
 {
 	*lookup = (struct lookup){
@@ -226,15 +229,15 @@ lookup_init(const struct store *s, const struct ledger *l, int64_t entry_id,
 	    .entry_id = entry_id,
 	    .min_log = store_min_log(s, l),
 	    .may_wait = may_wait,
+	    .zstd = &s->zstd,
 	};
 }
 
-/* Fill in *entry from the result of a lookup. The ledger must not have been
- * deleted since the lookup began. */
-static void
-result_lookup(struct store *s, const struct ledger *l,
-    const struct lookup *lookup, enum lookup_result result,
-    struct loaded_extent *found, struct store_entry *entry)
+/* Return the status of a read from the result of its lookup. The ledger must not
+ * have been deleted since the lookup began. */
+static enum bk_status
+lookup_status(struct store *s, const struct ledger *l,
+    const struct lookup *lookup, enum lookup_result result)
 {
 	/* If the lookup found damage, put the affected ledgers in limbo. Skip
 	 * this if `l` is already in limbo, because store_limbo_range() scans
@@ -242,41 +245,40 @@ result_lookup(struct store *s, const struct ledger *l,
 	if (lookup->is_damaged && !l->limbo)
 		store_limbo_range(s, lookup->damage.low, lookup->damage.high);
 	if (result == LOOKUP_FOUND)
-		result_loaded(entry, found,
-		    extent_find(found->bytes, lookup->entry_id));
-	else if (result == LOOKUP_FAILED || lookup->is_damaged)
-		result_status(entry, BK_EIO);
-	else
-		result_status(entry,
-		    store_in_limbo(s, l) ? BK_EUNKNOWNSTATE : BK_ENOENTRY);
+		return (BK_OK);
+	if (result == LOOKUP_FAILED || lookup->is_damaged)
+		return (BK_EIO);
+	return (store_in_limbo(s, l) ? BK_EUNKNOWNSTATE : BK_ENOENTRY);
 }
 
-static void
-cache_extent(struct store_reads *r, struct loaded_extent *found)
+void
+store_cache_extent(struct store *s, struct loaded_extent *x)
 {
-	/* Do not cache an extent whose entries may have newer copies. */
-	if (found->bytes.len <= EXTENT_MAX && !found->is_overlapped)
-		cache_put(r->cache, found);
+	struct store_reads *r = s->reads;
+
+	if (x->location.count > 1 || loaded_extent_size(x) <= EXTENT_MAX)
+		cache_put(s->cache, x);
 	if (!r->was_used)
 		bk_timer_set(r->idle_timer, IDLE_AFTER);
 	r->was_used = true;
 }
 
 static bool
-from_files(struct store *s, const struct ledger *l, int64_t entry_id,
+from_files(struct store *s, const struct ledger *l, const struct waiter *w,
     struct store_entry *entry)
 {
 	struct loaded_extent *found = NULL;
 	enum lookup_result result;
 	struct lookup lookup;
 
-	lookup_init(s, l, entry_id, false, &lookup);
+	lookup_init(s, l, w->entry_id, false, &lookup);
 	result = lookup_entry(&lookup, &found);
 	if (result == LOOKUP_WOULD_WAIT)
 		return (false);
-	result_lookup(s, l, &lookup, result, found, entry);
-	if (found != NULL && result == LOOKUP_FOUND) {
-		cache_extent(s->reads, found);
+	result_status(entry, lookup_status(s, l, &lookup, result));
+	if (result == LOOKUP_FOUND) {
+		store_cache_extent(s, found);
+		result_extent(s, l, w, found, entry);
 		loaded_extent_unref(found);
 	}
 	return (true);
@@ -285,39 +287,42 @@ from_files(struct store *s, const struct ledger *l, int64_t entry_id,
 /* Try to read the entry without blocking. Return whether *entry is filled
  * in. */
 static bool
-from_any_source(struct store *s, int64_t ledger_id, int64_t *entry_id,
+from_any_source(struct store *s, int64_t ledger_id, struct waiter *w,
     struct store_entry *entry)
 {
 	const struct ledger *l = ledgers_find(s->ledgers, ledger_id);
 
-	return (from_ledger(s, l, entry_id, entry) ||
-	    from_memory(s, l, *entry_id, entry) ||
-	    from_cache(s, l, *entry_id, entry) ||
-	    from_files(s, l, *entry_id, entry));
+	if (from_ledger(s, l, &w->entry_id, entry) ||
+	    from_memtables(s, l, w, entry))
+		return (true);
+	return (!w->wants_batches &&
+	    (from_cache(s, l, w, entry) || from_files(s, l, w, entry)));
 }
 
-void
+enum bk_status
 store_find(struct store *s, const struct ledger *l, int64_t entry_id,
-    struct store_entry *entry)
+    struct copy *copy)
 {
-	struct loaded_extent *found = NULL;
+	int r = copy_find_unflushed(s, l, entry_id, copy);
+	struct loaded_extent *x;
 	enum lookup_result result;
 	struct lookup lookup;
 
-	*entry = (struct store_entry){.bytes = in_memtables(s, l, entry_id)};
-	if (entry->bytes.data != NULL || from_cache(s, l, entry_id, entry))
-		return;
+	if (r != 0)
+		return (r == 1 ? BK_OK : BK_EIO);
+	if ((x = cache_find(s->cache, l->id, entry_id)) != NULL) {
+		copy_of_extent(copy, x, entry_id);
+		return (BK_OK);
+	}
 	lookup_init(s, l, entry_id, true, &lookup);
-	result = lookup_entry(&lookup, &found);
-	if (result == LOOKUP_FOUND) {
-		result_loaded(entry, found,
-		    extent_find(found->bytes, entry_id));
-		cache_extent(s->reads, found);
-		loaded_extent_unref(found);
-	} else if (result == LOOKUP_ABSENT)
-		entry->status = lookup.is_damaged ? BK_EDAMAGE : BK_ENOENTRY;
-	else
-		entry->status = BK_EIO;
+	result = lookup_entry(&lookup, &x);
+	if (result == LOOKUP_ABSENT)
+		return (lookup.is_damaged ? BK_EDAMAGE : BK_ENOENTRY);
+	if (result != LOOKUP_FOUND)
+		return (BK_EIO);
+	store_cache_extent(s, x);
+	*copy = (struct copy){.entry_id = entry_id, .extent = x};
+	return (BK_OK);
 }
 
 /* Functions that queue and run disk reads on the reader thread. */
@@ -330,6 +335,11 @@ read_job_run(struct bk_job *job)
 	struct read_job *g = (struct read_job *)(void *)job;
 
 	g->result = lookup_entry(&g->lookup, &g->found);
+	if (g->result == LOOKUP_FOUND && g->lookup.is_raw &&
+	    g->found->superseded.n == 0 &&
+	    lookup_batches(&g->lookup, g->found, g->last, g->max_size,
+		&g->batches) == -1)
+		bk_buf_fini(&g->batches);
 }
 
 /* Start the disk read for the first read in the queue. */
@@ -344,6 +354,10 @@ read_job_start(struct read_job *g)
 	g->set = fileset_ref(s->set);
 	g->found = NULL;
 	lookup_init(s, l, w->entry_id, true, &g->lookup);
+	g->lookup.zstd = &s->reads->zstd;
+	g->lookup.is_raw = w->wants_batches;
+	g->last = store_range_end(l, w->entry_id, &w->range);
+	g->max_size = w->range.max_size;
 	return (bk_worker_thread_submit(s->reader, &g->job, w->is_urgent));
 }
 
@@ -364,9 +378,26 @@ read_job_free(struct read_job *g)
 	free(g);
 }
 
-/* Deliver the result of the disk read to the first queued read. If the entry
- * was not found and the index files have changed meanwhile, leave the read
- * queued for a retry. */
+/* Make the result from the extent that the disk read has found. */
+static void
+result_found(struct read_job *g, const struct ledger *l, const struct waiter *w,
+    struct store_entry *entry)
+{
+	struct store *s = g->s;
+
+	store_drop_rewritten(s, l, &g->batches);
+	if (bk_buf_len(&g->batches) > 0) {
+		result_take(&g->batches, entry);
+		return;
+	}
+	/* Cache the extent only if no flush can have superseded its entries. */
+	if (g->set == s->set && loaded_extent_open(g->found, &s->zstd) == 0)
+		store_cache_extent(s, g->found);
+	result_extent(s, l, w, g->found, entry);
+}
+
+/* Deliver the result of the disk read to the first queued read, or leave that
+ * read queued for a retry. */
 static void
 serve_first(struct read_job *g)
 {
@@ -375,16 +406,21 @@ serve_first(struct read_job *g)
 	const struct ledger *l = ledgers_find(s->ledgers, g->ledger_id);
 	struct store_entry entry;
 
-	if (!g->job.was_run)
+	if (!g->job.was_run || s->is_closing)
 		result_status(&entry, BK_EIO);
 	else if (store_was_removed(s, l, g->lookup.min_log))
 		result_status(&entry, BK_ENOLEDGER);
-	else if (g->result != LOOKUP_FOUND && g->set != s->set)
-		/* An index merge or compaction may have moved the entry. Leave
-		 * the read queued, so that it is retried. */
+	else if (g->set != s->set &&
+	    (g->result != LOOKUP_FOUND || w->wants_batches))
+		/* An index merge or compaction may have moved the entry, or a
+		 * flush may have superseded other entries of the batches. */
 		return;
-	else
-		result_lookup(s, l, &g->lookup, g->result, g->found, &entry);
+	else {
+		result_status(&entry,
+		    lookup_status(s, l, &g->lookup, g->result));
+		if (g->result == LOOKUP_FOUND)
+			result_found(g, l, w, &entry);
+	}
 	waiter_complete(g, w, &entry);
 }
 
@@ -399,8 +435,7 @@ serve_others(struct read_job *g)
 	while ((w = STAILQ_FIRST(&g->waiters)) != NULL) {
 		if (g->s->is_closing)
 			result_status(&entry, BK_EIO);
-		else if (!from_any_source(g->s, g->ledger_id, &w->entry_id,
-			     &entry)) {
+		else if (!from_any_source(g->s, g->ledger_id, w, &entry)) {
 			if (read_job_start(g) == 0)
 				return;
 			result_status(&entry, BK_EIO);
@@ -410,29 +445,14 @@ serve_others(struct read_job *g)
 	read_job_free(g);
 }
 
-/* Return whether the loaded extent may be cached: the file set is unchanged and
- * the ledger has not been deleted. */
-static bool
-is_cacheable(const struct read_job *g)
-{
-	const struct store *s = g->s;
-
-	return (g->set == s->set &&
-	    !store_was_removed(s, ledgers_find(s->ledgers, g->ledger_id),
-		g->lookup.min_log));
-}
-
 static void
 read_job_done(struct bk_job *job)
 {
 	struct read_job *g = (struct read_job *)(void *)job;
-	struct loaded_extent *found;
 
-	found = job->was_run && g->result == LOOKUP_FOUND ? g->found : NULL;
-	if (found != NULL && is_cacheable(g))
-		cache_extent(g->s->reads, found);
 	serve_first(g);
-	loaded_extent_unref(found);
+	loaded_extent_unref(g->found);
+	bk_buf_fini(&g->batches);
 	serve_others(g);
 }
 
@@ -492,25 +512,50 @@ queue_read(struct store *s, int64_t ledger_id, const struct waiter *what)
 	return (BK_OK);
 }
 
-bool
-store_read(struct store *s, int64_t ledger_id, int64_t entry_id, bool urgent,
-    struct store_entry *entry, store_read_cb *cb, void *arg)
+static bool
+start_read(struct store *s, int64_t ledger_id, struct waiter *w,
+    struct store_entry *entry)
 {
-	struct waiter w = {.is_urgent = urgent, .cb = cb, .arg = arg};
 	enum bk_status status = BK_ETOOMANY;
 
 	s->stats.reads++;
-	if (ledger_id < 0 || entry_id < -1) {
+	if (ledger_id < 0 || w->entry_id < -1) {
 		result_status(entry, BK_EBADREQ);
 		return (true);
 	}
-	if (from_any_source(s, ledger_id, &entry_id, entry))
+	if (from_any_source(s, ledger_id, w, entry))
 		return (true);
-	w.entry_id = entry_id;
-	if (urgent || s->reads->nwaiting < WAITING_MAX)
-		status = queue_read(s, ledger_id, &w);
+	if (w->is_urgent || s->reads->nwaiting < WAITING_MAX)
+		status = queue_read(s, ledger_id, w);
 	if (status == BK_OK)
 		return (false);
 	result_status(entry, status);
 	return (true);
+}
+
+bool
+store_read(struct store *s, int64_t ledger_id, int64_t entry_id, bool urgent,
+    struct store_entry *entry, store_read_cb *cb, void *arg)
+{
+	struct waiter w = {.entry_id = entry_id,
+	    .is_urgent = urgent,
+	    .cb = cb,
+	    .arg = arg};
+
+	return (start_read(s, ledger_id, &w, entry));
+}
+
+bool
+store_read_batches(struct store *s, int64_t ledger_id, int64_t entry_id,
+    const struct store_range *range, bool urgent, struct store_entry *entry,
+    store_read_cb *cb, void *arg)
+{
+	struct waiter w = {.entry_id = entry_id,
+	    .is_urgent = urgent,
+	    .wants_batches = true,
+	    .range = *range,
+	    .cb = cb,
+	    .arg = arg};
+
+	return (start_read(s, ledger_id, &w, entry));
 }

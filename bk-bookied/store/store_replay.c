@@ -33,34 +33,70 @@ prepare_change(struct store *s, int64_t ledger_id)
 }
 
 static bool
-replay_entry(struct store *s, struct bk_bytes entry)
+insert_entry(struct store *s, struct ledger *l, struct bk_bytes entry,
+    int64_t time_ms)
 {
 	struct memtable_slot target;
-	struct ledger *l;
-	int64_t ledger_id, entry_id;
+	enum memtable_status prepared = memtable_prepare(s->active, l->id,
+	    (int64_t)bk_be64_get(entry.data + 8), entry.len, &target);
 
-	if (entry.len < ENTRY_HEAD)
+	if (prepared == MEMTABLE_ENOMEM)
+		return (false);
+	store_insert(s, l, &target, prepared, entry, time_ms);
+	return (true);
+}
+
+/* Insert a batch, which was verified before it was journaled. It can overlap
+ * earlier records that were in another memtable at that time. */
+static bool
+insert_batch(struct store *s, struct ledger *l, struct bk_bytes batch)
+{
+	const struct bk_batch_entry *e;
+	struct bk_batch_header h;
+	struct bk_bytes entry;
+
+	if (!bk_batch_peek(batch, &h) || h.size != batch.len)
+		return (true);
+	if (store_batch_fits(s, l, &h)) {
+		if (memtable_prepare_batch(s->active, &h) == -1)
+			return (false);
+		store_insert_batch(s, l, &h, batch);
+		return (true);
+	}
+	if (bk_batch_open(&s->added, &s->zstd, batch) == BK_ENOMEM)
+		return (false);
+	while ((e = bk_batch_next(&s->added)) != NULL) {
+		entry = store_rebuild(s, e);
+		if (entry.data == NULL ||
+		    !insert_entry(s, l, entry, e->time_ms))
+			return (false);
+	}
+	return (true);
+}
+
+/* Replay an entry or an entry batch, which both start with the ledger id, the
+ * entry id and the LAC. */
+static bool
+replay_entries(struct store *s, enum journal_kind kind, struct bk_bytes bytes)
+{
+	int64_t time_ms = BK_TIME_UNKNOWN;
+	struct ledger *l;
+
+	if (kind == JOURNAL_TIMED_ENTRY && bytes.len >= 8) {
+		bytes.len -= 8;
+		time_ms = (int64_t)bk_be64_get(bytes.data + bytes.len);
+	}
+	if (bytes.len < ENTRY_HEAD)
 		return (true);
 	if (!store_ensure_capacity(s))
 		return (false);
-	ledger_id = (int64_t)bk_be64_get(entry.data);
-	entry_id = (int64_t)bk_be64_get(entry.data + 8);
-	l = find_or_create_ledger(s, ledger_id);
-	if (l == NULL)
+	l = find_or_create_ledger(s, (int64_t)bk_be64_get(bytes.data));
+	if (l == NULL ||
+	    !(kind == JOURNAL_ENTRY_BATCH ? insert_batch(s, l, bytes) :
+					    insert_entry(s, l, bytes, time_ms)))
 		return (false);
-	switch (memtable_prepare(s->active, ledger_id, entry_id, entry.len,
-	    &target)) {
-	case MEMTABLE_ENOMEM:
-		return (false);
-	case MEMTABLE_EXISTS:
-		memtable_overwrite(s->active, &target, entry);
-		break;
-	case MEMTABLE_FREE:
-		store_insert(s, l, &target, entry, entry_id, 0);
-		break;
-	}
 	(void)ledgers_raise_lac(s->ledgers, l,
-	    (int64_t)bk_be64_get(entry.data + 16));
+	    (int64_t)bk_be64_get(bytes.data + 16));
 	return (true);
 }
 
@@ -134,8 +170,10 @@ store_replay_record(void *arg, const struct journal_record *record)
 	struct bk_cursor r;
 	int64_t ledger_id;
 
-	if (record->kind == JOURNAL_ENTRY)
-		return (replay_entry(s, record->bytes));
+	if (record->kind == JOURNAL_ENTRY ||
+	    record->kind == JOURNAL_TIMED_ENTRY ||
+	    record->kind == JOURNAL_ENTRY_BATCH)
+		return (replay_entries(s, record->kind, record->bytes));
 	if (record->kind == JOURNAL_LAC)
 		return (replay_lac(s, record->bytes));
 	bk_cursor_init(&r, record->bytes.data, record->bytes.len);

@@ -11,6 +11,7 @@
 #include "base/array.h"
 #include "bk-bookied/io/keyed_hash.h"
 #include "bk-bookied/table/memtable_sort.h"
+#include "bk-bookied/table/spans.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -30,14 +31,20 @@
 #define NEIGHBOURS 8
 #define PREFETCH_CELLS 8 /* How many entries ahead collect() prefetches. */
 
-#define CELL_LEN 0x3fffffffU
+/* memtable_has_singles() searches ranges of at most this many ids. */
+#define PROBES_MAX 65536
+
+#define CELL_LEN 0x1fffffffU
+#define CELL_BATCH (1U << 29)
 #define CELL_DEAD (1U << 30)
 #define CELL_STATE (1U << 31)
 
 struct cell {
-	/* Length of bytes[], ORed with the flags CELL_DEAD and CELL_STATE. */
+	/* Length of bytes[], ORed with the CELL_* flags. */
 	uint32_t len;
 	uint32_t previous; /* Reference of the ledger's previous entry. */
+	int64_t time_ms;
+	/* An entry and a batch both start with their ledger id and entry id. */
 	uint8_t bytes[];
 };
 
@@ -73,6 +80,9 @@ struct memtable {
 	struct slot *slots;
 	uint32_t nslots; /* Size of the hash table; a power of two. */
 	uint32_t nentries;
+	uint32_t nbatches;
+	struct spans spans;
+	bool has_rewrites;
 	uint32_t nstates;
 	size_t bytes;
 	/* How much of `bytes` belongs to discarded entries. */
@@ -159,6 +169,7 @@ memtable_free(struct memtable *m)
 			pool_give(m->pool, m->chunks[i].data);
 	}
 	m->pool->slots = m->nslots;
+	spans_fini(&m->spans);
 	free(m->big);
 	free(m->chunks);
 	free(m->slots);
@@ -187,7 +198,7 @@ memtable_end(const struct memtable *m)
 size_t
 memtable_bytes(const struct memtable *m)
 {
-	return (m->bytes);
+	return (m->bytes + m->spans.bytes);
 }
 
 size_t
@@ -199,7 +210,7 @@ memtable_discarded(const struct memtable *m)
 size_t
 memtable_count(const struct memtable *m)
 {
-	return ((size_t)m->nentries + m->nstates);
+	return ((size_t)m->nentries + m->nbatches + m->nstates);
 }
 
 /* Functions that allocate memory for entries and ledger states. */
@@ -387,10 +398,11 @@ memtable_prepare(struct memtable *m, int64_t ledger_id, int64_t entry_id,
 
 uint32_t
 memtable_put(struct memtable *m, const struct memtable_slot *target,
-    struct bk_bytes entry, uint32_t previous)
+    struct bk_bytes entry, int64_t time_ms, uint32_t previous)
 {
 	uint32_t ref = cell_new(m, entry, 0, previous);
 
+	cell_at(m, ref)->time_ms = time_ms;
 	m->slots[target->slot] = (struct slot){target->tag, ref};
 	m->nentries++;
 	return (ref);
@@ -398,12 +410,46 @@ memtable_put(struct memtable *m, const struct memtable_slot *target,
 
 void
 memtable_overwrite(struct memtable *m, const struct memtable_slot *target,
-    struct bk_bytes entry)
+    struct bk_bytes entry, int64_t time_ms)
 {
 	struct cell *cell = cell_at(m, m->slots[target->slot].ref);
 
-	if (cell->len == entry.len)
-		memcpy(cell->bytes, entry.data, entry.len);
+	if (cell->len != entry.len)
+		return;
+	memcpy(cell->bytes, entry.data, entry.len);
+	cell->time_ms = time_ms;
+}
+
+int
+memtable_prepare_batch(struct memtable *m, const struct bk_batch_header *h)
+{
+	if (spans_reserve(&m->spans, h->ledger_id) == -1)
+		return (-1);
+	return (reserve(m, cell_size(h->size)));
+}
+
+uint32_t
+memtable_put_batch(struct memtable *m, const struct bk_batch_header *h,
+    struct bk_bytes batch, uint32_t previous)
+{
+	struct span span = {h->first, h->last,
+	    cell_new(m, batch, CELL_BATCH, previous)};
+
+	spans_add(&m->spans, h->ledger_id, &span);
+	m->nbatches++;
+	return (span.ref);
+}
+
+void
+memtable_note_rewrite(struct memtable *m)
+{
+	m->has_rewrites = true;
+}
+
+bool
+memtable_has_rewrites(const struct memtable *m)
+{
+	return (m->has_rewrites);
 }
 
 int
@@ -427,15 +473,44 @@ bytes_of(const struct cell *cell)
 	return (bytes);
 }
 
-struct bk_bytes
+static uint32_t
+find_single(const struct memtable *m, int64_t ledger_id, int64_t entry_id)
+{
+	uint32_t tag = tag_of(m, ledger_id, entry_id);
+
+	return (m->slots[probe(m, tag, ledger_id, entry_id)].ref);
+}
+
+uint32_t
 memtable_find(const struct memtable *m, int64_t ledger_id, int64_t entry_id)
 {
-	uint32_t i;
+	uint32_t ref = find_single(m, ledger_id, entry_id);
 
-	i = probe(m, tag_of(m, ledger_id, entry_id), ledger_id, entry_id);
-	if (m->slots[i].ref == 0)
-		return ((struct bk_bytes){0});
-	return (bytes_of(cell_at(m, m->slots[i].ref)));
+	return (ref != 0 ?
+		ref :
+		spans_find(&m->spans, ledger_id, entry_id, entry_id));
+}
+
+bool
+memtable_has_singles(const struct memtable *m, int64_t ledger_id, int64_t first,
+    int64_t last)
+{
+	if (m->nentries == 0)
+		return (false);
+	if (last - first >= PROBES_MAX)
+		return (true);
+	for (int64_t i = 0; i <= last - first; i++)
+		if (find_single(m, ledger_id, first + i) != 0)
+			return (true);
+	return (false);
+}
+
+bool
+memtable_overlaps(const struct memtable *m, int64_t ledger_id, int64_t first,
+    int64_t last)
+{
+	return (spans_find(&m->spans, ledger_id, first, last) != 0 ||
+	    memtable_has_singles(m, ledger_id, first, last));
 }
 
 void
@@ -462,6 +537,18 @@ memtable_at(const struct memtable *m, uint32_t ref)
 	return (bytes_of(cell));
 }
 
+bool
+memtable_is_batch(const struct memtable *m, uint32_t ref)
+{
+	return ((cell_at(m, ref)->len & CELL_BATCH) != 0);
+}
+
+int64_t
+memtable_time(const struct memtable *m, uint32_t ref)
+{
+	return (cell_at(m, ref)->time_ms);
+}
+
 uint32_t
 memtable_previous(const struct memtable *m, uint32_t ref)
 {
@@ -475,6 +562,8 @@ memtable_discard(struct memtable *m, uint32_t ref)
 
 	m->discarded += cell_size(cell->len);
 	cell->len |= CELL_DEAD;
+	if (cell->len & CELL_BATCH)
+		spans_clear(&m->spans, (int64_t)bk_be64_get(cell->bytes));
 }
 
 /* Functions that list the contents in sorted order for a flush. */
@@ -499,7 +588,7 @@ collect(const struct memtable *m, uint32_t bits, struct memtable_item *items)
 			 * items have the same size as this one. */
 			__builtin_prefetch((const uint8_t *)cell +
 			    PREFETCH_CELLS * cell_size(cell->len));
-			if ((cell->len & ~CELL_LEN) != bits)
+			if ((cell->len & (CELL_DEAD | CELL_STATE)) != bits)
 				continue;
 			items[n].ledger_id = bk_be64_get(cell->bytes);
 			items[n].entry_id = bits == CELL_STATE ?
@@ -534,7 +623,7 @@ int
 memtable_entries(const struct memtable *m, struct memtable_item **items,
     size_t *n)
 {
-	return (list_sorted(m, 0, m->nentries, items, n));
+	return (list_sorted(m, 0, (size_t)m->nentries + m->nbatches, items, n));
 }
 
 int

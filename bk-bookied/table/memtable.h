@@ -2,6 +2,10 @@
  * memtable.h - an in-memory table of the entries and ledger states that have
  * not been flushed yet. Entries are looked up by ledger id and entry id.
  *
+ * An entry batch is stored as one item. Its id range must be free when it is
+ * added. A single entry may later be added within that range, and then takes
+ * precedence over the batch.
+ *
  * The event loop thread fills the active memtable. A frozen memtable does not
  * change while the writer thread is flushing it.
  *
@@ -14,6 +18,7 @@
 #define BOOKIE_MEMTABLE_H
 
 #include "base/buf.h"
+#include "wire/batch.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -44,7 +49,7 @@ void memtable_renumber(struct memtable *m, uint32_t number);
  * first item reference that this memtable does not use. */
 uint32_t memtable_end(const struct memtable *m);
 /* memtable_bytes() returns the memory in use, and memtable_count() the number
- * of entries and states. The unused part of the last 1 MiB chunk is not
+ * of entries, batches and states. The unused part of the last 1 MiB chunk is not
  * counted, so that a memtable with one entry does not appear full. */
 size_t memtable_bytes(const struct memtable *m);
 size_t memtable_count(const struct memtable *m);
@@ -68,30 +73,51 @@ enum memtable_status memtable_prepare(struct memtable *m, int64_t ledger_id,
  * Call memtable_prepare() first. The entry starts with its ledger id and entry
  * id. `previous` is the reference of the ledger's newest entry so far. */
 uint32_t memtable_put(struct memtable *m, const struct memtable_slot *target,
-    struct bk_bytes entry, uint32_t previous);
+    struct bk_bytes entry, int64_t time_ms, uint32_t previous);
 /* Overwrite the existing entry that memtable_prepare() found. Do nothing if
  * `entry` has a different length. */
 void memtable_overwrite(struct memtable *m, const struct memtable_slot *target,
-    struct bk_bytes entry);
+    struct bk_bytes entry, int64_t time_ms);
+/* Reserve memory for a batch. Return -1 on failure. */
+int memtable_prepare_batch(struct memtable *m, const struct bk_batch_header *h);
+/* Like memtable_put(), but store a batch. Call memtable_prepare_batch() just
+ * before. */
+uint32_t memtable_put_batch(struct memtable *m, const struct bk_batch_header *h,
+    struct bk_bytes batch, uint32_t previous);
+/* Record, or return, whether an id was added that was not above all earlier ids
+ * of its ledger. If none was, no item overlaps an older one, here or on disk. */
+void memtable_note_rewrite(struct memtable *m);
+bool memtable_has_rewrites(const struct memtable *m);
 /* Reserve memory for one ledger state of len bytes. Return -1 on failure. */
 int memtable_prepare_state(struct memtable *m, size_t len);
 /* Store an encoded ledger state. Call memtable_prepare_state() just before. */
 void memtable_put_state(struct memtable *m, struct bk_bytes state);
 
-/* Look up an entry. The result's data is NULL if it is not found. */
-struct bk_bytes memtable_find(const struct memtable *m, int64_t ledger_id,
+/* Return the reference of the entry, or of a batch whose range includes its id,
+ * or 0 if there is neither. */
+uint32_t memtable_find(const struct memtable *m, int64_t ledger_id,
     int64_t entry_id);
+/* Return whether a single entry may have an id from `first` to `last`. A very
+ * wide range is not searched, and is assumed to have one. */
+bool memtable_has_singles(const struct memtable *m, int64_t ledger_id,
+    int64_t first, int64_t last);
+/* Like memtable_has_singles(), but also consider the ranges of batches. */
+bool memtable_overlaps(const struct memtable *m, int64_t ledger_id,
+    int64_t first, int64_t last);
 void memtable_prefetch(const struct memtable *m, int64_t ledger_id,
     int64_t entry_id);
 
 /* Return whether the item reference `ref` points into this memtable. */
 bool memtable_holds(const struct memtable *m, uint32_t ref);
-/* Return the entry or state at ref. Its data is NULL if it was discarded. */
+/* Return the item at ref. Its data is NULL if it was discarded. */
 struct bk_bytes memtable_at(const struct memtable *m, uint32_t ref);
+bool memtable_is_batch(const struct memtable *m, uint32_t ref);
+/* Return the time of a single entry, which may be BK_TIME_UNKNOWN. */
+int64_t memtable_time(const struct memtable *m, uint32_t ref);
 /* Return the reference of the entry that was added to the same ledger just
  * before the entry at `ref`. */
 uint32_t memtable_previous(const struct memtable *m, uint32_t ref);
-/* Discard an entry of a deleted ledger. The writer thread must not be reading
+/* Discard an entry or batch of a deleted ledger. The writer thread must not be reading
  * the memtable. */
 void memtable_discard(struct memtable *m, uint32_t ref);
 
@@ -102,7 +128,7 @@ struct memtable_item {
 	uint32_t ref; /* Pass this to memtable_at() to get the item. */
 };
 
-/* List all entries, sorted by ledger id and entry id, or the newest state of
+/* List all entries and batches, sorted by ledger id and first entry id, or the newest state of
  * each ledger, sorted by ledger id. The caller frees *items. Return -1 if
  * memory runs out. */
 int memtable_entries(const struct memtable *m, struct memtable_item **items,

@@ -3,9 +3,10 @@
  * checksums, which the fuzzer could not guess, and then visits every entry of
  * an extent that passes validation.
  */
-#include "bk-bookied/files/extent.h"
+#include "bk-bookied/files/loaded.h"
 
 #include "bk-bookied/io/keyed_hash.h"
+#include "wire/batch_format.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -19,34 +20,59 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 static void
 make_sums(uint8_t *bytes, const struct index_entry *r)
 {
-	size_t table = extent_table_size(r), tail = r->length - EXTENT_TAIL;
+	size_t head = EXTENT_HEADER + BK_BATCH_HEADER;
+	uint8_t *batch = bytes + EXTENT_HEADER;
 
+	if (extent_is_v1((struct bk_bytes){bytes, r->length})) {
+		size_t tail = r->length - 4;
+
+		head = EXTENT_HEADER + (size_t)r->count * 8;
+		bk_be32_put(bytes + tail,
+		    seeded_crc32c(SEED, bytes + head, tail - head));
+	} else
+		bk_be32_put(batch + BATCH_CHECKSUM_AT,
+		    batch_checksum(batch, r->length - EXTENT_HEADER));
 	bk_be32_put(bytes + SUM_AT,
-	    seeded_crc32c(SEED, bytes + SUMMED_AT, table - SUMMED_AT));
-	bk_be32_put(bytes + tail,
-	    seeded_crc32c(SEED, bytes + table, tail - table));
+	    seeded_crc32c(SEED, bytes + SUMMED_AT, head - SUMMED_AT));
 }
 
-/* Check that all entries lie within the extent and have increasing IDs. */
+/* Check that the extent has the ids that its header claims, and that each entry
+ * can be found. An extent of version 1 must convert to a valid batch. */
 static void
 walk(struct bk_bytes extent, const struct index_entry *r)
 {
-	struct extent_item item;
-	int64_t last = -1;
-	uint32_t i;
+	struct bk_bytes batch = {extent.data + EXTENT_HEADER,
+	    extent.len - EXTENT_HEADER};
+	struct bk_buf converted = {0};
+	struct bk_zstd zstd = {0};
+	struct bk_runs ids = {0};
+	struct loaded_extent *x;
+	uint32_t count = 0;
 
-	for (i = 0; i < r->count; i++) {
-		item = extent_item(extent, i);
-		if (item.entry_id <= last ||
-		    item.bytes.data < extent.data + extent_table_size(r) ||
-		    item.bytes.data + item.bytes.len >
-			extent.data + extent.len - EXTENT_TAIL ||
-		    extent_find(extent, item.entry_id).data != item.bytes.data)
+	if (extent_is_v1(extent)) {
+		if (extent_convert_v1(extent, r, &converted) == -1)
 			abort();
-		last = item.entry_id;
+		batch = bk_buf_content(&converted);
 	}
-	if (last < INT64_MAX)
-		(void)extent_find(extent, last + 1);
+	if ((x = loaded_extent_copy(r, batch)) == NULL)
+		abort();
+	if (loaded_extent_open(x, &zstd) == 0) {
+		if (loaded_batch_ids(batch, &zstd, &ids) == -1)
+			abort();
+		for (size_t i = 0; i < ids.n; i++)
+			for (int64_t k = 0;
+			     k <= ids.run[i].last - ids.run[i].first; k++)
+				count += loaded_extent_find(x,
+					     ids.run[i].first + k) != NULL;
+		if (count != r->count || ids.run[0].first != r->first ||
+		    ids.run[ids.n - 1].last != r->last)
+			abort();
+	} else if (extent_is_v1(extent))
+		abort();
+	loaded_extent_unref(x);
+	bk_runs_fini(&ids);
+	bk_zstd_fini(&zstd);
+	bk_buf_fini(&converted);
 }
 
 int

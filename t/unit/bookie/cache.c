@@ -9,28 +9,35 @@
 #define LEDGERS 400
 #define ENTRIES 3 /* Entries per extent. */
 #define ENTRY 1500
-#define ROOM (LEDGERS * (ENTRIES * ENTRY + 500)) /* One extent per ledger. */
+#define ROOM (LEDGERS * (ENTRIES * ENTRY + 700)) /* One extent per ledger. */
 
 /* Create an extent of ENTRIES entries of len bytes, starting at id first. */
 static struct loaded_extent *
 read_extent_of(int64_t ledger_id, int64_t first, size_t len)
 {
 	static const uint8_t bytes[ENTRY];
-	struct extent_item items[ENTRIES];
-	struct index_entry location = {.ledger_id = ledger_id};
+	struct bk_batch_entry e = {.header.ledger_id = ledger_id,
+	    .payload = {bytes, len}};
+	struct index_entry location = {.ledger_id = ledger_id,
+	    .first = first,
+	    .last = first + ENTRIES - 1,
+	    .count = ENTRIES};
+	struct bk_batch_builder builder = {0};
+	struct bk_buf batch = {0};
 	struct loaded_extent *x;
-	size_t size;
 
-	for (int i = 0; i < ENTRIES; i++)
-		items[i] = (struct extent_item){first + i, {bytes, len}};
-	(void)extent_fit(items, ENTRIES, &size);
-	x = calloc(1, sizeof(*x) + size);
-	if (x == NULL)
+	for (int i = 0; i < ENTRIES; i++) {
+		e.header.entry_id = first + i;
+		if (bk_batch_add(&builder, &e) == -1)
+			abort();
+	}
+	if (bk_batch_finish(&builder, NULL, &batch) == -1 ||
+	    (x = loaded_extent_copy(&location, bk_buf_content(&batch))) ==
+		NULL ||
+	    loaded_extent_open(x, NULL) == -1)
 		abort();
-	extent_encode(items, ENTRIES, 0, x->data, size, &location);
-	x->refs = 1;
-	x->location = location;
-	x->bytes = (struct bk_bytes){x->data, size};
+	bk_batch_builder_fini(&builder);
+	bk_buf_fini(&batch);
 	return (x);
 }
 
@@ -52,10 +59,10 @@ keep(struct cache *c, int64_t ledger_id, int64_t first)
 static bool
 has(struct cache *c, int64_t ledger_id, int64_t entry_id)
 {
-	struct bk_bytes entry;
+	struct loaded_extent *x = cache_find(c, ledger_id, entry_id);
 
-	return (cache_find(c, ledger_id, entry_id, &entry) != NULL &&
-	    entry.len == ENTRY);
+	return (
+	    x != NULL && loaded_extent_find(x, entry_id)->payload.len == ENTRY);
 }
 
 /* Count the ledgers for which this entry id is cached. */
@@ -145,7 +152,6 @@ static void
 test_tiny_extents(void)
 {
 	struct cache *c = cache_new(1 << 20);
-	struct bk_bytes entry;
 	struct loaded_extent *x;
 	int n = 0;
 
@@ -156,7 +162,7 @@ test_tiny_extents(void)
 		loaded_extent_unref(x);
 	}
 	for (int64_t id = 0; id < 5000; id++)
-		n += cache_find(c, id, 0, &entry) != NULL;
+		n += cache_find(c, id, 0) != NULL;
 	ok(n > 100 && n < 300, "the number of cached extents is bounded: %d",
 	    n);
 	cache_free(c);

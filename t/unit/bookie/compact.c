@@ -260,7 +260,7 @@ test_nearly_full_disk(void)
 		st_run_for(&f, BK_MS);
 		store_compaction(f.store, &c);
 	}
-	ok(c.freed > 4 << 20,
+	ok(c.freed > 3 << 20,
 	    "the dead eighth is freed automatically: %d bytes", (int)c.freed);
 	st_fini(&f);
 }

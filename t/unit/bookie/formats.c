@@ -58,8 +58,8 @@ journal(void)
 {
 	static const uint8_t key[BATCH_KEY] = "0123456789abcde";
 	static uint8_t bytes[BATCH_MAX];
-	struct segment *s = need(segment_create(dir, SEGMENT_SIZE_MIN, 7, 3,
-	    SEGMENT_VERSION_LISTED, NULL));
+	struct segment *s = need(
+	    segment_create(dir, SEGMENT_SIZE_MIN, 7, 3, SEGMENT_VERSION, NULL));
 	struct batch b;
 
 	segment_free(s);
@@ -87,9 +87,10 @@ static void
 log_and_index(void)
 {
 	static const uint32_t replaced[] = {1, 2};
-	static const uint8_t entry[100] = "with a header";
-	const struct extent_item items[] = {{4, {entry, sizeof(entry)}},
-	    {6, {entry, sizeof(entry)}}};
+	struct bk_batch_entry e = {{9, 4, 3, 5}, bk_text_bytes("hello"), 7,
+	    BK_DIGEST_CRC32C};
+	struct bk_batch_builder builder = {0};
+	struct bk_buf batch = {0};
 	const struct ledger_state state = {.ledger_id = 9,
 	    .log = 3,
 	    .min_log = 1,
@@ -104,15 +105,19 @@ log_and_index(void)
 	uint8_t encoded[STATE_MAX];
 	const struct bk_bytes bytes = {encoded, state_size(&state)};
 	uint64_t written;
-	size_t size;
 
 	state_encode(&state, encoded);
-	needs(extent_fit(items, 2, &size) == 2 &&
-		entrylog_extent(log, items, 2, size, &r) == 0 &&
+	needs(bk_batch_add(&builder, &e) == 0, "an entry");
+	e.header.entry_id = 6;
+	needs(bk_batch_add(&builder, &e) == 0 &&
+		bk_batch_finish(&builder, NULL, &batch) == 0 &&
+		entrylog_extent(log, bk_buf_content(&batch), &r) == 0 &&
 		entrylog_state(log, bytes) == 0 &&
 		entrylog_finish(log, &(struct entrylog_trailer){5, replaced, 2},
 		    &written) == 0,
 	    "an entry log");
+	bk_batch_builder_fini(&builder);
+	bk_buf_fini(&batch);
 	file_is("entry log", "00000003.log");
 	needs(index_writer_entry(index, &r) == 0 &&
 		index_writer_state(index, bytes) == 0 &&

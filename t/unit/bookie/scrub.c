@@ -62,7 +62,7 @@ test_damaged_log(struct store_fixture *f)
 
 	tap_case("a damaged log puts only the affected ledger in limbo");
 	st_close(f);
-	ok(st_damage(f, ".log", 0, (3 * RUN * 140) / 2), "a log is damaged");
+	ok(st_damage(f, ".log", 0, (3 * RUN * 109) / 2), "a log is damaged");
 	st_reopen(f);
 	s = scrub(f);
 	is_int(s.damaged, 1, "one damaged location is found");
@@ -72,7 +72,7 @@ test_damaged_log(struct store_fixture *f)
 	is_int(st_check_run(f, 1, 0, RUN), RUN + 1, "ledger 1 is complete");
 	is_int(st_check_run(f, 3, 0, RUN), RUN + 1, "ledger 3 is complete");
 	is_int(st_check(f, 2, RUN / 2), BK_EIO, "a damaged entry is EIO");
-	is_int(st_check(f, 2, 0), BK_OK, "an intact entry is readable");
+	is_int(st_check(f, 2, RUN), BK_OK, "an intact entry is readable");
 	is_int(st_add(f, 2, RUN + 1), BK_EIO,
 	    "the ledger in limbo refuses ordinary adds");
 	is_int(st_recovery_add(f, 2, RUN / 2), BK_OK,

@@ -1,0 +1,44 @@
+/*
+ * packer.h - writes entries and entry batches to an entry log as extents.
+ *
+ * Single entries and small batches of a ledger are merged and compressed. A
+ * large batch becomes an extent as it is. Unless a function says otherwise, it
+ * returns 0, or -1 with errno set.
+ */
+#ifndef BOOKIE_PACKER_H
+#define BOOKIE_PACKER_H
+
+#include "bk-bookied/files/entrylog.h"
+
+/* Zero the struct, and set the first four members. */
+struct packer {
+	struct entrylog *log;
+	bool compresses;
+	/* Called for each extent that is written. */
+	int (*written)(void *arg, const struct index_entry *location);
+	void *arg;
+
+	struct bk_batch_builder builder;
+	struct bk_batch_reader reader;
+	struct bk_zstd zstd;
+	struct bk_buf batch, entry;
+	/* The ledger whose last extent was incompressible, the number of such
+	 * extents in a row, and how many more extents skip compression. */
+	int64_t incompressible_id;
+	unsigned failures, skips;
+};
+
+void packer_fini(struct packer *p);
+
+/* Add an entry in BookKeeper's format. */
+int packer_entry(struct packer *p, struct bk_bytes entry, int64_t time_ms);
+/* Add all entries of a valid batch. */
+int packer_batch(struct packer *p, struct bk_bytes batch);
+/* Open a batch as p->reader, so that the caller can add some of its entries with
+ * packer_batch_entry(). packer_batch() also uses that reader. */
+int packer_open(struct packer *p, struct bk_bytes batch);
+int packer_batch_entry(struct packer *p, const struct bk_batch_entry *e);
+/* Write the entries that are still buffered. */
+int packer_finish(struct packer *p);
+
+#endif

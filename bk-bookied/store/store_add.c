@@ -1,0 +1,377 @@
+/*
+ * store_add.c - adds entries and entry batches.
+ *
+ * A batch is journaled and kept in the memtable as one item. If that would hide
+ * an unflushed entry or lose a stored time, its entries are added one by one.
+ * They are all compared with the stored entries first, so that a refused batch
+ * stores nothing.
+ */
+#include "bk-bookied/store/store_impl.h"
+
+#include "bk-bookied/store/duplicate.h"
+#include "tool/report/log_ratelimit.h"
+
+#include <inttypes.h>
+
+/* Minimum size of an entry: its ledger id, entry id and LAC. */
+#define ENTRY_HEAD 24
+
+/* Functions that decide whether an add is allowed. */
+
+static enum bk_status
+check_entry(const struct store_add *add)
+{
+	size_t most =
+	    BK_ENTRY_MAX + (add->is_batch ? BK_BATCH_OVERHEAD_MAX : 0);
+
+	if (add->entry.len < ENTRY_HEAD || add->entry.len > most ||
+	    add->master_key.len > KEY_MAX)
+		return (BK_EBADREQ);
+	if (add->entry.data[0] & 0x80 || add->entry.data[8] & 0x80)
+		return (BK_EBADREQ);
+	return (BK_OK);
+}
+
+/* Return the total size of a batch's entries in BookKeeper's format. */
+static size_t
+rebuilt_size(const struct bk_batch_reader *r)
+{
+	size_t head = ENTRY_HEAD;
+	struct bk_digester d;
+
+	if (r->header.digest != BK_BATCH_OPAQUE &&
+	    bk_digester_init(&d, (enum bk_digest_type)r->header.digest, "",
+		0) == 0)
+		head = BK_ENTRY_HEADER + d.size;
+	return (r->all_payloads.len + r->header.count * head);
+}
+
+/* Verify the batch of an add, and open it as s->added. */
+static enum bk_status
+open_batch(struct store *s, const struct store_add *add)
+{
+	const struct bk_batch_header *h = &s->added.header;
+	enum bk_status status = bk_batch_open(&s->added, &s->zstd, add->entry);
+
+	if (status == BK_ENOMEM)
+		return (store_no_memory(s));
+	if (status != BK_OK || h->size != add->entry.len ||
+	    (h->count == 1 && rebuilt_size(&s->added) > add->entry_max))
+		return (BK_EBADREQ);
+	return (BK_OK);
+}
+
+/* Check whether the storage can accept an add now. A high-priority add is
+ * allowed even on a full disk, because the journal has segments in reserve.
+ * Every add is refused if the memtables are full and cannot be flushed. */
+static enum bk_status
+check_mode(struct store *s, const struct store_add *add)
+{
+	if ((s->is_readonly || space_readonly(s->space) ||
+		store_flush_is_stuck(s)) &&
+	    !add->high_priority)
+		return (BK_EREADONLY);
+	if (store_ensure_capacity(s))
+		return (BK_OK);
+	if (store_flush_is_stuck(s))
+		return (memtable_bytes(s->active) < s->memtable_bytes ?
+			BK_OK :
+			BK_EREADONLY);
+	s->wants_capacity = true;
+	return (BK_ECANCELED);
+}
+
+/* Refuse an add to a ledger that is fenced or in limbo. Recovery adds are
+ * exempt. */
+static enum bk_status
+check_ledger(struct store *s, const struct store_add *add,
+    const struct ledger *l)
+{
+	if (add->recovery)
+		return (BK_OK);
+	if (l->fenced)
+		return (BK_EFENCED);
+	return (store_in_limbo(s, l) ? BK_EIO : BK_OK);
+}
+
+/* An entry that is being added, and how it relates to the stored copy. */
+struct incoming {
+	struct bk_bytes bytes;
+	int64_t entry_id;
+	int64_t time_ms;
+	/* A memtable holds the same entry, so nothing needs to be written. This is
+	 * never set for a flushed entry, because the comparison may have used a
+	 * cached copy, and the copy on disk may be damaged. */
+	bool is_stored;
+};
+
+static enum bk_status
+refuse_conflict(const struct store_add *add, const struct ledger *l,
+    int64_t entry_id)
+{
+	static struct bk_log_ratelimit ratelimit;
+
+	bk_log_ratelimited(&ratelimit, bk_clock_now(), BK_LOG_ERROR,
+	    "ledger %" PRId64 ": refused entry %" PRId64 ": a different "
+	    "payload is stored under that id; the ledger id may have "
+	    "been reused after the metadata was restored from a backup; "
+	    "see RESTORING METADATA in bk-operate(7)",
+	    l->id, entry_id);
+	/* BK_EFENCED makes an ordinary writer stop. BK_EIO makes a recovering
+	 * client use another bookie. */
+	return (add->recovery ? BK_EIO : BK_EFENCED);
+}
+
+/* Compare an entry with the stored entry of the same id, if there is one, and
+ * take over its time. Return BK_OK, or the error status to send. */
+static enum bk_status
+check_duplicate(struct store *s, const struct store_add *add,
+    const struct ledger *l, struct incoming *in)
+{
+	enum duplicate verdict = DUPLICATE_CONFLICT;
+	int64_t time_ms = BK_TIME_UNKNOWN;
+	struct bk_buf old = {0};
+	enum bk_status status;
+	struct copy copy;
+	int r;
+
+	if (in->entry_id > l->last_entry)
+		return (BK_OK);
+	status = store_find(s, l, in->entry_id, &copy);
+	if (status == BK_ENOENTRY || (status == BK_EDAMAGE && add->recovery))
+		return (BK_OK);
+	if (status != BK_OK)
+		return (BK_EIO);
+	r = copy_rebuild(s, &copy, &old, &time_ms);
+	if (r == 0)
+		verdict = duplicate_compare(bk_buf_content(&old), in->bytes);
+	bk_buf_fini(&old);
+	if (time_ms != BK_TIME_UNKNOWN)
+		in->time_ms = time_ms;
+	in->is_stored = verdict == DUPLICATE_SAME && copy.memtable != NULL &&
+	    in->time_ms == time_ms;
+	copy_release(&copy);
+	if (r == -1)
+		return (BK_EIO);
+	if (verdict == DUPLICATE_SAME ||
+	    (verdict == DUPLICATE_REPLACES && add->recovery))
+		return (BK_OK);
+	return (refuse_conflict(add, l, in->entry_id));
+}
+
+/* Functions that add a single entry. */
+
+/* Record that the active memtable has received ids from `first` to `last`. */
+static void
+note_ids(struct store *s, struct ledger *l, int64_t first, int64_t last)
+{
+	if (first <= l->last_entry)
+		memtable_note_rewrite(s->active);
+	ledgers_raise_last(s->ledgers, l, last);
+}
+
+void
+store_insert(struct store *s, struct ledger *l,
+    const struct memtable_slot *target, enum memtable_status prepared,
+    struct bk_bytes entry, int64_t time_ms)
+{
+	int64_t entry_id = (int64_t)bk_be64_get(entry.data + 8);
+
+	if (prepared == MEMTABLE_EXISTS) {
+		memtable_overwrite(s->active, target, entry, time_ms);
+		return;
+	}
+	l->newest = memtable_put(s->active, target, entry, time_ms, l->newest);
+	note_ids(s, l, entry_id, entry_id);
+}
+
+static enum bk_status
+write_entry(struct store *s, const struct store_add *add, struct ledger *l,
+    const struct incoming *in)
+{
+	uint8_t time_ms[8];
+	struct bk_bytes pieces[] = {in->bytes, {time_ms, sizeof(time_ms)}};
+	bool is_timed = in->time_ms != BK_TIME_UNKNOWN;
+	struct memtable_slot target;
+	enum memtable_status prepared = memtable_prepare(s->active, l->id,
+	    in->entry_id, in->bytes.len, &target);
+	uint64_t position;
+
+	if (prepared == MEMTABLE_ENOMEM)
+		return (store_no_memory(s));
+	bk_be64_put(time_ms, (uint64_t)in->time_ms);
+	position = store_append_pieces(s,
+	    is_timed ? JOURNAL_TIMED_ENTRY : JOURNAL_ENTRY, pieces,
+	    is_timed ? 2 : 1, add->recovery);
+	if (position == 0)
+		return (store_append_error(s));
+	store_insert(s, l, &target, prepared, in->bytes, in->time_ms);
+	l->changed = (uint32_t)position;
+	return (BK_OK);
+}
+
+static enum bk_status
+add_entry(struct store *s, const struct store_add *add, struct ledger *l,
+    struct bk_bytes entry, int64_t time_ms)
+{
+	struct incoming in = {.bytes = entry,
+	    .entry_id = (int64_t)bk_be64_get(entry.data + 8),
+	    .time_ms = time_ms};
+	enum bk_status status = check_duplicate(s, add, l, &in);
+
+	if (status != BK_OK || in.is_stored)
+		return (status);
+	return (write_entry(s, add, l, &in));
+}
+
+/* Functions that add a batch. */
+
+struct bk_bytes
+store_rebuild(struct store *s, const struct bk_batch_entry *e)
+{
+	s->added_entry.end = 0;
+	if (bk_batch_entry_rebuild(e, &s->added_entry) == -1)
+		return ((struct bk_bytes){0});
+	return (bk_buf_content(&s->added_entry));
+}
+
+bool
+store_batch_fits(const struct store *s, const struct ledger *l,
+    const struct bk_batch_header *h)
+{
+	return (h->first > l->last_entry ||
+	    !memtable_overlaps(s->active, l->id, h->first, h->last));
+}
+
+void
+store_insert_batch(struct store *s, struct ledger *l,
+    const struct bk_batch_header *h, struct bk_bytes batch)
+{
+	l->newest = memtable_put_batch(s->active, h, batch, l->newest);
+	note_ids(s, l, h->first, h->last);
+}
+
+/* Return whether the frozen memtable or the files may have an entry in the
+ * batch's range. This may block on the disk. */
+static bool
+overlaps_older(struct store *s, const struct ledger *l,
+    const struct bk_batch_header *h)
+{
+	const struct memtable *frozen = store_frozen_for(s, l);
+	struct index_entries found = {0};
+	struct index_damage damage;
+	bool overlaps;
+
+	if (h->first > l->last_entry)
+		return (false);
+	if (frozen != NULL &&
+	    memtable_overlaps(frozen, l->id, h->first, h->last))
+		return (true);
+	overlaps = fileset_find(s->set, l->id, h->first, h->last,
+		       store_min_log(s, l), true, &found, &damage) == -1 ||
+	    found.n > 0;
+	index_entries_fini(&found);
+	return (overlaps);
+}
+
+/* Apply check_duplicate() to each entry of s->added. Clear *is_whole if an entry
+ * must keep a different time. */
+static enum bk_status
+check_batch(struct store *s, const struct store_add *add,
+    const struct ledger *l, bool *is_whole)
+{
+	const struct bk_batch_entry *e;
+	enum bk_status status = BK_OK;
+
+	while (status == BK_OK && (e = bk_batch_next(&s->added)) != NULL) {
+		struct incoming in = {.bytes = store_rebuild(s, e),
+		    .entry_id = e->header.entry_id,
+		    .time_ms = e->time_ms};
+
+		if (in.bytes.data == NULL)
+			return (store_no_memory(s));
+		status = check_duplicate(s, add, l, &in);
+		if (in.time_ms != e->time_ms)
+			*is_whole = false;
+	}
+	return (status);
+}
+
+static enum bk_status
+add_each_entry(struct store *s, const struct store_add *add, struct ledger *l)
+{
+	const struct bk_batch_entry *e = bk_batch_seek(&s->added, 0);
+	enum bk_status status = BK_OK;
+
+	for (; status == BK_OK && e != NULL; e = bk_batch_next(&s->added)) {
+		struct bk_bytes entry = store_rebuild(s, e);
+
+		status = entry.data == NULL ?
+		    store_no_memory(s) :
+		    add_entry(s, add, l, entry, e->time_ms);
+	}
+	return (status);
+}
+
+static enum bk_status
+add_batch(struct store *s, const struct store_add *add, struct ledger *l)
+{
+	const struct bk_batch_header *h = &s->added.header;
+	bool is_whole = store_batch_fits(s, l, h);
+	enum bk_status status = BK_OK;
+	uint64_t position;
+
+	if (!is_whole || overlaps_older(s, l, h))
+		status = check_batch(s, add, l, &is_whole);
+	if (status != BK_OK)
+		return (status);
+	if (!is_whole)
+		return (add_each_entry(s, add, l));
+	if (memtable_prepare_batch(s->active, h) == -1)
+		return (store_no_memory(s));
+	position = store_append_pieces(s, JOURNAL_ENTRY_BATCH, &add->entry, 1,
+	    add->recovery);
+	if (position == 0)
+		return (store_append_error(s));
+	store_insert_batch(s, l, h, add->entry);
+	l->changed = (uint32_t)position;
+	return (BK_OK);
+}
+
+enum bk_status
+store_add(struct store *s, const struct store_add *add, uint64_t *position)
+{
+	enum bk_status status = check_entry(add);
+	const uint8_t *head = add->entry.data;
+	struct ledger *l;
+
+	*position = 0;
+	if (status != BK_OK)
+		return (status);
+	/* With many ledgers, lookups in the ledger table and in the memtable
+	 * both miss the CPU cache. Prefetch the memtable slot, so that the two
+	 * misses overlap. */
+	memtable_prefetch(s->active, (int64_t)bk_be64_get(head),
+	    (int64_t)bk_be64_get(head + 8));
+	status = check_mode(s, add);
+	if (status == BK_OK && add->is_batch)
+		status = open_batch(s, add);
+	if (status == BK_OK)
+		status = store_authorize_add(s, add, &l, position);
+	if (status != BK_OK)
+		return (status);
+	status = check_ledger(s, add, l);
+	if (status == BK_OK)
+		status = add->is_batch ?
+		    add_batch(s, add, l) :
+		    add_entry(s, add, l, add->entry, add->time_ms);
+	*position = store_required_position(s, l);
+	if (status != BK_OK)
+		return (status);
+	s->stats.adds += add->is_batch ? s->added.header.count : 1;
+	s->stats.add_bytes +=
+	    add->is_batch ? rebuilt_size(&s->added) : add->entry.len;
+	/* A batch has its highest LAC where an entry has its LAC. */
+	store_raise_lac(s, l, (int64_t)bk_be64_get(head + 16));
+	return (BK_OK);
+}

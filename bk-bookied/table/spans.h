@@ -1,0 +1,34 @@
+/*
+ * spans.h - finds the entry batches of a memtable by ledger id and entry id. The
+ * id ranges of a ledger's batches must be disjoint.
+ */
+#ifndef BOOKIE_SPANS_H
+#define BOOKIE_SPANS_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+/* The id range of a batch, and its memtable reference. */
+struct span {
+	int64_t first, last;
+	uint32_t ref;
+};
+
+/* Zero the struct to initialize it. */
+struct spans {
+	struct ledger_spans *ledgers;
+	size_t bytes; /* The memory that was allocated so far. */
+};
+
+void spans_fini(struct spans *t);
+/* Reserve memory for one spans_add(). Return -1 if memory runs out. */
+int spans_reserve(struct spans *t, int64_t ledger_id);
+void spans_add(struct spans *t, int64_t ledger_id, const struct span *span);
+/* Return the reference of a batch whose range overlaps the ids `first` to
+ * `last`, or 0 if there is none. */
+uint32_t spans_find(const struct spans *t, int64_t ledger_id, int64_t first,
+    int64_t last);
+/* Remove all batches of a ledger. */
+void spans_clear(struct spans *t, int64_t ledger_id);
+
+#endif
