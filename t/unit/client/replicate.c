@@ -611,6 +611,101 @@ test_busy_bookies(void)
 	teardown(&w, "busy");
 }
 
+static struct sim_bookie *
+member(struct world *w, int position)
+{
+	return (w->c->bookies[sim_writer_member(&w->a, position)]);
+}
+
+/* Return a bookie that the writer did not use. */
+static struct sim_bookie *
+spare(const struct world *w)
+{
+	int i = 0;
+
+	while (is_member(w, i))
+		i++;
+	return (w->c->bookies[i]);
+}
+
+/* Lose member 0 of three while member `old` has no times, and check that the
+ * copies get the times of the remaining member. */
+static void
+test_times(int old)
+{
+	struct sim_bookie *target;
+	struct world w;
+	int64_t timed = 0, e;
+
+	tap_case("copies keep their times if member %d has none", old);
+	setup(&w, 4, 3, 3, 3, 5000, true);
+	target = spare(&w);
+	sim_bookie_faults(member(&w, old))->no_extensions = true;
+	sim_cluster_kill(w.c, sim_writer_member(&w.a, 0), false, false);
+	sim_cluster_advance(w.c, BK_SECOND);
+	is_int(run(&w, &w.one), BK_OK, "the repair succeeds");
+	for (e = 0; e < 5000; e++) {
+		int64_t time = sim_bookie_time(target, w.a.ledger_id, e);
+
+		timed += time != 0 &&
+		    time ==
+			sim_bookie_time(member(&w, 3 - old), w.a.ledger_id, e);
+	}
+	is_int(timed, 5000, "each copy has the time of its original");
+	ok(sim_bookie_requests(target, BK_OP_ADD) == 0 &&
+		sim_bookie_requests(target, BK_OP_ADD_BATCH) < 50,
+	    "the target receives a few batches");
+	ok(sim_bookie_requests(member(&w, old), BK_OP_READ) < 50,
+	    "the member without times is hardly read");
+	teardown(&w, "times");
+}
+
+static void
+test_without_batches(void)
+{
+	struct world w;
+	size_t reads = 0;
+
+	tap_case("a repair works between bookies that have no batches");
+	setup(&w, 4, 3, 3, 3, 3000, true);
+	for (int i = 0; i < w.c->nbookies; i++)
+		sim_bookie_faults(w.c->bookies[i])->no_extensions = true;
+	sim_cluster_kill(w.c, sim_writer_member(&w.a, 0), false, false);
+	sim_cluster_advance(w.c, BK_SECOND);
+	is_int(run(&w, &w.one), BK_OK, "the repair succeeds");
+	is_int(count_underreplicated(&w), 0, "every entry is fully replicated");
+	for (int i = 0; i < w.c->nbookies; i++)
+		reads += sim_bookie_requests(w.c->bookies[i], BK_OP_READ);
+	ok(reads < 3100, "each entry is read about once");
+	teardown(&w, "no batches");
+}
+
+static void
+test_rate(void)
+{
+	const int64_t rate = 10000, entries = 1000;
+	int64_t bytes, all;
+	struct world w;
+
+	tap_case("the rate limit and the counts refer to uncompressed entries");
+	setup(&w, 3, 2, 2, 2, entries, true);
+	all = sim_payload_sum(KEY, entries - 1, SIZE) +
+	    entries * (BK_ENTRY_HEADER + 4);
+	sim_cluster_kill(w.c, sim_writer_member(&w.a, 0), false, false);
+	sim_cluster_advance(w.c, BK_SECOND);
+	w.options.rate = rate;
+	start(&w, &w.one);
+	ok(!sim_cluster_run(w.c, &w.one.ended, 5 * BK_SECOND),
+	    "the repair is still running after 5 s");
+	(void)ledger_repair_progress(w.one.r, &bytes);
+	ok(bytes > rate * 45 / 10 && bytes < rate * 52 / 10,
+	    "it has copied the bytes that the limit allows");
+	(void)sim_cluster_run(w.c, &w.one.ended, MINUTE);
+	is_int(w.one.result.copied, entries, "every entry is counted");
+	is_int(w.one.result.bytes, all, "every byte is counted");
+	teardown(&w, "rate");
+}
+
 int
 main(void)
 {
@@ -631,5 +726,9 @@ main(void)
 	test_no_replica_left();
 	test_unreachable_replica();
 	test_deleted_ledger();
+	test_times(1);
+	test_times(2);
+	test_without_batches();
+	test_rate();
 	return (tap_done());
 }
