@@ -166,16 +166,22 @@ read_file(const char *path)
 	}
 }
 
-/* Return the value of a setting on the command line, or NULL. All settings that
- * this command accepts as options are strings. */
+/* Return the value of a setting on the command line, or NULL. The settings that
+ * this command accepts as options are strings or sizes. The result is valid
+ * until the next call. */
 static const char *
 command_line_value(const struct bk_program *p, const char *name)
 {
+	static char size[sizeof("-9223372036854775808")];
 	const struct bk_opt *o = bk_opt_find(p, name);
 
-	return (o != NULL && o->origin == BK_FROM_LINE ?
-		*(const char *const *)o->value :
-		NULL);
+	if (o == NULL || o->origin != BK_FROM_LINE)
+		return (NULL);
+	if (o->kind != BK_OPT_SIZE)
+		return (*(const char *const *)o->value);
+	(void)snprintf(size, sizeof(size), "%lld",
+	    (long long)*(const int64_t *)o->value);
+	return (size);
 }
 
 /* Read all sources of settings, from the lowest precedence to the highest. */

@@ -44,6 +44,10 @@ large_ledger() {
 	bk-read --raw 7 | cmp - 7
 }
 
+@test "bk-ledger config shows a max-frame-size from the command line" {
+	bk-ledger config --max-frame-size 6M | grep -x $'max-frame-size\t6291456\tcommand line'
+}
+
 @test "a bookie names the setting when it refuses an entry or a frame" {
 	start_bookie b1
 	[ "$(add_large 7 0 $((pulsar_max + 1)))" = "$(added2 100 7 0)" ]
