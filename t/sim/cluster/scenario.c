@@ -37,7 +37,7 @@ setup_writer(struct scenario *s, struct sim_writer *w, uint64_t key)
 		.password = {(const uint8_t *)"pw", sim_random(sim, 3)}},
 	    .key = key,
 	    .times = s->times[w - s->writers],
-	    .keeps_times = false,
+	    .keeps_times = s->is_current,
 	    .size_max = (size_t)sim_between(sim, 0, big ? 4000 : 300),
 	    .entries =
 		sim_between(sim, 0, big ? 400 : SCENARIO_ENTRIES) / s->nwriters,
