@@ -110,6 +110,11 @@ bk_batch_fits(const struct bk_batch_builder *b, const struct bk_batch_entry *e)
 /* Copy an entry that fits into the batch. Return 0, or -1 if out of memory,
  * which leaves the batch unchanged. */
 int bk_batch_add(struct bk_batch_builder *b, const struct bk_batch_entry *e);
+/* Copy `n` more entries, with `bytes` payload bytes in all, that fit into the
+ * batch. They continue the ids and the ledger length of the last entry, and
+ * share its LAC and time. Return like bk_batch_add(). */
+int bk_batch_extend(struct bk_batch_builder *b, const struct bk_bytes *payloads,
+    size_t n, size_t bytes);
 /* Append the batch, which must have an entry, to `out`, and empty the builder.
  * The batch is compressed if `z` is not NULL and compression saves enough
  * space. Return 0, or -1 if out of memory; the entries are then discarded. */

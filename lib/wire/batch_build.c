@@ -126,6 +126,34 @@ bk_batch_add(struct bk_batch_builder *b, const struct bk_batch_entry *e)
 	return (0);
 }
 
+int
+bk_batch_extend(struct bk_batch_builder *b, const struct bk_bytes *payloads,
+    size_t n, size_t bytes)
+{
+	uint8_t *payload = bk_buf_reserve(&b->payloads, bytes);
+	uint8_t *length = bk_buf_reserve(&b->lengths, n * BATCH_VARINT_MAX);
+
+	assert(
+	    b->header.count > 0 && b->header.count + n <= BK_BATCH_COUNT_MAX);
+	if (payload == NULL || length == NULL)
+		return (-1);
+	for (size_t i = 0; i < n; i++) {
+		size_t len = payloads[i].len;
+
+		if (len > 0)
+			memcpy(payload, payloads[i].data, len);
+		payload += len;
+		length += bk_varint_put(length, len);
+	}
+	b->payloads.end += bytes;
+	b->lengths.end = (size_t)(length - b->lengths.data);
+	b->previous.header.entry_id = b->header.last += (int64_t)n;
+	b->previous.header.length += (int64_t)bytes;
+	b->header.count += (uint32_t)n;
+	b->run_count += (uint32_t)n;
+	return (0);
+}
+
 /* Append the tables to the payloads, which completes the body. */
 static int
 complete_body(struct bk_batch_builder *b)

@@ -256,6 +256,37 @@ bk_splitter_next(struct bk_splitter *c, struct bk_split_entry *cut)
 	return (BK_EINVAL);
 }
 
+size_t
+bk_splitter_peek(const struct bk_splitter *c, struct bk_bytes *lines,
+    size_t max)
+{
+	const struct bk_framing_spec *s = &c->spec;
+	const uint8_t *at = bk_buf_head(&c->buf), *end;
+	size_t left = bk_buf_len(&c->buf), n = 0;
+
+	if (s->how != BK_FRAME_DELIM || s->delim_len != 1 || c->begun)
+		return (0);
+	while (n < max && left > 0 &&
+	    (end = memchr(at, s->delim[0], left)) != NULL) {
+		size_t len = (size_t)(end - at);
+
+		if (len > s->max || is_skipped(c, len))
+			break;
+		lines[n++] = (struct bk_bytes){at, len};
+		at = end + 1;
+		left -= len + 1;
+	}
+	return (n);
+}
+
+void
+bk_splitter_skip(struct bk_splitter *c, size_t n, size_t bytes)
+{
+	c->buf.start += bytes + n;
+	c->scanned = 0;
+	c->number += n;
+}
+
 struct bk_bytes
 bk_splitter_rest(const struct bk_splitter *c)
 {

@@ -83,6 +83,13 @@ void bk_splitter_eof(struct bk_splitter *c);
  */
 enum bk_status bk_splitter_next(struct bk_splitter *c,
     struct bk_split_entry *cut);
+/* A faster way to get many lines. bk_splitter_peek() stores up to `max` of the
+ * next entries in `lines` without consuming them, and returns their number. It
+ * finds only complete entries that end with a one-byte delimiter.
+ * bk_splitter_skip() consumes the first `n`, which have `bytes` payload bytes. */
+size_t bk_splitter_peek(const struct bk_splitter *c, struct bk_bytes *lines,
+    size_t max);
+void bk_splitter_skip(struct bk_splitter *c, size_t n, size_t bytes);
 /* Return the buffered input, starting at the incomplete or rejected entry. */
 struct bk_bytes bk_splitter_rest(const struct bk_splitter *c);
 /* Return how many bytes can be read without passing the end of the current

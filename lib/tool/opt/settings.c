@@ -127,7 +127,7 @@ const struct bk_setting bk_settings[] = {
     {"user", "the one who starts it", "bk-bookied hub-relay",
 	"whose rights the daemon takes, once it has its sockets", BK_OPT_TEXT,
 	0, 0},
-    {"window", "16384,16M", "bk-add hub-pub",
+    {"window", "131072,16M; hub-pub 16384,16M", "bk-add hub-pub",
 	"entries or messages, and bytes, on their way: at this many the input waits",
 	BK_OPT_TEXT, 0, 0},
     {"write-quorum", "3; embedded 2", "bk-add bk-ledger hub-relay",
