@@ -10,6 +10,7 @@
 
 #include <assert.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define OVERLOAD_TICKS ((uint32_t)(30 * BK_SECOND / BK_READER_TICK))
 
@@ -105,6 +106,44 @@ entry_unusable(struct bk_reader *r, struct bk_fetch *f, enum bk_status status)
 	r->window.stale = true;
 }
 
+/*
+ * Continue to deliver from the open batch of a fetch, for as long as the entries
+ * are consecutive and need no verification or decryption. Nearly all entries
+ * take this path, so it does as little as possible for each.
+ */
+static void
+deliver_run(struct bk_reader *r, const struct bk_fetch *f,
+    struct bk_read_entry *entry)
+{
+	struct bk_range *range = &r->range;
+	struct bk_batch_reader *b = f->unit.batch;
+	int64_t last;
+
+	if (b == NULL || b->header.digest != (int)r->digester.type ||
+	    range->keyring != NULL || r->window.nlanes > 1)
+		return;
+	/* The entries of a run have the same LAC and time. */
+	last = MIN(MIN(f->last, range->last),
+	    entry->entry_id + (int64_t)b->run_left);
+	while (range->head <= last) {
+		const struct bk_batch_entry *e = bk_batch_next(b);
+		bool more;
+
+		entry->entry_id = entry->header.entry_id = range->head;
+		entry->header.length = e->header.length;
+		entry->payload.data += entry->payload.len;
+		entry->payload.len = e->payload.len;
+		more = range->each(range->arg, entry);
+		if (r->pins.freed)
+			return;
+		range->head++;
+		if (!more) {
+			range->paused = true;
+			return;
+		}
+	}
+}
+
 /* Pass consecutive entries of a ready fetch to the application's callback.
  * Return false if the callback freed the reader. */
 static bool
@@ -128,7 +167,10 @@ deliver(struct bk_reader *r, struct bk_fetch *f)
 			break;
 		range->paused = !more;
 		range->head++;
-	} while (more && range->head <= range->last && claims(f, range->head));
+		if (more)
+			deliver_run(r, f, &entry);
+	} while (!r->pins.freed && !range->paused &&
+	    range->head <= range->last && claims(f, range->head));
 	return (bk_unpin(&r->pins, r));
 }
 
