@@ -2,8 +2,8 @@
  * availability.c - the list of stored entry ids in a LIST response.
  *
  * The list has a 64-byte header followed by 24-byte groups. A group can
- * describe several equally spaced ranges of ids. The decoder accepts such
- * groups, but the encoder writes one group per range.
+ * describe several equally spaced ranges of ids. That keeps the list of a
+ * striped ledger short, however many entries the ledger has.
  */
 #include "wire/bookie_msg.h"
 
@@ -29,11 +29,30 @@ bk_availability_init(struct bk_availability *a)
 	return (0);
 }
 
+/* Add a range to the last group if it continues that group's pattern, and return
+ * whether it does. */
+static bool
+extend_group(struct bk_availability *a, int64_t first, int64_t count)
+{
+	uint8_t *p = bk_buf_head(&a->buf) + bk_buf_len(&a->buf) - GROUP_SIZE;
+	int64_t step = first - (int64_t)bk_be64_get(p + 8);
+	int64_t period = bk_be32_get(p + 20);
+
+	if (count != bk_be32_get(p + 16) || step > INT32_MAX ||
+	    (period != 0 && step != period))
+		return (false);
+	bk_be64_put(p + 8, (uint64_t)first);
+	bk_be32_put(p + 20, (uint32_t)step);
+	return (true);
+}
+
 static int
 put_group(struct bk_availability *a, int64_t first, int64_t count)
 {
 	uint8_t *p;
 
+	if (a->groups > 0 && extend_group(a, first, count))
+		return (0);
 	if ((p = bk_buf_reserve(&a->buf, GROUP_SIZE)) == NULL)
 		return (-1);
 	bk_be64_put(p, (uint64_t)first);

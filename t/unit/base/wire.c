@@ -244,6 +244,21 @@ test_availability(void)
 	    -1, "a range past the highest id is rejected");
 	bk_availability_fini(&a);
 	free(want);
+
+	tap_case("the list of a striped ledger has a constant size");
+	(void)bk_availability_init(&a);
+	(void)bk_availability_add(&a, 0, 0);
+	for (int64_t id = 2; id < 30000; id += 3)
+		(void)bk_availability_add(&a, id, id + 1);
+	(void)bk_availability_add(&a, 30003, 30004);
+	bytes = bk_availability_finish(&a);
+	is_int((int64_t)bytes.len, 64 + 3 * 24,
+	    "equally spaced ranges share a group");
+	memset(sum, 0, sizeof(sum));
+	ok(bk_availability_read(bytes, add_run, sum) == 0 && sum[0] == 20003 &&
+		sum[1] == (2 + 29999) * 10000 / 2 + 30003,
+	    "the list decodes to the same ids");
+	bk_availability_fini(&a);
 }
 
 int
