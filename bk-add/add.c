@@ -37,6 +37,14 @@ add_entry(void *arg, const struct bk_input_item *item, int64_t *ledger_id,
 }
 
 static void
+extend(void *arg, struct bk_payloads *more)
+{
+	struct add *a = arg;
+
+	appender_extend(a->appender, more);
+}
+
+static void
 close_log(void *arg, bk_done_cb *done, void *done_arg)
 {
 	struct add *a = arg;
@@ -145,6 +153,7 @@ add_run(const struct options *o)
 {
 	const struct bk_ingest_ops ops = {
 	    .add = add_entry,
+	    .extend = extend,
 	    .close = close_log,
 	    .value = format_value,
 	    .stop = stop,

@@ -321,6 +321,13 @@ appender_add(struct appender *a, struct bk_bytes payload, int64_t *ledger_id,
 	return (-1);
 }
 
+void
+appender_extend(struct appender *a, struct bk_payloads *more)
+{
+	sink_extend(a->sink, more);
+	a->sent += more->count;
+}
+
 /* Send the entries that an earlier sink did not store, and then new input. */
 static void
 on_writable(void *arg)

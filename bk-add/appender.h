@@ -16,9 +16,11 @@ struct appender *appender_new(struct bk_session *s, const struct options *o,
     struct bk_ingest *feed, struct follow *follow, struct waiting *waiting);
 void appender_free(struct appender *a);
 
-/* These functions implement add(), close() and stop() of struct bk_ingest_ops. */
+/* These functions implement add(), extend(), close() and stop() of struct
+ * bk_ingest_ops. */
 int appender_add(struct appender *a, struct bk_bytes payload,
     int64_t *ledger_id, int64_t *entry_id);
+void appender_extend(struct appender *a, struct bk_payloads *more);
 void appender_close(struct appender *a, bk_done_cb *cb, void *arg);
 void appender_stop(struct appender *a);
 

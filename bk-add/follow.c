@@ -375,6 +375,7 @@ follow_next(struct follow *f, struct bk_input_item *item)
 			f->needs_ledger |= f->unterminated;
 			f->unterminated = !item->cut.ended;
 			item->source = 0;
+			item->splitter = f->unterminated ? NULL : f->splitter;
 			return (BK_INPUT_ITEM);
 		}
 		if (status != BK_ENOENTRY) {

@@ -223,6 +223,15 @@ sink_add(struct sink *k, struct bk_bytes payload, int64_t *ledger_id,
 }
 
 void
+sink_extend(struct sink *k, struct bk_payloads *more)
+{
+	if (k->name != NULL)
+		bk_named_log_writer_extend(k->name, more);
+	else
+		bk_writer_extend(k->ledger, more);
+}
+
+void
 sink_close(struct sink *k, bk_done_cb *cb, void *arg)
 {
 	k->closing = true;

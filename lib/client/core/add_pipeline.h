@@ -233,6 +233,11 @@ void bk_pipeline_fini(struct bk_pipeline *p);
  * header, payload and time, and the function may change the last. Return 0, or
  * -1 if out of memory. */
 int bk_pipeline_add(struct bk_pipeline *p, struct bk_batch_entry *e);
+/* Append the payloads that fit into the open unit's batch and into `capacity`
+ * more bytes of p->bytes. They continue the last entry, with the same LAC and
+ * time. Striped and HMAC ledgers take none. */
+void bk_pipeline_extend(struct bk_pipeline *p, struct bk_payloads *more,
+    size_t capacity);
 
 /* Return whether new entries should wait for a bookie that takes them one at a
  * time. If so, drained() will be called. */

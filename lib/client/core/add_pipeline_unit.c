@@ -10,6 +10,7 @@
 #include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 /* Unless it is compressed, an entry of this size gains nothing from a batch. */
 #define LARGE_ENTRY ((size_t)8 * 1024)
@@ -269,6 +270,19 @@ fits(const struct bk_pipeline *p, const struct bk_unit *u,
 	    total <= BK_BATCH_PAYLOAD_MAX && e->payload.len <= p->entry_max);
 }
 
+static void
+count_entries(struct bk_pipeline *p, struct bk_unit *u, size_t n,
+    size_t payload)
+{
+	size_t size = n * (BK_ENTRY_HEADER + p->digester.size) + payload;
+
+	u->count += (uint32_t)n;
+	u->payload += payload;
+	u->size += size;
+	p->bytes += size;
+	p->next += (int64_t)n;
+}
+
 int
 bk_pipeline_add(struct bk_pipeline *p, struct bk_batch_entry *e)
 {
@@ -286,10 +300,42 @@ bk_pipeline_add(struct bk_pipeline *p, struct bk_batch_entry *e)
 		errno = ENOMEM;
 		return (-1);
 	}
-	u->count++;
-	u->payload += e->payload.len;
-	u->size += entry_size(p, e);
-	p->bytes += entry_size(p, e);
-	p->next++;
+	count_entries(p, u, 1, e->payload.len);
 	return (0);
+}
+
+void
+bk_pipeline_extend(struct bk_pipeline *p, struct bk_payloads *more,
+    size_t capacity)
+{
+	struct bk_unit *u = p->open;
+	size_t head = BK_ENTRY_HEADER + p->digester.size;
+	size_t n = 0, bytes = 0, max_count = 0, max_bytes = 0;
+
+	if (u != NULL && u->payload <= BK_BATCH_PAYLOAD_MAX &&
+	    p->digester.type != BK_DIGEST_HMAC &&
+	    p->quorum.write_quorum == p->quorum.ensemble_size) {
+		max_count = MIN(more->count, BK_BATCH_COUNT_MAX - u->count);
+		max_bytes = MIN(more->bytes, BK_BATCH_PAYLOAD_MAX - u->payload);
+	}
+	for (; n < max_count; n++) {
+		size_t len = more->items[n].len;
+
+		if (len > p->entry_max || bytes + len > max_bytes ||
+		    bytes + len + (n + 1) * head > capacity)
+			break;
+		bytes += len;
+	}
+	more->count = more->bytes = 0;
+	if (n == 0)
+		return;
+	if ((u->job == NULL && start_batches(p, u) != 0) ||
+	    bk_batch_extend(&u->job->packs[0].builder, more->items, n, bytes) !=
+		0) {
+		p->events->fatal(p->arg, BK_ENOMEM);
+		return;
+	}
+	count_entries(p, u, n, bytes);
+	more->count = n;
+	more->bytes = bytes;
 }

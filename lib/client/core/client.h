@@ -100,6 +100,13 @@ struct bk_client {
 	bool unresponsive;
 };
 
+/* Payloads that are offered to a writer together. `count` and `bytes` are limits
+ * on the way in, and say how much was taken on the way out. */
+struct bk_payloads {
+	const struct bk_bytes *items;
+	size_t count, bytes;
+};
+
 struct bk_password {
 	const uint8_t *data;
 	size_t len;

@@ -13,6 +13,11 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
+
+/* The entries between two checks for congestion, which are too slow for every
+ * entry. */
+#define CHECK_INTERVAL 4096
 
 /* Return whether enough pending adds have completed to tell the application,
  * through writable(), that it may add entries again. */
@@ -322,8 +327,7 @@ encrypt_payload(struct bk_writer *w, struct bk_batch_entry *e)
 	return (0);
 }
 
-/* Return whether an entry with `stored` payload bytes must wait. Congestion is
- * checked only at intervals, because that takes time. */
+/* Return whether an entry with `stored` payload bytes must wait. */
 static bool
 is_window_full(struct bk_writer *w, size_t stored)
 {
@@ -333,7 +337,7 @@ is_window_full(struct bk_writer *w, size_t stored)
 	return ((pending > 0 &&
 		    (pending >= w->c->window_entries ||
 			p->bytes + stored > w->c->window_bytes)) ||
-	    (p->next % BK_BATCH_COUNT_MAX == 0 && bk_pipeline_congested(p)));
+	    (p->next % CHECK_INTERVAL == 0 && bk_pipeline_congested(p)));
 }
 
 int
@@ -369,6 +373,25 @@ bk_writer_add(struct bk_writer *w, const void *payload, size_t len,
 	w->shared = e.header.lac;
 	w->length = e.header.length;
 	return (0);
+}
+
+void
+bk_writer_extend(struct bk_writer *w, struct bk_payloads *more)
+{
+	struct bk_pipeline *p = &w->pipeline;
+	size_t pending = bk_pipeline_pending(p);
+	size_t until_check =
+	    CHECK_INTERVAL - 1 - (size_t)((p->next - 1) % CHECK_INTERVAL);
+
+	if (w->status != BK_OK || w->closing || w->keyring != NULL ||
+	    pending >= w->c->window_entries || p->bytes >= w->c->window_bytes) {
+		more->count = more->bytes = 0;
+		return;
+	}
+	more->count =
+	    MIN(more->count, MIN(until_check, w->c->window_entries - pending));
+	bk_pipeline_extend(p, more, w->c->window_bytes - p->bytes);
+	w->length += (int64_t)more->bytes;
 }
 
 int64_t

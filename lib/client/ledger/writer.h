@@ -106,6 +106,11 @@ void bk_writer_encrypt(struct bk_writer *w, struct bk_keyring *keyring);
  */
 int bk_writer_add(struct bk_writer *w, const void *payload, size_t len,
     int64_t *entry_id);
+/* A faster way to add the entries that follow a successful bk_writer_add(). Take
+ * those of the first payloads that can simply join its batch, which may be none,
+ * and give them the next ids. The first one that is left needs
+ * bk_writer_add(). */
+void bk_writer_extend(struct bk_writer *w, struct bk_payloads *more);
 
 /*
  * Wait for the pending adds, then close the ledger in the metadata. Call this

@@ -95,6 +95,9 @@ struct bk_named_log_writer *bk_named_log_writer_open(struct bk_client *c,
  * while the writer is switching to a new ledger. */
 int bk_named_log_writer_add(struct bk_named_log_writer *w, const void *payload,
     size_t len, int64_t *ledger_id, int64_t *entry_id);
+/* Like bk_writer_extend(). An entry that reaches a size limit is not taken. */
+void bk_named_log_writer_extend(struct bk_named_log_writer *w,
+    struct bk_payloads *more);
 /* Start a new ledger, even if the current one is empty. describe() is called
  * for the new ledger after this function has returned, so the caller can use
  * this to store new custom metadata before its next entry. Until the new ledger

@@ -162,13 +162,43 @@ bk_named_log_on_timer(void *arg)
 	}
 }
 
+static void
+count(struct bk_named_log_writer *w, size_t entries, size_t bytes)
+{
+	w->ledger.entries += (int64_t)entries;
+	w->ledger.bytes += (int64_t)bytes;
+	w->run.entries += (int64_t)entries;
+	w->run.bytes += (int64_t)bytes;
+}
+
+/* Reduce *bytes so that they do not fill a meter that is not full yet. */
+static void
+stay_below_limit(const struct bk_roll_meter *m, size_t *bytes)
+{
+	if (m->limit.bytes > m->bytes)
+		*bytes =
+		    MIN(*bytes, bk_clamp_size(m->limit.bytes - m->bytes - 1));
+}
+
+void
+bk_named_log_writer_extend(struct bk_named_log_writer *w,
+    struct bk_payloads *more)
+{
+	if (w->step != WRITING || is_full(&w->run) ||
+	    (is_full(&w->ledger) && !w->postponed)) {
+		more->count = more->bytes = 0;
+		return;
+	}
+	stay_below_limit(&w->run, &more->bytes);
+	stay_below_limit(&w->ledger, &more->bytes);
+	bk_writer_extend(w->writer, more);
+	count(w, more->count, more->bytes);
+}
+
 void
 bk_named_log_count_entry(struct bk_named_log_writer *w, size_t len)
 {
-	w->ledger.entries++;
-	w->ledger.bytes += (int64_t)len;
-	w->run.entries++;
-	w->run.bytes += (int64_t)len;
+	count(w, 1, len);
 	if (is_full(&w->run))
 		bk_named_log_next_ledger(w, ROLL_SETTING);
 	else if (is_full(&w->ledger) && !w->postponed)

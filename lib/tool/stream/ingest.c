@@ -23,6 +23,8 @@
 /* ops.next() does not wait for the event loop between reads. Return to the loop
  * after this many bytes, so that sending overlaps with reading. */
 #define SLICE_BYTES (120 * 1024)
+/* The most lines for one call of ops.extend(). */
+#define EXTEND_MAX 256
 /* How long to wait for outstanding acknowledgements after a signal other than
  * SIGTERM or SIGINT. */
 #define SIGNAL_GRACE (5 * BK_SECOND)
@@ -67,6 +69,50 @@ add_failed(struct bk_ingest *f, int error)
 	begin_close(f);
 }
 
+/* Move the item that ops.add() has accepted to the pending queue. */
+static int
+queue_item(struct bk_ingest *f, int64_t ledger_id, int64_t id)
+{
+	if (bk_pending_push(f->pending, &f->next_item, ledger_id, id) == -1)
+		return (-1);
+	f->has_next_item = false;
+	f->bytes_waiting += f->next_item.cut.payload.len;
+	return (0);
+}
+
+/* Offer ops.extend() the buffered lines that follow the last item. If it takes
+ * none, pause the offers, because each one searches the lines again. Return -1
+ * if out of memory. */
+static int
+extend(struct bk_ingest *f)
+{
+	struct bk_splitter *splitter = f->next_item.splitter;
+	struct bk_bytes lines[EXTEND_MAX];
+	struct bk_payloads more = {lines, 0, SIZE_MAX};
+	size_t offered;
+
+	if (f->ops.extend == NULL || splitter == NULL || f->closing)
+		return (0);
+	if (f->extend_pause > 0) {
+		f->extend_pause--;
+		return (0);
+	}
+	more.count = offered = bk_splitter_peek(splitter, lines, EXTEND_MAX);
+	if (offered > 0)
+		f->ops.extend(f->arg, &more);
+	if (more.count == 0) {
+		f->extend_pause = 4 * offered;
+		return (0);
+	}
+	if (bk_pending_extend(f->pending, lines, more.count) == -1)
+		return (-1);
+	bk_splitter_skip(splitter, more.count, more.bytes);
+	if (f->ops.next == NULL)
+		bk_input_count(f->input, more.count);
+	f->bytes_waiting += more.bytes;
+	return (0);
+}
+
 /* Read entries or messages and pass them to ops.add(). Stop when no input is
  * available, ops.add() accepts no more, or the standard output buffer is
  * full. */
@@ -104,14 +150,11 @@ pump(void *arg)
 			add_failed(f, errno);
 			return;
 		}
-		if (bk_pending_push(f->pending, &f->next_item, ledger_id, id) ==
-		    -1) {
+		if (queue_item(f, ledger_id, id) == -1 || extend(f) == -1) {
 			f->failed = BK_ENOMEM;
 			f->closing = f->done = true;
 			return;
 		}
-		f->has_next_item = false;
-		f->bytes_waiting += f->next_item.cut.payload.len;
 	}
 }
 

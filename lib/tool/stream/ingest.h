@@ -16,7 +16,7 @@
 #ifndef BK_INGEST_H
 #define BK_INGEST_H
 
-#include "meta/ledger/ledger_tree.h"
+#include "client/core/client.h"
 #include "tool/format/format.h"
 #include "tool/format/framing.h"
 #include "tool/stream/pending_items.h"
@@ -66,6 +66,9 @@ struct bk_ingest_ops {
 	 */
 	int (*add)(void *arg, const struct bk_input_item *item,
 	    int64_t *ledger_id, int64_t *id);
+	/* Called right after a successful add() with the lines that follow.
+	 * Takes some of them, like bk_writer_extend(). May be NULL. */
+	void (*extend)(void *arg, struct bk_payloads *more);
 	/* Called when no more entries or messages will be added, even after a
 	 * failure. The implementation must call done() once none is in
 	 * flight. */

@@ -21,8 +21,9 @@ struct bk_ingest {
 	 * ops.add(). */
 	struct bk_input_item next_item;
 	bool has_next_item;
-	bool opened;  /* True once the named log or topic is open. */
-	bool closing; /* True once ops.add() will not be called again. */
+	size_t extend_pause; /* Items to add before calling ops.extend(). */
+	bool opened;         /* True once the named log or topic is open. */
+	bool closing;        /* True once ops.add() will not be called again. */
 	bool done;
 	/* True once a signal has asked the program to stop. SIGPIPE and SIGXFSZ
 	 * do not count, because failed writes cause them. */

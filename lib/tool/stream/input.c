@@ -373,6 +373,7 @@ bk_input_next(struct bk_input *in, struct bk_input_item *item)
 		    bk_splitter_next(in->splitter, &item->cut);
 		if (status == BK_OK) {
 			item->source = in->source;
+			item->splitter = in->splitter;
 			in->number = item->cut.number;
 			return (BK_INPUT_ITEM);
 		}
@@ -390,6 +391,12 @@ bk_input_next(struct bk_input *in, struct bk_input_item *item)
 			return (result);
 	}
 	return (in->exit != 0 ? BK_INPUT_BAD : BK_INPUT_END);
+}
+
+void
+bk_input_count(struct bk_input *in, size_t n)
+{
+	in->number += n;
 }
 
 uint64_t

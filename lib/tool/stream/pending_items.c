@@ -28,13 +28,11 @@ bk_pending_free(struct bk_pending_items *p)
 	free(p);
 }
 
-int
-bk_pending_push(struct bk_pending_items *p, const struct bk_input_item *item,
-    int64_t ledger_id, int64_t id)
+/* Make space for `n` more items. */
+static int
+reserve(struct bk_pending_items *p, size_t n)
 {
-	const struct bk_bytes *payload = &item->cut.payload;
-
-	if (p->count == p->cap) {
+	while (p->count + n > p->cap) {
 		struct bk_pending_item *ring = bk_ring_grow(p->ring,
 		    sizeof(*ring), &p->first, &p->cap, 64);
 
@@ -42,8 +40,18 @@ bk_pending_push(struct bk_pending_items *p, const struct bk_input_item *item,
 			return (-1);
 		p->ring = ring;
 	}
-	if (p->keep &&
-	    bk_buf_put(&p->payloads, payload->data, payload->len) == -1)
+	return (0);
+}
+
+int
+bk_pending_push(struct bk_pending_items *p, const struct bk_input_item *item,
+    int64_t ledger_id, int64_t id)
+{
+	const struct bk_bytes *payload = &item->cut.payload;
+
+	if (reserve(p, 1) == -1 ||
+	    (p->keep &&
+		bk_buf_put(&p->payloads, payload->data, payload->len) == -1))
 		return (-1);
 	p->ring[(p->first + p->count++) & (p->cap - 1)] =
 	    (struct bk_pending_item){.ledger_id = ledger_id,
@@ -54,6 +62,54 @@ bk_pending_push(struct bk_pending_items *p, const struct bk_input_item *item,
 		.offset = p->pushed_bytes,
 		.ended = item->cut.ended};
 	p->pushed_bytes += payload->len;
+	return (0);
+}
+
+/* Copy the payloads of lines that lie in ascending order in one buffer. */
+static int
+keep_lines(struct bk_pending_items *p, const struct bk_bytes *lines, size_t n)
+{
+	uint8_t *to = bk_buf_reserve(&p->payloads,
+	    (size_t)(lines[n - 1].data - lines[0].data) + lines[n - 1].len);
+	size_t len = 0;
+
+	if (to == NULL)
+		return (-1);
+	for (size_t i = 0; i < n; i++) {
+		memcpy(to + len, lines[i].data, lines[i].len);
+		len += lines[i].len;
+	}
+	bk_buf_commit(&p->payloads, len);
+	return (0);
+}
+
+int
+bk_pending_extend(struct bk_pending_items *p, const struct bk_bytes *lines,
+    size_t n)
+{
+	struct bk_pending_item last, *ring;
+	uint64_t offset = p->pushed_bytes;
+	size_t end, mask;
+
+	if (reserve(p, n) == -1 || (p->keep && keep_lines(p, lines, n) == -1))
+		return (-1);
+	last = *bk_pending_at(p, bk_pending_pushed(p) - 1);
+	ring = p->ring;
+	mask = p->cap - 1;
+	end = p->first + p->count;
+	for (size_t i = 0; i < n; i++) {
+		ring[(end + i) & mask] =
+		    (struct bk_pending_item){.ledger_id = last.ledger_id,
+			.id = last.id + (int64_t)i + 1,
+			.source = last.source,
+			.number = last.number + i + 1,
+			.len = lines[i].len,
+			.offset = offset,
+			.ended = true};
+		offset += lines[i].len;
+	}
+	p->pushed_bytes = offset;
+	p->count += n;
 	return (0);
 }
 

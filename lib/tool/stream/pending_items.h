@@ -42,6 +42,11 @@ void bk_pending_free(struct bk_pending_items *p);
  * memory. */
 int bk_pending_push(struct bk_pending_items *p,
     const struct bk_input_item *item, int64_t ledger_id, int64_t id);
+/* Append `n` lines from bk_splitter_peek(), at least one, that follow the newest
+ * item in the input and in its ledger.
+ * Returns 0, or -1 when out of memory, with the queue unchanged. */
+int bk_pending_extend(struct bk_pending_items *p, const struct bk_bytes *lines,
+    size_t n);
 /* bk_pending_first() returns the oldest entry or message in the queue, or NULL.
  * bk_pending_payload() returns its payload, which is empty unless the queue
  * stores payloads. Both results are valid until the next push. */
