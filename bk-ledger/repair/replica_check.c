@@ -33,6 +33,16 @@ replica_check_bookie_at(const struct replica_check *k, size_t fragment_index,
 	    (size_t)position]]);
 }
 
+int
+replica_check_position(const struct replica_check_bookie *b,
+    size_t fragment_index)
+{
+	for (int p = 0; p < b->check->result->quorum.ensemble_size; p++)
+		if (replica_check_bookie_at(b->check, fragment_index, p) == b)
+			return (p);
+	return (-1);
+}
+
 void
 replica_check_record_missing(struct replica_check *k, size_t fragment_index,
     int position, int64_t first, int64_t last, enum member_fault fault)

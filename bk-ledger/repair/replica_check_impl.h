@@ -44,7 +44,8 @@ struct replica_check {
 	/* bookie_index[f * ensemble_size + p] is the index in `bookies` of the
 	 * bookie at ensemble position p of fragment f. */
 	size_t *bookie_index;
-	size_t listing; /* Number of pending entry list requests. */
+	size_t listing;    /* Number of pending entry list requests. */
+	bool reconnecting; /* An entry list has broken a connection. */
 	bool reading;
 	enum bk_status failure;
 };
@@ -53,6 +54,9 @@ void replica_check_finish(struct replica_check *k, enum bk_status status);
 struct replica_check_bookie *replica_check_bookie_at(const struct replica_check
 							 *k,
     size_t fragment_index, int position);
+/* Return the bookie's ensemble position in a fragment, or -1. */
+int replica_check_position(const struct replica_check_bookie *b,
+    size_t fragment_index);
 /* Record that the member at this position lacks the entries from `first` to `last`, and why. */
 void replica_check_record_missing(struct replica_check *k,
     size_t fragment_index, int position, int64_t first, int64_t last,

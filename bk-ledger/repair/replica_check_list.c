@@ -5,12 +5,42 @@
  */
 #include "bk-ledger/repair/replica_check_impl.h"
 
+#include <sys/param.h>
+
+/* A bookie of an older release may send a list that exceeds the frame limit,
+ * which breaks the connection. Reads then wait this long for a new one. */
+#define RECONNECT_DELAY (500 * BK_MS)
+/* A bookie must read a striped ledger to list it, so the timeout is extended
+ * once for each this many entries. */
+#define ENTRIES_PER_TIMEOUT 200000
+#define TIMEOUTS_MAX 100
+
+/* Return whether the entries from `first` to `last` are in one fragment, and are
+ * all striped to other bookies. */
+static bool
+is_stripe_gap(const struct replica_check_bookie *b, int64_t first, int64_t last)
+{
+	const struct check_result *r = b->check->result;
+	size_t index = bk_ledger_meta_find_fragment(&r->meta, first);
+	int position = replica_check_position(b, index);
+
+	return (position >= 0 && last <= r->fragments[index].last &&
+	    bk_quorum_first_on(&r->quorum, position, first, last) < 0);
+}
+
+/* Add a run of the bookie's list to b->have. The gaps between stripes are added
+ * too, so that the set stays small. */
 static void
 add_run(void *arg, int64_t first, int64_t count)
 {
 	struct replica_check_bookie *b = arg;
+	const struct bk_runs *have = &b->have;
+	int64_t last = first + (count - 1);
+	int64_t gap = have->n > 0 ? have->run[have->n - 1].last + 1 : first;
 
-	if (bk_runs_add(&b->have, first, first + (count - 1)) != 0)
+	if (gap < first && is_stripe_gap(b, gap, first - 1))
+		first = gap;
+	if (bk_runs_add(&b->have, first, last) != 0)
 		b->check->failure = BK_ENOMEM;
 }
 
@@ -97,7 +127,8 @@ all_lists_received(struct replica_check *k)
 			k->result->empty = false;
 	compare_all(k);
 	k->reading = true;
-	k->c->env->ops->timer_set(k->step, 0);
+	k->c->env->ops->timer_set(k->step,
+	    k->reconnecting ? RECONNECT_DELAY : 0);
 }
 
 static void
@@ -111,9 +142,21 @@ got_list(void *arg, const struct bk_response *resp)
 	b->listed = !b->unresponsive && store_list(b, resp);
 	b->in_limbo =
 	    resp->status == BK_EIO || resp->status == BK_EUNKNOWNSTATE;
+	k->reconnecting |= resp->status == BK_EPROTO;
 	k->result->limbo |= b->in_limbo;
 	if (--k->listing == 0)
 		all_lists_received(k);
+}
+
+static int64_t
+list_timeout(const struct replica_check *k)
+{
+	const struct check_result *r = k->result;
+	int64_t n = 1;
+
+	if (r->quorum.write_quorum < r->quorum.ensemble_size)
+		n += MIN(r->lac / ENTRIES_PER_TIMEOUT, TIMEOUTS_MAX);
+	return (n * k->c->request_timeout);
 }
 
 void
@@ -134,7 +177,7 @@ replica_check_list(struct replica_check *k)
 			continue;
 		if (b->peer != NULL)
 			b->ticket = env->ops->send(env, b->peer, &req,
-			    k->c->request_timeout, got_list, b);
+			    list_timeout(k), got_list, b);
 		if (b->ticket != 0)
 			k->listing++;
 		else

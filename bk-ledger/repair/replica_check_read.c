@@ -10,16 +10,6 @@
 
 #include <sys/param.h>
 
-/* Return the bookie's ensemble position in a fragment, or -1. */
-static int
-position_in(const struct replica_check_bookie *b, size_t fragment_index)
-{
-	for (int p = 0; p < b->check->result->quorum.ensemble_size; p++)
-		if (replica_check_bookie_at(b->check, fragment_index, p) == b)
-			return (p);
-	return (-1);
-}
-
 static bool
 reads_all(const struct replica_check_bookie *b)
 {
@@ -34,7 +24,7 @@ next_in_fragment(const struct replica_check_bookie *b, const struct fragment *f,
 {
 	const struct check_result *r = b->check->result;
 	const struct bk_quorum *q = &r->quorum;
-	int position = position_in(b, f->fragment_index);
+	int position = replica_check_position(b, f->fragment_index);
 
 	if (position < 0 || f->members[position].all ||
 	    (!f->closed && !b->check->options.deep))
@@ -75,7 +65,7 @@ record_error(struct replica_check_bookie *b, int64_t entry,
 	struct replica_check *k = b->check;
 	size_t index = bk_ledger_meta_find_fragment(&k->result->meta, entry);
 	struct fragment *f = &k->result->fragments[index];
-	int position = position_in(b, index);
+	int position = replica_check_position(b, index);
 
 	switch (status) {
 	case BK_ENOMEM:
