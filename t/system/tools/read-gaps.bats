@@ -306,7 +306,10 @@ ledger() {
 }
 
 @test "a damaged entry exits 74 and names the command that prints the remedy" {
-	numbered 1 500 | add
+	stop b1
+	start_bookie b1 --compression none
+	numbered 1 499 | add --compression none
+	numbered 500 500 | add
 	corrupt b1 line0000250
 	run -74 sh -c 'bk-read log >/dev/null'
 	[[ $output = *"run: bk-ledger check --deep $(ledger 1)" ]]
@@ -343,7 +346,7 @@ ledger() {
 
 # bats test_tags=store:local
 @test "a slow save of the cursor does not fail the reads in flight" {
-	seq 500000 | tee expected | add
+	seq 500000 | tee expected | add --compression none
 	exec 8>cursor.new
 	flock 8
 	start reader bk-read --cursor cursor log
@@ -358,7 +361,7 @@ ledger() {
 
 # bats test_tags=store:local
 @test "a reader that is suspended and resumed completes its output" {
-	seq -f %09.0f 500000 | tee expected | add
+	seq -f %09.0f 1000000 | tee expected | add --compression none
 	mkfifo pipe
 	start reader sh -c 'exec bk-read log >pipe'
 	exec 7<pipe

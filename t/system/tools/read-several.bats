@@ -191,7 +191,7 @@ has_closed_ledger() {
 	unset BK_CLUSTER
 	seq -f %0999.0f 3000 >expected
 	for log in a b; do
-		bk-add -q $log <expected
+		bk-add -q --compression none $log <expected
 	done
 	mkfifo pipe
 	start reader sh -c 'exec bk-read -F --wait -c 6000 -o "%n %s\n" a b >pipe'

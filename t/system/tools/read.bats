@@ -113,7 +113,8 @@ add() {
 
 @test "-f continues after all bookies were killed and one is restarted" {
 	cluster_of 2
-	seq -f %01000.0f 2000 | add f
+	# This is more than the pipe and the read-ahead of bk-read can hold.
+	seq -f %01000.0f 7000 | add f --compression none
 	# shellcheck disable=SC2016 # for the inner shell
 	start slow bash -c 'set -o pipefail; bk-read -f f | {
 		read -r first
@@ -129,7 +130,7 @@ add() {
 	start_bookie b1
 	await slow
 	[ "$status" -eq 0 ]
-	seq -f %01000.0f 2000 | cmp - slow.out
+	seq -f %01000.0f 7000 | cmp - slow.out
 }
 
 @test "-f follows across ledgers, and -F also after the log is closed" {
