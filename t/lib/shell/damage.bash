@@ -11,18 +11,28 @@ single_copy_cluster() {
 	start_bookie b1
 }
 
-# corrupt BOOKIE PATTERN: restarts the bookie with one byte changed at each match
-# of the Perl pattern in its entry logs. That destroys the surrounding extent.
+# corrupt BOOKIE PATTERN: restarts the bookie with one byte changed in each extent
+# that has a match of the Perl pattern. The pattern is applied to the uncompressed
+# payloads of each entry log.
 corrupt() {
 	stop "$1"
 	perl -0777 -e 'my $pattern = shift;
-	    for (@ARGV) {
-		open my $f, "+<", $_ or die "$_: $!";
-		my $data = <$f>;
+	    for my $log (@ARGV) {
+		open my $in, "-|", "unpack-log", $log or die "unpack-log: $!";
+		my @extents = unpack "(N N N/a)*", <$in>;
+		my ($data, @ends, %hit);
+		while (my ($offset, $length, $text) = splice @extents, 0, 3) {
+			$data .= $text;
+			push @ends, [length $data, $offset + $length - 1];
+		}
 		while ($data =~ /$pattern/gs) {
-			seek $f, $-[0], 0;
-			print $f ~substr $data, $-[0], 1;
-			$found++;
+			$hit{(grep { $_->[0] > $-[0] } @ends)[0][1]} = ++$found;
+		}
+		open my $f, "+<", $log or die "$log: $!";
+		my $bytes = <$f>;
+		for (keys %hit) {
+			seek $f, $_, 0;
+			print $f ~substr $bytes, $_, 1;
 		}
 	    }
 	    $found or die "not found: $pattern"' "$2" "$1"/data/current/*.log
