@@ -145,9 +145,9 @@ take_response(struct bk_fetch *f, struct bk_replica *rep,
     const struct bk_response *resp)
 {
 	struct bk_reader *r = f->reader;
-	struct bk_unit unit;
-	enum bk_status status =
-	    bk_unit_init(&unit, resp, &r->digester, r->ledger_id, f->entry_id);
+	struct bk_read_unit unit;
+	enum bk_status status = bk_read_unit_init(&unit, resp, &r->digester,
+	    r->ledger_id, f->entry_id);
 	bool wait, due;
 
 	if (status != BK_OK)
@@ -159,10 +159,10 @@ take_response(struct bk_fetch *f, struct bk_replica *rep,
 	/* An ordinary entry that is due is delivered from the response. */
 	due = unit.nbatches == 0 && !wait && f->entry_id == r->range.head &&
 	    !r->range.paused && !r->range.refreshing;
-	if (!due && bk_unit_copy(&unit) != 0)
+	if (!due && bk_read_unit_copy(&unit) != 0)
 		return (BK_ENOMEM);
 	if (f->from != NULL)
-		bk_unit_fini(&f->unit);
+		bk_read_unit_fini(&f->unit);
 	f->unit = unit;
 	f->from = rep;
 	if (!wait)
@@ -225,7 +225,7 @@ bk_fetch_reject(struct bk_fetch *f, enum bk_status status)
 	for (int i = 0; i < f->nrequests; i++)
 		if (f->requests[i].replica == f->from)
 			request_failed(&f->requests[i], status);
-	bk_unit_fini(&f->unit);
+	bk_read_unit_fini(&f->unit);
 	f->from = NULL;
 	f->state = BK_FETCH_PENDING;
 	/* The claim came from the rejected data, so it may be far too large. */

@@ -61,7 +61,7 @@ struct bk_fetch {
 	bool busy;               /* a replica responded that it is overloaded */
 	enum bk_status status;   /* most informative error so far */
 	struct bk_replica *from; /* the bookie that supplied `unit`, or NULL */
-	struct bk_unit unit;
+	struct bk_read_unit unit;
 	int nrequests;
 	/* one per replica, in the order to try */
 	struct bk_fetch_request requests[];

@@ -68,7 +68,7 @@ get_entry(struct bk_reader *r, struct bk_fetch *f, struct bk_read_entry *entry)
 	struct bk_batch_entry verified;
 	enum bk_status status;
 
-	status = bk_unit_find(&f->unit, &r->zstd, r->range.head, &e);
+	status = bk_read_unit_find(&f->unit, &r->zstd, r->range.head, &e);
 	if (status != BK_OK)
 		return (status);
 	if (e->digest != (int)r->digester.type) {

@@ -12,7 +12,7 @@ bytes_from(struct bk_bytes bytes, size_t offset)
 /* Take the batches up to the first one that is out of place or has a malformed
  * header. The reader requests the remaining entries again. */
 static void
-take_batches(struct bk_unit *u, struct bk_bytes body, int64_t ledger_id)
+take_batches(struct bk_read_unit *u, struct bk_bytes body, int64_t ledger_id)
 {
 	struct bk_batch_header h;
 
@@ -29,10 +29,10 @@ take_batches(struct bk_unit *u, struct bk_bytes body, int64_t ledger_id)
 }
 
 enum bk_status
-bk_unit_init(struct bk_unit *u, const struct bk_response *resp,
+bk_read_unit_init(struct bk_read_unit *u, const struct bk_response *resp,
     const struct bk_digester *digester, int64_t ledger_id, int64_t entry_id)
 {
-	bk_unit_clear(u);
+	bk_read_unit_clear(u);
 	u->first = u->last = entry_id;
 	if ((resp->present & BK_RESP_BATCHES) != 0) {
 		take_batches(u, resp->body, ledger_id);
@@ -48,7 +48,7 @@ bk_unit_init(struct bk_unit *u, const struct bk_response *resp,
 }
 
 int
-bk_unit_copy(struct bk_unit *u)
+bk_read_unit_copy(struct bk_read_unit *u)
 {
 	if ((u->copy = malloc(u->bytes.len)) == NULL)
 		return (-1);
@@ -61,18 +61,18 @@ bk_unit_copy(struct bk_unit *u)
 }
 
 void
-bk_unit_fini(struct bk_unit *u)
+bk_read_unit_fini(struct bk_read_unit *u)
 {
 	free(u->copy);
 	if (u->batch != NULL)
 		bk_batch_reader_fini(u->batch);
 	free(u->batch);
-	bk_unit_clear(u);
+	bk_read_unit_clear(u);
 }
 
 /* Open the first batch that ends at or after `entry_id`. */
 static enum bk_status
-open_batch(struct bk_unit *u, struct bk_zstd *z, int64_t entry_id)
+open_batch(struct bk_read_unit *u, struct bk_zstd *z, int64_t entry_id)
 {
 	struct bk_batch_header h;
 
@@ -95,7 +95,7 @@ is_open_at(const struct bk_batch_reader *b, int64_t entry_id)
 }
 
 enum bk_status
-bk_unit_find(struct bk_unit *u, struct bk_zstd *z, int64_t entry_id,
+bk_read_unit_find(struct bk_read_unit *u, struct bk_zstd *z, int64_t entry_id,
     const struct bk_batch_entry **e)
 {
 	enum bk_status status;

@@ -11,7 +11,7 @@
 #include "wire/batch.h"
 #include "wire/bookie_msg.h"
 
-struct bk_unit {
+struct bk_read_unit {
 	struct bk_bytes bytes; /* the usable part of the response's body */
 	uint8_t *copy;         /* the memory of `bytes`, if the unit owns it */
 	/* The lowest and the highest entry id. Ids between them may be
@@ -26,14 +26,15 @@ struct bk_unit {
 
 /* Make a unit that points into a successful response to a read of `entry_id`.
  * Return BK_OK, or BK_EDIGEST if the response does not supply that entry. */
-enum bk_status bk_unit_init(struct bk_unit *u, const struct bk_response *resp,
-    const struct bk_digester *digester, int64_t ledger_id, int64_t entry_id);
+enum bk_status bk_read_unit_init(struct bk_read_unit *u,
+    const struct bk_response *resp, const struct bk_digester *digester,
+    int64_t ledger_id, int64_t entry_id);
 /* Copy the data of a new unit, so that the unit can outlive the response.
  * Return 0, or -1 if out of memory. */
-int bk_unit_copy(struct bk_unit *u);
+int bk_read_unit_copy(struct bk_read_unit *u);
 /* Make a unit that has no entries and owns no memory. */
 static inline void
-bk_unit_clear(struct bk_unit *u)
+bk_read_unit_clear(struct bk_read_unit *u)
 {
 	u->copy = NULL;
 	u->batch = NULL;
@@ -41,12 +42,12 @@ bk_unit_clear(struct bk_unit *u)
 }
 
 /* Free the unit's memory and clear it. */
-void bk_unit_fini(struct bk_unit *u);
+void bk_read_unit_fini(struct bk_read_unit *u);
 
 /* Find an entry, and store it in *e. It is valid until the unit is used again,
  * and the caller must pass it to bk_batch_entry_verify(). Return BK_OK,
  * BK_ENOENTRY, BK_ENOMEM, or BK_EDIGEST if the entry's batch is malformed. */
-enum bk_status bk_unit_find(struct bk_unit *u, struct bk_zstd *z,
+enum bk_status bk_read_unit_find(struct bk_read_unit *u, struct bk_zstd *z,
     int64_t entry_id, const struct bk_batch_entry **e);
 
 #endif

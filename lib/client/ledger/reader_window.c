@@ -167,7 +167,7 @@ new_fetch(struct bk_reader *r, int64_t entry_id)
 	f->entry_id = entry_id;
 	f->status = BK_OK;
 	f->from = NULL;
-	bk_unit_clear(&f->unit);
+	bk_read_unit_clear(&f->unit);
 	if (bk_replicas_order(f) != 0) {
 		free(f);
 		return (NULL);
@@ -259,7 +259,7 @@ bk_window_drop(struct bk_fetch *f)
 	w->bytes -= f->size;
 	w->nbackoff -= f->state == BK_FETCH_BACKOFF;
 	bk_fetch_cancel(f);
-	bk_unit_fini(&f->unit);
+	bk_read_unit_fini(&f->unit);
 	free(f);
 }
 
@@ -295,7 +295,7 @@ bk_window_timed_out(struct bk_window *w, struct bk_replica *rep)
  * fewer ids than fit, so that the size limit rarely cuts a response short. */
 static void
 adapt_requests(const struct bk_window *w, struct bk_replica *rep,
-    const struct bk_unit *u)
+    const struct bk_read_unit *u)
 {
 	size_t len = u->bytes.len + sizeof(struct bk_fetch), batch;
 	uint64_t ids;
