@@ -1,0 +1,259 @@
+/* timestamp.c - converts a typed point in time to Unix time. */
+#include "tool/opt/timestamp.h"
+
+#include "base/text.h"
+#include "tool/opt/opt.h"
+#include "tool/opt/timestamp_impl.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <time.h>
+
+#define TEXT_MAX 128
+#define DAY 86400
+#define NS_PER_MS 1000000
+#define DIGITS "0123456789"
+#define MINUS_SIGN u8"\u2212"
+/* Unix time has more digits than this only after the year 5000. */
+#define EPOCH_DIGITS_MAX 11
+
+static _Thread_local char problem[160];
+
+static int
+refuse(const char **why, const char *reason)
+{
+	*why = reason;
+	return (-1);
+}
+
+/* Copy the text with single ASCII spaces and minus signs, and without outer
+ * blanks. Returns NULL if it is too long. */
+static char *
+normalize(const char *text, char out[TEXT_MAX])
+{
+	size_t n = 0, len;
+
+	for (; *text != '\0' && n < TEXT_MAX - 1; text += len) {
+		if ((len = bk_text_blanks(text)) > 0) {
+			out[n++] = ' ';
+		} else if (strncmp(text, MINUS_SIGN, strlen(MINUS_SIGN)) == 0) {
+			out[n++] = '-';
+			len = strlen(MINUS_SIGN);
+		} else {
+			out[n++] = *text;
+			len = 1;
+		}
+	}
+	out[n] = '\0';
+	return (*text == '\0' ? bk_text_trim(out) : NULL);
+}
+
+/* Advance *text past a prefix in any letter case, and past a space after it. */
+static bool
+skip_prefix(char **text, const char *prefix)
+{
+	if (strncasecmp(*text, prefix, strlen(prefix)) != 0)
+		return (false);
+	*text += strlen(prefix);
+	*text += **text == ' ';
+	return (true);
+}
+
+static bool
+is_bare_number(const char *text)
+{
+	const char *point = strchr(text, '.');
+
+	return (strpbrk(text, DIGITS) != NULL &&
+	    text[strspn(text, DIGITS ".")] == '\0' &&
+	    point == strrchr(text, '.'));
+}
+
+/* Parse the SECONDS of "@SECONDS". */
+static int
+parse_epoch(const char *text, int64_t *ms, const char **why)
+{
+	size_t n = strspn(text, DIGITS);
+	const char *fraction = text + n + (text[n] == '.');
+
+	if (n == 0 || !is_bare_number(text))
+		return (refuse(why,
+		    "is not a Unix time like @1798081200 or @1798081200.5"));
+	if (n > EPOCH_DIGITS_MAX)
+		return (refuse(why,
+		    "is too large for seconds; write milliseconds after a "
+		    "point, as in @1798081200.123"));
+	*ms = strtoll(text, NULL, 10) * 1000;
+	for (int64_t scale = 100; *fraction != '\0'; scale /= 10)
+		*ms += scale * (*fraction++ - '0');
+	return (0);
+}
+
+/* Parse a distance from now, such as "10m", "an hour ago" or "now+5s". Returns
+ * 1 if the text may be a date instead. */
+static int
+parse_relative(char *text, int64_t now_ms, int64_t *ms, const char **why)
+{
+	size_t len = strlen(text);
+	bool ago = len > 4 && strcasecmp(text + len - 4, " ago") == 0;
+	bool now = !ago && skip_prefix(&text, "now");
+	bool ahead =
+	    !ago && (skip_prefix(&text, "+") || skip_prefix(&text, "in "));
+	bool back = ago || (!ahead && skip_prefix(&text, "-"));
+	int64_t ns = 0;
+
+	if (ago)
+		text[len - 4] = '\0';
+	if (skip_prefix(&text, "a ") || skip_prefix(&text, "an "))
+		*--text = '1';
+	if (is_bare_number(text))
+		return (refuse(why,
+		    "is ambiguous: a number needs a unit, as in 10m; write a "
+		    "time of day as HH:MM, a date as YYYY-MM-DD, and Unix time "
+		    "as @SECONDS"));
+	if (now && !ahead && !back) {
+		if (*text != '\0')
+			return (refuse(why, BK_NOT_A_TIMESTAMP));
+	} else if (bk_parse_time(text, &ns, why) != 0) {
+		/* Keep the reason only if it is about a duration. */
+		if (strchr(text, ':') != NULL ||
+		    strncmp(*why, "is not", 6) == 0)
+			*why = BK_NOT_A_TIMESTAMP;
+		return (ahead || back ? -1 : 1);
+	}
+	*ms = now_ms + (ahead ? ns : -ns) / NS_PER_MS;
+	return (0);
+}
+
+static struct tm
+local_time(time_t t)
+{
+	struct tm tm = {0};
+
+	(void)localtime_r(&t, &tm);
+	return (tm);
+}
+
+/* Set *midnight to the start of the specified day, as if its zone were UTC. */
+static int
+find_day(const struct bk_date_fields *f, time_t now, time_t *midnight,
+    const char **why)
+{
+	struct tm today = local_time(now), tm;
+
+	now += f->offset;
+	if (f->has_offset)
+		(void)gmtime_r(&now, &today);
+	tm = (struct tm){
+	    .tm_year = f->year != -1 ? f->year - 1900 : today.tm_year,
+	    .tm_mon = f->month != -1 ? f->month - 1 : today.tm_mon,
+	    .tm_mday = f->day != -1 ? f->day : today.tm_mday + f->days_ahead,
+	};
+	/* timegm() carries a day or month that is out of range. */
+	*midnight = timegm(&tm);
+	if (f->day != -1 && (tm.tm_mday != f->day || tm.tm_mon != f->month - 1))
+		return (refuse(why,
+		    "does not exist: the calendar has no such month or day"));
+	if (f->weekday != -1 && f->weekday != tm.tm_wday)
+		return (refuse(why,
+		    "does not exist: the weekday does not match the date"));
+	return (0);
+}
+
+static void
+print_offset(char out[16], long offset)
+{
+	int minutes = (int)(labs(offset) % DAY / 60);
+
+	(void)snprintf(out, 16, "%c%02d:%02d", offset < 0 ? '-' : '+',
+	    minutes / 60, minutes % 60);
+}
+
+/* Convert the local time `wall`, given as if it were UTC, to Unix time. Unlike
+ * mktime(), this detects a time that a change of offset repeats or skips. */
+static int
+from_local(const struct bk_date_fields *f, time_t wall, time_t *t,
+    const char **why)
+{
+	const long offsets[] = {local_time(wall - DAY).tm_gmtoff,
+	    local_time(wall + DAY).tm_gmtoff};
+	char before[16], after[16];
+	int matches = 0;
+
+	/* The earlier of two matches is stored last. */
+	*t = wall - offsets[0];
+	for (int i = offsets[0] != offsets[1]; i >= 0; i--) {
+		struct tm tm = local_time(wall - offsets[i]);
+
+		if (tm.tm_gmtoff == offsets[i] &&
+		    (f->zone[0] == '\0' ||
+			strcasecmp(f->zone, tm.tm_zone) == 0)) {
+			*t = wall - offsets[i];
+			matches++;
+		}
+	}
+	if (matches == 0 && f->zone[0] != '\0')
+		return (refuse(why,
+		    "is ambiguous: the abbreviation is not that of the local "
+		    "zone at that time; write UTC or an offset such as +01:00"));
+	/* A day has a first moment even if its midnight is repeated or
+	 * skipped. */
+	if (matches == 1 || f->hour == -1)
+		return (0);
+	print_offset(before, offsets[0]);
+	print_offset(after, offsets[1]);
+	(void)snprintf(problem, sizeof(problem),
+	    "%s; add the offset from UTC, %s before the change or %s after it",
+	    matches == 0 ?
+		"does not exist: a clock change skips this local time" :
+		"is ambiguous: a clock change repeats this local time",
+	    before, after);
+	return (refuse(why, problem));
+}
+
+static int
+from_fields(const struct bk_date_fields *f, int64_t now_ms, int64_t *ms,
+    const char **why)
+{
+	time_t t;
+
+	tzset();
+	if (find_day(f, (time_t)(now_ms / 1000), &t, why) != 0)
+		return (-1);
+	if (f->hour != -1)
+		t += f->hour * 3600 + f->minute * 60 + f->second;
+	if (f->has_offset)
+		t -= f->offset;
+	else if (from_local(f, t, &t, why) != 0)
+		return (-1);
+	*ms = (int64_t)t * 1000 + f->ms;
+	return (0);
+}
+
+int
+bk_parse_timestamp(const char *typed, int64_t now_ms, int64_t *ms,
+    const char **why)
+{
+	char copy[TEXT_MAX], *text = normalize(typed, copy);
+	struct bk_date_fields fields;
+	const char *date_why;
+	int result;
+
+	if (text == NULL)
+		return (refuse(why, BK_NOT_A_TIMESTAMP));
+	if (skip_prefix(&text, "@"))
+		return (parse_epoch(text, ms, why));
+	if ((result = parse_relative(text, now_ms, ms, why)) != 1)
+		return (result);
+	for (char *c = text; *c != '\0'; c++)
+		*c = (char)tolower((unsigned char)*c);
+	if (bk_date_scan(text, &fields, &date_why) == 0)
+		return (from_fields(&fields, now_ms, ms, why));
+	/* Report the more specific of the two reasons. */
+	if (strcmp(date_why, BK_NOT_A_TIMESTAMP) != 0)
+		*why = date_why;
+	return (-1);
+}

@@ -1,0 +1,16 @@
+/*
+ * timestamp.h - parses a point in time as people type it, such as "10m",
+ * "yesterday 03:00" or "2026-12-24T03:00:00Z". bk-read(1) lists the forms.
+ */
+#ifndef BK_TIMESTAMP_H
+#define BK_TIMESTAMP_H
+
+#include <stdint.h>
+
+/* Set *ms to the Unix time that `text` specifies, rounded down to milliseconds.
+ * Relative forms count from now_ms, and a time without a zone is local. Returns
+ * 0, or -1 with a thread-local reason in *why, to print after the value. */
+int bk_parse_timestamp(const char *text, int64_t now_ms, int64_t *ms,
+    const char **why);
+
+#endif

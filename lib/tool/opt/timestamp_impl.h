@@ -1,0 +1,27 @@
+/* timestamp_impl.h - the parts of a calendar date and time, as they were typed. */
+#ifndef BK_TIMESTAMP_IMPL_H
+#define BK_TIMESTAMP_IMPL_H
+
+#include <stdbool.h>
+
+#define BK_NOT_A_TIMESTAMP \
+	"is not a time like 10m, '2 hours ago', yesterday, 03:00, " \
+	"'2026-12-24 03:00' or @SECONDS"
+
+struct bk_date_fields {
+	/* Each of these is -1 if it was not given. January is 1, Sunday is 0. */
+	int year, month, day, weekday, hour;
+	int minute, second, ms;
+	bool has_day_word; /* "today", "yesterday" or "tomorrow" was given. */
+	int days_ahead;    /* The distance of that day from today. */
+	bool has_offset;
+	int offset;   /* Seconds east of UTC. */
+	char zone[8]; /* An abbreviation such as "cet", or "". */
+};
+
+/* Split lower-case text into its parts, which may come in any order. Whether
+ * the date exists is not checked. Returns 0, or -1 with a static reason in
+ * *why. */
+int bk_date_scan(const char *text, struct bk_date_fields *f, const char **why);
+
+#endif
