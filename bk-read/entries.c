@@ -1,5 +1,5 @@
 /* entries.c - reads the entries of one ledger and reports the lost ones. */
-#include "bk-read/read.h"
+#include "bk-read/window.h"
 
 #include "base/log.h"
 #include "client/core/lost.h"
@@ -17,10 +17,11 @@
 #define READ_AHEAD (4 * 1024 * 1024)
 
 static bool
-discard_entry(void *arg, const struct bk_read_entry *e)
+got_probed(void *arg, const struct bk_read_entry *e)
 {
-	(void)arg;
-	(void)e;
+	struct reading *r = arg;
+
+	r->probed_time = e->time_ms;
 	return (true);
 }
 
@@ -32,7 +33,7 @@ reading_probe(struct reading *r, int64_t entry)
 	enum bk_status status;
 
 	do {
-		bk_reader_read(r->reader, entry, entry, &options, discard_entry,
+		bk_reader_read(r->reader, entry, entry, &options, got_probed,
 		    reading_done, r);
 		status = reading_wait(r);
 	} while (reading_retry(r, status));
@@ -124,6 +125,8 @@ got_entry(void *arg, const struct bk_read_entry *e)
 
 	if (run->stop)
 		return (false);
+	if (r->o->by_time && !window_admits(r, e))
+		return (true);
 	has_capacity = output_put(run->out, e, r->ledger_id, r->name,
 	    bk_reader_lac(r->reader));
 	r->printed = true;
@@ -270,7 +273,7 @@ read_ledger(struct reading *r, int64_t limit)
 		r->caught_up = true;
 		bk_reader_wait(r->reader, r->next - 1, BK_FOREVER, reading_done,
 		    r);
-		status = reading_wait_or_stop(r);
+		status = window_wait(r);
 		if (status == BK_OK || status == BK_ETIMEOUT)
 			status = read_available(r, limit);
 	}

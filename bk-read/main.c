@@ -4,6 +4,7 @@
  */
 #include "bk-read/read.h"
 
+#include "base/clock.h"
 #include "base/log.h"
 #include "tool/opt/common.h"
 #include "tool/opt/complete.h"
@@ -121,6 +122,11 @@ read_sources(struct run *run)
 		read_next_sources(run);
 	if (run->status == EX_OK && run->gap)
 		run->status = EXIT_GAP;
+	if (run->status == EX_OK && run->nread == 0 && !o->verify &&
+	    !o->follow && o->since > bk_wall_ms())
+		bk_log(BK_LOG_WARNING,
+		    "no entries match, because the time of --since is in the "
+		    "future; for an earlier day, add a date or 'yesterday'");
 	bk_timer_stop(run->round);
 	checkpoint_free(run->checkpoint);
 	run->checkpoint = NULL;
@@ -167,7 +173,8 @@ prepare(struct run *run)
 		    .o = o,
 		    .s = run->s,
 		    .task = &run->tasks[i],
-		    .source = o->sources[i]};
+		    .source = o->sources[i],
+		    .since = o->since};
 		run->tasks[i].loop = run->s->loop;
 		run->tasks[i].arg = &run->readings[i];
 	}

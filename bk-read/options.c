@@ -1,20 +1,22 @@
 /* options.c - parses and validates the command line of bk-read. */
 #include "bk-read/read.h"
 
+#include "base/clock.h"
 #include "tool/keys/keyring_file.h"
 #include "tool/keys/password.h"
 #include "tool/opt/common.h"
 #include "tool/opt/opt.h"
+#include "tool/opt/timestamp.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#define TOKENS "sSRlencb"
+#define TOKENS "sSRlencbT"
 
 static struct {
 	struct bk_printer_opts print;
 	const char *range, *number, *cursor, *bookie, *wait, *password_file,
-	    *keyring_file;
+	    *keyring_file, *since, *until;
 	bool raw, follow, follow_name, verify, recover, unconfirmed;
 	int64_t count;
 } given = {.count = -1};
@@ -30,15 +32,19 @@ static struct bk_opt table[] = {
 	.help = "stop after N entries", .min = 0, .max = INT64_MAX},
     {0, "range", BK_OPT_TEXT, .value = &given.range, .arg = "FROM:TO",
 	.help = "print entries FROM to TO, counted from 0"},
+    {0, "since", BK_OPT_TEXT, .value = &given.since, .arg = "WHEN",
+	.help = "start at WHEN: 10m, today, 03:00, 2026-12-24"},
+    {0, "until", BK_OPT_TEXT, .value = &given.until, .arg = "WHEN",
+	.help = "stop before WHEN, even with -f or -F"},
     {'o', "format", BK_OPT_TEXT, .value = &given.print.format, .arg = "FORMAT",
-	.help = "print FORMAT for each entry: %l:%e %s\\n"},
+	.help = "print FORMAT for each entry: %l:%e %T{iso} %s\\n"},
     {'J', "json", BK_OPT_FLAG, .value = &given.print.json,
 	.help = "print one JSON object per entry"},
     {'0', "null", BK_OPT_FLAG, .value = &given.print.framing.null,
 	.help = "end entries with NUL instead of newline"},
-    {'d', "delimiter", BK_OPT_TEXT, .value = &given.print.framing.delim,
+    {'d', "delimiter", BK_OPT_TEXT, BK_OPT_HIDDEN, &given.print.framing.delim,
 	.arg = "DELIM", .help = "end entries with DELIM: \\n \\t \\0 \\xNN"},
-    {'r', "framed", BK_OPT_FLAG, .value = &given.print.framing.framed,
+    {'r', "framed", BK_OPT_FLAG, BK_OPT_HIDDEN, &given.print.framing.framed,
 	.help = "prefix each entry with its 4-byte length"},
     {0, "raw", BK_OPT_FLAG, .value = &given.raw,
 	.help = "print the payloads without separators"},
@@ -104,9 +110,34 @@ parse_range(struct options *o)
 }
 
 static void
+parse_when(const char *option, const char *text, int64_t now_ms, int64_t *ms)
+{
+	const char *why;
+
+	if (text != NULL && bk_parse_timestamp(text, now_ms, ms, &why) != 0)
+		bk_opt_invalid(option, text, why);
+}
+
+static void
+parse_window(struct options *o)
+{
+	int64_t now_ms = bk_wall_ms();
+
+	o->by_time = given.since != NULL || given.until != NULL;
+	o->since = INT64_MIN;
+	o->until = INT64_MAX;
+	parse_when("since", given.since, now_ms, &o->since);
+	parse_when("until", given.until, now_ms, &o->until);
+	if (o->since > o->until)
+		bk_usage("--since '%s' is later than --until '%s'", given.since,
+		    given.until);
+}
+
+static void
 parse_number(struct options *o)
 {
 	const char *n = given.number;
+	int64_t *skip = o->by_time ? &o->skip : &o->from;
 
 	o->last = -1;
 	if (n == NULL)
@@ -114,7 +145,7 @@ parse_number(struct options *o)
 	if (given.range != NULL)
 		bk_usage("use only one of -n and --range");
 	if (bk_parse_int(n[0] == '+' ? n + 1 : n, 0, INT64_MAX,
-		n[0] == '+' ? &o->from : &o->last) != 0)
+		n[0] == '+' ? skip : &o->last) != 0)
 		bk_usage("option --number: '%s' is not N or +N", n);
 }
 
@@ -163,6 +194,7 @@ options_parse(struct options *o, int argc, char **argv)
 		given.print.framing.raw = "";
 	bk_printer_configure(&given.print, TOKENS, &o->printer);
 	parse_range(o);
+	parse_window(o);
 	parse_number(o);
 	o->wait = given.wait != NULL;
 	o->wait_for = bk_opt_wait(given.wait);

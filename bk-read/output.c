@@ -76,6 +76,10 @@ value_of(void *arg, char letter, struct bk_value *v)
 	case 'c':
 		bk_value_int(v, out->lac);
 		break;
+	case 'T':
+		if (out->entry->time_ms != BK_TIME_UNKNOWN)
+			bk_value_int(v, out->entry->time_ms);
+		break;
 	case 'n':
 		bk_value_text(v, out->name);
 		break;
@@ -94,9 +98,11 @@ put_members(void *arg, struct bk_buf *b)
 	if (out->names && out->name != NULL &&
 	    bk_buf_printf(b, "\"name\":\"%s\",", out->name) == -1)
 		return (-1);
-	return (bk_buf_printf(b, "\"ledger\":%lld,\"entry\":%lld,\"size\":%zu,",
-	    (long long)out->ledger_id, (long long)out->entry->entry_id,
-	    out->entry->payload.len));
+	if (bk_buf_printf(b, "\"ledger\":%lld,\"entry\":%lld,\"size\":%zu,",
+		(long long)out->ledger_id, (long long)out->entry->entry_id,
+		out->entry->payload.len) == -1)
+		return (-1);
+	return (bk_json_time(b, out->entry->time_ms));
 }
 
 struct output *

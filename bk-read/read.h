@@ -28,6 +28,11 @@ struct options {
 	int64_t from, to;   /* Bounds of --range; 0 and INT64_MAX by default. */
 	/* -n N: print only the last N entries. -1 if not given. */
 	int64_t last;
+	bool by_time; /* --since or --until was given. */
+	/* Their values in Unix ms; INT64_MIN and INT64_MAX by default. */
+	int64_t since, until;
+	/* With by_time, -n +N sets this to N instead of setting `from`. */
+	int64_t skip;
 	int64_t count;    /* Value of --count, or -1 for no limit. */
 	int64_t wait_for; /* Limit of --wait in ns; see bk_opt_wait(). */
 	struct bk_password password;
@@ -132,6 +137,7 @@ struct run {
 	int status;            /* Exit status of the last failure. */
 	bool complete;         /* All operands have been read. */
 	bool restarting;       /* The local bookies are being restarted. */
+	bool warned_untimed;   /* Entries without a time were reported. */
 	bool gap;  /* Entries were missing, so exit with status 1. */
 	bool stop; /* run_stop() was called. */
 };
@@ -168,6 +174,14 @@ struct reading {
 	bool following; /* True with -f or -F, once a ledger has been opened. */
 	/* Reading was stopped before this source had a cursor position. */
 	bool interrupted;
+	/* o->since, or INT64_MIN if a cursor takes precedence over it. */
+	int64_t since;
+	int64_t skip; /* What remains of o->skip. */
+	/* The current ledger has no more entries before --until. */
+	bool past_until;
+	/* The log's ledgers were listed again after --until had passed. */
+	bool relisted;
+	int64_t probed_time; /* The time of the entry of reading_probe(). */
 	struct outage outage;
 	struct bk_await wait; /* The pending request. */
 };
@@ -216,7 +230,8 @@ enum bk_status read_to(struct reading *r, int64_t last);
  * comes first. With -f or -F, it waits for new entries until it reaches `limit`
  * or the ledger is closed. */
 enum bk_status read_ledger(struct reading *r, int64_t limit);
-/* Returns BK_OK if a bookie has this entry of r->reader, confirmed or not. */
+/* Returns BK_OK if a bookie has this entry of r->reader, confirmed or not. Also
+ * sets r->probed_time. */
 enum bk_status reading_probe(struct reading *r, int64_t entry);
 /* Finds the last entry of r->reader that may be printed now. After an error,
  * *last is the last entry known to exist. */
@@ -239,6 +254,8 @@ struct ledger_list {
 	/* The caller of list_ledgers() frees `items`, even after an error. */
 	struct source_ledger *items;
 	size_t n;
+	/* Only the ledgers [first, end) can match --since and --until. */
+	size_t first, end;
 	int64_t last_size; /* Entries in the last ledger, or -1 if unknown. */
 };
 struct start {
@@ -248,16 +265,20 @@ struct start {
 	int64_t from;    /* Number of entries to skip at the log's start. */
 };
 enum bk_status list_ledgers(struct reading *r, struct ledger_list *p);
+/* Sets *span to the entries of ledger `i` that may match --since and --until. */
+struct span;
+enum bk_status find_span(struct reading *r, const struct ledger_list *p,
+    size_t i, struct span *span);
 /* Sets *b to the ledger and entry at which reading starts, and sets
  * p->last_size. If the cursor `at` holds a position, reading resumes there.
  * Otherwise it starts `last` entries before the end. If `last` is -1, it starts
- * at the lower bound of --range. */
+ * at the lower bounds of --range and --since. */
 enum bk_status find_start(struct reading *r, struct ledger_list *p,
     const struct cursor *at, int64_t last, struct start *b);
-/* Sets *at to the starting position that -n or --range selects. This is for a
+/* Sets *at to the starting position that the options select. This is for a
  * log or ledger that has no saved position yet. */
-enum bk_status find_first_position(struct reading *r,
-    const struct ledger_list *p, struct cursor *at);
+enum bk_status find_first_position(struct reading *r, struct ledger_list *p,
+    struct cursor *at);
 /* Returns the number of entries to read from the starting point `b`, or 0 if it
  * is unknown. */
 int64_t count_remaining(struct reading *r, const struct ledger_list *p,

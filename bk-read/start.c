@@ -2,9 +2,10 @@
  * start.c - lists the ledgers to read for an operand, and finds the first entry
  * to read.
  */
-#include "bk-read/read.h"
+#include "bk-read/window.h"
 
 #include "base/array.h"
+#include "base/clock.h"
 #include "base/log.h"
 
 #include <stdlib.h>
@@ -16,6 +17,7 @@ append_ledger(struct ledger_list *p, const struct source_ledger *ledger)
 	if (BK_ARRAY_GROW(p->items, p->n) != 0)
 		return (-1);
 	p->items[p->n++] = *ledger;
+	p->end = p->n;
 	return (0);
 }
 
@@ -57,6 +59,38 @@ count_entries(struct reading *r, const struct ledger_list *p, size_t i,
 	reading_close(r);
 	*n = last + 1;
 	return (status == BK_ENOLEDGER ? BK_OK : status);
+}
+
+enum bk_status
+find_span(struct reading *r, const struct ledger_list *p, size_t i,
+    struct span *span)
+{
+	enum bk_status status;
+
+	*span = (struct span){0};
+	if (!r->o->by_time)
+		return (count_entries(r, p, i, &span->end));
+	if ((status = reading_open(r, p->items[i].ledger_id)) == BK_OK)
+		status = search_entries(r, p, i, 0, span);
+	reading_close(r);
+	return (status);
+}
+
+/* Sets b->counted to the number of entries before b->ledger, which is needed to
+ * apply --range. */
+static enum bk_status
+count_preceding(struct reading *r, const struct ledger_list *p, struct start *b)
+{
+	enum bk_status status = BK_OK;
+	int64_t n;
+
+	if (b->from == 0 && r->o->to == INT64_MAX)
+		return (BK_OK);
+	for (size_t i = 0; status == BK_OK && i < b->ledger; i++) {
+		status = count_entries(r, p, i, &n);
+		b->counted += n;
+	}
+	return (status);
 }
 
 static int64_t
@@ -105,35 +139,82 @@ start_at_last(struct reading *r, const struct ledger_list *p, int64_t wanted,
     struct start *b)
 {
 	enum bk_status status;
-	int64_t n;
+	struct span span;
 
-	for (size_t i = p->n; i-- > 0; wanted -= n) {
-		if ((status = count_entries(r, p, i, &n)) != BK_OK)
+	for (size_t i = p->end; i-- > p->first;) {
+		status = find_span(r, p, i, &span);
+		if (status != BK_OK && status != BK_ENOLEDGER)
 			return (status);
 		b->ledger = i;
-		b->entry = n > wanted ? n - wanted : 0;
-		if (n >= wanted)
+		b->entry = MAX(span.first, span.end - wanted);
+		if (span.end - span.first >= wanted)
+			break;
+		wanted -= span.end - span.first;
+	}
+	return (BK_OK);
+}
+
+/* Starts at the first entry in the time window, after the entries that -n +N
+ * skips. Never passes a missing ledger, so that walk.c reports it. */
+static enum bk_status
+start_in_window(struct reading *r, const struct ledger_list *p, struct start *b)
+{
+	enum bk_status status;
+	struct span span;
+	int64_t skipped;
+
+	b->from = r->o->from;
+	r->skip = r->o->skip;
+	for (size_t i = p->first; i < p->end; i++) {
+		b->ledger = i;
+		b->entry = 0;
+		if ((status = find_span(r, p, i, &span)) == BK_ENOLEDGER)
+			break;
+		if (status != BK_OK)
+			return (status);
+		skipped = MIN(r->skip, span.end - span.first);
+		r->skip -= skipped;
+		b->entry = span.first + skipped;
+		if (b->entry < span.end || span.cut ||
+		    (i + 1 < p->n &&
+			p->items[i + 1].position != p->items[i].position + 1))
 			break;
 	}
-	/* Save the starting position now, so that the next run continues from
-	 * it even if this run prints nothing. */
-	checkpoint_advance(r, position_before(r, p, b->ledger, b->entry));
-	if (r->run->checkpoint != NULL)
-		(void)checkpoint_save(r->run->checkpoint);
+	return (count_preceding(r, p, b));
+}
+
+/* Finds the start that -n N, --since or --until selects, and sets *at to the
+ * cursor for it. If the start is still to come, the cursor is CURSOR_ORIGIN. */
+static enum bk_status
+start_at_selection(struct reading *r, const struct ledger_list *p, int64_t last,
+    struct start *b, struct cursor *at)
+{
+	enum bk_status status =
+	    last >= 0 ? start_at_last(r, p, last, b) : start_in_window(r, p, b);
+
+	if (status != BK_OK || r->o->cursor == NULL)
+		return (status);
+	if (r->skip > 0 || r->since > bk_wall_ms()) {
+		*at = position_before(r, p, 0, 0);
+		at->kind = CURSOR_ORIGIN;
+	} else if (b->from - b->counted > b->entry) {
+		*at = position_after(r, p, b->from);
+	} else {
+		*at = position_before(r, p, b->ledger, b->entry);
+	}
 	return (BK_OK);
 }
 
 enum bk_status
-find_first_position(struct reading *r, const struct ledger_list *p,
-    struct cursor *at)
+find_first_position(struct reading *r, struct ledger_list *p, struct cursor *at)
 {
 	struct start b = {0};
 	enum bk_status status = BK_OK;
 
-	if (r->o->last < 0)
+	if (r->o->last < 0 && !r->o->by_time)
 		*at = position_after(r, p, r->o->from);
-	else if ((status = start_at_last(r, p, r->o->last, &b)) == BK_OK)
-		*at = position_before(r, p, b.ledger, b.entry);
+	else if ((status = search_ledgers(r, p)) == BK_OK)
+		status = start_at_selection(r, p, r->o->last, &b, at);
 	return (status);
 }
 
@@ -143,6 +224,8 @@ count_remaining(struct reading *r, const struct ledger_list *p,
 {
 	int64_t n = 0, first = b->from, end = b->counted;
 
+	if (r->o->by_time)
+		return (0);
 	for (size_t i = b->ledger; i < p->n; i++) {
 		if (count_entries(r, p, i, &n) != BK_OK)
 			return (0);
@@ -185,7 +268,6 @@ start_at_cursor(struct reading *r, const struct ledger_list *p,
 {
 	const struct source_ledger unwritten = {0, -1};
 	enum bk_status status;
-	int64_t n;
 
 	/* Check whether truncation removed the cursor's ledger after it was
 	 * fully read. If the named log now starts with the next ledger, no
@@ -206,13 +288,9 @@ start_at_cursor(struct reading *r, const struct ledger_list *p,
 		b->ledger = 0;
 		return (BK_OK);
 	}
-	for (size_t i = 0; r->o->to != INT64_MAX && i < b->ledger; i++) {
-		if ((status = count_entries(r, p, i, &n)) != BK_OK)
-			return (status);
-		b->counted += n;
-	}
-	if (at->kind != CURSOR_AFTER)
-		return (BK_OK);
+	if ((status = count_preceding(r, p, b)) != BK_OK ||
+	    at->kind != CURSOR_AFTER)
+		return (status);
 	if ((status = check_cursor(r, at)) != BK_ENOENTRY) {
 		b->entry = at->index + 1;
 		return (status);
@@ -229,7 +307,7 @@ start_at_cursor(struct reading *r, const struct ledger_list *p,
 	return (BK_OK);
 }
 
-/* Returns whether to ignore the cursor and start where -n or --range says. That
+/* Returns whether to ignore the cursor and start where the options say. That
  * is the case if the cursor was saved before the first entry to read existed
  * (CURSOR_ORIGIN), and no ledgers have been removed from the named log
  * since. */
@@ -247,6 +325,9 @@ enum bk_status
 find_start(struct reading *r, struct ledger_list *p, const struct cursor *at,
     int64_t last, struct start *b)
 {
+	bool resumes = at->kind != CURSOR_NONE && !is_intact_origin(r, p, at);
+	struct cursor first;
+	enum bk_status status;
 	int64_t n;
 
 	*b = (struct start){0};
@@ -257,10 +338,22 @@ find_start(struct reading *r, struct ledger_list *p, const struct cursor *at,
 	if (!r->o->follow && p->n > 0 &&
 	    count_entries(r, p, p->n - 1, &n) == BK_OK)
 		p->last_size = n;
-	if (at->kind != CURSOR_NONE && !is_intact_origin(r, p, at))
+	if (resumes && at->kind != CURSOR_ORIGIN)
+		r->since = INT64_MIN;
+	if ((status = search_ledgers(r, p)) != BK_OK)
+		return (status);
+	if (resumes)
 		return (start_at_cursor(r, p, at, b));
-	if (last >= 0)
-		return (start_at_last(r, p, last, b));
+	if (last >= 0 || r->o->by_time) {
+		status = start_at_selection(r, p, last, b, &first);
+		/* Save the starting position now, so that the next run
+		 * continues from it even if this run prints nothing. */
+		if (status == BK_OK && r->run->checkpoint != NULL) {
+			checkpoint_advance(r, first);
+			(void)checkpoint_save(r->run->checkpoint);
+		}
+		return (status);
+	}
 	b->from = r->o->from;
 	/* Save the starting position even though this run of bk-read may print
 	 * nothing. The next run needs it to detect that the log was truncated

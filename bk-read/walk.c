@@ -4,7 +4,7 @@
  * With -f or -F, it also waits for new ledgers. Each step starts one request
  * and waits for its result. Only the reads of entries run concurrently.
  */
-#include "bk-read/read.h"
+#include "bk-read/window.h"
 
 #include "base/log.h"
 #include "client/ledger/recover.h"
@@ -133,7 +133,7 @@ await_source(struct reading *r, int64_t timeout)
 	enum bk_status status;
 
 	while (is_missing(status = open_source(r)) && !r->run->stop &&
-	    bk_clock_now() - since < timeout)
+	    bk_clock_now() - since < timeout && !window_expired(r))
 		reading_sleep(r, MIN(pause, POLL_INTERVAL_MAX));
 	return (status);
 }
@@ -169,6 +169,25 @@ reopen_name(struct reading *r)
 	return (await_source(r, BK_FOREVER));
 }
 
+/* Waits for the named log to change. Once --until has passed, lists its ledgers
+ * one last time, because a writer may have added some while output was blocked.
+ * After that, returns BK_ENOENTRY. */
+static enum bk_status
+await_change(struct reading *r)
+{
+	enum bk_status status;
+
+	if (r->relisted)
+		return (BK_ENOENTRY);
+	bk_named_log_reader_wait(r->chain, reading_done, r);
+	if ((status = window_wait(r)) != BK_ECANCELED || r->run->stop)
+		return (status);
+	r->relisted = true;
+	bk_named_log_reader_free(r->chain);
+	r->chain = NULL;
+	return (open_source(r));
+}
+
 /* With -f or -F, waits until the named log has a ledger at `position`, and
  * reports any ledgers that were truncated before they were read. Returns
  * BK_ENOENTRY if there is nothing more to follow. */
@@ -195,11 +214,10 @@ next_ledger(struct reading *r, uint64_t position, struct source_ledger *ledger)
 			position = 0;
 			status = reopen_name(r);
 		} else {
-			bk_named_log_reader_wait(r->chain, reading_done, r);
-			status = reading_wait_or_stop(r);
+			status = await_change(r);
 		}
 	} while (status == BK_OK);
-	return (status);
+	return (is_missing(status) && window_expired(r) ? BK_ENOENTRY : status);
 }
 
 /* If this ledger is closed and fully read, records in the cursor which ledger
@@ -224,30 +242,64 @@ record_successor(struct reading *r, const struct source_ledger *ledger)
 		checkpoint_advance(r, at);
 }
 
-/*
- * Reads the selected entries of one ledger and advances `b` to the next ledger.
- * `size` is the number of entries that the ledger had when bk-read started, or
- * -1 to read to its end.
- */
+/* Reads ledger `i` from r->next up to the entry `limit`, within the time window.
+ * Without -f or -F, entries that were added after bk-read started are
+ * omitted. */
 static enum bk_status
-read_source_ledger(struct reading *r, const struct source_ledger *ledger,
-    int64_t size, struct start *b)
+read_selected(struct reading *r, const struct ledger_list *p, size_t i,
+    int64_t limit)
+{
+	enum bk_status status;
+	struct span span = {0};
+
+	if (r->o->by_time) {
+		if ((status = search_entries(r, p, i, r->next, &span)) != BK_OK)
+			return (status);
+		r->next = MAX(r->next, span.first);
+		if (span.cut)
+			limit = MIN(limit, span.end - 1);
+	}
+	status = i + 1 == p->n && p->last_size >= 0 ?
+	    read_to(r, MIN(p->last_size - 1, limit)) :
+	    read_ledger(r, limit);
+	r->past_until |= span.cut;
+	if (status != BK_ECANCELED || r->run->stop)
+		return (status);
+	if (r->past_until)
+		return (BK_OK);
+	/* The clock has passed --until. The known LAC may be old, for example
+	 * if output was blocked, so open the ledger again to read the rest. */
+	reading_close(r);
+	if ((status = reading_open(r, r->ledger_id)) != BK_OK)
+		return (status);
+	status = read_ledger(r, limit);
+	r->past_until |= !bk_reader_closed(r->reader);
+	return (status == BK_ECANCELED ? BK_OK : status);
+}
+
+/* Reads the selected entries of one ledger and advances `b` to the next
+ * ledger. */
+static enum bk_status
+read_source_ledger(struct reading *r, const struct ledger_list *p,
+    const struct source_ledger *ledger, struct start *b)
 {
 	int64_t first = b->from - b->counted, limit = r->o->to - b->counted;
 	int64_t lac = -1;
 	enum bk_status status = reading_open(r, ledger->ledger_id);
 
 	r->next = MAX(b->entry, first);
+	r->past_until = false;
 	if (status == BK_OK) {
 		r->following = r->o->follow;
-		status = size < 0 ? read_ledger(r, limit) :
-				    read_to(r, MIN(size - 1, limit));
-		lac = bk_reader_lac(r->reader);
+		status = read_selected(r, p, b->ledger, limit);
 	}
-	if (status == BK_OK && !r->run->stop && first <= lac + 1 && limit > lac)
-		report_lost_end(r);
-	if (status == BK_OK && !r->run->stop && limit > lac)
+	if (r->reader != NULL)
+		lac = bk_reader_lac(r->reader);
+	if (status == BK_OK && !r->run->stop && !r->past_until && limit > lac) {
+		if (first <= lac + 1)
+			report_lost_end(r);
 		report_restored_end(r);
+	}
 	if (r->reader != NULL && r->chain != NULL)
 		record_successor(r, ledger);
 	if (status == BK_ENOLEDGER && r->chain != NULL) {
@@ -268,6 +320,17 @@ read_source_ledger(struct reading *r, const struct source_ledger *ledger,
 	return (status);
 }
 
+/* Returns whether --until ends reading before ledger `i`. After an entry that is
+ * too new, a later ledger may still match if its writer's clock is behind. It is
+ * not read with --cursor, because the next run would then skip that entry. */
+static bool
+is_after_window(const struct reading *r, const struct ledger_list *p, size_t i)
+{
+	if (i >= p->end)
+		return (p->end < p->n || r->past_until);
+	return (r->past_until && r->o->cursor != NULL);
+}
+
 static enum bk_status
 walk_ledgers(struct reading *r, const struct ledger_list *p, struct start *b)
 {
@@ -275,7 +338,8 @@ walk_ledgers(struct reading *r, const struct ledger_list *p, struct start *b)
 	struct source_ledger ledger;
 	enum bk_status status = BK_OK;
 
-	while (status == BK_OK && !r->run->stop && b->counted <= r->o->to) {
+	while (status == BK_OK && !r->run->stop && b->counted <= r->o->to &&
+	    !is_after_window(r, p, b->ledger)) {
 		if (b->ledger < p->n) {
 			ledger = p->items[b->ledger];
 			if (ledger.position != position)
@@ -285,8 +349,7 @@ walk_ledgers(struct reading *r, const struct ledger_list *p, struct start *b)
 			return (status == BK_ENOENTRY ? BK_OK : status);
 		}
 		position = ledger.position + 1;
-		status = read_source_ledger(r, &ledger,
-		    b->ledger + 1 == p->n ? p->last_size : -1, b);
+		status = read_source_ledger(r, p, &ledger, b);
 	}
 	return (status);
 }

@@ -73,19 +73,16 @@ put_members(void *arg, struct bk_buf *out)
 	if (put_text("\"topic\":", topic_name(p->topic), out) == -1 ||
 	    bk_buf_printf(out, ",\"id\":%llu", (unsigned long long)m->id) ==
 		-1 ||
-	    put_text(",\"region\":", m->region, out) == -1)
-		return (-1);
-	if (m->time_ms != 0 &&
-	    (bk_buf_printf(out, ",\"ts\":%lld,\"time\":\"",
-		 (long long)m->time_ms) == -1 ||
-		bk_put_time(out, m->time_ms) == -1 ||
-		bk_buf_put_u8(out, '"') == -1))
+	    put_text(",\"region\":", m->region, out) == -1 ||
+	    bk_buf_put_u8(out, ',') == -1 ||
+	    bk_json_time(out, m->time_ms) == -1)
 		return (-1);
 	if (m->header.len > 0 &&
-	    (bk_buf_printf(out, ",\"headers\":") == -1 ||
-		bk_headers_put_json(m->header, out) == -1))
+	    (bk_buf_printf(out, "\"headers\":") == -1 ||
+		bk_headers_put_json(m->header, out) == -1 ||
+		bk_buf_put_u8(out, ',') == -1))
 		return (-1);
-	return (bk_buf_printf(out, ",\"delivery\":%lld,\"size\":%zu,",
+	return (bk_buf_printf(out, "\"delivery\":%lld,\"size\":%zu,",
 	    (long long)delivery_count(p->delivery), m->body.len));
 }
 

@@ -80,6 +80,17 @@ run_recipe() {
 	wait_until 60 grep -qx 'another ERROR' grows.out
 }
 
+@test "A period of time: recent entries are shown, and yesterday's are archived" {
+	export TZ=UTC FAKETIME_DONT_FAKE_MONOTONIC=1
+	bk-add -q -m started setup
+	for day in 13 14 15; do
+		with_clock "2020-06-$day 00:00:00" bk-add -m "day $day" app
+	done
+	recipe >script
+	[ "$(with_clock '2020-06-15 00:05:00' bash -e script)" = 'day 15' ]
+	[ "$(zcat yesterday.json.gz | jq -r .payload)" = 'day 14' ]
+}
+
 @test "rsyslog: each syslog message is stored once" {
 	recipe 1 >bk.conf
 	recipe 2 >bk-syslog

@@ -163,15 +163,38 @@ bk_format_uses(const struct bk_format *f, char letter)
 int
 bk_put_time(struct bk_buf *out, int64_t ms)
 {
-	int64_t rest = ((ms % 1000) + 1000) % 1000;
-	time_t seconds = (time_t)((ms - rest) / 1000);
-	char text[64];
-	struct tm tm;
+	/* Consecutive entries often have the same time, so keep its text. */
+	static _Thread_local char text[64];
+	static _Thread_local int64_t text_ms;
+	static _Thread_local size_t len;
 
-	if (gmtime_r(&seconds, &tm) == NULL ||
-	    strftime(text, sizeof(text), "%Y-%m-%dT%H:%M:%S", &tm) == 0)
-		return (bk_put_number(out, ms));
-	return (bk_buf_printf(out, "%s.%03dZ", text, (int)rest));
+	if (len == 0 || ms != text_ms) {
+		int rest = (int)(ms % 1000 + 1000) % 1000;
+		time_t seconds = (time_t)(ms / 1000 - (ms % 1000 < 0));
+		struct tm tm;
+
+		if (gmtime_r(&seconds, &tm) == NULL ||
+		    (len = strftime(text, sizeof(text), "%Y-%m-%dT%H:%M:%S",
+			 &tm)) == 0)
+			return (bk_put_number(out, ms));
+		len += (size_t)snprintf(text + len, sizeof(text) - len,
+		    ".%03dZ", rest);
+		text_ms = ms;
+	}
+	return (bk_buf_put(out, text, len));
+}
+
+int
+bk_json_time(struct bk_buf *out, int64_t ms)
+{
+	if (ms == 0)
+		return (0);
+	if (bk_buf_put(out, "\"ts\":", 5) == -1 ||
+	    bk_put_number(out, ms) == -1 ||
+	    bk_buf_put(out, ",\"time\":\"", 9) == -1 ||
+	    bk_put_time(out, ms) == -1)
+		return (-1);
+	return (bk_buf_put(out, "\",", 2));
 }
 
 static int

@@ -83,6 +83,9 @@ int bk_put_hex(struct bk_buf *out, struct bk_bytes bytes);
 int bk_put_base64(struct bk_buf *out, struct bk_bytes bytes);
 /* Append a quoted JSON string. Invalid UTF-8 becomes U+FFFD. */
 int bk_json_string(struct bk_buf *out, struct bk_bytes text);
+/* Append the members "ts":MS,"time":"ISO", with a comma after each. Appends
+ * nothing if `ms` is 0, which stands for an unknown time. */
+int bk_json_time(struct bk_buf *out, int64_t ms);
 /* Append "payload":"TEXT" if the payload is valid UTF-8, and
  * "payload_b64":"BASE64" otherwise. */
 int bk_json_payload(struct bk_buf *out, struct bk_bytes payload);

@@ -107,6 +107,8 @@ kinds_of(const char *text, bool operand)
 	char copy[WORD_MAX_BYTES], *rest = copy, *word;
 	unsigned found = 0;
 
+	if (strcmp(text, "WHEN") == 0)
+		text = "now|today|yesterday";
 	(void)snprintf(copy, sizeof(copy), "%s", text);
 	while ((word = strsep(&rest, "|")) != NULL) {
 		if (is_literal(word))

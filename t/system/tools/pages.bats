@@ -16,7 +16,7 @@ run_block() {
 }
 
 @test "bk-read(1) example: -f prints the matching line" {
-	has_blocks bk-read.1 4
+	has_blocks bk-read.1 5
 	printf 'an ERROR\nno more\n' | bk-add -q app
 	run_block bk-read.1 1
 	[ "$output" = 'an ERROR' ]
@@ -37,6 +37,14 @@ run_block() {
 	tar c file | zstd -q | bk-add -q --raw backup
 	run_block bk-read.1 3
 	[ "$output" = file ]
+}
+
+@test "bk-read(1) example: --since prints the recent entries with their times" {
+	bk-add -q -m first setup
+	with_clock -1h bk-add -m old app
+	bk-add -m new app
+	run_block bk-read.1 5
+	[[ $output =~ ^[0-9-]{10}T[0-9:.]{12}Z\ new$ ]]
 }
 
 @test "bk-read(1) example: -F labels the lines of two logs" {

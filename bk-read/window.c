@@ -1,0 +1,76 @@
+/* window.c - applies --since and --until to entries as they are read. */
+#include "bk-read/window.h"
+
+#include "base/clock.h"
+#include "base/log.h"
+
+#include <sys/param.h>
+
+/* An entry is confirmed some time after it was added, so a follower waits this
+ * long beyond --until. */
+#define GRACE_MS 2000
+/* Timers use the monotonic clock, so a step of the wall clock is noticed only
+ * by reading that clock again. */
+#define CLOCK_CHECK_MS 1000
+
+static bool
+is_selected(struct reading *r, int64_t time_ms)
+{
+	bool known = time_ms != BK_TIME_UNKNOWN;
+
+	if (known && time_ms >= r->o->until)
+		r->past_until = true;
+	if (r->past_until || (known && time_ms < r->since))
+		return (false);
+	if (r->skip == 0)
+		return (true);
+	r->skip--;
+	return (false);
+}
+
+bool
+window_admits(struct reading *r, const struct bk_read_entry *e)
+{
+	if (!is_selected(r, e->time_ms)) {
+		r->next = e->entry_id + 1;
+		reading_progressed(r);
+		return (false);
+	}
+	if (e->time_ms == BK_TIME_UNKNOWN && !r->run->warned_untimed) {
+		r->run->warned_untimed = true;
+		bk_log(BK_LOG_WARNING,
+		    "%s: some entries have no time; printing all of them that "
+		    "may match --since and --until",
+		    r->source);
+	}
+	return (true);
+}
+
+/* Returns the milliseconds that a follower has yet to wait. */
+static int64_t
+time_left(const struct reading *r)
+{
+	if (!r->o->follow || r->o->until == INT64_MAX)
+		return (INT64_MAX);
+	return (r->o->until + GRACE_MS - bk_wall_ms());
+}
+
+bool
+window_expired(const struct reading *r)
+{
+	return (time_left(r) <= 0);
+}
+
+enum bk_status
+window_wait(struct reading *r)
+{
+	int64_t left;
+
+	if (r->o->until == INT64_MAX)
+		return (reading_wait_or_stop(r));
+	while (!r->wait.done && !r->run->stop && !r->past_until &&
+	    (left = time_left(r)) > 0)
+		task_suspend(r->task,
+		    bk_clock_now() + MIN(left, CLOCK_CHECK_MS) * BK_MS);
+	return (r->wait.done ? reading_wait(r) : BK_ECANCELED);
+}

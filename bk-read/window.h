@@ -1,0 +1,39 @@
+/*
+ * window.h - selects entries by time, for --since and --until.
+ *
+ * The time window includes its start and excludes its end. search.c finds the
+ * ledgers and entries in the window without reading the others. window.c checks
+ * each entry that is then read, and ends a follower when the window has passed.
+ */
+#ifndef READ_WINDOW_H
+#define READ_WINDOW_H
+
+#include "bk-read/read.h"
+
+/* The entries of one ledger that may be in the window: [first, end). */
+struct span {
+	int64_t first, end;
+	bool cut; /* The entry `end` exists and is after the window. */
+};
+
+/* Narrows p->first and p->end to the ledgers that may have entries in the
+ * window. */
+enum bk_status search_ledgers(struct reading *r, struct ledger_list *p);
+/* Sets *span to the entries of r->reader, from the entry `first` on, that may be
+ * in the window. `i` is the index of the ledger in `p`, or at least p->n if the
+ * ledger is newer than the list. */
+enum bk_status search_entries(struct reading *r, const struct ledger_list *p,
+    size_t i, int64_t first, struct span *span);
+
+/* Returns whether to print an entry. If not, it advances r->next but not the
+ * cursor. Call it only if o->by_time is set. */
+bool window_admits(struct reading *r, const struct bk_read_entry *e);
+/* Returns whether a follower has waited long enough for the entries before
+ * --until. */
+bool window_expired(const struct reading *r);
+/* Waits for a request that completes when new entries or ledgers appear. This
+ * is like reading_wait_or_stop(), but also returns BK_ECANCELED once the window
+ * has passed. The caller must then free the reader at once. */
+enum bk_status window_wait(struct reading *r);
+
+#endif

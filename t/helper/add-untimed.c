@@ -1,0 +1,87 @@
+/*
+ * add-untimed.c - usage: add-untimed NAME TEXT...
+ *
+ * Appends a ledger to the named log in $BK_CLUSTER, with one entry for each
+ * TEXT. It uses protocol version 2, so the entries have no time.
+ */
+#include "client/name/named_log.h"
+#include "tool/connect/await.h"
+#include "tool/connect/session.h"
+
+#include <err.h>
+#include <stdlib.h>
+#include <string.h>
+
+static void
+check(enum bk_status status)
+{
+	if (status != BK_OK)
+		errx(1, "%s", bk_status_text(status));
+}
+
+static void
+acked(void *arg, int64_t ledger_id, int64_t entry_id)
+{
+	(void)arg;
+	(void)ledger_id;
+	(void)entry_id;
+}
+
+static void
+writable(void *arg)
+{
+	(void)arg;
+}
+
+static void
+failed(void *arg, enum bk_status status)
+{
+	(void)arg;
+	check(status);
+}
+
+static void
+opened(void *arg, enum bk_status status, const char *lock_owner,
+    struct bk_named_log_writer *w)
+{
+	(void)lock_owner;
+	(void)w;
+	bk_await_done(arg, status);
+}
+
+int
+main(int argc, char **argv)
+{
+	const struct bk_session_config config = {
+	    .cluster = getenv("BK_CLUSTER"),
+	    .bookies = true,
+	    .wire_version = 2,
+	};
+	const struct bk_named_log_params params = {
+	    .name = argv[argc > 0],
+	    .ledger.digest = BK_DIGEST_CRC32C,
+	};
+	const struct bk_named_log_events events = {.acked = acked,
+	    .writable = writable,
+	    .failed = failed};
+	struct bk_named_log_writer *w;
+	struct bk_await wait = {0};
+	struct bk_session *s;
+	int64_t ledger_id, entry_id;
+
+	if (argc < 2)
+		errx(1, "usage: add-untimed NAME TEXT...");
+	check(bk_session_open(&config, &s));
+	w = bk_named_log_writer_open(&s->client, &params, &events, NULL, opened,
+	    &wait);
+	check(bk_await(&wait, s->loop));
+	for (int i = 2; i < argc; i++)
+		if (bk_named_log_writer_add(w, argv[i], strlen(argv[i]),
+			&ledger_id, &entry_id) != 0)
+			err(1, "cannot add entry %d", i - 2);
+	bk_named_log_writer_close(w, bk_await_done, &wait);
+	check(bk_await(&wait, s->loop));
+	bk_named_log_writer_free(w);
+	bk_session_close(s);
+	return (0);
+}

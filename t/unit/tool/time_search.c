@@ -1,0 +1,297 @@
+/*
+ * time_search.c - tests bk-read's search by time on a model of a named log. The
+ * model replaces the bookies and the metadata store, and counts the requests.
+ */
+#include "bk-read/search.c"
+
+#include "t/lib/tap.h"
+
+#include <stdlib.h>
+
+#define EPOCH INT64_C(1000000)
+#define SMALL 64
+
+/* Entry `e` of ledger `l` is added at the time EPOCH + (l * size + e) * 2. */
+static struct model {
+	size_t n;
+	int64_t size;
+	bool untimed[SMALL]; /* Indexed by the entry id, modulo SMALL. */
+	size_t wrong_first, wrong_end; /* The ledgers with a wrong clock. */
+	int64_t skew;
+	int64_t requests;
+} model;
+
+static struct options options = {.by_time = true};
+static struct bk_session session;
+static struct bk_tree tree;
+static struct reading reading = {.o = &options, .s = &session};
+
+static int64_t
+true_time(int64_t ledger, int64_t entry)
+{
+	return (EPOCH + (ledger * model.size + entry) * 2);
+}
+
+static int64_t
+writer_time(int64_t ledger, int64_t entry)
+{
+	bool wrong = (size_t)ledger >= model.wrong_first &&
+	    (size_t)ledger < model.wrong_end;
+
+	return (true_time(ledger, entry) + (wrong ? model.skew : 0));
+}
+
+/* The functions below replace those that search.c calls. */
+
+const struct bk_ledger_meta *
+bk_reader_meta(const struct bk_reader *r)
+{
+	static struct bk_ledger_meta m = {.has_ctime = true};
+
+	(void)r;
+	m.ctime_ms = writer_time(reading.ledger_id, 0);
+	return (&m);
+}
+
+int
+bk_ledger_path(const struct bk_tree *t, int64_t id, char path[BK_PATH_MAX + 1])
+{
+	(void)t;
+	(void)snprintf(path, BK_PATH_MAX + 1, "%" PRId64, id);
+	return (0);
+}
+
+void
+bk_meta_get(struct bk_meta *meta, const char *path, struct bk_watch watch,
+    bk_meta_cb *cb, void *arg)
+{
+	int64_t id = strtoll(path, NULL, 10);
+	struct bk_meta_reply reply = {
+	    .stat = {.created_ms = true_time(id, 0),
+		.modified_ms = true_time(id, model.size) - 1},
+	};
+	struct bk_ledger_meta m;
+	struct bk_buf data = {0};
+
+	(void)meta;
+	(void)watch;
+	model.requests++;
+	bk_ledger_meta_init(&m);
+	m.ensemble_size = m.write_quorum = m.ack_quorum = 1;
+	m.state = BK_LEDGER_CLOSED;
+	m.has_ctime = true;
+	m.ctime_ms = writer_time(id, 0);
+	if (bk_ledger_meta_append(&m, 0, (const char *[]){"b:1"}) != 0 ||
+	    bk_ledger_meta_encode(&m, &data) != 0)
+		abort();
+	reply.data = bk_buf_content(&data);
+	cb(arg, BK_OK, &reply);
+	bk_buf_fini(&data);
+	bk_ledger_meta_fini(&m);
+}
+
+void
+reading_done(void *arg, enum bk_status status)
+{
+	(void)arg;
+	reading.wait.status = status;
+}
+
+enum bk_status
+reading_wait(struct reading *r)
+{
+	return (r->wait.status);
+}
+
+bool
+reading_retry(struct reading *r, enum bk_status status)
+{
+	(void)r;
+	(void)status;
+	return (false);
+}
+
+enum bk_status
+reading_last(struct reading *r, int64_t *last)
+{
+	(void)r;
+	*last = model.size - 1;
+	return (BK_OK);
+}
+
+enum bk_status
+reading_probe(struct reading *r, int64_t entry)
+{
+	if (entry < 0 || entry >= model.size)
+		abort();
+	model.requests++;
+	r->probed_time = model.untimed[entry % SMALL] ?
+	    BK_TIME_UNKNOWN :
+	    writer_time(r->ledger_id, entry);
+	return (BK_OK);
+}
+
+enum bk_status
+find_span(struct reading *r, const struct ledger_list *p, size_t i,
+    struct span *span)
+{
+	model.requests++;
+	r->ledger_id = p->items[i].ledger_id;
+	return (search_entries(r, p, i, 0, span));
+}
+
+/* The functions below run searches and check their results. */
+
+struct result {
+	int64_t found;  /* Entries that the search selected. */
+	int64_t inside; /* How many of them were added within the window. */
+};
+
+static int64_t
+count_inside(int64_t ledger, int64_t first, int64_t end)
+{
+	int64_t n = 0;
+
+	for (int64_t e = first; e < end; e++)
+		n += writer_time(ledger, e) >= reading.since &&
+		    writer_time(ledger, e) < options.until;
+	return (n);
+}
+
+static struct result
+search(int64_t since, int64_t until)
+{
+	struct ledger_list p = {.n = model.n, .end = model.n, .last_size = -1};
+	struct result result = {0, 0};
+	struct span span;
+
+	if ((p.items = calloc(p.n, sizeof(*p.items))) == NULL)
+		abort();
+	for (size_t i = 0; i < p.n; i++)
+		p.items[i] = (struct source_ledger){i, (int64_t)i};
+	reading.since = since;
+	options.until = until;
+	model.requests = 0;
+	is_int(search_ledgers(&reading, &p), BK_OK, "ledgers are searched");
+	for (size_t i = p.first; i < p.end; i++) {
+		is_int(find_span(&reading, &p, i, &span), BK_OK,
+		    "entries are searched");
+		result.found += span.end - span.first;
+		result.inside += count_inside((int64_t)i, span.first, span.end);
+	}
+	free(p.items);
+	return (result);
+}
+
+/* Search windows that start at every millisecond of the log. No entry of a
+ * window may be missed, and at most `extra` others may be selected. */
+static void
+check_windows(int64_t extra)
+{
+	int64_t end = true_time((int64_t)model.n, 0) + 2;
+
+	for (int64_t since = EPOCH - 2; since < end; since++)
+		for (int64_t length = 1; length < 100; length *= 7) {
+			struct result result = search(since, since + length);
+			int64_t want = 0;
+
+			for (size_t l = 0; l < model.n; l++)
+				want += count_inside((int64_t)l, 0, model.size);
+			if (!ok(result.inside == want &&
+				    result.found <= want + extra,
+				"%" PRId64 "+%" PRId64 ": found %" PRId64
+				" of %" PRId64 " among %" PRId64,
+				since, length, result.inside, want,
+				result.found))
+				return;
+		}
+}
+
+static void
+test_windows(void)
+{
+	tap_case("exactly the entries in the window are found");
+	for (size_t n = 1; n < 30; n *= 3) {
+		model = (struct model){.n = n, .size = 1 + 20 / (int64_t)n};
+		check_windows(0);
+	}
+
+	tap_case("entries without a time are bounded by their neighbors");
+	model = (struct model){.n = 3, .size = SMALL};
+	for (int i = 20; i < 30; i++)
+		model.untimed[i] = true;
+	check_windows(2 * 10);
+	is_int(search(true_time(1, 31), true_time(2, 19)).found, 33 + 19,
+	    "no entry beyond a neighbor outside the window is selected");
+	for (int i = 0; i < SMALL; i++)
+		model.untimed[i] = i % 2 == 0;
+	check_windows(4);
+
+	tap_case("entries without a time are bounded by their ledger");
+	model = (struct model){.n = 20, .size = 3, .untimed = {1, 1, 1}};
+	check_windows(4);
+
+	tap_case("no mix of entries with and without a time loses an entry");
+	for (unsigned mix = 0; mix < 64; mix++) {
+		model = (struct model){.n = 2, .size = 6};
+		for (int i = 0; i < 6; i++)
+			model.untimed[i] = (mix >> i & 1) != 0;
+		check_windows(10);
+	}
+}
+
+static void
+test_wrong_clocks(void)
+{
+	static const int64_t skews[] = {-EPOCH / 2, -15, -3, 3, 15, EPOCH};
+
+	tap_case("ledgers with a wrong clock hide no entry in the window");
+	for (size_t i = 0; i < sizeof(skews) / sizeof(*skews); i++)
+		for (size_t first = 0; first < 24; first += 5) {
+			model = (struct model){.n = 24,
+			    .size = 2,
+			    .wrong_first = first,
+			    .wrong_end = first + 1 + first / 5,
+			    .skew = skews[i]};
+			check_windows(0);
+		}
+}
+
+static int64_t
+requests_for(size_t n, int64_t size, bool untimed)
+{
+	int64_t since;
+
+	model = (struct model){.n = n, .size = size};
+	memset(model.untimed, untimed, sizeof(model.untimed));
+	since = true_time((int64_t)n / 3, size / 3);
+	is_int(search(since, since + 2).inside, 1, "the entry is found");
+	return (model.requests);
+}
+
+static void
+test_cost(void)
+{
+	tap_case("ten times the log takes less than twice the requests");
+	for (int untimed = 0; untimed < 2; untimed++)
+		for (int64_t n = 100; n <= 10000; n *= 10) {
+			ok(requests_for((size_t)n * 10, 100, untimed) <
+				2 * requests_for((size_t)n, 100, untimed),
+			    "%" PRId64 " ledgers", n);
+			ok(requests_for(1, n * 100, untimed) <
+				2 * requests_for(1, n * 10, untimed),
+			    "%" PRId64 " entries", n * 10);
+		}
+	ok(requests_for(100000, 1000000, false) < 120,
+	    "a huge log takes few requests");
+}
+
+int
+main(void)
+{
+	session.client.tree = &tree;
+	test_windows();
+	test_wrong_clocks();
+	test_cost();
+	return (tap_done());
+}
