@@ -11,12 +11,19 @@
 #include <errno.h>
 #include <stdlib.h>
 
+/* An extent below this size compresses much better together with its neighbours. */
+#define FRAGMENT_MAX 4096
+
 struct counting {
 	struct usage *u;
 	const struct fileset *set;
 	const struct tombstones *tombstones;
 	/* Index into u->logs of the log that find() returned last. */
 	size_t last;
+	/* The last live extent, and its log if the extent is a fragment that has not
+	 * been counted yet. */
+	struct index_entry previous;
+	struct log_usage *uncounted;
 	struct pause pause;
 };
 
@@ -45,6 +52,25 @@ find(struct counting *c, uint32_t log)
 }
 
 static void
+count_fragment(struct counting *c, const struct index_entry *location,
+    struct log_usage *log)
+{
+	const struct index_entry *previous = &c->previous;
+	bool is_small = location->length < FRAGMENT_MAX;
+
+	if (is_small && previous->length < FRAGMENT_MAX &&
+	    previous->ledger_id == location->ledger_id &&
+	    previous->log != location->log) {
+		log->fragments += location->length;
+		if (c->uncounted != NULL)
+			c->uncounted->fragments += previous->length;
+		c->uncounted = NULL;
+	} else
+		c->uncounted = is_small ? log : NULL;
+	c->previous = *location;
+}
+
+static void
 count_extent(struct counting *c, const struct index_entry *location)
 {
 	struct log_usage *log = find(c, location->log);
@@ -55,24 +81,24 @@ count_extent(struct counting *c, const struct index_entry *location)
 	log->extents++;
 	log->live += location->length;
 	c->u->live += location->length;
+	count_fragment(c, location, log);
 }
 
 static int
-count_file(struct counting *c, const struct index *ix)
+count_extents(struct counting *c)
 {
-	struct index_cursor *cursor = index_cursor_new(ix, INDEX_ENTRIES);
+	struct walk *w = walk_new(c->set->files, c->set->n, INDEX_ENTRIES);
 	struct index_entry location;
 	int r = -1;
 
-	while (cursor != NULL &&
-	    (r = index_cursor_entry(cursor, &location)) == 1) {
+	while (w != NULL && (r = walk_entry(w, &location)) == 1) {
 		count_extent(c, &location);
 		if (pause_after_item(&c->pause) == -1) {
 			r = -1;
 			break;
 		}
 	}
-	index_cursor_free(cursor);
+	walk_free(w);
 	return (r);
 }
 
@@ -136,12 +162,13 @@ usage_count(struct usage *u, const struct fileset *set, struct logs *logs,
 	struct counting c = {.u = u,
 	    .set = set,
 	    .tombstones = tombstones,
+	    .previous.ledger_id = -1,
 	    .pause = pause};
 	int r;
 
 	r = list_logs(u, set, logs);
-	for (size_t i = 0; r == 0 && i < set->n; i++)
-		r = count_file(&c, set->files[i]);
+	if (r == 0)
+		r = count_extents(&c);
 	if (r == 0)
 		r = count_states(&c);
 	if (r == -1)

@@ -16,6 +16,9 @@ struct log_usage {
 	uint32_t extents; /* Number of live extents. */
 	uint64_t bytes;   /* Size of the file. */
 	uint64_t live;    /* Bytes of live extents and current states. */
+	/* Bytes of the small extents that compaction could merge with a small
+	 * extent of another log. */
+	uint64_t fragments;
 	/* The log holds some ledger's current state, so it must be kept. */
 	bool is_pinned;
 	bool is_replaced; /* Compaction has copied its live data. */

@@ -314,6 +314,7 @@ task_start_compact(struct store *s)
 	}
 	bk_timer_stop(t->compact);
 	t->compacting = c;
+	t->merges_fragments = false;
 	t->is_busy = true;
 	next_step(s, c);
 	return (true);
@@ -334,7 +335,7 @@ store_compact(struct store *s)
 {
 	struct store_tasks *t = s->tasks;
 
-	t->is_requested = true;
+	t->is_requested = t->merges_fragments = true;
 	t->paused_until = 0;
 	t->retry_at = 0;
 	/* Retry the damaged logs, which may have been repaired since. */

@@ -25,8 +25,8 @@
 #define GAIN_MIN_TIGHT (128 * UINT64_C(1024))
 #define OVERHEAD 8192 /* Allowance for a log's header and trailer. */
 
-/* Once there are SMALL_MANY logs of less than SMALL bytes, they are combined
- * even if they hold no obsolete data. */
+/* Once there are SMALL_MANY logs that have less than SMALL bytes or are
+ * fragmented, they are combined even if they hold no obsolete data. */
 #define SMALL MIB
 #define SMALL_MANY 16
 
@@ -103,16 +103,34 @@ is_candidate(const struct store_tasks *t, const struct log_usage *l)
 	    l->bytes > 0 && !log_usage_is_unused(l) && !is_bad(t, l->number));
 }
 
+/* Return whether much of a log consists of extents that are too small to
+ * compress well. Slow writers produce such logs. */
+static bool
+is_fragmented(const struct log_usage *l)
+{
+	return (l->fragments > l->live / 4);
+}
+
+static bool
+is_small(const struct log_usage *l)
+{
+	return (l->bytes < SMALL || is_fragmented(l));
+}
+
+/* Return whether the small logs should be combined. */
 static bool
 has_many_small(const struct store_tasks *t)
 {
-	size_t n = 0;
+	size_t nsmall = 0, nfragmented = 0;
 
-	for (size_t i = 0; i < t->usage.n && n < SMALL_MANY; i++)
-		if (t->usage.logs[i].bytes < SMALL &&
-		    is_candidate(t, &t->usage.logs[i]))
-			n++;
-	return (n == SMALL_MANY);
+	for (size_t i = 0; i < t->usage.n; i++) {
+		if (!is_candidate(t, &t->usage.logs[i]))
+			continue;
+		nsmall += is_small(&t->usage.logs[i]);
+		nfragmented += is_fragmented(&t->usage.logs[i]);
+	}
+	return (nsmall >= SMALL_MANY ||
+	    (t->is_requested && t->merges_fragments && nfragmented > 1));
 }
 
 /* List the logs worth compacting, best first. The caller frees the array. */
@@ -129,7 +147,7 @@ list_candidates(const struct store *s, bool small, size_t *n)
 	for (size_t i = 0; list != NULL && i < t->usage.n; i++) {
 		l = &t->usage.logs[i];
 		if (is_candidate(t, l) &&
-		    ((small && l->bytes < SMALL) ||
+		    ((small && is_small(l)) ||
 			(dead_bytes(l) > 0 &&
 			    dead_bytes(l) >= l->bytes / 100 * share)))
 			list[(*n)++] = l;

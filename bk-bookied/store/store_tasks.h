@@ -40,7 +40,10 @@ struct store_tasks {
 	uint32_t number;    /* Number reserved for the output log, or 0. */
 	uint32_t *bad_logs; /* Damaged logs that compaction skips. */
 	size_t nbad_logs;
-	bool is_requested;             /* An operator requested compaction. */
+	bool is_requested; /* An operator requested compaction. */
+	/* The requested compaction also combines a few fragmented logs. It does so
+	 * only once, because each compaction can flush another such log. */
+	bool merges_fragments;
 	struct compacting *compacting; /* The running compaction, or NULL. */
 	struct store_compaction stats;
 };
