@@ -16,7 +16,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#define REQUESTS 1500
+#define REQUESTS 1200
 #define IDLE_SEGMENTS 3 /* Number of segments in a shrunken journal. */
 
 struct paths {

@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "bk-bookied/store/store.h"
 #include "t/powerloss/load.h"
+#include "wire/batch.h"
 
 #include <dlfcn.h>
 #include <inttypes.h>
@@ -309,6 +310,33 @@ check_read(struct wire_client *c, const struct ack *p)
 		    p->id, p->ledger_id, bk_status_name(resp.status));
 }
 
+/* Check that a read of batches returns the entry with its time. */
+static void
+check_time(struct wire_client *c, const struct ack *p)
+{
+	static struct bk_batch_reader reader;
+	static struct bk_zstd zstd;
+	struct bk_request req = {.op = BK_OP_READ,
+	    .version = 3,
+	    .flags = BK_REQ_BATCHES,
+	    .ledger_id = p->ledger_id,
+	    .entry_id = p->id,
+	    .max_count = 1};
+	const struct bk_batch_entry *e;
+	struct bk_response resp;
+
+	if (!wire_send(c, &req) || !wire_receive(c, &resp))
+		check_failed("no response to a read of batches");
+	if (resp.status != BK_OK || (resp.present & BK_RESP_BATCHES) == 0 ||
+	    bk_batch_open(&reader, &zstd, resp.body) != BK_OK ||
+	    (e = bk_batch_seek(&reader, p->id)) == NULL ||
+	    e->header.entry_id != p->id ||
+	    e->time_ms != load_time(p->ledger_id, p->id))
+		check_failed("entry %" PRId64 " of ledger %" PRId64
+			     " has lost its time",
+		    p->id, p->ledger_id);
+}
+
 static void
 check_fenced(struct wire_client *c, const struct ack *p)
 {
@@ -344,6 +372,8 @@ check_served(const char *socket, const struct acks *p, size_t size)
 			check_read(&c, &p->list[i]);
 		else if (p->list[i].kind == ACK_FENCE)
 			check_fenced(&c, &p->list[i]);
+		if (p->list[i].kind == ACK_ENTRY && i % 8 == 0)
+			check_time(&c, &p->list[i]);
 	}
 	wire_close(&c);
 }

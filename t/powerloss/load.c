@@ -4,6 +4,7 @@
 #include "t/powerloss/load.h"
 #include "crypto/digest.h"
 #include "t/sim/sim.h"
+#include "wire/batch.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -11,6 +12,7 @@
 
 #define WINDOW 24
 #define LEDGERS 6
+#define BATCH_ENTRIES 12
 
 const struct bk_bytes load_key = {(const uint8_t *)"01234567890123456789", 20};
 
@@ -61,11 +63,13 @@ load_entry(int64_t ledger_id, int64_t entry_id, uint8_t out[LOAD_ENTRY_MAX])
 	    .lac = entry_id - 1,
 	    .length = 0};
 	size_t len = payload_len(x), i;
+	/* The entries of every other ledger are compressible. */
+	unsigned mask = ledger_id % 2 == 0 ? 0xff : 0x3f;
 	uint8_t payload[LOAD_ENTRY_MAX];
 	struct bk_digester d;
 
 	for (i = 0; i < len; i++)
-		payload[i] = (uint8_t)(mix(x + i / 8) >> i % 8 * 8);
+		payload[i] = (uint8_t)(mix(x + i / 8) >> i % 8 * 8 & mask);
 	(void)bk_digester_init(&d, BK_DIGEST_CRC32C, NULL, 0);
 	i = bk_entry_encode(&d, &h, (struct bk_bytes){payload, len}, out);
 	memcpy(out + i, payload, len);
@@ -81,6 +85,12 @@ load_is_entry(struct bk_bytes bytes, int64_t ledger_id, int64_t entry_id)
 	return (bytes.len == len && memcmp(bytes.data, want, len) == 0);
 }
 
+int64_t
+load_time(int64_t ledger_id, int64_t entry_id)
+{
+	return (ledger_id % 3 == 0 ? BK_TIME_UNKNOWN : 1000 + entry_id / 2);
+}
+
 struct load {
 	struct wire_client *c;
 	const char *recording;
@@ -89,8 +99,10 @@ struct load {
 	int64_t ledgers[LEDGERS]; /* IDs of the ledgers being written. */
 	int64_t next_entry[LEDGERS];
 	int64_t next_ledger;
-	/* LACs of pending requests, by txn_id % WINDOW. */
-	int64_t lacs[WINDOW];
+	/* By txn_id, the LAC of a WRITE_LAC or the last id of a batch. */
+	int64_t *ids;
+	uint64_t first_txn_id;
+	struct bk_zstd zstd;
 	int waiting;
 };
 
@@ -112,9 +124,49 @@ send_add(struct load *l, size_t i)
 	    .flags = BK_REQ_KEY,
 	    .master_key = load_key};
 
+	req.time_ms = load_time(req.ledger_id, req.entry_id);
 	req.body.data = entry;
 	req.body.len = load_entry(req.ledger_id, req.entry_id, entry);
 	return (wire_send(l->c, &req));
+}
+
+/* Send a batch, which sometimes repeats the last entries, as a retry does. */
+static bool
+send_batch(struct load *l, size_t i)
+{
+	static uint8_t entry[LOAD_ENTRY_MAX];
+	struct bk_request req = {.op = BK_OP_ADD_BATCH,
+	    .version = 3,
+	    .ledger_id = l->ledgers[i],
+	    .entry_id = l->next_entry[i],
+	    .flags = BK_REQ_KEY,
+	    .master_key = load_key};
+	uint64_t count = 1 + sim_random(l->rng, BATCH_ENTRIES);
+	struct bk_batch_builder b = {0};
+	struct bk_buf batch = {0};
+	struct bk_batch_entry e;
+	bool sent;
+
+	if (req.entry_id >= 3 && sim_random(l->rng, 4) == 0)
+		req.entry_id -= 3;
+	for (int64_t id = req.entry_id; b.header.count < count; id++) {
+		struct bk_bytes bytes = {entry,
+		    load_entry(req.ledger_id, id, entry)};
+
+		if (bk_batch_entry_parse(bytes, load_time(req.ledger_id, id),
+			&e) == -1 ||
+		    !bk_batch_fits(&b, &e) || bk_batch_add(&b, &e) == -1)
+			break;
+	}
+	l->ids[l->c->txn_id + 1 - l->first_txn_id] = b.header.last;
+	if (b.header.last >= l->next_entry[i])
+		l->next_entry[i] = b.header.last + 1;
+	sent = bk_batch_finish(&b, &l->zstd, &batch) == 0;
+	req.body = bk_buf_content(&batch);
+	sent = sent && wire_send(l->c, &req);
+	bk_batch_builder_fini(&b);
+	bk_buf_fini(&batch);
+	return (sent);
 }
 
 static bool
@@ -143,7 +195,7 @@ send_lac(struct load *l, size_t i)
 	    .master_key = load_key,
 	    .body = {packet, sizeof(packet)}};
 
-	l->lacs[(l->c->txn_id + 1) % WINDOW] = req.lac;
+	l->ids[l->c->txn_id + 1 - l->first_txn_id] = req.lac;
 	bk_be64_put(packet, (uint64_t)req.ledger_id);
 	bk_be64_put(packet + 8, (uint64_t)req.lac);
 	return (wire_send(l->c, &req));
@@ -159,6 +211,8 @@ send_one(struct load *l)
 		return (send_fence(l, i));
 	if (l->next_entry[i] > 0 && sim_chance(l->rng, 20))
 		return (send_lac(l, i));
+	if (sim_random(l->rng, 12) == 0)
+		return (send_batch(l, i));
 	return (send_add(l, i));
 }
 
@@ -176,12 +230,16 @@ take_one(struct load *l)
 	p.at = recording_size(l->recording);
 	if (resp.op == BK_OP_ADD && resp.status == BK_OK)
 		p.kind = ACK_ENTRY;
+	else if (resp.op == BK_OP_ADD_BATCH && resp.status == BK_OK)
+		for (p.kind = ACK_ENTRY;
+		     p.id < l->ids[resp.txn_id - l->first_txn_id]; p.id++)
+			acks_add(l->p, &p);
 	else if (resp.op == BK_OP_READ &&
 	    (resp.status == BK_OK || resp.status == BK_ENOENTRY))
 		p.kind = ACK_FENCE;
 	else if (resp.op == BK_OP_WRITE_LAC && resp.status == BK_OK)
 		p = (struct ack){ACK_LAC, p.ledger_id,
-		    l->lacs[resp.txn_id % WINDOW], p.at};
+		    l->ids[resp.txn_id - l->first_txn_id], p.at};
 	else
 		return (false);
 	acks_add(l->p, &p);
@@ -196,6 +254,8 @@ load_bookie(struct wire_client *c, const char *recording, int64_t first,
 	    .recording = recording,
 	    .rng = sim_new(seed),
 	    .p = p,
+	    .ids = sim_checked(calloc((size_t)requests, sizeof(*l.ids))),
+	    .first_txn_id = c->txn_id + 1,
 	    .next_ledger = first};
 	bool success = true;
 	size_t i;
@@ -211,5 +271,7 @@ load_bookie(struct wire_client *c, const char *recording, int64_t first,
 		}
 	}
 	sim_free(l.rng);
+	bk_zstd_fini(&l.zstd);
+	free(l.ids);
 	return (success);
 }

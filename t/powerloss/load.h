@@ -15,9 +15,11 @@
 size_t load_entry(int64_t ledger_id, int64_t entry_id,
     uint8_t out[LOAD_ENTRY_MAX]);
 bool load_is_entry(struct bk_bytes bytes, int64_t ledger_id, int64_t entry_id);
+/* Return the time with which the entry is added. */
+int64_t load_time(int64_t ledger_id, int64_t entry_id);
 extern const struct bk_bytes load_key;
 
-/* Send adds, fencing reads and explicit LACs for many ledgers, with IDs
+/* Send adds, batches, fencing reads and explicit LACs for many ledgers, with IDs
  * starting at first, and append every acknowledgement to p. Return false if the
  * connection ends early or a request fails. */
 bool load_bookie(struct wire_client *c, const char *recording, int64_t first,
