@@ -78,6 +78,12 @@ journal_synced(const struct journal *j)
 }
 
 void
+journal_trim(struct journal *j)
+{
+	syncer_trim(j->syncer);
+}
+
+void
 journal_sync_latency(const struct journal *j, struct bk_hist *times)
 {
 	syncer_latency(j->syncer, times);

@@ -172,6 +172,8 @@ uint64_t journal_begin_flush(struct journal *j);
 /* Adapt the journal to the free disk space and to the recent load. Call this
  * every few seconds. It may deliver events. */
 void journal_tick(struct journal *j);
+/* Free the buffers that are kept for future batches. */
+void journal_trim(struct journal *j);
 /* Declare that all records up to and including position have been flushed.
  * Segments that hold only such records are recycled in the background.
  * Replaying a flushed record is harmless. */

@@ -121,6 +121,20 @@ release_slot(struct syncer *y, struct slot *slot)
 	y->npool++;
 }
 
+void
+syncer_trim(struct syncer *y)
+{
+	struct slot *slot;
+
+	(void)pthread_mutex_lock(&y->lock);
+	while ((slot = STAILQ_FIRST(&y->pool)) != NULL) {
+		STAILQ_REMOVE_HEAD(&y->pool, link);
+		slot_free(slot);
+	}
+	y->npool = 0;
+	(void)pthread_mutex_unlock(&y->lock);
+}
+
 size_t
 syncer_waiting(struct syncer *y)
 {

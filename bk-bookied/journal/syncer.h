@@ -47,6 +47,8 @@ void syncer_free(struct syncer *y);
 /* Return an empty batch buffer, or NULL if memory runs out. The syncer frees
  * the buffer after writing the batch. */
 struct slot *syncer_slot(struct syncer *y);
+/* Free the batch buffers that are not in use. */
+void syncer_trim(struct syncer *y);
 /* Return the number of batches that are being filled or have yet to be
  * written. */
 size_t syncer_waiting(struct syncer *y);

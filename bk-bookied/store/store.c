@@ -6,6 +6,7 @@
 
 #include "base/log.h"
 #include "bk-bookied/io/disk.h"
+#include "bk-bookied/io/heap.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -117,6 +118,7 @@ on_space_checked(void *arg)
 		return;
 	journal_tick(s->journal);
 	store_advance_if_due(s);
+	store_trim_if_due(s);
 	store_update(s);
 }
 
@@ -357,7 +359,7 @@ open_all(struct store *s, const struct store_config *c,
 	ledgers_age(s->ledgers, journal_filling(s->journal), synced_position);
 	if (s->has_loss && (status = commit_loss(s)) != BK_OK)
 		return (status);
-	s->reads = store_reads_new(s);
+	s->reads = store_reads_new();
 	if (s->reads == NULL)
 		return (no_memory());
 	summarize_replay(s, &found, replay);
@@ -427,6 +429,7 @@ store_open(struct bk_loop *loop, const struct store_config *config,
 	*why = why_text;
 	if (s == NULL)
 		return (no_memory());
+	heap_init();
 	s->loop = loop;
 	s->events = *events;
 	s->arg = arg;

@@ -43,6 +43,15 @@ struct store_advance {
 	bool is_busy;
 };
 
+/* The state of store_trim_if_due(). */
+struct store_trim {
+	uint64_t read_bytes; /* Bytes returned by reads since startup. */
+	/* The bytes added and read, and the number of flushes, at the last call. */
+	uint64_t work, flushes;
+	uint32_t
+	    light; /* The number of periods for which the load has been light. */
+};
+
 struct store {
 	struct bk_loop *loop;
 	struct store_events events;
@@ -113,6 +122,7 @@ struct store {
 	bool has_failed;
 	bool is_closing;
 
+	struct store_trim trim;
 	struct store_stats stats; /* Counters since startup. */
 	char torn_file[256];
 };
@@ -341,7 +351,7 @@ void store_drop_rewritten(const struct store *s, const struct ledger *l,
 
 /* Functions in store_read.c. */
 
-struct store_reads *store_reads_new(struct store *s);
+struct store_reads *store_reads_new(void);
 void store_reads_free(struct store_reads *r);
 /* Find the newest copy of an entry, blocking on the disk if necessary. Return
  * BK_OK, BK_ENOENTRY, BK_EDAMAGE or BK_EIO. After BK_OK, the caller must pass
@@ -353,8 +363,15 @@ void store_cache_extent(struct store *s, struct loaded_extent *x);
 /* Empty the extent cache, because a flush may have superseded cached
  * entries. */
 void store_reads_flushed(struct store *s);
+/* Empty the extent cache, and free the reader thread's
+ * buffers. */
+void store_reads_trim(struct store *s);
 /* Evict a deleted ledger's extents from the cache. */
 void store_reads_forget(struct store *s, int64_t ledger_id);
+
+/* store_trim.c: free spare memory if the load is light. Call this every few
+ * seconds. */
+void store_trim_if_due(struct store *s);
 
 /* Functions in store_mode.c. */
 

@@ -18,7 +18,6 @@
 
 /* Limit on queued reads. Further reads fail with BK_ETOOMANY. */
 #define WAITING_MAX 16384
-#define IDLE_AFTER (10 * BK_SECOND)
 
 /* A read, which may have to be queued. */
 struct waiter {
@@ -54,44 +53,15 @@ struct read_job {
 };
 
 struct store_reads {
-	struct store *s;
 	struct read_job *table;
 	struct bk_zstd zstd; /* For the reader thread. */
-	struct bk_timer *idle_timer;
 	size_t nwaiting;
-	/* An extent was loaded since `idle_timer` was set. If none was, the
-	 * timer clears the cache. */
-	bool was_used;
 };
 
-static void
-on_idle(void *arg)
-{
-	struct store_reads *r = arg;
-
-	if (!r->was_used) {
-		cache_clear(r->s->cache);
-		return;
-	}
-	r->was_used = false;
-	bk_timer_set(r->idle_timer, IDLE_AFTER);
-}
-
 struct store_reads *
-store_reads_new(struct store *s)
+store_reads_new(void)
 {
-	struct store_reads *r = calloc(1, sizeof(*r));
-
-	if (r == NULL)
-		return (NULL);
-	r->s = s;
-	r->idle_timer = bk_timer_new(s->loop, on_idle, r);
-	if (r->idle_timer == NULL) {
-		store_reads_free(r);
-		errno = ENOMEM;
-		return (NULL);
-	}
-	return (r);
+	return (calloc(1, sizeof(struct store_reads)));
 }
 
 void
@@ -100,8 +70,17 @@ store_reads_free(struct store_reads *r)
 	if (r == NULL)
 		return;
 	bk_zstd_fini(&r->zstd);
-	bk_timer_free(r->idle_timer);
 	free(r);
+}
+
+void
+store_reads_trim(struct store *s)
+{
+	struct store_reads *r = s->reads;
+
+	cache_clear(s->cache);
+	if (r->table == NULL)
+		bk_zstd_fini(&r->zstd);
 }
 
 void
@@ -126,8 +105,9 @@ result_status(struct store_entry *entry, enum bk_status status)
 
 /* Move the contents of `bytes` to the result. */
 static void
-result_take(struct bk_buf *bytes, struct store_entry *entry)
+result_take(struct store *s, struct bk_buf *bytes, struct store_entry *entry)
 {
+	s->trim.read_bytes += bk_buf_len(bytes);
 	*entry = (struct store_entry){.status = BK_OK,
 	    .bytes = bk_buf_content(bytes),
 	    .owner = bytes->data};
@@ -144,7 +124,7 @@ result_copy(struct store *s, const struct ledger *l, const struct waiter *w,
 
 	if ((w->wants_batches ? store_gather(s, l, copy, &w->range, &bytes) :
 				copy_rebuild(s, copy, &bytes, &time_ms)) == 0)
-		result_take(&bytes, entry);
+		result_take(s, &bytes, entry);
 	else
 		result_status(entry, BK_EIO);
 	bk_buf_fini(&bytes);
@@ -254,13 +234,8 @@ lookup_status(struct store *s, const struct ledger *l,
 void
 store_cache_extent(struct store *s, struct loaded_extent *x)
 {
-	struct store_reads *r = s->reads;
-
 	if (x->location.count > 1 || loaded_extent_size(x) <= EXTENT_MAX)
 		cache_put(s->cache, x);
-	if (!r->was_used)
-		bk_timer_set(r->idle_timer, IDLE_AFTER);
-	r->was_used = true;
 }
 
 static bool
@@ -387,7 +362,7 @@ result_found(struct read_job *g, const struct ledger *l, const struct waiter *w,
 
 	store_drop_rewritten(s, l, &g->batches);
 	if (bk_buf_len(&g->batches) > 0) {
-		result_take(&g->batches, entry);
+		result_take(s, &g->batches, entry);
 		return;
 	}
 	/* Cache the extent only if no flush can have superseded its entries. */

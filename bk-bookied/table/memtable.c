@@ -101,13 +101,19 @@ memtable_pool_new(void)
 	return (pool);
 }
 
+static void
+pool_empty(struct memtable_pool *pool)
+{
+	while (pool->n > 0)
+		free(pool->chunks[--pool->n]);
+}
+
 void
 memtable_pool_free(struct memtable_pool *pool)
 {
 	if (pool == NULL)
 		return;
-	while (pool->n > 0)
-		free(pool->chunks[--pool->n]);
+	pool_empty(pool);
 	free(pool->chunks);
 	free(pool);
 }
@@ -354,9 +360,8 @@ probe(const struct memtable *m, uint32_t tag, int64_t ledger_id,
 }
 
 static int
-slots_double(struct memtable *m)
+slots_resize(struct memtable *m, uint32_t n)
 {
-	uint32_t n = m->nslots * 2;
 	struct slot *slots;
 	uint32_t j;
 
@@ -373,9 +378,24 @@ slots_double(struct memtable *m)
 	}
 	free(m->slots);
 	m->slots = slots;
-	m->bytes += m->nslots * sizeof(*slots);
+	m->bytes -= m->nslots * sizeof(*slots);
+	m->bytes += n * sizeof(*slots);
 	m->nslots = n;
 	return (0);
+}
+
+void
+memtable_trim(struct memtable *m)
+{
+	uint32_t n = SLOTS_MIN;
+
+	pool_empty(m->pool);
+	while (n < m->nslots && n / 4 < m->nentries)
+		n *= 2;
+	/* If memory runs out, the larger table stays in use. */
+	if (n < m->nslots)
+		(void)slots_resize(m, n);
+	m->pool->slots = m->nslots;
 }
 
 enum memtable_status
@@ -387,7 +407,7 @@ memtable_prepare(struct memtable *m, int64_t ledger_id, int64_t entry_id,
 	if (m->slots[target->slot].ref != 0)
 		return (MEMTABLE_EXISTS);
 	if (m->nentries >= m->nslots / 3 * 2) {
-		if (slots_double(m) == -1)
+		if (slots_resize(m, m->nslots * 2) == -1)
 			return (MEMTABLE_ENOMEM);
 		target->slot = probe(m, target->tag, ledger_id, entry_id);
 	}

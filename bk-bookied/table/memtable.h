@@ -41,6 +41,9 @@ struct memtable *memtable_new(struct memtable_pool *pool, uint32_t number,
 uint32_t memtable_base_first(void);
 /* Free a memtable and return its chunks to the pool. */
 void memtable_free(struct memtable *m);
+/* Free the spare chunks of the memtable's pool, and shrink a hash table that is
+ * mostly empty. */
+void memtable_trim(struct memtable *m);
 
 uint32_t memtable_number(const struct memtable *m);
 /* Change the log number of an empty memtable. */
