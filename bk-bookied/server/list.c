@@ -1,6 +1,6 @@
 /*
  * list.c - handles LIST requests, which return the ids of a ledger's entries
- * that this bookie stores.
+ * that this bookie stores, or the disk space that those entries use.
  */
 #include "bk-bookied/server/client.h"
 #include "bk-bookied/server/request.h"
@@ -35,11 +35,6 @@ respond_list(struct client *c, const struct bk_request *req,
 	bk_response_to(req, BK_OK, &resp);
 	if (encode(&entries, runs, n) == 0)
 		resp.body = bk_availability_finish(&entries);
-	if ((req->flags & BK_REQ_USAGE) != 0) {
-		resp.present |= BK_RESP_TOTAL;
-		resp.total_space = (int64_t)store_ledger_bytes(c->server->store,
-		    req->ledger_id);
-	}
 	if (resp.body.data != NULL) {
 		resp.present |= BK_RESP_BODY;
 		respond(c, &resp, response_position(c, req));
@@ -69,12 +64,28 @@ list_arrived(void *arg, enum bk_status status, const struct store_run *runs,
 	client_check_close(c);
 }
 
+static void
+respond_usage(struct client *c, const struct bk_request *req)
+{
+	struct bk_response resp;
+
+	bk_response_to(req, BK_OK, &resp);
+	resp.present |= BK_RESP_TOTAL;
+	resp.total_space =
+	    (int64_t)store_ledger_bytes(c->server->store, req->ledger_id);
+	respond(c, &resp, 0);
+}
+
 enum served
 list_entries(struct client *c, const struct bk_request *req)
 {
-	struct list *l = malloc(sizeof(*l));
+	struct list *l;
 
-	if (l == NULL) {
+	if ((req->flags & BK_REQ_USAGE) != 0) {
+		respond_usage(c, req);
+		return (SERVED);
+	}
+	if ((l = malloc(sizeof(*l))) == NULL) {
 		client_break(c, "out of memory");
 		return (SERVED);
 	}
