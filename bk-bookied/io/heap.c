@@ -5,6 +5,8 @@
 #include "bk-bookied/io/heap.h"
 
 #include <malloc.h>
+#include <stdint.h>
+#include <sys/mman.h>
 
 void
 heap_init(void)
@@ -21,4 +23,15 @@ heap_trim(void)
 #ifdef __GLIBC__
 	(void)malloc_trim(0);
 #endif
+}
+
+void
+heap_prefer_huge(void *data, size_t size)
+{
+	size_t skip = (0 - (uintptr_t)data) % HEAP_HUGE_PAGE;
+
+	if (size >= skip + HEAP_HUGE_PAGE)
+		(void)madvise((uint8_t *)data + skip,
+		    (size - skip) / HEAP_HUGE_PAGE * HEAP_HUGE_PAGE,
+		    MADV_HUGEPAGE);
 }

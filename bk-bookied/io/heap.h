@@ -2,9 +2,17 @@
 #ifndef BOOKIE_HEAP_H
 #define BOOKIE_HEAP_H
 
+#include <stddef.h>
+
+#define HEAP_HUGE_PAGE ((size_t)2 * 1024 * 1024)
+
 /* Prepare for heap_trim(). Call this before the threads for disk I/O start. */
 void heap_init(void);
 /* Return the free pages of the heap to the system. */
 void heap_trim(void);
+
+/* Ask for huge pages for the part of an allocation that can have them. They make
+ * the first access much cheaper, but can delay it by milliseconds. */
+void heap_prefer_huge(void *data, size_t size);
 
 #endif

@@ -1,5 +1,6 @@
 /* window.c - buffered reading of a file that tolerates unreadable blocks. */
 #include "bk-bookied/io/window.h"
+#include "base/thread.h"
 #include "bk-bookied/io/disk.h"
 
 #include <stdlib.h>
@@ -8,25 +9,42 @@
 #define BLOCK 4096
 
 int
-window_init(struct window *w, size_t cap)
+window_init(struct window *w, size_t step)
 {
-	memset(w, 0, sizeof(*w));
-	w->fd = -1;
-	w->cap = cap;
-	w->bytes = malloc(cap);
-	return (w->bytes != NULL ? 0 : -1);
+	*w = (struct window){.fd = -1, .step = step};
+	w->buffer = malloc(2 * step);
+	w->spare = malloc(2 * step);
+	w->bytes = w->buffer;
+	if (w->buffer != NULL && w->spare != NULL)
+		return (0);
+	window_fini(w);
+	return (-1);
+}
+
+/* Wait for the thread, and return whether `spare` holds the next step. */
+static bool
+take_ahead(struct window *w)
+{
+	if (!w->has_thread)
+		return (false);
+	(void)pthread_join(w->thread, NULL);
+	w->has_thread = false;
+	return (w->has_ahead);
 }
 
 void
 window_fini(struct window *w)
 {
-	free(w->bytes);
-	w->bytes = NULL;
+	(void)take_ahead(w);
+	free(w->buffer);
+	free(w->spare);
+	w->buffer = w->spare = NULL;
 }
 
 void
 window_open(struct window *w, int fd, uint64_t size)
 {
+	(void)take_ahead(w);
 	w->fd = fd;
 	w->size = size;
 	w->start = 0;
@@ -52,24 +70,60 @@ read_blockwise(struct window *w, uint64_t offset, size_t len)
 	for (at = 0; at < len; at += BLOCK) {
 		size_t n = len - at < BLOCK ? len - at : BLOCK;
 
-		if (disk_read(w->fd, w->bytes + at, n, offset + at) ==
+		if (disk_read(w->fd, w->spare + w->step + at, n, offset + at) ==
 		    (ssize_t)n)
 			continue;
-		memset(w->bytes + at, 0, n);
+		memset(w->spare + w->step + at, 0, n);
 		mark_unreadable(w, offset + at);
 	}
 }
 
+static size_t
+step_at(const struct window *w, uint64_t offset)
+{
+	return (
+	    w->size - offset < w->step ? (size_t)(w->size - offset) : w->step);
+}
+
+/* Read the step at `offset` into the spare buffer. */
+static bool
+read_step(const struct window *w, uint64_t offset)
+{
+	size_t len = step_at(w, offset);
+
+	return (
+	    disk_read(w->fd, w->spare + w->step, len, offset) == (ssize_t)len);
+}
+
+static void *
+read_ahead(void *arg)
+{
+	struct window *w = arg;
+
+	w->has_ahead = read_step(w, w->start + w->len);
+	return (NULL);
+}
+
+/* Move the window to `offset`, keeping the bytes that it already has there. */
 static void
 refill(struct window *w, uint64_t offset)
 {
-	uint64_t left = w->size - offset;
-	size_t len = left < w->cap ? (size_t)left : w->cap;
+	uint64_t end = w->start + w->len;
+	bool continues = offset >= w->start && offset <= end;
+	size_t kept = continues ? (size_t)(end - offset) : 0;
+	uint8_t *filled = w->spare;
 
-	if (disk_read(w->fd, w->bytes, len, offset) != (ssize_t)len)
-		read_blockwise(w, offset, len);
+	if (!(take_ahead(w) && continues) && !read_step(w, offset + kept))
+		read_blockwise(w, offset + kept, step_at(w, offset + kept));
+	memcpy(filled + w->step - kept, w->bytes + w->len - kept, kept);
+	w->spare = w->buffer;
+	w->buffer = filled;
+	w->bytes = filled + w->step - kept;
 	w->start = offset;
-	w->len = len;
+	w->len = kept + step_at(w, offset + kept);
+	/* Without a thread, the next call reads the step itself. */
+	w->has_thread = w->reads_ahead && w->start + w->len < w->size &&
+	    bk_thread_start(&w->thread, read_ahead, w) == 0;
 }
 
 const uint8_t *

@@ -5,6 +5,7 @@
 #ifndef BOOKIE_WINDOW_H
 #define BOOKIE_WINDOW_H
 
+#include <pthread.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -12,22 +13,34 @@
 struct window {
 	int fd;
 	uint64_t size; /* Size of the file. */
-	uint8_t *bytes;
-	size_t cap;
+	size_t step;   /* Bytes per read. */
+	/* Two buffers. Each has space for `step` bytes that are carried over from
+	 * the other buffer, followed by `step` bytes that are read. */
+	uint8_t *buffer, *spare;
+	const uint8_t *bytes; /* The `len` bytes at file offset `start`. */
 	uint64_t start;
 	size_t len;
 	bool unreadable;     /* Some block could not be read. */
 	uint64_t bad_offset; /* Offset of the first unreadable block. */
+
+	/* The caller may set this to have a thread read the next step into `spare`
+	 * while the caller processes the current one. */
+	bool reads_ahead;
+	bool has_thread;
+	bool has_ahead; /* The thread's read succeeded. */
+	pthread_t thread;
 };
 
-/* Allocate cap bytes, a multiple of 4096. Return -1 if memory runs out. */
-int window_init(struct window *w, size_t cap);
+/* Prepare to read `step` bytes at a time, a multiple of 4096. Return -1 if memory
+ * runs out. */
+int window_init(struct window *w, size_t step);
 void window_fini(struct window *w);
-/* Switch the window to a file of the given size. */
+/* Switch the window to a file of the given size. The file must stay open until
+ * the next call of this function or window_fini(). */
 void window_open(struct window *w, int fd, uint64_t size);
 /* Return the file's bytes at `offset`, and store their count in *len. The count
  * is at least `want` unless the file ends first. `want` must not exceed the
- * window's capacity. The bytes are valid until the next call. An unreadable
+ * window's step. The bytes are valid until the next call. An unreadable
  * block is returned as zeros and sets w->unreadable. */
 const uint8_t *window_at(struct window *w, uint64_t offset, size_t want,
     size_t *len);

@@ -17,8 +17,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define WINDOW (2 * (size_t)BATCH_MAX)
-
 struct replay {
 	const struct replay_config *config;
 	struct journal_replay_info *found;
@@ -364,16 +362,17 @@ replay_run(struct segment_list *segments, const struct replay_config *config,
 	bk_buf_init(&r.part);
 	if (config->checkpoint > 0)
 		r.expected = config->checkpoint + 1;
-	if (window_init(&r.window, WINDOW) == -1)
+	if (window_init(&r.window, BATCH_MAX) == -1)
 		return (no_memory(&r));
+	r.window.reads_ahead = true;
 	TAILQ_FOREACH(s, segments, link) {
 		status = replay_segment(&r, s);
 		if (status != BK_OK)
 			break;
 	}
+	window_fini(&r.window);
 	if (status == BK_OK)
 		status = rewrite_tail(&r);
-	window_fini(&r.window);
 	bk_buf_fini(&r.part);
 	return (status);
 }

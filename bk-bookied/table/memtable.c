@@ -9,19 +9,18 @@
 #include "bk-bookied/table/memtable.h"
 
 #include "base/array.h"
-#include "bk-bookied/io/keyed_hash.h"
+#include "bk-bookied/io/heap.h"
 #include "bk-bookied/table/memtable_sort.h"
 #include "bk-bookied/table/spans.h"
 
 #include <assert.h>
 #include <errno.h>
-#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define UNIT 8
-#define CHUNK_UNITS (1U << 17)
-#define CHUNK ((size_t)CHUNK_UNITS * UNIT)
+#define CHUNK POOL_CHUNK
+#define CHUNK_UNITS ((uint32_t)(CHUNK / UNIT))
 /* An entry that needs more bytes than this gets its own allocation instead of a
  * part of a chunk. */
 #define BIG (CHUNK / 4)
@@ -29,6 +28,9 @@
 #define NO_CHUNK UINT32_MAX
 /* This many consecutive entry ids hash to slots in the same cache line. */
 #define NEIGHBOURS 8
+/* The distance between two probes. It skips the slots of the neighbours, which are
+ * usually all in use, and is odd, so that every slot is reached. */
+#define STRIDE (NEIGHBOURS + 1)
 #define PREFETCH_CELLS 8 /* How many entries ahead collect() prefetches. */
 
 /* memtable_has_singles() searches ranges of at most this many ids. */
@@ -59,13 +61,6 @@ struct slot {
 	uint32_t ref; /* 0 marks a free slot. */
 };
 
-struct memtable_pool {
-	uint8_t **chunks;
-	size_t n, cap;
-	uint32_t slots; /* Hash table size of the last freed memtable. */
-	struct hash_key hash_key;
-};
-
 struct memtable {
 	struct memtable_pool *pool;
 	uint32_t number;
@@ -89,52 +84,6 @@ struct memtable {
 	size_t discarded;
 };
 
-struct memtable_pool *
-memtable_pool_new(void)
-{
-	struct memtable_pool *pool = calloc(1, sizeof(*pool));
-
-	if (pool == NULL)
-		return (NULL);
-	pool->slots = SLOTS_MIN;
-	randombytes_buf(&pool->hash_key, sizeof(pool->hash_key));
-	return (pool);
-}
-
-static void
-pool_empty(struct memtable_pool *pool)
-{
-	while (pool->n > 0)
-		free(pool->chunks[--pool->n]);
-}
-
-void
-memtable_pool_free(struct memtable_pool *pool)
-{
-	if (pool == NULL)
-		return;
-	pool_empty(pool);
-	free(pool->chunks);
-	free(pool);
-}
-
-static uint8_t *
-pool_take(struct memtable_pool *pool)
-{
-	if (pool->n > 0)
-		return (pool->chunks[--pool->n]);
-	return (malloc(CHUNK));
-}
-
-static void
-pool_give(struct memtable_pool *pool, uint8_t *chunk)
-{
-	if (BK_ARRAY_RESERVE(pool->chunks, pool->cap, pool->n + 1) == -1)
-		free(chunk);
-	else
-		pool->chunks[pool->n++] = chunk;
-}
-
 struct memtable *
 memtable_new(struct memtable_pool *pool, uint32_t number, uint32_t base)
 {
@@ -146,7 +95,7 @@ memtable_new(struct memtable_pool *pool, uint32_t number, uint32_t base)
 	m->number = number;
 	m->base = base;
 	m->filling = NO_CHUNK;
-	m->nslots = pool->slots;
+	m->nslots = pool->slots > SLOTS_MIN ? pool->slots : SLOTS_MIN;
 	m->slots = calloc(m->nslots, sizeof(*m->slots));
 	if (m->slots == NULL) {
 		free(m);
@@ -267,7 +216,7 @@ reserve(struct memtable *m, size_t size)
 		return (0);
 	if (BK_ARRAY_RESERVE(m->chunks, m->chunks_cap, m->nchunks + 1) == -1)
 		return (-1);
-	data = pool_take(m->pool);
+	data = pool_take(m->pool, m->nchunks);
 	if (data == NULL)
 		return (-1);
 	m->filling = m->nchunks++;
@@ -352,7 +301,7 @@ probe(const struct memtable *m, uint32_t tag, int64_t ledger_id,
 	uint32_t mask = m->nslots - 1;
 	uint32_t i;
 
-	for (i = tag & mask; m->slots[i].ref != 0; i = (i + 1) & mask)
+	for (i = tag & mask; m->slots[i].ref != 0; i = (i + STRIDE) & mask)
 		if (m->slots[i].tag == tag &&
 		    is_entry(cell_at(m, m->slots[i].ref), ledger_id, entry_id))
 			break;
@@ -368,12 +317,14 @@ slots_resize(struct memtable *m, uint32_t n)
 	slots = calloc(n, sizeof(*slots));
 	if (slots == NULL)
 		return (-1);
+	if (m->pool->is_bulk)
+		heap_prefer_huge(slots, n * sizeof(*slots));
 	for (uint32_t i = 0; i < m->nslots; i++) {
 		if (m->slots[i].ref == 0)
 			continue;
 		j = m->slots[i].tag & (n - 1);
 		while (slots[j].ref != 0)
-			j = (j + 1) & (n - 1);
+			j = (j + STRIDE) & (n - 1);
 		slots[j] = m->slots[i];
 	}
 	free(m->slots);

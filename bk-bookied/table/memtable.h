@@ -18,6 +18,7 @@
 #define BOOKIE_MEMTABLE_H
 
 #include "base/buf.h"
+#include "bk-bookied/table/memtable_pool.h"
 #include "wire/batch.h"
 
 #include <stdbool.h>
@@ -25,12 +26,6 @@
 #include <stdint.h>
 
 struct memtable;
-struct memtable_pool;
-
-/* Create a pool that keeps arena chunks for reuse by later memtables. Return
- * NULL if memory runs out. */
-struct memtable_pool *memtable_pool_new(void);
-void memtable_pool_free(struct memtable_pool *pool);
 
 /* Create a memtable that will be flushed to entry log `number`. Its items are
  * addressed by references, which start at `base`. Pass memtable_end() of the

@@ -1,0 +1,35 @@
+/*
+ * memtable_pool.h - the memory and the settings that one memtable passes on to
+ * the next.
+ */
+#ifndef BOOKIE_MEMTABLE_POOL_H
+#define BOOKIE_MEMTABLE_POOL_H
+
+#include "bk-bookied/io/keyed_hash.h"
+
+#include <stdbool.h>
+
+#define POOL_CHUNK ((size_t)1024 * 1024)
+
+struct memtable_pool {
+	uint8_t **chunks; /* The chunks that are not in use. */
+	size_t n, cap;
+	uint32_t slots; /* Hash table size of the last freed memtable, or 0. */
+	struct hash_key hash_key;
+	/* The memtable is filled without clients waiting for each entry, so it may
+	 * use huge pages. The owner sets this during journal replay. */
+	bool is_bulk;
+};
+
+/* Return NULL if memory runs out. */
+struct memtable_pool *memtable_pool_new(void);
+void memtable_pool_free(struct memtable_pool *pool);
+
+/* Return a chunk of POOL_CHUNK bytes for a memtable that already has `nchunks`,
+ * or NULL if memory runs out. */
+uint8_t *pool_take(struct memtable_pool *pool, size_t nchunks);
+void pool_give(struct memtable_pool *pool, uint8_t *chunk);
+/* Return the chunks that are not in use to the system. */
+void pool_empty(struct memtable_pool *pool);
+
+#endif
