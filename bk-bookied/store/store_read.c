@@ -7,8 +7,9 @@
  * urgent disk read in progress. Further reads queue behind it, and usually find
  * their entry in the extent that it loaded.
  *
- * A read of batches copies many extents without opening them. It always uses
- * the reader thread for that, so that readers of a backlog do not delay adds.
+ * Readers of a backlog must not delay adds. The reader thread therefore loads all
+ * extents for a read of batches, and the next extent for a sequential reader, for
+ * which the kernel would also start to read ahead.
  */
 #include "bk-bookied/store/store_impl.h"
 
@@ -246,6 +247,8 @@ from_files(struct store *s, const struct ledger *l, const struct waiter *w,
 	enum lookup_result result;
 	struct lookup lookup;
 
+	if (cache_find(s->cache, l->id, w->entry_id - 1) != NULL)
+		return (false);
 	lookup_init(s, l, w->entry_id, false, &lookup);
 	result = lookup_entry(&lookup, &found);
 	if (result == LOOKUP_WOULD_WAIT)
