@@ -58,6 +58,31 @@ put_record(struct row *row, const struct batch_record *r)
 	row_end(row);
 }
 
+/* Print each entry of an entry batch, as if it had its own record. */
+static void
+put_entries(struct row *row, struct bk_bytes batch)
+{
+	struct bk_batch_reader reader = {0};
+	struct bk_zstd zstd = {0};
+	struct bk_buf entry = {0};
+	const struct bk_batch_entry *e;
+
+	/* A batch that cannot be opened has no entries. */
+	(void)bk_batch_open(&reader, &zstd, batch);
+	while ((e = bk_batch_next(&reader)) != NULL) {
+		entry.end = 0;
+		if (bk_batch_entry_rebuild(e, &entry) == -1 ||
+		    bk_buf_put_u64(&entry, (uint64_t)e->time_ms) == -1)
+			break;
+		put_record(row,
+		    &(struct batch_record){.kind = JOURNAL_TIMED_ENTRY,
+			.payload = bk_buf_content(&entry)});
+	}
+	bk_buf_fini(&entry);
+	bk_zstd_fini(&zstd);
+	bk_batch_reader_fini(&reader);
+}
+
 static void
 put_batch(struct row *row, uint64_t offset, const uint8_t *bytes,
     const struct batch_info *b)
@@ -72,8 +97,11 @@ put_batch(struct row *row, uint64_t offset, const uint8_t *bytes,
 	row_int(row, "bytes", (int64_t)b->len);
 	row_end(row);
 	bk_cursor_init(&c, bytes + BATCH_HEADER, b->len - BATCH_HEADER);
-	while (batch_next(&c, &record))
+	while (batch_next(&c, &record)) {
 		put_record(row, &record);
+		if (record.kind == JOURNAL_ENTRY_BATCH && record.flags == 0)
+			put_entries(row, record.payload);
+	}
 }
 
 static int
@@ -128,7 +156,7 @@ inspect_journal(const struct inspect *i, const char *dir, uint64_t epoch)
 		    dir, epoch);
 		status = 1;
 	} else if (s->state == SEGMENT_USED) {
-		if (window_init(&w, 2 * (size_t)BATCH_MAX) == -1) {
+		if (window_init(&w, BATCH_MAX) == -1) {
 			bk_log(BK_LOG_ERROR, "out of memory");
 			status = EX_OSERR;
 		} else {
