@@ -39,6 +39,12 @@ corrupt() {
 	start_bookie "$1"
 }
 
+# uncompressed: turns compression off, for a test that depends on file sizes.
+uncompressed() {
+	mkdir -p "$XDG_CONFIG_HOME/bk"
+	echo 'compression none' >>"${BK_CONFIG:-$XDG_CONFIG_HOME/bk/config}"
+}
+
 # give_up [LEDGER]: runs each "recover --lose-entries" command that "bk-ledger
 # check" advises, and checks that no fault remains.
 give_up() {

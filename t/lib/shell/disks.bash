@@ -3,9 +3,11 @@
 
 # small_disk SIZE: mounts a file system of that size on b1 in a private mount
 # namespace, in which all later bookies run. The test reaches the file system
-# through the path $disk.
+# through the path $disk. Compression is turned off, so that the disk fills at the
+# rate of the input.
 small_disk() {
-	mkdir b1 bin
+	mkdir -p b1 bin "$XDG_CONFIG_HOME/bk"
+	echo 'compression none' >>"$XDG_CONFIG_HOME/bk/config"
 	start disk unshare --user --map-root-user --mount sh -c \
 	    "mount -t tmpfs -o size=$1 none b1 && echo mounted &&
 	    exec tail -f /dev/null"
@@ -32,7 +34,7 @@ small_bookie() {
 # the journal reserves, because a recovery writes up to one window again.
 one_copy() {
 	printf '%s\n' 'ensemble 1' 'write-quorum 1' 'ack-quorum 1' 'window 1000' \
-	    >config
+	    'compression none' >config
 	export BK_CONFIG=$dir/config
 }
 

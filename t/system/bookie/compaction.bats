@@ -15,6 +15,12 @@ log_bytes() {
 	find "$1" -name '*.log' -printf '%s\n' | awk '{n += $1} END {print n + 0}'
 }
 
+# damage_middle FILE: overwrites four bytes in the middle of the file.
+damage_middle() {
+	printf XXXX |
+	    dd of="$1" bs=1 seek=$(($(stat -c %s "$1") / 2)) conv=notrunc status=none
+}
+
 # is_below N COMMAND...: succeeds if the command prints a number below N.
 is_below() {
 	local limit=$1
@@ -25,7 +31,7 @@ is_below() {
 @test "compaction frees the space of a deleted log and keeps other entries" {
 	local before
 	start_bookies 1 --memory 4M --gc-interval 200ms
-	seq 1 300000 | bk-add -E 1 -W 1 -A 1 gone &
+	head -c 15M /dev/urandom | base64 | bk-add -E 1 -W 1 -A 1 gone &
 	seq 1 50000 | bk-add -E 1 -W 1 -A 1 kept
 	wait $!
 	before=$(log_bytes b1)
@@ -85,7 +91,7 @@ is_below() {
 	[ -z "$output" ]
 	[ -z "$stderr" ]
 	log=$(find b1/data/current -name '*.log' | head -n 1)
-	printf XXXX | dd of="$log" bs=1 seek=200000 conv=notrunc status=none
+	damage_middle "$log"
 	run --separate-stderr -1 bk-ledger bookie --scrub "$id"
 	[[ $stderr == "bk-ledger: bookie $id: the scrub found 1 corrupt location,"* ]]
 	grep -q \
@@ -105,7 +111,7 @@ is_below() {
 	start_bookie b1
 	id=127.0.0.1:${port[b1]}
 	log=$(find b1/data/current -name '*.log' | head -n 1)
-	printf XXXX | dd of="$log" bs=1 seek=200000 conv=notrunc status=none
+	damage_middle "$log"
 	run -1 bk-ledger bookie --scrub "$id"
 	run -1 bk-ledger check numbers
 	bk-ledger replicate numbers
@@ -127,7 +133,7 @@ left_limbo() { grep -q "no longer in limbo" "$1.log"; }
 	start_bookie b1
 	start repair bk-ledger replicate --follow --grace 1s
 	log=$(find b1/data/current -name '*.log' | head -n 1)
-	printf XXXX | dd of="$log" bs=1 seek=200000 conv=notrunc status=none
+	damage_middle "$log"
 	run -1 bk-ledger bookie --scrub "127.0.0.1:${port[b1]}"
 	wait_until 60 left_limbo b1
 	run -0 bk-ledger check --deep numbers

@@ -4,11 +4,13 @@
 # limit: 600 s
 
 load ../../lib/shell/common
+load ../../lib/shell/damage
 load ../../lib/shell/frames
 
 setup() {
 	enter_own_folder
 	new_cluster
+	uncompressed
 	options=(--data "$dir/b1/data2" --ballast 0 --journal-size 1M)
 }
 

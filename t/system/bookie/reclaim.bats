@@ -54,7 +54,7 @@ write_mixed() {
 	local round
 	shared_disk 150m
 	# With three replicas, no bookie has an entry log that is entirely dead.
-	printf '%s\n' 'ensemble 3' 'write-quorum 3' >config
+	printf '%s\n' 'ensemble 3' 'write-quorum 3' 'compression none' >config
 	export BK_CONFIG=$dir/config
 	for round in 1 2; do
 		write_mixed gone kept$round 8000

@@ -9,13 +9,20 @@ check_files() {
 	bk-bookied --check --journal "$dir/b1/journal" --data "$dir/b1/data"
 }
 
-# repair_clears PATTERN: corrupts a striped ledger on b1 at PATTERN, repairs it,
-# and checks that --scrub and --check then succeed.
+# corrupt_headers BOOKIE: restarts the bookie with the header of each extent damaged.
+corrupt_headers() {
+	stop "$1"
+	perl -0777 -pi -e 's/BKx2/BKx0/g' "$1"/data/current/*.log
+	start_bookie "$1"
+}
+
+# repair_clears COMMAND...: damages a striped ledger on b1 with the command, repairs
+# it, and checks that --scrub and --check then succeed.
 repair_clears() {
 	new_cluster
 	start_bookies 3
 	numbered 1 5000 | bk-add -E 3 -W 2 -A 2 log
-	corrupt b1 "$1"
+	"$@"
 	b1=127.0.0.1:${port[b1]}
 	run -1 bk-ledger bookie --scrub "$b1"
 	bk-ledger replicate --deep
@@ -25,7 +32,7 @@ repair_clears() {
 }
 
 @test "a repair clears --scrub and --check until its copies are damaged too" {
-	repair_clears 'line000025[01]'
+	repair_clears corrupt b1 'line000025[01]'
 	start_bookie b1
 	corrupt b1 'line000025[01]'
 	run -1 bk-ledger bookie --scrub "$b1"
@@ -34,7 +41,7 @@ repair_clears() {
 }
 
 @test "a repair clears --scrub and --check after damage to extent headers" {
-	repair_clears BKx1
+	repair_clears corrupt_headers b1
 }
 
 @test "a repair clears --scrub and --check after the loss of an entry log" {
@@ -99,6 +106,7 @@ repair_clears_after() {
 
 @test "a shortened entry log with an incomplete index is still reported" {
 	new_cluster
+	uncompressed
 	start_bookies 2
 	numbered 1 500 | bk-add -E 2 -W 2 -A 2 log
 	stop b1
