@@ -2,7 +2,7 @@
  * monitor.c - checks once a second whether the hub can reach the metadata store
  * and other hubs, and whether bookies accept the writes of its shards.
  *
- * The probe of the metadata store also looks for a request to reclaim space;
+ * The probe of the metadata store also watches for a request to reclaim space;
  * see bk_hub_request_path().
  */
 #include "base/log.h"
@@ -19,6 +19,8 @@
 /* Give up a shard after its writes have stalled for this many seconds. The
  * limit is long enough for the writer to replace a dead bookie first. */
 #define STALLED_TICKS 10
+/* Time between checks of whether a request to reclaim space is complete. */
+#define REQUEST_POLL (20 * BK_MS)
 #define TOO_FEW_BOOKIES "too few writable bookies"
 
 void
@@ -61,8 +63,10 @@ serve_request(struct ownership *o)
 		o->reclaiming = true;
 		ownership_reclaim(o);
 	}
-	if (!o->reclaiming || ownership_is_reclaiming(o))
+	if (!o->reclaiming || ownership_is_reclaiming(o)) {
+		bk_timer_set(o->probe_timer, REQUEST_POLL);
 		return;
+	}
 	o->reclaiming = false;
 	(void)bk_hub_request_path(o->tree, o->self.id, path);
 	bk_pin(&o->pins);
@@ -89,9 +93,20 @@ on_probe(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	ownership_balance(o, bk_clock_now());
 }
 
-static void
-probe(struct ownership *o)
+void
+ownership_on_request(void *arg, enum bk_watch_event event, const char *path)
 {
+	struct ownership *o = arg;
+
+	(void)path;
+	if (event == BK_WATCH_CREATED)
+		bk_timer_set(o->probe_timer, 0);
+}
+
+void
+ownership_probe(void *arg)
+{
+	struct ownership *o = arg;
 	char path[BK_PATH_MAX + 1];
 
 	if (o->probing)
@@ -99,7 +114,8 @@ probe(struct ownership *o)
 	o->probing = true;
 	(void)bk_hub_request_path(o->tree, o->self.id, path);
 	bk_pin(&o->pins);
-	bk_meta_exists(o->tree->meta, path, BK_NO_WATCH, on_probe, o);
+	bk_meta_exists(o->tree->meta, path,
+	    (struct bk_watch){ownership_on_request, o}, on_probe, o);
 }
 
 /* Detect that neither the metadata store nor any other hub responds. The time
@@ -243,7 +259,7 @@ ownership_tick(void *arg)
 	uint32_t i;
 
 	bk_timer_set(o->timer, OWNERSHIP_TICK);
-	probe(o);
+	ownership_probe(o);
 	check_connectivity(o);
 	for (i = 0; i < o->hub->region.nshards; i++) {
 		struct slot *s = &o->slots[i];

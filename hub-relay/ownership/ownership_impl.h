@@ -111,6 +111,7 @@ struct ownership {
 	bool second_batch_due;
 	bool is_warned; /* check_address() has logged its warning */
 	bool probing;
+	struct bk_timer *probe_timer; /* runs a probe between two ticks */
 	bool reclaiming; /* the hub is serving a request to reclaim space */
 	struct orphan_scan orphans;
 	/* Rate limit for log messages about shard metadata that cannot be
@@ -194,6 +195,11 @@ void slot_drop(struct slot *s);
 
 /* monitor.c */
 void ownership_tick(void *arg);
+/* Check that the metadata store responds, and serve a request to reclaim space
+ * if there is one. */
+void ownership_probe(void *arg);
+/* The watch on the node of such a request. */
+bk_watch_cb ownership_on_request;
 
 /* orphans.c */
 /* Start a scan for orphans if one is due. Call this once a second. */

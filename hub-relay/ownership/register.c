@@ -101,6 +101,8 @@ ownership_free(struct ownership *o)
 	free(o->orphans.ids);
 	bk_hub_list_free(o->list);
 	peers_free(o->peers);
+	bk_meta_unwatch(o->tree->meta, ownership_on_request, o);
+	bk_timer_free(o->probe_timer);
 	bk_timer_free(o->timer);
 	bk_free_when_unpinned(&o->pins, o);
 }

@@ -150,7 +150,7 @@ int bk_hubs_path(const struct bk_tree *t, char path[BK_PATH_MAX + 1]);
 int bk_hub_path(const struct bk_tree *t, const char *id,
     char path[BK_PATH_MAX + 1]);
 /* Creating this node asks a hub to free its unneeded log space now. The hub
- * notices the node within a second, and deletes it when the work is done. */
+ * watches for the node, and deletes it when the work is done. */
 int bk_hub_request_path(const struct bk_tree *t, const char *id,
     char path[BK_PATH_MAX + 1]);
 int bk_shard_path(const struct bk_tree *t, uint32_t shard,
