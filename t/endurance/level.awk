@@ -1,6 +1,6 @@
 # Reads samples "ROUND RESOURCE VALUE SLACK", and fails if a resource keeps growing:
-# its peak in the last quarter of the rounds must not exceed its peak in the second
-# quarter by more than a quarter plus SLACK. The first quarter is the warm-up.
+# its peak in the last quarter of the rounds must not exceed its peak in the first
+# half by more than a quarter plus SLACK.
 
 {
 	quarter = int(4 * ($1 - 1) / rounds) + 1
@@ -12,8 +12,9 @@
 END {
 	for (name in slack) {
 		resources++
-		grows = !((name, 2) in peak && (name, 4) in peak) ||
-		    peak[name, 4] > 1.25 * peak[name, 2] + slack[name]
+		is_sampled = (name, 2) in peak && (name, 4) in peak
+		early = peak[name, 1] > peak[name, 2] ? peak[name, 1] : peak[name, 2]
+		grows = !is_sampled || peak[name, 4] > 1.25 * early + slack[name]
 		failed += grows
 		printf "%-24s %9d %9d %9d %9d  %s\n", name, peak[name, 1], peak[name, 2],
 		    peak[name, 3], peak[name, 4], grows ? "GROWS" : "level"

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # The short form of the endurance test, which t/endurance/run describes.
 # stores: local zk
-# limit: 600 s
+# limit: 300 s
 
 load ../lib/shell/common
 load ../endurance/endure
