@@ -3,8 +3,8 @@
  *
  * Records accumulate in one buffer. The buffer becomes an entry when it is
  * large enough, or at the end of a loop iteration if no entry is in flight. The
- * same memory is then passed to the ledger writer, the stored() callback and
- * the cache. Only the ledger writer copies it.
+ * entry's memory is then passed to the ledger writer, which copies it, and is
+ * shared by the stored() callback and the cache.
  */
 #include "hub-relay/persistence/log_impl.h"
 
@@ -12,10 +12,13 @@
 
 #include <errno.h>
 #include <stdlib.h>
+#include <string.h>
 
 /* log_full() is true when this many bytes wait to be sent to the bookies. */
 #define QUEUED_MAX ((size_t)1 << 20)
-/* Shrink a finished entry's buffer if more than this many bytes are unused. */
+/* Move a finished entry to a smaller buffer if more than this many bytes are
+ * unused. realloc() would shrink the buffer in place, and leave a hole after
+ * each cached entry that is too small for the next entry's buffer. */
 #define SHRINK_ABOVE 4096
 
 static void send_due(struct log *l);
@@ -66,9 +69,10 @@ log_end_entry(struct log *l)
 		return;
 	}
 	entry_head(k->data, l->nrecords, claim_at(l->claim)->epoch);
-	if (l->out.cap - len > SHRINK_ABOVE &&
-	    (data = realloc(k->data, len)) != NULL)
-		k->data = data;
+	if (l->out.cap - len > SHRINK_ABOVE && (data = malloc(len)) != NULL) {
+		k->data = memcpy(data, k->data, len);
+		bk_buf_fini(&l->out);
+	}
 	k->entry.payload.data = k->data;
 	k->entry.since = l->since;
 	k->ticket = l->tickets;
