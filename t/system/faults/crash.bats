@@ -66,8 +66,9 @@ kill_once() {
 	start_bookie b1 "${more[@]}"
 	for round in 1 2 3 4; do
 		rm -f add.out
-		start add bk-add -E 1 -W 1 -A 1 -o '%s\n' "w$round" <(seq 20000000)
-		wait_until 60 is_larger_than 2000000 add.out
+		start add bk-add -E 1 -W 1 -A 1 -o '%s\n' "w$round" \
+		    <(base64 /dev/urandom)
+		wait_until 60 is_larger_than 8000000 add.out
 		stop b1 KILL
 		stop add KILL
 		start_bookie b1 "${more[@]}"
