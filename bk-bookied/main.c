@@ -3,6 +3,7 @@
 #include "bk-bookied/conf/paths.h"
 #include "bk-bookied/daemon/bookie.h"
 #include "bk-bookied/daemon/local.h"
+#include "bk-bookied/io/heap.h"
 #include "bk-bookied/offline/offline.h"
 
 #include "base/log.h"
@@ -51,6 +52,7 @@ main(int argc, char **argv)
 	struct options options;
 	int status;
 
+	heap_init();
 	bk_daemon_preinit("bk-bookied", &in);
 	options_parse(&options, argc, argv);
 	bk_daemon_init(&options.run, &in);

@@ -6,7 +6,7 @@
 
 #define HEAP_HUGE_PAGE ((size_t)2 * 1024 * 1024)
 
-/* Prepare for heap_trim(). Call this before the threads for disk I/O start. */
+/* Prepare for heap_trim(). Call this before any thread starts. */
 void heap_init(void);
 /* Return the free pages of the heap to the system. */
 void heap_trim(void);

@@ -6,7 +6,6 @@
 
 #include "base/log.h"
 #include "bk-bookied/io/disk.h"
-#include "bk-bookied/io/heap.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -431,7 +430,6 @@ store_open(struct bk_loop *loop, const struct store_config *config,
 	*why = why_text;
 	if (s == NULL)
 		return (no_memory());
-	heap_init();
 	s->loop = loop;
 	s->events = *events;
 	s->arg = arg;
