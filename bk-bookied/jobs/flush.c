@@ -11,6 +11,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* How many items ahead the flush prefetches. With many ledgers, consecutive items
+ * lie far apart in the memtable. */
+#define PREFETCH_ITEMS 8
+
 struct flush {
 	const struct memtable *memtable;
 	struct entrylog *log;
@@ -95,6 +99,9 @@ write_entries(struct flush *f, const struct memtable_item *items, size_t n)
 	for (size_t i = 0; r == 0 && i < n; i++) {
 		uint32_t ref = items[i].ref;
 
+		if (i + PREFETCH_ITEMS < n)
+			memtable_prefetch_item(m,
+			    items[i + PREFETCH_ITEMS].ref);
 		if (write_interleaved(f, &items[i]) == -1)
 			return (-1);
 		if (memtable_is_batch(m, ref))

@@ -31,6 +31,8 @@
 /* The distance between two probes. It skips the slots of the neighbours, which are
  * usually all in use, and is odd, so that every slot is reached. */
 #define STRIDE (NEIGHBOURS + 1)
+#define CACHE_LINE 64
+#define PREFETCH_LINES 4 /* Enough for a typical log line. */
 #define PREFETCH_CELLS 8 /* How many entries ahead collect() prefetches. */
 
 /* memtable_has_singles() searches ranges of at most this many ids. */
@@ -490,6 +492,15 @@ memtable_prefetch(const struct memtable *m, int64_t ledger_id, int64_t entry_id)
 	uint32_t tag = tag_of(m, ledger_id, entry_id);
 
 	__builtin_prefetch(&m->slots[tag & (m->nslots - 1)], 1);
+}
+
+void
+memtable_prefetch_item(const struct memtable *m, uint32_t ref)
+{
+	uintptr_t cell = (uintptr_t)cell_at(m, ref);
+
+	for (uintptr_t i = 0; i < PREFETCH_LINES; i++)
+		__builtin_prefetch((const void *)(cell + i * CACHE_LINE));
 }
 
 bool

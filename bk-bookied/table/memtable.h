@@ -104,6 +104,8 @@ bool memtable_overlaps(const struct memtable *m, int64_t ledger_id,
     int64_t first, int64_t last);
 void memtable_prefetch(const struct memtable *m, int64_t ledger_id,
     int64_t entry_id);
+/* Start to load the first bytes of an item into the CPU cache. */
+void memtable_prefetch_item(const struct memtable *m, uint32_t ref);
 
 /* Return whether the item reference `ref` points into this memtable. */
 bool memtable_holds(const struct memtable *m, uint32_t ref);
