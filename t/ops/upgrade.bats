@@ -24,7 +24,7 @@ start_from_archive() {
 remove_cluster() {
 	stop b1
 	stop b2
-	rm -rf b? store east key loss
+	rm -rf b? store east key loss numbers.times
 }
 
 @test "the ledgers of each earlier release can be read and appended to" {
@@ -34,6 +34,8 @@ remove_cluster() {
 		start_from_archive "$archive"
 		bk-read numbers | cmp - <(seq 400)
 		bk-read --raw bytes | cmp - <(printf 'a\0b\n\nc')
+		[ ! -e numbers.times ] ||
+		    bk-read -o '%T %s\n' numbers | cmp - numbers.times
 		[ "$(bk-read open | tail -n 1)" = 50 ]
 		seq 51 60 | bk-add open
 		bk-read open | cmp - <(seq 60)
@@ -44,6 +46,20 @@ remove_cluster() {
 		count=$((count + 1))
 	done
 	[ $count -ge 3 ]
+}
+
+has_no_old_extents() {
+	! grep -q BKx1 b1/current/*.log
+}
+
+@test "compaction rewrites the extents of an earlier release in the current format" {
+	start_from_archive "$top/t/upgrade/2026-12-25-61bf000.tar.zst"
+	grep -q BKx1 b1/current/*.log
+	# The entry log is mostly a deleted ledger.
+	bk-ledger compact --confirm
+	wait_until 60 has_no_old_extents
+	bk-read numbers | cmp - <(seq 400)
+	bk-read --verify numbers bytes
 }
 
 in_east() {

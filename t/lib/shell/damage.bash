@@ -39,7 +39,8 @@ corrupt() {
 	start_bookie "$1"
 }
 
-# uncompressed: turns compression off, for a test that depends on file sizes.
+# uncompressed: turns compression off, for a test that depends on the size or the
+# text of files.
 uncompressed() {
 	mkdir -p "$XDG_CONFIG_HOME/bk"
 	echo 'compression none' >>"${BK_CONFIG:-$XDG_CONFIG_HOME/bk/config}"

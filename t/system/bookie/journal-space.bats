@@ -3,10 +3,12 @@
 # space back when the bookie is idle.
 
 load ../../lib/shell/common
+load ../../lib/shell/damage
 load ../../lib/shell/disks
 
 setup() {
 	enter_own_folder
+	uncompressed
 	new_cluster
 	one_copy
 }

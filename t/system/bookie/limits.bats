@@ -82,6 +82,13 @@ closes_after() {
 	    "$(added2 0 1 0)" "$(added3 5 0 1 1)" "$(added2 0 1 2)"
 }
 
+# write_large_add LEDGER ENTRY SIZE: prints a v2 add of SIZE bytes, in binary.
+write_large_add() {
+	printf '%08x02010000%s%016x%016x%016x' $((24 + $3)) "$key" "$1" "$2" -1 |
+	    xxd -r -p
+	head -c $(($3 - 24)) /dev/zero
+}
+
 @test "100 silent connections and 100 partial frames use little memory" {
 	local i fd before after
 	before=$(resident_kib)
@@ -145,13 +152,14 @@ add_big() {
 	local pids=() i
 	stop b1
 	ulimit -n 100
-	start_bookie b1 --memory 2M
+	start_bookie b1 --memory 2M --compression none
 	for i in {0..9}; do
 		head -c 2500000 /dev/zero | tr '\0' "$i" >"input$i"
 	done
 	# Each input exceeds the bookie's memory, so it starts a new entry log.
 	for i in $(seq 60); do
-		bk-add -E 1 -W 1 -A 1 --raw=100k "x$i" "input$((i % 10))"
+		bk-add --compression none -E 1 -W 1 -A 1 --raw=100k "x$i" \
+		    "input$((i % 10))"
 	done
 	[ "$(find b1/data -name '*.log' | wc -l)" -gt 40 ]
 	for i in $(seq 60); do

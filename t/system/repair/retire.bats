@@ -89,7 +89,7 @@ is_refused() {
 # bats test_tags=store:local
 @test "a retirement is refused if the spare bookie lacks the disk space" {
 	start_bookie b2
-	lines | head -n 20000 | bk-add -E 1 -W 1 -A 1 app
+	lines | head -n 20000 | bk-add --compression none -E 1 -W 1 -A 1 app
 	small_disk 20M
 	small_bookie
 	is_refused 69 b2 '19M of its data must move to bookies that have room for *'

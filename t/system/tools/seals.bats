@@ -6,6 +6,7 @@
 
 # shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and common.bash
 load ../../lib/shell/common
+load ../../lib/shell/damage
 load ../../lib/shell/frames
 
 empty=850bf1071c5e3d8c24235676f8816ae0cbe2f14f # master key of the empty password
@@ -38,6 +39,7 @@ setup() {
 }
 
 @test "encrypted entries are read in every format, and bookies store no plaintext" {
+	uncompressed
 	start_bookies 2
 	seq -f 'apparent %g' 1000 | bk-add plain
 	seq -f 'hidden %g' 1000 >in
@@ -177,6 +179,7 @@ forge() {
 }
 
 @test "messages are encrypted from hub-pub to hub-sub, except for their headers" {
+	uncompressed
 	start_bookies 2
 	start_hub h1
 	hub-sub -s x -c 0 news
