@@ -246,6 +246,12 @@ command_config(int argc, char **argv)
 	const struct bk_setting *s;
 	struct bk_rows *o;
 
+	/* The parser would stop at the first invalid value of these settings in
+	 * a file. collect() reports all of them. */
+	for (struct bk_opt *own = opts; own->name != NULL; own++)
+		if (own->kind != BK_OPT_TEXT ||
+		    own->value == &bk_common.compression)
+			own->flags &= ~(unsigned)BK_OPT_CONFIG;
 	if (bk_opt_parse(&program, argc, argv) != argc)
 		bk_usage("config takes no operands");
 	collect(&program);
