@@ -113,7 +113,7 @@ stalls_on() {
 	start_watched "${@:3}"
 	echo "$1" >hung
 	lines 2>/dev/null | head -n 8000 >input
-	start add bk-add big input
+	start add bk-add --compression none big input
 	wait_until 60 readiness_is "$2 503"
 	stop add KILL
 	wait_until 60 readiness_is "$2 503"

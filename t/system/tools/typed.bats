@@ -80,7 +80,8 @@ serve() {
 
 @test "bk-ledger config validates the settings of all programs" {
 	bk-ledger config -o '%n ?!\n' >all
-	grep -vE '^(.*-file|data|journal|rack|region|user) ' all >config
+	grep -vE '^(.*-file|data|journal|rack|region|tls-(ca|cert|key)|user) ' \
+	    all >config
 	run --separate-stderr -78 bk-ledger config -C config
 	[ "${#stderr_lines[@]}" -eq "$(wc -l <config)" ]
 	refused 'session-timeout 2 hours' 'more than 1h'
