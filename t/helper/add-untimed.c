@@ -59,7 +59,10 @@ main(int argc, char **argv)
 	};
 	const struct bk_named_log_params params = {
 	    .name = argv[argc > 0],
-	    .ledger.digest = BK_DIGEST_CRC32C,
+	    .ledger = {.ensemble_size = 1,
+		.write_quorum = 1,
+		.ack_quorum = 1,
+		.digest = BK_DIGEST_CRC32C},
 	};
 	const struct bk_named_log_events events = {.acked = acked,
 	    .writable = writable,

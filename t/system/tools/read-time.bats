@@ -9,9 +9,9 @@ setup() {
 	enter_own_folder
 	export TZ=UTC FAKETIME_DONT_FAKE_MONOTONIC=1
 	new_cluster
-	launch_bookie b1 --metrics "unix:$dir/b1.web"
-	start_bookie b2 --metrics "unix:$dir/b2.web"
-	await_ready b1
+	start_bookie b1 --metrics "unix:$dir/web"
+	mkdir -p "$XDG_CONFIG_HOME/bk"
+	printf '%s 1\n' ensemble write-quorum ack-quorum >"$XDG_CONFIG_HOME/bk/config"
 }
 
 # at TIME COMMAND...: runs the command with its clock stopped at that time on the day
@@ -233,12 +233,10 @@ ledger_ids() {
 	run -77 at 12:00 bk-read --since 01:30 app
 }
 
-# requests: prints how many requests the bookies and ZooKeeper have received.
+# requests: prints how many requests the bookie and ZooKeeper have received.
 requests() {
 	{
-		for socket in b?.web; do
-			curl -sSf --noproxy '*' --unix-socket "$socket" http://localhost/metrics
-		done
+		curl -sSf --noproxy '*' --unix-socket web http://localhost/metrics
 		[ "$store" != zk ] || ask_zookeeper mntr
 	} | awk '/^(bk_bookie_read_seconds_count|zk_packets_received)/ { n += $2 }
 	    END { print n }'
