@@ -7,8 +7,12 @@
  * would gain too little from being merged with its neighbours. */
 #define LARGE_BYTES (16 * 1024)
 #define LARGE_COUNT (BK_BATCH_COUNT_MAX / 2)
-/* Limit on the extents that skip compression after it has failed. */
-#define SKIPS_MAX 16
+/* After compression has failed, this many extents skip it if they look random. */
+#define SKIPS 32
+/* A sample of SAMPLE random bytes has about 221 different values. Text has far
+ * fewer than RANDOM_VALUES. */
+#define SAMPLE 512
+#define RANDOM_VALUES 200
 
 void
 packer_fini(struct packer *p)
@@ -40,30 +44,39 @@ write_extent(struct packer *p, struct bk_bytes batch)
 	return (p->written(p->arg, &location));
 }
 
-/* Encode the buffered entries as p->batch. Compression is tried less and less
- * often for a ledger whose entries are incompressible. */
+static bool
+looks_random(struct bk_bytes data)
+{
+	bool seen[256] = {false};
+	unsigned values = 0;
+
+	if (data.len < SAMPLE)
+		return (false);
+	for (size_t i = 0; i < SAMPLE; i++) {
+		uint8_t byte = data.data[(uint64_t)i * data.len / SAMPLE];
+
+		values += !seen[byte];
+		seen[byte] = true;
+	}
+	return (values >= RANDOM_VALUES);
+}
+
+/* Encode the buffered entries as p->batch. */
 static int
 encode_batch(struct packer *p)
 {
-	const struct bk_batch_header *h = &p->builder.header;
-	bool tries;
+	bool is_random =
+	    p->compresses && looks_random(bk_buf_content(&p->builder.payloads));
+	bool tries = p->compresses && !(is_random && p->skips > 0);
 
-	if (h->ledger_id != p->incompressible_id)
-		p->failures = p->skips = 0;
-	p->incompressible_id = h->ledger_id;
-	tries = p->compresses && p->skips == 0;
 	p->batch.end = 0;
 	if (bk_batch_finish(&p->builder, tries ? &p->zstd : NULL, &p->batch) ==
 	    -1)
 		return (no_memory());
-	if (p->skips > 0)
+	if (is_random && !tries)
 		p->skips--;
-	else if (p->batch.end < LARGE_BYTES || h->compressed)
-		p->failures = 0;
-	else if (p->failures < SKIPS_MAX)
-		p->skips = p->failures++;
-	else
-		p->skips = SKIPS_MAX;
+	else if (is_random && !p->builder.header.compressed)
+		p->skips = SKIPS;
 	return (0);
 }
 

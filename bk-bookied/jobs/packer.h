@@ -22,10 +22,8 @@ struct packer {
 	struct bk_batch_reader reader;
 	struct bk_zstd zstd;
 	struct bk_buf batch, entry;
-	/* The ledger whose last extent was incompressible, the number of such
-	 * extents in a row, and how many more extents skip compression. */
-	int64_t incompressible_id;
-	unsigned failures, skips;
+	/* The number of random-looking extents that will skip compression. */
+	unsigned skips;
 };
 
 void packer_fini(struct packer *p);

@@ -12,6 +12,7 @@
 #include <zstd.h>
 
 #define LIMIT (30 * BK_SECOND)
+#define ROUNDS 4
 #define IDS 1500
 #define LINE_MAX_LEN 200
 
@@ -318,14 +319,12 @@ add_random(struct model *m, struct sim *rng)
 static void
 test_overlaps(void)
 {
-	const char *rounds = getenv("ROUNDS");
 	static struct model m;
 	bool good = true;
 
 	tap_case(
 	    "entries and batches may overlap in any way, and keep their times");
-	for (int round = 0; good && round < (rounds ? atoi(rounds) : 4);
-	     round++) {
+	for (int round = 0; good && round < ROUNDS; round++) {
 		struct sim *rng = sim_new((uint64_t)round);
 
 		m = (struct model){.ledger_id = 100 + round};
@@ -578,6 +577,25 @@ test_no_compression(void)
 	ok(log_bytes() > bytes, "the second copy is not compressed");
 }
 
+static void
+test_mixed_ledgers(void)
+{
+	uint64_t bytes = 0;
+
+	tap_case(
+	    "incompressible ledgers do not keep others from being compressed");
+	for (int64_t ledger_id = 1; ledger_id < 5; ledger_id++)
+		st_add_run(&f, ledger_id, 0, 999);
+	for (struct what w = {.ledger_id = 5}; w.first < 1000; w.first++) {
+		need(add_single(w) == BK_OK);
+		bytes += line(&w, w.first).payload.len;
+	}
+	flush();
+	ok(store_ledger_bytes(f.store, 5) < bytes / 4,
+	    "the text is compressed");
+	is_int(st_check_run(&f, 4, 0, 999), 1000, "the random data is intact");
+}
+
 /* Run a test on new storage. */
 static void
 run(void (*test)(void))
@@ -600,6 +618,7 @@ main(void)
 	run(test_slow_writer);
 	run(test_many_slow_writers);
 	run(test_no_compression);
+	run(test_mixed_ledgers);
 	bk_zstd_fini(&zstd);
 	return (tap_done());
 }
