@@ -3,6 +3,9 @@
  * fake ledger storage.
  */
 #include "t/lib/fixtures/fakepeer.h"
+#include "wire/batch.h"
+
+#include <sodium.h>
 
 static void
 test_v2_examples(void)
@@ -198,6 +201,52 @@ test_lac_alone(void)
 	hang_up(fd);
 }
 
+/* Send an ADD_BATCH with these ids for entry 0 of ledger 40, and expect `status`. */
+static void
+add_batch_as(int fd, int64_t ledger_id, int64_t entry_id, enum bk_status status,
+    const char *what)
+{
+	struct bk_batch_entry e = {.header = {40, 0, -1, 0}};
+	struct bk_request req = {.op = BK_OP_ADD_BATCH,
+	    .version = 3,
+	    .flags = BK_REQ_KEY,
+	    .ledger_id = ledger_id,
+	    .entry_id = entry_id};
+	struct bk_batch_builder builder = {0};
+	struct bk_buf batch = {0}, sent = {0}, want = {0};
+	char sent_hex[512], want_hex[512];
+	struct bk_response resp;
+
+	if (bk_batch_add(&builder, &e) == -1 ||
+	    bk_batch_finish(&builder, NULL, &batch) == -1)
+		abort();
+	req.body = bk_buf_content(&batch);
+	bk_response_to(&req, status, &resp);
+	if (bk_request_encode(&req, &sent) == -1 ||
+	    bk_response_encode(&resp, &want) == -1)
+		abort();
+	exchange(fd,
+	    sodium_bin2hex(sent_hex, sizeof(sent_hex), sent.data, sent.end),
+	    sodium_bin2hex(want_hex, sizeof(want_hex), want.data, want.end),
+	    what);
+	bk_batch_builder_fini(&builder);
+	bk_buf_fini(&batch);
+	bk_buf_fini(&sent);
+	bk_buf_fini(&want);
+}
+
+static void
+test_batch_ids(void)
+{
+	int fd = dial();
+
+	tap_case("a batch must have the ids that its request names");
+	add_batch_as(fd, 41, 0, BK_EBADREQ, "another ledger is EBADREQ");
+	add_batch_as(fd, 40, 1, BK_EBADREQ, "another entry is EBADREQ");
+	add_batch_as(fd, 40, 0, BK_OK, "matching ids are accepted");
+	hang_up(fd);
+}
+
 int
 main(void)
 {
@@ -206,6 +255,7 @@ main(void)
 	test_v2_refusals();
 	test_v3_examples();
 	test_lac_alone();
+	test_batch_ids();
 	finish();
 	return (tap_done());
 }
