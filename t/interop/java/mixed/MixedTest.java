@@ -7,6 +7,7 @@ import static org.junit.Assert.assertTrue;
 
 import harness.Bookie;
 import harness.Cluster;
+import harness.JavaBookie;
 import harness.LiveWriter;
 import harness.Processes;
 import harness.Programs;
@@ -137,6 +138,25 @@ public class MixedTest {
         String id = createByUs();
         cluster().run(lines(500), "bk-add", id).ok();
         assertArrayEquals(lines(500), readByJava(Long.parseLong(id)));
+    }
+
+    /** Apache's bookies refuse the first batch, and then get ordinary adds. */
+    @Test
+    public void javaBookiesRefuseBatchesQuietly() throws Exception {
+        List<Bookie> javas = cluster().bookies().stream()
+            .filter(bookie -> bookie instanceof JavaBookie).toList();
+        List<Integer> before = javas.stream()
+            .map(bookie -> bookie.process().messages().length()).toList();
+        String id = createByUs();
+        assertEquals("", cluster().run(lines(20000), "bk-add", id).ok().messages());
+        assertArrayEquals(lines(20000), readByUs(Long.parseLong(id)));
+        cluster().run(null, "bk-ledger", "replicate", id).ok();
+        cluster().run(null, "bk-ledger", "check", "--deep", id).ok();
+        cluster().run(null, "bk-read", "--verify", id).ok();
+        for (int i = 0; i < javas.size(); i++) {
+            String log = javas.get(i).process().messages().substring(before.get(i));
+            assertTrue(log, log.lines().count() < 20);
+        }
     }
 
     @Test

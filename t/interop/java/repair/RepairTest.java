@@ -115,9 +115,8 @@ public class RepairTest {
             String id = cluster.run(null, "bk-ledger", "create", "-E", "3", "-W",
                 "3", "-A", "2").ok().text().trim();
             try (LiveWriter writer = new LiveWriter(cluster, id)) {
-                for (int entry = 0; entry < ENTRIES; entry++) {
-                    writer.send(new String(line(entry)));
-                }
+                // Lines that arrive together are stored as a batch.
+                writer.send(new String(lines()).split("\n"));
                 writer.awaitAcknowledged(ENTRIES);
                 if (i < 3) {
                     assertEquals(0, writer.process().stop());

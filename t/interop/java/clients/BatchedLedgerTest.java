@@ -1,0 +1,80 @@
+package clients;
+
+import static org.junit.Assert.assertEquals;
+import static org.junit.Assert.assertTrue;
+
+import harness.Cluster;
+import harness.LiveWriter;
+import java.nio.charset.StandardCharsets;
+import java.util.Enumeration;
+import java.util.stream.IntStream;
+import org.apache.bookkeeper.client.BookKeeper.DigestType;
+import org.apache.bookkeeper.client.LedgerEntry;
+import org.apache.bookkeeper.client.LedgerHandle;
+import org.junit.ClassRule;
+import org.junit.Test;
+
+/** The Java client reads and recovers the compressed batches that bk-add wrote. */
+public class BatchedLedgerTest extends ClientTest {
+    @ClassRule
+    public static final Cluster CLUSTER = Cluster.initializedByUs().withOurBookies(3);
+
+    private static final int COUNT = 3000;
+    private static final String[] LINES = IntStream.range(0, COUNT)
+        .mapToObj(i -> "x".repeat(i % 90) + i).toArray(String[]::new);
+
+    @Override
+    protected Cluster cluster() {
+        return CLUSTER;
+    }
+
+    @Test
+    public void ledgersOfEveryDigestAreRecoveredAndRead() throws Exception {
+        recoverAndRead("crc32c", DigestType.CRC32C, 3);
+        recoverAndRead("crc32", DigestType.CRC32, 3);
+        recoverAndRead("hmac", DigestType.MAC, 3);
+        recoverAndRead("dummy", DigestType.DUMMY, 3);
+    }
+
+    @Test
+    public void stripedLedgerIsRecoveredAndRead() throws Exception {
+        recoverAndRead("crc32c", DigestType.CRC32C, 2);
+    }
+
+    /** Kills bk-add after a burst, and lets the Java client take over. */
+    private void recoverAndRead(String name, DigestType digest, int writeQuorum)
+            throws Exception {
+        String id = CLUSTER.run(null, "bk-ledger", "create", "-E", "3", "-W",
+            Integer.toString(writeQuorum), "-A", "2", "--digest", name).ok().text().trim();
+        try (LiveWriter writer = new LiveWriter(CLUSTER, id)) {
+            writer.send(LINES);
+            writer.awaitAcknowledged(COUNT);
+        }
+        try (LedgerHandle reader = client.openLedger(Long.parseLong(id), digest,
+                new byte[0])) {
+            assertEquals(name, COUNT - 1, reader.getLastAddConfirmed());
+            assertEquals(name, String.join("", LINES).length(), reader.getLength());
+            assertEquals(name, COUNT, check(reader.readEntries(0, COUNT - 1), 0));
+            if (protocol.equals("v2") && writeQuorum == 3) {
+                // These reads start and end in the middle of stored batches.
+                for (int next = 0; next < COUNT - 700;) {
+                    next = check(reader.batchReadEntries(next, 700, 1 << 20), next);
+                }
+            }
+        }
+        CLUSTER.run(null, "bk-read", "--verify", id).ok();
+    }
+
+    /** Checks entries that start at an id, and returns the id after the last. */
+    private static int check(Enumeration<LedgerEntry> entries, int first) {
+        int next = first;
+        assertTrue("entry " + first + " is returned", entries.hasMoreElements());
+        while (entries.hasMoreElements()) {
+            LedgerEntry entry = entries.nextElement();
+            assertEquals(next, entry.getEntryId());
+            assertEquals(LINES[next++],
+                new String(entry.getEntry(), StandardCharsets.UTF_8));
+        }
+        return next;
+    }
+}
