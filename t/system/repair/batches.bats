@@ -3,6 +3,7 @@
 
 # shellcheck disable=SC2154 # variables of bats and common.bash
 load ../../lib/shell/common
+load ../../lib/shell/disks
 
 setup() {
 	enter_own_folder
@@ -74,6 +75,15 @@ repairs_in_batches() {
 	bk-ledger bookie --retire --wait "$(id_of b1)"
 	bk-read --raw log | cmp - bytes
 	bk-read -o '%e %T\n' log | cmp - timed
+}
+
+@test "a retirement proceeds if the data fits the spare bookie once compressed" {
+	start_bookie b2
+	lines | head -n 20000 | bk-add -E 1 -W 1 -A 1 log
+	small_disk 20M
+	small_bookie
+	bk-ledger bookie --retire --wait "$(id_of b2)"
+	bk-read log | cmp - <(lines | head -n 20000)
 }
 
 @test "du --disk adds the space that the bookies really use" {
