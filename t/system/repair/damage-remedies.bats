@@ -126,7 +126,8 @@ empty_disk() {
 	id=$(bk-ledger list -o '%l\n')
 	corrupt b1 'line0000100|line0000500'
 	give_up
-	bk-read --range 200:399 "$id" | cmp - <(numbered 201 400)
+	# A damaged batch has up to 130 of these lines.
+	bk-read --range 230:369 "$id" | cmp - <(numbered 231 370)
 	echo more | bk-add log
 }
 
