@@ -421,7 +421,8 @@ make_bomb(size_t size, uint32_t claimed)
 	uint8_t *zeros = calloc(1, size), *body;
 
 	b.end = BK_BATCH_HEADER;
-	need(zeros != NULL && (body = bk_buf_reserve(&b, 65536)) != NULL);
+	body = bk_buf_reserve(&b, 65536);
+	need(zeros != NULL && body != NULL);
 	b.end += ZSTD_compress(body, 65536, zeros, size, 1);
 	free(zeros);
 	b.data[BATCH_CODEC_AT] = BATCH_CODEC_ZSTD;
