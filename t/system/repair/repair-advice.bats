@@ -234,7 +234,7 @@ lose_files() {
 }
 
 @test "a repaired extent does not hide other damage in its entry log" {
-	repair_clears 'line000025[01]'
+	repair_clears corrupt b1 'line000025[01]'
 	logs=("$dir"/b1/data/current/*.log)
 	perl -0777 -pi -e 's/BKs1/BKs0/' "${logs[0]}"
 	run -1 check_files
