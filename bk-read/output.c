@@ -24,8 +24,7 @@ struct output {
 	void (*failed)(void *arg);
 	void *arg;
 	int error;
-	bool
-	    lines; /* Each entry is printed as it is, with a one-byte delimiter. */
+	bool lines;     /* Payloads are printed with a one-byte delimiter. */
 	bool grow_pipe; /* Enlarge the pipe when the buffer first fills. */
 	bool names;     /* JSON objects include the name of the log. */
 	/* The entry being formatted, for the tokens of --format. */

@@ -230,8 +230,8 @@ int bk_pipeline_init(struct bk_pipeline *p,
 void bk_pipeline_fini(struct bk_pipeline *p);
 
 /* Append a copy of an entry, whose id must be p->next. The caller sets its
- * header, payload and time, and the function may change the last. Return 0, or
- * -1 if out of memory. */
+ * header, payload and time. If the pipeline stamps entries, it overwrites the
+ * time. Return 0, or -1 if out of memory. */
 int bk_pipeline_add(struct bk_pipeline *p, struct bk_batch_entry *e);
 /* Append the payloads that fit into the open unit's batch and into `capacity`
  * more bytes of p->bytes. They continue the last entry, with the same LAC and
@@ -239,9 +239,12 @@ int bk_pipeline_add(struct bk_pipeline *p, struct bk_batch_entry *e);
 void bk_pipeline_extend(struct bk_pipeline *p, struct bk_payloads *more,
     size_t capacity);
 
-/* Return whether new entries should wait for a bookie that takes them one at a
- * time. If so, drained() will be called. */
+/* Return whether new entries should wait for a slow bookie. If so, drained()
+ * will be called. */
 bool bk_pipeline_congested(struct bk_pipeline *p);
+/* Return whether all entries are acknowledged, and the slower bookies have either
+ * stored them too or not responded for a second. */
+bool bk_pipeline_settled(const struct bk_pipeline *p);
 
 /* Cancel all requests and make no more callbacks. Entries that were
  * acknowledged stay acknowledged. */

@@ -7,6 +7,10 @@
  * another member has stored the overdue entry or a later one, so that a pause
  * of the whole machine or network does not replace any bookie. After a further
  * replace_timeout, a late member fails regardless.
+ *
+ * A member that is slower than the ack quorum, but keeps responding, must not
+ * lose its copies. New entries wait while it is far behind, and it gets extra
+ * time to work through its backlog.
  */
 #include "client/core/add_pipeline.h"
 
@@ -24,8 +28,12 @@
 #define REQUEST_OVERHEAD 64
 /* entries that may wait for a bookie that takes them one at a time */
 #define SLOW_WINDOW 16384
+/* acknowledged entries that may wait for a bookie that takes batches */
+#define LAG_MAX 131072
 /* A bookie that has not responded for this many ticks is not waited for. */
 #define ACTIVE_TICKS ((uint32_t)(BK_SECOND / BK_PIPELINE_TICK))
+/* ticks for which a backlog may delay an add, if request_timeout is shorter */
+#define BACKLOG_TICKS ((uint32_t)(5 * BK_SECOND / BK_PIPELINE_TICK))
 
 static void member_up(struct bk_pipeline_member *m);
 static void throttle(struct bk_pipeline_member *m, int64_t number);
@@ -226,31 +234,52 @@ bk_pipeline_send(struct bk_pipeline_member *m)
 	}
 }
 
-/*
- * A bookie without batches is many times slower than one with them, so the full
- * window would make its responses late. If the other bookies form an ack quorum
- * with batches, it would also fall behind until it counts as failed. Both are
- * prevented by a smaller window, which applies until a bookie has shown that it
- * takes batches.
- */
+/* Return whether a bookie has responded recently, or has had no time to. */
+static bool
+is_active(const struct bk_pipeline_member *m)
+{
+	return (m->pipeline->tick - m->active <= ACTIVE_TICKS);
+}
+
+/* Return whether a bookie is so far behind that it would soon count as failed.
+ * The last quarter of peer_bytes is for the units that are not sent yet. */
+static bool
+is_behind(const struct bk_pipeline_member *m)
+{
+	const struct bk_pipeline *p = m->pipeline;
+	size_t limit =
+	    m->takes_batches ? bk_pipeline_pending(p) + LAG_MAX : SLOW_WINDOW;
+
+	return (m->inflight >= limit ||
+	    m->inflight_bytes > p->c->peer_bytes / 4 * 3);
+}
+
+/* A bookie without batches is many times slower than one with them, so the full
+ * window would make its responses late. A smaller window therefore applies
+ * until every bookie has shown that it takes batches. */
 bool
 bk_pipeline_congested(struct bk_pipeline *p)
 {
-	bool fast = false, slow = false, behind = false;
-
-	for (int i = 0; i < p->quorum.ensemble_size; i++) {
+	p->congested = false;
+	for (int i = 0; i < p->quorum.ensemble_size && !p->congested; i++) {
 		const struct bk_pipeline_member *m = &p->members[i];
 
-		if (m->state == BK_MEMBER_DOWN)
-			continue;
-		fast |= m->takes_batches;
-		slow |= !m->takes_batches;
-		behind |= !m->takes_batches && m->inflight >= SLOW_WINDOW &&
-		    p->tick - m->active <= ACTIVE_TICKS;
+		p->congested = m->state != BK_MEMBER_DOWN &&
+		    ((is_behind(m) && is_active(m)) ||
+			(!m->takes_batches &&
+			    bk_pipeline_pending(p) >= SLOW_WINDOW));
 	}
-	p->congested =
-	    (slow && bk_pipeline_pending(p) >= SLOW_WINDOW) || (fast && behind);
 	return (p->congested);
+}
+
+bool
+bk_pipeline_settled(const struct bk_pipeline *p)
+{
+	bool active = false;
+
+	for (int i = 0; i < p->quorum.ensemble_size; i++)
+		active |= is_active(&p->members[i]);
+	return (bk_pipeline_empty(p) || (p->head == p->next && !active));
 }
 
 void
@@ -434,6 +463,19 @@ age(const struct bk_pipeline_member *m, const struct bk_unit *u)
 	return (m->pipeline->tick - later_tick(u->tick, m->joined));
 }
 
+/* Return whether a bookie's response to a unit has taken `limit` ticks. A
+ * bookie that is still responding to earlier units gets BACKLOG_TICKS. */
+static bool
+is_late(const struct bk_pipeline_member *m, const struct bk_unit *u,
+    uint32_t limit)
+{
+	bool backlogged =
+	    m->highest < u->first && m->pipeline->tick - m->active < limit;
+
+	return (
+	    age(m, u) >= limit && (!backlogged || age(m, u) >= BACKLOG_TICKS));
+}
+
 /* Return a bit mask of the bookies that have left an add unanswered for at
  * least `limit` ticks. Store the id of the oldest such entry in *oldest, and
  * its age in *oldest_age. */
@@ -451,13 +493,12 @@ late_positions(const struct bk_pipeline *p, uint32_t limit, int64_t *oldest,
 		if (p->tick - u->tick < limit)
 			break;
 		for (i = 0; overdue != 0 && i < p->quorum.ensemble_size; i++) {
-			uint32_t a = age(&p->members[i], u);
-
-			if ((overdue >> i & 1) == 0 || a < limit)
+			if ((overdue >> i & 1) == 0 ||
+			    !is_late(&p->members[i], u, limit))
 				continue;
 			if (late == 0) {
 				*oldest = u->first;
-				*oldest_age = a;
+				*oldest_age = age(&p->members[i], u);
 			}
 			late |= UINT64_C(1) << i;
 		}

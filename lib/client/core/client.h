@@ -100,8 +100,8 @@ struct bk_client {
 	bool unresponsive;
 };
 
-/* Payloads that are offered to a writer together. `count` and `bytes` are limits
- * on the way in, and say how much was taken on the way out. */
+/* Payloads that are offered to a writer together. The caller sets `count` and
+ * `bytes` to limits, and the writer replaces them with the amounts it took. */
 struct bk_payloads {
 	const struct bk_bytes *items;
 	size_t count, bytes;

@@ -27,7 +27,7 @@ struct bk_pack_job {
 	struct bk_job job; /* This must be the first member. */
 	SLIST_ENTRY(bk_pack_job) link;
 	struct bk_packer *packer;
-	struct bk_pack_worker *worker; /* The thread that has it, or NULL. */
+	struct bk_pack_worker *worker; /* Encodes the job now, or NULL. */
 	void (*done)(void *arg);
 	void *arg;
 	bool compress;

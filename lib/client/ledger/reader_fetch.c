@@ -97,8 +97,8 @@ request_failed(struct bk_fetch_request *request, enum bk_status status)
 		bk_replica_failed(f->reader, request->replica);
 }
 
-/* Settle on the fetch's unit. A bookie that is still keeping the fetch waiting
- * is tried last from now on. */
+/* Make the fetch ready with the unit that it has. A bookie whose response is
+ * overdue is tried last from now on. */
 static void
 complete(struct bk_fetch *f)
 {

@@ -163,7 +163,8 @@ run_step(void *arg)
 		break;
 	case BK_RECOVER_ADD:
 		bk_recover_replace_members(rec);
-		if (bk_recover_add_done(rec))
+		if (rec->failure == BK_OK &&
+		    bk_pipeline_settled(&rec->pipeline))
 			bk_recover_close(rec);
 		break;
 	case BK_RECOVER_LENGTH:

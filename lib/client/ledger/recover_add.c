@@ -13,8 +13,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define LINGER ((uint32_t)(BK_SECOND / BK_PIPELINE_TICK))
-
 static void
 on_progress(void *arg)
 {
@@ -57,7 +55,6 @@ bk_recover_add_start(struct bk_recovery *rec, int64_t first)
 	if (bk_pipeline_init(&rec->pipeline, &config, &events, rec) != 0)
 		return (-1);
 	rec->has_pipeline = true;
-	rec->lingering = false;
 	return (0);
 }
 
@@ -158,18 +155,4 @@ bk_recover_replace_members(struct bk_recovery *rec)
 	if (list == NULL || record_fragment(rec, list) != 0 ||
 	    bk_pipeline_set_ensemble(&rec->pipeline, list) != 0)
 		bk_recover_fail(rec, BK_ENOMEM);
-}
-
-bool
-bk_recover_add_done(struct bk_recovery *rec)
-{
-	if (rec->failure != BK_OK || bk_pipeline_pending(&rec->pipeline) > 0)
-		return (false);
-	if (bk_pipeline_empty(&rec->pipeline))
-		return (true);
-	if (!rec->lingering) {
-		rec->lingering = true;
-		rec->linger_since = rec->pipeline.tick;
-	}
-	return (rec->pipeline.tick - rec->linger_since > LINGER);
 }

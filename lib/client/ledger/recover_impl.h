@@ -107,8 +107,6 @@ struct bk_recovery {
 	bool has_pipeline;
 	/* ledger length in the header of the last recovered entry */
 	int64_t length;
-	bool lingering;
-	uint32_t linger_since;
 	/* ensemble changes made by this recovery, in entry order */
 	struct bk_fragment *changed;
 	size_t nchanged;
@@ -156,9 +154,6 @@ int bk_recover_add_start(struct bk_recovery *rec, int64_t first);
 /* Replace the failed bookies of the ensemble, as far as spare bookies are
  * available. */
 void bk_recover_replace_members(struct bk_recovery *rec);
-/* Return whether every entry has its ack quorum, and the slower bookies have
- * either responded or had a second to do so. */
-bool bk_recover_add_done(struct bk_recovery *rec);
 void bk_recover_add_stop(struct bk_recovery *rec);
 
 /* recover_close.c */

@@ -209,9 +209,9 @@ batch_sources(const struct bk_recovery *rec, int64_t entry_id)
 	    ~(rec->plain | rec->silent));
 }
 
-/* Record that a bookie returned an entry without its time. If that is news, and
- * no other replica has been tried, read the entry again from a replica that may
- * have the time, and return true. */
+/* Record that a bookie returned an entry without its time. If it is the bookie's
+ * first such entry, and no other replica has been tried, read the entry again
+ * from a replica that may have the time, and return true. */
 static bool
 retry_for_time(struct bk_recover_fetch *f, int position)
 {

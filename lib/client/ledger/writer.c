@@ -15,10 +15,6 @@
 #include <string.h>
 #include <sys/param.h>
 
-/* The entries between two checks for congestion, which are too slow for every
- * entry. */
-#define CHECK_INTERVAL 4096
-
 /* Return whether enough pending adds have completed to tell the application,
  * through writable(), that it may add entries again. */
 static bool
@@ -337,7 +333,7 @@ is_window_full(struct bk_writer *w, size_t stored)
 	return ((pending > 0 &&
 		    (pending >= w->c->window_entries ||
 			p->bytes + stored > w->c->window_bytes)) ||
-	    (p->next % CHECK_INTERVAL == 0 && bk_pipeline_congested(p)));
+	    bk_pipeline_congested(p));
 }
 
 int
@@ -380,16 +376,13 @@ bk_writer_extend(struct bk_writer *w, struct bk_payloads *more)
 {
 	struct bk_pipeline *p = &w->pipeline;
 	size_t pending = bk_pipeline_pending(p);
-	size_t until_check =
-	    CHECK_INTERVAL - 1 - (size_t)((p->next - 1) % CHECK_INTERVAL);
 
 	if (w->status != BK_OK || w->closing || w->keyring != NULL ||
 	    pending >= w->c->window_entries || p->bytes >= w->c->window_bytes) {
 		more->count = more->bytes = 0;
 		return;
 	}
-	more->count =
-	    MIN(more->count, MIN(until_check, w->c->window_entries - pending));
+	more->count = MIN(more->count, w->c->window_entries - pending);
 	bk_pipeline_extend(p, more, w->c->window_bytes - p->bytes);
 	w->length += (int64_t)more->bytes;
 }

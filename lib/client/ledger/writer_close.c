@@ -3,15 +3,13 @@
  *
  * The writer waits for its pending adds, then changes the state from OPEN to
  * CLOSED by compare-and-set. Metadata in any other state is left unchanged. The
- * callback is delayed until the slower bookies have responded, for at most a
- * second. Otherwise a program that exits right after the close would leave the
- * last entries under-replicated.
+ * callback is delayed until the slower bookies have caught up or have stopped
+ * responding. Otherwise a program that exits right after the close would leave
+ * the last entries under-replicated.
  */
 #include "client/ledger/writer_impl.h"
 
 #include <assert.h>
-
-#define LINGER ((uint32_t)(BK_SECOND / BK_PIPELINE_TICK))
 
 static enum bk_update
 mark_closed(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
@@ -49,7 +47,6 @@ on_closed(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 	if (status == BK_OK) {
 		bk_writer_adopt_meta(w, m, version);
 		w->closed = true;
-		w->closed_at = w->pipeline.tick;
 		bk_writer_close_step(w);
 	} else {
 		bk_writer_fail(w, status);
@@ -59,8 +56,7 @@ on_closed(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 static void
 linger(struct bk_writer *w)
 {
-	if (!bk_pipeline_empty(&w->pipeline) &&
-	    w->pipeline.tick - w->closed_at <= LINGER)
+	if (!bk_pipeline_settled(&w->pipeline))
 		return;
 	bk_pipeline_stop(&w->pipeline);
 	w->close_ended = true;

@@ -71,8 +71,7 @@ struct bk_writer {
 	/* true if another client closed the ledger and kept every acknowledged
 	 * entry */
 	bool recovered;
-	bool closed;        /* this writer has stored the state CLOSED */
-	uint32_t closed_at; /* tick at which `closed` became true */
+	bool closed; /* this writer has stored the state CLOSED */
 	/* true once close_status holds the result of closing */
 	bool close_ended;
 	enum bk_status close_status;

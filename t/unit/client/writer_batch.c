@@ -281,6 +281,50 @@ test_slow_member(void)
 	end(&w, "slow member");
 }
 
+/* Write and close a ledger while one of three bookies takes `sync_time` for each
+ * sync, and check that this bookie gets every entry. */
+static void
+check_keeps_up(struct world *w, int64_t sync_time, int64_t entries)
+{
+	struct sim_bookie_faults *slow = sim_bookie_faults(w->c->bookies[0]);
+
+	slow->sync_min = slow->sync_max = sync_time;
+	w->a.entries = entries;
+	w->a.close = true;
+	sim_writer_start(&w->a);
+	ok(sim_cluster_run(w->c, &w->a.ended, MINUTE) &&
+		w->a.close_status == BK_OK,
+	    "the ledger is written and closed");
+	is_int(w->a.without, 0, "no bookie counts as failed");
+	sim_cluster_kill(w->c, 0, true, false);
+	sim_cluster_start(w->c, 0);
+	is_int(count_valid(w, w->c->bookies[0]), entries,
+	    "the slower bookie has synced every entry");
+}
+
+static void
+test_lagging_member(void)
+{
+	struct world w;
+
+	tap_case("the writer waits for a bookie that nears its byte limit");
+	begin(&w, 3, 3, 3, 2);
+	w.p->client.window_bytes = 500000;
+	w.p->client.peer_bytes = 1000000;
+	w.a.key = INCOMPRESSIBLE_KEY;
+	w.a.size_max = 4000;
+	check_keeps_up(&w, 50 * BK_MS, 2000);
+	end(&w, "byte limit");
+
+	tap_case("a bookie that works through a backlog does not time out");
+	begin(&w, 3, 3, 3, 2);
+	w.p->client.request_timeout = BK_SECOND;
+	w.a.pace = 10 * BK_MS;
+	w.a.burst = 2;
+	check_keeps_up(&w, 750 * BK_MS, 620);
+	end(&w, "backlog");
+}
+
 /* Crash a writer whose entries have reached all but its first bookie, and
  * recover the ledger. Return the time that the entries were given. */
 static int64_t
@@ -351,6 +395,7 @@ main(void)
 	test_window();
 	test_fallback();
 	test_slow_member();
+	test_lagging_member();
 	test_recovery();
 	return (tap_done());
 }
