@@ -51,7 +51,7 @@ start_recorder() {
 	start_recorder wire "${port[b1]}"
 	start_bookie b1 "${as_server[@]}" --advertise "127.0.0.1:${port[wire]}"
 	seq -f 'secret %g' 1 20000 >lines
-	bk-add "${as_client[@]}" words <lines
+	bk-add "${as_client[@]}" --compression none words <lines
 	bk-read "${as_client[@]}" words | cmp - lines
 	stop wire
 	[ "$(stat -c %s wire.sent)" -gt 200000 ]

@@ -63,7 +63,7 @@ start_recorded_bookie() {
 		yes secret | tr -d '\n' | head -c 5000000
 		echo
 	} >lines
-	bk-add --tls-ca ca.pem words <lines
+	bk-add --tls-ca ca.pem --compression none words <lines
 	bk-read --tls-ca ca.pem words | cmp - lines
 	[ "$(stat -c %s wire.sent)" -gt 5000000 ]
 	[ "$(stat -c %s wire.got)" -gt 5000000 ]
