@@ -17,6 +17,7 @@
 #include "loop/listen/listen.h"
 #include "meta/underrep/underrep.h"
 #include "tool/connect/await.h"
+#include "tool/keys/trust_config.h"
 #include "tool/opt/common.h"
 
 #include <inttypes.h>
@@ -210,6 +211,15 @@ on_signal(void *arg, int signo)
 	bk_loop_stop(s->session->loop);
 }
 
+static void
+on_hangup(void *arg, int signo)
+{
+	(void)arg;
+	(void)signo;
+	if (bk_trust_config_reload() == 0)
+		bk_log(BK_LOG_INFO, "peers file and TLS files reloaded");
+}
+
 /* Stop all repair work. Closing the session removes any remaining locks. */
 static void
 stop_service(struct service *s)
@@ -264,7 +274,7 @@ repair_service_run(struct bk_session *s, const struct repair_service_options *o)
 	 * function returns. */
 	static struct service service;
 	struct bk_await w = {0};
-	struct bk_signal *term, *interrupt;
+	struct bk_signal *term, *interrupt, *hangup;
 	struct bk_watchdog *watchdog;
 
 	service.session = s;
@@ -276,7 +286,8 @@ repair_service_run(struct bk_session *s, const struct repair_service_options *o)
 		    "cannot access the list of under-replicated ledgers"));
 	term = bk_signal_new(s->loop, SIGTERM, on_signal, &service);
 	interrupt = bk_signal_new(s->loop, SIGINT, on_signal, &service);
-	if (term == NULL || interrupt == NULL ||
+	hangup = bk_signal_new(s->loop, SIGHUP, on_hangup, NULL);
+	if (term == NULL || interrupt == NULL || hangup == NULL ||
 	    start_service(&service, o) != 0) {
 		service.code = bk_session_fail(BK_ENOMEM, "replicate");
 	} else {
@@ -292,5 +303,6 @@ repair_service_run(struct bk_session *s, const struct repair_service_options *o)
 	stop_service(&service);
 	bk_signal_free(term);
 	bk_signal_free(interrupt);
+	bk_signal_free(hangup);
 	return (service.code);
 }

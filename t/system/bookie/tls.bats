@@ -265,6 +265,29 @@ start_recorded_bookie() {
 	bk-read words | cmp - <(seq 1000)
 }
 
+@test "the repair service reloads its TLS files on SIGHUP" {
+	start_bookie b1 "${as_server[@]}"
+	start_bookie b2 "${as_server[@]}"
+	seq 100 | bk-add -E 2 -W 2 -A 2 words
+	start_bookie b3 "${as_server[@]}"
+	make_cert other-ca client
+	cp other-ca.pem trusted.pem
+	start service with_ready_fd service.ready bk-ledger replicate --follow \
+	    --tls-ca trusted.pem --ready-fd 5
+	wait_until 60 test -s service.ready
+	echo broken >trusted.pem
+	kill -HUP "${pid[service]}"
+	wait_until 60 grep -q 'trusted.pem: cannot load PEM' service.log
+	cp ca.pem trusted.pem
+	kill -HUP "${pid[service]}"
+	wait_until 60 grep -q 'TLS files reloaded' service.log
+	stop b1
+	bk-ledger bookie --retire -y "127.0.0.1:${port[b1]}"
+	wait_until 120 grep -q 'fully replicated' service.log
+	stop b2
+	bk-read words | cmp - <(seq 100)
+}
+
 @test "invalid TLS settings exit 78 and name the file or the missing option" {
 	rejects() {
 		run --separate-stderr -78 bk-bookied --test --data data "${@:2}" || return
