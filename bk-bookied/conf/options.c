@@ -1,6 +1,7 @@
 /* options.c - the option table of bk-bookied. */
 #include "bk-bookied/conf/options.h"
 
+#include "base/log.h"
 #include "env/env.h"
 #include "tool/opt/common.h"
 #include "tool/opt/config.h"
@@ -153,25 +154,44 @@ parse(struct options *o, bool again)
 		bk_usage("give only one of --inspect, --check, "
 			 "--rebuild-index, --add-dir, --wipe, --init and "
 			 "--upgrade");
-	if (o->disk_resume > o->disk_full)
-		bk_usage("disk-resume must not exceed disk-full");
+	return (0);
+}
+
+/* Apply the default of disk-resume. Returns NULL, or an error message if the
+ * two thresholds are in the wrong order. */
+static const char *
+resolve_thresholds(struct options *o)
+{
 	if (o->disk_resume == 0)
 		o->disk_resume = o->disk_full > 5 ? o->disk_full - 5 : 1;
-	return (0);
+	return (o->disk_resume > o->disk_full ?
+		"disk-resume must not exceed disk-full" :
+		NULL);
 }
 
 void
 options_parse(struct options *o, int argc, char **argv)
 {
+	const char *why;
+
 	argument_count = argc;
 	arguments = argv;
 	*o = defaults;
 	(void)parse(o, false);
+	if ((why = resolve_thresholds(o)) != NULL)
+		bk_usage("%s", why);
 }
 
 int
 options_reload(struct options *o)
 {
+	const char *why;
+
 	*o = defaults;
-	return (parse(o, true));
+	if (parse(o, true) != 0)
+		return (-1);
+	if ((why = resolve_thresholds(o)) == NULL)
+		return (0);
+	bk_log(BK_LOG_ERROR, "%s", why);
+	return (-1);
 }

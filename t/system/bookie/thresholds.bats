@@ -26,3 +26,13 @@ load ../../lib/shell/disks
 	run -64 bk-bookied -t --disk-full 80 --disk-resume 90
 	[[ $output = *'disk-resume must not exceed disk-full'* ]]
 }
+
+@test "SIGHUP rejects disk thresholds that would prevent the next start" {
+	new_cluster
+	echo 'disk-full 100' >config
+	start_bookie b1 -C config
+	printf 'disk-full 80\ndisk-resume 90\n' >config
+	kill -HUP "${pid[b1]}"
+	wait_until 60 grep -qE 'must not exceed|configuration reloaded' b1.log
+	run -1 grep 'configuration reloaded' b1.log
+}
