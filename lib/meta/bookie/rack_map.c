@@ -47,8 +47,10 @@ bk_rack_map_decode(struct bk_bytes data)
 
 	if (map != NULL)
 		*map = (struct bk_rack_map){json_object(), json_object()};
-	json_object_foreach(groups, name, group) is_valid =
-	    is_valid && add_group(map, group);
+	json_object_foreach(groups, name, group)
+	{
+		is_valid = is_valid && add_group(map, group);
+	}
 	json_decref(groups);
 	if (is_valid)
 		return (map);
