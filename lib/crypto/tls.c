@@ -152,7 +152,7 @@ load_files(SSL_CTX *context, const struct bk_tls_config *c,
 	static char no_passphrase[] = "";
 	const char *key = c->key != NULL ? c->key : c->cert;
 
-	/* Without a passphrase, OpenSSL would prompt for one. */
+	/* The empty passphrase keeps OpenSSL from prompting for one. */
 	ssl.SSL_CTX_set_default_passwd_cb_userdata(context, no_passphrase);
 	if (c->cert != NULL &&
 	    ssl.SSL_CTX_use_certificate_chain_file(context, c->cert) != 1)
@@ -354,7 +354,7 @@ explain_failure(const struct bk_tls_session *s, char why[BK_TLS_WHY])
 		return (fail(why,
 		    "the peer sent no TLS certificate, which --tls-client-auth "
 		    "requires"));
-	/* The codes from this offset on stand for alerts from the peer. */
+	/* Codes at or above this offset report an alert from the peer. */
 	if (code >= SSL_AD_REASON_OFFSET)
 		return (fail(why,
 		    "the peer refused the TLS connection (%s); check "

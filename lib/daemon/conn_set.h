@@ -14,8 +14,9 @@
 struct bk_envelope;
 struct bk_trust;
 
-/* Limits the log lines about peers that are rejected with one message. */
 #define BK_REJECT_LOGS 8
+
+/* The rate limit for the log lines that give one reason for rejecting peers. */
 struct bk_reject_log {
 	uint32_t hash; /* Hash of the message. */
 	struct bk_log_ratelimit limit;

@@ -25,7 +25,7 @@ struct bk_web_reply {
 	char body[160];
 };
 
-/* A further route that reports the daemon's state. */
+/* An additional read-only route that reports the daemon's state. */
 struct bk_web_probe {
 	const char *path;
 	struct bk_web_reply (*compose)(void *arg);

@@ -137,7 +137,7 @@ bk_secure_refuse(struct bk_secure *s, const char *fmt, ...)
 	return (false);
 }
 
-/* Queue a response that tells a refused client so. Returns false. */
+/* Queue the response that tells a client that it is refused. Returns false. */
 static bool
 reject_client(struct bk_secure *s, struct bk_bytes frame)
 {

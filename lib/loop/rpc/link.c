@@ -214,7 +214,7 @@ on_frame(void *arg, uint8_t *payload, size_t len)
 }
 
 /* A bookie closes the connection without a response if a request exceeds its
- * frame limit. Point that out if it is a possible cause. */
+ * frame limit. Log a warning if that may be why this connection closed. */
 static void
 suspect_frame_limit(const struct bk_link *link)
 {

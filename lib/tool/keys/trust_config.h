@@ -8,9 +8,11 @@
 #include "crypto/trust.h"
 
 /* Set *trust to this program's key and trusted peers, which live until the
- * program exits. The first call loads the files. Returns 0, or -1 after logging an error; the caller should then exit with EX_CONFIG. */
+ * program exits. The first call loads the files. Returns 0, or -1 after
+ * logging an error; the caller should then exit with EX_CONFIG. */
 int bk_trust_config_open(struct bk_trust **trust);
-/* Reload the peers file and the TLS files. Returns 0, or -1 after logging an error, with their previous contents still in effect. */
+/* Reload the peers file and the TLS files. Returns 0, or -1 after logging an
+ * error. After an error, the previous contents of the files stay in effect. */
 int bk_trust_config_reload(void);
 
 /* Create a key file and print its public key, for --keygen. Returns the exit

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
-# The health checks of Apache's bookie. t/interop
-# compares the responses with those of a Java bookie.
+# The health checks of Apache's bookie. The tests in t/interop compare the
+# responses with those of a Java bookie.
 
 load ../../lib/shell/common
 
