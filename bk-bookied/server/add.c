@@ -30,15 +30,29 @@ check_size(const struct server *s, const struct bk_request *req)
 	return (BK_EBADREQ);
 }
 
-/* Check that a batch has the ids that the request names, for which the peer's
- * permission was checked, and store its number of entries in *count. */
+/* Return whether the entry or batch starts with the ids that the request names.
+ * It is stored under its own ids, but the peer's permission was checked for the
+ * request's ledger, and the response confirms the request's ids. */
+static bool
+has_request_ids(const struct bk_request *req)
+{
+	return (req->body.len >= 16 &&
+	    (int64_t)bk_be64_get(req->body.data) == req->ledger_id &&
+	    (int64_t)bk_be64_get(req->body.data + 8) == req->entry_id);
+}
+
+/* Check the body of a request, and set *count to a batch's number of entries. */
 static enum bk_status
-check_batch(const struct bk_request *req, uint32_t *count)
+check_body(const struct server *s, const struct bk_request *req,
+    uint32_t *count)
 {
 	struct bk_batch_header h;
 
-	if (!bk_batch_peek(req->body, &h) || h.ledger_id != req->ledger_id ||
-	    h.first != req->entry_id)
+	if (!has_request_ids(req))
+		return (BK_EBADREQ);
+	if (req->op == BK_OP_ADD)
+		return (check_size(s, req));
+	if (!bk_batch_peek(req->body, &h))
 		return (BK_EBADREQ);
 	*count = h.count;
 	return (BK_OK);
@@ -59,8 +73,7 @@ add_entry(struct client *c, const struct bk_request *req)
 	};
 	uint64_t position = 0;
 	uint32_t count = 1;
-	enum bk_status status =
-	    add.is_batch ? check_batch(req, &count) : check_size(s, req);
+	enum bk_status status = check_body(s, req, &count);
 
 	if (status == BK_OK)
 		status = store_add(s->store, &add, &position);

@@ -12,9 +12,10 @@ write_lac(struct client *c, const struct bk_request *req)
 	uint64_t position = 0;
 	enum bk_status status;
 
-	if (req->body.len < PACKET_MIN || req->body.len > BK_LAC_PACKET_MAX)
-		status = BK_EBADREQ;
-	else if ((int64_t)bk_be64_get(req->body.data) < 0)
+	/* The packet must belong to the ledger for which the peer's permission was
+	 * checked. */
+	if (req->body.len < PACKET_MIN || req->body.len > BK_LAC_PACKET_MAX ||
+	    (int64_t)bk_be64_get(req->body.data) != req->ledger_id)
 		status = BK_EBADREQ;
 	else if (store_readonly(store, NULL))
 		status = BK_EREADONLY;

@@ -174,6 +174,28 @@ restart() {
 	    field 102 "$(field 1 "$(hex AuthDisabledPlugin)")1200")")"
 }
 
+@test "v3: a request whose body has other ids gives EBADREQ and stores nothing" {
+	# add_as LEDGER ENTRY: prints a request with these ids that contains entry
+	# 0 of ledger 2.
+	add_as() {
+		v3 2 1 101 "08$(varint "$1")10$(varint "$2")1a14$key$(
+		    field 4 "$(entry 2 0)")"
+	}
+	# lac_as LEDGER: prints a request for this ledger that contains a LAC of
+	# ledger 2.
+	lac_as() {
+		v3 6 1 103 "08$(varint "$1")10001a14$key$(
+		    field 4 "$(i64 2)$(i64 0)")"
+	}
+	expect "$addr" "$(add_as 1 0)" "$(added3 1 404 1 0)"
+	expect "$addr" "$(add_as 2 1)" "$(added3 1 404 2 1)"
+	expect "$addr" "$(lac_as 1)" "$(response3 6 1 404 103 1001)"
+	expect "$addr" "$(read2 1 0)" "$(failed2 1 1 0)"
+	expect "$addr" "$(read2 2 0)" "$(failed2 1 2 0)"
+	expect "$addr" "$(add_as 2 0)" "$(added3 1 0 2 0)"
+	expect "$addr" "$(lac_as 2)" "$(response3 6 1 0 103 1002)"
+}
+
 @test "an unknown protocol version gives EBADVERSION in the request's format" {
 	local ids
 	ids=$(i64 1)$(i64 0)

@@ -179,10 +179,11 @@ test_slow_reads(void)
 	"0000001e 0a06 0803 1001 1806 1000 a20611 0800 100c 18" V_MINUS1 \
 	"28" lac
 #define ADD3(txn, entry, lac) \
-	"00000050 0a06 0803 1002 18" txn "aa0645 080c 1000 1a14" KEY_EMPTY \
-	"2229 000000000000000c" entry lac "0000000000000005e3a5f74d68656c6c6f"
-#define ADDED3(txn) \
-	"00000013 0a06 0803 1002 18" txn "1000 aa0606 0800 100c 1800"
+	"00000050 0a06 0803 1002 18" txn "aa0645 080c 10" entry \
+	"1a14" KEY_EMPTY "2229 000000000000000c 00000000000000" entry lac \
+	"0000000000000005e3a5f74d68656c6c6f"
+#define ADDED3(txn, entry) \
+	"00000013 0a06 0803 1002 18" txn "1000 aa0606 0800 100c 18" entry
 
 static void
 test_long_poll(void)
@@ -195,8 +196,9 @@ test_long_poll(void)
 	exchange(fd, POLL("e807", "00"),
 	    "0000001e 0a06 0803 1001 1806 109203 a20610 089203 100c 18" V_MINUS1,
 	    "a poll of an unknown ledger is ENOLEDGER at once");
-	exchange(other, ADD3("01", E0, MINUS1) ADD3("02", E1, E0),
-	    ADDED3("01") ADDED3("02"), "entries 0 and 1 are added, with LAC 0");
+	exchange(other, ADD3("01", "00", MINUS1) ADD3("02", "01", E0),
+	    ADDED3("01", "00") ADDED3("02", "01"),
+	    "entries 0 and 1 are added, with LAC 0");
 	exchange(fd, POLL("8a01", "00"), POLL_EMPTY("00"),
 	    "a poll that times out returns no entry");
 	send_hex(fd, POLL("ff7f", "00"));
@@ -206,7 +208,7 @@ test_long_poll(void)
 	is_int(server_polls(server), 3, "another peer's two polls wait too");
 	hang_up(gone);
 	is_int(server_polls(server), 1, "a disconnect drops that peer's polls");
-	send_hex(other, ADD3("03", E2, E1));
+	send_hex(other, ADD3("03", "02", E1));
 	is_int(receive_bytes(fd, got, 75, &ended), 75,
 	    "a higher LAC wakes the poll");
 	is_mem(got + 4, 10, "\x0a\x06\x08\x03\x10\x01\x18\x06\x10\x00", 10,
@@ -214,7 +216,7 @@ test_long_poll(void)
 	is_mem(got + 17, 6, "\x08\x00\x10\x0c\x18\x01", 6,
 	    "the poll returns the entry after its previous LAC");
 	sync_all();
-	expect(other, ADDED3("03"), "the add itself waited for its sync");
+	expect(other, ADDED3("03", "02"), "the add itself waited for its sync");
 	send_hex(fd, POLL("ff7f", "01"));
 	send_hex(other,
 	    "00000031 0a06 0803 1001 1805 a20626 080c 10" V_MINUS1
