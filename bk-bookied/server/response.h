@@ -59,7 +59,8 @@ void respond_add(struct client *c, const struct bk_request *req,
  * release(arg) is called when the body is no longer needed. */
 void respond_body(struct client *c, const struct bk_response *resp,
     uint64_t position, void (*release)(void *arg), void *arg);
-/* Send the response to READ request `req` with `entry` as its body, and release the entry. */
+/* Send the response to READ request `req` with `entry` as its body, and release
+ * the entry. */
 void respond_entry(struct client *c, const struct bk_request *req,
     struct bk_response *resp, struct store_entry *entry, uint64_t position);
 

@@ -3,8 +3,8 @@
  *
  * A batch is journaled and kept in the memtable as one item. If that would hide
  * an unflushed entry or lose a stored time, its entries are added one by one.
- * They are all compared with the stored entries first, so that a refused batch
- * stores nothing.
+ * They are all compared with the stored entries first, so that a batch with a
+ * conflicting entry stores nothing.
  */
 #include "bk-bookied/store/store_impl.h"
 

@@ -294,7 +294,7 @@ store_remove(struct store *s, int64_t ledger_id)
 	l->changed = (uint32_t)position;
 	store_make_tombstone(s, l, extra,
 	    flag != 0 ? store_wall_clock() + STORE_FENCE_RETENTION : 0);
-	store_reads_forget(s, ledger_id);
+	cache_evict_ledger(s->cache, ledger_id);
 	s->events.ledger_changed(s->arg, ledger_id, false, true);
 	store_reclaim(s);
 	return (BK_OK);

@@ -140,7 +140,8 @@ flush_done(struct bk_job *job)
 		memtable_free(s->frozen);
 		s->frozen = NULL;
 		journal_checkpoint(s->journal, s->frozen_position);
-		store_reads_flushed(s);
+		/* The flush may have superseded cached entries. */
+		cache_clear(s->cache);
 		task_start_next(s);
 		store_update(s);
 	} else if (!disk_is_full(f->error) && !disk_is_exhausted(f->error)) {

@@ -360,14 +360,8 @@ enum bk_status store_find(struct store *s, const struct ledger *l,
     int64_t entry_id, struct copy *copy);
 /* Add an opened extent to the cache, if it is worth keeping. */
 void store_cache_extent(struct store *s, struct loaded_extent *x);
-/* Empty the extent cache, because a flush may have superseded cached
- * entries. */
-void store_reads_flushed(struct store *s);
-/* Empty the extent cache, and free the reader thread's
- * buffers. */
+/* Empty the extent cache, and free the reader thread's buffers. */
 void store_reads_trim(struct store *s);
-/* Evict a deleted ledger's extents from the cache. */
-void store_reads_forget(struct store *s, int64_t ledger_id);
 
 /* store_trim.c: free spare memory if the load is light. Call this every few
  * seconds. */

@@ -24,8 +24,8 @@ struct list_job {
 	uint32_t min_log;
 	struct fileset *set;
 	struct runs runs;
-	struct bk_buf
-	    sparse; /* Copies of the memtables' batches that have gaps. */
+	/* Copies of the memtables' batches that have gaps. */
+	struct bk_buf sparse;
 	struct bk_zstd zstd;
 	bool is_damaged;
 	bool is_stale; /* Compaction replaced a log during the listing. */

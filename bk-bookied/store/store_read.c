@@ -84,18 +84,6 @@ store_reads_trim(struct store *s)
 		bk_zstd_fini(&r->zstd);
 }
 
-void
-store_reads_flushed(struct store *s)
-{
-	cache_clear(s->cache);
-}
-
-void
-store_reads_forget(struct store *s, int64_t ledger_id)
-{
-	cache_evict_ledger(s->cache, ledger_id);
-}
-
 /* Functions that fill in and release the result of a read. */
 
 static void

@@ -117,8 +117,8 @@ int64_t memtable_time(const struct memtable *m, uint32_t ref);
 /* Return the reference of the entry that was added to the same ledger just
  * before the entry at `ref`. */
 uint32_t memtable_previous(const struct memtable *m, uint32_t ref);
-/* Discard an entry or batch of a deleted ledger. The writer thread must not be reading
- * the memtable. */
+/* Discard an entry or batch of a deleted ledger. The writer thread must not be
+ * reading the memtable. */
 void memtable_discard(struct memtable *m, uint32_t ref);
 
 /* The sort key and reference of an entry or a ledger state. */
@@ -128,9 +128,9 @@ struct memtable_item {
 	uint32_t ref; /* Pass this to memtable_at() to get the item. */
 };
 
-/* List all entries and batches, sorted by ledger id and first entry id, or the newest state of
- * each ledger, sorted by ledger id. The caller frees *items. Return -1 if
- * memory runs out. */
+/* List all entries and batches, sorted by ledger id and first entry id, or the
+ * newest state of each ledger, sorted by ledger id. The caller frees *items.
+ * Return -1 if memory runs out. */
 int memtable_entries(const struct memtable *m, struct memtable_item **items,
     size_t *n);
 int memtable_states(const struct memtable *m, struct memtable_item **items,

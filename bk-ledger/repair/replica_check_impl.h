@@ -57,7 +57,8 @@ struct replica_check_bookie *replica_check_bookie_at(const struct replica_check
 /* Return the bookie's ensemble position in a fragment, or -1. */
 int replica_check_position(const struct replica_check_bookie *b,
     size_t fragment_index);
-/* Record that the member at this position lacks the entries from `first` to `last`, and why. */
+/* Record that the member at this position lacks the entries from `first` to
+ * `last`, and why. */
 void replica_check_record_missing(struct replica_check *k,
     size_t fragment_index, int position, int64_t first, int64_t last,
     enum member_fault fault);
