@@ -13,6 +13,7 @@ setup_file() {
 	local source=${old%/build/bin}
 	[ ! -e "$source/built" ] || return 0
 	mkdir -p "$source"
+	git -C "$top" cat-file -e "$release" || git -C "$top" fetch -q --unshallow
 	git -C "$top" archive "$release" | tar x -C "$source"
 	env -i PATH="$PATH" make -s -C "$source" -j2 CFLAGS=-O0 all
 	touch "$source/built"
