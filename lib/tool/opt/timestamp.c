@@ -51,6 +51,18 @@ normalize(const char *text, char out[TEXT_MAX])
 	return (*text == '\0' ? bk_text_trim(out) : NULL);
 }
 
+/* Remove the brackets that a web server's log puts around a timestamp. */
+static char *
+strip_brackets(char *text)
+{
+	size_t len = strlen(text);
+
+	if (len < 2 || text[0] != '[' || text[len - 1] != ']')
+		return (text);
+	text[len - 1] = '\0';
+	return (bk_text_trim(text + 1));
+}
+
 /* Advance *text past a prefix in any letter case, and past a space after it. */
 static bool
 skip_prefix(char **text, const char *prefix)
@@ -244,6 +256,7 @@ bk_parse_timestamp(const char *typed, int64_t now_ms, int64_t *ms,
 
 	if (text == NULL)
 		return (refuse(why, BK_NOT_A_TIMESTAMP));
+	text = strip_brackets(text);
 	if (skip_prefix(&text, "@"))
 		return (parse_epoch(text, ms, why));
 	if ((result = parse_relative(text, now_ms, ms, why)) != 1)
