@@ -63,9 +63,9 @@ parse_encoding(const char **text, enum bk_encoding *encoding)
 			return (0);
 		}
 	(void)snprintf(problem, sizeof(problem),
-	    "unknown encoding '{%.20s'; expected {hex}, {b64}, {json} or "
+	    "unknown encoding '{%.*s'; expected {hex}, {b64}, {json} or "
 	    "{iso}",
-	    name);
+	    len < 20 ? (int)len + 1 : 20, name);
 	return (-1);
 }
 

@@ -98,7 +98,8 @@ test_formats(void)
 	refuses("%x", "%x");
 	refuses("%", "ends in %");
 	refuses("%s{rot13}", "rot13");
-	refuses("%s{hex", "hex");
+	refuses("%s{local}\\n", "'{local}';");
+	refuses("%s{hex", "'{hex';");
 	refuses("\\q", "escape");
 
 	tap_case("bk_format_uses() finds the tokens of a format");
