@@ -7,6 +7,7 @@
  */
 #include "base/dir.h"
 #include "tool/connect/local.h"
+#include "tool/opt/common.h"
 
 #include <bsd/unistd.h>
 #include <errno.h>
@@ -50,6 +51,14 @@ exec_found(char *const *argv)
 	(void)execvp(argv[0], argv);
 }
 
+/* Return the option that passes the caller's compression setting to a daemon.
+ * For the default, return NULL, which ends the argument list. */
+static const char *
+compression_option(void)
+{
+	return (bk_common_uncompressed() ? "--compression=none" : NULL);
+}
+
 /* Execute a local bookie with an empty config file. The user's config file
  * cannot be used, because it describes a single bookie. For example, the three
  * local bookies cannot share one metrics address. Its relative paths would also
@@ -62,7 +71,7 @@ exec_bookie(const char *dir, int number)
 	const char *const argv[] = {"bk-bookied", "-C", "/dev/null",
 	    "--cluster", cluster, "--journal", home, "--data", home, "--id", id,
 	    "--listen", listen, "--idle-exit", IDLE_EXIT, "--ready-fd", "3",
-	    NULL};
+	    compression_option(), NULL};
 
 	(void)snprintf(cluster, sizeof(cluster), "local:%s/store", dir);
 	(void)snprintf(home, sizeof(home), "%s/%s", dir,
@@ -77,7 +86,8 @@ static void
 exec_hub(void)
 {
 	const char *const argv[] = {"hub-relay", "-C", "/dev/null",
-	    "--idle-exit", IDLE_EXIT, "--ready-fd", "3", NULL};
+	    "--idle-exit", IDLE_EXIT, "--ready-fd", "3", compression_option(),
+	    NULL};
 
 	exec_found((char *const *)(uintptr_t)argv);
 }

@@ -47,6 +47,22 @@ count_bookies() {
 	hub-pub -m hi t
 }
 
+@test "on-demand servers follow the setting compression none" {
+	local p
+	mkdir -p "$XDG_CONFIG_HOME/bk"
+	echo 'compression none' >"$XDG_CONFIG_HOME/bk/config"
+	# The hub passes the setting on to the bookies that it starts.
+	hub-pub -m hi t
+	bk-add -m "$(printf '%05000d' 0)" log
+	# A bookie flushes its entries when it stops.
+	for p in $(bk-ledger bookies -o '%p\n'); do
+		kill "$p"
+		wait_until 60 has_ended "$p"
+	done
+	bk-add -m hi other
+	[ "$(bk-ledger du --disk -o '%d\n' log)" -gt 10000 ]
+}
+
 @test "concurrent first commands start only three bookies" {
 	local i
 	for i in 1 2 3 4; do
