@@ -24,7 +24,8 @@ put_server(struct bk_metrics *m, struct server *server)
 	bk_metrics_gauge(m, "long_polls",
 	    "Long-poll reads that are waiting for an entry.",
 	    server_polls(server));
-	bk_metrics_counter(m, "adds", "Entries received in add requests.", c.adds);
+	bk_metrics_counter(m, "adds", "Entries received in add requests.",
+	    c.adds);
 	bk_metrics_counter(m, "reads", "Entries requested by readers.",
 	    c.reads);
 	bk_metrics_counter(m, "fences", "Requests to fence a ledger.",

@@ -33,7 +33,7 @@
 	F(SSL_write) F(TLS_method) F(X509_NAME_get_text_by_NID) \
 	F(X509_VERIFY_PARAM_set_flags) F(X509_get_subject_name) \
 	F(X509_verify_cert_error_string)
-#define POINTER(name) __typeof__(name) *name;
+#define POINTER(name) __typeof__(name) *(name);
 #define NAME(name) #name "\0"
 /* clang-format on */
 
@@ -125,7 +125,7 @@ static int
 load_library(char why[BK_TLS_WHY])
 {
 	void *library = dlopen(LIBRARY, RTLD_NOW | RTLD_LOCAL);
-	void *functions[sizeof(ssl) / sizeof(void *)];
+	void *functions[sizeof(ssl) / sizeof(void *)] = {NULL};
 	const char *name = FUNCTIONS(NAME);
 
 	for (size_t i = 0; i < sizeof(ssl) / sizeof(void *); i++) {

@@ -37,9 +37,12 @@ main(int argc, char **argv)
 
 	if (argc != 2)
 		errx(64, "usage: unpack-log FILE");
-	if ((f = fopen(argv[1], "r")) == NULL ||
-	    fread(head, ENTRYLOG_HEADER, 1, f) != 1)
-		err(1, "%s", argv[1]);
+	if ((f = fopen(argv[1], "r")) == NULL) {
+		warn("%s", argv[1]);
+		return (1);
+	}
+	if (fread(head, ENTRYLOG_HEADER, 1, f) != 1)
+		errx(1, "%s: not an entry log", argv[1]);
 	location.log = bk_be32_get(head + 12);
 	while (fread(head, sizeof(head), 1, f) == 1 &&
 	    extent_peek(head, &location)) {
@@ -47,7 +50,7 @@ main(int argc, char **argv)
 		uint8_t *batch = malloc(len);
 
 		if (batch == NULL)
-			err(1, "%s", argv[1]);
+			abort();
 		len = fread(batch, 1, len, f);
 		if (bk_batch_open(&reader, &zstd,
 			(struct bk_bytes){batch, len}) == BK_OK)
