@@ -6,7 +6,9 @@
 #include "tool/opt/common.h"
 #include "tool/opt/config.h"
 
+#include <stdlib.h>
 #include <string.h>
+#include <sysexits.h>
 
 #define MIB (INT64_C(1024) * 1024)
 
@@ -34,20 +36,21 @@ static const struct options defaults = {
 static int argument_count;
 static char **arguments;
 
+/* The option table is static because later usage errors refer to it. */
+static struct bk_opt opts[80];
+static const struct bk_program program = {
+    .name = "bk-bookied",
+    .usage = "[-t] [--local N] [--data DIR]... [OPTION]...",
+    .purpose = "Run a bookie, the server that stores ledger entries.",
+    .examples = examples,
+    .opts = opts,
+};
+
 /* Parse the options into `o`, which already holds the defaults. `again` is true
- * for a reload. The option table is static because later usage errors refer to
- * it. */
+ * for a reload. */
 static int
 parse(struct options *o, bool again)
 {
-	static struct bk_opt opts[80];
-	static const struct bk_program program = {
-	    .name = "bk-bookied",
-	    .usage = "[-t] [--local N] [--data DIR]... [OPTION]...",
-	    .purpose = "Run a bookie, the server that stores ledger entries.",
-	    .examples = examples,
-	    .opts = opts,
-	};
 	const struct bk_opt table[] = {
 	    {0, "journal", BK_OPT_LIST, BK_OPT_CONFIG, &o->journal,
 		.arg = "DIR", .help = "journal directory (repeatable)"},
@@ -157,41 +160,38 @@ parse(struct options *o, bool again)
 	return (0);
 }
 
-/* Apply the default of disk-resume. Returns NULL, or an error message if the
- * two thresholds are in the wrong order. */
-static const char *
+/* Apply the default of disk-resume. If the two thresholds are in the wrong
+ * order, log an error and return the exit status; otherwise return EX_OK. */
+static int
 resolve_thresholds(struct options *o)
 {
+	const struct bk_opt *resume = bk_opt_find(&program, "disk-resume");
+
 	if (o->disk_resume == 0)
 		o->disk_resume = o->disk_full > 5 ? o->disk_full - 5 : 1;
-	return (o->disk_resume > o->disk_full ?
-		"disk-resume must not exceed disk-full" :
-		NULL);
+	if (o->disk_resume <= o->disk_full)
+		return (EX_OK);
+	bk_log(BK_LOG_ERROR, "%s: disk-resume must not exceed disk-full",
+	    resume->origin == BK_FROM_LINE ? "--disk-resume" : resume->where);
+	return (resume->origin == BK_FROM_LINE ? EX_USAGE : EX_CONFIG);
 }
 
 void
 options_parse(struct options *o, int argc, char **argv)
 {
-	const char *why;
+	int status;
 
 	argument_count = argc;
 	arguments = argv;
 	*o = defaults;
 	(void)parse(o, false);
-	if ((why = resolve_thresholds(o)) != NULL)
-		bk_usage("%s", why);
+	if ((status = resolve_thresholds(o)) != EX_OK)
+		exit(status);
 }
 
 int
 options_reload(struct options *o)
 {
-	const char *why;
-
 	*o = defaults;
-	if (parse(o, true) != 0)
-		return (-1);
-	if ((why = resolve_thresholds(o)) == NULL)
-		return (0);
-	bk_log(BK_LOG_ERROR, "%s", why);
-	return (-1);
+	return (parse(o, true) == 0 && resolve_thresholds(o) == EX_OK ? 0 : -1);
 }

@@ -25,6 +25,9 @@ load ../../lib/shell/disks
 	run -64 bk-bookied -t --disk-full 101
 	run -64 bk-bookied -t --disk-full 80 --disk-resume 90
 	[[ $output = *'disk-resume must not exceed disk-full'* ]]
+	printf 'disk-full 85\ndisk-resume 90\n' >config
+	run -78 bk-bookied -t -C config
+	[[ $output = *'config:2: disk-resume must not exceed disk-full' ]]
 }
 
 @test "SIGHUP rejects disk thresholds that would prevent the next start" {
