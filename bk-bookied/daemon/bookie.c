@@ -319,6 +319,7 @@ reload(struct bookie *b)
 		bk_notify("RELOADING=1");
 	if (options_reload(&fresh) == 0 && bk_trust_config_reload() == 0)
 		apply_options(b, &fresh);
+	(void)bk_trust_config_check_dates(BK_LOG_WARNING);
 	if (b->is_serving)
 		bk_notify("READY=1");
 }
@@ -445,7 +446,9 @@ bookie_test(const struct options *o)
 		status = bk_daemon_test(&o->run);
 	if (status == 0)
 		status = bk_advertise_test(o->advertise);
-	if (status == 0 && bk_trust_config_open(&trust) == -1)
+	if (status == 0 &&
+	    (bk_trust_config_open(&trust) == -1 ||
+		bk_trust_config_check_dates(BK_LOG_ERROR) == -1))
 		status = EX_CONFIG;
 	if (status == 0) {
 		if (bk_cluster_uri_parse(paths.cluster, &uri, &why) == -1) {

@@ -8,6 +8,7 @@
 
 #include "base/array.h"
 #include "base/log.h"
+#include "client/core/error_rank.h"
 #include "tool/connect/await.h"
 #include "tool/connect/local.h"
 
@@ -145,6 +146,7 @@ got_info(void *arg, const struct bk_response *resp)
 	free(q);
 	b->responded = resp->status == BK_OK;
 	b->refused = resp->status == BK_EUNREACHABLE;
+	b->denied = bk_error_is_refusal(resp->status);
 	if (b->responded && (resp->present & BK_RESP_TOTAL) != 0)
 		b->total = resp->total_space;
 	if (b->responded && (resp->present & BK_RESP_FREE) != 0)

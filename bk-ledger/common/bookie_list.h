@@ -14,8 +14,10 @@ struct bookie_item {
 	char id[256];
 	bool has_cookie;
 	bool registered, writable;
-	bool responded;      /* The disk space query got a response. */
-	bool refused;        /* The connection failed. */
+	bool responded; /* The disk space query got a response. */
+	bool refused;   /* The connection failed. */
+	/* The bookie runs, but it and this program do not accept each other. */
+	bool denied;
 	int64_t total, free; /* Disk space in bytes, or -1 if unknown. */
 	int64_t pid;         /* 0 if unknown. */
 	char address[1100];  /* "host:port", "unix:PATH", or "" if unknown. */

@@ -9,6 +9,7 @@
 #include "client/core/lost.h"
 #include "client/ledger/reader.h"
 #include "client/ledger/recover.h"
+#include "loop/rpc/rpc.h"
 #include "tool/connect/await.h"
 
 #include <inttypes.h>
@@ -68,6 +69,47 @@ close_with_loss(struct bk_session *s, int64_t id, bool *gave_up)
 }
 
 int
+report_refusal(struct bk_session *s, int64_t ledger_id, const struct refusal *r)
+{
+	bk_log(BK_LOG_ERROR,
+	    "ledger %" PRId64 ": cannot check the replicas on bookie %s: %s",
+	    ledger_id, r->bookie, bk_rpc_refusal(s->env, r->bookie));
+	return (bk_status_exit(r->status));
+}
+
+struct access_check {
+	struct bk_await wait;
+	struct refusal refusal;
+};
+
+static void
+access_checked(void *arg, enum bk_status status, struct check_result *result)
+{
+	struct access_check *a = arg;
+
+	if (status == BK_OK)
+		a->refusal = result->refusal;
+	check_result_free(result);
+	bk_await_done(&a->wait, status);
+}
+
+/* Fail if a bookie of the ledger refuses this program, because that bookie may
+ * have every entry. The caller's next steps report all other errors. */
+static int
+require_access(struct bk_session *s, int64_t id)
+{
+	const struct replica_check_options options = {.deep = false};
+	struct access_check a = {0};
+
+	if (replica_check_start(&s->client, id, &options, access_checked, &a) ==
+	    NULL)
+		return (bk_session_fail(BK_ENOMEM, "ledger %" PRId64, id));
+	(void)bk_await(&a.wait, s->loop);
+	return (a.refusal.status == BK_OK ? EX_OK :
+					    report_refusal(s, id, &a.refusal));
+}
+
+int
 accept_loss(struct bk_session *s, int64_t ledger_id, bool by_name)
 {
 	bool gave_up = false;
@@ -78,8 +120,10 @@ accept_loss(struct bk_session *s, int64_t ledger_id, bool by_name)
 	    .gave_up = &gave_up,
 	};
 	enum bk_status status = BK_OK;
-	int code;
+	int code = require_access(s, ledger_id);
 
+	if (code != EX_OK)
+		return (code);
 	/* A restored ledger that is closed and empty looks as if it had lost
 	 * its entries, and close_with_loss() records that loss. But the user
 	 * may have closed a never-written ledger deliberately. So pass it a

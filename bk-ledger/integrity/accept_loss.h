@@ -5,6 +5,8 @@
 #ifndef LEDGER_ACCEPT_LOSS_H
 #define LEDGER_ACCEPT_LOSS_H
 
+#include "bk-ledger/repair/replica_check.h"
+
 #include "tool/connect/session.h"
 
 /*
@@ -23,5 +25,10 @@ int accept_loss(struct bk_session *s, int64_t ledger_id, bool by_name);
  * of the first entry that is unreadable because of damage, or -1. */
 int64_t find_unreadable_entry(struct bk_session *s, int64_t ledger_id,
     const struct bk_ledger_meta *m);
+
+/* Report that a refusal prevents the check of a ledger, with the cause, and
+ * return the exit status. */
+int report_refusal(struct bk_session *s, int64_t ledger_id,
+    const struct refusal *r);
 
 #endif

@@ -250,6 +250,9 @@ report_ledger(struct checking *k, const struct slot *slot)
 	if (status != BK_OK)
 		return (bk_session_fail(status, "ledger %lld",
 		    (long long)slot->ledger_id));
+	if (slot->result->refusal.status != BK_OK)
+		return (report_refusal(k->session, slot->ledger_id,
+		    &slot->result->refusal));
 	if (may_be_collected(slot->result))
 		return (check_open_fragment(k, slot));
 	if ((k->deep || slot->result->limbo) && slot->result->nfragments == 0 &&

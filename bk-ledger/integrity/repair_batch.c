@@ -127,6 +127,8 @@ report_failure(struct bk_session *s, const struct job *j)
 	enum bk_status status = j->wait.status;
 	const struct ledger_repair_result *r = &j->result;
 
+	if (r->refusal.status != BK_OK)
+		return (report_refusal(s, j->ledger_id, &r->refusal));
 	switch (status) {
 	case BK_EHELD:
 		return (report_locked(s, j));

@@ -23,6 +23,8 @@ struct read_errors {
 	bool unanswered;       /* A bookie did not respond. */
 	/* A registered bookie did not respond, so the entry may exist there. */
 	bool may_exist;
+	bool
+	    refused; /* A bookie refused this program, and may have the entry. */
 };
 
 static const char *
@@ -110,6 +112,7 @@ note_error(struct copy_source *s, enum bk_status status, struct read_errors *e)
 	const struct bk_candidates *candidates = &s->copy->config.c->candidates;
 
 	e->status = bk_error_most_informative(e->status, status);
+	e->refused |= bk_error_is_refusal(status);
 	s->state = copy_is_transient(status) ? SOURCE_DOWN : SOURCE_ERROR;
 	if (s->state != SOURCE_DOWN)
 		return;
@@ -137,7 +140,7 @@ give_up(struct fragment_copy *p, const struct read_errors *e)
 {
 	if (e->status == BK_ENOMEM) {
 		copy_fail(p, BK_ENOMEM);
-	} else if (p->config.lose && !e->may_exist) {
+	} else if (p->config.lose && !e->may_exist && !e->refused) {
 		if (bk_runs_add(&p->result.lost, p->next, p->next) != 0)
 			copy_fail(p, BK_ENOMEM);
 	} else if (p->config.best_effort) {

@@ -254,6 +254,7 @@ start_round(struct ledger_repair *r)
 	enum bk_status status;
 
 	r->result.limbo = r->found->limbo;
+	r->result.refusal = r->found->refusal;
 	status =
 	    bk_credential_derive_keys(&r->found->meta, &stored, &r->ledger);
 	if (status != BK_OK || r->found->nfragments == 0) {

@@ -68,6 +68,7 @@ struct ledger_repair_result {
 	int64_t entry;     /* An entry that could not be read, or -1. */
 	char bookie[256];  /* A bookie on which a write failed, or "". */
 	bool limbo;        /* A bookie reports that it may have lost entries. */
+	struct refusal refusal; /* From the latest replica check. */
 };
 
 /*

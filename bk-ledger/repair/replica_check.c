@@ -12,9 +12,11 @@
  */
 #include "bk-ledger/repair/replica_check_impl.h"
 
+#include "client/core/error_rank.h"
 #include "client/core/lost.h"
 #include "client/core/placement.h"
 
+#include <bsd/string.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -54,6 +56,18 @@ replica_check_record_missing(struct replica_check *k, size_t fragment_index,
 		m->fault = fault;
 	if (bk_runs_add(&m->missing, first, last) != 0)
 		k->failure = BK_ENOMEM;
+}
+
+void
+replica_check_record_refusal(const struct replica_check_bookie *b,
+    enum bk_status status)
+{
+	struct refusal *r = &b->check->result->refusal;
+
+	if (r->status != BK_OK || !bk_error_is_refusal(status))
+		return;
+	r->status = status;
+	(void)strlcpy(r->bookie, b->id, sizeof(r->bookie));
 }
 
 bool

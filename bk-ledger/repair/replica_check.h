@@ -57,6 +57,13 @@ struct fragment {
 	struct member_check *members; /* One per ensemble position. */
 };
 
+/* A running bookie that refused this program, or that this program does not
+ * trust. The state of its replicas is unknown. */
+struct refusal {
+	enum bk_status status; /* BK_OK if no bookie refused. */
+	char bookie[256];
+};
+
 struct check_result {
 	struct bk_ledger_meta meta;
 	int32_t version;
@@ -71,6 +78,7 @@ struct check_result {
 	size_t nfragments;
 	int64_t entries; /* Number of replicas read and verified. */
 	bool limbo;      /* A bookie reports that it may have lost entries. */
+	struct refusal refusal;
 };
 
 struct replica_check_options {

@@ -62,6 +62,9 @@ int replica_check_position(const struct replica_check_bookie *b,
 void replica_check_record_missing(struct replica_check *k,
     size_t fragment_index, int position, int64_t first, int64_t last,
     enum member_fault fault);
+/* Record the status of a request in the result, if it is the first refusal. */
+void replica_check_record_refusal(const struct replica_check_bookie *b,
+    enum bk_status status);
 
 /* Ask each bookie for the list of entries that it stores.
  * replica_check_list_stop() cancels those requests. */

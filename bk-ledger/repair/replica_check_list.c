@@ -138,6 +138,7 @@ got_list(void *arg, const struct bk_response *resp)
 	struct replica_check *k = b->check;
 
 	b->ticket = 0;
+	replica_check_record_refusal(b, resp->status);
 	b->unresponsive = resp->status == BK_EUNREACHABLE;
 	b->listed = !b->unresponsive && store_list(b, resp);
 	b->in_limbo =

@@ -92,6 +92,7 @@ record_error(struct replica_check_bookie *b, int64_t entry,
 		/* Any other error marks the bookie as unresponsive in every
 		 * fragment. */
 		b->unresponsive = true;
+		replica_check_record_refusal(b, status);
 		break;
 	}
 }

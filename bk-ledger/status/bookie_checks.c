@@ -7,6 +7,7 @@
 #include "bk-ledger/common/named_log.h"
 #include "bk-ledger/common/reply_fields.h"
 
+#include "loop/rpc/rpc.h"
 #include "meta/bookie/admin_cmd.h"
 #include "tool/connect/await.h"
 
@@ -73,6 +74,15 @@ report_silent(struct health *h, const struct bookie_item *b)
 }
 
 static void
+report_denied(const struct survey *v, const struct bookie_item *b)
+{
+	health_problem(v->health, HEALTH_BOOKIES,
+	    "bookie %s runs, but this program has no access: %s", b->id,
+	    bk_rpc_refusal(v->session->env, b->id));
+	health_fix(v->health, "man bk-trouble", "see KEYS AND ENCRYPTION");
+}
+
+static void
 report_bookie(const struct survey *v, const struct bookie_item *b)
 {
 	struct health *h = v->health;
@@ -89,6 +99,8 @@ report_bookie(const struct survey *v, const struct bookie_item *b)
 	 * does not exist yet and that a writer can create when needed. */
 	if (is_down && (b->has_cookie || !b->on_demand || b->cannot_start))
 		report_down(h, b);
+	else if (b->denied)
+		report_denied(v, b);
 	else if (!is_down && !b->responded)
 		report_silent(h, b);
 	if (b->flags != 0) {

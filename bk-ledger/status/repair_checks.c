@@ -35,13 +35,13 @@ struct slot {
 	enum verdict *verdict;
 };
 
-/* Turn the result of a replica check into a verdict. If a bookie timed out, the
- * ledger counts as unchecked, because the bookie may well have its replicas.
+/* Turn the result of a replica check into a verdict. If a bookie timed out or
+ * refused this program, the ledger counts as unchecked, because the bookie may well have its replicas.
  * check_bookies() reports unresponsive bookies. */
 static enum verdict
 judge(const struct check_result *c)
 {
-	enum verdict verdict = INTACT;
+	enum verdict verdict = c->refusal.status == BK_OK ? INTACT : UNCHECKED;
 
 	for (size_t i = 0; i < c->nfragments; i++) {
 		const struct fragment *f = &c->fragments[i];

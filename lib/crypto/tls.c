@@ -32,7 +32,8 @@
 	F(SSL_set_connect_state) F(SSL_set_verify) F(SSL_shutdown) \
 	F(SSL_write) F(TLS_method) F(X509_NAME_get_text_by_NID) \
 	F(X509_VERIFY_PARAM_set_flags) F(X509_get_subject_name) \
-	F(X509_verify_cert_error_string)
+	F(X509_verify_cert_error_string) F(SSL_CTX_get0_certificate) \
+	F(X509_cmp_current_time) F(X509_get0_notAfter) F(X509_get0_notBefore)
 #define POINTER(name) __typeof__(name) *(name);
 #define NAME(name) #name "\0"
 /* clang-format on */
@@ -53,6 +54,7 @@ struct bk_tls_session {
 	SSL *ssl;
 	struct bk_cursor input; /* Valid during bk_tls_read(). */
 	struct bk_buf *out;
+	char *host;     /* The host that a client expects; NULL in a server. */
 	bool has_input; /* The peer has sent at least one byte. */
 	bool is_open;   /* The handshake is complete. */
 	/* Output was lost, so no later output may be sent. */
@@ -146,6 +148,20 @@ load_library(char why[BK_TLS_WHY])
 }
 
 static int
+explain_key_failure(const char *path, char why[BK_TLS_WHY])
+{
+	if (ERR_GET_REASON(ssl.ERR_peek_error()) == ERR_R_UNSUPPORTED)
+		return (fail(why,
+		    "%s: contains no PEM private key; set --tls-key to the "
+		    "certificate's key file",
+		    path));
+	return (fail(why,
+	    "%s: cannot load the certificate's PEM key, without a "
+	    "passphrase, for --tls-key: %s",
+	    path, reason()));
+}
+
+static int
 load_files(SSL_CTX *context, const struct bk_tls_config *c,
     char why[BK_TLS_WHY])
 {
@@ -163,10 +179,7 @@ load_files(SSL_CTX *context, const struct bk_tls_config *c,
 	    (ssl.SSL_CTX_use_PrivateKey_file(context, key, SSL_FILETYPE_PEM) !=
 		    1 ||
 		ssl.SSL_CTX_check_private_key(context) != 1))
-		return (fail(why,
-		    "%s: cannot load the certificate's PEM key, without a "
-		    "passphrase, for --tls-key: %s",
-		    key, reason()));
+		return (explain_key_failure(key, why));
 	if (c->ca == NULL)
 		(void)ssl.SSL_CTX_set_default_verify_paths(context);
 	else if (ssl.SSL_CTX_load_verify_file(context, c->ca) != 1)
@@ -254,6 +267,27 @@ bk_tls_config(const struct bk_tls *tls)
 	return (&tls->config);
 }
 
+int
+bk_tls_check_dates(const struct bk_tls *tls, char why[BK_TLS_WHY])
+{
+	const X509 *cert;
+
+	if (tls == NULL ||
+	    (cert = ssl.SSL_CTX_get0_certificate(tls->context)) == NULL)
+		return (0);
+	if (ssl.X509_cmp_current_time(ssl.X509_get0_notAfter(cert)) < 0)
+		return (fail(why,
+		    "%s: the TLS certificate has expired; renew it, or check "
+		    "the clock",
+		    tls->config.cert));
+	if (ssl.X509_cmp_current_time(ssl.X509_get0_notBefore(cert)) > 0)
+		return (fail(why,
+		    "%s: the TLS certificate is not yet valid; check its start "
+		    "date and the clock",
+		    tls->config.cert));
+	return (0);
+}
+
 /* The functions below implement sessions. */
 
 static struct bk_tls_session *
@@ -280,7 +314,7 @@ bk_tls_connect(struct bk_tls *tls, const char *host, struct bk_buf *out)
 	struct bk_tls_session *s = session_new(tls, SSL_VERIFY_PEER, out);
 
 	/* OpenSSL would accept every host if the name were empty. */
-	if (s == NULL || *host == '\0' ||
+	if (s == NULL || *host == '\0' || (s->host = strdup(host)) == NULL ||
 	    ssl.SSL_set1_host(s->ssl, host) != 1) {
 		bk_tls_free(s);
 		return (NULL);
@@ -307,8 +341,10 @@ bk_tls_accept(struct bk_tls *tls, bool wants_name, struct bk_buf *out)
 void
 bk_tls_free(struct bk_tls_session *s)
 {
-	if (s != NULL)
-		ssl.SSL_free(s->ssl);
+	if (s == NULL)
+		return;
+	ssl.SSL_free(s->ssl);
+	free(s->host);
 	free(s);
 }
 
@@ -339,8 +375,9 @@ explain_failure(const struct bk_tls_session *s, char why[BK_TLS_WHY])
 	if (verdict == X509_V_ERR_HOSTNAME_MISMATCH ||
 	    verdict == X509_V_ERR_IP_ADDRESS_MISMATCH)
 		return (fail(why,
-		    "the peer's TLS certificate is for another host; it must "
-		    "list the host name or address that the bookie advertises"));
+		    "the peer's TLS certificate is for another host; its "
+		    "subjectAltName must list %s, which the bookie advertises",
+		    s->host));
 	if (verdict == X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY ||
 	    verdict == X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT ||
 	    verdict == X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN)

@@ -39,6 +39,9 @@ struct bk_tls *bk_tls_open(const struct bk_tls_config *config,
 /* Free tls, which may be NULL. Its sessions remain usable. */
 void bk_tls_close(struct bk_tls *tls);
 const struct bk_tls_config *bk_tls_config(const struct bk_tls *tls);
+/* Return -1 with a message in `why` if this program's certificate has expired or
+ * is not yet valid, and otherwise 0. tls may be NULL. */
+int bk_tls_check_dates(const struct bk_tls *tls, char why[BK_TLS_WHY]);
 
 /*
  * Create a session, or return NULL on failure. The session appends all bytes

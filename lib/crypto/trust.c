@@ -223,6 +223,13 @@ bk_trust_use_tls(struct bk_trust *t, const struct bk_tls_config *config,
 		return (0);
 	if ((fresh = bk_tls_open(config, why)) == NULL)
 		return (-1);
+	/* Never replace a valid certificate with one that every peer rejects.
+	 * If both are invalid, go on, so that the peers file can be reloaded. */
+	if (t->tls != NULL && bk_tls_check_dates(t->tls, why) == 0 &&
+	    bk_tls_check_dates(fresh, why) == -1) {
+		bk_tls_close(fresh);
+		return (-1);
+	}
 	bk_tls_close(t->tls);
 	t->tls = fresh;
 	return (0);

@@ -10,6 +10,17 @@
 
 #include "base/status.h"
 
+#include <stdbool.h>
+
+/* Return whether the status means that a running bookie and this program do not
+ * accept each other. Such a status says nothing about the bookie's data. */
+static inline bool
+bk_error_is_refusal(enum bk_status status)
+{
+	return (
+	    status == BK_EACCESS || status == BK_ESASL || status == BK_ETLS);
+}
+
 static inline int
 bk_error_rank(enum bk_status status)
 {

@@ -12,6 +12,7 @@
 #include "loop/conn/conn.h"
 #include "loop/core/addr.h"
 
+#include <bsd/string.h>
 #include <errno.h>
 #include <sodium.h>
 #include <stdlib.h>
@@ -59,6 +60,12 @@ fail_calls(struct bk_link *link, enum bk_status status)
 
 	while ((call = TAILQ_FIRST(&link->calls)) != NULL)
 		bk_rpc_fail(rpc_of(link), call, status);
+}
+
+static void
+set_refusal(struct bk_link *link, const char *what)
+{
+	(void)strlcpy(link->peer->refusal, what, sizeof(link->peer->refusal));
 }
 
 /* Return the reconnect delay. It doubles with each failure and has 50% jitter,
@@ -150,14 +157,15 @@ denial_status(struct bk_link *link)
 	bool is_known = bk_conn_peer_key(link->conn) != NULL ||
 	    bk_conn_peer_name(link->conn) != NULL;
 
+	set_refusal(link,
+	    is_known ? "request denied: the bookie's peers file does not "
+		       "grant this program's key the right to make this "
+		       "request" :
+		       "request denied: the bookie serves only "
+		       "authenticated peers; set --tls-ca or --key-file");
 	if (!link->denial_logged)
 		bk_log(BK_LOG_WARNING, "bookie %s: %s", link->peer->id,
-		    is_known ?
-			"request denied: the bookie's peers file does not "
-			"grant this program's key the right to make this "
-			"request" :
-			"request denied: the bookie serves only "
-			"authenticated peers; set --tls-ca or --key-file");
+		    link->peer->refusal);
 	link->denial_logged = true;
 	return (is_known ? BK_EACCESS : BK_ESASL);
 }
@@ -234,9 +242,11 @@ on_end(void *arg, enum bk_conn_end why, const char *what)
 
 	switch (why) {
 	case BK_CONN_TLS:
+		set_refusal(link, what);
 		link_failed(link, BK_ETLS, what);
 		break;
 	case BK_CONN_REFUSED:
+		set_refusal(link, what);
 		link_failed(link, BK_EACCESS, what);
 		break;
 	case BK_CONN_OVERSIZE:

@@ -341,3 +341,11 @@ bk_rpc_reset_backoff(struct bk_env *env, const char *bookie_id)
 	for (int i = 0; i < BK_NLINKS; i++)
 		peer->links[i].failures = 0;
 }
+
+const char *
+bk_rpc_refusal(struct bk_env *env, const char *bookie_id)
+{
+	const struct bk_peer *peer = env_peer(env, bookie_id);
+
+	return (peer != NULL ? peer->refusal : "");
+}

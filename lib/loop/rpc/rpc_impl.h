@@ -60,6 +60,7 @@ enum { BK_LINK_V3, BK_LINK_V2, BK_NLINKS };
 struct bk_peer {
 	struct bk_rpc *rpc;
 	struct bk_link links[BK_NLINKS];
+	char refusal[512]; /* The text that bk_rpc_refusal() returns. */
 	UT_hash_handle hh;
 	char id[];
 };

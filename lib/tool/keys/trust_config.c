@@ -47,6 +47,17 @@ bk_trust_config_reload(void)
 }
 
 int
+bk_trust_config_check_dates(enum bk_severity level)
+{
+	char why[BK_TLS_WHY];
+
+	if (bk_tls_check_dates(bk_trust_tls(trust_config), why) == 0)
+		return (0);
+	bk_log(level, "%s", why);
+	return (-1);
+}
+
+int
 bk_keygen(const char *path)
 {
 	char text[BK_PUBLIC_KEY_TEXT];

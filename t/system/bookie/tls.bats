@@ -81,7 +81,8 @@ start_recorded_bookie() {
 	logs 'the peer refused the TLS connection (.*certificate expired)'
 	make_cert ca server DNS:localhost
 	reload b1
-	refused 77 "$invalid for another host" --tls-ca ca.pem
+	refused 77 "$invalid for another host; its subjectAltName must list 127.0.0.1," \
+	    --tls-ca ca.pem
 	make_cert other-ca server
 	reload b1
 	refused 77 "$invalid from an unknown CA" --tls-ca ca.pem
@@ -236,8 +237,70 @@ start_recorded_bookie() {
 	[ "$status" -eq 0 ]
 	echo broken >server.key
 	kill -HUP "${pid[b1]}"
-	wait_until 60 grep -q "server.key: cannot load the certificate's PEM key" b1.log
+	wait_until 60 grep -q 'server.key: contains no PEM private key' b1.log
 	[ "$(bk-read --tls-ca other-ca.pem words)" = $'one\ntwo' ]
+}
+
+@test "a bookie reports a certificate that has expired or is not yet valid" {
+	local problem
+	start_bookie b1 "${as_server[@]}"
+	for problem in 'is not yet valid' 'has expired'; do
+		if [ "$problem" = 'has expired' ]; then
+			make_cert ca server IP:127.0.0.1 -1
+		else
+			with_clock +1d make_cert ca server
+		fi
+		problem="server.pem: the TLS certificate $problem"
+		run -78 bk-bookied -t --data data "${as_server[@]}"
+		[[ $output = *"$problem"* ]]
+		kill -HUP "${pid[b1]}"
+		wait_until 60 grep -q "$problem" b1.log
+		bk-add --tls-ca ca.pem words <<<accepted
+	done
+	start_bookie b2 "${as_server[@]}"
+	grep -q "warning: $problem" b2.log
+	# The expired certificate must not block changes to other settings.
+	reload b2
+}
+
+# names_refusal STATUS TEXT OPTION...: with these options, bk-ledger reports TEXT as
+# the cause, and neither advises nor accepts the loss of entries.
+names_refusal() {
+	local command
+	for command in check 'check --deep' "recover -y --lose-entries $closed" \
+	    'recover -y --fence --lose-entries words'; do
+		# shellcheck disable=SC2086 # The command has several words.
+		run "-$1" bk-ledger $command "${@:3}"
+		[[ $output = *'cannot check the replicas on bookie '*"$2"* ]]
+		[[ $output != *lose-entries* && $output != *lost* ]]
+	done
+	run -"$1" bk-ledger check "${@:3}" "$open"
+	run --separate-stderr -1 bk-ledger status "${@:3}"
+	[[ $output = *'has no access: '*"$2"* ]]
+	[[ $output != *'does not respond'* && $output != *'restart bk-bookied'* ]]
+}
+
+@test "check, recover and status name the cause when a bookie refuses the client" {
+	local closed open
+	make_cert ca client DNS:client
+	make_cert other-ca stranger
+	bk-bookied --keygen client.secret
+	echo "* $(bk-bookied --keygen key)" >client.peers
+	echo 'client tls' >peers
+	start_bookie b1 "${as_server[@]}" --tls-client-auth --key-file key --peers-file peers
+	seq 10 | bk-add "${as_client[@]}" words
+	closed=$(bk-ledger list -o '%l\n' words)
+	open=$(bk-ledger create "${as_client[@]}")
+	# With a spare bookie, a repair could replace the bookie that refuses.
+	start_bookie b2
+	names_refusal 78 'set --tls-ca or --key-file'
+	names_refusal 77 'from an unknown CA' --tls-ca other-ca.pem
+	names_refusal 77 'check --tls-cert' --tls-ca ca.pem
+	names_refusal 77 'add this public key' --key-file client.secret --peers-file client.peers
+	stop b2
+	run -78 bk-ledger replicate --grace 0 words
+	[[ $output = *'cannot check the replicas'* && $output != *lose-entries* ]]
+	bk-read "${as_client[@]}" words | cmp - <(seq 10)
 }
 
 # bats test_tags=slow
@@ -297,7 +360,7 @@ start_recorded_bookie() {
 	openssl pkey -in server.key -aes256 -passout pass:secret -out locked.key
 	rejects 'missing: cannot load a PEM certificate for --tls-cert: No such file' \
 	    --tls-cert missing
-	rejects "server.pem: cannot load the certificate's PEM key" --tls-cert server.pem
+	rejects 'server.pem: contains no PEM private key; set --tls-key' --tls-cert server.pem
 	rejects 'key values mismatch' --tls-cert server.pem --tls-key client.key
 	rejects 'locked.key: cannot load' --tls-cert server.pem --tls-key locked.key
 	rejects 'config: cannot load PEM certificates for --tls-ca' --tls-ca config
@@ -328,4 +391,12 @@ example() {
 	start_bookie b1 --id bk1.ams:3181 --peers-file peers
 	bk-add --tls-cert broker-1.pem --tls-key broker-1.key --peers-file peers words <<<one
 	refused 77 'request denied'
+}
+
+@test "the recipe in bk(7) makes certificates that both sides accept" {
+	example 3 | sed 's/\\e/\\/; s/192.0.2.1/127.0.0.1/' | sh -e
+	example 1 | sed "s|/etc/bk|$dir|" >>config
+	start_bookie b1
+	bk-add words <<<one
+	[ "$(bk-read words)" = one ]
 }
