@@ -48,9 +48,10 @@ BUILD = build/san
 CFLAGS ?= -O1 -g -fno-omit-frame-pointer
 sanitize = -fsanitize=address,undefined -fno-sanitize-recover=all
 endif
-# With this option, the tables for backtraces become debugging information, which
-# "make install" strips. They would be a sixth of the installed programs.
-CFLAGS ?= -O2 -g -fno-asynchronous-unwind-tables
+# The -f options make the installed programs a fifth smaller. The tables for
+# backtraces become debugging information, which "make install" strips, and the stubs
+# of library calls and most padding are omitted.
+CFLAGS ?= -O2 -g -fno-asynchronous-unwind-tables -fno-plt -falign-functions=2
 ifdef DEV
 warnings = -Wall -Wextra -Wpedantic -Wshadow -Wconversion \
 	-Wstrict-prototypes -Wmissing-prototypes -Wwrite-strings \
@@ -177,6 +178,9 @@ define link_program
 @mkdir -p $(@D)
 $(call step,LINK) $(link) $(1) -o $@ $(parts) -Wl,--as-needed $(LIBS)
 endef
+
+# bk-ledger spends its time in the library, so its own code is optimized for size.
+$(BUILD)/obj/bk-ledger/%.o: private CFLAGS := $(CFLAGS:-O2=-Os)
 
 $(libbk): $(libbk_objects) $(BUILD)/sources
 	$(archive)
