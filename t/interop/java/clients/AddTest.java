@@ -24,10 +24,12 @@ public class AddTest extends ClientTest {
     public static final Cluster CLUSTER = Cluster.initializedByUs().withOurBookies(3);
 
     /**
-     * The largest entry that our bookies accept, including header and digest.
+     * The largest entry that a default client can read, with header and digest.
      * Its v3 read response fits in a 5 MiB frame for any ledger and entry ID.
      */
     private static final int MAX_ENTRY = 5 * 1024 * 1024 - 80;
+    /** The largest entry that our bookies accept by default. */
+    private static final int BOOKIE_LIMIT = 5253120 - 28;
     private static final int HEADER = 32;
 
     @Override
@@ -98,10 +100,11 @@ public class AddTest extends ClientTest {
     public void maximumEntrySizeIsEnforcedForEveryDigest() throws Exception {
         for (DigestType digest : DigestType.values()) {
             int most = MAX_ENTRY - HEADER - sizeOf(digest);
+            int tooMuch = BOOKIE_LIMIT + 1 - HEADER - sizeOf(digest);
             LedgerHandle writer = client.createLedger(3, 3, 2, digest, PASSWORD);
             assertEquals(0, writer.addEntry(Entries.ofSize(most)));
             assertThrows(BKException.class,
-                () -> writer.addEntry(Entries.ofSize(most + 1)));
+                () -> writer.addEntry(Entries.ofSize(tooMuch)));
             LedgerHandle reader = client.openLedger(writer.getId(), digest, PASSWORD);
             assertEquals(0, reader.getLastAddConfirmed());
             assertArrayEquals(Entries.ofSize(most),

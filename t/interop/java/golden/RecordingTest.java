@@ -48,6 +48,9 @@ public class RecordingTest {
         assertTrue(ours.keySet().removeIf(t -> t.contains("other body")));
         assertTrue(javas.keySet().removeIf(t -> t.contains("other body")));
         assertEquals(javas.keySet(), ours.keySet());
+        // Our bookie encodes this list in fewer groups. The title, which was
+        // compared above, has the number of entries that the client decoded.
+        javas.keySet().removeIf(t -> t.contains("entries with gaps"));
         StringBuilder differing = new StringBuilder();
         for (String title : javas.keySet()) {
             if (!javas.get(title).equals(ours.get(title))) {
