@@ -81,7 +81,8 @@ run_recipe() {
 }
 
 @test "A period of time: recent entries are shown, and yesterday's are archived" {
-	export TZ=UTC FAKETIME_DONT_FAKE_MONOTONIC=1
+	# The shared cluster already has a log "app", with entries of today.
+	export XDG_STATE_HOME=$dir/state TZ=UTC FAKETIME_DONT_FAKE_MONOTONIC=1
 	bk-add -q -m started setup
 	for day in 13 14 15; do
 		with_clock "2020-06-$day 00:00:00" bk-add -m "day $day" app
