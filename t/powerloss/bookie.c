@@ -18,6 +18,8 @@
 
 #define REQUESTS 1200
 #define IDLE_SEGMENTS 3 /* Number of segments in a shrunken journal. */
+/* An idle bookie has begun to shrink its journal after this many 100 ms. */
+#define SHRINK_DUE 200
 
 struct paths {
 	char cluster[PATH_MAX + 16], journal[PATH_MAX], data[PATH_MAX];
@@ -55,7 +57,8 @@ start(const struct workspace *s, bool recorded)
 }
 
 /* Wait until the idle bookie has only IDLE_SEGMENTS segments, and has kept that
- * number for a second. */
+ * number for a second. If its unflushed records fit into one segment, it also
+ * keeps that one for minutes, so accept one more once shrinking is due. */
 static void
 await_shrink(const struct workspace *s, const struct paths *p)
 {
@@ -69,7 +72,11 @@ await_shrink(const struct workspace *s, const struct paths *p)
 		if (i == 1200 || glob(pattern, 0, NULL, &g) != 0)
 			errx(1, "the journal did not shrink; see %s/log",
 			    s->dir);
-		unchanged = g.gl_pathc == IDLE_SEGMENTS ? unchanged + 1 : 0;
+		if (g.gl_pathc == IDLE_SEGMENTS ||
+		    (g.gl_pathc == IDLE_SEGMENTS + 1 && i >= SHRINK_DUE))
+			unchanged++;
+		else
+			unchanged = 0;
 		globfree(&g);
 		(void)poll(NULL, 0, 100);
 	}
