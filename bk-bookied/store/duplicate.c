@@ -10,7 +10,7 @@
  */
 #include "bk-bookied/store/duplicate.h"
 
-#include "crypto/digest.h"
+#include "wire/batch.h"
 
 #include <string.h>
 
@@ -18,19 +18,12 @@
 static size_t
 payload_offset(struct bk_bytes entry)
 {
-	static const enum bk_digest_type types[] = {BK_DIGEST_CRC32C,
-	    BK_DIGEST_CRC32};
-	int64_t ledger_id = (int64_t)bk_be64_get(entry.data);
-	struct bk_entry_header h;
-	struct bk_digester d;
-	struct bk_bytes payload;
+	struct bk_batch_entry e;
 
-	for (size_t i = 0; i < sizeof(types) / sizeof(types[0]); i++)
-		if (bk_digester_init(&d, types[i], "", 0) == 0 &&
-		    bk_entry_verify(&d, entry, ledger_id, -1, &h, &payload) ==
-			BK_OK)
-			return (entry.len - payload.len);
-	return (0);
+	if (bk_batch_entry_parse(entry, BK_TIME_UNKNOWN, &e) != 0 ||
+	    e.digest == BK_BATCH_OPAQUE)
+		return (0);
+	return (entry.len - e.payload.len);
 }
 
 static bool

@@ -47,7 +47,8 @@ find_source(struct bk_reader *r)
 		if (f->last < head || f->lanes == 0) {
 			bk_window_drop(f);
 		} else if (f->state == BK_FETCH_FAILED && f->entry_id < head) {
-			/* Another fetch supplied the entry that failed. */
+			/* This fetch failed at an entry that another fetch has
+			 * delivered since, so its error no longer matters. */
 			bk_window_drop(f);
 			r->window.stale = true;
 		} else if (claims(f, head)) {
