@@ -148,6 +148,7 @@ ownership_map(struct ownership *o, bool outside, struct bk_buf *result)
 			.nshards = region->nshards,
 			.version = version(o),
 			.self = self == NOBODY ? 0 : self + 1U,
+			.features = BK_HUB_FEATURES,
 			.owners = bk_buf_content(&owners),
 			.hubs = bk_buf_content(&hubs),
 		    },

@@ -317,6 +317,11 @@ int bk_hub_delivery_put(struct bk_bytes message, struct bk_bytes topic,
 
 /* The results of queries, which are encoded in bk_hub_response.result. */
 
+/* The feature level that this release of hub-relay announces. Level 1 adds
+ * batches, heartbeats, and shared and pattern subscriptions. A hub that
+ * announces no level has level 0. */
+#define BK_HUB_FEATURES 1
+
 /*
  * The result of BK_QUERY_OWNERS: which hub owns each shard.
  *
@@ -328,6 +333,7 @@ int bk_hub_delivery_put(struct bk_bytes message, struct bk_bytes topic,
  *   if the shard has no owner.
  * - `self` is 1 plus the index of the responding hub, or 0 if unknown. It keeps
  *   the client from connecting to that hub again under another address.
+ * - `features` is the feature level of the responding hub.
  */
 struct bk_hub_owners {
 	struct bk_bytes region;
@@ -335,6 +341,7 @@ struct bk_hub_owners {
 	uint32_t nshards;
 	uint64_t version; /* increases whenever the owners change */
 	uint32_t self;
+	uint32_t features;
 	struct bk_bytes owners, hubs;
 };
 int bk_hub_owners_put(const struct bk_hub_owners *o, struct bk_buf *out);

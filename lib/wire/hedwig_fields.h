@@ -129,6 +129,7 @@ enum { /* result of BK_QUERY_OWNERS */
 	F_OWNERS_OWNERS = 5,
 	F_OWNERS_HUBS = 6,
 	F_OWNERS_SELF = 7,
+	F_OWNERS_FEATURES = 8,
 };
 
 enum { /* result of BK_QUERY_TOPIC */

@@ -27,6 +27,7 @@ bk_hub_owners_put(const struct bk_hub_owners *o, struct bk_buf *out)
 	p += bk_pb_put_bytes(p, F_OWNERS_OWNERS, o->owners);
 	p += bk_pb_put_bytes(p, F_OWNERS_HUBS, o->hubs);
 	p = bk_hub_put_nonzero(p, F_OWNERS_SELF, o->self);
+	p = bk_hub_put_nonzero(p, F_OWNERS_FEATURES, o->features);
 	bk_buf_commit(out, (size_t)(p - start));
 	return (0);
 }
@@ -54,6 +55,8 @@ bk_hub_owners_decode(struct bk_bytes result, struct bk_hub_owners *o)
 			o->hubs = f.bytes;
 		else if (bk_pb_is(&f, F_OWNERS_SELF, BK_PB_VARINT))
 			o->self = (uint32_t)f.varint;
+		else if (bk_pb_is(&f, F_OWNERS_FEATURES, BK_PB_VARINT))
+			o->features = (uint32_t)f.varint;
 	}
 	if (!bk_cursor_done(&c) || o->key.len != KEY_SIZE || o->nshards == 0 ||
 	    o->nshards > UINT16_MAX ||

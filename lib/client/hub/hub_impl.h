@@ -171,6 +171,10 @@ struct bk_hub_link {
 	bool responded;       /* this connection has delivered a valid frame */
 	/* true once the user was warned that this hub denied a permission */
 	bool forbids;
+	/* true once the hub has responded to a query for the shard owners on
+	 * this connection; `features` is then the hub's feature level */
+	bool announced;
+	uint32_t features;
 	struct bk_dial *dial;
 	struct bk_conn *conn;
 	struct bk_security security;
@@ -406,6 +410,13 @@ void bk_hub_owners_schedule(struct bk_hub *h);
 void bk_hub_owners_due(struct bk_hub *h, int64_t now);
 void bk_hub_owners_handle_response(struct bk_hub_link *link,
     const struct bk_hub_response *r);
+/* Ask the hub at `link` for its feature level, unless a query is pending. The
+ * routes of the link are sent when the response arrives. */
+void bk_hub_owners_query_features(struct bk_hub_link *link);
+/* Return whether the hub on this connection has announced BK_HUB_FEATURES. With
+ * hub-relay, a route sends nothing before the announcement, so the result is
+ * final whenever a request is being encoded. */
+bool bk_hub_link_has_features(const struct bk_hub_link *link);
 void bk_hub_owners_up(struct bk_hub_link *link);
 void bk_hub_owners_down(struct bk_hub_link *link);
 

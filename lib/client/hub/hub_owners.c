@@ -126,15 +126,33 @@ schedule_next_query(struct bk_hub *h)
 	bk_hub_wake(h, h->owners_due);
 }
 
+static void
+send_routes(struct bk_hub_link *link)
+{
+	struct bk_hub_route *r;
+
+	LIST_FOREACH(r, &link->routes, of_link)
+		bk_hub_route_send(r);
+}
+
+bool
+bk_hub_link_has_features(const struct bk_hub_link *link)
+{
+	return (link->features >= BK_HUB_FEATURES);
+}
+
 void
 bk_hub_owners_handle_response(struct bk_hub_link *link,
     const struct bk_hub_response *r)
 {
 	struct bk_hub *h = link->hub;
+	bool was_announced = link->announced;
 	struct bk_hub_owners o;
 
+	link->announced = true;
 	if (r->code == BK_HUB_OK &&
 	    bk_hub_owners_decode(r->result, &o) == BK_OK) {
+		link->features = o.features;
 		if ((same_region(h, &o) || bk_hub_region_ours(h, &o) == 0) &&
 		    !is_outdated(h, &o))
 			apply_map(link, &o);
@@ -145,11 +163,13 @@ bk_hub_owners_handle_response(struct bk_hub_link *link,
 	} else if (r->code == BK_HUB_MALFORMED || r->code == BK_HUB_REDIRECT) {
 		h->owners_due = BK_FOREVER;
 		bk_hub_region_java(h);
-		return;
 	} else {
 		bk_hub_set_response_error(link, r);
 	}
-	schedule_next_query(h);
+	if (!was_announced)
+		send_routes(link);
+	if (h->region != BK_REGION_JAVA)
+		schedule_next_query(h);
 }
 
 /* The functions below ask the hubs which hub owns each shard. */
@@ -203,6 +223,15 @@ send_query(struct bk_hub_link *link)
 	c->link = link;
 	link->owners_query = c;
 	link->queried_at = bk_clock_now();
+}
+
+void
+bk_hub_owners_query_features(struct bk_hub_link *link)
+{
+	if (link->owners_query == NULL)
+		send_query(link);
+	if (link->owners_query == NULL)
+		bk_hub_owners_schedule(link->hub); /* out of memory */
 }
 
 /* Return the least recently queried hub that is connected and has no query
@@ -268,7 +297,6 @@ void
 bk_hub_owners_up(struct bk_hub_link *link)
 {
 	struct bk_hub *h = link->hub;
-	struct bk_hub_route *r;
 
 	if (h->any->link == NULL || h->any->link->state != BK_LINK_IS_UP)
 		bk_hub_route_set_owner(h->any, link);
@@ -276,8 +304,7 @@ bk_hub_owners_up(struct bk_hub_link *link)
 		h->owners_due = 0;
 		bk_hub_wake(h, 0);
 	}
-	LIST_FOREACH(r, &link->routes, of_link)
-		bk_hub_route_send(r);
+	send_routes(link);
 }
 
 void
@@ -291,6 +318,8 @@ bk_hub_owners_down(struct bk_hub_link *link)
 	if (link->owners_query != NULL)
 		bk_hub_call_free(h, link->owners_query);
 	link->owners_query = NULL;
+	link->announced = false;
+	link->features = 0;
 	for (r = LIST_FIRST(&link->routes); r != NULL; r = next) {
 		next = LIST_NEXT(r, of_link);
 		bk_hub_route_set_owner(r,

@@ -133,6 +133,8 @@ bk_hub_route_send(struct bk_hub_route *r)
 		bk_hub_owners_schedule(r->hub);
 	else if (r->link->state != BK_LINK_IS_UP)
 		bk_hub_link_connect(r->link);
+	else if (!r->link->announced && r->hub->region == BK_REGION_NATIVE)
+		bk_hub_owners_query_features(r->link);
 	else {
 		send_calls(r);
 		if (r->state == BK_ROUTE_ACTIVE)
