@@ -59,6 +59,7 @@ add_topic(struct ack_fd *a, struct topic *t)
 	}
 	a->only = before == 0 ? t : NULL;
 	t->named = true;
+	t->busy++;
 	return (0);
 }
 
@@ -79,6 +80,22 @@ find(const struct ack_fd *a, struct bk_bytes name)
 
 	HASH_FIND(hh, a->known, name.data, name.len, k);
 	return (k == NULL ? NULL : k->topic);
+}
+
+/* Forget a topic that awaits no acknowledgement, so that it can be freed. The
+ * first topic stays, which lets add_topic() tell whether there are others. */
+static void
+remove_topic(struct ack_fd *a, struct topic *t)
+{
+	struct topic_entry *k;
+
+	HASH_FIND(hh, a->known, t->name, t->len, k);
+	if (k == NULL || k == a->known)
+		return;
+	HASH_DEL(a->known, k);
+	free(k);
+	t->named = false;
+	t->busy--;
 }
 
 /* The functions below read and parse the consumer's acknowledgement lines. */
@@ -108,6 +125,8 @@ parse_line(struct ack_fd *a, struct bk_bytes line)
 	a->out--;
 	if (position != 0)
 		topic_consume(t, position);
+	if (t->tracker == NULL)
+		remove_topic(a, t);
 	return (true);
 }
 

@@ -87,6 +87,7 @@ track_message(struct output *o, struct topic *t, uint64_t id, size_t len)
 	}
 	o->ring[(o->first + o->count++) & (o->cap - 1)] =
 	    (struct pending_message){t, id, o->put - len, o->put};
+	t->busy++;
 	return (0);
 }
 
@@ -111,6 +112,7 @@ acknowledge_complete(struct output *o)
 		if (o->ack != ACK_FD)
 			topic_consume(o->ring[o->first].topic,
 			    o->ring[o->first].id);
+		o->ring[o->first].topic->busy--;
 		o->first = (o->first + 1) & (o->cap - 1);
 		o->count--;
 	}
@@ -205,6 +207,7 @@ accept_message(struct sink *s, struct topic *t,
 	if (!bk_async_stdout_full(o->stream))
 		return (true);
 	TAILQ_INSERT_TAIL(&o->full, t, waits);
+	t->busy++;
 	return (false);
 }
 
@@ -250,6 +253,7 @@ on_drained(void *arg)
 	while (!bk_async_stdout_full(o->stream) &&
 	    (t = TAILQ_FIRST(&o->full)) != NULL) {
 		TAILQ_REMOVE(&o->full, t, waits);
+		t->busy--;
 		topic_resume(t);
 	}
 }

@@ -25,6 +25,11 @@
 #define CLOSE_TIMEOUT (5 * BK_SECOND)
 /* Total time for closing the subscriptions after a broken pipe. */
 #define BROKEN_PIPE_TIMEOUT (60 * BK_MS)
+/* Idle topics are freed once there are more than this many topic structs. */
+#define RESIDENT_MAX 8192
+/* The range of delays before topics that were not idle are examined again. */
+#define SWEEP_MIN (250 * BK_MS)
+#define SWEEP_MAX (60 * BK_SECOND)
 
 struct run_state {
 	struct run r; /* must be the first member */
@@ -36,6 +41,10 @@ struct run_state {
 	/* number of topics awaiting a hub's first response */
 	size_t nbeginning;
 	size_t nclosing;
+	size_t nresident; /* length of `topics` */
+	size_t sweep_at;  /* value of `nresident` that starts a sweep at once */
+	int64_t sweep_delay;
+	struct bk_timer *sweep; /* frees the idle topics */
 	struct bk_signal *term, *interrupt;
 	struct bk_progress *progress;
 	struct bk_timer *timer; /* retries topics for --wait */
@@ -52,16 +61,76 @@ run_state(struct run *r)
 	return ((struct run_state *)r);
 }
 
+/* The functions below keep only the topics that are in use in memory. */
+
+static void
+sweep_topics(void *arg)
+{
+	struct run_state *w = arg;
+	struct topic *t, *next;
+
+	TAILQ_FOREACH_SAFE(t, &w->topics, next, next) {
+		if (!topic_release(t))
+			continue;
+		if (w->unclosed == t)
+			w->unclosed = next;
+		TAILQ_REMOVE(&w->topics, t, next);
+		topic_free(t);
+		w->nresident--;
+	}
+	w->sweep_at = w->nresident + w->nresident / 4 + RESIDENT_MAX;
+	if (w->nresident > RESIDENT_MAX)
+		bk_timer_set(w->sweep, w->sweep_delay);
+	if (w->sweep_delay < SWEEP_MAX / 2)
+		w->sweep_delay *= 2;
+}
+
+void
+run_out_of_memory(struct run *r)
+{
+	bk_log(BK_LOG_ERROR, "%s", strerror(ENOMEM));
+	run_end(r, EX_OSERR);
+}
+
+struct topic *
+run_add_topic(struct run *r, struct bk_bytes name)
+{
+	struct run_state *w = run_state(r);
+	struct topic *t = topic_new(r, name);
+
+	if (t == NULL) {
+		run_out_of_memory(r);
+		return (NULL);
+	}
+	TAILQ_INSERT_TAIL(&w->topics, t, next);
+	if (w->closing && w->unclosed == NULL)
+		w->unclosed = t;
+	if (++w->nresident == w->sweep_at) {
+		w->sweep_delay = SWEEP_MIN;
+		bk_timer_set(w->sweep, 0);
+	}
+	return (t);
+}
+
 /* The functions below shut hub-sub down. First the pending messages are written
  * out or passed to their commands. Then the subscriptions are closed, which
  * makes the hubs store the acknowledgements. */
+
+/* Return the next topic to close, or NULL. Parked subscriptions come last. */
+static struct topic *
+next_unclosed(struct run_state *w)
+{
+	if (w->unclosed == NULL && w->r.o->subscriber != NULL)
+		(void)bk_hub_unpark_next(w->r.hubs->hub);
+	return (w->unclosed);
+}
 
 static void
 close_some(struct run_state *w)
 {
 	struct topic *t;
 
-	while (w->nclosing < PENDING_MAX && (t = w->unclosed) != NULL) {
+	while (w->nclosing < PENDING_MAX && (t = next_unclosed(w)) != NULL) {
 		w->unclosed = TAILQ_NEXT(t, next);
 		w->nclosing += topic_close(t);
 	}
@@ -206,12 +275,8 @@ start_topics(void *arg)
 
 	while (!w->listed && !w->r.ending && w->nbeginning < PENDING_MAX &&
 	    (got = topic_list_next(w->list, &name)) == LIST_TOPIC) {
-		if ((t = topic_new(&w->r, name)) == NULL) {
-			bk_log(BK_LOG_ERROR, "%s", strerror(errno));
-			run_end(&w->r, EX_OSERR);
+		if ((t = run_add_topic(&w->r, name)) == NULL)
 			return;
-		}
-		TAILQ_INSERT_TAIL(&w->topics, t, next);
 		w->ntopics++;
 		start_topic(w, t);
 	}
@@ -332,11 +397,13 @@ set_up(struct run_state *w)
 	    bk_clock_now() + o->wait_for;
 	w->timer = bk_timer_new(loop, retry_topics, w);
 	w->limit = bk_timer_new(loop, abandon_close, w);
+	w->sweep = bk_timer_new(loop, sweep_topics, w);
+	w->sweep_at = RESIDENT_MAX + 1;
 	w->term = bk_signal_new(loop, SIGTERM, on_signal, w);
 	w->interrupt = bk_signal_new(loop, SIGINT, on_signal, w);
 	w->list = topic_list_new(o, loop, start_topics, w);
-	if (w->timer == NULL || w->limit == NULL || w->term == NULL ||
-	    w->interrupt == NULL || w->list == NULL)
+	if (w->timer == NULL || w->limit == NULL || w->sweep == NULL ||
+	    w->term == NULL || w->interrupt == NULL || w->list == NULL)
 		return (-1);
 	if (o->task != TASK_READ && o->task != TASK_PEEK)
 		return (0);
@@ -362,6 +429,7 @@ tear_down(struct run_state *w)
 	bk_signal_free(w->interrupt);
 	bk_timer_free(w->timer);
 	bk_timer_free(w->limit);
+	bk_timer_free(w->sweep);
 	bk_hubs_close(w->r.hubs);
 }
 

@@ -20,8 +20,8 @@
 struct run;
 struct sink;
 
-/* The state of one topic. It is freed only when hub-sub exits, so other modules
- * may keep pointers to it. */
+/* The state of one topic. If there are many topics, it is freed while the topic
+ * is idle. A module that keeps a pointer to it must count that in `busy`. */
 struct topic {
 	struct run *run;
 	struct bk_hub_sub *sub; /* NULL while not subscribed */
@@ -35,7 +35,8 @@ struct topic {
 	bool beginning; /* true until a hub first responds for this topic */
 	/* true if delivery must start after the id in `seen` */
 	bool positioned;
-	unsigned busy; /* number of messages whose command has yet to succeed */
+	/* number of references to this topic; with a command, the messages whose command has yet to succeed */
+	unsigned busy;
 	/* id of the last message that was accepted for processing or skipped by
 	 * the filter */
 	uint64_t seen;

@@ -42,6 +42,20 @@ topic_free(struct topic *t)
 	free(t);
 }
 
+bool
+topic_release(struct topic *t)
+{
+	if (t->busy != 0 || t->beginning)
+		return (false);
+	if (t->state == TOPIC_ENDED)
+		return (true);
+	if (t->state != TOPIC_ACTIVE || t->sub == NULL || t->run->ending ||
+	    t->run->o->task != TASK_READ || !bk_hub_sub_park(t->sub, t->run))
+		return (false);
+	t->sub = NULL;
+	return (true);
+}
+
 /* The functions below stop work on a topic. */
 
 static void
@@ -357,7 +371,20 @@ on_skipped(void *arg, uint64_t received, uint64_t last)
 	}
 }
 
+static void *
+on_unparked(void *owner, struct bk_hub_sub *sub, struct bk_bytes name)
+{
+	struct topic *t = NULL;
+
+	if (sub == NULL)
+		run_out_of_memory(owner);
+	else if ((t = run_add_topic(owner, name)) != NULL)
+		t->sub = sub;
+	return (t);
+}
+
 static const struct bk_hub_sub_events sub_events = {
+    .unparked = on_unparked,
     .skipped = on_skipped,
     .ready = on_ready,
     .message = on_message,
@@ -397,6 +424,7 @@ on_closed(void *arg, enum bk_status status,
 	struct topic *t = arg;
 
 	(void)response;
+	t->state = TOPIC_ENDED;
 	run_closed(t->run, status);
 }
 

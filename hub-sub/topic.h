@@ -10,6 +10,9 @@
 /* Create a topic without contacting a hub. Return NULL if out of memory. */
 struct topic *topic_new(struct run *r, struct bk_bytes name);
 void topic_free(struct topic *t);
+/* Return true if topic_free() may be called because the topic has ended, or
+ * because it is idle and its subscription has now been parked. */
+bool topic_release(struct topic *t);
 
 /* Send the topic's first request to a hub. This module then calls
  * run_topic_started() when the first response arrives, and run_topic_ended()
@@ -21,6 +24,10 @@ void topic_begin(struct topic *t);
 bool topic_close(struct topic *t);
 
 /* The functions below are defined in run.c and called by topic.c. */
+/* Create a topic and add it to the run. If out of memory, end the run and
+ * return NULL. */
+struct topic *run_add_topic(struct run *r, struct bk_bytes name);
+void run_out_of_memory(struct run *r);
 void run_topic_started(struct topic *t);
 /* Report that a topic has ended, with an exit status or 0. */
 void run_topic_ended(struct run *r, int status);

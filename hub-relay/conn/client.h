@@ -15,6 +15,7 @@
 #include <bsd/sys/queue.h>
 
 struct client;
+struct idle_group;
 struct sub_session;
 struct repl_source;
 TAILQ_HEAD(session_queue, sub_session);
@@ -23,6 +24,8 @@ struct client_streams {
 	struct session_queue served;
 	/* Sessions blocked by a full output buffer. */
 	struct session_queue waiting;
+	/* The subscriptions that are connected without a session. */
+	LIST_HEAD(, idle_group) idle;
 	/* Replication streams to a remote region. */
 	struct repl_source_list sources;
 };
@@ -38,13 +41,15 @@ client_streams_init(struct client_streams *l)
 {
 	TAILQ_INIT(&l->served);
 	TAILQ_INIT(&l->waiting);
+	LIST_INIT(&l->idle);
 	LIST_INIT(&l->sources);
 }
 
 static inline bool
 client_streams_empty(const struct client_streams *l)
 {
-	return (TAILQ_EMPTY(&l->served) && TAILQ_EMPTY(&l->waiting));
+	return (TAILQ_EMPTY(&l->served) && TAILQ_EMPTY(&l->waiting) &&
+	    LIST_EMPTY(&l->idle));
 }
 
 /* Take or drop a reference. A reference keeps the struct valid while a response

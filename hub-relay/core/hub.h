@@ -64,6 +64,8 @@ struct hub {
 	/* Default limit on a subscriber's unconsumed messages; 0 means no
 	 * limit. */
 	uint32_t default_window;
+	/* Much memory was freed, and should be returned to the system. */
+	bool trim_due;
 	struct hub_counters counters;
 	struct hub_latency latency;
 };

@@ -158,7 +158,7 @@ catchup_init(struct deliver *d)
 }
 
 void
-deliver_tick(struct deliver *d)
+catchup_retry(struct deliver *d)
 {
 	struct sub_session *a;
 	uint32_t i;

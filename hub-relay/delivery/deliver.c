@@ -43,14 +43,17 @@ deliver_free(struct deliver *d)
 		if (session_at(d, i)->client != NULL)
 			deliver_detach(session_at(d, i));
 	d->hub->session->env->ops->timer_free(d->catchup_timer);
+	idle_fini(d);
 	session_table_fini(d);
 	free(d);
 }
 
 struct sub_session *
-deliver_find(const struct deliver *d, uint32_t topic, uint32_t subscriber)
+deliver_find(struct deliver *d, uint32_t topic, uint32_t subscriber)
 {
-	return (session_table_find(d, topic, subscriber, NULL));
+	struct sub_session *a = session_table_find(d, topic, subscriber, NULL);
+
+	return (a != NULL ? a : idle_wake(d, topic, subscriber));
 }
 
 struct client *
@@ -112,10 +115,15 @@ deliver_attach(struct deliver *d, const struct session_params *p)
 void
 deliver_start(struct deliver *d, uint32_t number, uint64_t generation)
 {
-	struct sub_session *a = session_at(d, number);
+	struct sub_session *a;
 
-	if (a->state == SESSION_WAITING && a->generation == generation)
-		session_resume(a);
+	if (number > d->used)
+		return; /* the session has ended and the pool has shrunk */
+	a = session_at(d, number);
+	if (a->state != SESSION_WAITING || a->generation != generation)
+		return;
+	session_resume(a);
+	idle_park(a);
 }
 
 /* Stop a session's catch-up, and free its window state and filter. */
@@ -148,12 +156,11 @@ undo_delivery_attempt(const struct sub_session *a)
 }
 
 void
-deliver_detach(struct sub_session *a)
+session_free(struct sub_session *a)
 {
 	bool reads = a->state == SESSION_QUEUED || a->state == SESSION_READING;
 	struct client *c = a->client;
 
-	undo_delivery_attempt(a);
 	release_resources(a);
 	session_table_remove(a);
 	client_leave(a);
@@ -165,6 +172,13 @@ deliver_detach(struct sub_session *a)
 		session_table_release(a);
 	if (reads)
 		client_wake(c, 1);
+}
+
+void
+deliver_detach(struct sub_session *a)
+{
+	undo_delivery_attempt(a);
+	session_free(a);
 }
 
 /* Allocate a placeholder session to remember that this connection lost the
@@ -217,6 +231,7 @@ session_caught_up(struct sub_session *a)
 {
 	a->behind = false;
 	session_set_state(a, SESSION_LIVE);
+	a->deliver->idle.sweep_due = true;
 	client_wake(a->client, 1);
 }
 
@@ -333,8 +348,10 @@ deliver_messages(struct deliver *d, const struct record *m, size_t n)
 	size_t i;
 
 	d->now_ms = d->events.clock(d->arg);
-	for (i = 0; i < n; i++)
+	for (i = 0; i < n; i++) {
+		idle_wake_topic(d, m[i].topic);
 		next[i] = topics_at(d->topics, m[i].topic)->attached;
+	}
 	while (prefetch_sessions(d, next, n) > 0)
 		for (i = 0; i < n; i++) {
 			if (next[i] == 0)
@@ -392,6 +409,7 @@ deliver_saved(struct sub_session *a)
 		return;
 	a->unstored = a->unlogged;
 	unblock(a);
+	idle_park(a);
 }
 
 static void
@@ -421,10 +439,18 @@ deliver_waive_limit(struct deliver *d, bool limit_waived)
 		unblock_all(d);
 }
 
+void
+deliver_tick(struct deliver *d)
+{
+	catchup_retry(d);
+	idle_tick(d);
+	session_table_trim(d);
+}
+
 size_t
 deliver_count(const struct deliver *d)
 {
-	return (d->count - d->evicted);
+	return (d->count - d->evicted + d->idle.count);
 }
 
 size_t
@@ -452,6 +478,6 @@ deliver_first_unsent(const struct deliver *d, uint32_t topic, bool blocked)
 size_t
 deliver_bytes(const struct deliver *d)
 {
-	return (sizeof(*d) + d->nbuckets * sizeof(*d->buckets) +
+	return (sizeof(*d) + idle_bytes(d) + d->nbuckets * sizeof(*d->buckets) +
 	    d->nchunks * POOL_CHUNK * sizeof(struct sub_session));
 }

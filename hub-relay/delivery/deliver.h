@@ -5,6 +5,10 @@
  * order, and at most a window of them beyond what it has consumed. A slow
  * session never delays another. A session that keeps up gets each message as it
  * is stored, and one that is behind is served from the log.
+ *
+ * The session of an idle subscription is freed, and is recreated on demand. A
+ * pointer to a session is therefore valid only until deliver_start(),
+ * deliver_saved() or deliver_tick() is called.
  */
 #ifndef HUB_DELIVER_H
 #define HUB_DELIVER_H
@@ -72,9 +76,12 @@ struct session_params {
 	uint64_t generation;
 };
 /* Return the session of a subscriber on a topic, or NULL if it is not
- * connected. */
-struct sub_session *deliver_find(const struct deliver *d, uint32_t topic,
+ * connected. This recreates the session of an idle subscription. */
+struct sub_session *deliver_find(struct deliver *d, uint32_t topic,
     uint32_t subscriber);
+/* Return true if deliver_find() would return a session, without creating it. */
+bool deliver_is_connected(const struct deliver *d, uint32_t topic,
+    struct sub *sub);
 struct client *session_client(const struct sub_session *a);
 uint32_t session_client_id(const struct sub_session *a);
 bool session_is_native(const struct sub_session *a);
@@ -83,6 +90,11 @@ bool session_is_transient(const struct sub_session *a);
  * memory. */
 struct sub_session *deliver_attach(struct deliver *d,
     const struct session_params *p);
+/* Connect a native client to a stored subscription that is not connected and
+ * has consumed every message, without creating a session. Delivery starts at
+ * once. Return 0, or -1 when out of memory. */
+int deliver_attach_idle(struct deliver *d, const struct session_params *p,
+    struct sub *sub);
 uint32_t session_number(const struct sub_session *a);
 /* Start delivery to a session, after the response to its SUBSCRIBE has been
  * sent. Do nothing if the session has ended. Session numbers are reused, so
@@ -140,8 +152,9 @@ bool deliver_shares_conn(const struct deliver *d);
 /* Send a warning text to every connected subscriber, except Apache clients,
  * whose protocol has no such message. */
 void deliver_notice_all(struct deliver *d, const char *text);
-/* Retry the catch-up reads that failed. Call this once a second. */
+/* Retry the catch-up reads that failed, and free unused memory. Call this once a second. */
 void deliver_tick(struct deliver *d);
+/* Return the number of connected subscriptions. */
 size_t deliver_count(const struct deliver *d);
 /* Return the number of sessions that must catch up from the log. */
 size_t deliver_behind(const struct deliver *d);

@@ -87,9 +87,10 @@ deliver_client_closed(struct client *c)
 {
 	detach_all(&client_streams(c)->waiting);
 	detach_all(&client_streams(c)->served);
+	idle_client_closed(c);
 }
 
-/* Return true if a session's connection carries any other session. */
+/* Return true if a session's connection carries any other subscription. */
 static bool
 has_others(const struct sub_session *a)
 {
@@ -97,7 +98,7 @@ has_others(const struct sub_session *a)
 	const struct sub_session *served = TAILQ_FIRST(&list->served);
 	const struct sub_session *waiting = TAILQ_FIRST(&list->waiting);
 
-	return (TAILQ_NEXT(a, on_client) != NULL ||
+	return (TAILQ_NEXT(a, on_client) != NULL || !LIST_EMPTY(&list->idle) ||
 	    (served != NULL && served != a) ||
 	    (waiting != NULL && waiting != a));
 }
@@ -133,4 +134,5 @@ deliver_end_all(struct deliver *d, const char *why)
 		if (!evicted)
 			client_end(c, why);
 	}
+	idle_end_all(d, why);
 }

@@ -3,6 +3,7 @@
  *   deliver.c         sessions, and delivery of newly stored messages
  *   deliver_client.c  the sessions of one connection
  *   session_table.c   allocation and lookup of sessions
+ *   idle.c            connected subscriptions without a session
  *   catchup.c         delivery from the log to lagging sessions
  *   window.c          flow control
  *   notice.c          reports of unreadable and lost messages
@@ -15,6 +16,7 @@
 #ifndef HUB_DELIVER_IMPL_H
 #define HUB_DELIVER_IMPL_H
 
+#include "client/hub/hub_table.h"
 #include "hub-relay/delivery/deliver.h"
 #include "hub-relay/delivery/filter.h"
 #include "tool/report/log_ratelimit.h"
@@ -85,6 +87,17 @@ struct sub_session {
 	bool waits; /* waits for the output buffer of its connection to drain */
 };
 
+/* The parked subscriptions of a shard; see idle.c. */
+struct idle {
+	struct idle_group **groups; /* indexed by group number minus 1 */
+	uint32_t ngroups;
+	uint32_t unused; /* number of the first free group, or 0 */
+	/* The groups of open connections, by connection and subscriber. */
+	struct bk_hub_table open;
+	size_t count;   /* subscriptions in the groups of open connections */
+	bool sweep_due; /* a session may be idle but not parked */
+};
+
 #define POOL_CHUNK 1024
 
 struct deliver {
@@ -107,6 +120,8 @@ struct deliver {
 	/* `count` is the number of sessions in the hash table. `evicted` is how
 	 * many of them are in state SESSION_EVICTED. */
 	size_t count, evicted;
+	bool released; /* a session was freed since session_table_trim() */
+	struct idle idle;
 
 	/* The catch-up queue and the counts of sessions that are reading or
 	 * retrying. */
@@ -153,7 +168,28 @@ void session_table_remove(struct sub_session *a);
  * Return NULL if there is no match. */
 struct sub_session *session_table_find(const struct deliver *d, uint32_t topic,
     uint32_t subscriber, const struct client *evicted);
+/* Shrink the pool if most of it is unused. */
+void session_table_trim(struct deliver *d);
 void session_table_fini(struct deliver *d);
+
+/* idle.c */
+
+/* Park and free a session if it is idle. */
+void idle_park(struct sub_session *a);
+/* Recreate the session of a subscription. Return NULL if it is not parked. */
+struct sub_session *idle_wake(struct deliver *d, uint32_t topic,
+    uint32_t subscriber);
+/* Recreate the sessions of all parked subscriptions of a topic. */
+void idle_wake_topic(struct deliver *d, uint32_t topic);
+/* Park the idle sessions, if idle.sweep_due is set. */
+void idle_tick(struct deliver *d);
+/* These functions do for parked subscriptions what the deliver_ functions of
+ * the same names do for sessions. */
+void idle_client_closed(struct client *c);
+void idle_notice_all(struct deliver *d, const char *text);
+void idle_end_all(struct deliver *d, const char *why);
+size_t idle_bytes(const struct deliver *d);
+void idle_fini(struct deliver *d);
 
 /* window.c */
 
@@ -170,6 +206,8 @@ void window_free(struct sub_session *a);
 
 /* deliver.c */
 
+/* Free a session without changing its count of delivery attempts. */
+void session_free(struct sub_session *a);
 /* Send one message to a session, or skip it if the session's filter rejects
  * it. */
 void session_send(struct sub_session *a, const struct record *m);
@@ -189,6 +227,10 @@ void session_caught_up(struct sub_session *a);
 
 /* notice.c */
 
+/* Send a warning to a native subscriber. `skipped` is the last id of the lost
+ * messages that the warning reports, or 0. */
+void notice_send(const struct deliver *d, struct client *c, uint32_t topic,
+    uint32_t subscriber, const char *text, uint64_t skipped);
 /* Log that the session's next message cannot be read. Also warn the subscriber
  * if the error is permanent or keeps recurring. */
 void notice_unreadable(struct sub_session *a, enum bk_status status);
@@ -213,5 +255,7 @@ void client_wake(struct client *c, unsigned n);
 int catchup_init(struct deliver *d);
 void catchup_enqueue(struct sub_session *a);
 void catchup_stop(struct sub_session *a);
+/* Queue the sessions whose last read failed. */
+void catchup_retry(struct deliver *d);
 
 #endif

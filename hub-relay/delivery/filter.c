@@ -36,6 +36,12 @@ filter_free(struct filter *f)
 	free(f);
 }
 
+struct bk_bytes
+filter_wanted(const struct filter *f)
+{
+	return (f->wanted);
+}
+
 bool
 filter_passes(const struct filter *f, struct bk_bytes message)
 {

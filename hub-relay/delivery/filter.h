@@ -17,6 +17,8 @@ bool filter_known(struct bk_bytes name);
  * memory. */
 struct filter *filter_new(struct bk_bytes wanted);
 void filter_free(struct filter *f);
+/* Return the encoded Map that the filter was created from. */
+struct bk_bytes filter_wanted(const struct filter *f);
 /* Return true if an encoded Message passes the filter. */
 bool filter_passes(const struct filter *f, struct bk_bytes message);
 

@@ -14,18 +14,24 @@
  * transient. */
 #define FAILURES_MAX 5
 
+void
+notice_send(const struct deliver *d, struct client *c, uint32_t topic,
+    uint32_t subscriber, const char *text, uint64_t skipped)
+{
+	client_respond(c,
+	    &(struct bk_hub_response){.code = BK_HUB_UNEXPECTED,
+		.text = bk_text_bytes(text),
+		.topic = topics_name(d->topics, topic),
+		.subscriber = intern_text(d->hub->names, subscriber),
+		.last = skipped});
+}
+
 static void
 send_notice(const struct sub_session *a, const char *text, uint64_t skipped)
 {
-	const struct deliver *d = a->deliver;
-
 	if (a->is_native)
-		client_respond(a->client,
-		    &(struct bk_hub_response){.code = BK_HUB_UNEXPECTED,
-			.text = bk_text_bytes(text),
-			.topic = topics_name(d->topics, a->topic),
-			.subscriber = intern_text(d->hub->names, a->subscriber),
-			.last = skipped});
+		notice_send(a->deliver, a->client, a->topic, a->subscriber,
+		    text, skipped);
 }
 
 void
@@ -86,4 +92,5 @@ deliver_notice_all(struct deliver *d, const char *text)
 	for (uint32_t i = 1; i <= d->used; i++)
 		if (session_at(d, i)->client != NULL)
 			send_notice(session_at(d, i), text, 0);
+	idle_notice_all(d, text);
 }

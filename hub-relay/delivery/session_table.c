@@ -10,9 +10,9 @@
 #include "base/array.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #define BUCKETS_FIRST 64
+#define TRIM_MIN 64      /* a pool with fewer sessions is not worth shrinking */
 #define SESSION_SIZE 128 /* two cache lines, which processors fetch together */
 
 _Static_assert(sizeof(void *) < 8 || sizeof(struct sub_session) == SESSION_SIZE,
@@ -28,7 +28,6 @@ grow_pool(struct deliver *d)
 	if ((chunk = aligned_alloc(SESSION_SIZE,
 		 POOL_CHUNK * sizeof(*chunk))) == NULL)
 		return (-1);
-	memset(chunk, 0, POOL_CHUNK * sizeof(*chunk));
 	d->chunks[d->nchunks++] = chunk;
 	return (0);
 }
@@ -57,6 +56,7 @@ session_table_release(struct sub_session *a)
 	session_set_state(a, SESSION_FREE);
 	a->chain = a->deliver->unused;
 	a->deliver->unused = a->number;
+	a->deliver->released = true;
 }
 
 static uint32_t *
@@ -152,6 +152,33 @@ session_table_find(const struct deliver *d, uint32_t topic, uint32_t subscriber,
 			return (a);
 	}
 	return (NULL);
+}
+
+/* Sessions cannot move, so only the end of the pool can be freed. The free list
+ * is sorted, so that new sessions leave that end unused. */
+void
+session_table_trim(struct deliver *d)
+{
+	uint32_t keep;
+
+	if (!d->released || d->used < TRIM_MIN || d->count > d->used / 4)
+		return;
+	while (d->used > 0 && session_at(d, d->used)->state == SESSION_FREE)
+		d->used--;
+	d->unused = 0;
+	for (uint32_t i = d->used; i > 0; i--)
+		if (session_at(d, i)->state == SESSION_FREE)
+			session_table_release(session_at(d, i));
+	d->released = false;
+	keep = (d->used + POOL_CHUNK - 1) / POOL_CHUNK;
+	d->hub->trim_due |= d->nchunks > keep;
+	while (d->nchunks > keep)
+		free(d->chunks[--d->nchunks]);
+	if (d->count == 0) {
+		free(d->buckets);
+		d->buckets = NULL;
+		d->nbuckets = 0;
+	}
 }
 
 void

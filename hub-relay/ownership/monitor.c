@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "hub-relay/ownership/ownership_impl.h"
 
+#include <malloc.h>
 #include <string.h>
 
 /* Seconds to wait before warning that shards are read-only, since bookies may
@@ -252,6 +253,17 @@ ownership_problem(const struct ownership *o)
 	return (shards_problem(o));
 }
 
+/* glibc keeps freed memory, so return it to the system after a burst. */
+static void
+trim_heap(struct hub *hub)
+{
+#ifdef __GLIBC__
+	if (hub->trim_due)
+		(void)malloc_trim(0);
+#endif
+	hub->trim_due = false;
+}
+
 void
 ownership_tick(void *arg)
 {
@@ -271,6 +283,7 @@ ownership_tick(void *arg)
 		    peers_state(o->peers, s->former) != PEER_SILENT)
 			s->former[0] = '\0';
 	}
+	trim_heap(o->hub);
 	check_writable(o);
 	check_bookies(o);
 	orphans_tick(o);

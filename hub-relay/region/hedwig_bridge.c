@@ -204,8 +204,11 @@ on_ready(void *arg, enum bk_status status,
 		on_sub_ended(arg, status);
 }
 
-static const struct bk_hub_sub_events sub_events = {on_ready, on_message,
-    on_sub_ended, NULL};
+static const struct bk_hub_sub_events sub_events = {
+    .ready = on_ready,
+    .message = on_message,
+    .ended = on_sub_ended,
+};
 
 /* Functions that manage the subscriptions in the remote region. */
 

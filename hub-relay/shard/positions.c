@@ -218,6 +218,12 @@ positions_tick(struct shard *s)
 	int64_t now = bk_now(s->hub->session->env);
 
 	positions_flush(s);
+	if (p->n == 0 && p->size > FIRST_SIZE) {
+		free(p->ring);
+		p->ring = NULL;
+		p->first = p->size = 0;
+		s->hub->trim_due = true;
+	}
 	if (p->n > 0 && now - p->since > UNSTORED_AGE / 2)
 		deliver_throttle(s->deliver, true);
 }

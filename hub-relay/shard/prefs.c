@@ -6,6 +6,10 @@
  */
 #include "hub-relay/shard/shard_impl.h"
 
+/* The smallest delivery window for Apache's client. That client sends a CONSUME
+ * only for every fifth message, so a smaller window would stall it. */
+#define WINDOW_MIN 5
+
 static bool
 map_has(struct bk_bytes map, struct bk_bytes key)
 {
@@ -66,4 +70,15 @@ prefs_merge(struct shard *s, struct bk_bytes old,
 	}
 	bk_buf_consume(&s->scratch, bk_buf_len(&s->scratch));
 	return (bk_hub_prefs_put(merged, &s->scratch) == 0);
+}
+
+void
+prefs_apply(const struct shard *s, const struct bk_hub_prefs *prefs,
+    struct session_params *p)
+{
+	p->filtered = prefs->has_filter && prefs->filter.len > 0;
+	p->options = prefs->options;
+	p->window = prefs->has_window ? prefs->window : s->hub->default_window;
+	if (!p->is_native && p->window > 0 && p->window < WINDOW_MIN)
+		p->window = WINDOW_MIN;
 }

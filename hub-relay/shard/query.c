@@ -30,20 +30,19 @@ respond_scratch(struct shard *s, struct client *c,
 static bool
 put_subs(struct shard *s, uint32_t topic, bool *all)
 {
-	const struct sub *subs = topics_subs(s->topics, topic), *sub;
+	struct sub *subs = topics_subs(s->topics, topic), *sub;
 	uint64_t first = bound_first(s->topics, topic);
 	uint32_t i, n = topics_at(s->topics, topic)->nsubs;
 	struct bk_hub_sub_state state;
 
 	for (i = 0; i < n; i++) {
 		sub = &subs[i];
-		state =
-		    (struct bk_hub_sub_state){.name = intern_text(s->hub->names,
-						  sub->name),
-			.consumed = bound_consumed(first,
-			    topics_consumed(s->topics, topic, sub)),
-			.connected =
-			    deliver_find(s->deliver, topic, sub->name) != NULL};
+		state = (struct bk_hub_sub_state){.name =
+						      intern_text(s->hub->names,
+							  sub->name),
+		    .consumed = bound_consumed(first,
+			topics_consumed(s->topics, topic, sub)),
+		    .connected = deliver_is_connected(s->deliver, topic, sub)};
 		if (bk_hub_prefs_decode(topics_prefs(s->topics, sub),
 			&state.prefs) != BK_OK ||
 		    bk_hub_sub_state_put(&state, &s->scratch2) == -1)

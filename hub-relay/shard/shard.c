@@ -438,6 +438,10 @@ shard_serve(struct shard *s, struct client *c, const struct bk_hub_request *r,
 			publish(s, c, r);
 		break;
 	case BK_HUB_SUBSCRIBE:
+		if (r->resume.len > 0) {
+			resume_subscriptions(s, c, r);
+			break;
+		}
 		salvage_warn(s, c, r);
 		subscribe(s, c, r, deferral);
 		break;

@@ -5,6 +5,7 @@
  *   salvage.c     repairs the state when entries are lost
  *   publish.c     PUBLISH
  *   subscribe.c   SUBSCRIBE, UNSUBSCRIBE and CLOSESUBSCRIPTION
+ *   resume.c      bulk SUBSCRIBE
  *   prefs.c       merges subscription preferences
  *   positions.c   CONSUME, and logging of consume positions
  *   query.c       admin requests
@@ -349,9 +350,19 @@ void unsubscribe(struct shard *s, struct client *c,
     const struct bk_hub_request *r);
 void close_subscription(struct shard *s, struct client *c,
     const struct bk_hub_request *r);
+/* Return true if the subscriber is a hub of a remote region. */
+bool is_remote_subscriber(struct bk_bytes subscriber);
+
+/* resume.c */
+void resume_subscriptions(struct shard *s, struct client *c,
+    const struct bk_hub_request *r);
 
 /* prefs.c */
 
+/* Set the window and the filter of a session from a subscription's preferences.
+ * p->is_native must be set already. */
+void prefs_apply(const struct shard *s, const struct bk_hub_prefs *prefs,
+    struct session_params *p);
 /* Merge the given preferences into the old ones, and encode the result in
  * s->scratch. Return false when out of memory. */
 bool prefs_merge(struct shard *s, struct bk_bytes old,

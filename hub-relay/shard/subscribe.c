@@ -19,10 +19,6 @@
 
 #include <string.h>
 
-/* The smallest delivery window for Apache's client. That client sends a CONSUME
- * only for every fifth message, so a smaller window would stall it. */
-#define WINDOW_MIN 5
-
 struct request {
 	struct shard *s;
 	struct client *c;
@@ -38,7 +34,7 @@ struct request {
 	uint64_t consumed; /* consume position at which delivery starts */
 };
 
-static bool
+bool
 is_remote_subscriber(struct bk_bytes subscriber)
 {
 	return (subscriber.len > 2 && memcmp(subscriber.data, "__", 2) == 0);
@@ -365,7 +361,8 @@ store(struct request *q)
 /*
  * Record that a client has attached: count a delivery attempt, set SUB_OPEN and
  * append the change to the log. A new subscription needs no append, because its
- * REC_SUB record already has the flag.
+ * REC_SUB record already has the flag. Neither does an open subscription that
+ * has consumed every message.
  *
  * A read-only shard cannot append, so it only counts the attempt. The client
  * can still attach again later. Attaching requires SUB_OPEN only when a client
@@ -374,12 +371,15 @@ store(struct request *q)
 static void
 mark_open(const struct request *q, bool created)
 {
+	bool unchanged = (q->sub->flags & SUB_OPEN) != 0 &&
+	    q->consumed >= topics_at(q->s->topics, q->topic)->last;
+
 	if (q->sub->tries < UINT8_MAX)
 		q->sub->tries++;
 	if (q->s->is_read_only)
 		return;
 	q->sub->flags |= SUB_OPEN;
-	if (!created)
+	if (!created && !unchanged)
 		(void)shard_put(q->s,
 		    &(struct record){.type = REC_OPEN,
 			.topic = q->topic,
@@ -414,12 +414,9 @@ start_session(const struct request *q, const struct bk_hub_prefs *prefs,
 	    .topic = q->topic,
 	    .subscriber = intern_string(q->s->hub->names, q->r->subscriber),
 	    .consumed = q->consumed,
-	    .window = q->s->hub->default_window,
 	    .tries = tries,
 	    .is_native = q->is_native,
 	    .is_transient = q->is_transient,
-	    .filtered = prefs->has_filter && prefs->filter.len > 0,
-	    .options = prefs->options,
 	    .is_remote = is_remote_subscriber(q->r->subscriber),
 	    .generation = ++q->s->responses.generations,
 	};
@@ -427,10 +424,7 @@ start_session(const struct request *q, const struct bk_hub_prefs *prefs,
 
 	if (p.subscriber == 0)
 		return (false);
-	if (prefs->has_window)
-		p.window = prefs->window;
-	if (!q->is_native && p.window > 0 && p.window < WINDOW_MIN)
-		p.window = WINDOW_MIN;
+	prefs_apply(q->s, prefs, &p);
 	a = deliver_attach(q->s->deliver, &p);
 	intern_unref(q->s->hub->names, p.subscriber);
 	if (a == NULL)

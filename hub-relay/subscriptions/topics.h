@@ -2,7 +2,7 @@
  * topics.h - the topics of one shard and their subscriptions.
  *
  * The structures are compact, so that 10^6 topics with 10 subscriptions each
- * fit into about 200 MB. A topic is identified by its number, which is an array
+ * fit into about 240 MB. A topic is identified by its number, which is an array
  * index. The subscriptions of a topic are contiguous. Pointers to topics and
  * subscriptions are valid only until the next addition or removal.
  *
@@ -28,7 +28,8 @@ struct topic {
 	/* Index of the topic's first subscription in the array
 	 * topics_part.subs, which several topics share. */
 	uint32_t subs;
-	uint32_t nsubs : 27;
+	uint32_t nsubs : 26;
+	bool has_idle : 1; /* some subscription may have sub.idle set */
 	bool used : 1;
 	bool has_policy : 1; /* has a retention policy */
 	bool idle : 1;       /* unused for long enough to be removed */
@@ -39,7 +40,7 @@ struct topic {
 	uint32_t segment;
 	/* 1 + position of the topic's newest element in index.items, or 0. */
 	uint32_t recent;
-	/* Session number of the topic's first connected subscriber, or 0. */
+	/* Number of the topic's first session, or 0. */
 	uint32_t attached;
 };
 
@@ -53,6 +54,9 @@ struct sub {
 	 * attempted; stops at 255. */
 	uint8_t tries;
 	uint8_t flags;
+	/* While the subscription is connected but has no session, the number of
+	 * its group in delivery/idle.c; otherwise 0. */
+	uint32_t idle;
 };
 enum {
 	/* A client attached and has not closed the subscription. */

@@ -12,7 +12,7 @@
 
 #define SMALL 16
 #define SHRINK_MIN 1024
-#define NSUBS_MAX ((1U << 27) - 1) /* limit of the topic.nsubs bit field */
+#define NSUBS_MAX ((1U << 26) - 1) /* limit of the topic.nsubs bit field */
 
 /* Return the number of array slots that a topic with n subscriptions
  * occupies. */

@@ -242,6 +242,8 @@ struct bk_hub_request {
 	enum bk_hub_seek seek;
 	uint64_t seek_to;
 	unsigned sub_flags; /* BK_SUB_* flags; CLOSE requests have them too */
+	/* Extension: the topics of a bulk SUBSCRIBE; see hedwig_resume.h. */
+	struct bk_bytes resume;
 
 	uint64_t consumed; /* CONSUME: the last message id consumed */
 

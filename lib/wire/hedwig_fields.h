@@ -38,6 +38,7 @@ enum { /* fields of PubSubRequest */
 	F_REQ_FOLLOWS = 1012,
 	F_REQ_CHANNEL = 1099, /* bytes: an encryption handshake message */
 	F_REQ_RELAY = 1013,   /* wire type: bytes */
+	F_REQ_RESUME = 1040,  /* wire type: bytes */
 };
 
 enum { /* fields of PublishRequest */

@@ -98,6 +98,8 @@ set_bytes_field(struct bk_hub_request *r, struct outer *o, uint32_t number,
 		r->ntried++;
 	} else if (number == F_REQ_RELAY) {
 		r->relay = bytes;
+	} else if (number == F_REQ_RESUME) {
+		r->resume = bytes;
 	} else if (number >= F_REQ_PUBLISH && number <= F_REQ_CLOSE) {
 		o->parts[number - F_REQ_PUBLISH] = bytes;
 	}

@@ -47,6 +47,7 @@ subscribe_write(const struct bk_hub_request *r, uint8_t *p)
 	p = bk_hub_put_nonzero(p, F_REQ_PRODUCER, r->producer);
 	p = bk_hub_put_nonzero(p, F_REQ_SEEK, r->seek);
 	p = bk_hub_put_nonzero(p, F_REQ_SEEK_TO, r->seek_to);
+	p = bk_hub_put_bytes(p, F_REQ_RESUME, r->resume);
 	return (bk_hub_put_nonzero(p, F_REQ_SUB_FLAGS, r->sub_flags));
 }
 
@@ -135,7 +136,8 @@ bk_hub_request_encode(const struct bk_hub_request *r, struct bk_buf *out)
 	p = bk_buf_reserve(out,
 	    bk_hub_message_max_size(&r->message) +
 		bk_hub_prefs_max_size(&r->prefs) + r->topic.len +
-		r->subscriber.len + r->tried.len + r->relay.len);
+		r->subscriber.len + r->tried.len + r->resume.len +
+		r->relay.len);
 	if (p == NULL)
 		return (-1);
 	payload = p += 4;

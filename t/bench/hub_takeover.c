@@ -137,8 +137,9 @@ ended(void *arg, enum bk_status status)
 static void
 subscribe(struct bk_hub_sub **subs)
 {
-	static const struct bk_hub_sub_events events = {ready, message, ended,
-	    NULL};
+	static const struct bk_hub_sub_events events = {.ready = ready,
+	    .message = message,
+	    .ended = ended};
 	struct bk_hub_sub_params p = {.mode = BK_HUB_CREATE_OR_ATTACH,
 	    .seek = BK_SEEK_END};
 	char name[32], text[32];

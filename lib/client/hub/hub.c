@@ -236,7 +236,8 @@ tick(struct bk_hub *h, int64_t now)
 	if (h->region == BK_REGION_NATIVE &&
 	    now > h->owners_sent + OWNERS_REFRESH)
 		bk_hub_owners_schedule(h);
-	h->tick_due = scan.waits || h->subs.n > 0 ? now + TICK : BK_FOREVER;
+	h->tick_due = scan.waits || h->subs.n + h->idle.count > 0 ? now + TICK :
+								    BK_FOREVER;
 }
 
 static void
@@ -355,6 +356,7 @@ bk_hub_free(struct bk_hub *h)
 	bk_hub_calls_fini(h);
 	bk_hub_table_fini(&h->numbers);
 	bk_hub_table_fini(&h->subs);
+	bk_buf_fini(&h->idle.content);
 	bk_buf_fini(&h->scratch);
 	bk_timer_free(h->timer);
 	free(h);

@@ -141,6 +141,15 @@ struct bk_hub_sub_events {
 	 * to and including `last`, will not be delivered. The client logs the
 	 * loss. May be NULL. */
 	void (*skipped)(void *arg, uint64_t received, uint64_t last);
+	/*
+	 * Called when the parked subscription of `topic` gets the new object
+	 * `s`, for example before a message is delivered. Return the `arg` for
+	 * its callbacks, without calling the client. If memory has run out, `s`
+	 * is NULL or the callback returns NULL, and the subscription is lost.
+	 * Needed only with bk_hub_sub_park().
+	 */
+	void *(*unparked)(void *owner, struct bk_hub_sub *s,
+	    struct bk_bytes topic);
 };
 
 /*
@@ -169,6 +178,17 @@ int bk_hub_sub_close(struct bk_hub_sub *s, bk_hub_done_cb *done, void *arg);
 /* Free a subscription object. If it is attached, send CLOSE without waiting for
  * a response. Accepts NULL. */
 void bk_hub_sub_free(struct bk_hub_sub *s);
+/*
+ * Free the object of an idle subscription, but stay subscribed. A parked
+ * subscription costs about 20 bytes and its topic name. `owner` is passed to
+ * unparked(). Return false and do nothing if the subscription is not idle, the
+ * hubs are Java hubs, or a parameter other than the topic differs from that of
+ * the first parked subscription. Do not call this from a callback of `s`.
+ */
+bool bk_hub_sub_park(struct bk_hub_sub *s, void *owner);
+/* Call unparked() for one parked subscription, so that it can be closed. Return
+ * false if none is left. */
+bool bk_hub_unpark_next(struct bk_hub *h);
 
 /* Delete a subscription. cb gets BK_OK, or an error such as ENOENTRY or
  * EUNREACHABLE. Return 0, or -1 with errno. */

@@ -211,6 +211,10 @@ bk_hub_handle_response(struct bk_hub_link *link,
 		bk_hub_sub_handle_response(c->sub, r);
 		return;
 	}
+	if (c->kind == BK_CALL_RESUME) {
+		bk_hub_idle_handle_response(c, r);
+		return;
+	}
 	if (c->kind == BK_CALL_OWNERS) {
 		link->owners_query = NULL;
 		bk_hub_call_free(h, c);

@@ -40,6 +40,7 @@ enum bk_hub_kind {
 	 * sent, but for this kind the subscription (struct bk_hub_sub) is
 	 * queued instead. */
 	BK_CALL_SUBSCRIBE,
+	BK_CALL_RESUME, /* a bulk SUBSCRIBE for parked subscriptions */
 	/* asks which hub owns each shard; sent directly, without a route */
 	BK_CALL_OWNERS,
 	BK_CALL_OTHER,
@@ -129,6 +130,31 @@ struct bk_hub_sub {
 	uint8_t content[];
 };
 
+/* The parked subscriptions of one route; see hub_idle.c. */
+struct bk_hub_idle_set {
+	uint8_t *records;
+	uint32_t len, size; /* used and allocated bytes of `records` */
+	uint32_t *slots;    /* hash table; each slot is 1 + an offset, or 0 */
+	uint32_t nslots, nrecords;
+	uint32_t count;      /* number of parked subscriptions */
+	uint32_t unattached; /* how many of them must subscribe again */
+	/* The offsets at which to start searching for a parked subscription,
+	 * and for one whose SUBSCRIBE has yet to be sent. */
+	uint32_t first_parked, first_lost;
+	struct bk_hub_call *call; /* the bulk SUBSCRIBE in flight, or NULL */
+};
+
+/* What all parked subscriptions of a client share. */
+struct bk_hub_idle {
+	size_t count;
+	const struct bk_hub_sub_events
+	    *events; /* NULL until the first is parked */
+	void *owner;
+	struct bk_hub_sub_params params; /* points into `content` */
+	struct bk_buf content; /* the subscriber name and encoded preferences */
+	uint32_t shard;        /* where bk_hub_unpark_next() last unparked */
+};
+
 struct bk_hub_route {
 	struct bk_hub *hub;
 	/* connection to the hub that owns the route's topics, or NULL if
@@ -146,6 +172,7 @@ struct bk_hub_route {
 	int64_t since;
 	struct bk_hub_subs queued;
 	struct bk_hub_subs active;
+	struct bk_hub_idle_set idle;
 	TAILQ_ENTRY(bk_hub_route) waits;
 	/* while sending is paused, the list that this struct is in; otherwise
 	 * NULL */
@@ -225,7 +252,8 @@ struct bk_hub {
 	/* random hash key for the tables `subs` and `topics` */
 	uint8_t key[BK_HUB_KEY];
 	uint32_t id; /* identifies this client across connections; not 0 */
-	struct bk_hub_table subs;
+	struct bk_hub_table subs; /* the subscriptions that are not parked */
+	struct bk_hub_idle idle;
 	unsigned requested; /* SUBSCRIBE requests in flight */
 	unsigned nbusy;     /* subscriptions in state BK_SUB_BUSY */
 	int64_t busy_due;   /* when the busy subscriptions are retried */
@@ -459,8 +487,14 @@ struct bk_buf *bk_hub_link_out(struct bk_hub_link *link);
 bool bk_hub_names_fit(struct bk_bytes topic, struct bk_bytes subscriber);
 struct bk_bytes bk_hub_sub_topic(const struct bk_hub_sub *s);
 struct bk_bytes bk_hub_sub_name(const struct bk_hub_sub *s);
-struct bk_hub_sub *bk_hub_sub_find(const struct bk_hub *h,
-    struct bk_bytes topic, struct bk_bytes subscriber);
+/* Find a subscription, and unpark it if necessary. */
+struct bk_hub_sub *bk_hub_sub_find(struct bk_hub *h, struct bk_bytes topic,
+    struct bk_bytes subscriber);
+/* Create the object of a subscription that has none, in state BK_SUB_ENDED.
+ * Return NULL if out of memory. */
+struct bk_hub_sub *bk_hub_sub_create(struct bk_hub *h,
+    const struct bk_hub_sub_params *params,
+    const struct bk_hub_sub_events *events, void *arg);
 /* Change a subscription's state, and move the subscription to its route's
  * `queued` or `active` list accordingly. */
 void bk_hub_sub_set_state(struct bk_hub_sub *s, enum bk_sub_state state);
@@ -473,6 +507,24 @@ void bk_hub_sub_requeue(struct bk_hub_sub *s);
 /* Queue a new SUBSCRIBE because the connection was lost or the topic moved to
  * another hub. */
 void bk_hub_sub_lost(struct bk_hub_sub *s);
+
+/* hub_idle.c */
+bool bk_hub_idle_has(struct bk_hub *h, struct bk_bytes topic,
+    struct bk_bytes subscriber);
+/* Unpark a subscription. Return NULL if it is not parked or memory runs out. */
+struct bk_hub_sub *bk_hub_idle_unpark(struct bk_hub *h, struct bk_bytes topic,
+    struct bk_bytes subscriber);
+/* Unpark one subscription of a route that has at least one. Return NULL if out
+ * of memory. */
+struct bk_hub_sub *bk_hub_idle_unpark_first(struct bk_hub_route *r);
+/* Like bk_hub_sub_lost(), for all parked subscriptions of a route. */
+void bk_hub_idle_lost(struct bk_hub_route *r);
+/* Send a bulk SUBSCRIBE for unattached parked subscriptions. If the hub cannot
+ * serve one, unpark and queue one subscription instead. No bulk SUBSCRIBE may
+ * be in flight on the route. Return 0, or -1 if out of memory. */
+int bk_hub_idle_send(struct bk_hub_route *r);
+void bk_hub_idle_handle_response(struct bk_hub_call *c,
+    const struct bk_hub_response *response);
 
 /* hub_subscribe.c */
 /* Send the SUBSCRIBE request. Return 0, or -1 if out of memory. */

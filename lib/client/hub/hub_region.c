@@ -84,6 +84,9 @@ move_subs(struct bk_hub_route *from)
 		 * the default hub's queue. */
 		bk_hub_sub_move(s, to != NULL ? to : from->hub->any);
 	}
+	while (from->idle.count > 0)
+		if ((s = bk_hub_idle_unpark_first(from)) != NULL)
+			bk_hub_route_send(s->route);
 }
 
 static void

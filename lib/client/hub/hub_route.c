@@ -36,13 +36,16 @@ bk_hub_route_free(struct bk_hub_route *r)
 		return;
 	bk_hub_route_set_queue(r, NULL);
 	bk_hub_route_link(r, NULL);
+	free(r->idle.records);
+	free(r->idle.slots);
 	free(r);
 }
 
 bool
 bk_hub_route_has_work(const struct bk_hub_route *r)
 {
-	return (!TAILQ_EMPTY(&r->calls) || !TAILQ_EMPTY(&r->queued));
+	return (!TAILQ_EMPTY(&r->calls) || !TAILQ_EMPTY(&r->queued) ||
+	    r->idle.unattached > 0);
 }
 
 void
@@ -111,13 +114,15 @@ send_subs(struct bk_hub_route *r)
 	struct bk_hub *h = r->hub;
 	struct bk_hub_sub *s;
 
-	while ((s = TAILQ_FIRST(&r->queued)) != NULL) {
-		if (h->requested == BK_HUB_SUBSCRIBES_MAX) {
+	while ((s = TAILQ_FIRST(&r->queued)) != NULL ||
+	    (r->idle.unattached > 0 && r->idle.call == NULL)) {
+		if (h->requested >= BK_HUB_SUBSCRIBES_MAX) {
 			if (r->queue == NULL)
 				bk_hub_route_set_queue(r, &h->throttled);
 			return;
 		}
-		if (bk_hub_sub_send(s, r->link) == -1) {
+		if ((s != NULL ? bk_hub_sub_send(s, r->link) :
+				 bk_hub_idle_send(r)) == -1) {
 			drain(r);
 			return;
 		}
@@ -261,6 +266,7 @@ bk_hub_route_set_owner(struct bk_hub_route *r, struct bk_hub_link *link)
 		next = TAILQ_NEXT(s, next);
 		bk_hub_sub_lost(s);
 	}
+	bk_hub_idle_lost(r);
 	bk_hub_route_send(r);
 }
 
@@ -275,6 +281,10 @@ bk_hub_route_fail(struct bk_hub_route *r)
 	while ((c = TAILQ_FIRST(&r->calls)) != NULL)
 		bk_hub_call_fail(r->hub, c,
 		    c->tried || c->link != NULL ? BK_EOUTCOME : status);
+	/* Parked subscriptions keep trying. Fail one of them, so that the
+	 * application learns of the error. */
+	if (r->idle.count > 0 && r->idle.unattached == r->idle.count)
+		(void)bk_hub_idle_unpark_first(r);
 	TAILQ_FOREACH(s, &r->queued, next)
 		n++;
 	/* End the n subscriptions that are queued now. Their callbacks may

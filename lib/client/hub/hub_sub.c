@@ -64,7 +64,7 @@ slot_of(const struct bk_hub *h, struct bk_bytes topic,
 }
 
 struct bk_hub_sub *
-bk_hub_sub_find(const struct bk_hub *h, struct bk_bytes topic,
+bk_hub_sub_find(struct bk_hub *h, struct bk_bytes topic,
     struct bk_bytes subscriber)
 {
 	const struct bk_hub_slot *slot;
@@ -72,7 +72,8 @@ bk_hub_sub_find(const struct bk_hub *h, struct bk_bytes topic,
 	if (!bk_hub_names_fit(topic, subscriber))
 		return (NULL);
 	slot = slot_of(h, topic, subscriber, hash_of(h, topic, subscriber));
-	return (slot != NULL ? slot->item : NULL);
+	return (slot != NULL ? slot->item :
+			       bk_hub_idle_unpark(h, topic, subscriber));
 }
 
 /* The functions below change a subscription's state. A QUEUED subscription is
@@ -199,41 +200,53 @@ sub_new(struct bk_hub *h, const struct bk_hub_sub_params *params)
 }
 
 struct bk_hub_sub *
+bk_hub_sub_create(struct bk_hub *h, const struct bk_hub_sub_params *params,
+    const struct bk_hub_sub_events *events, void *arg)
+{
+	struct bk_hub_sub *s = sub_new(h, params);
+	struct bk_hub_slot *slot = NULL;
+	uint64_t unused;
+
+	if (s == NULL)
+		return (NULL);
+	s->events = events;
+	s->arg = arg;
+	s->route = bk_hub_route_of(h, params->topic, &unused);
+	if (s->route != NULL)
+		slot = bk_hub_table_add(&h->subs,
+		    hash_of(h, params->topic, params->subscriber));
+	if (slot == NULL) {
+		free(s);
+		return (NULL);
+	}
+	slot->item = s;
+	return (s);
+}
+
+struct bk_hub_sub *
 bk_hub_subscribe(struct bk_hub *h, const struct bk_hub_sub_params *params,
     const struct bk_hub_sub_events *events, void *arg)
 {
-	struct bk_hub_slot *slot;
 	struct bk_hub_sub *s;
-	uint64_t hash;
-	uint64_t unused;
 
 	if (!bk_hub_names_fit(params->topic, params->subscriber) ||
 	    !bk_hub_prefs_fit(&params->prefs)) {
 		errno = EMSGSIZE;
 		return (NULL);
 	}
-	hash = hash_of(h, params->topic, params->subscriber);
-	if (slot_of(h, params->topic, params->subscriber, hash) != NULL) {
+	if (slot_of(h, params->topic, params->subscriber,
+		hash_of(h, params->topic, params->subscriber)) != NULL ||
+	    bk_hub_idle_has(h, params->topic, params->subscriber)) {
 		errno = EEXIST;
 		return (NULL);
 	}
-	s = sub_new(h, params);
-	if (s == NULL)
-		goto nomem;
-	s->events = events;
-	s->arg = arg;
-	s->route = bk_hub_route_of(h, params->topic, &unused);
-	slot = s->route != NULL ? bk_hub_table_add(&h->subs, hash) : NULL;
-	if (slot == NULL)
-		goto nomem;
-	slot->item = s;
+	if ((s = bk_hub_sub_create(h, params, events, arg)) == NULL) {
+		errno = ENOMEM;
+		return (NULL);
+	}
 	bk_hub_sub_set_state(s, BK_SUB_QUEUED);
 	bk_hub_route_send(s->route);
 	return (s);
-nomem:
-	free(s);
-	errno = ENOMEM;
-	return (NULL);
 }
 
 void

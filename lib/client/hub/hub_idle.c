@@ -1,0 +1,455 @@
+/*
+ * hub_idle.c - stores parked subscriptions, and resubscribes them in bulk.
+ *
+ * A parked subscription is a packed record in its shard's route, with only the
+ * topic and the last message id. All parked subscriptions of a client share
+ * their other parameters. A record is never removed or moved within its array;
+ * while the subscription has a struct bk_hub_sub again, the record is unused.
+ */
+#include "client/hub/hub_impl.h"
+
+#include "wire/hedwig_resume.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define SLOTS_MIN 64
+
+enum record_state {
+	RECORD_UNUSED,
+	RECORD_ATTACHED,
+	RECORD_LOST,      /* must subscribe again */
+	RECORD_REQUESTED, /* is part of the bulk SUBSCRIBE in flight */
+};
+
+struct __attribute__((packed)) record {
+	uint64_t seen;
+	uint16_t topic_len;
+	uint8_t state;
+	bool consumed; /* `seen` was acknowledged; otherwise no message was */
+	uint8_t topic[];
+};
+
+/* The functions below find and add records. */
+
+static struct record *
+record_at(const struct bk_hub_idle_set *set, uint32_t offset)
+{
+	return ((struct record *)(set->records + offset));
+}
+
+static struct bk_bytes
+record_topic(const struct record *p)
+{
+	return ((struct bk_bytes){p->topic, p->topic_len});
+}
+
+static uint32_t
+next_offset(const struct bk_hub_idle_set *set, uint32_t offset)
+{
+	return (offset + (uint32_t)sizeof(struct record) +
+	    record_at(set, offset)->topic_len);
+}
+
+/* Return the slot that has the topic, or else the free slot for it. The low
+ * bits of the hash select the shard, so they are not used here. */
+static uint32_t *
+slot_of(const struct bk_hub_idle_set *set, struct bk_bytes topic, uint64_t hash)
+{
+	uint32_t *slot;
+
+	for (uint32_t i = (uint32_t)(hash >> 32);; i++) {
+		slot = &set->slots[i & (set->nslots - 1)];
+		if (*slot == 0 ||
+		    bk_bytes_equal(record_topic(record_at(set, *slot - 1)),
+			topic))
+			return (slot);
+	}
+}
+
+static int
+grow_slots(const struct bk_hub *h, struct bk_hub_idle_set *set)
+{
+	uint32_t n = set->nslots == 0 ? SLOTS_MIN : set->nslots * 2;
+	uint32_t *slots = calloc(n, sizeof(*slots));
+	struct bk_bytes topic;
+
+	if (slots == NULL)
+		return (-1);
+	free(set->slots);
+	set->slots = slots;
+	set->nslots = n;
+	for (uint32_t at = 0; at < set->len; at = next_offset(set, at)) {
+		topic = record_topic(record_at(set, at));
+		*slot_of(set, topic, bk_hub_hash(h->region_key, topic)) =
+		    at + 1;
+	}
+	return (0);
+}
+
+static int
+reserve_bytes(struct bk_hub_idle_set *set, size_t need)
+{
+	uint64_t size = (uint64_t)set->len + set->len / 4 + need;
+	uint8_t *records;
+
+	if (need <= set->size - set->len)
+		return (0);
+	if (size >= UINT32_MAX ||
+	    (records = realloc(set->records, (size_t)size)) == NULL)
+		return (-1);
+	set->records = records;
+	set->size = (uint32_t)size;
+	return (0);
+}
+
+/* Find or add the record of a topic. Return NULL if out of memory. */
+static struct record *
+record_get(struct bk_hub_route *r, struct bk_bytes topic)
+{
+	struct bk_hub_idle_set *set = &r->idle;
+	struct record *p;
+	uint32_t *slot;
+
+	if (set->nrecords >= set->nslots / 4 * 3 &&
+	    grow_slots(r->hub, set) == -1)
+		return (NULL);
+	slot = slot_of(set, topic, bk_hub_hash(r->hub->region_key, topic));
+	if (*slot != 0)
+		return (record_at(set, *slot - 1));
+	if (reserve_bytes(set, sizeof(*p) + topic.len) == -1)
+		return (NULL);
+	p = record_at(set, set->len);
+	*p = (struct record){.topic_len = (uint16_t)topic.len};
+	memcpy(p->topic, topic.data, topic.len);
+	*slot = set->len + 1;
+	set->len = next_offset(set, set->len);
+	set->nrecords++;
+	return (p);
+}
+
+/* Return the record of a parked subscription and set *r to its route. Return
+ * NULL if there is no such subscription. */
+static struct record *
+record_find(struct bk_hub *h, struct bk_bytes topic, struct bk_bytes subscriber,
+    struct bk_hub_route **r)
+{
+	struct record *p;
+	uint64_t hash;
+	uint32_t slot;
+
+	if (h->idle.count == 0 || h->region != BK_REGION_NATIVE ||
+	    !bk_bytes_equal(subscriber, h->idle.params.subscriber))
+		return (NULL);
+	*r = bk_hub_route_of(h, topic, &hash);
+	if ((*r)->idle.count == 0 ||
+	    (slot = *slot_of(&(*r)->idle, topic, hash)) == 0)
+		return (NULL);
+	p = record_at(&(*r)->idle, slot - 1);
+	return (p->state != RECORD_UNUSED ? p : NULL);
+}
+
+/* The functions below park and unpark subscriptions. */
+
+/* Return whether a record can describe the state of a subscription. */
+static bool
+can_park(const struct bk_hub_sub *s)
+{
+	return (s->hub->region == BK_REGION_NATIVE && s->route != s->hub->any &&
+	    s->state == BK_SUB_ATTACHED && !s->paused && !s->is_deferred &&
+	    s->buffered == NULL && s->reported <= s->seen &&
+	    (s->consumed == s->seen || s->consumed == 0));
+}
+
+/* Return whether a subscription has the parameters that the parked ones share.
+ * The first subscription to be parked defines them. */
+static bool
+shares_params(const struct bk_hub_sub *s, void *owner)
+{
+	struct bk_hub_idle *idle = &s->hub->idle;
+	const struct bk_bytes tail = {s->content + s->topic_len,
+	    (size_t)s->subscriber_len + s->prefs_len};
+	const uint8_t *copy;
+
+	if (idle->events == NULL) {
+		if (bk_buf_put(&idle->content, tail.data, tail.len) == -1)
+			return (false);
+		copy = bk_buf_head(&idle->content);
+		idle->params =
+		    (struct bk_hub_sub_params){.subscriber = {copy,
+						   s->subscriber_len},
+			.mode = (enum bk_hub_mode)s->mode,
+			.flags = s->flags};
+		/* Decoding cannot fail, because this client encoded them. */
+		(void)bk_hub_prefs_decode((struct bk_bytes){copy +
+						  s->subscriber_len,
+					      s->prefs_len},
+		    &idle->params.prefs);
+		idle->events = s->events;
+		idle->owner = owner;
+	}
+	return (idle->events == s->events && idle->owner == owner &&
+	    idle->params.mode == s->mode && idle->params.flags == s->flags &&
+	    idle->params.subscriber.len == s->subscriber_len &&
+	    bk_bytes_equal(bk_buf_content(&idle->content), tail));
+}
+
+bool
+bk_hub_sub_park(struct bk_hub_sub *s, void *owner)
+{
+	struct bk_hub_idle_set *set = &s->route->idle;
+	struct record *p;
+
+	if (!can_park(s) || !shares_params(s, owner) ||
+	    (p = record_get(s->route, bk_hub_sub_topic(s))) == NULL)
+		return (false);
+	p->seen = s->seen;
+	p->consumed = s->consumed != 0;
+	p->state = RECORD_ATTACHED;
+	set->first_parked = 0;
+	set->count++;
+	s->hub->idle.count++;
+	/* An ended subscription is freed without a CLOSE request. */
+	bk_hub_sub_set_state(s, BK_SUB_ENDED);
+	bk_hub_sub_free(s);
+	return (true);
+}
+
+/* Recreate the object of a parked subscription. If the subscription is not
+ * attached, queue it without sending. Return NULL if out of memory. */
+static struct bk_hub_sub *
+unpark(struct bk_hub_route *r, struct record *p)
+{
+	struct bk_hub_idle *idle = &r->hub->idle;
+	struct bk_hub_sub_params params = idle->params;
+	bool attached = p->state == RECORD_ATTACHED;
+	struct bk_hub_sub *s;
+	void *arg;
+
+	params.topic = record_topic(p);
+	s = bk_hub_sub_create(r->hub, &params, idle->events, NULL);
+	arg = idle->events->unparked(idle->owner, s, params.topic);
+	if (s != NULL && arg != NULL) {
+		s->arg = arg;
+		s->requested = s->ready = true;
+		s->seen = p->seen;
+		s->consumed = p->consumed ? p->seen : 0;
+		bk_hub_sub_set_state(s,
+		    attached ? BK_SUB_ATTACHED : BK_SUB_QUEUED);
+	} else {
+		bk_hub_sub_free(s);
+		s = NULL;
+	}
+	p->state = RECORD_UNUSED;
+	r->idle.unattached -= !attached;
+	r->idle.count--;
+	idle->count--;
+	return (s);
+}
+
+bool
+bk_hub_idle_has(struct bk_hub *h, struct bk_bytes topic,
+    struct bk_bytes subscriber)
+{
+	struct bk_hub_route *r;
+
+	return (record_find(h, topic, subscriber, &r) != NULL);
+}
+
+struct bk_hub_sub *
+bk_hub_idle_unpark(struct bk_hub *h, struct bk_bytes topic,
+    struct bk_bytes subscriber)
+{
+	struct bk_hub_route *r;
+	struct record *p = record_find(h, topic, subscriber, &r);
+
+	return (p != NULL ? unpark(r, p) : NULL);
+}
+
+struct bk_hub_sub *
+bk_hub_idle_unpark_first(struct bk_hub_route *r)
+{
+	struct bk_hub_idle_set *set = &r->idle;
+
+	while (record_at(set, set->first_parked)->state == RECORD_UNUSED)
+		set->first_parked = next_offset(set, set->first_parked);
+	return (unpark(r, record_at(set, set->first_parked)));
+}
+
+bool
+bk_hub_unpark_next(struct bk_hub *h)
+{
+	struct bk_hub_idle *idle = &h->idle;
+
+	if (idle->count == 0)
+		return (false);
+	/* Take the shards in turn, so that all hubs get requests. */
+	do
+		idle->shard = (idle->shard + 1) % h->nshards;
+	while (h->shards[idle->shard]->idle.count == 0);
+	(void)bk_hub_idle_unpark_first(h->shards[idle->shard]);
+	return (true);
+}
+
+/* The functions below subscribe again after a reconnect. The content of a bulk
+ * request's call is the array of its records' offsets. */
+
+static size_t
+call_count(const struct bk_hub_call *c)
+{
+	return (bk_buf_len(&c->content) / sizeof(uint32_t));
+}
+
+static struct record *
+call_record(const struct bk_hub_call *c, size_t i)
+{
+	return (record_at(&c->route->idle,
+	    bk_be32_get(bk_buf_head(&c->content) + i * sizeof(uint32_t))));
+}
+
+/* Free a bulk request. Its unanswered subscriptions will be requested again. */
+static void
+end_call(struct bk_hub_call *c)
+{
+	struct bk_hub_route *r = c->route;
+
+	for (size_t i = 0; i < call_count(c); i++)
+		if (call_record(c, i)->state == RECORD_REQUESTED) {
+			call_record(c, i)->state = RECORD_LOST;
+			r->idle.first_lost = 0;
+		}
+	r->hub->requested -= (unsigned)call_count(c);
+	r->idle.call = NULL;
+	bk_hub_call_free(r->hub, c);
+}
+
+void
+bk_hub_idle_lost(struct bk_hub_route *r)
+{
+	struct bk_hub_idle_set *set = &r->idle;
+
+	if (set->call != NULL)
+		end_call(set->call);
+	if (set->unattached == set->count)
+		return;
+	bk_hub_route_start_timeout(r);
+	for (uint32_t at = 0; at < set->len; at = next_offset(set, at))
+		if (record_at(set, at)->state == RECORD_ATTACHED)
+			record_at(set, at)->state = RECORD_LOST;
+	set->unattached = set->count;
+	set->first_lost = 0;
+}
+
+/* Return the first record in RECORD_LOST, or NULL. */
+static struct record *
+first_lost(struct bk_hub_idle_set *set)
+{
+	for (; set->first_lost < set->len;
+	     set->first_lost = next_offset(set, set->first_lost))
+		if (record_at(set, set->first_lost)->state == RECORD_LOST)
+			return (record_at(set, set->first_lost));
+	return (NULL);
+}
+
+/* Add lost subscriptions to a call and to the encoded `list`. Return 0, or -1
+ * if out of memory. */
+static int
+fill_call(struct bk_hub_call *c, struct bk_buf *list)
+{
+	struct bk_hub_idle_set *set = &c->route->idle;
+	uint8_t offset[sizeof(uint32_t)];
+	struct record *p;
+
+	bk_buf_consume(list, bk_buf_len(list));
+	while (call_count(c) < BK_HUB_RESUME_MAX &&
+	    (p = first_lost(set)) != NULL) {
+		bk_be32_put(offset, set->first_lost);
+		if (bk_hub_resume_put(list, record_topic(p), p->seen) == -1 ||
+		    bk_buf_put(&c->content, offset, sizeof(offset)) == -1)
+			return (-1);
+		p->state = RECORD_REQUESTED;
+		c->route->hub->requested++;
+	}
+	return (0);
+}
+
+static int
+send_bulk(struct bk_hub_route *r)
+{
+	struct bk_hub *h = r->hub;
+	struct bk_hub_call *c = bk_hub_call_alloc(h, BK_CALL_RESUME);
+	struct bk_hub_request request = {.op = BK_HUB_SUBSCRIBE,
+	    .subscriber = h->idle.params.subscriber,
+	    .mode = BK_HUB_ATTACH,
+	    .prefs = h->idle.params.prefs,
+	    .sub_flags = h->idle.params.flags | BK_SUB_RESUME,
+	    .producer = h->id};
+
+	if (c == NULL)
+		return (-1);
+	c->route = r;
+	c->link = r->link;
+	r->idle.call = c;
+	if (fill_call(c, &h->scratch) == 0) {
+		request.txn_id = c->txn;
+		request.topic = record_topic(call_record(c, 0));
+		request.resume = bk_buf_content(&h->scratch);
+		if (bk_hub_request_encode(&request, bk_hub_link_out(r->link)) ==
+		    0)
+			return (0);
+	}
+	end_call(c);
+	return (-1);
+}
+
+int
+bk_hub_idle_send(struct bk_hub_route *r)
+{
+	if (bk_hub_link_has_features(r->link) &&
+	    (r->hub->idle.params.flags & BK_SUB_LIVE) == 0)
+		return (send_bulk(r));
+	return (unpark(r, first_lost(&r->idle)) != NULL ? 0 : -1);
+}
+
+/* Mark the subscriptions that the hub attached, and queue the others for a
+ * SUBSCRIBE of their own. After an error, `attached` is empty. */
+static void
+apply_result(const struct bk_hub_call *c, struct bk_bytes attached)
+{
+	struct record *p;
+
+	for (size_t i = 0; i < call_count(c); i++) {
+		if ((p = call_record(c, i))->state != RECORD_REQUESTED)
+			continue;
+		if (i < attached.len && attached.data[i] == 1) {
+			p->state = RECORD_ATTACHED;
+			c->route->idle.unattached--;
+		} else {
+			(void)unpark(c->route, p);
+		}
+	}
+}
+
+void
+bk_hub_idle_handle_response(struct bk_hub_call *c,
+    const struct bk_hub_response *response)
+{
+	struct bk_hub_route *r = c->route;
+	struct bk_hub_link *link = c->link;
+	enum bk_status status;
+
+	if (bk_hub_is_final(response, &status)) {
+		bk_hub_route_progressed(r);
+		apply_result(c, response->result);
+		end_call(c);
+		bk_hub_route_send(r);
+	} else {
+		end_call(c);
+		if (response->code == BK_HUB_REDIRECT)
+			bk_hub_redirected(r, link, response);
+		else
+			bk_hub_set_response_error(link, response);
+		bk_hub_route_refused(r, NULL);
+	}
+	bk_hub_route_unthrottle(r->hub);
+}
