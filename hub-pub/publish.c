@@ -9,6 +9,7 @@
 #include <errno.h>
 #include <string.h>
 #include <sysexits.h>
+#include <unistd.h>
 
 struct publish {
 	const struct options *o;
@@ -182,6 +183,16 @@ on_published(void *arg, void *tag, enum bk_status status, uint64_t id)
 }
 
 static void
+on_not_kept(void *arg, struct bk_bytes topic)
+{
+	(void)arg;
+	bk_log(BK_LOG_WARNING,
+	    "%.*s: the topic has no subscriber and no retention rule, so its "
+	    "messages are not kept; subscribe first or use --keep",
+	    (int)topic.len, (const char *)topic.data);
+}
+
+static void
 on_ready(void *arg)
 {
 	struct publish *p = arg;
@@ -194,6 +205,7 @@ run(struct publish *p)
 {
 	const struct bk_hub_events events = {
 	    .published = on_published,
+	    .not_kept = isatty(STDERR_FILENO) ? on_not_kept : NULL,
 	    .writable = on_ready,
 	};
 	enum bk_status status = bk_hubs_open(&p->o->hubs, &events, p, &p->hubs);

@@ -4,61 +4,62 @@
  * A message gets the topic's next id, the region name and a timestamp. It is
  * logged as the encoded Message that subscribers will receive. A duplicate from
  * a producer that numbers its messages is acknowledged but not stored again.
+ *
+ * A request may be a batch of messages, which gets one response. Each message is
+ * a record of its own, so a failover can leave only the start of a batch stored.
  */
 #include "hub-relay/shard/shard_impl.h"
 
-#include <string.h>
+#include "hub-relay/core/remote.h"
+#include "wire/hedwig_publish.h"
 
-static bool
-respond_if_duplicate(struct shard *s, struct client *c,
-    const struct bk_hub_request *r, uint32_t topic)
+#define NO_MEMORY "the hub is out of memory"
+
+/* The progress through the messages of one request. */
+struct batch {
+	const struct bk_hub_request *request;
+	uint32_t topic;
+	uint32_t left;   /* messages not handled yet */
+	uint64_t number; /* sequence number of the next message */
+	struct bk_hub_message next;
+	struct bk_bytes rest; /* the items after the next message */
+};
+
+static void
+advance(struct batch *b)
 {
-	uint64_t id;
-
-	if (r->producer == 0 ||
-	    !producers_seen(s->producers, topic, r->producer, r->number, &id))
-		return (false);
-	s->hub->counters.duplicates++;
-	respond_published(s, c, r->txn_id, id);
-	return (true);
+	b->number++;
+	if (--b->left > 0)
+		bk_hub_item_take(&b->rest, &b->next);
 }
 
-/* Return true if storing this message would put the producer's messages out of
- * order. That happens if the producer sent it while the previous message was
- * still unacknowledged, and the previous message was not stored. */
-static bool
-overtakes(const struct shard *s, const struct bk_hub_request *r, uint32_t topic)
-{
-	uint64_t id;
-
-	return (r->follows && r->producer != 0 && r->number > 1 &&
-	    !producers_seen(s->producers, topic, r->producer, r->number - 1,
-		&id));
-}
-
-/* Encode a message into s->scratch, together with its vector clock. The vector
- * clock lists the topic's newest message id from each remote region. */
+/* Give a message the time and the topic's vector clock, which lists the topic's
+ * newest message id from each remote region. */
 static int
-encode(struct shard *s, uint32_t topic, struct bk_hub_message *m)
+stamp(struct shard *s, struct record *r, struct bk_hub_message *m)
 {
-	bk_buf_consume(&s->scratch, bk_buf_len(&s->scratch));
 	bk_buf_consume(&s->scratch2, bk_buf_len(&s->scratch2));
-	if (s->observer->put_vector(s->observer_arg, topic, &s->scratch2) == -1)
+	if (s->observer->put_vector(s->observer_arg, r->topic, &s->scratch2) ==
+	    -1)
 		return (-1);
 	m->vector = bk_buf_content(&s->scratch2);
-	return (bk_hub_message_put(m, &s->scratch));
+	m->has_id = true;
+	r->time_ms = shard_clock_ms(s);
+	return (0);
 }
 
-int
-shard_put_message(struct shard *s, struct record *r, struct bk_hub_message *m)
+/* Append a stamped message to the log with the topic's next id. When out of
+ * memory, fail the shard and return -1. */
+static int
+append(struct shard *s, struct topic *t, struct record *r,
+    struct bk_hub_message *m)
 {
-	struct topic *t = topics_at(s->topics, r->topic);
-
-	m->has_id = true;
 	m->id = r->id = t->last + 1;
-	r->time_ms = shard_clock_ms(s);
-	if (encode(s, r->topic, m) == -1)
+	s->scratch.start = s->scratch.end = 0;
+	if (bk_hub_message_put(m, &s->scratch) == -1) {
+		shard_fail(s, BK_ENOMEM);
 		return (-1);
+	}
 	r->body = bk_buf_content(&s->scratch);
 	if (shard_put(s, r) == 0)
 		return (-1);
@@ -73,70 +74,165 @@ shard_put_message(struct shard *s, struct record *r, struct bk_hub_message *m)
 	return (0);
 }
 
-/* Append a locally published message to the log, and remember its sequence
- * number to detect duplicates. */
-static int
-put_local(struct shard *s, const struct bk_hub_request *q, struct record *r)
+int
+shard_put_message(struct shard *s, struct record *r, struct bk_hub_message *m)
 {
-	const char *region = s->hub->region.name;
+	if (stamp(s, r, m) == -1)
+		return (-1);
+	return (append(s, topics_at(s->topics, r->topic), r, m));
+}
+
+/* Append the next `n` messages to the log, and remember their sequence numbers
+ * to detect duplicates. Return the first id, or 0 when out of memory. */
+static uint64_t
+store(struct shard *s, struct batch *b, uint32_t n)
+{
+	struct topic *t = topics_at(s->topics, b->topic);
+	struct record r = {.type = REC_MSG,
+	    .topic = b->topic,
+	    .producer = b->request->producer};
 	struct bk_hub_message m = {
-	    .body = q->message.body,
-	    .region = bk_text_bytes(region),
-	    .header = q->message.header,
-	    .time_ms = shard_clock_ms(s),
-	};
+	    .region = bk_text_bytes(s->hub->region.name)};
+	uint64_t id = t->last + 1;
 
 	s->observer->publishing(s->observer_arg);
-	if (shard_put_message(s, r, &m) == -1)
-		return (-1);
-	if (r->producer != 0 &&
-	    producers_record(s->producers, r->topic, r->producer, r->number,
-		r->id, r->time_ms) == -1) {
-		shard_fail(s, BK_ENOMEM);
-		return (-1);
+	if (stamp(s, &r, &m) == -1)
+		return (0);
+	m.time_ms = r.time_ms;
+	for (uint32_t i = 0; i < n; i++, advance(b)) {
+		r.number = b->number;
+		m.body = b->next.body;
+		m.header = b->next.header;
+		if (append(s, t, &r, &m) == -1)
+			return (0);
+		s->hub->counters.publish_bytes += m.body.len;
 	}
-	return (0);
+	s->hub->counters.published += n;
+	if (r.producer != 0 &&
+	    producers_record_run(s->producers, r.topic, r.producer,
+		b->number - n, id, n, r.time_ms) == -1) {
+		shard_fail(s, BK_ENOMEM);
+		return (0);
+	}
+	return (id);
+}
+
+/* Return true if storing the next message would put the producer's messages out
+ * of order. That happens if the producer sent it while the previous message was
+ * still unacknowledged, and the previous message was not stored. */
+static bool
+overtakes(const struct shard *s, const struct batch *b)
+{
+	uint64_t producer = b->request->producer, id;
+
+	return (b->request->follows && producer != 0 && b->number > 1 &&
+	    !producers_seen(s->producers, b->topic, producer, b->number - 1,
+		&id));
+}
+
+/* Store the next `n` messages and return the first id. If they cannot be stored,
+ * refuse the request and return 0. */
+static uint64_t
+store_or_refuse(struct shard *s, struct client *c, struct batch *b, uint32_t n)
+{
+	uint64_t txn_id = b->request->txn_id, id = 0;
+
+	if (s->is_read_only)
+		client_respond_code(c, txn_id, BK_HUB_DOWN, NOT_WRITABLE);
+	else if (overtakes(s, b))
+		respond_code(s, c, txn_id, BK_HUB_DOWN,
+		    "the producer's previous message was not stored; "
+		    "resend it first");
+	else if ((id = store(s, b, n)) == 0)
+		client_respond_code(c, txn_id, BK_HUB_DOWN, NO_MEMORY);
+	return (id);
+}
+
+/* Serve a request that may contain duplicates, one message at a time. A
+ * duplicate needs no write, so even a read-only shard acknowledges it. */
+static void
+publish_resent(struct shard *s, struct client *c, struct batch *b)
+{
+	const struct bk_hub_request *r = b->request;
+	struct bk_hub_response response = {.txn_id = r->txn_id, .has_id = true};
+	uint8_t ids[BK_HUB_PUBLISH_MAX * sizeof(uint64_t)];
+	size_t len = 0;
+	uint64_t id;
+
+	for (; b->left > 0; len += sizeof(id)) {
+		if (producers_seen(s->producers, b->topic, r->producer,
+			b->number, &id)) {
+			s->hub->counters.duplicates++;
+			advance(b);
+		} else if ((id = store_or_refuse(s, c, b, 1)) == 0) {
+			return;
+		}
+		if (len == 0)
+			response.id = id;
+		bk_be64_put(ids + len, id);
+	}
+	if (r->nmore > 0)
+		response.ids = (struct bk_bytes){ids, len};
+	respond_when_stored(s, c, &response);
+}
+
+/* Return false if nothing can need the topic's messages. A remote region counts
+ * as a subscriber, because it may ask for them later. */
+static bool
+is_kept(const struct shard *s, uint32_t topic)
+{
+	const struct topic *t = topics_at(s->topics, topic);
+	const struct remote *remote;
+
+	if (t->nsubs > 0 || t->has_policy ||
+	    shard_has_local_subscribers(s, topic))
+		return (true);
+	if (s->hub->remotes == NULL)
+		return (false);
+	LIST_FOREACH(remote, &s->hub->remotes->all, next) {
+		if (remote->is_configured)
+			return (true);
+	}
+	return (false);
 }
 
 void
 publish(struct shard *s, struct client *c, const struct bk_hub_request *r)
 {
-	struct record m = {.type = REC_MSG,
-	    .producer = r->producer,
-	    .number = r->number};
+	struct batch b = {
+	    .request = r,
+	    .topic = s->is_read_only ? topics_find(s->topics, r->topic) :
+				       shard_topic(s, r->topic),
+	    .left = 1 + r->nmore,
+	    .number = r->number,
+	    .next = r->message,
+	    .rest = r->more,
+	};
+	uint64_t id;
 
-	if (s->is_read_only) {
-		/* A read-only shard cannot store a new message. It can still
-		 * acknowledge a duplicate, which needs no write. */
-		m.topic = topics_find(s->topics, r->topic);
-		if (m.topic == TOPIC_NONE ||
-		    !respond_if_duplicate(s, c, r, m.topic))
-			client_respond_code(c, r->txn_id, BK_HUB_DOWN,
-			    NOT_WRITABLE);
-		return;
-	}
-	m.topic = shard_topic(s, r->topic);
 	if (s->observer->reserves_producer(s->observer_arg, r->producer)) {
 		client_respond_code(c, r->txn_id, BK_HUB_MALFORMED,
 		    "the producer id is reserved for a remote region");
 		return;
 	}
-	if (m.topic != TOPIC_NONE) {
-		if (respond_if_duplicate(s, c, r, m.topic))
-			return;
-		if (overtakes(s, r, m.topic)) {
-			respond_code(s, c, r->txn_id, BK_HUB_DOWN,
-			    "the producer's previous message was not "
-			    "stored; resend it first");
-			return;
-		}
-	}
-	if (m.topic == TOPIC_NONE || put_local(s, r, &m) == -1) {
+	if (b.topic == TOPIC_NONE) {
 		client_respond_code(c, r->txn_id, BK_HUB_DOWN,
-		    "the hub is out of memory");
+		    s->is_read_only ? NOT_WRITABLE : NO_MEMORY);
 		return;
 	}
-	s->hub->counters.published++;
-	s->hub->counters.publish_bytes += r->message.body.len;
-	respond_published(s, c, r->txn_id, m.id);
+	if (r->producer != 0 &&
+	    !producers_all_new(s->producers, b.topic, r->producer, r->number)) {
+		publish_resent(s, c, &b);
+		return;
+	}
+	if ((id = store_or_refuse(s, c, &b, b.left)) == 0)
+		return;
+	if (r->asks_kept && !is_kept(s, b.topic))
+		respond_when_stored(s, c,
+		    &(struct bk_hub_response){.txn_id = r->txn_id,
+			.has_id = true,
+			.id = id,
+			.not_kept = true});
+	else
+		respond_published(s, c, r->txn_id, id);
 }

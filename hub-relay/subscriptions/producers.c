@@ -243,9 +243,26 @@ producers_seen(const struct producers *p, uint32_t topic, uint64_t producer,
 	return (i != NONE && seq_map_seen(&p->items[i].numbers, number, id));
 }
 
+bool
+producers_all_new(const struct producers *p, uint32_t topic, uint64_t producer,
+    uint64_t number)
+{
+	uint32_t i = find(p, topic, producer);
+
+	return (i == NONE || number > seq_map_last(&p->items[i].numbers));
+}
+
 int
 producers_record(struct producers *p, uint32_t topic, uint64_t producer,
     uint64_t number, uint64_t id, int64_t now_ms)
+{
+	return (
+	    producers_record_run(p, topic, producer, number, id, 1, now_ms));
+}
+
+int
+producers_record_run(struct producers *p, uint32_t topic, uint64_t producer,
+    uint64_t number, uint64_t id, uint32_t count, int64_t now_ms)
 {
 	uint32_t i = find(p, topic, producer);
 	struct producer *q;
@@ -255,11 +272,11 @@ producers_record(struct producers *p, uint32_t topic, uint64_t producer,
 		if ((q = add(p, topic, producer, (uint32_t)(now_ms / 1000))) ==
 		    NULL)
 			return (-1);
-		seq_map_init(&q->numbers, number, id);
+		seq_map_init(&q->numbers, number, id, count);
 	} else {
 		q = &p->items[i];
 		if (!seq_map_seen(&q->numbers, number, &known) &&
-		    seq_map_add(&q->numbers, number, id) == -1)
+		    seq_map_add(&q->numbers, number, id, count) == -1)
 			return (-1);
 	}
 	q->seen_s = (uint32_t)(now_ms / 1000);

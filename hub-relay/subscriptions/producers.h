@@ -33,6 +33,13 @@ bool producers_seen(const struct producers *p, uint32_t topic,
 /* Record the id of a stored message. Return 0, or -1 when out of memory. */
 int producers_record(struct producers *p, uint32_t topic, uint64_t producer,
     uint64_t number, uint64_t id, int64_t now_ms);
+/* Return true if neither this sequence number nor any higher one was stored. */
+bool producers_all_new(const struct producers *p, uint32_t topic,
+    uint64_t producer, uint64_t number);
+/* Like producers_record(), for `count` messages with consecutive numbers and
+ * ids. If `count` is above 1, producers_all_new() must be true for `number`. */
+int producers_record_run(struct producers *p, uint32_t topic, uint64_t producer,
+    uint64_t number, uint64_t id, uint32_t count, int64_t now_ms);
 /* Return true if a producer of the topic has not expired yet. */
 bool producers_any(const struct producers *p, uint32_t topic, int64_t now_ms);
 void producers_forget_topic(struct producers *p, uint32_t topic);

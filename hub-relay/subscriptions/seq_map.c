@@ -23,9 +23,9 @@ struct older_runs {
 };
 
 void
-seq_map_init(struct seq_map *n, uint64_t first, uint64_t id)
+seq_map_init(struct seq_map *n, uint64_t first, uint64_t id, uint32_t count)
 {
-	*n = (struct seq_map){.first = first, .id = id, .count = 1};
+	*n = (struct seq_map){.first = first, .id = id, .count = count};
 }
 
 void
@@ -165,17 +165,23 @@ add_newest(struct seq_map *n, struct run r)
 	return (0);
 }
 
-int
-seq_map_add(struct seq_map *n, uint64_t number, uint64_t id)
+uint64_t
+seq_map_last(const struct seq_map *n)
 {
-	struct run one = {number, id, 1};
+	return (last_of(newest(n)));
+}
+
+int
+seq_map_add(struct seq_map *n, uint64_t number, uint64_t id, uint32_t count)
+{
+	struct run r = {number, id, count};
 
 	if (number < n->first)
-		return (add_older(n, one));
+		return (add_older(n, r));
 	if (number - n->first != n->count || id - n->id != n->count ||
-	    n->count == UINT32_MAX)
-		return (add_newest(n, one));
-	n->count++;
+	    n->count > UINT32_MAX - count)
+		return (add_newest(n, r));
+	n->count += count;
 	return (0);
 }
 

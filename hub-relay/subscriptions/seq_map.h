@@ -24,13 +24,18 @@ struct seq_map {
 	uint32_t count;           /* length of the newest run; at least 1 */
 };
 
-void seq_map_init(struct seq_map *n, uint64_t first, uint64_t id);
+void seq_map_init(struct seq_map *n, uint64_t first, uint64_t id,
+    uint32_t count);
 void seq_map_fini(struct seq_map *n);
 /* Return true if a sequence number is in the map or is too old to be
  * remembered. *id is then its message id, or 0 if the number is too old. */
 bool seq_map_seen(const struct seq_map *n, uint64_t number, uint64_t *id);
-/* Add a number that is not in the map. Return 0, or -1 when out of memory. */
-int seq_map_add(struct seq_map *n, uint64_t number, uint64_t id);
+/* Return the highest sequence number in the map. */
+uint64_t seq_map_last(const struct seq_map *n);
+/* Add `count` consecutive numbers that are not in the map, with consecutive
+ * ids. Return 0, or -1 when out of memory. */
+int seq_map_add(struct seq_map *n, uint64_t number, uint64_t id,
+    uint32_t count);
 /* Forget each range of sequence numbers that lies entirely before the last
  * DEDUP_WINDOW numbers. */
 void seq_map_trim(struct seq_map *n);

@@ -234,6 +234,12 @@ struct bk_hub_request {
 	 * message therefore cannot overtake an earlier one that was rejected.
 	 */
 	bool follows;
+	/* Extension: the further messages of a batch, which have the next
+	 * sequence numbers; see hedwig_publish.h. The decoder sets `nmore` to
+	 * their count. */
+	struct bk_bytes more;
+	uint32_t nmore;
+	bool asks_kept; /* extension: ask for the response field `not_kept` */
 
 	/* Fields for SUBSCRIBE. */
 	enum bk_hub_mode mode;
@@ -296,6 +302,11 @@ struct bk_hub_response {
 	bool has_id;
 	uint64_t id;
 	struct bk_bytes vector;
+	/* Extension: one big-endian u64 id for each message of a batch. If it
+	 * is empty, the ids are consecutive and start at `id`. */
+	struct bk_bytes ids;
+	/* Extension: the topic has neither a subscriber nor retention. */
+	bool not_kept;
 
 	/* Fields for SUBSCRIBE. has_prefs means that a subscribeResponse is
 	 * present. */

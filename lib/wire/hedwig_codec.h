@@ -31,6 +31,8 @@ bool bk_hub_id_decode(struct bk_bytes bytes, uint64_t *id,
  * it forwards maps unchanged. A subscriber would disconnect each time it
  * received a malformed map. */
 bool bk_hub_map_valid(struct bk_bytes map);
+/* Like bk_hub_map_valid(), for an encoded MessageHeader. */
+bool bk_hub_header_valid(struct bk_bytes header);
 
 static inline uint8_t *
 bk_hub_put_uint(uint8_t *p, uint32_t number, uint64_t v)

@@ -131,8 +131,8 @@ bk_hub_map_valid(struct bk_bytes map)
 	return (bk_cursor_done(&c));
 }
 
-static bool
-header_valid(struct bk_bytes header)
+bool
+bk_hub_header_valid(struct bk_bytes header)
 {
 	struct bk_cursor c;
 	struct bk_pb_field f;
@@ -276,7 +276,7 @@ bk_hub_message_decode(struct bk_bytes bytes, struct bk_hub_message *m)
 				return (BK_EPROTO);
 		} else if (bk_pb_is(&f, F_MSG_HEADER, BK_PB_BYTES)) {
 			m->header = f.bytes;
-			if (!header_valid(f.bytes))
+			if (!bk_hub_header_valid(f.bytes))
 				return (BK_EPROTO);
 		} else if (bk_pb_is(&f, F_MSG_TIME, BK_PB_VARINT)) {
 			m->time_ms = (int64_t)f.varint;

@@ -1,6 +1,7 @@
 /* hedwig_request.c - decode requests to a hub. */
 #include "wire/hedwig_codec.h"
 #include "wire/hedwig_fields.h"
+#include "wire/hedwig_publish.h"
 
 #include <string.h>
 
@@ -49,6 +50,9 @@ set_varint_field(struct bk_hub_request *r, struct outer *o, uint32_t number,
 	case F_REQ_NUMBER:
 		r->number = v;
 		break;
+	case F_REQ_ASKS_KEPT:
+		r->asks_kept = v != 0;
+		break;
 	case F_REQ_FOLLOWS:
 		r->follows = v != 0;
 		break;
@@ -93,6 +97,8 @@ set_bytes_field(struct bk_hub_request *r, struct outer *o, uint32_t number,
 {
 	if (number == F_REQ_TOPIC) {
 		r->topic = bytes;
+	} else if (number == F_REQ_MORE) {
+		r->more = bytes;
 	} else if (number == F_REQ_TRIED) {
 		r->tried = bytes;
 		r->ntried++;
@@ -123,7 +129,10 @@ publish_decode(struct bk_bytes part, struct bk_hub_request *r)
 	if (r->message.body.len > BK_HUB_BODY_MAX ||
 	    r->message.header.len > BK_HUB_HEADER_MAX)
 		return (BK_EBADREQ);
-	return (BK_OK);
+	/* The sequence numbers of a batch must not wrap around. */
+	if (r->more.len > 0 && r->number > UINT64_MAX - BK_HUB_PUBLISH_MAX)
+		return (BK_EBADREQ);
+	return (bk_hub_items_check(r->more, &r->nmore));
 }
 
 /* Decode a SubscribeRequest. Hedwig 4.1 clients send messageBound, the limit on

@@ -25,7 +25,10 @@ publish_write(const struct bk_hub_request *r, uint8_t *p)
 	p = bk_pb_end(&publish, bk_pb_end(&message, p));
 	p = bk_hub_put_nonzero(p, F_REQ_PRODUCER, r->producer);
 	p = bk_hub_put_nonzero(p, F_REQ_NUMBER, r->number);
-	return (bk_hub_put_nonzero(p, F_REQ_FOLLOWS, r->follows));
+	p = bk_hub_put_nonzero(p, F_REQ_FOLLOWS, r->follows);
+	if (r->more.len > 0)
+		p += bk_pb_put_bytes(p, F_REQ_MORE, r->more);
+	return (bk_hub_put_nonzero(p, F_REQ_ASKS_KEPT, r->asks_kept));
 }
 
 static uint8_t *
@@ -134,7 +137,7 @@ bk_hub_request_encode(const struct bk_hub_request *r, struct bk_buf *out)
 		return (-1);
 	}
 	p = bk_buf_reserve(out,
-	    bk_hub_message_max_size(&r->message) +
+	    bk_hub_message_max_size(&r->message) + r->more.len +
 		bk_hub_prefs_max_size(&r->prefs) + r->topic.len +
 		r->subscriber.len + r->tried.len + r->resume.len +
 		r->relay.len);

@@ -84,6 +84,9 @@ set_bytes_field(struct bk_hub_response *r, uint32_t number,
 	case F_RES_MESSAGE:
 		r->has_message = true;
 		return (bk_hub_message_decode(bytes, &r->message) == BK_OK);
+	case F_RES_IDS:
+		r->ids = bytes;
+		return (true);
 	case F_RES_TOPIC:
 		r->topic = bytes;
 		return (true);
@@ -107,6 +110,8 @@ set_extension_field(struct bk_hub_response *r, uint32_t number, uint64_t v)
 		r->delivery = (uint32_t)v;
 	else if (number == F_RES_CONSUMED)
 		r->consumed = v;
+	else if (number == F_RES_NOT_KEPT)
+		r->not_kept = v != 0;
 	else if (number == F_RES_LAST)
 		r->last = v;
 	else if (number == F_RES_FORBIDDEN)
@@ -195,7 +200,7 @@ bk_hub_response_encode(const struct bk_hub_response *r, struct bk_buf *out)
 	uint8_t *p;
 
 	p = bk_buf_reserve(out,
-	    bk_hub_message_max_size(&r->message) +
+	    bk_hub_message_max_size(&r->message) + r->ids.len +
 		bk_hub_prefs_max_size(&r->prefs) + r->text.len + r->topic.len +
 		r->subscriber.len + r->vector.len + r->result.len);
 	if (p == NULL)
@@ -213,6 +218,8 @@ bk_hub_response_encode(const struct bk_hub_response *r, struct bk_buf *out)
 	p = bk_hub_put_nonzero(p, F_RES_CONSUMED, r->consumed);
 	p = bk_hub_put_nonzero(p, F_RES_LAST, r->last);
 	p = bk_hub_put_bytes(p, F_RES_RESULT, r->result);
+	p = bk_hub_put_bytes(p, F_RES_IDS, r->ids);
+	p = bk_hub_put_nonzero(p, F_RES_NOT_KEPT, r->not_kept);
 	p = bk_hub_put_nonzero(p, F_RES_FORBIDDEN, r->forbidden);
 	return (bk_hub_frame_end(out, payload, p));
 }

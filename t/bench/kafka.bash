@@ -62,6 +62,34 @@ kafka_best() {
 	done | sort -g | head -n 1
 }
 
+# hub_rounds FILE ROUNDS: appends the times of publishing the file to a durable
+# subscription, and of receiving it, to $dir/times/{pub,sub}.
+hub_rounds() {
+	local lines i
+	lines=$(wc -l <"$1")
+	start_hub hub --cluster "$BK_CLUSTER"
+	for ((i = 0; i < $2; i++)); do
+		"$bin/hub-sub" -s s -c 0 "t$i" || die "hub-sub cannot subscribe"
+		duration "$bin/hub-pub" "t$i" "$1" >>"$dir/times/pub"
+		duration prints "$1" "$bin/hub-sub" -s s -c "$lines" "t$i" \
+		    >>"$dir/times/sub"
+	done
+	kill -TERM "${pids[-1]}"
+	wait "${pids[-1]}"
+}
+
+# hubs_versus NAME TEXT ROUNDS: prints the rows of hub-pub and hub-sub. It uses
+# Kafka's times from the preceding kafka_versus.
+hubs_versus() {
+	local -x BK_CLUSTER=local:$dir/store-hub-$1
+	store=store-hub-$1 start_bookie "hub-$1"
+	hub_rounds "$dir/$1.log" "$3"
+	compare "ms for Kafka to write $2" hub-pub \
+	    "$(kafka_best write)" "$(median <"$dir/times/pub")" ">= 1.3"
+	compare "ms for Kafka to read $2" hub-sub \
+	    "$(kafka_best read)" "$(median <"$dir/times/sub")" ">= 2"
+}
+
 # kafka_versus NAME TEXT ROUNDS CODEC...: prints the three rows for $dir/NAME.log.
 # The result is Kafka's, so that the ratio is our advantage.
 kafka_versus() {
@@ -93,6 +121,7 @@ measure_kafka() {
 	start_kafka
 	produce -t warm-up -l "$dir/access.log" || die "Kafka's first run"
 	kafka_versus access "an access log" 3 none lz4 zstd
+	hubs_versus access "an access log" 3
 	kafka_versus machine /var/log 3 none lz4 zstd
 	repeated 10 "$dir/access.log" >"$dir/large.log"
 	kafka_versus large "10 access logs" 1 lz4 zstd

@@ -320,6 +320,7 @@ bk_hub_new(struct bk_loop *loop, const struct bk_hub_config *config,
 	    config->window_bytes > 0 ? config->window_bytes : WINDOW_BYTES;
 	TAILQ_INIT(&h->unused);
 	TAILQ_INIT(&h->failed);
+	TAILQ_INIT(&h->collecting);
 	TAILQ_INIT(&h->links);
 	TAILQ_INIT(&h->throttled);
 	TAILQ_INIT(&h->deferred);

@@ -59,6 +59,9 @@ struct bk_hub_events {
 	 */
 	void (*published)(void *arg, void *tag, enum bk_status status,
 	    uint64_t id);
+	/* Called at most once, when a hub reports that a message went to a topic
+	 * with neither a subscriber nor retention. May be NULL. */
+	void (*not_kept)(void *arg, struct bk_bytes topic);
 	/* Called when publishing may resume after bk_hub_publish() failed with
 	 * EAGAIN. */
 	void (*writable)(void *arg);
@@ -97,7 +100,8 @@ bool bk_hub_is_connected(const struct bk_hub *h);
  * that outage. */
 bool bk_hub_is_stalled(const struct bk_hub *h);
 
-/* Publish a message. `header` is an encoded MessageHeader or empty. The data is
+/* Publish a message. The messages of one event loop iteration are sent in
+ * batches. `header` is an encoded MessageHeader or empty. The data is
  * copied, and `tag` is passed to published(). Return 0, or -1 with errno EAGAIN
  * (too many messages are unacknowledged; wait for writable()), EMSGSIZE (a
  * limit in hedwig.h is exceeded) or ENOMEM. */

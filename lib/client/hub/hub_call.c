@@ -58,11 +58,20 @@ bk_hub_call_alloc(struct bk_hub *h, enum bk_hub_kind kind)
 	return (c);
 }
 
-void
-bk_hub_call_free(struct bk_hub *h, struct bk_hub_call *c)
+/* Free the memory that only one kind of request has. */
+static void
+free_details(struct bk_hub_call *c)
 {
 	if (c->kind == BK_CALL_OTHER)
 		free(c->other.request);
+	else if (c->kind == BK_CALL_PUBLISH && c->publish.tags.data != NULL)
+		bk_buf_fini(&c->publish.tags);
+}
+
+void
+bk_hub_call_free(struct bk_hub *h, struct bk_hub_call *c)
+{
+	free_details(c);
 	c->kind = BK_CALL_NONE;
 	if (c->content.cap > REUSED_BUFFER_MAX)
 		bk_buf_fini(&c->content);
@@ -108,7 +117,7 @@ report_failures(void *arg)
 	while ((c = TAILQ_FIRST(&failed)) != NULL) {
 		TAILQ_REMOVE(&failed, c, next);
 		if (c->kind == BK_CALL_PUBLISH)
-			bk_hub_published(h, c, c->status, 0);
+			bk_hub_published(h, c, c->status, NULL);
 		else
 			bk_hub_other_done(h, c, c->status, NULL);
 	}
@@ -133,12 +142,13 @@ bk_hub_calls_fini(struct bk_hub *h)
 {
 	if (h->report_scheduled)
 		bk_loop_later_cancel(h->loop, report_failures, h);
+	if (h->collect_scheduled)
+		bk_loop_later_cancel(h->loop, bk_hub_route_send_collected, h);
 	for (size_t i = 0; i < h->nchunks; i++) {
 		for (size_t j = 0; j < CHUNK; j++) {
 			struct bk_hub_call *c = &h->chunks[i][j];
 
-			if (c->kind == BK_CALL_OTHER)
-				free(c->other.request);
+			free_details(c);
 			bk_buf_fini(&c->content);
 		}
 		free(h->chunks[i]);
@@ -230,7 +240,7 @@ bk_hub_handle_response(struct bk_hub_link *link,
 	bk_hub_route_progressed(c->route);
 	bk_hub_route_remove(c);
 	if (c->kind == BK_CALL_PUBLISH)
-		bk_hub_published(h, c, status, r->id);
+		bk_hub_published(h, c, status, r);
 	else
 		bk_hub_other_done(h, c, status_after_resend(c, status), r);
 }

@@ -56,16 +56,23 @@ struct bk_hub_call {
 	/* connection on which the request awaits its response, or NULL */
 	struct bk_hub_link *link;
 	TAILQ_ENTRY(bk_hub_call) next;
-	/* the topic, the message body or subscriber name, and the message
-	 * header, concatenated */
+	/* the topic, followed by the subscriber name or by the messages as items
+	 * (see hedwig_publish.h) */
 	struct bk_buf content;
 	size_t topic_len;
 	size_t body_len;
 	union {
 		struct {
-			void *tag;
-			uint64_t hash;   /* keyed hash of the topic name */
-			uint64_t number; /* sequence number; 0 with Java hubs */
+			void *tag; /* tag of the first message */
+			/* tags of the other messages, as an array of void * */
+			struct bk_buf tags;
+			uint64_t hash; /* keyed hash of the topic name */
+			/* sequence number of the first message; 0 with Java
+			 * hubs */
+			uint64_t number;
+			uint32_t count; /* number of messages */
+			/* never sent, so that more messages may join */
+			bool open;
 		} publish;
 		struct bk_hub_sub *sub;
 		struct {
@@ -247,6 +254,12 @@ struct bk_hub {
 	struct bk_hub_table numbers; /* sequence numbers by topic hash */
 	/* PUBLISH request that is reused to encode every message */
 	struct bk_hub_request publish;
+	/* the call that took the last message, or NULL; it may have completed */
+	struct bk_hub_call *newest;
+	/* routes whose last request is sent at the end of this event loop
+	 * iteration, so that more messages can join it */
+	struct bk_hub_routes collecting;
+	bool collect_scheduled;
 
 	/* State of the subscriptions. */
 	/* random hash key for the tables `subs` and `topics` */
@@ -351,17 +364,22 @@ bool bk_hub_is_final(const struct bk_hub_response *r, enum bk_status *status);
 
 /* hub_publish.c */
 int bk_hub_publish_send(struct bk_hub_call *c, struct bk_buf *out);
-/* Give a publish the next sequence number of its topic, whose hash is `hash`.
+/* Move the first message of a batch that is not in flight to a request of its
+ * own, which is queued before `c`. Return that request, or NULL if out of
+ * memory. */
+struct bk_hub_call *bk_hub_publish_split(struct bk_hub_call *c);
+/* Give a publish the next sequence numbers of its topic, whose hash is `hash`.
  * hub-relay uses the number to detect duplicates. Return 0, or -1 if out of
  * memory. */
 int bk_hub_publish_number(struct bk_hub *h, struct bk_hub_call *c,
     uint64_t hash);
 /* Choose a new producer id and restart all sequence numbers. */
 void bk_hub_publish_reset(struct bk_hub *h);
-/* Free a completed publish request and run the published() callback. The
- * request must already have been removed from its queue. */
+/* Free a completed publish request and run the published() callback for each
+ * message. The request must already have been removed from its queue. `r` is
+ * NULL if no response arrived. */
 void bk_hub_published(struct bk_hub *h, struct bk_hub_call *c,
-    enum bk_status status, uint64_t id);
+    enum bk_status status, const struct bk_hub_response *r);
 /* Run the writable() callback if a publish got EAGAIN and a quarter of the
  * publish window is free again. */
 void bk_hub_publish_notify_capacity(struct bk_hub *h);
@@ -385,6 +403,11 @@ bool bk_hub_route_has_work(const struct bk_hub_route *r);
 void bk_hub_route_start_timeout(struct bk_hub_route *r);
 /* Append a request to a route's queue, and send it if the hub is ready. */
 void bk_hub_route_add(struct bk_hub_route *r, struct bk_hub_call *c);
+/* Like bk_hub_route_add(), but keep the request until the next one is added or
+ * this event loop iteration ends. */
+void bk_hub_route_collect(struct bk_hub_route *r, struct bk_hub_call *c);
+/* Send the requests that bk_hub_route_collect() kept. `arg` is the client. */
+void bk_hub_route_send_collected(void *arg);
 void bk_hub_route_send(struct bk_hub_route *r);
 /* Remove a completed or failed request from its route's queue. */
 void bk_hub_route_remove(struct bk_hub_call *c);

@@ -4,11 +4,17 @@
  * Each message is copied and kept until its response arrives. It carries a
  * sequence number per topic, so that hub-relay can discard duplicates.
  *
+ * A message joins the last request of its route if that request has the same
+ * topic and has not been sent. A hub without feature level 1 gets each message
+ * of such a batch as a request of its own.
+ *
  * A hash table has one 64-bit value for each topic hash. The high bits are the
  * last sequence number assigned, and the low 16 bits count the unacknowledged
  * messages. Topics with the same hash share one sequence, which is harmless.
  */
 #include "client/hub/hub_impl.h"
+
+#include "wire/hedwig_publish.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -22,6 +28,10 @@
 /* width of the random id that identifies this publisher; 56 bits fit into an
  * 8-byte varint */
 #define PRODUCER_BITS 56
+/* what one message adds to the value of its topic in the hash table */
+#define ONE_MESSAGE (PENDING_MASK + 1 + 1)
+/* most bytes in a batch of several messages */
+#define BATCH_BYTES 65536
 
 static_assert(BK_HUB_WINDOW <= PENDING_MASK,
     "the window must fit into PENDING_BITS");
@@ -41,9 +51,9 @@ bk_hub_publish_number(struct bk_hub *h, struct bk_hub_call *c, uint64_t hash)
 		slot = bk_hub_table_add(&h->numbers, hash);
 	if (slot == NULL)
 		return (-1);
-	slot->value += PENDING_MASK + 1 + 1;
 	c->publish.hash = hash;
-	c->publish.number = slot->value >> PENDING_BITS;
+	c->publish.number = (slot->value >> PENDING_BITS) + 1;
+	slot->value += ONE_MESSAGE * c->publish.count;
 	return (0);
 }
 
@@ -75,24 +85,91 @@ is_full(const struct bk_hub *h, size_t size)
 	    (h->pending > 0 && h->pending_bytes + size > h->window_bytes));
 }
 
-static int
-fill(struct bk_hub_call *c, struct bk_bytes topic, struct bk_bytes body,
-    struct bk_bytes header)
+static struct bk_bytes
+items_of(const struct bk_hub_call *c)
 {
-	uint8_t *p =
-	    bk_buf_reserve(&c->content, topic.len + body.len + header.len);
+	return ((struct bk_bytes){bk_buf_head(&c->content) + c->topic_len,
+	    bk_buf_len(&c->content) - c->topic_len});
+}
 
-	if (p == NULL)
-		return (-1);
-	memcpy(p, topic.data, topic.len);
-	p += topic.len;
-	if (body.len > 0)
-		memcpy(p, body.data, body.len);
-	if (header.len > 0)
-		memcpy(p + body.len, header.data, header.len);
-	bk_buf_commit(&c->content, topic.len + body.len + header.len);
+/* Return a request with one message and no sequence number, or NULL if out of
+ * memory. */
+static struct bk_hub_call *
+call_new(struct bk_hub *h, struct bk_bytes topic, struct bk_bytes body,
+    struct bk_bytes header, void *tag)
+{
+	struct bk_hub_call *c = bk_hub_call_alloc(h, BK_CALL_PUBLISH);
+
+	if (c == NULL)
+		return (NULL);
 	c->topic_len = topic.len;
-	c->body_len = body.len;
+	c->publish.tag = tag;
+	c->publish.tags = (struct bk_buf){0};
+	c->publish.count = 1;
+	c->publish.open = true;
+	if (bk_buf_put(&c->content, topic.data, topic.len) == 0 &&
+	    bk_hub_item_put(&c->content, body, header) == 0)
+		return (c);
+	bk_hub_call_free(h, c);
+	return (NULL);
+}
+
+/* Return whether `c`, which may be NULL, can take a message with `size` bytes
+ * of body and header. */
+static bool
+can_join(const struct bk_hub_call *c, struct bk_bytes topic, size_t size)
+{
+	return (c != NULL && c->kind == BK_CALL_PUBLISH && c->publish.open &&
+	    c->route != NULL && TAILQ_NEXT(c, next) == NULL &&
+	    c->publish.count < BK_HUB_PUBLISH_MAX &&
+	    bk_buf_len(&c->content) + BK_HUB_ITEM_HEAD + size <= BATCH_BYTES &&
+	    bk_bytes_equal(topic,
+		(struct bk_bytes){bk_buf_head(&c->content), c->topic_len}));
+}
+
+static int
+join(struct bk_hub *h, struct bk_hub_call *c, struct bk_bytes body,
+    struct bk_bytes header, void *tag)
+{
+	uint8_t *p = bk_buf_reserve(&c->publish.tags, sizeof(tag));
+
+	if (p == NULL || bk_hub_item_put(&c->content, body, header) == -1)
+		return (-1);
+	memcpy(p, &tag, sizeof(tag));
+	bk_buf_commit(&c->publish.tags, sizeof(tag));
+	c->publish.count++;
+	if (c->publish.number != 0)
+		bk_hub_table_find(&h->numbers, c->publish.hash, NULL)->value +=
+		    ONE_MESSAGE;
+	h->newest = c;
+	return (0);
+}
+
+/* Queue a message. Return 0, or -1 if out of memory. */
+static int
+enqueue(struct bk_hub *h, struct bk_bytes topic, struct bk_bytes body,
+    struct bk_bytes header, void *tag)
+{
+	struct bk_hub_route *route;
+	struct bk_hub_call *c;
+	uint64_t hash;
+
+	/* A run of messages for one topic needs no hash of the topic. */
+	if (can_join(h->newest, topic, body.len + header.len))
+		return (join(h, h->newest, body, header, tag));
+	if ((route = bk_hub_route_of(h, topic, &hash)) == NULL)
+		return (-1);
+	c = TAILQ_LAST(&route->calls, bk_hub_calls);
+	if (can_join(c, topic, body.len + header.len))
+		return (join(h, c, body, header, tag));
+	if ((c = call_new(h, topic, body, header, tag)) == NULL)
+		return (-1);
+	if (bk_hub_publish_number(h, c, hash) == -1) {
+		bk_hub_call_free(h, c);
+		return (-1);
+	}
+	h->newest = c;
+	bk_hub_route_collect(route, c);
 	return (0);
 }
 
@@ -101,9 +178,6 @@ bk_hub_publish(struct bk_hub *h, struct bk_bytes topic, struct bk_bytes body,
     struct bk_bytes header, void *tag)
 {
 	size_t size = topic.len + body.len + header.len;
-	struct bk_hub_route *route;
-	struct bk_hub_call *c;
-	uint64_t hash;
 
 	if (topic.len == 0 || topic.len > BK_TOPIC_MAX ||
 	    body.len > BK_HUB_BODY_MAX || header.len > BK_HUB_HEADER_MAX) {
@@ -115,23 +189,57 @@ bk_hub_publish(struct bk_hub *h, struct bk_bytes topic, struct bk_bytes body,
 		errno = EAGAIN;
 		return (-1);
 	}
-	c = bk_hub_call_alloc(h, BK_CALL_PUBLISH);
-	if (c == NULL)
-		goto nomem;
-	c->publish.tag = tag;
-	route = bk_hub_route_of(h, topic, &hash);
-	if (route == NULL || fill(c, topic, body, header) == -1 ||
-	    bk_hub_publish_number(h, c, hash) == -1) {
-		bk_hub_call_free(h, c);
-		goto nomem;
+	if (enqueue(h, topic, body, header, tag) == -1) {
+		errno = ENOMEM;
+		return (-1);
 	}
 	h->pending++;
 	h->pending_bytes += size;
-	bk_hub_route_add(route, c);
 	return (0);
-nomem:
-	errno = ENOMEM;
-	return (-1);
+}
+
+/* Return the tag of message `i` of a request, counted from 0. */
+static void *
+tag_at(const struct bk_hub_call *c, uint32_t i)
+{
+	void *tag = c->publish.tag;
+
+	if (i > 0)
+		memcpy(&tag,
+		    bk_buf_head(&c->publish.tags) + (i - 1) * sizeof(tag),
+		    sizeof(tag));
+	return (tag);
+}
+
+struct bk_hub_call *
+bk_hub_publish_split(struct bk_hub_call *c)
+{
+	struct bk_bytes topic = bk_hub_call_topic(c);
+	struct bk_bytes rest = items_of(c);
+	struct bk_hub_call *first;
+	struct bk_hub_message m;
+
+	bk_hub_item_take(&rest, &m);
+	first =
+	    call_new(c->route->hub, topic, m.body, m.header, c->publish.tag);
+	if (first == NULL)
+		return (NULL);
+	first->tried = c->tried;
+	first->route = c->route;
+	first->publish.hash = c->publish.hash;
+	first->publish.number = c->publish.number;
+	TAILQ_INSERT_BEFORE(c, first, next);
+
+	/* The remaining messages must stay behind a copy of the topic. */
+	bk_buf_consume(&c->content, items_of(c).len - rest.len);
+	memcpy(bk_buf_head(&c->content), bk_buf_head(&first->content),
+	    topic.len);
+	c->publish.tag = tag_at(c, 1);
+	bk_buf_consume(&c->publish.tags, sizeof(void *));
+	c->publish.count--;
+	if (c->publish.number != 0)
+		c->publish.number++;
+	return (first);
 }
 
 int
@@ -139,42 +247,67 @@ bk_hub_publish_send(struct bk_hub_call *c, struct bk_buf *out)
 {
 	struct bk_hub *h = c->route->hub;
 	struct bk_hub_request *r = &h->publish;
-	const uint8_t *p = bk_buf_head(&c->content);
-	size_t len = bk_buf_len(&c->content);
 
+	c->publish.open = false;
 	bk_hub_redirect_annotate(c->route, r);
 	r->txn_id = c->txn;
-	r->topic = (struct bk_bytes){p, c->topic_len};
-	r->message.body = (struct bk_bytes){p + c->topic_len, c->body_len};
-	len -= c->topic_len + c->body_len;
-	r->message.header =
-	    (struct bk_bytes){len > 0 ? p + c->topic_len + c->body_len : NULL,
-		len};
+	r->topic = bk_hub_call_topic(c);
+	r->more = items_of(c);
+	bk_hub_item_take(&r->more, &r->message);
 	r->number = c->publish.number;
 	r->producer = r->number != 0 ? h->producer : 0;
 	r->follows = r->number != 0 && has_pending_predecessor(h, c);
+	r->asks_kept = h->events.not_kept != NULL &&
+	    bk_hub_link_has_features(c->route->link);
 	return (bk_hub_request_encode(r, out));
+}
+
+/* Remove the messages of a request from the counts of unacknowledged
+ * messages. */
+static void
+leave_window(struct bk_hub *h, const struct bk_hub_call *c)
+{
+	size_t count = c->publish.count;
+	struct bk_hub_slot *slot;
+
+	h->pending -= count;
+	h->pending_bytes -=
+	    items_of(c).len + count * c->topic_len - count * BK_HUB_ITEM_HEAD;
+	if (c->publish.number == 0)
+		return;
+	/* The topic may be missing from the table, which is cleared when the
+	 * client connects to the hubs of a different region. */
+	slot = bk_hub_table_find(&h->numbers, c->publish.hash, NULL);
+	if (slot != NULL && (slot->value & PENDING_MASK) >= count)
+		slot->value -= count;
+}
+
+/* Return the id that a response, which may be NULL, gives to message `i` of its
+ * request, or 0 if it gives none. */
+static uint64_t
+id_at(const struct bk_hub_response *r, uint32_t i)
+{
+	if (r == NULL)
+		return (0);
+	if (r->ids.len == 0)
+		return (r->id != 0 ? r->id + i : 0);
+	if (i >= r->ids.len / sizeof(uint64_t))
+		return (0);
+	return (bk_be64_get(r->ids.data + i * sizeof(uint64_t)));
 }
 
 void
 bk_hub_published(struct bk_hub *h, struct bk_hub_call *c, enum bk_status status,
-    uint64_t id)
+    const struct bk_hub_response *r)
 {
-	void *tag = c->publish.tag;
-	struct bk_hub_slot *slot;
-
-	h->pending--;
-	h->pending_bytes -= bk_buf_len(&c->content);
-	if (c->publish.number != 0) {
-		slot = bk_hub_table_find(&h->numbers, c->publish.hash, NULL);
-		/* Decrement the topic's count of unacknowledged messages. The
-		 * topic may be missing from the table, which is cleared when
-		 * the client connects to the hubs of a different region. */
-		if (slot != NULL && (slot->value & PENDING_MASK) > 0)
-			slot->value--;
+	leave_window(h, c);
+	if (r != NULL && r->not_kept && h->events.not_kept != NULL) {
+		h->events.not_kept(h->arg, bk_hub_call_topic(c));
+		h->events.not_kept = NULL;
 	}
+	for (uint32_t i = 0; i < c->publish.count; i++)
+		h->events.published(h->arg, tag_at(c, i), status, id_at(r, i));
 	bk_hub_call_free(h, c);
-	h->events.published(h->arg, tag, status, id);
 }
 
 /* Call writable() only once a quarter of the publish window is free. Otherwise

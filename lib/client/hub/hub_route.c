@@ -98,13 +98,18 @@ bk_hub_route_resume(struct bk_hub_route *r)
 static void
 send_calls(struct bk_hub_route *r)
 {
-	while (r->unsent != NULL) {
-		if (bk_hub_call_send(r->unsent, r->link) == -1) {
+	struct bk_hub_call *c;
+
+	while ((c = r->unsent) != NULL) {
+		if (c->kind == BK_CALL_PUBLISH && c->publish.count > 1 &&
+		    !bk_hub_link_has_features(r->link))
+			c = bk_hub_publish_split(c);
+		if (c == NULL || bk_hub_call_send(c, r->link) == -1) {
 			drain(r); /* out of memory; retry after a backoff */
 			return;
 		}
 		r->inflight++;
-		r->unsent = TAILQ_NEXT(r->unsent, next);
+		r->unsent = TAILQ_NEXT(c, next);
 	}
 }
 
@@ -172,15 +177,58 @@ bk_hub_route_start_timeout(struct bk_hub_route *r)
 	bk_hub_tick_start(r->hub, r->since);
 }
 
-void
-bk_hub_route_add(struct bk_hub_route *r, struct bk_hub_call *c)
+static void
+append(struct bk_hub_route *r, struct bk_hub_call *c)
 {
 	bk_hub_route_start_timeout(r);
 	c->route = r;
 	TAILQ_INSERT_TAIL(&r->calls, c, next);
 	if (r->unsent == NULL)
 		r->unsent = c;
+}
+
+void
+bk_hub_route_add(struct bk_hub_route *r, struct bk_hub_call *c)
+{
+	append(r, c);
 	bk_hub_route_send(r);
+}
+
+void
+bk_hub_route_send_collected(void *arg)
+{
+	struct bk_hub *h = arg;
+	struct bk_hub_route *r;
+
+	h->collect_scheduled = false;
+	while ((r = TAILQ_FIRST(&h->collecting)) != NULL) {
+		bk_hub_route_set_queue(r, NULL);
+		bk_hub_route_send(r);
+	}
+}
+
+void
+bk_hub_route_collect(struct bk_hub_route *r, struct bk_hub_call *c)
+{
+	struct bk_hub *h = r->hub;
+
+	if (r->unsent != NULL)
+		bk_hub_route_send(r);
+	append(r, c);
+	if (r->queue == &h->collecting)
+		return;
+	if (!h->collect_scheduled)
+		h->collect_scheduled =
+		    bk_loop_later(h->loop, bk_hub_route_send_collected, h) == 0;
+	if (r->queue != NULL || !h->collect_scheduled) {
+		bk_hub_route_send(r);
+		return;
+	}
+	bk_hub_route_set_queue(r, &h->collecting);
+	/* Schedule the write to the socket now, so that it follows in the same
+	 * iteration. */
+	if (r->link != NULL && r->link->state == BK_LINK_IS_UP)
+		(void)bk_hub_link_out(r->link);
 }
 
 void

@@ -296,6 +296,14 @@ on_published(void *arg, void *tag, enum bk_status status, uint64_t id)
 }
 
 static void
+on_not_kept(void *arg, struct bk_bytes topic)
+{
+	struct hubs *h = arg;
+
+	h->events.not_kept(h->arg, topic);
+}
+
+static void
 on_writable(void *arg)
 {
 	struct hubs *h = arg;
@@ -324,6 +332,7 @@ open_hub(struct hubs *h)
 {
 	const struct bk_hub_events events = {
 	    .published = on_published,
+	    .not_kept = h->events.not_kept != NULL ? on_not_kept : NULL,
 	    .writable = on_writable,
 	    .outage = on_outage,
 	    .need = on_need,
