@@ -159,6 +159,7 @@ set_up_clients(struct relay *r)
 	int status = relay_quorum(r->options, r->hub.session);
 
 	relay_derive_clients(r);
+	r->hub.session->client.thread_loop = r->hub.session->loop;
 	return (status);
 }
 

@@ -24,8 +24,11 @@
 #include "client/core/client.h"
 #include "hub-relay/persistence/claim.h"
 
+/* The ledger writer compresses an entry of this size as a batch of its own, so
+ * reading one entry decompresses no other. */
 #define LOG_ENTRY_SIZE 65536
-#define LOG_IN_FLIGHT_MAX 4
+/* Enough entries to keep compression busy while the bookies sync. */
+#define LOG_IN_FLIGHT_MAX 16
 #define LOG_LEDGER_SIZE (32 << 20)
 
 /* The status of a read of a permanently lost entry. Either an operator declared

@@ -170,7 +170,7 @@ void
 bk_unit_shrink(struct bk_unit *u)
 {
 	/* A batch that is in flight may yet be sent as ordinary adds. */
-	if (u->done && (u->count == 1 || u->inflight == 0))
+	if (u->done && (!u->batched || u->inflight == 0))
 		bk_unit_free_bodies(u);
 }
 

@@ -9,7 +9,8 @@
  * The pipeline works on units. A unit has the consecutive entries that were
  * added in one iteration of the event loop, up to the size of a batch. Each
  * bookie gets its share of a unit in one request: an ordinary add if the unit
- * has one entry, and otherwise a batch. A unit is acknowledged as a whole.
+ * has one entry that is not compressed, and otherwise a batch. A unit is
+ * acknowledged as a whole.
  *
  * The units are numbered and kept in a ring, with tail <= head <= end:
  *
@@ -96,6 +97,7 @@ struct bk_unit {
 	size_t size;     /* size of the entries in BookKeeper's format */
 	size_t payload;  /* size of their payloads alone */
 	struct bk_pack_job *job; /* the batches until they are encoded */
+	bool batched;            /* sent as batches, not as an ordinary add */
 	bool striped;            /* each bookie has a batch of its own */
 	bool ready;              /* the bodies are encoded */
 	bool kept; /* acknowledged, but kept for a replacement bookie */

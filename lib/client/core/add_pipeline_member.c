@@ -95,7 +95,7 @@ handle_stored(struct bk_pipeline_member *m, int64_t number)
 	u->acked |= bk_pipeline_bit(m);
 	m->failures = 0;
 	m->timeout = 0;
-	if (u->count > 1)
+	if (u->batched)
 		m->takes_batches = !bk_batch_unsupported(p->c, m->peer);
 	if (u->first > m->highest)
 		m->highest = u->first + u->count - 1;
@@ -182,11 +182,11 @@ send_one(struct bk_pipeline_member *m, struct bk_unit *u)
 	struct bk_pipeline *p = m->pipeline;
 	const struct bk_unit_part *part = body_for(m, u);
 	struct bk_request req = {
-	    .op = u->count > 1 ? BK_OP_ADD_BATCH : BK_OP_ADD,
+	    .op = u->batched ? BK_OP_ADD_BATCH : BK_OP_ADD,
 	    .flags = p->flags,
 	    .ledger_id = p->ledger_id,
 	    .entry_id = part->first,
-	    .time_ms = u->count > 1 ? BK_TIME_UNKNOWN : u->time_ms,
+	    .time_ms = u->batched ? BK_TIME_UNKNOWN : u->time_ms,
 	    .master_key = {p->key, sizeof(p->key)},
 	    .body = {part->body, part->len},
 	};

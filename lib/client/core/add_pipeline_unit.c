@@ -14,6 +14,8 @@
 
 /* Unless it is compressed, an entry of this size gains nothing from a batch. */
 #define LARGE_ENTRY ((size_t)8 * 1024)
+/* Two entries of this size fill a batch, so one is worth compressing alone. */
+#define LONE_ENTRY (BK_BATCH_PAYLOAD_MAX / 2)
 /* A smaller batch says little about how well the input compresses. */
 #define SAMPLE_MIN 4096
 /* The most units that stay uncompressed after a batch that did not shrink. */
@@ -108,6 +110,8 @@ on_packed(void *arg)
 		p->events->fatal(p->arg, BK_ENOMEM);
 }
 
+static int start_batches(struct bk_pipeline *p, struct bk_unit *u);
+
 void
 bk_pipeline_flush(void *arg)
 {
@@ -123,7 +127,10 @@ bk_pipeline_flush(void *arg)
 		p->skip--;
 	for (int i = 0; i < bk_unit_write_sets(u); i++)
 		u->positions |= bk_pipeline_write_set(p, u->first + i);
-	if (u->job == NULL)
+	if (u->job == NULL && compress && u->payload >= LONE_ENTRY &&
+	    u->payload <= BK_BATCH_PAYLOAD_MAX && start_batches(p, u) != 0)
+		p->events->fatal(p->arg, BK_ENOMEM);
+	else if (u->job == NULL)
 		send_unit(u);
 	else if (bk_pack_job_run(u->job, compress, on_packed, u))
 		on_packed(u);
@@ -227,6 +234,7 @@ start_batches(struct bk_pipeline *p, struct bk_unit *u)
 	const struct bk_quorum *q = &p->quorum;
 	struct bk_unit_part *only = &u->parts[0];
 
+	u->batched = true;
 	u->striped = q->write_quorum < q->ensemble_size;
 	u->job = bk_pack_job_new(p->packer, u->striped ? q->ensemble_size : 1);
 	if (u->job == NULL ||
