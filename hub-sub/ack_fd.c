@@ -46,10 +46,20 @@ struct ack_fd {
 static int
 add_topic(struct ack_fd *a, struct topic *t)
 {
-	struct topic_entry *k = calloc(1, sizeof(*k));
 	unsigned before = HASH_COUNT(a->known);
+	struct topic_entry *k;
 
-	if (k == NULL)
+	/* A topic of --match may have been removed and created again. Its old
+	 * struct stays, because it holds the key. */
+	HASH_FIND(hh, a->known, t->name, t->len, k);
+	if (k != NULL) {
+		if (a->only == k->topic)
+			a->only = t;
+		k->topic = t;
+		t->named = true;
+		return (0);
+	}
+	if ((k = calloc(1, sizeof(*k))) == NULL)
 		return (-1);
 	k->topic = t;
 	HASH_ADD_KEYPTR(hh, a->known, t->name, t->len, k);

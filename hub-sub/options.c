@@ -17,7 +17,7 @@
 
 static struct {
 	struct bk_printer_opts print;
-	struct bk_opt_list where;
+	struct bk_opt_list where, match;
 	const char *subscriber, *list, *seek, *from, *ack, *dead_letter, *wait,
 	    *hub, *keyring_file;
 	bool create, attach, force, raw, once, in_order;
@@ -40,7 +40,9 @@ static struct bk_opt table[] = {
 	.help = "begin at start, end or an ID, or skip +N messages"},
     {0, "where", BK_OPT_LIST, .value = &given.where, .arg = "NAME=VALUE",
 	.help = "receive only messages that have this header"},
-    {0, "topics", BK_OPT_TEXT, .value = &given.list, .arg = "FILE",
+    {0, "match", BK_OPT_LIST, .value = &given.match, .arg = "PATTERN",
+	.help = "add all topics, even new ones, that match PATTERN"},
+    {0, "topics", BK_OPT_TEXT, BK_OPT_HIDDEN, &given.list, .arg = "FILE",
 	.help = "read topic names from FILE, one per line"},
     {0, "peek", BK_OPT_FLAG, .value = &given.peek,
 	.help = "print stored messages without acknowledging them"},
@@ -335,6 +337,26 @@ parse_printer(struct options *o)
 	bk_printer_configure(&given.print, TOKENS, &o->printer);
 }
 
+static void
+parse_patterns(struct options *o)
+{
+	o->patterns = given.match.values;
+	for (size_t i = 0; i < given.match.n; i++) {
+		const char *pattern = given.match.values[i];
+		size_t k = 0;
+
+		if (pattern[0] == '\0' || strlen(pattern) > BK_TOPIC_MAX)
+			bk_usage("option --match: the pattern must be 1 to %d "
+				 "bytes long",
+			    BK_TOPIC_MAX);
+		/* A repeated pattern would compete with itself. */
+		while (k < o->npatterns && strcmp(o->patterns[k], pattern) != 0)
+			k++;
+		if (k == o->npatterns)
+			given.match.values[o->npatterns++] = pattern;
+	}
+}
+
 /* Split off the command that follows "--", and return the new argc. Do nothing
  * when hub-sub is run for shell completion (--complete). */
 static int
@@ -362,7 +384,8 @@ options_parse(struct options *o, int argc, char **argv)
 	o->topics = (const char *const *)(argv + first);
 	o->ntopics = (size_t)(argc - first);
 	o->list = given.list;
-	if (o->ntopics == 0 && o->list == NULL)
+	parse_patterns(o);
+	if (o->ntopics == 0 && o->list == NULL && o->npatterns == 0)
 		bk_usage("missing TOPIC operand");
 	for (size_t i = 0; i < o->ntopics; i++)
 		if (o->topics[i][0] == '\0' ||
@@ -388,8 +411,12 @@ options_parse(struct options *o, int argc, char **argv)
 	    .wait = o->wait_for};
 	if (given.unsubscribe)
 		bk_confirm(given.yes, "unsubscribe %s from %s%s", o->subscriber,
-		    o->ntopics > 0 ? o->topics[0] : o->list,
-		    o->ntopics + (o->list != NULL) > 1 ? " and others" : "");
+		    o->ntopics > 0       ? o->topics[0] :
+			o->npatterns > 0 ? o->patterns[0] :
+					   o->list,
+		    o->ntopics + o->npatterns + (o->list != NULL) > 1 ?
+			" and others" :
+			"");
 }
 
 void

@@ -33,6 +33,8 @@ struct options {
 	const char *const *topics; /* topics given as operands */
 	size_t ntopics;
 	const char *list; /* file of --topics, or NULL */
+	const char *const *patterns; /* arguments of --match */
+	size_t npatterns;
 	/* name given with -s, or NULL for a temporary subscription */
 	const char *subscriber;
 	enum bk_hub_mode mode;

@@ -5,6 +5,7 @@
 #include "hub-sub/run.h"
 
 #include "base/log.h"
+#include "hub-sub/match.h"
 #include "hub-sub/spawn.h"
 #include "hub-sub/topic.h"
 #include "hub-sub/topic_list.h"
@@ -35,9 +36,11 @@ struct run_state {
 	struct run r; /* must be the first member */
 	struct topic_list *list;
 	bool listed; /* true once all topic names have been read */
+	struct matches *matches;
+	bool matching; /* true while start_matched() runs */
 	struct topics topics, again;
 	struct topic *unclosed; /* next topic to close during shutdown */
-	size_t ntopics;         /* number of topics that have not ended */
+	size_t ntopics; /* number of topics and patterns that have not ended */
 	/* number of topics awaiting a hub's first response */
 	size_t nbeginning;
 	size_t nclosing;
@@ -288,6 +291,28 @@ start_topics(void *arg)
 	end_if_no_topics(w);
 }
 
+/* Start the topics that match a pattern, up to the limit on pending requests. */
+static void
+start_matched(void *arg)
+{
+	struct run_state *w = arg;
+	enum topic_origin origin;
+	struct bk_bytes name;
+	struct topic *t;
+
+	if (w->matching)
+		return;
+	w->matching = true;
+	while (!w->r.ending && w->nbeginning < PENDING_MAX &&
+	    matches_next(w->matches, &name, &origin) &&
+	    (t = run_add_topic(&w->r, name)) != NULL) {
+		t->origin = (uint8_t)origin;
+		w->ntopics++;
+		start_topic(w, t);
+	}
+	w->matching = false;
+}
+
 void
 run_topic_started(struct topic *t)
 {
@@ -296,8 +321,10 @@ run_topic_started(struct topic *t)
 	if (!t->beginning)
 		return;
 	t->beginning = false;
-	if (w->nbeginning-- == PENDING_MAX)
+	if (w->nbeginning-- == PENDING_MAX) {
 		start_topics(w);
+		start_matched(w);
+	}
 }
 
 void
@@ -402,8 +429,11 @@ set_up(struct run_state *w)
 	w->term = bk_signal_new(loop, SIGTERM, on_signal, w);
 	w->interrupt = bk_signal_new(loop, SIGINT, on_signal, w);
 	w->list = topic_list_new(o, loop, start_topics, w);
-	if (w->timer == NULL || w->limit == NULL || w->sweep == NULL ||
-	    w->term == NULL || w->interrupt == NULL || w->list == NULL)
+	w->matches = matches_new(&w->r, start_matched, w);
+	w->ntopics = o->npatterns;
+	if (w->matches == NULL || w->timer == NULL || w->limit == NULL ||
+	    w->sweep == NULL || w->term == NULL || w->interrupt == NULL ||
+	    w->list == NULL)
 		return (-1);
 	if (o->task != TASK_READ && o->task != TASK_PEEK)
 		return (0);
@@ -424,6 +454,7 @@ tear_down(struct run_state *w)
 		topic_free(t);
 	}
 	topic_list_free(w->list);
+	matches_free(w->matches);
 	bk_progress_free(w->progress);
 	bk_signal_free(w->term);
 	bk_signal_free(w->interrupt);

@@ -20,6 +20,13 @@
 struct run;
 struct sink;
 
+/* How hub-sub came to know of a topic. */
+enum topic_origin {
+	TOPIC_NAMED,   /* from an operand or --topics */
+	TOPIC_MATCHED, /* from --match */
+	TOPIC_CREATED, /* from --match, and created while hub-sub runs */
+};
+
 /* The state of one topic. If there are many topics, it is freed while the topic
  * is idle. A module that keeps a pointer to it must count that in `busy`. */
 struct topic {
@@ -33,6 +40,7 @@ struct topic {
 	TAILQ_ENTRY(topic) waits;
 	enum { TOPIC_ACTIVE, TOPIC_PAUSED, TOPIC_RETRIED, TOPIC_ENDED } state;
 	bool beginning; /* true until a hub first responds for this topic */
+	uint8_t origin; /* enum topic_origin */
 	/* true if delivery must start after the id in `seen` */
 	bool positioned;
 	/* number of references to this topic; with a command, the messages whose command has yet to succeed */

@@ -10,11 +10,13 @@
 
 #include "base/log.h"
 #include "client/hub/hub_encrypt.h"
+#include "hub-sub/match.h"
 #include "hub-sub/print.h"
 #include "tool/keys/keyring_file.h"
 
 #include <errno.h>
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -68,7 +70,7 @@ end_topic(struct topic *t, int status)
 }
 
 static const char *
-reason(const struct topic *t, enum bk_status status)
+reason(const struct run *r, enum bk_status status)
 {
 	switch (status) {
 	case BK_ENOENTRY:
@@ -84,19 +86,38 @@ reason(const struct topic *t, enum bk_status status)
 		return ("the hub does not support the subscription's message "
 			"filter");
 	default:
-		return (bk_hubs_status_text(t->run->hubs, status));
+		return (bk_hubs_status_text(r->hubs, status));
 	}
+}
+
+void
+topic_report(const struct run *r, struct bk_bytes name, enum bk_status status,
+    const char *why)
+{
+	const char *subscriber = r->o->subscriber;
+
+	bk_log(BK_LOG_ERROR, "%.*s%s%s: %s", (int)name.len,
+	    (const char *)name.data, subscriber != NULL ? ": " : "",
+	    subscriber != NULL ? subscriber : "",
+	    why != NULL ? why : reason(r, status));
 }
 
 static void
 fail(struct topic *t, enum bk_status status)
 {
-	const char *subscriber = t->run->o->subscriber;
-
-	bk_log(BK_LOG_ERROR, "%.*s%s%s: %s", (int)t->len, (char *)t->name,
-	    subscriber != NULL ? ": " : "",
-	    subscriber != NULL ? subscriber : "", reason(t, status));
+	topic_report(t->run, topic_name(t), status, NULL);
 	end_topic(t, bk_status_exit(status));
+}
+
+/* End a topic quietly and return true if the hub has removed it and --match
+ * will report it when it is created again. */
+static bool
+end_if_released(struct topic *t, enum bk_status status)
+{
+	if (status != BK_ENOENTRY || !matches_include(t->run->o, topic_name(t)))
+		return (false);
+	end_topic(t, 0);
+	return (true);
 }
 
 /* The functions below subscribe to a topic. */
@@ -132,6 +153,11 @@ start_delivery(struct topic *t)
 	    .seek_to = o->seek_to,
 	};
 
+	if (t->origin != TOPIC_NAMED)
+		p.mode = BK_HUB_ATTACH;
+	/* The stored subscription of a new topic is at its start already. */
+	if (t->origin == TOPIC_CREATED)
+		p.seek = o->subscriber != NULL ? BK_SEEK_NONE : BK_SEEK_START;
 	if (o->subscriber == NULL || o->task == TASK_PEEK) {
 		p.mode = BK_HUB_CREATE_OR_ATTACH;
 		p.flags = BK_SUB_LIVE;
@@ -162,13 +188,18 @@ on_unsubscribed(void *arg, enum bk_status status,
     const struct bk_hub_response *response)
 {
 	struct topic *t = arg;
+	char why[200];
 
-	(void)response;
 	run_topic_started(t);
-	if (status == BK_OK)
-		end_topic(t, 0);
-	else
-		fail(t, status);
+	if (status == BK_EBADREQ && response != NULL &&
+	    response->text.len > 0) {
+		(void)snprintf(why, sizeof(why), "%.*s",
+		    (int)response->text.len, (const char *)response->text.data);
+		topic_report(t->run, topic_name(t), status, why);
+	} else if (status != BK_OK) {
+		topic_report(t->run, topic_name(t), status, NULL);
+	}
+	end_topic(t, bk_status_exit(status));
 }
 
 void
@@ -216,7 +247,8 @@ on_position(void *arg, enum bk_status status,
 
 	if (status != BK_OK) {
 		run_topic_started(t);
-		if (!run_retry_topic(t))
+		if ((t->origin == TOPIC_NAMED || !end_if_released(t, status)) &&
+		    !run_retry_topic(t))
 			fail(t, status);
 		return;
 	}
@@ -251,6 +283,8 @@ on_ready(void *arg, enum bk_status status,
 	struct run *r = t->run;
 
 	run_topic_started(t);
+	if (t->origin != TOPIC_NAMED && end_if_released(t, status))
+		return;
 	if ((status == BK_EHELD || status == BK_ENOENTRY ||
 		status == BK_EUNREACHABLE) &&
 	    run_retry_topic(t))
@@ -354,7 +388,8 @@ on_ended(void *arg, enum bk_status status)
 			bk_hub_sub_resume(t->sub);
 		return;
 	}
-	fail(t, status);
+	if (!end_if_released(t, status))
+		fail(t, status);
 }
 
 /* Handle a notice that the hub has lost the messages with ids above `received`,

@@ -22,6 +22,10 @@ void topic_begin(struct topic *t);
  * run_closed() will be called with the result, or false if there is no
  * subscription to close. */
 bool topic_close(struct topic *t);
+/* Log the failure of a topic's or a pattern's subscription. If `why` is NULL,
+ * the status gives the reason. */
+void topic_report(const struct run *r, struct bk_bytes name,
+    enum bk_status status, const char *why);
 
 /* The functions below are defined in run.c and called by topic.c. */
 /* Create a topic and add it to the run. If out of memory, end the run and

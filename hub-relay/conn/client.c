@@ -41,6 +41,12 @@ client_unref(struct client *c)
 		end_if_done(c);
 }
 
+bool
+client_is_gone(struct client *c)
+{
+	return (c->input_closed || client_out(c) == NULL);
+}
+
 void
 client_mark_hub(struct client *c)
 {
@@ -102,6 +108,13 @@ client_may_subscribe(struct client *c, struct bk_bytes topic)
 {
 	return (
 	    bk_server_conn_has_right(&c->server_conn, BK_MAY_SUBSCRIBE, topic));
+}
+
+const char *
+client_subscribe_grant(struct client *c, size_t index)
+{
+	return (bk_server_conn_right_pattern(&c->server_conn, BK_MAY_SUBSCRIBE,
+	    index));
 }
 
 void

@@ -61,6 +61,8 @@ void client_unref(struct client *c);
  * appends frames and then calls client_flush(). */
 struct bk_buf *client_out(struct client *c);
 void client_flush(struct client *c);
+/* Return true if the connection has ended or the peer has closed its side. */
+bool client_is_gone(struct client *c);
 /* Return true if the output buffer is full. Delivery must then wait for
  * deliver_client_drained(), but responses may always be sent. */
 bool client_full(const struct client *c);
@@ -78,6 +80,9 @@ void client_probe(struct client *c);
 
 /* Return true if the peers file allows the client to subscribe to the topic. */
 bool client_may_subscribe(struct client *c, struct bk_bytes topic);
+/* Return one of the topic patterns to which the client may subscribe, or NULL if
+ * `index` is beyond the last. The pattern "" stands for all topics. */
+const char *client_subscribe_grant(struct client *c, size_t index);
 
 /* Send a response that consists of a status code and a text, which may be
  * NULL. */

@@ -28,6 +28,7 @@ region_msg_put(const struct region_msg *r, struct bk_buf *out)
 	p = bk_hub_put_nonzero(p, F_RELAY_MORE, r->more);
 	p = bk_hub_put_nonzero(p, F_RELAY_TERM, r->term);
 	p = bk_hub_put_nonzero(p, F_RELAY_OWNER, r->owner);
+	p = bk_hub_put_nonzero(p, F_RELAY_FEATURES, r->features);
 	if (r->items.len > 0)
 		memcpy(p, r->items.data, r->items.len);
 	bk_buf_commit(out, (size_t)(p - start) + r->items.len);
@@ -58,6 +59,9 @@ set_number_field(struct region_msg *r, uint32_t number, uint64_t v)
 		break;
 	case F_RELAY_OWNER:
 		r->owner = v;
+		break;
+	case F_RELAY_FEATURES:
+		r->features = (uint32_t)v;
 		break;
 	case F_RELAY_MORE:
 		r->more = v != 0;
@@ -117,18 +121,21 @@ int
 region_item_put(const struct region_item *item, struct bk_buf *items)
 {
 	uint8_t *start = bk_buf_reserve(items,
-	    item->topic.len + item->message.len + BK_HUB_SMALL);
+	    item->topic.len + item->message.len + item->grant.len +
+		BK_HUB_SMALL);
 	struct bk_pb_part part;
 	uint8_t *p = start;
 
 	if (p == NULL)
 		return (-1);
 	p = bk_pb_begin(&part, p, F_RELAY_ITEM,
-	    item->topic.len + item->message.len + 6);
+	    item->topic.len + item->message.len + item->grant.len + 6);
 	p = bk_hub_put_bytes(p, F_ITEM_TOPIC, item->topic);
 	p = bk_hub_put_bytes(p, F_ITEM_MESSAGE, item->message);
 	p = bk_hub_put_nonzero(p, F_ITEM_LAST, item->last);
 	p = bk_hub_put_nonzero(p, F_ITEM_REMOVED, item->removed);
+	p = bk_hub_put_nonzero(p, F_ITEM_PATTERN, item->is_pattern);
+	p = bk_hub_put_bytes(p, F_ITEM_GRANT, item->grant);
 	p = bk_pb_end(&part, p);
 	bk_buf_commit(items, (size_t)(p - start));
 	return (0);
@@ -151,6 +158,10 @@ item_decode(struct bk_bytes bytes, struct region_item *item)
 			item->last = f.varint;
 		else if (bk_pb_is(&f, F_ITEM_REMOVED, BK_PB_VARINT))
 			item->removed = f.varint != 0;
+		else if (bk_pb_is(&f, F_ITEM_PATTERN, BK_PB_VARINT))
+			item->is_pattern = f.varint != 0;
+		else if (bk_pb_is(&f, F_ITEM_GRANT, BK_PB_BYTES))
+			item->grant = f.bytes;
 	}
 	return (bk_cursor_done(&c) && item->topic.len > 0 &&
 	    item->topic.len <= BK_TOPIC_MAX);

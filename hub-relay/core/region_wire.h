@@ -44,6 +44,9 @@ struct region_msg {
 	 * The requester saves them and includes them in its next FOLLOW
 	 * request. */
 	uint64_t term, owner;
+	/* In the response to FOLLOW: the source's feature level. From level 1 on,
+	 * an INTEREST may contain patterns. */
+	uint32_t features;
 	/* In an INTEREST request: its sequence number. In a stream frame: the
 	 * number of the last INTEREST that the source has applied. */
 	uint64_t number;
@@ -63,6 +66,10 @@ struct region_item {
 	 * has stored, identified by its id in the source region. */
 	uint64_t last;
 	bool removed; /* in an INTEREST: stop sending this topic */
+	/* In an INTEREST: `topic` is the glob of a pattern, and `grant` limits it
+	 * (see pattern.h). A pattern that is added twice must be removed twice. */
+	bool is_pattern;
+	struct bk_bytes grant;
 };
 /* Append or decode one item. region_item_next() returns false after the last
  * item, and also sets items->failed if the input is malformed. */

@@ -34,7 +34,7 @@ struct remote {
 	uint64_t lost;
 	/* Memory used for the list of topics that the region wants. */
 	size_t interest_bytes;
-	struct bk_log_ratelimit refused;
+	struct bk_log_ratelimit refused, no_patterns;
 };
 
 struct remotes {

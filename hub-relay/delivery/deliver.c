@@ -459,6 +459,24 @@ deliver_behind(const struct deliver *d)
 	return (d->nbehind);
 }
 
+uint32_t
+session_subscriber(const struct sub_session *a)
+{
+	return (a->subscriber);
+}
+
+struct sub_session *
+deliver_next(const struct deliver *d, uint32_t topic,
+    const struct sub_session *a)
+{
+	uint32_t i =
+	    a != NULL ? a->topic_next : topics_at(d->topics, topic)->attached;
+
+	while (i != 0 && session_at(d, i)->state == SESSION_EVICTED)
+		i = session_at(d, i)->topic_next;
+	return (i != 0 ? session_at(d, i) : NULL);
+}
+
 uint64_t
 deliver_first_unsent(const struct deliver *d, uint32_t topic, bool blocked)
 {

@@ -84,6 +84,11 @@ bool deliver_is_connected(const struct deliver *d, uint32_t topic,
     struct sub *sub);
 struct client *session_client(const struct sub_session *a);
 uint32_t session_client_id(const struct sub_session *a);
+uint32_t session_subscriber(const struct sub_session *a);
+/* Return a topic's session after `a`, or its first one if `a` is NULL. Return
+ * NULL after the last. */
+struct sub_session *deliver_next(const struct deliver *d, uint32_t topic,
+    const struct sub_session *a);
 bool session_is_native(const struct sub_session *a);
 bool session_is_transient(const struct sub_session *a);
 /* Create a session for a subscriber that has none. Return NULL when out of

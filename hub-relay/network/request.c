@@ -135,7 +135,9 @@ serve_topic(struct client *c, const struct bk_hub_request *r,
     struct bk_bytes frame, bool was_queued)
 {
 	struct server *s = c->server;
-	uint32_t shard = bk_region_shard(&s->hub->region, r->topic);
+	uint32_t shard = r->query == BK_QUERY_MATCH ?
+	    r->shard % s->hub->region.nshards :
+	    bk_region_shard(&s->hub->region, r->topic);
 	enum ownership_state state;
 	struct shard *ours;
 	const char *address;
@@ -171,6 +173,7 @@ is_permitted(struct client *c, const struct bk_hub_request *r)
 	case BK_QUERY_NONE:
 		return (bk_server_conn_has_right(&c->server_conn,
 		    publishes ? BK_MAY_PUBLISH : BK_MAY_SUBSCRIBE, r->topic));
+	case BK_QUERY_MATCH: /* the shard limits the pattern to the rights */
 	case BK_QUERY_OWNERS:
 		return (true);
 	case BK_QUERY_TOPIC:

@@ -69,6 +69,9 @@ log_end_entry(struct log *l)
 		return;
 	}
 	entry_head(k->data, l->nrecords, claim_at(l->claim)->epoch);
+	if (l->needs_version_2)
+		entry_set_version_2(k->data);
+	l->needs_version_2 = false;
 	if (l->out.cap - len > SHRINK_ABOVE && (data = malloc(len)) != NULL) {
 		k->data = memcpy(data, k->data, len);
 		bk_buf_fini(&l->out);
@@ -81,6 +84,12 @@ log_end_entry(struct log *l)
 	l->was_full = l->was_full || log_full(l);
 	bk_buf_init(&l->out);
 	l->nrecords = 0;
+}
+
+void
+log_require_version_2(struct log *l)
+{
+	l->needs_version_2 = true;
 }
 
 uint64_t

@@ -114,6 +114,8 @@ void log_replay_from(struct log *l, struct bk_shard_position from,
  * fit. A record may have up to BK_HUB_FRAME_MAX bytes. */
 struct bk_buf *log_out(struct log *l);
 uint64_t log_put(struct log *l);
+/* Give format version 2 to the entry that will hold the next record. */
+void log_require_version_2(struct log *l);
 /* Finish the current entry, so that the next record starts a new one. */
 void log_end_entry(struct log *l);
 uint64_t log_tickets(const struct log *l); /* number of records appended */

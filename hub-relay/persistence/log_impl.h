@@ -44,6 +44,7 @@ struct log {
 	 * records. */
 	struct bk_buf out;
 	uint32_t nrecords;
+	bool needs_version_2; /* applies to the entry in `out` */
 	int64_t since; /* when the first record was appended to `out` */
 	uint64_t tickets, stored;
 

@@ -9,7 +9,8 @@
 
 #include <string.h>
 
-#define ENTRY_VERSION 1
+#define ENTRY_VERSION_PLAIN 1
+#define ENTRY_VERSION 2
 #define VARINT_MAX 10
 #define NUMBERS_MAX 10 /* maximum numeric fields per record */
 #define FLAG_SET 1     /* encoding of true in the fields `open` and `last` */
@@ -42,6 +43,7 @@ static const unsigned fields[] = {
     [REC_SNAP] = HAS_ID | HAS_LAST | HAS_BODY,
     [REC_REGION] = HAS_NAME | HAS_BODY,
     [REC_VECTOR] = HAS_NAME | HAS_BODY,
+    [REC_PATTERN] = HAS_ID | HAS_NAME | HAS_BODY,
 };
 #define NTYPES (sizeof(fields) / sizeof(*fields))
 
@@ -112,9 +114,15 @@ void
 entry_head(uint8_t *p, uint32_t nrecords, uint64_t epoch)
 {
 	memset(p, 0, ENTRY_HEAD);
-	p[0] = ENTRY_VERSION;
+	p[0] = ENTRY_VERSION_PLAIN;
 	bk_be32_put(p + 4, nrecords);
 	bk_be64_put(p + 8, epoch);
+}
+
+void
+entry_set_version_2(uint8_t *p)
+{
+	p[0] = ENTRY_VERSION;
 }
 
 enum bk_status
@@ -124,7 +132,8 @@ entry_open(struct entry_reader *e, struct bk_bytes payload)
 
 	bk_cursor_init(&e->at, payload.data, payload.len);
 	version = bk_cursor_u8(&e->at);
-	if (!e->at.failed && version != ENTRY_VERSION)
+	if (!e->at.failed && version != ENTRY_VERSION_PLAIN &&
+	    version != ENTRY_VERSION)
 		return (BK_ENEWER);
 	if (bk_cursor_u8(&e->at) != 0 || bk_cursor_u16(&e->at) != 0)
 		return (BK_EBADMETA);

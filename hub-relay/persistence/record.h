@@ -2,10 +2,13 @@
  * record.h - the format of the entries and records in a shard's log; see
  * bk-disk(5).
  *
- * An entry is: u8 version 1, u8 0, u16 0, u32 number of records, u64 epoch of
+ * An entry is: u8 version, u8 0, u16 0, u32 number of records, u64 epoch of
  * the owner, and then the records. A record is a u8 type, a varint length and
  * the fields of that type. Applying the records in order, starting from a
  * snapshot, reproduces the state of the shard.
+ *
+ * Only an entry with a REC_PATTERN has version 2, so that a hub of an earlier
+ * release can take over every shard that has never stored a pattern.
  */
 #ifndef HUB_RECORD_H
 #define HUB_RECORD_H
@@ -48,6 +51,9 @@ enum record_type {
 	/* For each topic, the newest message id received from a remote region.
 	 * Fields: name and body (see repl_state.h). */
 	REC_VECTOR,
+	/* A stored pattern. Fields: id (what happened to it), name and body (see
+	 * match.c). */
+	REC_PATTERN,
 };
 
 /* A decoded record. Fields that its type does not have are zero. */
@@ -68,8 +74,10 @@ struct record {
 
 /* Append an encoded record to out. Return 0, or -1 when out of memory. */
 int record_put(const struct record *r, struct bk_buf *out);
-/* Write the header of an entry to the ENTRY_HEAD bytes at p. */
+/* Write the header of a version 1 entry to the ENTRY_HEAD bytes at p. The second
+ * function changes it to version 2. */
 void entry_head(uint8_t *p, uint32_t nrecords, uint64_t epoch);
+void entry_set_version_2(uint8_t *p);
 
 /* An iterator over the records of an entry. entry_open() returns BK_OK,
  * BK_EBADMETA, or BK_ENEWER for an unknown format version. */

@@ -31,7 +31,8 @@ struct repl_sink {
 	struct region_state *region;
 	const struct repl_sink_events *events;
 	void *arg;
-	bool is_open; /* the source has accepted the FOLLOW */
+	bool is_open;        /* the source has accepted the FOLLOW */
+	bool knows_patterns; /* the source accepts patterns in an INTEREST */
 	/* The remote shard has a new epoch or owner, which is not yet recorded
 	 * in the local log. */
 	bool is_new_term;
@@ -135,22 +136,52 @@ send_interest(struct repl_sink *f)
 }
 
 static void
-put_interest(struct repl_sink *f, uint32_t topic, bool wanted)
+put_item(struct repl_sink *f, const struct region_item *item)
 {
-	const struct region_item item = {
-	    .topic = topics_name(f->rp->topics, topic),
-	    .last = region_last(f->region, topic),
-	    .removed = !wanted,
-	};
-
 	if (bk_buf_len(&f->wanted) == 0)
 		f->wanted_at = f->received;
-	if (region_item_put(&item, &f->wanted) == -1)
+	if (region_item_put(item, &f->wanted) == -1)
 		shard_fail(f->rp->shard, BK_ENOMEM);
 }
 
+static void
+put_interest(struct repl_sink *f, uint32_t topic, bool wanted)
+{
+	put_item(f,
+	    &(struct region_item){
+		.topic = topics_name(f->rp->topics, topic),
+		.last = region_last(f->region, topic),
+		.removed = !wanted,
+	    });
+}
+
+static void
+put_pattern(struct repl_sink *f, const struct pattern *p, bool wanted)
+{
+	if (f->knows_patterns)
+		put_item(f,
+		    &(struct region_item){
+			.topic = bk_text_bytes(p->glob),
+			.grant = bk_text_bytes(p->grant),
+			.is_pattern = true,
+			.removed = !wanted,
+		    });
+	else if (wanted)
+		bk_log_ratelimited(&f->remote->no_patterns, bk_clock_now(),
+		    BK_LOG_WARNING,
+		    "region %s: its hubs do not support patterns, so --match "
+		    "misses the topics that exist only there; upgrade them",
+		    f->remote->name);
+}
+
+static void
+put_wanted_pattern(void *arg, const struct pattern *p)
+{
+	put_pattern(arg, p, true);
+}
+
 /* Send the first INTEREST request, which asks the remote hub for every topic
- * that has a local subscriber. */
+ * that has a local subscriber, and for every pattern. */
 static void
 send_all_interest(struct repl_sink *f)
 {
@@ -158,6 +189,7 @@ send_all_interest(struct repl_sink *f)
 	uint32_t i = topics_next(topics, 0);
 
 	f->wanted_at = f->received;
+	shard_each_pattern(f->rp->shard, put_wanted_pattern, f);
 	for (; i != TOPIC_NONE; i = topics_next(topics, i + 1))
 		if (shard_has_local_subscribers(f->rp->shard, i))
 			put_interest(f, i, true);
@@ -232,6 +264,7 @@ handle_accept(struct repl_sink *f, const struct region_msg *r)
 		    "region may lack some of its messages",
 		    f->remote->name, claim_shard(f->rp->claim));
 	f->is_open = true;
+	f->knows_patterns = r->features >= BK_HUB_FEATURES;
 	f->received = (struct bk_shard_position){r->ledger, r->entry};
 	send_all_interest(f);
 	return (true);
@@ -245,15 +278,18 @@ store(struct repl_sink *f, const struct region_item *item)
 	struct replication *rp = f->rp;
 	uint32_t topic = topics_find(rp->topics, item->topic);
 	struct bk_hub_message m;
-	struct record r = {.type = REC_MSG,
-	    .topic = topic,
-	    .producer = f->region->id};
+	struct record r = {.type = REC_MSG, .producer = f->region->id};
 
 	if (bk_hub_message_decode(item->message, &m) != BK_OK || !m.has_id ||
 	    !bk_bytes_equal(bk_text_bytes(f->remote->name), m.region))
 		return (0);
-	if (topic == TOPIC_NONE)
+	if ((topic == TOPIC_NONE ||
+		!shard_has_local_subscribers(rp->shard, topic)) &&
+	    !shard_patterns_match(rp->shard, item->topic)) {
+		if (topic != TOPIC_NONE && bk_buf_len(&f->wanted) < CHUNK_SIZE)
+			put_interest(f, topic, false);
 		return (0);
+	}
 	if (m.body.len > BK_HUB_BODY_MAX || m.header.len > BK_HUB_HEADER_MAX) {
 		/* The message would not fit into a delivery frame. */
 		bk_log(BK_LOG_WARNING,
@@ -261,11 +297,6 @@ store(struct repl_sink *f, const struct region_item *item)
 		    "the size limit; skipping it",
 		    f->remote->name, (int)item->topic.len,
 		    (const char *)item->topic.data, m.id);
-		return (0);
-	}
-	if (!shard_has_local_subscribers(rp->shard, topic)) {
-		if (bk_buf_len(&f->wanted) < CHUNK_SIZE)
-			put_interest(f, topic, false);
 		return (0);
 	}
 	if (m.id <= region_last(f->region, topic) ||
@@ -277,6 +308,10 @@ store(struct repl_sink *f, const struct region_item *item)
 		repl_log_region(rp, f->region);
 		f->is_new_term = false;
 	}
+	if (topic == TOPIC_NONE &&
+	    (topic = shard_topic(rp->shard, item->topic)) == TOPIC_NONE)
+		return (-1);
+	r.topic = topic;
 	r.number = m.id;
 	if (f->region->newest_ms < m.time_ms)
 		f->region->newest_ms = m.time_ms;
@@ -380,6 +415,21 @@ repl_sinks_changed(void *arg, uint32_t topic, bool wanted)
 			continue;
 		put_interest(f, topic, wanted);
 		if (!f->is_sent)
+			send_interest(f);
+	}
+}
+
+void
+repl_sinks_pattern_changed(void *arg, const struct pattern *p, bool wanted)
+{
+	struct replication *rp = arg;
+	struct repl_sink *f;
+
+	LIST_FOREACH(f, &rp->sinks, next) {
+		if (!f->is_open)
+			continue;
+		put_pattern(f, p, wanted);
+		if (!f->is_sent && bk_buf_len(&f->wanted) > 0)
 			send_interest(f);
 	}
 }

@@ -2,8 +2,8 @@
  * repl_sink.h - the receiving end of cross-region replication.
  *
  * A sink replicates the same shard of a remote region into a local shard. Each
- * remote message on a topic that has a local subscriber is stored once and in
- * order. The caller transports the requests and responses (see region_wire.h).
+ * remote message on a topic that has a local subscriber, or matches a local
+ * pattern, is stored once and in order. The caller transports the requests and responses (see region_wire.h).
  */
 #ifndef HUB_REPL_SINK_H
 #define HUB_REPL_SINK_H

@@ -27,6 +27,7 @@ repl_source_free(struct repl_source *f)
 	LIST_REMOVE(f, of_client);
 	log_read_cancel(f->read);
 	interest_free(f->interest);
+	patterns_fini(&f->patterns);
 	bk_buf_fini(&f->items);
 	free(f);
 }
@@ -95,9 +96,13 @@ add_message(struct repl_source *f, const struct record *r)
 		return (0);
 	item.topic = topics_name(topics, r->topic);
 	sent = interest_find(f->interest, item.topic);
-	if (sent == NULL || r->id <= *sent)
+	/* A topic that only a pattern selects has no record of what was sent.
+	 * The remote region drops any duplicates, and soon lists the topic. */
+	if (sent != NULL ? r->id <= *sent :
+			   !patterns_match(&f->patterns, item.topic))
 		return (0);
-	*sent = r->id;
+	if (sent != NULL)
+		*sent = r->id;
 	f->remote->sent++;
 	if (region_item_put(&item, &f->items) == -1)
 		return (-1);

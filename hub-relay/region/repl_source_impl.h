@@ -22,6 +22,9 @@ struct repl_source {
 	struct region_state *region;
 	struct remote *remote;
 	struct interest *interest;
+	/* The remote region also wants the topics that these patterns select. */
+	struct pattern_list patterns;
+	size_t npatterns;
 	/* An INTEREST (a list of wanted topics) has arrived only in part. */
 	bool is_partial;
 	/* The remote region's first list of wanted topics has arrived in full,

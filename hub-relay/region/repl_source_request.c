@@ -17,6 +17,8 @@
 	"start a hub there with --restored"
 #define TOO_MANY "more topics are wanted than a hub lists for a region (1 GiB)"
 #define MALFORMED "no region speaks like that"
+/* A shard has stored patterns, and watchers that may have several rights each. */
+#define WANTED_PATTERNS_MAX (16 * PATTERNS_MAX)
 
 static struct repl_source *
 find(const struct replication *rp, const struct client *c, uint64_t txn_id)
@@ -158,6 +160,7 @@ send_accept(struct repl_source *f, bool gap)
 		.entry = f->at.entry,
 		.term = node->epoch,
 		.owner = node->terms[node->nterms - 1].owner,
+		.features = BK_HUB_FEATURES,
 		.more = gap,
 	    });
 }
@@ -232,6 +235,32 @@ refuse_topics(struct repl_source *f)
 	refuse(f, TOO_MANY);
 }
 
+/* Add or remove a wanted pattern. Return false if the source has ended. */
+static bool
+apply_pattern(struct repl_source *f, const struct region_item *item)
+{
+	struct pattern *p;
+
+	if (item->removed) {
+		p = patterns_find(&f->patterns, 0, item->topic, item->grant);
+		if (p != NULL) {
+			pattern_free(p);
+			f->npatterns--;
+		}
+		return (true);
+	}
+	if (!pattern_text_valid(item->topic) ||
+	    !pattern_text_valid(item->grant))
+		refuse(f, MALFORMED);
+	else if (f->npatterns++ >= WANTED_PATTERNS_MAX)
+		refuse_topics(f);
+	else if (pattern_add(&f->patterns, item->topic, item->grant) == NULL)
+		repl_source_end(f, BK_HUB_DOWN, "the hub is out of memory");
+	else
+		return (true);
+	return (false);
+}
+
 static void
 handle_interest(struct repl_source *f, const struct region_msg *relay)
 {
@@ -241,7 +270,10 @@ handle_interest(struct repl_source *f, const struct region_msg *relay)
 
 	bk_cursor_init(&items, relay->items.data, relay->items.len);
 	while (region_item_next(&items, &item)) {
-		if (item.removed) {
+		if (item.is_pattern) {
+			if (!apply_pattern(f, &item))
+				return;
+		} else if (item.removed) {
 			interest_remove(f->interest, item.topic);
 		} else if (!has_messages_up_to(f->rp, &item)) {
 			f->region->is_ahead = true;

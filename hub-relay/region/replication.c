@@ -165,6 +165,7 @@ const struct shard_observer replication_observer = {
     .publishing = repl_retention_publish,
     .put_vector = put_vector,
     .interest_changed = repl_sinks_changed,
+    .pattern_changed = repl_sinks_pattern_changed,
     .topic_removed = topic_removed,
     .stored = stored,
     .tick = tick,

@@ -63,6 +63,8 @@ void repl_sources_end(struct replication *rp, const char *why);
 
 /* repl_sink.c */
 void repl_sinks_changed(void *arg, uint32_t topic, bool wanted);
+void repl_sinks_pattern_changed(void *arg, const struct pattern *p,
+    bool wanted);
 /* For each incoming stream whose position is now stored in the local log,
  * confirm that position to the remote region. */
 void repl_sinks_stored(struct replication *rp, uint64_t ticket);

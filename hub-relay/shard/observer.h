@@ -15,6 +15,7 @@
 #include "hub-relay/persistence/log.h"
 #include "hub-relay/persistence/record.h"
 #include "hub-relay/shard/shard.h"
+#include "hub-relay/subscriptions/pattern.h"
 #include "hub-relay/subscriptions/topics.h"
 
 /* Log positions that the shard keeps up to date for its observer. */
@@ -74,6 +75,10 @@ struct shard_observer {
 	/* A topic gained its first local subscriber (`wanted` is true) or lost
 	 * its last one. */
 	void (*interest_changed)(void *arg, uint32_t topic, bool wanted);
+	/* A pattern was added (`wanted` is true) or removed. Equal patterns are
+	 * reported separately. */
+	void (
+	    *pattern_changed)(void *arg, const struct pattern *p, bool wanted);
 	/* A topic was removed, and its number may be reused. */
 	void (*topic_removed)(void *arg, uint32_t topic);
 
@@ -113,6 +118,9 @@ int64_t shard_clock_ms(const struct shard *s);
  * of memory, return 0 and fail the shard, because the state in memory would no
  * longer match the log. */
 uint64_t shard_put(struct shard *s, const struct record *r);
+/* Return a topic's number and mark the topic as used. Create it if needed.
+ * Return TOPIC_NONE when out of memory. */
+uint32_t shard_topic(struct shard *s, struct bk_bytes name);
 /* Append a message to the log as the next one of its topic. The caller sets the
  * topic, producer and number in `r`, and the content in `m`. This function
  * stores the new message id in r->id and m->id. Return 0, or -1 when out of
@@ -125,6 +133,11 @@ void shard_fail(struct shard *s, enum bk_status why);
 /* Return true if a topic has a subscriber in this region. The subscriptions of
  * remote Apache Hedwig hubs do not count. */
 bool shard_has_local_subscribers(const struct shard *s, uint32_t topic);
+/* Return true if the pattern of some subscriber selects a topic, which need not
+ * exist yet. The second function passes each such pattern to fn. */
+bool shard_patterns_match(const struct shard *s, struct bk_bytes topic);
+void shard_each_pattern(const struct shard *s,
+    void (*fn)(void *arg, const struct pattern *p), void *arg);
 /* Send a warning text to every connected subscriber, except Apache clients,
  * whose protocol has no such message. */
 void shard_notify_subscribers(struct shard *s, const char *text);

@@ -64,7 +64,8 @@ append(struct shard *s, struct topic *t, struct record *r,
 	if (shard_put(s, r) == 0)
 		return (-1);
 	t->last = r->id;
-	t->written = true;
+	t->written = t->active = true;
+	t->idle = false;
 	if (t->has_policy &&
 	    retention_record(s->retention, r->topic, r->id, r->time_ms,
 		r->body.len) == -1) {
@@ -185,7 +186,8 @@ is_kept(const struct shard *s, uint32_t topic)
 	const struct remote *remote;
 
 	if (t->nsubs > 0 || t->has_policy ||
-	    shard_has_local_subscribers(s, topic))
+	    shard_has_local_subscribers(s, topic) ||
+	    shard_patterns_match(s, topics_name(s->topics, topic)))
 		return (true);
 	if (s->hub->remotes == NULL)
 		return (false);

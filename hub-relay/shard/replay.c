@@ -204,9 +204,12 @@ apply(struct shard *s, const struct record *r, struct bk_shard_position pos)
 		 * Skip the pieces of any later one. */
 		return (BK_OK);
 	if (r->type == REC_TOPIC)
-		return (topics_put(s->topics, r->topic, r->name, r->id) == -1 ?
+		return (topics_put(s->topics, r->topic, r->name, r->id) == -1 ||
+			    match_topic(s, r->topic) == -1 ?
 			BK_ENOMEM :
 			apply_policy(s, r));
+	if (r->type == REC_PATTERN)
+		return (match_replay(s, r));
 	if (r->type == REC_REGION || r->type == REC_VECTOR)
 		return (s->observer->replay_state(s->observer_arg, r));
 	if (!topics_has(s->topics, r->topic))
@@ -254,7 +257,7 @@ replay_entry(void *arg, const struct log_entry *entry)
 	while (p->status == BK_OK &&
 	    (p->status = entry_next(&reader, &r)) == BK_OK) {
 		changed |= p->loader == NULL && r.type != REC_REGION &&
-		    r.type != REC_VECTOR;
+		    r.type != REC_VECTOR && !match_is_saved(&r);
 		p->status = p->loader != NULL ?
 		    apply_before_snapshot(s, &r, entry->pos) :
 		    apply(s, &r, entry->pos);

@@ -190,10 +190,8 @@ restore_topic(struct shard *s, uint32_t topic, uint64_t consumed)
 static void
 forget_stale(struct shard *s, uint32_t topic)
 {
-	if (!topics_has(s->topics, topic))
-		return;
-	s->subscriptions -= topics_at(s->topics, topic)->nsubs;
-	shard_forget_topic(s, topic);
+	if (topics_has(s->topics, topic))
+		shard_forget_topic(s, topic);
 }
 
 /* Move a topic's messages to a lost+found topic. This is needed if lost log

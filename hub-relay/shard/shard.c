@@ -130,6 +130,7 @@ report_failure(void *arg)
 	deferred_fail(s);
 	responses_fail(s);
 	deliver_end_all(s->deliver, shard_end_text(s));
+	watch_end_all(s, shard_end_text(s));
 	s->observer->ended(s->observer_arg, shard_end_text(s));
 	if (s->released != NULL)
 		s->released(s->released_arg, s->why);
@@ -164,6 +165,10 @@ shard_topic(struct shard *s, struct bk_bytes name)
 			    .name = name,
 			    .id = floor}) == 0)
 			return (TOPIC_NONE);
+		if (match_topic(s, topic) == -1) {
+			shard_fail(s, BK_ENOMEM);
+			return (TOPIC_NONE);
+		}
 	}
 	topics_at(s->topics, topic)->idle = false;
 	topics_at(s->topics, topic)->active = true;
@@ -173,6 +178,7 @@ shard_topic(struct shard *s, struct bk_bytes name)
 void
 shard_forget_topic(struct shard *s, uint32_t topic)
 {
+	s->subscriptions -= topics_at(s->topics, topic)->nsubs;
 	topics_forget(s->topics, topic);
 	producers_forget_topic(s->producers, topic);
 	retention_forget(s->retention, topic);
@@ -386,6 +392,8 @@ shard_free(struct shard *s)
 	if (s == NULL)
 		return;
 	ops = s->hub->session->env->ops;
+	watch_end_all(s, NULL);
+	match_fini(s);
 	if (s->observer_arg != NULL)
 		s->observer->destroy(s->observer_arg);
 	deferred_fini(s);
@@ -432,6 +440,8 @@ shard_serve(struct shard *s, struct client *c, const struct bk_hub_request *r,
 	case BK_HUB_PUBLISH:
 		if (is_replication_query(r->query))
 			s->observer->request(s->observer_arg, c, r);
+		else if (r->query == BK_QUERY_MATCH)
+			match_serve(s, c, r);
 		else if (r->query != BK_QUERY_NONE)
 			serve_query(s, c, r, deferral);
 		else
@@ -442,6 +452,7 @@ shard_serve(struct shard *s, struct client *c, const struct bk_hub_request *r,
 			resume_subscriptions(s, c, r);
 			break;
 		}
+		match_prepare(s, r);
 		salvage_warn(s, c, r);
 		subscribe(s, c, r, deferral);
 		break;
@@ -507,6 +518,7 @@ shard_tick(struct shard *s)
 	if (++s->ticks >= RECONNECT_TICKS)
 		producers_expire(s->producers, shard_clock_ms(s));
 	deliver_tick(s->deliver);
+	watch_tick(s);
 	if (!s->is_read_only) {
 		positions_tick(s);
 		checkpoint_advance(s);
@@ -561,6 +573,7 @@ shard_release(struct shard *s, bk_done_cb *done, void *arg)
 	}
 	positions_flush(s);
 	deliver_end_all(s->deliver, "the topic is moving to another hub");
+	watch_end_all(s, "the topic is moving to another hub");
 	s->observer->ended(s->observer_arg,
 	    "the topic is moving to another hub");
 	deferred_fail(s);

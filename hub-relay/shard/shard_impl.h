@@ -9,6 +9,7 @@
  *   prefs.c       merges subscription preferences
  *   positions.c   CONSUME, and logging of consume positions
  *   query.c       admin requests
+ *   match*.c      pattern subscriptions; see match_impl.h
  *   responses.c   responses that wait for the log
  *   deferred.c    requests that are retried later
  *   health.c      detects read-only and unresponsive bookies
@@ -23,6 +24,7 @@
 #include "client/hub/hub_table.h"
 #include "hub-relay/delivery/deliver.h"
 #include "hub-relay/index/reclaim.h"
+#include "hub-relay/shard/match_impl.h"
 #include "hub-relay/shard/observer.h"
 #include "hub-relay/subscriptions/producers.h"
 #include "hub-relay/subscriptions/retention.h"
@@ -243,6 +245,7 @@ struct shard {
 	char error[128]; /* see shard_error() */
 	unsigned ticks;  /* seconds since the shard opened */
 	struct unused_topics unused;
+	struct matching matching;
 	struct watermarks watermarks;
 	struct cleanup cleanup;
 	struct shard_marks marks;
@@ -272,9 +275,6 @@ const char *shard_end_text(const struct shard *s);
  * the shard. */
 void shard_drained(void *arg);
 
-/* Return a topic's number, creating the topic if needed, or TOPIC_NONE when out
- * of memory. */
-uint32_t shard_topic(struct shard *s, struct bk_bytes name);
 /* Remove a topic and all state that refers to its number. */
 void shard_forget_topic(struct shard *s, uint32_t topic);
 

@@ -444,7 +444,9 @@ apply_subscribe(struct request *q)
 	uint8_t tries = 0;
 	bool wanted;
 
-	if ((q->topic = shard_topic(q->s, q->r->topic)) == TOPIC_NONE)
+	/* Querying a subscription does not count as a use of the topic. */
+	if ((created || !q->quiet) &&
+	    (q->topic = shard_topic(q->s, q->r->topic)) == TOPIC_NONE)
 		return (false);
 	wanted = shard_has_local_subscribers(q->s, q->topic);
 	if (!q->is_transient) {
@@ -545,6 +547,12 @@ unsubscribe(struct shard *s, struct client *c, const struct bk_hub_request *r)
 
 	if (q.sub == NULL) {
 		refuse(&q, BK_HUB_NOT_SUBSCRIBED, "no such subscription");
+		return;
+	}
+	if (match_covers(s, q.subscriber, r->topic)) {
+		refuse(&q, BK_HUB_MALFORMED,
+		    "the subscription belongs to a pattern; unsubscribe "
+		    "with --match");
 		return;
 	}
 	if (s->is_read_only) {

@@ -9,6 +9,10 @@
  * producers have expired, and cleanup.c then requests a snapshot. If a removed
  * topic is used again, it continues with higher message ids; see
  * topics_floor().
+ *
+ * A topic that only patterns keep in use is removed too, but only through the
+ * periodic check. It has subscribers, so it must keep detecting duplicates until
+ * its producers have expired.
  */
 #include "hub-relay/shard/shard_impl.h"
 
@@ -24,6 +28,22 @@ static bool
 is_unused(const struct topic *t)
 {
 	return (t->nsubs == 0 && t->attached == 0 && !t->has_policy);
+}
+
+static bool
+is_removable(const struct shard *s, uint32_t topic)
+{
+	const struct topic *t = topics_at(s->topics, topic);
+
+	return (is_unused(t) || (!t->has_policy && match_is_idle(s, topic)));
+}
+
+static void
+remove_topic(struct shard *s, uint32_t topic)
+{
+	(void)shard_put(s,
+	    &(struct record){.type = REC_FORGET, .topic = topic});
+	shard_forget_topic(s, topic);
 }
 
 /* Return true if a remote region has yet to receive records of the marked
@@ -43,18 +63,19 @@ unused_remove(struct shard *s, bool regular)
 
 	if (is_needed_by_region(s))
 		return;
+	watch_keep_topics(s);
 	for (uint32_t i = topics_next(s->topics, 0); i != TOPIC_NONE;
 	     i = topics_next(s->topics, i + 1)) {
 		t = topics_at(s->topics, i);
-		if (!is_unused(t))
-			continue;
-		if (!t->idle) {
+		if (!is_unused(t)) {
+			if (t->idle && is_removable(s, i) &&
+			    match_release(s, i))
+				remove_topic(s, i);
+		} else if (!t->idle) {
 			t->idle = regular;
 		} else if (regular ||
 		    !producers_any(s->producers, i, shard_clock_ms(s))) {
-			(void)shard_put(s,
-			    &(struct record){.type = REC_FORGET, .topic = i});
-			shard_forget_topic(s, i);
+			remove_topic(s, i);
 		}
 	}
 }
@@ -75,13 +96,15 @@ unused_tick(struct shard *s)
 		return;
 	for (uint32_t i = topics_next(s->topics, 0); i != TOPIC_NONE;
 	     i = topics_next(s->topics, i + 1)) {
+		bool removable = is_removable(s, i);
+
 		t = topics_at(s->topics, i);
-		if (is_unused(t) && !t->active &&
+		if (removable && !t->active &&
 		    !producers_any(s->producers, i, now_ms)) {
 			t->idle = true;
 			idle++;
 		}
-		t->active = !is_unused(t);
+		t->active = !removable;
 	}
 	if (pos_compare(u->end, u->checked) < 0)
 		u->end = u->checked;

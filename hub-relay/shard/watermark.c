@@ -135,8 +135,10 @@ watermarks_compute(struct shard *s)
 	for (uint32_t i = 0; i < n; i++)
 		first[i] =
 		    topics_has(s->topics, i) ? first_of_topic(s, i) : w->others;
-	if (!s->is_read_only)
+	if (!s->is_read_only) {
 		wait_for_transients(s);
+		watch_keep_messages(s);
+	}
 	for (uint32_t i = 0; i < n; i++)
 		w->hash = w->hash * UINT64_C(0x9e3779b97f4a7c15) + first[i];
 	return (0);

@@ -148,3 +148,13 @@ bk_rights_by_name(const struct bk_rights *r, enum bk_right right)
 			return (true);
 	return (false);
 }
+
+const char *
+bk_rights_pattern(const struct bk_rights *r, enum bk_right right, size_t index)
+{
+	for (size_t i = 0; i < r->n; i++)
+		if (r->all[i].right == right && r->all[i].pattern != NULL &&
+		    index-- == 0)
+			return (r->all[i].pattern);
+	return (NULL);
+}

@@ -47,6 +47,10 @@ bool bk_rights_allow(const struct bk_rights *r, enum bk_right right,
 /* Return whether r contains a grant of `right` that is limited to a name
  * pattern, such as "read=logs-*". */
 bool bk_rights_by_name(const struct bk_rights *r, enum bk_right right);
+/* Return the name pattern of the grant of `right` with this index, counting only
+ * the grants of that right that have a pattern. Return NULL after the last. */
+const char *bk_rights_pattern(const struct bk_rights *r, enum bk_right right,
+    size_t index);
 /* Return whether `name` equals `pattern` or matches it as a shell pattern. The
  * test for equality is needed because the brackets in "[::1]:3181" are special
  * in a shell pattern. */

@@ -132,6 +132,19 @@ bk_server_conn_has_named_right(struct bk_server_conn *c, enum bk_right right)
 	return (line != NULL && bk_rights_by_name(&line->rights, right));
 }
 
+const char *
+bk_server_conn_right_pattern(struct bk_server_conn *c, enum bk_right right,
+    size_t index)
+{
+	const struct bk_peer_line *line;
+
+	if (bk_server_conn_has_right(c, right, (struct bk_bytes){NULL, 0}))
+		return (index == 0 ? "" : NULL);
+	line = peer_line(c);
+	return (line != NULL ? bk_rights_pattern(&line->rights, right, index) :
+			       NULL);
+}
+
 bool
 bk_server_conn_has_all_rights(struct bk_server_conn *c)
 {

@@ -56,6 +56,10 @@ bool bk_server_conn_has_right(struct bk_server_conn *c, enum bk_right right,
  * does not have `right` for all names. */
 bool bk_server_conn_has_named_right(struct bk_server_conn *c,
     enum bk_right right);
+/* Return one of the name patterns for which the peer has `right`, or NULL if
+ * `index` is beyond the last. The pattern "" stands for all names. */
+const char *bk_server_conn_right_pattern(struct bk_server_conn *c,
+    enum bk_right right, size_t index);
 /* Return whether the peer is unrestricted, because the peers file does not
  * apply to it or lists it without limiting its rights. */
 bool bk_server_conn_has_all_rights(struct bk_server_conn *c);

@@ -200,7 +200,8 @@ enum bk_hub_query {
 	BK_QUERY_FOLLOW,
 	BK_QUERY_INTEREST,
 	BK_QUERY_CONFIRM,
-	BK_QUERY_REGIONS, /* the state of the links to other regions */
+	BK_QUERY_REGIONS,    /* the state of the links to other regions */
+	BK_QUERY_MATCH = 15, /* pattern subscriptions; see hedwig_match.h */
 };
 
 /* A retention policy. The strictest nonzero limit applies. */
@@ -264,7 +265,8 @@ struct bk_hub_request {
 	uint64_t cursor;
 	/* The encoded parameters of a query that a hub of another region sends
 	 * for replication. Used with BK_QUERY_OWNERS, BK_QUERY_FOLLOW,
-	 * BK_QUERY_INTEREST and BK_QUERY_CONFIRM. */
+	 * BK_QUERY_INTEREST and BK_QUERY_CONFIRM. BK_QUERY_MATCH has its
+	 * parameters here too. */
 	struct bk_bytes relay;
 };
 

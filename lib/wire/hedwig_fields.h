@@ -175,6 +175,7 @@ enum { /* a cross-region replication message */
 	F_RELAY_ITEM = 11,
 	F_RELAY_TERM = 12,
 	F_RELAY_OWNER = 13,
+	F_RELAY_FEATURES = 14,
 };
 
 enum { /* the content of one F_RELAY_ITEM field */
@@ -182,6 +183,8 @@ enum { /* the content of one F_RELAY_ITEM field */
 	F_ITEM_MESSAGE = 2,
 	F_ITEM_LAST = 3,
 	F_ITEM_REMOVED = 4,
+	F_ITEM_PATTERN = 5,
+	F_ITEM_GRANT = 6,
 };
 
 enum { /* result of BK_QUERY_REGIONS: one F_REGIONS_ONE field per region */

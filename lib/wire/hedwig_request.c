@@ -238,7 +238,7 @@ bk_hub_request_decode(const uint8_t *payload, size_t len,
 	if (part.data != NULL)
 		status = part_decode(part, r);
 	else if (r->op != BK_HUB_PUBLISH || o.query == BK_QUERY_NONE ||
-	    o.query > BK_QUERY_REGIONS)
+	    (o.query > BK_QUERY_REGIONS && o.query != BK_QUERY_MATCH))
 		status = BK_EBADREQ;
 	else
 		r->query = (enum bk_hub_query)o.query;

@@ -243,6 +243,19 @@ client_end(struct client *c, const char *why)
 }
 
 bool
+client_is_gone(struct client *c)
+{
+	return (client_out(c) == NULL);
+}
+
+const char *
+client_subscribe_grant(struct client *c, size_t index)
+{
+	(void)c;
+	return (index == 0 ? "" : NULL);
+}
+
+bool
 client_may_subscribe(struct client *c, struct bk_bytes topic)
 {
 	(void)c;

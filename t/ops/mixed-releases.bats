@@ -153,3 +153,26 @@ recovers() {
 	[ "$output" = '2893 2893' ]
 	[[ $stderr = *"$(id_of b1): did not report its disk use"* ]]
 }
+
+@test "an old hub serves the shards of a new one until they store a pattern" {
+	start_bookies 3
+	start_hub h1 --shards 1
+	hub-sub -s x -c 0 news
+	hub-pub news -m one
+	[ "$(timeout 60 hub-sub --peek --match 'n*')" = one ]
+	stop h1
+	old start_hub h1
+	[ "$(timeout 60 hub-sub -s x -c 1 news)" = one ]
+	run ! timeout 60 hub-sub -s p -c 0 --match 'n*'
+	[[ $output = *'does not support patterns'* ]]
+	stop h1
+	start_hub h1
+	hub-sub -s p -c 0 --match 'n*'
+	hub-pub notes -m two
+	stop h1
+	old start refusing hub-relay --listen 127.0.0.1:0
+	wait_until 60 grep -q 'written by a newer version' refusing.log
+	stop refusing
+	start_hub h1
+	[ "$(timeout 60 hub-sub -s p -c 1 --match 'n*')" = two ]
+}

@@ -24,7 +24,7 @@ start_from_archive() {
 remove_cluster() {
 	stop b1
 	stop b2
-	rm -rf b? store east key loss numbers.times
+	rm -rf b? store east key loss numbers.times patterns
 }
 
 @test "the ledgers of each earlier release can be read and appended to" {
@@ -100,6 +100,12 @@ start_hubs() {
 			echo 4 | hub-pub lossy
 			timeout 60 hub-sub -s reader -c 2 lossy 2>warnings | cmp - <(seq 3 4)
 			grep -q 'are lost' warnings
+		fi
+		if [ -e patterns ]; then
+			echo 3 | hub-pub saved.2
+			echo 4 | hub-pub logged.2
+			timeout 60 hub-sub -s reader -c 4 --attach --match 'saved.*' \
+			    --match 'logged.*' | sort | cmp - <(seq 4)
 		fi
 		if [ -e east ]; then
 			echo 51 | in_east hub-pub far

@@ -236,8 +236,10 @@ tick(struct bk_hub *h, int64_t now)
 	if (h->region == BK_REGION_NATIVE &&
 	    now > h->owners_sent + OWNERS_REFRESH)
 		bk_hub_owners_schedule(h);
-	h->tick_due = scan.waits || h->subs.n + h->idle.count > 0 ? now + TICK :
-								    BK_FOREVER;
+	h->tick_due = scan.waits || !LIST_EMPTY(&h->matches) ||
+		h->subs.n + h->idle.count > 0 ?
+	    now + TICK :
+	    BK_FOREVER;
 }
 
 static void

@@ -267,6 +267,7 @@ struct bk_hub {
 	uint32_t id; /* identifies this client across connections; not 0 */
 	struct bk_hub_table subs; /* the subscriptions that are not parked */
 	struct bk_hub_idle idle;
+	LIST_HEAD(, bk_hub_match) matches;
 	unsigned requested; /* SUBSCRIBE requests in flight */
 	unsigned nbusy;     /* subscriptions in state BK_SUB_BUSY */
 	int64_t busy_due;   /* when the busy subscriptions are retried */
@@ -388,6 +389,11 @@ void bk_hub_publish_notify_capacity(struct bk_hub *h);
 int bk_hub_other_send(struct bk_hub_call *c, struct bk_buf *out);
 void bk_hub_other_done(struct bk_hub *h, struct bk_hub_call *c,
     enum bk_status status, const struct bk_hub_response *response);
+/* Queue a request on `route`. Return NULL if out of memory. A NULL `route`
+ * counts as out of memory too. */
+struct bk_hub_call *bk_hub_request_route(struct bk_hub *h,
+    struct bk_hub_route *route, const struct bk_hub_request *request,
+    bk_hub_done_cb *cb, void *arg);
 /* Send a request to the owner of its topic. Return NULL if out of memory. */
 struct bk_hub_call *bk_hub_request_topic(struct bk_hub *h,
     const struct bk_hub_request *request, bk_hub_done_cb *cb, void *arg);
@@ -470,6 +476,13 @@ void bk_hub_owners_query_features(struct bk_hub_link *link);
 bool bk_hub_link_has_features(const struct bk_hub_link *link);
 void bk_hub_owners_up(struct bk_hub_link *link);
 void bk_hub_owners_down(struct bk_hub_link *link);
+
+/* hub_match.c */
+/* Handle a notice about a pattern. Return false if `r` is something else. */
+bool bk_hub_match_handle_event(struct bk_hub *h,
+    const struct bk_hub_response *r);
+/* Query a shard again, because its route has a new connection. */
+void bk_hub_matches_lost(const struct bk_hub_route *route);
 
 /* hub_java.c */
 struct bk_hub_route *bk_hub_topic_route(struct bk_hub *h,

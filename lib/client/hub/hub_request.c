@@ -112,10 +112,8 @@ bk_hub_other_done(struct bk_hub *h, struct bk_hub_call *c,
 		cb(arg, status, response);
 }
 
-/* Queue a request on `route`. Return NULL if out of memory. A NULL `route`
- * counts as out of memory too. */
-static struct bk_hub_call *
-submit(struct bk_hub *h, struct bk_hub_route *route,
+struct bk_hub_call *
+bk_hub_request_route(struct bk_hub *h, struct bk_hub_route *route,
     const struct bk_hub_request *request, bk_hub_done_cb *cb, void *arg)
 {
 	struct bk_hub_call *c =
@@ -134,8 +132,8 @@ bk_hub_request_topic(struct bk_hub *h, const struct bk_hub_request *request,
 {
 	uint64_t hash;
 
-	return (submit(h, bk_hub_route_of(h, request->topic, &hash), request,
-	    cb, arg));
+	return (bk_hub_request_route(h,
+	    bk_hub_route_of(h, request->topic, &hash), request, cb, arg));
 }
 
 int
@@ -206,7 +204,8 @@ bk_hub_send_query(struct bk_hub *h, const char *address,
 
 	if (request->query != BK_QUERY_TOPIC &&
 	    request->query != BK_QUERY_SET_RETENTION)
-		c = submit(h, route_to(h, address), request, cb, arg);
+		c = bk_hub_request_route(h, route_to(h, address), request, cb,
+		    arg);
 	else if (request->topic.len > 0 && request->topic.len <= BK_TOPIC_MAX)
 		c = bk_hub_request_topic(h, request, cb, arg);
 	else

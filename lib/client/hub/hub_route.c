@@ -101,6 +101,13 @@ send_calls(struct bk_hub_route *r)
 	struct bk_hub_call *c;
 
 	while ((c = r->unsent) != NULL) {
+		/* A hub without patterns would not understand this query. */
+		if (c->kind == BK_CALL_OTHER &&
+		    c->other.request->query == BK_QUERY_MATCH &&
+		    !bk_hub_link_has_features(r->link)) {
+			bk_hub_call_fail(r->hub, c, BK_EBADREQ);
+			continue;
+		}
 		if (c->kind == BK_CALL_PUBLISH && c->publish.count > 1 &&
 		    !bk_hub_link_has_features(r->link))
 			c = bk_hub_publish_split(c);
@@ -309,6 +316,7 @@ bk_hub_route_set_owner(struct bk_hub_route *r, struct bk_hub_link *link)
 	bk_hub_route_set_queue(r, NULL);
 	r->state = BK_ROUTE_ACTIVE;
 	requeue_calls(r);
+	bk_hub_matches_lost(r);
 	r->unsent = TAILQ_FIRST(&r->calls);
 	for (s = TAILQ_FIRST(&r->active); s != NULL; s = next) {
 		next = TAILQ_NEXT(s, next);

@@ -275,9 +275,11 @@ on_notice(struct bk_hub_sub *s, const struct bk_hub_response *r)
 void
 bk_hub_handle_event(struct bk_hub_link *link, const struct bk_hub_response *r)
 {
-	struct bk_hub_sub *s =
-	    bk_hub_sub_find(link->hub, r->topic, r->subscriber);
+	struct bk_hub_sub *s;
 
+	if (bk_hub_match_handle_event(link->hub, r))
+		return;
+	s = bk_hub_sub_find(link->hub, r->topic, r->subscriber);
 	if (s != NULL &&
 	    (r->code == BK_HUB_UNEXPECTED || r->code == BK_HUB_NO_TOPIC)) {
 		on_notice(s, r);
@@ -295,7 +297,12 @@ bk_hub_handle_event(struct bk_hub_link *link, const struct bk_hub_response *r)
 	} else if (r->event == BK_HUB_FORCED_CLOSED) {
 		bk_hub_sub_end(s, BK_EFENCED, r);
 	} else if (r->code == BK_HUB_NOT_SUBSCRIBED) {
-		bk_hub_sub_end(s, BK_ENOENTRY, r);
+		/* The hub has removed the topic. It cannot send the buffered
+		 * messages of a temporary subscription again, so keep them. */
+		if ((s->flags & BK_SUB_LIVE) != 0 && s->buffered != NULL)
+			bk_hub_sub_retry(s);
+		else
+			bk_hub_sub_end(s, BK_ENOENTRY, r);
 	}
 	bk_hub_route_unthrottle(link->hub);
 }

@@ -47,6 +47,26 @@ records(void)
 }
 
 static void
+pattern(void)
+{
+	uint8_t head[ENTRY_HEAD];
+	struct bk_buf b;
+
+	bk_buf_init(&b);
+	entry_head(head, 1, 2);
+	entry_set_version_2(head);
+	if (bk_buf_put(&b, head, sizeof(head)) == -1)
+		errx(1, "cannot encode an entry header");
+	format_put("pattern of a shard",
+	    record_put(&(struct record){.type = REC_PATTERN,
+			   .id = 1,
+			   .name = bk_text_bytes("name"),
+			   .body = bk_text_bytes("body")},
+		&b),
+	    &b);
+}
+
+static void
 region(void)
 {
 	struct region_state f = {.name = "east",
@@ -149,6 +169,7 @@ main(int argc, char **argv)
 {
 	formats_begin(argc, argv);
 	records();
+	pattern();
 	region();
 	index_and_snapshot();
 	copy();

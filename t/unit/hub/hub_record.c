@@ -165,6 +165,9 @@ test_entry_header(void)
 		entry_next(&e, &r) == BK_ENOENTRY,
 	    "an entry may be empty");
 	head[0] = 2;
+	is_int(entry_open(&e, (struct bk_bytes){head, sizeof(head)}), BK_OK,
+	    "version 2 is accepted");
+	head[0] = 3;
 	is_int(entry_open(&e, (struct bk_bytes){head, sizeof(head)}), BK_ENEWER,
 	    "an unknown version gives BK_ENEWER");
 	head[0] = 1;

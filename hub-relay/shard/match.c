@@ -1,0 +1,361 @@
+/*
+ * match.c - stored patterns.
+ *
+ * Every topic that a stored pattern selects has an ordinary subscription with
+ * the pattern's subscriber name. These subscriptions have no REC_SUB. The
+ * replay derives them from REC_PATTERN and REC_TOPIC with the same code, so a
+ * crash cannot leave a topic without its subscription.
+ *
+ * A subscription without unconsumed messages holds no information, because the
+ * pattern creates it again with the topic. It therefore does not prevent the
+ * removal of an idle topic.
+ */
+#include "hub-relay/shard/shard_impl.h"
+
+/* The field `id` of a REC_PATTERN. */
+enum action {
+	/* No effect. The record makes hubs without patterns refuse the log,
+	 * whose older entries they could not read. */
+	PATTERN_NONE,
+	PATTERN_ADDED,
+	/* The pattern's subscriptions exist already. The record follows a
+	 * snapshot, or changes the preferences. */
+	PATTERN_KEPT,
+	PATTERN_REMOVED,
+};
+
+struct bk_bytes
+match_prefs(const struct shard *s, const struct pattern *p)
+{
+	return (topics_prefs(s->topics, &(struct sub){.prefs = p->prefs}));
+}
+
+bool
+match_covers(const struct shard *s, uint32_t subscriber, struct bk_bytes topic)
+{
+	const struct pattern *p;
+
+	LIST_FOREACH(p, &s->matching.stored, next)
+		if (p->subscriber == subscriber && pattern_matches(p, topic))
+			return (true);
+	return (false);
+}
+
+/* Functions that change the state, both when serving and in a replay. */
+
+/* Create a pattern's subscription to a topic, if the pattern selects the topic
+ * and the subscription is missing. Return 0, or -1 when out of memory. */
+static int
+add_subscription(struct shard *s, const struct pattern *p, uint32_t topic)
+{
+	bool was_wanted;
+
+	if (!pattern_matches(p, topics_name(s->topics, topic)) ||
+	    topics_sub_find(s->topics, topic, p->subscriber) != NULL)
+		return (0);
+	was_wanted = shard_has_local_subscribers(s, topic);
+	intern_ref(s->hub->names, p->subscriber);
+	topics_prefs_ref(s->topics, p->prefs);
+	if (topics_sub_put(s->topics, topic, p->subscriber,
+		topics_at(s->topics, topic)->last, p->prefs) == NULL)
+		return (-1);
+	s->subscriptions++;
+	topics_at(s->topics, topic)->idle = false;
+	topics_at(s->topics, topic)->active = true;
+	if (!was_wanted && shard_has_local_subscribers(s, topic))
+		s->observer->interest_changed(s->observer_arg, topic, true);
+	return (0);
+}
+
+static int
+add_subscriptions(struct shard *s, const struct pattern *p)
+{
+	for (uint32_t i = topics_next(s->topics, 0); i != TOPIC_NONE;
+	     i = topics_next(s->topics, i + 1))
+		if (add_subscription(s, p, i) == -1)
+			return (-1);
+	return (0);
+}
+
+int
+match_topic(struct shard *s, uint32_t topic)
+{
+	const struct pattern *p;
+
+	LIST_FOREACH(p, &s->matching.stored, next)
+		if (add_subscription(s, p, topic) == -1)
+			return (-1);
+	return (watch_topic(s, topic));
+}
+
+/* Add a pattern or change its preferences, without touching any subscription.
+ * Return NULL and change nothing on failure. */
+static struct pattern *
+put_pattern(struct shard *s, uint32_t subscriber, struct bk_bytes glob,
+    struct bk_bytes grant, struct bk_bytes prefs)
+{
+	struct matching *m = &s->matching;
+	struct pattern *p = patterns_find(&m->stored, subscriber, glob, grant);
+	int32_t interned = topics_prefs_intern(s->topics, prefs);
+
+	if (interned == -1)
+		return (NULL);
+	if (p != NULL) {
+		topics_prefs_unref(s->topics, p->prefs);
+	} else if ((p = pattern_add(&m->stored, glob, grant)) != NULL) {
+		intern_ref(s->hub->names, p->subscriber = subscriber);
+		m->nstored++;
+		s->observer->pattern_changed(s->observer_arg, p, true);
+	} else {
+		topics_prefs_unref(s->topics, (uint16_t)interned);
+		return (NULL);
+	}
+	p->prefs = (uint16_t)interned;
+	return (p);
+}
+
+/* End a session, and tell its client that the subscription is gone. */
+static void
+end_session(struct shard *s, uint32_t topic, struct sub_session *a)
+{
+	if (session_is_native(a))
+		respond_when_stored(s, session_client(a),
+		    &(struct bk_hub_response){.code = BK_HUB_NOT_SUBSCRIBED,
+			.topic = topics_name(s->topics, topic),
+			.subscriber =
+			    intern_text(s->hub->names, session_subscriber(a))});
+	deliver_detach(a);
+}
+
+static void
+remove_subscription(struct shard *s, uint32_t topic, uint32_t subscriber)
+{
+	struct sub_session *a;
+
+	while ((a = deliver_find(s->deliver, topic, subscriber)) != NULL &&
+	    !session_is_transient(a))
+		end_session(s, topic, a);
+	topics_sub_remove(s->topics, topic, subscriber);
+	s->subscriptions--;
+	if (!shard_has_local_subscribers(s, topic))
+		s->observer->interest_changed(s->observer_arg, topic, false);
+}
+
+static void
+free_pattern(struct shard *s, struct pattern *p)
+{
+	intern_unref(s->hub->names, p->subscriber);
+	topics_prefs_unref(s->topics, p->prefs);
+	pattern_free(p);
+	s->matching.nstored--;
+}
+
+static void
+remove_pattern(struct shard *s, struct pattern *p)
+{
+	struct pattern_list removed = LIST_HEAD_INITIALIZER(removed);
+	struct bk_bytes name;
+
+	LIST_REMOVE(p, next);
+	LIST_INSERT_HEAD(&removed, p, next);
+	s->observer->pattern_changed(s->observer_arg, p, false);
+	for (uint32_t i = topics_next(s->topics, 0); i != TOPIC_NONE;
+	     i = topics_next(s->topics, i + 1)) {
+		name = topics_name(s->topics, i);
+		if (topics_sub_find(s->topics, i, p->subscriber) != NULL &&
+		    pattern_matches(p, name) &&
+		    !match_covers(s, p->subscriber, name))
+			remove_subscription(s, i, p->subscriber);
+	}
+	free_pattern(s, p);
+}
+
+void
+match_fini(struct shard *s)
+{
+	struct pattern *p, *next;
+
+	LIST_FOREACH_SAFE(p, &s->matching.stored, next, next)
+		free_pattern(s, p);
+}
+
+/* Functions that write and replay the log. */
+
+static void
+put_record(struct shard *s, const struct record *r)
+{
+	s->matching.is_logged = true;
+	log_require_version_2(s->log);
+	(void)shard_put(s, r);
+}
+
+static bool
+put_text(struct bk_buf *out, const char *text)
+{
+	struct bk_bytes b = bk_text_bytes(text);
+
+	return (bk_buf_put_varint(out, b.len) == 0 &&
+	    bk_buf_put(out, b.data, b.len) == 0);
+}
+
+static void
+log_pattern(struct shard *s, const struct pattern *p, enum action action)
+{
+	struct bk_bytes prefs = match_prefs(s, p);
+	struct bk_buf body = {0};
+
+	if (put_text(&body, p->glob) && put_text(&body, p->grant) &&
+	    bk_buf_put(&body, prefs.data, prefs.len) == 0)
+		put_record(s,
+		    &(struct record){.type = REC_PATTERN,
+			.id = action,
+			.name = intern_text(s->hub->names, p->subscriber),
+			.body = bk_buf_content(&body)});
+	else
+		shard_fail(s, BK_ENOMEM);
+	bk_buf_fini(&body);
+}
+
+bool
+match_store(struct shard *s, uint32_t subscriber, const struct pattern *like,
+    struct bk_bytes prefs)
+{
+	size_t before = s->matching.nstored;
+	const struct pattern *p = put_pattern(s, subscriber,
+	    bk_text_bytes(like->glob), bk_text_bytes(like->grant), prefs);
+	bool is_new = s->matching.nstored > before;
+
+	if (p == NULL)
+		return (false);
+	log_pattern(s, p, is_new ? PATTERN_ADDED : PATTERN_KEPT);
+	if (is_new && add_subscriptions(s, p) == -1)
+		shard_fail(s, BK_ENOMEM);
+	return (shard_is_serving(s));
+}
+
+void
+match_remove(struct shard *s, struct pattern *p)
+{
+	log_pattern(s, p, PATTERN_REMOVED);
+	remove_pattern(s, p);
+}
+
+void
+match_save(struct shard *s)
+{
+	const struct pattern *p;
+
+	if (s->matching.is_logged && s->matching.nstored == 0)
+		put_record(s,
+		    &(struct record){.type = REC_PATTERN, .id = PATTERN_NONE});
+	LIST_FOREACH(p, &s->matching.stored, next)
+		log_pattern(s, p, PATTERN_KEPT);
+}
+
+bool
+match_is_saved(const struct record *r)
+{
+	return (r->type == REC_PATTERN &&
+	    (r->id == PATTERN_NONE || r->id == PATTERN_KEPT));
+}
+
+enum bk_status
+match_replay(struct shard *s, const struct record *r)
+{
+	struct bk_bytes glob, grant;
+	struct bk_cursor c;
+	struct pattern *p;
+	uint32_t subscriber;
+
+	s->matching.is_logged = true;
+	if (r->id == PATTERN_NONE)
+		return (BK_OK);
+	bk_cursor_init(&c, r->body.data, r->body.len);
+	glob = bk_cursor_bytes(&c, bk_cursor_varint(&c));
+	grant = bk_cursor_bytes(&c, bk_cursor_varint(&c));
+	if (c.failed || r->id > PATTERN_REMOVED || r->name.len == 0 ||
+	    r->name.len > BK_SUBSCRIBER_MAX || !pattern_text_valid(glob) ||
+	    !pattern_text_valid(grant))
+		return (BK_EBADMETA);
+	if (r->id == PATTERN_REMOVED) {
+		p = patterns_find(&s->matching.stored,
+		    intern_find(s->hub->names, r->name), glob, grant);
+		if (p != NULL)
+			remove_pattern(s, p);
+		return (BK_OK);
+	}
+	if ((subscriber = intern_string(s->hub->names, r->name)) == 0)
+		return (BK_ENOMEM);
+	p = put_pattern(s, subscriber, glob, grant,
+	    bk_cursor_bytes(&c, bk_cursor_left(&c)));
+	intern_unref(s->hub->names, subscriber);
+	/* A lost entry may have held the record that added the pattern. */
+	if (p == NULL ||
+	    ((r->id == PATTERN_ADDED || s->replay.lost.ledger != 0) &&
+		add_subscriptions(s, p) == -1))
+		return (BK_ENOMEM);
+	return (BK_OK);
+}
+
+/* Functions for the topics that are removed while they are idle. */
+
+void
+match_prepare(struct shard *s, const struct bk_hub_request *r)
+{
+	if (s->matching.nstored > 0 && !s->is_read_only &&
+	    topics_find(s->topics, r->topic) == TOPIC_NONE &&
+	    patterns_match(&s->matching.stored, r->topic))
+		(void)shard_topic(s, r->topic);
+}
+
+/* Return true if the client of each of a topic's sessions watches a pattern
+ * that selects the topic. Parked subscriptions have no session. */
+static bool
+are_sessions_watching(const struct shard *s, uint32_t topic)
+{
+	const struct sub_session *a = NULL;
+
+	while ((a = deliver_next(s->deliver, topic, a)) != NULL)
+		if (!watch_covers(s, session_client(a), session_subscriber(a),
+			topics_name(s->topics, topic)))
+			return (false);
+	return (true);
+}
+
+bool
+match_is_idle(const struct shard *s, uint32_t topic)
+{
+	const struct topic *t = topics_at(s->topics, topic);
+	const struct sub *subs = topics_subs(s->topics, topic);
+
+	if (s->matching.nstored == 0 && s->matching.nwatchers == 0)
+		return (false);
+	for (uint32_t i = 0; i < t->nsubs; i++)
+		if (topics_consumed(s->topics, topic, &subs[i]) < t->last ||
+		    !match_covers(s, subs[i].name,
+			topics_name(s->topics, topic)))
+			return (false);
+	return (deliver_first_unsent(s->deliver, topic, true) > t->last &&
+	    are_sessions_watching(s, topic));
+}
+
+bool
+match_release(struct shard *s, uint32_t topic)
+{
+	const struct sub *subs = topics_subs(s->topics, topic);
+	struct sub_session *a;
+
+	/* Looking up a parked subscription gives it a session again. */
+	for (uint32_t i = 0; i < topics_at(s->topics, topic)->nsubs; i++)
+		(void)deliver_find(s->deliver, topic, subs[i].name);
+	if (!are_sessions_watching(s, topic))
+		return (false);
+	while ((a = deliver_next(s->deliver, topic, NULL)) != NULL)
+		end_session(s, topic, a);
+	/* An evicted session still refers to the topic until its connection
+	 * closes. */
+	if (topics_at(s->topics, topic)->attached != 0)
+		return (false);
+	s->observer->interest_changed(s->observer_arg, topic, false);
+	return (true);
+}

@@ -1,0 +1,99 @@
+/*
+ * match_impl.h - the pattern subscriptions of a shard, shared by these files:
+ *   match.c        stored patterns, which create ordinary subscriptions
+ *   match_watch.c  tells connected clients which topics match
+ *   match_query.c  serves BK_QUERY_MATCH
+ */
+#ifndef HUB_MATCH_IMPL_H
+#define HUB_MATCH_IMPL_H
+
+#include "hub-relay/conn/client.h"
+#include "hub-relay/persistence/record.h"
+#include "hub-relay/subscriptions/pattern.h"
+#include "wire/hedwig_match.h"
+
+struct shard;
+struct watcher;
+
+struct matching {
+	struct pattern_list stored;
+	size_t nstored;
+	LIST_HEAD(, watcher) watchers;
+	size_t nwatchers;
+	bool is_logged; /* the shard's log has had a REC_PATTERN */
+};
+
+/* A BK_QUERY_MATCH that is being served. */
+struct match_query {
+	struct shard *s;
+	struct client *c;
+	uint64_t txn_id;
+	struct bk_bytes glob;
+	struct bk_hub_match_request m;
+	uint32_t subscriber; /* interned name */
+	/* The glob, limited by each of the client's rights to subscribe. */
+	struct pattern_list allowed;
+};
+
+/* match_query.c */
+void match_serve(struct shard *s, struct client *c,
+    const struct bk_hub_request *r);
+
+/* match.c */
+
+/* Store a pattern like `like` with these encoded preferences, or update the
+ * preferences of the stored one. Return false when out of memory. */
+bool match_store(struct shard *s, uint32_t subscriber,
+    const struct pattern *like, struct bk_bytes prefs);
+/* Delete a stored pattern, and the subscriptions that only it selects. */
+void match_remove(struct shard *s, struct pattern *p);
+struct bk_bytes match_prefs(const struct shard *s, const struct pattern *p);
+/* Return true if a stored pattern of this subscriber selects the topic. */
+bool match_covers(const struct shard *s, uint32_t subscriber,
+    struct bk_bytes topic);
+/* Give a topic the subscriptions of the stored patterns that select it, and
+ * report it to the watchers. Call this for every new topic, even in a replay.
+ * Return 0, or -1 when out of memory. */
+int match_topic(struct shard *s, uint32_t topic);
+/* Create the topic of a SUBSCRIBE if a stored pattern selects it, so that the
+ * request finds the pattern's subscription. */
+void match_prepare(struct shard *s, const struct bk_hub_request *r);
+/* Return true if only patterns keep a topic in use, and none of their
+ * subscribers has a message to receive. */
+bool match_is_idle(const struct shard *s, uint32_t topic);
+/* End the sessions of an idle topic that is about to be removed. Return false
+ * instead if a subscriber would not notice that the topic is created again. */
+bool match_release(struct shard *s, uint32_t topic);
+enum bk_status match_replay(struct shard *s, const struct record *r);
+/* Append the stored patterns to the log, directly after a snapshot. */
+void match_save(struct shard *s);
+/* Return true if match_save() may have written this record. */
+bool match_is_saved(const struct record *r);
+void match_fini(struct shard *s);
+
+/* match_watch.c */
+
+/* Respond with the next page of matching topics. With BK_MATCH_WATCH, start
+ * watching if the client is not doing so yet. */
+void watch_respond(struct match_query *q);
+/* Report a new topic to the watchers. Return 0, or -1 when out of memory. */
+int watch_topic(struct shard *s, uint32_t topic);
+/* Return true if the client watches a pattern that selects the topic for this
+ * subscriber. */
+bool watch_covers(const struct shard *s, const struct client *c,
+    uint32_t subscriber, struct bk_bytes topic);
+/* Make the clients that watch a stored pattern ask again, because it has been
+ * removed. */
+void watch_removed(const struct match_query *q);
+/* Keep the new topics to which a watcher without a stored pattern may still
+ * have to subscribe. The first function clears their idle marks, and the second
+ * lowers their watermarks. */
+void watch_keep_topics(struct shard *s);
+void watch_keep_messages(struct shard *s);
+/* Forget the watchers whose connections have closed, and let waiting ones take
+ * their place. Call this once a second. */
+void watch_tick(struct shard *s);
+/* Forget all watchers. Unless `why` is NULL, close their connections. */
+void watch_end_all(struct shard *s, const char *why);
+
+#endif

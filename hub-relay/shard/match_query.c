@@ -1,0 +1,192 @@
+/*
+ * match_query.c - serves BK_QUERY_MATCH, which stores, removes or watches a
+ * pattern in one shard.
+ *
+ * The shard stores the pattern once for each of the client's rights to
+ * subscribe, so it never retains a topic that the client may not read.
+ * Subscriber names have no owner, so a client with other rights adds to these
+ * patterns, and can remove only those for which it has the right.
+ */
+#include "hub-relay/delivery/filter.h"
+#include "hub-relay/shard/shard_impl.h"
+
+static void
+refuse(const struct match_query *q, enum bk_hub_code code, const char *text)
+{
+	respond_code(q->s, q->c, q->txn_id, code, text);
+}
+
+static void
+forbid(const struct match_query *q)
+{
+	respond_when_stored(q->s, q->c,
+	    &(struct bk_hub_response){.code = BK_HUB_MALFORMED,
+		.txn_id = q->txn_id,
+		.text = bk_text_bytes("not permitted"),
+		.forbidden = true});
+}
+
+/* Fill q->allowed. Return false when out of memory. */
+static bool
+limit_to_rights(struct match_query *q)
+{
+	struct bk_bytes grant;
+	struct pattern *p;
+	const char *text;
+
+	for (size_t i = 0; (text = client_subscribe_grant(q->c, i)) != NULL;
+	     i++) {
+		grant = bk_text_bytes(text);
+		if (!pattern_text_valid(grant))
+			continue;
+		if ((p = pattern_add(&q->allowed, q->glob, grant)) == NULL)
+			return (false);
+		if (pattern_is_empty(p))
+			pattern_free(p);
+	}
+	return (true);
+}
+
+/* Return true if a stored pattern has the query's subscriber and glob. */
+static bool
+is_named(const struct match_query *q, const struct pattern *p)
+{
+	return (p->subscriber == q->subscriber &&
+	    bk_bytes_equal(bk_text_bytes(p->glob), q->glob));
+}
+
+static const struct pattern *
+find_stored(const struct match_query *q)
+{
+	const struct pattern *p;
+
+	LIST_FOREACH(p, &q->s->matching.stored, next)
+		if (is_named(q, p))
+			break;
+	return (p);
+}
+
+static bool
+may_remove(const struct match_query *q, const struct pattern *p)
+{
+	return (
+	    patterns_find(&q->allowed, 0, q->glob, bk_text_bytes("")) != NULL ||
+	    patterns_find(&q->allowed, 0, q->glob, bk_text_bytes("*")) !=
+		NULL ||
+	    patterns_find(&q->allowed, 0, q->glob, q->glob) != NULL ||
+	    patterns_find(&q->allowed, 0, q->glob, bk_text_bytes(p->grant)) !=
+		NULL);
+}
+
+static void
+serve_remove(const struct match_query *q)
+{
+	struct pattern *p, *next;
+
+	if (find_stored(q) == NULL) {
+		refuse(q, BK_HUB_NOT_SUBSCRIBED, "no such subscription");
+		return;
+	}
+	if (q->s->is_read_only) {
+		client_respond_code(q->c, q->txn_id, BK_HUB_DOWN, NOT_WRITABLE);
+		return;
+	}
+	LIST_FOREACH_SAFE(p, &q->s->matching.stored, next, next)
+		if (is_named(q, p) && may_remove(q, p))
+			match_remove(q->s, p);
+	if (find_stored(q) != NULL) {
+		forbid(q);
+		return;
+	}
+	watch_removed(q);
+	respond_code(q->s, q->c, q->txn_id, BK_HUB_OK, NULL);
+}
+
+/* Store one of the allowed patterns, unless it is stored with the requested
+ * preferences already. On failure, respond and return false. */
+static bool
+store_one(const struct match_query *q, const struct pattern *allowed)
+{
+	struct shard *s = q->s;
+	const struct pattern *p = patterns_find(&s->matching.stored,
+	    q->subscriber, q->glob, bk_text_bytes(allowed->grant));
+	struct bk_bytes old = {NULL, 0};
+	struct bk_hub_prefs merged;
+
+	if (p != NULL)
+		old = match_prefs(s, p);
+	if (!prefs_merge(s, old, &q->m.prefs, &merged)) {
+		refuse(q, BK_HUB_DOWN, "the hub is out of memory");
+		return (false);
+	}
+	if (p != NULL && bk_bytes_equal(bk_buf_content(&s->scratch), old))
+		return (true);
+	if (!bk_hub_prefs_fit(&merged))
+		refuse(q, BK_HUB_MALFORMED,
+		    "the subscription has too many options");
+	else if (p == NULL && s->matching.nstored >= PATTERNS_MAX)
+		refuse(q, BK_HUB_MALFORMED,
+		    "the region stores too many patterns; unsubscribe some");
+	else if (s->is_read_only)
+		client_respond_code(q->c, q->txn_id, BK_HUB_DOWN, NOT_WRITABLE);
+	else if (!match_store(s, q->subscriber, allowed,
+		     bk_buf_content(&s->scratch)))
+		client_respond_code(q->c, q->txn_id, BK_HUB_DOWN,
+		    "the hub is out of memory");
+	else
+		return (true);
+	return (false);
+}
+
+/* Check the mode and store the pattern. On failure, respond and return false. A
+ * request that only attaches and lists the topics changes nothing. */
+static bool
+store(const struct match_query *q)
+{
+	bool exists = find_stored(q) != NULL;
+	const struct pattern *p;
+
+	if (!exists && q->m.mode == BK_HUB_ATTACH) {
+		refuse(q, BK_HUB_NOT_SUBSCRIBED, "no such subscription");
+		return (false);
+	}
+	if (exists && q->m.mode == BK_HUB_CREATE) {
+		refuse(q, BK_HUB_SUBSCRIBED, "the subscription already exists");
+		return (false);
+	}
+	if (q->m.mode == BK_HUB_ATTACH && (q->m.flags & BK_MATCH_WATCH) == 0)
+		return (true);
+	LIST_FOREACH(p, &q->allowed, next)
+		if (!store_one(q, p))
+			return (false);
+	return (true);
+}
+
+void
+match_serve(struct shard *s, struct client *c, const struct bk_hub_request *r)
+{
+	struct match_query q = {.s = s,
+	    .c = c,
+	    .txn_id = r->txn_id,
+	    .glob = r->topic};
+
+	if (bk_hub_match_request_decode(r->relay, &q.m) != BK_OK ||
+	    q.glob.len == 0 || !pattern_text_valid(q.glob)) {
+		refuse(&q, BK_HUB_MALFORMED, "malformed request");
+		return;
+	}
+	q.subscriber = intern_string(s->hub->names, q.m.subscriber);
+	if (q.subscriber == 0 || !limit_to_rights(&q))
+		refuse(&q, BK_HUB_DOWN, "the hub is out of memory");
+	else if (LIST_EMPTY(&q.allowed))
+		forbid(&q);
+	else if (q.m.prefs.has_filter && !filter_known(q.m.prefs.filter))
+		refuse(&q, BK_HUB_BAD_FILTER, "unknown filter");
+	else if ((q.m.flags & BK_MATCH_REMOVE) != 0)
+		serve_remove(&q);
+	else if ((q.m.flags & BK_MATCH_LIVE) != 0 || store(&q))
+		watch_respond(&q);
+	patterns_fini(&q.allowed);
+	if (q.subscriber != 0)
+		intern_unref(s->hub->names, q.subscriber);
+}

@@ -1,0 +1,443 @@
+/*
+ * match_watch.c - tells connected clients which topics match their patterns.
+ *
+ * A watcher is one client's interest in one pattern. The client requests the
+ * matching topics a page at a time. After the last page, the shard sends it one
+ * notice when there is more to request. Watchers exist only in memory, and a
+ * client that reconnects gets the whole list again.
+ *
+ * Only one client at a time watches a stored pattern, unless all of them share
+ * it. The others wait, and are given no topics.
+ */
+#include "hub-relay/shard/shard_impl.h"
+
+#include "base/array.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define PAGE_BYTES 16384
+#define SCAN_MAX 65536 /* topics examined for one page */
+/* A client with this many unreported topics is disconnected. It gets them with
+ * the whole list when it reconnects. */
+#define UNREPORTED_MAX (1 << 20)
+/* Without a stored pattern, a new topic has no subscription until the client
+ * subscribes. Its messages are kept for this many seconds meanwhile. */
+#define KEEP_TICKS 60
+
+struct new_topic {
+	uint64_t first; /* id of the topic's first message */
+	uint32_t topic;
+	unsigned tick; /* shard.ticks when the topic was created */
+};
+
+struct watcher {
+	LIST_ENTRY(watcher) next;
+	struct client *client;
+	uint64_t id, generation;
+	unsigned flags;              /* BK_MATCH_* */
+	uint32_t subscriber;         /* interned name */
+	struct pattern_list allowed; /* never empty; all have the same glob */
+	/* The next topic number to examine, or TOPIC_NONE once the topics that
+	 * existed at the start have been listed. */
+	uint32_t cursor;
+	bool is_waiting; /* another client has the stored pattern */
+	bool is_current; /* the client has the last page and awaits a notice */
+	/* The topics created since the start, oldest first. The first
+	 * `nreported` of them have been sent. */
+	struct new_topic *created;
+	size_t ncreated, nreported, size;
+};
+
+static bool
+is_live(const struct watcher *w)
+{
+	return ((w->flags & BK_MATCH_LIVE) != 0);
+}
+
+static const char *
+glob_of(const struct watcher *w)
+{
+	return (LIST_FIRST(&w->allowed)->glob);
+}
+
+/* Tell the remote regions about a pattern that the shard does not store. */
+static void
+report_interest(struct shard *s, const struct watcher *w, bool wanted)
+{
+	const struct pattern *p;
+
+	if (is_live(w))
+		LIST_FOREACH(p, &w->allowed, next)
+			s->observer->pattern_changed(s->observer_arg, p,
+			    wanted);
+}
+
+static void
+watcher_free(struct shard *s, struct watcher *w)
+{
+	LIST_REMOVE(w, next);
+	s->matching.nwatchers--;
+	client_unref(w->client);
+	intern_unref(s->hub->names, w->subscriber);
+	patterns_fini(&w->allowed);
+	free(w->created);
+	free(w);
+}
+
+/* Send a page, as the response to a query or as a notice. */
+static void
+send_page(struct shard *s, struct client *c, struct bk_hub_match_page *page,
+    struct bk_hub_response *r)
+{
+	struct bk_buf result = {0};
+
+	page->shard = claim_shard(s->claim);
+	if (bk_hub_match_page_put(page, &result) == 0) {
+		r->result = bk_buf_content(&result);
+		respond_when_stored(s, c, r);
+	} else {
+		client_end(c, "out of memory");
+	}
+	bk_buf_fini(&result);
+}
+
+static void
+send_notice(struct shard *s, struct watcher *w, enum bk_hub_event event)
+{
+	w->is_current = false;
+	send_page(s, w->client, &(struct bk_hub_match_page){.id = w->id},
+	    &(struct bk_hub_response){.event = event,
+		.topic = bk_text_bytes(glob_of(w)),
+		.subscriber = intern_text(s->hub->names, w->subscriber)});
+}
+
+/* Functions that give a stored pattern to one client at a time. */
+
+/* Return a connected watcher that keeps `w` from having its stored pattern, or
+ * NULL. */
+static struct watcher *
+find_rival(const struct shard *s, const struct watcher *w)
+{
+	struct watcher *o;
+
+	if (is_live(w))
+		return (NULL);
+	LIST_FOREACH(o, &s->matching.watchers, next)
+		if (o != w && o->subscriber == w->subscriber &&
+		    !o->is_waiting && !is_live(o) &&
+		    (o->flags & w->flags & BK_MATCH_SHARED) == 0 &&
+		    strcmp(glob_of(o), glob_of(w)) == 0 &&
+		    !client_is_gone(o->client))
+			break;
+	return (o);
+}
+
+static void
+acquire(struct shard *s, struct watcher *w, bool force)
+{
+	struct watcher *rival;
+
+	while ((rival = find_rival(s, w)) != NULL && force) {
+		send_notice(s, rival, BK_HUB_FORCED_CLOSED);
+		rival->is_waiting = true;
+	}
+	w->is_waiting = rival != NULL;
+	if (rival != NULL)
+		client_probe(rival->client);
+}
+
+/* Return the watcher of a query, which is new if the client has started again
+ * or has reconnected. Return NULL when out of memory or if there are too many
+ * watchers. */
+static struct watcher *
+get_watcher(struct match_query *q)
+{
+	struct shard *s = q->s;
+	struct watcher *old, *w;
+
+	LIST_FOREACH(old, &s->matching.watchers, next)
+		if (old->id == q->m.id && old->subscriber == q->subscriber)
+			break;
+	if (old != NULL && old->client == q->c &&
+	    old->generation == q->m.generation)
+		return (old);
+	if ((old == NULL && s->matching.nwatchers >= PATTERNS_MAX) ||
+	    (w = malloc(sizeof(*w))) == NULL)
+		return (NULL);
+	*w = (struct watcher){.client = q->c,
+	    .id = q->m.id,
+	    .generation = q->m.generation,
+	    .flags = q->m.flags,
+	    .subscriber = q->subscriber,
+	    .is_waiting = true};
+	client_ref(q->c);
+	intern_ref(s->hub->names, q->subscriber);
+	LIST_SWAP(&w->allowed, &q->allowed, pattern, next);
+	LIST_INSERT_HEAD(&s->matching.watchers, w, next);
+	s->matching.nwatchers++;
+	report_interest(s, w, true);
+	if (old != NULL) {
+		report_interest(s, old, false);
+		watcher_free(s, old);
+	}
+	return (w);
+}
+
+/* Functions that list topics. */
+
+/* Append a topic's name to `names` if the topic exists and matches. Return
+ * false when out of memory. */
+static bool
+put_name(const struct shard *s, const struct pattern_list *allowed,
+    uint32_t topic, struct bk_buf *names)
+{
+	struct bk_bytes name;
+
+	if (!topics_has(s->topics, topic))
+		return (true);
+	name = topics_name(s->topics, topic);
+	return (!patterns_match(allowed, name) ||
+	    (bk_buf_put_u16(names, (uint16_t)name.len) == 0 &&
+		bk_buf_put(names, name.data, name.len) == 0));
+}
+
+static bool
+list_existing(const struct shard *s, const struct pattern_list *allowed,
+    uint32_t *cursor, struct bk_buf *names)
+{
+	for (size_t n = 0; *cursor != TOPIC_NONE && n < SCAN_MAX &&
+	     bk_buf_len(names) < PAGE_BYTES;
+	     n++) {
+		if (!put_name(s, allowed, *cursor, names))
+			return (false);
+		*cursor = topics_next(s->topics, *cursor + 1);
+	}
+	return (true);
+}
+
+/* List the new topics before the others. A new topic can be in both lists, and
+ * the client must know that it is new in order to read it from its start. */
+static bool
+list_watched(const struct shard *s, struct watcher *w,
+    struct bk_hub_match_page *page, struct bk_buf *names)
+{
+	if (w->is_waiting) {
+		page->flags = BK_PAGE_BUSY;
+		return (true);
+	}
+	if (w->nreported < w->ncreated)
+		page->flags = BK_PAGE_NEW;
+	else if (!list_existing(s, &w->allowed, &w->cursor, names))
+		return (false);
+	while (w->nreported < w->ncreated && bk_buf_len(names) < PAGE_BYTES)
+		if (!put_name(s, &w->allowed, w->created[w->nreported++].topic,
+			names))
+			return (false);
+	w->is_current = w->cursor == TOPIC_NONE && w->nreported == w->ncreated;
+	if (!w->is_current)
+		page->flags |= BK_PAGE_MORE;
+	return (true);
+}
+
+void
+watch_respond(struct match_query *q)
+{
+	struct bk_hub_match_page page = {.id = q->m.id};
+	struct bk_buf names = {0};
+	struct watcher *w;
+	bool ok;
+
+	if ((q->m.flags & BK_MATCH_WATCH) == 0) {
+		uint32_t cursor = (uint32_t)q->m.cursor;
+
+		ok = list_existing(q->s, &q->allowed, &cursor, &names);
+		page.cursor = cursor;
+		page.flags = cursor != TOPIC_NONE ? BK_PAGE_MORE : 0;
+	} else if ((w = get_watcher(q)) != NULL) {
+		if (w->is_waiting)
+			acquire(q->s, w, (q->m.flags & BK_MATCH_FORCE) != 0);
+		ok = list_watched(q->s, w, &page, &names);
+	} else {
+		respond_code(q->s, q->c, q->txn_id, BK_HUB_DOWN,
+		    "too many clients are subscribed to patterns");
+		return;
+	}
+	page.names = bk_buf_content(&names);
+	if (ok)
+		send_page(q->s, q->c, &page,
+		    &(struct bk_hub_response){.txn_id = q->txn_id});
+	else
+		client_end(q->c, "out of memory");
+	bk_buf_fini(&names);
+}
+
+int
+watch_topic(struct shard *s, uint32_t topic)
+{
+	struct watcher *w;
+
+	LIST_FOREACH(w, &s->matching.watchers, next) {
+		if (w->is_waiting || client_is_gone(w->client) ||
+		    !patterns_match(&w->allowed, topics_name(s->topics, topic)))
+			continue;
+		if (BK_ARRAY_RESERVE(w->created, w->size, w->ncreated + 1) ==
+		    -1)
+			return (-1);
+		w->created[w->ncreated++] =
+		    (struct new_topic){topics_at(s->topics, topic)->last + 1,
+			topic, s->ticks};
+		if (w->ncreated - w->nreported >= UNREPORTED_MAX)
+			client_end(w->client,
+			    "the client does not subscribe to the new topics "
+			    "of its pattern");
+		else if (w->is_current)
+			send_notice(s, w, BK_HUB_NO_EVENT);
+	}
+	return (0);
+}
+
+bool
+watch_covers(const struct shard *s, const struct client *c, uint32_t subscriber,
+    struct bk_bytes topic)
+{
+	const struct watcher *w;
+
+	LIST_FOREACH(w, &s->matching.watchers, next)
+		if (w->client == c && w->subscriber == subscriber &&
+		    !w->is_waiting && patterns_match(&w->allowed, topic))
+			return (true);
+	return (false);
+}
+
+void
+watch_removed(const struct match_query *q)
+{
+	struct watcher *w, *next;
+
+	LIST_FOREACH_SAFE(w, &q->s->matching.watchers, next, next)
+		if (!is_live(w) && w->subscriber == q->subscriber &&
+		    bk_bytes_equal(bk_text_bytes(glob_of(w)), q->glob)) {
+			send_notice(q->s, w, BK_HUB_NO_EVENT);
+			watcher_free(q->s, w);
+		}
+}
+
+/* Functions that keep new topics until a live watcher has subscribed. */
+
+static bool
+is_kept(const struct shard *s, const struct watcher *w,
+    const struct new_topic *t)
+{
+	return (is_live(w) && s->ticks - t->tick < KEEP_TICKS);
+}
+
+void
+watch_keep_topics(struct shard *s)
+{
+	const struct watcher *w;
+
+	LIST_FOREACH(w, &s->matching.watchers, next)
+		for (size_t i = 0; i < w->ncreated; i++) {
+			const struct new_topic *t = &w->created[i];
+
+			if (is_kept(s, w, t) && topics_has(s->topics, t->topic))
+				topics_at(s->topics, t->topic)->idle = false;
+		}
+}
+
+void
+watch_keep_messages(struct shard *s)
+{
+	struct watermarks *marks = &s->watermarks;
+	const struct watcher *w;
+
+	LIST_FOREACH(w, &s->matching.watchers, next)
+		for (size_t i = 0; i < w->ncreated; i++) {
+			const struct new_topic *t = &w->created[i];
+
+			if (is_kept(s, w, t) && t->topic < marks->n &&
+			    t->first < marks->first[t->topic])
+				marks->first[t->topic] = t->first;
+		}
+}
+
+/* Drop the new topics that have been reported and need not be kept. */
+static void
+trim(const struct shard *s, struct watcher *w)
+{
+	size_t n = 0;
+
+	while (n < w->nreported && !is_kept(s, w, &w->created[n]))
+		n++;
+	w->ncreated -= n;
+	w->nreported -= n;
+	if (w->ncreated > 0) {
+		memmove(w->created, w->created + n,
+		    w->ncreated * sizeof(*w->created));
+		return;
+	}
+	free(w->created);
+	w->created = NULL;
+	w->size = 0;
+}
+
+void
+watch_tick(struct shard *s)
+{
+	struct watcher *w, *next;
+
+	LIST_FOREACH_SAFE(w, &s->matching.watchers, next, next) {
+		if (client_is_gone(w->client)) {
+			report_interest(s, w, false);
+			watcher_free(s, w);
+			continue;
+		}
+		trim(s, w);
+		if (w->is_waiting && find_rival(s, w) == NULL) {
+			w->is_waiting = false;
+			w->cursor = 0;
+			send_notice(s, w, BK_HUB_NO_EVENT);
+		}
+	}
+}
+
+void
+watch_end_all(struct shard *s, const char *why)
+{
+	struct watcher *w, *next;
+
+	LIST_FOREACH_SAFE(w, &s->matching.watchers, next, next) {
+		if (why != NULL)
+			client_end(w->client, why);
+		watcher_free(s, w);
+	}
+}
+
+/* Functions for the observer. */
+
+bool
+shard_patterns_match(const struct shard *s, struct bk_bytes topic)
+{
+	const struct watcher *w;
+
+	LIST_FOREACH(w, &s->matching.watchers, next)
+		if (is_live(w) && patterns_match(&w->allowed, topic))
+			return (true);
+	return (patterns_match(&s->matching.stored, topic));
+}
+
+void
+shard_each_pattern(const struct shard *s,
+    void (*fn)(void *arg, const struct pattern *p), void *arg)
+{
+	const struct watcher *w;
+	const struct pattern *p;
+
+	LIST_FOREACH(p, &s->matching.stored, next)
+		fn(arg, p);
+	LIST_FOREACH(w, &s->matching.watchers, next)
+		if (is_live(w))
+			LIST_FOREACH(p, &w->allowed, next)
+				fn(arg, p);
+}

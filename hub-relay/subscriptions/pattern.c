@@ -1,0 +1,101 @@
+/* pattern.c - keeps lists of patterns and compares topic names with them. */
+#include "hub-relay/subscriptions/pattern.h"
+
+#include "crypto/rights.h"
+#include "wire/hedwig.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define SPECIAL "*?[\\"
+
+bool
+pattern_text_valid(struct bk_bytes text)
+{
+	return (text.len == 0 ||
+	    (text.len <= BK_TOPIC_MAX &&
+		memchr(text.data, '\0', text.len) == NULL));
+}
+
+struct pattern *
+pattern_add(struct pattern_list *l, struct bk_bytes glob, struct bk_bytes grant)
+{
+	struct pattern *p = calloc(1, sizeof(*p) + glob.len + grant.len + 2);
+
+	if (p == NULL)
+		return (NULL);
+	if (glob.len > 0)
+		memcpy(p->glob, glob.data, glob.len);
+	if (grant.len > 0)
+		memcpy(p->glob + glob.len + 1, grant.data, grant.len);
+	p->grant = p->glob + glob.len + 1;
+	p->prefix = (uint16_t)strcspn(p->glob, SPECIAL);
+	LIST_INSERT_HEAD(l, p, next);
+	return (p);
+}
+
+void
+pattern_free(struct pattern *p)
+{
+	LIST_REMOVE(p, next);
+	free(p);
+}
+
+void
+patterns_fini(struct pattern_list *l)
+{
+	struct pattern *p, *next;
+
+	LIST_FOREACH_SAFE(p, l, next, next)
+		free(p);
+	LIST_INIT(l);
+}
+
+struct pattern *
+patterns_find(const struct pattern_list *l, uint32_t subscriber,
+    struct bk_bytes glob, struct bk_bytes grant)
+{
+	struct pattern *p;
+
+	LIST_FOREACH(p, l, next)
+		if (p->subscriber == subscriber &&
+		    bk_bytes_equal(bk_text_bytes(p->glob), glob) &&
+		    bk_bytes_equal(bk_text_bytes(p->grant), grant))
+			break;
+	return (p);
+}
+
+/* As in the peers file, a name that contains a NUL matches no pattern. */
+bool
+pattern_matches(const struct pattern *p, struct bk_bytes topic)
+{
+	char name[BK_TOPIC_MAX + 1];
+
+	if (topic.len == 0 || topic.len < p->prefix ||
+	    memcmp(topic.data, p->glob, p->prefix) != 0 ||
+	    !pattern_text_valid(topic))
+		return (false);
+	memcpy(name, topic.data, topic.len);
+	name[topic.len] = '\0';
+	return (bk_name_matches(p->glob, name) &&
+	    (p->grant[0] == '\0' || bk_name_matches(p->grant, name)));
+}
+
+bool
+patterns_match(const struct pattern_list *l, struct bk_bytes topic)
+{
+	const struct pattern *p;
+
+	LIST_FOREACH(p, l, next)
+		if (pattern_matches(p, topic))
+			return (true);
+	return (false);
+}
+
+bool
+pattern_is_empty(const struct pattern *p)
+{
+	size_t n = strcspn(p->grant, SPECIAL);
+
+	return (memcmp(p->glob, p->grant, n < p->prefix ? n : p->prefix) != 0);
+}

@@ -1,0 +1,50 @@
+/*
+ * pattern.h - shell patterns that select topics, limited by a peer's rights.
+ *
+ * A pattern selects the topics that match both its glob, which the subscriber
+ * chose, and its grant, which is the pattern of one subscribe right in the
+ * peers file. A peer with several such rights needs one pattern for each.
+ */
+#ifndef HUB_PATTERN_H
+#define HUB_PATTERN_H
+
+#include "base/buf.h"
+
+#include <bsd/sys/queue.h>
+#include <stdbool.h>
+
+/* The most patterns that a shard stores, and that it lets clients watch. Each
+ * new topic is compared with all of them. */
+#define PATTERNS_MAX 4096
+
+struct pattern {
+	LIST_ENTRY(pattern) next;
+	/* A stored pattern has an interned subscriber name and interned
+	 * preferences, which the shard manages. */
+	uint32_t subscriber;
+	uint16_t prefs;
+	uint16_t prefix;   /* length of the literal start of the glob */
+	const char *grant; /* "" grants every topic */
+	char glob[];
+};
+LIST_HEAD(pattern_list, pattern);
+
+/* Return true if a glob or grant has at most BK_TOPIC_MAX bytes and no NUL. */
+bool pattern_text_valid(struct bk_bytes text);
+/* Add a pattern, whose glob and grant must be valid. Return NULL when out of
+ * memory. */
+struct pattern *pattern_add(struct pattern_list *l, struct bk_bytes glob,
+    struct bk_bytes grant);
+void pattern_free(struct pattern *p);
+void patterns_fini(struct pattern_list *l);
+/* Return the first pattern with these fields, or NULL. */
+struct pattern *patterns_find(const struct pattern_list *l, uint32_t subscriber,
+    struct bk_bytes glob, struct bk_bytes grant);
+bool pattern_matches(const struct pattern *p, struct bk_bytes topic);
+/* Return true if any pattern of the list selects the topic. */
+bool patterns_match(const struct pattern_list *l, struct bk_bytes topic);
+/* Return true if the literal starts of a glob and a grant differ, so that no
+ * topic can match both. */
+bool pattern_is_empty(const struct pattern *p);
+
+#endif

@@ -1,0 +1,157 @@
+/*
+ * match.c - turns the patterns of --match into topics, which hub-sub then
+ * handles like its operands.
+ */
+#include "hub-sub/match.h"
+
+#include "base/log.h"
+#include "client/hub/hub_match.h"
+#include "crypto/rights.h"
+#include "hub-sub/topic.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+struct match {
+	struct matches *all;
+	const char *pattern;
+	struct bk_hub_match *search;
+};
+
+struct matches {
+	struct run *run;
+	void (*ready)(void *arg);
+	void *arg;
+	struct match each[];
+};
+
+static bool
+is_watching(const struct options *o)
+{
+	return (o->task == TASK_READ && o->count != 0);
+}
+
+/* Return true if a topic matches one of the first n patterns. */
+static bool
+matches_first(const struct options *o, size_t n, struct bk_bytes topic)
+{
+	char name[BK_TOPIC_MAX + 1];
+
+	if (topic.len >= sizeof(name) ||
+	    memchr(topic.data, '\0', topic.len) != NULL)
+		return (false);
+	memcpy(name, topic.data, topic.len);
+	name[topic.len] = '\0';
+	for (size_t i = 0; i < n; i++)
+		if (bk_name_matches(o->patterns[i], name))
+			return (true);
+	return (false);
+}
+
+bool
+matches_include(const struct options *o, struct bk_bytes topic)
+{
+	return (matches_first(o, o->npatterns, topic));
+}
+
+static void
+on_readable(void *arg)
+{
+	const struct match *m = arg;
+
+	m->all->ready(m->all->arg);
+}
+
+static void
+on_ended(void *arg, enum bk_status status, const char *why)
+{
+	const struct match *m = arg;
+	struct run *r = m->all->run;
+
+	if (status != BK_OK)
+		topic_report(r, bk_text_bytes(m->pattern), status, why);
+	run_topic_ended(r, bk_status_exit(status));
+}
+
+static struct bk_hub_match_params
+params_of(const struct run *r)
+{
+	const struct options *o = r->o;
+	struct bk_hub_match_params p = {
+	    .subscriber = o->subscriber != NULL ? r->subscriber : r->self,
+	    .mode = o->task == TASK_READ ? o->mode : BK_HUB_ATTACH,
+	    .prefs = o->prefs,
+	};
+
+	if (o->subscriber == NULL)
+		p.flags |= BK_MATCH_LIVE;
+	if (is_watching(o))
+		p.flags |= BK_MATCH_WATCH;
+	if (o->force)
+		p.flags |= BK_MATCH_FORCE;
+	if (o->task == TASK_UNSUBSCRIBE)
+		p.flags |= BK_MATCH_REMOVE;
+	if (o->wait)
+		p.wait_until = o->wait_for == BK_FOREVER ?
+		    BK_FOREVER :
+		    bk_clock_now() + o->wait_for;
+	return (p);
+}
+
+struct matches *
+matches_new(struct run *r, void (*ready)(void *arg), void *arg)
+{
+	static const struct bk_hub_match_events events = {on_readable,
+	    on_ended};
+	struct bk_hub_match_params p = params_of(r);
+	struct matches *all =
+	    calloc(1, sizeof(*all) + r->o->npatterns * sizeof(*all->each));
+
+	if (all == NULL)
+		return (NULL);
+	all->run = r;
+	all->ready = ready;
+	all->arg = arg;
+	for (size_t i = 0; i < r->o->npatterns; i++) {
+		struct match *m = &all->each[i];
+
+		m->all = all;
+		m->pattern = r->o->patterns[i];
+		p.pattern = bk_text_bytes(m->pattern);
+		m->search = bk_hub_match_new(r->hubs->hub, &p, &events, m);
+		if (m->search == NULL) {
+			matches_free(all);
+			return (NULL);
+		}
+	}
+	return (all);
+}
+
+void
+matches_free(struct matches *all)
+{
+	if (all == NULL)
+		return;
+	for (size_t i = 0; i < all->run->o->npatterns; i++)
+		bk_hub_match_free(all->each[i].search);
+	free(all);
+}
+
+bool
+matches_next(struct matches *all, struct bk_bytes *topic,
+    enum topic_origin *origin)
+{
+	const struct options *o = all->run->o;
+	bool is_new;
+
+	for (size_t i = 0; i < o->npatterns; i++)
+		while (bk_hub_match_next(all->each[i].search, topic, &is_new)) {
+			/* A topic that several patterns match belongs to the
+			 * first of them. */
+			if (matches_first(o, i, *topic))
+				continue;
+			*origin = is_new ? TOPIC_CREATED : TOPIC_MATCHED;
+			return (true);
+		}
+	return (false);
+}

@@ -1,0 +1,445 @@
+/*
+ * hub_match.c - sends BK_QUERY_MATCH to every shard and collects the topics.
+ *
+ * Each shard has at most one query in flight and one page of names. The next
+ * page is requested only when the application has read the previous one. All
+ * queries are sent, and the end is reported, from a timer.
+ */
+#include "client/hub/hub_match.h"
+
+#include "client/hub/hub_impl.h"
+
+#include <bsd/string.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* Delay before a query is repeated. A hub may not have noticed yet that the
+ * previous user of a pattern has exited, so a pattern that is in use is
+ * requested once more before that counts as an error. */
+#define RETRY_DELAY BK_SECOND
+#define UNSUPPORTED \
+	"a hub does not support patterns; upgrade all hubs of the region"
+
+struct match_shard {
+	struct bk_hub_match *match;
+	struct bk_hub_route *route;
+	struct bk_hub_call *call; /* the query in flight, or NULL */
+	struct bk_buf request;    /* the parameters of that query */
+	struct bk_buf names;      /* the unread part of the page */
+	uint64_t generation, cursor;
+	int64_t due;  /* when to send a query, or BK_FOREVER */
+	bool is_new;  /* the names are those of new topics */
+	bool sent;    /* a query may have taken effect */
+	bool stored;  /* a query has succeeded */
+	bool busy;    /* the last response said that the pattern is in use */
+	bool granted; /* a response has said otherwise */
+	bool listed;  /* all topics that existed at the start are known */
+};
+
+struct bk_hub_match {
+	LIST_ENTRY(bk_hub_match) next;
+	struct bk_hub *hub;
+	struct bk_hub_match_params params;
+	const struct bk_hub_match_events *events;
+	void *arg;
+	uint64_t id;
+	struct bk_timer *timer;
+	/* A query that is answered once the region's shards are known. */
+	struct bk_hub_call *probe;
+	struct match_shard *shards;
+	uint32_t nshards;
+	uint32_t reading; /* the shard that is being read */
+	size_t unread;    /* shards with unread names */
+	bool found;       /* some shard had the pattern that is being removed */
+	bool ended;
+	enum bk_status status;
+	char why[200];
+	uint8_t name[BK_TOPIC_MAX]; /* the result of bk_hub_match_next() */
+};
+
+static bool
+is_watching(const struct bk_hub_match *m)
+{
+	return ((m->params.flags & BK_MATCH_WATCH) != 0);
+}
+
+/* Schedule the end of the search with an error. `why` may be NULL. */
+static void
+fail(struct bk_hub_match *m, enum bk_status status, const char *why)
+{
+	if (m->status != BK_OK)
+		return;
+	m->status = status;
+	(void)strlcpy(m->why, why != NULL ? why : "", sizeof(m->why));
+	bk_timer_set(m->timer, 0);
+}
+
+static void
+schedule(struct match_shard *s, int64_t delay)
+{
+	s->due = delay == 0 ? 0 : bk_clock_now() + delay;
+	bk_timer_set(s->match->timer, 0);
+}
+
+/* Withdraw a query. A late response to it is ignored. */
+static void
+cancel(struct bk_hub *h, struct bk_hub_call **call)
+{
+	struct bk_hub_call *c = *call;
+
+	*call = NULL;
+	if (c == NULL)
+		return;
+	c->other.cb = NULL;
+	if (c->route == NULL)
+		return; /* the query has failed and is about to be freed */
+	bk_hub_route_remove(c);
+	bk_hub_call_free(h, c);
+}
+
+static void
+free_shards(struct bk_hub_match *m)
+{
+	for (uint32_t i = 0; i < m->nshards; i++) {
+		cancel(m->hub, &m->shards[i].call);
+		bk_buf_fini(&m->shards[i].request);
+		bk_buf_fini(&m->shards[i].names);
+	}
+	free(m->shards);
+	m->shards = NULL;
+	m->nshards = m->reading = 0;
+	m->unread = 0;
+}
+
+/* The functions below handle responses. */
+
+static bool
+may_wait(const struct bk_hub_match *m)
+{
+	return (bk_clock_now() < m->params.wait_until);
+}
+
+/* The hub sends a notice when the pattern becomes free. Without one, ask again
+ * only to find out whether the wait has failed. */
+static void
+handle_busy(struct match_shard *s)
+{
+	struct bk_hub_match *m = s->match;
+
+	if (s->granted || m->params.wait_until == BK_FOREVER)
+		return;
+	if (may_wait(m))
+		schedule(s, m->params.wait_until - bk_clock_now());
+	else if (!s->busy)
+		schedule(s, RETRY_DELAY);
+	else
+		fail(m, BK_EHELD, NULL);
+	s->busy = true;
+}
+
+static void
+handle_page(struct match_shard *s, struct bk_bytes result)
+{
+	struct bk_hub_match *m = s->match;
+	struct bk_hub_match_page page;
+
+	if (bk_hub_match_page_decode(result, &page) != BK_OK) {
+		fail(m, BK_EPROTO, NULL);
+		return;
+	}
+	s->stored = true;
+	if ((page.flags & BK_PAGE_BUSY) != 0) {
+		handle_busy(s);
+		return;
+	}
+	if (bk_buf_put(&s->names, page.names.data, page.names.len) == -1) {
+		fail(m, BK_ENOMEM, NULL);
+		return;
+	}
+	s->granted = true;
+	s->cursor = page.cursor;
+	/* After a reconnect the hub lists all topics again. Those that the
+	 * application does not know were created in the meantime. */
+	s->is_new = s->listed || (page.flags & BK_PAGE_NEW) != 0;
+	if ((page.flags & BK_PAGE_MORE) != 0)
+		s->due = 0;
+	else
+		s->listed = true;
+	if (page.names.len > 0) {
+		m->unread++;
+		m->events->readable(m->arg);
+	}
+}
+
+static void
+handle_error(struct match_shard *s, enum bk_status status,
+    const struct bk_hub_response *r)
+{
+	struct bk_hub_match *m = s->match;
+	bool is_down = status == BK_EUNREACHABLE || status == BK_EOUTCOME;
+	char text[sizeof(m->why)];
+
+	if (is_down ? (s->stored && is_watching(m)) || may_wait(m) :
+		      status == BK_ENOENTRY && !s->stored && may_wait(m)) {
+		s->generation++;
+		schedule(s, RETRY_DELAY);
+	} else if (status == BK_EBADREQ && r == NULL) {
+		fail(m, status, UNSUPPORTED);
+	} else if (status == BK_EBADREQ) {
+		(void)snprintf(text, sizeof(text), "%.*s", (int)r->text.len,
+		    r->text.len > 0 ? (const char *)r->text.data : "");
+		fail(m, status, text);
+	} else {
+		fail(m, is_down ? BK_EUNREACHABLE : status, NULL);
+	}
+}
+
+static void
+on_response(void *arg, enum bk_status status, const struct bk_hub_response *r)
+{
+	struct match_shard *s = arg;
+	struct bk_hub_match *m = s->match;
+
+	s->call = NULL;
+	bk_timer_set(m->timer, 0);
+	if ((m->params.flags & BK_MATCH_REMOVE) != 0 &&
+	    (status == BK_OK || status == BK_ENOENTRY)) {
+		/* An interrupted client may have left the pattern in some
+		 * shards only. A repeated query may have removed it already. */
+		m->found |= status == BK_OK || s->generation > 0;
+		s->listed = true;
+	} else if (status == BK_OK) {
+		handle_page(s, r->result);
+	} else {
+		handle_error(s, status, r);
+	}
+}
+
+bool
+bk_hub_match_handle_event(struct bk_hub *h, const struct bk_hub_response *r)
+{
+	struct bk_hub_match_page page;
+	struct bk_hub_match *m;
+
+	if (LIST_EMPTY(&h->matches) || r->result.len == 0 ||
+	    bk_hub_match_page_decode(r->result, &page) != BK_OK)
+		return (false);
+	LIST_FOREACH(m, &h->matches, next)
+		if (m->id == page.id)
+			break;
+	if (m == NULL || page.shard >= m->nshards)
+		return (m != NULL);
+	if (r->event == BK_HUB_FORCED_CLOSED)
+		fail(m, BK_EFENCED, NULL);
+	else
+		schedule(&m->shards[page.shard], 0);
+	return (true);
+}
+
+void
+bk_hub_matches_lost(const struct bk_hub_route *route)
+{
+	struct bk_hub *h = route->hub;
+	struct bk_hub_match *m;
+	struct match_shard *s;
+
+	LIST_FOREACH(m, &h->matches, next) {
+		if (m->nshards == 0)
+			continue;
+		if (m->nshards != h->nshards ||
+		    m->shards[0].route != h->shards[0]) {
+			/* The region now has other shards. */
+			free_shards(m);
+			bk_timer_set(m->timer, 0);
+			continue;
+		}
+		for (s = m->shards; s < m->shards + m->nshards; s++) {
+			if (s->route != route ||
+			    (s->call == NULL && !is_watching(m)))
+				continue;
+			if (s->call != NULL && s->call->link == NULL &&
+			    !s->call->tried)
+				continue; /* the query has not been sent */
+			cancel(h, &s->call);
+			s->generation++;
+			schedule(s, 0);
+		}
+	}
+}
+
+/* The functions below send queries. */
+
+static void
+send_query(struct match_shard *s)
+{
+	struct bk_hub_match *m = s->match;
+	struct bk_hub_match_request query = {
+	    .id = m->id,
+	    .generation = s->generation,
+	    .cursor = s->cursor,
+	    .flags = m->params.flags,
+	    .mode = m->params.mode,
+	    .subscriber = m->params.subscriber,
+	    .prefs = m->params.prefs,
+	};
+
+	if (s->stored) {
+		query.mode = BK_HUB_ATTACH;
+		query.flags &= ~(unsigned)BK_MATCH_FORCE;
+	} else if (s->sent && query.mode == BK_HUB_CREATE) {
+		query.mode = BK_HUB_CREATE_OR_ATTACH;
+	}
+	s->sent = true;
+	s->due = BK_FOREVER;
+	bk_buf_consume(&s->request, bk_buf_len(&s->request));
+	if (bk_hub_match_request_put(&query, &s->request) == 0)
+		s->call = bk_hub_request_route(m->hub, s->route,
+		    &(struct bk_hub_request){.op = BK_HUB_PUBLISH,
+			.query = BK_QUERY_MATCH,
+			.topic = m->params.pattern,
+			.shard = (uint32_t)(s - m->shards),
+			.relay = bk_buf_content(&s->request)},
+		    on_response, s);
+	if (s->call == NULL)
+		fail(m, BK_ENOMEM, NULL);
+}
+
+static void
+on_probed(void *arg, enum bk_status status, const struct bk_hub_response *r)
+{
+	struct bk_hub_match *m = arg;
+
+	(void)r;
+	m->probe = NULL;
+	if (status != BK_OK && m->hub->region == BK_REGION_UNKNOWN &&
+	    !may_wait(m))
+		fail(m, status, NULL);
+	bk_timer_set(m->timer, 0);
+}
+
+/* Create the state of each shard, or first have the client find the shards. */
+static void
+start(struct bk_hub_match *m)
+{
+	struct bk_hub *h = m->hub;
+
+	if (h->region == BK_REGION_JAVA) {
+		fail(m, BK_EBADREQ, UNSUPPORTED);
+	} else if (h->region == BK_REGION_UNKNOWN) {
+		m->probe = bk_hub_request_topic(h,
+		    &(struct bk_hub_request){.op = BK_HUB_PUBLISH,
+			.query = BK_QUERY_OWNERS,
+			.topic = m->params.pattern},
+		    on_probed, m);
+		if (m->probe == NULL)
+			fail(m, BK_ENOMEM, NULL);
+	} else if ((m->shards = calloc(h->nshards, sizeof(*m->shards))) ==
+	    NULL) {
+		fail(m, BK_ENOMEM, NULL);
+	} else {
+		m->nshards = h->nshards;
+		for (uint32_t i = 0; i < m->nshards; i++) {
+			m->shards[i].match = m;
+			m->shards[i].route = h->shards[i];
+		}
+	}
+}
+
+static void
+end(struct bk_hub_match *m, enum bk_status status)
+{
+	m->ended = true;
+	cancel(m->hub, &m->probe);
+	free_shards(m);
+	m->events->ended(m->arg, status, m->why[0] != '\0' ? m->why : NULL);
+}
+
+static void
+advance(void *arg)
+{
+	struct bk_hub_match *m = arg;
+	int64_t now = bk_clock_now(), due = BK_FOREVER;
+	bool listed = true;
+
+	if (m->ended)
+		return;
+	if (m->status == BK_OK && m->nshards == 0 && m->probe == NULL)
+		start(m);
+	for (uint32_t i = 0; i < m->nshards && m->status == BK_OK; i++) {
+		struct match_shard *s = &m->shards[i];
+
+		listed = listed && s->listed;
+		if (s->call != NULL || bk_buf_len(&s->names) > 0)
+			continue;
+		if (s->due <= now)
+			send_query(s);
+		if (s->due < due)
+			due = s->due;
+	}
+	if (m->status != BK_OK)
+		end(m, m->status);
+	else if (!is_watching(m) && m->nshards > 0 && listed && m->unread == 0)
+		end(m,
+		    (m->params.flags & BK_MATCH_REMOVE) != 0 && !m->found ?
+			BK_ENOENTRY :
+			BK_OK);
+	else if (due != BK_FOREVER)
+		bk_timer_set(m->timer, due - now);
+}
+
+struct bk_hub_match *
+bk_hub_match_new(struct bk_hub *h, const struct bk_hub_match_params *params,
+    const struct bk_hub_match_events *events, void *arg)
+{
+	struct bk_hub_match *m = calloc(1, sizeof(*m));
+
+	if (m == NULL ||
+	    (m->timer = bk_timer_new(h->loop, advance, m)) == NULL) {
+		free(m);
+		return (NULL);
+	}
+	m->hub = h;
+	m->params = *params;
+	m->events = events;
+	m->arg = arg;
+	randombytes_buf(&m->id, sizeof(m->id));
+	LIST_INSERT_HEAD(&h->matches, m, next);
+	bk_timer_set(m->timer, 0);
+	return (m);
+}
+
+bool
+bk_hub_match_next(struct bk_hub_match *m, struct bk_bytes *topic, bool *is_new)
+{
+	struct match_shard *s;
+
+	if (m->unread == 0)
+		return (false);
+	while (bk_buf_len(&m->shards[m->reading].names) == 0)
+		m->reading = (m->reading + 1) % m->nshards;
+	s = &m->shards[m->reading];
+	topic->len = bk_be16_get(bk_buf_head(&s->names));
+	topic->data = memcpy(m->name, bk_buf_head(&s->names) + sizeof(uint16_t),
+	    topic->len);
+	*is_new = s->is_new;
+	bk_buf_consume(&s->names, sizeof(uint16_t) + topic->len);
+	if (bk_buf_len(&s->names) == 0) {
+		m->unread--;
+		bk_timer_set(m->timer, 0);
+	}
+	return (true);
+}
+
+void
+bk_hub_match_free(struct bk_hub_match *m)
+{
+	if (m == NULL)
+		return;
+	cancel(m->hub, &m->probe);
+	free_shards(m);
+	bk_timer_free(m->timer);
+	LIST_REMOVE(m, next);
+	free(m);
+}
