@@ -65,6 +65,22 @@ add(void *arg, const struct bk_input_item *item, int64_t *ledger_id,
 	return (-1);
 }
 
+/* Publish the lines that follow the last item. Each line must be a message body
+ * as it is, which excludes -i and --seal. */
+static void
+extend(void *arg, struct bk_payloads *more)
+{
+	struct publish *p = arg;
+
+	more->count = bk_hub_publish_more(p->hubs->hub, more->items,
+	    more->count, bk_buf_content(&p->builder.header),
+	    (uintptr_t)bk_pending_pushed(bk_ingest_pending(p->feed)));
+	more->bytes = 0;
+	for (size_t i = 0; i < more->count; i++)
+		more->bytes += more->items[i].len;
+	p->npending += more->count;
+}
+
 static void
 end(void *arg, bk_done_cb *done, void *done_arg)
 {
@@ -138,13 +154,6 @@ stop(void *arg)
 	if (p->running)
 		bk_hub_limit_timeout(p->hubs->hub, BK_HUB_TIMEOUT);
 }
-
-static const struct bk_ingest_ops feed_ops = {
-    .add = add,
-    .close = end,
-    .value = format_token,
-    .stop = stop,
-};
 
 /* The hub client calls the functions below. */
 
@@ -223,6 +232,13 @@ run(struct publish *p)
 int
 publish(const struct options *o)
 {
+	const struct bk_ingest_ops feed_ops = {
+	    .add = add,
+	    .extend = o->line == NULL && o->keyring == NULL ? extend : NULL,
+	    .close = end,
+	    .value = format_token,
+	    .stop = stop,
+	};
 	struct publish p = {.o = o, .builder.o = o, .printed_builder.o = o};
 	int signo, status = bk_ingest_new(&o->feed, &feed_ops, &p, &p.feed);
 

@@ -48,6 +48,11 @@ log_out(struct log *l)
 {
 	if (bk_buf_len(&l->out) > 0)
 		return (&l->out);
+	/* While the log is busy, allocate a whole entry at once, so that the
+	 * buffer is neither grown nor shrunk. */
+	if (l->nsent > 1 && l->out.data == NULL &&
+	    (l->out.data = malloc(LOG_ENTRY_SIZE + SHRINK_ABOVE)) != NULL)
+		l->out.cap = LOG_ENTRY_SIZE + SHRINK_ABOVE;
 	if (bk_buf_reserve(&l->out, ENTRY_HEAD) == NULL)
 		log_fail(l, BK_ENOMEM);
 	else

@@ -11,6 +11,7 @@
 #include "hub-relay/shard/shard_impl.h"
 
 #include "hub-relay/core/remote.h"
+#include "hub-relay/persistence/message_record.h"
 #include "wire/hedwig_publish.h"
 
 #define NO_MEMORY "the hub is out of memory"
@@ -54,21 +55,20 @@ static int
 append(struct shard *s, struct topic *t, struct record *r,
     struct bk_hub_message *m)
 {
+	size_t size;
+
 	m->id = r->id = t->last + 1;
-	s->scratch.start = s->scratch.end = 0;
-	if (bk_hub_message_put(m, &s->scratch) == -1) {
+	if ((size = message_record_put(r, m, log_out(s->log))) == 0) {
 		shard_fail(s, BK_ENOMEM);
 		return (-1);
 	}
-	r->body = bk_buf_content(&s->scratch);
-	if (shard_put(s, r) == 0)
-		return (-1);
+	(void)log_put(s->log);
 	t->last = r->id;
 	t->written = t->active = true;
 	t->idle = false;
 	if (t->has_policy &&
-	    retention_record(s->retention, r->topic, r->id, r->time_ms,
-		r->body.len) == -1) {
+	    retention_record(s->retention, r->topic, r->id, r->time_ms, size) ==
+		-1) {
 		shard_fail(s, BK_ENOMEM);
 		return (-1);
 	}

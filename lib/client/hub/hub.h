@@ -107,6 +107,12 @@ bool bk_hub_is_stalled(const struct bk_hub *h);
  * limit in hedwig.h is exceeded) or ENOMEM. */
 int bk_hub_publish(struct bk_hub *h, struct bk_bytes topic,
     struct bk_bytes body, struct bk_bytes header, void *tag);
+/* A faster way to publish further messages to the same topic, directly after a
+ * successful bk_hub_publish(). Take those of the first `n` bodies that can join
+ * its batch, and return their number, which may be 0. Their tags are `tag`,
+ * `tag` + 1 and so on. */
+size_t bk_hub_publish_more(struct bk_hub *h, const struct bk_bytes *bodies,
+    size_t n, struct bk_bytes header, uintptr_t tag);
 
 struct bk_hub_sub_params {
 	struct bk_bytes topic, subscriber;

@@ -20,6 +20,7 @@
 #include <errno.h>
 #include <sodium.h>
 #include <string.h>
+#include <sys/param.h>
 
 /* number of bits for a topic's count of unacknowledged messages; the count can
  * reach BK_HUB_WINDOW */
@@ -32,6 +33,8 @@
 #define ONE_MESSAGE (PENDING_MASK + 1 + 1)
 /* most bytes in a batch of several messages */
 #define BATCH_BYTES 65536
+/* number of messages offered together that suggests bulk input */
+#define LONG_RUN 128
 
 static_assert(BK_HUB_WINDOW <= PENDING_MASK,
     "the window must fit into PENDING_BITS");
@@ -114,6 +117,13 @@ call_new(struct bk_hub *h, struct bk_bytes topic, struct bk_bytes body,
 	return (NULL);
 }
 
+static bool
+has_space(const struct bk_hub_call *c, size_t size)
+{
+	return (
+	    bk_buf_len(&c->content) + BK_HUB_ITEM_HEAD + size <= BATCH_BYTES);
+}
+
 /* Return whether `c`, which may be NULL, can take a message with `size` bytes
  * of body and header. */
 static bool
@@ -121,15 +131,16 @@ can_join(const struct bk_hub_call *c, struct bk_bytes topic, size_t size)
 {
 	return (c != NULL && c->kind == BK_CALL_PUBLISH && c->publish.open &&
 	    c->route != NULL && TAILQ_NEXT(c, next) == NULL &&
-	    c->publish.count < BK_HUB_PUBLISH_MAX &&
-	    bk_buf_len(&c->content) + BK_HUB_ITEM_HEAD + size <= BATCH_BYTES &&
+	    c->publish.count < BK_HUB_PUBLISH_MAX && has_space(c, size) &&
 	    bk_bytes_equal(topic,
 		(struct bk_bytes){bk_buf_head(&c->content), c->topic_len}));
 }
 
+/* Append a message to a request. count_joined() must follow. Return 0, or -1 if
+ * out of memory. */
 static int
-join(struct bk_hub *h, struct bk_hub_call *c, struct bk_bytes body,
-    struct bk_bytes header, void *tag)
+put_message(struct bk_hub_call *c, struct bk_bytes body, struct bk_bytes header,
+    void *tag)
 {
 	uint8_t *p = bk_buf_reserve(&c->publish.tags, sizeof(tag));
 
@@ -137,11 +148,28 @@ join(struct bk_hub *h, struct bk_hub_call *c, struct bk_bytes body,
 		return (-1);
 	memcpy(p, &tag, sizeof(tag));
 	bk_buf_commit(&c->publish.tags, sizeof(tag));
-	c->publish.count++;
+	return (0);
+}
+
+/* Count `n` messages that were appended to a request, and give them their
+ * sequence numbers. */
+static void
+count_joined(struct bk_hub *h, struct bk_hub_call *c, size_t n)
+{
+	c->publish.count += (uint32_t)n;
 	if (c->publish.number != 0)
 		bk_hub_table_find(&h->numbers, c->publish.hash, NULL)->value +=
-		    ONE_MESSAGE;
+		    ONE_MESSAGE * n;
 	h->newest = c;
+}
+
+static int
+join(struct bk_hub *h, struct bk_hub_call *c, struct bk_bytes body,
+    struct bk_bytes header, void *tag)
+{
+	if (put_message(c, body, header, tag) == -1)
+		return (-1);
+	count_joined(h, c, 1);
 	return (0);
 }
 
@@ -196,6 +224,33 @@ bk_hub_publish(struct bk_hub *h, struct bk_bytes topic, struct bk_bytes body,
 	h->pending++;
 	h->pending_bytes += size;
 	return (0);
+}
+
+size_t
+bk_hub_publish_more(struct bk_hub *h, const struct bk_bytes *bodies, size_t n,
+    struct bk_bytes header, uintptr_t tag)
+{
+	struct bk_hub_call *c = h->newest;
+	size_t i;
+
+	if (!c->publish.open || c->route == NULL)
+		return (0);
+	n = MIN(n, BK_HUB_PUBLISH_MAX - c->publish.count);
+	/* Allocate a whole batch at once instead of growing it. */
+	if (n >= LONG_RUN && bk_buf_len(&c->content) < BATCH_BYTES)
+		(void)bk_buf_reserve(&c->content,
+		    BATCH_BYTES - bk_buf_len(&c->content));
+	for (i = 0; i < n; i++) {
+		size_t size = bodies[i].len + header.len;
+
+		if (!has_space(c, size) || is_full(h, c->topic_len + size) ||
+		    put_message(c, bodies[i], header, (void *)(tag + i)) == -1)
+			break;
+		h->pending++;
+		h->pending_bytes += c->topic_len + size;
+	}
+	count_joined(h, c, i);
+	return (i);
 }
 
 /* Return the tag of message `i` of a request, counted from 0. */

@@ -36,6 +36,16 @@ on_terminal() {
 	done
 }
 
+@test "-H, --seal and a small --window apply to each line of bulk input" {
+	hub-sub -s x -c 0 t
+	bk-ledger keygen key
+	seq 5000 >in
+	hub-pub -H a=1 --window 300,2k -T t in | cmp - in
+	hub-sub -s x -c 5000 -o '%h %s\n' t | cmp - <(sed 's/^/a=1 /' in)
+	hub-pub --seal key t in
+	hub-sub -s x -c 5000 --seal key t | cmp - in
+}
+
 @test "two publishers get the right id for each line although the hub is killed" {
 	local name
 	hub-sub -s x -c 0 t

@@ -1,6 +1,7 @@
 /* hub_batch.c - tests how a shard serves batched PUBLISH requests. */
 #include "t/lib/fixtures/hub_client_ops.h"
 
+#include "hub-relay/persistence/message_record.h"
 #include "wire/hedwig_publish.h"
 
 #include <inttypes.h>
@@ -139,10 +140,60 @@ test_bad_batches(void)
 	is_int(decode(&more, 1), BK_EBADREQ, "an oversized body is rejected");
 }
 
+/* Return whether the fast and the general encoder agree. The bits of `fields`
+ * select the optional fields of the message. */
+static bool
+encoders_agree(size_t len, uint64_t number, unsigned fields)
+{
+	static const uint8_t body[20000];
+	struct bk_hub_message m = {
+	    .body = {body, len},
+	    .has_id = true,
+	    .id = number,
+	    .region = fields & 1 ? rig_text("here") : none,
+	    .vector = {body, fields & 2 ? 125 : 0},
+	    .header = fields & 4 ? rig_text("header") : none,
+	    .time_ms = fields & 8 ? (int64_t)number : 0,
+	};
+	struct record r = {.type = REC_MSG,
+	    .topic = (uint32_t)number,
+	    .id = number,
+	    .producer = number / 2,
+	    .number = number / 3,
+	    .time_ms = (int64_t)(number / 5)};
+	struct bk_buf message = {0}, general = {0}, fast = {0};
+	bool agree = bk_hub_message_put(&m, &message) == 0;
+
+	r.body = bk_buf_content(&message);
+	agree = agree && record_put(&r, &general) == 0 &&
+	    message_record_put(&r, &m, &fast) == r.body.len &&
+	    bk_bytes_equal(bk_buf_content(&general), bk_buf_content(&fast));
+	bk_buf_fini(&message);
+	bk_buf_fini(&general);
+	bk_buf_fini(&fast);
+	return (agree);
+}
+
+static void
+test_encoder(void)
+{
+	static const size_t sizes[] = {0, 1, 100, 127, 128, 16350, 16384};
+	int wrong = 0;
+
+	tap_case("the fast encoder writes the same records as the general one");
+	for (size_t i = 0; i < sizeof(sizes) / sizeof(*sizes); i++)
+		for (int bits = 0; bits < 64; bits++)
+			for (unsigned fields = 0; fields < 16; fields++)
+				wrong += !encoders_agree(sizes[i],
+				    UINT64_MAX >> bits, fields);
+	is_int(wrong, 0, "all sizes, numbers and optional fields agree");
+}
+
 int
 main(void)
 {
 	test_duplicates();
 	test_bad_batches();
+	test_encoder();
 	return (tap_done());
 }
