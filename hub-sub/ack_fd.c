@@ -120,7 +120,6 @@ parse_line(struct ack_fd *a, struct bk_bytes line)
 	size_t len = blank == NULL ? line.len : (size_t)(blank - line.data);
 	struct topic *t = a->only;
 	char text[24];
-	uint64_t position;
 	int64_t id;
 
 	if (len >= sizeof(text))
@@ -130,11 +129,9 @@ parse_line(struct ack_fd *a, struct bk_bytes line)
 	if (blank != NULL)
 		t = find(a, (struct bk_bytes){blank + 1, line.len - len - 1});
 	if (t == NULL || bk_parse_int(text, 1, INT64_MAX, &id) == -1 ||
-	    !ack_tracker_finish(&t->tracker, (uint64_t)id, &position))
+	    !topic_acknowledge(t, (uint64_t)id))
 		return (false);
 	a->out--;
-	if (position != 0)
-		topic_consume(t, position);
 	if (t->tracker == NULL)
 		remove_topic(a, t);
 	return (true);

@@ -49,11 +49,20 @@ int
 ack_tracker_add(struct ack_tracker **m, uint64_t id)
 {
 	struct ack_tracker *grown = reserve_one(*m);
+	size_t at;
 
 	if (grown == NULL)
 		return (-1);
 	*m = grown;
-	grown->row[grown->end++] = (struct tracked_id){id, false};
+	/* Only a shared subscription delivers ids out of order or again. */
+	for (at = grown->end; at > grown->first && grown->row[at - 1].id >= id;)
+		at--;
+	if (at == grown->end || grown->row[at].id != id) {
+		memmove(grown->row + at + 1, grown->row + at,
+		    (grown->end - at) * sizeof(*grown->row));
+		grown->end++;
+	}
+	grown->row[at] = (struct tracked_id){id, false};
 	return (0);
 }
 

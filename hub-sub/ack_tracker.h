@@ -14,7 +14,7 @@
 
 struct ack_tracker; /* a NULL pointer is an empty tracker */
 
-/* Add an outstanding message. Ids must ascend. Return 0, or -1 if out of
+/* Add an outstanding message. Return 0, or -1 if out of
  * memory. */
 int ack_tracker_add(struct ack_tracker **m, uint64_t id);
 /* Mark a message as finished. Return false if it was not outstanding. Set

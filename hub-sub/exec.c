@@ -154,11 +154,8 @@ acknowledge(struct job *j)
 {
 	struct exec *e = j->e;
 	struct topic *t = j->topic;
-	uint64_t position;
 
-	(void)ack_tracker_finish(&t->tracker, j->input.id, &position);
-	if (position != 0)
-		topic_consume(t, position);
+	(void)topic_acknowledge(t, j->input.id);
 	job_free(j);
 	t->busy--;
 	topic_resume(t);

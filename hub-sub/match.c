@@ -87,6 +87,8 @@ params_of(const struct run *r)
 		p.flags |= BK_MATCH_LIVE;
 	if (is_watching(o))
 		p.flags |= BK_MATCH_WATCH;
+	if (o->shared)
+		p.flags |= BK_MATCH_SHARED;
 	if (o->force)
 		p.flags |= BK_MATCH_FORCE;
 	if (o->task == TASK_UNSUBSCRIBE)

@@ -20,6 +20,7 @@ static struct {
 	struct bk_opt_list where, match;
 	const char *subscriber, *list, *seek, *from, *ack, *dead_letter, *wait,
 	    *hub, *keyring_file;
+	bool shared;
 	bool create, attach, force, raw, once, in_order;
 	bool peek, lag, unsubscribe, yes;
 	int64_t count, window, bound, jobs;
@@ -28,6 +29,8 @@ static struct {
 static struct bk_opt table[] = {
     {'s', "subscriber", BK_OPT_TEXT, .value = &given.subscriber, .arg = "NAME",
 	.help = "create or resume the durable subscription NAME"},
+    {0, "shared", BK_OPT_FLAG, .value = &given.shared,
+	.help = "divide the subscription's messages among workers"},
     {'c', "count", BK_OPT_INT, .value = &given.count, .arg = "N",
 	.help = "stop after N messages", .min = 0, .max = INT64_MAX},
     {0, "ack", BK_OPT_TEXT, .value = &given.ack, .arg = "WHEN",
@@ -44,7 +47,7 @@ static struct bk_opt table[] = {
 	.help = "add all topics, even new ones, that match PATTERN"},
     {0, "topics", BK_OPT_TEXT, BK_OPT_HIDDEN, &given.list, .arg = "FILE",
 	.help = "read topic names from FILE, one per line"},
-    {0, "peek", BK_OPT_FLAG, .value = &given.peek,
+    {0, "peek", BK_OPT_FLAG, BK_OPT_HIDDEN, &given.peek,
 	.help = "print stored messages without acknowledging them"},
     {0, "lag", BK_OPT_FLAG, .value = &given.lag,
 	.help = "print the number of unacknowledged messages"},
@@ -324,6 +327,34 @@ parse_prefs(struct options *o)
 	p->bound = p->has_bound ? (uint32_t)given.bound : 0;
 }
 
+/* Check --shared, and limit a worker to the messages that it can start at
+ * once, so that a slow message holds back no other. */
+static void
+parse_shared(struct options *o)
+{
+	if (!given.shared)
+		return;
+	if (o->subscriber == NULL)
+		bk_usage("--shared needs -s NAME");
+	if (o->task != TASK_READ || o->count == 0)
+		return;
+	if (o->in_order || o->ack == ACK_NONE)
+		bk_usage("--shared cannot be combined with --in-order or "
+			 "--ack=none");
+	o->shared = true;
+	if (given.window != -1)
+		return;
+	o->adaptive = o->ack == ACK_READ;
+	if (o->ack == ACK_EXEC)
+		o->prefs.window = (uint32_t)o->jobs;
+	else if (o->ack == ACK_READ || o->ack == ACK_FD)
+		o->prefs.window = 1;
+	else
+		o->prefs.window = WORKER_WINDOW;
+	if (o->count > 0 && o->count < o->prefs.window)
+		o->prefs.window = (uint32_t)o->count;
+}
+
 static void
 parse_printer(struct options *o)
 {
@@ -400,6 +431,7 @@ options_parse(struct options *o, int argc, char **argv)
 	parse_command(o);
 	parse_ack(o);
 	parse_prefs(o);
+	parse_shared(o);
 	parse_printer(o);
 	o->wait = given.wait != NULL;
 	o->wait_for = bk_opt_wait(given.wait);

@@ -7,6 +7,10 @@
 
 struct bk_keyring;
 
+/* The default limit on a worker's unacknowledged messages, if it needs no
+ * lower one. */
+#define WORKER_WINDOW 1024
+
 enum task {
 	TASK_READ,        /* print messages or run a command for each */
 	TASK_PEEK,        /* print stored messages without acknowledging them */
@@ -32,13 +36,16 @@ struct options {
 	enum task task;
 	const char *const *topics; /* topics given as operands */
 	size_t ntopics;
-	const char *list; /* file of --topics, or NULL */
+	const char *list;            /* file of --topics, or NULL */
 	const char *const *patterns; /* arguments of --match */
 	size_t npatterns;
 	/* name given with -s, or NULL for a temporary subscription */
 	const char *subscriber;
 	enum bk_hub_mode mode;
 	bool force;
+	bool shared;
+	/* with --shared: adapt the window to the speed of the pipe's reader */
+	bool adaptive;
 	/* Subscription preferences. prefs.options points into the buffer
 	 * `where`. */
 	struct bk_hub_prefs prefs;

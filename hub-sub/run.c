@@ -5,10 +5,12 @@
 #include "hub-sub/run.h"
 
 #include "base/log.h"
+#include "client/hub/hub_consumer.h"
 #include "hub-sub/match.h"
 #include "hub-sub/spawn.h"
 #include "hub-sub/topic.h"
 #include "hub-sub/topic_list.h"
+#include "hub-sub/worker.h"
 #include "tool/opt/opt.h"
 #include "tool/report/progress.h"
 #include "tool/stream/async_stdout.h"
@@ -20,7 +22,8 @@
 #include <sysexits.h>
 
 #define PENDING_MAX 16384 /* limit on topics being opened or closed */
-#define RETRY_INTERVAL (250 * BK_MS) /* retry interval of --wait */
+/* The retry interval of --wait, if the hub does not notify standbys. */
+#define RETRY_INTERVAL (250 * BK_MS)
 /* During shutdown, give up if no hub responds to a CLOSE request for this
  * long. */
 #define CLOSE_TIMEOUT (5 * BK_SECOND)
@@ -52,6 +55,7 @@ struct run_state {
 	struct bk_progress *progress;
 	struct bk_timer *timer; /* retries topics for --wait */
 	struct bk_timer *limit; /* timeout for closing the subscriptions */
+	int64_t retry_due;      /* when `timer` fires, or BK_FOREVER */
 	int64_t wait_deadline;  /* end of --wait, in monotonic ns */
 	char self[33];
 	int signo; /* signal to raise at exit, or 0 */
@@ -179,6 +183,8 @@ begin_close(struct run_state *w, int64_t limit)
 	if (w->closing)
 		return;
 	w->closing = true;
+	if (w->r.worker != NULL)
+		worker_finish(w->r.worker);
 	w->unclosed = TAILQ_FIRST(&w->topics);
 	bk_timer_set(w->limit, limit);
 	close_some(w);
@@ -194,6 +200,8 @@ static void
 finish(struct run *r, bool all)
 {
 	r->ending = true;
+	if (r->worker != NULL)
+		worker_schedule(r->worker);
 	if (r->sink != NULL)
 		r->sink->ops->finish(r->sink, all);
 	else
@@ -342,19 +350,37 @@ run_topic_ended(struct run *r, int status)
 	end_if_no_topics(w);
 }
 
+static void
+retry_by(struct run_state *w, int64_t due)
+{
+	if (due >= w->retry_due)
+		return;
+	w->retry_due = due;
+	bk_timer_set(w->timer, due - bk_clock_now());
+}
+
+/* The hub client calls this when a subscription may have become available. */
+static void
+retry_now(void *arg)
+{
+	retry_by(arg, bk_clock_now());
+}
+
 bool
-run_retry_topic(struct topic *t)
+run_retry_topic(struct topic *t, const struct bk_hub_response *refusal)
 {
 	struct run_state *w = run_state(t->run);
 
 	if (!w->r.o->wait ||
 	    (!w->r.ending && bk_clock_now() >= w->wait_deadline))
 		return (false);
+	retry_by(w,
+	    bk_hub_will_notify(t->sub, refusal) ?
+		w->wait_deadline :
+		bk_clock_now() + RETRY_INTERVAL);
 	bk_hub_sub_free(t->sub);
 	t->sub = NULL;
 	t->state = TOPIC_RETRIED;
-	if (TAILQ_EMPTY(&w->again))
-		bk_timer_set(w->timer, RETRY_INTERVAL);
 	TAILQ_INSERT_TAIL(&w->again, t, waits);
 	return (true);
 }
@@ -366,6 +392,7 @@ retry_topics(void *arg)
 	struct topics again;
 	struct topic *t;
 
+	w->retry_due = BK_FOREVER;
 	TAILQ_INIT(&again);
 	TAILQ_CONCAT(&again, &w->again, waits);
 	while (!w->r.ending && (t = TAILQ_FIRST(&again)) != NULL) {
@@ -406,6 +433,22 @@ get_progress(void *arg, struct bk_progress_state *now)
 		now->total = wanted;
 }
 
+/* Prepare to consume durable subscriptions. Return 0, or -1 with errno. */
+static int
+become_consumer(struct run_state *w)
+{
+	const struct options *o = w->r.o;
+
+	if (o->subscriber == NULL || o->task != TASK_READ)
+		return (0);
+	if (o->shared && (w->r.worker = worker_new(&w->r)) == NULL)
+		return (-1);
+	return (bk_hub_set_consumer(w->r.hubs->hub,
+	    (o->wait ? BK_ROLE_STANDBY : 0U) |
+		(o->shared ? BK_ROLE_WORKER : 0U),
+	    retry_now, w));
+}
+
 static int
 set_up(struct run_state *w)
 {
@@ -422,6 +465,7 @@ set_up(struct run_state *w)
 	w->wait_deadline = o->wait_for == BK_FOREVER ?
 	    BK_FOREVER :
 	    bk_clock_now() + o->wait_for;
+	w->retry_due = BK_FOREVER;
 	w->timer = bk_timer_new(loop, retry_topics, w);
 	w->limit = bk_timer_new(loop, abandon_close, w);
 	w->sweep = bk_timer_new(loop, sweep_topics, w);
@@ -433,7 +477,7 @@ set_up(struct run_state *w)
 	w->ntopics = o->npatterns;
 	if (w->matches == NULL || w->timer == NULL || w->limit == NULL ||
 	    w->sweep == NULL || w->term == NULL || w->interrupt == NULL ||
-	    w->list == NULL)
+	    w->list == NULL || become_consumer(w) == -1)
 		return (-1);
 	if (o->task != TASK_READ && o->task != TASK_PEEK)
 		return (0);
@@ -449,6 +493,7 @@ tear_down(struct run_state *w)
 
 	if (w->r.sink != NULL)
 		w->r.sink->ops->free(w->r.sink);
+	worker_free(w->r.worker);
 	while ((t = TAILQ_FIRST(&w->topics)) != NULL) {
 		TAILQ_REMOVE(&w->topics, t, next);
 		topic_free(t);

@@ -19,6 +19,7 @@
 
 struct run;
 struct sink;
+struct worker;
 
 /* How hub-sub came to know of a topic. */
 enum topic_origin {
@@ -45,6 +46,7 @@ struct topic {
 	bool positioned;
 	/* number of references to this topic; with a command, the messages whose command has yet to succeed */
 	unsigned busy;
+	unsigned worker_refs; /* number of references from worker.c */
 	/* id of the last message that was accepted for processing or skipped by
 	 * the filter */
 	uint64_t seen;
@@ -97,7 +99,8 @@ struct sink *exec_new(struct run *r);
 struct run {
 	const struct options *o;
 	struct bk_hubs *hubs;
-	struct sink *sink; /* NULL for --lag and --unsubscribe */
+	struct sink *sink;     /* NULL for --lag and --unsubscribe */
+	struct worker *worker; /* NULL without --shared */
 	struct bk_bytes subscriber;
 	/* random subscriber name, used when there is no durable subscription */
 	struct bk_bytes self;
@@ -118,6 +121,9 @@ int run_topics(const struct options *o);
 /* Functions that output.c and exec.c call. */
 /* Acknowledge all messages of a topic up to and including id. */
 void topic_consume(struct topic *t, uint64_t id);
+/* Acknowledge one message that is in the topic's tracker. Return false if it is
+ * not outstanding. */
+bool topic_acknowledge(struct topic *t, uint64_t id);
 void topic_resume(struct topic *t);
 /* Shut down hub-sub with this exit status, once the pending messages have been
  * processed or discarded. */

@@ -12,6 +12,7 @@
 #include "client/hub/hub_encrypt.h"
 #include "hub-sub/match.h"
 #include "hub-sub/print.h"
+#include "hub-sub/worker.h"
 #include "tool/keys/keyring_file.h"
 
 #include <errno.h>
@@ -20,7 +21,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-static const struct bk_hub_sub_events sub_events, position_events;
+static const struct bk_hub_sub_events sub_events, worker_events,
+    position_events;
 
 struct topic *
 topic_new(struct run *r, struct bk_bytes name)
@@ -47,12 +49,13 @@ topic_free(struct topic *t)
 bool
 topic_release(struct topic *t)
 {
-	if (t->busy != 0 || t->beginning)
+	if (t->busy != 0 || t->beginning || t->worker_refs != 0)
 		return (false);
 	if (t->state == TOPIC_ENDED)
 		return (true);
 	if (t->state != TOPIC_ACTIVE || t->sub == NULL || t->run->ending ||
-	    t->run->o->task != TASK_READ || !bk_hub_sub_park(t->sub, t->run))
+	    t->run->o->task != TASK_READ || t->run->worker != NULL ||
+	    !bk_hub_sub_park(t->sub, t->run))
 		return (false);
 	t->sub = NULL;
 	return (true);
@@ -82,6 +85,8 @@ reason(const struct run *r, enum bk_status status)
 			"--force to take it over");
 	case BK_EFENCED:
 		return ("another process took over the subscription");
+	case BK_EBADVERSION:
+		return ("the hub does not support --shared; upgrade all hubs");
 	case BK_EINVAL:
 		return ("the hub does not support the subscription's message "
 			"filter");
@@ -168,7 +173,7 @@ start_delivery(struct topic *t)
 		p.seek = BK_SEEK_ID;
 		p.seek_to = t->seen + 1;
 	}
-	subscribe(t, &p, &sub_events);
+	subscribe(t, &p, o->shared ? &worker_events : &sub_events);
 }
 
 /* Query the subscription's position without starting delivery. */
@@ -248,7 +253,7 @@ on_position(void *arg, enum bk_status status,
 	if (status != BK_OK) {
 		run_topic_started(t);
 		if ((t->origin == TOPIC_NAMED || !end_if_released(t, status)) &&
-		    !run_retry_topic(t))
+		    !run_retry_topic(t, response))
 			fail(t, status);
 		return;
 	}
@@ -287,7 +292,7 @@ on_ready(void *arg, enum bk_status status,
 		return;
 	if ((status == BK_EHELD || status == BK_ENOENTRY ||
 		status == BK_EUNREACHABLE) &&
-	    run_retry_topic(t))
+	    run_retry_topic(t, response))
 		return;
 	/* With --create, report "already exists" rather than "in use" when
 	 * another process is using the subscription. */
@@ -332,8 +337,8 @@ end_if_peek_complete(struct topic *t)
 	return (true);
 }
 
-static bool
-on_message(void *arg, const struct bk_hub_response *delivery)
+bool
+topic_take(void *arg, const struct bk_hub_response *delivery)
 {
 	struct bk_hub_response opened;
 	struct topic *t = arg;
@@ -422,13 +427,19 @@ static const struct bk_hub_sub_events sub_events = {
     .unparked = on_unparked,
     .skipped = on_skipped,
     .ready = on_ready,
-    .message = on_message,
+    .message = topic_take,
+    .ended = on_ended,
+};
+
+static const struct bk_hub_sub_events worker_events = {
+    .ready = on_ready,
+    .message = worker_receive,
     .ended = on_ended,
 };
 
 static const struct bk_hub_sub_events position_events = {
     .ready = on_position,
-    .message = on_message,
+    .message = topic_take,
     .ended = on_ended,
 };
 
@@ -437,8 +448,24 @@ static const struct bk_hub_sub_events position_events = {
 void
 topic_consume(struct topic *t, uint64_t id)
 {
-	if (t->run->o->subscriber != NULL && t->sub != NULL)
+	if (t->run->worker != NULL)
+		worker_acknowledge(t, id, true);
+	else if (t->run->o->subscriber != NULL && t->sub != NULL)
 		bk_hub_consume(t->sub, id);
+}
+
+bool
+topic_acknowledge(struct topic *t, uint64_t id)
+{
+	uint64_t position;
+
+	if (!ack_tracker_finish(&t->tracker, id, &position))
+		return (false);
+	if (t->run->worker != NULL)
+		worker_acknowledge(t, id, false);
+	else if (position != 0)
+		topic_consume(t, position);
+	return (true);
 }
 
 void
@@ -447,7 +474,10 @@ topic_resume(struct topic *t)
 	if (t->state != TOPIC_PAUSED)
 		return;
 	t->state = TOPIC_ACTIVE;
-	bk_hub_sub_resume(t->sub);
+	if (t->run->worker != NULL)
+		worker_schedule(t->run->worker);
+	else
+		bk_hub_sub_resume(t->sub);
 }
 
 /* The functions below close a topic's subscription. */

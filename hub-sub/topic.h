@@ -18,6 +18,8 @@ bool topic_release(struct topic *t);
  * run_topic_started() when the first response arrives, and run_topic_ended()
  * when it has finished with the topic. */
 void topic_begin(struct topic *t);
+/* Pass a message to the sink. Return false if the topic must pause. */
+bool topic_take(void *topic, const struct bk_hub_response *delivery);
 /* Stop delivery and have the hub store the acknowledgements. Return true if
  * run_closed() will be called with the result, or false if there is no
  * subscription to close. */
@@ -35,9 +37,10 @@ void run_out_of_memory(struct run *r);
 void run_topic_started(struct topic *t);
 /* Report that a topic has ended, with an exit status or 0. */
 void run_topic_ended(struct run *r, int status);
-/* Schedule a retry for a subscription that is in use or does not exist. Return
- * false if --wait was not given or has expired. */
-bool run_retry_topic(struct topic *t);
+/* Schedule a retry for a subscription that is in use or does not exist.
+ * `refusal` is the hub's response, or NULL. Return false if --wait was not given
+ * or has expired. */
+bool run_retry_topic(struct topic *t, const struct bk_hub_response *refusal);
 void run_closed(struct run *r, enum bk_status status);
 
 #endif

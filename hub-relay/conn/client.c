@@ -17,6 +17,20 @@
  * data is still in the CPU cache. */
 #define PUSH_THRESHOLD ((size_t)128 * 1024)
 
+struct client *
+client_new_internal(struct server *s, struct internal_client *internal)
+{
+	struct client *c = calloc(1, sizeof(*c));
+
+	if (c == NULL)
+		return (NULL);
+	c->server = s;
+	c->internal = internal;
+	c->refs = 1;
+	client_streams_init(&c->attached);
+	return (c);
+}
+
 void
 client_ref(struct client *c)
 {
@@ -58,6 +72,8 @@ client_mark_hub(struct client *c)
 struct bk_buf *
 client_out(struct client *c)
 {
+	if (c->internal != NULL && !c->is_ended)
+		return (&c->internal->out);
 	if (c->server_conn.conn == NULL || c->is_ended)
 		return (NULL);
 	return (bk_conn_out(c->server_conn.conn));
@@ -68,6 +84,8 @@ client_flush(struct client *c)
 {
 	struct bk_conn *conn = c->server_conn.conn;
 
+	if (c->internal != NULL)
+		c->internal->changed(c->internal->arg);
 	if (conn == NULL)
 		return;
 	bk_conn_flush(conn);
@@ -80,6 +98,8 @@ client_flush(struct client *c)
 bool
 client_full(const struct client *c)
 {
+	if (c->internal != NULL)
+		return (bk_buf_len(&c->internal->out) >= c->internal->capacity);
 	return (c->server_conn.conn == NULL ||
 	    bk_conn_queued(c->server_conn.conn) >
 		c->server->conns.config.out_high);
@@ -94,6 +114,10 @@ client_streams(struct client *c)
 void
 client_end(struct client *c, const char *why)
 {
+	if (c->internal != NULL) {
+		c->is_ended = true;
+		c->internal->changed(c->internal->arg);
+	}
 	if (c->server_conn.conn == NULL || c->is_ended)
 		return;
 	if (why != NULL)
@@ -120,6 +144,7 @@ client_subscribe_grant(struct client *c, size_t index)
 void
 client_probe(struct client *c)
 {
+	c->consumer.contested = true;
 	if (c->server_conn.conn != NULL &&
 	    !bk_peer_probe(bk_conn_fd(c->server_conn.conn)))
 		client_end(c, "the client is no longer reachable");

@@ -74,7 +74,7 @@ struct client_streams *client_streams(struct client *c);
 void client_end(struct client *c, const char *why);
 
 /* Probe the connection, so that a peer that vanished without closing it is
- * detected within seconds. Call this when a second client requests a
+ * detected within seconds, and let missing heartbeats end it. Call this when a second client requests a
  * subscription that this client holds. */
 void client_probe(struct client *c);
 

@@ -10,6 +10,9 @@
 #include "hub-relay/conn/client.h"
 
 struct handover_queue;
+struct shares;
+struct standbys;
+struct worker;
 
 /* Flags for the reasons why reading from a connection is paused. */
 enum {
@@ -21,10 +24,37 @@ enum {
 	PAUSED_HANDOVER = 1 << 2,
 };
 
+/* What the hub knows about a connection as a consumer of durable subscriptions;
+ * see network/standby.c and network/share.c. */
+struct consumer {
+	uint64_t name; /* hash of the subscriber name, or 0 */
+	/* Another consumer could take over this connection's messages. */
+	bool contested;
+	bool beats;       /* the client has promised heartbeats */
+	unsigned silence; /* ticks since its last input */
+	int unread;       /* bytes in the socket when it was last examined */
+	bool is_standby;
+	bool attaches;       /* as a standby, it never creates a subscription */
+	int64_t soon, later; /* when to notify the standby, or 0 */
+	LIST_ENTRY(client) waiting;
+	LIST_HEAD(, worker) workers;
+};
+
+/* The far end of a client that is part of the hub and has no socket. */
+struct internal_client {
+	struct bk_buf out;
+	size_t capacity; /* `out` is full when it has this many bytes */
+	/* Called after frames were appended to `out`, and by client_end(). */
+	void (*changed)(void *arg);
+	void *arg;
+};
+
 struct client {
 	struct server *server;
 	struct bk_server_conn server_conn;
+	struct internal_client *internal; /* NULL for a real connection */
 	struct client_streams attached;
+	struct consumer consumer;
 	/* References: one for the server, and one per pending response. */
 	unsigned refs;
 	/* Bytes of this client's requests that wait for a shard to change
@@ -40,6 +70,8 @@ TAILQ_HEAD(client_list, client);
 struct server {
 	struct hub *hub;
 	struct handover_queue *handover;
+	struct standbys *standbys;
+	struct shares *shares;
 	/* The open connections. conns.config.out_high limits the unsent output
 	 * of each one, and shrinks as their number grows. A connection above
 	 * the limit gets no more messages. Above twice the limit, the hub also
@@ -52,6 +84,11 @@ struct server {
 	uint64_t peers_generation;
 };
 
+/* Create a client whose output goes to `internal`. To close it, set its
+ * `internal` field to NULL and drop the reference. Return NULL when out of
+ * memory. */
+struct client *client_new_internal(struct server *s,
+    struct internal_client *internal);
 /* Mark the connection as coming from another hub rather than from a client. */
 void client_mark_hub(struct client *c);
 

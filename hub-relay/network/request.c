@@ -14,6 +14,8 @@
 #include "hub-relay/conn/client_impl.h"
 #include "hub-relay/core/region_wire.h"
 #include "hub-relay/network/handover_queue.h"
+#include "hub-relay/network/share.h"
+#include "hub-relay/network/standby.h"
 #include "hub-relay/ownership/ownership.h"
 #include "hub-relay/region/links.h"
 #include "hub-relay/shard/shard.h"
@@ -147,7 +149,9 @@ serve_topic(struct client *c, const struct bk_hub_request *r,
 		state = OWNER_CHANGING;
 	switch (state) {
 	case OWNER_SELF:
-		shard_request(ours, c, r);
+		standby_observe(c, r);
+		if (!share_serve(c, r))
+			shard_request(ours, c, r);
 		if (r->op != BK_HUB_CONSUME && shard_full(ours))
 			bk_server_conn_pause(&c->server_conn,
 			    PAUSED_BACKPRESSURE, true);
@@ -174,6 +178,7 @@ is_permitted(struct client *c, const struct bk_hub_request *r)
 		return (bk_server_conn_has_right(&c->server_conn,
 		    publishes ? BK_MAY_PUBLISH : BK_MAY_SUBSCRIBE, r->topic));
 	case BK_QUERY_MATCH: /* the shard limits the pattern to the rights */
+	case BK_QUERY_HEARTBEAT:
 	case BK_QUERY_OWNERS:
 		return (true);
 	case BK_QUERY_TOPIC:
@@ -262,6 +267,9 @@ serve(struct client *c, struct bk_hub_request *r, struct bk_bytes frame,
 		respond(c, r->txn_id,
 		    ownership_map(hub->ownership, r->relay.len > 0, &result),
 		    &result);
+		break;
+	case BK_QUERY_HEARTBEAT:
+		standby_heartbeat(c);
 		break;
 	case BK_QUERY_LOST:
 		serve_lost(c, r);

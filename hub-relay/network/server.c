@@ -8,6 +8,8 @@
 #include "hub-relay/delivery/deliver.h"
 #include "hub-relay/network/handover_queue.h"
 #include "hub-relay/network/request.h"
+#include "hub-relay/network/share.h"
+#include "hub-relay/network/standby.h"
 #include "hub-relay/ownership/peers.h"
 #include "hub-relay/region/repl_source.h"
 
@@ -34,6 +36,7 @@ resume(void *arg)
 		return;
 	bk_server_conn_pause(&c->server_conn, PAUSED_OUTPUT, false);
 	deliver_client_drained(c);
+	share_client_drained(c);
 	repl_source_client_drained(c);
 }
 
@@ -54,15 +57,15 @@ update_output_limit(struct server *s)
 			resume(c);
 }
 
-/* Close a connection at once and detach its sessions. Pending responses are
- * discarded. */
-static void
-drop(struct client *c)
+void
+server_drop(struct client *c)
 {
 	struct server *s = c->server;
 
 	deliver_client_closed(c);
 	repl_source_client_closed(c);
+	share_client_closed(c);
+	standby_client_closed(c, false);
 	bk_conn_free(c->server_conn.conn);
 	c->server_conn.conn = NULL;
 	TAILQ_REMOVE(&s->all, c, all);
@@ -94,6 +97,7 @@ on_batch_end(void *arg)
 {
 	struct client *c = arg;
 
+	c->consumer.silence = 0;
 	if (!c->is_hub)
 		c->server->conns.active = bk_clock_now();
 }
@@ -109,6 +113,7 @@ on_input_over(void *arg, enum bk_conn_end why, const char *what)
 		bk_server_conn_protocol_error(&c->server_conn, what);
 	deliver_client_closed(c);
 	repl_source_client_closed(c);
+	share_client_closed(c);
 	c->input_closed = true;
 	return (c->refs > 1);
 }
@@ -119,7 +124,7 @@ on_end(void *arg, enum bk_conn_end why, const char *what)
 	struct client *c = arg;
 
 	bk_server_conn_log_end(&c->server_conn, why, what);
-	drop(c);
+	server_drop(c);
 }
 
 static const struct bk_conn_events events = {
@@ -179,7 +184,10 @@ server_new(struct hub *hub, size_t max_connections)
 	s->peers_generation = bk_trust_generation(hub->trust);
 	TAILQ_INIT(&s->all);
 	s->handover = handover_new(hub);
-	if (bk_conn_set_init(&s->conns) == -1 || s->handover == NULL) {
+	s->standbys = standbys_new(s);
+	s->shares = shares_new(s);
+	if (bk_conn_set_init(&s->conns) == -1 || s->handover == NULL ||
+	    s->standbys == NULL || s->shares == NULL) {
 		server_free(s);
 		return (NULL);
 	}
@@ -195,7 +203,9 @@ server_free(struct server *s)
 		return;
 	handover_free(s->handover);
 	while ((c = TAILQ_FIRST(&s->all)) != NULL)
-		drop(c);
+		server_drop(c);
+	shares_free(s->shares);
+	standbys_free(s->standbys);
 	bk_conn_set_fini(&s->conns);
 	free(s);
 }
@@ -248,7 +258,8 @@ server_end_subscribers(struct server *s, const char *why)
 	struct client *c;
 
 	TAILQ_FOREACH(c, &s->all, all)
-		if (!client_streams_empty(&c->attached))
+		if (!client_streams_empty(&c->attached) ||
+		    !LIST_EMPTY(&c->consumer.workers))
 			client_end(c, why);
 }
 

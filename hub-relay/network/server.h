@@ -10,6 +10,7 @@
 #include "daemon/conn_set.h"
 #include "hub-relay/conn/client.h"
 
+struct client;
 struct server;
 
 /* Create a server. Connections beyond max_connections wait in the listen
@@ -17,6 +18,9 @@ struct server;
 struct server *server_new(struct hub *hub, size_t max_connections);
 /* Close all connections at once and free the server, which may be NULL. */
 void server_free(struct server *s);
+/* Close a connection at once and detach its sessions. Pending responses are
+ * discarded. Do not call this while serving one of its requests. */
+void server_drop(struct client *c);
 
 /* Return the set of connections, which holds the listening sockets, the
  * connection counts and the time of the last client activity. */

@@ -15,6 +15,8 @@
  */
 #include "hub-relay/shard/shard_impl.h"
 
+#include "wire/hedwig_consumer.h"
+
 #include <stdlib.h>
 
 #define BUSY_TIMEOUT (500 * BK_MS)
@@ -119,7 +121,14 @@ void
 defer_busy(struct shard *s, struct client *c, const struct bk_hub_request *r,
     const struct deferral *deferral)
 {
-	if (time_deferred(s, deferral) >= BUSY_TIMEOUT ||
+	/* A standby's refusal must not wait for the log, or the notification
+	 * that the subscription is free could overtake it. */
+	if ((r->role & BK_ROLE_STANDBY) != 0 && r->mode != BK_HUB_CREATE)
+		client_respond(c,
+		    &(struct bk_hub_response){.code = BK_HUB_BUSY,
+			.txn_id = r->txn_id,
+			.standby = BK_STANDBY_WAIT});
+	else if (time_deferred(s, deferral) >= BUSY_TIMEOUT ||
 	    !defer(s, c, r, deferral))
 		respond_code(s, c, r->txn_id,
 		    r->mode == BK_HUB_CREATE ? BK_HUB_SUBSCRIBED : BK_HUB_BUSY,

@@ -394,8 +394,10 @@ watch_tick(struct shard *s)
 			continue;
 		}
 		trim(s, w);
-		if (w->is_waiting && find_rival(s, w) == NULL) {
-			w->is_waiting = false;
+		if (!w->is_waiting)
+			continue;
+		acquire(s, w, false);
+		if (!w->is_waiting) {
 			w->cursor = 0;
 			send_notice(s, w, BK_HUB_NO_EVENT);
 		}

@@ -1,6 +1,8 @@
 /* log.c - formats log lines and writes them to standard error or a callback. */
 #include "base/log.h"
 
+#include "base/blocking.h"
+
 #include <errno.h>
 #include <stdio.h>
 #include <unistd.h>
@@ -66,9 +68,10 @@ to_stderr(enum bk_severity severity, const char *line)
 		n = (int)sizeof(out) - 1;
 		out[n - 1] = '\n';
 	}
+	bk_blocking_begin();
 	/* A failed write to standard error cannot be reported anywhere. */
-	if (write(STDERR_FILENO, out, (size_t)n) == -1)
-		return;
+	(void)!write(STDERR_FILENO, out, (size_t)n);
+	bk_blocking_end();
 }
 
 /* Replace control characters. A logged name can contain any byte, and must not

@@ -200,7 +200,9 @@ enum bk_hub_query {
 	BK_QUERY_FOLLOW,
 	BK_QUERY_INTEREST,
 	BK_QUERY_CONFIRM,
-	BK_QUERY_REGIONS,    /* the state of the links to other regions */
+	BK_QUERY_REGIONS, /* the state of the links to other regions */
+	/* A consumer is alive; see hedwig_consumer.h. There is no response. */
+	BK_QUERY_HEARTBEAT = 13,
 	BK_QUERY_MATCH = 15, /* pattern subscriptions; see hedwig_match.h */
 };
 
@@ -254,6 +256,11 @@ struct bk_hub_request {
 
 	uint64_t consumed; /* CONSUME: the last message id consumed */
 
+	/* Extensions of SUBSCRIBE and CONSUME; see hedwig_consumer.h. */
+	unsigned role;
+	uint32_t credit;
+	struct bk_bytes outcomes;
+
 	enum bk_hub_query query;
 	struct bk_hub_retention keep; /* for BK_QUERY_SET_RETENTION */
 	/* The shard in BK_QUERY_LOST and replication queries, or the shard at
@@ -299,6 +306,7 @@ struct bk_hub_response {
 	uint32_t delivery;
 
 	enum bk_hub_event event;
+	unsigned standby; /* extension: see hedwig_consumer.h */
 
 	/* Fields for PUBLISH. */
 	bool has_id;

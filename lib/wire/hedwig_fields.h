@@ -41,6 +41,9 @@ enum { /* fields of PubSubRequest */
 	F_REQ_CHANNEL = 1099, /* bytes: an encryption handshake message */
 	F_REQ_RELAY = 1013,   /* wire type: bytes */
 	F_REQ_RESUME = 1040,  /* wire type: bytes */
+	F_REQ_ROLE = 1050,
+	F_REQ_CREDIT_COUNT = 1051,
+	F_REQ_OUTCOMES = 1052, /* wire type: bytes */
 };
 
 enum { /* fields of PublishRequest */
@@ -78,6 +81,7 @@ enum { /* fields of PubSubResponse */
 	F_RES_IDS = 1020, /* wire type: bytes */
 	F_RES_NOT_KEPT = 1021,
 	F_RES_RESULT = 1003, /* wire type: bytes */
+	F_RES_STANDBY = 1050,
 	F_RES_FORBIDDEN = 1098,
 	F_RES_CHANNEL = 1099, /* bytes: an encryption handshake message */
 };

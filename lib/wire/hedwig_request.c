@@ -62,6 +62,12 @@ set_varint_field(struct bk_hub_request *r, struct outer *o, uint32_t number,
 	case F_REQ_SEEK:
 		o->seek = v;
 		break;
+	case F_REQ_ROLE:
+		r->role = (unsigned)v;
+		break;
+	case F_REQ_CREDIT_COUNT:
+		r->credit = (uint32_t)v;
+		break;
 	case F_REQ_SEEK_TO:
 		r->seek_to = v;
 		break;
@@ -102,6 +108,8 @@ set_bytes_field(struct bk_hub_request *r, struct outer *o, uint32_t number,
 	} else if (number == F_REQ_TRIED) {
 		r->tried = bytes;
 		r->ntried++;
+	} else if (number == F_REQ_OUTCOMES) {
+		r->outcomes = bytes;
 	} else if (number == F_REQ_RELAY) {
 		r->relay = bytes;
 	} else if (number == F_REQ_RESUME) {
@@ -238,7 +246,8 @@ bk_hub_request_decode(const uint8_t *payload, size_t len,
 	if (part.data != NULL)
 		status = part_decode(part, r);
 	else if (r->op != BK_HUB_PUBLISH || o.query == BK_QUERY_NONE ||
-	    (o.query > BK_QUERY_REGIONS && o.query != BK_QUERY_MATCH))
+	    (o.query > BK_QUERY_REGIONS && o.query != BK_QUERY_MATCH &&
+		o.query != BK_QUERY_HEARTBEAT))
 		status = BK_EBADREQ;
 	else
 		r->query = (enum bk_hub_query)o.query;

@@ -48,6 +48,7 @@ subscribe_write(const struct bk_hub_request *r, uint8_t *p)
 	p = bk_hub_put_uint(p, F_SUBSCRIBE_FORCE, r->force);
 	p = bk_pb_end(&subscribe, p);
 	p = bk_hub_put_nonzero(p, F_REQ_PRODUCER, r->producer);
+	p = bk_hub_put_nonzero(p, F_REQ_ROLE, r->role);
 	p = bk_hub_put_nonzero(p, F_REQ_SEEK, r->seek);
 	p = bk_hub_put_nonzero(p, F_REQ_SEEK_TO, r->seek_to);
 	p = bk_hub_put_bytes(p, F_REQ_RESUME, r->resume);
@@ -90,7 +91,10 @@ part_write(const struct bk_hub_request *r, uint8_t *p)
 	case BK_HUB_SUBSCRIBE:
 		return (subscribe_write(r, p));
 	case BK_HUB_CONSUME:
-		return (subscriber_write(r, F_REQ_CONSUME, p));
+		p = subscriber_write(r, F_REQ_CONSUME, p);
+		p = bk_hub_put_nonzero(p, F_REQ_ROLE, r->role);
+		p = bk_hub_put_nonzero(p, F_REQ_CREDIT_COUNT, r->credit);
+		return (bk_hub_put_bytes(p, F_REQ_OUTCOMES, r->outcomes));
 	case BK_HUB_UNSUBSCRIBE:
 		return (subscriber_write(r, F_REQ_UNSUBSCRIBE, p));
 	case BK_HUB_START_DELIVERY:
@@ -138,9 +142,9 @@ bk_hub_request_encode(const struct bk_hub_request *r, struct bk_buf *out)
 	}
 	p = bk_buf_reserve(out,
 	    bk_hub_message_max_size(&r->message) + r->more.len +
-		bk_hub_prefs_max_size(&r->prefs) + r->topic.len +
-		r->subscriber.len + r->tried.len + r->resume.len +
-		r->relay.len);
+		r->outcomes.len + bk_hub_prefs_max_size(&r->prefs) +
+		r->topic.len + r->subscriber.len + r->tried.len +
+		r->resume.len + r->relay.len);
 	if (p == NULL)
 		return (-1);
 	payload = p += 4;

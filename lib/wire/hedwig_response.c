@@ -114,6 +114,8 @@ set_extension_field(struct bk_hub_response *r, uint32_t number, uint64_t v)
 		r->not_kept = v != 0;
 	else if (number == F_RES_LAST)
 		r->last = v;
+	else if (number == F_RES_STANDBY)
+		r->standby = (unsigned)v;
 	else if (number == F_RES_FORBIDDEN)
 		r->forbidden = v != 0;
 }
@@ -220,6 +222,7 @@ bk_hub_response_encode(const struct bk_hub_response *r, struct bk_buf *out)
 	p = bk_hub_put_bytes(p, F_RES_RESULT, r->result);
 	p = bk_hub_put_bytes(p, F_RES_IDS, r->ids);
 	p = bk_hub_put_nonzero(p, F_RES_NOT_KEPT, r->not_kept);
+	p = bk_hub_put_nonzero(p, F_RES_STANDBY, r->standby);
 	p = bk_hub_put_nonzero(p, F_RES_FORBIDDEN, r->forbidden);
 	return (bk_hub_frame_end(out, payload, p));
 }

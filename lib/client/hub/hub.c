@@ -3,6 +3,7 @@
  */
 #include "client/hub/hub_impl.h"
 
+#include "base/blocking.h"
 #include "loop/conn/conn.h"
 
 #include <sodium.h>
@@ -236,8 +237,9 @@ tick(struct bk_hub *h, int64_t now)
 	if (h->region == BK_REGION_NATIVE &&
 	    now > h->owners_sent + OWNERS_REFRESH)
 		bk_hub_owners_schedule(h);
-	h->tick_due = scan.waits || !LIST_EMPTY(&h->matches) ||
-		h->subs.n + h->idle.count > 0 ?
+	bk_hub_consumer_update(h);
+	h->tick_due = scan.waits || h->consumer.task != NULL ||
+		!LIST_EMPTY(&h->matches) || h->subs.n + h->idle.count > 0 ?
 	    now + TICK :
 	    BK_FOREVER;
 }
@@ -352,6 +354,7 @@ bk_hub_free(struct bk_hub *h)
 
 	if (h == NULL)
 		return;
+	bk_blocking_task_free(h->consumer.task);
 	bk_hub_deliver_fini(h);
 	bk_hub_region_fini(h);
 	while ((link = TAILQ_FIRST(&h->links)) != NULL)

@@ -209,6 +209,7 @@ struct bk_hub_link {
 	 * this connection; `features` is then the hub's feature level */
 	bool announced;
 	uint32_t features;
+	int64_t beat_at; /* when the last heartbeat was sent, or 0 */
 	struct bk_dial *dial;
 	struct bk_conn *conn;
 	struct bk_security security;
@@ -228,6 +229,17 @@ enum bk_hub_region {
 	BK_REGION_NATIVE,
 	/* the hubs are Java hubs; requests are queued per topic */
 	BK_REGION_JAVA,
+};
+
+/* The state of a client that consumes durable subscriptions; see
+ * hub_consumer.h. */
+struct bk_hub_consumer {
+	struct bk_blocking_task
+	    *task; /* NULL if the client is not a consumer */
+	unsigned role;
+	void (*retry)(void *arg);
+	void *arg;
+	uint64_t version; /* bk_hub.version at the last update */
 };
 
 struct bk_hub {
@@ -280,6 +292,7 @@ struct bk_hub {
 	 * NULL if the callback frees the subscription. */
 	struct bk_hub_sub *delivering;
 	size_t buffered; /* bytes buffered for all paused subscriptions */
+	struct bk_hub_consumer consumer;
 	struct bk_hub_request consume;
 	struct bk_buf scratch;
 
@@ -483,6 +496,22 @@ bool bk_hub_match_handle_event(struct bk_hub *h,
     const struct bk_hub_response *r);
 /* Query a shard again, because its route has a new connection. */
 void bk_hub_matches_lost(const struct bk_hub_route *route);
+
+/* hub_consumer.c */
+/* Send the heartbeats that are due, and check for changes of the shard owners.
+ * Call this once a second, and after handling responses. */
+void bk_hub_consumer_update(struct bk_hub *h);
+/* Return whether this process was frozen for so long that the hub may have given
+ * its subscriptions to others. The connection must then be closed unread. */
+bool bk_hub_heartbeat_lapsed(const struct bk_hub_link *link);
+/* If the client is a standby, have it repeat its refused subscriptions. */
+void bk_hub_standby_retry(struct bk_hub *h);
+/* Return whether the client is a worker and the hub does not support that. */
+bool bk_hub_cannot_share(const struct bk_hub_link *link);
+/* Add the client's role to a SUBSCRIBE request. */
+void bk_hub_set_role(const struct bk_hub_link *link, struct bk_hub_request *r);
+void bk_hub_deliver_shared(struct bk_hub_link *link,
+    const struct bk_hub_response *r);
 
 /* hub_java.c */
 struct bk_hub_route *bk_hub_topic_route(struct bk_hub *h,

@@ -6,6 +6,7 @@
 
 #include "loop/conn/conn.h"
 #include "loop/core/addr.h"
+#include "wire/hedwig_consumer.h"
 
 #include <errno.h>
 #include <netinet/in.h>
@@ -171,6 +172,10 @@ link_down(struct bk_hub_link *link, const char *what)
 		    randombytes_uniform((uint32_t)(pause / BK_MS)) * BK_MS;
 	}
 	link->responded = false;
+	/* The hub has forgotten that this client is waiting. */
+	if (link->beat_at != 0)
+		bk_hub_standby_retry(h);
+	link->beat_at = 0;
 	h->any_due = 0;
 	bk_hub_owners_down(link);
 }
@@ -180,6 +185,10 @@ on_end(void *arg, enum bk_conn_end why, const char *what)
 {
 	struct bk_hub_link *link = arg;
 
+	if (bk_hub_heartbeat_lapsed(link)) {
+		link_down(link, NULL);
+		return;
+	}
 	if (why == BK_CONN_REFUSED)
 		link->hub->refused = true;
 	else if (link->hub->refused)
@@ -198,12 +207,19 @@ on_frame(void *arg, uint8_t *payload, size_t len)
 	struct bk_hub_link *link = arg;
 	struct bk_hub_response r;
 
+	if (bk_hub_heartbeat_lapsed(link))
+		return (false);
 	if (bk_hub_response_decode(payload, len, &r) != BK_OK) {
 		link->responded = false;
 		return (false);
 	}
 	link->responded = true;
-	if (r.has_message)
+	if (r.standby == BK_STANDBY_RETRY)
+		bk_hub_standby_retry(link->hub);
+	else if (r.has_message &&
+	    (link->hub->consumer.role & BK_ROLE_WORKER) != 0)
+		bk_hub_deliver_shared(link, &r);
+	else if (r.has_message)
 		bk_hub_deliver(link, &r, (struct bk_bytes){payload, len});
 	else if (r.event != BK_HUB_NO_EVENT ||
 	    (r.txn_id == 0 && r.subscriber.data != NULL))
@@ -218,6 +234,7 @@ on_batch_end(void *arg)
 {
 	struct bk_hub_link *link = arg;
 
+	bk_hub_consumer_update(link->hub);
 	bk_hub_publish_notify_capacity(link->hub);
 }
 

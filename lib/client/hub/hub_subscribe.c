@@ -73,6 +73,7 @@ bk_hub_sub_send(struct bk_hub_sub *s, struct bk_hub_link *link)
 	if (c == NULL)
 		return (-1);
 	set_start(s, &r);
+	bk_hub_set_role(link, &r);
 	bk_hub_redirect_annotate(s->route, &r);
 	r.txn_id = c->txn;
 	if (bk_hub_prefs_decode(prefs, &r.prefs) != BK_OK ||
@@ -195,11 +196,14 @@ bk_hub_sub_handle_response(struct bk_hub_sub *s,
 		if (r->forbidden)
 			bk_hub_forbidden(link, r);
 		bk_hub_route_progressed(route);
-		if (status == BK_OK && !s->ready && s->seek == BK_SEEK_SKIP)
+		if (bk_hub_cannot_share(link))
+			bk_hub_sub_end(s, BK_EBADVERSION, r);
+		else if (status == BK_OK && !s->ready &&
+		    s->seek == BK_SEEK_SKIP)
 			resolve_skip(s, r);
 		else if (status == BK_OK)
 			handle_attached(s, r);
-		else if (status == BK_EHELD)
+		else if (status == BK_EHELD && r->standby == 0)
 			handle_busy(s, r);
 		else
 			bk_hub_sub_end(s, status, r);

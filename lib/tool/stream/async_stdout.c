@@ -3,6 +3,8 @@
  */
 #include "tool/stream/async_stdout.h"
 
+#include "base/blocking.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -217,7 +219,9 @@ write_some(struct bk_async_stdout *o)
 	ssize_t n;
 
 	while (o->error == 0 && !bk_async_stdout_empty(o)) {
+		bk_blocking_begin();
 		n = write_buf(o);
+		bk_blocking_end();
 		o->written += n > 0 ? n : 0;
 		if (n >= 0)
 			bk_buf_consume(&o->buf, (size_t)n);
@@ -293,11 +297,15 @@ bk_async_stdout_was_reset(const struct bk_async_stdout *o)
 int
 bk_async_stdout_sync(struct bk_async_stdout *o)
 {
-	if (S_ISREG(o->mode) && o->synced < o->written &&
-	    fdatasync(o->fd) == -1)
-		return (-1);
-	o->synced = o->written;
-	return (0);
+	int r = 0;
+
+	bk_blocking_begin();
+	if (S_ISREG(o->mode) && o->synced < o->written)
+		r = fdatasync(o->fd);
+	bk_blocking_end();
+	if (r == 0)
+		o->synced = o->written;
+	return (r);
 }
 
 void

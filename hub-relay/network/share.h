@@ -1,0 +1,29 @@
+/*
+ * share.h - divides the messages of a subscription among several workers.
+ *
+ * To its shard, a shared subscription has one ordinary consumer. Nothing about
+ * sharing is stored, except that the consume position stays before the oldest
+ * message that no worker has acknowledged.
+ */
+#ifndef HUB_SHARE_H
+#define HUB_SHARE_H
+
+#include "hub-relay/conn/client.h"
+
+struct server;
+struct shares;
+
+/* Return NULL when out of memory. */
+struct shares *shares_new(struct server *s);
+/* Free the state, after all connections have closed. Accepts NULL. */
+void shares_free(struct shares *all);
+
+/* Examine a request for a shard that this hub owns. Return true if it came from
+ * a worker and has been served; otherwise the shard must serve it. */
+bool share_serve(struct client *c, const struct bk_hub_request *r);
+/* Report that a connection's output buffer has drained, or that the connection
+ * closed. */
+void share_client_drained(struct client *c);
+void share_client_closed(struct client *c);
+
+#endif

@@ -1,0 +1,259 @@
+/*
+ * share_dispatch.c - assigns the messages of a shared subscription to workers.
+ *
+ * The hub keeps a copy of each message until it is acknowledged. The copy is
+ * either in the share's `ready` queue or held by exactly one worker. Workers
+ * with credit take turns, one message at a time.
+ */
+#include "hub-relay/network/share_impl.h"
+
+#include "base/ring.h"
+#include "hub-relay/delivery/deliver.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* The cursor reads this many bytes ahead of the workers. While all shares
+ * together queue more than READY_ALL bytes, it reads one message ahead. */
+#define READY_MAX ((size_t)256 * 1024)
+#define READY_ALL ((size_t)32 << 20)
+/* A worker that holds this many bytes gets no further message. */
+#define HELD_MAX ((size_t)16 << 20)
+#define RING_FIRST 4
+
+struct shared_message {
+	TAILQ_ENTRY(shared_message) next;
+	struct worker *holder; /* NULL while in the `ready` queue */
+	uint32_t deliveries;   /* how often a worker may have attempted it */
+	uint32_t len;
+	uint8_t encoded[];
+};
+
+struct share_slot {
+	uint64_t id;
+	struct shared_message *message; /* NULL once it is acknowledged */
+};
+
+static size_t
+size_of(const struct shared_message *m)
+{
+	return (sizeof(*m) + m->len);
+}
+
+static struct share_slot *
+slot_at(const struct share *g, size_t i)
+{
+	return (&g->ring[(g->first + i) & (g->size - 1)]);
+}
+
+/* Return the slot of an unacknowledged message, or NULL. */
+static struct share_slot *
+find_slot(const struct share *g, uint64_t id)
+{
+	size_t low = 0, high = g->n;
+
+	while (low < high) {
+		size_t middle = low + (high - low) / 2;
+		struct share_slot *slot = slot_at(g, middle);
+
+		if (slot->id == id)
+			return (slot->message != NULL ? slot : NULL);
+		if (slot->id < id)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return (NULL);
+}
+
+/* Queue a message. One that was assigned before goes to the front, because it
+ * holds back the consume position. */
+static void
+enqueue(struct share *g, struct shared_message *m)
+{
+	if (m->holder != NULL)
+		TAILQ_INSERT_HEAD(&g->ready, m, next);
+	else
+		TAILQ_INSERT_TAIL(&g->ready, m, next);
+	m->holder = NULL;
+	g->ready_bytes += size_of(m);
+	g->all->ready_bytes += size_of(m);
+}
+
+/* Remove a message from its worker or from the `ready` queue. */
+static void
+unlist(struct share *g, struct shared_message *m)
+{
+	if (m->holder != NULL) {
+		TAILQ_REMOVE(&m->holder->held, m, next);
+		m->holder->nheld--;
+		m->holder->held_bytes -= size_of(m);
+	} else {
+		TAILQ_REMOVE(&g->ready, m, next);
+		g->ready_bytes -= size_of(m);
+		g->all->ready_bytes -= size_of(m);
+	}
+}
+
+int
+dispatch_add(struct share *g, const struct bk_hub_response *delivery)
+{
+	struct bk_buf *encoded = &g->all->scratch;
+	struct shared_message *m;
+
+	if (g->n == g->size) {
+		struct share_slot *ring = bk_ring_grow(g->ring, sizeof(*ring),
+		    &g->first, &g->size, RING_FIRST);
+
+		if (ring == NULL)
+			return (-1);
+		g->ring = ring;
+	}
+	bk_buf_consume(encoded, bk_buf_len(encoded));
+	if (bk_hub_message_put(&delivery->message, encoded) == -1 ||
+	    (m = malloc(sizeof(*m) + bk_buf_len(encoded))) == NULL)
+		return (-1);
+	m->holder = NULL;
+	m->deliveries = delivery->delivery > 0 ? delivery->delivery - 1 : 0;
+	m->len = (uint32_t)bk_buf_len(encoded);
+	memcpy(m->encoded, bk_buf_head(encoded), m->len);
+	*slot_at(g, g->n++) = (struct share_slot){delivery->message.id, m};
+	enqueue(g, m);
+	return (0);
+}
+
+static bool
+has_credit(const struct worker *w)
+{
+	return (w->nheld < w->credit && w->held_bytes < HELD_MAX);
+}
+
+void
+dispatch_offer(struct worker *w)
+{
+	if (w->has_turn || !has_credit(w))
+		return;
+	w->has_turn = true;
+	TAILQ_INSERT_TAIL(&w->share->turns, w, in_turn);
+}
+
+static void
+end_turn(struct worker *w)
+{
+	if (w->has_turn)
+		TAILQ_REMOVE(&w->share->turns, w, in_turn);
+	w->has_turn = false;
+}
+
+/* Send a message to a worker. Return false if its connection cannot take it. */
+static bool
+assign(struct worker *w, struct shared_message *m)
+{
+	struct share *g = w->share;
+	struct bk_buf *out = client_out(w->client);
+
+	if (out == NULL || client_full(w->client))
+		return (false);
+	if (bk_hub_delivery_put((struct bk_bytes){m->encoded, m->len}, g->topic,
+		g->subscriber, m->deliveries + 1, out) == -1) {
+		client_end(w->client, "out of memory");
+		return (false);
+	}
+	client_flush(w->client);
+	unlist(g, m);
+	m->deliveries++;
+	m->holder = w;
+	TAILQ_INSERT_TAIL(&w->held, m, next);
+	w->nheld++;
+	w->held_bytes += size_of(m);
+	return (true);
+}
+
+void
+dispatch_run(struct share *g)
+{
+	size_t limit;
+	struct worker *w;
+
+	while (
+	    !TAILQ_EMPTY(&g->ready) && (w = TAILQ_FIRST(&g->turns)) != NULL) {
+		end_turn(w);
+		if (has_credit(w) && assign(w, TAILQ_FIRST(&g->ready)))
+			dispatch_offer(w);
+	}
+	/* Read in large steps, because each one starts with an index lookup. */
+	limit = g->all->ready_bytes < READY_ALL ? READY_MAX : 1;
+	g->internal.capacity =
+	    g->ready_bytes <= limit / 2 ? limit - g->ready_bytes : 0;
+	deliver_client_drained(g->cursor);
+}
+
+/* Remove the acknowledged messages at the start of the ring. Return the id of
+ * the last one, or 0. */
+static uint64_t
+advance(struct share *g)
+{
+	uint64_t position = 0;
+
+	for (; g->n > 0 && slot_at(g, 0)->message == NULL; g->n--) {
+		position = slot_at(g, 0)->id;
+		g->first = (g->first + 1) & (g->size - 1);
+	}
+	if (g->n == 0) {
+		free(g->ring);
+		g->ring = NULL;
+		g->first = g->size = 0;
+	}
+	return (position);
+}
+
+/* A worker that has reconnected may report a message from its old connection.
+ * That acknowledgement counts unless another worker holds the message now. */
+uint64_t
+dispatch_outcomes(struct worker *w, struct bk_bytes outcomes)
+{
+	struct share *g = w->share;
+	struct bk_cursor c;
+	uint64_t id;
+	bool returned;
+
+	bk_cursor_init(&c, outcomes.data, outcomes.len);
+	while (bk_hub_outcome_next(&c, &id, &returned)) {
+		struct share_slot *slot = find_slot(g, id);
+		struct shared_message *m = slot != NULL ? slot->message : NULL;
+
+		if (m == NULL ||
+		    (m->holder != w && (returned || m->holder != NULL)))
+			continue;
+		unlist(g, m);
+		if (returned) {
+			m->deliveries--;
+			enqueue(g, m);
+		} else {
+			free(m);
+			slot->message = NULL;
+		}
+	}
+	return (advance(g));
+}
+
+void
+dispatch_revoke(struct worker *w)
+{
+	struct shared_message *m;
+
+	end_turn(w);
+	while ((m = TAILQ_LAST(&w->held, shared_messages)) != NULL) {
+		unlist(w->share, m);
+		enqueue(w->share, m);
+	}
+}
+
+void
+dispatch_fini(struct share *g)
+{
+	for (size_t i = 0; i < g->n; i++)
+		free(slot_at(g, i)->message);
+	free(g->ring);
+	g->all->ready_bytes -= g->ready_bytes;
+}

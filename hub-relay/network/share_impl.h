@@ -1,0 +1,90 @@
+/*
+ * share_impl.h - the state of shared subscriptions, used by these files:
+ *   share.c           workers that join and leave, and requests to the shard
+ *   share_dispatch.c  assigns messages to workers and tracks their outcomes
+ */
+#ifndef HUB_SHARE_IMPL_H
+#define HUB_SHARE_IMPL_H
+
+#include "client/hub/hub_table.h"
+#include "hub-relay/conn/client_impl.h"
+#include "hub-relay/network/share.h"
+#include "wire/hedwig_consumer.h"
+
+/* The most messages that are delivered from the oldest unacknowledged one
+ * onwards. They may all be repeated after a failover; see hub-sub(1). */
+#define SHARE_GAP_MAX 100000
+
+TAILQ_HEAD(shared_messages, shared_message);
+TAILQ_HEAD(workers, worker);
+
+/* One connection's part in a shared subscription. */
+struct worker {
+	struct share *share;
+	struct client *client;
+	TAILQ_ENTRY(worker) in_share, in_turn;
+	LIST_ENTRY(worker) on_client;
+	/* The encoded SUBSCRIBE. It is empty once the worker has joined. */
+	struct bk_buf request;
+	uint64_t txn_id;             /* of that request */
+	struct shared_messages held; /* assigned, and not acknowledged */
+	size_t held_bytes;
+	uint32_t nheld;
+	uint32_t credit; /* limit on `nheld` */
+	bool has_turn;   /* is in the queue share.turns */
+};
+
+/* A subscription that has workers. */
+struct share {
+	struct shares *all;
+	/* The internal client that consumes the subscription in the shard. */
+	struct client *cursor;
+	struct internal_client internal;
+	struct workers workers;
+	struct workers turns; /* the workers that can accept a message */
+	/* The worker whose SUBSCRIBE the shard is serving, or NULL. */
+	struct worker *joining;
+	bool requested; /* a SUBSCRIBE of the cursor awaits its response */
+	bool attached;  /* the cursor has the subscription */
+	bool scheduled; /* is in the queue shares.due */
+	TAILQ_ENTRY(share) due;
+	struct bk_buf filter; /* the options of the filter in use, as a Map */
+
+	/* The messages from the oldest unacknowledged one onwards, as a ring
+	 * buffer in id order. */
+	struct share_slot *ring;
+	size_t first, n, size;
+	struct shared_messages ready; /* the messages that no worker holds */
+	size_t ready_bytes;
+
+	struct bk_bytes topic, subscriber; /* these point into `names` */
+	uint8_t names[];
+};
+
+struct shares {
+	struct server *server;
+	struct bk_hub_table table; /* by topic and subscriber name */
+	TAILQ_HEAD(, share) due;   /* the shares that have work to do */
+	struct bk_timer *timer;
+	size_t ready_bytes; /* the sum for all shares */
+	struct bk_buf scratch;
+};
+
+/* share_dispatch.c */
+
+/* Queue a message that the cursor received. Return 0, or -1 when out of
+ * memory. */
+int dispatch_add(struct share *g, const struct bk_hub_response *delivery);
+/* Let a worker take its turn, if it has credit left. */
+void dispatch_offer(struct worker *w);
+/* Send the queued messages to workers, and let the cursor read more. */
+void dispatch_run(struct share *g);
+/* Apply a worker's encoded outcomes. Return the new consume position, or 0 if
+ * it has not changed. */
+uint64_t dispatch_outcomes(struct worker *w, struct bk_bytes outcomes);
+/* Take all messages away from a worker that is leaving, and queue them. */
+void dispatch_revoke(struct worker *w);
+/* Free the messages of a share that has no workers left. */
+void dispatch_fini(struct share *g);
+
+#endif

@@ -1,0 +1,249 @@
+/*
+ * standby.c - tells standbys when a subscription may have become available, and
+ * closes the connections of frozen consumers.
+ *
+ * The hub keeps no state for each subscription that a standby waits for. It
+ * only remembers the subscriber name of each connection. When a contested
+ * connection gives up a subscription, all standbys with that name are told to
+ * subscribe again. Each new refusal marks the current consumer as contested.
+ *
+ * A contested consumer that has promised heartbeats is frozen after
+ * BK_HUB_SILENCE_MAX ticks without input. Ticks are counted instead of time, so
+ * a stall of the hub itself counts as one second.
+ */
+#include "hub-relay/network/standby.h"
+
+#include "base/log.h"
+#include "client/hub/hub_table.h"
+#include "hub-relay/conn/client_impl.h"
+#include "hub-relay/network/server.h"
+#include "wire/hedwig_consumer.h"
+
+#include <stdlib.h>
+#include <sys/ioctl.h>
+
+/* The name hash of a connection that has used several subscriber names. */
+#define ANY_NAME UINT64_MAX
+/* The delay that merges the notifications for many subscriptions into one. */
+#define SOON (20 * BK_MS)
+/* The time that a consumer has to reconnect before a standby takes over. */
+#define LATER (3 * BK_SECOND)
+/* With this many unread bytes, a socket may be too full for a heartbeat. */
+#define UNREAD_MAX 4096
+
+enum { WAKE_SOON = 1, WAKE_LATER = 2, WAKE_IF_MISSING = 4 };
+
+struct standbys {
+	struct server *server;
+	LIST_HEAD(, client) waiting;
+	struct bk_timer *tick, *wake;
+	bool ticking;
+	int64_t wake_due; /* when the timer `wake` fires, or BK_FOREVER */
+};
+
+/* The functions below notify standbys. */
+
+static void
+arm(struct standbys *all, int64_t due)
+{
+	if (due == 0 || due >= all->wake_due)
+		return;
+	all->wake_due = due;
+	bk_timer_set(all->wake, due - bk_clock_now());
+}
+
+/* Clear a deadline and return true if it has passed, or else arm the timer. */
+static bool
+expire(struct standbys *all, int64_t *due, int64_t now)
+{
+	if (*due == 0 || *due > now) {
+		arm(all, *due);
+		return (false);
+	}
+	*due = 0;
+	return (true);
+}
+
+static void
+on_wake(void *arg)
+{
+	struct standbys *all = arg;
+	int64_t now = bk_clock_now();
+	struct client *c;
+
+	all->wake_due = BK_FOREVER;
+	LIST_FOREACH(c, &all->waiting, consumer.waiting) {
+		bool soon = expire(all, &c->consumer.soon, now);
+
+		if (expire(all, &c->consumer.later, now) || soon)
+			client_respond(c,
+			    &(struct bk_hub_response){
+				.standby = BK_STANDBY_RETRY});
+	}
+}
+
+/* Schedule a notification of the standbys that use the subscriber name with the
+ * hash `name`. `how` has WAKE_* flags. WAKE_IF_MISSING selects the standbys that
+ * cannot create the subscription themselves. */
+static void
+wake(struct standbys *all, uint64_t name, unsigned how)
+{
+	struct client *c;
+
+	LIST_FOREACH(c, &all->waiting, consumer.waiting) {
+		struct consumer *k = &c->consumer;
+
+		if ((k->name != name && k->name != ANY_NAME &&
+			name != ANY_NAME) ||
+		    ((how & WAKE_IF_MISSING) != 0 && !k->attaches))
+			continue;
+		if ((how & WAKE_SOON) != 0 && k->soon == 0)
+			arm(all, k->soon = bk_clock_now() + SOON);
+		if ((how & WAKE_LATER) != 0)
+			arm(all, k->later = bk_clock_now() + LATER);
+	}
+}
+
+static void
+observe_subscribe(struct client *c, const struct bk_hub_request *r,
+    uint64_t name)
+{
+	struct standbys *all = c->server->standbys;
+	struct consumer *k = &c->consumer;
+
+	k->name = k->name == 0 || k->name == name ? name : ANY_NAME;
+	/* The standbys must contest the subscription's new consumer. */
+	if (r->force)
+		wake(all, name, WAKE_LATER);
+	/* The request may create the subscription, perhaps after a delay. */
+	if (r->mode != BK_HUB_ATTACH)
+		wake(all, name, WAKE_IF_MISSING | WAKE_SOON | WAKE_LATER);
+	if ((r->role & BK_ROLE_STANDBY) == 0)
+		return;
+	if (!k->is_standby)
+		LIST_INSERT_HEAD(&all->waiting, c, consumer.waiting);
+	k->attaches =
+	    r->mode == BK_HUB_ATTACH && (k->attaches || !k->is_standby);
+	k->is_standby = true;
+}
+
+void
+standby_observe(struct client *c, const struct bk_hub_request *r)
+{
+	uint64_t name;
+
+	if (r->op == BK_HUB_PUBLISH || r->op == BK_HUB_CONSUME ||
+	    (r->sub_flags & (BK_SUB_LIVE | BK_SUB_PAUSE | BK_SUB_CHECK)) != 0)
+		return;
+	name = bk_hub_hash(c->server->hub->key, r->subscriber);
+	if (r->op == BK_HUB_SUBSCRIBE)
+		observe_subscribe(c, r, name);
+	else if (r->op == BK_HUB_UNSUBSCRIBE || c->consumer.contested)
+		wake(c->server->standbys, name, WAKE_SOON);
+}
+
+void
+standby_client_closed(struct client *c, bool orderly)
+{
+	struct consumer *k = &c->consumer;
+
+	if (k->is_standby)
+		LIST_REMOVE(c, consumer.waiting);
+	if (k->contested)
+		wake(c->server->standbys, k->name,
+		    orderly || k->silence >= BK_HUB_SILENCE_MAX ? WAKE_SOON :
+								  WAKE_LATER);
+}
+
+/* The functions below detect frozen consumers. */
+
+/* Return true if the client may have sent heartbeats that the hub is not
+ * reading. If only the client's own unread output pauses the connection, the
+ * heartbeats are visible as a growing number of bytes in the socket. */
+static bool
+has_unread_heartbeats(struct client *c)
+{
+	int before = c->consumer.unread;
+
+	if (c->server_conn.paused == 0)
+		return (false);
+	return (c->server_conn.paused != PAUSED_OUTPUT ||
+	    ioctl(bk_conn_fd(c->server_conn.conn), FIONREAD,
+		&c->consumer.unread) == -1 ||
+	    c->consumer.unread != before || before >= UNREAD_MAX);
+}
+
+static void
+check_consumer(struct client *c)
+{
+	struct consumer *k = &c->consumer;
+
+	if (!k->beats) {
+		if (k->contested)
+			client_probe(c);
+	} else if (has_unread_heartbeats(c)) {
+		k->silence = 0;
+	} else if (k->silence < BK_HUB_SILENCE_MAX) {
+		k->silence++;
+	} else if (k->contested) {
+		bk_log(BK_LOG_WARNING,
+		    "closing the connection from %s: no heartbeat for %d "
+		    "seconds; other consumers get its messages",
+		    c->server_conn.name, BK_HUB_SILENCE_MAX);
+		server_drop(c);
+	}
+}
+
+static void
+on_tick(void *arg)
+{
+	struct standbys *all = arg;
+	struct client *c, *next;
+
+	all->ticking = false;
+	TAILQ_FOREACH_SAFE(c, &all->server->all, all, next) {
+		all->ticking |= c->consumer.beats;
+		check_consumer(c);
+	}
+	if (all->ticking)
+		bk_timer_set(all->tick, BK_SECOND);
+}
+
+void
+standby_heartbeat(struct client *c)
+{
+	struct standbys *all = c->server->standbys;
+
+	c->consumer.beats = true;
+	if (!all->ticking)
+		bk_timer_set(all->tick, BK_SECOND);
+	all->ticking = true;
+}
+
+struct standbys *
+standbys_new(struct server *s)
+{
+	struct standbys *all = calloc(1, sizeof(*all));
+
+	if (all == NULL)
+		return (NULL);
+	all->server = s;
+	all->wake_due = BK_FOREVER;
+	LIST_INIT(&all->waiting);
+	all->tick = bk_timer_new(s->hub->session->loop, on_tick, all);
+	all->wake = bk_timer_new(s->hub->session->loop, on_wake, all);
+	if (all->tick != NULL && all->wake != NULL)
+		return (all);
+	standbys_free(all);
+	return (NULL);
+}
+
+void
+standbys_free(struct standbys *all)
+{
+	if (all == NULL)
+		return;
+	bk_timer_free(all->tick);
+	bk_timer_free(all->wake);
+	free(all);
+}

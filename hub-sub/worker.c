@@ -1,0 +1,384 @@
+/*
+ * worker.c - the flow control and acknowledgements of --shared.
+ *
+ * The sink gets at most `capacity` unacknowledged messages of all topics
+ * together. Credit, however, is granted for each topic, so more messages can
+ * arrive. They wait in a queue for QUEUED_MAX, and are then returned for other
+ * workers. Their topics are suspended, with a credit of 0, until the sink has
+ * capacity again. Suspended topics are resumed in turn, so that none starves.
+ */
+#include "hub-sub/worker.h"
+
+#include "base/log.h"
+#include "client/hub/hub_consumer.h"
+#include "client/hub/hub_table.h"
+#include "hub-sub/topic.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sysexits.h>
+
+#define QUEUED_MAX (500 * BK_MS)
+/* How long a resumed topic has to deliver before more topics are resumed. */
+#define RESUME_PAUSE (10 * BK_MS)
+#define OUTCOMES_MAX 65536 /* most bytes of outcomes in one request */
+/* Messages in a pipe cannot be returned, so only a fast reader gets several. The
+ * capacity grows by 1 for every PROMPT_STEP messages that were read within
+ * PROMPT, and is halved by a message that took longer. */
+#define PROMPT (20 * BK_MS)
+#define PROMPT_STEP 16
+
+/* A message that is assigned to this worker or, with id 0, a suspended
+ * topic. */
+struct item {
+	TAILQ_ENTRY(item) next;
+	struct items *list;
+	struct topic *topic;
+	uint64_t id;
+	int64_t since;       /* when the item entered its list */
+	struct bk_buf frame; /* the encoded delivery of a queued message */
+};
+TAILQ_HEAD(items, item);
+
+struct worker {
+	struct run *run;
+	struct bk_hub_table table; /* all items, by topic and id */
+	struct items queued;       /* messages that wait for the sink */
+	struct items taken;        /* messages that the sink has */
+	struct items suspended;
+	uint32_t ntaken, capacity;
+	uint32_t prompt;       /* see PROMPT_STEP */
+	size_t batch;          /* the number of topics to resume next */
+	int64_t resume_at;     /* the earliest time to resume them */
+	struct topic *last;    /* the topic that the sink received last */
+	struct topic *reports; /* the topic of `outcomes`, or NULL */
+	struct bk_buf outcomes;
+	struct bk_timer *timer;
+	bool scheduled;
+};
+
+static void
+out_of_memory(struct worker *w)
+{
+	bk_log(BK_LOG_ERROR, "%s", strerror(ENOMEM));
+	run_end(w->run, EX_OSERR);
+}
+
+void
+worker_schedule(struct worker *w)
+{
+	if (!w->scheduled)
+		bk_timer_set(w->timer, 0);
+	w->scheduled = true;
+}
+
+/* The functions below keep the table and the lists of items. */
+
+static uint64_t
+hash_of(const struct topic *t, uint64_t id)
+{
+	uint64_t hash = (id + ((uint64_t)(uintptr_t)t << 16)) *
+	    UINT64_C(0x9e3779b97f4a7c15);
+
+	return ((hash ^ hash >> 32) | UINT64_C(1) << 63);
+}
+
+static struct bk_hub_slot *
+slot_of(const struct worker *w, const struct topic *t, uint64_t id)
+{
+	struct bk_hub_slot *slot = NULL;
+
+	while ((slot = bk_hub_table_find(&w->table, hash_of(t, id), slot)) !=
+	    NULL) {
+		const struct item *i = slot->item;
+
+		if (i->topic == t && i->id == id)
+			break;
+	}
+	return (slot);
+}
+
+static void
+set_list(struct worker *w, struct item *i, struct items *list)
+{
+	if (i->list != NULL)
+		TAILQ_REMOVE(i->list, i, next);
+	if (list != NULL)
+		TAILQ_INSERT_TAIL(list, i, next);
+	w->ntaken += list == &w->taken;
+	w->ntaken -= i->list == &w->taken;
+	i->list = list;
+	i->since = bk_clock_coarse();
+}
+
+/* Add an item. Return NULL if it exists already or memory runs out. */
+static struct item *
+item_new(struct worker *w, struct topic *t, uint64_t id, struct items *list)
+{
+	struct bk_hub_slot *slot;
+	struct item *i;
+
+	if (slot_of(w, t, id) != NULL)
+		return (NULL);
+	if ((i = calloc(1, sizeof(*i))) == NULL ||
+	    (slot = bk_hub_table_add(&w->table, hash_of(t, id))) == NULL) {
+		free(i);
+		out_of_memory(w);
+		return (NULL);
+	}
+	slot->item = i;
+	i->topic = t;
+	t->worker_refs++;
+	i->id = id;
+	set_list(w, i, list);
+	return (i);
+}
+
+static void
+item_free(struct worker *w, struct item *i)
+{
+	set_list(w, i, NULL);
+	i->topic->worker_refs--;
+	bk_hub_table_remove(&w->table, slot_of(w, i->topic, i->id));
+	bk_buf_fini(&i->frame);
+	free(i);
+}
+
+/* Point a field of the worker at a topic, or at none if `t` is NULL. */
+static void
+set_topic(struct topic **field, struct topic *t)
+{
+	if (*field != NULL)
+		(*field)->worker_refs--;
+	if (t != NULL)
+		t->worker_refs++;
+	*field = t;
+}
+
+/* The functions below send outcomes and credit to the hubs. */
+
+static uint32_t
+credit_of(const struct worker *w, const struct topic *t)
+{
+	const struct run *r = w->run;
+	uint32_t credit =
+	    r->o->command != NULL ? r->o->prefs.window : w->capacity;
+
+	if (r->ending || slot_of(w, t, 0) != NULL)
+		return (0);
+	if (r->left >= 0 && r->left < (int64_t)credit - w->ntaken)
+		return ((uint32_t)r->left + w->ntaken);
+	return (credit);
+}
+
+/* Send the pending outcomes if they are not for the topic `t`, and collect those
+ * for `t` from now on. */
+static void
+report_for(struct worker *w, struct topic *t)
+{
+	struct topic *before = w->reports;
+
+	if (before == t && bk_buf_len(&w->outcomes) < OUTCOMES_MAX)
+		return;
+	set_topic(&w->reports, t);
+	if (before != NULL && before->sub != NULL &&
+	    bk_hub_report(before->sub, bk_buf_content(&w->outcomes),
+		credit_of(w, before)) == -1)
+		out_of_memory(w);
+	bk_buf_consume(&w->outcomes, bk_buf_len(&w->outcomes));
+}
+
+/* Acknowledge or return a message, and free its item. While any topic is
+ * suspended, the message's topic must wait for its turn as well. */
+static void
+conclude(struct worker *w, struct item *i, bool returned)
+{
+	report_for(w, i->topic);
+	if (bk_hub_outcome_put(&w->outcomes, i->id, returned) == -1)
+		out_of_memory(w);
+	if (returned || !TAILQ_EMPTY(&w->suspended))
+		(void)item_new(w, i->topic, 0, &w->suspended);
+	item_free(w, i);
+}
+
+/* Adapt the capacity to the speed at which the reader took the message `i`. */
+static void
+adapt_capacity(struct worker *w, const struct item *i)
+{
+	if (bk_clock_coarse() - i->since > PROMPT)
+		w->prompt /= 2;
+	else if (w->ntaken > w->capacity / 2 && w->capacity < WORKER_WINDOW)
+		w->prompt++;
+	w->capacity = 1 + w->prompt / PROMPT_STEP;
+}
+
+void
+worker_acknowledge(struct topic *t, uint64_t id, bool earlier)
+{
+	struct worker *w = t->run->worker;
+	const struct bk_hub_slot *slot = slot_of(w, t, id);
+	struct item *last = slot != NULL ? slot->item : NULL, *i, *next;
+
+	if (last == NULL || last->list != &w->taken)
+		return;
+	for (i = earlier ? TAILQ_FIRST(&w->taken) : last; i != NULL; i = next) {
+		next = i == last ? NULL : TAILQ_NEXT(i, next);
+		if (i->topic != t)
+			continue;
+		if (w->run->o->adaptive)
+			adapt_capacity(w, i);
+		conclude(w, i, false);
+	}
+	worker_schedule(w);
+}
+
+/* The functions below pass messages to the sink. */
+
+static bool
+has_capacity(const struct worker *w)
+{
+	return (!w->run->ending && w->ntaken < w->capacity &&
+	    (w->last == NULL || w->last->state != TOPIC_PAUSED));
+}
+
+/* Pass a message to the sink, or return it if it cannot be decrypted. */
+static void
+take(struct worker *w, struct item *i, const struct bk_hub_response *delivery)
+{
+	uint64_t before = w->run->taken;
+
+	set_topic(&w->last, i->topic);
+	w->batch = 1;
+	w->resume_at = 0;
+	(void)topic_take(i->topic, delivery);
+	if (w->run->taken == before)
+		conclude(w, i, true);
+}
+
+static void
+take_queued(struct worker *w, struct item *i)
+{
+	struct bk_buf frame = i->frame;
+	struct bk_hub_response delivery;
+
+	i->frame = (struct bk_buf){0};
+	set_list(w, i, &w->taken);
+	/* Decoding cannot fail, because worker_receive() encoded the frame. */
+	(void)bk_hub_response_decode(bk_buf_head(&frame) + sizeof(uint32_t),
+	    bk_buf_len(&frame) - sizeof(uint32_t), &delivery);
+	take(w, i, &delivery);
+	bk_buf_fini(&frame);
+}
+
+/* After a reconnect, the hub may assign a message that this worker still has.
+ * That delivery is dropped, and the message is acknowledged once. */
+bool
+worker_receive(void *arg, const struct bk_hub_response *delivery)
+{
+	struct topic *t = arg;
+	struct worker *w = t->run->worker;
+	bool now = has_capacity(w) && TAILQ_EMPTY(&w->queued);
+	struct item *i =
+	    item_new(w, t, delivery->message.id, now ? &w->taken : &w->queued);
+
+	if (i != NULL && now) {
+		take(w, i, delivery);
+	} else if (i != NULL &&
+	    bk_hub_response_encode(delivery, &i->frame) == -1) {
+		conclude(w, i, true);
+		out_of_memory(w);
+	}
+	worker_schedule(w);
+	return (true);
+}
+
+/* Resume the topics that have waited longest. The batch doubles until a message
+ * arrives, because many of these topics may have none. */
+static void
+resume_topics(struct worker *w, int64_t now)
+{
+	struct item *i;
+
+	if (now < w->resume_at)
+		return;
+	for (size_t n = w->batch;
+	     n > 0 && (i = TAILQ_FIRST(&w->suspended)) != NULL; n--) {
+		report_for(w, i->topic);
+		item_free(w, i);
+	}
+	if (w->batch < w->table.n)
+		w->batch *= 2;
+	w->resume_at = now + RESUME_PAUSE;
+}
+
+static void
+on_timer(void *arg)
+{
+	struct worker *w = arg;
+	int64_t now = bk_clock_coarse();
+	struct item *i;
+
+	while ((i = TAILQ_FIRST(&w->queued)) != NULL) {
+		if (w->run->ending || i->topic->sub == NULL ||
+		    now - i->since >= QUEUED_MAX)
+			conclude(w, i, true);
+		else if (has_capacity(w))
+			take_queued(w, i);
+		else
+			break;
+	}
+	w->scheduled = false;
+	if (i != NULL) {
+		bk_timer_set(w->timer,
+		    i->since + QUEUED_MAX + RESUME_PAUSE - now);
+	} else if (has_capacity(w) && !TAILQ_EMPTY(&w->suspended)) {
+		resume_topics(w, now);
+		bk_timer_set(w->timer, RESUME_PAUSE);
+	}
+	report_for(w, NULL);
+}
+
+void
+worker_finish(struct worker *w)
+{
+	on_timer(w);
+}
+
+struct worker *
+worker_new(struct run *r)
+{
+	struct worker *w = calloc(1, sizeof(*w));
+
+	if (w == NULL)
+		return (NULL);
+	w->run = r;
+	w->batch = 1;
+	w->capacity =
+	    r->o->command != NULL ? (uint32_t)r->o->jobs : r->o->prefs.window;
+	TAILQ_INIT(&w->queued);
+	TAILQ_INIT(&w->taken);
+	TAILQ_INIT(&w->suspended);
+	w->timer = bk_timer_new(r->hubs->loop, on_timer, w);
+	if (w->timer != NULL)
+		return (w);
+	free(w);
+	return (NULL);
+}
+
+void
+worker_free(struct worker *w)
+{
+	struct item *i;
+
+	if (w == NULL)
+		return;
+	while ((i = TAILQ_FIRST(&w->queued)) != NULL ||
+	    (i = TAILQ_FIRST(&w->taken)) != NULL ||
+	    (i = TAILQ_FIRST(&w->suspended)) != NULL)
+		item_free(w, i);
+	bk_hub_table_fini(&w->table);
+	bk_buf_fini(&w->outcomes);
+	bk_timer_free(w->timer);
+	free(w);
+}

@@ -1,0 +1,28 @@
+/*
+ * worker.h - the flow control and acknowledgements of --shared. The worker
+ * passes messages from the hub client to topic_take() as the sink has capacity,
+ * and reports the outcome of each message to its hub.
+ */
+#ifndef SUB_WORKER_H
+#define SUB_WORKER_H
+
+#include "hub-sub/run.h"
+
+/* Return NULL with errno on failure. */
+struct worker *worker_new(struct run *r);
+/* Accepts NULL. */
+void worker_free(struct worker *w);
+
+/* The hub client's message() callback. `arg` is the topic. */
+bool worker_receive(void *arg, const struct bk_hub_response *delivery);
+/* Acknowledge one message. If `earlier` is true, also acknowledge the topic's
+ * messages that were passed to the sink before it. */
+void worker_acknowledge(struct topic *t, uint64_t id, bool earlier);
+/* Continue at the end of this loop iteration, because the sink has capacity
+ * again or hub-sub is ending. */
+void worker_schedule(struct worker *w);
+/* Return the messages that the sink has not received, and send all outcomes.
+ * Call this before closing the subscriptions. */
+void worker_finish(struct worker *w);
+
+#endif

@@ -1,0 +1,153 @@
+/*
+ * hub_consumer.c - sends a consumer's heartbeats, and implements its roles as a
+ * standby and as a worker of shared subscriptions.
+ */
+#include "client/hub/hub_consumer.h"
+
+#include "base/blocking.h"
+#include "client/hub/hub_impl.h"
+#include "loop/conn/conn.h"
+
+/* After this long without a heartbeat, the hub may have closed the connection.
+ * The hub counts whole seconds, so the limit has a margin. */
+#define LAPSE ((BK_HUB_SILENCE_MAX - 2) * BK_SECOND)
+
+/* The functions below send heartbeats. */
+
+bool
+bk_hub_heartbeat_lapsed(const struct bk_hub_link *link)
+{
+	return (
+	    link->beat_at != 0 && bk_clock_coarse() - link->beat_at > LAPSE);
+}
+
+/* Send a heartbeat if one is due. */
+static void
+heartbeat(struct bk_hub_link *link)
+{
+	static const struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
+	    .query = BK_QUERY_HEARTBEAT};
+	int64_t now = bk_clock_coarse();
+
+	if (link->state != BK_LINK_IS_UP || !bk_hub_link_has_features(link))
+		return;
+	if (bk_hub_heartbeat_lapsed(link))
+		bk_conn_finish(link->conn);
+	else if ((link->beat_at == 0 ||
+		     now - link->beat_at >=
+			 BK_HUB_HEARTBEAT_INTERVAL * BK_SECOND) &&
+	    bk_hub_request_encode(&r, bk_hub_link_out(link)) == 0)
+		link->beat_at = now;
+}
+
+/* Send heartbeats from the helper thread, while the event loop is blocked. */
+static void
+beat_while_blocked(void *arg)
+{
+	struct bk_hub *h = arg;
+	struct bk_hub_link *link;
+
+	TAILQ_FOREACH(link, &h->links, next) {
+		heartbeat(link);
+		if (link->beat_at != 0)
+			bk_conn_push(link->conn);
+	}
+}
+
+int
+bk_hub_set_consumer(struct bk_hub *h, unsigned role, void (*retry)(void *arg),
+    void *arg)
+{
+	h->consumer = (struct bk_hub_consumer){.role = role,
+	    .retry = retry,
+	    .arg = arg,
+	    .task = bk_blocking_task_new(beat_while_blocked, h)};
+	bk_hub_tick_start(h, bk_clock_now());
+	return (h->consumer.task != NULL ? 0 : -1);
+}
+
+void
+bk_hub_consumer_update(struct bk_hub *h)
+{
+	struct bk_hub_link *link;
+
+	if (h->consumer.task == NULL)
+		return;
+	TAILQ_FOREACH(link, &h->links, next)
+		heartbeat(link);
+	/* A shard's new owner does not know that this client is waiting. */
+	if (h->consumer.version != h->version)
+		bk_hub_standby_retry(h);
+	h->consumer.version = h->version;
+}
+
+/* The functions below implement the roles. */
+
+void
+bk_hub_standby_retry(struct bk_hub *h)
+{
+	if ((h->consumer.role & BK_ROLE_STANDBY) != 0)
+		h->consumer.retry(h->consumer.arg);
+}
+
+bool
+bk_hub_will_notify(const struct bk_hub_sub *s,
+    const struct bk_hub_response *refusal)
+{
+	return (refusal != NULL &&
+	    (s->hub->consumer.role & BK_ROLE_STANDBY) != 0 &&
+	    (refusal->standby == BK_STANDBY_WAIT ||
+		(refusal->code == BK_HUB_NOT_SUBSCRIBED &&
+		    bk_hub_link_has_features(s->route->link))));
+}
+
+bool
+bk_hub_cannot_share(const struct bk_hub_link *link)
+{
+	return ((link->hub->consumer.role & BK_ROLE_WORKER) != 0 &&
+	    !bk_hub_link_has_features(link));
+}
+
+void
+bk_hub_set_role(const struct bk_hub_link *link, struct bk_hub_request *r)
+{
+	if (bk_hub_link_has_features(link)) {
+		r->role = link->hub->consumer.role;
+		if ((r->sub_flags & BK_SUB_RESUME) != 0)
+			r->role &= ~(unsigned)BK_ROLE_STANDBY;
+		if ((r->sub_flags & BK_SUB_QUIET) != 0)
+			r->role &= ~(unsigned)BK_ROLE_WORKER;
+	} else if (bk_hub_cannot_share(link)) {
+		/* The hub would treat the worker as an ordinary consumer. Send a
+		 * request without effect; its response ends the subscription. */
+		r->sub_flags = BK_SUB_EXTENDED | BK_SUB_QUIET | BK_SUB_CHECK;
+		r->mode = BK_HUB_ATTACH;
+		r->seek = BK_SEEK_NONE;
+		r->force = false;
+	}
+}
+
+void
+bk_hub_deliver_shared(struct bk_hub_link *link, const struct bk_hub_response *r)
+{
+	struct bk_hub_sub *s =
+	    bk_hub_sub_find(link->hub, r->topic, r->subscriber);
+
+	if (s != NULL && s->state == BK_SUB_ATTACHED && s->route->link == link)
+		(void)s->events->message(s->arg, r);
+}
+
+int
+bk_hub_report(struct bk_hub_sub *s, struct bk_bytes outcomes, uint32_t credit)
+{
+	const struct bk_hub_request r = {.op = BK_HUB_CONSUME,
+	    .topic = bk_hub_sub_topic(s),
+	    .subscriber = bk_hub_sub_name(s),
+	    .role = BK_ROLE_WORKER,
+	    .outcomes = outcomes,
+	    .credit = credit};
+
+	if (s->state != BK_SUB_ATTACHED)
+		return (0);
+	return (bk_hub_request_encode(&r, bk_hub_link_out(s->route->link)));
+}

@@ -1,0 +1,37 @@
+/*
+ * hub_consumer.h - extends the hub client for a consumer of durable
+ * subscriptions: heartbeats, waiting as a standby, and shared subscriptions.
+ */
+#ifndef BK_HUB_CONSUMER_H
+#define BK_HUB_CONSUMER_H
+
+#include "client/hub/hub.h"
+#include "wire/hedwig_consumer.h"
+
+/*
+ * Make the client a consumer, before its first subscription. It then sends
+ * heartbeats, also during the blocking sections of base/blocking.h. `role` has
+ * the BK_ROLE_* flags for all of its durable subscriptions:
+ *
+ * - BK_ROLE_STANDBY: retry(arg) is called whenever a refused subscription may
+ *   have become available; see bk_hub_will_notify().
+ * - BK_ROLE_WORKER: message() may get ids in any order and more than once, and
+ *   its result is ignored. Use bk_hub_report() instead of bk_hub_consume(). A
+ *   subscription ends with BK_EBADVERSION if its hub cannot share it.
+ *
+ * Return 0, or -1 with errno.
+ */
+int bk_hub_set_consumer(struct bk_hub *h, unsigned role,
+    void (*retry)(void *arg), void *arg);
+/* Return whether the retry() callback will announce a change of the
+ * subscription, whose ready() callback has just received `refusal`. If not, a
+ * standby must poll. `refusal` may be NULL. */
+bool bk_hub_will_notify(const struct bk_hub_sub *s,
+    const struct bk_hub_response *refusal);
+/* Send a worker's encoded outcomes, and let the hub assign it up to `credit`
+ * messages of the subscription at a time. Without a connection nothing is sent,
+ * and the messages will be delivered again. Return 0, or -1 with errno. */
+int bk_hub_report(struct bk_hub_sub *s, struct bk_bytes outcomes,
+    uint32_t credit);
+
+#endif
