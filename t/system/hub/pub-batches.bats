@@ -92,11 +92,12 @@ on_terminal() {
 	[ -z "$output" ]
 
 	hub-sub -s x -c 0 subscribed
+	hub-sub -s x -c 0 --match 'match*'
 	hub-pub --keep 1h retained
 	start watcher hub-sub watched
 	is_watched() { hub-pub -m x watched && has_lines watcher.out 1; }
 	wait_until 60 is_watched
-	for topic in subscribed retained watched; do
+	for topic in subscribed matched retained watched; do
 		run -0 on_terminal hub-pub -m x $topic
 		[ -z "$output" ]
 	done
