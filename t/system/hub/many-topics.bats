@@ -3,6 +3,7 @@
 # subscriptions in their compact forms.
 # stores: local zk
 # limit: 300 s
+# shellcheck disable=SC2154
 
 load ../../lib/shell/common
 load ../../lib/shell/hubs
