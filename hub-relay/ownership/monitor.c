@@ -11,6 +11,7 @@
 #include <malloc.h>
 #include <string.h>
 
+#define TRIM_TICKS 10
 /* Seconds to wait before warning that shards are read-only, since bookies may
  * return quickly. */
 #define READ_ONLY_TICKS 3
@@ -253,15 +254,20 @@ ownership_problem(const struct ownership *o)
 	return (shards_problem(o));
 }
 
-/* glibc keeps freed memory, so return it to the system after a burst. */
+/* glibc keeps freed memory, so return it to the system after a burst. Repeat
+ * that for TRIM_TICKS seconds, because some buffers are freed later. */
 static void
-trim_heap(struct hub *hub)
+trim_heap(struct ownership *o)
 {
+	if (o->hub->trim_due)
+		o->trim_ticks = TRIM_TICKS;
+	o->hub->trim_due = false;
+	if (o->trim_ticks == 0)
+		return;
+	o->trim_ticks--;
 #ifdef __GLIBC__
-	if (hub->trim_due)
-		(void)malloc_trim(0);
+	(void)malloc_trim(0);
 #endif
-	hub->trim_due = false;
 }
 
 void
@@ -283,7 +289,7 @@ ownership_tick(void *arg)
 		    peers_state(o->peers, s->former) != PEER_SILENT)
 			s->former[0] = '\0';
 	}
-	trim_heap(o->hub);
+	trim_heap(o);
 	check_writable(o);
 	check_bookies(o);
 	orphans_tick(o);

@@ -174,6 +174,20 @@ responses_stored(struct shard *s, uint64_t ticket)
 }
 
 void
+responses_trim(struct shard *s)
+{
+	struct response_queue *q = &s->responses;
+
+	if (q->n > 0 || q->size <= FIRST_SIZE)
+		return;
+	free(q->ring);
+	q->ring = NULL;
+	q->first = q->size = 0;
+	bk_buf_fini(&q->frames);
+	s->hub->trim_due = true;
+}
+
+void
 responses_fail(struct shard *s)
 {
 	struct response_queue *q = &s->responses;

@@ -519,6 +519,7 @@ shard_tick(struct shard *s)
 		producers_expire(s->producers, shard_clock_ms(s));
 	deliver_tick(s->deliver);
 	watch_tick(s);
+	responses_trim(s);
 	if (!s->is_read_only) {
 		positions_tick(s);
 		checkpoint_advance(s);

@@ -329,6 +329,8 @@ bool responses_full(const struct shard *s);
 /* Send the queued responses that wait only for records with sequence numbers up
  * to `ticket`. */
 void responses_stored(struct shard *s, uint64_t ticket);
+/* Free the memory of an empty queue that a burst has enlarged. */
+void responses_trim(struct shard *s);
 /* Replace all queued responses with BK_HUB_DOWN, because their records may be
  * lost. */
 void responses_fail(struct shard *s);
