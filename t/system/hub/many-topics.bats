@@ -47,6 +47,7 @@ received_once() {
 	done | sort | cmp - <(sort "$name.got")
 }
 
+# bats test_tags=slow
 @test "idle subscriptions deliver again after their hub is killed" {
 	one_hub
 	start x consume x -s x
@@ -97,7 +98,7 @@ received_once() {
 	wait_until 60 is_connected h1 1
 }
 
-# bats test_tags=store:local
+# bats test_tags=store:local, slow
 @test "--ack fd acknowledges every topic, and a repeated topic is read once" {
 	one_hub
 	cat topics topics >twice
@@ -111,4 +112,15 @@ received_once() {
 	[ "$(wc -l <x.got)" -eq $((TOPICS * 2)) ]
 	[ "$(sort -u x.got | wc -l)" -eq $((TOPICS * 2)) ]
 	[ "$(hub-sub -s x --lag --topics topics | grep -c '	0$')" -eq $TOPICS ]
+}
+
+# bats test_tags=store:local, slow
+@test "hub-sub needs little memory for each idle topic" {
+	local max_rss=35000 # In KiB. Sanitizers retain freed memory.
+	[[ $build != */san ]] || max_rss=1000000
+	TOPICS=150000
+	one_hub
+	start x consume x -s x
+	wait_until 120 is_connected h1 $TOPICS
+	[ "$(awk '/VmHWM/ { print $2 }' "/proc/${pid[x]}/status")" -lt "$max_rss" ]
 }
