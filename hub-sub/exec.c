@@ -45,6 +45,7 @@ struct job {
 	/* true if the next retry publishes the message to the dead-letter topic
 	 * instead of rerunning the command */
 	bool dead;
+	size_t size; /* bytes allocated for this job */
 	uint8_t content[];
 };
 TAILQ_HEAD(jobs, job);
@@ -53,6 +54,7 @@ struct exec {
 	struct sink sink; /* must be the first member */
 	struct jobs ready, running, others;
 	int64_t nrunning;
+	size_t ready_bytes; /* total size of the READY jobs */
 	struct bk_signal *child;
 	struct bk_log_ratelimit failures, dead_letter_errors, spawn_errors;
 	bool finishing, finished;
@@ -79,13 +81,33 @@ list_of(struct job *j)
 	return (j->state == RUNNING ? &j->e->running : &j->e->others);
 }
 
+/* Add a job to the list and the totals of its state. */
+static void
+job_link(struct job *j)
+{
+	TAILQ_INSERT_TAIL(list_of(j), j, next);
+	j->e->nrunning += j->state == RUNNING;
+	if (j->state == READY)
+		j->e->ready_bytes += j->size;
+	bk_hub_set_queued(j->e->sink.run->hubs->hub, j->e->ready_bytes);
+}
+
+static void
+job_unlink(struct job *j)
+{
+	TAILQ_REMOVE(list_of(j), j, next);
+	j->e->nrunning -= j->state == RUNNING;
+	if (j->state == READY)
+		j->e->ready_bytes -= j->size;
+	bk_hub_set_queued(j->e->sink.run->hubs->hub, j->e->ready_bytes);
+}
+
 static void
 set_state(struct job *j, enum job_state state)
 {
-	TAILQ_REMOVE(list_of(j), j, next);
-	j->e->nrunning += (state == RUNNING) - (j->state == RUNNING);
+	job_unlink(j);
 	j->state = state;
-	TAILQ_INSERT_TAIL(list_of(j), j, next);
+	job_link(j);
 }
 
 static struct bk_bytes
@@ -126,15 +148,15 @@ job_new(struct exec *e, struct topic *t, const struct bk_hub_response *d,
 	    .delivery = delivery_count(d),
 	};
 	j->body = copy(&p, body);
-	TAILQ_INSERT_TAIL(&e->ready, j, next);
+	j->size = (size_t)(p - (uint8_t *)j);
+	job_link(j);
 	return (j);
 }
 
 static void
 job_free(struct job *j)
 {
-	TAILQ_REMOVE(list_of(j), j, next);
-	j->e->nrunning -= j->state == RUNNING;
+	job_unlink(j);
 	bk_timer_free(j->timer);
 	free(j);
 }

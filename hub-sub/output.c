@@ -91,6 +91,22 @@ track_message(struct output *o, struct topic *t, uint64_t id, size_t len)
 	return (0);
 }
 
+/* Tell the hub client how much output waits to be written. */
+static void
+report_queued(const struct output *o)
+{
+	bk_hub_set_queued(run_of(o)->hubs->hub,
+	    bk_buf_len(bk_async_stdout_buf(o->stream)));
+}
+
+/* Return true if the oldest tracked message ends within the first `taken` bytes
+ * of the output. */
+static bool
+is_taken(const struct output *o, int64_t taken)
+{
+	return (o->count > 0 && o->ring[o->first].end <= (uint64_t)taken);
+}
+
 /* Acknowledge the messages that have been written, read or synced, as --ack
  * requires. Return true if there was at least one such message. */
 static bool
@@ -99,6 +115,7 @@ acknowledge_complete(struct output *o)
 	int64_t taken = o->ack == ACK_READ ?
 	    bk_async_stdout_consumed(o->stream) :
 	    bk_async_stdout_written(o->stream);
+	const struct pending_message *m;
 	size_t before = o->count;
 
 	if (taken == -1 ||
@@ -108,14 +125,18 @@ acknowledge_complete(struct output *o)
 		run_end(run_of(o), EX_IOERR);
 		return (false);
 	}
-	while (o->count > 0 && o->ring[o->first].end <= (uint64_t)taken) {
-		if (o->ack != ACK_FD)
-			topic_consume(o->ring[o->first].topic,
-			    o->ring[o->first].id);
-		o->ring[o->first].topic->busy--;
+	while (is_taken(o, taken)) {
+		m = &o->ring[o->first];
+		m->topic->busy--;
 		o->first = (o->first + 1) & (o->cap - 1);
 		o->count--;
+		/* An acknowledgement covers the topic's earlier messages. */
+		if (o->ack != ACK_FD &&
+		    (!is_taken(o, taken) ||
+			o->ring[o->first].topic != m->topic))
+			topic_consume(m->topic, m->id);
 	}
+	report_queued(o);
 	return (o->count < before);
 }
 
@@ -172,7 +193,10 @@ on_poll(void *arg)
 	bk_async_stdout_flush(o->stream);
 	if (o->failed)
 		return;
-	o->pause = acknowledge_complete(o) ? POLL_MIN : 2 * o->pause;
+	if (acknowledge_complete(o) || o->pause == 0)
+		o->pause = POLL_MIN;
+	else
+		o->pause *= 2;
 	if (o->pause > POLL_MAX)
 		o->pause = POLL_MAX;
 	if (o->count > 0 || o->finishing)
@@ -199,13 +223,18 @@ accept_message(struct sink *s, struct topic *t,
 		run_end(s->run, EX_OSERR);
 		return (false);
 	}
-	bk_async_stdout_schedule(o->stream);
-	if (o->pause != 0) {
+	/* If earlier output is still buffered, a write and a poll are already
+	 * scheduled. */
+	if (before == 0) {
+		bk_async_stdout_schedule(o->stream);
+		if (o->pause != 0)
+			bk_timer_set(o->poll_timer, 0);
 		o->pause = 0;
-		bk_timer_set(o->poll_timer, 0);
 	}
-	if (!bk_async_stdout_full(o->stream))
+	if (bk_buf_len(out) < HIGH_WATER)
 		return (true);
+	bk_async_stdout_schedule(o->stream); /* request the drained() event */
+	report_queued(o);
 	TAILQ_INSERT_TAIL(&o->full, t, waits);
 	t->busy++;
 	return (false);
@@ -250,12 +279,31 @@ on_drained(void *arg)
 	struct output *o = arg;
 	struct topic *t;
 
+	report_queued(o);
 	while (!bk_async_stdout_full(o->stream) &&
 	    (t = TAILQ_FIRST(&o->full)) != NULL) {
 		TAILQ_REMOVE(&o->full, t, waits);
 		t->busy--;
 		topic_resume(t);
 	}
+}
+
+/* The reader has made space in the pipe or socket. Once half of the tracked
+ * output is written, acknowledge what was read without waiting for the next
+ * poll, so that the hub refills the window in time and in large batches. */
+static void
+on_progressed(void *arg)
+{
+	struct output *o = arg;
+
+	report_queued(o);
+	if (o->failed || o->count == 0 ||
+	    bk_buf_len(bk_async_stdout_buf(o->stream)) >
+		(o->put - o->ring[o->first].start) / 2)
+		return;
+	(void)acknowledge_complete(o);
+	o->pause = POLL_MIN;
+	bk_timer_set(o->poll_timer, o->pause);
 }
 
 static void
@@ -291,6 +339,7 @@ on_failed(void *arg, int error)
 
 static const struct bk_async_stdout_events events = {
     .drained = on_drained,
+    .progressed = on_progressed,
     .failed = on_failed,
 };
 

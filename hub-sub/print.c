@@ -86,8 +86,9 @@ put_members(void *arg, struct bk_buf *out)
 	    (long long)delivery_count(p->delivery), m->body.len));
 }
 
-int
-print_message(const struct options *o, const struct topic *t,
+/* Print a message by a format string or as JSON. */
+static int
+print_fields(const struct options *o, const struct topic *t,
     const struct bk_hub_response *delivery, struct bk_buf *out)
 {
 	struct bk_printer printer = o->printer;
@@ -99,6 +100,16 @@ print_message(const struct options *o, const struct topic *t,
 	r = bk_printer_put(&printer, &p, delivery->message.body, out);
 	bk_buf_fini(&p.headers);
 	return (r);
+}
+
+int
+print_message(const struct options *o, const struct topic *t,
+    const struct bk_hub_response *delivery, struct bk_buf *out)
+{
+	if (o->printer.json || o->printer.format != NULL)
+		return (print_fields(o, t, delivery, out));
+	return (bk_frame_put(&o->printer.framing, delivery->message.body, true,
+	    out));
 }
 
 void

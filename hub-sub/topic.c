@@ -355,7 +355,8 @@ topic_take(void *arg, const struct bk_hub_response *delivery)
 		return (!end_if_peek_complete(t));
 	}
 	if (r->o->keyring != NULL ||
-	    bk_hub_header_encrypted(delivery->message.header)) {
+	    (delivery->message.header.len > 0 &&
+		bk_hub_header_encrypted(delivery->message.header))) {
 		opened = *delivery;
 		if (!decrypt(t, &opened.message))
 			return (false);

@@ -28,6 +28,11 @@ struct client_streams {
 	LIST_HEAD(, idle_group) idle;
 	/* Replication streams to a remote region. */
 	struct repl_source_list sources;
+	/* True once the client has granted delivery credit. Such a client also
+	 * accepts batches. `credit` is the unused amount in bytes, and is
+	 * negative if the last frame exceeded it. */
+	bool has_credit;
+	int64_t credit;
 };
 
 /* Request counters of the server. */

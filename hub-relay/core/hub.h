@@ -66,6 +66,7 @@ struct hub {
 	uint32_t default_window;
 	/* Much memory was freed, and should be returned to the system. */
 	bool trim_due;
+	size_t catchups; /* number of struct catchup in all shards */
 	struct hub_counters counters;
 	struct hub_latency latency;
 };

@@ -6,9 +6,12 @@
  * to live delivery.
  *
  * At most READING_MAX sessions read at a time, and the others wait in a queue.
- * A reader goes to the back of the queue after each batch of entries. Memory
- * use therefore depends on the number of readers, not on the number of
- * subscribers that are behind.
+ * A reader goes to the back of the queue after each batch of entries.
+ *
+ * A session that is blocked or queued keeps its struct catchup, so that it
+ * resumes without searching the index or the entry again. A hub keeps at most
+ * KEPT_MAX of them, so memory use does not depend on the number of subscribers
+ * that are behind.
  */
 #include "hub-relay/delivery/deliver_impl.h"
 
@@ -19,20 +22,39 @@
 #include <string.h>
 
 #define READING_MAX 64
-/* Maximum number of sessions that share_message() checks per message. */
+/* Maximum number of sessions that share_messages() checks per call. */
 #define SHARE_MAX 64
+#define KEPT_MAX 4096
+/* A session does not keep a struct catchup that lists more entries than this,
+ * unless few sessions are behind. */
+#define KEPT_HITS_MAX 128
+#define KEPT_FEW 16
+/* Limits on the entries that are read ahead into the cache, for one session and
+ * for the whole hub. */
+#define AHEAD_MAX 32
+#define AHEAD_TOTAL 128
 
 struct catchup {
 	struct index_walk *walk;
 	struct log_read *read;
 	struct index_hit *hits;
 	size_t n, i, size;
+	size_t ahead;   /* the entries of earlier hits have been requested */
+	size_t entries; /* number of entries that have been sent */
+	/* Where to continue in the entry of hits[i]. This is valid only if the
+	 * entry has `len` bytes, because compaction may have shortened it. */
+	struct {
+		size_t len, offset;
+		uint32_t left;
+	} resume;
 	/* Id of the last message whose log entry turned out to be lost or
 	 * deleted. */
 	uint64_t missing;
 };
 
 static index_walk_cb on_hits;
+static log_read_cb on_entry;
+static void read_next(struct sub_session *a);
 
 static void
 arm_timer(struct deliver *d)
@@ -63,13 +85,32 @@ catchup_stop(struct sub_session *a)
 {
 	struct catchup *c = a->catchup;
 
+	if (c == NULL)
+		return;
 	log_read_cancel(c->read);
 	index_walk_free(c->walk);
 	free(c->hits);
 	free(c);
 	a->catchup = NULL;
-	a->deliver->reading--;
+	a->deliver->hub->catchups--;
+	a->deliver->reading -= a->state == SESSION_READING;
 	arm_timer(a->deliver);
+}
+
+/* Stop reading for now. No read may be pending, and the caller must change the
+ * session's state next. */
+static void
+suspend(struct sub_session *a)
+{
+	struct deliver *d = a->deliver;
+
+	if (d->hub->catchups >
+	    (a->catchup->size > KEPT_HITS_MAX ? KEPT_FEW : KEPT_MAX)) {
+		catchup_stop(a);
+		return;
+	}
+	d->reading--;
+	arm_timer(d);
 }
 
 static void
@@ -88,19 +129,28 @@ failed(struct sub_session *a, enum bk_status status)
 	retry_later(a);
 }
 
-/* Start looking up the session's messages in the index, from id a->next. Skip
- * messages that are too old for the topic's message bound. */
+/* Skip the messages that are too old for the topic's message bound. */
+static int
+skip_to_bound(struct sub_session *a)
+{
+	uint64_t first = bound_first(a->deliver->topics, a->topic);
+
+	if (first <= a->next)
+		return (0);
+	if (window_jump(a, first) == -1)
+		return (-1);
+	session_skipped(a);
+	return (0);
+}
+
+/* Start looking up the session's messages in the index, from id a->next. */
 static int
 start_walk(struct sub_session *a)
 {
 	struct deliver *d = a->deliver;
-	uint64_t first = bound_first(d->topics, a->topic);
 
-	if (first > a->next) {
-		if (window_jump(a, first) == -1)
-			return (-1);
-		session_skipped(a);
-	}
+	if (skip_to_bound(a) == -1)
+		return (-1);
 	index_walk_free(a->catchup->walk);
 	a->catchup->walk = index_walk_new(d->index, a->topic, a->next);
 	if (a->catchup->walk == NULL)
@@ -113,7 +163,11 @@ start_walk(struct sub_session *a)
 static void
 start_catchup(struct sub_session *a)
 {
-	if (a->next > topics_at(a->deliver->topics, a->topic)->last) {
+	struct deliver *d = a->deliver;
+	bool kept = a->catchup != NULL;
+
+	if (a->next > topics_at(d->topics, a->topic)->last) {
+		catchup_stop(a);
 		session_caught_up(a);
 		return;
 	}
@@ -121,14 +175,17 @@ start_catchup(struct sub_session *a)
 		session_block(a);
 		return;
 	}
-	if ((a->catchup = calloc(1, sizeof(*a->catchup))) == NULL) {
+	if (!kept && (a->catchup = calloc(1, sizeof(*a->catchup))) == NULL) {
 		retry_later(a);
 		return;
 	}
 	session_set_state(a, SESSION_READING);
-	a->deliver->reading++;
-	if (start_walk(a) == -1)
+	d->reading++;
+	d->hub->catchups += !kept;
+	if ((kept ? skip_to_bound(a) : start_walk(a)) == -1)
 		failed(a, BK_ENOMEM);
+	else if (kept)
+		read_next(a);
 }
 
 static void
@@ -172,47 +229,114 @@ catchup_retry(struct deliver *d)
 	}
 }
 
-/* Send a message that was just read from the log to other lagging sessions
- * whose next message it is. Those sessions then need not read it themselves. */
+/* Send `n` messages of one topic, which were just read from the log, to the
+ * lagging sessions whose next message is among them. Those sessions then need
+ * not read the messages themselves. */
 static void
-share_message(const struct deliver *d, const struct record *m)
+share_messages(const struct deliver *d, const struct record *m, size_t n)
 {
-	uint32_t i = topics_at(d->topics, m->topic)->attached, n;
 	struct sub_session *a;
+	uint32_t i;
 
-	for (n = 0; i != 0 && n < SHARE_MAX; n++, i = a->topic_next) {
+	if (d->nbehind < 2 || !topics_has(d->topics, m->topic))
+		return;
+	i = topics_at(d->topics, m->topic)->attached;
+	for (unsigned k = 0; i != 0 && k < SHARE_MAX; k++, i = a->topic_next) {
 		a = session_at(d, i);
-		if (a->next == m->id && session_is_behind(a) && window_open(a))
-			session_send(a, m);
+		if (a->next >= m->id && a->next <= m[n - 1].id &&
+		    session_is_behind(a))
+			(void)session_send(a, m, n);
 	}
+}
+
+/* Decode up to `max` consecutive messages of one topic into `m`, and return
+ * their number. The result is 0 at the end of the entry. */
+static size_t
+read_run(struct entry_reader *reader, struct record *m, size_t max)
+{
+	struct entry_reader before = *reader;
+	size_t n = 0;
+
+	for (; n < max && entry_next(reader, &m[n]) == BK_OK;
+	     before = *reader) {
+		if (m[n].type != REC_MSG)
+			continue;
+		if (m[n].topic != m->topic)
+			break;
+		n++;
+	}
+	*reader = before;
+	return (n);
 }
 
 /* Send a session its messages from one entry. Return false if it becomes
  * blocked. */
 static bool
-send_entry(struct sub_session *a, struct entry_reader *reader)
+send_entry(struct sub_session *a, struct entry_reader *reader,
+    struct bk_bytes payload)
 {
 	struct deliver *d = a->deliver;
-	struct record r;
+	struct catchup *c = a->catchup;
+	struct record m[DELIVER_MAX];
+	size_t n;
+	bool sent;
 
 	d->now_ms = d->events.clock(d->arg);
-	while (entry_next(reader, &r) == BK_OK) {
-		if (r.type != REC_MSG || !topics_has(d->topics, r.topic))
-			continue;
-		if (client_full(a->client))
+	if (c->resume.len == payload.len) {
+		reader->at.p = payload.data + c->resume.offset;
+		reader->left = c->resume.left;
+	}
+	while (a->next <= c->hits[c->i].last || d->nbehind > 1) {
+		c->resume.len = payload.len;
+		c->resume.offset = (size_t)(reader->at.p - payload.data);
+		c->resume.left = reader->left;
+		if (a->next <= c->hits[c->i].last && !window_open(a))
 			return (false);
-		if (r.topic == a->topic && r.id >= a->next) {
-			if (!window_open(a))
-				return (false);
-			session_send(a, &r);
-		}
-		if (d->nbehind > 1)
-			share_message(d, &r);
+		n = window_capacity(a, DELIVER_MAX);
+		if ((n = read_run(reader, m, n > 0 ? n : 1)) == 0)
+			break;
+		sent = m->topic != a->topic || session_send(a, m, n);
+		share_messages(d, m, n);
+		if (!sent)
+			return (false);
 	}
 	return (true);
 }
 
-static log_read_cb on_entry;
+static void
+on_read_ahead(void *arg, enum bk_status status, const struct log_entry *entry)
+{
+	(void)arg;
+	(void)status;
+	(void)entry;
+}
+
+/* Request a session's next entries, so that they are cached when it needs them.
+ * The distance grows as the session gets through its entries. */
+static void
+read_ahead(const struct deliver *d, struct catchup *c)
+{
+	size_t distance = AHEAD_TOTAL / d->hub->catchups;
+
+	if (distance > AHEAD_MAX)
+		distance = AHEAD_MAX;
+	if (distance > c->entries)
+		distance = c->entries;
+	if (c->ahead <= c->i)
+		c->ahead = c->i + 1;
+	if (c->ahead > c->i + 1 + distance / 2)
+		return; /* wait until several entries can be fetched together */
+	for (; c->ahead < c->n && c->ahead <= c->i + distance; c->ahead++)
+		(void)log_read(d->log, c->hits[c->ahead].pos, on_read_ahead,
+		    NULL);
+}
+
+static void
+next_hit(struct catchup *c)
+{
+	c->i++;
+	c->resume.len = 0;
+}
 
 static void
 read_next(struct sub_session *a)
@@ -220,14 +344,18 @@ read_next(struct sub_session *a)
 	struct catchup *c = a->catchup;
 
 	while (c->i < c->n && c->hits[c->i].last < a->next)
-		c->i++;
+		next_hit(c);
 	if (c->i < c->n) {
 		c->read =
 		    log_read(a->deliver->log, c->hits[c->i].pos, on_entry, a);
 		if (c->read == NULL)
 			failed(a, BK_ENOMEM);
-	} else if (a->deliver->queue_first != 0 && c->missing < a->next) {
-		catchup_stop(a);
+		else
+			read_ahead(a->deliver, c);
+	} else if (c->n > 0 && a->deliver->queue_first != 0 &&
+	    c->missing < a->next) {
+		c->n = c->i = 0;
+		suspend(a);
 		a->behind = true;
 		catchup_enqueue(a);
 	} else {
@@ -266,18 +394,20 @@ on_entry(void *arg, enum bk_status status, const struct log_entry *entry)
 		status = entry_open(&reader, entry->payload);
 	if (c->hits[c->i].last < a->next) {
 		/* The session already got this entry's messages when another
-		 * session read them; see share_message(). */
+		 * session read them; see share_messages(). */
 		read_next(a);
 	} else if (status == BK_ENOENTRY || status == LOG_LOST) {
-		c->missing = c->hits[c->i++].last;
+		c->missing = c->hits[c->i].last;
+		next_hit(c);
 		read_next(a);
 	} else if (status != BK_OK) {
 		failed(a, status);
-	} else if (!send_entry(a, &reader)) {
-		catchup_stop(a);
+	} else if (!send_entry(a, &reader, entry->payload)) {
+		suspend(a);
 		session_block(a);
 	} else {
-		c->i++;
+		c->entries++;
+		next_hit(c);
 		read_next(a);
 	}
 }
@@ -301,7 +431,7 @@ on_hits(void *arg, enum bk_status status, const struct index_hit *hits,
 	} else {
 		memcpy(c->hits, hits, n * sizeof(*hits));
 		c->n = n;
-		c->i = 0;
+		c->i = c->ahead = 0;
 		read_next(a);
 	}
 }

@@ -9,7 +9,19 @@
  */
 #include "hub-relay/delivery/deliver_impl.h"
 
+#include "wire/hedwig_delivery.h"
+
 #include <stdlib.h>
+
+/* Number of topics whose sessions deliver_messages() visits in parallel. */
+#define RUNS_MAX 8
+
+/* Consecutive messages of one topic, and the next session to get them. */
+struct run {
+	const struct record *m;
+	size_t n;
+	uint32_t session; /* 0 after the topic's last session */
+};
 
 struct deliver *
 deliver_new(struct hub *hub, struct topics *topics, struct log *log,
@@ -122,6 +134,7 @@ deliver_start(struct deliver *d, uint32_t number, uint64_t generation)
 	a = session_at(d, number);
 	if (a->state != SESSION_WAITING || a->generation != generation)
 		return;
+	a->catchup = NULL;
 	session_resume(a);
 	idle_park(a);
 }
@@ -130,7 +143,7 @@ deliver_start(struct deliver *d, uint32_t number, uint64_t generation)
 static void
 release_resources(struct sub_session *a)
 {
-	if (a->state == SESSION_READING)
+	if (a->state != SESSION_WAITING)
 		catchup_stop(a);
 	if (a->state == SESSION_RETRY)
 		a->deliver->retries--;
@@ -240,15 +253,14 @@ session_block(struct sub_session *a)
 {
 	session_set_state(a, SESSION_BLOCKED);
 	a->behind = true;
-	if (client_full(a->client))
+	if (client_stalled(a->client))
 		client_wait(a);
 	else
 		client_wake(a->client, 1);
 }
 
 /* Resume a blocked session if flow control now allows sending. If the
- * connection's output buffer is full, queue the session until the buffer
- * drains. */
+ * connection is stalled, queue the session on the connection. */
 static void
 unblock(struct sub_session *a)
 {
@@ -256,7 +268,7 @@ unblock(struct sub_session *a)
 		return;
 	if (window_open(a))
 		session_resume(a);
-	else if (client_full(a->client))
+	else if (client_stalled(a->client))
 		client_wait(a);
 }
 
@@ -269,65 +281,130 @@ session_skipped(struct sub_session *a)
 	a->deliver->events.moved(a->deliver->arg, a->topic, a->subscriber);
 }
 
-void
-session_send(struct sub_session *a, const struct record *m)
+static bool
+is_wanted(const struct sub_session *a, const struct record *m)
 {
+	return ((a->filter == NULL || filter_passes(a->filter, m->body)) &&
+	    (!a->is_remote ||
+		bk_hub_message_from_region(m->body,
+		    a->deliver->hub->region.name)));
+}
+
+/* Send one frame with the `n` encoded messages in `bodies`. */
+static void
+send_frame(struct sub_session *a, const struct bk_bytes *bodies, size_t n)
+{
+	struct client_streams *streams = client_streams(a->client);
+	struct bk_buf *out = client_out(a->client);
 	struct deliver *d = a->deliver;
-	struct bk_buf *out;
+	size_t before = bk_buf_len(out);
+
+	if (bk_hub_deliveries_put(bodies, n, topics_name(d->topics, a->topic),
+		intern_text(d->hub->names, a->subscriber), a->delivery,
+		out) == -1) {
+		client_end(a->client, "out of memory");
+		return;
+	}
+	if (streams->has_credit)
+		streams->credit -=
+		    (int64_t)bk_hub_delivery_cost(bk_buf_len(out) - before - 4);
+	a->delivery = 0;
+	client_flush(a->client);
+}
+
+/* Add `n` messages that were published at `time_ms` to the lag histogram. */
+static void
+count_lag(const struct deliver *d, int64_t time_ms, size_t n)
+{
+	if (n > 0 && d->now_ms >= time_ms)
+		bk_hist_add_many(&d->hub->latency.lag,
+		    (uint64_t)(d->now_ms - time_ms) * BK_MS, n);
+}
+
+/* Send the first of the `n` messages in `m`, and as many more as fit into the
+ * same frame. The session's window must be open. Return the number of messages
+ * that were sent or skipped. */
+static size_t
+send_batch(struct sub_session *a, const struct record *m, size_t n)
+{
+	struct bk_bytes bodies[DELIVER_MAX];
+	struct deliver *d = a->deliver;
+	size_t max = window_capacity(a,
+	    client_streams(a->client)->has_credit ? DELIVER_MAX : 1);
+	size_t i, count = 0, bytes = 0, timed = 0;
+	int64_t time_ms = m->time_ms;
 
 	a->failures = 0;
 	if (m->id > a->next)
 		notice_gap(a, m->id - 1);
-	if ((a->filter != NULL && !filter_passes(a->filter, m->body)) ||
-	    (a->is_remote &&
-		!bk_hub_message_from_region(m->body, d->hub->region.name))) {
-		a->next = m->id + 1;
-		session_skipped(a);
-		return;
+	if (client_out(a->client) == NULL)
+		return (n);
+	for (i = 0; i < n && count < max && m[i].id == a->next; i++) {
+		if (count > 0 && bytes + m[i].body.len > BK_HUB_DELIVERY_BYTES)
+			break;
+		if (!is_wanted(a, &m[i])) {
+			a->next++;
+			session_skipped(a);
+			continue;
+		}
+		if (window_sent(a, m[i].id) == -1) {
+			client_end(a->client, "out of memory");
+			return (n);
+		}
+		if (m[i].time_ms != time_ms) {
+			count_lag(d, time_ms, count - timed);
+			time_ms = m[i].time_ms;
+			timed = count;
+		}
+		bodies[count++] = m[i].body;
+		bytes += m[i].body.len;
 	}
-	if ((out = client_out(a->client)) == NULL)
-		return;
-	if (bk_hub_delivery_put(m->body, topics_name(d->topics, a->topic),
-		intern_text(d->hub->names, a->subscriber), a->delivery,
-		out) == -1 ||
-	    window_sent(a, m->id) == -1) {
-		client_end(a->client, "out of memory");
-		return;
-	}
-	a->delivery = 0;
-	client_flush(a->client);
-	d->hub->counters.delivered++;
-	d->hub->counters.delivered_bytes += m->body.len;
-	if (d->now_ms >= m->time_ms)
-		bk_hist_add(&d->hub->latency.lag,
-		    (uint64_t)(d->now_ms - m->time_ms) * BK_MS);
+	if (count > 0)
+		send_frame(a, bodies, count);
+	count_lag(d, time_ms, count - timed);
+	d->hub->counters.delivered += count;
+	d->hub->counters.delivered_bytes += bytes;
+	return (i);
+}
+
+bool
+session_send(struct sub_session *a, const struct record *m, size_t n)
+{
+	size_t i = 0;
+
+	while (i < n)
+		if (m[i].id < a->next)
+			i++;
+		else if (window_open(a))
+			i += send_batch(a, m + i, n - i);
+		else
+			return (false);
+	return (true);
 }
 
 static void
-offer(struct sub_session *a, const struct record *m)
+offer(struct sub_session *a, const struct run *r)
 {
-	if (m->id < a->next)
+	if (r->m[r->n - 1].id < a->next)
 		return;
 	if (a->state != SESSION_LIVE)
 		a->behind = true;
-	else if (window_open(a))
-		session_send(a, m);
-	else
+	else if (!session_send(a, r->m, r->n))
 		session_block(a);
 }
 
-/* Prefetch the sessions numbered next[0] to next[n - 1] into the CPU cache.
- * Number 0 means no session. Return how many sessions there were. */
+/* Prefetch the next session of each run into the CPU cache. Return how many
+ * sessions there were. */
 static size_t
-prefetch_sessions(const struct deliver *d, const uint32_t *next, size_t n)
+prefetch_sessions(const struct deliver *d, const struct run *runs, size_t n)
 {
 	const struct sub_session *a;
 	size_t i, found = 0;
 
 	for (i = 0; i < n; i++) {
-		if (next[i] == 0)
+		if (runs[i].session == 0)
 			continue;
-		a = session_at(d, next[i]);
+		a = session_at(d, runs[i].session);
 		__builtin_prefetch(a, 1);
 		/* A session spans two cache lines; prefetch the second one
 		 * too. */
@@ -337,29 +414,49 @@ prefetch_sessions(const struct deliver *d, const uint32_t *next, size_t n)
 	return (found);
 }
 
-/* Each topic has a linked list of sessions. Walk the lists for all `n` messages
- * in parallel, one step at a time, so that the CPU cache misses overlap.
- * Messages of the same topic still reach each session in order. */
-void
-deliver_messages(struct deliver *d, const struct record *m, size_t n)
+/* Each topic has a linked list of sessions. Walk the lists for all `n` runs in
+ * parallel, one step at a time, so that the CPU cache misses overlap. Messages
+ * of the same topic still reach each session in order. */
+static void
+deliver_runs(struct deliver *d, struct run *runs, size_t n)
 {
-	uint32_t next[DELIVER_MAX];
 	struct sub_session *a;
 	size_t i;
 
-	d->now_ms = d->events.clock(d->arg);
 	for (i = 0; i < n; i++) {
-		idle_wake_topic(d, m[i].topic);
-		next[i] = topics_at(d->topics, m[i].topic)->attached;
+		idle_wake_topic(d, runs[i].m->topic);
+		runs[i].session =
+		    topics_at(d->topics, runs[i].m->topic)->attached;
 	}
-	while (prefetch_sessions(d, next, n) > 0)
+	while (prefetch_sessions(d, runs, n) > 0)
 		for (i = 0; i < n; i++) {
-			if (next[i] == 0)
+			if (runs[i].session == 0)
 				continue;
-			a = session_at(d, next[i]);
-			next[i] = a->topic_next;
-			offer(a, &m[i]);
+			a = session_at(d, runs[i].session);
+			runs[i].session = a->topic_next;
+			offer(a, &runs[i]);
 		}
+}
+
+void
+deliver_messages(struct deliver *d, const struct record *m, size_t n)
+{
+	struct run runs[RUNS_MAX];
+	size_t nruns = 0;
+
+	d->now_ms = d->events.clock(d->arg);
+	for (size_t i = 0; i < n; i++) {
+		if (nruns > 0 && m[i].topic == m[i - 1].topic) {
+			runs[nruns - 1].n++;
+			continue;
+		}
+		if (nruns == RUNS_MAX) {
+			deliver_runs(d, runs, nruns);
+			nruns = 0;
+		}
+		runs[nruns++] = (struct run){&m[i], 1, 0};
+	}
+	deliver_runs(d, runs, nruns);
 }
 
 uint64_t
@@ -395,19 +492,25 @@ deliver_unlogged(const struct sub_session *a)
 	return (a->unlogged);
 }
 
-void
+uint32_t
 deliver_logged(struct sub_session *a)
 {
+	uint32_t messages = a->unlogged;
+
 	a->unlogged = 0;
 	a->logged++;
+	return (messages);
 }
 
 void
-deliver_saved(struct sub_session *a)
+deliver_saved(struct sub_session *a, uint32_t messages)
 {
-	if (a->logged == 0 || --a->logged > 0)
+	if (a->logged == 0)
 		return;
-	a->unstored = a->unlogged;
+	if (--a->logged > 0 && messages < a->unstored - a->unlogged)
+		a->unstored -= messages;
+	else
+		a->unstored = a->unlogged;
 	unblock(a);
 	idle_park(a);
 }

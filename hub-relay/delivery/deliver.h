@@ -127,9 +127,10 @@ uint64_t deliver_position(struct sub_session *a);
  * appended to the shard's log. */
 uint32_t deliver_unlogged(const struct sub_session *a);
 /* Call deliver_logged() when a session's position is appended to the log, and
- * deliver_saved() when that record is stored. */
-void deliver_logged(struct sub_session *a);
-void deliver_saved(struct sub_session *a);
+ * deliver_saved() when that record is stored. The first function returns the
+ * number of messages that the record covers, and the second takes it. */
+uint32_t deliver_logged(struct sub_session *a);
+void deliver_saved(struct sub_session *a, uint32_t messages);
 /* While `throttled` is true, send nothing to sessions whose latest consume
  * position is not stored yet. This is used when log writes are slow. */
 void deliver_throttle(struct deliver *d, bool throttled);
@@ -142,12 +143,14 @@ void deliver_waive_limit(struct deliver *d, bool limit_waived);
 /* Deliver newly stored and indexed messages to the sessions that are up to
  * date. `m` holds `n` REC_MSG records in log order, and `n` is at most
  * DELIVER_MAX. */
-#define DELIVER_MAX 8
+#define DELIVER_MAX 256
 void deliver_messages(struct deliver *d, const struct record *m, size_t n);
 /* Report that a connection's output buffer has drained, or that the connection
  * closed. */
 void deliver_client_drained(struct client *c);
 void deliver_client_closed(struct client *c);
+/* Add `bytes` to a connection's delivery credit, and resume its sessions. */
+void deliver_client_credit(struct client *c, uint64_t bytes);
 /* Detach all sessions and close their connections, when the shard leaves this
  * hub. */
 void deliver_end_all(struct deliver *d, const char *why);

@@ -2,13 +2,14 @@
  * deliver_client.c - manages the sessions of one connection, across all shards.
  *
  * A connection lists its sessions in two queues: those being served, and those
- * waiting for its output buffer to drain. Waiting sessions are resumed a few at
+ * waiting for its output buffer to drain or for credit. Waiting sessions are resumed a few at
  * a time and in order, so the cost does not depend on how many are waiting.
  */
 #include "hub-relay/delivery/deliver_impl.h"
 
 /* Number of sessions to resume when a connection's output buffer drains. */
 #define WAKE 64
+#define CREDIT_MAX (INT64_MAX / 2)
 
 void
 client_join(struct sub_session *a)
@@ -53,7 +54,8 @@ client_wake(struct client *c, unsigned n)
 	struct session_queue *waiting = &client_streams(c)->waiting;
 	struct sub_session *a;
 
-	while (n > 0 && (a = TAILQ_FIRST(waiting)) != NULL && !client_full(c)) {
+	while (
+	    n > 0 && (a = TAILQ_FIRST(waiting)) != NULL && !client_stalled(c)) {
 		client_leave(a);
 		client_join(a);
 		if (a->state != SESSION_BLOCKED || !window_open(a))
@@ -66,6 +68,19 @@ client_wake(struct client *c, unsigned n)
 void
 deliver_client_drained(struct client *c)
 {
+	client_wake(c, WAKE);
+}
+
+void
+deliver_client_credit(struct client *c, uint64_t bytes)
+{
+	struct client_streams *streams = client_streams(c);
+
+	streams->has_credit = true;
+	if (bytes < (uint64_t)(CREDIT_MAX - streams->credit))
+		streams->credit += (int64_t)bytes;
+	else
+		streams->credit = CREDIT_MAX;
 	client_wake(c, WAKE);
 }
 

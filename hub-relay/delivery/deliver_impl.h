@@ -27,7 +27,7 @@ enum session_state {
 	SESSION_LIVE,
 	SESSION_BLOCKED, /* stopped by flow control */
 	SESSION_QUEUED,  /* waiting in the catch-up queue */
-	SESSION_READING, /* catching up; has a struct catchup */
+	SESSION_READING, /* catching up from the log */
 	SESSION_RETRY,   /* a read failed; retried at the next tick */
 	/* A placeholder, which records that another client took over this
 	 * connection's subscription. */
@@ -50,11 +50,11 @@ struct sub_session {
 	struct deliver *deliver;
 	struct client *client;
 	union {
-		uint64_t generation;     /* valid in SESSION_WAITING */
-		struct catchup *catchup; /* valid in SESSION_READING */
-		/* Next session in the catch-up queue; valid in SESSION_QUEUED
-		 * and SESSION_DETACHED. */
-		uint32_t queue_next;
+		uint64_t generation; /* valid in SESSION_WAITING */
+		/* In all other states, the session's place in the log, or NULL.
+		 * It exists in SESSION_READING, and may be kept in
+		 * SESSION_BLOCKED and SESSION_QUEUED. */
+		struct catchup *catchup;
 	};
 	struct filter *filter; /* NULL if there is no filter */
 	struct sparse *sparse; /* NULL if the sent ids have no gaps */
@@ -73,6 +73,9 @@ struct sub_session {
 	uint32_t unlogged;
 	uint32_t client_id; /* see session_params */
 	uint32_t topic_next, topic_prev;
+	/* Next session in the catch-up queue; valid in SESSION_QUEUED and
+	 * SESSION_DETACHED. */
+	uint32_t queue_next;
 	uint32_t chain; /* next session in the hash bucket or free list */
 	/* Number of this session's consume positions that are appended to the
 	 * log but not stored yet. */
@@ -84,7 +87,7 @@ struct sub_session {
 	uint8_t failures; /* failed log reads since a message was last sent */
 	bool behind : 1, moved : 1, is_transient : 1, is_native : 1,
 	    is_remote : 1, paused : 1;
-	bool waits; /* waits for the output buffer of its connection to drain */
+	bool waits; /* waits until its connection is not stalled */
 };
 
 /* The parked subscriptions of a shard; see idle.c. */
@@ -155,6 +158,17 @@ session_set_state(struct sub_session *a, enum session_state state)
 	a->deliver->nbehind += session_is_behind(a);
 }
 
+/* Return true if a connection takes no more deliveries for now, because its
+ * output buffer is full or its credit is used up. */
+static inline bool
+client_stalled(struct client *c)
+{
+	const struct client_streams *streams = client_streams(c);
+
+	return (
+	    client_full(c) || (streams->has_credit && streams->credit <= 0));
+}
+
 /* session_table.c */
 
 /* Allocate a zeroed session with a number. Return NULL when out of memory. */
@@ -195,6 +209,8 @@ void idle_fini(struct deliver *d);
 
 /* Return true if flow control allows sending a message to the session now. */
 bool window_open(const struct sub_session *a);
+/* Return how many more messages the session's window allows, at most `max`. */
+size_t window_capacity(const struct sub_session *a, size_t max);
 /* Count a sent message against the session's window. Return 0, or -1 when out
  * of memory. */
 int window_sent(struct sub_session *a, uint64_t id);
@@ -208,9 +224,11 @@ void window_free(struct sub_session *a);
 
 /* Free a session without changing its count of delivery attempts. */
 void session_free(struct sub_session *a);
-/* Send one message to a session, or skip it if the session's filter rejects
- * it. */
-void session_send(struct sub_session *a, const struct record *m);
+/* Send messages of a session's topic until flow control stops the session. `m`
+ * holds `n` messages in id order, and `n` is at most DELIVER_MAX. Skip those
+ * that the session already has or that its filter rejects. Return true if no
+ * message is left to send. */
+bool session_send(struct sub_session *a, const struct record *m, size_t n);
 /* Call this after skipping messages. If the subscriber has consumed everything
  * that it was sent, the function tells the shard that the consume position has
  * advanced. */
@@ -242,11 +260,11 @@ void notice_gap(struct sub_session *a, uint64_t last);
 
 void client_join(struct sub_session *a);
 void client_leave(struct sub_session *a);
-/* Queue a blocked session on its full connection. client_wake() resumes the
- * session after the output has drained. */
+/* Queue a blocked session on its stalled connection. client_wake() resumes the
+ * session later. */
 void client_wait(struct sub_session *a);
-/* Resume up to `n` sessions that were waiting for the connection's output
- * buffer to drain. When one of them has caught up with its topic, it resumes
+/* Resume up to `n` sessions that were waiting because the connection was
+ * stalled. When one of them has caught up with its topic, it resumes
  * the next waiting session. */
 void client_wake(struct client *c, unsigned n);
 
@@ -254,6 +272,7 @@ void client_wake(struct client *c, unsigned n);
 
 int catchup_init(struct deliver *d);
 void catchup_enqueue(struct sub_session *a);
+/* Cancel a session's reads and free its struct catchup, if it has one. */
 void catchup_stop(struct sub_session *a);
 /* Queue the sessions whose last read failed. */
 void catchup_retry(struct deliver *d);

@@ -234,6 +234,7 @@ wake(struct idle_group *g, uint32_t topic, struct sub *sub)
 		/* Any later message has yet to be passed to
 		 * deliver_messages(). */
 		a->behind = false;
+		a->catchup = NULL;
 		session_set_state(a, SESSION_LIVE);
 		d->idle.sweep_due = true;
 	}

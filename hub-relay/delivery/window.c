@@ -21,7 +21,18 @@ window_open(const struct sub_session *a)
 	    (a->unstored >= UNSTORED_MAX ||
 		(a->deliver->throttled && a->unstored != 0)))
 		return (false);
-	return (!client_full(a->client));
+	return (!client_stalled(a->client));
+}
+
+size_t
+window_capacity(const struct sub_session *a, size_t max)
+{
+	if (a->window == 0)
+		return (max);
+	if (a->outstanding >= a->window)
+		return (0);
+	return (a->window - a->outstanding < max ? a->window - a->outstanding :
+						   max);
 }
 
 static int

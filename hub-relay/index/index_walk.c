@@ -8,6 +8,11 @@
  * first, and finally the open segment. Segments that are finished in the
  * meantime are handled in the same way.
  *
+ * Following every link would take longer the more messages wait. After a few
+ * links, the walk therefore also probes segments much further back. If a probed
+ * segment has messages of the topic, the walk continues from there, and returns
+ * to the skipped links only when it needs their messages.
+ *
  * A segment whose record is lost is scanned instead. Its link is lost too, so
  * the walk searches the older segments one by one until it finds the topic
  * again.
@@ -18,6 +23,18 @@
 #include "hub-relay/persistence/copy_table.h"
 
 #include <stdlib.h>
+
+/* Number of links that a walk follows before it starts to probe. */
+#define LINKS_BEFORE_PROBE 4
+/* A probe must skip at least this many segments. */
+#define PROBE_DISTANCE_MIN 2
+
+/* A segment whose messages are yet to be returned. */
+struct pending_segment {
+	uint32_t number;
+	/* The topic's previous segment, or 0 if it is unknown. */
+	uint32_t before;
+};
 
 struct index_walk {
 	struct index *ix;
@@ -32,8 +49,17 @@ struct index_walk {
 	uint32_t back;
 	/* Stack of segments whose messages are yet to be returned, oldest on
 	 * top. */
-	uint32_t *pending;
+	struct pending_segment *pending;
 	size_t npending;
+	/* Topic numbers are reused, so a probe may find messages of an earlier
+	 * topic. Their lower ids identify them only if `from` starts as an id of
+	 * the current topic. */
+	bool may_probe;
+	unsigned links;  /* links followed, up to LINKS_BEFORE_PROBE */
+	unsigned misses; /* consecutive probes that did not find the topic */
+	/* While segment `back` is being probed, the segment at which to continue
+	 * if it lacks the topic. Otherwise 0. */
+	uint32_t fallback;
 	struct log_read *read;
 	uint32_t reading; /* segment whose record is being read */
 	struct index_scan scan;
@@ -74,12 +100,34 @@ add_hit(struct index_walk *w, const struct index_hit *hit)
 /* Functions that find messages in the finished segments. */
 
 static int
-push_pending(struct index_walk *w, uint32_t number)
+push_pending(struct index_walk *w, uint32_t before)
 {
 	if (BK_ARRAY_GROW(w->pending, w->npending) == -1)
 		return (-1);
-	w->pending[w->npending++] = number;
+	w->pending[w->npending++] =
+	    (struct pending_segment){w->reading, before};
 	return (0);
+}
+
+/* Continue the backward search at segment `before`, or probe an older one. The
+ * first probe halves the remaining range, and each miss halves the distance. */
+static void
+step_back(struct index_walk *w, uint32_t before)
+{
+	uint32_t low = w->done >= w->ix->first ? w->done + 1 : w->ix->first;
+	uint32_t distance = before > low ? (before - low) / 2 >> w->misses : 0;
+
+	w->back = before;
+	if (w->links < LINKS_BEFORE_PROBE) {
+		w->links++;
+	} else if (!w->may_probe || distance < PROBE_DISTANCE_MIN) {
+		w->misses = 0;
+	} else if (index_segment(w->ix, before - distance).pos.ledger == 0) {
+		w->misses++;
+	} else {
+		w->fallback = before;
+		w->back = before - distance;
+	}
 }
 
 static void
@@ -155,7 +203,7 @@ on_scanned(void *arg, enum bk_status status)
 	    (w->nhits > 0 && w->hits[0].first <= w->from)) {
 		skip_through(w, w->reading);
 		deliver_hits(w);
-	} else if (push_pending(w, w->reading) != 0) {
+	} else if (push_pending(w, 0) != 0) {
 		complete(w, BK_ENOMEM);
 	} else {
 		search_older(w);
@@ -169,13 +217,20 @@ on_record(void *arg, enum bk_status status, const struct log_entry *entry)
 	struct segment_row row;
 	struct segment s;
 	bool searching = w->searching;
+	uint32_t fallback = w->fallback;
 	bool found = status == BK_OK &&
 	    segment_in_entry(entry, w->reading, &s) &&
 	    segment_find(&s, w->topic, &row);
 
 	w->read = NULL;
 	w->searching = false;
-	if (status == LOG_LOST) {
+	w->fallback = 0;
+	if (fallback != 0)
+		w->misses = found ? 0 : w->misses + 1;
+	if (fallback != 0 && !found) {
+		w->back = fallback;
+		advance(w);
+	} else if (status == LOG_LOST) {
 		if (w->from < w->limit)
 			w->from = w->limit;
 		w->nhits = 0;
@@ -197,10 +252,10 @@ on_record(void *arg, enum bk_status status, const struct log_entry *entry)
 	} else if (w->back == 0 || far_enough(w, row)) {
 		w->back = 0;
 		collect_row(w, &row);
-	} else if (push_pending(w, w->back) != 0) {
+	} else if (push_pending(w, row.before) != 0) {
 		complete(w, BK_ENOMEM);
 	} else {
-		w->back = row.before;
+		step_back(w, row.before);
 		advance(w);
 	}
 }
@@ -214,7 +269,11 @@ read_next(struct index_walk *w)
 	uint32_t number;
 
 	while (w->back != 0 || w->npending > 0) {
-		number = w->back != 0 ? w->back : w->pending[--w->npending];
+		if (w->back == 0 &&
+		    w->pending[w->npending - 1].before > w->done)
+			step_back(w, w->pending[w->npending - 1].before);
+		number =
+		    w->back != 0 ? w->back : w->pending[--w->npending].number;
 		pos = index_segment(w->ix, number).pos;
 		if (pos.ledger == 0 &&
 		    (!w->searching || number < w->ix->first)) {
@@ -321,6 +380,7 @@ index_walk_new(struct index *ix, uint32_t topic, uint64_t from)
 	w->ix = ix;
 	w->topic = topic;
 	w->from = from;
+	w->may_probe = from != 0;
 	return (w);
 }
 

@@ -13,6 +13,7 @@
 
 #include "hub-relay/conn/client_impl.h"
 #include "hub-relay/core/region_wire.h"
+#include "hub-relay/delivery/deliver.h"
 #include "hub-relay/network/handover_queue.h"
 #include "hub-relay/network/share.h"
 #include "hub-relay/network/standby.h"
@@ -166,7 +167,7 @@ serve_topic(struct client *c, const struct bk_hub_request *r,
 }
 
 /* Return true if the peers file permits the request. Every client may ask which
- * hub owns each shard. */
+ * hub owns each shard, and may grant delivery credit. */
 static bool
 is_permitted(struct client *c, const struct bk_hub_request *r)
 {
@@ -180,6 +181,7 @@ is_permitted(struct client *c, const struct bk_hub_request *r)
 	case BK_QUERY_MATCH: /* the shard limits the pattern to the rights */
 	case BK_QUERY_HEARTBEAT:
 	case BK_QUERY_OWNERS:
+	case BK_QUERY_CREDIT:
 		return (true);
 	case BK_QUERY_TOPIC:
 	case BK_QUERY_TOPICS:
@@ -267,6 +269,9 @@ serve(struct client *c, struct bk_hub_request *r, struct bk_bytes frame,
 		respond(c, r->txn_id,
 		    ownership_map(hub->ownership, r->relay.len > 0, &result),
 		    &result);
+		break;
+	case BK_QUERY_CREDIT:
+		deliver_client_credit(c, r->grant);
 		break;
 	case BK_QUERY_HEARTBEAT:
 		standby_heartbeat(c);

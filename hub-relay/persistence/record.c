@@ -7,6 +7,8 @@
  */
 #include "hub-relay/persistence/record.h"
 
+#include "base/varint.h"
+
 #include <string.h>
 
 #define ENTRY_VERSION_PLAIN 1
@@ -198,6 +200,34 @@ get_fields(struct bk_bytes bytes, struct record *r)
 	return (bk_cursor_done(&c));
 }
 
+/* Decode the REC_MSG at the cursor, which is faster than with get_fields().
+ * Return false if the record is malformed. */
+static bool
+get_message(struct bk_cursor *c, struct record *r)
+{
+	static const struct record empty = {.type = REC_MSG};
+	const uint8_t *p, *end;
+	uint64_t len, topic, time_ms;
+
+	if ((p = bk_varint_get(c->p + 1, c->end, &len)) == NULL ||
+	    len > (uint64_t)(c->end - p))
+		return (false);
+	end = p + len;
+	memcpy(r, &empty, sizeof(*r));
+	p = bk_varint_get(p, end, &topic);
+	p = bk_varint_get(p, end, &r->id);
+	p = bk_varint_get(p, end, &r->producer);
+	p = bk_varint_get(p, end, &r->number);
+	p = bk_varint_get(p, end, &time_ms);
+	if (p == NULL || topic >= UINT32_MAX || time_ms > INT64_MAX)
+		return (false);
+	r->topic = (uint32_t)topic;
+	r->time_ms = (int64_t)time_ms;
+	r->body = (struct bk_bytes){p, (size_t)(end - p)};
+	c->p = end;
+	return (true);
+}
+
 enum bk_status
 entry_next(struct entry_reader *e, struct record *r)
 {
@@ -206,6 +236,11 @@ entry_next(struct entry_reader *e, struct record *r)
 
 	if (e->left == 0)
 		return (bk_cursor_done(&e->at) ? BK_ENOENTRY : BK_EBADMETA);
+	if (e->at.p < e->at.end && *e->at.p == REC_MSG &&
+	    get_message(&e->at, r)) {
+		e->left--;
+		return (BK_OK);
+	}
 	type = bk_cursor_u8(&e->at);
 	bytes = bk_cursor_bytes(&e->at, bk_cursor_varint(&e->at));
 	if (e->at.failed || type < REC_TOPIC || type >= NTYPES)

@@ -13,7 +13,9 @@
 
 #include <stdlib.h>
 
-#define POSITION_STEP 1000
+/* Two steps fit within UNSTORED_MAX, so delivery continues while a position is
+ * being stored. */
+#define POSITION_STEP 4000
 #define FIRST_SIZE 64
 
 static struct sub *
@@ -65,7 +67,8 @@ position_moved(void *arg, uint32_t topic, uint32_t subscriber)
 /* Remember that a consume position was appended to the log, so that
  * positions_stored() can notify the session once the record is stored. */
 static void
-add_pending(struct shard *s, uint64_t ticket, struct sub_key m)
+add_pending(struct shard *s, uint64_t ticket, struct sub_key m,
+    uint32_t messages)
 {
 	struct positions *p = &s->positions;
 	struct pending_position *ring;
@@ -82,7 +85,7 @@ add_pending(struct shard *s, uint64_t ticket, struct sub_key m)
 	if (p->n == 0)
 		p->since = bk_now(s->hub->session->env);
 	p->ring[(p->first + p->n++) & (p->size - 1)] =
-	    (struct pending_position){ticket, m};
+	    (struct pending_position){ticket, m, messages};
 }
 
 /* Append a subscription's current position to the log. */
@@ -104,10 +107,8 @@ log_position(struct shard *s, struct sub_key m, struct sub *sub)
 		.topic = m.topic,
 		.name = intern_text(s->hub->names, m.subscriber),
 		.id = id});
-	if (a != NULL && ticket != 0) {
-		deliver_logged(a);
-		add_pending(s, ticket, m);
-	}
+	if (a != NULL && ticket != 0)
+		add_pending(s, ticket, m, deliver_logged(a));
 }
 
 void
@@ -194,16 +195,18 @@ positions_stored(struct shard *s, uint64_t ticket)
 	struct positions *p = &s->positions;
 	struct sub_session *a;
 	struct sub_key m;
+	uint32_t messages;
 
 	if (p->n == 0 || p->ring[p->first].ticket > ticket)
 		return;
 	while (p->n > 0 && p->ring[p->first].ticket <= ticket) {
 		m = p->ring[p->first].of;
+		messages = p->ring[p->first].messages;
 		p->first = (p->first + 1) & (p->size - 1);
 		p->n--;
 		if (topics_has(s->topics, m.topic) &&
 		    (a = session_of(s, m)) != NULL)
-			deliver_saved(a);
+			deliver_saved(a, messages);
 	}
 	p->since = bk_now(s->hub->session->env);
 	deliver_throttle(s->deliver, false);

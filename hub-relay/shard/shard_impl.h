@@ -65,6 +65,7 @@ struct sub_key {
 struct pending_position {
 	uint64_t ticket;
 	struct sub_key of;
+	uint32_t messages; /* the result of deliver_logged() */
 };
 struct positions {
 	struct sub_key *moved;

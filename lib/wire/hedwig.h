@@ -201,6 +201,9 @@ enum bk_hub_query {
 	BK_QUERY_INTEREST,
 	BK_QUERY_CONFIRM,
 	BK_QUERY_REGIONS, /* the state of the links to other regions */
+	/* Let the hub deliver `grant` more bytes on this connection. There is
+	 * no response. */
+	BK_QUERY_CREDIT = 11,
 	/* A consumer is alive; see hedwig_consumer.h. There is no response. */
 	BK_QUERY_HEARTBEAT = 13,
 	BK_QUERY_MATCH = 15, /* pattern subscriptions; see hedwig_match.h */
@@ -267,6 +270,7 @@ struct bk_hub_request {
 	 * which BK_QUERY_TOPICS continues. */
 	uint32_t shard;
 	uint64_t epoch; /* for BK_QUERY_LOST */
+	uint64_t grant; /* for BK_QUERY_CREDIT */
 	/* For BK_QUERY_TOPICS: the `next` field of the previous page, or 0 for
 	 * the first page. */
 	uint64_t cursor;
@@ -304,6 +308,9 @@ struct bk_hub_response {
 	/* Extension: 1 for the first delivery of this message, 2 for the
 	 * second, and so on. 0 if absent. */
 	uint32_t delivery;
+	/* Extension: a batch of messages, which replaces `message`; see
+	 * hedwig_delivery.h. */
+	struct bk_bytes deliveries;
 
 	enum bk_hub_event event;
 	unsigned standby; /* extension: see hedwig_consumer.h */
@@ -333,8 +340,7 @@ enum bk_status bk_hub_response_decode(const uint8_t *payload, size_t len,
     struct bk_hub_response *r);
 int bk_hub_response_encode(const struct bk_hub_response *r, struct bk_buf *out);
 
-/* Append a frame that delivers an already encoded Message to a subscriber. The
- * hub calls this for every delivery, so it must be fast. */
+/* Append a frame that delivers an already encoded Message to a subscriber. */
 int bk_hub_delivery_put(struct bk_bytes message, struct bk_bytes topic,
     struct bk_bytes subscriber, uint32_t delivery, struct bk_buf *out);
 

@@ -38,6 +38,7 @@ enum { /* fields of PubSubRequest */
 	F_REQ_FOLLOWS = 1012,
 	F_REQ_MORE = 1020, /* wire type: bytes */
 	F_REQ_ASKS_KEPT = 1021,
+	F_REQ_GRANT = 1030,
 	F_REQ_CHANNEL = 1099, /* bytes: an encryption handshake message */
 	F_REQ_RELAY = 1013,   /* wire type: bytes */
 	F_REQ_RESUME = 1040,  /* wire type: bytes */
@@ -80,7 +81,8 @@ enum { /* fields of PubSubResponse */
 	F_RES_LAST = 1002,
 	F_RES_IDS = 1020, /* wire type: bytes */
 	F_RES_NOT_KEPT = 1021,
-	F_RES_RESULT = 1003, /* wire type: bytes */
+	F_RES_RESULT = 1003,     /* wire type: bytes */
+	F_RES_DELIVERIES = 1030, /* wire type: bytes */
 	F_RES_STANDBY = 1050,
 	F_RES_FORBIDDEN = 1098,
 	F_RES_CHANNEL = 1099, /* bytes: an encryption handshake message */

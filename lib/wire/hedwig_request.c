@@ -89,6 +89,9 @@ set_varint_field(struct bk_hub_request *r, struct outer *o, uint32_t number,
 	case F_REQ_EPOCH:
 		r->epoch = v;
 		break;
+	case F_REQ_GRANT:
+		r->grant = v;
+		break;
 	case F_REQ_CURSOR:
 		r->cursor = v;
 		break;
@@ -247,7 +250,7 @@ bk_hub_request_decode(const uint8_t *payload, size_t len,
 		status = part_decode(part, r);
 	else if (r->op != BK_HUB_PUBLISH || o.query == BK_QUERY_NONE ||
 	    (o.query > BK_QUERY_REGIONS && o.query != BK_QUERY_MATCH &&
-		o.query != BK_QUERY_HEARTBEAT))
+		o.query != BK_QUERY_HEARTBEAT && o.query != BK_QUERY_CREDIT))
 		status = BK_EBADREQ;
 	else
 		r->query = (enum bk_hub_query)o.query;

@@ -78,6 +78,7 @@ query_write(const struct bk_hub_request *r, uint8_t *p)
 	p = bk_hub_put_nonzero(p, F_REQ_SHARD, r->shard);
 	p = bk_hub_put_nonzero(p, F_REQ_EPOCH, r->epoch);
 	p = bk_hub_put_nonzero(p, F_REQ_CURSOR, r->cursor);
+	p = bk_hub_put_nonzero(p, F_REQ_GRANT, r->grant);
 	return (bk_hub_put_bytes(p, F_REQ_RELAY, r->relay));
 }
 

@@ -8,10 +8,6 @@
 #include <errno.h>
 #include <string.h>
 
-/* The fixed start of a delivery: protocolVersion 1, statusCode SUCCESS, txnId
- * 0. */
-static const uint8_t delivery_head[] = {0x08, 1, 0x10, 0, 0x18, 0};
-
 /* Return whether code is a value of Hedwig's StatusCode enum. */
 static bool
 is_known(uint64_t code)
@@ -86,6 +82,9 @@ set_bytes_field(struct bk_hub_response *r, uint32_t number,
 		return (bk_hub_message_decode(bytes, &r->message) == BK_OK);
 	case F_RES_IDS:
 		r->ids = bytes;
+		return (true);
+	case F_RES_DELIVERIES:
+		r->deliveries = bytes;
 		return (true);
 	case F_RES_TOPIC:
 		r->topic = bytes;
@@ -239,25 +238,4 @@ bk_hub_frame_end(struct bk_buf *out, uint8_t *payload, const uint8_t *end)
 	bk_be32_put(payload - 4, (uint32_t)len);
 	bk_buf_commit(out, 4 + len);
 	return (0);
-}
-
-int
-bk_hub_delivery_put(struct bk_bytes message, struct bk_bytes topic,
-    struct bk_bytes subscriber, uint32_t delivery, struct bk_buf *out)
-{
-	uint8_t *payload;
-	uint8_t *p;
-
-	p = bk_buf_reserve(out,
-	    message.len + topic.len + subscriber.len + BK_HUB_SMALL);
-	if (p == NULL)
-		return (-1);
-	payload = p += 4;
-	memcpy(p, delivery_head, sizeof(delivery_head));
-	p += sizeof(delivery_head);
-	p += bk_pb_put_bytes(p, F_RES_MESSAGE, message);
-	p += bk_pb_put_bytes(p, F_RES_TOPIC, topic);
-	p += bk_pb_put_bytes(p, F_RES_SUBSCRIBER, subscriber);
-	p = bk_hub_put_nonzero(p, F_RES_DELIVERY, delivery);
-	return (bk_hub_frame_end(out, payload, p));
 }

@@ -105,18 +105,46 @@ measure_subscribe() {
 	    "$(printf '%s\n' "${b[@]}" | first | maximum)" ">= 1"
 }
 
-# The messages are spread over a tenth of the topics, and each reaches ten
-# subscribers. nats-server has a single topic.
+# fan_out TOPIC: publishes $dir/messages with hub-pub while ten hub-sub processes
+# consume the topic. Prints the deliveries per second, until the last subscriber has
+# had its acknowledgements stored.
+fan_out() {
+	local -x HUB=$hub_address
+	local i start subscribers=()
+	for i in {1..10}; do
+		"$bin/hub-sub" -s "s$i" -c 0 "$1" || die "hub-sub"
+	done
+	start=${EPOCHREALTIME/./}
+	for i in {1..10}; do
+		"$bin/hub-sub" -s "s$i" -c "$topics" "$1" >/dev/null &
+		subscribers+=($!)
+	done
+	"$bin/hub-pub" "$1" "$dir/messages" || die "hub-pub"
+	for i in "${subscribers[@]}"; do
+		wait "$i" || die "hub-sub"
+	done
+	echo $((topics * 10 * 1000000 / (${EPOCHREALTIME/./} - start)))
+	for i in {1..10}; do
+		"$bin/hub-sub" -s "s$i" --unsubscribe -y "$1" || die "hub-sub"
+	done
+}
+
+# Both sides deliver the messages of one topic to ten subscribers. The last row
+# spreads the messages over a tenth of the topics instead, so that they cannot be
+# batched.
 measure_deliver() {
-	local a=() b=() i
+	local a=() b=() spread=() i
 	need_hub
+	seq -f %0128.0f "$topics" >"$dir/messages"
 	for i in 1 2 3; do
-		a+=("$(scale -t $((topics / 10)) -n "$topics" deliver)")
+		a+=("$(fan_out "fan-out-$i")")
+		spread+=("$(scale -t $((topics / 10)) -n "$topics" deliver)")
 		[ "$i" = 3 ] || b+=("$(nats -n "$topics" deliver | first)")
 	done
 	compare "deliveries/s, 1 to 10, 128 B" nats-server \
 	    "$(middle "${a[@]}")" \
-	    "$(largest "${b[@]}")" ">= 0.5"
+	    "$(largest "${b[@]}")" ">= 1"
+	report "the same over $((topics / 10)) topics" "$(middle "${spread[@]}")"
 }
 
 # At the end, one subscriber of each topic reads all messages back.

@@ -173,6 +173,12 @@ struct bk_hub_sub *bk_hub_subscribe(struct bk_hub *h,
     const struct bk_hub_sub_params *params,
     const struct bk_hub_sub_events *events, void *arg);
 void bk_hub_sub_resume(struct bk_hub_sub *s);
+/*
+ * Report how many bytes of accepted messages wait for the application to get to
+ * them. While that is a few megabytes, the hubs deliver nothing more to any
+ * subscription of this client. Java hubs and older hubs ignore this limit.
+ */
+void bk_hub_set_queued(struct bk_hub *h, size_t bytes);
 /* Subscribe again. To keep reconnecting, call this when the ended() callback
  * reports EUNREACHABLE. That error can cancel a recent bk_hub_sub_resume(), so
  * repeat any such call as well. */

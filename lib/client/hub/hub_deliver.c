@@ -11,17 +11,31 @@
  */
 #include "client/hub/hub_impl.h"
 
+#include "wire/hedwig_delivery.h"
+
 #include <stdlib.h>
 #include <string.h>
 
 /* limit on the bytes buffered for one paused subscription */
-#define BUFFERED_MAX (1024 * 1024)
+#define BUFFERED_MAX ((size_t)1 << 20)
+/* The same limit with a hub that honors credit. It leaves space for the
+ * deliveries that are in flight when the client stops granting credit. */
+#define BUFFERED_CREDIT_MAX (2 * BK_HUB_CREDIT)
 /* limit on the bytes buffered for all paused subscriptions */
-#define BUFFERED_TOTAL_MAX (64 * 1024 * 1024)
+#define BUFFERED_TOTAL_MAX ((size_t)32 << 20)
 
 #define PREFIX_SIZE 4 /* size of the length prefix of a buffered frame */
 
 static void run_deferred(void *arg);
+
+/* If bk_loop_later() runs out of memory, the next call tries again. */
+void
+bk_hub_schedule_deferred(struct bk_hub *h)
+{
+	if (!h->deferred_scheduled &&
+	    bk_loop_later(h->loop, run_deferred, h) == 0)
+		h->deferred_scheduled = true;
+}
 
 /* Queue a subscription, so that run_deferred() sends its CONSUME or delivers
  * its buffered messages at the end of this event loop iteration. */
@@ -35,12 +49,7 @@ defer(struct bk_hub_sub *s)
 	s->is_deferred = true;
 	TAILQ_INSERT_TAIL(&h->deferred, s, deferred_entry);
 	h->ndeferred++;
-	/* If bk_loop_later() runs out of memory, the subscription stays queued,
-	 * and the next call of this function tries again to schedule
-	 * run_deferred(). */
-	if (!h->deferred_scheduled &&
-	    bk_loop_later(h->loop, run_deferred, h) == 0)
-		h->deferred_scheduled = true;
+	bk_hub_schedule_deferred(h);
 }
 
 void
@@ -81,26 +90,56 @@ suspend(struct bk_hub_sub *s)
 	bk_hub_sub_set_state(s, BK_SUB_SUSPENDED);
 }
 
-/* Buffer a frame. Return false if the buffer is full or memory runs out. */
-static bool
-buffer_frame(struct bk_hub_sub *s, struct bk_bytes frame)
+/* Return the buffer for another message of a paused subscription, or NULL if it
+ * is full or memory runs out. */
+static struct bk_buf *
+buffer_of(struct bk_hub_sub *s)
 {
-	struct bk_hub *h = s->hub;
-	uint8_t *p;
+	size_t max = bk_hub_link_has_features(s->route->link) ?
+	    BUFFERED_CREDIT_MAX :
+	    BUFFERED_MAX;
 
 	if (s->buffered == NULL)
 		s->buffered = calloc(1, sizeof(*s->buffered));
-	if (s->buffered == NULL || bk_buf_len(s->buffered) >= BUFFERED_MAX ||
-	    h->buffered >= BUFFERED_TOTAL_MAX)
-		return (false);
-	p = bk_buf_reserve(s->buffered, PREFIX_SIZE + frame.len);
+	if (s->buffered == NULL || bk_buf_len(s->buffered) >= max ||
+	    s->hub->buffered >= BUFFERED_TOTAL_MAX)
+		return (NULL);
+	return (s->buffered);
+}
+
+static int
+put_frame(struct bk_bytes frame, struct bk_buf *out)
+{
+	uint8_t *p = bk_buf_reserve(out, PREFIX_SIZE + frame.len);
+
 	if (p == NULL)
-		return (false);
+		return (-1);
 	bk_be32_put(p, (uint32_t)frame.len);
 	memcpy(p + PREFIX_SIZE, frame.data, frame.len);
-	bk_buf_commit(s->buffered, PREFIX_SIZE + frame.len);
-	h->buffered += PREFIX_SIZE + frame.len;
-	return (true);
+	bk_buf_commit(out, PREFIX_SIZE + frame.len);
+	return (0);
+}
+
+/* Buffer a message as a frame of its own; see receive() for `encoded`. Return
+ * false if the buffer is full or memory runs out. */
+static bool
+buffer_message(struct bk_hub_sub *s, const struct bk_hub_response *r,
+    struct bk_bytes encoded)
+{
+	struct bk_buf *out = buffer_of(s);
+	size_t before;
+	int result;
+
+	if (out == NULL)
+		return (false);
+	before = bk_buf_len(out);
+	if (r->deliveries.data == NULL)
+		result = put_frame(encoded, out);
+	else
+		result = bk_hub_delivery_put(encoded, r->topic, r->subscriber,
+		    r->delivery, out);
+	s->hub->buffered += bk_buf_len(out) - before;
+	return (result == 0);
 }
 
 static void
@@ -109,6 +148,8 @@ free_buffer(struct bk_hub *h, struct bk_buf *buffered)
 	if (buffered == NULL)
 		return;
 	h->buffered -= bk_buf_len(buffered);
+	if (h->credit_withheld)
+		bk_hub_schedule_deferred(h);
 	bk_buf_fini(buffered);
 	free(buffered);
 }
@@ -137,27 +178,61 @@ bk_hub_sub_rewind(struct bk_hub_sub *s)
 	bk_hub_sub_drop_buffered(s);
 }
 
-void
+/* Deliver or buffer one message, unless it is a duplicate. `encoded` is the
+ * whole frame or, for a message of a batch, the encoded Message. Return false if
+ * the subscription is no longer attached, in which case it may have been
+ * freed. */
+static bool
+receive(struct bk_hub_sub *s, const struct bk_hub_response *r,
+    struct bk_bytes encoded)
+{
+	if (r->message.has_id && r->message.id <= s->seen)
+		return (true);
+	if (!s->paused && s->buffered == NULL) {
+		s->seen = r->message.id;
+		if (deliver_message(s, r) == FREED)
+			return (false);
+	} else if (buffer_message(s, r, encoded)) {
+		s->seen = r->message.id;
+	} else {
+		suspend(s);
+	}
+	return (s->state == BK_SUB_ATTACHED);
+}
+
+static bool
+receive_batch(struct bk_hub_sub *s, const struct bk_hub_response *frame)
+{
+	struct bk_hub_response r = *frame;
+	struct bk_cursor batch;
+	struct bk_bytes encoded;
+
+	r.has_message = true;
+	bk_cursor_init(&batch, r.deliveries.data, r.deliveries.len);
+	for (; batch.p < batch.end; r.delivery = 0) {
+		if (!bk_hub_deliveries_next(&batch, &encoded, &r.message))
+			return (false);
+		if (!receive(s, &r, encoded))
+			break;
+	}
+	return (true);
+}
+
+bool
 bk_hub_deliver(struct bk_hub_link *link, const struct bk_hub_response *r,
     struct bk_bytes frame)
 {
 	struct bk_hub_sub *s =
 	    bk_hub_sub_find(link->hub, r->topic, r->subscriber);
 
-	/* Drop duplicates, and messages for a subscription that is not
-	 * attached. */
-	if (s == NULL || s->state != BK_SUB_ATTACHED ||
-	    s->route->link != link ||
-	    (r->message.has_id && r->message.id <= s->seen))
-		return;
-	if (!s->paused && s->buffered == NULL) {
-		s->seen = r->message.id;
-		(void)deliver_message(s, r);
-	} else if (buffer_frame(s, frame)) {
-		s->seen = r->message.id;
-	} else {
-		suspend(s);
-	}
+	bk_hub_credit_use(link, frame.len);
+	/* Drop the messages of a subscription that is not attached. */
+	if (s == NULL || s->state != BK_SUB_ATTACHED || s->route->link != link)
+		return (true);
+	if (r->deliveries.data != NULL)
+		return (receive_batch(s, r));
+	(void)receive(s, r, frame);
+	return (true);
 }
 
 /* The functions below run at the end of an event loop iteration. */
@@ -233,6 +308,7 @@ run_deferred(void *arg)
 		if (resumed)
 			deliver_buffered(s);
 	}
+	bk_hub_credit_grant(h);
 }
 
 void

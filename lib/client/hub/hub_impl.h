@@ -24,6 +24,8 @@ struct bk_hub_route;
 
 #define BK_HUB_WINDOW 16384         /* limit on unacknowledged publishes */
 #define BK_HUB_SUBSCRIBES_MAX 16384 /* limit on pending SUBSCRIBE requests */
+/* limit on the bytes of deliveries in flight on one connection */
+#define BK_HUB_CREDIT ((size_t)4 << 20)
 /* number of retry delays, which double from 10 ms to 1 s */
 #define BK_HUB_BACKOFF_LEVELS 8
 
@@ -210,6 +212,8 @@ struct bk_hub_link {
 	bool announced;
 	uint32_t features;
 	int64_t beat_at; /* when the last heartbeat was sent, or 0 */
+	/* delivery credit that has yet to be granted again */
+	size_t credit_used;
 	struct bk_dial *dial;
 	struct bk_conn *conn;
 	struct bk_security security;
@@ -291,7 +295,9 @@ struct bk_hub {
 	/* The subscription whose message() callback is running. It is reset to
 	 * NULL if the callback frees the subscription. */
 	struct bk_hub_sub *delivering;
-	size_t buffered; /* bytes buffered for all paused subscriptions */
+	size_t buffered;      /* bytes buffered for all paused subscriptions */
+	size_t queued;        /* see bk_hub_set_queued() */
+	bool credit_withheld; /* too many messages wait for the application */
 	struct bk_hub_consumer consumer;
 	struct bk_hub_request consume;
 	struct bk_buf scratch;
@@ -606,9 +612,22 @@ void bk_hub_handle_event(struct bk_hub_link *link,
 /* Send CLOSE with these flags, without waiting for the response. */
 void bk_hub_sub_stop(struct bk_hub_sub *s, unsigned flags);
 
+/* hub_credit.c */
+/* Grant the initial credit, after the hub has announced its feature level. */
+void bk_hub_credit_start(struct bk_hub_link *link);
+/* Account for a delivery frame with `payload` bytes. */
+void bk_hub_credit_use(struct bk_hub_link *link, size_t payload);
+/* Grant the used credit again, unless too many messages are waiting. */
+void bk_hub_credit_grant(struct bk_hub *h);
+
 /* hub_deliver.c */
-void bk_hub_deliver(struct bk_hub_link *link, const struct bk_hub_response *r,
+/* Pass on the message or batch in `r`, which was decoded from `frame`. Return
+ * false if the batch is malformed. */
+bool bk_hub_deliver(struct bk_hub_link *link, const struct bk_hub_response *r,
     struct bk_bytes frame);
+/* Have the deferred subscriptions served, and credit granted, at the end of this
+ * event loop iteration. */
+void bk_hub_schedule_deferred(struct bk_hub *h);
 /* Schedule a CONSUME request, which acknowledges messages, for the end of this
  * event loop iteration. */
 void bk_hub_sub_schedule_consume(struct bk_hub_sub *s);

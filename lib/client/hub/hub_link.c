@@ -219,14 +219,15 @@ on_frame(void *arg, uint8_t *payload, size_t len)
 	else if (r.has_message &&
 	    (link->hub->consumer.role & BK_ROLE_WORKER) != 0)
 		bk_hub_deliver_shared(link, &r);
-	else if (r.has_message)
-		bk_hub_deliver(link, &r, (struct bk_bytes){payload, len});
+	else if (r.has_message || r.deliveries.data != NULL)
+		link->responded =
+		    bk_hub_deliver(link, &r, (struct bk_bytes){payload, len});
 	else if (r.event != BK_HUB_NO_EVENT ||
 	    (r.txn_id == 0 && r.subscriber.data != NULL))
 		bk_hub_handle_event(link, &r);
 	else
 		bk_hub_handle_response(link, &r);
-	return (true);
+	return (link->responded);
 }
 
 static void

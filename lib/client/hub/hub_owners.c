@@ -147,12 +147,15 @@ bk_hub_owners_handle_response(struct bk_hub_link *link,
 {
 	struct bk_hub *h = link->hub;
 	bool was_announced = link->announced;
+	bool had_features = bk_hub_link_has_features(link);
 	struct bk_hub_owners o;
 
 	link->announced = true;
 	if (r->code == BK_HUB_OK &&
 	    bk_hub_owners_decode(r->result, &o) == BK_OK) {
 		link->features = o.features;
+		if (!had_features)
+			bk_hub_credit_start(link);
 		if ((same_region(h, &o) || bk_hub_region_ours(h, &o) == 0) &&
 		    !is_outdated(h, &o))
 			apply_map(link, &o);

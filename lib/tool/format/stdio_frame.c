@@ -48,17 +48,23 @@ int
 bk_frame_put(const struct bk_framing_spec *spec, struct bk_bytes payload,
     bool ended, struct bk_buf *out)
 {
-	size_t len = bk_buf_len(out);
+	size_t head = spec->how == BK_FRAME_LENGTH ? sizeof(uint32_t) : 0;
+	size_t tail =
+	    spec->how == BK_FRAME_DELIM && ended ? spec->delim_len : 0;
+	uint8_t *p = bk_buf_reserve(out, head + payload.len + tail);
 
-	if (spec->how == BK_FRAME_LENGTH &&
-	    bk_buf_put_u32(out, (uint32_t)payload.len) == -1)
+	if (p == NULL)
 		return (-1);
-	if (bk_buf_put(out, payload.data, payload.len) == -1 ||
-	    (spec->how == BK_FRAME_DELIM && ended &&
-		bk_buf_put(out, spec->delim, spec->delim_len) == -1)) {
-		out->end = out->start + len;
-		return (-1);
-	}
+	if (head > 0)
+		bk_be32_put(p, (uint32_t)payload.len);
+	if (payload.len > 0)
+		memcpy(p + head, payload.data, payload.len);
+	p += head + payload.len;
+	if (tail == 1)
+		*p = (uint8_t)spec->delim[0];
+	else if (tail > 1)
+		memcpy(p, spec->delim, tail);
+	out->end += head + payload.len + tail;
 	return (0);
 }
 

@@ -70,9 +70,13 @@ on_hangup(void *arg, int fd, int what)
 static void
 on_writable(void *arg, int fd, int what)
 {
+	struct bk_async_stdout *o = arg;
+
 	(void)fd;
 	(void)what;
-	bk_async_stdout_flush(arg);
+	bk_async_stdout_flush(o);
+	if (o->error == 0 && o->events.progressed != NULL)
+		o->events.progressed(o->arg);
 }
 
 static void
@@ -212,6 +216,17 @@ write_buf(const struct bk_async_stdout *o)
 	return (-1);
 }
 
+/* Remove `n` written bytes from the buffer. Unlike bk_buf_consume(), keep the
+ * memory of an empty buffer of the usual size, because it is soon refilled. */
+static void
+drop_written(struct bk_async_stdout *o, size_t n)
+{
+	if (n == bk_buf_len(&o->buf) && o->buf.cap / 2 <= o->high)
+		o->buf.start = o->buf.end = 0;
+	else
+		bk_buf_consume(&o->buf, n);
+}
+
 /* Write until the buffer is empty or the write would block. */
 static void
 write_some(struct bk_async_stdout *o)
@@ -224,7 +239,7 @@ write_some(struct bk_async_stdout *o)
 		bk_blocking_end();
 		o->written += n > 0 ? n : 0;
 		if (n >= 0)
-			bk_buf_consume(&o->buf, (size_t)n);
+			drop_written(o, (size_t)n);
 		else if (errno == EAGAIN)
 			return;
 		else if (errno != EINTR)

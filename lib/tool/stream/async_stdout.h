@@ -20,6 +20,9 @@ struct bk_async_stdout_events {
 	/* Called when a full buffer has drained to less than half of its
 	 * high-water mark. */
 	void (*drained)(void *arg);
+	/* Called after output that had to wait for the reader was written. May
+	 * be NULL. */
+	void (*progressed)(void *arg);
 	/* Called with the errno of a failed write, or with EPIPE if the reader
 	 * has exited (see bk_end_by_sigpipe()). Nothing is written afterwards.
 	 * It runs from the loop or inside bk_async_stdout_flush(). */

@@ -1,0 +1,78 @@
+/*
+ * hub_credit.c - limits how much the hubs deliver to this client.
+ *
+ * Each connection starts with BK_HUB_CREDIT bytes of credit, which deliveries
+ * use up. The client grants the used credit again, unless too many messages
+ * wait for the application. The hubs then stop delivering, but the client keeps
+ * reading its connections, so responses still arrive.
+ */
+#include "client/hub/hub_impl.h"
+
+#include "wire/hedwig_delivery.h"
+
+/* No credit is granted while this many bytes wait for the application. */
+#define WAITING_MAX ((size_t)2 << 20)
+/* The smallest amount of credit that is worth a request. */
+#define GRANT_MIN (BK_HUB_CREDIT / 4)
+
+/* Return whether the application has too much work waiting. Buffered messages
+ * alone do not count, because their subscriptions may stay paused for a long
+ * time, and must not stop the other subscriptions. */
+static bool
+is_backlogged(const struct bk_hub *h)
+{
+	return (h->queued > 0 && h->queued + h->buffered >= WAITING_MAX);
+}
+
+/* Grant the credit that a connection has used. If memory runs out, the next
+ * call of bk_hub_credit_grant() tries again. */
+static void
+grant(struct bk_hub_link *link)
+{
+	const struct bk_hub_request r = {.query = BK_QUERY_CREDIT,
+	    .grant = link->credit_used};
+
+	if (bk_hub_request_encode(&r, bk_hub_link_out(link)) == 0)
+		link->credit_used = 0;
+}
+
+void
+bk_hub_credit_start(struct bk_hub_link *link)
+{
+	link->credit_used = BK_HUB_CREDIT;
+	if (bk_hub_link_has_features(link))
+		grant(link);
+}
+
+void
+bk_hub_credit_use(struct bk_hub_link *link, size_t payload)
+{
+	if (!bk_hub_link_has_features(link))
+		return;
+	link->credit_used += bk_hub_delivery_cost(payload);
+	if (link->credit_used >= GRANT_MIN)
+		bk_hub_schedule_deferred(link->hub);
+}
+
+void
+bk_hub_credit_grant(struct bk_hub *h)
+{
+	struct bk_hub_link *link;
+
+	h->credit_withheld = is_backlogged(h);
+	if (h->credit_withheld)
+		return;
+	TAILQ_FOREACH(link, &h->links, next) {
+		if (bk_hub_link_has_features(link) &&
+		    link->credit_used >= GRANT_MIN)
+			grant(link);
+	}
+}
+
+void
+bk_hub_set_queued(struct bk_hub *h, size_t bytes)
+{
+	h->queued = bytes;
+	if (h->credit_withheld && !is_backlogged(h))
+		bk_hub_schedule_deferred(h);
+}
