@@ -114,14 +114,36 @@ worker_free(struct worker *w)
 	schedule(g);
 }
 
+/* Return the share's shard, or NULL if the cursor or the shard is gone. */
+static struct shard *
+shard_of(const struct share *g)
+{
+	struct hub *hub = g->all->server->hub;
+	struct shard *ours;
+	const char *address;
+
+	if (g->cursor->is_ended ||
+	    ownership_find(hub->ownership,
+		bk_region_shard(&hub->region, g->topic), &ours,
+		&address) != OWNER_SELF)
+		return (NULL);
+	return (ours);
+}
+
 /* Free a share that has no workers. See standby.h for `orderly`. */
 static void
 share_free(struct share *g, bool orderly)
 {
 	struct shares *all = g->all;
+	struct shard *shard = shard_of(g);
+	bool consuming = !client_streams_empty(&g->cursor->attached);
 
 	g->cursor->internal = NULL;
 	deliver_client_closed(g->cursor);
+	/* The shard counts what the cursor has read, not what workers got. */
+	if (shard != NULL && consuming && g->n > 0)
+		shard_set_tries(shard, g->topic, g->subscriber,
+		    dispatch_oldest_deliveries(g));
 	standby_client_closed(g->cursor, orderly);
 	client_unref(g->cursor);
 	if (g->scheduled)
@@ -162,7 +184,7 @@ dismiss(struct share *g, const struct bk_hub_response *event)
 
 	TAILQ_FOREACH_SAFE(w, &g->workers, in_share, next) {
 		if (event == NULL)
-			client_end(w->client, "a shared subscription ended");
+			client_end(w->client, NULL);
 		else if (has_joined(w))
 			client_respond(w->client, event);
 		else
@@ -179,17 +201,12 @@ dismiss(struct share *g, const struct bk_hub_response *event)
 static void
 forward(struct share *g, struct bk_hub_request *r)
 {
-	struct hub *hub = g->all->server->hub;
-	struct shard *ours;
-	const char *address;
+	struct shard *shard = shard_of(g);
 
 	r->topic = g->topic;
 	r->subscriber = g->subscriber;
-	if (!g->cursor->is_ended &&
-	    ownership_find(hub->ownership,
-		bk_region_shard(&hub->region, g->topic), &ours,
-		&address) == OWNER_SELF)
-		shard_request(ours, g->cursor, r);
+	if (shard != NULL)
+		shard_request(shard, g->cursor, r);
 	else
 		client_end(g->cursor, NULL);
 }

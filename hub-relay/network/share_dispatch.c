@@ -249,6 +249,12 @@ dispatch_revoke(struct worker *w)
 	}
 }
 
+uint32_t
+dispatch_oldest_deliveries(const struct share *g)
+{
+	return (slot_at(g, 0)->message->deliveries);
+}
+
 void
 dispatch_fini(struct share *g)
 {

@@ -84,6 +84,9 @@ void dispatch_run(struct share *g);
 uint64_t dispatch_outcomes(struct worker *w, struct bk_bytes outcomes);
 /* Take all messages away from a worker that is leaving, and queue them. */
 void dispatch_revoke(struct worker *w);
+/* Return how often the oldest unacknowledged message was delivered to a worker.
+ * The ring must not be empty. */
+uint32_t dispatch_oldest_deliveries(const struct share *g);
 /* Free the messages of a share that has no workers left. */
 void dispatch_fini(struct share *g);
 

@@ -154,6 +154,18 @@ position_set(struct shard *s, uint32_t topic, struct sub *sub, uint64_t id)
 		.id = id});
 }
 
+void
+shard_set_tries(struct shard *s, struct bk_bytes topic,
+    struct bk_bytes subscriber, uint32_t tries)
+{
+	struct sub_key m = {topics_find(s->topics, topic),
+	    intern_find(s->hub->names, subscriber)};
+	struct sub *sub = m.topic != TOPIC_NONE ? sub_of(s, m) : NULL;
+
+	if (sub != NULL && !deliver_is_connected(s->deliver, m.topic, sub))
+		sub->tries = tries < UINT8_MAX ? (uint8_t)tries : UINT8_MAX;
+}
+
 /* Serve a CONSUME request, which has no response. Tolerate one that is late,
  * out of order, beyond the last message, or for a subscription that no longer
  * exists. */

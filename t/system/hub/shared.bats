@@ -89,6 +89,15 @@ feed_until_each_has_output() {
 	wait_until 60 lag_is 0
 }
 
+@test "the delivery count includes only the deliveries to workers" {
+	minimal_region
+	publish_backlog 3
+	[ "$(sub -s x --shared --once t -- "${job[@]}")" = '1 1' ]
+	[ "$(sub -s x --shared --once t -- "${job[@]}")" = '2 1' ]
+	run -1 sub -s x --shared --once t -- false
+	[ "$(sub -s x --shared --once t -- "${job[@]}")" = '3 2' ]
+}
+
 @test "delivery stops 100,000 messages after the oldest unacknowledged one" {
 	minimal_region
 	sub -s x -c 0 t
