@@ -56,6 +56,14 @@ client_unref(struct client *c)
 }
 
 bool
+client_all_peers(const struct client *c, client_test_fn *test, void *arg)
+{
+	if (c->internal != NULL)
+		return (c->internal->all_peers(c->internal->arg, test, arg));
+	return (test(arg, c));
+}
+
+bool
 client_is_gone(struct client *c)
 {
 	return (c->input_closed || client_out(c) == NULL);

@@ -66,6 +66,10 @@ void client_unref(struct client *c);
  * appends frames and then calls client_flush(). */
 struct bk_buf *client_out(struct client *c);
 void client_flush(struct client *c);
+/* Return true if test() holds for every connection that receives this client's
+ * messages. A shared subscription's client passes them on to its workers. */
+typedef bool client_test_fn(void *arg, const struct client *c);
+bool client_all_peers(const struct client *c, client_test_fn *test, void *arg);
 /* Return true if the connection has ended or the peer has closed its side. */
 bool client_is_gone(struct client *c);
 /* Return true if the output buffer is full. Delivery must then wait for

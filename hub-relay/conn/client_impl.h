@@ -46,6 +46,8 @@ struct internal_client {
 	size_t capacity; /* `out` is full when it has this many bytes */
 	/* Called after frames were appended to `out`, and by client_end(). */
 	void (*changed)(void *arg);
+	/* Implements client_all_peers(). */
+	bool (*all_peers)(void *arg, client_test_fn *test, void *test_arg);
 	void *arg;
 };
 

@@ -38,6 +38,18 @@ schedule(void *arg)
 	TAILQ_INSERT_TAIL(&g->all->due, g, due);
 }
 
+static bool
+all_workers(void *arg, client_test_fn *test, void *test_arg)
+{
+	const struct share *g = arg;
+	const struct worker *w;
+
+	TAILQ_FOREACH(w, &g->workers, in_share)
+		if (!test(test_arg, w->client))
+			return (false);
+	return (true);
+}
+
 static uint64_t
 hash_of(const struct shares *all, struct bk_bytes topic, struct bk_bytes name)
 {
@@ -81,7 +93,9 @@ share_new(struct shares *all, struct bk_bytes topic, struct bk_bytes name)
 	}
 	slot->item = g;
 	g->all = all;
-	g->internal = (struct internal_client){.changed = schedule, .arg = g};
+	g->internal = (struct internal_client){.changed = schedule,
+	    .all_peers = all_workers,
+	    .arg = g};
 	g->cursor->consumer.name = bk_hub_hash(all->server->hub->key, name);
 	memcpy(g->names, topic.data, topic.len);
 	memcpy(g->names + topic.len, name.data, name.len);

@@ -20,7 +20,8 @@ struct matching {
 	size_t nstored;
 	LIST_HEAD(, watcher) watchers;
 	size_t nwatchers;
-	bool is_logged; /* the shard's log has had a REC_PATTERN */
+	uint64_t serials; /* number of watchers created so far */
+	bool is_logged;   /* the shard's log has had a REC_PATTERN */
 };
 
 /* A BK_QUERY_MATCH that is being served. */

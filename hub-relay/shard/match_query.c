@@ -181,7 +181,9 @@ match_serve(struct shard *s, struct client *c, const struct bk_hub_request *r)
 	else if (LIST_EMPTY(&q.allowed))
 		forbid(&q);
 	else if (q.m.prefs.has_filter && !filter_known(q.m.prefs.filter))
-		refuse(&q, BK_HUB_BAD_FILTER, "unknown filter");
+		refuse(&q, BK_HUB_BAD_FILTER,
+		    "unknown filter: the only supported filter is \"" BK_HUB_FILTER
+		    "\"");
 	else if ((q.m.flags & BK_MATCH_REMOVE) != 0)
 		serve_remove(&q);
 	else if ((q.m.flags & BK_MATCH_LIVE) != 0 || store(&q))

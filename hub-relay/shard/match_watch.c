@@ -35,7 +35,9 @@ struct watcher {
 	LIST_ENTRY(watcher) next;
 	struct client *client;
 	uint64_t id, generation;
-	unsigned flags;              /* BK_MATCH_* */
+	uint64_t serial; /* unique in the shard; not 0 */
+	uint64_t probed; /* serial of the rival that was probed last, or 0 */
+	unsigned flags;  /* BK_MATCH_* */
 	uint32_t subscriber;         /* interned name */
 	struct pattern_list allowed; /* never empty; all have the same glob */
 	/* The next topic number to examine, or TOPIC_NONE once the topics that
@@ -143,8 +145,10 @@ acquire(struct shard *s, struct watcher *w, bool force)
 		rival->is_waiting = true;
 	}
 	w->is_waiting = rival != NULL;
-	if (rival != NULL)
+	if (rival != NULL && rival->serial != w->probed) {
+		w->probed = rival->serial;
 		client_probe(rival->client);
+	}
 }
 
 /* Return the watcher of a query, which is new if the client has started again
@@ -168,6 +172,7 @@ get_watcher(struct match_query *q)
 	*w = (struct watcher){.client = q->c,
 	    .id = q->m.id,
 	    .generation = q->m.generation,
+	    .serial = ++s->matching.serials,
 	    .flags = q->m.flags,
 	    .subscriber = q->subscriber,
 	    .is_waiting = true};
@@ -297,17 +302,31 @@ watch_topic(struct shard *s, uint32_t topic)
 	return (0);
 }
 
+struct watched_topic {
+	const struct shard *s;
+	uint32_t subscriber;
+	struct bk_bytes name;
+};
+
+static bool
+is_watching(void *arg, const struct client *c)
+{
+	const struct watched_topic *t = arg;
+	const struct watcher *w;
+
+	LIST_FOREACH(w, &t->s->matching.watchers, next)
+		if (w->client == c && w->subscriber == t->subscriber &&
+		    !w->is_waiting && patterns_match(&w->allowed, t->name))
+			return (true);
+	return (false);
+}
+
 bool
 watch_covers(const struct shard *s, const struct client *c, uint32_t subscriber,
     struct bk_bytes topic)
 {
-	const struct watcher *w;
-
-	LIST_FOREACH(w, &s->matching.watchers, next)
-		if (w->client == c && w->subscriber == subscriber &&
-		    !w->is_waiting && patterns_match(&w->allowed, topic))
-			return (true);
-	return (false);
+	return (client_all_peers(c, is_watching,
+	    &(struct watched_topic){s, subscriber, topic}));
 }
 
 void

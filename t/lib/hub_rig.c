@@ -243,6 +243,12 @@ client_end(struct client *c, const char *why)
 }
 
 bool
+client_all_peers(const struct client *c, client_test_fn *test, void *arg)
+{
+	return (test(arg, c));
+}
+
+bool
 client_is_gone(struct client *c)
 {
 	return (client_out(c) == NULL);

@@ -2,6 +2,7 @@
 # Pattern subscriptions: hub-sub --match.
 # stores: local zk
 # limit: 300 s
+# shellcheck disable=SC2154 # common.bash sets pid and port
 
 load ../../lib/shell/common
 load ../../lib/shell/hubs
@@ -22,8 +23,8 @@ has_topic() { hub-relay --list topics | grep -qxF -e "$1"; }
 
 lacks_topic() { hub-relay --list topics >listed && ! grep -qxF -e "$1" listed; }
 
-# await_watching NAME PREFIX: waits until the subscriber NAME, which has no -s,
-# has begun to watch its pattern. The region must have only one shard.
+# await_watching NAME PREFIX: waits until the subscriber NAME has begun to watch
+# its pattern. The region must have only one shard.
 await_watching() {
 	wait_until 60 probe "$@"
 }
@@ -141,6 +142,32 @@ has_received_all() { grep -vx a.probe "$1.out" | sort | cmp -s - expected; }
 	wait_until 60 has_line standby a.21
 }
 
+@test "a pattern that only some shards have can be completed or removed" {
+	region 2 --shards 32
+	has_two_owners() {
+		[ "$(hub-relay --list hubs | awk '$5 > 0' | wc -l)" -eq 2 ]
+	}
+	wait_until 60 has_two_owners
+	sub -s other -c 0 a.old{1..40}
+	publish a.old{1..40}
+	kill -STOP "${pid[h2]}"
+	for name in p q; do
+		start $name hub-sub -s $name --seek start --match 'a.*' \
+		    --hub "tcp://127.0.0.1:${port[h1]}"
+	done
+	wait_until 60 test -s p.out
+	wait_until 60 test -s q.out
+	stop p KILL
+	stop q KILL
+	stop h2 KILL
+	sub -s p -c 0 --match 'a.*'
+	sub -s q -y --unsubscribe --match 'a.*'
+	publish a.{1..40}
+	[ "$(sub -s p --lag --match 'a.*' | grep -c '^a\.[0-9]*	1$')" -eq 40 ]
+	run -66 --separate-stderr sub -s q --lag a.{1..40}
+	[ -z "$output" ]
+}
+
 @test "a pattern neither delivers, lists nor retains a topic beyond the peer's rights" {
 	local as_reader=(--key-file reader.key --peers-file reader.peers)
 	local hub_key reader_key
@@ -174,7 +201,10 @@ has_received_all() { grep -vx a.probe "$1.out" | sort | cmp -s - expected; }
 	sub -s p -c 0 --match 'a.*'
 	sub -s slow -c 0 --match 'a.unread'
 	start stored hub-sub -s p --match 'a.*'
+	# The worker must send its heartbeats by the fast clock that the hub gets below.
+	with_clock '+0 x20' start worker hub-sub -s workers --shared --match 'a.*'
 	start live hub-sub --match 'a.*'
+	await_watching worker a
 	await_watching live a
 	publish a.unread
 	# A publisher would keep the topic for ten more minutes.
@@ -186,6 +216,7 @@ has_received_all() { grep -vx a.probe "$1.out" | sort | cmp -s - expected; }
 	publish a.idle
 	wait_until 60 has_line stored a.idle
 	wait_until 60 has_line live a.idle
+	wait_until 60 has_line worker a.idle
 	[ "$(sub -s slow -c 1 --match a.unread)" = a.unread ]
 }
 
