@@ -109,7 +109,7 @@ measure_subscribe() {
 # consume the topic. Prints the deliveries per second, until the last subscriber has
 # had its acknowledgements stored.
 fan_out() {
-	local -x HUB=$hub_address
+	local -x HUB=tcp://$hub_address
 	local i start subscribers=()
 	for i in {1..10}; do
 		"$bin/hub-sub" -s "s$i" -c 0 "$1" || die "hub-sub"
