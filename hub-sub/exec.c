@@ -26,6 +26,7 @@
 
 #define PAUSE_FIRST (200 * BK_MS)
 #define PAUSE_MAX (60 * BK_SECOND)
+#define FAILED_MAX ((size_t)48 << 20)
 #define DEAD_LETTER_SUBSCRIBER "dead-letter"
 
 struct exec;
@@ -54,7 +55,8 @@ struct exec {
 	struct sink sink; /* must be the first member */
 	struct jobs ready, running, others;
 	int64_t nrunning;
-	size_t ready_bytes; /* total size of the READY jobs */
+	size_t
+	    bytes[DEAD_LETTER + 1]; /* total size of the jobs in each state */
 	struct bk_signal *child;
 	struct bk_log_ratelimit failures, dead_letter_errors, spawn_errors;
 	bool finishing, finished;
@@ -81,15 +83,25 @@ list_of(struct job *j)
 	return (j->state == RUNNING ? &j->e->running : &j->e->others);
 }
 
+/* Tell the hub client how many bytes wait for a command. Failed jobs count only
+ * above FAILED_MAX, so that a few failing topics do not stop the others. */
+static void
+report_queued(const struct exec *e)
+{
+	size_t failed = e->bytes[PAUSED] + e->bytes[DEAD_LETTER];
+
+	bk_hub_set_queued(e->sink.run->hubs->hub,
+	    e->bytes[READY] + (failed > FAILED_MAX ? failed : 0));
+}
+
 /* Add a job to the list and the totals of its state. */
 static void
 job_link(struct job *j)
 {
 	TAILQ_INSERT_TAIL(list_of(j), j, next);
 	j->e->nrunning += j->state == RUNNING;
-	if (j->state == READY)
-		j->e->ready_bytes += j->size;
-	bk_hub_set_queued(j->e->sink.run->hubs->hub, j->e->ready_bytes);
+	j->e->bytes[j->state] += j->size;
+	report_queued(j->e);
 }
 
 static void
@@ -97,9 +109,8 @@ job_unlink(struct job *j)
 {
 	TAILQ_REMOVE(list_of(j), j, next);
 	j->e->nrunning -= j->state == RUNNING;
-	if (j->state == READY)
-		j->e->ready_bytes -= j->size;
-	bk_hub_set_queued(j->e->sink.run->hubs->hub, j->e->ready_bytes);
+	j->e->bytes[j->state] -= j->size;
+	report_queued(j->e);
 }
 
 static void

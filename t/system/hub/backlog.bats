@@ -45,6 +45,11 @@ check_bounded() {
 	[ "$(metric h1 delivered)" -eq $TOPICS ]
 }
 
+# Succeeds once 45 topics have each failed at least three times.
+is_retrying() {
+	[ -e tried ] && [ "$(sort tried | uniq -c | awk '$1 >= 3' | wc -l)" -ge 45 ]
+}
+
 await_go() {
 	until [ -e go ]; do sleep 0.05; done
 }
@@ -88,4 +93,20 @@ read_late() {
 		[ "$(hub-sub -s $mode --lag t)" -eq 0 ]
 	done
 	[ "$(hub-sub -s none --lag t)" -eq 30000 ]
+}
+
+@test "failing commands stop the deliveries once their messages fill 48 MiB" {
+	TOPICS=100
+	one_hub
+	subscribe
+	perl -lpe '$_ .= " " . "x" x 1000000' topics | hub-pub -i '%t %s'
+	# shellcheck disable=SC2016
+	start x hub-sub -q -s x -c $TOPICS --topics topics -- \
+	    sh -c 'echo "$HUB_TOPIC" >>tried; [ -e go ] || exit 75'
+	wait_until 60 is_retrying
+	[ "$(metric h1 delivered)" -lt 70 ]
+	touch go
+	await x
+	[ "$status" -eq 0 ]
+	has_no_lag x
 }
