@@ -33,6 +33,9 @@
  * for the whole hub. */
 #define AHEAD_MAX 32
 #define AHEAD_TOTAL 128
+/* Number of entries that are fetched together. Decompressing more at once would
+ * leave the subscriber without messages for too long. */
+#define AHEAD_RUN 4
 
 struct catchup {
 	struct index_walk *walk;
@@ -41,6 +44,12 @@ struct catchup {
 	size_t n, i, size;
 	size_t ahead;   /* the entries of earlier hits have been requested */
 	size_t entries; /* number of entries that have been sent */
+	/* The next hits are requested before the current ones are used up.
+	 * `early` is true while such a request is pending, and `early_status` is
+	 * its result. */
+	bool early;
+	enum bk_status early_status;
+	bool awaits_hits; /* all hits are used up, and `early` is true */
 	/* Where to continue in the entry of hits[i]. This is valid only if the
 	 * entry has `len` bytes, because compaction may have shortened it. */
 	struct {
@@ -52,7 +61,7 @@ struct catchup {
 	uint64_t missing;
 };
 
-static index_walk_cb on_hits;
+static index_walk_cb on_hits, on_early_hits;
 static log_read_cb on_entry;
 static void read_next(struct sub_session *a);
 
@@ -97,7 +106,7 @@ catchup_stop(struct sub_session *a)
 	arm_timer(a->deliver);
 }
 
-/* Stop reading for now. No read may be pending, and the caller must change the
+/* Stop reading for now. No entry may be being read, and the caller must change the
  * session's state next. */
 static void
 suspend(struct sub_session *a)
@@ -314,8 +323,10 @@ on_read_ahead(void *arg, enum bk_status status, const struct log_entry *entry)
 /* Request a session's next entries, so that they are cached when it needs them.
  * The distance grows as the session gets through its entries. */
 static void
-read_ahead(const struct deliver *d, struct catchup *c)
+read_ahead(struct sub_session *a)
 {
+	const struct deliver *d = a->deliver;
+	struct catchup *c = a->catchup;
 	size_t distance = AHEAD_TOTAL / d->hub->catchups;
 
 	if (distance > AHEAD_MAX)
@@ -324,7 +335,12 @@ read_ahead(const struct deliver *d, struct catchup *c)
 		distance = c->entries;
 	if (c->ahead <= c->i)
 		c->ahead = c->i + 1;
-	if (c->ahead > c->i + 1 + distance / 2)
+	if (c->n - c->i < distance && !c->early && c->early_status == BK_OK &&
+	    d->queue_first == 0) {
+		c->early = true;
+		index_walk_next(c->walk, on_early_hits, a);
+	}
+	if (c->ahead + AHEAD_RUN > c->i + 1 + distance && distance > AHEAD_RUN)
 		return; /* wait until several entries can be fetched together */
 	for (; c->ahead < c->n && c->ahead <= c->i + distance; c->ahead++)
 		(void)log_read(d->log, c->hits[c->ahead].pos, on_read_ahead,
@@ -351,14 +367,19 @@ read_next(struct sub_session *a)
 		if (c->read == NULL)
 			failed(a, BK_ENOMEM);
 		else
-			read_ahead(a->deliver, c);
+			read_ahead(a);
+	} else if (c->early) {
+		c->awaits_hits = true;
+	} else if (c->early_status != BK_OK && c->early_status != BK_ENOENTRY) {
+		failed(a, c->early_status);
 	} else if (c->n > 0 && a->deliver->queue_first != 0 &&
 	    c->missing < a->next) {
-		c->n = c->i = 0;
+		c->n = c->i = c->ahead = 0;
 		suspend(a);
 		a->behind = true;
 		catchup_enqueue(a);
 	} else {
+		c->early_status = BK_OK;
 		index_walk_next(c->walk, on_hits, a);
 	}
 }
@@ -412,6 +433,41 @@ on_entry(void *arg, enum bk_status status, const struct log_entry *entry)
 	}
 }
 
+/* Append hits, and drop those that are used up. Return 0, or -1 when out of
+ * memory. */
+static int
+add_hits(struct catchup *c, const struct index_hit *hits, size_t n)
+{
+	size_t left = c->n - c->i;
+
+	if (BK_ARRAY_RESERVE(c->hits, c->size, left + n) == -1)
+		return (-1);
+	memmove(c->hits, c->hits + c->i, left * sizeof(*hits));
+	memcpy(c->hits + left, hits, n * sizeof(*hits));
+	c->ahead = c->ahead > c->i ? c->ahead - c->i : 0;
+	c->n = left + n;
+	c->i = 0;
+	return (0);
+}
+
+/* Receive hits that were requested early. The session may be blocked. */
+static void
+on_early_hits(void *arg, enum bk_status status, const struct index_hit *hits,
+    size_t n)
+{
+	struct sub_session *a = arg;
+	struct catchup *c = a->catchup;
+
+	if (status == BK_OK && add_hits(c, hits, n) == -1)
+		status = BK_ENOMEM;
+	c->early = false;
+	c->early_status = status;
+	if (c->awaits_hits) {
+		c->awaits_hits = false;
+		read_next(a);
+	}
+}
+
 static void
 on_hits(void *arg, enum bk_status status, const struct index_hit *hits,
     size_t n)
@@ -426,12 +482,9 @@ on_hits(void *arg, enum bk_status status, const struct index_hit *hits,
 			failed(a, BK_ENOMEM);
 	} else if (status != BK_OK) {
 		failed(a, status);
-	} else if (BK_ARRAY_RESERVE(c->hits, c->size, n) == -1) {
+	} else if (add_hits(c, hits, n) == -1) {
 		failed(a, BK_ENOMEM);
 	} else {
-		memcpy(c->hits, hits, n * sizeof(*hits));
-		c->n = n;
-		c->i = c->ahead = 0;
 		read_next(a);
 	}
 }
