@@ -1,6 +1,7 @@
 /* options.c - parses and checks the command line of hub-sub. */
 #include "hub-sub/options.h"
 
+#include "base/clock.h"
 #include "base/log.h"
 #include "hub-sub/ack_mode.h"
 #include "tool/format/headers.h"
@@ -8,6 +9,7 @@
 #include "tool/opt/common.h"
 #include "tool/opt/confirm.h"
 #include "tool/opt/opt.h"
+#include "tool/opt/timestamp.h"
 
 #include <errno.h>
 #include <string.h>
@@ -19,7 +21,7 @@ static struct {
 	struct bk_printer_opts print;
 	struct bk_opt_list where, match;
 	const char *subscriber, *list, *seek, *from, *ack, *dead_letter, *wait,
-	    *hub, *keyring_file;
+	    *hub, *keyring_file, *since;
 	bool shared;
 	bool create, attach, force, raw, once, in_order;
 	bool peek, lag, unsubscribe, yes;
@@ -41,6 +43,8 @@ static struct bk_opt table[] = {
 	.help = "send a message to TOPIC if its command exits 65"},
     {0, "seek", BK_OPT_TEXT, .value = &given.seek, .arg = "PLACE",
 	.help = "begin at start, end or an ID, or skip +N messages"},
+    {0, "since", BK_OPT_TEXT, BK_OPT_HIDDEN, &given.since, .arg = "WHEN",
+	.help = "begin at WHEN: 10m, today, 03:00, 2026-12-24"},
     {0, "where", BK_OPT_LIST, .value = &given.where, .arg = "NAME=VALUE",
 	.help = "receive only messages that have this header"},
     {0, "match", BK_OPT_LIST, .value = &given.match, .arg = "PATTERN",
@@ -186,6 +190,22 @@ parse_seek(struct options *o)
 		parse_id("seek", s + 1, BK_SEEK_SKIP, o);
 	else
 		parse_id("seek", s, BK_SEEK_ID, o);
+}
+
+static void
+parse_since(struct options *o)
+{
+	const char *why;
+
+	if (given.since == NULL)
+		return;
+	if (given.seek != NULL || given.from != NULL || given.lag ||
+	    given.unsubscribe)
+		bk_usage("--since cannot be combined with --seek, --from, "
+			 "--lag or --unsubscribe");
+	if (bk_parse_timestamp(given.since, bk_wall_ms(), &o->since, &why) != 0)
+		bk_opt_invalid("since", given.since, why);
+	o->has_since = true;
 }
 
 /* Return whether a --where argument looks mistyped: the name or value begins or
@@ -427,6 +447,7 @@ options_parse(struct options *o, int argc, char **argv)
 	parse_task(o);
 	parse_subscriber(o);
 	parse_seek(o);
+	parse_since(o);
 	parse_where(o);
 	parse_command(o);
 	parse_ack(o);
