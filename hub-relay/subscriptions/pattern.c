@@ -75,6 +75,9 @@ pattern_matches(const struct pattern *p, struct bk_bytes topic)
 	    memcmp(topic.data, p->glob, p->prefix) != 0 ||
 	    !pattern_text_valid(topic))
 		return (false);
+	/* The usual pattern, a prefix and a star, needs no fnmatch(). */
+	if (p->grant[0] == '\0' && strcmp(p->glob + p->prefix, "*") == 0)
+		return (true);
 	memcpy(name, topic.data, topic.len);
 	name[topic.len] = '\0';
 	return (bk_name_matches(p->glob, name) &&
