@@ -2,9 +2,9 @@
  * hub_idle.c - stores parked subscriptions, and resubscribes them in bulk.
  *
  * A parked subscription is a packed record in its shard's route, with only the
- * topic and the last message id. All parked subscriptions of a client share
- * their other parameters. A record is never removed or moved within its array;
- * while the subscription has a struct bk_hub_sub again, the record is unused.
+ * topic, the mode and the last message id. All parked subscriptions of a client
+ * share their other parameters. When a subscription gets a struct bk_hub_sub
+ * again, its record stays unused until it is parked again or the table is full.
  */
 #include "client/hub/hub_impl.h"
 
@@ -25,8 +25,9 @@ enum record_state {
 struct __attribute__((packed)) record {
 	uint64_t seen;
 	uint16_t topic_len;
-	uint8_t state;
-	bool consumed; /* `seen` was acknowledged; otherwise no message was */
+	unsigned state : 2, mode : 2; /* enum record_state and bk_hub_mode */
+	/* Either `seen` or no message was acknowledged. */
+	unsigned consumed : 1;
 	uint8_t topic[];
 };
 
@@ -67,15 +68,39 @@ slot_of(const struct bk_hub_idle_set *set, struct bk_bytes topic, uint64_t hash)
 	}
 }
 
-static int
-grow_slots(const struct bk_hub *h, struct bk_hub_idle_set *set)
+static void
+drop_unused(struct bk_hub_idle_set *set)
 {
-	uint32_t n = set->nslots == 0 ? SLOTS_MIN : set->nslots * 2;
+	uint32_t len = 0;
+
+	for (uint32_t at = 0, next; at < set->len; at = next) {
+		next = next_offset(set, at);
+		if (record_at(set, at)->state == RECORD_UNUSED)
+			continue;
+		memmove(set->records + len, set->records + at, next - at);
+		len += next - at;
+	}
+	set->len = len;
+	set->nrecords = set->count;
+	set->first_parked = set->first_lost = 0;
+}
+
+/* Free slots by dropping the unused records if there are many, or else by
+ * doubling the table. Records cannot move while a bulk request refers to them.
+ * Return 0, or -1 if out of memory. */
+static int
+rebuild_slots(const struct bk_hub *h, struct bk_hub_idle_set *set)
+{
+	bool drops = set->call == NULL && set->count < set->nrecords / 2;
+	uint32_t n =
+	    set->nslots == 0 ? SLOTS_MIN : set->nslots * (drops ? 1 : 2);
 	uint32_t *slots = calloc(n, sizeof(*slots));
 	struct bk_bytes topic;
 
 	if (slots == NULL)
 		return (-1);
+	if (drops)
+		drop_unused(set);
 	free(set->slots);
 	set->slots = slots;
 	set->nslots = n;
@@ -112,7 +137,7 @@ record_get(struct bk_hub_route *r, struct bk_bytes topic)
 	uint32_t *slot;
 
 	if (set->nrecords >= set->nslots / 4 * 3 &&
-	    grow_slots(r->hub, set) == -1)
+	    rebuild_slots(r->hub, set) == -1)
 		return (NULL);
 	slot = slot_of(set, topic, bk_hub_hash(r->hub->region_key, topic));
 	if (*slot != 0)
@@ -178,7 +203,6 @@ shares_params(const struct bk_hub_sub *s, void *owner)
 		idle->params =
 		    (struct bk_hub_sub_params){.subscriber = {copy,
 						   s->subscriber_len},
-			.mode = (enum bk_hub_mode)s->mode,
 			.flags = s->flags};
 		/* Decoding cannot fail, because this client encoded them. */
 		(void)bk_hub_prefs_decode((struct bk_bytes){copy +
@@ -189,7 +213,7 @@ shares_params(const struct bk_hub_sub *s, void *owner)
 		idle->owner = owner;
 	}
 	return (idle->events == s->events && idle->owner == owner &&
-	    idle->params.mode == s->mode && idle->params.flags == s->flags &&
+	    idle->params.flags == s->flags &&
 	    idle->params.subscriber.len == s->subscriber_len &&
 	    bk_bytes_equal(bk_buf_content(&idle->content), tail));
 }
@@ -204,6 +228,7 @@ bk_hub_sub_park(struct bk_hub_sub *s, void *owner)
 	    (p = record_get(s->route, bk_hub_sub_topic(s))) == NULL)
 		return (false);
 	p->seen = s->seen;
+	p->mode = s->mode & 3U;
 	p->consumed = s->consumed != 0;
 	p->state = RECORD_ATTACHED;
 	set->first_parked = 0;
@@ -227,6 +252,7 @@ unpark(struct bk_hub_route *r, struct record *p)
 	void *arg;
 
 	params.topic = record_topic(p);
+	params.mode = (enum bk_hub_mode)p->mode;
 	s = bk_hub_sub_create(r->hub, &params, idle->events, NULL);
 	arg = idle->events->unparked(idle->owner, s, params.topic);
 	if (s != NULL && arg != NULL) {
