@@ -57,6 +57,7 @@ add_topic(struct ack_fd *a, struct topic *t)
 			a->only = t;
 		k->topic = t;
 		t->named = true;
+		t->busy++;
 		return (0);
 	}
 	if ((k = calloc(1, sizeof(*k))) == NULL)

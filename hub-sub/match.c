@@ -54,6 +54,12 @@ matches_include(const struct options *o, struct bk_bytes topic)
 	return (matches_first(o, o->npatterns, topic));
 }
 
+bool
+matches_replace(const struct options *o, struct bk_bytes topic)
+{
+	return (!is_watching(o) && matches_include(o, topic));
+}
+
 static void
 on_readable(void *arg)
 {
@@ -149,8 +155,12 @@ matches_next(struct matches *all, struct bk_bytes *topic,
 	for (size_t i = 0; i < o->npatterns; i++)
 		while (bk_hub_match_next(all->each[i].search, topic, &is_new)) {
 			/* A topic that several patterns match belongs to the
-			 * first of them. */
-			if (matches_first(o, i, *topic))
+			 * first of them. The command must not get its own dead
+			 * letters. */
+			if (matches_first(o, i, *topic) ||
+			    (o->dead_letter != NULL &&
+				bk_bytes_equal(*topic,
+				    bk_text_bytes(o->dead_letter))))
 				continue;
 			*origin = is_new ? TOPIC_CREATED : TOPIC_MATCHED;
 			return (true);

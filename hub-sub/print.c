@@ -123,7 +123,7 @@ print_lag(const struct options *o, const struct topic *t, uint64_t lag)
 		    &out);
 		(void)bk_buf_printf(&out, ",\"lag\":%" PRIu64 "}\n", lag);
 	} else {
-		if (o->ntopics != 1 || o->list != NULL) {
+		if (o->ntopics != 1 || o->list != NULL || o->npatterns > 0) {
 			(void)bk_buf_put(&out, t->name, t->len);
 			(void)bk_buf_put(&out, "\t", 1);
 		}

@@ -286,6 +286,8 @@ start_topics(void *arg)
 
 	while (!w->listed && !w->r.ending && w->nbeginning < PENDING_MAX &&
 	    (got = topic_list_next(w->list, &name)) == LIST_TOPIC) {
+		if (matches_replace(w->r.o, name))
+			continue;
 		if ((t = run_add_topic(&w->r, name)) == NULL)
 			return;
 		w->ntopics++;

@@ -77,6 +77,9 @@ void match_fini(struct shard *s);
 /* Respond with the next page of matching topics. With BK_MATCH_WATCH, start
  * watching if the client is not doing so yet. */
 void watch_respond(struct match_query *q);
+/* Return true if the query asks to watch a stored pattern that another client
+ * is using, and does not take it over. */
+bool watch_is_in_use(const struct match_query *q);
 /* Report a new topic to the watchers. Return 0, or -1 when out of memory. */
 int watch_topic(struct shard *s, uint32_t topic);
 /* Return true if the client watches a pattern that selects the topic for this

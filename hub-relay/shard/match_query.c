@@ -10,6 +10,8 @@
 #include "hub-relay/delivery/filter.h"
 #include "hub-relay/shard/shard_impl.h"
 
+#include <string.h>
+
 static void
 refuse(const struct match_query *q, enum bk_hub_code code, const char *text)
 {
@@ -66,16 +68,19 @@ find_stored(const struct match_query *q)
 	return (p);
 }
 
+/* Return true if one of the client's rights covers every topic of a stored
+ * pattern. */
 static bool
 may_remove(const struct match_query *q, const struct pattern *p)
 {
-	return (
-	    patterns_find(&q->allowed, 0, q->glob, bk_text_bytes("")) != NULL ||
-	    patterns_find(&q->allowed, 0, q->glob, bk_text_bytes("*")) !=
-		NULL ||
-	    patterns_find(&q->allowed, 0, q->glob, q->glob) != NULL ||
-	    patterns_find(&q->allowed, 0, q->glob, bk_text_bytes(p->grant)) !=
-		NULL);
+	const struct pattern *a;
+
+	LIST_FOREACH(a, &q->allowed, next)
+		if (a->grant[0] == '\0' || strcmp(a->grant, "*") == 0 ||
+		    strcmp(a->grant, p->glob) == 0 ||
+		    strcmp(a->grant, p->grant) == 0)
+			return (true);
+	return (false);
 }
 
 static void
@@ -103,7 +108,9 @@ serve_remove(const struct match_query *q)
 }
 
 /* Store one of the allowed patterns, unless it is stored with the requested
- * preferences already. On failure, respond and return false. */
+ * preferences already. The preferences of a pattern that another client is using
+ * stay unchanged, because a new filter would make that client miss messages. On
+ * failure, respond and return false. */
 static bool
 store_one(const struct match_query *q, const struct pattern *allowed)
 {
@@ -113,6 +120,8 @@ store_one(const struct match_query *q, const struct pattern *allowed)
 	struct bk_bytes old = {NULL, 0};
 	struct bk_hub_prefs merged;
 
+	if (p != NULL && watch_is_in_use(q))
+		return (true);
 	if (p != NULL)
 		old = match_prefs(s, p);
 	if (!prefs_merge(s, old, &q->m.prefs, &merged)) {

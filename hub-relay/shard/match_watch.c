@@ -16,6 +16,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+_Static_assert(BK_MATCH_END == TOPIC_NONE, "a cursor is a topic number");
+
 #define PAGE_BYTES 16384
 #define SCAN_MAX 65536 /* topics examined for one page */
 /* A client with this many unreported topics is disconnected. It gets them with
@@ -24,6 +26,9 @@
 /* Without a stored pattern, a new topic has no subscription until the client
  * subscribes. Its messages are kept for this many seconds meanwhile. */
 #define KEEP_TICKS 60
+/* After a shard has opened, standbys wait this many seconds, so that the
+ * pattern's consumer can reconnect first. */
+#define STANDBY_TICKS 4
 
 struct new_topic {
 	uint64_t first; /* id of the topic's first message */
@@ -38,8 +43,10 @@ struct watcher {
 	uint64_t serial; /* unique in the shard; not 0 */
 	uint64_t probed; /* serial of the rival that was probed last, or 0 */
 	unsigned flags;  /* BK_MATCH_* */
-	uint32_t subscriber;         /* interned name */
-	struct pattern_list allowed; /* never empty; all have the same glob */
+	uint32_t subscriber; /* interned name */
+	/* The glob, limited by each of the client's rights; never empty. A change
+	 * of the rights closes the connection. */
+	struct pattern_list allowed;
 	/* The next topic number to examine, or TOPIC_NONE once the topics that
 	 * existed at the start have been listed. */
 	uint32_t cursor;
@@ -116,35 +123,60 @@ send_notice(struct shard *s, struct watcher *w, enum bk_hub_event event)
 
 /* Functions that give a stored pattern to one client at a time. */
 
-/* Return a connected watcher that keeps `w` from having its stored pattern, or
- * NULL. */
-static struct watcher *
-find_rival(const struct shard *s, const struct watcher *w)
+static bool
+watches_stored(const struct watcher *w, uint32_t subscriber,
+    struct bk_bytes glob)
 {
-	struct watcher *o;
+	return (w->subscriber == subscriber && !is_live(w) &&
+	    bk_bytes_equal(bk_text_bytes(glob_of(w)), glob));
+}
 
-	if (is_live(w))
-		return (NULL);
-	LIST_FOREACH(o, &s->matching.watchers, next)
-		if (o != w && o->subscriber == w->subscriber &&
-		    !o->is_waiting && !is_live(o) &&
-		    (o->flags & w->flags & BK_MATCH_SHARED) == 0 &&
-		    strcmp(glob_of(o), glob_of(w)) == 0 &&
-		    !client_is_gone(o->client))
+/* Return a connected watcher that keeps the requester `id`, with these
+ * BK_MATCH_* flags, from having a stored pattern. Return NULL if there is
+ * none. */
+static struct watcher *
+find_rival(const struct shard *s, uint32_t subscriber, struct bk_bytes glob,
+    uint64_t id, unsigned flags)
+{
+	struct watcher *w;
+
+	LIST_FOREACH(w, &s->matching.watchers, next)
+		if (w->id != id && watches_stored(w, subscriber, glob) &&
+		    !w->is_waiting &&
+		    (w->flags & flags & BK_MATCH_SHARED) == 0 &&
+		    !client_is_gone(w->client))
 			break;
-	return (o);
+	return (w);
+}
+
+static bool
+is_early_standby(const struct shard *s, unsigned flags)
+{
+	return ((flags & BK_MATCH_STANDBY) != 0 && s->ticks < STANDBY_TICKS);
+}
+
+bool
+watch_is_in_use(const struct match_query *q)
+{
+	return ((q->m.flags & (BK_MATCH_WATCH | BK_MATCH_FORCE)) ==
+		BK_MATCH_WATCH &&
+	    (is_early_standby(q->s, q->m.flags) ||
+		find_rival(q->s, q->subscriber, q->glob, q->m.id, 0) != NULL));
 }
 
 static void
 acquire(struct shard *s, struct watcher *w, bool force)
 {
+	struct bk_bytes glob = bk_text_bytes(glob_of(w));
 	struct watcher *rival;
 
-	while ((rival = find_rival(s, w)) != NULL && force) {
+	while ((rival = find_rival(s, w->subscriber, glob, w->id, w->flags)) !=
+		NULL &&
+	    force) {
 		send_notice(s, rival, BK_HUB_FORCED_CLOSED);
 		rival->is_waiting = true;
 	}
-	w->is_waiting = rival != NULL;
+	w->is_waiting = rival != NULL || is_early_standby(s, w->flags);
 	if (rival != NULL && rival->serial != w->probed) {
 		w->probed = rival->serial;
 		client_probe(rival->client);
@@ -175,7 +207,7 @@ get_watcher(struct match_query *q)
 	    .serial = ++s->matching.serials,
 	    .flags = q->m.flags,
 	    .subscriber = q->subscriber,
-	    .is_waiting = true};
+	    .is_waiting = (q->m.flags & BK_MATCH_LIVE) == 0};
 	client_ref(q->c);
 	intern_ref(s->hub->names, q->subscriber);
 	LIST_SWAP(&w->allowed, &q->allowed, pattern, next);
@@ -335,8 +367,7 @@ watch_removed(const struct match_query *q)
 	struct watcher *w, *next;
 
 	LIST_FOREACH_SAFE(w, &q->s->matching.watchers, next, next)
-		if (!is_live(w) && w->subscriber == q->subscriber &&
-		    bk_bytes_equal(bk_text_bytes(glob_of(w)), q->glob)) {
+		if (watches_stored(w, q->subscriber, q->glob)) {
 			send_notice(q->s, w, BK_HUB_NO_EVENT);
 			watcher_free(q->s, w);
 		}

@@ -24,14 +24,19 @@ enum {
 	BK_MATCH_SHARED = 4,
 	BK_MATCH_FORCE = 8,   /* take the pattern over from other clients */
 	BK_MATCH_REMOVE = 16, /* delete the pattern and its subscriptions */
+	/* The client was waiting for the pattern before it reconnected. */
+	BK_MATCH_STANDBY = 32,
 };
+
+#define BK_MATCH_END UINT32_MAX
 
 /* The parameters, which are encoded in bk_hub_request.relay. */
 struct bk_hub_match_request {
 	uint64_t id; /* identifies the requester across connections */
 	/* With BK_MATCH_WATCH, the hub keeps the position in the list of
 	 * topics, and starts again when `generation` changes. Otherwise
-	 * `cursor` is that of the previous page, or 0. */
+	 * `cursor` is that of the previous page, 0 for the first page, or
+	 * BK_MATCH_END for an empty one. */
 	uint64_t generation, cursor;
 	unsigned flags;
 	enum bk_hub_mode mode;

@@ -154,6 +154,21 @@ recovers() {
 	[[ $stderr = *"$(id_of b1): did not report its disk use"* ]]
 }
 
+@test "no shard stores a pattern while an old hub serves others" {
+	start_bookies 3
+	start_hub h1 --shards 16
+	old start_hub h2
+	has_two_owners() {
+		[ "$(hub-relay --list hubs | awk '$5 > 0' | wc -l)" -eq 2 ]
+	}
+	wait_until 90 has_two_owners
+	run -76 timeout 60 hub-sub -s p -c 0 --match 'n*' --hub "tcp://127.0.0.1:${port[h1]}"
+	[[ $output = *'does not support patterns'* ]]
+	stop h1
+	seq -f 'n%g text' 100 | timeout 60 hub-pub -i '%t %s'
+	run -1 grep 'written by a newer version' h2.log
+}
+
 @test "an old hub serves the shards of a new one until they store a pattern" {
 	start_bookies 3
 	start_hub h1 --shards 1

@@ -4,6 +4,10 @@
  * Each shard has at most one query in flight and one page of names. The next
  * page is requested only when the application has read the previous one. All
  * queries are sent, and the end is reported, from a timer.
+ *
+ * A hub without patterns cannot take over a shard that has stored one. Before a
+ * pattern is created, every shard must therefore respond to a query that stores
+ * nothing.
  */
 #include "client/hub/hub_match.h"
 
@@ -31,10 +35,11 @@ struct match_shard {
 	uint64_t generation, cursor;
 	int64_t due;  /* when to send a query, or BK_FOREVER */
 	bool is_new;  /* the names are those of new topics */
+	bool checked; /* the shard does not delay the creation of the pattern */
 	bool sent;    /* a query may have taken effect */
 	bool stored;  /* a query has succeeded */
 	bool busy;    /* the last response said that the pattern is in use */
-	bool granted; /* a response has said otherwise */
+	bool granted; /* this client has had the pattern */
 	bool listed;  /* all topics that existed at the start are known */
 };
 
@@ -50,9 +55,10 @@ struct bk_hub_match {
 	struct bk_hub_call *probe;
 	struct match_shard *shards;
 	uint32_t nshards;
-	uint32_t reading; /* the shard that is being read */
-	size_t unread;    /* shards with unread names */
-	bool found;       /* some shard had the pattern that is being removed */
+	uint32_t unchecked; /* number of shards that are not `checked` */
+	uint32_t reading;   /* the shard that is being read */
+	size_t unread;      /* shards with unread names */
+	bool found; /* some shard had the pattern that is being removed */
 	bool ended;
 	enum bk_status status;
 	char why[200];
@@ -128,14 +134,14 @@ handle_busy(struct match_shard *s)
 {
 	struct bk_hub_match *m = s->match;
 
-	if (s->granted || m->params.wait_until == BK_FOREVER)
-		return;
-	if (may_wait(m))
-		schedule(s, m->params.wait_until - bk_clock_now());
-	else if (!s->busy)
+	if (!s->granted && may_wait(m)) {
+		if (m->params.wait_until != BK_FOREVER)
+			schedule(s, m->params.wait_until - bk_clock_now());
+	} else if (!s->busy) {
 		schedule(s, RETRY_DELAY);
-	else
-		fail(m, BK_EHELD, NULL);
+	} else {
+		fail(m, s->granted ? BK_EFENCED : BK_EHELD, NULL);
+	}
 	s->busy = true;
 }
 
@@ -159,6 +165,7 @@ handle_page(struct match_shard *s, struct bk_bytes result)
 		return;
 	}
 	s->granted = true;
+	s->busy = false;
 	s->cursor = page.cursor;
 	/* After a reconnect the hub lists all topics again. Those that the
 	 * application does not know were created in the meantime. */
@@ -210,6 +217,10 @@ on_response(void *arg, enum bk_status status, const struct bk_hub_response *r)
 		 * shards only. A repeated query may have removed it already. */
 		m->found |= status == BK_OK || s->generation > 0;
 		s->listed = true;
+	} else if (status == BK_OK && !s->checked) {
+		s->checked = true;
+		s->due = 0;
+		m->unchecked--;
 	} else if (status == BK_OK) {
 		handle_page(s, r->result);
 	} else {
@@ -285,13 +296,18 @@ send_query(struct match_shard *s)
 	    .prefs = m->params.prefs,
 	};
 
-	if (s->stored) {
+	if (!s->checked) {
+		query.flags = BK_MATCH_LIVE;
+		query.cursor = BK_MATCH_END;
+	} else if (s->stored) {
 		query.mode = BK_HUB_ATTACH;
 		query.flags &= ~(unsigned)BK_MATCH_FORCE;
+		if (!s->granted)
+			query.flags |= BK_MATCH_STANDBY;
 	} else if (s->sent && query.mode == BK_HUB_CREATE) {
 		query.mode = BK_HUB_CREATE_OR_ATTACH;
 	}
-	s->sent = true;
+	s->sent = s->checked;
 	s->due = BK_FOREVER;
 	bk_buf_consume(&s->request, bk_buf_len(&s->request));
 	if (bk_hub_match_request_put(&query, &s->request) == 0)
@@ -324,6 +340,8 @@ static void
 start(struct bk_hub_match *m)
 {
 	struct bk_hub *h = m->hub;
+	bool creates = m->params.mode != BK_HUB_ATTACH &&
+	    (m->params.flags & BK_MATCH_LIVE) == 0;
 
 	if (h->region == BK_REGION_JAVA) {
 		fail(m, BK_EBADREQ, UNSUPPORTED);
@@ -340,8 +358,10 @@ start(struct bk_hub_match *m)
 		fail(m, BK_ENOMEM, NULL);
 	} else {
 		m->nshards = h->nshards;
+		m->unchecked = creates ? m->nshards : 0;
 		for (uint32_t i = 0; i < m->nshards; i++) {
 			m->shards[i].match = m;
+			m->shards[i].checked = !creates;
 			m->shards[i].route = h->shards[i];
 		}
 	}
@@ -371,7 +391,8 @@ advance(void *arg)
 		struct match_shard *s = &m->shards[i];
 
 		listed = listed && s->listed;
-		if (s->call != NULL || bk_buf_len(&s->names) > 0)
+		if (s->call != NULL || bk_buf_len(&s->names) > 0 ||
+		    (s->checked && m->unchecked > 0))
 			continue;
 		if (s->due <= now)
 			send_query(s);

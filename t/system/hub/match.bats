@@ -142,26 +142,105 @@ has_received_all() { grep -vx a.probe "$1.out" | sort | cmp -s - expected; }
 	wait_until 60 has_line standby a.21
 }
 
+# bats test_tags=store:local
+@test "a standby takes no shard from a consumer that reconnects after a failover" {
+	region 1 --shards 1
+	sub -s p -c 0 --match 'a.*'
+	start first hub-sub -s p --match 'a.*'
+	await_watching first a
+	start standby hub-sub -s p --wait --where k=v --match 'a.*' --match ready
+	await_standby() { hub-pub -H k=v ready -m ready && has_line standby ready; }
+	wait_until 60 await_standby
+	suspend_process first
+	stop h1 KILL
+	# The hub's slow clock extends the time that the consumer has to reconnect.
+	with_clock '+0 x0.1' start_hub h1
+	hub-pub -H k=v ready -m again
+	wait_until 60 has_line standby again
+	kill -CONT "${pid[first]}"
+	publish a.new
+	wait_until 60 has_line first a.new
+}
+
+@test "a consumer whose pattern was taken while it was disconnected exits 77" {
+	region 1 --shards 1
+	start first hub-sub -s p --match 'a.*' --match ready
+	wait_until 60 sub -s p --lag --match 'a.*' --match ready
+	publish ready
+	wait_until 60 has_line first ready
+	suspend_process first
+	stop h1 KILL
+	start_hub h1
+	start second hub-sub -s p --match 'a.*'
+	await_watching second a
+	# Without a topic in common, only the pattern can show the takeover.
+	kill -CONT "${pid[first]}"
+	await first
+	[ "$status" -eq 77 ]
+	grep -qF 'a.*: p: another process took over' first.log
+}
+
+@test "a process that is refused leaves the pattern's filter unchanged" {
+	region 1 --shards 1
+	sub -s p -c 0 --match 'a.*'
+	start first hub-sub -s p --match 'a.*'
+	await_watching first a
+	run -75 sub -s p --where k=v --match 'a.*'
+	publish a.new
+	wait_until 60 has_line first a.new
+}
+
+@test "an operand that a pattern matches is handled once" {
+	region 1
+	sub -s p -c 0 --create --match 'a.*' a.1 b
+	publish a.1 a.1 a.1 b
+	sub -s p -c 0 --seek +1 --match 'a.*' a.1
+	[ "$(sub -s p --lag --match 'a.*' a.1)" = 'a.1	2' ]
+	[ "$(sub -s p --lag --match 'a.*' b | sort | xargs)" = 'a.1 2 b 1' ]
+	sub -s p -y --unsubscribe --match 'a.*' a.1 b
+	run -66 --separate-stderr sub -s p --lag a.1 b
+	[ -z "$output" ]
+}
+
+@test "a pattern does not pass the dead-letter topic to the command" {
+	region 1 --shards 1
+	sub -s p -c 0 --match 'a.*'
+	# shellcheck disable=SC2016 # The command expands the variable.
+	start p hub-sub -s p --match 'a.*' --dead-letter a.dead -- \
+	    sh -c 'echo "$HUB_TOPIC"; [ "$(cat)" != a.bad ] || exit 65'
+	publish a.bad
+	is_moved() { [ "$(sub -s p --lag a.bad)" = 0 ]; }
+	wait_until 60 is_moved
+	publish a.good
+	wait_until 60 has_line p a.good
+	stop p
+	[ "$(xargs <p.out)" = 'a.bad a.good' ]
+	[ "$(sub -s p --peek a.dead)" = a.bad ]
+}
+
 @test "a pattern that only some shards have can be completed or removed" {
+	local name before
 	region 2 --shards 32
 	has_two_owners() {
 		[ "$(hub-relay --list hubs | awk '$5 > 0' | wc -l)" -eq 2 ]
 	}
 	wait_until 60 has_two_owners
-	sub -s other -c 0 a.old{1..40}
-	publish a.old{1..40}
-	kill -STOP "${pid[h2]}"
+	sub -s p -c 0 --match 'a.*'
+	sub -s q -c 0 --match 'a.*'
+	publish a.old{1..100}
+	has_fewer() { [ "$(metric h1 subscriptions)" -lt "$before" ]; }
+	suspend_process h2
 	for name in p q; do
-		start $name hub-sub -s $name --seek start --match 'a.*' \
+		before=$(metric h1 subscriptions)
+		start $name hub-sub -s $name -y --unsubscribe --match 'a.*' \
 		    --hub "tcp://127.0.0.1:${port[h1]}"
+		wait_until 60 has_fewer
+		stop $name KILL
 	done
-	wait_until 60 test -s p.out
-	wait_until 60 test -s q.out
-	stop p KILL
-	stop q KILL
 	stop h2 KILL
 	sub -s p -c 0 --match 'a.*'
-	sub -s q -y --unsubscribe --match 'a.*'
+	# If h1 took the shards of h2 early, the first command removed everything.
+	sub -s q -y --unsubscribe --match 'a.*' || [ $? -eq 66 ]
 	publish a.{1..40}
 	[ "$(sub -s p --lag --match 'a.*' | grep -c '^a\.[0-9]*	1$')" -eq 40 ]
 	run -66 --separate-stderr sub -s q --lag a.{1..40}
@@ -193,6 +272,25 @@ has_received_all() { grep -vx a.probe "$1.out" | sort | cmp -s - expected; }
 	[ "$(sub "${as_reader[@]}" -s p --peek --match '*' | sort | xargs)" = 'a.1 b.1' ]
 	run -77 sub "${as_reader[@]}" -s p -y --unsubscribe --match '*'
 	[ "$(sub -s p --lag secret.2)" -eq 1 ]
+}
+
+@test "a running subscriber does not learn of new topics for which it has lost the right" {
+	region 1 --shards 1
+	stop h1
+	echo '* plain publish subscribe=a.* subscribe=b.*' >hub.peers
+	start_hub h1 --peers-file hub.peers
+	export HUB=tcp://127.0.0.1:${port[h1]}
+	start live hub-sub --match '*'
+	await_watching live a
+	echo '* plain publish subscribe=a.*' >hub.peers
+	kill -HUP "${pid[h1]}"
+	is_refused() { ! sub --peek --match 'b.*'; }
+	wait_until 60 is_refused
+	publish b.secret a.new
+	wait_until 60 has_line live a.new
+	stop live
+	[ "$status" -eq 0 ]
+	run -1 grep secret live.out live.log
 }
 
 # bats test_tags=slow,store:local
