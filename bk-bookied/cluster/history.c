@@ -7,10 +7,11 @@
  * Only this bookie writes the node, so no other program can hide a restore.
  *
  * A crash or a lost connection can prevent the update for the newest ledgers.
- * Those ledgers then become suspect (see history.h), and the local file
- * supplies their ids. A power failure can lose that file's content, because it
- * is not synced. The node therefore also records the highest local ledger id,
- * and any local ledger with a higher id is known to have missed its update.
+ * The store's id counter then decides whether they are suspect (see history.h),
+ * and the local file supplies their ids. A power failure can lose that file's
+ * content, because it is not synced. The node therefore also records the
+ * highest local ledger id, and any local ledger with a higher id is known to
+ * have missed its update.
  */
 #include "bk-bookied/cluster/history.h"
 
@@ -84,7 +85,7 @@ struct history {
 	enum bk_status status; /* The first error of this check. */
 	bk_done_cb *cb;        /* The callback of history_check(), or NULL. */
 	void *cb_arg;
-	/* History_check() was called, and its read has not started yet.. */
+	/* history_check() was called, and its read has not started yet. */
 	bool is_requested;
 	bool was_read; /* At least one check has succeeded. */
 	/* The connection has not been interrupted since the last check. */
@@ -289,17 +290,24 @@ unsent_add_above(struct history *h, int64_t known)
 		    join(h->unsent, (struct range){known + 1, h->next.highest});
 }
 
+/* Make the ledgers in h->unsent suspect, except those with ids below `low`. */
+static void
+suspect_unsent(struct history *h, int64_t low)
+{
+	struct range r = {MAX(h->unsent.low, low), h->unsent.high};
+
+	h->is_dirty = true;
+	if (r.low <= r.high) {
+		suspects_add(&h->next.suspects, r);
+		h->suspected(h->arg);
+	}
+}
+
 static void
 check_end(struct history *h, enum bk_status status)
 {
 	bk_done_cb *cb = h->is_requested ? NULL : h->cb;
 
-	if (status == BK_OK && !h->is_continuous &&
-	    h->unsent.low <= h->unsent.high) {
-		suspects_add(&h->next.suspects, h->unsent);
-		h->is_dirty = true;
-		h->suspected(h->arg);
-	}
 	h->is_busy = false;
 	h->is_continuous = status == BK_OK;
 	if (cb != NULL)
@@ -312,22 +320,43 @@ check_end(struct history *h, enum bk_status status)
 		cb(h->cb_arg, status);
 }
 
+/* Return whether the id counter is in a later block of 2^32 ids than the ledger
+ * `id`. The counter jumps like that after a restore. */
+static bool
+has_jumped(int64_t counter, int64_t id)
+{
+	return (counter >> 32 > MAX(id, 0) >> 32);
+}
+
 /* Decide which local ledgers are suspect when the bookie has no history yet. A
  * ledger is suspect if the metadata store's id counter has not yet issued its
- * id. All ledgers are suspect if the counter is in a later block of 2^32 ids
- * than every local ledger, because the counter jumps like that after a
- * restore. */
+ * id. All ledgers are suspect if the counter has jumped past them. */
 static void
-on_counter(void *arg, enum bk_status status, int64_t counter)
+on_first_counter(void *arg, enum bk_status status, int64_t counter)
 {
 	struct history *h = arg;
 
 	if (status == BK_OK) {
-		bool has_jumped = counter >> 32 > MAX(h->next.highest, 0) >> 32;
-
-		unsent_add_above(h, has_jumped ? -1 : counter - 1);
+		unsent_add_above(h,
+		    has_jumped(counter, h->next.highest) ? -1 : counter - 1);
+		suspect_unsent(h, 0);
 		h->was_read = true;
 	}
+	check_end(h, status);
+}
+
+/* Decide which of the ledgers that missed their update are suspect. If the id
+ * counter has passed a ledger's id without a jump, this store has created the
+ * ledger. A jump cannot be recognized with 31-bit ids. */
+static void
+on_counter(void *arg, enum bk_status status, int64_t counter)
+{
+	struct history *h = arg;
+	bool is_trusted = bk_idgen_is_long(h->config.tree) &&
+	    !has_jumped(counter, h->unsent.low);
+
+	if (status == BK_OK)
+		suspect_unsent(h, is_trusted ? counter : 0);
 	check_end(h, status);
 }
 
@@ -361,9 +390,9 @@ on_node(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	h->expected = stored.sequence;
 	if (is_restored) {
 		unsent_add_above(h, -1);
-		h->is_continuous = false;
+		suspect_unsent(h, 0);
 	} else if (is_first && !exists) {
-		bk_id_counter_read(h->config.tree, on_counter, h);
+		bk_id_counter_read(h->config.tree, on_first_counter, h);
 		return;
 	} else if (is_first) {
 		unsent_add_above(h, stored.highest);
@@ -372,7 +401,11 @@ on_node(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 			h->suspected(h->arg);
 	}
 	h->was_read = true;
-	check_end(h, BK_OK);
+	if (!is_restored && !h->is_continuous &&
+	    h->unsent.low <= h->unsent.high)
+		bk_id_counter_read(h->config.tree, on_counter, h);
+	else
+		check_end(h, BK_OK);
 }
 
 static void

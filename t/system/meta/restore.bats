@@ -306,6 +306,43 @@ holds() {
 	holds 1
 }
 
+# add_during_outage ID: gives b1 the first entry of a ledger while ZooKeeper is
+# down, so that b1 cannot update its history node.
+add_during_outage() {
+	# shellcheck disable=SC2034 # stop reads it
+	pid[zookeeper]=$ZK_PID
+	stop zookeeper KILL
+	expect "127.0.0.1:${port[b1]}" "$(add2 "$1" 0)" "$(added2 0 "$1" 0)"
+}
+
+# bats test_tags=store:zk,slow
+@test "a ledger that is deleted before its bookie could record it is collected" {
+	local id
+	start_bookie b1
+	id=$(bk-ledger create -E 1 -W 1 -A 1)
+	add_during_outage "$id"
+	stop b1 KILL
+	restart_zookeeper
+	bk-ledger delete -y --force "$id"
+	start_bookie b1
+	bk-ledger compact
+	grep -q "ledger $id: removed" b1.log
+}
+
+# bats test_tags=store:zk,slow
+@test "an unrecorded ledger is kept after a restore has advanced the id counter" {
+	start_bookie b1
+	bk-ledger compact
+	cp -a "$files" copy
+	add_during_outage "$(bk-ledger create -E 1 -W 1 -A 1)"
+	stop b1 KILL
+	restart_zookeeper
+	replace_files copy
+	bk-ledger cluster restored
+	start_bookie b1
+	holds 1
+}
+
 @test "a bookie that has no history yet keeps the ledgers lost in a restore" {
 	write_past_backup
 	stop b1
