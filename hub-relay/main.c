@@ -1,5 +1,6 @@
 /* main.c - parses the options of hub-relay and runs the mode they select. */
 #include "daemon/process.h"
+#include "hub-relay/admin/delete.h"
 #include "hub-relay/admin/list.h"
 #include "hub-relay/admin/wipe.h"
 #include "hub-relay/daemon/proxy.h"
@@ -24,6 +25,8 @@ main(int argc, char **argv)
 		return (relay_test(&options));
 	if (options.list != NULL)
 		return (list(&options));
+	if (options.delete != NULL)
+		return (delete_command(&options));
 	if (options.wipe)
 		return (wipe(&options));
 	bk_daemon_ignore_signals();

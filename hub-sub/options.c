@@ -195,6 +195,7 @@ parse_seek(struct options *o)
 static void
 parse_since(struct options *o)
 {
+	int64_t now = bk_wall_ms(), since;
 	const char *why;
 
 	if (given.since == NULL)
@@ -203,9 +204,12 @@ parse_since(struct options *o)
 	    given.unsubscribe)
 		bk_usage("--since cannot be combined with --seek, --from, "
 			 "--lag or --unsubscribe");
-	if (bk_parse_timestamp(given.since, bk_wall_ms(), &o->since, &why) != 0)
+	if (bk_parse_timestamp(given.since, now, &since, &why) != 0)
 		bk_opt_invalid("since", given.since, why);
-	o->has_since = true;
+	if (since > now && !given.peek)
+		bk_usage("--since: '%s' is in the future", given.since);
+	o->seek = BK_SEEK_TIME;
+	o->seek_to = since > 0 ? (uint64_t)since : 0;
 }
 
 /* Return whether a --where argument looks mistyped: the name or value begins or

@@ -52,8 +52,6 @@ struct options {
 	struct bk_buf where; /* headers of --where, as an encoded Map */
 	enum bk_hub_seek seek;
 	uint64_t seek_to;
-	bool has_since;
-	int64_t since; /* time of --since, in milliseconds since 1970 */
 
 	/* output format; print_message() supplies the callbacks */
 	struct bk_printer printer;

@@ -109,6 +109,7 @@ struct run {
 	uint64_t taken;
 	/* number of messages that were waiting when hub-sub subscribed */
 	uint64_t behind;
+	size_t incomplete; /* topics that may lack messages for --since */
 	bool ending;
 	bool interrupted; /* true after a signal or a failed subscription */
 	int exit;         /* exit status */

@@ -21,6 +21,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define WARNINGS_MAX 5 /* topics that warn_incomplete() names */
+
 static const struct bk_hub_sub_events sub_events, worker_events,
     position_events;
 
@@ -86,7 +88,9 @@ reason(const struct run *r, enum bk_status status)
 	case BK_EFENCED:
 		return ("another process took over the subscription");
 	case BK_EBADVERSION:
-		return ("the hub does not support --shared; upgrade all hubs");
+		if (r->o->shared)
+			return ("the hub does not support --shared; upgrade all hubs");
+		return ("the hub does not support --since; upgrade all hubs");
 	case BK_EINVAL:
 		return ("the hub does not support the subscription's message "
 			"filter");
@@ -280,6 +284,20 @@ on_position(void *arg, enum bk_status status,
 	end_topic(t, 0);
 }
 
+/* Warn that --since may miss the messages up to the id `removed`. */
+static void
+warn_incomplete(const struct topic *t, uint64_t removed)
+{
+	if (++t->run->incomplete <= WARNINGS_MAX)
+		bk_log(BK_LOG_WARNING,
+		    "%.*s: no message before id %" PRIu64 " is retained, so "
+		    "--since may miss some; use hub-pub --keep to retain more",
+		    (int)t->len, (const char *)t->name, removed + 1);
+	else if (t->run->incomplete == WARNINGS_MAX + 1)
+		bk_log(BK_LOG_WARNING,
+		    "--since may miss messages of further topics too");
+}
+
 static void
 on_ready(void *arg, enum bk_status status,
     const struct bk_hub_response *response)
@@ -302,6 +320,8 @@ on_ready(void *arg, enum bk_status status,
 		fail(t, status);
 		return;
 	}
+	if (response->not_kept)
+		warn_incomplete(t, response->consumed);
 	t->last = response->last;
 	if (!t->positioned && t->last > response->consumed)
 		r->behind += t->last - response->consumed;

@@ -59,6 +59,41 @@ list_print(struct bk_buf *out)
 	bk_buf_consume(out, bk_buf_len(out));
 }
 
+void
+list_put_escaped(struct bk_buf *out, struct bk_bytes name)
+{
+	bool is_utf8 = bk_utf8_valid(name);
+
+	for (size_t i = 0; i < name.len; i++) {
+		const uint8_t *p = name.data + i;
+
+		if (*p == '\\' || *p == '\t' || *p == '\n') {
+			(void)bk_buf_printf(out, "\\%c",
+			    *p == '\t'     ? 't' :
+				*p == '\n' ? 'n' :
+					     '\\');
+		} else if (*p < ' ' || *p == 0x7f || (*p > 0x7f && !is_utf8)) {
+			(void)bk_buf_printf(out, "\\x%02x", *p);
+		} else if (*p == 0xc2 && p[1] < 0xa0) {
+			/* U+0080 to U+009F are control characters too. */
+			(void)bk_buf_printf(out, "\\xc2\\x%02x", p[1]);
+			i++;
+		} else {
+			(void)bk_buf_put(out, p, 1);
+		}
+	}
+}
+
+/* Append a name, with escapes only on a terminal. */
+static void
+put_name(struct bk_buf *out, struct bk_bytes name, bool on_terminal)
+{
+	if (on_terminal)
+		list_put_escaped(out, name);
+	else
+		(void)bk_buf_put(out, name.data, name.len);
+}
+
 /* Functions that list the hubs. */
 
 static void
@@ -233,14 +268,15 @@ list_query(struct query *a, const char *address, const struct bk_hub_request *r)
 }
 
 static void
-put_topic(const struct options *o, struct bk_bytes name, struct bk_buf *out)
+put_topic(const struct options *o, struct bk_bytes name, bool on_terminal,
+    struct bk_buf *out)
 {
 	if (o->json) {
 		(void)bk_buf_printf(out, "{\"topic\":");
 		(void)bk_json_string(out, name);
 		(void)bk_buf_printf(out, "}\n");
 	} else {
-		(void)bk_buf_put(out, name.data, name.len);
+		put_name(out, name, on_terminal);
 		(void)bk_buf_put(out, "\n", 1);
 	}
 }
@@ -255,6 +291,7 @@ list_hub_topics(const struct options *o, struct query *a, const char *address,
 	struct bk_hub_topics_page page;
 	struct bk_cursor names;
 	struct bk_buf out = {0};
+	bool on_terminal = is_terminal_table(o);
 	enum bk_status status;
 
 	(void)arg;
@@ -269,7 +306,7 @@ list_hub_topics(const struct options *o, struct query *a, const char *address,
 		while (bk_cursor_left(&names) > 0 && !names.failed)
 			put_topic(o,
 			    bk_cursor_bytes(&names, bk_cursor_u16(&names)),
-			    &out);
+			    on_terminal, &out);
 		list_print(&out);
 		r.shard = page.shard;
 		r.cursor = page.next;
@@ -311,7 +348,7 @@ put_sub(const struct options *o, const struct bk_hub_topic_state *t,
     const struct bk_hub_sub_state *s, bool first, struct bk_buf *out)
 {
 	if (!o->json) {
-		(void)bk_buf_put(out, s->name.data, s->name.len);
+		put_name(out, s->name, is_terminal_table(o));
 		(void)bk_buf_printf(out, "\t%" PRIu64 "\t%" PRIu64 "\t%s",
 		    s->consumed, t->last - s->consumed,
 		    s->connected ? "yes" : "no");
@@ -354,31 +391,42 @@ put_owner(struct query *a, uint32_t shard, struct bk_buf *out)
 	free(hubs);
 }
 
-static int
-list_topic(const struct options *o, struct query *a)
+int
+list_topic_state(struct query *a, const char *topic, bool with_first,
+    struct bk_hub_topic_state *t)
 {
-	struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
+	const struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
 	    .query = BK_QUERY_TOPIC,
-	    .topic = bk_text_bytes(o->topic)};
-	struct bk_hub_topic_state t;
-	struct bk_hub_sub_state s;
-	struct bk_cursor subs;
-	struct bk_buf out = {0};
+	    .topic = bk_text_bytes(topic),
+	    .cursor = !with_first};
 	enum bk_status status = list_query(a, NULL, &r);
-	bool first = true;
 
+	*t = (struct bk_hub_topic_state){.shard = 0};
 	if (a->code == BK_HUB_NO_TOPIC) {
-		bk_log(BK_LOG_ERROR, "%s: no such topic", o->topic);
+		bk_log(BK_LOG_ERROR, "%s: no such topic", topic);
 		return (EX_NOINPUT);
 	}
 	if (status == BK_OK)
 		status =
-		    bk_hub_topic_state_decode(bk_buf_content(&a->result), &t);
-	if (status != BK_OK)
-		return (bk_session_fail(status, "%s", o->topic));
+		    bk_hub_topic_state_decode(bk_buf_content(&a->result), t);
+	return (status == BK_OK ? EX_OK : bk_session_fail(status, "%s", topic));
+}
+
+static int
+list_topic(const struct options *o, struct query *a)
+{
+	struct bk_hub_topic_state t;
+	struct bk_hub_sub_state s;
+	struct bk_cursor subs;
+	struct bk_buf out = {0};
+	int status = list_topic_state(a, o->topic, true, &t);
+	bool first = true;
+
+	if (status != EX_OK)
+		return (status);
 	if (o->json) {
 		(void)bk_buf_printf(&out, "{\"topic\":");
-		(void)bk_json_string(&out, r.topic);
+		(void)bk_json_string(&out, bk_text_bytes(o->topic));
 		(void)bk_buf_printf(&out,
 		    ",\"shard\":%" PRIu32 ",\"first\":%" PRIu64
 		    ",\"last\":%" PRIu64 ",\"subscriptions\":[",
@@ -391,6 +439,7 @@ list_topic(const struct options *o, struct query *a)
 	if (o->json) {
 		(void)bk_buf_printf(&out, "],\"hub\":");
 		put_owner(a, t.shard, &out);
+		list_put_retention(&out, &t.keep);
 		(void)bk_buf_printf(&out, "}\n");
 	}
 	list_print(&out);
@@ -399,31 +448,48 @@ list_topic(const struct options *o, struct query *a)
 }
 
 int
-list(const struct options *o)
+list_with_hubs(const struct options *o,
+    int (*fn)(const struct options *o, struct query *a))
 {
 	struct bk_hubs_config config = {.hub = o->hub,
 	    .cluster = bk_common.cluster,
 	    .auth_file = bk_common.auth_file};
 	const struct bk_hub_events events = {0};
 	struct query a = {0};
-	enum bk_status opened;
+	enum bk_status opened = bk_hubs_open(&config, &events, NULL, &a.hubs);
 	int status, closed;
 
-	if (strcmp(o->list, "hubs") == 0) {
-		status = list_hubs(o);
-	} else {
-		opened = bk_hubs_open(&config, &events, NULL, &a.hubs);
-		if (opened != BK_OK)
-			return (bk_status_exit(opened));
-		if (o->topic != NULL)
-			status = list_topic(o, &a);
-		else if (strcmp(o->list, "regions") == 0)
-			status = list_regions(o, &a);
-		else
-			status = list_each(o, &a, list_hub_topics, NULL);
-		bk_buf_fini(&a.result);
-		bk_hubs_close(a.hubs);
-	}
+	if (opened != BK_OK)
+		return (bk_status_exit(opened));
+	status = fn(o, &a);
+	bk_buf_fini(&a.result);
+	bk_hubs_close(a.hubs);
+	closed = bk_close_stdout();
+	return (closed != 0 ? closed : status);
+}
+
+static int
+list_from_hubs(const struct options *o, struct query *a)
+{
+	if (strcmp(o->list, "topic") == 0)
+		return (list_topic(o, a));
+	if (strcmp(o->list, "retention") == 0)
+		return (list_retention(o, a));
+	if (strcmp(o->list, "subscriptions") == 0)
+		return (list_subscriptions(o, a));
+	if (strcmp(o->list, "regions") == 0)
+		return (list_regions(o, a));
+	return (list_each(o, a, list_hub_topics, NULL));
+}
+
+int
+list(const struct options *o)
+{
+	int status, closed;
+
+	if (strcmp(o->list, "hubs") != 0)
+		return (list_with_hubs(o, list_from_hubs));
+	status = list_hubs(o);
 	closed = bk_close_stdout();
 	return (closed != 0 ? closed : status);
 }

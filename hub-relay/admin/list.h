@@ -1,5 +1,5 @@
 /*
- * list.h - hub-relay --list, which prints hubs, topics, regions or one topic.
+ * list.h - hub-relay --list, which prints the state of a region.
  */
 #ifndef HUB_LIST_H
 #define HUB_LIST_H

@@ -1,4 +1,4 @@
-/* list_impl.h - the blocking queries that list.c and list_regions.c share. */
+/* list_impl.h - the blocking queries that the admin commands share. */
 #ifndef HUB_LIST_IMPL_H
 #define HUB_LIST_IMPL_H
 
@@ -13,6 +13,18 @@ struct query {
 	enum bk_hub_code code;
 };
 
+/* Connect to the hubs, call `fn`, and close standard output. Return the exit
+ * status. */
+int list_with_hubs(const struct options *o,
+    int (*fn)(const struct options *o, struct query *a));
+/* Fetch the state of a topic, which points into a->result. t->first is valid
+ * only if `with_first` is true. Return EX_OK, or the exit status after logging
+ * the error. */
+int list_topic_state(struct query *a, const char *topic, bool with_first,
+    struct bk_hub_topic_state *t);
+/* Append a name. Backslashes, control characters and invalid UTF-8 are written
+ * as the escapes of bk_escape_parse(). */
+void list_put_escaped(struct bk_buf *out, struct bk_bytes name);
 /* Print a table's header line if the output is a table on a terminal. */
 void list_header(const struct options *o, const char *text);
 
@@ -34,5 +46,11 @@ int list_each(const struct options *o, struct query *a, list_hub_fn *fn,
 /* Print the replication status of each remote region. Return the exit
  * status. */
 int list_regions(const struct options *o, struct query *a);
+/* Print the subscriptions of all topics. Return the exit status. */
+int list_subscriptions(const struct options *o, struct query *a);
+/* Print the retention policy of o->topic. Return the exit status. */
+int list_retention(const struct options *o, struct query *a);
+/* Append a comma and the JSON member "retention". */
+void list_put_retention(struct bk_buf *out, const struct bk_hub_retention *k);
 
 #endif

@@ -28,23 +28,40 @@ static const struct options defaults = {
 static int argument_count;
 static char **arguments;
 
+static bool
+lists(const struct options *o, const char *what)
+{
+	return (o->list != NULL && strcmp(o->list, what) == 0);
+}
+
+static void
+check_topic(const char *topic)
+{
+	if (topic != NULL && (*topic == '\0' || strlen(topic) > BK_TOPIC_MAX))
+		bk_usage("a topic name must have 1 to %d bytes", BK_TOPIC_MAX);
+}
+
 static void
 parse_operands(struct options *o, char **operands, int n)
 {
-	int wanted;
+	int wanted = lists(o, "topic") || lists(o, "retention");
 
-	if (o->list != NULL && strcmp(o->list, "hubs") != 0 &&
-	    strcmp(o->list, "topics") != 0 && strcmp(o->list, "regions") != 0 &&
-	    strcmp(o->list, "topic") != 0)
+	if (o->list != NULL && wanted == 0 && !lists(o, "hubs") &&
+	    !lists(o, "topics") && !lists(o, "subscriptions") &&
+	    !lists(o, "regions"))
+		bk_usage("--list: expected hubs, topics, subscriptions, "
+			 "regions, topic NAME or retention NAME");
+	if (o->delete != NULL && (o->list != NULL || o->wipe || o->test))
 		bk_usage(
-		    "--list: expected hubs, topics, regions or topic NAME");
-	wanted = o->list != NULL && strcmp(o->list, "topic") == 0;
+		    "--delete cannot be combined with --list, --wipe or -t");
 	if (n < wanted)
-		bk_usage("--list topic: missing topic name");
+		bk_usage("--list %s: missing topic name", o->list);
 	if (n > wanted)
 		bk_usage("unexpected operand '%s'", operands[wanted]);
 	if (wanted > 0)
 		o->topic = operands[0];
+	check_topic(o->topic);
+	check_topic(o->delete);
 }
 
 /* Parse the options into `o`, which already holds the defaults. `again` is true
@@ -56,8 +73,7 @@ parse(struct options *o, bool again)
 	static struct bk_opt opts[64];
 	static const struct bk_program program = {
 	    .name = "hub-relay",
-	    .usage =
-		"[-t] [OPTION]... | --list hubs|topics|regions|topic [NAME]",
+	    .usage = "[-t] [OPTION]... | --list WHAT | --delete TOPIC",
 	    .purpose = "Run a hub, the publish/subscribe server for topics.",
 	    .examples = examples,
 	    .opts = opts,
@@ -109,7 +125,10 @@ parse(struct options *o, bool again)
 		.help = "exit after this long without clients", .min = BK_MS,
 		.max = INT64_MAX},
 	    {0, "list", BK_OPT_TEXT, 0, &o->list, .arg = "WHAT",
-		.help = "list hubs, topics, regions or topic NAME"},
+		.help = "hubs, topics, subscriptions, regions, topic NAME"},
+	    {0, "delete", BK_OPT_TEXT, BK_OPT_HIDDEN, &o->delete,
+		.arg = "TOPIC",
+		.help = "delete a topic with its messages and subscriptions"},
 	    {'J', "json", BK_OPT_FLAG, 0, &o->json,
 		.help = "with --list: print one JSON object per line"},
 	    BK_HUBS_OPT(o->hub),
@@ -120,7 +139,7 @@ parse(struct options *o, bool again)
 	    {0, "wipe", BK_OPT_FLAG, BK_OPT_HIDDEN, &o->wipe,
 		.help = "delete the region with all its topics"},
 	    {'n', "dry-run", BK_OPT_FLAG, BK_OPT_HIDDEN, &o->dry_run,
-		.help = "with --wipe: check only, and delete nothing"},
+		.help = "with --delete or --wipe: check, but delete nothing"},
 	    {'y', "yes", BK_OPT_FLAG, BK_OPT_HIDDEN, &o->yes,
 		.help = "do not ask for confirmation"},
 	    {'t', "test", BK_OPT_FLAG, 0, &o->test,

@@ -39,11 +39,10 @@ struct options {
 	bool test;
 	bool wipe, dry_run, yes;
 
-	/* The value of --list: "hubs", "topics", "regions" or "topic". If NULL,
-	 * the program runs as a hub. */
-	const char *list;
-	const char *topic;
-	const char *hub; /* address of the hub to query */
+	const char *list;   /* the value of --list, or NULL */
+	const char *topic;  /* the operand of --list, or NULL */
+	const char *delete; /* the topic of --delete, or NULL */
+	const char *hub;    /* address of the hub to query */
 	bool json;
 
 	struct bk_daemon_options run;

@@ -138,7 +138,8 @@ serve_topic(struct client *c, const struct bk_hub_request *r,
     struct bk_bytes frame, bool was_queued)
 {
 	struct server *s = c->server;
-	uint32_t shard = r->query == BK_QUERY_MATCH ?
+	uint32_t shard =
+	    r->query == BK_QUERY_MATCH || r->query == BK_QUERY_SUBSCRIPTIONS ?
 	    r->shard % s->hub->region.nshards :
 	    bk_region_shard(&s->hub->region, r->topic);
 	enum ownership_state state;
@@ -183,6 +184,11 @@ is_permitted(struct client *c, const struct bk_hub_request *r)
 	case BK_QUERY_OWNERS:
 	case BK_QUERY_CREDIT:
 		return (true);
+	case BK_QUERY_DELETE: /* removes subscriptions too */
+		return (bk_server_conn_has_right(&c->server_conn, BK_MAY_ADMIN,
+			    r->topic) &&
+		    client_may_subscribe(c, r->topic));
+	case BK_QUERY_SUBSCRIPTIONS:
 	case BK_QUERY_TOPIC:
 	case BK_QUERY_TOPICS:
 	case BK_QUERY_SET_RETENTION:

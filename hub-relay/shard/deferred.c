@@ -6,7 +6,8 @@
  * - Another connection has the subscription. A client that reconnects often
  *   arrives before its old connection is seen to close, so the refusal is
  *   delayed.
- * - The topic's oldest message id must first be looked up in the index.
+ * - The topic's oldest message id, or other data, must first be read from the
+ *   log.
  * - The subscription is reserved for its previous subscriber, which lost its
  *   connection or its hub and has priority while it reconnects. All
  *   subscriptions of a shard that has just moved are reserved. Otherwise only
@@ -26,6 +27,7 @@
  * This is twice a client's longest reconnect delay. */
 #define RESERVE_TIME (3 * BK_SECOND)
 #define RESERVED_TIMEOUT (1 * BK_SECOND)
+#define TOO_MANY "too many requests are waiting for this shard; try again later"
 
 struct deferred {
 	LIST_ENTRY(deferred) link;
@@ -34,19 +36,22 @@ struct deferred {
 	struct bk_buf frame; /* the encoded request */
 	struct deferral deferral;
 	bool for_first;
-	uint32_t topic;
 	/* The log's last record number and the topic's last message id when the
 	 * request arrived. */
 	uint64_t ticket, last;
 	struct index_walk *walk;
+	void *job; /* see defer_for_job() */
+	void (*free_job)(void *job);
 };
 
-static void
+void
 deferred_free(struct deferred *h)
 {
 	LIST_REMOVE(h, link);
 	h->s->ndeferred--;
 	index_walk_free(h->walk);
+	if (h->job != NULL)
+		h->free_job(h->job);
 	client_unref(h->client);
 	bk_buf_fini(&h->frame);
 	free(h);
@@ -79,6 +84,11 @@ serve_again(struct deferred *h)
 {
 	struct bk_hub_request r;
 
+	if (!topics_has(h->s->topics, h->deferral.topic)) {
+		/* The topic was deleted, so discard what is known about it. */
+		h->deferral.has_first = false;
+		h->deferral.search = SINCE_NEW;
+	}
 	if (client_out(h->client) != NULL &&
 	    bk_hub_request_decode(bk_buf_head(&h->frame) + sizeof(uint32_t),
 		bk_buf_len(&h->frame) - sizeof(uint32_t), &r) == BK_OK)
@@ -184,9 +194,7 @@ defer_reserved(struct shard *s, struct client *c,
 		client_respond_code(c, r->txn_id, BK_HUB_BUSY,
 		    "the subscription is in use by another connection");
 	else if (!defer(s, c, r, deferral))
-		client_respond_code(c, r->txn_id, BK_HUB_DOWN,
-		    "too many requests are waiting for this shard; try "
-		    "again later");
+		client_respond_code(c, r->txn_id, BK_HUB_DOWN, TOO_MANY);
 }
 
 static void
@@ -197,7 +205,7 @@ on_first_id(void *arg, enum bk_status status, const struct index_hit *hits,
 
 	if (status == BK_OK && n > 0) {
 		h->deferral.first =
-		    watermark_first_stored(h->s, h->topic, hits, n);
+		    watermark_first_stored(h->s, h->deferral.topic, hits, n);
 	} else if (status != BK_ENOENTRY) {
 		client_respond_code(h->client, h->deferral.txn_id, BK_HUB_DOWN,
 		    bk_status_text(status));
@@ -218,14 +226,14 @@ on_first_id(void *arg, enum bk_status status, const struct index_hit *hits,
 static void
 find_first_id(struct deferred *h)
 {
-	h->walk = index_walk_new(h->s->index, h->topic, 0);
+	h->walk = index_walk_new(h->s->index, h->deferral.topic, 0);
 	if (h->walk == NULL) {
 		on_first_id(h, BK_ENOMEM, NULL, 0);
 		return;
 	}
-	if (topics_has(h->s->topics, h->topic))
+	if (topics_has(h->s->topics, h->deferral.topic))
 		index_walk_limit(h->walk,
-		    watermark_oldest_id(h->s, h->topic,
+		    watermark_oldest_id(h->s, h->deferral.topic,
 			topics_floor(h->s->topics) + 1));
 	index_walk_next(h->walk, on_first_id, h);
 }
@@ -237,19 +245,42 @@ defer_for_first_id(struct shard *s, struct client *c,
 	struct deferred *h = deferred_new(s, c, r);
 
 	if (h == NULL) {
-		client_respond_code(c, r->txn_id, BK_HUB_DOWN,
-		    "too many requests are waiting for this shard; try "
-		    "again later");
+		client_respond_code(c, r->txn_id, BK_HUB_DOWN, TOO_MANY);
 		return;
 	}
 	h->deferral.since = bk_now(s->hub->session->env);
 	h->for_first = true;
-	h->topic = topic;
+	h->deferral.topic = topic;
 	h->ticket = log_tickets(s->log);
 	h->last = topics_at(s->topics, topic)->last;
 	topics_at(s->topics, topic)->idle = false;
 	topics_at(s->topics, topic)->active = true;
 	find_first_id(h);
+}
+
+struct deferred *
+defer_for_job(struct shard *s, struct client *c, const struct bk_hub_request *r,
+    void (*free_job)(void *job), void *job)
+{
+	struct deferred *h = job != NULL ? deferred_new(s, c, r) : NULL;
+
+	if (h == NULL) {
+		client_respond_code(c, r->txn_id, BK_HUB_DOWN, TOO_MANY);
+		if (job != NULL)
+			free_job(job);
+		return (NULL);
+	}
+	h->job = job;
+	h->free_job = free_job;
+	return (h);
+}
+
+void
+deferred_resume(struct deferred *h, const struct deferral *result)
+{
+	h->deferral = *result;
+	h->deferral.since = bk_now(h->s->hub->session->env);
+	serve_again(h);
 }
 
 void
@@ -274,13 +305,13 @@ deferred_retry(void *arg)
 	LIST_SWAP(&all, &s->deferred, deferred, link);
 	for (h = LIST_FIRST(&all); h != NULL; h = next) {
 		next = LIST_NEXT(h, link);
-		if (!h->for_first) {
+		if (!h->for_first && h->job == NULL) {
 			serve_again(h);
 			continue;
 		}
 		LIST_REMOVE(h, link);
 		LIST_INSERT_HEAD(&s->deferred, h, link);
-		if (h->walk == NULL)
+		if (h->for_first && h->walk == NULL)
 			find_first_id(h);
 	}
 }

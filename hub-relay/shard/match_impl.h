@@ -86,6 +86,8 @@ int watch_topic(struct shard *s, uint32_t topic);
  * subscriber. */
 bool watch_covers(const struct shard *s, const struct client *c,
     uint32_t subscriber, struct bk_bytes topic);
+/* Return true if a connected client consumes a stored pattern. */
+bool watch_is_connected(const struct shard *s, const struct pattern *p);
 /* Make the clients that watch a stored pattern ask again, because it has been
  * removed. */
 void watch_removed(const struct match_query *q);

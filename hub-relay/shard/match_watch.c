@@ -361,6 +361,18 @@ watch_covers(const struct shard *s, const struct client *c, uint32_t subscriber,
 	    &(struct watched_topic){s, subscriber, topic}));
 }
 
+bool
+watch_is_connected(const struct shard *s, const struct pattern *p)
+{
+	const struct watcher *w;
+
+	LIST_FOREACH(w, &s->matching.watchers, next)
+		if (watches_stored(w, p->subscriber, bk_text_bytes(p->glob)) &&
+		    !w->is_waiting && !client_is_gone(w->client))
+			return (true);
+	return (false);
+}
+
 void
 watch_removed(const struct match_query *q)
 {

@@ -67,7 +67,7 @@ query_topic(struct shard *s, struct client *c, const struct bk_hub_request *r,
 		respond_code(s, c, r->txn_id, BK_HUB_NO_TOPIC, "no such topic");
 		return;
 	}
-	if (deferral == NULL || !deferral->has_first) {
+	if (r->cursor == 0 && (deferral == NULL || !deferral->has_first)) {
 		defer_for_first_id(s, c, r, topic);
 		return;
 	}
@@ -81,7 +81,7 @@ query_topic(struct shard *s, struct client *c, const struct bk_hub_request *r,
 	}
 	state = (struct bk_hub_topic_state){
 	    .shard = claim_shard(s->claim),
-	    .first = deferral->first,
+	    .first = deferral != NULL ? deferral->first : 0,
 	    .last = topics_at(s->topics, topic)->last,
 	    .keep = {keep.age_ms, keep.bytes, keep.count},
 	    .subs = bk_buf_content(&s->scratch2),
@@ -180,6 +180,12 @@ serve_query(struct shard *s, struct client *c, const struct bk_hub_request *r,
 		break;
 	case BK_QUERY_SET_RETENTION:
 		set_retention(s, c, r);
+		break;
+	case BK_QUERY_SUBSCRIPTIONS:
+		query_subscriptions(s, c, r);
+		break;
+	case BK_QUERY_DELETE:
+		delete_topic(s, c, r);
 		break;
 	default:
 		respond_code(s, c, r->txn_id, BK_HUB_MALFORMED,

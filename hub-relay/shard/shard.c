@@ -444,7 +444,7 @@ shard_serve(struct shard *s, struct client *c, const struct bk_hub_request *r,
 			match_serve(s, c, r);
 		else if (r->query != BK_QUERY_NONE)
 			serve_query(s, c, r, deferral);
-		else
+		else if (!delete_refuses(s, c, r))
 			publish(s, c, r);
 		break;
 	case BK_HUB_SUBSCRIBE:

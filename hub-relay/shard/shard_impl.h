@@ -9,6 +9,10 @@
  *   prefs.c       merges subscription preferences
  *   positions.c   CONSUME, and logging of consume positions
  *   query.c       admin requests
+ *   query_subs.c  lists the subscriptions
+ *   delete.c      deletes a topic
+ *   since.c       finds a topic's first message since a given time
+ *   lookup.c      reads the log entry that holds a message
  *   match*.c      pattern subscriptions; see match_impl.h
  *   responses.c   responses that wait for the log
  *   deferred.c    requests that are retried later
@@ -198,6 +202,18 @@ struct cleanup {
 	uint64_t stored_bytes; /* bytes stored since the shard opened */
 };
 
+/* A topic whose deletion waits until the remote regions have its messages. */
+struct deletion {
+	uint32_t topic;
+	bool blocking;   /* publishing to the topic is refused */
+	int64_t expires; /* when the shard stops waiting, in monotonic ns */
+	/* The topic's last id and the log's last record when the wait began. */
+	uint64_t last, ticket;
+	/* The end of the log once that record was stored; valid if `stored`. */
+	struct bk_shard_position end;
+	bool stored;
+};
+
 struct shard {
 	struct hub *hub;
 	struct claim *claim;
@@ -246,6 +262,7 @@ struct shard {
 	char error[128]; /* see shard_error() */
 	unsigned ticks;  /* seconds since the shard opened */
 	struct unused_topics unused;
+	struct deletion deletion;
 	struct matching matching;
 	struct watermarks watermarks;
 	struct cleanup cleanup;
@@ -341,10 +358,16 @@ void responses_fini(struct shard *s);
 struct deferral {
 	int64_t since; /* when the request arrived */
 	uint64_t txn_id;
+	uint32_t topic; /* the topic that the fields below describe */
 	bool has_first;
 	/* The topic's oldest retained message id; valid if has_first is
 	 * true. */
 	uint64_t first;
+	/* The progress of a BK_SEEK_TIME, and its result: the id at which to
+	 * start, and whether earlier messages of that period may be missing. */
+	enum { SINCE_NEW, SINCE_NEEDS_FIRST, SINCE_FOUND } search;
+	uint64_t start;
+	bool incomplete;
 };
 /* subscribe.c */
 void subscribe(struct shard *s, struct client *c,
@@ -389,6 +412,24 @@ void positions_fini(struct shard *s);
 void serve_query(struct shard *s, struct client *c,
     const struct bk_hub_request *r, const struct deferral *deferral);
 
+/* query_subs.c */
+void query_subscriptions(struct shard *s, struct client *c,
+    const struct bk_hub_request *r);
+
+/* delete.c */
+void delete_topic(struct shard *s, struct client *c,
+    const struct bk_hub_request *r);
+/* Refuse a PUBLISH and return true if its topic is about to be deleted. */
+bool delete_refuses(struct shard *s, struct client *c,
+    const struct bk_hub_request *r);
+
+/* since.c */
+
+/* Defer a SUBSCRIBE with BK_SEEK_TIME for the next step of its search. */
+void since_search(struct shard *s, struct client *c,
+    const struct bk_hub_request *r, uint32_t topic,
+    const struct deferral *deferral);
+
 /* deferred.c */
 
 /* Defer a request for a subscription that is in use, or refuse it after
@@ -409,6 +450,14 @@ void defer_reserved(struct shard *s, struct client *c,
  * again. */
 void defer_for_first_id(struct shard *s, struct client *c,
     const struct bk_hub_request *r, uint32_t topic);
+/* Keep a request while `job` works on it. The job must end with a call of
+ * deferred_resume(), which serves the request again, or of deferred_free(). Both
+ * call free_job(), as does the end of the shard. If the request cannot be kept,
+ * refuse it, free the job and return NULL. `job` is NULL if memory ran out. */
+struct deferred *defer_for_job(struct shard *s, struct client *c,
+    const struct bk_hub_request *r, void (*free_job)(void *job), void *job);
+void deferred_resume(struct deferred *h, const struct deferral *result);
+void deferred_free(struct deferred *h);
 /* Schedule a retry of all deferred requests, because a session has ended. */
 void deferred_wake(void *arg);
 void deferred_retry(void *arg);
@@ -467,6 +516,9 @@ uint64_t watermark_of(void *arg, uint32_t topic);
  * in the index. The index may list messages that were reclaimed. */
 uint64_t watermark_first_stored(const struct shard *s, uint32_t topic,
     const struct index_hit *hits, size_t n);
+/* Return the oldest id that the topic's subscriptions or retention policy need,
+ * or the last id plus 1 if they need none. */
+uint64_t watermark_first_needed(const struct shard *s, uint32_t topic);
 /* Compute the watermarks from the positions in memory. Return 0, or -1 when out
  * of memory. */
 int watermarks_compute(struct shard *s);

@@ -6,8 +6,8 @@
  *
  * - validate() checks the filter and whether the mode allows creating or
  *   attaching.
- * - choose_position() computes the starting position. A backward seek is
- *   deferred until the topic's oldest id is known.
+ * - choose_position() computes the starting position. A backward seek or a
+ *   seek by time is deferred until the log has been searched.
  * - claim_exclusive() deals with any connection that has the subscription now.
  * - apply_subscribe() logs the topic, preferences, position and open flag, and
  *   creates the session. Delivery starts after the response is sent.
@@ -32,6 +32,7 @@ struct request {
 	struct sub *sub;
 	bool is_transient, quiet, is_native;
 	uint64_t consumed; /* consume position at which delivery starts */
+	bool incomplete;   /* see struct deferral */
 };
 
 bool
@@ -163,8 +164,8 @@ validate(const struct request *q)
 	return (true);
 }
 
-/* Set q->consumed to the starting position. Return false if the topic's oldest
- * id must be looked up first. */
+/* Set q->consumed to the starting position. Return false if the request was
+ * deferred. */
 static bool
 choose_position(struct request *q)
 {
@@ -173,6 +174,7 @@ choose_position(struct request *q)
 
 	if (q->topic == TOPIC_NONE) {
 		q->consumed = topics_floor(q->s->topics);
+		q->incomplete = r->seek == BK_SEEK_TIME && q->consumed > 0;
 		return (true);
 	}
 	last = topics_at(q->s->topics, q->topic)->last;
@@ -181,6 +183,14 @@ choose_position(struct request *q)
 		q->consumed = topics_consumed(q->s->topics, q->topic, q->sub);
 	switch (r->seek) {
 	case BK_SEEK_NONE:
+		return (true);
+	case BK_SEEK_TIME:
+		if (q->deferral == NULL || q->deferral->search != SINCE_FOUND) {
+			since_search(q->s, q->c, r, q->topic, q->deferral);
+			return (false);
+		}
+		q->consumed = q->deferral->start - 1;
+		q->incomplete = q->deferral->incomplete;
 		return (true);
 	case BK_SEEK_END:
 		id = last;
@@ -197,8 +207,10 @@ choose_position(struct request *q)
 		break;
 	}
 	if (id < q->consumed && id < last) {
-		if (q->deferral == NULL || !q->deferral->has_first)
+		if (q->deferral == NULL || !q->deferral->has_first) {
+			defer_for_first_id(q->s, q->c, r, q->topic);
 			return (false);
+		}
 		if (id < q->deferral->first - 1)
 			id = q->deferral->first - 1;
 	}
@@ -398,6 +410,7 @@ respond_subscribed(const struct request *q, const struct bk_hub_prefs *prefs)
 
 	respond_when_stored(q->s, q->c,
 	    &(struct bk_hub_response){.txn_id = q->r->txn_id,
+		.not_kept = q->incomplete,
 		.has_prefs = true,
 		.prefs = *prefs,
 		.consumed = bound_consumed(first, q->consumed),
@@ -524,12 +537,8 @@ subscribe(struct shard *s, struct client *c, const struct bk_hub_request *r,
 		client_end(c, NULL);
 		return;
 	}
-	if (!validate(&q))
+	if (!validate(&q) || !choose_position(&q))
 		return;
-	if (!choose_position(&q)) {
-		defer_for_first_id(s, c, r, q.topic);
-		return;
-	}
 	if (s->is_read_only && needs_write(&q)) {
 		client_respond_code(c, r->txn_id, BK_HUB_DOWN, NOT_WRITABLE);
 		return;

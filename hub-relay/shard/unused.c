@@ -63,6 +63,7 @@ unused_remove(struct shard *s, bool regular)
 
 	if (is_needed_by_region(s))
 		return;
+	topics_age_holds(s->topics);
 	watch_keep_topics(s);
 	for (uint32_t i = topics_next(s->topics, 0); i != TOPIC_NONE;
 	     i = topics_next(s->topics, i + 1)) {

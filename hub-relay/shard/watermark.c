@@ -41,10 +41,8 @@ watermark_oldest_id(const struct shard *s, uint32_t topic, uint64_t limit)
 	return (first_unconsumed(s, topic, marked < limit ? marked : limit));
 }
 
-/* Return the oldest id that the topic's subscriptions or retention policy need,
- * or the last id plus 1 if they need none. */
-static uint64_t
-first_of_topic(const struct shard *s, uint32_t topic)
+uint64_t
+watermark_first_needed(const struct shard *s, uint32_t topic)
 {
 	const struct topic *t = topics_at(s->topics, topic);
 	uint64_t first = first_unconsumed(s, topic, t->last + 1);
@@ -78,7 +76,7 @@ watermark_first_stored(const struct shard *s, uint32_t topic,
 	    !g->copy)
 		i++;
 	needed = i < n && topics_has(s->topics, topic) ?
-	    first_of_topic(s, topic) :
+	    watermark_first_needed(s, topic) :
 	    0;
 	return (needed > hits[0].first ? needed : hits[0].first);
 }
@@ -133,8 +131,9 @@ watermarks_compute(struct shard *s)
 	w->n = n;
 	w->hash = w->others = topics_floor(s->topics) + 1;
 	for (uint32_t i = 0; i < n; i++)
-		first[i] =
-		    topics_has(s->topics, i) ? first_of_topic(s, i) : w->others;
+		first[i] = topics_has(s->topics, i) ?
+		    watermark_first_needed(s, i) :
+		    w->others;
 	if (!s->is_read_only) {
 		wait_for_transients(s);
 		watch_keep_messages(s);

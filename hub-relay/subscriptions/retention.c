@@ -222,6 +222,27 @@ retention_first_id(struct retention *k, uint32_t topic, int64_t now_ms)
 	return (first);
 }
 
+bool
+retention_all_older(const struct retention *k, uint32_t topic, uint64_t first,
+    int64_t time_ms)
+{
+	const struct topic_marks *q = find(k, topic);
+
+	if (q == NULL)
+		return (false);
+	for (uint32_t i = 0; i < q->n; i++) {
+		const struct mark *m = &q->marks[i];
+
+		/* A sample without bytes at or below the floor is taken to be the
+		 * start of a topic that was created with its policy. */
+		if (m->id + 1 >= first &&
+		    (m->time_ms < time_ms ||
+			(m->bytes == 0 && m->id <= topics_floor(k->topics))))
+			return (true);
+	}
+	return (q->newest_ms < time_ms);
+}
+
 int
 retention_save(const struct retention *k, struct bk_buf *out)
 {

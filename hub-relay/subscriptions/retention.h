@@ -30,6 +30,10 @@ uint64_t retention_oldest_id(const struct retention *k, uint32_t topic);
 /* Return the oldest message id that the topic's policy retains. */
 uint64_t retention_first_id(struct retention *k, uint32_t topic,
     int64_t now_ms);
+/* Return true if the recorded history shows that the topic has no message below
+ * the id `first` that was stored at or after time_ms. */
+bool retention_all_older(const struct retention *k, uint32_t topic,
+    uint64_t first, int64_t time_ms);
 
 /* Append the recorded history of all topics to a snapshot, or load it from one.
  * The topics must be loaded first. */

@@ -208,7 +208,8 @@ topics_put(struct topics *t, uint32_t number, struct bk_bytes name,
 uint32_t
 topics_add(struct topics *t, struct bk_bytes name, uint64_t last)
 {
-	while (t->lowest < t->n && t->items[t->lowest].used)
+	while (t->lowest < t->n &&
+	    (t->items[t->lowest].used || t->items[t->lowest].hold > 0))
 		t->lowest++;
 	return (
 	    topics_put(t, t->lowest, name, last) == 0 ? t->lowest : TOPIC_NONE);
@@ -227,9 +228,29 @@ topics_forget(struct topics *t, uint32_t number)
 	table_remove(&t->table, name, number);
 	topics_drop_text(t, number, name.len);
 	topic->used = false;
+	topic->hold = 0;
 	t->count--;
 	if (number < t->lowest)
 		t->lowest = number;
+}
+
+void
+topics_hold(struct topics *t, uint32_t number)
+{
+	t->items[number].hold = 2;
+}
+
+void
+topics_age_holds(struct topics *t)
+{
+	for (uint32_t i = 0; i < t->n; i++) {
+		struct topic *topic = &t->items[i];
+
+		if (topic->used || topic->hold == 0 || topic->attached != 0)
+			continue;
+		if (--topic->hold == 0 && i < t->lowest)
+			t->lowest = i;
+	}
 }
 
 uint64_t

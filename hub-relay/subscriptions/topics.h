@@ -24,7 +24,11 @@
 struct topic {
 	uint64_t last; /* id of the last message appended to the log */
 	uint64_t base; /* message id that each sub.consumed is relative to */
-	uint32_t name; /* offset of the topic's name in topics_part.text */
+	union {
+		uint32_t name; /* offset of the name in topics_part.text */
+		uint32_t
+		    hold; /* if the number is not in use; see topics_hold() */
+	};
 	/* Index of the topic's first subscription in the array
 	 * topics_part.subs, which several topics share. */
 	uint32_t subs;
@@ -102,6 +106,10 @@ int topics_put(struct topics *t, uint32_t number, struct bk_bytes name,
 /* Remove a topic and its subscriptions, and raise topics_floor() to its last
  * id. */
 void topics_forget(struct topics *t, uint32_t number);
+/* Keep topics_add() from reusing the number of a removed topic until
+ * topics_age_holds() has been called twice while no session refers to it. */
+void topics_hold(struct topics *t, uint32_t number);
+void topics_age_holds(struct topics *t);
 struct topic *topics_at(const struct topics *t, uint32_t number);
 struct bk_bytes topics_name(const struct topics *t, uint32_t number);
 /* The floor is the highest message id of any removed topic. The ids of a new

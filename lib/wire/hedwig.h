@@ -143,6 +143,9 @@ enum bk_hub_seek {
 	BK_SEEK_START, /* start at the oldest retained message */
 	BK_SEEK_END,
 	BK_SEEK_SKIP, /* skip as many messages as seek_to says */
+	/* Start at the first message that was stored at or after the Unix time
+	 * in seek_to, in ms. */
+	BK_SEEK_TIME,
 };
 /* Our extension flags in SUBSCRIBE and CLOSE. */
 enum {
@@ -207,6 +210,10 @@ enum bk_hub_query {
 	/* A consumer is alive; see hedwig_consumer.h. There is no response. */
 	BK_QUERY_HEARTBEAT = 13,
 	BK_QUERY_MATCH = 15, /* pattern subscriptions; see hedwig_match.h */
+	BK_QUERY_SUBSCRIPTIONS = 18, /* one page of a shard's subscriptions */
+	/* Delete a topic. BK_HUB_BUSY means that the hub is waiting for other
+	 * regions, and that the client must repeat the query. */
+	BK_QUERY_DELETE = 19,
 };
 
 /* A retention policy. The strictest nonzero limit applies. */
@@ -266,13 +273,14 @@ struct bk_hub_request {
 
 	enum bk_hub_query query;
 	struct bk_hub_retention keep; /* for BK_QUERY_SET_RETENTION */
-	/* The shard in BK_QUERY_LOST and replication queries, or the shard at
-	 * which BK_QUERY_TOPICS continues. */
+	/* The shard that a query is about, or at which BK_QUERY_TOPICS
+	 * continues. */
 	uint32_t shard;
 	uint64_t epoch; /* for BK_QUERY_LOST */
 	uint64_t grant; /* for BK_QUERY_CREDIT */
-	/* For BK_QUERY_TOPICS: the `next` field of the previous page, or 0 for
-	 * the first page. */
+	/* For a listing: the `next` field of the previous page, or 0 for the
+	 * first page. For BK_QUERY_TOPIC: 1 if the result needs no `first`,
+	 * which can be slow to find. */
 	uint64_t cursor;
 	/* The encoded parameters of a query that a hub of another region sends
 	 * for replication. Used with BK_QUERY_OWNERS, BK_QUERY_FOLLOW,
@@ -322,7 +330,8 @@ struct bk_hub_response {
 	/* Extension: one big-endian u64 id for each message of a batch. If it
 	 * is empty, the ids are consecutive and start at `id`. */
 	struct bk_bytes ids;
-	/* Extension: the topic has neither a subscriber nor retention. */
+	/* Extension: the topic has neither a subscriber nor retention. After
+	 * BK_SEEK_TIME: messages since that time may have been removed. */
 	bool not_kept;
 
 	/* Fields for SUBSCRIBE. has_prefs means that a subscribeResponse is
@@ -347,8 +356,8 @@ int bk_hub_delivery_put(struct bk_bytes message, struct bk_bytes topic,
 /* The results of queries, which are encoded in bk_hub_response.result. */
 
 /* The feature level that this release of hub-relay announces. Level 1 adds
- * batches, heartbeats, and shared and pattern subscriptions. A hub that
- * announces no level has level 0. */
+ * batches, heartbeats, shared and pattern subscriptions, BK_SEEK_TIME and the
+ * queries above 9. A hub that announces no level has level 0. */
 #define BK_HUB_FEATURES 1
 
 /*
@@ -387,11 +396,22 @@ struct bk_hub_topic_state {
 	struct bk_hub_retention keep;
 	struct bk_bytes subs;
 };
+enum bk_hub_sub_kind {
+	BK_KIND_NAMED,
+	BK_KIND_MATCHED, /* a stored pattern selects the topic */
+	BK_KIND_PATTERN, /* the stored pattern itself, which is in `topic` */
+};
 struct bk_hub_sub_state {
 	struct bk_bytes name;
 	uint64_t consumed;
 	bool connected;
 	struct bk_hub_prefs prefs;
+	/* Only BK_QUERY_SUBSCRIPTIONS sets the fields below. */
+	enum bk_hub_sub_kind kind;
+	struct bk_bytes topic;
+	uint64_t lag;
+	/* When the oldest unconsumed message was stored, or 0 if unknown. */
+	int64_t oldest_ms;
 };
 int bk_hub_topic_state_put(const struct bk_hub_topic_state *t,
     struct bk_buf *out);
@@ -402,7 +422,8 @@ bool bk_hub_sub_state_next(struct bk_cursor *subs, struct bk_hub_sub_state *s);
 
 /* The result of BK_QUERY_TOPICS. Each topic name in `names` is preceded by a
  * u16 length. `next` is the cursor for the following page, or 0 after the last
- * page. */
+ * page. BK_QUERY_SUBSCRIPTIONS has the same result, with a sequence of encoded
+ * bk_hub_sub_state in `names`. */
 struct bk_hub_topics_page {
 	uint32_t shard; /* the shard at which the next page starts */
 	uint64_t next;

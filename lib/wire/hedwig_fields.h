@@ -159,6 +159,10 @@ enum { /* fields of each subscription inside F_TOPIC_SUBS */
 	F_SUB_CONSUMED = 2,
 	F_SUB_CONNECTED = 3,
 	F_SUB_PREFS = 4,
+	F_SUB_KIND = 5,
+	F_SUB_TOPIC = 6,
+	F_SUB_LAG = 7,
+	F_SUB_OLDEST = 8,
 };
 
 enum { /* result of BK_QUERY_TOPICS */

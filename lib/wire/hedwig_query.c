@@ -115,7 +115,8 @@ int
 bk_hub_sub_state_put(const struct bk_hub_sub_state *s, struct bk_buf *subs)
 {
 	uint8_t *start = bk_buf_reserve(subs,
-	    s->name.len + bk_hub_prefs_max_size(&s->prefs) + BK_HUB_SMALL);
+	    s->name.len + s->topic.len + bk_hub_prefs_max_size(&s->prefs) +
+		BK_HUB_SMALL);
 	struct bk_pb_part sub;
 	struct bk_pb_part prefs;
 	uint8_t *p = start;
@@ -128,6 +129,10 @@ bk_hub_sub_state_put(const struct bk_hub_sub_state *s, struct bk_buf *subs)
 	p = bk_hub_put_uint(p, F_SUB_CONNECTED, s->connected);
 	p = bk_pb_begin(&prefs, p, F_SUB_PREFS, 0);
 	p = bk_pb_end(&prefs, bk_hub_prefs_write(&s->prefs, p));
+	p = bk_hub_put_nonzero(p, F_SUB_KIND, s->kind);
+	p = bk_hub_put_bytes(p, F_SUB_TOPIC, s->topic);
+	p = bk_hub_put_nonzero(p, F_SUB_LAG, s->lag);
+	p = bk_hub_put_nonzero(p, F_SUB_OLDEST, (uint64_t)s->oldest_ms);
 	p = bk_pb_end(&sub, p);
 	bk_buf_commit(subs, (size_t)(p - start));
 	return (0);
@@ -148,6 +153,15 @@ sub_state_decode(struct bk_bytes bytes, struct bk_hub_sub_state *s)
 			s->consumed = f.varint;
 		else if (bk_pb_is(&f, F_SUB_CONNECTED, BK_PB_VARINT))
 			s->connected = f.varint != 0;
+		else if (bk_pb_is(&f, F_SUB_KIND, BK_PB_VARINT) &&
+		    f.varint <= BK_KIND_PATTERN)
+			s->kind = (enum bk_hub_sub_kind)f.varint;
+		else if (bk_pb_is(&f, F_SUB_TOPIC, BK_PB_BYTES))
+			s->topic = f.bytes;
+		else if (bk_pb_is(&f, F_SUB_LAG, BK_PB_VARINT))
+			s->lag = f.varint;
+		else if (bk_pb_is(&f, F_SUB_OLDEST, BK_PB_VARINT))
+			s->oldest_ms = (int64_t)f.varint;
 		else if (bk_pb_is(&f, F_SUB_PREFS, BK_PB_BYTES) &&
 		    bk_hub_prefs_decode(f.bytes, &s->prefs) != BK_OK)
 			return (false);

@@ -224,6 +224,15 @@ part_decode(struct bk_bytes part, struct bk_hub_request *r)
 	return (BK_OK);
 }
 
+static bool
+is_query(uint64_t query)
+{
+	return ((query != BK_QUERY_NONE && query <= BK_QUERY_REGIONS) ||
+	    query == BK_QUERY_CREDIT || query == BK_QUERY_HEARTBEAT ||
+	    query == BK_QUERY_MATCH || query == BK_QUERY_SUBSCRIPTIONS ||
+	    query == BK_QUERY_DELETE);
+}
+
 enum bk_status
 bk_hub_request_decode(const uint8_t *payload, size_t len,
     struct bk_hub_request *r)
@@ -248,15 +257,13 @@ bk_hub_request_decode(const uint8_t *payload, size_t len,
 	part = o.parts[part_of[r->op] - F_REQ_PUBLISH];
 	if (part.data != NULL)
 		status = part_decode(part, r);
-	else if (r->op != BK_HUB_PUBLISH || o.query == BK_QUERY_NONE ||
-	    (o.query > BK_QUERY_REGIONS && o.query != BK_QUERY_MATCH &&
-		o.query != BK_QUERY_HEARTBEAT && o.query != BK_QUERY_CREDIT))
+	else if (r->op != BK_HUB_PUBLISH || !is_query(o.query))
 		status = BK_EBADREQ;
 	else
 		r->query = (enum bk_hub_query)o.query;
 	if (status == BK_OK &&
 	    (r->topic.len == 0 || r->topic.len > BK_TOPIC_MAX ||
-		o.seek > BK_SEEK_SKIP))
+		o.seek > BK_SEEK_TIME))
 		status = BK_EBADREQ;
 	r->seek = (enum bk_hub_seek)o.seek;
 	return (status);

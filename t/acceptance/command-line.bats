@@ -167,6 +167,8 @@ status_table() {
 	hub-relay 71 FEW_FDS = --listen 127.0.0.1:0
 	hub-relay 73 = --listen 127.0.0.1:0 --ports-file /nowhere/x
 	hub-relay 74 = --list hubs >/dev/full
+	hub-relay 75 in t/system/hub/delete.bats
+	hub-relay 76 in t/ops/mixed-releases.bats
 	hub-relay 77 FOREIGN = --listen 127.0.0.1:0
 	hub-relay 78 = -C bad.config
 	END

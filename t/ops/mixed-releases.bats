@@ -191,3 +191,24 @@ recovers() {
 	start_hub h1
 	[ "$(timeout 60 hub-sub -s p -c 1 --match 'n*')" = two ]
 }
+
+@test "an old hub refuses the new admin features, and replays a deletion" {
+	start_bookies 3
+	start_hub h1 --shards 1
+	hub-sub -s x -c 0 news gone
+	hub-pub news --keep 7d
+	hub-pub news -m one
+	hub-pub gone -m two
+	hub-relay --delete gone -y
+	stop h1 KILL
+	old start_hub h1
+	[ "$(hub-relay --list topics)" = news ]
+	[ "$(hub-relay --list retention news)" = 7d ]
+	run -76 timeout 60 hub-relay --delete news -y
+	[[ $output = *'does not support --delete'* ]]
+	run -76 timeout 60 hub-relay --list subscriptions
+	[[ $output = *'does not support --list subscriptions'* ]]
+	run -76 timeout 60 hub-sub -s x --since 1h news
+	[[ $output = *'does not support --since'* ]]
+	[ "$(timeout 60 hub-sub -s x -c 1 news)" = one ]
+}

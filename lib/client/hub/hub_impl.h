@@ -468,6 +468,8 @@ void bk_hub_route_unthrottle(struct bk_hub *h);
  * *hash to 0. */
 struct bk_hub_route *bk_hub_route_of(struct bk_hub *h, struct bk_bytes topic,
     uint64_t *hash);
+/* Return the route for a query that names a shard instead of a topic. */
+struct bk_hub_route *bk_hub_route_of_shard(struct bk_hub *h, uint32_t shard);
 typedef void bk_hub_route_fn(struct bk_hub_route *r, void *arg);
 /* Call fn for every route (request queue). fn must not create a route for a new
  * topic. */

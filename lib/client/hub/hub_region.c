@@ -23,6 +23,14 @@ bk_hub_route_of(struct bk_hub *h, struct bk_bytes topic, uint64_t *hash)
 	return (h->shards[*hash % h->nshards]);
 }
 
+struct bk_hub_route *
+bk_hub_route_of_shard(struct bk_hub *h, uint32_t shard)
+{
+	if (h->region == BK_REGION_NATIVE)
+		return (h->shards[shard % h->nshards]);
+	return (h->region == BK_REGION_UNKNOWN ? h->start : h->any);
+}
+
 void
 bk_hub_each_route(struct bk_hub *h, bk_hub_route_fn *fn, void *arg)
 {
@@ -59,6 +67,9 @@ move_calls(struct bk_hub_route *from)
 
 	while ((c = TAILQ_FIRST(&from->calls)) != NULL) {
 		to = bk_hub_route_of(h, bk_hub_call_topic(c), &hash);
+		if (c->kind == BK_CALL_OTHER &&
+		    c->other.request->query == BK_QUERY_SUBSCRIPTIONS)
+			to = bk_hub_route_of_shard(h, c->other.request->shard);
 		if (to == NULL ||
 		    (c->kind == BK_CALL_PUBLISH &&
 			bk_hub_publish_number(h, c, hash) == -1)) {

@@ -202,8 +202,12 @@ bk_hub_send_query(struct bk_hub *h, const char *address,
 {
 	struct bk_hub_call *c = NULL;
 
-	if (request->query != BK_QUERY_TOPIC &&
-	    request->query != BK_QUERY_SET_RETENTION)
+	if (request->query == BK_QUERY_SUBSCRIPTIONS)
+		c = bk_hub_request_route(h,
+		    bk_hub_route_of_shard(h, request->shard), request, cb, arg);
+	else if (request->query != BK_QUERY_TOPIC &&
+	    request->query != BK_QUERY_SET_RETENTION &&
+	    request->query != BK_QUERY_DELETE)
 		c = bk_hub_request_route(h, route_to(h, address), request, cb,
 		    arg);
 	else if (request->topic.len > 0 && request->topic.len <= BK_TOPIC_MAX)

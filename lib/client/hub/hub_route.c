@@ -101,9 +101,9 @@ send_calls(struct bk_hub_route *r)
 	struct bk_hub_call *c;
 
 	while ((c = r->unsent) != NULL) {
-		/* A hub without patterns would not understand this query. */
+		/* A hub of feature level 0 would not understand this query. */
 		if (c->kind == BK_CALL_OTHER &&
-		    c->other.request->query == BK_QUERY_MATCH &&
+		    c->other.request->query >= BK_QUERY_MATCH &&
 		    !bk_hub_link_has_features(r->link)) {
 			bk_hub_call_fail(r->hub, c, BK_EBADREQ);
 			continue;

@@ -196,7 +196,9 @@ bk_hub_sub_handle_response(struct bk_hub_sub *s,
 		if (r->forbidden)
 			bk_hub_forbidden(link, r);
 		bk_hub_route_progressed(route);
-		if (bk_hub_cannot_share(link))
+		if (bk_hub_cannot_share(link) ||
+		    (!s->ready && s->seek == BK_SEEK_TIME &&
+			!bk_hub_link_has_features(link)))
 			bk_hub_sub_end(s, BK_EBADVERSION, r);
 		else if (status == BK_OK && !s->ready &&
 		    s->seek == BK_SEEK_SKIP)

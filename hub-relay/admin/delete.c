@@ -1,0 +1,83 @@
+/* delete.c - has the owner of a topic delete it. */
+#include "hub-relay/admin/delete.h"
+
+#include "base/log.h"
+#include "hub-relay/admin/list_impl.h"
+#include "tool/opt/confirm.h"
+
+#include <sysexits.h>
+
+#define REPEAT_EVERY (100 * BK_MS)
+/* How long other regions have to confirm the topic's messages. The hub may refuse
+ * publishes meanwhile, so this is well below a publisher's timeout. */
+#define REGIONS_TIMEOUT (20 * BK_SECOND)
+
+static enum bk_status
+request_deletion(struct query *a, const char *topic)
+{
+	const struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
+	    .query = BK_QUERY_DELETE,
+	    .topic = bk_text_bytes(topic)};
+	int64_t deadline = bk_clock_now() + REGIONS_TIMEOUT;
+	const bool never = false;
+	enum bk_status status;
+
+	while ((status = list_query(a, NULL, &r)) == BK_EHELD &&
+	    bk_clock_now() < deadline)
+		(void)bk_loop_run_until(a->hubs->loop, &never,
+		    bk_clock_now() + REPEAT_EVERY);
+	/* The topic existed before, so a resent request may have deleted it. */
+	return (status == BK_ENOENTRY ? BK_OK : status);
+}
+
+static int
+report_failure(const struct query *a, const char *topic, enum bk_status status)
+{
+	if (status == BK_EBADREQ) {
+		bk_log(BK_LOG_ERROR,
+		    "%s: the hub does not support --delete; upgrade all hubs",
+		    topic);
+		return (EX_PROTOCOL);
+	}
+	if (status == BK_EHELD)
+		bk_log(BK_LOG_ERROR,
+		    "%s: not deleted, because another region has yet to "
+		    "receive messages; see hub-relay --list regions",
+		    topic);
+	else
+		bk_log(BK_LOG_ERROR, "%s: %s", topic,
+		    bk_hubs_status_text(a->hubs, status));
+	return (bk_status_exit(status));
+}
+
+static int
+confirm_and_delete(const struct options *o, struct query *a)
+{
+	struct bk_hub_topic_state t;
+	struct bk_buf name = {0};
+	enum bk_status deleted = BK_OK;
+	int status = list_topic_state(a, o->delete, false, &t);
+
+	if (status != EX_OK)
+		return (status);
+	list_put_escaped(&name, bk_text_bytes(o->delete));
+	bk_confirm(o->yes || o->dry_run,
+	    "delete topic %.*s with all its messages and subscriptions",
+	    (int)bk_buf_len(&name), (const char *)bk_buf_head(&name));
+	if (!o->dry_run)
+		deleted = request_deletion(a, o->delete);
+	if (deleted == BK_OK) {
+		(void)bk_buf_put(&name, "\n", 1);
+		list_print(&name);
+	} else {
+		status = report_failure(a, o->delete, deleted);
+	}
+	bk_buf_fini(&name);
+	return (status);
+}
+
+int
+delete_command(const struct options *o)
+{
+	return (list_with_hubs(o, confirm_and_delete));
+}

@@ -1,0 +1,152 @@
+/*
+ * delete.c - deletes a topic with its messages, policy and subscriptions.
+ *
+ * The log gets only a REC_FORGET, as for an unused topic. Records identify a
+ * topic by its number, so remote regions must first have read the topic's
+ * messages. The client repeats its request until they have. If the topic got
+ * more messages meanwhile, the shard waits a second time and refuses publishes.
+ * An unreachable region therefore never holds up the publishers for long.
+ *
+ * Like the number of an unused topic, the deleted topic's number is not reused
+ * before the second snapshot. Messages that are still being stored, pending
+ * reads and salvage.c rely on that.
+ */
+#include "hub-relay/core/remote.h"
+#include "hub-relay/persistence/copy_table.h"
+#include "hub-relay/shard/shard_impl.h"
+
+/* The shard stops waiting if the client does not repeat its request in time. */
+#define LEASE (2 * BK_SECOND)
+
+static bool
+is_waiting(const struct shard *s)
+{
+	return (bk_now(s->hub->session->env) < s->deletion.expires);
+}
+
+bool
+delete_refuses(struct shard *s, struct client *c,
+    const struct bk_hub_request *r)
+{
+	if (!s->deletion.blocking || !is_waiting(s) ||
+	    topics_find(s->topics, r->topic) != s->deletion.topic)
+		return (false);
+	respond_code(s, c, r->txn_id, BK_HUB_DOWN,
+	    "the topic is being deleted");
+	return (true);
+}
+
+static bool
+has_remote_regions(const struct shard *s)
+{
+	const struct remote *remote;
+
+	if (s->hub->remotes != NULL)
+		LIST_FOREACH(remote, &s->hub->remotes->all, next)
+			if (remote->is_configured)
+				return (true);
+	return (false);
+}
+
+static void
+begin_wait(struct shard *s, uint32_t topic, bool blocking)
+{
+	s->deletion = (struct deletion){.topic = topic,
+	    .blocking = blocking,
+	    .expires = bk_now(s->hub->session->env) + LEASE,
+	    .last = topics_at(s->topics, topic)->last,
+	    .ticket = log_tickets(s->log)};
+}
+
+/* Begin or continue the wait for the remote regions. Return true once they have
+ * all messages that were published to the topic in this region. */
+static bool
+is_replicated(struct shard *s, uint32_t topic)
+{
+	struct deletion *d = &s->deletion;
+
+	if (!is_waiting(s))
+		begin_wait(s, topic, false);
+	if (d->topic != topic)
+		return (false);
+	d->expires = bk_now(s->hub->session->env) + LEASE;
+	if (!d->stored) {
+		d->stored = log_stored(s->log) >= d->ticket;
+		d->end = s->marks.head;
+	}
+	if (!d->stored ||
+	    pos_compare(s->observer->retention_floor(s->observer_arg), d->end) <
+		0)
+		return (false);
+	if (!d->blocking && d->last != topics_at(s->topics, topic)->last) {
+		begin_wait(s, topic, true);
+		return (false);
+	}
+	*d = (struct deletion){.expires = 0};
+	return (true);
+}
+
+/* End a session and tell its subscriber why. Apache's client has no such event,
+ * and finds the subscription missing when it reconnects. */
+static void
+end_session(struct shard *s, struct bk_bytes topic, struct sub_session *a)
+{
+	static const char why[] = "the topic has been deleted";
+	struct client *c = session_client(a);
+	struct bk_hub_response notice = {.code = BK_HUB_UNEXPECTED,
+	    .text = bk_text_bytes(why),
+	    .topic = topic,
+	    .subscriber = intern_text(s->hub->names, session_subscriber(a))};
+
+	if (session_is_native(a)) {
+		respond_when_stored(s, c, &notice);
+		notice.code = BK_HUB_NOT_SUBSCRIBED;
+		respond_when_stored(s, c, &notice);
+	} else {
+		client_end(c, why);
+	}
+	deliver_detach(a);
+}
+
+static void
+remove_topic(struct shard *s, uint32_t topic)
+{
+	const struct sub *subs = topics_subs(s->topics, topic);
+	uint32_t nsubs = topics_at(s->topics, topic)->nsubs;
+	struct sub_session *a;
+
+	if (shard_put(s,
+		&(struct record){.type = REC_FORGET, .topic = topic}) == 0)
+		return;
+	/* Looking up a parked subscription gives it a session again. */
+	for (uint32_t i = 0; i < nsubs; i++)
+		(void)deliver_find(s->deliver, topic, subs[i].name);
+	while ((a = deliver_next(s->deliver, topic, NULL)) != NULL)
+		end_session(s, topics_name(s->topics, topic), a);
+	s->observer->interest_changed(s->observer_arg, topic, false);
+	s->hub->counters.unsubscribed += nsubs;
+	shard_forget_topic(s, topic);
+	topics_hold(s->topics, topic);
+	s->cleanup.due = true;
+}
+
+void
+delete_topic(struct shard *s, struct client *c, const struct bk_hub_request *r)
+{
+	uint32_t topic = topics_find(s->topics, r->topic);
+
+	if (topic == TOPIC_NONE) {
+		respond_code(s, c, r->txn_id, BK_HUB_NO_TOPIC, "no such topic");
+	} else if (s->is_read_only) {
+		client_respond_code(c, r->txn_id, BK_HUB_DOWN, NOT_WRITABLE);
+	} else if (has_remote_regions(s) && !is_replicated(s, topic)) {
+		respond_code(s, c, r->txn_id, BK_HUB_BUSY, NULL);
+	} else {
+		remove_topic(s, topic);
+		if (shard_is_serving(s))
+			respond_code(s, c, r->txn_id, BK_HUB_OK, NULL);
+		else
+			client_respond_code(c, r->txn_id, BK_HUB_DOWN,
+			    shard_end_text(s));
+	}
+}

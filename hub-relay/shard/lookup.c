@@ -1,0 +1,63 @@
+/* lookup.c - finds one message in the index and reads its log entry. */
+#include "hub-relay/shard/lookup.h"
+
+#include "hub-relay/shard/shard_impl.h"
+
+static void
+on_entry(void *arg, enum bk_status status, const struct log_entry *entry)
+{
+	struct lookup *l = arg;
+
+	l->read = NULL;
+	if (status == BK_OK)
+		status = entry_open(&l->reader, entry->payload);
+	else if (status == BK_ENOENTRY)
+		status = BK_OK;
+	l->done(l, status);
+}
+
+static void
+on_hits(void *arg, enum bk_status status, const struct index_hit *hits,
+    size_t n)
+{
+	struct lookup *l = arg;
+
+	if (n > 0) {
+		l->hit = hits[0];
+		l->read = log_read(l->s->log, l->hit.pos, on_entry, l);
+		status = BK_ENOMEM;
+	}
+	if (l->read == NULL)
+		l->done(l, status);
+}
+
+int
+lookup_start(struct lookup *l, uint64_t id)
+{
+	lookup_fini(l);
+	l->id = id;
+	l->reader.left = 0;
+	if ((l->walk = index_walk_new(l->s->index, l->topic, id)) == NULL)
+		return (-1);
+	index_walk_next(l->walk, on_hits, l);
+	return (0);
+}
+
+bool
+lookup_next(struct lookup *l, struct record *m)
+{
+	while (l->reader.left > 0 && entry_next(&l->reader, m) == BK_OK)
+		if (m->type == REC_MSG && m->topic == l->topic &&
+		    m->id >= l->id)
+			return (true);
+	return (false);
+}
+
+void
+lookup_fini(struct lookup *l)
+{
+	log_read_cancel(l->read);
+	index_walk_free(l->walk);
+	l->read = NULL;
+	l->walk = NULL;
+}

@@ -1,0 +1,37 @@
+/* lookup.h - reads the log entry that holds a given message of a topic. */
+#ifndef HUB_LOOKUP_H
+#define HUB_LOOKUP_H
+
+#include "hub-relay/index/index.h"
+
+struct shard;
+
+/*
+ * The caller zeroes the struct and sets the first four fields. done() runs from
+ * the event loop. Its status is BK_ENOENTRY if the index lists no message from
+ * `id` on, or else the result of reading the entry. A reclaimed entry counts as
+ * BK_OK and has no messages.
+ */
+struct lookup {
+	struct shard *s;
+	uint32_t topic;
+	void (*done)(struct lookup *l, enum bk_status status);
+	void *arg;
+	uint64_t id;
+	struct index_hit hit; /* the entry that was read */
+	struct entry_reader reader;
+	struct index_walk *walk;
+	struct log_read *read;
+};
+
+/* Start reading the entry with the topic's first message from `id` on. The id
+ * must not be below the id with which the topic started. Return 0, or -1 when
+ * out of memory. */
+int lookup_start(struct lookup *l, uint64_t id);
+/* During done(), get the entry's next message of the topic from `id` on. Return
+ * false after the last one. */
+bool lookup_next(struct lookup *l, struct record *m);
+/* Cancel any read and free the lookup's memory. */
+void lookup_fini(struct lookup *l);
+
+#endif

@@ -1,0 +1,230 @@
+/*
+ * query_subs.c - lists a shard's subscriptions, one page at a time.
+ *
+ * A page is filled from memory at once. The times of its oldest unconsumed
+ * messages are then read from the log in parallel. A page ends between two
+ * topics if possible, because the order of a topic's subscriptions may change.
+ *
+ * The cursor has the next topic number plus 1 in its upper half, and the index of
+ * the next subscription in its lower half. Shard 0 first lists
+ * the stored patterns, which all shards have in common.
+ */
+#include "hub-relay/shard/lookup.h"
+#include "hub-relay/shard/shard_impl.h"
+#include "hub-relay/subscriptions/bound.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* A page ends at the next topic once it has PAGE_BYTES, and at the next
+ * subscription once it has PAGE_BYTES_MAX. */
+#define PAGE_BYTES ((size_t)64 << 10)
+#define PAGE_BYTES_MAX ((size_t)512 << 10)
+#define LOOKUPS_MAX 128 /* messages that are read for one page */
+#define SCAN_MAX 65536  /* topics that are examined for one page */
+/* A cursor below this value is the number of patterns that have been examined. */
+#define TOPICS_START (UINT64_C(1) << 32)
+
+struct page {
+	struct shard *s;
+	struct deferred *request;
+	struct client *client;
+	uint64_t txn_id, next;
+	/* The encoded subscriptions. Until the times are known, oldest_ms holds 1
+	 * plus an index into `lookups` and `times`, or 0. */
+	struct bk_buf rows;
+	bool failed; /* out of memory */
+	size_t nlookups, pending;
+	struct lookup lookups[LOOKUPS_MAX];
+	int64_t times[LOOKUPS_MAX];
+};
+
+static void
+page_free(void *job)
+{
+	struct page *p = job;
+
+	for (size_t i = 0; i < p->nlookups; i++)
+		lookup_fini(&p->lookups[i]);
+	bk_buf_fini(&p->rows);
+	free(p);
+}
+
+/* Send the page with the times filled in, and free it. */
+static void
+respond(struct page *p)
+{
+	struct bk_buf rows = {0}, result = {0};
+	struct bk_hub_sub_state row;
+	struct bk_cursor c;
+
+	bk_cursor_init(&c, bk_buf_head(&p->rows), bk_buf_len(&p->rows));
+	while (bk_hub_sub_state_next(&c, &row)) {
+		if (row.oldest_ms != 0)
+			row.oldest_ms = p->times[row.oldest_ms - 1];
+		p->failed |= bk_hub_sub_state_put(&row, &rows) == -1;
+	}
+	if (p->failed ||
+	    bk_hub_topics_page_put(
+		&(struct bk_hub_topics_page){.shard = claim_shard(p->s->claim),
+		    .next = p->next,
+		    .names = bk_buf_content(&rows)},
+		&result) == -1)
+		respond_code(p->s, p->client, p->txn_id, BK_HUB_DOWN,
+		    "the hub is out of memory");
+	else
+		respond_when_stored(p->s, p->client,
+		    &(struct bk_hub_response){.txn_id = p->txn_id,
+			.result = bk_buf_content(&result)});
+	bk_buf_fini(&rows);
+	bk_buf_fini(&result);
+	deferred_free(p->request);
+}
+
+static void
+on_lookup(struct lookup *l, enum bk_status status)
+{
+	struct page *p = l->arg;
+	struct record m;
+
+	if (status == BK_OK && lookup_next(l, &m))
+		p->times[l - p->lookups] = m.time_ms;
+	else if (status == BK_ENOENTRY && has_unstored_records(p->s))
+		p->times[l - p->lookups] = shard_clock_ms(p->s);
+	if (--p->pending == 0)
+		respond(p);
+}
+
+/* Start reading a message, unless that is under way. Return 1 plus the index of
+ * its lookup. */
+static int64_t
+request_time(struct page *p, uint32_t topic, uint64_t id)
+{
+	struct lookup *l;
+
+	for (size_t i = p->nlookups; i > 0 && p->lookups[i - 1].topic == topic;
+	     i--)
+		if (p->lookups[i - 1].id == id)
+			return ((int64_t)i);
+	l = &p->lookups[p->nlookups++];
+	*l = (struct lookup){.s = p->s,
+	    .topic = topic,
+	    .done = on_lookup,
+	    .arg = p};
+	if (lookup_start(l, id) == 0)
+		p->pending++;
+	else
+		p->failed = true;
+	return ((int64_t)p->nlookups);
+}
+
+/* Add a topic's subscriptions from index `i` on. Return false and set the cursor
+ * if the page is full before the last one. */
+static bool
+put_topic(struct page *p, uint32_t topic, uint32_t i)
+{
+	const struct shard *s = p->s;
+	const struct topic *t = topics_at(s->topics, topic);
+	struct sub *subs = topics_subs(s->topics, topic);
+	uint64_t first = bound_first(s->topics, topic);
+	struct bk_hub_sub_state row = {.topic = topics_name(s->topics, topic)};
+
+	for (; i < t->nsubs; i++) {
+		if (p->nlookups == LOOKUPS_MAX ||
+		    bk_buf_len(&p->rows) >= PAGE_BYTES_MAX) {
+			p->next = (topic + 1) * TOPICS_START + i;
+			return (false);
+		}
+		row.name = intern_text(s->hub->names, subs[i].name);
+		row.consumed = bound_consumed(first,
+		    topics_consumed(s->topics, topic, &subs[i]));
+		row.lag = t->last > row.consumed ? t->last - row.consumed : 0;
+		row.connected =
+		    deliver_is_connected(s->deliver, topic, &subs[i]);
+		row.kind = match_covers(s, subs[i].name, row.topic) ?
+		    BK_KIND_MATCHED :
+		    BK_KIND_NAMED;
+		row.oldest_ms =
+		    row.lag > 0 ? request_time(p, topic, row.consumed + 1) : 0;
+		p->failed |= bk_hub_sub_state_put(&row, &p->rows) == -1;
+	}
+	return (true);
+}
+
+static void
+put_topics(struct page *p, uint64_t cursor)
+{
+	const struct topics *topics = p->s->topics;
+	uint32_t start = (uint32_t)(cursor / TOPICS_START - 1), n = 0;
+
+	for (uint32_t topic = topics_next(topics, start); topic != TOPIC_NONE;
+	     topic = topics_next(topics, topic + 1)) {
+		if (n++ == SCAN_MAX || bk_buf_len(&p->rows) >= PAGE_BYTES ||
+		    (p->nlookups > 0 &&
+			p->nlookups + topics_at(topics, topic)->nsubs >
+			    LOOKUPS_MAX)) {
+			p->next = (topic + 1) * TOPICS_START;
+			return;
+		}
+		if (!put_topic(p, topic, topic == start ? (uint32_t)cursor : 0))
+			return;
+	}
+}
+
+/* Return true if an earlier stored pattern differs from `p` only in the right
+ * that limits it. */
+static bool
+is_repeated(const struct shard *s, const struct pattern *p)
+{
+	const struct pattern *o = LIST_FIRST(&s->matching.stored);
+
+	while (o->subscriber != p->subscriber || strcmp(o->glob, p->glob) != 0)
+		o = LIST_NEXT(o, next);
+	return (o != p);
+}
+
+/* Add the stored patterns after the first `skip`. Return false and set the cursor
+ * if the page is full before the last one. */
+static bool
+put_patterns(struct page *p, uint64_t skip)
+{
+	struct bk_hub_sub_state row = {.kind = BK_KIND_PATTERN};
+	const struct shard *s = p->s;
+	const struct pattern *pattern;
+	uint64_t n = 0;
+
+	LIST_FOREACH(pattern, &s->matching.stored, next) {
+		if (bk_buf_len(&p->rows) >= PAGE_BYTES) {
+			p->next = n;
+			return (false);
+		}
+		if (n++ < skip || is_repeated(s, pattern))
+			continue;
+		row.topic = bk_text_bytes(pattern->glob);
+		row.name = intern_text(s->hub->names, pattern->subscriber);
+		row.connected = watch_is_connected(s, pattern);
+		p->failed |= bk_hub_sub_state_put(&row, &p->rows) == -1;
+	}
+	return (true);
+}
+
+void
+query_subscriptions(struct shard *s, struct client *c,
+    const struct bk_hub_request *r)
+{
+	struct page *p = calloc(1, sizeof(*p));
+	struct deferred *request = defer_for_job(s, c, r, page_free, p);
+
+	if (request == NULL)
+		return;
+	p->s = s;
+	p->request = request;
+	p->client = c;
+	p->txn_id = r->txn_id;
+	if (r->cursor >= TOPICS_START)
+		put_topics(p, r->cursor);
+	else if (claim_shard(s->claim) != 0 || put_patterns(p, r->cursor))
+		put_topics(p, TOPICS_START);
+	if (p->pending == 0)
+		respond(p);
+}

@@ -1,0 +1,147 @@
+/*
+ * since.c - finds a topic's first message that was stored at or after a time.
+ *
+ * The search bisects the message ids, and reads one log entry in each step. It
+ * compares the times at which this region stored the messages, because only
+ * those ascend with the ids.
+ *
+ * Finding a topic's oldest id takes all of its index records. The search
+ * therefore begins with the oldest message that the topic needs, and looks
+ * further back only if that message is too new.
+ */
+#include "hub-relay/shard/lookup.h"
+#include "hub-relay/shard/shard_impl.h"
+
+#include <stdlib.h>
+
+struct search {
+	struct lookup lookup;
+	struct deferred *request;
+	struct client *client;
+	struct deferral result;
+	int64_t time_ms;
+	uint64_t low, high; /* the result is in this range, inclusive */
+	bool saw_older;     /* message low - 1 was read, and is older */
+};
+
+static void
+search_free(void *job)
+{
+	struct search *q = job;
+
+	lookup_fini(&q->lookup);
+	free(q);
+}
+
+static void
+fail(struct search *q, enum bk_status status)
+{
+	client_respond_code(q->client, q->result.txn_id, BK_HUB_DOWN,
+	    bk_status_text(status));
+	deferred_free(q->request);
+}
+
+static bool
+needs_first(const struct search *q)
+{
+	return (!q->saw_older && !q->result.has_first);
+}
+
+static void
+finish(struct search *q)
+{
+	q->result.search = needs_first(q) ? SINCE_NEEDS_FIRST : SINCE_FOUND;
+	q->result.start = q->low;
+	q->result.incomplete = !q->saw_older && q->low > 1 &&
+	    !retention_all_older(q->lookup.s->retention, q->lookup.topic,
+		q->low, q->time_ms);
+	deferred_resume(q->request, &q->result);
+}
+
+static void
+probe(struct search *q, uint64_t id)
+{
+	if (q->low >= q->high)
+		finish(q);
+	else if (lookup_start(&q->lookup, id) == -1)
+		fail(q, BK_ENOMEM);
+}
+
+/* Narrow the range with the messages of the entry that was read. */
+static void
+narrow(struct search *q)
+{
+	struct lookup *l = &q->lookup;
+	uint64_t id = l->id;
+	struct record m;
+
+	while (lookup_next(l, &m)) {
+		if (m.time_ms >= q->time_ms) {
+			q->high = id;
+			return;
+		}
+		q->low = id = m.id + 1;
+		q->saw_older = true;
+	}
+	if (id == l->id) { /* the messages have been reclaimed */
+		q->low = l->hit.last + 1;
+		q->saw_older = false;
+	}
+}
+
+static void
+on_lookup(struct lookup *l, enum bk_status status)
+{
+	struct search *q = l->arg;
+
+	if (status == BK_OK) {
+		narrow(q);
+	} else if (status == BK_ENOENTRY || status == LOG_LOST) {
+		/* The time is unknown, so do not start after this id. */
+		q->high = l->id;
+	} else {
+		fail(q, status);
+		return;
+	}
+	if (needs_first(q))
+		finish(q);
+	else
+		probe(q, q->low + (q->high - q->low) / 2);
+}
+
+void
+since_search(struct shard *s, struct client *c, const struct bk_hub_request *r,
+    uint32_t topic, const struct deferral *deferral)
+{
+	struct topic *t = topics_at(s->topics, topic);
+	struct deferred *request;
+	struct search *q;
+
+	if (deferral != NULL && deferral->search == SINCE_NEEDS_FIRST) {
+		defer_for_first_id(s, c, r, topic);
+		return;
+	}
+	q = calloc(1, sizeof(*q));
+	if ((request = defer_for_job(s, c, r, search_free, q)) == NULL)
+		return;
+	*q = (struct search){
+	    .lookup = {.s = s, .topic = topic, .done = on_lookup, .arg = q},
+	    .request = request,
+	    .client = c,
+	    .result = {.txn_id = r->txn_id, .topic = topic},
+	    .time_ms = r->seek_to < INT64_MAX ? (int64_t)r->seek_to : INT64_MAX,
+	    .high = t->last + 1,
+	};
+	t->idle = false;
+	t->active = true;
+	if (deferral != NULL && deferral->has_first) {
+		q->result.has_first = true;
+		q->low = q->result.first = deferral->first;
+	} else {
+		uint64_t needed = watermark_first_needed(s, topic);
+		uint64_t known = watermark_oldest_id(s, topic, q->high);
+
+		q->low = needed > known ? needed : known;
+	}
+	probe(q, q->low);
+}
