@@ -363,7 +363,7 @@ install: all
 	$(call put,README,$(DOCDIR)/README)
 	for page in $(wildcard man/*.[1-8]); do \
 	    to=$(MANDIR)/man$${page##*.}/$${page#*/}; \
-	    $(call put,$$page,$$to) || exit; \
+	    $(call put,$$page,$$to) && gzip -9nf $(DESTDIR)$$to || exit; \
 	done
 	for file in $(shipped); do \
 	    program=$${file%%/*} name=$${file##*/}; \

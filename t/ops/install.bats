@@ -16,7 +16,7 @@ make_target() {
 	cd root/opt/bk
 	bin/bk-add --version
 	sbin/bk-bookied --version
-	[ -s share/man/man1/bk-add.1 ]
+	zgrep -q '^.Dt BK-ADD 1' share/man/man1/bk-add.1.gz
 	[ -s share/bash-completion/completions/hub-relay ]
 	[ -s share/doc/bk/examples/bk-bookied/inetd.conf ]
 	[ -s share/bk/hub-relay/prometheus-alerts.yml ]
