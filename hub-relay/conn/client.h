@@ -26,6 +26,7 @@ struct client_streams {
 	struct session_queue waiting;
 	/* The subscriptions that are connected without a session. */
 	LIST_HEAD(, idle_group) idle;
+	bool watches; /* the client has asked for the new topics of a pattern */
 	/* Replication streams to a remote region. */
 	struct repl_source_list sources;
 	/* True once the client has granted delivery credit. Such a client also
@@ -54,7 +55,7 @@ static inline bool
 client_streams_empty(const struct client_streams *l)
 {
 	return (TAILQ_EMPTY(&l->served) && TAILQ_EMPTY(&l->waiting) &&
-	    LIST_EMPTY(&l->idle));
+	    LIST_EMPTY(&l->idle) && !l->watches);
 }
 
 /* Take or drop a reference. A reference keeps the struct valid while a response

@@ -209,6 +209,7 @@ get_watcher(struct match_query *q)
 	    .subscriber = q->subscriber,
 	    .is_waiting = (q->m.flags & BK_MATCH_LIVE) == 0};
 	client_ref(q->c);
+	client_streams(q->c)->watches = true;
 	intern_ref(s->hub->names, q->subscriber);
 	LIST_SWAP(&w->allowed, &q->allowed, pattern, next);
 	LIST_INSERT_HEAD(&s->matching.watchers, w, next);

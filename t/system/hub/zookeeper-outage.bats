@@ -110,6 +110,24 @@ both_listed() {
 	[ "$(cat held.out)" = 0000000e08011000180142060a040a020801 ]
 }
 
+# The subscriber would otherwise wait there while other hubs get the new topics.
+# bats test_tags=slow
+@test "an isolated hub disconnects the subscriber of a pattern without topics" {
+	start_bookies 3
+	start_hub h1 --shards 1 -vv
+	start_hub h2
+	kill -USR2 "${pid[h2]}"
+	wait_until 60 grep -q 'accepts no shards' h1.log
+	wait_until 60 h1_owns_the_shard
+	start p hub-sub -s p --match 'a.*'
+	wait_until 60 hub-sub -s p --lag --match 'a.*'
+	kill -STOP "$ZK_PID" "${pid[h2]}"
+	wait_until 60 grep -q 'closing the connection from .*cannot reach' h1.log
+	kill -CONT "$ZK_PID" "${pid[h2]}"
+	hub-pub a.1 -m first
+	wait_until 60 grep -qx first p.out
+}
+
 h1_owns_the_shard() {
 	[ "$(metric h1 shards)" -eq 1 ]
 }
