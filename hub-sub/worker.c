@@ -2,25 +2,21 @@
  * worker.c - the flow control and acknowledgements of --shared.
  *
  * The sink gets at most `capacity` unacknowledged messages of all topics
- * together. Credit, however, is granted for each topic, so more messages can
+ * together. Every hub, however, gets that much credit, so more messages can
  * arrive. They wait in a queue for QUEUED_MAX, and are then returned for other
- * workers. Their topics are suspended, with a credit of 0, until the sink has
- * capacity again. Suspended topics are resumed in turn, so that none starves.
+ * workers. Their hub is suspended until the sink has capacity again. Suspended
+ * hubs are resumed in turn, so that none starves.
  */
 #include "hub-sub/worker.h"
 
-#include "base/log.h"
 #include "client/hub/hub_consumer.h"
 #include "client/hub/hub_table.h"
 #include "hub-sub/topic.h"
 
-#include <errno.h>
 #include <stdlib.h>
-#include <string.h>
-#include <sysexits.h>
 
 #define QUEUED_MAX (500 * BK_MS)
-/* How long a resumed topic has to deliver before more topics are resumed. */
+/* How long a resumed hub has to deliver before the next one is resumed. */
 #define RESUME_PAUSE (10 * BK_MS)
 #define OUTCOMES_MAX 65536 /* most bytes of outcomes in one request */
 /* Messages in a pipe cannot be returned, so only a fast reader gets several. The
@@ -29,8 +25,7 @@
 #define PROMPT (20 * BK_MS)
 #define PROMPT_STEP 16
 
-/* A message that is assigned to this worker or, with id 0, a suspended
- * topic. */
+/* A message that is assigned to this worker. */
 struct item {
 	TAILQ_ENTRY(item) next;
 	struct items *list;
@@ -46,24 +41,15 @@ struct worker {
 	struct bk_hub_table table; /* all items, by topic and id */
 	struct items queued;       /* messages that wait for the sink */
 	struct items taken;        /* messages that the sink has */
-	struct items suspended;
 	uint32_t ntaken, capacity;
 	uint32_t prompt;       /* see PROMPT_STEP */
-	size_t batch;          /* the number of topics to resume next */
-	int64_t resume_at;     /* the earliest time to resume them */
+	int64_t resume_at;     /* the earliest time to resume the next hub */
 	struct topic *last;    /* the topic that the sink received last */
 	struct topic *reports; /* the topic of `outcomes`, or NULL */
 	struct bk_buf outcomes;
 	struct bk_timer *timer;
 	bool scheduled;
 };
-
-static void
-out_of_memory(struct worker *w)
-{
-	bk_log(BK_LOG_ERROR, "%s", strerror(ENOMEM));
-	run_end(w->run, EX_OSERR);
-}
 
 void
 worker_schedule(struct worker *w)
@@ -124,7 +110,7 @@ item_new(struct worker *w, struct topic *t, uint64_t id, struct items *list)
 	if ((i = calloc(1, sizeof(*i))) == NULL ||
 	    (slot = bk_hub_table_add(&w->table, hash_of(t, id))) == NULL) {
 		free(i);
-		out_of_memory(w);
+		run_out_of_memory(w->run);
 		return (NULL);
 	}
 	slot->item = i;
@@ -158,22 +144,23 @@ set_topic(struct topic **field, struct topic *t)
 
 /* The functions below send outcomes and credit to the hubs. */
 
+/* Return how many messages each hub may assign to this worker. */
 static uint32_t
-credit_of(const struct worker *w, const struct topic *t)
+credit(const struct worker *w)
 {
 	const struct run *r = w->run;
-	uint32_t credit =
+	uint32_t window =
 	    r->o->command != NULL ? r->o->prefs.window : w->capacity;
 
-	if (r->ending || slot_of(w, t, 0) != NULL)
+	if (r->ending)
 		return (0);
-	if (r->left >= 0 && r->left < (int64_t)credit - w->ntaken)
+	if (r->left >= 0 && r->left < (int64_t)window - w->ntaken)
 		return ((uint32_t)r->left + w->ntaken);
-	return (credit);
+	return (window);
 }
 
 /* Send the pending outcomes if they are not for the topic `t`, and collect those
- * for `t` from now on. */
+ * for `t` from now on. A lower credit must reach the hub before the outcomes. */
 static void
 report_for(struct worker *w, struct topic *t)
 {
@@ -182,23 +169,24 @@ report_for(struct worker *w, struct topic *t)
 	if (before == t && bk_buf_len(&w->outcomes) < OUTCOMES_MAX)
 		return;
 	set_topic(&w->reports, t);
+	bk_hub_set_credit(w->run->hubs->hub, credit(w));
 	if (before != NULL && before->sub != NULL &&
-	    bk_hub_report(before->sub, bk_buf_content(&w->outcomes),
-		credit_of(w, before)) == -1)
-		out_of_memory(w);
+	    bk_hub_report(before->sub, bk_buf_content(&w->outcomes)) == -1)
+		run_out_of_memory(w->run);
 	bk_buf_consume(&w->outcomes, bk_buf_len(&w->outcomes));
 }
 
-/* Acknowledge or return a message, and free its item. While any topic is
- * suspended, the message's topic must wait for its turn as well. */
+/* Acknowledge or return a message, and free its item. While any hub is
+ * suspended, the message's hub must wait for its turn as well. */
 static void
 conclude(struct worker *w, struct item *i, bool returned)
 {
 	report_for(w, i->topic);
 	if (bk_hub_outcome_put(&w->outcomes, i->id, returned) == -1)
-		out_of_memory(w);
-	if (returned || !TAILQ_EMPTY(&w->suspended))
-		(void)item_new(w, i->topic, 0, &w->suspended);
+		run_out_of_memory(w->run);
+	if (i->topic->sub != NULL &&
+	    (returned || bk_hub_has_suspended(w->run->hubs->hub)))
+		bk_hub_suspend(i->topic->sub);
 	item_free(w, i);
 }
 
@@ -249,7 +237,6 @@ take(struct worker *w, struct item *i, const struct bk_hub_response *delivery)
 	uint64_t before = w->run->taken;
 
 	set_topic(&w->last, i->topic);
-	w->batch = 1;
 	w->resume_at = 0;
 	(void)topic_take(i->topic, delivery);
 	if (w->run->taken == before)
@@ -287,35 +274,17 @@ worker_receive(void *arg, const struct bk_hub_response *delivery)
 	} else if (i != NULL &&
 	    bk_hub_response_encode(delivery, &i->frame) == -1) {
 		conclude(w, i, true);
-		out_of_memory(w);
+		run_out_of_memory(w->run);
 	}
 	worker_schedule(w);
 	return (true);
-}
-
-/* Resume the topics that have waited longest. The batch doubles until a message
- * arrives, because many of these topics may have none. */
-static void
-resume_topics(struct worker *w, int64_t now)
-{
-	struct item *i;
-
-	if (now < w->resume_at)
-		return;
-	for (size_t n = w->batch;
-	     n > 0 && (i = TAILQ_FIRST(&w->suspended)) != NULL; n--) {
-		report_for(w, i->topic);
-		item_free(w, i);
-	}
-	if (w->batch < w->table.n)
-		w->batch *= 2;
-	w->resume_at = now + RESUME_PAUSE;
 }
 
 static void
 on_timer(void *arg)
 {
 	struct worker *w = arg;
+	struct bk_hub *hub = w->run->hubs->hub;
 	int64_t now = bk_clock_coarse();
 	struct item *i;
 
@@ -329,14 +298,18 @@ on_timer(void *arg)
 			break;
 	}
 	w->scheduled = false;
+	report_for(w, NULL);
+	bk_hub_set_credit(hub, credit(w));
 	if (i != NULL) {
 		bk_timer_set(w->timer,
 		    i->since + QUEUED_MAX + RESUME_PAUSE - now);
-	} else if (has_capacity(w) && !TAILQ_EMPTY(&w->suspended)) {
-		resume_topics(w, now);
+	} else if (has_capacity(w) && bk_hub_has_suspended(hub)) {
+		if (now >= w->resume_at) {
+			bk_hub_unsuspend_next(hub);
+			w->resume_at = now + RESUME_PAUSE;
+		}
 		bk_timer_set(w->timer, RESUME_PAUSE);
 	}
-	report_for(w, NULL);
 }
 
 void
@@ -353,17 +326,17 @@ worker_new(struct run *r)
 	if (w == NULL)
 		return (NULL);
 	w->run = r;
-	w->batch = 1;
 	w->capacity =
 	    r->o->command != NULL ? (uint32_t)r->o->jobs : r->o->prefs.window;
 	TAILQ_INIT(&w->queued);
 	TAILQ_INIT(&w->taken);
-	TAILQ_INIT(&w->suspended);
 	w->timer = bk_timer_new(r->hubs->loop, on_timer, w);
-	if (w->timer != NULL)
-		return (w);
-	free(w);
-	return (NULL);
+	if (w->timer == NULL) {
+		free(w);
+		return (NULL);
+	}
+	worker_schedule(w); /* grant the first credit */
+	return (w);
 }
 
 void
@@ -374,8 +347,7 @@ worker_free(struct worker *w)
 	if (w == NULL)
 		return;
 	while ((i = TAILQ_FIRST(&w->queued)) != NULL ||
-	    (i = TAILQ_FIRST(&w->taken)) != NULL ||
-	    (i = TAILQ_FIRST(&w->suspended)) != NULL)
+	    (i = TAILQ_FIRST(&w->taken)) != NULL)
 		item_free(w, i);
 	bk_hub_table_fini(&w->table);
 	bk_buf_fini(&w->outcomes);

@@ -107,7 +107,7 @@ bool
 client_full(const struct client *c)
 {
 	if (c->internal != NULL)
-		return (bk_buf_len(&c->internal->out) >= c->internal->capacity);
+		return (c->internal->is_full(c->internal->arg));
 	return (c->server_conn.conn == NULL ||
 	    bk_conn_queued(c->server_conn.conn) >
 		c->server->conns.config.out_high);

@@ -84,8 +84,8 @@ struct client_streams *client_streams(struct client *c);
 void client_end(struct client *c, const char *why);
 
 /* Probe the connection, so that a peer that vanished without closing it is
- * detected within seconds, and let missing heartbeats end it. Call this when a second client requests a
- * subscription that this client holds. */
+ * detected within seconds, and let missing heartbeats end it. Call this when a
+ * second client requests a subscription that this client holds. */
 void client_probe(struct client *c);
 
 /* Return true if the peers file allows the client to subscribe to the topic. */

@@ -13,6 +13,7 @@ struct handover_queue;
 struct shares;
 struct standbys;
 struct worker;
+TAILQ_HEAD(workers, worker);
 
 /* Flags for the reasons why reading from a connection is paused. */
 enum {
@@ -38,12 +39,20 @@ struct consumer {
 	int64_t soon, later; /* when to notify the standby, or 0 */
 	LIST_ENTRY(client) waiting;
 	LIST_HEAD(, worker) workers;
+	/* The workers that were passed over because the connection could not
+	 * accept a message. */
+	struct workers stalled;
+	/* The unacknowledged messages of all its workers. */
+	size_t held_bytes;
+	uint32_t nheld;
+	uint32_t credit; /* the limit on `nheld` */
 };
 
 /* The far end of a client that is part of the hub and has no socket. */
 struct internal_client {
 	struct bk_buf out;
-	size_t capacity; /* `out` is full when it has this many bytes */
+	/* Implements client_full(). */
+	bool (*is_full)(void *arg);
 	/* Called after frames were appended to `out`, and by client_end(). */
 	void (*changed)(void *arg);
 	/* Implements client_all_peers(). */

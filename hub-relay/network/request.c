@@ -281,6 +281,7 @@ serve(struct client *c, struct bk_hub_request *r, struct bk_bytes frame,
 		break;
 	case BK_QUERY_HEARTBEAT:
 		standby_heartbeat(c);
+		share_set_credit(c, r->grant);
 		break;
 	case BK_QUERY_LOST:
 		serve_lost(c, r);

@@ -36,7 +36,7 @@ resume(void *arg)
 		return;
 	bk_server_conn_pause(&c->server_conn, PAUSED_OUTPUT, false);
 	deliver_client_drained(c);
-	share_client_drained(c);
+	share_client_resume(c);
 	repl_source_client_drained(c);
 }
 
@@ -149,6 +149,7 @@ on_accept(void *arg, int fd)
 	c->server = s;
 	c->refs = 1;
 	client_streams_init(&c->attached);
+	TAILQ_INIT(&c->consumer.stalled);
 	TAILQ_INSERT_TAIL(&s->all, c, all);
 	update_output_limit(s);
 	return (0);

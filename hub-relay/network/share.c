@@ -20,13 +20,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define IN_USE "the subscription is in use by another connection"
 #define PREFIX sizeof(uint32_t) /* the length prefix of a frame */
 #define JOIN_TXN 1              /* the transaction id of a cursor's SUBSCRIBE */
 
 /* The functions below find, create and free shares and workers. */
 
-static void
-schedule(void *arg)
+void
+share_schedule(void *arg)
 {
 	struct share *g = arg;
 
@@ -93,7 +94,8 @@ share_new(struct shares *all, struct bk_bytes topic, struct bk_bytes name)
 	}
 	slot->item = g;
 	g->all = all;
-	g->internal = (struct internal_client){.changed = schedule,
+	g->internal = (struct internal_client){.changed = share_schedule,
+	    .is_full = dispatch_is_full,
 	    .all_peers = all_workers,
 	    .arg = g};
 	g->cursor->consumer.name = bk_hub_hash(all->server->hub->key, name);
@@ -110,7 +112,7 @@ share_new(struct shares *all, struct bk_bytes topic, struct bk_bytes name)
 static bool
 has_joined(const struct worker *w)
 {
-	return (bk_buf_len(&w->request) == 0);
+	return (w->queue != NULL);
 }
 
 static void
@@ -123,9 +125,10 @@ worker_free(struct worker *w)
 		g->joining = NULL;
 	TAILQ_REMOVE(&g->workers, w, in_share);
 	LIST_REMOVE(w, on_client);
+	share_client_resume(w->client);
 	bk_buf_fini(&w->request);
 	free(w);
-	schedule(g);
+	share_schedule(g);
 }
 
 /* Return the share's shard, or NULL if the cursor or the shard is gone. */
@@ -180,11 +183,17 @@ leave(struct worker *w, bool orderly)
 		share_free(g, orderly);
 }
 
-/* Refuse a worker that has not joined, and remove it. */
+/* Refuse and remove a new worker that conflicts with the others. A standby is
+ * notified when the share ends. */
 static void
-refuse(struct worker *w, enum bk_hub_code code, const char *text)
+refuse(struct worker *w, bool is_standby)
 {
-	client_respond_code(w->client, w->txn_id, code, text);
+	client_probe(w->share->cursor);
+	client_respond(w->client,
+	    &(struct bk_hub_response){.code = BK_HUB_BUSY,
+		.txn_id = w->txn_id,
+		.text = bk_text_bytes(IN_USE),
+		.standby = is_standby ? BK_STANDBY_WAIT : 0});
 	worker_free(w);
 }
 
@@ -203,7 +212,7 @@ dismiss(struct share *g, const struct bk_hub_response *event)
 			client_respond(w->client, event);
 		else
 			client_respond_code(w->client, w->txn_id, BK_HUB_BUSY,
-			    "the subscription is in use by another connection");
+			    IN_USE);
 		worker_free(w);
 	}
 }
@@ -269,8 +278,7 @@ forward_subscribe(struct worker *w)
 	(void)bk_hub_request_decode(bk_buf_head(&w->request) + PREFIX,
 	    bk_buf_len(&w->request) - PREFIX, &given);
 	if (conflicts(g, &given)) {
-		refuse(w, BK_HUB_BUSY,
-		    "the subscription is in use by another connection");
+		refuse(w, (given.role & BK_ROLE_STANDBY) != 0);
 		return;
 	}
 	r = (struct bk_hub_request){.op = BK_HUB_SUBSCRIBE,
@@ -321,7 +329,7 @@ on_subscribed(struct share *g, struct bk_hub_response *r)
 	TAILQ_INSERT_TAIL(&g->workers, w, in_share);
 	w->client->consumer.contested = true;
 	bk_buf_fini(&w->request);
-	dispatch_offer(w);
+	dispatch_start(w);
 }
 
 static void
@@ -425,7 +433,7 @@ join(struct share *g, struct client *c, const struct bk_hub_request *r)
 	if (g == NULL &&
 	    (g = share_new(c->server->shares, r->topic, r->subscriber)) == NULL)
 		return (false);
-	schedule(g);
+	share_schedule(g);
 	if ((w = calloc(1, sizeof(*w))) == NULL ||
 	    bk_hub_request_encode(r, &w->request) == -1) {
 		free(w);
@@ -434,7 +442,6 @@ join(struct share *g, struct client *c, const struct bk_hub_request *r)
 	w->share = g;
 	w->client = c;
 	w->txn_id = r->txn_id;
-	w->credit = r->prefs.window > 0 ? r->prefs.window : 1;
 	TAILQ_INIT(&w->held);
 	TAILQ_INSERT_HEAD(&g->workers, w, in_share);
 	LIST_INSERT_HEAD(&c->consumer.workers, w, on_client);
@@ -449,9 +456,8 @@ report(struct worker *w, const struct bk_hub_request *r)
 
 	if (consume.consumed != 0)
 		forward(w->share, &consume);
-	w->credit = r->credit;
-	dispatch_offer(w);
-	schedule(w->share);
+	share_client_resume(w->client);
+	share_schedule(w->share);
 }
 
 bool
@@ -492,16 +498,11 @@ share_serve(struct client *c, const struct bk_hub_request *r)
 }
 
 void
-share_client_drained(struct client *c)
+share_set_credit(struct client *c, uint64_t credit)
 {
-	struct worker *w;
-
-	LIST_FOREACH(w, &c->consumer.workers, on_client) {
-		if (has_joined(w))
-			dispatch_offer(w);
-		if (w->has_turn && !TAILQ_EMPTY(&w->share->ready))
-			schedule(w->share);
-	}
+	c->consumer.credit =
+	    credit < UINT32_MAX ? (uint32_t)credit : UINT32_MAX;
+	share_client_resume(c);
 }
 
 void
@@ -509,6 +510,7 @@ share_client_closed(struct client *c)
 {
 	struct worker *w, *next;
 
+	c->consumer.credit = 0;
 	LIST_FOREACH_SAFE(w, &c->consumer.workers, on_client, next)
 		leave(w, false);
 }

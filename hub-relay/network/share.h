@@ -21,9 +21,11 @@ void shares_free(struct shares *all);
 /* Examine a request for a shard that this hub owns. Return true if it came from
  * a worker and has been served; otherwise the shard must serve it. */
 bool share_serve(struct client *c, const struct bk_hub_request *r);
-/* Report that a connection's output buffer has drained, or that the connection
- * closed. */
-void share_client_drained(struct client *c);
+/* Set the most messages that a connection's workers may hold together. */
+void share_set_credit(struct client *c, uint64_t credit);
+/* Assign more messages to a connection, as far as it can accept them. */
+void share_client_resume(struct client *c);
+/* Remove the workers of a connection that has closed. */
 void share_client_closed(struct client *c);
 
 #endif

@@ -2,8 +2,13 @@
  * share_dispatch.c - assigns the messages of a shared subscription to workers.
  *
  * The hub keeps a copy of each message until it is acknowledged. The copy is
- * either in the share's `ready` queue or held by exactly one worker. Workers
- * with credit take turns, one message at a time.
+ * either in the share's `ready` queue or held by exactly one worker. A share's
+ * workers take turns, one message at a time.
+ *
+ * Credit belongs to a connection, which has one worker for each topic. A worker
+ * whose connection cannot accept a message moves to that connection's `stalled`
+ * queue. The stalled workers get the next credit in turn, so that no topic
+ * starves.
  */
 #include "hub-relay/network/share_impl.h"
 
@@ -13,12 +18,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The cursor reads this many bytes ahead of the workers. While all shares
- * together queue more than READY_ALL bytes, it reads one message ahead. */
+/* The cursor reads READY_MAX bytes ahead of the workers, or only READY_MIN bytes
+ * while all shares together queue more than READY_ALL bytes. */
 #define READY_MAX ((size_t)256 * 1024)
+#define READY_MIN ((size_t)2048)
 #define READY_ALL ((size_t)32 << 20)
-/* A worker that holds this many bytes gets no further message. */
+/* A connection that holds this many bytes gets no further message. */
 #define HELD_MAX ((size_t)16 << 20)
+/* The most messages that a stalled worker gets in one turn. */
+#define TURN_MAX 64
 #define RING_FIRST 4
 
 struct shared_message {
@@ -86,8 +94,8 @@ unlist(struct share *g, struct shared_message *m)
 {
 	if (m->holder != NULL) {
 		TAILQ_REMOVE(&m->holder->held, m, next);
-		m->holder->nheld--;
-		m->holder->held_bytes -= size_of(m);
+		m->holder->client->consumer.nheld--;
+		m->holder->client->consumer.held_bytes -= size_of(m);
 	} else {
 		TAILQ_REMOVE(&g->ready, m, next);
 		g->ready_bytes -= size_of(m);
@@ -122,70 +130,92 @@ dispatch_add(struct share *g, const struct bk_hub_response *delivery)
 	return (0);
 }
 
-static bool
-has_credit(const struct worker *w)
+/* Read in large steps, because each one starts with an index lookup. */
+bool
+dispatch_is_full(void *arg)
 {
-	return (w->nheld < w->credit && w->held_bytes < HELD_MAX);
+	const struct share *g = arg;
+	size_t limit = g->all->ready_bytes < READY_ALL ? READY_MAX : READY_MIN;
+
+	return (g->ready_bytes > limit / 2 ||
+	    g->ready_bytes + bk_buf_len(&g->internal.out) >= limit);
+}
+
+static bool
+can_accept(struct client *c)
+{
+	return (c->consumer.nheld < c->consumer.credit &&
+	    c->consumer.held_bytes < HELD_MAX && client_out(c) != NULL &&
+	    !client_full(c));
+}
+
+/* Move a worker to the end of `queue`, or out of any queue if that is NULL. */
+static void
+set_queue(struct worker *w, struct workers *queue)
+{
+	if (w->queue != NULL)
+		TAILQ_REMOVE(w->queue, w, in_queue);
+	if (queue != NULL)
+		TAILQ_INSERT_TAIL(queue, w, in_queue);
+	w->queue = queue;
 }
 
 void
-dispatch_offer(struct worker *w)
+dispatch_start(struct worker *w)
 {
-	if (w->has_turn || !has_credit(w))
-		return;
-	w->has_turn = true;
-	TAILQ_INSERT_TAIL(&w->share->turns, w, in_turn);
+	set_queue(w, &w->share->turns);
 }
 
-static void
-end_turn(struct worker *w)
-{
-	if (w->has_turn)
-		TAILQ_REMOVE(&w->share->turns, w, in_turn);
-	w->has_turn = false;
-}
-
-/* Send a message to a worker. Return false if its connection cannot take it. */
+/* Send the first ready message to a worker. Return false if there is none, or if
+ * the worker's connection cannot accept it. */
 static bool
-assign(struct worker *w, struct shared_message *m)
+assign(struct worker *w)
 {
 	struct share *g = w->share;
-	struct bk_buf *out = client_out(w->client);
+	struct shared_message *m = TAILQ_FIRST(&g->ready);
+	struct client *c = w->client;
 
-	if (out == NULL || client_full(w->client))
+	if (m == NULL || !can_accept(c))
 		return (false);
 	if (bk_hub_delivery_put((struct bk_bytes){m->encoded, m->len}, g->topic,
-		g->subscriber, m->deliveries + 1, out) == -1) {
-		client_end(w->client, "out of memory");
+		g->subscriber, m->deliveries + 1, client_out(c)) == -1) {
+		client_end(c, "out of memory");
 		return (false);
 	}
-	client_flush(w->client);
+	client_flush(c);
 	unlist(g, m);
 	m->deliveries++;
 	m->holder = w;
 	TAILQ_INSERT_TAIL(&w->held, m, next);
-	w->nheld++;
-	w->held_bytes += size_of(m);
+	c->consumer.nheld++;
+	c->consumer.held_bytes += size_of(m);
 	return (true);
 }
 
 void
 dispatch_run(struct share *g)
 {
-	size_t limit;
 	struct worker *w;
 
-	while (
-	    !TAILQ_EMPTY(&g->ready) && (w = TAILQ_FIRST(&g->turns)) != NULL) {
-		end_turn(w);
-		if (has_credit(w) && assign(w, TAILQ_FIRST(&g->ready)))
-			dispatch_offer(w);
-	}
-	/* Read in large steps, because each one starts with an index lookup. */
-	limit = g->all->ready_bytes < READY_ALL ? READY_MAX : 1;
-	g->internal.capacity =
-	    g->ready_bytes <= limit / 2 ? limit - g->ready_bytes : 0;
+	while (!TAILQ_EMPTY(&g->ready) && (w = TAILQ_FIRST(&g->turns)) != NULL)
+		set_queue(w,
+		    assign(w) ? &g->turns : &w->client->consumer.stalled);
 	deliver_client_drained(g->cursor);
+}
+
+void
+share_client_resume(struct client *c)
+{
+	struct workers *stalled = &c->consumer.stalled;
+	struct worker *w;
+
+	while ((w = TAILQ_FIRST(stalled)) != NULL && can_accept(c)) {
+		struct share *g = w->share;
+
+		for (int n = 0; n < TURN_MAX && assign(w); n++)
+			share_schedule(g);
+		set_queue(w, TAILQ_EMPTY(&g->ready) ? &g->turns : stalled);
+	}
 }
 
 /* Remove the acknowledged messages at the start of the ring. Return the id of
@@ -242,7 +272,7 @@ dispatch_revoke(struct worker *w)
 {
 	struct shared_message *m;
 
-	end_turn(w);
+	set_queue(w, NULL);
 	while ((m = TAILQ_LAST(&w->held, shared_messages)) != NULL) {
 		unlist(w->share, m);
 		enqueue(w->share, m);

@@ -16,22 +16,19 @@
 #define SHARE_GAP_MAX 100000
 
 TAILQ_HEAD(shared_messages, shared_message);
-TAILQ_HEAD(workers, worker);
 
 /* One connection's part in a shared subscription. */
 struct worker {
 	struct share *share;
 	struct client *client;
-	TAILQ_ENTRY(worker) in_share, in_turn;
+	TAILQ_ENTRY(worker) in_share, in_queue;
 	LIST_ENTRY(worker) on_client;
 	/* The encoded SUBSCRIBE. It is empty once the worker has joined. */
 	struct bk_buf request;
 	uint64_t txn_id;             /* of that request */
 	struct shared_messages held; /* assigned, and not acknowledged */
-	size_t held_bytes;
-	uint32_t nheld;
-	uint32_t credit; /* limit on `nheld` */
-	bool has_turn;   /* is in the queue share.turns */
+	/* share.turns or consumer.stalled, or NULL until the worker has joined */
+	struct workers *queue;
 };
 
 /* A subscription that has workers. */
@@ -41,7 +38,7 @@ struct share {
 	struct client *cursor;
 	struct internal_client internal;
 	struct workers workers;
-	struct workers turns; /* the workers that can accept a message */
+	struct workers turns; /* the workers that are offered messages */
 	/* The worker whose SUBSCRIBE the shard is serving, or NULL. */
 	struct worker *joining;
 	bool requested; /* a SUBSCRIBE of the cursor awaits its response */
@@ -70,13 +67,20 @@ struct shares {
 	struct bk_buf scratch;
 };
 
+/* share.c */
+
+/* Run the share `arg` at the end of this loop iteration. */
+void share_schedule(void *arg);
+
 /* share_dispatch.c */
 
 /* Queue a message that the cursor received. Return 0, or -1 when out of
  * memory. */
 int dispatch_add(struct share *g, const struct bk_hub_response *delivery);
-/* Let a worker take its turn, if it has credit left. */
-void dispatch_offer(struct worker *w);
+/* Return true if the cursor of the share `arg` has read far enough ahead. */
+bool dispatch_is_full(void *arg);
+/* Start assigning messages to a worker that has joined. */
+void dispatch_start(struct worker *w);
 /* Send the queued messages to workers, and let the cursor read more. */
 void dispatch_run(struct share *g);
 /* Apply a worker's encoded outcomes. Return the new consume position, or 0 if

@@ -268,7 +268,6 @@ struct bk_hub_request {
 
 	/* Extensions of SUBSCRIBE and CONSUME; see hedwig_consumer.h. */
 	unsigned role;
-	uint32_t credit;
 	struct bk_bytes outcomes;
 
 	enum bk_hub_query query;
@@ -277,7 +276,7 @@ struct bk_hub_request {
 	 * continues. */
 	uint32_t shard;
 	uint64_t epoch; /* for BK_QUERY_LOST */
-	uint64_t grant; /* for BK_QUERY_CREDIT */
+	uint64_t grant; /* for BK_QUERY_CREDIT and BK_QUERY_HEARTBEAT */
 	/* For a listing: the `next` field of the previous page, or 0 for the
 	 * first page. For BK_QUERY_TOPIC: 1 if the result needs no `first`,
 	 * which can be slow to find. */

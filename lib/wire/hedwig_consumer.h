@@ -8,7 +8,9 @@
 #include "wire/hedwig.h"
 
 /* A client that has sent BK_QUERY_HEARTBEAT on a connection repeats it at this
- * interval, in seconds. */
+ * interval, in seconds. The `grant` of each heartbeat sets the connection's
+ * credit: the most unacknowledged messages that the hub may assign to it, from
+ * all shared subscriptions together. */
 #define BK_HUB_HEARTBEAT_INTERVAL 2
 /* A hub may close such a connection after this many seconds of silence. */
 #define BK_HUB_SILENCE_MAX 20
@@ -18,9 +20,8 @@ enum {
 	/* In a SUBSCRIBE: if the subscription is in use or does not exist, send
 	 * BK_STANDBY_RETRY when that may have changed. */
 	BK_ROLE_STANDBY = 1,
-	/* In a SUBSCRIBE: share the subscription with other workers. The window
-	 * in the preferences is the worker's first credit. In a CONSUME: the
-	 * request has `outcomes` and `credit` instead of a position. */
+	/* In a SUBSCRIBE: share the subscription with other workers. In a
+	 * CONSUME: the request has `outcomes` instead of a position. */
 	BK_ROLE_WORKER = 2,
 };
 

@@ -43,7 +43,6 @@ enum { /* fields of PubSubRequest */
 	F_REQ_RELAY = 1013,   /* wire type: bytes */
 	F_REQ_RESUME = 1040,  /* wire type: bytes */
 	F_REQ_ROLE = 1050,
-	F_REQ_CREDIT_COUNT = 1051,
 	F_REQ_OUTCOMES = 1052, /* wire type: bytes */
 };
 

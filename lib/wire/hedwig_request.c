@@ -65,9 +65,6 @@ set_varint_field(struct bk_hub_request *r, struct outer *o, uint32_t number,
 	case F_REQ_ROLE:
 		r->role = (unsigned)v;
 		break;
-	case F_REQ_CREDIT_COUNT:
-		r->credit = (uint32_t)v;
-		break;
 	case F_REQ_SEEK_TO:
 		r->seek_to = v;
 		break;

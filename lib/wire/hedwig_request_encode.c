@@ -94,7 +94,6 @@ part_write(const struct bk_hub_request *r, uint8_t *p)
 	case BK_HUB_CONSUME:
 		p = subscriber_write(r, F_REQ_CONSUME, p);
 		p = bk_hub_put_nonzero(p, F_REQ_ROLE, r->role);
-		p = bk_hub_put_nonzero(p, F_REQ_CREDIT_COUNT, r->credit);
 		return (bk_hub_put_bytes(p, F_REQ_OUTCOMES, r->outcomes));
 	case BK_HUB_UNSUBSCRIBE:
 		return (subscriber_write(r, F_REQ_UNSUBSCRIBE, p));

@@ -21,23 +21,27 @@ bk_hub_heartbeat_lapsed(const struct bk_hub_link *link)
 	    link->beat_at != 0 && bk_clock_coarse() - link->beat_at > LAPSE);
 }
 
-/* Send a heartbeat if one is due. */
+/* Send a heartbeat if one is due, or if the worker's credit has changed. */
 static void
 heartbeat(struct bk_hub_link *link)
 {
-	static const struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
-	    .query = BK_QUERY_HEARTBEAT};
+	uint32_t credit = link->suspended != 0 ? 0 : link->hub->consumer.credit;
+	const struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
+	    .query = BK_QUERY_HEARTBEAT,
+	    .grant = credit};
 	int64_t now = bk_clock_coarse();
 
 	if (link->state != BK_LINK_IS_UP || !bk_hub_link_has_features(link))
 		return;
-	if (bk_hub_heartbeat_lapsed(link))
+	if (bk_hub_heartbeat_lapsed(link)) {
 		bk_conn_finish(link->conn);
-	else if ((link->beat_at == 0 ||
-		     now - link->beat_at >=
-			 BK_HUB_HEARTBEAT_INTERVAL * BK_SECOND) &&
-	    bk_hub_request_encode(&r, bk_hub_link_out(link)) == 0)
+	} else if ((link->beat_at == 0 || credit != link->beat_credit ||
+		       now - link->beat_at >=
+			   BK_HUB_HEARTBEAT_INTERVAL * BK_SECOND) &&
+	    bk_hub_request_encode(&r, bk_hub_link_out(link)) == 0) {
 		link->beat_at = now;
+		link->beat_credit = credit;
+	}
 }
 
 /* Send heartbeats from the helper thread, while the event loop is blocked. */
@@ -137,15 +141,63 @@ bk_hub_deliver_shared(struct bk_hub_link *link, const struct bk_hub_response *r)
 		(void)s->events->message(s->arg, r);
 }
 
+void
+bk_hub_set_credit(struct bk_hub *h, uint32_t credit)
+{
+	struct bk_hub_link *link;
+
+	h->consumer.credit = credit;
+	TAILQ_FOREACH(link, &h->links, next)
+		heartbeat(link);
+}
+
+void
+bk_hub_suspend(struct bk_hub_sub *s)
+{
+	if (s->state != BK_SUB_ATTACHED || s->route->link->suspended != 0)
+		return;
+	s->route->link->suspended = ++s->hub->consumer.suspensions;
+	heartbeat(s->route->link);
+}
+
+/* Return the hub that has been suspended longest, or NULL. */
+static struct bk_hub_link *
+first_suspended(const struct bk_hub *h)
+{
+	struct bk_hub_link *link, *first = NULL;
+
+	TAILQ_FOREACH(link, &h->links, next)
+		if (link->suspended != 0 &&
+		    (first == NULL || link->suspended < first->suspended))
+			first = link;
+	return (first);
+}
+
+bool
+bk_hub_has_suspended(const struct bk_hub *h)
+{
+	return (first_suspended(h) != NULL);
+}
+
+void
+bk_hub_unsuspend_next(struct bk_hub *h)
+{
+	struct bk_hub_link *link = first_suspended(h);
+
+	if (link == NULL)
+		return;
+	link->suspended = 0;
+	heartbeat(link);
+}
+
 int
-bk_hub_report(struct bk_hub_sub *s, struct bk_bytes outcomes, uint32_t credit)
+bk_hub_report(struct bk_hub_sub *s, struct bk_bytes outcomes)
 {
 	const struct bk_hub_request r = {.op = BK_HUB_CONSUME,
 	    .topic = bk_hub_sub_topic(s),
 	    .subscriber = bk_hub_sub_name(s),
 	    .role = BK_ROLE_WORKER,
-	    .outcomes = outcomes,
-	    .credit = credit};
+	    .outcomes = outcomes};
 
 	if (s->state != BK_SUB_ATTACHED)
 		return (0);

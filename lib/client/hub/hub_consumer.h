@@ -28,10 +28,20 @@ int bk_hub_set_consumer(struct bk_hub *h, unsigned role,
  * standby must poll. `refusal` may be NULL. */
 bool bk_hub_will_notify(const struct bk_hub_sub *s,
     const struct bk_hub_response *refusal);
-/* Send a worker's encoded outcomes, and let the hub assign it up to `credit`
- * messages of the subscription at a time. Without a connection nothing is sent,
- * and the messages will be delivered again. Return 0, or -1 with errno. */
-int bk_hub_report(struct bk_hub_sub *s, struct bk_bytes outcomes,
-    uint32_t credit);
+
+/* The functions below are for workers. */
+
+/* Let each hub that is not suspended assign up to `credit` unacknowledged
+ * messages to this client, from all subscriptions together. */
+void bk_hub_set_credit(struct bk_hub *h, uint32_t credit);
+/* Stop the subscription's hub from assigning any message to this client. */
+void bk_hub_suspend(struct bk_hub_sub *s);
+/* Return whether any hub is suspended. */
+bool bk_hub_has_suspended(const struct bk_hub *h);
+/* End the suspension of the hub that has been suspended longest, if any. */
+void bk_hub_unsuspend_next(struct bk_hub *h);
+/* Send encoded outcomes. Without a connection nothing is sent, and the messages
+ * will be delivered again. Return 0, or -1 with errno. */
+int bk_hub_report(struct bk_hub_sub *s, struct bk_bytes outcomes);
 
 #endif

@@ -211,7 +211,10 @@ struct bk_hub_link {
 	 * this connection; `features` is then the hub's feature level */
 	bool announced;
 	uint32_t features;
-	int64_t beat_at; /* when the last heartbeat was sent, or 0 */
+	int64_t beat_at;      /* when the last heartbeat was sent, or 0 */
+	uint32_t beat_credit; /* the worker credit in that heartbeat */
+	/* position in the order of suspension, or 0; see bk_hub_suspend() */
+	uint64_t suspended;
 	/* delivery credit that has yet to be granted again */
 	size_t credit_used;
 	struct bk_dial *dial;
@@ -243,7 +246,9 @@ struct bk_hub_consumer {
 	unsigned role;
 	void (*retry)(void *arg);
 	void *arg;
-	uint64_t version; /* bk_hub.version at the last update */
+	uint64_t version;     /* bk_hub.version at the last update */
+	uint32_t credit;      /* see bk_hub_set_credit() */
+	uint64_t suspensions; /* the number of suspensions so far */
 };
 
 struct bk_hub {

@@ -54,3 +54,20 @@ has_processed() {
 	sort -u w?.*.got >processed
 	sort a.1.acked | prints_nothing comm -23 - processed
 }
+
+has_all_topics() {
+	[ "$(sort -u w.out | wc -l)" -eq 12 ]
+}
+
+# Each command outlasts the time for which a worker keeps a second hub's message,
+# and one hub's backlog outlasts the test.
+# bats test_tags=slow,store:local
+@test "a worker with slow commands serves the topics of all hubs" {
+	region 2
+	seq -f 'slow%g' 12 >slow.topics
+	hub-sub -s y -c 0 --topics slow.topics
+	awk '{ for (i = 0; i < 300; i++) print $1, i }' slow.topics | hub-pub -i '%t %s'
+	start w hub-sub -s y --shared --topics slow.topics -- \
+	    sh -c 'sleep 0.6; echo "$HUB_TOPIC"'
+	wait_until 120 has_all_topics
+}

@@ -74,6 +74,39 @@ feed_until_each_has_output() {
 	wait_until 60 lag_is 0 u
 }
 
+@test "a worker holds only its window, however many topics have a backlog" {
+	minimal_region
+	seq -f 't%g' 50 >topics
+	sub -s x -c 0 --topics topics
+	sed 's/$/ slow/' topics | hub-pub -i '%t %s'
+	start a hub-sub -s x --shared --topics topics -- "${job[@]}"
+	wait_until 60 test -e began
+	# The second worker keeps the hub's delivery counts in memory.
+	mkfifo ids
+	exec 7<>ids
+	start b sh -c 'exec hub-sub -s x --shared --topics topics --window 50 \
+	    --ack=fd:8 -o "%d\n" 8<ids'
+	wait_until 60 has_lines 49 b.out
+	stop a KILL
+	rm began
+	wait_until 60 has_lines 50 b.out
+	[ "$(grep -cx 1 b.out)" -eq 49 ]
+	stop b KILL
+}
+
+@test "a worker serves every topic while one of them has a backlog" {
+	minimal_region
+	sub -s x -c 0 t u v
+	seq 100000 | hub-pub t
+	start a hub-sub -s x --shared t u v -- "${job[@]}"
+	wait_until 60 test -s a.out
+	hub-pub -m second u
+	hub-pub -m third v
+	wait_until 60 grep -qx 'second 1' a.out
+	wait_until 60 grep -qx 'third 1' a.out
+	[ "$(sub -s x --lag t)" -gt 0 ]
+}
+
 @test "a dead worker's message goes to another with a higher delivery count" {
 	minimal_region
 	sub -s x -c 0 t
@@ -173,6 +206,11 @@ feed_until_each_has_output() {
 	[ "$status" -eq 77 ]
 	hub-pub -H k=2 -m other t
 	wait_until 60 grep -qx other c.out
+	start standby hub-sub -s x --shared --wait --where k=3 t
+	run -75 sub -s x --shared --wait=100ms --where k=3 t
+	stop c
+	hub-pub -H k=3 -m last t
+	wait_until 60 grep -qx last standby.out
 }
 
 @test "workers share a pattern, including topics that are created later" {

@@ -22,16 +22,6 @@ stand_by() {
 	wait_until 60 grep -qx waiting "$1.standby.out"
 }
 
-# on_stopped_terminal COMMAND...: execs the command with its standard output on a
-# terminal that is never read.
-on_stopped_terminal() {
-	exec python3 -c 'import os, sys
-master, slave = os.openpty()
-os.set_inheritable(master, True)
-os.dup2(slave, 1)
-os.execvp(sys.argv[1], sys.argv[1:])' "$@"
-}
-
 # bats test_tags=slow
 @test "a frozen consumer or worker is replaced, and slow consumers are not" {
 	local name
@@ -47,7 +37,9 @@ os.execvp(sys.argv[1], sys.argv[1:])' "$@"
 	start command hub-sub -s command command -- sh -c \
 	    'until [ -e go ] || [ ! -e unread ]; do sleep 0.5; done'
 	start pipe sh -c 'exec hub-sub -s pipe pipe >unread'
-	start terminal on_stopped_terminal hub-sub -s terminal terminal
+	start pty socat -u PIPE PTY,link=unread.tty
+	wait_until 60 test -e unread.tty
+	start terminal sh -c 'exec hub-sub -s terminal terminal >unread.tty'
 	start alone hub-sub -s alone alone
 	start frozen hub-sub -s frozen frozen
 	start worker1 hub-sub -s pool --shared pool
@@ -117,7 +109,7 @@ is_quiet() {
 	    [ $((after - before)) -lt 1000 ]
 }
 
-# bats test_tags=slow
+# bats test_tags=slow,extra
 @test "a standby does not poll, and takes over when the consumer exits or dies" {
 	minimal_region
 	seq -f 't%g' 2000 >topics
