@@ -6,32 +6,21 @@
  */
 #include "hub-relay/persistence/message_record.h"
 
+#include "base/varint.h"
 #include "wire/hedwig_fields.h"
 #include "wire/pb.h"
-
-static inline size_t
-varint_size(uint64_t v)
-{
-	return ((size_t)(70 - __builtin_clzll(v | 1)) / 7);
-}
 
 /* Return the size of a bytes field whose tag takes one byte. */
 static inline size_t
 field_size(size_t len)
 {
-	return (1 + varint_size(len) + len);
+	return (1 + bk_varint_size(len) + len);
 }
 
-static inline uint8_t *
-put_varint(uint8_t *p, uint64_t v)
-{
-	return (p + bk_varint_put(p, v));
-}
-
-static inline uint8_t *
+static inline __attribute__((always_inline)) uint8_t *
 put_tagged(uint8_t *p, unsigned field, unsigned wire, uint64_t v)
 {
-	return (put_varint(put_varint(p, field << 3 | wire), v));
+	return (bk_varint_store(bk_varint_store(p, field << 3 | wire), v));
 }
 
 static inline uint8_t *
@@ -42,7 +31,7 @@ put_raw(uint8_t *p, struct bk_bytes bytes)
 	return (p + bytes.len);
 }
 
-static inline uint8_t *
+static inline __attribute__((always_inline)) uint8_t *
 put_field(uint8_t *p, unsigned field, struct bk_bytes bytes)
 {
 	return (put_raw(put_tagged(p, field, BK_PB_BYTES, bytes.len), bytes));
@@ -51,7 +40,7 @@ put_field(uint8_t *p, unsigned field, struct bk_bytes bytes)
 static inline size_t
 id_size(const struct bk_hub_message *m)
 {
-	return (1 + varint_size(m->id) + m->vector.len);
+	return (1 + bk_varint_size(m->id) + m->vector.len);
 }
 
 static size_t
@@ -64,8 +53,8 @@ message_size(const struct bk_hub_message *m)
 	if (m->header.data != NULL)
 		size += field_size(m->header.len);
 	if (m->time_ms != 0)
-		size += varint_size(F_MSG_TIME << 3) +
-		    varint_size((uint64_t)m->time_ms);
+		size += bk_varint_size(F_MSG_TIME << 3) +
+		    bk_varint_size((uint64_t)m->time_ms);
 	return (size);
 }
 
@@ -89,20 +78,20 @@ message_record_put(const struct record *r, const struct bk_hub_message *m,
     struct bk_buf *out)
 {
 	size_t message = message_size(m);
-	size_t len = varint_size(r->topic) + varint_size(r->id) +
-	    varint_size(r->producer) + varint_size(r->number) +
-	    varint_size((uint64_t)r->time_ms) + message;
-	uint8_t *p = bk_buf_reserve(out, field_size(len));
+	size_t len = bk_varint_size(r->topic) + bk_varint_size(r->id) +
+	    bk_varint_size(r->producer) + bk_varint_size(r->number) +
+	    bk_varint_size((uint64_t)r->time_ms) + message;
+	uint8_t *p = bk_buf_reserve(out, field_size(len) + BK_VARINT_SLACK);
 
 	if (p == NULL)
 		return (0);
 	*p++ = REC_MSG;
-	p = put_varint(p, len);
-	p = put_varint(p, r->topic);
-	p = put_varint(p, r->id);
-	p = put_varint(p, r->producer);
-	p = put_varint(p, r->number);
-	put_message(put_varint(p, (uint64_t)r->time_ms), m);
+	p = bk_varint_store(p, len);
+	p = bk_varint_store(p, r->topic);
+	p = bk_varint_store(p, r->id);
+	p = bk_varint_store(p, r->producer);
+	p = bk_varint_store(p, r->number);
+	put_message(bk_varint_store(p, (uint64_t)r->time_ms), m);
 	bk_buf_commit(out, field_size(len));
 	return (message);
 }

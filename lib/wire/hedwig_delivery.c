@@ -93,9 +93,11 @@ skip_tag(const uint8_t *p, const uint8_t *end, uint64_t tag)
 }
 
 /* Decode a Message that has just a body, a region, a local id and a time, in
- * that order, as most messages do. Return false for any other input. */
+ * that order, as most messages do. Return false for any other input. The bytes up
+ * to `limit` are readable, which lets the last varint be loaded as one word. */
 static bool
-decode_plain(struct bk_bytes encoded, struct bk_hub_message *m)
+decode_plain(struct bk_bytes encoded, const uint8_t *limit,
+    struct bk_hub_message *m)
 {
 	const uint8_t *p = encoded.data, *end = p + encoded.len;
 	struct bk_bytes id;
@@ -111,7 +113,7 @@ decode_plain(struct bk_bytes encoded, struct bk_hub_message *m)
 		end, &m->id) != p)
 		return (false);
 	p = skip_tag(p, end, TAG(F_MSG_TIME, BK_PB_VARINT));
-	p = bk_varint_get(p, end, &time_ms);
+	p = bk_varint_get(p, limit, &time_ms);
 	m->has_id = true;
 	m->time_ms = (int64_t)time_ms;
 	m->vector = m->header = (struct bk_bytes){NULL, 0};
@@ -127,6 +129,6 @@ bk_hub_deliveries_next(struct bk_cursor *batch, struct bk_bytes *encoded,
 	if (p == NULL)
 		return (false);
 	batch->p = p;
-	return (decode_plain(*encoded, m) ||
+	return (decode_plain(*encoded, batch->end, m) ||
 	    bk_hub_message_decode(*encoded, m) == BK_OK);
 }
