@@ -2,7 +2,8 @@
  * add_pipeline_unit.c - collects entries into units and encodes them.
  *
  * A unit starts as one entry in BookKeeper's format, and becomes a batch when a
- * second entry joins it. It is sent when it is full, or as soon as control
+ * second entry joins it. A large entry that is to be compressed starts a batch at
+ * once. A unit is sent when it is full, or as soon as control
  * returns to the event loop.
  */
 #include "client/core/add_pipeline.h"
@@ -14,7 +15,7 @@
 
 /* Unless it is compressed, an entry of this size gains nothing from a batch. */
 #define LARGE_ENTRY ((size_t)8 * 1024)
-/* Two entries of this size fill a batch, so one is worth compressing alone. */
+/* An entry of this size is worth compressing even if no other joins it. */
 #define LONE_ENTRY (BK_BATCH_PAYLOAD_MAX / 2)
 /* A smaller batch says little about how well the input compresses. */
 #define SAMPLE_MIN 4096
@@ -110,8 +111,6 @@ on_packed(void *arg)
 		p->events->fatal(p->arg, BK_ENOMEM);
 }
 
-static int start_batches(struct bk_pipeline *p, struct bk_unit *u);
-
 void
 bk_pipeline_flush(void *arg)
 {
@@ -127,10 +126,7 @@ bk_pipeline_flush(void *arg)
 		p->skip--;
 	for (int i = 0; i < bk_unit_write_sets(u); i++)
 		u->positions |= bk_pipeline_write_set(p, u->first + i);
-	if (u->job == NULL && compress && u->payload >= LONE_ENTRY &&
-	    u->payload <= BK_BATCH_PAYLOAD_MAX && start_batches(p, u) != 0)
-		p->events->fatal(p->arg, BK_ENOMEM);
-	else if (u->job == NULL)
+	if (u->job == NULL)
 		send_unit(u);
 	else if (bk_pack_job_run(u->job, compress, on_packed, u))
 		on_packed(u);
@@ -152,42 +148,6 @@ static size_t
 entry_size(const struct bk_pipeline *p, const struct bk_batch_entry *e)
 {
 	return (BK_ENTRY_HEADER + p->digester.size + e->payload.len);
-}
-
-/* Start a unit with one entry. */
-static int
-open_unit(struct bk_pipeline *p, struct bk_batch_entry *e)
-{
-	struct bk_unit *u = calloc(1,
-	    sizeof(*u) + (size_t)p->quorum.ensemble_size * sizeof(*u->parts));
-	size_t size = entry_size(p, e);
-
-	if (u == NULL)
-		return (-1);
-	u->pipeline = p;
-	u->parts[0] = (struct bk_unit_part){.body = malloc(size),
-	    .len = size,
-	    .first = p->next};
-	if (u->parts[0].body == NULL || bk_pipeline_append(p, u) != 0) {
-		bk_unit_free(u);
-		return (-1);
-	}
-	if (p->stamps) {
-		int64_t now = p->env->ops->wall_ms(p->env);
-
-		if (now > p->time_ms)
-			p->time_ms = now;
-		e->time_ms = p->time_ms;
-	}
-	encode_entry(p, e, u->parts[0].body);
-	u->first = p->next;
-	u->time_ms = e->time_ms;
-	u->tick = p->tick;
-	p->open = u;
-	p->entry_max = should_compress(p) ? BK_BATCH_PAYLOAD_MAX : LARGE_ENTRY;
-	if (!p->stopped)
-		p->env->ops->timer_set(p->flush, 0);
-	return (0);
 }
 
 /* Add an entry to the batches of its write set. */
@@ -226,18 +186,25 @@ add_encoded(const struct bk_pipeline *p, struct bk_pack_job *job,
 	return (add_to_batches(p, job, &e));
 }
 
-/* Move the unit's only entry into a batch, or into one batch per bookie if the
- * entries are striped. */
+/* Give a unit an empty batch, or one per bookie if the entries are striped. */
 static int
-start_batches(struct bk_pipeline *p, struct bk_unit *u)
+create_batches(struct bk_pipeline *p, struct bk_unit *u)
 {
 	const struct bk_quorum *q = &p->quorum;
-	struct bk_unit_part *only = &u->parts[0];
 
 	u->batched = true;
 	u->striped = q->write_quorum < q->ensemble_size;
 	u->job = bk_pack_job_new(p->packer, u->striped ? q->ensemble_size : 1);
-	if (u->job == NULL ||
+	return (u->job == NULL ? -1 : 0);
+}
+
+/* Move the unit's only entry into new batches. */
+static int
+start_batches(struct bk_pipeline *p, struct bk_unit *u)
+{
+	const struct bk_unit_part *only = &u->parts[0];
+
+	if (create_batches(p, u) != 0 ||
 	    add_encoded(p, u->job, (struct bk_bytes){only->body, only->len},
 		u->time_ms) != 0)
 		return (-1);
@@ -246,23 +213,78 @@ start_batches(struct bk_pipeline *p, struct bk_unit *u)
 }
 
 static int
-extend_unit(struct bk_pipeline *p, struct bk_unit *u, struct bk_batch_entry *e)
+add_to_job(struct bk_pipeline *p, struct bk_pack_job *job,
+    struct bk_batch_entry *e)
 {
 	size_t size = entry_size(p, e);
 	uint8_t *entry;
 
-	if (u->job == NULL && start_batches(p, u) != 0)
-		return (-1);
-	if (p->stamps)
-		e->time_ms = p->time_ms;
 	e->digest = (int)p->digester.type;
 	if (p->digester.type != BK_DIGEST_HMAC)
-		return (add_to_batches(p, u->job, e));
+		return (add_to_batches(p, job, e));
 	if ((entry = bk_buf_reserve(&p->scratch, size)) == NULL)
 		return (-1);
 	encode_entry(p, e, entry);
 	return (
-	    add_encoded(p, u->job, (struct bk_bytes){entry, size}, e->time_ms));
+	    add_encoded(p, job, (struct bk_bytes){entry, size}, e->time_ms));
+}
+
+/* Put the first entry into a unit. */
+static int
+add_first(struct bk_pipeline *p, struct bk_unit *u, struct bk_batch_entry *e)
+{
+	struct bk_unit_part *only = &u->parts[0];
+
+	if (e->payload.len >= LONE_ENTRY && e->payload.len <= p->entry_max)
+		return (
+		    create_batches(p, u) != 0 ? -1 : add_to_job(p, u->job, e));
+	only->len = entry_size(p, e);
+	only->first = p->next;
+	if ((only->body = malloc(only->len)) == NULL)
+		return (-1);
+	encode_entry(p, e, only->body);
+	return (0);
+}
+
+/* Start a unit with one entry. */
+static int
+open_unit(struct bk_pipeline *p, struct bk_batch_entry *e)
+{
+	struct bk_unit *u = calloc(1,
+	    sizeof(*u) + (size_t)p->quorum.ensemble_size * sizeof(*u->parts));
+
+	if (u == NULL)
+		return (-1);
+	u->pipeline = p;
+	if (p->stamps) {
+		int64_t now = p->env->ops->wall_ms(p->env);
+
+		if (now > p->time_ms)
+			p->time_ms = now;
+		e->time_ms = p->time_ms;
+	}
+	p->entry_max = should_compress(p) ? BK_BATCH_PAYLOAD_MAX : LARGE_ENTRY;
+	if (add_first(p, u, e) != 0 || bk_pipeline_append(p, u) != 0) {
+		bk_unit_free(u);
+		return (-1);
+	}
+	u->first = p->next;
+	u->time_ms = e->time_ms;
+	u->tick = p->tick;
+	p->open = u;
+	if (!p->stopped)
+		p->env->ops->timer_set(p->flush, 0);
+	return (0);
+}
+
+static int
+extend_unit(struct bk_pipeline *p, struct bk_unit *u, struct bk_batch_entry *e)
+{
+	if (u->job == NULL && start_batches(p, u) != 0)
+		return (-1);
+	if (p->stamps)
+		e->time_ms = p->time_ms;
+	return (add_to_job(p, u->job, e));
 }
 
 static bool
