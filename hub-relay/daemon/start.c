@@ -160,6 +160,8 @@ set_up_clients(struct relay *r)
 
 	relay_derive_clients(r);
 	r->hub.session->client.thread_loop = r->hub.session->loop;
+	/* Most messages are deleted soon, so speed matters more than size. */
+	r->hub.session->client.compress_fast = true;
 	return (status);
 }
 

@@ -61,6 +61,9 @@ struct bk_batch_entry {
 struct bk_zstd {
 	void *compressor;
 	void *decompressor;
+	/* Set before the first use to compress about a quarter faster, into batches
+	 * that are about a third larger. */
+	bool fast;
 };
 void bk_zstd_fini(struct bk_zstd *z);
 

@@ -171,17 +171,17 @@ complete_body(struct bk_batch_builder *b)
 /* Create a compressor for the fastest of zstd's regular levels. Log lines
  * consist of a few long, recurring strings between short random fields. Ignoring
  * short matches and remembering few positions makes them both smaller and
- * quicker to compress. */
+ * quicker to compress. Level -1 also omits the entropy coding of literals. */
 static ZSTD_CCtx *
-compressor_new(void)
+compressor_new(bool fast)
 {
 	ZSTD_CCtx *c = ZSTD_createCCtx();
 
 	if (c == NULL)
 		return (NULL);
-	(void)ZSTD_CCtx_setParameter(c, ZSTD_c_compressionLevel, 1);
+	(void)ZSTD_CCtx_setParameter(c, ZSTD_c_compressionLevel, fast ? -1 : 1);
 	(void)ZSTD_CCtx_setParameter(c, ZSTD_c_minMatch, 7);
-	(void)ZSTD_CCtx_setParameter(c, ZSTD_c_hashLog, 12);
+	(void)ZSTD_CCtx_setParameter(c, ZSTD_c_hashLog, fast ? 10 : 12);
 	return (c);
 }
 
@@ -195,7 +195,8 @@ compress(struct bk_zstd *z, struct bk_bytes body, uint8_t *out)
 	if (z == NULL || body.len < COMPRESS_MIN ||
 	    body.len > BK_BATCH_DECODED_MAX)
 		return (0);
-	if (z->compressor == NULL && (z->compressor = compressor_new()) == NULL)
+	if (z->compressor == NULL &&
+	    (z->compressor = compressor_new(z->fast)) == NULL)
 		return (0);
 	size = ZSTD_compress2(z->compressor, out,
 	    body.len - body.len / SAVING_DIVISOR, body.data, body.len);

@@ -75,6 +75,8 @@ struct bk_client {
 	unsigned wire_version;
 	/* Batches are not compressed; the setting "compression none". */
 	bool uncompressed;
+	/* Writers compress for speed rather than size; see bk_zstd.fast. */
+	bool compress_fast;
 	/* If not NULL, this is the event loop of `env`, and writers may use
 	 * threads to compress bulk input. */
 	struct bk_loop *thread_loop;

@@ -6,7 +6,9 @@
 
 /* One thread fills batches about as fast as three threads compress them. */
 #define WORKERS_MAX 3
+/* A worker takes this many jobs, or as many small jobs as fill QUEUE_BYTES. */
 #define JOBS_PER_WORKER 4
+#define QUEUE_BYTES (JOBS_PER_WORKER * BK_BATCH_PAYLOAD_MAX)
 /* Unused jobs that keep their buffers. */
 #define SPARES_MAX (WORKERS_MAX * JOBS_PER_WORKER + 2)
 /* Passing a smaller job to a thread costs more than it saves. */
@@ -51,6 +53,9 @@ bk_packer_acquire(struct bk_client *c)
 			return (NULL);
 		c->packer->c = c;
 		c->packer->nworkers = count_workers(c);
+		c->packer->own.zstd.fast = c->compress_fast;
+		for (int i = 0; i < WORKERS_MAX; i++)
+			c->packer->workers[i].zstd.fast = c->compress_fast;
 	}
 	c->packer->refs++;
 	return (c->packer);
@@ -179,26 +184,30 @@ on_job_done(struct bk_job *base)
 		bk_pack_job_free(job);
 }
 
-static bool
-is_bulk(const struct bk_pack_job *job)
+static size_t
+job_bytes(const struct bk_pack_job *job)
 {
 	size_t bytes = 0;
 
 	for (int i = 0; i < job->npacks; i++)
 		bytes += bk_buf_len(&job->packs[i].builder.payloads);
-	return (bytes >= BULK_BYTES);
+	return (bytes);
 }
 
-/* Pass the job to the least busy worker. Return false if none can take it. */
+/* Pass the job to the least busy worker. Return false if the job is too small
+ * for that, or if no worker can take it. */
 static bool
 submit(struct bk_packer *p, struct bk_pack_job *job)
 {
 	struct bk_pack_worker *w = &p->workers[0];
+	size_t bytes = job_bytes(job);
 
 	for (int i = 1; i < p->nworkers; i++)
 		if (p->workers[i].jobs < w->jobs)
 			w = &p->workers[i];
-	if (p->nworkers == 0 || w->jobs == JOBS_PER_WORKER ||
+	if (p->nworkers == 0 || bytes < BULK_BYTES ||
+	    (w->jobs >= JOBS_PER_WORKER &&
+		(size_t)(w->jobs + 1) * bytes > QUEUE_BYTES) ||
 	    (w->thread == NULL &&
 		(w->thread = bk_worker_thread_new(p->c->thread_loop)) == NULL))
 		return (false);
@@ -219,7 +228,7 @@ bk_pack_job_run(struct bk_pack_job *job, bool compress, void (*done)(void *arg),
 	job->compress = compress;
 	job->done = done;
 	job->arg = arg;
-	if (compress && is_bulk(job) && submit(job->packer, job))
+	if (compress && submit(job->packer, job))
 		return (false);
 	encode(job, &job->packer->own);
 	return (true);
