@@ -36,6 +36,9 @@
 /* Number of entries that are fetched together. Decompressing more at once would
  * leave the subscriber without messages for too long. */
 #define AHEAD_RUN 4
+/* Number of cached entries that a session gets in one loop iteration. Larger
+ * writes wake the subscriber less often. */
+#define BURST_MAX 4
 
 struct catchup {
 	struct index_walk *walk;
@@ -288,21 +291,23 @@ send_entry(struct sub_session *a, struct entry_reader *reader,
 	struct catchup *c = a->catchup;
 	struct record m[DELIVER_MAX];
 	size_t n;
-	bool sent;
+	bool sent, wants_more;
 
 	d->now_ms = d->events.clock(d->arg);
 	if (c->resume.len == payload.len) {
 		reader->at.p = payload.data + c->resume.offset;
 		reader->left = c->resume.left;
 	}
-	while (a->next <= c->hits[c->i].last || d->nbehind > 1) {
+	/* After its own messages, the session reads on for other sessions. */
+	while ((wants_more = a->next <= c->hits[c->i].last) || d->nbehind > 1) {
 		c->resume.len = payload.len;
 		c->resume.offset = (size_t)(reader->at.p - payload.data);
 		c->resume.left = reader->left;
-		if (a->next <= c->hits[c->i].last && !window_open(a))
+		if (wants_more && !window_open(a))
 			return (false);
-		n = window_capacity(a, DELIVER_MAX);
-		if ((n = read_run(reader, m, n > 0 ? n : 1)) == 0)
+		n = read_run(reader, m,
+		    wants_more ? window_capacity(a, DELIVER_MAX) : DELIVER_MAX);
+		if (n == 0)
 			break;
 		sent = m->topic != a->topic || session_send(a, m, n);
 		share_messages(d, m, n);
@@ -403,33 +408,51 @@ finish(struct sub_session *a)
 	session_caught_up(a);
 }
 
-static void
-on_entry(void *arg, enum bk_status status, const struct log_entry *entry)
+/* Handle the result of reading the entry of the current hit. Return true if the
+ * session has moved on to the next hit, or false if it has stopped reading. */
+static bool
+use_entry(struct sub_session *a, enum bk_status status,
+    const struct log_entry *entry)
 {
-	struct sub_session *a = arg;
 	struct catchup *c = a->catchup;
 	struct entry_reader reader;
 
-	c->read = NULL;
 	if (status == BK_OK)
 		status = entry_open(&reader, entry->payload);
 	if (c->hits[c->i].last < a->next) {
 		/* The session already got this entry's messages when another
 		 * session read them; see share_messages(). */
-		read_next(a);
 	} else if (status == BK_ENOENTRY || status == LOG_LOST) {
 		c->missing = c->hits[c->i].last;
-		next_hit(c);
-		read_next(a);
 	} else if (status != BK_OK) {
 		failed(a, status);
+		return (false);
 	} else if (!send_entry(a, &reader, entry->payload)) {
 		suspend(a);
 		session_block(a);
+		return (false);
 	} else {
 		c->entries++;
-		next_hit(c);
-		read_next(a);
+	}
+	next_hit(c);
+	return (true);
+}
+
+static void
+on_entry(void *arg, enum bk_status status, const struct log_entry *entry)
+{
+	struct sub_session *a = arg;
+	struct catchup *c = a->catchup;
+
+	c->read = NULL;
+	for (int n = 1; use_entry(a, status, entry); n++) {
+		status = BK_OK;
+		if (n == BURST_MAX || c->i == c->n ||
+		    (entry = log_cached(a->deliver->log, c->hits[c->i].pos)) ==
+			NULL) {
+			read_next(a);
+			return;
+		}
 	}
 }
 

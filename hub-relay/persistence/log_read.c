@@ -506,6 +506,14 @@ log_read(struct log *l, struct bk_shard_position pos, log_read_cb *cb,
 	return (r);
 }
 
+const struct log_entry *
+log_cached(struct log *l, struct bk_shard_position pos)
+{
+	const struct cached_entry *k = cache_find(l->cache, l->cache_key, pos);
+
+	return (k != NULL ? &k->entry : NULL);
+}
+
 void
 log_read_cancel(struct log_read *r)
 {
