@@ -11,6 +11,7 @@ struct cache {
 	size_t n;
 	size_t bytes, max;
 	uint32_t last_key;
+	size_t in_flight;
 	TAILQ_HEAD(lru_list, cached_entry) lru; /* most recently used first */
 };
 
@@ -18,6 +19,12 @@ uint32_t
 cache_new_key(struct cache *c)
 {
 	return (++c->last_key);
+}
+
+size_t *
+cache_in_flight(struct cache *c)
+{
+	return (&c->in_flight);
 }
 
 struct cached_entry *

@@ -156,7 +156,15 @@ send_one(struct log *l, struct log_ledger *to)
 	l->waiting_bytes -= len;
 	STAILQ_INSERT_TAIL(&l->sent, k, queue);
 	l->nsent++;
+	*l->hub_in_flight += len;
 	return (true);
+}
+
+static bool
+may_send(const struct log *l)
+{
+	return (l->nsent < LOG_IN_FLIGHT_OWN ||
+	    *l->hub_in_flight < LOG_IN_FLIGHT_BYTES);
 }
 
 /* Send waiting entries until the in-flight limit is reached. */
@@ -169,7 +177,7 @@ send_due(struct log *l)
 	 * entry to send. */
 	if (l->status == BK_OK && l->rolled != NULL)
 		(void)log_ledger(l);
-	while (l->status == BK_OK && l->nsent < LOG_IN_FLIGHT_MAX) {
+	while (l->status == BK_OK && may_send(l)) {
 		if (STAILQ_EMPTY(&l->waiting) && l->nsent == 0)
 			log_end_entry(l);
 		if (STAILQ_EMPTY(&l->waiting) || (to = log_ledger(l)) == NULL ||
@@ -214,6 +222,7 @@ log_acked(struct log *l, int64_t last_entry)
 	    (int64_t)k->entry.pos.entry <= last_entry) {
 		STAILQ_REMOVE_HEAD(&l->sent, queue);
 		l->nsent--;
+		*l->hub_in_flight -= k->entry.payload.len;
 		if (!notify_stored(l, k))
 			return;
 	}
@@ -295,6 +304,7 @@ log_new(struct bk_client *c, struct claim *claim, struct cache *cache,
 	l->claim = claim;
 	l->cache = cache;
 	l->cache_key = cache_new_key(cache);
+	l->hub_in_flight = cache_in_flight(cache);
 	l->events = *events;
 	l->arg = arg;
 	l->shard = claim_shard(claim);
@@ -323,15 +333,19 @@ log_roll_at(struct log *l, size_t bytes)
 	l->ledger_size = bytes;
 }
 
-static void
+/* Empty a queue, and return the total size of its entries. */
+static size_t
 drop_all(struct entry_queue *q)
 {
 	struct cached_entry *k;
+	size_t bytes = 0;
 
 	while ((k = STAILQ_FIRST(q)) != NULL) {
 		STAILQ_REMOVE_HEAD(q, queue);
+		bytes += k->entry.payload.len;
 		cached_unref(k);
 	}
+	return (bytes);
 }
 
 void
@@ -342,8 +356,8 @@ log_free(struct log *l)
 	log_replay_free(l);
 	log_reads_free(l);
 	log_ledgers_free(l);
-	drop_all(&l->waiting);
-	drop_all(&l->sent);
+	(void)drop_all(&l->waiting);
+	*l->hub_in_flight -= drop_all(&l->sent);
 	bk_buf_fini(&l->out);
 	l->client->env->ops->timer_free(l->wake_timer);
 	bk_free_when_unpinned(&l->pins, l);

@@ -7,8 +7,9 @@
  * position: the ledger's number in the chain and the entry id.
  *
  * Batching uses no timer. An entry is sent when no other is in flight, or when
- * it reaches LOG_ENTRY_SIZE bytes. At most LOG_IN_FLIGHT_MAX entries are in
- * flight.
+ * it reaches LOG_ENTRY_SIZE bytes. A log may always have LOG_IN_FLIGHT_OWN
+ * entries in flight, and more while all logs of the hub together have less than
+ * LOG_IN_FLIGHT_BYTES in flight.
  *
  * A ledger is listed in the shard's node before its first entry is sent. The
  * log rolls over to a new ledger at LOG_LEDGER_SIZE bytes, or on request. While
@@ -27,8 +28,9 @@
 /* The ledger writer compresses an entry of this size as a batch of its own, so
  * reading one entry decompresses no other. */
 #define LOG_ENTRY_SIZE 65536
-/* Enough entries to keep compression busy while the bookies sync. */
-#define LOG_IN_FLIGHT_MAX 16
+#define LOG_IN_FLIGHT_OWN 4
+/* Enough to keep compression busy while the bookies sync. */
+#define LOG_IN_FLIGHT_BYTES ((size_t)8 << 20)
 #define LOG_LEDGER_SIZE (32 << 20)
 
 /* The status of a read of a permanently lost entry. Either an operator declared

@@ -45,13 +45,14 @@ struct log {
 	struct bk_buf out;
 	uint32_t nrecords;
 	bool needs_version_2; /* applies to the entry in `out` */
-	int64_t since; /* when the first record was appended to `out` */
+	int64_t since;        /* when the first record was appended to `out` */
 	uint64_t tickets, stored;
 
 	struct entry_queue waiting; /* complete entries that are not sent yet */
 	size_t waiting_bytes;
 	struct entry_queue sent; /* entries in flight to the current ledger */
 	unsigned nsent;
+	size_t *hub_in_flight; /* bytes in `sent`, over all logs of the hub */
 	bool was_full;
 
 	struct log_ledger *current, *next;

@@ -6,6 +6,8 @@
  */
 #include "t/lib/fixtures/hub_owner.h"
 
+#include "hub-relay/persistence/cache.h"
+
 static void
 test_batching(void)
 {
@@ -53,6 +55,42 @@ test_backpressure(void)
 	ok(log_full(o.log), "the log becomes full");
 	ok(owner_settled(&o), "the records are stored");
 	is_int(o.rooms, 1, "drained() is called once");
+	owner_drop(&o);
+	sim_cluster_free(c);
+}
+
+/* Append full entries until the log is full. Return the number in flight. */
+static size_t
+fill(struct owner *o)
+{
+	size_t before = *cache_in_flight(o->cache);
+
+	for (int i = 0; i < 1000 && !log_full(o->log); i++)
+		owner_put(o, LOG_ENTRY_SIZE);
+	return ((*cache_in_flight(o->cache) - before) / LOG_ENTRY_SIZE);
+}
+
+static void
+test_in_flight(void)
+{
+	struct sim_cluster *c = sim_cluster_new(2, 3);
+	struct owner o = {0};
+
+	tap_case("the logs of a hub share a limit on the bytes in flight");
+	(void)owner_open(&o, c, "a");
+	owner_put(&o, 1);
+	ok(owner_settled(&o), "the first ledger is created");
+	is_int(fill(&o), LOG_IN_FLIGHT_BYTES / LOG_ENTRY_SIZE,
+	    "a single busy log uses the whole limit");
+	ok(owner_settled(&o), "its records are stored");
+	is_int(*cache_in_flight(o.cache), 0, "nothing is in flight then");
+	*cache_in_flight(o.cache) = LOG_IN_FLIGHT_BYTES;
+	is_int(fill(&o), LOG_IN_FLIGHT_OWN,
+	    "a log sends a few entries while others use the whole limit");
+	log_free(o.log);
+	o.log = NULL;
+	is_int(*cache_in_flight(o.cache), LOG_IN_FLIGHT_BYTES,
+	    "the entries of a freed log no longer count");
 	owner_drop(&o);
 	sim_cluster_free(c);
 }
@@ -279,6 +317,7 @@ main(void)
 {
 	test_batching();
 	test_backpressure();
+	test_in_flight();
 	test_roll();
 	test_fenced();
 	test_reads();
