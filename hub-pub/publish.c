@@ -223,6 +223,10 @@ run(struct publish *p)
 		bk_log(BK_LOG_ERROR, "%s", strerror(errno));
 		status = BK_ESYS;
 	}
+	/* Only -o prints ids, and only a single topic fills batches. */
+	if (status == BK_OK && p->o->hubs.window_messages == 0 &&
+	    p->o->feed.format == NULL && p->o->line == NULL)
+		bk_hub_allow_bulk_window(p->hubs->hub);
 	bk_ingest_opened(p->feed, status);
 	p->running = status == BK_OK;
 	if (p->running)

@@ -18,8 +18,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* How many sequence numbers are remembered per producer. No client has more
- * unacknowledged messages than this, so every resent message is recognized. */
+/* How many sequence numbers are remembered per producer. An older number counts
+ * as stored, because a producer's messages are stored in order, but its message
+ * id is unknown. A client that needs ids has no more messages in flight. */
 #define DEDUP_WINDOW 16384
 
 struct producers;

@@ -113,6 +113,10 @@ int bk_hub_publish(struct bk_hub *h, struct bk_bytes topic,
  * `tag` + 1 and so on. */
 size_t bk_hub_publish_more(struct bk_hub *h, const struct bk_bytes *bodies,
     size_t n, struct bk_bytes header, uintptr_t tag);
+/* Allow 65535 unacknowledged messages once a hub has accepted a batch, so that
+ * publishing continues during a slow sync. A hub still recognizes every resent
+ * message, but published() gets the id 0 for those before the last 16384. */
+void bk_hub_allow_bulk_window(struct bk_hub *h);
 
 struct bk_hub_sub_params {
 	struct bk_bytes topic, subscriber;

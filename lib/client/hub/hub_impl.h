@@ -258,6 +258,7 @@ struct bk_hub {
 	void *arg;
 	int64_t timeout;
 	size_t window_messages, window_bytes;
+	bool allows_bulk_window; /* see bk_hub_allow_bulk_window() */
 
 	/* Storage for pending requests. */
 	struct bk_hub_call **chunks;

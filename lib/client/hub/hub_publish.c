@@ -23,7 +23,7 @@
 #include <sys/param.h>
 
 /* number of bits for a topic's count of unacknowledged messages; the count can
- * reach BK_HUB_WINDOW */
+ * reach BULK_WINDOW */
 #define PENDING_BITS 16
 #define PENDING_MASK ((UINT64_C(1) << PENDING_BITS) - 1)
 /* width of the random id that identifies this publisher; 56 bits fit into an
@@ -36,7 +36,10 @@
 /* number of messages offered together that suggests bulk input */
 #define LONG_RUN 128
 
-static_assert(BK_HUB_WINDOW <= PENDING_MASK,
+/* limit on unacknowledged messages after bk_hub_allow_bulk_window() */
+#define BULK_WINDOW 65535
+
+static_assert(BK_HUB_WINDOW <= BULK_WINDOW && BULK_WINDOW <= PENDING_MASK,
     "the window must fit into PENDING_BITS");
 
 /* The functions below assign sequence numbers to published messages. */
@@ -86,6 +89,12 @@ is_full(const struct bk_hub *h, size_t size)
 {
 	return (h->pending >= h->window_messages ||
 	    (h->pending > 0 && h->pending_bytes + size > h->window_bytes));
+}
+
+void
+bk_hub_allow_bulk_window(struct bk_hub *h)
+{
+	h->allows_bulk_window = true;
 }
 
 static struct bk_bytes
@@ -356,6 +365,8 @@ bk_hub_published(struct bk_hub *h, struct bk_hub_call *c, enum bk_status status,
     const struct bk_hub_response *r)
 {
 	leave_window(h, c);
+	if (h->allows_bulk_window && status == BK_OK && c->publish.count > 1)
+		h->window_messages = BULK_WINDOW;
 	if (r != NULL && r->not_kept && h->events.not_kept != NULL) {
 		h->events.not_kept(h->arg, bk_hub_call_topic(c));
 		h->events.not_kept = NULL;

@@ -70,6 +70,27 @@ on_terminal() {
 	[ "$(hub-sub -s x --lag t)" = 0 ]
 }
 
+@test "bulk input continues while the hub is frozen, and is stored once" {
+	hub-sub -s x -c 0 t
+	seq -f %099.0f 70000 >in
+	mkfifo pipe
+	start pub sh -c 'exec hub-pub -T t <pipe'
+	start feed sh -c 'exec >pipe; head -n 10000 in
+	    until [ -e frozen ]; do sleep 0.1; done; tail -n +10001 in'
+	wait_until 60 has_lines pub.out 10000
+	suspend_process h1
+	touch frozen
+	# The feed can end only if hub-pub reads almost 60000 unacknowledged lines.
+	await feed
+	stop h1 KILL
+	start_hub h1
+	await pub
+	[ "$status" -eq 0 ]
+	cmp pub.out in
+	hub-sub -s x -c 70000 t | cmp - in
+	[ "$(hub-sub -s x --lag t)" = 0 ]
+}
+
 @test "a busy hub sends compressed log entries to the bookie" {
 	hub-sub -s x -c 0 t
 	yes "$(printf 'the same words %.0s' {1..60})" | head -n 8000 >in

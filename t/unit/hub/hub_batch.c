@@ -2,6 +2,7 @@
 #include "t/lib/fixtures/hub_client_ops.h"
 
 #include "hub-relay/persistence/message_record.h"
+#include "hub-relay/subscriptions/producers.h"
 #include "wire/hedwig_publish.h"
 
 #include <inttypes.h>
@@ -88,6 +89,35 @@ test_duplicates(void)
 	rig_finish(c);
 }
 
+static void
+test_old_duplicates(void)
+{
+	struct sim_cluster *c = sim_cluster_new(2, 3);
+	const uint64_t last = DEDUP_WINDOW + 32;
+	struct rig hub = {0};
+	struct client *pub;
+
+	tap_case(
+	    "a resent batch is not stored again after its ids are forgotten");
+	is_int(rig_open(&hub, c, "a"), BK_OK, "the hub opens the shard");
+	pub = rig_connect(&hub);
+	for (uint64_t first = 1; first < last; first += 32)
+		(void)publish_batch(pub, first, first + 31);
+	is_int(publish_to(pub, "t", "other"), last + 1,
+	    "another producer follows");
+	for (uint64_t first = last + 1; first < 2 * last; first += 32)
+		(void)publish_batch(pub, first, first + 31);
+	is_int(publish_to(pub, "t", "other"), 2 * last + 2, "it follows again");
+	(void)publish_batch(pub, 2 * last + 1, 2 * last + 1);
+	is_str(publish_batch(pub, 1, 3), "0 0 0",
+	    "an old batch is acknowledged without ids");
+	is_int(publish_to(pub, "t", "other"), 2 * last + 4,
+	    "it was not stored again");
+	rig_close(pub);
+	rig_kill(&hub);
+	rig_finish(c);
+}
+
 /* Return the result of decoding a batch with these items, and free them. */
 static enum bk_status
 decode(struct bk_buf *more, uint64_t number)
@@ -140,6 +170,20 @@ test_bad_batches(void)
 	is_int(decode(&more, 1), BK_EBADREQ, "an oversized body is rejected");
 }
 
+/* Return whether `encoded`, as the only record of an entry, decodes to `r`. */
+static bool
+decodes_to(const struct bk_buf *encoded, const struct record *r)
+{
+	struct entry_reader reader = {.left = 1};
+	struct record got;
+
+	bk_cursor_init(&reader.at, bk_buf_head(encoded), bk_buf_len(encoded));
+	return (entry_next(&reader, &got) == BK_OK && got.topic == r->topic &&
+	    got.id == r->id && got.producer == r->producer &&
+	    got.number == r->number && got.time_ms == r->time_ms &&
+	    bk_bytes_equal(got.body, r->body));
+}
+
 /* Return whether the fast and the general encoder agree. The bits of `fields`
  * select the optional fields of the message. */
 static bool
@@ -156,7 +200,7 @@ encoders_agree(size_t len, uint64_t number, unsigned fields)
 	    .time_ms = fields & 8 ? (int64_t)number : 0,
 	};
 	struct record r = {.type = REC_MSG,
-	    .topic = (uint32_t)number,
+	    .topic = (uint32_t)number / 2,
 	    .id = number,
 	    .producer = number / 2,
 	    .number = number / 3,
@@ -167,7 +211,8 @@ encoders_agree(size_t len, uint64_t number, unsigned fields)
 	r.body = bk_buf_content(&message);
 	agree = agree && record_put(&r, &general) == 0 &&
 	    message_record_put(&r, &m, &fast) == r.body.len &&
-	    bk_bytes_equal(bk_buf_content(&general), bk_buf_content(&fast));
+	    bk_bytes_equal(bk_buf_content(&general), bk_buf_content(&fast)) &&
+	    decodes_to(&fast, &r);
 	bk_buf_fini(&message);
 	bk_buf_fini(&general);
 	bk_buf_fini(&fast);
@@ -193,6 +238,7 @@ int
 main(void)
 {
 	test_duplicates();
+	test_old_duplicates();
 	test_bad_batches();
 	test_encoder();
 	return (tap_done());
