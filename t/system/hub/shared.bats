@@ -74,24 +74,22 @@ feed_until_each_has_output() {
 	wait_until 60 lag_is 0 u
 }
 
-@test "a worker holds only its window, however many topics have a backlog" {
+all_topics_consumed() {
+	[ "$(sub -s x --lag --topics topics | cut -f 2 | sort -u)" = 0 ]
+}
+
+@test "a worker holds only its window, however many topics have messages" {
 	minimal_region
 	seq -f 't%g' 50 >topics
 	sub -s x -c 0 --topics topics
-	sed 's/$/ slow/' topics | hub-pub -i '%t %s'
-	start a hub-sub -s x --shared --topics topics -- "${job[@]}"
-	wait_until 60 test -e began
-	# The second worker keeps the hub's delivery counts in memory.
-	mkfifo ids
-	exec 7<>ids
-	start b sh -c 'exec hub-sub -s x --shared --topics topics --window 50 \
-	    --ack=fd:8 -o "%d\n" 8<ids'
-	wait_until 60 has_lines 49 b.out
+	start a hub-sub -s x --shared --window 1 --topics topics
+	sed 's/$/ first/' topics | hub-pub -i '%t %s'
+	wait_until 60 all_topics_consumed
+	suspend_process a
+	sed 's/$/ second/' topics | hub-pub -i '%t %s'
 	stop a KILL
-	rm began
-	wait_until 60 has_lines 50 b.out
-	[ "$(grep -cx 1 b.out)" -eq 49 ]
-	stop b KILL
+	sub -s x --shared --wait -c 50 -o '%d\n' --topics topics >counts
+	[ "$(grep -cx 1 counts)" -ge 49 ]
 }
 
 @test "a worker serves every topic while one of them has a backlog" {
