@@ -1,48 +1,53 @@
 /*
  * exec.c - runs a command for each message.
  *
- * Each message becomes a job. The job is READY until fewer than --jobs commands
- * are running, and is then RUNNING. If the command exits with status 0, the
- * message is acknowledged. With --dead-letter, status 65 makes the job
- * DEAD_LETTER, and the message is acknowledged once the dead-letter topic has
- * stored it. After any other status the job is PAUSED for a growing delay and
- * then retried.
+ * Each message becomes a job. The job is COUNTING while the hub is asked how
+ * often the message has been tried, READY until fewer than --jobs commands are
+ * running, and then RUNNING. If the command exits with status 0, the message is
+ * acknowledged. With --dead-letter, status 65 or the last of --max-tries makes
+ * the job DEAD_LETTER, and the message is acknowledged once the dead-letter
+ * topic has stored it. After any other failure the job is PAUSED for a growing
+ * delay and then retried.
  *
- * Each topic has at most --jobs jobs at a time, or one with --in-order.
+ * The hub learns of each try before the command starts, so a try counts even if
+ * it kills hub-sub. Each topic has at most --jobs jobs at a time, or one with
+ * --in-order.
  */
 #include "base/log.h"
-#include "client/hub/hub_encrypt.h"
+#include "client/hub/hub_tries.h"
+#include "hub-sub/command.h"
+#include "hub-sub/dead_letter.h"
 #include "hub-sub/print.h"
-#include "hub-sub/spawn.h"
+#include "hub-sub/topic.h"
+#include "tool/opt/opt.h"
 #include "tool/report/log_ratelimit.h"
 
 #include <errno.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
 #include <sysexits.h>
 
-#define PAUSE_FIRST (200 * BK_MS)
-#define PAUSE_MAX (60 * BK_SECOND)
 #define FAILED_MAX ((size_t)48 << 20)
-#define DEAD_LETTER_SUBSCRIBER "dead-letter"
+#define EXIT_TIMED_OUT 124 /* the status of --once, as with timeout(1) */
 
-struct exec;
-
-enum job_state { READY, RUNNING, PAUSED, DEAD_LETTER };
+enum job_state { COUNTING, READY, RUNNING, PAUSED, DEAD_LETTER, NSTATES };
 
 struct job {
+	struct command command; /* must be the first member */
 	struct exec *e;
 	TAILQ_ENTRY(job) next;
 	enum job_state state;
 	struct topic *topic;
-	struct command_input input;
-	struct bk_bytes body; /* message body, kept only with --dead-letter */
-	pid_t pid;
+	struct bk_hub_message message; /* points into `content` */
+	uint32_t tries;                /* the number of commands started */
+	/* If the hub keeps no try counts, the number of earlier deliveries. They
+	 * may not have been tries, so --max-tries ignores them. */
+	uint32_t deliveries;
 	struct bk_timer *timer; /* retry timer; created on first use */
-	int64_t pause;
+	/* the next delay after a failed command, and after any other error */
+	int64_t delay, error_delay;
 	/* true if the next retry publishes the message to the dead-letter topic
 	 * instead of rerunning the command */
 	bool dead;
@@ -53,12 +58,13 @@ TAILQ_HEAD(jobs, job);
 
 struct exec {
 	struct sink sink; /* must be the first member */
-	struct jobs ready, running, others;
+	struct jobs jobs[NSTATES];
+	size_t bytes[NSTATES]; /* total size of the jobs in each state */
 	int64_t nrunning;
-	size_t
-	    bytes[DEAD_LETTER + 1]; /* total size of the jobs in each state */
-	struct bk_signal *child;
-	struct bk_log_ratelimit failures, dead_letter_errors, spawn_errors;
+	struct commands *commands;
+	struct bk_log_ratelimit failures, exhausted, dead_letter_errors,
+	    spawn_errors;
+	bool warned; /* a hub that keeps no try counts has been reported */
 	bool finishing, finished;
 	/* true if waiting jobs are discarded, without acknowledging their
 	 * messages */
@@ -75,14 +81,6 @@ options_of(const struct exec *e)
 
 /* The functions below manage jobs. A job is one message to be processed. */
 
-static struct jobs *
-list_of(struct job *j)
-{
-	if (j->state == READY)
-		return (&j->e->ready);
-	return (j->state == RUNNING ? &j->e->running : &j->e->others);
-}
-
 /* Tell the hub client how many bytes wait for a command. Failed jobs count only
  * above FAILED_MAX, so that a few failing topics do not stop the others. */
 static void
@@ -91,14 +89,15 @@ report_queued(const struct exec *e)
 	size_t failed = e->bytes[PAUSED] + e->bytes[DEAD_LETTER];
 
 	bk_hub_set_queued(e->sink.run->hubs->hub,
-	    e->bytes[READY] + (failed > FAILED_MAX ? failed : 0));
+	    e->bytes[COUNTING] + e->bytes[READY] +
+		(failed > FAILED_MAX ? failed : 0));
 }
 
 /* Add a job to the list and the totals of its state. */
 static void
 job_link(struct job *j)
 {
-	TAILQ_INSERT_TAIL(list_of(j), j, next);
+	TAILQ_INSERT_TAIL(&j->e->jobs[j->state], j, next);
 	j->e->nrunning += j->state == RUNNING;
 	j->e->bytes[j->state] += j->size;
 	report_queued(j->e);
@@ -107,7 +106,7 @@ job_link(struct job *j)
 static void
 job_unlink(struct job *j)
 {
-	TAILQ_REMOVE(list_of(j), j, next);
+	TAILQ_REMOVE(&j->e->jobs[j->state], j, next);
 	j->e->nrunning -= j->state == RUNNING;
 	j->e->bytes[j->state] -= j->size;
 	report_queued(j->e);
@@ -134,32 +133,28 @@ copy(uint8_t **to, struct bk_bytes from)
 
 /* Create a job, with a copy of the message in the same allocation. */
 static struct job *
-job_new(struct exec *e, struct topic *t, const struct bk_hub_response *d,
-    struct bk_bytes text)
+job_new(struct exec *e, struct topic *t, const struct bk_hub_response *d)
 {
 	const struct bk_hub_message *m = &d->message;
-	struct bk_bytes body = m->body;
-	struct job *j;
+	size_t size =
+	    sizeof(struct job) + m->body.len + m->region.len + m->header.len;
+	struct job *j = malloc(size);
 	uint8_t *p;
 
-	if (options_of(e)->dead_letter == NULL)
-		body.len = 0;
-	j = malloc(
-	    sizeof(*j) + text.len + m->region.len + m->header.len + body.len);
 	if (j == NULL)
 		return (NULL);
-	*j = (struct job){.e = e, .topic = t, .pause = PAUSE_FIRST};
+	*j = (struct job){.e = e,
+	    .state = COUNTING,
+	    .topic = t,
+	    .message = {.id = m->id, .time_ms = m->time_ms},
+	    .deliveries = (uint32_t)delivery_count(d) - 1,
+	    .delay = options_of(e)->delay_first,
+	    .error_delay = RETRY_DELAY_FIRST,
+	    .size = size};
 	p = j->content;
-	j->input = (struct command_input){
-	    .text = copy(&p, text),
-	    .topic = topic_name(t),
-	    .region = copy(&p, m->region),
-	    .header = copy(&p, m->header),
-	    .id = m->id,
-	    .delivery = delivery_count(d),
-	};
-	j->body = copy(&p, body);
-	j->size = (size_t)(p - (uint8_t *)j);
+	j->message.body = copy(&p, m->body);
+	j->message.region = copy(&p, m->region);
+	j->message.header = copy(&p, m->header);
 	job_link(j);
 	return (j);
 }
@@ -175,9 +170,14 @@ job_free(struct job *j)
 static void
 check_finished(struct exec *e)
 {
-	if (!e->finishing || e->finished || e->nrunning > 0 ||
-	    !TAILQ_EMPTY(&e->ready) || !TAILQ_EMPTY(&e->others))
+	if (!e->finishing || e->finished)
 		return;
+	/* When jobs are discarded, the hub's response to a COUNTING job is not
+	 * needed. */
+	for (int state = e->dropping ? READY : COUNTING; state < NSTATES;
+	     state++)
+		if (!TAILQ_EMPTY(&e->jobs[state]))
+			return;
 	e->finished = true;
 	run_finished(e->sink.run);
 }
@@ -188,7 +188,7 @@ acknowledge(struct job *j)
 	struct exec *e = j->e;
 	struct topic *t = j->topic;
 
-	(void)topic_acknowledge(t, j->input.id);
+	(void)topic_acknowledge(t, j->message.id);
 	job_free(j);
 	t->busy--;
 	topic_resume(t);
@@ -196,8 +196,8 @@ acknowledge(struct job *j)
 	check_finished(e);
 }
 
-/* The functions below retry failed commands and publish messages to the
- * dead-letter topic. */
+/* The functions below retry jobs and publish messages to the dead-letter
+ * topic. */
 
 static void start_dead_letter(struct job *j);
 
@@ -214,8 +214,9 @@ on_retry_timer(void *arg)
 	run_ready(j->e);
 }
 
+/* Pause a job for *delay, and double that delay up to `max`. */
 static void
-try_later(struct job *j)
+pause_job(struct job *j, int64_t *delay, int64_t max)
 {
 	struct exec *e = j->e;
 
@@ -230,59 +231,15 @@ try_later(struct job *j)
 		return;
 	}
 	set_state(j, PAUSED);
-	bk_timer_set(j->timer, j->pause);
-	j->pause = j->pause > PAUSE_MAX / 2 ? PAUSE_MAX : 2 * j->pause;
+	bk_timer_set(j->timer, *delay);
+	*delay = *delay > max / 2 ? max : 2 * *delay;
 }
 
-/* Encode the header of a message for the dead-letter topic. The header has the
- * original properties, topic and id. With --seal, it also marks the body as
- * encrypted. The original properties are left out if they might make the header
- * too large. */
-
-static int
-encode_dead_letter_header(struct job *j, struct bk_buf *header)
+/* Retry a job after an error that was not the command's. */
+static void
+retry_after_error(struct job *j)
 {
-	struct bk_bytes properties = bk_hub_properties(j->input.header);
-	char id[24];
-	struct bk_buf map = {0};
-	int r;
-
-	(void)snprintf(id, sizeof(id), "%llu", (unsigned long long)j->input.id);
-	if (properties.len + BK_TOPIC_MAX + 100 > BK_HUB_HEADER_MAX)
-		properties.len = 0;
-	r = bk_buf_put(&map, properties.data, properties.len);
-	if (r == 0)
-		r = bk_hub_map_put(&map, bk_text_bytes("dead-topic"),
-		    j->input.topic);
-	if (r == 0)
-		r = bk_hub_map_put(&map, bk_text_bytes("dead-id"),
-		    bk_text_bytes(id));
-	if (r == 0)
-		r = bk_hub_header_put(header, bk_buf_content(&map));
-	if (r == 0 && options_of(j->e)->keyring != NULL)
-		r = bk_hub_header_put_encrypted(header);
-	bk_buf_fini(&map);
-	return (r);
-}
-
-static int
-publish_dead_letter(struct job *j)
-{
-	const struct options *o = options_of(j->e);
-	struct bk_bytes topic = bk_text_bytes(o->dead_letter);
-	struct bk_bytes body = j->body, all;
-	struct bk_buf header = {0};
-	int r;
-
-	r = encode_dead_letter_header(j, &header);
-	all = bk_buf_content(&header);
-	if (r == 0 && o->keyring != NULL)
-		r = bk_hub_encrypt(o->keyring, topic, all, &body);
-	if (r == 0)
-		r = bk_hub_publish(j->e->sink.run->hubs->hub, topic, body, all,
-		    j);
-	bk_buf_fini(&header);
-	return (r);
+	pause_job(j, &j->error_delay, RETRY_DELAY_MAX);
 }
 
 static void
@@ -292,9 +249,10 @@ dead_letter_failed(struct job *j, const char *why)
 	    BK_LOG_ERROR,
 	    "cannot publish to dead-letter topic %s: %s; message %llu "
 	    "from topic %.*s stays unacknowledged",
-	    options_of(j->e)->dead_letter, why, (unsigned long long)j->input.id,
-	    (int)j->topic->len, (char *)j->topic->name);
-	try_later(j);
+	    options_of(j->e)->dead_letter, why,
+	    (unsigned long long)j->message.id, (int)j->topic->len,
+	    (char *)j->topic->name);
+	retry_after_error(j);
 }
 
 static void
@@ -306,27 +264,20 @@ on_retained(void *arg, enum bk_status status,
 	(void)response;
 	if (status != BK_OK)
 		dead_letter_failed(j, bk_status_text(status));
-	else if (publish_dead_letter(j) == 0)
+	else if (dead_letter_publish(j->topic, &j->message, j) == 0)
 		return;
 	else if (errno == EAGAIN)
-		try_later(j);
+		retry_after_error(j);
 	else
 		dead_letter_failed(j, strerror(errno));
 }
 
-/* Make sure that the dead-letter topic has a subscription, and then publish the
- * message there. Without a subscription the hub may discard the message. The
- * check is repeated for every message, because an operator may delete that
- * subscription while hub-sub runs. */
 static void
 start_dead_letter(struct job *j)
 {
 	j->dead = true;
-	if (bk_hub_retain(j->e->sink.run->hubs->hub,
-		bk_text_bytes(options_of(j->e)->dead_letter),
-		bk_text_bytes(DEAD_LETTER_SUBSCRIBER), on_retained, j) == 0)
-		set_state(j, DEAD_LETTER);
-	else
+	set_state(j, DEAD_LETTER);
+	if (dead_letter_retain(j->e->sink.run, on_retained, j) == -1)
 		dead_letter_failed(j, strerror(errno));
 }
 
@@ -343,95 +294,218 @@ exec_published(void *arg, void *tag, enum bk_status status, uint64_t id)
 		dead_letter_failed(j, bk_status_text(status));
 }
 
-/* The functions below start commands and collect their exit status. */
+/* The functions below count the tries of a message. */
 
-static void
-log_failure(struct job *j, const char *what, int number)
+static bool
+is_exhausted(const struct job *j)
 {
-	bk_log_ratelimited(&j->e->failures, bk_clock_now(), BK_LOG_WARNING,
-	    "%.*s: message %llu: command %s: %s %d; retrying in %.1f s",
-	    (int)j->topic->len, (char *)j->topic->name,
-	    (unsigned long long)j->input.id, options_of(j->e)->command[0], what,
-	    number, (double)j->pause / (double)BK_SECOND);
+	int64_t max = options_of(j->e)->max_tries;
+
+	return (max != 0 && j->tries >= max && dead_letter_allowed(j->topic));
 }
 
-/* Return whether a message may be sent to the dead-letter topic. A message that
- * came from that topic may not, because it would loop forever. */
-static bool
-may_dead_letter(const struct job *j)
+static void
+give_up(struct job *j)
 {
-	const char *dead = options_of(j->e)->dead_letter;
+	bk_log_ratelimited(&j->e->exhausted, bk_clock_now(), BK_LOG_WARNING,
+	    "%.*s: message %llu: try %u did not succeed; moving the message "
+	    "to dead-letter topic %s",
+	    (int)j->topic->len, (char *)j->topic->name,
+	    (unsigned long long)j->message.id, j->tries,
+	    options_of(j->e)->dead_letter);
+	start_dead_letter(j);
+}
 
-	return (dead != NULL &&
-	    !bk_bytes_equal(topic_name(j->topic), bk_text_bytes(dead)));
+/* Store a message's try count in the hub; see bk_hub_tries_set() for `now`. */
+static void
+store_tries(const struct job *j, uint32_t tries, bool now)
+{
+	if (options_of(j->e)->subscriber != NULL && j->topic->sub != NULL)
+		bk_hub_tries_set(j->topic->sub, j->message.id, tries, now);
+}
+
+/* Let a job run with the count of this process only. */
+static void
+count_locally(struct job *j)
+{
+	struct exec *e = j->e;
+
+	if (options_of(e)->max_tries != 0 && !e->warned)
+		bk_log(BK_LOG_WARNING,
+		    "%.*s: the hub does not store try counts, so --max-tries "
+		    "counts only the tries of this process; upgrade all hubs",
+		    (int)j->topic->len, (char *)j->topic->name);
+	e->warned = true;
+	set_state(j, READY);
+}
+
+static void count_tries(struct job *j);
+
+static void
+on_tries(void *arg, enum bk_status status,
+    const struct bk_hub_response *response)
+{
+	struct job *j = arg;
+	struct exec *e = j->e;
+	struct bk_hub_tries tries;
+
+	if (e->dropping) {
+		job_free(j);
+	} else if (status == BK_EUNREACHABLE) {
+		count_tries(j);
+	} else if (status != BK_OK || !bk_hub_tries_decode(response, &tries)) {
+		count_locally(j);
+	} else {
+		j->topic->untried = tries.end;
+		j->tries = tries.count;
+		j->deliveries = 0;
+		if (!is_exhausted(j)) {
+			set_state(j, READY);
+		} else {
+			if (options_of(e)->once)
+				run_end(e->sink.run, EX_DATAERR);
+			give_up(j);
+		}
+	}
+	run_ready(e);
+	check_finished(e);
+}
+
+/* Find out how often a new job's message has been tried. The only consumer of a
+ * subscription need not ask for a message after the last one with a count. */
+static void
+count_tries(struct job *j)
+{
+	const struct options *o = options_of(j->e);
+	const struct topic *t = j->topic;
+
+	if (o->subscriber == NULL || t->sub == NULL) {
+		set_state(j, READY);
+	} else if (bk_hub_tries_unsupported(t->sub)) {
+		count_locally(j);
+	} else if (!o->shared && j->deliveries == 0 && t->untried != 0 &&
+	    j->message.id >= t->untried) {
+		set_state(j, READY);
+	} else if (bk_hub_tries_query(t->sub, j->message.id, on_tries, j) ==
+	    -1) {
+		set_state(j, READY);
+		run_out_of_memory(j->e->sink.run);
+	}
+}
+
+/* The functions below start commands and handle their results. */
+
+static int
+exit_status(const struct command *c)
+{
+	if (c->timed_out)
+		return (EXIT_TIMED_OUT);
+	return (WIFEXITED(c->status) ? WEXITSTATUS(c->status) :
+				       128 + WTERMSIG(c->status));
+}
+
+static void
+log_failure(struct job *j)
+{
+	const struct options *o = options_of(j->e);
+	int status = j->command.status;
+	char what[64], limit[32];
+
+	bk_print_time(limit, sizeof(limit), o->timeout);
+	if (j->command.timed_out)
+		(void)snprintf(what, sizeof(what), "timed out after %s", limit);
+	else if (WIFEXITED(status))
+		(void)snprintf(what, sizeof(what), "exit status %d",
+		    WEXITSTATUS(status));
+	else
+		(void)snprintf(what, sizeof(what), "killed by signal %d",
+		    WTERMSIG(status));
+	bk_log_ratelimited(&j->e->failures, bk_clock_now(), BK_LOG_WARNING,
+	    "%.*s: message %llu: command %s: %s; retrying in %.1f s",
+	    (int)j->topic->len, (char *)j->topic->name,
+	    (unsigned long long)j->message.id, o->command[0], what,
+	    (double)j->delay / (double)BK_SECOND);
 }
 
 /* Acknowledge, dead-letter or retry a job's message, depending on how its
- * command ended. `status` comes from waitpid(). */
+ * command ended. */
 static void
-on_command_exit(struct job *j, int status)
+on_command_ended(struct command *c)
 {
+	struct job *j = (struct job *)c;
 	struct exec *e = j->e;
 	const struct options *o = options_of(e);
-	int code =
-	    WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+	int code = exit_status(c);
 
-	j->input.delivery++;
 	if (o->once) {
 		e->dropping = true;
 		run_end(e->sink.run, code);
 	}
-	if (code == 0)
+	if (code == 0) {
+		/* The message may be delivered again until all earlier ones are
+		 * acknowledged. It must not count as failed then. */
+		store_tries(j, 0, false);
 		acknowledge(j);
-	else if (code == EX_DATAERR && may_dead_letter(j))
+	} else if (code == EX_DATAERR && dead_letter_allowed(j->topic)) {
 		start_dead_letter(j);
-	else {
+	} else if (is_exhausted(j)) {
+		give_up(j);
+	} else {
 		if (!e->dropping && code != EX_TEMPFAIL)
-			log_failure(j,
-			    WIFEXITED(status) ? "exit status" :
-						"killed by signal",
-			    WIFEXITED(status) ? code : WTERMSIG(status));
-		try_later(j);
+			log_failure(j);
+		pause_job(j, &j->delay, o->delay_max);
 	}
 	run_ready(e);
 }
 
-static void
-on_child(void *arg, int signo)
+/* Start a job's command. Return 0 or an errno value. */
+static int
+start_command(struct job *j)
 {
-	struct exec *e = arg;
-	struct job *j, *next;
-	int status;
+	const struct bk_hub_response d = {.message = j->message,
+	    .delivery = j->deliveries + j->tries + 1};
+	struct command_input input = {.topic = topic_name(j->topic),
+	    .region = j->message.region,
+	    .header = j->message.header,
+	    .id = j->message.id,
+	    .delivery = d.delivery};
+	struct bk_buf text = {0};
+	int error = ENOMEM;
 
-	(void)signo;
-	TAILQ_FOREACH_SAFE(j, &e->running, next, next)
-		if (waitpid(j->pid, &status, WNOHANG) == j->pid)
-			on_command_exit(j, status);
+	if (print_message(options_of(j->e), j->topic, &d, &text) == 0) {
+		input.text = bk_buf_content(&text);
+		error =
+		    command_start(j->e->commands, &j->command, &input) == 0 ?
+		    0 :
+		    errno;
+	}
+	bk_buf_fini(&text);
+	return (error);
 }
 
 static void
 run_job(struct job *j)
 {
 	struct exec *e = j->e;
-	char *const *command = options_of(e)->command;
+	const char *program = options_of(e)->command[0];
 	int error, status;
 
-	j->pid = spawn(command, &j->input);
-	if (j->pid != -1) {
+	store_tries(j, j->tries + 1, true);
+	if ((error = start_command(j)) == 0) {
+		j->tries++;
 		set_state(j, RUNNING);
 		return;
 	}
-	error = errno;
+	store_tries(j, j->tries, false);
 	status = spawn_exit_status(error);
 	if (status != 0)
-		bk_log(BK_LOG_ERROR, "%s: %s", command[0], strerror(error));
+		bk_log(BK_LOG_ERROR, "%s: %s", program, strerror(error));
 	else
 		bk_log_ratelimited(&e->spawn_errors, bk_clock_now(),
-		    BK_LOG_ERROR, "%s: %s", command[0], strerror(error));
-	e->dropping |= status != 0;
-	try_later(j);
+		    BK_LOG_ERROR, "%s: %s", program, strerror(error));
+	retry_after_error(j);
 	if (status != 0)
-		run_end(e->sink.run, status);
+		run_abort(e->sink.run, status);
 }
 
 static void
@@ -440,7 +514,7 @@ run_ready(struct exec *e)
 	struct job *j;
 
 	while (!e->dropping && e->nrunning < options_of(e)->jobs &&
-	    (j = TAILQ_FIRST(&e->ready)) != NULL)
+	    (j = TAILQ_FIRST(&e->jobs[READY])) != NULL)
 		run_job(j);
 }
 
@@ -452,31 +526,26 @@ accept_message(struct sink *s, struct topic *t,
 {
 	struct exec *e = (struct exec *)s;
 	const struct options *o = options_of(e);
-	struct bk_buf text = {0};
-	struct job *j = NULL;
+	struct job *j;
 
-	if (print_message(o, t, delivery, &text) == 0 &&
-	    ack_tracker_add(&t->tracker, delivery->message.id) == 0)
-		j = job_new(e, t, delivery, bk_buf_content(&text));
-	bk_buf_fini(&text);
-	if (j == NULL) {
-		bk_log(BK_LOG_ERROR, "%s", strerror(ENOMEM));
-		run_end(s->run, EX_OSERR);
+	if (ack_tracker_add(&t->tracker, delivery->message.id) == -1 ||
+	    (j = job_new(e, t, delivery)) == NULL) {
+		run_out_of_memory(s->run);
 		return (false);
 	}
 	t->busy++;
+	count_tries(j);
 	run_ready(e);
 	return (t->busy < (o->in_order ? 1 : o->jobs));
 }
 
 static void
-drop_jobs(struct jobs *jobs)
+free_jobs(struct exec *e, enum job_state state)
 {
-	struct job *j, *next;
+	struct job *j;
 
-	TAILQ_FOREACH_SAFE(j, jobs, next, next)
-		if (j->state != DEAD_LETTER)
-			job_free(j);
+	while ((j = TAILQ_FIRST(&e->jobs[state])) != NULL)
+		job_free(j);
 }
 
 static void
@@ -487,8 +556,8 @@ finish(struct sink *s, bool all)
 	e->finishing = true;
 	e->dropping |= !all;
 	if (e->dropping) {
-		drop_jobs(&e->ready);
-		drop_jobs(&e->others);
+		free_jobs(e, READY);
+		free_jobs(e, PAUSED);
 	}
 	check_finished(e);
 }
@@ -497,13 +566,10 @@ static void
 exec_free(struct sink *s)
 {
 	struct exec *e = (struct exec *)s;
-	struct job *j;
 
-	while ((j = TAILQ_FIRST(&e->ready)) != NULL ||
-	    (j = TAILQ_FIRST(&e->running)) != NULL ||
-	    (j = TAILQ_FIRST(&e->others)) != NULL)
-		job_free(j);
-	bk_signal_free(e->child);
+	commands_free(e->commands);
+	for (enum job_state state = COUNTING; state < NSTATES; state++)
+		free_jobs(e, state);
 	free(e);
 }
 
@@ -521,11 +587,10 @@ exec_new(struct run *r)
 	if (e == NULL)
 		return (NULL);
 	e->sink = (struct sink){&ops, r};
-	TAILQ_INIT(&e->ready);
-	TAILQ_INIT(&e->running);
-	TAILQ_INIT(&e->others);
-	e->child = bk_signal_new(r->hubs->loop, SIGCHLD, on_child, e);
-	if (e->child != NULL)
+	for (int state = 0; state < NSTATES; state++)
+		TAILQ_INIT(&e->jobs[state]);
+	e->commands = commands_new(r, on_command_ended);
+	if (e->commands != NULL)
 		return (&e->sink);
 	free(e);
 	return (NULL);

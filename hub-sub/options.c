@@ -12,6 +12,7 @@
 #include "tool/opt/timestamp.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <string.h>
 
 #define TOKENS "sSRtirhdT"
@@ -21,11 +22,11 @@ static struct {
 	struct bk_printer_opts print;
 	struct bk_opt_list where, match;
 	const char *subscriber, *list, *seek, *from, *ack, *dead_letter, *wait,
-	    *hub, *keyring_file, *since;
+	    *hub, *keyring_file, *since, *retry_delay;
 	bool shared;
 	bool create, attach, force, raw, once, in_order;
 	bool peek, lag, unsubscribe, yes;
-	int64_t count, window, bound, jobs;
+	int64_t count, window, bound, jobs, timeout, max_tries;
 } given = {.count = -1, .window = -1, .bound = -1, .jobs = 1};
 
 static struct bk_opt table[] = {
@@ -35,30 +36,38 @@ static struct bk_opt table[] = {
 	.help = "divide the subscription's messages among workers"},
     {'c', "count", BK_OPT_INT, .value = &given.count, .arg = "N",
 	.help = "stop after N messages", .min = 0, .max = INT64_MAX},
-    {0, "ack", BK_OPT_TEXT, .value = &given.ack, .arg = "WHEN",
+    {0, "ack", BK_OPT_TEXT, BK_OPT_HIDDEN, &given.ack, .arg = "WHEN",
 	.help = "acknowledge on: read, sync, fd:N, write or none"},
     {'j', "jobs", BK_OPT_INT, .value = &given.jobs, .arg = "N",
 	.help = "run up to N commands at once", .min = 1, .max = 10000},
+    {0, "timeout", BK_OPT_TIME, .value = &given.timeout, .arg = "TIME",
+	.help = "terminate a command that runs longer than TIME"},
+    {0, "max-tries", BK_OPT_INT, .value = &given.max_tries, .arg = "N",
+	.help = "try a message N times, then use --dead-letter", .min = 1,
+	.max = 1000000},
+    {0, "retry-delay", BK_OPT_TEXT, BK_OPT_HIDDEN, &given.retry_delay,
+	.arg = "MIN[,MAX]",
+	.help = "wait MIN before a retry, doubling up to MAX"},
     {0, "dead-letter", BK_OPT_TEXT, .value = &given.dead_letter, .arg = "TOPIC",
-	.help = "send a message to TOPIC if its command exits 65"},
-    {0, "seek", BK_OPT_TEXT, .value = &given.seek, .arg = "PLACE",
+	.help = "move messages to TOPIC on exit 65 or --max-tries"},
+    {0, "seek", BK_OPT_TEXT, BK_OPT_HIDDEN, &given.seek, .arg = "PLACE",
 	.help = "begin at start, end or an ID, or skip +N messages"},
-    {0, "since", BK_OPT_TEXT, BK_OPT_HIDDEN, &given.since, .arg = "WHEN",
+    {0, "since", BK_OPT_TEXT, .value = &given.since, .arg = "WHEN",
 	.help = "begin at WHEN: 10m, today, 03:00, 2026-12-24"},
-    {0, "where", BK_OPT_LIST, .value = &given.where, .arg = "NAME=VALUE",
+    {0, "where", BK_OPT_LIST, BK_OPT_HIDDEN, &given.where, .arg = "NAME=VALUE",
 	.help = "receive only messages that have this header"},
     {0, "match", BK_OPT_LIST, .value = &given.match, .arg = "PATTERN",
 	.help = "add all topics, even new ones, that match PATTERN"},
-    {0, "topics", BK_OPT_TEXT, BK_OPT_HIDDEN, &given.list, .arg = "FILE",
+    {0, "topics", BK_OPT_TEXT, .value = &given.list, .arg = "FILE",
 	.help = "read topic names from FILE, one per line"},
-    {0, "peek", BK_OPT_FLAG, BK_OPT_HIDDEN, &given.peek,
+    {0, "peek", BK_OPT_FLAG, .value = &given.peek,
 	.help = "print stored messages without acknowledging them"},
     {0, "lag", BK_OPT_FLAG, .value = &given.lag,
 	.help = "print the number of unacknowledged messages"},
-    {0, "unsubscribe", BK_OPT_FLAG, .value = &given.unsubscribe,
+    {0, "unsubscribe", BK_OPT_FLAG, BK_OPT_HIDDEN, &given.unsubscribe,
 	.help = "delete the subscription"},
-    {'o', "format", BK_OPT_TEXT, .value = &given.print.format, .arg = "FORMAT",
-	.help = "print FORMAT for each message: %t %i %s\\n"},
+    {'o', "format", BK_OPT_TEXT, BK_OPT_HIDDEN, &given.print.format,
+	.arg = "FORMAT", .help = "print FORMAT for each message: %t %i %s\\n"},
     {'J', "json", BK_OPT_FLAG, .value = &given.print.json,
 	.help = "print each message as one line of JSON"},
     {'0', "null", BK_OPT_FLAG, BK_OPT_HIDDEN, &given.print.framing.null,
@@ -100,8 +109,8 @@ static struct bk_opt table[] = {
 
 static const char *const examples[] = {
     "hub-sub -s billing orders -- ./charge",
-    "hub-sub -s copy orders | while read -r l; do echo \"$l\"; done",
-    "hub-sub -s billing --lag orders",
+    "hub-sub -s copy --seek start --where type=new -o '%i %s\\n' orders",
+    "hub-sub -s copy --unsubscribe orders",
     NULL,
 };
 
@@ -306,6 +315,59 @@ parse_ack(struct options *o)
 		    o->ack == ACK_SYNC ? "regular file" : "pipe or socket");
 }
 
+static int64_t
+parse_delay(const char *text)
+{
+	const char *why;
+	int64_t ns;
+
+	if (bk_parse_time(text, &ns, &why) == -1)
+		bk_opt_invalid("retry-delay", text, why);
+	return (ns);
+}
+
+static void
+parse_retry_delay(struct options *o)
+{
+	const char *text = given.retry_delay, *comma;
+	char first[64];
+	size_t len;
+
+	o->delay_first = RETRY_DELAY_FIRST;
+	o->delay_max = RETRY_DELAY_MAX;
+	if (text == NULL)
+		return;
+	len = strcspn(text, ",");
+	(void)snprintf(first, sizeof(first), "%.*s", (int)len, text);
+	o->delay_first = parse_delay(first);
+	if ((comma = strchr(text, ',')) != NULL)
+		o->delay_max = parse_delay(comma + 1);
+	else if (o->delay_first > o->delay_max)
+		o->delay_max = o->delay_first;
+	if (len >= sizeof(first) || o->delay_first > o->delay_max)
+		bk_usage("option --retry-delay: '%s' is not MIN[,MAX] with MIN "
+			 "at most MAX",
+		    text);
+}
+
+/* Parse the options that decide when a command has failed, and what follows. */
+static void
+parse_failures(struct options *o)
+{
+	o->timeout = given.timeout;
+	o->max_tries = given.max_tries;
+	if (o->command == NULL &&
+	    (o->max_tries != 0 || given.retry_delay != NULL ||
+		bk_opt_find(&program, "timeout")->origin == BK_FROM_LINE))
+		bk_usage("--timeout, --max-tries and --retry-delay need a "
+			 "command after --");
+	if (o->max_tries != 0 && o->dead_letter == NULL)
+		bk_usage(
+		    "--max-tries needs --dead-letter TOPIC, which receives "
+		    "the messages that have failed");
+	parse_retry_delay(o);
+}
+
 static void
 parse_command(struct options *o)
 {
@@ -454,6 +516,7 @@ options_parse(struct options *o, int argc, char **argv)
 	parse_since(o);
 	parse_where(o);
 	parse_command(o);
+	parse_failures(o);
 	parse_ack(o);
 	parse_prefs(o);
 	parse_shared(o);

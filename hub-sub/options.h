@@ -11,6 +11,10 @@ struct bk_keyring;
  * lower one. */
 #define WORKER_WINDOW 1024
 
+/* The defaults of --retry-delay. */
+#define RETRY_DELAY_FIRST (200 * BK_MS)
+#define RETRY_DELAY_MAX (60 * BK_SECOND)
+
 enum task {
 	TASK_READ,        /* print messages or run a command for each */
 	TASK_PEEK,        /* print stored messages without acknowledging them */
@@ -64,6 +68,10 @@ struct options {
 	char *const *command; /* argv of the command to run, or NULL */
 	int64_t jobs;
 	bool once, in_order;
+	int64_t timeout;   /* limit of --timeout in ns, or 0 */
+	int64_t max_tries; /* limit of --max-tries, or 0 */
+	/* the first and the longest delay before a retry, in ns */
+	int64_t delay_first, delay_max;
 	const char *dead_letter;    /* topic of --dead-letter, or NULL */
 	struct bk_keyring *keyring; /* keys of --seal, or NULL */
 	struct bk_hubs_config hubs;

@@ -232,6 +232,14 @@ interrupt(struct run_state *w)
 }
 
 void
+run_abort(struct run *r, int status)
+{
+	if (r->exit == 0)
+		r->exit = status;
+	interrupt(run_state(r));
+}
+
+void
 run_output_closed(struct run *r)
 {
 	struct run_state *w = run_state(r);
@@ -495,6 +503,7 @@ tear_down(struct run_state *w)
 
 	if (w->r.sink != NULL)
 		w->r.sink->ops->free(w->r.sink);
+	reaper_stop(&w->r.reaper);
 	worker_free(w->r.worker);
 	while ((t = TAILQ_FIRST(&w->topics)) != NULL) {
 		TAILQ_REMOVE(&w->topics, t, next);
@@ -511,17 +520,22 @@ tear_down(struct run_state *w)
 	bk_hubs_close(w->r.hubs);
 }
 
-/* Check that the command can be run, before subscribing. Return 0 or an exit
+/* Check that the command can be run, and start the reaper. Return 0 or an exit
  * status. */
 static int
-check_command(const struct options *o)
+prepare_command(struct run *r)
 {
+	char *const *command = r->o->command;
 	int status = 0;
 
-	if (o->command != NULL && spawn_find(o->command[0]) == -1)
+	if (command == NULL)
+		return (0);
+	if (spawn_find(command[0]) == -1)
 		status = spawn_exit_status(errno);
+	if (status == 0 && reaper_start(&r->reaper) == -1)
+		status = EX_OSERR;
 	if (status != 0)
-		bk_log(BK_LOG_ERROR, "%s: %s", o->command[0], strerror(errno));
+		bk_log(BK_LOG_ERROR, "%s: %s", command[0], strerror(errno));
 	return (status);
 }
 
@@ -531,7 +545,7 @@ run_topics(const struct options *o)
 	const struct bk_hub_events events = {.published = exec_published};
 	struct run_state w = {.r = {.o = o, .left = o->count}};
 	enum bk_status status;
-	int status_of_output, status_of_command = check_command(o);
+	int status_of_output, status_of_command = prepare_command(&w.r);
 
 	if (status_of_command != 0)
 		return (status_of_command);
@@ -539,8 +553,10 @@ run_topics(const struct options *o)
 	TAILQ_INIT(&w.again);
 	make_names(&w);
 	status = bk_hubs_open(&o->hubs, &events, &w, &w.r.hubs);
-	if (status != BK_OK)
+	if (status != BK_OK) {
+		reaper_stop(&w.r.reaper);
 		return (bk_status_exit(status));
+	}
 	if (set_up(&w) == 0) {
 		start_topics(&w);
 		(void)bk_loop_run_until(w.r.hubs->loop, &w.done, BK_FOREVER);

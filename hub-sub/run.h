@@ -14,6 +14,7 @@
 
 #include "hub-sub/ack_tracker.h"
 #include "hub-sub/options.h"
+#include "hub-sub/reaper.h"
 
 #include <bsd/sys/queue.h>
 
@@ -50,6 +51,9 @@ struct topic {
 	/* id of the last message that was accepted for processing or skipped by
 	 * the filter */
 	uint64_t seen;
+	/* Messages from this id onwards have no try count in the hub. It is 0 if
+	 * that is unknown. */
+	uint64_t untried;
 	uint64_t last;   /* last id to print, for --peek */
 	uint8_t *filter; /* the subscription's filter, for --peek */
 	size_t filter_len;
@@ -101,6 +105,7 @@ struct run {
 	struct bk_hubs *hubs;
 	struct sink *sink;     /* NULL for --lag and --unsubscribe */
 	struct worker *worker; /* NULL without --shared */
+	struct reaper reaper;  /* started only if there is a command */
 	struct bk_bytes subscriber;
 	/* random subscriber name, used when there is no durable subscription */
 	struct bk_bytes self;
@@ -129,6 +134,8 @@ void topic_resume(struct topic *t);
 /* Shut down hub-sub with this exit status, once the pending messages have been
  * processed or discarded. */
 void run_end(struct run *r, int status);
+/* Like run_end(), but discard the waiting messages in any case. */
+void run_abort(struct run *r, int status);
 /* Call this when the consumer has closed the output. hub-sub sends its last
  * acknowledgements to the hubs and then terminates with SIGPIPE. */
 void run_output_closed(struct run *r);

@@ -11,12 +11,12 @@
 #include <inttypes.h>
 #include <limits.h>
 #include <signal.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
 #include <sysexits.h>
 #include <unistd.h>
 
@@ -141,36 +141,64 @@ make_input(struct bk_bytes text)
 	return (-1);
 }
 
-/* Spawn the command with no signals blocked, and with the default actions for
- * SIGPIPE and SIGUSR1. Return 0 or an errno value. */
-static int
-start(char *const *command, int input, char *const *env, pid_t *pid)
-{
-	posix_spawn_file_actions_t files;
-	posix_spawnattr_t attributes;
-	sigset_t defaults, none;
-	int error;
+/* What a new process shares with hub-sub until it executes the command. */
+struct launch {
+	char path[PATH_MAX];
+	char *const *argv;
+	char **env;
+	int input;
+	const struct reaper *reaper;
+	volatile int error; /* set if the command could not be executed */
+};
 
-	(void)sigemptyset(&none);
-	(void)sigemptyset(&defaults);
-	(void)sigaddset(&defaults, SIGPIPE);
-	(void)sigaddset(&defaults, SIGUSR1);
-	if ((error = posix_spawnattr_init(&attributes)) != 0)
-		return (error);
-	if ((error = posix_spawn_file_actions_init(&files)) == 0) {
-		(void)posix_spawnattr_setflags(&attributes,
-		    POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETSIGMASK);
-		(void)posix_spawnattr_setsigdefault(&attributes, &defaults);
-		(void)posix_spawnattr_setsigmask(&attributes, &none);
-		error = posix_spawn_file_actions_adddup2(&files, input,
-		    STDIN_FILENO);
-		if (error == 0)
-			error = posix_spawnp(pid, command[0], &files,
-			    &attributes, command, env);
-		(void)posix_spawn_file_actions_destroy(&files);
+/* Execute the command with no signals blocked, and with the default actions for
+ * SIGPIPE and SIGUSR1. This runs in the memory of hub-sub, so its signal
+ * handlers must be removed before signals are unblocked. */
+static _Noreturn __attribute__((noinline)) void
+execute(struct launch *l)
+{
+	struct sigaction action;
+	sigset_t none;
+
+	for (int signo = 1; signo < NSIG; signo++)
+		if (sigaction(signo, NULL, &action) == 0 &&
+		    action.sa_handler != SIG_DFL &&
+		    (action.sa_handler != SIG_IGN || signo == SIGPIPE ||
+			signo == SIGUSR1))
+			(void)sigaction(signo,
+			    &(struct sigaction){.sa_handler = SIG_DFL}, NULL);
+	if (setpgid(0, 0) == 0 && dup2(l->input, STDIN_FILENO) != -1 &&
+	    fcntl(STDIN_FILENO, F_SETFD, 0) != -1) {
+		reaper_send(l->reaper, REAPER_STARTED, getpid());
+		(void)sigemptyset(&none);
+		(void)sigprocmask(SIG_SETMASK, &none, NULL);
+		(void)execve(l->path, l->argv, l->env);
 	}
-	(void)posix_spawnattr_destroy(&attributes);
-	return (error);
+	l->error = errno;
+	_exit(127);
+}
+
+/* Start the command, and return its process id or -1 with errno. With
+ * posix_spawn(), hub-sub could be killed before the reaper knows the command. */
+static __attribute__((noinline)) pid_t
+start(struct launch *l)
+{
+	sigset_t all, before;
+	pid_t pid;
+
+	(void)sigfillset(&all);
+	(void)sigprocmask(SIG_SETMASK, &all, &before);
+	if ((pid = vfork()) == 0)
+		execute(l);
+	if (pid == -1) {
+		l->error = errno;
+	} else if (l->error != 0) {
+		(void)waitpid(pid, NULL, 0);
+		reaper_send(l->reaper, REAPER_EXITED, pid);
+	}
+	(void)sigprocmask(SIG_SETMASK, &before, NULL);
+	errno = l->error;
+	return (l->error == 0 ? pid : -1);
 }
 
 static int
@@ -186,22 +214,24 @@ find_file(const char *path)
 	return (-1);
 }
 
-int
-spawn_find(const char *program)
+/* Search for a program and set `path`. Return 0, or -1 with errno. */
+static int
+find_program(const char *program, char path[PATH_MAX])
 {
 	const char *at = getenv("PATH");
-	char path[PATH_MAX];
 	int error = ENOENT;
 	size_t len;
 
-	if (strchr(program, '/') != NULL)
+	if (strchr(program, '/') != NULL) {
+		(void)snprintf(path, PATH_MAX, "%s", program);
 		return (find_file(program));
+	}
 	if (at == NULL)
 		at = "/bin:/usr/bin";
 	for (;; at += len + 1) {
 		len = strcspn(at, ":");
 		/* An empty PATH element means the current directory. */
-		(void)snprintf(path, sizeof(path), "%.*s%s%s", (int)len, at,
+		(void)snprintf(path, PATH_MAX, "%.*s%s%s", (int)len, at,
 		    len > 0 ? "/" : "", program);
 		if (find_file(path) == 0)
 			return (0);
@@ -215,6 +245,14 @@ spawn_find(const char *program)
 }
 
 int
+spawn_find(const char *program)
+{
+	char path[PATH_MAX];
+
+	return (find_program(program, path));
+}
+
+int
 spawn_exit_status(int error)
 {
 	if (error == ENOENT || error == ENOTDIR || error == ELOOP)
@@ -223,23 +261,25 @@ spawn_exit_status(int error)
 }
 
 pid_t
-spawn(char *const *command, const struct command_input *e)
+spawn(char *const *command, const struct command_input *e,
+    const struct reaper *reaper)
 {
+	struct launch l = {.argv = command, .reaper = reaper};
 	struct bk_buf texts = {0};
-	char **env = NULL;
-	int input = make_input(e->text), error = errno;
 	pid_t pid = -1;
+	int error = ENOMEM;
 
-	if (input != -1 && put_message(&texts, e) == 0)
-		env = make_environment(&texts);
-	if (env != NULL)
-		error = start(command, input, env, &pid);
-	else if (input != -1)
-		error = ENOMEM;
-	free(env);
+	if (find_program(command[0], l.path) == -1 ||
+	    (l.input = make_input(e->text)) == -1)
+		return (-1);
+	if (put_message(&texts, e) == 0 &&
+	    (l.env = make_environment(&texts)) != NULL) {
+		pid = start(&l);
+		error = errno;
+	}
+	free(l.env);
 	bk_buf_fini(&texts);
-	if (input != -1)
-		(void)close(input);
+	(void)close(l.input);
 	errno = error;
-	return (error == 0 ? pid : -1);
+	return (pid);
 }

@@ -6,6 +6,7 @@
 #define SUB_SPAWN_H
 
 #include "base/buf.h"
+#include "hub-sub/reaper.h"
 
 #include <sys/types.h>
 
@@ -17,8 +18,10 @@ struct command_input {
 	int64_t delivery;
 };
 
-/* Start the command. Return its process id, or -1 with errno. */
-pid_t spawn(char *const *command, const struct command_input *e);
+/* Start the command in a new process group, which the reaper knows before the
+ * command runs. Return its process id, or -1 with errno. */
+pid_t spawn(char *const *command, const struct command_input *e,
+    const struct reaper *reaper);
 
 /* Search for a program as spawn() does. Return 0, or -1 with errno. */
 int spawn_find(const char *program);

@@ -176,6 +176,9 @@ is_permitted(struct client *c, const struct bk_hub_request *r)
 	    (r->op == BK_HUB_SUBSCRIBE && (r->sub_flags & BK_SUB_CHECK) != 0);
 
 	switch (r->query) {
+	case BK_QUERY_TRIES:
+		return (bk_server_conn_has_right(&c->server_conn,
+		    BK_MAY_SUBSCRIBE, r->topic));
 	case BK_QUERY_NONE:
 		return (bk_server_conn_has_right(&c->server_conn,
 		    publishes ? BK_MAY_PUBLISH : BK_MAY_SUBSCRIBE, r->topic));

@@ -31,7 +31,7 @@ enum record_type {
 	REC_SUB,
 	REC_UNSUB, /* A subscription was removed. Fields: topic and name. */
 	/* A subscriber attached to or closed its subscription. Fields: topic,
-	 * name, open and tries. */
+	 * name, open and tries. shard/tries.c uses the upper 24 bits of tries. */
 	REC_OPEN,
 	/* A new consume position, which is lower than the old one after a
 	 * backward seek. Fields: topic, name and id. */

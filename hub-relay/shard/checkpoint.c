@@ -53,6 +53,7 @@ write_snapshot(struct shard *s)
 	    s->observer->save(s->observer_arg) == -1)
 		shard_fail(s, BK_ENOMEM);
 	match_save(s);
+	tries_save(s);
 	cp->last = log_tickets(s->log);
 	/* Later records start a new entry, so that cp->logged counts them. */
 	log_end_entry(s->log);

@@ -109,6 +109,7 @@ log_position(struct shard *s, struct sub_key m, struct sub *sub)
 		.id = id});
 	if (a != NULL && ticket != 0)
 		add_pending(s, ticket, m, deliver_logged(a));
+	tries_log(s, m.topic, sub);
 }
 
 void
@@ -142,11 +143,13 @@ positions_flush(struct shard *s)
 void
 position_set(struct shard *s, uint32_t topic, struct sub *sub, uint64_t id)
 {
+	tries_prune(s, topic, sub);
 	if (topics_set_consumed(s->topics, topic, sub, id) == -1) {
 		shard_fail(s, BK_ENOMEM);
 		return;
 	}
 	sub->tries = 0;
+	tries_prune(s, topic, sub);
 	(void)shard_put(s,
 	    &(struct record){.type = REC_POS,
 		.topic = topic,

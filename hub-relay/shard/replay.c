@@ -104,6 +104,13 @@ apply_before_snapshot(struct shard *s, const struct record *r,
 	return (status == BK_OK && r->last ? on_snapshot_loaded(s) : status);
 }
 
+static void
+set_open(struct sub *sub, bool open)
+{
+	sub->flags =
+	    (uint8_t)((sub->flags & SUB_TRIED) | (open ? SUB_OPEN : 0));
+}
+
 static enum bk_status
 set_sub(struct shard *s, const struct record *r)
 {
@@ -121,7 +128,7 @@ set_sub(struct shard *s, const struct record *r)
 	    topics_set_consumed(s->topics, r->topic, sub, r->id) == -1) {
 		return (BK_ENOMEM);
 	}
-	sub->flags = r->open ? SUB_OPEN : 0;
+	set_open(sub, r->open);
 	return (BK_OK);
 }
 
@@ -138,12 +145,14 @@ change_sub(struct shard *s, const struct record *r)
 		topics_sub_remove(s->topics, r->topic, name);
 		s->subscriptions--;
 	} else if (r->type == REC_OPEN) {
-		sub->flags = r->open ? SUB_OPEN : 0;
+		set_open(sub, r->open);
 		sub->tries = (uint8_t)r->tries;
+		tries_replay(s, r, sub);
 	} else {
 		if (topics_set_consumed(s->topics, r->topic, sub, r->id) == -1)
 			return (BK_ENOMEM);
 		sub->tries = (sub->flags & SUB_OPEN) != 0;
+		tries_prune(s, r->topic, sub);
 	}
 	return (BK_OK);
 }

@@ -399,6 +399,7 @@ shard_free(struct shard *s)
 	deferred_fini(s);
 	responses_fini(s);
 	positions_fini(s);
+	tries_fini(s);
 	replay_fini(s);
 	free_workers(s);
 	free(s->watermarks.first);
@@ -442,6 +443,8 @@ shard_serve(struct shard *s, struct client *c, const struct bk_hub_request *r,
 			s->observer->request(s->observer_arg, c, r);
 		else if (r->query == BK_QUERY_MATCH)
 			match_serve(s, c, r);
+		else if (r->query == BK_QUERY_TRIES)
+			tries_query(s, c, r);
 		else if (r->query != BK_QUERY_NONE)
 			serve_query(s, c, r, deferral);
 		else if (!delete_refuses(s, c, r))
@@ -457,7 +460,10 @@ shard_serve(struct shard *s, struct client *c, const struct bk_hub_request *r,
 		subscribe(s, c, r, deferral);
 		break;
 	case BK_HUB_CONSUME:
-		consume(s, r);
+		if (r->try_id != 0)
+			tries_report(s, r);
+		else
+			consume(s, r);
 		break;
 	case BK_HUB_UNSUBSCRIBE:
 		unsubscribe(s, c, r);

@@ -8,6 +8,7 @@
  *   resume.c      bulk SUBSCRIBE
  *   prefs.c       merges subscription preferences
  *   positions.c   CONSUME, and logging of consume positions
+ *   tries.c       the try counts of unacknowledged messages
  *   query.c       admin requests
  *   query_subs.c  lists the subscriptions
  *   delete.c      deletes a topic
@@ -80,6 +81,11 @@ struct positions {
 	 * from `ring`. The wait restarts whenever a position is stored. If it
 	 * lasts too long, delivery is throttled. */
 	int64_t since;
+};
+
+struct tries {
+	LIST_HEAD(, try_list) lists;
+	struct bk_hub_table table; /* the same lists, by subscription */
 };
 
 struct deferred;
@@ -244,6 +250,7 @@ struct shard {
 
 	struct response_queue responses;
 	struct positions positions;
+	struct tries tries;
 	struct deferred_list deferred;
 	size_t ndeferred;
 	/* The subscriptions that are held for a subscriber that may reconnect.
@@ -407,6 +414,21 @@ void position_flush(struct shard *s, uint32_t topic, uint32_t subscriber);
 void positions_stored(struct shard *s, uint64_t ticket);
 void positions_tick(struct shard *s);
 void positions_fini(struct shard *s);
+
+/* tries.c */
+void tries_query(struct shard *s, struct client *c,
+    const struct bk_hub_request *r);
+/* Serve a CONSUME request that sets a try count. */
+void tries_report(struct shard *s, const struct bk_hub_request *r);
+/* Forget the try counts up to a subscription's consume position. */
+void tries_prune(struct shard *s, uint32_t topic, struct sub *sub);
+/* Append the changed counts to the log, which must have the current position. */
+void tries_log(struct shard *s, uint32_t topic, struct sub *sub);
+/* Append all counts to the log, after a snapshot. */
+void tries_save(struct shard *s);
+/* Apply the try count in a REC_OPEN, if it has one. */
+void tries_replay(struct shard *s, const struct record *r, struct sub *sub);
+void tries_fini(struct shard *s);
 
 /* query.c */
 void serve_query(struct shard *s, struct client *c,

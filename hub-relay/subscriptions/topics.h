@@ -68,6 +68,8 @@ enum {
 	/* The consume position has changed since it was last appended to the
 	 * shard's log. */
 	SUB_DIRTY = 2,
+	/* Some messages have a try count; see shard/tries.c. */
+	SUB_TRIED = 4,
 };
 
 struct topics;

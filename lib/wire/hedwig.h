@@ -210,6 +210,7 @@ enum bk_hub_query {
 	/* A consumer is alive; see hedwig_consumer.h. There is no response. */
 	BK_QUERY_HEARTBEAT = 13,
 	BK_QUERY_MATCH = 15, /* pattern subscriptions; see hedwig_match.h */
+	BK_QUERY_TRIES = 17, /* the try count of the message `try_id` */
 	BK_QUERY_SUBSCRIPTIONS = 18, /* one page of a shard's subscriptions */
 	/* Delete a topic. BK_HUB_BUSY means that the hub is waiting for other
 	 * regions, and that the client must repeat the query. */
@@ -269,6 +270,11 @@ struct bk_hub_request {
 	/* Extensions of SUBSCRIBE and CONSUME; see hedwig_consumer.h. */
 	unsigned role;
 	struct bk_bytes outcomes;
+
+	/* Extension: a CONSUME with a message id in `try_id` acknowledges
+	 * nothing, but sets that message's try count to `tries`. */
+	uint64_t try_id;
+	uint32_t tries;
 
 	enum bk_hub_query query;
 	struct bk_hub_retention keep; /* for BK_QUERY_SET_RETENTION */
@@ -340,6 +346,11 @@ struct bk_hub_response {
 	/* Extension: the ids of the last consumed and the last published
 	 * message. */
 	uint64_t consumed, last;
+
+	/* Extension: the result of BK_QUERY_TRIES. No message from the id
+	 * `tries_end` onwards has a count. That id is never 0. */
+	uint32_t tries;
+	uint64_t tries_end;
 
 	struct bk_bytes result; /* extension: encoded result of a query */
 	bool forbidden;         /* extension: permission denied */

@@ -44,6 +44,9 @@ enum { /* fields of PubSubRequest */
 	F_REQ_RESUME = 1040,  /* wire type: bytes */
 	F_REQ_ROLE = 1050,
 	F_REQ_OUTCOMES = 1052, /* wire type: bytes */
+	F_REQ_TRY_ID = 1070,
+	F_REQ_TRIES = 1071,
+	F_REQ_TRY_SUBSCRIBER = 1072, /* wire type: bytes */
 };
 
 enum { /* fields of PublishRequest */
@@ -83,6 +86,8 @@ enum { /* fields of PubSubResponse */
 	F_RES_RESULT = 1003,     /* wire type: bytes */
 	F_RES_DELIVERIES = 1030, /* wire type: bytes */
 	F_RES_STANDBY = 1050,
+	F_RES_TRIES = 1070,
+	F_RES_TRIES_END = 1071,
 	F_RES_FORBIDDEN = 1098,
 	F_RES_CHANNEL = 1099, /* bytes: an encryption handshake message */
 };

@@ -65,6 +65,12 @@ set_varint_field(struct bk_hub_request *r, struct outer *o, uint32_t number,
 	case F_REQ_ROLE:
 		r->role = (unsigned)v;
 		break;
+	case F_REQ_TRY_ID:
+		r->try_id = v;
+		break;
+	case F_REQ_TRIES:
+		r->tries = (uint32_t)v;
+		break;
 	case F_REQ_SEEK_TO:
 		r->seek_to = v;
 		break;
@@ -110,6 +116,9 @@ set_bytes_field(struct bk_hub_request *r, struct outer *o, uint32_t number,
 		r->ntried++;
 	} else if (number == F_REQ_OUTCOMES) {
 		r->outcomes = bytes;
+	} else if (number == F_REQ_TRY_SUBSCRIBER &&
+	    bytes.len <= BK_SUBSCRIBER_MAX) {
+		r->subscriber = bytes;
 	} else if (number == F_REQ_RELAY) {
 		r->relay = bytes;
 	} else if (number == F_REQ_RESUME) {
@@ -226,8 +235,8 @@ is_query(uint64_t query)
 {
 	return ((query != BK_QUERY_NONE && query <= BK_QUERY_REGIONS) ||
 	    query == BK_QUERY_CREDIT || query == BK_QUERY_HEARTBEAT ||
-	    query == BK_QUERY_MATCH || query == BK_QUERY_SUBSCRIPTIONS ||
-	    query == BK_QUERY_DELETE);
+	    query == BK_QUERY_MATCH || query == BK_QUERY_TRIES ||
+	    query == BK_QUERY_SUBSCRIPTIONS || query == BK_QUERY_DELETE);
 }
 
 enum bk_status

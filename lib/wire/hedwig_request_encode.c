@@ -79,6 +79,10 @@ query_write(const struct bk_hub_request *r, uint8_t *p)
 	p = bk_hub_put_nonzero(p, F_REQ_EPOCH, r->epoch);
 	p = bk_hub_put_nonzero(p, F_REQ_CURSOR, r->cursor);
 	p = bk_hub_put_nonzero(p, F_REQ_GRANT, r->grant);
+	if (r->query == BK_QUERY_TRIES) {
+		p = bk_hub_put_nonzero(p, F_REQ_TRY_ID, r->try_id);
+		p = bk_hub_put_bytes(p, F_REQ_TRY_SUBSCRIBER, r->subscriber);
+	}
 	return (bk_hub_put_bytes(p, F_REQ_RELAY, r->relay));
 }
 
@@ -94,6 +98,8 @@ part_write(const struct bk_hub_request *r, uint8_t *p)
 	case BK_HUB_CONSUME:
 		p = subscriber_write(r, F_REQ_CONSUME, p);
 		p = bk_hub_put_nonzero(p, F_REQ_ROLE, r->role);
+		p = bk_hub_put_nonzero(p, F_REQ_TRY_ID, r->try_id);
+		p = bk_hub_put_nonzero(p, F_REQ_TRIES, r->tries);
 		return (bk_hub_put_bytes(p, F_REQ_OUTCOMES, r->outcomes));
 	case BK_HUB_UNSUBSCRIBE:
 		return (subscriber_write(r, F_REQ_UNSUBSCRIBE, p));

@@ -115,6 +115,10 @@ set_extension_field(struct bk_hub_response *r, uint32_t number, uint64_t v)
 		r->last = v;
 	else if (number == F_RES_STANDBY)
 		r->standby = (unsigned)v;
+	else if (number == F_RES_TRIES)
+		r->tries = (uint32_t)v;
+	else if (number == F_RES_TRIES_END)
+		r->tries_end = v;
 	else if (number == F_RES_FORBIDDEN)
 		r->forbidden = v != 0;
 }
@@ -222,6 +226,8 @@ bk_hub_response_encode(const struct bk_hub_response *r, struct bk_buf *out)
 	p = bk_hub_put_bytes(p, F_RES_IDS, r->ids);
 	p = bk_hub_put_nonzero(p, F_RES_NOT_KEPT, r->not_kept);
 	p = bk_hub_put_nonzero(p, F_RES_STANDBY, r->standby);
+	p = bk_hub_put_nonzero(p, F_RES_TRIES, r->tries);
+	p = bk_hub_put_nonzero(p, F_RES_TRIES_END, r->tries_end);
 	p = bk_hub_put_nonzero(p, F_RES_FORBIDDEN, r->forbidden);
 	return (bk_hub_frame_end(out, payload, p));
 }

@@ -1,0 +1,280 @@
+/*
+ * command.c - supervises the running commands.
+ *
+ * A command has its own process group, so it is in the background of the
+ * terminal. If it tries to read the terminal, for example for a password, the
+ * kernel stops it. hub-sub then makes it the foreground group until it exits.
+ */
+#include "hub-sub/command.h"
+
+#include "base/log.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <sys/wait.h>
+#include <sysexits.h>
+#include <unistd.h>
+
+/* How often to check whether the terminal is free for a waiting command. */
+#define TERMINAL_INTERVAL (200 * BK_MS)
+
+struct commands {
+	struct run *run;
+	void (*ended)(struct command *c);
+	TAILQ_HEAD(, command) running;
+	struct bk_signal *child, *interrupt;
+	struct bk_fd *reports; /* watches the reaper's socket */
+	int terminal;          /* the controlling terminal, or -1 */
+	pid_t borrower;        /* the command that has the terminal, or 0 */
+	struct bk_timer *terminal_timer;
+};
+
+/* The functions below share the terminal. */
+
+static bool
+in_foreground(const struct commands *all)
+{
+	return (all->terminal != -1 && tcgetpgrp(all->terminal) == getpgrp());
+}
+
+/* Make the first command that waits for the terminal its foreground group. */
+static void
+lend_terminal(void *arg)
+{
+	struct commands *all = arg;
+	struct command *c;
+
+	TAILQ_FOREACH(c, &all->running, next) {
+		if (!c->wants_terminal)
+			continue;
+		if (!in_foreground(all) ||
+		    tcsetpgrp(all->terminal, c->pid) == -1) {
+			bk_timer_set(all->terminal_timer, TERMINAL_INTERVAL);
+			return;
+		}
+		all->borrower = c->pid;
+		c->wants_terminal = false;
+		(void)kill(-c->pid, SIGCONT);
+	}
+}
+
+/* Take the terminal back from a command. Return false if it does not have it. */
+static bool
+reclaim_terminal(struct commands *all, const struct command *c)
+{
+	sigset_t set, before;
+
+	if (all->borrower != c->pid)
+		return (false);
+	all->borrower = 0;
+	if (tcgetpgrp(all->terminal) != c->pid)
+		return (false);
+	(void)sigemptyset(&set);
+	(void)sigaddset(&set, SIGTTOU);
+	(void)sigprocmask(SIG_BLOCK, &set, &before);
+	(void)tcsetpgrp(all->terminal, getpgrp());
+	(void)sigprocmask(SIG_SETMASK, &before, NULL);
+	return (true);
+}
+
+static void
+on_stopped(struct commands *all, struct command *c, int signo)
+{
+	if (signo == SIGTSTP && reclaim_terminal(all, c))
+		(void)kill(0, SIGTSTP);
+	else if (signo != SIGTTIN && signo != SIGTTOU)
+		return;
+	c->wants_terminal = true;
+	lend_terminal(all);
+}
+
+/* The terminal sends SIGINT only to the foreground group, so pass it on. */
+static void
+on_interrupt(void *arg, int signo)
+{
+	const struct commands *all = arg;
+	const struct command *c;
+
+	if (!in_foreground(all))
+		return;
+	TAILQ_FOREACH(c, &all->running, next)
+		if (!c->exited)
+			(void)kill(-c->pid, signo);
+}
+
+/* The functions below handle the end of a command. */
+
+static void
+forget(struct command *c)
+{
+	TAILQ_REMOVE(&c->all->running, c, next);
+	bk_timer_free(c->timer);
+}
+
+static void
+report_if_ended(struct command *c)
+{
+	if (!c->exited || c->terminating)
+		return;
+	forget(c);
+	c->all->ended(c);
+}
+
+/* Collect a command's exit status. Return false if it is still running. */
+static bool
+collect(struct command *c)
+{
+	struct commands *all = c->all;
+
+	if (c->exited ||
+	    waitpid(c->pid, &c->status, WNOHANG | WUNTRACED) != c->pid)
+		return (c->exited);
+	if (WIFSTOPPED(c->status)) {
+		on_stopped(all, c, WSTOPSIG(c->status));
+		return (false);
+	}
+	c->exited = true;
+	c->wants_terminal = false;
+	reaper_send(&all->run->reaper, REAPER_EXITED, c->pid);
+	/* An interrupt from the terminal is meant for hub-sub too. */
+	if (reclaim_terminal(all, c) && WIFSIGNALED(c->status) &&
+	    WTERMSIG(c->status) == SIGINT)
+		(void)raise(SIGINT);
+	return (true);
+}
+
+static void
+on_child(void *arg, int signo)
+{
+	struct commands *all = arg;
+	struct command *c, *next;
+
+	(void)signo;
+	TAILQ_FOREACH_SAFE(c, &all->running, next, next)
+		if (collect(c))
+			report_if_ended(c);
+}
+
+static void
+on_timeout(void *arg)
+{
+	struct command *c = arg;
+
+	if (collect(c)) {
+		report_if_ended(c);
+		return;
+	}
+	c->timed_out = true;
+	c->terminating = c->all->reports != NULL;
+	reaper_send(&c->all->run->reaper, REAPER_TERMINATE, c->pid);
+}
+
+/* Without the reaper, commands could outlive hub-sub. Kill them and exit. */
+static void
+on_reaper_died(struct commands *all)
+{
+	struct command *c, *next;
+
+	bk_log(BK_LOG_ERROR,
+	    "the helper process bk-reap has died; killing the running commands "
+	    "and exiting");
+	bk_fd_free(all->reports);
+	all->reports = NULL;
+	run_abort(all->run, EX_OSERR);
+	TAILQ_FOREACH_SAFE(c, &all->running, next, next) {
+		(void)kill(-c->pid, SIGKILL);
+		c->terminating = false;
+		report_if_ended(c);
+	}
+}
+
+static void
+on_report(void *arg, int fd, int what)
+{
+	struct commands *all = arg;
+	pid_t group = reaper_receive(&all->run->reaper);
+	struct command *c;
+
+	(void)fd;
+	(void)what;
+	if (group == -1) {
+		on_reaper_died(all);
+		return;
+	}
+	TAILQ_FOREACH(c, &all->running, next)
+		if (c->terminating && c->pid == group) {
+			c->terminating = false;
+			report_if_ended(c);
+			return;
+		}
+}
+
+int
+command_start(struct commands *all, struct command *c,
+    const struct command_input *input)
+{
+	const struct run *r = all->run;
+	int error;
+
+	*c = (struct command){.all = all};
+	if (r->o->timeout != 0 &&
+	    (c->timer = bk_timer_new(r->hubs->loop, on_timeout, c)) == NULL) {
+		errno = ENOMEM;
+		return (-1);
+	}
+	if ((c->pid = spawn(r->o->command, input, &r->reaper)) == -1) {
+		error = errno;
+		bk_timer_free(c->timer);
+		errno = error;
+		return (-1);
+	}
+	if (c->timer != NULL)
+		bk_timer_set(c->timer, r->o->timeout);
+	TAILQ_INSERT_TAIL(&all->running, c, next);
+	return (0);
+}
+
+struct commands *
+commands_new(struct run *r, void (*ended)(struct command *c))
+{
+	struct commands *all = calloc(1, sizeof(*all));
+	struct bk_loop *loop = r->hubs->loop;
+
+	if (all == NULL)
+		return (NULL);
+	all->run = r;
+	all->ended = ended;
+	TAILQ_INIT(&all->running);
+	all->terminal = open("/dev/tty", O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	all->terminal_timer = bk_timer_new(loop, lend_terminal, all);
+	all->child = bk_signal_new(loop, SIGCHLD, on_child, all);
+	all->interrupt = bk_signal_new(loop, SIGINT, on_interrupt, all);
+	all->reports =
+	    bk_fd_new(loop, r->reaper.fd, BK_READABLE, on_report, all);
+	if (all->terminal_timer != NULL && all->child != NULL &&
+	    all->interrupt != NULL && all->reports != NULL)
+		return (all);
+	commands_free(all);
+	errno = ENOMEM;
+	return (NULL);
+}
+
+void
+commands_free(struct commands *all)
+{
+	struct command *c;
+
+	while ((c = TAILQ_FIRST(&all->running)) != NULL) {
+		(void)reclaim_terminal(all, c);
+		forget(c);
+	}
+	if (all->terminal != -1)
+		(void)close(all->terminal);
+	bk_timer_free(all->terminal_timer);
+	bk_signal_free(all->child);
+	bk_signal_free(all->interrupt);
+	bk_fd_free(all->reports);
+	free(all);
+}

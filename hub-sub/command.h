@@ -1,0 +1,37 @@
+/*
+ * command.h - supervises the running commands: collects their exit status,
+ * enforces --timeout, and shares the terminal with them.
+ */
+#ifndef SUB_COMMAND_H
+#define SUB_COMMAND_H
+
+#include "hub-sub/run.h"
+#include "hub-sub/spawn.h"
+
+struct commands;
+
+/* One run of the command. Only `status` and `timed_out` are public. */
+struct command {
+	int status; /* the result of waitpid() */
+	bool timed_out;
+	bool exited;
+	bool
+	    terminating; /* the reaper has yet to report that the group ended */
+	bool wants_terminal; /* stopped until it may use the terminal */
+	pid_t pid;
+	struct commands *all;
+	struct bk_timer *timer; /* for --timeout, or NULL */
+	TAILQ_ENTRY(command) next;
+};
+
+/* ended() is called when a command has exited and, after a timeout, all of its
+ * processes are gone. Return NULL with errno on failure. */
+struct commands *commands_new(struct run *r, void (*ended)(struct command *c));
+/* Stop supervising the commands. reaper_stop() then terminates them. */
+void commands_free(struct commands *all);
+/* Start the command. `c` must stay valid until ended() is called. Return 0, or
+ * -1 with errno. */
+int command_start(struct commands *all, struct command *c,
+    const struct command_input *input);
+
+#endif

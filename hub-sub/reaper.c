@@ -1,0 +1,428 @@
+/*
+ * reaper.c - the helper process that terminates process groups.
+ *
+ * A group is terminated with SIGTERM and, after a grace period, SIGKILL. The
+ * reaper reads /proc to find the groups that descend from it, and to tell live
+ * members from zombies. Without /proc it signals only the group itself.
+ */
+#include "hub-sub/reaper.h"
+
+#include "base/array.h"
+#include "loop/core/loop.h"
+
+#include <bsd/unistd.h>
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+/* The process name. It differs from "hub-sub", so that killing hub-sub by name
+ * leaves the reaper running. */
+#define TITLE "bk-reap"
+#define GRACE BK_SECOND /* the time from SIGTERM to SIGKILL */
+/* Stop waiting for a process that survives SIGKILL for this long. */
+#define KILL_TIMEOUT (5 * BK_SECOND)
+/* The intervals at which groups are checked while they are being terminated,
+ * and while they outlive their leader. The latter must be forgotten soon after
+ * they become empty, because their id can then be reused. */
+#define ENDING_INTERVAL (50 * BK_MS)
+#define LINGERING_INTERVAL (500 * BK_MS)
+
+struct packet {
+	enum reaper_request request;
+	pid_t group;
+};
+
+struct group {
+	pid_t id;      /* must be the first member */
+	pid_t command; /* the command's group, from which this one descends */
+	enum { RUNNING, LINGERING, ENDING, ENDED } state;
+	int64_t kill_at;
+	bool signalled; /* SIGTERM was sent */
+	/* The group or, for a command, a descendant group has a live member. */
+	bool has_member, has_descendant;
+};
+
+struct process {
+	pid_t id; /* must be the first member */
+	pid_t parent, group;
+};
+
+struct state {
+	int fd;               /* -1 after hub-sub has ended */
+	struct group *groups; /* sorted by id */
+	size_t ngroups, groups_size;
+	struct process *processes; /* the live processes, sorted by id */
+	size_t nprocesses, processes_size;
+	int64_t due; /* the time of the next check, or 0 */
+};
+
+/* The functions below keep the tables of groups and processes. */
+
+static int
+compare_ids(const void *a, const void *b)
+{
+	pid_t x = *(const pid_t *)a, y = *(const pid_t *)b;
+
+	return (x < y ? -1 : x > y);
+}
+
+static struct group *
+find_group(const struct state *s, pid_t id)
+{
+	if (s->ngroups == 0)
+		return (NULL);
+	return (bsearch(&id, s->groups, s->ngroups, sizeof(*s->groups),
+	    compare_ids));
+}
+
+/* Add a group, or replace the one with its id. If memory runs out, kill the
+ * group, because it could otherwise outlive hub-sub, and return false. */
+static bool
+put_group(struct state *s, struct group g)
+{
+	struct group *old = find_group(s, g.id);
+	size_t at = s->ngroups;
+
+	if (old != NULL) {
+		*old = g;
+		return (true);
+	}
+	if (BK_ARRAY_RESERVE(s->groups, s->groups_size, at + 1) == -1) {
+		(void)kill(-g.id, SIGKILL);
+		return (false);
+	}
+	for (; at > 0 && s->groups[at - 1].id > g.id; at--)
+		s->groups[at] = s->groups[at - 1];
+	s->groups[at] = g;
+	s->ngroups++;
+	return (true);
+}
+
+/* Read /proc/NAME/stat. Return false unless it describes a live process. */
+static bool
+read_process(int proc, const char *name, struct process *p)
+{
+	char text[256], *end;
+	ssize_t n;
+	int fd;
+
+	(void)snprintf(text, sizeof(text), "%.20s/stat", name);
+	if ((fd = openat(proc, text, O_RDONLY | O_CLOEXEC)) == -1)
+		return (false);
+	n = read(fd, text, sizeof(text) - 1);
+	(void)close(fd);
+	text[n > 0 ? n : 0] = '\0';
+	/* The line begins with "ID (NAME) STATE PARENT GROUP". */
+	end = strrchr(text, ')');
+	if (end == NULL || strlen(end) < 4 || end[2] == 'Z')
+		return (false);
+	p->id = (pid_t)strtol(text, NULL, 10);
+	p->parent = (pid_t)strtol(end + 3, &end, 10);
+	p->group = (pid_t)strtol(end, NULL, 10);
+	return (true);
+}
+
+/* List the live processes. Return false if /proc is missing or belongs to
+ * another PID namespace, or if memory runs out. */
+static bool
+list_processes(struct state *s)
+{
+	DIR *proc = opendir("/proc");
+	const struct dirent *e;
+	struct process p;
+	bool ok;
+
+	s->nprocesses = 0;
+	if (proc == NULL)
+		return (false);
+	ok = read_process(dirfd(proc), "self", &p) && p.id == getpid();
+	while (ok && (e = readdir(proc)) != NULL) {
+		if (e->d_name[0] < '1' || e->d_name[0] > '9' ||
+		    !read_process(dirfd(proc), e->d_name, &p))
+			continue;
+		ok = BK_ARRAY_RESERVE(s->processes, s->processes_size,
+			 s->nprocesses + 1) == 0;
+		if (ok)
+			s->processes[s->nprocesses++] = p;
+	}
+	(void)closedir(proc);
+	if (s->nprocesses > 0)
+		qsort(s->processes, s->nprocesses, sizeof(p), compare_ids);
+	return (ok);
+}
+
+/* The functions below terminate groups. */
+
+static void
+check_by(struct state *s, int64_t due)
+{
+	if (s->due == 0 || due < s->due)
+		s->due = due;
+}
+
+static void
+begin_ending(struct state *s, struct group *g)
+{
+	int64_t now = bk_clock_now();
+
+	if (g->state == RUNNING || g->state == LINGERING) {
+		g->state = ENDING;
+		g->kill_at = now + GRACE;
+	}
+	check_by(s, now);
+}
+
+/* Add each group whose leader is the child of a member of an ending group.
+ * timeout(1), for example, starts such a group. Return true if any was added. */
+static bool
+add_descendants(struct state *s)
+{
+	bool added = false;
+
+	for (size_t i = 0; i < s->nprocesses; i++) {
+		const struct process *p = &s->processes[i], *parent;
+		const struct group *g;
+
+		if (p->id != p->group || find_group(s, p->id) != NULL)
+			continue;
+		parent = bsearch(&p->parent, s->processes, s->nprocesses,
+		    sizeof(*p), compare_ids);
+		g = parent != NULL ? find_group(s, parent->group) : NULL;
+		if (g != NULL && g->state == ENDING)
+			added |= put_group(s,
+			    (struct group){.id = p->id,
+				.command = g->command,
+				.state = ENDING,
+				.kill_at = g->kill_at});
+	}
+	return (added);
+}
+
+static void
+find_members(struct state *s)
+{
+	bool listed = list_processes(s);
+	struct group *g;
+
+	while (listed && add_descendants(s))
+		continue;
+	for (size_t i = 0; i < s->ngroups; i++) {
+		s->groups[i].has_member = !listed;
+		s->groups[i].has_descendant = false;
+	}
+	for (size_t i = 0; i < s->nprocesses; i++)
+		if ((g = find_group(s, s->processes[i].group)) != NULL)
+			g->has_member = true;
+}
+
+static void
+signal_group(const struct state *s, struct group *g, int64_t now)
+{
+	struct group *command = find_group(s, g->command);
+
+	if (!g->has_member || kill(-g->id, 0) == -1 ||
+	    now >= g->kill_at + KILL_TIMEOUT)
+		g->state = ENDED;
+	else if (command != NULL)
+		command->has_descendant = true;
+	/* A group that seems empty may have a member that the list missed. */
+	if (g->state == ENDED || now >= g->kill_at) {
+		(void)kill(-g->id, SIGKILL);
+	} else if (!g->signalled) {
+		(void)kill(-g->id, SIGTERM);
+		(void)kill(-g->id, SIGCONT);
+		g->signalled = true;
+	}
+}
+
+/* Return true if a group can be forgotten. If hub-sub has asked to terminate
+ * it, first send the report. */
+static bool
+conclude(const struct state *s, const struct group *g)
+{
+	if (g->state == LINGERING)
+		return (kill(-g->id, 0) == -1);
+	if (g->state != ENDED || g->has_descendant)
+		return (false);
+	return (s->fd == -1 || g->id != g->command ||
+	    send(s->fd, &g->id, sizeof(g->id), MSG_DONTWAIT | MSG_NOSIGNAL) !=
+		-1);
+}
+
+static void
+check_groups(struct state *s, int64_t now)
+{
+	bool ending = false;
+	size_t kept = 0;
+
+	for (size_t i = 0; i < s->ngroups; i++)
+		ending |= s->groups[i].state >= ENDING;
+	if (ending)
+		find_members(s);
+	for (size_t i = 0; i < s->ngroups; i++)
+		if (s->groups[i].state == ENDING)
+			signal_group(s, &s->groups[i], now);
+	s->due = 0;
+	for (size_t i = 0; i < s->ngroups; i++) {
+		struct group g = s->groups[i];
+
+		if (conclude(s, &g))
+			continue;
+		s->groups[kept++] = g;
+		if (g.state != RUNNING)
+			check_by(s,
+			    now +
+				(g.state == LINGERING ? LINGERING_INTERVAL :
+							ENDING_INTERVAL));
+	}
+	s->ngroups = kept;
+}
+
+/* The functions below are the main loop of the reaper. */
+
+static void
+serve(struct state *s, const struct packet *p)
+{
+	struct group *g = find_group(s, p->group);
+
+	if (p->request == REAPER_STARTED) {
+		(void)put_group(s,
+		    (struct group){.id = p->group, .command = p->group});
+	} else if (g == NULL) {
+		return;
+	} else if (p->request == REAPER_TERMINATE || g->state != RUNNING) {
+		begin_ending(s, g);
+	} else if (kill(-g->id, 0) == 0) {
+		g->state = LINGERING;
+		check_by(s, bk_clock_now() + LINGERING_INTERVAL);
+	} else {
+		s->ngroups--;
+		memmove(g, g + 1,
+		    (size_t)(s->groups + s->ngroups - g) * sizeof(*g));
+	}
+}
+
+static void
+read_requests(struct state *s)
+{
+	struct packet p;
+	ssize_t n;
+
+	/* ECONNRESET means that hub-sub has ended with unread reports. Its last
+	 * requests can still be read. */
+	while ((n = recv(s->fd, &p, sizeof(p), MSG_DONTWAIT)) > 0 ||
+	    (n == -1 && errno == ECONNRESET))
+		if (n == (ssize_t)sizeof(p) && p.group > 1)
+			serve(s, &p);
+	if (n == -1 && (errno == EAGAIN || errno == EINTR))
+		return;
+	s->fd = -1;
+	for (size_t i = 0; i < s->ngroups; i++)
+		begin_ending(s, &s->groups[i]);
+}
+
+/* Become independent of the signals, the terminal and the descriptors of
+ * hub-sub. The socket `fd` becomes standard input. */
+static void
+detach(int fd)
+{
+	size_t len = strlen(program_invocation_name);
+	sigset_t all;
+
+	(void)sigfillset(&all);
+	(void)sigprocmask(SIG_SETMASK, &all, NULL);
+	(void)setsid();
+	(void)prctl(PR_SET_NAME, TITLE);
+	memset(program_invocation_name, 0, len);
+	(void)snprintf(program_invocation_name, len + 1, "%s", TITLE);
+	(void)dup2(fd, STDIN_FILENO);
+	closefrom(STDIN_FILENO + 1);
+}
+
+static _Noreturn void
+run(int fd)
+{
+	struct state s = {.fd = STDIN_FILENO};
+
+	detach(fd);
+	while (s.fd != -1 || s.ngroups > 0) {
+		struct pollfd p = {.fd = s.fd, .events = POLLIN};
+		int64_t now = bk_clock_now();
+
+		if (s.due != 0 && now >= s.due)
+			check_groups(&s, now);
+		else if (poll(&p, 1,
+			     s.due == 0 ? -1 :
+					  (int)((s.due - now) / BK_MS + 1)) > 0)
+			read_requests(&s);
+	}
+	_exit(0);
+}
+
+/* The functions below run in hub-sub. */
+
+int
+reaper_start(struct reaper *r)
+{
+	int ends[2], error;
+	pid_t pid = -1;
+
+	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) == -1)
+		return (-1);
+	/* The socket must not take the place of a closed standard error. */
+	r->fd = fcntl(ends[0], F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
+	if (r->fd != -1 && (pid = fork()) == 0)
+		run(ends[1]);
+	error = errno;
+	(void)close(ends[0]);
+	(void)close(ends[1]);
+	if (pid != -1) {
+		r->pid = pid;
+		return (0);
+	}
+	if (r->fd != -1)
+		(void)close(r->fd);
+	errno = error;
+	return (-1);
+}
+
+void
+reaper_stop(struct reaper *r)
+{
+	if (r->pid == 0)
+		return;
+	(void)close(r->fd);
+	while (waitpid(r->pid, NULL, 0) == -1 && errno == EINTR)
+		continue;
+	r->pid = 0;
+}
+
+void
+reaper_send(const struct reaper *r, enum reaper_request request, pid_t group)
+{
+	const struct packet p = {request, group};
+
+	while (send(r->fd, &p, sizeof(p), MSG_NOSIGNAL) == -1 && errno == EINTR)
+		continue;
+}
+
+pid_t
+reaper_receive(const struct reaper *r)
+{
+	pid_t group;
+	ssize_t n = recv(r->fd, &group, sizeof(group), MSG_DONTWAIT);
+
+	if (n == (ssize_t)sizeof(group))
+		return (group);
+	return (n == -1 && (errno == EAGAIN || errno == EINTR) ? 0 : -1);
+}

@@ -1,0 +1,246 @@
+#!/usr/bin/env bats
+# hub-sub with failing commands: --timeout, --max-tries, --retry-delay, the try
+# count, and the processes that commands start.
+# limit: 300 s
+
+# shellcheck disable=SC2016 # the commands expand their own variables
+load ../../lib/shell/common
+load ../../lib/shell/acceptance
+load ../../lib/shell/subs
+
+# This command appends its message and try count to the file "ran". It then does
+# what its argument says.
+record=(sh -c 'm=$(cat); echo "$m $HUB_DELIVERY" >>ran; eval "$1"' sh)
+give_up=(--dead-letter dead --retry-delay 1ms --max-tries)
+
+# This script starts four processes that never end, and lists them in "pids": a
+# child, an orphan, a child in a new session, and itself. All ignore SIGTERM.
+write_family() {
+	cat >family <<-'END'
+		#!/bin/sh
+		trap '' TERM
+		sleep 1000 &
+		echo $! >>pids
+		(sleep 1000 & echo $! >>pids)
+		setsid sh -c 'echo $$ >>pids; exec sleep 1000' &
+		echo $$ >>pids
+		wait
+	END
+	chmod +x family
+	: >pids
+}
+
+has_lines() {
+	[ "$(wc -l <"$2")" -ge "$1" ]
+}
+
+all_ended() {
+	local p
+	while read -r p; do
+		has_ended "$p" || return
+	done <pids
+}
+
+ran_is() {
+	[ "$(paste -sd, ran)" = "$1" ] || { cat ran; false; }
+}
+
+dead_letters() {
+	sub -s dead-letter --peek dead | sort | paste -sd,
+}
+
+@test "invalid options for failing commands exit 64" {
+	run -64 hub-sub -s x --timeout 1s t
+	run -64 hub-sub -s x --retry-delay 1s t
+	run -64 hub-sub -s x --timeout soon t -- true
+	run -64 hub-sub -s x --dead-letter d --max-tries 0 t -- true
+	run -64 hub-sub -s x --max-tries 3 t -- true
+	[[ $output = *'--max-tries needs --dead-letter'* ]]
+	for delay in '' '1s,' ,1s 2s,1s 1s,2s,3s -1; do
+		run -64 hub-sub -s x --retry-delay="$delay" t -- true
+	done
+}
+
+@test "--max-tries moves a message to the dead-letter topic and continues" {
+	minimal_region
+	publish_backlog 3
+	sub -s x -c 3 "${give_up[@]}" 3 t -- "${record[@]}" \
+	    'case $m in 1) exit 1 ;; 2) exit 75 ;; esac' 2>log
+	ran_is '1 1,1 2,1 3,2 1,2 2,2 3,3 1'
+	[ "$(dead_letters)" = 1,2 ]
+	[ "$(sub -s x --lag t)" = 0 ]
+	grep -q 't: message 1: try 3 did not succeed; moving the message' log
+}
+
+@test "--retry-delay sets the first and the longest delay" {
+	minimal_region
+	publish_backlog 2
+	# Without the maximum, the delays would add up to years.
+	sub -s x -c 1 --retry-delay 1ms,2ms t -- "${record[@]}" \
+	    '[ "$HUB_DELIVERY" = 40 ]'
+	start sub hub-sub -s x --retry-delay 1h t -- false
+	wait_until 60 grep -q 'retrying in 3600.0 s' sub.log
+	stop sub
+	[ "$status" -eq 0 ]
+}
+
+@test "--timeout fails a command, even if it then exits 0" {
+	minimal_region
+	publish_backlog 1
+	local hang=(sh -c 'trap "exit 0" TERM; sleep 1000 & wait')
+	run -124 sub -s x --once --timeout 100ms t -- "${hang[@]}"
+	sub -s x -c 1 --timeout 100ms "${give_up[@]}" 3 t -- "${hang[@]}" 2>log
+	grep -q 'command sh: timed out after 100ms; retrying' log
+	[ "$(dead_letters)" = 1 ]
+}
+
+@test "--timeout ends all processes of a command before the retry" {
+	minimal_region
+	publish_backlog 1
+	write_family
+	echo +0 >clock
+	start sub env LD_PRELOAD="$(clock_preload)" FAKETIME_NO_CACHE=1 \
+	    FAKETIME_TIMESTAMP_FILE="$dir/clock" hub-sub -s x --timeout 1h t -- \
+	    env -u LD_PRELOAD sh -c '[ "$HUB_DELIVERY" != 1 ] || exec ./family
+		ps -o stat= -p "$(paste -sd, pids)" | grep -v Z >left; : >retried'
+	wait_until 60 has_lines 4 pids
+	echo +2h >clock.new
+	mv clock.new clock
+	wait_until 60 test -e retried
+	[ ! -s left ]
+}
+
+@test "no process of a command survives hub-sub, however it ends" {
+	minimal_region
+	publish_backlog 1
+	for signal in KILL HUP; do
+		write_family
+		start sub env --default-signal hub-sub -s x --force t -- ./family
+		wait_until 60 has_lines 4 pids
+		stop sub $signal
+		wait_until 60 all_ended
+	done
+	write_family
+	start sub hub-sub -v -s x --force t -- ./family
+	wait_until 60 has_lines 4 pids
+	kill "${pid[sub]}"
+	wait_until 60 grep -q 'received a signal' sub.log
+	stop sub
+	all_ended
+	[ "$(sub -s x --lag t)" = 1 ]
+}
+
+@test "a background process outlives its command, but not hub-sub" {
+	minimal_region
+	publish_backlog 2
+	sub -s x -c 2 t -- sh -c '[ ! -e pids ] || ps -o stat= -p "$(cat pids)" >state
+	    sleep 1000 & echo $! >>pids'
+	grep -q '^[RSD]' state
+	all_ended
+}
+
+@test "hub-sub kills its commands and exits 71 if its helper process dies" {
+	minimal_region
+	publish_backlog 1
+	start sub hub-sub -s x t -- sh -c 'echo $$ >pids; exec sleep 1000'
+	wait_until 60 test -s pids
+	kill -KILL "$(pgrep -P "${pid[sub]}" -x bk-reap)"
+	await sub
+	[ "$status" -eq 71 ]
+	all_ended
+}
+
+@test "a command can read the terminal, and an interrupt stops it" {
+	minimal_region
+	publish_backlog 3
+	cat >ask <<-'END'
+		#!/bin/sh
+		echo "asking $(cat)"
+		[ "$HUB_ID" != 3 ] || exec sleep 1000
+		read -r answer </dev/tty
+		echo "$answer" >>ran
+	END
+	chmod +x ask
+	run -0 expect -c 'set timeout 60
+	    spawn -noecho env --default-signal hub-sub -s x t -- ./ask
+	    expect_after timeout { exit 99 }
+	    expect {asking 1}; send "one\r"; expect {asking 2}; send "two\r"
+	    expect {asking 3}; send "\003"; expect eof; puts [wait]'
+	[[ $output = *SIGINT* ]]
+	ran_is one,two
+	[ "$(sub -s x --lag t)" = 1 ]
+}
+
+@test "a message that was only read ahead has not been tried" {
+	minimal_region
+	publish_backlog 4
+	sub -s x -c 1 t
+	for _ in 2 3; do
+		sub -s x --once "${give_up[@]}" 1 t -- "${record[@]}" :
+	done
+	stop h1 KILL
+	start_hub h1
+	sub -s x --once "${give_up[@]}" 1 -o '%s/%d' t -- "${record[@]}" :
+	ran_is '2 1,3 1,4/1 1'
+}
+
+@test "a try that kills hub-sub counts, with --shared and --match too" {
+	minimal_region
+	local options n=0
+	for options in 't1' '--shared t2' '--match t3*'; do
+		read -ra options <<<"-s x $options"
+		sub -c 0 "${options[@]}"
+		hub-pub -m $((++n)) t$n
+		for _ in 1 2; do
+			run -137 sub --wait "${give_up[@]}" 2 "${options[@]}" -- \
+			    "${record[@]}" 'kill -KILL $PPID'
+		done
+		sub --wait -c 1 "${give_up[@]}" 2 "${options[@]}" -- "${record[@]}" :
+	done
+	ran_is '1 1,1 2,2 1,2 2,3 1,3 2'
+	[ "$(dead_letters)" = 1,2,3 ]
+}
+
+@test "each message keeps its count across restarts of hub-sub and the hub" {
+	minimal_region
+	publish_backlog 3
+	local signal n=0
+	: >ran
+	for signal in KILL TERM KILL; do
+		start sub hub-sub -s x -j 3 --retry-delay 1h t -- "${record[@]}" \
+		    '[ "$m" = 2 ]'
+		wait_until 60 has_lines $((n += 3)) ran
+		stop sub
+		stop h1 $signal
+		start_hub h1
+	done
+	# Message 2 succeeds each time, so its count starts again.
+	sort -o ran ran
+	ran_is '1 1,1 2,1 3,2 1,2 1,2 1,3 1,3 2,3 3'
+}
+
+@test "the count follows a message from one worker to another" {
+	minimal_region
+	publish_backlog 1
+	start a hub-sub -s x --shared "${give_up[@]}" 4 t -- "${record[@]}" \
+	    '[ "$HUB_DELIVERY" = 3 ] && exec sleep 1000'
+	wait_until 60 grep -qx '1 3' ran
+	start b hub-sub -s x --shared "${give_up[@]}" 4 t -- "${record[@]}" \
+	    '[ "$m" = next ]'
+	hub-pub -m next t
+	wait_until 60 grep -qx 'next 1' ran
+	stop a KILL
+	wait_until 60 eval '[ "$(sub -s x --lag t)" = 0 ]'
+	ran_is '1 1,1 2,1 3,next 1,1 4'
+	[ "$(dead_letters)" = 1 ]
+}
+
+@test "a subscription that is created again has no try counts" {
+	minimal_region
+	hub-pub --keep 10 t
+	publish_backlog 1
+	run -1 sub -s x --once t -- false
+	sub -s x --unsubscribe -y t
+	sub -s x --seek start --once t -- "${record[@]}" :
+	ran_is '1 1'
+}
