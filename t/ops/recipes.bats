@@ -69,6 +69,22 @@ run_recipe() {
 	wait_until 60 grep -qx page posted
 }
 
+@test "Python: a message is acknowledged only after it has been handled" {
+	for part in 1 2 3; do recipe $part; done >consumer
+	hub-sub -s ledger -c 0 payments
+	printf '{"amount": %s}\n' 1 2 | hub-pub payments
+	# The third message is binary, and the fourth raises an exception.
+	printf '{"amount": 3}' | iconv -t UTF-16 | hub-pub -w payments
+	printf '%s\n' '{}' '{"amount": 5}' | hub-pub payments
+	run -1 --separate-stderr timeout 60 python3 consumer
+	[ "$output" = "$(seq 3)" ]
+	wait_until 60 eval '[ "$(hub-sub -s ledger --lag payments)" = 2 ]'
+	[ "$(timeout 60 hub-sub -s ledger --wait -c 1 payments)" = '{}' ]
+	start consumer python3 consumer
+	wait_until 60 eval '[ "$(hub-sub -s ledger --lag payments)" = 0 ]'
+	[ "$(cat consumer.out)" = 5 ]
+}
+
 @test "A growing file: new lines are stored across a rotation" {
 	stand_in grep "exec /bin/grep --line-buffered \"\$@\""
 	echo 'an ERROR' >app.log
