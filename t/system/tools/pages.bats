@@ -259,8 +259,8 @@ run_until() {
 	wait_until 60 "$@"
 }
 
-@test "hub-sub(1) examples: a command, -j, a pipe and --lag work" {
-	has_blocks hub-sub.1 8
+@test "hub-sub(1) examples: a command, -j, a pipe, --lag and --match work" {
+	has_blocks hub-sub.1 9
 	hub-sub -s billing -c 0 orders
 	hub-sub -s index -c 0 docs
 	hub-sub -s copy -c 0 orders
@@ -276,6 +276,9 @@ run_until() {
 	# shellcheck disable=SC2016 # for the inner shell
 	run_until 2 sh -c '[ "$(cat out/* | wc -c)" -eq 8 ]'
 	run_until 3 grep -qx 3 forever.out
+	run_block hub-sub.1 5
+	hub-pub -m first orders.new
+	[ "$(hub-sub -s audit --lag orders.new)" = 1 ]
 }
 
 @test "hub-sub(1) examples: dead letters are stored, listed, processed and discarded" {
@@ -284,13 +287,13 @@ run_until() {
 	printf '#!/bin/sh\n[ -e fixed ] || exit 65\ncat\n' >charge
 	chmod +x charge
 	# shellcheck disable=SC2016 # for the inner shell
-	run_until 5 sh -c '[ "$(hub-sub -s billing --lag orders)" = 0 ]'
-	run_block hub-sub.1 6
+	run_until 6 sh -c '[ "$(hub-sub -s billing --lag orders)" = 0 ]'
+	run_block hub-sub.1 7
 	[ "$(jq -r .payload <<<"$output")" = "$(seq 1 3)" ]
 	touch fixed
-	run_block hub-sub.1 7
+	run_block hub-sub.1 8
 	[ "$output" = 1 ]
 	[ "$(hub-sub -s dead-letter --lag orders.dead)" = 2 ]
-	run_block hub-sub.1 8
+	run_block hub-sub.1 9
 	prints_nothing hub-sub -s dead-letter --peek orders.dead
 }
