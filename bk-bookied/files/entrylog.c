@@ -1,5 +1,5 @@
 /*
- * entrylog.c - writes entry logs through a 1 MiB buffer, and scans them.
+ * entrylog.c - writes entry logs through a buffer, and scans them.
  *
  * The parts of a log are, with field sizes in bytes:
  *
@@ -35,7 +35,8 @@
 #define BLOCK_MAX 65536
 #define POSITION_SIZE 8
 #define TRAILER_MAX (BLOCK_HEADER + POSITION_SIZE + ENTRYLOG_REPLACED * 4)
-#define STEP (1024 * 1024)
+/* The size of one write. A journal sync may have to wait for all of it. */
+#define STEP (256 * 1024)
 
 struct entrylog {
 	const char *dir;

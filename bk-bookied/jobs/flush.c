@@ -20,6 +20,7 @@ struct flush {
 	struct entrylog *log;
 	struct index_writer *index;
 	struct packer packer;
+	struct pace *pace;
 	/* The next entry of a batch that is being interleaved with single entries,
 	 * or NULL. */
 	const struct bk_batch_entry *next;
@@ -42,6 +43,7 @@ on_written(void *arg, const struct index_entry *location)
 {
 	struct flush *f = arg;
 
+	pace_wait(f->pace, entrylog_bytes(f->log));
 	return (index_writer_entry(f->index, location));
 }
 
@@ -161,10 +163,10 @@ finish(struct flush *f, const char *dir, uint64_t position,
 
 int
 flush_memtable(const struct memtable *m, const char *dir, uint64_t position,
-    bool compresses, struct flushed *flushed)
+    bool compresses, struct pace *pace, struct flushed *flushed)
 {
 	uint32_t number = memtable_number(m);
-	struct flush f = {.memtable = m};
+	struct flush f = {.memtable = m, .pace = pace};
 	struct memtable_item *items = NULL;
 	int r = -1;
 	size_t n;

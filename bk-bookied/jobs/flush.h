@@ -6,6 +6,7 @@
 #define BOOKIE_FLUSH_H
 
 #include "bk-bookied/files/index.h"
+#include "bk-bookied/jobs/pace.h"
 #include "bk-bookied/table/memtable.h"
 
 #include <stdint.h>
@@ -18,13 +19,14 @@ struct flushed {
 /*
  * Durably write a frozen memtable to `dir` as an entry log and an index file.
  * Any thread may call this. Both files record `position`, the journal position
- * up to which all records are then flushed.
+ * up to which all records are then flushed. If `pace` is NULL, the flush runs at
+ * full speed.
  *
  * Return 0, or -1 with errno set. The caller may retry after a full disk or a
  * lack of memory or descriptors; other errors are fatal. A failure may leave a
  * complete log behind, which a retry replaces.
  */
 int flush_memtable(const struct memtable *m, const char *dir, uint64_t position,
-    bool compresses, struct flushed *flushed);
+    bool compresses, struct pace *pace, struct flushed *flushed);
 
 #endif

@@ -39,6 +39,7 @@ struct store_flush {
 	struct bk_timer *retry;
 	const char *dir;
 	struct flushed flushed;
+	struct pace pace;
 	int error; /* The errno of the last attempt, or 0. */
 	/* Number of consecutive flush attempts that failed because a disk was
 	 * full. */
@@ -80,9 +81,10 @@ install_flushed(struct store *s, uint32_t number, const char *dir,
  * replay. After a failure, *dir is the directory that could not be written. */
 static int
 write_files(struct store *s, const struct memtable *m, const char **dir,
-    uint64_t position, struct flushed *flushed)
+    uint64_t position, struct pace *pace, struct flushed *flushed)
 {
-	if (flush_memtable(m, *dir, position, s->compresses, flushed) == -1)
+	if (flush_memtable(m, *dir, position, s->compresses, pace, flushed) ==
+	    -1)
 		return (-1);
 	if (store_commit_log(s, &flushed->index, flushed->log_bytes) == -1) {
 		*dir = s->dirs[0];
@@ -102,7 +104,7 @@ flush_run(struct bk_job *job)
 	struct store *s = f->s;
 
 	f->error = 0;
-	if (write_files(s, s->frozen, &f->dir, s->frozen_position,
+	if (write_files(s, s->frozen, &f->dir, s->frozen_position, &f->pace,
 		&f->flushed) == -1)
 		f->error = errno;
 }
@@ -191,6 +193,7 @@ flush_start(void *arg)
 
 	discard_removed(f);
 	f->dir = space_choose(f->s->space);
+	pace_begin(&f->pace, memtable_bytes(f->s->active), bk_clock_now());
 	if (bk_worker_thread_submit(f->s->writer, &f->job, true) == -1)
 		bk_timer_set(f->retry, RETRY_AFTER);
 }
@@ -291,7 +294,7 @@ store_flush_now(struct store *s, const struct memtable *m, uint64_t position)
 
 	do {
 		dir = space_choose(s->space);
-		r = write_files(s, m, &dir, position, &flushed);
+		r = write_files(s, m, &dir, position, NULL, &flushed);
 		full = r == -1 && disk_is_full(errno);
 		if (full)
 			space_full(s->space, dir);
@@ -416,6 +419,7 @@ store_flush_if_due(struct store *s)
 {
 	if (s->is_closing || s->has_failed)
 		return;
+	pace_update(&s->flush->pace, memtable_bytes(s->active));
 	if (store_ensure_capacity(s) && s->frozen == NULL &&
 	    memtable_count(s->active) > 0 && is_worth_flushing(s))
 		(void)store_freeze(s);

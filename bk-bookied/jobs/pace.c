@@ -1,0 +1,51 @@
+/* pace.c - decides when a flush waits for adds. */
+#include "bk-bookied/jobs/pace.h"
+
+#include "loop/core/loop.h"
+
+#include <time.h>
+
+/* A flush may write this many bytes for each byte that is added. */
+#define SPEEDUP 2
+/* A flush may also write this many bytes per millisecond. */
+#define MIN_RATE (16 * 1024)
+/* Adds count as stopped if the memtable has not grown for this long. */
+#define IDLE_AFTER (50 * BK_MS)
+#define SLEEP (2 * BK_MS)
+
+void
+pace_begin(struct pace *p, size_t filled, int64_t now)
+{
+	pace_update(p, filled);
+	p->initial = p->seen = filled;
+	p->began = p->busy_until = now;
+}
+
+void
+pace_update(struct pace *p, size_t filled)
+{
+	atomic_store_explicit(&p->filled, filled, memory_order_relaxed);
+}
+
+bool
+pace_is_ahead(struct pace *p, uint64_t written, int64_t now)
+{
+	size_t filled = atomic_load_explicit(&p->filled, memory_order_relaxed);
+
+	if (filled > p->seen) {
+		p->seen = filled;
+		p->busy_until = now + IDLE_AFTER;
+	}
+	return (now < p->busy_until &&
+	    written > SPEEDUP * (uint64_t)(p->seen - p->initial) +
+		    MIN_RATE * (uint64_t)((now - p->began) / BK_MS));
+}
+
+void
+pace_wait(struct pace *p, uint64_t written)
+{
+	const struct timespec step = {.tv_nsec = SLEEP};
+
+	while (p != NULL && pace_is_ahead(p, written, bk_clock_now()))
+		(void)nanosleep(&step, NULL);
+}
