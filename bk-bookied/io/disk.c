@@ -148,6 +148,22 @@ disk_write_direct(int fd, const void *data, size_t len, uint64_t offset)
 	return (run_hook(&call) ? write_direct(fd, data, len, offset) : -1);
 }
 
+ssize_t
+disk_read_direct(int fd, void *data, size_t len, uint64_t offset)
+{
+	ssize_t n;
+	int error;
+
+	set_direct(fd, true);
+	n = disk_read(fd, data, len, offset);
+	error = errno;
+	set_direct(fd, false);
+	if (n == -1 && error == EINVAL)
+		return (disk_read(fd, data, len, offset));
+	errno = error;
+	return (n);
+}
+
 int
 disk_sync(int fd)
 {

@@ -33,6 +33,10 @@ int disk_write(int fd, const void *data, size_t len, uint64_t offset);
  * buffer address, len and offset must be multiples of DISK_BLOCK, and no other
  * thread may use fd during the call. */
 int disk_write_direct(int fd, const void *data, size_t len, uint64_t offset);
+/* Like disk_read(), but bypass the page cache if the file system allows it and
+ * the arguments are aligned as for disk_write_direct(). No other thread may use
+ * fd during the call. */
+ssize_t disk_read_direct(int fd, void *data, size_t len, uint64_t offset);
 /* Make the file's data and size durable. Never retry after a failure: the
  * kernel may have dropped the data and report success the second time. */
 int disk_sync(int fd);

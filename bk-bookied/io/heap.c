@@ -35,3 +35,21 @@ heap_prefer_huge(void *data, size_t size)
 		    (size - skip) / HEAP_HUGE_PAGE * HEAP_HUGE_PAGE,
 		    MADV_HUGEPAGE);
 }
+
+void
+heap_populate(void *data, size_t size)
+{
+#ifdef MADV_POPULATE_WRITE
+	while (size > 0) {
+		size_t from = (size - 1) / HEAP_HUGE_PAGE * HEAP_HUGE_PAGE;
+
+		if (madvise((uint8_t *)data + from, size - from,
+			MADV_POPULATE_WRITE) == -1)
+			return;
+		size = from;
+	}
+#else
+	(void)data;
+	(void)size;
+#endif
+}

@@ -12,8 +12,8 @@ int
 window_init(struct window *w, size_t step)
 {
 	*w = (struct window){.fd = -1, .step = step};
-	w->buffer = malloc(2 * step);
-	w->spare = malloc(2 * step);
+	w->buffer = aligned_alloc(BLOCK, 2 * step);
+	w->spare = aligned_alloc(BLOCK, 2 * step);
 	w->bytes = w->buffer;
 	if (w->buffer != NULL && w->spare != NULL)
 		return (0);
@@ -90,9 +90,11 @@ static bool
 read_step(const struct window *w, uint64_t offset)
 {
 	size_t len = step_at(w, offset);
+	uint8_t *to = w->spare + w->step;
+	ssize_t n = w->reads_ahead ? disk_read_direct(w->fd, to, len, offset) :
+				     disk_read(w->fd, to, len, offset);
 
-	return (
-	    disk_read(w->fd, w->spare + w->step, len, offset) == (ssize_t)len);
+	return (n == (ssize_t)len);
 }
 
 static void *

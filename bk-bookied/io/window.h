@@ -24,7 +24,8 @@ struct window {
 	uint64_t bad_offset; /* Offset of the first unreadable block. */
 
 	/* The caller may set this to have a thread read the next step into `spare`
-	 * while the caller processes the current one. */
+	 * while the caller processes the current one. The reads then bypass the
+	 * page cache, and the caller must not use the file itself. */
 	bool reads_ahead;
 	bool has_thread;
 	bool has_ahead; /* The thread's read succeeded. */

@@ -347,9 +347,9 @@ open_all(struct store *s, const struct store_config *c,
 	s->active = memtable_new(s->pool, s->next_log++, memtable_base_first());
 	if (s->active == NULL)
 		return (no_memory());
-	s->pool->is_bulk = true;
+	pool_set_bulk(s->pool, true);
 	status = open_journal(s, c, &found);
-	s->pool->is_bulk = false;
+	pool_set_bulk(s->pool, false);
 	if (status != BK_OK)
 		return (status);
 	if (!store_save_limbo(s))

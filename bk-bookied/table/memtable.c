@@ -32,8 +32,9 @@
  * usually all in use, and is odd, so that every slot is reached. */
 #define STRIDE (NEIGHBOURS + 1)
 #define CACHE_LINE 64
-#define PREFETCH_LINES 4 /* Enough for a typical log line. */
-#define PREFETCH_CELLS 8 /* How many entries ahead collect() prefetches. */
+#define PREFETCH_LINES 4  /* Enough for a typical log line. */
+#define PREFETCH_PROBES 6 /* Enough for most insertions. */
+#define PREFETCH_CELLS 8  /* How many entries ahead collect() prefetches. */
 
 /* memtable_has_singles() searches ranges of at most this many ids. */
 #define PROBES_MAX 65536
@@ -355,6 +356,14 @@ enum memtable_status
 memtable_prepare(struct memtable *m, int64_t ledger_id, int64_t entry_id,
     size_t len, struct memtable_slot *target)
 {
+	/* Prefetch the slots of the ledger's next ids. GCC would remove the call
+	 * if this loop were a static function. */
+	if (entry_id % NEIGHBOURS == NEIGHBOURS - 1 && entry_id < INT64_MAX) {
+		uint32_t at = tag_of(m, ledger_id, entry_id + 1);
+
+		for (int i = 0; i < PREFETCH_PROBES; i++, at += NEIGHBOURS)
+			__builtin_prefetch(&m->slots[at & (m->nslots - 1)], 1);
+	}
 	target->tag = tag_of(m, ledger_id, entry_id);
 	target->slot = probe(m, target->tag, ledger_id, entry_id);
 	if (m->slots[target->slot].ref != 0)

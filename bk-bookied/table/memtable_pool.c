@@ -5,14 +5,15 @@
 #include "bk-bookied/table/memtable_pool.h"
 
 #include "base/array.h"
+#include "base/thread.h"
 #include "bk-bookied/io/heap.h"
 
 #include <sodium.h>
 #include <stdlib.h>
 #include <sys/mman.h>
 
-/* In bulk mode, a memtable with BULK_AFTER chunks maps BULK_CHUNKS at a time. */
-#define BULK_AFTER 2
+/* In bulk mode, a memtable doubles its chunks, but maps at most this many at a
+ * time. */
 #define BULK_CHUNKS 32
 
 struct memtable_pool *
@@ -25,9 +26,45 @@ memtable_pool_new(void)
 	return (pool);
 }
 
+static void *
+populate(void *arg)
+{
+	const struct memtable_pool *pool = arg;
+
+	heap_populate(pool->mapped, pool->mapped_size);
+	return (NULL);
+}
+
+static void
+join_thread(struct memtable_pool *pool)
+{
+	if (pool->has_thread)
+		(void)pthread_join(pool->thread, NULL);
+	pool->has_thread = false;
+}
+
+/* Have a thread take the page faults of new chunks, which can cost as much as
+ * filling the chunks. If no thread can be started, the caller takes them. */
+static void
+populate_in_background(struct memtable_pool *pool, uint8_t *data, size_t size)
+{
+	join_thread(pool);
+	pool->mapped = data;
+	pool->mapped_size = size;
+	pool->has_thread = bk_thread_start(&pool->thread, populate, pool) == 0;
+}
+
+void
+pool_set_bulk(struct memtable_pool *pool, bool is_bulk)
+{
+	join_thread(pool);
+	pool->is_bulk = is_bulk;
+}
+
 void
 pool_empty(struct memtable_pool *pool)
 {
+	join_thread(pool);
 	while (pool->n > 0)
 		(void)munmap(pool->chunks[--pool->n], POOL_CHUNK);
 }
@@ -54,16 +91,20 @@ pool_give(struct memtable_pool *pool, uint8_t *chunk)
 uint8_t *
 pool_take(struct memtable_pool *pool, size_t nchunks)
 {
-	size_t n = pool->is_bulk && nchunks >= BULK_AFTER ? BULK_CHUNKS : 1;
+	size_t n = 1;
 	uint8_t *data;
 
 	if (pool->n > 0)
 		return (pool->chunks[--pool->n]);
+	if (pool->is_bulk && nchunks > 0)
+		n = nchunks < BULK_CHUNKS ? nchunks : BULK_CHUNKS;
 	data = mmap(NULL, n * POOL_CHUNK, PROT_READ | PROT_WRITE,
 	    MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
 	if (data == MAP_FAILED)
 		return (NULL);
 	heap_prefer_huge(data, n * POOL_CHUNK);
+	if (n * POOL_CHUNK > HEAP_HUGE_PAGE)
+		populate_in_background(pool, data, n * POOL_CHUNK);
 	while (--n > 0)
 		pool_give(pool, data + n * POOL_CHUNK);
 	return (data);

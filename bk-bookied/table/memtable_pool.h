@@ -7,6 +7,7 @@
 
 #include "bk-bookied/io/keyed_hash.h"
 
+#include <pthread.h>
 #include <stdbool.h>
 
 #define POOL_CHUNK ((size_t)1024 * 1024)
@@ -17,13 +18,20 @@ struct memtable_pool {
 	uint32_t slots; /* Hash table size of the last freed memtable, or 0. */
 	struct hash_key hash_key;
 	/* The memtable is filled without clients waiting for each entry, so it may
-	 * use huge pages. The owner sets this during journal replay. */
+	 * use huge pages. See pool_set_bulk(). */
 	bool is_bulk;
+	/* In bulk mode, a thread faults in the chunks that were mapped last. */
+	bool has_thread;
+	pthread_t thread;
+	uint8_t *mapped;
+	size_t mapped_size;
 };
 
 /* Return NULL if memory runs out. */
 struct memtable_pool *memtable_pool_new(void);
 void memtable_pool_free(struct memtable_pool *pool);
+/* Begin or end bulk mode, which is meant for journal replay. */
+void pool_set_bulk(struct memtable_pool *pool, bool is_bulk);
 
 /* Return a chunk of POOL_CHUNK bytes for a memtable that already has `nchunks`,
  * or NULL if memory runs out. */
