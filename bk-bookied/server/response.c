@@ -95,7 +95,9 @@ send_durable(struct client *c, int64_t now)
 			client_account(c);
 			return;
 		}
-		bk_conn_flush(c->peer.conn);
+		/* A sync on this thread ends after the output of this iteration was
+		 * written, so do not wait for the next iteration. */
+		bk_conn_push(c->peer.conn);
 	}
 	bk_buf_consume(&h->bytes, nready);
 	h->released += nready;

@@ -231,6 +231,12 @@ bk_conn_flush(struct bk_conn *c)
 	(void)bk_loop_later(c->link->links->loop, send_out, c);
 }
 
+void
+bk_conn_push(struct bk_conn *c)
+{
+	bk_conn_flush(c);
+}
+
 size_t
 bk_conn_queued(const struct bk_conn *c)
 {
