@@ -40,6 +40,14 @@ measure_compaction() {
 	    "$(fourth <<<"$ours")" "$(fourth <<<"$raw")" "<= 3"
 }
 
+# On a virtual machine, the disk can stall for 0.3 s a few seconds after much of the
+# page cache is dropped, even for a raw commit loop that runs alone. That stall would
+# decide the p99 latency, so wait until it has passed.
+uncache_and_settle() {
+	uncache "$1"
+	sleep 5
+}
+
 # Adds run while four readers read an uncached backlog. The reference is a raw commit
 # loop beside a raw read of the same files, because the disk delays that too.
 measure_backlog() {
@@ -49,7 +57,7 @@ measure_backlog() {
 	"$tools/adds" -b 2000 -n 10000000 "$address" >/dev/null || die adds
 	rate=$(($(half_speed) / 2))
 	for i in 1 2 3; do
-		uncache b1
+		uncache_and_settle b1
 		readers=()
 		for first in 2000 2100 2200 2300; do
 			"$tools/adds" -R -p 25000 -b $first -n 2500000 -o 100 \
@@ -60,7 +68,7 @@ measure_backlog() {
 		    -o 1000000 "$address" | third)")
 		stop "${readers[@]}"
 		[ "$i" != 3 ] || break
-		uncache b1
+		uncache_and_settle b1
 		find "$dir/b1" -name '*.log' -exec cat {} + >/dev/null &
 		readers=($!)
 		b+=("$("$tools/journal_raw" "$dir/raw" 128 $((rate * 10)) "$rate" |
