@@ -228,13 +228,17 @@ has_received_all() { grep -vx a.probe "$1.out" | sort | cmp -s - expected; }
 	sub -s p -c 0 --match 'a.*'
 	sub -s q -c 0 --match 'a.*'
 	publish a.old{1..100}
-	has_fewer() { [ "$(metric h1 subscriptions)" -lt "$before" ]; }
+	# The command finishes only if h1 has already taken the shards of h2.
+	has_removed_some() {
+		[ "$(metric h1 subscriptions)" -lt "$before" ] ||
+		    has_ended "${pid[$name]}"
+	}
 	suspend_process h2
 	for name in p q; do
 		before=$(metric h1 subscriptions)
 		start $name hub-sub -s $name -y --unsubscribe --match 'a.*' \
 		    --hub "tcp://127.0.0.1:${port[h1]}"
-		wait_until 60 has_fewer
+		wait_until 60 has_removed_some
 		stop $name KILL
 	done
 	stop h2 KILL
