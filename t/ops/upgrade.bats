@@ -24,7 +24,7 @@ start_from_archive() {
 remove_cluster() {
 	stop b1
 	stop b2
-	rm -rf b? store east key loss numbers.times patterns
+	rm -rf b? store east key loss numbers.times patterns tries
 }
 
 @test "the ledgers of each earlier release can be read and appended to" {
@@ -107,6 +107,8 @@ start_hubs() {
 			timeout 60 hub-sub -s reader -c 4 --attach --match 'saved.*' \
 			    --match 'logged.*' | sort | cmp - <(seq 4)
 		fi
+		[ ! -e tries ] || [ "$(timeout 60 hub-sub -s reader --once tried -- \
+		    printenv HUB_DELIVERY)" = 3 ]
 		if [ -e east ]; then
 			echo 51 | in_east hub-pub far
 			timeout 60 hub-sub -s reader far | sed '/^51$/q' |
