@@ -224,14 +224,14 @@ command_start(struct commands *all, struct command *c,
 		errno = ENOMEM;
 		return (-1);
 	}
+	if (c->timer != NULL)
+		bk_timer_set(c->timer, r->o->timeout);
 	if ((c->pid = spawn(r->o->command, input, &r->reaper)) == -1) {
 		error = errno;
 		bk_timer_free(c->timer);
 		errno = error;
 		return (-1);
 	}
-	if (c->timer != NULL)
-		bk_timer_set(c->timer, r->o->timeout);
 	TAILQ_INSERT_TAIL(&all->running, c, next);
 	return (0);
 }

@@ -351,7 +351,7 @@ on_tries(void *arg, enum bk_status status,
 
 	if (e->dropping) {
 		job_free(j);
-	} else if (status == BK_EUNREACHABLE) {
+	} else if (status == BK_EUNREACHABLE || status == BK_EOUTCOME) {
 		count_tries(j);
 	} else if (status != BK_OK || !bk_hub_tries_decode(response, &tries)) {
 		count_locally(j);

@@ -245,18 +245,23 @@ signal_group(const struct state *s, struct group *g, int64_t now)
 	}
 }
 
-/* Return true if a group can be forgotten. If hub-sub has asked to terminate
- * it, first send the report. */
+/* If hub-sub has asked to terminate a group, report that the group has ended.
+ * Return false if the report must be sent again later. */
+static bool
+report_end(const struct state *s, const struct group *g)
+{
+	return (s->fd == -1 || g->id != g->command ||
+	    send(s->fd, &g->id, sizeof(g->id), MSG_DONTWAIT | MSG_NOSIGNAL) !=
+		-1);
+}
+
+/* Return true if a group has ended and can be removed from the table. */
 static bool
 conclude(const struct state *s, const struct group *g)
 {
 	if (g->state == LINGERING)
 		return (kill(-g->id, 0) == -1);
-	if (g->state != ENDED || g->has_descendant)
-		return (false);
-	return (s->fd == -1 || g->id != g->command ||
-	    send(s->fd, &g->id, sizeof(g->id), MSG_DONTWAIT | MSG_NOSIGNAL) !=
-		-1);
+	return (g->state == ENDED && !g->has_descendant && report_end(s, g));
 }
 
 static void
@@ -272,6 +277,8 @@ check_groups(struct state *s, int64_t now)
 	for (size_t i = 0; i < s->ngroups; i++)
 		if (s->groups[i].state == ENDING)
 			signal_group(s, &s->groups[i], now);
+	/* Reading /proc can take longer than the interval between checks. */
+	now = bk_clock_now();
 	s->due = 0;
 	for (size_t i = 0; i < s->ngroups; i++) {
 		struct group g = s->groups[i];
@@ -296,6 +303,9 @@ serve(struct state *s, const struct packet *p)
 	struct group *g = find_group(s, p->group);
 
 	if (p->request == REAPER_STARTED) {
+		/* If the id has been reused, the old group has ended. */
+		if (g != NULL && g->state >= ENDING)
+			(void)report_end(s, g);
 		(void)put_group(s,
 		    (struct group){.id = p->group, .command = p->group});
 	} else if (g == NULL) {
