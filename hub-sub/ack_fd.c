@@ -49,8 +49,8 @@ add_topic(struct ack_fd *a, struct topic *t)
 	unsigned before = HASH_COUNT(a->known);
 	struct topic_entry *k;
 
-	/* A topic of --match may have been removed and created again. Its old
-	 * struct stays, because it holds the key. */
+	/* A topic of --match may have been removed and created again. The old
+	 * struct topic stays busy, because the hash key points to its name. */
 	HASH_FIND(hh, a->known, t->name, t->len, k);
 	if (k != NULL) {
 		if (a->only == k->topic)

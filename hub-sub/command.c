@@ -31,7 +31,7 @@ struct commands {
 	struct bk_timer *terminal_timer;
 };
 
-/* The functions below share the terminal. */
+/* The functions below lend the terminal to commands. */
 
 static bool
 in_foreground(const struct commands *all)
@@ -60,7 +60,8 @@ lend_terminal(void *arg)
 	}
 }
 
-/* Take the terminal back from a command. Return false if it does not have it. */
+/* Make hub-sub the foreground group again. Return false, and do nothing, if the
+ * command `c` is not the foreground group. */
 static bool
 reclaim_terminal(struct commands *all, const struct command *c)
 {
@@ -79,6 +80,8 @@ reclaim_terminal(struct commands *all, const struct command *c)
 	return (true);
 }
 
+/* Handle a command that a signal has stopped. If the user has suspended it from
+ * the terminal, suspend hub-sub too, so that the shell regains the terminal. */
 static void
 on_stopped(struct commands *all, struct command *c, int signo)
 {

@@ -15,8 +15,7 @@ struct command {
 	int status; /* the result of waitpid() */
 	bool timed_out;
 	bool exited;
-	bool
-	    terminating; /* the reaper has yet to report that the group ended */
+	bool terminating;    /* waiting for the reaper to end the group */
 	bool wants_terminal; /* stopped until it may use the terminal */
 	pid_t pid;
 	struct commands *all;
@@ -24,8 +23,9 @@ struct command {
 	TAILQ_ENTRY(command) next;
 };
 
-/* ended() is called when a command has exited and, after a timeout, all of its
- * processes are gone. Return NULL with errno on failure. */
+/* Create an empty set of commands. ended() is called when a command has exited
+ * or, after a timeout, when all of its processes have. Return NULL with errno
+ * on failure. */
 struct commands *commands_new(struct run *r, void (*ended)(struct command *c));
 /* Stop supervising the commands. reaper_stop() then terminates them. */
 void commands_free(struct commands *all);

@@ -42,8 +42,9 @@ struct job {
 	struct topic *topic;
 	struct bk_hub_message message; /* points into `content` */
 	uint32_t tries;                /* the number of commands started */
-	/* If the hub keeps no try counts, the number of earlier deliveries. They
-	 * may not have been tries, so --max-tries ignores them. */
+	/* The number of earlier deliveries, used if the hub keeps no try
+	 * counts. --max-tries ignores them, because they may not have been
+	 * tries. */
 	uint32_t deliveries;
 	struct bk_timer *timer; /* retry timer; created on first use */
 	/* the next delay after a failed command, and after any other error */
@@ -235,7 +236,7 @@ pause_job(struct job *j, int64_t *delay, int64_t max)
 	*delay = *delay > max / 2 ? max : 2 * *delay;
 }
 
-/* Retry a job after an error that was not the command's. */
+/* Retry a job that could not start its command or publish its dead letter. */
 static void
 retry_after_error(struct job *j)
 {
@@ -324,7 +325,7 @@ store_tries(const struct job *j, uint32_t tries, bool now)
 		bk_hub_tries_set(j->topic->sub, j->message.id, tries, now);
 }
 
-/* Let a job run with the count of this process only. */
+/* Make a job ready without a count from the hub, so its tries start at 0. */
 static void
 count_locally(struct job *j)
 {
@@ -371,8 +372,9 @@ on_tries(void *arg, enum bk_status status,
 	check_finished(e);
 }
 
-/* Find out how often a new job's message has been tried. The only consumer of a
- * subscription need not ask for a message after the last one with a count. */
+/* Query the try count of a new job's message. Without --shared, no other
+ * process adds counts, so a first delivery from topic->untried onwards needs no
+ * query. */
 static void
 count_tries(struct job *j)
 {

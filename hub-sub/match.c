@@ -25,6 +25,7 @@ struct matches {
 	struct match each[];
 };
 
+/* Return true if hub-sub must also learn of topics that are created later. */
 static bool
 is_watching(const struct options *o)
 {
@@ -154,9 +155,9 @@ matches_next(struct matches *all, struct bk_bytes *topic,
 
 	for (size_t i = 0; i < o->npatterns; i++)
 		while (bk_hub_match_next(all->each[i].search, topic, &is_new)) {
-			/* A topic that several patterns match belongs to the
-			 * first of them. The command must not get its own dead
-			 * letters. */
+			/* Skip a topic that an earlier pattern reports. Also
+			 * skip the dead-letter topic, so that the command does
+			 * not get its own dead letters. */
 			if (matches_first(o, i, *topic) ||
 			    (o->dead_letter != NULL &&
 				bk_bytes_equal(*topic,

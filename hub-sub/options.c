@@ -350,15 +350,14 @@ parse_retry_delay(struct options *o)
 		    text);
 }
 
-/* Parse the options that decide when a command has failed, and what follows. */
+/* Parse --timeout, --max-tries and --retry-delay. */
 static void
 parse_failures(struct options *o)
 {
 	o->timeout = given.timeout;
 	o->max_tries = given.max_tries;
 	if (o->command == NULL &&
-	    (o->max_tries != 0 || given.retry_delay != NULL ||
-		bk_opt_find(&program, "timeout")->origin == BK_FROM_LINE))
+	    (o->max_tries != 0 || given.retry_delay != NULL || o->timeout != 0))
 		bk_usage("--timeout, --max-tries and --retry-delay need a "
 			 "command after --");
 	if (o->max_tries != 0 && o->dead_letter == NULL)
@@ -413,8 +412,9 @@ parse_prefs(struct options *o)
 	p->bound = p->has_bound ? (uint32_t)given.bound : 0;
 }
 
-/* Check --shared, and limit a worker to the messages that it can start at
- * once, so that a slow message holds back no other. */
+/* Check --shared and choose its default window. A worker takes only the
+ * messages that it can start at once, so that none waits behind a slow
+ * message. */
 static void
 parse_shared(struct options *o)
 {
@@ -466,7 +466,8 @@ parse_patterns(struct options *o)
 			bk_usage("option --match: the pattern must be 1 to %d "
 				 "bytes long",
 			    BK_TOPIC_MAX);
-		/* A repeated pattern would compete with itself. */
+		/* Skip a repeated pattern, which the hub would report as being
+		 * in use. */
 		while (k < o->npatterns && strcmp(o->patterns[k], pattern) != 0)
 			k++;
 		if (k == o->npatterns)

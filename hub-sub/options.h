@@ -7,8 +7,8 @@
 
 struct bk_keyring;
 
-/* The default limit on a worker's unacknowledged messages, if it needs no
- * lower one. */
+/* With --shared, the default window of --ack=sync and --ack=write, and the
+ * limit to which that of --ack=read grows. */
 #define WORKER_WINDOW 1024
 
 /* The defaults of --retry-delay. */

@@ -31,10 +31,10 @@
 #define GRACE BK_SECOND /* the time from SIGTERM to SIGKILL */
 /* Stop waiting for a process that survives SIGKILL for this long. */
 #define KILL_TIMEOUT (5 * BK_SECOND)
-/* The intervals at which groups are checked while they are being terminated,
- * and while they outlive their leader. The latter must be forgotten soon after
- * they become empty, because their id can then be reused. */
+/* How often to check a group that is being terminated. */
 #define ENDING_INTERVAL (50 * BK_MS)
+/* How often to check a group whose leader has exited. The group must be
+ * forgotten soon after it becomes empty, because its id can then be reused. */
 #define LINGERING_INTERVAL (500 * BK_MS)
 
 struct packet {
@@ -47,9 +47,10 @@ struct group {
 	pid_t command; /* the command's group, from which this one descends */
 	enum { RUNNING, LINGERING, ENDING, ENDED } state;
 	int64_t kill_at;
-	bool signalled; /* SIGTERM was sent */
-	/* The group or, for a command, a descendant group has a live member. */
-	bool has_member, has_descendant;
+	bool signalled;  /* SIGTERM was sent */
+	bool has_member; /* the group has a live process */
+	/* A group whose `command` is this group has not ended yet. */
+	bool has_descendant;
 };
 
 struct process {
@@ -183,7 +184,8 @@ begin_ending(struct state *s, struct group *g)
 }
 
 /* Add each group whose leader is the child of a member of an ending group.
- * timeout(1), for example, starts such a group. Return true if any was added. */
+ * timeout(1), for example, starts such a group. Return true if any was
+ * added. */
 static bool
 add_descendants(struct state *s)
 {
@@ -225,6 +227,7 @@ find_members(struct state *s)
 			g->has_member = true;
 }
 
+/* Send an ending group the signal that is due, or mark the group as ended. */
 static void
 signal_group(const struct state *s, struct group *g, int64_t now)
 {
@@ -235,7 +238,8 @@ signal_group(const struct state *s, struct group *g, int64_t now)
 		g->state = ENDED;
 	else if (command != NULL)
 		command->has_descendant = true;
-	/* A group that seems empty may have a member that the list missed. */
+	/* Kill a group that seems empty too, because a process may have forked
+	 * during the scan of /proc. */
 	if (g->state == ENDED || now >= g->kill_at) {
 		(void)kill(-g->id, SIGKILL);
 	} else if (!g->signalled) {

@@ -23,16 +23,16 @@ enum reaper_request {
 	REAPER_TERMINATE,
 };
 
-/* Start the reaper, while the process has only one thread. Return 0, or -1 with
- * errno. */
+/* Start the reaper. The calling process must have only one thread. Return 0, or
+ * -1 with errno. */
 int reaper_start(struct reaper *r);
 /* Terminate all groups, and wait until the reaper has exited. */
 void reaper_stop(struct reaper *r);
 /* Send a request. The function is async-signal-safe. */
 void reaper_send(const struct reaper *r, enum reaper_request request,
     pid_t group);
-/* Return the id of a group that has been terminated on request, 0 if there is
- * no further one now, or -1 if the reaper has died. */
+/* Read a report without blocking. Return the id of a group that was terminated
+ * on request, 0 if no report is waiting, or -1 if the reaper has died. */
 pid_t reaper_receive(const struct reaper *r);
 
 #endif

@@ -31,7 +31,7 @@
 #define BROKEN_PIPE_TIMEOUT (60 * BK_MS)
 /* Idle topics are freed once there are more than this many topic structs. */
 #define RESIDENT_MAX 8192
-/* The range of delays before topics that were not idle are examined again. */
+/* The shortest and longest delay between two searches for idle topics. */
 #define SWEEP_MIN (250 * BK_MS)
 #define SWEEP_MAX (60 * BK_SECOND)
 
@@ -309,7 +309,8 @@ start_topics(void *arg)
 	end_if_no_topics(w);
 }
 
-/* Start the topics that match a pattern, up to the limit on pending requests. */
+/* Start the topics that match a pattern, up to the limit on pending
+ * requests. */
 static void
 start_matched(void *arg)
 {

@@ -22,7 +22,7 @@ struct run;
 struct sink;
 struct worker;
 
-/* How hub-sub came to know of a topic. */
+/* How a topic was selected. */
 enum topic_origin {
 	TOPIC_NAMED,   /* from an operand or --topics */
 	TOPIC_MATCHED, /* from --match */
@@ -45,14 +45,15 @@ struct topic {
 	uint8_t origin; /* enum topic_origin */
 	/* true if delivery must start after the id in `seen` */
 	bool positioned;
-	/* number of references to this topic; with a command, the messages whose command has yet to succeed */
+	/* Number of references that keep this topic in memory. With a command,
+	 * it is the number of the topic's jobs. */
 	unsigned busy;
 	unsigned worker_refs; /* number of references from worker.c */
 	/* id of the last message that was accepted for processing or skipped by
 	 * the filter */
 	uint64_t seen;
-	/* Messages from this id onwards have no try count in the hub. It is 0 if
-	 * that is unknown. */
+	/* At the last query, the hub had no try count for any message from this
+	 * id onwards. The id is 0 before the first query. */
 	uint64_t untried;
 	uint64_t last;   /* last id to print, for --peek */
 	uint8_t *filter; /* the subscription's filter, for --peek */

@@ -141,7 +141,7 @@ make_input(struct bk_bytes text)
 	return (-1);
 }
 
-/* What a new process shares with hub-sub until it executes the command. */
+/* The arguments and the result of execute(), which runs after vfork(). */
 struct launch {
 	char path[PATH_MAX];
 	char *const *argv;
@@ -178,8 +178,9 @@ execute(struct launch *l)
 	_exit(127);
 }
 
-/* Start the command, and return its process id or -1 with errno. With
- * posix_spawn(), hub-sub could be killed before the reaper knows the command. */
+/* Start the command, and return its process id or -1 with errno. posix_spawn()
+ * is not used, because the child must register with the reaper itself: hub-sub
+ * could be killed before it has done so. */
 static __attribute__((noinline)) pid_t
 start(struct launch *l)
 {

@@ -18,8 +18,8 @@ struct command_input {
 	int64_t delivery;
 };
 
-/* Start the command in a new process group, which the reaper knows before the
- * command runs. Return its process id, or -1 with errno. */
+/* Start the command in a new process group, which is registered with the reaper
+ * before the command runs. Return its process id, or -1 with errno. */
 pid_t spawn(char *const *command, const struct command_input *e,
     const struct reaper *reaper);
 

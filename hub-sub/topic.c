@@ -21,7 +21,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define WARNINGS_MAX 5 /* topics that warn_incomplete() names */
+/* warn_incomplete() names at most this many topics. */
+#define WARNINGS_MAX 5
 
 static const struct bk_hub_sub_events sub_events, worker_events,
     position_events;
@@ -89,7 +90,8 @@ reason(const struct run *r, enum bk_status status)
 		return ("another process took over the subscription");
 	case BK_EBADVERSION:
 		if (r->o->shared)
-			return ("the hub does not support --shared; upgrade all hubs");
+			return ("the hub does not support --shared; upgrade "
+				"all hubs");
 		return ("the hub does not support --since; upgrade all hubs");
 	case BK_EINVAL:
 		return ("the hub does not support the subscription's message "
@@ -118,8 +120,8 @@ fail(struct topic *t, enum bk_status status)
 	end_topic(t, bk_status_exit(status));
 }
 
-/* End a topic quietly and return true if the hub has removed it and --match
- * will report it when it is created again. */
+/* If the hub has removed a topic that matches a pattern, end the topic without
+ * an error and return true. The pattern reports it again if it is recreated. */
 static bool
 end_if_released(struct topic *t, enum bk_status status)
 {
@@ -164,7 +166,8 @@ start_delivery(struct topic *t)
 
 	if (t->origin != TOPIC_NAMED)
 		p.mode = BK_HUB_ATTACH;
-	/* The stored subscription of a new topic is at its start already. */
+	/* The durable subscription of a new topic begins at its first message
+	 * without a seek. */
 	if (t->origin == TOPIC_CREATED)
 		p.seek = o->subscriber != NULL ? BK_SEEK_NONE : BK_SEEK_START;
 	if (o->subscriber == NULL || o->task == TASK_PEEK) {

@@ -2,10 +2,13 @@
  * worker.c - the flow control and acknowledgements of --shared.
  *
  * The sink gets at most `capacity` unacknowledged messages of all topics
- * together. Every hub, however, gets that much credit, so more messages can
- * arrive. They wait in a queue for QUEUED_MAX, and are then returned for other
- * workers. Their hub is suspended until the sink has capacity again. Suspended
- * hubs are resumed in turn, so that none starves.
+ * together. Every hub, however, may assign that many messages (its credit), so
+ * more can arrive. The excess waits in a queue for up to QUEUED_MAX, and is
+ * then returned for other workers. Delivery from a hub that gets a message back
+ * is suspended until the sink has capacity again. Suspended hubs are resumed in
+ * turn, so that none starves.
+ *
+ * The outcome of a message is either its acknowledgement or its return.
  */
 #include "hub-sub/worker.h"
 
@@ -19,8 +22,8 @@
 /* How long a resumed hub has to deliver before the next one is resumed. */
 #define RESUME_PAUSE (10 * BK_MS)
 #define OUTCOMES_MAX 65536 /* most bytes of outcomes in one request */
-/* Messages in a pipe cannot be returned, so only a fast reader gets several. The
- * capacity grows by 1 for every PROMPT_STEP messages that were read within
+/* Messages in a pipe cannot be returned, so only a fast reader gets several.
+ * The capacity grows by 1 for every PROMPT_STEP messages that were read within
  * PROMPT, and is halved by a message that took longer. */
 #define PROMPT (20 * BK_MS)
 #define PROMPT_STEP 16
@@ -159,8 +162,10 @@ credit(const struct worker *w)
 	return (window);
 }
 
-/* Send the pending outcomes if they are not for the topic `t`, and collect those
- * for `t` from now on. A lower credit must reach the hub before the outcomes. */
+/* Prepare to collect outcomes for the topic `t`, which may be NULL. Send the
+ * pending outcomes if they are for another topic or fill a request. The credit
+ * is sent first, so that the hub does not assign messages under an outdated
+ * limit. */
 static void
 report_for(struct worker *w, struct topic *t)
 {
@@ -176,8 +181,8 @@ report_for(struct worker *w, struct topic *t)
 	bk_buf_consume(&w->outcomes, bk_buf_len(&w->outcomes));
 }
 
-/* Acknowledge or return a message, and free its item. While any hub is
- * suspended, the message's hub must wait for its turn as well. */
+/* Acknowledge or return a message, and free its item. If another hub is
+ * suspended, suspend this message's hub too, so that the hubs take turns. */
 static void
 conclude(struct worker *w, struct item *i, bool returned)
 {

@@ -8,9 +8,9 @@
 
 #include "hub-sub/run.h"
 
-/* Return NULL with errno on failure. */
+/* Create the worker of a run. Return NULL with errno on failure. */
 struct worker *worker_new(struct run *r);
-/* Accepts NULL. */
+/* Free a worker. `w` may be NULL. */
 void worker_free(struct worker *w);
 
 /* The hub client's message() callback. `arg` is the topic. */
@@ -18,8 +18,9 @@ bool worker_receive(void *arg, const struct bk_hub_response *delivery);
 /* Acknowledge one message. If `earlier` is true, also acknowledge the topic's
  * messages that were passed to the sink before it. */
 void worker_acknowledge(struct topic *t, uint64_t id, bool earlier);
-/* Continue at the end of this loop iteration, because the sink has capacity
- * again or hub-sub is ending. */
+/* Process the queued messages and send the outcomes at the end of this loop
+ * iteration. Call this when the sink has capacity again or hub-sub is
+ * ending. */
 void worker_schedule(struct worker *w);
 /* Return the messages that the sink has not received, and send all outcomes.
  * Call this before closing the subscriptions. */

@@ -1,10 +1,12 @@
 /*
  * hub_idle.c - stores parked subscriptions, and resubscribes them in bulk.
  *
- * A parked subscription is a packed record in its shard's route, with only the
- * topic, the mode and the last message id. All parked subscriptions of a client
- * share their other parameters. When a subscription gets a struct bk_hub_sub
- * again, its record stays unused until it is parked again or the table is full.
+ * An application parks an idle subscription to save memory. Its struct
+ * bk_hub_sub is then replaced by a packed record in its shard's route, with
+ * only the topic, the mode and the last message id. All parked subscriptions of
+ * a client share their other parameters. When a subscription gets a struct
+ * bk_hub_sub again, its record stays unused until it is parked again or the
+ * table is full.
  */
 #include "client/hub/hub_impl.h"
 
@@ -23,10 +25,11 @@ enum record_state {
 };
 
 struct __attribute__((packed)) record {
-	uint64_t seen;
+	uint64_t seen; /* id of the last message received */
 	uint16_t topic_len;
 	unsigned state : 2, mode : 2; /* enum record_state and bk_hub_mode */
-	/* Either `seen` or no message was acknowledged. */
+	/* 1 if all messages up to `seen` were acknowledged, or 0 if none
+	 * was. */
 	unsigned consumed : 1;
 	uint8_t topic[];
 };
@@ -204,7 +207,8 @@ shares_params(const struct bk_hub_sub *s, void *owner)
 		    (struct bk_hub_sub_params){.subscriber = {copy,
 						   s->subscriber_len},
 			.flags = s->flags};
-		/* Decoding cannot fail, because this client encoded them. */
+		/* Decoding cannot fail, because this client encoded the
+		 * preferences. */
 		(void)bk_hub_prefs_decode((struct bk_bytes){copy +
 						  s->subscriber_len,
 					      s->prefs_len},
@@ -317,8 +321,9 @@ bk_hub_unpark_next(struct bk_hub *h)
 	return (true);
 }
 
-/* The functions below subscribe again after a reconnect. The content of a bulk
- * request's call is the array of its records' offsets. */
+/* The functions below subscribe again after a reconnect. The `content` buffer
+ * of a bulk request holds the offsets of the records that the request
+ * covers. */
 
 static size_t
 call_count(const struct bk_hub_call *c)

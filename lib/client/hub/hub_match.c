@@ -5,9 +5,9 @@
  * page is requested only when the application has read the previous one. All
  * queries are sent, and the end is reported, from a timer.
  *
- * A hub without patterns cannot take over a shard that has stored one. Before a
- * pattern is created, every shard must therefore respond to a query that stores
- * nothing.
+ * A hub that does not support patterns cannot take over a shard that has stored
+ * one. Before it creates a pattern, the client therefore checks the hub of
+ * every shard with a query that stores nothing.
  */
 #include "client/hub/hub_match.h"
 
@@ -32,14 +32,15 @@ struct match_shard {
 	struct bk_hub_call *call; /* the query in flight, or NULL */
 	struct bk_buf request;    /* the parameters of that query */
 	struct bk_buf names;      /* the unread part of the page */
-	uint64_t generation, cursor;
-	int64_t due;  /* when to send a query, or BK_FOREVER */
-	bool is_new;  /* the names are those of new topics */
-	bool checked; /* the shard does not delay the creation of the pattern */
+	uint64_t generation;      /* incremented to restart the listing */
+	uint64_t cursor;          /* where the next page begins */
+	int64_t due;              /* when to send a query, or BK_FOREVER */
+	bool is_new;              /* the names are those of new topics */
+	bool checked; /* the check for pattern support is done or not needed */
 	bool sent;    /* a query may have taken effect */
 	bool stored;  /* a query has succeeded */
 	bool busy;    /* the last response said that the pattern is in use */
-	bool granted; /* this client has had the pattern */
+	bool granted; /* the hub has let this client consume the pattern */
 	bool listed;  /* all topics that existed at the start are known */
 };
 
@@ -51,7 +52,8 @@ struct bk_hub_match {
 	void *arg;
 	uint64_t id;
 	struct bk_timer *timer;
-	/* A query that is answered once the region's shards are known. */
+	/* The query that makes the client look up the region's shards, or
+	 * NULL. */
 	struct bk_hub_call *probe;
 	struct match_shard *shards;
 	uint32_t nshards;
@@ -127,8 +129,9 @@ may_wait(const struct bk_hub_match *m)
 	return (bk_clock_now() < m->params.wait_until);
 }
 
-/* The hub sends a notice when the pattern becomes free. Without one, ask again
- * only to find out whether the wait has failed. */
+/* Handle a response that another process is consuming the pattern. The hub
+ * notifies a standby when the pattern becomes free, so a standby repeats the
+ * query only at its deadline. Other clients repeat it once and then fail. */
 static void
 handle_busy(struct match_shard *s)
 {
