@@ -1,4 +1,4 @@
-/* delete.c - has the owner of a topic delete it. */
+/* delete.c - hub-relay --delete, which asks a topic's owner to delete it. */
 #include "hub-relay/admin/delete.h"
 
 #include "base/log.h"
@@ -26,7 +26,8 @@ request_deletion(struct query *a, const char *topic)
 	    bk_clock_now() < deadline)
 		(void)bk_loop_run_until(a->hubs->loop, &never,
 		    bk_clock_now() + REPEAT_EVERY);
-	/* The topic existed before, so a resent request may have deleted it. */
+	/* The topic existed a moment ago. If it is missing now, the first copy of
+	 * a resent request may have deleted it. */
 	return (status == BK_ENOENTRY ? BK_OK : status);
 }
 

@@ -2,8 +2,9 @@
  * list.c - lists hubs, topics and subscriptions.
  *
  * Hubs are listed from the metadata store, without starting any. Topics and
- * positions come from the hubs that own them. Topics are fetched page by page,
- * so there may be millions.
+ * subscriptions are fetched page by page, so there may be millions. Each page
+ * comes from the current owner of its shard, so a list stays complete while
+ * shards move.
  */
 #include "hub-relay/admin/list_impl.h"
 
@@ -247,10 +248,6 @@ on_response(void *arg, enum bk_status status, const struct bk_hub_response *r)
 {
 	struct query *a = arg;
 
-	/* Report BK_EOUTCOME ("the request may have taken effect") as an
-	 * unreachable hub, because a query changes nothing. */
-	if (status == BK_EOUTCOME)
-		status = BK_EUNREACHABLE;
 	a->code = r != NULL ? r->code : BK_HUB_OK;
 	if (r != NULL && r->result.len > 0 &&
 	    bk_buf_put(&a->result, r->result.data, r->result.len) == -1)
@@ -261,10 +258,56 @@ on_response(void *arg, enum bk_status status, const struct bk_hub_response *r)
 enum bk_status
 list_query(struct query *a, const char *address, const struct bk_hub_request *r)
 {
+	enum bk_status status;
+
 	bk_buf_consume(&a->result, bk_buf_len(&a->result));
 	if (bk_hub_send_query(a->hubs->hub, address, r, on_response, a) == -1)
 		return (BK_ENOMEM);
-	return (bk_await(&a->wait, a->hubs->loop));
+	status = bk_await(&a->wait, a->hubs->loop);
+	/* BK_EOUTCOME means that the request may have taken effect. Only a
+	 * deletion has an effect. */
+	if (status == BK_EOUTCOME && r->query != BK_QUERY_DELETE)
+		return (BK_EUNREACHABLE);
+	return (status);
+}
+
+/* Print the pages of all shards. put_page() formats the content of one page,
+ * and returns false if it is malformed. Return the exit status. */
+static int
+list_pages(const struct options *o, struct query *a, enum bk_hub_query query,
+    bool (
+	*put_page)(const struct options *, struct bk_cursor *, struct bk_buf *))
+{
+	struct bk_hub_request r = {.op = BK_HUB_PUBLISH, .query = query};
+	struct bk_hub_topics_page page;
+	struct bk_cursor items;
+	struct bk_buf out = {0};
+	enum bk_status status;
+
+	do {
+		if ((status = list_query(a, NULL, &r)) == BK_OK)
+			status = bk_hub_topics_page_decode(bk_buf_content(
+							       &a->result),
+			    &page);
+		if (status != BK_OK)
+			break;
+		bk_cursor_init(&items, page.names.data, page.names.len);
+		if (!put_page(o, &items, &out))
+			status = BK_EPROTO;
+		list_print(&out);
+		r.shard = page.shard;
+		r.cursor = page.next;
+	} while (status == BK_OK && r.cursor != 0 && !ferror(stdout));
+	bk_buf_fini(&out);
+	if (status == BK_EBADREQ && query == BK_QUERY_SUBSCRIPTIONS) {
+		bk_log(BK_LOG_ERROR,
+		    "the hub does not support --list subscriptions; upgrade "
+		    "all hubs");
+		return (EX_PROTOCOL);
+	}
+	return (status == BK_OK ?
+		EX_OK :
+		bk_session_fail(status, "cannot list %s", o->list));
 }
 
 static void
@@ -281,64 +324,15 @@ put_topic(const struct options *o, struct bk_bytes name, bool on_terminal,
 	}
 }
 
-/* Print all topics of one hub. */
-static enum bk_status
-list_hub_topics(const struct options *o, struct query *a, const char *address,
-    void *arg)
+static bool
+put_topics(const struct options *o, struct bk_cursor *names, struct bk_buf *out)
 {
-	struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
-	    .query = BK_QUERY_TOPICS};
-	struct bk_hub_topics_page page;
-	struct bk_cursor names;
-	struct bk_buf out = {0};
 	bool on_terminal = is_terminal_table(o);
-	enum bk_status status;
 
-	(void)arg;
-	do {
-		if ((status = list_query(a, address, &r)) != BK_OK)
-			break;
-		status = bk_hub_topics_page_decode(bk_buf_content(&a->result),
-		    &page);
-		if (status != BK_OK)
-			break;
-		bk_cursor_init(&names, page.names.data, page.names.len);
-		while (bk_cursor_left(&names) > 0 && !names.failed)
-			put_topic(o,
-			    bk_cursor_bytes(&names, bk_cursor_u16(&names)),
-			    on_terminal, &out);
-		list_print(&out);
-		r.shard = page.shard;
-		r.cursor = page.next;
-	} while (page.next != 0);
-	bk_buf_fini(&out);
-	return (status);
-}
-
-int
-list_each(const struct options *o, struct query *a, list_hub_fn *fn, void *arg)
-{
-	struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
-	    .query = BK_QUERY_OWNERS};
-	struct bk_hub_owners owners;
-	enum bk_status status = list_query(a, NULL, &r);
-	char *hubs, *line, *rest;
-
-	if (status == BK_OK)
-		status =
-		    bk_hub_owners_decode(bk_buf_content(&a->result), &owners);
-	if (status != BK_OK)
-		return (
-		    bk_session_fail(status, "cannot read the list of hubs"));
-	hubs = strndup((const char *)owners.hubs.data, owners.hubs.len);
-	for (rest = hubs;
-	     status == BK_OK && (line = strsep(&rest, "\n")) != NULL;)
-		if (*line != '\0')
-			status = fn(o, a, line, arg);
-	free(hubs);
-	return (status == BK_OK ?
-		EX_OK :
-		bk_session_fail(status, "cannot list %s", o->list));
+	while (bk_cursor_left(names) > 0 && !names->failed)
+		put_topic(o, bk_cursor_bytes(names, bk_cursor_u16(names)),
+		    on_terminal, out);
+	return (!names->failed);
 }
 
 /* Functions that list one topic. */
@@ -475,11 +469,13 @@ list_from_hubs(const struct options *o, struct query *a)
 		return (list_topic(o, a));
 	if (strcmp(o->list, "retention") == 0)
 		return (list_retention(o, a));
-	if (strcmp(o->list, "subscriptions") == 0)
-		return (list_subscriptions(o, a));
 	if (strcmp(o->list, "regions") == 0)
 		return (list_regions(o, a));
-	return (list_each(o, a, list_hub_topics, NULL));
+	if (strcmp(o->list, "topics") == 0)
+		return (list_pages(o, a, BK_QUERY_TOPICS, put_topics));
+	list_header(o, SUBSCRIPTIONS_HEADER);
+	return (
+	    list_pages(o, a, BK_QUERY_SUBSCRIPTIONS, list_put_subscriptions));
 }
 
 int

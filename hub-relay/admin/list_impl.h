@@ -6,6 +6,9 @@
 #include "tool/connect/await.h"
 #include "tool/connect/hubs.h"
 
+#define SUBSCRIPTIONS_HEADER \
+	"topic\tsubscriber\tlag\toldest pending\tconnected\tkind"
+
 struct query {
 	struct bk_hubs *hubs;
 	struct bk_buf result;
@@ -29,25 +32,20 @@ void list_put_escaped(struct bk_buf *out, struct bk_bytes name);
 void list_header(const struct options *o, const char *text);
 
 /* Send a request to the hub at address and wait for the response, which stays
- * in a->result until the next query. If address is NULL, the topic's owner or
- * any hub is used. */
+ * in a->result until the next query. If address is NULL, the hub is chosen as
+ * described at bk_hub_send_query(). */
 enum bk_status list_query(struct query *a, const char *address,
     const struct bk_hub_request *r);
 /* Write the buffer `out` to standard output, and empty the buffer. */
 void list_print(struct bk_buf *out);
 
-/* Call `fn` for each hub of the region, and stop at the first failure. Return
- * the exit status. */
-typedef enum bk_status list_hub_fn(const struct options *o, struct query *a,
-    const char *address, void *arg);
-int list_each(const struct options *o, struct query *a, list_hub_fn *fn,
-    void *arg);
-
 /* Print the replication status of each remote region. Return the exit
  * status. */
 int list_regions(const struct options *o, struct query *a);
-/* Print the subscriptions of all topics. Return the exit status. */
-int list_subscriptions(const struct options *o, struct query *a);
+/* Append a line for each subscription on a page. Return false if the page is
+ * malformed. */
+bool list_put_subscriptions(const struct options *o, struct bk_cursor *rows,
+    struct bk_buf *out);
 /* Print the retention policy of o->topic. Return the exit status. */
 int list_retention(const struct options *o, struct query *a);
 /* Append a comma and the JSON member "retention". */

@@ -8,6 +8,7 @@
 
 #include "hub-relay/core/region_wire.h"
 #include "hub-relay/core/remote.h"
+#include "tool/connect/session.h"
 #include "tool/format/format.h"
 
 #include <inttypes.h>
@@ -63,8 +64,7 @@ add(struct region_total *to, const struct region_status *s)
 }
 
 static enum bk_status
-query_hub(const struct options *o, struct query *a, const char *address,
-    void *arg)
+query_hub(struct query *a, const char *address, struct region_totals *totals)
 {
 	const struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
 	    .query = BK_QUERY_REGIONS};
@@ -74,12 +74,39 @@ query_hub(const struct options *o, struct query *a, const char *address,
 	struct bk_cursor all;
 	struct region_total *to;
 
-	(void)o;
 	bk_cursor_init(&all, result.data, result.len);
 	while (status == BK_OK && region_status_next(&all, &state))
-		if ((to = find(arg, state.name)) != NULL)
+		if ((to = find(totals, state.name)) != NULL)
 			add(to, &state);
 	return (status);
+}
+
+/* Add up the reports of all hubs. Return the exit status. */
+static int
+query_hubs(const struct options *o, struct query *a,
+    struct region_totals *totals)
+{
+	const struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
+	    .query = BK_QUERY_OWNERS};
+	struct bk_hub_owners owners;
+	enum bk_status status = list_query(a, NULL, &r);
+	char *hubs, *line, *rest;
+
+	if (status == BK_OK)
+		status =
+		    bk_hub_owners_decode(bk_buf_content(&a->result), &owners);
+	if (status != BK_OK)
+		return (
+		    bk_session_fail(status, "cannot read the list of hubs"));
+	hubs = strndup((const char *)owners.hubs.data, owners.hubs.len);
+	for (rest = hubs;
+	     status == BK_OK && (line = strsep(&rest, "\n")) != NULL;)
+		if (*line != '\0')
+			status = query_hub(a, line, totals);
+	free(hubs);
+	return (status == BK_OK ?
+		EX_OK :
+		bk_session_fail(status, "cannot list %s", o->list));
 }
 
 static void
@@ -118,7 +145,7 @@ list_regions(const struct options *o, struct query *a)
 
 	if (totals == NULL)
 		return (EX_OSERR);
-	status = list_each(o, a, query_hub, totals);
+	status = query_hubs(o, a, totals);
 	if (status == EX_OK)
 		list_header(o,
 		    "region\tstate\tshards\treceived\tsent\tlag ms\trepeated"

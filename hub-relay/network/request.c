@@ -65,12 +65,13 @@ serve_lost(struct client *c, const struct bk_hub_request *r)
 }
 
 /* List the topics of shard r->shard. If this hub does not own that shard, use
- * the next higher shard that it owns. */
+ * the next higher shard that it owns. If there is none, send an empty last page
+ * whose shard number is out of range. */
 static void
 serve_topics(struct client *c, struct bk_hub_request *r)
 {
 	struct hub *hub = c->server->hub;
-	const struct bk_hub_topics_page none = {0};
+	const struct bk_hub_topics_page none = {.shard = hub->region.nshards};
 	struct shard *ours;
 	const char *address;
 	struct bk_buf result = {0};

@@ -5,9 +5,10 @@
  * messages are then read from the log in parallel. A page ends between two
  * topics if possible, because the order of a topic's subscriptions may change.
  *
- * The cursor has the next topic number plus 1 in its upper half, and the index of
- * the next subscription in its lower half. Shard 0 first lists
- * the stored patterns, which all shards have in common.
+ * The cursor has the next topic number plus 1 in its upper half, and the index
+ * of the next subscription in its lower half. A shard's last page refers to the
+ * next shard. The list starts with the stored patterns, which all shards have
+ * in common.
  */
 #include "hub-relay/shard/lookup.h"
 #include "hub-relay/shard/shard_impl.h"
@@ -54,6 +55,8 @@ page_free(void *job)
 static void
 respond(struct page *p)
 {
+	struct bk_hub_topics_page page = {.shard = claim_shard(p->s->claim),
+	    .next = p->next};
 	struct bk_buf rows = {0}, result = {0};
 	struct bk_hub_sub_state row;
 	struct bk_cursor c;
@@ -64,12 +67,12 @@ respond(struct page *p)
 			row.oldest_ms = p->times[row.oldest_ms - 1];
 		p->failed |= bk_hub_sub_state_put(&row, &rows) == -1;
 	}
-	if (p->failed ||
-	    bk_hub_topics_page_put(
-		&(struct bk_hub_topics_page){.shard = claim_shard(p->s->claim),
-		    .next = p->next,
-		    .names = bk_buf_content(&rows)},
-		&result) == -1)
+	page.names = bk_buf_content(&rows);
+	if (page.next == 0 && page.shard + 1 < p->s->hub->region.nshards) {
+		page.shard++;
+		page.next = TOPICS_START;
+	}
+	if (p->failed || bk_hub_topics_page_put(&page, &result) == -1)
 		respond_code(p->s, p->client, p->txn_id, BK_HUB_DOWN,
 		    "the hub is out of memory");
 	else
@@ -223,7 +226,7 @@ query_subscriptions(struct shard *s, struct client *c,
 	p->txn_id = r->txn_id;
 	if (r->cursor >= TOPICS_START)
 		put_topics(p, r->cursor);
-	else if (claim_shard(s->claim) != 0 || put_patterns(p, r->cursor))
+	else if (put_patterns(p, r->cursor))
 		put_topics(p, TOPICS_START);
 	if (p->pending == 0)
 		respond(p);

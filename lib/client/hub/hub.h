@@ -224,10 +224,10 @@ int bk_hub_unsubscribe(struct bk_hub *h, struct bk_bytes topic,
 int bk_hub_retain(struct bk_hub *h, struct bk_bytes topic,
     struct bk_bytes subscriber, bk_hub_done_cb *cb, void *arg);
 /* Send an administrative query. A query about one topic goes to the topic's
- * owner, and BK_QUERY_SUBSCRIPTIONS to the shard's owner. Other queries go to
- * the hub at `address`, or to any hub if `address` is NULL. cb gets EBADREQ if
- * the hub is too old for the query. Return 0, or -1 with errno EMSGSIZE or
- * ENOMEM. */
+ * owner. BK_QUERY_TOPICS and BK_QUERY_SUBSCRIPTIONS go to the owner of the
+ * request's shard. Other queries go to the hub at `address`, or to any hub if
+ * `address` is NULL. cb gets EBADREQ if the hub is too old for the query.
+ * Return 0, or -1 with errno EMSGSIZE or ENOMEM. */
 int bk_hub_send_query(struct bk_hub *h, const char *address,
     const struct bk_hub_request *request, bk_hub_done_cb *cb, void *arg);
 

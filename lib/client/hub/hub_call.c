@@ -205,6 +205,28 @@ handle_refusal(struct bk_hub_call *c, const struct bk_hub_response *r)
 	bk_hub_route_refused(route, c);
 }
 
+/* Return true if `r` answers a BK_QUERY_TOPICS with the wrong shard. A hub that
+ * does not own the requested shard does not redirect this query, but skips to
+ * the next shard that it owns. */
+static bool
+skips_shard(const struct bk_hub_call *c, const struct bk_hub_response *r)
+{
+	struct bk_hub_topics_page page;
+	uint32_t wanted;
+
+	if (c->kind != BK_CALL_OTHER ||
+	    c->other.request->query != BK_QUERY_TOPICS ||
+	    r->code != BK_HUB_OK ||
+	    bk_hub_topics_page_decode(r->result, &page) != BK_OK)
+		return (false);
+	wanted = c->other.request->shard;
+	if (page.next == 0) /* the list ends, so this must be the last shard */
+		return (page.shard != wanted ||
+		    wanted + 1 < c->route->hub->nshards);
+	/* The cursor 1 is the start of the following shard. */
+	return (page.shard != wanted + (page.next == 1));
+}
+
 void
 bk_hub_handle_response(struct bk_hub_link *link,
     const struct bk_hub_response *r)
@@ -229,6 +251,11 @@ bk_hub_handle_response(struct bk_hub_link *link,
 		link->owners_query = NULL;
 		bk_hub_call_free(h, c);
 		bk_hub_owners_handle_response(link, r);
+		return;
+	}
+	if (skips_shard(c, r)) {
+		bk_hub_owners_schedule(h);
+		bk_hub_route_refused(c->route, c);
 		return;
 	}
 	if (!bk_hub_is_final(r, &status)) {

@@ -66,10 +66,13 @@ move_calls(struct bk_hub_route *from)
 	uint64_t hash;
 
 	while ((c = TAILQ_FIRST(&from->calls)) != NULL) {
-		to = bk_hub_route_of(h, bk_hub_call_topic(c), &hash);
+		hash = 0;
 		if (c->kind == BK_CALL_OTHER &&
-		    c->other.request->query == BK_QUERY_SUBSCRIPTIONS)
+		    (c->other.request->query == BK_QUERY_TOPICS ||
+			c->other.request->query == BK_QUERY_SUBSCRIPTIONS))
 			to = bk_hub_route_of_shard(h, c->other.request->shard);
+		else
+			to = bk_hub_route_of(h, bk_hub_call_topic(c), &hash);
 		if (to == NULL ||
 		    (c->kind == BK_CALL_PUBLISH &&
 			bk_hub_publish_number(h, c, hash) == -1)) {

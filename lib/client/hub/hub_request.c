@@ -207,7 +207,8 @@ bk_hub_send_query(struct bk_hub *h, const char *address,
 {
 	struct bk_hub_call *c = NULL;
 
-	if (request->query == BK_QUERY_SUBSCRIPTIONS)
+	if (request->query == BK_QUERY_TOPICS ||
+	    request->query == BK_QUERY_SUBSCRIPTIONS)
 		c = bk_hub_request_route(h,
 		    bk_hub_route_of_shard(h, request->shard), request, cb, arg);
 	else if (request->query != BK_QUERY_TOPIC &&

@@ -31,10 +31,10 @@ on_response(void *arg, enum bk_status status, const struct bk_hub_response *r)
 
 /* Send a query and wait for the response body, which is empty on failure. */
 static struct bk_bytes
-send_query(struct query *q, const char *address, const struct bk_hub_request *r)
+send_query(struct query *q, const struct bk_hub_request *r)
 {
 	bk_await_fini(&q->wait);
-	if (bk_hub_send_query(q->hubs->hub, address, r, on_response, q) == 0)
+	if (bk_hub_send_query(q->hubs->hub, NULL, r, on_response, q) == 0)
 		(void)bk_await(&q->wait, q->hubs->loop);
 	return (bk_await_data(&q->wait));
 }
@@ -56,40 +56,22 @@ offer_page(struct bk_bytes names)
 	}
 }
 
-/* Offer all topics of one hub as completion candidates. The hub returns them in
- * pages. */
+/* Offer all topics as completion candidates. The hubs return them in pages. */
 static void
-offer_hub_topics(struct query *q, const char *address)
+offer_topics(struct query *q)
 {
 	struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
 	    .query = BK_QUERY_TOPICS};
 	struct bk_hub_topics_page page;
 
 	do {
-		if (bk_hub_topics_page_decode(send_query(q, address, &r),
-			&page) != BK_OK)
+		if (bk_hub_topics_page_decode(send_query(q, &r), &page) !=
+		    BK_OK)
 			return;
 		offer_page(page.names);
 		r.shard = page.shard;
 		r.cursor = page.next;
 	} while (page.next != 0);
-}
-
-static void
-offer_topics(struct query *q)
-{
-	struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
-	    .query = BK_QUERY_OWNERS};
-	struct bk_hub_owners owners;
-	char *hubs, *rest, *address;
-
-	if (bk_hub_owners_decode(send_query(q, NULL, &r), &owners) != BK_OK)
-		return;
-	rest = hubs = strndup((const char *)owners.hubs.data, owners.hubs.len);
-	while ((address = strsep(&rest, "\n")) != NULL)
-		if (*address != '\0')
-			offer_hub_topics(q, address);
-	free(hubs);
 }
 
 /* Return whether the local hub is running. Shell completion checks this first,

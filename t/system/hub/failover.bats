@@ -79,14 +79,9 @@ expect_messages() {
 	done
 	expect_messages h1 h2 h3
 	[ "$(hub-relay --list hubs | wc -l)" -eq 3 ]
-	# A topic that is moving between hubs can be listed twice or not at all.
-	wait_until 60 lists_topics
+	[ "$(hub-relay --list topics | sort -V)" = "$topics" ]
 	wait_until 60 responses_are "$java_close" '3 08011000'
 	wait_until 60 responses_are "$native_close" $'1 08011000\n2 080110f5'
-}
-
-lists_topics() {
-	[ "$(hub-relay --list topics | sort -V)" = "$topics" ]
 }
 
 # responses_are REQUEST COUNTS: sends the request to each hub. COUNTS has a line

@@ -380,7 +380,7 @@ one_is_served() {
 	suspend_process h1
 	run --separate-stderr -69 with_clock '+0 x60' \
 	    hub-relay --list topics --hub "tcp://127.0.0.1:${port[h1]}"
-	[[ $stderr = *$'\nhub-relay: error: cannot read the list of hubs: server not reachable' ]]
+	[[ $stderr = *$'\nhub-relay: error: cannot list topics: server not reachable' ]]
 }
 
 # activate OPTION...: starts systemd-socket-activate, which execs the hub h1

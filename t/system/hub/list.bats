@@ -1,8 +1,8 @@
 #!/usr/bin/env bats
-# hub-relay --list subscriptions and --list retention.
+# hub-relay --list with topics, subscriptions and retention.
 # stores: local zk
 # limit: 300 s
-# shellcheck disable=SC2034 # hubs.bash uses TOPICS
+# shellcheck disable=SC2034,SC2154 # variables of hubs.bash and common.bash
 
 load ../../lib/shell/common
 load ../../lib/shell/hubs
@@ -10,6 +10,11 @@ load ../../lib/shell/hubs
 TOPICS=1
 
 list() { timeout 60 hub-relay --list subscriptions "$@"; }
+
+has_shards() {
+	hub-relay --list hubs -J | jq -es --argjson pid "${pid[$1]}" \
+	    'any(.pid == $pid and .shards > 0)'
+}
 
 # lists_exactly: the list, without the times, equals the file "expected".
 lists_exactly() { list | cut -f 1-3,5,6 | tr '\t' ' ' | sort | cmp -s - <(sort expected); }
@@ -47,6 +52,15 @@ lists_exactly() { list | cut -f 1-3,5,6 | tr '\t' ' ' | sort | cmp -s - <(sort e
 	    (.[] | select(.subscriber == "x") | .lag == 2 and .consumed == 1 and
 		.oldest.id == 2 and .oldest.time == $second and .oldest.age_ms >= 0) and
 	    (.[] | select(.subscriber == "w") | .connected and .oldest == null)'
+}
+
+@test "the list of topics is complete while shards move and after a hub is killed" {
+	TOPICS=100 region 1
+	start_hub h2
+	timeout 60 hub-relay --list topics | sort -V | cmp - topics
+	wait_until 60 has_shards h2
+	stop h2 KILL
+	timeout 60 hub-relay --list topics | sort -V | cmp - topics
 }
 
 # bats test_tags=store:local

@@ -98,7 +98,8 @@ tick() {
 	hub-pub t -m last
 	bk-ledger compact
 	run -0 --separate-stderr sub --peek --since 1h -o '%i\n' t
-	[ "${lines[0]}" -gt 1 ] && [ "${lines[-1]}" -eq 2001 ]
+	[ "${lines[0]}" -gt 1 ]
+	[ "${lines[-1]}" -eq 2001 ]
 	[[ $stderr = *"t: no message before id ${lines[0]} is retained"* ]]
 	run -0 sub --peek --since "$when" t
 	[ "$output" = last ]
