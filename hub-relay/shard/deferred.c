@@ -57,6 +57,14 @@ deferred_free(struct deferred *h)
 	free(h);
 }
 
+/* Tell the client to retry its request, and free `h`. */
+static void
+refuse(struct deferred *h, const char *why)
+{
+	client_respond_code(h->client, h->deferral.txn_id, BK_HUB_DOWN, why);
+	deferred_free(h);
+}
+
 static struct deferred *
 deferred_new(struct shard *s, struct client *c, const struct bk_hub_request *r)
 {
@@ -207,9 +215,7 @@ on_first_id(void *arg, enum bk_status status, const struct index_hit *hits,
 		h->deferral.first =
 		    watermark_first_stored(h->s, h->deferral.topic, hits, n);
 	} else if (status != BK_ENOENTRY) {
-		client_respond_code(h->client, h->deferral.txn_id, BK_HUB_DOWN,
-		    bk_status_text(status));
-		deferred_free(h);
+		refuse(h, bk_status_text(status));
 		return;
 	} else if (log_stored(h->s->log) < h->ticket) {
 		index_walk_free(h->walk);
@@ -228,7 +234,7 @@ find_first_id(struct deferred *h)
 {
 	h->walk = index_walk_new(h->s->index, h->deferral.topic, 0);
 	if (h->walk == NULL) {
-		on_first_id(h, BK_ENOMEM, NULL, 0);
+		refuse(h, bk_status_text(BK_ENOMEM));
 		return;
 	}
 	if (topics_has(h->s->topics, h->deferral.topic))
@@ -321,11 +327,8 @@ deferred_fail(struct shard *s)
 {
 	struct deferred *h;
 
-	while ((h = LIST_FIRST(&s->deferred)) != NULL) {
-		client_respond_code(h->client, h->deferral.txn_id, BK_HUB_DOWN,
-		    shard_end_text(s));
-		deferred_free(h);
-	}
+	while ((h = LIST_FIRST(&s->deferred)) != NULL)
+		refuse(h, shard_end_text(s));
 }
 
 void
