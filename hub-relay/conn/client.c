@@ -56,6 +56,12 @@ client_unref(struct client *c)
 }
 
 bool
+client_is_shared(const struct client *c)
+{
+	return (c->internal != NULL);
+}
+
+bool
 client_all_peers(const struct client *c, client_test_fn *test, void *arg)
 {
 	if (c->internal != NULL)

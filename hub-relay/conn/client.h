@@ -71,6 +71,8 @@ void client_flush(struct client *c);
  * messages. A shared subscription's client passes them on to its workers. */
 typedef bool client_test_fn(void *arg, const struct client *c);
 bool client_all_peers(const struct client *c, client_test_fn *test, void *arg);
+/* Return true if this is the client of a shared subscription. */
+bool client_is_shared(const struct client *c);
 /* Return true if the connection has ended or the peer has closed its side. */
 bool client_is_gone(struct client *c);
 /* Return true if the output buffer is full. Delivery must then wait for

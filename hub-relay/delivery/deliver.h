@@ -79,6 +79,10 @@ struct session_params {
  * connected. This recreates the session of an idle subscription. */
 struct sub_session *deliver_find(struct deliver *d, uint32_t topic,
     uint32_t subscriber);
+/* Return the client that is connected to a subscription, or NULL. Unlike
+ * deliver_find(), this creates no session. */
+const struct client *deliver_client_of(const struct deliver *d, uint32_t topic,
+    struct sub *sub);
 /* Return true if deliver_find() would return a session, without creating it. */
 bool deliver_is_connected(const struct deliver *d, uint32_t topic,
     struct sub *sub);

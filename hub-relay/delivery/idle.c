@@ -272,11 +272,22 @@ idle_wake_topic(struct deliver *d, uint32_t topic)
 			(void)wake(g, topic, &subs[i]);
 }
 
+const struct client *
+deliver_client_of(const struct deliver *d, uint32_t topic, struct sub *sub)
+{
+	const struct idle_group *g = group_of(d, sub);
+	const struct sub_session *a;
+
+	if (g != NULL)
+		return (g->client);
+	a = session_table_find(d, topic, sub->name, NULL);
+	return (a != NULL ? a->client : NULL);
+}
+
 bool
 deliver_is_connected(const struct deliver *d, uint32_t topic, struct sub *sub)
 {
-	return (group_of(d, sub) != NULL ||
-	    session_table_find(d, topic, sub->name, NULL) != NULL);
+	return (deliver_client_of(d, topic, sub) != NULL);
 }
 
 void

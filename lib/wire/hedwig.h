@@ -418,6 +418,7 @@ struct bk_hub_sub_state {
 	struct bk_hub_prefs prefs;
 	/* Only BK_QUERY_SUBSCRIPTIONS sets the fields below. */
 	enum bk_hub_sub_kind kind;
+	bool shared; /* the connected subscribers are workers */
 	struct bk_bytes topic;
 	uint64_t lag;
 	/* When the oldest unconsumed message was stored, or 0 if unknown. */

@@ -167,6 +167,7 @@ enum { /* fields of each subscription inside F_TOPIC_SUBS */
 	F_SUB_TOPIC = 6,
 	F_SUB_LAG = 7,
 	F_SUB_OLDEST = 8,
+	F_SUB_SHARED = 9,
 };
 
 enum { /* result of BK_QUERY_TOPICS */
