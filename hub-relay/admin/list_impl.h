@@ -7,7 +7,7 @@
 #include "tool/connect/hubs.h"
 
 #define SUBSCRIPTIONS_HEADER \
-	"topic\tsubscriber\tlag\toldest pending\tconnected\tkind"
+	"topic\tsubscriber\tlag\toldest pending\tconnected\tkind\tshared"
 
 struct query {
 	struct bk_hubs *hubs;

@@ -26,8 +26,11 @@ put_row(const struct bk_hub_sub_state *s, struct bk_buf *out)
 		(void)bk_put_time(out, s->oldest_ms);
 	else
 		(void)bk_buf_put(out, "-", 1);
-	(void)bk_buf_printf(out, "\t%s\t%s\n", s->connected ? "yes" : "no",
-	    kinds[s->kind]);
+	(void)bk_buf_printf(out, "\t%s\t%s\t%s\n", s->connected ? "yes" : "no",
+	    kinds[s->kind],
+	    s->kind == BK_KIND_PATTERN ? "-" :
+		s->shared              ? "yes" :
+					 "no");
 }
 
 static void
@@ -54,8 +57,12 @@ put_object(const struct bk_hub_sub_state *s, int64_t now_ms, struct bk_buf *out)
 	} else {
 		(void)bk_buf_printf(out, "null");
 	}
-	(void)bk_buf_printf(out, ",\"connected\":%s,\"kind\":\"%s\"}\n",
+	(void)bk_buf_printf(out, ",\"connected\":%s,\"kind\":\"%s\"",
 	    s->connected ? "true" : "false", kinds[s->kind]);
+	(void)bk_buf_printf(out, ",\"shared\":%s}\n",
+	    s->kind == BK_KIND_PATTERN ? "null" :
+		s->shared              ? "true" :
+					 "false");
 }
 
 bool

@@ -131,6 +131,7 @@ put_topic(struct page *p, uint32_t topic, uint32_t i)
 	struct sub *subs = topics_subs(s->topics, topic);
 	uint64_t first = bound_first(s->topics, topic);
 	struct bk_hub_sub_state row = {.topic = topics_name(s->topics, topic)};
+	const struct client *client;
 
 	for (; i < t->nsubs; i++) {
 		if (p->nlookups == LOOKUPS_MAX ||
@@ -142,8 +143,9 @@ put_topic(struct page *p, uint32_t topic, uint32_t i)
 		row.consumed = bound_consumed(first,
 		    topics_consumed(s->topics, topic, &subs[i]));
 		row.lag = t->last > row.consumed ? t->last - row.consumed : 0;
-		row.connected =
-		    deliver_is_connected(s->deliver, topic, &subs[i]);
+		client = deliver_client_of(s->deliver, topic, &subs[i]);
+		row.connected = client != NULL;
+		row.shared = client != NULL && client_is_shared(client);
 		row.kind = match_covers(s, subs[i].name, row.topic) ?
 		    BK_KIND_MATCHED :
 		    BK_KIND_NAMED;

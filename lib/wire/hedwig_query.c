@@ -130,6 +130,7 @@ bk_hub_sub_state_put(const struct bk_hub_sub_state *s, struct bk_buf *subs)
 	p = bk_pb_begin(&prefs, p, F_SUB_PREFS, 0);
 	p = bk_pb_end(&prefs, bk_hub_prefs_write(&s->prefs, p));
 	p = bk_hub_put_nonzero(p, F_SUB_KIND, s->kind);
+	p = bk_hub_put_nonzero(p, F_SUB_SHARED, s->shared);
 	p = bk_hub_put_bytes(p, F_SUB_TOPIC, s->topic);
 	p = bk_hub_put_nonzero(p, F_SUB_LAG, s->lag);
 	p = bk_hub_put_nonzero(p, F_SUB_OLDEST, (uint64_t)s->oldest_ms);
@@ -156,6 +157,8 @@ sub_state_decode(struct bk_bytes bytes, struct bk_hub_sub_state *s)
 		else if (bk_pb_is(&f, F_SUB_KIND, BK_PB_VARINT) &&
 		    f.varint <= BK_KIND_PATTERN)
 			s->kind = (enum bk_hub_sub_kind)f.varint;
+		else if (bk_pb_is(&f, F_SUB_SHARED, BK_PB_VARINT))
+			s->shared = f.varint != 0;
 		else if (bk_pb_is(&f, F_SUB_TOPIC, BK_PB_BYTES))
 			s->topic = f.bytes;
 		else if (bk_pb_is(&f, F_SUB_LAG, BK_PB_VARINT))

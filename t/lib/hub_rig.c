@@ -243,6 +243,13 @@ client_end(struct client *c, const char *why)
 }
 
 bool
+client_is_shared(const struct client *c)
+{
+	(void)c;
+	return (false);
+}
+
+bool
 client_all_peers(const struct client *c, client_test_fn *test, void *arg)
 {
 	return (test(arg, c));

@@ -46,12 +46,13 @@ lists_exactly() { list | cut -f 1-3,5,6 | tr '\t' ' ' | sort | cmp -s - <(sort e
 	stop h1 KILL
 	wait_until 60 lists_exactly
 	second=$(hub-sub -s x --peek -c 1 -o '%T{iso}' t0)
-	list | grep -qxF "t0	x	2	$second	no	named"
-	list | grep -qxF "quiet	idle	0	-	yes	named"
+	list | grep -qxF "t0	x	2	$second	no	named	no"
+	list | grep -qxF "quiet	idle	0	-	yes	named	no"
+	list | grep -qxF "jobs	w	0	-	yes	named	yes"
 	list -J | jq -es --arg second "$second" 'length == 9 and
 	    (.[] | select(.subscriber == "x") | .lag == 2 and .consumed == 1 and
 		.oldest.id == 2 and .oldest.time == $second and .oldest.age_ms >= 0) and
-	    (.[] | select(.subscriber == "w") | .connected and .oldest == null)'
+	    (.[] | select(.subscriber == "w") | .connected and .shared and .oldest == null)'
 }
 
 @test "the list of topics is complete while shards move and after a hub is killed" {
