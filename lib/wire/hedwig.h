@@ -183,6 +183,10 @@ enum {
 	 * policy on the topic is also enough.
 	 */
 	BK_SUB_CHECK = 32,
+	/* In a SUBSCRIBE request that does not resume: respond with
+	 * BK_HUB_NO_TOPIC instead of creating the topic. Older hubs ignore this
+	 * flag. */
+	BK_SUB_EXISTING = 64,
 };
 
 /* Admin and replication queries, an extension. A query is sent as a PUBLISH

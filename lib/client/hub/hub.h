@@ -125,7 +125,7 @@ struct bk_hub_sub_params {
 	struct bk_hub_prefs prefs;
 	enum bk_hub_seek seek;
 	uint64_t seek_to;
-	unsigned flags; /* any combination of BK_SUB_LIVE and BK_SUB_QUIET */
+	unsigned flags; /* BK_SUB_LIVE, BK_SUB_QUIET and BK_SUB_EXISTING */
 };
 
 struct bk_hub_sub_events {
