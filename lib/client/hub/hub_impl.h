@@ -116,6 +116,7 @@ struct bk_hub_sub {
 	uint64_t seen;           /* last id delivered or buffered */
 	uint64_t reported; /* highest message id whose loss has been logged */
 	uint64_t consumed;
+	uint64_t position; /* see bk_hub_session.position */
 	uint64_t seek_to;
 	uint8_t state; /* enum bk_sub_state */
 	uint8_t mode, seek, flags;
@@ -123,6 +124,7 @@ struct bk_hub_sub {
 	uint16_t topic_len;
 	uint32_t prefs_len;
 	uint32_t busy_tries;
+	uint32_t session; /* see bk_hub_session.number */
 	bool force : 1;
 	bool requested : 1; /* a SUBSCRIBE has been sent at least once */
 	bool ready : 1;     /* ready() has been called */
