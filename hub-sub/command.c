@@ -8,10 +8,12 @@
 #include "hub-sub/command.h"
 
 #include "base/log.h"
+#include "tool/opt/opt.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/wait.h>
 #include <sysexits.h>
@@ -19,6 +21,9 @@
 
 /* How often to check whether the terminal is free for a waiting command. */
 #define TERMINAL_INTERVAL (200 * BK_MS)
+/* How long commands may outlast an interrupt before hub-sub reports that. */
+#define NOTICE_DELAY (300 * BK_MS)
+#define EXIT_TIMED_OUT 124
 
 struct commands {
 	struct run *run;
@@ -28,7 +33,9 @@ struct commands {
 	struct bk_fd *reports; /* watches the reaper's socket */
 	int terminal;          /* the controlling terminal, or -1 */
 	pid_t borrower;        /* the command that has the terminal, or 0 */
-	struct bk_timer *terminal_timer;
+	pid_t borrowing_group; /* the process group of `borrower` */
+	struct bk_timer *terminal_timer, *notice_timer;
+	bool interrupted; /* SIGINT has arrived */
 };
 
 /* The functions below lend the terminal to commands. */
@@ -47,16 +54,21 @@ lend_terminal(void *arg)
 	struct command *c;
 
 	TAILQ_FOREACH(c, &all->running, next) {
+		pid_t group;
+
 		if (!c->wants_terminal)
 			continue;
+		/* The command may have left the group in which it started. */
+		group = getpgid(c->pid);
 		if (!in_foreground(all) ||
-		    tcsetpgrp(all->terminal, c->pid) == -1) {
+		    tcsetpgrp(all->terminal, group) == -1) {
 			bk_timer_set(all->terminal_timer, TERMINAL_INTERVAL);
 			return;
 		}
 		all->borrower = c->pid;
+		all->borrowing_group = group;
 		c->wants_terminal = false;
-		(void)kill(-c->pid, SIGCONT);
+		(void)kill(-group, SIGCONT);
 	}
 }
 
@@ -70,7 +82,7 @@ reclaim_terminal(struct commands *all, const struct command *c)
 	if (all->borrower != c->pid)
 		return (false);
 	all->borrower = 0;
-	if (tcgetpgrp(all->terminal) != c->pid)
+	if (tcgetpgrp(all->terminal) != all->borrowing_group)
 		return (false);
 	(void)sigemptyset(&set);
 	(void)sigaddset(&set, SIGTTOU);
@@ -85,26 +97,39 @@ reclaim_terminal(struct commands *all, const struct command *c)
 static void
 on_stopped(struct commands *all, struct command *c, int signo)
 {
-	if (signo == SIGTSTP && reclaim_terminal(all, c))
+	if (signo == SIGTSTP && reclaim_terminal(all, c)) {
 		(void)kill(0, SIGTSTP);
-	else if (signo != SIGTTIN && signo != SIGTTOU)
+	} else if (signo != SIGTTIN && signo != SIGTTOU) {
+		/* A relayed SIGTSTP must not stop the command while hub-sub
+		 * runs. The kernel ignores it for an orphaned process group. */
+		if (signo == SIGTSTP)
+			(void)kill(-c->group, SIGCONT);
 		return;
+	}
 	c->wants_terminal = true;
 	lend_terminal(all);
 }
 
-/* The terminal sends SIGINT only to the foreground group, so pass it on. */
+static void
+report_waiting(void *arg)
+{
+	const struct commands *all = arg;
+
+	if (!TAILQ_EMPTY(&all->running))
+		bk_log(BK_LOG_WARNING,
+		    "waiting for the running commands to finish; press Ctrl-C "
+		    "again to terminate them");
+}
+
 static void
 on_interrupt(void *arg, int signo)
 {
-	const struct commands *all = arg;
-	const struct command *c;
+	struct commands *all = arg;
 
-	if (!in_foreground(all))
-		return;
-	TAILQ_FOREACH(c, &all->running, next)
-		if (!c->exited)
-			(void)kill(-c->pid, signo);
+	(void)signo;
+	if (!all->interrupted && in_foreground(all))
+		bk_timer_set(all->notice_timer, NOTICE_DELAY);
+	all->interrupted = true;
 }
 
 /* The functions below handle the end of a command. */
@@ -116,12 +141,38 @@ forget(struct command *c)
 	bk_timer_free(c->timer);
 }
 
+int
+command_exit_status(const struct command *c)
+{
+	if (c->timed_out)
+		return (EXIT_TIMED_OUT);
+	return (WIFEXITED(c->status) ? WEXITSTATUS(c->status) :
+				       128 + WTERMSIG(c->status));
+}
+
+void
+command_describe(const struct command *c, char *text, size_t size)
+{
+	char limit[32];
+
+	bk_print_time(limit, sizeof(limit), c->all->run->o->timeout);
+	if (c->timed_out)
+		(void)snprintf(text, size, "timed out after %s", limit);
+	else if (WIFEXITED(c->status))
+		(void)snprintf(text, size, "exit status %d",
+		    WEXITSTATUS(c->status));
+	else
+		(void)snprintf(text, size, "killed by signal %d",
+		    WTERMSIG(c->status));
+}
+
 static void
 report_if_ended(struct command *c)
 {
 	if (!c->exited || c->terminating)
 		return;
 	forget(c);
+	spawn_release(c->group, &c->all->run->reaper);
 	c->all->ended(c);
 }
 
@@ -140,11 +191,10 @@ collect(struct command *c)
 	}
 	c->exited = true;
 	c->wants_terminal = false;
-	reaper_send(&all->run->reaper, REAPER_EXITED, c->pid);
-	/* An interrupt from the terminal is meant for hub-sub too. */
+	/* An interrupt from the terminal is meant for hub-sub's group too. */
 	if (reclaim_terminal(all, c) && WIFSIGNALED(c->status) &&
 	    WTERMSIG(c->status) == SIGINT)
-		(void)raise(SIGINT);
+		(void)kill(0, SIGINT);
 	return (true);
 }
 
@@ -171,7 +221,7 @@ on_timeout(void *arg)
 	}
 	c->timed_out = true;
 	c->terminating = c->all->reports != NULL;
-	reaper_send(&c->all->run->reaper, REAPER_TERMINATE, c->pid);
+	reaper_send(&c->all->run->reaper, REAPER_TERMINATE, c->group);
 }
 
 /* Without the reaper, commands could outlive hub-sub. Kill them and exit. */
@@ -187,7 +237,9 @@ on_reaper_died(struct commands *all)
 	all->reports = NULL;
 	run_abort(all->run, EX_OSERR);
 	TAILQ_FOREACH_SAFE(c, &all->running, next, next) {
-		(void)kill(-c->pid, SIGKILL);
+		(void)kill(-c->group, SIGKILL);
+		if (!c->exited)
+			(void)kill(-c->pid, SIGKILL);
 		c->terminating = false;
 		report_if_ended(c);
 	}
@@ -207,7 +259,7 @@ on_report(void *arg, int fd, int what)
 		return;
 	}
 	TAILQ_FOREACH(c, &all->running, next)
-		if (c->terminating && c->pid == group) {
+		if (c->terminating && c->group == group) {
 			c->terminating = false;
 			report_if_ended(c);
 			return;
@@ -229,7 +281,8 @@ command_start(struct commands *all, struct command *c,
 	}
 	if (c->timer != NULL)
 		bk_timer_set(c->timer, r->o->timeout);
-	if ((c->pid = spawn(r->o->command, input, &r->reaper)) == -1) {
+	if ((c->pid = spawn(r->o->command, input, &r->reaper, &c->group)) ==
+	    -1) {
 		error = errno;
 		bk_timer_free(c->timer);
 		errno = error;
@@ -252,12 +305,14 @@ commands_new(struct run *r, void (*ended)(struct command *c))
 	TAILQ_INIT(&all->running);
 	all->terminal = open("/dev/tty", O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 	all->terminal_timer = bk_timer_new(loop, lend_terminal, all);
+	all->notice_timer = bk_timer_new(loop, report_waiting, all);
 	all->child = bk_signal_new(loop, SIGCHLD, on_child, all);
 	all->interrupt = bk_signal_new(loop, SIGINT, on_interrupt, all);
 	all->reports =
 	    bk_fd_new(loop, r->reaper.fd, BK_READABLE, on_report, all);
-	if (all->terminal_timer != NULL && all->child != NULL &&
-	    all->interrupt != NULL && all->reports != NULL)
+	if (all->terminal_timer != NULL && all->notice_timer != NULL &&
+	    all->child != NULL && all->interrupt != NULL &&
+	    all->reports != NULL)
 		return (all);
 	commands_free(all);
 	errno = ENOMEM;
@@ -276,6 +331,7 @@ commands_free(struct commands *all)
 	if (all->terminal != -1)
 		(void)close(all->terminal);
 	bk_timer_free(all->terminal_timer);
+	bk_timer_free(all->notice_timer);
 	bk_signal_free(all->child);
 	bk_signal_free(all->interrupt);
 	bk_fd_free(all->reports);

@@ -10,14 +10,14 @@
 
 struct commands;
 
-/* One run of the command. Only `status` and `timed_out` are public. */
+/* One run of the command. The members are private. */
 struct command {
 	int status; /* the result of waitpid() */
 	bool timed_out;
 	bool exited;
 	bool terminating;    /* waiting for the reaper to end the group */
 	bool wants_terminal; /* stopped until it may use the terminal */
-	pid_t pid;
+	pid_t pid, group;    /* see spawn() */
 	struct commands *all;
 	struct bk_timer *timer; /* for --timeout, or NULL */
 	TAILQ_ENTRY(command) next;
@@ -33,5 +33,9 @@ void commands_free(struct commands *all);
  * -1 with errno. */
 int command_start(struct commands *all, struct command *c,
     const struct command_input *input);
+/* Return the result of an ended command as an exit status, like timeout(1). */
+int command_exit_status(const struct command *c);
+/* Describe the result of an ended command for a diagnostic. */
+void command_describe(const struct command *c, char *text, size_t size);
 
 #endif

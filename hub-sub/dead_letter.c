@@ -1,19 +1,30 @@
-/* dead_letter.c - builds and publishes dead letters. */
+/* dead_letter.c - builds, publishes and logs dead letters. */
 #include "hub-sub/dead_letter.h"
 
 #include "client/hub/hub_encrypt.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 
 #define SUBSCRIBER "dead-letter"
 
 bool
-dead_letter_allowed(const struct topic *t)
+dead_letter_allowed(struct dead_letter_log *log, const struct topic *t)
 {
 	const char *dead = t->run->o->dead_letter;
 
-	return (dead != NULL &&
-	    !bk_bytes_equal(topic_name(t), bk_text_bytes(dead)));
+	if (dead == NULL)
+		return (false);
+	if (!bk_bytes_equal(topic_name(t), bk_text_bytes(dead)))
+		return (true);
+	if (!log->loop_reported)
+		bk_log(BK_LOG_WARNING,
+		    "%s: messages of the dead-letter topic itself are retried "
+		    "without limit; to move them, give --dead-letter another "
+		    "topic",
+		    dead);
+	log->loop_reported = true;
+	return (false);
 }
 
 int
@@ -71,4 +82,27 @@ dead_letter_publish(const struct topic *t, const struct bk_hub_message *m,
 		r = bk_hub_publish(t->run->hubs->hub, topic, body, all, tag);
 	bk_buf_fini(&header);
 	return (r);
+}
+
+void
+dead_letter_log_move(struct dead_letter_log *log, const struct topic *t,
+    uint64_t id, uint32_t tries)
+{
+	log->moved++;
+	bk_log(BK_LOG_WARNING,
+	    "%.*s: message %" PRIu64 ": try %u did not succeed; moved the "
+	    "message to dead-letter topic %s (%" PRIu64 " moved in total)",
+	    (int)t->len, (const char *)t->name, id, tries,
+	    t->run->o->dead_letter, log->moved);
+}
+
+void
+dead_letter_log_error(struct dead_letter_log *log, const struct topic *t,
+    uint64_t id, const char *why)
+{
+	bk_log_ratelimited(&log->errors, bk_clock_now(), BK_LOG_ERROR,
+	    "cannot publish to dead-letter topic %s: %s; message %" PRIu64
+	    " from topic %.*s stays unacknowledged",
+	    t->run->o->dead_letter, why, id, (int)t->len,
+	    (const char *)t->name);
 }

@@ -3,10 +3,19 @@
 #define SUB_DEAD_LETTER_H
 
 #include "hub-sub/run.h"
+#include "tool/report/log_ratelimit.h"
 
-/* Return whether the messages of a topic may become dead letters. Those of the
- * dead-letter topic itself may not, because they would loop forever. */
-bool dead_letter_allowed(const struct topic *t);
+/* What has been logged about dead letters. Initialize it to zero. */
+struct dead_letter_log {
+	uint64_t moved; /* the number of dead letters stored */
+	bool loop_reported;
+	struct bk_log_ratelimit errors;
+};
+
+/* Return whether a failed message of a topic may become a dead letter. One of
+ * the dead-letter topic itself may not, because it would loop forever. The first
+ * such refusal is logged. */
+bool dead_letter_allowed(struct dead_letter_log *log, const struct topic *t);
 /* Make sure that the dead-letter topic has a subscription, without which the hub
  * may discard its messages. Call this for every message, because an operator may
  * delete the subscription. Return 0, or -1 with errno. */
@@ -15,5 +24,11 @@ int dead_letter_retain(const struct run *r, bk_hub_done_cb *cb, void *arg);
  * `tag`. Return 0, or -1 with errno. */
 int dead_letter_publish(const struct topic *t, const struct bk_hub_message *m,
     void *tag);
+/* Log that the message `id` was moved after `tries` tries. */
+void dead_letter_log_move(struct dead_letter_log *log, const struct topic *t,
+    uint64_t id, uint32_t tries);
+/* Log that the message `id` could not be moved. */
+void dead_letter_log_error(struct dead_letter_log *log, const struct topic *t,
+    uint64_t id, const char *why);
 
 #endif

@@ -9,6 +9,7 @@
  * topic has stored it. After any other failure the job is PAUSED for a growing
  * delay and then retried.
  *
+ * Each try and each dead letter requires that hub-sub still holds the message.
  * The hub learns of each try before the command starts, so a try counts even if
  * it kills hub-sub. Each topic has at most --jobs jobs at a time, or one with
  * --in-order.
@@ -17,20 +18,20 @@
 #include "client/hub/hub_tries.h"
 #include "hub-sub/command.h"
 #include "hub-sub/dead_letter.h"
+#include "hub-sub/exec_claim.h"
 #include "hub-sub/print.h"
 #include "hub-sub/topic.h"
-#include "tool/opt/opt.h"
 #include "tool/report/log_ratelimit.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
+#include <sys/param.h>
 #include <sysexits.h>
 
 #define FAILED_MAX ((size_t)48 << 20)
-#define EXIT_TIMED_OUT 124 /* the status of --once, as with timeout(1) */
+/* The longest interval at which a waiting job checks for a reconnect. */
+#define RECONNECT_POLL_MAX BK_SECOND
 
 enum job_state { COUNTING, READY, RUNNING, PAUSED, DEAD_LETTER, NSTATES };
 
@@ -46,6 +47,7 @@ struct job {
 	 * counts. --max-tries ignores them, because they may not have been
 	 * tries. */
 	uint32_t deliveries;
+	uint32_t session;       /* see claim_check() */
 	struct bk_timer *timer; /* retry timer; created on first use */
 	/* the next delay after a failed command, and after any other error */
 	int64_t delay, error_delay;
@@ -63,8 +65,8 @@ struct exec {
 	size_t bytes[NSTATES]; /* total size of the jobs in each state */
 	int64_t nrunning;
 	struct commands *commands;
-	struct bk_log_ratelimit failures, exhausted, dead_letter_errors,
-	    spawn_errors;
+	struct dead_letter_log dead_letters;
+	struct bk_log_ratelimit failures, losses, spawn_errors;
 	bool warned; /* a hub that keeps no try counts has been reported */
 	bool finishing, finished;
 	/* true if waiting jobs are discarded, without acknowledging their
@@ -73,6 +75,7 @@ struct exec {
 };
 
 static void run_ready(struct exec *e);
+static void count_tries(struct job *j);
 
 static const struct options *
 options_of(const struct exec *e)
@@ -149,6 +152,7 @@ job_new(struct exec *e, struct topic *t, const struct bk_hub_response *d)
 	    .topic = t,
 	    .message = {.id = m->id, .time_ms = m->time_ms},
 	    .deliveries = (uint32_t)delivery_count(d) - 1,
+	    .session = claim_session(t),
 	    .delay = options_of(e)->delay_first,
 	    .error_delay = RETRY_DELAY_FIRST,
 	    .size = size};
@@ -183,18 +187,24 @@ check_finished(struct exec *e)
 	run_finished(e->sink.run);
 }
 
+/* Free a job, so that its topic can deliver the next message. */
 static void
-acknowledge(struct job *j)
+job_end(struct job *j)
 {
 	struct exec *e = j->e;
 	struct topic *t = j->topic;
 
-	(void)topic_acknowledge(t, j->message.id);
 	job_free(j);
 	t->busy--;
 	topic_resume(t);
-	run_ready(e);
 	check_finished(e);
+}
+
+static void
+acknowledge(struct job *j)
+{
+	(void)topic_acknowledge(j->topic, j->message.id);
+	job_end(j);
 }
 
 /* The functions below retry jobs and publish messages to the dead-letter
@@ -243,16 +253,43 @@ retry_after_error(struct job *j)
 	pause_job(j, &j->error_delay, RETRY_DELAY_MAX);
 }
 
+/* Return true if a job may start its command or publish its dead letter now.
+ * Otherwise the job has been postponed or freed. */
+static bool
+may_proceed(struct job *j)
+{
+	struct topic *t = j->topic;
+	enum claim claim = claim_check(t, j->message.id, &j->session);
+
+	if (claim == CLAIM_HELD || (claim == CLAIM_RENEWED && j->dead))
+		return (true);
+	if (claim == CLAIM_RENEWED) {
+		t->untried = 0;
+		set_state(j, COUNTING);
+		count_tries(j);
+	} else if (claim == CLAIM_UNKNOWN) {
+		pause_job(j, &j->error_delay, RECONNECT_POLL_MAX);
+	} else {
+		bk_log_ratelimited(&j->e->losses, bk_clock_now(),
+		    BK_LOG_WARNING,
+		    "%.*s: message %llu: this process was disconnected and no "
+		    "longer holds the message; abandoning it",
+		    (int)t->len, (char *)t->name,
+		    (unsigned long long)j->message.id);
+		if (claim == CLAIM_CONSUMED)
+			(void)topic_acknowledge(t, j->message.id);
+		else
+			claim_forget(t, j->message.id);
+		job_end(j);
+	}
+	return (false);
+}
+
 static void
 dead_letter_failed(struct job *j, const char *why)
 {
-	bk_log_ratelimited(&j->e->dead_letter_errors, bk_clock_now(),
-	    BK_LOG_ERROR,
-	    "cannot publish to dead-letter topic %s: %s; message %llu "
-	    "from topic %.*s stays unacknowledged",
-	    options_of(j->e)->dead_letter, why,
-	    (unsigned long long)j->message.id, (int)j->topic->len,
-	    (char *)j->topic->name);
+	dead_letter_log_error(&j->e->dead_letters, j->topic, j->message.id,
+	    why);
 	retry_after_error(j);
 }
 
@@ -263,6 +300,8 @@ on_retained(void *arg, enum bk_status status,
 	struct job *j = arg;
 
 	(void)response;
+	if (!may_proceed(j))
+		return;
 	if (status != BK_OK)
 		dead_letter_failed(j, bk_status_text(status));
 	else if (dead_letter_publish(j->topic, &j->message, j) == 0)
@@ -278,7 +317,8 @@ start_dead_letter(struct job *j)
 {
 	j->dead = true;
 	set_state(j, DEAD_LETTER);
-	if (dead_letter_retain(j->e->sink.run, on_retained, j) == -1)
+	if (may_proceed(j) &&
+	    dead_letter_retain(j->e->sink.run, on_retained, j) == -1)
 		dead_letter_failed(j, strerror(errno));
 }
 
@@ -289,32 +329,26 @@ exec_published(void *arg, void *tag, enum bk_status status, uint64_t id)
 
 	(void)arg;
 	(void)id;
-	if (status == BK_OK)
-		acknowledge(j);
-	else
+	if (status != BK_OK) {
 		dead_letter_failed(j, bk_status_text(status));
+		return;
+	}
+	dead_letter_log_move(&j->e->dead_letters, j->topic, j->message.id,
+	    j->tries);
+	acknowledge(j);
 }
 
 /* The functions below count the tries of a message. */
 
+/* Return whether a job's message belongs in the dead-letter topic. `rejected` is
+ * true if its command has just exited with status 65. */
 static bool
-is_exhausted(const struct job *j)
+is_dead(const struct job *j, bool rejected)
 {
 	int64_t max = options_of(j->e)->max_tries;
 
-	return (max != 0 && j->tries >= max && dead_letter_allowed(j->topic));
-}
-
-static void
-give_up(struct job *j)
-{
-	bk_log_ratelimited(&j->e->exhausted, bk_clock_now(), BK_LOG_WARNING,
-	    "%.*s: message %llu: try %u did not succeed; moving the message "
-	    "to dead-letter topic %s",
-	    (int)j->topic->len, (char *)j->topic->name,
-	    (unsigned long long)j->message.id, j->tries,
-	    options_of(j->e)->dead_letter);
-	start_dead_letter(j);
+	return ((rejected || (max != 0 && j->tries >= max)) &&
+	    dead_letter_allowed(&j->e->dead_letters, j->topic));
 }
 
 /* Store a message's try count in the hub; see bk_hub_tries_set() for `now`. */
@@ -340,8 +374,6 @@ count_locally(struct job *j)
 	set_state(j, READY);
 }
 
-static void count_tries(struct job *j);
-
 static void
 on_tries(void *arg, enum bk_status status,
     const struct bk_hub_response *response)
@@ -358,21 +390,21 @@ on_tries(void *arg, enum bk_status status,
 		count_locally(j);
 	} else {
 		j->topic->untried = tries.end;
-		j->tries = tries.count;
+		j->tries = MAX(j->tries, tries.count);
 		j->deliveries = 0;
-		if (!is_exhausted(j)) {
+		if (!is_dead(j, false)) {
 			set_state(j, READY);
 		} else {
 			if (options_of(e)->once)
 				run_end(e->sink.run, EX_DATAERR);
-			give_up(j);
+			start_dead_letter(j);
 		}
 	}
 	run_ready(e);
 	check_finished(e);
 }
 
-/* Query the try count of a new job's message. Without --shared, no other
+/* Query the try count of a job's message. Without --shared, no other
  * process adds counts, so a first delivery from topic->untried onwards needs no
  * query. */
 static void
@@ -397,36 +429,17 @@ count_tries(struct job *j)
 
 /* The functions below start commands and handle their results. */
 
-static int
-exit_status(const struct command *c)
-{
-	if (c->timed_out)
-		return (EXIT_TIMED_OUT);
-	return (WIFEXITED(c->status) ? WEXITSTATUS(c->status) :
-				       128 + WTERMSIG(c->status));
-}
-
 static void
 log_failure(struct job *j)
 {
-	const struct options *o = options_of(j->e);
-	int status = j->command.status;
-	char what[64], limit[32];
+	char what[64];
 
-	bk_print_time(limit, sizeof(limit), o->timeout);
-	if (j->command.timed_out)
-		(void)snprintf(what, sizeof(what), "timed out after %s", limit);
-	else if (WIFEXITED(status))
-		(void)snprintf(what, sizeof(what), "exit status %d",
-		    WEXITSTATUS(status));
-	else
-		(void)snprintf(what, sizeof(what), "killed by signal %d",
-		    WTERMSIG(status));
+	command_describe(&j->command, what, sizeof(what));
 	bk_log_ratelimited(&j->e->failures, bk_clock_now(), BK_LOG_WARNING,
 	    "%.*s: message %llu: command %s: %s; retrying in %.1f s",
 	    (int)j->topic->len, (char *)j->topic->name,
-	    (unsigned long long)j->message.id, o->command[0], what,
-	    (double)j->delay / (double)BK_SECOND);
+	    (unsigned long long)j->message.id, options_of(j->e)->command[0],
+	    what, (double)j->delay / (double)BK_SECOND);
 }
 
 /* Acknowledge, dead-letter or retry a job's message, depending on how its
@@ -437,7 +450,7 @@ on_command_ended(struct command *c)
 	struct job *j = (struct job *)c;
 	struct exec *e = j->e;
 	const struct options *o = options_of(e);
-	int code = exit_status(c);
+	int code = command_exit_status(c);
 
 	if (o->once) {
 		e->dropping = true;
@@ -448,10 +461,10 @@ on_command_ended(struct command *c)
 		 * acknowledged. It must not count as failed then. */
 		store_tries(j, 0, false);
 		acknowledge(j);
-	} else if (code == EX_DATAERR && dead_letter_allowed(j->topic)) {
+	} else if (is_dead(j, code == EX_DATAERR)) {
 		start_dead_letter(j);
-	} else if (is_exhausted(j)) {
-		give_up(j);
+	} else if (!e->dropping && claim_is_lost(j->topic, j->message.id)) {
+		set_state(j, READY); /* run_ready() abandons the job */
 	} else {
 		if (!e->dropping && code != EX_TEMPFAIL)
 			log_failure(j);
@@ -517,7 +530,8 @@ run_ready(struct exec *e)
 
 	while (!e->dropping && e->nrunning < options_of(e)->jobs &&
 	    (j = TAILQ_FIRST(&e->jobs[READY])) != NULL)
-		run_job(j);
+		if (may_proceed(j))
+			run_job(j);
 }
 
 /* The functions below implement struct sink_ops for running commands. */

@@ -4,6 +4,12 @@
  * A group is terminated with SIGTERM and, after a grace period, SIGKILL. The
  * reaper reads /proc to find the groups that descend from it, and to tell live
  * members from zombies. Without /proc it signals only the group itself.
+ *
+ * An orphan has no parent that links it to its command, so each command gets a
+ * mark that its descendants inherit. The mark is the soft limit RLIMIT_LOCKS,
+ * which Linux does not enforce. Unlike an environment variable or a descriptor,
+ * it is not cleared by programs that start others. Unlike adoption by a
+ * subreaper, it identifies the command and outlasts hub-sub.
  */
 #include "hub-sub/reaper.h"
 
@@ -16,35 +22,43 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
+#include <sodium.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* The process name. It differs from "hub-sub", so that killing hub-sub by name
- * leaves the reaper running. */
-#define TITLE "bk-reap"
+/* The process names. They differ from "hub-sub", so that killing hub-sub by name
+ * does not signal the helpers. */
+#define REAPER_TITLE "bk-reap"
+#define RELAY_TITLE "bk-sig"
+/* The low bits of a mark are the command's group. The rest is reaper.mark. */
+#define MARK_GROUP_BITS 24
 #define GRACE BK_SECOND /* the time from SIGTERM to SIGKILL */
 /* Stop waiting for a process that survives SIGKILL for this long. */
 #define KILL_TIMEOUT (5 * BK_SECOND)
 /* How often to check a group that is being terminated. */
 #define ENDING_INTERVAL (50 * BK_MS)
-/* How often to check a group whose leader has exited. The group must be
+/* How often to check a group whose command has exited. The group must be
  * forgotten soon after it becomes empty, because its id can then be reused. */
 #define LINGERING_INTERVAL (500 * BK_MS)
 
 struct packet {
 	enum reaper_request request;
 	pid_t group;
+	pid_t sender;
 };
 
 struct group {
 	pid_t id;      /* must be the first member */
 	pid_t command; /* the command's group, from which this one descends */
+	/* The command's process, which may have started its own group, or 0. */
+	pid_t process;
 	enum { RUNNING, LINGERING, ENDING, ENDED } state;
 	int64_t kill_at;
 	bool signalled;  /* SIGTERM was sent */
@@ -55,16 +69,19 @@ struct group {
 
 struct process {
 	pid_t id; /* must be the first member */
-	pid_t parent, group;
+	pid_t parent, group, session;
 };
 
 struct state {
-	int fd;               /* -1 after hub-sub has ended */
+	int fd;        /* -1 after hub-sub has ended */
+	pid_t session; /* the session of hub-sub */
+	uint64_t mark;
 	struct group *groups; /* sorted by id */
 	size_t ngroups, groups_size;
 	struct process *processes; /* the live processes, sorted by id */
 	size_t nprocesses, processes_size;
-	int64_t due; /* the time of the next check, or 0 */
+	int64_t ended_at; /* when hub-sub ended */
+	int64_t due;      /* the time of the next check, or 0 */
 };
 
 /* The functions below keep the tables of groups and processes. */
@@ -123,13 +140,14 @@ read_process(int proc, const char *name, struct process *p)
 	n = read(fd, text, sizeof(text) - 1);
 	(void)close(fd);
 	text[n > 0 ? n : 0] = '\0';
-	/* The line begins with "ID (NAME) STATE PARENT GROUP". */
+	/* The line begins with "ID (NAME) STATE PARENT GROUP SESSION". */
 	end = strrchr(text, ')');
 	if (end == NULL || strlen(end) < 4 || end[2] == 'Z')
 		return (false);
 	p->id = (pid_t)strtol(text, NULL, 10);
 	p->parent = (pid_t)strtol(end + 3, &end, 10);
-	p->group = (pid_t)strtol(end, NULL, 10);
+	p->group = (pid_t)strtol(end, &end, 10);
+	p->session = (pid_t)strtol(end, NULL, 10);
 	return (true);
 }
 
@@ -183,6 +201,17 @@ begin_ending(struct state *s, struct group *g)
 	check_by(s, now);
 }
 
+/* Add the group `id`, to be terminated together with the group `with`. */
+static bool
+add_ending(struct state *s, pid_t id, const struct group *with)
+{
+	return (put_group(s,
+	    (struct group){.id = id,
+		.command = with->command,
+		.state = ENDING,
+		.kill_at = with->kill_at}));
+}
+
 /* Add each group whose leader is the child of a member of an ending group.
  * timeout(1), for example, starts such a group. Return true if any was
  * added. */
@@ -201,13 +230,74 @@ add_descendants(struct state *s)
 		    sizeof(*p), compare_ids);
 		g = parent != NULL ? find_group(s, parent->group) : NULL;
 		if (g != NULL && g->state == ENDING)
-			added |= put_group(s,
-			    (struct group){.id = p->id,
-				.command = g->command,
-				.state = ENDING,
-				.kill_at = g->kill_at});
+			added |= add_ending(s, p->id, g);
 	}
 	return (added);
+}
+
+/* Return the command's group from the mark of a process, 0 if the process has no
+ * mark of this hub-sub, or -1 if it has exited. */
+static pid_t
+read_mark(const struct state *s, pid_t id)
+{
+	struct rlimit limit;
+
+	if (prlimit(id, RLIMIT_LOCKS, NULL, &limit) == -1)
+		return (errno == ESRCH ? -1 : 0);
+	if ((uint64_t)limit.rlim_cur >> MARK_GROUP_BITS != s->mark)
+		return (0);
+	return ((pid_t)(limit.rlim_cur & ((1U << MARK_GROUP_BITS) - 1)));
+}
+
+static bool
+all_members_marked(const struct state *s, pid_t group)
+{
+	for (size_t i = 0; i < s->nprocesses; i++)
+		if (s->processes[i].group == group &&
+		    read_mark(s, s->processes[i].id) == 0)
+			return (false);
+	return (true);
+}
+
+/* Add the groups in the session of hub-sub that have the mark of an ending
+ * command or, after hub-sub has ended, of any command. */
+static void
+add_orphans(struct state *s)
+{
+	const struct group any = {.state = ENDING,
+	    .kill_at = s->ended_at + GRACE};
+
+	for (size_t i = 0; i < s->nprocesses; i++) {
+		const struct process *p = &s->processes[i];
+		const struct group *g;
+		pid_t command;
+
+		if (p->session != s->session || p->group <= 1 ||
+		    find_group(s, p->group) != NULL ||
+		    (command = read_mark(s, p->id)) <= 0)
+			continue;
+		g = s->fd == -1 ? &any : find_group(s, command);
+		if (g != NULL && g->state >= ENDING &&
+		    bk_clock_now() < g->kill_at + KILL_TIMEOUT &&
+		    all_members_marked(s, p->group))
+			(void)add_ending(s, p->group, g);
+	}
+}
+
+/* Add the groups that ending commands may have started for themselves, as
+ * setsid(1) and timeout(1) do. */
+static void
+add_own_groups(struct state *s)
+{
+	for (size_t i = 0; i < s->ngroups; i++) {
+		struct group *g = &s->groups[i];
+		pid_t id = g->process;
+
+		if (g->state != ENDING || id == 0)
+			continue;
+		g->process = 0;
+		(void)add_ending(s, id, g);
+	}
 }
 
 static void
@@ -216,6 +306,9 @@ find_members(struct state *s)
 	bool listed = list_processes(s);
 	struct group *g;
 
+	add_own_groups(s);
+	if (listed)
+		add_orphans(s);
 	while (listed && add_descendants(s))
 		continue;
 	for (size_t i = 0; i < s->ngroups; i++) {
@@ -271,7 +364,7 @@ conclude(const struct state *s, const struct group *g)
 static void
 check_groups(struct state *s, int64_t now)
 {
-	bool ending = false;
+	bool ending = s->fd == -1;
 	size_t kept = 0;
 
 	for (size_t i = 0; i < s->ngroups; i++)
@@ -311,12 +404,15 @@ serve(struct state *s, const struct packet *p)
 		if (g != NULL && g->state >= ENDING)
 			(void)report_end(s, g);
 		(void)put_group(s,
-		    (struct group){.id = p->group, .command = p->group});
+		    (struct group){.id = p->group,
+			.command = p->group,
+			.process = p->sender});
 	} else if (g == NULL) {
 		return;
 	} else if (p->request == REAPER_TERMINATE || g->state != RUNNING) {
 		begin_ending(s, g);
 	} else if (kill(-g->id, 0) == 0) {
+		g->process = 0;
 		g->state = LINGERING;
 		check_by(s, bk_clock_now() + LINGERING_INTERVAL);
 	} else {
@@ -324,6 +420,14 @@ serve(struct state *s, const struct packet *p)
 		memmove(g, g + 1,
 		    (size_t)(s->groups + s->ngroups - g) * sizeof(*g));
 	}
+}
+
+static void
+signal_commands(const struct state *s, int signo)
+{
+	for (size_t i = 0; i < s->ngroups; i++)
+		if (s->groups[i].state == RUNNING)
+			(void)kill(-s->groups[i].id, signo);
 }
 
 static void
@@ -335,41 +439,47 @@ read_requests(struct state *s)
 	/* ECONNRESET means that hub-sub has ended with unread reports. Its last
 	 * requests can still be read. */
 	while ((n = recv(s->fd, &p, sizeof(p), MSG_DONTWAIT)) > 0 ||
-	    (n == -1 && errno == ECONNRESET))
-		if (n == (ssize_t)sizeof(p) && p.group > 1)
+	    (n == -1 && errno == ECONNRESET)) {
+		if (n != (ssize_t)sizeof(p))
+			continue;
+		if (p.request == REAPER_SIGNAL)
+			signal_commands(s, p.group);
+		else if (p.group > 1)
 			serve(s, &p);
+	}
 	if (n == -1 && (errno == EAGAIN || errno == EINTR))
 		return;
 	s->fd = -1;
+	s->ended_at = bk_clock_now();
+	check_by(s, s->ended_at);
 	for (size_t i = 0; i < s->ngroups; i++)
 		begin_ending(s, &s->groups[i]);
 }
 
-/* Become independent of the signals, the terminal and the descriptors of
- * hub-sub. The socket `fd` becomes standard input. */
+/* Rename a helper and close its descriptors, except for the socket `fd`, which
+ * becomes standard input. */
 static void
-detach(int fd)
+become_helper(const char *title, int fd)
 {
 	size_t len = strlen(program_invocation_name);
-	sigset_t all;
 
-	(void)sigfillset(&all);
-	(void)sigprocmask(SIG_SETMASK, &all, NULL);
-	(void)setsid();
-	(void)prctl(PR_SET_NAME, TITLE);
+	(void)prctl(PR_SET_NAME, title);
 	memset(program_invocation_name, 0, len);
-	(void)snprintf(program_invocation_name, len + 1, "%s", TITLE);
+	(void)snprintf(program_invocation_name, len + 1, "%s", title);
 	(void)dup2(fd, STDIN_FILENO);
 	closefrom(STDIN_FILENO + 1);
 }
 
 static _Noreturn void
-run(int fd)
+run_reaper(int fd, uint64_t mark)
 {
-	struct state s = {.fd = STDIN_FILENO};
+	struct state s = {.fd = STDIN_FILENO,
+	    .session = getsid(0),
+	    .mark = mark};
 
-	detach(fd);
-	while (s.fd != -1 || s.ngroups > 0) {
+	(void)setsid();
+	become_helper(REAPER_TITLE, fd);
+	while (s.fd != -1 || s.due != 0) {
 		struct pollfd p = {.fd = s.fd, .events = POLLIN};
 		int64_t now = bk_clock_now();
 
@@ -383,31 +493,75 @@ run(int fd)
 	_exit(0);
 }
 
+/* Report the signals that the process group of hub-sub receives. The relay dies
+ * with hub-sub, because it would otherwise keep the reaper's socket open. */
+static _Noreturn void
+run_relay(int fd, pid_t parent)
+{
+	const struct reaper r = {.fd = STDIN_FILENO};
+	siginfo_t info;
+	sigset_t all;
+
+	(void)sigfillset(&all);
+	(void)prctl(PR_SET_PDEATHSIG, SIGKILL);
+	become_helper(RELAY_TITLE, fd);
+	while (getppid() == parent) {
+		int signo = sigwaitinfo(&all, &info);
+
+		/* command.c would take SIGTTIN and SIGTTOU for requests for the
+		 * terminal. It sends SIGTSTP in response to a command's stop. */
+		if (signo != -1 && signo != SIGTTIN && signo != SIGTTOU &&
+		    (signo != SIGTSTP || info.si_pid != parent))
+			reaper_send(&r, REAPER_SIGNAL, signo);
+	}
+	_exit(0);
+}
+
 /* The functions below run in hub-sub. */
+
+/* Fork the helpers, which keep all signals blocked. `peer` is the reaper's end
+ * of the socket. Return 0, or -1 with errno. */
+static int
+fork_helpers(struct reaper *r, int peer)
+{
+	pid_t self = getpid();
+	sigset_t all, before;
+
+	(void)sigfillset(&all);
+	(void)sigprocmask(SIG_SETMASK, &all, &before);
+	if ((r->pid = fork()) == 0)
+		run_reaper(peer, r->mark);
+	if (r->pid != -1 && (r->relay = fork()) == 0)
+		run_relay(r->fd, self);
+	(void)sigprocmask(SIG_SETMASK, &before, NULL);
+	return (r->relay > 0 ? 0 : -1);
+}
 
 int
 reaper_start(struct reaper *r)
 {
-	int ends[2], error;
-	pid_t pid = -1;
+	int ends[2], error, result;
 
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) == -1)
 		return (-1);
+	r->mark = UINT64_C(1) << 32 | randombytes_random();
 	/* The socket must not take the place of a closed standard error. */
 	r->fd = fcntl(ends[0], F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
-	if (r->fd != -1 && (pid = fork()) == 0)
-		run(ends[1]);
+	result = r->fd != -1 ? fork_helpers(r, ends[1]) : -1;
 	error = errno;
 	(void)close(ends[0]);
 	(void)close(ends[1]);
-	if (pid != -1) {
-		r->pid = pid;
-		return (0);
-	}
-	if (r->fd != -1)
-		(void)close(r->fd);
+	if (result == -1)
+		reaper_stop(r);
 	errno = error;
-	return (-1);
+	return (result);
+}
+
+static void
+await_exit(pid_t pid)
+{
+	while (pid > 0 && waitpid(pid, NULL, 0) == -1 && errno == EINTR)
+		continue;
 }
 
 void
@@ -416,15 +570,30 @@ reaper_stop(struct reaper *r)
 	if (r->pid == 0)
 		return;
 	(void)close(r->fd);
-	while (waitpid(r->pid, NULL, 0) == -1 && errno == EINTR)
-		continue;
-	r->pid = 0;
+	if (r->relay > 0)
+		(void)kill(r->relay, SIGKILL);
+	await_exit(r->relay);
+	await_exit(r->pid);
+	r->pid = r->relay = 0;
+}
+
+void
+reaper_register(const struct reaper *r, pid_t group)
+{
+	struct rlimit limit;
+
+	/* With a finite hard limit, the command stays unmarked. */
+	if (getrlimit(RLIMIT_LOCKS, &limit) == 0) {
+		limit.rlim_cur = r->mark << MARK_GROUP_BITS | (uint64_t)group;
+		(void)setrlimit(RLIMIT_LOCKS, &limit);
+	}
+	reaper_send(r, REAPER_STARTED, group);
 }
 
 void
 reaper_send(const struct reaper *r, enum reaper_request request, pid_t group)
 {
-	const struct packet p = {request, group};
+	const struct packet p = {request, group, getpid()};
 
 	while (send(r->fd, &p, sizeof(p), MSG_NOSIGNAL) == -1 && errno == EINTR)
 		continue;

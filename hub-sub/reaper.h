@@ -1,34 +1,45 @@
 /*
  * reaper.h - a helper process that terminates the commands of hub-sub.
  *
- * Each command leads a process group. The reaper terminates a group on request,
+ * Each command has a process group. The reaper terminates a group on request,
  * and all groups when its socket to hub-sub closes, which happens even if
  * hub-sub is killed by SIGKILL. It also terminates the groups and sessions that
- * the children of a group's members have started.
+ * the children of a group's members have started, and the command's orphans that
+ * are still in the session of hub-sub.
+ *
+ * A second helper, the relay, stays in the process group of hub-sub. The reaper
+ * passes each signal that the relay receives on to the commands' groups.
  */
 #ifndef SUB_REAPER_H
 #define SUB_REAPER_H
 
+#include <stdint.h>
 #include <sys/types.h>
 
 struct reaper {
 	pid_t pid; /* 0 if the reaper was not started */
+	pid_t relay;
 	int fd;
+	uint64_t mark; /* a random number; see reaper_register() */
 };
 
 enum reaper_request {
-	REAPER_STARTED, /* the group's leader is about to execute the command */
-	REAPER_EXITED, /* the leader has exited, but other members may remain */
+	REAPER_STARTED, /* sent by reaper_register() */
+	REAPER_EXITED, /* the command has exited, but other members may remain */
 	/* Terminate the group. reaper_receive() reports the completion. */
 	REAPER_TERMINATE,
+	REAPER_SIGNAL, /* sent by the relay, with a signal instead of a group */
 };
 
-/* Start the reaper. The calling process must have only one thread. Return 0, or
+/* Start both helpers. The calling process must have only one thread. Return 0, or
  * -1 with errno. */
 int reaper_start(struct reaper *r);
 /* Terminate all groups, and wait until the reaper has exited. */
 void reaper_stop(struct reaper *r);
-/* Send a request. The function is async-signal-safe. */
+/* Register the calling process, which is about to execute a command in `group`.
+ * The function may be called after vfork(). */
+void reaper_register(const struct reaper *r, pid_t group);
+/* Send a request. */
 void reaper_send(const struct reaper *r, enum reaper_request request,
     pid_t group);
 /* Read a report without blocking. Return the id of a group that was terminated

@@ -15,6 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <sysexits.h>
@@ -147,6 +148,7 @@ struct launch {
 	char *const *argv;
 	char **env;
 	int input;
+	pid_t group;
 	const struct reaper *reaper;
 	volatile int error; /* set if the command could not be executed */
 };
@@ -167,15 +169,43 @@ execute(struct launch *l)
 			signo == SIGUSR1))
 			(void)sigaction(signo,
 			    &(struct sigaction){.sa_handler = SIG_DFL}, NULL);
-	if (setpgid(0, 0) == 0 && dup2(l->input, STDIN_FILENO) != -1 &&
+	if (setpgid(0, l->group) == 0 && dup2(l->input, STDIN_FILENO) != -1 &&
 	    fcntl(STDIN_FILENO, F_SETFD, 0) != -1) {
-		reaper_send(l->reaper, REAPER_STARTED, getpid());
+		reaper_register(l->reaper, l->group);
 		(void)sigemptyset(&none);
 		(void)sigprocmask(SIG_SETMASK, &none, NULL);
 		(void)execve(l->path, l->argv, l->env);
 	}
 	l->error = errno;
 	_exit(127);
+}
+
+static _Noreturn __attribute__((noinline)) void
+lead_group(void)
+{
+	(void)prctl(PR_SET_NAME, "bk-group");
+	(void)setpgid(0, 0);
+	_exit(0);
+}
+
+/* Create a process group whose leader has exited. All signals must be blocked.
+ * Return the group's id, or -1 with errno. */
+static __attribute__((noinline)) pid_t
+make_group(void)
+{
+	pid_t pid = vfork();
+
+	if (pid == 0)
+		lead_group();
+	return (pid);
+}
+
+void
+spawn_release(pid_t group, const struct reaper *reaper)
+{
+	while (waitpid(group, NULL, 0) == -1 && errno == EINTR)
+		continue;
+	reaper_send(reaper, REAPER_EXITED, group);
 }
 
 /* Start the command, and return its process id or -1 with errno. posix_spawn()
@@ -189,14 +219,16 @@ start(struct launch *l)
 
 	(void)sigfillset(&all);
 	(void)sigprocmask(SIG_SETMASK, &all, &before);
-	if ((pid = vfork()) == 0)
+	if ((l->group = make_group()) == -1)
+		pid = -1;
+	else if ((pid = vfork()) == 0)
 		execute(l);
-	if (pid == -1) {
+	if (pid == -1)
 		l->error = errno;
-	} else if (l->error != 0) {
+	else if (l->error != 0)
 		(void)waitpid(pid, NULL, 0);
-		reaper_send(l->reaper, REAPER_EXITED, pid);
-	}
+	if (l->error != 0 && l->group != -1)
+		spawn_release(l->group, l->reaper);
 	(void)sigprocmask(SIG_SETMASK, &before, NULL);
 	errno = l->error;
 	return (l->error == 0 ? pid : -1);
@@ -263,7 +295,7 @@ spawn_exit_status(int error)
 
 pid_t
 spawn(char *const *command, const struct command_input *e,
-    const struct reaper *reaper)
+    const struct reaper *reaper, pid_t *group)
 {
 	struct launch l = {.argv = command, .reaper = reaper};
 	struct bk_buf texts = {0};
@@ -277,6 +309,7 @@ spawn(char *const *command, const struct command_input *e,
 	    (l.env = make_environment(&texts)) != NULL) {
 		pid = start(&l);
 		error = errno;
+		*group = l.group;
 	}
 	free(l.env);
 	bk_buf_fini(&texts);

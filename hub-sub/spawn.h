@@ -18,10 +18,18 @@ struct command_input {
 	int64_t delivery;
 };
 
-/* Start the command in a new process group, which is registered with the reaper
- * before the command runs. Return its process id, or -1 with errno. */
+/*
+ * Start the command in a new process group, which is registered with the reaper
+ * before the command runs. Return its process id and set *group, or return -1
+ * with errno.
+ *
+ * The command does not lead the group, because setsid(1) would then fork and
+ * exit at once. The leader is a zombie, which also reserves the group's id.
+ */
 pid_t spawn(char *const *command, const struct command_input *e,
-    const struct reaper *reaper);
+    const struct reaper *reaper, pid_t *group);
+/* Reap the leader of a group whose command has ended, and notify the reaper. */
+void spawn_release(pid_t group, const struct reaper *reaper);
 
 /* Search for a program as spawn() does. Return 0, or -1 with errno. */
 int spawn_find(const char *program);

@@ -34,6 +34,7 @@ struct item {
 	struct items *list;
 	struct topic *topic;
 	uint64_t id;
+	uint32_t session;    /* the session in which the hub assigned it */
 	int64_t since;       /* when the item entered its list */
 	struct bk_buf frame; /* the encoded delivery of a queued message */
 };
@@ -101,15 +102,20 @@ set_list(struct worker *w, struct item *i, struct items *list)
 	i->since = bk_clock_coarse();
 }
 
-/* Add an item. Return NULL if it exists already or memory runs out. */
+/* Record an assignment. Return the new item, or NULL if the message already has
+ * one or memory runs out. */
 static struct item *
 item_new(struct worker *w, struct topic *t, uint64_t id, struct items *list)
 {
-	struct bk_hub_slot *slot;
+	struct bk_hub_slot *slot = slot_of(w, t, id);
+	uint32_t session = bk_hub_session(t->sub).number;
 	struct item *i;
 
-	if (slot_of(w, t, id) != NULL)
+	if (slot != NULL) {
+		i = slot->item;
+		i->session = session;
 		return (NULL);
+	}
 	if ((i = calloc(1, sizeof(*i))) == NULL ||
 	    (slot = bk_hub_table_add(&w->table, hash_of(t, id))) == NULL) {
 		free(i);
@@ -120,6 +126,7 @@ item_new(struct worker *w, struct topic *t, uint64_t id, struct items *list)
 	i->topic = t;
 	t->worker_refs++;
 	i->id = id;
+	i->session = session;
 	set_list(w, i, list);
 	return (i);
 }
@@ -132,6 +139,35 @@ item_free(struct worker *w, struct item *i)
 	bk_hub_table_remove(&w->table, slot_of(w, i->topic, i->id));
 	bk_buf_fini(&i->frame);
 	free(i);
+}
+
+static bool
+is_held(const struct item *i)
+{
+	struct bk_hub_session session = {0};
+
+	if (i->topic->sub != NULL)
+		session = bk_hub_session(i->topic->sub);
+	return (session.active && session.number == i->session);
+}
+
+bool
+worker_holds(const struct topic *t, uint64_t id)
+{
+	const struct bk_hub_slot *slot = slot_of(t->run->worker, t, id);
+
+	return (slot != NULL && is_held(slot->item));
+}
+
+void
+worker_forget(const struct topic *t, uint64_t id)
+{
+	struct worker *w = t->run->worker;
+	const struct bk_hub_slot *slot = slot_of(w, t, id);
+
+	if (slot != NULL)
+		item_free(w, slot->item);
+	worker_schedule(w);
 }
 
 /* Point a field of the worker at a topic, or at none if `t` is NULL. */
@@ -294,8 +330,9 @@ on_timer(void *arg)
 	struct item *i;
 
 	while ((i = TAILQ_FIRST(&w->queued)) != NULL) {
-		if (w->run->ending || i->topic->sub == NULL ||
-		    now - i->since >= QUEUED_MAX)
+		if (!is_held(i))
+			item_free(w, i);
+		else if (w->run->ending || now - i->since >= QUEUED_MAX)
 			conclude(w, i, true);
 		else if (has_capacity(w))
 			take_queued(w, i);

@@ -85,6 +85,18 @@ bk_hub_consumer_update(struct bk_hub *h)
 	h->consumer.version = h->version;
 }
 
+struct bk_hub_session
+bk_hub_session(const struct bk_hub_sub *s)
+{
+	bool attached =
+	    s->state == BK_SUB_ATTACHED || s->state == BK_SUB_SUSPENDED;
+
+	return ((struct bk_hub_session){.active = attached &&
+		!bk_hub_heartbeat_lapsed(s->route->link),
+	    .number = s->session,
+	    .position = s->position});
+}
+
 /* The functions below implement the roles. */
 
 void

@@ -29,6 +29,17 @@ int bk_hub_set_consumer(struct bk_hub *h, unsigned role,
 bool bk_hub_will_notify(const struct bk_hub_sub *s,
     const struct bk_hub_response *refusal);
 
+/* A session is the time from a successful SUBSCRIBE until the subscription is
+ * detached. Between two sessions, other consumers may get its messages. */
+struct bk_hub_session {
+	bool active;       /* false if the hub may have ended the session */
+	uint32_t number;   /* changes with each new session */
+	uint64_t position; /* the hub's consume position at the start */
+};
+
+/* Return the current or latest session of a subscription. */
+struct bk_hub_session bk_hub_session(const struct bk_hub_sub *s);
+
 /* The functions below are for workers. */
 
 /* Let each hub that is not suspended assign up to `credit` unacknowledged

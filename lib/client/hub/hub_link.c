@@ -4,6 +4,7 @@
  */
 #include "client/hub/hub_impl.h"
 
+#include "base/log.h"
 #include "loop/conn/conn.h"
 #include "loop/core/addr.h"
 #include "wire/hedwig_consumer.h"
@@ -186,6 +187,10 @@ on_end(void *arg, enum bk_conn_end why, const char *what)
 	struct bk_hub_link *link = arg;
 
 	if (bk_hub_heartbeat_lapsed(link)) {
+		bk_log(BK_LOG_WARNING,
+		    "hub %s: disconnected because this process was suspended "
+		    "and sent no heartbeats; reconnecting",
+		    link->address);
 		link_down(link, NULL);
 		return;
 	}

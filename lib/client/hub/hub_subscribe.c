@@ -147,6 +147,8 @@ handle_attached(struct bk_hub_sub *s, const struct bk_hub_response *r)
 	s->ready = true;
 	s->busy_tries = 0;
 	s->lost = false;
+	s->session++;
+	s->position = r->consumed;
 	if (!was_ready) {
 		/* The hubs do not store a temporary subscription's position.
 		 * Remember it here, in order to resume after a reconnect. */

@@ -13,8 +13,9 @@ load ../../lib/shell/subs
 record=(sh -c 'm=$(cat); echo "$m $HUB_DELIVERY" >>ran; eval "$1"' sh)
 give_up=(--dead-letter dead --retry-delay 1ms --max-tries)
 
-# This script starts four processes that never end, and lists them in "pids": a
-# child, an orphan, a child in a new session, and itself. All ignore SIGTERM.
+# This script starts five processes that never end, and lists them in "pids": a
+# child, an orphan, an orphan with its own group and no environment, a child in a
+# new session, and itself. All ignore SIGTERM.
 write_family() {
 	cat >family <<-'END'
 		#!/bin/sh
@@ -22,6 +23,8 @@ write_family() {
 		sleep 1000 &
 		echo $! >>pids
 		(sleep 1000 & echo $! >>pids)
+		env -i perl -e 'fork and exit; setpgrp; exec @ARGV' \
+		    /bin/sh -c 'echo $$ >>pids; exec sleep 1000'
 		setsid sh -c 'echo $$ >>pids; exec sleep 1000' &
 		echo $$ >>pids
 		wait
@@ -43,6 +46,18 @@ all_ended() {
 
 ran_is() {
 	[ "$(paste -sd, ran)" = "$1" ] || { cat ran; false; }
+}
+
+# start_with_clock NAME ARGUMENT...: starts a hub-sub that obeys set_clock.
+start_with_clock() {
+	set_clock +0
+	start "$1" env LD_PRELOAD="$(clock_preload)" FAKETIME_NO_CACHE=1 \
+	    FAKETIME_TIMESTAMP_FILE="$dir/clock" hub-sub "${@:2}"
+}
+
+set_clock() {
+	echo "$1" >clock.new
+	mv clock.new clock
 }
 
 dead_letters() {
@@ -69,7 +84,22 @@ dead_letters() {
 	ran_is '1 1,1 2,1 3,2 1,2 2,2 3,3 1'
 	[ "$(dead_letters)" = 1,2 ]
 	[ "$(sub -s x --lag t)" = 0 ]
-	grep -q 't: message 1: try 3 did not succeed; moving the message' log
+	grep -q 't: message 1: try 3 did not succeed; moved the message' log
+}
+
+@test "every move to the dead-letter topic is logged, with the total" {
+	minimal_region
+	publish_backlog 6
+	sub -s x -c 6 "${give_up[@]}" 1 t -- sh -c 'exit $((64 + HUB_ID % 2))' 2>log
+	[ "$(grep -c 'moved the message to dead-letter topic dead' log)" -eq 6 ]
+	grep -q 'message 6: .*(6 moved in total)' log
+}
+
+@test "hub-sub says once why it retries the dead-letter topic's own messages" {
+	minimal_region
+	publish_backlog 2 dead
+	sub -s x -c 2 "${give_up[@]}" 2 dead -- sh -c '[ "$HUB_DELIVERY" = 5 ]' 2>log
+	[ "$(grep -c 'dead-letter topic itself are retried' log)" -eq 1 ]
 }
 
 @test "--retry-delay sets the first and the longest delay" {
@@ -98,14 +128,11 @@ dead_letters() {
 	minimal_region
 	publish_backlog 1
 	write_family
-	echo +0 >clock
-	start sub env LD_PRELOAD="$(clock_preload)" FAKETIME_NO_CACHE=1 \
-	    FAKETIME_TIMESTAMP_FILE="$dir/clock" hub-sub -s x --timeout 1h t -- \
+	start_with_clock sub -s x --timeout 1h t -- \
 	    env -u LD_PRELOAD sh -c '[ "$HUB_DELIVERY" != 1 ] || exec ./family
 		ps -o stat= -p "$(paste -sd, pids)" | grep -v Z >left; : >retried'
-	wait_until 60 has_lines 4 pids
-	echo +2h >clock.new
-	mv clock.new clock
+	wait_until 60 has_lines 5 pids
+	set_clock +2h
 	wait_until 60 test -e retried
 	[ ! -s left ]
 }
@@ -116,13 +143,13 @@ dead_letters() {
 	for signal in KILL HUP; do
 		write_family
 		start sub env --default-signal hub-sub -s x --force t -- ./family
-		wait_until 60 has_lines 4 pids
+		wait_until 60 has_lines 5 pids
 		stop sub $signal
 		wait_until 60 all_ended
 	done
 	write_family
 	start sub hub-sub -v -s x --force t -- ./family
-	wait_until 60 has_lines 4 pids
+	wait_until 60 has_lines 5 pids
 	kill "${pid[sub]}"
 	wait_until 60 grep -q 'received a signal' sub.log
 	stop sub
@@ -137,6 +164,154 @@ dead_letters() {
 	    sleep 1000 & echo $! >>pids'
 	grep -q '^[RSD]' state
 	all_ended
+}
+
+@test "an orphan outlives another command's timeout, and a daemon outlives hub-sub" {
+	minimal_region
+	publish_backlog 2
+	cat >job <<-'END'
+		#!/bin/sh
+		if [ "$HUB_ID" = 1 ]; then
+			setsid -f sh -c 'echo $$ >daemon; exec tail --pid "$0" -f /dev/null' "$1"
+			timeout 1000 sh -c 'echo $$ >pids; exec sleep 1000' &
+		else
+			echo "$HUB_DELIVERY" >>ran
+			exec sleep 1000
+		fi
+	END
+	chmod +x job
+	: >ran
+	start bystander sleep 1000
+	start_with_clock sub -s x --timeout 1h t -- env -u LD_PRELOAD ./job "${pid[bystander]}"
+	wait_until 60 has_lines 1 ran
+	wait_until 60 test -s daemon -a -s pids
+	set_clock +2h
+	wait_until 60 has_lines 2 ran
+	run ! all_ended
+	stop sub KILL
+	wait_until 60 all_ended
+	run ! has_ended "$(cat daemon)"
+	stop bystander
+	[ "$status" -eq 143 ]
+	wait_until 60 has_ended "$(cat daemon)"
+}
+
+@test "setsid as the command does not fork, and is still terminated" {
+	minimal_region
+	publish_backlog 1
+	run -7 sub -s x --once t -- setsid sh -c 'exit 7'
+	run -124 sub -s x --once --timeout 100ms t -- setsid sleep 1000
+	start sub hub-sub -s x t -- setsid sh -c 'echo $$ >pids; exec sleep 1000'
+	wait_until 60 test -s pids
+	stop sub KILL
+	wait_until 60 all_ended
+}
+
+@test "a signal to the process group of hub-sub reaches the commands" {
+	minimal_region
+	publish_backlog 1
+	start sub perl -e 'setpgrp; $SIG{TSTP} = "DEFAULT"; exec @ARGV' \
+	    hub-sub -s x t -- sh -c 'echo $$ >pids; exec sleep 1000'
+	wait_until 60 test -s pids
+	kill -TSTP -- "-${pid[sub]}"
+	wait_until 60 is_stopped "$(cat pids)"
+	kill -CONT -- "-${pid[sub]}"
+	wait_until 60 eval '! is_stopped "$(cat pids)"'
+	kill -TERM -- "-${pid[sub]}"
+	await sub
+	[ "$status" -eq 0 ]
+	[ "$(sub -s x --lag t)" = 1 ]
+}
+
+@test "Ctrl-C says that hub-sub waits, and a second one ends every process" {
+	minimal_region
+	publish_backlog 1
+	cat >job <<-'END'
+		#!/bin/sh
+		trap '' INT
+		(timeout 1000 sh -c 'echo $$ >pids; echo began; exec sleep 1000' &)
+		exec sleep 1000
+	END
+	chmod +x job
+	run -0 expect -c 'set timeout 60
+	    spawn -noecho env --default-signal hub-sub -s x t -- ./job
+	    expect_after timeout { exit 99 }
+	    expect began; send "\003"; expect {press Ctrl-C again}
+	    send "\003"; expect eof; puts [wait]'
+	[[ $output = *SIGINT* ]]
+	all_ended
+}
+
+# replace_consumer STATUS [OPTION...]: suspends a consumer during its first try
+# of a message, lets another process consume that message, and resumes the first
+# one. Its try then ends with STATUS.
+replace_consumer() {
+	rm -f go
+	: >ran
+	hub-pub -m first t
+	start_with_clock a -s x "${@:2}" "${give_up[@]}" 2 t -- env -u LD_PRELOAD \
+	    "${record[@]}" "until [ -e go ] || [ ! -e ran ]; do sleep 0.05; done
+		[ \$m = next ] || exit $1"
+	wait_until 60 has_lines 1 ran
+	suspend_process a
+	stop h1
+	start_hub h1
+	[ "$(sub -s x "${@:2}" --wait -c 1 t)" = first ]
+	set_clock +30
+	touch go
+	kill -CONT "${pid[a]}"
+	hub-pub -m next t
+	wait_until 60 grep -q next ran
+	stop a
+	[ "$(cut -d ' ' -f 1 ran | paste -sd,)" = first,next ]
+	[ "$(sub -s y --lag dead)" = 0 ]
+	grep -q 'disconnected because this process was suspended' a.log
+	grep -q 'no longer holds the message' a.log
+}
+
+# bats test_tags=slow
+@test "a message that another process has consumed is not retried or dead-lettered" {
+	minimal_region
+	sub -s x -c 0 t
+	sub -s y -c 0 dead
+	replace_consumer 1 --shared
+	replace_consumer 65 --shared
+	replace_consumer 1
+	replace_consumer 65
+}
+
+@test "a consumer that was taken over dead-letters nothing" {
+	minimal_region
+	publish_backlog 1
+	sub -s y -c 0 dead
+	start a hub-sub -s x --dead-letter dead t -- "${record[@]}" \
+	    'until [ -e go ] || [ ! -e ran ]; do sleep 0.05; done; exit 65'
+	wait_until 60 test -s ran
+	[ "$(sub -s x --force -c 1 t)" = 1 ]
+	wait_until 60 grep -q 'took over' a.log
+	touch go
+	await a
+	[ "$status" -eq 77 ]
+	[ "$(sub -s y --lag dead)" = 0 ]
+}
+
+@test "retries continue after a hub restart, with and without --shared" {
+	minimal_region
+	sub -s x -c 0 t
+	local mode
+	for mode in --attach --shared; do
+		rm -f go
+		: >ran
+		hub-pub -m failing t
+		start a hub-sub -s x $mode --retry-delay 50ms,50ms t -- \
+		    "${record[@]}" '[ -e go ]'
+		wait_until 60 has_lines 2 ran
+		stop h1
+		start_hub h1
+		touch go
+		wait_until 60 eval '[ "$(sub -s x --lag t)" = 0 ]'
+		stop a
+	done
 }
 
 @test "hub-sub kills its commands and exits 71 if its helper process dies" {

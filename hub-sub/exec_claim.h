@@ -1,0 +1,29 @@
+/*
+ * exec_claim.h - decides whether hub-sub still holds a message that it has
+ * received. While hub-sub is disconnected, another process may get the message.
+ */
+#ifndef SUB_EXEC_CLAIM_H
+#define SUB_EXEC_CLAIM_H
+
+#include "hub-sub/run.h"
+
+enum claim {
+	CLAIM_HELD,
+	/* hub-sub holds the message again, but others may have tried it. */
+	CLAIM_RENEWED,
+	CLAIM_UNKNOWN,  /* the answer depends on a pending reconnect */
+	CLAIM_CONSUMED, /* the subscription has moved past the message */
+	CLAIM_LOST, /* the hub will deliver the message anew, if necessary */
+};
+
+/* Return the number of the session in which a topic now receives messages. */
+uint32_t claim_session(const struct topic *t);
+/* Return whether claim_check() would return CLAIM_LOST. */
+bool claim_is_lost(const struct topic *t, uint64_t id);
+/* Check the message `id`, which hub-sub last held in *session. Update *session
+ * if the result is CLAIM_RENEWED. */
+enum claim claim_check(const struct topic *t, uint64_t id, uint32_t *session);
+/* Forget a message after CLAIM_LOST, without acknowledging it. */
+void claim_forget(struct topic *t, uint64_t id);
+
+#endif
