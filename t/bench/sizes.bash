@@ -33,9 +33,9 @@ measure_sizes() {
 	    awk '{n += $1} END {printf "%d", n / 1048576}')
 	report "MB of journal" "$journal" "<= 1024"
 	kill -TERM "$pid"; wait "$pid"
-	report "bytes of disk overhead per entry" \
+	report "bytes on disk per entry of 16 bytes" \
 	    "$(find "$dir/b1" \( -name '*.log' -o -name '*.index' \) -printf '%s\n' |
-	    awk -v n=$adds '{b += $1} END {printf "%.0f", b / n - 16}')" "<= 50"
+	    awk -v n=$adds '{b += $1} END {printf "%.0f", b / n}')" "<= 66"
 	load -n $adds -l 1000000
 	many=$(peak "$pid")
 	report "bytes of memory per ledger" \
