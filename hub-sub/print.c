@@ -5,6 +5,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <unistd.h>
 
 struct printing {
 	const struct topic *topic;
@@ -56,12 +57,15 @@ value_of(void *arg, char letter, struct bk_value *v)
 	}
 }
 
+/* Append the member "ack", which is the line that acknowledges the message with
+ * --ack=fd:N. */
 static int
-put_text(const char *before, struct bk_bytes text, struct bk_buf *out)
+put_ack(const struct topic *t, uint64_t id, struct bk_buf *out)
 {
-	if (bk_buf_printf(out, "%s", before) == -1)
+	if (bk_buf_printf(out, "\"ack\":\"%" PRIu64 ":", id) == -1 ||
+	    bk_put_base64(out, topic_name(t)) == -1)
 		return (-1);
-	return (bk_json_string(out, text));
+	return (bk_buf_put(out, "\",", 2));
 }
 
 static int
@@ -70,12 +74,15 @@ put_members(void *arg, struct bk_buf *out)
 	const struct printing *p = arg;
 	const struct bk_hub_message *m = &p->delivery->message;
 
-	if (put_text("\"topic\":", topic_name(p->topic), out) == -1 ||
+	if (bk_json_name(out, "", "topic", topic_name(p->topic)) == -1 ||
 	    bk_buf_printf(out, ",\"id\":%llu", (unsigned long long)m->id) ==
 		-1 ||
-	    put_text(",\"region\":", m->region, out) == -1 ||
+	    bk_json_name(out, ",", "region", m->region) == -1 ||
 	    bk_buf_put_u8(out, ',') == -1 ||
 	    bk_json_time(out, m->time_ms) == -1)
+		return (-1);
+	if (p->topic->run->o->ack == ACK_FD &&
+	    put_ack(p->topic, m->id, out) == -1)
 		return (-1);
 	if (m->header.len > 0 &&
 	    (bk_buf_printf(out, "\"headers\":") == -1 ||
@@ -118,13 +125,18 @@ print_lag(const struct options *o, const struct topic *t, uint64_t lag)
 	struct bk_buf out = {0};
 
 	if (o->printer.json) {
-		(void)put_text("{\"topic\":", topic_name(t), &out);
-		(void)put_text(",\"subscriber\":", bk_text_bytes(o->subscriber),
-		    &out);
+		(void)bk_json_name(&out, "{", "topic", topic_name(t));
+		(void)bk_json_name(&out, ",", "subscriber",
+		    bk_text_bytes(o->subscriber));
 		(void)bk_buf_printf(&out, ",\"lag\":%" PRIu64 "}\n", lag);
 	} else {
 		if (o->ntopics != 1 || o->list != NULL || o->npatterns > 0) {
-			(void)bk_buf_put(&out, t->name, t->len);
+			/* Scripts expect the names that they have given
+			 * unchanged. */
+			if (o->npatterns > 0 || isatty(STDOUT_FILENO))
+				(void)bk_put_escaped(&out, topic_name(t));
+			else
+				(void)bk_buf_put(&out, t->name, t->len);
 			(void)bk_buf_put(&out, "\t", 1);
 		}
 		(void)bk_buf_printf(&out, "%" PRIu64 "\n", lag);

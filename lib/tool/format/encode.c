@@ -141,6 +141,21 @@ fail:
 }
 
 int
+bk_json_name(struct bk_buf *out, const char *before, const char *key,
+    struct bk_bytes name)
+{
+	if (bk_buf_printf(out, "%s\"%s\":", before, key) == -1 ||
+	    bk_json_string(out, name) == -1)
+		return (-1);
+	if (bk_utf8_valid(name))
+		return (0);
+	if (bk_buf_printf(out, ",\"%s_b64\":\"", key) == -1 ||
+	    bk_put_base64(out, name) == -1)
+		return (-1);
+	return (bk_buf_put_u8(out, '"'));
+}
+
+int
 bk_json_payload(struct bk_buf *out, struct bk_bytes payload)
 {
 	static const char text[] = "\"payload\":", b64[] = "\"payload_b64\":\"";

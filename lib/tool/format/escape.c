@@ -1,4 +1,4 @@
-/* escape.c - parses the backslash escapes in delimiters and format strings. */
+/* escape.c - parses and writes backslash escapes. */
 #include "tool/format/format.h"
 
 #include <string.h>
@@ -30,4 +30,31 @@ bk_escape_parse(const char **text)
 		return (-1);
 	*text = t + 1;
 	return (bytes[found - letters]);
+}
+
+int
+bk_put_escaped(struct bk_buf *out, struct bk_bytes name)
+{
+	bool is_utf8 = bk_utf8_valid(name);
+	int r = 0;
+
+	for (size_t i = 0; i < name.len && r != -1; i++) {
+		const uint8_t *p = name.data + i;
+
+		if (*p == '\\' || *p == '\t' || *p == '\n') {
+			r = bk_buf_printf(out, "\\%c",
+			    *p == '\t'     ? 't' :
+				*p == '\n' ? 'n' :
+					     '\\');
+		} else if (*p < ' ' || *p == 0x7f || (*p > 0x7f && !is_utf8)) {
+			r = bk_buf_printf(out, "\\x%02x", *p);
+		} else if (*p == 0xc2 && p[1] < 0xa0) {
+			/* U+0080 to U+009F are control characters too. */
+			r = bk_buf_printf(out, "\\xc2\\x%02x", p[1]);
+			i++;
+		} else {
+			r = bk_buf_put(out, p, 1);
+		}
+	}
+	return (r);
 }

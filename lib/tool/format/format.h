@@ -81,8 +81,15 @@ int bk_put_number(struct bk_buf *out, int64_t n);
 int bk_put_time(struct bk_buf *out, int64_t ms);
 int bk_put_hex(struct bk_buf *out, struct bk_bytes bytes);
 int bk_put_base64(struct bk_buf *out, struct bk_bytes bytes);
+/* Append a name. Backslashes, control characters and invalid UTF-8 are written
+ * as the escapes of bk_escape_parse(). */
+int bk_put_escaped(struct bk_buf *out, struct bk_bytes name);
 /* Append a quoted JSON string. Invalid UTF-8 becomes U+FFFD. */
 int bk_json_string(struct bk_buf *out, struct bk_bytes text);
+/* Append the text `before` and the member "KEY":"NAME". If the name is not
+ * valid UTF-8, also append its exact bytes as "KEY_b64":"BASE64". */
+int bk_json_name(struct bk_buf *out, const char *before, const char *key,
+    struct bk_bytes name);
 /* Append the members "ts":MS,"time":"ISO", with a comma after each. Appends
  * nothing if `ms` is 0, which stands for an unknown time. */
 int bk_json_time(struct bk_buf *out, int64_t ms);
