@@ -142,13 +142,27 @@ put_topic(const struct index *ix, struct segment_writer *w, struct head head,
 	return (0);
 }
 
+/* Return the size of the messages of the topics in `heads`. Unlike ix->bytes, it
+ * excludes removed topics, whose bytes a reclamation pass would attribute to
+ * the other topics. */
+static uint32_t
+bytes_of(const struct index *ix, const struct head *heads, size_t n)
+{
+	uint32_t bytes = 0;
+
+	for (size_t k = 0; k < n; k++)
+		for (uint32_t i = heads[k].item + 1; i != 0;
+		     i = ix->items[i - 1].before)
+			bytes += ix->items[i - 1].bytes;
+	return (bytes);
+}
+
 static int
 write_body(const struct index *ix, struct bk_buf *body)
 {
 	struct head *heads = reallocarray(NULL, 2 * ix->n + 1, sizeof(*heads));
 	uint32_t *chain = reallocarray(NULL, ix->n + 1, sizeof(*chain));
-	struct segment s = {.number = index_end(ix),
-	    .bytes = (uint32_t)ix->bytes};
+	struct segment s = {.number = index_end(ix)};
 	struct segment_writer w;
 	int rc = -1;
 
@@ -159,6 +173,7 @@ write_body(const struct index *ix, struct bk_buf *body)
 		s.end = ix->items[ix->n - 1].pos;
 	}
 	s.ntopics = (uint32_t)find_heads(ix, heads);
+	s.bytes = bytes_of(ix, heads, s.ntopics);
 	rc = segment_begin(&w, &s, body);
 	for (size_t i = 0; i < s.ntopics && rc == 0; i++)
 		rc = put_topic(ix, &w, heads[i], s.number, chain);
