@@ -9,6 +9,7 @@
 
 #include <errno.h>
 #include <poll.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -18,7 +19,8 @@
 #define HASH_NONFATAL_OOM 1
 #include <uthash.h>
 
-#define LINE_MAX_BYTES (BK_TOPIC_MAX + 24)
+#define BASE64 sodium_base64_VARIANT_ORIGINAL
+#define LINE_MAX_BYTES (sodium_base64_ENCODED_LEN(BK_TOPIC_MAX, BASE64) + 24)
 /* How long to keep reading acknowledged ids after the consumer has closed its
  * input. The consumer may still be writing its last ids. */
 #define DRAIN_TIMEOUT (30 * BK_MS)
@@ -55,6 +57,8 @@ add_topic(struct ack_fd *a, struct topic *t)
 	if (k != NULL) {
 		if (a->only == k->topic)
 			a->only = t;
+		t->replaced =
+		    k->topic->tracker != NULL ? k->topic : k->topic->replaced;
 		k->topic = t;
 		t->named = true;
 		t->busy++;
@@ -101,7 +105,7 @@ remove_topic(struct ack_fd *a, struct topic *t)
 	struct topic_entry *k;
 
 	HASH_FIND(hh, a->known, t->name, t->len, k);
-	if (k == NULL || k == a->known)
+	if (k == NULL || k == a->known || k->topic != t || t->replaced != NULL)
 		return;
 	HASH_DEL(a->known, k);
 	free(k);
@@ -111,26 +115,48 @@ remove_topic(struct ack_fd *a, struct topic *t)
 
 /* The functions below read and parse the consumer's acknowledgement lines. */
 
-/* Acknowledge the message named by a line "ID" or "ID TOPIC". Return false if
- * the line is malformed or the message is not awaiting acknowledgement. */
+/* Return the topic that the rest of a line selects, which is empty, " TOPIC" or
+ * ":BASE64". Return NULL if there is no such topic. */
+static struct topic *
+parse_topic(const struct ack_fd *a, struct bk_bytes rest)
+{
+	uint8_t name[BK_TOPIC_MAX];
+	size_t len;
+
+	if (rest.len == 0)
+		return (a->only);
+	if (rest.data[0] == ' ')
+		return (
+		    find(a, (struct bk_bytes){rest.data + 1, rest.len - 1}));
+	if (sodium_base642bin(name, sizeof(name), (const char *)rest.data + 1,
+		rest.len - 1, NULL, &len, NULL, BASE64) != 0)
+		return (NULL);
+	return (find(a, (struct bk_bytes){name, len}));
+}
+
+/* Acknowledge the message named by a line "ID", "ID TOPIC" or "ID:BASE64". Return
+ * false if the line is malformed or the message is not awaiting
+ * acknowledgement. */
 static bool
 parse_line(struct ack_fd *a, struct bk_bytes line)
 {
-	const uint8_t *blank =
-	    line.len > 0 ? memchr(line.data, ' ', line.len) : NULL;
-	size_t len = blank == NULL ? line.len : (size_t)(blank - line.data);
-	struct topic *t = a->only;
+	struct topic *t;
 	char text[24];
+	size_t len = 0;
 	int64_t id;
 
-	if (len >= sizeof(text))
+	while (len < line.len && line.data[len] != ' ' && line.data[len] != ':')
+		len++;
+	if (len == 0 || len >= sizeof(text))
 		return (false);
 	(void)snprintf(text, sizeof(text), "%.*s", (int)len,
-	    len > 0 ? (const char *)line.data : "");
-	if (blank != NULL)
-		t = find(a, (struct bk_bytes){blank + 1, line.len - len - 1});
-	if (t == NULL || bk_parse_int(text, 1, INT64_MAX, &id) == -1 ||
-	    !topic_acknowledge(t, (uint64_t)id))
+	    (const char *)line.data);
+	if (bk_parse_int(text, 1, INT64_MAX, &id) == -1)
+		return (false);
+	t = parse_topic(a, (struct bk_bytes){line.data + len, line.len - len});
+	while (t != NULL && !topic_acknowledge(t, (uint64_t)id))
+		t = t->replaced;
+	if (t == NULL)
 		return (false);
 	a->out--;
 	if (t->tracker == NULL)

@@ -63,6 +63,9 @@ struct topic {
 	/* true once the topic is in the table that ack_fd.c uses to find topics
 	 * by name */
 	bool named;
+	/* a deleted topic of the same name whose messages ack_fd.c may still
+	 * await, or NULL */
+	struct topic *replaced;
 	size_t len;
 	uint8_t name[];
 };

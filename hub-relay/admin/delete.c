@@ -3,6 +3,7 @@
 
 #include "base/log.h"
 #include "hub-relay/admin/list_impl.h"
+#include "tool/format/format.h"
 #include "tool/opt/confirm.h"
 
 #include <sysexits.h>
@@ -61,7 +62,7 @@ confirm_and_delete(const struct options *o, struct query *a)
 
 	if (status != EX_OK)
 		return (status);
-	list_put_escaped(&name, bk_text_bytes(o->delete));
+	(void)bk_put_escaped(&name, bk_text_bytes(o->delete));
 	bk_confirm(o->yes || o->dry_run,
 	    "delete topic %.*s with all its messages and subscriptions",
 	    (int)bk_buf_len(&name), (const char *)bk_buf_head(&name));

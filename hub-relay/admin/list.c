@@ -60,37 +60,12 @@ list_print(struct bk_buf *out)
 	bk_buf_consume(out, bk_buf_len(out));
 }
 
-void
-list_put_escaped(struct bk_buf *out, struct bk_bytes name)
-{
-	bool is_utf8 = bk_utf8_valid(name);
-
-	for (size_t i = 0; i < name.len; i++) {
-		const uint8_t *p = name.data + i;
-
-		if (*p == '\\' || *p == '\t' || *p == '\n') {
-			(void)bk_buf_printf(out, "\\%c",
-			    *p == '\t'     ? 't' :
-				*p == '\n' ? 'n' :
-					     '\\');
-		} else if (*p < ' ' || *p == 0x7f || (*p > 0x7f && !is_utf8)) {
-			(void)bk_buf_printf(out, "\\x%02x", *p);
-		} else if (*p == 0xc2 && p[1] < 0xa0) {
-			/* U+0080 to U+009F are control characters too. */
-			(void)bk_buf_printf(out, "\\xc2\\x%02x", p[1]);
-			i++;
-		} else {
-			(void)bk_buf_put(out, p, 1);
-		}
-	}
-}
-
 /* Append a name, with escapes only on a terminal. */
 static void
 put_name(struct bk_buf *out, struct bk_bytes name, bool on_terminal)
 {
 	if (on_terminal)
-		list_put_escaped(out, name);
+		(void)bk_put_escaped(out, name);
 	else
 		(void)bk_buf_put(out, name.data, name.len);
 }
@@ -315,8 +290,7 @@ put_topic(const struct options *o, struct bk_bytes name, bool on_terminal,
     struct bk_buf *out)
 {
 	if (o->json) {
-		(void)bk_buf_printf(out, "{\"topic\":");
-		(void)bk_json_string(out, name);
+		(void)bk_json_name(out, "{", "topic", name);
 		(void)bk_buf_printf(out, "}\n");
 	} else {
 		put_name(out, name, on_terminal);
@@ -349,8 +323,7 @@ put_sub(const struct options *o, const struct bk_hub_topic_state *t,
 		put_end(o, t->last - s->consumed, t->last + 1 - t->first, out);
 		return;
 	}
-	(void)bk_buf_printf(out, "%s{\"subscriber\":", first ? "" : ",");
-	(void)bk_json_string(out, s->name);
+	(void)bk_json_name(out, first ? "{" : ",{", "subscriber", s->name);
 	(void)bk_buf_printf(out,
 	    ",\"consumed\":%" PRIu64 ",\"lag\":%" PRIu64 ",\"connected\":%s}",
 	    s->consumed, t->last - s->consumed,
@@ -419,8 +392,7 @@ list_topic(const struct options *o, struct query *a)
 	if (status != EX_OK)
 		return (status);
 	if (o->json) {
-		(void)bk_buf_printf(&out, "{\"topic\":");
-		(void)bk_json_string(&out, bk_text_bytes(o->topic));
+		(void)bk_json_name(&out, "{", "topic", bk_text_bytes(o->topic));
 		(void)bk_buf_printf(&out,
 		    ",\"shard\":%" PRIu32 ",\"first\":%" PRIu64
 		    ",\"last\":%" PRIu64 ",\"subscriptions\":[",

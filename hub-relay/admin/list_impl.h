@@ -25,9 +25,6 @@ int list_with_hubs(const struct options *o,
  * the error. */
 int list_topic_state(struct query *a, const char *topic, bool with_first,
     struct bk_hub_topic_state *t);
-/* Append a name. Backslashes, control characters and invalid UTF-8 are written
- * as the escapes of bk_escape_parse(). */
-void list_put_escaped(struct bk_buf *out, struct bk_bytes name);
 /* Print a table's header line if the output is a table on a terminal. */
 void list_header(const struct options *o, const char *text);
 

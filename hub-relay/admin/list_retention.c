@@ -62,8 +62,7 @@ list_retention(const struct options *o, struct query *a)
 	if (status != EX_OK)
 		return (status);
 	if (o->json) {
-		(void)bk_buf_printf(&out, "{\"topic\":");
-		(void)bk_json_string(&out, bk_text_bytes(o->topic));
+		(void)bk_json_name(&out, "{", "topic", bk_text_bytes(o->topic));
 		list_put_retention(&out, &t.keep);
 		(void)bk_buf_printf(&out, "}\n");
 	} else {

@@ -15,9 +15,9 @@ static const char *const kinds[] = {
 static void
 put_row(const struct bk_hub_sub_state *s, struct bk_buf *out)
 {
-	list_put_escaped(out, s->topic);
+	(void)bk_put_escaped(out, s->topic);
 	(void)bk_buf_put(out, "\t", 1);
-	list_put_escaped(out, s->name);
+	(void)bk_put_escaped(out, s->name);
 	if (s->kind == BK_KIND_PATTERN)
 		(void)bk_buf_printf(out, "\t-\t");
 	else
@@ -36,10 +36,8 @@ put_row(const struct bk_hub_sub_state *s, struct bk_buf *out)
 static void
 put_object(const struct bk_hub_sub_state *s, int64_t now_ms, struct bk_buf *out)
 {
-	(void)bk_buf_printf(out, "{\"topic\":");
-	(void)bk_json_string(out, s->topic);
-	(void)bk_buf_printf(out, ",\"subscriber\":");
-	(void)bk_json_string(out, s->name);
+	(void)bk_json_name(out, "{", "topic", s->topic);
+	(void)bk_json_name(out, ",", "subscriber", s->name);
 	if (s->kind == BK_KIND_PATTERN)
 		(void)bk_buf_printf(out, ",\"consumed\":null,\"lag\":null");
 	else
