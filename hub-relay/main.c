@@ -25,7 +25,7 @@ main(int argc, char **argv)
 		return (relay_test(&options));
 	if (options.list != NULL)
 		return (list(&options));
-	if (options.delete != NULL)
+	if (options.delete)
 		return (delete_command(&options));
 	if (options.wipe)
 		return (wipe(&options));

@@ -58,21 +58,21 @@ confirm_and_delete(const struct options *o, struct query *a)
 	struct bk_hub_topic_state t;
 	struct bk_buf name = {0};
 	enum bk_status deleted = BK_OK;
-	int status = list_topic_state(a, o->delete, false, &t);
+	int status = list_topic_state(a, o->topic, false, &t);
 
 	if (status != EX_OK)
 		return (status);
-	(void)bk_put_escaped(&name, bk_text_bytes(o->delete));
+	(void)bk_put_escaped(&name, bk_text_bytes(o->topic));
 	bk_confirm(o->yes || o->dry_run,
 	    "delete topic %.*s with all its messages and subscriptions",
 	    (int)bk_buf_len(&name), (const char *)bk_buf_head(&name));
 	if (!o->dry_run)
-		deleted = request_deletion(a, o->delete);
+		deleted = request_deletion(a, o->topic);
 	if (deleted == BK_OK) {
 		(void)bk_buf_put(&name, "\n", 1);
 		list_print(&name);
 	} else {
-		status = report_failure(a, o->delete, deleted);
+		status = report_failure(a, o->topic, deleted);
 	}
 	bk_buf_fini(&name);
 	return (status);

@@ -12,7 +12,7 @@
 static const char *const examples[] = {
     "hub-relay --cluster zk://zk1/ledgers",
     "hub-relay -C /etc/bk/config --region ams --listen 4080",
-    "hub-relay --list topics",
+    "hub-relay --list retention orders",
     NULL,
 };
 
@@ -51,9 +51,13 @@ parse_operands(struct options *o, char **operands, int n)
 	    !lists(o, "regions"))
 		bk_usage("--list: expected hubs, topics, subscriptions, "
 			 "regions, topic NAME or retention NAME");
-	if (o->delete != NULL && (o->list != NULL || o->wipe || o->test))
+	if (o->delete &&(o->list != NULL || o->wipe || o->test))
 		bk_usage(
 		    "--delete cannot be combined with --list, --wipe or -t");
+	if (o->delete)
+		wanted = 1;
+	if (n < wanted && o->delete)
+		bk_usage("--delete: missing topic name");
 	if (n < wanted)
 		bk_usage("--list %s: missing topic name", o->list);
 	if (n > wanted)
@@ -61,7 +65,6 @@ parse_operands(struct options *o, char **operands, int n)
 	if (wanted > 0)
 		o->topic = operands[0];
 	check_topic(o->topic);
-	check_topic(o->delete);
 }
 
 /* Parse the options into `o`, which already holds the defaults. `again` is true
@@ -73,7 +76,7 @@ parse(struct options *o, bool again)
 	static struct bk_opt opts[64];
 	static const struct bk_program program = {
 	    .name = "hub-relay",
-	    .usage = "[-t] [OPTION]... | --list WHAT | --delete TOPIC",
+	    .usage = "[-t] [OPTION]... | --list WHAT | --delete [-y] TOPIC",
 	    .purpose = "Run a hub, the publish/subscribe server for topics.",
 	    .examples = examples,
 	    .opts = opts,
@@ -126,8 +129,7 @@ parse(struct options *o, bool again)
 		.max = INT64_MAX},
 	    {0, "list", BK_OPT_TEXT, 0, &o->list, .arg = "WHAT",
 		.help = "hubs, topics, subscriptions, regions, topic NAME"},
-	    {0, "delete", BK_OPT_TEXT, BK_OPT_HIDDEN, &o->delete,
-		.arg = "TOPIC",
+	    {0, "delete", BK_OPT_FLAG, BK_OPT_HIDDEN, &o->delete,
 		.help = "delete a topic with its messages and subscriptions"},
 	    {'J', "json", BK_OPT_FLAG, 0, &o->json,
 		.help = "with --list: print one JSON object per line"},

@@ -39,11 +39,10 @@ struct options {
 	bool test;
 	bool wipe, dry_run, yes;
 
-	const char *list;   /* the value of --list, or NULL */
-	const char *topic;  /* the operand of --list, or NULL */
-	const char *delete; /* the topic of --delete, or NULL */
-	const char *hub;    /* address of the hub to query */
-	bool json;
+	const char *list;  /* the value of --list, or NULL */
+	const char *topic; /* the operand of --list or --delete, or NULL */
+	const char *hub;   /* address of the hub to query */
+	bool json, delete;
 
 	struct bk_daemon_options run;
 };

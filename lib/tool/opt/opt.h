@@ -38,6 +38,8 @@ enum {
 	 * "--wait=5s". "--wait 5s" is rejected, because "5s" would be taken as
 	 * an operand. */
 	BK_OPT_ATTACHED_TIME = 4,
+	/* --help shows only the name, on a line that such options share. */
+	BK_OPT_BRIEF = 8,
 };
 
 /* The sources of a value, in increasing precedence. */

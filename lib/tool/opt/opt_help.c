@@ -84,21 +84,46 @@ bk_close_stdout(void)
 	return (EX_IOERR);
 }
 
+/* Format the long name of an option with the placeholder of its value. */
 static void
-print_option(const struct bk_opt *o)
+format_option(const struct bk_opt *o, char text[NAME_MAX_BYTES])
 {
-	char left[NAME_MAX_BYTES];
 	bool optional = o->kind == BK_OPT_OPTTEXT;
 
-	(void)snprintf(left, sizeof(left), "--%s%s%s%s", o->name,
+	(void)snprintf(text, NAME_MAX_BYTES, "--%s%s%s%s", o->name,
 	    optional           ? "[=" :
 		o->arg != NULL ? " " :
 				 "",
 	    o->arg != NULL ? o->arg : "", optional ? "]" : "");
+}
+
+static void
+print_option(const struct bk_opt *o)
+{
+	char left[NAME_MAX_BYTES];
+
+	format_option(o, left);
 	if (o->letter != 0)
 		printf("  -%c, %-22s %s\n", o->letter, left, o->help);
 	else
 		printf("      %-22s %s\n", left, o->help);
+}
+
+static void
+print_brief_options(const struct bk_program *p)
+{
+	char text[NAME_MAX_BYTES];
+	bool any = false;
+
+	for (const struct bk_opt *o = p->opts; o->name != NULL; o++) {
+		if ((o->flags & BK_OPT_BRIEF) == 0)
+			continue;
+		format_option(o, text);
+		printf("%s%s", any ? ", " : "Also: ", text);
+		any = true;
+	}
+	if (any)
+		putchar('\n');
 }
 
 void
@@ -108,8 +133,9 @@ bk_opt_help(const struct bk_program *p)
 	print_name(stdout, p);
 	printf(" %s\n%s\n", p->usage, p->purpose);
 	for (const struct bk_opt *o = p->opts; o->name != NULL; o++)
-		if ((o->flags & BK_OPT_HIDDEN) == 0)
+		if ((o->flags & (BK_OPT_HIDDEN | BK_OPT_BRIEF)) == 0)
 			print_option(o);
+	print_brief_options(p);
 	printf("All options: man %s. Examples:\n", p->name);
 	for (const char *const *e = p->examples; *e != NULL; e++)
 		printf("  %s\n", *e);
