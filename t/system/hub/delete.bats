@@ -30,7 +30,7 @@ answer() {
 	hub-pub t0 --keep 1d
 	seq 5 | hub-pub t0
 	hub-pub t1 -m kept
-	[ "$(delete t0 -y)" = t0 ]
+	[ "$(delete -y t0)" = t0 ]
 	stop h1 KILL
 	stop h2 KILL
 	start_hub h1
@@ -64,6 +64,8 @@ answer() {
 	done
 	run -77 hub-relay --list subscriptions --key-file user.key --peers-file client.peers
 	run -64 delete '' -y
+	run -64 delete -y
+	run -64 delete -y t0 t1
 	run -64 delete t0 --wipe -y
 	[ "$(sub -s x --lag t0)" -eq 0 ]
 	delete t1 -y --key-file admin.key --peers-file client.peers
@@ -105,6 +107,8 @@ answer() {
 	local i
 	region 1 --shards 1
 	seq -f '%01000g' 3000 | hub-pub t0
+	bk-ledger list -o '%l\n' >before
+	[ -s before ]
 	PAUSE=0.001 TOPICS=1 begin_publisher a
 	for i in {1..10}; do
 		wait_until 60 hub-relay --list topic t0
@@ -118,7 +122,9 @@ answer() {
 	[ "$(sub --peek --match 'new*' | sort -n | xargs)" = "$(seq 10 | xargs)" ]
 	bk-ledger compact
 	stop h1
-	[ "$(bk-ledger list -J | jq -s 'map(.length // 0) | add')" -lt 200000 ]
+	echo "SIZE $(wc -l <a.1.acked) $(bk-ledger list -J | jq -c '[.ledger,.length]'|xargs)" >&3
+	bk-ledger list -o '%l\n' >after
+	run -1 grep -Fxf before after
 }
 
 link_regions() {
