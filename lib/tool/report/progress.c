@@ -120,6 +120,20 @@ look(struct bk_progress *p)
 
 /* Functions that format a progress line. */
 
+/* Append a label such as "entries stored" with its first word in the
+ * singular. */
+static void
+put_singular(struct bk_buf *line, const char *what)
+{
+	int len = (int)strcspn(what, " ");
+
+	if (strncmp(what, "entries", (size_t)len) == 0)
+		(void)bk_buf_printf(line, " entry%s", what + len);
+	else
+		(void)bk_buf_printf(line, " %.*s%s",
+		    len - (what[len - 1] == 's'), what, what + len);
+}
+
 static void
 put_count(struct bk_buf *line, const struct view *v, bool with_target)
 {
@@ -128,7 +142,10 @@ put_count(struct bk_buf *line, const struct view *v, bool with_target)
 	(void)bk_buf_printf(line, "%" PRIu64, v->now.n);
 	if (v->now.total > 0)
 		(void)bk_buf_printf(line, " of %" PRIu64, v->now.total);
-	(void)bk_buf_printf(line, " %s", v->work->what);
+	if (v->now.total == 0 && v->now.n == 1)
+		put_singular(line, v->work->what);
+	else
+		(void)bk_buf_printf(line, " %s", v->work->what);
 }
 
 static void
