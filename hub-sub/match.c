@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "client/hub/hub_match.h"
 #include "crypto/rights.h"
+#include "hub-sub/hint.h"
 #include "hub-sub/topic.h"
 
 #include <stdlib.h>
@@ -80,6 +81,14 @@ on_ended(void *arg, enum bk_status status, const char *why)
 	run_topic_ended(r, bk_status_exit(status));
 }
 
+static void
+on_waiting(void *arg, enum bk_status status)
+{
+	const struct match *m = arg;
+
+	hint_waiting(m->all->run, bk_text_bytes(m->pattern), status);
+}
+
 static struct bk_hub_match_params
 params_of(const struct run *r)
 {
@@ -110,8 +119,8 @@ params_of(const struct run *r)
 struct matches *
 matches_new(struct run *r, void (*ready)(void *arg), void *arg)
 {
-	static const struct bk_hub_match_events events = {on_readable,
-	    on_ended};
+	static const struct bk_hub_match_events events = {on_readable, on_ended,
+	    on_waiting};
 	struct bk_hub_match_params p = params_of(r);
 	struct matches *all =
 	    calloc(1, sizeof(*all) + r->o->npatterns * sizeof(*all->each));

@@ -14,6 +14,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #define TOKENS "sSRtirhdT"
 #define WINDOW 4096 /* default limit on unacknowledged messages */
@@ -36,7 +37,7 @@ static struct bk_opt table[] = {
 	.help = "divide the subscription's messages among workers"},
     {'c', "count", BK_OPT_INT, .value = &given.count, .arg = "N",
 	.help = "stop after N messages", .min = 0, .max = INT64_MAX},
-    {0, "ack", BK_OPT_TEXT, BK_OPT_HIDDEN, &given.ack, .arg = "WHEN",
+    {0, "ack", BK_OPT_TEXT, BK_OPT_BRIEF, &given.ack, .arg = "WHEN",
 	.help = "acknowledge on: read, sync, fd:N, write or none"},
     {'j', "jobs", BK_OPT_INT, .value = &given.jobs, .arg = "N",
 	.help = "run up to N commands at once", .min = 1, .max = 10000},
@@ -45,7 +46,7 @@ static struct bk_opt table[] = {
     {0, "max-tries", BK_OPT_INT, .value = &given.max_tries, .arg = "N",
 	.help = "try a message N times, then use --dead-letter", .min = 1,
 	.max = 1000000},
-    {0, "retry-delay", BK_OPT_TEXT, BK_OPT_HIDDEN, &given.retry_delay,
+    {0, "retry-delay", BK_OPT_TEXT, BK_OPT_BRIEF, &given.retry_delay,
 	.arg = "MIN[,MAX]",
 	.help = "wait MIN before a retry, doubling up to MAX"},
     {0, "dead-letter", BK_OPT_TEXT, .value = &given.dead_letter, .arg = "TOPIC",
@@ -58,7 +59,7 @@ static struct bk_opt table[] = {
 	.help = "receive only messages that have this header"},
     {0, "match", BK_OPT_LIST, .value = &given.match, .arg = "PATTERN",
 	.help = "add all topics, even new ones, that match PATTERN"},
-    {0, "topics", BK_OPT_TEXT, .value = &given.list, .arg = "FILE",
+    {0, "topics", BK_OPT_TEXT, BK_OPT_BRIEF, &given.list, .arg = "FILE",
 	.help = "read topic names from FILE, one per line"},
     {0, "peek", BK_OPT_FLAG, .value = &given.peek,
 	.help = "print stored messages without acknowledging them"},
@@ -90,8 +91,8 @@ static struct bk_opt table[] = {
 	.help = "fail if the subscription does not exist"},
     {0, "force", BK_OPT_FLAG, BK_OPT_HIDDEN, &given.force,
 	.help = "take over the subscription from another process"},
-    {0, "wait", BK_OPT_OPTTEXT, BK_OPT_HIDDEN, &given.wait, .arg = "TIME",
-	.help = "wait until the subscription exists and is unused"},
+    {0, "wait", BK_OPT_OPTTEXT, BK_OPT_BRIEF, &given.wait, .arg = "TIME",
+	.help = "wait while the subscription is in use"},
     {0, "window", BK_OPT_INT, BK_OPT_HIDDEN, &given.window, .arg = "N",
 	.help = "allow up to N unacknowledged messages", .min = 1,
 	.max = 1000000},
@@ -217,6 +218,10 @@ parse_since(struct options *o)
 		bk_opt_invalid("since", given.since, why);
 	if (since > now && !given.peek)
 		bk_usage("--since: '%s' is in the future", given.since);
+	if (since > now && o->hints)
+		bk_log(BK_LOG_WARNING,
+		    "option --since: '%s' is in the future; give a date to select an earlier day",
+		    given.since);
 	o->seek = BK_SEEK_TIME;
 	o->seek_to = since > 0 ? (uint64_t)since : 0;
 }
@@ -511,6 +516,7 @@ options_parse(struct options *o, int argc, char **argv)
 			bk_usage("a topic name must be 1 to %d bytes long",
 			    BK_TOPIC_MAX);
 	o->count = given.count;
+	o->hints = isatty(STDERR_FILENO);
 	parse_task(o);
 	parse_subscriber(o);
 	parse_seek(o);

@@ -48,6 +48,7 @@ struct options {
 	enum bk_hub_mode mode;
 	bool force;
 	bool shared;
+	bool hints; /* true if standard error is a terminal; see hint.h */
 	/* with --shared: adapt the window to the speed of the pipe's reader */
 	bool adaptive;
 	/* Subscription preferences. prefs.options points into the buffer

@@ -6,6 +6,7 @@
 
 #include "base/log.h"
 #include "client/hub/hub_consumer.h"
+#include "hub-sub/hint.h"
 #include "hub-sub/match.h"
 #include "hub-sub/spawn.h"
 #include "hub-sub/topic.h"
@@ -378,13 +379,15 @@ retry_now(void *arg)
 }
 
 bool
-run_retry_topic(struct topic *t, const struct bk_hub_response *refusal)
+run_retry_topic(struct topic *t, enum bk_status status,
+    const struct bk_hub_response *refusal)
 {
 	struct run_state *w = run_state(t->run);
 
 	if (!w->r.o->wait ||
 	    (!w->r.ending && bk_clock_now() >= w->wait_deadline))
 		return (false);
+	hint_waiting(t->run, topic_name(t), status);
 	retry_by(w,
 	    bk_hub_will_notify(t->sub, refusal) ?
 		w->wait_deadline :

@@ -18,6 +18,9 @@
 
 #include <bsd/sys/queue.h>
 
+/* A warning that can concern many topics names at most this many. */
+#define WARNINGS_MAX 5
+
 struct run;
 struct sink;
 struct worker;
@@ -55,6 +58,9 @@ struct topic {
 	/* At the last query, the hub had no try count for any message from this
 	 * id onwards. The id is 0 before the first query. */
 	uint64_t untried;
+	/* the first unacknowledged id before --since moved the subscription, or 0
+	 * if it is unknown */
+	uint64_t first_pending;
 	uint64_t last;   /* last id to print, for --peek */
 	uint8_t *filter; /* the subscription's filter, for --peek */
 	size_t filter_len;
@@ -119,6 +125,8 @@ struct run {
 	/* number of messages that were waiting when hub-sub subscribed */
 	uint64_t behind;
 	size_t incomplete; /* topics that may lack messages for --since */
+	size_t skipping;   /* topics in which --since has skipped messages */
+	bool hinted_match, hinted_waiting; /* these hints have been printed */
 	bool ending;
 	bool interrupted; /* true after a signal or a failed subscription */
 	int exit;         /* exit status */

@@ -10,6 +10,7 @@
 
 #include "base/log.h"
 #include "client/hub/hub_encrypt.h"
+#include "hub-sub/hint.h"
 #include "hub-sub/match.h"
 #include "hub-sub/print.h"
 #include "hub-sub/worker.h"
@@ -20,9 +21,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-/* warn_incomplete() names at most this many topics. */
-#define WARNINGS_MAX 5
+#include <sysexits.h>
 
 static const struct bk_hub_sub_events sub_events, worker_events,
     position_events;
@@ -84,6 +83,13 @@ reason(const struct run *r, enum bk_status status)
 	case BK_EEXIST:
 		return ("the subscription already exists");
 	case BK_EHELD:
+		if (r->o->shared &&
+		    (r->o->seek != BK_SEEK_NONE || r->o->prefs.has_filter))
+			return (
+			    "the subscription is in use by another process; "
+			    "a worker cannot join others with --since, "
+			    "--seek or a different --where; omit that "
+			    "option or use --force");
 		return ("the subscription is in use by another process; use "
 			"--force to take it over");
 	case BK_EFENCED:
@@ -174,6 +180,8 @@ start_delivery(struct topic *t)
 		p.mode = BK_HUB_CREATE_OR_ATTACH;
 		p.flags = BK_SUB_LIVE;
 	}
+	if (o->task == TASK_PEEK)
+		p.flags |= BK_SUB_EXISTING;
 	if (o->count == 0)
 		p.flags |= BK_SUB_QUIET;
 	if (t->positioned) {
@@ -203,15 +211,19 @@ on_unsubscribed(void *arg, enum bk_status status,
 	char why[200];
 
 	run_topic_started(t);
+	/* The hub refuses a valid request only if a pattern owns the
+	 * subscription. */
 	if (status == BK_EBADREQ && response != NULL &&
 	    response->text.len > 0) {
 		(void)snprintf(why, sizeof(why), "%.*s",
 		    (int)response->text.len, (const char *)response->text.data);
 		topic_report(t->run, topic_name(t), status, why);
+		end_topic(t, EX_USAGE);
 	} else if (status != BK_OK) {
-		topic_report(t->run, topic_name(t), status, NULL);
+		fail(t, status);
+	} else {
+		end_topic(t, 0);
 	}
-	end_topic(t, bk_status_exit(status));
 }
 
 void
@@ -220,13 +232,15 @@ topic_begin(struct topic *t)
 	struct run *r = t->run;
 
 	t->state = TOPIC_ACTIVE;
+	if (r->o->subscriber == NULL && r->o->task == TASK_READ)
+		hint_no_subscription(t);
 	if (r->o->task == TASK_UNSUBSCRIBE) {
 		if (bk_hub_unsubscribe(r->hubs->hub, topic_name(t),
 			r->subscriber, on_unsubscribed, t) == 0)
 			return;
 		run_topic_started(t);
 		fail(t, errno == EMSGSIZE ? BK_ETOOBIG : BK_ENOMEM);
-	} else if (r->o->task == TASK_LAG ||
+	} else if (r->o->task == TASK_LAG || hint_needs_position(t) ||
 	    (r->o->task == TASK_PEEK && r->o->subscriber != NULL &&
 		r->o->seek == BK_SEEK_NONE))
 		query_position(t);
@@ -257,10 +271,23 @@ on_position(void *arg, enum bk_status status,
 {
 	struct topic *t = arg;
 
+	if (status == BK_ENOENTRY)
+		hint_no_subscription(t);
+	if (t->run->o->task == TASK_READ && status != BK_EUNREACHABLE) {
+		/* The query was only for a hint; the next request reports any error. */
+		t->first_pending =
+		    status == BK_OK && t->run->o->seek == BK_SEEK_TIME ?
+		    response->consumed + 1 :
+		    0;
+		bk_hub_sub_free(t->sub);
+		t->sub = NULL;
+		start_delivery(t);
+		return;
+	}
 	if (status != BK_OK) {
 		run_topic_started(t);
 		if ((t->origin == TOPIC_NAMED || !end_if_released(t, status)) &&
-		    !run_retry_topic(t, response))
+		    !run_retry_topic(t, status, response))
 			fail(t, status);
 		return;
 	}
@@ -301,6 +328,18 @@ warn_incomplete(const struct topic *t, uint64_t removed)
 		    "--since may miss messages of further topics too");
 }
 
+/* End --peek for a topic that does not exist. That is not an error, because the
+ * hubs remove topics that are empty and unused. */
+static void
+end_missing(struct topic *t)
+{
+	if (t->run->o->hints || t->run->o->seek == BK_SEEK_TIME)
+		bk_log(BK_LOG_WARNING, "%.*s: no such topic", (int)t->len,
+		    (const char *)t->name);
+	hint_no_subscription(t);
+	end_topic(t, 0);
+}
+
 static void
 on_ready(void *arg, enum bk_status status,
     const struct bk_hub_response *response)
@@ -311,9 +350,13 @@ on_ready(void *arg, enum bk_status status,
 	run_topic_started(t);
 	if (t->origin != TOPIC_NAMED && end_if_released(t, status))
 		return;
+	if (status == BK_ENOENTRY && r->o->task == TASK_PEEK) {
+		end_missing(t);
+		return;
+	}
 	if ((status == BK_EHELD || status == BK_ENOENTRY ||
 		status == BK_EUNREACHABLE) &&
-	    run_retry_topic(t, response))
+	    run_retry_topic(t, status, response))
 		return;
 	/* With --create, report "already exists" rather than "in use" when
 	 * another process is using the subscription. */
@@ -325,6 +368,7 @@ on_ready(void *arg, enum bk_status status,
 	}
 	if (response->not_kept)
 		warn_incomplete(t, response->consumed);
+	hint_moved(t, response->consumed);
 	t->last = response->last;
 	if (!t->positioned && t->last > response->consumed)
 		r->behind += t->last - response->consumed;

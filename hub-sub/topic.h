@@ -40,7 +40,8 @@ void run_topic_ended(struct run *r, int status);
 /* Schedule a retry for a subscription that is in use or does not exist.
  * `refusal` is the hub's response, or NULL. Return false if --wait was not given
  * or has expired. */
-bool run_retry_topic(struct topic *t, const struct bk_hub_response *refusal);
+bool run_retry_topic(struct topic *t, enum bk_status status,
+    const struct bk_hub_response *refusal);
 void run_closed(struct run *r, enum bk_status status);
 
 #endif

@@ -143,6 +143,12 @@ validate(const struct request *q)
 		    "replication instead of a subscription");
 		return (false);
 	}
+	if (q->topic == TOPIC_NONE &&
+	    (q->r->sub_flags & (BK_SUB_EXISTING | BK_SUB_RESUME)) ==
+		BK_SUB_EXISTING) {
+		refuse(q, BK_HUB_NO_TOPIC, "no such topic");
+		return (false);
+	}
 	if (q->is_transient)
 		return (true);
 	if (q->sub == NULL && q->r->mode == BK_HUB_ATTACH) {

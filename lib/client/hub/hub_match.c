@@ -138,6 +138,7 @@ handle_busy(struct match_shard *s)
 	struct bk_hub_match *m = s->match;
 
 	if (!s->granted && may_wait(m)) {
+		m->events->waiting(m->arg, BK_EHELD);
 		if (m->params.wait_until != BK_FOREVER)
 			schedule(s, m->params.wait_until - bk_clock_now());
 	} else if (!s->busy) {
@@ -193,6 +194,7 @@ handle_error(struct match_shard *s, enum bk_status status,
 
 	if (is_down ? (s->stored && is_watching(m)) || may_wait(m) :
 		      status == BK_ENOENTRY && !s->stored && may_wait(m)) {
+		m->events->waiting(m->arg, status);
 		s->generation++;
 		schedule(s, RETRY_DELAY);
 	} else if (status == BK_EBADREQ && r == NULL) {
