@@ -122,9 +122,23 @@ answer() {
 	[ "$(sub --peek --match 'new*' | sort -n | xargs)" = "$(seq 10 | xargs)" ]
 	bk-ledger compact
 	stop h1
-	echo "SIZE $(wc -l <a.1.acked) $(bk-ledger list -J | jq -c '[.ledger,.length]'|xargs)" >&3
 	bk-ledger list -o '%l\n' >after
 	run -1 grep -Fxf before after
+}
+
+# bats test_tags=store:local
+@test "the bytes of a deleted topic do not count as those of a retained topic" {
+	region 1 --shards 1
+	seq -f '%01000g' 900 | hub-pub t0
+	bk-ledger list -o '%l\n' >before
+	[ -s before ]
+	delete t0 -y
+	# These messages complete the index segment that began with those of t0.
+	seq -f '%01000g' 150 | hub-pub t1
+	bk-ledger compact
+	bk-ledger list -o '%l\n' >after
+	run -1 grep -Fxf before after
+	sub -s x -c 150 t1 | cmp - <(seq -f '%01000g' 150)
 }
 
 link_regions() {
