@@ -139,6 +139,7 @@ shows_progress() {
 
 @test "hub-pub shows its progress through a file" {
 	start_hub h1
+	hub-sub -s x -c 0 t
 	seq 1000 >numbers
 	shows_progress 't: [0-9]+ messages stored, .* of 3.8K' hub-pub t numbers
 }
