@@ -262,6 +262,8 @@ bk_hub_matches_lost(const struct bk_hub_route *route)
 	struct match_shard *s;
 
 	LIST_FOREACH(m, &h->matches, next) {
+		if (m->probe != NULL) /* the shards may be known now */
+			bk_timer_set(m->timer, 0);
 		if (m->nshards == 0)
 			continue;
 		if (m->nshards != h->nshards ||
@@ -390,6 +392,9 @@ advance(void *arg)
 
 	if (m->ended)
 		return;
+	/* Do not wait for the probe's response, because its hub may be hung. */
+	if (m->hub->region != BK_REGION_UNKNOWN)
+		cancel(m->hub, &m->probe);
 	if (m->status == BK_OK && m->nshards == 0 && m->probe == NULL)
 		start(m);
 	for (uint32_t i = 0; i < m->nshards && m->status == BK_OK; i++) {
