@@ -4,6 +4,10 @@
  * decodes must survive encoding and decoding unchanged.
  */
 #include "hub-relay/core/region_wire.h"
+#include "wire/hedwig_delivery.h"
+#include "wire/hedwig_match.h"
+#include "wire/hedwig_publish.h"
+#include "wire/hedwig_resume.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -86,16 +90,44 @@ relay(struct bk_bytes bytes)
 		require(item.topic.len > 0);
 }
 
+/* Fuzz the batches of published messages, deliveries and subscriptions. */
+static void
+batches(struct bk_bytes bytes)
+{
+	struct bk_bytes items = bytes, part;
+	struct bk_hub_message m;
+	struct bk_cursor c;
+	uint32_t count;
+	uint64_t seen;
+
+	if (bk_hub_items_check(items, &count) == BK_OK) {
+		for (; count > 0; count--)
+			bk_hub_item_take(&items, &m);
+		require(items.len == 0);
+	}
+	bk_cursor_init(&c, bytes.data, bytes.len);
+	while (bk_hub_deliveries_next(&c, &part, &m))
+		require(m.body.len <= part.len);
+	bk_cursor_init(&c, bytes.data, bytes.len);
+	while (bk_hub_resume_next(&c, &part, &seen))
+		require(part.len < bytes.len);
+}
+
 static void
 decode_result(struct bk_bytes bytes)
 {
 	struct bk_hub_owners owners;
 	struct bk_hub_topic_state topic;
 	struct bk_hub_topics_page page;
+	struct bk_hub_match_request match;
+	struct bk_hub_match_page matches;
 	struct bk_hub_sub_state sub;
 	struct bk_cursor c;
 
 	relay(bytes);
+	batches(bytes);
+	(void)bk_hub_match_request_decode(bytes, &match);
+	(void)bk_hub_match_page_decode(bytes, &matches);
 	(void)bk_hub_owners_decode(bytes, &owners);
 	(void)bk_hub_topics_page_decode(bytes, &page);
 	if (bk_hub_topic_state_decode(bytes, &topic) != BK_OK)
