@@ -35,7 +35,7 @@
 #define AHEAD_TOTAL 128
 /* Number of entries that are fetched together. Decompressing more at once would
  * leave the subscriber without messages for too long. */
-#define AHEAD_RUN 4
+#define AHEAD_RUN 8
 /* Number of cached entries that a session gets in one loop iteration. Larger
  * writes wake the subscriber less often. */
 #define BURST_MAX 4
@@ -261,26 +261,6 @@ share_messages(const struct deliver *d, const struct record *m, size_t n)
 	}
 }
 
-/* Decode up to `max` consecutive messages of one topic into `m`, and return
- * their number. The result is 0 at the end of the entry. */
-static size_t
-read_run(struct entry_reader *reader, struct record *m, size_t max)
-{
-	struct entry_reader before = *reader;
-	size_t n = 0;
-
-	for (; n < max && entry_next(reader, &m[n]) == BK_OK;
-	     before = *reader) {
-		if (m[n].type != REC_MSG)
-			continue;
-		if (m[n].topic != m->topic)
-			break;
-		n++;
-	}
-	*reader = before;
-	return (n);
-}
-
 /* Send a session its messages from one entry. Return false if it becomes
  * blocked. */
 static bool
@@ -305,7 +285,7 @@ send_entry(struct sub_session *a, struct entry_reader *reader,
 		c->resume.left = reader->left;
 		if (wants_more && !window_open(a))
 			return (false);
-		n = read_run(reader, m,
+		n = entry_next_run(reader, m,
 		    wants_more ? window_capacity(a, DELIVER_MAX) : DELIVER_MAX);
 		if (n == 0)
 			break;
@@ -433,6 +413,10 @@ use_entry(struct sub_session *a, enum bk_status status,
 		return (false);
 	} else {
 		c->entries++;
+		/* A long backlog must not displace the rest of the cache. The
+		 * next read then also reuses memory that the CPU has cached. */
+		if (c->entries > AHEAD_MAX && a->deliver->nbehind == 1)
+			log_demote(a->deliver->log, c->hits[c->i].pos);
 	}
 	next_hit(c);
 	return (true);

@@ -164,6 +164,17 @@ cache_find(struct cache *c, uint32_t key, struct bk_shard_position pos)
 	return (k);
 }
 
+void
+cache_demote(struct cache *c, uint32_t key, struct bk_shard_position pos)
+{
+	struct cached_entry *k = *slot(c, key, pos);
+
+	if (k != NULL) {
+		TAILQ_REMOVE(&c->lru, k, lru_link);
+		TAILQ_INSERT_TAIL(&c->lru, k, lru_link);
+	}
+}
+
 struct cache *
 cache_new(size_t bytes)
 {

@@ -48,5 +48,7 @@ void cache_add(struct cache *c, struct cached_entry *k);
  * current loop iteration, the caller must take a reference. */
 struct cached_entry *cache_find(struct cache *c, uint32_t key,
     struct bk_shard_position pos);
+/* Make the entry at a position, if it is cached, the next one to be evicted. */
+void cache_demote(struct cache *c, uint32_t key, struct bk_shard_position pos);
 
 #endif

@@ -148,6 +148,9 @@ struct log_read *log_read(struct log *l, struct bk_shard_position pos,
 /* Return an entry if it is cached, or else NULL. The entry is valid until control
  * returns to the event loop. */
 const struct log_entry *log_cached(struct log *l, struct bk_shard_position pos);
+/* Note that an entry will probably not be read again, so that the cache evicts it
+ * before any other. */
+void log_demote(struct log *l, struct bk_shard_position pos);
 /* Cancel a read, so that its callback is not called. r may be NULL. */
 void log_read_cancel(struct log_read *r);
 /* Return the position that follows the given one in a sequential scan. */

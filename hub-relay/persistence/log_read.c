@@ -515,6 +515,12 @@ log_cached(struct log *l, struct bk_shard_position pos)
 }
 
 void
+log_demote(struct log *l, struct bk_shard_position pos)
+{
+	cache_demote(l->cache, l->cache_key, pos);
+}
+
+void
 log_read_cancel(struct log_read *r)
 {
 	if (r == NULL)

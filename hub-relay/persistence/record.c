@@ -15,7 +15,9 @@
 #define ENTRY_VERSION 2
 #define VARINT_MAX 10
 #define NUMBERS_MAX 10 /* maximum numeric fields per record */
-#define FLAG_SET 1     /* encoding of true in the fields `open` and `last` */
+/* How far ahead entry_next_run() loads an entry into the CPU cache. */
+#define PREFETCH_BYTES 2048
+#define FLAG_SET 1 /* encoding of true in the fields `open` and `last` */
 
 enum {
 	HAS_TOPIC = 1 << 0,
@@ -200,44 +202,54 @@ get_fields(struct bk_bytes bytes, struct record *r)
 	return (bk_cursor_done(&c));
 }
 
-/* Decode the REC_MSG at the cursor, which is faster than with get_fields().
- * Return false if the record is malformed. */
-static bool
-get_message(struct bk_cursor *c, struct record *r)
+/* Decode the record at p if it is a well-formed REC_MSG, which is faster than with
+ * get_fields(). Return the position after the record, or else NULL. The bytes up
+ * to `limit` are readable. Only the fields of a REC_MSG are set, and the producer
+ * and number only if `numbered` is true. */
+static inline __attribute__((always_inline)) const uint8_t *
+get_message(const uint8_t *p, const uint8_t *limit, bool numbered,
+    struct record *r)
 {
-	static const struct record empty = {.type = REC_MSG};
-	const uint8_t *p, *end;
-	uint64_t len, topic, time_ms;
+	const uint8_t *end;
+	uint64_t len, topic, id, producer, number, time_ms;
 
-	if ((p = bk_varint_get(c->p + 1, c->end, &len)) == NULL ||
-	    len > (uint64_t)(c->end - p))
-		return (false);
+	if (p == limit || *p != REC_MSG ||
+	    (p = bk_varint_get(p + 1, limit, &len)) == NULL ||
+	    len > (uint64_t)(limit - p))
+		return (NULL);
 	end = p + len;
-	memcpy(r, &empty, sizeof(*r));
 	p = bk_varint_get(p, end, &topic);
-	p = bk_varint_get(p, end, &r->id);
-	p = bk_varint_get(p, end, &r->producer);
-	p = bk_varint_get(p, end, &r->number);
+	p = bk_varint_get(p, end, &id);
+	p = bk_varint_get(p, end, &producer);
+	p = bk_varint_get(p, end, &number);
 	p = bk_varint_get(p, end, &time_ms);
 	if (p == NULL || topic >= UINT32_MAX || time_ms > INT64_MAX)
-		return (false);
+		return (NULL);
+	r->type = REC_MSG;
 	r->topic = (uint32_t)topic;
+	r->id = id;
+	if (numbered) {
+		r->producer = producer;
+		r->number = number;
+	}
 	r->time_ms = (int64_t)time_ms;
 	r->body = (struct bk_bytes){p, (size_t)(end - p)};
-	c->p = end;
-	return (true);
+	return (end);
 }
 
 enum bk_status
 entry_next(struct entry_reader *e, struct record *r)
 {
+	static const struct record empty;
+	const uint8_t *next;
 	struct bk_bytes bytes;
 	uint8_t type;
 
 	if (e->left == 0)
 		return (bk_cursor_done(&e->at) ? BK_ENOENTRY : BK_EBADMETA);
-	if (e->at.p < e->at.end && *e->at.p == REC_MSG &&
-	    get_message(&e->at, r)) {
+	memcpy(r, &empty, sizeof(*r));
+	if ((next = get_message(e->at.p, e->at.end, true, r)) != NULL) {
+		e->at.p = next;
 		e->left--;
 		return (BK_OK);
 	}
@@ -245,9 +257,36 @@ entry_next(struct entry_reader *e, struct record *r)
 	bytes = bk_cursor_bytes(&e->at, bk_cursor_varint(&e->at));
 	if (e->at.failed || type < REC_TOPIC || type >= NTYPES)
 		return (BK_EBADMETA);
-	*r = (struct record){.type = type};
+	r->type = type;
 	if (!get_fields(bytes, r))
 		return (BK_EBADMETA);
 	e->left--;
 	return (BK_OK);
+}
+
+size_t
+entry_next_run(struct entry_reader *e, struct record *m, size_t max)
+{
+	struct entry_reader after;
+	const uint8_t *next;
+	size_t n = 0;
+
+	while (n < max && e->left > 0) {
+		if (e->at.end - e->at.p > PREFETCH_BYTES)
+			__builtin_prefetch(e->at.p + PREFETCH_BYTES);
+		next = get_message(e->at.p, e->at.end, false, &m[n]);
+		if (next != NULL && m[n].topic == m->topic) {
+			e->at.p = next;
+			e->left--;
+			n++;
+			continue;
+		}
+		after = *e;
+		if (entry_next(&after, &m[n]) != BK_OK ||
+		    (m[n].type == REC_MSG && m[n].topic != m->topic))
+			break;
+		*e = after;
+		n += m[n].type == REC_MSG;
+	}
+	return (n);
 }

@@ -90,5 +90,10 @@ enum bk_status entry_open(struct entry_reader *e, struct bk_bytes payload);
 /* Decode the next record, whose name and body point into the payload. Return
  * BK_OK, BK_ENOENTRY after the last record, or BK_EBADMETA. */
 enum bk_status entry_next(struct entry_reader *e, struct record *r);
+/* Decode up to `max` consecutive messages of one topic into `m`, and skip the
+ * records of other types. Return the number of messages, which is 0 at the end of
+ * the entry and at a malformed record. Only the fields that delivery needs are
+ * set: type, topic, id, time_ms and body. */
+size_t entry_next_run(struct entry_reader *e, struct record *m, size_t max);
 
 #endif

@@ -147,6 +147,38 @@ test_each_type(void)
 }
 
 static void
+test_runs(void)
+{
+	static const struct record list[] = {
+	    {.type = REC_MSG, .topic = 1, .id = 1},
+	    {.type = REC_POS, .topic = 2, .id = 9, .name = BYTES("me")},
+	    {.type = REC_MSG, .topic = 1, .id = 2, .body = BYTES("two")},
+	    {.type = REC_MSG, .topic = 2, .id = 3, .producer = UINT64_MAX},
+	    {.type = REC_MSG, .topic = 2, .id = 4, .time_ms = 5},
+	};
+	struct bk_buf records = {0}, whole = {0};
+	struct entry_reader e;
+	struct record m[4];
+
+	tap_case("a run has the consecutive messages of one topic");
+	for (size_t i = 0; i < 5; i++)
+		if (record_put(&list[i], &records) == -1)
+			abort();
+	is_int(entry_open(&e, entry(&whole, 6, bk_buf_content(&records))),
+	    BK_OK, "an entry that lacks its last record opens");
+	ok(entry_next_run(&e, m, 4) == 2 && m[0].id == 1 && m[1].id == 2 &&
+		bk_bytes_equal(m[1].body, list[2].body),
+	    "a run skips other records and ends before another topic");
+	ok(entry_next_run(&e, m, 1) == 1 && m[0].topic == 2 && m[0].id == 3,
+	    "a run ends at its limit");
+	ok(entry_next_run(&e, m, 4) == 1 && m[0].id == 4 && m[0].time_ms == 5,
+	    "the next run continues there");
+	is_int(entry_next_run(&e, m, 4), 0, "the missing record yields no run");
+	bk_buf_fini(&records);
+	bk_buf_fini(&whole);
+}
+
+static void
 test_entry_header(void)
 {
 	uint8_t head[ENTRY_HEAD];
@@ -235,6 +267,7 @@ main(void)
 {
 	test_entry_header();
 	test_each_type();
+	test_runs();
 	test_malformed();
 	return (tap_done());
 }

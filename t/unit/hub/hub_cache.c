@@ -1,0 +1,56 @@
+/* hub_cache.c - tests the order in which the hub's entry cache evicts entries. */
+#include "hub-relay/persistence/cache.h"
+
+#include "t/lib/tap.h"
+
+#include <stdlib.h>
+
+#define KEY 1
+#define SIZE 1000
+#define CAPACITY 4
+
+static struct bk_shard_position
+position(uint32_t entry)
+{
+	return ((struct bk_shard_position){1, entry});
+}
+
+static void
+add(struct cache *c, uint32_t entry)
+{
+	struct cached_entry *k = cached_new(KEY, calloc(1, SIZE), SIZE);
+
+	if (k == NULL)
+		abort();
+	k->entry.pos = position(entry);
+	cache_add(c, k);
+	cached_unref(k);
+}
+
+static bool
+has(struct cache *c, uint32_t entry)
+{
+	return (cache_find(c, KEY, position(entry)) != NULL);
+}
+
+int
+main(void)
+{
+	struct cache *c =
+	    cache_new(CAPACITY * (sizeof(struct cached_entry) + SIZE));
+
+	if (c == NULL)
+		abort();
+	tap_case("demoted entries do not displace other entries");
+	for (uint32_t entry = 0; entry < 20; entry++) {
+		add(c, entry);
+		if (entry >= CAPACITY - 1)
+			cache_demote(c, KEY, position(entry));
+	}
+	cache_demote(c, KEY, position(100));
+	ok(has(c, 0) && has(c, 1) && has(c, 2), "the oldest entries remain");
+	ok(!has(c, 18), "a demoted entry is evicted first");
+	ok(has(c, 19), "a demoted entry remains until its space is needed");
+	cache_free(c);
+	return (tap_done());
+}
