@@ -13,9 +13,9 @@
 
 #include <stdlib.h>
 
-/* Two steps fit within UNSTORED_MAX, so delivery continues while a position is
- * being stored. */
-#define POSITION_STEP 4000
+/* Each step costs the bookies a sync. The step is below UNSTORED_MAX, so that
+ * delivery continues while a position is being stored. */
+#define POSITION_STEP 7000
 #define FIRST_SIZE 64
 
 static struct sub *
