@@ -15,6 +15,7 @@
 #include "tool/stream/async_stdout.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -22,6 +23,9 @@
 #include <unistd.h>
 
 #define HIGH_WATER (1 << 20)
+/* The capacity of a pipe that has carried PIPE_GROW_AFTER bytes of output. */
+#define PIPE_CAPACITY (128 << 10)
+#define PIPE_GROW_AFTER (16 << 20)
 #define POLL_MIN (1 * BK_MS)
 #define POLL_MAX (100 * BK_MS)
 /* How long the consumer has to drain the pipe after a signal or an error. */
@@ -40,6 +44,10 @@ struct output {
 	struct sink sink; /* must be the first member */
 	enum ack ack;
 	struct bk_async_stdout *stream;
+	struct bk_buf *buf; /* the stream's buffer of unwritten output */
+	/* A message is printed as its body and one delimiter byte, and ack_fd.c
+	 * need not track it. */
+	bool lines;
 	/* reads the acknowledged ids; NULL without --ack fd:N */
 	struct ack_fd *acks;
 	/* Ring buffer of the unacknowledged messages. With --ack fd:N, a
@@ -56,6 +64,7 @@ struct output {
 	int64_t pause;      /* delay until the next poll */
 	struct topics full; /* topics paused until the output drains */
 	bool failed;        /* true after an error; output has stopped */
+	bool pipe_grown;
 	bool finishing, finished;
 	/* when shutdown stops waiting for the consumer, in monotonic ns */
 	int64_t give_up;
@@ -69,34 +78,42 @@ run_of(const struct output *o)
 
 /* The functions below track the unacknowledged messages. */
 
+/* Prepare for track_message(). Return 0, or -1 when out of memory. */
 static int
-track_message(struct output *o, struct topic *t, uint64_t id, size_t len)
+expect_message(struct output *o, struct topic *t, uint64_t id)
 {
-	o->put += len;
-	if (o->ack == ACK_NONE)
-		return (0);
+	struct pending_message *ring;
+
 	if (o->ack == ACK_FD && ack_fd_expect(o->acks, t, id) == -1)
 		return (-1);
-	if (o->count == o->cap) {
-		struct pending_message *ring = bk_ring_grow(o->ring,
-		    sizeof(*ring), &o->first, &o->cap, 256);
-
-		if (ring == NULL)
-			return (-1);
-		o->ring = ring;
-	}
-	o->ring[(o->first + o->count++) & (o->cap - 1)] =
-	    (struct pending_message){t, id, o->put - len, o->put};
-	t->busy++;
+	if (o->ack == ACK_NONE || o->count < o->cap)
+		return (0);
+	ring = bk_ring_grow(o->ring, sizeof(*ring), &o->first, &o->cap, 256);
+	if (ring == NULL)
+		return (-1);
+	o->ring = ring;
 	return (0);
+}
+
+/* Record that a message of `len` bytes was appended to the output. */
+static inline void
+track_message(struct output *o, struct topic *t, uint64_t id, size_t len)
+{
+	uint64_t start = o->put;
+
+	o->put += len;
+	if (o->ack == ACK_NONE)
+		return;
+	o->ring[(o->first + o->count++) & (o->cap - 1)] =
+	    (struct pending_message){t, id, start, start + len};
+	t->busy++;
 }
 
 /* Tell the hub client how much output waits to be written. */
 static void
 report_queued(const struct output *o)
 {
-	bk_hub_set_queued(run_of(o)->hubs->hub,
-	    bk_buf_len(bk_async_stdout_buf(o->stream)));
+	bk_hub_set_queued(run_of(o)->hubs->hub, bk_buf_len(o->buf));
 }
 
 /* Return true if the oldest tracked message ends within the first `taken` bytes
@@ -146,7 +163,7 @@ acknowledge_complete(struct output *o)
 static void
 withdraw_unwritten(struct output *o)
 {
-	struct bk_buf *out = bk_async_stdout_buf(o->stream);
+	struct bk_buf *out = o->buf;
 	const struct pending_message *last;
 
 	for (; o->count > 0; o->count--, o->withdrawn++) {
@@ -206,23 +223,24 @@ on_poll(void *arg)
 
 /* The functions below implement struct sink_ops for standard output. */
 
-static bool
-accept_message(struct sink *s, struct topic *t,
+/* Output any message. This is not inlined, to keep accept_message() cheap. */
+static __attribute__((noinline)) bool
+put_message(struct sink *s, struct topic *t,
     const struct bk_hub_response *delivery)
 {
 	struct output *o = (struct output *)s;
-	struct bk_buf *out = bk_async_stdout_buf(o->stream);
+	struct bk_buf *out = o->buf;
 	size_t before = bk_buf_len(out);
 
 	if (o->failed)
 		return (false);
 	if (print_message(s->run->o, t, delivery, out) == -1 ||
-	    track_message(o, t, delivery->message.id,
-		bk_buf_len(out) - before) == -1) {
+	    expect_message(o, t, delivery->message.id) == -1) {
 		bk_log(BK_LOG_ERROR, "%s", strerror(ENOMEM));
 		run_end(s->run, EX_OSERR);
 		return (false);
 	}
+	track_message(o, t, delivery->message.id, bk_buf_len(out) - before);
 	/* If earlier output is still buffered, a write and a poll are already
 	 * scheduled. */
 	if (before == 0) {
@@ -238,6 +256,30 @@ accept_message(struct sink *s, struct topic *t,
 	TAILQ_INSERT_TAIL(&o->full, t, waits);
 	t->busy++;
 	return (false);
+}
+
+static bool
+accept_message(struct sink *s, struct topic *t,
+    const struct bk_hub_response *delivery)
+{
+	struct output *o = (struct output *)s;
+	struct bk_buf *out = o->buf;
+	size_t len = delivery->message.body.len;
+	uint8_t *p;
+
+	/* Handle only the usual case here: a write is already scheduled, and the
+	 * line neither fills the buffer nor needs more memory. */
+	if (!o->lines || o->failed || len == 0 || bk_buf_len(out) == 0 ||
+	    len >= out->cap - out->end ||
+	    bk_buf_len(out) + len + 1 >= HIGH_WATER ||
+	    (o->ack != ACK_NONE && o->count == o->cap))
+		return (put_message(s, t, delivery));
+	track_message(o, t, delivery->message.id, len + 1);
+	p = out->data + out->end;
+	out->end += len + 1;
+	p[len] = (uint8_t)s->run->o->printer.framing.delim[0];
+	memcpy(p, delivery->message.body.data, len);
+	return (true);
 }
 
 static void
@@ -288,6 +330,23 @@ on_drained(void *arg)
 	}
 }
 
+/* Enlarge the pipe during a long backlog, so that hub-sub and the reader wake each
+ * other less often. The pipe must stay well below the window, because reading is
+ * noticed promptly only while further output waits. */
+static void
+grow_pipe(struct output *o)
+{
+	int capacity;
+
+	if (o->pipe_grown || o->put < PIPE_GROW_AFTER ||
+	    bk_buf_len(o->buf) < PIPE_CAPACITY * 3 / 2)
+		return;
+	o->pipe_grown = true;
+	capacity = fcntl(STDOUT_FILENO, F_GETPIPE_SZ);
+	if (capacity != -1 && capacity < PIPE_CAPACITY)
+		(void)fcntl(STDOUT_FILENO, F_SETPIPE_SZ, PIPE_CAPACITY);
+}
+
 /* The reader has made space in the pipe or socket. Once half of the tracked
  * output is written, acknowledge what was read without waiting for the next
  * poll, so that the hub refills the window in time and in large batches. */
@@ -297,9 +356,9 @@ on_progressed(void *arg)
 	struct output *o = arg;
 
 	report_queued(o);
+	grow_pipe(o);
 	if (o->failed || o->count == 0 ||
-	    bk_buf_len(bk_async_stdout_buf(o->stream)) >
-		(o->put - o->ring[o->first].start) / 2)
+	    bk_buf_len(o->buf) > (o->put - o->ring[o->first].start) / 2)
 		return;
 	(void)acknowledge_complete(o);
 	o->pause = POLL_MIN;
@@ -364,6 +423,7 @@ on_acks(void *arg)
 struct sink *
 output_new(struct run *r)
 {
+	const struct bk_printer *printer = &r->o->printer;
 	struct output *o = calloc(1, sizeof(*o));
 
 	if (o == NULL)
@@ -380,9 +440,14 @@ output_new(struct run *r)
 	    HIGH_WATER, &events, o);
 	if (o->ack == ACK_FD)
 		o->acks = ack_fd_new(r, r->o->ack_fd, on_acks, o);
-	if (o->poll_timer != NULL && o->stream != NULL &&
-	    (o->ack != ACK_FD || o->acks != NULL))
-		return (&o->sink);
-	output_free(&o->sink);
-	return (NULL);
+	if (o->poll_timer == NULL || o->stream == NULL ||
+	    (o->ack == ACK_FD && o->acks == NULL)) {
+		output_free(&o->sink);
+		return (NULL);
+	}
+	o->buf = bk_async_stdout_buf(o->stream);
+	o->lines = o->ack != ACK_FD && !printer->json &&
+	    printer->format == NULL && printer->framing.how == BK_FRAME_DELIM &&
+	    printer->framing.delim_len == 1;
+	return (&o->sink);
 }

@@ -80,55 +80,55 @@ get_bytes(const uint8_t *p, const uint8_t *end, struct bk_bytes *bytes)
 	return (p + len);
 }
 
-/* Skip a field's tag, which must be `tag` and have one or two bytes. */
-static inline const uint8_t *
-skip_tag(const uint8_t *p, const uint8_t *end, uint64_t tag)
-{
-	if (p == NULL || end - p < 2)
-		return (NULL);
-	if (tag < 0x80)
-		return (p[0] == tag ? p + 1 : NULL);
-	return (
-	    p[0] == ((tag & 0x7f) | 0x80) && p[1] == tag >> 7 ? p + 2 : NULL);
-}
-
-/* Decode a Message that has just a body, a region, a local id and a time, in
+/* Decode a Message that has just a body, a short region, a local id and a time, in
  * that order, as most messages do. Return false for any other input. The bytes up
- * to `limit` are readable, which lets the last varint be loaded as one word. */
+ * to `limit` are readable, which lets a varint be loaded as one word. */
 static bool
 decode_plain(struct bk_bytes encoded, const uint8_t *limit,
     struct bk_hub_message *m)
 {
-	const uint8_t *p = encoded.data, *end = p + encoded.len;
-	struct bk_bytes id;
-	uint64_t time_ms;
+	const uint64_t time_tag = TAG(F_MSG_TIME, BK_PB_VARINT);
+	const uint8_t *p = encoded.data, *end = p + encoded.len, *id_end;
+	struct bk_bytes body, region;
+	uint64_t id, time_ms;
 
-	p = skip_tag(p, end, TAG(F_MSG_BODY, BK_PB_BYTES));
-	p = get_bytes(p, end, &m->body);
-	p = skip_tag(p, end, TAG(F_MSG_REGION, BK_PB_BYTES));
-	p = get_bytes(p, end, &m->region);
-	p = skip_tag(p, end, TAG(F_MSG_ID, BK_PB_BYTES));
-	if ((p = get_bytes(p, end, &id)) == NULL ||
-	    bk_varint_get(skip_tag(id.data, p, TAG(F_ID_LOCAL, BK_PB_VARINT)),
-		end, &m->id) != p)
+	if (p == end || p[0] != TAG(F_MSG_BODY, BK_PB_BYTES) ||
+	    (p = get_bytes(p + 1, end, &body)) == NULL || end - p < 2 ||
+	    p[0] != TAG(F_MSG_REGION, BK_PB_BYTES) || p[1] >= 0x80 ||
+	    end - p < 2 + p[1] + 3)
 		return (false);
-	p = skip_tag(p, end, TAG(F_MSG_TIME, BK_PB_VARINT));
-	p = bk_varint_get(p, limit, &time_ms);
+	region = (struct bk_bytes){p + 2, p[1]};
+	p += 2 + region.len;
+	if (p[0] != TAG(F_MSG_ID, BK_PB_BYTES) || p[1] >= 0x80 ||
+	    p[2] != TAG(F_ID_LOCAL, BK_PB_VARINT) || end - p < 2 + p[1] + 2)
+		return (false);
+	id_end = p + 2 + p[1];
+	if (bk_varint_get(p + 3, limit, &id) != id_end ||
+	    id_end[0] != ((time_tag & 0x7f) | 0x80) ||
+	    id_end[1] != time_tag >> 7 ||
+	    bk_varint_get(id_end + 2, limit, &time_ms) != end)
+		return (false);
+	m->body = body;
+	m->region = region;
 	m->has_id = true;
+	m->id = id;
+	m->vector = (struct bk_bytes){NULL, 0};
+	m->header = (struct bk_bytes){NULL, 0};
 	m->time_ms = (int64_t)time_ms;
-	m->vector = m->header = (struct bk_bytes){NULL, 0};
-	return (p == end);
+	return (true);
 }
 
 bool
 bk_hub_deliveries_next(struct bk_cursor *batch, struct bk_bytes *encoded,
     struct bk_hub_message *m)
 {
-	const uint8_t *p = get_bytes(batch->p, batch->end, encoded);
+	struct bk_bytes bytes;
+	const uint8_t *p = get_bytes(batch->p, batch->end, &bytes);
 
 	if (p == NULL)
 		return (false);
 	batch->p = p;
-	return (decode_plain(*encoded, batch->end, m) ||
-	    bk_hub_message_decode(*encoded, m) == BK_OK);
+	*encoded = bytes;
+	return (decode_plain(bytes, batch->end, m) ||
+	    bk_hub_message_decode(bytes, m) == BK_OK);
 }
