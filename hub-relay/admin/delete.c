@@ -9,8 +9,9 @@
 #include <sysexits.h>
 
 #define REPEAT_EVERY (100 * BK_MS)
-/* How long other regions have to confirm the topic's messages. The hub may refuse
- * publishes meanwhile, so this is well below a publisher's timeout. */
+/* How long to wait for remote regions to confirm the topic's messages. The hub
+ * may refuse publishes meanwhile, so this is well below a publisher's
+ * timeout. */
 #define REGIONS_TIMEOUT (20 * BK_SECOND)
 
 static enum bk_status
@@ -27,8 +28,8 @@ request_deletion(struct query *a, const char *topic)
 	    bk_clock_now() < deadline)
 		(void)bk_loop_run_until(a->hubs->loop, &never,
 		    bk_clock_now() + REPEAT_EVERY);
-	/* The topic existed a moment ago. If it is missing now, the first copy of
-	 * a resent request may have deleted it. */
+	/* The caller has just seen the topic. If it is missing now, the request
+	 * may have been resent after its first copy succeeded. */
 	return (status == BK_ENOENTRY ? BK_OK : status);
 }
 

@@ -4,7 +4,7 @@
 
 #include "hub-relay/core/options.h"
 
-/* Ask for confirmation, delete the topic o->delete and print its name. Return
+/* Ask for confirmation, delete the topic o->topic and print its name. Return
  * the exit status. */
 int delete_command(const struct options *o);
 

@@ -240,7 +240,8 @@ list_query(struct query *a, const char *address, const struct bk_hub_request *r)
 		return (BK_ENOMEM);
 	status = bk_await(&a->wait, a->hubs->loop);
 	/* BK_EOUTCOME means that the request may have taken effect. Only a
-	 * deletion has an effect. */
+	 * deletion changes anything, so for other queries report an unreachable
+	 * hub. */
 	if (status == BK_EOUTCOME && r->query != BK_QUERY_DELETE)
 		return (BK_EUNREACHABLE);
 	return (status);

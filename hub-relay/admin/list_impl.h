@@ -20,9 +20,9 @@ struct query {
  * status. */
 int list_with_hubs(const struct options *o,
     int (*fn)(const struct options *o, struct query *a));
-/* Fetch the state of a topic, which points into a->result. t->first is valid
- * only if `with_first` is true. Return EX_OK, or the exit status after logging
- * the error. */
+/* Fetch a topic's state into `t`, whose fields then point into a->result.
+ * t->first is valid only if `with_first` is true. Return EX_OK, or the exit
+ * status after logging the error. */
 int list_topic_state(struct query *a, const char *topic, bool with_first,
     struct bk_hub_topic_state *t);
 /* Print a table's header line if the output is a table on a terminal. */

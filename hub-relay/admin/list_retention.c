@@ -1,4 +1,4 @@
-/* list_retention.c - prints a topic's retention rule. */
+/* list_retention.c - prints a topic's retention policy. */
 #include "hub-relay/admin/list_impl.h"
 
 #include "tool/format/format.h"
@@ -18,7 +18,7 @@ static const struct unit sizes[] = {{1 << 30, "G"}, {1 << 20, "M"},
     {1 << 10, "k"}, {1, "B"}};
 static const struct unit counts[] = {{1, ""}};
 
-/* Append a limit, unless it is 0, in the largest unit that is exact. */
+/* Append a nonzero limit, in the largest unit that divides it evenly. */
 static void
 put_limit(struct bk_buf *out, int64_t limit, const struct unit *unit)
 {

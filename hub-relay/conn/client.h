@@ -24,9 +24,9 @@ struct client_streams {
 	struct session_queue served;
 	/* Sessions blocked by a full output buffer. */
 	struct session_queue waiting;
-	/* The subscriptions that are connected without a session. */
+	/* The connection's parked subscriptions; see delivery/idle.c. */
 	LIST_HEAD(, idle_group) idle;
-	bool watches; /* the client has asked for the new topics of a pattern */
+	bool watches; /* the client has watched a pattern for new topics */
 	/* Replication streams to a remote region. */
 	struct repl_source_list sources;
 	/* True once the client has granted delivery credit. Such a client also
@@ -71,7 +71,8 @@ void client_flush(struct client *c);
  * messages. A shared subscription's client passes them on to its workers. */
 typedef bool client_test_fn(void *arg, const struct client *c);
 bool client_all_peers(const struct client *c, client_test_fn *test, void *arg);
-/* Return true if this is the client of a shared subscription. */
+/* Return true if this is the internal client that consumes a shared
+ * subscription on behalf of its workers. */
 bool client_is_shared(const struct client *c);
 /* Return true if the connection has ended or the peer has closed its side. */
 bool client_is_gone(struct client *c);
@@ -86,8 +87,9 @@ struct client_streams *client_streams(struct client *c);
 void client_end(struct client *c, const char *why);
 
 /* Probe the connection, so that a peer that vanished without closing it is
- * detected within seconds, and let missing heartbeats end it. Call this when a
- * second client requests a subscription that this client holds. */
+ * detected within seconds. Also mark it as contested, so that the hub closes it
+ * if its heartbeats stop. Call this when a second client requests a
+ * subscription that this client holds. */
 void client_probe(struct client *c);
 
 /* Return true if the peers file allows the client to subscribe to the topic. */

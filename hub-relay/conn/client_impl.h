@@ -29,26 +29,33 @@ enum {
  * see network/standby.c and network/share.c. */
 struct consumer {
 	uint64_t name; /* hash of the subscriber name, or 0 */
-	/* Another consumer could take over this connection's messages. */
+	/* Another client has requested one of this connection's subscriptions,
+	 * or the connection is a worker of a shared subscription. */
 	bool contested;
-	bool beats;       /* the client has promised heartbeats */
-	unsigned silence; /* ticks since its last input */
-	int unread;       /* bytes in the socket when it was last examined */
+	bool beats;       /* the client sends heartbeats */
+	unsigned silence; /* seconds since its last input */
+	int unread;       /* unread bytes in the socket at the last check */
 	bool is_standby;
-	bool attaches;       /* as a standby, it never creates a subscription */
-	int64_t soon, later; /* when to notify the standby, or 0 */
+	/* All of its requests as a standby had the mode BK_HUB_ATTACH, so they
+	 * cannot create a subscription. */
+	bool attaches;
+	/* When to tell the standby to retry, after the short and the long delay
+	 * of standby.c. 0 means that no such notification is due. */
+	int64_t soon, later;
 	LIST_ENTRY(client) waiting;
 	LIST_HEAD(, worker) workers;
 	/* The workers that were passed over because the connection could not
 	 * accept a message. */
 	struct workers stalled;
-	/* The unacknowledged messages of all its workers. */
+	/* The size and number of the messages that the connection's workers
+	 * have not acknowledged. */
 	size_t held_bytes;
 	uint32_t nheld;
 	uint32_t credit; /* the limit on `nheld` */
 };
 
-/* The far end of a client that is part of the hub and has no socket. */
+/* The buffer and callbacks that replace the socket of an internal client, which
+ * is a client that runs inside the hub. */
 struct internal_client {
 	struct bk_buf out;
 	/* Implements client_full(). */
@@ -95,9 +102,9 @@ struct server {
 	uint64_t peers_generation;
 };
 
-/* Create a client whose output goes to `internal`. To close it, set its
- * `internal` field to NULL and drop the reference. Return NULL when out of
- * memory. */
+/* Create an internal client, whose output goes to `internal`. To close the
+ * client, set its `internal` field to NULL and call client_unref(). Return NULL
+ * when out of memory. */
 struct client *client_new_internal(struct server *s,
     struct internal_client *internal);
 /* Mark the connection as coming from another hub rather than from a client. */

@@ -64,7 +64,8 @@ struct hub {
 	/* Default limit on a subscriber's unconsumed messages; 0 means no
 	 * limit. */
 	uint32_t default_window;
-	/* Much memory was freed, and should be returned to the system. */
+	/* A large amount of memory was freed, and the heap should be
+	 * trimmed. */
 	bool trim_due;
 	size_t catchups; /* number of struct catchup in all shards */
 	struct hub_counters counters;

@@ -66,8 +66,9 @@ struct region_item {
 	 * has stored, identified by its id in the source region. */
 	uint64_t last;
 	bool removed; /* in an INTEREST: stop sending this topic */
-	/* In an INTEREST: `topic` is the glob of a pattern, and `grant` limits it
-	 * (see pattern.h). A pattern that is added twice must be removed twice. */
+	/* In an INTEREST: the item is a pattern, whose glob is in `topic` and
+	 * whose grant is in `grant`; see pattern.h. A pattern that is added
+	 * twice must be removed twice. */
 	bool is_pattern;
 	struct bk_bytes grant;
 };

@@ -25,19 +25,19 @@
 /* Maximum number of sessions that share_messages() checks per call. */
 #define SHARE_MAX 64
 #define KEPT_MAX 4096
-/* A session does not keep a struct catchup that lists more entries than this,
- * unless few sessions are behind. */
+/* A blocked or queued session frees a struct catchup that has space for more
+ * than KEPT_HITS_MAX hits, unless the hub has at most KEPT_FEW such structs. */
 #define KEPT_HITS_MAX 128
 #define KEPT_FEW 16
 /* Limits on the entries that are read ahead into the cache, for one session and
  * for the whole hub. */
 #define AHEAD_MAX 32
 #define AHEAD_TOTAL 128
-/* Number of entries that are fetched together. Decompressing more at once would
- * leave the subscriber without messages for too long. */
+/* Number of entries that are read ahead together. Decompressing more at once
+ * would leave the subscriber without messages for too long. */
 #define AHEAD_RUN 8
-/* Number of cached entries that a session gets in one loop iteration. Larger
- * writes wake the subscriber less often. */
+/* Maximum number of cached entries that a session gets in one loop iteration.
+ * Larger writes wake the subscriber less often. */
 #define BURST_MAX 4
 
 struct catchup {
@@ -45,16 +45,17 @@ struct catchup {
 	struct log_read *read;
 	struct index_hit *hits;
 	size_t n, i, size;
-	size_t ahead;   /* the entries of earlier hits have been requested */
+	size_t ahead;   /* first hit whose entry is not requested yet */
 	size_t entries; /* number of entries that have been sent */
-	/* The next hits are requested before the current ones are used up.
-	 * `early` is true while such a request is pending, and `early_status` is
-	 * its result. */
+	/* The next index hits are requested before the current ones are used
+	 * up. `early` is true while such a request is pending, and
+	 * `early_status` is its result. */
 	bool early;
 	enum bk_status early_status;
 	bool awaits_hits; /* all hits are used up, and `early` is true */
-	/* Where to continue in the entry of hits[i]. This is valid only if the
-	 * entry has `len` bytes, because compaction may have shortened it. */
+	/* Where to continue in the entry of hits[i]. The offset is valid only
+	 * if the entry still has `len` bytes, because compaction may have
+	 * shortened it. */
 	struct {
 		size_t len, offset;
 		uint32_t left;
@@ -109,8 +110,9 @@ catchup_stop(struct sub_session *a)
 	arm_timer(a->deliver);
 }
 
-/* Stop reading for now. No entry may be being read, and the caller must change the
- * session's state next. */
+/* Pause a session's catch-up, and keep its struct catchup if the limits allow.
+ * No entry read may be pending, and the caller must then change the session's
+ * state. */
 static void
 suspend(struct sub_session *a)
 {
@@ -278,7 +280,8 @@ send_entry(struct sub_session *a, struct entry_reader *reader,
 		reader->at.p = payload.data + c->resume.offset;
 		reader->left = c->resume.left;
 	}
-	/* After its own messages, the session reads on for other sessions. */
+	/* If other sessions are behind, decode the rest of the entry for
+	 * them. */
 	while ((wants_more = a->next <= c->hits[c->i].last) || d->nbehind > 1) {
 		c->resume.len = payload.len;
 		c->resume.offset = (size_t)(reader->at.p - payload.data);
@@ -306,7 +309,7 @@ on_read_ahead(void *arg, enum bk_status status, const struct log_entry *entry)
 }
 
 /* Request a session's next entries, so that they are cached when it needs them.
- * The distance grows as the session gets through its entries. */
+ * The read-ahead distance grows with the number of entries already sent. */
 static void
 read_ahead(struct sub_session *a)
 {
@@ -413,8 +416,9 @@ use_entry(struct sub_session *a, enum bk_status status,
 		return (false);
 	} else {
 		c->entries++;
-		/* A long backlog must not displace the rest of the cache. The
-		 * next read then also reuses memory that the CPU has cached. */
+		/* Evict the entries of a long backlog first, so that they do
+		 * not displace the rest of the cache. The next read then also
+		 * reuses memory that is in the CPU cache. */
 		if (c->entries > AHEAD_MAX && a->deliver->nbehind == 1)
 			log_demote(a->deliver->log, c->hits[c->i].pos);
 	}
@@ -457,7 +461,8 @@ add_hits(struct catchup *c, const struct index_hit *hits, size_t n)
 	return (0);
 }
 
-/* Receive hits that were requested early. The session may be blocked. */
+/* Receive the index hits that read_ahead() requested. The session may have
+ * become blocked since then. */
 static void
 on_early_hits(void *arg, enum bk_status status, const struct index_hit *hits,
     size_t n)

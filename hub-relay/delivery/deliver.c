@@ -13,7 +13,7 @@
 
 #include <stdlib.h>
 
-/* Number of topics whose sessions deliver_messages() visits in parallel. */
+/* Maximum number of runs that deliver_runs() handles at a time. */
 #define RUNS_MAX 8
 
 /* Consecutive messages of one topic, and the next session to get them. */
@@ -260,7 +260,8 @@ session_block(struct sub_session *a)
 }
 
 /* Resume a blocked session if flow control now allows sending. If the
- * connection is stalled, queue the session on the connection. */
+ * connection's output buffer is full or its credit is used up, add the session
+ * to the connection's waiting queue. */
 static void
 unblock(struct sub_session *a)
 {

@@ -6,9 +6,10 @@
  * session never delays another. A session that keeps up gets each message as it
  * is stored, and one that is behind is served from the log.
  *
- * The session of an idle subscription is freed, and is recreated on demand. A
- * pointer to a session is therefore valid only until deliver_start(),
- * deliver_saved() or deliver_tick() is called.
+ * An idle subscription is "parked": it stays connected, but its session is
+ * freed and later recreated on demand. A pointer to a session is therefore
+ * valid only until deliver_start(), deliver_saved() or deliver_tick() is
+ * called.
  */
 #ifndef HUB_DELIVER_H
 #define HUB_DELIVER_H
@@ -76,7 +77,7 @@ struct session_params {
 	uint64_t generation;
 };
 /* Return the session of a subscriber on a topic, or NULL if it is not
- * connected. This recreates the session of an idle subscription. */
+ * connected. This recreates the session of a parked subscription. */
 struct sub_session *deliver_find(struct deliver *d, uint32_t topic,
     uint32_t subscriber);
 /* Return the client that is connected to a subscription, or NULL. Unlike
@@ -90,7 +91,8 @@ struct client *session_client(const struct sub_session *a);
 uint32_t session_client_id(const struct sub_session *a);
 uint32_t session_subscriber(const struct sub_session *a);
 /* Return a topic's session after `a`, or its first one if `a` is NULL. Return
- * NULL after the last. */
+ * NULL after the last. Parked subscriptions and the placeholders of evicted
+ * sessions are skipped. */
 struct sub_session *deliver_next(const struct deliver *d, uint32_t topic,
     const struct sub_session *a);
 bool session_is_native(const struct sub_session *a);
@@ -130,9 +132,9 @@ uint64_t deliver_position(struct sub_session *a);
 /* Return how many messages a session has consumed since its position was last
  * appended to the shard's log. */
 uint32_t deliver_unlogged(const struct sub_session *a);
-/* Call deliver_logged() when a session's position is appended to the log, and
- * deliver_saved() when that record is stored. The first function returns the
- * number of messages that the record covers, and the second takes it. */
+/* Call deliver_logged() when a session's position is appended to the log. It
+ * returns the number of messages that the record covers. Pass that number to
+ * deliver_saved() when the record is stored. */
 uint32_t deliver_logged(struct sub_session *a);
 void deliver_saved(struct sub_session *a, uint32_t messages);
 /* While `throttled` is true, send nothing to sessions whose latest consume
@@ -164,7 +166,8 @@ bool deliver_shares_conn(const struct deliver *d);
 /* Send a warning text to every connected subscriber, except Apache clients,
  * whose protocol has no such message. */
 void deliver_notice_all(struct deliver *d, const char *text);
-/* Retry the catch-up reads that failed, and free unused memory. Call this once a second. */
+/* Retry the catch-up reads that failed, park idle subscriptions and free unused
+ * memory. Call this once a second. */
 void deliver_tick(struct deliver *d);
 /* Return the number of connected subscriptions. */
 size_t deliver_count(const struct deliver *d);

@@ -2,8 +2,9 @@
  * deliver_client.c - manages the sessions of one connection, across all shards.
  *
  * A connection lists its sessions in two queues: those being served, and those
- * waiting for its output buffer to drain or for credit. Waiting sessions are resumed a few at
- * a time and in order, so the cost does not depend on how many are waiting.
+ * waiting for its output buffer to drain or for credit. Waiting sessions are
+ * resumed a few at a time and in order, so the cost does not depend on how many
+ * are waiting.
  */
 #include "hub-relay/delivery/deliver_impl.h"
 

@@ -51,9 +51,9 @@ struct sub_session {
 	struct client *client;
 	union {
 		uint64_t generation; /* valid in SESSION_WAITING */
-		/* In all other states, the session's place in the log, or NULL.
-		 * It exists in SESSION_READING, and may be kept in
-		 * SESSION_BLOCKED and SESSION_QUEUED. */
+		/* The catch-up state, or NULL; valid in every state except
+		 * SESSION_WAITING. It always exists in SESSION_READING, and may
+		 * be kept in SESSION_BLOCKED and SESSION_QUEUED. */
 		struct catchup *catchup;
 	};
 	struct filter *filter; /* NULL if there is no filter */
@@ -87,7 +87,7 @@ struct sub_session {
 	uint8_t failures; /* failed log reads since a message was last sent */
 	bool behind : 1, moved : 1, is_transient : 1, is_native : 1,
 	    is_remote : 1, paused : 1;
-	bool waits; /* waits until its connection is not stalled */
+	bool waits; /* is in its connection's `waiting` queue */
 };
 
 /* The parked subscriptions of a shard; see idle.c. */
@@ -188,9 +188,10 @@ void session_table_fini(struct deliver *d);
 
 /* idle.c */
 
-/* Park and free a session if it is idle. */
+/* If a session is idle, park its subscription and free the session. */
 void idle_park(struct sub_session *a);
-/* Recreate the session of a subscription. Return NULL if it is not parked. */
+/* Recreate the session of a parked subscription. Return NULL if the
+ * subscription is not parked, or when out of memory. */
 struct sub_session *idle_wake(struct deliver *d, uint32_t topic,
     uint32_t subscriber);
 /* Recreate the sessions of all parked subscriptions of a topic. */

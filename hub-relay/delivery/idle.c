@@ -2,10 +2,11 @@
  * idle.c - keeps idle subscriptions connected without a session.
  *
  * A session is idle when its subscriber has consumed every message and that
- * position is stored. The session then has no state of its own, so it is
- * "parked": it is freed, and sub.idle refers to a group that describes the
- * connection. One group serves all topics of a shard that a subscriber reads on
- * that connection. A new message or deliver_find() recreates the session.
+ * position is stored. The session then has no state of its own, so the
+ * subscription is "parked": the session is freed, and sub.idle refers to a
+ * group that describes the connection. One group serves all topics of a shard
+ * that a subscriber reads with the same settings on that connection. A new
+ * message or deliver_find() recreates the session.
  *
  * When a connection closes, its groups are only marked as closed, which takes
  * constant time. Each subscription leaves such a group when it is next used.
@@ -231,8 +232,8 @@ wake(struct idle_group *g, uint32_t topic, struct sub *sub)
 	if (a == NULL) {
 		client_end(g->client, "out of memory");
 	} else {
-		/* Any later message has yet to be passed to
-		 * deliver_messages(). */
+		/* deliver_messages() has not yet been called for any unconsumed
+		 * message, so no catch-up is needed. */
 		a->behind = false;
 		a->catchup = NULL;
 		session_set_state(a, SESSION_LIVE);
@@ -349,7 +350,8 @@ idle_end_all(struct deliver *d, const char *why)
 		client_end(g->client, why);
 		group_close(g);
 	}
-	/* The final snapshot must have the corrected delivery attempts. */
+	/* Undo the delivery attempts that attaching counted, before the final
+	 * snapshot stores them. */
 	visit_all(d, NULL);
 }
 

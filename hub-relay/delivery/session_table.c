@@ -154,8 +154,8 @@ session_table_find(const struct deliver *d, uint32_t topic, uint32_t subscriber,
 	return (NULL);
 }
 
-/* Sessions cannot move, so only the end of the pool can be freed. The free list
- * is sorted, so that new sessions leave that end unused. */
+/* Sessions cannot move, so only the end of the pool can be freed. Rebuild the
+ * free list in ascending order, so that new sessions leave that end unused. */
 void
 session_table_trim(struct deliver *d)
 {

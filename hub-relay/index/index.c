@@ -142,9 +142,9 @@ put_topic(const struct index *ix, struct segment_writer *w, struct head head,
 	return (0);
 }
 
-/* Return the size of the messages of the topics in `heads`. Unlike ix->bytes, it
- * excludes removed topics, whose bytes a reclamation pass would attribute to
- * the other topics. */
+/* Return the total size of the messages of the topics in `heads`. Unlike
+ * ix->bytes, this excludes removed topics. Otherwise a reclamation pass would
+ * attribute their bytes to the remaining topics. */
 static uint32_t
 bytes_of(const struct index *ix, const struct head *heads, size_t n)
 {

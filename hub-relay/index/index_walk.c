@@ -8,7 +8,7 @@
  * first, and finally the open segment. Segments that are finished in the
  * meantime are handled in the same way.
  *
- * Following every link would take longer the more messages wait. After a few
+ * Following every link takes time in proportion to the backlog. After a few
  * links, the walk therefore also probes segments much further back. If a probed
  * segment has messages of the topic, the walk continues from there, and returns
  * to the skipped links only when it needs their messages.
@@ -51,9 +51,9 @@ struct index_walk {
 	 * top. */
 	struct pending_segment *pending;
 	size_t npending;
-	/* Topic numbers are reused, so a probe may find messages of an earlier
-	 * topic. Their lower ids identify them only if `from` starts as an id of
-	 * the current topic. */
+	/* False if the walk started at id 0. Topic numbers are reused, so a
+	 * probe may find messages of an earlier topic. The walk can recognize
+	 * those only by their ids being below `from`. */
 	bool may_probe;
 	unsigned links;  /* links followed, up to LINKS_BEFORE_PROBE */
 	unsigned misses; /* consecutive probes that did not find the topic */

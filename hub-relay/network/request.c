@@ -183,12 +183,12 @@ is_permitted(struct client *c, const struct bk_hub_request *r)
 	case BK_QUERY_NONE:
 		return (bk_server_conn_has_right(&c->server_conn,
 		    publishes ? BK_MAY_PUBLISH : BK_MAY_SUBSCRIBE, r->topic));
-	case BK_QUERY_MATCH: /* the shard limits the pattern to the rights */
+	case BK_QUERY_MATCH: /* match_serve() applies the client's rights */
 	case BK_QUERY_HEARTBEAT:
 	case BK_QUERY_OWNERS:
 	case BK_QUERY_CREDIT:
 		return (true);
-	case BK_QUERY_DELETE: /* removes subscriptions too */
+	case BK_QUERY_DELETE: /* also deletes the topic's subscriptions */
 		return (bk_server_conn_has_right(&c->server_conn, BK_MAY_ADMIN,
 			    r->topic) &&
 		    client_may_subscribe(c, r->topic));

@@ -1,11 +1,12 @@
 /*
  * share.c - manages the workers of shared subscriptions.
  *
- * A share exists while a subscription has workers. Its cursor is an internal
- * client, which consumes the subscription like any other. The shard therefore
- * applies its usual rules for filters, flow control, positions and exclusive
- * use. The first worker's SUBSCRIBE attaches the cursor. Those of later workers
- * are passed on with BK_SUB_QUIET, one at a time.
+ * A share (struct share) exists while a subscription has workers. Its "cursor"
+ * is an internal client, which consumes the subscription like any other client.
+ * The shard therefore applies its usual rules for filters, flow control,
+ * positions and exclusive use. The first worker's SUBSCRIBE attaches the
+ * cursor. The SUBSCRIBE requests of later workers are forwarded one at a time,
+ * with BK_SUB_QUIET so that they start no second delivery.
  *
  * The shard writes to the cursor in the middle of its own operations, so the
  * cursor's frames are handled later, from a timer.
@@ -147,7 +148,8 @@ shard_of(const struct share *g)
 	return (ours);
 }
 
-/* Free a share that has no workers. See standby.h for `orderly`. */
+/* Free a share that has no workers. `orderly` is passed to
+ * standby_client_closed(). */
 static void
 share_free(struct share *g, bool orderly)
 {
@@ -157,7 +159,8 @@ share_free(struct share *g, bool orderly)
 
 	g->cursor->internal = NULL;
 	deliver_client_closed(g->cursor);
-	/* The shard counts what the cursor has read, not what workers got. */
+	/* The shard has counted deliveries to the cursor. Replace that count
+	 * with the number of deliveries to workers. */
 	if (shard != NULL && consuming && g->n > 0)
 		shard_set_tries(shard, g->topic, g->subscriber,
 		    dispatch_oldest_deliveries(g));
@@ -183,8 +186,8 @@ leave(struct worker *w, bool orderly)
 		share_free(g, orderly);
 }
 
-/* Refuse and remove a new worker that conflicts with the others. A standby is
- * notified when the share ends. */
+/* Refuse and remove a new worker whose position or filter conflicts with the
+ * share's. If the worker is a standby, it is notified when the share ends. */
 static void
 refuse(struct worker *w, bool is_standby)
 {
@@ -219,8 +222,8 @@ dismiss(struct share *g, const struct bk_hub_response *event)
 
 /* The functions below pass requests to the shard and handle its responses. */
 
-/* Send a request as the cursor. End the cursor if the shard has left this
- * hub. */
+/* Send a request to the shard on behalf of the cursor. Close the cursor instead
+ * if this hub no longer owns the shard. */
 static void
 forward(struct share *g, struct bk_hub_request *r)
 {
@@ -253,8 +256,8 @@ map_includes(struct bk_bytes map, struct bk_bytes part)
 	return (found);
 }
 
-/* Return true if a new worker asks for another position or filter than the
- * share's other workers have. */
+/* Return true if a new worker requests a seek, or a filter that differs from
+ * the share's. */
 static bool
 conflicts(const struct share *g, const struct bk_hub_request *r)
 {

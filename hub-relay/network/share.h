@@ -1,9 +1,9 @@
 /*
  * share.h - divides the messages of a subscription among several workers.
  *
- * To its shard, a shared subscription has one ordinary consumer. Nothing about
- * sharing is stored, except that the consume position stays before the oldest
- * message that no worker has acknowledged.
+ * The shard sees a shared subscription as having one ordinary consumer, and
+ * stores nothing about the workers. The consume position stays before the
+ * oldest message that no worker has acknowledged.
  */
 #ifndef HUB_SHARE_H
 #define HUB_SHARE_H
@@ -21,9 +21,11 @@ void shares_free(struct shares *all);
 /* Examine a request for a shard that this hub owns. Return true if it came from
  * a worker and has been served; otherwise the shard must serve it. */
 bool share_serve(struct client *c, const struct bk_hub_request *r);
-/* Set the most messages that a connection's workers may hold together. */
+/* Set the maximum number of unacknowledged messages for all of a connection's
+ * workers together. */
 void share_set_credit(struct client *c, uint64_t credit);
-/* Assign more messages to a connection, as far as it can accept them. */
+/* Assign waiting messages to a connection's workers while it can accept
+ * them. */
 void share_client_resume(struct client *c);
 /* Remove the workers of a connection that has closed. */
 void share_client_closed(struct client *c);

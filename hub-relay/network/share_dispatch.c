@@ -5,10 +5,11 @@
  * either in the share's `ready` queue or held by exactly one worker. A share's
  * workers take turns, one message at a time.
  *
- * Credit belongs to a connection, which has one worker for each topic. A worker
- * whose connection cannot accept a message moves to that connection's `stalled`
- * queue. The stalled workers get the next credit in turn, so that no topic
- * starves.
+ * A connection has one worker for each topic, and all of them share its credit,
+ * which limits their unacknowledged messages. A worker whose connection cannot
+ * accept a message moves to that connection's `stalled` queue. When the
+ * connection can accept messages again, its stalled workers are served in turn,
+ * so that no topic starves.
  */
 #include "hub-relay/network/share_impl.h"
 
@@ -23,16 +24,16 @@
 #define READY_MAX ((size_t)256 * 1024)
 #define READY_MIN ((size_t)2048)
 #define READY_ALL ((size_t)32 << 20)
-/* A connection that holds this many bytes gets no further message. */
+/* A connection with this many unacknowledged bytes gets no further message. */
 #define HELD_MAX ((size_t)16 << 20)
-/* The most messages that a stalled worker gets in one turn. */
+/* Maximum number of messages that a stalled worker gets in one turn. */
 #define TURN_MAX 64
 #define RING_FIRST 4
 
 struct shared_message {
 	TAILQ_ENTRY(shared_message) next;
 	struct worker *holder; /* NULL while in the `ready` queue */
-	uint32_t deliveries;   /* how often a worker may have attempted it */
+	uint32_t deliveries;   /* times assigned, minus times returned */
 	uint32_t len;
 	uint8_t encoded[];
 };
@@ -74,8 +75,8 @@ find_slot(const struct share *g, uint64_t id)
 	return (NULL);
 }
 
-/* Queue a message. One that was assigned before goes to the front, because it
- * holds back the consume position. */
+/* Add a message to the `ready` queue. A message that was assigned before goes
+ * to the front, because it holds back the consume position. */
 static void
 enqueue(struct share *g, struct shared_message *m)
 {
@@ -130,7 +131,8 @@ dispatch_add(struct share *g, const struct bk_hub_response *delivery)
 	return (0);
 }
 
-/* Read in large steps, because each one starts with an index lookup. */
+/* The cursor reads again only when the queue is at most half full. That keeps
+ * its reads large, because each one may need an index lookup. */
 bool
 dispatch_is_full(void *arg)
 {
@@ -237,8 +239,9 @@ advance(struct share *g)
 	return (position);
 }
 
-/* A worker that has reconnected may report a message from its old connection.
- * That acknowledgement counts unless another worker holds the message now. */
+/* A worker that has reconnected may acknowledge a message that it received on
+ * its old connection. That counts unless another worker holds the message
+ * now. */
 uint64_t
 dispatch_outcomes(struct worker *w, struct bk_bytes outcomes)
 {

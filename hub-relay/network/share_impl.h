@@ -11,8 +11,8 @@
 #include "hub-relay/network/share.h"
 #include "wire/hedwig_consumer.h"
 
-/* The most messages that are delivered from the oldest unacknowledged one
- * onwards. They may all be repeated after a failover; see hub-sub(1). */
+/* Maximum number of messages that are delivered from the oldest unacknowledged
+ * one onwards. They may all be repeated after a failover; see hub-sub(1). */
 #define SHARE_GAP_MAX 100000
 
 TAILQ_HEAD(shared_messages, shared_message);
@@ -27,7 +27,8 @@ struct worker {
 	struct bk_buf request;
 	uint64_t txn_id;             /* of that request */
 	struct shared_messages held; /* assigned, and not acknowledged */
-	/* share.turns or consumer.stalled, or NULL until the worker has joined */
+	/* The queue that the worker is in: share.turns or consumer.stalled.
+	 * NULL until the worker has joined. */
 	struct workers *queue;
 };
 
@@ -38,11 +39,11 @@ struct share {
 	struct client *cursor;
 	struct internal_client internal;
 	struct workers workers;
-	struct workers turns; /* the workers that are offered messages */
+	struct workers turns; /* non-stalled workers, in round-robin order */
 	/* The worker whose SUBSCRIBE the shard is serving, or NULL. */
 	struct worker *joining;
 	bool requested; /* a SUBSCRIBE of the cursor awaits its response */
-	bool attached;  /* the cursor has the subscription */
+	bool attached;  /* the cursor is attached to the subscription */
 	bool scheduled; /* is in the queue shares.due */
 	TAILQ_ENTRY(share) due;
 	struct bk_buf filter; /* the options of the filter in use, as a Map */
@@ -69,7 +70,7 @@ struct shares {
 
 /* share.c */
 
-/* Run the share `arg` at the end of this loop iteration. */
+/* Schedule the pending work of the share `arg`, to be done from a timer. */
 void share_schedule(void *arg);
 
 /* share_dispatch.c */
@@ -83,8 +84,8 @@ bool dispatch_is_full(void *arg);
 void dispatch_start(struct worker *w);
 /* Send the queued messages to workers, and let the cursor read more. */
 void dispatch_run(struct share *g);
-/* Apply a worker's encoded outcomes. Return the new consume position, or 0 if
- * it has not changed. */
+/* Apply a worker's encoded outcomes, each of which acknowledges or returns one
+ * message. Return the new consume position, or 0 if it has not changed. */
 uint64_t dispatch_outcomes(struct worker *w, struct bk_bytes outcomes);
 /* Take all messages away from a worker that is leaving, and queue them. */
 void dispatch_revoke(struct worker *w);

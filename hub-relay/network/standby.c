@@ -2,14 +2,16 @@
  * standby.c - tells standbys when a subscription may have become available, and
  * closes the connections of frozen consumers.
  *
- * The hub keeps no state for each subscription that a standby waits for. It
- * only remembers the subscriber name of each connection. When a contested
- * connection gives up a subscription, all standbys with that name are told to
- * subscribe again. Each new refusal marks the current consumer as contested.
+ * A standby is a client that waits for a subscription that is in use. The hub
+ * does not record which subscriptions it waits for, only each connection's
+ * subscriber name. Refusing a standby marks the current consumer as
+ * "contested". When a contested consumer gives up a subscription, all standbys
+ * with the same subscriber name are told to subscribe again.
  *
- * A contested consumer that has promised heartbeats is frozen after
- * BK_HUB_SILENCE_MAX ticks without input. Ticks are counted instead of time, so
- * a stall of the hub itself counts as one second.
+ * A contested consumer that sends heartbeats counts as frozen after
+ * BK_HUB_SILENCE_MAX one-second ticks without input. The hub counts ticks
+ * instead of elapsed time, so that a stall of the hub itself counts as only one
+ * second.
  */
 #include "hub-relay/network/standby.h"
 
@@ -24,7 +26,7 @@
 
 /* The name hash of a connection that has used several subscriber names. */
 #define ANY_NAME UINT64_MAX
-/* The delay that merges the notifications for many subscriptions into one. */
+/* A short delay, so that one notification covers many subscriptions. */
 #define SOON (20 * BK_MS)
 /* The time that a consumer has to reconnect before a standby takes over. */
 #define LATER (3 * BK_SECOND)
@@ -52,7 +54,8 @@ arm(struct standbys *all, int64_t due)
 	bk_timer_set(all->wake, due - bk_clock_now());
 }
 
-/* Clear a deadline and return true if it has passed, or else arm the timer. */
+/* If a deadline has passed, clear it and return true. Otherwise arm the timer
+ * for it. */
 static bool
 expire(struct standbys *all, int64_t *due, int64_t now)
 {
@@ -112,7 +115,8 @@ observe_subscribe(struct client *c, const struct bk_hub_request *r,
 	struct consumer *k = &c->consumer;
 
 	k->name = k->name == 0 || k->name == name ? name : ANY_NAME;
-	/* The standbys must contest the subscription's new consumer. */
+	/* The subscription gets a new consumer. Make the standbys retry, so
+	 * that their refusal marks that consumer as contested. */
 	if (r->force)
 		wake(all, name, WAKE_LATER);
 	/* The request may create the subscription, perhaps after a delay. */
@@ -157,9 +161,9 @@ standby_client_closed(struct client *c, bool orderly)
 
 /* The functions below detect frozen consumers. */
 
-/* Return true if the client may have sent heartbeats that the hub is not
- * reading. If only the client's own unread output pauses the connection, the
- * heartbeats are visible as a growing number of bytes in the socket. */
+/* Return true if the client may have sent heartbeats that the hub has not read
+ * because the connection is paused. If the only reason for the pause is that
+ * the client does not read its output, check whether more input has arrived. */
 static bool
 has_unread_heartbeats(struct client *c)
 {

@@ -79,7 +79,7 @@ struct ownership {
 	void *arg;
 	struct bk_hub_list *list;
 	struct peers *peers;
-	unsigned trim_ticks; /* seconds for which the heap is still trimmed */
+	unsigned trim_ticks; /* remaining ticks on which to trim the heap */
 	struct bk_timer *timer;
 	size_t ntaking; /* shards being claimed or opened */
 	size_t nunchecked;

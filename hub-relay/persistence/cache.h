@@ -30,7 +30,8 @@ struct cached_entry {
  * ignored. They could be wrong if the metadata was restored from a backup,
  * because log positions are then used again. */
 uint32_t cache_new_key(struct cache *c);
-/* Return the counter of the bytes in flight of all logs that share the cache. */
+/* Return the counter of the bytes that are sent to the bookies but not yet
+ * acknowledged. All logs that use the cache share this counter. */
 size_t *cache_in_flight(struct cache *c);
 
 /* Return a new entry with one reference. The entry takes ownership of `data`,

@@ -29,7 +29,8 @@
  * reading one entry decompresses no other. */
 #define LOG_ENTRY_SIZE 65536
 #define LOG_IN_FLIGHT_OWN 4
-/* Enough to keep compression busy while the bookies sync. */
+/* This is large enough to keep the compression threads busy while the bookies
+ * sync. */
 #define LOG_IN_FLIGHT_BYTES ((size_t)8 << 20)
 #define LOG_LEDGER_SIZE (32 << 20)
 
@@ -116,7 +117,7 @@ void log_replay_from(struct log *l, struct bk_shard_position from,
  * fit. A record may have up to BK_HUB_FRAME_MAX bytes. */
 struct bk_buf *log_out(struct log *l);
 uint64_t log_put(struct log *l);
-/* Give format version 2 to the entry that will hold the next record. */
+/* Use format version 2 for the entry that will hold the next record. */
 void log_require_version_2(struct log *l);
 /* Finish the current entry, so that the next record starts a new one. */
 void log_end_entry(struct log *l);

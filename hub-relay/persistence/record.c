@@ -15,7 +15,7 @@
 #define ENTRY_VERSION 2
 #define VARINT_MAX 10
 #define NUMBERS_MAX 10 /* maximum numeric fields per record */
-/* How far ahead entry_next_run() loads an entry into the CPU cache. */
+/* How many bytes ahead entry_next_run() prefetches into the CPU cache. */
 #define PREFETCH_BYTES 2048
 #define FLAG_SET 1 /* encoding of true in the fields `open` and `last` */
 
@@ -202,10 +202,10 @@ get_fields(struct bk_bytes bytes, struct record *r)
 	return (bk_cursor_done(&c));
 }
 
-/* Decode the record at p if it is a well-formed REC_MSG, which is faster than with
- * get_fields(). Return the position after the record, or else NULL. The bytes up
- * to `limit` are readable. Only the fields of a REC_MSG are set, and the producer
- * and number only if `numbered` is true. */
+/* A faster alternative to get_fields() for a REC_MSG. Decode the record at p
+ * and return the position after it. Return NULL if the record has another type,
+ * is malformed or extends beyond `limit`. Other record types' fields are not
+ * cleared, and `producer` and `number` are set only if `numbered` is true. */
 static inline __attribute__((always_inline)) const uint8_t *
 get_message(const uint8_t *p, const uint8_t *limit, bool numbered,
     struct record *r)

@@ -51,8 +51,8 @@ enum record_type {
 	/* For each topic, the newest message id received from a remote region.
 	 * Fields: name and body (see repl_state.h). */
 	REC_VECTOR,
-	/* A stored pattern. Fields: id (what happened to it), name and body (see
-	 * match.c). */
+	/* A stored pattern. Fields: id (the action), name and body; see
+	 * shard/match.c. */
 	REC_PATTERN,
 };
 
@@ -74,8 +74,8 @@ struct record {
 
 /* Append an encoded record to out. Return 0, or -1 when out of memory. */
 int record_put(const struct record *r, struct bk_buf *out);
-/* Write the header of a version 1 entry to the ENTRY_HEAD bytes at p. The second
- * function changes it to version 2. */
+/* Write the header of a version 1 entry to the ENTRY_HEAD bytes at p.
+ * entry_set_version_2() changes such a header to version 2. */
 void entry_head(uint8_t *p, uint32_t nrecords, uint64_t epoch);
 void entry_set_version_2(uint8_t *p);
 

@@ -3,7 +3,8 @@
  *
  * A sink replicates the same shard of a remote region into a local shard. Each
  * remote message on a topic that has a local subscriber, or matches a local
- * pattern, is stored once and in order. The caller transports the requests and responses (see region_wire.h).
+ * pattern, is stored once and in order. The caller transports the requests and
+ * responses (see region_wire.h).
  */
 #ifndef HUB_REPL_SINK_H
 #define HUB_REPL_SINK_H

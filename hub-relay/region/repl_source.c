@@ -96,8 +96,9 @@ add_message(struct repl_source *f, const struct record *r)
 		return (0);
 	item.topic = topics_name(topics, r->topic);
 	sent = interest_find(f->interest, item.topic);
-	/* A topic that only a pattern selects has no record of what was sent.
-	 * The remote region drops any duplicates, and soon lists the topic. */
+	/* For a topic that only a pattern selects, the source does not track
+	 * which messages it has sent. The remote region drops any duplicates,
+	 * and soon requests the topic by name. */
 	if (sent != NULL ? r->id <= *sent :
 			   !patterns_match(&f->patterns, item.topic))
 		return (0);

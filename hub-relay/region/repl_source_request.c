@@ -17,7 +17,9 @@
 	"start a hub there with --restored"
 #define TOO_MANY "more topics are wanted than a hub lists for a region (1 GiB)"
 #define MALFORMED "no region speaks like that"
-/* A shard has stored patterns, and watchers that may have several rights each. */
+/* Limit on the patterns that a remote shard may request. It exceeds
+ * PATTERNS_MAX because that shard also requests one pattern for each subscribe
+ * right of each client that watches without a stored pattern. */
 #define WANTED_PATTERNS_MAX (16 * PATTERNS_MAX)
 
 static struct repl_source *

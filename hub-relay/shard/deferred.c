@@ -139,8 +139,8 @@ void
 defer_busy(struct shard *s, struct client *c, const struct bk_hub_request *r,
     const struct deferral *deferral)
 {
-	/* A standby's refusal must not wait for the log, or the notification
-	 * that the subscription is free could overtake it. */
+	/* Refuse a standby at once. If the refusal waited for the log, the
+	 * notification that the subscription is free could overtake it. */
 	if ((r->role & BK_ROLE_STANDBY) != 0 && r->mode != BK_HUB_CREATE)
 		client_respond(c,
 		    &(struct bk_hub_response){.code = BK_HUB_BUSY,

@@ -1,21 +1,24 @@
 /*
  * delete.c - deletes a topic with its messages, policy and subscriptions.
  *
- * The log gets only a REC_FORGET, as for an unused topic. Records identify a
- * topic by its number, so remote regions must first have read the topic's
- * messages. The client repeats its request until they have. If the topic got
- * more messages meanwhile, the shard waits a second time and refuses publishes.
- * An unreachable region therefore never holds up the publishers for long.
+ * A deletion appends only a REC_FORGET, as the removal of an unused topic does.
+ * Records identify a topic by its number, so remote regions must first have
+ * read the topic's messages. The client repeats its request until they have. If
+ * the topic got more messages meanwhile, the shard waits a second time, and
+ * only then refuses publishes to the topic. An unreachable region therefore
+ * never blocks the publishers for long.
  *
- * Like the number of an unused topic, the deleted topic's number is not reused
- * before the second snapshot. Messages that are still being stored, pending
- * reads and salvage.c rely on that.
+ * The deleted topic's number is not reused before the second snapshot after the
+ * deletion, just as an unused topic keeps its number for two snapshots.
+ * Messages that are still being stored, pending reads and salvage.c rely on
+ * that.
  */
 #include "hub-relay/core/remote.h"
 #include "hub-relay/persistence/copy_table.h"
 #include "hub-relay/shard/shard_impl.h"
 
-/* The shard stops waiting if the client does not repeat its request in time. */
+/* The shard abandons a deletion if the client does not repeat its request
+ * within this time. */
 #define LEASE (2 * BK_SECOND)
 
 static bool
@@ -118,7 +121,8 @@ remove_topic(struct shard *s, uint32_t topic)
 	if (shard_put(s,
 		&(struct record){.type = REC_FORGET, .topic = topic}) == 0)
 		return;
-	/* Looking up a parked subscription gives it a session again. */
+	/* Recreate the sessions of parked subscriptions, so that they are ended
+	 * too. */
 	for (uint32_t i = 0; i < nsubs; i++)
 		(void)deliver_find(s->deliver, topic, subs[i].name);
 	while ((a = deliver_next(s->deliver, topic, NULL)) != NULL)

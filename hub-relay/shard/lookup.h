@@ -7,10 +7,10 @@
 struct shard;
 
 /*
- * The caller zeroes the struct and sets the first four fields. done() runs from
- * the event loop. Its status is BK_ENOENTRY if the index lists no message from
- * `id` on, or else the result of reading the entry. A reclaimed entry counts as
- * BK_OK and has no messages.
+ * The caller zeroes the struct and sets `s`, `topic`, `done` and `arg`. done()
+ * runs from the event loop. Its status is BK_ENOENTRY if the index lists no
+ * message from `id` on, or else the result of reading the entry. A reclaimed
+ * entry counts as BK_OK and has no messages.
  */
 struct lookup {
 	struct shard *s;
@@ -24,9 +24,9 @@ struct lookup {
 	struct log_read *read;
 };
 
-/* Start reading the entry with the topic's first message from `id` on. The id
- * must not be below the id with which the topic started. Return 0, or -1 when
- * out of memory. */
+/* Start reading the entry with the topic's first message from `id` on. Topic
+ * numbers are reused, so `id` must not be below the first id that this topic
+ * ever had. Return 0, or -1 when out of memory. */
 int lookup_start(struct lookup *l, uint64_t id);
 /* During done(), get the entry's next message of the topic from `id` on. Return
  * false after the last one. */

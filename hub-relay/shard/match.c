@@ -1,25 +1,26 @@
 /*
- * match.c - stored patterns.
+ * match.c - stores patterns, and creates subscriptions to the matching topics.
  *
  * Every topic that a stored pattern selects has an ordinary subscription with
  * the pattern's subscriber name. These subscriptions have no REC_SUB. The
  * replay derives them from REC_PATTERN and REC_TOPIC with the same code, so a
  * crash cannot leave a topic without its subscription.
  *
- * A subscription without unconsumed messages holds no information, because the
- * pattern creates it again with the topic. It therefore does not prevent the
- * removal of an idle topic.
+ * If such a subscription has no unconsumed messages, it does not prevent the
+ * removal of an idle topic. Nothing is lost, because the pattern creates the
+ * subscription again when the topic is recreated.
  */
 #include "hub-relay/shard/shard_impl.h"
 
 /* The field `id` of a REC_PATTERN. */
 enum action {
-	/* No effect. The record makes hubs without patterns refuse the log,
-	 * whose older entries they could not read. */
+	/* The record changes nothing. It follows each snapshot of a shard that
+	 * no longer has patterns, so that earlier releases still refuse the
+	 * log. They could not read its older entries, which have version 2. */
 	PATTERN_NONE,
 	PATTERN_ADDED,
-	/* The pattern's subscriptions exist already. The record follows a
-	 * snapshot, or changes the preferences. */
+	/* The record repeats a pattern after a snapshot, or changes its
+	 * preferences. The pattern's subscriptions exist already. */
 	PATTERN_KEPT,
 	PATTERN_REMOVED,
 };
@@ -297,7 +298,7 @@ match_replay(struct shard *s, const struct record *r)
 	return (BK_OK);
 }
 
-/* Functions for the topics that are removed while they are idle. */
+/* Functions that remove and recreate the idle topics of patterns. */
 
 void
 match_prepare(struct shard *s, const struct bk_hub_request *r)
@@ -309,7 +310,7 @@ match_prepare(struct shard *s, const struct bk_hub_request *r)
 }
 
 /* Return true if the client of each of a topic's sessions watches a pattern
- * that selects the topic. Parked subscriptions have no session. */
+ * that selects the topic. Parked subscriptions are not checked. */
 static bool
 are_sessions_watching(const struct shard *s, uint32_t topic)
 {
@@ -345,7 +346,8 @@ match_release(struct shard *s, uint32_t topic)
 	const struct sub *subs = topics_subs(s->topics, topic);
 	struct sub_session *a;
 
-	/* Looking up a parked subscription gives it a session again. */
+	/* Recreate the sessions of parked subscriptions, so that they are
+	 * checked and ended too. */
 	for (uint32_t i = 0; i < topics_at(s->topics, topic)->nsubs; i++)
 		(void)deliver_find(s->deliver, topic, subs[i].name);
 	if (!are_sessions_watching(s, topic))

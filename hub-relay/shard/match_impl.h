@@ -32,7 +32,8 @@ struct match_query {
 	struct bk_bytes glob;
 	struct bk_hub_match_request m;
 	uint32_t subscriber; /* interned name */
-	/* The glob, limited by each of the client's rights to subscribe. */
+	/* One pattern with this glob for each of the client's subscribe
+	 * rights. */
 	struct pattern_list allowed;
 };
 
@@ -42,8 +43,9 @@ void match_serve(struct shard *s, struct client *c,
 
 /* match.c */
 
-/* Store a pattern like `like` with these encoded preferences, or update the
- * preferences of the stored one. Return false when out of memory. */
+/* Store a pattern with the glob and grant of `like` and these encoded
+ * preferences. If it is stored already, update its preferences. Return false
+ * when out of memory or if the shard has failed. */
 bool match_store(struct shard *s, uint32_t subscriber,
     const struct pattern *like, struct bk_bytes prefs);
 /* Delete a stored pattern, and the subscriptions that only it selects. */
@@ -63,7 +65,8 @@ void match_prepare(struct shard *s, const struct bk_hub_request *r);
  * subscribers has a message to receive. */
 bool match_is_idle(const struct shard *s, uint32_t topic);
 /* End the sessions of an idle topic that is about to be removed. Return false
- * instead if a subscriber would not notice that the topic is created again. */
+ * if the topic must stay, because a subscriber would not be told when it is
+ * recreated or because an evicted session still refers to it. */
 bool match_release(struct shard *s, uint32_t topic);
 enum bk_status match_replay(struct shard *s, const struct record *r);
 /* Append the stored patterns to the log, directly after a snapshot. */
@@ -77,8 +80,8 @@ void match_fini(struct shard *s);
 /* Respond with the next page of matching topics. With BK_MATCH_WATCH, start
  * watching if the client is not doing so yet. */
 void watch_respond(struct match_query *q);
-/* Return true if the query asks to watch a stored pattern that another client
- * is using, and does not take it over. */
+/* Return true if the query asks, without BK_MATCH_FORCE, to watch a stored
+ * pattern that another client is using or may be about to reconnect to. */
 bool watch_is_in_use(const struct match_query *q);
 /* Report a new topic to the watchers. Return 0, or -1 when out of memory. */
 int watch_topic(struct shard *s, uint32_t topic);
@@ -88,12 +91,12 @@ bool watch_covers(const struct shard *s, const struct client *c,
     uint32_t subscriber, struct bk_bytes topic);
 /* Return true if a connected client consumes a stored pattern. */
 bool watch_is_connected(const struct shard *s, const struct pattern *p);
-/* Make the clients that watch a stored pattern ask again, because it has been
- * removed. */
+/* Drop the watchers of a removed pattern, and tell their clients to repeat the
+ * query. They then learn of the removal. */
 void watch_removed(const struct match_query *q);
-/* Keep the new topics to which a watcher without a stored pattern may still
- * have to subscribe. The first function clears their idle marks, and the second
- * lowers their watermarks. */
+/* Keep new topics until the watchers without a stored pattern have had time to
+ * subscribe. watch_keep_topics() clears the topics' idle marks, and
+ * watch_keep_messages() lowers their watermarks. */
 void watch_keep_topics(struct shard *s);
 void watch_keep_messages(struct shard *s);
 /* Forget the watchers whose connections have closed, and let waiting ones take

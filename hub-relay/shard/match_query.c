@@ -2,10 +2,10 @@
  * match_query.c - serves BK_QUERY_MATCH, which stores, removes or watches a
  * pattern in one shard.
  *
- * The shard stores the pattern once for each of the client's rights to
- * subscribe, so it never retains a topic that the client may not read.
- * Subscriber names have no owner, so a client with other rights adds to these
- * patterns, and can remove only those for which it has the right.
+ * The shard stores one copy of the pattern for each of the client's subscribe
+ * rights, so the pattern never retains a topic that the client may not read.
+ * Any client may use any subscriber name. A client with other rights therefore
+ * adds further copies, and can remove only the copies that its rights cover.
  */
 #include "hub-relay/delivery/filter.h"
 #include "hub-relay/shard/shard_impl.h"

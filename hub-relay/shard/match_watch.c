@@ -6,8 +6,9 @@
  * notice when there is more to request. Watchers exist only in memory, and a
  * client that reconnects gets the whole list again.
  *
- * Only one client at a time watches a stored pattern, unless all of them share
- * it. The others wait, and are given no topics.
+ * Only one client at a time watches a stored pattern, unless all of them set
+ * BK_MATCH_SHARED. The others wait, and are given no topics. A "live" watcher
+ * (BK_MATCH_LIVE) has no stored pattern, and never waits.
  */
 #include "hub-relay/shard/shard_impl.h"
 
@@ -41,18 +42,20 @@ struct watcher {
 	struct client *client;
 	uint64_t id, generation;
 	uint64_t serial; /* unique in the shard; not 0 */
-	uint64_t probed; /* serial of the rival that was probed last, or 0 */
-	unsigned flags;  /* BK_MATCH_* */
+	/* `serial` of the competing watcher whose connection was probed last,
+	 * or 0. */
+	uint64_t probed;
+	unsigned flags;      /* BK_MATCH_* */
 	uint32_t subscriber; /* interned name */
-	/* The glob, limited by each of the client's rights; never empty. A change
-	 * of the rights closes the connection. */
+	/* One pattern with the watched glob for each of the client's subscribe
+	 * rights; never empty. A change of the rights closes the connection. */
 	struct pattern_list allowed;
-	/* The next topic number to examine, or TOPIC_NONE once the topics that
-	 * existed at the start have been listed. */
+	/* The next topic number to examine, or TOPIC_NONE once all existing
+	 * topics have been listed. */
 	uint32_t cursor;
 	bool is_waiting; /* another client has the stored pattern */
 	bool is_current; /* the client has the last page and awaits a notice */
-	/* The topics created since the start, oldest first. The first
+	/* The matching topics created while watching, oldest first. The first
 	 * `nreported` of them have been sent. */
 	struct new_topic *created;
 	size_t ncreated, nreported, size;
@@ -70,7 +73,8 @@ glob_of(const struct watcher *w)
 	return (LIST_FIRST(&w->allowed)->glob);
 }
 
-/* Tell the remote regions about a pattern that the shard does not store. */
+/* Tell the remote regions whether a live watcher's patterns are wanted. match.c
+ * does this for stored patterns. */
 static void
 report_interest(struct shard *s, const struct watcher *w, bool wanted)
 {
@@ -131,9 +135,9 @@ watches_stored(const struct watcher *w, uint32_t subscriber,
 	    bk_bytes_equal(bk_text_bytes(glob_of(w)), glob));
 }
 
-/* Return a connected watcher that keeps the requester `id`, with these
- * BK_MATCH_* flags, from having a stored pattern. Return NULL if there is
- * none. */
+/* Return a connected watcher that is using a stored pattern, and so excludes
+ * the requester with this `id` and these BK_MATCH_* flags. Return NULL if there
+ * is none. */
 static struct watcher *
 find_rival(const struct shard *s, uint32_t subscriber, struct bk_bytes glob,
     uint64_t id, unsigned flags)
@@ -183,9 +187,9 @@ acquire(struct shard *s, struct watcher *w, bool force)
 	}
 }
 
-/* Return the watcher of a query, which is new if the client has started again
- * or has reconnected. Return NULL when out of memory or if there are too many
- * watchers. */
+/* Return the watcher of a query. Create one if there is none, or if the client
+ * has reconnected or restarted the listing. Return NULL when out of memory or
+ * if there are too many watchers. */
 static struct watcher *
 get_watcher(struct match_query *q)
 {

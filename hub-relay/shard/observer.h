@@ -75,8 +75,8 @@ struct shard_observer {
 	/* A topic gained its first local subscriber (`wanted` is true) or lost
 	 * its last one. */
 	void (*interest_changed)(void *arg, uint32_t topic, bool wanted);
-	/* A pattern was added (`wanted` is true) or removed. Equal patterns are
-	 * reported separately. */
+	/* A pattern was added (`wanted` is true) or removed. If several
+	 * subscribers use the same pattern, this is called for each of them. */
 	void (
 	    *pattern_changed)(void *arg, const struct pattern *p, bool wanted);
 	/* A topic was removed, and its number may be reused. */
@@ -133,8 +133,8 @@ void shard_fail(struct shard *s, enum bk_status why);
 /* Return true if a topic has a subscriber in this region. The subscriptions of
  * remote Apache Hedwig hubs do not count. */
 bool shard_has_local_subscribers(const struct shard *s, uint32_t topic);
-/* Return true if the pattern of some subscriber selects a topic, which need not
- * exist yet. The second function passes each such pattern to fn. */
+/* Return true if any subscriber's pattern selects a topic, which need not exist
+ * yet. shard_each_pattern() passes every subscriber's patterns to fn. */
 bool shard_patterns_match(const struct shard *s, struct bk_bytes topic);
 void shard_each_pattern(const struct shard *s,
     void (*fn)(void *arg, const struct pattern *p), void *arg);

@@ -13,8 +13,9 @@
 
 #include <stdlib.h>
 
-/* Each step costs the bookies a sync. The step is below UNSTORED_MAX, so that
- * delivery continues while a position is being stored. */
+/* A position is logged early after this many consumed messages. The value is
+ * large because each such record costs the bookies a sync. It is below
+ * UNSTORED_MAX, so that delivery continues while the record is being stored. */
 #define POSITION_STEP 7000
 #define FIRST_SIZE 64
 

@@ -177,8 +177,9 @@ publish_resent(struct shard *s, struct client *c, struct batch *b)
 	respond_when_stored(s, c, &response);
 }
 
-/* Return false if nothing can need the topic's messages. A remote region counts
- * as a subscriber, because it may ask for them later. */
+/* Return true if a subscriber, pattern or retention policy may need the topic's
+ * messages. A remote region counts as a subscriber, because it may ask for them
+ * later. */
 static bool
 is_kept(const struct shard *s, uint32_t topic)
 {

@@ -1,14 +1,15 @@
 /*
  * query_subs.c - lists a shard's subscriptions, one page at a time.
  *
- * A page is filled from memory at once. The times of its oldest unconsumed
- * messages are then read from the log in parallel. A page ends between two
- * topics if possible, because the order of a topic's subscriptions may change.
+ * A page's rows are first filled from memory. The time of each row's oldest
+ * unconsumed message is then read from the log, for all rows in parallel. A
+ * page ends between two topics if possible, because the order of a topic's
+ * subscriptions may change before the next page is requested.
  *
- * The cursor has the next topic number plus 1 in its upper half, and the index
- * of the next subscription in its lower half. A shard's last page refers to the
- * next shard. The list starts with the stored patterns, which all shards have
- * in common.
+ * The cursor has the next topic number plus 1 in its upper 32 bits, and the
+ * index of the next subscription in its lower 32 bits. A shard's last page
+ * refers to the next shard. Every shard has the same stored patterns, so they
+ * are listed only once, before the first topic.
  */
 #include "hub-relay/shard/lookup.h"
 #include "hub-relay/shard/shard_impl.h"
@@ -98,8 +99,8 @@ on_lookup(struct lookup *l, enum bk_status status)
 		respond(p);
 }
 
-/* Start reading a message, unless that is under way. Return 1 plus the index of
- * its lookup. */
+/* Start looking up a message's time, unless the page has such a lookup already.
+ * Return 1 plus the index of the lookup. */
 static int64_t
 request_time(struct page *p, uint32_t topic, uint64_t id)
 {
@@ -176,8 +177,8 @@ put_topics(struct page *p, uint64_t cursor)
 	}
 }
 
-/* Return true if an earlier stored pattern differs from `p` only in the right
- * that limits it. */
+/* Return true if an earlier stored pattern has the same subscriber and glob as
+ * `p`, and so differs only in its grant. */
 static bool
 is_repeated(const struct shard *s, const struct pattern *p)
 {

@@ -57,7 +57,8 @@ use_prefs(struct resume *q, const struct sub *sub)
 }
 
 /* Attach to one subscription, whose subscriber has received the messages up to
- * `seen`. Return false if that takes an ordinary SUBSCRIBE. */
+ * `seen`. Return false if the client must send an ordinary SUBSCRIBE
+ * instead. */
 static bool
 resume_topic(struct resume *q, struct bk_bytes name, uint64_t seen)
 {

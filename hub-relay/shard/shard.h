@@ -51,9 +51,10 @@ const char *shard_error(const struct shard *s);
  * later, but the request need not stay valid after the call. */
 void shard_request(struct shard *s, struct client *c,
     const struct bk_hub_request *r);
-/* Set how often a subscription's oldest unconsumed message has been delivered,
- * after a consumer that counts this itself has detached. The next CLOSE request
- * or snapshot stores the count. */
+/* Set how many times a subscription's oldest unconsumed message has been
+ * delivered. A shared subscription counts deliveries itself, and calls this
+ * after it has detached. The next CLOSE request or snapshot stores the
+ * count. */
 void shard_set_tries(struct shard *s, struct bk_bytes topic,
     struct bk_bytes subscriber, uint32_t tries);
 /* Return true if so many records or responses wait for the bookies that the

@@ -371,7 +371,8 @@ struct deferral {
 	 * true. */
 	uint64_t first;
 	/* The progress of a BK_SEEK_TIME, and its result: the id at which to
-	 * start, and whether earlier messages of that period may be missing. */
+	 * start, and whether some messages since the requested time may no
+	 * longer be retained. */
 	enum { SINCE_NEW, SINCE_NEEDS_FIRST, SINCE_FOUND } search;
 	uint64_t start;
 	bool incomplete;
@@ -422,7 +423,8 @@ void tries_query(struct shard *s, struct client *c,
 void tries_report(struct shard *s, const struct bk_hub_request *r);
 /* Forget the try counts up to a subscription's consume position. */
 void tries_prune(struct shard *s, uint32_t topic, struct sub *sub);
-/* Append the changed counts to the log, which must have the current position. */
+/* Append a subscription's changed try counts to the log. Its current consume
+ * position must be logged first, because the records are relative to it. */
 void tries_log(struct shard *s, uint32_t topic, struct sub *sub);
 /* Append all counts to the log, after a snapshot. */
 void tries_save(struct shard *s);
@@ -447,7 +449,8 @@ bool delete_refuses(struct shard *s, struct client *c,
 
 /* since.c */
 
-/* Defer a SUBSCRIBE with BK_SEEK_TIME for the next step of its search. */
+/* Defer a SUBSCRIBE with BK_SEEK_TIME, and run the next step of the search for
+ * its starting message. The request is served again when that step ends. */
 void since_search(struct shard *s, struct client *c,
     const struct bk_hub_request *r, uint32_t topic,
     const struct deferral *deferral);
@@ -472,10 +475,12 @@ void defer_reserved(struct shard *s, struct client *c,
  * again. */
 void defer_for_first_id(struct shard *s, struct client *c,
     const struct bk_hub_request *r, uint32_t topic);
-/* Keep a request while `job` works on it. The job must end with a call of
- * deferred_resume(), which serves the request again, or of deferred_free(). Both
- * call free_job(), as does the end of the shard. If the request cannot be kept,
- * refuse it, free the job and return NULL. `job` is NULL if memory ran out. */
+/* Defer a request while the asynchronous `job` works on it. The job must end by
+ * calling deferred_resume(), which serves the request again, or
+ * deferred_free(). Both call free_job(), which is also called if the shard
+ * stops first. If `job` is NULL because its allocation failed, or if the
+ * request cannot be deferred, refuse the request, free the job and return
+ * NULL. */
 struct deferred *defer_for_job(struct shard *s, struct client *c,
     const struct bk_hub_request *r, void (*free_job)(void *job), void *job);
 void deferred_resume(struct deferred *h, const struct deferral *result);

@@ -5,9 +5,10 @@
  * compares the times at which this region stored the messages, because only
  * those ascend with the ids.
  *
- * Finding a topic's oldest id takes all of its index records. The search
- * therefore begins with the oldest message that the topic needs, and looks
- * further back only if that message is too new.
+ * Finding a topic's oldest id requires reading all of its index records. The
+ * search therefore begins with the oldest message that a subscription or the
+ * retention policy needs. It looks further back only if that message was stored
+ * at or after the requested time.
  */
 #include "hub-relay/shard/lookup.h"
 #include "hub-relay/shard/shard_impl.h"
@@ -21,7 +22,7 @@ struct search {
 	struct deferral result;
 	int64_t time_ms;
 	uint64_t low, high; /* the result is in this range, inclusive */
-	bool saw_older;     /* message low - 1 was read, and is older */
+	bool saw_older;     /* message `low` - 1 is known to precede time_ms */
 };
 
 static void
@@ -97,7 +98,8 @@ on_lookup(struct lookup *l, enum bk_status status)
 	if (status == BK_OK) {
 		narrow(q);
 	} else if (status == BK_ENOENTRY || status == LOG_LOST) {
-		/* The time is unknown, so do not start after this id. */
+		/* This message's time is unknown. Start no later than its id,
+		 * so that no wanted message is skipped. */
 		q->high = l->id;
 	} else {
 		fail(q, status);

@@ -32,7 +32,7 @@ struct request {
 	struct sub *sub;
 	bool is_transient, quiet, is_native;
 	uint64_t consumed; /* consume position at which delivery starts */
-	bool incomplete;   /* see struct deferral */
+	bool incomplete;   /* see deferral.incomplete */
 };
 
 bool

@@ -2,13 +2,14 @@
  * tries.c - keeps the try counts that consumers report for unacknowledged
  * messages.
  *
- * A changed count is logged after its subscription's consume position. Most
- * messages succeed at the first try and before that, so their counts never reach
- * the log. The count is stored in the upper bits of the field `tries` of a
- * REC_OPEN, which earlier releases ignore; see bk-disk(5).
+ * A changed count is logged together with its subscription's consume position.
+ * Most messages are acknowledged before that happens, so their counts never
+ * reach the log. A count is stored in the upper bits of the field `tries` of a
+ * REC_OPEN. Earlier releases ignore those bits; see bk-disk(5).
  *
- * A list is valid only while its subscription has the flag SUB_TRIED. The list of
- * a removed subscription is freed by the next snapshot.
+ * Each subscription's counts are in one list, which is valid only while the
+ * subscription has the flag SUB_TRIED. The list of a removed subscription is
+ * freed by the next snapshot.
  */
 #include "hub-relay/shard/shard_impl.h"
 
@@ -18,7 +19,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-/* The most counts of one subscription. */
+/* Maximum number of try counts per subscription. */
 #define LIST_MAX 131072
 /* The record has 8 bits for the count, and 16 bits for the distance of the
  * message from the consume position. */
@@ -109,8 +110,8 @@ search(const struct try_list *l, uint64_t id)
 	return (low);
 }
 
-/* Set a message's count and return its item. Return NULL if the count needs no
- * item or there is no space for one. */
+/* Set a message's count and return its item. Return NULL if the message has no
+ * item and `count` is 0, if the list is full, or when out of memory. */
 static struct try_count *
 set_count(struct shard *s, uint32_t topic, struct sub *sub, uint64_t id,
     uint32_t count)

@@ -10,9 +10,9 @@
  * topic is used again, it continues with higher message ids; see
  * topics_floor().
  *
- * A topic that only patterns keep in use is removed too, but only through the
- * periodic check. It has subscribers, so it must keep detecting duplicates until
- * its producers have expired.
+ * A topic whose only subscribers come from patterns is removed too, once they
+ * have received all its messages. Only the periodic check marks such a topic,
+ * because it must keep detecting duplicates until its producers have expired.
  */
 #include "hub-relay/shard/shard_impl.h"
 

@@ -13,8 +13,8 @@
 #include <bsd/sys/queue.h>
 #include <stdbool.h>
 
-/* The most patterns that a shard stores, and that it lets clients watch. Each
- * new topic is compared with all of them. */
+/* Maximum number of stored patterns per shard, and also of watchers. Each new
+ * topic is compared with all of them. */
 #define PATTERNS_MAX 4096
 
 struct pattern {
@@ -23,7 +23,7 @@ struct pattern {
 	 * preferences, which the shard manages. */
 	uint32_t subscriber;
 	uint16_t prefs;
-	uint16_t prefix;   /* length of the literal start of the glob */
+	uint16_t prefix;   /* length of the glob's literal prefix */
 	const char *grant; /* "" grants every topic */
 	char glob[];
 };
@@ -43,8 +43,8 @@ struct pattern *patterns_find(const struct pattern_list *l, uint32_t subscriber,
 bool pattern_matches(const struct pattern *p, struct bk_bytes topic);
 /* Return true if any pattern of the list selects the topic. */
 bool patterns_match(const struct pattern_list *l, struct bk_bytes topic);
-/* Return true if the literal starts of a glob and a grant differ, so that no
- * topic can match both. */
+/* Return true if the literal prefixes of a pattern's glob and grant conflict,
+ * so that no topic can match both. */
 bool pattern_is_empty(const struct pattern *p);
 
 #endif

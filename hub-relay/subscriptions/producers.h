@@ -20,7 +20,8 @@
 
 /* How many sequence numbers are remembered per producer. An older number counts
  * as stored, because a producer's messages are stored in order, but its message
- * id is unknown. A client that needs ids has no more messages in flight. */
+ * id is unknown. A client that needs the ids therefore keeps at most this many
+ * messages in flight. */
 #define DEDUP_WINDOW 16384
 
 struct producers;

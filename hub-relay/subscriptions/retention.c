@@ -233,8 +233,9 @@ retention_all_older(const struct retention *k, uint32_t topic, uint64_t first,
 	for (uint32_t i = 0; i < q->n; i++) {
 		const struct mark *m = &q->marks[i];
 
-		/* A sample without bytes at or below the floor is taken to be the
-		 * start of a topic that was created with its policy. */
+		/* A sample with 0 bytes was taken when the policy was set. If
+		 * its id is at most topics_floor(), assume that the topic had
+		 * no messages before then. */
 		if (m->id + 1 >= first &&
 		    (m->time_ms < time_ms ||
 			(m->bytes == 0 && m->id <= topics_floor(k->topics))))

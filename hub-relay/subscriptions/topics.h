@@ -26,7 +26,7 @@ struct topic {
 	uint64_t base; /* message id that each sub.consumed is relative to */
 	union {
 		uint32_t name; /* offset of the name in topics_part.text */
-		uint32_t hold; /* for an unused number; see topics_hold() */
+		uint32_t hold; /* if `used` is false; see topics_hold() */
 	};
 	/* Index of the topic's first subscription in the array
 	 * topics_part.subs, which several topics share. */
