@@ -65,8 +65,9 @@ add(void *arg, const struct bk_input_item *item, int64_t *ledger_id,
 	return (-1);
 }
 
-/* Publish the lines that follow the last item. Each line must be a message body
- * as it is, which excludes -i and --seal. */
+/* Publish further input lines in the batch of the last message, and reduce
+ * `more` to the lines that were taken. Each line becomes a message body
+ * unchanged, so this is not used with -i or --seal. */
 static void
 extend(void *arg, struct bk_payloads *more)
 {
@@ -223,7 +224,8 @@ run(struct publish *p)
 		bk_log(BK_LOG_ERROR, "%s", strerror(errno));
 		status = BK_ESYS;
 	}
-	/* Only -o prints ids, and only a single topic fills batches. */
+	/* The larger window can lose message ids, which -o needs. With -i, the
+	 * topics may vary, so batches may not form. */
 	if (status == BK_OK && p->o->hubs.window_messages == 0 &&
 	    p->o->feed.format == NULL && p->o->line == NULL)
 		bk_hub_allow_bulk_window(p->hubs->hub);

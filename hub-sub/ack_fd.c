@@ -51,8 +51,9 @@ add_topic(struct ack_fd *a, struct topic *t)
 	unsigned before = HASH_COUNT(a->known);
 	struct topic_entry *k;
 
-	/* A topic of --match may have been removed and created again. The old
-	 * struct topic stays busy, because the hash key points to its name. */
+	/* The hub may have removed and recreated a topic of --match. The old
+	 * struct topic keeps its `busy` reference, because the hash key points
+	 * to its name. */
 	HASH_FIND(hh, a->known, t->name, t->len, k);
 	if (k != NULL) {
 		if (a->only == k->topic)
@@ -115,8 +116,9 @@ remove_topic(struct ack_fd *a, struct topic *t)
 
 /* The functions below read and parse the consumer's acknowledgement lines. */
 
-/* Return the topic that the rest of a line selects, which is empty, " TOPIC" or
- * ":BASE64". Return NULL if there is no such topic. */
+/* Return the topic that `rest`, the part of a line after the id, selects.
+ * `rest` is empty, " TOPIC" or ":BASE64". Return NULL if there is no such
+ * topic. */
 static struct topic *
 parse_topic(const struct ack_fd *a, struct bk_bytes rest)
 {

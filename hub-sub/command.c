@@ -21,7 +21,7 @@
 
 /* How often to check whether the terminal is free for a waiting command. */
 #define TERMINAL_INTERVAL (200 * BK_MS)
-/* How long commands may outlast an interrupt before hub-sub reports that. */
+/* How long after SIGINT hub-sub reports that commands are still running. */
 #define NOTICE_DELAY (300 * BK_MS)
 #define EXIT_TIMED_OUT 124
 
@@ -100,8 +100,9 @@ on_stopped(struct commands *all, struct command *c, int signo)
 	if (signo == SIGTSTP && reclaim_terminal(all, c)) {
 		(void)kill(0, SIGTSTP);
 	} else if (signo != SIGTTIN && signo != SIGTTOU) {
-		/* A relayed SIGTSTP must not stop the command while hub-sub
-		 * runs. The kernel ignores it for an orphaned process group. */
+		/* Continue a command that a relayed SIGTSTP has stopped,
+		 * because hub-sub is running. That happens if the group of
+		 * hub-sub is orphaned, where SIGTSTP has no effect. */
 		if (signo == SIGTSTP)
 			(void)kill(-c->group, SIGCONT);
 		return;
@@ -191,7 +192,8 @@ collect(struct command *c)
 	}
 	c->exited = true;
 	c->wants_terminal = false;
-	/* An interrupt from the terminal is meant for hub-sub's group too. */
+	/* Ctrl-C reached only the command that had the terminal, so send SIGINT
+	 * to the process group of hub-sub too. */
 	if (reclaim_terminal(all, c) && WIFSIGNALED(c->status) &&
 	    WTERMSIG(c->status) == SIGINT)
 		(void)kill(0, SIGINT);

@@ -12,9 +12,9 @@ struct dead_letter_log {
 	struct bk_log_ratelimit errors;
 };
 
-/* Return whether a failed message of a topic may become a dead letter. One of
- * the dead-letter topic itself may not, because it would loop forever. The first
- * such refusal is logged. */
+/* Return whether a failed message of a topic may become a dead letter. A
+ * message from the dead-letter topic itself may not, because it would loop
+ * forever. The first such refusal is logged. */
 bool dead_letter_allowed(struct dead_letter_log *log, const struct topic *t);
 /* Make sure that the dead-letter topic has a subscription, without which the hub
  * may discard its messages. Call this for every message, because an operator may

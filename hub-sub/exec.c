@@ -9,10 +9,10 @@
  * topic has stored it. After any other failure the job is PAUSED for a growing
  * delay and then retried.
  *
- * Each try and each dead letter requires that hub-sub still holds the message.
- * The hub learns of each try before the command starts, so a try counts even if
- * it kills hub-sub. Each topic has at most --jobs jobs at a time, or one with
- * --in-order.
+ * hub-sub starts a command or publishes a dead letter only while it still holds
+ * the message (see exec_claim.h). It reports each try to the hub before the
+ * command starts, so a try counts even if it kills hub-sub. Each topic has at
+ * most --jobs jobs at a time, or one with --in-order.
  */
 #include "base/log.h"
 #include "client/hub/hub_tries.h"
@@ -49,7 +49,8 @@ struct job {
 	uint32_t deliveries;
 	uint32_t session;       /* see claim_check() */
 	struct bk_timer *timer; /* retry timer; created on first use */
-	/* the next delay after a failed command, and after any other error */
+	/* the next retry delay after a failed command, and after any other
+	 * error */
 	int64_t delay, error_delay;
 	/* true if the next retry publishes the message to the dead-letter topic
 	 * instead of rerunning the command */
@@ -85,8 +86,9 @@ options_of(const struct exec *e)
 
 /* The functions below manage jobs. A job is one message to be processed. */
 
-/* Tell the hub client how many bytes wait for a command. Failed jobs count only
- * above FAILED_MAX, so that a few failing topics do not stop the others. */
+/* Report to the hub client how many bytes wait for a command. Failed jobs count
+ * only if they total more than FAILED_MAX bytes, so that a few failing topics
+ * do not stop delivery for the others. */
 static void
 report_queued(const struct exec *e)
 {
@@ -177,8 +179,8 @@ check_finished(struct exec *e)
 {
 	if (!e->finishing || e->finished)
 		return;
-	/* When jobs are discarded, the hub's response to a COUNTING job is not
-	 * needed. */
+	/* While jobs are being discarded, do not wait for the try counts of
+	 * COUNTING jobs. */
 	for (int state = e->dropping ? READY : COUNTING; state < NSTATES;
 	     state++)
 		if (!TAILQ_EMPTY(&e->jobs[state]))
@@ -404,9 +406,9 @@ on_tries(void *arg, enum bk_status status,
 	check_finished(e);
 }
 
-/* Query the try count of a job's message. Without --shared, no other
- * process adds counts, so a first delivery from topic->untried onwards needs no
- * query. */
+/* Query the try count of a job's message, or make the job READY if no query is
+ * needed. Without --shared, no other process sets try counts, so a first
+ * delivery with an id of at least topic->untried has no count. */
 static void
 count_tries(struct job *j)
 {
@@ -457,8 +459,9 @@ on_command_ended(struct command *c)
 		run_end(e->sink.run, code);
 	}
 	if (code == 0) {
-		/* The message may be delivered again until all earlier ones are
-		 * acknowledged. It must not count as failed then. */
+		/* Reset the try count. The hub may deliver the message again
+		 * until all earlier ones are acknowledged, and its tries must
+		 * not count as failures then. */
 		store_tries(j, 0, false);
 		acknowledge(j);
 	} else if (is_dead(j, code == EX_DATAERR)) {

@@ -1,8 +1,9 @@
 /*
  * exec_claim.c - checks a message against the session of its subscription.
  *
- * An ordinary consumer that has reconnected holds all messages after the
- * subscription's position. A worker holds only those that it is assigned again.
+ * After a reconnect, an ordinary consumer holds all messages after the
+ * subscription's position. A --shared worker holds only the messages that the
+ * hub assigns to it again.
  */
 #include "hub-sub/exec_claim.h"
 

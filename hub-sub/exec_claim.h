@@ -11,12 +11,13 @@ enum claim {
 	CLAIM_HELD,
 	/* hub-sub holds the message again, but others may have tried it. */
 	CLAIM_RENEWED,
-	CLAIM_UNKNOWN,  /* the answer depends on a pending reconnect */
+	CLAIM_UNKNOWN,  /* unknown until hub-sub has reconnected */
 	CLAIM_CONSUMED, /* the subscription has moved past the message */
-	CLAIM_LOST, /* the hub will deliver the message anew, if necessary */
+	CLAIM_LOST,     /* another process may have the message now */
 };
 
-/* Return the number of the session in which a topic now receives messages. */
+/* Return the number of the topic's current session; see struct
+ * bk_hub_session. */
 uint32_t claim_session(const struct topic *t);
 /* Return whether claim_check() would return CLAIM_LOST. */
 bool claim_is_lost(const struct topic *t, uint64_t id);

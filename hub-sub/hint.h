@@ -10,14 +10,14 @@
 /* Return true if a hint depends on the state that the topic's subscription has
  * before hub-sub creates or moves it. */
 bool hint_needs_position(const struct topic *t);
-/* Report that the topic has no durable subscription. Suggest --match, once, if
- * its name looks like a pattern. */
+/* Call this if the topic has no durable subscription or does not exist. If its
+ * name looks like a pattern, suggest --match, at most once per run. */
 void hint_no_subscription(const struct topic *t);
-/* Report that --since has moved the subscription to the position `consumed`.
- * Warn if that skips unacknowledged messages. */
+/* Warn if --since has skipped unacknowledged messages by moving the
+ * subscription to the position `consumed`. */
 void hint_moved(const struct topic *t, uint64_t consumed);
-/* Say once that --wait is waiting, if the status of the refusal is BK_EHELD or
- * BK_ENOENTRY. `name` is a topic or a pattern. */
+/* Warn once that --wait is waiting, if the hub refused the subscription with
+ * the status BK_EHELD or BK_ENOENTRY. `name` is a topic or a pattern. */
 void hint_waiting(struct run *r, struct bk_bytes name, enum bk_status status);
 
 #endif

@@ -17,9 +17,9 @@ bool matches_next(struct matches *all, struct bk_bytes *topic,
     enum topic_origin *origin);
 /* Return true if a topic matches one of the patterns. */
 bool matches_include(const struct options *o, struct bk_bytes topic);
-/* Return true if a named topic must be skipped, because a pattern would make
- * hub-sub handle it a second time. While hub-sub receives messages, the hub
- * client rejects the second subscription instead. */
+/* Return true if a topic from an operand or --topics must be skipped, because a
+ * pattern selects it too. This is always false if hub-sub receives messages,
+ * because the hub client then rejects the second subscription to the topic. */
 bool matches_replace(const struct options *o, struct bk_bytes topic);
 
 #endif

@@ -7,8 +7,8 @@
 
 struct bk_keyring;
 
-/* With --shared, the default window of --ack=sync and --ack=write, and the
- * limit to which that of --ack=read grows. */
+/* With --shared, the default window for --ack=sync and --ack=write, and the
+ * largest size to which the window grows for --ack=read. */
 #define WORKER_WINDOW 1024
 
 /* The defaults of --retry-delay. */

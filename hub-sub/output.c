@@ -45,8 +45,8 @@ struct output {
 	enum ack ack;
 	struct bk_async_stdout *stream;
 	struct bk_buf *buf; /* the stream's buffer of unwritten output */
-	/* A message is printed as its body and one delimiter byte, and ack_fd.c
-	 * need not track it. */
+	/* True if accept_message() may use its fast path: each message is
+	 * printed as its body and one delimiter byte, and --ack is not fd:N. */
 	bool lines;
 	/* reads the acknowledged ids; NULL without --ack fd:N */
 	struct ack_fd *acks;
@@ -223,7 +223,8 @@ on_poll(void *arg)
 
 /* The functions below implement struct sink_ops for standard output. */
 
-/* Output any message. This is not inlined, to keep accept_message() cheap. */
+/* Append a message in any format to the output. This slow path is not inlined,
+ * to keep accept_message() cheap. */
 static __attribute__((noinline)) bool
 put_message(struct sink *s, struct topic *t,
     const struct bk_hub_response *delivery)
@@ -330,9 +331,10 @@ on_drained(void *arg)
 	}
 }
 
-/* Enlarge the pipe during a long backlog, so that hub-sub and the reader wake each
- * other less often. The pipe must stay well below the window, because reading is
- * noticed promptly only while further output waits. */
+/* Enlarge the pipe during a long backlog, so that hub-sub and the reader wake
+ * each other less often. The pipe must hold much less than the window of
+ * unacknowledged messages, because hub-sub notices reads promptly only while it
+ * has more output to write. */
 static void
 grow_pipe(struct output *o)
 {
@@ -347,9 +349,10 @@ grow_pipe(struct output *o)
 		(void)fcntl(STDOUT_FILENO, F_SETPIPE_SZ, PIPE_CAPACITY);
 }
 
-/* The reader has made space in the pipe or socket. Once half of the tracked
- * output is written, acknowledge what was read without waiting for the next
- * poll, so that the hub refills the window in time and in large batches. */
+/* Called when the reader has made space in the pipe or socket. Once half of the
+ * unacknowledged output is written, acknowledge what was read without waiting
+ * for the next poll. The hub then sends more messages in time, and in large
+ * batches. */
 static void
 on_progressed(void *arg)
 {

@@ -131,8 +131,8 @@ print_lag(const struct options *o, const struct topic *t, uint64_t lag)
 		(void)bk_buf_printf(&out, ",\"lag\":%" PRIu64 "}\n", lag);
 	} else {
 		if (o->ntopics != 1 || o->list != NULL || o->npatterns > 0) {
-			/* Scripts expect the names that they have given
-			 * unchanged. */
+			/* Escape the name, except for a script that gave all
+			 * names itself and expects them back unchanged. */
 			if (o->npatterns > 0 || isatty(STDOUT_FILENO))
 				(void)bk_put_escaped(&out, topic_name(t));
 			else

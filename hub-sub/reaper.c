@@ -2,14 +2,16 @@
  * reaper.c - the helper process that terminates process groups.
  *
  * A group is terminated with SIGTERM and, after a grace period, SIGKILL. The
- * reaper reads /proc to find the groups that descend from it, and to tell live
- * members from zombies. Without /proc it signals only the group itself.
+ * reaper reads /proc to find the groups that descend from that group, and to
+ * distinguish live members from zombies. Without /proc it signals only the
+ * command's group and any group that the command's own process leads.
  *
- * An orphan has no parent that links it to its command, so each command gets a
- * mark that its descendants inherit. The mark is the soft limit RLIMIT_LOCKS,
- * which Linux does not enforce. Unlike an environment variable or a descriptor,
- * it is not cleared by programs that start others. Unlike adoption by a
- * subreaper, it identifies the command and outlasts hub-sub.
+ * An orphaned process cannot be traced to its command through its parent, so
+ * each command gets a mark that its descendants inherit. The mark is the soft
+ * limit RLIMIT_LOCKS, which Linux does not enforce. Programs that start others
+ * often clear the environment or close descriptors, but they keep this limit.
+ * Adoption by a subreaper would not identify the command, and would end with
+ * hub-sub.
  */
 #include "hub-sub/reaper.h"
 
@@ -37,7 +39,8 @@
  * does not signal the helpers. */
 #define REAPER_TITLE "bk-reap"
 #define RELAY_TITLE "bk-sig"
-/* The low bits of a mark are the command's group. The rest is reaper.mark. */
+/* The low bits of a mark are the id of the command's process group. The high
+ * bits are reaper.mark. */
 #define MARK_GROUP_BITS 24
 #define GRACE BK_SECOND /* the time from SIGTERM to SIGKILL */
 /* Stop waiting for a process that survives SIGKILL for this long. */
@@ -56,8 +59,9 @@ struct packet {
 
 struct group {
 	pid_t id;      /* must be the first member */
-	pid_t command; /* the command's group, from which this one descends */
-	/* The command's process, which may have started its own group, or 0. */
+	pid_t command; /* the group in which the command started */
+	/* The id of the command's process, which may lead a group of its own.
+	 * It is 0 once that group was added or the command has exited. */
 	pid_t process;
 	enum { RUNNING, LINGERING, ENDING, ENDED } state;
 	int64_t kill_at;
@@ -235,8 +239,8 @@ add_descendants(struct state *s)
 	return (added);
 }
 
-/* Return the command's group from the mark of a process, 0 if the process has no
- * mark of this hub-sub, or -1 if it has exited. */
+/* Return the command's group id from the mark of a process. Return 0 if the
+ * process has no readable mark of this hub-sub, or -1 if it has exited. */
 static pid_t
 read_mark(const struct state *s, pid_t id)
 {
@@ -259,8 +263,9 @@ all_members_marked(const struct state *s, pid_t group)
 	return (true);
 }
 
-/* Add the groups in the session of hub-sub that have the mark of an ending
- * command or, after hub-sub has ended, of any command. */
+/* Add each group in the session of hub-sub that has the mark of an ending
+ * command or, after hub-sub has ended, of any command. Skip a group that also
+ * has unmarked members. */
 static void
 add_orphans(struct state *s)
 {
@@ -493,8 +498,9 @@ run_reaper(int fd, uint64_t mark)
 	_exit(0);
 }
 
-/* Report the signals that the process group of hub-sub receives. The relay dies
- * with hub-sub, because it would otherwise keep the reaper's socket open. */
+/* Report to the reaper each signal that the process group of hub-sub receives.
+ * The relay dies with hub-sub, because it would otherwise keep the reaper's
+ * socket open. */
 static _Noreturn void
 run_relay(int fd, pid_t parent)
 {
@@ -508,8 +514,10 @@ run_relay(int fd, pid_t parent)
 	while (getppid() == parent) {
 		int signo = sigwaitinfo(&all, &info);
 
-		/* command.c would take SIGTTIN and SIGTTOU for requests for the
-		 * terminal. It sends SIGTSTP in response to a command's stop. */
+		/* Do not relay SIGTTIN or SIGTTOU: command.c would conclude
+		 * that the stopped commands want the terminal. Do not relay a
+		 * SIGTSTP that hub-sub sent because a command had already
+		 * stopped. */
 		if (signo != -1 && signo != SIGTTIN && signo != SIGTTOU &&
 		    (signo != SIGTSTP || info.si_pid != parent))
 			reaper_send(&r, REAPER_SIGNAL, signo);

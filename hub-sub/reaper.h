@@ -20,7 +20,7 @@ struct reaper {
 	pid_t pid; /* 0 if the reaper was not started */
 	pid_t relay;
 	int fd;
-	uint64_t mark; /* a random number; see reaper_register() */
+	uint64_t mark; /* random part of the marks; see reaper.c */
 };
 
 enum reaper_request {
@@ -39,7 +39,7 @@ void reaper_stop(struct reaper *r);
 /* Register the calling process, which is about to execute a command in `group`.
  * The function may be called after vfork(). */
 void reaper_register(const struct reaper *r, pid_t group);
-/* Send a request. */
+/* Send a request to the reaper. Errors are ignored. */
 void reaper_send(const struct reaper *r, enum reaper_request request,
     pid_t group);
 /* Read a report without blocking. Return the id of a group that was terminated

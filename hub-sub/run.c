@@ -69,7 +69,7 @@ run_state(struct run *r)
 	return ((struct run_state *)r);
 }
 
-/* The functions below keep only the topics that are in use in memory. */
+/* The functions below add topics, and free the idle ones to save memory. */
 
 static void
 sweep_topics(void *arg)

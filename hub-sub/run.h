@@ -32,8 +32,9 @@ enum topic_origin {
 	TOPIC_CREATED, /* from --match, and created while hub-sub runs */
 };
 
-/* The state of one topic. If there are many topics, it is freed while the topic
- * is idle. A module that keeps a pointer to it must count that in `busy`. */
+/* The state of one topic. If there are many topics, idle ones are freed. A
+ * module that keeps a pointer to a topic must therefore count it in `busy` or
+ * `worker_refs`. */
 struct topic {
 	struct run *run;
 	struct bk_hub_sub *sub; /* NULL while not subscribed */
@@ -69,8 +70,8 @@ struct topic {
 	/* true once the topic is in the table that ack_fd.c uses to find topics
 	 * by name */
 	bool named;
-	/* a deleted topic of the same name whose messages ack_fd.c may still
-	 * await, or NULL */
+	/* an earlier topic of the same name that the hub has removed, and for
+	 * which ack_fd.c may still await acknowledgements; or NULL */
 	struct topic *replaced;
 	size_t len;
 	uint8_t name[];
@@ -146,7 +147,8 @@ void topic_resume(struct topic *t);
 /* Shut down hub-sub with this exit status, once the pending messages have been
  * processed or discarded. */
 void run_end(struct run *r, int status);
-/* Like run_end(), but discard the waiting messages in any case. */
+/* Like run_end(), but discard the waiting messages even if a shutdown is
+ * already in progress. */
 void run_abort(struct run *r, int status);
 /* Call this when the consumer has closed the output. hub-sub sends its last
  * acknowledgements to the hubs and then terminates with SIGPIPE. */

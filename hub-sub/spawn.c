@@ -154,8 +154,9 @@ struct launch {
 };
 
 /* Execute the command with no signals blocked, and with the default actions for
- * SIGPIPE and SIGUSR1. This runs in the memory of hub-sub, so its signal
- * handlers must be removed before signals are unblocked. */
+ * SIGPIPE and SIGUSR1. The child shares the memory of hub-sub until execve(),
+ * so it must remove the inherited signal handlers before it unblocks
+ * signals. */
 static _Noreturn __attribute__((noinline)) void
 execute(struct launch *l)
 {
@@ -209,8 +210,9 @@ spawn_release(pid_t group, const struct reaper *reaper)
 }
 
 /* Start the command, and return its process id or -1 with errno. posix_spawn()
- * is not used, because the child must register with the reaper itself: hub-sub
- * could be killed before it has done so. */
+ * is not used, because the child must register with the reaper itself. If
+ * hub-sub registered the child and were killed just before that, the command
+ * would keep running. */
 static __attribute__((noinline)) pid_t
 start(struct launch *l)
 {

@@ -127,7 +127,8 @@ fail(struct topic *t, enum bk_status status)
 }
 
 /* If the hub has removed a topic that matches a pattern, end the topic without
- * an error and return true. The pattern reports it again if it is recreated. */
+ * an error and return true. If the topic is recreated, matches_next() returns
+ * it again. */
 static bool
 end_if_released(struct topic *t, enum bk_status status)
 {
@@ -172,8 +173,8 @@ start_delivery(struct topic *t)
 
 	if (t->origin != TOPIC_NAMED)
 		p.mode = BK_HUB_ATTACH;
-	/* The durable subscription of a new topic begins at its first message
-	 * without a seek. */
+	/* Read a new topic from its first message. A durable subscription
+	 * already starts there, so only a temporary one needs a seek. */
 	if (t->origin == TOPIC_CREATED)
 		p.seek = o->subscriber != NULL ? BK_SEEK_NONE : BK_SEEK_START;
 	if (o->subscriber == NULL || o->task == TASK_PEEK) {
@@ -211,8 +212,8 @@ on_unsubscribed(void *arg, enum bk_status status,
 	char why[200];
 
 	run_topic_started(t);
-	/* The hub refuses a valid request only if a pattern owns the
-	 * subscription. */
+	/* The hub refuses a well-formed UNSUBSCRIBE only if the subscription
+	 * belongs to a pattern. Its response explains that. */
 	if (status == BK_EBADREQ && response != NULL &&
 	    response->text.len > 0) {
 		(void)snprintf(why, sizeof(why), "%.*s",

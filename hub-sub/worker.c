@@ -1,12 +1,12 @@
 /*
  * worker.c - the flow control and acknowledgements of --shared.
  *
- * The sink gets at most `capacity` unacknowledged messages of all topics
- * together. Every hub, however, may assign that many messages (its credit), so
- * more can arrive. The excess waits in a queue for up to QUEUED_MAX, and is
- * then returned for other workers. Delivery from a hub that gets a message back
- * is suspended until the sink has capacity again. Suspended hubs are resumed in
- * turn, so that none starves.
+ * The sink (output.c or exec.c) gets at most `capacity` unacknowledged messages
+ * of all topics together. Each hub may assign that many messages (its credit),
+ * so more can arrive. The excess waits in a queue for up to QUEUED_MAX, and is
+ * then returned to its hub for other workers. That hub is suspended until the
+ * sink has capacity again. Suspended hubs are resumed in turn, so that none
+ * starves.
  *
  * The outcome of a message is either its acknowledgement or its return.
  */
@@ -24,7 +24,7 @@
 #define OUTCOMES_MAX 65536 /* most bytes of outcomes in one request */
 /* Messages in a pipe cannot be returned, so only a fast reader gets several.
  * The capacity grows by 1 for every PROMPT_STEP messages that were read within
- * PROMPT, and is halved by a message that took longer. */
+ * the time PROMPT, and is halved when a message takes longer. */
 #define PROMPT (20 * BK_MS)
 #define PROMPT_STEP 16
 
@@ -46,7 +46,7 @@ struct worker {
 	struct items queued;       /* messages that wait for the sink */
 	struct items taken;        /* messages that the sink has */
 	uint32_t ntaken, capacity;
-	uint32_t prompt;       /* see PROMPT_STEP */
+	uint32_t prompt;       /* count of fast reads; see PROMPT_STEP */
 	int64_t resume_at;     /* the earliest time to resume the next hub */
 	struct topic *last;    /* the topic that the sink received last */
 	struct topic *reports; /* the topic of `outcomes`, or NULL */
@@ -170,7 +170,8 @@ worker_forget(const struct topic *t, uint64_t id)
 	worker_schedule(w);
 }
 
-/* Point a field of the worker at a topic, or at none if `t` is NULL. */
+/* Set *field to the topic `t`, which may be NULL, and update the reference
+ * counts. */
 static void
 set_topic(struct topic **field, struct topic *t)
 {
@@ -217,8 +218,9 @@ report_for(struct worker *w, struct topic *t)
 	bk_buf_consume(&w->outcomes, bk_buf_len(&w->outcomes));
 }
 
-/* Acknowledge or return a message, and free its item. If another hub is
- * suspended, suspend this message's hub too, so that the hubs take turns. */
+/* Acknowledge or return a message, and free its item. Suspend the message's hub
+ * if the message is returned, or if another hub is suspended, so that the hubs
+ * take turns. */
 static void
 conclude(struct worker *w, struct item *i, bool returned)
 {
@@ -271,7 +273,8 @@ has_capacity(const struct worker *w)
 	    (w->last == NULL || w->last->state != TOPIC_PAUSED));
 }
 
-/* Pass a message to the sink, or return it if it cannot be decrypted. */
+/* Pass a message to the sink. If the sink does not get it, for example because
+ * it cannot be decrypted, return it to the hub. */
 static void
 take(struct worker *w, struct item *i, const struct bk_hub_response *delivery)
 {

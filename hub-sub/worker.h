@@ -18,17 +18,19 @@ bool worker_receive(void *arg, const struct bk_hub_response *delivery);
 /* Acknowledge one message. If `earlier` is true, also acknowledge the topic's
  * messages that were passed to the sink before it. */
 void worker_acknowledge(struct topic *t, uint64_t id, bool earlier);
-/* Return whether the hub still assigns a message of the sink to this worker. An
- * assignment ends with the connection, unless the hub repeats it afterwards. */
+/* Return whether a message that was passed to the sink is still assigned to
+ * this worker. An assignment ends with the connection, but the hub may assign
+ * the message again after the reconnect. */
 bool worker_holds(const struct topic *t, uint64_t id);
-/* Forget a message of the sink that this worker no longer holds. */
+/* Forget a message that was passed to the sink and is no longer assigned to
+ * this worker. */
 void worker_forget(const struct topic *t, uint64_t id);
 /* Process the queued messages and send the outcomes at the end of this loop
  * iteration. Call this when the sink has capacity again or hub-sub is
  * ending. */
 void worker_schedule(struct worker *w);
-/* Return the messages that the sink has not received, and send all outcomes.
- * Call this before closing the subscriptions. */
+/* Give the queued messages back to their hubs, and send all outcomes. Call this
+ * before closing the subscriptions. */
 void worker_finish(struct worker *w);
 
 #endif

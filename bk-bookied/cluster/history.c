@@ -345,9 +345,10 @@ on_first_counter(void *arg, enum bk_status status, int64_t counter)
 	check_end(h, status);
 }
 
-/* Decide which of the ledgers that missed their update are suspect. If the id
- * counter has passed a ledger's id without a jump, this store has created the
- * ledger. A jump cannot be recognized with 31-bit ids. */
+/* Decide which of the ledgers in h->unsent, which the node does not cover yet,
+ * are suspect. If the id counter has passed a ledger's id without a jump,
+ * assume that this metadata store created the ledger. With 31-bit ids a jump
+ * cannot be recognized, so all of these ledgers are suspect. */
 static void
 on_counter(void *arg, enum bk_status status, int64_t counter)
 {

@@ -9,8 +9,9 @@
  * and missing metadata means that the ledger was deleted.
  *
  * If the store lacks the latest update, the local ledgers become "suspect":
- * their metadata may be missing although nobody deleted them. See bk-disk(5)
- * for the formats.
+ * their metadata may be missing although nobody deleted them. If the bookie
+ * itself has not made the update yet, only the newest ledgers can become
+ * suspect. See bk-disk(5) for the rules and the formats.
  */
 #ifndef BOOKIE_HISTORY_H
 #define BOOKIE_HISTORY_H

@@ -35,7 +35,8 @@
 #define BLOCK_MAX 65536
 #define POSITION_SIZE 8
 #define TRAILER_MAX (BLOCK_HEADER + POSITION_SIZE + ENTRYLOG_REPLACED * 4)
-/* The size of one write. A journal sync may have to wait for all of it. */
+/* The size of one write. It is small because a concurrent journal sync may have
+ * to wait for the whole write. */
 #define STEP (256 * 1024)
 
 struct entrylog {

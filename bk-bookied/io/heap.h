@@ -14,9 +14,9 @@ void heap_trim(void);
 /* Ask for huge pages for the part of an allocation that can have them. They make
  * the first access much cheaper, but can delay it by milliseconds. */
 void heap_prefer_huge(void *data, size_t size);
-/* Fault in page-aligned memory without changing it, if the system supports that.
- * This starts at the end, so that another thread can fill the memory from the
- * start without waiting for the same pages. */
+/* Fault in page-aligned memory without changing it, if the system supports
+ * that. The function works backwards from the end, so that it does not compete
+ * for pages with a thread that fills the memory from the start. */
 void heap_populate(void *data, size_t size);
 
 #endif

@@ -1,4 +1,4 @@
-/* pace.c - decides when a flush waits for adds. */
+/* pace.c - slows a flush down while adds arrive. */
 #include "bk-bookied/jobs/pace.h"
 
 #include "loop/core/loop.h"

@@ -5,9 +5,10 @@
  * whatever a flush has written since the previous sync. A flush at full speed
  * makes each sync many times slower.
  *
- * A paced flush writes twice as many bytes as the next memtable receives, plus
- * a minimum rate. It therefore ends before that memtable is half full, if the
- * disk is fast enough. When adds stop, the flush runs at full speed.
+ * A paced flush may write twice as many bytes as the active memtable receives,
+ * plus a fixed amount per millisecond. It therefore ends before that memtable
+ * is half full, if the disk is fast enough. When adds stop, the flush runs at
+ * full speed.
  */
 #ifndef BOOKIE_PACE_H
 #define BOOKIE_PACE_H
@@ -18,18 +19,19 @@
 #include <stdint.h>
 
 struct pace {
-	atomic_size_t filled; /* The size of the next memtable. */
+	atomic_size_t filled; /* The size of the active memtable. */
 
-	/* The remaining fields belong to the thread that flushes. */
+	/* After pace_begin(), only the flushing thread uses the fields
+	 * below. */
 	size_t initial, seen; /* The first and the latest value of `filled`. */
 	int64_t began;
 	int64_t busy_until; /* Adds count as stopped from this time on. */
 };
 
-/* Prepare for a flush that begins at the monotonic time `now`, when the next
+/* Prepare for a flush that begins at the monotonic time `now`, when the active
  * memtable has a size of `filled` bytes. */
 void pace_begin(struct pace *p, size_t filled, int64_t now);
-/* Publish the size of the next memtable. Any thread may call this. */
+/* Report the size of the active memtable. Any thread may call this. */
 void pace_update(struct pace *p, size_t filled);
 /* Return whether a flush that has written `written` bytes should wait. */
 bool pace_is_ahead(struct pace *p, uint64_t written, int64_t now);

@@ -95,8 +95,9 @@ send_durable(struct client *c, int64_t now)
 			client_account(c);
 			return;
 		}
-		/* A sync on this thread ends after the output of this iteration was
-		 * written, so do not wait for the next iteration. */
+		/* Write at once. If the event loop has synced the journal
+		 * itself, a scheduled write would wait for the next
+		 * iteration. */
 		bk_conn_push(c->peer.conn);
 	}
 	bk_buf_consume(&h->bytes, nready);

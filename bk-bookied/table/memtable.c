@@ -356,8 +356,9 @@ enum memtable_status
 memtable_prepare(struct memtable *m, int64_t ledger_id, int64_t entry_id,
     size_t len, struct memtable_slot *target)
 {
-	/* Prefetch the slots of the ledger's next ids. GCC would remove the call
-	 * if this loop were a static function. */
+	/* Prefetch the slots of the ledger's next entry ids. Do not move this
+	 * loop into a static function: GCC would find no side effect in that
+	 * function and remove the call. */
 	if (entry_id % NEIGHBOURS == NEIGHBOURS - 1 && entry_id < INT64_MAX) {
 		uint32_t at = tag_of(m, ledger_id, entry_id + 1);
 

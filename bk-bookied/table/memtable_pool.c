@@ -12,8 +12,8 @@
 #include <stdlib.h>
 #include <sys/mman.h>
 
-/* In bulk mode, a memtable doubles its chunks, but maps at most this many at a
- * time. */
+/* In bulk mode, pool_take() maps as many chunks at once as the memtable already
+ * has, up to this limit. */
 #define BULK_CHUNKS 32
 
 struct memtable_pool *
@@ -43,8 +43,9 @@ join_thread(struct memtable_pool *pool)
 	pool->has_thread = false;
 }
 
-/* Have a thread take the page faults of new chunks, which can cost as much as
- * filling the chunks. If no thread can be started, the caller takes them. */
+/* Fault in new chunks on another thread, because the page faults can cost as
+ * much as filling the chunks. If no thread can be started, the pages are
+ * faulted in on first use. */
 static void
 populate_in_background(struct memtable_pool *pool, uint8_t *data, size_t size)
 {

@@ -1,4 +1,4 @@
-/* blocking.c - runs a task on a helper thread while its owner is blocked. */
+/* blocking.c - runs a task on a helper thread during blocking system calls. */
 #include "base/blocking.h"
 
 #include "base/thread.h"
@@ -12,7 +12,8 @@
 #define INTERVAL_MS 1000
 
 struct bk_blocking_task {
-	/* The owner holds this lock, except in a blocking section. */
+	/* The thread that created the task holds this lock, except in a
+	 * blocking section. */
 	pthread_mutex_t lock;
 	pthread_t thread;
 	int stop; /* an eventfd that becomes readable to end the thread */
@@ -22,7 +23,8 @@ struct bk_blocking_task {
 
 static _Thread_local struct bk_blocking_task *current;
 
-/* The helper never waits for the lock, so the owner's unlock stays cheap. */
+/* The helper thread never waits for the lock, so bk_blocking_begin() never has
+ * to wake it with a system call. */
 static void *
 run_helper(void *arg)
 {

@@ -168,10 +168,11 @@ complete_body(struct bk_batch_builder *b)
 	return (bk_buf_put_u32(body, (uint32_t)b->runs.end));
 }
 
-/* Create a compressor for the fastest of zstd's regular levels. Log lines
- * consist of a few long, recurring strings between short random fields. Ignoring
- * short matches and remembering few positions makes them both smaller and
- * quicker to compress. Level -1 also omits the entropy coding of literals. */
+/* Create a compressor for the fastest of zstd's regular levels or, if `fast` is
+ * true, for level -1, which omits the entropy coding of literals. Log lines
+ * consist of a few long, recurring strings between short random fields.
+ * Ignoring short matches and remembering few positions makes them both smaller
+ * and quicker to compress. */
 static ZSTD_CCtx *
 compressor_new(bool fast)
 {

@@ -211,7 +211,8 @@ enum bk_hub_query {
 	/* Let the hub deliver `grant` more bytes on this connection. There is
 	 * no response. */
 	BK_QUERY_CREDIT = 11,
-	/* A consumer is alive; see hedwig_consumer.h. There is no response. */
+	/* Report that a consumer is alive; see hedwig_consumer.h. There is no
+	 * response. */
 	BK_QUERY_HEARTBEAT = 13,
 	BK_QUERY_MATCH = 15, /* pattern subscriptions; see hedwig_match.h */
 	BK_QUERY_TRIES = 17, /* the try count of the message `try_id` */
@@ -288,8 +289,8 @@ struct bk_hub_request {
 	uint64_t epoch; /* for BK_QUERY_LOST */
 	uint64_t grant; /* for BK_QUERY_CREDIT and BK_QUERY_HEARTBEAT */
 	/* For a listing: the `next` field of the previous page, or 0 for the
-	 * first page. For BK_QUERY_TOPIC: 1 if the result needs no `first`,
-	 * which can be slow to find. */
+	 * first page. For BK_QUERY_TOPIC: 1 if the client does not need
+	 * bk_hub_topic_state.first, which can be slow to find. */
 	uint64_t cursor;
 	/* The encoded parameters of a query that a hub of another region sends
 	 * for replication. Used with BK_QUERY_OWNERS, BK_QUERY_FOLLOW,
@@ -339,8 +340,9 @@ struct bk_hub_response {
 	/* Extension: one big-endian u64 id for each message of a batch. If it
 	 * is empty, the ids are consecutive and start at `id`. */
 	struct bk_bytes ids;
-	/* Extension: the topic has neither a subscriber nor retention. After
-	 * BK_SEEK_TIME: messages since that time may have been removed. */
+	/* Extension. For a PUBLISH: the topic has neither a subscriber nor
+	 * retention. For a SUBSCRIBE with BK_SEEK_TIME: messages stored since
+	 * that time may have been removed. */
 	bool not_kept;
 
 	/* Fields for SUBSCRIBE. has_prefs means that a subscribeResponse is

@@ -34,9 +34,9 @@ enum {
 struct bk_hub_match_request {
 	uint64_t id; /* identifies the requester across connections */
 	/* With BK_MATCH_WATCH, the hub keeps the position in the list of
-	 * topics, and starts again when `generation` changes. Otherwise
-	 * `cursor` is that of the previous page, 0 for the first page, or
-	 * BK_MATCH_END for an empty one. */
+	 * topics, and restarts the list when `generation` changes. Otherwise
+	 * `cursor` is the cursor of the previous page, 0 to request the first
+	 * page, or BK_MATCH_END to request an empty page. */
 	uint64_t generation, cursor;
 	unsigned flags;
 	enum bk_hub_mode mode;
@@ -56,8 +56,8 @@ enum {
 	BK_PAGE_BUSY = 4, /* another client is watching the stored pattern */
 };
 
-/* The result, which is encoded in bk_hub_response.result. When a watching
- * client has read the last page and should ask again, the hub sends it an empty
+/* The result, which is encoded in bk_hub_response.result. If a watching client
+ * has read the last page, the hub prompts it to query again by sending an empty
  * page with transaction id 0. */
 struct bk_hub_match_page {
 	uint64_t id; /* copied from the request */

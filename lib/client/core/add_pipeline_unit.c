@@ -2,9 +2,9 @@
  * add_pipeline_unit.c - collects entries into units and encodes them.
  *
  * A unit starts as one entry in BookKeeper's format, and becomes a batch when a
- * second entry joins it. A large entry that is to be compressed starts a batch at
- * once. A unit is sent when it is full, or as soon as control
- * returns to the event loop.
+ * second entry joins it. A large entry that is to be compressed starts a batch
+ * at once. A unit is sent when it is full, or as soon as control returns to the
+ * event loop.
  */
 #include "client/core/add_pipeline.h"
 

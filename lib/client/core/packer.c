@@ -6,7 +6,8 @@
 
 /* One thread fills batches about as fast as three threads compress them. */
 #define WORKERS_MAX 3
-/* A worker takes this many jobs, or as many small jobs as fill QUEUE_BYTES. */
+/* A worker's queue holds this many jobs, or more if they are small enough to
+ * fit into QUEUE_BYTES. */
 #define JOBS_PER_WORKER 4
 #define QUEUE_BYTES (JOBS_PER_WORKER * BK_BATCH_PAYLOAD_MAX)
 /* Unused jobs that keep their buffers. */

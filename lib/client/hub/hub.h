@@ -107,15 +107,16 @@ bool bk_hub_is_stalled(const struct bk_hub *h);
  * limit in hedwig.h is exceeded) or ENOMEM. */
 int bk_hub_publish(struct bk_hub *h, struct bk_bytes topic,
     struct bk_bytes body, struct bk_bytes header, void *tag);
-/* A faster way to publish further messages to the same topic, directly after a
- * successful bk_hub_publish(). Take those of the first `n` bodies that can join
- * its batch, and return their number, which may be 0. Their tags are `tag`,
- * `tag` + 1 and so on. */
+/* Publish further messages to the same topic, directly after a successful
+ * bk_hub_publish(). This is faster than one call per message. Add as many of
+ * the `n` bodies as fit to the batch of that message, and return their number,
+ * which may be 0. Their tags are `tag`, `tag` + 1 and so on. */
 size_t bk_hub_publish_more(struct bk_hub *h, const struct bk_bytes *bodies,
     size_t n, struct bk_bytes header, uintptr_t tag);
 /* Allow 65535 unacknowledged messages once a hub has accepted a batch, so that
- * publishing continues during a slow sync. A hub still recognizes every resent
- * message, but published() gets the id 0 for those before the last 16384. */
+ * publishing continues during a slow sync. A hub still detects every duplicate
+ * after a resend, but remembers the ids of only the last 16384 messages.
+ * published() gets the id 0 for older duplicates. */
 void bk_hub_allow_bulk_window(struct bk_hub *h);
 
 struct bk_hub_sub_params {
@@ -178,9 +179,10 @@ struct bk_hub_sub *bk_hub_subscribe(struct bk_hub *h,
     const struct bk_hub_sub_events *events, void *arg);
 void bk_hub_sub_resume(struct bk_hub_sub *s);
 /*
- * Report how many bytes of accepted messages wait for the application to get to
- * them. While that is a few megabytes, the hubs deliver nothing more to any
- * subscription of this client. Java hubs and older hubs ignore this limit.
+ * Report how many bytes of delivered messages the application has queued and
+ * not yet processed. While that is a few megabytes, the hubs deliver nothing
+ * more to any subscription of this client. Java hubs and older hubs ignore this
+ * limit.
  */
 void bk_hub_set_queued(struct bk_hub *h, size_t bytes);
 /* Subscribe again. To keep reconnecting, call this when the ended() callback

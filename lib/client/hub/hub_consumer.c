@@ -97,7 +97,7 @@ bk_hub_session(const struct bk_hub_sub *s)
 	    .position = s->position});
 }
 
-/* The functions below implement the roles. */
+/* The functions below implement the standby and worker roles. */
 
 void
 bk_hub_standby_retry(struct bk_hub *h)
@@ -134,8 +134,9 @@ bk_hub_set_role(const struct bk_hub_link *link, struct bk_hub_request *r)
 		if ((r->sub_flags & BK_SUB_QUIET) != 0)
 			r->role &= ~(unsigned)BK_ROLE_WORKER;
 	} else if (bk_hub_cannot_share(link)) {
-		/* The hub would treat the worker as an ordinary consumer. Send a
-		 * request without effect; its response ends the subscription. */
+		/* This old hub would treat the worker as an ordinary consumer.
+		 * Send a request without effect instead. When the response
+		 * arrives, the subscription ends with BK_EBADVERSION. */
 		r->sub_flags = BK_SUB_EXTENDED | BK_SUB_QUIET | BK_SUB_CHECK;
 		r->mode = BK_HUB_ATTACH;
 		r->seek = BK_SEEK_NONE;

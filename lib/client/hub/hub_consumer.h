@@ -51,8 +51,9 @@ void bk_hub_suspend(struct bk_hub_sub *s);
 bool bk_hub_has_suspended(const struct bk_hub *h);
 /* End the suspension of the hub that has been suspended longest, if any. */
 void bk_hub_unsuspend_next(struct bk_hub *h);
-/* Send encoded outcomes. Without a connection nothing is sent, and the messages
- * will be delivered again. Return 0, or -1 with errno. */
+/* Acknowledge or return messages; bk_hub_outcome_put() encodes `outcomes`.
+ * Without a connection nothing is sent, and the messages will be delivered
+ * again. Return 0, or -1 with errno. */
 int bk_hub_report(struct bk_hub_sub *s, struct bk_bytes outcomes);
 
 #endif

@@ -15,9 +15,10 @@
 /* The smallest amount of credit that is worth a request. */
 #define GRANT_MIN (BK_HUB_CREDIT / 4)
 
-/* Return whether the application has too much work waiting. Buffered messages
- * alone do not count, because their subscriptions may stay paused for a long
- * time, and must not stop the other subscriptions. */
+/* Return whether the application has too much work waiting. Messages that are
+ * buffered for paused subscriptions count only if the application has queued
+ * messages too. A subscription may stay paused for a long time, and must not
+ * stop the others. */
 static bool
 is_backlogged(const struct bk_hub *h)
 {

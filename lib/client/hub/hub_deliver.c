@@ -18,8 +18,9 @@
 
 /* limit on the bytes buffered for one paused subscription */
 #define BUFFERED_MAX ((size_t)1 << 20)
-/* The same limit with a hub that honors credit. It leaves space for the
- * deliveries that are in flight when the client stops granting credit. */
+/* Replaces BUFFERED_MAX if the hub supports delivery credit. It leaves space
+ * for the deliveries that are in flight when the client stops granting
+ * credit. */
 #define BUFFERED_CREDIT_MAX (2 * BK_HUB_CREDIT)
 /* limit on the bytes buffered for all paused subscriptions */
 #define BUFFERED_TOTAL_MAX ((size_t)32 << 20)

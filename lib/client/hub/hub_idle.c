@@ -88,9 +88,9 @@ drop_unused(struct bk_hub_idle_set *set)
 	set->first_parked = set->first_lost = 0;
 }
 
-/* Free slots by dropping the unused records if there are many, or else by
- * doubling the table. Records cannot move while a bulk request refers to them.
- * Return 0, or -1 if out of memory. */
+/* Make space in the hash table, by dropping the unused records if there are
+ * many, or else by doubling the table. Records cannot move while a bulk request
+ * refers to them. Return 0, or -1 if out of memory. */
 static int
 rebuild_slots(const struct bk_hub *h, struct bk_hub_idle_set *set)
 {

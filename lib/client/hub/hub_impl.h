@@ -58,8 +58,8 @@ struct bk_hub_call {
 	/* connection on which the request awaits its response, or NULL */
 	struct bk_hub_link *link;
 	TAILQ_ENTRY(bk_hub_call) next;
-	/* the topic, followed by the subscriber name or by the messages as items
-	 * (see hedwig_publish.h) */
+	/* the topic, followed by the subscriber name or, for a PUBLISH, by the
+	 * messages in the item format of hedwig_publish.h */
 	struct bk_buf content;
 	size_t topic_len;
 	size_t body_len;
@@ -73,7 +73,7 @@ struct bk_hub_call {
 			 * hubs */
 			uint64_t number;
 			uint32_t count; /* number of messages */
-			/* never sent, so that more messages may join */
+			/* true until first sent; more messages may join */
 			bool open;
 		} publish;
 		struct bk_hub_sub *sub;
@@ -215,7 +215,8 @@ struct bk_hub_link {
 	uint32_t features;
 	int64_t beat_at;      /* when the last heartbeat was sent, or 0 */
 	uint32_t beat_credit; /* the worker credit in that heartbeat */
-	/* position in the order of suspension, or 0; see bk_hub_suspend() */
+	/* 0 unless bk_hub_suspend() has suspended this hub; a lower number
+	 * means an earlier suspension */
 	uint64_t suspended;
 	/* delivery credit that has yet to be granted again */
 	size_t credit_used;
@@ -497,7 +498,7 @@ void bk_hub_owners_due(struct bk_hub *h, int64_t now);
 void bk_hub_owners_handle_response(struct bk_hub_link *link,
     const struct bk_hub_response *r);
 /* Ask the hub at `link` for its feature level, unless a query is pending. The
- * routes of the link are sent when the response arrives. */
+ * queued requests of the link's routes are sent when the response arrives. */
 void bk_hub_owners_query_features(struct bk_hub_link *link);
 /* Return whether the hub on this connection has announced BK_HUB_FEATURES. With
  * hub-relay, a route sends nothing before the announcement, so the result is
@@ -510,7 +511,8 @@ void bk_hub_owners_down(struct bk_hub_link *link);
 /* Handle a notice about a pattern. Return false if `r` is something else. */
 bool bk_hub_match_handle_event(struct bk_hub *h,
     const struct bk_hub_response *r);
-/* Query a shard again, because its route has a new connection. */
+/* Repeat the pattern queries for the shard of this route, because the route has
+ * a new connection. */
 void bk_hub_matches_lost(const struct bk_hub_route *route);
 
 /* hub_consumer.c */
@@ -600,9 +602,10 @@ struct bk_hub_sub *bk_hub_idle_unpark(struct bk_hub *h, struct bk_bytes topic,
 struct bk_hub_sub *bk_hub_idle_unpark_first(struct bk_hub_route *r);
 /* Like bk_hub_sub_lost(), for all parked subscriptions of a route. */
 void bk_hub_idle_lost(struct bk_hub_route *r);
-/* Send a bulk SUBSCRIBE for unattached parked subscriptions. If the hub cannot
- * serve one, unpark and queue one subscription instead. No bulk SUBSCRIBE may
- * be in flight on the route. Return 0, or -1 if out of memory. */
+/* Send a bulk SUBSCRIBE for unattached parked subscriptions. If the hub is too
+ * old for that or the subscriptions are temporary, unpark and queue one of them
+ * instead. No bulk SUBSCRIBE may be in flight on the route. Return 0, or -1 if
+ * out of memory. */
 int bk_hub_idle_send(struct bk_hub_route *r);
 void bk_hub_idle_handle_response(struct bk_hub_call *c,
     const struct bk_hub_response *response);
@@ -635,8 +638,8 @@ void bk_hub_credit_grant(struct bk_hub *h);
  * false if the batch is malformed. */
 bool bk_hub_deliver(struct bk_hub_link *link, const struct bk_hub_response *r,
     struct bk_bytes frame);
-/* Have the deferred subscriptions served, and credit granted, at the end of this
- * event loop iteration. */
+/* Schedule the pending CONSUME requests, buffered deliveries and credit grants
+ * for the end of this event loop iteration. */
 void bk_hub_schedule_deferred(struct bk_hub *h);
 /* Schedule a CONSUME request, which acknowledges messages, for the end of this
  * event loop iteration. */

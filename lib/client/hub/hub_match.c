@@ -218,8 +218,10 @@ on_response(void *arg, enum bk_status status, const struct bk_hub_response *r)
 	bk_timer_set(m->timer, 0);
 	if ((m->params.flags & BK_MATCH_REMOVE) != 0 &&
 	    (status == BK_OK || status == BK_ENOENTRY)) {
-		/* An interrupted client may have left the pattern in some
-		 * shards only. A repeated query may have removed it already. */
+		/* BK_ENOENTRY from one shard is not an error, because an
+		 * interrupted client may have left the pattern in some shards
+		 * only. After a repeated query, assume that the first attempt
+		 * removed the pattern. */
 		m->found |= status == BK_OK || s->generation > 0;
 		s->listed = true;
 	} else if (status == BK_OK && !s->checked) {

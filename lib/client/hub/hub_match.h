@@ -37,8 +37,8 @@ struct bk_hub_match_events {
 	 * user, or NULL if the status explains the error.
 	 */
 	void (*ended)(void *arg, enum bk_status status, const char *why);
-	/* A shard has refused the pattern with this status, and the search
-	 * waits. May be called repeatedly. */
+	/* A query has failed with this status, and the search will try again.
+	 * May be called repeatedly. */
 	void (*waiting)(void *arg, enum bk_status status);
 };
 

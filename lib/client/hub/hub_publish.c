@@ -29,11 +29,12 @@
 /* width of the random id that identifies this publisher; 56 bits fit into an
  * 8-byte varint */
 #define PRODUCER_BITS 56
-/* what one message adds to the value of its topic in the hash table */
+/* One message increments both the sequence number and the count of
+ * unacknowledged messages in its topic's hash table value. */
 #define ONE_MESSAGE (PENDING_MASK + 1 + 1)
 /* most bytes in a batch of several messages */
 #define BATCH_BYTES 65536
-/* number of messages offered together that suggests bulk input */
+/* bk_hub_publish_more() expects a full batch if it gets this many messages. */
 #define LONG_RUN 128
 
 /* limit on unacknowledged messages after bk_hub_allow_bulk_window() */
@@ -294,7 +295,8 @@ bk_hub_publish_split(struct bk_hub_call *c)
 	first->publish.number = c->publish.number;
 	TAILQ_INSERT_BEFORE(c, first, next);
 
-	/* The remaining messages must stay behind a copy of the topic. */
+	/* `content` must start with the topic, so drop the first message and
+	 * copy the topic in front of the remaining ones. */
 	bk_buf_consume(&c->content, items_of(c).len - rest.len);
 	memcpy(bk_buf_head(&c->content), bk_buf_head(&first->content),
 	    topic.len);

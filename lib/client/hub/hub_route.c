@@ -232,8 +232,8 @@ bk_hub_route_collect(struct bk_hub_route *r, struct bk_hub_call *c)
 		return;
 	}
 	bk_hub_route_set_queue(r, &h->collecting);
-	/* Schedule the write to the socket now, so that it follows in the same
-	 * iteration. */
+	/* Schedule the write to the socket now, so that it happens in this
+	 * iteration, after bk_hub_route_send_collected(). */
 	if (r->link != NULL && r->link->state == BK_LINK_IS_UP)
 		(void)bk_hub_link_out(r->link);
 }
