@@ -69,8 +69,8 @@ put_messages(struct bk_metrics *m, const struct hub_counters *c)
 	    c->delivered_bytes);
 	bk_metrics_counter(m, "consumed",
 	    "Messages acknowledged by subscribers.", c->consumed);
-	bk_metrics_counter(m, "subscribed", "Successful subscribe requests.",
-	    c->subscribed);
+	bk_metrics_counter(m, "subscribed",
+	    "Subscriptions created by subscribe requests.", c->subscribed);
 	bk_metrics_counter(m, "unsubscribed", "Subscriptions deleted.",
 	    c->unsubscribed);
 }
