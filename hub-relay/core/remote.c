@@ -120,3 +120,15 @@ remotes_fini(struct remotes *rs)
 		free(r);
 	}
 }
+
+bool
+remotes_any(const struct remotes *rs)
+{
+	const struct remote *remote;
+
+	if (rs != NULL)
+		LIST_FOREACH(remote, &rs->all, next)
+			if (remote->is_configured)
+				return (true);
+	return (false);
+}

@@ -50,6 +50,8 @@ struct remotes {
 int remotes_set(struct remotes *rs, const struct bk_opt_list *peers,
     const char *self, const char **why);
 void remotes_fini(struct remotes *rs);
+/* Return true if any remote region is configured. `rs` may be NULL. */
+bool remotes_any(const struct remotes *rs);
 /* Return the currently configured region with this name, or NULL. */
 struct remote *remotes_find(const struct remotes *rs, struct bk_bytes name);
 

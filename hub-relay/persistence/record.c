@@ -13,7 +13,6 @@
 
 #define ENTRY_VERSION_PLAIN 1
 #define ENTRY_VERSION 2
-#define VARINT_MAX 10
 #define NUMBERS_MAX 10 /* maximum numeric fields per record */
 /* How many bytes ahead entry_next_run() prefetches into the CPU cache. */
 #define PREFETCH_BYTES 2048
@@ -94,7 +93,7 @@ record_put(const struct record *r, struct bk_buf *out)
 {
 	unsigned has = fields[r->type];
 	struct bk_bytes name = {0}, body = {0};
-	uint8_t numbers[NUMBERS_MAX * VARINT_MAX], *start, *at;
+	uint8_t numbers[NUMBERS_MAX * BK_VARINT_MAX], *start, *at;
 	size_t n = put_numbers(r, has, numbers), len;
 
 	if (has & HAS_NAME)
@@ -102,7 +101,7 @@ record_put(const struct record *r, struct bk_buf *out)
 	if (has & HAS_BODY)
 		body = r->body;
 	len = n + name.len + body.len;
-	start = bk_buf_reserve(out, 1 + VARINT_MAX + len);
+	start = bk_buf_reserve(out, 1 + BK_VARINT_MAX + len);
 	if (start == NULL)
 		return (-1);
 	at = start;

@@ -39,18 +39,6 @@ delete_refuses(struct shard *s, struct client *c,
 	return (true);
 }
 
-static bool
-has_remote_regions(const struct shard *s)
-{
-	const struct remote *remote;
-
-	if (s->hub->remotes != NULL)
-		LIST_FOREACH(remote, &s->hub->remotes->all, next)
-			if (remote->is_configured)
-				return (true);
-	return (false);
-}
-
 static void
 begin_wait(struct shard *s, uint32_t topic, bool blocking)
 {
@@ -143,7 +131,7 @@ delete_topic(struct shard *s, struct client *c, const struct bk_hub_request *r)
 		respond_code(s, c, r->txn_id, BK_HUB_NO_TOPIC, "no such topic");
 	} else if (s->is_read_only) {
 		client_respond_code(c, r->txn_id, BK_HUB_DOWN, NOT_WRITABLE);
-	} else if (has_remote_regions(s) && !is_replicated(s, topic)) {
+	} else if (remotes_any(s->hub->remotes) && !is_replicated(s, topic)) {
 		respond_code(s, c, r->txn_id, BK_HUB_BUSY, NULL);
 	} else {
 		remove_topic(s, topic);

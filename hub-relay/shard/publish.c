@@ -184,19 +184,11 @@ static bool
 is_kept(const struct shard *s, uint32_t topic)
 {
 	const struct topic *t = topics_at(s->topics, topic);
-	const struct remote *remote;
 
-	if (t->nsubs > 0 || t->has_policy ||
+	return (t->nsubs > 0 || t->has_policy ||
 	    shard_has_local_subscribers(s, topic) ||
-	    shard_patterns_match(s, topics_name(s->topics, topic)))
-		return (true);
-	if (s->hub->remotes == NULL)
-		return (false);
-	LIST_FOREACH(remote, &s->hub->remotes->all, next) {
-		if (remote->is_configured)
-			return (true);
-	}
-	return (false);
+	    shard_patterns_match(s, topics_name(s->topics, topic)) ||
+	    remotes_any(s->hub->remotes));
 }
 
 void

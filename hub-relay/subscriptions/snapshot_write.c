@@ -10,7 +10,6 @@
 
 /* Maximum varints per item, including the length of a string. */
 #define NUMBERS_MAX 5
-#define VARINT_MAX 10
 #define EXTRA_MAX (64 << 10)
 /* Multiplier of the hash function that maps an interned subscriber name to its
  * slot in the snapshot's name table. The numbers of interned strings are not
@@ -52,7 +51,7 @@ static int
 put_item(struct writer *w, enum snapshot_item kind, const uint64_t *numbers,
     size_t n, const struct bk_bytes *bytes)
 {
-	size_t max = 1 + NUMBERS_MAX * VARINT_MAX, len = bk_buf_len(&w->out);
+	size_t max = 1 + NUMBERS_MAX * BK_VARINT_MAX, len = bk_buf_len(&w->out);
 	uint8_t *start, *at;
 
 	if (bytes != NULL)

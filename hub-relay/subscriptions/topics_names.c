@@ -4,8 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define VARINT_MAX 10
-
 struct bk_bytes
 topics_name(const struct topics *t, uint32_t number)
 {
@@ -21,7 +19,7 @@ topics_name(const struct topics *t, uint32_t number)
 static uint32_t
 text_size(size_t len)
 {
-	uint8_t head[VARINT_MAX];
+	uint8_t head[BK_VARINT_MAX];
 
 	return ((uint32_t)(bk_varint_put(head, len) + len));
 }

@@ -9,7 +9,6 @@
 
 #define CAP_MIN 256
 #define CAP_KEEP (256 * 1024)
-#define VARINT_MAX 10
 
 void
 bk_cursor_init(struct bk_cursor *c, const void *data, size_t len)
@@ -79,7 +78,7 @@ bk_cursor_varint(struct bk_cursor *c)
 	uint64_t v = 0;
 	int i;
 
-	for (i = 0; i < VARINT_MAX && p < c->end && !c->failed; i++) {
+	for (i = 0; i < BK_VARINT_MAX && p < c->end && !c->failed; i++) {
 		v |= (uint64_t)(*p & 0x7f) << (7 * i);
 		if ((*p++ & 0x80) == 0) {
 			c->p = p;
@@ -211,7 +210,7 @@ bk_buf_put_u64(struct bk_buf *b, uint64_t v)
 int
 bk_buf_put_varint(struct bk_buf *b, uint64_t v)
 {
-	uint8_t bytes[VARINT_MAX];
+	uint8_t bytes[BK_VARINT_MAX];
 
 	return (bk_buf_put(b, bytes, bk_varint_put(bytes, v)));
 }

@@ -81,8 +81,10 @@ bk_be64_put(uint8_t *p, uint64_t v)
 	bk_be32_put(p + 4, (uint32_t)v);
 }
 
-/* Write a protobuf varint to p, which must have space for 10 bytes. Returns the
- * number of bytes written. */
+#define BK_VARINT_MAX 10 /* most bytes in a protobuf varint */
+
+/* Write a protobuf varint to p, which must have space for BK_VARINT_MAX bytes.
+ * Return the number of bytes written. */
 static inline size_t
 bk_varint_put(uint8_t *p, uint64_t v)
 {

@@ -7,7 +7,6 @@
 
 #include <string.h>
 
-#define VARINT_MAX 10
 #define TAG(number, wire) ((uint64_t)(number) << 3 | (wire))
 
 /* The fixed start of a delivery: protocolVersion 1, statusCode SUCCESS, txnId
@@ -41,7 +40,8 @@ bk_hub_deliveries_put(const struct bk_bytes *messages, size_t n,
 	for (size_t i = 0; i < n; i++)
 		bytes += messages[i].len;
 	p = bk_buf_reserve(out,
-	    bytes + n * VARINT_MAX + topic.len + subscriber.len + BK_HUB_SMALL);
+	    bytes + n * BK_VARINT_MAX + topic.len + subscriber.len +
+		BK_HUB_SMALL);
 	if (p == NULL)
 		return (-1);
 	payload = p += 4;

@@ -3,12 +3,10 @@
 
 #include <string.h>
 
-#define VARINT_MAX 10
-
 int
 bk_hub_resume_put(struct bk_buf *list, struct bk_bytes topic, uint64_t seen)
 {
-	uint8_t *p = bk_buf_reserve(list, topic.len + 2 * VARINT_MAX);
+	uint8_t *p = bk_buf_reserve(list, topic.len + 2 * BK_VARINT_MAX);
 	size_t n;
 
 	if (p == NULL)

@@ -57,11 +57,6 @@ bk_hub_other_send(struct bk_hub_call *c, struct bk_buf *out)
 	r->txn_id = c->txn;
 	r->topic = (struct bk_bytes){p, c->topic_len};
 	r->subscriber = (struct bk_bytes){p + c->topic_len, c->body_len};
-	/* If the topic has moved to a hub that does not know this query, send
-	 * one without effect. Its response has no try count. */
-	if (r->query == BK_QUERY_TRIES &&
-	    !bk_hub_link_has_features(c->route->link))
-		r->query = BK_QUERY_OWNERS;
 	if (encode_consume(r, out) == -1)
 		return (-1);
 	return (bk_hub_request_encode(r, out));
