@@ -93,8 +93,9 @@ SECOND_INDEX='\x01\0\0\0\0\0\0\x02\0\0\0\x01\0\0\0.\0\0..\0[\x10-\x20]'
 	publish_numbered TOPIC 2 5000
 	publish_large TOPIC last
 	stop h1
-	corrupt b1 "(?:^.*?TOPIC.*?)?\\KTOPIC"
+	# The index record comes first, because a snapshot may share its extent.
 	corrupt b1 "$SECOND_INDEX"
+	corrupt b1 "(?:^.*?TOPIC.*?)?\\KTOPIC"
 	give_up
 	start_hub h1
 	hub-pub -o '%i\n' -m new TOPIC >id
