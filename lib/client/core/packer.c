@@ -10,7 +10,7 @@
  * fit into QUEUE_BYTES. */
 #define JOBS_PER_WORKER 4
 #define QUEUE_BYTES (JOBS_PER_WORKER * BK_BATCH_PAYLOAD_MAX)
-/* Unused jobs that keep their buffers. */
+/* The most finished jobs that are kept, with their buffers, for reuse. */
 #define SPARES_MAX (WORKERS_MAX * JOBS_PER_WORKER + 2)
 /* Passing a smaller job to a thread costs more than it saves. */
 #define BULK_BYTES ((size_t)24 * 1024)
