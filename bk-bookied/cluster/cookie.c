@@ -89,8 +89,10 @@ build_expected(struct check *k)
 	return (BK_OK);
 }
 
-/* Return whether each name in a cookie's list denotes the corresponding
- * configured directory; see bk_config_means_dir(). */
+/*
+ * Return whether each name in `list`, a cookie's directory list, refers to the
+ * directory at the same position in `dirs`; see bk_config_means_dir().
+ */
 static bool
 list_matches_dirs(const char *list, const char *separator,
     const char *const *dirs, size_t n)
@@ -345,9 +347,12 @@ create_cookies(struct check *k)
 	struct bk_buf b;
 	size_t i;
 
-	/* Delete any manifest generation that an earlier bookie with this id
-	 * left in the metadata store. The new bookie's generation is lower, so
-	 * its directories would otherwise be mistaken for an old backup. */
+	/*
+	 * Delete the manifest generation (see generation.h) that an earlier
+	 * bookie with this id may have left in the metadata store. The new
+	 * bookie starts with a lower generation, so its directories would
+	 * otherwise be mistaken for an old backup.
+	 */
 	if (status == BK_OK)
 		status = generation_write(k->loop, k->tree,
 		    k->subject->bookie_id, 0);

@@ -23,7 +23,10 @@ ends_with(const char *name, const char *end)
 	return (n >= m && strcmp(name + n - m, end) == 0);
 }
 
-/* Match the files of Apache's old layout, which had no "current" directory. */
+/*
+ * Return whether `name` is a data file of Apache BookKeeper's old layout, which
+ * had no "current" directory.
+ */
 static bool
 is_old_data(const char *name)
 {
@@ -38,7 +41,10 @@ is_current_data(const char *name)
 	    strcmp(name, VERSION) != 0 && strcmp(name, VERSION_NEW) != 0);
 }
 
-/* Return 1 if is_data() matches a name in the directory, 0 if not, or -1. */
+/*
+ * Return 1 if is_data() matches a name in the directory, 0 if it matches none,
+ * or -1 on error.
+ */
 static int
 dir_has_data(int at, const char *path, bool (*is_data)(const char *name))
 {
@@ -60,7 +66,10 @@ dir_has_data(int at, const char *path, bool (*is_data)(const char *name))
 	return (r);
 }
 
-/* Append the cookie file to out. Return 1, 0 if it does not exist, or -1. */
+/*
+ * Append the content of the cookie file to `out`. Return 1 on success, 0 if the
+ * file does not exist, or -1 on error.
+ */
 static int
 read_cookie_file(int at, struct bk_buf *out)
 {

@@ -13,7 +13,8 @@
  *
  * Any error ends the pass, because an incomplete list would destroy data. A
  * ledger is removed when it is absent in two consecutive passes, unless it is
- * suspect, in use or locked for replication.
+ * still in use, it is locked for replication, or its metadata may have been
+ * lost in a restore from a backup.
  */
 #include "bk-bookied/cluster/gc.h"
 #include "base/log.h"
@@ -27,16 +28,21 @@
 #include <string.h>
 #include <sys/param.h>
 
-/* A pass runs early if the disks are filling up. That is the case if the
- * entries added since the last pass exceed 1/ADDED_SHARE of the free space. It
- * is also the case if the free space is below FREE_MIN bytes, or below
- * 1/FREE_SHARE of the total disk size. */
+/*
+ * A garbage collection pass runs early if the disks are filling up. They count
+ * as filling up if the size of the entries added since the last pass exceeds
+ * 1/ADDED_SHARE of the free space. They also count as filling up if the free
+ * space is below FREE_MIN bytes, or below 1/FREE_SHARE of the total disk size.
+ */
 #define ADDED_SHARE 16
 #define FREE_MIN (INT64_C(1) << 30)
 #define FREE_SHARE 8
-/* These limits keep early passes from loading the metadata store. The pause
- * before an early pass is at least HURRY_PAUSE. On a writable bookie, it is
- * also at least HURRY_SHARE times the duration of the last pass. */
+/*
+ * These limits keep early garbage collection passes from overloading the
+ * metadata store. The pause before an early pass is at least HURRY_PAUSE. On a
+ * writable bookie, the pause is also at least HURRY_SHARE times the duration of
+ * the last pass.
+ */
 #define HURRY_PAUSE (2 * BK_SECOND)
 #define HURRY_SHARE 20
 
@@ -71,8 +77,10 @@ struct gc {
 	struct gc_found found;
 	bool is_started;
 	bool is_running;
-	/* Another pass is needed at once, because more ledgers became suspect
-	 * (see history.h) after the last pass made its list. */
+	/*
+	 * Another pass is needed at once, because a possible restore of the
+	 * metadata store was detected after the last pass listed the ledgers.
+	 */
 	bool is_outdated;
 	bool is_confirmed; /* gc_confirm() has been called. */
 	bool is_stopping;
@@ -131,9 +139,11 @@ schedule(struct gc *g)
 	bk_timer_set(g->timer, g->may_hurry ? MIN(left, HURRY_PAUSE) : left);
 }
 
-/* Make the results of a pass available to status queries. If the pass kept
- * ledgers that have no metadata, log that, unless their number and the reason
- * are the same as before. */
+/*
+ * Make the results of a pass available to status queries. If the pass kept
+ * ledgers that have no metadata, log a message. Omit the message if the
+ * previous pass kept as many ledgers for the same reason.
+ */
 static void
 pass_publish(struct gc *g)
 {
@@ -485,9 +495,11 @@ on_timer(void *arg)
 	history_check(g->history, on_checked, g);
 }
 
-/* Start a pass at once, because some ledgers have become suspect (see
- * history.h). The pass clears the suspicion for each ledger that still has
- * metadata. */
+/*
+ * Start a pass at once, because a restore of the metadata store may have lost
+ * the metadata of some ledgers. Those ledgers are marked as suspect (see
+ * history.h), and the pass unmarks each one that still has metadata.
+ */
 static void
 on_suspected(void *arg)
 {

@@ -14,11 +14,16 @@ struct gc;
 /* The objects that config points to must outlive the collector. Return NULL if
  * memory runs out. */
 struct gc *gc_open(struct bk_loop *loop, const struct history_config *config);
-/* Set the time between passes, in ns. If `may_hurry` is true, passes run sooner
- * while the disks are filling up. */
+/*
+ * Set the time between garbage collection passes, in ns. If `may_hurry` is
+ * true, passes run sooner while the disks are filling up.
+ */
 void gc_set_schedule(struct gc *g, int64_t interval, bool may_hurry);
-/* Check whether the metadata store was restored, call cb, and start the
- * periodic passes, even if the check has failed. */
+/*
+ * Check whether the metadata store was restored from a backup, and pass the
+ * status of the check to cb. Then start the periodic garbage collection passes,
+ * even if the check has failed.
+ */
 void gc_start(struct gc *g, bk_done_cb *cb, void *arg);
 /* Stop the collector, so that the ledger storage can be closed. A running pass
  * ends at its next callback. */
@@ -26,8 +31,11 @@ void gc_stop(struct gc *g);
 /* Call this only after the metadata store is closed, so that no callback is
  * outstanding. g may be NULL. */
 void gc_free(struct gc *g);
-/* Return the collector's history object (see history.h). The caller must report
- * to it each new ledger and each reconnection to the metadata store. */
+/*
+ * Return the object that detects a restore of the metadata store (see
+ * history.h). The caller must notify that object of each new ledger and of each
+ * reconnection to the metadata store.
+ */
 struct history *gc_history(struct gc *g);
 
 /* The result of the latest garbage collection pass. */
@@ -36,12 +44,16 @@ struct gc_found {
 	/* Ledgers that this pass first found missing from the metadata store.
 	 * The next pass removes them. */
 	size_t waiting;
-	/* Ledgers that are kept because the metadata store may have lost them,
-	 * and the bytes of their entries. */
+	/*
+	 * The number of ledgers that are kept because the metadata store may
+	 * have lost their metadata, and the total size of their entries.
+	 */
 	size_t held;
 	uint64_t held_bytes;
-	/* "none", or what happened to the metadata: "restored", "removed",
-	 * "replaced" or "damaged". */
+	/*
+	 * Why the `held` ledgers are kept: the metadata was "restored",
+	 * "removed", "replaced" or "damaged". "none" if no ledger is kept.
+	 */
 	const char *held_why;
 };
 const struct gc_found *gc_found(const struct gc *g);
@@ -50,8 +62,10 @@ const struct gc_found *gc_found(const struct gc *g);
  * second pass follows at once if the first one finds deleted ledgers. Only one
  * such request may be outstanding. */
 void gc_run(struct gc *g, void (*done)(void *arg), void *arg);
-/* Allow the outstanding or next gc_run() to remove the ledgers that are
- * normally kept because the metadata store may have lost them. */
+/*
+ * Allow the outstanding or next gc_run() to remove even the ledgers whose
+ * metadata may have been lost by accident. Such ledgers are normally kept.
+ */
 void gc_confirm(struct gc *g);
 
 #endif

@@ -2,9 +2,10 @@
  * generation.h - stores a copy of the bookie's manifest generation in the
  * metadata store, as decimal text in the node ROOT-bk/generations/BOOKIE.
  *
- * The generation is a counter that grows while the bookie runs. A local value
- * below the stored copy reveals that the directories were restored from an old
- * backup. No local file could show that.
+ * The generation is a counter in the bookie's manifest file that grows while
+ * the bookie runs. A local value below the stored copy reveals that the
+ * directories were restored from an old backup. The copy cannot be kept in a
+ * local file, because a restore would roll that file back too.
  */
 #ifndef BOOKIE_GENERATION_H
 #define BOOKIE_GENERATION_H

@@ -1,17 +1,20 @@
 /*
- * history.c - reads, checks and updates the bookie's history node.
+ * history.c - reads, checks and updates the bookie's history node in the
+ * metadata store.
  *
  * Each update increments a sequence number in the node. Once the metadata store
  * has confirmed the update, the number is copied to a local file. A node with a
  * lower number than the file shows that the store was restored from a backup.
  * Only this bookie writes the node, so no other program can hide a restore.
  *
- * A crash or a lost connection can prevent the update for the newest ledgers.
- * The store's id counter then decides whether they are suspect (see history.h),
- * and the local file supplies their ids. A power failure can lose that file's
- * content, because it is not synced. The node therefore also records the
- * highest local ledger id, and any local ledger with a higher id is known to
- * have missed its update.
+ * The node is updated after each new ledger, but a crash or a lost connection
+ * can prevent that update. The local file lists the ledgers that missed their
+ * update. Their ids are compared with the cluster's ledger id counter to decide
+ * whether their metadata may have been lost.
+ *
+ * The local file is not synced, so a power failure can lose its content. The
+ * node therefore also records the highest local ledger id. Any local ledger
+ * with a higher id is known to have missed its update.
  */
 #include "bk-bookied/cluster/history.h"
 
@@ -34,8 +37,10 @@
 #define FILE_NAME "HISTORY"
 #define NODE_PATH "-bk/history/%s"
 #define RETRY_AFTER (2 * BK_SECOND)
-/* The maximum number of ranges of suspect ledger ids. Further ids are recorded
- * by widening the last range. */
+/*
+ * The maximum number of id ranges that record the ledgers whose metadata may
+ * have been lost. Further ids are recorded by widening the last range.
+ */
 #define RANGES_MAX 64
 /* Space for one decimal number and its separator. */
 #define NUMBER_SIZE 22
@@ -82,10 +87,10 @@ struct history {
 	/* The creation time of the INSTANCEID node, as read by the current
 	 * check. */
 	int64_t created_ms;
-	enum bk_status status; /* The first error of this check. */
+	enum bk_status status; /* The first error of the current check. */
 	bk_done_cb *cb;        /* The callback of history_check(), or NULL. */
 	void *cb_arg;
-	/* history_check() was called, and its read has not started yet. */
+	/* history_check() was called, but the check has not started yet. */
 	bool is_requested;
 	bool was_read; /* At least one check has succeeded. */
 	/* The connection has not been interrupted since the last check. */
@@ -193,10 +198,12 @@ file_read(struct history *h)
 	(void)close(fd);
 }
 
-/* Save the sequence number and the ids of unreported ledgers in the local file.
- * The file is overwritten in place, which works on a full disk. Errors are
- * ignored, because a restore can also be detected from the highest ledger id in
- * the history node. */
+/*
+ * Save the sequence number in the local file, with the ids of the new ledgers
+ * that the history node does not cover yet. The file is overwritten in place,
+ * which works on a full disk. Errors are ignored, because a restore can also be
+ * detected from the highest ledger id in the history node.
+ */
 static void
 file_write(const struct history *h)
 {
@@ -290,7 +297,10 @@ unsent_add_above(struct history *h, int64_t known)
 		    join(h->unsent, (struct range){known + 1, h->next.highest});
 }
 
-/* Make the ledgers in h->unsent suspect, except those with ids below `low`. */
+/*
+ * Mark the ledgers in h->unsent as suspect, which means that their metadata may
+ * have been lost. Skip the ledgers with ids below `low`.
+ */
 static void
 suspect_unsent(struct history *h, int64_t low)
 {
@@ -320,17 +330,23 @@ check_end(struct history *h, enum bk_status status)
 		cb(h->cb_arg, status);
 }
 
-/* Return whether the id counter is in a later block of 2^32 ids than the ledger
- * `id`. The counter jumps like that after a restore. */
+/*
+ * Return whether the ledger id counter is in a later block of 2^32 ids than the
+ * ledger `id`. The counter jumps to a later block when it is advanced after a
+ * restore from a backup.
+ */
 static bool
 has_jumped(int64_t counter, int64_t id)
 {
 	return (counter >> 32 > MAX(id, 0) >> 32);
 }
 
-/* Decide which local ledgers are suspect when the bookie has no history yet. A
- * ledger is suspect if the metadata store's id counter has not yet issued its
- * id. All ledgers are suspect if the counter has jumped past them. */
+/*
+ * For a bookie without a history node, mark as suspect the local ledgers whose
+ * metadata may have been lost. A ledger is suspect if the cluster's id counter
+ * has not issued its id yet. All ledgers are suspect if has_jumped() shows that
+ * the counter was advanced after a restore.
+ */
 static void
 on_first_counter(void *arg, enum bk_status status, int64_t counter)
 {
@@ -345,10 +361,13 @@ on_first_counter(void *arg, enum bk_status status, int64_t counter)
 	check_end(h, status);
 }
 
-/* Decide which of the ledgers in h->unsent, which the node does not cover yet,
- * are suspect. If the id counter has passed a ledger's id without a jump,
- * assume that this metadata store created the ledger. With 31-bit ids a jump
- * cannot be recognized, so all of these ledgers are suspect. */
+/*
+ * Decide whether the metadata of the new ledgers in h->unsent may have been
+ * lost, and mark such ledgers as suspect. A ledger is safe if the cluster's id
+ * counter has already issued its id, unless has_jumped() shows that the counter
+ * was advanced after a restore. With 31-bit ledger ids such an advance cannot
+ * be recognized, so every ledger in h->unsent is suspect.
+ */
 static void
 on_counter(void *arg, enum bk_status status, int64_t counter)
 {
@@ -434,7 +453,11 @@ on_synced(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	h->status = status;
 }
 
-/* The metadata store responds to the three requests in order. */
+/*
+ * Sync with the metadata store, then read the INSTANCEID node and the history
+ * node. The three requests are sent together, and their callbacks run in the
+ * same order.
+ */
 static void
 read_node(struct history *h)
 {
@@ -520,9 +543,11 @@ history_ledger_added(struct history *h, int64_t ledger_id)
 	if (ledger_id > h->next.highest)
 		h->next.highest = ledger_id;
 	else
-		/* Save this ledger's id in the local file. After a crash, the
-		 * history node would reveal only the ledgers with ids above its
-		 * highest id. */
+		/*
+		 * Save this ledger's id in the local file. After a crash,
+		 * ledgers with ids above the history node's `highest` value are
+		 * recognized as new, but this ledger's id is too low for that.
+		 */
 		file_write(h);
 	h->is_dirty = true;
 	advance(h);

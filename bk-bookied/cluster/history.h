@@ -30,27 +30,37 @@ struct history_config {
 	const char *dir;         /* The directory of the file HISTORY. */
 };
 
-/* `suspected` is called whenever ledgers have become suspect. The objects that
- * config points to must outlive the result. Return NULL if memory runs out. */
+/*
+ * Create a history object. It calls `suspected` whenever it finds that the
+ * metadata of some local ledgers may have been lost. The objects that `config`
+ * points to must outlive the history object. Return NULL if memory runs out.
+ */
 struct history *history_new(struct bk_loop *loop,
     const struct history_config *config, void (*suspected)(void *arg),
     void *arg);
-/* Stop using the ledger storage. A pending update is still sent. */
+/*
+ * Stop using the ledger storage, so that it can be closed. A pending update of
+ * the history node is still sent to the metadata store.
+ */
 void history_stop(struct history *h);
 /* Call this only after the metadata store is closed. h may be NULL. */
 void history_free(struct history *h);
 
-/* Compare the metadata store with the bookie's history. cb gets BK_ECONFIG if
- * the store is empty or belongs to another cluster. Only one check may be
- * outstanding. The check succeeds even if the store is full. */
+/*
+ * Check whether the metadata store was restored or replaced, and call cb. cb
+ * gets BK_ECONFIG if the store is empty or belongs to another cluster. Only one
+ * check may be outstanding. The check succeeds even if the store is full.
+ */
 void history_check(struct history *h, bk_done_cb *cb, void *arg);
 /* Report a new local ledger, or a new connection to the metadata store. */
 void history_ledger_added(struct history *h, int64_t ledger_id);
 void history_reconnected(struct history *h);
 
 bool history_is_suspect(const struct history *h, int64_t ledger_id);
-/* Reduce the set of suspect ledgers to those in `kept`. `local` lists the local
- * ledgers, and `kept` must be a subset of it. */
+/*
+ * Mark only the ledgers in `kept` as suspect, and unmark all others. `local`
+ * lists the local ledgers, and `kept` must be a subset of `local`.
+ */
 void history_narrow(struct history *h, struct ids local, struct ids kept);
 
 /* Copy the history node of a renamed bookie to its new id. Run the event loop

@@ -1,9 +1,9 @@
 /*
  * in_use.h - lists the ledgers that named logs and hub shards refer to.
  *
- * A program that deletes such a ledger first removes the reference to it. If a
- * ledger is still referred to but has no metadata, its metadata was therefore
- * removed by mistake.
+ * A program that deletes such a ledger first removes the reference to it. A
+ * ledger that is still referred to but has no metadata has therefore lost its
+ * metadata by mistake.
  */
 #ifndef BOOKIE_IN_USE_H
 #define BOOKIE_IN_USE_H

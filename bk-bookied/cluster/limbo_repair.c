@@ -6,9 +6,10 @@
  * - Read each entry that this bookie should have. If all are present, end the
  *   limbo; otherwise mark the ledger as under-replicated.
  *
- * If all ledgers are in limbo, including unknown ones, a pass first reads the
- * metadata of the whole cluster. Only ledgers that have this bookie in an
- * ensemble can have lost entries here.
+ * The bookie may also have lost ledgers that it has no record of any more. In
+ * that case every ledger is in limbo, and a pass first reads the metadata of
+ * the whole cluster. It then limits the limbo to the ledgers that have this
+ * bookie in an ensemble, because only they can have lost entries here.
  */
 #include "bk-bookied/cluster/limbo_repair.h"
 
@@ -34,7 +35,8 @@ struct limbo_repair {
 	struct bk_timer *timer; /* Starts a pass or resumes the reads. */
 	int64_t pause;
 	bool is_running, is_stopping;
-	bool is_woken; /* Another pass must follow immediately. */
+	/* Another pass must start as soon as the running pass ends. */
+	bool is_woken;
 	/* bk_underrep_open() has succeeded, so ledgers can be marked as
 	 * under-replicated. */
 	bool can_mark;

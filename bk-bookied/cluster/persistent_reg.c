@@ -64,7 +64,10 @@ end(struct persistent_reg *l, enum bk_status status)
 		begin(l);
 		return;
 	}
-	/* The embedded store is full or locked. Report that once, and retry. */
+	/*
+	 * If the embedded metadata store is full or locked, report the error
+	 * once and keep retrying.
+	 */
 	if (status == BK_ENOSPACE || status == BK_EHELD) {
 		if (!l->refused)
 			l->state(l->arg, status);

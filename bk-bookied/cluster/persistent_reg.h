@@ -1,9 +1,10 @@
 /*
- * persistent_reg.h - a bookie registration that outlives its session.
+ * persistent_reg.h - a bookie registration that outlives the bookie's session
+ * with the metadata store.
  *
- * It implements --stay-listed, for a bookie that exits when idle and is
- * restarted by the next connection. The bookie stays listed even if its machine
- * fails.
+ * This module implements --stay-listed, for a bookie that exits when idle and
+ * is restarted by the next connection. The bookie stays listed even if its
+ * machine fails.
  */
 #ifndef BOOKIE_PERSISTENT_REG_H
 #define BOOKIE_PERSISTENT_REG_H
@@ -12,9 +13,11 @@
 
 struct persistent_reg;
 
-/* Create or take over a persistent node in the list of writable or read-only
- * bookies. state(arg, status) reports each outcome. The payload is copied.
- * Return NULL if memory runs out. */
+/*
+ * Create or take over a persistent node in the list of writable or read-only
+ * bookies. state(arg, status) is called with the result of each update of the
+ * registration. The payload is copied. Return NULL if memory runs out.
+ */
 struct persistent_reg *persistent_reg_new(const struct bk_tree *tree,
     const char *bookie_id, struct bk_bytes payload, bool readonly,
     bk_done_cb *state, void *arg);

@@ -140,7 +140,10 @@ await_tree(struct session *s, bool make)
 	return (bk_await(&w, s->loop));
 }
 
-/* The first process that opens an embedded store initializes its tree. */
+/*
+ * Open the cluster's metadata tree. If the store is embedded and has no tree
+ * yet, create the tree first.
+ */
 static enum bk_status
 open_tree(struct session *s)
 {
@@ -279,7 +282,10 @@ session_store_dir(const struct session *s)
 	return (session_is_local(s) ? s->uri.dir : NULL);
 }
 
-/* Return whether the embedded store is only temporarily full or locked. */
+/*
+ * Return whether `status` means that the embedded metadata store is full or
+ * locked. Both conditions are temporary.
+ */
 static bool
 is_transient(enum bk_status status)
 {

@@ -17,7 +17,10 @@ struct session_config {
 	const char *auth_file;   /* ZooKeeper credentials file, or NULL. */
 	int64_t session_timeout; /* Metadata session timeout, in ns. */
 	int64_t connect_timeout; /* Time limit for connecting, in ns. */
-	/* The metadata store failed permanently, so the bookie must exit. */
+	/*
+	 * Called when the metadata store fails permanently. The bookie must
+	 * then exit.
+	 */
 	void (*failed)(void *arg, enum bk_status status);
 	/* Called after the connection to the metadata store is restored. May be
 	 * NULL. */
