@@ -27,9 +27,11 @@ has_log_magic(const char *dir, const char *name)
 	return (matches);
 }
 
-/* Return whether Apache's bookie wrote this file. Generic names such as
- * "ledgers" or "1.log" are proof only inside the "current" subdirectory.
- * Elsewhere they may be the operator's own files. */
+/*
+ * Return whether Apache's bookie wrote this file. A generic name such as
+ * "ledgers" or "1.log" identifies an Apache file only inside the "current"
+ * subdirectory. Elsewhere, a file with such a name may belong to the operator.
+ */
 static bool
 is_apache_file(const char *dir, const char *name, bool in_current)
 {
@@ -47,8 +49,11 @@ is_apache_file(const char *dir, const char *name, bool in_current)
 	    (strcmp(extension, ".txn") == 0 || strcmp(extension, ".idx") == 0));
 }
 
-/* Report the first of Apache's files in `dir`. An unreadable directory is not
- * an error here, because later code fails to open it and reports that. */
+/*
+ * If `dir` contains a file written by Apache's bookie, log its name and return
+ * EX_CONFIG. An unreadable directory is not an error here, because later code
+ * fails to open it and reports that.
+ */
 static int
 check_names(const char *dir, bool in_current)
 {

@@ -36,7 +36,10 @@ static const struct options defaults = {
 static int argument_count;
 static char **arguments;
 
-/* The option table is static because later usage errors refer to it. */
+/*
+ * The option table is static because usage errors that are reported after
+ * parsing still refer to it.
+ */
 static struct bk_opt opts[80];
 static const struct bk_program program = {
     .name = "bk-bookied",
@@ -160,8 +163,10 @@ parse(struct options *o, bool again)
 	return (0);
 }
 
-/* Apply the default of disk-resume. If the two thresholds are in the wrong
- * order, log an error and return the exit status; otherwise return EX_OK. */
+/*
+ * Set disk-resume to its default if it is unset. If disk-resume exceeds
+ * disk-full, log an error and return the exit status; otherwise return EX_OK.
+ */
 static int
 resolve_thresholds(struct options *o)
 {

@@ -20,16 +20,24 @@ struct options {
 	bool accept_damage;
 	int64_t memory;       /* Size of a memtable in bytes. */
 	int64_t journal_size; /* Maximum journal segment size in bytes. */
-	/* Disk space reserved per data directory, in bytes; -1 for the
-	 * default. */
+	/*
+	 * Disk space that is reserved in each data directory and released when
+	 * the disk fills up, in bytes; -1 for the default.
+	 */
 	int64_t ballast;
-	/* Disk usage in percent at which the bookie becomes read-only, and below
-	 * which it becomes writable again. */
+	/*
+	 * The bookie becomes read-only when the disk usage reaches `disk_full`
+	 * percent, and writable again below `disk_resume` percent.
+	 */
 	int64_t disk_full, disk_resume;
 	/* Time between garbage collection passes, in ns; -1 for the default. */
 	int64_t gc_interval;
 	int64_t compact_rate; /* Bytes per second; 0 is unlimited. */
-	int64_t scrub_every;  /* Scrub period in ns; 0 means never. */
+	/*
+	 * The period in which all files are verified once, in ns; 0 means
+	 * never.
+	 */
+	int64_t scrub_every;
 	/* Idle time in ns after which the bookie exits; 0 means never. */
 	int64_t idle_exit;
 	bool stay_listed;

@@ -148,7 +148,10 @@ resolve_configured(struct paths *p, const struct options *o)
 	return (copy_dirs(p, o));
 }
 
-/* Default to a Unix socket in an embedded cluster, and to TCP otherwise. */
+/*
+ * Choose the default listen address: a Unix socket if the cluster uses the
+ * embedded metadata store, and TCP port 3181 otherwise.
+ */
 static int
 choose_socket(struct paths *p)
 {

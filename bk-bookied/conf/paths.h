@@ -1,6 +1,8 @@
 /*
- * paths.h - resolves a bookie's cluster, directories, socket and id. They come
- * from the options, or default to the state directory of the embedded cluster.
+ * paths.h - resolves a bookie's cluster, directories, socket and id.
+ *
+ * The values come from the options. Without --cluster, the bookie uses an
+ * embedded metadata store, and its paths default to the user's state directory.
  */
 #ifndef BOOKIE_PATHS_H
 #define BOOKIE_PATHS_H
@@ -32,8 +34,11 @@ bool paths_is_data(const struct paths *p, const char *dir);
  * cannot write to. */
 void paths_explain_unwritable(const struct paths *p);
 
-/* Return the state directory of the embedded cluster, which the caller frees.
- * On failure, log the error and return NULL. */
+/*
+ * Return the user's state directory, which holds the default embedded metadata
+ * store and its bookies. The caller frees the result. On failure, log the error
+ * and return NULL.
+ */
 char *paths_state_dir(void);
 /* Return "a/b", which the caller frees, or NULL if memory runs out. */
 char *paths_join(const char *a, const char *b);
