@@ -14,7 +14,10 @@
 
 /* Return the filter size for nledgers ledgers, a multiple of BLOOM_BLOCK. */
 size_t bloom_size(size_t nledgers);
-/* filter points to size bytes, which must initially be zero. */
+/*
+ * Add a ledger id to `filter`, an array of `size` bytes that must be zeroed
+ * before the first call.
+ */
 void bloom_add(uint8_t *filter, size_t size, int64_t ledger_id);
 bool bloom_may_contain(const uint8_t *filter, size_t size, int64_t ledger_id);
 

@@ -12,8 +12,11 @@ struct cache;
 /* Create a cache of size bytes. Return NULL if memory runs out. */
 struct cache *cache_new(size_t size);
 void cache_free(struct cache *c);
-/* Add an opened extent, taking a reference to it. The least recently used
- * extents are evicted as needed. */
+/*
+ * Add an extent to the cache, taking a reference to it. The caller must have
+ * called loaded_extent_open() on it. The least recently used extents are
+ * evicted as needed.
+ */
 void cache_put(struct cache *c, struct loaded_extent *x);
 /* Return a cached extent that has the newest flushed copy of the entry, or NULL.
  * No reference is added. */

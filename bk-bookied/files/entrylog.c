@@ -121,7 +121,7 @@ entrylog_abort(struct entrylog *w)
 		return;
 	filename_log(name, w->number);
 	filename_temporary(temporary, name);
-	/* If this fails, the next start removes the file. */
+	/* A failure is harmless, because the next startup removes the file. */
 	(void)disk_remove(w->dir, temporary);
 	entrylog_free(w);
 	errno = saved;
@@ -134,7 +134,10 @@ entrylog_drop(const char *dir, uint32_t number)
 	int saved = errno;
 
 	filename_log(name, number);
-	/* If this fails, the next start reclaims the unused log. */
+	/*
+	 * A failure is harmless, because the next startup removes the unused
+	 * log.
+	 */
 	(void)disk_remove(dir, name);
 	errno = saved;
 }
@@ -232,8 +235,10 @@ entrylog_state(struct entrylog *w, struct bk_bytes state)
 	return (0);
 }
 
-/* Report ENOSPC from a sync as EIO, because a failed sync must not be
- * retried. */
+/*
+ * Return -1 after a failed sync, and change a "disk full" errno to EIO. The
+ * caller would retry after ENOSPC, and a failed sync must not be retried.
+ */
 static int
 failed_sync(void)
 {
@@ -242,7 +247,10 @@ failed_sync(void)
 	return (-1);
 }
 
-/* Write the rest of the buffer through the page cache, then sync and rename. */
+/*
+ * Write the rest of the buffer through the page cache, then sync the log and
+ * give it its final name.
+ */
 static int
 make_durable(struct entrylog *w)
 {
@@ -418,8 +426,10 @@ scan_extent(struct window *v, struct bk_bytes bytes, struct entrylog_scan *scan)
 		-1);
 }
 
-/* Verify the block at offset, and return its contents and its number of
- * states. */
+/*
+ * Verify the block of ledger states at `offset`. Store its content in *content
+ * and its number of states in *n.
+ */
 static int
 check_block(struct window *v, uint64_t offset, struct bk_bytes bytes,
     struct bk_bytes *content, uint32_t *n)

@@ -26,8 +26,11 @@ struct entrylog;
 struct entrylog *entrylog_new(const char *dir, uint32_t number);
 /* Remove an unfinished log and free w, which may be NULL. */
 void entrylog_abort(struct entrylog *w);
-/* Remove a finished log whose index did not fit on the disk, so that it can be
- * written again, possibly in another directory. errno is preserved. */
+/*
+ * Remove a finished entry log because its index file did not fit on the disk.
+ * The log can then be written again, possibly in another directory. errno is
+ * preserved.
+ */
 void entrylog_drop(const char *dir, uint32_t number);
 /* Append a valid entry batch to the log as one extent, and describe it in
  * *location. Return 0, or -1 with errno set (EFBIG if the log is full). */

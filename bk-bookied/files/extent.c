@@ -26,9 +26,10 @@
 #define HEAD (EXTENT_HEADER + BK_BATCH_HEADER)
 #define V1_SLOT 8 /* Table bytes per entry. */
 #define V1_TAIL 4
-#define ENTRY_HEAD 24 /* An entry's ledger id, entry id and LAC. */
+/* The size of an entry's header: its ledger id, entry id and LAC. */
+#define ENTRY_HEAD 24
 
-/* Functions that decode version 1. */
+/* Functions that decode extents in format version 1. */
 
 bool
 extent_is_v1(struct bk_bytes extent)
@@ -55,8 +56,11 @@ v1_is_plausible(const struct index_entry *location)
 	    location->length >= v1_head_size(location) + V1_TAIL);
 }
 
-/* Return whether ids ascend, and each entry lies within the extent and is long
- * enough to have a LAC. */
+/*
+ * Return whether the entry table of a version 1 extent is valid. The entry ids
+ * must ascend, and each entry must lie within the extent and have at least
+ * ENTRY_HEAD bytes.
+ */
 static bool
 v1_is_table_valid(struct bk_bytes extent, const struct index_entry *location)
 {
@@ -168,7 +172,10 @@ extent_peek(const uint8_t head[EXTENT_HEADER], struct index_entry *location)
 size_t
 extent_head_size(const struct index_entry *location)
 {
-	/* The version is not known before the head is read. */
+	/*
+	 * The extent's format version is unknown until its head has been read,
+	 * so use the larger of the two possible head sizes.
+	 */
 	uint64_t size =
 	    v1_head_size(location) > HEAD ? v1_head_size(location) : HEAD;
 

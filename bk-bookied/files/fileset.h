@@ -1,7 +1,7 @@
 /*
  * fileset.h - a reference-counted, immutable list of the index files in use,
- * newest first. A flush or merge creates a new set, and readers keep using
- * theirs.
+ * newest first. A flush or merge creates a new list, and a reader can keep
+ * using the old list for as long as it holds a reference.
  */
 #ifndef BOOKIE_FILESET_H
 #define BOOKIE_FILESET_H
@@ -21,8 +21,10 @@ struct fileset *fileset_new(struct index *const *files, size_t n);
 struct fileset *fileset_ref(struct fileset *set);
 /* Release a reference. set may be NULL. */
 void fileset_unref(struct fileset *set);
-/* Return a copy of `set` with `file` added. The copy omits the index files that
- * `file` supersedes, which are those whose log numbers lie within its range. */
+/*
+ * Return a copy of `set` with `file` added. The copy omits each index file that
+ * `file` supersedes, meaning that `file` covers all of its entry logs.
+ */
 struct fileset *fileset_with(const struct fileset *set, struct index *file);
 
 /* Apply index_find() to every file. Results from newer files come first. */

@@ -52,7 +52,10 @@ void index_writer_abort(struct index_writer *w);
  * damaged, ENOTSUP if its version is newer. */
 struct index *index_open(const char *dir, uint32_t low, uint32_t high);
 struct index *index_ref(struct index *ix);
-/* Release a reference, and close the file with the last one. ix may be NULL. */
+/*
+ * Release a reference. Releasing the last reference closes the file. ix may be
+ * NULL.
+ */
 void index_unref(struct index *ix);
 
 const char *index_dir(const struct index *ix);

@@ -3,7 +3,10 @@
 
 #define LAC_UNKNOWN UINT32_MAX
 
-/* The LAC is stored as its distance from the last entry id. */
+/*
+ * Return the stored form of the LAC, which is its distance below the last entry
+ * id. Return LAC_UNKNOWN if there is no LAC or the distance is too large.
+ */
 static uint32_t
 lac_gap(const struct index_entry *r)
 {

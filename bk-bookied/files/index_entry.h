@@ -16,8 +16,11 @@ struct index_entry {
 	int64_t ledger_id;
 	int64_t first; /* Lowest entry id in the extent. */
 	int64_t last;  /* Highest entry id. Ids in between may be missing. */
-	/* The highest LAC in the extent's entries. After encoding and decoding,
-	 * the value may be lower than the true one, but is never higher. */
+	/*
+	 * The highest LAC (last add confirmed) in the extent's entries. The
+	 * stored form is lossy: a decoded value may be lower than the true
+	 * value, but is never higher.
+	 */
 	int64_t lac;
 	uint32_t log;
 	uint32_t offset; /* Offset of the extent in the log. */
@@ -40,8 +43,10 @@ index_entry_is_dense(const struct index_entry *r)
 	return ((uint64_t)(r->last - r->first) + 1 == r->count);
 }
 
-/* The order within an index file: by ledger, by first entry, then newest
- * first. */
+/*
+ * Compare two index entries in the order of an index file: by ledger id, then
+ * by first entry id, then newest extent first.
+ */
 int index_entry_compare(const struct index_entry *a,
     const struct index_entry *b);
 

@@ -43,15 +43,14 @@ struct index_writer {
 	size_t filter_size;
 	uint64_t nentries, nledgers;
 	struct page locations, states, replaced;
-	/*
-	 * The ledger whose index entries are being written. `reaches` lists the
-	 * ledger's finished pages, each with its highest entry id.
-	 * first_overlapping_page() searches that list from byte offset
-	 * `reach_at`. The pages before that offset cannot overlap any page that
-	 * is still to be written.
-	 */
+	/* The ledger whose index entries are being written. */
 	int64_t ledger_id;
-	/* Pairs of a page number (u32) and its highest entry id (u64). */
+	/*
+	 * For each finished page of that ledger, the page number (u32) and the
+	 * highest entry id (u64). first_overlapping_page() searches `reaches`
+	 * from the byte offset `reach_at`. The pages listed before that offset
+	 * cannot overlap any page that is still to be written.
+	 */
 	struct bk_buf reaches;
 	size_t reach_at;
 };
@@ -123,7 +122,7 @@ index_writer_abort(struct index_writer *w)
 	if (w == NULL)
 		return;
 	filename_temporary(temporary, w->name);
-	/* If this fails, the next start removes the file. */
+	/* A failure is harmless, because the next startup removes the file. */
 	if (w->fd != -1)
 		(void)disk_remove(w->dir, temporary);
 	writer_free(w);

@@ -93,7 +93,10 @@ read_checked(struct logs *logs, const struct index_entry *location, size_t len,
 	return (NULL);
 }
 
-/* Replace the bytes of an extent of version 1 by a batch of its entries. */
+/*
+ * Convert `old`, an extent in format version 1, to a loaded extent that holds
+ * an entry batch. Store the result in *loaded, and release `old`.
+ */
 static int
 convert_v1(struct loaded_extent *old, struct loaded_extent **loaded)
 {
@@ -165,8 +168,11 @@ loaded_extent_open(struct loaded_extent *x, struct bk_zstd *z)
 const struct bk_batch_entry *
 loaded_extent_find(struct loaded_extent *x, int64_t entry_id)
 {
-	/* After a search for an id in a gap, the reader is already at the next
-	 * entry, and seeking that entry again would restart the batch. */
+	/*
+	 * Seek only if the previous search does not already give the result. A
+	 * search for a missing id leaves the reader at the next entry. Seeking
+	 * that entry again would decode the batch from its start.
+	 */
 	if (x->current == NULL || entry_id < x->sought ||
 	    entry_id > x->current->header.entry_id)
 		x->current = bk_batch_seek(&x->reader, entry_id);

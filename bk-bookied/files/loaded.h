@@ -1,8 +1,8 @@
 /*
  * loaded.h - reads extents into memory and finds entries in them.
  *
- * A loaded extent always holds an entry batch, whatever its version on disk.
- * One thread at a time may use it.
+ * A loaded extent always holds an entry batch; an extent in format version 1 is
+ * converted when it is read. Only one thread at a time may use a loaded extent.
  */
 #ifndef BOOKIE_LOADED_H
 #define BOOKIE_LOADED_H
@@ -17,14 +17,19 @@ struct loaded_extent {
 	unsigned refs;
 	struct index_entry location;
 	bool was_v1;
-	/* The ids in the extent's range that have a newer copy. lookup_entry()
-	 * fills this in. */
+	/*
+	 * The entry ids in this extent's range for which a newer extent has a
+	 * copy. lookup_entry() sets this field.
+	 */
 	struct bk_runs superseded;
 	TAILQ_ENTRY(loaded_extent) by_use; /* Links that cache.c uses. */
 	LIST_ENTRY(loaded_extent) chain;
 	bool is_open;
 	struct bk_batch_reader reader;
-	/* The id of the last search, and the first entry at or after that id. */
+	/*
+	 * `sought` is the entry id last passed to loaded_extent_find(), and
+	 * `current` is the first entry at or after that id.
+	 */
 	int64_t sought;
 	const struct bk_batch_entry *current;
 	struct bk_bytes batch; /* Points into the data[] member below. */
@@ -45,14 +50,17 @@ struct loaded_extent *loaded_extent_copy(const struct index_entry *location,
     struct bk_bytes batch);
 void loaded_extent_unref(struct loaded_extent *x);
 
-/* Decompress the batch, unless that was done before. Return 0, or -1 with errno
- * set to EBADMSG or ENOMEM. */
+/*
+ * Prepare the extent for loaded_extent_find() by decompressing its batch. A
+ * second call does nothing. Return 0, or -1 with errno set to EBADMSG or
+ * ENOMEM.
+ */
 int loaded_extent_open(struct loaded_extent *x, struct bk_zstd *z);
 /* Return an entry of an opened extent, or NULL if the extent lacks it. The
  * result is valid until the next call. */
 const struct bk_batch_entry *loaded_extent_find(struct loaded_extent *x,
     int64_t entry_id);
-/* Return the memory that an opened extent uses. */
+/* Return the number of bytes of memory that a decompressed extent uses. */
 size_t loaded_extent_size(const struct loaded_extent *x);
 
 /* Read an extent, and add its entry ids to `ids`. The result is as for

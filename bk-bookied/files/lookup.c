@@ -131,9 +131,11 @@ search_file(struct lookup *l, const struct index *file,
 	return (LOOKUP_ABSENT);
 }
 
-/* Add the ids of extent `newer` to x->superseded. If its ids have gaps and
- * cannot be read, add its whole range. Return -1 if memory runs out or the read
- * would block. */
+/*
+ * Add the entry ids of extent `newer` to x->superseded. If the ids have gaps
+ * and the extent cannot be read, add its whole id range. Return -1 if memory
+ * runs out or the read would block.
+ */
 static int
 add_superseded(const struct lookup *l, const struct index_entry *newer,
     struct loaded_extent *x)
@@ -149,8 +151,11 @@ add_superseded(const struct lookup *l, const struct index_entry *newer,
 	return (bk_runs_add(&x->superseded, newer->first, newer->last));
 }
 
-/* Fill in x->superseded from the first `nfiles` index files. If the index
- * cannot be read, all ids count as superseded. */
+/*
+ * Search the first `nfiles` index files for newer copies of the entries in
+ * extent `x`, and record their ids in x->superseded. If the index cannot be
+ * read, record all ids of the extent.
+ */
 static int
 find_superseded(const struct lookup *l, size_t nfiles, struct loaded_extent *x,
     struct index_entries *locations)
@@ -198,8 +203,11 @@ by_index_order(const void *a, const void *b)
 	return (index_entry_compare(a, b));
 }
 
-/* List the live extents that have ids from `first` to `last`, in ascending
- * order. Leave the list empty if the index cannot be read. */
+/*
+ * List the ledger's extents that have entry ids from `first` to `last`, in
+ * ascending order. Omit extents in logs that compaction has replaced. Leave the
+ * list empty if the index cannot be read.
+ */
 static void
 list_range(const struct lookup *l, int64_t first, int64_t last,
     struct index_entries *list)
@@ -230,8 +238,11 @@ lookup_batches(const struct lookup *l, const struct loaded_extent *found,
 
 	if (r == -1 || end >= last || found->batch.len >= max_size)
 		return (r);
-	/* An extent that overlaps the last one only after id `last` is missed,
-	 * which is harmless, because the client ignores those ids. */
+	/*
+	 * List the candidate extents, so that the loop can stop where two of
+	 * them overlap. An overlap beyond entry id `last` may go unnoticed.
+	 * That is harmless, because the client ignores entries after `last`.
+	 */
 	list_range(l, end + 1, last, &list);
 	for (size_t i = 0; r == 0 && i < list.n; i++) {
 		const struct index_entry *next = &list.items[i];

@@ -23,8 +23,11 @@ struct lookup {
 	uint32_t min_log; /* Ignore extents in lower-numbered logs. */
 	/* If false, the lookup reads only data that is in the page cache. */
 	bool may_wait;
-	/* The caller wants the batch as it is stored, so the extent is opened only
-	 * if that is needed to tell whether it has the entry. */
+	/*
+	 * The caller wants the entry batch in its stored form. The batch is
+	 * then decompressed only if its entry ids have gaps, to check that it
+	 * contains the entry.
+	 */
 	bool is_raw;
 	struct bk_zstd *zstd; /* Belongs to the thread that runs the lookup. */
 
@@ -48,10 +51,13 @@ enum lookup_result {
  * reference to the extent *found. */
 enum lookup_result lookup_entry(struct lookup *l, struct loaded_extent **found);
 
-/* Append the batch of `found`, the result of lookup_entry(), to `out`. Then
- * append the batches that follow it, up to the one with entry `last`, while
- * `out` stays within `max_size` bytes. Stop early at an extent that is
- * unreadable or overlaps another. Return -1 if memory runs out. */
+/*
+ * Append the entry batch of `found`, the result of lookup_entry(), to `out`.
+ * Then append the ledger's following batches, up to the batch that contains
+ * entry `last`, while `out` stays within `max_size` bytes. Stop early at an
+ * extent that is unreadable or overlaps another extent. Return -1 if memory
+ * runs out.
+ */
 int lookup_batches(const struct lookup *l, const struct loaded_extent *found,
     int64_t last, size_t max_size, struct bk_buf *out);
 

@@ -49,8 +49,11 @@ walk_free(struct walk *w)
 	free(w);
 }
 
-/* Return whether a's next item sorts before b's. States are sorted by unsigned
- * ledger id, so the pseudo-ledger STATE_ALL (-1) comes last. */
+/*
+ * Return whether a's next item sorts before b's. Ledger states are sorted by
+ * unsigned ledger id, so the record with the special id STATE_ALL (-1) comes
+ * last.
+ */
 static bool
 is_before(const struct walk *w, const struct source *a, const struct source *b)
 {
@@ -59,8 +62,10 @@ is_before(const struct walk *w, const struct source *a, const struct source *b)
 	return ((uint64_t)a->state.ledger_id < (uint64_t)b->state.ledger_id);
 }
 
-/* Find the source whose next item sorts first. Return 1, 0 at the end, or
- * -1. */
+/*
+ * Set *least to the source whose next item sorts first. Return 1 on success, 0
+ * if all sources are exhausted, or -1 on error.
+ */
 static int
 find_least(struct walk *w, struct source **least)
 {
