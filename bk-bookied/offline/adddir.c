@@ -2,8 +2,8 @@
  * adddir.c - implements --add-dir, which adds a data directory to the cookies
  * in all directories and in the metadata store.
  *
- * Each cookie may be in either the old or the new state, so running the command
- * again completes an interrupted run.
+ * The command accepts cookies both with and without the new directory, so
+ * running it again completes an interrupted run.
  */
 #include "bk-bookied/offline/offline.h"
 
@@ -62,8 +62,10 @@ refuse(const char *what, const char *why, int status)
 	return (status);
 }
 
-/* Find a cookie that does not list the new directory yet. Fail if all list
- * it. */
+/*
+ * Find a cookie that does not list the new directory yet, and store it in
+ * a->old. Fail if every cookie already lists the directory.
+ */
 static int
 find_old(struct adding *a)
 {

@@ -15,7 +15,8 @@ struct inspect {
 	/* Directories in which --live looks for index files. */
 	const struct paths *paths;
 	struct row *row;
-	bool live; /* Print only the extents that the index lists. */
+	/* Print only the extents that an index file refers to. */
+	bool live;
 };
 
 /* List all of the bookie's files, or print one file. Return the exit status,

@@ -58,7 +58,10 @@ put_record(struct row *row, const struct batch_record *r)
 	row_end(row);
 }
 
-/* Print each entry of an entry batch, as if it had its own record. */
+/*
+ * Print each entry of an entry batch, as if the entry had its own journal
+ * record.
+ */
 static void
 put_entries(struct row *row, struct bk_bytes batch)
 {
@@ -67,7 +70,7 @@ put_entries(struct row *row, struct bk_bytes batch)
 	struct bk_buf entry = {0};
 	const struct bk_batch_entry *e;
 
-	/* A batch that cannot be opened has no entries. */
+	/* Ignore a failure to open the batch. The loop then prints nothing. */
 	(void)bk_batch_open(&reader, &zstd, batch);
 	while ((e = bk_batch_next(&reader)) != NULL) {
 		entry.end = 0;

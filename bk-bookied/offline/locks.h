@@ -1,7 +1,8 @@
 /*
  * locks.h - exclusive access to a bookie's directories for an offline command.
- * These are the locks that a running bookie holds, so the command and the
- * bookie exclude each other.
+ *
+ * A running bookie holds the same locks, so an offline command and the bookie
+ * cannot run at the same time.
  */
 #ifndef BOOKIE_LOCKS_H
 #define BOOKIE_LOCKS_H

@@ -42,7 +42,10 @@ run(struct options *o, const struct paths *p)
 
 	if (o->inspect)
 		return (inspect(o, p));
-	/* --rebuild-index and --add-dir lock the directories themselves. */
+	/*
+	 * --rebuild-index and --add-dir are dispatched before offline_lock(),
+	 * because they lock the directories themselves.
+	 */
 	if (o->rebuild_index)
 		return (rebuild_run(o, p));
 	if (o->add_dir != NULL)

@@ -21,8 +21,8 @@ int offline_run(struct options *o, const struct bk_inherited *in);
 
 /*
  * --check: verify all files, log each problem and return 1 if there is any. The
- * caller holds the directory locks, as it does for wipe_run() and
- * upgrade_run().
+ * caller must hold the directory locks for this function, for wipe_run() and
+ * for upgrade_run().
  */
 int check_run(const struct paths *p);
 /* Log each file that does not match the manifest. Return 1 if any file was
@@ -34,7 +34,10 @@ int check_manifest(const struct paths *p);
 int rebuild_run(const struct options *o, const struct paths *p);
 /* --add-dir: add a data directory to an existing bookie. */
 int adddir_run(const struct options *o, const struct paths *p);
-/* --wipe: delete a bookie's files and cookie, unless a ledger still uses it. */
+/*
+ * --wipe: delete a bookie's files and cookie, unless a ledger still uses the
+ * bookie.
+ */
 int wipe_run(const struct options *o, const struct paths *p);
 /*
  * --upgrade: check that this version can read all files. No file is converted.

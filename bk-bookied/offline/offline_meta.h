@@ -23,8 +23,10 @@ int offline_meta_open(struct offline_meta *m, const struct paths *p,
     const struct options *o);
 void offline_meta_close(struct offline_meta *m);
 
-/* Read a bookie's cookie, which the caller frees. Return EX_NOINPUT without
- * logging if there is none. */
+/*
+ * Read a bookie's cookie, which the caller frees. If the bookie has no cookie,
+ * return EX_NOINPUT and log nothing.
+ */
 int offline_meta_cookie(struct offline_meta *m, const char *bookie_id,
     struct bk_cookie *c);
 int offline_meta_set_cookie(struct offline_meta *m, const char *bookie_id,

@@ -172,8 +172,11 @@ rebuild_run(const struct options *o, const struct paths *p)
 	if (status != EX_OK)
 		return (status);
 	status = process_dirs(o, CHECK_LOGS, p);
-	/* Keep the index files if a file in the manifest is missing. Only the
-	 * index can tell which ledgers had entries in a lost log. */
+	/*
+	 * Keep the index files if a file that the manifest lists is missing or
+	 * damaged. Only the index can tell which ledgers had entries in a lost
+	 * log.
+	 */
 	if (status == EX_OK && !o->accept_damage &&
 	    (status = check_manifest(p)) != EX_OK)
 		bk_log(BK_LOG_ERROR,

@@ -5,8 +5,9 @@
  * wiped bookie would report the ledger's entries as absent, which could make
  * recovery truncate the ledger.
  *
- * The cookie in the metadata store is removed first. After an interruption, the
- * bookie then refuses to start until the wipe is completed.
+ * The cookie in the metadata store is removed first. If the wipe is
+ * interrupted, the missing cookie keeps the bookie from starting until the wipe
+ * is completed.
  */
 #include "bk-bookied/offline/offline.h"
 
@@ -71,8 +72,10 @@ check_unneeded(struct offline_meta *m, const char *id)
 	return (EX_NOPERM);
 }
 
-/* Remove the cookie if cookie_only is set, and otherwise all other files except
- * dot files. */
+/*
+ * If `cookie_only` is true, remove only the cookie file from `dir`. Otherwise
+ * remove every file except the cookie and the dot files.
+ */
 static int
 wipe_dir(const char *dir, bool cookie_only)
 {
