@@ -26,7 +26,10 @@ void keys_free(struct keys *k);
 uint32_t keys_ref(struct keys *k, struct bk_bytes key);
 /* Release a reference. The number 0 is ignored. */
 void keys_unref(struct keys *k, uint32_t number);
-/* Return the key with this number. It is valid while it has references. */
+/*
+ * Return the key with this number. The bytes stay valid until the key's last
+ * reference is released.
+ */
 struct bk_bytes keys_get(const struct keys *k, uint32_t number);
 /* Compare key with the stored key, in time independent of their contents. */
 bool keys_match(const struct keys *k, uint32_t number, struct bk_bytes key);

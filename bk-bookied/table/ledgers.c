@@ -3,8 +3,9 @@
  *
  * The top bits of a ledger's hash select a directory element, which points to a
  * segment. The low bits select the slot in that segment at which linear probing
- * starts. A full segment is split by one more top bit. If it already uses as
- * many bits as the directory, the directory is doubled first.
+ * starts. A full segment is split in two according to the next bit of the hash.
+ * If the directory is too small to use that bit, the directory is doubled
+ * first.
  */
 #include "bk-bookied/table/ledgers.h"
 
@@ -17,7 +18,8 @@
 #define SEGMENT_SLOTS 1024
 /* A segment is split when it holds this many ledgers. */
 #define SEGMENT_FULL 800
-#define DEPTH_MAX 26 /* Limit on the directory's depth. */
+/* The directory has at most 2^DEPTH_MAX elements. */
+#define DEPTH_MAX 26
 #define LAC_IN_EXTRA INT32_MIN
 #define CACHE_LINE 64
 

@@ -17,9 +17,11 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* The state of one ledger. A deleted ledger remains as a tombstone until no
- * index file refers to its extents, and for at least 7 days if it was
- * fenced. */
+/*
+ * The state of one ledger. A deleted ledger remains in the table as a tombstone
+ * until no index file refers to its extents. If the ledger was fenced, the
+ * tombstone also remains for at least 7 days.
+ */
 struct ledger {
 	int64_t id;         /* -1 marks a free slot. */
 	int64_t last_entry; /* Highest stored entry id, or -1. */
@@ -45,8 +47,9 @@ struct ledger {
 struct ledger_extra {
 	UT_hash_handle hh;
 	int64_t id;
-	int64_t lac; /* The LAC, if it does not fit in lac_gap. */
-	/* Unix time until which a deleted ledger stays fenced. */
+	/* The last add confirmed, if ledger.lac_gap cannot hold it. */
+	int64_t lac;
+	/* For a deleted ledger, the Unix time until which it stays fenced. */
 	int64_t fenced_until;
 	/* Ignore this ledger's extents in entry logs numbered below this. They
 	 * were written before the ledger was deleted. */
@@ -85,9 +88,11 @@ struct keys *ledgers_keys(const struct ledgers *t);
 int ledgers_set_key(struct ledgers *t, struct ledger *l, struct bk_bytes key);
 void ledgers_drop_key(struct ledgers *t, struct ledger *l);
 
-/* Return the ledger's extra state. If it has none, ledgers_extra() returns
- * NULL, while ledgers_extra_create() allocates it and returns NULL only on
- * ENOMEM. */
+/*
+ * Return the ledger's struct ledger_extra. If the ledger has none,
+ * ledgers_extra() returns NULL. ledgers_extra_create() allocates the struct
+ * instead, and returns NULL only if memory runs out.
+ */
 struct ledger_extra *ledgers_extra(const struct ledgers *t,
     const struct ledger *l);
 struct ledger_extra *ledgers_extra_create(struct ledgers *t, struct ledger *l);
@@ -96,8 +101,11 @@ void ledgers_extra_trim(struct ledgers *t, struct ledger *l);
 
 /* Return the highest LAC seen for the ledger, or -1. */
 int64_t ledgers_lac(const struct ledgers *t, const struct ledger *l);
-/* Set the ledger's LAC to `lac` if that is higher, and return whether it was.
- * If memory runs out, the stored LAC may end up too low, which is safe. */
+/*
+ * Raise the ledger's LAC to `lac`. Return false, and change nothing, if `lac`
+ * is not higher than the current LAC. If memory runs out, the stored LAC may
+ * end up too low. That is safe, because clients treat it only as a lower bound.
+ */
 bool ledgers_raise_lac(struct ledgers *t, struct ledger *l, int64_t lac);
 /* Raise last_entry to entry_id, if that is higher. */
 void ledgers_raise_last(struct ledgers *t, struct ledger *l, int64_t entry_id);
@@ -105,15 +113,18 @@ void ledgers_raise_last(struct ledgers *t, struct ledger *l, int64_t entry_id);
 /*
  * Each ledger's `changed` field holds only the low 32 bits of a journal
  * position, so a very old value could be mistaken for a recent one. To prevent
- * that, set the field to `synced` in every ledger whose last change is durable.
- * Call this once the journal is open, and then at least every 2^31 journal
- * positions.
+ * that, this function sets the field to `synced`, the last durable position, in
+ * every ledger whose last change is durable. Call it once the journal is open,
+ * and then at least every 2^31 journal positions.
  */
 void ledgers_age(struct ledgers *t, uint64_t filling, uint64_t synced);
 
-/* Return the journal position of the ledger's last change. If that change is
- * durable, the result may be any durable position. `filling` is the current
- * value of journal_filling(). */
+/*
+ * Return the journal position of the ledger's last change. If that change is
+ * already durable, the result may instead be another position that is also
+ * durable. `filling` is the newest journal position, as returned by
+ * journal_filling().
+ */
 static inline uint64_t
 ledger_changed_at(const struct ledger *l, uint64_t filling)
 {

@@ -28,13 +28,18 @@
 #define NO_CHUNK UINT32_MAX
 /* This many consecutive entry ids hash to slots in the same cache line. */
 #define NEIGHBOURS 8
-/* The distance between two probes. It skips the slots of the neighbours, which are
- * usually all in use, and is odd, so that every slot is reached. */
+/*
+ * The distance in slots between two probes of the hash table. It exceeds
+ * NEIGHBOURS because consecutive entry ids usually fill a whole run of that
+ * many slots. It is odd, so that probing reaches every slot.
+ */
 #define STRIDE (NEIGHBOURS + 1)
 #define CACHE_LINE 64
-#define PREFETCH_LINES 4  /* Enough for a typical log line. */
-#define PREFETCH_PROBES 6 /* Enough for most insertions. */
-#define PREFETCH_CELLS 8  /* How many entries ahead collect() prefetches. */
+/* Cache lines to prefetch for one entry; enough for a typical line of text. */
+#define PREFETCH_LINES 4
+/* Hash table probes to prefetch; enough for most insertions. */
+#define PREFETCH_PROBES 6
+#define PREFETCH_CELLS 8 /* How many entries ahead collect() prefetches. */
 
 /* memtable_has_singles() searches ranges of at most this many ids. */
 #define PROBES_MAX 65536
@@ -346,7 +351,10 @@ memtable_trim(struct memtable *m)
 	pool_empty(m->pool);
 	while (n < m->nslots && n / 4 < m->nentries)
 		n *= 2;
-	/* If memory runs out, the larger table stays in use. */
+	/*
+	 * Ignore a failure to shrink the hash table; the larger table stays in
+	 * use.
+	 */
 	if (n < m->nslots)
 		(void)slots_resize(m, n);
 	m->pool->slots = m->nslots;

@@ -2,17 +2,18 @@
  * memtable.h - an in-memory table of the entries and ledger states that have
  * not been flushed yet. Entries are looked up by ledger id and entry id.
  *
- * An entry batch is stored as one item. Its id range must be free when it is
- * added. A single entry may later be added within that range, and then takes
- * precedence over the batch.
+ * An entry batch is stored as one item. When a batch is added, the memtable
+ * must not hold any other entry in the batch's id range. A single entry may
+ * later be added within that range, and then takes precedence over the batch.
  *
  * The event loop thread fills the active memtable. A frozen memtable does not
  * change while the writer thread is flushing it.
  *
- * Each stored item has a reference, which is its arena offset in units of 8
- * bytes. A memtable's references continue where those of its predecessor ended.
- * The entries of a ledger thus form one chain through both memtables, from
- * ledger.newest back to the oldest.
+ * Each stored item is addressed by a reference, which is its arena offset in
+ * units of 8 bytes. The references of a new memtable start where those of the
+ * frozen one end. Each entry stores the reference of its ledger's previous
+ * entry, so a ledger's entries form one linked list through both memtables,
+ * starting at ledger.newest.
  */
 #ifndef BOOKIE_MEMTABLE_H
 #define BOOKIE_MEMTABLE_H
@@ -27,21 +28,28 @@
 
 struct memtable;
 
-/* Create a memtable that will be flushed to entry log `number`. Its items are
- * addressed by references, which start at `base`. Pass memtable_end() of the
- * previous memtable, or memtable_base_first(). Return NULL with errno ENOMEM on
- * failure. */
+/*
+ * Create a memtable that will be flushed to entry log `number`. Its items are
+ * addressed by references, which start at `base`. For `base`, pass
+ * memtable_end() of the previous memtable, or memtable_base_first() if there is
+ * none. Return NULL with errno ENOMEM on failure.
+ */
 struct memtable *memtable_new(struct memtable_pool *pool, uint32_t number,
     uint32_t base);
 uint32_t memtable_base_first(void);
 /* Free a memtable and return its chunks to the pool. */
 void memtable_free(struct memtable *m);
-/* Free the spare chunks of the memtable's pool, and shrink a hash table that is
- * mostly empty. */
+/*
+ * Free the unused chunks of the memtable's pool, and shrink the memtable's hash
+ * table if it is mostly empty.
+ */
 void memtable_trim(struct memtable *m);
 
 uint32_t memtable_number(const struct memtable *m);
-/* Change the log number of an empty memtable. */
+/*
+ * Change the number of the entry log to which an empty memtable will be
+ * flushed.
+ */
 void memtable_renumber(struct memtable *m, uint32_t number);
 /* Return the `base` to pass to memtable_new() for the next memtable. It is the
  * first item reference that this memtable does not use. */
@@ -82,8 +90,12 @@ int memtable_prepare_batch(struct memtable *m, const struct bk_batch_header *h);
  * before. */
 uint32_t memtable_put_batch(struct memtable *m, const struct bk_batch_header *h,
     struct bk_bytes batch, uint32_t previous);
-/* Record, or return, whether an id was added that was not above all earlier ids
- * of its ledger. If none was, no item overlaps an older one, here or on disk. */
+/*
+ * Record, or return, whether the memtable has a rewrite. A rewrite is an entry
+ * whose id is not higher than all ids that its ledger had before. Without a
+ * rewrite, no entry in the memtable duplicates an older entry, either in memory
+ * or on disk.
+ */
 void memtable_note_rewrite(struct memtable *m);
 bool memtable_has_rewrites(const struct memtable *m);
 /* Reserve memory for one ledger state of len bytes. Return -1 on failure. */
@@ -91,15 +103,24 @@ int memtable_prepare_state(struct memtable *m, size_t len);
 /* Store an encoded ledger state. Call memtable_prepare_state() just before. */
 void memtable_put_state(struct memtable *m, struct bk_bytes state);
 
-/* Return the reference of the entry, or of a batch whose range includes its id,
- * or 0 if there is neither. */
+/*
+ * Return the reference of the entry. If the entry is not stored individually,
+ * return the reference of the batch whose id range includes it. Return 0 if
+ * there is no such batch either.
+ */
 uint32_t memtable_find(const struct memtable *m, int64_t ledger_id,
     int64_t entry_id);
-/* Return whether a single entry may have an id from `first` to `last`. A very
- * wide range is not searched, and is assumed to have one. */
+/*
+ * Return whether the memtable holds an individually stored entry (not part of a
+ * batch) with an id from `first` to `last`. For a very wide range, return true
+ * without searching.
+ */
 bool memtable_has_singles(const struct memtable *m, int64_t ledger_id,
     int64_t first, int64_t last);
-/* Like memtable_has_singles(), but also consider the ranges of batches. */
+/*
+ * Return whether the memtable holds an entry or a batch that overlaps the ids
+ * `first` to `last`. For a very wide range, the result may be a false positive.
+ */
 bool memtable_overlaps(const struct memtable *m, int64_t ledger_id,
     int64_t first, int64_t last);
 void memtable_prefetch(const struct memtable *m, int64_t ledger_id,
@@ -112,7 +133,10 @@ bool memtable_holds(const struct memtable *m, uint32_t ref);
 /* Return the item at ref. Its data is NULL if it was discarded. */
 struct bk_bytes memtable_at(const struct memtable *m, uint32_t ref);
 bool memtable_is_batch(const struct memtable *m, uint32_t ref);
-/* Return the time of a single entry, which may be BK_TIME_UNKNOWN. */
+/*
+ * Return the timestamp of an individually stored entry, in ms. The result may
+ * be BK_TIME_UNKNOWN.
+ */
 int64_t memtable_time(const struct memtable *m, uint32_t ref);
 /* Return the reference of the entry that was added to the same ledger just
  * before the entry at `ref`. */
@@ -128,9 +152,12 @@ struct memtable_item {
 	uint32_t ref; /* Pass this to memtable_at() to get the item. */
 };
 
-/* List all entries and batches, sorted by ledger id and first entry id, or the
- * newest state of each ledger, sorted by ledger id. The caller frees *items.
- * Return -1 if memory runs out. */
+/*
+ * memtable_entries() lists all entries and batches, sorted by ledger id and
+ * first entry id. memtable_states() lists the newest state of each ledger,
+ * sorted by ledger id. The caller frees *items. Both return -1 if memory runs
+ * out.
+ */
 int memtable_entries(const struct memtable *m, struct memtable_item **items,
     size_t *n);
 int memtable_states(const struct memtable *m, struct memtable_item **items,

@@ -1,6 +1,7 @@
 /*
- * memtable_pool.c - keeps the chunks of memtables for reuse. Chunks are mapped
- * directly, so that several can share huge pages and still be freed one by one.
+ * memtable_pool.c - keeps the memory chunks of memtables for reuse. Chunks are
+ * allocated with mmap(2), so that adjacent chunks can share a huge page and
+ * still be freed one by one.
  */
 #include "bk-bookied/table/memtable_pool.h"
 

@@ -17,10 +17,16 @@ struct memtable_pool {
 	size_t n, cap;
 	uint32_t slots; /* Hash table size of the last freed memtable, or 0. */
 	struct hash_key hash_key;
-	/* The memtable is filled without clients waiting for each entry, so it may
-	 * use huge pages. See pool_set_bulk(). */
+	/*
+	 * Bulk mode is on, which lets the memtable use huge pages. It is meant
+	 * for journal replay, when no client waits for an entry and slow page
+	 * faults do no harm. See pool_set_bulk().
+	 */
 	bool is_bulk;
-	/* In bulk mode, a thread faults in the chunks that were mapped last. */
+	/*
+	 * In bulk mode, `thread` pre-faults the most recently mapped memory,
+	 * which is `mapped_size` bytes at `mapped`.
+	 */
 	bool has_thread;
 	pthread_t thread;
 	uint8_t *mapped;
@@ -30,11 +36,17 @@ struct memtable_pool {
 /* Return NULL if memory runs out. */
 struct memtable_pool *memtable_pool_new(void);
 void memtable_pool_free(struct memtable_pool *pool);
-/* Begin or end bulk mode, which is meant for journal replay. */
+/*
+ * Begin or end bulk mode, which maps memory in large blocks to speed up journal
+ * replay.
+ */
 void pool_set_bulk(struct memtable_pool *pool, bool is_bulk);
 
-/* Return a chunk of POOL_CHUNK bytes for a memtable that already has `nchunks`,
- * or NULL if memory runs out. */
+/*
+ * Return a chunk of POOL_CHUNK bytes, or NULL if memory runs out. `nchunks` is
+ * the number of chunks that the calling memtable already has. In bulk mode, it
+ * determines how many chunks are mapped in advance.
+ */
 uint8_t *pool_take(struct memtable_pool *pool, size_t nchunks);
 void pool_give(struct memtable_pool *pool, uint8_t *chunk);
 /* Return the chunks that are not in use to the system. */

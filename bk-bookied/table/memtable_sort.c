@@ -30,8 +30,10 @@ sort_by_byte(const struct memtable_item *from, struct memtable_item *to,
 		to[start[key_byte(&from[i], b)]++] = from[i];
 }
 
-/* Sort by one key byte at a time. Most key bytes are equal in all items, and
- * are skipped. */
+/*
+ * Sort by one key byte at a time. Skip the key bytes that are equal in all
+ * items, which is usually most of them.
+ */
 struct memtable_item *
 memtable_sort(struct memtable_item *a, struct memtable_item *b, size_t n)
 {

@@ -8,7 +8,10 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* The id range of a batch, and its memtable reference. */
+/*
+ * The entry id range of a batch, and the reference with which memtable_at()
+ * finds the batch.
+ */
 struct span {
 	int64_t first, last;
 	uint32_t ref;
@@ -17,15 +20,18 @@ struct span {
 /* Zero the struct to initialize it. */
 struct spans {
 	struct ledger_spans *ledgers;
-	size_t bytes; /* The memory that was allocated so far. */
+	/* Bytes of memory allocated so far. */
+	size_t bytes;
 };
 
 void spans_fini(struct spans *t);
 /* Reserve memory for one spans_add(). Return -1 if memory runs out. */
 int spans_reserve(struct spans *t, int64_t ledger_id);
 void spans_add(struct spans *t, int64_t ledger_id, const struct span *span);
-/* Return the reference of a batch whose range overlaps the ids `first` to
- * `last`, or 0 if there is none. */
+/*
+ * Return the memtable reference of a batch whose range overlaps the entry ids
+ * `first` to `last`, or 0 if there is none.
+ */
 uint32_t spans_find(const struct spans *t, int64_t ledger_id, int64_t first,
     int64_t last);
 /* Remove all batches of a ledger. */

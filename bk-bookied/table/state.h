@@ -1,9 +1,10 @@
 /*
  * state.h - the on-disk form of a ledger's state: its master key, explicit LAC,
- * and its fenced, limbo and deleted flags; see bk-disk(5).
+ * and its fenced, limbo and deleted flags; see bk-disk(5). A ledger is in limbo
+ * while this bookie may have lost some of its entries.
  *
- * States are stored in entry logs and index files. If a ledger has several, the
- * one with the highest log number is current.
+ * States are stored in entry logs and index files. If a ledger has several
+ * states, the state with the highest log number is current.
  */
 #ifndef BOOKIE_STATE_H
 #define BOOKIE_STATE_H
@@ -28,7 +29,7 @@ struct ledger_state {
 	bool limbo;
 	bool deleted; /* The ledger was deleted. */
 	bool has_key; /* The master key is known. */
-	/* Unix time until which a deleted ledger stays fenced. */
+	/* For a deleted ledger, the Unix time until which it stays fenced. */
 	int64_t fenced_until;
 	struct bk_bytes key;
 	struct bk_bytes packet; /* The explicit LAC, or empty. */

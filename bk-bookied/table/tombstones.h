@@ -1,6 +1,6 @@
 /*
  * tombstones.h - a sorted snapshot of the deleted ledgers. Background jobs use
- * it because they may not access the ledger table.
+ * the snapshot because only the event loop thread may access the ledger table.
  */
 #ifndef BOOKIE_TOMBSTONES_H
 #define BOOKIE_TOMBSTONES_H
@@ -13,8 +13,10 @@ struct tombstone {
 	int64_t ledger_id;
 	/* The ledger's extents in logs numbered below this are deleted. */
 	uint32_t min_log;
-	/* The ledger is still deleted and has no unexpired fence, so a merge
-	 * may drop the tombstone. */
+	/*
+	 * True if the ledger has not been recreated and no longer has to stay
+	 * fenced. A merge of index files may then drop the tombstone.
+	 */
 	bool is_expired;
 };
 
