@@ -55,9 +55,12 @@ wait_for_descriptors(struct bk_listener *l, int error)
 	bk_timer_set(l->timer, RETRY_DELAY);
 }
 
-/* Accept one connection. Returns false if none is waiting or resources are
- * short. Returns true if the caller should continue, even if this client has
- * already disconnected. */
+/*
+ * Accept one connection. Returns true if the caller should try to accept
+ * another, which includes the case that this client has already disconnected.
+ * Returns false if no connection is waiting, or if descriptors or memory have
+ * run out.
+ */
 static bool
 accept_one(struct bk_listener *l)
 {
@@ -73,7 +76,7 @@ accept_one(struct bk_listener *l)
 		return (error == ECONNABORTED || error == EINTR ||
 		    error == EPROTO || error == EPERM);
 	}
-	/* This fails harmlessly on Unix sockets. */
+	/* Ignore errors, because Unix sockets do not support TCP_NODELAY. */
 	(void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
 	l->accepted(l->arg, fd);
 	return (true);

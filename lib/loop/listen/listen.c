@@ -3,11 +3,12 @@
  *
  * An address without a host gets one dual-stack socket if IPv6 is available. A
  * host name gets one socket for each of its addresses. Addresses that this
- * machine does not support are skipped, provided that another can be bound.
+ * machine does not support are skipped, provided that at least one address can
+ * be bound.
  *
- * With port 0 and several addresses, all sockets use the port that the first
- * one received. If that port is in use on another address, binding starts
- * again.
+ * With port 0 and several addresses, all sockets use the port that the kernel
+ * chose for the first socket. If that port is in use on another address, all
+ * sockets are closed and a new port is tried.
  */
 #include "loop/listen/listen.h"
 

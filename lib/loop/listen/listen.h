@@ -66,8 +66,11 @@ void bk_listener_drain(struct bk_listener *l);
 /* Pause or resume accepting, to enforce a connection limit. */
 void bk_listener_pause(struct bk_listener *l, bool pause);
 
-/* Report readiness: write a newline to ready_fd and close it, unless it is -1,
- * and send "READY=1" to NOTIFY_SOCKET. Only the first call has an effect. */
+/*
+ * Report that the daemon is ready. If ready_fd is not -1, write a newline to it
+ * and close it. Also send "READY=1" to NOTIFY_SOCKET. Only the first call has
+ * an effect.
+ */
 void bk_notify_ready(int ready_fd);
 /* Send a state such as "STOPPING=1" to systemd, if NOTIFY_SOCKET is set. */
 void bk_notify(const char *state);
