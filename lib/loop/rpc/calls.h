@@ -35,12 +35,15 @@ struct bk_rpc_call {
 	/* The connection whose table of v2 requests holds this request, or
 	 * NULL. */
 	struct bk_link *index;
-	/* The value of rpc->round when the request failed.
-	 * report_failed_calls() uses it to skip the requests that fail while it
-	 * is running callbacks; its next call reports those. */
+	/*
+	 * The number of report_failed_calls() runs that had started when this
+	 * request failed. If the request fails during a run, the number tells
+	 * that run to leave the request for the next one.
+	 */
 	unsigned round;
 	bool is_v2;
-	bool has_key; /* the request carried a password */
+	/* The request carried a ledger's master key. */
+	bool has_key;
 	TAILQ_ENTRY(bk_rpc_call) in_queue;
 	TAILQ_ENTRY(bk_rpc_call) by_time;
 	LIST_ENTRY(bk_rpc_call) by_key;

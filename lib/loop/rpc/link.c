@@ -110,8 +110,11 @@ link_failed(struct bk_link *link, enum bk_status status, const char *what)
 
 /* The functions below match responses to requests and check them. */
 
-/* Return whether the response is for the call's operation. A bookie that does
- * not know batches responds to the BOOKIE_INFO request that carries one. */
+/*
+ * Return whether the response's operation matches the request's. An ADD_BATCH
+ * request travels inside a BOOKIE_INFO request, so a bookie without batch
+ * support sends a BOOKIE_INFO response. That also counts as a match.
+ */
 static bool
 has_op(const struct bk_rpc_call *call, const struct bk_response *resp)
 {
@@ -198,9 +201,12 @@ on_frame(void *arg, uint8_t *payload, size_t len)
 		return (true);
 	if (is_auth_failure(call, &resp)) {
 		resp.status = denial_status(link);
-		/* A bookie that refuses a peer denies the first request and
-		 * closes the connection. The other requests then fail with the
-		 * same status, instead of being retried as unreachable. */
+		/*
+		 * A bookie that refuses this client denies the first request
+		 * and then closes the connection. Save the status, so that the
+		 * other outstanding requests fail with it too, instead of being
+		 * retried as if the bookie were unreachable.
+		 */
 		if (is_first)
 			link->why = resp.status;
 	}
@@ -314,8 +320,10 @@ on_dialed(void *arg, int fd, int error)
 	bk_conn_flush(link->conn);
 }
 
-/* Start connecting. Returns 0, or -1 if the bookie is not registered or memory
- * is short. */
+/*
+ * Start connecting. Returns 0, or -1 if the bookie is not registered or memory
+ * runs out.
+ */
 static int
 dial(struct bk_link *link)
 {

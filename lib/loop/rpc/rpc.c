@@ -116,9 +116,11 @@ bk_rpc_fail(struct bk_rpc *rpc, struct bk_rpc_call *call, enum bk_status status)
 	bk_rpc_call_enqueue(call, &rpc->failed);
 	call->status = status;
 	call->round = rpc->round;
-	/* Schedule the callbacks of the failed requests. If that fails for lack
-	 * of memory, this request's callback runs later, when its timeout
-	 * expires. */
+	/*
+	 * Schedule the callbacks of the failed requests. If scheduling fails
+	 * for lack of memory, this request's callback runs later, when its
+	 * timeout expires.
+	 */
 	if (!rpc->report_scheduled &&
 	    bk_loop_later(rpc->loop, report_failed_calls, rpc) == 0)
 		rpc->report_scheduled = true;
@@ -205,8 +207,11 @@ version_for(const struct bk_rpc *rpc, const struct bk_request *req)
 		requested = rpc->config.version;
 	if (req->op == BK_OP_BATCH_READ)
 		return (2);
-	/* Apache's bookie accepts its largest entries only in the shorter
-	 * frames of v2. Only repair and recovery send such entries. */
+	/*
+	 * Send a very large entry with protocol v2, which has less framing
+	 * overhead. With v3, the request could exceed the frame limit of
+	 * Apache's bookie. Only repair and recovery send such entries.
+	 */
 	if (req->op == BK_OP_ADD && req->body.len > BK_PORTABLE_ENTRY_MAX)
 		return (2);
 	if (requested == 2 &&

@@ -55,8 +55,11 @@ void bk_rpc_free(struct bk_env *env);
 /* Reset the reconnect backoff of a bookie, because it has registered again or
  * changed its address. */
 void bk_rpc_reset_backoff(struct bk_env *env, const char *bookie_id);
-/* Return the cause and remedy of the latest BK_EACCESS, BK_ESASL or BK_ETLS of a
- * bookie. The text is valid until the event loop runs again. */
+/*
+ * Return a message with the cause and remedy of the latest BK_EACCESS, BK_ESASL
+ * or BK_ETLS error from this bookie. The text is valid until the event loop
+ * runs again.
+ */
 const char *bk_rpc_refusal(struct bk_env *env, const char *bookie_id);
 
 #endif

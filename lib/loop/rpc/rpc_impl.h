@@ -44,7 +44,10 @@ struct bk_link {
 	enum bk_status why;             /* Status of the last failure. */
 	int64_t connected_at;
 	int64_t backoff_until;
-	/* Consecutive connection failures; sets the backoff. */
+	/*
+	 * The number of consecutive connection failures, which determines the
+	 * reconnect delay.
+	 */
 	unsigned failures;
 	bool got_response; /* This connection has delivered a response. */
 	/* True if an invalid response arrived and the connection is about to be
