@@ -21,8 +21,10 @@ void bookie_process_init(struct bookie_process *b, const char *dir,
     const char *id);
 /* Start the bookie, and wait until it is ready. */
 void bookie_process_start(struct bookie_process *b);
-/* Send a signal and wait for the bookie to exit. Do nothing if it is
- * stopped. */
+/*
+ * Send a signal and wait for the bookie to exit. Do nothing if the bookie is
+ * not running.
+ */
 void bookie_process_stop(struct bookie_process *b, int signo);
 /* Return a blocking socket that is connected to the bookie. */
 int bookie_process_dial(const struct bookie_process *b);

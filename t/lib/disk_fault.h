@@ -11,15 +11,25 @@
 
 struct disk_fault {
 	enum disk_op op;
-	/* Suffix of the path (not copied), or NULL for any. */
+	/*
+	 * Affect only files whose path ends with this string, or all files if
+	 * it is NULL. The string is not copied.
+	 */
 	const char *file;
-	int skip;  /* Matching calls that succeed first. */
-	int times; /* Calls that then fail, or -1 for all. */
+	/*
+	 * The number of matching calls that succeed before the first failure.
+	 */
+	int skip;
+	/* The number of matching calls that fail, or -1 for no limit. */
+	int times;
 	int error;
 	size_t part; /* Bytes that a failing write still stores. */
 };
 
-/* Install the disk hook. Call this before any thread is started. */
+/*
+ * Install the hook that intercepts disk calls. Call this before any thread is
+ * started.
+ */
 void disk_fault_watch(void);
 /* Activate a fault, replacing the previous one. */
 void disk_fault_arm(const struct disk_fault *fault);

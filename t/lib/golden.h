@@ -12,9 +12,11 @@
 char **golden_lines(const char *name);
 void golden_free(char **lines);
 
-/* Store in block at most max lines that follow the line beginning with start,
- * up to an empty line, and return their count. Annotations (" # ...") are cut
- * off. */
+/*
+ * Find the first line that begins with `start`. Store the lines after it in
+ * `block`, up to the next empty line and at most `max` of them, and return
+ * their number. Trailing comments (" # ...") are removed.
+ */
 size_t golden_block(char **lines, const char *start, char **block, size_t max);
 
 /* Decode hex into allocated bytes. Spaces are ignored, and "-" means no

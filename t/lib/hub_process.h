@@ -6,10 +6,12 @@
 
 #define HUB_OPTIONS_MAX 16
 
-/* Start a hub that uses the bookies in the same directory, and return once it
- * serves. h must come from bookie_process_init(), and options ends with NULL.
- * Use the functions of bookie_process.h to connect to the hub and to stop
- * it. */
+/*
+ * Start a hub that joins the cluster of the bookies in h->home, and wait until
+ * it is ready. `h` must have been set up by bookie_process_init(), and
+ * `options` must end with NULL. Use the functions of bookie_process.h to
+ * connect to the hub and to stop it.
+ */
 void hub_process_start(struct bookie_process *h, const char *const *options);
 
 #endif

@@ -340,8 +340,10 @@ rig_send(struct client *c, struct bk_hub_request r)
 	bk_buf_init(&frame);
 	if (bk_hub_request_encode(&r, &frame) == -1)
 		abort();
-	/* Use a short-lived copy, so that sanitizers catch a shard that keeps
-	 * the payload. */
+	/*
+	 * Pass the shard a copy of the payload that is freed right after the
+	 * call. The sanitizers then catch a shard that keeps a pointer into it.
+	 */
 	len = bk_buf_len(&frame) - sizeof(uint32_t);
 	payload = sim_checked(malloc(len));
 	memcpy(payload, bk_buf_head(&frame) + sizeof(uint32_t), len);

@@ -18,25 +18,39 @@ struct rig {
 	struct sim_process *process;
 	struct bk_session *session;
 	struct hub hub;
-	struct claim *claim; /* set until the shard takes it over */
+	/*
+	 * The hub's claim on the shard; NULL once shard_open() has taken
+	 * ownership of it.
+	 */
+	struct claim *claim;
 	struct shard *shard;
 	struct sim_event tick;
-	bool told; /* opening has finished; status is the result */
+	/*
+	 * The attempt to open the shard has finished, and `status` is its
+	 * result.
+	 */
+	bool told;
 	enum bk_status status;
 	bool lost, released;
-	bool
-	    /* Input: release the shard as soon as it starts opening. */
-	    release_at_once;
-	bool was_drained; /* the shard has called drained() */
-	/* Input: the shard number; each simulated region has one shard. */
+	/* Set by the test: release the shard as soon as it starts opening. */
+	bool release_at_once;
+	/* The shard has called its drained() callback. */
+	bool was_drained;
+	/*
+	 * Set by the test: the shard number. Each simulated region has one
+	 * shard.
+	 */
 	uint32_t number;
-	const char *region; /* input: the region name; NULL means "here" */
+	/* Set by the test: the region name, or NULL for the name "here". */
+	const char *region;
 	enum bk_status why;
 };
 
-/* Claim and open the shard as the hub with this hexadecimal id, and run the
- * simulation until that has finished. r must be zeroed except for its input
- * fields. */
+/*
+ * Start a simulated hub with the hexadecimal id `id`, and run the simulation
+ * until the hub has claimed and opened its shard, or has failed to. `r` must be
+ * zeroed, except for the fields marked "Set by the test".
+ */
 enum bk_status rig_open(struct rig *r, struct sim_cluster *c, const char *id);
 /* Like rig_open(), but return at once. r->told is set when opening has
  * finished. */
@@ -47,15 +61,18 @@ void rig_kill(struct rig *r);
 /* Release the shard in an orderly way. The caller must still call
  * rig_kill(). */
 enum bk_status rig_release(struct rig *r);
-/* Free the cluster. It first runs until the pending operations of killed hubs
- * have finished, because the opening of a ledger cannot be cancelled. */
+/*
+ * Free the simulated cluster. Opening a ledger cannot be cancelled, so first
+ * run the simulation until the pending operations of killed hubs have finished.
+ */
 void rig_finish(struct sim_cluster *c);
 void rig_advance(const struct rig *r, int64_t ns);
 
 /* One frame that a client has received. */
 struct rig_frame {
 	struct rig_frame *next;
-	struct bk_hub_response r; /* points into bytes */
+	/* The decoded response, which points into `bytes`. */
+	struct bk_hub_response r;
 	uint8_t bytes[];
 };
 
@@ -65,14 +82,21 @@ struct client {
 	unsigned refs;
 	struct client_streams attached;
 	struct bk_buf out;
-	/* The client is full above this many output bytes; 0 means no limit. */
+	/*
+	 * client_full() returns true while more than this many bytes of output
+	 * are buffered; 0 means no limit.
+	 */
 	size_t output_limit;
 	bool was_full;
 	bool ended, gone;
-	bool vanished; /* the peer is gone without closing the connection */
+	/*
+	 * Set by the test to simulate a peer that disappeared without closing
+	 * the connection.
+	 */
+	bool vanished;
 	struct sim_event end;
 	uint64_t txn_id;
-	/* Received frames that the test has not taken. */
+	/* Received frames that rig_next() has not returned yet. */
 	struct rig_frame *first, **last;
 };
 struct client *rig_connect(struct rig *r);
@@ -83,8 +107,10 @@ uint64_t rig_send(struct client *c, struct bk_hub_request r);
 /* Decode the frames in the output buffer, and notify the hub if the buffer was
  * full. */
 void rig_read(struct client *c);
-/* Return the next frame, which the caller must free, or NULL after 10 simulated
- * seconds. */
+/*
+ * Return the next received frame, which the caller must free. Return NULL if
+ * none arrives within 10 simulated seconds.
+ */
 struct rig_frame *rig_next(struct client *c);
 /* Return true if no frame arrives for 2 simulated seconds. */
 bool rig_silent(struct client *c);

@@ -50,7 +50,10 @@ hub_text(const uint8_t *frame, size_t len)
 		(void)bk_buf_printf(&out, " txn %llu",
 		    (unsigned long long)r.txn_id);
 	}
-	/* The text of a redirect is an address, so it is significant. */
+	/*
+	 * Include the text of a redirect, because it holds the address of the
+	 * other hub.
+	 */
 	if (r.code == BK_HUB_REDIRECT)
 		put_bytes(&out, "at", r.text);
 	if (r.topic.len > 0)

@@ -5,8 +5,11 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Describe a complete frame, omitting error texts. The caller must free the
- * result. A frame that is not a response terminates the test. */
+/*
+ * Return a one-line description of a complete response frame, without its error
+ * message. The caller must free the result. If the frame is not a response, the
+ * test exits.
+ */
 char *hub_text(const uint8_t *frame, size_t len);
 
 #endif

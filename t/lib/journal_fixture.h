@@ -16,7 +16,9 @@ struct journal_fixture {
 	struct bk_loop *loop;
 	char dirs[FIXTURE_DIRS][PATH_MAX];
 	const char *dir_list[FIXTURE_DIRS];
-	/* Initially 1 directory, 64 KiB segments. */
+	/*
+	 * The default configuration has one directory and segments of 64 KiB.
+	 */
 	struct journal_config config;
 
 	/* The results of journal_fixture_open(). */
@@ -24,10 +26,14 @@ struct journal_fixture {
 	const char *why;
 	struct journal_replay_info found;
 	struct journal *journal;
-	char **replayed; /* Each is "KIND:first 40 bytes". */
+	/*
+	 * One string per replayed record: its kind, a colon and its first 40
+	 * bytes.
+	 */
+	char **replayed;
 	size_t nreplayed;
 
-	/* The events since the journal was opened. */
+	/* What the journal's callbacks have reported since it was opened. */
 	bool event;
 	uint64_t synced;
 	int failures;
@@ -45,8 +51,10 @@ enum bk_status journal_fixture_open(struct journal_fixture *f);
 /* Close the journal, and return the result of journal_close(). */
 int journal_fixture_close(struct journal_fixture *f);
 
-/* Append text, padded to len bytes with its last byte. Return the position or
- * 0. */
+/*
+ * Append `text` to the journal, padded to `len` bytes by repeating its last
+ * byte. Return the record's journal position, or 0 on failure.
+ */
 uint64_t journal_fixture_put(struct journal_fixture *f, const char *text,
     size_t len);
 /* Like journal_fixture_put(), but retry on EAGAIN and wait for the sync. */

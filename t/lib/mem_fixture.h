@@ -1,8 +1,8 @@
 /*
- * mem_fixture.h - a cluster tree on the in-memory store, for unit tests.
- *
- * The fixture waits for calls, can drop requests and responses, and traces
- * every write in the format of t/data/peer/metadata.txt.
+ * mem_fixture.h - a cluster's metadata tree in the in-memory metadata store,
+ * for unit tests. The fixture can wait for a call to complete, and can drop
+ * requests and responses. It records every write in the format of
+ * t/data/peer/metadata.txt.
  */
 #ifndef T_MEM_FIXTURE_H
 #define T_MEM_FIXTURE_H
@@ -12,8 +12,10 @@
 
 struct fixture {
 	struct mem_store *store;
-	struct bk_tree tree; /* root "/ledgers", hierarchical */
-	char **trace;        /* NULL-terminated array of lines */
+	/* Has the root "/ledgers" and the hierarchical layout. */
+	struct bk_tree tree;
+	/* One line per write to the store; the array ends with NULL. */
+	char **trace;
 	size_t ntrace;
 
 	/* The result of the last call. */
@@ -31,8 +33,10 @@ void fixture_clear(struct fixture *f);
 /* Count the trace lines that begin with start. */
 size_t fixture_count(const struct fixture *f, const char *start);
 
-/* Return a tree that uses a new client, with its own session, of the same
- * store. */
+/*
+ * Connect a new client, with its own session, to the fixture's store, and
+ * return the metadata tree as that client sees it.
+ */
 struct bk_tree fixture_tree(struct fixture *f);
 
 /* Callbacks that record a result. Their argument is the fixture. */
@@ -52,8 +56,11 @@ void fixture_record(struct bk_ledger_meta *m);
 /* Create a ledger with one bookie. If id is -1, the id is generated. */
 enum bk_status fixture_create(struct fixture *f, int64_t id);
 
-/* A fault to inject: apply plan to the next calls (at most times of them) whose
- * operation is op and whose path contains path. */
+/*
+ * A fault to inject into the metadata store. `plan` says what happens to each
+ * call whose operation is `op` and whose path contains `path`. At most `times`
+ * calls are affected.
+ */
 struct fixture_loss {
 	const char *op;
 	const char *path;

@@ -82,7 +82,10 @@ meta_await(struct meta_client *c, const bool *done)
 	return (bk_loop_run_until(c->loop, done, bk_clock_now() + META_LIMIT));
 }
 
-/* Run the loop until *number reaches n. Return false after META_LIMIT. */
+/*
+ * Run the loop until *number reaches n. Return false if that takes longer than
+ * META_LIMIT.
+ */
 static bool
 turn_until(struct meta_client *c, const size_t *number, size_t n)
 {

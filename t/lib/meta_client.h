@@ -26,7 +26,11 @@ struct meta_result {
 	char names[2000]; /* child names, each followed by a space */
 	size_t nchildren;
 	size_t failed;
-	unsigned order; /* position among all results and events */
+	/*
+	 * Sequence number in the order of arrival, counting both results and
+	 * watch events.
+	 */
+	unsigned order;
 };
 
 struct meta_event {
@@ -38,13 +42,14 @@ struct meta_event {
 struct meta_client {
 	struct bk_loop *loop;
 	struct bk_meta *meta;
-	enum bk_status open_status; /* when meta is NULL */
+	/* The reason for the failure to open the store, if `meta` is NULL. */
+	enum bk_status open_status;
 	char why[512];
 
 	enum bk_meta_state state; /* the last state reported */
 	enum bk_status state_status;
 	char reason[512];
-	/* number of reports of each state */
+	/* How many times each state has been reported. */
 	size_t nstates[BK_META_FAILED + 1];
 
 	struct meta_event events[META_EVENTS];
@@ -59,8 +64,11 @@ void meta_client_open(struct meta_client *c, struct bk_loop *loop,
 void meta_client_close(struct meta_client *c);
 void meta_result_fini(struct meta_result *a);
 
-/* Run the loop until the count is reached or *done is set. Return false on
- * timeout. */
+/*
+ * Run the event loop until, respectively, `n` watch events have arrived,
+ * `state` has been reported `times` times, or *done is true. Return false on
+ * timeout.
+ */
 bool meta_await_events(struct meta_client *c, size_t n);
 bool meta_await_state(struct meta_client *c, enum bk_meta_state state,
     size_t times);
@@ -71,7 +79,10 @@ struct bk_watch meta_watch(struct meta_client *c);
 /* Describe event i as text such as "created /a", or return "none". */
 const char *meta_event_text(const struct meta_client *c, size_t i);
 
-/* Make a call and return its status. The full result is in c->answer. */
+/*
+ * Each of these functions makes one call, waits for it and returns its status.
+ * The full result is in c->result.
+ */
 enum bk_status meta_create(struct meta_client *c, const char *path,
     const char *text, enum bk_node_kind kind);
 enum bk_status meta_create_path(struct meta_client *c, const char *path,
@@ -93,7 +104,10 @@ enum bk_status meta_verify(struct meta_client *c);
 enum bk_status meta_pause(struct meta_client *c, int64_t delay);
 /* Return the data of the last result as a string. */
 const char *meta_text(const struct meta_client *c);
-/* Poll until the node exists or is missing, as requested. False on timeout. */
+/*
+ * Poll until the node exists, or until it is missing if `exists` is false.
+ * Return false on timeout.
+ */
 bool meta_await_node(struct meta_client *c, const char *path, bool exists);
 
 /* For asynchronous calls: clear a result with meta_begin(), then pass it as the
@@ -104,8 +118,11 @@ void meta_on_result(void *arg, enum bk_status status,
 
 struct bk_bytes meta_bytes(const char *text);
 
-/* Run this program as a child with the NULL-terminated args. Return its pid
- * once it has printed a line, or -1. */
+/*
+ * Run this test program again as a child process, with the NULL-terminated
+ * arguments `args`. Wait until the child prints a line, and return its pid.
+ * Return -1 on failure.
+ */
 pid_t meta_spawn(const char *const *args);
 /* In the child, print the line that meta_spawn() waits for. */
 void meta_say_ready(void);

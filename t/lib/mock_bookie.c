@@ -27,7 +27,10 @@ has(const struct mock *m, int64_t id)
 		0);
 }
 
-/* Encode an entry in BookKeeper's format. It is valid until the next call. */
+/*
+ * Encode an entry in BookKeeper's format. The result is valid until the next
+ * call.
+ */
 static struct bk_bytes
 entry_of(const struct mock *m, int64_t ledger_id, int64_t id)
 {
@@ -49,7 +52,12 @@ entry_of(const struct mock *m, int64_t ledger_id, int64_t id)
 		    payload, encrypted);
 		payload = (struct bk_bytes){encrypted, sizeof(encrypted)};
 	}
-	/* Nobody can compute the HMAC of a wrong payload. */
+	/*
+	 * Corrupt the payload if it should be wrong. With a CRC digest, do so
+	 * before encoding, so that the digest matches. With an HMAC, do so
+	 * afterwards, because a bookie lacks the key to compute a matching
+	 * digest.
+	 */
 	plain[0] ^= wrong && m->ledger->digester.type != BK_DIGEST_HMAC;
 	n = bk_entry_encode(&m->ledger->digester, &h, payload, out);
 	plain[0] ^= wrong && m->ledger->digester.type == BK_DIGEST_HMAC;
@@ -57,7 +65,10 @@ entry_of(const struct mock *m, int64_t ledger_id, int64_t id)
 	return ((struct bk_bytes){out, n + payload.len});
 }
 
-/* Append the batch that starts at `first`. Return false if it is empty. */
+/*
+ * Append the batch that starts at entry id `first` to `out`. Return false if
+ * the bookie has none of the batch's entries.
+ */
 static bool
 put_batch(struct mock *m, int64_t first, struct bk_buf *out)
 {

@@ -10,7 +10,8 @@
 #include "wire/batch.h"
 
 #define MOCK_PAYLOAD 100 /* The size of each payload. */
-#define MOCK_BATCH 500   /* Each batch covers this many ids. */
+/* Each entry batch covers this many entry ids. */
+#define MOCK_BATCH 500
 #define MOCK_TIME(id) (SIM_EPOCH_MS + (id) / 10)
 
 enum damage {
@@ -33,23 +34,43 @@ struct mock_ledger {
 	struct bk_zstd zstd;
 	int64_t stored; /* The number of entries that the bookies have. */
 	int64_t lac;
-	int64_t requests, batches, bytes; /* What the bookies have served. */
+	/*
+	 * The totals of read requests, batches and bytes that the bookies have
+	 * served.
+	 */
+	int64_t requests, batches, bytes;
 };
 
 struct mock {
 	struct mock_ledger *ledger;
 	const char *id;
 	int position;
-	/* The bookie returns ordinary entries for the ids below this one. */
+	/*
+	 * For entry ids below this value, the bookie returns single entries
+	 * instead of batches.
+	 */
 	int64_t batches_from;
-	int64_t lacks_from, lacks_to; /* It lacks the ids in [from, to). */
-	/* If not 0, the bookie has a wrong payload from this id on. */
+	/*
+	 * The bookie lacks the entries from `lacks_from` up to, but not
+	 * including, `lacks_to`.
+	 */
+	int64_t lacks_from, lacks_to;
+	/*
+	 * If this is not 0, the bookie returns a wrong payload for this entry
+	 * id and all higher ids.
+	 */
 	int64_t wrong_from;
-	enum damage damage; /* Applies to the batch of the id `damaged`. */
+	/* How to corrupt the batch that contains the entry id `damaged`. */
+	enum damage damage;
 	int64_t damaged;
-	int max_batches; /* per response; 0 for no limit */
+	/* The maximum number of batches per response, or 0 for no limit. */
+	int max_batches;
 	bool silent;
-	int64_t byte_time, busy_until; /* The speed of its link, in ns. */
+	/*
+	 * The bookie's network link takes `byte_time` ns per byte, and is busy
+	 * until the time `busy_until`.
+	 */
+	int64_t byte_time, busy_until;
 };
 
 void mock_payload(int64_t id, uint8_t out[MOCK_PAYLOAD]);

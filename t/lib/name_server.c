@@ -13,7 +13,10 @@
 
 enum { HEADER = 12, TYPE_A = 1, SERVFAIL = 2, NXDOMAIN = 3 };
 
-/* A record for the name in the question: type A, 60 s, 127.0.0.1. */
+/*
+ * A DNS answer record for the queried name: type A, TTL 60 s, address
+ * 127.0.0.1.
+ */
 static const uint8_t record[] = {0xc0, HEADER, 0, TYPE_A, 0, 1, 0, 0, 0, 60, 0,
     4, 127, 0, 0, 1};
 
@@ -23,7 +26,8 @@ respond(const struct name_server *s, uint8_t *packet, size_t n)
 {
 	const char *name = (const char *)packet + HEADER;
 
-	packet[2] |= 0x80; /* QR: a response */
+	/* Set the QR bit, which marks the packet as a response. */
+	packet[2] |= 0x80;
 	packet[3] = 0;
 	if (s->mode == NAME_SERVER_FAILING) {
 		packet[3] = SERVFAIL;
@@ -84,7 +88,10 @@ name_server_stop(struct name_server *s)
 	(void)close(s->fd);
 }
 
-/* The configuration is an anonymous file, which lives as long as the process. */
+/*
+ * Write the resolver configuration to an anonymous file, which exists until the
+ * process exits.
+ */
 void
 name_server_use(const struct name_server *servers, size_t n)
 {

@@ -14,7 +14,8 @@ enum name_server_mode {
 	NAME_SERVER_WORKING,
 	NAME_SERVER_SILENT,  /* never responds */
 	NAME_SERVER_FAILING, /* responds with SERVFAIL */
-	NAME_SERVER_DENYING, /* reports that no name exists */
+	/* Responds with NXDOMAIN to every query. */
+	NAME_SERVER_DENYING,
 };
 
 struct name_server {

@@ -147,7 +147,7 @@ send_step(struct run *run, const struct step *s)
 		if (n == -1 && errno == EINTR)
 			continue;
 		if (n == -1)
-			break; /* the next receive step reports the close */
+			break; /* the next "<" step reports this */
 		done += (size_t)n;
 	}
 	free(bytes);
@@ -192,8 +192,10 @@ receive_frame(int fd, struct frame *f, int timeout_ms)
 	return (a);
 }
 
-/* Re-encode a response with fixed values for the fields that vary between
- * bookies. Return false if it cannot be decoded. */
+/*
+ * Re-encode a response into `out`, with fixed values for the fields that vary
+ * between bookies. Return false if the response cannot be decoded.
+ */
 static bool
 normalize(const uint8_t *frame, size_t len, struct bk_buf *out)
 {
@@ -222,8 +224,10 @@ same_normalized(const struct frame *f, const uint8_t *want, size_t len)
 	return (same);
 }
 
-/* Return whether the frame has `total` bytes and starts with `want`, as it is or
- * after normalization. */
+/*
+ * Return whether the frame has `total` bytes and starts with `want`, either as
+ * received or after normalize().
+ */
 static bool
 same_prefix(const struct frame *f, const uint8_t *want, size_t len,
     size_t total)
@@ -263,9 +267,11 @@ is_frame_step(const struct step *s)
 	    strncmp(s->text, "nothing", 7) != 0);
 }
 
-/* Return whether the frame is the response to the request that s belongs to,
- * even if its content differs. Version 3 identifies requests by transaction
- * id. */
+/*
+ * Return whether the frame answers the same request as the response that step
+ * `s` expects, even if their contents differ. Protocol v3 responses are matched
+ * by transaction id; other responses must match in content.
+ */
 static bool
 answers_step(const struct replay *r, const struct frame *f,
     const struct step *s)
@@ -303,7 +309,10 @@ conn_number(const struct step *s)
 	return (s->bookie * REPLAY_CONNS + s->conn);
 }
 
-/* If the frame for s arrived out of order, move it to *f and return true. */
+/*
+ * If the frame that step `s` expects has already arrived out of order, move it
+ * to *f and return true.
+ */
 static bool
 take_early(struct run *run, const struct step *s, struct frame *f)
 {
@@ -337,7 +346,8 @@ add_verdict(struct run *run, const char *word)
 	    bk_buf_len(&run->verdict) > 0 ? " " : "", word);
 }
 
-#define SHOWN 400 /* most bytes of a frame shown in a verdict */
+/* The maximum number of bytes of a frame that a verdict shows. */
+#define SHOWN 400
 
 /* Append a frame to the verdict in hex, with its variable fields normalized. */
 static void
@@ -385,7 +395,10 @@ await_frame(struct run *run, char **next, const struct step *s)
 	free(f.bytes);
 }
 
-/* Check that the bookie closes the connection, or keeps it open and silent. */
+/*
+ * If `closed` is true, check that the bookie closes the connection. Otherwise
+ * check that the connection stays open and nothing arrives.
+ */
 static void
 await_state(struct run *run, const struct step *s, bool closed)
 {

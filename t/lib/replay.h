@@ -19,8 +19,13 @@
 #define REPLAY_CONNS 8
 
 struct replay {
-	const struct bookie_process *bookies; /* b1, b2, ... */
-	char **whole; /* "PREFIX HEX" lines that complete truncated frames */
+	/* The bookies that the capture calls b1, b2 and so on. */
+	const struct bookie_process *bookies;
+	/*
+	 * Full copies of the frames that the capture truncated. Each line has
+	 * the truncated hex, a space and the full hex.
+	 */
+	char **whole;
 	int conns[REPLAY_BOOKIES][REPLAY_CONNS]; /* -1 if not connected */
 };
 
@@ -28,10 +33,15 @@ void replay_init(struct replay *r, const struct bookie_process *bookies,
     char **whole);
 void replay_close_all(struct replay *r);
 
-/* Run the steps of a case, up to the next "#" line or NULL, and return the
- * position of that line. *verdict, which the caller frees, has one word for
- * each "<" step: "=" for a match, or else "closed", "open" or the received
- * frame in hex. LAC timestamps and disk space are ignored in the comparison. */
+/*
+ * Run the steps of one test case, up to the next "#" line or the end of
+ * `lines`, and return a pointer to that line.
+ *
+ * *verdict, which the caller frees, has one word for each "<" step. The word is
+ * "=" if the bookie behaved as in the capture. Otherwise it says what happened
+ * instead: "closed", "open" (nothing arrived), or the received frame in hex.
+ * LAC timestamps and disk space are ignored in the comparison.
+ */
 char **replay_case(struct replay *r, char **lines, char **verdict);
 
 #endif

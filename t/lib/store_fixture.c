@@ -26,7 +26,7 @@ die(const char *what)
 	exit(1);
 }
 
-/* Events. */
+/* Callbacks that record the storage's events. */
 
 static void
 on_synced(void *arg, uint64_t position)
@@ -154,7 +154,7 @@ st_reopen(struct store_fixture *f)
 	}
 }
 
-/* Waiting. */
+/* Functions that run the event loop. */
 
 /* Run the loop until *done is true or 30 seconds have passed. */
 static bool
@@ -181,7 +181,7 @@ st_wait(struct store_fixture *f, uint64_t position)
 	return (f->synced >= position);
 }
 
-/* Entries. */
+/* Functions that add, read and check entries. */
 
 size_t
 st_entry(uint8_t *out, int64_t ledger_id, int64_t entry_id, int64_t lac,
@@ -397,9 +397,12 @@ st_check_run(struct store_fixture *f, int64_t ledger_id, int64_t first,
 	return (id);
 }
 
-/* Files. */
+/* Functions that copy, count and damage the storage's files. */
 
-/* Replace each directory DIR<to> by a copy of DIR<from>. */
+/*
+ * Replace each of the storage's directories with the suffix `to` by a copy of
+ * the directory with the suffix `from`.
+ */
 static void
 copy_dirs(const struct store_fixture *f, const char *from, const char *to)
 {

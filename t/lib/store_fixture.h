@@ -23,9 +23,10 @@ struct store_fixture {
 	char paths[ST_DIRS][ST_PATH];
 	const char *journal_dirs[1];
 	const char *ledger_dirs[ST_DIRS - 1];
-	struct store_replay replay; /* Result of the last replay. */
+	/* The result of the last journal replay. */
+	struct store_replay replay;
 	const char *why;
-	/* The results of the events so far. */
+	/* What the storage's event callbacks have reported so far. */
 	uint64_t synced;
 	bool has_capacity;
 	bool has_failed;
@@ -92,15 +93,21 @@ void st_add_run(struct store_fixture *f, int64_t ledger_id, int64_t first,
 int64_t st_check_run(struct store_fixture *f, int64_t ledger_id, int64_t first,
     int64_t last);
 
-/* Save a copy of the closed storage's directories, and restore that copy. */
+/*
+ * st_save() copies the directories of the closed storage, adding the suffix
+ * ST_KEPT. st_restore() copies them back.
+ */
 #define ST_KEPT "-kept"
 void st_save(const struct store_fixture *f);
 void st_restore(const struct store_fixture *f);
 
 /* Count the files in the data directories whose names end in suffix. */
 size_t st_files(const struct store_fixture *f, const char *suffix);
-/* Corrupt one byte of, or remove, the i-th such file in name order. A negative
- * offset counts from the end of the file. */
+/*
+ * st_damage() corrupts the byte at `offset` in a file, and st_remove() removes
+ * a file. The file is the i-th, in name order, of the data files whose names
+ * end in `suffix`. A negative offset counts from the end of the file.
+ */
 bool st_damage(const struct store_fixture *f, const char *suffix, size_t i,
     long offset);
 bool st_remove(const struct store_fixture *f, const char *suffix, size_t i);

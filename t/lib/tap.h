@@ -47,7 +47,8 @@ static int tap_failed; /* Assertions that failed, in all cases. */
 static struct {
 	char name[256];
 	long assertions;
-	bool failed; /* "not ok" has been printed. */
+	/* The "not ok" line of this test case has been printed. */
+	bool failed;
 } tap_current;
 
 static inline void
@@ -173,7 +174,10 @@ tap_is_mem(const char *file, int line, const void *got, size_t ngot,
 	return same;
 }
 
-/* Prints the plan. Returns the exit status of the program: 0, or 1. */
+/*
+ * Print the TAP plan line. Return the exit status for the program: 0 if all
+ * test cases passed, and 1 otherwise.
+ */
 static inline int
 tap_done(void)
 {

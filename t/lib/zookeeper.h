@@ -12,7 +12,7 @@
 struct zookeeper {
 	char dir[200];
 	uint16_t port;
-	pid_t pid;        /* -1: not running */
+	pid_t pid;        /* -1 if the server is not running. */
 	char address[40]; /* "127.0.0.1:PORT" */
 };
 
