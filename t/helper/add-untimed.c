@@ -1,8 +1,8 @@
 /*
  * add-untimed.c - usage: add-untimed NAME TEXT...
  *
- * Appends a ledger to the named log in $BK_CLUSTER, with one entry for each
- * TEXT. It uses protocol version 2, so the entries have no time.
+ * Appends a ledger to the named log NAME in $BK_CLUSTER, with one entry for
+ * each TEXT. It uses protocol version 2, so the entries have no timestamps.
  */
 #include "client/name/named_log.h"
 #include "tool/connect/await.h"

@@ -448,8 +448,10 @@ on_registered(void *arg, enum bk_status s)
 	(void)fflush(stdout);
 }
 
-/* Each command gets its argument as text and as a number (0 if it is
- * absent). */
+/*
+ * Each command_*() function gets the command's argument both as text and as a
+ * number. The number is 0 if there is no argument.
+ */
 
 static void
 command_all(const char *argument, int64_t number)
@@ -476,7 +478,8 @@ static void
 command_create(const char *argument, int64_t number)
 {
 	(void)argument;
-	setlinebuf(stdout); /* print each id at once, in case of a kill */
+	/* Print each id at once, because a test may kill this process. */
+	setlinebuf(stdout);
 	open_tree();
 	for (int64_t i = 0; i < number; i++) {
 		if (create_ledger(-1) != BK_OK)

@@ -34,7 +34,7 @@
 
 struct segment {
 	struct segment *next;
-	int64_t due; /* ms */
+	int64_t due; /* Delivery time, in ms. */
 	size_t at, len;
 	char bytes[];
 };
@@ -44,8 +44,9 @@ struct direction {
 	int from, to;
 	struct segment *first, **last;
 	size_t bytes;
-	int64_t due;  /* Delivery time of the last segment. */
-	bool is_over; /* The sender has reached EOF. */
+	int64_t due; /* Delivery time of the last segment. */
+	/* The sender has closed its side of the connection. */
+	bool is_over;
 	bool is_shut; /* The EOF has been forwarded. */
 };
 

@@ -1,10 +1,10 @@
 /*
  * with-dns SERVERS COMMAND... - execute a command with private name servers.
  *
- * SERVERS has one letter for each line of the command's /etc/resolv.conf: "w"
- * for a working server (see t/lib/name_server.h), and "s" for a silent one. The
- * command keeps this process id and runs in new user and mount namespaces. The
- * servers end with it.
+ * SERVERS has one letter for each name server in the command's
+ * /etc/resolv.conf: "w" for a working server (see t/lib/name_server.h), and "s"
+ * for a server that never responds. The command replaces this process and runs
+ * in new user and mount namespaces. The servers exit when the command exits.
  */
 #include "t/lib/name_server.h"
 
@@ -42,7 +42,10 @@ serve(const char *letters, int fd, pid_t parent)
 	return (bk_loop_run(loop));
 }
 
-/* Map an id to itself in the new user namespace. */
+/*
+ * Map a user or group id to itself in the new user namespace. `path` is the
+ * uid_map or gid_map file.
+ */
 static void
 map_id(const char *path, unsigned id)
 {
