@@ -1,7 +1,9 @@
 /*
- * batch.c - fuzzes the decoder of entry batches. The target fills in the size
- * and the checksum, which the fuzzer could not guess. If the batch opens, its
- * entries must agree with its header, and survive being encoded again.
+ * batch.c - fuzzes the decoder of entry batches.
+ *
+ * The fuzz target fills in the size and the checksum, which the fuzzer could
+ * not guess. If the decoder accepts the batch, the entries must agree with the
+ * batch header, and must be unchanged after encoding and decoding them again.
  */
 #include "wire/batch_format.h"
 

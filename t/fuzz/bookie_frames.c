@@ -19,7 +19,8 @@
 
 #define LIMIT (5 * BK_SECOND)
 #define CONNS 4
-#define PIECES_MAX 64 /* Longer inputs only slow the fuzzer down. */
+/* The maximum number of chunks. Longer inputs only slow the fuzzer down. */
+#define PIECES_MAX 64
 #define REQUESTS_MAX 2000
 
 /* Flags in the control byte. Its low two bits select the connection. */
@@ -29,7 +30,11 @@ enum {
 	SLOW = 1 << 4,      /* Do not complete disk reads yet. */
 	FULL = 1 << 5,      /* The store has no capacity for adds. */
 	READONLY = 1 << 6,
-	LIMBO = 1 << 7, /* Ledgers are in limbo: entries may be lost. */
+	/*
+	 * The ledgers are in limbo, meaning that the bookie may have lost
+	 * entries.
+	 */
+	LIMBO = 1 << 7,
 };
 
 /* The client side of one connection. */
@@ -43,8 +48,10 @@ struct peer {
 struct pass {
 	struct peer peers[CONNS];
 	size_t step; /* Maximum number of bytes per write. */
-	/* The output may depend on timing, because a long poll waited or a
-	 * socket buffer was full. */
+	/*
+	 * True if the responses may depend on timing, because a long poll
+	 * waited or a socket buffer was full.
+	 */
 	bool timing_dependent;
 };
 
@@ -67,7 +74,7 @@ moved(int64_t ledger_id, bool fenced, bool deleted)
 	server_ledger_changed(server, ledger_id, fenced, deleted);
 }
 
-/* Peers. */
+/* Functions for the client side of a connection. */
 
 static void
 dial(struct peer *p)
@@ -136,7 +143,7 @@ send_chunk(struct pass *c, struct peer *p, const uint8_t *bytes, size_t len)
 	}
 }
 
-/* The store. */
+/* Functions that control the fake storage. */
 
 static void
 set_store_state(unsigned how)
@@ -147,7 +154,10 @@ set_store_state(unsigned how)
 	fake.in_limbo = (how & LIMBO) != 0;
 }
 
-/* Complete the store operations that the flags allow, and run the server. */
+/*
+ * Complete the pending storage operations, except those that the control flags
+ * in `how` delay. Then let the server run.
+ */
 static void
 catch_up(struct pass *c, unsigned how)
 {
@@ -163,7 +173,7 @@ catch_up(struct pass *c, unsigned how)
 	run_loop(c);
 }
 
-/* Passes over the input. */
+/* Functions that make one pass over the input. */
 
 static void
 begin(struct pass *c, size_t step)
@@ -239,7 +249,7 @@ end(struct pass *c)
 	fake_fini();
 }
 
-/* Checks of the responses. */
+/* Functions that check the responses. */
 
 static void
 stream(struct bk_cursor *r, const struct bk_buf *b)
@@ -304,7 +314,10 @@ count_responses(const struct peer *p)
 	return (n);
 }
 
-/* Check that every request has a response. Only long polls may be dropped. */
+/*
+ * Check that every request got a response. Responses may be missing only if the
+ * connection sent a long poll request.
+ */
 static void
 check_responses(const struct peer *p)
 {

@@ -7,8 +7,10 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-/* Check that each range of entries follows the previous one and fits in 63
- * bits. */
+/*
+ * Check that a range of entry ids starts after the previous range, and that its
+ * last id fits in an int64_t.
+ */
 static void
 take_run(void *arg, int64_t first, int64_t count)
 {

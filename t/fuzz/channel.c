@@ -1,10 +1,11 @@
 /*
  * channel.c - fuzzes the handshake of an encrypted connection. No frame may be
- * delivered before the peer is authenticated. The first input byte selects the
- * side (connecting or accepting) and the protocol (bookie or hub).
+ * delivered before the peer is authenticated.
  *
- * The random source is a counter, so that a fixed input can contain a complete
- * handshake.
+ * The first input byte selects the side (connecting or accepting) and the
+ * protocol (bookie or hub). The random number generator is replaced by a
+ * counter. The local keys are then predictable, so a fixed input can contain a
+ * complete handshake.
  */
 #include "loop/conn/secure.h"
 

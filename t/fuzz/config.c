@@ -1,7 +1,9 @@
 /*
- * config.c - fuzzes the configuration file parser. The input cannot include
- * real files: its base directory does not exist, and inputs that could include
- * another path are skipped.
+ * config.c - fuzzes the configuration file parser.
+ *
+ * An "include" line in the input must not read real files. Relative paths are
+ * therefore resolved in a directory that does not exist, and inputs that might
+ * name another directory are skipped.
  */
 #include "tool/opt/config.h"
 
@@ -26,7 +28,11 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	char why[256];
 
-	/* Every spelling of "include" has the letter U, in every encoding. */
+	/*
+	 * Skip an input that might include a file from another directory. Such
+	 * an input has a "/" or "~", and the word "include". Testing for the
+	 * letter U finds that word in any letter case and encoding.
+	 */
 	if ((memchr(data, 'u', size) != NULL ||
 		memchr(data, 'U', size) != NULL) &&
 	    (memchr(data, '/', size) != NULL ||

@@ -36,8 +36,11 @@ make_sums(uint8_t *bytes, const struct index_entry *r)
 	    seeded_crc32c(SEED, bytes + SUMMED_AT, head - SUMMED_AT));
 }
 
-/* Check that the extent has the ids that its header claims, and that each entry
- * can be found. An extent of version 1 must convert to a valid batch. */
+/*
+ * Check that the extent has the entry ids that its header claims, and that each
+ * entry can be found. An extent in format version 1 must convert to a valid
+ * batch.
+ */
 static void
 walk(struct bk_bytes extent, const struct index_entry *r)
 {

@@ -71,7 +71,7 @@ response(const uint8_t *data, size_t size)
 	bk_buf_fini(&twice);
 }
 
-/* Fuzz the messages between regions. */
+/* Fuzz the decoders of the messages that hubs exchange between regions. */
 static void
 relay(struct bk_bytes bytes)
 {

@@ -1,7 +1,7 @@
 /*
- * hub_snapshot.c - loads arbitrary bytes as a snapshot of two pieces. If the
- * snapshot is accepted, the resulting state must be possible to save and load
- * again.
+ * hub_snapshot.c - splits arbitrary bytes into two records and loads them as a
+ * shard's snapshot. If the snapshot is accepted, saving the resulting state and
+ * loading it again must succeed.
  */
 #include "hub-relay/subscriptions/snapshot.h"
 

@@ -1,7 +1,9 @@
 /*
- * hub_stretch.c - decodes arbitrary bytes as the index of a segment and as the
- * table of a copy ledger. Accepted input must be safe to iterate over and must
- * encode to the same content again.
+ * hub_stretch.c - decodes arbitrary bytes in two of the hub's formats: the
+ * index of one segment of a shard's log, and the table that maps log positions
+ * to the entries of a ledger that holds copies of them. An accepted index must
+ * be safe to iterate over, and an accepted table must encode to the same
+ * content again.
  */
 #include "hub-relay/index/segment.h"
 #include "hub-relay/persistence/copy_table.h"

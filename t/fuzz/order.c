@@ -24,8 +24,11 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		&again) != BK_OK ||
 	    again.state != o.state)
 		abort();
-	/* The first encoding replaced control characters with spaces, so a
-	 * second round trip must change nothing. */
+	/*
+	 * The first encoding may have replaced control characters with spaces,
+	 * so the decoded strings can differ from the input. Check that a second
+	 * round trip changes nothing.
+	 */
 	bk_buf_consume(&out, bk_buf_len(&out));
 	if (bk_admin_cmd_encode(&again, &out) != 0 ||
 	    bk_admin_cmd_decode((struct bk_bytes){bk_buf_head(&out),

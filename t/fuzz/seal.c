@@ -19,8 +19,10 @@ try_open(struct bk_keyring *s, struct bk_bytes encrypted)
 		abort();
 }
 
-/* The key ID is copied from the input, so that decryption reaches the
- * cipher. */
+/*
+ * Copy the key ID from the input into the keyring, so that decryption finds a
+ * matching key and reaches the cipher.
+ */
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

@@ -1,7 +1,9 @@
 /*
- * service_info.c - fuzzes the decoder for bookie registrations. The input is
- * used both as the node's data and as the ID of an old bookie that stores no
- * data. A valid registration must survive encoding and decoding again.
+ * service_info.c - fuzzes the decoder for bookie registrations.
+ *
+ * The input is used twice: as the data of a registration node, and as the
+ * bookie ID of an empty node, which older bookies create. A valid registration
+ * must survive encoding and decoding again.
  */
 #include "meta/bookie/registry.h"
 

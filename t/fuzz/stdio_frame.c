@@ -1,6 +1,7 @@
 /*
- * stdio_frame.c - fuzzes the framing of standard input in every mode. Joining
- * the records again must reproduce the input stream.
+ * stdio_frame.c - fuzzes the code that splits standard input into records, in
+ * every framing mode. Joining the records again must reproduce the input
+ * stream.
  */
 #include "tool/format/stdio_frame.h"
 
