@@ -12,7 +12,8 @@
 
 struct command {
 	const char *name;
-	/* NULL to share the help line of the previous command. */
+	/* The description in --help, or NULL if the previous command's
+	 * description covers this command too. */
 	const char *help;
 	int (*run)(int argc, char **argv);
 };

@@ -3,8 +3,9 @@
  *
  * The command prints the bookie's state or cookie, sets its admin flags, or
  * calls the modules that scrub, retire or rename it. It can also delete the
- * cookie. That is meant only for a permanently lost bookie, because a bookie
- * cannot start once its cookie is deleted.
+ * cookie, which is the bookie's identity record in the metadata store. Deletion
+ * is meant only for a permanently lost bookie, because a bookie cannot start
+ * once its cookie is deleted.
  */
 #include "bk-ledger/bookies/rename.h"
 #include "bk-ledger/bookies/retire.h"
@@ -80,8 +81,9 @@ delete_cookie(struct bk_session *s, const char *id)
 	return (EX_OK);
 }
 
-/* Return whether the bookie is registered, local or has a cookie. Callers check this
- * so that they do not store admin flags under a mistyped id. */
+/* Return whether the bookie is registered, belongs to the local cluster, or has
+ * a cookie (an identity record in the metadata store). Callers check this so
+ * that they do not store admin flags under a mistyped id. */
 static bool
 is_known(struct bk_session *s, const char *id)
 {
@@ -93,8 +95,9 @@ is_known(struct bk_session *s, const char *id)
 	return (bk_await(&w, s->loop) != BK_ENONODE);
 }
 
-/* Set the read-only flag, or clear it and the retire flag, and wait for a
- * running bookie to change its mode. A bookie that is down applies the flags
+/* Make a bookie read-only or writable by changing its admin flags in the
+ * metadata store. Making it writable also clears the retire flag. Wait until a
+ * running bookie has changed its mode; a bookie that is down applies the flags
  * when it starts. */
 static int
 set_mode(struct bk_session *s, const char *id, bool readonly)
@@ -168,7 +171,8 @@ print_bookie(const struct bookie_item *b, const char *ordered)
 	    ordered);
 }
 
-/* Return a JSON integer, or NULL so that json_pack() omits the member. */
+/* Return `value` as a JSON integer if it is known. Otherwise return NULL, which
+ * makes json_pack() omit the member. */
 static json_t *
 optional_integer(bool is_known, int64_t value)
 {

@@ -217,8 +217,8 @@ apply_retention(struct bk_session *s)
 	return (status);
 }
 
-/* Return whether the options request compaction, not only a setting or the
- * status. */
+/* Return whether the options ask for compaction to run. They may instead only
+ * change a compaction setting or show the status. */
 static bool
 compacts(void)
 {

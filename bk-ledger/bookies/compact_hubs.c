@@ -25,7 +25,8 @@ find_node(struct bk_session *s, const char *path)
 	return (bk_await(&w, s->loop));
 }
 
-/* Start the local hub if it has ever run. Messages expire while it is down. */
+/* Start the local hub if it has ever run, because its messages may have expired
+ * while it was down and only the hub can delete them. */
 static void
 start_local_hub(struct bk_session *s)
 {
@@ -44,7 +45,8 @@ start_local_hub(struct bk_session *s)
 	bk_local_close(&local);
 }
 
-/* Send a request to one hub, and wait until the hub has finished or exited. */
+/* Ask one hub to delete its unneeded ledgers, and wait until it has finished or
+ * exited. */
 static enum bk_status
 compact_hub(struct bk_session *s, const struct bk_hub_list *hubs,
     const char *id)
@@ -68,8 +70,9 @@ compact_hub(struct bk_session *s, const struct bk_hub_list *hubs,
 	return (status == BK_ENONODE ? BK_OK : status);
 }
 
-/* Replace `id` with the next higher id of a hub that serves requests. Return
- * false if there is none. The list may change between two calls. */
+/* Iterate over the hubs that serve requests, in the order of their ids: replace
+ * `id` with the next id, or return false if there is none. The hub list may
+ * change between two calls. */
 static bool
 next_hub(const struct bk_hub_list *hubs, char id[BK_HUB_ID + 1])
 {

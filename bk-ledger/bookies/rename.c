@@ -38,8 +38,8 @@ await_call(struct renaming *r)
 }
 
 /* A rename stores a record that maps the bookie's old id to its new id. Set
- * *noted to whether such a record exists for r->old. Set *same to whether the
- * new id in it is r->new. */
+ * *noted to true if such a record exists for r->old. Set *same to true if that
+ * record maps r->old to r->new. */
 static enum bk_status
 read_rename_record(struct renaming *r, bool *noted, bool *same)
 {

@@ -34,7 +34,8 @@ struct retirement {
 	const char *bookie;
 	struct retire_check check;
 	int64_t flag_set_ms; /* When the retire flag was set. */
-	/* The local bookie has reported that it holds back no ledger. */
+	/* The local bookie has reported that it stores no ledger whose metadata
+	 * may have been lost, so its files may be erased. */
 	bool may_erase;
 	bool flag_cleared; /* Another process has cancelled the retirement. */
 };
@@ -92,8 +93,9 @@ read_flag_time(struct bk_session *s, const char *bookie, int64_t *set_ms)
 	return (f.wait.status);
 }
 
-/* Return whether a signal has arrived, or the retire flag cannot be read or has
- * been cleared, even if it was set again afterwards. */
+/* Return whether to abort the retirement. That is necessary if a signal has
+ * arrived, if the retire flag cannot be read, or if another process has cleared
+ * the flag. A flag that was cleared and then set again counts as cleared. */
 static bool
 must_stop(void *arg)
 {
@@ -112,7 +114,8 @@ must_stop(void *arg)
 	return (caught != 0 || r->flag_cleared);
 }
 
-/* Print the ledgers that depend on the bookie, and warn about any obstacle. */
+/* Print the ledgers that depend on the bookie, and warn about anything that
+ * would prevent its retirement. */
 static int
 dry_run(struct retirement *r)
 {
@@ -243,11 +246,12 @@ stop_and_remove(struct retirement *r)
 }
 
 /*
- * Remove a bookie of the local cluster, and start an empty one in its place.
+ * Remove a bookie of the local cluster, and start an empty bookie in its place.
  *
- * The start lock keeps other processes from restarting the bookie. It also
- * blocks every new client, so the ledgers are not scanned again under it. The
- * last scan remains valid while the retire flag has kept the bookie read-only.
+ * This function holds the local cluster's start lock, which keeps other
+ * processes from restarting the bookie. That lock also blocks every new client,
+ * so the slow scan of all ledgers is not repeated here. The previous scan is
+ * still valid as long as the retire flag has kept the bookie read-only.
  */
 static int
 replace_local(struct retirement *r)
@@ -277,7 +281,8 @@ replace_local(struct retirement *r)
 		    "directory if no data is missing",
 		    r->bookie, old);
 	if (code == EX_OK) {
-		/* A failure to start is logged, and the next writer retries. */
+		/* Ignore a failure to restart the bookie. It is already logged,
+		 * and the next writer tries again. */
 		bk_session_restart_bookies(r->session, bk_await_done, &w);
 		(void)bk_await(&w, r->session->loop);
 	}
@@ -305,7 +310,8 @@ retire_cancel(struct bk_session *s, const char *bookie)
 	return (repair_state_unmark(s, bookie, set_ms));
 }
 
-/* Make the bookie read-only and mark its ledgers. */
+/* Begin the retirement: make the bookie read-only, and mark its ledgers as
+ * under-replicated. */
 static int
 begin(struct retirement *r)
 {
@@ -326,9 +332,10 @@ begin(struct retirement *r)
 		    r->bookie);
 		return (EX_UNAVAILABLE);
 	}
-	/* Repeat the check now that the retire flag is set. If two bookies
-	 * begin to retire at the same time, the first check of each assumes
-	 * that the other one stays. */
+	/* Check again that the cluster can do without this bookie, now that its
+	 * retire flag is set. If two bookies begin to retire at the same time,
+	 * the first check for each bookie assumes that the other bookie
+	 * stays. */
 	if ((code = retire_check(s, &r->check)) != EX_OK)
 		return (code);
 	if ((status = mark_all(s, r->bookie)) != BK_OK)

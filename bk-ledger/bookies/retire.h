@@ -8,7 +8,7 @@ struct retire_options {
 	/* Move the ledgers in this process, then stop the bookie and delete its
 	 * cookie. */
 	bool wait;
-	bool force;   /* See struct retire_check. */
+	bool force;   /* Skip the checks that retire_check.force describes. */
 	bool dry_run; /* Only print the ledgers that depend on the bookie. */
 };
 

@@ -22,11 +22,13 @@
 #include <string.h>
 #include <sysexits.h>
 
-/* A bookie becomes read-only when 1/20 of its disk space is left, so that part
- * does not count as available. */
+/* A bookie becomes read-only when only 1/20 of its disk is free. The space
+ * check therefore subtracts the disk size divided by this number from the free
+ * space. */
 #define RESERVE_DIVISOR 20
 
-/* What one of the remaining bookies would have to store. */
+/* The data that one of the remaining bookies would have to take over from the
+ * retiring bookie. */
 struct load {
 	/* The bookie can replace the retiring one in at least one fragment. */
 	bool is_spare;
@@ -55,10 +57,13 @@ struct scan {
 	int64_t no_spare, no_source;
 };
 
-/* Return whether bookie `b` can take over replicas from the retiring bookie.
+/*
+ * Return whether bookie `b` can take over replicas from the retiring bookie.
  * Normally `b` must respond to requests. If the retiring bookie is already
- * down, a `b` that is registered as writable is enough: it may only be busy,
- * and a failed retirement would not leave writers with fewer bookies. */
+ * down, it is enough that `b` is registered as writable, because `b` may only
+ * be busy. That assumption is safe, because retiring a bookie that is down
+ * takes no bookie away from the writers.
+ */
 static bool
 remains(const struct scan *scan, const struct bookie_item *b)
 {
@@ -233,9 +238,13 @@ report_no_space(const struct retire_check *c, double bytes, int64_t room)
 	return (EX_UNAVAILABLE);
 }
 
-/* Return the uncompressed size of data that the spare bookies may have no room
- * for, or 0 if all data fits. The data shrinks by `factor` when it is stored.
- * Set *room to the space that is available for that data. */
+/*
+ * Check whether the spare bookies have enough disk space, and return 0 if they
+ * do. The check covers the data that only one particular bookie can take, and
+ * then all data together. For the first amount that does not fit, return its
+ * uncompressed size and set *room to the space available. `factor` is the ratio
+ * of stored size to uncompressed size.
+ */
 static double
 find_excess(const struct scan *scan, double factor, int64_t *room)
 {
@@ -260,8 +269,8 @@ find_excess(const struct scan *scan, double factor, int64_t *room)
 	return (scan->bytes);
 }
 
-/* Return the factor by which compression shrinks the ledgers on the bookies that
- * respond, or 1 if it is unknown. */
+/* Return the ratio of stored size to uncompressed size of the ledgers in `u`,
+ * as reported by the bookies that respond. Return 1 if it is unknown. */
 static double
 measure_compression(struct bk_session *s, struct disk_usage *u)
 {
@@ -278,7 +287,9 @@ measure_compression(struct bk_session *s, struct disk_usage *u)
 	return (stored < uncompressed ? stored / uncompressed : 1);
 }
 
-/* The bookies are queried only if the data would not fit uncompressed. */
+/* Check that the remaining bookies have enough disk space, and return an exit
+ * status. They are asked for the compression ratio only if the data would not
+ * fit uncompressed. */
 static int
 check_space(struct bk_session *s, struct scan *scan,
     const struct retire_check *c)
@@ -340,9 +351,9 @@ retire_check(struct bk_session *s, const struct retire_check *c)
 
 	if (status != BK_OK)
 		return (bk_session_fail(status, "cannot list the bookies"));
-	/* Do not count on local bookies that are down, because the command has
-	 * just tried to start them. A dry run, which logs obstacles only as
-	 * warnings, has not tried that. */
+	/* Assume that a local bookie that is down cannot start, because the
+	 * command has just tried to start it. A dry run, whose severity is not
+	 * BK_LOG_ERROR, has made no such attempt and is exempt. */
 	for (size_t i = 0; i < scan.bookies.n; i++)
 		scan.bookies.item[i].cannot_start |=
 		    c->severity == BK_LOG_ERROR;
@@ -373,8 +384,9 @@ retire_check_held(struct bk_session *s, const struct retire_check *c,
 	int64_t held;
 
 	*holds_none = false;
-	/* Request a new garbage collection pass, because a bookie that has just
-	 * started reports no held-back ledgers until its first pass. */
+	/* The bookie's garbage collector counts the ledgers that it keeps
+	 * because their metadata may have been lost. Run it now, because a
+	 * bookie that has just started reports 0 until the first run. */
 	if (bk_registry_find(s->registry, c->bookie) == NULL ||
 	    admin_command_send(s, c->bookie, "compact", "now", text,
 		sizeof(text)) != BK_OK)

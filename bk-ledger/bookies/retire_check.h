@@ -7,22 +7,28 @@
 
 struct retire_check {
 	const char *bookie;
-	/* Check only that each ledger can be moved, and ignore the disk space,
-	 * the needs of writers and held-back ledgers. */
+	/* Check only that each ledger can be moved. Skip the checks of the disk
+	 * space, of the ensemble sizes that writers need, and of ledgers whose
+	 * metadata may have been lost. */
 	bool force;
-	enum bk_severity severity; /* How to log an obstacle. */
+	enum bk_severity severity; /* The log level for a failed check. */
 };
 
 /*
- * Check that the other writable bookies can take every ledger of the bookie,
- * have the space for them, and are enough for the ensemble sizes in use. Change
- * nothing. Log the first obstacle, and return an exit status.
+ * Check that the cluster can do without the bookie. The other writable bookies
+ * must be able to take all its ledgers, must have the disk space for them, and
+ * must be enough for the ensemble sizes in use. Log the first check that fails,
+ * and return an exit status. Nothing is changed.
  */
 int retire_check(struct bk_session *s, const struct retire_check *c);
 
-/* Check that the bookie holds back no ledgers, which have no metadata and so
- * cannot be moved, and return an exit status. A bookie that cannot report
- * passes the check, but *holds_none is then false. */
+/*
+ * Check that the bookie stores no ledgers whose metadata may have been lost,
+ * and return an exit status. Such "held-back" ledgers cannot be moved to other
+ * bookies. Set *holds_none to true if the bookie reports that it has none. A
+ * bookie that cannot be queried passes the check, but *holds_none is then
+ * false.
+ */
 int retire_check_held(struct bk_session *s, const struct retire_check *c,
     bool *holds_none);
 

@@ -16,8 +16,9 @@
 #include <unistd.h>
 
 #define LOCK_TIMEOUT (30 * BK_SECOND)
-/* The start lock is held while a bookie exits, so this limit must be well below
- * the 30 seconds for which new clients wait for that lock. */
+/* How long to wait for a local bookie to exit. The start lock is held during
+ * this wait, and new clients wait only 30 seconds for that lock, so this limit
+ * must be well below 30 seconds. */
 #define EXIT_TIMEOUT (15 * BK_SECOND)
 
 bool

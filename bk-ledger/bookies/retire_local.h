@@ -11,7 +11,8 @@
 
 #include <limits.h>
 
-/* Return whether the bookie is one of those that start on demand. */
+/* Return whether the bookie belongs to the local cluster, whose bookies are
+ * started on demand. */
 bool retire_is_local(const struct bk_session *s, const char *bookie);
 
 /* Keep all processes from starting local bookies until bk_local_close() is
@@ -26,7 +27,8 @@ bool retire_local_await_exit(const struct bk_local *l, const char *bookie);
 int retire_local_move(const struct bk_local *l, const char *bookie,
     char old[PATH_MAX]);
 
-/* Delete a directory from retire_local_move(). Return an exit status. */
+/* Delete the directory that retire_local_move() created. Return an exit
+ * status. */
 int retire_local_erase(const char *old);
 
 #endif

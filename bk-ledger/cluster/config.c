@@ -96,7 +96,7 @@ check_order(const char *smaller, const char *larger)
 	exit_status = EX_CONFIG;
 }
 
-/* Check the limits that depend on other settings. */
+/* Check the settings whose valid range depends on other settings. */
 static void
 check_combinations(void)
 {
@@ -107,9 +107,10 @@ check_combinations(void)
 	check_order("ack-quorum", "write-quorum");
 	check_order("ack-quorum", "ensemble");
 	check_order("write-quorum", "ensemble");
-	/* Only a bookie needs this much memory. Too low a value is an error if
-	 * a data or journal directory is configured, because that implies a
-	 * bookie. Otherwise it is only a warning. */
+	/* A bookie needs more memory than the other programs. A value below the
+	 * bookie's minimum is an error if a data or journal directory is
+	 * configured, because the configuration is then meant for a bookie.
+	 * Otherwise it is only a warning. */
 	if (memory->number != 0 && memory->number < BK_BOOKIE_MEMORY_MIN) {
 		bk_log(has_bookie ? BK_LOG_ERROR : BK_LOG_WARNING,
 		    "%s: memory: a bookie needs at least %d MiB", memory->where,
@@ -246,8 +247,9 @@ command_config(int argc, char **argv)
 	const struct bk_setting *s;
 	struct bk_rows *o;
 
-	/* The parser would stop at the first invalid value of these settings in
-	 * a file. collect() reports all of them. */
+	/* Keep bk_opt_parse() from reading the options that it validates from
+	 * config files, because it would exit at the first invalid value.
+	 * collect() reads the files instead and reports every invalid value. */
 	for (struct bk_opt *own = opts; own->name != NULL; own++)
 		if (own->kind != BK_OPT_TEXT ||
 		    own->value == &bk_common.compression)

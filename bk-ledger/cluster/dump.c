@@ -135,9 +135,9 @@ dump_hubs(struct bk_session *s)
 	    status == BK_OK ? dump_children(s, "-bk/shards", "shard") : status);
 }
 
-/* Dump the ledgers that an earlier call has not dumped. On entry, *seen lists
- * the ledgers that existed at that call, in ascending order. On return, it
- * lists those that exist now. */
+/* Dump the ledgers that are not listed in *seen, a sorted array of the ledger
+ * ids that an earlier call has dumped. Then replace *seen with the ids of all
+ * ledgers that exist now. */
 static enum bk_status
 dump_ledgers(struct bk_session *s, int64_t **seen, size_t *nseen)
 {

@@ -1,11 +1,12 @@
 /*
  * load.c - "bk-ledger load": restores metadata from the output of dump.c.
  *
- * The whole input is read, counted and checked for unrelated metadata before
- * anything is changed. Missing, deleted and corrupt nodes are then restored.
- * Other existing nodes are kept, and reported if they differ from the dump. If
- * the dump has ids that the store has not issued yet, the id counter is
- * advanced past them.
+ * Before anything is changed, the whole input is read. It is checked for
+ * missing lines, and for ids that the store uses for a different cluster,
+ * ledger or log. Missing, deleted and corrupt nodes are then restored. Other
+ * existing nodes are kept, and reported if they differ from the dump. If the
+ * dump has ids that the store has not issued yet, the id counter is advanced
+ * past them.
  */
 #include "bk-ledger/common/command.h"
 #include "bk-ledger/common/connection.h"
@@ -54,13 +55,16 @@ struct loading {
 	uint64_t number;    /* Number of the line being loaded. */
 	uint64_t read, bad; /* Lines read, and how many were malformed. */
 	int64_t counter;    /* The store's next ledger id before loading. */
-	/* The highest ledger or chain id that is in the dump or was issued by
-	 * the metadata store. */
+	/* The highest ledger id or named log id that is in the dump or was
+	 * issued by the metadata store. */
 	int64_t highest;
-	/* The latest chain id in the dump that the cluster already uses for a
-	 * different log, or -1. The dump's lines for that chain are skipped. */
+	/* The id of the latest named log in the dump whose id the cluster
+	 * already uses for a different log, or -1. The dump's lines with that
+	 * id are skipped. */
 	int64_t foreign_chain;
-	uint64_t kept_shards; /* Number of shards that differ from the dump. */
+	/* Number of hub shards whose stored metadata differs from the dump and
+	 * was kept. */
+	uint64_t kept_shards;
 	bool checking; /* True in the first pass, which changes nothing. */
 	bool stopped;  /* The remaining lines must not be loaded. */
 };
@@ -153,9 +157,13 @@ compare_stored(void *arg, enum bk_status status, const struct bk_meta_reply *r)
 	bk_await_done(&n->wait, status);
 }
 
-/* Restore a deleted named log by overwriting its record, which the deletion
- * only marked as deleted. Keep the higher of the stored and the dumped writer
- * epoch, so that writers from before the deletion stay fenced. */
+/*
+ * Restore a deleted named log. Deletion only marks the log's metadata node as
+ * deleted, so overwrite that node with the data from the dump. The node
+ * contains an epoch number that fences earlier writers. Keep the higher of the
+ * stored and dumped epochs, so that writers from before the deletion stay
+ * fenced.
+ */
 static enum bk_status
 undelete_chain(struct bk_session *s, const char *path, struct node *n)
 {
@@ -248,7 +256,8 @@ load_node(struct bk_session *s, struct loading *l, const char *kind,
 		l->stopped = true;
 		return (EX_CANTCREAT);
 	}
-	/* A node that cannot be read may hide a conflict. */
+	/* Stop if the checking pass cannot read a stored node, because the node
+	 * might conflict with the dump. */
 	if (l->checking && status != BK_OK && status != BK_ENONODE &&
 	    status != BK_EBADMETA) {
 		l->stopped = true;
@@ -375,10 +384,10 @@ note_id(const struct bk_session *s, struct loading *l, const char *kind,
 		l->highest = id;
 }
 
-/* The last input line may lack a newline because it was cut off. Return true if
- * its data is certainly complete. That is so if the base64 text ends in
- * padding, or if the data is valid ledger metadata of format 3, which includes
- * its own length. */
+/* Return whether the data of the last input line is certainly complete,
+ * although the line lacks a newline and may have been cut off. The data is
+ * complete if its base64 text ends in padding. It is also complete if it is
+ * valid ledger metadata of format version 3, which includes its own length. */
 static bool
 is_complete(const char *kind, struct bk_bytes data)
 {
@@ -482,11 +491,10 @@ read_input(struct bk_session *s, struct loading *l)
 }
 
 /*
- * Check that the dump has all its lines, and return an exit status.
- *
- * If the cluster has no bookies yet, an incomplete dump is an error. The
+ * Check that the dump has all its lines, and return an exit status. If the
+ * cluster has no bookies yet, an incomplete dump is an error, because the
  * omitted ledgers would be lost. If the cluster already has bookies, loading
- * only adds ledgers, and a warning is enough.
+ * only adds ledgers, so a warning is enough.
  */
 static int
 check_complete(struct bk_session *s, const struct loading *l)
@@ -515,9 +523,10 @@ check_complete(struct bk_session *s, const struct loading *l)
 	return (EX_DATAERR);
 }
 
-/* Return whether the log on a "name" line of the dump has a chain id that the
- * cluster already uses for a different log, and report the conflict. This can
- * happen when a log created after a restore reuses the id of a lost log. */
+/* A "name" line of the dump maps the name of a log to the log's id (its chain
+ * id). If the cluster already uses that id for a different log, report the
+ * conflict and return true. This can happen when a log that was created after a
+ * restore reuses the id of a lost log. */
 static bool
 has_foreign_chain(struct bk_session *s, struct loading *l, const struct line *p)
 {
@@ -560,8 +569,8 @@ load_line(struct bk_session *s, struct loading *l, const struct line *p)
 		return (EX_OK);
 	if (strcmp(p->kind, "name") == 0 && has_foreign_chain(s, l, p))
 		return (EX_CANTCREAT);
-	/* Skip the chain and page lines of a log whose name line was just
-	 * rejected because its chain id is in use. */
+	/* Skip the "chain" and "page" lines, which hold a named log's metadata,
+	 * if the cluster uses that log's id for a different log. */
 	if ((strcmp(p->kind, "chain") == 0 || strcmp(p->kind, "page") == 0) &&
 	    strtoll(p->key, NULL, 10) == l->foreign_chain)
 		return (EX_OK);

@@ -1,8 +1,8 @@
 /*
  * metrics.c - "bk-ledger metrics": prints cluster metrics for Prometheus.
  *
- * The output suits the textfile collector. With --http, the command serves a
- * single HTTP request under inetd.
+ * The output suits the textfile collector of the Prometheus node exporter. With
+ * --http, the command serves a single HTTP request under inetd.
  */
 #include "bk-ledger/common/bookie_list.h"
 #include "bk-ledger/common/command.h"

@@ -16,12 +16,14 @@ struct bookie_item {
 	bool registered, writable;
 	bool responded; /* The disk space query got a response. */
 	bool refused;   /* The connection failed. */
-	/* The bookie runs, but it and this program do not accept each other. */
+	/* The bookie is running, but access control, SASL or TLS rejected the
+	 * query. */
 	bool denied;
 	int64_t total, free; /* Disk space in bytes, or -1 if unknown. */
 	int64_t pid;         /* 0 if unknown. */
 	char address[1100];  /* "host:port", "unix:PATH", or "" if unknown. */
-	/* Only bookie_list_read_all() sets the remaining members. */
+	/* The members below are set by bookie_list_read_all(), but not by
+	 * bookie_list_read(). */
 	unsigned flags; /* The admin flags, a mask of BK_ADMIN_FLAG_* bits. */
 	bool on_demand; /* A writer starts this bookie if it is stopped. */
 	/* The on-demand bookie would fail to start, for example because its directory or its cookie is missing. */
@@ -37,8 +39,9 @@ struct bookie_list {
  * return BK_ENOMEM or the error of the metadata store, and leave the list
  * empty. */
 enum bk_status bookie_list_read(struct bk_session *s, struct bookie_list *l);
-/* Like bookie_list_read(), but also read the admin flags, and include the
- * bookies that would be created on demand. */
+/* Like bookie_list_read(), but also read the admin flags. The list also
+ * includes the local bookies that do not exist yet but would be created on
+ * demand. */
 enum bk_status bookie_list_read_all(struct bk_session *s,
     struct bookie_list *l);
 /* A bookie is usable if a writer can place a new ledger on it. Both functions

@@ -21,8 +21,9 @@ struct node {
 	int32_t version;
 };
 
-/* Return whether ledger metadata is corrupt. The decoder also rejects intact
- * metadata in a newer format, so the version in the header is checked too. */
+/* Return whether ledger metadata is corrupt. A decoding error alone does not
+ * prove that, because the decoder also rejects intact metadata in a newer
+ * format. The format version in the header is therefore checked too. */
 static bool
 is_damaged_ledger(struct bk_bytes data)
 {

@@ -4,7 +4,7 @@
 
 #include "tool/connect/session.h"
 
-/* Report each named log and shard whose metadata cannot be read. Returns an
+/* Report each named log and hub shard whose metadata cannot be read. Return an
  * exit status. */
 int corrupt_metadata_report(struct bk_session *s);
 /* Overwrite a corrupt metadata node with `data` from a backup. `kind` is the

@@ -22,8 +22,8 @@ disk_usage_of_fragment(const struct bk_ledger_meta *m, size_t index)
 	    ((double)m->last_entry + 1));
 }
 
-/* Return the index of a bookie, adding it if necessary, or SIZE_MAX if out of
- * memory. */
+/* Return the index of a bookie in u->bookies, and add the bookie if it is
+ * missing. Return SIZE_MAX if out of memory. */
 static size_t
 find_bookie(struct disk_usage *u, const char *id)
 {
@@ -39,8 +39,9 @@ find_bookie(struct disk_usage *u, const char *id)
 	return (u->nbookies++);
 }
 
-/* Return a bookie's share among those from index `first` on, adding it if
- * necessary, or NULL if out of memory. */
+/* Return the element of u->shares, at index `first` or later, that belongs to
+ * the bookie `id`. Append a new element if there is none. Return NULL if out of
+ * memory. */
 static struct disk_share *
 find_share(struct disk_usage *u, size_t first, const char *id)
 {
@@ -120,8 +121,10 @@ query(struct bk_client *c, struct disk_share *share)
 	};
 	struct bk_peer *peer;
 
-	/* Do not wait for a timeout again, or make a bookie list its entries
-	 * for nothing. */
+	/* Skip a bookie that has already failed to respond, to avoid another
+	 * timeout. Also skip a bookie that cannot report sizes
+	 * (BK_EBADVERSION), because the query would only make it list its
+	 * entries. */
 	share->responded = b->problem == BK_EBADVERSION;
 	if (share->responded || is_silent(b->problem))
 		return;

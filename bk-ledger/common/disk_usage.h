@@ -13,8 +13,9 @@
 
 struct disk_bookie {
 	char *id;
-	/* Why a share was estimated, or BK_OK if none was. BK_EBADVERSION means
-	 * that the bookie does not support the query. */
+	/* The error that kept this bookie from reporting the size of a ledger,
+	 * or BK_OK. BK_EBADVERSION means that the bookie does not support the
+	 * query. */
 	enum bk_status problem;
 };
 
@@ -25,12 +26,14 @@ struct disk_share {
 	size_t tag;    /* The caller's tag for the ledger. */
 	size_t bookie; /* An index into disk_usage.bookies. */
 	int64_t uncompressed;
-	int64_t bytes;   /* The space used, or else the estimate. */
+	/* The disk space that the bookie reported, or an estimate if it
+	 * reported none. */
+	int64_t bytes;
 	bool responded;  /* The bookie responded, perhaps without a size. */
-	uint64_t ticket; /* The pending query, or 0. */
+	uint64_t ticket; /* Handle of the pending query, or 0. */
 };
 
-/* Zero the struct to initialize it. */
+/* The disk usage of a set of ledgers. Zero the struct to initialize it. */
 struct disk_usage {
 	struct disk_share *shares;
 	size_t nshares;
@@ -42,15 +45,16 @@ struct disk_usage {
 	struct bk_await wait;
 };
 
-/* Add a share for each bookie of the ledger. */
+/* Add a ledger to `u`, as one struct disk_share for each of its bookies. */
 void disk_usage_add(struct disk_usage *u, int64_t ledger_id,
     const struct bk_ledger_meta *m, size_t tag);
-/* Query the bookies and complete all shares. Return BK_OK, BK_ENOMEM or
- * BK_ECANCELED. */
+/* Ask the bookies for their disk usage, and set `bytes` in each element of
+ * u->shares. Return BK_OK, BK_ENOMEM or BK_ECANCELED. */
 enum bk_status disk_usage_measure(struct disk_usage *u, struct bk_session *s);
 void disk_usage_fini(struct disk_usage *u);
 
-/* Estimate the uncompressed size of one bookie's share of a fragment. */
+/* Estimate how many uncompressed bytes each bookie stores for the fragment with
+ * this index. */
 double disk_usage_of_fragment(const struct bk_ledger_meta *m, size_t index);
 
 #endif

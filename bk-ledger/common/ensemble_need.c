@@ -28,7 +28,9 @@ default_size(const struct bk_session *s)
 	return (p.ensemble_size);
 }
 
-/* Record an ensemble size if it is the largest so far. `log` may be "". */
+/* Store `size` in `need` if it is the largest ensemble size so far. `user`
+ * describes what uses that size, and `log` is the name of its named log, or
+ * "". */
 static void
 raise_need(struct ensemble_need *need, int size, const char *user,
     const char *log)
@@ -53,8 +55,8 @@ store_error(enum bk_status status)
 		status);
 }
 
-/* Record the ensemble size of a ledger, or the default size if the ledger is -1
- * or cannot be decoded. */
+/* Update `need` with the ensemble size of ledger `id`. Use the default size
+ * instead if `id` is -1 or the ledger's metadata cannot be read. */
 static enum bk_status
 add_ledger(struct bk_session *s, int64_t id, const char *user,
     struct ensemble_need *need)
@@ -100,7 +102,7 @@ add_logs(struct bk_session *s, int64_t deadline, struct ensemble_need *need)
 	return (status);
 }
 
-/* The state of reading the nodes of all hub shards at once. */
+/* The state of the concurrent reads of the metadata of all hub shards. */
 struct shard_scan {
 	struct bk_await wait;
 	struct ensemble_need *need;

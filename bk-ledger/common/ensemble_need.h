@@ -32,14 +32,16 @@ extern struct quorum_settings ensemble_settings;
 
 struct ensemble_need {
 	int size; /* The largest ensemble size in use. */
-	/* The named log that has this size, or "" if there is none. */
+	/* The named log that uses this ensemble size, or "". */
 	char log[BK_NAME_MAX + 1];
 	/* A description of what uses this ensemble size, such as "log app", for
 	 * messages. */
 	char user[BK_NAME_MAX + 32];
-	/* An object whose metadata is corrupt, such as "log app", or "". */
+	/* The name of an object, such as "log app", whose ensemble size is
+	 * unknown because its metadata is corrupt, or "". */
 	char corrupt[BK_NAME_MAX + 32];
-	size_t skipped_logs; /* Named logs that were not read in time. */
+	/* Number of named logs that were not read before the deadline. */
+	size_t skipped_logs;
 };
 
 /*

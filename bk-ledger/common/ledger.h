@@ -35,7 +35,8 @@ enum bk_status ledger_recover(struct bk_session *s, int64_t ledger_id,
 /* Delete a ledger's metadata. The bookies garbage collect its entries later. */
 enum bk_status ledger_remove(struct bk_session *s, int64_t ledger_id);
 
-/* Return the chain id of the named log that created the ledger, or -1. */
+/* Return the id of the named log that created the ledger (the log's chain id),
+ * or -1. */
 int64_t ledger_chain_id(const struct bk_ledger_meta *m);
 
 #endif

@@ -1,4 +1,4 @@
-/* operand.c - tells ledger ids from log names on the command line. */
+/* operand.c - distinguishes ledger ids from log names on the command line. */
 #include "bk-ledger/common/operand.h"
 
 #include "meta/chain/chain.h"

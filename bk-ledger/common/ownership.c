@@ -20,7 +20,8 @@ struct chain_name {
 	char name[BK_NAME_MAX + 1];
 };
 
-/* Cache of the name and chain id of every named log, filled on first use. */
+/* Cache of the name and the numeric id (chain id) of every named log. It is
+ * filled on first use. */
 static struct {
 	bool read;
 	/* True if the chain id of some named log could not be read. */

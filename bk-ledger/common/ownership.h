@@ -24,8 +24,9 @@ enum bk_status ownership_find(struct bk_session *s, int64_t ledger_id,
 const char *ownership_find_shard(struct bk_session *s, int64_t ledger_id,
     const struct bk_ledger_meta *m);
 
-/* Return the name of the log with this chain id, or NULL. The first call reads
- * all names. The string stays valid until the process exits. */
+/* Return the name of the named log with the id `chain_id`, or NULL. The first
+ * call reads the names of all logs. The string stays valid until the process
+ * exits. */
 const char *ownership_chain_name(struct bk_session *s, int64_t chain_id);
 
 /* A chain is a named log's list of ledgers. Return true if it is certain that

@@ -13,7 +13,9 @@ struct repair_state {
 	bool off;
 	/* Wall-clock time at which repair resumes, or 0 if none is set. */
 	int64_t until_ms;
-	char auditor[256]; /* The elected auditor, or "" if none. */
+	/* The process that is elected to look for lost bookies, or "" if there
+	 * is none. */
+	char auditor[256];
 	/* Seconds that a bookie may be down before it counts as lost; -1 if not
 	 * set. */
 	int64_t delay_s;
@@ -21,9 +23,10 @@ struct repair_state {
 	int64_t checked_ms;
 };
 
-/* Read the state of automatic repair. If repair was switched off for a period
- * that has ended by now_ms, also switch it on again. Pass 0 as now_ms to change
- * nothing. Return BK_OK or the error of the metadata store. */
+/* Read the state of automatic repair. now_ms is the current wall-clock time. If
+ * repair was switched off for a period that has now ended, also switch it on
+ * again; pass 0 as now_ms to prevent that. Return BK_OK or the error of the
+ * metadata store. */
 enum bk_status repair_state_read(struct bk_session *s, int64_t now_ms,
     struct repair_state *r);
 /* Print the state and every under-replicated ledger. Return an exit status. */
@@ -32,9 +35,9 @@ int repair_state_print(struct bk_session *s, bool json);
  * The caller frees *ids, even after a failure. */
 enum bk_status repair_state_list_marked(struct bk_session *s, int64_t **ids,
     size_t *n);
-/* Undo the under-replication marks that retiring a bookie created: remove each
- * mark that names only this bookie and was created at or after since_ms, by the
- * clock of the metadata store. */
+/* Remove the under-replication marks that the retirement of a bookie created.
+ * These are the marks that name only this bookie and were created at or after
+ * since_ms, a time of the metadata store's clock. */
 enum bk_status repair_state_unmark(struct bk_session *s, const char *bookie,
     int64_t since_ms);
 /*

@@ -1,4 +1,5 @@
-/* restored.c - adds and removes the "restored" mark in ledger metadata. */
+/* restored.c - adds and removes the "restored from a backup" mark in ledger
+ * metadata. */
 #include "bk-ledger/common/restored.h"
 
 #include "bk-ledger/common/ledger.h"

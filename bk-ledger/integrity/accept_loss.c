@@ -44,9 +44,9 @@ is_closed(struct bk_session *s, int64_t id)
 	return (result);
 }
 
-/* Close the ledger by normal recovery. If too few bookies remain for that,
- * close it at the last entry that they have, and print that any later entries
- * are lost. */
+/* Close the ledger by normal recovery. If too few of its bookies remain for
+ * normal recovery, close it at the last entry that the remaining bookies have.
+ * In that case, print that any later entries are lost. */
 static enum bk_status
 close_with_loss(struct bk_session *s, int64_t id, bool *gave_up)
 {
@@ -93,8 +93,10 @@ access_checked(void *arg, enum bk_status status, struct check_result *result)
 	bk_await_done(&a->wait, status);
 }
 
-/* Fail if a bookie of the ledger refuses this program, because that bookie may
- * have every entry. The caller's next steps report all other errors. */
+/* Fail if access control, SASL or TLS prevents access to one of the ledger's
+ * bookies. That bookie may have every entry, so no entry may be declared lost.
+ * Other errors are ignored here, because the caller's next steps report
+ * them. */
 static int
 require_access(struct bk_session *s, int64_t id)
 {
@@ -124,11 +126,13 @@ accept_loss(struct bk_session *s, int64_t ledger_id, bool by_name)
 
 	if (code != EX_OK)
 		return (code);
-	/* A restored ledger that is closed and empty looks as if it had lost
-	 * its entries, and close_with_loss() records that loss. But the user
-	 * may have closed a never-written ledger deliberately. So pass it a
-	 * closed ledger only if the user gave the ledger's id, not a log
-	 * name. */
+	/*
+	 * close_with_loss() assumes that a closed, empty ledger that was
+	 * restored from a backup has lost its entries, and records that loss.
+	 * However, the user may have deliberately closed a ledger that was
+	 * never written. Therefore call it for a closed ledger only if the user
+	 * gave that ledger's id, not a log name.
+	 */
 	if (!by_name || !is_closed(s, ledger_id))
 		status = close_with_loss(s, ledger_id, &gave_up);
 	if (status != BK_OK)
@@ -180,8 +184,9 @@ find_unreadable_entry(struct bk_session *s, int64_t ledger_id,
 {
 	struct probe p = {
 	    /*
-	 * Ledger recovery needs the entries after the last add confirmed too.
-	 * If the ledger is in recovery, check that those can be read.
+	 * Ledger recovery also reads the entries that the writer has not
+	 * confirmed. If the ledger is in recovery, include those entries in the
+	 * check.
 	 */
 	    .options = {.unconfirmed = m->state == BK_LEDGER_IN_RECOVERY},
 	    .next = m->fragments[m->nfragments - 1].first_entry,

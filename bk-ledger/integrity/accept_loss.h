@@ -10,8 +10,9 @@
 #include "tool/connect/session.h"
 
 /*
- * Close a ledger using the remaining bookies, record the entries without a
- * replica as lost, and repair the other entries. Return an exit status.
+ * Close a ledger using its remaining bookies, record the entries without a
+ * replica as lost, and restore the missing replicas of all other entries.
+ * Return an exit status.
  *
  * Each lost range is stored in the ledger's custom metadata. It is also printed
  * as a line with the ledger id, the range and the word "lost". An entry is
@@ -26,8 +27,9 @@ int accept_loss(struct bk_session *s, int64_t ledger_id, bool by_name);
 int64_t find_unreadable_entry(struct bk_session *s, int64_t ledger_id,
     const struct bk_ledger_meta *m);
 
-/* Report that a refusal prevents the check of a ledger, with the cause, and
- * return the exit status. */
+/* Report that a ledger cannot be checked because access control, SASL or TLS
+ * prevents access to one of its bookies. `r` gives the bookie and the error.
+ * Return the exit status. */
 int report_refusal(struct bk_session *s, int64_t ledger_id,
     const struct refusal *r);
 

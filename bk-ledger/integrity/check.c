@@ -66,7 +66,7 @@ struct checking {
 	size_t n;
 	/* If true, a ledger that does not exist is an error. */
 	bool must_exist;
-	size_t done; /* Number of ledgers reported so far. */
+	size_t done; /* Number of ledgers whose result was reported. */
 	struct slot slots[SLOTS];
 };
 
@@ -126,8 +126,8 @@ misplaced(const struct check_result *c, const struct fragment *f)
 	return (false);
 }
 
-/* Return whether a bookie that is down or unresponsive may still have
- * replicas. */
+/* Return whether any bookie of the fragment is down or unresponsive. Such a
+ * bookie may still have its replicas when it returns. */
 static bool
 may_come_back(const struct check_result *c, const struct fragment *f)
 {
@@ -399,10 +399,10 @@ check_operands(struct bk_session *s, char **operands, int n, bool deep,
 	return (bk_rows_close(k.out, status));
 }
 
-/* Request an audit. The cluster's lost-delay setting is the time that a bookie
- * may be down before it counts as lost. Writing that setting again with its
- * current value makes the auditor start an audit. Apache BookKeeper's auditor
- * does the same. */
+/* Make the auditor look for ledgers on lost bookies now. As in Apache
+ * BookKeeper, the request consists of rewriting the cluster's lost-delay
+ * setting with its current value. That setting is the time that a bookie may be
+ * down before it counts as lost. */
 static int
 request_audit(struct bk_session *s)
 {

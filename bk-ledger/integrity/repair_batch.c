@@ -35,7 +35,8 @@ struct batch {
 	const struct repair_batch_options *options;
 	const int64_t *ids;
 	size_t n;
-	struct job *jobs; /* Array of options->jobs slots. */
+	/* Array with one element per concurrent repair (options->jobs). */
+	struct job *jobs;
 	struct bk_progress *progress;
 	size_t ended;          /* Ledgers finished, including failures. */
 	int64_t copied;        /* Bytes copied for the finished ledgers. */
@@ -232,7 +233,8 @@ probe_open(struct batch *m, struct job *j)
 	bk_ledger_meta_fini(&meta);
 }
 
-/* Wait for a job to end. Return false if the whole batch must stop. */
+/* Wait for the repair of one ledger to end. Return false if all remaining
+ * repairs must be aborted. */
 static bool
 await_job(struct batch *m, struct job *j)
 {
@@ -250,7 +252,8 @@ await_job(struct batch *m, struct job *j)
 	return (true);
 }
 
-/* Keep all job slots busy, and report the results in the order of the ids. */
+/* Repair all ledgers of the batch, options->jobs at a time, and report the
+ * results in the order of m->ids. */
 static int
 run_jobs(struct batch *m)
 {

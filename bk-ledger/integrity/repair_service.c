@@ -1,8 +1,9 @@
 /*
  * repair_service.c - runs automatic repair until SIGTERM or SIGINT, and logs
- * its events. The auditor finds under-replicated ledgers, the worker repairs
- * them, and the refill copies entries that a bookie missed during a short
- * outage.
+ * its events. The service has three parts. The auditor (auditor.h) finds
+ * under-replicated ledgers, and the repair worker (repair_worker.h) repairs
+ * them. The refill task (refill.h) copies the entries that a bookie missed
+ * during a short outage.
  */
 #include "bk-ledger/integrity/repair_service.h"
 

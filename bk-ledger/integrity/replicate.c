@@ -81,8 +81,9 @@ repair_operand(struct bk_session *s, const char *operand,
 	return (repair_batch_run(s, &t.ledger_id, 1, o));
 }
 
-/* Repair the ledgers that are marked as under-replicated but are not among the
- * `n` sorted `ids`. This clears the leftover marks of deleted ledgers. */
+/* Repair the ledgers that are marked as under-replicated but are not in `ids`,
+ * a sorted array of `n` ledger ids. Such a ledger has usually been deleted, and
+ * its repair then only removes the leftover mark. */
 static int
 repair_unlisted(struct bk_session *s, const int64_t *ids, size_t n,
     const struct repair_batch_options *o)

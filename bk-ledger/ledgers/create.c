@@ -56,7 +56,8 @@ free_properties(struct bk_custom *c)
 	size_t i;
 
 	for (i = 0; c != NULL && i < opt.properties.n; i++)
-		/* The value is in the same allocation as the key. */
+		/* This also frees the value, which is in the same allocation as
+		 * the key. */
 		free(c[i].key);
 	free(c);
 }

@@ -28,9 +28,12 @@ static struct {
 } opt;
 
 static const struct bk_rows_column columns[] = {
-    {'n', "name", false, false}, {'s', "stored", true, false},
-    {'N', "ledgers", false, false}, {'L', "length", true, true},
-    {'d', "disk", true, false}, /* The last column exists only with --disk. */
+    {'n', "name", false, false},
+    {'s', "stored", true, false},
+    {'N', "ledgers", false, false},
+    {'L', "length", true, true},
+    /* The "disk" column is printed only with --disk. */
+    {'d', "disk", true, false},
 };
 
 /* The usage of one ledger, or the sum for one named log. */
@@ -44,7 +47,8 @@ struct usage_list {
 	struct usage *all;
 	size_t n;
 	bool failed;
-	struct disk_usage disk; /* Its tags are indexes into `all`. */
+	/* Measured disk space. The tag of each ledger is its index in `all`. */
+	struct disk_usage disk;
 };
 
 static void

@@ -61,7 +61,7 @@ age_ns(const struct bk_ledger_meta *m)
 }
 
 /* Return whether the ledger was created for a named log that no longer exists,
- * or for a hub shard that no longer lists it. */
+ * or for a hub shard that no longer uses the ledger. */
 static bool
 is_orphan(struct bk_session *s, int64_t id, const struct bk_ledger_meta *m)
 {

@@ -34,7 +34,8 @@
 #define CELL_STORED '#'
 #define CELL_MISSING '!'
 
-/* One checked ledger, and the number of entries in the ledgers before it. */
+/* The result of checking one ledger. `before` is the total number of entries in
+ * the preceding ledgers. */
 struct part {
 	struct check_result *checked;
 	int64_t before;

@@ -1,6 +1,6 @@
 /*
- * open_ledger.c - reads the last confirmed entry of a ledger. Its header holds
- * the length of the ledger up to that entry.
+ * open_ledger.c - reads the last confirmed entry of a ledger. That entry's
+ * header holds the length of the ledger up to that entry.
  */
 #include "bk-ledger/ledgers/open_ledger.h"
 

@@ -29,7 +29,8 @@
 static struct {
 	bool dry_run, yes;
 	const char *before;
-	int64_t before_ledger, before_entry; /* The two parts of `before`. */
+	/* The ledger id and entry id that were parsed from `before`. */
+	int64_t before_ledger, before_entry;
 	int64_t older, size, count;
 } opt = {.size = -1, .count = -1};
 
@@ -65,8 +66,8 @@ count_before(const struct bk_named_log_ledger *ledgers, size_t n, size_t *drop)
 	return (0);
 }
 
-/* Return how many of a log's `n` ledgers precede `position`, not counting the
- * last ledger. */
+/* Return how many of a log's `n` ledgers come before the index `position` in
+ * the log. The last ledger is not counted, because it is never deleted. */
 static size_t
 count_expired(const struct bk_named_log_ledger *ledgers, size_t n,
     uint64_t position)
@@ -87,9 +88,10 @@ drop_before(struct bk_session *s, const char *name, uint64_t position)
 	return (bk_await(&w, s->loop));
 }
 
-/* Warn if --size or --older cannot be met because the log's last ledger, which
- * is closed, is always kept. Omit the warning about --older if the log has been
- * ended, because a periodic job would repeat it forever. */
+/* Warn if --size or --older cannot be satisfied because the log's last ledger,
+ * which is closed, is never deleted. Omit the warning about --older if the log
+ * has been ended. Such a log gets no further ledger, so a periodic job would
+ * repeat the warning forever. */
 static void
 check_closed_ledger(struct bk_session *s, const char *name, int64_t id,
     int64_t length, bool is_old)
@@ -110,9 +112,10 @@ check_closed_ledger(struct bk_session *s, const char *name, int64_t id,
 
 /*
  * Check whether the log's last ledger, which cannot be deleted, holds entries
- * that --older or --size should remove. If it does and the ledger is open,
- * return the name of that option. Otherwise return NULL. If --size needs the
- * ledger's length, store the length in `keep`.
+ * that --older, --size, --count or --before should remove. If it does and the
+ * ledger is open, return the name of that option. Otherwise return NULL. If
+ * this function measures the open ledger, it stores the ledger's id and length
+ * in `keep`.
  */
 static const char *
 check_last_ledger(struct bk_session *s, const char *name, int64_t id,
@@ -163,7 +166,8 @@ request_rollover(struct bk_session *s, const char *name)
 	(void)bk_await(&w, s->loop);
 }
 
-/* Apply the options to a log that has the `n` given ledgers. */
+/* Truncate a named log as the command-line options specify. `ledgers` lists the
+ * log's `n` ledgers. */
 static int
 truncate_ledgers(struct bk_session *s, const char *name,
     const struct bk_named_log_ledger *ledgers, size_t n)

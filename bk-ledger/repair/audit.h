@@ -1,10 +1,11 @@
 /*
  * audit.h - one pass over the cluster that finds ledgers on lost bookies.
  *
- * A bookie is lost if it is being retired or is registered neither as writable
- * nor as read-only. The audit reads the registrations afresh, then reads the
- * metadata of every ledger. A ledger that uses lost bookies is marked as
- * under-replicated, with their ids. The audit does not contact any bookie.
+ * A bookie is lost if it is being retired, or if it is not registered in the
+ * metadata store as either writable or read-only. The audit reads the
+ * registrations afresh, then reads the metadata of every ledger. A ledger that
+ * uses lost bookies is marked as under-replicated, and the mark lists those
+ * bookies. The audit does not contact any bookie.
  *
  * A fragment without entries is ignored, unless a writer may still add to it.
  */

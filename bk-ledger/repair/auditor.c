@@ -3,8 +3,8 @@
  *
  * The auditor runs one operation at a time, and run_next() chooses it. A bookie
  * is down if it has a cookie but is not registered. An audit becomes due when a
- * bookie has been down for the lost-delay. No audit or check starts while
- * repair is switched off.
+ * bookie has been down for the time that the cluster's lost-delay setting
+ * allows. No audit or check starts while repair is switched off.
  */
 #include "bk-ledger/repair/auditor.h"
 
@@ -36,9 +36,11 @@ struct auditor {
 	 * before it counts as lost, or -1. */
 	int64_t delay_s;
 	bool delay_known;
-	size_t bookies_down;  /* Number of bookies that are down. */
-	size_t bookies_up;    /* Number of bookies that are registered. */
-	size_t reported_down; /* The number last passed to bookies_down(). */
+	size_t bookies_down; /* Number of bookies that are down. */
+	size_t bookies_up;   /* Number of bookies that are registered. */
+	/* The number of down bookies that was last reported through
+	 * events->bookies_down(). */
+	size_t reported_down;
 	/* When to start the audit that was scheduled because a bookie went
 	 * down, or 0. */
 	int64_t due;
@@ -200,10 +202,13 @@ got_cookies(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		return;
 	}
 	a->recount = false;
-	/* Report the number of down bookies now only if a bookie has
-	 * unregistered or the number has fallen. Any other rise may be a new
-	 * bookie that has written its cookie but not yet registered, so it is
-	 * reported only when the audit is due. */
+	/*
+	 * Report the number of down bookies at once only if a bookie has
+	 * unregistered or the number has fallen. The number also rises briefly
+	 * when a new bookie has written its cookie but has not registered yet.
+	 * To avoid a false alarm, such a rise is reported only when the audit
+	 * is due.
+	 */
 	if (up < a->bookies_up || down < a->reported_down)
 		report_down(a, down);
 	a->bookies_up = up;

@@ -25,9 +25,10 @@ struct auditor_options {
 
 struct auditor_events {
 	void (*elected)(void *arg, bool auditor);
-	/* The number of bookies that are down has changed. It may be 0. */
+	/* Called when the number of down bookies changes, even to 0. */
 	void (*bookies_down)(void *arg, size_t bookies);
-	/* An audit, or a full check, has ended. */
+	/* Called when an audit (`audited`) or a full check (`checked`) has
+	 * ended. */
 	void (*audited)(void *arg, enum bk_status status, size_t ledgers,
 	    size_t marked);
 	void (*checked)(void *arg, enum bk_status status, size_t ledgers,

@@ -1,17 +1,18 @@
 /*
  * fragment_copy.c - copies the missing replicas of a fragment.
  *
- * The copy visits the needed entries in order. fragment_copy_read.c supplies
- * each one, and fragment_copy_write.c sends it. If the entry starts a compressed
- * batch that the targets need in full, that batch is forwarded as it is.
+ * The missing entries are copied in order. fragment_copy_read.c reads each
+ * entry from a replica, and fragment_copy_write.c writes it to the target
+ * bookies. If the targets need all entries of a compressed batch, the batch is
+ * forwarded without being compressed again.
  */
 #include "bk-ledger/repair/fragment_copy_impl.h"
 
 #include <stdlib.h>
 #include <sys/param.h>
 
-/* After an idle time, the copy may catch up with the rate limit by this much,
- * which makes up for late timers. */
+/* The most unused time that the rate limiter carries over. It allows a short
+ * burst, which compensates for timers that fire late. */
 #define RATE_CREDIT (10 * BK_MS)
 
 void
@@ -28,8 +29,8 @@ copy_fail(struct fragment_copy *p, enum bk_status status)
 	copy_continue(p);
 }
 
-/* Return the entries that the target at this position lacks, or NULL if it needs
- * every entry whose write set includes the position. */
+/* Return the entries that the target bookie for this ensemble position lacks.
+ * Return NULL if it needs every entry that belongs at this position. */
 static const struct bk_runs *
 missing_at(const struct fragment_copy *p, int position)
 {
@@ -39,8 +40,9 @@ missing_at(const struct fragment_copy *p, int position)
 	    p->targets[position].replacement || m->all ? NULL : &m->missing);
 }
 
-/* Return the lowest entry at or above `from` that this target needs, or a number
- * above the fragment's last entry. */
+/* Return the lowest entry id, at or above `from`, that must be copied to the
+ * target bookie for this ensemble position. If there is none, return a number
+ * above the fragment's last entry id. */
 static int64_t
 next_needed_at(const struct fragment_copy *p, int position, int64_t from)
 {
@@ -72,8 +74,8 @@ copy_next_needed(const struct fragment_copy *p, int64_t from)
 	}
 }
 
-/* Return the bit mask of the positions whose targets need an entry from `first`
- * to `last`. */
+/* Return a bit mask of the ensemble positions whose target bookies need at
+ * least one of the entries from `first` to `last`. */
 static uint64_t
 targets_of(const struct fragment_copy *p, int64_t first, int64_t last)
 {
@@ -85,8 +87,9 @@ targets_of(const struct fragment_copy *p, int64_t first, int64_t last)
 	return (positions);
 }
 
-/* Return whether each of these targets needs exactly the entries of the batch,
- * within the batch's range. */
+/* Return whether the batch with header `h` can be sent unchanged to each target
+ * bookie in the bit mask `positions`. Within the batch's range of entry ids,
+ * each target must need exactly the entries that the batch contains. */
 static bool
 needs_whole_batch(const struct fragment_copy *p, uint64_t positions,
     const struct bk_batch_header *h)
@@ -109,8 +112,9 @@ needs_whole_batch(const struct fragment_copy *p, uint64_t positions,
 	return (true);
 }
 
-/* Delay further reads by the time that the rate limit allows for writing `bytes`
- * to each of these targets. */
+/* Enforce the rate limit. Delay the next read by the time that it takes, at
+ * that rate, to write `bytes` to each target bookie in the bit mask
+ * `positions`. */
 static void
 pace(struct fragment_copy *p, uint64_t positions, int64_t bytes)
 {
@@ -124,9 +128,10 @@ pace(struct fragment_copy *p, uint64_t positions, int64_t bytes)
 		(double)BK_SECOND / (double)p->config.rate);
 }
 
-/* If entry p->next starts a batch that can be forwarded, verify and forward the
- * batch, and return true. An uncompressed batch is built anew, which merges and
- * compresses entries that the source has not flushed yet. */
+/* If entry p->next starts a compressed batch that can be forwarded unchanged,
+ * verify and forward the batch, and return true. An uncompressed batch holds
+ * entries that the source bookie has not flushed yet. It is not forwarded, so
+ * that its entries are merged into new batches and compressed. */
 static bool
 forward_batch(struct fragment_copy *p, struct bk_scan *scan)
 {
@@ -153,8 +158,8 @@ forward_batch(struct fragment_copy *p, struct bk_scan *scan)
 	return (true);
 }
 
-/* Start to copy entry p->next, and perhaps more. Return false if the copy has to
- * wait. */
+/* Start copying entry p->next, or the whole batch that begins with it. Return
+ * false if the copy must wait before it can continue. */
 static bool
 copy_next(struct fragment_copy *p)
 {

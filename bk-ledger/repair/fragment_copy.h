@@ -1,11 +1,12 @@
 /*
  * fragment_copy.h - copies the missing replicas of one fragment.
  *
- * Each entry is read from a replica, verified, and written unchanged, including
- * its LAC field and its time, to every target that needs it. A replica that has
- * the time is preferred. Entries are read and written in batches. The adds carry
- * the recovery flag, so fencing does not reject them. The ledger metadata is not
- * changed.
+ * Each entry is read from a replica, verified, and written to every target
+ * bookie that needs it. The entry is not changed; it keeps its LAC (last add
+ * confirmed) field and its timestamp. Some replicas have no timestamp, so a
+ * replica that has one is preferred as the source. Entries are read and written
+ * in batches. The adds carry the recovery flag, so bookies accept them even if
+ * the ledger is fenced. The ledger metadata is not changed.
  */
 #ifndef LEDGER_FRAGMENT_COPY_H
 #define LEDGER_FRAGMENT_COPY_H
@@ -24,15 +25,17 @@ struct fragment_copy_config {
 	 * ensemble position i, or NULL. */
 	const char *const *targets;
 	bool lose;
-	/* If true, a read-only target refuses the adds, and the copy continues
-	 * after an unreadable entry and reports that error when it ends. */
+	/* If true, the copy skips an unreadable entry and reports the error
+	 * only at the end. It also writes with normal priority, so a read-only
+	 * target bookie rejects the writes. */
 	bool best_effort;
 	/* Bytes to write per second, before compression; 0 for no limit. */
 	int64_t rate;
 };
 
 struct fragment_copy_result {
-	/* The entries that were stored, and their size before compression. */
+	/* The number of entries that were stored, and their total size before
+	 * compression. */
 	int64_t copied, bytes;
 	int64_t entry;      /* The first unreadable entry, or -1. */
 	const char *target; /* A bookie on which a write failed, or NULL. */

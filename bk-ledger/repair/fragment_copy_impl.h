@@ -10,17 +10,20 @@
 #define COPY_RETRIES 5
 #define COPY_RETRY_DELAY (200 * BK_MS)
 
-/* A member of the fragment's ensemble, as a source of entries. */
+/* A bookie of the fragment's ensemble, from which entries can be read. */
 struct copy_source {
 	struct fragment_copy *copy;
 	int position;
 	struct bk_scan *scan;
-	/* The outcome of the latest read, from best to worst. */
+	/* The outcome of the latest read from this bookie, listed from best to
+	 * worst. SOURCE_NO_TIME means that the entry was intact but had no
+	 * timestamp. */
 	enum { SOURCE_GOOD, SOURCE_NO_TIME, SOURCE_ERROR, SOURCE_DOWN } state;
 };
 
-/* What a batch adds to the result of the copy once it is stored. An entry with
- * several targets counts only for the first. */
+/* The number of entries and bytes to add to the result of the copy once a batch
+ * is stored. An entry that is written to several bookies is counted only for
+ * the first bookie. */
 struct copy_count {
 	int64_t entries, bytes;
 };
@@ -30,8 +33,10 @@ struct copy_target {
 	struct bk_peer *peer; /* NULL if the position needs no entries. */
 	bool replacement;     /* The bookie is not yet in the ensemble. */
 	struct bk_batch_builder builder; /* Entries that are not yet sent. */
-	struct copy_count count;         /* The count for those entries. */
-	int64_t bytes;                   /* The size of all those entries. */
+	/* What the entries in `builder` will add to the result of the copy. */
+	struct copy_count count;
+	/* Total size of the entries in `builder`. */
+	int64_t bytes;
 };
 
 struct copy_write;
@@ -52,13 +57,14 @@ struct fragment_copy {
 	struct fragment_copy_result result;
 
 	struct copy_source sources[BK_ENSEMBLE_MAX];
-	/* The entry at which sources that had no time or an error get another
-	 * chance. */
+	/* When the copy reaches this entry id, it tries again the source
+	 * bookies that returned an error or an entry without a timestamp. */
 	int64_t reconsider_at;
-	int retries; /* Retries since an entry was last read. */
+	int retries; /* Number of retries since the last successful read. */
 	/* The read error of result.entry, if a best-effort copy skipped it. */
 	enum bk_status skipped;
-	/* Entries skipped for lack of a response since one was last read. */
+	/* Number of entries that were skipped, since the last successful read,
+	 * because a bookie did not respond. */
 	int unanswered;
 
 	struct copy_target targets[BK_ENSEMBLE_MAX];
@@ -80,24 +86,28 @@ copy_is_transient(enum bk_status status)
 void copy_continue(struct fragment_copy *p);
 /* End the copy with this status once the pending writes are done. */
 void copy_fail(struct fragment_copy *p, enum bk_status status);
-/* Return the lowest entry at or above `from` that a target needs, or -1. */
+/* Return the lowest entry id, at or above `from`, that any target bookie needs,
+ * or -1. */
 int64_t copy_next_needed(const struct fragment_copy *p, int64_t from);
-/* Copy more entries now. This is the callback of the timer and the scans. */
+/* Copy more entries now. This is called when the `step` timer fires and when a
+ * read from a source bookie completes. */
 void copy_step(void *arg);
 
-/* fragment_copy_read.c */
+/* The functions below are in fragment_copy_read.c. */
 
-/* Return 0, or -1 if out of memory. */
+/* Prepare to read from the fragment's bookies. Return 0, or -1 if out of
+ * memory. */
 int copy_sources_init(struct fragment_copy *p);
 void copy_sources_fini(struct fragment_copy *p);
-/* Read entry p->next from the best source. Return false if the copy has to wait.
- * Otherwise set *from to a scan that has an intact replica, or to NULL if there
- * is none; the entry has then been skipped, or the copy has failed. */
+/* Read entry p->next from the best source bookie. Return false if the result is
+ * not available yet. Otherwise return true, and set *from to the reader (scan)
+ * of a bookie that has an intact replica. If no bookie has one, set *from to
+ * NULL; the entry has then been skipped, or the copy has failed. */
 bool copy_read(struct fragment_copy *p, struct bk_scan **from);
 
-/* fragment_copy_write.c */
+/* The functions below are in fragment_copy_write.c. */
 
-/* Return 0, or -1 if out of memory. */
+/* Prepare to write to the target bookies. Return 0, or -1 if out of memory. */
 int copy_targets_init(struct fragment_copy *p);
 void copy_targets_fini(struct fragment_copy *p);
 /* Return whether there is capacity for more writes. */
@@ -105,14 +115,17 @@ bool copy_may_write(const struct fragment_copy *p);
 /* Return the size of an entry in BookKeeper's format. */
 int64_t copy_entry_size(const struct fragment_copy *p,
     const struct bk_scan_result *r);
-/* Return the most bytes of entries that the rate limit allows in one batch. */
+/* Return the maximum size of one batch under the rate limit, in uncompressed
+ * bytes. */
 int64_t copy_batch_limit(const struct fragment_copy *p);
-/* Write an entry to the targets in the bit mask `positions`. The entry may wait
- * for further entries, until copy_flush() is called. */
+/* Write an entry to the target bookies in the bit mask `positions`. The entry
+ * may be buffered to form a batch with later entries; copy_flush() sends the
+ * buffered entries. */
 void copy_write_entry(struct fragment_copy *p, uint64_t positions,
     const struct bk_scan_result *r);
-/* Write all of the batch in which `r` arrived, unchanged. `bytes` is the size of
- * its entries. */
+/* Write the whole batch that contains the entry `r`, unchanged, to the target
+ * bookies in the bit mask `positions`. `bytes` is the total size of the batch's
+ * entries. */
 void copy_write_batch(struct fragment_copy *p, uint64_t positions,
     const struct bk_scan_result *r, int64_t bytes);
 void copy_flush(struct fragment_copy *p);

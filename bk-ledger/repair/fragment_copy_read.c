@@ -1,20 +1,24 @@
 /*
  * fragment_copy_read.c - chooses the replica from which each entry is copied.
  *
- * The copy stays with one source for as long as that source returns intact
- * entries with their times, so that the source can be read in large batches.
+ * The copy keeps reading from one bookie for as long as that bookie returns
+ * intact entries with timestamps, so that the entries can be read in large
+ * batches.
  */
 #include "bk-ledger/repair/fragment_copy_impl.h"
 
 #include "client/core/error_rank.h"
 
-/* After this many entries, the copy tries again the sources that had no time or
- * an error. Either may apply to only a part of the fragment. */
+/* A source bookie that returned an error or an entry without a timestamp is
+ * tried again after this many entries, because the problem may affect only a
+ * part of the fragment. */
 #define RECONSIDER_ENTRIES 4096
-/* A prediction examines at most this many entries. */
+/* To find the next entry to read ahead from a bookie, predict() examines at
+ * most this many entries. */
 #define PREDICT_MAX 256
-/* A best-effort copy stops after this many entries without a response, because
- * each further entry could wait for a timeout. */
+/* A best-effort copy, which skips unreadable entries, stops once it has skipped
+ * this many in a row because a bookie did not respond. Each further entry could
+ * otherwise cost a timeout. */
 #define UNANSWERED_MAX 64
 
 /* The reasons why an entry could not be read. */
@@ -24,7 +28,9 @@ struct read_errors {
 	/* A registered bookie did not respond, so the entry may exist there. */
 	bool may_exist;
 	bool
-	    refused; /* A bookie refused this program, and may have the entry. */
+	    /* Access control, SASL or TLS prevented a read from a bookie, so the
+	 * entry may exist there. */
+	    refused;
 };
 
 static const char *
@@ -35,9 +41,9 @@ source_id(const struct fragment_copy *p, int position)
 		    .bookies[position]);
 }
 
-/* Return how promising a source is for an entry; the lowest number is the best.
- * Healthy bookies come first, then unresponsive or lost ones. Bookies whose
- * replica is known to be missing or corrupt come last. */
+/* Rank the bookie at this ensemble position as a source for an entry; a lower
+ * number is better. Healthy bookies come first, then unresponsive or lost ones.
+ * Bookies whose replica is known to be missing or corrupt come last. */
 static int
 rank(const struct fragment_copy *p, int position, int64_t entry)
 {
@@ -51,7 +57,8 @@ rank(const struct fragment_copy *p, int position, int64_t entry)
 	    position);
 }
 
-/* Return the best source among the positions in a bit mask that is not 0. */
+/* Return the ensemble position of the best bookie to read an entry from.
+ * `positions` is a bit mask of the candidates, and must not be 0. */
 static int
 best_source(const struct fragment_copy *p, uint64_t positions, int64_t entry)
 {
@@ -66,8 +73,9 @@ best_source(const struct fragment_copy *p, uint64_t positions, int64_t entry)
 	return (best % p->quorum->ensemble_size);
 }
 
-/* Return whether the entry will probably be read from this source. That is so if
- * all better sources are failing. */
+/* Return whether the entry will probably be read from the source bookie `s`.
+ * That is the case if `s` should store the entry and the latest read from every
+ * better-ranked bookie failed. */
 static bool
 is_expected(const struct copy_source *s, int64_t entry)
 {
@@ -121,7 +129,8 @@ note_error(struct copy_source *s, enum bk_status status, struct read_errors *e)
 		e->may_exist = true;
 }
 
-/* Read the entry again after a delay. Return false if no retry is left. */
+/* Schedule another attempt to read entry p->next after a delay. Return false if
+ * no retry is left. */
 static bool
 schedule_retry(struct fragment_copy *p)
 {
@@ -134,7 +143,8 @@ schedule_retry(struct fragment_copy *p)
 	return (true);
 }
 
-/* Skip an entry that no source returned, or fail the copy. */
+/* Handle an entry that no bookie returned. Depending on the configuration,
+ * record it as lost, skip it, or fail the copy. */
 static void
 give_up(struct fragment_copy *p, const struct read_errors *e)
 {
@@ -171,8 +181,8 @@ reconsider_sources(struct fragment_copy *p)
 	p->reconsider_at = p->next + RECONSIDER_ENTRIES;
 }
 
-/* Return whether a source may have the time of an entry that was read without
- * one. */
+/* Entry p->next was read without a timestamp. Return whether the bookie at this
+ * ensemble position may have a replica that has the timestamp. */
 static bool
 may_have_time(const struct fragment_copy *p, int position)
 {
@@ -215,8 +225,9 @@ copy_read(struct fragment_copy *p, struct bk_scan **from)
 		give_up(p, &errors);
 		return (true);
 	}
-	/* A best-effort copy that has skipped an entry gets no new retries, or
-	 * it could wait for them again at every other entry. */
+	/* Reset the retry count after this successful read, unless the copy has
+	 * already skipped an entry. More unreadable entries are then likely,
+	 * and each of them would cost a full series of retries. */
 	if (p->skipped == BK_OK)
 		p->retries = 0;
 	p->unanswered = 0;

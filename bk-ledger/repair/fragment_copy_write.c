@@ -1,6 +1,6 @@
 /*
- * fragment_copy_write.c - collects copied entries into batches and stores those
- * on the targets.
+ * fragment_copy_write.c - collects copied entries into batches and writes the
+ * batches to the target bookies.
  *
  * The number of batches in flight grows while the targets respond quickly, and
  * shrinks when they are slow or overloaded.
@@ -15,7 +15,8 @@
 #define WINDOW_START 4
 #define WINDOW 64
 #define WINDOW_BYTES ((size_t)8 * 1024 * 1024)
-/* With a rate limit, a batch has at most this fraction of a second's bytes. */
+/* With a rate limit, the size of a batch is at most the rate (bytes per second)
+ * divided by this number. */
 #define RATE_DIVISOR 10
 
 /* A batch or a large entry that is being stored on one target. */
@@ -115,8 +116,9 @@ send_write(void *arg)
 		write_done(w, BK_EUNREACHABLE);
 }
 
-/* Start the write that `draft` describes, and take over its body. `built` is the
- * result of building the body, 0 or -1. */
+/* Start the write request that `draft` describes, and take ownership of its
+ * body. `built` is 0 if the caller built the body successfully, and -1 if it
+ * ran out of memory. */
 static void
 start_write(struct fragment_copy *p, struct copy_write *draft, int built)
 {
@@ -144,7 +146,8 @@ start_write(struct fragment_copy *p, struct copy_write *draft, int built)
 	send_write(w);
 }
 
-/* Send the entries that wait in the target's builder, if any. */
+/* Send the buffered entries, if any, to the target bookie for this ensemble
+ * position. */
 static void
 flush_target(struct fragment_copy *p, int position)
 {
@@ -184,8 +187,9 @@ copy_batch_limit(const struct fragment_copy *p)
 	return (p->config.rate > 0 ? p->config.rate / RATE_DIVISOR : INT64_MAX);
 }
 
-/* Add an entry to the target's next batch, or send it alone if it is too large
- * for one. A batch does not span entries that the target already has. */
+/* Add an entry to the next batch for a target bookie, or send the entry alone
+ * if it is too large for a batch. Start a new batch if the target already has
+ * some entries between the previous entry and this one. */
 static void
 add_entry(struct fragment_copy *p, int position, const struct bk_batch_entry *e,
     int64_t size, struct copy_count count)

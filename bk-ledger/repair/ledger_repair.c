@@ -3,8 +3,9 @@
  *
  * The phases are:
  *
- * - mark: Read the version of the ledger's under-replication mark. Only that
- *   version is removed at the end, so a mark that changes meanwhile stays.
+ * - mark: Read the version of the ledger's under-replication mark. At the end,
+ *   the mark is removed only if its version is unchanged, so a ledger that was
+ *   marked again during the repair stays marked.
  * - lock: Take the ephemeral repair lock, waiting up to lock_wait for it.
  * - check: Check all fragments against fresh metadata (replica_check.c).
  * - plan: Choose the bookies that receive the missing replicas of the next
@@ -167,8 +168,9 @@ notify_waiting(struct ledger_repair *r, enum bk_status why, const char *who)
 
 static void read_mark(struct ledger_repair *r);
 
-/* A pending lock request. It has its own copy of what is needed to unlock,
- * because the repair may be aborted before the lock is granted. */
+/* A pending request for the repair lock. It has its own copy of the data that
+ * is needed to release the lock, because the repair may be aborted and freed
+ * before the lock is granted. */
 struct lock_request {
 	struct bk_weakref *weakref;
 	const struct bk_tree *tree;
@@ -390,8 +392,8 @@ start_copy(struct ledger_repair *r)
 	    .rate = r->options.rate,
 	};
 
-	/* A bookie may be replaced only in a closed fragment, or a writer could
-	 * add entries that the copy would miss. */
+	/* A bookie may be replaced only in a closed fragment. In an open
+	 * fragment, the writer could add entries that the copy would miss. */
 	assert(config.fragment->closed);
 	fragment_copy_free(r->copy);
 	r->phase = PHASE_COPY;
@@ -486,11 +488,11 @@ conclude_round(struct ledger_repair *r)
  *
  * - A lost bookie (unregistered or being retired) must be replaced by the
  *   writer within the grace period. Otherwise the repair recovers the ledger.
- *   As an exception, a named log's writer is not disturbed while too few
- *   bookies are writable for a new ledger, because the repair has no spare
- *   bookie either.
- * - An unresponsive bookie (registered, but not responding to us) never causes
- *   recovery, because the writer may still be able to reach it.
+ *   There is one exception: if too few bookies are writable for a new ledger, a
+ *   named log's ledger is not recovered. Its writer could not continue, and the
+ *   repair would have no spare bookie to copy to.
+ * - An unresponsive bookie (registered, but not responding to this process)
+ *   never causes recovery, because the writer may still be able to reach it.
  * - Corrupt entries are ignored until the ledger is closed.
  */
 static void

@@ -5,11 +5,12 @@
  * Apache's replication workers, and to kill one at any moment.
  *
  * A repair holds the ledger's repair lock throughout. For each closed fragment
- * with faulty members, it reads every missing entry from an intact replica and
- * verifies its digest. It writes the entry unchanged to the member that lacks
- * it, or to a spare bookie if the member is lost. Only when all entries are
- * durable, and the lock is still held, does a compare-and-set put the spares
- * into the ensemble. The ledger is then checked again.
+ * with faulty ensemble members (bookies), it reads every missing entry from an
+ * intact replica and verifies its digest. It writes the entry unchanged to the
+ * member that lacks it, or to a spare bookie if the member is lost. Once all
+ * entries are durable, the repair confirms that it still holds the lock. It
+ * then puts the spare bookies into the ensemble with a compare-and-set. The
+ * ledger is then checked again.
  *
  * The last fragment of an open ledger is never copied, because its writer may
  * be running and replaces lost members itself. The writer of a named log is
@@ -68,7 +69,9 @@ struct ledger_repair_result {
 	int64_t entry;     /* An entry that could not be read, or -1. */
 	char bookie[256];  /* A bookie on which a write failed, or "". */
 	bool limbo;        /* A bookie reports that it may have lost entries. */
-	struct refusal refusal; /* From the latest replica check. */
+	/* A bookie that the latest replica check was not permitted to access,
+	 * if any. */
+	struct refusal refusal;
 };
 
 /*

@@ -41,7 +41,8 @@ struct ledger_repair {
 	 * true. */
 	int64_t writer_deadline;
 	bool writer_notified;
-	char log[BK_NAME_MAX + 1]; /* The name of the ledger's log. */
+	/* The named log that the ledger belongs to. */
+	char log[BK_NAME_MAX + 1];
 	bool marked, locked;
 	int32_t mark_version;
 	/* One bit for each reason already passed to events->waiting, so that no
@@ -87,10 +88,12 @@ const char *ledger_repair_member(const struct ledger_repair *r, int position);
 bool ledger_repair_plan(struct ledger_repair *r);
 void ledger_repair_clear_plan(struct ledger_repair *r);
 
-/* Copy the name of the ledger's log to r->log. Return false if it has none. */
+/* Copy the name of the named log that the ledger belongs to into r->log. Return
+ * false if the ledger belongs to no named log. */
 bool ledger_repair_find_log(struct ledger_repair *r);
-/* Start the writer's grace period, request a rollover if the ledger belongs to
- * a named log, and then check the ledger again. */
+/* Start the grace period in which the ledger's writer must stop using a lost
+ * bookie. If the ledger belongs to a named log, ask the writer to start a new
+ * ledger. Then check the ledger again. */
 void ledger_repair_notify_writer(struct ledger_repair *r);
 
 /* Record the replacement bookies in the ledger metadata, then continue with the

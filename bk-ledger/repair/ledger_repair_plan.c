@@ -7,7 +7,7 @@
  * - it is lost or being retired;
  * - it stays unresponsive beyond the grace period;
  * - it is still faulty after entries were copied back to it; or
- * - all replicas are in its rack.
+ * - all replicas are in the same rack as this bookie.
  */
 #include "bk-ledger/repair/ledger_repair_impl.h"
 
@@ -76,8 +76,9 @@ find_spares(struct ledger_repair *r, uint64_t replace)
 	bool any = false;
 	int i;
 
-	/* A failed bookie does not count as using its rack, so its replacement
-	 * can come from the same rack. Treat a retiring bookie likewise. */
+	/* Mark the bookies to be replaced as failed, even those that are only
+	 * retiring. Rack-aware placement ignores the rack of a failed bookie,
+	 * so the replacement can then come from the same rack. */
 	for (i = 0; (size_t)i < e; i++)
 		if ((replace >> i & 1) != 0)
 			bk_placement_mark_failed(r->c, s->bookies[i]);
@@ -143,9 +144,9 @@ ledger_repair_plan(struct ledger_repair *r)
 	}
 	if (replace != 0)
 		any = find_spares(r, replace) || any;
-	/* With options.lose, the copy gives up unreadable entries permanently.
-	 * Do not start it if the repair will fail anyway for lack of a spare
-	 * bookie. */
+	/* With options.lose, the copy records unreadable entries as permanently
+	 * lost. Do not start the copy if the repair will fail anyway for lack
+	 * of a spare bookie. */
 	if (r->options.lose && r->failure == BK_ENOTENOUGH)
 		return (false);
 	return (any);

@@ -116,7 +116,7 @@ updated(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 	if (r == NULL)
 		return;
 	/* Two errors do not fail the repair: the ledger was deleted, or another
-	 * process added one of our replacement bookies to the ensemble
+	 * process added one of the replacement bookies to the ensemble
 	 * (BK_EVERSION). The next check of the ledger sees the new state. */
 	if (status == BK_OK)
 		notify_repaired(r);

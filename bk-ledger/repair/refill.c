@@ -106,8 +106,8 @@ copied(void *arg, enum bk_status status,
 	proceed(r, BK_OK);
 }
 
-/* Start copying the entries that writable members of the fragment lack. Leave
- * r->copy NULL if there are none. */
+/* Start copying the entries that the fragment's writable bookies lack. Leave
+ * r->copy NULL if there is nothing to copy. */
 static void
 start_copy(struct refill *r, const struct fragment *f)
 {
@@ -183,8 +183,8 @@ got_metadata(void *arg, enum bk_status status,
 		proceed(r, status);
 }
 
-/* Copy the next faulty fragment of the current ledger, or else visit the next
- * unsettled ledger. */
+/* Copy the missing entries of the current ledger's next faulty fragment. If no
+ * such fragment is left, go on to the next ledger that needs a check. */
 static void
 step(void *arg)
 {
@@ -211,7 +211,8 @@ step(void *arg)
 	    bk_weakref_acquire(r->weakref));
 }
 
-/* Replace r->ids with a new listing. Ledgers that were settled stay settled. */
+/* Replace r->ids with a new list of all ledgers. A ledger that needed no more
+ * checks keeps that state in r->settled. */
 static void
 got_ledgers(void *arg, enum bk_status status, int64_t *ids, size_t n)
 {

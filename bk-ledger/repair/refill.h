@@ -3,9 +3,9 @@
  *
  * A writer continues without a failed bookie as long as it has an ack quorum.
  * If the bookie returns before it counts as lost, no audit finds the entries
- * that it missed. The refill therefore checks each ledger periodically until
- * the ledger is closed and fully replicated, and copies missing entries to the
- * writable bookies that should have them.
+ * that it missed. The refill task in this module therefore checks each ledger
+ * periodically until the ledger is closed and fully replicated, and copies
+ * missing entries to the writable bookies that should have them.
  *
  * The refill copies only confirmed entries and changes no metadata, so it needs
  * no lock and does not disturb a writer. It does not mark ledgers as
@@ -24,8 +24,9 @@ struct refill_options {
 };
 
 struct refill;
-/* Start a refill that runs until it is freed, except while repair is switched
- * off. Return NULL if out of memory. */
+/* Start the background task that copies missed entries to bookies. It runs
+ * until it is freed, and pauses while automatic repair is switched off. Return
+ * NULL if out of memory. */
 struct refill *refill_new(struct bk_client *c,
     const struct refill_options *options);
 /* Cancel any pending requests and free `r`, which may be NULL. */

@@ -2,9 +2,9 @@
  * repair_worker.h - repairs the ledgers that are marked as under-replicated.
  *
  * A worker repairs several ledgers at a time while repair is switched on. Any
- * number of workers, including Apache's, may run at once; per-ledger locks keep
- * them apart. A failed repair is retried after 10 seconds, and the delay
- * doubles each time up to 5 minutes.
+ * number of workers, including Apache's, may run at once; per-ledger locks
+ * prevent two workers from repairing the same ledger. A failed repair is
+ * retried after 10 seconds, and the delay doubles each time up to 5 minutes.
  */
 #ifndef LEDGER_REPAIR_WORKER_H
 #define LEDGER_REPAIR_WORKER_H
@@ -22,14 +22,16 @@ struct repair_worker_options {
 #define REPAIR_WORKER_JOBS_MAX 64
 
 struct repair_worker_events {
-	/* The repair of a ledger has succeeded or failed. */
+	/* Called when the repair of a ledger has succeeded or failed. */
 	void (*done)(void *arg, int64_t ledger_id, enum bk_status status,
 	    const struct ledger_repair_result *result);
 	void (*fragment_repaired)(void *arg, int64_t ledger_id, int64_t first,
 	    int64_t last, const char *from, const char *to);
-	/* Cluster-wide repair was switched off or on. */
+	/* Called when automatic repair is switched off or on for the
+	 * cluster. */
 	void (*switched)(void *arg, bool off);
-	/* Listing the under-replicated ledgers failed. The worker retries. */
+	/* Called if listing the under-replicated ledgers fails. The worker
+	 * tries again later. */
 	void (*failed)(void *arg, enum bk_status status);
 };
 

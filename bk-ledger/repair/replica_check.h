@@ -6,7 +6,7 @@
  * that:
  *
  * - the bookie is registered;
- * - its entry list has every entry that is striped to it;
+ * - the bookie's list of entry ids has every entry that it should store;
  * - the first and last of those entries, or all of them in a deep check, can be
  *   read with a valid digest.
  *
@@ -14,8 +14,8 @@
  * too long) is judged by the reads alone.
  *
  * Adds may be in flight to the last fragment of an open ledger, so missing
- * entries are reported there only on request. Entries that were deliberately
- * given up are never reported. The check changes nothing.
+ * entries are reported there only on request. Entries that the ledger metadata
+ * records as permanently lost are never reported. The check changes nothing.
  */
 #ifndef LEDGER_REPLICA_CHECK_H
 #define LEDGER_REPLICA_CHECK_H
@@ -57,10 +57,11 @@ struct fragment {
 	struct member_check *members; /* One per ensemble position. */
 };
 
-/* A running bookie that refused this program, or that this program does not
- * trust. The state of its replicas is unknown. */
+/* A running bookie that this program cannot use because access control, SASL or
+ * TLS failed. The state of its replicas is unknown. */
 struct refusal {
-	enum bk_status status; /* BK_OK if no bookie refused. */
+	/* The error, or BK_OK if no bookie had such a failure. */
+	enum bk_status status;
 	char bookie[256];
 };
 

@@ -44,8 +44,10 @@ struct replica_check {
 	/* bookie_index[f * ensemble_size + p] is the index in `bookies` of the
 	 * bookie at ensemble position p of fragment f. */
 	size_t *bookie_index;
-	size_t listing;    /* Number of pending entry list requests. */
-	bool reconnecting; /* An entry list has broken a connection. */
+	size_t listing; /* Number of pending entry list requests. */
+	/* A bookie's list of entry ids was too large or malformed, which broke
+	 * the connection. Reads must wait for a new connection. */
+	bool reconnecting;
 	bool reading;
 	enum bk_status failure;
 };
@@ -57,12 +59,13 @@ struct replica_check_bookie *replica_check_bookie_at(const struct replica_check
 /* Return the bookie's ensemble position in a fragment, or -1. */
 int replica_check_position(const struct replica_check_bookie *b,
     size_t fragment_index);
-/* Record that the member at this position lacks the entries from `first` to
- * `last`, and why. */
+/* Record that the bookie at this ensemble position lacks the entries from
+ * `first` to `last`. `fault` is the reason. */
 void replica_check_record_missing(struct replica_check *k,
     size_t fragment_index, int position, int64_t first, int64_t last,
     enum member_fault fault);
-/* Record the status of a request in the result, if it is the first refusal. */
+/* If `status` is an access control, SASL or TLS error, record it and the
+ * bookie's id in the result of the check. Only the first such error is kept. */
 void replica_check_record_refusal(const struct replica_check_bookie *b,
     enum bk_status status);
 

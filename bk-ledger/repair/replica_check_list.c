@@ -7,16 +7,19 @@
 
 #include <sys/param.h>
 
-/* A bookie of an older release may send a list that exceeds the frame limit,
- * which breaks the connection. Reads then wait this long for a new one. */
+/* A bookie of an older release may send a list of entry ids that exceeds the
+ * frame size limit, which breaks the connection. The check then waits this long
+ * for a new connection before it reads entries. */
 #define RECONNECT_DELAY (500 * BK_MS)
-/* A bookie must read a striped ledger to list it, so the timeout is extended
- * once for each this many entries. */
+/* If each bookie stores only some of a ledger's entries, a bookie must read
+ * them to list their ids, which is slow. The timeout of the list request then
+ * grows by one request timeout per ENTRIES_PER_TIMEOUT entries, at most
+ * TIMEOUTS_MAX times. */
 #define ENTRIES_PER_TIMEOUT 200000
 #define TIMEOUTS_MAX 100
 
-/* Return whether the entries from `first` to `last` are in one fragment, and are
- * all striped to other bookies. */
+/* Return whether the entries from `first` to `last` are all in one fragment,
+ * and bookie `b` is not supposed to store any of them. */
 static bool
 is_stripe_gap(const struct replica_check_bookie *b, int64_t first, int64_t last)
 {
@@ -28,8 +31,9 @@ is_stripe_gap(const struct replica_check_bookie *b, int64_t first, int64_t last)
 	    bk_quorum_first_on(&r->quorum, position, first, last) < 0);
 }
 
-/* Add a run of the bookie's list to b->have. The gaps between stripes are added
- * too, so that the set stays small. */
+/* Add `count` consecutive entry ids from the bookie's list to b->have. If the
+ * preceding gap has only entries that belong on other bookies, add the gap too.
+ * The ranges then merge, which keeps the set small. */
 static void
 add_run(void *arg, int64_t first, int64_t count)
 {

@@ -4,7 +4,7 @@
  * Normally, only the first and last entry that each bookie stores in a fragment
  * are read. A deep check reads all entries. All entries are also read from any
  * bookie that reports that it may have lost some. The bookies are read
- * concurrently, each with its own scan.
+ * concurrently, each through its own sequential reader (struct bk_scan).
  */
 #include "bk-ledger/repair/replica_check_impl.h"
 
@@ -16,8 +16,9 @@ reads_all(const struct replica_check_bookie *b)
 	return (b->check->options.deep || b->in_limbo);
 }
 
-/* Return the lowest entry of the fragment, at or above `from`, that is to be read
- * from the bookie, or -1. Replicas that are known to be missing are skipped. */
+/* Return the id of the next entry of the fragment, at or above `from`, that the
+ * check must read from the bookie, or -1. Replicas that are known to be missing
+ * are skipped. */
 static int64_t
 next_in_fragment(const struct replica_check_bookie *b, const struct fragment *f,
     int64_t from)
@@ -43,8 +44,8 @@ next_in_fragment(const struct replica_check_bookie *b, const struct fragment *f,
 	}
 }
 
-/* Return the lowest entry at or above `from` that is to be read from the bookie,
- * or -1. */
+/* Return the id of the next entry, at or above `from`, that the check must read
+ * from the bookie, or -1. */
 static int64_t
 next_entry(void *arg, int64_t from)
 {

@@ -18,8 +18,9 @@
 #include <string.h>
 #include <sys/param.h>
 
-/* A disk with less than this share of free space is a problem. A bookie becomes
- * read-only at 5%, and stays so until 10% is free. */
+/* A disk with less than this percentage of free space is reported as a problem.
+ * A bookie becomes read-only at 5% free space, and stays read-only until 10% is
+ * free. */
 #define FREE_PERCENT_MIN 10
 #define COLLECTION_TIMEOUT (5 * BK_SECOND)
 
@@ -117,9 +118,10 @@ report_bookie(const struct survey *v, const struct bookie_item *b)
 	}
 }
 
-/* Report a read-only bookie with the reason that it gives in `reply`, its
- * compaction status ("" if it sent none). Skip the causes that other checks
- * report: an admin flag, a missing cookie or a nearly full disk. */
+/* Report a read-only bookie and the reason for that state. The reason comes
+ * from `reply`, the bookie's response to a compaction status query, which is ""
+ * if there was no response. Skip the causes that other checks report: an admin
+ * flag, a missing cookie or a nearly full disk. */
 static void
 report_readonly(struct health *h, const struct bookie_item *b,
     const char *reply)
@@ -143,8 +145,9 @@ report_readonly(struct health *h, const struct bookie_item *b,
 		    "on its machine, for the cause");
 }
 
-/* Report a nearly full journal disk. It is skipped if check_disk() reports the
- * bookie's data disk, which is often the same disk. */
+/* Report a nearly full journal disk. Report nothing if the bookie's data disk
+ * is nearly full too, because check_disk() reports that disk and the two are
+ * often the same. */
 static void
 report_journal(struct health *h, const struct bookie_item *b, const char *reply)
 {

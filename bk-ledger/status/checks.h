@@ -20,8 +20,8 @@ struct survey {
 	int64_t *ledgers; /* All ledger ids, in ascending order. */
 	size_t nledgers;
 	struct ensemble_need need;
-	/* The state of check_collection(). Admin commands cannot be cancelled,
-	 * so free this only after the session is closed. */
+	/* The queries that check_collection() sent to the bookies. They cannot
+	 * be cancelled, so free this array only after the session is closed. */
 	struct collection_query *queries;
 };
 

@@ -29,7 +29,9 @@ static const char *const names[HEALTH_CHECKS] = {"metadata", "bookies", "disk",
 struct finding {
 	bool is_known, has_problem;
 	struct bk_buf summary;
-	struct bk_buf numbers; /* JSON members, each after a comma. */
+	/* The check's numeric results as JSON members, each preceded by a
+	 * comma. */
+	struct bk_buf numbers;
 };
 
 struct problem {
@@ -44,7 +46,9 @@ struct problem {
 struct health {
 	struct health_style style;
 	bool terminal;
-	struct bk_buf options; /* Quoted options, each after a space. */
+	/* Shell-quoted options to repeat in suggested commands, each preceded
+	 * by a space. */
+	struct bk_buf options;
 	struct finding findings[HEALTH_CHECKS];
 	struct problem *problems;
 	size_t nproblems;
@@ -174,7 +178,8 @@ health_problem(struct health *h, enum health_check check, const char *fmt, ...)
 	va_end(ap);
 }
 
-/* Add a fix to the latest problem, and return the buffer for its command. */
+/* Add a suggested fix to the most recently recorded problem. Return the buffer
+ * in which the caller writes the command for the fix. */
 static struct bk_buf *
 add_fix(struct health *h, const char *note)
 {
@@ -267,8 +272,10 @@ is_first_of_kind(const struct health *h, size_t index)
 	return (true);
 }
 
-/* Choose the problems that fit on the screen: one of each kind, and then the
- * others. The first problem is always chosen. Return the number omitted. */
+/* Choose which problems to show so that the report fits on one screen. The
+ * first problem of each kind has priority, and further problems fill the
+ * remaining lines. The very first problem is shown even if it does not fit.
+ * Return the number of problems omitted. */
 static size_t
 choose_problems(struct health *h)
 {
@@ -335,7 +342,8 @@ print_text(struct health *h)
 
 /* The functions below print the report as JSON. */
 
-/* Print a member after a comma. An empty text is printed as null. */
+/* Print a comma and a JSON member with a string value. An empty `text` is
+ * printed as null. */
 static void
 print_member(const char *key, const struct bk_buf *text)
 {

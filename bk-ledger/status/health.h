@@ -32,12 +32,13 @@ struct health;
 
 /* Create a report in which the state of every check is "unknown". */
 struct health *health_new(const struct health_style *style);
-/* Add an option that every printed bk-ledger command must repeat. */
+/* Add a command-line option, such as --cluster, to include in every bk-ledger
+ * command that the report suggests. */
 void health_option(struct health *h, const char *name, const char *value);
 
-/* Append to the summary of a check. health_summary() also changes the state
- * from "unknown" to "ok". An incomplete check uses health_unknown(), which keeps
- * the state. */
+/* Append text to the one-line summary of a check. health_summary() also changes
+ * the check's state from "unknown" to "ok". health_unknown() leaves the state
+ * unchanged, and is for a check that could not be completed. */
 void health_summary(struct health *h, enum health_check check, const char *fmt,
     ...) __attribute__((format(printf, 3, 4)));
 void health_unknown(struct health *h, enum health_check check, const char *fmt,
@@ -53,8 +54,9 @@ const char *health_size(const struct health *h, int64_t bytes, char text[32]);
 void health_problem(struct health *h, enum health_check check, const char *fmt,
     ...) __attribute__((format(printf, 3, 4)));
 /*
- * Give the latest problem its fix or, on the second call, an alternative.
- * `note` says where or when to run the command, and may be "".
+ * Attach a suggested command to the most recently recorded problem. A second
+ * call attaches an alternative command. `note` says where or when to run the
+ * command, and may be "".
  *
  * health_fix() takes a complete shell command. health_fix_ledger() builds a
  * bk-ledger command from `words`, which start with the subcommand, and from

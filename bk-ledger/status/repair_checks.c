@@ -36,8 +36,8 @@ struct slot {
 };
 
 /* Turn the result of a replica check into a verdict. If a bookie timed out or
- * refused this program, the ledger counts as unchecked, because the bookie may well have its replicas.
- * check_bookies() reports unresponsive bookies. */
+ * denied access, the ledger counts as unchecked, because the bookie may well
+ * have its replicas. check_bookies() reports unresponsive bookies. */
 static enum verdict
 judge(const struct check_result *c)
 {
@@ -185,9 +185,10 @@ check_repair(struct survey *v)
 
 	if (status != BK_OK)
 		return (status);
-	/* Treat an expired suspension of repair as over, unless a running
-	 * repair service, such as Apache's, has failed to lift it within
-	 * RESUME_MS. */
+	/* Repair can be switched off for a limited time. Once that time has
+	 * passed, report repair as on. The exception is when a repair service,
+	 * such as Apache's, is running and has still not switched repair on
+	 * after RESUME_MS. */
 	if (r.until_ms > 0 && r.until_ms <= bk_wall_ms() &&
 	    (!runs || bk_wall_ms() - r.until_ms < RESUME_MS))
 		r.off = false;

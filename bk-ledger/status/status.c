@@ -24,11 +24,12 @@
 #define LOGS_TIMEOUT (2 * BK_SECOND)
 #define RETRY_TIMEOUT (3 * BK_SECOND)
 #define REASON_SIZE 1001
-/* The text before the process id in the diagnostic about a locked store. */
+/* In the error message about a locked metadata store, this text precedes the
+ * process id of the lock's owner. */
 #define LOCK_OWNER "held by pid "
 
-/* Keep the latest diagnostic, which then appears in the report instead of on
- * standard error. */
+/* Log callback that saves the latest error message in the buffer `arg`. The
+ * message then appears in the report instead of on standard error. */
 static void
 keep_reason(void *arg, enum bk_severity severity, const char *line)
 {
@@ -79,7 +80,7 @@ report_store(struct health *h, enum bk_status status, const char *reason)
 		    "has the remedy for this error");
 }
 
-/* Read what several checks need. */
+/* Read the cluster state that several checks share into `v`. */
 static enum bk_status
 read_cluster(struct survey *v)
 {
