@@ -1,10 +1,10 @@
 /*
  * checkpoint.c - decides when to update the cursor file.
  *
- * An entry's position is saved only after the consumer has read that entry from
- * standard output. The next run may therefore repeat entries, but it skips
- * none. To achieve this, each position is queued with the output offset at
- * which its entry ends.
+ * The consumer is the process that reads bk-read's output. An entry's position
+ * is saved only after the consumer has read that entry from standard output.
+ * The next run may therefore repeat entries, but it skips none. To achieve
+ * this, each position is queued with the output offset at which its entry ends.
  *
  * There is one exception: if the consumer stops reading, checkpoint_finish()
  * may save a position beyond the unread entries.
@@ -42,11 +42,14 @@ struct mark {
 struct checkpoint {
 	struct run *run;
 	struct bk_buf marks; /* Queue of struct mark, oldest first. */
-	/* The positions to save next, at most one for each source. */
+	/* The positions to save next, at most one for each log or ledger being
+	 * read. */
 	struct cursor_update *updates;
 	size_t nupdates;
-	int status;           /* Exit status of the first failure. */
-	int64_t stall_offset; /* Bytes consumed at the last poll, or -1. */
+	int status; /* Exit status of the first failure. */
+	/* Bytes of output that the consumer had read at the last poll, or
+	 * -1. */
+	int64_t stall_offset;
 	/* When the count of consumed bytes last changed. */
 	int64_t stall_since;
 	struct bk_timer *timer;
@@ -68,7 +71,8 @@ mark_at(const struct checkpoint *c, size_t i)
 	return (m);
 }
 
-/* Makes a position the next one to save for its source. */
+/* Makes m->cursor the position that the next update of the cursor file saves
+ * for its log or ledger. */
 static void
 set_consumed(struct checkpoint *c, const struct mark *m)
 {
@@ -78,8 +82,8 @@ set_consumed(struct checkpoint *c, const struct mark *m)
 }
 
 /* Record that the consumer has read the output up to byte `offset`. The cursor
- * positions of those entries are removed from the queue, and the newest one of
- * each source becomes the position to save. */
+ * positions of those entries are removed from the queue, and the newest
+ * position of each log or ledger becomes the position to save. */
 static void
 prune(struct checkpoint *c, int64_t offset)
 {
@@ -109,7 +113,8 @@ checkpoint_save(struct checkpoint *c)
 	return (c->status);
 }
 
-/* Whether all output is written and the consumer has stopped reading it. */
+/* Returns whether all output has been written and the consumer has read none of
+ * it for STALL_LIMIT. */
 static bool
 is_stalled(struct checkpoint *c)
 {
@@ -204,8 +209,8 @@ checkpoint_advance(struct reading *r, struct cursor cursor)
 	if (count_marks(c) == 0 && c->nupdates == 0)
 		bk_timer_set(c->timer, SAVE_INTERVAL);
 	/* A position can normally be saved only once the consumer has read the
-	 * output before it. This source has printed nothing yet, so its
-	 * position can be saved without waiting. */
+	 * output before it. Nothing has been printed from this log or ledger
+	 * yet, so its position can be saved without waiting. */
 	if (!r->printed) {
 		set_consumed(c, &m);
 	} else if (bk_buf_put(&c->marks, &m, sizeof(m)) != 0) {

@@ -10,7 +10,7 @@
  *   ledger. CHAIN is the id of the named log, and POSITION is the index of the
  *   ledger in that log.
  * - "SOURCE/origin CHAIN POSITION" means that the first entry to read does not
- *   exist yet. It identifies the oldest ledger.
+ *   exist yet. POSITION is then the index of the log's oldest ledger.
  * - " CHAIN POSITION" is a continuation line. It follows a position at the end
  *   of a closed ledger, and identifies the next ledger.
  *
@@ -104,9 +104,9 @@ by_source(const void *a, const void *b)
 	return (strcmp(x->source, y->source));
 }
 
-/* Searches the cursor file for the `n` sorted `sources`, and sets *c to the last
- * position found. If `out` is not NULL, copies the lines of all other logs and
- * ledgers to it. */
+/* Searches the cursor file for the positions of the `n` logs or ledgers in the
+ * sorted array `sources`, and sets *c to the last position found. If `out` is
+ * not NULL, copies the lines of all other logs and ledgers to `out`. */
 static int
 scan(FILE *in, const char *path, const struct cursor_update *sources, size_t n,
     struct cursor *c, FILE *out)

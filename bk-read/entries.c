@@ -42,10 +42,10 @@ reading_probe(struct reading *r, int64_t entry)
 	return (status);
 }
 
-/* With --unconfirmed, searches for the last entry beyond the LAC by reading
- * single entries. The distance between these reads doubles until an entry is
- * missing, and then halves. The search therefore ends even if the writer keeps
- * adding entries. */
+/* With --unconfirmed, searches for the last entry beyond the LAC (last add
+ * confirmed) by reading single entries. The distance between these reads
+ * doubles until an entry is missing, and then halves. The search therefore ends
+ * even if the writer keeps adding entries. */
 enum bk_status
 reading_last(struct reading *r, int64_t *last)
 {
@@ -72,7 +72,8 @@ reading_end_lost(const struct reading *r)
 		    BK_LOST_END_KEY) != NULL);
 }
 
-/* Moves past an entry that was printed or reported as lost. */
+/* Advances the read position past an entry that was printed or reported as
+ * lost. */
 static void
 advance(struct reading *r, int64_t entry)
 {
@@ -159,8 +160,8 @@ check_encryption(const struct reading *r)
 }
 
 /* Prints or verifies the entries from r->next to `last`. The range is not
- * limited to the LAC, so the caller must choose a `last` that is safe to
- * read. */
+ * limited to confirmed entries, so the caller must choose a `last` that is safe
+ * to read. */
 static enum bk_status
 read_run(struct reading *r, int64_t last)
 {
@@ -241,8 +242,8 @@ read_to(struct reading *r, int64_t last)
 			break;
 	} while ((status = read_skipping_lost(r, last, &lost)) != BK_OK);
 	bk_runs_fini(&lost);
-	/* Beyond the LAC, a missing entry is the end of the data, not an
-	 * error. */
+	/* Beyond the last confirmed entry, a missing entry marks the end of the
+	 * data and is not an error. */
 	if (status == BK_ENOENTRY && r->o->unconfirmed &&
 	    r->next > bk_reader_lac(r->reader))
 		return (BK_OK);
@@ -301,9 +302,9 @@ report_restored_end(struct reading *r)
 	    !bk_is_restored_open(bk_reader_meta(r->reader)))
 		return;
 	/*
-	 * Check whether entries beyond the LAC were left unprinted. With -f or
-	 * -F this is unnecessary, because they are printed once the ledger is
-	 * closed.
+	 * Check whether the ledger has unconfirmed entries, which were not
+	 * printed. When following with -f or -F, skip this check, because those
+	 * entries are printed once the ledger is closed.
 	 */
 	if (!r->o->follow) {
 		if (reading_probe(r, bk_reader_lac(r->reader) + 1) ==

@@ -26,10 +26,13 @@ is_caught_up(const struct run *run)
 	return (true);
 }
 
-/* Handles a failed write to standard output. If the consumer has exited, the
- * cursor is saved only if the consumer had read all available entries. A
- * consumer that exits earlier, such as head(1), may read entries without
- * processing them, and the next run must not skip those. */
+/*
+ * Handles a failed write to standard output. If the process that reads the
+ * output has exited, the cursor is saved only if that process had read all
+ * available entries. A process that exits earlier, such as head(1), may have
+ * read entries without processing them, and the next run must not skip those
+ * entries.
+ */
 static void
 failed(void *arg)
 {
@@ -137,10 +140,10 @@ read_sources(struct run *run)
 	}
 	if (o->cursor == NULL || o->verify || run->left != 0)
 		return (run->status);
-	/* The --count limit may have been reached before some operands had a
-	 * position. Save their starting positions, so that the next run can
-	 * detect whether truncation has removed entries from those named logs
-	 * meanwhile. */
+	/* The --count limit may have been reached before some operands were
+	 * read. Save their starting positions in the cursor file, so that the
+	 * next run can detect whether truncation has removed entries from those
+	 * logs in the meantime. */
 	for (size_t i = 0; i < run->n; i++)
 		if (i >= run->started || run->readings[i].interrupted)
 			record_status(run,

@@ -10,7 +10,8 @@
 #include <string.h>
 #include <unistd.h>
 
-/* The output buffer is small enough to stay in the processor's cache. */
+/* Reading pauses when the output buffer holds this many bytes. The limit is
+ * small enough for the buffer to stay in the processor's cache. */
 #define HIGH_WATER (1 << 17)
 /* The capacity to request for a pipe, so that bk-read and its consumer can work
  * at the same time. This is the most that Linux allows by default. */
@@ -122,8 +123,9 @@ output_open(struct bk_loop *loop, const struct options *o,
 	out->lines = !o->printer.json && o->printer.format == NULL &&
 	    o->printer.framing.how == BK_FRAME_DELIM &&
 	    o->printer.framing.delim_len == 1;
-	/* After a signal, the next run repeats the entries that are still in the
-	 * pipe, so the pipe stays small if there is a cursor. */
+	/* Do not enlarge the pipe if --cursor is given. After a signal, the
+	 * next run repeats the entries that were still in the pipe, so a small
+	 * pipe means fewer duplicates. */
 	out->grow_pipe = o->cursor == NULL;
 	out->async_stdout =
 	    bk_async_stdout_new(loop, STDOUT_FILENO, HIGH_WATER, &events, out);
@@ -152,8 +154,9 @@ output_put(struct output *out, const struct bk_read_entry *e, int64_t ledger_id,
 	struct bk_buf *b = out->buf;
 	size_t before = bk_buf_len(b), len = e->payload.len;
 
-	/* This is the usual case: a write is already scheduled for the buffer,
-	 * and the line neither fills it nor makes it grow. */
+	/* Fast path: copy the line directly into the buffer. This is possible
+	 * if the buffer is not empty, so that a write is already scheduled, and
+	 * the line fits without reallocation and stays below HIGH_WATER. */
 	if (out->lines && before > 0 && len > 0 && len < b->cap - b->end &&
 	    before + len + 1 < HIGH_WATER) {
 		uint8_t *p = b->data + b->end;

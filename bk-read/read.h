@@ -29,9 +29,11 @@ struct options {
 	/* -n N: print only the last N entries. -1 if not given. */
 	int64_t last;
 	bool by_time; /* --since or --until was given. */
-	/* Their values in Unix ms; INT64_MIN and INT64_MAX by default. */
+	/* The values of --since and --until in milliseconds since the epoch;
+	 * INT64_MIN and INT64_MAX by default. */
 	int64_t since, until;
-	/* With by_time, -n +N sets this to N instead of setting `from`. */
+	/* With --since or --until, the number of matching entries that -n +N
+	 * skips. Without those options, -n +N sets `from` instead. */
 	int64_t skip;
 	int64_t count;    /* Value of --count, or -1 for no limit. */
 	int64_t wait_for; /* Limit of --wait in ns; see bk_opt_wait(). */
@@ -47,12 +49,14 @@ void options_parse(struct options *o, int argc, char **argv);
 
 /* A ledger to read. It either belongs to a named log or was given by id. */
 struct source_ledger {
-	uint64_t position; /* Position in the named log; 0 for a ledger id. */
+	/* Index of the ledger in its named log, or 0 if it was given by id. */
+	uint64_t position;
 	int64_t ledger_id;
 };
 
 /* output.c: writes entries to standard output. failed() is called when a write
- * fails or the consumer leaves (EPIPE); output_error() gives the reason. */
+ * fails or the reader closes the pipe (EPIPE); output_error() gives the
+ * reason. */
 struct output;
 struct output *output_open(struct bk_loop *loop, const struct options *o,
     void (*drained)(void *arg), void (*failed)(void *arg), void *arg);
@@ -124,11 +128,12 @@ struct run {
 	struct bk_progress *progress;
 	/* Updates the cursor file; NULL if none is being updated. */
 	struct checkpoint *checkpoint;
-	struct reading *readings; /* The state of each source. */
-	struct task *tasks;       /* The task of each source. */
-	size_t n;                 /* Number of sources. */
-	size_t started;         /* Number of sources whose task has started. */
-	size_t concurrent;      /* Number of sources that are read at once. */
+	struct reading *readings; /* The state of each operand. */
+	struct task *tasks;       /* The coroutine of each operand. */
+	size_t n;                 /* Number of operands (logs and ledgers). */
+	/* Number of operands whose reading has started. */
+	size_t started;
+	size_t concurrent;      /* Number of operands that are read at once. */
 	struct bk_timer *round; /* Calls run_next_round(). */
 	/* How many more entries --count allows, or -1 for no limit. */
 	int64_t left;
@@ -137,21 +142,24 @@ struct run {
 	int status;            /* Exit status of the last failure. */
 	bool complete;         /* All operands have been read. */
 	bool restarting;       /* The local bookies are being restarted. */
-	bool warned_untimed;   /* Entries without a time were reported. */
+	/* The warning about entries without a timestamp was logged. */
+	bool warned_untimed;
 	bool gap;  /* Entries were missing, so exit with status 1. */
 	bool stop; /* run_stop() was called. */
 };
 
-/* The state of an outage that a source is waiting through; zeroed if none. */
+/* The retry state of one operand while its bookies or the metadata store are
+ * unavailable. It is all zeros if there is no outage. */
 struct outage {
-	int64_t since;      /* When the first pause began, or 0. */
+	/* When the first delay before a retry began, or 0. */
+	int64_t since;
 	bool retried;       /* A request timed out and was repeated at once. */
 	bool restarted;     /* A restart of the local bookies was tried. */
 	int64_t restart_at; /* When the restart may be repeated. */
 	bool logged;        /* The outage was reported. */
 };
 
-/* The state of reading one source. */
+/* The state of reading one operand, which is a named log or a ledger. */
 struct reading {
 	struct run *run;
 	const struct options *o;
@@ -172,16 +180,18 @@ struct reading {
 	/* True if every entry that exists so far is queued for output. */
 	bool caught_up;
 	bool following; /* True with -f or -F, once a ledger has been opened. */
-	/* Reading was stopped before this source had a cursor position. */
+	/* Reading was stopped before this operand had a cursor position. */
 	bool interrupted;
-	/* o->since, or INT64_MIN if a cursor takes precedence over it. */
+	/* The value of --since, or INT64_MIN if a saved cursor position
+	 * overrides that option. */
 	int64_t since;
-	int64_t skip; /* What remains of o->skip. */
+	int64_t skip; /* How many more entries -n +N has to skip. */
 	/* The current ledger has no more entries before --until. */
 	bool past_until;
 	/* The log's ledgers were listed again after --until had passed. */
 	bool relisted;
-	int64_t probed_time; /* The time of the entry of reading_probe(). */
+	/* Timestamp of the entry that reading_probe() read last. */
+	int64_t probed_time;
 	struct outage outage;
 	struct bk_await wait; /* The pending request. */
 };
@@ -221,8 +231,8 @@ void reading_close(struct reading *r);
 enum bk_status reading_ledger_at(struct reading *r, uint64_t position,
     struct source_ledger *ledger);
 
-/* Lets all paused sources print again, unless the output buffer is full. `arg`
- * is the struct run. */
+/* Resumes all logs that paused to let other logs print, unless the output
+ * buffer is full. `arg` is the struct run. */
 void run_next_round(void *arg);
 /* Prints the entries of the current ledger from r->next to `last`. */
 enum bk_status read_to(struct reading *r, int64_t last);
@@ -231,7 +241,7 @@ enum bk_status read_to(struct reading *r, int64_t last);
  * or the ledger is closed. */
 enum bk_status read_ledger(struct reading *r, int64_t limit);
 /* Returns BK_OK if a bookie has this entry of r->reader, confirmed or not. Also
- * sets r->probed_time. */
+ * sets r->probed_time to the entry's timestamp. */
 enum bk_status reading_probe(struct reading *r, int64_t entry);
 /* Finds the last entry of r->reader that may be printed now. After an error,
  * *last is the last entry known to exist. */
@@ -245,8 +255,7 @@ bool reading_end_lost(const struct reading *r);
  * run already logged this error. */
 void report_lost_end(struct reading *r);
 /* Warns if the current ledger was restored from a backup and is still open.
- * Such a ledger may have entries beyond the LAC, and bk-read has not printed
- * those. */
+ * Such a ledger may have unconfirmed entries, which bk-read has not printed. */
 void report_restored_end(struct reading *r);
 
 /* The ledgers that a named log has now, or the one ledger given by id. */
@@ -284,7 +293,8 @@ enum bk_status find_first_position(struct reading *r, struct ledger_list *p,
 int64_t count_remaining(struct reading *r, const struct ledger_list *p,
     const struct start *b);
 
-/* checkpoint.c: saves the cursor periodically and on HUP, INT and TERM. */
+/* Creates the object that saves the cursor file periodically and on SIGHUP,
+ * SIGINT and SIGTERM (checkpoint.c). */
 struct checkpoint *checkpoint_new(struct run *run);
 void checkpoint_free(struct checkpoint *c);
 /* Queues `cursor` to be saved once the consumer has read all output so far. Does

@@ -2,12 +2,14 @@
  * search.c - finds the ledgers and entries in a time window by binary search.
  *
  * Ledgers are compared by their creation times, which needs only metadata.
- * Entries are then compared by reading single ones, which are never decrypted.
+ * Within a ledger, the search then reads single entries for their timestamps,
+ * without decrypting them.
  *
- * Time never decreases within a ledger, so one entry with a time bounds all
- * entries on one side of it, including those without a time. Between ledgers,
- * time decreases if a writer's clock is wrong. The search therefore looks at
- * some ledgers beyond each boundary that it finds.
+ * Timestamps never decrease within a ledger. If an entry is before the window,
+ * so are all earlier entries, even those without a timestamp; the same holds
+ * for the entries after the window. From one ledger to the next, timestamps can
+ * decrease if a writer's clock is wrong. The search therefore looks at some
+ * ledgers beyond each boundary that it finds.
  */
 #include "bk-read/window.h"
 
@@ -16,10 +18,12 @@
 
 #include <sys/param.h>
 
-/* The search passes up to this many consecutive ledgers whose times are out of
- * order. bk-read(1) states the number. */
+/* A wrong clock can put the creation times of ledgers out of order, so the
+ * search also examines this many ledgers beyond each end of the time window.
+ * Keep the number in step with bk-read(1). */
 #define MARGIN 8
-/* Growth of the steps with which an entry that has a time is sought. */
+/* While the search skips entries that have no timestamp, each step is this many
+ * times longer than the previous step. */
 #define STRIDE 8
 
 /* What the metadata says about the times of a ledger's entries. */
@@ -28,10 +32,12 @@ struct lifetime {
 	/* When the ledger was created, by the writer's clock if that was
 	 * recorded, and otherwise by the metadata store's clock. */
 	int64_t created;
-	/* An estimate by the same clock of when the ledger was closed. */
+	/* An estimate of when the ledger was closed, by the same clock as
+	 * `created`, or INT64_MAX if it is open or the time is unknown. */
 	int64_t closed;
-	/* No entry was added after this time by either clock. Repairs and
-	 * restores of the metadata can only raise this bound. */
+	/* No entry was added after this time, by either the writer's clock or
+	 * the metadata store's clock. The bound stays valid if the metadata is
+	 * later repaired or restored, because that can only raise it. */
 	int64_t latest;
 };
 
@@ -59,8 +65,9 @@ got_metadata(void *arg, enum bk_status status,
 	reading_done(life->r, status);
 }
 
-/* Returns BK_ENOLEDGER if the ledger was deleted or its metadata is corrupt.
- * walk.c reports such a ledger if it lies within the window. */
+/* Reads a ledger's creation and closing times into *life. Returns BK_ENOLEDGER
+ * if the ledger was deleted or its metadata is corrupt. That is not logged
+ * here; walk.c reports such a ledger if it lies within the time window. */
 static enum bk_status
 read_lifetime(struct reading *r, int64_t ledger_id, struct lifetime *life)
 {
@@ -81,19 +88,24 @@ read_lifetime(struct reading *r, int64_t ledger_id, struct lifetime *life)
 
 /* The functions below search the entries of r->reader. */
 
-/* A search for the entries outside the window at one end of a span. */
+/* The state of a search that counts the entries at one end of a range that are
+ * outside the time window of --since and --until. */
 struct scan {
 	struct reading *r;
 	const struct bk_runs *lost;
-	int64_t origin;    /* The outermost entry. */
-	int64_t direction; /* 1 from the start of the span, -1 from its end. */
+	/* The entry id at the end of the range where the search starts. */
+	int64_t origin;
+	/* 1 to search forward from the start of the range, or -1 to search
+	 * backward from its end. */
+	int64_t direction;
 };
 
 enum side { OUTSIDE, INSIDE, UNKNOWN };
 
-/* Reads the entry `distance` steps from the origin, and compares its time with
- * the bound at that end of the window. An unreadable entry has no known time;
- * it causes an error only if it is to be printed. */
+/* Reads the entry that is `distance` entries from s->origin, and sets *side by
+ * comparing its timestamp with --since (in a forward search) or --until (in a
+ * backward search). A missing or damaged entry yields UNKNOWN. That is not an
+ * error here; it becomes one only if the entry has to be printed. */
 static enum bk_status
 classify(const struct scan *s, int64_t distance, enum side *side)
 {
@@ -117,10 +129,13 @@ classify(const struct scan *s, int64_t distance, enum side *side)
 	return (BK_OK);
 }
 
-/* Seeks an entry outside the window from *distance up to `limit`. If the entry
- * at *distance has no time, seeks the end of that run of entries, first in
- * growing steps and then by bisection. If *side is OUTSIDE afterwards, *distance
- * is the entry that was found. */
+/*
+ * Like classify(), but copes with entries that have no timestamp. If the entry
+ * at *distance has none, searches the distances below `limit` for the next
+ * entry that has a timestamp, first in growing steps and then by bisection. The
+ * search stops early at any entry outside the time window. In that case, *side
+ * is OUTSIDE and *distance is the distance of that entry.
+ */
 static enum bk_status
 classify_near(const struct scan *s, int64_t *distance, int64_t limit,
     enum side *side)
@@ -145,9 +160,10 @@ classify_near(const struct scan *s, int64_t *distance, int64_t limit,
 	return (status);
 }
 
-/* Sets *outside to the number of entries, among the `n` from the origin on,
- * that are known to be outside the window. `all_by_metadata` says that the
- * lifetime of the whole ledger is outside the window. */
+/* Sets *outside to the number of entries, among the `n` that start at
+ * s->origin, that are known to be outside the time window. `all_by_metadata` is
+ * true if the ledger's metadata places the whole ledger outside the window. The
+ * metadata is trusted if the timestamps of the entries are unknown. */
 static enum bk_status
 count_outside(const struct scan *s, int64_t n, bool all_by_metadata,
     int64_t *outside)
@@ -156,7 +172,8 @@ count_outside(const struct scan *s, int64_t n, bool all_by_metadata,
 	enum bk_status status;
 	enum side side;
 
-	/* Most ledgers are entirely inside or outside, so try both ends first. */
+	/* Most ledgers are entirely inside or outside the time window, so test
+	 * the first and last entries before bisecting. */
 	*outside = 0;
 	if (n == 0)
 		return (BK_OK);
@@ -179,9 +196,13 @@ count_outside(const struct scan *s, int64_t n, bool all_by_metadata,
 	return (BK_OK);
 }
 
-/* Returns whether the metadata shows that ledger `i` was closed before the
- * window. A ledger is closed before the next one is created, but that time is
- * ignored if it reveals that the next writer's clock was behind. */
+/*
+ * Returns whether the metadata shows that ledger `i` was closed before the time
+ * of --since. A ledger is closed before the next ledger is created, so the next
+ * ledger's creation time also serves as a bound. That bound is ignored if it is
+ * earlier than this ledger's creation time, because the next writer's clock was
+ * then behind.
+ */
 static bool
 ends_before_window(struct reading *r, const struct ledger_list *p, size_t i)
 {
@@ -255,9 +276,10 @@ bisect_ledgers(struct reading *r, const struct ledger_list *p, size_t low,
 	return (BK_OK);
 }
 
-/* Returns whether ledger `i` has entries in the window although its metadata
- * suggests otherwise, as after a step of its writer's clock. An error is
- * ignored, because the ledger is probably not needed. */
+/* Returns whether ledger `i` has entries in the time window, by reading their
+ * timestamps. The metadata can wrongly suggest that it has none if the writer's
+ * clock jumped. After a read error, returns false, because the ledger is
+ * probably not needed. */
 static bool
 overlaps_window(struct reading *r, const struct ledger_list *p, size_t i)
 {
@@ -275,7 +297,8 @@ find_first_ledger(struct reading *r, struct ledger_list *p)
 
 	if (status != BK_OK || p->first == 0)
 		return (status);
-	/* The window begins in the last ledger that was created before it. */
+	/* Start at the last ledger that was created before the time of --since,
+	 * because it may contain later entries. */
 	anchor = --p->first;
 	for (size_t i = anchor; i-- > 0 && anchor - i <= MARGIN;) {
 		status = read_lifetime(r, p->items[i].ledger_id, &life);

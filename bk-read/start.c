@@ -154,8 +154,9 @@ start_at_last(struct reading *r, const struct ledger_list *p, int64_t wanted,
 	return (BK_OK);
 }
 
-/* Starts at the first entry in the time window, after the entries that -n +N
- * skips. Never passes a missing ledger, so that walk.c reports it. */
+/* Sets *b to the first entry within --since and --until, after skipping the
+ * entries that -n +N excludes. The search stops at a missing ledger, so that
+ * walk.c reaches that ledger and reports it. */
 static enum bk_status
 start_in_window(struct reading *r, const struct ledger_list *p, struct start *b)
 {
@@ -183,8 +184,10 @@ start_in_window(struct reading *r, const struct ledger_list *p, struct start *b)
 	return (count_preceding(r, p, b));
 }
 
-/* Finds the start that -n N, --since or --until selects, and sets *at to the
- * cursor for it. If the start is still to come, the cursor is CURSOR_ORIGIN. */
+/* Sets *b to the first entry that -n N, --since or --until selects. With
+ * --cursor, also sets *at to the cursor for that entry. If the entry does not
+ * exist yet, the cursor's kind is CURSOR_ORIGIN, which means that reading has
+ * not begun. */
 static enum bk_status
 start_at_selection(struct reading *r, const struct ledger_list *p, int64_t last,
     struct start *b, struct cursor *at)
@@ -238,8 +241,9 @@ count_remaining(struct reading *r, const struct ledger_list *p,
 }
 
 /* Returns BK_ENOENTRY if the cursor is beyond the end of its ledger. An earlier
- * run may have seen a higher LAC than this reader, so a cursor above the LAC is
- * checked by reading its entry. */
+ * run may have seen more confirmed entries than this run does. A cursor beyond
+ * the last confirmed entry is therefore still valid if its entry can be
+ * read. */
 static enum bk_status
 check_cursor(struct reading *r, const struct cursor *at)
 {

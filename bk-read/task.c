@@ -5,8 +5,9 @@
 
 #include <errno.h>
 
-/* The default stack of 8 MiB would let a few hundred tasks exhaust a 32-bit
- * address space. The size includes about 400 KiB of thread-local buffers. */
+/* The stack size of a task's thread, including about 400 KiB of thread-local
+ * buffers. With the default of 8 MiB, a few hundred tasks would exhaust a
+ * 32-bit address space. */
 #define STACK_SIZE (1024 * 1024)
 
 struct scheduler {

@@ -2,9 +2,9 @@
  * task.h - runs several sequential functions on one event loop.
  *
  * A task is a coroutine: it runs until it calls task_suspend(), and the event
- * loop runs only while all tasks are suspended. Each task has a thread for the
- * sake of its stack, but only one thread runs at a time, so shared data needs
- * no locks.
+ * loop runs only while all tasks are suspended. Each task has a thread, so that
+ * it has its own stack, but only one thread runs at a time, so shared data
+ * needs no locks.
  */
 #ifndef READ_TASK_H
 #define READ_TASK_H
@@ -36,7 +36,8 @@ int tasks_run(struct task *tasks, size_t n, void (*run)(void *arg));
  * The function may return early. Outside tasks_run(), it runs the loop in the
  * calling thread. */
 void task_suspend(struct task *t, int64_t deadline);
-/* Ends task_suspend(). Does nothing if the task is not suspended. */
+/* Resumes a task that is waiting in task_suspend(). Does nothing if the task is
+ * not suspended. */
 void task_wake(struct task *t);
 
 #endif

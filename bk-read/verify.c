@@ -3,11 +3,12 @@
  *
  * Each replica must have a valid digest, must decrypt if keys were given, and
  * must match the other replicas. Only the payload and the ledger length are
- * compared, because the LAC field may differ between replicas.
+ * compared, because the LAC (last add confirmed) field may differ between
+ * replicas.
  *
- * One fragment is verified at a time, with a scan of each of its bookies.
- * Consecutive replicas of one bookie with the same fault are reported in one
- * line.
+ * One fragment is verified at a time, by reading it sequentially from each of
+ * its bookies. Consecutive replicas of one bookie with the same fault are
+ * reported in one line.
  */
 #include "bk-read/read.h"
 
@@ -137,8 +138,8 @@ examine(const struct verify *v, const struct bk_scan_result *replica,
 	return ("");
 }
 
-/* Compares the replicas of an entry. Returns false if some have yet to
- * arrive. */
+/* Compares the replicas of an entry. Returns false if some of them have not
+ * been read yet. */
 static bool
 compare_replicas(struct verify *v, int64_t entry)
 {

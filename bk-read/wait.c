@@ -75,8 +75,10 @@ is_outage(enum bk_status status)
 	    is_store_outage(status));
 }
 
-/* If the local cluster's bookies are started on demand, restarts those that
- * have exited. wait_out() decides when to try again. Returns whether to retry. */
+/* Restarts the local cluster's bookies that have exited, if they are started on
+ * demand. Returns whether the caller should retry its request. After one
+ * attempt, this function does nothing until wait_out() allows another
+ * attempt. */
 static bool
 restart_local_bookies(struct reading *r)
 {
@@ -108,8 +110,9 @@ outage_limit(const struct reading *r)
 	return (r->following ? MAX(limit, FOLLOW_RETRY_LIMIT) : limit);
 }
 
-/* Sleeps and returns true, unless the outage has lasted too long. An outage of
- * the metadata store is not logged here, because the session logs it. */
+/* Sleeps before the next retry and returns true, or returns false if the outage
+ * has lasted too long. An outage of the metadata store is not logged here,
+ * because the session logs it. */
 static bool
 wait_out(struct reading *r, enum bk_status status)
 {

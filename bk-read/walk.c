@@ -169,9 +169,9 @@ reopen_name(struct reading *r)
 	return (await_source(r, BK_FOREVER));
 }
 
-/* Waits for the named log to change. Once --until has passed, lists its ledgers
- * one last time, because a writer may have added some while output was blocked.
- * After that, returns BK_ENOENTRY. */
+/* Waits for the named log to change. When the time of --until has passed, lists
+ * the log's ledgers one last time instead, because a writer may have added
+ * ledgers while output was blocked. Any later call returns BK_ENOENTRY. */
 static enum bk_status
 await_change(struct reading *r)
 {
@@ -267,8 +267,9 @@ read_selected(struct reading *r, const struct ledger_list *p, size_t i,
 		return (status);
 	if (r->past_until)
 		return (BK_OK);
-	/* The clock has passed --until. The known LAC may be old, for example
-	 * if output was blocked, so open the ledger again to read the rest. */
+	/* The time of --until has passed. The reader's last confirmed entry may
+	 * be out of date, for example if output was blocked. Open the ledger
+	 * again to update it, and read the remaining entries. */
 	reading_close(r);
 	if ((status = reading_open(r, r->ledger_id)) != BK_OK)
 		return (status);
@@ -306,10 +307,13 @@ read_source_ledger(struct reading *r, const struct ledger_list *p,
 		report_gap(r, lac);
 		status = BK_OK;
 	}
-	/* Add this ledger's entry count, normally LAC + 1, to b->counted. If
-	 * reading stopped at the end of --range in an open ledger, the known
-	 * LAC may be lower than the last entry read. In that case, count the
-	 * entries up to the end of --range. */
+	/*
+	 * Add this ledger's entry count to b->counted. The count is normally
+	 * the LAC (id of the last confirmed entry) plus 1. If reading stopped
+	 * at the end of --range in an open ledger, the known LAC may be lower
+	 * than the last entry read. In that case, count the entries up to the
+	 * end of --range.
+	 */
 	b->counted += r->reader != NULL && !bk_reader_closed(r->reader) &&
 		r->next > limit ?
 	    limit + 1 :
@@ -320,9 +324,13 @@ read_source_ledger(struct reading *r, const struct ledger_list *p,
 	return (status);
 }
 
-/* Returns whether --until ends reading before ledger `i`. After an entry that is
- * too new, a later ledger may still match if its writer's clock is behind. It is
- * not read with --cursor, because the next run would then skip that entry. */
+/*
+ * Returns whether --until ends reading before ledger `i`. Reading normally
+ * continues after an entry that is newer than --until, because a later ledger
+ * may still match if its writer's clock is behind. With --cursor, reading stops
+ * there instead. Otherwise the cursor would move past the unprinted entry, and
+ * the next run would skip it.
+ */
 static bool
 is_after_window(const struct reading *r, const struct ledger_list *p, size_t i)
 {

@@ -6,11 +6,12 @@
 
 #include <sys/param.h>
 
-/* An entry is confirmed some time after it was added, so a follower waits this
- * long beyond --until. */
+/* With -f or -F, wait this many milliseconds beyond the time of --until,
+ * because an entry becomes readable only some time after it was added. */
 #define GRACE_MS 2000
-/* Timers use the monotonic clock, so a step of the wall clock is noticed only
- * by reading that clock again. */
+/* While waiting for the time of --until, read the wall clock at this interval.
+ * Timers use the monotonic clock, so they would miss a jump of the wall
+ * clock. */
 #define CLOCK_CHECK_MS 1000
 
 static bool
@@ -46,7 +47,8 @@ window_admits(struct reading *r, const struct bk_read_entry *e)
 	return (true);
 }
 
-/* Returns the milliseconds that a follower has yet to wait. */
+/* Returns how many more milliseconds -f or -F must wait for entries that are
+ * older than --until. */
 static int64_t
 time_left(const struct reading *r)
 {

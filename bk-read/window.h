@@ -3,7 +3,7 @@
  *
  * The time window includes its start and excludes its end. search.c finds the
  * ledgers and entries in the window without reading the others. window.c checks
- * each entry that is then read, and ends a follower when the window has passed.
+ * each entry that is then read, and stops -f and -F when the window has passed.
  */
 #ifndef READ_WINDOW_H
 #define READ_WINDOW_H
@@ -13,7 +13,8 @@
 /* The entries of one ledger that may be in the window: [first, end). */
 struct span {
 	int64_t first, end;
-	bool cut; /* The entry `end` exists and is after the window. */
+	/* True if the entry with id `end` exists and is too new for --until. */
+	bool cut;
 };
 
 /* Narrows p->first and p->end to the ledgers that may have entries in the
@@ -25,11 +26,12 @@ enum bk_status search_ledgers(struct reading *r, struct ledger_list *p);
 enum bk_status search_entries(struct reading *r, const struct ledger_list *p,
     size_t i, int64_t first, struct span *span);
 
-/* Returns whether to print an entry. If not, it advances r->next but not the
+/* Returns whether an entry is within --since and --until and is to be printed.
+ * If it is not, this function advances r->next past it, but does not move the
  * cursor. Call it only if o->by_time is set. */
 bool window_admits(struct reading *r, const struct bk_read_entry *e);
-/* Returns whether a follower has waited long enough for the entries before
- * --until. */
+/* Returns whether -f or -F can stop, because the time of --until and a short
+ * grace period have passed. */
 bool window_expired(const struct reading *r);
 /* Waits for a request that completes when new entries or ledgers appear. This
  * is like reading_wait_or_stop(), but also returns BK_ECANCELED once the window
