@@ -27,7 +27,8 @@
 struct bk_await {
 	bool done;             /* The call has completed. */
 	enum bk_status status; /* The result of the last call or wait. */
-	struct bk_buf data;    /* See bk_await_data(). */
+	/* A copy of the call's result; see bk_await_data(). */
+	struct bk_buf data;
 };
 
 /* Run the loop until the call completes, and return the status of the call.

@@ -270,8 +270,8 @@ open_local_hub(struct hubs *h)
 	return (h->status);
 }
 
-/* Called when the known hubs do not serve the client. Looks for other hubs in
- * the metadata store, or restarts the local hub. */
+/* Called when the client cannot use any of the hubs that it knows. Looks for
+ * other hubs in the metadata store, or restarts the local hub. */
 static void
 on_need(void *arg)
 {

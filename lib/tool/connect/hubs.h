@@ -31,8 +31,9 @@ struct bk_hubs_config {
 	int64_t timeout;
 	size_t window_messages;
 	size_t window_bytes;
-	/* Selects how long to wait if the metadata store lists no hub:
-	 * `timeout` ns if true, and `wait` ns if false. */
+	/* Selects how long to wait if the metadata store lists no hub: for the
+	 * time in the member `timeout` if true, and for the time in `wait` if
+	 * false. */
 	bool await_hub;
 	/* The limit of --wait in ns, or 0: how long to wait for the metadata
 	 * store and a listed hub. If it is set, the end of an outage is logged

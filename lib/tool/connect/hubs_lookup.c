@@ -2,10 +2,11 @@
  * hubs_lookup.c - reads the list of hubs over a short-lived connection.
  *
  * ZooKeeper limits the connections per client IP address, so at most SLOTS
- * processes of a host look up hubs at once. A process takes a slot by binding a
- * Unix socket to an abstract address. Such an address needs no file or
- * permission, and is released when the process dies. Like an IP address, it
- * belongs to the network namespace.
+ * processes of a host look up hubs at once. Each of them holds one of SLOTS
+ * host-wide locks, called slots. A process takes a slot by binding a Unix
+ * socket to an abstract address. Such an address needs no file or permission,
+ * and is released when the process dies. It is local to the network namespace,
+ * so the processes that share an IP address also share the slots.
  */
 #include "tool/connect/hubs_lookup.h"
 
@@ -26,13 +27,15 @@
 #define SLOTS 16
 #define SLOT_PAUSE_MIN (5 * BK_MS)
 #define SLOT_PAUSE_MAX (500 * BK_MS)
-/* A lookup that has found no free slot for about this long proceeds without
- * one, because the slots may be held by suspended processes. */
+/* Slots are the host-wide locks that limit concurrent lookups. A lookup that
+ * has found no free slot for about this long proceeds without one, because the
+ * slots may be held by suspended processes. */
 #define SLOT_TIMEOUT (30 * BK_SECOND)
 /* Bounds of the pause before a lookup is repeated. */
 #define PAUSE_MIN (200 * BK_MS)
 #define PAUSE_MAX (3 * BK_SECOND)
-/* A lookup after this much idle time starts without a pause. */
+/* If no lookup has run for this long, the next lookup starts without a
+ * delay. */
 #define IDLE_RESET (10 * BK_SECOND)
 /* The time that a lookup may take in addition to the connect timeout. */
 #define READ_TIMEOUT (BK_META_ELECTION_GRACE + BK_META_TIMEOUT)
@@ -48,10 +51,13 @@ struct bk_hubs_lookup {
 	struct bk_timer *timer;
 	int64_t pause;      /* The pause before the next lookup. */
 	int64_t idle_since; /* When the last lookup ended. */
-	/* While the lookup is queued, the next pause between attempts to take a
-	 * slot, and the time at which it proceeds without a slot. */
+	/* These apply while the lookup waits for a slot, one of the locks that
+	 * limit concurrent lookups. They are the delay before the next attempt
+	 * to take a slot, and the time at which the lookup proceeds without
+	 * one. */
 	int64_t slot_pause, slot_deadline;
-	int slot;            /* The socket that holds a slot, or -1. */
+	/* The socket that holds this lookup's lock (slot), or -1. */
+	int slot;
 	struct bk_tree tree; /* tree.meta is NULL while disconnected. */
 	bool connected;
 	struct bk_hub_list *list;
@@ -66,8 +72,10 @@ jitter(int64_t ns)
 	return (ns / 2 + randombytes_uniform((uint32_t)(ns / BK_MS)) * BK_MS);
 }
 
-/* Try to take a random slot of this ZooKeeper ensemble. Return false if the slot
- * is in use. If the system provides no slots, succeed without one. */
+/* Try to take one of the SLOTS host-wide locks that limit concurrent lookups on
+ * this ZooKeeper ensemble. The lock is chosen at random. Return false if
+ * another process holds it. If the system does not support these locks, return
+ * true without taking one. */
 static bool
 take_slot(struct bk_hubs_lookup *l)
 {
@@ -104,8 +112,9 @@ disconnect(struct bk_hubs_lookup *l)
 	l->idle_since = bk_clock_now();
 }
 
-/* End the lookup. The timer disconnects, because the store is still in use
- * during its callbacks. A NULL reason selects the text of the status. */
+/* End the lookup. This function may run in a callback of the metadata store,
+ * which must not close the store, so it sets a timer that disconnects later. If
+ * `reason` is NULL, the standard message for `status` is used. */
 static void
 finish(struct bk_hubs_lookup *l, enum bk_status status, const char *reason)
 {

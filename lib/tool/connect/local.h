@@ -67,9 +67,9 @@ void bk_local_close(struct bk_local *l);
 bool bk_local_is_up(const struct bk_local *l, int number);
 
 /* bk_starter_new() starts the local bookies that are not running, or the local
- * hub if l->hub is set. It returns NULL when out of memory. The loop later
- * frees the struct and calls done(). The status is BK_OK, or BK_EUNREACHABLE
- * (already logged) if no daemon started. */
+ * hub if l->hub is set. It returns NULL when out of memory. When the attempt
+ * has ended, the event loop frees the returned object and calls done(). The
+ * status is BK_OK, or BK_EUNREACHABLE (already logged) if no daemon started. */
 struct bk_starter;
 struct bk_starter *bk_starter_new(struct bk_loop *loop, struct bk_local *l,
     bk_done_cb *done, void *arg);

@@ -1,9 +1,9 @@
 /*
  * local_spawn.c - forks and executes a local bookie or hub.
  *
- * An intermediate process waits until the daemon is ready or has exited,
- * reports which, and exits. The daemon is therefore not a child of the calling
- * program and cannot become its zombie.
+ * An intermediate process forks the daemon, waits until the daemon is ready or
+ * has exited, reports the outcome, and exits. The daemon is therefore not a
+ * child of the calling program and cannot become its zombie.
  */
 #include "base/dir.h"
 #include "tool/connect/local.h"

@@ -260,7 +260,8 @@ open_once(const struct bk_session_config *config, struct bk_session **session)
 	return (status);
 }
 
-/* The diagnostics of the attempts to open a session. */
+/* The state of keep_error(), which filters log messages while opening a session
+ * is retried. */
 struct attempts {
 	pthread_t thread;
 	bool repeated;

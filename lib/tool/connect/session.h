@@ -29,7 +29,7 @@ struct bk_session_config {
 	int64_t timeout; /* Metadata store timeout (ns); 0 means 10 s. */
 	/* The limit of --wait in ns, or 0: how long bk_session_open() keeps
 	 * retrying during an outage. A nonzero value also logs the end of each
-	 * metadata store outage, even without -v. It requires that the program
+	 * metadata store outage, even without -v. Set it only in a program that
 	 * logs to standard error. */
 	int64_t wait;
 	/* ZooKeeper session timeout (ns); 0 means 10 s. */
@@ -97,15 +97,19 @@ void bk_session_close(struct bk_session *s);
 void bk_session_restart_bookies(struct bk_session *s, bk_done_cb *cb,
     void *arg);
 
-/* Fill in defaults for the ensemble size, write quorum and ack quorum in *p
- * that are 0. The defaults are 2/2/2 with the embedded metadata store and 3/3/2
- * otherwise. They are adjusted to be consistent with the nonzero values. */
+/* Set each of the ensemble size, write quorum and ack quorum in *p to its
+ * default if it is 0. The defaults, in that order, are 2, 2 and 2 with the
+ * embedded metadata store, and 3, 3 and 2 otherwise. A default is adjusted if
+ * it conflicts with a value that the caller has set. */
 void bk_session_quorum(const struct bk_session *s, struct bk_ledger_params *p);
 
-/* Like bk_status_text(), but with bookie counts. For BK_ENOTENOUGH, it adds how
- * many bookies are required, writable and read-only, or that they did not
- * respond. For BK_EOUTCOME, it adds how many are read-only. The result is valid
- * until the next call. */
+/*
+ * Like bk_status_text(), but adds details about the bookies. For BK_ENOTENOUGH
+ * (too few bookies), it adds how many are required, writable and read-only, or
+ * says that they did not respond. For BK_EOUTCOME (the outcome of a write is
+ * unknown), it adds how many are read-only. The result is valid until the next
+ * call.
+ */
 const char *bk_session_status_text(const struct bk_session *s,
     enum bk_status status);
 /* Log the formatted object name followed by the status message, and return the

@@ -12,8 +12,9 @@
 #include <string.h>
 
 #define LOCAL_TIMEOUT BK_SECOND
-/* This is shorter than the default request timeout, so that the cause of a
- * failed connection is known before its requests fail. */
+/* Timeout for connecting to a bookie. It is shorter than the default request
+ * timeout, so that the cause of a failed connection is known before its
+ * requests fail. */
 #define CONNECT_TIMEOUT (4 * BK_SECOND)
 /* How long to wait for the local bookies to start. It must exceed START_TIMEOUT
  * in local_start.c. */

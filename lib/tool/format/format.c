@@ -163,7 +163,8 @@ bk_format_uses(const struct bk_format *f, char letter)
 int
 bk_put_time(struct bk_buf *out, int64_t ms)
 {
-	/* Consecutive entries often have the same time, so keep its text. */
+	/* Cache the formatted timestamp, because consecutive entries often have
+	 * the same one. */
 	static _Thread_local char text[64];
 	static _Thread_local int64_t text_ms;
 	static _Thread_local size_t len;

@@ -82,7 +82,7 @@ int bk_put_time(struct bk_buf *out, int64_t ms);
 int bk_put_hex(struct bk_buf *out, struct bk_bytes bytes);
 int bk_put_base64(struct bk_buf *out, struct bk_bytes bytes);
 /* Append a name. Backslashes, control characters and invalid UTF-8 are written
- * as the escapes of bk_escape_parse(). */
+ * as backslash escapes, such as \n or \xNN. */
 int bk_put_escaped(struct bk_buf *out, struct bk_bytes name);
 /* Append a quoted JSON string. Invalid UTF-8 becomes U+FFFD. */
 int bk_json_string(struct bk_buf *out, struct bk_bytes text);

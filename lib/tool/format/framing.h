@@ -9,8 +9,8 @@
 
 /* The option values as given. A program may support only some of them. */
 struct bk_framing_opts {
-	const char *delim; /* -d, or NULL */
-	const char *raw;   /* --raw[=SIZE], or NULL */
+	const char *delim; /* The delimiter from -d, or NULL. */
+	const char *raw;   /* The value of --raw[=SIZE], or NULL. */
 	bool null, framed, whole, split, skip_empty;
 };
 
@@ -19,7 +19,8 @@ struct bk_framing_opts {
 void bk_framing_configure(const struct bk_framing_opts *given, size_t max,
     struct bk_framing_spec *f);
 
-/* Parse the value of --window, N[,BYTES]. *bytes is unchanged if BYTES is
+/* Parse the value of --window, N[,BYTES], which limits the unacknowledged
+ * entries or messages and their total size. *bytes is unchanged if BYTES is
  * omitted. Exits if the value is invalid. */
 void bk_window_configure(const char *text, size_t *items, size_t *bytes);
 /* Like bk_window_configure(), but returns the reason if the value is invalid,

@@ -78,7 +78,9 @@ put_member(struct bk_bytes name, struct bk_bytes value, struct bk_buf *out)
 			return (-1);
 		return (bk_json_string(out, value));
 	}
-	out->end--; /* Remove the name's closing quote, to append "_b64". */
+	/* Remove the closing quote of the JSON key, so that "_b64" can be
+	 * appended to the key. */
+	out->end--;
 	if (bk_buf_put(out, "_b64\":\"", 7) == -1 ||
 	    bk_put_base64(out, value) == -1)
 		return (-1);

@@ -7,10 +7,13 @@
 
 #include "wire/hedwig.h"
 
-/* Parse headers and append them to an encoded Map. bk_headers_parse() takes a
- * comma-separated list, which may be empty. bk_header_parse() takes one
- * "name=value", whose value may contain commas. Both return 0, or -1 with errno
- * ENOMEM, or EINVAL if a name or "=" is missing. */
+/*
+ * Parse headers and append them to `map`, an encoded Map message of the hub
+ * protocol. bk_headers_parse() takes a comma-separated list, which may be
+ * empty. bk_header_parse() takes one "name=value", whose value may contain
+ * commas. Both return 0, or -1 with errno ENOMEM, or EINVAL if a name or "=" is
+ * missing.
+ */
 int bk_headers_parse(struct bk_bytes text, struct bk_buf *map);
 int bk_header_parse(struct bk_bytes text, struct bk_buf *map);
 

@@ -11,8 +11,8 @@
 /* The values of the output options. */
 struct bk_printer_opts {
 	struct bk_framing_opts framing;
-	const char *format; /* -o, or NULL */
-	bool json;          /* -J */
+	const char *format; /* The format string from -o, or NULL. */
+	bool json;          /* True if -J was given. */
 };
 
 struct bk_printer {

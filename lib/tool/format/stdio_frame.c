@@ -113,8 +113,8 @@ bk_splitter_eof(struct bk_splitter *c)
 }
 
 /* Consume `head` bytes of framing, `len` bytes of payload and `tail` bytes of
- * framing, and describe the payload in *cut. The payload stays valid after it
- * is consumed, because no data is moved. */
+ * framing, and point *cut at the payload. That pointer stays valid, because
+ * consuming input does not move the data in the buffer. */
 static enum bk_status
 emit_entry(struct bk_splitter *c, struct bk_split_entry *cut, size_t head,
     size_t len, size_t tail, bool ended)
@@ -150,8 +150,9 @@ too_big(struct bk_splitter *c, struct bk_split_entry *cut)
 	return (BK_ETOOBIG);
 }
 
-/* Return the next delimiter. If there is none, remember how much was searched
- * and return NULL. */
+/* Return a pointer to the next delimiter in the buffer. If there is none,
+ * return NULL and record how much was searched, so that the next call does not
+ * search it again. */
 static const uint8_t *
 find_delim(struct bk_splitter *c)
 {

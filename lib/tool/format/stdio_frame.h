@@ -20,7 +20,8 @@ enum bk_framing {
 	BK_FRAME_LENGTH, /* -r: each entry has a 4-byte big-endian length */
 	BK_FRAME_WHOLE,  /* -w: the whole stream is one entry, even if empty */
 	/*
-	 * --raw: the data of each read(2) is one entry, split at the chunk size
+	 * --raw: the data from each read(2) is one entry, or several entries if
+	 * it exceeds the chunk size
 	 */
 	BK_FRAME_RAW,
 };
@@ -83,10 +84,13 @@ void bk_splitter_eof(struct bk_splitter *c);
  */
 enum bk_status bk_splitter_next(struct bk_splitter *c,
     struct bk_split_entry *cut);
-/* A faster way to get many lines. bk_splitter_peek() stores up to `max` of the
- * next entries in `lines` without consuming them, and returns their number. It
- * finds only complete entries that end with a one-byte delimiter.
- * bk_splitter_skip() consumes the first `n`, which have `bytes` payload bytes. */
+/*
+ * These two functions are a faster alternative to bk_splitter_next().
+ * bk_splitter_peek() stores up to `max` of the next entries in `lines` without
+ * consuming them, and returns their number. It finds only complete entries that
+ * end with a one-byte delimiter. bk_splitter_skip() then consumes the first `n`
+ * of those entries; `bytes` must be the total size of their payloads.
+ */
 size_t bk_splitter_peek(const struct bk_splitter *c, struct bk_bytes *lines,
     size_t max);
 void bk_splitter_skip(struct bk_splitter *c, size_t n, size_t bytes);

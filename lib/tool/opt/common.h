@@ -15,13 +15,17 @@
 #include "tool/opt/opt.h"
 
 struct bk_common {
-	const char *config;    /* -C: replaces the default config files. */
+	/* The file from -C, which is read instead of the default config
+	 * files. */
+	const char *config;
 	const char *cluster;   /* Cluster URI, or NULL for the local cluster. */
 	const char *auth_file; /* File with ZooKeeper credentials, or NULL. */
 	const char *key_file;  /* File with this program's key, or NULL. */
 	const char *peers_file;
 	const char *compression; /* "zstd", "none", or NULL for zstd. */
-	int64_t max_frame;       /* Bookie frame limit; 0 for the default. */
+	/* Size limit in bytes of a bookie request or response; 0 for the
+	 * default. */
+	int64_t max_frame;
 	struct bk_tls_config tls;
 	bool quiet;
 	int verbose;
@@ -48,7 +52,8 @@ bool bk_common_uncompressed(void);
 	    .value = &bk_common.max_frame, .arg = "SIZE", \
 	    .help = "size limit of a bookie request or response"}, \
 	BK_COMMON_OPTS_WITHOUT_TLS
-/* For the programs that connect only to hubs, which do not support TLS. */
+/* The common options without the TLS options. Programs that connect only to
+ * hubs use these, because hubs do not support TLS. */
 #define BK_COMMON_OPTS_WITHOUT_TLS \
 	{'C', "config", BK_OPT_TEXT, .value = &bk_common.config, \
 	    .arg = "FILE", .help = "read settings from FILE only", \

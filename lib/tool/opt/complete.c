@@ -15,7 +15,8 @@
 #include <sysexits.h>
 #include <unistd.h>
 
-/* The timeout is short because the user is waiting at a prompt. */
+/* Time limit for computing completions. It is short because the user is waiting
+ * at a prompt. */
 #define TIMEOUT_SECONDS 1
 #define WORD_MAX_BYTES 64
 
@@ -98,9 +99,9 @@ is_literal(const char *word)
 }
 
 /* Interpret the usage text of an argument, such as "NAME|LEDGER". Each
- * lower-case alternative is a keyword and is offered as a completion. The
- * others are placeholders. Returns a bit mask of the kinds of objects that they
- * stand for, such as files or ledgers. */
+ * lower-case alternative is a keyword and is offered as a completion.
+ * Upper-case alternatives are placeholders. Returns a bit mask of the kinds of
+ * objects that the placeholders stand for, such as files or ledgers. */
 static unsigned
 kinds_of(const char *text, bool operand)
 {

@@ -5,8 +5,8 @@
  *
  * "PROGRAM --complete" prints the option table as "WORD<TAB>VALUE" lines.
  * "PROGRAM --complete -- WORD..." prints the candidates for the last word as
- * "WORD<TAB>HELP" lines. An empty WORD with FILE, DIR or COMMAND asks the shell
- * to offer those itself.
+ * "WORD<TAB>HELP" lines. If WORD is empty and HELP is FILE, DIR or COMMAND, the
+ * shell must itself complete file names, directory names or command names.
  *
  * Completion writes nothing to the terminal, starts no daemon, and times out
  * after one second.

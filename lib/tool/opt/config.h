@@ -22,14 +22,16 @@
 /* One setting from a file or from the environment. */
 struct bk_config_line {
 	const char *name;  /* The setting's name as the user wrote it. */
-	const char *value; /* NULL if the name stands alone */
+	const char *value; /* NULL if the line has a name but no value. */
 	/* The value before parsing, including any "=", quotes and CRs. */
 	const char *literal;
-	const char *where; /* "FILE:LINE", or the name of the variable */
+	/* "FILE:LINE", or the name of the environment variable. */
+	const char *where;
 };
 
-/* Receives one setting, which is valid during the call. Returns 0, or -1 with
- * *why (static or thread-local text). */
+/* Callback that receives one setting, which is valid only during the call.
+ * Returns 0, or -1 after pointing *why at a static or thread-local error
+ * message. */
 typedef int bk_config_fn(void *arg, const struct bk_config_line *line,
     const char **why);
 

@@ -38,7 +38,8 @@ enum {
 	 * "--wait=5s". "--wait 5s" is rejected, because "5s" would be taken as
 	 * an operand. */
 	BK_OPT_ATTACHED_TIME = 4,
-	/* --help shows only the name, on a line that such options share. */
+	/* --help shows only the option's name, without a description. All such
+	 * options are listed together on one line. */
 	BK_OPT_BRIEF = 8,
 };
 
@@ -80,8 +81,8 @@ struct bk_opt {
 
 struct bk_program {
 	const char *name;
-	const char *command; /* subcommand ("list"), or NULL */
-	const char *usage;   /* "[-0rw] [-d DELIM] NAME [FILE...]" */
+	const char *command; /* The subcommand, such as "list", or NULL. */
+	const char *usage;   /* Synopsis, such as "[-0rw] NAME [FILE...]". */
 	const char *purpose; /* One-line description for --help. */
 	/* Three example commands for --help, followed by NULL. */
 	const char *const *examples;

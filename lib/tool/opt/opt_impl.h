@@ -18,15 +18,16 @@ int bk_opt_fill(const struct bk_program *p);
 
 /* Returns a copy that is never freed, or NULL if text is NULL. */
 char *bk_opt_keep(const char *text);
-/* Expands a leading "~" or "~USER". */
+/* Returns `path` with a leading "~" or "~USER" replaced by the home
+ * directory. */
 const char *bk_opt_expand_home(const char *path);
 /*
  * Like bk_opt_set(), but first expands "~" in paths and trims blanks in address
  * lists. A directory option is rejected if its value looks like a typing error.
  * `literal` is the unparsed value from a config file or environment variable,
- * or NULL for the command line. Release 0.1.0 uses that text as the directory
- * name, so the option is also rejected if `literal` names a different directory
- * that holds data.
+ * or NULL for the command line. Release 0.1.0 used that unparsed text as the
+ * directory name, so the option is also rejected if `literal` names a different
+ * directory that holds data.
  */
 int bk_opt_set_typed(struct bk_opt *o, const char *value, const char *literal,
     enum bk_opt_origin origin, const char *where, const char **why);

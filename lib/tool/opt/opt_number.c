@@ -19,7 +19,9 @@
 struct unit {
 	const char *name; /* The spelling used in output. */
 	int64_t scale;
-	const char *spellings; /* Accepted spellings, in any letter case. */
+	/* The accepted spellings, separated by spaces. Letter case is
+	 * ignored. */
+	const char *spellings;
 };
 
 static const struct unit sizes[] = {
@@ -56,7 +58,8 @@ refuse(const char **why, const char *reason)
 	return (-1);
 }
 
-/* Whether a space-separated list has the word, in any letter case. */
+/* Return whether a space-separated list contains the word, ignoring letter
+ * case. */
 static bool
 is_listed(const char *word, size_t len, const char *list)
 {
@@ -69,8 +72,8 @@ is_listed(const char *word, size_t len, const char *list)
 }
 
 /* Parse a number with an optional unit, such as "1.5 GiB", and advance *text.
- * On failure, *why keeps the caller's general message unless there is a more
- * specific one. */
+ * The caller presets *why to a general error message. On failure, this function
+ * replaces it only if it has a more specific message. */
 static int
 read_term(const char **text, struct term *t, const char **why)
 {

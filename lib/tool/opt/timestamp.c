@@ -1,4 +1,4 @@
-/* timestamp.c - converts a typed point in time to Unix time. */
+/* timestamp.c - converts a date or time that the user typed to Unix time. */
 #include "tool/opt/timestamp.h"
 
 #include "base/text.h"
@@ -17,7 +17,8 @@
 #define NS_PER_MS 1000000
 #define DIGITS "0123456789"
 #define MINUS_SIGN u8"\u2212"
-/* Unix time has more digits than this only after the year 5000. */
+/* The most digits that are accepted in a Unix time in seconds. A longer number
+ * would be after the year 5000. */
 #define EPOCH_DIGITS_MAX 11
 
 static _Thread_local char problem[160];
@@ -29,8 +30,9 @@ refuse(const char **why, const char *reason)
 	return (-1);
 }
 
-/* Copy the text with single ASCII spaces and minus signs, and without outer
- * blanks. Returns NULL if it is too long. */
+/* Copy the text to `out` in a canonical form: trim it, replace each run of
+ * blanks with one ASCII space, and replace each Unicode minus sign with "-".
+ * Returns NULL if the text is too long. */
 static char *
 normalize(const char *text, char out[TEXT_MAX])
 {
@@ -104,8 +106,9 @@ parse_epoch(const char *text, int64_t *ms, const char **why)
 	return (0);
 }
 
-/* Parse a distance from now, such as "10m", "an hour ago" or "now+5s". Returns
- * 1 if the text may be a date instead. */
+/* Parse a time relative to now, such as "10m", "an hour ago" or "now+5s".
+ * Returns 0 on success, -1 on error, or 1 if the caller should try to parse the
+ * text as a date instead. */
 static int
 parse_relative(char *text, int64_t now_ms, int64_t *ms, const char **why)
 {
@@ -130,7 +133,9 @@ parse_relative(char *text, int64_t now_ms, int64_t *ms, const char **why)
 		if (*text != '\0')
 			return (refuse(why, BK_NOT_A_TIMESTAMP));
 	} else if (bk_parse_time(text, &ns, why) != 0) {
-		/* Keep the reason only if it is about a duration. */
+		/* If the text does not look like a duration at all, replace the
+		 * duration parser's error with the general message about time
+		 * formats. */
 		if (strchr(text, ':') != NULL ||
 		    strncmp(*why, "is not", 6) == 0)
 			*why = BK_NOT_A_TIMESTAMP;
@@ -149,7 +154,8 @@ local_time(time_t t)
 	return (tm);
 }
 
-/* Set *midnight to the start of the specified day, as if its zone were UTC. */
+/* Set *midnight to the Unix time of 00:00 UTC on the day that `f` specifies.
+ * The caller applies the time zone. */
 static int
 find_day(const struct bk_date_fields *f, time_t now, time_t *midnight,
     const char **why)
@@ -164,7 +170,8 @@ find_day(const struct bk_date_fields *f, time_t now, time_t *midnight,
 	    .tm_mon = f->month != -1 ? f->month - 1 : today.tm_mon,
 	    .tm_mday = f->day != -1 ? f->day : today.tm_mday + f->days_ahead,
 	};
-	/* timegm() carries a day or month that is out of range. */
+	/* timegm() normalizes an invalid date, such as February 30, instead of
+	 * failing. Detect that by comparing the day and month afterwards. */
 	*midnight = timegm(&tm);
 	if (f->day != -1 && (tm.tm_mday != f->day || tm.tm_mon != f->month - 1))
 		return (refuse(why,
@@ -184,8 +191,9 @@ print_offset(char out[16], long offset)
 	    minutes / 60, minutes % 60);
 }
 
-/* Convert the local time `wall`, given as if it were UTC, to Unix time. Unlike
- * mktime(), this detects a time that a change of offset repeats or skips. */
+/* Convert a local time to Unix time. `wall` is the local date and time, encoded
+ * as timegm() would encode it. Unlike mktime(), this function detects a local
+ * time that a clock change, such as for daylight saving, repeats or skips. */
 static int
 from_local(const struct bk_date_fields *f, time_t wall, time_t *t,
     const char **why)
@@ -195,7 +203,9 @@ from_local(const struct bk_date_fields *f, time_t wall, time_t *t,
 	char before[16], after[16];
 	int matches = 0;
 
-	/* The earlier of two matches is stored last. */
+	/* Try the UTC offsets from after and before a possible clock change. If
+	 * both fit, *t ends up as the earlier time, because the offset from
+	 * before the change is tried last. */
 	*t = wall - offsets[0];
 	for (int i = offsets[0] != offsets[1]; i >= 0; i--) {
 		struct tm tm = local_time(wall - offsets[i]);
@@ -211,8 +221,8 @@ from_local(const struct bk_date_fields *f, time_t wall, time_t *t,
 		return (refuse(why,
 		    "is ambiguous: the abbreviation is not that of the local "
 		    "zone at that time; write UTC or an offset such as +01:00"));
-	/* A day has a first moment even if its midnight is repeated or
-	 * skipped. */
+	/* If only a date was given, accept it even if a clock change repeats or
+	 * skips its midnight. *t is then the first moment of that day. */
 	if (matches == 1 || f->hour == -1)
 		return (0);
 	print_offset(before, offsets[0]);
@@ -265,7 +275,9 @@ bk_parse_timestamp(const char *typed, int64_t now_ms, int64_t *ms,
 		*c = (char)tolower((unsigned char)*c);
 	if (bk_date_scan(text, &fields, &date_why) == 0)
 		return (from_fields(&fields, now_ms, ms, why));
-	/* Report the more specific of the two reasons. */
+	/* The text is neither a relative time nor a date. Report the date
+	 * parser's error if it is specific; otherwise keep the error of the
+	 * relative time parser. */
 	if (strcmp(date_why, BK_NOT_A_TIMESTAMP) != 0)
 		*why = date_why;
 	return (-1);

@@ -1,4 +1,4 @@
-/* timestamp_impl.h - the parts of a calendar date and time, as they were typed. */
+/* timestamp_impl.h - the fields of a date and time that the user typed. */
 #ifndef BK_TIMESTAMP_IMPL_H
 #define BK_TIMESTAMP_IMPL_H
 
@@ -13,7 +13,7 @@ struct bk_date_fields {
 	int year, month, day, weekday, hour;
 	int minute, second, ms;
 	bool has_day_word; /* "today", "yesterday" or "tomorrow" was given. */
-	int days_ahead;    /* The distance of that day from today. */
+	int days_ahead;    /* -1 for yesterday, 0 for today, 1 for tomorrow. */
 	bool has_offset;
 	int offset;   /* Seconds east of UTC. */
 	char zone[8]; /* An abbreviation such as "cet", or "". */

@@ -17,8 +17,9 @@ static const char *const weekdays[] = {"sunday", "monday", "tuesday",
     "wednesday", "thursday", "friday", "saturday", NULL};
 static const char *const day_words[] = {"yesterday", "today", "tomorrow", NULL};
 
-/* The scan functions advance `at`. They return false if the text is invalid,
- * and replace `why` if they know a specific reason. */
+/* The state of the scan functions below, which advance `at` through the text.
+ * They return false if the text is invalid, and replace `why` if they know a
+ * specific reason. */
 struct scanner {
 	const char *at;
 	struct bk_date_fields *f;
@@ -87,7 +88,7 @@ take_name(struct scanner *s, const char *const *names)
 	return (-1);
 }
 
-/* Set a field, unless it was already given. */
+/* Set a field to `value`. Returns false if the field was already set. */
 static bool
 set_once(int *field, int value)
 {
@@ -97,8 +98,8 @@ set_once(int *field, int value)
 	return (true);
 }
 
-/* Consume "am" or "pm". Returns the hours that it adds, or -1 if it is
- * absent. */
+/* Consume "am" or "pm". Returns 0 for "am", 12 for "pm", or -1 if neither is
+ * present. */
 static int
 take_half_day(struct scanner *s)
 {
@@ -153,7 +154,8 @@ scan_clock(struct scanner *s, bool compact)
 			    "from 1 to 12"));
 		f->hour = f->hour % 12 + half;
 	}
-	/* RFC 3339 allows a leap second, and ISO 8601 allows 24:00. */
+	/* Check the ranges. Second 60 is accepted because RFC 3339 allows a
+	 * leap second, and 24:00 because ISO 8601 allows it. */
 	if (f->minute > 59 || f->second > 60 || f->hour > 24 ||
 	    (f->hour == 24 && f->minute + f->second + f->ms > 0))
 		return (refuse(s,
@@ -170,7 +172,8 @@ finish_date(struct scanner *s, int year, int month, int day)
 		return (false);
 	if (take_separator(s, "t_:"))
 		return (scan_clock(s, count_digits(s) > 2));
-	/* In "2026-12-24-03:00", the end could be a time of day or a zone. */
+	/* Reject a "-" directly after the date. In "2026-12-24-03:00", the
+	 * "-03:00" could be either a time of day or a UTC offset. */
 	return (*s->at != '-');
 }
 
@@ -279,7 +282,9 @@ scan_zone(struct scanner *s)
 		return (refuse(s,
 		    "has a zone name, which is not supported; set TZ to that "
 		    "name, or write an offset such as +01:00"));
-	/* All abbreviations in common use have this form. */
+	/* Accept one time zone abbreviation of 3 to 5 letters that ends in "t"
+	 * or "k", such as "cet" or "msk". All abbreviations in common use have
+	 * this form. */
 	if (n < 3 || n > 5 || strchr("tk", s->at[n - 1]) == NULL ||
 	    f->zone[0] != '\0')
 		return (false);
@@ -316,7 +321,9 @@ scan_part(struct scanner *s)
 {
 	if (isdigit((unsigned char)*s->at))
 		return (scan_number(s));
-	/* Without a time of day, "today -1" is not meant as a zone. */
+	/* A sign starts a UTC offset. If no time of day was given, reject a
+	 * short offset, because the "-1" in "today -1" is probably not meant as
+	 * a time zone. */
 	if (*s->at == '+' || *s->at == '-')
 		return (s->f->hour != -1 || strlen(s->at) >= strlen("+0100") ?
 			scan_offset(s) :
@@ -324,7 +331,7 @@ scan_part(struct scanner *s)
 	return (scan_word(s));
 }
 
-/* Check that the parts specify one day. */
+/* Return whether the parsed fields identify exactly one day. */
 static bool
 is_complete(struct scanner *s)
 {

@@ -13,7 +13,8 @@ struct bk_metrics {
 	struct bk_buf *out;
 	json_t *object;
 	const char *prefix;
-	const char *name;   /* Name of the current labeled metric. */
+	/* Name of the metric whose labeled values are being reported. */
+	const char *name;
 	const char *suffix; /* Suffix of the metric name, such as "_total". */
 	json_t *each;
 	bool failed;

@@ -4,9 +4,10 @@
  *
  * The program supplies one callback that reports each metric with one call.
  * JSON uses a name such as "adds" unchanged. The text format adds a prefix and
- * the suffix for the metric's type: "bk_bookie_adds_total". Names end in their
- * base unit, bytes or seconds. If a call fails, the rendering function reports
- * that at the end.
+ * the suffix for the metric's type: "bk_bookie_adds_total". The name of a size
+ * ends in "bytes", and the name of a time in "seconds". The calls that report a
+ * metric return no status; if one fails, bk_metrics_text() or bk_metrics_json()
+ * returns the error.
  */
 #ifndef BK_METRICS_H
 #define BK_METRICS_H
@@ -50,8 +51,8 @@ void bk_metrics_info(struct bk_metrics *m, const char *name, const char *help,
     const char *text);
 
 /* Report a gauge or counter with several labeled values. Declare the metric
- * with one of the first two functions, then call bk_metrics_sample() for each
- * value. */
+ * with bk_metrics_labeled_gauge() or bk_metrics_labeled_counter(), then call
+ * bk_metrics_sample() for each value. */
 void bk_metrics_labeled_gauge(struct bk_metrics *m, const char *name,
     const char *help);
 void bk_metrics_labeled_counter(struct bk_metrics *m, const char *name,

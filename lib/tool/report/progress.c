@@ -16,8 +16,8 @@
 
 #define PERIOD (500 * BK_MS)
 #define FIRST_DRAW BK_SECOND /* Delay before the first line is drawn. */
-/* The first part of an operation is left out of the rate calculation, because
- * work often begins with a burst. This is the length of that part. */
+/* The rate calculation ignores this much time at the start of an operation,
+ * because work often begins with a burst. */
 #define WARM_UP (FIRST_DRAW / 2)
 /* Interval between rate samples. A displayed rate is the average over the last
  * one to two intervals. */
@@ -120,8 +120,8 @@ look(struct bk_progress *p)
 
 /* Functions that format a progress line. */
 
-/* Append a label such as "entries stored" with its first word in the
- * singular. */
+/* Append a label with its first word in the singular, so that "entries stored"
+ * becomes "entry stored". */
 static void
 put_singular(struct bk_buf *line, const char *what)
 {
