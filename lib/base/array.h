@@ -16,8 +16,9 @@
 	bk_array_reserve(&(array), &(capacity), (need), BK_ELEMENT_SIZE(array))
 
 /* Make room for one more element in an array of `count` elements. The capacity
- * is not stored but derived from `count`, so only this macro may allocate the
- * array. Elements may be removed. Returns 0, or -1 with errno ENOMEM. */
+ * is not stored but derived from `count`, so the array must be allocated only
+ * with this macro. The caller may remove elements by reducing `count`. Returns
+ * 0, or -1 with errno ENOMEM. */
 #define BK_ARRAY_GROW(array, count) \
 	bk_array_grow(&(array), (count), BK_ELEMENT_SIZE(array))
 

@@ -12,19 +12,21 @@
 #define INTERVAL_MS 1000
 
 struct bk_blocking_task {
-	/* The thread that created the task holds this lock, except in a
-	 * blocking section. */
+	/* The thread that created the task holds this lock, except between
+	 * bk_blocking_begin() and bk_blocking_end(). The helper thread runs the
+	 * task only if it can take the lock. */
 	pthread_mutex_t lock;
 	pthread_t thread;
-	int stop; /* an eventfd that becomes readable to end the thread */
+	int stop; /* An eventfd; writing to it ends the helper thread. */
 	void (*run)(void *arg);
 	void *arg;
 };
 
 static _Thread_local struct bk_blocking_task *current;
 
-/* The helper thread never waits for the lock, so bk_blocking_begin() never has
- * to wake it with a system call. */
+/* The helper thread's main loop: once per interval, run the task if the lock is
+ * free. The helper uses trylock instead of waiting, so the unlock in
+ * bk_blocking_begin() never needs a system call to wake it. */
 static void *
 run_helper(void *arg)
 {

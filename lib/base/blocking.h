@@ -11,16 +11,18 @@
 
 struct bk_blocking_task;
 
-/* Call run(arg) about once a second while the calling thread is in a blocking
- * section. A thread can have one task. Return NULL with errno on failure. */
+/* Create a task that calls run(arg) about once a second while the calling
+ * thread is between bk_blocking_begin() and bk_blocking_end(). A thread can
+ * have only one task. Return NULL with errno on failure. */
 struct bk_blocking_task *bk_blocking_task_new(void (*run)(void *arg),
     void *arg);
 /* Stop the task. Only the thread that created it may call this. Accepts
  * NULL. */
 void bk_blocking_task_free(struct bk_blocking_task *t);
 
-/* Enclose a system call that may block. Sections do not nest. The functions
- * preserve errno, and do nothing on a thread without a task. */
+/* Call bk_blocking_begin() before a system call that may block, and
+ * bk_blocking_end() after it. The pairs must not nest. Both functions preserve
+ * errno, and do nothing if the thread has no periodic task. */
 void bk_blocking_begin(void);
 void bk_blocking_end(void);
 

@@ -14,7 +14,8 @@ void
 bk_cursor_init(struct bk_cursor *c, const void *data, size_t len)
 {
 	c->p = data;
-	/* c->p may be NULL if len is 0, and NULL + 0 is undefined. */
+	/* Avoid adding 0 to c->p, which may be NULL if len is 0. Arithmetic on
+	 * NULL is undefined. */
 	c->end = len > 0 ? c->p + len : c->p;
 	c->failed = false;
 }

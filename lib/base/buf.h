@@ -11,7 +11,8 @@
 #include <string.h>
 
 /* Convert a configured size, which is not negative, to size_t. On a 32-bit
- * system, a size of 2 GiB or more is reduced instead of wrapping around. */
+ * system, a size of 2 GiB or more becomes SIZE_MAX / 2 instead of wrapping
+ * around. */
 static inline size_t
 bk_clamp_size(int64_t size)
 {
@@ -81,7 +82,7 @@ bk_be64_put(uint8_t *p, uint64_t v)
 	bk_be32_put(p + 4, (uint32_t)v);
 }
 
-#define BK_VARINT_MAX 10 /* most bytes in a protobuf varint */
+#define BK_VARINT_MAX 10 /* Maximum bytes in a protobuf varint. */
 
 /* Write a protobuf varint to p, which must have space for BK_VARINT_MAX bytes.
  * Return the number of bytes written. */

@@ -4,8 +4,9 @@
 #define STEPS (UINT64_C(1) << BK_HIST_STEP_BITS)
 
 /* Return the index of the bucket for `value`. Each value below STEPS has its
- * own bucket. Above that, each range from 2^n to 2^(n+1) has STEPS buckets,
- * selected by the bits after the highest 1 bit. */
+ * own bucket. For larger values, each range from 2^n to 2^(n+1) has STEPS
+ * buckets. The bits that follow the value's highest 1 bit select the bucket
+ * within the range. */
 static unsigned
 bucket_of(uint64_t value)
 {

@@ -50,8 +50,8 @@ bk_log_to(bk_log_fn *fn, void *arg)
 	state.arg = arg;
 }
 
-/* Use one write(2) per line, so that the lines of several processes do not
- * interleave. */
+/* Write a log line to standard error with a single write(2), so that the lines
+ * of several processes do not interleave. */
 static void
 to_stderr(enum bk_severity severity, const char *line)
 {
@@ -69,7 +69,7 @@ to_stderr(enum bk_severity severity, const char *line)
 		out[n - 1] = '\n';
 	}
 	bk_blocking_begin();
-	/* A failed write to standard error cannot be reported anywhere. */
+	/* Ignore a failed write, because there is nowhere to report it. */
 	(void)!write(STDERR_FILENO, out, (size_t)n);
 	bk_blocking_end();
 }

@@ -16,12 +16,12 @@ enum bk_severity {
 	BK_LOG_NOTICE, /* Output that the user requested; always shown. */
 	BK_LOG_ERROR,
 	BK_LOG_WARNING,
-	BK_LOG_INFO,  /* shown with -v, and by daemons */
-	BK_LOG_DEBUG, /* shown with -vv */
+	BK_LOG_INFO,  /* Shown by daemons, and by tools with -v. */
+	BK_LOG_DEBUG, /* Shown by daemons with -v, and by tools with -vv. */
 };
 
-/* Receives one complete line of at most 1000 bytes, without control
- * characters. */
+/* A callback that receives one complete log line. The line has at most 1000
+ * bytes and no control characters. */
 typedef void bk_log_fn(void *arg, enum bk_severity severity, const char *line);
 
 /* Set the program name and the most verbose severity that is logged. With

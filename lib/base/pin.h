@@ -19,7 +19,7 @@
 
 struct bk_pins {
 	unsigned count;
-	bool freed; /* True once bk_free_when_unpinned() was called. */
+	bool freed; /* True once bk_free_when_unpinned() has been called. */
 };
 
 static inline void

@@ -17,8 +17,8 @@ enum bk_status {
 	BK_ENOLEDGER, /* The bookie has no data for this ledger. */
 	BK_ENOENTRY,  /* The bookie has the ledger but not the entry. */
 	BK_EBADREQ,   /* The request is malformed. */
-	/* The bookie's storage failed, or it cannot be sure that the entry is
-	 * absent. */
+	/* The bookie's storage failed, or the bookie cannot tell whether it
+	 * ever stored the requested entry. */
 	BK_EIO,
 	BK_EUA,         /* Unauthorized: the master key (password) is wrong. */
 	BK_EBADVERSION, /* The protocol version is not supported. */
@@ -36,14 +36,16 @@ enum bk_status {
 	BK_ESASL,        /* The peer requires SASL or other authentication. */
 	BK_ENOTENOUGH,   /* Too few bookies are available. */
 	BK_ECLOSED,      /* The ledger is closed. */
-	BK_EUNDECIDED,   /* Recovery cannot determine if an entry exists. */
-	BK_EOUTCOME,     /* It is unknown whether the data was stored. */
-	BK_ENOTCLOSED,   /* The ledger is still open. */
-	BK_ESEALED,      /* The data is encrypted, but no key was given. */
-	BK_EPLAIN,       /* A key was given, but the data is not encrypted. */
-	BK_ENOKEY,       /* The encryption key is not in the key file. */
-	/* Decryption failed: the data was modified, or belongs to another entry
-	 * or topic. */
+	/* Ledger recovery cannot determine whether an entry exists, because too
+	 * few bookies gave a definite response. */
+	BK_EUNDECIDED,
+	BK_EOUTCOME,   /* It is unknown whether the data was stored. */
+	BK_ENOTCLOSED, /* The ledger is still open. */
+	BK_ESEALED,    /* The data is encrypted, but no key was given. */
+	BK_EPLAIN,     /* A key was given, but the data is not encrypted. */
+	BK_ENOKEY,     /* The encryption key is not in the key file. */
+	/* Decryption failed: the data was modified, or was encrypted for a
+	 * different entry or topic. */
 	BK_ESEAL,
 
 	/* Results of metadata store operations. */
@@ -62,15 +64,17 @@ enum bk_status {
 	BK_ENEWER,   /* The metadata has a newer format version. */
 
 	/* Local errors. */
-	BK_ENONAME,   /* The named log does not exist. */
-	BK_EHELD,     /* Another writer has locked the named log. */
-	BK_EINVAL,    /* An argument is invalid. */
-	BK_ETOOBIG,   /* A size limit is exceeded. */
-	BK_ENOMEM,    /* A memory allocation failed. */
-	BK_ESYS,      /* A system call failed; see errno. */
-	BK_ENOSPACE,  /* The local disk is full. */
-	BK_EDAMAGE,   /* Data on the local disk is corrupt. */
-	BK_ECONFIG,   /* Mismatch of configuration, disk format or cookie. */
+	BK_ENONAME,  /* The named log does not exist. */
+	BK_EHELD,    /* Another writer has locked the named log. */
+	BK_EINVAL,   /* An argument is invalid. */
+	BK_ETOOBIG,  /* A size limit is exceeded. */
+	BK_ENOMEM,   /* A memory allocation failed. */
+	BK_ESYS,     /* A system call failed; see errno. */
+	BK_ENOSPACE, /* The local disk is full. */
+	BK_EDAMAGE,  /* Data on the local disk is corrupt. */
+	/* The configuration, the disk format or the bookie's cookie (its stored
+	 * identity) is not what was expected. */
+	BK_ECONFIG,
 	BK_ECANCELED, /* The caller canceled the operation. */
 
 	BK_NSTATUS
@@ -83,7 +87,8 @@ const char *bk_status_name(enum bk_status status);
  * without a full stop. An invalid status also has a message. */
 const char *bk_status_text(enum bk_status status);
 
-/* Return the exit status for this result: 0, or 64 to 78. */
+/* Return the exit status for this result: 0 for BK_OK, and otherwise one of the
+ * sysexits.h codes 64 to 78. */
 int bk_status_exit(enum bk_status status);
 
 /* Return whether the status is a bookie's definite statement that it does not

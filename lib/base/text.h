@@ -1,6 +1,6 @@
 /*
- * text.h - the reader for text that people type: configuration, peers, key and
- * topic files. Payloads never pass through it.
+ * text.h - the reader for manually edited text: configuration, peers, key and
+ * topic files. It is never used for the payload of entries or messages.
  *
  * The input is UTF-8, or UTF-16 with a byte order mark. A line ends with LF,
  * CRLF, CR or the end of the input. Blanks include non-breaking and zero-width
@@ -29,8 +29,8 @@ enum bk_comments {
 	BK_COMMENTS_SPACED,
 };
 
-/* The state of a line reader. The caller sets the first four members and zeroes
- * the others. */
+/* The state of a line reader. The caller sets `input`, `more`, `comments` and
+ * `max`, and zeroes all other members. */
 struct bk_text {
 	struct bk_bytes input; /* the bytes that have not been read yet */
 	bool more;             /* True if more data will follow `input`. */
@@ -56,8 +56,9 @@ struct bk_text {
  * when the input is used up, or on failure, which sets t->why. The caller can
  * stop the reader by setting t->why itself. */
 char *bk_text_next(struct bk_text *t);
-/* Like bk_text_next(), but takes the input from a stream. Afterwards, t->more
- * is false if the line has no line ending. */
+/* Like bk_text_next(), but reads the input from a stream. Afterwards, t->more
+ * is false if the returned line was ended by the end of the stream instead of a
+ * line ending. */
 char *bk_text_read(struct bk_text *t, FILE *stream);
 /* Wipes and frees the line buffer. */
 void bk_text_fini(struct bk_text *t);
@@ -91,11 +92,11 @@ char *bk_text_unquote(char *text, const char **why);
  * advanced past the word, any blanks and at most one separator. *found is set
  * to that separator, or to 0. Returns NULL if a quote is not closed. */
 char *bk_text_word(char **rest, const char *separators, char *found);
-/* Splits "name value", "name = value" or "name: value" and returns the name.
- * *value is NULL if the name stands alone. Returns NULL with *why on
- * failure. */
+/* Split "name value", "name = value" or "name: value". Return the name and set
+ * *value, which is NULL if the line has only a name. On a syntax error, return
+ * NULL with a message in *why. */
 char *bk_text_setting(char *line, char **value, const char **why);
-/* Compares names, ignoring letter case, "-" and "_". */
+/* Return whether two names are equal, ignoring letter case, "-" and "_". */
 bool bk_text_same_name(const char *a, const char *b);
 
 #endif

@@ -5,9 +5,9 @@
 
 #define BAD_QUOTES "unbalanced quotes; put one pair around the whole value"
 
-/* Characters that count as blanks. They include Ctrl-Z, which marks the end of
- * a DOS file. They also include the byte order mark, which can appear in the
- * middle of the text if files were concatenated. */
+/* Characters that count as blanks. The list includes Ctrl-Z, which marks the
+ * end of a DOS file. It also includes the byte order mark, which can appear in
+ * the middle of the text if files were concatenated. */
 static const char *const blanks[] = {" ", "\t", "\r", "\n", "\f", "\x1a",
     u8"\u00a0", u8"\u2002", u8"\u2003", u8"\u2007", u8"\u2009", u8"\u200b",
     u8"\u202f", u8"\u3000", u8"\ufeff", NULL};
@@ -33,7 +33,8 @@ quote_length(const char *text)
 	return (match(text, double_quotes) + match(text, single_quotes));
 }
 
-/* Finds the quote that closes the one at the start of text, or returns NULL. */
+/* `text` starts with an opening quote. Return a pointer to the matching closing
+ * quote, or NULL if there is none. */
 static char *
 closing_quote(char *text)
 {

@@ -9,7 +9,8 @@
 
 #include <endian.h>
 
-/* Combine the low seven bits of each byte of a little-endian word. */
+/* Decode up to eight varint bytes that were loaded as the little-endian word
+ * `w`, by concatenating the low seven bits of each byte. */
 static inline uint64_t
 bk_varint_pack(uint64_t w)
 {
@@ -21,8 +22,9 @@ bk_varint_pack(uint64_t w)
 	    (w & UINT64_C(0x0fffffff00000000)) >> 4);
 }
 
-/* Decode the varint at p, which must end before `end`, into *v. Return the
- * position after it, or NULL if it is malformed or p is NULL. */
+/* Decode the varint at p into *v, without reading at or beyond `end`. Return
+ * the position after the varint, or NULL if the varint is malformed or p is
+ * NULL. */
 static inline __attribute__((always_inline)) const uint8_t *
 bk_varint_get(const uint8_t *p, const uint8_t *end, uint64_t *v)
 {
@@ -35,8 +37,9 @@ bk_varint_get(const uint8_t *p, const uint8_t *end, uint64_t *v)
 	if (end - p >= 8) {
 		memcpy(&word, p, sizeof(word));
 		word = le64toh(word);
-		/* Branches for short values let the CPU run ahead to the next
-		 * field before it has loaded this one. */
+		/* Handle varints of one and two bytes with separate branches.
+		 * The CPU can then predict where the next field starts, without
+		 * waiting for `word` to be loaded. */
 		if ((word & 0x80) == 0) {
 			*v = word & 0x7f;
 			return (p + 1);
@@ -66,8 +69,9 @@ bk_varint_size(uint64_t v)
 	return ((size_t)(640 - 9 * __builtin_clzll(v | 1)) / 64);
 }
 
-/* Encode a varint at p, and return the position after it. This may overwrite up
- * to BK_VARINT_SLACK more bytes. */
+/* Encode a varint at p, and return the position after it. bk_varint_store() may
+ * also overwrite up to BK_VARINT_SLACK bytes after the varint, so the buffer
+ * must have space for them. */
 #define BK_VARINT_SLACK 6
 static inline __attribute__((always_inline)) uint8_t *
 bk_varint_store(uint8_t *p, uint64_t v)
