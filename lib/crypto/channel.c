@@ -5,8 +5,9 @@
  * Each side therefore sends its Ed25519 key as the Noise payload, and the
  * receiver checks that the X25519 key derives from it.
  *
- * Each stream starts with libsodium's header and an empty batch, so that a
- * modified header is detected immediately.
+ * Each encrypted stream starts with libsodium's header and an empty encrypted
+ * message. The receiver decrypts that message at once, and so detects a
+ * modified header during the handshake.
  */
 #include "crypto/channel.h"
 
@@ -43,7 +44,7 @@ struct bk_channel {
 	/* True once the Noise handshake is complete and its state is wiped. */
 	bool noise_done;
 	bool can_send, can_receive;
-	bool has_failed; /* An error made the channel unusable. */
+	bool has_failed; /* True once an error has made the channel unusable. */
 };
 
 struct bk_channel *

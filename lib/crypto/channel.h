@@ -12,15 +12,15 @@
  *	137: message 2, stream start  ->
  *	                              <-   41: stream start
  *
- * Each side may send batches of data after its second message. Each direction
- * is a libsodium secretstream, so a modified, missing, repeated or reordered
- * batch is detected and ends the channel. The key changes every
- * BK_CHANNEL_REKEY bytes.
+ * Each side may send data once it has sent its second handshake message. Data
+ * is sent in encrypted blocks, called batches. Each direction is a libsodium
+ * secretstream, so a modified, missing, repeated or reordered batch is detected
+ * and ends the channel. The key changes every BK_CHANNEL_REKEY bytes.
  *
  * The initiator first calls bk_channel_handshake() with an empty message. Both
  * sides then call it for each message received and send its output, if any.
- * Once bk_channel_peer() returns a key, the caller must check that it trusts
- * that key.
+ * Once bk_channel_peer() returns a key, the caller must check that the key
+ * belongs to a trusted peer.
  */
 #ifndef BK_CHANNEL_H
 #define BK_CHANNEL_H
@@ -32,14 +32,17 @@
 
 /* Maximum plaintext bytes in a batch (one encrypted block). */
 #define BK_BATCH_MAX 65536
-/* Size of the header of an encrypted block (batch): a 4-byte length and the
- * byte that libsodium's secretstream uses for the message type. */
+/* Size of the header of an encrypted block (batch). The header holds a 4-byte
+ * length, and one byte that libsodium's secretstream uses for the message
+ * type. */
 #define BK_BATCH_HEAD 5
-#define BK_BATCH_TAIL 16 /* Trailer: the authentication tag. */
+/* Size of the authentication tag that ends an encrypted block. */
+#define BK_BATCH_TAIL 16
 /* Maximum size of an encrypted block (batch), without its length prefix. */
 #define BK_BATCH_CIPHERTEXT_MAX (BK_BATCH_MAX + 17)
 
-/* The key is replaced after it has encrypted this many bytes. */
+/* A channel replaces its sending key after encrypting this many bytes with
+ * it. */
 #define BK_CHANNEL_REKEY ((uint64_t)64 << 20)
 
 struct bk_channel;
@@ -67,9 +70,10 @@ const uint8_t *bk_channel_peer(const struct bk_channel *c);
 bool bk_channel_can_send(const struct bk_channel *c);
 bool bk_channel_can_receive(const struct bk_channel *c);
 
-/* Encrypt 1 to BK_BATCH_MAX bytes in place. The plaintext must start at batch +
- * BK_BATCH_HEAD and be followed by BK_BATCH_TAIL free bytes. Returns the size
- * of the complete batch to send. */
+/* Encrypt `len` bytes, from 1 to BK_BATCH_MAX, in place in the buffer `batch`.
+ * The plaintext must start at batch + BK_BATCH_HEAD and be followed by
+ * BK_BATCH_TAIL free bytes. Returns the number of bytes to send, including the
+ * header and the authentication tag. */
 size_t bk_channel_encrypt(struct bk_channel *c, uint8_t *batch, size_t len);
 /* Decrypt in place one block from bk_channel_encrypt(), given without its
  * length prefix. Returns BK_OK, or BK_EPROTO if the block was modified or is

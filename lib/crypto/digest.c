@@ -117,14 +117,16 @@ hmac_sha1(const uint8_t key[BK_KEY_SIZE], struct bk_bytes head,
 	SHA1Final(out, &ctx);
 }
 
-/* ISA-L's crc32_iscsi() leaves the initial and final inversion of CRC32C to the
- * caller. */
+/* Compute the CRC32C of `head` followed by `tail`. crc32_iscsi(), from the
+ * ISA-L library, does not invert the initial and final CRC values, so that is
+ * done here. */
 static uint32_t
 crc32c(struct bk_bytes head, struct bk_bytes tail)
 {
 	uint32_t crc;
 
-	/* crc32_iscsi() lacks const, but does not modify the data. */
+	/* The casts drop const. That is safe, because crc32_iscsi() does not
+	 * modify the data. */
 	crc = crc32_iscsi((unsigned char *)(uintptr_t)head.data, (int)head.len,
 	    0xffffffff);
 	crc = crc32_iscsi((unsigned char *)(uintptr_t)tail.data, (int)tail.len,

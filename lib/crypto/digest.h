@@ -24,32 +24,36 @@ enum bk_digest_type {
 	BK_DIGEST_DUMMY = 4,
 };
 
-#define BK_KEY_SIZE 20     /* Size of a master key or MAC key (SHA-1). */
-#define BK_ENTRY_HEADER 32 /* bytes before the digest */
-#define BK_DIGEST_MAX 20   /* Size of the largest digest. */
+#define BK_KEY_SIZE 20 /* Size of a master key or MAC key (SHA-1). */
+/* Size of an entry's header, which precedes the digest. */
+#define BK_ENTRY_HEADER 32
+#define BK_DIGEST_MAX 20 /* Size of the largest digest. */
 #define BK_ENTRY_OVERHEAD_MAX (BK_ENTRY_HEADER + BK_DIGEST_MAX)
 #define BK_LAC_PACKET_MAX (16 + BK_DIGEST_MAX)
 
-/* Frame limits of the bookie protocol, including the length prefix. The setting
- * max-frame-size selects the limit. Its minimum is the default of Apache
- * BookKeeper, and its default is that of Apache Pulsar. */
+/* Size limits for a frame of the bookie protocol, including the length prefix.
+ * The setting max-frame-size chooses a limit from BK_FRAME_MIN to BK_FRAME_MAX.
+ * BK_FRAME_MIN is Apache BookKeeper's default limit, and BK_FRAME_DEFAULT is
+ * Apache Pulsar's. */
 #define BK_FRAME_MIN 5242880
 #define BK_FRAME_DEFAULT 5253120
 #define BK_FRAME_MAX (128 * 1024 * 1024)
-/* The bytes that a v2 add or read response adds to an entry. A bookie accepts
- * every entry whose v2 frame is within the limit, as Apache's bookie does. */
+/* How many bytes longer than its entry an add request or a read response is in
+ * protocol v2. Like Apache's bookie, our bookie accepts an entry if its size
+ * plus this overhead is within max-frame-size. */
 #define BK_V2_OVERHEAD 28
-/* Bytes by which a frame may exceed the limit, so that the largest entry also
- * fits in the longer frames of protocol v3. */
+/* How many bytes a frame may exceed max-frame-size by. Protocol v3 has more
+ * overhead than v2, and needs this slack to carry the largest allowed entry. */
 #define BK_FRAME_SLACK 1024
-/* The largest entry that the storage formats hold. It does not depend on the
- * setting, so that stored entries stay readable if the setting is lowered. */
+/* The largest entry that the storage formats can hold. This limit does not
+ * depend on max-frame-size, so that stored entries stay readable if that
+ * setting is lowered. */
 #define BK_ENTRY_MAX (BK_FRAME_MAX - BK_V2_OVERHEAD)
 /* The largest entry that Apache's client can read with its default settings. A
  * v3 read response adds at most 80 bytes to an entry. */
 #define BK_PORTABLE_ENTRY_MAX (BK_FRAME_MIN - 80)
-/* The largest payload that our writers accept. It fits into a portable entry
- * with any digest type. */
+/* The largest payload that our writers accept. With the header and any type of
+ * digest added, the entry is still small enough for Apache's client to read. */
 #define BK_PAYLOAD_MAX (BK_PORTABLE_ENTRY_MAX - BK_ENTRY_OVERHEAD_MAX)
 
 /* The digest settings of one ledger. The struct may be copied. */
@@ -64,7 +68,8 @@ struct bk_entry_header {
 	int64_t ledger_id;
 	int64_t entry_id;
 	int64_t lac;
-	int64_t length; /* Total payload bytes from entry 0 to this one. */
+	/* Total payload bytes in the ledger, up to and including this entry. */
+	int64_t length;
 };
 
 /* Parse "crc32c", "crc32", "hmac", "mac" or "dummy", ignoring case. Returns 0,
@@ -99,8 +104,10 @@ enum bk_status bk_entry_verify(const struct bk_digester *d,
     struct bk_bytes entry, int64_t ledger_id, int64_t entry_id,
     struct bk_entry_header *h, struct bk_bytes *payload);
 
-/* bk_lac_encode() writes an explicit LAC packet and returns its size.
- * bk_lac_verify() checks such a packet and returns BK_OK or BK_EDIGEST. */
+/* An explicit LAC packet carries a ledger's last add confirmed entry id, for
+ * when the writer has no new entry to send it in. bk_lac_encode() writes such a
+ * packet and returns its size. bk_lac_verify() checks the packet and returns
+ * BK_OK or BK_EDIGEST. */
 size_t bk_lac_encode(const struct bk_digester *d, int64_t ledger_id,
     int64_t lac, uint8_t out[BK_LAC_PACKET_MAX]);
 enum bk_status bk_lac_verify(const struct bk_digester *d,

@@ -63,7 +63,8 @@ encrypt_data(struct bk_keyring *s, struct bk_bytes ad, struct bk_bytes text,
 	    k->secret);
 }
 
-/* Key ids have only 32 bits and can collide, so try every key with the id. */
+/* Decrypt data with the key whose id it carries. Key ids have only 32 bits and
+ * can collide, so try every key that has this id. */
 static enum bk_status
 decrypt_data(struct bk_keyring *s, struct bk_bytes ad,
     struct bk_bytes ciphertext, struct bk_bytes *text)

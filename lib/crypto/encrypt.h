@@ -8,7 +8,7 @@
  *
  * The cipher is libsodium's XChaCha20-Poly1305. A nonce is a sender id of 16
  * random bytes, chosen once per run, followed by a counter. Nonces are
- * therefore unique and cost no system call.
+ * therefore unique, and generating a nonce needs no system call.
  *
  * These functions do no I/O. The caller must have called sodium_init().
  */
@@ -21,7 +21,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define BK_ENCRYPT_OVERHEAD 45 /* Bytes that encryption adds. */
+#define BK_ENCRYPT_OVERHEAD 45 /* Bytes that encryption adds to a payload. */
 #define BK_ENCRYPT_KEY_SIZE 32
 #define BK_ENCRYPT_SENDER_SIZE 16
 #define BK_KEYRING_MAX 64 /* Maximum number of keys in a key file. */
@@ -44,7 +44,8 @@ struct bk_keyring {
 	uint8_t sender[BK_ENCRYPT_SENDER_SIZE];
 	uint64_t number;     /* Counter part of the last nonce. */
 	uint32_t missing_id; /* After BK_ENOKEY, the id of the missing key. */
-	/* Holds the last plaintext or ciphertext returned. */
+	/* The result of the last call that returned a plaintext or
+	 * ciphertext. */
 	struct bk_buf text;
 	struct bk_buf ad;
 };

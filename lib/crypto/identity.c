@@ -66,7 +66,8 @@ bk_public_key_parse(const char *text, uint8_t key[BK_PUBLIC_KEY])
 {
 	uint8_t exchange[BK_NOISE_KEY];
 
-	/* The conversion fails if the key is not a point on the curve. */
+	/* Validate the key by converting it to X25519. The conversion fails if
+	 * the key is not a point on the curve. */
 	return (parse(text, key) == 0 &&
 		    crypto_sign_ed25519_pk_to_curve25519(exchange, key) == 0 ?
 		0 :

@@ -18,7 +18,8 @@
 
 struct bk_identity {
 	uint8_t public[BK_PUBLIC_KEY];
-	struct bk_noise_pair exchange; /* The key pair converted to X25519. */
+	/* The same key pair converted to X25519, for the Noise handshake. */
+	struct bk_noise_pair exchange;
 };
 
 /* Derive an identity from a 32-byte secret seed (RFC 8032). */
@@ -33,10 +34,10 @@ enum bk_status bk_identity_create(const char *path, struct bk_identity *id);
  * have access to the file, or BK_ECONFIG if it contains no valid key. */
 enum bk_status bk_identity_read(const char *path, struct bk_identity *id);
 
-/* Check whether an open file of secrets is exposed to other users, as ssh does.
- * Returns the file's mode if this user owns the file and others have access,
- * and 0 otherwise. A file with another owner, such as a systemd credential,
- * always passes. */
+/* Check, as ssh does, whether other users can access an open file that holds
+ * secrets. Returns the file's mode if this user owns the file and the mode
+ * gives access to the group or to others. Otherwise returns 0, so a file with
+ * another owner, such as a systemd credential, is always accepted. */
 unsigned bk_secret_exposed(int fd);
 
 void bk_public_key_print(const uint8_t key[BK_PUBLIC_KEY],

@@ -59,8 +59,9 @@ derive(const uint8_t chain[HASH], const uint8_t *data, size_t len,
 	sodium_memzero(block, sizeof(block));
 }
 
-/* Mix a Diffie-Hellman result into the keys. Returns -1 if the peer's key is a
- * low-order point, which would make the result predictable. */
+/* Compute the Diffie-Hellman result of `secret` and the peer's key `public`,
+ * and derive a new chaining key and encryption key from it. Returns -1 if the
+ * peer's key is a low-order point, which would make the result predictable. */
 static int
 mix_key(struct bk_noise *n, const uint8_t *secret, const uint8_t *public)
 {
@@ -76,7 +77,8 @@ mix_key(struct bk_noise *n, const uint8_t *secret, const uint8_t *public)
 	return (r);
 }
 
-/* A nonce is 32 zero bits followed by the little-endian counter. */
+/* Build the next nonce, which is 32 zero bits followed by the little-endian
+ * counter, and increment the counter. */
 static void
 next_nonce(struct bk_noise *n, uint8_t nonce[12])
 {

@@ -20,7 +20,8 @@
 #include <stdint.h>
 
 #define BK_NOISE_KEY 32
-#define BK_NOISE_EXTRA 96 /* Maximum overhead of a message, in bytes. */
+/* Maximum bytes that a handshake message adds to its payload. */
+#define BK_NOISE_EXTRA 96
 
 struct bk_noise_pair {
 	uint8_t secret[BK_NOISE_KEY];
@@ -28,8 +29,10 @@ struct bk_noise_pair {
 };
 
 struct bk_noise {
-	uint8_t hash[BK_NOISE_KEY];  /* Hash of the transcript so far. */
-	uint8_t chain[BK_NOISE_KEY]; /* The chaining key. */
+	/* Hash of all handshake data sent and received so far. */
+	uint8_t hash[BK_NOISE_KEY];
+	/* Noise's chaining key, from which the encryption keys are derived. */
+	uint8_t chain[BK_NOISE_KEY];
 	uint8_t key[BK_NOISE_KEY];
 	uint64_t nonce;
 	bool has_key;
@@ -41,7 +44,8 @@ struct bk_noise {
 	uint8_t peer_ephemeral[BK_NOISE_KEY];
 };
 
-/* Start a handshake. It succeeds only if both sides use the same prologue. */
+/* Start a handshake. `prologue` is data that is not sent but must be identical
+ * on both sides, or the handshake fails. */
 void bk_noise_init(struct bk_noise *n, bool initiator,
     const struct bk_noise_pair *own, struct bk_bytes prologue);
 /* Wipe the handshake state from memory. */

@@ -9,11 +9,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define NAME_MAX_BYTES 1000 /* Longest topic name; log names are shorter. */
+/* Maximum length of a topic name. The limit for named logs is lower. */
+#define NAME_MAX_BYTES 1000
 
 struct bk_grant {
 	enum bk_right right;
-	char *pattern; /* NULL matches any name. */
+	/* Shell pattern for topic or log names; NULL matches any name. */
+	char *pattern;
 };
 
 static const char *const right_names[BK_NRIGHTS] = {

@@ -35,8 +35,9 @@ struct bk_rights {
 	size_t n;
 };
 
-/* Parse a list of rights, modifying text. Returns 0, or -1 with errno. EINVAL
- * means an unknown right, or a pattern on a right that takes none. */
+/* Parse a list of rights, modifying `text`. Returns 0, or -1 with errno. EINVAL
+ * means that a right is unknown, or that "admin" or "relay" was given a name
+ * pattern. */
 int bk_rights_parse(struct bk_rights *r, char *text);
 void bk_rights_fini(struct bk_rights *r);
 /* Return whether r grants a right for the topic or named log `name`. If `name`
@@ -47,8 +48,8 @@ bool bk_rights_allow(const struct bk_rights *r, enum bk_right right,
 /* Return whether r contains a grant of `right` that is limited to a name
  * pattern, such as "read=logs-*". */
 bool bk_rights_by_name(const struct bk_rights *r, enum bk_right right);
-/* Return the name pattern of the grant of `right` with this index, counting only
- * the grants of that right that have a pattern. Return NULL after the last. */
+/* Iterate over the name patterns for which r grants `right`. Return the pattern
+ * with this index, counting from 0, or NULL if there are no more patterns. */
 const char *bk_rights_pattern(const struct bk_rights *r, enum bk_right right,
     size_t index);
 /* Return whether `name` equals `pattern` or matches it as a shell pattern. The

@@ -11,9 +11,12 @@
 #include <string.h>
 
 #define LIBRARY "libssl.so." OPENSSL_MSTR(OPENSSL_SHLIB_VERSION)
-#define NAME_SIZE 258 /* A common name has at most 64 UTF-8 characters. */
+/* Buffer size for a certificate's common name, which has at most 64 characters
+ * of up to 4 bytes each. */
+#define NAME_SIZE 258
 
-/* The OpenSSL functions that this file calls, through the table `ssl`. */
+/* The OpenSSL functions that this file uses. They are looked up with dlsym()
+ * and called through the pointers in the struct `ssl`. */
 /* clang-format off */
 #define FUNCTIONS(F) \
 	F(BIO_get_data) F(BIO_meth_new) F(BIO_meth_set_ctrl) \
@@ -42,7 +45,8 @@ static struct {
 	FUNCTIONS(POINTER)
 } ssl;
 
-/* Connects OpenSSL to a session's buffers. NULL until the library is loaded. */
+/* The BIO method through which OpenSSL reads and writes a session's buffers.
+ * NULL until the library is loaded. */
 static BIO_METHOD *buffers;
 
 struct bk_tls {
@@ -52,12 +56,15 @@ struct bk_tls {
 
 struct bk_tls_session {
 	SSL *ssl;
-	struct bk_cursor input; /* Valid during bk_tls_read(). */
+	/* Received bytes that OpenSSL has not read yet. Valid only during
+	 * bk_tls_read(). */
+	struct bk_cursor input;
 	struct bk_buf *out;
 	char *host;     /* The host that a client expects; NULL in a server. */
-	bool has_input; /* The peer has sent at least one byte. */
-	bool is_open;   /* The handshake is complete. */
-	/* Output was lost, so no later output may be sent. */
+	bool has_input; /* True once the peer has sent a byte. */
+	bool is_open;   /* True once the handshake is complete. */
+	/* True once a write has failed. Later writes must fail too, or the peer
+	 * would receive a stream with a gap. */
 	bool write_failed;
 	char peer_name[NAME_SIZE];
 };
@@ -121,7 +128,7 @@ buffers_control(BIO *bio, int command, long number, void *pointer)
 	return (command == BIO_CTRL_FLUSH);
 }
 
-/* The functions below load the library and the files. */
+/* The functions below load OpenSSL and the PEM files. */
 
 static int
 load_library(char why[BK_TLS_WHY])
@@ -192,12 +199,14 @@ load_files(SSL_CTX *context, const struct bk_tls_config *c,
 static void
 set_protocol(SSL_CTX *context)
 {
-	/* The system's OpenSSL configuration may set a higher minimum. */
+	/* Require at least TLS 1.2, but keep a higher minimum version if the
+	 * system's OpenSSL configuration sets one. */
 	if (ssl.SSL_CTX_ctrl(context, SSL_CTRL_GET_MIN_PROTO_VERSION, 0, NULL) <
 	    TLS1_2_VERSION)
 		(void)ssl.SSL_CTX_ctrl(context, SSL_CTRL_SET_MIN_PROTO_VERSION,
 		    TLS1_2_VERSION, NULL);
-	/* Disable resumption, so that every connection verifies its peer. */
+	/* Disable TLS session resumption, so that every connection verifies the
+	 * peer's certificate. */
 	(void)ssl.SSL_CTX_set_options(context,
 	    SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION);
 	(void)ssl.SSL_CTX_set_num_tickets(context, 0);
@@ -205,7 +214,8 @@ set_protocol(SSL_CTX *context)
 	    SSL_SESS_CACHE_OFF, NULL);
 	(void)ssl.SSL_CTX_ctrl(context, SSL_CTRL_MODE, SSL_MODE_RELEASE_BUFFERS,
 	    NULL);
-	/* Like Java, trust a listed CA even if it is not a root. */
+	/* Like Java's TLS library, trust a CA from the CA file even if it is an
+	 * intermediate CA and not a root. */
 	(void)ssl.X509_VERIFY_PARAM_set_flags(ssl.SSL_CTX_get0_param(context),
 	    X509_V_FLAG_PARTIAL_CHAIN);
 }
@@ -288,7 +298,7 @@ bk_tls_check_dates(const struct bk_tls *tls, char why[BK_TLS_WHY])
 	return (0);
 }
 
-/* The functions below implement sessions. */
+/* The functions below implement TLS sessions. */
 
 static struct bk_tls_session *
 session_new(struct bk_tls *tls, int verify, struct bk_buf *out)
@@ -313,7 +323,8 @@ bk_tls_connect(struct bk_tls *tls, const char *host, struct bk_buf *out)
 {
 	struct bk_tls_session *s = session_new(tls, SSL_VERIFY_PEER, out);
 
-	/* OpenSSL would accept every host if the name were empty. */
+	/* Reject an empty host name, because OpenSSL would then accept a
+	 * certificate for any host. */
 	if (s == NULL || *host == '\0' || (s->host = strdup(host)) == NULL ||
 	    ssl.SSL_set1_host(s->ssl, host) != 1) {
 		bk_tls_free(s);
@@ -348,8 +359,9 @@ bk_tls_free(struct bk_tls_session *s)
 	free(s);
 }
 
-/* Save the peer's common name. A name that is too long or contains a NUL is
- * ignored, because its first part could match another peer's name. */
+/* Save the common name from the peer's certificate. Ignore a name that is too
+ * long or contains a NUL, because the truncated name could match another peer's
+ * name. */
 static void
 save_peer_name(struct bk_tls_session *s)
 {
@@ -391,7 +403,8 @@ explain_failure(const struct bk_tls_session *s, char why[BK_TLS_WHY])
 		return (fail(why,
 		    "the peer sent no TLS certificate, which --tls-client-auth "
 		    "requires"));
-	/* Codes at or above this offset report an alert from the peer. */
+	/* OpenSSL reports a TLS alert from the peer as a reason code of
+	 * SSL_AD_REASON_OFFSET or higher. */
 	if (code >= SSL_AD_REASON_OFFSET)
 		return (fail(why,
 		    "the peer refused the TLS connection (%s); check "
@@ -422,8 +435,9 @@ bk_tls_read(struct bk_tls_session *s, struct bk_bytes input,
 		if ((n = ssl.SSL_read(s->ssl, to, BK_TLS_RECORD)) > 0)
 			bk_buf_commit(plain, (size_t)n);
 	} while (n > 0);
-	/* The peer's closing alert needs no action, because the end of the TCP
-	 * stream follows it. */
+	/* SSL_ERROR_ZERO_RETURN means that the peer sent close_notify. Ignore
+	 * it, because the end of the TCP stream follows and ends the
+	 * connection. */
 	error = ssl.SSL_get_error(s->ssl, n);
 	if (error != SSL_ERROR_WANT_READ && error != SSL_ERROR_ZERO_RETURN)
 		return (explain_failure(s, why));

@@ -18,25 +18,30 @@
 /* The --tls-* settings. The files are in PEM format, and each may be NULL. */
 struct bk_tls_config {
 	const char *cert; /* This program's certificate chain. */
-	const char *key;  /* Its private key; by default in the `cert` file. */
-	/* The trusted CAs. By default, a client trusts the system's CAs, and a
-	 * server trusts no client certificate. */
+	/* The certificate's private key. If NULL, the key is read from the
+	 * `cert` file. */
+	const char *key;
+	/* The file of trusted CAs. If NULL, a client trusts the system's CAs,
+	 * and a server trusts no client certificate. */
 	const char *ca;
-	bool only; /* A server refuses unencrypted connections. */
-	/* A server also refuses TLS clients that have no valid certificate. */
+	bool only; /* If true, a server refuses unencrypted connections. */
+	/* If true, a server refuses TLS clients that have no valid
+	 * certificate. */
 	bool client_auth;
 };
 
 struct bk_tls;
 struct bk_tls_session;
 
-/* Return whether any setting is present. */
+/* Return whether any --tls-* setting was given. */
 bool bk_tls_is_configured(const struct bk_tls_config *config);
-/* Read the files. Returns NULL with a message in `why` if a file is invalid or
- * the settings are incomplete. *config is copied, but its strings are not. */
+/* Load the certificate, key and CA files that `config` names. Returns NULL with
+ * a message in `why` if a file is invalid or the settings are incomplete.
+ * *config is copied, but its strings are not. */
 struct bk_tls *bk_tls_open(const struct bk_tls_config *config,
     char why[BK_TLS_WHY]);
-/* Free tls, which may be NULL. Its sessions remain usable. */
+/* Free `tls`, which may be NULL. Sessions that were created from it remain
+ * usable. */
 void bk_tls_close(struct bk_tls *tls);
 const struct bk_tls_config *bk_tls_config(const struct bk_tls *tls);
 /* Return -1 with a message in `why` if this program's certificate has expired or
@@ -44,12 +49,13 @@ const struct bk_tls_config *bk_tls_config(const struct bk_tls *tls);
 int bk_tls_check_dates(const struct bk_tls *tls, char why[BK_TLS_WHY]);
 
 /*
- * Create a session, or return NULL on failure. The session appends all bytes
- * for the peer to *out. The first bk_tls_read() starts the handshake.
+ * Create a client session (bk_tls_connect) or a server session (bk_tls_accept),
+ * or return NULL on failure. The session appends the bytes that must be sent to
+ * the peer to *out. The first bk_tls_read() starts the handshake.
  *
- * A client accepts only a certificate for `host`, a name or an IP address. If
- * wants_name is true, a server asks for a client certificate even if it does
- * not require one.
+ * A client accepts only a certificate for `host`, which is a host name or an IP
+ * address. If wants_name is true, a server asks for a client certificate even
+ * if it does not require one.
  */
 struct bk_tls_session *bk_tls_connect(struct bk_tls *tls, const char *host,
     struct bk_buf *out);
@@ -63,7 +69,8 @@ void bk_tls_free(struct bk_tls_session *s);
  * buffer may hold an alert for the peer, and s may only be freed. */
 int bk_tls_read(struct bk_tls_session *s, struct bk_bytes input,
     struct bk_buf *plain, char why[BK_TLS_WHY]);
-/* Return whether the session holds an incomplete record. */
+/* Return whether the session has received only part of a TLS record and is
+ * waiting for the remainder. */
 bool bk_tls_has_partial(const struct bk_tls_session *s);
 /* Return the common name (CN) in the peer's verified certificate, or "" if
  * there is none. Returns NULL until the handshake is complete. */
@@ -72,7 +79,8 @@ const char *bk_tls_peer_name(const struct bk_tls_session *s);
 /* Encrypt data, which must not be empty, after the handshake. Returns 0, or -1
  * with errno. */
 int bk_tls_write(struct bk_tls_session *s, struct bk_bytes data);
-/* Append the alert that announces the end of the output. */
+/* Append a TLS close_notify alert to the output buffer, to tell the peer that
+ * no more data follows. */
 void bk_tls_shutdown(struct bk_tls_session *s);
 
 #endif

@@ -82,8 +82,8 @@ parse_peer(char **rest, const char *separators, struct bk_peer_line *line)
 	return (name);
 }
 
-/* Parse one line and append it to l. Returns 0, or -1 with errno. For EINVAL,
- * *missing describes the expected syntax. */
+/* Parse one line of the peers file and append it to l. Returns 0, or -1 with
+ * errno. If errno is EINVAL, *missing describes the expected syntax. */
 static int
 parse_line(struct lines *l, char *rest, const char **missing)
 {
@@ -93,8 +93,9 @@ parse_line(struct lines *l, char *rest, const char **missing)
 
 	if (copy == NULL)
 		return (-1);
-	/* Treat "=" as a separator only if a key follows it. A name may itself
-	 * contain "=", as in "CN=web1". */
+	/* Try parsing a copy of the line as "NAME=KEY", and treat "=" as a
+	 * separator only if that works. A name may itself contain "=", as in
+	 * "CN=web1". */
 	separators = parse_peer(&at, "=", &line) != NULL ? "=" : "";
 	free(copy);
 	*missing = "expected NAME followed by a public key, 'plain' or 'tls'";
@@ -223,8 +224,10 @@ bk_trust_use_tls(struct bk_trust *t, const struct bk_tls_config *config,
 		return (0);
 	if ((fresh = bk_tls_open(config, why)) == NULL)
 		return (-1);
-	/* Never replace a valid certificate with one that every peer rejects.
-	 * If both are invalid, go on, so that the peers file can be reloaded. */
+	/* Do not replace a valid certificate with one that has expired or is
+	 * not yet valid, because every peer would reject it. If the old
+	 * certificate is invalid too, accept the new one, so that the reload of
+	 * the peers file does not fail. */
 	if (t->tls != NULL && bk_tls_check_dates(t->tls, why) == 0 &&
 	    bk_tls_check_dates(fresh, why) == -1) {
 		bk_tls_close(fresh);

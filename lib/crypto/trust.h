@@ -10,7 +10,7 @@
  * peer's public key. Several lines may give different keys for one name, which
  * allows key rotation. "plain" permits unencrypted connections to or from the
  * peer, but a connection to a peer that has a key is always encrypted. "tls"
- * permits TLS connections to the bookie NAME, and from a client whose
+ * permits TLS connections to the bookie NAME. It also admits a TLS client whose
  * certificate has the common name NAME. rights.h describes RIGHT. "#" starts a
  * comment.
  */
@@ -35,15 +35,16 @@ struct bk_peer_line {
 
 /*
  * Read the key file and the peers file; either path may be NULL. Without a key
- * file, a temporary key pair is generated, which is enough to learn a peer's
- * key in a handshake. A key file is required if the peers file lists public
- * keys. Returns NULL, with a message in `why`, if a file is missing or invalid.
+ * file, a temporary key pair is generated, so that the program can still
+ * perform a handshake to learn a peer's public key. A key file is required if
+ * the peers file lists public keys. Returns NULL, with a message in `why`, if a
+ * file is missing or invalid.
  */
 #define BK_TRUST_WHY BK_TLS_WHY
 struct bk_trust *bk_trust_open(const char *key_file, const char *peers_file,
     char why[BK_TRUST_WHY]);
-/* Enable TLS if `config` has any setting. Call this at most once, before any
- * connection uses t. Returns 0, or -1 with a message in `why`. */
+/* Enable TLS if `config` contains any --tls-* setting. Call this at most once,
+ * before any connection uses t. Returns 0, or -1 with a message in `why`. */
 int bk_trust_use_tls(struct bk_trust *t, const struct bk_tls_config *config,
     char why[BK_TRUST_WHY]);
 /* Reload the peers file and the TLS files. Returns 0, or -1 with a message in
@@ -77,9 +78,9 @@ const char *bk_trust_file(const struct bk_trust *t);
 /* Return the TLS state, valid until the next reload, or NULL if TLS is off. */
 struct bk_tls *bk_trust_tls(const struct bk_trust *t);
 
-/* How to connect to a peer, according to the peers file. The file may omit the
- * peer, allow an unencrypted connection, or list a key and so require
- * encryption. "tls" lines are not considered. */
+/* How to connect to a peer, according to the peers file: the peer is not
+ * listed, is listed as "plain" (unencrypted), or is listed with a key, which
+ * requires encryption. Lines of the kind "tls" are ignored here. */
 enum bk_transport {
 	BK_TRANSPORT_UNLISTED,
 	BK_TRANSPORT_PLAIN,
