@@ -1,10 +1,11 @@
 /*
  * advertise.c - chooses the address that a daemon publishes to clients.
  *
- * Clients cannot connect to a wildcard address. A daemon that listens on one
- * publishes the address of its host name, or else that of a network interface.
- * A loopback address is useless to other hosts, so it is chosen automatically
- * only with the embedded metadata store.
+ * Clients cannot connect to a wildcard address. A daemon that listens on a
+ * wildcard address therefore publishes the address that its host name resolves
+ * to. If that lookup finds no usable address, it publishes the address of a
+ * network interface. A loopback address is useless to other hosts, so it is
+ * chosen automatically only with the embedded metadata store.
  */
 #include "daemon/advertise.h"
 

@@ -7,9 +7,11 @@
 #include <stdint.h>
 
 struct bk_advertise {
-	/* --advertise: HOST, HOST:PORT, [V6]:PORT or NULL. */
+	/* The value of --advertise: HOST, HOST:PORT or [IPV6]:PORT. NULL if the
+	 * option is not set. */
 	const char *configured;
-	const char *const *names; /* Bound addresses, including "unix:PATH". */
+	/* The addresses on which the daemon listens, including "unix:PATH". */
+	const char *const *names;
 	size_t nnames;
 	/* True if the metadata store is embedded. All clients are then on this
 	 * host, so a loopback address may be advertised. */
@@ -28,8 +30,9 @@ int bk_advertise_find(const struct bk_advertise *s, char *host, size_t len,
  */
 int bk_advertise_parse(const char *text, char *host, size_t len,
     uint16_t *port);
-/* Check the value of --advertise, which may be NULL, for the --test option.
- * Returns 0, or EX_CONFIG after logging an error. */
+/* Validate the value of --advertise, which may be NULL, when the daemon checks
+ * its configuration (--test). Returns 0, or EX_CONFIG after logging an
+ * error. */
 int bk_advertise_test(const char *configured);
 
 #endif

@@ -74,8 +74,8 @@ bk_conn_set_limit(struct bk_conn_set *set, size_t max)
 	apply_limit(set);
 }
 
-/* If the client may not connect or the daemon is stopping, the connection is
- * closed without an error message. */
+/* Start serving an accepted connection. If the client may not connect or the
+ * daemon is stopping, close the connection without logging an error. */
 int
 bk_conn_set_adopt(struct bk_conn_set *set, int fd)
 {

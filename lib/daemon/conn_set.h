@@ -16,9 +16,9 @@ struct bk_trust;
 
 #define BK_REJECT_LOGS 8
 
-/* The rate limit for the log lines that give one reason for rejecting peers. */
+/* The rate limit for logging one particular reason for rejecting a peer. */
 struct bk_reject_log {
-	uint32_t hash; /* Hash of the message. */
+	uint32_t hash; /* Hash of the text of the reason. */
 	struct bk_log_ratelimit limit;
 };
 
@@ -30,20 +30,22 @@ struct bk_conn_set {
 	const struct bk_envelope *envelope;
 	struct bk_conn_config config;
 	const struct bk_conn_events *events;
-	/* Called for each new socket, and must call bk_server_conn_init().
-	 * Returns 0, or -1 with errno and without closing fd. */
+	/* Called for each accepted socket, and must call bk_server_conn_init().
+	 * Returns 0 on success. On failure, it returns -1 with errno and leaves
+	 * fd open. */
 	int (*serve)(void *arg, int fd);
 	void *arg;
-	size_t max; /* Connection limit; further clients wait in the backlog. */
+	/* Connection limit; further clients wait in the listen backlog. */
+	size_t max;
 
-	/* Statistics that the owner may read. */
+	/* Statistics, which the daemon may read. */
 	size_t n;          /* Open connections. */
 	uint64_t accepted; /* Connections accepted since the start. */
 	/* Connections that were rejected or closed after an error. */
 	uint64_t broken;
 	/* Monotonic time (ns) at which a connection was last accepted. The
-	 * daemon uses it to detect that it is idle, and may also update it on
-	 * other activity. */
+	 * daemon reads this time to detect that it is idle, and may also update
+	 * the time on other activity. */
 	int64_t active;
 
 	/* Private state. */
@@ -82,8 +84,9 @@ void bk_conn_set_limit(struct bk_conn_set *set, size_t max);
  * ended and nothing refers to it. */
 void bk_conn_set_remove(struct bk_conn_set *set);
 
-/* Stop accepting connections. The loop calls stopped(arg) once the daemon has
- * closed all connections, or after `limit` nanoseconds. */
+/* Stop accepting connections. The event loop calls stopped(arg) once the daemon
+ * has closed all connections, or after `limit` nanoseconds if some are still
+ * open. */
 void bk_conn_set_stop(struct bk_conn_set *set, int64_t limit,
     void (*stopped)(void *arg), void *arg);
 

@@ -9,9 +9,9 @@
 #include <stdbool.h>
 
 /* Return whether standard input is a socket, and if so enable keepalive to
- * detect a dead peer. If standard error is the same socket, log lines would
- * reach the peer. They are therefore sent to syslog instead, unless `keep` is
- * true. */
+ * detect a dead peer. If standard error is the same socket, switch the log to
+ * syslog, so that log lines do not reach the peer. If `keep` is true, the log
+ * stays on standard error regardless. */
 bool bk_inetd_begin(bool keep);
 
 #endif

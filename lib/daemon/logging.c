@@ -71,7 +71,8 @@ to_stderr(void *arg, enum bk_severity severity, const char *line)
 		put_time(time, sizeof(time));
 	n = snprintf(out, sizeof(out), "%s%s%s: %s: %s\n", level, time,
 	    bk_log_program(), severities[severity].word, line);
-	/* Use one write per line. A failure cannot be reported anywhere. */
+	/* Write the whole line in one call. Ignore a failure, because there is
+	 * nowhere to report it. */
 	if (n > 0 && write(STDERR_FILENO, out, (size_t)n) == -1)
 		return;
 }

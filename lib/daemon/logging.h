@@ -16,8 +16,8 @@ struct bk_logging_config {
 };
 
 void bk_logging_init(const struct bk_logging_config *config);
-/* Log to syslog from now on. Use this when standard error is closed or is a
- * client's connection. */
+/* Log to syslog from now on. Use this when standard error is closed or is the
+ * socket of a client. */
 void bk_logging_to_syslog(void);
 
 #endif

@@ -29,7 +29,9 @@ bk_peer_is_allowed(int fd)
 	return (peer.uid == 0 || peer.uid == geteuid());
 }
 
-/* Errors are ignored, because only TCP sockets need and support keepalive. */
+/* Enable TCP keepalive with these times in seconds and this number of probes.
+ * Errors are ignored, because sockets other than TCP neither support nor need
+ * keepalive. */
 static void
 keep_alive(int fd, int idle, int interval, int count)
 {
@@ -50,8 +52,9 @@ bk_peer_keep_alive(int fd)
 
 /* Keepalive alone cannot detect every dead peer, because the kernel sends no
  * probes while data is unacknowledged. A peer therefore also counts as dead if
- * several retransmissions got no ACK. A live peer sends ACKs even when its
- * receive window is full. */
+ * several retransmissions got no ACK. A peer that is merely slow to read does
+ * not count as dead, because it sends ACKs even when its receive window is
+ * full. */
 bool
 bk_peer_probe(int fd)
 {

@@ -77,7 +77,8 @@ bk_daemon_ready(void)
 		(void)dup2(null, STDERR_FILENO);
 		(void)close(null);
 	}
-	/* It is harmless if the parent has already exited. */
+	/* Wake the waiting parent process. The write fails if the parent has
+	 * already exited, which is harmless. */
 	if (write(parent, "\n", 1) == -1)
 		bk_log(BK_LOG_DEBUG,
 		    "cannot report readiness: the parent process has "
@@ -100,7 +101,8 @@ write_pid(int fd)
 int
 bk_daemon_pidfile(const char *path)
 {
-	/* The descriptor is never closed, because it holds the lock. */
+	/* The descriptor is never closed, because closing it would release the
+	 * lock on the pid file. */
 	int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0644);
 
 	if (fd == -1) {

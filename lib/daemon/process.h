@@ -10,9 +10,9 @@
  * with EX_OSERR if the fork fails. Call this before creating any thread, loop
  * or lock. */
 void bk_daemon_fork(void);
-/* Let the parent from bk_daemon_fork() exit, switch the log to syslog, and
- * redirect the standard descriptors to /dev/null. Does nothing in a foreground
- * process. */
+/* Signal readiness, so that the parent process waiting in bk_daemon_fork()
+ * exits. Also switch the log to syslog, and redirect the standard descriptors
+ * to /dev/null. Does nothing in a foreground process. */
 void bk_daemon_ready(void);
 
 /* Write the pid file and lock it for the life of the process. Returns 0, or an

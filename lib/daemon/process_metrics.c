@@ -69,8 +69,8 @@ out:
 }
 
 /* Return the start time of the process in seconds since the epoch, or 0 if it
- * is unknown. The result is cached, so that it stays constant if the clock is
- * set. */
+ * is unknown. The result is cached, so that it does not change when the system
+ * clock is adjusted. */
 static uint64_t
 start_time(void)
 {

@@ -49,9 +49,10 @@ bk_server_conn_protocol_error(struct bk_server_conn *c, const char *why)
 	    BK_LOG_WARNING, "closing the connection from %s: %s", c->name, why);
 }
 
-/* Return the rate limit for rejections with the message `what`. Each message has
- * its own limit, so that one misconfigured client cannot hide the error of
- * another. If too many messages are recent, the rest share the last limit. */
+/* Return the rate limit for rejections with the message `what`. Each message
+ * has its own limit, so that one misconfigured client cannot hide the error of
+ * another. If all slots are taken by recently logged messages, further messages
+ * share the limit in the last slot. */
 static struct bk_log_ratelimit *
 reject_log(struct bk_conn_set *set, const char *what)
 {

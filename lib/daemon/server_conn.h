@@ -3,8 +3,9 @@
  * authenticates the peer, checks its rights against the peers file and tracks
  * why reading is paused.
  *
- * Without a peers file, every peer has all rights. So does a peer on a Unix
- * socket, which only the daemon's own user and root may use.
+ * Without a peers file, every peer has all rights. A peer on a Unix socket
+ * always has all rights, because only the daemon's own user and root may
+ * connect there.
  */
 #ifndef BK_SERVER_CONN_H
 #define BK_SERVER_CONN_H
@@ -15,17 +16,19 @@
 
 struct bk_server_conn {
 	struct bk_conn_set *all;
-	/* The daemon frees this; NULL after the connection has ended. */
+	/* The underlying connection, which the daemon must free. NULL after the
+	 * connection has ended. */
 	struct bk_conn *conn;
 	char name[BK_PEER_NAME]; /* The peer's address, for messages. */
 	/* One bit for each reason why the daemon has paused reading. */
 	unsigned paused;
 	struct bk_security security;
-	bool is_local; /* The connection uses a Unix socket. */
+	bool is_local; /* True if the connection uses a Unix socket. */
 	const struct bk_peer_line *line;
-	/* The version of the peers file, from bk_trust_generation(), when
-	 * `line` was looked up; 0 before the first lookup. If the version has
-	 * changed since then, `line` is invalid. */
+	/* `line` caches the peer's line of the peers file. This is the value
+	 * that bk_trust_generation() had at that lookup, or 0 before the first
+	 * lookup. If the value has changed since, the file was reloaded and
+	 * `line` is invalid. */
 	uint64_t generation;
 };
 
@@ -42,8 +45,8 @@ void bk_server_conn_pause(struct bk_server_conn *c, unsigned reason,
 /* Count and log a protocol error by the peer. The caller closes the
  * connection. */
 void bk_server_conn_protocol_error(struct bk_server_conn *c, const char *why);
-/* Call this from the connection's end callback. It counts and logs a connection
- * that stalled or was rejected. */
+/* Count and log a connection that stalled or was rejected. Call this from the
+ * connection's end callback. */
 void bk_server_conn_log_end(struct bk_server_conn *c, enum bk_conn_end why,
     const char *what);
 
@@ -60,8 +63,9 @@ bool bk_server_conn_has_named_right(struct bk_server_conn *c,
  * `index` is beyond the last. The pattern "" stands for all names. */
 const char *bk_server_conn_right_pattern(struct bk_server_conn *c,
     enum bk_right right, size_t index);
-/* Return whether the peer is unrestricted, because the peers file does not
- * apply to it or lists it without limiting its rights. */
+/* Return whether the peer has all rights. That is the case if there is no peers
+ * file, if the connection uses a Unix socket, or if the peer's line in the file
+ * lists no rights. */
 bool bk_server_conn_has_all_rights(struct bk_server_conn *c);
 
 #endif

@@ -1,7 +1,7 @@
 /*
  * sockets.h - the set of sockets on which a daemon listens, with their
- * addresses. The sockets are either inherited or bound by the daemon. If one
- * cannot be opened, none stays open.
+ * addresses. The sockets are either inherited or bound by the daemon. If any
+ * socket cannot be opened, all of them are closed.
  */
 #ifndef BK_SOCKETS_H
 #define BK_SOCKETS_H
@@ -13,7 +13,9 @@
 
 struct bk_sockets {
 	int fds[BK_LISTEN_MAX];
-	char *names[BK_LISTEN_MAX]; /* "127.0.0.1:3181", "unix:/path" */
+	/* The address of each socket, such as "127.0.0.1:3181" or
+	 * "unix:/path". */
+	char *names[BK_LISTEN_MAX];
 	size_t n;
 	/* True if the daemon bound the sockets itself, false if it inherited
 	 * them. */
@@ -26,9 +28,9 @@ struct bk_sockets {
  * sockets. */
 int bk_sockets_open(struct bk_sockets *s, const struct bk_opt_list *requested,
     const struct bk_inherited *in, const char *fallback);
-/* Like bk_sockets_open(), for the HTTP server (web.h). Uses the inherited
- * sockets named "metrics". If there are none, binds the address `requested`
- * unless that is NULL. */
+/* Open the sockets for the HTTP server (web.h). Use the inherited sockets named
+ * "metrics" if there are any. Otherwise bind the address `requested`, unless it
+ * is NULL. The return value is as for bk_sockets_open(). */
 int bk_sockets_open_web(struct bk_sockets *s, const char *requested,
     const struct bk_inherited *in);
 /* Close the sockets, and remove the Unix socket files that the daemon

@@ -1,4 +1,4 @@
-/* start.c - the startup steps that both daemons share. */
+/* start.c - the startup steps that the bookie and the hub share. */
 #include "daemon/start.h"
 
 #include "base/log.h"
@@ -12,9 +12,9 @@
 #include <sysexits.h>
 #include <unistd.h>
 
-/* A daemon that inetd started and that cannot serve waits this long before it
- * exits. Without the delay, inetd would restart it so often that it would
- * disable the service. */
+/* If inetd started the daemon and the daemon cannot serve, it waits this long
+ * before it exits. Without the delay, the daemon would be restarted so often
+ * that inetd would disable the service. */
 #define PAUSE_SECONDS 5
 
 /* True while a daemon that inetd started in wait mode parses its options. If

@@ -1,6 +1,6 @@
 /*
- * start.h - the startup sequence and options that both daemons share. A daemon
- * can be started by hand, by a supervisor, or by inetd or systemd with
+ * start.h - the startup sequence and options that the bookie and the hub share.
+ * A daemon can be started by hand, by a supervisor, or by inetd or systemd with
  * inherited sockets. It makes these calls in order:
  *
  * - bk_daemon_preinit(), before it parses its options;
@@ -16,11 +16,11 @@
 struct bk_daemon_options {
 	struct bk_opt_list listen; /* Addresses for bk_listen_bind(). */
 	const char *metrics;       /* Address of the HTTP server, or NULL. */
-	const char *user;          /* USER or USER:GROUP */
+	const char *user; /* USER or USER:GROUP to switch to, or NULL. */
 	const char *pidfile;
 	const char *ports_file;
-	/* A newline is written to this descriptor when the daemon is ready; -1
-	 * for none. */
+	/* The daemon writes a newline to this descriptor when it is ready. -1
+	 * disables that. */
 	int64_t ready_fd;
 	bool background;
 	bool log_time;
@@ -59,9 +59,10 @@ struct bk_daemon_options {
 /* clang-format on */
 
 /* Find the inherited sockets, and exit with EX_CONFIG if they are invalid. If
- * inetd started the daemon in wait mode, also install an exit handler that
- * applies until bk_daemon_init(). It closes the waiting connections, so that
- * inetd does not restart the daemon immediately. */
+ * inetd started the daemon in wait mode, also install an exit handler. If the
+ * daemon exits before bk_daemon_init(), that handler accepts and closes the
+ * waiting connections. Otherwise they would make inetd restart the daemon
+ * immediately. */
 void bk_daemon_preinit(const char *program, struct bk_inherited *in);
 /* Set up logging according to the parsed options. */
 void bk_daemon_init(const struct bk_daemon_options *o,

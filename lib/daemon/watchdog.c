@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-/* Number of notifications sent per watchdog timeout. Sending several tolerates
- * a late one. */
+/* Number of notifications sent per watchdog timeout. With several per timeout,
+ * one late notification does not trigger the watchdog. */
 #define PINGS_PER_TIMEOUT 3
 
 struct bk_watchdog {

@@ -1,9 +1,9 @@
 /*
  * web.c - serves metrics and health checks with libevent's HTTP server.
  *
- * The HTTP server runs on its own thread, so that it can report a daemon whose
- * event loop is blocked, for example in a sync. For each request, the thread
- * waits while the daemon's event loop composes the page.
+ * The HTTP server runs on its own thread, so that it can still respond when the
+ * daemon's event loop is blocked, for example in fsync(). For each request, the
+ * thread waits while the daemon's event loop composes the page.
  */
 #include "daemon/web.h"
 
@@ -24,11 +24,14 @@
 #define CLIENT_SECONDS 10 /* Timeout for reading from or writing to a client. */
 #define METRICS_TYPE "text/plain; version=0.0.4; charset=utf-8"
 
-/* The daemon's event loop records the time at this interval, and counts as
- * blocked once the record is older than BLOCKED_AFTER. */
+/* The daemon's event loop stores a timestamp every HEARTBEAT. The HTTP thread
+ * considers the loop blocked once that timestamp is older than
+ * BLOCKED_AFTER. */
 #define HEARTBEAT (2 * BK_SECOND)
 #define BLOCKED_AFTER (HEARTBEAT + 4 * BK_SECOND)
-/* How long a probe waits for the event loop before it repeats its last reply. */
+/* How long a request for an additional endpoint (struct bk_web_probe) waits for
+ * the daemon's event loop. After that time, the endpoint's last reply is sent
+ * again. */
 #define PROBE_WAIT (500 * BK_MS)
 
 struct page {
@@ -49,11 +52,12 @@ struct bk_web {
 	void *arg;
 	struct probe probes[BK_WEB_PROBES];
 	size_t nprobes;
-	/* These run on the daemon's event loop. */
+	/* The callbacks of `heartbeat` and `request` run on the daemon's event
+	 * loop. */
 	struct bk_timer *heartbeat;
 	struct bk_wake *request;
 
-	/* These belong to the HTTP thread while it runs. */
+	/* The HTTP thread owns the following objects while it runs. */
 	struct bk_loop *loop;
 	struct bk_wake *stop;
 	struct evhttp *http;
@@ -69,7 +73,8 @@ struct bk_web {
 	 * `wanted`. */
 	compose_fn *wanted;
 	struct page page;
-	int64_t alive_at; /* Time of the last heartbeat. */
+	/* When the daemon's event loop last ran the heartbeat timer. */
+	int64_t alive_at;
 	bool is_stopping;
 };
 
@@ -120,7 +125,9 @@ compose_live(struct bk_web *web)
 	return (line_page(HTTP_OK, "live"));
 }
 
-/* Update the replies of all probes. The returned page is empty. */
+/* Compose and cache the replies of all additional endpoints (struct
+ * bk_web_probe). The returned page is empty, because callers use the cached
+ * replies. */
 static struct page
 compose_probes(struct bk_web *web)
 {
@@ -151,7 +158,8 @@ on_request(void *arg)
 		return;
 	page = compose(web);
 	(void)pthread_mutex_lock(&web->lock);
-	/* The HTTP thread may have stopped waiting in the meantime. */
+	/* Hand over the page, unless the HTTP thread has stopped waiting for it
+	 * in the meantime. */
 	if (web->wanted == compose) {
 		web->page = page;
 		web->wanted = NULL;
@@ -274,7 +282,8 @@ listen_on(struct bk_web *web, struct event_base *base, int fd)
 {
 	struct evconnlistener *l;
 
-	/* An inherited socket may be in blocking mode. */
+	/* libevent needs a non-blocking socket, and an inherited socket may be
+	 * in blocking mode. */
 	if (evutil_make_socket_nonblocking(fd) == -1)
 		return (-1);
 	/* The accept callback is NULL because evhttp sets its own. A backlog of

@@ -6,7 +6,8 @@
  *	/live      200 as long as the event loop runs
  *
  * All three return 503 while the event loop is blocked. A daemon can add
- * probes, which instead repeat their last reply during that time.
+ * further endpoints (struct bk_web_probe). While the loop is blocked, those
+ * endpoints repeat their last reply.
  *
  * The endpoints are read-only and have no authentication, so they should be
  * bound only to an address that trusted clients can reach.
@@ -25,20 +26,22 @@ struct bk_web_reply {
 	char body[160];
 };
 
-/* An additional read-only route that reports the daemon's state. */
+/* An additional read-only HTTP endpoint that reports the daemon's state. */
 struct bk_web_probe {
 	const char *path;
 	struct bk_web_reply (*compose)(void *arg);
 };
 #define BK_WEB_PROBES 4
 
-/* The callbacks run on the daemon's event loop. */
+/* The callbacks that supply the content of the HTTP endpoints. They run on the
+ * daemon's event loop. */
 struct bk_web_pages {
 	bk_metrics_cb *metrics;
 	/* Returns NULL if the daemon is ready. Otherwise returns a short
 	 * reason, which is valid until the next call. */
 	const char *(*unready)(void *arg);
-	const struct bk_web_probe *probes; /* BK_WEB_PROBES probes, or NULL. */
+	/* An array of BK_WEB_PROBES additional endpoints, or NULL. */
+	const struct bk_web_probe *probes;
 };
 
 /* Serve HTTP on the sockets in s, which the caller must keep open. *pages is
