@@ -4,9 +4,9 @@
  * libevent and sockets. The simulator implements it with a seeded schedule, so
  * that clients, bookies and hubs can run in one test process.
  *
- * An env belongs to one thread. A callback never runs inside the call that
- * registered it: requests, timers and metadata operations always complete from
- * the event loop.
+ * A struct bk_env must be used by only one thread. A callback never runs inside
+ * the call that registered it: requests, timers and metadata operations always
+ * complete from the event loop.
  */
 #ifndef BK_ENV_H
 #define BK_ENV_H
@@ -28,9 +28,10 @@ struct bk_timer;
 typedef void bk_timer_cb(void *arg);
 
 /* Receives the result of a request. resp->status is the bookie's status. If
- * there was no response, it is BK_EUNREACHABLE, BK_ETIMEOUT, BK_EPROTO,
- * BK_ETLS, BK_ESASL or BK_EACCESS, and only status, op, ledger_id and entry_id
- * are set. resp and its slices are valid only during the callback. */
+ * there was no response, the status is BK_EUNREACHABLE, BK_ETIMEOUT, BK_EPROTO,
+ * BK_ETLS, BK_ESASL or BK_EACCESS, and only the fields status, op, ledger_id
+ * and entry_id are set. `resp` and the data that it points to are valid only
+ * during the callback. */
 typedef void bk_reply_cb(void *arg, const struct bk_response *resp);
 
 struct bk_env_ops {
@@ -57,9 +58,10 @@ struct bk_env_ops {
 	 * returns. If req->version is 0, the env chooses the protocol version
 	 * (v3 unless configured otherwise). The env assigns txn_id.
 	 *
-	 * Returns a nonzero ticket, and then calls cb exactly once unless the
-	 * request is canceled. On failure, returns 0 and never calls cb; errno
-	 * gives the reason, such as ENOMEM or EMSGSIZE.
+	 * Returns a nonzero ticket, which identifies the request for cancel(),
+	 * and later calls cb exactly once unless the request is canceled. On
+	 * failure, returns 0 and never calls cb; errno gives the reason, such
+	 * as ENOMEM or EMSGSIZE.
 	 */
 	uint64_t (*send)(struct bk_env *env, struct bk_peer *peer,
 	    const struct bk_request *req, int64_t timeout_ns, bk_reply_cb *cb,
@@ -84,7 +86,8 @@ bk_now(struct bk_env *env)
  * bounds. */
 uint64_t bk_random_below(struct bk_env *env, uint64_t bound);
 
-/* Cancel the request in *ticket, unless that is 0, and set *ticket to 0. */
+/* Cancel the request whose identifier from send() is in *ticket, and set
+ * *ticket to 0. A ticket of 0 means that there is no request. */
 static inline void
 bk_env_cancel(struct bk_env *env, uint64_t *ticket)
 {
