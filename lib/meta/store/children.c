@@ -16,20 +16,20 @@ struct bk_children {
 	bk_meta_cb *cb;
 	void *arg;
 	bool reading;
-	bool retry_pending; /* waiting to retry a failed read */
-	/* A watch fired while a request was pending, so the children must be
-	 * read again. */
+	bool retry_pending; /* True while waiting to retry a failed read. */
+	/* True if a watch fired while a request was pending. The children must
+	 * then be read again. */
 	bool again;
-	/* The user has freed the watcher. Its memory is released when the
-	 * pending request completes. */
+	/* True once bk_children_free() has been called. The memory is released
+	 * when the pending request completes. */
 	bool freed;
 	char path[];
 };
 
 static void read_children(struct bk_children *c);
 
-/* Mark the pending request as complete. If the user has freed the watcher in
- * the meantime, release it and return false. */
+/* Mark the pending request as complete. If bk_children_free() was called in the
+ * meantime, free `c` and return false. */
 static bool
 request_done(struct bk_children *c)
 {
@@ -121,8 +121,9 @@ ignore(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	(void)reply;
 }
 
-/* List the children with a watch. Sync first, because a new session may be
- * connected to a server that lags behind the others. */
+/* List the children and set a watch. Send a ZooKeeper sync request first,
+ * because a new session may be connected to a server that has not yet seen the
+ * latest writes. */
 static void
 read_children(struct bk_children *c)
 {

@@ -25,8 +25,8 @@ struct bk_children *bk_children_new(struct bk_meta *meta, const char *path,
  * cb. */
 void bk_children_free(struct bk_children *c);
 
-/* Return whether a read is pending. If so, the children last reported may be
- * out of date. */
+/* Return whether a request for the list of children is pending. If so, the list
+ * last passed to the callback may be out of date. */
 bool bk_children_reading(const struct bk_children *c);
 
 #endif

@@ -28,7 +28,9 @@ is_word(const char *text, size_t len, const char *word)
 	return (strlen(word) == len && strncasecmp(text, word, len) == 0);
 }
 
-/* Parse "+LAYOUT", "+null" or "". Anything after a second "+" is ignored. */
+/* Parse the text between "zk" and "://" in a URI: "+LAYOUT", "+null" or
+ * nothing. The last two accept any layout. Anything after a second "+" is
+ * ignored. */
 static int
 parse_layout(const char *text, size_t len, struct bk_cluster_uri *uri,
     const char **why)

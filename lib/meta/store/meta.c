@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The encoding overhead, in bytes, that each operation adds to the size of a
- * multi. */
+/* The encoding overhead, in bytes, that each operation adds to the size of an
+ * atomic multi-operation request. */
 #define OP_OVERHEAD 64
 
 /* bk_meta_create_path() gives up after this many creates have failed because a
@@ -106,7 +106,8 @@ check_request(const char *path, struct bk_bytes data)
 	return (bk_meta_path_valid(path) ? BK_OK : BK_EINVAL);
 }
 
-/* Validate a create or delete, which must not name the root node. */
+/* Validate a create or delete request. Neither is allowed on the root node
+ * "/". */
 static enum bk_status
 check_below_root(const char *path, struct bk_bytes data)
 {
@@ -115,7 +116,8 @@ check_below_root(const char *path, struct bk_bytes data)
 	return (check_request(path, data));
 }
 
-/* The path of a sequential node must leave space for ten appended digits. */
+/* Validate a create request. The path of a sequential node must leave space for
+ * the ten digits that the store appends. */
 static enum bk_status
 check_create(const char *path, struct bk_bytes data, enum bk_node_kind kind)
 {

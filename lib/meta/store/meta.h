@@ -8,10 +8,10 @@
  * simulator.
  *
  * Every call is asynchronous and copies its arguments. Its callback runs
- * exactly once, from the event loop, in the order of the calls. It runs inside
- * the call only if there is no memory to queue the request. bk_meta_close()
- * completes pending calls with BK_ECANCELED before it returns, and no callback
- * runs after that.
+ * exactly once, from the event loop, in the order of the calls. The callback
+ * runs before the call returns only if there is no memory to queue the request.
+ * bk_meta_close() completes pending calls with BK_ECANCELED before it returns,
+ * and no callback runs after that.
  *
  * BK_ESTORE means that the outcome of the request is unknown: the caller must
  * read the node to find out. The store itself retries only reads.
@@ -38,13 +38,14 @@
 #define BK_ANY_VERSION (-1)
 /* The default time to wait for the first connection. */
 #define BK_META_TIMEOUT (10 * BK_SECOND)
-/* Extra time for a ZooKeeper leader election. It is added to the default
- * timeout of connections and calls if most servers are running. With their
- * default settings, the servers take 10 s to notice that the leader hangs, and
- * must then elect a new one. */
+/* Extra time to wait while ZooKeeper elects a leader. If most ZooKeeper servers
+ * are running, this time is added to the default timeouts for connecting and
+ * for calls. With their default settings, the servers take 10 s to notice that
+ * the leader hangs, and only then start an election. */
 #define BK_META_ELECTION_GRACE (20 * BK_SECOND)
-/* Appended to the ledgers root path, this names the ephemeral node that exists
- * while a dump is being loaded into an empty store. */
+/* While "bk-ledger load" restores a dump into an empty store, it keeps an
+ * ephemeral marker node. The marker's path is the ledgers root path followed by
+ * this suffix. */
 #define BK_META_LOADING "-bk/loading"
 
 struct bk_meta;
@@ -114,8 +115,8 @@ struct bk_watch {
 enum bk_meta_state {
 	BK_META_CONNECTING, /* not connected, but still trying */
 	BK_META_CONNECTED,
-	/* Reconnected with a new session. The ephemeral nodes and watches of
-	 * the old session are gone. */
+	/* The store has reconnected with a new session. The ephemeral nodes and
+	 * watches of the old session are gone. */
 	BK_META_NEW_SESSION,
 	BK_META_FAILED, /* permanent failure; no more connection attempts */
 };
@@ -155,8 +156,9 @@ struct bk_meta_ops {
 	    bk_meta_cb *cb, void *arg);
 	void (*multi)(struct bk_meta *m, const struct bk_meta_op *ops,
 	    size_t nops, bk_meta_cb *cb, void *arg);
-	/* Catch up with other clients' writes. A read issued after `cb` runs
-	 * sees every write that completed before sync() was called. */
+	/* Wait until this client sees the latest writes of other clients. A
+	 * read issued after `cb` runs sees every write that completed before
+	 * sync() was called. */
 	void (*sync)(struct bk_meta *m, const char *path, bk_meta_cb *cb,
 	    void *arg);
 	/* Drop every watch set with this fn and arg. */
@@ -171,8 +173,8 @@ struct bk_meta_ops {
 	 * clock. */
 	int64_t (*now)(struct bk_meta *m);
 	/* Check all nodes against the stored node count and checksum, and
-	 * report BK_OK or BK_EBADMETA. This pointer is NULL if the backend
-	 * checks its own integrity. */
+	 * report BK_OK or BK_EBADMETA. This pointer is NULL for a backend such
+	 * as ZooKeeper, which checks its integrity by itself. */
 	void (*verify)(struct bk_meta *m, bk_meta_cb *cb, void *arg);
 };
 
@@ -185,16 +187,16 @@ struct bk_meta {
 	void *state_arg;
 };
 
-/* The location of a cluster's metadata, parsed from a URI such as
- * BK_CLUSTER. */
+/* The location of a cluster's metadata, parsed from a URI such as the value of
+ * the environment variable BK_CLUSTER. */
 struct bk_cluster_uri {
 	enum { BK_CLUSTER_ZK, BK_CLUSTER_LOCAL } kind;
 	char *hosts; /* ZooKeeper servers, as in "h1:2181,h2:2181" */
 	/* The ledgers root path. It is "/ledgers" for a "local:" URI. */
 	char *root;
 	char *dir; /* the store's directory, for a "local:" URI */
-	/* The layout named in a "zk+LAYOUT:" URI, or NULL to accept any
-	 * layout. */
+	/* The layout of the ledger nodes that a "zk+LAYOUT:" URI requires, such
+	 * as "hierarchical". NULL accepts any layout. */
 	char *layout;
 };
 
@@ -209,13 +211,16 @@ struct bk_meta_config {
 	/* The ZooKeeper session timeout in ns. The default is 10 s. */
 	int64_t session_timeout;
 	int64_t connect_timeout; /* ns to wait for the first connection */
-	/* file with ZooKeeper's "user:password", or NULL */
+	/* Path of a file with ZooKeeper credentials as "user:password", or
+	 * NULL. */
 	const char *auth_file;
-	/* Embedded store: commit on a worker thread, as the daemons do, instead
-	 * of on the loop's thread. */
+	/* Embedded store only: if true, commit writes on a worker thread
+	 * instead of the event loop's thread. The daemons set this. */
 	bool own_thread;
-	bool read_only; /* Embedded store: only read, and start no session. */
-	bool create;    /* Embedded store: create it if it is missing. */
+	/* Embedded store only: if true, reject writes and start no session. */
+	bool read_only;
+	/* Embedded store only: if true, create the store if it is missing. */
+	bool create;
 	/* Embedded store: the host name and pid that identify this process in
 	 * diagnostics. */
 	const char *label;
@@ -262,10 +267,11 @@ void bk_meta_verify(struct bk_meta *m, bk_meta_cb *cb, void *arg);
 
 /* Return whether a path is valid: absolute, in UTF-8, at most BK_PATH_MAX bytes
  * long, with no control, private-use or special (U+FFF0 to U+FFFF) characters,
- * and no empty, "." or ".." component. Both backends accept exactly these. */
+ * and no empty, "." or ".." component. ZooKeeper and the embedded store both
+ * accept exactly the paths that pass this check. */
 bool bk_meta_path_valid(const char *path);
-/* Return whether a path is valid and has no character above U+FFFF. ZooKeeper
- * stores such a path unchanged, so Apache's programs can use it too. */
+/* Return whether a path is valid and has no character above U+FFFF. Such a path
+ * needs no escaping in ZooKeeper, so Apache's programs can use it too. */
 bool bk_meta_path_portable(const char *path);
 
 /* Create a node, and any missing parents as empty persistent nodes. Retry if

@@ -183,7 +183,8 @@ compare_names(const void *a, const void *b)
 	return (strcmp(*(const char *const *)a, *(const char *const *)b));
 }
 
-/* The reply is one allocation: an array of pointers, followed by the names. */
+/* Copy the child names into the call's reply, and sort them. The copy is one
+ * allocation: an array of pointers, followed by the names. */
 int
 bk_meta_call_copy_names(struct bk_meta_call *call, const struct bk_names *names)
 {

@@ -27,8 +27,8 @@ enum bk_meta_call_kind {
 struct bk_meta_call {
 	STAILQ_ENTRY(bk_meta_call) next;
 	enum bk_meta_call_kind kind;
-	/* The memory of path, data and ops is part of the call's own
-	 * allocation. */
+	/* `path`, `data` and `ops` point into the same allocation as this
+	 * struct, and are freed with it. */
 	const char *path;
 	struct bk_bytes data;
 	struct bk_meta_op *ops; /* the operations of a multi */
@@ -43,11 +43,15 @@ struct bk_meta_call {
 	/* The result of the call. */
 	enum bk_status status;
 	struct bk_meta_reply reply;
-	void *owned; /* memory that reply points to, or NULL */
+	/* Memory that `reply` points into and that is freed with the call, or
+	 * NULL. */
+	void *owned;
 
 	/* The backend sets and uses the following fields. */
 	void *store;
-	int64_t deadline; /* the call fails if not sent by this time */
+	/* The call fails if it has not been sent by this monotonic time
+	 * (ns). */
+	int64_t deadline;
 	int tries;
 	bool result_final;
 	size_t size; /* bytes allocated for the call */
@@ -62,7 +66,7 @@ struct bk_meta_call *bk_meta_call_new_multi(const struct bk_meta_op *ops,
     size_t nops, bk_meta_cb *cb, void *arg);
 void bk_meta_call_free(struct bk_meta_call *call);
 
-/* Return whether the call only reads. */
+/* Return whether the call leaves the metadata store unchanged. */
 bool bk_meta_call_reads(const struct bk_meta_call *call);
 
 /* Copy data or a path into the reply. Return 0, or -1 when out of memory. */
@@ -73,7 +77,8 @@ int bk_meta_call_copy_path(struct bk_meta_call *call, const char *path);
 /* Clear the reply and free the memory that it points to. */
 void bk_meta_call_reset(struct bk_meta_call *call);
 
-/* Call back with call->status and call->reply, and free the call. */
+/* Run the call's callback with call->status and call->reply, and free the
+ * call. */
 void bk_meta_call_finish(struct bk_meta_call *call);
 /* Finish all calls in a list, in order, each with its own result. */
 void bk_meta_calls_finish(struct bk_meta_calls *calls);

@@ -2,9 +2,9 @@
  * meta_queue.h - the request queue that both metadata store backends use.
  *
  * For most functions of struct bk_meta_ops, a backend only has to queue a
- * struct bk_meta_call. This module implements those functions. It also lets a
- * callback close the store, by freeing the store only after the callback has
- * returned.
+ * struct bk_meta_call. This module implements those functions. It also makes it
+ * safe to close the store from a callback, because it frees the store only
+ * after the callback has returned.
  */
 #ifndef BK_META_QUEUE_H
 #define BK_META_QUEUE_H
@@ -15,9 +15,10 @@
 struct bk_meta_queue {
 	struct bk_meta base;
 	struct bk_loop *loop;
-	struct bk_meta_calls calls; /* queued and not yet started */
+	/* Calls that the backend has not started yet. */
+	struct bk_meta_calls calls;
 	struct bk_pauses pauses;
-	bool closed;    /* the user has closed the store */
+	bool closed;    /* True once bk_meta_close() has been called. */
 	unsigned depth; /* nesting depth of bk_meta_enter() */
 	/* Called after a call has been appended to the queue. */
 	void (*on_enqueued)(struct bk_meta_queue *q, struct bk_meta_call *call);

@@ -4,7 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* When out of memory, uthash skips the insertion and leaves hh.tbl NULL. */
+/* Keep uthash from exiting when out of memory. It then skips the insertion and
+ * leaves hh.tbl NULL. */
 #define HASH_NONFATAL_OOM 1
 #include <uthash.h>
 
@@ -113,8 +114,8 @@ find_entry(struct bk_watch_path *p, enum bk_watch_kind kind,
 
 /* Return the entry of a disabled watch with the same path and kind, for reuse
  * by a new watch. A disabled watch stays in the table because the ZooKeeper
- * server still holds it. The server merges it with the new watch, so the table
- * must count the two only once. */
+ * server still holds it. The server merges the disabled watch with the new
+ * watch, so they must count as one watch in the table too. */
 static struct bk_watch_entry *
 reuse_disabled(struct bk_watch_path *p, enum bk_watch_kind kind,
     const struct bk_watch *watch)

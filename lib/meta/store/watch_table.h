@@ -1,10 +1,10 @@
 /*
  * watch_table.h - the watches that are set in a metadata store, by path.
  *
- * An event moves the matching watches to a queue, and the backend calls them
- * from there later. Watches follow ZooKeeper's rules. Each fires once. A node
- * watch fires when the node is created, changed or deleted. A child watch fires
- * when the list of children changes or the node is deleted.
+ * An event moves the matching watches to a queue, and the backend runs their
+ * callbacks later. As in ZooKeeper, each watch fires only once. A node watch
+ * fires when the node is created, changed or deleted. A child watch fires when
+ * the list of children changes or the node is deleted.
  */
 #ifndef BK_WATCH_TABLE_H
 #define BK_WATCH_TABLE_H
@@ -38,9 +38,10 @@ TAILQ_HEAD(bk_watch_list, bk_watch_entry);
 struct bk_watch_path;
 
 struct bk_watches {
-	struct bk_watch_path *paths; /* uthash table, by path */
+	/* Hash table (uthash) of the watches, keyed by path. */
+	struct bk_watch_path *paths;
 	struct bk_watch_list fired;
-	size_t n;     /* watches set and not yet fired */
+	size_t n;     /* Number of watches that are set and have not fired. */
 	size_t bytes; /* total path length of the watches that are set */
 };
 
@@ -55,15 +56,15 @@ int bk_watches_add(struct bk_watches *t, const char *path,
     enum bk_watch_kind kind, struct bk_watch watch,
     const struct bk_watch_seen *seen);
 
-/* Remove all watches with this fn and arg, including fired ones not yet
- * called. */
+/* Remove all watches with this fn and arg, including watches that have fired
+ * but whose callback has not run yet. */
 void bk_watches_drop(struct bk_watches *t, bk_watch_cb *fn, void *arg);
 /* Disable all watches with this fn and arg. They still count towards t->n and
  * t->bytes until they fire, because the ZooKeeper server still holds them. */
 void bk_watches_retire(struct bk_watches *t, bk_watch_cb *fn, void *arg);
 
 /* bk_watches_fire() queues the callbacks of the watches that match an event at
- * `path`. bk_watches_fire_all() queues those of all watches. */
+ * `path`. bk_watches_fire_all() queues the callbacks of all watches. */
 void bk_watches_fire(struct bk_watches *t, const char *path,
     enum bk_watch_event event);
 void bk_watches_fire_all(struct bk_watches *t, enum bk_watch_event event);
