@@ -1,22 +1,24 @@
 /*
- * admin_cmd.h - admin commands and admin flags, sent to a bookie through the
- * metadata store. The store's access control decides who may send them.
+ * admin_cmd.h - admin commands and admin flags (persistent settings), which are
+ * sent to a bookie through the metadata store. The store's access control
+ * decides who may send them.
  *   ROOT-bk/orders/BOOKIE             created by a bookie that accepts commands
  *   ROOT-bk/orders/BOOKIE/o-SEQUENCE  one command, as an ephemeral node
  *   ROOT-bk/orders/BOOKIE/read-only   flag: accept no new entries
  *   ROOT-bk/orders/BOOKIE/retire      flag: read-only, ledgers are moved away
  *
  * A command is text: the line "bkorder 1", then "key value" lines for verb,
- * arg, state (given, taken or done), status and text. The bookie sets the state
- * to taken when it starts, may update the text to report progress, and sets
- * done together with its response. The sender then deletes the node. If the
- * sender dies, the node disappears with its session.
+ * arg, state (given, taken or done), status and text. The sender creates the
+ * command in the state "given". The bookie sets the state to "taken" when it
+ * starts the command, and may update the text to report progress. It sets the
+ * state to "done" when it writes its response. The sender then deletes the
+ * node. If the sender dies, the node disappears with its session.
  *
  * Commands must be idempotent. A restarted bookie runs unfinished commands
  * again, and a lost response from the store can duplicate a command.
  *
- * A flag has no response, because the bookie's registration shows its effect.
- * It stays set across restarts until it is cleared.
+ * The bookie does not respond to a flag, because the effect is visible in the
+ * bookie's registration. A flag stays set across restarts until it is cleared.
  */
 #ifndef BK_ADMIN_CMD_H
 #define BK_ADMIN_CMD_H
@@ -42,7 +44,7 @@ struct bk_admin_cmd {
 	char verb[BK_ADMIN_CMD_VERB_MAX + 1];
 	char arg[BK_ADMIN_CMD_ARG_MAX + 1];
 	enum bk_admin_cmd_state state;
-	/* the command's result, once its state is DONE */
+	/* The command's result. Valid only in the state BK_ADMIN_CMD_DONE. */
 	enum bk_status status;
 	/* The bookie's latest progress report or its response; one line. */
 	char text[BK_ADMIN_CMD_TEXT_MAX + 1];
@@ -75,8 +77,8 @@ void bk_admin_cmd_send(const struct bk_tree *tree, const char *bookie_id,
     const char *verb, const char *cmd_arg, int64_t start_timeout,
     bk_admin_cmd_cb *progress, bk_admin_cmd_cb *cb, void *arg);
 
-/* Set or clear an admin flag. This is idempotent, and the bookie need not be
- * running. */
+/* Set or clear the admin flag `which` (a BK_ADMIN_FLAG_* bit) of a bookie. This
+ * is idempotent, and the bookie need not be running. */
 void bk_admin_flag_set(const struct bk_tree *tree, const char *bookie_id,
     unsigned which, bool on, bk_done_cb *cb, void *arg);
 /* Read the admin flags of a bookie as a bit mask, which is 0 if none is set. */
@@ -84,11 +86,12 @@ typedef void bk_admin_flags_cb(void *arg, enum bk_status status,
     unsigned which);
 void bk_admin_flags_read(const struct bk_tree *tree, const char *bookie_id,
     bk_admin_flags_cb *cb, void *arg);
-/* Read the node status of an admin flag, which shows when the flag was set.
- * Report BK_ENONODE if it is not set. */
+/* Read the struct bk_node_stat of an admin flag's node. Its creation time shows
+ * when the flag was set. Report BK_ENONODE if the flag is not set. */
 void bk_admin_flag_stat(const struct bk_tree *tree, const char *bookie_id,
     unsigned which, bk_meta_cb *cb, void *arg);
-/* List the bookies with the retire flag. The ids are valid only during cb. */
+/* List the bookies that are being decommissioned, that is, whose
+ * BK_ADMIN_FLAG_RETIRE is set. The ids are valid only during cb. */
 typedef void bk_ids_cb(void *arg, enum bk_status status, const char *const *ids,
     size_t n);
 void bk_retiring_list(const struct bk_tree *tree, bk_ids_cb *cb, void *arg);
@@ -107,17 +110,18 @@ struct bk_admin_inbox_events {
 	void (*command)(void *arg, uint64_t id, const char *verb,
 	    const char *cmd_arg);
 	/* Called when the bookie's admin flags change. `which` is the new mask
-	 * of BK_ADMIN_FLAG_* bits; the initial mask is 0. The retire flag also
-	 * counts as set while the bookie has no cookie. */
+	 * of BK_ADMIN_FLAG_* bits; the initial mask is 0. BK_ADMIN_FLAG_RETIRE
+	 * is also reported as set while the metadata store has no cookie
+	 * (identity record) for the bookie. */
 	void (*flags)(void *arg, unsigned which);
 };
 
 /*
  * Start receiving the admin commands and admin flags of a bookie. `ready` is
- * called once: after the initial flags have been reported, or with the first
- * error from the store. Failed store requests are retried, even after `ready`
- * has reported an error. `events` is not copied. Return NULL when out of
- * memory.
+ * called once. It gets BK_OK after the initial flags have been reported, or the
+ * first error from the store. Failed store requests are retried, even after
+ * `ready` has reported an error. `events` is not copied. Return NULL when out
+ * of memory.
  */
 struct bk_admin_inbox *bk_admin_inbox_new(const struct bk_tree *tree,
     const char *bookie_id, const struct bk_admin_inbox_events *events,
@@ -131,8 +135,8 @@ void bk_admin_cmd_respond(struct bk_admin_inbox *o, uint64_t id,
 /* Stop receiving admin commands and flags. No event callback runs after this
  * call. */
 void bk_admin_inbox_stop(struct bk_admin_inbox *o);
-/* Free the inbox. Close the metadata store first, so that no store request is
- * pending. Accepts NULL. */
+/* Free the receiver of admin commands, which may be NULL. Close the metadata
+ * store first, so that no store request is pending. */
 void bk_admin_inbox_free(struct bk_admin_inbox *o);
 
 #endif

@@ -69,7 +69,8 @@ parse_state(struct bk_admin_cmd *o, const char *value)
 	return (false);
 }
 
-/* An unknown status name, such as a newer bookie may send, becomes BK_ESYS. */
+/* Parse the status name in a command's result. An unknown name, which a newer
+ * bookie may send, is mapped to BK_ESYS. */
 static bool
 parse_status(struct bk_admin_cmd *o, const char *value)
 {

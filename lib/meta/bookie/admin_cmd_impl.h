@@ -8,8 +8,8 @@
 #include "meta/bookie/admin_cmd.h"
 
 /* Build the path of the node that holds a bookie's admin commands and flags. If
- * `name` is not empty, build the path of that child instead. The path is "" if
- * it would be too long. */
+ * `name` is not empty, build the path of the node's child with that name
+ * instead. The path is "" if it would be too long. */
 void bk_admin_cmd_path(const struct bk_tree *tree, const char *bookie_id,
     const char *name, char path[BK_PATH_MAX + 1]);
 /* Return whether a node with this name is an admin command, not a flag. */

@@ -41,8 +41,10 @@ struct bk_admin_inbox {
 	void *arg;
 	LIST_HEAD(, received_cmd) commands;
 	uint64_t next_id;
-	unsigned flags;        /* The flags that were last reported. */
-	unsigned listed_flags; /* The flags that this round has found. */
+	/* The admin flags that were last reported to the bookie. */
+	unsigned flags;
+	/* The admin flags that the current listing of nodes has found. */
+	unsigned listed_flags;
 	bool busy, again, stopped;
 };
 
@@ -129,8 +131,8 @@ oldest_undispatched(struct bk_admin_inbox *o)
 {
 	struct received_cmd *t, *first = NULL;
 
-	/* Find the oldest matching command. The list is sorted newest first, so
-	 * that is the last match. */
+	/* Find the oldest command that has not been dispatched. The list is
+	 * sorted newest first, so keep the last match. */
 	LIST_FOREACH(t, &o->commands, link)
 		if (!t->dispatched)
 			first = t;
@@ -250,10 +252,11 @@ drop_withdrawn(struct bk_admin_inbox *o)
 	}
 }
 
-/* Receive the result of checking the bookie's cookie, and treat a missing
- * cookie as a set retire flag. Retiring a bookie ends by deleting its cookie
- * and then the flag. If the bookie is still running, it must stay read-only,
- * because without the cookie it cannot restart to serve new entries. */
+/* Handle the result of checking whether the bookie's cookie (its identity
+ * record) exists. Treat a missing cookie as if the retire flag were set.
+ * Decommissioning a bookie ends by deleting its cookie and then its retire
+ * flag. A bookie that is still running must then stay read-only: without a
+ * cookie it cannot restart, so it could not serve new entries later. */
 static void
 on_cookie(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {

@@ -28,12 +28,12 @@ struct send_op {
 	struct bk_retry retry;
 	int64_t start_timeout;
 	int64_t began;
-	int64_t seen; /* when the bookie was last seen registered */
+	int64_t seen; /* When the bookie was last seen to be registered. */
 	bool readonly_list;
 	bk_admin_cmd_cb *progress, *cb;
 	void *arg;
 
-	unsigned pending; /* pending store requests */
+	unsigned pending; /* Number of pending store requests. */
 	bool ended;
 	bool reported;
 	enum bk_status status;
@@ -96,8 +96,8 @@ finish(struct send_op *g, enum bk_status status)
 	bk_meta_remove(g->tree->meta, g->path, BK_ANY_VERSION, on_removed, g);
 }
 
-/* Account for a completed store request. Return false if the command has
- * already ended, in which case g may have been freed. */
+/* Decrement the count of pending store requests. Return false if the command
+ * has already ended, in which case g may have been freed. */
 static bool
 request_done(struct send_op *g, enum bk_status status)
 {

@@ -85,8 +85,8 @@ on_bookies(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		r.ids(r.arg, status == BK_ENONODE ? BK_OK : status, NULL, 0);
 }
 
-/* List the bookies that can have admin flags: those with a node under
- * ROOT-bk/orders. */
+/* List the bookies that have a node under ROOT-bk/orders. Only these bookies
+ * can have admin flags. */
 static void
 list_inboxes(const struct bk_tree *tree, bk_ids_cb *cb, void *arg)
 {
@@ -146,8 +146,9 @@ bk_admin_remove_bookie(const struct bk_tree *tree, const char *bookie_id,
 struct retiring_op {
 	const struct bk_tree *tree;
 	char **ids;
-	/* The first `found` elements of `ids` are bookies with the retire
-	 * flag. */
+	/* `ids` has `n` elements, and `at` is the index of the next bookie to
+	 * check. The first `found` elements are the bookies found to have the
+	 * retire flag. */
 	size_t n, at, found;
 	bk_ids_cb *cb;
 	void *arg;

@@ -1,6 +1,6 @@
 /*
- * cookie.c - encode, compare and store cookies. A cookie ties a bookie to its
- * directories and its cluster.
+ * cookie.c - encode, compare and store cookies. A cookie records which
+ * directories and which cluster belong to a bookie.
  */
 #include "meta/bookie/registry.h"
 #include "meta/codec/textproto.h"
@@ -12,8 +12,8 @@
 #include <string.h>
 
 #define LAYOUT_WRITTEN 5
-/* The oldest supported cookie version. It is stored as plain lines, and later
- * versions as protobuf text. */
+/* The oldest supported cookie format version. A cookie of this version consists
+ * of plain lines. Later versions use the protobuf text format. */
 #define LAYOUT_LINES 3
 #define VERSION_SIZE 10
 
@@ -237,7 +237,7 @@ bk_cookie_remove(const struct bk_tree *tree, const char *bookie_id,
 
 struct cookie_call {
 	struct bk_tree_call call;
-	bool lost; /* the response to an earlier attempt was lost */
+	bool lost; /* True if the response to an earlier attempt was lost. */
 	char path[BK_PATH_MAX + 1];
 	size_t len;
 	uint8_t text[];

@@ -6,14 +6,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Both members are JSON objects whose values are rack names. */
+/* Both members are JSON objects that map to rack names. `by_bookie` is keyed by
+ * bookie id, and `by_host` by the host part of the id. */
 struct bk_rack_map {
 	json_t *by_bookie;
 	json_t *by_host;
 };
 
-/* Add the bookies of one group. Return false if the group is invalid or memory
- * runs out. */
+/* Add the bookies from one group (a top-level member) of Pulsar's rack map.
+ * Return false if the group is invalid or memory runs out. */
 static bool
 add_group(struct bk_rack_map *map, json_t *group)
 {

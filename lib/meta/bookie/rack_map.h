@@ -17,9 +17,9 @@ struct bk_rack_map;
 struct bk_rack_map *bk_rack_map_decode(struct bk_bytes data);
 /* Free the map, which may be NULL. */
 void bk_rack_map_free(struct bk_rack_map *map);
-/* Return the rack of a bookie, or NULL if the map has none. Like Pulsar, look
- * for the bookie's id, and then for the address and the host of `endpoint`.
- * `endpoint` may be NULL. */
+/* Return the rack of a bookie, or NULL if the map does not list the bookie.
+ * Like Pulsar, look up the bookie's id first, then the "host:port" of
+ * `endpoint`, and finally its host alone. `endpoint` may be NULL. */
 const char *bk_rack_map_find(const struct bk_rack_map *map,
     const char *bookie_id, const struct bk_endpoint *endpoint);
 

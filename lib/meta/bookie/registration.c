@@ -8,7 +8,7 @@
  *
  * A watch event, a new session or a switch between writable and read-only
  * starts another round after the current one. During such a switch the bookie
- * may briefly be in both lists, but it is always in at least one.
+ * may briefly be in both lists, but it is never missing from both.
  */
 #include "meta/bookie/registry.h"
 #include "meta/ledger/tree_call.h"
@@ -27,12 +27,14 @@ struct bk_registration {
 	char *id;
 	uint8_t *payload;
 	size_t len;
-	bool readonly; /* register as read-only, not as writable */
-	bool busy;     /* a registration attempt is in progress */
-	bool again;    /* make another attempt after this one */
-	/* a registration node was created and must be deleted later */
+	bool readonly; /* True to register as read-only, false as writable. */
+	bool busy;     /* True while a registration attempt is in progress. */
+	/* True if another attempt must follow the current attempt. */
+	bool again;
+	/* True once a registration node has been created. Unregistering must
+	 * then delete the node. */
 	bool created;
-	bool store_closed; /* the store is closed */
+	bool store_closed; /* True once the metadata store has been closed. */
 	/* True once the `state` callback has reported that an earlier session
 	 * still owns the bookie's node. */
 	bool wait_reported;
@@ -43,7 +45,7 @@ struct bk_registration {
 	void *arg;
 	bool closing;
 	/* Progress of unregistering: 1 while the bookie's read-only node is
-	 * being deleted, and 2 while its writable node is. */
+	 * being deleted, and 2 while its writable node is being deleted. */
 	int unregister_step;
 	bk_done_cb *done;
 	void *done_arg;
@@ -273,9 +275,9 @@ on_replaced(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	}
 }
 
-/* An earlier bookie process may have left a persistent registration node, so
- * that the bookie would stay listed after the process exited. Atomically
- * replace that node with an ephemeral node of this session. */
+/* Atomically replace a persistent registration node, which an earlier bookie
+ * process left behind, with an ephemeral node of this session. Otherwise the
+ * bookie would stay listed after this process exits. */
 static void
 replace_persistent(struct bk_registration *r, int32_t version)
 {

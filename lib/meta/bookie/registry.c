@@ -39,14 +39,18 @@ struct bk_registry {
 	struct list lists[2];
 	struct bookie **bookies; /* sorted by id */
 	size_t n;
-	struct bk_rack_map *racks; /* NULL if there is no rack map. */
+	/* Pulsar's rack map, or NULL if there is none. */
+	struct bk_rack_map *racks;
 	char racks_path[BK_PATH_MAX + sizeof("/bookies")];
-	bool ready;   /* ready() was called */
-	bool changed; /* a change has not been reported yet */
-	/* The user has freed the registry. Its memory is released when the last
-	 * pending request completes. */
+	bool ready; /* True once on_ready has been called. */
+	/* True if on_changed has yet to be called for a change. */
+	bool changed;
+	/* True once bk_registry_free() has been called. The memory is released
+	 * when the last pending request completes. */
 	bool freed;
-	size_t reads; /* Pending requests, except those of `lists`. */
+	/* Number of pending store requests, not counting those that list the
+	 * bookies. */
+	size_t reads;
 	/* Number of failed reads that are waiting to be retried. */
 	size_t pauses;
 	bk_done_cb *on_ready;
@@ -54,8 +58,9 @@ struct bk_registry {
 	void *arg;
 };
 
-/* A pending read of a service info. It stores the id, not a pointer, because
- * the bookie may unregister before the response arrives. */
+/* A pending read of a bookie's service info. It stores the bookie's id instead
+ * of a pointer to its struct bookie, because that struct is freed if the bookie
+ * unregisters before the response arrives. */
 struct fetch {
 	struct bk_registry *registry;
 	/* True if the node being read is in the list of read-only bookies. */
@@ -89,8 +94,8 @@ destroy_unless_busy(struct bk_registry *r)
 		destroy(r);
 }
 
-/* Notify the user once no read is pending. The first notification calls
- * on_ready, and an error triggers it without waiting. Later ones call
+/* Run the registry's callbacks if no read is pending. The first time, call
+ * on_ready; after an error, do so even if reads are pending. From then on, call
  * on_changed if the bookies have changed. Either callback may free the
  * registry, so the caller must not use `r` afterwards. */
 static void
@@ -110,7 +115,8 @@ report_if_idle(struct bk_registry *r, enum bk_status status)
 	}
 }
 
-/* Account for a completed request. This may free the registry. */
+/* Decrement the count of pending requests, and run the registry's callbacks if
+ * they are due. This may free the registry. */
 static void
 request_done(struct bk_registry *r, enum bk_status status)
 {
@@ -443,7 +449,8 @@ on_racks(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	request_done(r, BK_OK);
 }
 
-/* Read the map once the watch is set. */
+/* Handle the existence check that set the watch on Pulsar's rack map. If the
+ * map's node exists, read it. */
 static void
 on_racks_watched(void *arg, enum bk_status status,
     const struct bk_meta_reply *reply)
@@ -465,7 +472,8 @@ bk_registry_watch_racks(struct bk_registry *r)
 	(void)snprintf(r->racks_path, sizeof(r->racks_path), "%.*s/bookies",
 	    (int)(strrchr(root, '/') - root), root);
 	r->reads++;
-	/* Only an existence check can watch a node that is missing. */
+	/* Set the watch with an existence check instead of a read, because a
+	 * read sets no watch if the node is missing. */
 	bk_meta_unwatch(r->tree->meta, on_racks_event, r);
 	bk_meta_exists(r->tree->meta, r->racks_path,
 	    (struct bk_watch){on_racks_event, r}, on_racks_watched, r);

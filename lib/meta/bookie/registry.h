@@ -3,9 +3,10 @@
  *
  * A running bookie registers an ephemeral node in the writable list
  * (ROOT/available) or the read-only list (ROOT/available/readonly). The node
- * holds its service info. Clients watch both lists through a struct
- * bk_registry. A bookie's persistent cookie ties its id to its directories and
- * its cluster.
+ * holds the bookie's service info, which lists its addresses. Clients watch
+ * both lists through a struct bk_registry. A bookie's cookie is a persistent
+ * node that records which directories and which cluster belong to the bookie's
+ * id.
  */
 #ifndef BK_REGISTRY_H
 #define BK_REGISTRY_H
@@ -16,8 +17,9 @@
 struct bk_endpoint {
 	char id[64];       /* endpoint name, such as "bookie" */
 	char protocol[32]; /* such as "bookie-rpc" */
-	/* A host name or address. For the protocol "bookie-unix", an extension
-	 * used with the embedded store, it is the path of a Unix socket. */
+	/* A host name or address. If the protocol is "bookie-unix", this is the
+	 * path of a Unix socket instead. That protocol is our own extension,
+	 * used with the embedded metadata store. */
 	char host[1024];
 	uint16_t port;
 };
@@ -26,7 +28,8 @@ struct bk_endpoint {
 struct bk_service_info {
 	struct bk_endpoint endpoints[BK_ENDPOINTS_MAX];
 	size_t nendpoints;
-	/* Extension properties. Apache's clients tolerate unknown
+	/* The following members are stored as key-value properties that Apache
+	 * BookKeeper does not define. Apache's clients ignore unknown
 	 * properties. */
 	/* Property "pid": the bookie's process id, set only with the embedded
 	 * store. 0 if unknown. */
@@ -48,15 +51,18 @@ enum bk_status bk_service_info_decode(struct bk_bytes data,
 const struct bk_endpoint *bk_service_endpoint(
     const struct bk_service_info *info);
 
-/* A bookie's cookie, which ties its id to its directories and its cluster. The
- * same text is in the metadata store and in the bookie's VERSION files. */
+/* A bookie's cookie: a record of which directories and which cluster belong to
+ * the bookie's id. The same text is stored in the metadata store and in the
+ * bookie's VERSION files. */
 struct bk_cookie {
-	int layout_version; /* the cookie's format version; written as 5 */
+	/* The cookie's format version. The encoder always writes version 5. */
+	int layout_version;
 	char *bookie_id;
 	char *journal_dirs; /* comma-separated paths */
 	/* The number of directories and then their paths, separated by tabs. */
 	char *ledger_dirs;
-	char *index_dirs;  /* formatted like ledger_dirs, or NULL */
+	/* The index directories, in the same format as ledger_dirs, or NULL. */
+	char *index_dirs;
 	char *instance_id; /* the cluster's instance id, or NULL */
 };
 void bk_cookie_fini(struct bk_cookie *c);
@@ -89,10 +95,10 @@ void bk_cookie_set(const struct bk_tree *tree, const char *bookie_id,
 void bk_cookie_remove(const struct bk_tree *tree, const char *bookie_id,
     bk_meta_cb *cb, void *arg);
 
-/* Create the writable and the read-only list if they are missing, as they are
- * in a cluster that Pulsar's metadata driver initialized. cb gets the result
- * for the read-only list: BK_OK, BK_EEXIST, or an error, which is BK_ENONODE if
- * there is no cluster. */
+/* Create the parent nodes under which writable and read-only bookies register,
+ * if they are missing. Pulsar's metadata driver initializes a cluster without
+ * them. cb gets the result of creating the read-only parent: BK_OK, BK_EEXIST
+ * or an error. BK_ENONODE means that there is no cluster. */
 void bk_registry_create_lists(const struct bk_tree *tree, bk_meta_cb *cb,
     void *arg);
 
@@ -103,9 +109,10 @@ struct bk_registry;
 
 struct bk_bookie_info {
 	const char *id;
-	bool writable; /* in the writable list */
-	bool readonly; /* in the read-only list */
-	/* NULL if the bookie's service info could not be read. */
+	bool writable; /* True if registered as writable. */
+	bool readonly; /* True if registered as read-only. */
+	/* The bookie's addresses and properties, or NULL if they could not be
+	 * read. */
 	const struct bk_service_info *service;
 };
 
@@ -113,10 +120,10 @@ struct bk_bookie_info {
  * Start watching the registered bookies. Nodes whose names are not valid bookie
  * ids are ignored. Return NULL when out of memory.
  *
- * ready() is called once, after the writable list, the read-only list and all
- * service infos have been read. A missing writable list is created. If it
- * cannot be read, ready() gets that error (BK_ENONODE if there is no cluster),
- * and watching continues.
+ * ready() is called once, after the lists of writable and read-only bookies and
+ * each bookie's service info have been read. If the node of the writable list
+ * is missing, it is created. If that list cannot be read, ready() gets the
+ * error (BK_ENONODE if there is no cluster), and watching continues.
  *
  * changed(), which may be NULL, is called after later changes. Changes that
  * arrive together cause one call.
@@ -152,7 +159,7 @@ struct bk_registration;
  *   for that session to expire, and the bookie may serve meanwhile.
  * - BK_ENOSPACE or BK_EHELD if the embedded store cannot be written. The
  *   registration keeps retrying.
- * - Any other error if it gave up. BK_ENONODE means that there is no cluster.
+ * - Any other error after giving up. BK_ENONODE means that there is no cluster.
  */
 struct bk_registration *bk_registration_new(const struct bk_tree *tree,
     const char *bookie_id, struct bk_bytes payload, bool readonly,

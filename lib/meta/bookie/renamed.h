@@ -3,8 +3,9 @@
  *
  * When the bookie id OLD is changed, the node ROOT-bk/renamed/OLD stores the
  * new id as text. The bookie's directories still carry the old id when it next
- * starts. The node proves that the bookie may use those directories under its
- * new id. The node is kept until another bookie takes the old id.
+ * starts. The bookie then reads this node to verify that it may use those
+ * directories under its new id. The node is kept until another bookie takes the
+ * old id.
  */
 #ifndef BK_RENAMED_H
 #define BK_RENAMED_H
