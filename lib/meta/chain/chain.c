@@ -33,8 +33,8 @@ last_page_used(const struct bk_chain *c)
 struct chain_read {
 	const struct bk_tree *tree;
 	int64_t id;
-	/* True if the chain is being read again because its last page did not
-	 * match its record. */
+	/* True if the chain is being read again, because its last page held
+	 * fewer ledger ids than its record counted. */
 	bool torn;
 	struct bk_chain_snapshot at;
 	bk_chain_cb *cb;
@@ -51,8 +51,8 @@ read_finish(struct chain_read *op, enum bk_status status)
 }
 
 /* Read the chain again, because it changed between the read of its record and
- * the read of its last page of ledger ids. The first read already set the
- * caller's watch, which that change fires, so no new watch is set. */
+ * the read of its last page of ledger ids. Set no new watch: the first read
+ * already set the caller's watch, and the change has fired it. */
 static void
 read_again(struct chain_read *op)
 {
@@ -186,8 +186,8 @@ struct commit {
 	void *arg;
 };
 
-/* The operations of the multi that changes a chain, and the buffers that they
- * point to. */
+/* The operations of the multi-operation request that changes a named log's
+ * nodes, and the buffers that those operations point to. */
 struct commit_ops {
 	struct bk_meta_op ops[2 + BK_CHAIN_EXTRA_OPS_MAX];
 	size_t n;

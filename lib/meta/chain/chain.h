@@ -5,9 +5,9 @@
  * by position. This module encodes the nodes of a chain and changes them
  * atomically. Locking and rollover are in lib/client.
  *
- * The nodes are stored beside Apache's root, in "/ledgers-bk" for the root
- * "/ledgers", because foreign nodes inside it stop Apache's
- * nukeexistingcluster:
+ * Apache's command nukeexistingcluster refuses to delete a ledgers root that
+ * contains unknown nodes. The nodes of named logs are therefore stored beside
+ * the root, for example in "/ledgers-bk" for the root "/ledgers":
  *   names/NAME             the chain id, as text
  *   chains/ID              the chain record (struct bk_chain)
  *   chains/ID/pNNNNNNNNNN  a page of up to 1000 ledger ids
@@ -19,7 +19,7 @@
 #include "meta/ledger/ledger_tree.h"
 
 #define BK_CHAIN_PAGE 1000
-#define BK_NAME_MAX 200 /* most bytes in the name of a named log */
+#define BK_NAME_MAX 200 /* Maximum length of a named log's name, in bytes. */
 
 enum bk_chain_state {
 	BK_CHAIN_WRITING = 1,
@@ -34,20 +34,25 @@ struct bk_chain {
 	int64_t id;
 	uint64_t epoch; /* incremented each time a writer opens the log */
 	enum bk_chain_state state;
-	/* Position of the oldest ledger that truncation has not removed. */
+	/* Position, in the log's list of ledgers, of the oldest ledger that
+	 * truncation has not removed. */
 	uint64_t first;
-	/* How many of the ledgers directly before `first` may still exist,
-	 * because their truncation has not finished. */
+	/* How many of the ledgers directly before position `first` may still
+	 * exist. Truncation has removed them from the log, but has not finished
+	 * deleting them. */
 	uint64_t undeleted;
 	/* How many ledgers were ever added. This is also the position of the
 	 * next ledger. */
 	uint64_t count;
-	/* Identifies the holder of the writer lock by host, pid, boot id and
-	 * start time. */
+	/* Identifies the process that holds the log's writer lock, by host,
+	 * pid, boot id and start time. */
 	char lock_owner[128];
-	int32_t ensemble_size, write_quorum, ack_quorum; /* for new ledgers */
-	int64_t deleted_ms; /* wall clock time of deletion, or 0 */
-	/* The retention and rollover limits of the log; 0 means not set. */
+	/* The replication settings for new ledgers of the log. */
+	int32_t ensemble_size, write_quorum, ack_quorum;
+	int64_t deleted_ms; /* When the log was deleted (wall clock), or 0. */
+	/* Limits on the age, size and number of ledgers that the log retains
+	 * (keep_*), and the size and age at which the writer starts a new
+	 * ledger (roll_*). 0 means not set. */
 	int64_t keep_age_ms, keep_bytes, keep_count;
 	int64_t roll_bytes, roll_age_ms;
 	/* Asks the log's writer to close the last ledger and start a new one.
@@ -56,9 +61,10 @@ struct bk_chain {
 	int32_t roll_requested;
 };
 
-/* Reasons for requesting a rollover. The writer ignores a truncation's request
- * while its ledger is empty, or if the log limits its number of ledgers. It
- * follows a repair's request in those cases too. */
+/* Reasons for asking a log's writer to start a new ledger. The writer ignores
+ * BK_ROLL_FOR_TRUNCATION while its ledger is empty, or if the log has a limit
+ * on its number of ledgers. It obeys BK_ROLL_FOR_REPAIR in those cases too. The
+ * writer of a byte stream ignores both requests. */
 enum { BK_ROLL_FOR_TRUNCATION = 1, BK_ROLL_FOR_REPAIR };
 
 /* Append the encoded record to out. Return 0, or -1 with errno set to ENOMEM,
@@ -105,36 +111,40 @@ int bk_chain_lock_path(const struct bk_tree *t, int64_t chain_id,
  * ledgers with certain log names. */
 #define BK_NAME_KEY "bk.name"
 /*
- * Keeps automatic rollovers from using up a log's limit on the number of
- * ledgers. A ledger started by a rollover that the user did not configure is a
- * "continuation" of the previous ledger. A ledger and its continuations form a
- * "run", which the limit counts as one ledger.
+ * A log can be limited to a number of ledgers, and rollovers that the user did
+ * not configure must not count towards that limit. A ledger that such an
+ * automatic rollover starts is called a continuation of the previous ledger. A
+ * ledger and its continuations form a "run", which counts as one ledger.
  *
- * Each continuation has this key in its custom metadata. The value is the log
- * position of the run's first ledger.
+ * Each continuation has this key in its custom metadata. The value is the
+ * position of the run's first ledger in the log's list of ledgers.
  */
 #define BK_RUN_KEY "bk.run"
-/* The custom metadata key of a ledger that holds a later part of a byte stream.
- * As long as retention keeps such a ledger, it also keeps the earlier ledgers
- * of the stream. */
+/* A byte stream can span several ledgers of a named log. Each of its ledgers
+ * except the first has this key in its custom metadata. As long as the
+ * retention policy keeps such a ledger, it also keeps the earlier ledgers of
+ * the stream. */
 #define BK_STREAM_KEY "bk.stream"
 
-/* A snapshot of a chain, with the node versions that bk_chain_commit()
- * needs. */
+/* A snapshot of a chain (a named log's list of ledgers), with the node versions
+ * that bk_chain_commit() needs for its compare-and-set. */
 struct bk_chain_snapshot {
 	struct bk_chain chain;
 	int32_t version;
-	/* The page that holds the id of the newest ledger. */
+	/* The last page of the log's list of ledger ids. It holds the id of the
+	 * newest ledger. */
 	struct bk_chain_page last_page;
-	/* node version of last_page, or -1 if there is none */
+	/* Node version of last_page, or -1 if the log has no page of ledger
+	 * ids. */
 	int32_t page_version;
 };
 
 typedef void bk_chain_cb(void *arg, enum bk_status status,
     const struct bk_chain_snapshot *at);
 
-/* Read a consistent snapshot of a chain and its last page, or report
- * BK_ENONODE. If the chain exists, the watch w is set on its node. */
+/* Read a consistent snapshot of a named log's chain record and of its last page
+ * of ledger ids. Report BK_ENONODE if the chain does not exist. Otherwise the
+ * watch `w` is set on the node of the chain record. */
 void bk_chain_read(const struct bk_tree *t, int64_t chain_id, struct bk_watch w,
     bk_chain_cb *cb, void *arg);
 /* Read one page of a chain's ledger ids. Report BK_ENONODE if the page does not
@@ -143,7 +153,8 @@ typedef void bk_chain_page_cb(void *arg, enum bk_status status,
     const struct bk_chain_page *page, int32_t version);
 void bk_chain_page_read(const struct bk_tree *t, int64_t chain_id,
     uint64_t page, bk_chain_page_cb *cb, void *arg);
-/* Look up the chain id of a named log, or report BK_ENONODE. */
+/* Look up a log's name, and pass the id of its chain (its list of ledgers) to
+ * cb. Report BK_ENONODE if there is no such log. */
 void bk_named_log_lookup(const struct bk_tree *t, const char *name,
     bk_id_cb *cb, void *arg);
 /* Create a named log with no ledgers, or report BK_EEXIST. Only the quorums,
@@ -157,8 +168,9 @@ void bk_named_log_create(const struct bk_tree *t, const char *name,
 #define BK_CHAIN_EXTRA_OPS_MAX 4
 
 /*
- * Atomically change a chain from the snapshot `at` to the state `next`. A
- * single multi does the following:
+ * Atomically change a chain (a named log's list of ledgers) from the snapshot
+ * `at` to the state `next`. A single multi-operation request does the
+ * following:
  *
  * - It checks that the chain record's version is still at->version, and writes
  *   the record if it changed.

@@ -1,9 +1,10 @@
 /*
  * chain_name.c - look up and create named logs.
  *
- * A new chain gets its id from the ledger id generator, so the id is unique.
- * The name node and the chain are created in one multi. After a lost response,
- * the id in the name node shows whether that multi succeeded.
+ * A named log consists of a chain, which lists its ledgers, and a name node,
+ * which holds the chain's id. That id comes from the ledger id generator, so it
+ * is unique. One atomic request creates both nodes. If its response is lost,
+ * the id in the name node shows whether the request succeeded.
  */
 #include "meta/chain/chain.h"
 #include "meta/ledger/tree_call.h"
@@ -17,7 +18,8 @@
 
 static const struct bk_bytes no_data = {NULL, 0};
 
-/* Parse the chain id in a name node, or return -1. */
+/* Parse the data of a log's name node, which is the log's chain id in decimal.
+ * Return -1 if the data is invalid. */
 static int64_t
 parse_id(struct bk_bytes data)
 {
@@ -67,7 +69,8 @@ bk_named_log_lookup(const struct bk_tree *t, const char *name, bk_id_cb *cb,
 struct new_name {
 	struct bk_tree_call call;
 	struct bk_chain chain;
-	char path[BK_PATH_MAX + 1]; /* path of the name node */
+	/* Path of the node that maps the log's name to its chain id. */
+	char path[BK_PATH_MAX + 1];
 	bk_id_cb *cb;
 	void *arg;
 };
@@ -164,8 +167,8 @@ on_nodes_created(void *arg, enum bk_status status,
 	if (status == BK_ENONODE)
 		create_parents(op);
 	else if (status == BK_EEXIST && chain_failed)
-		/* The chain id is in use because the id counter was reset. Try
-		 * another id. */
+		/* A chain with this id already exists, which can happen after
+		 * the id counter was reset. Try another id. */
 		generate_id(op);
 	else
 		bk_tree_call_finish(op, status);
