@@ -18,7 +18,8 @@
 
 #define BK_ENSEMBLE_MAX 64 /* largest supported ensemble */
 #define BK_PASSWORD_MAX 4096
-#define BK_CUSTOM_MAX 256 /* most custom metadata keys in a ledger */
+/* Maximum number of custom metadata keys in a ledger. */
+#define BK_CUSTOM_MAX 256
 
 enum bk_ledger_state {
 	BK_LEDGER_OPEN = 1,
@@ -46,8 +47,10 @@ struct bk_ledger_meta {
 	int32_t write_quorum;
 	int32_t ack_quorum;
 	enum bk_ledger_state state;
-	int64_t last_entry; /* -1 unless CLOSED */
-	int64_t length;     /* bytes of payload; 0 unless CLOSED */
+	/* Id of the last entry; -1 unless the ledger is closed. */
+	int64_t last_entry;
+	/* Total payload bytes; 0 unless the ledger is closed. */
+	int64_t length;
 	enum bk_digest_type digest;
 	bool has_password;
 	uint8_t *password;
@@ -96,13 +99,13 @@ int bk_ledger_meta_append(struct bk_ledger_meta *m, int64_t first_entry,
 /* Replace one bookie of a fragment. Return 0, or -1 when out of memory. */
 int bk_ledger_meta_replace(struct bk_ledger_meta *m, size_t fragment,
     int position, const char *bookie);
-/* Return the index of the last fragment that starts at or before entry, or
- * 0. */
+/* Return the index of the last fragment that starts at or before `entry`.
+ * Return 0 if there is no such fragment. */
 size_t bk_ledger_meta_find_fragment(const struct bk_ledger_meta *m,
     int64_t entry);
 /* Return whether a fragment can hold entries. The result is false only for an
- * empty last fragment of a closed ledger. The ledger does not depend on that
- * fragment's bookies. */
+ * empty last fragment of a closed ledger. Such a fragment holds no data, so
+ * losing its bookies does not harm the ledger. */
 bool bk_fragment_needed(const struct bk_ledger_meta *m, size_t fragment);
 /* Return whether `bookie` is in the ensemble of the fragment `s`.
  * bk_ledger_meta_has_bookie() checks all fragments of the ledger. */
@@ -119,8 +122,8 @@ void bk_ledger_meta_remove_custom(struct bk_ledger_meta *m, const char *key);
 /* Return the custom metadata with this key, or NULL. */
 const struct bk_custom *bk_ledger_meta_custom(const struct bk_ledger_meta *m,
     const char *key);
-/* Return the decimal number in the custom metadata with this key, or -1 if the
- * key is missing or has another value. */
+/* Return the value of a custom metadata key as a number. Return -1 if the key
+ * is missing or its value is not a decimal number. */
 int64_t bk_ledger_meta_number(const struct bk_ledger_meta *m, const char *key);
 /* Copy a password into m. Return 0, or -1 with errno set to ENOMEM, or to E2BIG
  * if it is longer than BK_PASSWORD_MAX. */

@@ -8,8 +8,8 @@
 
 #include "meta/codec/ledger_meta.h"
 
-/* Format 1 marks a ledger as IN_RECOVERY by storing this value as its last
- * entry id. */
+/* Metadata format 1 has no state field. It marks a ledger as IN_RECOVERY by
+ * storing this value as the ledger's last entry id. */
 #define BK_META_V1_IN_RECOVERY (-102)
 
 /* The decoders return BK_OK, BK_ENOMEM, or BK_EBADMETA with a message in

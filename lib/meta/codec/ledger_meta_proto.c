@@ -82,7 +82,8 @@ decode_custom(const Bk__LedgerMetadataFormat__Custom *from,
 	return (status);
 }
 
-/* A missing or unknown digest type means CRC32. */
+/* Return the ledger's digest type. If the message has no digest type or an
+ * unknown type, return CRC32. */
 static enum bk_digest_type
 digest_of(const Bk__LedgerMetadataFormat *from)
 {

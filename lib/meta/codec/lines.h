@@ -1,6 +1,6 @@
 /*
  * lines.h - parse the line-based nodes that this project adds to Apache's tree.
- * The first line is "KIND VERSION", and most others are "key value". Each
+ * The first line is "KIND VERSION", and most other lines are "key value". Each
  * function consumes one line of text. Private to lib/meta.
  */
 #ifndef BK_LINES_H

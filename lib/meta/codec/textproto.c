@@ -1,7 +1,7 @@
 /*
  * textproto.c - a parser for the protobuf text format, driven by protobuf-c
- * descriptors. The parser recurses only as deeply as the message types are
- * nested, whatever the input.
+ * descriptors. No input can overflow the stack, because the depth of recursion
+ * is limited by the nesting of the message types.
  */
 #include "meta/codec/textproto.h"
 

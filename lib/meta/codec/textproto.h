@@ -1,9 +1,10 @@
 /*
  * textproto.h - the protobuf text format, for protobuf-c messages.
  *
- * Apache BookKeeper uses it for ledger metadata of format 2, cookies, and
- * under-replication marks, locks and votes. Only the field types in those are
- * supported: int32, int64, enum, bytes and repeated messages.
+ * Apache BookKeeper uses this format for ledger metadata of version 2, cookies,
+ * records of under-replicated ledgers, repair locks and auditor votes. Only the
+ * field types that those messages use are supported: int32, int64, enum, bytes
+ * and repeated messages.
  *
  * Like Java's parser, the decoder accepts any white space, comments, fields in
  * any order (the last duplicate wins), enums by name or number, both kinds of
