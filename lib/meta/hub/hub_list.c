@@ -19,11 +19,12 @@ struct bk_hub_list {
 	struct bk_hub_info **hubs; /* sorted by id */
 	size_t n;
 	struct bk_children *names;
-	size_t fetches; /* pending reads of hub nodes */
-	bool ready;     /* ready() was called */
-	bool changed;   /* a change has not been reported yet */
-	/* The user has freed the list. Its memory is released when the last
-	 * pending read completes. */
+	size_t fetches; /* Number of pending reads of hub nodes. */
+	bool ready;     /* True once on_ready has been called. */
+	/* True if on_changed has yet to be called for a change. */
+	bool changed;
+	/* True once bk_hub_list_free() has been called. The memory is released
+	 * when the last pending read completes. */
 	bool freed;
 	bk_done_cb *on_ready;
 	void (*on_changed)(void *arg);
@@ -45,9 +46,10 @@ destroy(struct bk_hub_list *l)
 	free(l);
 }
 
-/* Notify the user once no read is pending. The first notification calls
- * on_ready. Later ones call on_changed if the hubs have changed. Either
- * callback may free the list, so the caller must not use `l` afterwards. */
+/* Run the list's callbacks if no read is pending or `status` is an error. The
+ * first time, call on_ready. From then on, call on_changed if the hubs have
+ * changed. Either callback may free the list, so the caller must not use `l`
+ * afterwards. */
 static void
 report_if_idle(struct bk_hub_list *l, enum bk_status status)
 {
@@ -99,8 +101,8 @@ add(struct bk_hub_list *l, const struct bk_hub_info *info)
 	struct bk_hub_info *h;
 
 	if (BK_ARRAY_GROW(l->hubs, l->n) != 0)
-		/* Out of memory. This hub is read again when the list of hubs
-		 * next changes. */
+		/* Out of memory: leave this hub out. Its node is read again
+		 * when the list of hubs next changes. */
 		return;
 	if ((h = malloc(sizeof(*h))) == NULL)
 		return;

@@ -1,7 +1,8 @@
 /*
- * hub_region.c - read the region record, and create it if necessary. The first
- * hub to create the node wins, so after a lost response it is enough to read
- * the node again.
+ * hub_region.c - read or create the region record, which holds the settings
+ * that all hubs of a cluster share. Only the first attempt to create the node
+ * takes effect. If the response to a create is lost, it is therefore enough to
+ * read the node again.
  */
 #include "meta/hub/hub_tree.h"
 #include "meta/ledger/tree_call.h"
@@ -10,11 +11,13 @@
 
 struct open_op {
 	struct bk_tree_call call;
-	struct bk_region region; /* the result */
+	struct bk_region region; /* The record that is passed to cb. */
 	/* The encoded record to store if the node is missing. If this is empty,
 	 * the node is not created. */
 	struct bk_buf record;
-	bool made; /* node exists; do not create it again */
+	/* True once a create has succeeded or found the node present. No
+	 * further create is attempted. */
+	bool made;
 	char path[BK_PATH_MAX + 1];
 	bk_region_cb *cb;
 	void *arg;

@@ -1,20 +1,23 @@
 /*
  * hub_shard.c - the text format of a shard's node. For example:
- * 	bkshard 1
- * 	owner 0123456789abcdef
- * 	epoch 7
- * 	snapshot 12 345
- * 	next 15
- * 	copy 3-9 1017
- * 	ledger 12 1020
- * 	term 7 0123456789abcdef 12 344
+ *	bkshard 1
+ *	owner 0123456789abcdef
+ *	epoch 7
+ *	snapshot 12 345
+ *	next 15
+ *	copy 3-9 1017
+ *	ledger 12 1020
+ *	term 7 0123456789abcdef 12 344
  *
- * A "ledger" line gives the ledger numbers covered and the ledger id. A "copy"
- * line is the same for a ledger that holds live data copied from others. A
- * "term" line gives the epoch, the owner and the last entry before the term.
+ * A "ledger" line gives a ledger's sequence number within the shard, and its
+ * ledger id. A "copy" line describes a ledger that compaction created: it gives
+ * the range of sequence numbers that the ledger replaces, and its id. A "term"
+ * line describes one period of ownership: the epoch, the owning hub, and the
+ * position of the last entry written before that period.
  *
- * A shard that has lost entries uses version 2, so that older hubs, which would
- * misread its log, reject it. It can have a line "loss MS"; see bk-disk(5).
+ * If a shard has lost entries, its node uses format version 2. Older hubs then
+ * reject the node instead of misreading the log. Such a node can have a line
+ * "loss MS", with the time at which the loss was last found; see bk-disk(5).
  */
 #include "base/array.h"
 #include "meta/codec/lines.h"
@@ -87,9 +90,9 @@ bk_shard_find(const struct bk_shard *s, uint32_t number)
 	return (&s->ledgers[low]);
 }
 
-/* Check the invariants of a shard. The ranges of numbers that its ledgers cover
- * must ascend, must not overlap, and must be below s->next. The position
- * s->snapshot must be in one of those ledgers. */
+/* Check the invariants of a shard. Each of its ledgers covers a range of
+ * sequence numbers. These ranges must ascend, must not overlap, and must be
+ * below s->next. The position s->snapshot must be in one of those ledgers. */
 static bool
 valid(const struct bk_shard *s)
 {

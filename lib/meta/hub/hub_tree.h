@@ -1,16 +1,16 @@
 /*
  * hub_tree.h - the hubs' nodes in the metadata store.
  *
- * For the root "/ledgers", they are stored in "/ledgers-bk":
+ * If the ledgers root is "/ledgers", these nodes are stored in "/ledgers-bk":
  *   region        struct bk_region; written once
  *   hubs/ID       struct bk_hub_info; ephemeral, one for each running hub
  *   shards/NNNNN  struct bk_shard: the owner, epoch and ledgers in one node,
  *                 so that one compare-and-set changes them together
  *   reclaim-ID    empty and ephemeral; see bk_hub_request_path()
  *
- * The other nodes are text. The first line gives the kind and the format
- * version, and the others are "key value". Decoders ignore unknown keys and
- * return BK_ENEWER for an unsupported version.
+ * All nodes except reclaim-ID contain text. The first line gives the kind and
+ * the format version, and each further line is "key value". Decoders ignore
+ * unknown keys and return BK_ENEWER for an unsupported version.
  */
 #ifndef BK_HUB_TREE_H
 #define BK_HUB_TREE_H
@@ -19,8 +19,9 @@
 
 #define BK_REGION_NAME_MAX 64
 #define BK_SHARDS_MAX 4096
-#define BK_SHARDS 256 /* default number of shards */
-/* The default number of shards with the embedded metadata store. */
+#define BK_SHARDS 256 /* Default number of shards (groups of topics). */
+/* The default number of shards (groups of topics) if the embedded metadata
+ * store is used. */
 #define BK_SHARDS_LOCAL 16
 /* The number of hex digits in a hub id. A hub picks a random id at each
  * start. */
@@ -35,67 +36,76 @@ bool bk_hub_id_valid(const char *id);
 
 struct bk_region {
 	char name[BK_REGION_NAME_MAX + 1];
-	char instance[33]; /* random hex id, chosen at creation */
-	uint8_t key[16];   /* hash key that maps topics to shards */
+	/* A random id in hex, chosen when the region is created. */
+	char instance[33];
+	/* Key of the hash function that maps topics to shards. */
+	uint8_t key[16];
 	uint32_t nshards;
 };
 /* Return the shard of a topic: the SipHash-2-4 of its name with r->key, read as
  * a big-endian number, modulo r->nshards. */
 uint32_t bk_region_shard(const struct bk_region *r, struct bk_bytes topic);
-/* The encoders in this file append to out and return 0, or -1 with errno set to
- * ENOMEM, or to EINVAL for a value that the decoder would reject. The decoders
- * return BK_OK, BK_EBADMETA or BK_ENEWER. */
+/* The encoders in this file append to `out`. They return 0, or -1 with errno
+ * set to ENOMEM, or to EINVAL for a value that the decoder would reject. The
+ * decoders return BK_OK, BK_EBADMETA, or BK_ENEWER for an unsupported format
+ * version. */
 int bk_region_encode(const struct bk_region *r, struct bk_buf *out);
 enum bk_status bk_region_decode(struct bk_bytes text, struct bk_region *r);
 
 typedef void bk_region_cb(void *arg, enum bk_status status,
     const struct bk_region *r);
 /* Read the region record, which holds the settings that all hubs of the cluster
- * share. If it is missing, create it from `make`, or report BK_ENONODE if
- * `make` is NULL. If several hubs race, all get the first record created. Lost
- * responses are retried as described in ledger_tree.h. */
+ * share. If the record is missing, create it from `make`, or report BK_ENONODE
+ * if `make` is NULL. If several hubs create it at the same time, they all get
+ * the record that was stored first. Lost responses are retried as described in
+ * ledger_tree.h. */
 void bk_region_open(const struct bk_tree *t, const struct bk_region *make,
     bk_region_cb *cb, void *arg);
 
 struct bk_hub_info {
 	char id[BK_HUB_ID + 1];
-	/* The "HOST:PORT" address that clients are redirected to, or "". */
+	/* The hub's TCP address as "HOST:PORT", to which other hubs redirect
+	 * clients, or "". */
 	char tcp[280];
 	/* The address that hubs in other regions connect to. If it is "", they
 	 * use `tcp`. */
 	char outside[280];
 	char unix_path[1024]; /* Unix socket path, or "" */
-	/* The hub's host name. It is displayed, and it identifies the host on
-	 * which unix_path is valid. */
+	/* The name of the host on which the hub runs. It is shown to users, and
+	 * unix_path is valid only on that host. */
 	char host[64];
 	int64_t pid;
-	bool reclaims; /* the hub serves requests to reclaim space */
+	/* True if the hub frees log space on request; see
+	 * bk_hub_request_path(). */
+	bool reclaims;
 };
 int bk_hub_info_encode(const struct bk_hub_info *h, struct bk_buf *out);
 enum bk_status bk_hub_info_decode(struct bk_bytes text, struct bk_hub_info *h);
 
 /* One ledger of a shard's log. The shard numbers its ledgers from 1 in order of
- * creation. An ordinary ledger has one number, so `first` equals `last`. When
- * the data still needed from several ledgers is copied into a new ledger, the
- * new ledger takes over all their numbers. */
+ * creation. An ordinary ledger has one number, so `first` equals `last`.
+ * Compaction copies the data that is still needed from several ledgers into a
+ * new ledger. The new ledger then takes over their whole range of numbers, from
+ * `first` to `last`. */
 struct bk_shard_ledger {
 	uint32_t first, last;
 	int64_t ledger_id;
-	/* True if the ledger was filled with the data still needed from older
-	 * ledgers. */
+	/* True if compaction created this ledger, by copying the data that was
+	 * still needed from older ledgers. */
 	bool copy;
 };
 
 /* A position in a shard's log. A ledger number of 0 means no position. */
 struct bk_shard_position {
-	uint32_t ledger; /* number within the shard, not a ledger id */
+	/* The ledger's sequence number within the shard, not its ledger id. */
+	uint32_t ledger;
 	uint32_t entry;
 };
 
 /* A term is a period during which one hub owned a shard. A shard keeps a list
- * of its recent terms. If the current list contradicts a copy saved earlier,
- * the shard was restored from a backup in between. The first term that differs
- * shows where the two histories diverge. */
+ * of its recent terms. If the current list contradicts an earlier copy of the
+ * list, the shard has since been restored from a backup. The first term that
+ * differs shows where the two histories diverge. */
 struct bk_shard_term {
 	uint64_t epoch;
 	uint64_t owner; /* the owning hub's id, as a number */
@@ -103,9 +113,11 @@ struct bk_shard_term {
 	    before; /* the shard's last log entry before this term, if known */
 };
 
-/* The most ledgers in one shard. Their list must fit into one metadata node. */
+/* The maximum number of ledgers in one shard. The list of a shard's ledgers
+ * must fit into one metadata node. */
 #define BK_SHARD_LEDGERS_MAX 20000
-/* How many of its most recent terms (periods of ownership) a shard records. */
+/* How many terms a shard records. A term is a period during which one hub owned
+ * the shard. The oldest term is dropped first. */
 #define BK_SHARD_TERMS_MAX 32
 
 struct bk_shard {
@@ -114,13 +126,14 @@ struct bk_shard {
 	/* Where the latest snapshot of the shard's state starts in the shard's
 	 * log. */
 	struct bk_shard_position snapshot;
-	uint32_t next; /* number of the next ledger */
+	/* The sequence number that the shard's next ledger will get. */
+	uint32_t next;
 	/* True if entries of the shard's log were lost. The shard's node is
 	 * then written in format version 2, so that older hubs reject it
 	 * instead of misreading the log. */
 	bool has_loss;
 	/* When a hub last skipped lost entries while replaying the shard's log,
-	 * or 0 if never. */
+	 * in ms since the epoch. 0 if that has never happened. */
 	int64_t loss_ms;
 	struct bk_shard_ledger *ledgers;
 	size_t nledgers;
@@ -138,8 +151,8 @@ enum bk_status bk_shard_decode(struct bk_bytes text, struct bk_shard *s);
 /* Make `owner` the shard's owner, increment the epoch, and record the new
  * period of ownership in s->terms. */
 void bk_shard_next_term(struct bk_shard *s, const char *owner);
-/* A shard numbers its ledgers, and one ledger can cover a range of numbers.
- * Return the ledger that covers `number`, or NULL. */
+/* Return the shard's ledger whose range of sequence numbers, `first` to `last`,
+ * contains `number`. Return NULL if there is none. */
 const struct bk_shard_ledger *bk_shard_find(const struct bk_shard *s,
     uint32_t number);
 
@@ -149,16 +162,17 @@ int bk_region_path(const struct bk_tree *t, char path[BK_PATH_MAX + 1]);
 int bk_hubs_path(const struct bk_tree *t, char path[BK_PATH_MAX + 1]);
 int bk_hub_path(const struct bk_tree *t, const char *id,
     char path[BK_PATH_MAX + 1]);
-/* Creating this node asks a hub to free its unneeded log space now. The hub
- * watches for the node, and deletes it when the work is done. */
+/* Build the path of the node that asks the hub `id` to free its unneeded log
+ * space now. A client creates the node. The hub watches for it, and deletes it
+ * when the work is done. */
 int bk_hub_request_path(const struct bk_tree *t, const char *id,
     char path[BK_PATH_MAX + 1]);
 int bk_shard_path(const struct bk_tree *t, uint32_t shard,
     char path[BK_PATH_MAX + 1]);
 
 /*
- * A list of the running hubs that stays up to date, even after a session
- * expiry. Hubs and their clients use it.
+ * A list of the running hubs, for use by hubs and their clients. The list is
+ * kept up to date, even after the metadata session expires.
  *
  * ready() is called once, when the list has first been read. It gets BK_OK even
  * if no hub has ever run. changed() is called after later changes; changes that
