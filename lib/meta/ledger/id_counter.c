@@ -7,8 +7,8 @@
  * advanced by creating and deleting children in batches. Both methods also
  * affect the ids that Apache's clients generate.
  *
- * The counter is read again after each step, which makes lost responses and
- * concurrent callers harmless.
+ * The counter is read again after each step. It is therefore harmless if a
+ * response is lost or another process advances the counter at the same time.
  */
 #include "meta/ledger/tree_call.h"
 
@@ -26,7 +26,7 @@ struct counter {
 	const struct bk_tree *tree;
 	struct bk_retry retry;
 	int64_t target; /* advance the counter to at least this value */
-	int64_t high;   /* current high 32 bits of the ids */
+	int64_t high;   /* The high 32 bits of the ids now being generated. */
 	bk_id_cb *cb;
 	void *arg;
 };

@@ -15,8 +15,10 @@ static const struct bk_bytes no_data = {NULL, 0};
 
 struct cluster_call {
 	struct bk_tree_call call;
-	struct bk_tree *tree; /* non-const alias of call.tree */
-	bool layout_required; /* the stored layout must equal tree->layout */
+	/* The same pointer as call.tree, but not const. */
+	struct bk_tree *tree;
+	/* True if the stored layout must equal tree->layout. */
+	bool layout_required;
 	char instance[UUID_LEN + 1];
 };
 

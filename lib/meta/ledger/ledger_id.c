@@ -15,20 +15,22 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A sequence number that reaches this value means that the node's 31-bit
- * counter is exhausted. */
+/* The store numbers the sequential children of a node with a 31-bit counter. A
+ * sequence number of LOW_END or more means that this counter is exhausted. */
 #define LOW_END INT64_C(2147483647)
 #define HIGH_MAX INT64_C(0x7fffffff)
 #define HIGH_FIRST 1
 /* Each node "idgen-long/HOB-N" generates the ledger ids whose high 32 bits are
- * N. Only this many of the newest such nodes are kept. */
+ * N. The newest HIGH_KEPT of these nodes are kept, and older ones are
+ * deleted. */
 #define HIGH_KEPT 3
 
 struct new_id {
 	struct bk_tree_call call;
-	int64_t id;    /* the result */
-	bool long_ids; /* use 63-bit ids, from the node idgen-long */
-	int64_t high;  /* high 32 bits of the id, or 0 */
+	int64_t id; /* The generated ledger id. */
+	/* True if ids have 63 bits and come from the node "idgen-long". */
+	bool long_ids;
+	int64_t high; /* high 32 bits of the id, or 0 */
 	bk_id_cb *cb;
 	void *arg;
 };
@@ -199,7 +201,8 @@ overflow(struct new_id *op)
 	}
 }
 
-/* Return the sequence number after "ID-", or -1 if it is negative or
+/* Return the sequence number at the end of a path such as
+ * "/ledgers/idgen/ID-0000000007". Return -1 if the number is negative or
  * invalid. */
 static int64_t
 sequence_number(const char *path)
@@ -235,7 +238,8 @@ on_sequence_node(void *arg, enum bk_status status,
 	bk_tree_call_finish(op, BK_OK);
 }
 
-/* Create a sequential node to obtain the next number. */
+/* Create a sequential node. The number that the store appends to its name
+ * supplies the low bits of the next ledger id. */
 static void
 create_sequence_node(void *arg)
 {

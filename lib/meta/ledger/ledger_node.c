@@ -33,8 +33,8 @@ report_created(void *arg, enum bk_status status)
 	bk_buf_fini(&op->encoded);
 }
 
-/* The ledger id belongs to another client's ledger. Generate another id, or
- * fail with BK_EEXIST if the caller chose this one. */
+/* Handle a ledger id that already belongs to another client's ledger. Generate
+ * another id, or fail with BK_EEXIST if the caller asked for this id. */
 static void
 id_in_use(struct create *op)
 {
@@ -201,8 +201,8 @@ bk_ledger_read(const struct bk_tree *tree, int64_t ledger_id, struct bk_watch w,
 	bk_meta_get(tree->meta, path, w, on_read, op);
 }
 
-/* The state of a deletion, which removes the ledger's node and empty
- * parents. */
+/* The state of bk_ledger_remove(), which deletes a ledger's node and then any
+ * parent nodes that have become empty. */
 
 struct removal {
 	struct bk_tree_call call;

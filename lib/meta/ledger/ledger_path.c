@@ -56,8 +56,9 @@ bk_ledger_path(const struct bk_tree *tree, int64_t ledger_id,
 #define FACTORY(name) "org.apache.bookkeeper.meta." name "ManagerFactory"
 
 static const struct {
-	const char *uri; /* name in a cluster URI, or NULL */
-	const char *old; /* name in a version 1 LAYOUT node */
+	const char *uri; /* The layout's name in a cluster URI, or NULL. */
+	/* The layout's name in a LAYOUT node of format version 1, or NULL. */
+	const char *old;
 	const char *factory;
 	const char *text;
 } layouts[] = {

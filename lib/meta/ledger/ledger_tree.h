@@ -2,12 +2,13 @@
  * ledger_tree.h - ledgers in the metadata store, in Apache BookKeeper's layout:
  * id generation, node paths, listing, and updates by compare-and-set.
  *
- * Each call runs its callback once, from the loop; only BK_ENOMEM may be
- * reported inside the call. The struct bk_tree must stay valid until then. If
- * the response to a write is lost (BK_ESTORE or BK_ESESSION), the write is
- * checked and retried with exponential backoff until the tree's retry timeout
- * expires. A caller that still gets one of these errors cannot know whether the
- * write took effect. BK_ECANCELED means that the store was closed.
+ * Each call runs its callback once, from the event loop. Only BK_ENOMEM may be
+ * reported before the call returns. The struct bk_tree must stay valid until
+ * the callback has run. If the response to a write is lost (BK_ESTORE or
+ * BK_ESESSION), the write is checked and retried with exponential backoff until
+ * the tree's retry timeout expires. A caller that still gets one of these
+ * errors cannot know whether the write took effect. BK_ECANCELED means that the
+ * store was closed.
  */
 #ifndef BK_LEDGER_TREE_H
 #define BK_LEDGER_TREE_H
@@ -19,20 +20,23 @@
 bool bk_response_lost(enum bk_status status);
 
 enum bk_layout {
-	/* A ledger path has 10 digits if the id is below 2^31 - 1, and 19
-	 * digits otherwise. */
+	/* The path of a ledger's node spells out the ledger id in 10 digits if
+	 * the id is below 2^31 - 1, and in 19 digits otherwise. */
 	BK_LAYOUT_HIERARCHICAL,
 	BK_LAYOUT_LONG,
-	BK_LAYOUT_LEGACY, /* every ledger path has 10 digits */
+	/* Ledger paths always spell out the id in 10 digits. */
+	BK_LAYOUT_LEGACY,
 	BK_LAYOUT_FLAT,
 };
 
-/* Identifies the nodes of one cluster. It owns no memory and may be copied. */
+/* Identifies the metadata nodes of one cluster. The struct owns no memory and
+ * may be copied. */
 struct bk_tree {
 	struct bk_meta *meta;
 	char root[BK_PATH_MAX + 1];
 	enum bk_layout layout;
-	int64_t retry_timeout; /* retry timeout in ns; 0 means 30 s */
+	/* How long to retry after lost responses, in ns; 0 means 30 s. */
+	int64_t retry_timeout;
 };
 
 /* Build the path of a ledger's node. Return 0, or -1 if the path is too long or
@@ -53,12 +57,12 @@ int bk_layout_by_name(const char *name, enum bk_layout *layout);
 typedef void bk_done_cb(void *arg, enum bk_status status);
 
 /*
- * Open an existing cluster: read its LAYOUT node, after a sync, and set
- * tree->layout. The caller sets tree->meta and tree->root first.
- * `required_layout` is a layout name, or NULL to accept any.
+ * Open an existing cluster: call bk_meta_sync() to see the latest writes, read
+ * the LAYOUT node, and set tree->layout. The caller sets tree->meta and
+ * tree->root first. `required_layout` is a layout name, or NULL to accept any.
  *
- * If the root exists but LAYOUT does not, create LAYOUT. It then names the
- * required layout, which defaults to hierarchical.
+ * If the root exists but LAYOUT does not, create LAYOUT with the required
+ * layout, or with the hierarchical layout if none is required.
  *
  * Report BK_ECONFIG for a different layout, BK_ENONODE for a missing root, and
  * BK_EBADMETA for an invalid LAYOUT.
@@ -66,16 +70,18 @@ typedef void bk_done_cb(void *arg, enum bk_status status);
 void bk_tree_open(struct bk_tree *tree, const char *required_layout,
     bk_done_cb *cb, void *arg);
 /* Create a cluster with tree->layout, as Apache's initnewcluster does. One
- * multi creates the root, the two bookie lists and INSTANCEID; LAYOUT is
- * created afterwards. Missing parents of the root are created too. Report
- * BK_EEXIST if the root exists. */
+ * atomic request creates the root, the parent nodes of the writable and the
+ * read-only bookies, and the node INSTANCEID. The node LAYOUT is created
+ * afterwards. Missing parents of the root are created too. Report BK_EEXIST if
+ * the root exists. */
 void bk_tree_init(struct bk_tree *tree, bk_done_cb *cb, void *arg);
 /* Read the cluster's instance id, or report BK_ENONODE. The text is valid only
  * during the callback. */
 typedef void bk_text_cb(void *arg, enum bk_status status, const char *text);
 void bk_tree_instance(const struct bk_tree *tree, bk_text_cb *cb, void *arg);
 
-/* Generate a ledger id. Report BK_ETOOBIG if the layout has no ids left. */
+/* Generate a ledger id. Report BK_ETOOBIG if all ids that the cluster's layout
+ * supports are used up. */
 typedef void bk_id_cb(void *arg, enum bk_status status, int64_t id);
 void bk_ledger_new_id(const struct bk_tree *tree, bk_id_cb *cb, void *arg);
 
@@ -83,8 +89,9 @@ void bk_ledger_new_id(const struct bk_tree *tree, bk_id_cb *cb, void *arg);
 void bk_id_counter_read(const struct bk_tree *tree, bk_id_cb *cb, void *arg);
 /* Advance the ledger id counter past the id `used`. Some extra ids are skipped,
  * because higher ids may be in use without the caller's knowledge. The counter
- * never moves back. cb gets the new value. If the layout has too few ids left,
- * cb gets BK_ETOOBIG before this function returns. */
+ * never moves back. cb gets the new value. If the new value would exceed the
+ * ids that the cluster's layout supports, cb gets BK_ETOOBIG before this
+ * function returns. */
 void bk_id_counter_advance(const struct bk_tree *tree, int64_t used,
     bk_id_cb *cb, void *arg);
 /* Return the highest ledger id that the cluster can plausibly have generated
@@ -142,9 +149,10 @@ void bk_ledger_update(const struct bk_tree *tree, int64_t ledger_id,
 void bk_ledger_remove(const struct bk_tree *tree, int64_t ledger_id,
     bk_done_cb *cb, void *arg);
 
-/* Record that a ledger is about to be deleted although a named log or a hub
- * still uses it. Without this record, bookies keep the ledger's entries.
- * bk_ledger_was_forced() reports BK_OK if the record exists, or BK_ENONODE. */
+/* Record that the user is forcing the deletion of a ledger that a named log or
+ * a hub still uses. Without this record, the bookies' garbage collection keeps
+ * the entries of such a ledger. bk_ledger_was_forced() reports BK_OK if the
+ * record exists, and BK_ENONODE if it does not. */
 void bk_ledger_mark_forced(const struct bk_tree *tree, int64_t ledger_id,
     bk_done_cb *cb, void *arg);
 void bk_ledger_was_forced(const struct bk_tree *tree, int64_t ledger_id,

@@ -15,7 +15,7 @@
 struct update {
 	struct bk_tree_call call;
 	const struct bk_ledger_meta
-	    *result; /* for the callback; NULL on error */
+	    *result; /* The metadata to pass to cb; NULL on error. */
 	int64_t id;
 	struct bk_ledger_meta m;    /* last metadata read */
 	struct bk_ledger_meta next; /* metadata being written */

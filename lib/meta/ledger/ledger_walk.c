@@ -1,11 +1,11 @@
 /*
  * ledger_walk.c - list all ledgers in ascending order.
  *
- * The directory nodes are read one at a time, in order. A sync is sent before
- * each read, so the result is current even after a reconnect to another server.
- * A missing directory was deleted because it was empty, and is skipped. Any
- * other error ends the walk, because an incomplete list would make a bookie
- * delete live ledgers.
+ * The directory nodes are read one at a time, in order. A ZooKeeper sync
+ * request precedes each read, so the result is current even after a reconnect
+ * to another server. A directory node that has disappeared is skipped, because
+ * only empty nodes can be deleted. Any other error ends the walk, because an
+ * incomplete list would make a bookie delete live ledgers.
  */
 #include "meta/ledger/tree_call.h"
 
@@ -40,8 +40,9 @@ struct level {
 struct walk {
 	const struct bk_tree *tree;
 	const struct shape *shape;
-	/* A layout can have both short and long ledger paths. This is the path
-	 * format to walk after the current one, or NULL. */
+	/* The hierarchical layout has both 10-digit and 19-digit ledger paths,
+	 * which are walked one after the other. This is the path format to walk
+	 * after the current format, or NULL. */
 	const struct shape *then;
 	struct level levels[LEVELS_MAX];
 	int depth; /* depth of the directory being read */
@@ -81,7 +82,8 @@ component_value(const char *name, int digits)
 	return (strlen(name) == (size_t)digits ? bk_digits_value(name) : -1);
 }
 
-/* Append the digits of one more path component to an id prefix. */
+/* Return `prefix`, the leading digits of a ledger id, with `value` appended as
+ * `digits` decimal digits. */
 static uint64_t
 append_digits(uint64_t prefix, int64_t value, int digits)
 {
@@ -96,7 +98,9 @@ begin_shape(struct walk *w, const struct shape *shape)
 	w->shape = shape;
 	w->depth = 0;
 	w->prefix = 0;
-	/* If the root is too long, the path stays "" and the read fails. */
+	/* If the root path is too long to append a ledger's path to it, leave
+	 * w->path empty. The store then rejects the read, which ends the walk
+	 * with an error. */
 	if (strlen(w->tree->root) + SUFFIX_MAX <= BK_PATH_MAX)
 		bk_tree_path(w->tree, w->path, "%s", "");
 	read_directory(w);
@@ -213,8 +217,9 @@ on_synced(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	w->sync_status = status;
 }
 
-/* Sync, then list the current directory. The list request need not wait for the
- * sync, because the store handles requests in order. */
+/* Send a ZooKeeper sync request to see the latest writes, then list the current
+ * directory. The list request need not wait for the sync's response, because
+ * the store handles requests in order. */
 static void
 read_directory(struct walk *w)
 {

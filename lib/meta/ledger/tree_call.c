@@ -140,7 +140,8 @@ bk_tree_call_retry(void *op, enum bk_status status, bk_step_fn *next)
 
 struct write {
 	struct bk_tree_call call;
-	struct bk_meta_op request; /* points to path and data below */
+	/* The request to send. Its path and data point to the copies below. */
+	struct bk_meta_op request;
 	enum bk_status also_ok;
 	char path[BK_PATH_MAX + 1];
 	uint8_t data[];

@@ -17,11 +17,11 @@ void bk_tree_path(const struct bk_tree *tree, char path[BK_PATH_MAX + 1],
  * anything else or exceeds INT64_MAX. */
 int64_t bk_digits_value(const char *text);
 
-/* Whether the layout has 63-bit ledger ids. */
+/* Return whether the cluster's layout supports 63-bit ledger ids. */
 bool bk_idgen_is_long(const struct bk_tree *tree);
 /* Return the high 32 bits of the ledger ids now being generated. `reply` lists
- * the children of idgen-long; the result is the largest N among the names
- * "HOB-N", or 0. */
+ * the children of the node "idgen-long", which are named "HOB-N" (high-order
+ * bits). The result is the largest N, or 0 if there is no such child. */
 int64_t bk_idgen_high(const struct bk_meta_reply *reply);
 /* Build the path of an id generator node, followed by `suffix`. The sequential
  * children of that node supply the low bits of new ledger ids. `high` is the
@@ -47,8 +47,9 @@ typedef void bk_step_fn(void *op);
 struct bk_tree_call {
 	const struct bk_tree *tree;
 	struct bk_retry retry;
-	bk_step_fn *next; /* runs after the pending request or retry delay */
-	bk_done_cb *cb;   /* receives the result of the operation */
+	/* The step to run after the pending request or retry delay. */
+	bk_step_fn *next;
+	bk_done_cb *cb; /* receives the result of the operation */
 	void *arg;
 };
 
@@ -72,9 +73,9 @@ void bk_tree_call_finish(void *op, enum bk_status status);
  * `next`. Otherwise it finishes `op` with the error. */
 bk_meta_cb *bk_tree_call_then(void *op, bk_step_fn *next);
 
-/* Schedule the step `next` to run after a delay, and return true, if the
- * store's response was lost. Return false for any other `status`, or if the
- * retry timeout has expired. */
+/* If `status` means that the store's response was lost, schedule the step
+ * `next` to run after a delay, and return true. Return false for any other
+ * status, or if the retry timeout has expired. */
 bool bk_tree_call_retry(void *op, enum bk_status status, bk_step_fn *next);
 
 /*
