@@ -1,10 +1,11 @@
 /*
  * lmdb_batch.c - apply many writes in one LMDB transaction.
  *
- * A rejected call changes nothing, except for a multi that fails partway. In
- * that case the transaction is aborted and repeated without the multi. The
- * writer lock is held throughout, so the other calls have the same results the
- * second time.
+ * A call that fails normally changes nothing. The exception is a
+ * multi-operation call ("multi") that fails after some of its operations were
+ * applied. To undo those operations, the transaction is aborted and repeated
+ * without the multi. The writer lock is held throughout, so the other calls
+ * have the same results the second time.
  *
  * If the commit fails, for example on a full disk, each call is retried alone,
  * because small writes and deletions may still succeed.
@@ -50,8 +51,8 @@ apply_op(struct bk_lmdb_txn *tx, const struct bk_meta_op *op, uint64_t session)
 	return (BK_EINVAL);
 }
 
-/* Apply the operations of a multi in order. Set *partial if one fails after an
- * earlier one has changed the tree. */
+/* Apply the operations of a multi-operation call in order. Set *partial if an
+ * operation fails after an earlier operation has changed the tree. */
 static enum bk_status
 apply_multi(struct bk_lmdb_txn *tx, struct bk_meta_call *call, uint64_t session,
     bool *partial)
@@ -101,9 +102,9 @@ apply(struct bk_lmdb_txn *tx, struct bk_meta_call *call, uint64_t session,
 	}
 }
 
-/* Apply the calls of a batch. If a multi fails partway, record its error and
- * set *again. The caller must then abort the transaction to undo the partial
- * change, and repeat the batch without that multi. */
+/* Apply the calls of a batch. If a multi-operation call fails partway, record
+ * its error and set *again. The caller must then abort the transaction to undo
+ * the partial change, and repeat the batch without that call. */
 static enum bk_status
 apply_calls(struct bk_lmdb_txn *tx, struct bk_lmdb_batch *batch, bool *again)
 {

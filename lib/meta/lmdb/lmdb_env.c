@@ -24,8 +24,8 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-/* Address space for the memory map, large enough that it never has to grow. A
- * 32-bit process can spare 1 GiB. */
+/* The size of LMDB's memory map: 1 TiB, so that the map never has to grow. A
+ * 32-bit process has less address space, and uses 1 GiB. */
 #define MAP_SIZE ((size_t)1 << (SIZE_MAX > UINT32_MAX ? 40 : 30))
 #define MAP_SIZE_MIN ((size_t)1 << 26)
 _Static_assert(MAP_SIZE >= MAP_SIZE_MIN, "the map size must fit in size_t");
@@ -115,8 +115,8 @@ bk_lmdb_status(int rc)
 const char *
 bk_lmdb_strerror(int rc)
 {
-	/* LMDB tells its readers apart by pid. It returns EAGAIN if a process
-	 * in another pid namespace has the same pid as this one. */
+	/* LMDB identifies its readers by pid. It returns EAGAIN if a process in
+	 * another pid namespace has the same pid as this one. */
 	if (rc == EAGAIN)
 		return ("the metadata store is in use from another pid "
 			"namespace");
@@ -188,8 +188,8 @@ small_map_fits(void)
  * because the address space may be limited.
  *
  * If even the smallest map fails although there is address space for it, report
- * a corrupt store. LMDB never maps less than the size recorded in the store's
- * file, so that size must be absurdly large.
+ * a corrupt store. LMDB enlarges the map to the size recorded in the store's
+ * file, so the failure means that the recorded size is impossibly large.
  */
 static int
 open_env(struct bk_lmdb *s)

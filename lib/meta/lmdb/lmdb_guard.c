@@ -1,6 +1,7 @@
 /*
  * lmdb_guard.c - signal handlers that report a crash inside LMDB as corruption.
- * A crash anywhere else goes to the previous handler.
+ * A crash outside LMDB is passed on to the signal handler that was installed
+ * before.
  */
 #include "meta/lmdb/lmdb_guard.h"
 

@@ -2,7 +2,8 @@
  * lmdb_guard.h - turn a crash inside LMDB into a diagnostic.
  *
  * LMDB has no checksums and may crash on a corrupt store. If it does, the
- * program names the store and exits 74 instead of dying from the signal.
+ * program names the store and exits with status 74 (EX_IOERR) instead of dying
+ * from the signal.
  */
 #ifndef BK_LMDB_GUARD_H
 #define BK_LMDB_GUARD_H

@@ -3,8 +3,8 @@
  *
  * LMDB's mutex has no timeout and does not reveal its owner. A process that was
  * stopped inside a write transaction would therefore silently block all other
- * writers. The writer lock is a POSIX record lock, which can be polled, and
- * whose owner the kernel reports.
+ * writers. The writer lock is a POSIX record lock instead. A process can poll
+ * that lock until a timeout, and can ask the kernel which process holds it.
  */
 #include "base/buf.h"
 #include "loop/core/loop.h"
@@ -17,14 +17,15 @@
 #include <time.h>
 #include <unistd.h>
 
-/* The range of sleeps between lock attempts. Most commits take under 1 ms. */
+/* The shortest and the longest sleep between attempts to take the writer lock.
+ * The sleeps are short because most commits take under 1 ms. */
 #define SLEEP_MIN (50 * (BK_MS / 1000))
 #define SLEEP_MAX (2 * BK_MS)
 
 /* The two bytes of the file "writer" that are locked with fcntl(). WRITE_BYTE
  * is the writer lock itself. A process must hold QUEUE_BYTE while it waits for
- * WRITE_BYTE. Otherwise a process that writes continuously would starve the
- * others. */
+ * WRITE_BYTE. A process that has just written must therefore queue behind the
+ * waiting process, and cannot starve it by retaking the lock at once. */
 enum { WRITE_BYTE, QUEUE_BYTE };
 
 static int
@@ -135,7 +136,8 @@ bk_lmdb_unlock(struct bk_lmdb *store)
 	(void)pthread_sigmask(SIG_SETMASK, &mask, NULL);
 }
 
-/* Return the state letter of a process from /proc/PID/stat, or '?'. */
+/* Return the state letter of a process from /proc/PID/stat, or '?' if it cannot
+ * be read. */
 static char
 process_state(pid_t pid)
 {

@@ -1,21 +1,23 @@
 /*
- * lmdb_node.c - the record of one node: an 80-byte header, then inline data.
- * 	 0 u32 checksum of the key and the rest of the record
- * 	 4 u8  record version (1)
- * 	 5 u8  flags: 1 if the data is in a separate record
- * 	 6 u16 zero
- * 	 8 u64 zxid of the creation
- * 	16 u64 zxid of the last data change
- * 	24 u64 zxid of the last creation or deletion of a child
- * 	32 i64 creation time (wall clock, ms)
- * 	40 i64 modification time (wall clock, ms)
- * 	48 i32 data version
- * 	52 u32 children ever created
- * 	56 u32 current children
- * 	60 u32 length of the separate data
- * 	64 u64 owning session, or 0
- * 	72 u32 checksum of the separate data
- * 	76 u32 zero
+ * lmdb_node.c - the record of one node: an 80-byte header, then the node's data
+ * if that is small. A zxid is the sequence number of a change. The header has
+ * these fields, by byte offset:
+ *	 0 u32 checksum of the key and the rest of the record
+ *	 4 u8  record version (1)
+ *	 5 u8  flags: 1 if the data is in a separate record
+ *	 6 u16 zero
+ *	 8 u64 zxid of the creation
+ *	16 u64 zxid of the last data change
+ *	24 u64 zxid of the last creation or deletion of a child
+ *	32 i64 creation time (wall clock, ms)
+ *	40 i64 modification time (wall clock, ms)
+ *	48 i32 data version
+ *	52 u32 children ever created
+ *	56 u32 current children
+ *	60 u32 length of the separate data
+ *	64 u64 owning session, or 0
+ *	72 u32 checksum of the separate data
+ *	76 u32 zero
  */
 #include "meta/lmdb/lmdb_record.h"
 
@@ -27,9 +29,9 @@
 #define LAYOUT 1
 #define FLAG_EXTERNAL 1
 #define HEADER 80
-/* The most data bytes kept in a node's own record. Larger data gets a separate
- * record, because the node's record is rewritten whenever a child is created or
- * deleted. */
+/* The maximum size of data that is kept in a node's own record. Larger data is
+ * stored in a separate record, so that it is not rewritten each time a child of
+ * the node is created or deleted. */
 #define INLINE_MAX 1024
 
 static void
@@ -182,7 +184,8 @@ bk_lmdb_node_put_header(struct bk_lmdb_txn *tx, const char *path,
 	return (put_record(tx, path, node));
 }
 
-/* The hash detects corruption, not tampering, so a zero key is sufficient. */
+/* Compute SipHash with an all-zero key. The hash only has to detect corruption,
+ * not tampering, so the key need not be secret. */
 static uint64_t
 siphash(const void *data, size_t len)
 {

@@ -39,7 +39,8 @@ readable(void *arg, int fd, int what)
 				has_died = true;
 		}
 	}
-	/* Copy the argument, because the first callback may free `n`. */
+	/* Read n->arg now, because the `died` callback may free `n` before
+	 * `changed` is called. */
 	arg = n->arg;
 	if (has_died)
 		died(arg);

@@ -2,9 +2,10 @@
  * lmdb_notify.h - use inotify to learn of changes that other processes make to
  * the embedded metadata store.
  *
- * This module watches the store's file "changed" and its directory "sessions".
- * The caller must also poll the store, because inotify may be unavailable: by
- * default, a user can have only 128 inotify instances.
+ * This module watches the file "changed", which is written after each commit,
+ * and the directory "sessions", which has one file per session. The caller must
+ * also poll the store, because inotify may be unavailable: by default, a user
+ * can have only 128 inotify instances.
  */
 #ifndef BK_LMDB_NOTIFY_H
 #define BK_LMDB_NOTIFY_H

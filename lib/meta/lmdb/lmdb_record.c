@@ -51,8 +51,8 @@ bk_lmdb_key_number(const struct bk_lmdb_key *key)
 static uint32_t
 crc(uint32_t seed, const void *data, size_t len)
 {
-	/* ISA-L does not modify the buffer, although it is not declared
-	 * const. */
+	/* The cast drops const. That is safe, because ISA-L's crc32_iscsi()
+	 * does not modify the buffer. */
 	return (crc32_iscsi((unsigned char *)(uintptr_t)data, (int)len, seed));
 }
 

@@ -1,6 +1,7 @@
 /*
  * lmdb_record.h - keys and checksummed values of the embedded metadata store.
- * lmdb_tree.h describes the tables, and only its implementation uses this file.
+ * lmdb_tree.h describes the tables. Only the files that implement lmdb_tree.h
+ * use this header.
  */
 #ifndef BK_LMDB_RECORD_H
 #define BK_LMDB_RECORD_H
@@ -40,8 +41,8 @@ void bk_lmdb_key_node(struct bk_lmdb_key *key, const char *path);
 uint32_t bk_lmdb_checksum(const struct bk_lmdb_key *key, const void *data,
     size_t len);
 
-/* Read, write or delete a record. A missing key gives BK_ENONODE. An LMDB error
- * is also recorded in tx. */
+/* Read, write or delete a record. Return BK_ENONODE if the key is missing. An
+ * LMDB error is returned as a status, and is also stored in tx->error. */
 enum bk_status bk_lmdb_get(struct bk_lmdb_txn *tx,
     const struct bk_lmdb_key *key, struct bk_bytes *value);
 enum bk_status bk_lmdb_put(struct bk_lmdb_txn *tx,
@@ -63,7 +64,8 @@ enum bk_status bk_lmdb_seek(struct bk_lmdb_txn *tx,
     const struct bk_lmdb_key *key, struct bk_lmdb_key *found,
     struct bk_bytes *value);
 
-/* Return the 64-bit id that follows the table letter in a key. */
+/* Return the 64-bit id that follows the first byte of a key. The first byte
+ * selects the table. */
 uint64_t bk_lmdb_key_number(const struct bk_lmdb_key *key);
 
 /* Write a node with new data. Large data goes into a separate record. */
@@ -78,8 +80,8 @@ enum bk_status bk_lmdb_node_decode(const struct bk_lmdb_key *key,
 /* Return a node's contribution to the checksum of the whole tree. */
 uint64_t bk_lmdb_node_hash(const char *path, int32_t version,
     struct bk_bytes data);
-/* Add an event to the transaction's change log, from which watches are
- * fired. */
+/* Record a watch event for `path`. The commit appends the transaction's events
+ * to the store's change log, which clients read to fire their watches. */
 enum bk_status bk_lmdb_log_event(struct bk_lmdb_txn *tx, const char *path,
     enum bk_watch_event event);
 

@@ -1,4 +1,5 @@
-/* lmdb_reserve.c - allocates blocks beyond the end of data.mdb. */
+/* lmdb_reserve.c - reserves disk space for the embedded metadata store, by
+ * allocating blocks beyond the end of its file data.mdb. */
 #include "meta/lmdb/lmdb_reserve.h"
 
 #include <fcntl.h>
@@ -9,11 +10,14 @@
 #define KIB INT64_C(1024)
 #define RESERVE (2048 * KIB)
 #define REFILL_BELOW (1536 * KIB)
-/* Disk space that only deletions may use. It is large enough for the store's
- * change log to grow to its maximum length as well. */
+/* If less disk space than this is left, only deletions may use it. Deletions
+ * also append to the store's change log, so the amount includes space for that
+ * log at its maximum length. */
 #define SAVED (768 * KIB)
 
-/* Allocating beyond the process's file size limit could raise SIGXFSZ. */
+/* Allocate disk blocks for the first `size` bytes of a file, without changing
+ * the file's size. Fail if `size` exceeds RLIMIT_FSIZE, because the allocation
+ * could then raise SIGXFSZ. */
 static bool
 allocate(int fd, off_t size)
 {

@@ -10,9 +10,9 @@
 
 #include "meta/lmdb/lmdb_store.h"
 
-/* Refill the reserve if the disk allows it. Return false if so little space is
- * left that it must be saved for deletions. The caller holds the writer
- * lock. */
+/* Preallocate disk space for the store, if the disk has room. Return false if
+ * so little space is left that only deletions may use it. The caller must hold
+ * the writer lock. */
 bool bk_lmdb_reserve(struct bk_lmdb *store);
 
 #endif

@@ -202,10 +202,11 @@ bk_lmdb_reap(struct bk_lmdb_txn *tx)
 	}
 }
 
-/* Return whether a session file is no longer needed. The caller must also check
- * that no process has it locked. A file is needed while its session has a
- * record in the store. A file that still has its temporary name may always be
- * removed: the process that is creating it notices and makes a new one. */
+/* Return whether a session file is no longer needed, because its session has no
+ * record in the store. A file that still has its temporary name also counts as
+ * unneeded: if a process is just creating it, that process detects the removal
+ * and creates another file. Before removing a file, the caller must also check
+ * that it is unlocked. */
 static bool
 is_orphan(struct bk_lmdb_txn *tx, const char *name)
 {

@@ -19,9 +19,10 @@
 #include "meta/lmdb/lmdb_tree.h"
 
 struct bk_lmdb_session {
-	uint64_t id;    /* 0 if there is no session */
-	int fd;         /* the locked file, or -1 */
-	char name[40];  /* file name in sessions/ */
+	uint64_t id; /* 0 if there is no session */
+	int fd;      /* the locked file, or -1 */
+	/* Name of the locked file in the directory "sessions". */
+	char name[40];
 	char label[64]; /* host name and pid, for diagnostics */
 };
 
@@ -31,9 +32,9 @@ void bk_lmdb_session_init(struct bk_lmdb_session *s, const char *label);
 /* Create and lock the session's file under a temporary name. */
 enum bk_status bk_lmdb_session_prepare(struct bk_lmdb *store,
     struct bk_lmdb_session *s);
-/* Start a prepared session: assign its id, rename its file to that id, and
- * write its record. The caller commits `tx`. Return BK_ECONFIG if the store is
- * in use from another pid namespace. */
+/* Start a session whose file bk_lmdb_session_prepare() has created: assign its
+ * id, rename its file to that id, and write its record. The caller commits
+ * `tx`. Return BK_ECONFIG if the store is in use from another pid namespace. */
 enum bk_status bk_lmdb_session_begin(struct bk_lmdb_txn *tx,
     struct bk_lmdb_session *s);
 /* Remove the session's file, which releases its lock. */
@@ -47,8 +48,8 @@ bool bk_lmdb_any_dead(struct bk_lmdb_txn *tx);
 enum bk_status bk_lmdb_reap(struct bk_lmdb_txn *tx);
 void bk_lmdb_sweep_files(struct bk_lmdb *store);
 /* Return whether a live session belongs to a process in another pid namespace.
- * Such a process could have the same pid as this one, and LMDB tells its
- * readers apart by pid. */
+ * Sharing the store with such a process is unsafe: LMDB identifies its readers
+ * by pid, and the two processes could have the same pid. */
 bool bk_lmdb_foreign_namespace(struct bk_lmdb_txn *tx);
 
 #endif

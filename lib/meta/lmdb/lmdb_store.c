@@ -165,7 +165,8 @@ find_open(const struct bk_lmdb *like)
 	return (NULL);
 }
 
-/* Open the store, or take a reference if this process already has it open. */
+/* Open the store. If this process already has it open, share that handle and
+ * increment its reference count instead. */
 static enum bk_status
 open_or_share(struct bk_lmdb **store, bool create, const char **why)
 {

@@ -1,14 +1,15 @@
 /*
  * lmdb_store.h - the directory of the embedded metadata store, and its writer
  * lock.
- * 	data.mdb, lock.mdb   LMDB's files
- * 	writer               locked by the process that is writing
- * 	sessions/            one locked file for each live session
- * 	changed              the number of the last change, for inotify;
- * 	                     created last, so it marks a complete store
+ *	data.mdb, lock.mdb   LMDB's files
+ *	writer               locked by the process that is writing
+ *	sessions/            one locked file for each live session
+ *	changed              the number of the last change, for inotify;
+ *	                     created last, so it marks a complete store
  *
- * All users in one process share one struct bk_lmdb for a directory. If it were
- * opened twice, the first close would release LMDB's file locks.
+ * All clients in one process share one struct bk_lmdb for a directory. If the
+ * process opened the LMDB files twice, closing one copy would release the POSIX
+ * file locks of both.
  */
 #ifndef BK_LMDB_STORE_H
 #define BK_LMDB_STORE_H
@@ -38,19 +39,21 @@ struct bk_lmdb {
 	int changed_fd;
 	uint64_t pid_namespace;
 	MDB_env *env;
-	atomic_bool panic; /* LMDB returned MDB_PANIC */
-	/* The disk is full, and the remaining reserve is saved for deletions.
-	 * The writer lock protects this field. */
+	/* True once LMDB has reported a fatal error (MDB_PANIC). */
+	atomic_bool panic;
+	/* True if the disk is nearly full, so that the remaining space is saved
+	 * for deletions. The writer lock protects this field. */
 	bool is_short;
 	MDB_dbi dbi;
-	/* Lets only one thread of this process hold the writer lock. */
+	/* Locked together with the writer lock. That lock is a per-process file
+	 * lock, so it does not exclude other threads of this process. */
 	pthread_mutex_t mutex;
 	sigset_t mask; /* signal mask to restore on unlock */
 };
 
-/* Open the store in `dir`. A missing store is created if `create` is true, and
- * otherwise gives BK_ENONODE. On any error, *why is a static or thread-local
- * message. */
+/* Open the store in `dir`. If the store is missing, create it if `create` is
+ * true, and otherwise return BK_ENONODE. On any error, *why is a static or
+ * thread-local message. */
 enum bk_status bk_lmdb_open(const char *dir, bool create,
     struct bk_lmdb **store, const char **why);
 void bk_lmdb_close(struct bk_lmdb *store);

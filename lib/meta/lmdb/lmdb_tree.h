@@ -4,18 +4,18 @@
  * All data is in one LMDB database; see also bk-disk(5). The first byte of a
  * key selects a table, and integers are big-endian. As in ZooKeeper, a zxid is
  * the sequence number of a change.
- * 	m format     the format version
- * 	m state      counters, the node count and the tree checksum
- * 	n D PATH     a node; its depth D keeps siblings adjacent and sorted
- * 	d PATH       the data of a node, if it is large
- * 	e ID PATH    an ephemeral node of session ID
- * 	s ID         a session
- * 	c ZXID       the events since the previous "c" record, up to ZXID
+ *	m format     the format version
+ *	m state      counters, the node count and the tree checksum
+ *	n D PATH     a node; its depth D keeps siblings adjacent and sorted
+ *	d PATH       the data of a node, if it is large
+ *	e ID PATH    an ephemeral node of session ID
+ *	s ID         a session
+ *	c ZXID       the events since the previous "c" record, up to ZXID
  *
  * LMDB has no checksums, and a corrupt page can hide nodes without an error.
  * Nodes, sessions and the state therefore carry checksums. Each transaction
- * also updates the node count and the tree checksum, which is the XOR of a hash
- * of every node.
+ * also updates the node count and the tree checksum. The tree checksum is the
+ * XOR of the hashes of all nodes.
  */
 #ifndef BK_LMDB_TREE_H
 #define BK_LMDB_TREE_H
@@ -38,8 +38,8 @@ struct bk_lmdb_state {
 struct bk_lmdb_txn {
 	struct bk_lmdb *store;
 	MDB_txn *txn;
-	/* The first LMDB error. If it is set, the transaction cannot be
-	 * committed. */
+	/* The first LMDB error in this transaction, or 0. After an error, the
+	 * transaction cannot be committed. */
 	int error;
 	bool changed;
 	uint64_t zxid; /* sequence number of the change being made */
@@ -77,7 +77,8 @@ struct bk_lmdb_node {
 	uint32_t ncreated;
 	uint32_t nchildren;
 	uint64_t owner;
-	bool external; /* the data is in a separate record */
+	/* True if the node's data is stored in a separate record. */
+	bool external;
 	uint32_t external_len;
 	uint32_t external_checksum;
 	/* The node's data, if stored in this record. Valid until the next
@@ -89,7 +90,8 @@ struct bk_lmdb_node {
  * error, which is also stored in tx->error. */
 enum bk_status bk_lmdb_node(struct bk_lmdb_txn *tx, const char *path,
     struct bk_lmdb_node *node);
-/* Get a node's data, whether it is inline or in a separate record. */
+/* Get a node's data, whether it is stored in the node's own record or in a
+ * separate record. */
 enum bk_status bk_lmdb_node_data(struct bk_lmdb_txn *tx, const char *path,
     const struct bk_lmdb_node *node, struct bk_bytes *data);
 void bk_lmdb_node_stat(const struct bk_lmdb_node *node,
@@ -103,7 +105,8 @@ enum bk_status bk_lmdb_children(struct bk_lmdb_txn *tx, const char *path,
 enum bk_status bk_lmdb_verify(struct bk_lmdb_txn *tx);
 
 /* These functions change the node tree. The change gets the sequence number
- * tx->zxid. After a failure, the tree is unchanged unless tx->error is set.
+ * tx->zxid. A function that fails leaves the tree unchanged, except after an
+ * LMDB error, which is stored in tx->error and prevents the commit.
  * bk_lmdb_create() stores the new node's full path in `made`, which must hold
  * BK_PATH_MAX + 1 bytes. */
 enum bk_status bk_lmdb_create(struct bk_lmdb_txn *tx, const char *path,
@@ -116,19 +119,20 @@ enum bk_status bk_lmdb_check(struct bk_lmdb_txn *tx, const char *path,
     int32_t version);
 
 /* Write or read a session's record, which holds the pid namespace, start time
- * and label of the session. */
+ * and label (host name and pid) of the session. */
 enum bk_status bk_lmdb_session_put(struct bk_lmdb_txn *tx, uint64_t id,
     struct bk_bytes session_info);
 enum bk_status bk_lmdb_session_get(struct bk_lmdb_txn *tx, uint64_t id,
     struct bk_bytes *session_info);
-/* Find the first session with an id of at least *id, or return BK_ENONODE. */
+/* Find the first session whose id is at least *id, and store its id in *id.
+ * Return BK_ENONODE if there is none. */
 enum bk_status bk_lmdb_session_next(struct bk_lmdb_txn *tx, uint64_t *id,
     struct bk_bytes *session_info);
 /* Delete a session and its ephemeral nodes. */
 enum bk_status bk_lmdb_session_delete(struct bk_lmdb_txn *tx, uint64_t id);
 
-/* Queue the watches that match any change whose sequence number is greater than
- * `since`. */
+/* Fire the watches that match any change whose sequence number is greater than
+ * `since`. Their callbacks are only queued, not run. */
 enum bk_status bk_lmdb_fire(struct bk_lmdb_txn *tx, uint64_t since,
     struct bk_watches *watches);
 

@@ -12,9 +12,10 @@
 #include <errno.h>
 #include <string.h>
 
-/* How many changes the change log keeps. Clients read this log to find out
- * which watches to fire. A client that falls further behind compares each
- * watched node with its earlier state instead. */
+/* How many changes the store's change log keeps. Clients read this log to find
+ * out which watches to fire. If changes that a client has not read were already
+ * dropped, the client instead compares each watched node with the state it had
+ * when the watch was set. */
 #define CHANGES_KEPT 4096
 
 static const char magic[] = "bk metadata store";
@@ -323,8 +324,9 @@ bk_lmdb_session_delete(struct bk_lmdb_txn *tx, uint64_t id)
 	return (status == BK_ENONODE ? BK_OK : status);
 }
 
-/* A change log record is a sequence of events, each encoded as one event byte
- * and a NUL-terminated path. */
+/* Add an event to the transaction's change log record. That record is a
+ * sequence of events, each encoded as one byte for the event type and a
+ * NUL-terminated path. */
 
 enum bk_status
 bk_lmdb_log_event(struct bk_lmdb_txn *tx, const char *path,

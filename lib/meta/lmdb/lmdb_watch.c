@@ -160,9 +160,10 @@ on_store_changed(void *arg)
 	bk_lmdb_check_watches(arg);
 }
 
-/* Fail the store if its data file was moved or replaced, as a restore does. A
- * process that kept using the old file would form a second cluster, with the
- * same bookies and ledger ids as the restored one. */
+/* Put the store into the failed state if its data file was moved or replaced,
+ * for example by a restore from a backup. A process that kept using the old
+ * file would form a second cluster, with the same bookies and ledger ids as the
+ * restored one. */
 static void
 check_replaced(struct meta_lmdb *m)
 {

@@ -3,9 +3,10 @@
  *
  * Calls wait in one queue until the end of the loop iteration. Consecutive
  * reads share one read transaction. Consecutive writes share one commit, which
- * runs on the loop's thread or on a worker thread. Each such group waits for
- * the previous one, so callbacks run in the order of the calls. A watch on a
- * node always fires before any read returns the changed node.
+ * runs on the loop's thread or on a worker thread. Each group of reads or
+ * writes starts only when the previous group has finished, so callbacks run in
+ * the order of the calls. A watch on a node always fires before any read
+ * returns the changed node.
  */
 #include "meta/lmdb/meta_lmdb.h"
 
@@ -16,14 +17,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* When the loop's thread needs the writer lock, each attempt lasts up to
- * WRITER_SPIN. Between attempts, the thread handles other events for
- * WRITER_RETRY. */
+/* When the event loop's thread needs the writer lock, it blocks for at most
+ * WRITER_SPIN. If the lock is still busy, the thread handles other events and
+ * tries again after WRITER_RETRY. */
 #define WRITER_RETRY BK_MS
 #define WRITER_SPIN BK_MS
 /* SESSION_RETRY is the interval between attempts to start a session.
  * END_LOCK_TIMEOUT limits the wait for the writer lock when ending a session.
- * It is short, because another process can remove the session later. */
+ * That wait can be short: if it times out, another process removes the session
+ * later. */
 #define SESSION_RETRY BK_SECOND
 #define END_LOCK_TIMEOUT (BK_SECOND / 2)
 
@@ -43,7 +45,8 @@ report_connected(struct meta_lmdb *m, enum bk_meta_state state)
 	bk_meta_report_state(&m->q, state, BK_OK, "");
 }
 
-/* Process the queue at the end of this loop iteration. */
+/* Arrange for the queued calls to be processed at the end of this event loop
+ * iteration. */
 void
 bk_lmdb_schedule(struct meta_lmdb *m)
 {
@@ -153,7 +156,8 @@ report_batch_state(struct meta_lmdb *m)
 		report_connected(m, BK_META_CONNECTED);
 }
 
-/* Another process ended our session. Drop it, so that a new one is started. */
+/* Handle the loss of our session, which another process has ended. Discard the
+ * session, so that a new session is started, and fire all watches. */
 static void
 session_lost(struct meta_lmdb *m)
 {

@@ -20,20 +20,25 @@ struct meta_lmdb {
 	bool read_only;
 	/* If true, keep trying to start the first session after a failure. */
 	bool retry_forever;
-	enum bk_status failed;   /* BK_OK, or the permanent error */
-	bool reported_connected; /* the state last reported was "connected" */
+	/* The error that made the store fail permanently, or BK_OK. */
+	enum bk_status failed;
+	/* True if the state last passed to the state callback was
+	 * "connected". */
+	bool reported_connected;
 
-	struct bk_meta_calls reading; /* reads awaiting their callbacks */
+	/* Reads whose callbacks have not run yet. */
+	struct bk_meta_calls reading;
 	struct bk_lmdb_batch batch;
 	struct bk_job job; /* runs the batch on the worker thread */
 	/* The thread that commits batches, or NULL if the loop's thread commits
 	 * them. */
 	struct bk_worker_thread *worker;
-	bool working; /* a batch is in progress */
+	bool working; /* True while a batch of writes is in progress. */
 	/* True if the worker thread is running the current batch. */
 	bool on_worker;
 	bool scheduled;
-	int64_t lock_deadline; /* deadline for taking the writer lock */
+	/* When to give up waiting for the writer lock. */
+	int64_t lock_deadline;
 	struct bk_timer *retry;
 
 	struct bk_lmdb_session session;
@@ -46,11 +51,12 @@ struct meta_lmdb {
 	 * watches. */
 	uint64_t seen;
 	struct bk_lmdb_notify *notify;
-	bool no_inotify; /* inotify is unavailable */
+	bool no_inotify; /* True if inotify is unavailable. */
 	struct bk_timer *tick;
 	struct bk_timer *probe;
 	int64_t probe_delay;
-	size_t last_txn; /* LMDB's transaction id at the last poll */
+	/* The id of LMDB's latest transaction at the last poll. */
+	size_t last_txn;
 	/* How many consecutive polls found that the last commit was on disk but
 	 * not yet visible to LMDB's readers. */
 	unsigned hidden_ticks;
@@ -63,7 +69,8 @@ struct meta_lmdb {
 void bk_lmdb_schedule(struct meta_lmdb *m);
 void bk_lmdb_deliver_events(struct meta_lmdb *m);
 
-/* Run the reads at the head of the queue and call their callbacks. */
+/* Run the reads at the head of the call queue in one transaction, and then run
+ * their callbacks. */
 void bk_lmdb_run_reads(struct meta_lmdb *m);
 
 /* The remaining functions are in lmdb_watch.c. */
@@ -76,13 +83,14 @@ enum bk_status bk_lmdb_watch_start(struct meta_lmdb *m, const char **why);
  * frequent polling. Call this before setting a watch. */
 void bk_lmdb_watch_begin(struct meta_lmdb *m);
 void bk_lmdb_watch_end(struct meta_lmdb *m);
-/* Return whether it is time to try to start a session. */
+/* Return whether this client needs a session, has none, and has waited long
+ * enough since its last failed attempt to start one. */
 bool bk_lmdb_wants_session(const struct meta_lmdb *m);
 /* Fire the watches whose nodes have changed, as seen by the transaction `tx`.
  * Their callbacks are only queued. */
 void bk_lmdb_queue_events(struct meta_lmdb *m, struct bk_lmdb_txn *tx);
-/* Check for new changes in a fresh transaction, and call the matching
- * watches. */
+/* Check for new changes in a fresh transaction, and run the callbacks of the
+ * matching watches. */
 void bk_lmdb_check_watches(struct meta_lmdb *m);
 /* If a writer dies at the very end of a commit, the commit is on disk but
  * readers cannot see it. Make such a commit visible. */
