@@ -1,10 +1,11 @@
 /*
  * underrep.h - Apache BookKeeper's under-replication tree.
  *
- * The tree records which ledgers lack replicas (marks), which process is
- * repairing each (locks), whether repair is enabled, and which process is the
- * auditor. Apache's autorecovery reads and writes the same nodes. Callbacks and
- * retries follow the rules in ledger_tree.h.
+ * The tree has a node, called a mark, for each ledger that lacks replicas, and
+ * a lock node for each ledger that is being repaired. It also records whether
+ * repair is enabled, and which process is the auditor, the one that looks for
+ * ledgers to repair. Apache's autorecovery reads and writes the same nodes.
+ * Callbacks and retries follow the rules in ledger_tree.h.
  */
 #ifndef BK_UNDERREP_H
 #define BK_UNDERREP_H
@@ -12,18 +13,22 @@
 #include "meta/ledger/ledger_tree.h"
 
 /* Create the base nodes of the under-replication tree. Call this once before
- * the other functions. Report BK_ECONFIG if the tree exists with an unsupported
- * layout. */
+ * any other function in this header. Report BK_ECONFIG if the tree exists with
+ * an unsupported layout. */
 void bk_underrep_open(const struct bk_tree *tree, bk_done_cb *cb, void *arg);
 
 /* The record that marks a ledger as under-replicated. */
 struct bk_mark {
 	int64_t ledger_id;
-	const char *const *missing; /* bookies suspected to lack replicas */
+	/* Ids of the bookies that are suspected to have lost their replicas. */
+	const char *const *missing;
 	size_t nmissing;
-	/* When the ledger was marked (wall clock time), or 0 if unknown. */
+	/* When the ledger was marked, by the wall clock of the process that
+	 * marked it, or 0 if unknown. */
 	int64_t ctime_ms;
-	int64_t created_ms; /* The same by the clock of the metadata store. */
+	/* When the mark's node was created, by the clock of the metadata
+	 * store. */
+	int64_t created_ms;
 	int32_t version;
 };
 
@@ -39,12 +44,14 @@ typedef void bk_mark_cb(void *arg, enum bk_status status,
     const struct bk_mark *mark);
 void bk_underrep_read(const struct bk_tree *tree, int64_t ledger_id,
     bk_mark_cb *cb, void *arg);
-/* After a repair, delete the ledger's mark if it still has this version, and
- * prune empty parent nodes. Report BK_EVERSION if the ledger was marked again.
- * A missing mark counts as success. */
+/* After a repair, delete the node that marks the ledger as under-replicated, if
+ * the node still has this version. Also delete parent nodes that become empty.
+ * Report BK_EVERSION if the ledger was marked again in the meantime. A missing
+ * node counts as success. */
 void bk_underrep_unmark(const struct bk_tree *tree, int64_t ledger_id,
     int32_t version, bk_done_cb *cb, void *arg);
-/* List the marked ledgers like bk_ledger_walk(), but in no particular order. */
+/* Call each() for every ledger that is marked as under-replicated. This works
+ * like bk_ledger_walk(), but the order is unspecified. */
 void bk_underrep_walk(const struct bk_tree *tree, bk_each_ledger_cb *each,
     bk_done_cb *cb, void *arg);
 
@@ -75,13 +82,16 @@ void bk_underrep_lock_owner(const struct bk_tree *tree, int64_t ledger_id,
  */
 struct bk_underrep_switch {
 	bool off;
-	int64_t until_ms; /* when repair resumes; 0 if never */
+	/* When repair resumes, in ms since the epoch; 0 if it stays
+	 * disabled. */
+	int64_t until_ms;
 };
 typedef void bk_underrep_switch_cb(void *arg, enum bk_status status,
     const struct bk_underrep_switch *s);
 void bk_underrep_switch(const struct bk_tree *tree, int64_t now_ms,
     bk_underrep_switch_cb *cb, void *arg);
-/* Disable repair until the given time, or enable it if until_ms is 0. */
+/* Disable repair until the time `until_ms`, in ms since the epoch. If until_ms
+ * is 0, enable repair. */
 void bk_underrep_set_switch(const struct bk_tree *tree, int64_t until_ms,
     bk_done_cb *cb, void *arg);
 
@@ -96,8 +106,8 @@ void bk_underrep_delay(const struct bk_tree *tree, struct bk_watch w,
 void bk_underrep_set_delay(const struct bk_tree *tree, int64_t seconds,
     bk_done_cb *cb, void *arg);
 
-/* Read or set the time in ms of the last full check of all ledgers. The read
- * reports BK_ENONODE if there has been none. */
+/* Read or set when the auditor last checked all ledgers, in ms since the epoch.
+ * The read reports BK_ENONODE if there has been no such check. */
 void bk_underrep_last_check(const struct bk_tree *tree, bk_id_cb *cb,
     void *arg);
 void bk_underrep_set_last_check(const struct bk_tree *tree, int64_t now_ms,

@@ -2,8 +2,8 @@
  * underrep_elect.c - elect one auditor for the cluster.
  *
  * Each candidate creates an ephemeral sequential node, its vote. The candidate
- * with the lowest number is the auditor, and every other candidate watches the
- * vote before its own.
+ * whose vote has the lowest sequence number is the auditor. Every other
+ * candidate watches the vote with the next lower number than its own.
  */
 #include "meta/underrep/underrep_impl.h"
 
@@ -21,10 +21,12 @@ struct bk_election {
 	char *who;
 	void (*chosen)(void *arg, bool auditor);
 	void *arg;
-	char vote[BK_PATH_MAX + 1]; /* path of our vote; "" if none */
+	/* Path of this process's vote node, or "" if it has none. */
+	char vote[BK_PATH_MAX + 1];
 	bool is_auditor;
 	bool busy, again;
-	bool lost; /* the response to creating a vote was lost */
+	/* True if the response to creating the vote node was lost. */
+	bool lost;
 	/* How many vote nodes have been checked while searching for this
 	 * session's own vote. */
 	size_t nchecked;
@@ -90,7 +92,8 @@ on_pause(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	}
 }
 
-/* End an election round. After an error, start another one after a delay. */
+/* End one attempt to determine the auditor. After an error, start another
+ * attempt after a delay. */
 static void
 end_round(struct bk_election *e, enum bk_status status)
 {
@@ -138,7 +141,8 @@ on_announced(void *arg, enum bk_status status)
 	end_round(e, status);
 }
 
-/* Store the auditor's name in the election node, for display. */
+/* Store the auditor's name in the parent node of the votes. The name is only
+ * for display. */
 static void
 announce_auditor(struct bk_election *e)
 {
@@ -204,9 +208,9 @@ on_votes(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	char path[BK_PATH_MAX + 1];
 	const char *before;
 
-	/* An empty e->vote means that the session expired during the request
-	 * and took our vote node with it. The next election round creates a new
-	 * vote node. */
+	/* An empty e->vote means that the session expired during the request,
+	 * which deleted our vote node. The next call of begin_round() creates a
+	 * new vote node. */
 	if (status != BK_OK || e->closing || e->vote[0] == '\0') {
 		end_round(e, status);
 		return;

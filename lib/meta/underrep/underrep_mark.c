@@ -12,8 +12,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The number of directory nodes above a ledger's under-replication mark. Each
- * is named by four hex digits of the ledger id. */
+/* The node that marks a ledger as under-replicated is nested in this many
+ * levels of directory nodes. Each directory is named by four hex digits of the
+ * ledger id. */
 #define LEVELS 4
 
 /* Build the path of a ledger's under-replication mark. If `components` is
@@ -406,7 +407,8 @@ bk_underrep_unmark(const struct bk_tree *tree, int64_t ledger_id,
 
 struct walk {
 	const struct bk_tree *tree;
-	/* Directories still to read, relative to "underreplication/ledgers". */
+	/* Paths of the directory nodes still to read, relative to
+	 * "underreplication/ledgers". */
 	char **todo;
 	size_t n, cap;
 	int level; /* depth of the directory being read */

@@ -1,7 +1,7 @@
 /*
- * underrep_switch.c - cluster-wide repair state: the base nodes, the switch
- * that disables repair, the lost-bookie delay and the time of the last full
- * check.
+ * underrep_switch.c - cluster-wide repair state. This covers the base nodes of
+ * the under-replication tree, whether repair is disabled, the delay before
+ * repairing a lost bookie, and when all ledgers were last checked.
  */
 #include "meta/ledger.pb-c.h"
 #include "meta/underrep/underrep_impl.h"
@@ -303,7 +303,8 @@ bk_underrep_last_check(const struct bk_tree *tree, bk_id_cb *cb, void *arg)
 
 struct upsert {
 	struct bk_tree_call call;
-	struct bk_meta_op request; /* points to path and data below */
+	/* The request to send. Its path and data point to the copies below. */
+	struct bk_meta_op request;
 	char path[BK_PATH_MAX + 1];
 	uint8_t data[NUMBER_MAX];
 };
