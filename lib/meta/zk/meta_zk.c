@@ -27,8 +27,8 @@ bk_zk_deliver_events(struct meta_zk *m)
 }
 
 /* Set how long a new call may wait for a connection. Its deadline is one
- * session timeout from now, or the deadline for the first connection if that is
- * later. */
+ * session timeout from now, or one second after the deadline for the first
+ * connection if that deadline is later. */
 static void
 on_enqueued(struct bk_meta_queue *q, struct bk_meta_call *call)
 {
@@ -71,8 +71,9 @@ zk_session(struct bk_meta *m)
 }
 
 /* Free the backend. This never runs inside a callback of the ZooKeeper client,
- * so the client can be closed here. Closing it completes the requests in
- * flight, which frees their calls. */
+ * so the client can be closed here. Closing the client runs the completion
+ * callbacks of the requests in flight, and those callbacks free each struct
+ * bk_meta_call. */
 static void
 destroy(struct bk_meta_queue *q)
 {

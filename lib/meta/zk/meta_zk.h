@@ -4,8 +4,8 @@
  * meta_zk.c queues calls, zk_request.c passes them to ZooKeeper's
  * single-threaded C client, and zk_response.c handles its completions.
  * zk_drive.c runs the client from the event loop, and zk_session.c manages the
- * session, which zk_verify.c checks before it is used. The client's handle must
- * never be closed from inside one of its callbacks.
+ * session. zk_verify.c checks each new connection before calls are sent on it.
+ * The client's handle must never be closed from inside one of its callbacks.
  */
 #ifndef BK_META_ZK_H
 #define BK_META_ZK_H
@@ -18,29 +18,33 @@
 #include <sys/types.h>
 #include <zookeeper/zookeeper.h>
 
-/* The most requests that may await a response from ZooKeeper at once. A higher
- * limit would only add latency. */
+/* The maximum number of requests that may await a response from ZooKeeper at
+ * once. A higher limit would add latency without raising throughput. */
 #define BK_ZK_OUTSTANDING 1000
-/* The most times that a read is sent if the connection keeps failing before the
- * response arrives. */
+/* The maximum number of attempts to send a read, if the connection keeps
+ * failing before the response arrives. */
 #define BK_ZK_TRIES 5
 
 struct meta_zk {
 	struct bk_meta_queue q;
-	zhandle_t *zh; /* NULL until a server has an address */
+	/* The ZooKeeper client's handle. NULL until a server's name has been
+	 * resolved. */
+	zhandle_t *zh;
 	struct bk_zk_hosts *hosts;
 	char root[BK_PATH_MAX + 1]; /* the ledgers root path */
-	char *auth;                 /* "user:password", or NULL */
+	char *auth; /* The credentials as "user:password", or NULL. */
 	int64_t session_timeout;
 	/* The deadline for the first connection; BK_FOREVER once that has
 	 * succeeded. */
 	int64_t connect_deadline;
-	/* How much longer deadlines last if `majority_seen` is true. */
+	/* Extra time (ns) that is added to the deadlines for connecting and for
+	 * calls while ZooKeeper may be electing a leader. It applies if
+	 * `majority_seen` is true. */
 	int64_t election_grace;
-	/* True if a probe during this outage found most servers running, so
-	 * that a leader election may end the outage. It stays true if a later
-	 * probe fails, because servers drop their connections when an election
-	 * starts. */
+	/* True if a probe during the current outage found most ZooKeeper
+	 * servers running, so that a leader election may soon end the outage.
+	 * The flag stays true if a later probe fails, because servers drop
+	 * their connections when an election starts. */
 	bool majority_seen;
 
 	/* Nesting depth of the calls into the ZooKeeper client that are in
@@ -48,17 +52,22 @@ struct meta_zk {
 	unsigned in_client;
 	bool scheduled;
 
-	/* The state of the session. */
-	bool connected; /* the state last reported was "connected" */
-	bool serving;   /* the server has responded on this connection */
+	/* The following members describe the session and its connection. */
+	bool connected; /* True if the last reported state is "connected". */
+	/* True once bk_zk_verify() has approved this connection for sending
+	 * calls. */
+	bool serving;
 	bool expired;
-	bool verifying; /* a request of zk_verify.c awaits its response */
-	/* Why zk_verify.c rejects the open connection, or NULL. */
+	/* True while a request of bk_zk_verify() awaits its response. */
+	bool verifying;
+	/* The reason why bk_zk_verify() found the open connection unusable, or
+	 * NULL. */
 	const char *rejected;
-	int64_t verify_due;    /* when to check a rejected connection again */
-	char instance[64];     /* the cluster's instance id, or "" if unknown */
-	uint64_t session;      /* id of the last working session, or 0 */
-	enum bk_status failed; /* BK_OK, or the permanent error */
+	int64_t verify_due; /* when to check a rejected connection again */
+	char instance[64];  /* the cluster's instance id, or "" if unknown */
+	uint64_t session;   /* id of the last working session, or 0 */
+	/* The error that made the store fail permanently, or BK_OK. */
+	enum bk_status failed;
 	bool failure_reported;
 	char reason[1000];     /* why the store failed or is not connected */
 	int64_t last_received; /* when data last arrived from the server */
@@ -66,22 +75,29 @@ struct meta_zk {
 	bool lease_over;
 	int64_t log_due; /* when the cause of an outage may be logged again */
 
-	/* The client's socket, and the timers. */
-	struct bk_fd *fd; /* NULL if no socket is being polled */
+	/* The following members track the ZooKeeper client's socket and
+	 * timers. */
+	struct bk_fd *fd; /* NULL if the socket is not being polled. */
 	int dup;
 	ino_t ino;
 	int64_t dialed; /* when the client opened the socket */
-	bool abandoned; /* the socket was shut down for lack of a response */
-	int64_t attempt_timeout; /* how long a server may take to connect */
+	/* True if the socket was shut down because of a timeout. */
+	bool abandoned;
+	/* How long (ns) a connection attempt may take before another server is
+	 * tried. */
+	int64_t attempt_timeout;
 	int64_t attempt_due; /* when the next connection attempt may start */
 	/* When the event loop last ran the ZooKeeper client. */
 	int64_t last_run;
-	struct bk_timer *timer; /* timeout from zookeeper_interest() */
+	/* Fires at the timeout that zookeeper_interest() requested. */
+	struct bk_timer *timer;
 	/* Fires periodically while there is no connection. */
 	struct bk_timer *tick;
-	int64_t probe_due; /* when to probe the servers, if still unconnected */
+	/* When to probe the servers, unless connected by then. */
+	int64_t probe_due;
 
-	struct bk_meta_calls resend;    /* calls to resend, before new ones */
+	/* Calls to send again. They are sent before any new calls. */
+	struct bk_meta_calls resend;
 	struct bk_meta_calls in_flight; /* calls awaiting a response */
 	size_t outstanding;
 
@@ -104,8 +120,8 @@ void bk_zk_unschedule(struct meta_zk *m);
 void bk_zk_drive_timer(void *arg);
 /* Stop polling the client's socket. */
 void bk_zk_forget_fd(struct meta_zk *m);
-/* Shut down the socket of a connection attempt, so that the client moves on to
- * the next server. */
+/* Shut down the socket of a connection attempt, so that the ZooKeeper client
+ * gives up on this server and tries the next. */
 void bk_zk_abandon(struct meta_zk *m);
 
 /* Functions in zk_session.c. */
@@ -116,10 +132,11 @@ enum bk_status bk_zk_start(struct meta_zk *m, const char *hosts);
 void bk_zk_update_state(struct meta_zk *m);
 /* Replace an expired session with a new one. */
 void bk_zk_renew(struct meta_zk *m);
-/* Direct the client to the next server after it has closed its socket with the
- * error rc. */
+/* Point the ZooKeeper client at the next server. Call this after the client has
+ * closed its socket with the error `rc`. */
 void bk_zk_next_server(struct meta_zk *m, int rc);
-/* Fail the store permanently. Queued and later calls complete with status. */
+/* Put the store into a permanent failed state. Queued calls and all later calls
+ * complete with `status`. */
 void bk_zk_fail(struct meta_zk *m, enum bk_status status, const char *reason);
 /* Close the client and its session. Never call this from a client callback. */
 void bk_zk_close_client(struct meta_zk *m);
@@ -137,7 +154,8 @@ void bk_zk_fail_writes(struct meta_zk *m, enum bk_status status);
 
 /* Functions in zk_verify.c. */
 
-/* Check a new connection, and set m->serving if it may be used. */
+/* Check that a new connection works and leads to the same cluster as before. If
+ * so, set m->serving, which allows calls to be sent. */
 void bk_zk_verify(struct meta_zk *m);
 
 #endif

@@ -33,10 +33,10 @@ check_file(const struct stat *st, const char *line)
 
 /*
  * Return the logins to present to ZooKeeper, separated by newlines. The first
- * is `login`. If the file's untrimmed first line differs from `login`, that
- * line is the second. Version 0.1.0 of these programs logged in without
- * removing blanks or a byte order mark, so the nodes that it created need the
- * untrimmed login.
+ * login is `login`. If the file's untrimmed first line differs from `login`,
+ * that line is added as a second login. Version 0.1.0 of these programs logged
+ * in without removing blanks or a byte order mark, so the nodes that it created
+ * are accessible only with the untrimmed login.
  */
 static char *
 list_logins(const char *login, struct bk_bytes file)

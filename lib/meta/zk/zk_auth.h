@@ -4,10 +4,11 @@
 
 #include "base/status.h"
 
-/* Read "user:password" from the first non-blank line of a file. The file must
- * not be accessible to all users. Return an allocated, newline-separated list
- * of logins: the trimmed line and, if it differs, the untrimmed first line. On
- * error, return NULL with *status set and a thread-local message in *why. */
+/* Read "user:password" from the first non-blank line of a file. The file's mode
+ * must give no permissions to "others". Return an allocated, newline-separated
+ * list of logins: the trimmed line and, if it differs, the untrimmed first
+ * line. On error, return NULL with *status set and a thread-local message in
+ * *why. */
 char *bk_zk_auth_read(const char *path, enum bk_status *status,
     const char **why);
 /* Erase and free the credentials. Accepts NULL. */

@@ -21,19 +21,21 @@
 /* One address of a host. */
 struct server {
 	const struct host *host;
-	char address[INET6_ADDRSTRLEN]; /* empty if this slot is unused */
+	/* The numeric address, or "" if this array element is unused. */
+	char address[INET6_ADDRSTRLEN];
 	struct bk_zk_probe *probe;
 	enum bk_zk_health health;
 	int64_t probed; /* when the last probe finished */
-	int error;      /* for BK_ZK_UNREACHABLE */
-	/* For BK_ZK_CLOSING: the number of connections from this machine to the
-	 * server, which may have hit its per-client limit. This is the lowest
-	 * count of any probe, so that short-lived connection attempts are left
-	 * out. */
+	int error;      /* The errno value, if `health` is BK_ZK_UNREACHABLE. */
+	/* If `health` is BK_ZK_CLOSING, the number of connections from this
+	 * machine to the server. It helps to diagnose a server that has reached
+	 * its per-client connection limit. The lowest count from consecutive
+	 * probes is kept, so that short-lived connection attempts do not
+	 * inflate it. */
 	unsigned connections;
-	/* For BK_ZK_SERVING: when the server first and last refused our
-	 * connection attempts, in the current series of consecutive refusals.
-	 * first_refusal is 0 if there is no such series. */
+	/* If `health` is BK_ZK_SERVING but the server keeps refusing our
+	 * connection attempts, the times of the first and the latest
+	 * consecutive refusal. Otherwise first_refusal is 0. */
 	int64_t first_refusal, last_refusal;
 };
 
@@ -51,8 +53,12 @@ struct bk_zk_hosts {
 	struct bk_loop *loop;
 	bk_timer_cb *resolved;
 	void *arg;
-	struct server *chosen; /* NULL before the first attempt */
-	size_t position; /* the slot of `chosen`, counted over all hosts */
+	/* The server of the current connection attempt. NULL before the first
+	 * attempt. */
+	struct server *chosen;
+	/* The index of `chosen`, if the `servers` arrays of all hosts are
+	 * counted as one array. */
+	size_t position;
 	char chosen_text[INET6_ADDRSTRLEN + 8];
 	size_t n;
 	struct host hosts[];
@@ -86,8 +92,8 @@ bk_zk_hosts_forget(struct bk_zk_hosts *h)
 		forget(slot(h, i));
 }
 
-/* Return the host's slot with this address, or NULL. An empty address finds an
- * unused slot. */
+/* Return the element of host->servers that has this address, or NULL. Pass ""
+ * to find an unused element. */
 static struct server *
 find(struct host *host, const char *address)
 {
@@ -115,8 +121,9 @@ is_listed(const struct addrinfo *ai, const char *address)
 	return (false);
 }
 
-/* Store the result of a lookup. If it failed, keep the previous addresses. An
- * address that is still listed keeps its slot, and thus its probe result. */
+/* Store the addresses that a name lookup found. If the lookup failed, keep the
+ * previous addresses. An address that the lookup returned again keeps its probe
+ * result. */
 static void
 on_lookup(void *arg, struct addrinfo *list, int error)
 {
@@ -250,8 +257,8 @@ bk_zk_hosts_probe(struct bk_zk_hosts *h)
 	}
 }
 
-/* Move to the next server whose health is at least `least`. Return false if
- * there is none. */
+/* Set h->chosen to the next server, in round-robin order, whose probe result is
+ * `least` or better. Return false if there is none. */
 static bool
 advance(struct bk_zk_hosts *h, enum bk_zk_health least)
 {
@@ -310,8 +317,8 @@ refusing_for(const struct server *s)
 	return (MIN(s->probed, s->last_refusal) - s->first_refusal);
 }
 
-/* Return the host's server with the highest health value, or NULL if the host
- * has no address. */
+/* Return the host's address with the best probe result, or NULL if the host has
+ * no address. */
 static const struct server *
 best_server(const struct host *host)
 {
@@ -343,7 +350,8 @@ bk_zk_hosts_survey(const struct bk_zk_hosts *h)
 		running += s != NULL && s->health >= BK_ZK_NOT_SERVING;
 	}
 	/* If only one host name is configured, it may resolve to all servers of
-	 * the ensemble, so count each of its addresses as a member. */
+	 * the ensemble, so count each of its addresses as a separate ZooKeeper
+	 * server. */
 	if (h->n == 1) {
 		members = survey.nservers;
 		running = count[BK_ZK_NOT_SERVING] + count[BK_ZK_SERVING];

@@ -2,9 +2,10 @@
  * zk_hosts.h - the servers of a ZooKeeper ensemble: their addresses, what is
  * known about their condition, and which one to try next.
  *
- * ZooKeeper's C client blocks while it resolves host names. Given a list, it
- * skips every second address, and returns to a dead server at random. It
- * therefore gets one numeric address at a time from this module.
+ * ZooKeeper's C client chooses servers poorly. It blocks while it resolves host
+ * names. When given a list of addresses, it skips every second address, and
+ * randomly retries servers that are down. This module therefore chooses the
+ * server, and the client is given one numeric address at a time.
  */
 #ifndef BK_ZK_HOSTS_H
 #define BK_ZK_HOSTS_H
@@ -24,28 +25,35 @@ void bk_zk_hosts_free(struct bk_zk_hosts *h);
 
 /* Start resolving all names again and probing all servers, in parallel. */
 void bk_zk_hosts_probe(struct bk_zk_hosts *h);
-/* Cancel the probes and discard their results, because a server is in use. */
+/* Cancel the running probes of the servers, and discard all probe results. Call
+ * this once a connection is established. */
 void bk_zk_hosts_forget(struct bk_zk_hosts *h);
 
-/* Choose the server for the next connection attempt, preferring those that are
- * known to be serving. Return its "ADDRESS:PORT", which is valid until the next
- * call, or NULL if no host has an address. */
+/* Choose the server for the next connection attempt, preferring servers that a
+ * probe found to be serving requests. Return its "ADDRESS:PORT", which is valid
+ * until the next call, or NULL if no host has an address. */
 const char *bk_zk_hosts_next(struct bk_zk_hosts *h);
-/* Record that the attempt on the chosen server failed. `refused` is true if the
- * server ended it, and false if it timed out. */
+/* Record that the connection attempt to the server from bk_zk_hosts_next()
+ * failed. `refused` is true if the server ended the attempt, and false if the
+ * attempt timed out. */
 void bk_zk_hosts_failed(struct bk_zk_hosts *h, bool refused);
 
-/* What the lookups, probes and attempts have shown so far. */
+/* A summary of what the name lookups, probes and connection attempts have shown
+ * about the ZooKeeper servers. */
 struct bk_zk_survey {
-	size_t nservers; /* the number of addresses */
-	bool complete;   /* every address has a result */
-	/* Another server is serving, and the chosen one is not known to be. */
+	size_t nservers; /* Number of server addresses. */
+	bool complete;   /* True if a probe has finished for every address. */
+	/* True if a probe found some server serving requests, but not the
+	 * server to which the client is connecting. */
 	bool has_better;
-	/* There are several servers, and most of them respond as ZooKeeper. */
+	/* True if there are several servers, and ZooKeeper is running on more
+	 * than half of them. */
 	bool majority_runs;
-	bool needs_tls; /* a server requires TLS, and none is serving */
-	/* The longest time for which a serving server has refused all
-	 * attempts, in ns, or 0. */
+	/* True if a server requires TLS and no server is serving without it. */
+	bool needs_tls;
+	/* How long (ns) a server has refused all our connection attempts
+	 * although probes found it serving. This is the maximum over all
+	 * servers, or 0 if no server has done so. */
 	int64_t refusing_for;
 };
 struct bk_zk_survey bk_zk_hosts_survey(const struct bk_zk_hosts *h);

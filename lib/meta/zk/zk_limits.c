@@ -6,7 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* When out of memory, uthash skips the insertion and leaves hh.tbl NULL. */
+/* Keep uthash from exiting when out of memory. It then skips the insertion and
+ * leaves hh.tbl NULL. */
 #define HASH_NONFATAL_OOM 1
 #include <uthash.h>
 

@@ -1,9 +1,10 @@
 /*
  * zk_limits.h - limits that protect the ZooKeeper servers from this client.
  *
- * A server logs the paths of all ephemeral nodes of a session in one record
- * when the session ends. If that record is too large, the ensemble fails. The
- * client therefore tracks the total size of these paths.
+ * When a session ends, the server writes the paths of all its ephemeral nodes
+ * into one record of its transaction log. If that record is too large, the
+ * whole ZooKeeper cluster fails. The client therefore tracks the total size of
+ * these paths.
  */
 #ifndef BK_ZK_LIMITS_H
 #define BK_ZK_LIMITS_H
@@ -22,16 +23,18 @@
 struct bk_zk_ephemeral;
 
 struct bk_zk_ephemerals {
-	struct bk_zk_ephemeral *paths; /* uthash table, by path */
+	/* Hash table (uthash) of the ephemeral nodes, keyed by path. */
+	struct bk_zk_ephemeral *paths;
 	/* Total size of the paths, including those of nodes still being
 	 * created. */
 	size_t bytes;
 };
 
-/* Before sending the request to create an ephemeral node, reserve space for its
- * path. The reservation returns false if it would exceed BK_ZK_EPHEMERAL_BYTES.
- * When the response arrives, release the reservation. If the node was created,
- * then add its path to the table. */
+/* Call bk_zk_ephemerals_reserve() before sending a request to create an
+ * ephemeral node. It returns false if the path would bring the total above
+ * BK_ZK_EPHEMERAL_BYTES. When the response arrives, call
+ * bk_zk_ephemerals_release(). If the node was created, also call
+ * bk_zk_ephemerals_add(). */
 bool bk_zk_ephemerals_reserve(struct bk_zk_ephemerals *e, size_t pathlen);
 void bk_zk_ephemerals_release(struct bk_zk_ephemerals *e, size_t pathlen);
 

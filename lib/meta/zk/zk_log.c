@@ -1,6 +1,6 @@
 /*
- * zk_log.c - log the ZooKeeper client's messages, repeating the same message at
- * most once a minute.
+ * zk_log.c - log the ZooKeeper client's messages. Identical messages are logged
+ * at most once a minute.
  */
 #include "meta/zk/zk_log.h"
 
@@ -19,9 +19,11 @@
  * context argument, so all client handles in a thread share one table of recent
  * messages. */
 struct recent_message {
-	uint64_t hash;       /* 0 if the slot is unused */
-	int64_t since;       /* when the message was last logged */
-	unsigned suppressed; /* repetitions not logged since `since` */
+	uint64_t hash; /* 0 if the slot is unused */
+	int64_t since; /* when the message was last logged */
+	/* Number of repetitions that were suppressed since the message was last
+	 * logged. */
+	unsigned suppressed;
 };
 
 /* Return an FNV-1a hash that treats all digits as equal, so that messages that
@@ -55,8 +57,8 @@ find_slot(uint64_t hash)
 	return (oldest);
 }
 
-/* The input has the form "date time,ms:pid:ZOO_LEVEL@function@line:
- * message". */
+/* Log only the message part of a line from the ZooKeeper client. The line has
+ * the form "date time,ms:pid:ZOO_LEVEL@function@line: message". */
 void
 bk_zk_log(const char *line)
 {

@@ -1,8 +1,8 @@
 /*
  * zk_log.h - forward the log of ZooKeeper's C client to our log.
  *
- * The lines are debug messages, because many of them give a wrong cause, such
- * as "Host is down" for a server that closed the connection.
+ * The lines are logged only at debug level, because many of them give a wrong
+ * cause, such as "Host is down" for a server that closed the connection.
  *
  * The timestamp, pid and source location are removed. Repeated lines are
  * rate-limited, because the client reports a dead server twenty times a second.

@@ -12,9 +12,10 @@
 
 #define BK_ZK_PATH_SIZE (3 * BK_PATH_MAX + 1)
 
-/* Write the stored form of a valid path to `stored`, and return `stored`. */
+/* Escape the characters above U+FFFF in a valid path, for storage in ZooKeeper.
+ * Write the result to `stored`, and return `stored`. */
 const char *bk_zk_path_encode(const char *path, char stored[BK_ZK_PATH_SIZE]);
-/* Convert a stored path or node name back, in place. */
+/* Undo the escaping of bk_zk_path_encode() in a path or node name, in place. */
 void bk_zk_path_decode(char *text);
 
 #endif

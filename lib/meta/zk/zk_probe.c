@@ -28,7 +28,7 @@ static const uint8_t hello[] = {
     0x62, 0x6b, 0x62, 0x6b, 0x62, 0x6b, 0x62, 0x6b, /* client random (fixed) */
     0x62, 0x6b, 0x62, 0x6b, 0x62, 0x6b, 0x62, 0x6b, 0x62, 0x6b, 0x62, 0x6b,
     0x62, 0x6b, 0x62, 0x6b, 0x62, 0x6b, 0x62, 0x6b, 0x62, 0x6b, 0x62, 0x6b,
-    0x00,                   /* session id */
+    0x00,                   /* empty session id */
     0x00, 0x02, 0xc0, 0x2f, /* cipher suites */
     0x01, 0x00,             /* no compression */
 };
@@ -43,7 +43,8 @@ struct bk_zk_probe {
 	struct bk_fd *watch;
 	struct bk_timer *timer;
 	int fd;
-	bool tries_tls; /* this is the second connection */
+	/* True on the probe's second connection, which tests for TLS. */
+	bool tries_tls;
 	size_t len;
 	char response[1024];
 };
@@ -141,8 +142,9 @@ on_connected(void *arg, int fd, int error)
 	struct bk_zk_probe *p = arg;
 
 	p->dial = NULL;
-	/* ZooKeeper resets a connection that it does not want, and the reset
-	 * can arrive before the connection is reported as open. */
+	/* ZooKeeper resets a connection that it refuses, and the reset can
+	 * arrive before the connect call has completed. Treat that as a server
+	 * that closes connections, not as an unreachable server. */
 	if (fd == -1) {
 		finish(p,
 		    error == ECONNRESET || error == EPIPE ? BK_ZK_CLOSING :
@@ -211,7 +213,9 @@ count_in(const char *table, const uint32_t *words, size_t n, uint16_t port)
 unsigned
 bk_zk_count_connections(const char *address, uint16_t port)
 {
-	/* Java clients reach an IPv4 server through a mapped IPv6 address. */
+	/* Also count connections to the IPv4-mapped IPv6 address
+	 * (::ffff:a.b.c.d), because Java clients use it to reach an IPv4
+	 * server. */
 	uint32_t words[4] = {0, 0, htonl(0xffff), 0};
 	unsigned count = 0;
 

@@ -55,8 +55,9 @@ set_op(const struct meta_zk *m, const struct bk_meta_op *op, const char *path,
 	}
 }
 
-/* Send a multi. The ZooKeeper client fills in the array of results when the
- * response arrives, so the array is kept in call->owned. */
+/* Send an atomic multi-operation request. The ZooKeeper client fills in the
+ * array of results when the response arrives, so the array is kept in
+ * call->owned. */
 static int
 send_multi(struct meta_zk *m, struct bk_meta_call *call)
 {
@@ -152,7 +153,8 @@ fail_call(struct meta_zk *m, struct bk_meta_call *call, enum bk_status status)
 	bk_meta_leave(&m->q);
 }
 
-/* Send one call. Return false if the client accepts no more requests. */
+/* Pass one call to the ZooKeeper client. Return false if the client accepts no
+ * more requests, in which case the call is queued to be sent again. */
 static bool
 send_call(struct meta_zk *m, struct bk_meta_call *call)
 {

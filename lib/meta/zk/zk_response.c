@@ -131,7 +131,8 @@ complete_call(struct bk_meta_call *call, int rc)
 	call->status = bk_zk_status(rc);
 	if (bk_zk_makes_ephemeral(call))
 		bk_zk_ephemerals_release(&m->ephemerals, strlen(call->path));
-	/* Closing the store has already canceled this call. */
+	/* A NULL callback means that closing the store has already reported
+	 * this call as canceled, so only free the call. */
 	if (call->cb == NULL) {
 		bk_meta_call_free(call);
 		return;
@@ -185,8 +186,9 @@ bk_zk_data_done(int rc, const char *value, int len, const struct Stat *stat,
 	complete_call(call, rc);
 }
 
-/* Convert a stored path back. The ledgers root path is never escaped, and may
- * contain text that looks like an escaped character. */
+/* Undo the "%XX" escaping in a path that ZooKeeper returned. Skip the ledgers
+ * root at the start of the path: the root is never escaped, but may contain
+ * text that looks like an escape. */
 static void
 decode_path(const struct meta_zk *m, const char *stored,
     char path[BK_ZK_PATH_SIZE])
@@ -218,8 +220,8 @@ compare_names(const void *a, const void *b)
 	return (strcmp(*(const char *const *)a, *(const char *const *)b));
 }
 
-/* Complete a request for the children of a node. Changing the names in place is
- * safe, because the ZooKeeper client only frees them afterwards. */
+/* Complete a request for the children of a node. Decoding and sorting the names
+ * in place is safe, because the ZooKeeper client only frees them afterwards. */
 void
 bk_zk_strings_done(int rc, const struct String_vector *strings,
     const struct Stat *stat, const void *data)

@@ -21,11 +21,11 @@
 /* If there is no connection after this time, the servers are probed. */
 #define PROBE_DELAY (200 * BK_MS)
 #define PROBE_INTERVAL (2 * BK_SECOND)
-/* Abandon a connection attempt after this time if another server is known to
- * work. */
+/* Abandon a connection attempt after this time if a probe has found another
+ * server that is serving requests. */
 #define HEAD_START (500 * BK_MS)
-/* The longest wait for a silent server. A server that is starting may accept a
- * connection and never serve it. */
+/* The longest wait for a server that does not respond to a connection attempt.
+ * A server that is starting may accept a connection and never serve it. */
 #define ATTEMPT_MAX (10 * BK_SECOND)
 /* Limits the rate of reconnection: one pass over all servers takes at least
  * this long. */
@@ -44,8 +44,8 @@ begin_outage(struct meta_zk *m)
 
 /* Point the ZooKeeper client at one server. zoo_set_servers() ignores a new
  * list that differs from the current one only in the ports, but it does notice
- * a different length. So first set a list with the server twice, then the real
- * list. */
+ * a different length. To force the change, first set a list that names the
+ * server twice, and then a list that names it once. */
 static void
 set_server(struct meta_zk *m, const char *server)
 {
@@ -219,7 +219,8 @@ open_client(void *arg)
 	bk_zk_schedule(m);
 }
 
-/* Log why an outage has outlasted the session timeout, once for each cause. */
+/* Log why there is still no usable connection to ZooKeeper. Log only if the
+ * cause has changed, and at most once per session timeout. */
 static void
 log_cause(struct meta_zk *m, int64_t now)
 {
@@ -299,10 +300,10 @@ check_attempt(struct meta_zk *m, const struct bk_zk_survey *survey, int64_t now)
 }
 
 /* Return whether to treat the session as expired although no server has
- * reported that. A server restored from a backup never reports it, but just
- * disconnects each client that has seen a newer transaction. If a working
- * server has refused the session for a whole session timeout, the session has
- * expired in any case. */
+ * reported an expiry. A server that was restored from a backup reports none; it
+ * just disconnects each client that has seen a newer transaction. The session
+ * counts as expired once a working server has refused it for a whole session
+ * timeout. */
 static bool
 is_session_refused(const struct meta_zk *m, const struct bk_zk_survey *survey)
 {
@@ -311,7 +312,9 @@ is_session_refused(const struct meta_zk *m, const struct bk_zk_survey *survey)
 	    survey->refusing_for > m->lease);
 }
 
-/* Probe the servers and act on the results, while no connection is open. */
+/* While there is no connection, probe the servers periodically and abandon a
+ * connection attempt that takes too long. Start a new session if a working
+ * server keeps refusing the current session. */
 static void
 find_server(struct meta_zk *m, const struct bk_zk_survey *survey, int64_t now)
 {

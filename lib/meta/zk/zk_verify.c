@@ -3,10 +3,11 @@
  * be used.
  *
  * The C client reports "connected" before the server has agreed to serve it, so
- * a request must succeed before any call is sent. That request reads the
- * cluster's instance id. A session that replaces an earlier one is used only if
- * the id is unchanged and no dump is being loaded. Otherwise a daemon would
- * register in an unrelated cluster, or act on half of its metadata.
+ * queued calls are sent only after a test request has succeeded. The test
+ * request reads the cluster's instance id. A session that replaces an earlier
+ * session is used only if that id is unchanged and "bk-ledger load" is not
+ * restoring the metadata. Otherwise a daemon could register in an unrelated
+ * cluster, or act on partly restored metadata.
  */
 #include "meta/zk/zk_path.h"
 #include "meta/zk/zk_response.h"
@@ -16,10 +17,10 @@
 
 #define RETRY_DELAY BK_SECOND
 
-/* Check the response to a verification request. Return the store, which is
- * passed in `data`, if the server reported the node as existing, missing or
- * access-protected. After any other result, return NULL to end the
- * verification. */
+/* Check the response to a request that bk_zk_verify() started. `data` is the
+ * struct meta_zk. Return that struct if the server reported the node as
+ * existing, missing or access-protected, all of which show that the connection
+ * works. After any other result, return NULL to end the verification. */
 static struct meta_zk *
 check_response(int rc, const void *data)
 {
