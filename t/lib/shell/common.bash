@@ -10,13 +10,31 @@
 bats_require_minimum_version 1.5.0
 
 top=$(cd "${BASH_SOURCE[0]%/*}/../../.." && pwd)
-build=$(cd "$top" && realpath -m "${BUILD:-build}")
+build=$(cd "$top" && exec realpath -m "${BUILD:-build}")
 data=$top/t/data
 store=${BK_TEST_STORE:-local}
 PATH=$build/bin:$build/t/helper:$PATH
 export PATH
 
 declare -gA pid port
+
+# Nothing writes to this pipe, so a read with a timeout sleeps without a new process.
+idle_pipe=${BATS_RUN_TMPDIR:-$PWD}/idle
+[ -p "$idle_pipe" ] || mkfifo "$idle_pipe"
+
+# bats records the call stack before every command, which takes far longer than most
+# commands do. This function makes it record the stack only when a command fails. It
+# records twice because the error trap may discard the latest record. These are
+# internals of bats, so other versions than the tested one are left unchanged.
+trace_failures_only() {
+	[[ $BATS_VERSION = 1.8.* ]] || return 0
+	# shellcheck disable=SC2016 # expanded by the trap
+	local record='bats_debug_trap "$BASH_SOURCE"'
+	trap - DEBUG
+	# shellcheck disable=SC2064 # expand the local variable now
+	trap "BATS_ERROR_STATUS=\${BATS_ERROR_STATUS:-\$?}; $record; $record; bats_error_trap" ERR
+	BATS_DEBUG_LAST_STACK_TRACE=() BATS_DEBUG_LASTLAST_STACK_TRACE=()
+}
 
 setup_file() {
 	start_store
@@ -36,6 +54,7 @@ teardown() {
 
 # Starts the ZooKeeper server that the tests of a file share, if they need one.
 start_store() {
+	trace_failures_only
 	[ "$store" != zk ] || start_zookeeper
 }
 
@@ -44,6 +63,7 @@ stop_store() {
 }
 
 enter_own_folder() {
+	trace_failures_only
 	cd "$BATS_TEST_TMPDIR" || return
 	dir=$PWD
 	mkdir home
@@ -103,7 +123,7 @@ fail() {
 
 # wait_until SECONDS COMMAND...: tries the command until it succeeds.
 wait_until() {
-	local limit=$1 wait_began=${EPOCHREALTIME/[.,]/} waited_ms
+	local limit=$1 wait_began=${EPOCHREALTIME/[.,]/} waited_ms pause
 	shift
 	until "$@"; do
 		waited_ms=$(((${EPOCHREALTIME/[.,]/} - wait_began) / 1000))
@@ -112,7 +132,8 @@ wait_until() {
 			return
 		fi
 		# A long wait polls less often, to leave the processors to others.
-		sleep 0.$((waited_ms > 1000))$((waited_ms > 1000 ? 0 : 2))
+		printf -v pause 0.%03d $((waited_ms < 1920 ? 10 + waited_ms / 8 : 250))
+		read -r -t "$pause" pause <>"$idle_pipe" || :
 	done
 }
 
@@ -127,8 +148,8 @@ prints_nothing() {
 start() {
 	local name=$1
 	shift
-	rm -f "$name.ready"
-	: >"$name.out" # exists before the caller looks at it
+	[ ! -e "$name.ready" ] || rm -f "$name.ready"
+	: >"$name.out" 2>"$name.log" # both are empty before the caller looks at them
 	"$@" </dev/null >"$name.out" 2>"$name.log" 3>&- 4>&- &
 	pid[$name]=$!
 }
@@ -179,9 +200,9 @@ holds_store() {
 
 # has_ended PID: the process does not exist or is a zombie.
 has_ended() {
-	local state
-	state=$(sed 's/.*) //' "/proc/$1/stat" 2>/dev/null) || return 0
-	[ -z "$state" ] || [ "${state%% *}" = Z ]
+	local stat
+	{ read -r stat <"/proc/$1/stat"; } 2>/dev/null || return 0
+	[[ ${stat##*) } = Z* ]]
 }
 
 # free_port: prints a TCP port that no other test uses.

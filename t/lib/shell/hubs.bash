@@ -27,9 +27,8 @@ subscribe() {
 }
 
 # metric HUB KEY: prints a number from the JSON line that SIGUSR1 makes the hub log.
-# Tests poll this, so it starts no parser and turns off the costly tracing of bats.
+# Tests poll this, so it starts no parser.
 metric() (
-	trap - DEBUG
 	read_reports "$1"
 	kill -USR1 "${pid[$1]}"
 	wait_until 60 has_new_report "$1" "${#reports[@]}" || return
