@@ -48,10 +48,17 @@ sim_payload(uint64_t key, int64_t entry_id, size_t max,
 int64_t
 sim_payload_sum(uint64_t key, int64_t entry_id, size_t max)
 {
-	int64_t e, sum = 0;
+	/* The oracle asks for each entry in turn, so continue the last sum. */
+	static uint64_t last_key;
+	static size_t last_max;
+	static int64_t count, sum;
 
-	for (e = 0; e <= entry_id; e++)
-		sum += (int64_t)payload_size(key, e, max);
+	if (key != last_key || max != last_max || count > entry_id + 1)
+		count = sum = 0;
+	last_key = key;
+	last_max = max;
+	while (count <= entry_id)
+		sum += (int64_t)payload_size(key, count++, max);
 	return (sum);
 }
 

@@ -23,11 +23,20 @@
 
 #include <bsd/stdlib.h>
 #include <err.h>
+#include <malloc.h>
 #include <stdlib.h>
 
 /* Seeds within which each mutant must be detected. The hardest one needs
  * several hundred. */
 #define MUTANT_SEEDS 10000
+
+void __wrap_heap_trim(void);
+
+/* Simulated bookies share one heap, which keeps its size; see main(). */
+void
+__wrap_heap_trim(void)
+{
+}
 
 static uint64_t
 number(const char *text)
@@ -96,6 +105,11 @@ main(int argc, char **argv)
 {
 	int m;
 
+#ifdef __GLIBC__
+	/* Keep freed memory, so that the next seed causes no page faults. */
+	(void)mallopt(M_MMAP_THRESHOLD, 32 << 20);
+	(void)mallopt(M_TRIM_THRESHOLD, 256 << 20);
+#endif
 	if (argc == 2 && strcmp(argv[1], "mutants") == 0) {
 		for (m = MUTANT_NONE + 1; m < MUTANTS; m++)
 			try_mutant((enum mutant)m);

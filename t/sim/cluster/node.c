@@ -1,7 +1,9 @@
 /* node.c - runs the threads of a simulated process as coroutines (fibers). */
+#undef _FORTIFY_SOURCE /* Its _longjmp() refuses to change the stack. */
 #include "t/sim/cluster/node.h"
 
 #include <err.h>
+#include <setjmp.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -19,7 +21,9 @@
 struct fiber {
 	LIST_ENTRY(fiber) link;
 	struct node *node;
-	ucontext_t context;
+	ucontext_t start;
+	bool started;
+	jmp_buf context;
 	void *stack;
 	void (*fn)(void *arg);
 	void *arg;
@@ -36,7 +40,7 @@ struct fiber {
 #endif
 };
 
-static ucontext_t outside;
+static jmp_buf outside;
 static struct fiber *running;
 
 /* Free stacks are kept for reuse, because mapping a new one is expensive. */
@@ -71,7 +75,8 @@ stack_free(void *p)
 	stacks = s;
 }
 
-/* Context switches, with the annotations that AddressSanitizer needs. */
+/* Context switches, with the annotations that AddressSanitizer needs. They use
+ * _longjmp() because swapcontext() makes a system call every time. */
 
 #ifdef __SANITIZE_ADDRESS__
 static const void *outside_stack;
@@ -86,8 +91,13 @@ enter(struct fiber *f)
 #ifdef __SANITIZE_ADDRESS__
 	__sanitizer_start_switch_fiber(&outside_fake, f->stack, STACK);
 #endif
-	if (swapcontext(&outside, &f->context) == -1)
-		err(1, "swapcontext");
+	if (_setjmp(outside) == 0) {
+		if (f->started)
+			_longjmp(f->context, 1);
+		f->started = true;
+		(void)setcontext(&f->start);
+		err(1, "setcontext");
+	}
 #ifdef __SANITIZE_ADDRESS__
 	__sanitizer_finish_switch_fiber(outside_fake, NULL, NULL);
 #endif
@@ -101,8 +111,8 @@ leave(struct fiber *f)
 	__sanitizer_start_switch_fiber(f->ended ? NULL : &f->fake,
 	    outside_stack, outside_size);
 #endif
-	if (swapcontext(&f->context, &outside) == -1)
-		err(1, "swapcontext");
+	if (_setjmp(f->context) == 0)
+		_longjmp(outside, 1);
 #ifdef __SANITIZE_ADDRESS__
 	__sanitizer_finish_switch_fiber(f->fake, &outside_stack, &outside_size);
 #endif
@@ -166,11 +176,11 @@ fiber_new(struct node *n, void (*fn)(void *arg), void *arg)
 	f->fn = fn;
 	f->arg = arg;
 	f->stack = stack_new();
-	if (getcontext(&f->context) == -1)
+	if (getcontext(&f->start) == -1)
 		err(1, "getcontext");
-	f->context.uc_stack.ss_sp = f->stack;
-	f->context.uc_stack.ss_size = STACK;
-	makecontext(&f->context, fiber_main, 0);
+	f->start.uc_stack.ss_sp = f->stack;
+	f->start.uc_stack.ss_size = STACK;
+	makecontext(&f->start, fiber_main, 0);
 	LIST_INSERT_HEAD(&n->fibers, f, link);
 	f->woken = true;
 	schedule(f, sim_between(n->sim, 0, WAKE_MAX));
