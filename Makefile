@@ -42,11 +42,19 @@ INSTALL = install
 INSTALL_PROGRAM = $(INSTALL) -s
 PKG_CONFIG = pkg-config
 
+# Sanitizer reports need only line numbers, and -g1 compiles a third faster than -g.
+sanitize_cflags = -O1 -g1 -fno-omit-frame-pointer
+
 BUILD = build
 ifdef SAN
 BUILD = build/san
-CFLAGS ?= -O1 -g -fno-omit-frame-pointer
+CFLAGS ?= $(sanitize_cflags)
 sanitize = -fsanitize=address,undefined -fno-sanitize-recover=all
+# These options, and linking libbk statically, halve the time that each process needs
+# to start and to search for leaks. With its symbols hidden, gcc's libubsan also
+# writes its reports to log_path, as libasan does.
+sanitize_ldflags := -no-pie $(if $(findstring clang,$(shell $(CC) --version)),, \
+	-static-libubsan -Xlinker --exclude-libs=libubsan.a)
 endif
 # The -f options make the installed programs a fifth smaller. The tables for
 # backtraces become debugging information, which "make install" strips, and the stubs
@@ -79,7 +87,7 @@ large_files = $(if $(filter 4,$(long_size)),-D_FILE_OFFSET_BITS=64)
 gen = $(BUILD)/gen
 compile = $(CC) -std=c11 -D_GNU_SOURCE -Ilib -I$(gen) -I. -MMD -MP \
 	$(strip $(large_files) $(sanitize) $(CPPFLAGS) $(CFLAGS)) -fPIC -pthread
-link = $(CC) $(sanitize) $(CFLAGS) $(LDFLAGS) -pthread
+link = $(CC) $(sanitize) $(sanitize_ldflags) $(CFLAGS) $(LDFLAGS) -pthread
 
 # Sources and the files that are built from them.
 
@@ -95,7 +103,7 @@ helpers = $(patsubst %.c,$(BUILD)/%,$(wildcard t/helper/*.c))
 benches = $(patsubst %.c,$(BUILD)/%,$(wildcard t/bench/*.c))
 fuzzers = $(patsubst t/fuzz/%.c,$(BUILD)/%,$(wildcard t/fuzz/*.c))
 
-# The cluster simulator replaces the system calls listed in t/sim/cluster/wrap.
+# The cluster simulator replaces the functions listed in t/sim/cluster/wrap.
 cluster = $(BUILD)/t/cluster
 cluster_wrap = $(patsubst %,-Wl$(comma)--wrap=%,$(shell cat t/sim/cluster/wrap))
 comma = ,
@@ -104,9 +112,10 @@ comma = ,
 powerloss = $(BUILD)/t/powerloss $(BUILD)/t/powerloss.so
 preloads = $(patsubst %.c,$(BUILD)/%.so,$(wildcard t/preload/*.c))
 
-# The programs share one dynamic library. Tests link it statically.
+# The programs share one dynamic library. Tests and SAN=1 link it statically.
 libbk = $(BUILD)/libbk.a
 libbk_shared = $(BUILD)/lib/bk/libbk.so
+program_library = $(if $(SAN),$(libbk),$(libbk_shared))
 libbk_objects = $(call object,$(call sources,lib/*)) $(messages:.c=.o)
 
 # A test links only the program that it tests, without that program's main.o.
@@ -130,7 +139,7 @@ test_archives = $(call archives,bk-bookied bk-ledger)
 .SECONDARY:
 .DELETE_ON_ERROR:
 
-all: $(libbk) $(programs:%=$(BUILD)/bin/%)
+all: $(libbk) $(libbk_shared) $(programs:%=$(BUILD)/bin/%)
 
 tests: all $(units) $(helpers) $(cluster) $(powerloss) $(preloads)
 
@@ -202,7 +211,7 @@ endef
 $(foreach p,$(tested_programs),$(eval $(call program_archive,$p)))
 
 define program
-$(BUILD)/bin/$(1): $(call object,$(call sources,$(1))) $(libbk_shared) \
+$(BUILD)/bin/$(1): $(call object,$(call sources,$(1))) $(program_library) \
     $(BUILD)/sources
 	$$(call link_program,-Wl$$(comma)-rpath$$(comma)'$$$$ORIGIN/../lib/bk')
 endef
@@ -247,8 +256,7 @@ fuzz_sanitize = -fsanitize=fuzzer-no-link,address,undefined \
 	-fno-sanitize-recover=all
 fuzz:
 	$(MAKE) fuzzers BUILD=build/fuzz CC=clang \
-	    CFLAGS='-O1 -g -fno-omit-frame-pointer' \
-	    sanitize='$(fuzz_sanitize)'
+	    CFLAGS='$(sanitize_cflags)' sanitize='$(fuzz_sanitize)'
 
 fuzzers: $(fuzzers)
 
