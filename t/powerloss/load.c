@@ -64,12 +64,13 @@ load_entry(int64_t ledger_id, int64_t entry_id, uint8_t out[LOAD_ENTRY_MAX])
 	    .length = 0};
 	size_t len = payload_len(x), i;
 	/* The entries of every other ledger are compressible. */
-	unsigned mask = ledger_id % 2 == 0 ? 0xff : 0x3f;
+	uint64_t mask =
+	    ledger_id % 2 == 0 ? UINT64_MAX : UINT64_C(0x3f3f3f3f3f3f3f3f);
 	uint8_t payload[LOAD_ENTRY_MAX];
 	struct bk_digester d;
 
-	for (i = 0; i < len; i++)
-		payload[i] = (uint8_t)(mix(x + i / 8) >> i % 8 * 8 & mask);
+	for (i = 0; i < len; i += 8)
+		bk_be64_put(payload + i, mix(x + i / 8) & mask);
 	(void)bk_digester_init(&d, BK_DIGEST_CRC32C, NULL, 0);
 	i = bk_entry_encode(&d, &h, (struct bk_bytes){payload, len}, out);
 	memcpy(out + i, payload, len);
