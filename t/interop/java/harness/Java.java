@@ -13,12 +13,13 @@ public final class Java {
 
     /**
      * JVM options for a quick start. The size limits heap and direct memory
-     * each.
+     * each. Verifying the bytecode of Apache's classes would only delay the start.
      */
     public static List<String> small(int megabytes) {
         return List.of("-Xmx" + megabytes + "m",
             "-XX:MaxDirectMemorySize=" + megabytes + "m",
-            "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1");
+            "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1",
+            "-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote");
     }
 
     /** JVM options for throughput. The size limits heap and direct memory each. */
