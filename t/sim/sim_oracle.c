@@ -149,22 +149,9 @@ check_ack_quorum(const struct sim_oracle *o, const struct bk_ledger_meta *m,
 	}
 }
 
-/* Return whether a recovery may have closed the ledger with too small a length.
- * If the last fragment is empty, the length is known only to the bookies of the
- * fragment before it. Recovery gives up on them after replace_timeout, so that
- * their loss does not keep the ledger open for ever. */
-static bool
-may_lack_length(const struct sim_oracle *o, const struct sim_seen *seen,
-    const struct bk_ledger_meta *m)
-{
-	return (seen != NULL &&
-	    m->last_entry < m->fragments[m->nfragments - 1].first_entry &&
-	    sim_now(o->c->sim) - seen->open_at >= 10 * BK_SECOND);
-}
-
 static void
-check_end(const struct sim_oracle *o, const struct sim_seen *seen,
-    const struct bk_ledger_meta *m, const struct sim_writer *w)
+check_end(const struct sim_oracle *o, const struct bk_ledger_meta *m,
+    const struct sim_writer *w)
 {
 	int64_t length = sim_payload_sum(w->key, m->last_entry, w->size_max);
 
@@ -177,8 +164,7 @@ check_end(const struct sim_oracle *o, const struct sim_seen *seen,
 		sim_fail(o->c,
 		    "finality: the ledger ends at an entry that was "
 		    "never written");
-	if (m->length > length ||
-	    (m->length < length && !may_lack_length(o, seen, m)))
+	if (m->length != length)
 		sim_fail(o->c,
 		    "finality: length %" PRId64 " is not the total size of "
 		    "entries 0 to %" PRId64,
@@ -209,7 +195,7 @@ check_metadata(struct sim_oracle *o, int64_t id, const struct bk_ledger_meta *m)
 		check_change(o->c, o->repairs, &seen->meta, m);
 	if (w == NULL || m->state != BK_LEDGER_CLOSED || was_closed)
 		return;
-	check_end(o, seen, m, w);
+	check_end(o, m, w);
 	check_ack_quorum(o, m, id, 0, m->last_entry, "durability after close");
 }
 
@@ -226,8 +212,6 @@ keep(struct sim_oracle *o, int64_t id, const struct bk_ledger_meta *m)
 	}
 	bk_ledger_meta_fini(&seen->meta);
 	seen->meta = *m;
-	if (m->state == BK_LEDGER_OPEN)
-		seen->open_at = sim_now(o->c->sim);
 }
 
 /* If path is a ledger's metadata node, store the ID in *id and return true. */
@@ -383,7 +367,7 @@ sim_oracle_check_final(struct sim_oracle *o, const struct sim_writer *w)
 		sim_fail(o->c, "liveness: the ledger is not closed");
 		return;
 	}
-	check_end(o, seen, &seen->meta, w);
+	check_end(o, &seen->meta, w);
 	check_copies(o, &seen->meta, w, seen->meta.ack_quorum,
 	    "durability after close");
 }

@@ -35,7 +35,6 @@ struct sim_seen {
 	SLIST_ENTRY(sim_seen) link;
 	int64_t ledger_id;
 	struct bk_ledger_meta meta;
-	int64_t open_at; /* Time of the last update of the open ledger. */
 };
 
 struct sim_oracle {

@@ -101,3 +101,10 @@ bk_lost_is_suspected(const struct bk_ledger_meta *m)
 	    bk_ledger_meta_custom(m, BK_RESTORED_KEY) != NULL &&
 	    bk_ledger_meta_custom(m, BK_LOST_END_KEY) == NULL);
 }
+
+bool
+bk_lost_length_is_unknown(const struct bk_ledger_meta *m)
+{
+	return (m->last_entry >= 0 && m->length == 0 &&
+	    bk_ledger_meta_custom(m, BK_LOST_END_KEY) != NULL);
+}

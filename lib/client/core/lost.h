@@ -31,6 +31,10 @@ bool bk_is_restored_open(const struct bk_ledger_meta *m);
  * entries.
  */
 bool bk_lost_is_suspected(const struct bk_ledger_meta *m);
+/* Return whether a closed ledger's length may be a placeholder.
+ * bk_recover_lossy() stores the length 0 if it cannot read the last entry,
+ * whose header has the true length. */
+bool bk_lost_length_is_unknown(const struct bk_ledger_meta *m);
 
 /* Add the entries that the ledger metadata records as lost to the set `lost`.
  * Malformed ranges are skipped. Return 0, or -1 if out of memory. */

@@ -167,9 +167,6 @@ run_step(void *arg)
 		    bk_pipeline_settled(&rec->pipeline))
 			bk_recover_close(rec);
 		break;
-	case BK_RECOVER_LENGTH:
-		bk_recover_read_length(rec);
-		break;
 	default:
 		break;
 	}

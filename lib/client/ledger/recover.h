@@ -3,8 +3,9 @@
  * bookies, finds the last entry, writes the unconfirmed entries to an ack
  * quorum and closes the ledger.
  *
- * A recovery keeps every entry that the writer acknowledged. It is safe to
- * repeat, to run concurrently with another recovery, and to kill at any moment.
+ * A recovery keeps every entry that the writer acknowledged, and stores the
+ * exact ledger length, which it reads from the last entry. It is safe to repeat,
+ * to run concurrently with another recovery, and to kill at any moment.
  */
 #ifndef BK_RECOVER_H
 #define BK_RECOVER_H
@@ -39,6 +40,10 @@ struct bk_recovery *bk_recover(struct bk_client *c, int64_t ledger_id,
  * had are lost. An entry that is damaged in every replica is skipped. The
  * ledger is closed at the last readable entry. If either case occurred, that
  * entry's id is recorded in the custom metadata BK_LOST_END_KEY; see lost.h.
+ *
+ * A confirmed entry stays in the ledger even if it is unreadable. If the ledger
+ * ends with such an entry, it is closed with the length 0, and BK_LOST_END_KEY
+ * is set too.
  */
 struct bk_recovery *bk_recover_lossy(struct bk_client *c, int64_t ledger_id,
     bk_recover_cb *cb, void *arg);

@@ -16,8 +16,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#define RETRY_DELAY (250 * BK_MS)
-
 static int64_t
 last_entry(const struct bk_recovery *rec)
 {
@@ -105,6 +103,8 @@ store_close(struct bk_recovery *rec)
 	    on_closed, bk_weakref_acquire(rec->weakref));
 }
 
+static void read_length(struct bk_recovery *rec);
+
 static void
 on_length_response(void *arg, const struct bk_response *resp)
 {
@@ -116,19 +116,24 @@ on_length_response(void *arg, const struct bk_response *resp)
 	if (resp->status != BK_OK ||
 	    bk_entry_verify(&rec->ledger.digester, resp->body, rec->ledger_id,
 		rec->confirmed_lac, &h, &payload) != BK_OK) {
-		bk_recover_read_length(rec);
+		read_length(rec);
 		return;
 	}
 	rec->length = h.length;
 	store_close(rec);
 }
 
-/* Get the ledger length from the header of the last entry, whose id is
- * rec->confirmed_lac. Each call tries another replica. If no replica responds
- * in time, close the ledger with the length from the fencing responses, as
- * Apache's client does. */
-void
-bk_recover_read_length(struct bk_recovery *rec)
+/*
+ * Get the ledger length from the header of the last entry, whose id is
+ * rec->confirmed_lac. Each call tries another replica.
+ *
+ * If no replica returns the entry, fail the attempt. An estimated length could
+ * never be corrected, and both size limits and bk-add --resume rely on it. A
+ * recovery that accepts data loss closes the ledger anyway; see
+ * bk_lost_length_is_unknown().
+ */
+static void
+read_length(struct bk_recovery *rec)
 {
 	const struct bk_quorum *q = &rec->ledger.quorum;
 	const struct bk_fragment *s =
@@ -142,8 +147,6 @@ bk_recover_read_length(struct bk_recovery *rec)
 	    .entry_id = rec->confirmed_lac,
 	};
 
-	if (rec->length_ticket != 0)
-		return;
 	while (rec->length_tried < q->write_quorum) {
 		int position = bk_quorum_position(q, rec->confirmed_lac,
 		    rec->length_tried++);
@@ -157,12 +160,13 @@ bk_recover_read_length(struct bk_recovery *rec)
 		if (rec->length_ticket != 0)
 			return;
 	}
-	if (bk_now(env) >= rec->length_deadline) {
-		store_close(rec);
+	if (!rec->lose) {
+		bk_recover_fail(rec, BK_EUNDECIDED);
 		return;
 	}
-	rec->length_tried = 0;
-	env->ops->timer_set(rec->step, RETRY_DELAY);
+	rec->lossy = true;
+	rec->length = 0;
+	store_close(rec);
 }
 
 /* Close the ledger, with the length taken from the header of its last entry. If
@@ -185,6 +189,5 @@ bk_recover_close(struct bk_recovery *rec)
 		return;
 	}
 	rec->phase = BK_RECOVER_LENGTH;
-	rec->length_deadline = bk_now(rec->c->env) + rec->c->replace_timeout;
-	bk_recover_read_length(rec);
+	read_length(rec);
 }

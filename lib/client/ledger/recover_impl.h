@@ -115,7 +115,6 @@ struct bk_recovery {
 	 * last entry */
 	int length_tried;
 	uint64_t length_ticket;
-	int64_t length_deadline;
 };
 
 /* recover.c */
@@ -158,6 +157,5 @@ void bk_recover_add_stop(struct bk_recovery *rec);
 
 /* recover_close.c */
 void bk_recover_close(struct bk_recovery *rec);
-void bk_recover_read_length(struct bk_recovery *rec);
 
 #endif

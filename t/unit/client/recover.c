@@ -369,6 +369,36 @@ test_empty_fragment(void)
 	end(&w, "empty fragment");
 }
 
+static void
+test_unreachable_last_entry(void)
+{
+	struct world w;
+	int first;
+
+	tap_case("a ledger stays unclosed while its length cannot be read");
+	begin(&w, 2, 1, 1, 1, 100);
+	first = sim_writer_member(&w.a, 0);
+	sim_cluster_kill(w.c, first, false, false);
+	sim_writer_more(&w.a, 101);
+	while (sim_writer_member(&w.a, 0) == first)
+		sim_cluster_advance(w.c, BK_MS / 10);
+	/* Restart the replacement so that it never receives entry 100. */
+	sim_writer_stop(&w.a);
+	sim_cluster_kill(w.c, 1 - first, true, false);
+	sim_cluster_advance(w.c, BK_SECOND);
+	sim_cluster_start(w.c, 1 - first);
+	ok(!recovers(&w) && w.r.status == BK_EUNDECIDED,
+	    "the recovery fails while the bookie of the last entry is down");
+	is_int(state(&w), BK_LEDGER_IN_RECOVERY,
+	    "the ledger stays IN_RECOVERY");
+	sim_cluster_start(w.c, first);
+	ok(recovers(&w) && w.r.last_entry == 99,
+	    "the recovery succeeds once that bookie is back");
+	is_int(w.r.length, sim_payload_sum(KEY, 99, SIZE),
+	    "the length is exact");
+	end(&w, "unreachable last entry");
+}
+
 int
 main(void)
 {
@@ -391,5 +421,6 @@ main(void)
 	test_interrupted();
 	test_concurrent();
 	test_empty_fragment();
+	test_unreachable_last_entry();
 	return (tap_done());
 }
