@@ -6,6 +6,8 @@
  */
 #include "bk-add/position.h"
 
+#include "client/core/lost.h"
+
 #include <inttypes.h>
 #include <limits.h>
 #include <sodium.h>
@@ -158,7 +160,7 @@ decode(const struct bk_custom *c, struct position *p)
 	}
 	*p = (struct position){(uint64_t)v[1], (uint64_t)v[2], v[3], v[4],
 	    v[5] != 0, v[6], v[7], {v[8], v[9], (uint64_t)v[10]},
-	    {v[11], v[12], (uint64_t)v[13]}, (uint64_t)v[14], v[15]};
+	    {v[11], v[12], (uint64_t)v[13]}, (uint64_t)v[14], v[15], false};
 	return (p->offset >= 0 && p->offset <= OFFSET_MAX && p->delim_len > 0 &&
 		    p->offset >= p->head.end - p->head.len &&
 		    p->delim_len <= UINT8_MAX && is_valid(&p->head) &&
@@ -178,6 +180,9 @@ position_get(const struct bk_ledger_meta *m, const char *key,
 
 	if (status != BK_OK || !position_is_source(m, key) || m->last_entry < 0)
 		return (status);
+	p->repeats_ledger = bk_lost_length_is_unknown(m);
+	if (p->repeats_ledger)
+		return (BK_OK);
 	if (m->last_entry > OFFSET_MAX / UINT8_MAX || m->length < 0 ||
 	    m->length > OFFSET_MAX)
 		return (BK_EBADMETA);
@@ -213,8 +218,11 @@ position_carry(const struct bk_ledger_meta *previous,
 	     i++) {
 		const char *key = previous->custom[i].key;
 
+		/* A copy would lose repeats_ledger, so leave such a position in
+		 * its own ledger, where --resume finds it and warns. */
 		if (!position_is_key(key) ||
-		    position_get(previous, key, &p) != BK_OK)
+		    position_get(previous, key, &p) != BK_OK ||
+		    p.repeats_ledger)
 			continue;
 		if (n++ == 0 || p.mtime < oldest_mtime) {
 			oldest = key;

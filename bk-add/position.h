@@ -60,6 +60,9 @@ struct position {
 	 * number of its bytes that are stored or were reported as missing. */
 	uint64_t previous_inode;
 	int64_t previous_size;
+	/* True if the ledger's length is unknown, so that `offset` is where the
+	 * ledger begins instead of where it ends. This member is not stored. */
+	bool repeats_ledger;
 };
 
 /* Extend the sample with the next bytes of the file. Only the last SAMPLE_MAX

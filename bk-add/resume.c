@@ -8,12 +8,14 @@
  */
 #include "bk-add/resume.h"
 
+#include "base/log.h"
 #include "bk-add/rotation.h"
 #include "client/core/placement.h"
 #include "client/core/weakref.h"
 #include "client/name/named_log.h"
 
 #include <bsd/string.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -86,6 +88,12 @@ finish(struct resume *r, enum bk_status status)
 		r->started = true;
 		r->base = r->found;
 		r->written = 0;
+		if (r->found.repeats_ledger)
+			bk_log(BK_LOG_WARNING,
+			    "%s: lines may be repeated in the log: the last "
+			    "entry of ledger %" PRId64 " is lost; storing all "
+			    "lines of that ledger again",
+			    r->o->resume, r->ledger_id);
 		if (!follow_seek(r->follow,
 			*r->found_key != '\0' ? &r->found : NULL))
 			status = BK_ESYS;
