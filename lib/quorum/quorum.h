@@ -45,7 +45,9 @@ enum bk_verdict {
 	/* so many replicas lack the entry that it cannot have been
 	 * acknowledged */
 	BK_VERDICT_ABSENT,
-	BK_VERDICT_UNDECIDED /* all replicas responded, but too many failed */
+	/* all reads have finished, but too many failed to tell whether the
+	 * entry exists */
+	BK_VERDICT_UNDECIDED
 };
 
 /* Decide whether an entry exists during ledger recovery. `positive` counts the

@@ -1,8 +1,8 @@
 /*
- * add_pipeline.c - the ring buffer of units that are being written. A unit is
- * appended at `end`, acknowledged at `head` and removed at `tail`. Units are
- * built in add_pipeline_unit.c, and the requests to individual bookies are in
- * add_pipeline_member.c.
+ * add_pipeline.c - the ring buffer of the units (groups of consecutive entries)
+ * that are being written. A unit is appended at `end`, acknowledged at `head`
+ * and removed at `tail`. Units are built in add_pipeline_unit.c, and the
+ * requests to individual bookies are in add_pipeline_member.c.
  */
 #include "client/core/add_pipeline.h"
 
@@ -169,14 +169,15 @@ has_ack_quorums(const struct bk_unit *u, uint64_t positions)
 void
 bk_unit_shrink(struct bk_unit *u)
 {
-	/* A batch that is in flight may yet be sent as ordinary adds. */
+	/* Keep the data of a batch that is in flight. If the bookie refuses
+	 * batches, the entries are resent one by one from that data. */
 	if (u->done && (!u->batched || u->inflight == 0))
 		bk_unit_free_bodies(u);
 }
 
 /* Acknowledge the oldest pending unit, which has reached its ack quorums.
- * Return a bit mask of the lagging bookies. Those are working, but are so far
- * behind that the unit has not been sent to them yet. */
+ * Return a bit mask of the lagging bookies. A lagging bookie is up, but is so
+ * far behind that the unit has not been sent to them yet. */
 static uint64_t
 acknowledge_head(struct bk_pipeline *p, struct bk_unit *u)
 {

@@ -1,16 +1,16 @@
 /*
- * add_pipeline.h - sends entries to their write sets in parallel and
- * acknowledges them in order.
+ * add_pipeline.h - sends each entry to the bookies that must store it (its
+ * write set), in parallel, and acknowledges the entries in order.
  *
  * Writers and recoveries are built on this module. The pipeline detects failed
  * bookies and reports them through lost(). Its owner chooses the replacements,
  * stores the new ensemble and calls bk_pipeline_set_ensemble().
  *
- * The pipeline works on units. A unit has the consecutive entries that were
- * added in one iteration of the event loop, up to the size of a batch. Each
- * bookie gets its share of a unit in one request: an ordinary add if the unit
- * has one entry that is not compressed, and otherwise a batch. A unit is
- * acknowledged as a whole.
+ * The pipeline groups entries into units. A unit has the consecutive entries
+ * that were added in one iteration of the event loop, up to the size of a
+ * batch. Each bookie gets its share of a unit in one request. That request is
+ * an ordinary (single-entry) add if the unit has one uncompressed entry, and
+ * otherwise a batch. A unit is acknowledged as a whole.
  *
  * The units are numbered and kept in a ring, with tail <= head <= end:
  *
@@ -46,15 +46,18 @@ struct bk_pipeline_member {
 	int position;
 	enum bk_member_state state;
 	enum bk_status why; /* status of the last failure */
-	/* number of the first unit that may still have to be sent to this bookie */
+	/* number of the first unit (group of entries) that may still have to be
+	 * sent to this bookie */
 	int64_t cursor;
 	int64_t highest; /* highest entry the bookie has stored, or -1 */
-	size_t inflight; /* entries in the units awaiting a response */
+	/* number of entries sent to this bookie that await its response */
+	size_t inflight;
 	size_t inflight_bytes;
-	/* true if the bookie stored its last batch without falling back to
-	 * ordinary adds */
+	/* true if the bookie accepted its last batch as a batch, so that the
+	 * entries did not have to be sent one by one */
 	bool takes_batches;
-	/* tick of the last response, or of the request that ended a pause */
+	/* tick of the bookie's last response, or of the last request that was
+	 * sent while no other was in flight */
 	uint32_t active;
 	uint32_t joined; /* tick at which the state last became BK_MEMBER_UP */
 	/* tick at which overdue adds were last resent, or at which the bookie
@@ -77,10 +80,11 @@ struct bk_pipeline_member {
 	int64_t connected_at;
 };
 
-/* The state of a unit for one position of the ensemble. */
+/* The share of a unit (a group of entries) that goes to one bookie of the
+ * ensemble. */
 struct bk_unit_part {
-	/* The encoded entry or batch, or NULL. Unless the unit is striped, all
-	 * bookies get the body of the first part. */
+	/* The encoded entry or batch, or NULL. If every bookie stores every
+	 * entry, only parts[0] has a body, and it is sent to all bookies. */
 	uint8_t *body;
 	size_t len;
 	int64_t first;              /* id of the first entry in `body` */
@@ -96,14 +100,23 @@ struct bk_unit {
 	int64_t time_ms; /* time of the first entry */
 	size_t size;     /* size of the entries in BookKeeper's format */
 	size_t payload;  /* size of their payloads alone */
-	struct bk_pack_job *job; /* the batches until they are encoded */
-	bool batched;            /* sent as batches, not as an ordinary add */
-	bool striped;            /* each bookie has a batch of its own */
-	bool ready;              /* the bodies are encoded */
-	bool kept; /* acknowledged, but kept for a replacement bookie */
-	bool done; /* acknowledged and not kept, so it is not sent again */
-	/* Bit masks of ensemble positions: those that get a part, those that
-	 * have stored their part, and those that have yet to respond. */
+	/* the job that builds and encodes this unit's batches, or NULL if there
+	 * is none or it has finished */
+	struct bk_pack_job *job;
+	bool batched; /* true if sent as batches, not as a single-entry add */
+	/* true if each bookie stores only some of the entries, and so gets a
+	 * batch of its own */
+	bool striped;
+	bool ready; /* true once `parts` is encoded and can be sent */
+	/* true if the unit is acknowledged, but must still be sent to the
+	 * replacement of a failed bookie */
+	bool kept;
+	/* true if the unit is acknowledged and will not be sent to any more
+	 * bookies */
+	bool done;
+	/* Bit masks of bookies, by ensemble position. `positions` must store
+	 * part of this unit, `acked` have stored their part, and `inflight`
+	 * have yet to respond. */
 	uint64_t positions, acked, inflight;
 	struct bk_unit_part parts[];
 };
@@ -148,17 +161,22 @@ struct bk_pipeline {
 	unsigned flags; /* flags of each ADD request */
 	uint8_t key[BK_KEY_SIZE];
 	struct bk_digester digester;
-	bool stamps;     /* see struct bk_pipeline_config */
-	int64_t time_ms; /* the time that the last entry was given */
+	bool stamps; /* see struct bk_pipeline_config */
+	/* timestamp given to the last entry, in Unix milliseconds */
+	int64_t time_ms;
 
 	struct bk_packer *packer;
-	struct bk_unit *open;   /* the unit that takes new entries, or NULL */
-	size_t entry_max;       /* a larger payload does not join `open` */
-	struct bk_timer *flush; /* sends `open` */
+	/* the group of entries that new entries join, or NULL */
+	struct bk_unit *open;
+	/* size of the largest payload that may join the unit `open` */
+	size_t entry_max;
+	struct bk_timer *flush; /* timer that sends the unit `open` */
 	struct bk_buf scratch;
 	/* The owner sets this if no entry will compress, as with encryption. */
 	bool incompressible;
-	/* Compression pauses for `skip` more units, out of `last_skip`. */
+	/* After a batch fails to shrink, compression is paused. `last_skip` is
+	 * the length of that pause in units, and `skip` is the number of units
+	 * that remain. */
 	unsigned skip, last_skip;
 
 	/* the bookies, indexed by ensemble position */
@@ -181,8 +199,10 @@ struct bk_pipeline {
 	/* The ids of the first pending entry and of the next entry to be added.
 	 * The last add confirmed (LAC) is head - 1. */
 	int64_t head, next;
-	size_t bytes;   /* uncompressed size of the pending entries */
-	bool congested; /* true if drained() is due */
+	size_t bytes; /* uncompressed size of the pending entries */
+	/* true if the owner has been told to wait, and so expects a drained()
+	 * callback */
+	bool congested;
 	/* size of the acknowledged entries that are kept for a replacement
 	 * bookie */
 	size_t kept_bytes;
@@ -232,12 +252,14 @@ int bk_pipeline_init(struct bk_pipeline *p,
 void bk_pipeline_fini(struct bk_pipeline *p);
 
 /* Append a copy of an entry, whose id must be p->next. The caller sets its
- * header, payload and time. If the pipeline stamps entries, it overwrites the
- * time. Return 0, or -1 if out of memory. */
+ * header, payload and time. If config.stamps was set, the pipeline overwrites
+ * the time with the current time. Return 0, or -1 if out of memory. */
 int bk_pipeline_add(struct bk_pipeline *p, struct bk_batch_entry *e);
-/* Append the payloads that fit into the open unit's batch and into `capacity`
- * more bytes of p->bytes. They continue the last entry, with the same LAC and
- * time. Striped and HMAC ledgers take none. */
+/* Append entries to the batch that is being built, taking payloads from the
+ * start of `more`. Stop when the batch is full or p->bytes would grow by more
+ * than `capacity`. The new entries get the LAC and time of the previous entry.
+ * Nothing is appended if the ledger uses HMAC digests or its ensemble is larger
+ * than its write quorum. */
 void bk_pipeline_extend(struct bk_pipeline *p, struct bk_payloads *more,
     size_t capacity);
 
@@ -332,7 +354,9 @@ bk_pipeline_write_set(const struct bk_pipeline *p, int64_t entry_id)
 	return (p->write_sets[entry_id % p->quorum.ensemble_size]);
 }
 
-/* Return how many of the unit's first entries have different write sets. */
+/* Return the number of distinct write sets (sets of bookies that store an
+ * entry) among the unit's entries. If the result is n, the first n entries
+ * cover all those sets. */
 static inline int
 bk_unit_write_sets(const struct bk_unit *u)
 {
@@ -345,11 +369,12 @@ bk_unit_write_sets(const struct bk_unit *u)
 
 void bk_unit_free(struct bk_unit *u);
 void bk_unit_free_bodies(struct bk_unit *u);
-/* Free the unit's bodies if no request needs them, now or later. */
+/* Free the unit's encoded data if no current or future request needs it. */
 void bk_unit_shrink(struct bk_unit *u);
 /* Append a unit to the ring. Return 0, or -1 if out of memory. */
 int bk_pipeline_append(struct bk_pipeline *p, struct bk_unit *u);
-/* Timer callback: encode and send the open unit, if there is one. */
+/* Timer callback: encode and send the unit that is collecting new entries
+ * (p->open), if there is one. */
 void bk_pipeline_flush(void *arg);
 /* Run the drained() callback if the owner is waiting for it. */
 void bk_pipeline_report_drained(struct bk_pipeline *p);
@@ -360,7 +385,8 @@ void bk_pipeline_advance(struct bk_pipeline *p);
 void bk_pipeline_trim(struct bk_pipeline *p);
 /* Start the periodic timer if the ring holds entries or a bookie is down. */
 void bk_pipeline_start_ticker(struct bk_pipeline *p);
-/* Send a bookie the units it lacks, up to its limit of bytes in flight. */
+/* Send a bookie the entries that it lacks, up to its limit of bytes in
+ * flight. */
 void bk_pipeline_send(struct bk_pipeline_member *m);
 /* Cancel the adds sent to one bookie for the units in [from, to). */
 void bk_pipeline_cancel(struct bk_pipeline_member *m, int64_t from, int64_t to);

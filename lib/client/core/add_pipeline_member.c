@@ -1,12 +1,12 @@
 /*
- * add_pipeline_member.c - sends units to one member of the ensemble, handles
- * its responses and detects its failure.
+ * add_pipeline_member.c - sends units (groups of entries) to one member
+ * (bookie) of the ensemble, handles its responses and detects its failure.
  *
  * Adds are sent with the long add_timeout. A member is late if it has not
- * responded to one within request_timeout. That counts as a failure only if
- * another member has stored the overdue entry or a later one, so that a pause
- * of the whole machine or network does not replace any bookie. After a further
- * replace_timeout, a late member fails regardless.
+ * responded to an add within request_timeout. A late member counts as failed
+ * only if another member has stored the overdue entry or a later entry. A pause
+ * of the whole machine or network therefore causes no bookie to be replaced.
+ * After a further replace_timeout, a late member fails regardless.
  *
  * A member that is slower than the ack quorum, but keeps responding, must not
  * lose its copies. New entries wait while it is far behind, and it gets extra
@@ -26,13 +26,17 @@
 /* estimated size of a request without its body; counts towards a bookie's
  * limit on bytes in flight */
 #define REQUEST_OVERHEAD 64
-/* entries that may wait for a bookie that takes them one at a time */
+/* If a bookie does not support batches, new entries wait while this many
+ * entries are in flight to it. */
 #define SLOW_WINDOW 16384
-/* acknowledged entries that may wait for a bookie that takes batches */
+/* If a bookie supports batches, new entries wait while it is this many entries
+ * behind the ack quorum. */
 #define LAG_MAX 131072
-/* A bookie that has not responded for this many ticks is not waited for. */
+/* The pipeline stops waiting for a slow bookie that has not responded for this
+ * many ticks. */
 #define ACTIVE_TICKS ((uint32_t)(BK_SECOND / BK_PIPELINE_TICK))
-/* ticks for which a backlog may delay an add, if request_timeout is shorter */
+/* A bookie that is still responding to earlier adds gets at least this many
+ * ticks to respond to an add, even if request_timeout is shorter. */
 #define BACKLOG_TICKS ((uint32_t)(5 * BK_SECOND / BK_PIPELINE_TICK))
 
 static void member_up(struct bk_pipeline_member *m);
@@ -52,7 +56,7 @@ later_tick(uint32_t a, uint32_t b)
 	return ((int32_t)(a - b) > 0 ? a : b);
 }
 
-/* Return the part of a unit whose body the bookie gets. */
+/* Return the element of u->parts that holds the data to send to this bookie. */
 static const struct bk_unit_part *
 body_for(const struct bk_pipeline_member *m, const struct bk_unit *u)
 {
@@ -83,9 +87,9 @@ bk_pipeline_cancel(struct bk_pipeline_member *m, int64_t from, int64_t to)
 	}
 }
 
-/* Record that a bookie stored its part of a unit. Do so even if the unit already
- * has its ack quorums. A bookie of those quorums may yet be replaced, and its
- * copy then no longer counts. */
+/* Record that a bookie stored its part of a unit. This matters even if enough
+ * other bookies have stored the entries. One of those bookies may yet be
+ * replaced, and its copy then no longer counts towards the ack quorum. */
 static void
 handle_stored(struct bk_pipeline_member *m, int64_t number)
 {
@@ -138,7 +142,8 @@ check_connection(struct bk_pipeline_member *m, const struct bk_response *resp)
 	p->events->unverified(p->arg);
 }
 
-/* Return the number of the unit that has an entry, which must be in the ring. */
+/* Return the number of the unit that contains `entry_id`. That unit must be in
+ * the ring. */
 static int64_t
 find_unit(const struct bk_pipeline *p, int64_t entry_id)
 {
@@ -234,7 +239,8 @@ bk_pipeline_send(struct bk_pipeline_member *m)
 	}
 }
 
-/* Return whether a bookie has responded recently, or has had no time to. */
+/* Return whether a bookie has responded within the last ACTIVE_TICKS, or was
+ * idle until a request within that time. */
 static bool
 is_active(const struct bk_pipeline_member *m)
 {
@@ -242,7 +248,8 @@ is_active(const struct bk_pipeline_member *m)
 }
 
 /* Return whether a bookie is so far behind that it would soon count as failed.
- * The last quarter of peer_bytes is for the units that are not sent yet. */
+ * The byte threshold is 3/4 of the per-bookie limit peer_bytes, which leaves
+ * capacity for the entries that are already added but not yet sent. */
 static bool
 is_behind(const struct bk_pipeline_member *m)
 {
@@ -254,9 +261,9 @@ is_behind(const struct bk_pipeline_member *m)
 	    m->inflight_bytes > p->c->peer_bytes / 4 * 3);
 }
 
-/* A bookie without batches is many times slower than one with them, so the full
- * window would make its responses late. A smaller window therefore applies
- * until every bookie has shown that it takes batches. */
+/* A bookie that does not support batches is many times slower, and its
+ * responses would be late if the usual number of entries were pending. Allow
+ * only SLOW_WINDOW pending entries until every bookie has accepted a batch. */
 bool
 bk_pipeline_congested(struct bk_pipeline *p)
 {
@@ -463,8 +470,9 @@ age(const struct bk_pipeline_member *m, const struct bk_unit *u)
 	return (m->pipeline->tick - later_tick(u->tick, m->joined));
 }
 
-/* Return whether a bookie's response to a unit has taken `limit` ticks. A
- * bookie that is still responding to earlier units gets BACKLOG_TICKS. */
+/* Return whether a bookie's response to a unit has been outstanding for `limit`
+ * ticks. If the bookie is still responding to earlier units, it is not late
+ * before BACKLOG_TICKS have passed. */
 static bool
 is_late(const struct bk_pipeline_member *m, const struct bk_unit *u,
     uint32_t limit)

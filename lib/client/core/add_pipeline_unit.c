@@ -1,5 +1,6 @@
 /*
- * add_pipeline_unit.c - collects entries into units and encodes them.
+ * add_pipeline_unit.c - collects entries into units, the groups in which they
+ * are sent and acknowledged, and encodes them.
  *
  * A unit starts as one entry in BookKeeper's format, and becomes a batch when a
  * second entry joins it. A large entry that is to be compressed starts a batch
@@ -13,13 +14,17 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-/* Unless it is compressed, an entry of this size gains nothing from a batch. */
+/* Without compression, an entry larger than this is sent alone, because a batch
+ * would not make it faster. */
 #define LARGE_ENTRY ((size_t)8 * 1024)
-/* An entry of this size is worth compressing even if no other joins it. */
+/* An entry of at least this size is put in a batch even if it is alone, so that
+ * it can be compressed. */
 #define LONE_ENTRY (BK_BATCH_PAYLOAD_MAX / 2)
-/* A smaller batch says little about how well the input compresses. */
+/* A batch smaller than this many bytes never pauses compression, because it
+ * says little about how well the input compresses. */
 #define SAMPLE_MIN 4096
-/* The most units that stay uncompressed after a batch that did not shrink. */
+/* After a batch fails to shrink, compression is paused for at most this many
+ * units (groups of entries). */
 #define SKIP_MAX 64
 
 void
@@ -51,8 +56,9 @@ should_compress(const struct bk_pipeline *p)
 	return (false);
 }
 
-/* Record whether a batch shrank. Each one that did not doubles the number of
- * units that are sent without an attempt to compress them. */
+/* Record whether compression made a batch smaller. If it did not, pause
+ * compression. The pause doubles with each consecutive batch that does not
+ * shrink. */
 static void
 adapt_compression(struct bk_pipeline *p, const struct bk_batch_header *h)
 {
@@ -168,7 +174,8 @@ add_to_batches(const struct bk_pipeline *p, struct bk_pack_job *job,
 }
 
 /* Add an entry that is in BookKeeper's format to the batches of its write set.
- * A bookie cannot compute an HMAC, so such an entry keeps its digest. */
+ * Batches normally omit the entry's digest, because a bookie can recompute it.
+ * An HMAC digest needs the password, so it is stored as part of the payload. */
 static int
 add_encoded(const struct bk_pipeline *p, struct bk_pack_job *job,
     struct bk_bytes entry, int64_t time_ms)
@@ -186,7 +193,8 @@ add_encoded(const struct bk_pipeline *p, struct bk_pack_job *job,
 	return (add_to_batches(p, job, &e));
 }
 
-/* Give a unit an empty batch, or one per bookie if the entries are striped. */
+/* Create the empty batches of a unit: one if every bookie stores every entry,
+ * and otherwise one per bookie. */
 static int
 create_batches(struct bk_pipeline *p, struct bk_unit *u)
 {
@@ -291,7 +299,8 @@ static bool
 fits(const struct bk_pipeline *p, const struct bk_unit *u,
     const struct bk_batch_entry *e)
 {
-	/* The payloads of an opaque batch include most of each header. */
+	/* With HMAC digests, a batch stores each entry's digest and part of its
+	 * header as payload, so count whole entries against the limit. */
 	size_t total = p->digester.type == BK_DIGEST_HMAC ?
 	    u->size + entry_size(p, e) :
 	    u->payload + e->payload.len;
@@ -325,7 +334,8 @@ bk_pipeline_add(struct bk_pipeline *p, struct bk_batch_entry *e)
 			return (-1);
 		u = p->open;
 	} else if (extend_unit(p, u, e) != 0) {
-		/* The unit's batches may now disagree with each other. */
+		/* The entry may be in the batches of only some bookies, so the
+		 * pipeline cannot continue. */
 		p->events->fatal(p->arg, BK_ENOMEM);
 		errno = ENOMEM;
 		return (-1);

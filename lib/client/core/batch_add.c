@@ -1,8 +1,10 @@
 /*
- * batch_add.c - sends a batch to a bookie, and falls back to ordinary adds.
+ * batch_add.c - sends a batch to a bookie, and falls back to one ordinary add
+ * request per entry if the bookie does not support batches.
  *
- * The client remembers that a bookie refused a batch until the connection
- * changes, because the bookie may then have been upgraded.
+ * Once a bookie has refused a batch, the client sends it no more batches on
+ * that connection. It tries again on a new connection, because the bookie may
+ * have been upgraded.
  */
 #include "client/core/batch_add.h"
 
@@ -12,7 +14,8 @@
 #include <errno.h>
 #include <stdlib.h>
 
-/* Apache's bookie queues at most 10,000 adds by default. */
+/* Limit on the single-entry adds in flight to one bookie. It is below the
+ * 10,000 adds that Apache's bookie queues by default. */
 #define ADDS_MAX 8192
 
 /* The ordinary add for one entry of a batch. */
@@ -33,7 +36,8 @@ struct bk_batch_call {
 	void *arg;
 	uint64_t ticket; /* The pending request for the whole batch, or 0. */
 
-	/* The remaining fields are used only for ordinary adds. */
+	/* The remaining fields are used only if the bookie does not support
+	 * batches, so that the entries are sent one by one. */
 	struct bk_fallback *fallback;
 	TAILQ_ENTRY(bk_batch_call) link;
 	bool queued;
@@ -41,10 +45,13 @@ struct bk_batch_call {
 	struct add *adds; /* One per entry; NULL until the batch is opened. */
 	uint32_t cursor;  /* No add before this index remains to be sent. */
 	uint32_t stored;
-	int64_t connected_at; /* The newest connection that stored an entry. */
+	/* When the newest connection that carried a response was
+	 * established. */
+	int64_t connected_at;
 };
 
-/* The ordinary adds to one bookie. It exists while a call uses it. */
+/* The queue of single-entry adds for one bookie that does not support batches.
+ * It is freed when no bk_batch_call uses it. */
 struct bk_fallback {
 	LIST_ENTRY(bk_fallback) link;
 	struct bk_client *c;
@@ -102,8 +109,8 @@ forget_if_reconnected(struct bk_client *c, const struct bk_peer *peer,
 		c->batchless[i].peer = NULL;
 }
 
-/* Return the bookie's fallback, creating it if necessary, or NULL if out of
- * memory. */
+/* Return the bookie's queue of single-entry adds, creating it if necessary.
+ * Return NULL if out of memory. */
 static struct bk_fallback *
 fallback_of(struct bk_client *c, struct bk_peer *peer)
 {
@@ -194,7 +201,8 @@ bk_batch_cancel(struct bk_batch_call *call)
 	free(call);
 }
 
-/* Free the call and run its callback. This may free the fallback too. */
+/* Free the call and run its callback. This also frees call->fallback if no
+ * other call uses it. */
 static void
 finish(struct bk_batch_call *call, enum bk_status status)
 {
@@ -212,8 +220,8 @@ finish(struct bk_batch_call *call, enum bk_status status)
 	cb(arg, &resp);
 }
 
-/* Pause sending and lower the limit. Return false if the bookie has accepted
- * nothing for too long. */
+/* Pause sending to an overloaded bookie, and halve the limit on adds in flight.
+ * Return false if the bookie has accepted nothing for too long. */
 static bool
 back_off(struct bk_fallback *f)
 {
@@ -358,7 +366,8 @@ send_queued(void *arg)
 	}
 }
 
-/* Queue the batch's entries as ordinary adds. Return false if out of memory. */
+/* Queue one add request for each entry of the batch. Return false if out of
+ * memory. */
 static bool
 fall_back(struct bk_batch_call *call)
 {

@@ -2,10 +2,10 @@
  * batch_add.h - stores an entry batch on one bookie, whether or not that bookie
  * supports batches.
  *
- * A bookie without the extension gets the entries as ordinary adds. All calls
- * of a client share one limit on the ordinary adds in flight to that bookie.
- * The limit shrinks while the bookie is overloaded, and refused adds are sent
- * again after a backoff.
+ * A bookie that does not support batches gets one ordinary add request per
+ * entry. The client limits the total number of such adds in flight to each
+ * bookie. The limit shrinks while the bookie is overloaded, and refused adds
+ * are sent again after a backoff.
  */
 #ifndef BK_BATCH_ADD_H
 #define BK_BATCH_ADD_H
@@ -15,10 +15,10 @@
 struct bk_batch_call;
 
 /*
- * Send a BK_OP_ADD_BATCH or BK_OP_ADD request, like the env's send(). The
- * protocol version is the client's. A batch and its master key are not copied,
- * and must stay valid until the call ends. `timeout` applies to each request
- * that is sent for the call.
+ * Send a BK_OP_ADD_BATCH or BK_OP_ADD request, like send() in env/env.h, using
+ * the protocol version c->wire_version. A batch and its master key are not
+ * copied, and must stay valid until the call ends. `timeout` applies to each
+ * request that is sent for the call.
  *
  * Return the call, or NULL with errno set. Unless the call is canceled, cb runs
  * once, from the event loop, and the call is freed before that. The response
@@ -31,8 +31,8 @@ struct bk_batch_call *bk_batch_send(struct bk_client *c, struct bk_peer *peer,
 /* Cancel and free a call whose callback has not run. Accepts NULL. */
 void bk_batch_cancel(struct bk_batch_call *call);
 
-/* Return whether the bookie is known to need ordinary adds, so that compressing
- * a batch for it would be wasted. */
+/* Return whether the bookie is known not to support batches. Compressing a
+ * batch for such a bookie would be wasted work. */
 bool bk_batch_unsupported(const struct bk_client *c,
     const struct bk_peer *peer);
 

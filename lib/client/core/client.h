@@ -44,8 +44,8 @@ struct bk_recent_failure {
 	int64_t since;
 };
 
-/* A bookie that has refused a batch on the connection that was established at
- * `connected_at`; see batch_add.h. */
+/* A bookie that does not support batches. It refused a batch on the connection
+ * that was established at `connected_at`; see batch_add.h. */
 #define BK_BATCHLESS_MAX 32
 struct bk_batchless {
 	const struct bk_peer *peer;
@@ -73,14 +73,16 @@ struct bk_client {
 	/* bookie protocol version, 2 or 3; 0 leaves the choice to the network
 	 * layer (`env`) */
 	unsigned wire_version;
-	/* Batches are not compressed; the setting "compression none". */
+	/* If true, batches are not compressed. Set by "compression none". */
 	bool uncompressed;
-	/* Writers compress for speed rather than size; see bk_zstd.fast. */
+	/* If true, writers compress for speed rather than size; see
+	 * bk_zstd.fast. */
 	bool compress_fast;
 	/* If not NULL, this is the event loop of `env`, and writers may use
 	 * threads to compress bulk input. */
 	struct bk_loop *thread_loop;
-	/* Writers send high-priority adds, which read-only bookies accept. */
+	/* If true, writers send high-priority adds, which even read-only
+	 * bookies accept. */
 	bool high_priority;
 	/* Quorum sizes for the ledgers of a named log, used if neither the log
 	 * nor its writer sets them. The defaults are 3, 3 and 2. */
@@ -91,7 +93,9 @@ struct bk_client {
 	struct bk_recent_failure failures[BK_RECENT_FAILURES_MAX];
 	size_t nfailures;
 	struct bk_batchless batchless[BK_BATCHLESS_MAX];
-	size_t nbatchless; /* counts insertions; the oldest item is replaced */
+	/* total insertions into `batchless`, which overwrites its oldest item
+	 * when full */
+	size_t nbatchless;
 	LIST_HEAD(, bk_fallback) fallbacks;
 	struct bk_packer *packer;
 	/* the numbers of required and of writable bookies when BK_ENOTENOUGH
@@ -102,8 +106,9 @@ struct bk_client {
 	bool unresponsive;
 };
 
-/* Payloads that are offered to a writer together. The caller sets `count` and
- * `bytes` to limits, and the writer replaces them with the amounts it took. */
+/* Several payloads to add in one call; see bk_writer_extend(). The caller sets
+ * `count` and `bytes` to the most items and payload bytes that may be added.
+ * The writer overwrites both with the amounts that it added. */
 struct bk_payloads {
 	const struct bk_bytes *items;
 	size_t count, bytes;

@@ -12,8 +12,8 @@
 
 #include <stdbool.h>
 
-/* Return whether the status means that a running bookie and this program do not
- * accept each other. Such a status says nothing about the bookie's data. */
+/* Return whether the status is an access, SASL or TLS error. The bookie is then
+ * running, but the status says nothing about its data. */
 static inline bool
 bk_error_is_refusal(enum bk_status status)
 {

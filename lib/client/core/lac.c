@@ -83,9 +83,9 @@ report(struct bk_lac_query *q, enum bk_status status)
 		cb(q->arg, status, &q->result);
 }
 
-/* Record one bookie's response. Report the result once so many bookies have
- * responded that the others cannot form an ack quorum. A response with a bad
- * digest counts too, because that bookie has still been fenced. */
+/* Record one bookie's response. Report the result once the bookies that have
+ * not responded are too few to form an ack quorum. A response with a bad digest
+ * counts too, because that bookie has still been fenced. */
 static void
 record_response(struct bk_lac_query *q, int position, enum bk_status status,
     enum bk_status digest)

@@ -13,8 +13,9 @@
 #include "meta/codec/ledger_meta.h"
 
 #define BK_LOST_KEY "bk.lost"
-/* Custom metadata key that holds the last entry id found by bk_recover_lossy().
- * Later entries may have existed and been lost. */
+/* Custom metadata key that holds the id of the last entry that a recovery with
+ * data loss (bk_recover_lossy()) kept. Later entries may have existed and been
+ * lost. */
 #define BK_LOST_END_KEY "bk.lost.end"
 /* Custom metadata key that marks a ledger that was not closed when its metadata
  * was restored from a backup. */

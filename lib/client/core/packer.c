@@ -4,7 +4,8 @@
 #include <sched.h>
 #include <stdlib.h>
 
-/* One thread fills batches about as fast as three threads compress them. */
+/* Maximum number of compression threads. More would be idle, because the event
+ * loop fills batches only about as fast as three threads compress them. */
 #define WORKERS_MAX 3
 /* A worker's queue holds this many jobs, or more if they are small enough to
  * fit into QUEUE_BYTES. */
@@ -12,7 +13,8 @@
 #define QUEUE_BYTES (JOBS_PER_WORKER * BK_BATCH_PAYLOAD_MAX)
 /* The most finished jobs that are kept, with their buffers, for reuse. */
 #define SPARES_MAX (WORKERS_MAX * JOBS_PER_WORKER + 2)
-/* Passing a smaller job to a thread costs more than it saves. */
+/* A job below this size is compressed on the caller's thread, because passing
+ * it to a worker costs more than it saves. */
 #define BULK_BYTES ((size_t)24 * 1024)
 
 /* The working memory of one thread. */
@@ -33,7 +35,7 @@ struct bk_packer {
 	int nworkers;
 };
 
-/* Return the number of workers, which leaves one CPU to the event loop. */
+/* Return how many worker threads to use. One CPU is left for the event loop. */
 static int
 count_workers(const struct bk_client *c)
 {
@@ -132,7 +134,8 @@ bk_pack_job_free(struct bk_pack_job *job)
 		return;
 	job->done = NULL;
 	if (job->worker != NULL)
-		return; /* on_job_done() frees it. */
+		/* A worker still has the job; on_job_done() frees it. */
+		return;
 	for (int i = 0; i < job->npacks; i++) {
 		free(job->packs[i].batch);
 		job->packs[i].batch = NULL;

@@ -1,10 +1,11 @@
 /*
  * packer.h - encodes and compresses the batches of a client's add pipelines.
  *
- * The pipelines share one packer, so that an idle ledger holds no buffers. If
- * the client has a `thread_loop`, large batches are compressed on worker
- * threads, which start with the first such batch. While all workers are busy,
- * the caller's thread does the work itself, which bounds the queue.
+ * All ledger writers of a client share one packer, so that an idle writer holds
+ * no buffers. If the client has a `thread_loop`, large batches are compressed
+ * on worker threads, which start with the first such batch. While all workers
+ * are busy, the caller's thread compresses the batch itself, so the workers'
+ * queues cannot grow without limit.
  */
 #ifndef BK_PACKER_H
 #define BK_PACKER_H
@@ -27,7 +28,8 @@ struct bk_pack_job {
 	struct bk_job job; /* This must be the first member. */
 	SLIST_ENTRY(bk_pack_job) link;
 	struct bk_packer *packer;
-	struct bk_pack_worker *worker; /* Encodes the job now, or NULL. */
+	/* The worker thread that is encoding the job, or NULL. */
+	struct bk_pack_worker *worker;
 	void (*done)(void *arg);
 	void *arg;
 	bool compress;
@@ -37,13 +39,15 @@ struct bk_pack_job {
 
 /* Return the client's packer with a new reference, or NULL if out of memory. */
 struct bk_packer *bk_packer_acquire(struct bk_client *c);
-/* Drop a reference, after freeing its jobs. Accepts NULL. */
+/* Drop a reference to the packer. The caller must free its own jobs first.
+ * Accepts NULL. */
 void bk_packer_release(struct bk_packer *p);
 
 /* Return a job with `npacks` empty builders, or NULL if out of memory. */
 struct bk_pack_job *bk_pack_job_new(struct bk_packer *p, int npacks);
-/* Encode the job's batches. Return true if that is complete. Otherwise a thread
- * has the job, and done() runs later, from the event loop. */
+/* Encode the job's batches. Return true if they were encoded during this call.
+ * Return false if the job went to a worker thread; done() then runs later, from
+ * the event loop. */
 bool bk_pack_job_run(struct bk_pack_job *job, bool compress,
     void (*done)(void *arg), void *arg);
 /* Free a job, which may be NULL or running. done() is not called afterwards. */

@@ -93,8 +93,8 @@ rack_in_use(struct bk_client *c, const char *rack, const char *const *members,
 	return (false);
 }
 
-/* Choose one of the bookies in `fit`, preferably from a rack that no bookie in
- * `members` is in. */
+/* Choose one of the candidate bookies in `fit`. Prefer a rack that none of the
+ * bookies in `members` uses. */
 static const char *
 choose_in_new_rack(struct bk_client *c, const char *const *fit, size_t nfit,
     const char *const *members, size_t nmembers)

@@ -1,5 +1,5 @@
 /*
- * runs.h - a set of entry ids, stored as runs of consecutive ids.
+ * runs.h - a set of entry ids, stored as runs (ranges of consecutive ids).
  *
  * It describes, for example, the entries that a bookie has or lacks. The runs
  * are sorted and never overlap or touch. A zeroed struct bk_runs is an empty
