@@ -7,9 +7,9 @@
  * id of an old one. The bookies would reject conflicting adds, but readers
  * would still see the old ledger's entries.
  *
- * A ledger creation is cancelled by closing the metadata store. The probe uses
- * bk_meta_pause() as its timer, so that it is cancelled too. The last timer
- * callback frees the probe.
+ * Closing the metadata store cancels a ledger creation, and must cancel its
+ * probe too. The probe therefore uses the store's timer, bk_meta_pause(). The
+ * last timer callback frees the probe.
  */
 #include "client/ledger/id_probe.h"
 
@@ -51,8 +51,8 @@ on_response(void *arg, const struct bk_response *resp)
 {
 	struct probe *p = arg;
 
-	/* An overloaded bookie refuses the read whether or not it has the
-	 * ledger. */
+	/* Treat an overload response like a timeout. An overloaded bookie
+	 * refuses the read without checking whether it has the ledger. */
 	if (resp->status == BK_ETIMEOUT || resp->status == BK_ETOOMANY)
 		p->failure = BK_ETIMEOUT;
 	else if (resp->status != BK_EUNREACHABLE)

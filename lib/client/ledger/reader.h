@@ -7,8 +7,8 @@
  * entry above the last add confirmed (LAC) unless the caller asks for
  * unconfirmed entries.
  *
- * The reader fetches whole entry batches from the bookies that can supply them,
- * and prefers those bookies, because only batches have the entries' times.
+ * Some bookies can return many entries at once, as a batch. The reader prefers
+ * those bookies, because only batches carry the entries' timestamps.
  */
 #ifndef BK_READER_H
 #define BK_READER_H
@@ -45,7 +45,7 @@ struct bk_read_entry {
 	int64_t entry_id;
 	struct bk_bytes payload;
 	struct bk_entry_header header;
-	/* the Unix time at which the entry was added, or BK_TIME_UNKNOWN */
+	/* when the entry was added, in Unix milliseconds, or BK_TIME_UNKNOWN */
 	int64_t time_ms;
 	const char *bookie;
 };

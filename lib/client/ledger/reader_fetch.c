@@ -6,9 +6,9 @@
  * the next replica is tried in parallel, and the first valid response wins. If
  * all fail and one of them was overloaded, the whole fetch is retried later.
  *
- * An ordinary entry has no time. When one arrives, the fetch probes the
- * replicas that have never had a chance to supply a batch: it asks them too,
- * and waits briefly for their responses.
+ * Only batches carry timestamps. If an entry arrives without a batch, the fetch
+ * therefore also asks the replicas that have not yet been tested for support of
+ * batches, and waits briefly for their responses.
  */
 #include "client/core/error_rank.h"
 #include "client/ledger/reader_impl.h"
@@ -81,8 +81,8 @@ try_next_replica(struct bk_fetch *f)
 	}
 }
 
-/* "No such entry" does not mark the bookie as failing, because a healthy
- * replica may lack an entry. */
+/* Record that a request failed. The bookie is marked as failing unless it only
+ * reported the entry missing, because a healthy replica may lack an entry. */
 static void
 request_failed(struct bk_fetch_request *request, enum bk_status status)
 {
@@ -97,8 +97,9 @@ request_failed(struct bk_fetch_request *request, enum bk_status status)
 		bk_replica_failed(f->reader, request->replica);
 }
 
-/* Make the fetch ready with the unit that it has. A bookie whose response is
- * overdue is tried last from now on. */
+/* Mark the fetch as ready to deliver the response that it has received, and
+ * cancel its other requests. A bookie whose response is overdue is tried last
+ * from now on. */
 static void
 complete(struct bk_fetch *f)
 {
@@ -120,8 +121,9 @@ complete(struct bk_fetch *f)
 	bk_window_arrived(f);
 }
 
-/* Ask the replicas that may be able to supply a batch. Return whether to wait
- * for a response. Protocol v2 has no batches. */
+/* Request the entry from the replicas that have not yet been tested for support
+ * of batches. Return whether any such request is pending. If `v2` is true, ask
+ * none of them, because protocol v2 has no batches. */
 static bool
 probe(struct bk_fetch *f, bool v2)
 {
@@ -138,8 +140,8 @@ probe(struct bk_fetch *f, bool v2)
 	return (wait);
 }
 
-/* Make the response the fetch's unit, unless it is no better than the unit that
- * the fetch has already. */
+/* Store a successful response in f->unit. If the fetch already has a response,
+ * replace it only with one that contains batches. */
 static enum bk_status
 take_response(struct bk_fetch *f, struct bk_replica *rep,
     const struct bk_response *resp)
@@ -156,7 +158,8 @@ take_response(struct bk_fetch *f, struct bk_replica *rep,
 	if (f->from != NULL && unit.nbatches == 0)
 		return (BK_OK);
 	wait = unit.nbatches == 0 && probe(f, resp->v2);
-	/* An ordinary entry that is due is delivered from the response. */
+	/* If the response is a single entry that will be delivered right away,
+	 * use it in place instead of copying it. */
 	due = unit.nbatches == 0 && !wait && f->entry_id == r->range.head &&
 	    !r->range.paused && !r->range.refreshing;
 	if (!due && bk_read_unit_copy(&unit) != 0)
@@ -228,7 +231,8 @@ bk_fetch_reject(struct bk_fetch *f, enum bk_status status)
 	bk_read_unit_fini(&f->unit);
 	f->from = NULL;
 	f->state = BK_FETCH_PENDING;
-	/* The claim came from the rejected data, so it may be far too large. */
+	/* Expect only the requested entry from this fetch. f->last came from
+	 * the rejected response, so it may be far too large. */
 	f->last = f->entry_id;
 	f->reader->window.stale = true;
 	try_next_replica(f);

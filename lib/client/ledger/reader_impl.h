@@ -11,7 +11,8 @@
 #include "client/ledger/reader.h"
 #include "client/ledger/reader_unit.h"
 
-#define BK_LANES_MAX 64 /* the largest ensemble size */
+/* the largest ensemble size, and thus the most lanes; see reader_window.c */
+#define BK_LANES_MAX 64
 
 /* A bookie that the reader uses; see reader_replica.c. */
 struct bk_replica {
@@ -22,15 +23,17 @@ struct bk_replica {
 	bool failing;
 	uint32_t failed; /* tick of the last failure */
 	uint32_t good;   /* tick of the last successful read */
-	bool batches;    /* the bookie has supplied a batch */
-	bool probed;     /* the bookie has had a chance to supply a batch */
-	/* The number of ids and of bytes to request in a fetch that starts at
-	 * this bookie. Both are 0 until such a fetch has succeeded. */
+	bool batches;    /* true once the bookie has returned a batch */
+	/* true once the reader has tested whether the bookie returns batches */
+	bool probed;
+	/* How many entry ids (`span`) and bytes (`size`) to request from this
+	 * bookie in one read. Both are 0 until a response has shown the size of
+	 * the entries. */
 	int64_t span;
 	size_t size;
 };
 
-/* A request of a fetch to one replica. */
+/* A read request to one replica, made on behalf of a struct bk_fetch. */
 struct bk_fetch_request {
 	struct bk_fetch *fetch;
 	struct bk_replica *replica;
@@ -50,8 +53,10 @@ struct bk_fetch {
 		BK_FETCH_READY,
 		BK_FETCH_FAILED
 	} state;
-	/* The fetch claims the ids from entry_id to `last` whose lanes are in the
-	 * bit mask `lanes`; see reader_window.c. */
+	/* The entries that this fetch is expected to supply, called its claim:
+	 * the ids from entry_id to `last` whose bit is set in `lanes`. An id's
+	 * bit number is the id modulo the window's `nlanes`; see
+	 * reader_window.c. */
 	int64_t entry_id;
 	int64_t last;
 	uint64_t lanes;
@@ -67,7 +72,8 @@ struct bk_fetch {
 	struct bk_fetch_request requests[];
 };
 
-/* The fetches of a reader; see reader_window.c. */
+/* The read-ahead window of a reader: the fetches that are in progress or hold
+ * undelivered entries; see reader_window.c. */
 struct bk_window {
 	TAILQ_HEAD(, bk_fetch) fetches; /* sorted by entry_id */
 	size_t count;
@@ -76,14 +82,17 @@ struct bk_window {
 	/* adaptive limit on `count`, which falls when a bookie is overloaded */
 	struct bk_aimd limit;
 	size_t max_bytes;
-	/* Adaptive limit on `bytes` for fetches of several ids. It falls when
-	 * responses are slow, so that requests do not time out on a slow link. */
+	/* Adaptive limit on `bytes`, applied when starting a fetch of several
+	 * entries. It falls when responses are slow, so that requests do not
+	 * time out on a slow link. */
 	size_t budget;
 	unsigned nlanes;
-	/* For each lane, the lowest id that no fetch before `scan` claims. */
+	/* A lane is the set of entry ids that have the same remainder modulo
+	 * `nlanes`. For each lane, this holds the lowest id that is not
+	 * expected from any fetch that precedes `scan` in the list. */
 	uint64_t unclaimed[BK_LANES_MAX];
 	struct bk_fetch *scan;
-	bool stale; /* `unclaimed` and `scan` must be computed again */
+	bool stale; /* true if `unclaimed` and `scan` must be recomputed */
 };
 
 /* The state of the active bk_reader_read(); see reader_range.c. */
@@ -202,13 +211,16 @@ void bk_reader_start_ticker(struct bk_reader *r);
 struct bk_replica *bk_reader_replica(struct bk_reader *r, const char *id);
 void bk_replicas_free(struct bk_reader *r);
 void bk_replica_failed(const struct bk_reader *r, struct bk_replica *rep);
-/* Return whether to ask a bookie for batches although another bookie has
- * supplied an ordinary entry. */
+/* Return whether a usable bookie has yet to be tested for support of batches.
+ * Such a bookie is asked for an entry even after another bookie has returned
+ * that entry without a batch. */
 bool bk_replica_needs_probe(const struct bk_reader *r,
     const struct bk_replica *rep);
-/* Fill in the replicas of f->requests. Return 0, or -1 if out of memory. */
+/* Fill f->requests with the replicas of the entry, in the order in which to try
+ * them. Return 0, or -1 if out of memory. */
 int bk_replicas_order(struct bk_fetch *f);
-/* Record which bookie a fetch has succeeded with. */
+/* Record that the bookie f->from has supplied the entry, so that later reads
+ * prefer that bookie. */
 void bk_replicas_succeeded(struct bk_fetch *f);
 /* Return the bit mask of the positions that a bookie has in the ensemble of an
  * entry. The result is 0 if out of memory. */
@@ -219,34 +231,40 @@ uint64_t bk_replica_positions(struct bk_reader *r, const struct bk_replica *rep,
  * not try. */
 bool bk_fetch_moved(struct bk_fetch *f);
 
-/* reader_fetch.c. Each function may leave the fetch in any state. */
-/* Start a fetch whose replicas are ordered. */
+/* The functions below are in reader_fetch.c. Each may change f->state, so the
+ * caller must check the state afterwards. */
+/* Start a fetch. Call bk_replicas_order() first. */
 void bk_fetch_start(struct bk_fetch *f);
-/* Order the replicas again, and start the fetch from the beginning. */
+/* Choose the order of the replicas again, and retry the fetch from the first
+ * replica. */
 void bk_fetch_restart(struct bk_fetch *f);
 /* Try the next replica if no request is pending or the pending one is slow. */
 void bk_fetch_tick(struct bk_fetch *f);
-/* Discard the unit of a ready fetch, because it has no valid copy of the entry
- * f->entry_id, and try the remaining replicas. */
+/* Discard the response that a fetch has received, because it has no valid copy
+ * of the entry f->entry_id, and try the remaining replicas. */
 void bk_fetch_reject(struct bk_fetch *f, enum bk_status status);
 void bk_fetch_cancel(struct bk_fetch *f);
 
 /* reader_window.c */
 /* Prepare the window for the read in r->range. */
 void bk_window_open(struct bk_reader *r, const struct bk_read_options *o);
-/* Drop the fetches. If `keep` is true, keep the batches that have entries after
- * the end of the read, because the next read probably needs them. */
+/* Cancel and free the reader's fetches. If `keep` is true, keep the batches
+ * that have entries after the end of the read, because the next read probably
+ * needs them. */
 void bk_window_close(struct bk_reader *r, bool keep);
 /* Start as many fetches as the limits allow. Return 0, or -1 if out of memory. */
 int bk_window_fill(struct bk_reader *r);
-/* Adjust the claim and the size of a fetch that has become ready. */
+/* Update a fetch that has received its response: replace its expected range of
+ * entries and its expected size with the actual ones. */
 void bk_window_arrived(struct bk_fetch *f);
-/* Request less after a timeout, in case the link to the bookie is slow. */
+/* Make later read requests smaller after a timeout, in case the link to the
+ * bookie is slow. */
 void bk_window_timed_out(struct bk_window *w, struct bk_replica *rep);
 /* Cancel and free a fetch. */
 void bk_window_drop(struct bk_fetch *f);
 
-/* Return the bit of an entry's lane. */
+/* Return the bit that represents an entry in a fetch's `lanes` mask: bit number
+ * entry_id modulo w->nlanes. */
 static inline uint64_t
 bk_window_lane(const struct bk_window *w, int64_t entry_id)
 {

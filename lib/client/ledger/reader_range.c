@@ -33,8 +33,9 @@ claims(const struct bk_fetch *f, int64_t entry_id)
 	    (f->lanes & bk_window_lane(&f->reader->window, entry_id)) != 0);
 }
 
-/* Return the fetch that is closest to supplying the next entry, or NULL if no
- * fetch claims that entry. Drop the fetches that are no longer needed. */
+/* Return a fetch that is expected to supply the next entry, or NULL if there is
+ * none. Prefer a fetch that has its response, and then one that has not failed.
+ * Also free the fetches that are no longer needed. */
 static struct bk_fetch *
 find_source(struct bk_reader *r)
 {
@@ -90,10 +91,10 @@ get_entry(struct bk_reader *r, struct bk_fetch *f, struct bk_read_entry *entry)
 	    entry->entry_id, e->payload, &entry->payload));
 }
 
-/* Handle a ready fetch that has no valid copy of the next entry. If the fetch
- * requested that entry, it tries its other replicas. Otherwise it withdraws its
- * claim, so that a new fetch requests the entry. A bookie may omit any entry
- * except the requested one. */
+/* Handle a response that has no valid copy of the next entry. If the fetch
+ * requested exactly that entry, it tries its other replicas. Otherwise the
+ * entry was only expected as read-ahead, which a bookie may omit. Stop
+ * expecting it from this fetch, so that a new fetch requests it. */
 static void
 entry_unusable(struct bk_reader *r, struct bk_fetch *f, enum bk_status status)
 {
@@ -108,9 +109,9 @@ entry_unusable(struct bk_reader *r, struct bk_fetch *f, enum bk_status status)
 }
 
 /*
- * Continue to deliver from the open batch of a fetch, for as long as the entries
- * are consecutive and need no verification or decryption. Nearly all entries
- * take this path, so it does as little as possible for each.
+ * Deliver further entries from the batch that is being decoded, for as long as
+ * they are consecutive and need no verification or decryption. Nearly all
+ * entries take this path, so it does as little as possible for each.
  */
 static void
 deliver_run(struct bk_reader *r, const struct bk_fetch *f,
@@ -123,7 +124,8 @@ deliver_run(struct bk_reader *r, const struct bk_fetch *f,
 	if (b == NULL || b->header.digest != (int)r->digester.type ||
 	    range->keyring != NULL || r->window.nlanes > 1)
 		return;
-	/* The entries of a run have the same LAC and time. */
+	/* The next b->run_left entries have the same LAC and timestamp as
+	 * `entry`, so those fields need no update. */
 	last = MIN(MIN(f->last, range->last),
 	    entry->entry_id + (int64_t)b->run_left);
 	while (range->head <= last) {

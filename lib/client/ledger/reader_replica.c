@@ -111,10 +111,14 @@ rank_of(const struct bk_reader *r, const struct bk_replica *rep)
 	return (rep->batches ? RANK_BATCHES : RANK_ORDINARY);
 }
 
-/* Within a rank, the order depends on the quorum. If every bookie has every
- * entry, all reads start at the same bookie, so that it can read its disk
- * sequentially. Otherwise they start at the end of the write set, because that
- * bookie has the most entries that follow. */
+/*
+ * Bookies that return batches come first, and suspect bookies last.
+ *
+ * Within each group, the order depends on the quorum sizes. If every bookie has
+ * every entry, all reads start at the same bookie, so that it can read its disk
+ * sequentially. Otherwise a read starts at the last bookie of the entry's write
+ * set, because that bookie also stores the most entries that directly follow.
+ */
 int
 bk_replicas_order(struct bk_fetch *f)
 {

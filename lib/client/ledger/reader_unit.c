@@ -9,8 +9,9 @@ bytes_from(struct bk_bytes bytes, size_t offset)
 	return ((struct bk_bytes){bytes.data + offset, bytes.len - offset});
 }
 
-/* Take the batches up to the first one that is out of place or has a malformed
- * header. The reader requests the remaining entries again. */
+/* Accept the batches of a response, stopping at the first batch that has a
+ * malformed header, belongs to another ledger or is out of order. The reader
+ * requests the remaining entries again. */
 static void
 take_batches(struct bk_read_unit *u, struct bk_bytes body, int64_t ledger_id)
 {

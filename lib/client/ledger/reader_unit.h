@@ -1,6 +1,6 @@
 /*
- * reader_unit.h - the entries that one read response supplies: either entry
- * batches or one ordinary entry.
+ * reader_unit.h - a "unit" holds the entries of one read response: either
+ * batches of entries, or one ordinary entry in BookKeeper's format.
  *
  * An ordinary entry is verified when it arrives. A batch stays compressed until
  * one of its entries is needed, and is verified then.
@@ -24,13 +24,15 @@ struct bk_read_unit {
 	size_t offset; /* where that batch starts in `bytes` */
 };
 
-/* Make a unit that points into a successful response to a read of `entry_id`.
- * Return BK_OK, or BK_EDIGEST if the response does not supply that entry. */
+/* Initialize *u from a successful response to a read of `entry_id`, without
+ * copying the response's data. Return BK_OK, or BK_EDIGEST if the response does
+ * not supply that entry. */
 enum bk_status bk_read_unit_init(struct bk_read_unit *u,
     const struct bk_response *resp, const struct bk_digester *digester,
     int64_t ledger_id, int64_t entry_id);
-/* Copy the data of a new unit, so that the unit can outlive the response.
- * Return 0, or -1 if out of memory. */
+/* Copy the response data that *u points to, so that *u can outlive the
+ * response. Call this before bk_read_unit_find(). Return 0, or -1 if out of
+ * memory. */
 int bk_read_unit_copy(struct bk_read_unit *u);
 /* Make a unit that has no entries and owns no memory. */
 static inline void
@@ -44,9 +46,10 @@ bk_read_unit_clear(struct bk_read_unit *u)
 /* Free the unit's memory and clear it. */
 void bk_read_unit_fini(struct bk_read_unit *u);
 
-/* Find an entry, and store it in *e. It is valid until the unit is used again,
- * and the caller must pass it to bk_batch_entry_verify(). Return BK_OK,
- * BK_ENOENTRY, BK_ENOMEM, or BK_EDIGEST if the entry's batch is malformed. */
+/* Find an entry, and point *e to it. The entry is valid until the next call
+ * with `u`, and the caller must pass it to bk_batch_entry_verify(). Return
+ * BK_OK, BK_ENOENTRY, BK_ENOMEM, or BK_EDIGEST if the entry's batch is
+ * malformed. */
 enum bk_status bk_read_unit_find(struct bk_read_unit *u, struct bk_zstd *z,
     int64_t entry_id, const struct bk_batch_entry **e);
 

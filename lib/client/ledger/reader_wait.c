@@ -6,10 +6,10 @@
  * pending. It stays pending when the wait ends and serves the next wait.
  * Protocol v2 has no long poll, so the last entry is read repeatedly instead.
  *
- * If a poll returns early without progress, the next one follows after a
- * growing delay: that bookie does not support long polls, or was just fenced.
- * The wait fails if every bookie rejects this client, for example after a
- * change to their list of trusted peers.
+ * If a poll returns early without progress, the bookie does not support long
+ * polls or was just fenced. The next poll is then sent after a delay, which
+ * grows each time. The wait fails if every bookie rejects this client, for
+ * example after a change to their list of trusted peers.
  *
  * Only a LAC with a valid digest counts. The maxLAC field of a response has no
  * digest, so it only triggers a READ_LAC request. A watch on the metadata

@@ -2,10 +2,11 @@
  * reader_window.c - decides which entries to fetch ahead of their delivery.
  *
  * A bookie returns one entry or many, and the reader cannot know where its
- * batches end. Each fetch therefore claims the ids that it expects to get,
- * judging by earlier responses, and the next fetch starts at the lowest id that
- * is unclaimed. A response corrects the claim. A wrong guess costs only time,
- * because any id that a fetch turns out not to supply becomes unclaimed again.
+ * batches end. Each fetch therefore has a "claim": the entry ids that it
+ * expects to get, judging by earlier responses. The next fetch starts at the
+ * lowest id that no fetch claims. When a response arrives, the claim is changed
+ * to the ids that it contains. A wrong guess costs only time, because any id
+ * that a fetch turns out not to supply becomes unclaimed again.
  *
  * If the ensemble is larger than the write quorum, a bookie has only some of
  * the ids. The ids that have the same write set form a lane, and a fetch claims
@@ -22,14 +23,16 @@
 #define OPEN_ENDED_FETCHES 16
 #define BUDGET_FIRST ((size_t)128 * 1024)
 #define BUDGET_MIN ((size_t)32 * 1024)
-/* Number of ids to request from a bookie at first, and at most. */
+/* Initial and maximum number of entries to ask a bookie for in one request. */
 #define SPAN_FIRST 1024
 #define SPAN_MAX (1 << 20)
-/* A request is sized for this many batches, if the budget allows. Consecutive
- * requests usually share one batch, which is then transferred twice. */
+/* A read request asks for enough bytes for this many batches, if the read-ahead
+ * limit allows. Consecutive requests usually overlap by one batch, so smaller
+ * requests would transfer more data twice. */
 #define REQUEST_BATCHES 8
 
-/* Claims. */
+/* The functions below track which entry ids each fetch is expected to supply
+ * (its claim). */
 
 /* Return the last id of the fragment that has `entry_id`. */
 static int64_t
@@ -41,10 +44,11 @@ fragment_end(const struct bk_ledger_meta *m, int64_t entry_id)
 				       INT64_MAX);
 }
 
-/* Claim the ids up to `last` that the metadata assigns to a bookie, within the
- * fragment of f->entry_id. The bookie may have other entries too, such as those
- * after the end of its fragment. Those are used only if the application has
- * named the bookie. */
+/* Set the range of entries that the fetch is expected to supply (its claim).
+ * The range has the ids up to `last` that the metadata assigns to the bookie
+ * `rep`, within the fragment of f->entry_id. The bookie may also store entries
+ * that are not assigned to it. They are included only if the application asked
+ * to read from this bookie alone. */
 static void
 claim_assigned(struct bk_fetch *f, const struct bk_replica *rep, int64_t last)
 {
@@ -63,8 +67,9 @@ claim_assigned(struct bk_fetch *f, const struct bk_replica *rep, int64_t last)
 			f->lanes |= UINT64_C(1) << lane;
 }
 
-/* Like claim_assigned(), but always claim the requested entry, even if the
- * metadata has changed since the request. */
+/* Set the range of entries that the fetch is expected to supply, as
+ * claim_assigned() does. Always include the requested entry, even if the
+ * metadata no longer assigns it to the bookie `rep`. */
 static void
 set_claim(struct bk_fetch *f, const struct bk_replica *rep, int64_t last)
 {
@@ -79,7 +84,8 @@ set_claim(struct bk_fetch *f, const struct bk_replica *rep, int64_t last)
 	f->lanes = lane;
 }
 
-/* Return the lowest id of a lane that is at least `from`. */
+/* Return the lowest entry id that is at least `from` and equals `lane` modulo
+ * w->nlanes. */
 static uint64_t
 first_in_lane(const struct bk_window *w, unsigned lane, uint64_t from)
 {
@@ -98,8 +104,9 @@ lowest_unclaimed(const struct bk_window *w)
 	return (id);
 }
 
-/* Return the lowest id that is neither delivered nor claimed. Afterwards,
- * w->scan is the first fetch that starts after that id. */
+/* Return the lowest entry id that has not been delivered and is not expected
+ * from any fetch. Afterwards, w->scan is the first fetch that starts after that
+ * id. */
 static uint64_t
 next_to_fetch(struct bk_window *w, uint64_t head)
 {
@@ -126,7 +133,7 @@ next_to_fetch(struct bk_window *w, uint64_t head)
 	return (id);
 }
 
-/* Starting fetches. */
+/* The functions below start fetches. */
 
 static size_t
 budget_of(const struct bk_window *w)
@@ -134,7 +141,8 @@ budget_of(const struct bk_window *w)
 	return (MIN(w->budget, w->max_bytes));
 }
 
-/* Choose the claim and the size of a new fetch. */
+/* Choose the range of entries and the number of bytes that a new fetch
+ * requests. */
 static void
 plan(struct bk_fetch *f)
 {
@@ -153,8 +161,9 @@ plan(struct bk_fetch *f)
 	f->size = rep->size != 0 ? rep->size : budget_of(w) / 4;
 }
 
-/* Return a planned fetch, or NULL if out of memory. Bookies without batches need
- * a fetch for every entry, so this avoids the cost of zeroing all of it. */
+/* Allocate a fetch, and choose its replicas and its range of entries. Return
+ * NULL if out of memory. The struct is not zeroed, for speed: a bookie that
+ * does not support batches needs one fetch per entry. */
 static struct bk_fetch *
 new_fetch(struct bk_reader *r, int64_t entry_id)
 {
@@ -176,7 +185,8 @@ new_fetch(struct bk_reader *r, int64_t entry_id)
 	return (f);
 }
 
-/* Return whether it is still unknown if a fetch will get batches. */
+/* Return whether it is still unknown whether the replicas of a fetch support
+ * batches. */
 static bool
 is_undecided(const struct bk_fetch *f)
 {
@@ -188,7 +198,8 @@ is_undecided(const struct bk_fetch *f)
 	return (false);
 }
 
-/* Return whether a planned fetch may start before its entry is due. */
+/* Return whether a new fetch may start as read-ahead, that is, while earlier
+ * entries have yet to be delivered. */
 static bool
 may_fetch_ahead(const struct bk_window *w, const struct bk_fetch *f)
 {
@@ -263,10 +274,10 @@ bk_window_drop(struct bk_fetch *f)
 	free(f);
 }
 
-/* Learning from responses. */
+/* The functions below adapt the size of later requests to the responses. */
 
-/* Raise the budget while responses are fast, and lower it well before requests
- * start to time out. */
+/* Raise the read-ahead limit w->budget while responses are fast, and lower it
+ * well before requests start to time out. */
 static void
 adapt_budget(struct bk_window *w, const struct bk_fetch *f)
 {
@@ -291,8 +302,9 @@ bk_window_timed_out(struct bk_window *w, struct bk_replica *rep)
 	}
 }
 
-/* Size the next requests to a bookie for responses like `u`. They ask for
- * fewer ids than fit, so that the size limit rarely cuts a response short. */
+/* Choose the size of the next requests to a bookie, assuming that its responses
+ * will resemble `u`. Ask for only as many entries as should fill 3/4 of the
+ * byte limit, so that this limit rarely cuts a response short. */
 static void
 adapt_requests(const struct bk_window *w, struct bk_replica *rep,
     const struct bk_read_unit *u)
@@ -313,7 +325,7 @@ adapt_requests(const struct bk_window *w, struct bk_replica *rep,
 	rep->span = (int64_t)MIN(ids, SPAN_MAX);
 }
 
-/* Drop the later fetches whose claims lie within the claim of `f`. */
+/* Cancel the later fetches that would supply only entries that `f` supplies. */
 static void
 drop_covered(struct bk_fetch *f)
 {
@@ -337,8 +349,10 @@ bk_window_arrived(struct bk_fetch *f)
 	bk_aimd_increase(&w->limit);
 	if (f->last > f->entry_id)
 		adapt_budget(w, f);
-	/* If the first choice has failed, its later fetches will probably end at
-	 * the same bookie as this one. */
+	/* Adapt the request size of the bookie that was tried first, even if
+	 * another bookie responded. Later fetches that start at the first
+	 * bookie will probably fail over to the same bookie as this fetch
+	 * did. */
 	adapt_requests(w, f->requests[0].replica, &f->unit);
 	if (f->from != f->requests[0].replica)
 		adapt_requests(w, f->from, &f->unit);
@@ -350,7 +364,8 @@ bk_window_arrived(struct bk_fetch *f)
 		drop_covered(f);
 }
 
-/* The start and the end of a read. */
+/* The functions below set up and clear the read-ahead window for one
+ * bk_reader_read(). */
 
 /* Let a fetch that was kept from the previous read supply entries from the
  * start of this read. Return false if it cannot. */

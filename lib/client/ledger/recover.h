@@ -29,7 +29,7 @@ typedef void bk_recover_cb(void *arg, enum bk_status status, int64_t last_entry,
  * succeeds.
  *
  * Return a handle for bk_recover_abort(), valid until the callback runs, or
- * NULL with errno ENOMEM, in which case the callback never runs.
+ * NULL with errno ENOMEM. In that case the callback never runs.
  */
 struct bk_recovery;
 struct bk_recovery *bk_recover(struct bk_client *c, int64_t ledger_id,

@@ -1,7 +1,8 @@
 /*
  * recover_batch.c - keeps the batches that a bookie returned to a recovery, so
- * that the following entries need no request of their own. An entry that these
- * batches lack may still exist.
+ * that the following entries need no request of their own. An entry that is not
+ * in these batches may still exist, so the caller must request it from the
+ * bookies.
  */
 #include "client/ledger/recover_impl.h"
 

@@ -37,7 +37,8 @@ struct bk_recover_fetch {
 
 /* The batches that one bookie returned last; see recover_batch.c. */
 struct bk_recover_batches {
-	struct bk_buf bytes; /* starts with the batch that `reader` has open */
+	/* the encoded batches; `reader` decodes the first of them */
+	struct bk_buf bytes;
 	struct bk_batch_reader reader;
 	bool is_open;
 };
@@ -84,12 +85,12 @@ struct bk_recovery {
 	struct bk_peer **peers; /* bookies of the last fragment */
 	/* bit mask of failed or slow bookies, which are tried last */
 	uint64_t silent;
-	/* bit mask of the bookies that returned an entry without a batch, and so
-	 * without its time */
+	/* bit mask of the bookies that do not return batches; their entries
+	 * have no timestamps */
 	uint64_t plain;
 	struct bk_recover_batches *batches; /* one per bookie */
-	/* id of the last entry whose read also asks for the following ones, or
-	 * -1 */
+	/* entry id of the latest bulk read, which asks for an entry and those
+	 * after it; -1 if there has been none */
 	int64_t bulk_for;
 	struct bk_zstd zstd;
 	struct bk_buf scratch;

@@ -4,13 +4,14 @@
  *
  * Every read carries the fence flag and the master key, so a bookie that missed
  * the fencing step is fenced before it reports an entry as missing. Reads go to
- * the ensemble as of IN_RECOVERY, never to replacements. One replica is tried
- * first, and all others if it fails or is slow. Entries are read ahead but
- * evaluated in order, and those after the first absent entry are ignored.
+ * the bookies that the metadata listed when the state became IN_RECOVERY, never
+ * to replacements that the recovery chose. One replica is tried first, and all
+ * others if it fails or is slow. Entries are read ahead but evaluated in order,
+ * and those after the first absent entry are ignored.
  *
- * Reads ask for batches, which carry the entries' times and often show that
- * many following entries are present. Bookies without batches are tried after
- * the others, and get one read per entry.
+ * Reads ask for batches, because a batch carries the entries' timestamps and
+ * often contains many of the following entries. Bookies that do not support
+ * batches are tried later, and get one read per entry.
  *
  * An entry is absent only if so many replicas explicitly report it missing that
  * the others cannot form an ack quorum (write quorum - ack quorum + 1). The
@@ -19,9 +20,9 @@
  *
  * The metadata of a restored ledger may list bookies that its writer replaced
  * after the backup. An acknowledged entry may then be on only one listed
- * bookie, so it is absent only if every replica reports it missing. With
- * striping, the following entries are read too, until every bookie has reported
- * one missing.
+ * bookie, so it is absent only if every replica reports it missing. If each
+ * bookie stores only some of the entries, reading continues until every bookie
+ * has reported an entry missing.
  */
 #include "client/ledger/recover_impl.h"
 
@@ -33,7 +34,7 @@
 
 #define WINDOW 64
 #define WINDOW_BYTES ((size_t)16 * 1024 * 1024)
-/* The limits of a read that also asks for the following entries. */
+/* The most bytes and entries that one bulk read asks for. */
 #define BULK_BYTES (1024 * 1024)
 #define BULK_ENTRIES 16384
 #define SPECULATE (2 * BK_SECOND)
@@ -209,9 +210,10 @@ batch_sources(const struct bk_recovery *rec, int64_t entry_id)
 	    ~(rec->plain | rec->silent));
 }
 
-/* Record that a bookie returned an entry without its time. If it is the bookie's
- * first such entry, and no other replica has been tried, read the entry again
- * from a replica that may have the time, and return true. */
+/* Record that a bookie returned an entry without a batch, and thus without its
+ * timestamp. Return true if the entry is now being read again from another
+ * replica, which may have the timestamp. That is tried only once per bookie,
+ * and only if no other replica has been asked for the entry yet. */
 static bool
 retry_for_time(struct bk_recover_fetch *f, int position)
 {
@@ -302,8 +304,9 @@ reset_fetch(struct bk_recovery *rec, int64_t entry_id)
 	return (f);
 }
 
-/* Return the group in which a replica is tried: first those with batches, then
- * those without, and last those that failed or were slow before. */
+/* Return the priority of a replica; lower values are tried first. It is 0 for a
+ * bookie that may return batches, 1 for a bookie that does not, and 2 for a
+ * bookie that has failed or been slow. */
 static int
 rank(const struct bk_recovery *rec, int position)
 {
@@ -387,8 +390,10 @@ read_ahead(struct bk_recovery *rec)
 	for (; can_read_ahead(rec); rec->next++) {
 		if (fetch_from_batches(rec, rec->next))
 			continue;
-		/* Ask for the following entries too, in one read at a time,
-		 * unless the previous entry was unreadable. */
+		/* Make this a bulk read, which also asks for the following
+		 * entries. Only one bulk read may be pending, so stop if the
+		 * previous one has not returned its entry. Use no bulk read
+		 * after an unreadable entry. */
 		if (batch_sources(rec, rec->next) != 0 &&
 		    rec->head == rec->pipeline.next) {
 			if (rec->bulk_for >= rec->head &&

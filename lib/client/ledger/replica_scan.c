@@ -1,8 +1,8 @@
 /*
  * replica_scan.c - reads ahead on one bookie, and verifies what arrives.
  *
- * The reads form a queue in entry order. Nobody knows in advance how many
- * entries a response will have, so the number of concurrent reads adapts:
+ * The reads form a queue in entry order. The number of entries in a response is
+ * not known in advance, so the number of concurrent reads adapts:
  *
  * - After a response with several entries, one read at a time requests a range,
  *   and the next read starts where the response ended.
@@ -18,8 +18,9 @@
 
 #define WINDOW 64 /* The length of the queue. */
 #define AHEAD_BYTES ((size_t)4 * 1024 * 1024)
-/* The size of a range grows between these bounds while responses are quick, so
- * that a slow link causes no timeout. */
+/* Bounds on the bytes that one read asks for. The size starts at the minimum,
+ * so that a slow link causes no timeout, and grows while responses are
+ * quick. */
 #define RANGE_BYTES_MIN (INT64_C(64) * 1024)
 #define RANGE_BYTES_MAX (INT64_C(1024) * 1024)
 #define RANGE_ENTRIES (INT64_C(256) * 1024)
@@ -57,10 +58,12 @@ struct bk_scan {
 	int64_t next;    /* The lowest entry that the queue does not cover. */
 	int64_t range_bytes;
 	struct bk_aimd limit;
-	int refusals; /* Consecutive times that all reads got BK_ETOOMANY. */
-	bool paused;  /* No read is sent until the timer fires. */
+	/* Number of consecutive backoffs because the bookie was overloaded. */
+	int refusals;
+	bool paused; /* No read is sent until the timer fires. */
 
-	/* True if `reader` has opened the batch that starts the head's body. */
+	/* True if `reader` is decoding the first unconsumed batch of the oldest
+	 * read in `queue`. */
 	bool open;
 	struct bk_batch_reader reader;
 	struct bk_zstd zstd;
@@ -204,15 +207,18 @@ store_response(struct bk_scan *s, struct read *r,
 		    MIN(s->range_bytes * 2, RANGE_BYTES_MAX) :
 		    MAX(s->range_bytes / 2, RANGE_BYTES_MIN);
 	} else if (r->status == BK_ETIMEOUT) {
-		/* Let the timeouts of the following entries run together. */
+		/* Allow the most concurrent reads, so that the reads of the
+		 * following entries time out in parallel rather than one after
+		 * another. */
 		s->limit.now = WINDOW;
 	} else {
 		bk_aimd_increase(&s->limit);
 	}
 }
 
-/* Handle BK_ETOOMANY. The next response of any other kind sends the refused read
- * again, or else the timer does. */
+/* Handle an overload response by halving the limit on concurrent reads. The
+ * refused read is sent again when another read completes. If no other read is
+ * pending, it is sent again after a backoff. */
 static void
 refused(struct bk_scan *s)
 {
@@ -236,8 +242,10 @@ on_response(void *arg, const struct bk_response *resp)
 		refused(s);
 		return;
 	}
-	/* If the entries are far larger than estimated, read this one again
-	 * when there is space for it. */
+	/* Keep the response unless too much data is already buffered, which
+	 * happens if entries are far larger than estimated. A discarded
+	 * response is requested again later. The two oldest reads are always
+	 * kept. */
 	if (r == queued(s, 0) || r == queued(s, 1) ||
 	    s->buffered < 2 * AHEAD_BYTES)
 		store_response(s, r, resp);
@@ -304,8 +312,9 @@ open_batch(struct bk_scan *s, struct read *r, int64_t entry_id)
 	return (status);
 }
 
-/* Set the result from the batches of a response. Return false if they lack the
- * entry, which proves nothing unless it is the one that the read requested. */
+/* Set s->result from the batches of a response. Return false if the entry must
+ * be read again. That is the case if the batches lack the entry and the read
+ * asked for an earlier one, because a bookie may omit later entries. */
 static bool
 verify_batched(struct bk_scan *s, struct read *r, int64_t entry_id)
 {
@@ -341,8 +350,8 @@ advance(struct bk_scan *s, int64_t entry_id)
 	read_ahead(s);
 }
 
-/* Set the result from the head of the queue. Return false if that read, although
- * it is done, has no result for the entry. */
+/* Set s->result from the oldest read in the queue, which must have completed.
+ * Return false if its response has no result for the entry. */
 static bool
 verify(struct bk_scan *s, int64_t entry_id)
 {

@@ -19,7 +19,8 @@ struct bk_scan_config {
 	const struct bk_digester *digester; /* Must outlive the scan. */
 	const char *bookie;
 	int64_t last; /* The highest entry id that the caller may request. */
-	/* True if the caller samples entries, so that batches are no use. */
+	/* True if the caller reads only scattered entries. The scan then does
+	 * not ask for batches. */
 	bool sample;
 	/* Return the lowest entry id at or above `from` that the caller expects
 	 * to request, or -1. A wrong prediction only costs time. */
@@ -35,11 +36,14 @@ struct bk_scan_result {
 	/* The bookie's status, or BK_EDIGEST if the replica is corrupt. A read
 	 * that gets BK_ETOOMANY is retried for some seconds first. */
 	enum bk_status status;
-	/* The entry's real header, payload and time. */
+	/* The entry's decoded header, payload and timestamp. */
 	const struct bk_batch_entry *entry;
-	/* The same entry in the form that bk_batch_add() needs. */
+	/* The entry in the form to pass to bk_batch_add(). It differs from
+	 * `entry` only for HMAC digests, which a batch stores as part of the
+	 * payload. */
 	const struct bk_batch_entry *stored;
-	/* The batch in which the entry arrived, or NULL, and its encoding. */
+	/* The header and the encoded bytes of the batch that contained the
+	 * entry. Both are NULL if the entry did not arrive in a batch. */
 	const struct bk_batch_header *batch;
 	const uint8_t *batch_data;
 };
@@ -51,9 +55,9 @@ struct bk_scan *bk_scan_new(const struct bk_scan_config *config);
 void bk_scan_free(struct bk_scan *s);
 
 /* Return the result for an entry, which is valid until the next call for this
- * scan. Return NULL if the caller has to wait for config.ready. An entry can be
- * requested repeatedly. So can an earlier entry of the current batch, without
- * any wait. */
+ * scan. Return NULL if the caller has to wait for config.ready. The caller may
+ * request the same entry again. It may also go back to an earlier entry of the
+ * current batch, which never requires a wait. */
 const struct bk_scan_result *bk_scan_get(struct bk_scan *s, int64_t entry_id);
 /* Discard all results, so that the bookie is asked again. */
 void bk_scan_reset(struct bk_scan *s);

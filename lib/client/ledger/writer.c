@@ -323,7 +323,8 @@ encrypt_payload(struct bk_writer *w, struct bk_batch_entry *e)
 	return (0);
 }
 
-/* Return whether an entry with `stored` payload bytes must wait. */
+/* Return whether a new entry with `stored` payload bytes must wait, because too
+ * much data is unacknowledged or a bookie is far behind. */
 static bool
 is_window_full(struct bk_writer *w, size_t stored)
 {

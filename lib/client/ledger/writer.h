@@ -99,17 +99,17 @@ void bk_writer_encrypt(struct bk_writer *w, struct bk_keyring *keyring);
  * 0 and store its id in *entry_id, or return -1 without using an id and set
  * errno:
  *
- * - EAGAIN: the window is full; wait for writable().
+ * - EAGAIN: too many entries are in flight; wait for writable().
  * - EMSGSIZE: the payload, after encryption, exceeds BK_PAYLOAD_MAX.
  * - EPIPE: the writer has failed or is closing.
  * - ENOMEM.
  */
 int bk_writer_add(struct bk_writer *w, const void *payload, size_t len,
     int64_t *entry_id);
-/* A faster way to add the entries that follow a successful bk_writer_add(). Take
- * those of the first payloads that can simply join its batch, which may be none,
- * and give them the next ids. The first one that is left needs
- * bk_writer_add(). */
+/* Add further entries directly after a successful bk_writer_add(), at a lower
+ * cost per entry. Take as many payloads from the start of `more` as fit into
+ * the current batch, possibly none, and give them the next entry ids. The
+ * caller must add the first remaining payload with bk_writer_add(). */
 void bk_writer_extend(struct bk_writer *w, struct bk_payloads *more);
 
 /*

@@ -8,9 +8,10 @@
  * While the compare-and-set is pending or its outcome is unknown, only the
  * bookies that are in both the old and the new ensemble count towards an ack
  * quorum. An entry acknowledged that way is safe whichever ensemble ends up
- * stored, so writing does not stall. The new fragment starts at LAC + 1 as of
- * the start of the change. The LAC may advance meanwhile, so the fragment may
- * start earlier than necessary, but never too late.
+ * stored, so writing does not stall. The new fragment starts just after the
+ * entry that was the last add confirmed (LAC) when the change began. The LAC
+ * may advance meanwhile, so the fragment may start earlier than necessary, but
+ * never too late.
  *
  * If there is no spare, the writer warns once and continues without the bookie.
  * If there is no ack quorum either, it waits up to replace_timeout for a spare

@@ -28,7 +28,7 @@ struct creation {
 	struct bk_client *c;
 	int64_t ledger_id; /* requested id, or -1 to generate one */
 	int64_t id;        /* ledger id that is being tried */
-	/* when the creation started, before any metadata was written */
+	/* when the current attempt started, before it wrote any metadata */
 	int64_t began;
 	int attempts;
 	int64_t requested;     /* when bk_writer_create() was called */

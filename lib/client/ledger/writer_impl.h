@@ -58,7 +58,7 @@ struct bk_writer {
 	bool reported_failure;
 	bool wants_capacity;
 
-	int64_t shared; /* highest LAC that the bookies know */
+	int64_t shared; /* highest LAC that has been passed on to the bookies */
 	/* LAC that the idle writer is sending, or is about to send, to the
 	 * bookies */
 	int64_t lac_sent;
@@ -114,8 +114,9 @@ void bk_writer_lac_fini(struct bk_writer *w);
  * LAC, so that readers can see the last entries. */
 void bk_writer_schedule_lac(struct bk_writer *w);
 
-/* writer_close.c: if bk_writer_close() has been called, take the next step of
- * closing the ledger, unless adds or a metadata update are still pending. */
+/* Take the next step of closing the ledger; see writer_close.c. Do nothing
+ * before bk_writer_close() has been called, or while adds or a metadata update
+ * are pending. */
 void bk_writer_close_step(struct bk_writer *w);
 
 #endif

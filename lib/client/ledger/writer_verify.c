@@ -4,9 +4,10 @@
  *
  * Fencing relies on bookies remembering the fence. A new connection may lead to
  * an empty bookie that took the address of a retired one, and that bookie
- * accepts entries past the end of a closed ledger. If the metadata shows the
- * ledger open after the connection was established, any recovery comes later
- * and has to fence the bookie at the other end.
+ * accepts entries past the end of a closed ledger. The writer therefore reads
+ * the metadata after connecting. If the ledger is still open, no recovery has
+ * begun yet, and any later recovery will fence the bookie that is now
+ * connected.
  *
  * A read that fails is repeated at the next tick, until the add times out.
  */
