@@ -60,8 +60,9 @@ struct bk_named_log_events {
 	 * `previous` is the metadata of the log's last ledger, or NULL if the
 	 * log has no ledger or that ledger was deleted. The ledger is closed,
 	 * and acked() has reported every entry that this writer added to it.
-	 * The first call precedes the callback of the open. A creation that is
-	 * retried calls describe() again with the same `previous`.
+	 * The first call comes before the callback of
+	 * bk_named_log_writer_open(). A creation that is retried calls
+	 * describe() again with the same `previous`.
 	 *
 	 * Any result but BK_OK fails the writer with that status. The callback
 	 * must not call the writer's functions.
@@ -95,7 +96,8 @@ struct bk_named_log_writer *bk_named_log_writer_open(struct bk_client *c,
  * while the writer is switching to a new ledger. */
 int bk_named_log_writer_add(struct bk_named_log_writer *w, const void *payload,
     size_t len, int64_t *ledger_id, int64_t *entry_id);
-/* Like bk_writer_extend(). An entry that reaches a size limit is not taken. */
+/* Like bk_writer_extend(), for the log's current ledger. It stops before an
+ * entry that would bring the ledger to its rollover size. */
 void bk_named_log_writer_extend(struct bk_named_log_writer *w,
     struct bk_payloads *more);
 /* Start a new ledger, even if the current one is empty. describe() is called
@@ -152,15 +154,17 @@ struct bk_retention {
 	/* keep only the newest ledgers that add up to this many bytes; -1 keeps
 	 * only the last ledger */
 	int64_t bytes;
-	/* keep this many of the newest ledgers; a ledger and its continuations
-	 * count as one (see BK_RUN_KEY) */
+	/* Keep this many of the newest ledgers. A ledger that only continues
+	 * its predecessor, for example after an automatic rollover, is not
+	 * counted; see BK_RUN_KEY. */
 	int64_t count;
 	/*
 	 * The id and current length of the log's open ledger, if the caller has
 	 * obtained the length from the bookies. That length counts towards
-	 * `bytes` only if the ledger is a continuation (see BK_RUN_KEY).
-	 * Otherwise a large backup that is still being written could make the
-	 * previous, complete one expire.
+	 * `bytes` only if the ledger continues its predecessor, for example
+	 * after an automatic rollover (see BK_RUN_KEY). Otherwise a large
+	 * backup that is still being written could make the previous, complete
+	 * one expire.
 	 */
 	int64_t open_id, open_bytes;
 };

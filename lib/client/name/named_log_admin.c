@@ -30,7 +30,8 @@ struct change {
 
 	int64_t chain_id;
 	struct bk_chain_snapshot at, next;
-	/* the part of the log's ledger list that is being deleted */
+	/* the page (one metadata node) of the log's ledger list whose ledgers
+	 * are being deleted */
 	struct bk_chain_page page;
 	bool has_page;
 	struct bk_retry retry;

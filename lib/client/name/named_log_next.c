@@ -7,7 +7,8 @@
  * - Step 1 closes the last ledger. A new writer recovers it instead. If that
  *   ledger is encrypted and the caller has no key, the open fails, so that a
  *   forgotten key does not lead to plaintext entries.
- * - Step 2 creates a ledger whose metadata refers to the chain.
+ * - Step 2 creates a ledger whose metadata refers to the log's list of ledgers
+ *   (the chain).
  * - Step 3 appends the ledger to the chain, in a transaction that checks that
  *   the ledger's metadata is unchanged.
  *
@@ -198,8 +199,9 @@ describe(struct bk_named_log_writer *w, struct bk_ledger_meta *m)
 	return (status);
 }
 
-/* If the log's quorum settings have changed and need more bookies than are
- * writable, the writer keeps its previous quorum sizes. */
+/* Select the quorum sizes of the next ledger, and return whether enough bookies
+ * are writable for it. If the log's settings have changed and need more bookies
+ * than are writable, keep the previous sizes. */
 bool
 bk_named_log_choose_quorum(struct bk_named_log_writer *w)
 {

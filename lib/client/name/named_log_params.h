@@ -21,9 +21,10 @@ struct bk_ledger_params bk_named_log_ledger_params(
 /* Return the rollover limits that the user set for the writer or the log. */
 struct bk_roll_limit bk_named_log_user_limit(const struct bk_named_log_params *,
     const struct bk_chain *);
-/* Return the limits for automatic rollover. They apply where the user set none,
- * and after a truncation has requested a rollover. `free_space` is the free disk
- * space of the ledger's fullest bookie. */
+/* Return the size and age at which the writer starts a new ledger on its own.
+ * These limits apply where the user has set none. If a truncation has requested
+ * a rollover, the size limit may be 1 byte. `free_space` is the free disk space
+ * of the ledger's fullest bookie. */
 struct bk_roll_limit bk_named_log_automatic_limit(
     const struct bk_named_log_params *p, const struct bk_chain *c,
     int64_t free_space);

@@ -17,7 +17,8 @@ struct bk_named_log_reader {
 	char name[BK_NAME_MAX + 1];
 	int64_t chain_id;
 	struct bk_chain_snapshot at; /* the log's metadata as last read */
-	/* cached earlier page of the log's ledger list */
+	/* cache of one page (metadata node) of the log's ledger list, other
+	 * than the last page */
 	struct bk_chain_page page;
 	/* page number of the cached `page`, or UINT64_MAX */
 	uint64_t page_number;

@@ -2,12 +2,13 @@
  * named_log_retention.c - finds the ledgers of a named log that its retention
  * policy no longer keeps.
  *
- * The count limit counts backwards from the newest ledger, and treats a ledger
- * and its continuations as one (a "run"; see BK_RUN_KEY). The age limit scans
- * from the oldest ledger: a ledger has expired if its successor was created
- * before the cutoff, because all of its entries are then older. The size limit
- * adds up ledgers from the newest until they reach the limit. The ledgers'
- * metadata is read in batches that grow as a scan goes on.
+ * The count limit counts backwards from the newest ledger, and does not count a
+ * ledger that only continues its predecessor, for example after an automatic
+ * rollover (see BK_RUN_KEY). The age limit scans from the oldest ledger: a
+ * ledger has expired if its successor was created before the cutoff, because
+ * all of its entries are then older. The size limit adds up ledgers from the
+ * newest until they reach the limit. The ledgers' metadata is read in batches
+ * that grow as a scan goes on.
  *
  * Ages are measured by the metadata store's clock, which all writers share. A
  * wrong local clock can therefore only delay expiry. Reading the store's clock
@@ -35,7 +36,9 @@ struct summary {
 	/* if this ledger continues an earlier one, the position of the first
 	 * ledger in that series (BK_RUN_KEY); otherwise -1 */
 	int64_t run_position;
-	bool in_stream; /* true if the ledger has BK_STREAM_KEY */
+	/* true if the ledger holds a later part of a byte stream
+	 * (BK_STREAM_KEY) */
+	bool in_stream;
 	/* when the metadata store created the ledger's node */
 	int64_t created_ms;
 	/* how much earlier the writer's recorded creation time is than
@@ -56,7 +59,8 @@ struct retention_scan {
 	uint64_t keep;     /* position of the oldest ledger to keep, so far */
 	uint64_t position; /* position of the ledger being examined */
 	/* Totals so far, for the count limit and the size limit. `runs` counts
-	 * a ledger and its continuations as one. */
+	 * ledgers, except those that only continue their predecessor; see
+	 * BK_RUN_KEY. */
 	int64_t runs, bytes;
 
 	/* true if the metadata store's clock must be read before a ledger may
@@ -66,7 +70,8 @@ struct retention_scan {
 	 * read */
 	int64_t now_ms;
 	int64_t expired_ms; /* start time of the ledger at position `keep` */
-	int64_t lag_ms;     /* lag of the previous ledger; see begun_ms() */
+	/* the lag_ms in the previous ledger's summary; see begun_ms() */
+	int64_t lag_ms;
 
 	/* the summaries of batch_len ledgers, from position batch_first on */
 	struct summary batch[BATCH_MAX];
@@ -130,7 +135,8 @@ on_metadata(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	summary_done(arg, status);
 }
 
-/* Give the rest of the batch the status of a failed lookup. */
+/* Complete the batch after a failed lookup: set `status` as the result for
+ * every ledger of the batch that has not been requested yet. */
 static void
 abandon_batch(struct retention_scan *scan, enum bk_status status)
 {
@@ -224,10 +230,10 @@ begin_age(struct retention_scan *scan, int64_t now_ms)
 		begin_size(scan);
 }
 
-/* Apply the count limit to the ledger being examined. A ledger and its
- * continuations count as one, so skip back to the first ledger of that series.
- * A ledger whose metadata is unreadable is not counted, because it may be a
- * continuation. */
+/* Apply the count limit to the ledger being examined. A series of ledgers that
+ * continue each other (see BK_RUN_KEY) counts as one, so skip back to the first
+ * ledger of the series. A ledger whose metadata is unreadable is not counted,
+ * because it may belong to such a series. */
 static void
 check_count(struct retention_scan *scan, const struct summary *s)
 {
@@ -269,11 +275,11 @@ begun_ms(struct retention_scan *scan, const struct summary *s)
 }
 
 /*
- * If this ledger's start time is older than the age limit, so are all entries
- * of the earlier ledgers, so mark those ledgers as expired. Ignore a start time
- * that is in the future or precedes that of an earlier ledger, because it comes
- * from a wrong clock. Return false if the metadata store's clock must be read
- * first.
+ * Apply the age limit. If this ledger was started before the cutoff time, all
+ * entries of the earlier ledgers are older still, so mark those ledgers as
+ * expired. Ignore a start time that is in the future or precedes that of an
+ * earlier ledger, because it comes from a wrong clock. Return false if the
+ * metadata store's clock must be read first.
  */
 static bool
 check_age(struct retention_scan *scan, const struct summary *s)

@@ -17,8 +17,9 @@
 #include <sys/param.h>
 
 /* Before an automatic rollover, the writer checks that the metadata store
- * responds. Adds are blocked for at most this long during the check. Otherwise
- * a fast writer would overshoot the size limit by a whole window of adds. */
+ * responds. Adds are blocked for at most this long during the check. If they
+ * were not blocked, a fast writer would far exceed the size limit before the
+ * check ended. */
 #define PROBE_WAIT BK_SECOND
 /* Interval between attempts to start a postponed rollover. */
 #define POSTPONE_DELAY BK_SECOND
@@ -171,7 +172,8 @@ count(struct bk_named_log_writer *w, size_t entries, size_t bytes)
 	w->run.bytes += (int64_t)bytes;
 }
 
-/* Reduce *bytes so that they do not fill a meter that is not full yet. */
+/* Reduce *bytes so that adding that many bytes stays below the size limit in
+ * `m`. Do nothing if there is no limit or it has already been reached. */
 static void
 stay_below_limit(const struct bk_roll_meter *m, size_t *bytes)
 {

@@ -190,8 +190,8 @@ ledger_closed(void *arg, enum bk_status status)
 	bk_writer_lock_release(w->lock, status == BK_OK, finish_close, w);
 }
 
-/* Closing a writer that has failed only releases the writer lock, so that the
- * next writer need not wait for this process to exit. */
+/* If the writer has failed, leave its ledger open and only release the writer
+ * lock. The next writer then need not wait for this process to exit. */
 void
 bk_named_log_close_now(struct bk_named_log_writer *w)
 {

@@ -17,17 +17,22 @@ enum bk_named_log_step {
 	PROBING,
 	ROLLING,  /* closing a full ledger, or creating and appending one */
 	RETRYING, /* waiting to repeat a step of a rollover */
-	PAUSED,   /* too few bookies for a new ledger; the next add retries */
+	/* too few bookies are writable for a new ledger; the next add tries
+	 * again */
+	PAUSED,
 	CLOSING,
 	FAILED,
 	CLOSED,
 };
 
 enum bk_roll_cause {
-	ROLL_OPEN,      /* the first ledger of this writer */
-	ROLL_SETTING,   /* the user's roll-size or roll-time */
-	ROLL_AUTOMATIC, /* a limit that the writer chose */
-	ROLL_REQUEST,   /* bk_named_log_writer_roll(), or params.continues */
+	ROLL_OPEN, /* the first ledger of this writer */
+	/* the roll-size or roll-time that the user set was reached */
+	ROLL_SETTING,
+	ROLL_AUTOMATIC, /* an automatic size or age limit was reached */
+	/* the caller called bk_named_log_writer_roll() or set
+	 * params.continues */
+	ROLL_REQUEST,
 };
 
 /* The entries added since a point in time, and the size and age at which they
@@ -42,7 +47,8 @@ struct bk_named_log_writer {
 	struct bk_client *client;
 	enum bk_named_log_step step;
 	char name[BK_NAME_MAX + 1];
-	/* the caller's parameters, which point to `name` and `password` */
+	/* a copy of the caller's parameters; its pointers refer to the members
+	 * `name` and `password` of this struct */
 	struct bk_named_log_params params;
 	uint8_t *password;
 	struct bk_chain settings; /* the log's settings as last read */
@@ -75,8 +81,9 @@ struct bk_named_log_writer {
 	 * the ledgers that it continues (see BK_RUN_KEY) against the limits
 	 * that the user set. */
 	struct bk_roll_meter ledger, run;
-	/* the log position that continuation ledgers store in BK_RUN_KEY: that
-	 * of the first ledger in their series */
+	/* Position in the log of the first ledger of the current series of
+	 * ledgers, which retention counts as one. The later ledgers of the
+	 * series store this value in BK_RUN_KEY. */
 	uint64_t run_position;
 	enum bk_roll_cause cause; /* why the newest ledger was started */
 	/* true while a check that the metadata store responds is pending */

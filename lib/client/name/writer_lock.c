@@ -5,8 +5,8 @@
  * The lock's ephemeral node is watched. If it disappears with an expired
  * session and no other writer has taken over, it is created again. A version
  * conflict need not mean that the lock is lost, because a truncation also
- * changes the log's metadata. The change is therefore retried as long as this
- * process still holds the lock.
+ * changes the log's metadata. An update that gets such a conflict is therefore
+ * retried as long as this process still holds the lock.
  */
 #include "client/name/writer_lock_impl.h"
 

@@ -2,11 +2,11 @@
  * writer_lock.h - the exclusive right to append ledgers to a named log.
  *
  * The lock is an ephemeral node in the metadata store, below the node that
- * lists the log's ledgers (the chain). The chain has a counter, its epoch,
- * which the transaction that creates the lock node increments. The previous
- * lock owner then has an outdated epoch, so its later changes fail with
- * EFENCED. The lock survives an expired session unless another writer takes
- * over.
+ * lists the log's ledgers (the chain). The chain has a counter, its epoch.
+ * Acquiring the lock creates the lock node and increments the epoch in one
+ * transaction. The previous lock owner then has an outdated epoch, so its later
+ * changes fail with EFENCED. The lock survives an expired session unless
+ * another writer takes over.
  */
 #ifndef BK_WRITER_LOCK_H
 #define BK_WRITER_LOCK_H

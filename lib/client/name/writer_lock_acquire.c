@@ -1,10 +1,11 @@
 /*
  * writer_lock_acquire.c - acquires the writer lock of a named log.
  *
- * The steps are to look up or create the log, read its chain and lock node, and
- * commit one transaction. The transaction checks the chain's version,
- * increments its epoch, deletes any old lock node and creates a new one. A
- * concurrent change or a lost response restarts the sequence.
+ * The steps are to look up or create the log, read its metadata (the chain) and
+ * its lock node, and commit one transaction. The transaction checks the chain's
+ * version, increments its epoch (a count of lock acquisitions), deletes any old
+ * lock node and creates a new one. A concurrent change or a lost response
+ * restarts the sequence.
  */
 #include "client/name/writer_lock_impl.h"
 
