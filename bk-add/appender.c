@@ -12,9 +12,9 @@
  * - For --resume and -F, search the log for how much of the file it has.
  * - Open the log, and send the entries that are not stored.
  *
- * After a failure, this process keeps its writer lock until the last step. If
- * the lock disappears earlier in the same metadata session, another writer has
- * taken over.
+ * After a failure, this process keeps its writer lock until it opens the log
+ * again. If the lock disappears before then, although the metadata store
+ * session has not expired, another writer has taken the log over.
  */
 #include "bk-add/appender.h"
 
@@ -69,8 +69,9 @@ struct appender {
 	struct read_back read_back;
 	/* True once this attempt to open the log has run resume_search(). */
 	bool searched;
-	/* The log's chain id, or -1 until the log has been opened. A different
-	 * id later means that the log was deleted and created again. */
+	/* The id of the log's metadata node (its chain), or -1 until the log
+	 * has been opened. A different id later means that the log was deleted
+	 * and created again. */
 	int64_t chain_id;
 	/* The metadata store session in which this process had the lock, or 0.
 	 * While that session lasts, only a takeover can remove the lock. */
@@ -259,7 +260,8 @@ on_sink_failed(void *arg, enum bk_status status)
 
 	/* With --wait, a fenced or deleted ledger need not be fatal: this
 	 * writer's session may have expired, which lets the next writer recover
-	 * or remove the ledger. Look at the log again to find out. */
+	 * or remove the ledger. Check the log and its lock again, to tell that
+	 * case from a deliberate takeover or deletion. */
 	if (a->o->wait != 0 && !a->stopping &&
 	    (status == BK_EFENCED ||
 		(status == BK_ENOLEDGER &&
@@ -328,7 +330,8 @@ appender_extend(struct appender *a, struct bk_payloads *more)
 	a->sent += more->count;
 }
 
-/* Send the entries that an earlier sink did not store, and then new input. */
+/* Resend the entries that were not stored before the log was reopened, and then
+ * continue reading the input. */
 static void
 on_writable(void *arg)
 {

@@ -1,6 +1,7 @@
 /*
- * appender.h - passes the input to a sink and reports the results to the input
- * reader. With --wait, it replaces a sink that has failed.
+ * appender.h - passes the input to a sink (the log or ledger being written),
+ * and reports the results to the input reader. With --wait, it reopens the log
+ * after a failure.
  */
 #ifndef ADD_APPENDER_H
 #define ADD_APPENDER_H

@@ -19,9 +19,9 @@
 #define WATCH_DONE (300 * BK_SECOND)
 /* Maximum number of rotated files that are kept open. */
 #define QUEUE_MAX 256
-/* Guards against stale files whose names suggest that they are new. A rotated
- * file is skipped if it is this much older than the newest file already
- * read. */
+/* A rotated file is skipped if it is this much older than the newest file
+ * already read, even if its name suggests that it is newer. Such a file is a
+ * leftover from an earlier rotation. */
 #define ORDER_SLACK (600 * BK_SECOND)
 /* A rotation renames the numbered files one by one, which briefly leaves a gap
  * in the numbers. Wait this many microseconds before reporting a gap as lost
@@ -343,8 +343,8 @@ queue_rotated(struct backlog *b, const struct rotation *r)
 			return (cannot_read(b));
 		}
 	}
-	/* Move the position past the lost files, so that the next run does not
-	 * report them again. */
+	/* Advance b->mtime past the files that were reported as lost. The value
+	 * is stored in the log, so the next run does not report them again. */
 	if (b->current.fd == -1 && b->n == 0 && b->reported > b->mtime)
 		b->mtime = b->reported;
 	return (true);

@@ -24,9 +24,11 @@ struct backlog {
 	size_t n;
 	/* The live file, which is the one at `path` now. */
 	struct backlog_file live;
-	struct backlog_file done; /* The file that was finished last. */
-	/* The inode of the rotated file that was finished last, or 0, and its
-	 * size then. A larger size later reveals lines that were missed. */
+	/* The file that was most recently read to its end. */
+	struct backlog_file done;
+	/* The inode of the rotated file that was most recently read to its end,
+	 * or 0, and its size at that time. If the file grows beyond that size,
+	 * the added lines are reported as missing. */
 	uint64_t previous_inode;
 	int64_t previous_size;
 	/* The newest modification time of the files that were read. */
@@ -64,8 +66,8 @@ bool backlog_is_live(const struct backlog *b);
 bool backlog_refresh(struct backlog *b, bool force);
 /* Warn if numbered files that are newer than the current one are missing. */
 void backlog_check_gaps(struct backlog *b);
-/* Warn if the rotated file that was finished last (b->previous_inode) has grown
- * since. Call backlog_refresh() first. */
+/* Warn if the rotated file that was most recently read to its end
+ * (b->previous_inode) has grown since. Call backlog_refresh() first. */
 void backlog_check_previous(struct backlog *b);
 /* Return whether a rotated file has been unchanged for so long that the
  * application has presumably reopened its log. */

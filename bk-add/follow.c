@@ -41,11 +41,15 @@ struct follow {
 	/* True if no application writes to the current file, because it is a
 	 * copy. */
 	bool is_copy;
-	bool has_predecessor; /* An earlier version of the file was read. */
-	bool live_was_empty;  /* The live file had no line at the last check. */
+	/* True if an earlier version of the file was read. */
+	bool has_predecessor;
+	/* True if the file that is now at the path had no line at the last
+	 * check. */
+	bool live_was_empty;
 	/* True if the last entry that was returned had no delimiter. */
 	bool unterminated;
-	bool draining; /* Reading waits until all entries are stored. */
+	/* True while reading waits for all entries to be stored. */
+	bool draining;
 	bool needs_ledger, stopping, complete;
 	int exit;
 };
@@ -70,8 +74,8 @@ delimiter(const struct follow *f)
 }
 
 /* Give up on a file whose content after `offset` is no longer available. Warn
- * of missing lines, unless a shorter copy or a compressed version of the file
- * was found. */
+ * of missing lines, unless a rotated copy or a compressed version of the file
+ * was found that has nothing after `offset`. */
 static void
 skip_file(struct follow *f, const struct location *at, int64_t offset)
 {

@@ -16,9 +16,9 @@ struct follow *follow_new(struct bk_loop *loop, const struct options *o,
     struct bk_ingest *feed);
 void follow_free(struct follow *f);
 
-/* Drop all input that is not stored, and continue at a position. If `p` is
- * NULL, start at the beginning of the file. Return false after logging an
- * error. */
+/* Drop all input that is not stored, and continue reading at the file position
+ * `p`. If `p` is NULL, start at the beginning of the file. Return false after
+ * logging an error. */
 bool follow_seek(struct follow *f, const struct position *p);
 /* Call this after follow_seek(). If --resume finds that the whole file is
  * already stored, end the input and return true. */

@@ -6,7 +6,8 @@
 
 struct lock_probe {
 	/* The results of the last probe. */
-	int64_t chain_id; /* -1 if the log does not exist */
+	/* id of the log's metadata node, or -1 if the log does not exist */
+	int64_t chain_id;
 	enum {
 		LOCK_FREE, /* The lock has no owner, or its owner is dead. */
 		LOCK_OURS, /* This process still holds the lock. */

@@ -23,7 +23,7 @@
 #define NREQUIRED 14
 #define TEXT_MAX (NFIELDS * 21 + 1)
 /* Maximum number of file positions that a new ledger inherits from the previous
- * one. Beyond that, the position of the least recently modified file is
+ * one. If there are more, the position of the least recently modified file is
  * dropped; it remains in the older ledgers. */
 #define CARRIED_MAX 64
 /* A limit on offsets that keeps their sums from overflowing. */
@@ -218,8 +218,10 @@ position_carry(const struct bk_ledger_meta *previous,
 	     i++) {
 		const char *key = previous->custom[i].key;
 
-		/* A copy would lose repeats_ledger, so leave such a position in
-		 * its own ledger, where --resume finds it and warns. */
+		/* Do not copy a position whose ledger has an unknown length.
+		 * The copy would lack the flag repeats_ledger, so --resume
+		 * would repeat lines without a warning. --resume finds the
+		 * position in the older ledger instead. */
 		if (!position_is_key(key) ||
 		    position_get(previous, key, &p) != BK_OK ||
 		    p.repeats_ledger)
@@ -230,7 +232,9 @@ position_carry(const struct bk_ledger_meta *previous,
 		}
 		status = encode(next, key, &p);
 	}
-	/* Each ledger adds at most one position, so dropping one is enough. */
+	/* Drop the position of the least recently modified file if there are
+	 * too many. Each ledger adds at most one position, so dropping one is
+	 * enough. */
 	if (n > CARRIED_MAX)
 		bk_ledger_meta_remove_custom(next, oldest);
 	return (status);

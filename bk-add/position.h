@@ -13,7 +13,8 @@
  * by one delimiter in the file.
  *
  * Every bk-add copies the positions from the previous ledger to the next one.
- * Retention never removes a log's last ledger, so it cannot lose them.
+ * Retention never removes a log's last ledger, so the positions survive the
+ * deletion of old ledgers.
  */
 #ifndef ADD_POSITION_H
 #define ADD_POSITION_H
@@ -31,7 +32,8 @@ struct sample {
 	uint8_t data[SAMPLE_MAX];
 };
 
-/* A sample with a hash in place of the data. */
+/* Identifies the `len` bytes of a file that precede the offset `end`, by their
+ * hash. */
 struct fingerprint {
 	int64_t end, len;
 	uint64_t hash;
@@ -56,8 +58,9 @@ struct position {
 	 * and the end of a recently stored line. If `head` is empty, no file
 	 * has been started. */
 	struct fingerprint head, last;
-	/* The inode of the rotated file that was finished last, or 0, and the
-	 * number of its bytes that are stored or were reported as missing. */
+	/* The inode of the rotated file that was most recently read to its end,
+	 * or 0. previous_size is the number of its bytes that are stored or
+	 * were reported as missing. */
 	uint64_t previous_inode;
 	int64_t previous_size;
 	/* True if the ledger's length is unknown, so that `offset` is where the
@@ -81,8 +84,10 @@ void position_key(const char *path, char key[POSITION_KEY_SIZE]);
 bool position_is_key(const char *key);
 /* Return whether the entries of a ledger come from the file with this key. */
 bool position_is_source(const struct bk_ledger_meta *m, const char *key);
-/* Compute a file's position at the end of a closed ledger, which may be NULL.
- * Return BK_OK, BK_ENOENTRY if the ledger has none, BK_EBADMETA or BK_ENEWER. */
+/* Compute a file's position at the end of the closed ledger `m`, which may be
+ * NULL. Return BK_OK, BK_ENOENTRY if the ledger has no position for the file,
+ * BK_EBADMETA if the position is corrupt, or BK_ENEWER if its format is too
+ * new. */
 enum bk_status position_get(const struct bk_ledger_meta *m, const char *key,
     struct position *p);
 /* Record that the entries of a new ledger start at a position. Return BK_OK or

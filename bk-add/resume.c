@@ -31,8 +31,8 @@ struct resume {
 	struct bk_reader *reader;
 	/* Index in the log of the ledger being searched. It counts down. */
 	uint64_t next;
-	/* True once one ledger's positions of other paths have been tried with
-	 * is_alias(). */
+	/* True once the search has checked, with is_alias(), whether a position
+	 * stored under another path or host name refers to this file. */
 	bool aliases_checked;
 	int64_t ledger_id;
 	bk_done_cb *cb;
@@ -45,11 +45,12 @@ struct resume {
 	bool valid;
 	char found_key[POSITION_KEY_SIZE];
 	struct position found;
-	bool found_in_last; /* The log's last ledger has the position. */
+	/* True if the position was found in the log's last ledger. */
+	bool found_in_last;
 
 	/* `started` is true once follow_seek() has been called. `base` is the
-	 * stored position from which reading continues; its id is 0 if there is
-	 * none. */
+	 * file position in the log's metadata from which reading continues;
+	 * base.id is 0 if the log had no position for the file. */
 	bool started;
 	struct position base;
 	/* The id of the position that this process last put in a new ledger's
@@ -187,9 +188,10 @@ is_last_ledger(const struct resume *r)
 	return (r->next + 1 == bk_named_log_reader_chain(r->log)->count);
 }
 
-/* Look for the file's position in one ledger's metadata. If its own key is
- * absent, try the positions recorded under other paths or host names. Each try
- * lists the directory, so skip positions already tried in a newer ledger. */
+/* Look for the file's position in one ledger's metadata. If the file's own
+ * metadata key is absent, try the positions recorded under other paths or host
+ * names. Each try lists the directory, so skip positions already tried in a
+ * newer ledger. */
 static enum bk_status
 find_position(struct resume *r, const struct bk_ledger_meta *m)
 {

@@ -240,12 +240,13 @@ rotation_gzip_size(const struct rotation *r, const struct rotated *file)
 /* How well a file matches a position, from worst to best. */
 enum rank {
 	RANK_NONE,
-	/* These two ranks are for a copy that ends before the position. The
-	 * copy is "early" if it is older than the position's modification
-	 * time. */
+	/* These two ranks are for a rotated copy that ends before the
+	 * position's offset. The copy is "early" if its modification time is
+	 * earlier than the one recorded in the position. */
 	RANK_EARLY_COPY,
 	RANK_SHORT_COPY,
-	/* The content matches, but the file is older than the position. */
+	/* The content matches, but the file's modification time is earlier than
+	 * the one recorded in the position. */
 	RANK_OLD_CONTENT,
 	RANK_CONTENT,
 	RANK_INODE, /* The content and the inode match. */
@@ -349,8 +350,9 @@ shows_truncation(const struct search *s, int fd, const struct stat *st)
 		!sample_matches(&tail, s->at->fd)));
 }
 
-/* Keep the file if it is the best match so far, and close it otherwise. Of two
- * equal matches, the one closer in time to the position is the better. */
+/* Keep the file if it is the best match so far, and close it otherwise. If two
+ * files match equally well, prefer the file whose modification time is closer
+ * to the one recorded in the position. */
 static void
 consider(struct search *s, int fd, const struct stat *st, enum naming naming)
 {
@@ -372,11 +374,16 @@ consider(struct search *s, int fd, const struct stat *st, enum naming naming)
 	    (r == RANK_INODE || s->live_inode) && naming < NAMED_SIMILAR};
 }
 
-/* Check whether the position is in a file that has since been compressed. Only
- * the oldest compressed file that is recent enough is examined. If the best
- * match so far is newer and merely repeats one line, discard that match. If no
- * match remains and the uncompressed size equals the position, report
- * FOUND_COMPRESSED. */
+/*
+ * Check whether the position is in a file that has since been compressed. The
+ * candidate is the oldest compressed file whose modification time is not
+ * earlier than the position's.
+ *
+ * If the best match so far is newer than the candidate and only repeats one
+ * line, it may match by accident, so discard it. If no match remains and the
+ * candidate's uncompressed size equals the position's offset, report
+ * FOUND_COMPRESSED.
+ */
 static void
 consider_compressed(struct search *s, const struct rotation *r)
 {

@@ -1,6 +1,6 @@
 /*
  * rotation.h - lists the rotated versions of a log file, and finds the version
- * that contains a position.
+ * to which a stored read position (struct position) refers.
  */
 #ifndef ADD_ROTATION_H
 #define ADD_ROTATION_H
@@ -69,9 +69,10 @@ struct location {
 	int fd; /* The caller closes it. It is -1 if there is no open file. */
 	struct stat st;
 	int64_t mtime;
-	/* True if the match rests on more than content: the file is `path` or
-	 * is named like a rotation of it, and it or `path` has the position's
-	 * inode. */
+	/* True if the file's name and inode confirm the match of its content.
+	 * That requires two things. The file is `path` or is named like a
+	 * rotated version of it. And either the file or `path` has the inode
+	 * that the position records. */
 	bool same_file;
 };
 
@@ -86,7 +87,8 @@ bool is_repetitive(int fd, int64_t head_end, int64_t head_len, int64_t end);
  * ties. `keyring` may be NULL. Return 0, or -1 with errno. */
 int rotation_locate(const char *path, const struct position *p,
     const struct bk_keyring *keyring, struct location *at);
-/* Return whether an open file contains a position. */
+/* Return whether the open file `fd` is the file in which position `p` was
+ * recorded, judging by its content and size. */
 bool rotation_contains(int fd, const struct position *p,
     const struct bk_keyring *keyring);
 

@@ -47,7 +47,8 @@ void sink_roll(struct sink *k);
  * value is that of bk_writer_add(). */
 int sink_add(struct sink *k, struct bk_bytes payload, int64_t *ledger_id,
     int64_t *entry_id);
-/* Queue the entries that follow, like bk_writer_extend(). */
+/* Queue further entries directly after a successful sink_add(); see
+ * bk_writer_extend(). */
 void sink_extend(struct sink *k, struct bk_payloads *more);
 /* Wait until the pending entries are stored, close the ledger and call cb. This
  * may also be called after the writer has failed. */

@@ -9,7 +9,7 @@
 
 /* The state of one wait. A wait begins when the program starts or the writer
  * fails, and ends when entries can be stored. The caller sets `o` and zeroes
- * the rest. */
+ * the other members. */
 struct waiting {
 	const struct options *o;
 	int64_t since; /* Monotonic time at which the wait began, or 0. */
