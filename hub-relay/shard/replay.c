@@ -225,7 +225,10 @@ apply(struct shard *s, const struct record *r, struct bk_shard_position pos)
 		return (BK_EBADMETA);
 	switch (r->type) {
 	case REC_FORGET:
+		/* The topic may have been deleted while in use, so its number
+		 * must not be reused yet; see delete.c. */
 		shard_forget_topic(s, r->topic);
+		topics_hold(s->topics, r->topic);
 		return (BK_OK);
 	case REC_SUB:
 		return (set_sub(s, r));

@@ -253,8 +253,7 @@ salvage_record(struct shard *s, const struct record *r)
 		forget_stale(s, topics_find(s->topics, r->name));
 		return (start_history(p, r->topic, r->id));
 	case REC_FORGET:
-		forget_stale(s, r->topic);
-		return (BK_ENOENTRY);
+		return (topics_has(s->topics, r->topic) ? BK_OK : BK_ENOENTRY);
 	case REC_MSG:
 		topics_raise_floor(s->topics, r->id);
 		topics_unskip(s->topics, r->topic, r->id);

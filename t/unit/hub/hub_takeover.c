@@ -3,6 +3,7 @@
  * lost or cut off from the bookies, and that subscribers keep their
  * subscriptions.
  */
+#include "hub-relay/shard/shard_impl.h"
 #include "t/lib/fixtures/hub_world.h"
 
 static void
@@ -227,12 +228,40 @@ test_release_while_opening(void)
 	world_end(&w);
 }
 
+static uint32_t
+topic_number(const struct world *w, const char *name)
+{
+	return (topics_find(w->hub.shard->topics, rig_text(name)));
+}
+
+/* If the number were reused, losing the deletion and the creation of the new
+ * topic from the log would give the new topic's messages to the deleted one. */
+static void
+test_deleted_number(void)
+{
+	struct bk_hub_request r = make_request(BK_HUB_PUBLISH, "old", "");
+	struct world w;
+	uint32_t old;
+
+	tap_case("a deleted topic's number is not reused after a takeover");
+	world_begin(&w);
+	(void)publish_to(w.pub, "old", "x");
+	old = topic_number(&w, "old");
+	r.query = BK_QUERY_DELETE;
+	is_int(request_code(w.pub, r), BK_HUB_OK, "the topic is deleted");
+	take_over(&w);
+	ok(publish_to(w.pub, "new", "x") != 0, "another topic is created");
+	ok(topic_number(&w, "new") != old, "it has a different number");
+	world_end(&w);
+}
+
 int
 main(void)
 {
 	test_open_flag();
 	test_previous_subscriber();
 	test_release();
+	test_deleted_number();
 	test_fenced();
 	test_bookies_unreachable(true);
 	test_bookies_unreachable(false);
