@@ -77,28 +77,6 @@ is_replicated(struct shard *s, uint32_t topic)
 	return (true);
 }
 
-/* End a session and tell its subscriber why. Apache's client has no such event,
- * and finds the subscription missing when it reconnects. */
-static void
-end_session(struct shard *s, struct bk_bytes topic, struct sub_session *a)
-{
-	static const char why[] = "the topic has been deleted";
-	struct client *c = session_client(a);
-	struct bk_hub_response notice = {.code = BK_HUB_UNEXPECTED,
-	    .text = bk_text_bytes(why),
-	    .topic = topic,
-	    .subscriber = intern_text(s->hub->names, session_subscriber(a))};
-
-	if (session_is_native(a)) {
-		respond_when_stored(s, c, &notice);
-		notice.code = BK_HUB_NOT_SUBSCRIBED;
-		respond_when_stored(s, c, &notice);
-	} else {
-		client_end(c, why);
-	}
-	deliver_detach(a);
-}
-
 static void
 remove_topic(struct shard *s, uint32_t topic)
 {
@@ -114,7 +92,7 @@ remove_topic(struct shard *s, uint32_t topic)
 	for (uint32_t i = 0; i < nsubs; i++)
 		(void)deliver_find(s->deliver, topic, subs[i].name);
 	while ((a = deliver_next(s->deliver, topic, NULL)) != NULL)
-		end_session(s, topics_name(s->topics, topic), a);
+		end_session(s, topic, a, "the topic has been deleted");
 	s->observer->interest_changed(s->observer_arg, topic, false);
 	s->hub->counters.unsubscribed += nsubs;
 	shard_forget_topic(s, topic);

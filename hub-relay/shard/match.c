@@ -115,19 +115,6 @@ put_pattern(struct shard *s, uint32_t subscriber, struct bk_bytes glob,
 	return (p);
 }
 
-/* End a session, and tell its client that the subscription is gone. */
-static void
-end_session(struct shard *s, uint32_t topic, struct sub_session *a)
-{
-	if (session_is_native(a))
-		respond_when_stored(s, session_client(a),
-		    &(struct bk_hub_response){.code = BK_HUB_NOT_SUBSCRIBED,
-			.topic = topics_name(s->topics, topic),
-			.subscriber =
-			    intern_text(s->hub->names, session_subscriber(a))});
-	deliver_detach(a);
-}
-
 static void
 remove_subscription(struct shard *s, uint32_t topic, uint32_t subscriber)
 {
@@ -135,7 +122,7 @@ remove_subscription(struct shard *s, uint32_t topic, uint32_t subscriber)
 
 	while ((a = deliver_find(s->deliver, topic, subscriber)) != NULL &&
 	    !session_is_transient(a))
-		end_session(s, topic, a);
+		end_session(s, topic, a, NULL);
 	topics_sub_remove(s->topics, topic, subscriber);
 	s->subscriptions--;
 	if (!shard_has_local_subscribers(s, topic))
@@ -353,7 +340,7 @@ match_release(struct shard *s, uint32_t topic)
 	if (!are_sessions_watching(s, topic))
 		return (false);
 	while ((a = deliver_next(s->deliver, topic, NULL)) != NULL)
-		end_session(s, topic, a);
+		end_session(s, topic, a, NULL);
 	/* An evicted session still refers to the topic until its connection
 	 * closes. */
 	if (topics_at(s->topics, topic)->attached != 0)

@@ -118,6 +118,28 @@ start_when_stored(struct shard *s, uint32_t session, uint64_t generation)
 	push(s, NULL, session, START | generation);
 }
 
+void
+end_session(struct shard *s, uint32_t topic, struct sub_session *a,
+    const char *error)
+{
+	struct client *c = session_client(a);
+	struct bk_hub_response notice = {.code = BK_HUB_UNEXPECTED,
+	    .topic = topics_name(s->topics, topic),
+	    .subscriber = intern_text(s->hub->names, session_subscriber(a))};
+
+	if (session_is_native(a)) {
+		if (error != NULL) {
+			notice.text = bk_text_bytes(error);
+			respond_when_stored(s, c, &notice);
+		}
+		notice.code = BK_HUB_NOT_SUBSCRIBED;
+		respond_when_stored(s, c, &notice);
+	} else if (error != NULL) {
+		client_end(c, error);
+	}
+	deliver_detach(a);
+}
+
 static void
 send_frame(struct shard *s, struct client *c, size_t len)
 {

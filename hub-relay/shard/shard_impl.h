@@ -349,6 +349,11 @@ void respond_when_stored(struct shard *s, struct client *c,
 /* Start delivery to a session after all currently queued responses have been
  * sent. */
 void start_when_stored(struct shard *s, uint32_t session, uint64_t generation);
+/* End a subscriber session, and tell its client that the subscription is gone.
+ * Unless `error` is NULL, report that text first. Apache's client has no such
+ * notifications, so an error closes its connection instead. */
+void end_session(struct shard *s, uint32_t topic, struct sub_session *a,
+    const char *error);
 /* Return true if so many responses are queued that backpressure is needed. */
 bool responses_full(const struct shard *s);
 /* Send the queued responses that wait only for records with sequence numbers up
