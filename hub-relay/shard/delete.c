@@ -17,22 +17,69 @@
 #include "hub-relay/persistence/copy_table.h"
 #include "hub-relay/shard/shard_impl.h"
 
+#include <stdlib.h>
+
 /* The shard abandons a deletion if the client does not repeat its request
  * within this time. */
 #define LEASE (2 * BK_SECOND)
 
-static bool
-is_waiting(const struct shard *s)
+/* A topic whose deletion waits until the remote regions have its messages. */
+struct deletion {
+	LIST_ENTRY(deletion) next;
+	uint32_t topic;
+	bool blocking;   /* publishing to the topic is refused */
+	int64_t expires; /* when the shard stops waiting, in monotonic ns */
+	/* The topic's last message id, and the sequence number of the newest log
+	 * record, when the wait began. */
+	uint64_t last, ticket;
+	/* The end of the log once record `ticket` was stored; valid if `stored`
+	 * is true. */
+	struct bk_shard_position end;
+	bool stored;
+};
+
+static void
+deletion_free(struct deletion *d)
 {
-	return (bk_now(s->hub->session->env) < s->deletion.expires);
+	LIST_REMOVE(d, next);
+	free(d);
+}
+
+void
+delete_fini(struct shard *s)
+{
+	struct deletion *d, *next;
+
+	LIST_FOREACH_SAFE(d, &s->deletions, next, next)
+		deletion_free(d);
+}
+
+/* Return a topic's pending deletion, or NULL. Free the expired deletions that
+ * the search passes. */
+static struct deletion *
+deletion_find(struct shard *s, uint32_t topic)
+{
+	struct deletion *d, *next;
+
+	LIST_FOREACH_SAFE(d, &s->deletions, next, next) {
+		if (d->expires <= bk_now(s->hub->session->env))
+			deletion_free(d);
+		else if (d->topic == topic)
+			return (d);
+	}
+	return (NULL);
 }
 
 bool
 delete_refuses(struct shard *s, struct client *c,
     const struct bk_hub_request *r)
 {
-	if (!s->deletion.blocking || !is_waiting(s) ||
-	    topics_find(s->topics, r->topic) != s->deletion.topic)
+	const struct deletion *d;
+
+	if (LIST_EMPTY(&s->deletions))
+		return (false);
+	d = deletion_find(s, topics_find(s->topics, r->topic));
+	if (d == NULL || !d->blocking)
 		return (false);
 	respond_code(s, c, r->txn_id, BK_HUB_DOWN,
 	    "the topic is being deleted");
@@ -40,26 +87,30 @@ delete_refuses(struct shard *s, struct client *c,
 }
 
 static void
-begin_wait(struct shard *s, uint32_t topic, bool blocking)
+begin_wait(struct shard *s, struct deletion *d)
 {
-	s->deletion = (struct deletion){.topic = topic,
-	    .blocking = blocking,
-	    .expires = bk_now(s->hub->session->env) + LEASE,
-	    .last = topics_at(s->topics, topic)->last,
-	    .ticket = log_tickets(s->log)};
+	d->last = topics_at(s->topics, d->topic)->last;
+	d->ticket = log_tickets(s->log);
+	d->stored = false;
 }
 
-/* Begin or continue the wait for the remote regions. Return true once they have
- * all messages that were published to the topic in this region. */
-static bool
-is_replicated(struct shard *s, uint32_t topic)
+/* Begin or continue the wait for the remote regions. Return BK_HUB_OK once they
+ * have all messages that were published to the topic in this region,
+ * BK_HUB_BUSY until then, and BK_HUB_DOWN when out of memory. */
+static enum bk_hub_code
+await_regions(struct shard *s, uint32_t topic)
 {
-	struct deletion *d = &s->deletion;
+	struct deletion *d = deletion_find(s, topic);
 
-	if (!is_waiting(s))
-		begin_wait(s, topic, false);
-	if (d->topic != topic)
-		return (false);
+	if (!remotes_any(s->hub->remotes))
+		return (BK_HUB_OK);
+	if (d == NULL) {
+		if ((d = calloc(1, sizeof(*d))) == NULL)
+			return (BK_HUB_DOWN);
+		LIST_INSERT_HEAD(&s->deletions, d, next);
+		d->topic = topic;
+		begin_wait(s, d);
+	}
 	d->expires = bk_now(s->hub->session->env) + LEASE;
 	if (!d->stored) {
 		d->stored = log_stored(s->log) >= d->ticket;
@@ -68,13 +119,14 @@ is_replicated(struct shard *s, uint32_t topic)
 	if (!d->stored ||
 	    pos_compare(s->observer->retention_floor(s->observer_arg), d->end) <
 		0)
-		return (false);
+		return (BK_HUB_BUSY);
 	if (!d->blocking && d->last != topics_at(s->topics, topic)->last) {
-		begin_wait(s, topic, true);
-		return (false);
+		d->blocking = true;
+		begin_wait(s, d);
+		return (BK_HUB_BUSY);
 	}
-	*d = (struct deletion){.expires = 0};
-	return (true);
+	deletion_free(d);
+	return (BK_HUB_OK);
 }
 
 static void
@@ -104,13 +156,14 @@ void
 delete_topic(struct shard *s, struct client *c, const struct bk_hub_request *r)
 {
 	uint32_t topic = topics_find(s->topics, r->topic);
+	enum bk_hub_code code;
 
 	if (topic == TOPIC_NONE) {
 		respond_code(s, c, r->txn_id, BK_HUB_NO_TOPIC, "no such topic");
 	} else if (s->is_read_only) {
 		client_respond_code(c, r->txn_id, BK_HUB_DOWN, NOT_WRITABLE);
-	} else if (remotes_any(s->hub->remotes) && !is_replicated(s, topic)) {
-		respond_code(s, c, r->txn_id, BK_HUB_BUSY, NULL);
+	} else if ((code = await_regions(s, topic)) != BK_HUB_OK) {
+		respond_code(s, c, r->txn_id, code, NULL);
 	} else {
 		remove_topic(s, topic);
 		if (shard_is_serving(s))

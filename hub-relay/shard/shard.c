@@ -400,6 +400,7 @@ shard_free(struct shard *s)
 	responses_fini(s);
 	positions_fini(s);
 	tries_fini(s);
+	delete_fini(s);
 	replay_fini(s);
 	free_workers(s);
 	free(s->watermarks.first);

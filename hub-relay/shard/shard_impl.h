@@ -208,18 +208,6 @@ struct cleanup {
 	uint64_t stored_bytes; /* bytes stored since the shard opened */
 };
 
-/* A topic whose deletion waits until the remote regions have its messages. */
-struct deletion {
-	uint32_t topic;
-	bool blocking;   /* publishing to the topic is refused */
-	int64_t expires; /* when the shard stops waiting, in monotonic ns */
-	/* The topic's last id and the log's last record when the wait began. */
-	uint64_t last, ticket;
-	/* The end of the log once that record was stored; valid if `stored`. */
-	struct bk_shard_position end;
-	bool stored;
-};
-
 struct shard {
 	struct hub *hub;
 	struct claim *claim;
@@ -269,7 +257,8 @@ struct shard {
 	char error[128]; /* see shard_error() */
 	unsigned ticks;  /* seconds since the shard opened */
 	struct unused_topics unused;
-	struct deletion deletion;
+	/* The topic deletions that are waiting for remote regions. */
+	LIST_HEAD(, deletion) deletions;
 	struct matching matching;
 	struct watermarks watermarks;
 	struct cleanup cleanup;
@@ -451,6 +440,7 @@ void delete_topic(struct shard *s, struct client *c,
 /* Refuse a PUBLISH and return true if its topic is about to be deleted. */
 bool delete_refuses(struct shard *s, struct client *c,
     const struct bk_hub_request *r);
+void delete_fini(struct shard *s);
 
 /* since.c */
 

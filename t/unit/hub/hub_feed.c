@@ -277,6 +277,61 @@ test_size_limit(void)
 	rig_kill(&r);
 }
 
+static int
+request_deletion(struct client *c, const char *topic)
+{
+	return (request_code(c,
+	    (struct bk_hub_request){.op = BK_HUB_PUBLISH,
+		.query = BK_QUERY_DELETE,
+		.topic = rig_text(topic)}));
+}
+
+/* Confirm the log up to the next position that the stream reports. */
+static void
+confirm_next(struct client *c)
+{
+	struct region_msg pos;
+
+	(void)count(c, &pos);
+	send_query(c, 1, BK_QUERY_CONFIRM, &pos);
+}
+
+static void
+test_concurrent_deletions(void)
+{
+	struct rig r = {.hub.remotes = &remotes};
+	struct region_msg who = us(), pos;
+	struct client *here, *c;
+
+	tap_case("deletions in one shard do not wait for each other");
+	is_int(rig_open(&r, cluster, "4"), BK_OK, "a new hub opens the shard");
+	here = rig_connect(&r);
+	c = rig_connect(&r);
+	(void)publish_to(here, "one", "x");
+	(void)publish_to(here, "two", "x");
+	is_int(request_deletion(here, "one"), BK_HUB_BUSY,
+	    "the first deletion waits for the remote region");
+	is_int(request_deletion(here, "two"), BK_HUB_BUSY,
+	    "the second deletion waits for the remote region");
+	(void)publish_to(here, "one", "x");
+	ok(is_followed(c, 1, &who, &pos), "FOLLOW is accepted");
+	want(c, 1, "one", 0, 1);
+	confirm_next(c);
+	is_int(request_deletion(here, "one"), BK_HUB_BUSY,
+	    "the first deletion waits again, as its topic has grown");
+	is_int(publish_to(here, "one", "x"), 0, "that topic refuses messages");
+	is_int(request_deletion(here, "two"), BK_HUB_OK,
+	    "the second deletion completes meanwhile");
+	is_int(publish_to(here, "one", "x"), 0,
+	    "the first topic still refuses messages");
+	rig_advance(&r, 3 * BK_SECOND);
+	ok(publish_to(here, "one", "x") != 0,
+	    "it accepts messages once its deletion is abandoned");
+	rig_close(c);
+	rig_close(here);
+	rig_kill(&r);
+}
+
 /* Confirming a whole ledger normally writes a record, which must wait while
  * disks are full. */
 static void
@@ -337,6 +392,7 @@ main(void)
 	test_interest_limit(&r);
 	test_remote_ahead(&r);
 	rig_kill(&r);
+	test_concurrent_deletions();
 	test_size_limit();
 	test_confirm_on_full_disks();
 	rig_finish(cluster);
