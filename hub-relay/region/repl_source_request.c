@@ -15,7 +15,10 @@
 #define RESTORED \
 	"it was restored, and lacks messages that were sent here: " \
 	"start a hub there with --restored"
-#define TOO_MANY "more topics are wanted than a hub lists for a region (1 GiB)"
+#define TOO_MANY_TOPICS \
+	"too many topics are requested for replication: their names need more than 1 GiB"
+#define TOO_MANY_PATTERNS \
+	"more than 65536 patterns are requested for replication"
 #define MALFORMED "no region speaks like that"
 /* Limit on the patterns that a remote shard may request. It exceeds
  * PATTERNS_MAX because that shard also requests one pattern for each subscribe
@@ -225,16 +228,14 @@ has_messages_up_to(const struct replication *rp, const struct region_item *item)
 				      topics_at(rp->topics, topic)->last));
 }
 
-/* Refuse to replicate to a region whose list of wanted topics needs too much
- * memory. Each hub stores only the topics of its own shards, so adding hubs is
- * a remedy. */
+/* Log that the remote region has exceeded a limit, and end its stream. */
 static void
-refuse_topics(struct repl_source *f)
+refuse_over_limit(struct repl_source *f, const char *why)
 {
 	bk_log_ratelimited(&f->remote->refused, bk_clock_now(), BK_LOG_ERROR,
-	    "region %s: shard %u: " TOO_MANY, f->remote->name,
-	    claim_shard(f->rp->claim));
-	refuse(f, TOO_MANY);
+	    "region %s: shard %u: %s", f->remote->name,
+	    claim_shard(f->rp->claim), why);
+	refuse(f, why);
 }
 
 /* Add or remove a wanted pattern. Return false if the source has ended. */
@@ -255,7 +256,7 @@ apply_pattern(struct repl_source *f, const struct region_item *item)
 	    !pattern_text_valid(item->grant))
 		refuse(f, MALFORMED);
 	else if (f->npatterns++ >= WANTED_PATTERNS_MAX)
-		refuse_topics(f);
+		refuse_over_limit(f, TOO_MANY_PATTERNS);
 	else if (pattern_add(&f->patterns, item->topic, item->grant) == NULL)
 		repl_source_end(f, BK_HUB_DOWN, "the hub is out of memory");
 	else
@@ -287,7 +288,7 @@ handle_interest(struct repl_source *f, const struct region_msg *relay)
 			    "the hub is out of memory");
 			return;
 		} else if (f->remote->interest_bytes > REMOTE_INTEREST_MAX) {
-			refuse_topics(f);
+			refuse_over_limit(f, TOO_MANY_TOPICS);
 			return;
 		}
 	}

@@ -4,6 +4,7 @@
  */
 #include "hub-relay/core/region_wire.h"
 #include "hub-relay/core/remote.h"
+#include "hub-relay/subscriptions/pattern.h"
 #include "t/lib/fixtures/hub_client_ops.h"
 #include "tool/opt/opt.h"
 
@@ -231,6 +232,47 @@ test_interest_limit(struct rig *r)
 	rig_close(c);
 }
 
+/* Send an INTEREST that adds `n` patterns. */
+static void
+want_patterns(struct client *c, uint64_t txn_id, int n, uint64_t number)
+{
+	const struct region_item item = {.topic = rig_text("p*"),
+	    .is_pattern = true};
+	struct bk_buf items = {0};
+
+	while (n-- > 0)
+		if (region_item_put(&item, &items) == -1)
+			abort();
+	send_query(c, txn_id, BK_QUERY_INTEREST,
+	    &(struct region_msg){.number = number,
+		.items = bk_buf_content(&items),
+		.more = true});
+	bk_buf_fini(&items);
+}
+
+static void
+test_pattern_limit(struct rig *r)
+{
+	struct client *c = rig_connect(r);
+	struct region_msg who = us(), pos;
+	struct rig_frame *f;
+
+	tap_case("a region that wants too many patterns is told so");
+	who.epoch = 7;
+	ok(is_followed(c, 1, &who, &pos), "FOLLOW is accepted");
+	for (int i = 0; i < 16; i++)
+		want_patterns(c, 1, PATTERNS_MAX, 1);
+	ok(rig_silent(c), "patterns within the limit are accepted");
+	want_patterns(c, 1, 1, 1);
+	f = rig_next(c);
+	ok(f != NULL && f->r.code == BK_HUB_UNEXPECTED &&
+		memmem(f->r.text.data, f->r.text.len, "65536 patterns", 14) !=
+		    NULL,
+	    "the refusal names the limit on patterns");
+	free(f);
+	rig_close(c);
+}
+
 static void
 test_removed_region(struct rig *r, const struct bk_opt_list *peers)
 {
@@ -390,6 +432,7 @@ main(void)
 	test_time_limit(&r);
 	test_removed_region(&r, &peers);
 	test_interest_limit(&r);
+	test_pattern_limit(&r);
 	test_remote_ahead(&r);
 	rig_kill(&r);
 	test_concurrent_deletions();
