@@ -24,7 +24,7 @@ request_deletion(struct query *a, const char *topic)
 	const bool never = false;
 	enum bk_status status;
 
-	while ((status = list_query(a, NULL, &r)) == BK_EHELD &&
+	while ((status = list_query(a, &r)) == BK_EHELD &&
 	    bk_clock_now() < deadline)
 		(void)bk_loop_run_until(a->hubs->loop, &never,
 		    bk_clock_now() + REPEAT_EVERY);

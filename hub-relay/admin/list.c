@@ -231,12 +231,12 @@ on_response(void *arg, enum bk_status status, const struct bk_hub_response *r)
 }
 
 enum bk_status
-list_query(struct query *a, const char *address, const struct bk_hub_request *r)
+list_query(struct query *a, const struct bk_hub_request *r)
 {
 	enum bk_status status;
 
 	bk_buf_consume(&a->result, bk_buf_len(&a->result));
-	if (bk_hub_send_query(a->hubs->hub, address, r, on_response, a) == -1)
+	if (bk_hub_send_query(a->hubs->hub, NULL, r, on_response, a) == -1)
 		return (BK_ENOMEM);
 	status = bk_await(&a->wait, a->hubs->loop);
 	/* BK_EOUTCOME means that the request may have taken effect. Only a
@@ -261,7 +261,7 @@ list_pages(const struct options *o, struct query *a, enum bk_hub_query query,
 	enum bk_status status;
 
 	do {
-		if ((status = list_query(a, NULL, &r)) == BK_OK)
+		if ((status = list_query(a, &r)) == BK_OK)
 			status = bk_hub_topics_page_decode(bk_buf_content(
 							       &a->result),
 			    &page);
@@ -331,32 +331,48 @@ put_sub(const struct options *o, const struct bk_hub_topic_state *t,
 	    s->connected ? "true" : "false");
 }
 
+enum bk_status
+list_owners(struct query *a, struct bk_hub_owners *owners)
+{
+	const struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
+	    .query = BK_QUERY_OWNERS};
+	enum bk_status status = list_query(a, &r);
+
+	if (status != BK_OK)
+		return (status);
+	return (bk_hub_owners_decode(bk_buf_content(&a->result), owners));
+}
+
+struct bk_bytes
+list_owner_address(const struct bk_hub_owners *owners, uint32_t shard)
+{
+	const uint8_t *at = owners->hubs.data, *end;
+	size_t left = shard < owners->nshards ? owners->hubs.len : 0;
+
+	for (size_t i = 0; left > 0 && (end = memchr(at, '\n', left)) != NULL;
+	     i++) {
+		if (i == bk_be16_get(owners->owners.data + 2 * (size_t)shard))
+			return ((struct bk_bytes){at, (size_t)(end - at)});
+		left -= (size_t)(end + 1 - at);
+		at = end + 1;
+	}
+	return ((struct bk_bytes){NULL, 0});
+}
+
 /* Append the address of a shard's owner as a JSON string, or null if it has
  * none. */
 static void
 put_owner(struct query *a, uint32_t shard, struct bk_buf *out)
 {
-	struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
-	    .query = BK_QUERY_OWNERS};
-	char *hubs = NULL, *line, *rest;
+	struct bk_bytes address = {NULL, 0};
 	struct bk_hub_owners owners;
-	uint16_t i = 0;
 
-	if (list_query(a, NULL, &r) == BK_OK &&
-	    bk_hub_owners_decode(bk_buf_content(&a->result), &owners) ==
-		BK_OK &&
-	    shard < owners.nshards) {
-		i = bk_be16_get(owners.owners.data + 2 * (size_t)shard);
-		hubs = strndup((const char *)owners.hubs.data, owners.hubs.len);
-	}
-	rest = hubs;
-	while ((line = strsep(&rest, "\n")) != NULL && i > 0)
-		i--;
-	if (line == NULL || *line == '\0')
+	if (list_owners(a, &owners) == BK_OK)
+		address = list_owner_address(&owners, shard);
+	if (address.len == 0)
 		(void)bk_buf_printf(out, "null");
 	else
-		(void)bk_json_string(out, bk_text_bytes(line));
-	free(hubs);
+		(void)bk_json_string(out, address);
 }
 
 int
@@ -367,7 +383,7 @@ list_topic_state(struct query *a, const char *topic, bool with_first,
 	    .query = BK_QUERY_TOPIC,
 	    .topic = bk_text_bytes(topic),
 	    .cursor = !with_first};
-	enum bk_status status = list_query(a, NULL, &r);
+	enum bk_status status = list_query(a, &r);
 
 	*t = (struct bk_hub_topic_state){.shard = 0};
 	if (a->code == BK_HUB_NO_TOPIC) {

@@ -28,11 +28,15 @@ int list_topic_state(struct query *a, const char *topic, bool with_first,
 /* Print a table's header line if the output is a table on a terminal. */
 void list_header(const struct options *o, const char *text);
 
-/* Send a request to the hub at address and wait for the response, which stays
- * in a->result until the next query. If address is NULL, the hub is chosen as
- * described at bk_hub_send_query(). */
-enum bk_status list_query(struct query *a, const char *address,
-    const struct bk_hub_request *r);
+/* Send a request and wait for the response, which stays in a->result until the
+ * next query. bk_hub_send_query() describes which hub gets the request. */
+enum bk_status list_query(struct query *a, const struct bk_hub_request *r);
+/* Ask any hub which hub owns each shard. The fields of `owners` point into
+ * a->result. */
+enum bk_status list_owners(struct query *a, struct bk_hub_owners *owners);
+/* Return the address of a shard's owner, or no bytes if it has no owner. */
+struct bk_bytes list_owner_address(const struct bk_hub_owners *owners,
+    uint32_t shard);
 /* Write the buffer `out` to standard output, and empty the buffer. */
 void list_print(struct bk_buf *out);
 

@@ -2,7 +2,8 @@
  * list_regions.c - lists the replication status of remote regions.
  *
  * Each hub reports only on its own shards, so the reports of all hubs are added
- * up.
+ * up. A failed hub stays in the list of hubs until its metadata session expires,
+ * so the command waits for a slow hub only while that hub owns a shard.
  */
 #include "hub-relay/admin/list_impl.h"
 
@@ -17,6 +18,9 @@
 #include <string.h>
 #include <sysexits.h>
 
+/* How long to wait for a hub before checking whether it still owns a shard. */
+#define CHECK_EVERY BK_SECOND
+
 /* The status of one remote region, summed over the hubs queried so far. */
 struct region_total {
 	/* The summed counters. all.name and all.state are unused; the fields
@@ -29,6 +33,14 @@ struct region_total {
 struct region_totals {
 	struct region_total of[REMOTES_MAX];
 	size_t n;
+};
+
+/* The query to one hub. */
+struct report {
+	struct region_totals *totals;
+	const char *address;
+	enum bk_status status; /* valid if `done` is true */
+	bool done;
 };
 
 static struct region_total *
@@ -63,46 +75,104 @@ add(struct region_total *to, const struct region_status *s)
 		    (int)s->state.len, (const char *)s->state.data);
 }
 
+static void
+on_report(void *arg, enum bk_status status, const struct bk_hub_response *r)
+{
+	struct report *report = arg;
+	struct region_status state;
+	struct region_total *to;
+	struct bk_cursor all;
+
+	report->done = true;
+	report->status = status == BK_EOUTCOME ? BK_EUNREACHABLE : status;
+	if (status != BK_OK)
+		return;
+	bk_cursor_init(&all, r->result.data, r->result.len);
+	while (region_status_next(&all, &state))
+		if ((to = find(report->totals, state.name)) != NULL)
+			add(to, &state);
+}
+
+static bool
+owns_shard(const struct bk_hub_owners *owners, const char *address)
+{
+	for (uint32_t i = 0; i < owners->nshards; i++)
+		if (bk_bytes_equal(list_owner_address(owners, i),
+			bk_text_bytes(address)))
+			return (true);
+	return (false);
+}
+
+/* Wait until a hub has responded or no longer owns a shard. */
 static enum bk_status
-query_hub(struct query *a, const char *address, struct region_totals *totals)
+await_report(struct query *a, const struct report *report)
+{
+	struct bk_hub_owners owners;
+	enum bk_status status;
+
+	while (!bk_loop_run_until(a->hubs->loop, &report->done,
+	    bk_clock_now() + CHECK_EVERY))
+		if ((status = list_owners(a, &owners)) != BK_OK ||
+		    !owns_shard(&owners, report->address))
+			return (status);
+	return (report->status);
+}
+
+static bool
+is_queried(const struct report *reports, size_t n, const char *address)
+{
+	for (size_t i = 0; i < n; i++)
+		if (strcmp(reports[i].address, address) == 0)
+			return (true);
+	return (false);
+}
+
+/* Query the addresses on the lines of `hubs`, and wait for the responses. Query
+ * each address once, because a restarted hub may be listed twice. */
+static enum bk_status
+collect_reports(struct query *a, char *hubs, struct report *reports,
+    struct region_totals *totals)
 {
 	const struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
 	    .query = BK_QUERY_REGIONS};
-	enum bk_status status = list_query(a, address, &r);
-	struct region_status state;
-	struct bk_bytes result = bk_buf_content(&a->result);
-	struct bk_cursor all;
-	struct region_total *to;
+	enum bk_status status = BK_OK;
+	const char *line;
+	size_t n = 0;
 
-	bk_cursor_init(&all, result.data, result.len);
-	while (status == BK_OK && region_status_next(&all, &state))
-		if ((to = find(totals, state.name)) != NULL)
-			add(to, &state);
+	while ((line = strsep(&hubs, "\n")) != NULL) {
+		if (*line == '\0' || is_queried(reports, n, line))
+			continue;
+		reports[n] = (struct report){.totals = totals, .address = line};
+		if (bk_hub_send_query(a->hubs->hub, line, &r, on_report,
+			&reports[n++]) == -1)
+			return (BK_ENOMEM);
+	}
+	for (size_t i = 0; i < n && status == BK_OK; i++)
+		status = await_report(a, &reports[i]);
 	return (status);
 }
 
-/* Add up the reports of all hubs. Return the exit status. */
+/* Add up the reports of all hubs. Return the exit status. The event loop must
+ * not run afterwards, because the queries to failed hubs are still pending. */
 static int
 query_hubs(const struct options *o, struct query *a,
     struct region_totals *totals)
 {
-	const struct bk_hub_request r = {.op = BK_HUB_PUBLISH,
-	    .query = BK_QUERY_OWNERS};
 	struct bk_hub_owners owners;
-	enum bk_status status = list_query(a, NULL, &r);
-	char *hubs, *line, *rest;
+	enum bk_status status = list_owners(a, &owners);
+	struct report *reports;
+	char *hubs;
 
-	if (status == BK_OK)
-		status =
-		    bk_hub_owners_decode(bk_buf_content(&a->result), &owners);
 	if (status != BK_OK)
 		return (
 		    bk_session_fail(status, "cannot read the list of hubs"));
 	hubs = strndup((const char *)owners.hubs.data, owners.hubs.len);
-	for (rest = hubs;
-	     status == BK_OK && (line = strsep(&rest, "\n")) != NULL;)
-		if (*line != '\0')
-			status = query_hub(a, line, totals);
+	/* Each address takes at least two bytes, including its newline. */
+	reports = calloc(owners.hubs.len / 2 + 1, sizeof(*reports));
+	status = hubs != NULL && reports != NULL ?
+	    collect_reports(a, hubs, reports, totals) :
+	    BK_ENOMEM;
+	free(reports);
 	free(hubs);
 	return (status == BK_OK ?
 		EX_OK :

@@ -1,0 +1,57 @@
+#!/usr/bin/env bats
+# hub-relay --list regions while a hub of the region has failed.
+# stores: local zk
+# limit: 240 s
+# shellcheck disable=SC2154 # variables of regions.bash
+
+load ../../lib/shell/common
+load ../../lib/shell/hubs
+load ../../lib/shell/regions
+
+start_ams_hub() { start_region_hub ams "$1" --peer "fra=$fra"; }
+
+# listed_shards: prints how many shards of ams the list counts.
+listed_shards() {
+	in_region ams hub-relay --list regions -J >listed && jq .shards listed
+}
+
+counts_all_shards() { [ "$(listed_shards)" -ge 16 ]; }
+
+both_own_shards() {
+	[ "$(in_region ams hub-relay --list hubs | cut -f 5 | grep -cvx 0)" -eq 2 ]
+}
+
+two_hubs() {
+	two_regions
+	start_ams_hub h1
+	start_ams_hub h2
+	wait_until 60 both_own_shards
+	wait_until 60 counts_all_shards
+}
+
+@test "--list regions skips a hub that was killed" {
+	two_hubs
+	stop ams-h2 KILL
+	[ "$(listed_shards)" -le 16 ]
+	wait_until 60 counts_all_shards
+}
+
+# ZooKeeper lists the killed hub until its session expires.
+# bats test_tags=store:zk
+@test "--list regions counts a hub once after a restart on the same address" {
+	two_regions
+	start_ams_hub h1
+	stop ams-h1 KILL
+	start_ams_hub h1
+	wait_until 60 counts_all_shards
+	[ "$(jq .shards listed)" -eq 16 ]
+}
+
+# bats test_tags=slow,store:local
+@test "--list regions skips a hub that hangs" {
+	two_hubs
+	suspend_process ams-h2
+	locate_hub ams h1
+	[ "$(HUB=$address listed_shards)" -le 16 ]
+	stop ams-h2 KILL
+}
