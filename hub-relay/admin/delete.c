@@ -10,8 +10,8 @@
 
 #define REPEAT_EVERY (100 * BK_MS)
 /* How long to wait for remote regions to confirm the topic's messages. The hub
- * may refuse publishes meanwhile, so this is well below a publisher's
- * timeout. */
+ * may refuse to publish to the topic during the wait. This limit is well below
+ * a publisher's timeout, so that publishers retry instead of failing. */
 #define REGIONS_TIMEOUT (20 * BK_SECOND)
 
 static enum bk_status
@@ -28,8 +28,9 @@ request_deletion(struct query *a, const char *topic)
 	    bk_clock_now() < deadline)
 		(void)bk_loop_run_until(a->hubs->loop, &never,
 		    bk_clock_now() + REPEAT_EVERY);
-	/* The caller has just seen the topic. If it is missing now, the request
-	 * may have been resent after its first copy succeeded. */
+	/* Treat a missing topic as deleted. The caller has just seen the topic,
+	 * so the client probably resent the request after its first attempt had
+	 * succeeded. */
 	return (status == BK_ENOENTRY ? BK_OK : status);
 }
 

@@ -239,16 +239,17 @@ list_query(struct query *a, const struct bk_hub_request *r)
 	if (bk_hub_send_query(a->hubs->hub, NULL, r, on_response, a) == -1)
 		return (BK_ENOMEM);
 	status = bk_await(&a->wait, a->hubs->loop);
-	/* BK_EOUTCOME means that the request may have taken effect. Only a
-	 * deletion changes anything, so for other queries report an unreachable
-	 * hub. */
+	/* BK_EOUTCOME means that no response arrived, although the request may
+	 * have taken effect. That doubt matters only for a deletion. The other
+	 * queries change nothing, so report them as BK_EUNREACHABLE. */
 	if (status == BK_EOUTCOME && r->query != BK_QUERY_DELETE)
 		return (BK_EUNREACHABLE);
 	return (status);
 }
 
-/* Print the pages of all shards. put_page() formats the content of one page,
- * and returns false if it is malformed. Return the exit status. */
+/* Fetch a list from every shard, one page at a time, and print it. put_page()
+ * formats the content of one page, and returns false if it is malformed. Return
+ * the exit status. */
 static int
 list_pages(const struct options *o, struct query *a, enum bk_hub_query query,
     bool (

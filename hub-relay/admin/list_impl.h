@@ -21,8 +21,8 @@ struct query {
 int list_with_hubs(const struct options *o,
     int (*fn)(const struct options *o, struct query *a));
 /* Fetch a topic's state into `t`, whose fields then point into a->result.
- * t->first is valid only if `with_first` is true. Return EX_OK, or the exit
- * status after logging the error. */
+ * t->first, the oldest retained message id, is valid only if `with_first` is
+ * true. Return EX_OK, or the exit status after logging the error. */
 int list_topic_state(struct query *a, const char *topic, bool with_first,
     struct bk_hub_topic_state *t);
 /* Print a table's header line if the output is a table on a terminal. */
@@ -34,7 +34,8 @@ enum bk_status list_query(struct query *a, const struct bk_hub_request *r);
 /* Ask any hub which hub owns each shard. The fields of `owners` point into
  * a->result. */
 enum bk_status list_owners(struct query *a, struct bk_hub_owners *owners);
-/* Return the address of a shard's owner, or no bytes if it has no owner. */
+/* Return the address of a shard's owner, or an empty string if the shard has no
+ * owner. */
 struct bk_bytes list_owner_address(const struct bk_hub_owners *owners,
     uint32_t shard);
 /* Write the buffer `out` to standard output, and empty the buffer. */
@@ -43,13 +44,14 @@ void list_print(struct bk_buf *out);
 /* Print the replication status of each remote region. Return the exit
  * status. */
 int list_regions(const struct options *o, struct query *a);
-/* Append a line for each subscription on a page. Return false if the page is
- * malformed. */
+/* Format each subscription in `rows`, one page of a hub's response, as a line
+ * in `out`. Return false if the page is malformed. */
 bool list_put_subscriptions(const struct options *o, struct bk_cursor *rows,
     struct bk_buf *out);
 /* Print the retention policy of o->topic. Return the exit status. */
 int list_retention(const struct options *o, struct query *a);
-/* Append a comma and the JSON member "retention". */
+/* Append a comma and the JSON member "retention", which describes the retention
+ * policy `k`, to `out`. */
 void list_put_retention(struct bk_buf *out, const struct bk_hub_retention *k);
 
 #endif

@@ -152,8 +152,9 @@ collect_reports(struct query *a, char *hubs, struct report *reports,
 	return (status);
 }
 
-/* Add up the reports of all hubs. Return the exit status. The event loop must
- * not run afterwards, because the queries to failed hubs are still pending. */
+/* Add up the reports of all hubs. Return the exit status. The caller must not
+ * run the event loop afterwards: a query to a failed hub may still be pending,
+ * and its callback would use freed memory. */
 static int
 query_hubs(const struct options *o, struct query *a,
     struct region_totals *totals)
@@ -167,7 +168,8 @@ query_hubs(const struct options *o, struct query *a,
 		return (
 		    bk_session_fail(status, "cannot read the list of hubs"));
 	hubs = strndup((const char *)owners.hubs.data, owners.hubs.len);
-	/* Each address takes at least two bytes, including its newline. */
+	/* Allocate one report per hub. Each address takes at least two bytes,
+	 * including its newline, which bounds the number of hubs. */
 	reports = calloc(owners.hubs.len / 2 + 1, sizeof(*reports));
 	status = hubs != NULL && reports != NULL ?
 	    collect_reports(a, hubs, reports, totals) :

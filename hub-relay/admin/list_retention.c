@@ -11,14 +11,16 @@ struct unit {
 	const char *name;
 };
 
-/* Each list starts with the largest unit and ends with the size 1. */
+/* The units for printing limits. put_limit() requires that each array starts
+ * with the largest unit and ends with a unit of size 1. */
 static const struct unit ages[] = {{86400000, "d"}, {3600000, "h"},
     {60000, "m"}, {1000, "s"}, {1, "ms"}};
 static const struct unit sizes[] = {{1 << 30, "G"}, {1 << 20, "M"},
     {1 << 10, "k"}, {1, "B"}};
 static const struct unit counts[] = {{1, ""}};
 
-/* Append a nonzero limit, in the largest unit that divides it evenly. */
+/* Append a limit in the largest unit that divides it evenly. Append nothing if
+ * the limit is 0, which means unset. */
 static void
 put_limit(struct bk_buf *out, int64_t limit, const struct unit *unit)
 {

@@ -1,9 +1,10 @@
 /*
  * wipe.c - deletes a region with all of its shards and ledgers.
  *
- * The region's own node is deleted last, so an interrupted wipe can be run
- * again. The next hub creates a new region, which may have a different name and
- * number of shards. A wipe is refused while any hub is running.
+ * The region's node in the metadata store is deleted last, so an interrupted
+ * wipe can be run again. The next hub creates a new region, which may have a
+ * different name and number of shards. A wipe is refused while any hub is
+ * running.
  */
 #include "hub-relay/admin/wipe.h"
 
@@ -18,8 +19,8 @@
 #include <stdio.h>
 #include <sysexits.h>
 
-/* Return EX_OK if no hub is registered, or the exit status after logging why
- * not. */
+/* Return EX_OK if no hub is registered. If a hub is registered or the check
+ * fails, log an error and return the exit status. */
 static int
 check_no_hubs(struct bk_session *s)
 {
