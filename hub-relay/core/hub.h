@@ -40,13 +40,14 @@ struct hub_latency { /* latency histograms, in ns */
 struct hub {
 	/* Event loop, metadata store and bookie client. */
 	struct bk_session *session;
-	/* A client that can write to read-only bookies, or NULL. It writes only
-	 * the snapshots and copies that let the hub free more space. */
+	/* A ledger client that can write to read-only bookies, or NULL. When
+	 * disks are full, it writes the snapshots and the copies of needed
+	 * entries that let the hub delete old ledgers. */
 	struct bk_client *reserve;
-	/* A client that adds read-only bookies to an ensemble if too few are
-	 * writable, or NULL. It lets a shard roll over while one of its bookies
-	 * is full. The old ledger can then be deleted, which frees space on
-	 * that bookie. */
+	/* A ledger client that adds read-only bookies to an ensemble if too few
+	 * are writable, or NULL. It lets a shard start a new ledger while one
+	 * of its bookies is full. The old ledger can then be deleted, which
+	 * frees space on that bookie. */
 	struct bk_client *degraded;
 	struct bk_region region;
 	struct bk_trust *trust; /* known peers and their keys */
@@ -61,13 +62,15 @@ struct hub {
 	const struct shard_observer *observer;
 	/* Ledger rollover size in bytes; 0 means LOG_LEDGER_SIZE. */
 	size_t ledger_size;
-	/* Default limit on a subscriber's unconsumed messages; 0 means no
-	 * limit. */
+	/* Default limit on the messages that a subscriber has been sent but has
+	 * not consumed; 0 means no limit. */
 	uint32_t default_window;
 	/* A large amount of memory was freed, and the heap should be
 	 * trimmed. */
 	bool trim_due;
-	size_t catchups; /* number of struct catchup in all shards */
+	/* Number of log readers (struct catchup) that serve lagging
+	 * subscribers, in all shards. */
+	size_t catchups;
 	struct hub_counters counters;
 	struct hub_latency latency;
 };

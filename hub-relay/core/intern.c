@@ -1,14 +1,16 @@
 /*
- * intern.c - stores interned strings in cells that never move.
+ * intern.c - stores each interned string in a small block of memory, called a
+ * cell, that never moves.
  *
  * A string's number is the offset of its cell in units of 4 bytes. A short
  * string therefore costs its length, about 4 more bytes, and one hash table
  * slot.
  *
  * A cell holds a u8 reference count, a u8 length and the text. If the count
- * exceeds 254, multiples of CARRY move to an overflow table. A text longer than
- * 254 bytes is allocated separately, and the cell holds its address. Free cells
- * are kept in one list per size, linked through their first bytes.
+ * would exceed 254, CARRY references move to an overflow hash table. A text
+ * longer than 254 bytes is allocated separately, and the cell holds its
+ * address. Free cells are kept in one list per size, linked through their first
+ * bytes.
  */
 #include "hub-relay/core/intern.h"
 
@@ -179,7 +181,7 @@ add_chunk(struct intern_table *n)
 	return (0);
 }
 
-/* Allocate storage for one string, `nunits` times 4 bytes. Return the string's
+/* Allocate `nunits` * 4 bytes of storage for one string. Return the string's
  * number, or 0 when out of memory. */
 static uint32_t
 alloc_cell(struct intern_table *n, uint32_t nunits)

@@ -68,8 +68,8 @@ parse_operands(struct options *o, char **operands, int n)
 }
 
 /* Parse the options into `o`, which already holds the defaults. `again` is true
- * for a reload. The tables are static because later usage errors refer to
- * them. */
+ * for a reload. The option tables are static, because the option parser keeps
+ * pointers to them for reporting later usage errors. */
 static int
 parse(struct options *o, bool again)
 {

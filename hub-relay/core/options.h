@@ -22,7 +22,8 @@ struct options {
 	/* Bytes per shard to keep for a lagging remote region; 0 means no
 	 * limit. */
 	int64_t peer_keep_size;
-	int64_t shards;      /* shards of a new region; 0 means the default */
+	/* Number of shards for a new region; 0 means the default. */
+	int64_t shards;
 	int64_t memory;      /* cache size in bytes */
 	int64_t ledger_size; /* in bytes; 0 means the default */
 	int64_t ensemble, write_quorum, ack_quorum; /* 0 means the default */

@@ -92,8 +92,9 @@ set_bytes_field(struct region_msg *r, uint32_t number, struct bk_bytes bytes)
 	}
 }
 
-/* Decode the fields of a message that precede its items. The items come last,
- * and are left encoded for region_item_next(). */
+/* Decode a replication message, except for the list of items (topics or
+ * published messages) at its end. The caller decodes that list with
+ * region_item_next(). */
 enum bk_status
 region_msg_decode(struct bk_bytes bytes, struct region_msg *r)
 {

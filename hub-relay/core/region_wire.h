@@ -9,9 +9,9 @@
  *   stream starts. Stream frames then use the same transaction id. They carry
  *   messages in log order, and the position up to which the stream is complete.
  * - INTEREST adds and removes topics that the sink wants. These requests are
- *   numbered, and the stream starts once the first is complete. Each later one
- *   gives a position, and the source first sends what it skipped after that
- *   position.
+ *   numbered. The stream starts once the first list of topics is complete. Each
+ *   later INTEREST includes a log position, and the source first sends the
+ *   added topics' messages from after that position.
  * - CONFIRM reports that the sink has stored everything up to a position.
  *
  * INTEREST and CONFIRM have no response. Every message is a struct region_msg,
@@ -28,27 +28,34 @@ struct region_msg {
 	/* Name of the sender's region. It is set in OWNERS and FOLLOW requests,
 	 * and in the response to FOLLOW. */
 	struct bk_bytes region;
-	struct bk_bytes instance; /* the region's instance id, 32 hex digits */
-	struct bk_bytes key; /* FOLLOW: the key that hashes topics to shards */
+	/* The sending region's instance id: 32 hex digits that change when the
+	 * region is restored from a backup. */
+	struct bk_bytes instance;
+	/* In a FOLLOW request: the key that hashes topics to shards. */
+	struct bk_bytes key;
 	uint32_t nshards;
-	/* FOLLOW: the epoch in which the requesting hub owns its shard. */
+	/* In a FOLLOW request: the epoch of the requester's shard, a number
+	 * that grows whenever a hub acquires that shard. */
 	uint64_t epoch;
 	/* In a FOLLOW request: the instance id of the source region, as last
 	 * seen by the requester. The id changes when that region is restored
 	 * from a backup. */
 	struct bk_bytes source;
-	/* A position in the source's log. Ledger 0 means no position. */
+	/* A position in the log that is being replicated. Ledger 0 means no
+	 * position. */
 	uint32_t ledger, entry;
-	/* The epoch and owner of the shard in the sending region, or 0 if
-	 * unknown. The response to a FOLLOW request reports the current values.
-	 * The requester saves them and includes them in its next FOLLOW
-	 * request. */
+	/* The ownership epoch and the owning hub of the shard that is being
+	 * replicated, or 0 if unknown. The response to a FOLLOW request reports
+	 * the current values. The requester repeats them in its next FOLLOW
+	 * request, so that a restore from a backup can be detected. */
 	uint64_t term, owner;
-	/* In the response to FOLLOW: the source's feature level. From level 1 on,
-	 * an INTEREST may contain patterns. */
+	/* In the response to FOLLOW: the responding hub's level of protocol
+	 * extensions. From level 1 on, that hub accepts patterns in INTEREST
+	 * requests. */
 	uint32_t features;
 	/* In an INTEREST request: its sequence number. In a stream frame: the
-	 * number of the last INTEREST that the source has applied. */
+	 * number of the last INTEREST request that the frame's sender has
+	 * applied. */
 	uint64_t number;
 	/* In an INTEREST request: the topic list continues in the next request.
 	 * In a response: messages may be missing from the stream at this
@@ -66,9 +73,10 @@ struct region_item {
 	 * has stored, identified by its id in the source region. */
 	uint64_t last;
 	bool removed; /* in an INTEREST: stop sending this topic */
-	/* In an INTEREST: the item is a pattern, whose glob is in `topic` and
-	 * whose grant is in `grant`; see pattern.h. A pattern that is added
-	 * twice must be removed twice. */
+	/* In an INTEREST request: the item is a pattern instead of a topic.
+	 * `topic` then holds the subscriber's glob, and `grant` the glob of the
+	 * topics that the subscriber may read; see pattern.h. A pattern that is
+	 * added twice must be removed twice. */
 	bool is_pattern;
 	struct bk_bytes grant;
 };
@@ -77,8 +85,8 @@ struct region_item {
 int region_item_put(const struct region_item *item, struct bk_buf *items);
 bool region_item_next(struct bk_cursor *items, struct region_item *item);
 
-/* The status of one remote region. BK_QUERY_REGIONS returns a sequence of
- * these. */
+/* The status of one remote region. The response to BK_QUERY_REGIONS has one
+ * such record for each remote region. */
 struct region_status {
 	struct bk_bytes name;
 	struct bk_bytes state; /* "up", or a description of the problem */

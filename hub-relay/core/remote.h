@@ -16,8 +16,9 @@ struct bk_opt_list;
 
 #define REMOTES_MAX 32
 
-/* Limit on the memory that a hub uses for the list of topics that one remote
- * region wants. Each topic counts as the length of its name plus 48 bytes. */
+/* Limit on the bytes of memory that a hub uses for the list of topics that one
+ * remote region has requested for replication. Each topic counts as the length
+ * of its name plus 48 bytes. */
 #define REMOTE_INTEREST_MAX ((size_t)1 << 30)
 
 struct remote {
@@ -32,7 +33,8 @@ struct remote {
 	/* Upper bound on the messages that were never sent to the region
 	 * because it lagged by more than --peer-keep or --peer-keep-size. */
 	uint64_t lost;
-	/* Memory used for the list of topics that the region wants. */
+	/* Bytes of memory used for the list of topics that the region has
+	 * requested for replication. */
 	size_t interest_bytes;
 	struct bk_log_ratelimit refused, no_patterns;
 };

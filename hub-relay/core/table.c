@@ -8,8 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Each slot has a tag byte. The tag is FREE, DELETED or, from TAG_MIN up, a
- * byte of the hash of the slot's string. */
+/* Each slot has a tag byte. An unused slot has the tag FREE or DELETED. A used
+ * slot's tag is derived from the hash of its string, and is at least
+ * TAG_MIN. */
 enum { FREE, DELETED, TAG_MIN };
 
 #define SLOTS_MIN 8

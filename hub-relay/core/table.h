@@ -37,8 +37,8 @@ struct table {
 	const void *owner;
 };
 
-/* Return 0, or -1 when out of memory, in which case there is nothing to
- * free. */
+/* Initialize an empty table with `nparts` separately resized parts. Return 0,
+ * or -1 when out of memory, in which case there is nothing to free. */
 int table_init(struct table *t, uint32_t nparts, const uint8_t key[16],
     table_text_fn *text, const void *owner);
 void table_fini(struct table *t);
