@@ -1,9 +1,9 @@
 /*
- * bookie_probe.c - probes the bookies with a force request for a nonexistent
- * ledger.
+ * bookie_probe.c - probes the bookies with a request to sync a nonexistent
+ * ledger to disk (BookKeeper's force request).
  *
- * The request costs a bookie nothing, and only a client that may add entries
- * passes its access check.
+ * The request causes no disk I/O. A bookie permits it only for clients that may
+ * add entries, so the response shows whether the hub may write.
  */
 #include "hub-relay/daemon/bookie_probe.h"
 

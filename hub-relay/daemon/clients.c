@@ -1,13 +1,14 @@
 /*
  * clients.c - sets up the ledger clients with which a hub frees space while
- * bookies are read-only. They differ from the session's client in the bookies
- * that they treat as writable; see struct hub.
+ * bookies are read-only. Unlike the hub's normal ledger client, these clients
+ * may write to read-only bookies; see struct hub.
  */
 #include "hub-relay/daemon/relay_impl.h"
 
 /* Store the ids of the writable bookies in `ids`, and return the number of ids
  * stored. If there are too few for an ensemble, add read-only bookies to make
- * up the difference, provided that at most `limit` are needed. */
+ * up the difference, provided that at most `limit` read-only bookies are
+ * needed. */
 static size_t
 list_bookies(const struct bk_session *s, const char **ids, size_t max,
     int limit)
@@ -26,8 +27,9 @@ list_bookies(const struct bk_session *s, const char **ids, size_t max,
 	return (n);
 }
 
-/* List the bookies for hub.degraded. Allow only so many read-only bookies that
- * each entry can still be acknowledged by an ack quorum of writable ones. */
+/* List the bookies that the ledger client hub.degraded may use. Include
+ * read-only bookies if necessary, but only as long as the writable bookies can
+ * still form an ack quorum for each entry. */
 static size_t
 list_for_degraded(void *arg, const char **ids, size_t max)
 {

@@ -93,9 +93,9 @@ reclaim_before_exit(struct relay *r)
 	    bk_clock_now() - r->reclaim_since > RECLAIM_LIMIT);
 }
 
-/* Shut down if no client has been connected for the --idle-exit time.
- * Connections in the listen backlog are accepted first, and prevent the
- * shutdown. */
+/* Shut down if no client has been connected for the --idle-exit time. First
+ * accept any connections in the listen backlog, because such a connection
+ * cancels the shutdown. */
 void
 relay_check_idle(void *arg)
 {
@@ -147,7 +147,8 @@ on_ready(void *arg)
 		r->exit_status = EX_OSERR;
 		stop(r);
 	}
-	/* The time spent starting does not count as idle time. */
+	/* Restart the idle period of --idle-exit, so that the time spent
+	 * starting does not count. */
 	server_conns(r->server)->active = bk_clock_now();
 	relay_check_idle(r);
 }
@@ -207,9 +208,9 @@ on_failed(void *arg, enum bk_status status)
 /*
  * Return why the hub is not ready, for GET /ready, or NULL if it is ready.
  *
- * Do not reword the texts here or in ownership_problem(), because scripts may
- * compare them. The same applies to the texts in region/ and network/request.c
- * that --list regions prints.
+ * Scripts may compare these reasons, so do not reword them here or in
+ * ownership_problem(). For the same reason, do not reword the link states that
+ * --list regions prints, which come from region/ and network/request.c.
  */
 static const char *
 not_ready_reason(void *arg)
@@ -301,8 +302,8 @@ relay_signal(void *arg, int signo)
 		drain(r);
 		break;
 	default:
-		/* A second signal exits at once, with the same effect on the
-		 * shards as a crash. */
+		/* If the hub is already shutting down, exit at once. The other
+		 * hubs then take over its shards as they do after a crash. */
 		if (r->is_stopping)
 			_exit(EX_OK);
 		bk_log(BK_LOG_INFO, "received signal %d; shutting down", signo);

@@ -42,9 +42,9 @@ struct relay {
 /* Start the hub (start.c). Return 0, or the exit status after logging the
  * error. */
 int relay_start(struct relay *r);
-/* Set the ensemble and quorum sizes of the session's client from the options,
- * with the session's defaults for the rest. Return 0, or the exit status after
- * logging the error. */
+/* Set the ensemble and quorum sizes of the session's ledger client from the
+ * options. A size that no option sets gets the session's default. Return 0, or
+ * the exit status after logging the error. */
 int relay_quorum(const struct options *o, struct bk_session *s);
 /* Return the connection limit that --max-connections and the descriptor limit
  * allow. */
@@ -55,11 +55,12 @@ size_t relay_connections(const struct options *o);
 int relay_set_remotes(struct relay *r, const struct options *o);
 
 /* clients.c */
-/* Derive hub.reserve and hub.degraded from the session's client, whose quorum
- * sizes must be set. */
+/* Create hub.reserve and hub.degraded, the ledger clients that may write to
+ * read-only bookies. They are copies of the session's ledger client, so its
+ * quorum sizes must be set first. */
 void relay_derive_clients(struct relay *r);
-/* Tell the writers of hub.reserve and hub.degraded that the bookie registry has
- * changed. */
+/* Notify the ledger writers that use the clients hub.reserve and hub.degraded
+ * that the list of registered bookies has changed. */
 void relay_bookies_changed(void *arg);
 
 /* relay.c */
