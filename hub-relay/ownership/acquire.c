@@ -2,8 +2,9 @@
  * acquire.c - acquires and releases shards.
  *
  * To acquire a shard, the hub checks that the old owner is really gone, reads
- * the shard's node, claims it (claim.h) and opens the shard. If any step fails,
- * the node is read again, and slot_decide() retries with exponential backoff.
+ * the shard's metadata node, writes its own id there as the owner (claim.h) and
+ * opens the shard. If any step fails, the node is read again, and slot_decide()
+ * retries with exponential backoff.
  */
 #include "base/log.h"
 #include "hub-relay/ownership/ownership_impl.h"
@@ -19,7 +20,8 @@
 #define AFTER_LOSS (30 * BK_SECOND)
 #define ERROR_LIFETIME (30 * BK_SECOND)
 
-/* End an attempt to acquire a shard, and read its node again. */
+/* Abandon an attempt to acquire a shard, and read the shard's metadata node
+ * again. */
 static void
 abort_acquire(struct slot *s)
 {
@@ -89,7 +91,7 @@ on_opened(void *arg, enum bk_status status)
 	slot_mark_checked(s);
 	o->events.settled(o->arg, slot_number(s));
 	/* At most TAKING_MAX shards are acquired at a time. This acquisition
-	 * has finished, so another shard may now start. */
+	 * has finished, so the hub may start acquiring another shard. */
 	ownership_decide_all(o);
 }
 
@@ -273,8 +275,8 @@ slot_release(struct slot *s)
 	shard_release(s->shard, on_released, s);
 }
 
-/* Stop serving a shard that another hub has taken. The shard's next write would
- * reveal the loss too, but stopping now redirects clients sooner. */
+/* Stop serving a shard that another hub has taken. The shard would also stop
+ * when its next log write failed, but stopping now redirects clients sooner. */
 void
 slot_lose(struct slot *s)
 {

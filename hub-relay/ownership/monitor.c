@@ -2,8 +2,8 @@
  * monitor.c - checks once a second whether the hub can reach the metadata store
  * and other hubs, and whether bookies accept the writes of its shards.
  *
- * The probe of the metadata store also watches for a request to reclaim space;
- * see bk_hub_request_path().
+ * The check of the metadata store also looks for the node with which "bk-ledger
+ * compact" asks this hub to free log space; see bk_hub_request_path().
  */
 #include "base/log.h"
 #include "hub-relay/ownership/ownership_impl.h"
@@ -49,13 +49,14 @@ on_request_removed(void *arg, enum bk_status status,
     const struct bk_meta_reply *reply)
 {
 	(void)reply;
-	/* Ignore a failure to delete the request's node, because the next probe
-	 * finds the request again. */
+	/* Ignore a failure to delete the metadata node that asked this hub to
+	 * free log space. The next periodic check finds the node again and
+	 * retries. */
 	(void)ownership_end_call(arg, status);
 }
 
-/* Start serving a request to reclaim space, or delete its node once the work is
- * done. */
+/* Handle the metadata node that asks this hub to free log space. Start freeing
+ * space, or delete the node once that work is done. */
 static void
 serve_request(struct ownership *o)
 {
@@ -183,8 +184,9 @@ check_writable(struct ownership *o)
 }
 
 /* If a shard's writes have stalled for a long time, give the shard up, but only
- * if another hub offers to take shards. Hubs withdraw that offer when their own
- * writes stall, so the other hub can probably reach the bookies. */
+ * if another hub accepts shards. A hub stops accepting shards when its own
+ * writes stall, so a hub that still accepts them can probably reach the
+ * bookies. */
 static void
 check_bookies(struct ownership *o)
 {
@@ -212,7 +214,7 @@ check_bookies(struct ownership *o)
 }
 
 /* Return why the shards that this hub should serve cannot store messages, or
- * NULL. */
+ * NULL if they can. */
 static const char *
 shards_problem(const struct ownership *o)
 {
@@ -254,8 +256,9 @@ ownership_problem(const struct ownership *o)
 	return (shards_problem(o));
 }
 
-/* glibc keeps freed memory, so return it to the system after a burst. Repeat
- * that for TRIM_TICKS seconds, because some buffers are freed later. */
+/* Return freed heap memory to the system after a burst of traffic, because
+ * glibc would keep it. Repeat that once a second for TRIM_TICKS seconds,
+ * because some buffers are freed later. */
 static void
 trim_heap(struct ownership *o)
 {

@@ -2,9 +2,10 @@
  * orphans.c - deletes the ledgers that earlier owners of this hub's shards left
  * behind.
  *
- * A ledger is created before the shard's node lists it, and deleted after the
- * node has dropped it. An owner that stops in between leaves an orphan. After
- * it has acquired shards, the hub therefore checks all ledgers of the cluster,
+ * An owner creates a ledger before it lists the ledger in the shard's metadata,
+ * and deletes a ledger after removing it from that list. If the owner stops
+ * between two such steps, it leaves an orphan: a ledger that no shard lists.
+ * After acquiring shards, a hub therefore checks all ledgers of the cluster,
  * one at a time.
  */
 #include "hub-relay/ownership/ownership_impl.h"
@@ -13,8 +14,8 @@
 
 #include <stdlib.h>
 
-/* Seconds to wait after acquiring a shard before scanning for orphans. The
- * delay lets one scan cover all shards that are taken over together. */
+/* Seconds to wait after acquiring a shard before scanning for orphaned ledgers.
+ * The delay lets one scan cover all shards that are taken over together. */
 #define SETTLE_TICKS 10
 #define REPEAT_TICKS 600 /* minimum seconds between two scans */
 
@@ -30,7 +31,8 @@ end_scan(struct ownership *o, enum bk_status status)
 	q->running = false;
 	q->wait = REPEAT_TICKS;
 	if (status != BK_OK)
-		q->scanned = 0; /* repeat the scan */
+		/* Makes orphans_tick() repeat the failed scan. */
+		q->scanned = 0;
 }
 
 static void

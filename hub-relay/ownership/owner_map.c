@@ -102,10 +102,10 @@ hub_index(const struct ownership *o, const char *id)
 	return (NOBODY);
 }
 
-/* Return the index of a shard's owner in the list of hubs, or NOBODY. A shard
- * that this hub has lost has no known owner until its node is read again. If
- * this hub failed to open the shard, return this hub's index, so that clients
- * connect here and learn the reason. */
+/* Return the index of a shard's owner in the list of hubs, or NOBODY. After
+ * this hub has lost a shard, the result is NOBODY until the shard's metadata
+ * has been read again. If this hub failed to open the shard, return this hub's
+ * index, so that clients connect here and learn the reason. */
 static uint16_t
 owner_index(const struct slot *s)
 {

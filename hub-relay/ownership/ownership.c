@@ -1,11 +1,11 @@
 /*
  * ownership.c - decides which shards this hub should acquire or release.
  *
- * A shard is free if its node names no owner or a dead one. Hubs are ranked by
- * the hash of the shard number and the hub id. The first hub acquires a free
- * shard at once, and each further hub waits RANK_DELAY longer. If a hub is
- * registered but frozen, the next one therefore takes the shard. The hub that
- * released a shard ranks last.
+ * A shard is free if its metadata names no owner, or an owner that is dead. For
+ * each shard, the hubs are ranked by the hash of the shard number and the hub
+ * id. The first hub acquires a free shard at once, and each further hub waits
+ * RANK_DELAY longer. If a hub is registered but frozen, the next hub in the
+ * ranking therefore takes the shard. The hub that released a shard ranks last.
  */
 #include "base/log.h"
 #include "hub-relay/ownership/ownership_impl.h"
@@ -55,8 +55,8 @@ accepts_shards(const struct ownership *o, const char *id)
 	return (is_alive(o, id) && peers_state(o->peers, id) != PEER_LEAVING);
 }
 
-/* Each shard ranks the hubs in the order in which they should acquire it.
- * Return the number of hubs that rank ahead of this one. */
+/* Return how many other hubs have priority over this hub for acquiring the
+ * shard. */
 static unsigned
 rank(const struct slot *s)
 {
@@ -118,7 +118,7 @@ awaits_successor(const struct slot *s)
 }
 
 /* Continue the shutdown. Release all shards, including any that were just
- * acquired. Unregister the hub once no shard is left. */
+ * acquired. Unregister the hub once all its shards have been handed over. */
 static void
 leave(struct ownership *o)
 {
@@ -218,9 +218,9 @@ release_to_others(struct ownership *o, bool all)
  * Release the shards that are assigned to other hubs, in two batches.
  *
  * Releasing a shard closes the connections of its subscribers, and an Apache
- * client may use one connection for many topics. Shards with such a client go
- * in the second batch. The other shards have moved by then, so the client has
- * to reconnect only once.
+ * client may use one connection for many topics. The shards that have such a
+ * client are therefore released together, in the second batch. The other shards
+ * have moved by then, so the client has to reconnect only once.
  */
 void
 ownership_balance(struct ownership *o, int64_t now)

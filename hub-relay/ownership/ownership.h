@@ -5,12 +5,13 @@
  * belongs to the hub with the highest hash of the shard number and the hub id.
  * That hub acquires the shard at once if it has no owner, or if its owner is
  * known to be dead (see peers.h) or no longer registered. If that hub fails to
- * act, the next one does so a little later.
+ * act, the hub with the next highest hash acquires the shard a little later.
  *
  * A live owner releases the shards that belong to other hubs at most once a
  * minute. A hub that lost a shard to a hub that is still registered does not
- * take it back for 30 seconds. Clients are therefore served even if two hubs
- * consider each other dead.
+ * take it back for 30 seconds. Without that delay, two hubs that consider each
+ * other dead would keep taking the shard from each other, and clients would not
+ * be served.
  */
 #ifndef HUB_OWNERSHIP_H
 #define HUB_OWNERSHIP_H
@@ -22,7 +23,7 @@ struct ownership;
 
 enum ownership_state {
 	OWNER_SELF,
-	OWNER_OTHER, /* another hub, at the returned address */
+	OWNER_OTHER, /* another hub owns the shard */
 	/* The owner is unknown; queue the request until the settled()
 	 * callback. */
 	OWNER_CHANGING,
@@ -51,10 +52,11 @@ struct ownership *ownership_new(struct hub *hub, const struct bk_hub_info *self,
  * is closed. o may be NULL. */
 void ownership_free(struct ownership *o);
 
-/* Look up a shard's owner. For OWNER_SELF, set *ours. For OWNER_OTHER, set
- * *address to the text of a redirect, which is valid until the next loop
- * iteration: "HOST:PORT:-1", "unix:PATH" if the owner has no usable port, or ""
- * if it has neither. */
+/* Look up a shard's owner. For OWNER_SELF, set *ours to the shard. For
+ * OWNER_OTHER, set *address to the address to which clients are redirected; it
+ * is valid until the next loop iteration. The address is "HOST:PORT:-1"
+ * (Hedwig's form, where -1 means no SSL port), "unix:PATH" if the owner has no
+ * usable TCP address, or "" if it has neither. */
 enum ownership_state ownership_find(struct ownership *o, uint32_t shard,
     struct shard **ours, const char **address);
 /* If this hub recently failed to read or recover a shard's log, return the
@@ -72,8 +74,8 @@ int ownership_map(struct ownership *o, bool outside, struct bk_buf *result);
  * hub disconnects the shard's subscribers as a precaution. If the report was
  * wrong, the subscribers reconnect here. */
 void ownership_hint(struct ownership *o, uint32_t shard, uint64_t epoch);
-/* Register again and read all shards' nodes, after the metadata session was
- * replaced. */
+/* Register this hub again and reread the metadata of all shards. Call this
+ * after the session with the metadata store has been replaced. */
 void ownership_renew(struct ownership *o);
 /* Release all shards, unregister the hub and then call done(). Requests are
  * still served or redirected in the meantime. */

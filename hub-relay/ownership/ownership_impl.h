@@ -18,7 +18,7 @@
 #include "tool/report/log_ratelimit.h"
 
 enum slot_state {
-	SLOT_UNREAD, /* the shard's node has not been read yet */
+	SLOT_UNREAD, /* the shard's metadata has not been read yet */
 	SLOT_OTHER,  /* owned by another hub or by none; see slot.owner */
 	SLOT_TAKING, /* this hub is trying to claim the shard */
 	SLOT_OPENING,
@@ -30,17 +30,20 @@ enum slot_state {
 struct slot {
 	struct ownership *ownership;
 	enum slot_state state;
-	/* The owner and epoch in the shard's node, as last read or written. */
+	/* The owner and epoch in the shard's metadata, as last read or written.
+	 * The epoch grows whenever a hub acquires the shard. */
 	char owner[BK_HUB_ID + 1]; /* "" if there is no owner */
 	uint64_t epoch;
 	bool reading;
-	/* The shard's node changed during the current read and must be read
-	 * again. */
+	/* The shard's metadata node changed while it was being read, and must
+	 * be read again. */
 	bool again;
 	bool watched;
-	bool sets_watch; /* the current read sets a watch */
+	/* The pending read of the shard's metadata node also sets a watch. */
+	bool sets_watch;
 
-	/* The claim being taken; NULL once `shard` owns it. */
+	/* The attempt to record this hub as the shard's owner (claim.h). The
+	 * field becomes NULL when the claim is passed to shard_open(). */
 	struct claim *claim;
 	struct shard *shard;
 	/* Id of the shard's previous owner, which must still be told that it
@@ -55,7 +58,7 @@ struct slot {
 	 * losing it to another hub. */
 	int64_t retake_after;
 	unsigned failures; /* consecutive failures to acquire the shard */
-	bool checked;    /* this shard no longer delays the ready() callback */
+	bool checked;    /* the hub's startup no longer waits for this shard */
 	char error[160]; /* why the last attempt to open the shard failed */
 	/* `error` is reported until this time, in monotonic ns. */
 	int64_t error_until;
@@ -63,10 +66,13 @@ struct slot {
 
 struct orphan_scan {
 	bool running;
-	int64_t *ids; /* all ledgers of the cluster; the scan works backwards */
+	/* The ids of all ledgers in the cluster, which are checked from last to
+	 * first. */
+	int64_t *ids;
 	size_t n;
-	/* The number of shard acquisitions (hub_counters.taken) at the last
-	 * scan, and at the last tick. */
+	/* How many shards this hub had acquired (hub_counters.taken) at the
+	 * last scan for orphaned ledgers, and at the last call of
+	 * orphans_tick(). */
 	uint64_t scanned, taken;
 	unsigned wait; /* seconds until a scan may start */
 };
@@ -79,7 +85,7 @@ struct ownership {
 	void *arg;
 	struct bk_hub_list *list;
 	struct peers *peers;
-	unsigned trim_ticks; /* remaining ticks on which to trim the heap */
+	unsigned trim_ticks; /* seconds for which to keep trimming the heap */
 	struct bk_timer *timer;
 	size_t ntaking; /* shards being claimed or opened */
 	size_t nunchecked;
@@ -107,12 +113,15 @@ struct ownership {
 	bool read_only_logged;
 	bool is_stalled; /* the writes of a shard have stalled */
 	bool is_drained;
-	/* A rebalancing releases shards in two batches. This is true between
-	 * the first and the second. */
+	/* A rebalancing releases shards in two batches. This field is true
+	 * while the second batch has yet to be released. */
 	bool second_batch_due;
-	bool is_warned; /* check_address() has logged its warning */
+	/* The warning about advertising a loopback address has been logged. */
+	bool is_warned;
 	bool probing;
-	struct bk_timer *probe_timer; /* runs a probe between two ticks */
+	/* Runs ownership_probe() sooner than the regular check, which is once a
+	 * second. */
+	struct bk_timer *probe_timer;
 	bool reclaiming; /* the hub is serving a request to reclaim space */
 	struct orphan_scan orphans;
 	/* Rate limit for log messages about shard metadata that cannot be
@@ -146,14 +155,14 @@ ownership_end_call(struct ownership *o, enum bk_status status)
 #define CUT_OFF_TICKS 3
 
 /* ownership.c */
-/* Start acquiring a shard if it has no running owner. Each shard ranks the
- * hubs. If other hubs rank ahead of this one, first wait long enough for one of
- * them to acquire the shard. */
+/* Start acquiring a shard if it has no running owner. If other hubs have
+ * priority for this shard, first wait long enough for one of them to acquire
+ * the shard. */
 void slot_decide(struct slot *s);
 void ownership_decide_all(struct ownership *o);
 /* Call this when a shard's owner has changed. Before this hub acquires an
- * ownerless shard, it gives higher-ranked hubs time to do so. This call
- * restarts that delay. */
+ * ownerless shard, it waits so that hubs with a higher priority can acquire the
+ * shard first. This call restarts that wait. */
 void slot_changed(struct slot *s);
 /* Record that the hub's startup need not wait for this shard any longer. Call
  * ready() when no shard is left to wait for. */
@@ -175,7 +184,8 @@ void notify_former_owner(struct slot *s);
 /*
  * watch.c
  *
- * Read a shard's node and set a watch on it, and then call slot_decide().
+ * Read a shard's metadata node and set a watch on it, and then call
+ * slot_decide().
  */
 void slot_read(struct slot *s);
 void slot_unwatch(struct slot *s);
@@ -190,22 +200,25 @@ void slot_set_error(struct slot *s, enum bk_status status, const char *text);
 void slot_lose(struct slot *s);
 /* Start the orderly release of a shard. */
 void slot_release(struct slot *s);
-/* Stop watching a shard's node, and free the shard's state in memory. The
- * metadata store still names the same owner. */
+/* Stop watching a shard's metadata node, and free the shard's state in memory.
+ * This does not give up ownership in the metadata store. */
 void slot_drop(struct slot *s);
 
 /* monitor.c */
 void ownership_tick(void *arg);
-/* Check that the metadata store responds, and serve a request to reclaim space
- * if there is one. */
+/* Check that the metadata store responds, and start freeing log space if a node
+ * in the store requests that; see bk_hub_request_path(). */
 void ownership_probe(void *arg);
-/* The watch on the node of such a request. */
+/* The watch callback for the metadata node that asks this hub to free log
+ * space. */
 bk_watch_cb ownership_on_request;
 
 /* orphans.c */
-/* Start a scan for orphans if one is due. Call this once a second. */
+/* If a scan is due, start looking for ledgers that earlier owners left behind.
+ * Call this once a second. */
 void orphans_tick(struct ownership *o);
-/* Start a scan now, if the hub has acquired a shard since the last one. */
+/* Start looking for orphaned ledgers now, if the hub has acquired a shard since
+ * the last scan. */
 void orphans_scan(struct ownership *o);
 
 /* register.c */

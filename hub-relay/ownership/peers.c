@@ -2,11 +2,11 @@
  * peers.c - connects to the other hubs and sends them a heartbeat once a
  * second.
  *
- * A BK_QUERY_LOST request normally tells a hub that it has lost a shard. With
- * epoch 0, the request is only a heartbeat. The response carries the responding
- * hub's id, and has the code BK_HUB_DOWN if that hub accepts no shards. A hub
- * also sends this response unsolicited when it starts or stops accepting
- * shards.
+ * A BK_QUERY_LOST request normally tells a hub that it has lost a shard. If its
+ * field `epoch` is 0, the request is only a heartbeat. The response carries the
+ * responding hub's id, and has the code BK_HUB_DOWN if that hub accepts no
+ * shards. A hub also sends this response unsolicited when it starts or stops
+ * accepting shards.
  */
 #include "hub-relay/ownership/peers.h"
 
@@ -36,7 +36,8 @@ struct peer {
 	struct bk_dial *dial;
 	struct bk_conn *conn;
 	struct bk_security security;
-	/* When the peer disappeared from the list of hubs, or 0. */
+	/* When the peer disappeared from the list of hubs, or 0 if it is
+	 * listed. */
 	int64_t unlisted;
 	struct bk_log_ratelimit refused;
 	enum peer_state state;

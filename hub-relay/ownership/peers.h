@@ -14,7 +14,7 @@
 
 /* The transaction id of a heartbeat request. The only other request to a peer
  * says that it has lost a shard. That request uses the shard's number as its
- * transaction id, so the two never collide. */
+ * transaction id, which is always below this value. */
 #define PEERS_HEARTBEAT (UINT64_C(1) << 32)
 
 struct peers;
@@ -51,9 +51,9 @@ void peers_free(struct peers *p);
 void peers_update(struct peers *p, const struct bk_hub_list *list);
 
 enum peer_state peers_state(const struct peers *p, const char *id);
-/* Tell a peer that this hub has owned a shard since `epoch`. confirmed()
- * follows when the peer responds. Do nothing if there is no connection to the
- * peer. */
+/* Tell a peer that this hub has taken over one of its shards. `epoch` is the
+ * shard's ownership counter after the takeover. The confirmed() callback runs
+ * when the peer responds. Do nothing if there is no connection to the peer. */
 void peers_notify_lost(struct peers *p, const char *id, uint32_t shard,
     uint64_t epoch);
 /* peers_any() returns true if any registered peer is not known to be dead.

@@ -4,7 +4,8 @@
  *
  * The registration is an ephemeral node, which disappears with the metadata
  * session and is created again in the next one. Its name is the hub's random
- * id, so a node that already exists was created by this hub.
+ * id. If the node already exists, this hub must have created it, so the
+ * registration counts as successful.
  */
 #include "base/log.h"
 #include "hub-relay/ownership/ownership_impl.h"

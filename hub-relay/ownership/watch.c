@@ -42,8 +42,9 @@ slot_set_owner(struct slot *s, const char *owner, uint64_t epoch)
 		slot_changed(s);
 }
 
-/* Update the slot with the owner and epoch that were read from the metadata
- * store. Ignore them if this hub already knows a newer epoch. */
+/* Record the shard's owner and epoch, as read from the metadata store. The
+ * epoch grows with each acquisition, so ignore the values if this hub already
+ * knows a higher epoch. */
 static void
 apply_node(struct slot *s, const char *owner, uint64_t epoch)
 {
@@ -66,8 +67,8 @@ apply_node(struct slot *s, const char *owner, uint64_t epoch)
 		break;
 	case SLOT_TAKING:
 	case SLOT_LEAVING:
-		/* The shard's node is read again after the acquisition or
-		 * release has finished. */
+		/* Do nothing now. The shard's metadata is read again after the
+		 * acquisition or release has finished. */
 		break;
 	}
 }
@@ -97,9 +98,9 @@ finish_read(struct slot *s)
 		s->ownership->events.settled(s->ownership->arg, slot_number(s));
 }
 
-/* Handle the result of bk_meta_exists(), which is called when a shard's node
- * was not found. Unlike a read, that call sets a watch even on a missing
- * node. */
+/* Handle the result of bk_meta_exists(), which the hub calls after finding that
+ * a shard has no metadata node. Unlike a read, that call sets a watch even on a
+ * missing node, so the hub learns when the node is created. */
 static void
 on_exists(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {
