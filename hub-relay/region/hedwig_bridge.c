@@ -2,10 +2,12 @@
  * hedwig_bridge.c - presents subscriptions in an Apache Hedwig region as a
  * replication stream.
  *
- * The bridge serves the requests of a replication sink locally. INTEREST
- * creates and removes remote subscriptions, each delivered message becomes a
- * stream item, and CONFIRM consumes the messages remotely. The remote region
- * thus retains each message until it is stored here, even if a hub crashes.
+ * The bridge answers the requests of the receiving shard (repl_sink.h) in place
+ * of a remote hub. An INTEREST request creates and removes remote
+ * subscriptions. Each message that they deliver is passed to the shard. A
+ * CONFIRM request marks the messages as consumed in the remote region. The
+ * remote region thus retains each message until it is stored here, even if a
+ * hub crashes.
  */
 #include "hub-relay/region/hedwig_bridge.h"
 
@@ -61,7 +63,8 @@ struct stream {
 	 * this count is used as the position. */
 	uint64_t pos;
 	uint64_t number;
-	/* The sink's FOLLOW request has not been answered yet. */
+	/* The local shard's request to start replication (FOLLOW) has not been
+	 * answered yet. */
 	bool follow_pending;
 	bool is_due; /* flush_stream() is scheduled */
 	struct bk_buf items;
@@ -79,9 +82,9 @@ struct hedwig_bridge {
 	struct bk_log_ratelimit misnamed;
 };
 
-/* Pass the pending response, with any received messages, to the local sink.
- * This runs at the end of the loop iteration, so that the sink is never called
- * from inside one of its own requests. */
+/* Pass the pending response, with any received messages, to the sink (the local
+ * receiving end of replication). This runs at the end of the loop iteration, so
+ * that the sink is never called from inside one of its own requests. */
 
 static void
 flush_stream(void *arg)

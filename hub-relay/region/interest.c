@@ -1,6 +1,6 @@
 /*
- * interest.c - stores each wanted topic in its own allocation, indexed by a
- * hash table.
+ * interest.c - stores the set of topics that a remote region has requested.
+ * Each topic has its own allocation, and a hash table indexes them by name.
  */
 #include "hub-relay/region/interest.h"
 
@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define OVERHEAD 48 /* estimated memory per topic, without its name */
+#define OVERHEAD 48 /* estimated bytes per topic, without its name */
 
 struct wanted_topic {
 	uint64_t sent;

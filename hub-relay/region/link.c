@@ -21,10 +21,9 @@
 
 static const struct bk_conn_config config = {
     .max_frame = BK_HUB_FRAME_MAX,
-    /*
- * The output buffer needs no limit, because the amount that this hub sends is
- * bounded by its number of topics.
- */
+    /* The output buffer needs no limit. This hub sends little more than the
+     * names of the topics that it wants, so its number of topics bounds the
+     * buffer. */
     .out_high = SIZE_MAX,
     .frame_timeout = 2 * SILENCE,
     .write_timeout = 2 * SILENCE,

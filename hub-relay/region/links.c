@@ -2,11 +2,11 @@
  * links.c - connects each local shard to its counterpart in every remote
  * region.
  *
- * Several times a second, each shard of this hub is checked. It should
- * replicate from the remote owner of the same shard, according to the newest
- * owner map from that region. When the owner changes or a connection ends, the
- * old stream is dropped before a new one starts. Late frames of an old stream
- * are recognized by their transaction id.
+ * Each local shard replicates from the remote hub that owns the shard with the
+ * same number. Several times a second, this file compares each shard's stream
+ * with the remote region's newest list of shard owners. When the owner changes
+ * or a connection ends, the old stream is dropped before a new one starts. Late
+ * frames of an old stream are recognized by their transaction id.
  */
 #include "hub-relay/region/links_impl.h"
 
@@ -29,8 +29,9 @@
  * current list. After this many such lists in a row, the hub accepts the lower
  * version, because the remote region was probably recreated or restored. */
 #define OLDER_MAX 5
-/* The first stream id. It is large enough that no stream's transaction id can
- * be mistaken for PEERS_HEARTBEAT or a shard number. */
+/* The first stream id. A stream's transaction id is derived from its id. This
+ * value is large enough that the result never equals the transaction ids used
+ * between local hubs, which are PEERS_HEARTBEAT and the shard numbers. */
 #define FIRST_STREAM_ID (UINT64_C(1) << 20)
 #define SHARD_BITS 16
 
@@ -179,7 +180,8 @@ report_unreachable(struct region_links *rl, const struct link *k,
 	(void)snprintf(rl->why, sizeof(rl->why), "%s: %s", k->address, why);
 	if (k->shards == 0 && pick_link(rl)->conn != NULL)
 		return;
-	/* Reset the rate limit, so that a new reason is logged at once. */
+	/* If the reason differs from the last logged reason, reset the rate
+	 * limit so that it is logged at once. */
 	if (strncmp(rl->unreachable_reason, why,
 		sizeof(rl->unreachable_reason) - 1) != 0)
 		rl->unreachable = (struct bk_log_ratelimit){.last = 0};

@@ -17,7 +17,8 @@ struct links;
 struct links *links_new(struct hub *hub);
 /* Close all links. Call this before the shards are freed. l may be NULL. */
 void links_free(struct links *l);
-/* Resume reading from the links that were paused by a shard's backpressure. */
+/* Resume reading from the connections that were paused because a local shard
+ * was overloaded. */
 void links_resume(struct links *l);
 /* Append the response to BK_QUERY_REGIONS to out. Return 0, or -1 when out of
  * memory. */

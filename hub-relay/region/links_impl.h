@@ -31,8 +31,9 @@ struct link {
 	/* The remote hub is unusable: it reports an unexpected region name, or
 	 * maps topics to shards differently. */
 	bool is_wrong;
-	bool is_refused; /* the hub denied access */
-	bool is_paused;  /* paused by a local shard's backpressure */
+	bool is_refused; /* the remote hub denied access */
+	/* Reading is paused because a local shard is overloaded. */
+	bool is_paused;
 };
 TAILQ_HEAD(link_list, link);
 
@@ -41,7 +42,7 @@ struct stream {
 	struct region_links *rl;
 	/* Link to the remote hub that owns the shard, or NULL if unknown. */
 	struct link *owner;
-	struct link *link;      /* the link that `sink` uses */
+	struct link *link;      /* the connection that replication uses now */
 	struct repl_sink *sink; /* NULL while not replicating */
 	uint64_t txn_id;
 	int64_t due; /* earliest time to retry */

@@ -5,9 +5,10 @@
  * region has not confirmed, within the limits of --peer-keep and
  * --peer-keep-size.
  *
- * Retention for a region starts when the region is configured. Its first
- * REC_REGION is written only before the next locally published message, so an
- * unused shard needs neither a record nor a ledger for it.
+ * Retention for a region starts when the region is configured. The log record
+ * with the region's state (REC_REGION) is not written until a message is
+ * published locally. An unused shard therefore writes nothing and needs no
+ * ledger.
  */
 #include "hub-relay/core/remote.h"
 #include "hub-relay/region/replication_impl.h"
@@ -152,10 +153,10 @@ exceeds_limits(const struct replication *rp, const struct region_state *f,
 	size_t size =
 	    rp->hub->ledger_size != 0 ? rp->hub->ledger_size : LOG_LEDGER_SIZE;
 
-	/* Count the ledgers that the remote region has yet to confirm. Skip
-	 * those before mark_ledger, when the region was last up to date. They
-	 * hold nothing to replicate, although f->confirmed may not have
-	 * advanced past them. */
+	/* Count the ledgers that the remote region has yet to confirm. Skip the
+	 * ledgers before f->mark_ledger, which was the newest ledger when the
+	 * region last had all messages. Those ledgers hold nothing to
+	 * replicate, although f->confirmed may not have advanced past them. */
 	for (size_t i = 0; i < node->nledgers; i++)
 		ledgers += node->ledgers[i].first >= f->confirmed.ledger &&
 		    node->ledgers[i].first >= f->mark_ledger;
@@ -227,8 +228,8 @@ repl_retention_tick(struct replication *rp)
 }
 
 /* Append the state of each remote region to the log, directly after a snapshot.
- * These records complete the snapshot, so replays do not start from it until
- * they are stored. */
+ * The snapshot is incomplete without these records, so the shard makes it the
+ * starting point for replays only after they are stored. */
 int
 repl_retention_save(void *arg)
 {

@@ -1,11 +1,12 @@
 /*
  * repl_sink.c - stores the messages of a remote region in a shard's log.
  *
- * The sink tracks two positions in the remote log. received is how far the
- * stream has arrived. region_state.from is how far the local log is complete,
- * and is where the next owner resumes. It stays behind received while the
- * source has not yet applied an INTEREST, because the source will then read its
- * log again from the position at which the topic became wanted.
+ * The sink tracks two positions in the remote log. `received` is how far the
+ * stream has arrived. region_state.from is the position up to which the local
+ * log has every wanted message; the shard's next owner resumes there. The
+ * positions differ while a request for more topics (INTEREST) is pending,
+ * because the remote hub has yet to send the messages of those topics that it
+ * skipped.
  */
 #include "hub-relay/region/repl_sink.h"
 
@@ -21,7 +22,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Approximate size of one INTEREST request. */
+/* Approximate size in bytes of one INTEREST request, which lists the topics to
+ * replicate. */
 #define CHUNK_SIZE ((size_t)64 << 10)
 
 struct repl_sink {
@@ -31,17 +33,18 @@ struct repl_sink {
 	struct region_state *region;
 	const struct repl_sink_events *events;
 	void *arg;
-	bool is_open;        /* the source has accepted the FOLLOW */
-	bool knows_patterns; /* the source accepts patterns in an INTEREST */
-	/* The remote shard has a new epoch or owner, which is not yet recorded
-	 * in the local log. */
+	bool is_open;        /* the remote hub has agreed to replicate */
+	bool knows_patterns; /* the remote hub accepts requests for patterns */
+	/* The remote shard has been acquired again since the last contact, and
+	 * its new epoch and owner are not yet recorded in the local log. */
 	bool is_new_term;
 	struct bk_shard_position received;
 
 	/* Only one INTEREST request, which adds and removes wanted topics, is
 	 * outstanding at a time. Later changes accumulate in `wanted`. */
 	uint64_t number; /* Sequence number of the last INTEREST request. */
-	bool is_sent;    /* the source has not yet applied the last INTEREST */
+	/* The remote hub has yet to acknowledge the last INTEREST request. */
+	bool is_sent;
 	/*
 	 * When a topic becomes wanted, the remote hub must go back in its log
 	 * to send the messages that it skipped. These fields hold the positions
@@ -52,8 +55,8 @@ struct repl_sink {
 	struct bk_shard_position sent_at, wanted_at;
 	struct bk_buf wanted;
 
-	/* Sequence number of the log record that saves the sink's position, or
-	 * 0 if no such record is waiting to be stored. */
+	/* Sequence number of the local log record that saves how far the remote
+	 * log has been read, or 0 if no such record is waiting to be stored. */
 	uint64_t ticket;
 };
 
@@ -77,7 +80,7 @@ end(struct repl_sink *f, enum bk_hub_code code, const char *why)
 	events->ended(arg, code, why);
 }
 
-/* Functions that send requests to the source. */
+/* Functions that send requests to the remote hub. */
 
 static void
 send_request(struct repl_sink *f, enum bk_hub_query what,
@@ -236,10 +239,11 @@ repl_sink_new(struct shard *shard, struct remote *remote,
 	return (f);
 }
 
-/* Functions that handle the source's responses. */
+/* Functions that handle the remote hub's responses. */
 
-/* Handle the response to FOLLOW, which gives the start of the stream. Return
- * false if the sink has ended. */
+/* Handle the remote hub's acceptance of the FOLLOW request, which gives the log
+ * position where replication starts. Return false if replication has ended and
+ * `f` has been freed. */
 static bool
 handle_accept(struct repl_sink *f, const struct region_msg *r)
 {
@@ -291,7 +295,8 @@ store(struct repl_sink *f, const struct region_item *item)
 		return (0);
 	}
 	if (m.body.len > BK_HUB_BODY_MAX || m.header.len > BK_HUB_HEADER_MAX) {
-		/* The message would not fit into a delivery frame. */
+		/* Skip the message, because it is too large to be delivered to
+		 * a subscriber. */
 		bk_log(BK_LOG_WARNING,
 		    "region %s: topic %.*s: message %" PRIu64 " exceeds "
 		    "the size limit; skipping it",
@@ -435,7 +440,7 @@ repl_sinks_pattern_changed(void *arg, const struct pattern *p, bool wanted)
 }
 
 /* Return the position in the remote log up to which all wanted messages have
- * arrived. It lags behind f->received while the source has yet to send the
+ * arrived. It lags behind f->received while the remote hub has yet to send the
  * messages of newly wanted topics. */
 static struct bk_shard_position
 safe_position(const struct repl_sink *f)

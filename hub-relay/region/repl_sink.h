@@ -24,13 +24,13 @@ struct repl_sink_events {
 	void (*send)(void *arg, struct bk_hub_request *r);
 	/* The sink has ended and has been freed. code is BK_HUB_OK if the local
 	 * shard has stopped serving, BK_HUB_DOWN for a temporary error, and any
-	 * other value if the source refused. */
+	 * other value if the remote hub refused to replicate. */
 	void (*ended)(void *arg, enum bk_hub_code code, const char *why);
 };
 
-/* Create a sink and send its FOLLOW request. events must outlive the sink.
- * Return NULL if the shard is not serving or is read-only, or when out of
- * memory. */
+/* Create a sink and send its FOLLOW request, which asks the remote hub to start
+ * replication. `events` must outlive the sink. Return NULL if the shard is not
+ * serving or is read-only, or when out of memory. */
 struct repl_sink *repl_sink_new(struct shard *s, struct remote *remote,
     const struct repl_sink_events *events, void *arg);
 /* Free a sink whose connection has closed, without calling ended(). `f` may be
@@ -39,7 +39,8 @@ void repl_sink_free(struct repl_sink *f);
 /* Handle a response with the sink's transaction id. Return false if the sink
  * has ended. */
 bool repl_sink_receive(struct repl_sink *f, const struct bk_hub_response *r);
-/* Return true if the source has accepted the FOLLOW request. */
+/* Return true if the remote hub has accepted the request to start
+ * replication. */
 bool repl_sink_is_open(const struct repl_sink *f);
 /* Return true if the local shard is overloaded. The caller should then stop
  * reading from the remote hub until shard_events.drained() is called. */

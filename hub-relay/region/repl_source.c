@@ -2,10 +2,11 @@
  * repl_source.c - reads a shard's log and sends the wanted messages to a remote
  * region.
  *
- * A source that keeps up is given each entry as it is stored. One that is
- * behind reads the entries one at a time. A newly wanted topic may have
- * messages that were skipped while the INTEREST was in flight. The source then
- * reads the log again from the position in the INTEREST, and sends only the
+ * A stream that has reached the end of the log is given each new entry as it is
+ * stored. A stream that is behind reads the entries one at a time. The remote
+ * region adds topics with an INTEREST request. The stream may have skipped
+ * messages of those topics while the request was in flight. It therefore reads
+ * the log again from the position given in the request, and sends only the
  * messages that it has not sent before.
  */
 #include "hub-relay/region/repl_source_impl.h"
@@ -96,9 +97,10 @@ add_message(struct repl_source *f, const struct record *r)
 		return (0);
 	item.topic = topics_name(topics, r->topic);
 	sent = interest_find(f->interest, item.topic);
-	/* For a topic that only a pattern selects, the source does not track
-	 * which messages it has sent. The remote region drops any duplicates,
-	 * and soon requests the topic by name. */
+	/* If the remote region requested this topic only through a pattern,
+	 * there is no record of which messages were sent, so send them all. The
+	 * remote region drops any duplicates, and soon requests the topic by
+	 * name. */
 	if (sent != NULL ? r->id <= *sent :
 			   !patterns_match(&f->patterns, item.topic))
 		return (0);
@@ -190,7 +192,7 @@ report_damage(struct repl_source *f)
 }
 
 /* Send the wanted messages of an entry that was read from the log, and read the
- * next one. After a transient error, do nothing; repl_sources_tick() retries
+ * next entry. After a transient error, do nothing; repl_sources_tick() retries
  * the read. */
 static void
 on_entry(void *arg, enum bk_status status, const struct log_entry *entry)

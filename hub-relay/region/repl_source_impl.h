@@ -18,7 +18,9 @@ struct repl_source {
 	struct replication *rp;
 	struct client *client;
 	uint64_t txn_id;
-	uint64_t epoch; /* ownership epoch of the remote shard */
+	/* The remote shard's epoch, which grows whenever a hub acquires that
+	 * shard. */
+	uint64_t epoch;
 	struct region_state *region;
 	struct remote *remote;
 	struct interest *interest;
@@ -41,15 +43,16 @@ struct repl_source {
 	 * the messages of newly wanted topics. */
 	struct bk_shard_position rescan_end;
 	struct bk_shard_position reported;
-	/* The previous log read returned LOG_LOST. Further lost entries that
-	 * follow directly are not reported again. */
+	/* The previous log read returned LOG_LOST. The remote region has been
+	 * told of that gap, so lost entries that follow directly are not
+	 * reported again. */
 	bool in_gap;
 	struct log_read *read;
 	struct bk_buf items;
 };
 
-/* Send the remote region a final response with this code and text, and free the
- * source. */
+/* End a replication stream: send the remote region a final response with this
+ * code and text, and free `f`. */
 void repl_source_end(struct repl_source *f, enum bk_hub_code code,
     const char *why);
 void repl_source_send(struct repl_source *f, const struct region_msg *relay);

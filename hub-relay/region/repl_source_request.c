@@ -2,7 +2,8 @@
  * repl_source_request.c - serves a remote region's FOLLOW, INTEREST and CONFIRM
  * requests.
  *
- * The texts of refusals appear in the remote region's output of --list regions.
+ * When this file refuses a request, the reason appears in the output of
+ * "hub-relay --list regions" in the remote region.
  */
 #include "hub-relay/core/remote.h"
 #include "hub-relay/persistence/copy_table.h"
@@ -20,9 +21,10 @@
 #define TOO_MANY_PATTERNS \
 	"more than 65536 patterns are requested for replication"
 #define MALFORMED "no region speaks like that"
-/* Limit on the patterns that a remote shard may request. It exceeds
- * PATTERNS_MAX because that shard also requests one pattern for each subscribe
- * right of each client that watches without a stored pattern. */
+/* Limit on the patterns that a remote shard may request. PATTERNS_MAX, the
+ * limit on stored patterns, would be too low. The remote shard also requests
+ * the patterns of connected clients that store none, once for each subscribe
+ * permission of the client. TOO_MANY_PATTERNS states this value. */
 #define WANTED_PATTERNS_MAX (16 * PATTERNS_MAX)
 
 static struct repl_source *
@@ -77,10 +79,10 @@ is_same_instance(const struct replication *rp, const struct region_msg *req)
  * and the shard's metadata lists the recent ones. The request names the term in
  * which the remote region last connected, and that term's owner.
  *
- * - If the term is listed, the owner must match, and the requested position
- *   must not be beyond the end of the term.
- * - If it is no longer listed, the position must not be beyond the start of the
- *   next listed term.
+ * - If the term is listed, its owner must match the request, and the requested
+ *   position must not be beyond the end of the term.
+ * - If the term is no longer listed, the requested position must not be beyond
+ *   the start of the next listed term.
  * - A request without a term comes from an older version of the hub and is
  *   accepted.
  */
@@ -108,9 +110,9 @@ has_same_history(const struct replication *rp, const struct region_msg *req)
 /*
  * Return the log position after which the stream to a remote region starts. A
  * region that was restored from a backup may request old entries again. Entries
- * identify topics by number, so they cannot be sent if a number may have been
- * given to another topic since. In that case, return a later position and set
- * *gap.
+ * identify topics by number, so an old entry cannot be sent if one of its
+ * numbers may since have been given to another topic. In that case, return a
+ * later position and set *gap to true.
  */
 static struct bk_shard_position
 start_position(const struct replication *rp, const struct region_state *region,
@@ -131,8 +133,9 @@ start_position(const struct replication *rp, const struct region_state *region,
 }
 
 /* End this shard's existing streams to a remote region, because a new request
- * replaces them. Return false if an existing stream has a higher epoch, which
- * means that the request comes from a former owner of the remote shard. */
+ * replaces them. `epoch` grows whenever the remote shard changes owner. Return
+ * false if an existing stream has a higher epoch, because the request then
+ * comes from a former owner. */
 static bool
 supersede(struct replication *rp, const struct region_state *region,
     uint64_t epoch)
@@ -238,7 +241,8 @@ refuse_over_limit(struct repl_source *f, const char *why)
 	refuse(f, why);
 }
 
-/* Add or remove a wanted pattern. Return false if the source has ended. */
+/* Add or remove a pattern of topics that the remote region wants. On an error,
+ * end the stream, which frees `f`, and return false. */
 static bool
 apply_pattern(struct repl_source *f, const struct region_item *item)
 {

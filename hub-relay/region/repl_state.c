@@ -11,7 +11,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define VECTOR_PIECE 65536 /* approximate size limit of a REC_VECTOR */
+/* Approximate size limit of a REC_VECTOR log record, in bytes. */
+#define VECTOR_PIECE 65536
 #define TOPICS_SPARE 1024
 
 void
@@ -62,8 +63,9 @@ regions_by_producer(const struct region_set *rs, uint64_t producer)
 	return (f);
 }
 
-/* Return true if producer is the id that older versions of the hub derived for
- * a region: the first 8 bytes of its instance id. */
+/* Return true if `producer` is the producer id with which older versions of the
+ * hub marked this region's messages in the log. They used the first 8 bytes of
+ * the region's instance id. */
 static bool
 is_former_id(const struct region_state *f, uint64_t producer)
 {

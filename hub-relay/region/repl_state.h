@@ -25,13 +25,14 @@ struct region_state {
 	/* The remote region's instance id, which changes when that region is
 	 * restored from a backup; "" before the first contact. */
 	char instance[33];
-	/* Producer id that marks the region's messages in the local log, or
-	 * 0. */
+	/* Producer id that marks the region's messages in the local log; 0
+	 * before the first contact. */
 	uint64_t id;
 	/* This region has stored the messages of the remote log up to this
 	 * position. */
 	struct bk_shard_position from;
-	/* The remote shard's last known epoch and owner, or 0. */
+	/* The remote shard's ownership epoch and owning hub at the last
+	 * contact, or 0 if unknown. */
 	uint64_t term, owner;
 	/* Timestamp of the newest message received from the region. */
 	int64_t newest_ms;
@@ -50,7 +51,8 @@ struct region_state {
 	 * one. */
 	/* The remote region has stored the local log up to this position. */
 	struct bk_shard_position confirmed;
-	/* When the remote region began to lag (Unix time in ms), or 0. */
+	/* When the remote region began to lag (Unix time in ms), or 0 if it is
+	 * not lagging. */
 	int64_t behind_ms;
 	/* The count of locally published messages (replication.npublished) at
 	 * the last time when the remote region had confirmed all of them. */
@@ -100,30 +102,32 @@ uint64_t region_last(const struct region_state *f, uint32_t topic);
 int region_record(struct region_state *f, uint32_t topic, uint64_t id);
 void regions_forget_topic(struct region_set *rs, uint32_t topic);
 /* For each remote region, append the id of the topic's newest message from that
- * region to `out`. The encoding is that of the `vector` field of a Message.
- * Return 0, or -1 when out of memory. */
+ * region to `out`. These ids form the vector clock in a Hedwig Message, and are
+ * encoded as its field `vector`. Return 0, or -1 when out of memory. */
 int regions_vector(const struct region_set *rs, uint32_t topic,
     struct bk_buf *out);
 
 /*
- * Encode a region's state as records and pass them to put(). body is a scratch
- * buffer. All three functions return 0, or -1 on failure.
+ * Encode a region's state as records and pass them to put(). `body` is a
+ * scratch buffer. region_save(), region_save_vector() and put() return 0, or -1
+ * on failure.
  *
  * The body of a REC_REGION is the length-prefixed instance id and then these
- * varints: the ledger and entry of from, the ledger and entry of confirmed,
+ * varints: from.ledger, from.entry, confirmed.ledger, confirmed.entry,
  * behind_ms, newest_ms, former_ms, term and owner. The last two or the last
  * four may be missing.
  *
  * The body of a REC_VECTOR has two varints for each topic with messages from
- * the region: the topic number minus the previous one, and the newest remote
- * id.
+ * the region: the topic's number minus that of the previous topic, and the
+ * remote id of the topic's newest message from the region.
  */
 typedef int region_put_fn(void *arg, const struct record *r);
 int region_save(const struct region_state *f, struct bk_buf *body,
     region_put_fn *put, void *arg);
 int region_save_vector(const struct region_state *f, struct bk_buf *body,
     region_put_fn *put, void *arg);
-/* Apply a REC_REGION or REC_VECTOR. Return BK_OK, BK_EBADMETA or BK_ENOMEM. */
+/* Restore a remote region's state from a REC_REGION or REC_VECTOR log record.
+ * Return BK_OK, BK_EBADMETA or BK_ENOMEM. */
 enum bk_status regions_load(struct region_set *rs, const struct record *r);
 
 #endif

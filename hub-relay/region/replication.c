@@ -41,10 +41,11 @@ replay_state(void *arg, const struct record *r)
 	enum bk_status status = regions_load(&rp->regions, r);
 	const struct region_state *f = regions_find(&rp->regions, r->name);
 
-	/* A lagging region still needs messages from before the snapshot, which
-	 * the replay does not read. If the replay found no locally published
-	 * message, use the end of the log as the position of the last one, so
-	 * that the region still counts as lagging. */
+	/* A region counts as lagging if it has not confirmed rp->published, the
+	 * position of the last locally published message. That message may
+	 * precede the snapshot, so the replay may not have seen it. If the
+	 * saved state says that the region was lagging, use the current log
+	 * position instead. */
 	if (f != NULL && f->behind_ms != 0 && rp->published.ledger == 0)
 		rp->published = rp->marks->head;
 	return (status);
@@ -81,8 +82,9 @@ opened(void *arg)
 	struct replication *rp = arg;
 	const struct region_state *f;
 
-	/* The replay may have left remote message ids for topics that no longer
-	 * exist. Clear them, so that a new topic with the same number does not
+	/* For each topic number, the shard remembers the newest message id
+	 * received from each remote region. Clear the ids of topics that no
+	 * longer exist, so that a new topic with the same number does not
 	 * inherit them. */
 	LIST_FOREACH(f, &rp->regions.all, next)
 		for (uint32_t i = 0; i < f->nlast; i++)

@@ -71,15 +71,16 @@ void repl_sinks_stored(struct replication *rp, uint64_t ticket);
 /* For each incoming stream that has advanced, append its new position to the
  * local log. */
 void repl_sinks_tick(struct replication *rp);
-/* Free all incoming streams (sinks), and call their ended() callbacks with
- * BK_HUB_OK. */
+/* Free all incoming streams, and call their ended() callbacks with BK_HUB_OK,
+ * which means that the local shard has stopped serving. */
 void repl_sinks_end(struct replication *rp);
 
 /* repl_retention.c */
 void repl_retention_publish(void *arg);
 int repl_retention_save(void *arg);
 struct bk_shard_position repl_retention_floor(void *arg);
-/* Advance rp->published if a new entry holds locally published messages. */
+/* Call this when a log entry has been stored. If the entry holds locally
+ * published messages, record its position in rp->published. */
 void repl_retention_stored(struct replication *rp, uint64_t ticket);
 /* During a replay, record that a locally published message is at `pos`. Remote
  * regions that have not confirmed that position count as lagging. */
