@@ -3,12 +3,14 @@
  * fast.
  *
  * The shard's state is periodically appended to its log as a snapshot, and the
- * shard's node then records where a replay must start.
+ * shard's metadata then records the log position from which the next owner must
+ * replay.
  *
  * A snapshot reflects every record appended before it, stored or not. Messages
- * that were still in flight precede the snapshot in the log but are missing
- * from its index. The replay therefore starts at the first entry that was
- * stored after the snapshot was taken.
+ * that the bookies had not yet stored precede the snapshot in the log, but are
+ * missing from the message index that the snapshot contains. The replay
+ * therefore starts at the first entry that was stored after the snapshot was
+ * taken.
  */
 #include "hub-relay/shard/shard_impl.h"
 
@@ -55,7 +57,9 @@ write_snapshot(struct shard *s)
 	match_save(s);
 	tries_save(s);
 	cp->last = log_tickets(s->log);
-	/* Later records start a new entry, so that cp->logged counts them. */
+	/* Make later records start a new log entry. cp->logged, the log growth
+	 * since this snapshot, counts whole entries and would otherwise miss
+	 * those records. */
 	log_end_entry(s->log);
 	bk_buf_fini(&s->scratch2);
 }

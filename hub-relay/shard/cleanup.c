@@ -1,17 +1,20 @@
 /*
  * cleanup.c - decides when a shard frees log space.
  *
- * A reclamation pass (reclaim.h) frees the ledgers before the snapshot, and
- * measures the rest of the log, called the tail. If most of the tail is no
- * longer needed, the shard rolls over to a new ledger and writes a snapshot
- * there, so that the next pass can free the old tail. Nothing is read or
- * written while the log and the watermarks stay the same.
+ * A reclamation pass (reclaim.h) deletes or compacts the ledgers before the
+ * newest snapshot. It also measures how much of the remaining log, called the
+ * tail, is still needed. If most of the tail is no longer needed, the shard
+ * rolls over to a new ledger and writes a snapshot there, so that the next pass
+ * can free the old tail. No pass runs while neither the log nor any topic's
+ * oldest needed message has changed.
  *
- * A pass may rely only on stored consume positions. So all positions are first
- * appended to the log, and the pass starts when those records are stored.
+ * A pass may delete a message only if the consume positions that allow this
+ * would survive a crash. All positions are therefore appended to the log first,
+ * and the pass starts when those records are stored.
  *
- * A read-only shard cannot store positions, so it uses those in memory, and
- * writes its snapshot and copies with the hub's reserve client. Consuming a
+ * A shard whose bookies are read-only cannot store positions, so it uses the
+ * positions in memory. It writes its snapshot and compacted ledgers with
+ * hub.reserve, a client that may write to read-only bookies. Consuming a
  * backlog can then free the disk space that writes are waiting for. If the hub
  * crashes, the reclaimed messages are not redelivered, but they had been
  * consumed.
@@ -22,20 +25,22 @@
 #include "hub-relay/core/remote.h"
 #include "hub-relay/persistence/copy_table.h"
 
-#define TICKS 10 /* minimum seconds between two passes, and two rollovers */
-/* Seconds between passes while the log does not grow. Passes are still needed
- * then, because messages also expire by age. */
+/* Minimum seconds between two reclamation passes, and also between two
+ * rollovers. */
+#define TICKS 10
+/* Seconds between reclamation passes while the log does not grow. Passes are
+ * still needed then, because messages also expire by age. */
 #define TICKS_IDLE 60
 /*
- * Limits how often a shard rolls over to free space, so that light traffic
- * creates few ledgers. A rollover is due when the bytes that it would free,
- * multiplied by the seconds since the last rollover, reach this value. For
- * example, freeing 1 MiB is due after 8 seconds, and freeing 16 KiB after 512
- * seconds.
+ * Limits how often a shard rolls over to a new ledger in order to free space,
+ * so that light traffic creates few ledgers. A rollover is due when the bytes
+ * that it would free, multiplied by the seconds since the last rollover, reach
+ * this value. For example, freeing 1 MiB is due after 8 seconds, and freeing 16
+ * KiB after 512 seconds.
  */
 #define BYTE_SECONDS ((uint64_t)8 << 20)
-/* A rollover writes a new snapshot, so it is done only if it frees at least
- * this many times the snapshot's size. */
+/* Starting a new ledger to free space requires a new snapshot, so it is done
+ * only if it frees at least this many times the snapshot's size. */
 #define SNAPSHOT_FACTOR 3
 
 static struct bk_client *
@@ -44,7 +49,8 @@ reserve_of(const struct shard *s)
 	return (s->is_read_only ? s->hub->reserve : NULL);
 }
 
-/* End a step that has failed. The next regular pass tries again. */
+/* End a reclamation pass or ledger rollover that has failed. The next periodic
+ * pass tries again. */
 static void
 step_failed(struct shard *s, enum bk_status status)
 {
@@ -53,8 +59,9 @@ step_failed(struct shard *s, enum bk_status status)
 	c->step = CLEANUP_IDLE;
 	c->due = true;
 	c->requested = c->more = false;
-	/* A lack of writable bookies and an outage of the metadata store affect
-	 * all shards, and are logged elsewhere. */
+	/* Do not log a lack of writable bookies or an outage of the metadata
+	 * store. Those problems affect all shards, and the hub reports them
+	 * once. */
 	if (status != BK_ENOTENOUGH && !bk_response_lost(status))
 		bk_log(BK_LOG_WARNING, "shard %u: cannot reclaim log space: %s",
 		    claim_shard(s->claim), bk_status_text(status));
@@ -149,9 +156,9 @@ cleanup_snapshot_saved(struct shard *s)
 	c->step = CLEANUP_IDLE;
 	c->due = true;
 	/* Start a pass to free the ledgers before the new snapshot. Unless
-	 * space is needed urgently, only delete ledgers and copy none.
-	 * Subscribers will probably consume the remaining messages soon, which
-	 * makes a copy unnecessary. */
+	 * space is needed urgently, delete only the ledgers that are completely
+	 * unneeded, and compact none. Subscribers will probably consume the
+	 * remaining messages soon, which makes compaction unnecessary. */
 	if (s->state == SHARD_SERVING)
 		begin_pass(s, !c->requested && !s->is_read_only);
 }
@@ -171,8 +178,9 @@ on_rolled(void *arg, enum bk_status status)
 
 /* Return true if a rollover should be skipped because of a lagging remote
  * region. The log is retained for a region that lags far behind, so a rollover
- * would free nothing. With --peer-keep-size, skip it for any lag: that limit
- * counts every ledger as full, so extra ledgers would reach it too early. */
+ * would free nothing. With --peer-keep-size, skip the rollover even for a small
+ * lag. That limit counts every ledger at its maximum size, so extra ledgers
+ * would make the shard reach the limit too early. */
 static bool
 is_kept_for_region(const struct shard *s)
 {
@@ -184,7 +192,8 @@ is_kept_for_region(const struct shard *s)
 		pos_compare(floor, s->cleanup.heads[1]) <= 0));
 }
 
-/* Return the client that writes the ledger after a rollover. */
+/* Return the ledger client with which to create the shard's next ledger. The
+ * choice depends on how many bookies are writable. */
 static struct bk_client *
 client_for_roll(const struct shard *s)
 {

@@ -3,16 +3,16 @@
  *
  * A request is deferred for one of three reasons:
  *
- * - Another connection has the subscription. A client that reconnects often
- *   arrives before its old connection is seen to close, so the refusal is
- *   delayed.
+ * - Another connection is using the subscription. That may be the client's own
+ *   old connection, whose end the hub has not noticed yet, so the shard waits
+ *   briefly before it refuses the request.
  * - The topic's oldest message id, or other data, must first be read from the
  *   log.
  * - The subscription is reserved for its previous subscriber, which lost its
  *   connection or its hub and has priority while it reconnects. All
- *   subscriptions of a shard that has just moved are reserved. Otherwise only
- *   contested ones are, so that a subscriber without a standby can be restarted
- *   without delay.
+ *   subscriptions of a shard that has just moved are reserved. At other times,
+ *   a subscription is reserved only if a second client has requested it. A sole
+ *   subscriber can therefore be restarted without delay.
  */
 #include "hub-relay/shard/shard_impl.h"
 
@@ -36,8 +36,8 @@ struct deferred {
 	struct bk_buf frame; /* the encoded request */
 	struct deferral deferral;
 	bool for_first;
-	/* The log's last record number and the topic's last message id when the
-	 * request arrived. */
+	/* The sequence number of the newest log record and the topic's last
+	 * message id when the request arrived. */
 	uint64_t ticket, last;
 	struct index_walk *walk;
 	void *job; /* see defer_for_job() */
@@ -93,7 +93,8 @@ serve_again(struct deferred *h)
 	struct bk_hub_request r;
 
 	if (!topics_has(h->s->topics, h->deferral.topic)) {
-		/* The topic was deleted, so discard what is known about it. */
+		/* The topic was deleted while the request waited, so discard
+		 * the results of searching its messages. */
 		h->deferral.has_first = false;
 		h->deferral.search = SINCE_NEW;
 	}
@@ -139,8 +140,10 @@ void
 defer_busy(struct shard *s, struct client *c, const struct bk_hub_request *r,
     const struct deferral *deferral)
 {
-	/* Refuse a standby at once. If the refusal waited for the log, the
-	 * notification that the subscription is free could overtake it. */
+	/* A standby is a client that waits to be notified when the subscription
+	 * becomes free. Refuse its request at once. If the refusal waited for
+	 * pending log writes, that notification could arrive before the
+	 * refusal. */
 	if ((r->role & BK_ROLE_STANDBY) != 0 && r->mode != BK_HUB_CREATE)
 		client_respond(c,
 		    &(struct bk_hub_response){.code = BK_HUB_BUSY,
@@ -153,8 +156,9 @@ defer_busy(struct shard *s, struct client *c, const struct bk_hub_request *r,
 		    "the subscription is in use by another connection");
 }
 
-/* Hash a subscription into a table key. The hash is invertible, so keys are
- * unique. No subscriber has number 0, so no key is 0. */
+/* Hash a subscription into a table key. The table requires keys that are unique
+ * and not 0. They are unique because the hash is invertible, and not 0 because
+ * no subscriber has the number 0. */
 static uint64_t
 reservation_key(uint32_t topic, uint32_t subscriber)
 {
@@ -190,7 +194,7 @@ is_reserved(const struct shard *s, uint32_t topic, uint32_t subscriber)
 	    (slot != NULL && now < (int64_t)slot->value));
 }
 
-/* Clients of this toolkit, recognized by r->producer, print a warning if a
+/* The clients of this toolkit, which set r->producer, print a warning if a
  * request gets no response for two seconds. A reservation can last longer than
  * that, so respond to them with BK_HUB_BUSY after RESERVED_TIMEOUT. They then
  * keep retrying until after the reservation has expired. */

@@ -1,17 +1,19 @@
 /*
  * delete.c - deletes a topic with its messages, policy and subscriptions.
  *
- * A deletion appends only a REC_FORGET, as the removal of an unused topic does.
- * Records identify a topic by its number, so remote regions must first have
- * read the topic's messages. The client repeats its request until they have. If
- * the topic got more messages meanwhile, the shard waits a second time, and
- * only then refuses publishes to the topic. An unreachable region therefore
+ * A deletion appends one REC_FORGET record to the log. Log records identify a
+ * topic only by its number, so its messages cannot be replicated after the
+ * deletion. The shard therefore waits until the remote regions have received
+ * them, and the client repeats its request meanwhile. If the topic gets more
+ * messages during that wait, the shard waits a second time. It refuses
+ * publishes to the topic only during the second wait, so an unreachable region
  * never blocks the publishers for long.
  *
  * The deleted topic's number is not reused before the second snapshot after the
- * deletion, just as an unused topic keeps its number for two snapshots.
- * Messages that are still being stored, pending reads and salvage.c rely on
- * that.
+ * deletion. Otherwise pending writes, pending reads and the recovery from lost
+ * entries (salvage.c) could give messages to the wrong topic. Snapshots do not
+ * record this restriction, so a new owner of the shard applies it only to the
+ * deletions that it replays.
  */
 #include "hub-relay/core/remote.h"
 #include "hub-relay/persistence/copy_table.h"
@@ -139,7 +141,8 @@ remove_topic(struct shard *s, uint32_t topic)
 	if (shard_put(s,
 		&(struct record){.type = REC_FORGET, .topic = topic}) == 0)
 		return;
-	/* Recreate the sessions of parked subscriptions, so that they are ended
+	/* To save memory, an idle subscriber may have no session object.
+	 * deliver_find() recreates it, so that the next loop ends that session
 	 * too. */
 	for (uint32_t i = 0; i < nsubs; i++)
 		(void)deliver_find(s->deliver, topic, subs[i].name);

@@ -56,9 +56,9 @@ health_tick(struct shard *s)
 	if (!was_read_only || !s->is_read_only || !has_unstored_records(s) ||
 	    log_uses_reserve(s->log))
 		return (true);
-	/* It is unknown whether the records in flight were stored. Fail the
-	 * shard. It is then opened again, and the replay of its log shows which
-	 * records were stored. */
+	/* It is unknown whether the bookies stored the pending records, so fail
+	 * the shard. The hub then opens the shard again, and the replay of its
+	 * log shows which records were stored. */
 	shard_fail(s, BK_ENOTENOUGH);
 	return (false);
 }

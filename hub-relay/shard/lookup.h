@@ -9,8 +9,9 @@ struct shard;
 /*
  * The caller zeroes the struct and sets `s`, `topic`, `done` and `arg`. done()
  * runs from the event loop. Its status is BK_ENOENTRY if the index lists no
- * message from `id` on, or else the result of reading the entry. A reclaimed
- * entry counts as BK_OK and has no messages.
+ * message with an id of at least `id`, and otherwise the result of reading the
+ * entry. If the entry has been deleted to free space, the status is BK_OK and
+ * lookup_next() returns no message.
  */
 struct lookup {
 	struct shard *s;
@@ -24,12 +25,13 @@ struct lookup {
 	struct log_read *read;
 };
 
-/* Start reading the entry with the topic's first message from `id` on. Topic
- * numbers are reused, so `id` must not be below the first id that this topic
- * ever had. Return 0, or -1 when out of memory. */
+/* Start reading the log entry that holds the topic's first message with an id
+ * of at least `id`. Topic numbers are reused, so `id` must not be below the
+ * first id that this topic ever had. Return 0, or -1 when out of memory. */
 int lookup_start(struct lookup *l, uint64_t id);
-/* During done(), get the entry's next message of the topic from `id` on. Return
- * false after the last one. */
+/* Set *m to the next message in the entry that belongs to the topic and has an
+ * id of at least l->id. Return false if there is none. Call this only from
+ * done(). */
 bool lookup_next(struct lookup *l, struct record *m);
 /* Cancel any read and free the lookup's memory. */
 void lookup_fini(struct lookup *l);

@@ -2,9 +2,10 @@
  * match.c - stores patterns, and creates subscriptions to the matching topics.
  *
  * Every topic that a stored pattern selects has an ordinary subscription with
- * the pattern's subscriber name. These subscriptions have no REC_SUB. The
- * replay derives them from REC_PATTERN and REC_TOPIC with the same code, so a
- * crash cannot leave a topic without its subscription.
+ * the pattern's subscriber name. No log record creates these subscriptions. A
+ * replay derives them from the records of the patterns and topics, with the
+ * code that also serves requests. A crash therefore cannot leave a matching
+ * topic without its subscription.
  *
  * If such a subscription has no unconsumed messages, it does not prevent the
  * removal of an idle topic. Nothing is lost, because the pattern creates the
@@ -12,11 +13,13 @@
  */
 #include "hub-relay/shard/shard_impl.h"
 
-/* The field `id` of a REC_PATTERN. */
+/* What a REC_PATTERN log record does. The value is stored in the record's field
+ * `id`. */
 enum action {
 	/* The record changes nothing. It follows each snapshot of a shard that
-	 * no longer has patterns, so that earlier releases still refuse the
-	 * log. They could not read its older entries, which have version 2. */
+	 * once had patterns but has none now. Its purpose is to make releases
+	 * without pattern support refuse the shard. They could not read the
+	 * log's older entries, which use format version 2. */
 	PATTERN_NONE,
 	PATTERN_ADDED,
 	/* The record repeats a pattern after a snapshot, or changes its
@@ -42,7 +45,8 @@ match_covers(const struct shard *s, uint32_t subscriber, struct bk_bytes topic)
 	return (false);
 }
 
-/* Functions that change the state, both when serving and in a replay. */
+/* Functions that change the patterns and their subscriptions. They are used
+ * both to serve requests and to replay the log. */
 
 /* Create a pattern's subscription to a topic, if the pattern selects the topic
  * and the subscription is missing. Return 0, or -1 when out of memory. */
@@ -277,7 +281,8 @@ match_replay(struct shard *s, const struct record *r)
 	p = put_pattern(s, subscriber, glob, grant,
 	    bk_cursor_bytes(&c, bk_cursor_left(&c)));
 	intern_unref(s->hub->names, subscriber);
-	/* A lost entry may have held the record that added the pattern. */
+	/* Create the subscriptions of a new pattern. After lost log entries, do
+	 * so for any pattern, because the record that added it may be lost. */
 	if (p == NULL ||
 	    ((r->id == PATTERN_ADDED || s->replay.lost.ledger != 0) &&
 		add_subscriptions(s, p) == -1))
@@ -296,8 +301,9 @@ match_prepare(struct shard *s, const struct bk_hub_request *r)
 		(void)shard_topic(s, r->topic);
 }
 
-/* Return true if the client of each of a topic's sessions watches a pattern
- * that selects the topic. Parked subscriptions are not checked. */
+/* Return true if each connected subscriber of a topic has asked to be told of
+ * new topics with a pattern that matches this topic. Idle subscribers that have
+ * no session object are not checked. */
 static bool
 are_sessions_watching(const struct shard *s, uint32_t topic)
 {
@@ -333,15 +339,17 @@ match_release(struct shard *s, uint32_t topic)
 	const struct sub *subs = topics_subs(s->topics, topic);
 	struct sub_session *a;
 
-	/* Recreate the sessions of parked subscriptions, so that they are
-	 * checked and ended too. */
+	/* To save memory, an idle subscriber may have no session object.
+	 * deliver_find() recreates it, so that the code below checks and ends
+	 * that session too. */
 	for (uint32_t i = 0; i < topics_at(s->topics, topic)->nsubs; i++)
 		(void)deliver_find(s->deliver, topic, subs[i].name);
 	if (!are_sessions_watching(s, topic))
 		return (false);
 	while ((a = deliver_next(s->deliver, topic, NULL)) != NULL)
 		end_session(s, topic, a, NULL);
-	/* An evicted session still refers to the topic until its connection
+	/* Keep the topic if a session remains. A session whose subscription was
+	 * taken over by another client refers to the topic until its connection
 	 * closes. */
 	if (topics_at(s->topics, topic)->attached != 0)
 		return (false);

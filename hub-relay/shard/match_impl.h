@@ -20,11 +20,13 @@ struct matching {
 	size_t nstored;
 	LIST_HEAD(, watcher) watchers;
 	size_t nwatchers;
-	uint64_t serials; /* number of watchers created so far */
-	bool is_logged;   /* the shard's log has had a REC_PATTERN */
+	uint64_t serials; /* counter that gives each watcher a unique number */
+	/* A pattern was stored in the shard's log at some time. */
+	bool is_logged;
 };
 
-/* A BK_QUERY_MATCH that is being served. */
+/* A request to store, remove or watch a pattern (BK_QUERY_MATCH), while it is
+ * being served. */
 struct match_query {
 	struct shard *s;
 	struct client *c;
@@ -32,8 +34,9 @@ struct match_query {
 	struct bk_bytes glob;
 	struct bk_hub_match_request m;
 	uint32_t subscriber; /* interned name */
-	/* One pattern with this glob for each of the client's subscribe
-	 * rights. */
+	/* The requested glob, restricted to what the client may read. The list
+	 * has one pattern for each subscribe permission that the peers file
+	 * gives the client. */
 	struct pattern_list allowed;
 };
 
@@ -43,20 +46,21 @@ void match_serve(struct shard *s, struct client *c,
 
 /* match.c */
 
-/* Store a pattern with the glob and grant of `like` and these encoded
- * preferences. If it is stored already, update its preferences. Return false
- * when out of memory or if the shard has failed. */
+/* Store a copy of the pattern `like` for a subscriber, with these encoded
+ * preferences. If the pattern is stored already, update its preferences. Return
+ * false when out of memory or if the shard has failed. */
 bool match_store(struct shard *s, uint32_t subscriber,
     const struct pattern *like, struct bk_bytes prefs);
-/* Delete a stored pattern, and the subscriptions that only it selects. */
+/* Delete a stored pattern and its subscriptions. Keep a subscription if another
+ * pattern of the same subscriber selects its topic. */
 void match_remove(struct shard *s, struct pattern *p);
 struct bk_bytes match_prefs(const struct shard *s, const struct pattern *p);
 /* Return true if a stored pattern of this subscriber selects the topic. */
 bool match_covers(const struct shard *s, uint32_t subscriber,
     struct bk_bytes topic);
 /* Give a topic the subscriptions of the stored patterns that select it, and
- * report it to the watchers. Call this for every new topic, even in a replay.
- * Return 0, or -1 when out of memory. */
+ * report the topic to the clients that watch a matching pattern. Call this for
+ * every new topic, even in a replay. Return 0, or -1 when out of memory. */
 int match_topic(struct shard *s, uint32_t topic);
 /* Create the topic of a SUBSCRIBE if a stored pattern selects it, so that the
  * request finds the pattern's subscription. */
@@ -64,9 +68,10 @@ void match_prepare(struct shard *s, const struct bk_hub_request *r);
 /* Return true if only patterns keep a topic in use, and none of their
  * subscribers has a message to receive. */
 bool match_is_idle(const struct shard *s, uint32_t topic);
-/* End the sessions of an idle topic that is about to be removed. Return false
- * if the topic must stay, because a subscriber would not be told when it is
- * recreated or because an evicted session still refers to it. */
+/* End the subscriber sessions of an idle topic that is about to be removed.
+ * Return false if the topic must stay. It must stay if a subscriber would not
+ * be told when the topic is recreated, or if a session that cannot be ended yet
+ * still refers to it. */
 bool match_release(struct shard *s, uint32_t topic);
 enum bk_status match_replay(struct shard *s, const struct record *r);
 /* Append the stored patterns to the log, directly after a snapshot. */
@@ -77,32 +82,37 @@ void match_fini(struct shard *s);
 
 /* match_watch.c */
 
-/* Respond with the next page of matching topics. With BK_MATCH_WATCH, start
- * watching if the client is not doing so yet. */
+/* Respond with the next page of matching topics. If the query has the flag
+ * BK_MATCH_WATCH, also register the client to be told of new matching topics,
+ * unless it is registered already. */
 void watch_respond(struct match_query *q);
-/* Return true if the query asks, without BK_MATCH_FORCE, to watch a stored
- * pattern that another client is using or may be about to reconnect to. */
+/* Return true if the query asks to watch a stored pattern that another client
+ * is using, or that is reserved for a client that may reconnect. Return false
+ * if the query has the flag BK_MATCH_FORCE. */
 bool watch_is_in_use(const struct match_query *q);
-/* Report a new topic to the watchers. Return 0, or -1 when out of memory. */
+/* Report a new topic to the clients that watch a matching pattern. Return 0, or
+ * -1 when out of memory. */
 int watch_topic(struct shard *s, uint32_t topic);
 /* Return true if the client watches a pattern that selects the topic for this
  * subscriber. */
 bool watch_covers(const struct shard *s, const struct client *c,
     uint32_t subscriber, struct bk_bytes topic);
-/* Return true if a connected client consumes a stored pattern. */
+/* Return true if a connected client is using the stored pattern `p`. */
 bool watch_is_connected(const struct shard *s, const struct pattern *p);
-/* Drop the watchers of a removed pattern, and tell their clients to repeat the
- * query. They then learn of the removal. */
+/* Unregister the clients that watch a removed pattern, and tell them to repeat
+ * their query. The response then tells them that the pattern is gone. */
 void watch_removed(const struct match_query *q);
-/* Keep new topics until the watchers without a stored pattern have had time to
- * subscribe. watch_keep_topics() clears the topics' idle marks, and
- * watch_keep_messages() lowers their watermarks. */
+/* A client can watch a pattern without storing it. A new matching topic then
+ * has no subscription until that client subscribes. For a limited time,
+ * watch_keep_topics() prevents the removal of such topics, and
+ * watch_keep_messages() prevents the deletion of their messages. */
 void watch_keep_topics(struct shard *s);
 void watch_keep_messages(struct shard *s);
-/* Forget the watchers whose connections have closed, and let waiting ones take
- * their place. Call this once a second. */
+/* Unregister the watching clients whose connections have closed, and give their
+ * patterns to clients that are waiting for them. Call this once a second. */
 void watch_tick(struct shard *s);
-/* Forget all watchers. Unless `why` is NULL, close their connections. */
+/* Unregister all clients that watch a pattern. Unless `why` is NULL, close
+ * their connections. */
 void watch_end_all(struct shard *s, const char *why);
 
 #endif

@@ -4,8 +4,9 @@
  *
  * The shard stores one copy of the pattern for each of the client's subscribe
  * rights, so the pattern never retains a topic that the client may not read.
- * Any client may use any subscriber name. A client with other rights therefore
- * adds further copies, and can remove only the copies that its rights cover.
+ * Any client may use any subscriber name. If a client with different rights
+ * uses the same name and pattern, the shard stores additional copies. A client
+ * can remove only the copies that its rights cover.
  */
 #include "hub-relay/delivery/filter.h"
 #include "hub-relay/shard/shard_impl.h"
@@ -28,7 +29,9 @@ forbid(const struct match_query *q)
 		.forbidden = true});
 }
 
-/* Fill q->allowed. Return false when out of memory. */
+/* Add to q->allowed one pattern for each of the client's subscribe rights,
+ * which limits the requested glob to that right's topics. Return false when out
+ * of memory. */
 static bool
 limit_to_rights(struct match_query *q)
 {
@@ -107,10 +110,10 @@ serve_remove(const struct match_query *q)
 	respond_code(q->s, q->c, q->txn_id, BK_HUB_OK, NULL);
 }
 
-/* Store one of the allowed patterns, unless it is stored with the requested
- * preferences already. The preferences of a pattern that another client is using
- * stay unchanged, because a new filter would make that client miss messages. On
- * failure, respond and return false. */
+/* Store one pattern from q->allowed, unless it is already stored with the
+ * requested preferences. The preferences of a pattern that another client is
+ * using stay unchanged, because a new filter would make that client miss
+ * messages. On failure, respond and return false. */
 static bool
 store_one(const struct match_query *q, const struct pattern *allowed)
 {
@@ -147,7 +150,8 @@ store_one(const struct match_query *q, const struct pattern *allowed)
 	return (false);
 }
 
-/* Check the mode and store the pattern. On failure, respond and return false. A
+/* Check that the request's mode (create or attach) fits whether the pattern
+ * exists, and store the pattern. On failure, send the error and return false. A
  * request that only attaches and lists the topics changes nothing. */
 static bool
 store(const struct match_query *q)

@@ -2,13 +2,14 @@
  * match_watch.c - tells connected clients which topics match their patterns.
  *
  * A watcher is one client's interest in one pattern. The client requests the
- * matching topics a page at a time. After the last page, the shard sends it one
- * notice when there is more to request. Watchers exist only in memory, and a
- * client that reconnects gets the whole list again.
+ * matching topics a page at a time. After the last page, the shard notifies the
+ * client once when a new topic matches, and the client requests another page.
+ * Watchers exist only in memory, and a client that reconnects gets the whole
+ * list again.
  *
  * Only one client at a time watches a stored pattern, unless all of them set
- * BK_MATCH_SHARED. The others wait, and are given no topics. A "live" watcher
- * (BK_MATCH_LIVE) has no stored pattern, and never waits.
+ * BK_MATCH_SHARED. Any further client waits, and is given no topics. A "live"
+ * watcher (BK_MATCH_LIVE) has no stored pattern, and never waits.
  */
 #include "hub-relay/shard/shard_impl.h"
 
@@ -21,14 +22,17 @@ _Static_assert(BK_MATCH_END == TOPIC_NONE, "a cursor is a topic number");
 
 #define PAGE_BYTES 16384
 #define SCAN_MAX 65536 /* topics examined for one page */
-/* A client with this many unreported topics is disconnected. It gets them with
- * the whole list when it reconnects. */
+/* A client is disconnected if this many new matching topics are waiting to be
+ * sent to it. When it reconnects, it gets the full list of matching topics, so
+ * it misses none. */
 #define UNREPORTED_MAX (1 << 20)
-/* Without a stored pattern, a new topic has no subscription until the client
- * subscribes. Its messages are kept for this many seconds meanwhile. */
+/* If a client watches a pattern without storing it, a new matching topic has no
+ * subscription until the client subscribes. The topic's messages are kept for
+ * this many seconds to give the client time. */
 #define KEEP_TICKS 60
-/* After a shard has opened, standbys wait this many seconds, so that the
- * pattern's consumer can reconnect first. */
+/* After a shard has opened, a standby client waits this many seconds before it
+ * may take over a stored pattern. The client that was using the pattern can
+ * then reconnect first. */
 #define STANDBY_TICKS 4
 
 struct new_topic {
@@ -42,8 +46,9 @@ struct watcher {
 	struct client *client;
 	uint64_t id, generation;
 	uint64_t serial; /* unique in the shard; not 0 */
-	/* `serial` of the competing watcher whose connection was probed last,
-	 * or 0. */
+	/* While this watcher waits for a stored pattern, the shard checks that
+	 * the pattern's current user is still connected. This is the `serial`
+	 * of the watcher that was checked last, or 0. */
 	uint64_t probed;
 	unsigned flags;      /* BK_MATCH_* */
 	uint32_t subscriber; /* interned name */
@@ -54,7 +59,9 @@ struct watcher {
 	 * topics have been listed. */
 	uint32_t cursor;
 	bool is_waiting; /* another client has the stored pattern */
-	bool is_current; /* the client has the last page and awaits a notice */
+	/* The client has received all matching topics, and must be notified of
+	 * the next new topic. */
+	bool is_current;
 	/* The matching topics created while watching, oldest first. The first
 	 * `nreported` of them have been sent. */
 	struct new_topic *created;
@@ -73,8 +80,9 @@ glob_of(const struct watcher *w)
 	return (LIST_FIRST(&w->allowed)->glob);
 }
 
-/* Tell the remote regions whether a live watcher's patterns are wanted. match.c
- * does this for stored patterns. */
+/* Ask the remote regions to start (`wanted` is true) or stop sending the topics
+ * that match a watcher's patterns. This applies only to a watcher without a
+ * stored pattern, because match.c reports stored patterns. */
 static void
 report_interest(struct shard *s, const struct watcher *w, bool wanted)
 {
@@ -98,7 +106,8 @@ watcher_free(struct shard *s, struct watcher *w)
 	free(w);
 }
 
-/* Send a page, as the response to a query or as a notice. */
+/* Send a page of matching topics in response to a query. An unsolicited empty
+ * page notifies the client that it should query again. */
 static void
 send_page(struct shard *s, struct client *c, struct bk_hub_match_page *page,
     struct bk_hub_response *r)
@@ -135,9 +144,9 @@ watches_stored(const struct watcher *w, uint32_t subscriber,
 	    bk_bytes_equal(bk_text_bytes(glob_of(w)), glob));
 }
 
-/* Return a connected watcher that is using a stored pattern, and so excludes
- * the requester with this `id` and these BK_MATCH_* flags. Return NULL if there
- * is none. */
+/* Return another connected watcher that is using the stored pattern and cannot
+ * share it with the requester, or NULL if there is none. `id` and `flags`
+ * (BK_MATCH_*) are those of the requester. */
 static struct watcher *
 find_rival(const struct shard *s, uint32_t subscriber, struct bk_bytes glob,
     uint64_t id, unsigned flags)
@@ -258,8 +267,10 @@ list_existing(const struct shard *s, const struct pattern_list *allowed,
 	return (true);
 }
 
-/* List the new topics before the others. A new topic can be in both lists, and
- * the client must know that it is new in order to read it from its start. */
+/* Fill a page for a watcher. List the topics that were created during the watch
+ * before continuing the scan of all topics. The scan may find such a topic too,
+ * and the client must first learn that the topic is new, so that it reads the
+ * topic from its first message. */
 static bool
 list_watched(const struct shard *s, struct watcher *w,
     struct bk_hub_match_page *page, struct bk_buf *names)
@@ -390,7 +401,8 @@ watch_removed(const struct match_query *q)
 		}
 }
 
-/* Functions that keep new topics until a live watcher has subscribed. */
+/* Functions that keep new topics until a client without a stored pattern has
+ * subscribed to them. */
 
 static bool
 is_kept(const struct shard *s, const struct watcher *w,
@@ -429,7 +441,8 @@ watch_keep_messages(struct shard *s)
 		}
 }
 
-/* Drop the new topics that have been reported and need not be kept. */
+/* Remove the topics from w->created that have been sent to the client and whose
+ * messages no longer have to be kept for it. */
 static void
 trim(const struct shard *s, struct watcher *w)
 {
@@ -483,7 +496,7 @@ watch_end_all(struct shard *s, const char *why)
 	}
 }
 
-/* Functions for the observer. */
+/* Functions that cross-region replication calls; see observer.h. */
 
 bool
 shard_patterns_match(const struct shard *s, struct bk_bytes topic)

@@ -3,8 +3,9 @@
  *
  * Every shard has one observer, which struct hub supplies. The shard reports
  * its events through the callbacks below and knows nothing else about the
- * observer. The observer owns the REC_REGION and REC_VECTOR records of the log,
- * so it is required even if no remote region is configured.
+ * observer. The observer is required even if no remote region is configured,
+ * because only it can replay the log's replication records (REC_REGION and
+ * REC_VECTOR).
  *
  * All callbacks must be set. They may call the functions at the end of this
  * file, but must not free the shard.
@@ -45,7 +46,8 @@ struct shard_observer {
 	void *(*create)(struct shard *s, struct shard_parts parts);
 	void (*destroy)(void *arg);
 
-	/* Apply a replayed REC_REGION or REC_VECTOR. */
+	/* Apply a record of replication state (REC_REGION or REC_VECTOR) during
+	 * a replay of the log. */
 	enum bk_status (*replay_state)(void *arg, const struct record *r);
 	/* Called for each replayed REC_MSG. Return 1 if the message came from a
 	 * remote region, 0 if it was published locally, or -1 when out of
@@ -109,7 +111,8 @@ struct shard_observer {
 
 /* Return the state that the observer's create() returned. */
 void *shard_observer_state(const struct shard *s);
-/* Return true from the end of the replay until a release or a failure. */
+/* Return true if the shard serves requests: its log has been replayed, and it
+ * has neither failed nor begun to be released. */
 bool shard_is_serving(const struct shard *s);
 /* Return the current time by the clock that timestamps messages, in ms since
  * the Unix epoch. */
@@ -121,10 +124,10 @@ uint64_t shard_put(struct shard *s, const struct record *r);
 /* Return a topic's number and mark the topic as used. Create it if needed.
  * Return TOPIC_NONE when out of memory. */
 uint32_t shard_topic(struct shard *s, struct bk_bytes name);
-/* Append a message to the log as the next one of its topic. The caller sets the
- * topic, producer and number in `r`, and the content in `m`. This function
- * stores the new message id in r->id and m->id. Return 0, or -1 when out of
- * memory. */
+/* Append a message to the log, with its topic's next message id. The caller
+ * sets the topic, producer and number in `r`, and the content in `m`. This
+ * function stores the new message id in r->id and m->id. Return 0, or -1 when
+ * out of memory. */
 int shard_put_message(struct shard *s, struct record *r,
     struct bk_hub_message *m);
 /* Stop serving the shard because of an error. Clients and the caller of

@@ -2,9 +2,10 @@
  * positions.c - tracks and logs the consume positions of subscriptions.
  *
  * A position changes in memory at once. Changed positions are appended to the
- * log once a second, or after POSITION_STEP messages. deliver.h limits how far
- * a subscriber may get beyond its stored position. While the shard is
- * read-only, changed positions stay marked dirty and exist only in memory.
+ * log once a second, or after POSITION_STEP messages. Delivery pauses if a
+ * subscriber gets too far ahead of its stored position (see deliver.h), which
+ * limits redelivery after a crash. While the shard is read-only, changed
+ * positions stay marked dirty and exist only in memory.
  */
 #include "hub-relay/shard/shard_impl.h"
 
@@ -15,7 +16,8 @@
 
 /* A position is logged early after this many consumed messages. The value is
  * large because each such record costs the bookies a sync. It is below
- * UNSTORED_MAX, so that delivery continues while the record is being stored. */
+ * UNSTORED_MAX, the number at which delivery pauses, so that delivery continues
+ * while the record is being stored. */
 #define POSITION_STEP 7000
 #define FIRST_SIZE 64
 
@@ -170,9 +172,9 @@ shard_set_tries(struct shard *s, struct bk_bytes topic,
 		sub->tries = tries < UINT8_MAX ? (uint8_t)tries : UINT8_MAX;
 }
 
-/* Serve a CONSUME request, which has no response. Tolerate one that is late,
- * out of order, beyond the last message, or for a subscription that no longer
- * exists. */
+/* Serve a CONSUME request, which has no response. It is not an error if the
+ * request is late or out of order, names an id beyond the last message, or is
+ * for a subscription that no longer exists. */
 void
 consume(struct shard *s, const struct bk_hub_request *r)
 {

@@ -2,12 +2,13 @@
  * prefs.c - merges the preferences of a SUBSCRIBE into the stored ones.
  *
  * Each given preference replaces the stored value. Options are merged key by
- * key, except that a request that names a filter replaces all of them.
+ * key, except that a request that names a filter replaces all stored options.
  */
 #include "hub-relay/shard/shard_impl.h"
 
-/* The smallest delivery window for Apache's client. That client sends a CONSUME
- * only for every fifth message, so a smaller window would stall it. */
+/* The smallest delivery window (limit on unconsumed messages) for Apache's
+ * client. That client sends a CONSUME only for every fifth message, so a
+ * smaller window would stall it. */
 #define WINDOW_MIN 5
 
 static bool

@@ -5,8 +5,9 @@
  * logged as the encoded Message that subscribers will receive. A duplicate from
  * a producer that numbers its messages is acknowledged but not stored again.
  *
- * A request may be a batch of messages, which gets one response. Each message is
- * a record of its own, so a failover can leave only the start of a batch stored.
+ * A request may be a batch of messages, which gets one response. Each message
+ * is a separate log record, so after a failover the log may contain only the
+ * first messages of a batch.
  */
 #include "hub-relay/shard/shard_impl.h"
 
@@ -23,7 +24,7 @@ struct batch {
 	uint32_t left;   /* messages not handled yet */
 	uint64_t number; /* sequence number of the next message */
 	struct bk_hub_message next;
-	struct bk_bytes rest; /* the items after the next message */
+	struct bk_bytes rest; /* the encoded messages that follow `next` */
 };
 
 static void
@@ -34,8 +35,8 @@ advance(struct batch *b)
 		bk_hub_item_take(&b->rest, &b->next);
 }
 
-/* Give a message the time and the topic's vector clock, which lists the topic's
- * newest message id from each remote region. */
+/* Set a message's timestamp and vector clock, which lists the topic's newest
+ * message id from each remote region. */
 static int
 stamp(struct shard *s, struct record *r, struct bk_hub_message *m)
 {
@@ -49,8 +50,8 @@ stamp(struct shard *s, struct record *r, struct bk_hub_message *m)
 	return (0);
 }
 
-/* Append a stamped message to the log with the topic's next id. When out of
- * memory, fail the shard and return -1. */
+/* Give a message the topic's next id and append it to the log. stamp() must
+ * have been called for it. When out of memory, fail the shard and return -1. */
 static int
 append(struct shard *s, struct topic *t, struct record *r,
     struct bk_hub_message *m)

@@ -1,15 +1,16 @@
 /*
  * query_subs.c - lists a shard's subscriptions, one page at a time.
  *
- * A page's rows are first filled from memory. The time of each row's oldest
- * unconsumed message is then read from the log, for all rows in parallel. A
- * page ends between two topics if possible, because the order of a topic's
- * subscriptions may change before the next page is requested.
+ * Each subscription is one row of a page. The rows are first filled from
+ * memory. The time of each row's oldest unconsumed message is then read from
+ * the log, for all rows in parallel. A page ends between two topics if
+ * possible, because the order of a topic's subscriptions may change before the
+ * next page is requested.
  *
  * The cursor has the next topic number plus 1 in its upper 32 bits, and the
- * index of the next subscription in its lower 32 bits. A shard's last page
- * refers to the next shard. Every shard has the same stored patterns, so they
- * are listed only once, before the first topic.
+ * index of the next subscription in its lower 32 bits. The cursor in a shard's
+ * last page refers to the start of the next shard. Every shard has the same
+ * stored patterns, so they are listed only once, before the first topic.
  */
 #include "hub-relay/shard/lookup.h"
 #include "hub-relay/shard/shard_impl.h"
@@ -18,13 +19,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A page ends at the next topic once it has PAGE_BYTES, and at the next
- * subscription once it has PAGE_BYTES_MAX. */
+/* Once a page holds PAGE_BYTES bytes, it ends after the current topic. Once it
+ * holds PAGE_BYTES_MAX bytes, it ends even in the middle of a topic's
+ * subscriptions. */
 #define PAGE_BYTES ((size_t)64 << 10)
 #define PAGE_BYTES_MAX ((size_t)512 << 10)
-#define LOOKUPS_MAX 128 /* messages that are read for one page */
-#define SCAN_MAX 65536  /* topics that are examined for one page */
-/* A cursor below this value is the number of patterns that have been examined. */
+#define LOOKUPS_MAX 128 /* maximum messages read for one page */
+#define SCAN_MAX 65536  /* maximum topics examined for one page */
+/* The list starts with the stored patterns. A cursor below this value is the
+ * index of the next pattern, and a higher cursor refers to a topic. */
 #define TOPICS_START (UINT64_C(1) << 32)
 
 struct page {
@@ -32,8 +35,9 @@ struct page {
 	struct deferred *request;
 	struct client *client;
 	uint64_t txn_id, next;
-	/* The encoded subscriptions. Until the times are known, oldest_ms holds 1
-	 * plus an index into `lookups` and `times`, or 0. */
+	/* The encoded subscriptions. Until the message times have been read,
+	 * each row's field oldest_ms is a placeholder: 1 plus an index into
+	 * `lookups` and `times`, or 0 if no time is needed. */
 	struct bk_buf rows;
 	bool failed; /* out of memory */
 	size_t nlookups, pending;
@@ -52,7 +56,8 @@ page_free(void *job)
 	free(p);
 }
 
-/* Send the page with the times filled in, and free it. */
+/* Fill in the time of each subscription's oldest unconsumed message, send the
+ * page, and free it. */
 static void
 respond(struct page *p)
 {
@@ -99,8 +104,8 @@ on_lookup(struct lookup *l, enum bk_status status)
 		respond(p);
 }
 
-/* Start looking up a message's time, unless the page has such a lookup already.
- * Return 1 plus the index of the lookup. */
+/* Start looking up a message's time, unless the page already has a lookup for
+ * that message. Return 1 plus the index of the lookup. */
 static int64_t
 request_time(struct page *p, uint32_t topic, uint64_t id)
 {
@@ -122,8 +127,8 @@ request_time(struct page *p, uint32_t topic, uint64_t id)
 	return ((int64_t)p->nlookups);
 }
 
-/* Add a topic's subscriptions from index `i` on. Return false and set the cursor
- * if the page is full before the last one. */
+/* Add a topic's subscriptions to the page, starting at index `i`. If they do
+ * not all fit, set the cursor for the next page and return false. */
 static bool
 put_topic(struct page *p, uint32_t topic, uint32_t i)
 {
@@ -178,7 +183,7 @@ put_topics(struct page *p, uint64_t cursor)
 }
 
 /* Return true if an earlier stored pattern has the same subscriber and glob as
- * `p`, and so differs only in its grant. */
+ * `p`, and so differs only in the permission that limits it (its grant). */
 static bool
 is_repeated(const struct shard *s, const struct pattern *p)
 {
@@ -189,8 +194,8 @@ is_repeated(const struct shard *s, const struct pattern *p)
 	return (o != p);
 }
 
-/* Add the stored patterns after the first `skip`. Return false and set the cursor
- * if the page is full before the last one. */
+/* Add the stored patterns to the page, starting at index `skip`. If they do not
+ * all fit, set the cursor for the next page and return false. */
 static bool
 put_patterns(struct page *p, uint64_t skip)
 {

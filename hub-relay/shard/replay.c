@@ -2,9 +2,9 @@
  * replay.c - rebuilds a shard's state from its newest snapshot and later
  * records.
  *
- * The first piece of the snapshot may be preceded by entries that were in
- * flight when it was taken. The snapshot already reflects their records, so
- * only their messages are used, to complete the index.
+ * A replay may start before the snapshot, with entries that the bookies had not
+ * yet stored when the snapshot was taken. The snapshot already reflects their
+ * records, so only their messages are used, to complete the index.
  */
 #include "hub-relay/shard/shard_impl.h"
 
@@ -14,8 +14,8 @@
 
 #include <stdlib.h>
 
-/* Load the snapshot's extra data: the state of the retention policies, and then
- * the index. */
+/* Load the part of a snapshot that the snapshot loader treats as opaque: the
+ * state of the retention policies, followed by the message index. */
 static enum bk_status
 load_extra(void *arg, struct bk_bytes saved)
 {
@@ -132,7 +132,8 @@ set_sub(struct shard *s, const struct record *r)
 	return (BK_OK);
 }
 
-/* Apply a REC_UNSUB, REC_OPEN or REC_POS to an existing subscription. */
+/* Apply a record that removes an existing subscription (REC_UNSUB), opens or
+ * closes it (REC_OPEN), or sets its consume position (REC_POS). */
 static enum bk_status
 change_sub(struct shard *s, const struct record *r)
 {
@@ -158,7 +159,8 @@ change_sub(struct shard *s, const struct record *r)
 }
 
 /* Remember the producer and sequence number of a replayed message, to detect
- * duplicates. The observer does this for messages from remote regions. */
+ * duplicates. A message from a remote region is recorded by the replication
+ * code instead. */
 static int
 record_origin(struct shard *s, const struct record *r,
     struct bk_shard_position pos)

@@ -2,9 +2,9 @@
  * responses.c - delays responses until the records that they depend on are
  * stored.
  *
- * Pending responses form one queue in ticket order, with 32 bytes each. A
- * response that carries more than a message id is encoded immediately into a
- * separate buffer.
+ * Pending responses form one queue, in the order of the log records that they
+ * wait for. Each takes 32 bytes. A response that carries more than a message id
+ * is encoded immediately into a separate buffer.
  */
 #include "hub-relay/shard/shard_impl.h"
 
@@ -29,7 +29,7 @@
 #define FRAME UINT64_C(0x4000000000000000)
 /* This kind of queue element starts delivery to a subscriber session instead of
  * sending a response. The remaining bits of response.what are the session's
- * generation. */
+ * generation, which detects that its session number has been reused. */
 #define START UINT64_C(0x8000000000000000)
 
 struct response {

@@ -2,10 +2,11 @@
  * resume.c - serves a bulk SUBSCRIBE, with which a reconnecting client attaches
  * to many idle subscriptions of one shard.
  *
- * Only the common case is handled here: the subscription is open, unchanged and
- * not connected, and has no unconsumed message. Attaching to it needs neither a
- * session nor a log record, so the response does not wait for the log. The
- * client sends an ordinary SUBSCRIBE for every other topic.
+ * Only the common case is handled here: the subscription was never closed, has
+ * no connected subscriber and no unconsumed message, and the request does not
+ * change it. Attaching to it needs neither a session nor a log record, so the
+ * response does not wait for the log. The client sends an ordinary SUBSCRIBE
+ * for every other topic.
  */
 #include "hub-relay/shard/shard_impl.h"
 
@@ -17,8 +18,10 @@ struct resume {
 	struct session_params params;
 	/* The value of sub.prefs that `params` was computed for, or -1. */
 	int32_t prefs;
-	bool same_prefs; /* the request leaves those preferences unchanged */
-	uint32_t guess;  /* the likely number of the next topic */
+	/* The request does not change the preferences that `prefs`
+	 * identifies. */
+	bool same_prefs;
+	uint32_t guess; /* the likely number of the next topic */
 };
 
 /* Look up a topic. Clients mostly list topics in the order in which they were

@@ -7,10 +7,11 @@
  * records also reveal topics and subscriptions whose creation was lost. The
  * result depends only on the log, so a repeated replay reaches the same state.
  *
- * Records identify a topic by its number, which is reused after the topic has
- * been idle from one snapshot to the next. If the lost entries could hide such
- * a reuse, a later record with that number turns the topic into a lost+found
- * topic.
+ * Records identify a topic by its number. A topic that stays unused from one
+ * snapshot to the next is removed, and its number is reused. If the lost
+ * entries could hide such a reuse, a later record with that number could belong
+ * to either topic. The messages with that number then move to a topic whose
+ * name starts with "lost+found".
  */
 #include "hub-relay/shard/shard_impl.h"
 
@@ -22,7 +23,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define MESSAGE_MIN 16 /* bytes; no REC_MSG is smaller */
+#define MESSAGE_MIN 16 /* minimum size of a message record, in bytes */
 #define WARN_MS (INT64_C(7) * 24 * 3600 * 1000)
 #define FOUND "lost+found"
 #define MAYBE_LOST \
@@ -186,7 +187,8 @@ restore_topic(struct shard *s, uint32_t topic, uint64_t consumed)
 	return (restore_subscription(s, topic, bk_text_bytes(FOUND), consumed));
 }
 
-/* Remove a topic together with any subscriptions whose REC_UNSUB was lost. */
+/* Remove a topic if it exists. It may still have subscriptions, because the
+ * records that removed them may be lost. */
 static void
 forget_stale(struct shard *s, uint32_t topic)
 {

@@ -8,9 +8,9 @@
  *   log. Once the record is stored, on_stored() delivers messages and sends the
  *   responses.
  * - SHARD_RELEASING: subscribers are disconnected, a final snapshot is written,
- *   the ledger is closed and the claim is released.
- * - SHARD_OVER: the log or the claim has failed, and pending requests are
- *   refused.
+ *   the ledger is closed and ownership is given up in the metadata store.
+ * - SHARD_OVER: writing the log or the shard's metadata has failed, and pending
+ *   requests are refused.
  */
 #include "hub-relay/shard/shard_impl.h"
 
@@ -200,8 +200,8 @@ index_and_deliver(struct shard *s, const struct log_entry *entry,
 	return (BK_OK);
 }
 
-/* Index and deliver the messages of a stored entry in batches, and apply its
- * index record. */
+/* Index and deliver the messages of a stored entry in batches, and apply any
+ * index record that the entry contains. */
 static enum bk_status
 dispatch_entry(struct shard *s, const struct log_entry *entry)
 {
@@ -382,8 +382,8 @@ shard_open(struct hub *hub, struct claim *claim,
 	return (s);
 }
 
-/* The order matters: the log is freed after the parts that read it, and the
- * claim after the log. */
+/* Free the shard's parts in dependency order. The log must outlive the parts
+ * that read it, and s->claim must outlive the log. */
 void
 shard_free(struct shard *s)
 {

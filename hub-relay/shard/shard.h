@@ -52,9 +52,9 @@ const char *shard_error(const struct shard *s);
 void shard_request(struct shard *s, struct client *c,
     const struct bk_hub_request *r);
 /* Set how many times a subscription's oldest unconsumed message has been
- * delivered. A shared subscription counts deliveries itself, and calls this
- * after it has detached. The next CLOSE request or snapshot stores the
- * count. */
+ * delivered. The code for shared subscriptions counts deliveries itself, and
+ * calls this after it has detached from the subscription. The next CLOSE
+ * request or snapshot stores the count. */
 void shard_set_tries(struct shard *s, struct bk_bytes topic,
     struct bk_bytes subscriber, uint32_t tries);
 /* Return true if so many records or responses wait for the bookies that the
@@ -67,7 +67,8 @@ bool shard_full(const struct shard *s);
  * writable again. */
 bool shard_is_read_only(const struct shard *s);
 
-/* Return true if the shard can store records without the metadata store. */
+/* Return true if the shard has an open ledger, and so can store records even
+ * while the metadata store is unreachable. */
 bool shard_has_ledger(const struct shard *s);
 
 /* Return for how many seconds in a row the bookies have stored none of the
@@ -91,7 +92,8 @@ void shard_tick(struct shard *s);
  * shard_is_reclaiming() returns true until that has finished or failed. */
 void shard_reclaim(struct shard *s);
 bool shard_is_reclaiming(const struct shard *s);
-/* Return the shard's claim, or NULL if the shard is not serving. */
+/* Return this hub's ownership record of the shard (claim.h), or NULL if the
+ * shard is not serving. */
 const struct claim *shard_claim(const struct shard *s);
 /* Release the shard in an orderly way: save the consume positions, disconnect
  * the subscribers, write a snapshot, close the log and give up ownership. The

@@ -36,10 +36,11 @@
 #include "hub-relay/subscriptions/snapshot.h"
 
 /* The minimum number of log bytes between two snapshots. The final snapshot
- * before a change of owner, and the first one in a ledger, may come sooner. */
+ * before a change of owner, and the first snapshot in a ledger, may come
+ * sooner. */
 #define SNAPSHOT_DISTANCE (1 << 20)
-/* Seconds after a shard opens during which it expires no producer or topic, so
- * that clients have time to reconnect. */
+/* Seconds after a shard opens during which it keeps all deduplication state and
+ * all unused topics, so that clients have time to reconnect. */
 #define RECONNECT_TICKS 20
 
 enum shard_state {
@@ -70,7 +71,8 @@ struct sub_key {
 struct pending_position {
 	uint64_t ticket;
 	struct sub_key of;
-	uint32_t messages; /* the result of deliver_logged() */
+	/* Messages consumed since the previous logged position. */
+	uint32_t messages;
 };
 struct positions {
 	struct sub_key *moved;
@@ -85,7 +87,7 @@ struct positions {
 
 struct tries {
 	LIST_HEAD(, try_list) lists;
-	struct bk_hub_table table; /* the same lists, by subscription */
+	struct bk_hub_table table; /* finds the list of a subscription */
 };
 
 struct deferred;
@@ -94,17 +96,19 @@ LIST_HEAD(deferred_list, deferred);
 struct checkpoint {
 	uint64_t logged; /* log bytes since the last snapshot */
 	uint64_t size;   /* size of the last snapshot */
-	/* Sequence number of the last record of the snapshot being stored, or
-	 * 0. */
+	/* Sequence number of the last record of the snapshot being stored, or 0
+	 * if no snapshot is being stored. */
 	uint64_t last;
 	/* The log position at which a replay from the newest snapshot must
 	 * start. */
 	struct bk_shard_position pos;
-	bool requested;  /* see checkpoint_request() */
-	bool on_request; /* the snapshot being stored was requested */
+	bool requested; /* see checkpoint_request() */
+	/* Checkpoint_request() caused the snapshot that is being stored. */
+	bool on_request;
 	/* The snapshot's position is being saved in the metadata store. */
 	bool committing;
-	/* Sequence number of the REC_INDEX being stored, or 0. */
+	/* Sequence number of the index record being stored, or 0 if there is
+	 * none. */
 	uint64_t index;
 	void (*done)(struct shard *s); /* set by checkpoint_last() */
 };
@@ -173,10 +177,11 @@ struct watermarks {
 	uint64_t *first;
 	uint32_t n;
 	uint64_t others; /* the watermark of all other topic numbers */
-	uint64_t hash;   /* changes when any watermark does */
-	/* The values of shard.ticks and cleanup.stored_bytes when all transient
-	 * sessions were last up to date. The limits on keeping messages for a
-	 * slow session count from these values. */
+	uint64_t hash;   /* hash of all watermarks */
+	/* Messages are kept for a slow subscriber without a stored subscription
+	 * only for a limited time and log growth. Both limits count from these
+	 * values, which shard.ticks and cleanup.stored_bytes had when all such
+	 * subscribers were last up to date. */
 	unsigned free_tick;
 	uint64_t free_bytes;
 };
@@ -187,13 +192,15 @@ struct cleanup {
 		CLEANUP_IDLE,
 		CLEANUP_WAITING, /* waiting for record `ticket` to be stored */
 		CLEANUP_PASS,    /* a reclamation pass is running */
-		CLEANUP_ROLLING, /* a new ledger and snapshot are under way */
+		/* A new ledger and a snapshot are being written. */
+		CLEANUP_ROLLING,
 	} step;
-	/* Sequence number of the newest log record when the last pass began. */
+	/* Sequence number of the newest log record when the last reclamation
+	 * pass began. */
 	uint64_t ticket;
-	/* Hash of the watermarks and log state when a pass last began at the
-	 * start of the log. A new pass is skipped while the hash is
-	 * unchanged. */
+	/* Hash of the topics' low watermarks and of the log's state, taken when
+	 * a reclamation pass last began at the start of the log. A new pass is
+	 * skipped while the hash is unchanged. */
 	uint64_t seen;
 	bool due;       /* the next pass must run even if nothing has changed */
 	bool more;      /* part of the log remains to be examined */
@@ -201,9 +208,11 @@ struct cleanup {
 	bool rolled;    /* a rollover was tried since shard_reclaim() */
 	unsigned pass_tick; /* shard.ticks at the last pass */
 	unsigned roll_tick; /* shard.ticks at the last rollover */
-	/* The end of the log when the last two passes began, newest first. */
+	/* The end of the log when the last two reclamation passes began, newest
+	 * first. */
 	struct bk_shard_position heads[2];
-	/* The last pass's estimate of the bytes that a rollover would free. */
+	/* How many bytes could be freed by starting a new ledger with a
+	 * snapshot, as estimated by the last reclamation pass. */
 	size_t gain;
 	uint64_t stored_bytes; /* bytes stored since the shard opened */
 };
@@ -233,7 +242,8 @@ struct shard {
 	/* Offset in ms from the monotonic clock to the clock that timestamps
 	 * messages, shard_clock_ms(). */
 	int64_t epoch_ms;
-	/* How far shard_clock_ms() is ahead of the local clock. */
+	/* How far shard_clock_ms() is ahead of the local clock, in ms; 0 if it
+	 * is not ahead. */
 	int64_t ahead_ms;
 
 	struct response_queue responses;
@@ -285,8 +295,8 @@ void shard_serve(struct shard *s, struct client *c,
     const struct bk_hub_request *r, const struct deferral *deferral);
 /* Return the error text that clients get after the shard has failed. */
 const char *shard_end_text(const struct shard *s);
-/* Call the shard's drained() callback, because backpressure has ended. `arg` is
- * the shard. */
+/* Call the shard's drained() callback, which lets paused clients send requests
+ * again. `arg` is the shard. */
 void shard_drained(void *arg);
 
 /* Remove a topic and all state that refers to its number. */
@@ -335,8 +345,8 @@ void respond_code(struct shard *s, struct client *c, uint64_t txn_id,
     enum bk_hub_code code, const char *text);
 void respond_when_stored(struct shard *s, struct client *c,
     const struct bk_hub_response *r);
-/* Start delivery to a session after all currently queued responses have been
- * sent. */
+/* Start delivery to a subscriber session after all currently queued responses
+ * have been sent. */
 void start_when_stored(struct shard *s, uint32_t session, uint64_t generation);
 /* End a subscriber session, and tell its client that the subscription is gone.
  * Unless `error` is NULL, report that text first. Apache's client has no such
@@ -364,9 +374,9 @@ struct deferral {
 	/* The topic's oldest retained message id; valid if has_first is
 	 * true. */
 	uint64_t first;
-	/* The progress of a BK_SEEK_TIME, and its result: the id at which to
-	 * start, and whether some messages since the requested time may no
-	 * longer be retained. */
+	/* The state of a seek by time (BK_SEEK_TIME). `search` is its progress,
+	 * and `start` is the message id that it found. `incomplete` is true if
+	 * some messages since the requested time may have been deleted. */
 	enum { SINCE_NEW, SINCE_NEEDS_FIRST, SINCE_FOUND } search;
 	uint64_t start;
 	bool incomplete;
@@ -387,8 +397,9 @@ void resume_subscriptions(struct shard *s, struct client *c,
 
 /* prefs.c */
 
-/* Set the window and the filter of a session from a subscription's preferences.
- * p->is_native must be set already. */
+/* Set a session's limit on unconsumed messages and its filter from a
+ * subscription's preferences. The caller must first set p->is_native, which is
+ * false for Apache's client. */
 void prefs_apply(const struct shard *s, const struct bk_hub_prefs *prefs,
     struct session_params *p);
 /* Merge the given preferences into the old ones, and encode the result in
@@ -413,16 +424,21 @@ void positions_fini(struct shard *s);
 /* tries.c */
 void tries_query(struct shard *s, struct client *c,
     const struct bk_hub_request *r);
-/* Serve a CONSUME request that sets a try count. */
+/* Serve a CONSUME request that reports how many times a consumer has tried to
+ * process a message (its try count). */
 void tries_report(struct shard *s, const struct bk_hub_request *r);
-/* Forget the try counts up to a subscription's consume position. */
+/* Forget the delivery attempt counts of the messages that a subscription has
+ * consumed. */
 void tries_prune(struct shard *s, uint32_t topic, struct sub *sub);
-/* Append a subscription's changed try counts to the log. Its current consume
- * position must be logged first, because the records are relative to it. */
+/* Append a subscription's changed delivery attempt counts to the log. Its
+ * current consume position must be logged first, because the records identify
+ * messages by their distance from that position. */
 void tries_log(struct shard *s, uint32_t topic, struct sub *sub);
-/* Append all counts to the log, after a snapshot. */
+/* Append the delivery attempt counts of all messages to the log. Call this
+ * after a snapshot, which does not contain them. */
 void tries_save(struct shard *s);
-/* Apply the try count in a REC_OPEN, if it has one. */
+/* During a replay, restore a message's delivery attempt count from a REC_OPEN
+ * record, if the record has such a count. */
 void tries_replay(struct shard *s, const struct record *r, struct sub *sub);
 void tries_fini(struct shard *s);
 
@@ -444,8 +460,8 @@ void delete_fini(struct shard *s);
 
 /* since.c */
 
-/* Defer a SUBSCRIBE with BK_SEEK_TIME, and run the next step of the search for
- * its starting message. The request is served again when that step ends. */
+/* Defer a SUBSCRIBE that seeks to a time, and run the next step of the search
+ * for its starting message. The request is served again when that step ends. */
 void since_search(struct shard *s, struct client *c,
     const struct bk_hub_request *r, uint32_t topic,
     const struct deferral *deferral);
@@ -480,7 +496,8 @@ struct deferred *defer_for_job(struct shard *s, struct client *c,
     const struct bk_hub_request *r, void (*free_job)(void *job), void *job);
 void deferred_resume(struct deferred *h, const struct deferral *result);
 void deferred_free(struct deferred *h);
-/* Schedule a retry of all deferred requests, because a session has ended. */
+/* Schedule a retry of all deferred requests. Call this when a subscriber
+ * session ends, because a request may be waiting for its subscription. */
 void deferred_wake(void *arg);
 void deferred_retry(void *arg);
 /* Refuse all deferred requests with BK_HUB_DOWN. */
@@ -494,8 +511,8 @@ bool has_unstored_records(const struct shard *s);
 /* Update is_read_only from the bookie registry. */
 void health_update(struct shard *s);
 /* Check whether writes are stalled and whether the shard is read-only. Call
- * this once a second. Return false if the shard has failed and must be acquired
- * again. */
+ * this once a second. Return false if the check has failed the shard, which the
+ * hub must then open again. */
 bool health_tick(struct shard *s);
 
 /* checkpoint.c */
@@ -528,28 +545,30 @@ void cleanup_advance(struct shard *s);
 /* Report that the log is stored up to record `ticket`. This starts a
  * reclamation pass that was waiting for that record. */
 void cleanup_stored(struct shard *s, uint64_t ticket);
-/* Report that the shard's node now points to the requested snapshot, which
- * completes the rollover. */
+/* Report that the shard's metadata now points to the snapshot that was
+ * requested for a new ledger. The older ledgers can then be reclaimed. */
 void cleanup_snapshot_saved(struct shard *s);
 
 /* watermark.c */
 uint64_t watermark_of(void *arg, uint32_t topic);
-/* Return the oldest id that can still be read, given a topic's first `n` hits
- * in the index. The index may list messages that were reclaimed. */
+/* Return the id of a topic's oldest message that can still be read. `hits`
+ * holds the first `n` log entries that the index lists for the topic; some of
+ * them may have been deleted to free space. */
 uint64_t watermark_first_stored(const struct shard *s, uint32_t topic,
     const struct index_hit *hits, size_t n);
 /* Return the oldest id that the topic's subscriptions or retention policy need,
  * or the last id plus 1 if they need none. */
 uint64_t watermark_first_needed(const struct shard *s, uint32_t topic);
-/* Compute the watermarks from the positions in memory. Return 0, or -1 when out
- * of memory. */
+/* Compute each topic's low watermark, its oldest needed message id, from the
+ * consume positions in memory. Return 0, or -1 when out of memory. */
 int watermarks_compute(struct shard *s);
 /* Remove the messages that are no longer needed from the index in memory. */
 void watermarks_prune(struct shard *s);
 /* Return the lowest of three message ids: `limit`, the topic's oldest
- * unconsumed id, and the oldest id recorded for its retention policy. Topic
- * numbers are reused, so older messages with this topic number may belong to a
- * removed topic. */
+ * unconsumed id, and the oldest id recorded for its retention policy. The
+ * result is the oldest id that is known to belong to this topic. Topic numbers
+ * are reused, so older messages with this number may belong to a removed
+ * topic. */
 uint64_t watermark_oldest_id(const struct shard *s, uint32_t topic,
     uint64_t limit);
 

@@ -2,8 +2,8 @@
  * since.c - finds a topic's first message that was stored at or after a time.
  *
  * The search bisects the message ids, and reads one log entry in each step. It
- * compares the times at which this region stored the messages, because only
- * those ascend with the ids.
+ * compares the times at which this region stored the messages. Publish times
+ * would not work, because messages from other regions can arrive late.
  *
  * Finding a topic's oldest id requires reading all of its index records. The
  * search therefore begins with the oldest message that a subscription or the
@@ -68,7 +68,8 @@ probe(struct search *q, uint64_t id)
 		fail(q, BK_ENOMEM);
 }
 
-/* Narrow the range with the messages of the entry that was read. */
+/* Narrow the range of candidate ids, using the times of the messages in the log
+ * entry that was just read. */
 static void
 narrow(struct search *q)
 {
@@ -84,7 +85,7 @@ narrow(struct search *q)
 		q->low = id = m.id + 1;
 		q->saw_older = true;
 	}
-	if (id == l->id) { /* the messages have been reclaimed */
+	if (id == l->id) { /* the entry's messages were deleted */
 		q->low = l->hit.last + 1;
 		q->saw_older = false;
 	}

@@ -8,9 +8,11 @@
  *   attaching.
  * - choose_position() computes the starting position. A backward seek or a
  *   seek by time is deferred until the log has been searched.
- * - claim_exclusive() deals with any connection that has the subscription now.
- * - apply_subscribe() logs the topic, preferences, position and open flag, and
- *   creates the session. Delivery starts after the response is sent.
+ * - claim_exclusive() waits for or evicts any other connection that is using
+ *   the subscription.
+ * - apply_subscribe() logs the topic, the preferences, the position and that
+ *   the subscription is open, and creates the session. Delivery starts after
+ *   the response is sent.
  */
 #include "hub-relay/core/remote.h"
 #include "hub-relay/delivery/filter.h"
@@ -102,7 +104,8 @@ has_too_many_options(const struct request *q)
 
 /* Return true if the subscriber is a hub of a configured remote region that
  * runs hub-relay. Such a hub subscribes only if it mistakes this region for an
- * Apache Hedwig region. It should use log replication instead. */
+ * Apache Hedwig region. Refusing its request makes it switch to log
+ * replication. */
 static bool
 should_use_replication(const struct request *q)
 {
@@ -122,9 +125,9 @@ should_use_replication(const struct request *q)
  *
  * A request in CREATE mode normally fails if the subscription exists. However,
  * Apache's client repeats its CREATE after a lost connection. If the
- * subscription was never closed, the request therefore attaches to it. It still
- * fails if this connection is already attached, or if it starts no delivery
- * (BK_SUB_QUIET).
+ * subscription was never closed, the request therefore attaches to it. The
+ * request still fails if this connection is already attached, or if the request
+ * starts no delivery (BK_SUB_QUIET).
  */
 static bool
 validate(const struct request *q)
@@ -378,13 +381,13 @@ store(struct request *q)
 
 /*
  * Record that a client has attached: count a delivery attempt, set SUB_OPEN and
- * append the change to the log. A new subscription needs no append, because its
- * REC_SUB record already has the flag. Neither does an open subscription that
- * has consumed every message.
+ * append the change to the log. Nothing is appended for a new subscription,
+ * because the record that created it already has the flag. Nothing is appended
+ * either if the subscription is already open and has consumed every message.
  *
- * A read-only shard cannot append, so it only counts the attempt. The client
- * can still attach again later. Attaching requires SUB_OPEN only when a client
- * repeats the request that created the subscription.
+ * A read-only shard cannot append, so it only counts the attempt. The missing
+ * flag does little harm: it is needed only to accept a client that repeats the
+ * request with which it created the subscription.
  */
 static void
 mark_open(const struct request *q, bool created)
@@ -463,7 +466,8 @@ apply_subscribe(struct request *q)
 	uint8_t tries = 0;
 	bool wanted;
 
-	/* Querying a subscription does not count as a use of the topic. */
+	/* Create the topic if necessary and mark it as used, unless the request
+	 * only queries an existing subscription. */
 	if ((created || !q->quiet) &&
 	    (q->topic = shard_topic(q->s, q->r->topic)) == TOPIC_NONE)
 		return (false);
@@ -473,8 +477,9 @@ apply_subscribe(struct request *q)
 		    bk_hub_prefs_decode(topics_prefs(q->s->topics, q->sub),
 			&prefs) != BK_OK)
 			return (false);
-		/* All messages are consumed, so the next one has had no
-		 * delivery attempt yet. */
+		/* If all messages are consumed, reset the count of delivery
+		 * attempts, because the next message has not been published
+		 * yet. */
 		if (q->consumed >= topics_at(q->s->topics, q->topic)->last)
 			q->sub->tries = 0;
 		tries = q->sub->tries;
@@ -492,9 +497,10 @@ apply_subscribe(struct request *q)
 }
 
 /* Return true if some subscription keeps every message of the topic until it is
- * consumed. Only a subscription of this region without a filter or message
- * bound does so. If the client is not permitted to subscribe, also return true
- * if the topic has a retention policy. */
+ * consumed. Such a subscription must belong to a local subscriber, and have
+ * neither a filter nor a limit on its backlog (message bound). For a client
+ * that may not subscribe, a retention policy on the topic also makes the result
+ * true. */
 static bool
 is_retained(const struct request *q)
 {

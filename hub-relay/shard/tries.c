@@ -1,15 +1,16 @@
 /*
- * tries.c - keeps the try counts that consumers report for unacknowledged
- * messages.
+ * tries.c - keeps try counts. A try count says how many times a consumer has
+ * tried to process a message that it has not yet acknowledged.
  *
  * A changed count is logged together with its subscription's consume position.
  * Most messages are acknowledged before that happens, so their counts never
- * reach the log. A count is stored in the upper bits of the field `tries` of a
- * REC_OPEN. Earlier releases ignore those bits; see bk-disk(5).
+ * reach the log. In the log, a count is stored in the upper bits of the field
+ * `tries` of a REC_OPEN record. Earlier releases ignore those bits; see
+ * bk-disk(5).
  *
  * Each subscription's counts are in one list, which is valid only while the
  * subscription has the flag SUB_TRIED. The list of a removed subscription is
- * freed by the next snapshot.
+ * freed when the next snapshot is written.
  */
 #include "hub-relay/shard/shard_impl.h"
 
@@ -19,17 +20,18 @@
 #include <string.h>
 #include <sys/param.h>
 
-/* Maximum number of try counts per subscription. */
+/* Maximum number of messages per subscription whose attempts are counted. */
 #define LIST_MAX 131072
-/* The record has 8 bits for the count, and 16 bits for the distance of the
- * message from the consume position. */
+/* Layout of the field `tries` in a REC_OPEN log record. Bits 8 to 15 hold a
+ * message's try count. Bits 16 to 31 hold the distance of the message's id from
+ * the consume position. */
 #define COUNT_SHIFT 8
 #define DISTANCE_SHIFT 16
 
 struct try_count {
 	uint64_t id;
 	uint32_t count;
-	uint8_t logged; /* the count that the log has */
+	uint8_t logged; /* the count that was last appended to the log */
 };
 
 struct try_list {
@@ -39,7 +41,8 @@ struct try_list {
 	size_t n, size;
 };
 
-/* Different keys have different hashes, and none is 0. */
+/* Return the hash table key of a subscription. As the table requires, the
+ * result is unique for each subscription and is never 0. */
 static uint64_t
 hash_of(struct sub_key key)
 {
@@ -70,7 +73,8 @@ list_free(struct shard *s, struct try_list *l)
 	free(l);
 }
 
-/* Give a subscription an empty list. Return NULL when out of memory. */
+/* Give a subscription an empty list of try counts. Return NULL when out of
+ * memory. */
 static struct try_list *
 list_new(struct shard *s, uint32_t topic, struct sub *sub)
 {
@@ -110,8 +114,9 @@ search(const struct try_list *l, uint64_t id)
 	return (low);
 }
 
-/* Set a message's count and return its item. Return NULL if the message has no
- * item and `count` is 0, if the list is full, or when out of memory. */
+/* Set a message's try count and return its element in the subscription's list.
+ * Return NULL if the message is not in the list and `count` is 0, if the list
+ * is full, or when out of memory. */
 static struct try_count *
 set_count(struct shard *s, uint32_t topic, struct sub *sub, uint64_t id,
     uint32_t count)

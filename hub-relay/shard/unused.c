@@ -5,14 +5,15 @@
  * the mark. The next snapshot then removes the topics that are still marked.
  *
  * Under heavy traffic, snapshots are frequent, and each one also marks the
- * unused topics. Under light traffic, a periodic check marks a topic once its
- * producers have expired, and cleanup.c then requests a snapshot. If a removed
- * topic is used again, it continues with higher message ids; see
- * topics_floor().
+ * unused topics. Under light traffic, a periodic check marks a topic once the
+ * deduplication state of its publishers has expired, and cleanup.c then
+ * requests a snapshot. If a removed topic is used again, it continues with
+ * higher message ids; see topics_floor().
  *
  * A topic whose only subscribers come from patterns is removed too, once they
- * have received all its messages. Only the periodic check marks such a topic,
- * because it must keep detecting duplicates until its producers have expired.
+ * have received all its messages. Only the periodic check marks such a topic.
+ * An earlier removal would discard the deduplication state, and the subscribers
+ * could then receive a resent message twice.
  */
 #include "hub-relay/shard/shard_impl.h"
 
@@ -46,9 +47,9 @@ remove_topic(struct shard *s, uint32_t topic)
 	shard_forget_topic(s, topic);
 }
 
-/* Return true if a remote region has yet to receive records of the marked
- * topics. Those records identify topics by number, and removing a topic would
- * allow its number to be reused. */
+/* Return true if a remote region has yet to receive records of the topics that
+ * are marked as idle. Those records identify topics by number, and removing a
+ * topic would allow its number to be reused. */
 static bool
 is_needed_by_region(const struct shard *s)
 {

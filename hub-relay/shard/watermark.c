@@ -2,9 +2,10 @@
  * watermark.c - computes each topic's low watermark, the oldest message id that
  * is still needed.
  *
- * Messages are not guaranteed to be kept for a transient session, which has no
- * stored subscription. Its unsent messages are nevertheless kept for a limited
- * time and log size, so that a briefly slow subscriber misses nothing.
+ * A transient session is a subscriber without a stored subscription, so nothing
+ * guarantees that its messages are kept. Messages that it has yet to receive
+ * are nevertheless kept for a limited time and log size, so that a briefly slow
+ * subscriber misses nothing.
  */
 #include "hub-relay/shard/shard_impl.h"
 
@@ -12,8 +13,9 @@
 
 #include <stdlib.h>
 
-/* Messages are kept for a transient session that has stopped reading until this
- * many seconds have passed, or the log has grown by this many bytes. */
+/* If a subscriber without a stored subscription stops reading, its messages are
+ * kept until TRANSIENT_TICKS seconds have passed or the log has grown by
+ * TRANSIENT_BYTES. */
 #define TRANSIENT_TICKS 600
 #define TRANSIENT_BYTES LOG_LEDGER_SIZE
 
@@ -92,8 +94,8 @@ watermark_of(void *arg, uint32_t topic)
 	return (topic < w->n ? w->first[topic] : w->others);
 }
 
-/* Lower the watermarks to keep the messages that transient sessions have not
- * received yet. */
+/* Lower each topic's oldest needed id, to keep the messages that subscribers
+ * without a stored subscription have yet to receive. */
 static void
 wait_for_transients(struct shard *s)
 {
