@@ -1,6 +1,6 @@
 /*
- * bound.c - computes the effect of the message bounds of a topic's
- * subscriptions.
+ * bound.c - computes which messages a topic may drop because its subscriptions
+ * limit their backlog (Hedwig's message bounds).
  */
 #include "hub-relay/subscriptions/bound.h"
 

@@ -65,7 +65,8 @@ patterns_find(const struct pattern_list *l, uint32_t subscriber,
 	return (p);
 }
 
-/* As in the peers file, a name that contains a NUL matches no pattern. */
+/* A topic name that contains a NUL byte matches no pattern. The permissions in
+ * the peers file follow the same rule. */
 bool
 pattern_matches(const struct pattern *p, struct bk_bytes topic)
 {
@@ -75,7 +76,8 @@ pattern_matches(const struct pattern *p, struct bk_bytes topic)
 	    memcmp(topic.data, p->glob, p->prefix) != 0 ||
 	    !pattern_text_valid(topic))
 		return (false);
-	/* The usual pattern, a prefix and a star, needs no fnmatch(). */
+	/* The glob's literal prefix has matched. If only "*" follows and no
+	 * permission limits the pattern, skip the slower fnmatch(). */
 	if (p->grant[0] == '\0' && strcmp(p->glob + p->prefix, "*") == 0)
 		return (true);
 	memcpy(name, topic.data, topic.len);

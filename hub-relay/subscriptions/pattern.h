@@ -13,18 +13,21 @@
 #include <bsd/sys/queue.h>
 #include <stdbool.h>
 
-/* Maximum number of stored patterns per shard, and also of watchers. Each new
- * topic is compared with all of them. */
+/* Maximum number of stored patterns per shard, and also of clients that watch a
+ * pattern. The limit bounds the time to create a topic, whose name is compared
+ * with every pattern. */
 #define PATTERNS_MAX 4096
 
 struct pattern {
 	LIST_ENTRY(pattern) next;
-	/* A stored pattern has an interned subscriber name and interned
-	 * preferences, which the shard manages. */
+	/* The interned subscriber name and preferences of a stored pattern. The
+	 * shard, not this module, takes and drops their references. */
 	uint32_t subscriber;
 	uint16_t prefs;
-	uint16_t prefix;   /* length of the glob's literal prefix */
-	const char *grant; /* "" grants every topic */
+	uint16_t prefix; /* length of the glob's literal prefix */
+	/* Glob of the topics that the subscriber may read; "" means all
+	 * topics. */
+	const char *grant;
 	char glob[];
 };
 LIST_HEAD(pattern_list, pattern);

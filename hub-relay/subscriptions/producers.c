@@ -11,7 +11,9 @@
 #include <sodium.h>
 #include <stdlib.h>
 
-#define PER_TOPIC 16 /* producers per topic before eviction starts */
+/* A topic with this many producers forgets an idle producer to add a new
+ * one. */
+#define PER_TOPIC 16
 /* A producer that published within this many seconds is not forgotten to make
  * room for another. It may have more messages in flight. The hub would refuse
  * those as out of order if it had no record of the producer's previous
@@ -45,7 +47,8 @@ struct producers {
 	uint32_t nheads, heads_cap;
 	uint32_t *buckets; /* first producer of each hash bucket, or NONE */
 	unsigned bits;     /* log2 of the number of buckets */
-	/* Random odd multipliers, so that clients cannot force collisions. */
+	/* Random odd multipliers for the hash function, so that clients cannot
+	 * force collisions. */
 	uint64_t secret[2];
 	uint32_t cursor; /* where producers_expire() continues */
 	bool keep_idle;  /* see producers_keep_idle() */
@@ -210,12 +213,12 @@ resize(struct producers *p, uint32_t cap)
 	p->cap = cap;
 	if (fit_buckets(p) == 0)
 		return (0);
-	p->cap = p->n; /* makes the next add() retry the resize */
+	p->cap = p->n; /* makes the next add() retry the failed resize */
 	return (-1);
 }
 
-/* Add a producer, whose sequence map the caller must initialize. Return NULL
- * when out of memory. */
+/* Add a producer. The caller must initialize its map of sequence numbers to
+ * message ids. Return NULL when out of memory. */
 static struct producer *
 add(struct producers *p, uint32_t topic, uint64_t producer, uint32_t now_s)
 {
@@ -329,8 +332,8 @@ producers_expire(struct producers *p, int64_t now_ms)
 		(void)resize(p, p->n + CAPACITY_MIN);
 }
 
-/* In a snapshot, a producer is a u32 time of its last message in seconds,
- * followed by its sequence map. */
+/* A producer's state is encoded as the time of its last message (a u32, in
+ * seconds), followed by its map of sequence numbers to message ids. */
 
 int
 producers_each(const struct producers *p, producers_each_fn *fn, void *arg)

@@ -6,8 +6,8 @@
  * message is acknowledged without being stored again. It keeps the last
  * DEDUP_WINDOW numbers for 10 minutes after the producer's last message.
  *
- * Once a topic has 16 producers, adding one evicts the producer that has been
- * idle longest, unless that one published in the last few seconds.
+ * Once a topic has 16 producers, adding another evicts the producer that has
+ * been idle longest, unless that producer published in the last few seconds.
  */
 #ifndef HUB_PRODUCERS_H
 #define HUB_PRODUCERS_H
@@ -38,11 +38,13 @@ int producers_record(struct producers *p, uint32_t topic, uint64_t producer,
 /* Return true if neither this sequence number nor any higher one was stored. */
 bool producers_all_new(const struct producers *p, uint32_t topic,
     uint64_t producer, uint64_t number);
-/* Like producers_record(), for `count` messages with consecutive numbers and
- * ids. If `count` is above 1, producers_all_new() must be true for `number`. */
+/* Record the ids of `count` stored messages that have consecutive sequence
+ * numbers and ids. Return 0, or -1 when out of memory. If `count` is above 1,
+ * producers_all_new() must be true for `number`. */
 int producers_record_run(struct producers *p, uint32_t topic, uint64_t producer,
     uint64_t number, uint64_t id, uint32_t count, int64_t now_ms);
-/* Return true if a producer of the topic has not expired yet. */
+/* Return true if any producer has published to the topic recently enough that
+ * its deduplication state has not expired. */
 bool producers_any(const struct producers *p, uint32_t topic, int64_t now_ms);
 void producers_forget_topic(struct producers *p, uint32_t topic);
 /* Evict no idle producer until the next call of producers_expire(). After an

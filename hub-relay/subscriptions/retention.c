@@ -10,8 +10,8 @@
 #include <string.h>
 
 #define MARKS 32
-/* A topic's history is sampled about this many times over the age or size that
- * its retention policy keeps. */
+/* A new sample of a topic's history is taken after about 1/STEPS of the age or
+ * size that its retention policy allows. */
 #define STEPS 16
 
 /* A sample of a topic's history. At time_ms, the topic had received the
@@ -233,9 +233,10 @@ retention_all_older(const struct retention *k, uint32_t topic, uint64_t first,
 	for (uint32_t i = 0; i < q->n; i++) {
 		const struct mark *m = &q->marks[i];
 
-		/* A sample with 0 bytes was taken when the policy was set. If
-		 * its id is at most topics_floor(), assume that the topic had
-		 * no messages before then. */
+		/* A sample with 0 bytes was taken when the policy was set. The
+		 * ids of a new topic start above topics_floor(), so if the
+		 * sample's id is no higher, assume that the topic had no
+		 * messages before the policy. */
 		if (m->id + 1 >= first &&
 		    (m->time_ms < time_ms ||
 			(m->bytes == 0 && m->id <= topics_floor(k->topics))))

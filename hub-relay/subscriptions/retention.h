@@ -1,10 +1,11 @@
 /*
  * retention.h - decides which messages a topic's retention policy keeps.
  *
- * Limits by age and size require the time of each message and the bytes that
- * followed it. Instead of tracking every message, this module keeps a few
- * samples, called marks, for each topic that has a policy. A topic may
- * therefore retain slightly more than its policy asks for, but never less.
+ * To apply limits on age and size exactly, the hub would need the time of each
+ * message and the total size of the messages after it. Instead of tracking
+ * every message, this module keeps a few samples, called marks, for each topic
+ * that has a policy. A topic may therefore retain slightly more than its policy
+ * asks for, but never less.
  */
 #ifndef HUB_RETENTION_H
 #define HUB_RETENTION_H
@@ -24,7 +25,7 @@ int retention_record(struct retention *k, uint32_t topic, uint64_t id,
     int64_t time_ms, size_t bytes);
 void retention_forget(struct retention *k, uint32_t topic);
 /* Return the oldest message id that was recorded for the topic, or UINT64_MAX
- * if none was. This also works for a policy that limits only the message
+ * if none was. An id is recorded even if the policy limits only the message
  * count. */
 uint64_t retention_oldest_id(const struct retention *k, uint32_t topic);
 /* Return the oldest message id that the topic's policy retains. */

@@ -1,6 +1,7 @@
 /*
- * seq_map.c - stores the newest run inline and the older runs in a sorted
- * array.
+ * seq_map.c - stores a producer's sequence numbers as runs of consecutive
+ * numbers. The newest run is in the struct itself, and the older runs are in a
+ * sorted array.
  */
 #include "hub-relay/subscriptions/seq_map.h"
 

@@ -2,8 +2,8 @@
  * seq_map.h - maps one producer's sequence numbers to message ids.
  *
  * The map covers the last DEDUP_WINDOW numbers. It consists of runs in which
- * both the number and the id increase by one. The only producer of a topic
- * therefore needs a single run, which requires no allocation.
+ * both the number and the id increase by one. If a topic has only one producer,
+ * the map is therefore a single run, which requires no allocation.
  */
 #ifndef HUB_SEQ_MAP_H
 #define HUB_SEQ_MAP_H

@@ -1,9 +1,9 @@
 /*
  * snapshot.h - saves and loads the whole state of a shard as REC_SNAP records.
  *
- * Each record is one piece of the snapshot. All pieces are appended in one loop
- * iteration, so no other record comes between them. A snapshot whose last piece
- * is missing is ignored.
+ * Each record is one piece of the snapshot. All pieces are appended to the
+ * shard's log in one event loop iteration, so no other record comes between
+ * them. A snapshot whose last piece is missing is ignored.
  */
 #ifndef HUB_SNAPSHOT_H
 #define HUB_SNAPSHOT_H

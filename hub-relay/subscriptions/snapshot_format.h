@@ -12,9 +12,10 @@
 #define HUB_SNAPSHOT_FORMAT_H
 
 enum snapshot_item {
-	/* Fields: the message id above which new topics start, and then three
-	 * hints for preallocation. The hints are the numbers of topics, of
-	 * subscriptions and of bytes in topic names. */
+	/* The first item of a snapshot. Fields: the message id above which new
+	 * topics start, and then three hints for preallocation. The hints are
+	 * the numbers of topics, of subscriptions and of bytes in topic
+	 * names. */
 	ITEM_HEAD = 1,
 	/* Gives a subscriber name a number (a slot), by which later
 	 * subscriptions refer to it. Fields: the slot and the name. */
@@ -23,8 +24,8 @@ enum snapshot_item {
 	 * subscriptions refer to them. Fields: the slot and the preferences.
 	 * Slot 0 always means no preferences. */
 	ITEM_PREFS,
-	/* Fields: topic number, last message id, newest finished index segment
-	 * and name. */
+	/* A topic. Fields: its number, its last message id, the newest finished
+	 * index segment that lists one of its messages, and its name. */
 	ITEM_TOPIC,
 	/* Fields: the age, byte and count limits of the preceding topic's
 	 * retention policy. */
@@ -40,10 +41,12 @@ enum snapshot_item {
 	 *   is open
 	 */
 	ITEM_SUB,
-	ITEM_PRODUCER, /* topic, producer id, encoded state (see producers.h) */
-	ITEM_EXTRA,    /* a part of the opaque data in snapshot.extra */
-	/* Fields: the first and last message id that the preceding topic
-	 * skipped after entries were lost. */
+	/* A publisher's deduplication state. Fields: the topic number, the
+	 * producer id and the encoded state (see producers.h). */
+	ITEM_PRODUCER,
+	ITEM_EXTRA, /* a part of the opaque data in snapshot.extra */
+	/* The message ids that the preceding topic skipped because log entries
+	 * were lost. Fields: the first and the last skipped id. */
 	ITEM_SKIPPED,
 };
 

@@ -87,8 +87,9 @@ by_name(const void *a, const void *b)
 	return ((x->name > y->name) - (x->name < y->name));
 }
 
-/* Sort the subscriptions by interned name. They were saved in that order, but
- * the names may have different numbers in this process. */
+/* Sort the subscriptions by interned name. The hub that wrote the snapshot
+ * sorted them too, but this process may have given the names different
+ * numbers. */
 static void
 sort_subs(struct snapshot_loader *l)
 {
@@ -132,7 +133,7 @@ get_bytes(struct bk_cursor *c)
 	return (bk_cursor_bytes(c, bk_cursor_varint(c)));
 }
 
-/* Decode a varint. Fail the cursor unless the value is less than max. */
+/* Decode a varint. If it is not less than `max`, set c->failed and return 0. */
 static uint64_t
 get_below(struct bk_cursor *c, uint64_t max)
 {
@@ -144,7 +145,8 @@ get_below(struct bk_cursor *c, uint64_t max)
 	return (0);
 }
 
-/* Decode a size hint, and limit it to HINT_MAX because it is not trusted. */
+/* Decode a size to preallocate. Limit it to HINT_MAX, so that a corrupt
+ * snapshot cannot cause a huge allocation. */
 static uint32_t
 get_hint(struct bk_cursor *c)
 {

@@ -13,7 +13,8 @@
 #define EXTRA_MAX (64 << 10)
 /* Multiplier of the hash function that maps an interned subscriber name to its
  * slot in the snapshot's name table. The numbers of interned strings are not
- * evenly distributed, so they cannot be used directly. */
+ * evenly distributed, so using them without a hash would cause many
+ * collisions. */
 #define SPREAD 2654435769U
 
 struct writer {

@@ -7,9 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The table of names is split into this many parts, which are resized
- * separately. With 10^6 topics in 16 shards, one resize then moves only 4000
- * names. */
+/* The hash table of topic names is split into this many parts, which are
+ * resized separately. With 10^6 topics in 16 shards, one resize then moves only
+ * 4000 names. */
 #define PARTS 16
 #define CAPACITY_MIN 32
 /* Consume positions are stored as 32-bit offsets from topic.base. For a new
@@ -161,8 +161,8 @@ int
 topics_reserve(struct topics *t, const struct topics_capacity *capacity)
 {
 	if (t->n > 0)
-		/* Topics were added earlier, so the arrays are already
-		 * allocated. */
+		/* Skip the preallocation, because topics were added earlier and
+		 * the arrays exist. */
 		return (0);
 	if (reserve_numbers(t, capacity->numbers + CAPACITY_MIN) == -1 ||
 	    table_reserve(&t->table, capacity->numbers) == -1)

@@ -26,24 +26,32 @@ struct topic {
 	uint64_t base; /* message id that each sub.consumed is relative to */
 	union {
 		uint32_t name; /* offset of the name in topics_part.text */
-		uint32_t hold; /* if `used` is false; see topics_hold() */
+		/* If `used` is false: how many more calls of topics_age_holds()
+		 * are needed before this topic number may be reused. */
+		uint32_t hold;
 	};
 	/* Index of the topic's first subscription in the array
 	 * topics_part.subs, which several topics share. */
 	uint32_t subs;
 	uint32_t nsubs : 26;
-	bool has_idle : 1; /* some subscription may have sub.idle set */
+	/* Some connected subscriber may have no session object; see
+	 * sub.idle. */
+	bool has_idle : 1;
 	bool used : 1;
 	bool has_policy : 1; /* has a retention policy */
 	bool idle : 1;       /* unused for long enough to be removed */
 	bool active : 1;     /* used since the last check for unused topics */
 	/* A message was appended since this hub opened the shard. */
 	bool written : 1;
-	/* Newest finished index segment with a message of this topic, or 0. */
+	/* Number of the newest finished segment of the message index that lists
+	 * a message of this topic, or 0 if there is none. */
 	uint32_t segment;
-	/* 1 + position of the topic's newest element in index.items, or 0. */
+	/* 1 plus the position of the topic's newest element in index.items, the
+	 * in-memory part of the message index; 0 if the topic has no element
+	 * there. */
 	uint32_t recent;
-	/* Number of the topic's first session, or 0. */
+	/* Number of the first session in the topic's list of connected
+	 * subscribers, or 0 if the list is empty. */
 	uint32_t attached;
 };
 
@@ -57,8 +65,9 @@ struct sub {
 	 * attempted; stops at 255. */
 	uint8_t tries;
 	uint8_t flags;
-	/* While the subscription is connected but has no session, the number of
-	 * its group in delivery/idle.c; otherwise 0. */
+	/* To save memory, an idle connected subscriber has no session object
+	 * and joins a group in delivery/idle.c instead. This field is the
+	 * number of that group, or 0. */
 	uint32_t idle;
 };
 enum {
@@ -67,7 +76,8 @@ enum {
 	/* The consume position has changed since it was last appended to the
 	 * shard's log. */
 	SUB_DIRTY = 2,
-	/* Some messages have a try count; see shard/tries.c. */
+	/* Delivery attempts are counted for individual messages of this
+	 * subscription; see shard/tries.c. */
 	SUB_TRIED = 4,
 };
 
@@ -108,7 +118,8 @@ int topics_put(struct topics *t, uint32_t number, struct bk_bytes name,
  * id. */
 void topics_forget(struct topics *t, uint32_t number);
 /* Keep topics_add() from reusing the number of a removed topic until
- * topics_age_holds() has been called twice while no session refers to it. */
+ * topics_age_holds() has been called twice. A call does not count while a
+ * subscriber session still refers to the number. */
 void topics_hold(struct topics *t, uint32_t number);
 void topics_age_holds(struct topics *t);
 struct topic *topics_at(const struct topics *t, uint32_t number);
@@ -118,8 +129,9 @@ struct bk_bytes topics_name(const struct topics *t, uint32_t number);
 uint64_t topics_floor(const struct topics *t);
 void topics_raise_floor(struct topics *t, uint64_t id);
 
-/* Return a topic's subscriptions, sorted by interned name. topics_sub_find()
- * looks one up by that name, and returns NULL if it does not exist. */
+/* topics_subs() returns a topic's subscriptions, sorted by the number of the
+ * interned subscriber name. topics_sub_find() looks a subscription up by that
+ * number, and returns NULL if it does not exist. */
 struct sub *topics_subs(const struct topics *t, uint32_t number);
 struct sub *topics_sub_find(const struct topics *t, uint32_t number,
     uint32_t name);
@@ -171,9 +183,9 @@ struct id_range topics_skipped(const struct topics *t, uint32_t number);
 /*
  * Record that a topic skipped a range of message ids because log entries were
  * lost. Only one range is kept per topic, so a second call extends the first
- * range. Real messages between the two ranges then count as skipped. A
- * retention limit by message count may therefore keep too many messages, but
- * never too few. Return 0, or -1 when out of memory.
+ * range. The ids of existing messages between the two ranges then count as
+ * skipped too. A retention limit by message count may therefore keep too many
+ * messages, but never too few. Return 0, or -1 when out of memory.
  */
 int topics_skip(struct topics *t, uint32_t number, struct id_range range);
 /* Shorten the topic's range of skipped message ids, so that it ends before the

@@ -50,7 +50,8 @@ struct topics {
 	uint32_t nkinds, free_kind;
 	struct table kinds_table;
 
-	/* Hash tables for data that few topics or subscriptions have. */
+	/* The next three fields are hash tables for data that few topics or
+	 * subscriptions have. */
 	/* Consume positions that do not fit into sub.consumed. */
 	struct far_position *far;
 	struct policy_entry *policies;

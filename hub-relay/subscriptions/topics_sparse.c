@@ -1,7 +1,7 @@
 /*
  * topics_sparse.c - stores data that few topics and subscriptions have: consume
- * positions too far from the topic's base, retention policies, and ids that
- * were skipped after a loss.
+ * positions that do not fit into a 32-bit offset, retention policies, and
+ * message ids that were skipped because log entries were lost.
  */
 #include "hub-relay/subscriptions/topics_impl.h"
 

@@ -1,9 +1,10 @@
 /*
  * topics_subs.c - stores the subscriptions of topics.
  *
- * A topic's subscriptions are contiguous in the array of its part, sorted by
- * interned name. A topic with up to SMALL subscriptions has no spare slots. A
- * larger one has up to an eighth more slots than it needs.
+ * Each group of PART_TOPICS topics shares one array of subscriptions. A topic's
+ * subscriptions are contiguous in that array, and sorted by interned name. A
+ * topic with up to SMALL subscriptions has no spare slots. A topic with more
+ * subscriptions has up to an eighth more slots than it needs.
  */
 #include "hub-relay/subscriptions/topics_impl.h"
 
