@@ -41,5 +41,5 @@ reset_servers() { kill_bookies; rm -rf "${dir:?}"/*; }
 uncache() {
 	sync
 	find "$dir/$1" -type f -exec dd of={} oflag=nocache \
-	    conv=notrunc,fdatasync count=0 status=none \;
+	    conv=nocreat,notrunc,fdatasync count=0 status=none \;
 }
