@@ -24,7 +24,7 @@
 /* A batch with at least this many records indicates heavy load. To collect more
  * records, such a batch is not written until the minimum interval between syncs
  * (`gap`) has passed. */
-#define BUSY_RECORDS 64
+#define BUSY_RECORDS 16
 /* The event loop thread may write and sync a batch itself if the average sync
  * takes less than this. */
 #define FAST_SYNC (1 * MS)

@@ -222,11 +222,41 @@ on_input_over(void *arg, enum bk_conn_end why, const char *what)
 	return (true);
 }
 
+void
+client_resume_readers(void *arg)
+{
+	struct server *s = arg;
+	struct client *c;
+
+	s->resume_scheduled = false;
+	TAILQ_FOREACH(c, &s->all, all)
+		bk_server_conn_pause(&c->peer, PAUSED_SHARE, false);
+}
+
+/* Pause a client whose reads have exceeded their share of the loop's time. */
+static void
+limit_reads(struct client *c)
+{
+	struct server *s = c->server;
+	int64_t pause = read_share_charge(&s->read_share, s->latency.reads,
+	    s->counts.adds, s->latency.arrival, bk_clock_now());
+
+	if (pause == 0)
+		return;
+	bk_server_conn_pause(&c->peer, PAUSED_SHARE, true);
+	if (!s->resume_scheduled)
+		bk_timer_set(s->resume, pause);
+	s->resume_scheduled = true;
+}
+
 static void
 on_batch_end(void *arg)
 {
 	struct client *c = arg;
 
+	/* A writer is never paused, because that would delay its next add. */
+	if (!c->has_added)
+		limit_reads(c);
 	latency_batch_end(&c->server->latency);
 }
 

@@ -8,6 +8,7 @@
 
 #include "bk-bookied/server/ledger_name.h"
 #include "bk-bookied/server/longpoll.h"
+#include "bk-bookied/server/read_share.h"
 #include "bk-bookied/server/response.h"
 #include "bk-bookied/server/serve.h"
 #include "bk-bookied/store/store.h"
@@ -21,6 +22,7 @@ enum {
 	PAUSED_DEFERRED = 1 << 1, /* A request is deferred. */
 	PAUSED_READS = 1 << 2,    /* Too many disk reads are in progress. */
 	PAUSED_END = 1 << 3,      /* The connection is closing. */
+	PAUSED_SHARE = 1 << 4,    /* Adds take priority; see read_share.h. */
 };
 
 TAILQ_HEAD(client_list, client);
@@ -55,6 +57,7 @@ struct client {
 	 * ledger's name). NULL if no request is deferred. */
 	struct client_list *waits;
 	bool has_pending;
+	bool has_added;    /* The client has sent at least one add. */
 	bool is_broken;    /* No more responses can be sent. */
 	bool is_finishing; /* The last responses are being sent. */
 	bool is_closed;
@@ -75,6 +78,9 @@ struct server {
 	size_t max_queued_bytes;
 	struct bk_timer *sweep;
 	bool sweep_scheduled;
+	struct read_share read_share;
+	struct bk_timer *resume; /* Calls client_resume_readers(). */
+	bool resume_scheduled;
 	uint64_t synced; /* The last durable journal position. */
 	struct longpolls *polls;
 	struct ledger_names *names;
@@ -100,6 +106,9 @@ bool client_retry_deferred(struct client *c);
 /* Free a closed client at the end of the loop iteration. The client must have
  * no disk read or pending response left. */
 void server_schedule_free(struct client *c);
+
+/* Continue to read the connections that have the flag PAUSED_SHARE. */
+void client_resume_readers(void *server);
 
 /* Update the queued byte counts and the backpressure after responses were
  * queued, sent or dropped. */

@@ -55,10 +55,11 @@ server_new(struct bk_loop *loop, struct store *store,
 	TAILQ_INIT(&s->awaiting_name);
 	TAILQ_INIT(&s->closed);
 	s->sweep = bk_timer_new(loop, overload_sweep, s);
+	s->resume = bk_timer_new(loop, client_resume_readers, s);
 	s->polls = longpolls_new(loop);
 	s->names = ledger_names_new(config->tree, name_known, s);
 	if (bk_conn_set_init(&s->connections) == -1 || s->polls == NULL ||
-	    s->names == NULL || s->sweep == NULL) {
+	    s->names == NULL || s->sweep == NULL || s->resume == NULL) {
 		server_free(s);
 		return (NULL);
 	}
@@ -84,6 +85,7 @@ server_free(struct server *s)
 	free_all(&s->all);
 	free_all(&s->closed);
 	bk_timer_free(s->sweep);
+	bk_timer_free(s->resume);
 	longpolls_free(s->polls);
 	ledger_names_free(s->names);
 	bk_conn_set_fini(&s->connections);

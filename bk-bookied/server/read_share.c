@@ -1,0 +1,44 @@
+/* read_share.c - a time budget for the readers of a backlog. */
+#include "bk-bookied/server/read_share.h"
+
+#include "loop/core/loop.h"
+
+/* A client counts as a backlog reader if this many of its reads arrive at once. */
+#define BULK_READS 16
+/* Backlog reads may take 1/COST of the event loop's time. */
+#define COST 8
+/* The shortest and the longest pause. */
+#define PAUSE_MIN (2 * BK_MS)
+#define PAUSE_MAX (20 * BK_MS)
+/* Reads are slowed down while at least one entry is added per ADD_INTERVAL, on
+ * average over SAMPLE_PERIOD. */
+#define ADD_INTERVAL (BK_MS / 10)
+#define SAMPLE_PERIOD (20 * BK_MS)
+
+static bool
+has_many_adds(struct read_share *r, uint64_t adds, int64_t now)
+{
+	int64_t elapsed = now - r->sampled_at;
+
+	if (elapsed >= SAMPLE_PERIOD) {
+		r->has_many_adds = adds - r->sampled_adds >=
+		    (uint64_t)(elapsed / ADD_INTERVAL);
+		r->sampled_adds = adds;
+		r->sampled_at = now;
+	}
+	return (r->has_many_adds);
+}
+
+int64_t
+read_share_charge(struct read_share *r, unsigned reads, uint64_t adds,
+    int64_t began, int64_t now)
+{
+	if (reads < BULK_READS || !has_many_adds(r, adds, now))
+		return (0);
+	if (r->spent_until < began)
+		r->spent_until = began;
+	r->spent_until += (now - began) * COST;
+	if (r->spent_until > now + PAUSE_MAX)
+		r->spent_until = now + PAUSE_MAX;
+	return (r->spent_until - now >= PAUSE_MIN ? r->spent_until - now : 0);
+}

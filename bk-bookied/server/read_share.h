@@ -1,0 +1,31 @@
+/*
+ * read_share.h - slows down readers of a backlog while many adds arrive.
+ *
+ * A client that pipelines reads of single entries can keep the event loop busy,
+ * which delays adds. All such clients therefore share a fixed fraction of the
+ * loop's time, and a client that finds the budget spent must pause. Clients that
+ * read entry batches send few requests, so they are not affected.
+ */
+#ifndef BOOKIE_READ_SHARE_H
+#define BOOKIE_READ_SHARE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/* A zeroed structure is ready for use. Times are monotonic, in ns. */
+struct read_share {
+	/* Earlier reads have used up the budget until this time. */
+	int64_t spent_until;
+	/* The bookie had received `sampled_adds` entries at the time `sampled_at`. */
+	int64_t sampled_at;
+	uint64_t sampled_adds;
+	bool has_many_adds; /* The last sample showed a high rate of adds. */
+};
+
+/* Charge the time from `began` to `now`, in which the bookie served `reads`
+ * requests of one client. `adds` is the number of entries that the bookie has
+ * received since it started. Return how long the client must pause, or 0. */
+int64_t read_share_charge(struct read_share *r, unsigned reads, uint64_t adds,
+    int64_t began, int64_t now);
+
+#endif
