@@ -20,26 +20,6 @@ bk_cursor_init(struct bk_cursor *c, const void *data, size_t len)
 	c->failed = false;
 }
 
-size_t
-bk_cursor_left(const struct bk_cursor *c)
-{
-	return ((size_t)(c->end - c->p));
-}
-
-struct bk_bytes
-bk_cursor_bytes(struct bk_cursor *c, uint64_t len)
-{
-	struct bk_bytes b = {c->p, (size_t)len};
-
-	if (c->failed || len > bk_cursor_left(c)) {
-		c->failed = true;
-		c->p = c->end;
-		return ((struct bk_bytes){c->end, 0});
-	}
-	c->p += b.len;
-	return (b);
-}
-
 uint8_t
 bk_cursor_u8(struct bk_cursor *c)
 {

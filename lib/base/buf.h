@@ -108,14 +108,32 @@ struct bk_cursor {
 	bool failed;
 };
 
+static inline size_t
+bk_cursor_left(const struct bk_cursor *c)
+{
+	return ((size_t)(c->end - c->p));
+}
+
+/* Return a slice of the next len bytes, without copying them. */
+static inline struct bk_bytes
+bk_cursor_bytes(struct bk_cursor *c, uint64_t len)
+{
+	struct bk_bytes b = {c->p, (size_t)len};
+
+	if (c->failed || len > bk_cursor_left(c)) {
+		c->failed = true;
+		c->p = c->end;
+		return ((struct bk_bytes){c->end, 0});
+	}
+	c->p += b.len;
+	return (b);
+}
+
 void bk_cursor_init(struct bk_cursor *c, const void *data, size_t len);
-size_t bk_cursor_left(const struct bk_cursor *c);
 uint8_t bk_cursor_u8(struct bk_cursor *c);
 uint16_t bk_cursor_u16(struct bk_cursor *c);
 uint32_t bk_cursor_u32(struct bk_cursor *c);
 uint64_t bk_cursor_u64(struct bk_cursor *c);
-/* Return a slice of the next len bytes, without copying them. */
-struct bk_bytes bk_cursor_bytes(struct bk_cursor *c, uint64_t len);
 /* Read a protobuf varint of up to ten bytes. */
 uint64_t bk_cursor_varint(struct bk_cursor *c);
 /* Return true if no read failed and all input was consumed. */
