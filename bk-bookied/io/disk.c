@@ -101,6 +101,26 @@ write_all(int fd, const uint8_t *data, size_t len, uint64_t offset)
 	return (0);
 }
 
+void
+disk_set_direct(int fd, bool direct)
+{
+	/* F_SETFL also clears the other status flags, which is harmless because
+	 * the bookie sets none. */
+	(void)fcntl(fd, F_SETFL, direct ? O_DIRECT : 0);
+}
+
+/* Write, and turn O_DIRECT off if the file system rejects the write. */
+static int
+write_any_mode(int fd, const uint8_t *data, size_t len, uint64_t offset)
+{
+	int rc = write_all(fd, data, len, offset);
+
+	if (rc == 0 || errno != EINVAL)
+		return (rc);
+	disk_set_direct(fd, false);
+	return (write_all(fd, data, len, offset));
+}
+
 int
 disk_write(int fd, const void *data, size_t len, uint64_t offset)
 {
@@ -110,15 +130,7 @@ disk_write(int fd, const void *data, size_t len, uint64_t offset)
 	    .len = len,
 	    .offset = offset};
 
-	return (run_hook(&call) ? write_all(fd, data, len, offset) : -1);
-}
-
-/* Turn O_DIRECT on or off. F_SETFL also clears the other status flags, which is
- * harmless because the bookie sets none. */
-static void
-set_direct(int fd, bool direct)
-{
-	(void)fcntl(fd, F_SETFL, direct ? O_DIRECT : 0);
+	return (run_hook(&call) ? write_any_mode(fd, data, len, offset) : -1);
 }
 
 static int
@@ -126,12 +138,10 @@ write_direct(int fd, const uint8_t *data, size_t len, uint64_t offset)
 {
 	int rc, error;
 
-	set_direct(fd, true);
-	rc = write_all(fd, data, len, offset);
+	disk_set_direct(fd, true);
+	rc = write_any_mode(fd, data, len, offset);
 	error = errno;
-	set_direct(fd, false);
-	if (rc == -1 && error == EINVAL)
-		return (write_all(fd, data, len, offset));
+	disk_set_direct(fd, false);
 	errno = error;
 	return (rc);
 }
@@ -154,10 +164,10 @@ disk_read_direct(int fd, void *data, size_t len, uint64_t offset)
 	ssize_t n;
 	int error;
 
-	set_direct(fd, true);
+	disk_set_direct(fd, true);
 	n = disk_read(fd, data, len, offset);
 	error = errno;
-	set_direct(fd, false);
+	disk_set_direct(fd, false);
 	if (n == -1 && error == EINVAL)
 		return (disk_read(fd, data, len, offset));
 	errno = error;

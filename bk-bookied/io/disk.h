@@ -28,6 +28,9 @@ void disk_close(int fd);
 ssize_t disk_read(int fd, void *data, size_t len, uint64_t offset);
 /* Write all len bytes. After a failure, any part may have been written. */
 int disk_write(int fd, const void *data, size_t len, uint64_t offset);
+/* Choose whether later writes to fd bypass the page cache (O_DIRECT). If the file
+ * system rejects such a write, disk_write() turns the mode off and tries again. */
+void disk_set_direct(int fd, bool direct);
 /* Like disk_write(), but bypass the page cache if the file system allows it.
  * This suits data that is written once and is unlikely to be read soon. The
  * buffer address, len and offset must be multiples of DISK_BLOCK, and no other

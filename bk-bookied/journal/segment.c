@@ -188,6 +188,16 @@ segment_create(const char *dir, uint64_t size, uint64_t epoch, uint64_t base,
 }
 
 int
+segment_write(struct segment *s, const void *batch, size_t len, uint64_t offset)
+{
+	/* Keep the mode between batches, because each change is a system call. */
+	if (!s->is_direct)
+		disk_set_direct(s->fd, true);
+	s->is_direct = true;
+	return (disk_write(s->fd, batch, len, offset));
+}
+
+int
 segment_recycle(struct segment *s, uint64_t epoch, uint64_t base)
 {
 	char old[SEGMENT_NAME], new[SEGMENT_NAME];
@@ -196,6 +206,8 @@ segment_recycle(struct segment *s, uint64_t epoch, uint64_t base)
 	segment_name(epoch, new);
 	begin_epoch(s, epoch, base);
 	s->is_recycled = true;
+	s->is_direct = false;
+	disk_set_direct(s->fd, false);
 	if (write_header(s, true) == -1)
 		return (-1);
 	return (disk_rename(s->dir, old, new));

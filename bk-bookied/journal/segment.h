@@ -59,6 +59,7 @@ struct segment {
 	 * never recycled. */
 	bool is_damaged;
 	bool is_recycled; /* The file still holds records of earlier epochs. */
+	bool is_direct;   /* Writes to `fd` bypass the page cache. */
 	enum segment_state state;
 	uint64_t end; /* Offset of the next batch. */
 	/* Journal position of the newest record that is wholly or partly in
@@ -72,6 +73,10 @@ TAILQ_HEAD(segment_list, segment);
  * with ECANCELED; `cancel` may be NULL. */
 struct segment *segment_create(const char *dir, uint64_t size, uint64_t epoch,
     uint64_t base, uint32_t version, const atomic_bool *cancel);
+/* Write a batch, bypassing the page cache. The buffer address, len and offset must be
+ * multiples of BATCH_BLOCK. Return 0, or -1 with errno set. */
+int segment_write(struct segment *s, const void *batch, size_t len,
+    uint64_t offset);
 /* Durably give a segment a new epoch, file name and MAC key, for batches
  * numbered from `base` on. A crash leaves the segment either unchanged or
  * empty. Return 0, or -1 with errno set, after which the segment must not be

@@ -176,7 +176,7 @@ write_slot(struct syncer *y, struct slot *slot)
 	/* A batch is written only after its predecessor is durable. */
 	assert(slot->number == syncer_synced(y) + 1);
 	assert(slot->offset >= SEGMENT_BEGIN && slot->offset + len <= s->size);
-	if (disk_write_direct(s->fd, slot->bytes, len, slot->offset) == -1) {
+	if (segment_write(s, slot->bytes, len, slot->offset) == -1) {
 		if (disk_is_full(errno))
 			return (NO_SPACE);
 		set_error(y, s, "write");

@@ -51,6 +51,10 @@ test_window(const char *dir)
 	ok(window_shows(&w, data, 7), "the file is read from an odd offset");
 	window_fini(&w);
 	is_int(disk_write(fd, data, 3, 1), 0, "unaligned writes still work");
+
+	tap_case("a write that cannot bypass the page cache still succeeds");
+	disk_set_direct(fd, true);
+	is_int(disk_write(fd, data, 3, 1), 0, "an unaligned write");
 	disk_close(fd);
 }
 
