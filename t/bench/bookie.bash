@@ -101,13 +101,15 @@ measure_adds_large() {
 	    "$(middle "${a[@]}")" "$(middle "${b[@]}")" ">= 0.15"
 }
 
+# The speed of a virtual disk drifts within seconds, so many short runs alternate.
 measure_add_latency() {
 	local a=() b=() i out
-	for i in 1 2 3; do
-		out=$(durable 1 "-l 1 -n 20000" -s 128 -l 1 -n 20000 -o 1)
+	reset_servers
+	start_bookie b1
+	for i in $(seq 41); do
+		out=$("$tools/adds" -b "$i" -l 1 -n 1000 -o 1 "$address") || die adds
 		a+=("$(second <<<"$out")")
-		reset_servers
-		[ "$i" = 3 ] || b+=("$("$tools/raw_echo" "$dir/raw" | first)")
+		b+=("$("$tools/raw_echo" "$dir/raw" 1000 | first)")
 	done
 	compare "p50 us, one add at a time" "raw synced echo" \
 	    "$(middle "${a[@]}")" "$(middle "${b[@]}")" "<= 1.15"
