@@ -51,7 +51,7 @@ uncache_and_settle() {
 # Adds run while four readers read an uncached backlog. The reference is a raw commit
 # loop beside a raw read of the same files, because the disk delays that too.
 measure_backlog() {
-	local a=() b=() i rate readers first
+	local a=() b=() read=() i rate readers first
 	reset_servers
 	start_bookie b1
 	"$tools/adds" -b 2000 -n 10000000 "$address" >/dev/null || die adds
@@ -66,6 +66,7 @@ measure_backlog() {
 		done
 		a+=("$("$tools/adds" -b ${i}5000 -r "$rate" -n $((rate * 10)) \
 		    -o 1000000 "$address" | third)")
+		read+=($(($(received "${readers[@]}") / 10)))
 		stop "${readers[@]}"
 		[ "$i" != 3 ] || break
 		uncache_and_settle b1
@@ -77,6 +78,14 @@ measure_backlog() {
 	done
 	compare "p99 us, adds with 4 backlog readers" "raw group commit" \
 	    "$(middle "${a[@]}")" "$(middle "${b[@]}")" "<= 2"
+	report "bytes/s that those readers get meanwhile" "$(middle "${read[@]}")"
+}
+
+# received PID...: prints how many bytes the running processes have read.
+received() {
+	local pid
+	for pid; do cat "/proc/$pid/io"; done |
+	    awk '/^rchar/ {n += $2} END {printf "%.0f\n", n}'
 }
 
 stop() {
