@@ -37,9 +37,10 @@ kill_bookies() {
 # Stops all servers and deletes their data.
 reset_servers() { kill_bookies; rm -rf "${dir:?}"/*; }
 
-# uncache NAME: drops the bookie's files from the page cache.
+# uncache NAME: drops the bookie's files from the page cache. A running bookie may
+# remove a file meanwhile, so errors are ignored.
 uncache() {
 	sync
 	find "$dir/$1" -type f -exec dd of={} oflag=nocache \
-	    conv=nocreat,notrunc,fdatasync count=0 status=none \;
+	    conv=nocreat,notrunc,fdatasync count=0 status=none \; 2>/dev/null
 }
