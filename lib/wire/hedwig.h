@@ -371,10 +371,13 @@ int bk_hub_delivery_put(struct bk_bytes message, struct bk_bytes topic,
 
 /* The results of queries, which are encoded in bk_hub_response.result. */
 
-/* The feature level that this release of hub-relay announces. Level 1 adds
- * batches, heartbeats, shared and pattern subscriptions, BK_SEEK_TIME and the
- * queries above 9. A hub that announces no level has level 0. */
-#define BK_HUB_FEATURES 1
+/* Feature level 1 adds batches, heartbeats, shared and pattern subscriptions,
+ * BK_SEEK_TIME and the queries above 9. A hub that announces no level has level
+ * 0. */
+#define BK_HUB_LEVEL_1 1
+/* The level that this release of hub-relay announces. Compare a peer's level with
+ * the level of the feature in question, not with this one. */
+#define BK_HUB_FEATURES BK_HUB_LEVEL_1
 
 /*
  * The result of BK_QUERY_OWNERS: which hub owns each shard.

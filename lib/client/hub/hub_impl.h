@@ -500,7 +500,7 @@ void bk_hub_owners_handle_response(struct bk_hub_link *link,
 /* Ask the hub at `link` for its feature level, unless a query is pending. The
  * queued requests of the link's routes are sent when the response arrives. */
 void bk_hub_owners_query_features(struct bk_hub_link *link);
-/* Return whether the hub on this connection has announced BK_HUB_FEATURES. With
+/* Return whether the hub on this connection has at least BK_HUB_LEVEL_1. With
  * hub-relay, a route sends nothing before the announcement, so the result is
  * final whenever a request is being encoded. */
 bool bk_hub_link_has_features(const struct bk_hub_link *link);

@@ -138,7 +138,7 @@ send_routes(struct bk_hub_link *link)
 bool
 bk_hub_link_has_features(const struct bk_hub_link *link)
 {
-	return (link->features >= BK_HUB_FEATURES);
+	return (link->features >= BK_HUB_LEVEL_1);
 }
 
 void
