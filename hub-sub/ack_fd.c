@@ -28,6 +28,7 @@
 struct topic_entry {
 	struct topic *topic;
 	UT_hash_handle hh;
+	uint8_t name[]; /* the hash key, which outlives a replaced topic */
 };
 
 struct ack_fd {
@@ -45,37 +46,57 @@ struct ack_fd {
 
 /* The functions below maintain the table of topics by name. */
 
+/* Let a topic be freed, because the table no longer refers to it. */
+static void
+release(struct topic *t)
+{
+	t->replaced = NULL;
+	t->named = false;
+	t->busy--;
+}
+
+/* Release the topics that `t` replaced and that await no acknowledgement. */
+static void
+release_replaced(struct topic *t)
+{
+	struct topic *old;
+
+	while ((old = t->replaced) != NULL) {
+		if (old->tracker != NULL) {
+			t = old;
+			continue;
+		}
+		t->replaced = old->replaced;
+		release(old);
+	}
+}
+
 static int
 add_topic(struct ack_fd *a, struct topic *t)
 {
 	unsigned before = HASH_COUNT(a->known);
 	struct topic_entry *k;
 
-	/* The hub may have removed and recreated a topic of --match. The old
-	 * struct topic keeps its `busy` reference, because the hash key points
-	 * to its name. */
 	HASH_FIND(hh, a->known, t->name, t->len, k);
-	if (k != NULL) {
-		if (a->only == k->topic)
-			a->only = t;
-		t->replaced =
-		    k->topic->tracker != NULL ? k->topic : k->topic->replaced;
-		k->topic = t;
-		t->named = true;
-		t->busy++;
-		return (0);
+	if (k == NULL) {
+		if ((k = calloc(1, sizeof(*k) + t->len)) == NULL)
+			return (-1);
+		memcpy(k->name, t->name, t->len);
+		HASH_ADD_KEYPTR(hh, a->known, k->name, t->len, k);
+		if (HASH_COUNT(a->known) == before) {
+			free(k);
+			return (-1);
+		}
 	}
-	if ((k = calloc(1, sizeof(*k))) == NULL)
-		return (-1);
+	/* An entry has a topic if the hub removed and recreated a topic of
+	 * --match. */
+	a->only =
+	    before == 0 || (a->only != NULL && a->only == k->topic) ? t : NULL;
+	t->replaced = k->topic;
 	k->topic = t;
-	HASH_ADD_KEYPTR(hh, a->known, t->name, t->len, k);
-	if (HASH_COUNT(a->known) == before) {
-		free(k);
-		return (-1);
-	}
-	a->only = before == 0 ? t : NULL;
 	t->named = true;
 	t->busy++;
+	release_replaced(t);
 	return (0);
 }
 
@@ -98,20 +119,23 @@ find(const struct ack_fd *a, struct bk_bytes name)
 	return (k == NULL ? NULL : k->topic);
 }
 
-/* Forget a topic that awaits no acknowledgement, so that it can be freed. The
- * first topic stays, which lets add_topic() tell whether there are others. */
+/* Forget the topics of a name that await no acknowledgement. The first name
+ * stays, which lets add_topic() tell whether there are others. */
 static void
-remove_topic(struct ack_fd *a, struct topic *t)
+remove_finished(struct ack_fd *a, struct bk_bytes name)
 {
 	struct topic_entry *k;
 
-	HASH_FIND(hh, a->known, t->name, t->len, k);
-	if (k == NULL || k == a->known || k->topic != t || t->replaced != NULL)
+	HASH_FIND(hh, a->known, name.data, name.len, k);
+	if (k == NULL)
 		return;
+	release_replaced(k->topic);
+	if (k == a->known || k->topic->tracker != NULL ||
+	    k->topic->replaced != NULL)
+		return;
+	release(k->topic);
 	HASH_DEL(a->known, k);
 	free(k);
-	t->named = false;
-	t->busy--;
 }
 
 /* The functions below read and parse the consumer's acknowledgement lines. */
@@ -162,7 +186,7 @@ parse_line(struct ack_fd *a, struct bk_bytes line)
 		return (false);
 	a->out--;
 	if (t->tracker == NULL)
-		remove_topic(a, t);
+		remove_finished(a, topic_name(t));
 	return (true);
 }
 

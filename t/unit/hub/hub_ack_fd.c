@@ -1,0 +1,73 @@
+/*
+ * hub_ack_fd.c - tests that hub-sub's table of topics for --ack=fd:N releases the
+ * topics that the hub has removed and recreated.
+ *
+ * The modules of hub-sub are in no library, so the test includes their sources.
+ */
+#include "hub-sub/ack_fd.c"
+#include "hub-sub/ack_tracker.c"
+#include "t/lib/tap.h"
+
+bool
+topic_acknowledge(struct topic *t, uint64_t id)
+{
+	uint64_t position;
+
+	return (ack_tracker_finish(&t->tracker, id, &position));
+}
+
+/* Create a topic with a name of one letter, whose message `id` awaits an
+ * acknowledgement. */
+static struct topic *
+expecting(struct ack_fd *a, char name, uint64_t id)
+{
+	struct topic *t = calloc(1, sizeof(*t) + 1);
+
+	if (t == NULL)
+		abort();
+	t->name[t->len++] = (uint8_t)name;
+	if (ack_fd_expect(a, t, id) == -1)
+		abort();
+	return (t);
+}
+
+static bool
+acknowledge(struct ack_fd *a, const char *line)
+{
+	return (parse_line(a, bk_text_bytes(line)));
+}
+
+int
+main(void)
+{
+	struct ack_fd *a = calloc(1, sizeof(*a));
+	struct topic *t[5];
+
+	if (a == NULL)
+		abort();
+	tap_case("a recreated topic releases its finished predecessors");
+	t[0] = expecting(a, 'a', 1);
+	ok(acknowledge(a, "1"), "the only topic needs no name");
+	t[1] = expecting(a, 'a', 2);
+	is_int(t[0]->busy, 0,
+	    "a finished topic is released when it is replaced");
+	t[2] = expecting(a, 'a', 3);
+	is_int(t[1]->busy, 1, "an unfinished topic is kept");
+	ok(acknowledge(a, "2") && acknowledge(a, "3"),
+	    "the old and the new topic accept their ids");
+	is_int(t[1]->busy, 0,
+	    "the last acknowledgement releases the old topic");
+
+	tap_case(
+	    "a further name is forgotten once all of its topics are finished");
+	t[3] = expecting(a, 'b', 1);
+	t[4] = expecting(a, 'b', 2);
+	ok(!acknowledge(a, "2"), "an id now needs the name of its topic");
+	ok(acknowledge(a, "2 b") && acknowledge(a, "1 b"),
+	    "the new topic may finish first");
+	is_int(t[3]->busy + t[4]->busy, 0, "both topics are released");
+	ack_fd_free(a);
+	for (size_t i = 0; i < 5; i++)
+		free(t[i]);
+	return (tap_done());
+}
