@@ -19,6 +19,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sysexits.h>
 #include <unistd.h>
 
@@ -45,7 +46,7 @@ struct output {
 	enum ack ack;
 	struct bk_async_stdout *stream;
 	struct bk_buf *buf; /* the stream's buffer of unwritten output */
-	/* True if accept_message() may use its fast path: each message is
+	/* True if accept_bodies() may be used: each message is
 	 * printed as its body and one delimiter byte, and --ack is not fd:N. */
 	bool lines;
 	/* reads the acknowledged ids; NULL without --ack fd:N */
@@ -259,28 +260,47 @@ put_message(struct sink *s, struct topic *t,
 	return (false);
 }
 
+/* Append messages as lines, for as long as the usual case holds: a write is
+ * already scheduled, and the line neither fills the buffer nor needs more
+ * memory. */
+static size_t
+accept_bodies(struct sink *s, struct topic *t, uint64_t first,
+    const struct bk_bytes *bodies, size_t n)
+{
+	struct output *o = (struct output *)s;
+	struct bk_buf *out = o->buf;
+	uint8_t delimiter = (uint8_t)s->run->o->printer.framing.delim[0];
+	size_t queued = bk_buf_len(out), i;
+	uint8_t *p, *limit;
+
+	if (!o->lines || o->failed || queued == 0 || queued >= HIGH_WATER)
+		return (0);
+	p = out->data + out->end;
+	limit = p + MIN(out->cap - out->end, HIGH_WATER - 1 - queued);
+	if (o->ack != ACK_NONE)
+		n = MIN(n, o->cap - o->count);
+	for (i = 0; i < n; i++) {
+		size_t len = bodies[i].len;
+
+		if (len == 0 || len >= (size_t)(limit - p))
+			break;
+		track_message(o, t, first + i, len + 1);
+		memcpy(p, bodies[i].data, len);
+		p += len;
+		*p++ = delimiter;
+	}
+	out->end = (size_t)(p - out->data);
+	return (i);
+}
+
 static bool
 accept_message(struct sink *s, struct topic *t,
     const struct bk_hub_response *delivery)
 {
-	struct output *o = (struct output *)s;
-	struct bk_buf *out = o->buf;
-	size_t len = delivery->message.body.len;
-	uint8_t *p;
+	const struct bk_hub_message *m = &delivery->message;
 
-	/* Handle only the usual case here: a write is already scheduled, and the
-	 * line neither fills the buffer nor needs more memory. */
-	if (!o->lines || o->failed || len == 0 || bk_buf_len(out) == 0 ||
-	    len >= out->cap - out->end ||
-	    bk_buf_len(out) + len + 1 >= HIGH_WATER ||
-	    (o->ack != ACK_NONE && o->count == o->cap))
-		return (put_message(s, t, delivery));
-	track_message(o, t, delivery->message.id, len + 1);
-	p = out->data + out->end;
-	out->end += len + 1;
-	p[len] = (uint8_t)s->run->o->printer.framing.delim[0];
-	memcpy(p, delivery->message.body.data, len);
-	return (true);
+	return (accept_bodies(s, t, m->id, &m->body, 1) == 1 ||
+	    put_message(s, t, delivery));
 }
 
 static void
@@ -310,6 +330,7 @@ output_free(struct sink *s)
 
 static const struct sink_ops ops = {
     .take = accept_message,
+    .take_bodies = accept_bodies,
     .finish = finish,
     .free = output_free,
 };

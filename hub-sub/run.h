@@ -91,6 +91,11 @@ struct sink_ops {
 	 * continue. */
 	bool (*take)(struct sink *s, struct topic *t,
 	    const struct bk_hub_response *delivery);
+	/* Accept messages of which only the bodies are known, and whose ids
+	 * count up from `first`. Return how many were accepted; take() gets the
+	 * next one. May be NULL. */
+	size_t (*take_bodies)(struct sink *s, struct topic *t, uint64_t first,
+	    const struct bk_bytes *bodies, size_t n);
 	/*
 	 * Report that no more messages will arrive. The implementation must
 	 * call run_finished() once no message is pending. If `all` is true, it

@@ -447,6 +447,28 @@ topic_take(void *arg, const struct bk_hub_response *delivery)
 	return (more);
 }
 
+/* Pass a run of messages to the sink. The messages that need a decision are left
+ * to topic_take(): those of --peek, encrypted ones, and the last of --count. */
+static size_t
+on_bodies(void *arg, uint64_t first, const struct bk_bytes *bodies, size_t n)
+{
+	struct topic *t = arg;
+	struct run *r = t->run;
+
+	if (r->ending || r->left == 0 || r->o->task != TASK_READ ||
+	    r->o->keyring != NULL || r->sink->ops->take_bodies == NULL)
+		return (0);
+	if (r->left > 0 && (uint64_t)r->left <= n)
+		n = (size_t)r->left - 1;
+	if ((n = r->sink->ops->take_bodies(r->sink, t, first, bodies, n)) == 0)
+		return (0);
+	t->seen = first + n - 1;
+	r->taken += n;
+	if (r->left > 0)
+		r->left -= (int64_t)n;
+	return (n);
+}
+
 static void
 on_ended(void *arg, enum bk_status status)
 {
@@ -497,6 +519,7 @@ static const struct bk_hub_sub_events sub_events = {
     .skipped = on_skipped,
     .ready = on_ready,
     .message = topic_take,
+    .bodies = on_bodies,
     .ended = on_ended,
 };
 

@@ -132,3 +132,73 @@ bk_hub_deliveries_next(struct bk_cursor *batch, struct bk_bytes *encoded,
 	return (decode_plain(bytes, batch->end, m) ||
 	    bk_hub_message_decode(bytes, m) == BK_OK);
 }
+
+static inline uint64_t
+load_word(const uint8_t *p)
+{
+	uint64_t word;
+
+	memcpy(&word, p, sizeof(word));
+	return (le64toh(word));
+}
+
+/* Return whether the first `n` bytes are equal. `n` is not 0, and seven more
+ * bytes must be readable. */
+static inline bool
+same_start(const uint8_t *a, const uint8_t *b, size_t n)
+{
+	for (; n > 8; n -= 8, a += 8, b += 8)
+		if (load_word(a) != load_word(b))
+			return (false);
+	return ((load_word(a) ^ load_word(b)) << (64 - 8 * n) == 0);
+}
+
+/*
+ * The trailer of a plain message is everything after its body. In a run, each
+ * trailer equals the first one except for the low byte of the id, so the loop
+ * compares trailers instead of decoding them. It compares the bytes before the
+ * id, the word that starts at the id, and the last word.
+ */
+void
+bk_hub_run_peek(struct bk_cursor batch, struct bk_hub_run *run)
+{
+	const uint8_t *p, *first, *next;
+	struct bk_bytes encoded, body;
+	struct bk_hub_message m;
+	size_t n = 1, max, id_at, len;
+	uint64_t id_word, last_word;
+
+	run->n = 0;
+	if ((p = get_bytes(batch.p, batch.end, &encoded)) == NULL ||
+	    !decode_plain(encoded, batch.end, &m))
+		return;
+	first = m.body.data + m.body.len;
+	run->first = m.id;
+	run->n = 1;
+	run->trailer = len = (size_t)(p - first);
+	run->bodies[0] = m.body;
+	/* The region field, two tags and the length of the id precede the id. */
+	id_at = 2 + m.region.len + 3;
+	if (len - id_at <= 8 || len - id_at > 16)
+		return;
+	id_word = load_word(first + id_at);
+	last_word = load_word(p - 8);
+	max = BK_HUB_RUN_MAX - (size_t)(m.id & 0x7f);
+	while (n < max && (p = get_bytes(p, batch.end, &encoded)) != NULL &&
+	    encoded.len > 0 &&
+	    encoded.data[0] == TAG(F_MSG_BODY, BK_PB_BYTES) &&
+	    (next = get_bytes(encoded.data + 1, p, &body)) != NULL &&
+	    (size_t)(p - next) == len &&
+	    load_word(next + id_at) == id_word + n &&
+	    load_word(p - 8) == last_word && same_start(next, first, id_at))
+		run->bodies[n++] = body;
+	run->n = n;
+}
+
+void
+bk_hub_run_skip(struct bk_cursor *batch, const struct bk_hub_run *run, size_t n)
+{
+	if (n > 0)
+		batch->p = run->bodies[n - 1].data + run->bodies[n - 1].len +
+		    run->trailer;
+}

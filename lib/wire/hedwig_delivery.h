@@ -36,4 +36,24 @@ int bk_hub_deliveries_put(const struct bk_bytes *messages, size_t n,
 bool bk_hub_deliveries_next(struct bk_cursor *batch, struct bk_bytes *encoded,
     struct bk_hub_message *m);
 
+/* Consecutive messages of a batch that differ only in their bodies and ids. */
+#define BK_HUB_RUN_MAX 128
+struct bk_hub_run {
+	uint64_t first; /* id of the first message */
+	size_t n;
+	size_t trailer; /* encoded bytes after each body */
+	struct bk_bytes bodies[BK_HUB_RUN_MAX];
+};
+
+/*
+ * Decode a run of messages at the start of `batch`, which is several times as
+ * fast as bk_hub_deliveries_next(). The messages have no header and no vector
+ * clock. The run is empty if the first message does not qualify or is
+ * malformed, and it need not be as long as possible.
+ */
+void bk_hub_run_peek(struct bk_cursor batch, struct bk_hub_run *run);
+/* Move `batch` past the first `n` messages of its run. */
+void bk_hub_run_skip(struct bk_cursor *batch, const struct bk_hub_run *run,
+    size_t n);
+
 #endif

@@ -148,6 +148,13 @@ struct bk_hub_sub_events {
 	 * position, and the client drops the messages it has already
 	 * delivered. */
 	bool (*message)(void *arg, const struct bk_hub_response *delivery);
+	/*
+	 * Offers the bodies of `n` messages without headers, whose ids count up
+	 * from `first`. Return how many were accepted; the next one goes to
+	 * message(). The callback must not call the client. May be NULL.
+	 */
+	size_t (*bodies)(void *arg, uint64_t first,
+	    const struct bk_bytes *bodies, size_t n);
 	/* Called when delivery has ended: another client took over (EFENCED),
 	 * the subscription was deleted (ENOENTRY), or no hub responded in time
 	 * (EUNREACHABLE). */

@@ -201,12 +201,35 @@ receive(struct bk_hub_sub *s, const struct bk_hub_response *r,
 	return (s->state == BK_SUB_ATTACHED);
 }
 
+/* Offer the next messages of a batch to the bodies() callback, and move past
+ * those that it accepts. Return true if it accepted a whole run. */
+static bool
+receive_run(struct bk_hub_sub *s, struct bk_cursor *batch)
+{
+	struct bk_hub_run run;
+	size_t n;
+
+	if (s->paused || s->buffered != NULL)
+		return (false);
+	bk_hub_run_peek(*batch, &run);
+	if (run.n == 0 || run.first <= s->seen)
+		return (false);
+	n = s->events->bodies(s->arg, run.first, run.bodies, run.n);
+	if (n > 0)
+		s->seen = run.first + n - 1;
+	bk_hub_run_skip(batch, &run, n);
+	return (n == run.n);
+}
+
+/* The first message of a batch always goes to message(), because it may have a
+ * delivery count. Once a run is refused, so does the rest of the batch. */
 static bool
 receive_batch(struct bk_hub_sub *s, const struct bk_hub_response *frame)
 {
 	struct bk_hub_response r = *frame;
 	struct bk_cursor batch;
 	struct bk_bytes encoded;
+	bool in_runs = s->events->bodies != NULL;
 
 	r.has_message = true;
 	bk_cursor_init(&batch, r.deliveries.data, r.deliveries.len);
@@ -215,6 +238,8 @@ receive_batch(struct bk_hub_sub *s, const struct bk_hub_response *frame)
 			return (false);
 		if (!receive(s, &r, encoded))
 			break;
+		while (in_runs && batch.p < batch.end)
+			in_runs = receive_run(s, &batch);
 	}
 	return (true);
 }

@@ -222,10 +222,86 @@ test_decoders(void)
 	bk_buf_fini(&good);
 }
 
+/* Compare the run at the start of `bytes` with the result of decoding one message
+ * at a time. Return its length, or -1 if they differ. */
+static int
+checked_run(struct bk_bytes bytes)
+{
+	struct bk_cursor fast, general;
+	struct bk_hub_message first, m;
+	struct bk_bytes encoded;
+	struct bk_hub_run run;
+
+	bk_cursor_init(&fast, bytes.data, bytes.len);
+	general = fast;
+	bk_hub_run_peek(fast, &run);
+	for (size_t i = 0; i < run.n; i++) {
+		if (!bk_hub_deliveries_next(&general, &encoded, &m))
+			return (-1);
+		if (i == 0)
+			first = m;
+		first.id = run.first + i;
+		first.body = run.bodies[i];
+		if (!same_message(&first, &m) || m.header.len > 0)
+			return (-1);
+	}
+	bk_hub_run_skip(&fast, &run, run.n);
+	return (fast.p == general.p ? (int)run.n : -1);
+}
+
+/* Fill `batch` with six messages whose ids start at `id`. */
+static struct bk_bytes
+six_messages(struct bk_buf *batch, const char *region, uint64_t id)
+{
+	struct bk_hub_message m = {.region = rig_text(region),
+	    .has_id = true,
+	    .time_ms = INT64_C(1798252789000)};
+	struct bk_buf one = {0};
+
+	bk_buf_fini(batch);
+	for (size_t i = 0; i < 6; i++) {
+		m.body = (struct bk_bytes){(const uint8_t *)"abcdef", i + 1};
+		m.id = id + i;
+		(void)bk_hub_message_put(&m, &one);
+		(void)bk_buf_put_varint(batch, bk_buf_len(&one));
+		(void)bk_buf_put(batch, bk_buf_head(&one), bk_buf_len(&one));
+		bk_buf_fini(&one);
+	}
+	return (bk_buf_content(batch));
+}
+
+static void
+test_runs(void)
+{
+	struct bk_buf batch = {0};
+	struct bk_bytes all;
+	int wrong = 0;
+
+	tap_case("a run of a batch agrees with its single messages");
+	is_int(checked_run(six_messages(&batch, "r", 1)), 6,
+	    "similar messages form one run");
+	is_int(checked_run(six_messages(&batch, "abc", 254)), 2,
+	    "a run ends before an id that is a multiple of 128");
+	is_int(checked_run(six_messages(&batch, "r", UINT64_C(1) << 60)), 1,
+	    "a message with a very long id is a run of its own");
+	all = six_messages(&batch, "a long region name", 70000);
+	is_int(checked_run(all), 6, "a long region name does not end a run");
+	for (size_t at = 0; at < all.len; at++) {
+		wrong += checked_run((struct bk_bytes){all.data, at}) == -1;
+		for (int i = 0; i < 256; i++) {
+			batch.data[at]++;
+			wrong += checked_run(all) == -1;
+		}
+	}
+	is_int(wrong, 0, "a batch that is cut short or altered agrees too");
+	bk_buf_fini(&batch);
+}
+
 int
 main(void)
 {
 	test_decoders();
+	test_runs();
 	test_batches();
 	test_credit();
 	test_deep_backlog();
