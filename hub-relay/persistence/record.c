@@ -10,12 +10,17 @@
 #include "base/varint.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #define ENTRY_VERSION_PLAIN 1
 #define ENTRY_VERSION 2
 #define NUMBERS_MAX 10 /* maximum numeric fields per record */
-/* How many bytes ahead entry_next_run() prefetches into the CPU cache. */
+/* How many bytes ahead get_similar() prefetches into the CPU cache. */
 #define PREFETCH_BYTES 2048
+/* get_similar() compares this many words of a record. SIMILAR_BYTES covers them,
+ * the type and the length. */
+#define SIMILAR_WORDS 4
+#define SIMILAR_BYTES (1 + BK_VARINT_MAX + 8 * SIMILAR_WORDS)
 #define FLAG_SET 1 /* encoding of true in the fields `open` and `last` */
 
 enum {
@@ -263,21 +268,90 @@ entry_next(struct entry_reader *e, struct record *r)
 	return (BK_OK);
 }
 
+/* Return the size of the varint at p, which is known to be well-formed. */
+static size_t
+varint_length(const uint8_t *p)
+{
+	size_t n = 1;
+
+	while (*p++ >= 0x80)
+		n++;
+	return (n);
+}
+
+/*
+ * Decode up to `max` records that resemble the message m[-1], whose record starts
+ * at `previous`, and return their number. The messages of one request have the
+ * same topic and time, and their numeric fields nearly always have the same sizes.
+ * The loop therefore compares these fields with those of m[-1] instead of decoding
+ * them. The mask leaves out the low seven bits of the id, and the values of the
+ * producer and the sequence number.
+ */
+static size_t
+get_similar(struct entry_reader *e, const uint8_t *previous, struct record *m,
+    size_t max)
+{
+	const uint8_t *numbers = previous + 1 + varint_length(previous + 1);
+	const uint8_t *p = e->at.p, *end = e->at.end, *next;
+	const size_t size = (size_t)(m[-1].body.data - numbers);
+	const size_t id_at = varint_length(numbers);
+	const uint64_t id_high = m[-1].id & ~UINT64_C(0x7f);
+	const uint32_t topic = m[-1].topic;
+	const int64_t time_ms = m[-1].time_ms;
+	uint64_t model[SIMILAR_WORDS], mask[SIMILAR_WORDS] = {0}, len;
+	size_t n, at = id_at + varint_length(numbers + id_at), time_at;
+
+	if (size > sizeof(model) || (size_t)(end - numbers) < sizeof(model))
+		return (0);
+	time_at = at + varint_length(numbers + at);
+	time_at += varint_length(numbers + time_at);
+	memcpy(model, numbers, sizeof(model));
+	memset(mask, 0xff, size);
+	memset((uint8_t *)mask + id_at, 0x80, 1);
+	memset((uint8_t *)mask + at, 0x80, time_at - at);
+	for (n = 0; n < max && end - p > SIMILAR_BYTES && *p == REC_MSG; n++) {
+		uint64_t word[SIMILAR_WORDS], differs = 0;
+
+		if (end - p > PREFETCH_BYTES) {
+			__builtin_prefetch(p + PREFETCH_BYTES);
+			__builtin_prefetch(p + PREFETCH_BYTES - 64);
+		}
+		if ((next = bk_varint_get(p + 1, end, &len)) == NULL ||
+		    len > (uint64_t)(end - next) || len < size)
+			break;
+		memcpy(word, next, sizeof(word));
+		for (size_t i = 0; i < SIMILAR_WORDS; i++)
+			differs |= (word[i] ^ model[i]) & mask[i];
+		if (differs != 0)
+			break;
+		m[n].type = REC_MSG;
+		m[n].topic = topic;
+		m[n].id = id_high | (next[id_at] & 0x7f);
+		m[n].time_ms = time_ms;
+		m[n].body = (struct bk_bytes){next + size, (size_t)len - size};
+		p = next + len;
+	}
+	e->at.p = p;
+	e->left -= (uint32_t)n;
+	return (n);
+}
+
 size_t
 entry_next_run(struct entry_reader *e, struct record *m, size_t max)
 {
 	struct entry_reader after;
-	const uint8_t *next;
+	const uint8_t *start, *next;
 	size_t n = 0;
 
 	while (n < max && e->left > 0) {
-		if (e->at.end - e->at.p > PREFETCH_BYTES)
-			__builtin_prefetch(e->at.p + PREFETCH_BYTES);
-		next = get_message(e->at.p, e->at.end, false, &m[n]);
+		start = e->at.p;
+		next = get_message(start, e->at.end, false, &m[n]);
 		if (next != NULL && m[n].topic == m->topic) {
 			e->at.p = next;
 			e->left--;
-			n++;
+			if (++n > 1 && m[n - 1].time_ms == m[n - 2].time_ms)
+				n += get_similar(e, start, m + n,
+				    MIN(max - n, e->left));
 			continue;
 		}
 		after = *e;

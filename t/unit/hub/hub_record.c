@@ -178,6 +178,73 @@ test_runs(void)
 	bk_buf_fini(&whole);
 }
 
+/* Decode an entry in runs of up to `max` messages. Return the number of messages,
+ * or -1 if entry_next() decodes the entry differently. */
+static int
+checked_runs(struct bk_bytes payload, size_t max)
+{
+	struct entry_reader fast, general;
+	struct record m[16], r;
+	enum bk_status status;
+	int total = 0;
+	size_t n;
+
+	if (entry_open(&fast, payload) != BK_OK)
+		return (0);
+	general = fast;
+	do {
+		n = entry_next_run(&fast, m, max);
+		for (size_t i = 0; i < n; i++, total++) {
+			do
+				status = entry_next(&general, &r);
+			while (status == BK_OK && r.type != REC_MSG);
+			if (status != BK_OK || n > max ||
+			    m[i].topic != r.topic || m[i].topic != m->topic ||
+			    m[i].id != r.id || m[i].time_ms != r.time_ms ||
+			    !bk_bytes_equal(m[i].body, r.body))
+				return (-1);
+		}
+	} while (n > 0);
+	return (total);
+}
+
+static void
+test_similar(void)
+{
+	struct record r = {.type = REC_MSG,
+	    .topic = 300,
+	    .producer = UINT64_C(1) << 55,
+	    .time_ms = INT64_C(1798252789000),
+	    .body = BYTES("a message body")};
+	struct bk_buf records = {0}, whole = {0};
+	struct bk_bytes all;
+	int wrong = 0;
+
+	tap_case("runs of similar messages agree with the single records");
+	for (uint64_t i = 0; i < 16; i++) {
+		r.id = 250 + i;
+		r.number = 118 + i;
+		if (record_put(&r, &records) == -1)
+			abort();
+	}
+	all = entry(&whole, 16, bk_buf_content(&records));
+	for (size_t max = 1; max <= 16; max++)
+		wrong += checked_runs(all, max) != 16;
+	is_int(wrong, 0,
+	    "ids and sequence numbers may cross a multiple of 128");
+	for (size_t at = 0; at < all.len; at++) {
+		wrong +=
+		    checked_runs((struct bk_bytes){all.data, at}, 16) == -1;
+		for (int i = 0; i < 256; i++) {
+			bk_buf_head(&whole)[at]++;
+			wrong += checked_runs(all, 16) == -1;
+		}
+	}
+	is_int(wrong, 0, "an entry that is cut short or altered agrees too");
+	bk_buf_fini(&records);
+	bk_buf_fini(&whole);
+}
+
 static void
 test_entry_header(void)
 {
@@ -268,6 +335,7 @@ main(void)
 	test_entry_header();
 	test_each_type();
 	test_runs();
+	test_similar();
 	test_malformed();
 	return (tap_done());
 }
