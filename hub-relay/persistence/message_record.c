@@ -10,20 +10,45 @@
 #include "wire/hedwig_fields.h"
 #include "wire/pb.h"
 
+#define INLINE static inline __attribute__((always_inline))
+
+/* Lengths and topic numbers nearly always take one or two bytes. A branch finds
+ * that out faster than bk_varint_size() and bk_varint_store() compute it. */
+INLINE size_t
+short_size(uint64_t v)
+{
+	if (v < 0x80)
+		return (1);
+	return (v < 0x4000 ? 2 : bk_varint_size(v));
+}
+
+INLINE uint8_t *
+put_short(uint8_t *p, uint64_t v)
+{
+	if (v >= 0x4000)
+		return (p + bk_varint_put(p, v));
+	if (v >= 0x80) {
+		*p++ = (uint8_t)(v | 0x80);
+		v >>= 7;
+	}
+	*p = (uint8_t)v;
+	return (p + 1);
+}
+
 /* Return the size of a bytes field whose tag takes one byte. */
-static inline size_t
+INLINE size_t
 field_size(size_t len)
 {
-	return (1 + bk_varint_size(len) + len);
+	return (1 + short_size(len) + len);
 }
 
-static inline __attribute__((always_inline)) uint8_t *
-put_tagged(uint8_t *p, unsigned field, unsigned wire, uint64_t v)
+INLINE uint8_t *
+put_tag(uint8_t *p, unsigned field, unsigned wire)
 {
-	return (bk_varint_store(bk_varint_store(p, field << 3 | wire), v));
+	return (put_short(p, field << 3 | wire));
 }
 
-static inline uint8_t *
+INLINE uint8_t *
 put_raw(uint8_t *p, struct bk_bytes bytes)
 {
 	if (bytes.len > 0)
@@ -31,67 +56,70 @@ put_raw(uint8_t *p, struct bk_bytes bytes)
 	return (p + bytes.len);
 }
 
-static inline __attribute__((always_inline)) uint8_t *
+INLINE uint8_t *
 put_field(uint8_t *p, unsigned field, struct bk_bytes bytes)
 {
-	return (put_raw(put_tagged(p, field, BK_PB_BYTES, bytes.len), bytes));
+	p = put_short(put_tag(p, field, BK_PB_BYTES), bytes.len);
+	return (put_raw(p, bytes));
 }
 
-static inline size_t
-id_size(const struct bk_hub_message *m)
+/* A varint whose size is computed once, for both the length and the encoding. */
+struct number {
+	uint64_t value;
+	size_t size;
+};
+
+INLINE struct number
+number(uint64_t v)
 {
-	return (1 + bk_varint_size(m->id) + m->vector.len);
+	return ((struct number){v, bk_varint_size(v)});
 }
 
-static size_t
-message_size(const struct bk_hub_message *m)
+INLINE uint8_t *
+put_number(uint8_t *p, struct number n)
 {
-	size_t size = field_size(m->body.len) + field_size(id_size(m));
-
-	if (m->region.data != NULL)
-		size += field_size(m->region.len);
-	if (m->header.data != NULL)
-		size += field_size(m->header.len);
-	if (m->time_ms != 0)
-		size += bk_varint_size(F_MSG_TIME << 3) +
-		    bk_varint_size((uint64_t)m->time_ms);
-	return (size);
-}
-
-static void
-put_message(uint8_t *p, const struct bk_hub_message *m)
-{
-	p = put_field(p, F_MSG_BODY, m->body);
-	if (m->region.data != NULL)
-		p = put_field(p, F_MSG_REGION, m->region);
-	p = put_tagged(p, F_MSG_ID, BK_PB_BYTES, id_size(m));
-	p = put_raw(put_tagged(p, F_ID_LOCAL, BK_PB_VARINT, m->id), m->vector);
-	if (m->header.data != NULL)
-		p = put_field(p, F_MSG_HEADER, m->header);
-	if (m->time_ms != 0)
-		(void)put_tagged(p, F_MSG_TIME, BK_PB_VARINT,
-		    (uint64_t)m->time_ms);
+	(void)bk_varint_store(p, n.value);
+	return (p + n.size);
 }
 
 size_t
 message_record_put(const struct record *r, const struct bk_hub_message *m,
     struct bk_buf *out)
 {
-	size_t message = message_size(m);
-	size_t len = bk_varint_size(r->topic) + bk_varint_size(r->id) +
-	    bk_varint_size(r->producer) + bk_varint_size(r->number) +
-	    bk_varint_size((uint64_t)r->time_ms) + message;
-	uint8_t *p = bk_buf_reserve(out, field_size(len) + BK_VARINT_SLACK);
+	const struct number id = number(r->id), producer = number(r->producer),
+			    sequence = number(r->number),
+			    stored = number((uint64_t)r->time_ms),
+			    published = number((uint64_t)m->time_ms);
+	const size_t id_size = 1 + id.size + m->vector.len;
+	size_t message = field_size(m->body.len) + field_size(id_size), len;
+	uint8_t *p;
 
-	if (p == NULL)
+	if (m->region.data != NULL)
+		message += field_size(m->region.len);
+	if (m->header.data != NULL)
+		message += field_size(m->header.len);
+	if (published.value != 0)
+		message += short_size(F_MSG_TIME << 3) + published.size;
+	len = short_size(r->topic) + id.size + producer.size + sequence.size +
+	    stored.size + message;
+	if ((p = bk_buf_reserve(out, field_size(len) + BK_VARINT_SLACK)) ==
+	    NULL)
 		return (0);
+	out->end += field_size(len);
 	*p++ = REC_MSG;
-	p = bk_varint_store(p, len);
-	p = bk_varint_store(p, r->topic);
-	p = bk_varint_store(p, r->id);
-	p = bk_varint_store(p, r->producer);
-	p = bk_varint_store(p, r->number);
-	put_message(bk_varint_store(p, (uint64_t)r->time_ms), m);
-	bk_buf_commit(out, field_size(len));
+	p = put_short(put_short(p, len), r->topic);
+	p = put_number(put_number(p, id), producer);
+	p = put_number(put_number(p, sequence), stored);
+	p = put_field(p, F_MSG_BODY, m->body);
+	if (m->region.data != NULL)
+		p = put_field(p, F_MSG_REGION, m->region);
+	p = put_short(put_tag(p, F_MSG_ID, BK_PB_BYTES), id_size);
+	p = put_number(put_tag(p, F_ID_LOCAL, BK_PB_VARINT), id);
+	p = put_raw(p, m->vector);
+	if (m->header.data != NULL)
+		p = put_field(p, F_MSG_HEADER, m->header);
+	if (published.value != 0)
+		(void)put_number(put_tag(p, F_MSG_TIME, BK_PB_VARINT),
+		    published);
 	return (message);
 }
