@@ -20,6 +20,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define READING_MAX 64
 /* Maximum number of sessions that share_messages() checks per call. */
@@ -30,12 +31,9 @@
 #define KEPT_HITS_MAX 128
 #define KEPT_FEW 16
 /* Limits on the entries that are read ahead into the cache, for one session and
- * for the whole hub. */
-#define AHEAD_MAX 32
+ * for the whole hub. They may also fill at most half of the cache. */
+#define AHEAD_MAX 48
 #define AHEAD_TOTAL 128
-/* Number of entries that are read ahead together. Decompressing more at once
- * would leave the subscriber without messages for too long. */
-#define AHEAD_RUN 8
 /* Maximum number of cached entries that a session gets in one loop iteration.
  * Larger writes wake the subscriber less often. */
 #define BURST_MAX 4
@@ -315,12 +313,10 @@ read_ahead(struct sub_session *a)
 {
 	const struct deliver *d = a->deliver;
 	struct catchup *c = a->catchup;
-	size_t distance = AHEAD_TOTAL / d->hub->catchups;
+	size_t fitting = cache_capacity(d->hub->cache) / 2 / LOG_ENTRY_SIZE;
+	size_t distance = MIN(AHEAD_TOTAL, fitting) / d->hub->catchups;
 
-	if (distance > AHEAD_MAX)
-		distance = AHEAD_MAX;
-	if (distance > c->entries)
-		distance = c->entries;
+	distance = MIN(distance, MIN(AHEAD_MAX, c->entries));
 	if (c->ahead <= c->i)
 		c->ahead = c->i + 1;
 	if (c->n - c->i < distance && !c->early && c->early_status == BK_OK &&
@@ -328,8 +324,8 @@ read_ahead(struct sub_session *a)
 		c->early = true;
 		index_walk_next(c->walk, on_early_hits, a);
 	}
-	if (c->ahead + AHEAD_RUN > c->i + 1 + distance && distance > AHEAD_RUN)
-		return; /* wait until several entries can be fetched together */
+	if (c->ahead > c->i + 1 + distance / 2)
+		return; /* fetch half of the distance at a time */
 	for (; c->ahead < c->n && c->ahead <= c->i + distance; c->ahead++)
 		(void)log_read(d->log, c->hits[c->ahead].pos, on_read_ahead,
 		    NULL);

@@ -21,6 +21,12 @@ cache_new_key(struct cache *c)
 	return (++c->last_key);
 }
 
+size_t
+cache_capacity(const struct cache *c)
+{
+	return (c->max);
+}
+
 size_t *
 cache_in_flight(struct cache *c)
 {

@@ -172,6 +172,8 @@ void log_close(struct log *l, bk_done_cb *cb, void *arg);
  * bytes. */
 struct cache *cache_new(size_t bytes);
 void cache_resize(struct cache *c, size_t bytes);
+/* Return the limit on the size of the cache, in bytes. */
+size_t cache_capacity(const struct cache *c);
 void cache_free(struct cache *c);
 
 #endif

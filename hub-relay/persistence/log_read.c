@@ -62,6 +62,8 @@ struct source {
 	struct read_queue waiting;
 	struct read_tree reads; /* pending reads, ordered by entry id */
 	bool reading;
+	bool paused;  /* the reader waits for the next loop iteration */
+	size_t burst; /* bytes read since the last pause */
 	int64_t next; /* next entry id to read */
 	int64_t last; /* last entry id of the range that is being read */
 };
@@ -117,14 +119,21 @@ call_back(struct log_read *r)
 	cached_unref(k);
 }
 
-/* Call the callbacks of the reads that have completed. Reads that complete
- * during these callbacks wait for the next loop iteration. */
+/* Resume the paused readers, and call the callbacks of the reads that have
+ * completed. Reads that complete during these callbacks wait for the next loop
+ * iteration. */
 void
 log_reads_complete(struct log *l)
 {
 	struct log_read *r, *last = TAILQ_LAST(&l->completed, read_queue);
 	bool more = last != NULL;
+	struct source *s;
 
+	LIST_FOREACH(s, &l->sources, link) {
+		if (s->paused)
+			bk_reader_resume(s->reader);
+		s->paused = false;
+	}
 	while (more && !l->pins.freed &&
 	    (r = TAILQ_FIRST(&l->completed)) != NULL) {
 		more = r != last;
@@ -264,7 +273,14 @@ on_entry(void *arg, const struct bk_read_entry *e)
 	k = cache_payload(s, r->pos, e->payload);
 	complete_entry(s, e->entry_id, k != NULL ? BK_OK : BK_ENOMEM, k);
 	cached_unref(k);
-	return (true);
+	/* Decompressing a whole run at once would leave the subscribers without
+	 * messages for too long, so let the event loop serve them in between. */
+	s->burst += e->payload.len;
+	if (s->burst < LOG_ENTRY_SIZE || s->next > s->last)
+		return (true);
+	s->burst = 0;
+	s->paused = true;
+	return (false);
 }
 
 /* Return the status to report for a failed read. Callers take BK_ENOENTRY to
