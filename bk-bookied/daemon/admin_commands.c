@@ -33,8 +33,8 @@ on_command(void *arg, uint64_t id, const char *verb, const char *command_arg)
 		    "unknown admin command");
 		return;
 	}
-	/* Do not log "compact status", because a monitoring system may send it
-	 * every minute. */
+	/* Do not log the admin command "compact status", because a monitoring
+	 * system may send it every minute. */
 	if (!is_compact || strcmp(command_arg, "status") != 0)
 		bk_log(BK_LOG_INFO, "admin command: %s %s", verb, command_arg);
 	if (is_leave) {

@@ -29,8 +29,8 @@ struct admin_commands_config {
 };
 
 /* Start to execute admin commands. ready(ready_arg, status) is called once the
- * admin flags that are already set have been applied. Return NULL if memory
- * runs out. */
+ * bookie has applied the admin flags that it finds in the metadata store.
+ * Return NULL if memory runs out. */
 struct admin_commands *admin_commands_new(struct bk_loop *loop,
     const struct admin_commands_config *config, bk_done_cb *ready,
     void *ready_arg);

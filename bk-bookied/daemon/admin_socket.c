@@ -15,7 +15,7 @@
 
 enum { CONNECTION = 'c', LEAVE = 'l' };
 
-/* The send timeout for when the bookie's receive queue is full. */
+/* How long a sender waits if the bookie's receive queue is full. */
 #define SEND_SECONDS 5
 
 struct admin_socket {

@@ -18,7 +18,8 @@ struct admin_socket;
 struct admin_socket_events {
 	/* Serve a client connection. The callee takes ownership of fd. */
 	void (*connection)(void *arg, int fd);
-	/* The local cluster is idle and is shutting down. */
+	/* Another bookie has found the local cluster idle, and asks this bookie
+	 * to exit. */
 	void (*leave)(void *arg);
 };
 

@@ -66,8 +66,9 @@ on_server_stopped(void *arg)
 	store_close(b->store);
 	b->store = NULL;
 	bk_timer_set(b->deregister_timer, DEREGISTER_LIMIT);
-	/* store_close() sent the final manifest generation to the metadata
-	 * store. Wait for that write before deregistering. */
+	/* store_close() sent the final value of the manifest's generation
+	 * counter to the metadata store. Wait for that write before
+	 * deregistering. */
 	bk_meta_sync(tree->meta, tree->root, deregister, b);
 }
 
@@ -274,8 +275,9 @@ set_readonly(struct bookie *b, bool readonly, const char *why)
 	update_mode(b);
 }
 
-/* Apply the admin flags. While the retire flag is set, neither a signal nor a
- * reloaded configuration makes the bookie writable. */
+/* Apply the admin flags, the persistent settings that bk-ledger stores for this
+ * bookie. While the retire flag is set, neither a signal nor a reloaded
+ * configuration makes the bookie writable. */
 void
 bookie_set_admin_flags(void *arg, unsigned which)
 {

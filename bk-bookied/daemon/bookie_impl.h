@@ -25,7 +25,8 @@ struct bookie {
 	struct session *session;
 	struct identity identity;
 	struct store *store;
-	/* The manifest's latest generation; see generation.h. */
+	/* The latest value of the manifest's generation counter, which reveals
+	 * restored backups; see generation.h. */
 	uint64_t generation;
 	struct server *server;
 	struct admin_socket *admin;
@@ -39,7 +40,8 @@ struct bookie {
 	bool is_serving;
 	bool is_stopping;
 	bool operator_readonly;
-	bool is_retired; /* The retire flag is set. */
+	/* The operator has set the admin flag that retires the bookie. */
+	bool is_retired;
 	int exit_status;
 };
 
@@ -53,7 +55,7 @@ int bookie_create(struct bookie *b);
 /* Return the time between garbage collection passes, in nanoseconds. */
 int64_t bookie_gc_interval(const struct options *o);
 
-/* The routes of Apache's bookie, from probes.c. */
+/* The HTTP health checks that mimic Apache's bookie, defined in probes.c. */
 extern const struct bk_web_probe bookie_probes[BK_WEB_PROBES];
 
 /* The callbacks in bookie.c that start.c passes to the components. */
@@ -66,7 +68,8 @@ void bookie_signal(void *arg, int signo);
 void bookie_idle_exit(void *arg);
 /* Stop the event loop after deregistration has finished or timed out. */
 void bookie_exit_loop(void *arg);
-/* Apply changed admin flags. */
+/* Apply the admin flags (read-only, retire) after they have changed in the
+ * metadata store. */
 void bookie_set_admin_flags(void *arg, unsigned which);
 /* Shut down a bookie whose retirement is complete. */
 void bookie_retire(void *arg);

@@ -34,7 +34,8 @@ struct idle {
 	struct bk_timer *timer;
 	int64_t used; /* Monotonic time of the last activity, in ns. */
 	int lock;     /* Descriptor of the held start.lock, or -1. */
-	/* take_lock() has succeeded, so new clients are kept waiting. */
+	/* take_lock() has succeeded, so new clients of the local cluster must
+	 * wait before they connect. */
 	bool clients_excluded;
 	bool is_stopped;
 	/* Node names of the registered bookies: "ID" or "readonly/ID". */
@@ -98,7 +99,8 @@ seen_unused(struct idle *i)
 	i->config.leave(i->config.arg);
 }
 
-/* Checks that apply only to the embedded store. */
+/* Functions for the idle checks that apply only to the embedded metadata
+ * store. */
 
 static bool
 is_bookie(const struct idle *i, uint64_t session)
@@ -171,8 +173,8 @@ check_sessions(struct idle *i)
 	    bk_clock_now() - i->used < i->config.time)
 		seen_unused(i);
 	else if (take_lock(i))
-		/* Repeat the idle check now that the lock keeps new clients
-		 * out. */
+		/* Repeat the idle check, now that new clients are blocked by
+		 * start.lock. */
 		list_bookies(i);
 	else
 		schedule_check(i);

@@ -24,7 +24,7 @@ struct idle_config {
 	const struct bk_tree *tree;
 	const char *store_dir; /* Directory of the embedded store, or NULL. */
 	struct server *server;
-	/* Starts the shutdown; may be called repeatedly. */
+	/* Called to shut the idle bookie down; may be called repeatedly. */
 	void (*leave)(void *arg);
 	void *arg;
 };

@@ -28,7 +28,9 @@ enum phase { IDLE, COLLECTING, COMPACTING };
 struct maintenance {
 	struct store *store;
 	struct gc *gc;
-	struct bk_admin_inbox *inbox; /* NULL before the first command. */
+	/* Where replies to admin commands are sent; NULL before the first
+	 * command. */
+	struct bk_admin_inbox *inbox;
 	struct bk_timer *compact_timer;
 	enum phase phase;
 	unsigned npolls;
@@ -49,7 +51,8 @@ state_of(const struct store_compaction *c)
 }
 
 /* Format the compaction statistics and the state of the disks as "key=value"
- * fields. The field readonly_why must stay last, because it has spaces. */
+ * fields. The field readonly_why must stay last, because its value contains
+ * spaces. */
 static void
 format_compaction(const struct maintenance *u, char text[BK_ADMIN_CMD_TEXT_MAX])
 {

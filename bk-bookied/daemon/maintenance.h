@@ -1,8 +1,9 @@
 /*
  * maintenance.h - executes the admin commands for compaction and scrubbing:
  *
- *    compact now       collect deleted ledgers, then compact
- *    compact confirm   the same, including the ledgers that are held back
+ *    compact now       remove deleted ledgers, then compact
+ *    compact confirm   like "compact now", but also remove the ledgers that
+ *                      are kept because their metadata may have been lost
  *    compact pause NS  pause compaction for NS nanoseconds; 0 resumes it
  *    compact rate N    limit compaction to N bytes per second; 0 is unlimited
  *    compact status    report the state of compaction

@@ -1,7 +1,7 @@
 /*
- * probes.c - the read-only HTTP routes of Apache's bookie that deployments use
- * as health checks. The bodies match Apache's byte for byte, including the
- * spacing of the JSON, because scripts search them as text.
+ * probes.c - serves the same read-only HTTP routes as Apache's bookie, which
+ * deployments use as health checks. The response bodies match Apache's byte for
+ * byte, including the spacing of the JSON, because scripts search them as text.
  */
 #include "bk-bookied/daemon/bookie_impl.h"
 

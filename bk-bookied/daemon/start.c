@@ -59,8 +59,9 @@ watch_signals(struct bookie *b)
 }
 
 /*
- * Removing a deleted ledger takes two garbage collection passes. With
- * --idle-exit, shorten the interval so that both run before the bookie exits.
+ * Return the time between garbage collection passes. Removing a deleted ledger
+ * takes two passes. With --idle-exit, the interval is shortened so that both
+ * run before the bookie exits.
  */
 int64_t
 bookie_gc_interval(const struct options *o)
@@ -137,8 +138,9 @@ open_web(struct bookie *b)
 	return (EX_OSERR);
 }
 
-/* Check the history and the id counter again, because the metadata may have
- * been restored from a backup while the connection was down. */
+/* After a reconnection, check again whether the metadata store has lost ledgers
+ * or would reissue their ids. It may have been restored from a backup while the
+ * connection was down. */
 static void
 on_reconnected(void *arg)
 {
@@ -249,8 +251,8 @@ ballast(const struct bookie *b)
 }
 
 /* Return how many file descriptors entry logs may use. `all` is the process's
- * descriptor limit. Other files get as many descriptors as entry logs, and
- * connections get the rest. */
+ * descriptor limit. The same number is set aside for other files, and the
+ * remaining descriptors are for connections. */
 static size_t
 log_descriptors(long all)
 {
@@ -307,8 +309,8 @@ open_store(struct bookie *b)
 static int
 start_collection(struct bookie *b)
 {
-	/* This is static because the callback can still write to it after a
-	 * signal has ended the wait. */
+	/* `checked` is static because the callback can still write to it after
+	 * a signal has ended the wait and this function has returned. */
 	static struct bk_await checked;
 	struct history_config config = {
 	    .tree = session_tree(b->session),
@@ -372,8 +374,8 @@ start_server(struct bookie *b)
 static int
 start_admin_commands(struct bookie *b)
 {
-	/* This is static because the callback can still write to it after a
-	 * signal has ended the wait. */
+	/* `known` is static because the callback can still write to it after a
+	 * signal has ended the wait and this function has returned. */
 	static struct bk_await known;
 	struct admin_commands_config config = {
 	    .tree = session_tree(b->session),
@@ -405,8 +407,8 @@ start_admin_commands(struct bookie *b)
 static int
 check_ids(struct bookie *b)
 {
-	/* This is static because the callback can still write to it after a
-	 * signal has ended the wait. */
+	/* `checked` is static because the callback can still write to it after
+	 * a signal has ended the wait and this function has returned. */
 	static struct bk_await checked;
 
 	id_check(session_tree(b->session), b->store, bk_await_done, &checked);

@@ -1,5 +1,6 @@
 /*
- * start_timeout.c - a thread that notifies the service manager during replay.
+ * start_timeout.c - a thread that asks systemd for more startup time while the
+ * journal is replayed.
  */
 #include "bk-bookied/daemon/start_timeout.h"
 #include "base/thread.h"
