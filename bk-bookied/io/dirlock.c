@@ -35,8 +35,8 @@ describe_errno(const char *what, char *why, size_t why_size)
 	(void)snprintf(why, why_size, "%s: %s", what, strerror(errno));
 }
 
-/* Retry for a while, because a process that was just killed keeps its lock
- * until the kernel has freed its memory. */
+/* Take the file lock, retrying for a while if it is held. A process that was
+ * just killed keeps its lock until the kernel has freed its memory. */
 static int
 lock_with_retry(int fd)
 {

@@ -1,4 +1,5 @@
-/* disk.c - file system calls with restarts and a fault-injection hook. */
+/* disk.c - wrappers that resume interrupted file system calls and let tests
+ * inject faults. */
 #include "bk-bookied/io/disk.h"
 
 #include <errno.h>
@@ -11,7 +12,8 @@
 
 #define FILL_STEP (1024 * 1024)
 
-/* Copy-on-write file systems that linux/magic.h may not define. */
+/* The statfs(2) magic numbers of copy-on-write file systems that linux/magic.h
+ * may not define. */
 #define MAGIC_ZFS 0x2fc12fc1
 #define MAGIC_BCACHEFS 0xca451a4e
 
@@ -194,8 +196,8 @@ allocate(int fd, uint64_t size)
 int
 disk_fill(int fd, uint64_t size, const atomic_bool *cancel)
 {
-	/* This array is not const, so that it takes no space in the
-	 * executable. */
+	/* A const array of zeros would take space in the executable. This array
+	 * is not const, so it goes in the BSS. */
 	static _Alignas(DISK_BLOCK) uint8_t zeros[FILL_STEP];
 	struct disk_call call = {.op = DISK_FILL, .fd = fd, .len = size};
 	uint64_t at;

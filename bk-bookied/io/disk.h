@@ -68,8 +68,9 @@ struct disk_space {
 /* Measure dir's file system. Both values are UINT64_MAX if they are unknown. */
 struct disk_space disk_space(const char *dir);
 
-/* Classify an errno value: the disk is full, or the system is out of memory or
- * file descriptors. These are the only errors that are worth retrying. */
+/* disk_is_full() returns whether an errno value means that the disk is full.
+ * disk_is_exhausted() tests for a lack of memory or file descriptors. Only
+ * these errors are worth retrying. */
 bool disk_is_full(int error);
 bool disk_is_exhausted(int error);
 /* Set errno to EBADMSG, which means damaged data here, and return -1. */

@@ -1,6 +1,6 @@
 /*
- * heap.c - controls glibc's allocator, which keeps freed memory. Other C
- * libraries return it on their own.
+ * heap.c - makes glibc's allocator return freed memory to the system. Other C
+ * libraries do that without being asked.
  */
 #include "bk-bookied/io/heap.h"
 
@@ -12,7 +12,8 @@ void
 heap_init(void)
 {
 #ifdef __GLIBC__
-	/* malloc_trim() cannot shrink the arenas of other threads. */
+	/* Use a single malloc arena, because malloc_trim() cannot shrink the
+	 * arenas of other threads. */
 	(void)mallopt(M_ARENA_MAX, 1);
 #endif
 }

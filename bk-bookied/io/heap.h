@@ -11,8 +11,9 @@ void heap_init(void);
 /* Return the free pages of the heap to the system. */
 void heap_trim(void);
 
-/* Ask for huge pages for the part of an allocation that can have them. They make
- * the first access much cheaper, but can delay it by milliseconds. */
+/* Ask the kernel to back as much of an allocation as possible with huge pages.
+ * Huge pages need far fewer page faults, but one such fault can take
+ * milliseconds. */
 void heap_prefer_huge(void *data, size_t size);
 /* Fault in page-aligned memory without changing it, if the system supports
  * that. The function works backwards from the end, so that it does not compete

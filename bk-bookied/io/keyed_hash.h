@@ -9,8 +9,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* In-memory tables use a random key, so that clients cannot choose ids that
- * collide. */
+/* The key of the hash function. In-memory tables use a random key, so that
+ * clients cannot choose ids that collide. */
 struct hash_key {
 	uint64_t a;
 	uint64_t b;

@@ -397,10 +397,12 @@ manifest_remove(struct manifest *m, enum manifest_kind kind, uint64_t number)
 	return (unlock(m, 0));
 }
 
-/* A manifest slot holds two records, and f->sequence selects the one to
- * overwrite. This function does not advance f->sequence, so it always
- * overwrites the same record. The other record is already synced and survives a
- * torn write. */
+/*
+ * Each manifest slot holds two records, and f->sequence selects which record is
+ * overwritten. This function does not advance f->sequence, so repeated calls
+ * overwrite the same record without a sync. If such a write is torn, the slot's
+ * other record, which is synced, remains valid.
+ */
 int
 manifest_note_batch(struct manifest *m, const struct manifest_file *f,
     uint64_t offset)

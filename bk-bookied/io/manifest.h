@@ -30,7 +30,9 @@ struct manifest_file {
 	/* The file's directory, as an index into the list of journal
 	 * directories (for a segment) or data directories (for a log). */
 	uint16_t dir;
-	uint64_t number; /* The epoch of a segment, or the number of a log. */
+	/* The number in the file's name: the epoch of a journal segment, or the
+	 * number of an entry log. */
+	uint64_t number;
 	uint32_t size;
 	uint32_t seed;       /* The checksum seed of a log. */
 	uint32_t last_batch; /* The offset of a segment's last synced batch. */
@@ -69,9 +71,9 @@ int manifest_note_batch(struct manifest *m, const struct manifest_file *f,
  * copy, the directories were restored from an old backup. */
 uint64_t manifest_generation(struct manifest *m);
 int manifest_set_generation(struct manifest *m, uint64_t generation);
-/* Get and set the flag that puts all ledgers in limbo at the next start. The
- * flag is set when data loss is discovered, and cleared once a flush has stored
- * the ledgers' limbo state. */
+/* Get and set the flag that puts all ledgers in limbo (marks them as possibly
+ * incomplete) at the next start. The flag is set when data loss is discovered,
+ * and cleared once a flush has stored the ledgers' limbo state. */
 bool manifest_limbo(struct manifest *m);
 int manifest_set_limbo(struct manifest *m, bool limbo);
 

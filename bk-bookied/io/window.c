@@ -21,7 +21,8 @@ window_init(struct window *w, size_t step)
 	return (-1);
 }
 
-/* Wait for the thread, and return whether `spare` holds the next step. */
+/* Wait for the read-ahead thread, if there is one. Return whether it has read
+ * the next part of the file into w->spare. */
 static bool
 take_ahead(struct window *w)
 {
@@ -85,7 +86,7 @@ step_at(const struct window *w, uint64_t offset)
 	    w->size - offset < w->step ? (size_t)(w->size - offset) : w->step);
 }
 
-/* Read the step at `offset` into the spare buffer. */
+/* Read up to w->step bytes at `offset` into the spare buffer. */
 static bool
 read_step(const struct window *w, uint64_t offset)
 {
@@ -106,7 +107,8 @@ read_ahead(void *arg)
 	return (NULL);
 }
 
-/* Move the window to `offset`, keeping the bytes that it already has there. */
+/* Move the window to `offset`. Bytes from `offset` on that are already buffered
+ * are kept instead of being read again. */
 static void
 refill(struct window *w, uint64_t offset)
 {
@@ -123,7 +125,8 @@ refill(struct window *w, uint64_t offset)
 	w->bytes = filled + w->step - kept;
 	w->start = offset;
 	w->len = kept + step_at(w, offset + kept);
-	/* Without a thread, the next call reads the step itself. */
+	/* Start a thread to read ahead. If none is started, the next refill()
+	 * does the read itself. */
 	w->has_thread = w->reads_ahead && w->start + w->len < w->size &&
 	    bk_thread_start(&w->thread, read_ahead, w) == 0;
 }

@@ -23,12 +23,15 @@ struct window {
 	bool unreadable;     /* Some block could not be read. */
 	uint64_t bad_offset; /* Offset of the first unreadable block. */
 
-	/* The caller may set this to have a thread read the next step into `spare`
-	 * while the caller processes the current one. The reads then bypass the
-	 * page cache, and the caller must not use the file itself. */
+	/*
+	 * The caller may set this to have a thread read the next `step` bytes
+	 * into `spare` while the caller processes the current buffer. The reads
+	 * then bypass the page cache, and the caller must not use the file
+	 * itself.
+	 */
 	bool reads_ahead;
 	bool has_thread;
-	bool has_ahead; /* The thread's read succeeded. */
+	bool has_ahead; /* The read-ahead thread has filled `spare`. */
 	pthread_t thread;
 };
 
