@@ -34,9 +34,12 @@ struct compact_config {
 	const uint32_t *old; /* Input logs, in ascending order. */
 	size_t nold;
 	const char *dir; /* Directory for the new log. */
-	/* Number of the new log. It must be higher than the number of every log
-	 * that `set` covers, and lower than the log number of every unflushed
-	 * memtable. */
+	/*
+	 * Number of the new entry log. Reads prefer the log with the highest
+	 * number. This number must therefore be higher than that of every log
+	 * indexed by `set`, and lower than the log number of every unflushed
+	 * memtable.
+	 */
 	uint32_t number;
 	bool compresses; /* Compress the extents that are merged. */
 	struct pause pause;

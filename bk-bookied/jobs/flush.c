@@ -21,8 +21,9 @@ struct flush {
 	struct index_writer *index;
 	struct packer packer;
 	struct pace *pace;
-	/* The next entry of a batch that is being interleaved with single entries,
-	 * or NULL. */
+	/* The next unwritten entry of the open batch, or NULL. A batch is
+	 * opened if separately added entries have ids within its range, so that
+	 * all entries can be written in id order. */
 	const struct bk_batch_entry *next;
 };
 
@@ -47,8 +48,9 @@ on_written(void *arg, const struct index_entry *location)
 	return (index_writer_entry(f->index, location));
 }
 
-/* Write the entries of the interleaved batch that sort before `item`, or all of
- * them if `item` is NULL. Skip the entry that `item` replaces. */
+/* Write the entries of the open batch (from f->next on) that sort before
+ * `item`, or all of them if `item` is NULL. If the batch has an entry with the
+ * same id as `item`, skip that entry. */
 static int
 write_interleaved(struct flush *f, const struct memtable_item *item)
 {
@@ -67,8 +69,9 @@ write_interleaved(struct flush *f, const struct memtable_item *item)
 	return (0);
 }
 
-/* Write the batch items[i], or open it for write_interleaved() if single entries
- * lie within its range. */
+/* Write the entry batch items[i] unchanged. If separately added entries have
+ * ids within its range, open the batch instead, so that write_interleaved() can
+ * merge it with them. */
 static int
 write_batch(struct flush *f, const struct memtable_item *items, size_t i,
     size_t n)

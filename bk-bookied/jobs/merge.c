@@ -8,10 +8,9 @@
 struct merging {
 	const struct merge *m;
 	struct index_writer *out;
-	/* The merged extent against which later ones are checked for
-	 * redundancy. Among the extents written so far that have no gaps in
-	 * their entry ids, it has the highest last id. An older extent within
-	 * its id range is dropped. */
+	/* Of the extents written so far that have no gaps in their entry ids,
+	 * the one with the highest last id. An older extent within its id range
+	 * is redundant and is dropped. */
 	struct index_entry cover;
 	struct pause pause;
 };

@@ -5,11 +5,14 @@
 
 #include <time.h>
 
-/* A flush may write this many bytes for each byte that is added. */
+/* A flush may write this many bytes for each byte that clients add to the
+ * active memtable in the meantime. */
 #define SPEEDUP 2
-/* A flush may also write this many bytes per millisecond. */
+/* A flush may write this many bytes per millisecond on top of the allowance
+ * that SPEEDUP gives it. */
 #define MIN_RATE (16 * 1024)
-/* Adds count as stopped if the memtable has not grown for this long. */
+/* If the memtable has not grown for this long, adds are taken to have stopped,
+ * and the flush runs at full speed. */
 #define IDLE_AFTER (50 * BK_MS)
 #define SLEEP (2 * BK_MS)
 

@@ -25,7 +25,9 @@ struct pace {
 	 * below. */
 	size_t initial, seen; /* The first and the latest value of `filled`. */
 	int64_t began;
-	int64_t busy_until; /* Adds count as stopped from this time on. */
+	/* Unless the memtable grows again, the flush runs at full speed from
+	 * this time on. */
+	int64_t busy_until;
 };
 
 /* Prepare for a flush that begins at the monotonic time `now`, when the active

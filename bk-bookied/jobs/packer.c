@@ -3,14 +3,17 @@
 
 #include <errno.h>
 
-/* A batch with this many bytes before compression, or with this many entries,
- * would gain too little from being merged with its neighbours. */
+/* An entry batch is written as it is if it has LARGE_BYTES before compression,
+ * or LARGE_COUNT entries. Merging it with its neighbours would gain too
+ * little. */
 #define LARGE_BYTES (16 * 1024)
 #define LARGE_COUNT (BK_BATCH_COUNT_MAX / 2)
-/* After compression has failed, this many extents skip it if they look random. */
+/* After random-looking data has failed to shrink, compression is not tried for
+ * this many further random-looking extents. */
 #define SKIPS 32
-/* A sample of SAMPLE random bytes has about 221 different values. Text has far
- * fewer than RANDOM_VALUES. */
+/* Data looks random, and so incompressible, if a sample of SAMPLE bytes has
+ * about RANDOM_VALUES distinct byte values or more. Random data has about 221,
+ * and text has far fewer. */
 #define SAMPLE 512
 #define RANDOM_VALUES 200
 
@@ -120,8 +123,9 @@ packer_batch_entry(struct packer *p, const struct bk_batch_entry *e)
 {
 	if (e->digest == BK_DIGEST_CRC32C || e->digest == BK_DIGEST_CRC32)
 		return (add(p, e));
-	/* Give the entry the form that it would have as a single entry, so that
-	 * it fits with its neighbours and a valid CRC is not stored. */
+	/* Rebuild the entry in BookKeeper's format, and add it like a single
+	 * entry. It can then share an extent with its neighbours, and its
+	 * digest need not be stored if that is a valid CRC. */
 	p->entry.end = 0;
 	if (bk_batch_entry_rebuild(e, &p->entry) == -1)
 		return (no_memory());

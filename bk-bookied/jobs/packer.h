@@ -10,7 +10,7 @@
 
 #include "bk-bookied/files/entrylog.h"
 
-/* Zero the struct, and set the first four members. */
+/* To initialize a packer, zero the struct and set its first four members. */
 struct packer {
 	struct entrylog *log;
 	bool compresses;
@@ -22,7 +22,8 @@ struct packer {
 	struct bk_batch_reader reader;
 	struct bk_zstd zstd;
 	struct bk_buf batch, entry;
-	/* The number of random-looking extents that will skip compression. */
+	/* How many more random-looking extents are written without an attempt
+	 * to compress them. */
 	unsigned skips;
 };
 

@@ -58,8 +58,8 @@ on_replaced(void *arg, uint32_t log)
 	return (true);
 }
 
-/* Put all ledgers in limbo, because the unreadable part of the log may have
- * held entries of any ledger. */
+/* Put all ledgers in limbo (mark them as possibly incomplete), because the
+ * unreadable part of the log may have held entries of any ledger. */
 static bool
 add_limbo_state(struct rebuild *r, uint32_t number)
 {

@@ -121,10 +121,13 @@ scrub_by_index(struct scrub *s, uint64_t offset, bool missing)
 	index_entries_fini(&locations);
 	if (r != 0 || s->ndamaged != before)
 		return (r);
-	/* Every live extent in the index is intact or has an intact, newer
+	/*
+	 * Every live extent in the index is intact or has an intact, newer
 	 * copy. No data is lost, so a truncated entry log or a bad header is
-	 * not reported as damage. That reasoning fails if the index may omit
-	 * some extents (s->is_preserved). */
+	 * not reported as damage. The exception is a log that was already known
+	 * to be damaged (s->is_preserved), because its index may omit some
+	 * extents.
+	 */
 	if (repairs.is_cut_off && !s->is_preserved)
 		return (0);
 	if (resume > offset) {
@@ -155,7 +158,8 @@ scrub_log(struct scrub *s, uint64_t bytes)
 	 * has been deleted. */
 	logs_close_idle(s->logs, s->log);
 	if (logs_acquire(s->logs, s->log, true, &use) == -1) {
-		/* The log was compacted or reclaimed in the meantime. */
+		/* The entry log is gone because compaction or garbage
+		 * collection has removed it, which is not damage. */
 		if (errno == ESTALE || !logs_has(s->logs, s->log))
 			return (0);
 		return (lookup_is_damage(errno) ?

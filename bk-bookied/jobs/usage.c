@@ -11,7 +11,8 @@
 #include <errno.h>
 #include <stdlib.h>
 
-/* An extent below this size compresses much better together with its neighbours. */
+/* An extent of fewer bytes than this is called a fragment. It would compress
+ * much better if it were merged with its neighbours. */
 #define FRAGMENT_MAX 4096
 
 struct counting {
@@ -20,8 +21,9 @@ struct counting {
 	const struct tombstones *tombstones;
 	/* Index into u->logs of the log that find() returned last. */
 	size_t last;
-	/* The last live extent, and its log if the extent is a fragment that has not
-	 * been counted yet. */
+	/* `previous` is the live extent that was visited last. If it is smaller
+	 * than FRAGMENT_MAX and has not been added to its log's `fragments`
+	 * yet, `uncounted` points to that log. */
 	struct index_entry previous;
 	struct log_usage *uncounted;
 	struct pause pause;

@@ -19,7 +19,8 @@ struct log_usage {
 	/* Bytes of the small extents that compaction could merge with a small
 	 * extent of another log. */
 	uint64_t fragments;
-	/* The log holds some ledger's current state, so it must be kept. */
+	/* The log holds the current state (master key, fence) of some ledger,
+	 * so it must be kept. */
 	bool is_pinned;
 	bool is_replaced; /* Compaction has copied its live data. */
 };
