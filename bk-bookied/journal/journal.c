@@ -62,7 +62,7 @@ on_wakeup(void *arg)
 	journal_deliver(arg);
 }
 
-/* Called on the syncer thread or the spares thread. */
+/* Wake the event loop. This runs on the thread of syncer.c or of spares.c. */
 static void
 wake_loop(void *arg)
 {

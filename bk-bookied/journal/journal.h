@@ -57,8 +57,8 @@ struct journal_config {
 	 * rotation. The array must outlive the journal. */
 	const char *const *dirs;
 	size_t ndirs;
-	/* The journal may use lower values than the next three fields specify
-	 * if its disk is small or nearly full. */
+	/* The next three fields are upper limits: the journal may use lower
+	 * values if its disk is small or nearly full. */
 	size_t segment_min; /* Initial segment size in bytes. */
 	size_t segment_max; /* Maximum segment size in bytes. */
 	/* Request a memtable flush when the batches written since the last

@@ -17,8 +17,8 @@
 #include <string.h>
 
 /* The event loop thread may write and sync a batch itself if the batch has at
- * most this many records. A request normally appends at most three: a master
- * key, an entry or entry batch, and a fence. */
+ * most this many records. That is enough for one request, which normally
+ * appends at most a master key, an entry or entry batch, and a fence. */
 #define INLINE_RECORDS 3
 /* Appends fail with EAGAIN once this many batches wait to be written. */
 #define WAITING_MAX 8

@@ -15,7 +15,8 @@ struct unflushed {
 	uint64_t bytes;
 	size_t segments; /* Number of segments that these batches started. */
 	int64_t since;   /* Time of the first batch. */
-	bool is_overdue; /* journal_tick() found that a flush is due. */
+	/* journal_tick() has found that the memtable should be flushed. */
+	bool is_overdue;
 };
 
 struct journal {
@@ -68,8 +69,8 @@ bool journal_can_hold(struct journal *j, size_t len, bool reserve);
 void journal_space_init(struct journal *j);
 /* Record that the batches have grown by this many bytes. */
 void journal_count_written(struct journal *j, uint64_t bytes);
-/* Recycle the segments whose records are all durable and checkpointed. The
- * segment being written is recycled too, but only if the journal is lightly
+/* Recycle the segments whose records are all durable and flushed to entry logs.
+ * The segment being written is recycled too, but only if the journal is lightly
  * loaded or full. */
 void journal_release_segments(struct journal *j);
 /* Recompute j->full, j->lacking and j->blocked_since. */

@@ -63,7 +63,8 @@ live_size(const struct journal *j)
 	return (bytes);
 }
 
-/* Adapt the flush limit and the maximum segment size to the free space. */
+/* Adapt j->flush_limit, the journal growth that triggers a memtable flush, and
+ * the maximum segment size to the free disk space. */
 static void
 update_limits(struct journal *j)
 {
@@ -152,7 +153,7 @@ journal_tick(struct journal *j)
 	journal_deliver(j);
 }
 
-/* Functions that detect a lack of segments. */
+/* Functions that detect when the journal has no empty segment to write to. */
 
 void
 journal_update_full(struct journal *j)

@@ -10,7 +10,8 @@
 #include "bk-bookied/journal/segment.h"
 
 struct replay_config {
-	/* Batches up to this number were flushed, so they need not exist. */
+	/* The records of the batches up to this number are already in entry
+	 * logs, so it is not damage if those batches are missing. */
 	uint64_t checkpoint;
 	bool accept_damage;
 	bool (*each)(void *arg, const struct journal_record *record);

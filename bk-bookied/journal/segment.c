@@ -190,7 +190,8 @@ segment_create(const char *dir, uint64_t size, uint64_t epoch, uint64_t base,
 int
 segment_write(struct segment *s, const void *batch, size_t len, uint64_t offset)
 {
-	/* Keep the mode between batches, because each change is a system call. */
+	/* Leave O_DIRECT on after the write, because switching it for each
+	 * batch would cost extra system calls. */
 	if (!s->is_direct)
 		disk_set_direct(s->fd, true);
 	s->is_direct = true;

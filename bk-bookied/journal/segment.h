@@ -28,9 +28,12 @@ enum {
 #define SEGMENT_SIZE_MIN ((uint64_t)64 * 1024)
 #define SEGMENT_SIZE_MAX ((uint64_t)1024 * 1024 * 1024)
 
-/* All versions of a segment have the same layout. From SEGMENT_VERSION_LISTED on,
- * a segment shows that the bookie keeps a manifest. SEGMENT_VERSION may also
- * hold timed entries and entry batches, which older programs would skip. */
+/*
+ * Format versions of a segment, which all have the same layout. A version of
+ * SEGMENT_VERSION_LISTED or later shows that the bookie keeps a manifest. A
+ * segment of SEGMENT_VERSION may also hold entries with timestamps and entry
+ * batches, which older programs would wrongly skip.
+ */
 enum {
 	SEGMENT_VERSION_UNLISTED = 1,
 	SEGMENT_VERSION_LISTED = 2,

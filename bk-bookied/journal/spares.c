@@ -38,14 +38,15 @@ struct spares {
 	atomic_bool stop;
 	bool full;     /* Creating a segment failed and will be retried. */
 	bool is_stuck; /* Removing a segment from the manifest failed. */
-	bool trims;    /* spares_trim() is in effect. */
+	/* The pool is being shrunk, as requested by spares_trim(). */
+	bool trims;
 	char error[256];
 	/* Segments that wait to be recycled, oldest first. */
 	struct segment_list released;
 	/* Empty segments that are ready for use, sorted by epoch. */
 	struct segment_list ready;
 	size_t nready;
-	uint64_t size; /* Size of the next new segment. */
+	uint64_t size; /* Size in bytes of the next segment to be created. */
 	/* Bytes of empty segments to keep ready, besides the reserved
 	 * segments. */
 	uint64_t wanted;
@@ -87,10 +88,12 @@ spares_free(struct spares *p)
 	free(p);
 }
 
-/* Return how many ready segments the caller may take. Unless `reserve` is true,
+/*
+ * Return how many ready segments the caller may take. Unless `reserve` is true,
  * SPARES_RESERVE segments must stay in the pool. The first request after
- * startup may take one of those, because the background thread has had no time
- * to create more. */
+ * startup may take a reserved segment anyway, because the background thread has
+ * had no time to create more.
+ */
 static size_t
 usable(const struct spares *p, bool reserve)
 {
@@ -408,9 +411,12 @@ thread_main(void *arg)
 	while (!should_exit(p)) {
 		bool made = work_once(p);
 
-		/* Call changed() only if there is something to report. The call
-		 * requires releasing the lock, and wait_for_work() below would
-		 * miss a wakeup sent during that time. */
+		/*
+		 * Call changed() only if there is something to report. The lock
+		 * must be released for the call, so a wakeup sent meanwhile
+		 * would be lost and wait_for_work() below would sleep despite
+		 * it.
+		 */
 		if (made || p->full || p->error[0] != '\0') {
 			(void)pthread_mutex_unlock(&p->lock);
 			p->config.changed(p->config.arg);

@@ -18,7 +18,7 @@ struct spares_config {
 	struct manifest *manifest;
 	uint64_t size_min;
 	uint64_t size_max;
-	uint64_t size; /* Size of the next new segment. */
+	uint64_t size; /* Size in bytes of the next segment to be created. */
 	/* Epoch for the next new segment; higher than all earlier epochs. */
 	uint64_t next_epoch;
 	uint64_t number; /* Number of the next batch. */
@@ -64,8 +64,8 @@ void spares_release(struct spares *p, struct segment *s);
  */
 struct segment *spares_take(struct spares *p, bool reserve, uint64_t number);
 /* Return the total capacity in bytes of the segments that spares_take() could
- * return now, and store their count in *n. This cancels spares_trim(), so that
- * the segments stay available. */
+ * return now, and store their count in *n. This also stops any shrinking of the
+ * pool that spares_trim() began, so that those segments stay available. */
 uint64_t spares_capacity(struct spares *p, bool reserve, size_t *n);
 /* Until the next spares_trim(), keep at least `bytes` bytes of empty segments
  * ready, in addition to the reserved segments. */
