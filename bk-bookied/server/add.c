@@ -14,7 +14,8 @@
 
 #include <inttypes.h>
 
-/* Refuse an entry that arrived only because of BK_FRAME_SLACK. */
+/* Refuse an entry that exceeds the size limit. Such an entry can arrive because
+ * a frame may be BK_FRAME_SLACK bytes longer than max-frame-size. */
 static enum bk_status
 check_size(const struct server *s, const struct bk_request *req)
 {
@@ -30,9 +31,12 @@ check_size(const struct server *s, const struct bk_request *req)
 	return (BK_EBADREQ);
 }
 
-/* Return whether the entry or batch starts with the ids that the request names.
- * It is stored under its own ids, but the peer's permission was checked for the
- * request's ledger, and the response confirms the request's ids. */
+/*
+ * Return whether the ledger id and entry id at the start of the body match
+ * those in the request's header. They must match because the body's ids decide
+ * where it is stored, whereas the permission check and the response use the
+ * header's ids.
+ */
 static bool
 has_request_ids(const struct bk_request *req)
 {

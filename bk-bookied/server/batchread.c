@@ -27,7 +27,8 @@ struct batchread {
 	size_t size;  /* Size of the response so far. */
 	size_t limit;
 	struct bk_buf body;
-	size_t counted; /* This response's share of server.queued_bytes. */
+	/* Bytes of this response that are included in server.queued_bytes. */
+	size_t counted;
 	enum bk_status status; /* Status of reading the first entry. */
 };
 

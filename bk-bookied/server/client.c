@@ -233,7 +233,8 @@ client_resume_readers(void *arg)
 		bk_server_conn_pause(&c->peer, PAUSED_SHARE, false);
 }
 
-/* Pause a client whose reads have exceeded their share of the loop's time. */
+/* Pause a client that is reading a backlog if such clients have used up their
+ * share of the event loop's time; see read_share.h. */
 static void
 limit_reads(struct client *c)
 {
@@ -254,7 +255,8 @@ on_batch_end(void *arg)
 {
 	struct client *c = arg;
 
-	/* A writer is never paused, because that would delay its next add. */
+	/* Do not throttle the reads of a client that also adds entries, because
+	 * pausing its connection would delay its next add. */
 	if (!c->has_added)
 		limit_reads(c);
 	latency_batch_end(&c->server->latency);

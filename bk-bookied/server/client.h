@@ -19,10 +19,11 @@
 /* Flags for the reasons why a connection is not being read. */
 enum {
 	PAUSED_OUTPUT = 1 << 0,   /* Too many response bytes are queued. */
-	PAUSED_DEFERRED = 1 << 1, /* A request is deferred. */
+	PAUSED_DEFERRED = 1 << 1, /* A request is waiting to be retried. */
 	PAUSED_READS = 1 << 2,    /* Too many disk reads are in progress. */
 	PAUSED_END = 1 << 3,      /* The connection is closing. */
-	PAUSED_SHARE = 1 << 4,    /* Adds take priority; see read_share.h. */
+	/* Reads are throttled in favour of adds; see read_share.h. */
+	PAUSED_SHARE = 1 << 4,
 };
 
 TAILQ_HEAD(client_list, client);
@@ -34,12 +35,14 @@ struct client {
 	/* Number of disk reads in progress. The client is not freed before they
 	 * finish. */
 	unsigned reading;
-	struct bk_buf deferred; /* Copy of the deferred request. */
+	/* Copy of a request that could not be served yet and will be
+	 * retried. */
+	struct bk_buf deferred;
 	int64_t since;          /* Arrival time of the deferred request. */
 	struct poll_list polls; /* The client's waiting long polls. */
-	/* This client's share of server.queued_bytes. */
+	/* Bytes of this client that are included in server.queued_bytes. */
 	size_t counted;
-	/* Bytes of the batch responses that are still being assembled. */
+	/* Bytes of the BATCH_READ responses that are still being assembled. */
 	size_t assembling;
 	/* Length of the largest response body since the output was last empty.
 	 * A body stays in memory until its last byte is sent. */
@@ -107,7 +110,8 @@ bool client_retry_deferred(struct client *c);
  * no disk read or pending response left. */
 void server_schedule_free(struct client *c);
 
-/* Continue to read the connections that have the flag PAUSED_SHARE. */
+/* Resume reading from the connections that were paused to give adds priority
+ * (PAUSED_SHARE). */
 void client_resume_readers(void *server);
 
 /* Update the queued byte counts and the backpressure after responses were
@@ -119,12 +123,14 @@ void client_account(struct client *c);
 /* Return whether the server is too overloaded to queue `len` more bytes of
  * entries for the client. */
 bool overload_refuses(const struct client *c, size_t len);
-/* Replace the result of a read by BK_ETOOMANY if overload_refuses() it. */
+/* Replace the result of a read with the error BK_ETOOMANY if the server is too
+ * overloaded to queue it. */
 void overload_limit_read(const struct client *c, struct store_entry *entry);
 /* Schedule overload_sweep() if the unsent responses approach their memory
  * limit. */
 void overload_check(struct server *s);
-/* The callback of server.sweep, which closes connections that do not read. */
+/* Close the connections whose peers have stopped reading their responses. This
+ * is the callback of the timer server.sweep. */
 void overload_sweep(void *server);
 
 /* Return whether a response can still be sent to the client. */

@@ -2,7 +2,8 @@
 #include "bk-bookied/server/client.h"
 #include "bk-bookied/server/request.h"
 
-/* An explicit-LAC packet has a ledger id and a LAC before its digest. */
+/* Minimum length of an explicit-LAC packet, which starts with an 8-byte ledger
+ * id and an 8-byte LAC (last add confirmed). */
 #define PACKET_MIN 16
 
 enum served

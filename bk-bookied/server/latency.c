@@ -1,5 +1,5 @@
 /*
- * latency.c - latency histograms that share one clock reading among many
+ * latency.c - records request latencies, reading the clock once for a group of
  * requests.
  */
 #include "bk-bookied/server/latency.h"

@@ -30,8 +30,8 @@ void latency_batch_end(struct latency *t);
 void latency_read(struct latency *t, int64_t arrival);
 
 /* A group of `n` adds that are acknowledged together. `arrival` is the sum of
- * their arrival times modulo 2^64. The histogram records the group's mean
- * latency for each add. */
+ * their arrival times modulo 2^64, from which their mean latency is computed.
+ * The histogram counts that mean `n` times. */
 struct add_latency {
 	uint64_t arrival;
 	uint32_t n;

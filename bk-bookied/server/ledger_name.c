@@ -1,11 +1,11 @@
 /*
- * ledger_name.c - a direct-mapped cache of ledger names. A collision only costs
- * another metadata read.
+ * ledger_name.c - a direct-mapped cache that gives the named log to which a
+ * ledger belongs. A collision only costs another metadata read.
  *
- * Each metadata read is preceded by a sync, because the ledger may just have
- * been created through another ZooKeeper server. A failed lookup is reported to
- * the waiting requests. The failure is not cached, because the ledger may be
- * created at any moment.
+ * Each metadata read is preceded by a ZooKeeper sync, because the ledger may
+ * just have been created through another ZooKeeper server. A failed lookup is
+ * reported to the waiting requests. The failure is not cached, because the
+ * ledger may be created at any moment.
  */
 #include "bk-bookied/server/ledger_name.h"
 

@@ -174,7 +174,8 @@ respond_empty(struct client *c, const struct bk_request *req,
 	respond(c, &resp, 0);
 }
 
-/* Respond with the entry after previous_lac, whose read has completed. */
+/* Respond to a long poll once the read of entry previous_lac + 1 has
+ * completed. */
 static void
 on_next_entry(const struct fetch *f, struct store_entry *entry)
 {

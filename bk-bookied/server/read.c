@@ -11,7 +11,8 @@
 
 #include <stdlib.h>
 
-/* The limit on the batches of one response, if the client allows more. */
+/* The most bytes of entry batches in one response, even if the client asks for
+ * more. */
 #define BATCHES_MAX (INT64_C(1024) * 1024)
 
 static void
@@ -37,7 +38,8 @@ fetch_arrived(void *arg, struct store_entry *entry)
 	client_check_close(c);
 }
 
-/* Start the read. The result is as for store_read(). */
+/* Start to read the entry that `f` asks for. Return true if *entry was filled
+ * in immediately, or false if the result will arrive through a callback. */
 static bool
 start_fetch(struct fetch *f, struct store_entry *entry)
 {
@@ -49,7 +51,9 @@ start_fetch(struct fetch *f, struct store_entry *entry)
 	if ((req->flags & BK_REQ_BATCHES) == 0)
 		return (store_read(store, req->ledger_id, f->entry_id, urgent,
 		    entry, fetch_arrived, f));
-	/* Under overload, a short response is more useful than a refusal. */
+	/* If the server is overloaded, leave max_size at 0, which returns only
+	 * the first batch. A short response is more useful to the client than a
+	 * refusal. */
 	if (req->max_size > 0 && !overload_refuses(f->client, BATCHES_MAX))
 		range.max_size =
 		    (size_t)(req->max_size < BATCHES_MAX ? req->max_size :

@@ -1,4 +1,5 @@
-/* read_share.c - a time budget for the readers of a backlog. */
+/* read_share.c - limits the event loop time spent on clients that read a
+ * backlog of entries. */
 #include "bk-bookied/server/read_share.h"
 
 #include "loop/core/loop.h"
@@ -7,7 +8,8 @@
 #define BULK_READS 16
 /* Backlog reads may take 1/COST of the event loop's time. */
 #define COST 8
-/* The shortest and the longest pause. */
+/* Bounds on how long a backlog reader is paused. A pause shorter than PAUSE_MIN
+ * is skipped. */
 #define PAUSE_MIN (2 * BK_MS)
 #define PAUSE_MAX (20 * BK_MS)
 /* Reads are slowed down while at least one entry is added per ADD_INTERVAL, on

@@ -14,7 +14,8 @@
 
 /* A zeroed structure is ready for use. Times are monotonic, in ns. */
 struct read_share {
-	/* Earlier reads have used up the budget until this time. */
+	/* The time until which backlog readers must pause to make up for the
+	 * loop time that they have used. */
 	int64_t spent_until;
 	/* The bookie had received `sampled_adds` entries at the time `sampled_at`. */
 	int64_t sampled_at;

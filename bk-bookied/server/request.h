@@ -13,8 +13,10 @@ struct store_entry;
 enum served {
 	SERVED,          /* A response was sent or will be sent. */
 	SERVED_DEFERRED, /* The storage is busy; retry the request later. */
-	SERVED_AWAITING_NAME, /* Retry once the ledger's name is known. */
-	SERVED_BROKEN,        /* Protocol error; close the connection. */
+	/* Retry the request once ledger_name() has found which named log the
+	 * ledger belongs to. */
+	SERVED_AWAITING_NAME,
+	SERVED_BROKEN, /* Protocol error; close the connection. */
 };
 
 /* Handle the request in the payload of one frame. */

@@ -220,8 +220,8 @@ respond_add(struct client *c, const struct bk_request *req,
 	adds->arrival += (uint64_t)arrival;
 }
 
-/* Append the header and the body. Set *lent if the body is queued by
- * reference. */
+/* Append a read response's header and body to the client's output. Set *lent to
+ * true if the body was queued without copying, and so must stay valid. */
 static int
 put_with_body(struct client *c, const struct bk_response *resp,
     uint64_t position, bool *lent, void (*release)(void *arg), void *arg)
@@ -292,7 +292,8 @@ respond_entry(struct client *c, const struct bk_request *req,
 	resp->present |= BK_RESP_BODY;
 	if ((req->flags & BK_REQ_BATCHES) != 0) {
 		resp->present |= BK_RESP_BATCHES;
-		/* The request itself was counted as one entry. */
+		/* Count the entries returned, minus the one that was counted
+		 * when the request arrived. */
 		c->server->counts.reads += count_entries(req, entry->bytes) - 1;
 	}
 	resp->body = entry->bytes;

@@ -7,8 +7,9 @@
 
 #include <stdlib.h>
 
-/* A lookup of a ledger's name has completed. Retry every request that waits for
- * a name, because the callback does not say which ledger it was. */
+/* A lookup of the named log to which a ledger belongs has completed. Retry
+ * every request that waits for such a lookup, because the callback does not say
+ * which ledger it was. */
 static void
 name_known(void *arg)
 {
