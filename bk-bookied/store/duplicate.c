@@ -49,7 +49,8 @@ duplicate_compare(struct bk_bytes stored, struct bk_bytes added)
 			    equal_from(stored, added, stored_at) ?
 			DUPLICATE_SAME :
 			DUPLICATE_CONFLICT);
-	/* The stored copy is corrupt and the new one is intact. */
+	/* Only the new entry has a valid CRC, so it may replace the corrupt
+	 * stored copy. */
 	if (added_at != 0)
 		return (DUPLICATE_REPLACES);
 	/* Neither entry has a valid CRC, so the digest may be an HMAC. If the

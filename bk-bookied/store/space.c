@@ -1,9 +1,9 @@
 /*
  * space.c - locks directories and checks their disk usage periodically.
  *
- * A directory becomes full when its file system's usage reaches the high mark
- * or a write fails with ENOSPC. It stays full until the usage is below the low
- * mark.
+ * A directory becomes full when its file system's usage reaches `high_mark`
+ * (--disk-full) or a write fails with ENOSPC. It stays full until the usage is
+ * below `low_mark` (--disk-resume).
  */
 #include "bk-bookied/store/space.h"
 
@@ -33,7 +33,7 @@
 #define ROOMY (UINT64_C(4) << 30)
 #define BALLAST_SHARE 3
 /* A disk counts as nearly full if this many memtable flushes would raise its
- * usage to `low_mark`. */
+ * usage to `low_mark`, the threshold of --disk-resume. */
 #define TIGHT_FLUSHES 4
 
 struct dir_state {
@@ -43,7 +43,9 @@ struct dir_state {
 	int lock;
 	dev_t device;
 	bool is_full;
-	uint64_t ballast; /* Size of the ballast file, or 0 if there is none. */
+	/* Size of the ballast file, which reserves disk space, or 0 if there is
+	 * no such file. */
+	uint64_t ballast;
 	/* Size of the ballast file that was deleted to free space, until that
 	 * file is recreated. */
 	uint64_t released;
@@ -148,7 +150,8 @@ ballast_size(const struct space *sp, const struct dir_state *p)
 	return (MAX(sp->ballast_bytes, flush_size(sp, p) / BALLAST_SHARE));
 }
 
-/* Reuse the ballast file of an earlier run, unless it is too large. */
+/* Reuse the ballast file (reserved disk space) that an earlier run left, unless
+ * it is too large. */
 static void
 find_ballast(const struct space *sp, struct dir_state *p)
 {
@@ -164,8 +167,8 @@ find_ballast(const struct space *sp, struct dir_state *p)
 		(void)unlink(path);
 }
 
-/* Create or enlarge the ballast file. Errors are ignored, and only leave the
- * bookie without that reserve. */
+/* Create or enlarge the ballast file, which reserves disk space. Errors are
+ * ignored, because the bookie can run without that reserve. */
 static void
 make_ballast(const struct space *sp, struct dir_state *p)
 {
@@ -188,10 +191,12 @@ make_ballast(const struct space *sp, struct dir_state *p)
 	disk_close(fd);
 }
 
-/* Return whether a full directory can be written to again. Its usage must be
- * below the low mark, and it needs room for one flush. The space of a deleted
- * ballast file counts as used, so that the deletion alone does not make the
- * bookie writable. */
+/*
+ * Return whether a full directory can be written to again. Its usage must be
+ * below `low_mark`, and it needs room for one flush. If the ballast file was
+ * deleted to free space, its size counts as used, so that the deletion alone
+ * does not make the bookie writable.
+ */
 static bool
 has_space(const struct space *sp, const struct dir_state *p)
 {

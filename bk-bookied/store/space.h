@@ -50,9 +50,10 @@ const char *space_choose(struct space *sp);
  * directory's ballast file to free some space. The directory counts as full
  * until enough space is available again. */
 void space_full(struct space *sp, const char *dir);
-/* Delete the ballast file of `dir` if that directory is full. */
+/* If `dir` is full, delete its ballast file to free the space that the file
+ * reserves. */
 void space_release(struct space *sp, const char *dir);
-/* Check the disk usage at once, because files were deleted. */
+/* Check the disk usage immediately. Call this after deleting files. */
 void space_freed(struct space *sp);
 
 /* Return whether all data directories are full; space_why() gives the

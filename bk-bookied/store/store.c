@@ -50,15 +50,18 @@ store_schedule_sync(struct store *s)
 {
 	if (s->sync_scheduled)
 		return;
-	/* The caller is in the middle of a change, so no journal event may be
-	 * delivered here: the event could freeze the memtable. */
+	/* Defer journal_end_iteration() to the end of the loop iteration. It
+	 * delivers journal events, which could freeze the memtable while the
+	 * caller is still changing it. If deferring fails, use journal_push(),
+	 * which delivers no events. */
 	if (bk_loop_later(s->loop, end_iteration, s) == 0)
 		s->sync_scheduled = true;
 	else
 		journal_push(s->journal);
 }
 
-/* Deliver the capacity() event if a change is waiting for it. */
+/* If a request was deferred for lack of memory or journal space, deliver the
+ * capacity() event so that it is retried. */
 static void
 notify_capacity(struct store *s)
 {
@@ -162,7 +165,8 @@ copy_dirs(struct store *s, const struct store_config *c)
 	return (0);
 }
 
-/* Return `bytes`, or the size limit of a flush if that is less. */
+/* Return `bytes`, reduced to at most 1/FLUSH_SHARE of the smallest data disk,
+ * but never reduced below MEMTABLE_MIN. */
 static size_t
 fit_data_disks(const struct store_config *c, size_t bytes)
 {
@@ -283,8 +287,8 @@ open_journal(struct store *s, const struct store_config *c,
 		(void)snprintf(s->verify.why, sizeof(s->verify.why), "%s", why);
 		status = store_accept_loss(s, BK_EDAMAGE, why_text);
 	}
-	/* Set limbo_all after the replay, because a replayed journal record can
-	 * clear it. */
+	/* If data was lost, put all ledgers in limbo. This must follow the
+	 * replay, because a replayed journal record can clear limbo_all. */
 	if (s->has_loss)
 		s->limbo_all = true;
 	return (status);

@@ -49,8 +49,10 @@ struct store_config {
 	uint64_t generation;
 	uint64_t compact_rate; /* Compaction I/O in bytes/s; 0 is unlimited. */
 	int64_t scrub_every;   /* Scrub period in ns; 0 disables scrubbing. */
-	bool no_compression; /* Do not compress the entries that are merged. */
-	size_t open_logs;    /* Limit on open entry logs; 0 for the default. */
+	/* Do not compress entries when flushes and compactions pack them into
+	 * extents. */
+	bool no_compression;
+	size_t open_logs; /* Limit on open entry logs; 0 for the default. */
 };
 
 struct store_events {
@@ -69,8 +71,8 @@ struct store_events {
 	 * polls on the ledger must be checked again. */
 	void (*ledger_changed)(void *arg, int64_t ledger_id, bool fenced,
 	    bool deleted);
-	/* Some ledgers with ids from `low` to `high` entered limbo. May be
-	 * NULL. */
+	/* Some ledgers with ids from `low` to `high` entered limbo, that is,
+	 * may have lost entries. The callback may be NULL. */
 	void (*entered_limbo)(void *arg, int64_t low, int64_t high);
 	/* The manifest's generation counter was durably incremented. This is
 	 * also called from store_open() and store_close(). If this callback is
@@ -105,7 +107,8 @@ struct store_add {
 	struct bk_bytes master_key;
 	/* The entry, which starts with its ledger id and entry id. */
 	struct bk_bytes entry;
-	int64_t time_ms; /* The time of the entry, or BK_TIME_UNKNOWN. */
+	/* The entry's timestamp in ms since 1970, or BK_TIME_UNKNOWN. */
+	int64_t time_ms;
 	/* `entry` is an entry batch (wire/batch.h), in which no entry may be longer
 	 * than `entry_max` bytes. */
 	bool is_batch;
@@ -146,8 +149,9 @@ enum bk_status store_fence(struct store *s, int64_t ledger_id,
 enum bk_status store_write_lac(struct store *s, struct bk_bytes master_key,
     struct bk_bytes packet, uint64_t *position);
 
-/* Return the journal position of the ledger's last change, or 0 if that change
- * is already durable. */
+/* Return the journal position that must be durable before a FORCE
+ * request is answered: that of the ledger's last change, or 0 if that change is
+ * already durable. */
 uint64_t store_force(struct store *s, int64_t ledger_id);
 
 /* The in-memory state of a ledger, as returned by store_ledger(). */
@@ -186,12 +190,15 @@ bool store_read(struct store *s, int64_t ledger_id, int64_t entry_id,
     bool urgent, struct store_entry *entry, store_read_cb *cb, void *arg);
 /* The limits of a read of entry batches. The first batch may exceed them. */
 struct store_range {
-	int32_t max_count; /* The number of ids, or 0 for no limit. */
+	int32_t max_count; /* The most entry ids to cover, or 0 for no limit. */
 	size_t max_size;
 };
-/* Like store_read(), but return one or more entry batches in ascending order, of
- * which the first has the entry. They may omit any other entry, and may have
- * outdated copies of entries outside the range. */
+/*
+ * Like store_read(), but return one or more entry batches in ascending order.
+ * The first batch contains entry `entry_id`. Any later entry may be missing.
+ * The batches may also contain entries outside the requested range, and those
+ * can be outdated copies.
+ */
 bool store_read_batches(struct store *s, int64_t ledger_id, int64_t entry_id,
     const struct store_range *range, bool urgent, struct store_entry *entry,
     store_read_cb *cb, void *arg);
@@ -225,9 +232,9 @@ enum bk_status store_remove(struct store *s, int64_t ledger_id);
  * if memory runs out. */
 int store_limbo_list(const struct store *s, int64_t **ids, size_t *n,
     bool *all);
-/* End the state in which all ledgers, even unknown ones, are in limbo.
- * Afterwards, only the ledgers stored on this bookie and those in `ids` are in
- * limbo. Return -1 if the call must be retried. */
+/* Narrow the limbo state (may have lost entries) from all ledgers, even unknown
+ * ones, to the ledgers stored on this bookie and those in `ids`. Return -1 if
+ * the call must be retried. */
 int store_limbo_narrow(struct store *s, const int64_t *ids, size_t n);
 /* Take a closed ledger out of limbo. The caller must have verified that this
  * bookie has all the entries that it should have. Return -1 if the call must be

@@ -1,10 +1,11 @@
 /*
  * store_add.c - adds entries and entry batches.
  *
- * A batch is journaled and kept in the memtable as one item. If that would hide
- * an unflushed entry or lose a stored time, its entries are added one by one.
- * They are all compared with the stored entries first, so that a batch with a
- * conflicting entry stores nothing.
+ * A batch is normally journaled and kept in the memtable as one item. Its
+ * entries are added one by one instead if its id range overlaps entries in the
+ * active memtable, or if a stored copy of an entry has a different timestamp,
+ * which must be kept. In both cases, all entries are first compared with the
+ * stored ones, so that nothing is stored if one of them conflicts.
  */
 #include "bk-bookied/store/store_impl.h"
 
@@ -117,13 +118,15 @@ refuse_conflict(const struct store_add *add, const struct ledger *l,
 	    "been reused after the metadata was restored from a backup; "
 	    "see RESTORING METADATA in bk-operate(7)",
 	    l->id, entry_id);
-	/* BK_EFENCED makes an ordinary writer stop. BK_EIO makes a recovering
-	 * client use another bookie. */
+	/* Choose the status by its effect on the client: BK_EFENCED stops an
+	 * ordinary writer, and BK_EIO makes a recovering client use another
+	 * bookie. */
 	return (add->recovery ? BK_EIO : BK_EFENCED);
 }
 
-/* Compare an entry with the stored entry of the same id, if there is one, and
- * take over its time. Return BK_OK, or the error status to send. */
+/* Compare a new entry with the stored entry of the same id, if there is one. If
+ * the stored entry has a timestamp, copy it to in->time_ms. Return BK_OK, or
+ * the error status to send. */
 static enum bk_status
 check_duplicate(struct store *s, const struct store_add *add,
     const struct ledger *l, struct incoming *in)
@@ -251,8 +254,8 @@ store_insert_batch(struct store *s, struct ledger *l,
 	note_ids(s, l, h->first, h->last);
 }
 
-/* Return whether the frozen memtable or the files may have an entry in the
- * batch's range. This may block on the disk. */
+/* Return whether the memtable being flushed or the entry logs may hold an entry
+ * in the id range of batch `h`. This may block on the disk. */
 static bool
 overlaps_older(struct store *s, const struct ledger *l,
     const struct bk_batch_header *h)
@@ -274,8 +277,9 @@ overlaps_older(struct store *s, const struct ledger *l,
 	return (overlaps);
 }
 
-/* Apply check_duplicate() to each entry of s->added. Clear *is_whole if an entry
- * must keep a different time. */
+/* Apply check_duplicate() to each entry of the batch s->added. If a stored
+ * entry has a different timestamp, clear *is_whole: the batch must then be
+ * added entry by entry to keep that timestamp. */
 static enum bk_status
 check_batch(struct store *s, const struct store_add *add,
     const struct ledger *l, bool *is_whole)
@@ -371,7 +375,8 @@ store_add(struct store *s, const struct store_add *add, uint64_t *position)
 	s->stats.adds += add->is_batch ? s->added.header.count : 1;
 	s->stats.add_bytes +=
 	    add->is_batch ? rebuilt_size(&s->added) : add->entry.len;
-	/* A batch has its highest LAC where an entry has its LAC. */
+	/* Byte 16 is the offset of the LAC in an entry, and also of the highest
+	 * LAC in a batch. */
 	store_raise_lac(s, l, (int64_t)bk_be64_get(head + 16));
 	return (BK_OK);
 }

@@ -10,8 +10,9 @@
 #include <errno.h>
 #include <string.h>
 
-/* A request for a deleted, fenced ledger postpones the expiry of the fence.
- * This is the minimum number of seconds between two such renewals. */
+/* A deleted ledger stays fenced for a limited time, which each refused request
+ * extends. To limit journal writes, extensions are at least this many seconds
+ * apart. */
 #define FENCE_RENEWAL_STEP (INT64_C(24) * 3600)
 
 #define PACKET_HEAD 16
@@ -208,8 +209,8 @@ store_fence(struct store *s, int64_t ledger_id, struct bk_bytes master_key,
 		return (BK_EBADREQ);
 	status = authorize_ledger(s, ledger_id, master_key, true, BK_ENOLEDGER,
 	    &l, position);
-	/* The protocol does not allow BK_EREADONLY in response to a fencing
-	 * read, so send BK_EIO instead. */
+	/* A fencing read must not fail with BK_EREADONLY, which the protocol
+	 * does not allow, so send BK_EIO instead. */
 	if (status != BK_OK)
 		return (status == BK_EREADONLY ? BK_EIO : status);
 	if (l->fenced) {

@@ -62,8 +62,8 @@ static void
 reserve_number(struct store *s)
 {
 	if (s->frozen != NULL)
-		/* The number is reserved later, once the running flush has
-		 * ended. */
+		/* A flush is still running. A later call reserves the log
+		 * number. */
 		return;
 	s->tasks->number = s->next_log++;
 	if (memtable_count(s->active) == 0)
@@ -132,8 +132,9 @@ compact_failed(struct store *s, struct compacting *c)
 	if (disk_is_full(error)) {
 		space_full(s->space, c->config.dir);
 		delay = is_repeated ? RETRY_FULL_AGAIN : RETRY_FULL;
-		/* After repeated failures, end the operator's request, so that
-		 * the command does not wait indefinitely for free space. */
+		/* If compaction has failed repeatedly, give up the operator's
+		 * request for it, so that the operator's command does not wait
+		 * indefinitely for free space. */
 		t->is_requested = t->is_requested && !is_repeated;
 	} else if (!disk_is_exhausted(error))
 		mark_bad(t, c->old, c->config.nold);
@@ -300,10 +301,12 @@ task_start_compact(struct store *s)
 		return (false);
 	c->config.dir = space_choose(s->space);
 	if (t->usage.n == 0 || !choose_logs(s, &c->config, c->old)) {
-		/* No entry log is worth compacting, so any compaction that the
-		 * operator requested is finished. The request stays pending,
-		 * however, if the live data is about to be recounted. The new
-		 * count may find more logs to compact. */
+		/*
+		 * No entry log is worth compacting, so the operator's request
+		 * for compaction, if any, is complete. Keep the request only if
+		 * the live data is about to be recounted, because the new count
+		 * may find more logs to compact.
+		 */
 		t->is_requested = t->is_requested && t->count_requested;
 		free(c);
 		return (false);
@@ -338,7 +341,8 @@ store_compact(struct store *s)
 	t->is_requested = t->merges_fragments = true;
 	t->paused_until = 0;
 	t->retry_at = 0;
-	/* Retry the damaged logs, which may have been repaired since. */
+	/* Let compaction try the damaged entry logs again, because their
+	 * entries may have been repaired since it last failed. */
 	t->nbad_logs = 0;
 	t->stats.set_aside = 0;
 	t->count_requested = true;

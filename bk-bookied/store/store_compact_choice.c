@@ -21,12 +21,14 @@
 #define DEAD_PERCENT_REQUESTED 5
 /* The minimum number of bytes that an automatic compaction must free. */
 #define GAIN_MIN (4 * MIB)
-/* Replaces GAIN_MIN when the disks are nearly full. */
+/* The minimum number of bytes that a compaction must free when the disks are
+ * nearly full. */
 #define GAIN_MIN_TIGHT (128 * UINT64_C(1024))
 #define OVERHEAD 8192 /* Allowance for a log's header and trailer. */
 
-/* Once there are SMALL_MANY logs that have less than SMALL bytes or are
- * fragmented, they are combined even if they hold no obsolete data. */
+/* An entry log counts as small if it has fewer than SMALL bytes or consists
+ * largely of small extents. Once there are SMALL_MANY small logs, they are
+ * combined even if they hold no obsolete data. */
 #define SMALL MIB
 #define SMALL_MANY 16
 
@@ -36,9 +38,9 @@
 #define TARGET_MIN (8 * MIB)
 #define TARGET_MAX (256 * MIB)
 #define EXTENTS_MAX (1024 * 1024)
-/* The output is also limited to 1/FREE_SHARE of the free space, so that it does
- * not fill the disk and can later be compacted itself. A single input log may
- * exceed these limits. */
+/* A compaction's output is limited to 1/FREE_SHARE of the free disk space, so
+ * that it does not fill the disk and can later be compacted itself. The limit
+ * does not apply if there is only one input log. */
 #define FREE_SHARE 16
 /* Allowance for the headers of the output log and its index. */
 #define OUTPUT_OVERHEAD (32 * UINT64_C(1024))
@@ -56,8 +58,9 @@ void
 mark_bad(struct store_tasks *t, const uint32_t *logs, size_t n)
 {
 	for (size_t i = 0; i < n; i++) {
-		/* If memory runs out, leave the log off the list. A later
-		 * compaction then finds the damage again. */
+		/* Add the log to the list of damaged logs, unless it is listed
+		 * already. If memory runs out, leave it off; a later compaction
+		 * then finds the damage again. */
 		if (is_bad(t, logs[i]) ||
 		    BK_ARRAY_GROW(t->bad_logs, t->nbad_logs) == -1)
 			continue;

@@ -8,9 +8,9 @@
 /* The delay before compaction is retried after a lack of disk space. */
 #define RETRY_FULL BK_SECOND
 
-/* Choose the input logs of a compaction into c->dir. Store their numbers in
- * `old`, in ascending order, and their count in c->nold. Return false if no log
- * is worth compacting or fits on the disk. */
+/* Choose the input logs for a compaction that writes to directory c->dir. Store
+ * their numbers in `old`, in ascending order, and their count in c->nold.
+ * Return false if no log is worth compacting or fits on the disk. */
 bool choose_logs(struct store *s, struct compact_config *c, uint32_t *old);
 /* Exclude damaged logs from later compactions. */
 void mark_bad(struct store_tasks *t, const uint32_t *logs, size_t n);

@@ -2,10 +2,12 @@
  * store_copy.c - finds entries in the memtables, and decodes a copy of an entry
  * wherever it is stored.
  *
- * A memtable's batch is opened through the extent cache, so that a sequential
- * reader decompresses it only once. Its place in the cache is given by the
- * memtable's log number and the batch's reference. No extent has that log number
- * before the flush, which clears the cache.
+ * An entry batch in a memtable is decompressed into the extent cache, so that a
+ * sequential reader decompresses it only once. The cache is keyed by log number
+ * and offset. For such a batch, the key is the number of the log that the
+ * memtable will become, and the batch's reference in the memtable. That key
+ * cannot collide with a real extent, because the log does not exist until the
+ * flush, and the flush clears the cache.
  */
 #include "bk-bookied/store/store_impl.h"
 
@@ -43,7 +45,9 @@ describe_batch(const struct copy *copy, struct index_entry *location)
 	location->offset = copy->ref;
 }
 
-/* Make copy->extent an opened extent. The copy must not be a single entry. */
+/* Open (verify and decompress) the extent or memtable batch that holds the
+ * entry, and store it in copy->extent. `copy` must not refer to a memtable
+ * entry that was added singly. */
 static int
 open_copy(struct store *s, struct copy *copy)
 {

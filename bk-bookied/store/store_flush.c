@@ -25,12 +25,13 @@
 /* Allowance for the index file and the headers that a flush writes. */
 #define FLUSH_OVERHEAD (UINT64_C(256) * 1024)
 
-/* Call ledgers_age() after this many journal positions, because struct ledger
- * stores only the low 32 bits of a position. */
+/* Call ledgers_age() whenever the journal position has advanced by this much.
+ * struct ledger stores only the low 32 bits of a position, so old positions
+ * must be updated before they become ambiguous. */
 #define AGE_EVERY (UINT64_C(1) << 30)
-/* The limit at which references to memtable entries restart from the beginning.
- * References keep growing from one memtable to the next, and would otherwise
- * overflow their 32 bits. */
+/* Entries in memtables are located by 32-bit references, which keep growing
+ * from one memtable to the next. Once they pass this limit, they restart from
+ * the beginning so that they do not overflow. */
 #define REF_LIMIT 0xe0000000U
 
 struct store_flush {
@@ -142,7 +143,8 @@ flush_done(struct bk_job *job)
 		memtable_free(s->frozen);
 		s->frozen = NULL;
 		journal_checkpoint(s->journal, s->frozen_position);
-		/* The flush may have superseded cached entries. */
+		/* Empty the read cache, because the new entry log may hold
+		 * newer copies of cached entries. */
 		cache_clear(s->cache);
 		task_start_next(s);
 		store_update(s);

@@ -23,7 +23,9 @@ struct gather {
 	struct bk_batch_builder builder;
 	int64_t last; /* The highest id in the response, or -1. */
 	uint32_t npacked;
-	/* The reference of the last batch that cannot be copied as it is. */
+	/* The memtable reference of the last batch that was found unsuitable
+	 * for sending unchanged. It saves checking that batch again for each
+	 * entry. */
 	uint32_t unfit;
 };
 
@@ -39,8 +41,8 @@ store_range_end(const struct ledger *l, int64_t entry_id,
 						   entry_id + count - 1);
 }
 
-/* Return whether `m`, which may be NULL, may have newer copies of entries of a
- * batch that is older than `m`. */
+/* Return whether memtable `m`, which may be NULL, may hold a newer copy of any
+ * entry of batch `h`. The batch must be older than `m`. */
 static bool
 rewrites(const struct memtable *m, const struct bk_batch_header *h)
 {
@@ -81,7 +83,8 @@ finish_batch(struct gather *g)
 	return (bk_batch_finish(&g->builder, NULL, g->out));
 }
 
-/* Return whether the copy is in a memtable's batch that can be sent as it is. */
+/* Return whether `copy` refers to an entry in a memtable's batch, and that
+ * whole batch can be sent unchanged. */
 static bool
 is_whole_batch(struct gather *g, const struct copy *copy,
     struct bk_batch_header *h)
@@ -130,8 +133,8 @@ add_copy(struct gather *g, struct copy *copy)
 	return (1);
 }
 
-/* Find an entry in the memtables or the extent cache. The result is as for
- * copy_find_unflushed(). */
+/* Find an entry in the memtables or the extent cache. Return 1 if it is found,
+ * 0 if not, or -1 if memory runs out. */
 static int
 find_in_memory(struct gather *g, int64_t entry_id, struct copy *copy)
 {

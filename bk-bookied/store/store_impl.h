@@ -37,7 +37,7 @@ struct store_tasks;
 struct store_advance {
 	struct bk_job job; /* This member must be the first. */
 	struct store *s;
-	uint64_t position; /* The journal position when the job began. */
+	uint64_t position; /* The journal position when this job was started. */
 	int64_t began;
 	int error;
 	bool is_busy;
@@ -46,10 +46,13 @@ struct store_advance {
 /* The state of store_trim_if_due(). */
 struct store_trim {
 	uint64_t read_bytes; /* Bytes returned by reads since startup. */
-	/* The bytes added and read, and the number of flushes, at the last call. */
+	/* The totals at the last store_trim_if_due(): `work` is the bytes added
+	 * and read, and `flushes` is the number of memtable flushes. */
 	uint64_t work, flushes;
 	uint32_t
-	    light; /* The number of periods for which the load has been light. */
+	    /* Number of consecutive calls of store_trim_if_due() that found the
+	     * load light. */
+	    light;
 };
 
 struct store {
@@ -72,7 +75,9 @@ struct store {
 
 	/* The in-memory state of all ledgers. */
 	struct ledgers *ledgers;
-	bool limbo_all; /* All ledgers are in limbo, even unknown ones. */
+	/* All ledgers may have lost entries, even those that are not in
+	 * `ledgers`. */
+	bool limbo_all;
 
 	/* Fields for the journal. */
 	struct journal *journal; /* NULL during replay. */
@@ -92,8 +97,9 @@ struct store {
 	/* A change failed with BK_ECANCELED, so a capacity() event is due. */
 	bool wants_capacity;
 
-	bool compresses;     /* Flushes and compactions compress entries. */
-	struct bk_zstd zstd; /* For the event loop thread. */
+	bool compresses; /* Flushes and compactions compress entries. */
+	/* Compression context for the event loop thread. */
+	struct bk_zstd zstd;
 	/* The batch that is being added, and one of its entries. */
 	struct bk_batch_reader added;
 	struct bk_buf added_entry;
@@ -111,14 +117,17 @@ struct store {
 	struct store_flush *flush;
 	struct store_tasks *tasks;
 	struct store_scrub *scrub;
-	struct cache *cache;       /* Opened extents and memtable batches. */
+	/* Cache of decompressed extents and memtable batches. */
+	struct cache *cache;
 	struct store_reads *reads; /* NULL until the storage is open. */
 	bool is_readonly; /* The operator has made the bookie read-only. */
 	bool was_full;    /* The disks were full at the last mode() event. */
 	bool was_stalled; /* A stall of adds has been logged. */
-	/* The reason for a stall that has made the bookie read-only, or NULL. */
+	/* Why adds have been blocked for so long that the bookie became
+	 * read-only, or NULL. */
 	const char *long_stall;
-	char journal_full[512]; /* The reason to give for a full journal. */
+	/* The message that explains why the journal is full. */
+	char journal_full[512];
 	bool has_failed;
 	bool is_closing;
 
@@ -149,7 +158,8 @@ void store_save_packet(struct store *s, struct ledger *l,
 /* Load a state from an index file. The ledger must not be in the table yet.
  * Return -1 if memory runs out. */
 int store_load_state(struct store *s, const struct ledger_state *state);
-/* Turn a tombstone back into an empty, unfenced ledger. */
+/* Turn a tombstone (the record of a deleted ledger) back into an empty,
+ * unfenced ledger. */
 void store_revive(struct store *s, struct ledger *l);
 /* Replace a ledger by a tombstone, so that reads ignore the ledger's extents on
  * disk. The ledger stays fenced until the Unix time `until`, and is not fenced
@@ -185,7 +195,8 @@ uint64_t store_append_pieces(struct store *s, enum journal_kind kind,
     const struct bk_bytes *pieces, size_t npieces, bool reserve);
 /* Map the errno of a failed journal append to the status of the response. */
 enum bk_status store_append_error(struct store *s);
-/* Return the status of a change that ran out of memory. */
+/* Handle a change that ran out of memory: return BK_ECANCELED, so that the
+ * caller retries after the capacity() event. */
 enum bk_status store_no_memory(struct store *s);
 /* Return the journal position that must be durable before a response about
  * ledger `l` is sent, or 0 if the response need not wait. */
@@ -204,15 +215,16 @@ void store_raise_lac(struct store *s, struct ledger *l, int64_t lac);
 void store_insert(struct store *s, struct ledger *l,
     const struct memtable_slot *target, enum memtable_status prepared,
     struct bk_bytes entry, int64_t time_ms);
-/* Return whether the active memtable can hold the batch as one item. */
+/* Return whether the batch can be stored in the active memtable as one item,
+ * which requires that no entry there lies in the batch's id range. */
 bool store_batch_fits(const struct store *s, const struct ledger *l,
     const struct bk_batch_header *h);
-/* Copy a batch that fits into the active memtable. Call
- * memtable_prepare_batch() just before. */
+/* Copy a batch into the active memtable as one item. store_batch_fits() must be
+ * true. Call memtable_prepare_batch() just before. */
 void store_insert_batch(struct store *s, struct ledger *l,
     const struct bk_batch_header *h, struct bk_bytes batch);
-/* Rebuild an entry of a batch in s->added_entry. The result's data is NULL if
- * memory runs out. */
+/* Convert an entry of a batch to BookKeeper's format, using s->added_entry as
+ * the buffer. The result's data is NULL if memory runs out. */
 struct bk_bytes store_rebuild(struct store *s, const struct bk_batch_entry *e);
 
 /* store_replay.c: apply a replayed journal record. Return false on ENOMEM. */
@@ -247,8 +259,8 @@ int store_stage_log(struct store *s, const char *dir, uint32_t number,
  * log's index file. Any thread may call this. On failure, release *index, set
  * it to NULL and return -1 with errno set. */
 int store_commit_log(struct store *s, struct index **index, uint64_t bytes);
-/* Increment the manifest's generation on the calling thread. This is used when
- * the storage is opened and closed. */
+/* Increment the manifest's generation counter on the calling thread. This is
+ * used when the storage is opened and closed. */
 void store_advance_now(struct store *s);
 /* Increment the manifest's generation counter in the background. Do nothing if
  * the last increment was recent, or if nothing has been journaled since. */
@@ -306,7 +318,8 @@ void store_scrub_free(struct store_scrub *c);
 
 /* Functions in store_copy.c. */
 
-/* Where a copy of an entry is stored. It is valid until the next change. */
+/* The location of one stored copy of an entry. It is valid until the ledger
+ * storage is next modified. */
 struct copy {
 	int64_t entry_id;
 	/* The memtable item that has the entry; `memtable` is NULL if the entry
@@ -326,8 +339,8 @@ int copy_find_unflushed(struct store *s, const struct ledger *l,
 /* Fill in *copy for an entry of `x`, taking a reference to `x`. */
 void copy_of_extent(struct copy *copy, struct loaded_extent *x,
     int64_t entry_id);
-/* Describe the entry in *e, which points into the copy. Return -1 if memory runs
- * out. */
+/* Decode the entry that `copy` refers to into *e. The pointers in *e are valid
+ * as long as `copy` is. Return -1 if memory runs out. */
 int copy_decode(struct store *s, struct copy *copy, struct bk_batch_entry *e);
 /* Append the entry to `out` in BookKeeper's format, and store its time in
  * *time_ms. Return -1 if memory runs out. */
@@ -337,15 +350,17 @@ void copy_release(struct copy *copy);
 
 /* Functions in store_gather.c. */
 
-/* Return the last id that a read of batches from `entry_id` on should cover. */
+/* Return the highest entry id that store_read_batches() should return when it
+ * starts at `entry_id`. */
 int64_t store_range_end(const struct ledger *l, int64_t entry_id,
     const struct store_range *range);
-/* Append the response to a read of batches to `out`, starting with the entry
- * `first` and using only data that is in memory. Return -1 if memory runs out. */
+/* Build the result of store_read_batches() in `out`, starting with the entry
+ * `first` and using only data that is in memory. Return -1 if memory runs
+ * out. */
 int store_gather(struct store *s, const struct ledger *l, struct copy *first,
     const struct store_range *range, struct bk_buf *out);
-/* Remove flushed batches from the end of `batches`, until none of them has an
- * entry with a newer copy in a memtable. */
+/* `batches` holds entry batches that were read from disk. Truncate it before
+ * the first batch for which a memtable may hold a newer copy of an entry. */
 void store_drop_rewritten(const struct store *s, const struct ledger *l,
     struct bk_buf *batches);
 

@@ -24,7 +24,8 @@ struct list_job {
 	uint32_t min_log;
 	struct fileset *set;
 	struct runs runs;
-	/* Copies of the memtables' batches that have gaps. */
+	/* Copies of the memtables' entry batches that have gaps in their ids.
+	 * The reader thread opens them to list the ids. */
 	struct bk_buf sparse;
 	struct bk_zstd zstd;
 	bool is_damaged;
@@ -110,7 +111,7 @@ add_memtable(struct list_job *c, const struct memtable *m, uint32_t *ref)
 	return (0);
 }
 
-/* Add the ids of one batch, and free them. */
+/* Add the id ranges in `ids` to the listing, and free `ids`. */
 static int
 take_ids(struct list_job *c, struct bk_runs *ids)
 {

@@ -60,10 +60,13 @@ merge_run(struct bk_job *job)
 		remove_inputs(&m->merge);
 }
 
-/* Call this after a merge that included the oldest index file. That merge
- * removed all extents of previously deleted ledgers from the index, so nothing
- * is left for their tombstones to hide. Drop each such tombstone unless it is
- * still fenced. If the ledger was recreated, clear its `min_log` instead. */
+/*
+ * Call this after a merge that included the oldest index file. A tombstone
+ * hides the extents of a deleted ledger, and such a merge has removed those
+ * extents from the index. Drop each tombstone that is no longer needed, unless
+ * its ledger is still fenced. If the ledger was recreated, clear its `min_log`,
+ * which hid the old extents.
+ */
 static void
 drop_tombstones(struct store *s, const struct merging *m)
 {

@@ -20,7 +20,8 @@
 /* Limit on queued reads. Further reads fail with BK_ETOOMANY. */
 #define WAITING_MAX 16384
 
-/* A read, which may have to be queued. */
+/* A request to read an entry, which may have to wait in the queue of a
+ * read_job. */
 struct waiter {
 	int64_t entry_id;
 	bool is_urgent;
@@ -46,7 +47,8 @@ struct read_job {
 	struct lookup lookup;
 	enum lookup_result result;
 	struct loaded_extent *found;
-	/* For a read of batches: its limits, and the batches that were read. */
+	/* Used only by store_read_batches(): the highest entry id and the most
+	 * bytes to return, and the batches that were read. */
 	int64_t last;
 	size_t max_size;
 	struct bk_buf batches;
@@ -55,7 +57,7 @@ struct read_job {
 
 struct store_reads {
 	struct read_job *table;
-	struct bk_zstd zstd; /* For the reader thread. */
+	struct bk_zstd zstd; /* Compression context for the reader thread. */
 	size_t nwaiting;
 };
 
@@ -92,7 +94,8 @@ result_status(struct store_entry *entry, enum bk_status status)
 	*entry = (struct store_entry){.status = status};
 }
 
-/* Move the contents of `bytes` to the result. */
+/* Make `bytes` the data of the read result *entry, which takes over the
+ * buffer. */
 static void
 result_take(struct store *s, struct bk_buf *bytes, struct store_entry *entry)
 {
@@ -103,7 +106,8 @@ result_take(struct store *s, struct bk_buf *bytes, struct store_entry *entry)
 	bk_buf_init(bytes);
 }
 
-/* Make the result from a copy of the requested entry, and release the copy. */
+/* Fill in the read result *entry from `copy`, the stored copy of the requested
+ * entry, and release `copy`. */
 static void
 result_copy(struct store *s, const struct ledger *l, const struct waiter *w,
     struct copy *copy, struct store_entry *entry)
@@ -344,7 +348,7 @@ read_job_free(struct read_job *g)
 	free(g);
 }
 
-/* Make the result from the extent that the disk read has found. */
+/* Fill in the read result from the extent that the disk read has found. */
 static void
 result_found(struct read_job *g, const struct ledger *l, const struct waiter *w,
     struct store_entry *entry)
@@ -378,8 +382,12 @@ serve_first(struct read_job *g)
 		result_status(&entry, BK_ENOLEDGER);
 	else if (g->set != s->set &&
 	    (g->result != LOOKUP_FOUND || w->wants_batches))
-		/* An index merge or compaction may have moved the entry, or a
-		 * flush may have superseded other entries of the batches. */
+		/*
+		 * The set of index files changed during the read, so leave the
+		 * read queued for a retry. A merge or compaction may have moved
+		 * the entry, or a flush may have superseded other entries in
+		 * the batches that were read.
+		 */
 		return;
 	else {
 		result_status(&entry,

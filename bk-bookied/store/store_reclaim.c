@@ -200,7 +200,8 @@ store_ledger_bytes(struct store *s, int64_t ledger_id)
 		for (; memtable_holds(tables[i], ref);
 		     ref = memtable_previous(tables[i], ref))
 			bytes += memtable_at(tables[i], ref).len;
-	/* After an error, count the extents that were found. */
+	/* Ignore errors. The result then covers only the extents that were
+	 * found. */
 	(void)fileset_find(s->set, ledger_id, 0, INT64_MAX, store_min_log(s, l),
 	    true, &found, &damage);
 	for (size_t i = 0; i < found.n; i++)

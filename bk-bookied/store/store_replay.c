@@ -46,8 +46,12 @@ insert_entry(struct store *s, struct ledger *l, struct bk_bytes entry,
 	return (true);
 }
 
-/* Insert a batch, which was verified before it was journaled. It can overlap
- * earlier records that were in another memtable at that time. */
+/*
+ * Insert a replayed entry batch into the active memtable. The batch was
+ * verified before it was journaled. Replay can put records into one memtable
+ * that were originally in two, so the batch may overlap earlier entries. In
+ * that case, insert its entries one by one.
+ */
 static bool
 insert_batch(struct store *s, struct ledger *l, struct bk_bytes batch)
 {

@@ -1,6 +1,6 @@
 /*
- * store_tasks.c - takes the snapshots for background tasks and picks the next
- * task.
+ * store_tasks.c - picks the next background task, and gives each task a
+ * snapshot of the index files and the deleted ledgers.
  */
 #include "bk-bookied/store/store_tasks.h"
 
@@ -11,7 +11,9 @@ struct listing {
 	struct store *s;
 	struct tombstones *tombstones;
 	uint64_t synced;
-	bool is_partial; /* Some deletion is not durable yet. */
+	/* Some tombstone was left out, because its deletion is not durable
+	 * yet. */
+	bool is_partial;
 	bool failed;
 };
 

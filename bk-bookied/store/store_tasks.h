@@ -41,8 +41,12 @@ struct store_tasks {
 	uint32_t *bad_logs; /* Damaged logs that compaction skips. */
 	size_t nbad_logs;
 	bool is_requested; /* An operator requested compaction. */
-	/* The requested compaction also combines a few fragmented logs. It does so
-	 * only once, because each compaction can flush another such log. */
+	/*
+	 * The operator's request also combines entry logs that consist of small
+	 * extents, even if there are only two. This applies to the first
+	 * compaction only. Each compaction starts with a flush that can create
+	 * another such log, so the request might otherwise never finish.
+	 */
 	bool merges_fragments;
 	struct compacting *compacting; /* The running compaction, or NULL. */
 	struct store_compaction stats;

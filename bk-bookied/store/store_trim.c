@@ -9,9 +9,11 @@
 
 #include "bk-bookied/io/heap.h"
 
-/* The load is light if one period has less work than this. */
+/* The load is light if fewer bytes than this are added and read between two
+ * calls of store_trim_if_due(). */
 #define LIGHT_BYTES (UINT64_C(256) * 1024)
-/* The longest interval between two trims, in periods. */
+/* The longest interval between two trims, counted in calls of
+ * store_trim_if_due(). */
 #define INTERVAL_MAX 32
 
 static void
