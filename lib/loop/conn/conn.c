@@ -462,8 +462,8 @@ bk_conn_new(struct bk_loop *loop, int fd, const struct bk_conn_config *config,
 	c->config = config;
 	c->events = events;
 	c->arg = arg;
-	/* c->fd is set only once nothing can fail, so that the cleanup after an
-	 * error does not close the caller's descriptor. */
+	/* Set c->fd only after the last step that can fail, so that the cleanup
+	 * after an error does not close the caller's descriptor. */
 	c->fd = -1;
 	c->state = OPEN;
 	bk_inq_init(&c->in, config->max_frame);

@@ -345,8 +345,9 @@ switch_to_tls(struct bk_secure *s)
 	return (r);
 }
 
-/* The frame callbacks may reuse `shared`, because all input is decrypted before
- * the first frame is delivered. */
+/* Read from fd, decrypt the TLS records and deliver the frames. A frame
+ * callback may overwrite the thread's `shared` buffer. That is safe, because
+ * all input is decrypted before the first frame is delivered. */
 static enum bk_inq_result
 read_tls(struct bk_secure *s, int fd)
 {

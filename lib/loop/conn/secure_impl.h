@@ -9,7 +9,8 @@ struct bk_secure {
 	struct bk_channel *channel; /* NULL on a client that uses TLS. */
 	struct bk_tls_session *tls; /* NULL until START_TLS has succeeded. */
 	enum { START, HANDSHAKE, OPEN, PLAIN, REFUSED } stage;
-	struct bk_inq wire; /* Encrypted input of the channel. */
+	/* Input that the channel (crypto/channel.h) has yet to decrypt. */
+	struct bk_inq wire;
 	/* Handshake messages or encrypted data that are not yet sent. */
 	struct bk_buf unsent;
 	char why[BK_TLS_WHY];

@@ -20,7 +20,8 @@ bk_secure_tls_applies(const struct bk_security *how)
 		return (false);
 	if (how->accepts)
 		return (tls != NULL && bk_tls_config(tls)->cert != NULL);
-	/* A public key in the peers file takes precedence over TLS. */
+	/* Do not use TLS if the peers file lists a public key for this server,
+	 * because key-based encryption takes precedence. */
 	if (bk_trust_transport(how->trust, how->name) == BK_TRANSPORT_ENCRYPTED)
 		return (false);
 	return (
