@@ -50,10 +50,10 @@ struct bk_lookup {
 	int64_t deadline;
 	struct query *queries[SERVERS_MAX]; /* NULL unless running. */
 	int nservers, nstarted;
-	/* The first server that reported that the name does not exist, or
-	 * SERVERS_MAX. */
+	/* Index of the first name server that reported that the name does not
+	 * exist, or SERVERS_MAX if none has. */
 	int denied_by;
-	/* The error to report if no other name server responds. */
+	/* The error to report if no further name server responds. */
 	int error;
 	bk_lookup_cb *cb;
 	void *arg;

@@ -130,7 +130,7 @@ bk_clock_coarse(void)
 {
 	struct timespec ts;
 
-	/* This cannot fail. */
+	/* clock_gettime() cannot fail with these arguments. */
 	(void)clock_gettime(CLOCK_MONOTONIC_COARSE, &ts);
 	return (ts.tv_sec * BK_SECOND + ts.tv_nsec);
 }
@@ -339,8 +339,9 @@ timer_arm(struct bk_timer *t, int64_t delay)
 	struct timeval tv;
 	int64_t us;
 
-	/* A 32-bit time_t cannot hold every delay. timer_event() rearms the
-	 * timer for the rest. */
+	/* Limit the delay to ARM_MAX, because a longer one might overflow a
+	 * 32-bit time_t. timer_event() rearms the timer for the remaining
+	 * time. */
 	if (delay > ARM_MAX)
 		delay = ARM_MAX;
 	us = delay <= 0 ? 0 : (delay + NS_PER_US - 1) / NS_PER_US;
