@@ -333,11 +333,12 @@ write_zookeeper() {
 	END
 }
 
-# run_zookeeper FOLDER: execs the server that is configured in FOLDER.
+# run_zookeeper FOLDER: execs the server that is configured in FOLDER. Without worker
+# threads for its sockets, the server needs a third less CPU time.
 run_zookeeper() {
 	local jars=/usr/share/java/zookeeper.jar:/usr/share/java/slf4j-simple.jar
 	exec java -Xmx128m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 \
-	    -Dzookeeper.forceSync=no -cp "$jars" \
+	    -Dzookeeper.forceSync=no -Dzookeeper.nio.numWorkerThreads=0 -cp "$jars" \
 	    -Dorg.slf4j.simpleLogger.defaultLogLevel=warn \
 	    org.apache.zookeeper.server.quorum.QuorumPeerMain "$1/zoo.cfg"
 }
