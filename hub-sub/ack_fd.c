@@ -28,7 +28,7 @@
 struct topic_entry {
 	struct topic *topic;
 	UT_hash_handle hh;
-	uint8_t name[]; /* the hash key, which outlives a replaced topic */
+	uint8_t name[]; /* topic name; a copy, since `topic` may be replaced */
 };
 
 struct ack_fd {
@@ -46,7 +46,7 @@ struct ack_fd {
 
 /* The functions below maintain the table of topics by name. */
 
-/* Let a topic be freed, because the table no longer refers to it. */
+/* Drop the table's reference to a topic, so that the topic can be freed. */
 static void
 release(struct topic *t)
 {
@@ -55,7 +55,8 @@ release(struct topic *t)
 	t->busy--;
 }
 
-/* Release the topics that `t` replaced and that await no acknowledgement. */
+/* Release the earlier topics that had the same name as `t`, if they have no
+ * unacknowledged messages. */
 static void
 release_replaced(struct topic *t)
 {
@@ -88,8 +89,8 @@ add_topic(struct ack_fd *a, struct topic *t)
 			return (-1);
 		}
 	}
-	/* An entry has a topic if the hub removed and recreated a topic of
-	 * --match. */
+	/* k->topic is already set if the hub has removed a topic selected by
+	 * --match and recreated it. `t` then replaces the old topic. */
 	a->only =
 	    before == 0 || (a->only != NULL && a->only == k->topic) ? t : NULL;
 	t->replaced = k->topic;
@@ -119,8 +120,9 @@ find(const struct ack_fd *a, struct bk_bytes name)
 	return (k == NULL ? NULL : k->topic);
 }
 
-/* Forget the topics of a name that await no acknowledgement. The first name
- * stays, which lets add_topic() tell whether there are others. */
+/* Remove the topics with this name from the table if they have no
+ * unacknowledged messages. The table's first entry is never removed, so that
+ * add_topic() can tell whether hub-sub reads more than one topic. */
 static void
 remove_finished(struct ack_fd *a, struct bk_bytes name)
 {

@@ -54,7 +54,8 @@ ack_tracker_add(struct ack_tracker **m, uint64_t id)
 	if (grown == NULL)
 		return (-1);
 	*m = grown;
-	/* Only a shared subscription delivers ids out of order or again. */
+	/* Find the sorted position of `id`. It is normally the end, but a
+	 * shared subscription may deliver ids out of order or repeatedly. */
 	for (at = grown->end; at > grown->first && grown->row[at - 1].id >= id;)
 		at--;
 	if (at == grown->end || grown->row[at].id != id) {

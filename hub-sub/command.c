@@ -32,13 +32,14 @@ struct commands {
 	struct bk_signal *child, *interrupt;
 	struct bk_fd *reports; /* watches the reaper's socket */
 	int terminal;          /* the controlling terminal, or -1 */
-	pid_t borrower;        /* the command that has the terminal, or 0 */
+	pid_t borrower;        /* the command in the foreground, or 0 */
 	pid_t borrowing_group; /* the process group of `borrower` */
 	struct bk_timer *terminal_timer, *notice_timer;
 	bool interrupted; /* SIGINT has arrived */
 };
 
-/* The functions below lend the terminal to commands. */
+/* The functions below let a command use the terminal, by making it the
+ * foreground process group. */
 
 static bool
 in_foreground(const struct commands *all)
@@ -46,7 +47,8 @@ in_foreground(const struct commands *all)
 	return (all->terminal != -1 && tcgetpgrp(all->terminal) == getpgrp());
 }
 
-/* Make the first command that waits for the terminal its foreground group. */
+/* Give the terminal to the first command that is waiting for it, by making that
+ * command's process group the foreground group. */
 static void
 lend_terminal(void *arg)
 {
@@ -58,7 +60,8 @@ lend_terminal(void *arg)
 
 		if (!c->wants_terminal)
 			continue;
-		/* The command may have left the group in which it started. */
+		/* Look up the command's current process group, because it may
+		 * have left the group in which it started. */
 		group = getpgid(c->pid);
 		if (!in_foreground(all) ||
 		    tcsetpgrp(all->terminal, group) == -1) {
@@ -100,9 +103,10 @@ on_stopped(struct commands *all, struct command *c, int signo)
 	if (signo == SIGTSTP && reclaim_terminal(all, c)) {
 		(void)kill(0, SIGTSTP);
 	} else if (signo != SIGTTIN && signo != SIGTTOU) {
-		/* Continue a command that a relayed SIGTSTP has stopped,
-		 * because hub-sub is running. That happens if the group of
-		 * hub-sub is orphaned, where SIGTSTP has no effect. */
+		/* If a forwarded SIGTSTP has stopped the command although
+		 * hub-sub is still running, continue the command. This happens
+		 * if hub-sub's process group is orphaned, because the kernel
+		 * does not stop such a group on SIGTSTP. */
 		if (signo == SIGTSTP)
 			(void)kill(-c->group, SIGCONT);
 		return;
@@ -226,7 +230,9 @@ on_timeout(void *arg)
 	reaper_send(&c->all->run->reaper, REAPER_TERMINATE, c->group);
 }
 
-/* Without the reaper, commands could outlive hub-sub. Kill them and exit. */
+/* Handle the death of the reaper, the helper process that terminates the
+ * commands when hub-sub ends. The commands could now outlive hub-sub, so kill
+ * them and exit. */
 static void
 on_reaper_died(struct commands *all)
 {

@@ -15,17 +15,17 @@ struct command {
 	int status; /* the result of waitpid() */
 	bool timed_out;
 	bool exited;
-	bool terminating;    /* waiting for the reaper to end the group */
+	bool terminating;    /* the reaper is terminating the process group */
 	bool wants_terminal; /* stopped until it may use the terminal */
-	pid_t pid, group;    /* see spawn() */
+	pid_t pid, group;    /* the command's process and process group ids */
 	struct commands *all;
 	struct bk_timer *timer; /* for --timeout, or NULL */
 	TAILQ_ENTRY(command) next;
 };
 
-/* Create an empty set of commands. ended() is called when a command has exited
- * or, after a timeout, when all of its processes have. Return NULL with errno
- * on failure. */
+/* Create an empty set of commands. ended() is called when a command has exited.
+ * For a command that has timed out, it is called only when all of the command's
+ * processes have exited. Return NULL with errno on failure. */
 struct commands *commands_new(struct run *r, void (*ended)(struct command *c));
 /* Stop supervising the commands. reaper_stop() then terminates them. */
 void commands_free(struct commands *all);

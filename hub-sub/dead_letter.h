@@ -20,14 +20,16 @@ bool dead_letter_allowed(struct dead_letter_log *log, const struct topic *t);
  * may discard its messages. Call this for every message, because an operator may
  * delete the subscription. Return 0, or -1 with errno. */
 int dead_letter_retain(const struct run *r, bk_hub_done_cb *cb, void *arg);
-/* Publish the message `m` of the topic `t`. exec_published() gets the result and
- * `tag`. Return 0, or -1 with errno. */
+/* Publish the message `m` of the topic `t` to the dead-letter topic.
+ * exec_published() is later called with the result and `tag`. Return 0, or -1
+ * with errno. */
 int dead_letter_publish(const struct topic *t, const struct bk_hub_message *m,
     void *tag);
-/* Log that the message `id` was moved after `tries` tries. */
+/* Log that the message `id` was moved to the dead-letter topic after `tries`
+ * tries. */
 void dead_letter_log_move(struct dead_letter_log *log, const struct topic *t,
     uint64_t id, uint32_t tries);
-/* Log that the message `id` could not be moved. */
+/* Log that the message `id` could not be moved to the dead-letter topic. */
 void dead_letter_log_error(struct dead_letter_log *log, const struct topic *t,
     uint64_t id, const char *why);
 

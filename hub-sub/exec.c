@@ -43,9 +43,9 @@ struct job {
 	struct topic *topic;
 	struct bk_hub_message message; /* points into `content` */
 	uint32_t tries;                /* the number of commands started */
-	/* The number of earlier deliveries, used if the hub keeps no try
-	 * counts. --max-tries ignores them, because they may not have been
-	 * tries. */
+	/* How often the hub delivered the message before. It is used if the hub
+	 * keeps no try counts. --max-tries ignores this number, because a
+	 * delivery may not have started a command. */
 	uint32_t deliveries;
 	uint32_t session;       /* see claim_check() */
 	struct bk_timer *timer; /* retry timer; created on first use */
@@ -68,7 +68,7 @@ struct exec {
 	struct commands *commands;
 	struct dead_letter_log dead_letters;
 	struct bk_log_ratelimit failures, losses, spawn_errors;
-	bool warned; /* a hub that keeps no try counts has been reported */
+	bool warned; /* the user was warned that a hub keeps no try counts */
 	bool finishing, finished;
 	/* true if waiting jobs are discarded, without acknowledging their
 	 * messages */
@@ -86,9 +86,10 @@ options_of(const struct exec *e)
 
 /* The functions below manage jobs. A job is one message to be processed. */
 
-/* Report to the hub client how many bytes wait for a command. Failed jobs count
- * only if they total more than FAILED_MAX bytes, so that a few failing topics
- * do not stop delivery for the others. */
+/* Tell the hub client how many bytes of messages are waiting for a command, so
+ * that it can apply backpressure. Failed jobs count only if they total more
+ * than FAILED_MAX bytes, so that a few failing topics do not stop delivery for
+ * the other topics. */
 static void
 report_queued(const struct exec *e)
 {
@@ -99,7 +100,7 @@ report_queued(const struct exec *e)
 		(failed > FAILED_MAX ? failed : 0));
 }
 
-/* Add a job to the list and the totals of its state. */
+/* Add a job to the list for its state, and to that state's totals. */
 static void
 job_link(struct job *j)
 {
@@ -353,7 +354,8 @@ is_dead(const struct job *j, bool rejected)
 	    dead_letter_allowed(&j->e->dead_letters, j->topic));
 }
 
-/* Store a message's try count in the hub; see bk_hub_tries_set() for `now`. */
+/* Store a message's try count in the hub. If `now` is true, write the request
+ * to the socket before returning. */
 static void
 store_tries(const struct job *j, uint32_t tries, bool now)
 {
@@ -361,7 +363,8 @@ store_tries(const struct job *j, uint32_t tries, bool now)
 		bk_hub_tries_set(j->topic->sub, j->message.id, tries, now);
 }
 
-/* Make a job ready without a count from the hub, so its tries start at 0. */
+/* Make a job READY without a try count from the hub. Its tries are then counted
+ * from 0. */
 static void
 count_locally(struct job *j)
 {
@@ -459,9 +462,9 @@ on_command_ended(struct command *c)
 		run_end(e->sink.run, code);
 	}
 	if (code == 0) {
-		/* Reset the try count. The hub may deliver the message again
-		 * until all earlier ones are acknowledged, and its tries must
-		 * not count as failures then. */
+		/* Reset the try count. Until all earlier messages are
+		 * acknowledged, the hub may deliver this message again, and its
+		 * past tries must not then count towards --max-tries. */
 		store_tries(j, 0, false);
 		acknowledge(j);
 	} else if (is_dead(j, code == EX_DATAERR)) {

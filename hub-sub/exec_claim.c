@@ -1,9 +1,10 @@
 /*
- * exec_claim.c - checks a message against the session of its subscription.
+ * exec_claim.c - checks whether a received message is still assigned to this
+ * process after a reconnect.
  *
- * After a reconnect, an ordinary consumer holds all messages after the
- * subscription's position. A --shared worker holds only the messages that the
- * hub assigns to it again.
+ * An ordinary consumer gets back all messages after the subscription's
+ * position. A --shared worker gets back only the messages that the hub assigns
+ * to it again.
  */
 #include "hub-sub/exec_claim.h"
 
@@ -55,8 +56,9 @@ claim_forget(struct topic *t, uint64_t id)
 	(void)ack_tracker_finish(&t->tracker, id, &position);
 	if (r->worker != NULL)
 		worker_forget(t, id);
-	/* The message does not count for --count. If hub-sub has already stopped
-	 * accepting messages, it cannot reach that count. */
+	/* An abandoned message does not count towards --count, so accept one
+	 * more. If hub-sub has already stopped accepting messages, it cannot
+	 * reach that count and exits with EX_TEMPFAIL. */
 	if (r->left > 0)
 		r->left++;
 	else if (r->left == 0 && !r->interrupted)

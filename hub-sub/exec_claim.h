@@ -9,20 +9,22 @@
 
 enum claim {
 	CLAIM_HELD,
-	/* hub-sub holds the message again, but others may have tried it. */
+	/* hub-sub holds the message again after a reconnect, but another
+	 * process may have run a command for it in the meantime. */
 	CLAIM_RENEWED,
 	CLAIM_UNKNOWN,  /* unknown until hub-sub has reconnected */
 	CLAIM_CONSUMED, /* the subscription has moved past the message */
 	CLAIM_LOST,     /* another process may have the message now */
 };
 
-/* Return the number of the topic's current session; see struct
- * bk_hub_session. */
+/* Return the number of the topic's current session. The number changes each
+ * time hub-sub resubscribes; see struct bk_hub_session. */
 uint32_t claim_session(const struct topic *t);
 /* Return whether claim_check() would return CLAIM_LOST. */
 bool claim_is_lost(const struct topic *t, uint64_t id);
-/* Check the message `id`, which hub-sub last held in *session. Update *session
- * if the result is CLAIM_RENEWED. */
+/* Return whether hub-sub may still process the message `id`. *session is the
+ * session number under which hub-sub last held the message. Update *session if
+ * the result is CLAIM_RENEWED. */
 enum claim claim_check(const struct topic *t, uint64_t id, uint32_t *session);
 /* Forget a message after CLAIM_LOST, without acknowledging it. */
 void claim_forget(struct topic *t, uint64_t id);

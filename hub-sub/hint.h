@@ -7,8 +7,8 @@
 
 #include "hub-sub/run.h"
 
-/* Return true if a hint depends on the state that the topic's subscription has
- * before hub-sub creates or moves it. */
+/* Return true if hub-sub must query the topic's subscription before creating or
+ * moving it, because a warning may depend on its previous state. */
 bool hint_needs_position(const struct topic *t);
 /* Call this if the topic has no durable subscription or does not exist. If its
  * name looks like a pattern, suggest --match, at most once per run. */

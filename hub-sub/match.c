@@ -164,9 +164,10 @@ matches_next(struct matches *all, struct bk_bytes *topic,
 
 	for (size_t i = 0; i < o->npatterns; i++)
 		while (bk_hub_match_next(all->each[i].search, topic, &is_new)) {
-			/* Skip a topic that an earlier pattern reports. Also
-			 * skip the dead-letter topic, so that the command does
-			 * not get its own dead letters. */
+			/* Skip a topic that also matches an earlier pattern, to
+			 * avoid returning it twice. Also skip the dead-letter
+			 * topic, so that the command does not get its own dead
+			 * letters. */
 			if (matches_first(o, i, *topic) ||
 			    (o->dead_letter != NULL &&
 				bk_bytes_equal(*topic,

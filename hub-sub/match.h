@@ -6,9 +6,10 @@
 
 struct matches;
 
-/* Subscribe to, query or unsubscribe from each pattern. ready() is called when
- * matches_next() has more topics. run_topic_ended() is called once for each
- * pattern that fails or has no topics left. Return NULL if out of memory. */
+/* Start the requested operation (subscribe, query or unsubscribe) for each
+ * pattern. ready() is called when matches_next() has more topics.
+ * run_topic_ended() is called once for each pattern that fails or has no topics
+ * left. Return NULL if out of memory. */
 struct matches *matches_new(struct run *r, void (*ready)(void *arg), void *arg);
 void matches_free(struct matches *all);
 /* Get the next topic, whose name is valid until the next call. Return false if
@@ -18,8 +19,9 @@ bool matches_next(struct matches *all, struct bk_bytes *topic,
 /* Return true if a topic matches one of the patterns. */
 bool matches_include(const struct options *o, struct bk_bytes topic);
 /* Return true if a topic from an operand or --topics must be skipped, because a
- * pattern selects it too. This is always false if hub-sub receives messages,
- * because the hub client then rejects the second subscription to the topic. */
+ * pattern selects it too. When hub-sub receives messages, the result is always
+ * false: the hub client already rejects a second subscription to the same
+ * topic. */
 bool matches_replace(const struct options *o, struct bk_bytes topic);
 
 #endif

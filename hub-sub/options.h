@@ -7,8 +7,9 @@
 
 struct bk_keyring;
 
-/* With --shared, the default window for --ack=sync and --ack=write, and the
- * largest size to which the window grows for --ack=read. */
+/* With --shared, the default limit on unacknowledged messages for --ack=sync
+ * and --ack=write. For --ack=read, the limit starts at 1 and grows up to this
+ * value. */
 #define WORKER_WINDOW 1024
 
 /* The defaults of --retry-delay. */

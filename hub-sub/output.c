@@ -59,7 +59,8 @@ struct output {
 	 * (a power of two, or 0) */
 	size_t first, count, cap;
 	uint64_t put; /* total bytes queued for output */
-	/* number of messages that were discarded before they were written */
+	/* number of messages that were removed from the output buffer before
+	 * they were written */
 	size_t withdrawn;
 	struct bk_timer *poll_timer;
 	int64_t pause;      /* delay until the next poll */
@@ -148,7 +149,8 @@ acknowledge_complete(struct output *o)
 		m->topic->busy--;
 		o->first = (o->first + 1) & (o->cap - 1);
 		o->count--;
-		/* An acknowledgement covers the topic's earlier messages. */
+		/* Acknowledgements are cumulative, so acknowledge only the last
+		 * of several consecutive messages of one topic. */
 		if (o->ack != ACK_FD &&
 		    (!is_taken(o, taken) ||
 			o->ring[o->first].topic != m->topic))
@@ -260,9 +262,10 @@ put_message(struct sink *s, struct topic *t,
 	return (false);
 }
 
-/* Append messages as lines, for as long as the usual case holds: a write is
- * already scheduled, and the line neither fills the buffer nor needs more
- * memory. */
+/* Fast path: append message bodies to the output as lines. Stop at the first
+ * line that would fill the buffer or need more memory, and append nothing
+ * unless a write is already scheduled. Return the number of messages
+ * appended. */
 static size_t
 accept_bodies(struct sink *s, struct topic *t, uint64_t first,
     const struct bk_bytes *bodies, size_t n)
@@ -353,9 +356,9 @@ on_drained(void *arg)
 }
 
 /* Enlarge the pipe during a long backlog, so that hub-sub and the reader wake
- * each other less often. The pipe must hold much less than the window of
- * unacknowledged messages, because hub-sub notices reads promptly only while it
- * has more output to write. */
+ * each other less often. The pipe must still hold far fewer messages than
+ * --window allows. If a whole window fitted into the pipe, hub-sub would have
+ * nothing left to write, and would notice reads only by slow polling. */
 static void
 grow_pipe(struct output *o)
 {
@@ -372,8 +375,8 @@ grow_pipe(struct output *o)
 
 /* Called when the reader has made space in the pipe or socket. Once half of the
  * unacknowledged output is written, acknowledge what was read without waiting
- * for the next poll. The hub then sends more messages in time, and in large
- * batches. */
+ * for the next poll. The hub can then send a large batch of further messages
+ * before the output runs empty. */
 static void
 on_progressed(void *arg)
 {

@@ -57,8 +57,8 @@ value_of(void *arg, char letter, struct bk_value *v)
 	}
 }
 
-/* Append the member "ack", which is the line that acknowledges the message with
- * --ack=fd:N. */
+/* Append the JSON member "ack". Its value is the line that the consumer must
+ * send back to acknowledge the message with --ack=fd:N. */
 static int
 put_ack(const struct topic *t, uint64_t id, struct bk_buf *out)
 {
@@ -131,8 +131,9 @@ print_lag(const struct options *o, const struct topic *t, uint64_t lag)
 		(void)bk_buf_printf(&out, ",\"lag\":%" PRIu64 "}\n", lag);
 	} else {
 		if (o->ntopics != 1 || o->list != NULL || o->npatterns > 0) {
-			/* Escape the name, except for a script that gave all
-			 * names itself and expects them back unchanged. */
+			/* Escape the topic name on a terminal or with --match.
+			 * Otherwise a script has supplied all the names, and
+			 * expects them back unchanged. */
 			if (o->npatterns > 0 || isatty(STDOUT_FILENO))
 				(void)bk_put_escaped(&out, topic_name(t));
 			else

@@ -39,8 +39,9 @@
  * does not signal the helpers. */
 #define REAPER_TITLE "bk-reap"
 #define RELAY_TITLE "bk-sig"
-/* The low bits of a mark are the id of the command's process group. The high
- * bits are reaper.mark. */
+/* A mark is the RLIMIT_LOCKS value that identifies a command's descendants. Its
+ * low MARK_GROUP_BITS bits are the id of the command's process group, and its
+ * high bits are the random number reaper.mark. */
 #define MARK_GROUP_BITS 24
 #define GRACE BK_SECOND /* the time from SIGTERM to SIGKILL */
 /* Stop waiting for a process that survives SIGKILL for this long. */
@@ -59,15 +60,17 @@ struct packet {
 
 struct group {
 	pid_t id;      /* must be the first member */
-	pid_t command; /* the group in which the command started */
-	/* The id of the command's process, which may lead a group of its own.
-	 * It is 0 once that group was added or the command has exited. */
+	pid_t command; /* id of the owning command's original process group */
+	/* The process id of the command, which may create a process group of
+	 * its own. It is set to 0 once that group is in the table or the
+	 * command has exited. */
 	pid_t process;
 	enum { RUNNING, LINGERING, ENDING, ENDED } state;
 	int64_t kill_at;
 	bool signalled;  /* SIGTERM was sent */
 	bool has_member; /* the group has a live process */
-	/* A group whose `command` is this group has not ended yet. */
+	/* True if this is a command's original group, and another process group
+	 * of the same command has not ended yet. */
 	bool has_descendant;
 };
 
@@ -205,7 +208,8 @@ begin_ending(struct state *s, struct group *g)
 	check_by(s, now);
 }
 
-/* Add the group `id`, to be terminated together with the group `with`. */
+/* Add the process group `id` to the table. It belongs to the same command as
+ * the group `with`, and is terminated on the same schedule. */
 static bool
 add_ending(struct state *s, pid_t id, const struct group *with)
 {
@@ -216,9 +220,9 @@ add_ending(struct state *s, pid_t id, const struct group *with)
 		.kill_at = with->kill_at}));
 }
 
-/* Add each group whose leader is the child of a member of an ending group.
- * timeout(1), for example, starts such a group. Return true if any was
- * added. */
+/* Add to the table each process group whose leader's parent is in a group that
+ * is being terminated. timeout(1), for example, starts such a group. Return
+ * true if any group was added. */
 static bool
 add_descendants(struct state *s)
 {
@@ -239,8 +243,9 @@ add_descendants(struct state *s)
 	return (added);
 }
 
-/* Return the command's group id from the mark of a process. Return 0 if the
- * process has no readable mark of this hub-sub, or -1 if it has exited. */
+/* Return the process group id of the command from which the process `id`
+ * descends, as recorded in its RLIMIT_LOCKS mark. Return 0 if the process has
+ * no readable mark of this hub-sub, or -1 if it has exited. */
 static pid_t
 read_mark(const struct state *s, pid_t id)
 {
@@ -263,9 +268,11 @@ all_members_marked(const struct state *s, pid_t group)
 	return (true);
 }
 
-/* Add each group in the session of hub-sub that has the mark of an ending
- * command or, after hub-sub has ended, of any command. Skip a group that also
- * has unmarked members. */
+/* Find orphaned descendants by their RLIMIT_LOCKS mark, and add their process
+ * groups for termination. A group qualifies if it is in the session of hub-sub
+ * and has the mark of a command that is being terminated. After hub-sub has
+ * ended, the mark of any command qualifies. Skip a group that also has unmarked
+ * members. */
 static void
 add_orphans(struct state *s)
 {
@@ -289,8 +296,9 @@ add_orphans(struct state *s)
 	}
 }
 
-/* Add the groups that ending commands may have started for themselves, as
- * setsid(1) and timeout(1) do. */
+/* A command may have made itself the leader of a new process group, as
+ * setsid(1) and timeout(1) do. Add that group for each command that is being
+ * terminated. */
 static void
 add_own_groups(struct state *s)
 {
@@ -325,7 +333,8 @@ find_members(struct state *s)
 			g->has_member = true;
 }
 
-/* Send an ending group the signal that is due, or mark the group as ended. */
+/* Send SIGTERM to a group that is being terminated, or SIGKILL once its grace
+ * period is over. Mark the group as ENDED when the wait for it is over. */
 static void
 signal_group(const struct state *s, struct group *g, int64_t now)
 {
@@ -336,8 +345,8 @@ signal_group(const struct state *s, struct group *g, int64_t now)
 		g->state = ENDED;
 	else if (command != NULL)
 		command->has_descendant = true;
-	/* Kill a group that seems empty too, because a process may have forked
-	 * during the scan of /proc. */
+	/* Send SIGKILL even to a group that seems empty, because the scan of
+	 * /proc may have missed a process that was forked during the scan. */
 	if (g->state == ENDED || now >= g->kill_at) {
 		(void)kill(-g->id, SIGKILL);
 	} else if (!g->signalled) {
@@ -379,7 +388,8 @@ check_groups(struct state *s, int64_t now)
 	for (size_t i = 0; i < s->ngroups; i++)
 		if (s->groups[i].state == ENDING)
 			signal_group(s, &s->groups[i], now);
-	/* Reading /proc can take longer than the interval between checks. */
+	/* Read the clock again, because the scan of /proc can take longer than
+	 * the interval between checks. */
 	now = bk_clock_now();
 	s->due = 0;
 	for (size_t i = 0; i < s->ngroups; i++) {
@@ -405,7 +415,8 @@ serve(struct state *s, const struct packet *p)
 	struct group *g = find_group(s, p->group);
 
 	if (p->request == REAPER_STARTED) {
-		/* If the id has been reused, the old group has ended. */
+		/* If the new group reuses the id of a group that was being
+		 * terminated, the old group must have ended, so report that. */
 		if (g != NULL && g->state >= ENDING)
 			(void)report_end(s, g);
 		(void)put_group(s,
@@ -441,8 +452,9 @@ read_requests(struct state *s)
 	struct packet p;
 	ssize_t n;
 
-	/* ECONNRESET means that hub-sub has ended with unread reports. Its last
-	 * requests can still be read. */
+	/* Keep reading after ECONNRESET. That error only means that hub-sub
+	 * exited without reading all reports; its last requests are still in
+	 * the socket. */
 	while ((n = recv(s->fd, &p, sizeof(p), MSG_DONTWAIT)) > 0 ||
 	    (n == -1 && errno == ECONNRESET)) {
 		if (n != (ssize_t)sizeof(p))
@@ -553,7 +565,8 @@ reaper_start(struct reaper *r)
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) == -1)
 		return (-1);
 	r->mark = UINT64_C(1) << 32 | randombytes_random();
-	/* The socket must not take the place of a closed standard error. */
+	/* Move the socket above descriptor 2. If standard error is closed, the
+	 * socket could otherwise receive the diagnostics. */
 	r->fd = fcntl(ends[0], F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
 	result = r->fd != -1 ? fork_helpers(r, ends[1]) : -1;
 	error = errno;
@@ -590,7 +603,8 @@ reaper_register(const struct reaper *r, pid_t group)
 {
 	struct rlimit limit;
 
-	/* With a finite hard limit, the command stays unmarked. */
+	/* Mark the command through its soft RLIMIT_LOCKS. If the hard limit is
+	 * finite, this fails and the command stays unmarked. */
 	if (getrlimit(RLIMIT_LOCKS, &limit) == 0) {
 		limit.rlim_cur = r->mark << MARK_GROUP_BITS | (uint64_t)group;
 		(void)setrlimit(RLIMIT_LOCKS, &limit);

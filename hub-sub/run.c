@@ -23,7 +23,8 @@
 #include <sysexits.h>
 
 #define PENDING_MAX 16384 /* limit on topics being opened or closed */
-/* The retry interval of --wait, if the hub does not notify standbys. */
+/* The retry interval of --wait, for hubs that do not notify a waiting client
+ * when a subscription becomes free. */
 #define RETRY_INTERVAL (250 * BK_MS)
 /* During shutdown, give up if no hub responds to a CLOSE request for this
  * long. */
@@ -49,7 +50,7 @@ struct run_state {
 	size_t nbeginning;
 	size_t nclosing;
 	size_t nresident; /* length of `topics` */
-	size_t sweep_at;  /* value of `nresident` that starts a sweep at once */
+	size_t sweep_at;  /* `nresident` at which `sweep` runs at once */
 	int64_t sweep_delay;
 	struct bk_timer *sweep; /* frees the idle topics */
 	struct bk_signal *term, *interrupt;
@@ -124,7 +125,8 @@ run_add_topic(struct run *r, struct bk_bytes name)
  * out or passed to their commands. Then the subscriptions are closed, which
  * makes the hubs store the acknowledgements. */
 
-/* Return the next topic to close, or NULL. Parked subscriptions come last. */
+/* Return the next topic to close, or NULL. Topics whose structs were freed
+ * while idle (parked subscriptions) are recreated and returned last. */
 static struct topic *
 next_unclosed(struct run_state *w)
 {

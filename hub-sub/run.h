@@ -33,7 +33,7 @@ enum topic_origin {
 };
 
 /* The state of one topic. If there are many topics, idle ones are freed. A
- * module that keeps a pointer to a topic must therefore count it in `busy` or
+ * module that keeps a pointer to a topic must therefore increment `busy` or
  * `worker_refs`. */
 struct topic {
 	struct run *run;
@@ -56,8 +56,8 @@ struct topic {
 	/* id of the last message that was accepted for processing or skipped by
 	 * the filter */
 	uint64_t seen;
-	/* At the last query, the hub had no try count for any message from this
-	 * id onwards. The id is 0 before the first query. */
+	/* The hub's last response said that no message with this id or a higher
+	 * one has a stored try count. The field is 0 before the first query. */
 	uint64_t untried;
 	/* the first unacknowledged id before --since moved the subscription, or 0
 	 * if it is unknown */
@@ -91,9 +91,9 @@ struct sink_ops {
 	 * continue. */
 	bool (*take)(struct sink *s, struct topic *t,
 	    const struct bk_hub_response *delivery);
-	/* Accept messages of which only the bodies are known, and whose ids
-	 * count up from `first`. Return how many were accepted; take() gets the
-	 * next one. May be NULL. */
+	/* Fast path: accept messages that consist of only a body, with
+	 * consecutive ids starting at `first`. Return how many were accepted;
+	 * the first remaining message is passed to take(). May be NULL. */
 	size_t (*take_bodies)(struct sink *s, struct topic *t, uint64_t first,
 	    const struct bk_bytes *bodies, size_t n);
 	/*
@@ -131,8 +131,8 @@ struct run {
 	/* number of messages that were waiting when hub-sub subscribed */
 	uint64_t behind;
 	size_t incomplete; /* topics that may lack messages for --since */
-	size_t skipping;   /* topics in which --since has skipped messages */
-	bool hinted_match, hinted_waiting; /* these hints have been printed */
+	size_t skipping;   /* number of topics where --since skipped messages */
+	bool hinted_match, hinted_waiting; /* true once that hint is printed */
 	bool ending;
 	bool interrupted; /* true after a signal or a failed subscription */
 	int exit;         /* exit status */

@@ -189,8 +189,9 @@ lead_group(void)
 	_exit(0);
 }
 
-/* Create a process group whose leader has exited. All signals must be blocked.
- * Return the group's id, or -1 with errno. */
+/* Create a process group by starting a child that becomes its leader and exits
+ * at once. The caller must have blocked all signals. Return the group's id, or
+ * -1 with errno. */
 static __attribute__((noinline)) pid_t
 make_group(void)
 {

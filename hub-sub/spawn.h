@@ -23,8 +23,9 @@ struct command_input {
  * before the command runs. Return its process id and set *group, or return -1
  * with errno.
  *
- * The command does not lead the group, because setsid(1) would then fork and
- * exit at once. The leader is a zombie, which also reserves the group's id.
+ * The command is not the group's leader, because setsid(1) forks and exits at
+ * once when it is run as a leader. The leader is instead a child that has
+ * exited and stays a zombie, which also keeps the group's id from being reused.
  */
 pid_t spawn(char *const *command, const struct command_input *e,
     const struct reaper *reaper, pid_t *group);

@@ -212,8 +212,9 @@ on_unsubscribed(void *arg, enum bk_status status,
 	char why[200];
 
 	run_topic_started(t);
-	/* The hub refuses a well-formed UNSUBSCRIBE only if the subscription
-	 * belongs to a pattern. Its response explains that. */
+	/* Print the hub's own explanation. The hub refuses a well-formed
+	 * UNSUBSCRIBE only if the subscription was created by a --match
+	 * pattern. */
 	if (status == BK_EBADREQ && response != NULL &&
 	    response->text.len > 0) {
 		(void)snprintf(why, sizeof(why), "%.*s",
@@ -275,7 +276,9 @@ on_position(void *arg, enum bk_status status,
 	if (status == BK_ENOENTRY)
 		hint_no_subscription(t);
 	if (t->run->o->task == TASK_READ && status != BK_EUNREACHABLE) {
-		/* The query was only for a hint; the next request reports any error. */
+		/* The position was queried only to decide on a warning, so
+		 * ignore a failure and subscribe now. The SUBSCRIBE reports any
+		 * error that persists. */
 		t->first_pending =
 		    status == BK_OK && t->run->o->seek == BK_SEEK_TIME ?
 		    response->consumed + 1 :
@@ -315,7 +318,8 @@ on_position(void *arg, enum bk_status status,
 	end_topic(t, 0);
 }
 
-/* Warn that --since may miss the messages up to the id `removed`. */
+/* Warn that the hub has removed the messages up to the id `removed`, some of
+ * which --since may have selected. */
 static void
 warn_incomplete(const struct topic *t, uint64_t removed)
 {
@@ -447,8 +451,10 @@ topic_take(void *arg, const struct bk_hub_response *delivery)
 	return (more);
 }
 
-/* Pass a run of messages to the sink. The messages that need a decision are left
- * to topic_take(): those of --peek, encrypted ones, and the last of --count. */
+/* Fast path: pass several consecutive message bodies to the sink, and return
+ * how many it accepted. Messages that need individual handling are left to
+ * topic_take(): all messages with --peek or --seal, and the message that
+ * reaches --count. */
 static size_t
 on_bodies(void *arg, uint64_t first, const struct bk_bytes *bodies, size_t n)
 {

@@ -19,12 +19,14 @@
 #include <stdlib.h>
 
 #define QUEUED_MAX (500 * BK_MS)
-/* How long a resumed hub has to deliver before the next one is resumed. */
+/* After delivery from a suspended hub is resumed, wait this long before
+ * resuming the next hub. */
 #define RESUME_PAUSE (10 * BK_MS)
-#define OUTCOMES_MAX 65536 /* most bytes of outcomes in one request */
-/* Messages in a pipe cannot be returned, so only a fast reader gets several.
- * The capacity grows by 1 for every PROMPT_STEP messages that were read within
- * the time PROMPT, and is halved when a message takes longer. */
+#define OUTCOMES_MAX 65536 /* byte limit of one acknowledgement request */
+/* Messages in a pipe cannot be returned to the hub, so several are written at
+ * once only if the reader is fast. The limit on unread messages (`capacity`)
+ * grows by 1 for every PROMPT_STEP messages that were read within PROMPT
+ * nanoseconds. It is halved when a message takes longer. */
 #define PROMPT (20 * BK_MS)
 #define PROMPT_STEP 16
 
@@ -44,12 +46,12 @@ struct worker {
 	struct run *run;
 	struct bk_hub_table table; /* all items, by topic and id */
 	struct items queued;       /* messages that wait for the sink */
-	struct items taken;        /* messages that the sink has */
+	struct items taken;        /* messages passed to the sink */
 	uint32_t ntaken, capacity;
 	uint32_t prompt;       /* count of fast reads; see PROMPT_STEP */
 	int64_t resume_at;     /* the earliest time to resume the next hub */
 	struct topic *last;    /* the topic that the sink received last */
-	struct topic *reports; /* the topic of `outcomes`, or NULL */
+	struct topic *reports; /* the topic that `outcomes` is for, or NULL */
 	struct bk_buf outcomes;
 	struct bk_timer *timer;
 	bool scheduled;
@@ -102,8 +104,8 @@ set_list(struct worker *w, struct item *i, struct items *list)
 	i->since = bk_clock_coarse();
 }
 
-/* Record an assignment. Return the new item, or NULL if the message already has
- * one or memory runs out. */
+/* Record that the hub has assigned a message to this worker. Return the new
+ * item, or NULL if the message is already recorded or memory runs out. */
 static struct item *
 item_new(struct worker *w, struct topic *t, uint64_t id, struct items *list)
 {
@@ -182,7 +184,9 @@ set_topic(struct topic **field, struct topic *t)
 	*field = t;
 }
 
-/* The functions below send outcomes and credit to the hubs. */
+/* The functions below tell the hubs which messages were acknowledged or
+ * returned (the outcomes), and how many messages they may assign (the
+ * credit). */
 
 /* Return how many messages each hub may assign to this worker. */
 static uint32_t
@@ -199,10 +203,11 @@ credit(const struct worker *w)
 	return (window);
 }
 
-/* Prepare to collect outcomes for the topic `t`, which may be NULL. Send the
- * pending outcomes if they are for another topic or fill a request. The credit
- * is sent first, so that the hub does not assign messages under an outdated
- * limit. */
+/* Prepare to collect acknowledgements and returned messages for the topic `t`,
+ * which may be NULL. First send those already collected, if they are for
+ * another topic or fill a request. The new limit on assigned messages (the
+ * credit) is sent before them, so that the hub does not assign messages under
+ * an outdated limit. */
 static void
 report_for(struct worker *w, struct topic *t)
 {
@@ -218,9 +223,9 @@ report_for(struct worker *w, struct topic *t)
 	bk_buf_consume(&w->outcomes, bk_buf_len(&w->outcomes));
 }
 
-/* Acknowledge or return a message, and free its item. Suspend the message's hub
- * if the message is returned, or if another hub is suspended, so that the hubs
- * take turns. */
+/* Acknowledge a message or return it to its hub, and free its item. Suspend
+ * delivery from that hub if the message is returned. Also do so if another hub
+ * is suspended, so that the hubs take turns. */
 static void
 conclude(struct worker *w, struct item *i, bool returned)
 {

@@ -1,7 +1,8 @@
 /*
  * worker.h - the flow control and acknowledgements of --shared. The worker
- * passes messages from the hub client to topic_take() as the sink has capacity,
- * and reports the outcome of each message to its hub.
+ * passes messages from the hub client to topic_take() whenever the output or
+ * the commands can accept more. It then tells the hub whether each message was
+ * acknowledged or is returned unprocessed.
  */
 #ifndef SUB_WORKER_H
 #define SUB_WORKER_H
@@ -25,12 +26,12 @@ bool worker_holds(const struct topic *t, uint64_t id);
 /* Forget a message that was passed to the sink and is no longer assigned to
  * this worker. */
 void worker_forget(const struct topic *t, uint64_t id);
-/* Process the queued messages and send the outcomes at the end of this loop
- * iteration. Call this when the sink has capacity again or hub-sub is
- * ending. */
+/* At the end of this loop iteration, process the queued messages and send the
+ * pending acknowledgements and returns to the hubs. Call this when the sink can
+ * accept messages again or hub-sub is ending. */
 void worker_schedule(struct worker *w);
-/* Give the queued messages back to their hubs, and send all outcomes. Call this
- * before closing the subscriptions. */
+/* Return the queued messages to their hubs, and send all pending
+ * acknowledgements. Call this before closing the subscriptions. */
 void worker_finish(struct worker *w);
 
 #endif
