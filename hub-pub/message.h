@@ -17,7 +17,8 @@ struct message {
 struct builder {
 	const struct options *o;
 	struct bk_buf decoded, map, header;
-	struct bk_bytes headers; /* header text of the current line */
+	/* header text parsed from the current input line */
+	struct bk_bytes headers;
 	/* true if `header` holds only the -H headers and can be reused */
 	bool has_fixed;
 };

@@ -231,9 +231,10 @@ parse_hubs(struct bk_hubs_config *h)
 	h->hub = given.hub;
 	h->cluster = bk_common.cluster;
 	h->auth_file = bk_common.auth_file;
-	/* By default, wait for a hub to appear if the cluster lists none.
-	 * --wait sets its own limit for that, and --probe is a health check
-	 * that must report a missing hub at once. */
+	/* By default, wait for a hub to appear if the cluster lists none. Do
+	 * not enable that wait with --wait, which sets its own time limit, or
+	 * with --probe, a health check that must report a missing hub at
+	 * once. */
 	h->await_hub = !given.probe && given.wait == NULL;
 	if (given.wait != NULL)
 		h->wait = h->timeout = MAX(bk_opt_wait(given.wait), WAIT_MIN);

@@ -17,7 +17,8 @@ struct publish {
 	struct bk_ingest *feed;
 	struct builder builder; /* builds the messages to publish */
 	size_t npending;
-	/* the hub client exists, and the main thread handles signals */
+	/* True once the hub client exists and the main thread has taken over
+	 * signal handling. */
 	bool running;
 	bool failed;      /* a failure has been reported */
 	bool sent;        /* true once a hub may have stored a message */
@@ -65,9 +66,9 @@ add(void *arg, const struct bk_input_item *item, int64_t *ledger_id,
 	return (-1);
 }
 
-/* Publish further input lines in the batch of the last message, and reduce
- * `more` to the lines that were taken. Each line becomes a message body
- * unchanged, so this is not used with -i or --seal. */
+/* Add further input lines to the batch of the last published message, and
+ * shorten `more` to the lines that were added. Each line becomes a message body
+ * unchanged, so this function is not used with -i or --seal. */
 static void
 extend(void *arg, struct bk_payloads *more)
 {
@@ -224,8 +225,10 @@ run(struct publish *p)
 		bk_log(BK_LOG_ERROR, "%s", strerror(errno));
 		status = BK_ESYS;
 	}
-	/* The larger window can lose message ids, which -o needs. With -i, the
-	 * topics may vary, so batches may not form. */
+	/* Allow more unacknowledged messages than the default, unless --window,
+	 * -o or -i was given. With the larger window, a hub may not report the
+	 * ids of resent messages, and -o needs those ids. With -i, each line
+	 * may have a different topic, so the messages may not form batches. */
 	if (status == BK_OK && p->o->hubs.window_messages == 0 &&
 	    p->o->feed.format == NULL && p->o->line == NULL)
 		bk_hub_allow_bulk_window(p->hubs->hub);
