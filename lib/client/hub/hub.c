@@ -170,8 +170,8 @@ check_route(struct bk_hub_route *r, void *arg)
 		scan->stuck = true;
 }
 
-/* Return whether any hub may be usable: it is responding, or it has not been
- * tried yet. */
+/* Return whether the hub at `link` may be usable: it is responding, or no
+ * attempt to connect to it has failed yet. */
 static bool
 may_serve(const struct bk_hub_link *link, int64_t now)
 {

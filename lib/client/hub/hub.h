@@ -113,10 +113,10 @@ int bk_hub_publish(struct bk_hub *h, struct bk_bytes topic,
  * which may be 0. Their tags are `tag`, `tag` + 1 and so on. */
 size_t bk_hub_publish_more(struct bk_hub *h, const struct bk_bytes *bodies,
     size_t n, struct bk_bytes header, uintptr_t tag);
-/* Allow 65535 unacknowledged messages once a hub has accepted a batch, so that
- * publishing continues during a slow sync. A hub still detects every duplicate
- * after a resend, but remembers the ids of only the last 16384 messages.
- * published() gets the id 0 for older duplicates. */
+/* Raise the limit on unacknowledged messages to 65535 once a hub has accepted a
+ * batch, so that publishing continues during a slow disk sync. A hub still
+ * detects every duplicate after a resend, but remembers the ids of only the
+ * last 16384 messages. published() gets the id 0 for older duplicates. */
 void bk_hub_allow_bulk_window(struct bk_hub *h);
 
 struct bk_hub_sub_params {
@@ -149,9 +149,10 @@ struct bk_hub_sub_events {
 	 * delivered. */
 	bool (*message)(void *arg, const struct bk_hub_response *delivery);
 	/*
-	 * Offers the bodies of `n` messages without headers, whose ids count up
-	 * from `first`. Return how many were accepted; the next one goes to
-	 * message(). The callback must not call the client. May be NULL.
+	 * Fast path: offers the bodies of `n` messages without headers, with
+	 * consecutive ids starting at `first`. Return how many were accepted;
+	 * the first remaining message is passed to message(). The callback must
+	 * not call the client. May be NULL.
 	 */
 	size_t (*bodies)(void *arg, uint64_t first,
 	    const struct bk_bytes *bodies, size_t n);
@@ -164,11 +165,12 @@ struct bk_hub_sub_events {
 	 * loss. May be NULL. */
 	void (*skipped)(void *arg, uint64_t received, uint64_t last);
 	/*
-	 * Called when the parked subscription of `topic` gets the new object
-	 * `s`, for example before a message is delivered. Return the `arg` for
-	 * its callbacks, without calling the client. If memory has run out, `s`
-	 * is NULL or the callback returns NULL, and the subscription is lost.
-	 * Needed only with bk_hub_sub_park().
+	 * Called when the client recreates the object `s` for a subscription
+	 * that bk_hub_sub_park() has parked, for example to deliver a message.
+	 * Return the `arg` for the callbacks of `s`, without calling the
+	 * client. If memory has run out, `s` is NULL or the callback returns
+	 * NULL, and the subscription is lost. Needed only with
+	 * bk_hub_sub_park().
 	 */
 	void *(*unparked)(void *owner, struct bk_hub_sub *s,
 	    struct bk_bytes topic);

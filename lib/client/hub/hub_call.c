@@ -58,7 +58,7 @@ bk_hub_call_alloc(struct bk_hub *h, enum bk_hub_kind kind)
 	return (c);
 }
 
-/* Free the memory that only one kind of request has. */
+/* Free the fields that are specific to the request's kind. */
 static void
 free_details(struct bk_hub_call *c)
 {
@@ -220,10 +220,11 @@ skips_shard(const struct bk_hub_call *c, const struct bk_hub_response *r)
 	    bk_hub_topics_page_decode(r->result, &page) != BK_OK)
 		return (false);
 	wanted = c->other.request->shard;
-	if (page.next == 0) /* the list ends, so this must be the last shard */
+	if (page.next == 0) /* last page: expect the last shard */
 		return (page.shard != wanted ||
 		    wanted + 1 < c->route->hub->nshards);
-	/* The cursor 1 is the start of the following shard. */
+	/* If page.next is 1, the page ends a shard, and page.shard names the
+	 * following shard. */
 	return (page.shard != wanted + (page.next == 1));
 }
 

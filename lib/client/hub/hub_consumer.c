@@ -1,6 +1,7 @@
 /*
- * hub_consumer.c - sends a consumer's heartbeats, and implements its roles as a
- * standby and as a worker of shared subscriptions.
+ * hub_consumer.c - sends a consumer's heartbeats. It also supports standbys,
+ * which wait for a subscription that is in use, and workers, which share a
+ * subscription.
  */
 #include "client/hub/hub_consumer.h"
 
@@ -8,8 +9,9 @@
 #include "client/hub/hub_impl.h"
 #include "loop/conn/conn.h"
 
-/* After this long without a heartbeat, the hub may have closed the connection.
- * The hub counts whole seconds, so the limit has a margin. */
+/* If the client has sent no heartbeat for this long, the hub may have closed
+ * the connection. The value is 2 seconds below the hub's limit, because the hub
+ * measures in whole seconds. */
 #define LAPSE ((BK_HUB_SILENCE_MAX - 2) * BK_SECOND)
 
 /* The functions below send heartbeats. */
@@ -21,7 +23,9 @@ bk_hub_heartbeat_lapsed(const struct bk_hub_link *link)
 	    link->beat_at != 0 && bk_clock_coarse() - link->beat_at > LAPSE);
 }
 
-/* Send a heartbeat if one is due, or if the worker's credit has changed. */
+/* Send a heartbeat if one is due. Also send one if the worker's limit on
+ * assigned messages (its credit) has changed, because heartbeats carry that
+ * limit. */
 static void
 heartbeat(struct bk_hub_link *link)
 {
@@ -79,7 +83,9 @@ bk_hub_consumer_update(struct bk_hub *h)
 		return;
 	TAILQ_FOREACH(link, &h->links, next)
 		heartbeat(link);
-	/* A shard's new owner does not know that this client is waiting. */
+	/* If the shard owners have changed, retry the refused subscriptions. A
+	 * shard's new owner does not know that this client is waiting for
+	 * them. */
 	if (h->consumer.version != h->version)
 		bk_hub_standby_retry(h);
 	h->consumer.version = h->version;
@@ -97,7 +103,8 @@ bk_hub_session(const struct bk_hub_sub *s)
 	    .position = s->position});
 }
 
-/* The functions below implement the standby and worker roles. */
+/* The functions below support standbys, which wait for a subscription that is
+ * in use, and workers, which share a subscription. */
 
 void
 bk_hub_standby_retry(struct bk_hub *h)
@@ -134,9 +141,10 @@ bk_hub_set_role(const struct bk_hub_link *link, struct bk_hub_request *r)
 		if ((r->sub_flags & BK_SUB_QUIET) != 0)
 			r->role &= ~(unsigned)BK_ROLE_WORKER;
 	} else if (bk_hub_cannot_share(link)) {
-		/* This old hub would treat the worker as an ordinary consumer.
-		 * Send a request without effect instead. When the response
-		 * arrives, the subscription ends with BK_EBADVERSION. */
+		/* This hub is too old for shared subscriptions, and would treat
+		 * the worker as an ordinary consumer. Send a request that
+		 * changes nothing instead. When the response arrives, the
+		 * subscription ends with BK_EBADVERSION. */
 		r->sub_flags = BK_SUB_EXTENDED | BK_SUB_QUIET | BK_SUB_CHECK;
 		r->mode = BK_HUB_ATTACH;
 		r->seek = BK_SEEK_NONE;

@@ -23,9 +23,9 @@
  */
 int bk_hub_set_consumer(struct bk_hub *h, unsigned role,
     void (*retry)(void *arg), void *arg);
-/* Return whether the retry() callback will announce a change of the
- * subscription, whose ready() callback has just received `refusal`. If not, a
- * standby must poll. `refusal` may be NULL. */
+/* Call this after the ready() callback of `s` has received the error response
+ * `refusal`, which may be NULL. Return whether the retry() callback will run
+ * when the subscription becomes available. If not, the caller must poll. */
 bool bk_hub_will_notify(const struct bk_hub_sub *s,
     const struct bk_hub_response *refusal);
 
@@ -40,7 +40,8 @@ struct bk_hub_session {
 /* Return the current or latest session of a subscription. */
 struct bk_hub_session bk_hub_session(const struct bk_hub_sub *s);
 
-/* The functions below are for workers. */
+/* The functions below are for workers, the clients that share a
+ * subscription. */
 
 /* Let each hub that is not suspended assign up to `credit` unacknowledged
  * messages to this client, from all subscriptions together. */

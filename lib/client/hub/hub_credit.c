@@ -10,9 +10,11 @@
 
 #include "wire/hedwig_delivery.h"
 
-/* No credit is granted while this many bytes wait for the application. */
+/* The client stops granting delivery credit to the hubs while this many bytes
+ * of messages wait for the application. */
 #define WAITING_MAX ((size_t)2 << 20)
-/* The smallest amount of credit that is worth a request. */
+/* Credit is granted in amounts of at least this many bytes, to save
+ * requests. */
 #define GRANT_MIN (BK_HUB_CREDIT / 4)
 
 /* Return whether the application has too much work waiting. Messages that are
@@ -25,8 +27,9 @@ is_backlogged(const struct bk_hub *h)
 	return (h->queued > 0 && h->queued + h->buffered >= WAITING_MAX);
 }
 
-/* Grant the credit that a connection has used. If memory runs out, the next
- * call of bk_hub_credit_grant() tries again. */
+/* Allow the hub to deliver as many more bytes as it has delivered since the
+ * last grant. If memory runs out, the next call of bk_hub_credit_grant() tries
+ * again. */
 static void
 grant(struct bk_hub_link *link)
 {

@@ -121,8 +121,9 @@ put_frame(struct bk_bytes frame, struct bk_buf *out)
 	return (0);
 }
 
-/* Buffer a message as a frame of its own; see receive() for `encoded`. Return
- * false if the buffer is full or memory runs out. */
+/* Append a message to the buffer of a paused subscription, as a separate frame.
+ * `encoded` is the whole frame or, for a message of a batch, the encoded
+ * Message. Return false if the buffer is full or memory runs out. */
 static bool
 buffer_message(struct bk_hub_sub *s, const struct bk_hub_response *r,
     struct bk_bytes encoded)
@@ -201,8 +202,9 @@ receive(struct bk_hub_sub *s, const struct bk_hub_response *r,
 	return (s->state == BK_SUB_ATTACHED);
 }
 
-/* Offer the next messages of a batch to the bodies() callback, and move past
- * those that it accepts. Return true if it accepted a whole run. */
+/* Offer the next messages of a batch to the bodies() callback, and advance
+ * `batch` past the messages that it accepts. Return true if it accepted all
+ * that were offered. */
 static bool
 receive_run(struct bk_hub_sub *s, struct bk_cursor *batch)
 {
@@ -221,8 +223,10 @@ receive_run(struct bk_hub_sub *s, struct bk_cursor *batch)
 	return (n == run.n);
 }
 
-/* The first message of a batch always goes to message(), because it may have a
- * delivery count. Once a run is refused, so does the rest of the batch. */
+/* Deliver a batch of messages. The first message always goes to the message()
+ * callback, because it may have a delivery count. Later messages are offered to
+ * the faster bodies() callback. Once bodies() declines a message, the rest of
+ * the batch goes to message(). */
 static bool
 receive_batch(struct bk_hub_sub *s, const struct bk_hub_response *frame)
 {

@@ -20,7 +20,7 @@
 enum record_state {
 	RECORD_UNUSED,
 	RECORD_ATTACHED,
-	RECORD_LOST,      /* must subscribe again */
+	RECORD_LOST,      /* detached; must subscribe again */
 	RECORD_REQUESTED, /* is part of the bulk SUBSCRIBE in flight */
 };
 
@@ -55,8 +55,9 @@ next_offset(const struct bk_hub_idle_set *set, uint32_t offset)
 	    record_at(set, offset)->topic_len);
 }
 
-/* Return the slot that has the topic, or else the free slot for it. The low
- * bits of the hash select the shard, so they are not used here. */
+/* Return the hash table slot that holds the topic or, if there is none, the
+ * free slot where it belongs. The low bits of the hash are ignored, because
+ * they select the shard and are the same for all topics in this table. */
 static uint32_t *
 slot_of(const struct bk_hub_idle_set *set, struct bk_bytes topic, uint64_t hash)
 {
@@ -179,7 +180,8 @@ record_find(struct bk_hub *h, struct bk_bytes topic, struct bk_bytes subscriber,
 
 /* The functions below park and unpark subscriptions. */
 
-/* Return whether a record can describe the state of a subscription. */
+/* Return whether a subscription can be parked: it must be attached and idle,
+ * with no state that a struct record cannot hold. */
 static bool
 can_park(const struct bk_hub_sub *s)
 {
@@ -189,8 +191,9 @@ can_park(const struct bk_hub_sub *s)
 	    (s->consumed == s->seen || s->consumed == 0));
 }
 
-/* Return whether a subscription has the parameters that the parked ones share.
- * The first subscription to be parked defines them. */
+/* Return whether the parameters of `s`, apart from its topic, equal those of
+ * the parked subscriptions. All parked subscriptions share one set of
+ * parameters, taken from the first to be parked. */
 static bool
 shares_params(const struct bk_hub_sub *s, void *owner)
 {
@@ -238,14 +241,16 @@ bk_hub_sub_park(struct bk_hub_sub *s, void *owner)
 	set->first_parked = 0;
 	set->count++;
 	s->hub->idle.count++;
-	/* An ended subscription is freed without a CLOSE request. */
+	/* Mark the subscription as ended first, so that freeing it sends no
+	 * CLOSE request. */
 	bk_hub_sub_set_state(s, BK_SUB_ENDED);
 	bk_hub_sub_free(s);
 	return (true);
 }
 
 /* Recreate the object of a parked subscription. If the subscription is not
- * attached, queue it without sending. Return NULL if out of memory. */
+ * attached, queue its SUBSCRIBE but do not send it yet. Return NULL if out of
+ * memory. */
 static struct bk_hub_sub *
 unpark(struct bk_hub_route *r, struct record *p)
 {
@@ -321,9 +326,9 @@ bk_hub_unpark_next(struct bk_hub *h)
 	return (true);
 }
 
-/* The functions below subscribe again after a reconnect. The `content` buffer
- * of a bulk request holds the offsets of the records that the request
- * covers. */
+/* The functions below resubscribe the parked subscriptions after a reconnect,
+ * many in one bulk request. The `content` buffer of such a request holds the
+ * offsets of the records that it covers. */
 
 static size_t
 call_count(const struct bk_hub_call *c)
@@ -382,8 +387,8 @@ first_lost(struct bk_hub_idle_set *set)
 	return (NULL);
 }
 
-/* Add lost subscriptions to a call and to the encoded `list`. Return 0, or -1
- * if out of memory. */
+/* Add parked subscriptions that must resubscribe to the bulk request `c` and to
+ * the encoded `list`. Return 0, or -1 if out of memory. */
 static int
 fill_call(struct bk_hub_call *c, struct bk_buf *list)
 {
@@ -442,8 +447,9 @@ bk_hub_idle_send(struct bk_hub_route *r)
 	return (unpark(r, first_lost(&r->idle)) != NULL ? 0 : -1);
 }
 
-/* Mark the subscriptions that the hub attached, and queue the others for a
- * SUBSCRIBE of their own. After an error, `attached` is empty. */
+/* Apply the response to a bulk SUBSCRIBE. Mark the subscriptions that the hub
+ * attached, and queue an individual SUBSCRIBE for each remaining one. After an
+ * error, `attached` is empty. */
 static void
 apply_result(const struct bk_hub_call *c, struct bk_bytes attached)
 {

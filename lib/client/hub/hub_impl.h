@@ -73,7 +73,8 @@ struct bk_hub_call {
 			 * hubs */
 			uint64_t number;
 			uint32_t count; /* number of messages */
-			/* true until first sent; more messages may join */
+			/* true until the request is first sent; until then,
+			 * more messages may be added to it */
 			bool open;
 		} publish;
 		struct bk_hub_sub *sub;
@@ -148,14 +149,16 @@ struct bk_hub_idle_set {
 	uint32_t *slots;    /* hash table; each slot is 1 + an offset, or 0 */
 	uint32_t nslots, nrecords;
 	uint32_t count;      /* number of parked subscriptions */
-	uint32_t unattached; /* how many of them must subscribe again */
+	uint32_t unattached; /* number of those that must resubscribe */
 	/* The offsets at which to start searching for a parked subscription,
 	 * and for one whose SUBSCRIBE has yet to be sent. */
 	uint32_t first_parked, first_lost;
 	struct bk_hub_call *call; /* the bulk SUBSCRIBE in flight, or NULL */
 };
 
-/* What all parked subscriptions of a client share. */
+/* The state that all parked subscriptions of a client share. A parked
+ * subscription is an idle one that is stored in compact form; see
+ * hub_idle.c. */
 struct bk_hub_idle {
 	size_t count;
 	const struct bk_hub_sub_events
@@ -185,8 +188,8 @@ struct bk_hub_route {
 	struct bk_hub_subs active;
 	struct bk_hub_idle_set idle;
 	TAILQ_ENTRY(bk_hub_route) waits;
-	/* while sending is paused, the list that this struct is in; otherwise
-	 * NULL */
+	/* the list of paused routes that this route is in, or NULL if it is not
+	 * paused */
 	struct bk_hub_routes *queue;
 	int64_t due; /* end of the backoff */
 	/* The remaining fields are used only with Java hubs. */
@@ -214,11 +217,12 @@ struct bk_hub_link {
 	bool announced;
 	uint32_t features;
 	int64_t beat_at;      /* when the last heartbeat was sent, or 0 */
-	uint32_t beat_credit; /* the worker credit in that heartbeat */
+	uint32_t beat_credit; /* `credit` sent in the last heartbeat */
 	/* 0 unless bk_hub_suspend() has suspended this hub; a lower number
 	 * means an earlier suspension */
 	uint64_t suspended;
-	/* delivery credit that has yet to be granted again */
+	/* bytes delivered on this connection since the client last granted the
+	 * hub delivery credit */
 	size_t credit_used;
 	struct bk_dial *dial;
 	struct bk_conn *conn;
@@ -279,10 +283,11 @@ struct bk_hub {
 	struct bk_hub_table numbers; /* sequence numbers by topic hash */
 	/* PUBLISH request that is reused to encode every message */
 	struct bk_hub_request publish;
-	/* the call that took the last message, or NULL; it may have completed */
+	/* the request to which the last published message was added, or NULL;
+	 * the request may have completed since */
 	struct bk_hub_call *newest;
-	/* routes whose last request is sent at the end of this event loop
-	 * iteration, so that more messages can join it */
+	/* Routes whose last request is held back until the end of this event
+	 * loop iteration, so that more messages can be added to it. */
 	struct bk_hub_routes collecting;
 	bool collect_scheduled;
 
@@ -393,9 +398,9 @@ bool bk_hub_is_final(const struct bk_hub_response *r, enum bk_status *status);
 
 /* hub_publish.c */
 int bk_hub_publish_send(struct bk_hub_call *c, struct bk_buf *out);
-/* Move the first message of a batch that is not in flight to a request of its
- * own, which is queued before `c`. Return that request, or NULL if out of
- * memory. */
+/* Split the first message off the batch `c`, which must not be in flight. The
+ * message becomes a separate request, which is queued before `c`. Return that
+ * request, or NULL if out of memory. */
 struct bk_hub_call *bk_hub_publish_split(struct bk_hub_call *c);
 /* Give a publish the next sequence numbers of its topic, whose hash is `hash`.
  * hub-relay uses the number to detect duplicates. Return 0, or -1 if out of
@@ -437,10 +442,11 @@ bool bk_hub_route_has_work(const struct bk_hub_route *r);
 void bk_hub_route_start_timeout(struct bk_hub_route *r);
 /* Append a request to a route's queue, and send it if the hub is ready. */
 void bk_hub_route_add(struct bk_hub_route *r, struct bk_hub_call *c);
-/* Like bk_hub_route_add(), but keep the request until the next one is added or
- * this event loop iteration ends. */
+/* Like bk_hub_route_add(), but delay sending the request until the next request
+ * is added or this event loop iteration ends. */
 void bk_hub_route_collect(struct bk_hub_route *r, struct bk_hub_call *c);
-/* Send the requests that bk_hub_route_collect() kept. `arg` is the client. */
+/* Send the requests that bk_hub_route_collect() has delayed. `arg` is the
+ * client. */
 void bk_hub_route_send_collected(void *arg);
 void bk_hub_route_send(struct bk_hub_route *r);
 /* Remove a completed or failed request from its route's queue. */
@@ -497,18 +503,20 @@ void bk_hub_owners_schedule(struct bk_hub *h);
 void bk_hub_owners_due(struct bk_hub *h, int64_t now);
 void bk_hub_owners_handle_response(struct bk_hub_link *link,
     const struct bk_hub_response *r);
-/* Ask the hub at `link` for its feature level, unless a query is pending. The
- * queued requests of the link's routes are sent when the response arrives. */
+/* Ask the hub at `link` which protocol extensions it supports (its feature
+ * level), unless a query is pending. The requests that are queued for this hub
+ * are sent when the response arrives. */
 void bk_hub_owners_query_features(struct bk_hub_link *link);
-/* Return whether the hub on this connection has at least BK_HUB_LEVEL_1. With
- * hub-relay, a route sends nothing before the announcement, so the result is
- * final whenever a request is being encoded. */
+/* Return whether the hub on this connection supports the protocol extensions of
+ * BK_HUB_LEVEL_1. No request is sent to a hub-relay before it has announced its
+ * level, so the result is reliable whenever a request is being encoded. */
 bool bk_hub_link_has_features(const struct bk_hub_link *link);
 void bk_hub_owners_up(struct bk_hub_link *link);
 void bk_hub_owners_down(struct bk_hub_link *link);
 
 /* hub_match.c */
-/* Handle a notice about a pattern. Return false if `r` is something else. */
+/* Handle a hub's notification about a topic pattern. Return false if `r` is not
+ * such a notification. */
 bool bk_hub_match_handle_event(struct bk_hub *h,
     const struct bk_hub_response *r);
 /* Repeat the pattern queries for the shard of this route, because the route has
@@ -519,14 +527,18 @@ void bk_hub_matches_lost(const struct bk_hub_route *route);
 /* Send the heartbeats that are due, and check for changes of the shard owners.
  * Call this once a second, and after handling responses. */
 void bk_hub_consumer_update(struct bk_hub *h);
-/* Return whether this process was frozen for so long that the hub may have given
- * its subscriptions to others. The connection must then be closed unread. */
+/* Return whether this process has sent no heartbeat for so long that the hub
+ * may have given its subscriptions to other consumers. The caller must then
+ * close the connection without reading from it. */
 bool bk_hub_heartbeat_lapsed(const struct bk_hub_link *link);
-/* If the client is a standby, have it repeat its refused subscriptions. */
+/* If the client is a standby, run its retry() callback, so that the application
+ * requests its refused subscriptions again. */
 void bk_hub_standby_retry(struct bk_hub *h);
-/* Return whether the client is a worker and the hub does not support that. */
+/* Return whether the client uses shared subscriptions and this hub does not
+ * support them. */
 bool bk_hub_cannot_share(const struct bk_hub_link *link);
-/* Add the client's role to a SUBSCRIBE request. */
+/* Add the client's BK_ROLE_* flags (standby or worker) to a SUBSCRIBE
+ * request. */
 void bk_hub_set_role(const struct bk_hub_link *link, struct bk_hub_request *r);
 void bk_hub_deliver_shared(struct bk_hub_link *link,
     const struct bk_hub_response *r);
@@ -570,11 +582,12 @@ struct bk_buf *bk_hub_link_out(struct bk_hub_link *link);
 bool bk_hub_names_fit(struct bk_bytes topic, struct bk_bytes subscriber);
 struct bk_bytes bk_hub_sub_topic(const struct bk_hub_sub *s);
 struct bk_bytes bk_hub_sub_name(const struct bk_hub_sub *s);
-/* Find a subscription, and unpark it if necessary. */
+/* Find a subscription. If it is parked (see hub_idle.c), recreate its
+ * object. */
 struct bk_hub_sub *bk_hub_sub_find(struct bk_hub *h, struct bk_bytes topic,
     struct bk_bytes subscriber);
-/* Create the object of a subscription that has none, in state BK_SUB_ENDED.
- * Return NULL if out of memory. */
+/* Allocate a struct bk_hub_sub in state BK_SUB_ENDED, for a subscription that
+ * has no such object yet. Return NULL if out of memory. */
 struct bk_hub_sub *bk_hub_sub_create(struct bk_hub *h,
     const struct bk_hub_sub_params *params,
     const struct bk_hub_sub_events *events, void *arg);
@@ -594,18 +607,20 @@ void bk_hub_sub_lost(struct bk_hub_sub *s);
 /* hub_idle.c */
 bool bk_hub_idle_has(struct bk_hub *h, struct bk_bytes topic,
     struct bk_bytes subscriber);
-/* Unpark a subscription. Return NULL if it is not parked or memory runs out. */
+/* Recreate the object of a parked subscription. Return NULL if the subscription
+ * is not parked or memory runs out. */
 struct bk_hub_sub *bk_hub_idle_unpark(struct bk_hub *h, struct bk_bytes topic,
     struct bk_bytes subscriber);
-/* Unpark one subscription of a route that has at least one. Return NULL if out
- * of memory. */
+/* Recreate the object of one of the route's parked subscriptions, of which
+ * there must be at least one. Return NULL if out of memory. */
 struct bk_hub_sub *bk_hub_idle_unpark_first(struct bk_hub_route *r);
-/* Like bk_hub_sub_lost(), for all parked subscriptions of a route. */
+/* Mark all parked subscriptions of a route as needing a new SUBSCRIBE, because
+ * the connection was lost or the shard moved to another hub. */
 void bk_hub_idle_lost(struct bk_hub_route *r);
-/* Send a bulk SUBSCRIBE for unattached parked subscriptions. If the hub is too
- * old for that or the subscriptions are temporary, unpark and queue one of them
- * instead. No bulk SUBSCRIBE may be in flight on the route. Return 0, or -1 if
- * out of memory. */
+/* Send one bulk SUBSCRIBE for the parked subscriptions that are not attached.
+ * If the hub is too old for bulk requests or the subscriptions are temporary,
+ * unpark one subscription and queue its SUBSCRIBE instead. The route must not
+ * already have a bulk SUBSCRIBE in flight. Return 0, or -1 if out of memory. */
 int bk_hub_idle_send(struct bk_hub_route *r);
 void bk_hub_idle_handle_response(struct bk_hub_call *c,
     const struct bk_hub_response *response);
@@ -626,11 +641,13 @@ void bk_hub_handle_event(struct bk_hub_link *link,
 void bk_hub_sub_stop(struct bk_hub_sub *s, unsigned flags);
 
 /* hub_credit.c */
-/* Grant the initial credit, after the hub has announced its feature level. */
+/* Grant the hub its initial delivery credit, the number of bytes that it may
+ * send. Call this after the hub has announced its feature level. */
 void bk_hub_credit_start(struct bk_hub_link *link);
-/* Account for a delivery frame with `payload` bytes. */
+/* Count a delivery frame of `payload` bytes against the connection's credit. */
 void bk_hub_credit_use(struct bk_hub_link *link, size_t payload);
-/* Grant the used credit again, unless too many messages are waiting. */
+/* Replenish the delivery credit that the hubs have used, unless too many
+ * messages are waiting for the application. */
 void bk_hub_credit_grant(struct bk_hub *h);
 
 /* hub_deliver.c */

@@ -35,7 +35,8 @@ struct match_shard {
 	uint64_t generation;      /* incremented to restart the listing */
 	uint64_t cursor;          /* where the next page begins */
 	int64_t due;              /* when to send a query, or BK_FOREVER */
-	bool is_new;              /* the names are those of new topics */
+	/* true if `names` lists newly created topics */
+	bool is_new;
 	bool checked; /* the check for pattern support is done or not needed */
 	bool sent;    /* a query may have taken effect */
 	bool stored;  /* a query has succeeded */
@@ -52,8 +53,8 @@ struct bk_hub_match {
 	void *arg;
 	uint64_t id;
 	struct bk_timer *timer;
-	/* The query that makes the client look up the region's shards, or
-	 * NULL. */
+	/* A query that is sent only to make the client discover the region's
+	 * shards, or NULL. */
 	struct bk_hub_call *probe;
 	struct match_shard *shards;
 	uint32_t nshards;
@@ -102,7 +103,7 @@ cancel(struct bk_hub *h, struct bk_hub_call **call)
 		return;
 	c->other.cb = NULL;
 	if (c->route == NULL)
-		return; /* the query has failed and is about to be freed */
+		return; /* failed already; freed with the other failures */
 	bk_hub_route_remove(c);
 	bk_hub_call_free(h, c);
 }
@@ -129,9 +130,10 @@ may_wait(const struct bk_hub_match *m)
 	return (bk_clock_now() < m->params.wait_until);
 }
 
-/* Handle a response that another process is consuming the pattern. The hub
- * notifies a standby when the pattern becomes free, so a standby repeats the
- * query only at its deadline. Other clients repeat it once and then fail. */
+/* Handle a response which says that another process is consuming the pattern. A
+ * standby is notified by the hub when the pattern becomes free, so it repeats
+ * the query only at its deadline. Other clients repeat the query once and then
+ * fail. */
 static void
 handle_busy(struct match_shard *s)
 {
@@ -171,8 +173,9 @@ handle_page(struct match_shard *s, struct bk_bytes result)
 	s->granted = true;
 	s->busy = false;
 	s->cursor = page.cursor;
-	/* After a reconnect the hub lists all topics again. Those that the
-	 * application does not know were created in the meantime. */
+	/* After a reconnect, the hub lists all topics again. Flag them as new,
+	 * because any topic that the application has not seen yet was created
+	 * during the disconnection. */
 	s->is_new = s->listed || (page.flags & BK_PAGE_NEW) != 0;
 	if ((page.flags & BK_PAGE_MORE) != 0)
 		s->due = 0;
@@ -218,10 +221,10 @@ on_response(void *arg, enum bk_status status, const struct bk_hub_response *r)
 	bk_timer_set(m->timer, 0);
 	if ((m->params.flags & BK_MATCH_REMOVE) != 0 &&
 	    (status == BK_OK || status == BK_ENOENTRY)) {
-		/* BK_ENOENTRY from one shard is not an error, because an
-		 * interrupted client may have left the pattern in some shards
-		 * only. After a repeated query, assume that the first attempt
-		 * removed the pattern. */
+		/* When removing a pattern, BK_ENOENTRY from one shard is not an
+		 * error, because an interrupted client may have left the
+		 * pattern in only some shards. If the query was resent, assume
+		 * that the first attempt removed the pattern. */
 		m->found |= status == BK_OK || s->generation > 0;
 		s->listed = true;
 	} else if (status == BK_OK && !s->checked) {
@@ -264,13 +267,14 @@ bk_hub_matches_lost(const struct bk_hub_route *route)
 	struct match_shard *s;
 
 	LIST_FOREACH(m, &h->matches, next) {
-		if (m->probe != NULL) /* the shards may be known now */
+		if (m->probe != NULL) /* recheck whether the shards are known */
 			bk_timer_set(m->timer, 0);
 		if (m->nshards == 0)
 			continue;
 		if (m->nshards != h->nshards ||
 		    m->shards[0].route != h->shards[0]) {
-			/* The region now has other shards. */
+			/* The region's set of shards has changed, so restart
+			 * the search. */
 			free_shards(m);
 			bk_timer_set(m->timer, 0);
 			continue;
@@ -281,7 +285,7 @@ bk_hub_matches_lost(const struct bk_hub_route *route)
 				continue;
 			if (s->call != NULL && s->call->link == NULL &&
 			    !s->call->tried)
-				continue; /* the query has not been sent */
+				continue; /* unsent, so no need to repeat it */
 			cancel(h, &s->call);
 			s->generation++;
 			schedule(s, 0);
@@ -344,7 +348,8 @@ on_probed(void *arg, enum bk_status status, const struct bk_hub_response *r)
 	bk_timer_set(m->timer, 0);
 }
 
-/* Create the state of each shard, or first have the client find the shards. */
+/* Create the search state for each shard. If the shards are not known yet,
+ * first send a query that makes the client discover them. */
 static void
 start(struct bk_hub_match *m)
 {
@@ -394,7 +399,9 @@ advance(void *arg)
 
 	if (m->ended)
 		return;
-	/* Do not wait for the probe's response, because its hub may be hung. */
+	/* Once the type of the hubs is known, cancel the discovery query
+	 * (`probe`) instead of waiting for its response, because its hub may be
+	 * hung. */
 	if (m->hub->region != BK_REGION_UNKNOWN)
 		cancel(m->hub, &m->probe);
 	if (m->status == BK_OK && m->nshards == 0 && m->probe == NULL)

@@ -28,7 +28,7 @@ struct bk_hub_match_params {
 };
 
 struct bk_hub_match_events {
-	/* bk_hub_match_next() has more names. */
+	/* Called when bk_hub_match_next() has more names to return. */
 	void (*readable)(void *arg);
 	/*
 	 * Called at most once. BK_OK means that all names have been read, or
@@ -37,7 +37,7 @@ struct bk_hub_match_events {
 	 * user, or NULL if the status explains the error.
 	 */
 	void (*ended)(void *arg, enum bk_status status, const char *why);
-	/* A query has failed with this status, and the search will try again.
+	/* Called when a query has failed with this status and will be retried.
 	 * May be called repeatedly. */
 	void (*waiting)(void *arg, enum bk_status status);
 };

@@ -29,12 +29,13 @@
 /* width of the random id that identifies this publisher; 56 bits fit into an
  * 8-byte varint */
 #define PRODUCER_BITS 56
-/* One message increments both the sequence number and the count of
- * unacknowledged messages in its topic's hash table value. */
+/* Adding this to a topic's hash table value increments both the sequence number
+ * (high bits) and the count of unacknowledged messages (low bits). */
 #define ONE_MESSAGE (PENDING_MASK + 1 + 1)
 /* most bytes in a batch of several messages */
 #define BATCH_BYTES 65536
-/* bk_hub_publish_more() expects a full batch if it gets this many messages. */
+/* If bk_hub_publish_more() gets at least this many messages, it allocates the
+ * memory for a full batch at once. */
 #define LONG_RUN 128
 
 /* limit on unacknowledged messages after bk_hub_allow_bulk_window() */
@@ -134,8 +135,8 @@ has_space(const struct bk_hub_call *c, size_t size)
 	    bk_buf_len(&c->content) + BK_HUB_ITEM_HEAD + size <= BATCH_BYTES);
 }
 
-/* Return whether `c`, which may be NULL, can take a message with `size` bytes
- * of body and header. */
+/* Return whether a message for `topic`, with `size` bytes of body and header,
+ * can be added to the request `c`. `c` may be NULL. */
 static bool
 can_join(const struct bk_hub_call *c, struct bk_bytes topic, size_t size)
 {
@@ -146,8 +147,8 @@ can_join(const struct bk_hub_call *c, struct bk_bytes topic, size_t size)
 		(struct bk_bytes){bk_buf_head(&c->content), c->topic_len}));
 }
 
-/* Append a message to a request. count_joined() must follow. Return 0, or -1 if
- * out of memory. */
+/* Append a message to a request. The caller must then call count_joined().
+ * Return 0, or -1 if out of memory. */
 static int
 put_message(struct bk_hub_call *c, struct bk_bytes body, struct bk_bytes header,
     void *tag)
@@ -192,7 +193,8 @@ enqueue(struct bk_hub *h, struct bk_bytes topic, struct bk_bytes body,
 	struct bk_hub_call *c;
 	uint64_t hash;
 
-	/* A run of messages for one topic needs no hash of the topic. */
+	/* Try the previous message's request first. Consecutive messages for
+	 * one topic then avoid hashing the topic name. */
 	if (can_join(h->newest, topic, body.len + header.len))
 		return (join(h, h->newest, body, header, tag));
 	if ((route = bk_hub_route_of(h, topic, &hash)) == NULL)
@@ -348,8 +350,8 @@ leave_window(struct bk_hub *h, const struct bk_hub_call *c)
 		slot->value -= count;
 }
 
-/* Return the id that a response, which may be NULL, gives to message `i` of its
- * request, or 0 if it gives none. */
+/* Return the message id that the response `r` reports for message `i` of its
+ * request. Return 0 if `r` is NULL or has no such id. */
 static uint64_t
 id_at(const struct bk_hub_response *r, uint32_t i)
 {

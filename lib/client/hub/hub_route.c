@@ -101,7 +101,8 @@ send_calls(struct bk_hub_route *r)
 	struct bk_hub_call *c;
 
 	while ((c = r->unsent) != NULL) {
-		/* A hub of feature level 0 would not understand this query. */
+		/* A hub without protocol extensions (feature level 0) would not
+		 * understand this query. */
 		if (c->kind == BK_CALL_OTHER &&
 		    c->other.request->query >= BK_QUERY_MATCH &&
 		    !bk_hub_link_has_features(r->link)) {
@@ -337,7 +338,8 @@ bk_hub_route_fail(struct bk_hub_route *r)
 	while ((c = TAILQ_FIRST(&r->calls)) != NULL)
 		bk_hub_call_fail(r->hub, c,
 		    c->tried || c->link != NULL ? BK_EOUTCOME : status);
-	/* Parked subscriptions keep trying. Fail one of them, so that the
+	/* Parked subscriptions do not time out; they keep resubscribing. If
+	 * none is attached, unpark one so that it fails below and the
 	 * application learns of the error. */
 	if (r->idle.count > 0 && r->idle.unattached == r->idle.count)
 		(void)bk_hub_idle_unpark_first(r);
