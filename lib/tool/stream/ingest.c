@@ -23,7 +23,7 @@
 /* ops.next() does not wait for the event loop between reads. Return to the loop
  * after this many bytes, so that sending overlaps with reading. */
 #define SLICE_BYTES (120 * 1024)
-/* The most lines for one call of ops.extend(). */
+/* Maximum number of lines passed to one call of ops.extend(). */
 #define EXTEND_MAX 256
 /* How long to wait for outstanding acknowledgements after a signal other than
  * SIGTERM or SIGINT. */
@@ -80,9 +80,9 @@ queue_item(struct bk_ingest *f, int64_t ledger_id, int64_t id)
 	return (0);
 }
 
-/* Offer ops.extend() the buffered lines that follow the last item. If it takes
- * none, pause the offers, because each one searches the lines again. Return -1
- * if out of memory. */
+/* Pass the buffered lines that follow the last item to ops.extend(), which adds
+ * them in bulk. If it accepts none, skip this step for the next items, because
+ * each attempt scans the same lines again. Return -1 if out of memory. */
 static int
 extend(struct bk_ingest *f)
 {

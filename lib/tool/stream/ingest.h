@@ -66,8 +66,9 @@ struct bk_ingest_ops {
 	 */
 	int (*add)(void *arg, const struct bk_input_item *item,
 	    int64_t *ledger_id, int64_t *id);
-	/* Called right after a successful add() with the lines that follow.
-	 * Takes some of them, like bk_writer_extend(). May be NULL. */
+	/* Fast path: called right after a successful add(), with the input
+	 * lines that follow that item. Adds as many of them as fit into the
+	 * current batch, like bk_writer_extend(). May be NULL. */
 	void (*extend)(void *arg, struct bk_payloads *more);
 	/* Called when no more entries or messages will be added, even after a
 	 * failure. The implementation must call done() once none is in

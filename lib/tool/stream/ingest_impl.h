@@ -21,7 +21,7 @@ struct bk_ingest {
 	 * ops.add(). */
 	struct bk_input_item next_item;
 	bool has_next_item;
-	size_t extend_pause; /* Items to add before calling ops.extend(). */
+	size_t extend_pause; /* Items to add before ops.extend() is retried. */
 	bool opened;         /* True once the named log or topic is open. */
 	bool closing;        /* True once ops.add() will not be called again. */
 	bool done;

@@ -41,12 +41,12 @@ enum bk_input_result {
 struct bk_input_item {
 	struct bk_split_entry cut;
 	size_t source; /* Index of the input source. */
-	/* The splitter from which the following lines may be taken directly, or
-	 * NULL. */
+	/* The splitter that produced this item, if the caller may take the
+	 * following lines directly from it; otherwise NULL. */
 	struct bk_splitter *splitter;
 };
 
-/* Returns NULL when out of memory. */
+/* Create an input reader. Returns NULL when out of memory. */
 struct bk_input *bk_input_new(const struct bk_input_spec *spec);
 void bk_input_free(struct bk_input *in);
 /*
@@ -59,7 +59,8 @@ int bk_input_start(struct bk_input *in, struct bk_loop *loop,
  * ready() callback is next called. */
 enum bk_input_result bk_input_next(struct bk_input *in,
     struct bk_input_item *item);
-/* Count `n` lines that were taken directly from the last item's splitter. */
+/* Advance the line number by `n`, after the caller has taken that many lines
+ * directly from the last item's splitter. */
 void bk_input_count(struct bk_input *in, size_t n);
 /* bk_input_size() returns the total input size in bytes, or 0 unless all
  * sources are regular files. bk_input_read() returns the bytes read so far. */

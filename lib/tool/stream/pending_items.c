@@ -65,7 +65,8 @@ bk_pending_push(struct bk_pending_items *p, const struct bk_input_item *item,
 	return (0);
 }
 
-/* Copy the payloads of lines that lie in ascending order in one buffer. */
+/* Copy the payloads of `lines` into the queue. The lines must lie in one
+ * buffer, in ascending order of address. */
 static int
 keep_lines(struct bk_pending_items *p, const struct bk_bytes *lines, size_t n)
 {

@@ -22,8 +22,8 @@ struct bk_pending_item {
 	bool stored;
 };
 
-/* The fields are private. They are here so that the functions that run for each
- * line can be inline. */
+/* The fields are private. The struct is defined in this header only so that the
+ * functions that run for each input line can be inline. */
 struct bk_pending_items {
 	bool keep;
 	struct bk_pending_item *ring;
@@ -42,9 +42,10 @@ void bk_pending_free(struct bk_pending_items *p);
  * memory. */
 int bk_pending_push(struct bk_pending_items *p,
     const struct bk_input_item *item, int64_t ledger_id, int64_t id);
-/* Append `n` lines from bk_splitter_peek(), at least one, that follow the newest
- * item in the input and in its ledger.
- * Returns 0, or -1 when out of memory, with the queue unchanged. */
+/* Append `n` lines from bk_splitter_peek(), where `n` is at least 1. The lines
+ * must directly follow the newest queued item, both in the input and in that
+ * item's ledger. Returns 0, or -1 when out of memory, with the queue
+ * unchanged. */
 int bk_pending_extend(struct bk_pending_items *p, const struct bk_bytes *lines,
     size_t n);
 /* bk_pending_first() returns the oldest entry or message in the queue, or NULL.
