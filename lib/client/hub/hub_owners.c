@@ -141,6 +141,19 @@ bk_hub_link_has_features(const struct bk_hub_link *link)
 	return (link->features >= BK_HUB_LEVEL_1);
 }
 
+/* The hub on `link` has just responded. Use it for the requests that any hub can
+ * serve, if the hub that they wait for appears to be hung. */
+static void
+replace_hung_default(struct bk_hub_link *link)
+{
+	struct bk_hub_route *any = link->hub->any;
+	const struct bk_hub_link *used = any->link;
+
+	if (used != NULL && used != link && used->owners_query != NULL &&
+	    bk_clock_now() - used->queried_at >= QUERY_TIMEOUT)
+		bk_hub_route_set_owner(any, link);
+}
+
 void
 bk_hub_owners_handle_response(struct bk_hub_link *link,
     const struct bk_hub_response *r)
@@ -159,6 +172,7 @@ bk_hub_owners_handle_response(struct bk_hub_link *link,
 		if ((same_region(h, &o) || bk_hub_region_ours(h, &o) == 0) &&
 		    !is_outdated(h, &o))
 			apply_map(link, &o);
+		replace_hung_default(link);
 		h->refused = false;
 	} else if (r->forbidden) {
 		h->refused = true;

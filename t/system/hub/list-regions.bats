@@ -51,7 +51,10 @@ two_hubs() {
 @test "--list regions skips a hub that hangs" {
 	two_hubs
 	suspend_process ams-h2
+	locate_hub ams h2
+	hung=$address
 	locate_hub ams h1
-	[ "$(HUB=$address listed_shards)" -le 16 ]
+	[ "$(HUB=$hung,$address listed_shards)" -le 16 ]
+	[ "$(HUB=$address,$hung listed_shards)" -le 16 ]
 	stop ams-h2 KILL
 }
