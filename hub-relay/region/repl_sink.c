@@ -268,7 +268,7 @@ handle_accept(struct repl_sink *f, const struct region_msg *r)
 		    "region may lack some of its messages",
 		    f->remote->name, claim_shard(f->rp->claim));
 	f->is_open = true;
-	f->knows_patterns = r->features >= BK_HUB_FEATURES;
+	f->knows_patterns = r->features >= BK_HUB_LEVEL_1;
 	f->received = (struct bk_shard_position){r->ledger, r->entry};
 	send_all_interest(f);
 	return (true);
