@@ -90,6 +90,23 @@ relay(struct bk_bytes bytes)
 		require(item.topic.len > 0);
 }
 
+/* Check that the fast decoder of deliveries agrees with the general one. */
+static void
+run_of_deliveries(struct bk_bytes bytes)
+{
+	struct bk_hub_message m;
+	struct bk_bytes encoded;
+	struct bk_hub_run run;
+	struct bk_cursor c;
+
+	bk_cursor_init(&c, bytes.data, bytes.len);
+	bk_hub_run_peek(c, &run);
+	for (size_t i = 0; i < run.n; i++)
+		require(bk_hub_deliveries_next(&c, &encoded, &m) &&
+		    m.id == run.first + i &&
+		    bk_bytes_equal(m.body, run.bodies[i]));
+}
+
 /* Fuzz the batches of published messages, deliveries and subscriptions. */
 static void
 batches(struct bk_bytes bytes)
@@ -126,6 +143,7 @@ decode_result(struct bk_bytes bytes)
 
 	relay(bytes);
 	batches(bytes);
+	run_of_deliveries(bytes);
 	(void)bk_hub_match_request_decode(bytes, &match);
 	(void)bk_hub_match_page_decode(bytes, &matches);
 	(void)bk_hub_owners_decode(bytes, &owners);
