@@ -58,8 +58,10 @@ sanitize_ldflags := -no-pie $(if $(findstring clang,$(shell $(CC) --version)),, 
 endif
 # The -f options make the installed programs a fifth smaller. The tables for
 # backtraces become debugging information, which "make install" strips, and the stubs
-# of library calls and most padding are omitted.
-CFLAGS ?= -O2 -g -fno-asynchronous-unwind-tables -fno-plt -falign-functions=2
+# of library calls and most padding are omitted. The last option lets the compiler
+# inline a global function into its own file in spite of -fPIC.
+CFLAGS ?= -O2 -g -fno-asynchronous-unwind-tables -fno-plt -falign-functions=2 \
+	-fno-semantic-interposition
 ifdef DEV
 warnings = -Wall -Wextra -Wpedantic -Wshadow -Wconversion \
 	-Wstrict-prototypes -Wmissing-prototypes -Wwrite-strings \
