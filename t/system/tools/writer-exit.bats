@@ -11,7 +11,7 @@ load ../../lib/shell/acceptance
 # input. Restores the signals that the shell ignores in background jobs.
 exec_with_input() {
 	ulimit -c 0
-	exec perl -e '$SIG{$_} = "DEFAULT" for qw(HUP INT QUIT PIPE XFSZ);
+	exec perl -e '$SIG{$_} = "DEFAULT" for qw(HUP INT QUIT PIPE XFSZ USR2);
 	    exec @ARGV' "${@:2}" <"$1" 7>&- 8>&-
 }
 
