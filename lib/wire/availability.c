@@ -29,8 +29,11 @@ bk_availability_init(struct bk_availability *a)
 	return (0);
 }
 
-/* Add a range to the last group if it continues that group's pattern, and return
- * whether it does. */
+/*
+ * If the range of `count` ids that starts at `first` has the same size and
+ * spacing as the ranges of the last group, add it to that group and return
+ * true.
+ */
 static bool
 extend_group(struct bk_availability *a, int64_t first, int64_t count)
 {

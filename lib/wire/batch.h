@@ -32,14 +32,14 @@
 #define BK_BATCH_OVERHEAD_MAX 96
 /* The digest type of an opaque batch. */
 #define BK_BATCH_OPAQUE 0
-/* The time of an entry whose time is unknown. */
+/* The value of time_ms when it is unknown at what time an entry was added. */
 #define BK_TIME_UNKNOWN 0
 
 struct bk_batch_header {
 	int64_t ledger_id;
 	int64_t first; /* The lowest entry id. */
 	int64_t last;  /* The highest entry id. */
-	int64_t lac;   /* The highest LAC of the entries. */
+	int64_t lac;   /* The highest last add confirmed of the entries. */
 	uint32_t count;
 	uint32_t size;    /* The size of the whole batch. */
 	uint32_t decoded; /* The size of the body before compression. */
@@ -61,17 +61,22 @@ struct bk_batch_entry {
 struct bk_zstd {
 	void *compressor;
 	void *decompressor;
-	/* Set before the first use to compress about a quarter faster, into batches
-	 * that are about a third larger. */
+	/*
+	 * Set this before the first use to trade size for speed: compression is
+	 * about a quarter faster, and batches are about a third larger.
+	 */
 	bool fast;
 };
 void bk_zstd_fini(struct bk_zstd *z);
 
 /* Conversion between BookKeeper's entries and batch entries. */
 
-/* Describe an entry in BookKeeper's format as a batch entry that points into
- * it. The result is opaque unless the entry has a valid CRC. Return 0, or -1 if
- * the entry is too short to have a LAC. */
+/*
+ * Set *e to the batch form of `entry`, which is in BookKeeper's format. The
+ * payload of *e points into `entry`. Unless the entry has a valid CRC, *e is
+ * opaque, which means that its payload includes the digest. Return 0, or -1 if
+ * the entry is too short to hold its two ids and its last add confirmed.
+ */
 int bk_batch_entry_parse(struct bk_bytes entry, int64_t time_ms,
     struct bk_batch_entry *e);
 /* Append the entry to `out` in BookKeeper's format. Return 0, or -1 if out of
@@ -86,13 +91,14 @@ enum bk_status bk_batch_entry_verify(const struct bk_digester *d,
 
 /* Building a batch. */
 
-/* Zero the struct to initialize it. */
+/* A batch under construction. Zero the struct to initialize it. */
 struct bk_batch_builder {
 	/* The entries added so far. Only count, first and last are public. */
 	struct bk_batch_header header;
 	struct bk_buf payloads, lengths, runs;
 	struct bk_batch_entry previous;
-	uint32_t run_count; /* Entries in the unfinished run. */
+	/* Number of entries in the current run (see batch_format.h). */
+	uint32_t run_count;
 };
 void bk_batch_builder_fini(struct bk_batch_builder *b);
 
@@ -110,12 +116,18 @@ bk_batch_fits(const struct bk_batch_builder *b, const struct bk_batch_entry *e)
 		e->header.ledger_id == h->ledger_id));
 }
 
-/* Copy an entry that fits into the batch. Return 0, or -1 if out of memory,
- * which leaves the batch unchanged. */
+/*
+ * Copy `e` into the batch. bk_batch_fits() must be true for it. Return 0, or -1
+ * if out of memory, which leaves the batch unchanged.
+ */
 int bk_batch_add(struct bk_batch_builder *b, const struct bk_batch_entry *e);
-/* Copy `n` more entries, with `bytes` payload bytes in all, that fit into the
- * batch. They continue the ids and the ledger length of the last entry, and
- * share its LAC and time. Return like bk_batch_add(). */
+/*
+ * Add `n` entries with the given payloads, which have `bytes` bytes in total
+ * and must fit into the batch. The batch must not be empty. The new entries get
+ * the ids that follow its last entry, and the same last add confirmed and time
+ * as that entry. Return 0, or -1 if out of memory, which leaves the batch
+ * unchanged.
+ */
 int bk_batch_extend(struct bk_batch_builder *b, const struct bk_bytes *payloads,
     size_t n, size_t bytes);
 /* Append the batch, which must have an entry, to `out`, and empty the builder.

@@ -4,9 +4,15 @@
 #include <assert.h>
 #include <zstd.h>
 
-/* A smaller body is not compressed, because it would gain little. */
+/*
+ * A batch body with fewer bytes than this is not compressed, because the gain
+ * would be small.
+ */
 #define COMPRESS_MIN 256
-/* Compression must save this fraction of the body to be worth decompressing. */
+/*
+ * A body is stored compressed only if that saves at least 1/SAVING_DIVISOR of
+ * its size. A smaller saving is not worth the cost of decompression.
+ */
 #define SAVING_DIVISOR 16
 
 void
@@ -33,8 +39,10 @@ put_varint(struct bk_buf *buf, uint64_t v)
 	buf->end += bk_varint_put(buf->data + buf->end, v);
 }
 
-/* Append `to - from` with its sign in the lowest bit, so that a small negative
- * difference is short too. */
+/*
+ * Append `to - from` as a zigzag varint. The sign is in the lowest bit, so a
+ * small negative difference also takes few bytes.
+ */
 static void
 put_change(struct bk_buf *buf, uint64_t from, uint64_t to)
 {
@@ -67,7 +75,10 @@ start_run(struct bk_batch_builder *b, const struct bk_batch_entry *e)
 	const struct bk_batch_entry *previous = &b->previous;
 	struct bk_batch_header *h = &b->header;
 
-	/* The space also covers the counts of the last run and of this one. */
+	/*
+	 * Reserve space for the description of the new run, and for the entry
+	 * count of the previous run, which is not written yet.
+	 */
 	if (bk_buf_reserve(&b->runs, BATCH_RUN_MAX + BATCH_VARINT_MAX) == NULL)
 		return (-1);
 	if (h->count == 0) {
@@ -154,7 +165,10 @@ bk_batch_extend(struct bk_batch_builder *b, const struct bk_bytes *payloads,
 	return (0);
 }
 
-/* Append the tables to the payloads, which completes the body. */
+/*
+ * Complete the batch body in b->payloads by appending the table of payload
+ * lengths, the table of runs, and the sizes of both tables.
+ */
 static int
 complete_body(struct bk_batch_builder *b)
 {
@@ -168,11 +182,13 @@ complete_body(struct bk_batch_builder *b)
 	return (bk_buf_put_u32(body, (uint32_t)b->runs.end));
 }
 
-/* Create a compressor for the fastest of zstd's regular levels or, if `fast` is
- * true, for level -1, which omits the entropy coding of literals. Log lines
- * consist of a few long, recurring strings between short random fields.
- * Ignoring short matches and remembering few positions makes them both smaller
- * and quicker to compress. */
+/*
+ * Create a compressor for the fastest of zstd's regular levels or, if `fast` is
+ * true, for level -1, which omits the entropy coding of literals. The other
+ * settings suit log lines, which consist of a few long, recurring strings
+ * between short random fields. With a long minimum match and a small hash
+ * table, such data compresses both better and faster.
+ */
 static ZSTD_CCtx *
 compressor_new(bool fast)
 {

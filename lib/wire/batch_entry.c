@@ -66,7 +66,11 @@ bk_batch_entry_verify(const struct bk_digester *d, struct bk_batch_entry *e,
 {
 	enum bk_status status;
 
-	/* The batch's checksum stands for digests of this type. */
+	/*
+	 * If the batch has the ledger's digest type, the entry has no digest of
+	 * its own to check. The batch's checksum, which is already verified,
+	 * protects the entry instead.
+	 */
 	if (e->digest == (int)d->type)
 		return (BK_OK);
 	bk_buf_consume(scratch, bk_buf_len(scratch));

@@ -2,10 +2,10 @@
  * batch_format.h - the layout that the encoder and decoder of entry batches
  * share. Private to lib/wire.
  *
- * The body of a batch has the payloads, their lengths, a table of runs, and a
- * trailer with the sizes of the last two. A run is a sequence of entries with
- * consecutive ids and the same LAC and time, so that a writer's batch usually
- * has a single run.
+ * The body of a batch has the payloads, a table of their lengths, a table of
+ * runs, and a trailer with the sizes of the two tables. A run is a sequence of
+ * entries with consecutive ids and the same LAC and time, so that a writer's
+ * batch usually has a single run.
  */
 #ifndef BK_BATCH_FORMAT_H
 #define BK_BATCH_FORMAT_H
@@ -34,8 +34,11 @@ enum { BATCH_CODEC_NONE, BATCH_CODEC_ZSTD };
 
 #define BATCH_TRAILER 8
 #define BATCH_VARINT_MAX 10
-/* A run starts with its id gap and its changes of LAC, time and ledger length,
- * and ends with its number of entries. */
+/*
+ * The maximum encoded size of a run, which has five varints: the gap in entry
+ * ids since the previous run, the changes in last add confirmed, time and
+ * ledger length, and the number of entries.
+ */
 #define BATCH_RUN_MAX (5 * BATCH_VARINT_MAX)
 
 /* Return the checksum of a batch of `size` bytes. */
@@ -50,7 +53,10 @@ batch_checksum(const uint8_t *batch, size_t size)
 	    crc));
 }
 
-/* Return the state from which the first run's changes are counted. */
+/*
+ * Each run of entries is encoded as differences from the entry before it.
+ * Return the imaginary entry that precedes the first run.
+ */
 static inline struct bk_batch_entry
 batch_origin(const struct bk_batch_header *h)
 {

@@ -98,8 +98,11 @@ get_changed(struct bk_cursor *c, int64_t from)
 	return ((int64_t)((uint64_t)from + (v >> 1 ^ (0 - (v & 1)))));
 }
 
-/* Read the next run. Afterwards, r->entry has the run's LAC and time, and the id
- * and ledger length that precede its first entry. */
+/*
+ * Read the description of the next run of consecutive entries. Afterwards,
+ * r->entry has the run's last add confirmed and time. Its entry id and ledger
+ * length are the values just before the run's first entry.
+ */
 static void
 start_run(struct bk_batch_reader *r)
 {
@@ -142,7 +145,10 @@ check_lengths(struct bk_batch_reader *r)
 		r->all_payloads.len <= BK_BATCH_PAYLOAD_MAX));
 }
 
-/* Return whether the runs have the ids and the LAC that the header claims. */
+/*
+ * Return whether the table of runs agrees with the header about the number of
+ * entries, the first and last id, and the highest last add confirmed.
+ */
 static bool
 check_runs(struct bk_batch_reader *r)
 {
@@ -226,7 +232,7 @@ bk_batch_open(struct bk_batch_reader *r, struct bk_zstd *z,
 			status = BK_EDIGEST;
 	}
 	if (status != BK_OK) {
-		/* Leave a reader without entries. */
+		/* Reset the reader, so that bk_batch_next() returns NULL. */
 		*r = (struct bk_batch_reader){.decoded = r->decoded};
 		return (status);
 	}

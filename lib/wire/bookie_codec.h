@@ -7,9 +7,12 @@
 
 #include "wire/bookie_msg.h"
 
-/* These follow the contracts of bk_request_decode() and related functions in
- * bookie_msg.h. If `body_last` is true, an encoder writes every field except
- * the entry body, which the caller must send next. */
+/*
+ * The decoders and encoders of each protocol version. They behave like
+ * bk_request_decode() and the related functions in bookie_msg.h. If `body_last`
+ * is true, an encoder writes every field except the entry body, which the
+ * caller must send next.
+ */
 enum bk_status bk_v2_request_decode(const uint8_t *p, size_t len,
     struct bk_request *req);
 enum bk_status bk_v2_response_decode(const uint8_t *p, size_t len,

@@ -19,7 +19,7 @@
 enum bk_op {
 	BK_OP_ADD = 1,
 	BK_OP_READ,
-	BK_OP_BATCH_READ, /* v2 only */
+	BK_OP_BATCH_READ, /* exists only in protocol v2 */
 	BK_OP_AUTH,
 	/* This operation and those listed after it exist only in v3. */
 	BK_OP_WRITE_LAC,
@@ -48,9 +48,12 @@ enum {
 	/* previous_lac is present, which makes the read a long poll. */
 	BK_REQ_PREVIOUS_LAC = 1 << 6,
 	BK_REQ_TIMEOUT = 1 << 7, /* timeout_ms is present */
-	/* A v3 READ accepts entry batches in its response: about max_size bytes
-	 * of them, for the max_count ids that start at entry_id. This is an
-	 * extension of the protocol. A bookie without it returns one entry. */
+	/*
+	 * In a v3 READ: the response may hold entry batches that cover up to
+	 * max_count ids from entry_id onwards, and about max_size bytes. This
+	 * is an extension of the protocol. A bookie without it returns one
+	 * entry.
+	 */
 	BK_REQ_BATCHES = 1 << 8,
 	/* A LIST also asks for the bytes that the ledger occupies on the bookie,
 	 * which arrive in total_space. This is an extension of the protocol. A

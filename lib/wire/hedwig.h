@@ -99,9 +99,11 @@ bool bk_hub_map_next(struct bk_cursor *map, struct bk_bytes *key,
 int bk_hub_map_put(struct bk_buf *map, struct bk_bytes key,
     struct bk_bytes value);
 int bk_hub_header_put(struct bk_buf *out, struct bk_bytes map);
-/* An extension field in the MessageHeader marks the body as end-to-end
- * encrypted. The first function appends that field, and the second tests for
- * it. */
+/*
+ * An extension field in the MessageHeader marks the body as end-to-end
+ * encrypted. bk_hub_header_put_encrypted() appends that field, and
+ * bk_hub_header_encrypted() tests for it.
+ */
 int bk_hub_header_put_encrypted(struct bk_buf *out);
 bool bk_hub_header_encrypted(struct bk_bytes header);
 
@@ -142,7 +144,7 @@ enum bk_hub_seek {
 	BK_SEEK_ID,    /* start at the message id in seek_to */
 	BK_SEEK_START, /* start at the oldest retained message */
 	BK_SEEK_END,
-	BK_SEEK_SKIP, /* skip as many messages as seek_to says */
+	BK_SEEK_SKIP, /* skip seek_to messages */
 	/* Start at the first message that was stored at or after the Unix time
 	 * in seek_to, in ms. */
 	BK_SEEK_TIME,
@@ -178,14 +180,16 @@ enum {
 	 * will keep the messages that are published to the topic. A publisher
 	 * uses this flag, so the request needs only the permission to publish.
 	 *
-	 * The answer is yes if some subscription to the topic retains every
-	 * message. If the client lacks the permission to subscribe, a retention
-	 * policy on the topic is also enough.
+	 * The hub reports that it keeps them if some subscription to the topic
+	 * retains every message. If the client lacks the permission to
+	 * subscribe, a retention policy on the topic is also enough.
 	 */
 	BK_SUB_CHECK = 32,
-	/* In a SUBSCRIBE request that does not resume: respond with
-	 * BK_HUB_NO_TOPIC instead of creating the topic. Older hubs ignore this
-	 * flag. */
+	/*
+	 * In a SUBSCRIBE request without BK_SUB_RESUME: if the topic does not
+	 * exist, respond with BK_HUB_NO_TOPIC instead of creating it. Older
+	 * hubs ignore this flag.
+	 */
 	BK_SUB_EXISTING = 64,
 };
 
@@ -215,14 +219,21 @@ enum bk_hub_query {
 	 * response. */
 	BK_QUERY_HEARTBEAT = 13,
 	BK_QUERY_MATCH = 15, /* pattern subscriptions; see hedwig_match.h */
-	BK_QUERY_TRIES = 17, /* the try count of the message `try_id` */
+	/*
+	 * Return how many times a subscriber has tried to process the message
+	 * `try_id`.
+	 */
+	BK_QUERY_TRIES = 17,
 	BK_QUERY_SUBSCRIPTIONS = 18, /* one page of a shard's subscriptions */
 	/* Delete a topic. BK_HUB_BUSY means that the hub is waiting for other
 	 * regions, and that the client must repeat the query. */
 	BK_QUERY_DELETE = 19,
 };
 
-/* A retention policy. The strictest nonzero limit applies. */
+/*
+ * A retention policy, which limits a topic's messages by age, total size and
+ * number. The strictest nonzero limit applies.
+ */
 struct bk_hub_retention {
 	int64_t age_ms, bytes, count;
 };
@@ -253,12 +264,18 @@ struct bk_hub_request {
 	 * message therefore cannot overtake an earlier one that was rejected.
 	 */
 	bool follows;
-	/* Extension: the further messages of a batch, which have the next
-	 * sequence numbers; see hedwig_publish.h. The decoder sets `nmore` to
-	 * their count. */
+	/*
+	 * Extension: the messages of a batched PUBLISH that follow `message`,
+	 * encoded as in hedwig_publish.h. Their sequence numbers continue from
+	 * `number`. The decoder sets `nmore` to their count.
+	 */
 	struct bk_bytes more;
 	uint32_t nmore;
-	bool asks_kept; /* extension: ask for the response field `not_kept` */
+	/*
+	 * Extension: ask the hub to report, in the response field `not_kept`,
+	 * if nothing will retain the message.
+	 */
+	bool asks_kept;
 
 	/* Fields for SUBSCRIBE. */
 	enum bk_hub_mode mode;
@@ -272,12 +289,18 @@ struct bk_hub_request {
 
 	uint64_t consumed; /* CONSUME: the last message id consumed */
 
-	/* Extensions of SUBSCRIBE and CONSUME; see hedwig_consumer.h. */
+	/*
+	 * Extensions for standby and shared subscribers: the BK_ROLE_* flags,
+	 * and the acknowledgements of a worker. See hedwig_consumer.h.
+	 */
 	unsigned role;
 	struct bk_bytes outcomes;
 
-	/* Extension: a CONSUME with a message id in `try_id` acknowledges
-	 * nothing, but sets that message's try count to `tries`. */
+	/*
+	 * Extension: if `try_id` is not 0, a CONSUME acknowledges nothing. It
+	 * records instead that the subscriber has tried `tries` times to
+	 * process the message with that id.
+	 */
 	uint64_t try_id;
 	uint32_t tries;
 
@@ -287,7 +310,11 @@ struct bk_hub_request {
 	 * continues. */
 	uint32_t shard;
 	uint64_t epoch; /* for BK_QUERY_LOST */
-	uint64_t grant; /* for BK_QUERY_CREDIT and BK_QUERY_HEARTBEAT */
+	/*
+	 * Credit that the client grants: bytes for BK_QUERY_CREDIT, and
+	 * messages for BK_QUERY_HEARTBEAT.
+	 */
+	uint64_t grant;
 	/* For a listing: the `next` field of the previous page, or 0 for the
 	 * first page. For BK_QUERY_TOPIC: 1 if the client does not need
 	 * bk_hub_topic_state.first, which can be slow to find. */
@@ -331,7 +358,7 @@ struct bk_hub_response {
 	struct bk_bytes deliveries;
 
 	enum bk_hub_event event;
-	unsigned standby; /* extension: see hedwig_consumer.h */
+	unsigned standby; /* extension: a BK_STANDBY_* value, or 0 */
 
 	/* Fields for PUBLISH. */
 	bool has_id;
@@ -353,8 +380,12 @@ struct bk_hub_response {
 	 * message. */
 	uint64_t consumed, last;
 
-	/* Extension: the result of BK_QUERY_TRIES. No message from the id
-	 * `tries_end` onwards has a count. That id is never 0. */
+	/*
+	 * Extension: the result of BK_QUERY_TRIES. `tries` is the number of
+	 * attempts to process the message. No attempts are recorded for any
+	 * message whose id is `tries_end` or higher. `tries_end` is never 0 in
+	 * such a result.
+	 */
 	uint32_t tries;
 	uint64_t tries_end;
 
@@ -371,12 +402,18 @@ int bk_hub_delivery_put(struct bk_bytes message, struct bk_bytes topic,
 
 /* The results of queries, which are encoded in bk_hub_response.result. */
 
-/* Feature level 1 adds batches, heartbeats, shared and pattern subscriptions,
- * BK_SEEK_TIME and the queries above 9. A hub that announces no level has level
- * 0. */
+/*
+ * A hub announces a feature level, which says what extensions it supports.
+ * Level 1 adds batches, heartbeats, shared and pattern subscriptions,
+ * BK_SEEK_TIME and the queries whose number is above 9. A hub that announces no
+ * level has level 0.
+ */
 #define BK_HUB_LEVEL_1 1
-/* The level that this release of hub-relay announces. Compare a peer's level with
- * the level of the feature in question, not with this one. */
+/*
+ * The feature level that this release of hub-relay announces. To test whether a
+ * peer has a feature, compare the peer's level with that feature's
+ * BK_HUB_LEVEL_* constant, not with BK_HUB_FEATURES.
+ */
 #define BK_HUB_FEATURES BK_HUB_LEVEL_1
 
 /*
@@ -417,7 +454,8 @@ struct bk_hub_topic_state {
 };
 enum bk_hub_sub_kind {
 	BK_KIND_NAMED,
-	BK_KIND_MATCHED, /* a stored pattern selects the topic */
+	/* Created because a stored pattern matches the topic. */
+	BK_KIND_MATCHED,
 	BK_KIND_PATTERN, /* the stored pattern itself, which is in `topic` */
 };
 struct bk_hub_sub_state {
@@ -427,10 +465,13 @@ struct bk_hub_sub_state {
 	struct bk_hub_prefs prefs;
 	/* Only BK_QUERY_SUBSCRIPTIONS sets the fields below. */
 	enum bk_hub_sub_kind kind;
-	bool shared; /* the connected subscribers are workers */
+	bool shared; /* several workers share the subscription */
 	struct bk_bytes topic;
 	uint64_t lag;
-	/* When the oldest unconsumed message was stored, or 0 if unknown. */
+	/*
+	 * Unix time in ms at which the oldest unconsumed message was stored, or
+	 * 0 if unknown.
+	 */
 	int64_t oldest_ms;
 };
 int bk_hub_topic_state_put(const struct bk_hub_topic_state *t,

@@ -31,7 +31,10 @@ bool bk_hub_id_decode(struct bk_bytes bytes, uint64_t *id,
  * it forwards maps unchanged. A subscriber would disconnect each time it
  * received a malformed map. */
 bool bk_hub_map_valid(struct bk_bytes map);
-/* Like bk_hub_map_valid(), for an encoded MessageHeader. */
+/*
+ * Return whether an encoded MessageHeader, including its Map of properties, is
+ * well-formed.
+ */
 bool bk_hub_header_valid(struct bk_bytes header);
 
 static inline uint8_t *

@@ -7,18 +7,26 @@
 
 #include "wire/hedwig.h"
 
-/* A client that has sent BK_QUERY_HEARTBEAT on a connection repeats it at this
- * interval, in seconds. The `grant` of each heartbeat sets the connection's
- * credit: the most unacknowledged messages that the hub may assign to it, from
- * all shared subscriptions together. */
+/*
+ * A client that has sent BK_QUERY_HEARTBEAT on a connection repeats it at this
+ * interval, in seconds. The `grant` field of each heartbeat limits how many
+ * unacknowledged messages the hub may assign to the connection. The limit
+ * applies to all of the connection's shared subscriptions together.
+ */
 #define BK_HUB_HEARTBEAT_INTERVAL 2
-/* A hub may close such a connection after this many seconds of silence. */
+/*
+ * If a client that sends heartbeats is silent for this many seconds, the hub
+ * may close its connection.
+ */
 #define BK_HUB_SILENCE_MAX 20
 
 /* Flags for bk_hub_request.role. */
 enum {
-	/* In a SUBSCRIBE: if the subscription is in use or does not exist, send
-	 * BK_STANDBY_RETRY when that may have changed. */
+	/*
+	 * In a SUBSCRIBE: the client wants to wait if the subscription is in
+	 * use or does not exist. The hub sends BK_STANDBY_RETRY when the
+	 * subscription may have become available.
+	 */
 	BK_ROLE_STANDBY = 1,
 	/* In a SUBSCRIBE: share the subscription with other workers. In a
 	 * CONSUME: the request has `outcomes` instead of a position. */
@@ -27,15 +35,24 @@ enum {
 
 /* Values of bk_hub_response.standby. */
 enum {
-	/* With BK_HUB_BUSY: BK_STANDBY_RETRY will follow. */
+	/*
+	 * In a BK_HUB_BUSY response: the hub will send BK_STANDBY_RETRY when
+	 * the subscription may have become available.
+	 */
 	BK_STANDBY_WAIT = 1,
-	/* In an event: repeat the SUBSCRIBE requests that were refused. */
+	/*
+	 * In an unsolicited response: the client should repeat the SUBSCRIBE
+	 * requests that the hub refused.
+	 */
 	BK_STANDBY_RETRY = 2,
 };
 
-/* Append a worker's outcome for one message to bk_hub_request.outcomes. The
- * worker either acknowledges the message or returns it without an attempt to
- * process it. Return 0, or -1 when out of memory. */
+/*
+ * Append a worker's outcome for one message to bk_hub_request.outcomes. If
+ * `returned` is false, the worker acknowledges the message. Otherwise it gives
+ * the message back without having tried to process it. Return 0, or -1 when out
+ * of memory.
+ */
 static inline int
 bk_hub_outcome_put(struct bk_buf *outcomes, uint64_t id, bool returned)
 {

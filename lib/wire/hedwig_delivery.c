@@ -13,7 +13,10 @@
  * 0. */
 static const uint8_t delivery_head[] = {0x08, 1, 0x10, 0, 0x18, 0};
 
-/* Write the batch field. `bytes` is the total size of the messages. */
+/*
+ * Write the field F_RES_DELIVERIES, which holds the `n` messages, each preceded
+ * by its length. `bytes` is the total size of the messages.
+ */
 static uint8_t *
 batch_write(const struct bk_bytes *messages, size_t n, size_t bytes, uint8_t *p)
 {
@@ -80,9 +83,12 @@ get_bytes(const uint8_t *p, const uint8_t *end, struct bk_bytes *bytes)
 	return (p + len);
 }
 
-/* Decode a Message that has just a body, a short region, a local id and a time, in
- * that order, as most messages do. Return false for any other input. The bytes up
- * to `limit` are readable, which lets a varint be loaded as one word. */
+/*
+ * Decode a "plain" Message, which is the common case. It has only a body, a
+ * region name of fewer than 128 bytes, a local id and a time, in that order.
+ * Return false for any other input. The bytes up to `limit` must be readable,
+ * so that a varint can be loaded as one word.
+ */
 static bool
 decode_plain(struct bk_bytes encoded, const uint8_t *limit,
     struct bk_hub_message *m)
@@ -142,8 +148,11 @@ load_word(const uint8_t *p)
 	return (le64toh(word));
 }
 
-/* Return whether the first `n` bytes are equal. `n` is not 0, and seven more
- * bytes must be readable. */
+/*
+ * Return whether the first `n` bytes of `a` and `b` are equal. `n` must not be
+ * 0. The function reads whole words, so seven bytes after those `n` must be
+ * readable.
+ */
 static inline bool
 same_start(const uint8_t *a, const uint8_t *b, size_t n)
 {
@@ -154,10 +163,11 @@ same_start(const uint8_t *a, const uint8_t *b, size_t n)
 }
 
 /*
- * The trailer of a plain message is everything after its body. In a run, each
- * trailer equals the first one except for the low byte of the id, so the loop
- * compares trailers instead of decoding them. It compares the bytes before the
- * id, the word that starts at the id, and the last word.
+ * Decode the first message in full, and recognize the following ones by their
+ * trailer, which is everything after the body. Within a run, the trailers
+ * differ only in the low byte of the message id, so the loop compares them
+ * instead of decoding them. Three comparisons cover a trailer: the bytes before
+ * the id, the word that starts at the id, and the last word.
  */
 void
 bk_hub_run_peek(struct bk_cursor batch, struct bk_hub_run *run)
@@ -177,7 +187,10 @@ bk_hub_run_peek(struct bk_cursor batch, struct bk_hub_run *run)
 	run->n = 1;
 	run->trailer = len = (size_t)(p - first);
 	run->bodies[0] = m.body;
-	/* The region field, two tags and the length of the id precede the id. */
+	/*
+	 * Find the offset of the id in the trailer. It follows the region field
+	 * (2 bytes plus the name), two tags and one length byte.
+	 */
 	id_at = 2 + m.region.len + 3;
 	if (len - id_at <= 8 || len - id_at > 16)
 		return;

@@ -17,14 +17,22 @@
 /* The flags of a request. */
 enum {
 	BK_MATCH_LIVE = 1, /* do not store the pattern */
-	/* Report the topics that are created later too, until the connection
-	 * closes. */
+	/*
+	 * Also report matching topics that are created later, until the
+	 * connection closes.
+	 */
 	BK_MATCH_WATCH = 2,
-	/* Other clients that set this flag may watch the stored pattern too. */
+	/*
+	 * Several clients may watch the stored pattern at the same time, if all
+	 * of them set this flag.
+	 */
 	BK_MATCH_SHARED = 4,
 	BK_MATCH_FORCE = 8,   /* take the pattern over from other clients */
 	BK_MATCH_REMOVE = 16, /* delete the pattern and its subscriptions */
-	/* The client was waiting for the pattern before it reconnected. */
+	/*
+	 * Before it reconnected, the client was a standby, waiting for another
+	 * client to stop watching the pattern.
+	 */
 	BK_MATCH_STANDBY = 32,
 };
 
@@ -33,10 +41,13 @@ enum {
 /* The parameters, which are encoded in bk_hub_request.relay. */
 struct bk_hub_match_request {
 	uint64_t id; /* identifies the requester across connections */
-	/* With BK_MATCH_WATCH, the hub keeps the position in the list of
-	 * topics, and restarts the list when `generation` changes. Otherwise
-	 * `cursor` is the cursor of the previous page, 0 to request the first
-	 * page, or BK_MATCH_END to request an empty page. */
+	/*
+	 * The position in the list of matching topics. With BK_MATCH_WATCH, the
+	 * hub remembers the position, and restarts the list when `generation`
+	 * changes. Without that flag, `cursor` is the cursor of the previous
+	 * page, 0 to request the first page, or BK_MATCH_END to request an
+	 * empty page.
+	 */
 	uint64_t generation, cursor;
 	unsigned flags;
 	enum bk_hub_mode mode;
@@ -56,15 +67,17 @@ enum {
 	BK_PAGE_BUSY = 4, /* another client is watching the stored pattern */
 };
 
-/* The result, which is encoded in bk_hub_response.result. If a watching client
- * has read the last page, the hub prompts it to query again by sending an empty
- * page with transaction id 0. */
+/*
+ * One page of matching topics, which is encoded in bk_hub_response.result.
+ * After a watching client has read the last page, the hub can prompt it to
+ * query again by sending an empty page with transaction id 0.
+ */
 struct bk_hub_match_page {
 	uint64_t id; /* copied from the request */
 	uint32_t shard;
 	unsigned flags;
 	uint64_t cursor;
-	struct bk_bytes names; /* each preceded by its length as a u16 */
+	struct bk_bytes names; /* topic names, each preceded by a u16 length */
 };
 int bk_hub_match_page_put(const struct bk_hub_match_page *p,
     struct bk_buf *out);

@@ -20,8 +20,10 @@ int bk_hub_item_put(struct bk_buf *items, struct bk_bytes body,
  * malformed, or BK_EBADREQ if they exceed a limit. */
 enum bk_status bk_hub_items_check(struct bk_bytes items, uint32_t *count);
 
-/* Move the first of `items`, which must be valid and not empty, to the body and
- * header of *m. */
+/*
+ * Remove the first item from `items`, and point the body and header of *m at
+ * its contents. `items` must be valid and not empty.
+ */
 static inline void
 bk_hub_item_take(struct bk_bytes *items, struct bk_hub_message *m)
 {

@@ -114,8 +114,10 @@ part_write(const struct bk_hub_request *r, uint8_t *p)
 	return (p);
 }
 
-/* Apache's clients send shouldClaim in requests that can assign a topic to a
- * hub. */
+/*
+ * Return whether a request of this type has the field shouldClaim. Apache's
+ * clients send it in the requests that can assign a topic to a hub.
+ */
 static bool
 sends_claim(enum bk_hub_op op)
 {

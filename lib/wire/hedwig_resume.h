@@ -2,16 +2,18 @@
  * hedwig_resume.h - the topic list of a bulk SUBSCRIBE.
  *
  * Each item is a varint length, the topic name, and a varint with the last
- * message id that the subscriber received. The result in the response has one
- * byte per item, which is 1 if the subscription is now attached.
+ * message id that the subscriber received. The `result` field of the response
+ * has one byte per item, which is 1 if the subscription is now attached.
  */
 #ifndef BK_HEDWIG_RESUME_H
 #define BK_HEDWIG_RESUME_H
 
 #include "wire/hedwig.h"
 
-/* The most topics in one request. With the longest names and preferences, the
- * request still fits into BK_HUB_FRAME_MAX. */
+/*
+ * The most topics in one request. Even with the longest names and preferences,
+ * a request with this many topics fits into BK_HUB_FRAME_MAX.
+ */
 #define BK_HUB_RESUME_MAX 1024
 
 /* Append an item. Return 0, or -1 when out of memory. */

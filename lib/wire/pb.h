@@ -28,10 +28,12 @@ struct bk_pb_field {
 	struct bk_bytes bytes; /* the value, for wire types 1, 2 and 5 */
 };
 
-/* Read the next field. Return false at the end of the message or on malformed
- * data. Protobuf groups and field number 0 count as malformed. To tell the two
- * cases apart, call bk_cursor_done(), which is true only at the end of a valid
- * message. */
+/*
+ * Read the next field. Return false at the end of the message or on malformed
+ * data, which includes protobuf groups and field number 0. After a false
+ * result, bk_cursor_done() is true only if the end of a valid message was
+ * reached.
+ */
 bool bk_pb_next(struct bk_cursor *c, struct bk_pb_field *f);
 
 /* Whether f is the field with this number and wire type. */
@@ -41,7 +43,10 @@ bk_pb_is(const struct bk_pb_field *f, uint32_t number, int wire)
 	return (f->number == number && f->wire == wire);
 }
 
-/* Write a varint field at p, which needs 20 bytes, and return its size. */
+/*
+ * Write a varint field at p, where 20 bytes must be available, and return the
+ * size of the field.
+ */
 size_t bk_pb_put_varint(uint8_t *p, uint32_t number, uint64_t v);
 /* Write only the tag and length of a bytes field, and return their size. */
 size_t bk_pb_put_head(uint8_t *p, uint32_t number, size_t len);

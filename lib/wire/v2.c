@@ -18,7 +18,7 @@ enum { FLAG_FENCE = 1, FLAG_RECOVERY = 2, FLAG_HIGH_PRIORITY = 4 };
 
 #define VERSION_MAX 2
 #define ADD_BODY_MIN 16  /* an entry starts with its ledger and entry ids */
-#define RESPONSE_HEAD 24 /* header word, status, ledger id, entry id */
+#define RESPONSE_HEAD 24 /* bytes of header, status, ledger id and entry id */
 
 static const struct {
 	int32_t code;

@@ -26,9 +26,11 @@ static const struct {
     {BK_OP_START_TLS, BK_V3_START_TLS, 106},
     {BK_OP_FORCE, BK_V3_FORCE, 107},
     {BK_OP_LIST, BK_V3_LIST, 108},
-    /* A batch travels in extension fields of BOOKIE_INFO, which is harmless for
-     * a bookie that skips them. An unknown operation would close the
-     * connection. */
+    /*
+     * ADD_BATCH is sent as a BOOKIE_INFO request with extension fields, which a
+     * bookie without the extension safely ignores. A new operation number would
+     * make such a bookie close the connection.
+     */
     {BK_OP_ADD_BATCH, BK_V3_BOOKIE_INFO, 105},
 };
 

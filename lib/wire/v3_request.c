@@ -67,7 +67,10 @@ decode_read(struct bk_bytes bytes, struct bk_request *req)
 	return (finish(&c, seen, SEEN(1) | SEEN(2)));
 }
 
-/* Decode the fields of an ADD, whose numbers are raised by `base`. */
+/*
+ * Decode the fields of an ADD or ADD_BATCH request. `base` is the offset of
+ * their field numbers: 0 for ADD, and BK_V3_EXTENSION for ADD_BATCH.
+ */
 static enum bk_status
 decode_add(struct bk_bytes bytes, uint32_t base, struct bk_request *req)
 {
@@ -151,7 +154,10 @@ decode_number(struct bk_bytes bytes, bool required, int64_t *number)
 	return (finish(&c, seen, required ? SEEN(1) : 0));
 }
 
-/* Decode BOOKIE_INFO, or the ADD_BATCH that it carries. */
+/*
+ * Decode a BOOKIE_INFO request. If it has the extension fields of an ADD_BATCH
+ * request, decode it as that operation instead.
+ */
 static enum bk_status
 decode_info(struct bk_bytes bytes, struct bk_request *req)
 {

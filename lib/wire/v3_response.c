@@ -38,7 +38,10 @@ decode_optional(struct bk_response *resp, const struct bk_pb_field *f)
 	}
 }
 
-/* Decode a field of BOOKIE_INFO, or of the ADD_BATCH that it carries. */
+/*
+ * Decode a field of a BOOKIE_INFO response. The extension field with a ledger
+ * id marks the message as a response to ADD_BATCH instead.
+ */
 static void
 decode_info(struct bk_response *resp, const struct bk_pb_field *f)
 {
@@ -179,9 +182,11 @@ encode_message(const struct bk_response *resp, struct bk_v3_parts *m)
 		bk_v3_put_int(m, BK_V3_EXTENSION, resp->total_space);
 }
 
-/* The response normally gets a new header. It echoes the request's header
- * instead if the operation is AUTH or has no sub-message. An error response to
- * START_TLS has no sub-message. */
+/*
+ * Encode a response, normally with a newly built header. If the operation is
+ * AUTH or has no sub-message, echo the request's header instead. Omit the
+ * sub-message from an error response to START_TLS.
+ */
 int
 bk_v3_response_encode(const struct bk_response *resp, bool body_last,
     struct bk_buf *out)
