@@ -1,17 +1,17 @@
 /*
  * catchup.c - delivers messages from the log to subscribers that are behind.
  *
- * Such a subscriber walks the index from its position and reads only the
- * entries that hold messages of its topic. When it reaches the end, it returns
- * to live delivery.
+ * The hub looks up such a subscriber's position in the index and reads only the
+ * entries that hold messages of its topic. At the end of the topic, the
+ * subscriber returns to getting messages as they are stored.
  *
  * At most READING_MAX sessions read at a time, and the others wait in a queue.
  * A reader goes to the back of the queue after each batch of entries.
  *
  * A session that is blocked or queued keeps its struct catchup, so that it
  * resumes without searching the index or the entry again. A hub keeps at most
- * KEPT_MAX of them, so memory use does not depend on the number of subscribers
- * that are behind.
+ * KEPT_MAX such structs, so memory use does not depend on the number of
+ * subscribers that are behind.
  */
 #include "hub-relay/delivery/deliver_impl.h"
 
@@ -26,16 +26,25 @@
 /* Maximum number of sessions that share_messages() checks per call. */
 #define SHARE_MAX 64
 #define KEPT_MAX 4096
-/* A blocked or queued session frees a struct catchup that has space for more
- * than KEPT_HITS_MAX hits, unless the hub has at most KEPT_FEW such structs. */
+/*
+ * A session that is blocked or queued normally keeps its struct catchup. If the
+ * struct has space for more than KEPT_HITS_MAX index hits, it is kept only
+ * while the hub has at most KEPT_FEW catchup structs in total.
+ */
 #define KEPT_HITS_MAX 128
 #define KEPT_FEW 16
-/* Limits on the entries that are read ahead into the cache, for one session and
- * for the whole hub. They may also fill at most half of the cache. */
+/*
+ * The maximum number of log entries that are read ahead into the cache, for one
+ * session and for the whole hub. Entries that are read ahead may also fill at
+ * most half of the cache.
+ */
 #define AHEAD_MAX 48
 #define AHEAD_TOTAL 128
-/* Maximum number of cached entries that a session gets in one loop iteration.
- * Larger writes wake the subscriber less often. */
+/*
+ * Maximum number of cached log entries whose messages are sent to a session in
+ * one loop iteration. Sending several at once makes the writes larger, so the
+ * subscriber is woken less often.
+ */
 #define BURST_MAX 4
 
 struct catchup {
@@ -43,14 +52,23 @@ struct catchup {
 	struct log_read *read;
 	struct index_hit *hits;
 	size_t n, i, size;
-	size_t ahead;   /* first hit whose entry is not requested yet */
+	/*
+	 * Index of the first of `hits` whose log entry has not been requested.
+	 */
+	size_t ahead;
 	size_t entries; /* number of entries that have been sent */
-	/* The next index hits are requested before the current ones are used
-	 * up. `early` is true while such a request is pending, and
-	 * `early_status` is its result. */
+	/*
+	 * The next batch of index hits (log entries with messages of the topic)
+	 * is requested before the current batch is used up. `early` is true
+	 * while such a request is pending, and `early_status` is its result.
+	 */
 	bool early;
 	enum bk_status early_status;
-	bool awaits_hits; /* all hits are used up, and `early` is true */
+	/*
+	 * All hits are used up, and the session is waiting for the pending
+	 * request for more.
+	 */
+	bool awaits_hits;
 	/* Where to continue in the entry of hits[i]. The offset is valid only
 	 * if the entry still has `len` bytes, because compaction may have
 	 * shortened it. */
@@ -141,7 +159,10 @@ failed(struct sub_session *a, enum bk_status status)
 	retry_later(a);
 }
 
-/* Skip the messages that are too old for the topic's message bound. */
+/*
+ * If the topic has a limit on the number of retained messages, advance the
+ * session past the messages that exceed it. Return 0, or -1 when out of memory.
+ */
 static int
 skip_to_bound(struct sub_session *a)
 {
@@ -278,8 +299,11 @@ send_entry(struct sub_session *a, struct entry_reader *reader,
 		reader->at.p = payload.data + c->resume.offset;
 		reader->left = c->resume.left;
 	}
-	/* If other sessions are behind, decode the rest of the entry for
-	 * them. */
+	/*
+	 * Decode messages until this session has all of its own. If other
+	 * sessions are also behind, decode the rest of the entry too, so that
+	 * share_messages() can serve them.
+	 */
 	while ((wants_more = a->next <= c->hits[c->i].last) || d->nbehind > 1) {
 		c->resume.len = payload.len;
 		c->resume.offset = (size_t)(reader->at.p - payload.data);
@@ -325,7 +349,7 @@ read_ahead(struct sub_session *a)
 		index_walk_next(c->walk, on_early_hits, a);
 	}
 	if (c->ahead > c->i + 1 + distance / 2)
-		return; /* fetch half of the distance at a time */
+		return; /* refill once half of the read-ahead is used */
 	for (; c->ahead < c->n && c->ahead <= c->i + distance; c->ahead++)
 		(void)log_read(d->log, c->hits[c->ahead].pos, on_read_ahead,
 		    NULL);
@@ -387,8 +411,10 @@ finish(struct sub_session *a)
 	session_caught_up(a);
 }
 
-/* Handle the result of reading the entry of the current hit. Return true if the
- * session has moved on to the next hit, or false if it has stopped reading. */
+/*
+ * Handle the result of reading the log entry at hits[i]. Return true if the
+ * session has moved on to the next entry, or false if it has stopped reading.
+ */
 static bool
 use_entry(struct sub_session *a, enum bk_status status,
     const struct log_entry *entry)
@@ -440,8 +466,10 @@ on_entry(void *arg, enum bk_status status, const struct log_entry *entry)
 	}
 }
 
-/* Append hits, and drop those that are used up. Return 0, or -1 when out of
- * memory. */
+/*
+ * Append `n` results of an index lookup to c->hits, and drop the elements that
+ * are already processed. Return 0, or -1 when out of memory.
+ */
 static int
 add_hits(struct catchup *c, const struct index_hit *hits, size_t n)
 {

@@ -3,9 +3,9 @@
  *
  * A subscriber that keeps up gets each message in the loop iteration in which
  * the log stores it, at the cost of one copy into its output buffer. A session
- * is skipped if its window is exhausted, its connection is full, or too much of
- * its progress is unstored. It later reads the missed messages from the log
- * (catchup.c).
+ * is skipped if it has too many unacknowledged messages, if its output buffer
+ * is full, or if its stored consume position lags too far behind. Such a
+ * session later reads the missed messages from the log (catchup.c).
  */
 #include "hub-relay/delivery/deliver_impl.h"
 
@@ -13,7 +13,10 @@
 
 #include <stdlib.h>
 
-/* Maximum number of runs that deliver_runs() handles at a time. */
+/*
+ * Maximum number of runs (consecutive messages of one topic) that
+ * deliver_runs() handles at a time.
+ */
 #define RUNS_MAX 8
 
 /* Consecutive messages of one topic, and the next session to get them. */
@@ -313,7 +316,10 @@ send_frame(struct sub_session *a, const struct bk_bytes *bodies, size_t n)
 	client_flush(a->client);
 }
 
-/* Add `n` messages that were published at `time_ms` to the lag histogram. */
+/*
+ * Record in the lag histogram that `n` messages, which were published at
+ * `time_ms`, are being delivered now.
+ */
 static void
 count_lag(const struct deliver *d, int64_t time_ms, size_t n)
 {
@@ -322,9 +328,11 @@ count_lag(const struct deliver *d, int64_t time_ms, size_t n)
 		    (uint64_t)(d->now_ms - time_ms) * BK_MS, n);
 }
 
-/* Send the first of the `n` messages in `m`, and as many more as fit into the
- * same frame. The session's window must be open. Return the number of messages
- * that were sent or skipped. */
+/*
+ * Send the first of the `n` messages in `m`, and as many more as fit into the
+ * same frame. Flow control must allow sending; see window_open(). Return the
+ * number of messages that were sent or skipped.
+ */
 static size_t
 send_batch(struct sub_session *a, const struct record *m, size_t n)
 {
@@ -394,8 +402,10 @@ offer(struct sub_session *a, const struct run *r)
 		session_block(a);
 }
 
-/* Prefetch the next session of each run into the CPU cache. Return how many
- * sessions there were. */
+/*
+ * For each of the `n` runs, prefetch the next session that will get its
+ * messages into the CPU cache. Return how many runs have such a session.
+ */
 static size_t
 prefetch_sessions(const struct deliver *d, const struct run *runs, size_t n)
 {
@@ -415,9 +425,12 @@ prefetch_sessions(const struct deliver *d, const struct run *runs, size_t n)
 	return (found);
 }
 
-/* Each topic has a linked list of sessions. Walk the lists for all `n` runs in
- * parallel, one step at a time, so that the CPU cache misses overlap. Messages
- * of the same topic still reach each session in order. */
+/*
+ * Offer each of the `n` runs of messages to all sessions of its topic. Each
+ * topic has a linked list of sessions. Walk the lists in parallel, one step at
+ * a time, so that the CPU cache misses overlap. Messages of the same topic
+ * still reach each session in order.
+ */
 static void
 deliver_runs(struct deliver *d, struct run *runs, size_t n)
 {

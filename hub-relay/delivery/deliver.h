@@ -2,7 +2,7 @@
  * deliver.h - delivers a shard's messages to connected subscribers.
  *
  * A session is one connected subscriber of one topic. It receives messages in
- * order, and at most a window of them beyond what it has consumed. A slow
+ * order, and its window limits how many of them may be unacknowledged. A slow
  * session never delays another. A session that keeps up gets each message as it
  * is stored, and one that is behind is served from the log.
  *
@@ -38,7 +38,7 @@ struct deliver_events {
 	 * messages were skipped, for example by a filter. It is not called
 	 * again for that session until deliver_position() has been called. */
 	void (*moved)(void *arg, uint32_t topic, uint32_t subscriber);
-	/* A session ended because its connection closed. */
+	/* Called when a session has ended because its connection closed. */
 	void (*disconnected)(void *arg);
 };
 
@@ -70,7 +70,10 @@ struct session_params {
 	/* The subscriber is a hub of a remote region, so it gets only locally
 	 * published messages. */
 	bool is_remote;
-	/* The filter's options as an encoded Map; copied. */
+	/*
+	 * The filter's options as an encoded Map. The session makes its own
+	 * copy.
+	 */
 	struct bk_bytes options;
 	/* Distinguishes this session from others that get the same session
 	 * number. Pass the value to deliver_start(). */
@@ -90,9 +93,11 @@ bool deliver_is_connected(const struct deliver *d, uint32_t topic,
 struct client *session_client(const struct sub_session *a);
 uint32_t session_client_id(const struct sub_session *a);
 uint32_t session_subscriber(const struct sub_session *a);
-/* Return a topic's session after `a`, or its first one if `a` is NULL. Return
- * NULL after the last. Parked subscriptions and the placeholders of evicted
- * sessions are skipped. */
+/*
+ * Return a topic's session after `a`, or its first one if `a` is NULL. Return
+ * NULL after the last. Idle subscriptions, which have no session, are skipped.
+ * So are the placeholders that deliver_evict() leaves.
+ */
 struct sub_session *deliver_next(const struct deliver *d, uint32_t topic,
     const struct sub_session *a);
 bool session_is_native(const struct sub_session *a);
@@ -101,9 +106,12 @@ bool session_is_transient(const struct sub_session *a);
  * memory. */
 struct sub_session *deliver_attach(struct deliver *d,
     const struct session_params *p);
-/* Connect a native client to a stored subscription that is not connected and
- * has consumed every message, without creating a session. Delivery starts at
- * once. Return 0, or -1 when out of memory. */
+/*
+ * Connect a client to a stored subscription without creating a session. The
+ * client must support this toolkit's protocol extensions. The subscription must
+ * have no other client, and must have consumed every message. Delivery starts
+ * at once. Return 0, or -1 when out of memory.
+ */
 int deliver_attach_idle(struct deliver *d, const struct session_params *p,
     struct sub *sub);
 uint32_t session_number(const struct sub_session *a);
@@ -160,21 +168,29 @@ void deliver_client_credit(struct client *c, uint64_t bytes);
 /* Detach all sessions and close their connections, when the shard leaves this
  * hub. */
 void deliver_end_all(struct deliver *d, const char *why);
-/* Return true if an Apache client subscribes to this shard on a connection that
- * also carries another subscription, of any shard. */
+/*
+ * Return true if an Apache client subscribes to a topic of this shard, and uses
+ * the same connection for another subscription in any shard.
+ */
 bool deliver_shares_conn(const struct deliver *d);
 /* Send a warning text to every connected subscriber, except Apache clients,
  * whose protocol has no such message. */
 void deliver_notice_all(struct deliver *d, const char *text);
-/* Retry the catch-up reads that failed, park idle subscriptions and free unused
- * memory. Call this once a second. */
+/*
+ * Retry the log reads that failed for lagging subscribers, free the sessions of
+ * idle subscriptions, and free unused memory. Call this once a second.
+ */
 void deliver_tick(struct deliver *d);
 /* Return the number of connected subscriptions. */
 size_t deliver_count(const struct deliver *d);
 /* Return the number of sessions that must catch up from the log. */
 size_t deliver_behind(const struct deliver *d);
-/* Return the lowest message id that a topic's transient sessions have yet to
- * receive, or UINT64_MAX. Blocked sessions count only if `blocked` is true. */
+/*
+ * Among a topic's transient sessions (those without a stored subscription),
+ * return the lowest message id that has not been sent yet, or UINT64_MAX if
+ * there is no such session. Sessions that flow control has blocked count only
+ * if `blocked` is true.
+ */
 uint64_t deliver_first_unsent(const struct deliver *d, uint32_t topic,
     bool blocked);
 /* Return the memory use in bytes. */

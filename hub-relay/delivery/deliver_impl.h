@@ -9,9 +9,9 @@
  *   notice.c          reports of unreadable and lost messages
  *
  * Only a session in SESSION_LIVE gets messages as they are stored. In any other
- * state, the behind flag says whether the log may hold messages from next
- * onwards. If so, the session must catch up before it becomes live. Otherwise
- * it becomes live as soon as flow control allows.
+ * state, the flag `behind` says whether the log may hold messages that the
+ * session has missed. If so, the session must catch up before it becomes live.
+ * Otherwise it becomes live as soon as flow control allows.
  */
 #ifndef HUB_DELIVER_IMPL_H
 #define HUB_DELIVER_IMPL_H
@@ -71,7 +71,8 @@ struct sub_session {
 	/* Number of messages consumed after the last consume position that was
 	 * appended to the log. */
 	uint32_t unlogged;
-	uint32_t client_id; /* see session_params */
+	/* Identifies the client across reconnects; 0 if unknown. */
+	uint32_t client_id;
 	uint32_t topic_next, topic_prev;
 	/* Next session in the catch-up queue; valid in SESSION_QUEUED and
 	 * SESSION_DETACHED. */
@@ -90,15 +91,25 @@ struct sub_session {
 	bool waits; /* is in its connection's `waiting` queue */
 };
 
-/* The parked subscriptions of a shard; see idle.c. */
+/*
+ * A shard's parked subscriptions, which are connected but idle and have no
+ * session. They are stored in groups; see idle.c.
+ */
 struct idle {
 	struct idle_group **groups; /* indexed by group number minus 1 */
 	uint32_t ngroups;
 	uint32_t unused; /* number of the first free group, or 0 */
-	/* The groups of open connections, by connection and subscriber. */
+	/*
+	 * A hash table of the groups whose connection is open, keyed by
+	 * connection and subscriber.
+	 */
 	struct bk_hub_table open;
-	size_t count;   /* subscriptions in the groups of open connections */
-	bool sweep_due; /* a session may be idle but not parked */
+	size_t count; /* subscriptions in the groups of open connections */
+	/*
+	 * Some session may have become idle, so idle_tick() must look for
+	 * sessions to free.
+	 */
+	bool sweep_due;
 };
 
 #define POOL_CHUNK 1024
@@ -188,18 +199,25 @@ void session_table_fini(struct deliver *d);
 
 /* idle.c */
 
-/* If a session is idle, park its subscription and free the session. */
+/*
+ * If a session is idle, free it and keep its subscription connected without a
+ * session ("parked").
+ */
 void idle_park(struct sub_session *a);
-/* Recreate the session of a parked subscription. Return NULL if the
- * subscription is not parked, or when out of memory. */
+/*
+ * Recreate the session of a parked (idle, but still connected) subscription.
+ * Return NULL if the subscription is not parked, or when out of memory.
+ */
 struct sub_session *idle_wake(struct deliver *d, uint32_t topic,
     uint32_t subscriber);
-/* Recreate the sessions of all parked subscriptions of a topic. */
+/* Recreate the sessions that idle_park() freed for a topic's subscriptions. */
 void idle_wake_topic(struct deliver *d, uint32_t topic);
-/* Park the idle sessions, if idle.sweep_due is set. */
+/* If d->idle.sweep_due is set, call idle_park() for every session. */
 void idle_tick(struct deliver *d);
-/* These functions do for parked subscriptions what the deliver_ functions of
- * the same names do for sessions. */
+/*
+ * Each of these functions handles the idle subscriptions, which have no
+ * session, on behalf of the corresponding deliver_*() function.
+ */
 void idle_client_closed(struct client *c);
 void idle_notice_all(struct deliver *d, const char *text);
 void idle_end_all(struct deliver *d, const char *why);
@@ -246,8 +264,11 @@ void session_caught_up(struct sub_session *a);
 
 /* notice.c */
 
-/* Send a warning to a native subscriber. `skipped` is the last id of the lost
- * messages that the warning reports, or 0. */
+/*
+ * Send a warning to a subscriber that supports this toolkit's protocol
+ * extensions. If the warning reports lost messages, `skipped` is the id of the
+ * last one. Otherwise it is 0.
+ */
 void notice_send(const struct deliver *d, struct client *c, uint32_t topic,
     uint32_t subscriber, const char *text, uint64_t skipped);
 /* Log that the session's next message cannot be read. Also warn the subscriber
@@ -261,12 +282,16 @@ void notice_gap(struct sub_session *a, uint64_t last);
 
 void client_join(struct sub_session *a);
 void client_leave(struct sub_session *a);
-/* Queue a blocked session on its stalled connection. client_wake() resumes the
- * session later. */
+/*
+ * Queue a blocked session until its connection has output buffer space and
+ * delivery credit again. client_wake() then resumes the session.
+ */
 void client_wait(struct sub_session *a);
-/* Resume up to `n` sessions that were waiting because the connection was
- * stalled. When one of them has caught up with its topic, it resumes
- * the next waiting session. */
+/*
+ * Resume up to `n` sessions that were waiting for the connection's output
+ * buffer or delivery credit. Whenever a resumed session has caught up with its
+ * topic, the next waiting session is resumed.
+ */
 void client_wake(struct client *c, unsigned n);
 
 /* catchup.c */

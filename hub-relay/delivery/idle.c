@@ -21,9 +21,10 @@ struct idle_group {
 	LIST_ENTRY(idle_group) on_client;
 	struct deliver *deliver;
 	struct client *client; /* NULL once the connection has closed */
-	uint32_t number;       /* the value of sub.idle */
-	uint32_t count;        /* subscriptions that refer to this group */
-	uint32_t next_unused;  /* next group in the free list */
+	/* Identifies this group in the `idle` field of a struct sub. */
+	uint32_t number;
+	uint32_t count;       /* subscriptions that refer to this group */
+	uint32_t next_unused; /* next group in the free list */
 	uint32_t subscriber, client_id, window;
 	uint32_t options; /* interned options of the filter, or 0 */
 	bool filtered, is_remote;
@@ -175,8 +176,10 @@ deliver_attach_idle(struct deliver *d, const struct session_params *p,
 	return (0);
 }
 
-/* Return true if a session could be rebuilt from its group and its
- * subscription's consume position. */
+/*
+ * Return true if a session can be freed, because its settings and its
+ * subscription's consume position are enough to recreate it.
+ */
 static bool
 can_park(const struct sub_session *a)
 {
@@ -232,8 +235,11 @@ wake(struct idle_group *g, uint32_t topic, struct sub *sub)
 	if (a == NULL) {
 		client_end(g->client, "out of memory");
 	} else {
-		/* deliver_messages() has not yet been called for any unconsumed
-		 * message, so no catch-up is needed. */
+		/*
+		 * The subscription was idle, so any message that it has not
+		 * consumed is still to be passed to deliver_messages(). The
+		 * session therefore need not read from the log.
+		 */
 		a->behind = false;
 		a->catchup = NULL;
 		session_set_state(a, SESSION_LIVE);
@@ -312,8 +318,11 @@ idle_client_closed(struct client *c)
 	}
 }
 
-/* Remove the subscriptions of closed connections from their groups. Unless
- * `text` is NULL, send it as a warning to all other parked subscriptions. */
+/*
+ * Visit every parked (idle) subscription. If its connection has closed, remove
+ * it from its group. Otherwise send `text` to the subscriber as a warning,
+ * unless `text` is NULL.
+ */
 static void
 visit_all(struct deliver *d, const char *text)
 {
@@ -350,8 +359,11 @@ idle_end_all(struct deliver *d, const char *why)
 		client_end(g->client, why);
 		group_close(g);
 	}
-	/* Undo the delivery attempts that attaching counted, before the final
-	 * snapshot stores them. */
+	/*
+	 * Attaching counted as a delivery attempt, but these subscribers were
+	 * sent no message. visit_all() takes those attempts off the count, so
+	 * that the shard's final snapshot does not store them.
+	 */
 	visit_all(d, NULL);
 }
 

@@ -68,8 +68,11 @@ notice_gap(struct sub_session *a, uint64_t last)
 	 * sent to such a session, so a gap in its ids does not prove a loss. */
 	if (last < a->next || client_out(a->client) == NULL)
 		return;
-	/* Report the loss only if it affects messages within the topic's
-	 * message bound. Subscribers expect older messages to be dropped. */
+	/*
+	 * If the topic retains only a limited number of messages, report the
+	 * loss only if it affects messages within that limit. Subscribers
+	 * expect older messages to be dropped.
+	 */
 	if (last >= bound_first(d->topics, a->topic)) {
 		(void)snprintf(why, sizeof(why),
 		    "skipping message ids %" PRIu64 " to %" PRIu64 ": they "

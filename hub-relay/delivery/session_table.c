@@ -12,8 +12,9 @@
 #include <stdlib.h>
 
 #define BUCKETS_FIRST 64
-#define TRIM_MIN 64      /* a pool with fewer sessions is not worth shrinking */
-#define SESSION_SIZE 128 /* two cache lines, which processors fetch together */
+#define TRIM_MIN 64 /* a pool with fewer sessions is not worth shrinking */
+/* Bytes in two cache lines, which CPUs fetch as a pair. */
+#define SESSION_SIZE 128
 
 _Static_assert(sizeof(void *) < 8 || sizeof(struct sub_session) == SESSION_SIZE,
     "must fill two cache lines on a 64-bit system");
@@ -154,8 +155,11 @@ session_table_find(const struct deliver *d, uint32_t topic, uint32_t subscriber,
 	return (NULL);
 }
 
-/* Sessions cannot move, so only the end of the pool can be freed. Rebuild the
- * free list in ascending order, so that new sessions leave that end unused. */
+/*
+ * Shrink the session pool. Sessions cannot move, so only the end of the pool
+ * can be freed. Rebuild the free list in ascending order, so that new sessions
+ * are allocated from the start of the pool.
+ */
 void
 session_table_trim(struct deliver *d)
 {

@@ -2,7 +2,7 @@
  * window.c - limits how many unconsumed messages a subscriber is sent.
  *
  * The sent ids usually have no gaps, so the last id and a count describe them.
- * If a filter or a message bound causes gaps, each id is tracked.
+ * If a filter or a limit on retained messages causes gaps, each id is tracked.
  */
 #include "hub-relay/delivery/deliver_impl.h"
 
