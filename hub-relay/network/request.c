@@ -1,13 +1,14 @@
 /*
  * request.c - decodes a request, checks its permission and routes it.
  *
- * A request for a topic goes to the shard if this hub owns it. If another hub
- * does, the client is redirected. If the shard is changing owner, the request
- * is queued.
+ * If this hub owns the topic's shard, the request is passed to that shard. If
+ * another hub owns the shard, the client is redirected. If the shard is
+ * changing owner, the request is queued.
  *
  * Apache's clients give up after two redirects, or when they are sent back to a
- * hub that they have tried. Before such a redirect, the request is therefore
- * queued and the shard's node is read again.
+ * hub that they have tried. If a redirect would make the client give up, the
+ * hub instead queues the request and reads the shard's owner from the metadata
+ * store again.
  */
 #include "hub-relay/network/request.h"
 

@@ -157,8 +157,10 @@ on_accept(void *arg, int fd)
 
 /* Functions that create, control and free the server. */
 
-/* There is no write timeout, because a subscriber may stop reading for as long
- * as it takes to process a message. */
+/*
+ * Create the server. It has no write timeout, because a subscriber may stop
+ * reading for as long as it takes to process a message.
+ */
 struct server *
 server_new(struct hub *hub, size_t max_connections)
 {

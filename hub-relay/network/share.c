@@ -23,9 +23,12 @@
 
 #define IN_USE "the subscription is in use by another connection"
 #define PREFIX sizeof(uint32_t) /* the length prefix of a frame */
-#define JOIN_TXN 1              /* the transaction id of a cursor's SUBSCRIBE */
+/* The transaction id of each SUBSCRIBE that is forwarded to the shard. */
+#define JOIN_TXN 1
 
-/* The functions below find, create and free shares and workers. */
+/*
+ * The functions below find, create and free shared subscriptions and workers.
+ */
 
 void
 share_schedule(void *arg)
@@ -132,7 +135,10 @@ worker_free(struct worker *w)
 	share_schedule(g);
 }
 
-/* Return the share's shard, or NULL if the cursor or the shard is gone. */
+/*
+ * Return the shard of a shared subscription. Return NULL if the subscription's
+ * internal client has ended, or if this hub no longer owns the shard.
+ */
 static struct shard *
 shard_of(const struct share *g)
 {
@@ -148,8 +154,11 @@ shard_of(const struct share *g)
 	return (ours);
 }
 
-/* Free a share that has no workers. `orderly` is passed to
- * standby_client_closed(). */
+/*
+ * Free a shared subscription that has no workers. If `orderly` is true, standby
+ * clients are told to take over promptly. Otherwise the workers first get time
+ * to reconnect.
+ */
 static void
 share_free(struct share *g, bool orderly)
 {
@@ -159,8 +168,11 @@ share_free(struct share *g, bool orderly)
 
 	g->cursor->internal = NULL;
 	deliver_client_closed(g->cursor);
-	/* The shard has counted deliveries to the cursor. Replace that count
-	 * with the number of deliveries to workers. */
+	/*
+	 * The shard has counted how often it delivered the oldest
+	 * unacknowledged message to the internal client. Replace that count
+	 * with the number of times that a worker received the message.
+	 */
 	if (shard != NULL && consuming && g->n > 0)
 		shard_set_tries(shard, g->topic, g->subscriber,
 		    dispatch_oldest_deliveries(g));
@@ -175,7 +187,7 @@ share_free(struct share *g, bool orderly)
 	free(g);
 }
 
-/* Remove a worker, and its share if no other worker is left. */
+/* Remove a worker. If it was the last one, also free the struct share. */
 static void
 leave(struct worker *w, bool orderly)
 {
@@ -186,8 +198,11 @@ leave(struct worker *w, bool orderly)
 		share_free(g, orderly);
 }
 
-/* Refuse and remove a new worker whose position or filter conflicts with the
- * share's. If the worker is a standby, it is notified when the share ends. */
+/*
+ * Refuse and remove a new worker whose position or filter conflicts with that
+ * of the existing workers. If the worker is a standby, it is notified when the
+ * last of them has left.
+ */
 static void
 refuse(struct worker *w, bool is_standby)
 {
@@ -200,9 +215,12 @@ refuse(struct worker *w, bool is_standby)
 	worker_free(w);
 }
 
-/* Remove all workers, because the cursor has lost the subscription. Send them
- * `event`. If it is NULL, close their connections, which makes them subscribe
- * again. */
+/*
+ * Remove all workers, because the internal client that reads for them has lost
+ * the subscription. Send `event` to the workers that have joined, and
+ * BK_HUB_BUSY to any that are still subscribing. If `event` is NULL, close the
+ * workers' connections instead, which makes them subscribe again.
+ */
 static void
 dismiss(struct share *g, const struct bk_hub_response *event)
 {
@@ -222,8 +240,11 @@ dismiss(struct share *g, const struct bk_hub_response *event)
 
 /* The functions below pass requests to the shard and handle its responses. */
 
-/* Send a request to the shard on behalf of the cursor. Close the cursor instead
- * if this hub no longer owns the shard. */
+/*
+ * Send a request to the shard on behalf of g->cursor, the internal client that
+ * reads for the workers. If this hub no longer owns the shard, close that
+ * client instead.
+ */
 static void
 forward(struct share *g, struct bk_hub_request *r)
 {
@@ -256,8 +277,10 @@ map_includes(struct bk_bytes map, struct bk_bytes part)
 	return (found);
 }
 
-/* Return true if a new worker requests a seek, or a filter that differs from
- * the share's. */
+/*
+ * Return true if a new worker requests a seek, or a filter that differs from
+ * the one that the existing workers use.
+ */
 static bool
 conflicts(const struct share *g, const struct bk_hub_request *r)
 {
@@ -375,7 +398,10 @@ read_frames(struct share *g)
 	bk_buf_fini(&in);
 }
 
-/* Do all the work that is due for a share. The share may be freed. */
+/*
+ * Do the pending work of a shared subscription: handle the shard's frames,
+ * subscribe new workers and assign messages. This may free `g`.
+ */
 static void
 run(struct share *g)
 {
@@ -384,7 +410,10 @@ run(struct share *g)
 	read_frames(g);
 	if (g->cursor->is_ended)
 		dismiss(g, NULL);
-	/* The workers that have not joined are at the front of the list. */
+	/*
+	 * Forward the SUBSCRIBE requests of new workers, which are at the front
+	 * of the list.
+	 */
 	for (w = TAILQ_FIRST(&g->workers);
 	     w != NULL && !has_joined(w) && !g->requested; w = next) {
 		next = TAILQ_NEXT(w, in_share);
@@ -396,8 +425,10 @@ run(struct share *g)
 		dispatch_run(g);
 }
 
-/* Run the shares that are due. Those that become due meanwhile wait for the
- * next iteration of the event loop. */
+/*
+ * Run the pending work of each scheduled shared subscription. Any that is
+ * scheduled during this call waits for the next iteration of the event loop.
+ */
 static void
 on_timer(void *arg)
 {
@@ -418,8 +449,10 @@ on_timer(void *arg)
 
 /* The functions below serve the requests of workers. */
 
-/* Add a worker to the share `g`, which is created if it is NULL. Return false
- * when out of memory. */
+/*
+ * Add a worker to the shared subscription `g`. If `g` is NULL, create it first.
+ * Return false when out of memory.
+ */
 static bool
 join(struct share *g, struct client *c, const struct bk_hub_request *r)
 {
@@ -488,7 +521,11 @@ share_serve(struct client *c, const struct bk_hub_request *r)
 			report(w, r);
 		return (true);
 	}
-	/* With BK_SUB_CHECK, the client may lack the permission to subscribe. */
+	/*
+	 * Leave all but a worker's ordinary SUBSCRIBE to the shard. In
+	 * particular, BK_SUB_CHECK must not add a worker, because such a
+	 * request needs only the permission to publish.
+	 */
 	if (!is_worker || r->op != BK_HUB_SUBSCRIBE ||
 	    (r->sub_flags & (BK_SUB_LIVE | BK_SUB_QUIET | BK_SUB_CHECK)) != 0)
 		return (false);

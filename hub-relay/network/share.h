@@ -13,9 +13,15 @@
 struct server;
 struct shares;
 
-/* Return NULL when out of memory. */
+/*
+ * Create a server's table of shared subscriptions. Return NULL when out of
+ * memory.
+ */
 struct shares *shares_new(struct server *s);
-/* Free the state, after all connections have closed. Accepts NULL. */
+/*
+ * Free the table of shared subscriptions, which may be NULL. All connections
+ * must have been closed.
+ */
 void shares_free(struct shares *all);
 
 /* Examine a request for a shard that this hub owns. Return true if it came from

@@ -2,14 +2,14 @@
  * share_dispatch.c - assigns the messages of a shared subscription to workers.
  *
  * The hub keeps a copy of each message until it is acknowledged. The copy is
- * either in the share's `ready` queue or held by exactly one worker. A share's
- * workers take turns, one message at a time.
+ * either in the subscription's `ready` queue or held by exactly one worker. A
+ * subscription's workers are served round-robin, one message at a time.
  *
- * A connection has one worker for each topic, and all of them share its credit,
- * which limits their unacknowledged messages. A worker whose connection cannot
- * accept a message moves to that connection's `stalled` queue. When the
- * connection can accept messages again, its stalled workers are served in turn,
- * so that no topic starves.
+ * A connection has one worker for each topic. The credit of the connection
+ * limits the unacknowledged messages of all those workers together. A worker
+ * whose connection cannot accept a message moves to the `stalled` queue of that
+ * connection. When the connection can accept messages again, its stalled
+ * workers are served in turn, so that no topic starves.
  */
 #include "hub-relay/network/share_impl.h"
 
@@ -19,21 +19,31 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The cursor reads READY_MAX bytes ahead of the workers, or only READY_MIN bytes
- * while all shares together queue more than READY_ALL bytes. */
+/*
+ * A shared subscription queues up to READY_MAX bytes of messages for its
+ * workers. The limit drops to READY_MIN bytes while all shared subscriptions
+ * together queue more than READY_ALL bytes.
+ */
 #define READY_MAX ((size_t)256 * 1024)
 #define READY_MIN ((size_t)2048)
 #define READY_ALL ((size_t)32 << 20)
 /* A connection with this many unacknowledged bytes gets no further message. */
 #define HELD_MAX ((size_t)16 << 20)
-/* Maximum number of messages that a stalled worker gets in one turn. */
+/*
+ * When a connection can accept messages again, each of its waiting workers gets
+ * at most this many before the next worker is served.
+ */
 #define TURN_MAX 64
 #define RING_FIRST 4
 
 struct shared_message {
 	TAILQ_ENTRY(shared_message) next;
 	struct worker *holder; /* NULL while in the `ready` queue */
-	uint32_t deliveries;   /* times assigned, minus times returned */
+	/*
+	 * How often the message was sent to a worker, not counting the times
+	 * that the worker gave it back unprocessed.
+	 */
+	uint32_t deliveries;
 	uint32_t len;
 	uint8_t encoded[];
 };
@@ -75,8 +85,11 @@ find_slot(const struct share *g, uint64_t id)
 	return (NULL);
 }
 
-/* Add a message to the `ready` queue. A message that was assigned before goes
- * to the front, because it holds back the consume position. */
+/*
+ * Add a message to the `ready` queue. A message that was assigned before goes
+ * to the front, because the consume position cannot advance until it is
+ * acknowledged.
+ */
 static void
 enqueue(struct share *g, struct shared_message *m)
 {
@@ -131,8 +144,11 @@ dispatch_add(struct share *g, const struct bk_hub_response *delivery)
 	return (0);
 }
 
-/* The cursor reads again only when the queue is at most half full. That keeps
- * its reads large, because each one may need an index lookup. */
+/*
+ * Report the queue as full until it is at most half full. The shard then
+ * delivers many messages at once, which matters because each read from the log
+ * may need an index lookup.
+ */
 bool
 dispatch_is_full(void *arg)
 {
@@ -239,9 +255,12 @@ advance(struct share *g)
 	return (position);
 }
 
-/* A worker that has reconnected may acknowledge a message that it received on
- * its old connection. That counts unless another worker holds the message
- * now. */
+/*
+ * Apply a worker's acknowledgements and returns of messages. A worker that has
+ * reconnected may acknowledge a message that it received on its old connection.
+ * Accept that acknowledgement unless the message is now assigned to another
+ * worker.
+ */
 uint64_t
 dispatch_outcomes(struct worker *w, struct bk_bytes outcomes)
 {

@@ -11,13 +11,16 @@
 #include "hub-relay/network/share.h"
 #include "wire/hedwig_consumer.h"
 
-/* Maximum number of messages that are delivered from the oldest unacknowledged
- * one onwards. They may all be repeated after a failover; see hub-sub(1). */
+/*
+ * Delivery pauses when this many messages have been sent, counting from the
+ * oldest unacknowledged one. After a failover, all of these messages may be
+ * delivered again; see hub-sub(1).
+ */
 #define SHARE_GAP_MAX 100000
 
 TAILQ_HEAD(shared_messages, shared_message);
 
-/* One connection's part in a shared subscription. */
+/* A worker: one connection's membership in a shared subscription. */
 struct worker {
 	struct share *share;
 	struct client *client;
@@ -25,8 +28,8 @@ struct worker {
 	LIST_ENTRY(worker) on_client;
 	/* The encoded SUBSCRIBE. It is empty once the worker has joined. */
 	struct bk_buf request;
-	uint64_t txn_id;             /* of that request */
-	struct shared_messages held; /* assigned, and not acknowledged */
+	uint64_t txn_id; /* transaction id of the worker's SUBSCRIBE */
+	struct shared_messages held; /* messages sent and not acknowledged */
 	/* The queue that the worker is in: share.turns or consumer.stalled.
 	 * NULL until the worker has joined. */
 	struct workers *queue;
@@ -39,12 +42,13 @@ struct share {
 	struct client *cursor;
 	struct internal_client internal;
 	struct workers workers;
-	struct workers turns; /* non-stalled workers, in round-robin order */
+	/* Workers that can take messages, in round-robin order. */
+	struct workers turns;
 	/* The worker whose SUBSCRIBE the shard is serving, or NULL. */
 	struct worker *joining;
-	bool requested; /* a SUBSCRIBE of the cursor awaits its response */
-	bool attached;  /* the cursor is attached to the subscription */
-	bool scheduled; /* is in the queue shares.due */
+	bool requested; /* a SUBSCRIBE was forwarded and awaits its response */
+	bool attached;  /* `cursor` is attached to the subscription */
+	bool scheduled; /* this struct is in the queue shares.due */
 	TAILQ_ENTRY(share) due;
 	struct bk_buf filter; /* the options of the filter in use, as a Map */
 
@@ -52,7 +56,7 @@ struct share {
 	 * buffer in id order. */
 	struct share_slot *ring;
 	size_t first, n, size;
-	struct shared_messages ready; /* the messages that no worker holds */
+	struct shared_messages ready; /* messages not assigned to a worker */
 	size_t ready_bytes;
 
 	struct bk_bytes topic, subscriber; /* these point into `names` */
@@ -61,38 +65,52 @@ struct share {
 
 struct shares {
 	struct server *server;
-	struct bk_hub_table table; /* by topic and subscriber name */
-	TAILQ_HEAD(, share) due;   /* the shares that have work to do */
+	/* Every struct share, keyed by topic and subscriber name. */
+	struct bk_hub_table table;
+	TAILQ_HEAD(, share) due; /* the shares that have work to do */
 	struct bk_timer *timer;
-	size_t ready_bytes; /* the sum for all shares */
+	/* Sum of ready_bytes over all shared subscriptions. */
+	size_t ready_bytes;
 	struct bk_buf scratch;
 };
 
 /* share.c */
 
-/* Schedule the pending work of the share `arg`, to be done from a timer. */
+/*
+ * Schedule the pending work of `arg`, a struct share, to be done from a timer.
+ */
 void share_schedule(void *arg);
 
 /* share_dispatch.c */
 
-/* Queue a message that the cursor received. Return 0, or -1 when out of
- * memory. */
+/*
+ * Queue a message from the shard until it can be assigned to a worker. Return
+ * 0, or -1 when out of memory.
+ */
 int dispatch_add(struct share *g, const struct bk_hub_response *delivery);
-/* Return true if the cursor of the share `arg` has read far enough ahead. */
+/*
+ * Return true if `arg`, a struct share, has queued so many messages for its
+ * workers that the shard should pause delivery.
+ */
 bool dispatch_is_full(void *arg);
 /* Start assigning messages to a worker that has joined. */
 void dispatch_start(struct worker *w);
-/* Send the queued messages to workers, and let the cursor read more. */
+/* Send the queued messages to workers, and let the shard deliver more. */
 void dispatch_run(struct share *g);
 /* Apply a worker's encoded outcomes, each of which acknowledges or returns one
  * message. Return the new consume position, or 0 if it has not changed. */
 uint64_t dispatch_outcomes(struct worker *w, struct bk_bytes outcomes);
-/* Take all messages away from a worker that is leaving, and queue them. */
+/*
+ * Requeue the unacknowledged messages of a worker that is leaving, so that
+ * other workers get them.
+ */
 void dispatch_revoke(struct worker *w);
-/* Return how often the oldest unacknowledged message was delivered to a worker.
- * The ring must not be empty. */
+/*
+ * Return how often the oldest unacknowledged message was delivered to a worker.
+ * There must be such a message (g->n > 0).
+ */
 uint32_t dispatch_oldest_deliveries(const struct share *g);
-/* Free the messages of a share that has no workers left. */
+/* Free the messages of a shared subscription that has no workers left. */
 void dispatch_fini(struct share *g);
 
 #endif

@@ -26,11 +26,17 @@
 
 /* The name hash of a connection that has used several subscriber names. */
 #define ANY_NAME UINT64_MAX
-/* A short delay, so that one notification covers many subscriptions. */
+/*
+ * The delay before standbys are told that a subscription is free. It lets one
+ * notification cover many subscriptions that are released together.
+ */
 #define SOON (20 * BK_MS)
 /* The time that a consumer has to reconnect before a standby takes over. */
 #define LATER (3 * BK_SECOND)
-/* With this many unread bytes, a socket may be too full for a heartbeat. */
+/*
+ * If a socket holds this many unread bytes, its buffer may be too full to
+ * receive a heartbeat, so the client does not count as silent.
+ */
 #define UNREAD_MAX 4096
 
 enum { WAKE_SOON = 1, WAKE_LATER = 2, WAKE_IF_MISSING = 4 };
@@ -115,11 +121,18 @@ observe_subscribe(struct client *c, const struct bk_hub_request *r,
 	struct consumer *k = &c->consumer;
 
 	k->name = k->name == 0 || k->name == name ? name : ANY_NAME;
-	/* The subscription gets a new consumer. Make the standbys retry, so
-	 * that their refusal marks that consumer as contested. */
+	/*
+	 * A forced SUBSCRIBE replaces the subscription's consumer. Make the
+	 * standbys subscribe again. Refusing them marks the new consumer as
+	 * contested, which ensures that they are notified when it leaves.
+	 */
 	if (r->force)
 		wake(all, name, WAKE_LATER);
-	/* The request may create the subscription, perhaps after a delay. */
+	/*
+	 * This request may create a subscription that standbys are waiting for.
+	 * Creating it can take a while, so notify them twice: soon, and again
+	 * later.
+	 */
 	if (r->mode != BK_HUB_ATTACH)
 		wake(all, name, WAKE_IF_MISSING | WAKE_SOON | WAKE_LATER);
 	if ((r->role & BK_ROLE_STANDBY) == 0)
@@ -161,9 +174,12 @@ standby_client_closed(struct client *c, bool orderly)
 
 /* The functions below detect frozen consumers. */
 
-/* Return true if the client may have sent heartbeats that the hub has not read
- * because the connection is paused. If the only reason for the pause is that
- * the client does not read its output, check whether more input has arrived. */
+/*
+ * Return true if the client may have sent heartbeats that the hub has not read
+ * because reading from the connection is paused. If the only reason for the
+ * pause is that the client does not read its output, return true only if more
+ * input has arrived or the socket may be full.
+ */
 static bool
 has_unread_heartbeats(struct client *c)
 {

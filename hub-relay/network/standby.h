@@ -10,14 +10,21 @@
 struct server;
 struct standbys;
 
-/* Return NULL when out of memory. */
+/* Create a server's list of standby clients. Return NULL when out of memory. */
 struct standbys *standbys_new(struct server *s);
-/* Free the state, after all connections have closed. Accepts NULL. */
+/*
+ * Free the list of standby clients, which may be NULL. All connections must
+ * have been closed.
+ */
 void standbys_free(struct standbys *all);
 
 /* Handle BK_QUERY_HEARTBEAT, which has no response. */
 void standby_heartbeat(struct client *c);
-/* Examine a request that one of this hub's shards is about to serve. */
+/*
+ * Call this before a shard serves a request. It records whether the client is a
+ * standby, and notifies the standbys if the request may make a subscription
+ * available.
+ */
 void standby_observe(struct client *c, const struct bk_hub_request *r);
 /* Report that a connection has ended. Unless it was closed in an orderly way,
  * its consumer gets time to reconnect before the standbys are told. */
