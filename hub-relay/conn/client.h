@@ -22,16 +22,25 @@ TAILQ_HEAD(session_queue, sub_session);
 LIST_HEAD(repl_source_list, repl_source);
 struct client_streams {
 	struct session_queue served;
-	/* Sessions blocked by a full output buffer. */
+	/*
+	 * Subscriber sessions that wait for output buffer space or for delivery
+	 * credit.
+	 */
 	struct session_queue waiting;
-	/* The connection's parked subscriptions; see delivery/idle.c. */
+	/*
+	 * The connection's idle subscriptions, whose sessions have been freed
+	 * to save memory; see delivery/idle.c.
+	 */
 	LIST_HEAD(, idle_group) idle;
 	bool watches; /* the client has watched a pattern for new topics */
 	/* Replication streams to a remote region. */
 	struct repl_source_list sources;
-	/* True once the client has granted delivery credit. Such a client also
-	 * accepts batches. `credit` is the unused amount in bytes, and is
-	 * negative if the last frame exceeded it. */
+	/*
+	 * `has_credit` is true once the client has granted delivery credit,
+	 * which limits the bytes that the hub may send to it. Such a client
+	 * also accepts batches. `credit` is the number of bytes left, and is
+	 * negative if the last frame exceeded the limit.
+	 */
 	bool has_credit;
 	int64_t credit;
 };
@@ -67,8 +76,12 @@ void client_unref(struct client *c);
  * appends frames and then calls client_flush(). */
 struct bk_buf *client_out(struct client *c);
 void client_flush(struct client *c);
-/* Return true if test() holds for every connection that receives this client's
- * messages. A shared subscription's client passes them on to its workers. */
+/*
+ * Return true if test() is true for every connection that receives this
+ * client's messages. For an ordinary client, that is its own connection. For
+ * the internal client of a shared subscription, it is the connections of all
+ * workers.
+ */
 typedef bool client_test_fn(void *arg, const struct client *c);
 bool client_all_peers(const struct client *c, client_test_fn *test, void *arg);
 /* Return true if this is the internal client that consumes a shared
@@ -86,10 +99,12 @@ struct client_streams *client_streams(struct client *c);
  * unless it is NULL. */
 void client_end(struct client *c, const char *why);
 
-/* Probe the connection, so that a peer that vanished without closing it is
- * detected within seconds. Also mark it as contested, so that the hub closes it
- * if its heartbeats stop. Call this when a second client requests a
- * subscription that this client holds. */
+/*
+ * Probe the connection, so that a peer that vanished without closing it is
+ * detected within seconds. Also set consumer.contested, so that the hub closes
+ * the connection if the peer's heartbeats stop. Call this when a second client
+ * requests a subscription that this client holds.
+ */
 void client_probe(struct client *c);
 
 /* Return true if the peers file allows the client to subscribe to the topic. */

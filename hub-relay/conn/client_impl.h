@@ -33,19 +33,27 @@ struct consumer {
 	 * or the connection is a worker of a shared subscription. */
 	bool contested;
 	bool beats;       /* the client sends heartbeats */
-	unsigned silence; /* seconds since its last input */
+	unsigned silence; /* seconds since the client last sent anything */
 	int unread;       /* unread bytes in the socket at the last check */
 	bool is_standby;
-	/* All of its requests as a standby had the mode BK_HUB_ATTACH, so they
-	 * cannot create a subscription. */
+	/*
+	 * Every SUBSCRIBE that the client sent as a standby had the mode
+	 * BK_HUB_ATTACH. The client therefore cannot create a missing
+	 * subscription, and must wait for another client to do so.
+	 */
 	bool attaches;
-	/* When to tell the standby to retry, after the short and the long delay
-	 * of standby.c. 0 means that no such notification is due. */
+	/*
+	 * The monotonic times at which to tell this standby to subscribe again.
+	 * standby.c sets them with its delays SOON and LATER. 0 means that no
+	 * such notification is due.
+	 */
 	int64_t soon, later;
 	LIST_ENTRY(client) waiting;
 	LIST_HEAD(, worker) workers;
-	/* The workers that were passed over because the connection could not
-	 * accept a message. */
+	/*
+	 * The connection's workers that wait for a message because the
+	 * connection could not accept one when it was their turn.
+	 */
 	struct workers stalled;
 	/* The size and number of the messages that the connection's workers
 	 * have not acknowledged. */
@@ -78,9 +86,13 @@ struct client {
 	/* Bytes of this client's requests that wait for a shard to change
 	 * owner. */
 	size_t queued;
-	bool is_ended;     /* client_end() has been called */
-	bool input_closed; /* the peer closed its side and awaits responses */
-	bool is_hub;       /* the peer is another hub */
+	bool is_ended; /* client_end() has been called */
+	/*
+	 * The peer has closed its side of the connection, but may still be
+	 * waiting for responses.
+	 */
+	bool input_closed;
+	bool is_hub; /* the peer is another hub */
 	TAILQ_ENTRY(client) all;
 };
 TAILQ_HEAD(client_list, client);
