@@ -6,7 +6,8 @@
 #define BUCKETS_MIN 1024
 
 struct cache {
-	struct cached_entry **buckets; /* nbuckets is a power of two */
+	/* Hash table of nbuckets (a power of two) chains. */
+	struct cached_entry **buckets;
 	size_t nbuckets;
 	size_t n;
 	size_t bytes, max;

@@ -16,7 +16,7 @@ struct cached_entry {
 	struct log_entry entry;
 	uint8_t *data; /* the allocation that holds the payload */
 	unsigned refs;
-	uint32_t key; /* from cache_new_key() */
+	uint32_t key; /* identifies the entry's log; see cache_new_key() */
 	/* Sequence number (see log_put()) of the entry's last record. */
 	uint64_t ticket;
 	STAILQ_ENTRY(cached_entry) queue; /* link in the log's write queues */

@@ -2,8 +2,8 @@
  * claim.c - updates a shard's node in the metadata store, one change at a time.
  *
  * Each change is a compare-and-set of the encoded node. If the response is
- * lost, or a retry is then rejected, the node is read again after a sync. There
- * are three outcomes:
+ * lost, the claim syncs with the metadata store and reads the node again. It
+ * does the same if a repeated write is rejected. There are three outcomes:
  *
  * - The version is unchanged, so the write is repeated.
  * - The node has the owner and epoch that only this claim writes, so the write
@@ -49,8 +49,8 @@ struct claim {
 	/* Time of the last write, by the metadata store's clock; 0 if
 	 * unknown. */
 	int64_t written_ms;
-	bool releasing;       /* the release is being written */
-	bool busy;            /* a request or a callback is in progress */
+	bool releasing; /* the write that gives up ownership is in progress */
+	bool busy;      /* a request or a callback is in progress */
 	bool outcome_unknown; /* a response to the current write was lost */
 	bool fenced;
 	bool closed; /* the metadata store was closed */

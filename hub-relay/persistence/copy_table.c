@@ -1,4 +1,7 @@
-/* copy_table.c - encodes, decodes and searches the table of a copy ledger. */
+/*
+ * copy_table.c - encodes, decodes and searches the table that gives the
+ * original log position of each entry in a compacted ledger.
+ */
 #include "hub-relay/persistence/copy_table.h"
 
 #include <stdlib.h>

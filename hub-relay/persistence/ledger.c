@@ -1,4 +1,7 @@
-/* ledger.c - creates the ledgers of shards, and recognizes their orphans. */
+/*
+ * ledger.c - creates the ledgers of shards, and recognizes orphans: ledgers
+ * that were created for a shard but are not part of its log.
+ */
 #include "hub-relay/persistence/ledger.h"
 
 #include "meta/ledger/tree_call.h"

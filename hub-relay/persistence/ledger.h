@@ -1,19 +1,28 @@
-/* ledger.h - creates the ledgers of shards, and recognizes their orphans. */
+/*
+ * ledger.h - creates the ledgers of shards, and recognizes orphans: ledgers
+ * that were created for a shard but are not part of its log.
+ */
 #ifndef HUB_LEDGER_H
 #define HUB_LEDGER_H
 
 #include "client/ledger/writer.h"
 #include "hub-relay/persistence/claim.h"
 
-/* Create a ledger with the client's quorum sizes. Its custom metadata names the
- * claimed shard and the current term (period of ownership). For a copy ledger,
- * it also gives the number of `messages`; pass 0 for other ledgers. The other
- * arguments are those of bk_writer_create(). */
+/*
+ * Create a ledger with the client's quorum sizes. Its custom metadata names the
+ * claimed shard and the current term (period of ownership). For a ledger that
+ * compaction writes, the metadata also records `messages`, the number of
+ * messages copied. Pass 0 for other ledgers. The other arguments are those of
+ * bk_writer_create().
+ */
 void ledger_create(struct bk_client *c, const struct claim *claim,
     uint64_t messages, const struct bk_writer_events *events, void *arg,
     bk_writer_cb *cb, void *cb_arg);
 
-/* Return the number of messages in a copy ledger, or -1 if it is unknown. */
+/*
+ * Return the number of messages that compaction copied into a ledger, or -1 if
+ * it is unknown.
+ */
 int64_t ledger_messages(const struct bk_ledger_meta *m);
 /* Return the shard that a ledger was created for, or -1 if there is none. */
 int64_t ledger_shard(const struct bk_ledger_meta *m);

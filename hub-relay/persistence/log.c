@@ -3,8 +3,8 @@
  *
  * Records accumulate in one buffer. The buffer becomes an entry when it is
  * large enough, or at the end of a loop iteration if no entry is in flight. The
- * entry's memory is then passed to the ledger writer, which copies it, and is
- * shared by the stored() callback and the cache.
+ * ledger writer then copies the entry. The stored() callback and the cache both
+ * use the original buffer.
  */
 #include "hub-relay/persistence/log_impl.h"
 
@@ -16,9 +16,12 @@
 
 /* log_full() is true when this many bytes wait to be sent to the bookies. */
 #define QUEUED_MAX ((size_t)1 << 20)
-/* Move a finished entry to a smaller buffer if more than this many bytes are
- * unused. realloc() would shrink the buffer in place, and leave a hole after
- * each cached entry that is too small for the next entry's buffer. */
+/*
+ * Move a finished entry to a smaller buffer if more than this many bytes are
+ * unused. Do not use realloc(), which shrinks a buffer in place. That would
+ * leave a hole in the heap after each cached entry, and the hole would be too
+ * small for the next entry's buffer.
+ */
 #define SHRINK_ABOVE 4096
 
 static void send_due(struct log *l);

@@ -25,12 +25,17 @@
 #include "client/core/client.h"
 #include "hub-relay/persistence/claim.h"
 
-/* The ledger writer compresses an entry of this size as a batch of its own, so
- * reading one entry decompresses no other. */
+/*
+ * The size in bytes at which a log entry is complete. It is large enough that
+ * the ledger writer compresses each such entry separately, so reading one entry
+ * never decompresses another.
+ */
 #define LOG_ENTRY_SIZE 65536
 #define LOG_IN_FLIGHT_OWN 4
-/* This is large enough to keep the compression threads busy while the bookies
- * sync. */
+/*
+ * The limit on unacknowledged bytes for all logs of the hub together. It is
+ * large enough to keep the compression threads busy while the bookies sync.
+ */
 #define LOG_IN_FLIGHT_BYTES ((size_t)8 << 20)
 #define LOG_LEDGER_SIZE (32 << 20)
 
@@ -86,15 +91,18 @@ void log_roll_at(struct log *l, size_t bytes);
  * go to the new ledger. If no ledger can be created, it gets the error. It is
  * not called after log_close() or a failure of the log.
  *
- * Pass hub.reserve, the client for read-only bookies, only when all appended
- * records are stored. The log then counts as not writable until the creation
- * fails or log_end_reserve() closes the ledger.
+ * `c` may be hub.reserve, the client that can still write when the bookies are
+ * read-only, but only if all appended records are stored. log_is_writable()
+ * then returns false until the creation fails or log_end_reserve() closes the
+ * new ledger.
  */
 bool log_roll(struct log *l, struct bk_client *c, bk_done_cb *cb, void *arg);
 bool log_uses_reserve(const struct log *l);
 void log_end_reserve(struct log *l);
-/* Return the bytes written to the ledger with this number if it is the current
- * ledger, or else -1. */
+/*
+ * If ledger `number` is the one that the log is appending to, return the bytes
+ * written to it so far. Otherwise return -1.
+ */
 int64_t log_open_length(const struct log *l, uint32_t number);
 /* Return true if the log has a ledger to append to, so that appends work
  * without the metadata store. */

@@ -59,7 +59,11 @@ struct log {
 	LIST_HEAD(, log_ledger) closing;
 	/* Earliest time to retry a failed ledger creation. */
 	int64_t create_after;
-	bool uses_reserve; /* log_roll() was called with hub.reserve */
+	/*
+	 * The log is writing with hub.reserve, the client that can still write
+	 * when the bookies are read-only.
+	 */
+	bool uses_reserve;
 	/* The arguments of a log_roll() that is in progress, and its result if
 	 * it has one. */
 	struct bk_client *roll_client;
@@ -75,13 +79,14 @@ struct log {
 	struct read_queue completed;
 	char error[128]; /* see log_error() */
 
-	struct bk_timer *wake_timer; /* see log_wake() */
+	/* Runs the work that log_wake() schedules. */
+	struct bk_timer *wake_timer;
 	bool armed;
 	enum bk_status status; /* the failure that ended the log, or BK_OK */
 	bool end_reported;
 	bk_done_cb *closed; /* set by log_close() */
 	void *closed_arg;
-	struct bk_pins pins; /* callbacks in progress */
+	struct bk_pins pins; /* delays freeing the log during callbacks */
 };
 
 /* log.c */

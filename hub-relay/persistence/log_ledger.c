@@ -137,7 +137,8 @@ on_appended(void *arg, enum bk_status status)
 static void
 on_created(void *arg, enum bk_status status, struct bk_writer *w)
 {
-	static struct bk_log_ratelimit unresponsive; /* for all shards */
+	/* One rate limit for the warning below, shared by all shards. */
+	static struct bk_log_ratelimit unresponsive;
 	struct log_ledger *g = arg;
 
 	g->writer = w;
@@ -217,7 +218,10 @@ log_ledgers_open(const struct log *l)
 	    l->current != NULL || l->next != NULL || !LIST_EMPTY(&l->closing));
 }
 
-/* A ledger that is still being created is freed later, by on_created(). */
+/*
+ * Free the log's open ledgers. A ledger that is still being created is freed
+ * later, by on_created().
+ */
 void
 log_ledgers_free(struct log *l)
 {

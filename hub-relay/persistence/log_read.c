@@ -273,8 +273,11 @@ on_entry(void *arg, const struct bk_read_entry *e)
 	k = cache_payload(s, r->pos, e->payload);
 	complete_entry(s, e->entry_id, k != NULL ? BK_OK : BK_ENOMEM, k);
 	cached_unref(k);
-	/* Decompressing a whole run at once would leave the subscribers without
-	 * messages for too long, so let the event loop serve them in between. */
+	/*
+	 * Pause the reader after about one full entry's worth of bytes, so that
+	 * the event loop can serve subscribers. Decompressing the whole range
+	 * at once would leave them without messages for too long.
+	 */
 	s->burst += e->payload.len;
 	if (s->burst < LOG_ENTRY_SIZE || s->next > s->last)
 		return (true);

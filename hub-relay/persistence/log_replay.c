@@ -16,8 +16,10 @@
 #include <stdlib.h>
 
 #define WINDOW_ENTRIES 256
-/* Read-ahead limit of a replay. It is small because many shards replay at the
- * same time. */
+/*
+ * The read-ahead limit of a replay, in bytes. It is small because many shards
+ * replay at the same time.
+ */
 #define WINDOW_BYTES ((size_t)512 << 10)
 
 struct replay {
@@ -25,7 +27,7 @@ struct replay {
 	log_entry_cb *each;
 	bk_done_cb *done;
 	void *arg;
-	size_t i; /* index of the current ledger in the shard's node */
+	size_t i; /* index of the current ledger in the shard's ledger list */
 	/* The first position not yet passed to each(). */
 	struct bk_shard_position next;
 	/* Id of the entry being read. If it is greater than next.entry, the
@@ -79,8 +81,10 @@ finish(struct replay *r, enum bk_status status)
 	done(arg, status);
 }
 
-/* Pass an entry to the replay's callback. Like the other report functions,
- * return false if the callback freed the log. */
+/*
+ * Pass an entry to the replay's callback. Return false if the callback freed
+ * the log. The report_lost_*() functions return the same result.
+ */
 static bool
 report(struct replay *r, const struct log_entry *entry)
 {

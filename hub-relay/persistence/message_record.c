@@ -12,8 +12,11 @@
 
 #define INLINE static inline __attribute__((always_inline))
 
-/* Lengths and topic numbers nearly always take one or two bytes. A branch finds
- * that out faster than bk_varint_size() and bk_varint_store() compute it. */
+/*
+ * Return the size of `v` as a varint. Lengths and topic numbers nearly always
+ * take one or two bytes, and testing for those cases is faster than the general
+ * computation in bk_varint_size() and bk_varint_store().
+ */
 INLINE size_t
 short_size(uint64_t v)
 {
@@ -63,7 +66,10 @@ put_field(uint8_t *p, unsigned field, struct bk_bytes bytes)
 	return (put_raw(p, bytes));
 }
 
-/* A varint whose size is computed once, for both the length and the encoding. */
+/*
+ * A number with its size as a varint. The size is needed both to compute the
+ * record's length and to encode the number, so it is computed only once.
+ */
 struct number {
 	uint64_t value;
 	size_t size;

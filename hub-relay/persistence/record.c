@@ -17,8 +17,11 @@
 #define NUMBERS_MAX 10 /* maximum numeric fields per record */
 /* How many bytes ahead get_similar() prefetches into the CPU cache. */
 #define PREFETCH_BYTES 2048
-/* get_similar() compares this many words of a record. SIMILAR_BYTES covers them,
- * the type and the length. */
+/*
+ * get_similar() compares SIMILAR_WORDS 8-byte words at the start of a record's
+ * fields. SIMILAR_BYTES is the size of those words plus the record's type and
+ * length.
+ */
 #define SIMILAR_WORDS 4
 #define SIMILAR_BYTES (1 + BK_VARINT_MAX + 8 * SIMILAR_WORDS)
 #define FLAG_SET 1 /* encoding of true in the fields `open` and `last` */
@@ -280,12 +283,13 @@ varint_length(const uint8_t *p)
 }
 
 /*
- * Decode up to `max` records that resemble the message m[-1], whose record starts
- * at `previous`, and return their number. The messages of one request have the
- * same topic and time, and their numeric fields nearly always have the same sizes.
- * The loop therefore compares these fields with those of m[-1] instead of decoding
- * them. The mask leaves out the low seven bits of the id, and the values of the
- * producer and the sequence number.
+ * Decode up to `max` further messages into `m`, as long as they have the same
+ * topic, time and field sizes as m[-1]. Return how many were decoded. The
+ * encoded record of m[-1] starts at `previous`. The messages of one request
+ * have the same topic and time, and their numeric fields nearly always have the
+ * same sizes. The loop therefore compares these fields with those of m[-1]
+ * instead of decoding them. The mask leaves out the low seven bits of the id,
+ * and the values of the producer and the sequence number.
  */
 static size_t
 get_similar(struct entry_reader *e, const uint8_t *previous, struct record *m,

@@ -30,8 +30,11 @@ enum record_type {
 	 * position), body (the preferences) and open. */
 	REC_SUB,
 	REC_UNSUB, /* A subscription was removed. Fields: topic and name. */
-	/* A subscriber attached to or closed its subscription. Fields: topic,
-	 * name, open and tries. shard/tries.c uses the upper 24 bits of tries. */
+	/*
+	 * A subscriber attached to or closed its subscription. Fields: topic,
+	 * name, open and tries. The upper 24 bits of tries can record how often
+	 * the subscriber tried to process one message; see shard/tries.c.
+	 */
 	REC_OPEN,
 	/* A new consume position, which is lower than the old one after a
 	 * backward seek. Fields: topic, name and id. */
@@ -51,8 +54,10 @@ enum record_type {
 	/* For each topic, the newest message id received from a remote region.
 	 * Fields: name and body (see repl_state.h). */
 	REC_VECTOR,
-	/* A stored pattern. Fields: id (the action), name and body; see
-	 * shard/match.c. */
+	/*
+	 * A change to a stored pattern subscription. Fields: id (the kind of
+	 * change), name (the subscriber) and body; see shard/match.c.
+	 */
 	REC_PATTERN,
 };
 
