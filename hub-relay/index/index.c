@@ -70,7 +70,7 @@ index_due(const struct index *ix)
 	return (!ix->put && ix->bytes >= INDEX_SEGMENT_SIZE);
 }
 
-/* Types and functions that encode the index of the open segment. */
+/* Types and functions that encode the in-memory index as a REC_INDEX record. */
 
 struct head {
 	uint32_t topic;
@@ -202,7 +202,7 @@ index_put(struct index *ix, struct bk_buf *out)
 	return (rc);
 }
 
-/* Functions that finish the open segment. */
+/* Functions that replace the in-memory index with a stored REC_INDEX record. */
 
 static int
 add_segment(struct index *ix, const struct index_segment *s)
@@ -235,7 +235,7 @@ close_items(struct index *ix, struct bk_shard_position end, uint32_t number)
 
 		if (!topics_has(ix->topics, item->topic) ||
 		    (t = topics_at(ix->topics, item->topic))->recent != i + 1) {
-			/* 0 means that the topic was removed */
+			/* Mark the element: its topic was removed. */
 			item->bytes = 0;
 			continue;
 		}
@@ -261,8 +261,10 @@ index_prune(struct index *ix, index_keep_fn *keep, void *arg)
 	static const struct bk_shard_position nothing = {0, 0};
 	struct index_hit hit;
 
-	/* First drop the items of removed topics, so that only those of
-	 * existing topics are passed to keep(). */
+	/*
+	 * First drop the items of removed topics, so that keep() sees only
+	 * topics that still exist.
+	 */
 	close_items(ix, nothing, 0);
 	for (size_t i = 0; i < ix->n; i++) {
 		struct item *item = &ix->items[i];
@@ -417,7 +419,7 @@ index_load(struct index *ix, struct bk_bytes saved)
 	return (load_items(ix, &c));
 }
 
-/* Functions that look up finished segments. */
+/* Functions that look up the segments whose index record is stored. */
 
 uint32_t
 index_first(const struct index *ix)

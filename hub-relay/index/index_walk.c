@@ -9,9 +9,10 @@
  * meantime are handled in the same way.
  *
  * Following every link takes time in proportion to the backlog. After a few
- * links, the walk therefore also probes segments much further back. If a probed
- * segment has messages of the topic, the walk continues from there, and returns
- * to the skipped links only when it needs their messages.
+ * links, the walk therefore also probes segments much further back. To probe a
+ * segment is to read its index record without having followed a link to it. If
+ * a probed segment has messages of the topic, the walk continues from there,
+ * and returns to the skipped links only when it needs their messages.
  *
  * A segment whose record is lost is scanned instead. Its link is lost too, so
  * the walk searches the older segments one by one until it finds the topic
@@ -24,9 +25,12 @@
 
 #include <stdlib.h>
 
-/* Number of links that a walk follows before it starts to probe. */
+/*
+ * Number of links to previous segments that a walk follows one by one before it
+ * starts to probe, that is, to jump further back.
+ */
 #define LINKS_BEFORE_PROBE 4
-/* A probe must skip at least this many segments. */
+/* A probe (a jump back in the search) must skip at least this many segments. */
 #define PROBE_DISTANCE_MIN 2
 
 /* A segment whose messages are yet to be returned. */
@@ -42,7 +46,8 @@ struct index_walk {
 	bool due; /* queued in ix->due */
 	uint32_t topic;
 	uint64_t from;
-	uint64_t limit; /* see index_walk_limit() */
+	/* Lowest id to accept when scanning a segment whose index is lost. */
+	uint64_t limit;
 	/* Last segment whose messages were passed to the callback. */
 	uint32_t done;
 	/* Next older segment to check while searching for id `from`, or 0. */
@@ -51,14 +56,21 @@ struct index_walk {
 	 * top. */
 	struct pending_segment *pending;
 	size_t npending;
-	/* False if the walk started at id 0. Topic numbers are reused, so a
-	 * probe may find messages of an earlier topic. The walk can recognize
-	 * those only by their ids being below `from`. */
+	/*
+	 * True if the search may jump back over segments ("probe"). Topic
+	 * numbers are reused, so a jump may land on messages of an earlier
+	 * topic with the same number. The walk recognizes such messages only by
+	 * their ids being below `from`, so it must not jump if it started at id
+	 * 0.
+	 */
 	bool may_probe;
 	unsigned links;  /* links followed, up to LINKS_BEFORE_PROBE */
 	unsigned misses; /* consecutive probes that did not find the topic */
-	/* While segment `back` is being probed, the segment at which to continue
-	 * if it lacks the topic. Otherwise 0. */
+	/*
+	 * If the search jumped back to segment `back`, this is the segment at
+	 * which to continue should `back` have no message of the topic.
+	 * Otherwise it is 0.
+	 */
 	uint32_t fallback;
 	struct log_read *read;
 	uint32_t reading; /* segment whose record is being read */
@@ -109,8 +121,12 @@ push_pending(struct index_walk *w, uint32_t before)
 	return (0);
 }
 
-/* Continue the backward search at segment `before`, or probe an older one. The
- * first probe halves the remaining range, and each miss halves the distance. */
+/*
+ * Choose the next segment of the backward search. This is `before`, the topic's
+ * previous segment, for the first few steps. After that, jump halfway to the
+ * oldest segment that remains to be searched. Each jump that does not find the
+ * topic halves the distance of the next one.
+ */
 static void
 step_back(struct index_walk *w, uint32_t before)
 {
@@ -290,7 +306,7 @@ read_next(struct index_walk *w)
 	return (false);
 }
 
-/* Functions that find messages in the open segment. */
+/* Functions that find messages in the in-memory index. */
 
 static void
 collect_open(struct index_walk *w)

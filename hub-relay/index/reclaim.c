@@ -1,11 +1,12 @@
 /*
  * reclaim.c - runs a reclamation pass.
  *
- * A pass first surveys the log for live messages (reclaim_survey.c). It removes
- * ledgers without any from the shard's node and deletes them. It then picks a
- * run of small or mostly dead ledgers, copies their live entries to a new
- * ledger (reclaim_copy.c), replaces the run with the copy in the node, and
- * deletes the run.
+ * A pass first searches the log for live messages, which are those that are
+ * still needed (reclaim_survey.c). It removes the ledgers that have no live
+ * messages from the shard's metadata node, and deletes them. It then picks a
+ * run of consecutive ledgers that are small or mostly unneeded, copies their
+ * live entries to a new ledger (reclaim_copy.c), replaces the run with the copy
+ * in the node, and deletes the run.
  *
  * The node always changes before a ledger is deleted. A crash can therefore
  * leave orphan ledgers, but never a node that lists a deleted ledger.
@@ -30,7 +31,7 @@ struct run {
 	/* Estimated bytes of needed and of unneeded messages. */
 	size_t live, dead;
 	uint64_t messages; /* number of needed messages */
-	size_t largest;    /* needed bytes of the ledger that has the most */
+	size_t largest; /* largest number of needed bytes in any one ledger */
 	/* Index in survey.live of the first needed log entry in these
 	 * ledgers. */
 	size_t first_live;
@@ -228,8 +229,10 @@ find_run(const struct reclaim *r)
 	return (best);
 }
 
-/* Remove the ledgers that this pass has deleted from the survey results, so
- * that the results again list the same ledgers as the shard's node. */
+/*
+ * Remove the ledgers that this pass has deleted from r->survey.ledgers, so that
+ * the array again lists the same ledgers as the shard's metadata.
+ */
 static void
 drop_deleted(struct reclaim *r)
 {

@@ -3,10 +3,10 @@
  *
  * A message is live while a subscription has not consumed it or a retention
  * policy keeps it. Ledgers without live messages are removed from the shard's
- * chain and deleted. If a run of closed ledgers is small or mostly dead, its
- * live data is copied in order to one new ledger, which replaces the run in a
- * single change of the shard's node. A crash before that change leaves an
- * orphan ledger but loses no message.
+ * chain and deleted. If consecutive closed ledgers are small or hold little
+ * live data, that data is copied in order to one new ledger, which replaces
+ * them in a single change of the shard's metadata node. A crash before that
+ * change leaves an orphan ledger but loses no message.
  *
  * watermark.c decides which messages are live. Ledgers from the snapshot
  * onwards, called the tail, are needed for replay and are never reclaimed. A
@@ -17,13 +17,16 @@
 
 #include "hub-relay/index/index.h"
 
-/* Fewer unneeded bytes than this are not worth the creation of a ledger. */
+/*
+ * Ledgers are not copied merely to free fewer bytes than this, because the
+ * saving would not justify creating a ledger.
+ */
 #define RECLAIM_MIN (16 << 10)
 
 struct reclaim;
 
 struct reclaim_mode {
-	bool delete_only; /* copy no ledgers */
+	bool delete_only; /* only delete unneeded ledgers; do not compact any */
 	/* The client that writes the copies while the bookies are read-only,
 	 * and otherwise NULL. With this client, a ledger is copied only if that
 	 * frees far more space than it uses. */
@@ -33,9 +36,11 @@ struct reclaim_mode {
 struct reclaim_result {
 	/* Part of the log remains to be examined by the next pass. */
 	bool more;
-	/* Estimated bytes in the tail (the ledgers from the snapshot onwards):
-	 * needed messages, and everything else. Both are 0 if the pass ended
-	 * before the tail. */
+	/*
+	 * Estimated bytes in the tail, which is the ledgers from the snapshot
+	 * onwards. `tail_live` counts the needed messages, and `tail_dead`
+	 * everything else. Both are 0 if the pass ended before the tail.
+	 */
 	size_t tail_live, tail_dead;
 };
 

@@ -7,11 +7,11 @@
 #include "hub-relay/index/segment.h"
 #include "hub-relay/persistence/copy_table.h"
 
-/* What a survey has found out about one ledger. The sizes are estimates. */
+/* How much of one ledger is still needed. The sizes are estimates. */
 struct usage {
 	size_t live;       /* bytes of the messages that are still needed */
-	uint64_t messages; /* number of those messages */
-	size_t dead;       /* bytes that a copy would omit */
+	uint64_t messages; /* number of messages that are still needed */
+	size_t dead;       /* bytes that compaction would free */
 	/* The entries that are still needed, as a range of survey.live. */
 	size_t first_live, nlive;
 	bool deleted; /* the current pass deletes the ledger without a copy */
@@ -34,7 +34,7 @@ struct survey {
 	/* One element for each ledger in the shard's node, in that order. */
 	struct usage *ledgers;
 	size_t n, size;
-	size_t measured; /* ledgers whose length has been looked up */
+	size_t measured; /* number of ledgers whose length has been looked up */
 	enum bk_status status;
 	/* Positions of the log entries that are still needed; sorted when the
 	 * survey ends. */
@@ -69,7 +69,7 @@ struct reclaim {
 	 * delete. */
 	int64_t *obsolete;
 	size_t nobsolete, obsolete_size;
-	/* called after the ledgers are deleted */
+	/* The function to call once the ledgers in `obsolete` are deleted. */
 	void (*then)(struct reclaim *r);
 	/* The new ledger that replaces those in `obsolete`. copy.first is 0 if
 	 * they are deleted without a replacement. */

@@ -1,11 +1,11 @@
 /*
  * reclaim_survey.c - finds the entries of a shard's log that are still needed.
  *
- * The search, called a survey, reads the indexes of finished segments in order,
- * then that of the open segment, and collects the positions of needed messages.
- * Each survey examines a limited number of segments and continues where the
- * previous one stopped. The limit is much higher for segments without needed
- * messages, so that ledgers can be deleted as fast as they are filled.
+ * The search, called a survey, reads the stored index records in order, then
+ * the in-memory index, and collects the positions of needed messages. Each
+ * survey examines a limited number of segments and continues where the previous
+ * one stopped. The limit is much higher for segments without needed messages,
+ * so that ledgers can be deleted as fast as they are filled.
  *
  * The index covers only messages. The survey finally looks up the lengths of
  * the ledgers, so that all other records count as unneeded bytes too.
@@ -71,8 +71,10 @@ sort_positions(struct copy_table *t)
 	t->n = kept + 1;
 }
 
-/* Extend s->ledgers to cover the ledgers that the log has added to the shard's
- * node during the survey. Return 0, or -1 when out of memory. */
+/*
+ * Add an element to s->ledgers for each ledger that the shard has gained since
+ * the search began. Return 0, or -1 when out of memory.
+ */
 static int
 cover_ledgers(struct reclaim *r)
 {
@@ -86,8 +88,11 @@ cover_ledgers(struct reclaim *r)
 	return (0);
 }
 
-/* If a topic's messages in one log entry are needed, count them with their size
- * in `bytes`, and return true. Set s->status when out of memory. */
+/*
+ * `hit` describes a topic's messages in one log entry, and `bytes` is their
+ * size. If any of them is still needed, add the needed part to the totals of
+ * its ledger and return true. Set r->survey.status when out of memory.
+ */
 static bool
 count_hit(struct reclaim *r, uint32_t topic, const struct index_hit *hit,
     size_t bytes)
@@ -133,10 +138,12 @@ remaining_share(int64_t length, uint64_t now, int64_t before)
 		(double)length));
 }
 
-/* Estimate how many bytes of a copy ledger are still needed, from the fraction
- * of its messages and entries that are still needed. Do not use the sizes in
- * the index. They are so rough that a new copy could seem mostly unneeded, and
- * would then be copied again and again. */
+/*
+ * Estimate how many bytes are still needed in a ledger that compaction wrote,
+ * from the fraction of its messages and entries that are still needed. Do not
+ * use the sizes in the index. They are so rough that a new copy could seem
+ * mostly unneeded, and would then be copied again and again.
+ */
 static size_t
 live_in_copy(const struct usage *u, const struct bk_ledger_meta *m)
 {
@@ -147,8 +154,10 @@ live_in_copy(const struct usage *u, const struct bk_ledger_meta *m)
 	return (by_messages < by_entries ? by_messages : by_entries);
 }
 
-/* Complete the usage of the ledger s->measured, given its length in bytes. The
- * length is 0 if it is unknown. */
+/*
+ * Compute the unneeded bytes of the ledger at index s->measured, and advance to
+ * the next ledger. `length` is the ledger's size in bytes, or 0 if unknown.
+ */
 static void
 set_length(struct reclaim *r, size_t length)
 {
@@ -188,7 +197,10 @@ on_metadata(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 	measure_next(r);
 }
 
-/* Look up the lengths of the ledgers that are in the tail or may be copied. */
+/*
+ * Look up the length of each ledger that may be compacted or is in the tail
+ * (the ledgers from the snapshot onwards).
+ */
 static void
 measure_next(struct reclaim *r)
 {
@@ -237,9 +249,11 @@ assign_positions(struct reclaim *r)
 
 /* Functions that examine the index. */
 
-/* Add a hit (a topic's messages in one log entry) of the open segment to the
- * survey. Return false to remove the hit from the index, if its messages are
- * unneeded and its ledger is about to be reclaimed. */
+/*
+ * Count a hit (a topic's messages in one log entry) from the in-memory index.
+ * Return false, which removes the hit from the index, if its messages are
+ * unneeded and its ledger is about to be reclaimed.
+ */
 static bool
 examine_open_hit(void *arg, uint32_t topic, const struct index_hit *hit,
     size_t bytes)
@@ -273,8 +287,12 @@ finish(struct reclaim *r)
 	measure_next(r);
 }
 
-/* If the current segment is needed, keep the entry with its index. Otherwise
- * mark the segment as reclaimed. A segment in the tail is only measured. */
+/*
+ * Finish examining the current segment. If it has needed messages, mark the log
+ * entry that holds its index record as needed too. Otherwise mark the segment
+ * as reclaimed. A segment in the ledgers that this pass must not touch always
+ * counts as needed.
+ */
 static void
 finish_segment(struct reclaim *r, bool needed)
 {
@@ -381,11 +399,13 @@ on_index(void *arg, enum bk_status status, const struct log_entry *entry)
 	examine_next(r);
 }
 
-/* Return true if the survey should stop before the index segment that starts in
- * `ledger`. It stops when it reaches its work limits. It also stops at the
- * ledgers that may not be reclaimed, but only if the caller retains ledgers
- * older than the snapshot. Otherwise it goes on to measure the rest of the
- * log. */
+/*
+ * Return true if the search should stop before the index segment that starts in
+ * `ledger`. Among the ledgers that may be reclaimed, it stops when it reaches
+ * its work limits. Beyond those ledgers, it normally continues, in order to
+ * measure the rest of the log. It stops there only if the caller of
+ * reclaim_run() is keeping ledgers that are older than the snapshot.
+ */
 static bool
 stops_before(const struct reclaim *r, uint32_t ledger)
 {

@@ -3,7 +3,7 @@
 
 #define VERSION 1
 #define HEAD 28
-#define SLOT 8 /* size of a table slot: topic and row offset */
+#define SLOT 8 /* bytes per table slot: a u32 topic and a u32 row offset */
 
 enum bk_status
 segment_open(struct bk_bytes body, struct segment *s)
