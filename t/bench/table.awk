@@ -9,6 +9,7 @@ function line(name, text, result, reference, other, ratio, target, verdict,  s) 
 	    result, reference, other, ratio, target, verdict)
 	sub(/ +$/, "", s)
 	print s
+	fflush()
 }
 
 function rounded(value) {
