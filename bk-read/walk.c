@@ -435,7 +435,8 @@ walk(struct reading *r, const struct cursor *at)
 	enum bk_status status = open_source(r);
 
 	if (is_missing(status) && r->o->wait) {
-		bk_log(BK_LOG_INFO, "%s: waiting for it to be created",
+		bk_log(BK_LOG_INFO,
+		    "%s: does not exist yet; waiting for it to be created",
 		    r->source);
 		status = await_source(r, r->o->wait_for);
 		/* The named log or ledger did not exist when bk-read started,
@@ -451,7 +452,7 @@ walk(struct reading *r, const struct cursor *at)
 	if (status == BK_OK)
 		status = find_start(r, &p, at, last, &b);
 	if (status == BK_OK && r->o->follow)
-		bk_log(BK_LOG_INFO, "%s: following", r->source);
+		bk_log(BK_LOG_INFO, "%s: following new entries", r->source);
 	/* Counting the entries requires opening every ledger, so count them
 	 * only if progress is displayed. */
 	if (status == BK_OK && !r->o->follow && r->o->nsources == 1 &&

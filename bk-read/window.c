@@ -40,8 +40,9 @@ window_admits(struct reading *r, const struct bk_read_entry *e)
 	if (e->time_ms == BK_TIME_UNKNOWN && !r->run->warned_untimed) {
 		r->run->warned_untimed = true;
 		bk_log(BK_LOG_WARNING,
-		    "%s: some entries have no time; printing all of them that "
-		    "may match --since and --until",
+		    "%s: some entries have no timestamp, so the output may "
+		    "include entries from outside the period given by "
+		    "--since and --until",
 		    r->source);
 	}
 	return (true);

@@ -48,7 +48,8 @@ hint_moved(const struct topic *t, uint64_t consumed)
 		    consumed);
 	else if (t->run->skipping == WARNINGS_MAX + 1)
 		bk_log(BK_LOG_WARNING,
-		    "--since skipped messages of further topics too");
+		    "--since also skipped unacknowledged messages in other "
+		    "topics, which are not listed");
 }
 
 void

@@ -87,9 +87,9 @@ reason(const struct run *r, enum bk_status status)
 		    (r->o->seek != BK_SEEK_NONE || r->o->prefs.has_filter))
 			return (
 			    "the subscription is in use by another process; "
-			    "a worker cannot join others with --since, "
-			    "--seek or a different --where; omit that "
-			    "option or use --force");
+			    "a --shared consumer cannot join others with "
+			    "--since, --seek or a different --where; omit "
+			    "that option or use --force");
 		return ("the subscription is in use by another process; use "
 			"--force to take it over");
 	case BK_EFENCED:
@@ -325,12 +325,14 @@ warn_incomplete(const struct topic *t, uint64_t removed)
 {
 	if (++t->run->incomplete <= WARNINGS_MAX)
 		bk_log(BK_LOG_WARNING,
-		    "%.*s: no message before id %" PRIu64 " is retained, so "
-		    "--since may miss some; use hub-pub --keep to retain more",
+		    "%.*s: no message before id %" PRIu64
+		    " is retained, so --since may miss earlier messages; "
+		    "use hub-pub --keep to retain more",
 		    (int)t->len, (const char *)t->name, removed + 1);
 	else if (t->run->incomplete == WARNINGS_MAX + 1)
 		bk_log(BK_LOG_WARNING,
-		    "--since may miss messages of further topics too");
+		    "--since may also miss messages that are no longer "
+		    "retained in other topics, which are not listed");
 }
 
 /* End --peek for a topic that does not exist. That is not an error, because the

@@ -210,8 +210,9 @@ run_in(const struct options *o, const char *cluster, const char *state)
 	catch_signals();
 	started = start_all(o, cluster, state);
 	if (started == 0) {
-		bk_log(BK_LOG_INFO, "%zu bookies under %s are ready", nchildren,
-		    state);
+		bk_log(BK_LOG_INFO,
+		    "%zu local bookies are ready; their data is in %s",
+		    nchildren, state);
 		bk_notify_ready((int)o->run.ready_fd);
 		bk_daemon_ready();
 	}

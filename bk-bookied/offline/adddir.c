@@ -196,6 +196,12 @@ check_stored(const struct adding *a, struct offline_meta *m)
 	struct bk_cookie stored;
 	int status = offline_meta_cookie(m, a->old.bookie_id, &stored);
 
+	if (status == EX_NOINPUT)
+		bk_log(BK_LOG_ERROR,
+		    "cannot add the directory: bookie %s has no cookie in the "
+		    "metadata store; check that --cluster is right and that "
+		    "the bookie was not retired",
+		    a->old.bookie_id);
 	if (status != EX_OK)
 		return (status);
 	if (!is_old_or_new(a, &stored))

@@ -82,8 +82,9 @@ report_problems(const char *bookie, const char *text)
 	if (held > 0 &&
 	    (strcmp(why, "replaced") == 0 || strcmp(why, "damaged") == 0))
 		bk_log(BK_LOG_ERROR,
-		    "bookie %s: collected no garbage, because the metadata "
-		    "store was %s; see RESTORING METADATA in bk-operate(7)",
+		    "bookie %s: garbage collection was skipped, because the "
+		    "metadata store was %s; see RESTORING METADATA in "
+		    "bk-operate(7)",
 		    bookie, why);
 	else if (held > 0)
 		bk_log(BK_LOG_ERROR,

@@ -93,8 +93,8 @@ warn_if_failed(enum bk_status status)
 {
 	if (status != BK_OK)
 		bk_log(BK_LOG_WARNING,
-		    "cannot make the hubs free their space now: %s; they "
-		    "will free it later",
+		    "cannot ask the hubs to delete their unused ledgers now: "
+		    "%s; the hubs will delete them later",
 		    bk_status_text(status));
 }
 

@@ -231,9 +231,9 @@ report_no_space(const struct retire_check *c, double bytes, int64_t room)
 	bk_human_size(bytes < 0x1p62 ? (int64_t)bytes : INT64_MAX, needed);
 	bk_human_size(room, available);
 	bk_log(c->severity,
-	    "bookie %s: cannot be retired: %s of its data must move to bookies "
-	    "that have room for %s; free disk space or start another bookie "
-	    "first, or use --force",
+	    "bookie %s: cannot be retired: %s of its data must move, but the "
+	    "other bookies have room for only %s; free disk space or start "
+	    "another bookie first, or use --force",
 	    c->bookie, needed, available);
 	return (EX_UNAVAILABLE);
 }
@@ -396,9 +396,10 @@ retire_check_held(struct bk_session *s, const struct retire_check *c,
 	if (held == 0 || c->force)
 		return (EX_OK);
 	bk_log(c->severity,
-	    "bookie %s: cannot be retired: it holds back %" PRId64 " ledger(s) "
-	    "whose metadata may have been lost; load a dump that has them, "
-	    "delete them with 'bk-ledger compact --confirm', or use --force",
+	    "bookie %s: cannot be retired: it still stores %" PRId64
+	    " ledger(s) whose metadata may have been lost; load a dump "
+	    "that has them, delete them with 'bk-ledger compact "
+	    "--confirm', or use --force",
 	    c->bookie, held);
 	return (EX_UNAVAILABLE);
 }

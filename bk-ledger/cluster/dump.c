@@ -260,7 +260,9 @@ command_dump(int argc, char **argv)
 	if (status == BK_OK)
 		status = dump_ledgers(s, &seen, &nseen);
 	free(seen);
-	code = status == BK_OK ? EX_OK : bk_session_fail(status, "dump");
+	code = status == BK_OK ?
+	    EX_OK :
+	    bk_session_fail(status, "cannot dump the metadata");
 	if (code == EX_OK && damaged)
 		code = bk_status_exit(BK_EBADMETA);
 	print_output(code != EX_OK);

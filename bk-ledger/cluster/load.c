@@ -366,7 +366,10 @@ load_instance(struct bk_session *s, struct loading *l, const uint8_t *data,
 		    BK_ANY_VERSION, bk_await_reply, &n.wait);
 		status = bk_await(&n.wait, s->loop);
 	}
-	return (status == BK_OK ? EX_OK : bk_session_fail(status, "instance"));
+	return (status == BK_OK ?
+		EX_OK :
+		bk_session_fail(status,
+		    "cannot restore the cluster's instance id"));
 }
 
 /* Track the highest id in the dump, so that the id counter can be advanced past
@@ -541,8 +544,9 @@ has_foreign_chain(struct bk_session *s, struct loading *l, const struct line *p)
 	    strcmp(owner, p->key) == 0)
 		return (false);
 	bk_log(BK_LOG_ERROR,
-	    "named log %s: not restored, because the log %s now has its "
-	    "chain id; to restore it, load the dump into an empty store",
+	    "named log %s: not restored, because the log %s now uses the "
+	    "same internal id (chain id); to restore it, load the dump into "
+	    "an empty store",
 	    p->key, owner);
 	l->foreign_chain = id;
 	return (true);

@@ -167,7 +167,8 @@ command_metrics(int argc, char **argv)
 	bk_buf_init(&text);
 	s = connect_cluster(NEED_REGISTRY);
 	if (s != NULL && (status = gather(s, &text)) != BK_OK)
-		code = bk_session_fail(status, "metrics");
+		code = bk_session_fail(status,
+		    "cannot collect the cluster's metrics");
 	bk_session_close(s);
 	closed = print_response(&text, code == EX_OK);
 	bk_buf_fini(&text);

@@ -85,7 +85,7 @@ on_waiting(void *arg, enum bk_status why, const char *who)
 
 	(void)who;
 	if (bk_common.verbose > 0)
-		bk_log(BK_LOG_INFO, "ledger %" PRId64 ": waiting: %s",
+		bk_log(BK_LOG_INFO, "ledger %" PRId64 ": repair postponed: %s",
 		    j->ledger_id,
 		    why == BK_EHELD ? "another process is repairing it" :
 				      bk_status_text(why));

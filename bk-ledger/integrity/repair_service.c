@@ -41,7 +41,8 @@ static void
 on_elected(void *arg, bool auditor)
 {
 	(void)arg;
-	bk_log(BK_LOG_INFO, "this process is %s the auditor",
+	bk_log(BK_LOG_INFO,
+	    "this process is %s the auditor, which detects lost bookies",
 	    auditor ? "now" : "no longer");
 }
 

@@ -144,15 +144,16 @@ measure(struct usage_list *sh)
 	enum bk_status status = disk_usage_measure(u, sh->s);
 
 	if (status != BK_OK)
-		return (bk_session_fail(status, "ledgers"));
+		return (bk_session_fail(status,
+		    "cannot measure the disk use of the ledgers"));
 	for (size_t i = 0; i < u->nshares; i++)
 		sh->all[u->shares[i].tag].disk += u->shares[i].bytes;
 	for (size_t i = 0; i < u->nbookies; i++)
 		if (u->bookies[i].problem != BK_OK)
 			bk_log(BK_LOG_WARNING,
-			    "bookie %s: did not report its disk use, so its "
-			    "closed ledgers count with their uncompressed size: "
-			    "%s",
+			    "bookie %s: did not report its disk use, so the "
+			    "uncompressed size of its closed ledgers is used "
+			    "as an estimate: %s",
 			    u->bookies[i].id,
 			    bk_status_text(u->bookies[i].problem));
 	return (EX_OK);

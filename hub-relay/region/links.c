@@ -53,8 +53,8 @@ report_refusal(struct region_links *rl, const struct link *k, const char *why)
 	(void)snprintf(rl->why, sizeof(rl->why), "%s (hub %s)", why,
 	    k->address);
 	bk_log_ratelimited(&rl->refused, bk_clock_now(), BK_LOG_ERROR,
-	    "region %s: cannot replicate from that region: %s",
-	    rl->remote->name, rl->why);
+	    "region %s: cannot replicate from that region: %s (hub %s)",
+	    rl->remote->name, link_explain(why), k->address);
 }
 
 static void
@@ -188,7 +188,8 @@ report_unreachable(struct region_links *rl, const struct link *k,
 	(void)strlcpy(rl->unreachable_reason, why,
 	    sizeof(rl->unreachable_reason));
 	bk_log_ratelimited(&rl->unreachable, bk_clock_now(), BK_LOG_WARNING,
-	    "region %s: %s", rl->remote->name, rl->why);
+	    "region %s: %s: %s", rl->remote->name, k->address,
+	    link_explain(why));
 }
 
 void

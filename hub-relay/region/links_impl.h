@@ -89,6 +89,12 @@ void link_tick(struct link *k, int64_t now, bool wanted);
 /* Send a request on a connected link. */
 void link_send(struct link *k, const struct bk_hub_request *r);
 
+/* link_reason.c */
+
+/* Return the text to log for the link problem `why`, which is the text that
+ * --list regions prints. Return `why` itself if it needs no explanation. */
+const char *link_explain(const char *why);
+
 /* links.c */
 
 /* Handle a response from a link. Return false if the connection should be

@@ -342,8 +342,8 @@ watch_topic(struct shard *s, uint32_t topic)
 			topic, s->ticks};
 		if (w->ncreated - w->nreported >= UNREPORTED_MAX)
 			client_end(w->client,
-			    "the client does not subscribe to the new topics "
-			    "of its pattern");
+			    "the client is too slow to subscribe to the new "
+			    "topics that match its --match pattern");
 		else if (w->is_current)
 			send_notice(s, w, BK_HUB_NO_EVENT);
 	}

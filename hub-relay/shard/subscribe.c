@@ -572,8 +572,8 @@ unsubscribe(struct shard *s, struct client *c, const struct bk_hub_request *r)
 	}
 	if (match_covers(s, q.subscriber, r->topic)) {
 		refuse(&q, BK_HUB_MALFORMED,
-		    "the subscription belongs to a pattern; unsubscribe "
-		    "with --match");
+		    "the subscription belongs to a topic pattern and cannot "
+		    "be removed from one topic; unsubscribe with --match");
 		return;
 	}
 	if (s->is_read_only) {

@@ -154,6 +154,16 @@ first_log() {
 	    --add-dir "$dir/full"
 }
 
+@test "--add-dir reports that the metadata store has no cookie of the bookie" {
+	start_bookie b1
+	stop b1
+	local id=127.0.0.1:${port[b1]}
+	bk-ledger bookie --cookie delete -y "$id"
+	run --separate-stderr -66 run_mode --add-dir "$dir/b1/more"
+	[[ $stderr == *"bookie $id has no cookie in the metadata store"* ]]
+	[ ! -e b1/more/current/VERSION ]
+}
+
 @test "--wipe deletes a bookie's files only if no ledger uses the bookie" {
 	fill_bookie
 	run --separate-stderr -77 run_mode --wipe -y

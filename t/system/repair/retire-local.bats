@@ -81,7 +81,7 @@ restore_old_store() {
 @test "a local bookie that holds back ledgers is retired only with --force" {
 	restore_old_store
 	run -69 bk-ledger bookie --retire --wait "$b"
-	[[ $output == *"$b: cannot be retired: it holds back 1 ledger"* ]]
+	[[ $output == *"$b: cannot be retired: it still stores 1 ledger"* ]]
 	# The bookie must also find the ledger after a restart.
 	stop_local_cluster
 	run -69 bk-ledger bookie --retire --wait "$b"

@@ -92,7 +92,7 @@ is_refused() {
 	lines | head -n 20000 | bk-add --compression none -E 1 -W 1 -A 1 app
 	small_disk 20M
 	small_bookie
-	is_refused 69 b2 '19M of its data must move to bookies that have room for *'
+	is_refused 69 b2 '19M of its data must move, but the other bookies have room for only *'
 }
 
 @test "--writable cancels a retirement, and keeps the marks that existed before" {

@@ -98,7 +98,7 @@ predict() {
 }
 
 has_started() {
-	grep -q " $source: following$" "$1.log" || has_ended "${pid[$1]}"
+	grep -q " $source: following new entries$" "$1.log" || has_ended "${pid[$1]}"
 }
 
 # check_readers MODE: compares the output of each reader in this mode with the
