@@ -3,7 +3,7 @@
  */
 #include "hub-sub/spawn.h"
 
-#include "wire/hedwig.h"
+#include "wire/hedwig/hedwig.h"
 
 #include <ctype.h>
 #include <errno.h>

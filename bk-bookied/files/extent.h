@@ -2,7 +2,7 @@
  * extent.h - encodes and verifies extents; see bk-disk(5).
  *
  * An extent is a group of entries of one ledger that are stored together in an
- * entry log. It consists of a header and one entry batch (wire/batch.h), and
+ * entry log. It consists of a header and one entry batch (wire/bookie/batch.h), and
  * its checksums cover every byte. An extent of version 1 has a table and plain
  * entries instead of the batch, and is only ever read.
  */
@@ -11,7 +11,7 @@
 
 #include "base/buf.h"
 #include "bk-bookied/files/index_entry.h"
-#include "wire/batch.h"
+#include "wire/bookie/batch.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -8,7 +8,7 @@
 #include "bk-bookied/journal/batch.h"
 #include "bk-bookied/journal/journal.h"
 #include "bk-bookied/journal/replay.h"
-#include "wire/batch.h"
+#include "wire/bookie/batch.h"
 
 #include <inttypes.h>
 #include <stdio.h>

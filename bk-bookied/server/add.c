@@ -10,7 +10,7 @@
 #include "bk-bookied/server/request.h"
 #include "crypto/digest.h"
 #include "tool/report/log_ratelimit.h"
-#include "wire/batch.h"
+#include "wire/bookie/batch.h"
 
 #include <inttypes.h>
 

@@ -9,7 +9,7 @@
 #define BOOKIE_LONGPOLL_H
 
 #include "loop/core/loop.h"
-#include "wire/bookie_msg.h"
+#include "wire/bookie/bookie_msg.h"
 
 #include <bsd/sys/queue.h>
 #include <stdbool.h>

@@ -2,7 +2,7 @@
 #ifndef BOOKIE_REQUEST_H
 #define BOOKIE_REQUEST_H
 
-#include "wire/bookie_msg.h"
+#include "wire/bookie/bookie_msg.h"
 
 #include <stddef.h>
 #include <stdint.h>

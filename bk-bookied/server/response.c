@@ -7,7 +7,7 @@
  */
 #include "bk-bookied/server/response.h"
 #include "bk-bookied/server/client.h"
-#include "wire/batch.h"
+#include "wire/bookie/batch.h"
 
 #include <errno.h>
 #include <stdlib.h>

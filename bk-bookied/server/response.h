@@ -11,7 +11,7 @@
 
 #include "bk-bookied/server/latency.h"
 #include "bk-bookied/store/store.h"
-#include "wire/bookie_msg.h"
+#include "wire/bookie/bookie_msg.h"
 
 #include <stdint.h>
 

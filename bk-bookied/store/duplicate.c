@@ -10,7 +10,7 @@
  */
 #include "bk-bookied/store/duplicate.h"
 
-#include "wire/batch.h"
+#include "wire/bookie/batch.h"
 
 #include <string.h>
 

@@ -109,7 +109,7 @@ struct store_add {
 	struct bk_bytes entry;
 	/* The entry's timestamp in ms since 1970, or BK_TIME_UNKNOWN. */
 	int64_t time_ms;
-	/* `entry` is an entry batch (wire/batch.h), in which no entry may be longer
+	/* `entry` is an entry batch (wire/bookie/batch.h), in which no entry may be longer
 	 * than `entry_max` bytes. */
 	bool is_batch;
 	size_t entry_max;

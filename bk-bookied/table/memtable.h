@@ -20,7 +20,7 @@
 
 #include "base/buf.h"
 #include "bk-bookied/table/memtable_pool.h"
-#include "wire/batch.h"
+#include "wire/bookie/batch.h"
 
 #include <stdbool.h>
 #include <stddef.h>

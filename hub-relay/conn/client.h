@@ -10,7 +10,7 @@
 #define HUB_CLIENT_H
 
 #include "hub-relay/core/hub.h"
-#include "wire/hedwig.h"
+#include "wire/hedwig/hedwig.h"
 
 #include <bsd/sys/queue.h>
 

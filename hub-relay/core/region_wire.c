@@ -1,8 +1,8 @@
 /* region_wire.c - encodes and decodes the messages between regions. */
 #include "hub-relay/core/region_wire.h"
 
-#include "wire/hedwig_codec.h"
-#include "wire/hedwig_fields.h"
+#include "wire/hedwig/hedwig_codec.h"
+#include "wire/hedwig/hedwig_fields.h"
 
 #include <string.h>
 

@@ -22,7 +22,7 @@
 #ifndef HUB_REGION_WIRE_H
 #define HUB_REGION_WIRE_H
 
-#include "wire/hedwig.h"
+#include "wire/hedwig/hedwig.h"
 
 struct region_msg {
 	/* Name of the sender's region. It is set in OWNERS and FOLLOW requests,

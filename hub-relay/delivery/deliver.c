@@ -9,7 +9,7 @@
  */
 #include "hub-relay/delivery/deliver_impl.h"
 
-#include "wire/hedwig_delivery.h"
+#include "wire/hedwig/hedwig_delivery.h"
 
 #include <stdlib.h>
 

@@ -7,7 +7,7 @@
 #ifndef HUB_FILTER_H
 #define HUB_FILTER_H
 
-#include "wire/hedwig.h"
+#include "wire/hedwig/hedwig.h"
 
 struct filter;
 

@@ -9,7 +9,7 @@
 #include "client/hub/hub_table.h"
 #include "hub-relay/conn/client_impl.h"
 #include "hub-relay/network/share.h"
-#include "wire/hedwig_consumer.h"
+#include "wire/hedwig/hedwig_consumer.h"
 
 /*
  * Delivery pauses when this many messages have been sent, counting from the

@@ -19,7 +19,7 @@
 #include "client/hub/hub_table.h"
 #include "hub-relay/conn/client_impl.h"
 #include "hub-relay/network/server.h"
-#include "wire/hedwig_consumer.h"
+#include "wire/hedwig/hedwig_consumer.h"
 
 #include <stdlib.h>
 #include <sys/ioctl.h>

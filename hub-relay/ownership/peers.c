@@ -15,7 +15,7 @@
 #include "loop/conn/secure.h"
 #include "loop/core/addr.h"
 #include "tool/report/log_ratelimit.h"
-#include "wire/hedwig.h"
+#include "wire/hedwig/hedwig.h"
 
 #include <bsd/string.h>
 #include <bsd/sys/queue.h>

@@ -7,8 +7,8 @@
 #include "hub-relay/persistence/message_record.h"
 
 #include "base/varint.h"
-#include "wire/hedwig_fields.h"
-#include "wire/pb.h"
+#include "wire/core/pb.h"
+#include "wire/hedwig/hedwig_fields.h"
 
 #define INLINE static inline __attribute__((always_inline))
 

@@ -3,7 +3,7 @@
 #define HUB_MESSAGE_RECORD_H
 
 #include "hub-relay/persistence/record.h"
-#include "wire/hedwig.h"
+#include "wire/hedwig/hedwig.h"
 
 /*
  * Append a REC_MSG with the fields of `r` and the encoded message `m` as its

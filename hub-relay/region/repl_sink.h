@@ -9,7 +9,7 @@
 #ifndef HUB_REPL_SINK_H
 #define HUB_REPL_SINK_H
 
-#include "wire/hedwig.h"
+#include "wire/hedwig/hedwig.h"
 
 #include <bsd/sys/queue.h>
 

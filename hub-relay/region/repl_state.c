@@ -4,7 +4,7 @@
  */
 #include "hub-relay/region/repl_state.h"
 
-#include "wire/hedwig.h"
+#include "wire/hedwig/hedwig.h"
 
 #include <bsd/string.h>
 #include <sodium.h>

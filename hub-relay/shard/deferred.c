@@ -16,7 +16,7 @@
  */
 #include "hub-relay/shard/shard_impl.h"
 
-#include "wire/hedwig_consumer.h"
+#include "wire/hedwig/hedwig_consumer.h"
 
 #include <stdlib.h>
 

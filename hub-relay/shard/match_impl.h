@@ -10,7 +10,7 @@
 #include "hub-relay/conn/client.h"
 #include "hub-relay/persistence/record.h"
 #include "hub-relay/subscriptions/pattern.h"
-#include "wire/hedwig_match.h"
+#include "wire/hedwig/hedwig_match.h"
 
 struct shard;
 struct watcher;

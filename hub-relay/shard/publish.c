@@ -13,7 +13,7 @@
 
 #include "hub-relay/core/remote.h"
 #include "hub-relay/persistence/message_record.h"
-#include "wire/hedwig_publish.h"
+#include "wire/hedwig/hedwig_publish.h"
 
 #define NO_MEMORY "the hub is out of memory"
 

@@ -10,7 +10,7 @@
  */
 #include "hub-relay/shard/shard_impl.h"
 
-#include "wire/hedwig_resume.h"
+#include "wire/hedwig/hedwig_resume.h"
 
 struct resume {
 	struct shard *s;

@@ -4,7 +4,7 @@
  */
 #include "hub-relay/subscriptions/bound.h"
 
-#include "wire/hedwig.h"
+#include "wire/hedwig/hedwig.h"
 
 uint64_t
 bound_first(const struct topics *t, uint32_t topic)

@@ -2,7 +2,7 @@
 #include "hub-relay/subscriptions/pattern.h"
 
 #include "crypto/rights.h"
-#include "wire/hedwig.h"
+#include "wire/hedwig/hedwig.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -12,7 +12,7 @@
 #define BK_ENV_H
 
 #include "base/status.h"
-#include "wire/bookie_msg.h"
+#include "wire/bookie/bookie_msg.h"
 
 #include <stddef.h>
 #include <stdint.h>

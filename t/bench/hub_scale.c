@@ -17,7 +17,7 @@
  */
 #include "loop/conn/conn.h"
 #include "loop/core/addr.h"
-#include "wire/hedwig.h"
+#include "wire/hedwig/hedwig.h"
 
 #include <err.h>
 #include <stdio.h>

@@ -5,7 +5,7 @@
  * not guess. If the decoder accepts the batch, the entries must agree with the
  * batch header, and must be unchanged after encoding and decoding them again.
  */
-#include "wire/batch_format.h"
+#include "wire/bookie/batch_format.h"
 
 #include <stdlib.h>
 

@@ -11,7 +11,7 @@
 
 #include "base/log.h"
 #include "bk-bookied/server/serve.h"
-#include "wire/bookie_msg.h"
+#include "wire/bookie/bookie_msg.h"
 
 #include <errno.h>
 #include <sys/socket.h>

@@ -2,7 +2,7 @@
  * bookie_request.c - fuzzes the bookie request decoder. A valid request must
  * survive encoding and decoding again.
  */
-#include "wire/bookie_msg.h"
+#include "wire/bookie/bookie_msg.h"
 
 #include <stdlib.h>
 

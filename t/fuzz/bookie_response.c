@@ -1,7 +1,7 @@
 /*
  * bookie_response.c - fuzzes the decoders for bookie responses and entry lists.
  */
-#include "wire/bookie_msg.h"
+#include "wire/bookie/bookie_msg.h"
 
 #include <stdlib.h>
 

@@ -6,7 +6,7 @@
 #include "bk-bookied/files/loaded.h"
 
 #include "bk-bookied/io/keyed_hash.h"
-#include "wire/batch_format.h"
+#include "wire/bookie/batch_format.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -4,10 +4,10 @@
  * decodes must survive encoding and decoding unchanged.
  */
 #include "hub-relay/core/region_wire.h"
-#include "wire/hedwig_delivery.h"
-#include "wire/hedwig_match.h"
-#include "wire/hedwig_publish.h"
-#include "wire/hedwig_resume.h"
+#include "wire/hedwig/hedwig_delivery.h"
+#include "wire/hedwig/hedwig_match.h"
+#include "wire/hedwig/hedwig_publish.h"
+#include "wire/hedwig/hedwig_resume.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -11,7 +11,7 @@
 #include "hub-relay/core/hub.h"
 #include "hub-relay/shard/shard.h"
 #include "t/sim/sim_cluster.h"
-#include "wire/hedwig.h"
+#include "wire/hedwig/hedwig.h"
 
 struct rig {
 	struct sim_cluster *c;

@@ -1,7 +1,7 @@
 /* hub_text.c - formats the significant fields of a hub's response as text. */
 #include "t/lib/hub_text.h"
 
-#include "wire/hedwig.h"
+#include "wire/hedwig/hedwig.h"
 
 #include <err.h>
 #include <string.h>

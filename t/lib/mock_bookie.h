@@ -7,7 +7,7 @@
 
 #include "quorum/quorum.h"
 #include "t/sim/sim_cluster.h"
-#include "wire/batch.h"
+#include "wire/bookie/batch.h"
 
 #define MOCK_PAYLOAD 100 /* The size of each payload. */
 /* Each entry batch covers this many entry ids. */

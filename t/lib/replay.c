@@ -1,7 +1,7 @@
 /* replay.c - send captured requests to a bookie and compare its responses. */
 #include "t/lib/replay.h"
 #include "t/lib/golden.h"
-#include "wire/bookie_msg.h"
+#include "wire/bookie/bookie_msg.h"
 
 #include <err.h>
 #include <errno.h>

@@ -6,7 +6,7 @@
 #include "base/log.h"
 #include "bk-bookied/store/store.h"
 #include "t/powerloss/load.h"
-#include "wire/batch.h"
+#include "wire/bookie/batch.h"
 
 #include <dlfcn.h>
 #include <inttypes.h>

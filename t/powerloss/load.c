@@ -4,7 +4,7 @@
 #include "t/powerloss/load.h"
 #include "crypto/digest.h"
 #include "t/sim/sim.h"
-#include "wire/batch.h"
+#include "wire/bookie/batch.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -5,7 +5,7 @@
 #ifndef T_POWERLOSS_WIRE_CLIENT_H
 #define T_POWERLOSS_WIRE_CLIENT_H
 
-#include "wire/bookie_msg.h"
+#include "wire/bookie/bookie_msg.h"
 
 struct wire_client {
 	int fd;

@@ -7,7 +7,7 @@
 #define T_SIM_LEDGER_H
 
 #include "crypto/digest.h"
-#include "wire/bookie_msg.h"
+#include "wire/bookie/bookie_msg.h"
 
 #include <bsd/sys/queue.h>
 

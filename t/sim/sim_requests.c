@@ -7,7 +7,7 @@
 #include "t/sim/sim_bookie_impl.h"
 
 #include "crypto/digest.h"
-#include "wire/batch.h"
+#include "wire/bookie/batch.h"
 
 #include <stdlib.h>
 #include <string.h>

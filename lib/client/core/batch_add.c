@@ -9,7 +9,7 @@
 #include "client/core/batch_add.h"
 
 #include "client/core/aimd.h"
-#include "wire/batch.h"
+#include "wire/bookie/batch.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -12,7 +12,7 @@
 
 #include "client/core/client.h"
 #include "loop/core/worker.h"
-#include "wire/batch.h"
+#include "wire/bookie/batch.h"
 
 /* One batch of a job. */
 struct bk_pack {

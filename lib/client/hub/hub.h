@@ -17,7 +17,7 @@
 #define BK_HUB_CLIENT_H
 
 #include "loop/core/loop.h"
-#include "wire/hedwig.h"
+#include "wire/hedwig/hedwig.h"
 
 #define BK_HUB_TIMEOUT (60 * BK_SECOND) /* the default request timeout */
 

@@ -6,7 +6,7 @@
 #define BK_HUB_CONSUMER_H
 
 #include "client/hub/hub.h"
-#include "wire/hedwig_consumer.h"
+#include "wire/hedwig/hedwig_consumer.h"
 
 /*
  * Make the client a consumer, before its first subscription. It then sends

@@ -8,7 +8,7 @@
  */
 #include "client/hub/hub_impl.h"
 
-#include "wire/hedwig_delivery.h"
+#include "wire/hedwig/hedwig_delivery.h"
 
 /* The client stops granting delivery credit to the hubs while this many bytes
  * of messages wait for the application. */

@@ -11,7 +11,7 @@
  */
 #include "client/hub/hub_impl.h"
 
-#include "wire/hedwig_delivery.h"
+#include "wire/hedwig/hedwig_delivery.h"
 
 #include <stdlib.h>
 #include <string.h>

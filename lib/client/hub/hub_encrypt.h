@@ -9,7 +9,7 @@
 #define BK_HUB_ENCRYPT_H
 
 #include "crypto/encrypt.h"
-#include "wire/hedwig.h"
+#include "wire/hedwig/hedwig.h"
 
 /* The largest body that can be encrypted. */
 #define BK_HUB_ENCRYPTED_MAX (BK_HUB_BODY_MAX - BK_ENCRYPT_OVERHEAD)

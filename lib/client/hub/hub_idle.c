@@ -10,7 +10,7 @@
  */
 #include "client/hub/hub_impl.h"
 
-#include "wire/hedwig_resume.h"
+#include "wire/hedwig/hedwig_resume.h"
 
 #include <stdlib.h>
 #include <string.h>

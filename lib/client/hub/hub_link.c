@@ -7,7 +7,7 @@
 #include "base/log.h"
 #include "loop/conn/conn.h"
 #include "loop/core/addr.h"
-#include "wire/hedwig_consumer.h"
+#include "wire/hedwig/hedwig_consumer.h"
 
 #include <errno.h>
 #include <netinet/in.h>

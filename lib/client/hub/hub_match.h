@@ -13,7 +13,7 @@
 #define BK_HUB_MATCH_H
 
 #include "client/hub/hub.h"
-#include "wire/hedwig_match.h"
+#include "wire/hedwig/hedwig_match.h"
 
 struct bk_hub_match;
 

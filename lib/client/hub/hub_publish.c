@@ -14,7 +14,7 @@
  */
 #include "client/hub/hub_impl.h"
 
-#include "wire/hedwig_publish.h"
+#include "wire/hedwig/hedwig_publish.h"
 
 #include <assert.h>
 #include <errno.h>

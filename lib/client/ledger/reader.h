@@ -14,7 +14,7 @@
 #define BK_READER_H
 
 #include "client/core/client.h"
-#include "wire/batch.h"
+#include "wire/bookie/batch.h"
 
 struct bk_reader;
 struct bk_keyring;

@@ -8,8 +8,8 @@
 #ifndef BK_READER_UNIT_H
 #define BK_READER_UNIT_H
 
-#include "wire/batch.h"
-#include "wire/bookie_msg.h"
+#include "wire/bookie/batch.h"
+#include "wire/bookie/bookie_msg.h"
 
 struct bk_read_unit {
 	struct bk_bytes bytes; /* the usable part of the response's body */

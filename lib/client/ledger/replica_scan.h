@@ -11,7 +11,7 @@
 #define BK_REPLICA_SCAN_H
 
 #include "client/core/client.h"
-#include "wire/batch.h"
+#include "wire/bookie/batch.h"
 
 struct bk_scan_config {
 	struct bk_client *c;

@@ -10,7 +10,7 @@
 #include "crypto/trust.h"
 #include "loop/conn/inq.h"
 #include "loop/conn/outq.h"
-#include "wire/envelope.h"
+#include "wire/core/envelope.h"
 
 #include <sys/types.h>
 

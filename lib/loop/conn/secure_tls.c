@@ -7,7 +7,7 @@
  */
 #include "loop/conn/secure_impl.h"
 
-#include "wire/bookie_msg.h"
+#include "wire/bookie/bookie_msg.h"
 
 #define WRITE_BYTES ((size_t)128 * 1024) /* Bytes to encrypt per send(2). */
 

@@ -5,7 +5,7 @@
 #ifndef BK_HEADERS_H
 #define BK_HEADERS_H
 
-#include "wire/hedwig.h"
+#include "wire/hedwig/hedwig.h"
 
 /*
  * Parse headers and append them to `map`, an encoded Map message of the hub

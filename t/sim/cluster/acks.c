@@ -2,7 +2,7 @@
 #include "t/sim/cluster/acks.h"
 #include "t/sim/sim.h"
 
-#include "wire/batch.h"
+#include "wire/bookie/batch.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -5,7 +5,7 @@
 #ifndef T_SIM_ACKS_H
 #define T_SIM_ACKS_H
 
-#include "wire/bookie_msg.h"
+#include "wire/bookie/bookie_msg.h"
 
 #include <bsd/sys/queue.h>
 

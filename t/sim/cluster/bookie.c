@@ -16,7 +16,7 @@
 #include "t/sim/cluster/seeded_sodium.h"
 #include "t/sim/image.h"
 #include "t/sim/mutant.h"
-#include "wire/batch.h"
+#include "wire/bookie/batch.h"
 
 #include <err.h>
 #include <inttypes.h>

@@ -1,7 +1,7 @@
 /* entry_batch.c - tests entry batches and their extensions of the protocol. */
 #include "t/lib/tap.h"
-#include "wire/batch_format.h"
-#include "wire/bookie_msg.h"
+#include "wire/bookie/batch_format.h"
+#include "wire/bookie/bookie_msg.h"
 
 #include <stdlib.h>
 #include <zstd.h>

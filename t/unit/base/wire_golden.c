@@ -4,7 +4,7 @@
  */
 #include "t/lib/golden.h"
 #include "t/lib/tap.h"
-#include "wire/bookie_msg.h"
+#include "wire/bookie/bookie_msg.h"
 
 #include <stdlib.h>
 

@@ -3,7 +3,7 @@
  * fake ledger storage.
  */
 #include "t/lib/fixtures/fakepeer.h"
-#include "wire/batch.h"
+#include "wire/bookie/batch.h"
 
 #include <sodium.h>
 

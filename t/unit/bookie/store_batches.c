@@ -6,7 +6,7 @@
 #include "t/lib/store_fixture.h"
 #include "t/lib/tap.h"
 #include "t/sim/sim.h"
-#include "wire/batch_format.h"
+#include "wire/bookie/batch_format.h"
 
 #include <stdlib.h>
 #include <zstd.h>

@@ -4,7 +4,7 @@
  */
 #include "t/lib/fixtures/writer_world.h"
 
-#include "wire/batch.h"
+#include "wire/bookie/batch.h"
 
 #include <errno.h>
 

@@ -3,7 +3,7 @@
 
 #include "hub-relay/persistence/message_record.h"
 #include "hub-relay/subscriptions/producers.h"
-#include "wire/hedwig_publish.h"
+#include "wire/hedwig/hedwig_publish.h"
 
 #include <inttypes.h>
 #include <stdio.h>

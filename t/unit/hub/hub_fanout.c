@@ -8,7 +8,7 @@
 #include "hub-relay/delivery/deliver_impl.h"
 #include "hub-relay/persistence/log_impl.h"
 #include "t/lib/fixtures/hub_world.h"
-#include "wire/hedwig_delivery.h"
+#include "wire/hedwig/hedwig_delivery.h"
 
 #define PLENTY (UINT64_C(1) << 40)
 

@@ -3,7 +3,7 @@
  * the bulk SUBSCRIBE. Time is simulated.
  */
 #include "t/lib/fixtures/hub_world.h"
-#include "wire/hedwig_resume.h"
+#include "wire/hedwig/hedwig_resume.h"
 
 #include <stdio.h>
 

@@ -1,0 +1,84 @@
+/* batch_entry.c - converts between BookKeeper's entries and batch entries. */
+#include "wire/bookie/batch.h"
+
+/* The size of an entry's ledger id, entry id and LAC. */
+#define OPAQUE_AT 24
+
+int
+bk_batch_entry_parse(struct bk_bytes entry, int64_t time_ms,
+    struct bk_batch_entry *e)
+{
+	static const enum bk_digest_type types[] = {BK_DIGEST_CRC32C,
+	    BK_DIGEST_CRC32};
+	struct bk_digester d;
+	int64_t ledger_id;
+
+	if (entry.len < OPAQUE_AT)
+		return (-1);
+	ledger_id = (int64_t)bk_be64_get(entry.data);
+	e->time_ms = time_ms;
+	for (size_t i = 0; i < sizeof(types) / sizeof(types[0]); i++) {
+		e->digest = (int)types[i];
+		if (bk_digester_init(&d, types[i], "", 0) == 0 &&
+		    bk_entry_verify(&d, entry, ledger_id, -1, &e->header,
+			&e->payload) == BK_OK)
+			return (0);
+	}
+	e->digest = BK_BATCH_OPAQUE;
+	e->header = (struct bk_entry_header){
+	    .ledger_id = ledger_id,
+	    .entry_id = (int64_t)bk_be64_get(entry.data + 8),
+	    .lac = (int64_t)bk_be64_get(entry.data + 16),
+	};
+	e->payload =
+	    (struct bk_bytes){entry.data + OPAQUE_AT, entry.len - OPAQUE_AT};
+	return (0);
+}
+
+int
+bk_batch_entry_rebuild(const struct bk_batch_entry *e, struct bk_buf *out)
+{
+	uint8_t *p =
+	    bk_buf_reserve(out, BK_ENTRY_OVERHEAD_MAX + e->payload.len);
+	size_t head = OPAQUE_AT;
+	struct bk_digester d;
+
+	if (p == NULL)
+		return (-1);
+	if (e->digest == BK_BATCH_OPAQUE) {
+		bk_be64_put(p, (uint64_t)e->header.ledger_id);
+		bk_be64_put(p + 8, (uint64_t)e->header.entry_id);
+		bk_be64_put(p + 16, (uint64_t)e->header.lac);
+	} else {
+		(void)bk_digester_init(&d, (enum bk_digest_type)e->digest, "",
+		    0);
+		head = bk_entry_encode(&d, &e->header, e->payload, p);
+	}
+	if (e->payload.len > 0)
+		memcpy(p + head, e->payload.data, e->payload.len);
+	bk_buf_commit(out, head + e->payload.len);
+	return (0);
+}
+
+enum bk_status
+bk_batch_entry_verify(const struct bk_digester *d, struct bk_batch_entry *e,
+    struct bk_buf *scratch)
+{
+	enum bk_status status;
+
+	/*
+	 * If the batch has the ledger's digest type, the entry has no digest of
+	 * its own to check. The batch's checksum, which is already verified,
+	 * protects the entry instead.
+	 */
+	if (e->digest == (int)d->type)
+		return (BK_OK);
+	bk_buf_consume(scratch, bk_buf_len(scratch));
+	if (bk_batch_entry_rebuild(e, scratch) != 0)
+		return (BK_ENOMEM);
+	status = bk_entry_verify(d, bk_buf_content(scratch),
+	    e->header.ledger_id, e->header.entry_id, &e->header, &e->payload);
+	if (status == BK_OK)
+		e->digest = (int)d->type;
+	return (status);
+}

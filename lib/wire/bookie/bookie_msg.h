@@ -1,0 +1,206 @@
+/*
+ * bookie_msg.h - requests and responses of the bookie protocol, in a form that
+ * is independent of the protocol version. See also bk-wire(7).
+ *
+ * A frame is a big-endian u32 length followed by that many bytes of payload.
+ * The first payload byte identifies the version. Byte slices in a decoded
+ * message point into the frame and are valid as long as it is. LAC stands for
+ * "last add confirmed", the highest entry id acknowledged to the writer.
+ */
+#ifndef BK_BOOKIE_MSG_H
+#define BK_BOOKIE_MSG_H
+
+#include "base/buf.h"
+#include "base/status.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+enum bk_op {
+	BK_OP_ADD = 1,
+	BK_OP_READ,
+	BK_OP_BATCH_READ, /* exists only in protocol v2 */
+	BK_OP_AUTH,
+	/* This operation and those listed after it exist only in v3. */
+	BK_OP_WRITE_LAC,
+	BK_OP_READ_LAC,
+	BK_OP_BOOKIE_INFO,
+	BK_OP_START_TLS,
+	BK_OP_FORCE,
+	BK_OP_LIST,
+	/* Adds the entry batch in `body`, whose first entry is `entry_id`; see
+	 * wire/bookie/batch.h. This is an extension of the protocol. A bookie without it
+	 * stores nothing, and the client gets BK_EBADVERSION. */
+	BK_OP_ADD_BATCH,
+	/* Stands for the v3 operation numbers 3, 4 and 12, for which the
+	 * protocol defines no request or response message. */
+	BK_OP_UNSUPPORTED,
+};
+
+/* Request flags. */
+enum {
+	BK_REQ_FENCE = 1 << 0,         /* for READ and BATCH_READ */
+	BK_REQ_RECOVERY = 1 << 1,      /* for ADD */
+	BK_REQ_HIGH_PRIORITY = 1 << 2, /* for any operation */
+	BK_REQ_DEFERRED_SYNC = 1 << 3, /* for ADD in v3 */
+	BK_REQ_PIGGYBACK = 1 << 4,     /* v3 long poll: also return the entry */
+	BK_REQ_KEY = 1 << 5,           /* master_key is present */
+	/* previous_lac is present, which makes the read a long poll. */
+	BK_REQ_PREVIOUS_LAC = 1 << 6,
+	BK_REQ_TIMEOUT = 1 << 7, /* timeout_ms is present */
+	/*
+	 * In a v3 READ: the response may hold entry batches that cover up to
+	 * max_count ids from entry_id onwards, and about max_size bytes. This
+	 * is an extension of the protocol. A bookie without it returns one
+	 * entry.
+	 */
+	BK_REQ_BATCHES = 1 << 8,
+	/* A LIST also asks for the bytes that the ledger occupies on the bookie,
+	 * which arrive in total_space. This is an extension of the protocol. A
+	 * bookie without it does not set BK_RESP_TOTAL. */
+	BK_REQ_USAGE = 1 << 9,
+};
+
+/* Bits of requested_info in a BOOKIE_INFO request. */
+enum { BK_INFO_TOTAL = 1, BK_INFO_FREE = 2 };
+
+struct bk_request {
+	enum bk_op op;
+	uint8_t version; /* protocol version number in the frame */
+	/* True if the frame has the v2 layout, even if its version number is
+	 * invalid. */
+	bool v2;
+	unsigned flags;
+	uint64_t txn_id; /* v3 txnId, or v2 BATCH_READ requestId */
+	int64_t ledger_id;
+	/* The entry id, or the first entry id of a BATCH_READ. -1 means the
+	 * last entry of the ledger. */
+	int64_t entry_id;
+	struct bk_bytes master_key;
+	/* For ADD, the entry. For WRITE_LAC, the encoded LAC with its
+	 * digest. */
+	struct bk_bytes body;
+	/* For WRITE_LAC, the same last add confirmed value that is encoded in
+	 * `body`. It is only informational. */
+	int64_t lac;
+	/* For a v3 ADD, the Unix time at which the entry was first added, or 0.
+	 * This is an extension of the protocol, which other bookies ignore. */
+	int64_t time_ms;
+	int64_t previous_lac;
+	int64_t timeout_ms;
+	int32_t max_count;      /* BATCH_READ: most entries to return */
+	int64_t max_size;       /* BATCH_READ: most bytes to return */
+	int64_t requested_info; /* BOOKIE_INFO: BK_INFO_* bits */
+	struct bk_bytes auth_plugin;
+	struct bk_bytes auth_payload;
+	/* The encoded v3 header, which responses to AUTH and to unsupported
+	 * operations must echo unchanged. */
+	struct bk_bytes raw_header;
+	int32_t raw_op; /* the operation's number on the wire */
+};
+
+/* Bits of bk_response.present: the optional fields that a response has. */
+enum {
+	BK_RESP_BODY = 1 << 0,
+	BK_RESP_MAX_LAC = 1 << 1,
+	BK_RESP_LAC_TIME = 1 << 2,
+	BK_RESP_LAC_BODY = 1 << 3,
+	BK_RESP_TOTAL = 1 << 4,
+	BK_RESP_FREE = 1 << 5,
+	/* The body of a READ response is not an entry, but one or more entry
+	 * batches in ascending order. The first one has the requested entry.
+	 * They may also have entries outside the requested range. */
+	BK_RESP_BATCHES = 1 << 6,
+};
+
+struct bk_response {
+	enum bk_op op;
+	uint8_t version;
+	/* True if the request, and so the response, has the v2 frame layout. */
+	bool v2;
+	unsigned present;
+	uint64_t txn_id;
+	enum bk_status status; /* BK_OK or the bookie's error code */
+	int64_t ledger_id;
+	/*
+	 * A v2 response repeats the entry id of the request, even if that was
+	 * -1 (the last entry).
+	 */
+	int64_t entry_id;
+	/* READ: the entry. READ_LAC: the last entry. LIST: the availability
+	 * list. BATCH_READ: the entries, each preceded by its size as an
+	 * i32. */
+	struct bk_bytes body;
+	int64_t max_lac;
+	int64_t lac_time_ms; /* Unix time of the last LAC update */
+	struct bk_bytes lac_body;
+	int64_t total_space;
+	int64_t free_space;
+	struct bk_bytes auth_plugin;
+	struct bk_bytes auth_payload;
+	/* The request's encoded v3 header, which a server copies here. */
+	struct bk_bytes raw_header;
+	int32_t raw_op;
+	/* When the connection that carried this response was established
+	 * (monotonic ns). The client sets this field; it is not sent on the
+	 * wire. */
+	int64_t connected_at;
+};
+
+/*
+ * Decode the payload of one frame, without its length. Return:
+ *
+ * - BK_OK for a complete message with no trailing bytes.
+ * - BK_EBADVERSION for a complete message with an unsupported version (above 2
+ *   in a v2 frame, 1 or 2 in a v3 header). The fields are filled in, so that
+ *   the error can be sent as the response.
+ * - BK_EBADREQ for a v3 frame that lacks the message for its operation.
+ * - BK_EPROTO for malformed data, an unknown operation or trailing bytes. The
+ *   connection must then be closed.
+ */
+enum bk_status bk_request_decode(const uint8_t *payload, size_t len,
+    struct bk_request *req);
+enum bk_status bk_response_decode(const uint8_t *payload, size_t len,
+    struct bk_response *resp);
+
+/* Append a complete frame, including its length, to out. Return 0, or -1 with
+ * errno set to ENOMEM, EMSGSIZE (over every frame limit) or EINVAL (the
+ * protocol version lacks this operation). Protocol v2 sends BK_EUNKNOWNSTATE as
+ * BK_EIO. */
+int bk_request_encode(const struct bk_request *req, struct bk_buf *out);
+int bk_response_encode(const struct bk_response *resp, struct bk_buf *out);
+
+/* Append a read response without its entry body, which the caller must send
+ * next. This avoids copying the body. In v3, fields that normally follow the
+ * body, such as maxLAC, are written before it; protobuf allows any field
+ * order. */
+int bk_read_response_head(const struct bk_response *resp, struct bk_buf *out);
+
+/* Initialize a response with status and the fields that echo the request. */
+void bk_response_to(const struct bk_request *req, enum bk_status status,
+    struct bk_response *resp);
+
+/* Builds the availability list of a LIST response: the entry ids that a bookie
+ * stores for a ledger. Add ranges of ids in ascending order.
+ * bk_availability_init() and bk_availability_add() return -1 when out of
+ * memory. */
+struct bk_availability {
+	struct bk_buf buf;
+	/* The first entry id of the range that is not yet encoded, or -1 if
+	 * there is none. */
+	int64_t first;
+	int64_t last;
+	uint32_t groups;
+};
+int bk_availability_init(struct bk_availability *a);
+int bk_availability_add(struct bk_availability *a, int64_t first, int64_t last);
+/* Return the encoded list, which is valid until bk_availability_fini(). */
+struct bk_bytes bk_availability_finish(struct bk_availability *a);
+void bk_availability_fini(struct bk_availability *a);
+/* Decode an availability list and call fn for each range of ids, in ascending
+ * order and without overlap. Return -1 if the list is malformed; fn may have
+ * been called for earlier ranges. */
+int bk_availability_read(struct bk_bytes bytes,
+    void (*fn)(void *arg, int64_t first, int64_t count), void *arg);
+
+#endif

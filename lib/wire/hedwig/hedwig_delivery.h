@@ -1,0 +1,70 @@
+/*
+ * hedwig_delivery.h - batched deliveries and delivery credit, which are
+ * extensions; see bk-wire(7).
+ *
+ * A batch is one frame with several messages for one subscription. Credit
+ * limits the bytes that a hub delivers on a connection, over all of its
+ * subscriptions. A hub sends batches only to a client that has granted credit.
+ */
+#ifndef BK_HEDWIG_DELIVERY_H
+#define BK_HEDWIG_DELIVERY_H
+
+#include "wire/hedwig/hedwig.h"
+
+/* The most bytes of encoded messages in a batch. */
+#define BK_HUB_DELIVERY_BYTES ((size_t)64 << 10)
+
+/*
+ * Return how many bytes of delivery credit a frame with `payload` bytes uses.
+ * The extra 512 bytes account for the memory that a client needs for each
+ * subscription in use.
+ */
+static inline size_t
+bk_hub_delivery_cost(size_t payload)
+{
+	return (payload + 512);
+}
+
+/*
+ * Append a frame that delivers the `n` encoded Messages in `messages`. A single
+ * message gets an ordinary Hedwig frame. `delivery` is 1 if the first message
+ * is being delivered for the first time, 2 for the second time, and so on, or 0
+ * to omit that count. Return 0, or -1 with errno ENOMEM or EMSGSIZE.
+ */
+int bk_hub_deliveries_put(const struct bk_bytes *messages, size_t n,
+    struct bk_bytes topic, struct bk_bytes subscriber, uint32_t delivery,
+    struct bk_buf *out);
+
+/* Decode the next message of a batch into `m`, and set *encoded to its bytes.
+ * Return false if the batch is malformed. */
+bool bk_hub_deliveries_next(struct bk_cursor *batch, struct bk_bytes *encoded,
+    struct bk_hub_message *m);
+
+/*
+ * A run is a sequence of at most BK_HUB_RUN_MAX consecutive messages in a batch
+ * that differ only in their bodies and ids.
+ */
+#define BK_HUB_RUN_MAX 128
+struct bk_hub_run {
+	uint64_t first; /* id of the first message */
+	size_t n;
+	size_t trailer; /* encoded bytes after each body */
+	struct bk_bytes bodies[BK_HUB_RUN_MAX];
+};
+
+/*
+ * Decode the run of similar messages at the start of `batch`. This is several
+ * times as fast as calling bk_hub_deliveries_next() for each message. Only
+ * messages without a header and without ids from other regions can be in a run.
+ * run->n is 0 if the first message does not qualify or is malformed. The run
+ * may end before the last message that would qualify.
+ */
+void bk_hub_run_peek(struct bk_cursor batch, struct bk_hub_run *run);
+/*
+ * Advance `batch` past the first `n` messages of `run`, which bk_hub_run_peek()
+ * decoded from it.
+ */
+void bk_hub_run_skip(struct bk_cursor *batch, const struct bk_hub_run *run,
+    size_t n);
+
+#endif

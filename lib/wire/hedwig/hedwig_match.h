@@ -1,0 +1,87 @@
+/*
+ * hedwig_match.h - the parameters and results of BK_QUERY_MATCH, which serves
+ * pattern subscriptions; see bk-wire(7).
+ *
+ * The query names a shard, and has the pattern in its topic field. It stores or
+ * removes the pattern, and returns a page of the shard's matching topics. The
+ * client subscribes to each of those topics in the ordinary way.
+ *
+ * Decoded structs point into the input. The put functions append to a buffer
+ * and return 0, or -1 when out of memory.
+ */
+#ifndef BK_HEDWIG_MATCH_H
+#define BK_HEDWIG_MATCH_H
+
+#include "wire/hedwig/hedwig.h"
+
+/* The flags of a request. */
+enum {
+	BK_MATCH_LIVE = 1, /* do not store the pattern */
+	/*
+	 * Also report matching topics that are created later, until the
+	 * connection closes.
+	 */
+	BK_MATCH_WATCH = 2,
+	/*
+	 * Several clients may watch the stored pattern at the same time, if all
+	 * of them set this flag.
+	 */
+	BK_MATCH_SHARED = 4,
+	BK_MATCH_FORCE = 8,   /* take the pattern over from other clients */
+	BK_MATCH_REMOVE = 16, /* delete the pattern and its subscriptions */
+	/*
+	 * Before it reconnected, the client was a standby, waiting for another
+	 * client to stop watching the pattern.
+	 */
+	BK_MATCH_STANDBY = 32,
+};
+
+#define BK_MATCH_END UINT32_MAX
+
+/* The parameters, which are encoded in bk_hub_request.relay. */
+struct bk_hub_match_request {
+	uint64_t id; /* identifies the requester across connections */
+	/*
+	 * The position in the list of matching topics. With BK_MATCH_WATCH, the
+	 * hub remembers the position, and restarts the list when `generation`
+	 * changes. Without that flag, `cursor` is the cursor of the previous
+	 * page, 0 to request the first page, or BK_MATCH_END to request an
+	 * empty page.
+	 */
+	uint64_t generation, cursor;
+	unsigned flags;
+	enum bk_hub_mode mode;
+	struct bk_bytes subscriber;
+	/* The preferences of the subscriptions that the pattern creates. */
+	struct bk_hub_prefs prefs;
+};
+int bk_hub_match_request_put(const struct bk_hub_match_request *m,
+    struct bk_buf *out);
+enum bk_status bk_hub_match_request_decode(struct bk_bytes bytes,
+    struct bk_hub_match_request *m);
+
+/* The flags of a page. */
+enum {
+	BK_PAGE_MORE = 1, /* another page can be requested at once */
+	BK_PAGE_NEW = 2,  /* the topics were created after the watch began */
+	BK_PAGE_BUSY = 4, /* another client is watching the stored pattern */
+};
+
+/*
+ * One page of matching topics, which is encoded in bk_hub_response.result.
+ * After a watching client has read the last page, the hub can prompt it to
+ * query again by sending an empty page with transaction id 0.
+ */
+struct bk_hub_match_page {
+	uint64_t id; /* copied from the request */
+	uint32_t shard;
+	unsigned flags;
+	uint64_t cursor;
+	struct bk_bytes names; /* topic names, each preceded by a u16 length */
+};
+int bk_hub_match_page_put(const struct bk_hub_match_page *p,
+    struct bk_buf *out);
+enum bk_status bk_hub_match_page_decode(struct bk_bytes bytes,
+    struct bk_hub_match_page *p);
+
+#endif

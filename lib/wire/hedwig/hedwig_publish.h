@@ -1,0 +1,41 @@
+/*
+ * hedwig_publish.h - batched PUBLISH requests, an extension of feature level 1.
+ *
+ * A PUBLISH carries its first message as in Hedwig, and further messages for the
+ * same topic as items. An item is a u32 body length, a u32 header length, the
+ * body and the encoded MessageHeader.
+ */
+#ifndef BK_HEDWIG_PUBLISH_H
+#define BK_HEDWIG_PUBLISH_H
+
+#include "wire/hedwig/hedwig.h"
+
+#define BK_HUB_PUBLISH_MAX 4096 /* most messages in one PUBLISH */
+#define BK_HUB_ITEM_HEAD 8      /* size of the two lengths of an item */
+
+/* Append an item. Return 0, or -1 when out of memory. */
+int bk_hub_item_put(struct bk_buf *items, struct bk_bytes body,
+    struct bk_bytes header);
+/* Check untrusted items and count them. Return BK_OK, BK_EPROTO if they are
+ * malformed, or BK_EBADREQ if they exceed a limit. */
+enum bk_status bk_hub_items_check(struct bk_bytes items, uint32_t *count);
+
+/*
+ * Remove the first item from `items`, and point the body and header of *m at
+ * its contents. `items` must be valid and not empty.
+ */
+static inline void
+bk_hub_item_take(struct bk_bytes *items, struct bk_hub_message *m)
+{
+	const uint8_t *body = items->data + BK_HUB_ITEM_HEAD;
+	size_t body_len = bk_be32_get(items->data);
+	size_t header_len = bk_be32_get(items->data + 4);
+
+	m->body = (struct bk_bytes){body, body_len};
+	m->header = (struct bk_bytes){header_len > 0 ? body + body_len : NULL,
+	    header_len};
+	items->data = body + body_len + header_len;
+	items->len -= BK_HUB_ITEM_HEAD + body_len + header_len;
+}
+
+#endif

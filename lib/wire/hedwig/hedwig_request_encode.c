@@ -1,0 +1,169 @@
+/*
+ * hedwig_request_encode.c - encode requests to a hub, with the same fields and
+ * field order as Apache's clients.
+ */
+#include "wire/hedwig/hedwig_codec.h"
+#include "wire/hedwig/hedwig_fields.h"
+
+#include <errno.h>
+
+/* The placeholder topic for a query that has none. Apache's hub looks up the
+ * topic's owner before anything else, and an empty topic name would make that
+ * hub exit. */
+static const struct bk_bytes no_topic = {(const uint8_t *)"-", 1};
+
+static uint8_t *
+publish_write(const struct bk_hub_request *r, uint8_t *p)
+{
+	struct bk_pb_part publish;
+	struct bk_pb_part message;
+	size_t expect = r->message.body.len + r->message.header.len + 3;
+
+	p = bk_pb_begin(&publish, p, F_REQ_PUBLISH, expect + 3);
+	p = bk_pb_begin(&message, p, F_PUBLISH_MESSAGE, expect);
+	p = bk_hub_message_write(&r->message, p);
+	p = bk_pb_end(&publish, bk_pb_end(&message, p));
+	p = bk_hub_put_nonzero(p, F_REQ_PRODUCER, r->producer);
+	p = bk_hub_put_nonzero(p, F_REQ_NUMBER, r->number);
+	p = bk_hub_put_nonzero(p, F_REQ_FOLLOWS, r->follows);
+	if (r->more.len > 0)
+		p += bk_pb_put_bytes(p, F_REQ_MORE, r->more);
+	return (bk_hub_put_nonzero(p, F_REQ_ASKS_KEPT, r->asks_kept));
+}
+
+static uint8_t *
+subscribe_write(const struct bk_hub_request *r, uint8_t *p)
+{
+	struct bk_pb_part subscribe;
+	struct bk_pb_part prefs;
+
+	p = bk_pb_begin(&subscribe, p, F_REQ_SUBSCRIBE, 0);
+	p += bk_pb_put_bytes(p, F_PART_SUBSCRIBER, r->subscriber);
+	p = bk_hub_put_uint(p, F_SUBSCRIBE_MODE, r->mode);
+	p = bk_hub_put_uint(p, F_SUBSCRIBE_SYNCHRONOUS, r->synchronous);
+	if (r->prefs.has_bound)
+		p = bk_hub_put_uint(p, F_SUBSCRIBE_BOUND, r->prefs.bound);
+	p = bk_pb_begin(&prefs, p, F_SUBSCRIBE_PREFS, 0);
+	p = bk_pb_end(&prefs, bk_hub_prefs_write(&r->prefs, p));
+	p = bk_hub_put_uint(p, F_SUBSCRIBE_FORCE, r->force);
+	p = bk_pb_end(&subscribe, p);
+	p = bk_hub_put_nonzero(p, F_REQ_PRODUCER, r->producer);
+	p = bk_hub_put_nonzero(p, F_REQ_ROLE, r->role);
+	p = bk_hub_put_nonzero(p, F_REQ_SEEK, r->seek);
+	p = bk_hub_put_nonzero(p, F_REQ_SEEK_TO, r->seek_to);
+	p = bk_hub_put_bytes(p, F_REQ_RESUME, r->resume);
+	return (bk_hub_put_nonzero(p, F_REQ_SUB_FLAGS, r->sub_flags));
+}
+
+static uint8_t *
+subscriber_write(const struct bk_hub_request *r, uint32_t number, uint8_t *p)
+{
+	struct bk_pb_part part;
+
+	p = bk_pb_begin(&part, p, number, r->subscriber.len + 2);
+	p += bk_pb_put_bytes(p, F_PART_SUBSCRIBER, r->subscriber);
+	if (r->op == BK_HUB_CONSUME)
+		p = bk_hub_id_write(p, F_CONSUME_ID, r->consumed,
+		    (struct bk_bytes){NULL, 0});
+	return (bk_pb_end(&part, p));
+}
+
+static uint8_t *
+query_write(const struct bk_hub_request *r, uint8_t *p)
+{
+	p = bk_hub_put_uint(p, F_REQ_QUERY, r->query);
+	p = bk_hub_put_nonzero(p, F_REQ_KEEP_AGE, (uint64_t)r->keep.age_ms);
+	p = bk_hub_put_nonzero(p, F_REQ_KEEP_BYTES, (uint64_t)r->keep.bytes);
+	p = bk_hub_put_nonzero(p, F_REQ_KEEP_COUNT, (uint64_t)r->keep.count);
+	p = bk_hub_put_nonzero(p, F_REQ_SHARD, r->shard);
+	p = bk_hub_put_nonzero(p, F_REQ_EPOCH, r->epoch);
+	p = bk_hub_put_nonzero(p, F_REQ_CURSOR, r->cursor);
+	p = bk_hub_put_nonzero(p, F_REQ_GRANT, r->grant);
+	if (r->query == BK_QUERY_TRIES) {
+		p = bk_hub_put_nonzero(p, F_REQ_TRY_ID, r->try_id);
+		p = bk_hub_put_bytes(p, F_REQ_TRY_SUBSCRIBER, r->subscriber);
+	}
+	return (bk_hub_put_bytes(p, F_REQ_RELAY, r->relay));
+}
+
+static uint8_t *
+part_write(const struct bk_hub_request *r, uint8_t *p)
+{
+	switch (r->op) {
+	case BK_HUB_PUBLISH:
+		return (r->query == BK_QUERY_NONE ? publish_write(r, p) :
+						    query_write(r, p));
+	case BK_HUB_SUBSCRIBE:
+		return (subscribe_write(r, p));
+	case BK_HUB_CONSUME:
+		p = subscriber_write(r, F_REQ_CONSUME, p);
+		p = bk_hub_put_nonzero(p, F_REQ_ROLE, r->role);
+		p = bk_hub_put_nonzero(p, F_REQ_TRY_ID, r->try_id);
+		p = bk_hub_put_nonzero(p, F_REQ_TRIES, r->tries);
+		return (bk_hub_put_bytes(p, F_REQ_OUTCOMES, r->outcomes));
+	case BK_HUB_UNSUBSCRIBE:
+		return (subscriber_write(r, F_REQ_UNSUBSCRIBE, p));
+	case BK_HUB_START_DELIVERY:
+		return (subscriber_write(r, F_REQ_START_DELIVERY, p));
+	case BK_HUB_STOP_DELIVERY:
+		return (subscriber_write(r, F_REQ_STOP_DELIVERY, p));
+	case BK_HUB_CLOSE:
+		p = subscriber_write(r, F_REQ_CLOSE, p);
+		return (bk_hub_put_nonzero(p, F_REQ_SUB_FLAGS, r->sub_flags));
+	}
+	return (p);
+}
+
+/*
+ * Return whether a request of this type has the field shouldClaim. Apache's
+ * clients send it in the requests that can assign a topic to a hub.
+ */
+static bool
+sends_claim(enum bk_hub_op op)
+{
+	return (op != BK_HUB_CONSUME && op != BK_HUB_START_DELIVERY &&
+	    op != BK_HUB_STOP_DELIVERY);
+}
+
+static bool
+within_limits(const struct bk_hub_request *r)
+{
+	if (r->topic.len > BK_TOPIC_MAX ||
+	    (r->topic.len == 0 && r->query == BK_QUERY_NONE))
+		return (false);
+	if (r->op == BK_HUB_PUBLISH)
+		return (r->message.body.len <= BK_HUB_BODY_MAX &&
+		    r->message.header.len <= BK_HUB_HEADER_MAX);
+	return (
+	    r->subscriber.len > 0 && r->subscriber.len <= BK_SUBSCRIBER_MAX);
+}
+
+int
+bk_hub_request_encode(const struct bk_hub_request *r, struct bk_buf *out)
+{
+	uint8_t *payload;
+	uint8_t *p;
+
+	if (!within_limits(r)) {
+		errno = EMSGSIZE;
+		return (-1);
+	}
+	p = bk_buf_reserve(out,
+	    bk_hub_message_max_size(&r->message) + r->more.len +
+		r->outcomes.len + bk_hub_prefs_max_size(&r->prefs) +
+		r->topic.len + r->subscriber.len + r->tried.len +
+		r->resume.len + r->relay.len);
+	if (p == NULL)
+		return (-1);
+	payload = p += 4;
+	p = bk_hub_put_uint(p, F_REQ_VERSION, BK_HUB_VERSION);
+	p = bk_hub_put_uint(p, F_REQ_TYPE, r->op);
+	if (r->ntried > 0)
+		p = bk_hub_put_bytes(p, F_REQ_TRIED, r->tried);
+	p = bk_hub_put_uint(p, F_REQ_TXN, r->txn_id);
+	if (sends_claim(r->op))
+		p = bk_hub_put_uint(p, F_REQ_CLAIM, r->claim);
+	p += bk_pb_put_bytes(p, F_REQ_TOPIC,
+	    r->topic.len > 0 ? r->topic : no_topic);
+	return (bk_hub_frame_end(out, payload, part_write(r, p)));
+}
