@@ -5,8 +5,8 @@
 #ifndef SUB_COMMAND_H
 #define SUB_COMMAND_H
 
+#include "hub-sub/process/spawn.h"
 #include "hub-sub/run.h"
-#include "hub-sub/spawn.h"
 
 struct commands;
 

@@ -10,7 +10,7 @@
 #include "base/log.h"
 #include "base/ring.h"
 #include "hub-sub/ack_fd.h"
-#include "hub-sub/ack_mode.h"
+#include "hub-sub/conf/ack_mode.h"
 #include "hub-sub/print.h"
 #include "tool/stream/async_stdout.h"
 

@@ -6,11 +6,11 @@
 
 #include "base/log.h"
 #include "client/hub/hub_consumer.h"
+#include "hub-sub/conf/topic_list.h"
 #include "hub-sub/hint.h"
 #include "hub-sub/match.h"
-#include "hub-sub/spawn.h"
+#include "hub-sub/process/spawn.h"
 #include "hub-sub/topic.h"
-#include "hub-sub/topic_list.h"
 #include "hub-sub/worker.h"
 #include "tool/opt/opt.h"
 #include "tool/report/progress.h"

@@ -13,8 +13,8 @@
 #define SUB_RUN_H
 
 #include "hub-sub/ack_tracker.h"
-#include "hub-sub/options.h"
-#include "hub-sub/reaper.h"
+#include "hub-sub/conf/options.h"
+#include "hub-sub/process/reaper.h"
 
 #include <bsd/sys/queue.h>
 

@@ -7,10 +7,10 @@
 
 #include "bk-ledger/common/admin_command.h"
 #include "bk-ledger/common/bookie_list.h"
-#include "bk-ledger/common/disk_usage.h"
 #include "bk-ledger/common/ensemble_need.h"
 #include "bk-ledger/common/ledger.h"
 #include "bk-ledger/common/reply_fields.h"
+#include "bk-ledger/ledgers/disk_usage.h"
 
 #include "client/core/lost.h"
 #include "meta/bookie/admin_cmd.h"

@@ -6,10 +6,10 @@
  * the ledger ids that may have been issued since a backup was taken.
  */
 #include "bk-ledger/cluster/destroy.h"
+#include "bk-ledger/cluster/id_counter.h"
 #include "bk-ledger/common/bookie_list.h"
 #include "bk-ledger/common/command.h"
 #include "bk-ledger/common/connection.h"
-#include "bk-ledger/common/id_counter.h"
 #include "bk-ledger/common/ledger.h"
 #include "bk-ledger/common/repair_state.h"
 #include "bk-ledger/common/restored.h"

@@ -8,10 +8,10 @@
  * dump has ids that the store has not issued yet, the id counter is advanced
  * past them.
  */
+#include "bk-ledger/cluster/id_counter.h"
 #include "bk-ledger/common/command.h"
 #include "bk-ledger/common/connection.h"
 #include "bk-ledger/common/corrupt_metadata.h"
-#include "bk-ledger/common/id_counter.h"
 #include "bk-ledger/common/name_list.h"
 #include "bk-ledger/common/ownership.h"
 #include "bk-ledger/common/restored.h"

@@ -2,7 +2,7 @@
 #ifndef SUB_ACK_MODE_H
 #define SUB_ACK_MODE_H
 
-#include "hub-sub/options.h"
+#include "hub-sub/conf/options.h"
 
 /* Return the default --ack mode for the file type of standard output. */
 enum ack ack_default(void);

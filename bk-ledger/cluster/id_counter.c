@@ -1,5 +1,5 @@
 /* id_counter.c - reads and advances the cluster's ledger id counter. */
-#include "bk-ledger/common/id_counter.h"
+#include "bk-ledger/cluster/id_counter.h"
 
 #include "base/clock.h"
 #include "bk-ledger/common/await_value.h"

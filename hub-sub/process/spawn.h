@@ -6,7 +6,7 @@
 #define SUB_SPAWN_H
 
 #include "base/buf.h"
-#include "hub-sub/reaper.h"
+#include "hub-sub/process/reaper.h"
 
 #include <sys/types.h>
 

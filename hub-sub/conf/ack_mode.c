@@ -1,5 +1,5 @@
 /* ack_mode.c - checks which --ack modes a file descriptor supports. */
-#include "hub-sub/ack_mode.h"
+#include "hub-sub/conf/ack_mode.h"
 
 #include <fcntl.h>
 #include <sys/socket.h>

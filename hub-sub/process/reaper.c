@@ -13,7 +13,7 @@
  * Adoption by a subreaper would not identify the command, and would end with
  * hub-sub.
  */
-#include "hub-sub/reaper.h"
+#include "hub-sub/process/reaper.h"
 
 #include "base/array.h"
 #include "loop/core/loop.h"

@@ -1,9 +1,9 @@
 /* options.c - parses and checks the command line of hub-sub. */
-#include "hub-sub/options.h"
+#include "hub-sub/conf/options.h"
 
 #include "base/clock.h"
 #include "base/log.h"
-#include "hub-sub/ack_mode.h"
+#include "hub-sub/conf/ack_mode.h"
 #include "tool/format/headers.h"
 #include "tool/keys/keyring_file.h"
 #include "tool/opt/common.h"

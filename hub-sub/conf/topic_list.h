@@ -6,7 +6,7 @@
 #ifndef SUB_TOPIC_LIST_H
 #define SUB_TOPIC_LIST_H
 
-#include "hub-sub/options.h"
+#include "hub-sub/conf/options.h"
 #include "loop/core/loop.h"
 
 struct topic_list;

@@ -1,5 +1,5 @@
 /* disk_usage.c - asks bookies how much disk space ledgers use. */
-#include "bk-ledger/common/disk_usage.h"
+#include "bk-ledger/ledgers/disk_usage.h"
 
 #include "base/array.h"
 

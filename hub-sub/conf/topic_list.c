@@ -1,5 +1,5 @@
 /* topic_list.c - reads topic names from the operands and the --topics file. */
-#include "hub-sub/topic_list.h"
+#include "hub-sub/conf/topic_list.h"
 
 #include "base/log.h"
 #include "base/text.h"

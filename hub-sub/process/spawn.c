@@ -1,7 +1,7 @@
 /*
  * spawn.c - builds a command's environment and standard input, and starts it.
  */
-#include "hub-sub/spawn.h"
+#include "hub-sub/process/spawn.h"
 
 #include "wire/hedwig/hedwig.h"
 
