@@ -18,7 +18,7 @@
 #   lib/LAYER/[PART/]*.c, lib/LAYER/*.proto       the library
 #   PROGRAM/[PART/]*.c                            a program
 #   t/unit/PART, t/helper, t/bench, t/fuzz        one test program per file
-#   t/lib/*.c, t/sim/*.c                          code that tests share
+#   t/lib/[PART/]*.c, t/sim/[meta/]*.c            code that tests share
 #   t/sim/cluster/*.c                             the cluster simulator
 #   t/powerloss/*.c                               the power failure test
 
@@ -200,10 +200,10 @@ $(libbk_shared): $(libbk_objects) $(BUILD)/sources
 	$(call link_program,-shared -Wl$(comma)-soname$(comma)$(@F) \
 	    -Wl$(comma)-Bsymbolic-functions)
 
-$(BUILD)/t/lib.a: $(call object,$(wildcard t/lib/*.c)) $(BUILD)/sources
+$(BUILD)/t/lib.a: $(call object,$(call sources,t/lib)) $(BUILD)/sources
 	$(archive)
 
-$(BUILD)/t/sim.a: $(call object,$(wildcard t/sim/*.c)) $(BUILD)/sources
+$(BUILD)/t/sim.a: $(call object,$(wildcard t/sim/*.c t/sim/meta/*.c)) $(BUILD)/sources
 	$(archive)
 
 define program_archive

@@ -7,7 +7,7 @@
 #define T_SIM_CLUSTER_H
 
 #include "client/core/client.h"
-#include "t/sim/meta_mem.h"
+#include "t/sim/meta/meta_mem.h"
 #include "t/sim/sim_bookie.h"
 
 #include <bsd/sys/queue.h>

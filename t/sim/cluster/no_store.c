@@ -1,6 +1,6 @@
 /*
  * no_store.c - link-time replacements for the ZooKeeper and LMDB backends,
- * which need real sockets and files. The simulator uses t/sim/meta_mem.h
+ * which need real sockets and files. The simulator uses t/sim/meta/meta_mem.h
  * instead, so opening either backend fails.
  */
 #include "meta/store/meta_stores.h"

@@ -5,7 +5,7 @@
 #include "bk-bookied/io/disk.h"
 #include "bk-bookied/io/window.h"
 #include "bk-bookied/table/memtable_pool.h"
-#include "t/lib/store_fixture.h"
+#include "t/lib/fixtures/store_fixture.h"
 #include "t/lib/tap.h"
 
 #include <fcntl.h>

@@ -3,7 +3,7 @@
  * changes, damaged logs and a crash at any disk call.
  */
 #include "bk-bookied/io/disk.h"
-#include "t/lib/store_fixture.h"
+#include "t/lib/fixtures/store_fixture.h"
 #include "t/lib/tap.h"
 
 #include <fcntl.h>

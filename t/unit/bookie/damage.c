@@ -12,7 +12,7 @@
  * limit: 300 s
  */
 #include "base/log.h"
-#include "t/lib/store_fixture.h"
+#include "t/lib/fixtures/store_fixture.h"
 #include "t/lib/tap.h"
 
 #include <dirent.h>

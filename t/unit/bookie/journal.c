@@ -3,7 +3,7 @@
  */
 #include "bk-bookied/io/disk.h"
 #include "bk-bookied/journal/journal_impl.h"
-#include "t/lib/journal_fixture.h"
+#include "t/lib/fixtures/journal_fixture.h"
 #include "t/lib/tap.h"
 
 #include <dirent.h>

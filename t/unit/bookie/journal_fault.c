@@ -6,7 +6,7 @@
  * thread that prepares spare segments.
  */
 #include "t/lib/disk_fault.h"
-#include "t/lib/journal_fixture.h"
+#include "t/lib/fixtures/journal_fixture.h"
 #include "t/lib/tap.h"
 
 #include <errno.h>

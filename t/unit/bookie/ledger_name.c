@@ -1,7 +1,7 @@
 /* ledger_name.c - tests the bookie's lookup and caching of ledger names. */
 #include "bk-bookied/server/ledger_name.h"
 #include "meta/chain/chain.h"
-#include "t/lib/mem_fixture.h"
+#include "t/lib/fixtures/mem_fixture.h"
 #include "t/lib/tap.h"
 
 #include <err.h>

@@ -3,7 +3,7 @@
  */
 #include "bk-bookied/io/manifest.h"
 #include "bk-bookied/io/disk.h"
-#include "t/lib/store_fixture.h"
+#include "t/lib/fixtures/store_fixture.h"
 #include "t/lib/tap.h"
 
 #include <errno.h>

@@ -2,7 +2,7 @@
  * scrub.c - tests that requested and periodic scrubs read all files, find
  * damage and put only the affected ledgers in limbo.
  */
-#include "t/lib/store_fixture.h"
+#include "t/lib/fixtures/store_fixture.h"
 #include "t/lib/tap.h"
 
 #include <stdlib.h>

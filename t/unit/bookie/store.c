@@ -2,7 +2,7 @@
  * store.c - tests the interface of the ledger storage: master keys, fences,
  * duplicates, LACs, listing and removal, both in memory and after a restart.
  */
-#include "t/lib/store_fixture.h"
+#include "t/lib/fixtures/store_fixture.h"
 #include "t/lib/tap.h"
 
 #include <stdlib.h>

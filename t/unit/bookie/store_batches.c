@@ -3,7 +3,7 @@
  * times of entries.
  */
 #include "bk-bookied/store/store_impl.h"
-#include "t/lib/store_fixture.h"
+#include "t/lib/fixtures/store_fixture.h"
 #include "t/lib/tap.h"
 #include "t/sim/sim.h"
 #include "wire/bookie/batch_format.h"

@@ -5,7 +5,7 @@
 #include "bk-bookied/journal/segment.h"
 #include "bk-bookied/store/store_impl.h"
 #include "loop/core/loop.h"
-#include "t/lib/store_fixture.h"
+#include "t/lib/fixtures/store_fixture.h"
 #include "t/lib/tap.h"
 
 #include <err.h>

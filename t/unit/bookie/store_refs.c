@@ -4,7 +4,7 @@
  * ledger's entry.
  */
 #include "bk-bookied/store/store_impl.h"
-#include "t/lib/store_fixture.h"
+#include "t/lib/fixtures/store_fixture.h"
 #include "t/lib/tap.h"
 
 /* Base of the last memtable before the restart. */

@@ -3,7 +3,7 @@
  * store.
  */
 #include "meta/bookie/admin_cmd.h"
-#include "t/lib/mem_fixture.h"
+#include "t/lib/fixtures/mem_fixture.h"
 #include "t/lib/tap.h"
 
 #include <bsd/string.h>

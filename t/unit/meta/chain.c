@@ -1,6 +1,6 @@
 /* chain.c - tests of named logs and their chains, using the in-memory store. */
 #include "meta/chain/chain.h"
-#include "t/lib/mem_fixture.h"
+#include "t/lib/fixtures/mem_fixture.h"
 #include "t/lib/tap.h"
 
 #include <bsd/string.h>

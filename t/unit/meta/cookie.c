@@ -1,7 +1,7 @@
 /* cookie.c - tests of encoding, comparing and storing bookie cookies. */
 #include "meta/bookie/registry.h"
+#include "t/lib/fixtures/mem_fixture.h"
 #include "t/lib/golden.h"
-#include "t/lib/mem_fixture.h"
 #include "t/lib/tap.h"
 
 #include <stdlib.h>

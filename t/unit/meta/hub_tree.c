@@ -3,7 +3,7 @@
  */
 #include "meta/hub/hub_tree.h"
 
-#include "t/lib/mem_fixture.h"
+#include "t/lib/fixtures/mem_fixture.h"
 #include "t/lib/tap.h"
 
 #include <bsd/string.h>

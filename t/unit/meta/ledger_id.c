@@ -1,6 +1,6 @@
 /* ledger_id.c - tests of ledger id generation, using the in-memory store. */
+#include "t/lib/fixtures/mem_fixture.h"
 #include "t/lib/golden.h"
-#include "t/lib/mem_fixture.h"
 #include "t/lib/tap.h"
 
 #include <bsd/string.h>

@@ -2,7 +2,7 @@
  * ledger_node.c - tests of creating, reading, updating and deleting ledger
  * metadata, including version conflicts and lost responses.
  */
-#include "t/lib/mem_fixture.h"
+#include "t/lib/fixtures/mem_fixture.h"
 #include "t/lib/tap.h"
 
 #include <stdlib.h>

@@ -2,8 +2,8 @@
  * ledger_tree.c - tests of ledger paths, layouts, and creating and opening a
  * cluster, using the in-memory store.
  */
+#include "t/lib/fixtures/mem_fixture.h"
 #include "t/lib/golden.h"
-#include "t/lib/mem_fixture.h"
 #include "t/lib/tap.h"
 
 #include <bsd/string.h>

@@ -1,5 +1,5 @@
 /* ledger_walk.c - tests of listing all ledgers, using the in-memory store. */
-#include "t/lib/mem_fixture.h"
+#include "t/lib/fixtures/mem_fixture.h"
 #include "t/lib/tap.h"
 
 struct seen {

@@ -3,7 +3,7 @@
  * store.
  */
 #include "meta/bookie/registry.h"
-#include "t/lib/mem_fixture.h"
+#include "t/lib/fixtures/mem_fixture.h"
 #include "t/lib/tap.h"
 
 struct own {

@@ -3,7 +3,7 @@
  * The expected nodes are those that Java wrote in t/data/peer/metadata.txt.
  */
 #include "meta/underrep/underrep.h"
-#include "t/lib/mem_fixture.h"
+#include "t/lib/fixtures/mem_fixture.h"
 #include "t/lib/tap.h"
 
 #include <bsd/string.h>

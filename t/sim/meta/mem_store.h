@@ -5,7 +5,7 @@
 #ifndef T_MEM_STORE_H
 #define T_MEM_STORE_H
 
-#include "t/sim/meta_mem.h"
+#include "t/sim/meta/meta_mem.h"
 
 #include <bsd/sys/queue.h>
 

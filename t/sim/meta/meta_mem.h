@@ -13,7 +13,7 @@
 
 #include "env/env.h"
 #include "meta/store/meta.h"
-#include "t/sim/mem_tree.h"
+#include "t/sim/meta/mem_tree.h"
 
 struct mem_store;
 

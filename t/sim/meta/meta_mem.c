@@ -1,5 +1,5 @@
 /* meta_mem.c - the client side of the simulated metadata store. */
-#include "t/sim/mem_store.h"
+#include "t/sim/meta/mem_store.h"
 
 #include <stdlib.h>
 #include <string.h>

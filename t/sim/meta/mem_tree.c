@@ -1,5 +1,5 @@
 /* mem_tree.c - an in-memory tree of nodes with ZooKeeper's semantics. */
-#include "t/sim/mem_tree.h"
+#include "t/sim/meta/mem_tree.h"
 #include "t/sim/mutant.h"
 
 #include <err.h>

@@ -4,7 +4,7 @@
  * The requests of each client execute in order, and its responses and watch
  * notifications arrive in the order in which they were sent.
  */
-#include "t/sim/mem_store.h"
+#include "t/sim/meta/mem_store.h"
 
 #include <assert.h>
 #include <err.h>
