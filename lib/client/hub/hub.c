@@ -234,7 +234,8 @@ tick(struct bk_hub *h, int64_t now)
 		bk_hub_route_set_queue(r, NULL);
 		bk_hub_route_fail(r);
 	}
-	if (h->region == BK_REGION_NATIVE &&
+	/* This query also shows whether the hub that serves h->any is hung. */
+	if ((h->region == BK_REGION_NATIVE || bk_hub_route_has_work(h->any)) &&
 	    now > h->owners_sent + OWNERS_REFRESH)
 		bk_hub_owners_schedule(h);
 	bk_hub_consumer_update(h);
