@@ -84,6 +84,7 @@ add_entry(struct client *c, const struct bk_request *req)
 	if (status == BK_ECANCELED)
 		return (SERVED_DEFERRED);
 	s->counts.adds += count;
+	s->add_requests++;
 	c->has_added = true;
 	respond_add(c, req, status, position,
 	    c->waits != NULL ? c->since : s->latency.arrival);

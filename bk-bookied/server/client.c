@@ -240,7 +240,7 @@ limit_reads(struct client *c)
 {
 	struct server *s = c->server;
 	int64_t pause = read_share_charge(&s->read_share, s->latency.reads,
-	    s->counts.adds, s->latency.arrival, bk_clock_now());
+	    s->add_requests, s->latency.arrival, bk_clock_now());
 
 	if (pause == 0)
 		return;

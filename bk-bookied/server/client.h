@@ -81,6 +81,8 @@ struct server {
 	size_t max_queued_bytes;
 	struct bk_timer *sweep;
 	bool sweep_scheduled;
+	uint64_t
+	    add_requests; /* Unlike counts.adds, this counts a batch once. */
 	struct read_share read_share;
 	struct bk_timer *resume; /* Calls client_resume_readers(). */
 	bool resume_scheduled;

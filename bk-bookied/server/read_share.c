@@ -12,7 +12,7 @@
  * is skipped. */
 #define PAUSE_MIN (2 * BK_MS)
 #define PAUSE_MAX (20 * BK_MS)
-/* Reads are slowed down while at least one entry is added per ADD_INTERVAL, on
+/* Reads are slowed down while at least one add request arrives per ADD_INTERVAL, on
  * average over SAMPLE_PERIOD. */
 #define ADD_INTERVAL (BK_MS / 10)
 #define SAMPLE_PERIOD (20 * BK_MS)

@@ -17,14 +17,14 @@ struct read_share {
 	/* The time until which backlog readers must pause to make up for the
 	 * loop time that they have used. */
 	int64_t spent_until;
-	/* The bookie had received `sampled_adds` entries at the time `sampled_at`. */
+	/* The bookie had received `sampled_adds` add requests at the time `sampled_at`. */
 	int64_t sampled_at;
 	uint64_t sampled_adds;
 	bool has_many_adds; /* The last sample showed a high rate of adds. */
 };
 
 /* Charge the time from `began` to `now`, in which the bookie served `reads`
- * requests of one client. `adds` is the number of entries that the bookie has
+ * requests of one client. `adds` is the number of add requests that the bookie has
  * received since it started. Return how long the client must pause, or 0. */
 int64_t read_share_charge(struct read_share *r, unsigned reads, uint64_t adds,
     int64_t began, int64_t now);

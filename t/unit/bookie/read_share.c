@@ -7,7 +7,7 @@
 #define READ_TIME INT64_C(1000)
 
 /* Simulate a client that sends `reads` requests at a time for ten seconds, while
- * `add_rate` entries are added per second. Return the percentage of the time that
+ * `add_rate` add requests arrive per second. Return the percentage of the time that
  * the bookie spent on the reads. */
 static int64_t
 percent_reading(unsigned reads, int64_t add_rate)
