@@ -35,8 +35,8 @@
 #define KEPT_FEW 16
 /*
  * The maximum number of log entries that are read ahead into the cache, for one
- * session and for the whole hub. Entries that are read ahead may also fill at
- * most half of the cache.
+ * session and for the whole hub. The limit is lowered if that many entries of the
+ * usual size would fill more than half of the cache.
  */
 #define AHEAD_MAX 48
 #define AHEAD_TOTAL 128
