@@ -16,12 +16,13 @@ search_sources() {
 	grep -rh --include '*.[ch]' "$@" "$top"/{lib,bk-*,hub-*}
 }
 
-# Prints the folders of .ci/dependencies, except those that only hold other folders.
+# Prints the folders of .ci/dependencies that hold more source than a main.c.
 source_folders() {
-	awk -F : '
-	    /^[a-z]/ { if (leaf) print leaf; parent = leaf = $1 }
-	    /^\t/ { print parent "/" substr($1, 2); leaf = "" }
-	    END { if (leaf) print leaf }' "$top/.ci/dependencies"
+	local folder
+	awk -F : '/^[a-z]/ { print parent = $1 } /^\t/ { print parent "/" substr($1, 2) }' \
+	    "$top/.ci/dependencies" | while read -r folder; do
+		! compgen -G "$top/$folder/*.h" >/dev/null || echo "$folder"
+	done
 }
 
 @test "every path in bk-internals(7) exists" {
