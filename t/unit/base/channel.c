@@ -225,8 +225,8 @@ test_authentication(void)
 	ends_fini(&e);
 }
 
-/* The first message is not authenticated, so a change to it is detected only in
- * the second. */
+/* The first handshake message is not authenticated, so tampering with it is
+ * detected only when the second message is verified. */
 static void
 test_modified_handshake(void)
 {

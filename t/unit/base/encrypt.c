@@ -154,8 +154,8 @@ test_messages(void)
 	bk_keyring_fini(&reader);
 }
 
-/* Nonces of one run differ in their counter, and those of different runs in
- * their sender id. */
+/* Nonces must never repeat. Within one run of a program they differ in their
+ * counter, and between runs they differ in their sender id. */
 static void
 test_nonces(void)
 {

@@ -5,8 +5,9 @@
 #include "quorum/quorum.h"
 #include "t/lib/tap.h"
 
-/* Return whether the positions outside known can form an ack quorum for some
- * entry, by trying every entry and every set of positions. */
+/* `known` is a bit mask of ensemble positions. Return whether the bookies at
+ * the other positions can form an ack quorum for some entry. This is a
+ * brute-force search over all write sets and all subsets of the ensemble. */
 static bool
 writer_could_confirm(const struct bk_quorum *q, uint64_t known)
 {

@@ -48,8 +48,9 @@ field_is(const char **line, const char *want)
 	return (true);
 }
 
-/* Return the OURS and REASON fields of a case's listed difference, or NULL. A
- * title may be listed several times, and each line is used once. */
+/* Look up a case in the list of intended differences. Return the end of its
+ * line, "OUR RESULT | REASON", or NULL. Several cases may have the same title,
+ * so each line is returned only once. */
 static const char *
 listed(const struct place *p)
 {

@@ -1,6 +1,7 @@
 /*
- * bulk_read.c - tests the helpers of journal replay: the window that reads ahead,
- * and the memtable chunks that a thread faults in.
+ * bulk_read.c - tests two mechanisms that speed up journal replay: the
+ * read-ahead buffer (window), and memtable memory that a background thread
+ * faults in before it is needed.
  */
 #include "bk-bookied/io/disk.h"
 #include "bk-bookied/io/window.h"

@@ -9,7 +9,8 @@
 #define LEDGERS 400
 #define ENTRIES 3 /* Entries per extent. */
 #define ENTRY 1500
-#define ROOM (LEDGERS * (ENTRIES * ENTRY + 700)) /* One extent per ledger. */
+/* Cache size in bytes that fits one extent of each ledger. */
+#define ROOM (LEDGERS * (ENTRIES * ENTRY + 700))
 
 /* Create an extent of ENTRIES entries of len bytes, starting at id first. */
 static struct loaded_extent *

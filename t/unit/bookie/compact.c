@@ -15,7 +15,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define RUN 400 /* Entries per run. */
+/* Base number of entries that the tests add to a ledger at a time. */
+#define RUN 400
 
 static int
 write_lac(struct store_fixture *f, int64_t ledger_id, int64_t lac)
@@ -31,8 +32,8 @@ write_lac(struct store_fixture *f, int64_t ledger_id, int64_t lac)
 	return (st_wait(f, position) ? (int)status : -1);
 }
 
-/* The seed varies the LAC and digest, as a recovery may. The payload is
- * empty. */
+/* Write an entry with an empty payload as a recovery add. Different seeds give
+ * copies with a different LAC and digest, as ledger recovery can produce. */
 static enum bk_status
 add_seed(struct store_fixture *f, int64_t ledger_id, int64_t entry_id,
     unsigned seed)
@@ -61,9 +62,9 @@ has_seed(struct store_fixture *f, int64_t ledger_id, int64_t entry_id,
 	return (has);
 }
 
-/* Write five logs. Ledgers 1 and 2 stay, 3 is to be deleted, 4 is fenced, 5 has
- * gaps and an explicit LAC, 6 has a rewritten entry, and 7 is deleted and
- * recreated. */
+/* Write five entry logs. Ledgers 1 and 2 are ordinary live ledgers, and the
+ * tests later delete ledger 3. Ledger 4 is fenced, 5 has gaps and an explicit
+ * LAC, 6 has a rewritten entry, and 7 is deleted and recreated. */
 static void
 fill(struct store_fixture *f)
 {
@@ -238,8 +239,9 @@ test_damaged_log(struct store_fixture *f)
 	ok(st_check(f, 31, RUN * 2) == BK_EIO, "a damaged entry is EIO");
 }
 
-/* An eighth of each log is dead, which triggers compaction only on a nearly
- * full disk. A low mark of 0 makes every disk count as nearly full. */
+/* An eighth of each entry log belongs to a deleted ledger. So little garbage
+ * triggers compaction only on a nearly full disk. The test sets the disk usage
+ * threshold low_mark to 0, which makes every disk count as nearly full. */
 static void
 test_nearly_full_disk(void)
 {

@@ -181,7 +181,8 @@ try(struct store_fixture *f)
 		    now.was_reported ? now.message : "nothing");
 }
 
-/* Flip a bit at every step-th byte of a file, and zero every fourth such
+/* Run one trial for every step-th byte of a file, with a bit of that byte
+ * flipped. At every fourth of these offsets, run another trial that zeroes a
  * block. */
 static void
 try_file(struct store_fixture *f, const char *path, long size, long step)

@@ -33,8 +33,8 @@ needs(bool good, const char *what)
 		err(1, "%s", what);
 }
 
-/* Apply format_is() to the first 64 KiB of a file in dir, and remove the
- * file. */
+/* Check that the first 64 KiB of a file in dir have the known hash of format
+ * `name`, using format_is(). Then remove the file. */
 static void
 file_is(const char *name, const char *file)
 {

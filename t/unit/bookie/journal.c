@@ -96,7 +96,8 @@ test_records(struct journal_fixture *f)
 	(void)journal_fixture_close(f);
 }
 
-/* Some of these records are split across segments. */
+/* Write 1000 records of varying size, some of which are split across
+ * segments. */
 static void
 test_many(struct journal_fixture *f)
 {
@@ -156,7 +157,8 @@ test_checkpoint(struct journal_fixture *f)
 	(void)journal_fixture_close(f);
 }
 
-/* The segments have 64 KiB each. */
+/* The fixture's journal segments have 64 KiB each, so a 5 MiB record spans many
+ * of them. */
 static void
 test_large(struct journal_fixture *f)
 {
@@ -274,7 +276,8 @@ test_trickle(struct journal_fixture *f)
 	f->config.segment_min = f->config.flush_bytes = 1 << 20;
 	is_int(journal_fixture_open(f), BK_OK, "the journal opens");
 	(void)journal_fixture_add(f, "before", 10);
-	/* Make the segment count as large, and the journal as quiet. */
+	/* Lower the minimum segment size, so that the current segment counts as
+	 * large. Backdate the last period of heavy writing by a minute. */
 	f->journal->size_min = SEGMENT_SIZE_MIN;
 	f->journal->busy_at -= 60 * BK_SECOND;
 	journal_tick(f->journal);

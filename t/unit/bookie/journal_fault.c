@@ -13,7 +13,9 @@
 #include <time.h>
 
 #define FIRST "journal.0000000000000001"
-#define BIG ((size_t)3 << 20) /* Four such records need over three batches. */
+/* Record size in bytes. Four such records need at least three journal
+ * batches. */
+#define BIG ((size_t)3 << 20)
 
 /* Create a journal with one durable record, "before", and return its
  * position. */
@@ -96,7 +98,8 @@ test_batch_failure(struct journal_fixture *f, enum disk_op op, int error,
 	is_replayed(f, what);
 }
 
-/* A batch of 100 records is too large for the event loop thread to write. */
+/* The event loop thread writes only small batches itself. A batch of 100
+ * records goes to the syncer thread, where this test makes the sync fail. */
 static void
 test_thread(struct journal_fixture *f)
 {

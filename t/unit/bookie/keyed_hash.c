@@ -8,7 +8,7 @@
 int
 main(void)
 {
-	/* Two factors and their folded product. */
+	/* Two factors, and the XOR of the halves of their 128-bit product. */
 	static const uint64_t cases[][3] = {
 	    {0x3, 0x5, 0xf},
 	    {0xffffffffffffffff, 0xffffffffffffffff, 0xffffffffffffffff},

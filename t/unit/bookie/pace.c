@@ -1,11 +1,16 @@
-/* pace.c - tests the schedule of a flush, with a simulated clock. */
+/*
+ * pace.c - tests how a memtable flush spreads its writes over time, with a
+ * simulated clock.
+ */
 #include "bk-bookied/jobs/pace.h"
 #include "loop/core/loop.h"
 #include "t/lib/tap.h"
 
 #define MIB ((size_t)1024 * 1024)
 #define MEMTABLE (64 * MIB)
-#define EMPTY (4 * MIB) /* The hash table of an empty memtable. */
+/* Memory use of an empty memtable in bytes, which is the size of its hash
+ * table. */
+#define EMPTY (4 * MIB)
 #define EXTENT 65536
 #define START (1000 * BK_SECOND)
 

@@ -1,4 +1,7 @@
-/* read_share.c - tests the time budget of backlog readers, with a simulated clock. */
+/*
+ * read_share.c - tests the limit on the share of a bookie's time that clients
+ * reading old entries may use. The clock is simulated.
+ */
 #include "bk-bookied/server/read_share.h"
 #include "loop/core/loop.h"
 #include "t/lib/tap.h"

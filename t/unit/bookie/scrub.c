@@ -1,6 +1,7 @@
 /*
- * scrub.c - tests that requested and periodic scrubs read all files, find
- * damage and put only the affected ledgers in limbo.
+ * scrub.c - tests that requested and periodic scrubs read all files and find
+ * damage. Only the affected ledgers may be put in limbo, which marks them as
+ * possibly missing entries.
  */
 #include "t/lib/fixtures/store_fixture.h"
 #include "t/lib/tap.h"
@@ -54,7 +55,7 @@ test_intact_files(struct store_fixture *f)
 	    (int)s.total);
 }
 
-/* The middle of the log holds entries of ledger 2. */
+/* Damage the middle of the entry log, which holds entries of ledger 2. */
 static void
 test_damaged_log(struct store_fixture *f)
 {

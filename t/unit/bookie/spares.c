@@ -15,7 +15,8 @@
 
 static struct spares *spares;
 static atomic_bool is_refilled;
-/* Only the preparing thread sets these. */
+/* Only the thread that prepares segments sets these flags. take_at_unlock makes
+ * it call take() when it next releases a mutex. */
 static _Thread_local bool take_at_unlock, has_taken;
 
 static bool
@@ -27,7 +28,8 @@ has_spare(void)
 	return (n > SPARES_RESERVE);
 }
 
-/* Take a segment, as the event loop may whenever the lock is free. */
+/* Take a spare segment. This simulates the event loop thread, which can do so
+ * whenever the preparing thread has released the lock. */
 static void
 take(void)
 {
@@ -50,7 +52,9 @@ pthread_mutex_unlock(pthread_mutex_t *mutex)
 	return (result);
 }
 
-/* A wait releases the lock too. Only a signal sent during the wait ends it. */
+/* Replace pthread_cond_wait(), which also releases the lock. If take_at_unlock
+ * is set, take a segment during the wait. That signals the condition, so return
+ * at once. Otherwise wait normally. */
 int
 pthread_cond_wait(pthread_cond_t *cond, pthread_mutex_t *mutex)
 {

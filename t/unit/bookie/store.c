@@ -112,7 +112,8 @@ test_fences(struct store_fixture *f)
 	is_str(st_list(f, 31), "", "its list is empty");
 }
 
-/* All changes enter one batch before the event loop runs. */
+/* The test makes its changes without running the event loop in between. They
+ * therefore share one journal batch, which stays unsynced until st_wait(). */
 static void
 test_positions(struct store_fixture *f)
 {

@@ -22,13 +22,17 @@ static struct bk_zstd zstd;
 /* The entries that an add contains. */
 struct what {
 	int64_t ledger_id, first, last;
-	int64_t step;    /* The difference between two ids; 0 means 1. */
-	int64_t time_ms; /* Entry N has this time plus N, unless this is 0. */
+	int64_t step; /* The difference between two ids; 0 means 1. */
+	/* Entry N gets the timestamp time_ms + N. 0 means no timestamps. */
+	int64_t time_ms;
 	bool recovery, is_raw;
-	int64_t other; /* If not 0, this entry has a different payload. */
+	/* If not 0, the id of an entry that gets a different payload than
+	 * usual. */
+	int64_t other;
 };
 
-/* Return an entry that resembles a line of a log. */
+/* Return an entry whose payload resembles a line of a web server's access
+ * log. */
 static struct bk_batch_entry
 line(const struct what *w, int64_t id)
 {
@@ -210,8 +214,8 @@ matches(const struct model *m, const struct bk_batch_entry *e)
 	return (same);
 }
 
-/* Check one read of batches. Return the id after the last one returned, or -1 if
- * the response is wrong. */
+/* Read batches starting at entry `id` and compare them with the model. Return
+ * the entry id at which the next read should start, or -1 if they differ. */
 static int64_t
 check_batches(const struct model *m, int64_t id, int32_t count, size_t size)
 {
@@ -412,8 +416,8 @@ test_refusals(void)
 	is_int(st_check(&f, 2, 25), BK_ENOLEDGER, "its batch is gone");
 }
 
-/* Replace the body of a batch by `size` compressed zeros, and let the header
- * claim `claimed` bytes. The checksum is valid. */
+/* Build a decompression bomb: a batch with a valid checksum whose body expands
+ * to `size` zero bytes, while its header declares `claimed` bytes. */
 static struct bk_buf
 make_bomb(size_t size, uint32_t claimed)
 {

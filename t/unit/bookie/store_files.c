@@ -78,7 +78,8 @@ wait_merge(struct store_fixture *f)
 	return (merges(f) == 1);
 }
 
-/* The first directory has space for the log, but not for its index. */
+/* Simulate a data directory that has space for a new entry log but not for its
+ * index file, by failing the first index write with ENOSPC. */
 static void
 test_full(void)
 {
@@ -163,8 +164,10 @@ test_merge_retry(void)
 	st_fini(&f);
 }
 
-/* Each round deletes 20 ledgers and flushes. Without merges of all index files,
- * the tombstones of rounds 9 to 63 would stay until round 64. */
+/* Each round deletes 20 ledgers and flushes. Only a merge of all index files
+ * drops the tombstones of deleted ledgers. The regular merges include all files
+ * only in rounds 8 and 64, so the storage must start extra merges in
+ * between. */
 static void
 test_tombstones_level_off(void)
 {
@@ -217,8 +220,9 @@ on_list(void *arg, enum bk_status status, const struct store_run *runs,
 	*(struct listing *)arg = (struct listing){status, n, true};
 }
 
-/* The merge clears the min_log of a recreated ledger while a listing is
- * queued. */
+/* A recreated ledger has a min_log, which hides the entry logs of its deleted
+ * predecessor. An index merge clears min_log. A listing of the ledger's entries
+ * that was queued before the merge must still succeed. */
 static void
 test_list_during_merge(void)
 {
@@ -308,7 +312,7 @@ count_line(void *arg, enum bk_severity severity, const char *line)
 	*(int *)arg += strstr(line, "unused entry logs: an index") != NULL;
 }
 
-/* Remove a ledger, and wait for the usage count that follows. */
+/* Remove a ledger, and wait until the storage has recounted its live data. */
 static void
 remove_one(struct store_fixture *f, int64_t ledger_id)
 {

@@ -1,5 +1,6 @@
 /*
- * store_manifest.c - ledger storage after a lost file, a crash or a full disk.
+ * store_manifest.c - tests how the ledger storage recovers from a lost file, a
+ * crash or a full disk.
  */
 #include "bk-bookied/io/disk.h"
 #include "bk-bookied/journal/segment.h"
@@ -37,7 +38,8 @@ crash_after(struct store_fixture *f, bool (*step)(struct store_fixture *f))
 	    child > 0 && waitpid(child, &status, 0) == child && status == 0);
 }
 
-/* Leave a journal record that ends the limbo of all ledgers. */
+/* Write a journal record that takes all ledgers out of limbo, the state in
+ * which the bookie may have lost their entries. Return true on success. */
 static bool
 end_limbo(struct store_fixture *f)
 {
@@ -141,7 +143,8 @@ truncate_segment(const struct store_fixture *f, size_t index, off_t size)
 	globfree(&found);
 }
 
-/* Each run stores one entry in a segment of its own. */
+/* Open the storage, add one entry and crash, `runs` times. This leaves each
+ * entry in a separate journal segment. */
 static void
 fill_segments(struct store_fixture *f, size_t runs)
 {
@@ -233,7 +236,8 @@ test_last_entry(void)
 	st_fini(&f);
 }
 
-/* A disk on which the manifest cannot grow while the ballast exists. */
+/* State of a disk hook that keeps the manifest from growing until the ballast
+ * file, which reserves disk space, has been removed. */
 struct full_disk {
 	char ballast[PATH_MAX];
 	struct stat manifest;
@@ -255,7 +259,8 @@ refuse_growth(void *arg, const struct disk_call *call)
 	return (ENOSPC);
 }
 
-/* List absent logs until the manifest must grow to list another one. */
+/* Add nonexistent entry logs to the manifest until it is full, so that the next
+ * real log requires the manifest file to grow. */
 static void
 fill_manifest(struct manifest *m)
 {

@@ -1,13 +1,15 @@
 /*
- * store_refs.c - memtable references restart after about 28 GB of entries. This
- * tests that a ledger's stale reference does not later resolve to another
- * ledger's entry.
+ * store_refs.c - tests the wraparound of memtable references. These 32-bit
+ * numbers locate entries in a memtable, and wrap around after about 28 GB of
+ * entries. A stale reference that a ledger holds must not then resolve to
+ * another ledger's entry.
  */
 #include "bk-bookied/store/store_impl.h"
 #include "t/lib/fixtures/store_fixture.h"
 #include "t/lib/tap.h"
 
-/* Base of the last memtable before the restart. */
+/* First reference number of the last memtable before the numbers wrap
+ * around. */
 #define NEAR_THE_END 0xdffe0000U
 
 /* Replace the empty active memtable by one whose references start at base. */

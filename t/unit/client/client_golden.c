@@ -53,7 +53,8 @@ struct world {
 	enum bk_status status;
 };
 
-/* A fake bookie that has two entries and corrupts its responses by a rule. */
+/* The fake bookie. It has two entries, and corrupts its responses as the
+ * current test case's rule prescribes. */
 
 static bool
 rule_is(const struct world *w, const char *name)
@@ -116,7 +117,8 @@ put_frame(struct bk_buf *out, const struct bk_buf *header, const void *rest,
 	(void)bk_buf_put(out, rest, len);
 }
 
-/* Build a handwritten v3 response if the rule has one, or return false. */
+/* If the current corruption rule has a handwritten v3 response, build it in
+ * `out`. Otherwise return false. */
 static bool
 respond_v3(const struct world *w, const struct bk_request *req,
     struct bk_buf *out)
@@ -392,9 +394,10 @@ close_world(struct world *w)
 	bk_loop_free(w->loop);
 }
 
-/* Return the name of the equivalent Java exception, without "BK" and
- * "Exception". After most add errors a writer looks for a replacement bookie,
- * and there is none here. */
+/* Return the name of the Java exception that corresponds to a status, without
+ * "BK" and "Exception". After most add errors, Java's writer looks for a
+ * replacement bookie. The recorded cluster had none, so Java reported that
+ * instead. */
 static const char *
 java_name(enum bk_op op, enum bk_status status)
 {

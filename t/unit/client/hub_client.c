@@ -52,7 +52,8 @@ test_resend(void)
 	end();
 }
 
-/* Return whether at least two more owner map queries arrived than *arg. */
+/* Return whether the hubs have received at least *arg + 2 queries for the
+ * owners of the shards. */
 static bool
 was_queried(const void *arg)
 {

@@ -1,6 +1,7 @@
 /*
- * hub_parking.c - tests the hub client's records of parked subscriptions. The
- * subscriptions are created as attached, without a request to the fake hubs.
+ * hub_parking.c - tests the compact records in which the hub client keeps idle
+ * (parked) subscriptions. The test marks its subscriptions as attached
+ * directly, without sending requests to the fake hubs.
  */
 #include "client/hub/hub_impl.h"
 #include "t/lib/fixtures/fakehub_client.h"

@@ -8,7 +8,7 @@ struct reader {
 	struct bk_hub_sub *sub;
 	bool ready, ended;
 	enum bk_status status;
-	long last; /* number in the last message */
+	long last; /* the number in the body of the last message */
 	size_t count;
 	size_t wrong;       /* messages that arrived out of sequence */
 	size_t pause_after; /* pause after this many messages; 0 never does */

@@ -9,7 +9,8 @@
 
 #define ITEMS 3000
 #define STEPS 200000
-#define HASHES 1000 /* so that several items share one */
+/* Number of distinct hash values. It is small, so that items share hashes. */
+#define HASHES 1000
 
 /* Return hashes that share few home slots, so that long probe runs form. */
 static uint64_t

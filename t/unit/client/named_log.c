@@ -79,7 +79,8 @@ test_describe(void)
 	bk_named_log_writer_roll(a.w);
 	is_int(label_of_next_entry(&a), 'a', "the metadata is stored");
 	is_int(a.previous_last, 6, "a rollover passes the closed ledger");
-	/* The second request arrives at each stage of the first rollover. */
+	/* Vary the delay before the second rollover request, so that it arrives
+	 * at each stage of the first rollover. */
 	c->meta_delay_max = 5 * BK_MS;
 	for (int ms = 0; ms < 40; ms++) {
 		a.label = 'b';

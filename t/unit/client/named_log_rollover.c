@@ -31,8 +31,8 @@ change_settings(struct log_writer *a, const struct bk_chain *settings)
 	sim_cluster_advance(a->c, BK_SECOND);
 }
 
-/* Open a log that rolls over automatically after four entries, at 64 KiB, and
- * keeps the entries of ten such ledgers. */
+/* Open a log with 16 KiB entries and a retention limit of 640 KiB. That limit
+ * makes the log roll over automatically at 64 KiB, or every four entries. */
 static void
 open_with_size_limit(struct log_writer *a, struct sim_cluster *c)
 {
@@ -63,7 +63,8 @@ got_expiry(void *arg, enum bk_status status, const struct bk_expiry *expiry)
 	found_done(f, status);
 }
 
-/* Return the position of the oldest ledger that the limits keep. */
+/* Return the position in the named log of the oldest ledger that these
+ * retention limits keep. */
 static int64_t
 oldest_kept(struct log_writer *a, struct bk_retention limits)
 {
@@ -280,8 +281,9 @@ plan_outage(void *arg, const struct mem_call *call)
 	return (p);
 }
 
-/* Return whether a writer stores every entry once, in two ledgers, although the
- * store is down for 50 s from some point of the rollover on. */
+/* Fail the metadata store for 50 s, starting at the request of a rollover that
+ * `o` selects. Return whether the writer still stores every entry once, in two
+ * ledgers. */
 static bool
 survives_outage(struct outage o)
 {
@@ -427,7 +429,8 @@ test_long_log(void)
 	sim_cluster_free(c);
 }
 
-/* Append a run of `ledgers` closed ledgers of 5 bytes, and an empty one. */
+/* Open the log, append `ledgers` ledgers with one 5-byte entry each, and close
+ * the log. The last rollover leaves an additional, empty ledger. */
 static void
 write_run(struct log_writer *a, struct sim_cluster *c, int ledgers)
 {
@@ -465,7 +468,8 @@ test_reopened_stream(void)
 
 	tap_case("retention keeps the start of a stream that was reopened");
 	for (int i = 0; i < 5; i++) {
-		/* The second stream has the positions 1 to 3. */
+		/* Write three byte streams: ledger 0, ledgers 1 to 3, and
+		 * ledger 4. Ledgers 2 and 3 continue the stream before them. */
 		a.params.continues = i == 2 || i == 3;
 		(void)writer_open(&a, c, "log");
 		(void)writer_add(&a, 1);

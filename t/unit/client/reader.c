@@ -110,7 +110,9 @@ test_open_ledger(unsigned version)
 	end(&w, "open");
 }
 
-/* The bookies fail between the last acknowledgement and the explicit LAC. */
+/* The bookies become unavailable after the last add is acknowledged, but before
+ * the writer sends its explicit LAC. The writer must send the LAC again later,
+ * or readers would never see the last entries. */
 static void
 test_lac_after_outage(bool restart)
 {

@@ -22,10 +22,13 @@ struct world {
 	struct mock_ledger l;
 	struct mock mocks[NMOCKS];
 	bool open;
-	/* If not 0, mock E replaces mock 0 from this entry on. */
+	/* If not 0, the first entry id of a second fragment, in which a spare
+	 * mock bookie replaces the first bookie of the ensemble. */
 	int64_t second_fragment;
 
-	int64_t next, timed, wrong; /* What the reader has delivered. */
+	/* The next entry id expected from the reader, and the numbers of
+	 * delivered entries that had a timestamp and that were incorrect. */
+	int64_t next, timed, wrong;
 	int64_t pause_at, free_at;
 	bool done;
 	enum bk_status status;

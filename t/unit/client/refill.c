@@ -1,5 +1,6 @@
 /*
- * refill.c - tests the refill in a simulated cluster, where bookie 0 lacks the
+ * refill.c - tests the refill task, which copies to bookies the entries that
+ * they missed during an outage. In the simulated cluster, bookie 0 lacks the
  * entries of a closed ledger.
  */
 #include "bk-ledger/repair/refill.h"

@@ -314,8 +314,9 @@ test_corrupt_entry(void)
 	    "the default repair does not notice the corrupt entry");
 	w.options.check.deep = true;
 	is_int(run(&w, &w.one), BK_OK, "the deep repair succeeds");
-	/* The simulated bookie never overwrites an entry, as a Java bookie may
-	 * not. */
+	/* The simulated bookie keeps its old copy when an entry is written
+	 * again, as a Java bookie may. The repair must therefore replace the
+	 * bookie. */
 	ok(!is_member(&w, which),
 	    "the bookie that keeps the corrupt replica is replaced");
 	is_int(count_underreplicated(&w), 0, "every entry is fully replicated");
@@ -431,7 +432,8 @@ test_killed_repair(void)
 	}
 }
 
-/* Once the session has expired, another process may hold the lock. */
+/* The repair's lock ends with its metadata session. After the session expires,
+ * another process may hold the lock, so the repair must stop. */
 static void
 test_lost_lock(void)
 {
@@ -628,8 +630,9 @@ spare(const struct world *w)
 	return (w->c->bookies[i]);
 }
 
-/* Lose member 0 of three while member `old` has no times, and check that the
- * copies get the times of the remaining member. */
+/* Kill the first bookie of an ensemble of three. The bookie at position `old`
+ * returns no entry timestamps. Check that the repair copies the timestamps from
+ * the remaining bookie. */
 static void
 test_times(int old)
 {

@@ -1,6 +1,7 @@
 /*
- * writer_batch.c - tests the batches and times of writers and recoveries, on
- * bookies with and without the protocol extensions.
+ * writer_batch.c - tests that writers and recoveries send entries in batches
+ * and with timestamps, and fall back to ordinary adds for bookies that lack
+ * these protocol extensions.
  */
 #include "t/lib/fixtures/writer_world.h"
 
@@ -325,8 +326,8 @@ test_lagging_member(void)
 	end(&w, "backlog");
 }
 
-/* Crash a writer whose entries have reached all but its first bookie, and
- * recover the ledger. Return the time that the entries were given. */
+/* Write entries that reach all bookies but the first, then crash the writer and
+ * recover the ledger. Return the entries' timestamp in milliseconds. */
 static int64_t
 crash_and_recover(struct world *w, int64_t entries)
 {

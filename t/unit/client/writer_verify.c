@@ -1,5 +1,7 @@
 /*
- * writer_verify.c - a writer verifies connections made during ledger creation.
+ * writer_verify.c - tests a writer that connects to a bookie while it creates
+ * its ledger. The writer must check the ledger metadata before it accepts
+ * acknowledgements from the new connection.
  */
 #include "t/lib/fixtures/writer_world.h"
 
@@ -23,7 +25,8 @@ on_response(void *arg, const struct bk_response *resp)
 	call->cb(call->arg, &dated);
 }
 
-/* The simulated network has no connections. Let the first request open one. */
+/* Send a request. The simulated network has no connections, so pretend that a
+ * connection is established just after the first request. */
 static uint64_t
 send_connected(struct bk_env *env, struct bk_peer *peer,
     const struct bk_request *req, int64_t timeout, bk_reply_cb *cb, void *arg)

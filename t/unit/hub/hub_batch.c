@@ -118,7 +118,8 @@ test_old_duplicates(void)
 	rig_finish(c);
 }
 
-/* Return the result of decoding a batch with these items, and free them. */
+/* Encode a batched PUBLISH request whose additional messages are in `more`, and
+ * return the status of decoding it. Free `more`. */
 static enum bk_status
 decode(struct bk_buf *more, uint64_t number)
 {

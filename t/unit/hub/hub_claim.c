@@ -1,7 +1,7 @@
 /*
- * hub_claim.c - tests that a claim changes a shard's node one step at a time,
- * even if responses of the metadata store are lost, until another hub takes the
- * shard.
+ * hub_claim.c - tests the claim, through which a shard's owner updates the
+ * shard's metadata node. Updates must apply one at a time, even if responses of
+ * the metadata store are lost, and must stop once another hub takes the shard.
  */
 #include "t/lib/fixtures/hub_owner.h"
 

@@ -8,8 +8,9 @@
 #include "t/lib/fixtures/hub_client_ops.h"
 #include "tool/opt/opt.h"
 
-#define SIZE 10000      /* message size in bytes */
-#define LEFT (16 << 10) /* what a shard may keep without any needed message */
+#define SIZE 10000 /* message size in bytes */
+/* Maximum bytes in a shard's ledgers once all consumed messages are freed. */
+#define LEFT (16 << 10)
 #define MINUTE (60 * BK_SECOND)
 
 static struct sim_cluster *cluster;
@@ -192,8 +193,9 @@ test_trickle(void)
 	end();
 }
 
-/* The index record in the later ledger still lists the messages that the copy
- * of the earlier ledger omits. */
+/* Reclamation copies the needed messages of the first ledger and omits the
+ * consumed ones. An index record in the next ledger still lists the omitted
+ * messages, which must not cause the first ledger to be copied again. */
 static void
 test_copied_once(void)
 {
@@ -347,7 +349,9 @@ test_lagging_region(void)
 	end();
 }
 
-/* The first check for unused topics comes 20 seconds after the shard opens. */
+/* The first check for unused topics comes 20 seconds after the shard opens. The
+ * test publishes at 19 seconds with slow syncs, so that the message is still
+ * being stored during that check. */
 static void
 test_message_in_flight(void)
 {

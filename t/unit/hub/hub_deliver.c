@@ -1,6 +1,8 @@
 /*
- * hub_deliver.c - tests delivery to subscribers: windows, filters, message
- * bounds, full connections and catch-up.
+ * hub_deliver.c - tests delivery to subscribers. It covers the limit on
+ * unconsumed messages (the window), message filters, the limit on a topic's
+ * backlog (the message bound), connections whose output buffer is full, and
+ * subscribers that catch up after a reconnect.
  *
  * limit: 300 s
  */
@@ -279,8 +281,10 @@ work(struct client *c, int64_t step, int steps)
 	return (n);
 }
 
-/* While the log cannot be written, a subscriber must receive no more than most
- * messages, which bounds what a hub crash would redeliver. */
+/* While the hub cannot write its log, it cannot store the subscriber's
+ * position, and a crash would redeliver everything sent meanwhile. Check that
+ * it sends at most `most` messages to a subscriber that consumes every `step`
+ * ns. */
 static void
 test_unstored_limit(int64_t step, int most)
 {

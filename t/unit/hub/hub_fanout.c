@@ -1,6 +1,7 @@
 /*
- * hub_fanout.c - tests batched deliveries, delivery credit, and the cost of
- * catching up with a deep backlog.
+ * hub_fanout.c - tests the delivery of several messages per frame, flow control
+ * by byte credit that subscribers grant, and the number of log reads that a
+ * subscriber with a large backlog causes.
  *
  * limit: 300 s
  */
@@ -27,7 +28,7 @@ count_message(struct tally *t, const struct bk_hub_message *m)
 	t->cost += m->body.len;
 }
 
-/* Take frames until the hub falls silent. */
+/* Read frames and count them in `t` until the hub sends no more. */
 static void
 receive(struct client *c, struct tally *t)
 {
@@ -117,8 +118,9 @@ test_credit(void)
 	world_end(&w);
 }
 
-/* Return the number of log reads that it takes to consume 100 messages with a
- * window of 2, if `megabytes` of messages wait. */
+/* Return how many log reads the hub makes to deliver 100 messages from a
+ * backlog of `megabytes`, when at most 2 messages may be unconsumed at a
+ * time. */
 static uint64_t
 reads_with_backlog(int megabytes)
 {
@@ -222,8 +224,9 @@ test_decoders(void)
 	bk_buf_fini(&good);
 }
 
-/* Compare the run at the start of `bytes` with the result of decoding one message
- * at a time. Return its length, or -1 if they differ. */
+/* Decode the first messages of `bytes` with the fast decoder, which takes a run
+ * of consecutive messages at once, and again one message at a time. Return the
+ * number of messages in the run, or -1 if the results differ. */
 static int
 checked_run(struct bk_bytes bytes)
 {

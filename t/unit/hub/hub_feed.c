@@ -43,8 +43,9 @@ send_query(struct client *c, uint64_t txn_id, enum bk_hub_query what,
 	bk_buf_fini(&out);
 }
 
-/* Send an INTEREST for a topic whose messages up to id last are already
- * replicated. */
+/* Send an INTEREST request, which asks the source to replicate a topic. `last`
+ * is the id of the last message that the remote region already has, and
+ * `number` is the request's sequence number. */
 static void
 want(struct client *c, uint64_t txn_id, const char *topic, uint64_t last,
     uint64_t number)
@@ -87,8 +88,9 @@ is_followed(struct client *c, uint64_t txn_id, const struct region_msg *who,
 	return (good);
 }
 
-/* Count the messages up to the next frame that reports a position, and store
- * that frame in *place. Return -1 if the stream ends first. */
+/* Count the replicated messages up to the next frame that reports a log
+ * position, and store that frame in *pos. Return -1 if the stream ends
+ * first. */
 static int
 count(struct client *c, struct region_msg *pos)
 {
@@ -160,7 +162,8 @@ test_stream(struct rig *r)
 	rig_close(here);
 }
 
-/* The remote region has not confirmed anything in the earlier tests. */
+/* This test continues from the earlier tests, which leave three messages that
+ * the remote region has not confirmed. */
 static void
 test_time_limit(struct rig *r)
 {
@@ -188,8 +191,8 @@ test_time_limit(struct rig *r)
 	rig_close(here);
 }
 
-/* The remote region has messages that this one lacks, as after a restore from a
- * backup. */
+/* The remote region claims to have messages that the source lacks, as happens
+ * after the source is restored from a backup. */
 static void
 test_remote_ahead(struct rig *r)
 {
@@ -232,7 +235,8 @@ test_interest_limit(struct rig *r)
 	rig_close(c);
 }
 
-/* Send an INTEREST that adds `n` patterns. */
+/* Send an INTEREST request that asks the source to replicate `n` more topic
+ * patterns. */
 static void
 want_patterns(struct client *c, uint64_t txn_id, int n, uint64_t number)
 {
@@ -328,7 +332,8 @@ request_deletion(struct client *c, const char *topic)
 		.topic = rig_text(topic)}));
 }
 
-/* Confirm the log up to the next position that the stream reports. */
+/* Read the replication stream until it reports a log position, and send a
+ * CONFIRM request for that position. */
 static void
 confirm_next(struct client *c)
 {
@@ -374,8 +379,9 @@ test_concurrent_deletions(void)
 	rig_kill(&r);
 }
 
-/* Confirming a whole ledger normally writes a record, which must wait while
- * disks are full. */
+/* When a remote region confirms a whole ledger, the hub normally appends a
+ * record to its log. While the disks are full, the hub must postpone that write
+ * instead of failing the shard. */
 static void
 test_confirm_on_full_disks(void)
 {

@@ -30,7 +30,8 @@
 
 #define BOOKIES 3
 #define HUBS 2
-#define REGIONS 0       /* a value of nhubs that selects two regions */
+/* In place of a number of hubs, this value selects a setup with two regions. */
+#define REGIONS 0
 #define FIRST_PORT 4080 /* port of the first hub in the captures */
 /* Port of the first hub in the captures of two regions. */
 #define REGIONS_PORT 4101
@@ -137,9 +138,10 @@ cut(char *text, const char *word, size_t keep)
 	memmove(at + keep, end, strlen(end) + 1);
 }
 
-/* Remove the fields that legitimately differ: the region name with one region,
- * and the message ids with two, because ids depend on which early messages were
- * replicated. */
+/* Remove the fields that may differ from the capture. In a test with one
+ * region, that is the region name. In a test with two regions, it is the
+ * message ids, which depend on how many messages from before the subscription
+ * were replicated. */
 static void
 cut_what_differs(char *text)
 {
@@ -227,7 +229,8 @@ receive(int fd, int timeout)
 	uint8_t frame[8192];
 	size_t len;
 
-	/* One timeout covers all responses that are missing in a row. */
+	/* After one timeout, do not wait again until the next request is sent.
+	 * Several missing responses then cost only one timeout. */
 	if (poll(&poller, 1, t.is_quiet ? 0 : timeout) != 1) {
 		t.is_quiet = true;
 		return (strdup("nothing"));
@@ -308,8 +311,9 @@ was_expected(struct step *steps, size_t from, size_t n, const char *got)
 	return (false);
 }
 
-/* Return true if a differing response takes the place of the captured one. An
- * extra delivery or the response to another request does not. */
+/* `got` differs from the captured response of step `s`. Return true if it is
+ * nevertheless the response to the same request, and false if it is a message
+ * delivery or has another transaction id. */
 static bool
 replaces_response(const struct step *s, const char *got)
 {

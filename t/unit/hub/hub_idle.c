@@ -1,6 +1,7 @@
 /*
- * hub_idle.c - tests subscriptions that are connected without a session, and
- * the bulk SUBSCRIBE. Time is simulated.
+ * hub_idle.c - tests idle subscriptions, which stay connected while the hub
+ * frees their delivery state (session). It also tests the bulk SUBSCRIBE
+ * request, which reattaches many idle subscriptions at once. Time is simulated.
  */
 #include "t/lib/fixtures/hub_world.h"
 #include "wire/hedwig/hedwig_resume.h"
@@ -105,7 +106,9 @@ test_attempts(void)
 	world_end(&w);
 }
 
-/* Send a bulk SUBSCRIBE, and check its result against a string of digits. */
+/* Send a bulk SUBSCRIBE for the topics in `list` and check the response.
+ * `expected` has one digit per topic: 1 if it must be attached, and 0 if
+ * not. */
 static void
 expect_resumed(struct client *c, struct bk_bytes list, const char *expected,
     const char *what)

@@ -1,7 +1,7 @@
 /*
- * hub_index.c - tests that index walks find every message once, in order and at
- * its stored position, across segments, takeovers, snapshots and the reuse of
- * topic numbers.
+ * hub_index.c - tests that iterating over a topic's index finds every message
+ * once, in order and at its log position. This must hold across index segments,
+ * takeovers by another hub, snapshots and the reuse of topic numbers.
  */
 #include "t/lib/fixtures/hub_indexed_log.h"
 

@@ -59,7 +59,8 @@ test_backpressure(void)
 	sim_cluster_free(c);
 }
 
-/* Append full entries until the log is full. Return the number in flight. */
+/* Append records that each fill one ledger entry until log_full() signals
+ * backpressure. Return how many of these entries are still being written. */
 static size_t
 fill(struct owner *o)
 {

@@ -11,8 +11,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* This hub and the functions below replace the list of hubs in the metadata
- * store. */
+/* The only peer hub. The stubs below report it in place of the list of hubs in
+ * the metadata store. */
 static struct bk_hub_info there = {.id = "0123456789abcdef"};
 
 size_t
@@ -77,8 +77,8 @@ main(void)
 	ok(fd != -1 && ps != NULL,
 	    "the listener and the set of peers are created");
 	peers_update(ps, NULL);
-	/* An iteration lasts at least 1 ms, so a slow run needs fewer of
-	 * them. */
+	/* Accept and close three connections. Each iteration lasts at least 1
+	 * ms, so the loop waits 10 seconds or more before it gives up. */
 	for (int i = 0; i < 10000 && n < 3; i++) {
 		(void)bk_loop_run_until(session.loop, &never,
 		    bk_clock_now() + BK_MS);

@@ -1,7 +1,8 @@
 /*
- * hub_producers.c - tests the deduplication state: the id of each sequence
- * number, the limits on numbers, producers and age, and saving it in a
- * snapshot.
+ * hub_producers.c - tests the state with which a hub detects resent messages.
+ * It maps each producer's sequence numbers to message ids. The tests cover the
+ * lookup, the eviction of old sequence numbers and idle producers, and saving
+ * and loading the state.
  */
 #include "hub-relay/subscriptions/producers.h"
 
@@ -11,7 +12,8 @@
 
 static const uint64_t UNSEEN = UINT64_MAX;
 
-/* Return the id of a message, 0 if it is outside the window, or UNSEEN. */
+/* Return the message id recorded for a producer's sequence number. Return 0 if
+ * the message is too old for its id to be known, or UNSEEN if it is new. */
 static uint64_t
 seen(const struct producers *p, uint32_t topic, uint64_t producer,
     uint64_t number)
@@ -66,7 +68,8 @@ test_ids(void)
 	producers_free(NULL);
 }
 
-/* The ids are not consecutive, so that every message needs a run of its own. */
+/* Consecutive message ids are stored compactly as one range. This test leaves
+ * gaps between the ids, so that every message needs a separate range. */
 static void
 test_limits(void)
 {

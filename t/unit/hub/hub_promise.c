@@ -2,8 +2,9 @@
  * hub_promise.c - tests the delivery guarantee under random faults.
  *
  * Every acknowledged message must reach every existing subscription in order,
- * whatever happens to hubs, bookies and connections. "hub_promise SEED [LOUD]"
- * runs one history.
+ * whatever happens to hubs, bookies and connections. "hub_promise SEED" runs
+ * the single random simulation (history) that SEED selects. Any second argument
+ * turns on the event trace.
  *
  * limit: 600 s
  */
@@ -17,7 +18,9 @@
 #define HUBS 24
 #define MESSAGES 300 /* per publisher and topic */
 #define WINDOW 5
-#define BIG 30000 /* maximum message size in every fourth history */
+/* Maximum message size in bytes for the runs that use large messages, which is
+ * every fourth run. */
+#define BIG 30000
 #define STEP (5 * BK_MS)
 #define HISTORIES 100
 
@@ -26,8 +29,9 @@ static const char *const topics[TOPICS] = {"a", "b", "c"};
 /* The messages that one publisher sends to one topic. */
 struct stream {
 	uint64_t acked, sent; /* sequence numbers */
-	uint64_t first_txn;   /* transaction id of number acked + 1 */
-	unsigned responses;   /* responses still outstanding */
+	/* Transaction id of the request that published message acked + 1. */
+	uint64_t first_txn;
+	unsigned responses; /* responses still outstanding */
 	bool refused;
 };
 
@@ -46,7 +50,8 @@ struct subscriber {
 	int topic;
 	struct client *c;
 	bool stands, requested;
-	/* Highest id overall, and last id on this connection. */
+	/* `seen` is the highest message id ever received, and `last` is the
+	 * latest id received on the current connection. */
 	uint64_t seen, last;
 	unsigned repeats;
 	int64_t again; /* earliest time to reconnect */

@@ -9,7 +9,8 @@
 
 #include "t/lib/fixtures/hub_indexed_log.h"
 
-#define LEDGERS 2000 /* ledger ids that count_ledgers() checks */
+/* count_ledgers() checks the ledger ids below this value. */
+#define LEDGERS 2000
 
 static uint64_t
 wanted(void *arg, uint32_t topic)
@@ -202,9 +203,10 @@ lose_one(void *arg, const struct mem_call *call)
 	return (p);
 }
 
-/* Let another hub take the shard while the outcome of the n-th change is
- * unknown. Return the number of copy ledgers in the node, and add the number of
- * listed but deleted ledgers to *missing. */
+/* Run a reclamation pass, and drop the response to its n-th update of the
+ * shard's metadata node. Then let another hub take the shard. Return how many
+ * ledgers in the node are copies made by reclamation. Add to *missing the
+ * number of ledgers that the node lists but that no longer exist. */
 static int
 taken_after(int n, int *missing)
 {
@@ -260,8 +262,8 @@ test_takeover(void)
 	is_int(missing, 0, "no ledger that the node lists is deleted");
 }
 
-/* Run a series of owners that crash during a pass. Return true if no message is
- * lost. */
+/* Run a series of shard owners that each crash during a reclamation pass.
+ * Return true if no message is lost. */
 static bool
 run_crashes(uint64_t seed)
 {

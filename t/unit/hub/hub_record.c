@@ -178,8 +178,9 @@ test_runs(void)
 	bk_buf_fini(&whole);
 }
 
-/* Decode an entry in runs of up to `max` messages. Return the number of messages,
- * or -1 if entry_next() decodes the entry differently. */
+/* Decode an entry with entry_next_run(), up to `max` messages per call. Return
+ * the number of messages, or -1 if entry_next() decodes the entry
+ * differently. */
 static int
 checked_runs(struct bk_bytes payload, size_t max)
 {

@@ -1,10 +1,13 @@
 /*
  * hub_regions.c - tests cross-region replication under random faults.
  *
- * The region "here" replicates from the region "there". Every message published
- * there after its topic was subscribed to here must arrive once and in order,
- * whatever happens to the hubs and the connection. A restore of the source from
- * a backup must be detected. "hub_regions SEED [LOUD]" runs one history.
+ * A source region, named "there", replicates to a sink region, named "here".
+ * Once a topic has a subscriber in the sink region, every later message of the
+ * source must arrive once and in order, whatever happens to the hubs and the
+ * connection. A restore of the source from a backup must be detected.
+ *
+ * "hub_regions SEED" runs the single random simulation (history) that SEED
+ * selects. Any second argument turns on the event trace.
  *
  * limit: 600 s
  */
@@ -23,7 +26,8 @@
 #define STEPS 2000
 #define HISTORIES 60
 #define STEP (5 * BK_MS)
-#define LEDGER 3000   /* small, so that ledgers are reclaimed all the time */
+/* Ledger size in bytes. It is small, so that ledgers are reclaimed often. */
+#define LEDGER 3000
 #define BULK 30000    /* size of a large message */
 #define MESSAGES 2000 /* maximum per topic */
 
@@ -41,8 +45,8 @@ struct side {
 struct told {
 	uint32_t n;
 	bool acked[MESSAGES + 1];
-	/* Messages published before the subscription; UINT32_MAX if not
-	 * subscribed. */
+	/* Number of messages published before the sink region subscribed to the
+	 * topic, or UINT32_MAX if it is not subscribed. */
 	uint32_t before;
 };
 
@@ -51,12 +55,13 @@ struct run {
 	struct side there, here;
 	struct told topics[TOPICS];
 	/* The connection between the regions. */
-	struct client *far; /* its end at the source */
+	struct client *far; /* the source hub's end of the connection */
 	struct repl_sink *sink;
 	struct bk_buf up; /* requests in transit */
 	uint64_t txn_id;
 	unsigned cuts, takeovers, days;
-	/* The source was restored, so refusals are expected. */
+	/* The source was restored from a backup, so it is expected to refuse
+	 * replication requests. */
 	bool is_restored;
 	unsigned refused;
 };
@@ -122,8 +127,8 @@ pass_requests(struct run *run)
 	struct bk_hub_request r;
 	size_t len;
 
-	/* Delay requests at random, so that much can happen before they
-	 * arrive. */
+	/* Delay requests at random, so that publishes and faults can occur
+	 * while a request is in transit. */
 	while (bk_buf_len(&run->up) > 0 && sim_chance(run->cluster->sim, 50)) {
 		len = bk_be32_get(bk_buf_head(&run->up));
 		if (bk_hub_request_decode(bk_buf_head(&run->up) + 4, len, &r) !=
@@ -162,8 +167,8 @@ rest(struct run *run, int64_t ns)
 
 /* Hubs. */
 
-/* Open a new hub for a region. Retry if a late write of the old hub changes the
- * node. */
+/* Open a new hub for a region. Retry if that fails with a version conflict,
+ * which a late write of the old hub to the shard's metadata node can cause. */
 static void
 open_hub(struct run *run, struct side *s, const char *name, uint32_t number)
 {
@@ -240,8 +245,9 @@ publish_some(struct run *run, int topic)
 	}
 }
 
-/* Cut the connection, and publish so much on short-lived topics that the source
- * writes snapshots, reclaims ledgers and reuses topic numbers. */
+/* Cut the connection between the regions. Then publish so many messages on
+ * short-lived topics that the source writes snapshots, reclaims ledgers and
+ * reuses topic numbers. */
 static void
 be_apart(struct run *run)
 {
@@ -456,11 +462,13 @@ publish_and_rest(struct run *run, int n, int64_t ns)
 }
 
 /*
- * Restore the source from a backup, and let its log grow beyond the lost part,
- * so that the same ids and positions now mean other messages. The lost part is
- * all that one owner wrote. If after is true, that owner took the shard after
- * the backup. ns is the length of each of the five pauses for replication
- * during its term.
+ * Restore the source region from a backup, which loses everything that one
+ * owner of the shard wrote. Then publish more messages than were lost, so that
+ * the old ids and log positions now refer to other messages.
+ *
+ * If `after` is true, that owner took the shard after the backup was made, and
+ * otherwise before. While it owns the shard, replication runs for five periods
+ * of `ns` nanoseconds.
  */
 static void
 test_restore(bool after, int64_t ns)

@@ -97,7 +97,8 @@ take_more(void *arg, struct bk_bytes saved)
 								    BK_ENOMEM);
 }
 
-/* Load pieces until one is rejected, and return the last status. */
+/* Load the n records of a snapshot in order, and stop at the first error.
+ * Return the last status. */
 static enum bk_status
 load(struct state *s, const struct record *pieces, size_t n)
 {
@@ -180,8 +181,8 @@ add_sub(struct state *s, uint32_t topic, unsigned i, uint64_t consumed)
 	sub->flags = i % 2 ? SUB_OPEN | SUB_DIRTY : SUB_DIRTY;
 }
 
-/* Create more subscriber names than a snapshot has slots, and topics with no
- * subscriptions and with many. */
+/* Create more subscriber names than fit in a snapshot's name table. Some topics
+ * get no subscriptions, and one gets very many. */
 static void
 fill(struct state *s)
 {
@@ -222,7 +223,8 @@ test_round_trip(void)
 	state_init(&a);
 	state_init(&b);
 	fill(&a);
-	/* Give the loading hub some of the names under different numbers. */
+	/* Intern half of the subscriber names in the destination state first,
+	 * so that they have other numbers there than in the saved state. */
 	for (unsigned i = 20000; i > 0; i -= 2) {
 		char name[32];
 
@@ -282,13 +284,21 @@ static void
 test_format(void)
 {
 	static const char want[] =
-	    "\x01\x2a\x01\x01\x05"         /* floor 42; 1 topic */
-	    "\x04\x00\xac\x02\x03\x04news" /* topic 0, last 300 */
-	    "\x05\x01\x02\x03"             /* retention policy */
-	    "\x02\x8d\x4f\x02me"           /* name, slot 0x278d */
-	    "\x03\x02\x05prefs"            /* preferences, slot 2 */
-	    "\x06\x8d\x4f\x64\x02\x05"     /* 100 behind, 2 tries, open */
-	    "\x07\x00\x09\x08\0\0\0\x05\x01\xab\x02\x01" /* producer 9 */
+	    /* Header: removed topics had ids up to 42, and one topic exists. */
+	    "\x01\x2a\x01\x01\x05"
+	    /* Topic 0 is named "news", and its last message id is 300. */
+	    "\x04\x00\xac\x02\x03\x04news"
+	    /* The topic's retention policy. */
+	    "\x05\x01\x02\x03"
+	    /* Slot 0x278d of the subscriber name table holds "me". */
+	    "\x02\x8d\x4f\x02me"
+	    /* Slot 2 of the preferences table holds "prefs". */
+	    "\x03\x02\x05prefs"
+	    /* An open subscription that is 100 messages behind and has had 2
+	     * delivery attempts. */
+	    "\x06\x8d\x4f\x64\x02\x05"
+	    /* The deduplication state of producer 9. */
+	    "\x07\x00\x09\x08\0\0\0\x05\x01\xab\x02\x01"
 	    "\x08\x05index";
 	struct state s;
 	struct pieces p = {0};

@@ -11,9 +11,9 @@
 
 static const uint8_t key[16];
 
-/* Return the first retained id at time now_s, of 1000 messages of 100 bytes
- * that arrived one per second. If again is true, the marks are saved and loaded
- * first. */
+/* Record 1000 messages of 100 bytes, one per second. Return the id of the
+ * oldest message that `rule` retains at time now_s. If `again` is true, save
+ * and reload the retention state before the query. */
 static uint64_t
 first_kept(const struct retention_policy *rule, int64_t now_s, bool again)
 {
@@ -77,8 +77,8 @@ test_policies(void)
 	is_int(first, 996, "the strictest limit applies");
 }
 
-/* Returns the first message retained for 100 s, of messages 1 to 3 with these
- * timestamps. */
+/* Record messages 1 to 3 with the timestamps in `seconds`. Return the id of the
+ * oldest message that an age limit of 100 s retains at time now_s. */
 static uint64_t
 first_with_times(const int64_t seconds[3], int64_t now_s)
 {
@@ -202,8 +202,8 @@ test_reclaim_consumed(void)
 	rig_finish(c);
 }
 
-/* On full disks no position can be stored, but consumed messages must still be
- * reclaimed. */
+/* While the disks are full, the hub cannot store the subscribers' positions. It
+ * must still delete the ledgers whose messages have been consumed. */
 static void
 test_reclaim_on_full_disks(void)
 {

@@ -152,8 +152,8 @@ is_owned(const struct world *w)
 	return (owned);
 }
 
-/* If left is true, the shard is abandoned before its log times out by
- * itself. */
+/* Cut a hub off from all bookies. If `left` is true, call shard_abandon() while
+ * the hub's write is stalled. Otherwise wait for the write to time out. */
 static void
 test_bookies_unreachable(bool left)
 {
@@ -234,8 +234,10 @@ topic_number(const struct world *w, const char *name)
 	return (topics_find(w->hub.shard->topics, rig_text(name)));
 }
 
-/* If the number were reused, losing the deletion and the creation of the new
- * topic from the log would give the new topic's messages to the deleted one. */
+/* Log records refer to topics by number. Suppose that a new topic reused a
+ * deleted topic's number, and the log then lost the records of both the
+ * deletion and the creation. Replay would assign the new messages to the
+ * deleted topic. */
 static void
 test_deleted_number(void)
 {

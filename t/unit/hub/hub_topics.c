@@ -250,7 +250,8 @@ struct run {
 	struct topics *topics;
 	struct model_topic model[NTOPICS];
 	uint64_t floor;
-	unsigned busy; /* only this many topics are changed for now */
+	/* Random changes currently affect only this many of the topics. */
+	unsigned busy;
 };
 
 static unsigned

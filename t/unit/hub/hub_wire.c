@@ -44,9 +44,10 @@ again(struct bk_bytes frame, bool request, struct bk_buf *out)
 	return (bk_hub_response_encode(&res, out) == 0 ? BK_OK : BK_ESYS);
 }
 
-/* Check that a frame of an Apache client or hub re-encodes to the same bytes. A
- * raw frame may omit fields that then get defaults, so its first and second
- * encodings are compared instead. */
+/* Check that a frame of an Apache client or hub re-encodes to the same bytes.
+ * `raw` marks a frame from another source, which may omit fields that decoding
+ * fills with defaults. For such a frame, re-encode twice and compare the two
+ * results. */
 static void
 replay_frame(const char *where, const char *hex, bool request, bool raw)
 {

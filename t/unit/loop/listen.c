@@ -205,8 +205,8 @@ test_bind_unix(void)
 }
 
 /* Call bk_inherited_find() in a child process with the given descriptors and
- * variables. Returns the start mode that it found, 100 if it failed, or a
- * larger value if its result was wrong. */
+ * LISTEN_* environment variables. Return the BK_START_* mode that it detected,
+ * 100 if the call failed, or more than 100 if its result was wrong. */
 static int
 started_with(int stdin_fd, int fd3, const char *count, bool for_us,
     const char *names)

@@ -1,4 +1,7 @@
-/* loop_calls.c - tests the tickets and timeouts of outstanding requests. */
+/*
+ * loop_calls.c - tests the table of outstanding requests: the ids (tickets)
+ * that identify them, and their timeouts.
+ */
 #include "loop/rpc/calls.h"
 #include "t/lib/tap.h"
 

@@ -1,4 +1,7 @@
-/* secure.c - tests authenticated TCP connections with various peers files. */
+/*
+ * secure.c - tests authenticated TCP connections with various peers files,
+ * which list the trusted peers and their keys.
+ */
 #include "loop/conn/secure.h"
 #include "loop/conn/conn.h"
 #include "t/lib/tap.h"
@@ -195,8 +198,8 @@ test_trusted_peers(void)
 	end_fini(&b);
 }
 
-/* Encrypted but unsent bytes count as queued, so an owner that pauses because
- * of them must get the drained callback. */
+/* Bytes that are encrypted but not yet sent count as queued output. A caller
+ * that stops writing because of them must later get the drained callback. */
 static void
 test_drained(void)
 {
@@ -254,7 +257,8 @@ test_key_files(void)
 	(void)chmod(path("b"), 0600);
 }
 
-/* Return whether a "plain" line with this name matches a client address. */
+/* Write a peers file that allows unencrypted connections from the name `line`.
+ * Return whether that entry matches the client address `address`. */
 static bool
 line_matches(const char *line, const char *address)
 {
@@ -390,7 +394,8 @@ test_removed_peer(bool called, const char *name, const char *key,
 	end_fini(&b);
 }
 
-/* The client's own peers file lets it connect without encryption. */
+/* A client sends a request of `len` bytes without encryption. `may` says
+ * whether the server's peers file, `peers`, allows that. */
 static void
 test_unencrypted_client(const char *peers, size_t len, bool may)
 {

@@ -1,4 +1,7 @@
-/* chain.c - tests of named logs and their chains, using the in-memory store. */
+/*
+ * chain.c - tests of the metadata of named logs, each of which lists a chain of
+ * ledgers. The tests use the in-memory store.
+ */
 #include "meta/chain/chain.h"
 #include "t/lib/fixtures/mem_fixture.h"
 #include "t/lib/tap.h"

@@ -184,7 +184,8 @@ test_update_conflicts(void)
 
 	tap_case("an update retries version conflicts without limit");
 	fixture_init(&f);
-	/* Use format 1, because the conflicting write copies a C string. */
+	/* Use the text format 1, because the simulated conflicting writer
+	 * copies the metadata as a C string. */
 	fixture_record(&m);
 	m.format = 1;
 	bk_ledger_create_node(&f.tree, 0, &m, fixture_on_id, &f);

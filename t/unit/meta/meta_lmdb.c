@@ -83,7 +83,9 @@ test_stopped_writer(const struct bk_meta_config *how)
 	meta_client_close(&c);
 }
 
-/* bk_lmdb_schedule() sets the retry timer when it is out of memory. */
+/* The retry timer can fire while the worker thread has the batch, because
+ * bk_lmdb_schedule() sets that timer when memory runs out. The test sets the
+ * timer directly. */
 static void
 test_retry_during_worker_batch(void)
 {
@@ -104,7 +106,8 @@ test_retry_during_worker_batch(void)
 	    BK_ACL_CONF, meta_on_result, &a);
 	ok(meta_pause(&c, BK_MS) == BK_OK && meta_await(&c, &m->working),
 	    "the worker has the batch");
-	/* An attempt on the loop's thread would now fail the batch. */
+	/* Let the lock deadline expire. If the timer wrongly ran the batch on
+	 * the event loop thread, the write would then fail visibly. */
 	m->lock_deadline = 0;
 	bk_timer_set(m->retry, 0);
 	is_int(meta_pause(&c, 20 * BK_MS), BK_OK, "the loop runs the timer");

@@ -558,7 +558,8 @@ test_reopen(void)
 static void
 test_characters(void)
 {
-	/* The ends of the ranges that ZooKeeper refuses, and their neighbors. */
+	/* `refused` has characters at the ends of the ranges that ZooKeeper
+	 * refuses in paths. `accepted` has characters just outside them. */
 	static const char *const refused[] = {"/u/\x01", "/u/\x1f", "/u/\x7f",
 	    "/u/\xc2\x9f", "/u/\xed\xa0\x80", "/u/\xee\x80\x80",
 	    "/u/\xef\xa3\xbf", "/u/\xef\xbf\xb0", "/u/\xef\xbf\xbf"};

@@ -31,8 +31,8 @@ end(void *arg, bk_done_cb *done, void *done_arg)
 
 static const struct bk_ingest_ops ops = {.add = add, .close = end};
 
-/* The input is a pipe that stays open, so saving the unread input would never
- * finish. */
+/* After a failure, bk_ingest_finish() saves the unread input. The input here is
+ * a pipe that stays open, so only the signal can end that step. */
 static void
 test_late_signal(void)
 {

@@ -15,7 +15,8 @@
 static struct model {
 	size_t n;
 	int64_t size;
-	bool untimed[SMALL]; /* Indexed by the entry id, modulo SMALL. */
+	/* Entry e has no timestamp if untimed[e % SMALL] is true. */
+	bool untimed[SMALL];
 	size_t wrong_first, wrong_end; /* The ledgers with a wrong clock. */
 	int64_t skew;
 	int64_t requests;
@@ -143,8 +144,9 @@ find_span(struct reading *r, const struct ledger_list *p, size_t i,
 /* The functions below run searches and check their results. */
 
 struct result {
-	int64_t found;  /* Entries that the search selected. */
-	int64_t inside; /* How many of them were added within the window. */
+	int64_t found; /* Entries that the search selected. */
+	/* Selected entries that were added within the requested time range. */
+	int64_t inside;
 };
 
 static int64_t
@@ -183,8 +185,9 @@ search(int64_t since, int64_t until)
 	return (result);
 }
 
-/* Search windows that start at every millisecond of the log. No entry of a
- * window may be missed, and at most `extra` others may be selected. */
+/* Search for time ranges that start at each millisecond of the log. Each search
+ * must select all entries in its range, and at most `extra` entries outside
+ * it. */
 static void
 check_windows(int64_t extra)
 {

@@ -10,8 +10,9 @@
 #define SECOND INT64_C(1000000000)
 #define BYTES(s) ((struct bk_bytes){(const uint8_t *)(s), sizeof(s) - 1})
 
-/* Reads the input in chunks of each size. A "!" in want stands for a
- * failure. */
+/* Read the input in chunks of 1 to 5 bytes, and compare the lines with `want`.
+ * It has "NUMBER:TEXT|" for each line, and ends with "!" if reading must
+ * fail. */
 static void
 reads(struct bk_bytes in, const char *want)
 {
