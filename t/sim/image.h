@@ -46,8 +46,8 @@ bool image_is_dir(const struct image *d, const char *path, uint64_t *number);
 void image_sync_dir(struct image *d, const char *dir, uint64_t mark);
 int image_rename(struct image *d, const char *from, const char *to);
 int image_unlink(struct image *d, const char *path);
-/* Return the next name in sorted order (the first if after is NULL), or
- * NULL. */
+/* Return the name in `dir` that follows `after` in sorted order, or the first
+ * name if `after` is NULL. Return NULL at the end of the directory. */
 const char *image_next(const struct image *d, const char *dir,
     const char *after);
 void image_usage(const struct image *d, uint64_t *total, uint64_t *avail);

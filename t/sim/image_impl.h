@@ -12,7 +12,8 @@ struct change {
 	uint64_t offset;
 	size_t len;
 	uint64_t size_before;
-	uint8_t *before; /* NULL stands for zero bytes. */
+	/* The overwritten bytes, or NULL if they were all zeros. */
+	uint8_t *before;
 	uint8_t *after;
 };
 TAILQ_HEAD(changes, change);
@@ -21,7 +22,7 @@ struct file {
 	LIST_ENTRY(file) link;
 	unsigned users; /* References from names and descriptors. */
 	uint64_t size;
-	uint8_t **pages; /* NULL stands for zero bytes. */
+	uint8_t **pages; /* A NULL page reads as zeros. */
 	size_t npages;
 	struct changes changes;
 };
@@ -34,15 +35,21 @@ struct name {
 	struct file *file; /* NULL if the name has been removed. */
 	struct file *durable;
 	bool changed;
-	uint64_t when;  /* Change counter at the last change. */
-	uint64_t group; /* Shared by both names of a rename. */
+	/* Value of the image's change counter when this name last changed. */
+	uint64_t when;
+	/* Identifies an unsynced rename, or is 0. The old and the new name have
+	 * the same value, so that a power failure keeps or loses both
+	 * changes. */
+	uint64_t group;
 };
 
 struct dir {
 	LIST_ENTRY(dir) link;
 	char *path;
 	bool durable;
-	uint64_t when; /* Change counter at creation. */
+	/* Value of the image's change counter when the directory was
+	 * created. */
+	uint64_t when;
 	uint64_t number;
 };
 

@@ -48,7 +48,8 @@ sim_payload(uint64_t key, int64_t entry_id, size_t max,
 int64_t
 sim_payload_sum(uint64_t key, int64_t entry_id, size_t max)
 {
-	/* The oracle asks for each entry in turn, so continue the last sum. */
+	/* The invariant checks call this with increasing entry ids. Cache the
+	 * last sum, and add only the sizes of the new entries. */
 	static uint64_t last_key;
 	static size_t last_max;
 	static int64_t count, sum;

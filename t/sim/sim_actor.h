@@ -12,7 +12,8 @@
 #include "t/sim/sim_cluster.h"
 
 #define SIM_PAYLOAD_MAX 4096
-/* The payloads of half of the keys compress well, and the others not at all. */
+/* Whether sim_payload() generates compressible payloads for this writer key.
+ * That is true for half of all keys. */
 #define SIM_COMPRESSIBLE(key) (((key)&8) != 0)
 
 /* Generate the payload of an entry from the writer's key and the entry ID.
@@ -32,8 +33,9 @@ struct sim_writer {
 	int64_t pace;    /* ns between bursts; 0 for no delay. */
 	int burst;
 	bool close; /* Close the ledger after the last ack or a failure. */
-	/* If not NULL, this receives the time of each entry, and readers check
-	 * it. Unless `keeps_times` is set, they also accept an unknown time. */
+	/* If not NULL, the writer stores each entry's timestamp in this array,
+	 * and readers compare the timestamps that they get with it. Readers
+	 * accept a missing timestamp unless `keeps_times` is set. */
 	int64_t *times;
 	bool keeps_times;
 	/* Called when entries first to w->acked are acknowledged. May be
@@ -54,7 +56,8 @@ struct sim_writer {
 	bool closed; /* The close callback has run. */
 	enum bk_status close_status;
 	bool ended; /* The writer has finished. */
-	/* Bookie failures with and without a replacement. */
+	/* Numbers of failed bookies that the writer replaced, and that it
+	 * continued without. */
 	unsigned replaced, without;
 	int64_t replaced_at;
 	char lost[64], spare[64];

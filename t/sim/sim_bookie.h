@@ -18,7 +18,8 @@ struct sim_bookie;
 struct sim_bookie *sim_bookie_new(struct sim *s, struct sim_net *n,
     const char *id);
 void sim_bookie_free(struct sim_bookie *b);
-/* Observer callbacks, each of which may be NULL. The model never calls them. */
+/* Observer callbacks, each of which may be NULL. Only the implementation that
+ * runs the real bk-bookied code calls them. */
 struct sim_bookie_watch {
 	/* An add request has arrived, whatever its outcome will be. */
 	void (*requested)(void *arg, int64_t ledger_id);
@@ -54,7 +55,8 @@ enum {
 struct sim_bookie_faults {
 	int64_t sync_min, sync_max; /* Duration of a sync, in ns. */
 	bool readonly;
-	/* The bookie lacks the batch and time extensions, as Apache's does. */
+	/* Behave like an Apache bookie, which supports neither entry batches
+	 * nor entry timestamps. */
 	bool no_extensions;
 	unsigned busy;          /* ETOOMANY responses per 1000 requests. */
 	unsigned broken;        /* EIO responses per 1000 requests. */
@@ -70,21 +72,23 @@ struct sim_bookie_faults *sim_bookie_faults(struct sim_bookie *b);
  * valid until the next lookup or change. */
 bool sim_bookie_holds(const struct sim_bookie *b, int64_t ledger_id,
     int64_t entry_id, struct bk_bytes *entry);
-/* Return the time of a stored entry, or 0 if it has none. Model only. */
+/* Return the timestamp of a stored entry, or 0 if it has none. In-memory model
+ * only. */
 int64_t sim_bookie_time(const struct sim_bookie *b, int64_t ledger_id,
     int64_t entry_id);
-/* Return how many requests of one kind have arrived. Model only. */
+/* Return how many requests of one kind have arrived. In-memory model only. */
 size_t sim_bookie_requests(const struct sim_bookie *b, enum bk_op op);
 bool sim_bookie_fenced(const struct sim_bookie *b, int64_t ledger_id);
 /* Return whether the bookie has acknowledged the entry. */
 bool sim_bookie_acked(const struct sim_bookie *b, int64_t ledger_id,
     int64_t entry_id);
-/* Flip a bit in the last byte of a stored entry. Model only. */
+/* Flip a bit in the last byte of a stored entry. In-memory model only. */
 bool sim_bookie_corrupt(struct sim_bookie *b, int64_t ledger_id,
     int64_t entry_id);
-/* Delete a stored entry, and return whether it existed. Model only. */
+/* Delete a stored entry, and return whether it existed. In-memory model
+ * only. */
 bool sim_bookie_drop(struct sim_bookie *b, int64_t ledger_id, int64_t entry_id);
-/* Move a ledger's data to another bookie. Model only. */
+/* Move a ledger's data to another bookie. In-memory model only. */
 void sim_bookie_move(struct sim_bookie *from, struct sim_bookie *to,
     int64_t ledger_id);
 

@@ -16,7 +16,8 @@ struct pending_response {
 	uint8_t *body;
 };
 
-/* A waiting long poll, or a request to a paused bookie. */
+/* A request that is handled later: a long poll that waits for a new LAC, or any
+ * request to a paused bookie. */
 struct parked {
 	LIST_ENTRY(parked) link;
 	struct sim_bookie *bookie;
@@ -36,7 +37,8 @@ struct sim_bookie {
 	struct sim_bookie_faults faults;
 	struct sim_ledgers ledgers;
 	size_t requests[BK_OP_UNSUPPORTED + 1]; /* Counts by operation. */
-	/* Last change that is durable, or being synced. */
+	/* Sequence numbers of the last durable change, and of the last change
+	 * that the running sync covers. */
 	uint64_t durable, syncing;
 	struct sim_event sync;
 	TAILQ_HEAD(, pending_response) pending_response;

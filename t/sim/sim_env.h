@@ -44,14 +44,14 @@ void sim_net_vanish(struct sim_net *n, const char *id);
 void sim_net_break(struct sim_net *n, const char *id);
 void sim_net_respond(struct sim_net *n, const struct sim_origin *to,
     const struct bk_response *resp);
-/* Send an encoded response frame. If to->ticket is 0, the response is matched
- * to its request as a real client would: by transaction ID, or in v2 by
- * operation, ledger and entry. */
+/* Send an encoded response frame. to->ticket is the simulator's number for the
+ * request. If it is 0, the response is matched to its request as a real client
+ * would: by transaction ID, or in v2 by operation, ledger and entry. */
 void sim_net_send_back(struct sim_net *n, const struct sim_origin *to,
     const uint8_t *frame, size_t len);
 
-/* Create the env of a client process. Requests with version 0 are sent in the
- * given protocol version. Frames in transit outlive the process. */
+/* Create the env of a client process. `version` is the protocol version for
+ * requests that do not specify one. Frames in transit outlive the process. */
 struct bk_env *sim_env_new(struct sim_net *n, unsigned version);
 void sim_env_free(struct bk_env *env);
 /* Suspend the timers and responses of a process until the given time. */

@@ -87,8 +87,9 @@ struct bk_peer *sim_peer_of(struct process *p, struct site *site);
  * true. */
 bool sim_process_pauses(const struct process *p, struct sim_event *e);
 struct request *sim_request_of(struct process *p, uint64_t ticket);
-/* Return the pending request that matches a response without a ticket, or
- * NULL. */
+/* Find the pending request for a response that lacks the simulator's request
+ * number (ticket), by comparing protocol fields. Return NULL if none
+ * matches. */
 struct request *sim_request_asked(struct process *p, const struct site *site,
     const struct bk_response *resp);
 /* sim_request_complete() completes and frees a request. sim_request_refuse()

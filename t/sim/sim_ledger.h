@@ -16,8 +16,9 @@ struct sim_entry {
 	uint64_t number;
 	uint8_t *bytes;
 	size_t len;
-	int64_t time_ms; /* The time that came with the entry, or 0. */
-	/* The id of the first entry of the batch that brought it, or -1. */
+	int64_t time_ms; /* The timestamp sent with the entry, or 0. */
+	/* If the entry arrived in a batch, the id of that batch's first entry.
+	 * Otherwise -1. */
 	int64_t batch;
 };
 
@@ -61,9 +62,9 @@ struct sim_entry *sim_entry_of(const struct sim_ledger *l, int64_t entry_id);
  * SortedLedgerStorage. Return the new entry, or NULL if there is a copy. */
 struct sim_entry *sim_entry_put(struct sim_ledgers *s, struct sim_ledger *l,
     int64_t entry_id, struct bk_bytes entry);
-/* Append the entries of `l` to `out` as batches. The first batch has `entry`,
- * and more follow up to the limits of the READ request. Entries that arrived in
- * one batch are returned in one. */
+/* Build the body of a READ response by appending batches of entries of `l` to
+ * `out`. Start with the batch that contains `entry`, and stop at the limits in
+ * `req`. Entries that were added as one batch stay in one batch. */
 void sim_ledger_batches(const struct sim_ledger *l,
     const struct sim_entry *entry, const struct bk_request *req,
     struct bk_buf *out);

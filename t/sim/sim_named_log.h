@@ -22,9 +22,10 @@ struct log_writer {
 	bool opened, closed, failed;
 	int64_t acked_ledger, acked_entry, acked;
 	int rooms;
-	/* the value that describe() stores in each new ledger */
+	/* Stored under the custom metadata key "label" of each new ledger. */
 	char label;
-	/* last entry of the previous ledger as describe() saw it, or -2 */
+	/* Last entry id of the previous ledger at the time when the newest
+	 * ledger was created, or -2 if there was no previous ledger. */
 	int64_t previous_last;
 };
 

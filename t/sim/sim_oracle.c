@@ -25,8 +25,8 @@ same_list(const struct bk_ledger_meta *m, const struct bk_fragment *a,
 	return (true);
 }
 
-/* Check that segments start at entry 0, are in increasing order, list no bookie
- * twice and do not start beyond the end of a closed ledger. */
+/* Check that fragments start at entry 0, are in increasing order, list no
+ * bookie twice and do not start beyond the end of a closed ledger. */
 static void
 check_shape(struct sim_cluster *c, const struct bk_ledger_meta *m)
 {
@@ -56,8 +56,8 @@ check_shape(struct sim_cluster *c, const struct bk_ledger_meta *m)
 		    "ledger");
 }
 
-/* Check that an update only changes the last segment or appends segments.
- * Repair may also replace bookies in earlier segments. */
+/* Check that an update only changes the last fragment or appends fragments.
+ * Repair may also replace bookies in earlier fragments. */
 static void
 check_segments(struct sim_cluster *c, bool repairs,
     const struct bk_ledger_meta *was, const struct bk_ledger_meta *is)

@@ -14,14 +14,14 @@
  * - fencing: No entry beyond the end is acknowledged once a ledger is closed.
  * - finality: The end and length of a closed ledger are correct, never change,
  *   and are the same for all clients.
- * - metadata: Metadata exists before any entry. Segments are well formed, and
+ * - metadata: Metadata exists before any entry. Fragments are well formed, and
  *   only repair changes earlier ones. A failed writer updates nothing.
  * - time: The times of a ledger's entries never decrease. Readers get the time
  *   that the writer gave, or none if a program without times was involved.
  * - liveness: Once faults stop, every operation finishes and every ledger can
  *   be closed.
  * - repair: After repair, every entry has a full write quorum of replicas and
- *   no segment with entries lists the lost bookie.
+ *   no fragment with entries lists the lost bookie.
  */
 #ifndef T_SIM_ORACLE_H
 #define T_SIM_ORACLE_H
@@ -43,7 +43,9 @@ struct sim_oracle {
 	SLIST_HEAD(, sim_seen) seen;
 	struct sim_writer *writers[SIM_WRITERS_MAX];
 	int nwriters;
-	bool repairs; /* Repair may replace bookies in any segment. */
+	/* Allow metadata updates that replace bookies in any fragment, as
+	 * repairs do. */
+	bool repairs;
 };
 
 /* Start checking every change to ledger metadata. When the ledger of a watched
@@ -62,7 +64,7 @@ void sim_oracle_start(struct sim_oracle *o, struct sim_writer *w);
 void sim_oracle_check_final(struct sim_oracle *o, const struct sim_writer *w);
 /* After repair, check that each entry has a full write quorum of replicas. */
 void sim_oracle_check_repair(struct sim_oracle *o, const struct sim_writer *w);
-/* Return whether any non-empty segment of the ledger lists the bookie. */
+/* Return whether any non-empty fragment of the ledger lists the bookie. */
 bool sim_oracle_lists_bookie(const struct sim_oracle *o, int64_t ledger_id,
     const char *bookie);
 

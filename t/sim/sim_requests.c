@@ -170,8 +170,8 @@ poll_over(void *arg)
 	parked_free(p);
 }
 
-/* Complete the ledger's long polls whose LAC has been passed, or all of
- * them. */
+/* Complete each long poll on the ledger whose known LAC is now out of date. If
+ * `all` is set, complete every long poll on the ledger. */
 static void
 wake(struct sim_bookie *b, const struct sim_ledger *l, bool all)
 {
@@ -194,8 +194,9 @@ raise_lac(struct sim_bookie *b, struct sim_ledger *l, int64_t lac)
 
 /* Requests. */
 
-/* Return whether the body of an add is well-formed, and store its highest LAC.
- * A batch is opened in `r`. */
+/* Return whether the body of an add request is well-formed, and store its
+ * highest LAC in *lac. If the body is a batch, also open it in the reader
+ * `r`. */
 static bool
 open_body(const struct bk_request *req, struct bk_batch_reader *r, int64_t *lac)
 {

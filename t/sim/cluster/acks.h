@@ -17,8 +17,8 @@ struct ledger_acks {
 	struct ledger_acks *next;
 };
 
-/* A pending fencing read or batch. The response alone does not show what it
- * acknowledges. */
+/* A pending fencing read or batch add. It is remembered because its response
+ * does not show that a fence was set, or which entries were added. */
 struct tracked_request {
 	LIST_ENTRY(tracked_request) link;
 	enum bk_op op;

@@ -217,8 +217,8 @@ cut_batch(struct bk_request *req, struct bk_buf *out)
 	bk_zstd_fini(&z);
 }
 
-/* Pass a request to the server, as changed by the mutant and by a lack of
- * extensions. */
+/* Pass a request to the server. First strip the protocol extensions if this
+ * bookie lacks them, and apply the active deliberate bug (mutant), if any. */
 static void
 forward(struct sim_bookie *b, uint64_t process, struct bk_request *req,
     struct bk_bytes payload)
@@ -534,7 +534,8 @@ sim_bookie_pause(struct sim_bookie *b, int64_t until)
 {
 	if (b->node != NULL)
 		node_pause(b->node, until);
-	/* A healed bookie's syncs must stop failing before its next request. */
+	/* When the bookie resumes, apply its current sync failure rate at once.
+	 * Otherwise a cleared fault would last until the next request. */
 	if (b->node != NULL && until == 0)
 		b->node->sync_fails = b->faults.sync_fails;
 }

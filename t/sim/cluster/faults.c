@@ -18,7 +18,8 @@ kill_or_start(struct scenario *s)
 
 	if (!sim_bookie_running(s->c->bookies[b])) {
 		sim_trace(s->c, "b%d starts", b);
-		/* Some restarts are upgrades. */
+		/* Simulate an upgrade in 30% of the restarts, by enabling the
+		 * protocol extensions. */
 		if (sim_chance(s->c->sim, 300))
 			sim_bookie_faults(s->c->bookies[b])->no_extensions =
 			    false;
@@ -329,7 +330,8 @@ heal_bookie(struct scenario *s, int b)
 }
 
 /* Restart a bookie until it serves requests, which must need no manual repair.
- * A start that was in progress when the disk failed exits, so retry. */
+ * Several attempts may be needed, because a bookie that was still starting when
+ * its disk failed exits. */
 static void
 wait_for_bookie(struct scenario *s, int b)
 {
@@ -367,7 +369,8 @@ scenario_heal(struct scenario *s)
 			mem_client_heal(c->processes[i].tree.meta);
 	for (i = 0; i < c->nbookies; i++)
 		heal_bookie(s, i);
-	/* A paused bookie whose sync has failed exits as soon as it resumes. */
+	/* A paused bookie whose sync has failed exits as soon as it resumes.
+	 * Let that happen now, so that the loop below restarts the bookie. */
 	sim_cluster_advance(c, BK_MS);
 	for (i = 0; i < c->nbookies; i++)
 		wait_for_bookie(s, i);

@@ -32,7 +32,8 @@
 
 void __wrap_heap_trim(void);
 
-/* Simulated bookies share one heap, which keeps its size; see main(). */
+/* Do not return freed memory to the system. All simulated bookies share one
+ * heap, and the next seed would have to fault the pages in again. */
 void
 __wrap_heap_trim(void)
 {

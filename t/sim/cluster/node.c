@@ -1,5 +1,7 @@
 /* node.c - runs the threads of a simulated process as coroutines (fibers). */
-#undef _FORTIFY_SOURCE /* Its _longjmp() refuses to change the stack. */
+/* The fortified _longjmp() refuses to jump to another stack, which fibers
+ * need. */
+#undef _FORTIFY_SOURCE
 #include "t/sim/cluster/node.h"
 
 #include <err.h>

@@ -54,8 +54,8 @@ struct bk_conn {
 	struct loop_task end;
 };
 
-/* The link that the server is accepting. bk_conn_new() needs this because there
- * is no real descriptor to identify it. */
+/* The client link whose connection the server is accepting. bk_conn_new() finds
+ * the link here, because simulated connections have no real descriptor. */
 static struct link *accepting;
 
 struct links *

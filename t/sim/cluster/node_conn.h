@@ -20,7 +20,8 @@ struct links_events {
 
 struct links *links_new(struct bk_loop *loop, const struct links_events *events,
     void *arg);
-/* Free all links. The server must have been freed first. */
+/* Free the connections to all client processes. The server must have been freed
+ * first. */
 void links_free(struct links *ls);
 /* Queue the payload of a frame from a client process for the server. */
 void links_receive(struct links *ls, uint64_t process, struct bk_bytes payload);

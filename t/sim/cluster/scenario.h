@@ -55,13 +55,13 @@ struct scenario {
 	int64_t ends; /* No fault is injected after this time. */
 };
 
-/* Run the scenario for a seed and return its history hash. Store the first
- * invariant violation in fault, or "" if there is none. The second argument
- * enables printing of all events. */
+/* Run the scenario for a seed and return a hash of its events (see
+ * sim_history()). Store the first invariant violation in fault, or "" if there
+ * is none. If verbose is set, print all events. */
 uint64_t scenario_run(uint64_t seed, bool verbose, char fault[200]);
 
-/* Start a client process. Unless the scenario is current, `v2` of 1000 such
- * processes use version 2 of the protocol. */
+/* Start a client process. It uses protocol version 2 with probability v2/1000,
+ * but never if s->is_current is set. */
 struct sim_process *scenario_process(struct scenario *s, unsigned v2);
 
 /* scenario_repair() starts repairing a ledger, and scenario_repair_stop()
@@ -73,7 +73,8 @@ void scenario_repair(struct scenario *s, struct scenario_repair *r,
 void scenario_repair_stop(struct scenario_repair *r);
 void scenario_repair_all(struct scenario *s, const struct sim_writer *w);
 
-/* Run until *ended. Report a liveness violation by who if ns pass first. */
+/* Run the simulation until *ended is true. If that takes longer than ns
+ * nanoseconds, report a liveness violation that names the client `who`. */
 void scenario_wait(struct scenario *s, const bool *ended, int64_t ns,
     const char *who);
 

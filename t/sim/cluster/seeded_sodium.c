@@ -15,8 +15,9 @@ name(void)
 	return ("seed");
 }
 
-/* Returns 0 before the first simulation, so that values drawn once per program
- * do not depend on a seed. */
+/* Return a random number below bound from the simulation's generator. Before
+ * the first simulation, return 0, so that values that are drawn once per
+ * program do not depend on a seed. */
 static uint64_t
 draw(uint64_t bound)
 {
@@ -51,8 +52,8 @@ begin(void)
 	if (randombytes_set_implementation(&from_seed) == -1 ||
 	    sodium_init() == -1)
 		errx(1, "cannot initialize libsodium");
-	/* The first hash draws the hash key. Do that now, outside any
-	 * simulation. */
+	/* The first call of hash_bytes() generates a random hash key. Make that
+	 * call now, so that it uses no simulation's random numbers. */
 	(void)hash_bytes("", 0);
 }
 
