@@ -17,7 +17,8 @@ struct ack {
 	} kind;
 	int64_t ledger_id;
 	int64_t id;
-	size_t at; /* Size of the recording when it was received. */
+	/* Size of the recording in bytes when the acknowledgement arrived. */
+	size_t at;
 };
 
 struct acks {

@@ -18,7 +18,8 @@
 
 #define REQUESTS 1200
 #define IDLE_SEGMENTS 3 /* Number of segments in a shrunken journal. */
-/* An idle bookie has begun to shrink its journal after this many 100 ms. */
+/* Number of polls, 100 ms apart, after which an idle bookie must have begun to
+ * shrink its journal. */
 #define SHRINK_DUE 200
 
 struct paths {
@@ -56,9 +57,9 @@ start(const struct workspace *s, bool recorded)
 	return (workspace_spawn(s, args, recorded));
 }
 
-/* Wait until the idle bookie has only IDLE_SEGMENTS segments, and has kept that
- * number for a second. If its unflushed records fit into one segment, it also
- * keeps that one for minutes, so accept one more once shrinking is due. */
+/* Wait until the idle bookie's journal has had only IDLE_SEGMENTS segments for
+ * a second. After SHRINK_DUE polls, also accept one extra segment: if all
+ * unflushed records fit into one segment, the bookie keeps it for minutes. */
 static void
 await_shrink(const struct workspace *s, const struct paths *p)
 {

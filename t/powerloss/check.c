@@ -310,7 +310,7 @@ check_read(struct wire_client *c, const struct ack *p)
 		    p->id, p->ledger_id, bk_status_name(resp.status));
 }
 
-/* Check that a read of batches returns the entry with its time. */
+/* Check that a batch read returns the entry with its original timestamp. */
 static void
 check_time(struct wire_client *c, const struct ack *p)
 {

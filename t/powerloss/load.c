@@ -100,7 +100,8 @@ struct load {
 	int64_t ledgers[LEDGERS]; /* IDs of the ledgers being written. */
 	int64_t next_entry[LEDGERS];
 	int64_t next_ledger;
-	/* By txn_id, the LAC of a WRITE_LAC or the last id of a batch. */
+	/* Indexed by transaction id, counted from first_txn_id: the LAC that a
+	 * WRITE_LAC request sent, or the last entry id of a batch. */
 	int64_t *ids;
 	uint64_t first_txn_id;
 	struct bk_zstd zstd;

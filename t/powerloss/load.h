@@ -15,7 +15,7 @@
 size_t load_entry(int64_t ledger_id, int64_t entry_id,
     uint8_t out[LOAD_ENTRY_MAX]);
 bool load_is_entry(struct bk_bytes bytes, int64_t ledger_id, int64_t entry_id);
-/* Return the time with which the entry is added. */
+/* Return the timestamp that the workload sends with an entry. */
 int64_t load_time(int64_t ledger_id, int64_t entry_id);
 extern const struct bk_bytes load_key;
 

@@ -17,8 +17,8 @@ enum log_kind {
 	LOG_WRITE,    /* file, offset, bytes; flags: LOG_DURABLE */
 	LOG_GROW,     /* file; offset is the minimum size */
 	LOG_TRUNCATE, /* file; offset is the new size */
-	/* Start of a sync of file or directory path; offset numbers the
-	 * sync. */
+	/* Start of a sync of the file or directory `path`. The offset field
+	 * holds a number that identifies the sync. */
 	LOG_SYNC,
 	LOG_SYNCED, /* End of a sync, with the same fields. */
 	LOG_RENAME, /* path, path2 */

@@ -57,7 +57,8 @@ text_of(int i, int node, char out[TEXT])
 	out[len] = '\0';
 }
 
-/* Return the last of the first n changes that affects a node, or -1. */
+/* Return the index of the last change to `node` among the first n changes, or
+ * -1 if there is none. */
 static int
 last_change(int node, int n)
 {

@@ -40,8 +40,8 @@ struct subject {
 	/* Load s->acks from the file of a saved recording. */
 	void (*load_acks)(struct workspace *s);
 	/* Return "" if the files under s->root contain all acknowledged data,
-	 * or else the failure. thorough requests an additional, slower check,
-	 * and is set for one in "every" states. */
+	 * and otherwise a description of the failure. `thorough` requests an
+	 * additional, slower check. It is set once per `every` disk states. */
 	const char *(*check)(struct workspace *s, const struct recording *r,
 	    const struct cut *cut, bool thorough);
 	size_t every;
