@@ -32,7 +32,8 @@
 
 #define BOOKIES_MAX 8
 #define TIMEOUT (60 * BK_SECOND)
-/* Allows for completed adds that still await a slow bookie. */
+/* Number of add slots to allocate for each outstanding add. An add that has
+ * completed keeps its slot until the slowest bookie has responded. */
 #define SLOTS_PER_OUTSTANDING 8
 /* Adds that are due in the same tick are sent together. */
 #define TICK (BK_SECOND / 1000)

@@ -23,7 +23,8 @@
 #include <time.h>
 #include <unistd.h>
 
-/* Scatters topics like a hash, so that all shards grow evenly. */
+/* Multiplier that hashes topic numbers to shards, so that all shards grow
+ * evenly. */
 #define SPREAD 2654435769U
 #define BATCH 32 /* subscriptions between two clock readings */
 

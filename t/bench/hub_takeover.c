@@ -28,7 +28,8 @@ static struct {
 static struct {
 	struct bk_loop *loop;
 	struct bk_hub *hub;
-	/* Topics in use, and how many were published to. */
+	/* The benchmark uses `active` topics. `next` is the index of the next
+	 * one to publish to. */
 	unsigned active, next;
 	uint64_t connected, stored, delivered;
 	uint64_t wanted; /* target value of the counter being waited for */
@@ -80,8 +81,8 @@ publish_more(void *arg)
 		if (bk_hub_publish(run.hub, topic(text, run.next),
 			(struct bk_bytes){body, sizeof(body)},
 			(struct bk_bytes){NULL, 0}, NULL) == -1)
-			/* The client is full, and its callback resumes
-			 * publishing. */
+			/* The client's queue is full. Its callback resumes
+			 * publishing when there is space. */
 			return;
 }
 
