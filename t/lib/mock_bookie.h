@@ -55,10 +55,7 @@ struct mock {
 	 * including, `lacks_to`.
 	 */
 	int64_t lacks_from, lacks_to;
-	/*
-	 * If this is not 0, the bookie returns a wrong payload for this entry
-	 * id and all higher ids.
-	 */
+	/* If not 0, the bookie returns wrong payloads from this entry id on. */
 	int64_t wrong_from;
 	/* How to corrupt the batch that contains the entry id `damaged`. */
 	enum damage damage;

@@ -147,7 +147,9 @@ send_step(struct run *run, const struct step *s)
 		if (n == -1 && errno == EINTR)
 			continue;
 		if (n == -1)
-			break; /* the next "<" step reports this */
+			/* The next step that expects a response reports the
+			 * failed send. */
+			break;
 		done += (size_t)n;
 	}
 	free(bytes);
@@ -346,7 +348,8 @@ add_verdict(struct run *run, const char *word)
 	    bk_buf_len(&run->verdict) > 0 ? " " : "", word);
 }
 
-/* The maximum number of bytes of a frame that a verdict shows. */
+/* The maximum number of bytes of an unexpected frame that are printed in the
+ * result of a case. */
 #define SHOWN 400
 
 /* Append a frame to the verdict in hex, with its variable fields normalized. */
