@@ -315,8 +315,8 @@ count_responses(const struct peer *p)
 }
 
 /*
- * Check that every request got a response. Responses may be missing only if the
- * connection sent a long poll request.
+ * Check that every request got a response. The exception is a connection that
+ * sent a long poll, which may still be waiting.
  */
 static void
 check_responses(const struct peer *p)
