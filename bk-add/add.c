@@ -98,9 +98,8 @@ next_line(void *arg, struct bk_input_item *item)
 	return (follow_next(a->follow, item));
 }
 
-/* Return whether unread input may remain that should be reported as not stored.
- * With -F there is none, because the next run continues where this one
- * stops. */
+/* Return whether bk-add may have to report that unread input was not stored.
+ * With -F, return false, because the next run reads the rest of the file. */
 static bool
 has_rest(void *arg)
 {

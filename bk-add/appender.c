@@ -73,8 +73,9 @@ struct appender {
 	 * has been opened. A different id later means that the log was deleted
 	 * and created again. */
 	int64_t chain_id;
-	/* The metadata store session in which this process had the lock, or 0.
-	 * While that session lasts, only a takeover can remove the lock. */
+	/* The id of the metadata store session in which this process had the
+	 * writer lock, or 0. If the lock disappears while that session is still
+	 * open, another writer has taken the log over. */
 	uint64_t lock_session;
 	/* The last failure, and its description. */
 	enum bk_status status;
@@ -258,10 +259,11 @@ on_sink_failed(void *arg, enum bk_status status)
 {
 	struct appender *a = arg;
 
-	/* With --wait, a fenced or deleted ledger need not be fatal: this
-	 * writer's session may have expired, which lets the next writer recover
-	 * or remove the ledger. Check the log and its lock again, to tell that
-	 * case from a deliberate takeover or deletion. */
+	/* With --wait, a fenced or deleted ledger need not be fatal. This
+	 * writer's metadata store session may have expired, which lets the next
+	 * writer recover or remove the ledger. Check the log and its writer
+	 * lock again, to distinguish an expired session from a deliberate
+	 * takeover or deletion. */
 	if (a->o->wait != 0 && !a->stopping &&
 	    (status == BK_EFENCED ||
 		(status == BK_ENOLEDGER &&
@@ -304,8 +306,9 @@ send_entry(struct appender *a, struct bk_bytes payload, int64_t *ledger_id,
 		sink_roll(a->sink);
 	if (sink_add(a->sink, payload, ledger_id, entry_id) == -1)
 		return (-1);
-	/* A new ledger id means that the log has rolled over, which requires
-	 * the writer lock. Remember the session that holds the lock. */
+	/* A new ledger id means that the log has rolled over. A rollover
+	 * requires the writer lock, so record that this process has the lock in
+	 * its current metadata store session. */
 	if (a->ledger_id != -1 && a->ledger_id != *ledger_id)
 		a->lock_session = bk_meta_session(a->s->meta);
 	a->ledger_id = *ledger_id;
@@ -412,9 +415,9 @@ open_failed(struct appender *a, enum bk_status status)
 	} else if (status == BK_EVERSION && a->resume != NULL) {
 		retry_now(a);
 	} else {
-		/* A lost response can also make the open fail with BK_EFENCED.
-		 * With --wait, treat that as a version conflict, which is
-		 * retried. */
+		/* Opening the log can fail with BK_EFENCED merely because a
+		 * response was lost. With --wait, treat that error as a version
+		 * conflict (BK_EVERSION), so that the open is retried. */
 		set_failure(a,
 		    status == BK_EFENCED && a->o->wait != 0 ? BK_EVERSION :
 							      status,
@@ -438,8 +441,9 @@ on_opened(void *arg, enum bk_status status)
 	a->lock_session = bk_meta_session(a->s->meta);
 	a->ledger_id = -1;
 	bk_timer_stop(a->limit);
-	/* The wait of --wait ends here only if there is nothing to send.
-	 * Otherwise on_acked() ends it, once an entry has been stored. */
+	/* With --wait, the outage counts as over only once an entry has been
+	 * stored, which on_acked() detects. If there is no entry to send, end
+	 * the wait now. */
 	if (bk_pending_first(a->pending) == NULL)
 		waiting_end(a->waiting);
 	if (a->chain_id == -1 && a->o->wait != 0)
@@ -541,7 +545,8 @@ on_searched(void *arg, enum bk_status status)
 	struct appender *a = arg;
 
 	/* resume_search() may have discarded the pending entries in order to
-	 * read the file from another position, so update the count. */
+	 * read the file from another position. Reset a->sent, so that sending
+	 * continues with the oldest entry that is still pending. */
 	a->sent = bk_pending_popped(a->pending);
 	a->searched = true;
 	if (status != BK_OK) {
@@ -575,8 +580,9 @@ static void
 wait_for_lock(struct appender *a)
 {
 	if (is_all_stored(a)) {
-		/* All entries are stored, so finish without the lock. The
-		 * writer that holds it closes this process's last ledger. */
+		/* All entries are stored, so finish without waiting for the
+		 * writer lock. The lock's current owner will close the last
+		 * ledger that this process wrote. */
 		report_closed(a, BK_OK);
 		return;
 	}

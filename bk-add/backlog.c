@@ -15,7 +15,8 @@
 
 /* A rotated file is complete once it has not grown for this long. */
 #define GRACE (3 * BK_SECOND)
-/* How long a finished file is watched for late writes. */
+/* After a rotated file has been read to its end, it is watched for this long,
+ * to warn if the application still appends to it. */
 #define WATCH_DONE (300 * BK_SECOND)
 /* Maximum number of rotated files that are kept open. */
 #define QUEUE_MAX 256
@@ -105,10 +106,9 @@ backlog_current_is_complete(struct backlog *b)
 
 	if (backlog_is_quiet(&b->current))
 		return (true);
-	/* When newer rotated files are waiting, wait less for late writes, so
-	 * that reading keeps up with frequent rotations. Each waiting file
-	 * halves GRACE, and the time counts from the current file's last
-	 * write. */
+	/* The current file normally counts as complete after GRACE without a
+	 * write. Halve that time for each newer rotated file in the queue, so
+	 * that reading keeps up with frequent rotations. */
 	return (newer > 0 && fstat(b->current.fd, &st) == 0 &&
 	    bk_wall_ms() * BK_MS - stat_mtime(&st) >= GRACE >>
 		(newer < 8 ? newer : 8));
@@ -263,8 +263,9 @@ is_open(const struct backlog *b, uint64_t inode)
 	    is_file(&b->live, inode));
 }
 
-/* Find the file that is being read, or else the one read last, in the listing
- * `r`. Return NULL if it is not there under a numbered or dated name. */
+/* Search the directory listing `r` for the file that is being read or, if there
+ * is none, for the file that was read last. Return NULL unless that file is
+ * listed under a numbered or dated name. */
 static const struct rotated *
 find_anchor(const struct backlog *b, const struct rotation *r)
 {
@@ -290,7 +291,8 @@ follows(const struct backlog *b, const struct rotated *anchor,
 }
 
 /* Warn that lines are missing because a rotated file was compressed before it
- * was read. Stay silent if its lines were or will be read from the original. */
+ * was read. Do not warn if its lines were or will be read from the uncompressed
+ * original. */
 static void
 report_compressed(struct backlog *b, const struct rotation *r,
     const struct rotated *file)
@@ -343,8 +345,9 @@ queue_rotated(struct backlog *b, const struct rotation *r)
 			return (cannot_read(b));
 		}
 	}
-	/* Advance b->mtime past the files that were reported as lost. The value
-	 * is stored in the log, so the next run does not report them again. */
+	/* If no file remains to be read, advance b->mtime past the files that
+	 * were reported as lost. b->mtime is saved in the ledger metadata, so
+	 * the next run of bk-add does not report those files again. */
 	if (b->current.fd == -1 && b->n == 0 && b->reported > b->mtime)
 		b->mtime = b->reported;
 	return (true);
@@ -369,8 +372,9 @@ backlog_check_previous(struct backlog *b)
 {
 	struct rotation r;
 
-	/* Skip the check if one of the open files has the previous file's
-	 * inode. The inode has then been reused for a newer file. */
+	/* Do nothing if a file that is still open has the inode
+	 * b->previous_inode. The rotated file has then been deleted, and its
+	 * inode has been reused for a newer file. */
 	if (b->previous_inode == 0 || is_open(b, b->previous_inode) ||
 	    rotation_list(&r, b->path, 0) == -1)
 		return;

@@ -64,7 +64,8 @@ bool backlog_is_live(const struct backlog *b);
  * `force` is true, an unchanged directory is not listed again. Return false if
  * the queue may be incomplete; a later call tries again. */
 bool backlog_refresh(struct backlog *b, bool force);
-/* Warn if numbered files that are newer than the current one are missing. */
+/* Warn if the sequence of numbered files (app.log.1, app.log.2, ...) has gaps
+ * among the files that are newer than the one being read. */
 void backlog_check_gaps(struct backlog *b);
 /* Warn if the rotated file that was most recently read to its end
  * (b->previous_inode) has grown since. Call backlog_refresh() first. */
@@ -74,9 +75,9 @@ void backlog_check_previous(struct backlog *b);
 bool backlog_is_quiet(struct backlog_file *file);
 /* Return the number of queued files that are not empty. */
 size_t backlog_count_queued(const struct backlog *b);
-/* Return whether the application has presumably stopped writing to the current
- * file. Call this only once a newer file has a line. It also updates
- * b->current.size. */
+/* Return whether the application has presumably stopped writing to the file
+ * that is being read, and update b->current.size. Call this only after the
+ * application has written a line to a newer file. */
 bool backlog_current_is_complete(struct backlog *b);
 
 #endif

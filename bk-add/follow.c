@@ -73,9 +73,9 @@ delimiter(const struct follow *f)
 	    f->framing->delim_len});
 }
 
-/* Give up on a file whose content after `offset` is no longer available. Warn
- * of missing lines, unless a rotated copy or a compressed version of the file
- * was found that has nothing after `offset`. */
+/* Give up on a file whose content after `offset` is no longer available, and
+ * warn that lines may be missing. Omit the warning if `at` is a rotated copy or
+ * a compressed version of the file that has no data after `offset`. */
 static void
 skip_file(struct follow *f, const struct location *at, int64_t offset)
 {
@@ -148,7 +148,8 @@ read_head(const struct follow *f, int fd, struct sample *head)
 	return (end != NULL || n == SAMPLE_MAX);
 }
 
-/* Start the oldest unread file, if it has a line. */
+/* Start reading the oldest unread version of the log file, if it contains a
+ * line. */
 static enum progress
 start_next(struct follow *f)
 {
@@ -161,10 +162,11 @@ start_next(struct follow *f)
 	if (b->n == 0) {
 		if (b->live.fd == -1 || !read_head(f, b->live.fd, &head))
 			return (AT_END);
-		/* The live file may be copied and truncated at any moment, so
-		 * list the rotated files again now that its first line is
-		 * sampled. An earlier copy is queued now, and a later copy can
-		 * be recognized by the sample. */
+		/* A rotation may copy and truncate the live file at any moment.
+		 * List the rotated files again, now that `head` holds the start
+		 * of its first line. A copy that was made before `head` was
+		 * read is found by this listing. A later copy can be recognized
+		 * by comparing it with `head`. */
 		if (!backlog_refresh(b, true) ||
 		    (b->n == 0 && !sample_matches(&head, b->live.fd)))
 			return (NOT_YET);
@@ -203,8 +205,9 @@ has_samples(const struct follow *f, int fd)
 	return (sample_matches(&f->head, fd) && sample_matches(&f->read, fd));
 }
 
-/* Return whether the current file is the finished copy of a copy-and-truncate
- * rotation, and so cannot grow. `inode` identifies the original file. */
+/* Return whether the current file is the finished copy that a copy-and-truncate
+ * rotation made. Such a copy cannot grow. `inode` identifies the original
+ * file. */
 static bool
 is_final_copy(const struct follow *f, uint64_t inode)
 {
@@ -229,8 +232,9 @@ may_be_rewritten(const struct follow *f, const struct stat *st)
 	    stat(b->path, &named) == 0 && named.st_ino == st->st_ino);
 }
 
-/* Find the file that has the bytes read so far, and make it the current one. It
- * is a copy if the current file was truncated or replaced. */
+/* Find the file that now contains the bytes read so far, and continue reading
+ * in that file. If the file being read was truncated or replaced, those bytes
+ * are in its rotated copy. */
 static enum progress
 relocate(struct follow *f)
 {
@@ -255,7 +259,8 @@ relocate(struct follow *f)
 	return (PROGRESS);
 }
 
-/* Return whether a newer file than the current one has something to store. */
+/* Return whether a newer version of the log file than the one being read has
+ * lines to store. */
 static bool
 has_successor(const struct follow *f)
 {
@@ -320,8 +325,8 @@ read_more(struct follow *f)
 	if (may_be_rewritten(f, &st)) {
 		enum progress progress = relocate(f);
 
-		/* Use the bytes just read only if relocate() chose the same
-		 * file again. */
+		/* If relocate() has switched to another file, discard the bytes
+		 * that were just read from the old file. */
 		if (progress != PROGRESS || f->files.current.fd == -1 ||
 		    f->files.current.inode != st.st_ino)
 			return (progress);
@@ -428,7 +433,9 @@ follow_stored(struct follow *f, size_t n)
 		const struct bk_pending_item *item = bk_pending_at(pending, i);
 		size_t delim_len = item->ended ? f->framing->delim_len : 0;
 
-		/* Later entries would push this one out of the sample. */
+		/* f->stored keeps only the last SAMPLE_MAX stored bytes. Do not
+		 * copy this entry into it if the following entries fill it
+		 * anyway. */
 		if (last->offset >= item->offset + item->len + SAMPLE_MAX) {
 			f->stored.end += (int64_t)(item->len + delim_len);
 			continue;
@@ -494,8 +501,9 @@ resume_file(struct follow *f, const struct position *p,
 	return (begin_reading(f));
 }
 
-/* Open the file to which a position refers. Return NOT_YET if the file was
- * truncated meanwhile. */
+/* Open the version of the log file in which position `p` was recorded, and
+ * continue reading at that position. Return NOT_YET if the file was truncated
+ * during this call. */
 static enum progress
 seek_once(struct follow *f, const struct position *p)
 {

@@ -31,9 +31,9 @@ void follow_stop(struct follow *f);
  * stored. */
 void follow_stored(struct follow *f, size_t n);
 
-/* Return whether the next entry must start a new ledger. A ledger holds one
- * contiguous range of one file, so this is true after a change of file, a seek,
- * or a line without a delimiter. */
+/* Return whether the next entry must start a new ledger. Each ledger holds one
+ * contiguous range of one file. A new ledger is therefore needed after a switch
+ * to another file, after a seek, and after a line without a delimiter. */
 bool follow_needs_ledger(const struct follow *f);
 /* Get the position up to which the file is stored, for the metadata of a new
  * ledger. The caller sets p->id. */

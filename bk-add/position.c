@@ -19,7 +19,8 @@
 #define SOURCE_KEY "bk.source"
 #define VERSION 1
 #define NFIELDS 16
-/* A stored position must have this many fields. Later fields default to 0. */
+/* The minimum number of fields in a stored position. The fields after these are
+ * optional and default to 0. */
 #define NREQUIRED 14
 #define TEXT_MAX (NFIELDS * 21 + 1)
 /* Maximum number of file positions that a new ledger inherits from the previous
@@ -218,10 +219,11 @@ position_carry(const struct bk_ledger_meta *previous,
 	     i++) {
 		const char *key = previous->custom[i].key;
 
-		/* Do not copy a position whose ledger has an unknown length.
-		 * The copy would lack the flag repeats_ledger, so --resume
-		 * would repeat lines without a warning. --resume finds the
-		 * position in the older ledger instead. */
+		/* If the length of `previous` is unknown, the position points
+		 * to the start of that ledger, and --resume must warn that it
+		 * repeats lines. The flag for that warning, repeats_ledger,
+		 * cannot be stored, so do not copy such a position. --resume
+		 * then finds the position in `previous` itself. */
 		if (!position_is_key(key) ||
 		    position_get(previous, key, &p) != BK_OK ||
 		    p.repeats_ledger)

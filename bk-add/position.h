@@ -63,8 +63,10 @@ struct position {
 	 * were reported as missing. */
 	uint64_t previous_inode;
 	int64_t previous_size;
-	/* True if the ledger's length is unknown, so that `offset` is where the
-	 * ledger begins instead of where it ends. This member is not stored. */
+	/* True if the ledger's length is unknown. `offset` is then the file
+	 * offset of the ledger's first entry instead of its end, so resuming
+	 * stores the ledger's lines again. This member is not saved in the
+	 * metadata. */
 	bool repeats_ledger;
 };
 
@@ -94,8 +96,9 @@ enum bk_status position_get(const struct bk_ledger_meta *m, const char *key,
  * BK_ENOMEM. */
 enum bk_status position_set_source(struct bk_ledger_meta *m, const char *key,
     const struct position *p);
-/* Copy the positions at the end of `previous`, which may be NULL, to a new
- * ledger. Return BK_OK or BK_ENOMEM. */
+/* Copy the file positions from the ledger `previous`, which may be NULL, to the
+ * metadata of the new ledger `next`. Each copy gives the position reached at
+ * the end of `previous`. Return BK_OK or BK_ENOMEM. */
 enum bk_status position_carry(const struct bk_ledger_meta *previous,
     struct bk_ledger_meta *next);
 

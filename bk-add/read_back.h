@@ -25,7 +25,7 @@ struct read_back {
 
 	struct bk_weakref *weakref;
 	struct bk_reader *reader;
-	uint64_t next; /* Number of the pending item to compare next. */
+	uint64_t next; /* Index in `pending` of the next item to compare. */
 };
 
 /* Compare the unacknowledged entries up to last_entry with the pending items.

@@ -71,8 +71,9 @@ resume_cancel(struct resume *r)
 	r->reader = NULL;
 }
 
-/* Return whether reading can go on without a seek, given that the log ends at
- * position `p`. That is so if this process wrote `p` or resumed from it. */
+/* `p` is the file position up to which the named log has stored the file.
+ * Return whether reading can continue without seeking to `p`. No seek is needed
+ * if this process recorded `p` or resumed from `p`. */
 static bool
 continues(const struct resume *r, const struct position *p)
 {
@@ -189,9 +190,9 @@ is_last_ledger(const struct resume *r)
 }
 
 /* Look for the file's position in one ledger's metadata. If the file's own
- * metadata key is absent, try the positions recorded under other paths or host
- * names. Each try lists the directory, so skip positions already tried in a
- * newer ledger. */
+ * metadata key is absent, test whether a position recorded under another path
+ * or host name refers to this file. Each test lists the file's directory, which
+ * is slow, so skip the positions that were already tested in a newer ledger. */
 static enum bk_status
 find_position(struct resume *r, const struct bk_ledger_meta *m)
 {
@@ -233,8 +234,9 @@ on_ledger_read(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 	}
 	if (status == BK_OK && m->state != BK_LEDGER_CLOSED &&
 	    is_last_ledger(r)) {
-		/* The end of an open ledger is unknown. The search is repeated
-		 * after opening the log has recovered the ledger. */
+		/* The last ledger is still open, so its end is unknown. Mark
+		 * the result as invalid. Opening the log will recover and close
+		 * that ledger, and the search is then repeated. */
 		r->valid = false;
 		finish(r, BK_OK);
 		return;
@@ -320,9 +322,10 @@ resume_is_recorded(const struct resume *r)
 	return (r->found_in_last && strcmp(r->found_key, r->key) == 0);
 }
 
-/* Return whether the result of the search still holds, given the log's last
- * ledger `previous`. It does not if another process has stored more of the file
- * since, or if that ledger was open during the search. */
+/* Return whether the file position that resume_search() found is still valid,
+ * given the log's last ledger `previous`. The position is stale if another
+ * process has since stored more of the file, or if `previous` was open during
+ * the search. */
 static bool
 is_current(struct resume *r, const struct bk_ledger_meta *previous)
 {

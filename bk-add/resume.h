@@ -14,7 +14,8 @@
 
 struct resume;
 
-/* Return NULL if out of memory. */
+/* Create the state for resuming the file o->resume. Return NULL if out of
+ * memory. */
 struct resume *resume_new(struct bk_session *s, const struct options *o,
     struct follow *follow);
 void resume_free(struct resume *r);
@@ -24,8 +25,9 @@ void resume_free(struct resume *r);
  * has changed the position. If follow_seek() fails, it logs the error and cb
  * gets BK_ESYS. */
 void resume_search(struct resume *r, bk_done_cb *cb, void *arg);
-/* Return whether the search found the position under the file's own key in the
- * log's last ledger. Otherwise the position must be recorded again. */
+/* Return whether the log's last ledger already records the file's position
+ * under the file's current path and host name. If it does not, the caller must
+ * open the log, so that a new ledger records the position. */
 bool resume_is_recorded(const struct resume *r);
 /* Cancel a search. Its callback does not run. */
 void resume_cancel(struct resume *r);

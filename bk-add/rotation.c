@@ -240,9 +240,10 @@ rotation_gzip_size(const struct rotation *r, const struct rotated *file)
 /* How well a file matches a position, from worst to best. */
 enum rank {
 	RANK_NONE,
-	/* These two ranks are for a rotated copy that ends before the
-	 * position's offset. The copy is "early" if its modification time is
-	 * earlier than the one recorded in the position. */
+	/* RANK_EARLY_COPY and RANK_SHORT_COPY are for a rotated copy that ends
+	 * before the position's offset. RANK_EARLY_COPY applies if the copy's
+	 * modification time is also earlier than the time recorded in the
+	 * position. */
 	RANK_EARLY_COPY,
 	RANK_SHORT_COPY,
 	/* The content matches, but the file's modification time is earlier than
@@ -262,8 +263,9 @@ struct search {
 	bool key_missing;
 	/* The live file has the inode recorded in the position. */
 	bool live_inode;
-	/* The live file matches by inode and content, but it repeats one line.
-	 * It would also match if it had been truncated and written again. */
+	/* True if the live file matches the position by inode and content, but
+	 * consists of one repeated line. That match is unreliable, because the
+	 * file would also match after being truncated and written again. */
 	bool ambiguous;
 	enum rank best;
 	struct location *at;
@@ -333,9 +335,10 @@ rank(const struct search *s, int fd, const struct stat *st)
 	return (stat_mtime(st) >= p->mtime ? RANK_CONTENT : RANK_OLD_CONTENT);
 }
 
-/* A live file that repeats one line matches the position even after it was
- * truncated and written again. Return whether the rotated copy `fd` is evidence
- * of such a truncation, in which case the position belongs to the copy. */
+/* If the live file consists of one repeated line, it matches the position even
+ * after it was truncated and written again. Return whether the rotated copy
+ * `fd` is evidence of such a truncation, in which case the position belongs to
+ * the copy. */
 static bool
 shows_truncation(const struct search *s, int fd, const struct stat *st)
 {
@@ -377,12 +380,12 @@ consider(struct search *s, int fd, const struct stat *st, enum naming naming)
 /*
  * Check whether the position is in a file that has since been compressed. The
  * candidate is the oldest compressed file whose modification time is not
- * earlier than the position's.
+ * earlier than the time recorded in the position.
  *
- * If the best match so far is newer than the candidate and only repeats one
- * line, it may match by accident, so discard it. If no match remains and the
- * candidate's uncompressed size equals the position's offset, report
- * FOUND_COMPRESSED.
+ * An uncompressed file that consists of one repeated line may have matched the
+ * position by accident. Discard such a match if that file is newer than the
+ * candidate. If no match remains and the candidate's uncompressed size equals
+ * the position's offset, report FOUND_COMPRESSED.
  */
 static void
 consider_compressed(struct search *s, const struct rotation *r)

@@ -63,16 +63,17 @@ struct location {
 		/* `fd` is a copy that ends before the position, because the
 		 * file grew between the copy and the truncation. */
 		FOUND_SHORT_COPY,
-		/* The file was compressed and ended at the position. */
+		/* The file has been compressed, and it has no data after the
+		 * position. */
 		FOUND_COMPRESSED,
 	} found;
 	int fd; /* The caller closes it. It is -1 if there is no open file. */
 	struct stat st;
 	int64_t mtime;
-	/* True if the file's name and inode confirm the match of its content.
-	 * That requires two things. The file is `path` or is named like a
-	 * rotated version of it. And either the file or `path` has the inode
-	 * that the position records. */
+	/* True if the name and inode of the file found confirm the match by
+	 * content. The file must be `path` or be named like a rotated version
+	 * of `path`. In addition, the file or `path` must have the inode that
+	 * the position records. */
 	bool same_file;
 };
 

@@ -13,7 +13,9 @@
 struct waiting {
 	const struct options *o;
 	int64_t since; /* Monotonic time at which the wait began, or 0. */
-	int64_t pause; /* Upper bound of the last pause. */
+	/* The upper limit of the latest random pause between two attempts, in
+	 * ns. */
+	int64_t pause;
 	bool reported_lock, reported_outage;
 };
 
