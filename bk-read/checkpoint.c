@@ -130,9 +130,9 @@ is_stalled(struct checkpoint *c)
 }
 
 /* If standard output feeds a shell pipeline, this function waits indefinitely
- * for the output to be read. Otherwise it gives up after STALL_LIMIT without
- * progress, because a parent process may read the pipe only after bk-read has
- * exited. */
+ * for the output to be read. Otherwise the consumer may be a parent process
+ * that reads the pipe only after bk-read has exited. To avoid that deadlock,
+ * the function stops waiting once nothing has been read for STALL_LIMIT. */
 int
 checkpoint_finish(struct checkpoint *c, const char *source)
 {
@@ -188,8 +188,9 @@ on_signal(void *arg, int signo)
 			break;
 		}
 	}
-	/* Stop reading first. The queued output is about to be discarded, and
-	 * printing later entries would leave a gap. */
+	/* Stop reading entries before output_end_at() discards the queued
+	 * output. Otherwise later entries could be printed, and the discarded
+	 * entries would be missing before them. */
 	run_stop(c->run);
 	output_end_at(c->run->out, end, bk_clock_now() + SIGNAL_GRACE);
 	(void)checkpoint_save(c);

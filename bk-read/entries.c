@@ -108,7 +108,8 @@ run_next_round(void *arg)
 static bool
 turn_continues(struct reading *r, int64_t size)
 {
-	/* Add 1, so that a log of empty entries also uses up its share. */
+	/* Count one extra byte per entry, so that a log of empty entries also
+	 * reaches TURN_BYTES and pauses. */
 	r->turn_bytes += size + 1;
 	if (r->turn_bytes < TURN_BYTES)
 		return (true);

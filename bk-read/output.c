@@ -154,9 +154,10 @@ output_put(struct output *out, const struct bk_read_entry *e, int64_t ledger_id,
 	struct bk_buf *b = out->buf;
 	size_t before = bk_buf_len(b), len = e->payload.len;
 
-	/* Fast path: copy the line directly into the buffer. This is possible
-	 * if the buffer is not empty, so that a write is already scheduled, and
-	 * the line fits without reallocation and stays below HIGH_WATER. */
+	/* Fast path: copy the line directly into the buffer. The buffer must
+	 * already hold data, which means that a write is scheduled. The line
+	 * must also fit without reallocation and keep the buffer below
+	 * HIGH_WATER. */
 	if (out->lines && before > 0 && len > 0 && len < b->cap - b->end &&
 	    before + len + 1 < HIGH_WATER) {
 		uint8_t *p = b->data + b->end;
@@ -246,8 +247,8 @@ output_close(struct output *out)
 	if (out->error != 0)
 		error = out->error;
 	/* EPIPE is not an error here, because the consumer has read every
-	 * entry. Had it exited earlier, the failed() callback would already
-	 * have ended the process. */
+	 * entry. If the consumer had exited earlier, the failed() callback
+	 * would already have terminated bk-read. */
 	if (error == EPIPE)
 		error = 0;
 	bk_async_stdout_free(out->async_stdout);

@@ -133,8 +133,9 @@ struct run {
 	size_t n;                 /* Number of operands (logs and ledgers). */
 	/* Number of operands whose reading has started. */
 	size_t started;
-	size_t concurrent;      /* Number of operands that are read at once. */
-	struct bk_timer *round; /* Calls run_next_round(). */
+	size_t concurrent; /* Number of operands that are read at once. */
+	/* Timer that resumes the logs that paused to let other logs print. */
+	struct bk_timer *round;
 	/* How many more entries --count allows, or -1 for no limit. */
 	int64_t left;
 	int64_t nread, nbytes; /* Entries and payload bytes output. */
@@ -171,16 +172,19 @@ struct reading {
 	struct bk_reader *reader; /* Reader of the current ledger. */
 	int64_t ledger_id;        /* Id of the current ledger. */
 	int64_t next;             /* Next entry id in the current ledger. */
-	/* Bytes printed since the logs last took turns; see TURN_BYTES. */
+	/* Bytes that this log has printed since it last paused to let the other
+	 * logs print. The limit is TURN_BYTES. */
 	int64_t turn_bytes;
 	struct cursor at; /* Cursor position after the last queued entry. */
-	/* The position that checkpoint.c saves next, or NULL. */
+	/* The position of this log or ledger that the next update of the cursor
+	 * file saves, or NULL. */
 	struct cursor_update *update;
 	bool printed; /* At least one entry was queued for output. */
 	/* True if every entry that exists so far is queued for output. */
 	bool caught_up;
 	bool following; /* True with -f or -F, once a ledger has been opened. */
-	/* Reading was stopped before this operand had a cursor position. */
+	/* True if reading was stopped before this log or ledger had a position
+	 * to save in the cursor file. */
 	bool interrupted;
 	/* The value of --since, or INT64_MIN if a saved cursor position
 	 * overrides that option. */
@@ -188,7 +192,8 @@ struct reading {
 	int64_t skip; /* How many more entries -n +N has to skip. */
 	/* The current ledger has no more entries before --until. */
 	bool past_until;
-	/* The log's ledgers were listed again after --until had passed. */
+	/* True once the log's ledgers have been listed one last time, after the
+	 * time of --until has passed. */
 	bool relisted;
 	/* Timestamp of the entry that reading_probe() read last. */
 	int64_t probed_time;

@@ -35,9 +35,10 @@ struct lifetime {
 	/* An estimate of when the ledger was closed, by the same clock as
 	 * `created`, or INT64_MAX if it is open or the time is unknown. */
 	int64_t closed;
-	/* No entry was added after this time, by either the writer's clock or
-	 * the metadata store's clock. The bound stays valid if the metadata is
-	 * later repaired or restored, because that can only raise it. */
+	/* An upper bound on the timestamps of the entries. It is the later of
+	 * `closed` and the last modification time of the metadata. A later
+	 * repair or restore can only raise this bound, so the bound stays
+	 * valid. */
 	int64_t latest;
 };
 
@@ -131,10 +132,10 @@ classify(const struct scan *s, int64_t distance, enum side *side)
 
 /*
  * Like classify(), but copes with entries that have no timestamp. If the entry
- * at *distance has none, searches the distances below `limit` for the next
- * entry that has a timestamp, first in growing steps and then by bisection. The
- * search stops early at any entry outside the time window. In that case, *side
- * is OUTSIDE and *distance is the distance of that entry.
+ * at *distance has no timestamp, searches for the next entry that has one, up
+ * to but excluding the distance `limit`. The search first takes growing steps
+ * and then bisects. It stops early at any entry outside the time window; *side
+ * is then OUTSIDE, and *distance is the distance of that entry.
  */
 static enum bk_status
 classify_near(const struct scan *s, int64_t *distance, int64_t limit,
@@ -160,10 +161,11 @@ classify_near(const struct scan *s, int64_t *distance, int64_t limit,
 	return (status);
 }
 
-/* Sets *outside to the number of entries, among the `n` that start at
- * s->origin, that are known to be outside the time window. `all_by_metadata` is
- * true if the ledger's metadata places the whole ledger outside the window. The
- * metadata is trusted if the timestamps of the entries are unknown. */
+/* Examines the `n` entries that start at s->origin, and sets *outside to the
+ * number that are known to be outside the time window. `all_by_metadata` is
+ * true if the ledger's creation and closing times place the whole ledger
+ * outside the window. That flag decides only if the timestamps of the entries
+ * are unknown. */
 static enum bk_status
 count_outside(const struct scan *s, int64_t n, bool all_by_metadata,
     int64_t *outside)

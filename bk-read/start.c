@@ -311,10 +311,10 @@ start_at_cursor(struct reading *r, const struct ledger_list *p,
 	return (BK_OK);
 }
 
-/* Returns whether to ignore the cursor and start where the options say. That
- * is the case if the cursor was saved before the first entry to read existed
- * (CURSOR_ORIGIN), and no ledgers have been removed from the named log
- * since. */
+/* Returns whether to ignore the cursor and start at the entry that the
+ * command-line options select. Two conditions must hold. The cursor must say
+ * that reading has not begun (CURSOR_ORIGIN), and no ledgers may have been
+ * removed from the named log since the cursor was saved. */
 static bool
 is_intact_origin(const struct reading *r, const struct ledger_list *p,
     const struct cursor *at)
@@ -335,9 +335,9 @@ find_start(struct reading *r, struct ledger_list *p, const struct cursor *at,
 	int64_t n;
 
 	*b = (struct start){0};
-	/* Ignore a failure to count the last ledger, so that the earlier
-	 * ledgers can still be printed. The error is reported when reading
-	 * reaches that ledger. */
+	/* Ignore a failure to count the entries of the last ledger, so that the
+	 * earlier ledgers can still be printed. The error is reported when
+	 * reading reaches the last ledger. */
 	p->last_size = -1;
 	if (!r->o->follow && p->n > 0 &&
 	    count_entries(r, p, p->n - 1, &n) == BK_OK)

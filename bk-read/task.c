@@ -11,7 +11,9 @@
 #define STACK_SIZE (1024 * 1024)
 
 struct scheduler {
-	void (*run)(void *arg); /* NULL if the tasks must end at once. */
+	/* The function that each task runs. It is set to NULL if a task cannot
+	 * be created, so that the other threads exit without running it. */
+	void (*run)(void *arg);
 	sem_t resumed;
 	STAILQ_HEAD(, task) runnable;
 	bool has_runnable;

@@ -123,8 +123,8 @@ wait_out(struct reading *r, enum bk_status status)
 		o->since = now;
 	if (r->run->stop || now - o->since >= outage_limit(r))
 		return (false);
-	/* Try again to start the local bookies. The previous attempt may have
-	 * skipped a bookie that was still exiting. */
+	/* Allow another attempt to restart the local bookies. The previous
+	 * attempt may have skipped a bookie that was still exiting. */
 	if (now >= o->restart_at)
 		o->restarted = false;
 	if (!o->logged && !is_store_outage(status)) {

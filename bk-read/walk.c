@@ -169,9 +169,10 @@ reopen_name(struct reading *r)
 	return (await_source(r, BK_FOREVER));
 }
 
-/* Waits for the named log to change. When the time of --until has passed, lists
- * the log's ledgers one last time instead, because a writer may have added
- * ledgers while output was blocked. Any later call returns BK_ENOENTRY. */
+/* Waits for the named log to change. Once the time of --until has passed, stops
+ * waiting and lists the log's ledgers one last time, because a writer may have
+ * added ledgers while output was blocked. Calls after that last listing return
+ * BK_ENOENTRY. */
 static enum bk_status
 await_change(struct reading *r)
 {
