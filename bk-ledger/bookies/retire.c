@@ -34,8 +34,9 @@ struct retirement {
 	const char *bookie;
 	struct retire_check check;
 	int64_t flag_set_ms; /* When the retire flag was set. */
-	/* The local bookie has reported that it stores no ledger whose metadata
-	 * may have been lost, so its files may be erased. */
+	/* True if the bookie's files may be erased, because the bookie has
+	 * reported that it keeps no ledger whose metadata may have been lost.
+	 * It is used only for a bookie of the local cluster. */
 	bool may_erase;
 	bool flag_cleared; /* Another process has cancelled the retirement. */
 };
@@ -248,10 +249,11 @@ stop_and_remove(struct retirement *r)
 /*
  * Remove a bookie of the local cluster, and start an empty bookie in its place.
  *
- * This function holds the local cluster's start lock, which keeps other
- * processes from restarting the bookie. That lock also blocks every new client,
- * so the slow scan of all ledgers is not repeated here. The previous scan is
- * still valid as long as the retire flag has kept the bookie read-only.
+ * This function holds the lock that processes need to start local bookies, so
+ * that no other process restarts the bookie. That lock also blocks every new
+ * client, so this function does not repeat the slow search for ledgers that
+ * depend on the bookie. The previous search is still valid as long as the
+ * retire flag has kept the bookie read-only.
  */
 static int
 replace_local(struct retirement *r)

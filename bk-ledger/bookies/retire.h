@@ -8,7 +8,8 @@ struct retire_options {
 	/* Move the ledgers in this process, then stop the bookie and delete its
 	 * cookie. */
 	bool wait;
-	bool force;   /* Skip the checks that retire_check.force describes. */
+	/* Skip most safety checks; see `force` in struct retire_check. */
+	bool force;
 	bool dry_run; /* Only print the ledgers that depend on the bookie. */
 };
 

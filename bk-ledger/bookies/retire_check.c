@@ -22,9 +22,9 @@
 #include <string.h>
 #include <sysexits.h>
 
-/* A bookie becomes read-only when only 1/20 of its disk is free. The space
- * check therefore subtracts the disk size divided by this number from the free
- * space. */
+/* A bookie becomes read-only when only 1/20 of its disk is free. That reserve,
+ * the disk size divided by RESERVE_DIVISOR, therefore does not count as space
+ * for the copied ledgers. */
 #define RESERVE_DIVISOR 20
 
 /* The data that one of the remaining bookies would have to take over from the
@@ -60,9 +60,9 @@ struct scan {
 /*
  * Return whether bookie `b` can take over replicas from the retiring bookie.
  * Normally `b` must respond to requests. If the retiring bookie is already
- * down, it is enough that `b` is registered as writable, because `b` may only
- * be busy. That assumption is safe, because retiring a bookie that is down
- * takes no bookie away from the writers.
+ * down, `b` only has to be registered as writable, because an unresponsive `b`
+ * may just be busy. This weaker test is safe, because writers cannot use a
+ * bookie that is down, so its retirement cannot make them fail.
  */
 static bool
 remains(const struct scan *scan, const struct bookie_item *b)
@@ -239,11 +239,12 @@ report_no_space(const struct retire_check *c, double bytes, int64_t room)
 }
 
 /*
- * Check whether the spare bookies have enough disk space, and return 0 if they
- * do. The check covers the data that only one particular bookie can take, and
- * then all data together. For the first amount that does not fit, return its
- * uncompressed size and set *room to the space available. `factor` is the ratio
- * of stored size to uncompressed size.
+ * Check whether the replacement bookies have enough disk space, and return 0 if
+ * they do. First check, for each bookie, the data that no other bookie can
+ * take. Then compare all the data to be copied with the total free space. At
+ * the first check that fails, return the uncompressed size of its data and set
+ * *room to the space available. `factor` is the ratio of stored size to
+ * uncompressed size.
  */
 static double
 find_excess(const struct scan *scan, double factor, int64_t *room)
@@ -351,9 +352,9 @@ retire_check(struct bk_session *s, const struct retire_check *c)
 
 	if (status != BK_OK)
 		return (bk_session_fail(status, "cannot list the bookies"));
-	/* Assume that a local bookie that is down cannot start, because the
-	 * command has just tried to start it. A dry run, whose severity is not
-	 * BK_LOG_ERROR, has made no such attempt and is exempt. */
+	/* The command has just tried to start the local bookies, so assume that
+	 * any that are still down cannot start. Do not assume that in a dry run
+	 * (c->severity is not BK_LOG_ERROR), which starts no bookies. */
 	for (size_t i = 0; i < scan.bookies.n; i++)
 		scan.bookies.item[i].cannot_start |=
 		    c->severity == BK_LOG_ERROR;
@@ -384,9 +385,10 @@ retire_check_held(struct bk_session *s, const struct retire_check *c,
 	int64_t held;
 
 	*holds_none = false;
-	/* The bookie's garbage collector counts the ledgers that it keeps
-	 * because their metadata may have been lost. Run it now, because a
-	 * bookie that has just started reports 0 until the first run. */
+	/* A bookie's garbage collector keeps the ledgers whose metadata may
+	 * have been lost, and reports their number. Run the collector now,
+	 * because a bookie that has just started reports 0 until its first
+	 * collection. */
 	if (bk_registry_find(s->registry, c->bookie) == NULL ||
 	    admin_command_send(s, c->bookie, "compact", "now", text,
 		sizeof(text)) != BK_OK)

@@ -24,10 +24,10 @@ int retire_check(struct bk_session *s, const struct retire_check *c);
 
 /*
  * Check that the bookie stores no ledgers whose metadata may have been lost,
- * and return an exit status. Such "held-back" ledgers cannot be moved to other
- * bookies. Set *holds_none to true if the bookie reports that it has none. A
- * bookie that cannot be queried passes the check, but *holds_none is then
- * false.
+ * and return an exit status. Without metadata, such ledgers cannot be moved to
+ * other bookies. Set *holds_none to true if the bookie reports that it has no
+ * such ledger. A bookie that cannot be queried passes the check, but
+ * *holds_none is then false.
  */
 int retire_check_held(struct bk_session *s, const struct retire_check *c,
     bool *holds_none);

@@ -247,9 +247,9 @@ command_config(int argc, char **argv)
 	const struct bk_setting *s;
 	struct bk_rows *o;
 
-	/* Keep bk_opt_parse() from reading the options that it validates from
-	 * config files, because it would exit at the first invalid value.
-	 * collect() reads the files instead and reports every invalid value. */
+	/* bk_opt_parse() exits at the first invalid value, so do not let it
+	 * read configuration files for the options that it validates. collect()
+	 * reads the files instead and reports every invalid value. */
 	for (struct bk_opt *own = opts; own->name != NULL; own++)
 		if (own->kind != BK_OPT_TEXT ||
 		    own->value == &bk_common.compression)

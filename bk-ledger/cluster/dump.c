@@ -107,8 +107,8 @@ dump_children(struct bk_session *s, const char *dir, const char *kind)
 	return (status == BK_ENONODE ? BK_OK : status);
 }
 
-/* Dump the instance id and the cookies, which tie the bookies to the
- * cluster. */
+/* Dump the cluster's instance id and the cookie (identity record) of each
+ * bookie. Together they determine which bookies belong to the cluster. */
 static enum bk_status
 dump_identity(struct bk_session *s)
 {

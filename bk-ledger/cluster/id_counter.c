@@ -7,12 +7,12 @@
 
 #include <sysexits.h>
 
-/* After a restore from a backup, the id counter skips up to this many blocks of
- * 2^32 ids. */
+/* After a restore from a backup, the ledger id counter skips a number of blocks
+ * of 2^32 ids. The number is the time in milliseconds modulo BLOCKS. */
 #define BLOCKS 16384
-/* After a restore from a backup, the ledger id counter skips extra blocks of
- * ids, but only while it is below this value. The limit keeps ids under 2^53,
- * above which many JSON parsers lose precision. */
+/* The ledger id counter skips blocks of ids (see BLOCKS) only while it is below
+ * this value. The limit keeps ids under 2^53, above which many JSON parsers
+ * lose precision. */
 #define SPREAD_END (INT64_C(1) << 51)
 
 static int

@@ -58,9 +58,10 @@ struct loading {
 	/* The highest ledger id or named log id that is in the dump or was
 	 * issued by the metadata store. */
 	int64_t highest;
-	/* The id of the latest named log in the dump whose id the cluster
-	 * already uses for a different log, or -1. The dump's lines with that
-	 * id are skipped. */
+	/* The id of a named log in the dump that cannot be loaded, because the
+	 * cluster already uses that id for a different log. The dump's lines
+	 * with that id are skipped. Only the latest such id is kept; -1 if
+	 * there is none. */
 	int64_t foreign_chain;
 	/* Number of hub shards whose stored metadata differs from the dump and
 	 * was kept. */
@@ -74,8 +75,9 @@ struct node {
 	const uint8_t *data;
 	size_t len;
 	bool same;
-	/* True if the stored and dumped ledgers have different creation times,
-	 * and so are different ledgers. */
+	/* True if the ledger in the metadata store and the ledger in the dump
+	 * have the same id but different creation times. They are then
+	 * unrelated ledgers. */
 	bool other_ledger;
 	/* If the stored node holds a named log's metadata, this is the decoded
 	 * value. Otherwise it is all zeros. */
@@ -306,9 +308,9 @@ has_cookies(struct bk_session *s, bool *found)
 	return (status == BK_ENONODE ? BK_OK : status);
 }
 
-/* Create an ephemeral node which shows that a dump is being loaded. Daemons
- * that are still running do not reconnect until this process exits and the node
- * disappears. */
+/* Create an ephemeral node to announce that a dump is being loaded. Daemons
+ * that are still running do not reconnect to the cluster while this node
+ * exists. The node disappears when this process exits. */
 static enum bk_status
 mark_loading(struct bk_session *s)
 {
@@ -352,9 +354,10 @@ load_instance(struct bk_session *s, struct loading *l, const uint8_t *data,
 	if (status == BK_OK && (opt.dry_run || l->checking))
 		return (EX_OK);
 	if (status == BK_OK) {
-		/* Once the instance id is written, bookies that still hold old
-		 * ledgers can join the cluster. Advance the ledger id counter
-		 * first, so that no new ledger gets the id of an old one. */
+		/* Once the cluster's instance id is restored, the bookies can
+		 * rejoin the cluster with the ledgers that they still store.
+		 * Advance the ledger id counter first, so that no new ledger
+		 * gets the id of one of those ledgers. */
 		int code = id_counter_advance(s, l->counter);
 
 		if (code != EX_OK)
@@ -563,8 +566,9 @@ load_line(struct bk_session *s, struct loading *l, const struct line *p)
 	l->number = p->number;
 	if (strcmp(p->kind, "instance") == 0) {
 		code = load_instance(s, l, data.data, data.len);
-		/* If the dump may be from another cluster, load nothing more:
-		 * its ids would refer to unrelated ledgers and logs. */
+		/* If the instance id could not be loaded, the dump may be from
+		 * another cluster. Load nothing more, because its ids would
+		 * refer to unrelated ledgers and logs. */
 		l->stopped = code != EX_OK;
 		return (code);
 	}

@@ -26,7 +26,8 @@ struct bookie_item {
 	 * bookie_list_read(). */
 	unsigned flags; /* The admin flags, a mask of BK_ADMIN_FLAG_* bits. */
 	bool on_demand; /* A writer starts this bookie if it is stopped. */
-	/* The on-demand bookie would fail to start, for example because its directory or its cookie is missing. */
+	/* True if a writer could not start this bookie on demand, for example
+	 * because the bookie's directory or cookie is missing. */
 	bool cannot_start;
 };
 

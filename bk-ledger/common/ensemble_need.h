@@ -46,12 +46,13 @@ struct ensemble_need {
 
 /*
  * Find the largest ensemble size that writers use. The candidates are the
- * configured size, the size of each named log, and the size of the hubs' newest
- * ledger. If there are none, use the size of the ledger `newest`, or the
- * default size if `newest` is -1.
+ * ensemble size in the configuration, that of each named log, and that of the
+ * hubs' newest ledger. If there is no candidate, use the ensemble size of the
+ * ledger with the id `newest`, or the default if `newest` is -1.
  *
- * Named logs that have not been read by `deadline`, a time of bk_clock_now() or
- * BK_FOREVER, are skipped. Return BK_OK or the error of the metadata store.
+ * Named logs that have not been read by `deadline` are skipped. `deadline` is a
+ * time of bk_clock_now(), or BK_FOREVER. Return BK_OK or the error of the
+ * metadata store.
  */
 enum bk_status ensemble_need_read(struct bk_session *s, int64_t newest,
     int64_t deadline, struct ensemble_need *need);

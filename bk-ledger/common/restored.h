@@ -19,9 +19,9 @@ struct bk_bytes restored_recode(struct bk_bytes data, bool marked,
     struct bk_buf *buf);
 /* Mark all open ledgers as restored from a backup. Return an exit status. */
 int restored_mark_all(struct bk_session *s);
-/* A ledger that was restored from a backup may turn out to be empty when it is
- * closed, because the bookies have deleted its entries. In that case, record
- * the loss in the ledger's metadata and print it. */
+/* If a ledger was restored from a backup and turned out to be empty when it was
+ * closed, assume that the bookies have deleted its entries. Record that loss in
+ * the ledger's metadata, and print it. */
 enum bk_status restored_give_up(struct bk_session *s, int64_t ledger_id);
 
 #endif

@@ -127,11 +127,11 @@ accept_loss(struct bk_session *s, int64_t ledger_id, bool by_name)
 	if (code != EX_OK)
 		return (code);
 	/*
-	 * close_with_loss() assumes that a closed, empty ledger that was
-	 * restored from a backup has lost its entries, and records that loss.
-	 * However, the user may have deliberately closed a ledger that was
-	 * never written. Therefore call it for a closed ledger only if the user
-	 * gave that ledger's id, not a log name.
+	 * If a ledger that was restored from a backup is closed and empty,
+	 * close_with_loss() records its entries as lost. However, the user may
+	 * have deliberately closed a ledger that was never written. Therefore
+	 * call close_with_loss() for a closed ledger only if the user gave that
+	 * ledger's id instead of a log name.
 	 */
 	if (!by_name || !is_closed(s, ledger_id))
 		status = close_with_loss(s, ledger_id, &gave_up);

@@ -123,7 +123,8 @@ query(struct bk_client *c, struct disk_share *share)
 
 	/* Skip a bookie that has already failed to respond, to avoid another
 	 * timeout. Also skip a bookie that cannot report sizes
-	 * (BK_EBADVERSION), because the query would only make it list its
+	 * (BK_EBADVERSION). The query is a LIST request with an extra flag, so
+	 * such a bookie would ignore the flag and needlessly list the ledger's
 	 * entries. */
 	share->responded = b->problem == BK_EBADVERSION;
 	if (share->responded || is_silent(b->problem))

@@ -23,7 +23,9 @@ struct disk_bookie {
 struct disk_share {
 	struct disk_usage *usage;
 	int64_t ledger_id;
-	size_t tag;    /* The caller's tag for the ledger. */
+	/* The value passed to disk_usage_add(), by which the caller identifies
+	 * the ledger. */
+	size_t tag;
 	size_t bookie; /* An index into disk_usage.bookies. */
 	int64_t uncompressed;
 	/* The disk space that the bookie reported, or an estimate if it

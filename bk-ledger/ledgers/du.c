@@ -47,7 +47,8 @@ struct usage_list {
 	struct usage *all;
 	size_t n;
 	bool failed;
-	/* Measured disk space. The tag of each ledger is its index in `all`. */
+	/* The disk space that the bookies report. The `tag` member of each
+	 * result is the ledger's index in `all`. */
 	struct disk_usage disk;
 };
 

@@ -34,7 +34,7 @@ static struct {
 	int64_t older, size, count;
 } opt = {.size = -1, .count = -1};
 
-/* Parse the --before option, which is "L" or "L:E". */
+/* Parse the value of --before, which is "LEDGER" or "LEDGER:ENTRY". */
 static void
 parse_before(void)
 {
@@ -111,10 +111,10 @@ check_closed_ledger(struct bk_session *s, const char *name, int64_t id,
 }
 
 /*
- * Check whether the log's last ledger, which cannot be deleted, holds entries
- * that --older, --size, --count or --before should remove. If it does and the
- * ledger is open, return the name of that option. Otherwise return NULL. If
- * this function measures the open ledger, it stores the ledger's id and length
+ * The last ledger of a named log cannot be deleted. If that ledger is open and
+ * holds entries that --older, --size, --count or --before should remove, return
+ * the name of that option. Otherwise return NULL. If this function gets the
+ * open ledger's length from the bookies, it stores the ledger's id and length
  * in `keep`.
  */
 static const char *

@@ -204,10 +204,10 @@ got_cookies(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	a->recount = false;
 	/*
 	 * Report the number of down bookies at once only if a bookie has
-	 * unregistered or the number has fallen. The number also rises briefly
-	 * when a new bookie has written its cookie but has not registered yet.
-	 * To avoid a false alarm, such a rise is reported only when the audit
-	 * is due.
+	 * unregistered or that number has fallen. A new bookie also counts as
+	 * down for a moment, between writing its cookie and registering. To
+	 * avoid a false alarm, any other increase is reported only when the
+	 * audit is due.
 	 */
 	if (up < a->bookies_up || down < a->reported_down)
 		report_down(a, down);
@@ -280,9 +280,9 @@ on_delay_watch(void *arg, enum bk_watch_event event, const char *path)
 
 	(void)path;
 	/* A client requests an audit by rewriting the lost-delay setting with
-	 * the same value. After a session change, the auditor reads the setting
-	 * again although nobody wrote it. Forget the old value, so that this
-	 * read is not mistaken for such a request. */
+	 * the same value. The auditor also reads an unchanged value when its
+	 * metadata store session changes. Forget the old value in that case, so
+	 * that the read is not mistaken for an audit request. */
 	if (event == BK_WATCH_SESSION)
 		a->delay_s = -1;
 	a->delay_known = false;

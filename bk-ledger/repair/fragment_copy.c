@@ -11,8 +11,8 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-/* The most unused time that the rate limiter carries over. It allows a short
- * burst, which compensates for timers that fire late. */
+/* If the copy falls behind its rate limit, it may catch up by at most this much
+ * time. The resulting short burst compensates for timers that fire late. */
 #define RATE_CREDIT (10 * BK_MS)
 
 void
@@ -128,10 +128,11 @@ pace(struct fragment_copy *p, uint64_t positions, int64_t bytes)
 		(double)BK_SECOND / (double)p->config.rate);
 }
 
-/* If entry p->next starts a compressed batch that can be forwarded unchanged,
- * verify and forward the batch, and return true. An uncompressed batch holds
- * entries that the source bookie has not flushed yet. It is not forwarded, so
- * that its entries are merged into new batches and compressed. */
+/* If entry p->next starts a compressed batch that the target bookies can take
+ * unchanged, verify the batch, write it to them and return true. An
+ * uncompressed batch, which holds entries that the source bookie has not
+ * flushed yet, is never forwarded. Its entries are instead merged into new
+ * batches and compressed. */
 static bool
 forward_batch(struct fragment_copy *p, struct bk_scan *scan)
 {

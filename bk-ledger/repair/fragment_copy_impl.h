@@ -21,9 +21,9 @@ struct copy_source {
 	enum { SOURCE_GOOD, SOURCE_NO_TIME, SOURCE_ERROR, SOURCE_DOWN } state;
 };
 
-/* The number of entries and bytes to add to the result of the copy once a batch
- * is stored. An entry that is written to several bookies is counted only for
- * the first bookie. */
+/* The number of entries and bytes in a batch, which are added to the copy's
+ * totals once the batch is stored. An entry that is written to several bookies
+ * is counted only in the batch for the first bookie. */
 struct copy_count {
 	int64_t entries, bytes;
 };
@@ -33,7 +33,8 @@ struct copy_target {
 	struct bk_peer *peer; /* NULL if the position needs no entries. */
 	bool replacement;     /* The bookie is not yet in the ensemble. */
 	struct bk_batch_builder builder; /* Entries that are not yet sent. */
-	/* What the entries in `builder` will add to the result of the copy. */
+	/* The entries and bytes to add to the copy's totals once the batch in
+	 * `builder` is stored. */
 	struct copy_count count;
 	/* Total size of the entries in `builder`. */
 	int64_t bytes;
@@ -61,7 +62,8 @@ struct fragment_copy {
 	 * bookies that returned an error or an entry without a timestamp. */
 	int64_t reconsider_at;
 	int retries; /* Number of retries since the last successful read. */
-	/* The read error of result.entry, if a best-effort copy skipped it. */
+	/* With config.best_effort, the error of the first unreadable entry that
+	 * the copy skipped (result.entry), or BK_OK. */
 	enum bk_status skipped;
 	/* Number of entries that were skipped, since the last successful read,
 	 * because a bookie did not respond. */

@@ -13,7 +13,8 @@
  * tried again after this many entries, because the problem may affect only a
  * part of the fragment. */
 #define RECONSIDER_ENTRIES 4096
-/* To find the next entry to read ahead from a bookie, predict() examines at
+/* predict() searches for the next entry that the copy will probably read from a
+ * given bookie, so that the entry can be read ahead. The search examines at
  * most this many entries. */
 #define PREDICT_MAX 256
 /* A best-effort copy, which skips unreadable entries, stops once it has skipped
@@ -74,8 +75,8 @@ best_source(const struct fragment_copy *p, uint64_t positions, int64_t entry)
 }
 
 /* Return whether the entry will probably be read from the source bookie `s`.
- * That is the case if `s` should store the entry and the latest read from every
- * better-ranked bookie failed. */
+ * That is the case if `s` should store the entry, and every bookie that
+ * best_source() prefers to `s` failed its latest read. */
 static bool
 is_expected(const struct copy_source *s, int64_t entry)
 {
@@ -161,8 +162,8 @@ give_up(struct fragment_copy *p, const struct read_errors *e)
 		if (e->unanswered && ++p->unanswered >= UNANSWERED_MAX)
 			copy_fail(p, p->skipped);
 	} else {
-		/* If the only bookies that did not respond are no longer
-		 * registered, report the entry as missing instead of
+		/* Fail the copy. If every bookie that did not respond is no
+		 * longer registered, report the entry as missing instead of
 		 * unreachable. */
 		p->result.entry = p->next;
 		copy_fail(p,
@@ -225,9 +226,9 @@ copy_read(struct fragment_copy *p, struct bk_scan **from)
 		give_up(p, &errors);
 		return (true);
 	}
-	/* Reset the retry count after this successful read, unless the copy has
-	 * already skipped an entry. More unreadable entries are then likely,
-	 * and each of them would cost a full series of retries. */
+	/* Reset the retry count after this successful read. Do not reset it if
+	 * the copy has already skipped an unreadable entry: more such entries
+	 * are likely, and each would cost a full series of retries. */
 	if (p->skipped == BK_OK)
 		p->retries = 0;
 	p->unanswered = 0;

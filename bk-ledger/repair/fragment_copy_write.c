@@ -15,8 +15,8 @@
 #define WINDOW_START 4
 #define WINDOW 64
 #define WINDOW_BYTES ((size_t)8 * 1024 * 1024)
-/* With a rate limit, the size of a batch is at most the rate (bytes per second)
- * divided by this number. */
+/* With a rate limit, one batch holds at most 1/RATE_DIVISOR of the bytes that
+ * may be written per second. */
 #define RATE_DIVISOR 10
 
 /* A batch or a large entry that is being stored on one target. */
@@ -29,7 +29,9 @@ struct copy_write {
 	struct copy_count count;
 	struct bk_batch_call *call;
 	int64_t sent_at;
-	int tries; /* Retries; reset whenever another write succeeds. */
+	/* Number of retries of this write. It is reset whenever another write
+	 * of the same copy succeeds. */
+	int tries;
 	int64_t copied;
 	struct bk_timer *retry_timer;
 };
@@ -188,8 +190,9 @@ copy_batch_limit(const struct fragment_copy *p)
 }
 
 /* Add an entry to the next batch for a target bookie, or send the entry alone
- * if it is too large for a batch. Start a new batch if the target already has
- * some entries between the previous entry and this one. */
+ * if it is too large for a batch. Start a new batch if the copy has skipped
+ * entries, which the target already stores, since the last entry in the
+ * batch. */
 static void
 add_entry(struct fragment_copy *p, int position, const struct bk_batch_entry *e,
     int64_t size, struct copy_count count)

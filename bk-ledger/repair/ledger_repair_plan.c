@@ -76,9 +76,11 @@ find_spares(struct ledger_repair *r, uint64_t replace)
 	bool any = false;
 	int i;
 
-	/* Mark the bookies to be replaced as failed, even those that are only
-	 * retiring. Rack-aware placement ignores the rack of a failed bookie,
-	 * so the replacement can then come from the same rack. */
+	/* Tell the placement policy that the bookies to be replaced have
+	 * failed, even if they are only retiring. The policy avoids the racks
+	 * of the ensemble's bookies, but not the rack of a failed bookie. A
+	 * replacement may therefore come from the same rack as the bookie that
+	 * it replaces. */
 	for (i = 0; (size_t)i < e; i++)
 		if ((replace >> i & 1) != 0)
 			bk_placement_mark_failed(r->c, s->bookies[i]);

@@ -36,14 +36,14 @@ struct refill {
 	struct refill_options options;
 	struct bk_timer *pass, *step;
 	int64_t oldest_ms; /* Ledgers closed before this time are skipped. */
-	int64_t began;     /* When the current pass began. */
+	int64_t began;     /* When the current pass over all ledgers began. */
 	int64_t *ids;      /* All ledgers, in ascending order. */
 	/* settled[i] is true if ids[i] needs no more checks. */
 	bool *settled;
 	size_t n, at; /* The pass is visiting ids[at]. */
 	struct bk_log_ratelimit unreadable_log, failure_log;
 
-	/* The state of the visit to one ledger. */
+	/* The members below describe the ledger that is being checked. */
 	struct replica_check *check;
 	struct check_result *found;
 	struct bk_ledger_keys keys;

@@ -12,8 +12,8 @@
 #include "bk-ledger/repair/ledger_repair.h"
 
 struct repair_worker_options {
-	/* Options for each repair. The worker overrides check.avoid and
-	 * lock_wait. */
+	/* Options for each repair. The worker sets replicate.check.avoid and
+	 * replicate.lock_wait itself. */
 	struct ledger_repair_options replicate;
 	int jobs;         /* Concurrent repairs, 1 to REPAIR_WORKER_JOBS_MAX. */
 	int64_t interval; /* Nanoseconds between polls for ledgers to repair. */

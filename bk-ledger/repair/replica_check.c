@@ -93,9 +93,10 @@ count_replicas(const struct bk_quorum *q, const struct fragment *f,
 	return (n);
 }
 
-/* The assignment of entries to bookies repeats every ensemble_size entries.
- * This function therefore examines only one such cycle, plus each entry that is
- * listed as missing, to find the lowest replica count. */
+/* Entries are assigned to bookies round-robin, so the pattern repeats every
+ * ensemble_size entries. To find the lowest replica count, it is therefore
+ * enough to examine the first ensemble_size entries and each entry that is
+ * listed as missing. */
 int
 fragment_min_replicas(const struct check_result *c, const struct fragment *f)
 {

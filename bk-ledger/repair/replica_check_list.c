@@ -11,10 +11,10 @@
  * frame size limit, which breaks the connection. The check then waits this long
  * for a new connection before it reads entries. */
 #define RECONNECT_DELAY (500 * BK_MS)
-/* If each bookie stores only some of a ledger's entries, a bookie must read
- * them to list their ids, which is slow. The timeout of the list request then
- * grows by one request timeout per ENTRIES_PER_TIMEOUT entries, at most
- * TIMEOUTS_MAX times. */
+/* If the write quorum is smaller than the ensemble, each bookie stores only
+ * some of a ledger's entries. It must then read those entries to list their
+ * ids, which is slow. The list request therefore gets one extra request timeout
+ * for every ENTRIES_PER_TIMEOUT entries, up to TIMEOUTS_MAX extra timeouts. */
 #define ENTRIES_PER_TIMEOUT 200000
 #define TIMEOUTS_MAX 100
 
@@ -31,9 +31,10 @@ is_stripe_gap(const struct replica_check_bookie *b, int64_t first, int64_t last)
 	    bk_quorum_first_on(&r->quorum, position, first, last) < 0);
 }
 
-/* Add `count` consecutive entry ids from the bookie's list to b->have. If the
- * preceding gap has only entries that belong on other bookies, add the gap too.
- * The ranges then merge, which keeps the set small. */
+/* Add `count` consecutive entry ids from the bookie's list to the set b->have.
+ * If the bookie is not supposed to store any entry between the previous range
+ * and this range, add those ids too. The two ranges then merge, which keeps the
+ * set small. */
 static void
 add_run(void *arg, int64_t first, int64_t count)
 {

@@ -16,8 +16,9 @@
 #include <unistd.h>
 
 #define SCREEN_COLUMNS 80
-/* Lines available for checks and problems on a 24-line screen. The other three
- * are for an empty line, the count of omitted problems and the shell prompt. */
+/* The number of lines for checks and problems on a 24-line screen. The other
+ * three lines are an empty line, the count of omitted problems and the shell
+ * prompt. */
 #define SCREEN_LINES 21
 #define LABEL_WIDTH 12 /* Width of the first column on a terminal. */
 #define STATE_WIDTH 9

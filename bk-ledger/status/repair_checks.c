@@ -22,8 +22,9 @@
 
 #define CHECK_TIMEOUT (5 * BK_SECOND)
 #define SLOTS 8 /* Ledgers checked concurrently. */
-/* Time allowed for a repair service to switch repair back on after a timed
- * suspension has expired. */
+/* Automatic repair can be switched off for a limited time. After that time, a
+ * running repair service has this many milliseconds to switch repair on
+ * again. */
 #define RESUME_MS 60000
 
 /* What is known about one ledger. */
@@ -185,10 +186,10 @@ check_repair(struct survey *v)
 
 	if (status != BK_OK)
 		return (status);
-	/* Repair can be switched off for a limited time. Once that time has
-	 * passed, report repair as on. The exception is when a repair service,
-	 * such as Apache's, is running and has still not switched repair on
-	 * after RESUME_MS. */
+	/* If repair was switched off for a limited time and that time has
+	 * passed, report repair as on. However, report it as off if a repair
+	 * service, such as Apache's, is running and has not switched it on
+	 * within RESUME_MS. */
 	if (r.until_ms > 0 && r.until_ms <= bk_wall_ms() &&
 	    (!runs || bk_wall_ms() - r.until_ms < RESUME_MS))
 		r.off = false;

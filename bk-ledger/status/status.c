@@ -37,8 +37,9 @@ keep_reason(void *arg, enum bk_severity severity, const char *line)
 		(void)strlcpy(arg, line, REASON_SIZE);
 }
 
-/* If the error message `reason` names a process that has the embedded store
- * locked, suggest the command that resumes that process and return true. */
+/* If the error message `reason` gives the pid of a process that has locked the
+ * embedded metadata store, that process may be suspended. Suggest "kill -CONT
+ * PID" as a fix, and return true. */
 static bool
 fix_lock(struct health *h, const char *reason)
 {
