@@ -242,9 +242,9 @@ parse_hubs(struct bk_hubs_config *h)
 		return;
 	bk_window_configure(given.window, &h->window_messages,
 	    &h->window_bytes);
-	/* If --window is above the maximum, lower it without a warning. bk-add
-	 * shares this setting and allows more, so a configuration file may
-	 * contain a larger value. */
+	/* Reduce a --window above WINDOW_MAX without a warning. The value may
+	 * come from a configuration file that is also used by bk-add, which
+	 * accepts larger values. */
 	if (h->window_messages > WINDOW_MAX)
 		h->window_messages = WINDOW_MAX;
 }

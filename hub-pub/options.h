@@ -15,7 +15,8 @@ struct options {
 	const char *topic;
 	struct bk_ingest_spec feed; /* input and output settings */
 	struct bk_format *line;     /* format of -i, or NULL */
-	struct bk_buf headers;      /* headers of -H, as an encoded Map */
+	/* headers of -H, encoded as Hedwig's protobuf type Map */
+	struct bk_buf headers;
 	struct bk_keyring *keyring; /* keys of --seal, or NULL */
 	struct bk_hub_retention keep;
 	struct bk_hubs_config hubs;

@@ -29,8 +29,8 @@ struct publish {
 	 * rebuilt from the saved input. */
 	struct builder printed_builder;
 	struct message printed;
-	/* position in the input of the message in `printed`, counted from 1; 0
-	 * if there is none */
+	/* The number of the input item from which `printed` was built, counted
+	 * from 1, or 0 if no message has been built. */
 	uint64_t printed_number;
 	struct bk_buf headers;
 };
@@ -225,10 +225,11 @@ run(struct publish *p)
 		bk_log(BK_LOG_ERROR, "%s", strerror(errno));
 		status = BK_ESYS;
 	}
-	/* Allow more unacknowledged messages than the default, unless --window,
-	 * -o or -i was given. With the larger window, a hub may not report the
-	 * ids of resent messages, and -o needs those ids. With -i, each line
-	 * may have a different topic, so the messages may not form batches. */
+	/* Raise the limit on unacknowledged messages, unless --window, -o or -i
+	 * was given. -o needs the id of every message, but under the higher
+	 * limit a hub may not report the id of a resent message. With -i, each
+	 * line may have a different topic, so the messages may not form the
+	 * batches that the higher limit is meant for. */
 	if (status == BK_OK && p->o->hubs.window_messages == 0 &&
 	    p->o->feed.format == NULL && p->o->line == NULL)
 		bk_hub_allow_bulk_window(p->hubs->hub);
