@@ -21,8 +21,9 @@
 
 #define BASE64 sodium_base64_VARIANT_ORIGINAL
 #define LINE_MAX_BYTES (sodium_base64_ENCODED_LEN(BK_TOPIC_MAX, BASE64) + 24)
-/* How long to keep reading acknowledged ids after the consumer has closed its
- * input. The consumer may still be writing its last ids. */
+/* After the consumer has stopped reading hub-sub's output, it may still write
+ * the ids of its last messages to the --ack descriptor. hub-sub keeps reading
+ * the descriptor for this long. */
 #define DRAIN_TIMEOUT (30 * BK_MS)
 
 struct topic_entry {
@@ -55,8 +56,9 @@ release(struct topic *t)
 	t->busy--;
 }
 
-/* Release the earlier topics that had the same name as `t`, if they have no
- * unacknowledged messages. */
+/* If the hub has removed and recreated the topic `t`, t->replaced lists the
+ * structs of the old topics. Release each old topic that has no unacknowledged
+ * messages. */
 static void
 release_replaced(struct topic *t)
 {
@@ -89,8 +91,9 @@ add_topic(struct ack_fd *a, struct topic *t)
 			return (-1);
 		}
 	}
-	/* k->topic is already set if the hub has removed a topic selected by
-	 * --match and recreated it. `t` then replaces the old topic. */
+	/* The hub may remove a topic that --match selected and later recreate
+	 * it. k->topic is then the struct of the old topic, and `t` takes its
+	 * place in the table. */
 	a->only =
 	    before == 0 || (a->only != NULL && a->only == k->topic) ? t : NULL;
 	t->replaced = k->topic;
@@ -120,9 +123,10 @@ find(const struct ack_fd *a, struct bk_bytes name)
 	return (k == NULL ? NULL : k->topic);
 }
 
-/* Remove the topics with this name from the table if they have no
- * unacknowledged messages. The table's first entry is never removed, so that
- * add_topic() can tell whether hub-sub reads more than one topic. */
+/* Remove the table entry for this topic name, unless a current or earlier topic
+ * of that name has unacknowledged messages. The table's first entry is never
+ * removed, so that add_topic() can tell whether hub-sub reads more than one
+ * topic. */
 static void
 remove_finished(struct ack_fd *a, struct bk_bytes name)
 {

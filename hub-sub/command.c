@@ -21,7 +21,8 @@
 
 /* How often to check whether the terminal is free for a waiting command. */
 #define TERMINAL_INTERVAL (200 * BK_MS)
-/* How long after SIGINT hub-sub reports that commands are still running. */
+/* If commands are still running this long after SIGINT, hub-sub tells the
+ * user. */
 #define NOTICE_DELAY (300 * BK_MS)
 #define EXIT_TIMED_OUT 124
 

@@ -33,7 +33,9 @@ void commands_free(struct commands *all);
  * -1 with errno. */
 int command_start(struct commands *all, struct command *c,
     const struct command_input *input);
-/* Return the result of an ended command as an exit status, like timeout(1). */
+/* Return the exit status of an ended command. As with timeout(1), it is 124
+ * after a timeout, and 128 plus the signal number if a signal killed the
+ * command. */
 int command_exit_status(const struct command *c);
 /* Describe the result of an ended command for a diagnostic. */
 void command_describe(const struct command *c, char *text, size_t size);

@@ -5,7 +5,8 @@
 #include "hub-sub/run.h"
 #include "tool/report/log_ratelimit.h"
 
-/* What has been logged about dead letters. Initialize it to zero. */
+/* The state that is needed to log events of the dead-letter topic. Initialize
+ * it to zero. */
 struct dead_letter_log {
 	uint64_t moved; /* the number of dead letters stored */
 	bool loop_reported;

@@ -30,7 +30,9 @@
 #include <sysexits.h>
 
 #define FAILED_MAX ((size_t)48 << 20)
-/* The longest interval at which a waiting job checks for a reconnect. */
+/* While hub-sub is disconnected from the hub, a job waits before it runs its
+ * command. This is the longest interval between its checks of the
+ * connection. */
 #define RECONNECT_POLL_MAX BK_SECOND
 
 enum job_state { COUNTING, READY, RUNNING, PAUSED, DEAD_LETTER, NSTATES };
@@ -43,11 +45,14 @@ struct job {
 	struct topic *topic;
 	struct bk_hub_message message; /* points into `content` */
 	uint32_t tries;                /* the number of commands started */
-	/* How often the hub delivered the message before. It is used if the hub
-	 * keeps no try counts. --max-tries ignores this number, because a
-	 * delivery may not have started a command. */
+	/* The number of earlier deliveries of the message. If the hub does not
+	 * store how often a command was tried, this number is used to compute
+	 * the delivery count that the command sees. --max-tries ignores it,
+	 * because a delivery may not have started a command. */
 	uint32_t deliveries;
-	uint32_t session;       /* see claim_check() */
+	/* the subscription's session number when hub-sub last had the right to
+	 * process the message; see claim_check() */
+	uint32_t session;
 	struct bk_timer *timer; /* retry timer; created on first use */
 	/* the next retry delay after a failed command, and after any other
 	 * error */
@@ -87,9 +92,9 @@ options_of(const struct exec *e)
 /* The functions below manage jobs. A job is one message to be processed. */
 
 /* Tell the hub client how many bytes of messages are waiting for a command, so
- * that it can apply backpressure. Failed jobs count only if they total more
- * than FAILED_MAX bytes, so that a few failing topics do not stop delivery for
- * the other topics. */
+ * that it can apply backpressure. The messages of failed jobs are included only
+ * if they total more than FAILED_MAX bytes. A few failing topics therefore do
+ * not stop delivery for the other topics. */
 static void
 report_queued(const struct exec *e)
 {
@@ -180,8 +185,9 @@ check_finished(struct exec *e)
 {
 	if (!e->finishing || e->finished)
 		return;
-	/* While jobs are being discarded, do not wait for the try counts of
-	 * COUNTING jobs. */
+	/* Return if any job remains. While jobs are being discarded, ignore the
+	 * COUNTING jobs, which only wait for the hub to report how often their
+	 * message was tried. */
 	for (int state = e->dropping ? READY : COUNTING; state < NSTATES;
 	     state++)
 		if (!TAILQ_EMPTY(&e->jobs[state]))
@@ -363,8 +369,8 @@ store_tries(const struct job *j, uint32_t tries, bool now)
 		bk_hub_tries_set(j->topic->sub, j->message.id, tries, now);
 }
 
-/* Make a job READY without a try count from the hub. Its tries are then counted
- * from 0. */
+/* Make a job READY although the hub cannot report how often its message was
+ * tried. Only the tries of this process then count towards --max-tries. */
 static void
 count_locally(struct job *j)
 {
@@ -409,9 +415,10 @@ on_tries(void *arg, enum bk_status status,
 	check_finished(e);
 }
 
-/* Query the try count of a job's message, or make the job READY if no query is
- * needed. Without --shared, no other process sets try counts, so a first
- * delivery with an id of at least topic->untried has no count. */
+/* Ask the hub how often a command was already tried for a job's message, or
+ * make the job READY if the count is known to be 0. It is 0 for a first
+ * delivery whose id is at least topic->untried. That shortcut is not valid with
+ * --shared, because other processes then update the counts too. */
 static void
 count_tries(struct job *j)
 {
@@ -470,7 +477,9 @@ on_command_ended(struct command *c)
 	} else if (is_dead(j, code == EX_DATAERR)) {
 		start_dead_letter(j);
 	} else if (!e->dropping && claim_is_lost(j->topic, j->message.id)) {
-		set_state(j, READY); /* run_ready() abandons the job */
+		/* Another process may have the message now. Make the job READY,
+		 * so that run_ready() discards it without a retry. */
+		set_state(j, READY);
 	} else {
 		if (!e->dropping && code != EX_TEMPFAIL)
 			log_failure(j);

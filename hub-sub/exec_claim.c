@@ -56,9 +56,9 @@ claim_forget(struct topic *t, uint64_t id)
 	(void)ack_tracker_finish(&t->tracker, id, &position);
 	if (r->worker != NULL)
 		worker_forget(t, id);
-	/* An abandoned message does not count towards --count, so accept one
-	 * more. If hub-sub has already stopped accepting messages, it cannot
-	 * reach that count and exits with EX_TEMPFAIL. */
+	/* The forgotten message does not count towards --count, so accept one
+	 * more message. If hub-sub has already stopped accepting messages, it
+	 * can no longer reach --count, so exit with EX_TEMPFAIL. */
 	if (r->left > 0)
 		r->left++;
 	else if (r->left == 0 && !r->interrupted)

@@ -17,14 +17,14 @@ enum claim {
 	CLAIM_LOST,     /* another process may have the message now */
 };
 
-/* Return the number of the topic's current session. The number changes each
- * time hub-sub resubscribes; see struct bk_hub_session. */
+/* Return the session number of the topic's subscription. The number changes
+ * each time hub-sub resubscribes, for example after a lost connection. */
 uint32_t claim_session(const struct topic *t);
 /* Return whether claim_check() would return CLAIM_LOST. */
 bool claim_is_lost(const struct topic *t, uint64_t id);
 /* Return whether hub-sub may still process the message `id`. *session is the
- * session number under which hub-sub last held the message. Update *session if
- * the result is CLAIM_RENEWED. */
+ * value that claim_session() had when the message was last known to be assigned
+ * to this process. Update *session if the result is CLAIM_RENEWED. */
 enum claim claim_check(const struct topic *t, uint64_t id, uint32_t *session);
 /* Forget a message after CLAIM_LOST, without acknowledging it. */
 void claim_forget(struct topic *t, uint64_t id);

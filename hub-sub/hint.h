@@ -16,8 +16,9 @@ void hint_no_subscription(const struct topic *t);
 /* Warn if --since has skipped unacknowledged messages by moving the
  * subscription to the position `consumed`. */
 void hint_moved(const struct topic *t, uint64_t consumed);
-/* Warn once that --wait is waiting, if the hub refused the subscription with
- * the status BK_EHELD or BK_ENOENTRY. `name` is a topic or a pattern. */
+/* Warn once that hub-sub is waiting (--wait) for a subscription that is in use
+ * (BK_EHELD) or does not exist (BK_ENOENTRY). Do nothing for any other status.
+ * `name` is a topic or a pattern. */
 void hint_waiting(struct run *r, struct bk_bytes name, enum bk_status status);
 
 #endif

@@ -19,9 +19,9 @@ bool matches_next(struct matches *all, struct bk_bytes *topic,
 /* Return true if a topic matches one of the patterns. */
 bool matches_include(const struct options *o, struct bk_bytes topic);
 /* Return true if a topic from an operand or --topics must be skipped, because a
- * pattern selects it too. When hub-sub receives messages, the result is always
- * false: the hub client already rejects a second subscription to the same
- * topic. */
+ * --match pattern selects it too. Always return false if hub-sub is consuming
+ * messages, because the hub client then rejects the duplicate subscription
+ * itself. */
 bool matches_replace(const struct options *o, struct bk_bytes topic);
 
 #endif

@@ -24,7 +24,8 @@
 #include <unistd.h>
 
 #define HIGH_WATER (1 << 20)
-/* The capacity of a pipe that has carried PIPE_GROW_AFTER bytes of output. */
+/* The output pipe may be enlarged to PIPE_CAPACITY bytes once hub-sub has
+ * produced PIPE_GROW_AFTER bytes of output. */
 #define PIPE_CAPACITY (128 << 10)
 #define PIPE_GROW_AFTER (16 << 20)
 #define POLL_MIN (1 * BK_MS)
@@ -262,10 +263,10 @@ put_message(struct sink *s, struct topic *t,
 	return (false);
 }
 
-/* Fast path: append message bodies to the output as lines. Stop at the first
- * line that would fill the buffer or need more memory, and append nothing
- * unless a write is already scheduled. Return the number of messages
- * appended. */
+/* Fast path: append message bodies to the output as lines, and return how many
+ * were appended. Stop at the first line that would fill the buffer or need more
+ * memory. This function does not schedule a write, so it appends nothing to an
+ * empty buffer. */
 static size_t
 accept_bodies(struct sink *s, struct topic *t, uint64_t first,
     const struct bk_bytes *bodies, size_t n)
@@ -355,10 +356,11 @@ on_drained(void *arg)
 	}
 }
 
-/* Enlarge the pipe during a long backlog, so that hub-sub and the reader wake
- * each other less often. The pipe must still hold far fewer messages than
- * --window allows. If a whole window fitted into the pipe, hub-sub would have
- * nothing left to write, and would notice reads only by slow polling. */
+/* Enlarge the output pipe during a long backlog, so that hub-sub and the
+ * consumer wake each other less often. The pipe must stay too small for all the
+ * unacknowledged messages that --window allows. Otherwise hub-sub would have
+ * nothing left to write, and only slow polling would tell it that the consumer
+ * has read messages. */
 static void
 grow_pipe(struct output *o)
 {
@@ -373,10 +375,10 @@ grow_pipe(struct output *o)
 		(void)fcntl(STDOUT_FILENO, F_SETPIPE_SZ, PIPE_CAPACITY);
 }
 
-/* Called when the reader has made space in the pipe or socket. Once half of the
- * unacknowledged output is written, acknowledge what was read without waiting
- * for the next poll. The hub can then send a large batch of further messages
- * before the output runs empty. */
+/* Called when the consumer has made space in the pipe or socket. If at least
+ * half of the unacknowledged output has been written, acknowledge the consumed
+ * messages now instead of at the next poll. The hub can then send a large batch
+ * of further messages before the output buffer is empty. */
 static void
 on_progressed(void *arg)
 {

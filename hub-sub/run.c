@@ -50,7 +50,8 @@ struct run_state {
 	size_t nbeginning;
 	size_t nclosing;
 	size_t nresident; /* length of `topics` */
-	size_t sweep_at;  /* `nresident` at which `sweep` runs at once */
+	/* Idle topics are freed at once when `nresident` reaches this value. */
+	size_t sweep_at;
 	int64_t sweep_delay;
 	struct bk_timer *sweep; /* frees the idle topics */
 	struct bk_signal *term, *interrupt;
@@ -125,8 +126,9 @@ run_add_topic(struct run *r, struct bk_bytes name)
  * out or passed to their commands. Then the subscriptions are closed, which
  * makes the hubs store the acknowledgements. */
 
-/* Return the next topic to close, or NULL. Topics whose structs were freed
- * while idle (parked subscriptions) are recreated and returned last. */
+/* Return the next topic to close, or NULL. The structs of idle topics may have
+ * been freed to save memory, although the topics are still subscribed. Those
+ * structs are recreated and returned last. */
 static struct topic *
 next_unclosed(struct run_state *w)
 {

@@ -49,15 +49,17 @@ struct topic {
 	uint8_t origin; /* enum topic_origin */
 	/* true if delivery must start after the id in `seen` */
 	bool positioned;
-	/* Number of references that keep this topic in memory. With a command,
-	 * it is the number of the topic's jobs. */
+	/* Number of references that keep this struct from being freed. If
+	 * hub-sub runs a command for each message, this is the number of the
+	 * topic's messages that are being processed. */
 	unsigned busy;
 	unsigned worker_refs; /* number of references from worker.c */
 	/* id of the last message that was accepted for processing or skipped by
 	 * the filter */
 	uint64_t seen;
-	/* The hub's last response said that no message with this id or a higher
-	 * one has a stored try count. The field is 0 before the first query. */
+	/* The hub stores how often a command was tried for each message.
+	 * According to its last response, it has no such count for this message
+	 * id or any higher id. The field is 0 before the first query. */
 	uint64_t untried;
 	/* the first unacknowledged id before --since moved the subscription, or 0
 	 * if it is unknown */
@@ -70,8 +72,9 @@ struct topic {
 	/* true once the topic is in the table that ack_fd.c uses to find topics
 	 * by name */
 	bool named;
-	/* an earlier topic of the same name that the hub has removed, and for
-	 * which ack_fd.c may still await acknowledgements; or NULL */
+	/* If the hub removed and recreated this topic, this points to the
+	 * struct of the old topic, whose messages may still await
+	 * acknowledgement in ack_fd.c. Otherwise it is NULL. */
 	struct topic *replaced;
 	size_t len;
 	uint8_t name[];
@@ -130,9 +133,13 @@ struct run {
 	uint64_t taken;
 	/* number of messages that were waiting when hub-sub subscribed */
 	uint64_t behind;
-	size_t incomplete; /* topics that may lack messages for --since */
-	size_t skipping;   /* number of topics where --since skipped messages */
-	bool hinted_match, hinted_waiting; /* true once that hint is printed */
+	/* number of topics in which --since may miss messages that the hub no
+	 * longer retains */
+	size_t incomplete;
+	size_t skipping; /* number of topics where --since skipped messages */
+	/* true once the hint about --match or about --wait, respectively, has
+	 * been printed */
+	bool hinted_match, hinted_waiting;
 	bool ending;
 	bool interrupted; /* true after a signal or a failed subscription */
 	int exit;         /* exit status */

@@ -173,8 +173,9 @@ start_delivery(struct topic *t)
 
 	if (t->origin != TOPIC_NAMED)
 		p.mode = BK_HUB_ATTACH;
-	/* Read a new topic from its first message. A durable subscription
-	 * already starts there, so only a temporary one needs a seek. */
+	/* A topic that was created while hub-sub runs is read from its first
+	 * message. A durable subscription already starts at that message, so
+	 * only a temporary subscription needs a seek. */
 	if (t->origin == TOPIC_CREATED)
 		p.seek = o->subscriber != NULL ? BK_SEEK_NONE : BK_SEEK_START;
 	if (o->subscriber == NULL || o->task == TASK_PEEK) {
@@ -212,9 +213,9 @@ on_unsubscribed(void *arg, enum bk_status status,
 	char why[200];
 
 	run_topic_started(t);
-	/* Print the hub's own explanation. The hub refuses a well-formed
-	 * UNSUBSCRIBE only if the subscription was created by a --match
-	 * pattern. */
+	/* The hub refuses a well-formed UNSUBSCRIBE only if the subscription
+	 * was created by a --match pattern. Print the explanation that the hub
+	 * has sent. */
 	if (status == BK_EBADREQ && response != NULL &&
 	    response->text.len > 0) {
 		(void)snprintf(why, sizeof(why), "%.*s",
@@ -276,9 +277,10 @@ on_position(void *arg, enum bk_status status,
 	if (status == BK_ENOENTRY)
 		hint_no_subscription(t);
 	if (t->run->o->task == TASK_READ && status != BK_EUNREACHABLE) {
-		/* The position was queried only to decide on a warning, so
-		 * ignore a failure and subscribe now. The SUBSCRIBE reports any
-		 * error that persists. */
+		/* The subscription's position was queried only to decide
+		 * whether to warn the user. Subscribe now even if the query
+		 * failed; the SUBSCRIBE request reports any error that
+		 * persists. */
 		t->first_pending =
 		    status == BK_OK && t->run->o->seek == BK_SEEK_TIME ?
 		    response->consumed + 1 :
@@ -318,8 +320,8 @@ on_position(void *arg, enum bk_status status,
 	end_topic(t, 0);
 }
 
-/* Warn that the hub has removed the messages up to the id `removed`, some of
- * which --since may have selected. */
+/* Warn that --since may miss messages, because the hub has already deleted the
+ * messages up to the id `removed`. */
 static void
 warn_incomplete(const struct topic *t, uint64_t removed)
 {

@@ -10,9 +10,9 @@
 /* Create a topic without contacting a hub. Return NULL if out of memory. */
 struct topic *topic_new(struct run *r, struct bk_bytes name);
 void topic_free(struct topic *t);
-/* Return true if topic_free() may be called. That is the case if the topic has
- * ended. It is also the case if the topic is idle and this call has parked its
- * subscription; see bk_hub_sub_park(). */
+/* Return true if topic_free() may be called, because the topic has ended or is
+ * idle. For an idle topic, this call frees the subscription object with
+ * bk_hub_sub_park(), but hub-sub stays subscribed. */
 bool topic_release(struct topic *t);
 
 /* Send the topic's first request to a hub. This module then calls

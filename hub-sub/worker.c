@@ -19,8 +19,8 @@
 #include <stdlib.h>
 
 #define QUEUED_MAX (500 * BK_MS)
-/* After delivery from a suspended hub is resumed, wait this long before
- * resuming the next hub. */
+/* A worker that is overloaded suspends delivery from hubs, and later resumes
+ * the hubs one at a time. It waits this long between two hubs. */
 #define RESUME_PAUSE (10 * BK_MS)
 #define OUTCOMES_MAX 65536 /* byte limit of one acknowledgement request */
 /* Messages in a pipe cannot be returned to the hub, so several are written at
@@ -36,7 +36,9 @@ struct item {
 	struct items *list;
 	struct topic *topic;
 	uint64_t id;
-	uint32_t session;    /* the session in which the hub assigned it */
+	/* The subscription's session number when the hub assigned the message.
+	 * The number changes each time hub-sub resubscribes. */
+	uint32_t session;
 	int64_t since;       /* when the item entered its list */
 	struct bk_buf frame; /* the encoded delivery of a queued message */
 };
@@ -48,10 +50,15 @@ struct worker {
 	struct items queued;       /* messages that wait for the sink */
 	struct items taken;        /* messages passed to the sink */
 	uint32_t ntaken, capacity;
-	uint32_t prompt;       /* count of fast reads; see PROMPT_STEP */
-	int64_t resume_at;     /* the earliest time to resume the next hub */
-	struct topic *last;    /* the topic that the sink received last */
-	struct topic *reports; /* the topic that `outcomes` is for, or NULL */
+	/* number of messages that the consumer read quickly, from which
+	 * `capacity` is computed; see PROMPT_STEP */
+	uint32_t prompt;
+	/* the earliest time to resume delivery from the next suspended hub */
+	int64_t resume_at;
+	struct topic *last; /* the topic that the sink received last */
+	/* the topic whose acknowledgements and returned messages are being
+	 * collected in `outcomes`, or NULL */
+	struct topic *reports;
 	struct bk_buf outcomes;
 	struct bk_timer *timer;
 	bool scheduled;
@@ -204,10 +211,10 @@ credit(const struct worker *w)
 }
 
 /* Prepare to collect acknowledgements and returned messages for the topic `t`,
- * which may be NULL. First send those already collected, if they are for
- * another topic or fill a request. The new limit on assigned messages (the
- * credit) is sent before them, so that the hub does not assign messages under
- * an outdated limit. */
+ * which may be NULL. If those collected so far are for another topic or fill a
+ * request, send them to the hub first. Before sending them, update the number
+ * of messages that the hub may assign to this worker, so that the hub does not
+ * assign new messages under an outdated limit. */
 static void
 report_for(struct worker *w, struct topic *t)
 {
@@ -223,9 +230,9 @@ report_for(struct worker *w, struct topic *t)
 	bk_buf_consume(&w->outcomes, bk_buf_len(&w->outcomes));
 }
 
-/* Acknowledge a message or return it to its hub, and free its item. Suspend
- * delivery from that hub if the message is returned. Also do so if another hub
- * is suspended, so that the hubs take turns. */
+/* Acknowledge a message or return it to its hub, and free its item. If the
+ * message is returned, suspend delivery from its hub. Also suspend that hub if
+ * delivery from another hub is suspended, so that all hubs get a turn. */
 static void
 conclude(struct worker *w, struct item *i, bool returned)
 {
@@ -238,7 +245,9 @@ conclude(struct worker *w, struct item *i, bool returned)
 	item_free(w, i);
 }
 
-/* Adapt the capacity to the speed at which the reader took the message `i`. */
+/* Adjust the limit on unread messages (w->capacity). Lower it if the consumer
+ * was slow to read the message `i` from the pipe, and raise it gradually
+ * otherwise. */
 static void
 adapt_capacity(struct worker *w, const struct item *i)
 {
@@ -307,8 +316,9 @@ take_queued(struct worker *w, struct item *i)
 	bk_buf_fini(&frame);
 }
 
-/* After a reconnect, the hub may assign a message that this worker still has.
- * That delivery is dropped, and the message is acknowledged once. */
+/* After a reconnect, the hub may deliver a message that this worker is still
+ * processing. The duplicate is dropped, so the message is acknowledged only
+ * once. */
 bool
 worker_receive(void *arg, const struct bk_hub_response *delivery)
 {
@@ -385,7 +395,8 @@ worker_new(struct run *r)
 		free(w);
 		return (NULL);
 	}
-	worker_schedule(w); /* grant the first credit */
+	/* Tell the hubs how many messages they may assign at first. */
+	worker_schedule(w);
 	return (w);
 }
 

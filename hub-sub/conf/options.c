@@ -240,7 +240,8 @@ looks_mistyped(const char *pair)
 	    (comma != NULL && strchr(comma, '=') != NULL));
 }
 
-/* Build the header filter. A single empty --where removes the filter. */
+/* Build the subscription's header filter from the --where options. A single
+ * --where with an empty value removes the filter from the subscription. */
 static void
 parse_where(struct options *o)
 {
@@ -417,9 +418,9 @@ parse_prefs(struct options *o)
 	p->bound = p->has_bound ? (uint32_t)given.bound : 0;
 }
 
-/* Check --shared and choose its default window. A worker takes only the
- * messages that it can start at once, so that none waits behind a slow
- * message. */
+/* Validate --shared and choose the default limit on unacknowledged messages.
+ * The default lets this process take only the messages that it can start at
+ * once, so that no message waits behind a slow one. */
 static void
 parse_shared(struct options *o)
 {

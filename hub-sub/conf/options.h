@@ -50,12 +50,14 @@ struct options {
 	bool force;
 	bool shared;
 	bool hints; /* true if standard error is a terminal; see hint.h */
-	/* with --shared: adapt the window to the speed of the pipe's reader */
+	/* True if --shared adapts the limit on unacknowledged messages to the
+	 * speed at which the consumer reads the pipe. */
 	bool adaptive;
 	/* Subscription preferences. prefs.options points into the buffer
 	 * `where`. */
 	struct bk_hub_prefs prefs;
-	struct bk_buf where; /* headers of --where, as an encoded Map */
+	/* headers of --where, encoded as Hedwig's protobuf type Map */
+	struct bk_buf where;
 	enum bk_hub_seek seek;
 	uint64_t seek_to;
 

@@ -59,11 +59,13 @@ struct packet {
 };
 
 struct group {
-	pid_t id;      /* must be the first member */
-	pid_t command; /* id of the owning command's original process group */
-	/* The process id of the command, which may create a process group of
-	 * its own. It is set to 0 once that group is in the table or the
-	 * command has exited. */
+	pid_t id; /* must be the first member */
+	/* The id of the process group in which the command was started. It
+	 * identifies the command that this group belongs to. */
+	pid_t command;
+	/* The process id of the command. It is used to find a new process group
+	 * that the command may create for itself. It is set to 0 once that new
+	 * group is tracked or the command has exited. */
 	pid_t process;
 	enum { RUNNING, LINGERING, ENDING, ENDED } state;
 	int64_t kill_at;
@@ -81,7 +83,7 @@ struct process {
 
 struct state {
 	int fd;        /* -1 after hub-sub has ended */
-	pid_t session; /* the session of hub-sub */
+	pid_t session; /* the session id of hub-sub; see getsid(2) */
 	uint64_t mark;
 	struct group *groups; /* sorted by id */
 	size_t ngroups, groups_size;
@@ -268,11 +270,15 @@ all_members_marked(const struct state *s, pid_t group)
 	return (true);
 }
 
-/* Find orphaned descendants by their RLIMIT_LOCKS mark, and add their process
- * groups for termination. A group qualifies if it is in the session of hub-sub
- * and has the mark of a command that is being terminated. After hub-sub has
- * ended, the mark of any command qualifies. Skip a group that also has unmarked
- * members. */
+/*
+ * Find the orphaned descendants of commands, and add their process groups to
+ * the groups being terminated. A descendant is recognized by the RLIMIT_LOCKS
+ * value that it has inherited from its command (the mark).
+ *
+ * A group qualifies if it is in hub-sub's session (see getsid(2)) and has the
+ * mark of a command that is being terminated. After hub-sub has ended, the mark
+ * of any command qualifies. A group that also has unmarked members is skipped.
+ */
 static void
 add_orphans(struct state *s)
 {
@@ -473,8 +479,8 @@ read_requests(struct state *s)
 		begin_ending(s, &s->groups[i]);
 }
 
-/* Rename a helper and close its descriptors, except for the socket `fd`, which
- * becomes standard input. */
+/* Set the process name of a helper process to `title`. Close its descriptors,
+ * except for the socket `fd`, which becomes standard input. */
 static void
 become_helper(const char *title, int fd)
 {
@@ -526,10 +532,11 @@ run_relay(int fd, pid_t parent)
 	while (getppid() == parent) {
 		int signo = sigwaitinfo(&all, &info);
 
-		/* Do not relay SIGTTIN or SIGTTOU: command.c would conclude
-		 * that the stopped commands want the terminal. Do not relay a
-		 * SIGTSTP that hub-sub sent because a command had already
-		 * stopped. */
+		/* Do not relay SIGTTIN or SIGTTOU. They would stop the
+		 * commands, and command.c would wrongly conclude that the
+		 * commands want the terminal. Also do not relay a SIGTSTP from
+		 * hub-sub itself, which hub-sub sends only after a command has
+		 * already stopped. */
 		if (signo != -1 && signo != SIGTTIN && signo != SIGTTOU &&
 		    (signo != SIGTSTP || info.si_pid != parent))
 			reaper_send(&r, REAPER_SIGNAL, signo);

@@ -20,19 +20,24 @@ struct reaper {
 	pid_t pid; /* 0 if the reaper was not started */
 	pid_t relay;
 	int fd;
-	uint64_t mark; /* random part of the marks; see reaper.c */
+	/* A random number. It forms the high bits of the RLIMIT_LOCKS value by
+	 * which the reaper recognizes the descendants of a command. */
+	uint64_t mark;
 };
 
 enum reaper_request {
-	REAPER_STARTED, /* sent by reaper_register() */
+	/* A command has started in the group; sent by reaper_register(). */
+	REAPER_STARTED,
 	REAPER_EXITED, /* the command has exited, but other members may remain */
 	/* Terminate the group. reaper_receive() reports the completion. */
 	REAPER_TERMINATE,
-	REAPER_SIGNAL, /* sent by the relay, with a signal instead of a group */
+	/* Forward a signal to all commands. The relay process sends this
+	 * request, with the signal number in place of the group id. */
+	REAPER_SIGNAL,
 };
 
-/* Start both helpers. The calling process must have only one thread. Return 0, or
- * -1 with errno. */
+/* Start the two helper processes, the reaper and the signal relay. The calling
+ * process must have only one thread. Return 0, or -1 with errno. */
 int reaper_start(struct reaper *r);
 /* Terminate all groups, and wait until the reaper has exited. */
 void reaper_stop(struct reaper *r);

@@ -210,10 +210,14 @@ spawn_release(pid_t group, const struct reaper *reaper)
 	reaper_send(reaper, REAPER_EXITED, group);
 }
 
-/* Start the command, and return its process id or -1 with errno. posix_spawn()
- * is not used, because the child must register with the reaper itself. If
- * hub-sub registered the child and were killed just before that, the command
- * would keep running. */
+/*
+ * Start the command, and return its process id or -1 with errno.
+ *
+ * The child registers itself with the reaper, the helper process that
+ * terminates the commands when hub-sub ends. posix_spawn() cannot do that. If
+ * hub-sub registered the child instead and were killed just before doing so,
+ * the command would keep running.
+ */
 static __attribute__((noinline)) pid_t
 start(struct launch *l)
 {
