@@ -175,9 +175,9 @@ bk_unit_shrink(struct bk_unit *u)
 		bk_unit_free_bodies(u);
 }
 
-/* Acknowledge the oldest pending unit, which has reached its ack quorums.
- * Return a bit mask of the lagging bookies. A lagging bookie is up, but is so
- * far behind that the unit has not been sent to them yet. */
+/* Acknowledge the oldest pending unit (group of entries), which enough bookies
+ * have stored. Return a bit mask of the lagging bookies. A lagging bookie is
+ * up, but is so far behind that it has not been sent the unit yet. */
 static uint64_t
 acknowledge_head(struct bk_pipeline *p, struct bk_unit *u)
 {

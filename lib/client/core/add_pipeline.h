@@ -56,17 +56,21 @@ struct bk_pipeline_member {
 	/* true if the bookie accepted its last batch as a batch, so that the
 	 * entries did not have to be sent one by one */
 	bool takes_batches;
-	/* tick of the bookie's last response, or of the last request that was
-	 * sent while no other was in flight */
+	/* Time of the bookie's last response, in units of BK_PIPELINE_TICK.
+	 * Sending a request to an idle bookie also sets it, so that idle time
+	 * does not count as silence. */
 	uint32_t active;
-	uint32_t joined; /* tick at which the state last became BK_MEMBER_UP */
-	/* tick at which overdue adds were last resent, or at which the bookie
-	 * joined the ensemble */
+	/* when the state last became BK_MEMBER_UP, in units of
+	 * BK_PIPELINE_TICK */
+	uint32_t joined;
+	/* when overdue adds were last resent to the bookie, or when it joined
+	 * the ensemble, in units of BK_PIPELINE_TICK */
 	uint32_t since;
-	/* ticks until an add without a response is resent; 0 selects the
-	 * default */
+	/* time after which an add without a response is resent, in units of
+	 * BK_PIPELINE_TICK; 0 selects the default */
 	uint32_t timeout;
-	/* tick at which to test again whether the failed bookie is back */
+	/* when to test again whether the failed bookie is back, in units of
+	 * BK_PIPELINE_TICK */
 	uint32_t retry;
 	unsigned failures; /* consecutive failures or overload responses */
 	/* pending request that tests whether the bookie is back, or 0 */
@@ -96,10 +100,13 @@ struct bk_unit {
 	struct bk_pipeline *pipeline;
 	int64_t first; /* id of the first entry */
 	uint32_t count;
-	uint32_t tick;   /* tick at which the first entry was added */
-	int64_t time_ms; /* time of the first entry */
-	size_t size;     /* size of the entries in BookKeeper's format */
-	size_t payload;  /* size of their payloads alone */
+	/* when the first entry was added, in units of BK_PIPELINE_TICK */
+	uint32_t tick;
+	/* timestamp of the first entry, in Unix milliseconds */
+	int64_t time_ms;
+	size_t size; /* size of the entries in BookKeeper's format */
+	/* total size of the entries' payloads, without headers */
+	size_t payload;
 	/* the job that builds and encodes this unit's batches, or NULL if there
 	 * is none or it has finished */
 	struct bk_pack_job *job;
@@ -114,9 +121,10 @@ struct bk_unit {
 	/* true if the unit is acknowledged and will not be sent to any more
 	 * bookies */
 	bool done;
-	/* Bit masks of bookies, by ensemble position. `positions` must store
-	 * part of this unit, `acked` have stored their part, and `inflight`
-	 * have yet to respond. */
+	/* Bit masks of bookies, by ensemble position. `positions` marks the
+	 * bookies that must store some of these entries. `acked` marks the
+	 * bookies that have stored their entries, and `inflight` the bookies
+	 * that have yet to respond. */
 	uint64_t positions, acked, inflight;
 	struct bk_unit_part parts[];
 };
@@ -166,17 +174,21 @@ struct bk_pipeline {
 	int64_t time_ms;
 
 	struct bk_packer *packer;
-	/* the group of entries that new entries join, or NULL */
+	/* the group of entries (unit) that is still collecting new entries, or
+	 * NULL */
 	struct bk_unit *open;
-	/* size of the largest payload that may join the unit `open` */
+	/* size of the largest payload that may be added to the group of entries
+	 * in `open` */
 	size_t entry_max;
-	struct bk_timer *flush; /* timer that sends the unit `open` */
+	/* timer that sends the entries collected in `open` */
+	struct bk_timer *flush;
 	struct bk_buf scratch;
-	/* The owner sets this if no entry will compress, as with encryption. */
+	/* The pipeline's user sets this to turn compression off when the
+	 * entries cannot shrink, for example because they are encrypted. */
 	bool incompressible;
-	/* After a batch fails to shrink, compression is paused. `last_skip` is
-	 * the length of that pause in units, and `skip` is the number of units
-	 * that remain. */
+	/* Compression is paused after a batch fails to shrink. `skip` is the
+	 * number of units (groups of entries) still to be sent uncompressed.
+	 * `last_skip` is the value of `skip` at the start of the pause. */
 	unsigned skip, last_skip;
 
 	/* the bookies, indexed by ensemble position */
@@ -191,8 +203,10 @@ struct bk_pipeline {
 	uint64_t unverified;
 	int64_t verified_at;
 
-	struct bk_unit **ring; /* indexed by unit number modulo cap */
-	size_t cap;            /* number of slots in `ring`; a power of two */
+	/* circular buffer of the units (groups of entries), indexed by unit
+	 * number modulo `cap` */
+	struct bk_unit **ring;
+	size_t cap; /* number of slots in `ring`; a power of two */
 	struct {
 		int64_t tail, head, end;
 	} units;
@@ -200,8 +214,8 @@ struct bk_pipeline {
 	 * The last add confirmed (LAC) is head - 1. */
 	int64_t head, next;
 	size_t bytes; /* uncompressed size of the pending entries */
-	/* true if the owner has been told to wait, and so expects a drained()
-	 * callback */
+	/* true if bk_pipeline_congested() has returned true, and the drained()
+	 * callback has yet to run */
 	bool congested;
 	/* size of the acknowledged entries that are kept for a replacement
 	 * bookie */
@@ -303,8 +317,8 @@ void bk_pipeline_retry(struct bk_pipeline *p);
 /* Return whether some pending entry cannot reach its ack quorum, because too
  * many bookies are down or being replaced. */
 bool bk_pipeline_blocked(const struct bk_pipeline *p);
-/* Return whether too few bookies have been up to form an ack quorum, for at
- * least replace_timeout. The timeout restarts whenever an entry is
+/* Return whether the ensemble has had too few working bookies for an ack quorum
+ * for at least replace_timeout. The timeout restarts whenever an entry is
  * acknowledged. Call this from every tick() callback. */
 bool bk_pipeline_starved(struct bk_pipeline *p);
 
@@ -354,9 +368,9 @@ bk_pipeline_write_set(const struct bk_pipeline *p, int64_t entry_id)
 	return (p->write_sets[entry_id % p->quorum.ensemble_size]);
 }
 
-/* Return the number of distinct write sets (sets of bookies that store an
- * entry) among the unit's entries. If the result is n, the first n entries
- * cover all those sets. */
+/* Return how many different write sets (sets of bookies that store an entry)
+ * the unit's entries have. Write sets repeat cyclically, so if the result is n,
+ * a caller need only check the first n entries. */
 static inline int
 bk_unit_write_sets(const struct bk_unit *u)
 {
@@ -371,14 +385,17 @@ void bk_unit_free(struct bk_unit *u);
 void bk_unit_free_bodies(struct bk_unit *u);
 /* Free the unit's encoded data if no current or future request needs it. */
 void bk_unit_shrink(struct bk_unit *u);
-/* Append a unit to the ring. Return 0, or -1 if out of memory. */
+/* Append a unit (a group of entries) to the pipeline's ring buffer. Return 0,
+ * or -1 if out of memory. */
 int bk_pipeline_append(struct bk_pipeline *p, struct bk_unit *u);
 /* Timer callback: encode and send the unit that is collecting new entries
  * (p->open), if there is one. */
 void bk_pipeline_flush(void *arg);
-/* Run the drained() callback if the owner is waiting for it. */
+/* Run the drained() callback if bk_pipeline_congested() has made the pipeline's
+ * user wait. */
 void bk_pipeline_report_drained(struct bk_pipeline *p);
-/* Acknowledge, in order, the pending units that have their ack quorums. */
+/* Acknowledge, in order, the pending units (groups of entries) that an ack
+ * quorum of bookies has stored. */
 void bk_pipeline_advance(struct bk_pipeline *p);
 /* Remove the oldest acknowledged units from the ring, once no bookie still
  * needs them. */
@@ -388,7 +405,8 @@ void bk_pipeline_start_ticker(struct bk_pipeline *p);
 /* Send a bookie the entries that it lacks, up to its limit of bytes in
  * flight. */
 void bk_pipeline_send(struct bk_pipeline_member *m);
-/* Cancel the adds sent to one bookie for the units in [from, to). */
+/* Cancel the add requests to the bookie `m` for the units (groups of entries)
+ * whose numbers are in [from, to). */
 void bk_pipeline_cancel(struct bk_pipeline_member *m, int64_t from, int64_t to);
 /* Mark a bookie as down and run the lost() callback. */
 void bk_pipeline_member_failed(struct bk_pipeline_member *m,

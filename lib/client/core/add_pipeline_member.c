@@ -33,10 +33,11 @@
  * behind the ack quorum. */
 #define LAG_MAX 131072
 /* The pipeline stops waiting for a slow bookie that has not responded for this
- * many ticks. */
+ * many timer ticks (one second). */
 #define ACTIVE_TICKS ((uint32_t)(BK_SECOND / BK_PIPELINE_TICK))
 /* A bookie that is still responding to earlier adds gets at least this many
- * ticks to respond to an add, even if request_timeout is shorter. */
+ * timer ticks (5 seconds) to respond to an add, even if request_timeout is
+ * shorter. */
 #define BACKLOG_TICKS ((uint32_t)(5 * BK_SECOND / BK_PIPELINE_TICK))
 
 static void member_up(struct bk_pipeline_member *m);
@@ -239,17 +240,19 @@ bk_pipeline_send(struct bk_pipeline_member *m)
 	}
 }
 
-/* Return whether a bookie has responded within the last ACTIVE_TICKS, or was
- * idle until a request within that time. */
+/* Return whether a bookie has responded within the last second (ACTIVE_TICKS).
+ * An idle bookie also counts as active for a second after it is sent a
+ * request. */
 static bool
 is_active(const struct bk_pipeline_member *m)
 {
 	return (m->pipeline->tick - m->active <= ACTIVE_TICKS);
 }
 
-/* Return whether a bookie is so far behind that it would soon count as failed.
- * The byte threshold is 3/4 of the per-bookie limit peer_bytes, which leaves
- * capacity for the entries that are already added but not yet sent. */
+/* Return whether a bookie has so many entries or bytes in flight that new
+ * entries should wait for it. Otherwise it would soon count as failed. The byte
+ * threshold is only 3/4 of the per-bookie limit peer_bytes, to leave capacity
+ * for the entries that are already added but not yet sent. */
 static bool
 is_behind(const struct bk_pipeline_member *m)
 {
@@ -261,9 +264,10 @@ is_behind(const struct bk_pipeline_member *m)
 	    m->inflight_bytes > p->c->peer_bytes / 4 * 3);
 }
 
-/* A bookie that does not support batches is many times slower, and its
- * responses would be late if the usual number of entries were pending. Allow
- * only SLOW_WINDOW pending entries until every bookie has accepted a batch. */
+/* New entries wait for a bookie that is far behind but still responding. They
+ * also wait while SLOW_WINDOW entries are pending, unless every working bookie
+ * has accepted a batch. A bookie that does not support batches is many times
+ * slower, and would respond too late if more entries were pending. */
 bool
 bk_pipeline_congested(struct bk_pipeline *p)
 {
@@ -331,7 +335,8 @@ bk_pipeline_member_failed(struct bk_pipeline_member *m, enum bk_status why)
 	p->events->lost(p->arg);
 }
 
-/* The bookie is overloaded. Resend the unit after a randomized backoff. */
+/* Handle a bookie's response that it is overloaded. Resend the refused entries
+ * after a randomized backoff. */
 static void
 throttle(struct bk_pipeline_member *m, int64_t number)
 {

@@ -14,14 +14,15 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-/* Without compression, an entry larger than this is sent alone, because a batch
- * would not make it faster. */
+/* If compression is off, an entry of more than this many bytes is sent in a
+ * request of its own, because batching would not make it faster. */
 #define LARGE_ENTRY ((size_t)8 * 1024)
 /* An entry of at least this size is put in a batch even if it is alone, so that
  * it can be compressed. */
 #define LONE_ENTRY (BK_BATCH_PAYLOAD_MAX / 2)
-/* A batch smaller than this many bytes never pauses compression, because it
- * says little about how well the input compresses. */
+/* Compression is paused after a batch fails to shrink, but only if that batch
+ * has at least this many bytes. A smaller batch says little about how well the
+ * input compresses. */
 #define SAMPLE_MIN 4096
 /* After a batch fails to shrink, compression is paused for at most this many
  * units (groups of entries). */
@@ -206,7 +207,8 @@ create_batches(struct bk_pipeline *p, struct bk_unit *u)
 	return (u->job == NULL ? -1 : 0);
 }
 
-/* Move the unit's only entry into new batches. */
+/* Convert a unit that holds one separately encoded entry to batch form, so that
+ * more entries can be added to it. */
 static int
 start_batches(struct bk_pipeline *p, struct bk_unit *u)
 {
@@ -237,7 +239,8 @@ add_to_job(struct bk_pipeline *p, struct bk_pack_job *job,
 	    add_encoded(p, job, (struct bk_bytes){entry, size}, e->time_ms));
 }
 
-/* Put the first entry into a unit. */
+/* Put the first entry into a new unit (a group of entries that are sent
+ * together). */
 static int
 add_first(struct bk_pipeline *p, struct bk_unit *u, struct bk_batch_entry *e)
 {
@@ -254,7 +257,8 @@ add_first(struct bk_pipeline *p, struct bk_unit *u, struct bk_batch_entry *e)
 	return (0);
 }
 
-/* Start a unit with one entry. */
+/* Start a new unit (a group of entries that are sent together) with the entry
+ * `e`. */
 static int
 open_unit(struct bk_pipeline *p, struct bk_batch_entry *e)
 {
@@ -300,7 +304,8 @@ fits(const struct bk_pipeline *p, const struct bk_unit *u,
     const struct bk_batch_entry *e)
 {
 	/* With HMAC digests, a batch stores each entry's digest and part of its
-	 * header as payload, so count whole entries against the limit. */
+	 * header as payload. Count the full size of each entry against
+	 * BK_BATCH_PAYLOAD_MAX in that case. */
 	size_t total = p->digester.type == BK_DIGEST_HMAC ?
 	    u->size + entry_size(p, e) :
 	    u->payload + e->payload.len;
@@ -334,8 +339,9 @@ bk_pipeline_add(struct bk_pipeline *p, struct bk_batch_entry *e)
 			return (-1);
 		u = p->open;
 	} else if (extend_unit(p, u, e) != 0) {
-		/* The entry may be in the batches of only some bookies, so the
-		 * pipeline cannot continue. */
+		/* Memory ran out after the entry may have been added to the
+		 * batches for some bookies but not for others. That cannot be
+		 * undone, so stop the pipeline. */
 		p->events->fatal(p->arg, BK_ENOMEM);
 		errno = ENOMEM;
 		return (-1);

@@ -18,7 +18,8 @@
  * 10,000 adds that Apache's bookie queues by default. */
 #define ADDS_MAX 8192
 
-/* The ordinary add for one entry of a batch. */
+/* The single-entry add request for one entry of a batch. It is used if the
+ * bookie does not support batches. */
 struct add {
 	struct bk_batch_call *call;
 	int64_t entry_id;
@@ -43,10 +44,12 @@ struct bk_batch_call {
 	bool queued;
 	struct bk_batch_reader reader;
 	struct add *adds; /* One per entry; NULL until the batch is opened. */
-	uint32_t cursor;  /* No add before this index remains to be sent. */
+	/* Index in `adds` at which to look for the next entry to send. Earlier
+	 * entries are stored or in flight. */
+	uint32_t cursor;
 	uint32_t stored;
-	/* When the newest connection that carried a response was
-	 * established. */
+	/* The latest time at which any connection that carried one of the
+	 * responses was established; see bk_response.connected_at. */
 	int64_t connected_at;
 };
 
@@ -69,7 +72,8 @@ struct bk_fallback {
 
 static void send_queued(void *arg);
 
-/* Return the bookie's index in c->batchless, or -1. */
+/* Return the bookie's index in c->batchless, the list of bookies that do not
+ * support batches, or -1. */
 static int
 find_batchless(const struct bk_client *c, const struct bk_peer *peer)
 {
@@ -235,7 +239,8 @@ back_off(struct bk_fallback *f)
 	return (true);
 }
 
-/* Queue a refused add again, ahead of the batches with later entries. */
+/* Queue an add that the bookie refused, so that it is sent again. Keep the
+ * queue sorted by entry id. */
 static void
 requeue(struct add *add)
 {
@@ -328,7 +333,8 @@ send_add(struct bk_fallback *f, struct add *add)
 	return (BK_OK);
 }
 
-/* Send the call's next entry, unless it is stored or in flight already. */
+/* Send the next entry of the batch as a single-entry add, unless it is already
+ * stored or in flight. */
 static enum bk_status
 send_next(struct bk_batch_call *call)
 {

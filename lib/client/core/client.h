@@ -78,8 +78,9 @@ struct bk_client {
 	/* If true, writers compress for speed rather than size; see
 	 * bk_zstd.fast. */
 	bool compress_fast;
-	/* If not NULL, this is the event loop of `env`, and writers may use
-	 * threads to compress bulk input. */
+	/* The event loop that `env` runs on, or NULL. If it is set, writers may
+	 * compress large batches on worker threads, which report back to this
+	 * loop. */
 	struct bk_loop *thread_loop;
 	/* If true, writers send high-priority adds, which even read-only
 	 * bookies accept. */
@@ -93,15 +94,15 @@ struct bk_client {
 	struct bk_recent_failure failures[BK_RECENT_FAILURES_MAX];
 	size_t nfailures;
 	struct bk_batchless batchless[BK_BATCHLESS_MAX];
-	/* total insertions into `batchless`, which overwrites its oldest item
-	 * when full */
+	/* Number of bookies ever added to the array `batchless`. When the array
+	 * is full, each new bookie overwrites the oldest one. */
 	size_t nbatchless;
 	LIST_HEAD(, bk_fallback) fallbacks;
 	struct bk_packer *packer;
 	/* the numbers of required and of writable bookies when BK_ENOTENOUGH
 	 * last occurred, for the error message */
 	int needed, writable;
-	/* true if that BK_ENOTENOUGH occurred because the bookies of a new
+	/* true if the last BK_ENOTENOUGH occurred because the bookies of a new
 	 * ledger did not respond; `writable` is then 0 */
 	bool unresponsive;
 };

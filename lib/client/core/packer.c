@@ -7,8 +7,8 @@
 /* Maximum number of compression threads. More would be idle, because the event
  * loop fills batches only about as fast as three threads compress them. */
 #define WORKERS_MAX 3
-/* A worker's queue holds this many jobs, or more if they are small enough to
- * fit into QUEUE_BYTES. */
+/* A worker's queue holds this many jobs. It may hold more jobs as long as their
+ * total size fits into QUEUE_BYTES. */
 #define JOBS_PER_WORKER 4
 #define QUEUE_BYTES (JOBS_PER_WORKER * BK_BATCH_PAYLOAD_MAX)
 /* The most finished jobs that are kept, with their buffers, for reuse. */
@@ -30,7 +30,8 @@ struct bk_packer {
 	unsigned refs;
 	SLIST_HEAD(, bk_pack_job) spares;
 	int nspares;
-	struct bk_pack_worker own; /* For the event loop's thread. */
+	/* The working memory for jobs that run on the event loop's thread. */
+	struct bk_pack_worker own;
 	struct bk_pack_worker workers[WORKERS_MAX];
 	int nworkers;
 };

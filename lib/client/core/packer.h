@@ -43,7 +43,8 @@ struct bk_packer *bk_packer_acquire(struct bk_client *c);
  * Accepts NULL. */
 void bk_packer_release(struct bk_packer *p);
 
-/* Return a job with `npacks` empty builders, or NULL if out of memory. */
+/* Return a job for building and encoding `npacks` batches, which start empty.
+ * Return NULL if out of memory. */
 struct bk_pack_job *bk_pack_job_new(struct bk_packer *p, int npacks);
 /* Encode the job's batches. Return true if they were encoded during this call.
  * Return false if the job went to a worker thread; done() then runs later, from

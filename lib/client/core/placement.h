@@ -25,8 +25,9 @@
 size_t bk_placement_choose(struct bk_client *c, const char *const *exclude,
     size_t nexclude, size_t n, bool spare, const char **out);
 
-/* Return BK_OK if at least n bookies are writable. Otherwise set c->needed and
- * c->writable, and return ENOTENOUGH. */
+/* Return BK_OK if at least n bookies are writable. Otherwise return ENOTENOUGH,
+ * and store the required and actual numbers in c->needed and c->writable for
+ * the error message. */
 enum bk_status bk_placement_check_writable(struct bk_client *c, int n);
 
 /* Return a writable bookie that is not in `members` and is in a different rack
