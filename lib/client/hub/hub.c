@@ -181,9 +181,9 @@ may_serve(const struct bk_hub_link *link, int64_t now)
 	    now - link->queried_at <= STALL_WARNING);
 }
 
-/* If requests are stalled, or every known hub is unreachable or hung, run the
- * need() callback so that the program can start or find a hub. Do so at most
- * once a second. */
+/* Run the application's need() callback, so that it can start or find a hub. Do
+ * so only if requests are stalled or every known hub is unreachable or hung,
+ * and at most once a second. */
 static void
 request_hub(struct bk_hub *h, int64_t now)
 {
@@ -234,7 +234,9 @@ tick(struct bk_hub *h, int64_t now)
 		bk_hub_route_set_queue(r, NULL);
 		bk_hub_route_fail(r);
 	}
-	/* This query also shows whether the hub that serves h->any is hung. */
+	/* Periodically ask which hub owns each shard. A missing response also
+	 * reveals that the default hub, which serves the queue h->any, is
+	 * hung. */
 	if ((h->region == BK_REGION_NATIVE || bk_hub_route_has_work(h->any)) &&
 	    now > h->owners_sent + OWNERS_REFRESH)
 		bk_hub_owners_schedule(h);

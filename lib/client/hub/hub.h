@@ -109,8 +109,9 @@ int bk_hub_publish(struct bk_hub *h, struct bk_bytes topic,
     struct bk_bytes body, struct bk_bytes header, void *tag);
 /* Publish further messages to the same topic, directly after a successful
  * bk_hub_publish(). This is faster than one call per message. Add as many of
- * the `n` bodies as fit to the batch of that message, and return their number,
- * which may be 0. Their tags are `tag`, `tag` + 1 and so on. */
+ * the `n` bodies as fit into the batch that holds the previous message, and
+ * return their number, which may be 0. published() reports them with the values
+ * `tag`, `tag` + 1 and so on. */
 size_t bk_hub_publish_more(struct bk_hub *h, const struct bk_bytes *bodies,
     size_t n, struct bk_bytes header, uintptr_t tag);
 /* Raise the limit on unacknowledged messages to 65535 once a hub has accepted a
@@ -194,9 +195,10 @@ void bk_hub_sub_resume(struct bk_hub_sub *s);
  * limit.
  */
 void bk_hub_set_queued(struct bk_hub *h, size_t bytes);
-/* Subscribe again. To keep reconnecting, call this when the ended() callback
- * reports EUNREACHABLE. That error can cancel a recent bk_hub_sub_resume(), so
- * repeat any such call as well. */
+/* Send the subscription's SUBSCRIBE again. To keep reconnecting, call this when
+ * the ended() callback reports EUNREACHABLE. If bk_hub_sub_resume() was called
+ * shortly before that error, call it again too, because the error may have
+ * canceled its effect. */
 void bk_hub_sub_retry(struct bk_hub_sub *s);
 /* Acknowledge all messages up to and including id. The client sends one CONSUME
  * per loop iteration, and sends it again after a reconnect. */
@@ -217,8 +219,9 @@ void bk_hub_sub_free(struct bk_hub_sub *s);
  * the first parked subscription. Do not call this from a callback of `s`.
  */
 bool bk_hub_sub_park(struct bk_hub_sub *s, void *owner);
-/* Call unparked() for one parked subscription, so that it can be closed. Return
- * false if none is left. */
+/* Recreate the object of one subscription that bk_hub_sub_park() has parked,
+ * and pass it to unparked(), so that the application can close it. Return false
+ * if no parked subscription is left. */
 bool bk_hub_unpark_next(struct bk_hub *h);
 
 /* Delete a subscription. cb gets BK_OK, or an error such as ENOENTRY or

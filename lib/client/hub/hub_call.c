@@ -220,11 +220,15 @@ skips_shard(const struct bk_hub_call *c, const struct bk_hub_response *r)
 	    bk_hub_topics_page_decode(r->result, &page) != BK_OK)
 		return (false);
 	wanted = c->other.request->shard;
-	if (page.next == 0) /* last page: expect the last shard */
+	/* the listing has ended, which is correct only if the last shard was
+	 * requested */
+	if (page.next == 0)
 		return (page.shard != wanted ||
 		    wanted + 1 < c->route->hub->nshards);
-	/* If page.next is 1, the page ends a shard, and page.shard names the
-	 * following shard. */
+	/* page.shard is the shard at which the next page starts. That must be
+	 * the requested shard, or the following shard if this page completed
+	 * the requested one. The hub signals the second case with page.next ==
+	 * 1. */
 	return (page.shard != wanted + (page.next == 1));
 }
 

@@ -23,9 +23,9 @@ bk_hub_heartbeat_lapsed(const struct bk_hub_link *link)
 	    link->beat_at != 0 && bk_clock_coarse() - link->beat_at > LAPSE);
 }
 
-/* Send a heartbeat if one is due. Also send one if the worker's limit on
- * assigned messages (its credit) has changed, because heartbeats carry that
- * limit. */
+/* Send a heartbeat if one is due. A heartbeat also tells the hub how many
+ * unacknowledged messages it may assign to this client, so send one early if
+ * that limit has changed. */
 static void
 heartbeat(struct bk_hub_link *link)
 {
@@ -48,7 +48,8 @@ heartbeat(struct bk_hub_link *link)
 	}
 }
 
-/* Send heartbeats from the helper thread, while the event loop is blocked. */
+/* Send heartbeats while the event loop is blocked. This runs on the helper
+ * thread of base/blocking.h. */
 static void
 beat_while_blocked(void *arg)
 {
@@ -83,9 +84,9 @@ bk_hub_consumer_update(struct bk_hub *h)
 		return;
 	TAILQ_FOREACH(link, &h->links, next)
 		heartbeat(link);
-	/* If the shard owners have changed, retry the refused subscriptions. A
-	 * shard's new owner does not know that this client is waiting for
-	 * them. */
+	/* If the shard owners have changed, let a standby request the
+	 * subscriptions that it is waiting for again. A shard's new owner does
+	 * not know that this client is waiting for them. */
 	if (h->consumer.version != h->version)
 		bk_hub_standby_retry(h);
 	h->consumer.version = h->version;
@@ -141,9 +142,9 @@ bk_hub_set_role(const struct bk_hub_link *link, struct bk_hub_request *r)
 		if ((r->sub_flags & BK_SUB_QUIET) != 0)
 			r->role &= ~(unsigned)BK_ROLE_WORKER;
 	} else if (bk_hub_cannot_share(link)) {
-		/* This hub is too old for shared subscriptions, and would treat
-		 * the worker as an ordinary consumer. Send a request that
-		 * changes nothing instead. When the response arrives, the
+		/* This hub is too old for shared subscriptions, and would give
+		 * this client the whole subscription. Turn the SUBSCRIBE into a
+		 * request that changes nothing. When the response arrives, the
 		 * subscription ends with BK_EBADVERSION. */
 		r->sub_flags = BK_SUB_EXTENDED | BK_SUB_QUIET | BK_SUB_CHECK;
 		r->mode = BK_HUB_ATTACH;
@@ -181,7 +182,8 @@ bk_hub_suspend(struct bk_hub_sub *s)
 	heartbeat(s->route->link);
 }
 
-/* Return the hub that has been suspended longest, or NULL. */
+/* Return the hub that bk_hub_suspend() suspended longest ago, or NULL if no hub
+ * is suspended. */
 static struct bk_hub_link *
 first_suspended(const struct bk_hub *h)
 {

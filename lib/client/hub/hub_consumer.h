@@ -32,12 +32,17 @@ bool bk_hub_will_notify(const struct bk_hub_sub *s,
 /* A session is the time from a successful SUBSCRIBE until the subscription is
  * detached. Between two sessions, other consumers may get its messages. */
 struct bk_hub_session {
-	bool active;       /* false if the hub may have ended the session */
-	uint32_t number;   /* changes with each new session */
-	uint64_t position; /* the hub's consume position at the start */
+	/* false if the hub may have detached the subscription */
+	bool active;
+	/* changes each time the subscription is attached again */
+	uint32_t number;
+	/* id of the last consumed message, as the hub reported it when the
+	 * subscription was attached */
+	uint64_t position;
 };
 
-/* Return the current or latest session of a subscription. */
+/* Describe the subscription's current period of being attached to its hub (its
+ * session), or the latest such period if it is detached. */
 struct bk_hub_session bk_hub_session(const struct bk_hub_sub *s);
 
 /* The functions below are for workers, the clients that share a
@@ -46,15 +51,20 @@ struct bk_hub_session bk_hub_session(const struct bk_hub_sub *s);
 /* Let each hub that is not suspended assign up to `credit` unacknowledged
  * messages to this client, from all subscriptions together. */
 void bk_hub_set_credit(struct bk_hub *h, uint32_t credit);
-/* Stop the subscription's hub from assigning any message to this client. */
+/* Suspend the hub that serves `s`. That hub then assigns no more messages to
+ * this client, from any subscription. */
 void bk_hub_suspend(struct bk_hub_sub *s);
-/* Return whether any hub is suspended. */
+/* Return whether bk_hub_suspend() has stopped any hub from assigning messages
+ * to this client. */
 bool bk_hub_has_suspended(const struct bk_hub *h);
-/* End the suspension of the hub that has been suspended longest, if any. */
+/* Undo bk_hub_suspend() for one hub, so that it assigns messages to this client
+ * again. Choose the hub that has been suspended longest. Do nothing if no hub
+ * is suspended. */
 void bk_hub_unsuspend_next(struct bk_hub *h);
-/* Acknowledge or return messages; bk_hub_outcome_put() encodes `outcomes`.
- * Without a connection nothing is sent, and the messages will be delivered
- * again. Return 0, or -1 with errno. */
+/* Report the outcome of delivered messages to the hub. Each message is either
+ * acknowledged or handed back unprocessed. bk_hub_outcome_put() encodes
+ * `outcomes`. Without a connection nothing is sent, and the messages will be
+ * delivered again. Return 0, or -1 with errno. */
 int bk_hub_report(struct bk_hub_sub *s, struct bk_bytes outcomes);
 
 #endif

@@ -13,14 +13,14 @@
 /* The client stops granting delivery credit to the hubs while this many bytes
  * of messages wait for the application. */
 #define WAITING_MAX ((size_t)2 << 20)
-/* Credit is granted in amounts of at least this many bytes, to save
- * requests. */
+/* The client allows a hub further deliveries (grants credit) only in amounts of
+ * at least this many bytes, so that it sends fewer requests. */
 #define GRANT_MIN (BK_HUB_CREDIT / 4)
 
-/* Return whether the application has too much work waiting. Messages that are
- * buffered for paused subscriptions count only if the application has queued
- * messages too. A subscription may stay paused for a long time, and must not
- * stop the others. */
+/* Return whether so many messages wait for the application that the hubs should
+ * stop delivering. Messages buffered for paused subscriptions count only if the
+ * application's own queue is not empty. Otherwise one subscription that stays
+ * paused would stop delivery to all other subscriptions. */
 static bool
 is_backlogged(const struct bk_hub *h)
 {

@@ -18,8 +18,9 @@
 
 /* limit on the bytes buffered for one paused subscription */
 #define BUFFERED_MAX ((size_t)1 << 20)
-/* Replaces BUFFERED_MAX if the hub supports delivery credit. It leaves space
- * for the deliveries that are in flight when the client stops granting
+/* Limit on the bytes buffered for one paused subscription if the hub supports
+ * flow control (delivery credit). It is larger than BUFFERED_MAX, to leave
+ * space for the deliveries that are in flight when the client stops granting
  * credit. */
 #define BUFFERED_CREDIT_MAX (2 * BK_HUB_CREDIT)
 /* limit on the bytes buffered for all paused subscriptions */
@@ -29,7 +30,8 @@
 
 static void run_deferred(void *arg);
 
-/* If bk_loop_later() runs out of memory, the next call tries again. */
+/* Schedule run_deferred() for the end of this event loop iteration. If that
+ * fails for lack of memory, the next call tries again. */
 void
 bk_hub_schedule_deferred(struct bk_hub *h)
 {
@@ -224,9 +226,9 @@ receive_run(struct bk_hub_sub *s, struct bk_cursor *batch)
 }
 
 /* Deliver a batch of messages. The first message always goes to the message()
- * callback, because it may have a delivery count. Later messages are offered to
- * the faster bodies() callback. Once bodies() declines a message, the rest of
- * the batch goes to message(). */
+ * callback, because only that callback can report how often the message has
+ * been delivered. Later messages are offered to the faster bodies() callback.
+ * Once bodies() declines a message, the rest of the batch goes to message(). */
 static bool
 receive_batch(struct bk_hub_sub *s, const struct bk_hub_response *frame)
 {

@@ -11,7 +11,8 @@
 #include "crypto/encrypt.h"
 #include "wire/hedwig/hedwig.h"
 
-/* The largest body that can be encrypted. */
+/* The largest message body, in bytes, that still fits the hub's limit after
+ * encryption. */
 #define BK_HUB_ENCRYPTED_MAX (BK_HUB_BODY_MAX - BK_ENCRYPT_OVERHEAD)
 
 /* Encrypt *body for a topic. `header` is the encoded MessageHeader that will be

@@ -20,21 +20,23 @@
 enum record_state {
 	RECORD_UNUSED,
 	RECORD_ATTACHED,
-	RECORD_LOST,      /* detached; must subscribe again */
-	RECORD_REQUESTED, /* is part of the bulk SUBSCRIBE in flight */
+	RECORD_LOST, /* detached; must subscribe again */
+	/* resubscribing through the bulk SUBSCRIBE that is in flight */
+	RECORD_REQUESTED,
 };
 
 struct __attribute__((packed)) record {
 	uint64_t seen; /* id of the last message received */
 	uint16_t topic_len;
 	unsigned state : 2, mode : 2; /* enum record_state and bk_hub_mode */
-	/* 1 if all messages up to `seen` were acknowledged, or 0 if none
-	 * was. */
+	/* 1 if all messages up to the id `seen` were acknowledged, or 0 if the
+	 * application has acknowledged no message. */
 	unsigned consumed : 1;
 	uint8_t topic[];
 };
 
-/* The functions below find and add records. */
+/* The functions below find and add the records that store idle (parked)
+ * subscriptions in compact form. */
 
 static struct record *
 record_at(const struct bk_hub_idle_set *set, uint32_t offset)
@@ -178,7 +180,8 @@ record_find(struct bk_hub *h, struct bk_bytes topic, struct bk_bytes subscriber,
 	return (p->state != RECORD_UNUSED ? p : NULL);
 }
 
-/* The functions below park and unpark subscriptions. */
+/* The functions below convert an idle subscription to a compact record (park
+ * it) and back to a struct bk_hub_sub (unpark it). */
 
 /* Return whether a subscription can be parked: it must be attached and idle,
  * with no state that a struct record cannot hold. */
@@ -248,9 +251,9 @@ bk_hub_sub_park(struct bk_hub_sub *s, void *owner)
 	return (true);
 }
 
-/* Recreate the object of a parked subscription. If the subscription is not
- * attached, queue its SUBSCRIBE but do not send it yet. Return NULL if out of
- * memory. */
+/* Recreate the struct bk_hub_sub of the parked subscription in record `p`. If
+ * the subscription is not attached, queue its SUBSCRIBE but do not send it yet.
+ * Return NULL if out of memory. */
 static struct bk_hub_sub *
 unpark(struct bk_hub_route *r, struct record *p)
 {
@@ -318,7 +321,8 @@ bk_hub_unpark_next(struct bk_hub *h)
 
 	if (idle->count == 0)
 		return (false);
-	/* Take the shards in turn, so that all hubs get requests. */
+	/* Pick the shards round-robin. The caller closes each subscription that
+	 * it gets, and this order spreads those requests over all hubs. */
 	do
 		idle->shard = (idle->shard + 1) % h->nshards;
 	while (h->shards[idle->shard]->idle.count == 0);
@@ -343,7 +347,8 @@ call_record(const struct bk_hub_call *c, size_t i)
 	    bk_be32_get(bk_buf_head(&c->content) + i * sizeof(uint32_t))));
 }
 
-/* Free a bulk request. Its unanswered subscriptions will be requested again. */
+/* Free a bulk SUBSCRIBE request. Its subscriptions that got no response are
+ * marked to be requested again. */
 static void
 end_call(struct bk_hub_call *c)
 {
@@ -376,7 +381,8 @@ bk_hub_idle_lost(struct bk_hub_route *r)
 	set->first_lost = 0;
 }
 
-/* Return the first record in RECORD_LOST, or NULL. */
+/* Return the first parked subscription that has yet to resubscribe (state
+ * RECORD_LOST), or NULL. */
 static struct record *
 first_lost(struct bk_hub_idle_set *set)
 {

@@ -38,12 +38,15 @@ TAILQ_HEAD(bk_hub_links, bk_hub_link);
 enum bk_hub_kind {
 	BK_CALL_NONE, /* not in use */
 	BK_CALL_PUBLISH,
-	/* A SUBSCRIBE request. Other requests wait in a queue until they are
-	 * sent, but for this kind the subscription (struct bk_hub_sub) is
-	 * queued instead. */
+	/* A SUBSCRIBE request that is in flight. Unlike other requests, a
+	 * SUBSCRIBE has no struct bk_hub_call until it is sent. Until then, its
+	 * struct bk_hub_sub waits in the route's `queued` list. */
 	BK_CALL_SUBSCRIBE,
-	BK_CALL_RESUME, /* a bulk SUBSCRIBE for parked subscriptions */
-	/* asks which hub owns each shard; sent directly, without a route */
+	/* one SUBSCRIBE for many parked (idle, compactly stored)
+	 * subscriptions */
+	BK_CALL_RESUME,
+	/* A query that asks which hub owns each shard. It is written directly
+	 * to a connection, without waiting in a request queue. */
 	BK_CALL_OWNERS,
 	BK_CALL_OTHER,
 };
@@ -65,8 +68,11 @@ struct bk_hub_call {
 	size_t body_len;
 	union {
 		struct {
-			void *tag; /* tag of the first message */
-			/* tags of the other messages, as an array of void * */
+			/* the value that published() gets for the request's
+			 * first message */
+			void *tag;
+			/* the values that published() gets for the second and
+			 * later messages, as an array of void * */
 			struct bk_buf tags;
 			uint64_t hash; /* keyed hash of the topic name */
 			/* sequence number of the first message; 0 with Java
@@ -114,7 +120,8 @@ struct bk_hub_sub {
 	};
 	void *arg;
 	struct bk_buf *buffered; /* frames received while paused, or NULL */
-	uint64_t seen;           /* last id delivered or buffered */
+	/* id of the last message that was delivered or buffered */
+	uint64_t seen;
 	uint64_t reported; /* highest message id whose loss has been logged */
 	uint64_t consumed;
 	uint64_t position; /* see bk_hub_session.position */
@@ -142,16 +149,21 @@ struct bk_hub_sub {
 	uint8_t content[];
 };
 
-/* The parked subscriptions of one route; see hub_idle.c. */
+/* The parked subscriptions of one route (request queue). They are idle
+ * subscriptions that are stored as compact records; see hub_idle.c. */
 struct bk_hub_idle_set {
 	uint8_t *records;
 	uint32_t len, size; /* used and allocated bytes of `records` */
-	uint32_t *slots;    /* hash table; each slot is 1 + an offset, or 0 */
+	/* Hash table of the records, by topic. A slot holds 1 plus an offset
+	 * into `records`, or 0 if it is free. */
+	uint32_t *slots;
 	uint32_t nslots, nrecords;
-	uint32_t count;      /* number of parked subscriptions */
-	uint32_t unattached; /* number of those that must resubscribe */
-	/* The offsets at which to start searching for a parked subscription,
-	 * and for one whose SUBSCRIBE has yet to be sent. */
+	uint32_t count; /* number of parked subscriptions */
+	/* number of parked subscriptions that must resubscribe */
+	uint32_t unattached;
+	/* Offsets into `records` at which searches start, to avoid rescanning.
+	 * `first_parked` is for finding any parked subscription. `first_lost`
+	 * is for finding a subscription whose SUBSCRIBE has yet to be sent. */
 	uint32_t first_parked, first_lost;
 	struct bk_hub_call *call; /* the bulk SUBSCRIBE in flight, or NULL */
 };
@@ -161,12 +173,15 @@ struct bk_hub_idle_set {
  * hub_idle.c. */
 struct bk_hub_idle {
 	size_t count;
-	const struct bk_hub_sub_events
-	    *events; /* NULL until the first is parked */
+	/* the subscriptions' callbacks; NULL until a subscription has been
+	 * parked */
+	const struct bk_hub_sub_events *events;
 	void *owner;
 	struct bk_hub_sub_params params; /* points into `content` */
 	struct bk_buf content; /* the subscriber name and encoded preferences */
-	uint32_t shard;        /* where bk_hub_unpark_next() last unparked */
+	/* The shard from which bk_hub_unpark_next() last took a subscription.
+	 * The next call starts at the following shard. */
+	uint32_t shard;
 };
 
 struct bk_hub_route {
@@ -188,8 +203,8 @@ struct bk_hub_route {
 	struct bk_hub_subs active;
 	struct bk_hub_idle_set idle;
 	TAILQ_ENTRY(bk_hub_route) waits;
-	/* the list of paused routes that this route is in, or NULL if it is not
-	 * paused */
+	/* The list in which this route (request queue) is waiting, for example
+	 * the list of routes in backoff. NULL if the route is not waiting. */
 	struct bk_hub_routes *queue;
 	int64_t due; /* end of the backoff */
 	/* The remaining fields are used only with Java hubs. */
@@ -212,14 +227,17 @@ struct bk_hub_link {
 	bool responded;       /* this connection has delivered a valid frame */
 	/* true once the user was warned that this hub denied a permission */
 	bool forbids;
-	/* true once the hub has responded to a query for the shard owners on
-	 * this connection; `features` is then the hub's feature level */
+	/* True once the hub has told this connection which protocol extensions
+	 * it supports. It does so in its response to the query for the shard
+	 * owners. `features` then holds that feature level. */
 	bool announced;
 	uint32_t features;
-	int64_t beat_at;      /* when the last heartbeat was sent, or 0 */
-	uint32_t beat_credit; /* `credit` sent in the last heartbeat */
-	/* 0 unless bk_hub_suspend() has suspended this hub; a lower number
-	 * means an earlier suspension */
+	int64_t beat_at; /* when the last heartbeat was sent, or 0 */
+	/* the limit on assigned messages that the last heartbeat carried */
+	uint32_t beat_credit;
+	/* Nonzero while bk_hub_suspend() has stopped this hub from assigning
+	 * messages to the client. The value is a serial number, so the hub with
+	 * the lowest value has been suspended longest. */
 	uint64_t suspended;
 	/* bytes delivered on this connection since the client last granted the
 	 * hub delivery credit */
@@ -253,9 +271,13 @@ struct bk_hub_consumer {
 	unsigned role;
 	void (*retry)(void *arg);
 	void *arg;
-	uint64_t version;     /* bk_hub.version at the last update */
-	uint32_t credit;      /* see bk_hub_set_credit() */
-	uint64_t suspensions; /* the number of suspensions so far */
+	/* version of the shard-to-hub map when bk_hub_consumer_update() last
+	 * ran */
+	uint64_t version;
+	uint32_t credit; /* see bk_hub_set_credit() */
+	/* counts the hubs that bk_hub_suspend() has suspended, to give each
+	 * suspension a serial number */
+	uint64_t suspensions;
 };
 
 struct bk_hub {
@@ -281,7 +303,8 @@ struct bk_hub {
 	bool starved;
 	uint64_t producer;
 	struct bk_hub_table numbers; /* sequence numbers by topic hash */
-	/* PUBLISH request that is reused to encode every message */
+	/* template for outgoing PUBLISH requests, kept to avoid initializing a
+	 * new struct for each request */
 	struct bk_hub_request publish;
 	/* the request to which the last published message was added, or NULL;
 	 * the request may have completed since */
@@ -295,7 +318,9 @@ struct bk_hub {
 	/* random hash key for the tables `subs` and `topics` */
 	uint8_t key[BK_HUB_KEY];
 	uint32_t id; /* identifies this client across connections; not 0 */
-	struct bk_hub_table subs; /* the subscriptions that are not parked */
+	/* the subscriptions that have a struct bk_hub_sub; parked ones are
+	 * stored in compact form elsewhere */
+	struct bk_hub_table subs;
 	struct bk_hub_idle idle;
 	LIST_HEAD(, bk_hub_match) matches;
 	unsigned requested; /* SUBSCRIBE requests in flight */
@@ -309,9 +334,11 @@ struct bk_hub {
 	/* The subscription whose message() callback is running. It is reset to
 	 * NULL if the callback frees the subscription. */
 	struct bk_hub_sub *delivering;
-	size_t buffered;      /* bytes buffered for all paused subscriptions */
-	size_t queued;        /* see bk_hub_set_queued() */
-	bool credit_withheld; /* too many messages wait for the application */
+	size_t buffered; /* bytes buffered for all paused subscriptions */
+	size_t queued;   /* see bk_hub_set_queued() */
+	/* true while the client lets the hubs deliver no more, because too many
+	 * messages wait for the application */
+	bool credit_withheld;
 	struct bk_hub_consumer consumer;
 	struct bk_hub_request consume;
 	struct bk_buf scratch;
@@ -356,7 +383,8 @@ struct bk_hub {
 	int64_t why_at; /* when the last error occurred */
 	/* the hub that sent the last error in a response, or NULL */
 	const struct bk_hub_link *why_from;
-	/* true once a hub has reported why requests currently fail */
+	/* true once a hub has responded that it cannot open a shard; that
+	 * reason is shown to the user only once per outage */
 	bool explained;
 	/* True if the last error was a failure to authenticate or authorize. */
 	bool refused;
@@ -402,12 +430,14 @@ int bk_hub_publish_send(struct bk_hub_call *c, struct bk_buf *out);
  * message becomes a separate request, which is queued before `c`. Return that
  * request, or NULL if out of memory. */
 struct bk_hub_call *bk_hub_publish_split(struct bk_hub_call *c);
-/* Give a publish the next sequence numbers of its topic, whose hash is `hash`.
- * hub-relay uses the number to detect duplicates. Return 0, or -1 if out of
- * memory. */
+/* Assign sequence numbers to the messages of the PUBLISH request `c`. The
+ * numbers count up per topic, and `hash` is the topic's hash. hub-relay uses
+ * them to detect duplicates. Return 0, or -1 if out of memory. */
 int bk_hub_publish_number(struct bk_hub *h, struct bk_hub_call *c,
     uint64_t hash);
-/* Choose a new producer id and restart all sequence numbers. */
+/* Choose a new random id for this publisher, and restart the sequence numbers
+ * of all topics. Hubs detect duplicate messages by that id and those
+ * numbers. */
 void bk_hub_publish_reset(struct bk_hub *h);
 /* Free a completed publish request and run the published() callback for each
  * message. The request must already have been removed from its queue. `r` is
@@ -483,7 +513,8 @@ void bk_hub_route_unthrottle(struct bk_hub *h);
  * *hash to 0. */
 struct bk_hub_route *bk_hub_route_of(struct bk_hub *h, struct bk_bytes topic,
     uint64_t *hash);
-/* Return the route for a query that names a shard instead of a topic. */
+/* Return the request queue for a query that names a shard instead of a
+ * topic. */
 struct bk_hub_route *bk_hub_route_of_shard(struct bk_hub *h, uint32_t shard);
 typedef void bk_hub_route_fn(struct bk_hub_route *r, void *arg);
 /* Call fn for every route (request queue). fn must not create a route for a new
@@ -508,8 +539,9 @@ void bk_hub_owners_handle_response(struct bk_hub_link *link,
  * are sent when the response arrives. */
 void bk_hub_owners_query_features(struct bk_hub_link *link);
 /* Return whether the hub on this connection supports the protocol extensions of
- * BK_HUB_LEVEL_1. No request is sent to a hub-relay before it has announced its
- * level, so the result is reliable whenever a request is being encoded. */
+ * BK_HUB_LEVEL_1, such as batches and heartbeats. Queued requests are held back
+ * until a hub-relay has said what it supports, so code that encodes such a
+ * request can rely on the result. */
 bool bk_hub_link_has_features(const struct bk_hub_link *link);
 void bk_hub_owners_up(struct bk_hub_link *link);
 void bk_hub_owners_down(struct bk_hub_link *link);
@@ -519,20 +551,22 @@ void bk_hub_owners_down(struct bk_hub_link *link);
  * such a notification. */
 bool bk_hub_match_handle_event(struct bk_hub *h,
     const struct bk_hub_response *r);
-/* Repeat the pattern queries for the shard of this route, because the route has
- * a new connection. */
+/* Resend the topic pattern queries (BK_QUERY_MATCH) for the shard that `route`
+ * serves. Call this when the connection to that shard's hub has changed. */
 void bk_hub_matches_lost(const struct bk_hub_route *route);
 
 /* hub_consumer.c */
-/* Send the heartbeats that are due, and check for changes of the shard owners.
- * Call this once a second, and after handling responses. */
+/* Send the heartbeats that are due. If the shard owners have changed, also let
+ * a client that is waiting for a subscription request it again. Call this once
+ * a second, and after handling responses. */
 void bk_hub_consumer_update(struct bk_hub *h);
 /* Return whether this process has sent no heartbeat for so long that the hub
  * may have given its subscriptions to other consumers. The caller must then
  * close the connection without reading from it. */
 bool bk_hub_heartbeat_lapsed(const struct bk_hub_link *link);
-/* If the client is a standby, run its retry() callback, so that the application
- * requests its refused subscriptions again. */
+/* If the client is a standby, which waits for subscriptions that are in use or
+ * missing, run its retry() callback. The application then requests those
+ * subscriptions again. */
 void bk_hub_standby_retry(struct bk_hub *h);
 /* Return whether the client uses shared subscriptions and this hub does not
  * support them. */
@@ -582,8 +616,8 @@ struct bk_buf *bk_hub_link_out(struct bk_hub_link *link);
 bool bk_hub_names_fit(struct bk_bytes topic, struct bk_bytes subscriber);
 struct bk_bytes bk_hub_sub_topic(const struct bk_hub_sub *s);
 struct bk_bytes bk_hub_sub_name(const struct bk_hub_sub *s);
-/* Find a subscription. If it is parked (see hub_idle.c), recreate its
- * object. */
+/* Find a subscription by topic and subscriber name. If it is parked (stored in
+ * compact form; see hub_idle.c), recreate its struct bk_hub_sub. */
 struct bk_hub_sub *bk_hub_sub_find(struct bk_hub *h, struct bk_bytes topic,
     struct bk_bytes subscriber);
 /* Allocate a struct bk_hub_sub in state BK_SUB_ENDED, for a subscription that
@@ -607,20 +641,27 @@ void bk_hub_sub_lost(struct bk_hub_sub *s);
 /* hub_idle.c */
 bool bk_hub_idle_has(struct bk_hub *h, struct bk_bytes topic,
     struct bk_bytes subscriber);
-/* Recreate the object of a parked subscription. Return NULL if the subscription
- * is not parked or memory runs out. */
+/* Recreate the struct bk_hub_sub of a parked subscription, which is an idle one
+ * that is stored in compact form. Return NULL if the subscription is not parked
+ * or memory runs out. */
 struct bk_hub_sub *bk_hub_idle_unpark(struct bk_hub *h, struct bk_bytes topic,
     struct bk_bytes subscriber);
-/* Recreate the object of one of the route's parked subscriptions, of which
- * there must be at least one. Return NULL if out of memory. */
+/* Recreate the struct bk_hub_sub of one parked (compactly stored) subscription
+ * of the route `r`. The route must have at least one. Return NULL if out of
+ * memory. */
 struct bk_hub_sub *bk_hub_idle_unpark_first(struct bk_hub_route *r);
 /* Mark all parked subscriptions of a route as needing a new SUBSCRIBE, because
  * the connection was lost or the shard moved to another hub. */
 void bk_hub_idle_lost(struct bk_hub_route *r);
-/* Send one bulk SUBSCRIBE for the parked subscriptions that are not attached.
- * If the hub is too old for bulk requests or the subscriptions are temporary,
- * unpark one subscription and queue its SUBSCRIBE instead. The route must not
- * already have a bulk SUBSCRIBE in flight. Return 0, or -1 if out of memory. */
+/*
+ * Resubscribe the route's parked (compactly stored) subscriptions that are not
+ * attached, with one bulk SUBSCRIBE. The route must not already have such a
+ * request in flight. Return 0, or -1 if out of memory.
+ *
+ * A bulk request is impossible if the hub is too old or the subscriptions are
+ * temporary. In that case, recreate the struct bk_hub_sub of one subscription
+ * and queue an ordinary SUBSCRIBE for it.
+ */
 int bk_hub_idle_send(struct bk_hub_route *r);
 void bk_hub_idle_handle_response(struct bk_hub_call *c,
     const struct bk_hub_response *response);
@@ -637,22 +678,25 @@ void bk_hub_sub_end(struct bk_hub_sub *s, enum bk_status status,
 void bk_hub_subs_retry_busy(struct bk_hub *h, int64_t now);
 void bk_hub_handle_event(struct bk_hub_link *link,
     const struct bk_hub_response *r);
-/* Send CLOSE with these flags, without waiting for the response. */
+/* Ask the hub to stop delivering to the subscription: send a CLOSE request with
+ * the BK_SUB_* bits in `flags`. Do not wait for the response. */
 void bk_hub_sub_stop(struct bk_hub_sub *s, unsigned flags);
 
 /* hub_credit.c */
 /* Grant the hub its initial delivery credit, the number of bytes that it may
  * send. Call this after the hub has announced its feature level. */
 void bk_hub_credit_start(struct bk_hub_link *link);
-/* Count a delivery frame of `payload` bytes against the connection's credit. */
+/* Record that a delivery frame of `payload` bytes has arrived. It uses up part
+ * of the connection's credit, the number of bytes that the hub may send. */
 void bk_hub_credit_use(struct bk_hub_link *link, size_t payload);
-/* Replenish the delivery credit that the hubs have used, unless too many
- * messages are waiting for the application. */
+/* Let each hub deliver as many more bytes as it has delivered since the last
+ * grant. Do nothing while too many messages are waiting for the application. */
 void bk_hub_credit_grant(struct bk_hub *h);
 
 /* hub_deliver.c */
-/* Pass on the message or batch in `r`, which was decoded from `frame`. Return
- * false if the batch is malformed. */
+/* Deliver the message or batch in `r` to its subscription, or buffer it if the
+ * subscription is paused. `r` was decoded from `frame`. Return false if the
+ * batch is malformed. */
 bool bk_hub_deliver(struct bk_hub_link *link, const struct bk_hub_response *r,
     struct bk_bytes frame);
 /* Schedule the pending CONSUME requests, buffered deliveries and credit grants
@@ -661,7 +705,8 @@ void bk_hub_schedule_deferred(struct bk_hub *h);
 /* Schedule a CONSUME request, which acknowledges messages, for the end of this
  * event loop iteration. */
 void bk_hub_sub_schedule_consume(struct bk_hub_sub *s);
-/* Send CONSUME now if the subscription is attached. */
+/* If the subscription is attached, send its acknowledged position to the hub
+ * now, in a CONSUME request. */
 void bk_hub_sub_consume_now(struct bk_hub_sub *s);
 /* Cancel the CONSUME and the delivery of buffered messages that are scheduled
  * for the end of this event loop iteration. */

@@ -173,8 +173,9 @@ link_down(struct bk_hub_link *link, const char *what)
 		    randombytes_uniform((uint32_t)(pause / BK_MS)) * BK_MS;
 	}
 	link->responded = false;
-	/* The hub forgets that this client is waiting for a subscription when
-	 * the connection closes, so request the refused subscriptions again. */
+	/* A standby waits for the hub to announce that a subscription is free.
+	 * The hub forgets that wait when the connection closes, so request the
+	 * subscriptions again. */
 	if (link->beat_at != 0)
 		bk_hub_standby_retry(h);
 	link->beat_at = 0;

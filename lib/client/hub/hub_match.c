@@ -1,13 +1,15 @@
 /*
- * hub_match.c - sends BK_QUERY_MATCH to every shard and collects the topics.
+ * hub_match.c - finds the topics that match a pattern, by sending
+ * BK_QUERY_MATCH to every shard.
  *
- * Each shard has at most one query in flight and one page of names. The next
- * page is requested only when the application has read the previous one. All
- * queries are sent, and the end is reported, from a timer.
+ * Each shard has at most one query in flight and one page of topic names. The
+ * next page is requested only when the application has read the previous one. A
+ * timer sends all queries and calls the ended() callback.
  *
- * A hub that does not support patterns cannot take over a shard that has stored
- * one. Before it creates a pattern, the client therefore checks the hub of
- * every shard with a query that stores nothing.
+ * Once a shard has stored a pattern, a hub without pattern support can no
+ * longer take that shard over. Before it creates a pattern, the client
+ * therefore checks that the hub of every shard supports patterns. The check is
+ * a query that stores nothing.
  */
 #include "client/hub/hub_match.h"
 
@@ -19,9 +21,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Delay before a query is repeated. A hub may not have noticed yet that the
- * previous user of a pattern has exited, so a pattern that is in use is
- * requested once more before that counts as an error. */
+/* Delay before a query is repeated. For example, a query for a pattern that is
+ * in use is repeated once before it fails, because the hub may not have noticed
+ * yet that the previous client has exited. */
 #define RETRY_DELAY BK_SECOND
 #define UNSUPPORTED \
 	"a hub does not support patterns; upgrade all hubs of the region"
@@ -30,19 +32,27 @@ struct match_shard {
 	struct bk_hub_match *match;
 	struct bk_hub_route *route;
 	struct bk_hub_call *call; /* the query in flight, or NULL */
-	struct bk_buf request;    /* the parameters of that query */
-	struct bk_buf names;      /* the unread part of the page */
-	uint64_t generation;      /* incremented to restart the listing */
-	uint64_t cursor;          /* where the next page begins */
-	int64_t due;              /* when to send a query, or BK_FOREVER */
+	/* the encoded parameters of the query in flight */
+	struct bk_buf request;
+	/* topic names received but not yet read by the application */
+	struct bk_buf names;
+	uint64_t generation; /* incremented to restart the listing */
+	uint64_t cursor;     /* where the next page begins */
+	int64_t due;         /* when to send a query, or BK_FOREVER */
 	/* true if `names` lists newly created topics */
 	bool is_new;
-	bool checked; /* the check for pattern support is done or not needed */
-	bool sent;    /* a query may have taken effect */
-	bool stored;  /* a query has succeeded */
-	bool busy;    /* the last response said that the pattern is in use */
-	bool granted; /* the hub has let this client consume the pattern */
-	bool listed;  /* all topics that existed at the start are known */
+	/* true if the shard's hub is known to support patterns, or if that need
+	 * not be checked */
+	bool checked;
+	/* true once a query was sent that may have stored the pattern */
+	bool sent;
+	bool stored; /* true once the hub has accepted the pattern */
+	bool busy;   /* the last response said that the pattern is in use */
+	/* true once the hub has accepted this client as a consumer of the
+	 * pattern, instead of making it wait */
+	bool granted;
+	/* true once the shard has listed all its existing matching topics */
+	bool listed;
 };
 
 struct bk_hub_match {
@@ -58,10 +68,12 @@ struct bk_hub_match {
 	struct bk_hub_call *probe;
 	struct match_shard *shards;
 	uint32_t nshards;
-	uint32_t unchecked; /* number of shards that are not `checked` */
-	uint32_t reading;   /* the shard that is being read */
-	size_t unread;      /* shards with unread names */
-	bool found; /* some shard had the pattern that is being removed */
+	/* number of shards whose hubs have yet to confirm that they support
+	 * patterns */
+	uint32_t unchecked;
+	uint32_t reading; /* the shard that is being read */
+	size_t unread;    /* shards with unread names */
+	bool found;       /* some shard had the pattern that is being removed */
 	bool ended;
 	enum bk_status status;
 	char why[200];
@@ -103,7 +115,9 @@ cancel(struct bk_hub *h, struct bk_hub_call **call)
 		return;
 	c->other.cb = NULL;
 	if (c->route == NULL)
-		return; /* failed already; freed with the other failures */
+		/* The query has already failed and is in h->failed. It is freed
+		 * when that list is processed. */
+		return;
 	bk_hub_route_remove(c);
 	bk_hub_call_free(h, c);
 }
@@ -131,9 +145,9 @@ may_wait(const struct bk_hub_match *m)
 }
 
 /* Handle a response which says that another process is consuming the pattern. A
- * standby is notified by the hub when the pattern becomes free, so it repeats
- * the query only at its deadline. Other clients repeat the query once and then
- * fail. */
+ * standby (a client that waits to take over) is notified by the hub when the
+ * pattern becomes free, so it repeats the query only at its deadline. Other
+ * clients repeat the query once and then fail. */
 static void
 handle_busy(struct match_shard *s)
 {
@@ -399,8 +413,9 @@ advance(void *arg)
 
 	if (m->ended)
 		return;
-	/* Once the type of the hubs is known, cancel the discovery query
-	 * (`probe`) instead of waiting for its response, because its hub may be
+	/* The query m->probe was sent only to make the client discover the
+	 * hubs' type and shards. Cancel it once they are known. Waiting for its
+	 * response could block the search, because the hub that got it may be
 	 * hung. */
 	if (m->hub->region != BK_REGION_UNKNOWN)
 		cancel(m->hub, &m->probe);

@@ -22,8 +22,8 @@ struct bk_hub_match_params {
 	enum bk_hub_mode mode;
 	unsigned flags; /* BK_MATCH_* */
 	struct bk_hub_prefs prefs;
-	/* Until this time, wait for a pattern that is missing or in use, and
-	 * for hubs that are down. */
+	/* Until this monotonic time (ns), keep retrying if the pattern does not
+	 * exist, another client is using it, or the hubs are down. */
 	int64_t wait_until;
 };
 
@@ -42,8 +42,9 @@ struct bk_hub_match_events {
 	void (*waiting)(void *arg, enum bk_status status);
 };
 
-/* Start the search. The data that params points to, and events, must outlive
- * it. Return NULL if out of memory. */
+/* Start the search for topics that match the pattern. `events` and the data
+ * that `params` points to must outlive the search. Return NULL if out of
+ * memory. */
 struct bk_hub_match *bk_hub_match_new(struct bk_hub *h,
     const struct bk_hub_match_params *params,
     const struct bk_hub_match_events *events, void *arg);

@@ -13,7 +13,8 @@
 
 /* time to wait for a response before asking another hub */
 #define QUERY_TIMEOUT (1 * BK_SECOND)
-#define LEVEL_MAX 4 /* longest backoff between queries: 160 ms */
+/* Highest backoff level between queries. bk_hub_backoff() maps it to 160 ms. */
+#define LEVEL_MAX 4
 
 /* The functions below apply a response that says which hub owns each shard. */
 
@@ -141,8 +142,9 @@ bk_hub_link_has_features(const struct bk_hub_link *link)
 	return (link->features >= BK_HUB_LEVEL_1);
 }
 
-/* The hub on `link` has just responded. Use it for the requests that any hub can
- * serve, if the hub that they wait for appears to be hung. */
+/* Make the hub on `link`, which has just responded, the default hub if the
+ * current default hub appears to be hung. The default hub gets the requests
+ * that any hub can serve. */
 static void
 replace_hung_default(struct bk_hub_link *link)
 {
@@ -205,10 +207,10 @@ bk_hub_owners_schedule(struct bk_hub *h)
 	bk_hub_wake(h, h->owners_due);
 }
 
-/* Choose the topic to put in the query that asks which hub owns each shard. A
- * Java hub rejects that query, but only after looking up the owner of the topic
- * in it. Choose the topic of a waiting request, because the hub will need that
- * topic's owner anyway. */
+/* Choose the value of the topic field for the query that asks which hub owns
+ * each shard. A Java hub rejects that query, but first does the work of finding
+ * the topic's owner. Use the topic of a waiting request, so that this work is
+ * not wasted. */
 static struct bk_bytes
 query_topic(const struct bk_hub *h)
 {

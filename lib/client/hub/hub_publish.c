@@ -29,8 +29,9 @@
 /* width of the random id that identifies this publisher; 56 bits fit into an
  * 8-byte varint */
 #define PRODUCER_BITS 56
-/* Adding this to a topic's hash table value increments both the sequence number
- * (high bits) and the count of unacknowledged messages (low bits). */
+/* h->numbers holds one value per topic: the last sequence number in the high
+ * bits, and the count of unacknowledged messages in the low bits. Adding this
+ * constant to such a value increments both. */
 #define ONE_MESSAGE (PENDING_MASK + 1 + 1)
 /* most bytes in a batch of several messages */
 #define BATCH_BYTES 65536
@@ -265,7 +266,8 @@ bk_hub_publish_more(struct bk_hub *h, const struct bk_bytes *bodies, size_t n,
 	return (i);
 }
 
-/* Return the tag of message `i` of a request, counted from 0. */
+/* Return the value to pass to published() for message `i` of a request. The
+ * first message has the index 0. */
 static void *
 tag_at(const struct bk_hub_call *c, uint32_t i)
 {
@@ -297,8 +299,9 @@ bk_hub_publish_split(struct bk_hub_call *c)
 	first->publish.number = c->publish.number;
 	TAILQ_INSERT_BEFORE(c, first, next);
 
-	/* `content` must start with the topic, so drop the first message and
-	 * copy the topic in front of the remaining ones. */
+	/* Remove the first message from c->content. That buffer must start with
+	 * the topic name, so copy the name again in front of the remaining
+	 * messages. */
 	bk_buf_consume(&c->content, items_of(c).len - rest.len);
 	memcpy(bk_buf_head(&c->content), bk_buf_head(&first->content),
 	    topic.len);
@@ -330,8 +333,8 @@ bk_hub_publish_send(struct bk_hub_call *c, struct bk_buf *out)
 	return (bk_hub_request_encode(r, out));
 }
 
-/* Remove the messages of a request from the counts of unacknowledged
- * messages. */
+/* Subtract a finished request's messages from the totals of unacknowledged
+ * messages, so that more messages can be published. */
 static void
 leave_window(struct bk_hub *h, const struct bk_hub_call *c)
 {

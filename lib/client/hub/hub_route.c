@@ -58,7 +58,8 @@ bk_hub_route_set_queue(struct bk_hub_route *r, struct bk_hub_routes *queue)
 		TAILQ_INSERT_TAIL(queue, r, waits);
 }
 
-/* The functions below pause a route after a refusal, and resume it. */
+/* The functions below pause a route (request queue) after the hub refuses a
+ * request, and resume it. */
 
 static void
 back_off(struct bk_hub_route *r)
@@ -101,8 +102,8 @@ send_calls(struct bk_hub_route *r)
 	struct bk_hub_call *c;
 
 	while ((c = r->unsent) != NULL) {
-		/* A hub without protocol extensions (feature level 0) would not
-		 * understand this query. */
+		/* Fail the newer kinds of query locally if the hub is too old
+		 * to understand them. */
 		if (c->kind == BK_CALL_OTHER &&
 		    c->other.request->query >= BK_QUERY_MATCH &&
 		    !bk_hub_link_has_features(r->link)) {
@@ -338,9 +339,10 @@ bk_hub_route_fail(struct bk_hub_route *r)
 	while ((c = TAILQ_FIRST(&r->calls)) != NULL)
 		bk_hub_call_fail(r->hub, c,
 		    c->tried || c->link != NULL ? BK_EOUTCOME : status);
-	/* Parked subscriptions do not time out; they keep resubscribing. If
-	 * none is attached, unpark one so that it fails below and the
-	 * application learns of the error. */
+	/* Parked (compactly stored) subscriptions do not time out; they keep
+	 * resubscribing. If none of them is attached, turn one back into an
+	 * ordinary subscription. The loop below then ends that subscription, so
+	 * that the application learns of the error. */
 	if (r->idle.count > 0 && r->idle.unattached == r->idle.count)
 		(void)bk_hub_idle_unpark_first(r);
 	TAILQ_FOREACH(s, &r->queued, next)

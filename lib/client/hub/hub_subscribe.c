@@ -305,9 +305,10 @@ bk_hub_handle_event(struct bk_hub_link *link, const struct bk_hub_response *r)
 	} else if (r->event == BK_HUB_FORCED_CLOSED) {
 		bk_hub_sub_end(s, BK_EFENCED, r);
 	} else if (r->code == BK_HUB_NOT_SUBSCRIBED) {
-		/* The hub has removed the topic. If a temporary subscription
-		 * has buffered messages, subscribe again instead of ending it,
-		 * because the hub could not resend those messages. */
+		/* The hub has removed the topic, which normally ends the
+		 * subscription. Ending it would discard its buffered messages,
+		 * and for a temporary subscription the hub cannot resend them.
+		 * In that case, subscribe again instead. */
 		if ((s->flags & BK_SUB_LIVE) != 0 && s->buffered != NULL)
 			bk_hub_sub_retry(s);
 		else

@@ -1,4 +1,5 @@
-/* hub_tries.c - queries and sets the try counts of messages. */
+/* hub_tries.c - queries and sets a message's try count, the number of times
+ * that consumers have tried to process it. */
 #include "client/hub/hub_tries.h"
 
 #include "client/hub/hub_impl.h"

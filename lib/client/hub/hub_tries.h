@@ -11,21 +11,24 @@
 /* The result of bk_hub_tries_query(). */
 struct bk_hub_tries {
 	uint32_t count;
-	/* No message of the subscription from this id onwards has a count. */
+	/* No tries are recorded for any message whose id is `end` or higher. */
 	uint64_t end;
 };
 
-/* Return whether the subscription is on a hub that does not keep try counts. */
+/* Return whether the subscription's hub is too old to store how often each
+ * message has been tried. */
 bool bk_hub_tries_unsupported(const struct bk_hub_sub *s);
-/* Request the try count of a message. Return 0, or -1 with errno. */
+/* Ask the hub how many attempts to process the message `id` it has recorded.
+ * Return 0, or -1 with errno. */
 int bk_hub_tries_query(struct bk_hub_sub *s, uint64_t id, bk_hub_done_cb *cb,
     void *arg);
-/* Decode the successful response to that request. Return false if it came from a
- * hub that does not keep try counts. */
+/* Decode a successful response to bk_hub_tries_query(). Return false if it came
+ * from a hub that does not keep try counts. */
 bool bk_hub_tries_decode(const struct bk_hub_response *r,
     struct bk_hub_tries *tries);
-/* Set the try count of a message. If `now` is true, write the request to the
- * socket before returning. Without a connection, nothing is sent. */
+/* Tell the hub that there have been `count` attempts to process the message
+ * `id`. If `now` is true, write the request to the socket before returning.
+ * Without a connection, nothing is sent. */
 void bk_hub_tries_set(struct bk_hub_sub *s, uint64_t id, uint32_t count,
     bool now);
 
