@@ -24,9 +24,11 @@ struct probe {
 	struct bk_client *c;
 	bk_done_cb *cb; /* NULL once the result is reported */
 	void *arg;
-	int pending;    /* reads without a result */
-	bool responded; /* true once a bookie has looked up the ledger */
-	enum bk_status failure; /* result if no bookie looks up the ledger */
+	int pending; /* reads without a result */
+	/* true once a bookie has reported whether it has the ledger */
+	bool responded;
+	/* error to report if no bookie says whether it has the ledger */
+	enum bk_status failure;
 	int64_t time_left;
 	int64_t *free_space;
 	size_t ntickets;

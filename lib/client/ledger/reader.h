@@ -62,7 +62,8 @@ struct bk_read_options {
 	 * an entry fails to authenticate during decryption, the next replica is
 	 * tried. */
 	struct bk_keyring *keyring;
-	size_t window_entries; /* requests to send ahead; 0 selects 512 */
+	/* most read requests to send ahead of delivery; 0 selects 512 */
+	size_t window_entries;
 	/* Bytes to read ahead, counted before decompression; 0 selects 4 MiB. An
 	 * entry or batch larger than this limit can still be read. */
 	size_t window_bytes;

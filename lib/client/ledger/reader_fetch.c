@@ -26,7 +26,8 @@ bk_fetch_cancel(struct bk_fetch *f)
 	f->outstanding = 0;
 }
 
-/* Return false if the bookie's send queue is full. */
+/* Send a read request to one replica. Return false if the bookie's send queue
+ * is full. */
 static bool
 send_request(struct bk_fetch_request *request)
 {
@@ -231,8 +232,9 @@ bk_fetch_reject(struct bk_fetch *f, enum bk_status status)
 	bk_read_unit_fini(&f->unit);
 	f->from = NULL;
 	f->state = BK_FETCH_PENDING;
-	/* Expect only the requested entry from this fetch. f->last came from
-	 * the rejected response, so it may be far too large. */
+	/* Shrink the fetch's expected range to the one requested entry. The old
+	 * end of the range, f->last, came from the response that is being
+	 * rejected, so it may be far too large. */
 	f->last = f->entry_id;
 	f->reader->window.stale = true;
 	try_next_replica(f);

@@ -11,7 +11,9 @@
 #include "client/ledger/reader.h"
 #include "client/ledger/reader_unit.h"
 
-/* the largest ensemble size, and thus the most lanes; see reader_window.c */
+/* Most lanes of a reader. A lane is the set of entry ids that are stored on the
+ * same bookies; see reader_window.c. There is at most one lane per ensemble
+ * position, so this is the largest ensemble size. */
 #define BK_LANES_MAX 64
 
 /* A bookie that the reader uses; see reader_replica.c. */
@@ -21,9 +23,11 @@ struct bk_replica {
 	struct bk_peer *peer; /* NULL if the bookie id is malformed */
 	/* true if a read has failed since the last successful one */
 	bool failing;
-	uint32_t failed; /* tick of the last failure */
-	uint32_t good;   /* tick of the last successful read */
-	bool batches;    /* true once the bookie has returned a batch */
+	/* time of the last failure, in units of BK_READER_TICK */
+	uint32_t failed;
+	/* time of the last successful read, in units of BK_READER_TICK */
+	uint32_t good;
+	bool batches; /* true once the bookie has returned a batch */
 	/* true once the reader has tested whether the bookie returns batches */
 	bool probed;
 	/* How many entry ids (`span`) and bytes (`size`) to request from this
@@ -38,8 +42,9 @@ struct bk_fetch_request {
 	struct bk_fetch *fetch;
 	struct bk_replica *replica;
 	uint64_t ticket; /* handle of the pending request, or 0 */
-	uint32_t tick;   /* tick at which the request was sent */
-	bool failed;     /* the replica cannot supply the entry */
+	/* when the request was sent, in units of BK_READER_TICK */
+	uint32_t tick;
+	bool failed; /* the replica cannot supply the entry */
 };
 
 /* The fetch of one entry from any of its replicas, together with as many later
@@ -53,22 +58,24 @@ struct bk_fetch {
 		BK_FETCH_READY,
 		BK_FETCH_FAILED
 	} state;
-	/* The entries that this fetch is expected to supply, called its claim:
-	 * the ids from entry_id to `last` whose bit is set in `lanes`. An id's
-	 * bit number is the id modulo the window's `nlanes`; see
-	 * reader_window.c. */
+	/* The entries that this fetch is expected to supply, called its claim.
+	 * It covers each id from `entry_id` to `last` for which bit number (id
+	 * % nlanes) is set in `lanes`. `nlanes` is a field of struct bk_window;
+	 * see reader_window.c. */
 	int64_t entry_id;
 	int64_t last;
 	uint64_t lanes;
 	size_t size;     /* bytes that the fetch holds or is expected to hold */
 	int64_t started; /* when the first request was sent */
 	int outstanding;
-	bool busy;               /* a replica responded that it is overloaded */
-	enum bk_status status;   /* most informative error so far */
-	struct bk_replica *from; /* the bookie that supplied `unit`, or NULL */
+	bool busy;             /* a replica responded that it is overloaded */
+	enum bk_status status; /* most informative error so far */
+	/* the bookie whose response is stored in `unit`, or NULL */
+	struct bk_replica *from;
 	struct bk_read_unit unit;
 	int nrequests;
-	/* one per replica, in the order to try */
+	/* one request per replica, in the order in which the replicas are
+	 * tried */
 	struct bk_fetch_request requests[];
 };
 
@@ -87,9 +94,10 @@ struct bk_window {
 	 * time out on a slow link. */
 	size_t budget;
 	unsigned nlanes;
-	/* A lane is the set of entry ids that have the same remainder modulo
-	 * `nlanes`. For each lane, this holds the lowest id that is not
-	 * expected from any fetch that precedes `scan` in the list. */
+	/* The state of the search for the next entry to fetch. Entry ids are
+	 * divided into lanes by (id % nlanes). unclaimed[lane] is the lane's
+	 * lowest id that none of the fetches examined so far is expected to
+	 * supply. `scan` is the next fetch to examine. */
 	uint64_t unclaimed[BK_LANES_MAX];
 	struct bk_fetch *scan;
 	bool stale; /* true if `unclaimed` and `scan` must be recomputed */
@@ -109,7 +117,8 @@ struct bk_range {
 	int64_t refreshed;
 	/* true if no entry has arrived since a bookie reported overload */
 	bool stuck;
-	uint32_t stuck_since; /* tick at which `stuck` became true */
+	/* when `stuck` became true, in units of BK_READER_TICK */
+	uint32_t stuck_since;
 	struct bk_replica *only;
 	struct bk_keyring *keyring; /* decryption keys, or NULL */
 	enum bk_status status; /* error that prevents the read from starting */
@@ -126,7 +135,8 @@ struct bk_poll {
 	uint64_t ticket;
 	bool reading_lac; /* the pending request is a READ_LAC */
 	int64_t since;    /* when the poll was sent */
-	bool later;       /* if true, the next poll waits for poll_timer */
+	/* if true, delay the next poll until bk_follow.poll_timer fires */
+	bool later;
 	/* highest LAC that the bookie has reported; no digest protects this
 	 * value, so it is only a hint */
 	int64_t seen;
@@ -211,9 +221,9 @@ void bk_reader_start_ticker(struct bk_reader *r);
 struct bk_replica *bk_reader_replica(struct bk_reader *r, const char *id);
 void bk_replicas_free(struct bk_reader *r);
 void bk_replica_failed(const struct bk_reader *r, struct bk_replica *rep);
-/* Return whether a usable bookie has yet to be tested for support of batches.
- * Such a bookie is asked for an entry even after another bookie has returned
- * that entry without a batch. */
+/* Return whether the reader should still test if this bookie can return
+ * batches. Only batches carry timestamps, so such a bookie is asked for an
+ * entry even after another bookie has returned that entry without a batch. */
 bool bk_replica_needs_probe(const struct bk_reader *r,
     const struct bk_replica *rep);
 /* Fill f->requests with the replicas of the entry, in the order in which to try
@@ -222,8 +232,8 @@ int bk_replicas_order(struct bk_fetch *f);
 /* Record that the bookie f->from has supplied the entry, so that later reads
  * prefer that bookie. */
 void bk_replicas_succeeded(struct bk_fetch *f);
-/* Return the bit mask of the positions that a bookie has in the ensemble of an
- * entry. The result is 0 if out of memory. */
+/* Return a bit mask of the positions at which the bookie `rep` appears in the
+ * ensemble that stores `entry_id`. The result is 0 if out of memory. */
 uint64_t bk_replica_positions(struct bk_reader *r, const struct bk_replica *rep,
     int64_t entry_id);
 /* After a failed fetch, return whether the entry may have moved to another
@@ -246,7 +256,8 @@ void bk_fetch_reject(struct bk_fetch *f, enum bk_status status);
 void bk_fetch_cancel(struct bk_fetch *f);
 
 /* reader_window.c */
-/* Prepare the window for the read in r->range. */
+/* Set up the read-ahead limits and state (r->window) for the read that r->range
+ * describes. */
 void bk_window_open(struct bk_reader *r, const struct bk_read_options *o);
 /* Cancel and free the reader's fetches. If `keep` is true, keep the batches
  * that have entries after the end of the read, because the next read probably
@@ -263,8 +274,8 @@ void bk_window_timed_out(struct bk_window *w, struct bk_replica *rep);
 /* Cancel and free a fetch. */
 void bk_window_drop(struct bk_fetch *f);
 
-/* Return the bit that represents an entry in a fetch's `lanes` mask: bit number
- * entry_id modulo w->nlanes. */
+/* Return the bit mask 1 << (entry_id % w->nlanes). A fetch is expected to
+ * supply the entry only if this bit is set in its `lanes` field. */
 static inline uint64_t
 bk_window_lane(const struct bk_window *w, int64_t entry_id)
 {

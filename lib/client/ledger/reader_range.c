@@ -91,10 +91,11 @@ get_entry(struct bk_reader *r, struct bk_fetch *f, struct bk_read_entry *entry)
 	    entry->entry_id, e->payload, &entry->payload));
 }
 
-/* Handle a response that has no valid copy of the next entry. If the fetch
- * requested exactly that entry, it tries its other replicas. Otherwise the
- * entry was only expected as read-ahead, which a bookie may omit. Stop
- * expecting it from this fetch, so that a new fetch requests it. */
+/* Handle a response that has no valid copy of the next entry to deliver. If the
+ * fetch `f` requested exactly that entry, let it try its other replicas.
+ * Otherwise `f` requested an earlier entry, and a bookie need not return the
+ * later ones. In that case, stop expecting the entry from `f`, so that a new
+ * fetch requests it. */
 static void
 entry_unusable(struct bk_reader *r, struct bk_fetch *f, enum bk_status status)
 {

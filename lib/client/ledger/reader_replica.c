@@ -9,7 +9,8 @@
 
 #define SUSPECT_TICKS ((uint32_t)(60 * BK_SECOND / BK_READER_TICK))
 
-/* Replicas are tried in this order. */
+/* The classes of replicas, in the order in which they are tried: bookies that
+ * return batches, other bookies, and bookies that failed recently. */
 enum rank { RANK_BATCHES, RANK_ORDINARY, RANK_SUSPECT, NRANKS };
 
 struct bk_replica *

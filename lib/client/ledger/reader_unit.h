@@ -13,15 +13,19 @@
 
 struct bk_read_unit {
 	struct bk_bytes bytes; /* the usable part of the response's body */
-	uint8_t *copy;         /* the memory of `bytes`, if the unit owns it */
+	/* the allocation that `bytes` points into, or NULL while `bytes` points
+	 * into the response */
+	uint8_t *copy;
 	/* The lowest and the highest entry id. Ids between them may be
 	 * missing. */
 	int64_t first, last;
-	size_t nbatches;              /* 0 for an ordinary entry */
-	struct bk_batch_entry single; /* the ordinary entry */
+	/* number of batches; 0 if the response is a single entry */
+	size_t nbatches;
+	/* the response's entry, if `nbatches` is 0 */
+	struct bk_batch_entry single;
 	/* the batch that was opened last, or NULL */
 	struct bk_batch_reader *batch;
-	size_t offset; /* where that batch starts in `bytes` */
+	size_t offset; /* offset in `bytes` of the batch that was opened last */
 };
 
 /* Initialize *u from a successful response to a read of `entry_id`, without
@@ -34,7 +38,7 @@ enum bk_status bk_read_unit_init(struct bk_read_unit *u,
  * response. Call this before bk_read_unit_find(). Return 0, or -1 if out of
  * memory. */
 int bk_read_unit_copy(struct bk_read_unit *u);
-/* Make a unit that has no entries and owns no memory. */
+/* Initialize *u as empty: it holds no entries and owns no memory. */
 static inline void
 bk_read_unit_clear(struct bk_read_unit *u)
 {
@@ -43,7 +47,7 @@ bk_read_unit_clear(struct bk_read_unit *u)
 	u->nbatches = 0;
 }
 
-/* Free the unit's memory and clear it. */
+/* Free the response data that *u owns, and leave *u empty. */
 void bk_read_unit_fini(struct bk_read_unit *u);
 
 /* Find an entry, and point *e to it. The entry is valid until the next call

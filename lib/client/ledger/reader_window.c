@@ -19,7 +19,8 @@
 
 #define WINDOW_FETCHES 512
 #define WINDOW_BYTES ((size_t)4 * 1024 * 1024)
-/* Number of fetches to start when the last entry id is unknown. */
+/* Most concurrent fetches for a read that continues until an entry is missing.
+ * Fetches beyond the unknown end of the ledger would be wasted. */
 #define OPEN_ENDED_FETCHES 16
 #define BUDGET_FIRST ((size_t)128 * 1024)
 #define BUDGET_MIN ((size_t)32 * 1024)
@@ -67,9 +68,9 @@ claim_assigned(struct bk_fetch *f, const struct bk_replica *rep, int64_t last)
 			f->lanes |= UINT64_C(1) << lane;
 }
 
-/* Set the range of entries that the fetch is expected to supply, as
- * claim_assigned() does. Always include the requested entry, even if the
- * metadata no longer assigns it to the bookie `rep`. */
+/* Set the range of entries that the fetch is expected to supply: the ids up to
+ * `last` that the metadata assigns to the bookie `rep`. Always include the
+ * requested entry, even if the metadata no longer assigns it to that bookie. */
 static void
 set_claim(struct bk_fetch *f, const struct bk_replica *rep, int64_t last)
 {
@@ -185,8 +186,9 @@ new_fetch(struct bk_reader *r, int64_t entry_id)
 	return (f);
 }
 
-/* Return whether it is still unknown whether the replicas of a fetch support
- * batches. */
+/* Return whether the fetch may get either a batch or a single entry. That is so
+ * if its first replica is not known to return batches, and some replica has yet
+ * to be tested for that. */
 static bool
 is_undecided(const struct bk_fetch *f)
 {
@@ -349,10 +351,10 @@ bk_window_arrived(struct bk_fetch *f)
 	bk_aimd_increase(&w->limit);
 	if (f->last > f->entry_id)
 		adapt_budget(w, f);
-	/* Adapt the request size of the bookie that was tried first, even if
-	 * another bookie responded. Later fetches that start at the first
-	 * bookie will probably fail over to the same bookie as this fetch
-	 * did. */
+	/* Size the next requests to the bookie that was tried first from this
+	 * response, even if another bookie sent it. Later fetches that try the
+	 * same bookie first will probably also end up at the other bookie, and
+	 * get similar responses. */
 	adapt_requests(w, f->requests[0].replica, &f->unit);
 	if (f->from != f->requests[0].replica)
 		adapt_requests(w, f->from, &f->unit);
@@ -367,8 +369,9 @@ bk_window_arrived(struct bk_fetch *f)
 /* The functions below set up and clear the read-ahead window for one
  * bk_reader_read(). */
 
-/* Let a fetch that was kept from the previous read supply entries from the
- * start of this read. Return false if it cannot. */
+/* Reuse a response that was kept from the previous bk_reader_read(): make its
+ * fetch supply entries from the first id of the current read onwards. Return
+ * false if the response has no usable entries there. */
 static bool
 reuse(struct bk_fetch *f)
 {

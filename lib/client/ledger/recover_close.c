@@ -27,8 +27,8 @@ apply_fragment(const struct bk_recovery *rec, struct bk_ledger_meta *m,
     const struct bk_fragment *s)
 {
 	if (s->first_entry > last_entry(rec))
-		/* The fragment starts after the last entry, so do not store
-		 * it. */
+		/* This ensemble change starts after the ledger's last entry. It
+		 * covers no entries, so do not store it. */
 		return (BK_OK);
 	return (bk_placement_set_ensemble(m, s->first_entry,
 	    (const char *const *)s->bookies));

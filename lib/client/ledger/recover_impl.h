@@ -22,14 +22,16 @@ struct bk_recover_fetch {
 	struct bk_recovery *rec;
 	int64_t entry_id;
 	enum bk_verdict verdict;
-	/* one per replica, in the order to try */
+	/* one request per replica, in the order in which the replicas are
+	 * tried */
 	struct bk_recover_request *requests;
 	int tried;
 	int responded;
 	int positive;
 	int negative;
-	int damaged;   /* number of replicas whose copy is damaged or lost */
-	uint32_t tick; /* tick at which the last request was sent */
+	int damaged; /* number of replicas whose copy is damaged or lost */
+	/* when the last request was sent, in units of BK_RECOVER_TICK */
+	uint32_t tick;
 	/* the entry, once it is found; `copy` holds its payload, from malloc() */
 	struct bk_batch_entry entry;
 	uint8_t *copy;
@@ -78,7 +80,9 @@ struct bk_recovery {
 	struct bk_lac_query *fence;
 	struct bk_lac_result found;
 	int64_t confirmed_lac;
-	bool lossy; /* true if this attempt may have lost entries */
+	/* true if this attempt accepted data loss, so that the closed ledger
+	 * may lack entries */
+	bool lossy;
 
 	struct bk_recover_fetch *ring;
 	struct bk_recover_request *requests;
@@ -112,8 +116,8 @@ struct bk_recovery {
 	struct bk_fragment *changed;
 	size_t nchanged;
 
-	/* number of replicas tried so far in reading the ledger length from the
-	 * last entry */
+	/* The ledger length is read from the header of the last entry. This is
+	 * the number of replicas that have been asked for that entry so far. */
 	int length_tried;
 	uint64_t length_ticket;
 };
@@ -139,12 +143,13 @@ void bk_recover_on_tick(void *arg);
 void bk_recover_grace_over(void *arg);
 
 /* recover_batch.c */
-/* Replace the batches with those in a read response. Return 0, or -1 if out of
- * memory. */
+/* Store the batches of a read response in *b, replacing its previous contents.
+ * Return 0, or -1 if out of memory. */
 int bk_recover_batches_set(struct bk_recovery *rec,
     struct bk_recover_batches *b, struct bk_bytes body);
-/* Return whether the batches have a valid copy of the entry, and describe it in
- * *e until the next call. Batches before that entry are dropped. */
+/* Look for a valid copy of an entry in the batches that *b holds, and return
+ * whether there is one. If so, *e describes the entry until the next call.
+ * Batches that end before that entry are dropped. */
 bool bk_recover_batches_find(struct bk_recovery *rec,
     struct bk_recover_batches *b, int64_t entry_id, struct bk_batch_entry *e);
 void bk_recover_batches_fini(struct bk_recover_batches *b);

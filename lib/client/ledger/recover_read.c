@@ -202,7 +202,8 @@ decode_entry(const struct bk_recover_request *request,
 	    bk_recover_batches_find(rec, b, entry_id, e) ? BK_OK : BK_EDIGEST);
 }
 
-/* Return the replicas of an entry that are expected to respond with batches. */
+/* Return a bit mask of the ensemble positions that store an entry and are
+ * expected to respond with batches. */
 static uint64_t
 batch_sources(const struct bk_recovery *rec, int64_t entry_id)
 {
@@ -339,8 +340,8 @@ start_fetch(struct bk_recovery *rec, int64_t entry_id)
 		try_all_replicas(f);
 }
 
-/* Take an entry from the batches that its replicas have already returned. Return
- * whether it was there. */
+/* Look for an entry in the batches that its replicas have already returned, so
+ * that it needs no request. Return whether it was found. */
 static bool
 fetch_from_batches(struct bk_recovery *rec, int64_t entry_id)
 {
@@ -390,10 +391,11 @@ read_ahead(struct bk_recovery *rec)
 	for (; can_read_ahead(rec); rec->next++) {
 		if (fetch_from_batches(rec, rec->next))
 			continue;
-		/* Make this a bulk read, which also asks for the following
-		 * entries. Only one bulk read may be pending, so stop if the
-		 * previous one has not returned its entry. Use no bulk read
-		 * after an unreadable entry. */
+		/* If a replica may return batches, make this a bulk read, which
+		 * also asks for the following entries. Only one bulk read may
+		 * be pending, so stop reading ahead while the previous one has
+		 * not returned its entry. The second condition disables bulk
+		 * reads after the recovery has skipped an entry. */
 		if (batch_sources(rec, rec->next) != 0 &&
 		    rec->head == rec->pipeline.next) {
 			if (rec->bulk_for >= rec->head &&

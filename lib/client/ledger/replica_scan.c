@@ -16,7 +16,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-#define WINDOW 64 /* The length of the queue. */
+#define WINDOW 64 /* The most reads in a scan's queue. */
 #define AHEAD_BYTES ((size_t)4 * 1024 * 1024)
 /* Bounds on the bytes that one read asks for. The size starts at the minimum,
  * so that a slow link causes no timeout, and grows while responses are
@@ -37,9 +37,11 @@ struct read {
 	uint64_t ticket;
 	int64_t sent_at;
 	enum bk_status status;
-	bool batches;       /* The body consists of batches. */
-	struct bk_buf body; /* The part that is not yet consumed. */
-	size_t size;        /* The original size of the body. */
+	/* True if `body` holds batches, not a single entry. */
+	bool batches;
+	/* The part of the response body that is not yet consumed. */
+	struct bk_buf body;
+	size_t size; /* The size of the response body when it arrived. */
 };
 
 struct bk_scan {
@@ -55,15 +57,16 @@ struct bk_scan {
 	size_t pending;  /* Reads in state PENDING. */
 	size_t buffered; /* Bytes in all responses in the queue. */
 	size_t estimate; /* The size of the latest response. */
-	int64_t next;    /* The lowest entry that the queue does not cover. */
+	/* The lowest entry id that no queued read is expected to return. */
+	int64_t next;
 	int64_t range_bytes;
 	struct bk_aimd limit;
 	/* Number of consecutive backoffs because the bookie was overloaded. */
 	int refusals;
 	bool paused; /* No read is sent until the timer fires. */
 
-	/* True if `reader` is decoding the first unconsumed batch of the oldest
-	 * read in `queue`. */
+	/* True if the `reader` field has a batch open. That batch is the first
+	 * one left in the response to the oldest read in `queue`. */
 	bool open;
 	struct bk_batch_reader reader;
 	struct bk_zstd zstd;
@@ -207,8 +210,9 @@ store_response(struct bk_scan *s, struct read *r,
 		    MIN(s->range_bytes * 2, RANGE_BYTES_MAX) :
 		    MAX(s->range_bytes / 2, RANGE_BYTES_MIN);
 	} else if (r->status == BK_ETIMEOUT) {
-		/* Allow the most concurrent reads, so that the reads of the
-		 * following entries time out in parallel rather than one after
+		/* The bookie is not responding. Raise the limit on concurrent
+		 * reads to its maximum, so that the reads of the following
+		 * entries time out in parallel rather than one after
 		 * another. */
 		s->limit.now = WINDOW;
 	} else {
@@ -312,9 +316,10 @@ open_batch(struct bk_scan *s, struct read *r, int64_t entry_id)
 	return (status);
 }
 
-/* Set s->result from the batches of a response. Return false if the entry must
- * be read again. That is the case if the batches lack the entry and the read
- * asked for an earlier one, because a bookie may omit later entries. */
+/* Look up an entry in the batches of a response, and set s->result. Return
+ * false if the entry is missing from them and the read `r` requested an earlier
+ * entry. A bookie need not return later entries, so the caller must then read
+ * this entry again. */
 static bool
 verify_batched(struct bk_scan *s, struct read *r, int64_t entry_id)
 {

@@ -26,7 +26,7 @@ struct bk_scan_config {
 	 * to request, or -1. A wrong prediction only costs time. */
 	int64_t (*predict)(void *arg, int64_t from);
 	/* Called from the event loop when bk_scan_get() should be tried again.
-	 * It may free the scan. */
+	 * The callback may free the scan. */
 	void (*ready)(void *arg);
 	void *arg;
 };
@@ -59,7 +59,8 @@ void bk_scan_free(struct bk_scan *s);
  * request the same entry again. It may also go back to an earlier entry of the
  * current batch, which never requires a wait. */
 const struct bk_scan_result *bk_scan_get(struct bk_scan *s, int64_t entry_id);
-/* Discard all results, so that the bookie is asked again. */
+/* Discard all buffered results, so that later calls of bk_scan_get() read the
+ * entries from the bookie again. */
 void bk_scan_reset(struct bk_scan *s);
 
 #endif

@@ -20,7 +20,8 @@
 
 /* maximum number of ledger ids to try in the search for an unused one */
 #define ATTEMPTS_MAX 16
-/* time that the bookies get to respond to the first check of an id */
+/* time that the bookies get, on the first attempt, to report whether they have
+ * entries under the new ledger id */
 #define PROBE_TIMEOUT (3 * BK_SECOND)
 #define RETRY_DELAY (500 * BK_MS)
 
@@ -111,9 +112,10 @@ on_paused(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	begin(cr);
 }
 
-/* None of the ensemble's bookies responded, so the new metadata has been
- * removed again. Retry, preferably with other bookies, for as long as an add
- * would have waited for them. */
+/* None of the ensemble's bookies responded to the check that the new ledger id
+ * is unused, so the ledger's metadata has been removed again. Retry the
+ * creation, preferably with other bookies. Give up after add_timeout if the
+ * bookies timed out, and otherwise after replace_timeout. */
 static void
 on_unchecked_removed(void *arg, enum bk_status status)
 {
@@ -179,7 +181,8 @@ static void
 created(void *arg, enum bk_status status, int64_t id)
 {
 	struct creation *cr = arg;
-	/* Each retry waits longer, so that slow bookies can respond. */
+	/* Extend the timeout by the time that earlier attempts took, so that
+	 * slow bookies can eventually respond. */
 	int64_t timeout = PROBE_TIMEOUT + cr->began - cr->requested;
 	int64_t left =
 	    cr->c->add_timeout - (bk_now(cr->c->env) - cr->requested);

@@ -12,7 +12,8 @@
 struct bk_change {
 	bool running; /* a metadata update is pending */
 	bool unknown; /* the last update may or may not have been applied */
-	/* tick at which to retry a metadata update whose outcome is unknown */
+	/* when to retry a metadata update whose outcome is unknown, in units of
+	 * BK_PIPELINE_TICK */
 	uint32_t again;
 	int64_t first; /* first entry of the new fragment */
 	/* id of the failed bookie at each ensemble position, or NULL where the
@@ -58,7 +59,9 @@ struct bk_writer {
 	bool reported_failure;
 	bool wants_capacity;
 
-	int64_t shared; /* highest LAC that has been passed on to the bookies */
+	/* highest LAC that the bookies have been sent, in an entry's header or
+	 * in a request of its own */
+	int64_t shared;
 	/* LAC that the idle writer is sending, or is about to send, to the
 	 * bookies */
 	int64_t lac_sent;

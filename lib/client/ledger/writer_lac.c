@@ -18,7 +18,8 @@
 struct bk_lac_push {
 	struct bk_writer *writer;
 	uint64_t ticket; /* pending request, or 0 */
-	/* true if the bookie has stored lac_sent, or will never accept it */
+	/* true if the bookie has stored the LAC that is being sent
+	 * (bk_writer.lac_sent), or will never accept it */
 	bool done;
 };
 
