@@ -29,9 +29,9 @@ struct bk_named_log_params {
 	 * new ledgers on its own, so that retention cannot delete the start
 	 * alone. */
 	bool stream;
-	/* Set this when reopening the log after a failure. The new ledger and
-	 * the log's last ledger then count as one against the log's limit on
-	 * the number of ledgers; see BK_RUN_KEY. */
+	/* Set this when reopening the log after a failure. Retention then
+	 * counts the new ledger and the log's last ledger as one ledger, so
+	 * that reopening does not make an old ledger expire; see BK_RUN_KEY. */
 	bool continues;
 	/* start a new ledger after this many payload bytes; 0 selects the log's
 	 * setting, or else an automatic limit */
@@ -160,11 +160,13 @@ struct bk_retention {
 	int64_t count;
 	/*
 	 * The id and current length of the log's open ledger, if the caller has
-	 * obtained the length from the bookies. That length counts towards
-	 * `bytes` only if the ledger continues its predecessor, for example
-	 * after an automatic rollover (see BK_RUN_KEY). Otherwise a large
-	 * backup that is still being written could make the previous, complete
-	 * one expire.
+	 * obtained the length from the bookies.
+	 *
+	 * That length counts towards the size limit `bytes` only if the open
+	 * ledger continues its predecessor, for example after an automatic
+	 * rollover (see BK_RUN_KEY). An open ledger that starts new data is not
+	 * counted. It may hold a large, unfinished backup, which must not make
+	 * the previous, complete backup expire.
 	 */
 	int64_t open_id, open_bytes;
 };

@@ -19,9 +19,9 @@
 struct change {
 	struct bk_client *client;
 	char name[BK_NAME_MAX + 1];
-	/* The requested operation. A TRUNCATE changes to END_TRUNCATE after
-	 * deleting its ledgers, when it only has to record that in the log's
-	 * metadata. */
+	/* The requested operation. A TRUNCATE changes to END_TRUNCATE once it
+	 * has deleted its ledgers. Its last step is to record in the log's
+	 * metadata that no ledgers remain to be deleted. */
 	enum { TRUNCATE, END_TRUNCATE, DELETE, SET } kind;
 	uint64_t position;        /* first position to keep, for TRUNCATE */
 	struct bk_chain settings; /* new settings, for SET */
@@ -47,8 +47,8 @@ static void commit(struct change *c);
 static void
 finish(struct change *c, enum bk_status status)
 {
-	/* Report success even if the last metadata update of a truncation
-	 * failed, because the ledgers have already been deleted. */
+	/* The last step of a truncation only records that its ledgers have been
+	 * deleted. Report success even if that step failed. */
 	if (c->kind == END_TRUNCATE)
 		status = BK_OK;
 	c->done(c->arg, status == BK_ENONODE ? BK_ENONAME : status);

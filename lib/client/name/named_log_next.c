@@ -120,9 +120,10 @@ writer_writable(void *arg)
 		w->events.writable(w->arg);
 }
 
-/* Record the failure of the current ledger's writer, and fail the log's writer
- * if that ledger is in use. If the ledger is being closed or appended to the
- * log, the callback of that operation reports the error instead. */
+/* Handle the failure of the current ledger's writer. If that ledger is
+ * accepting entries, fail the named log's writer too. If the ledger is being
+ * closed or appended to the log, only record the error, because the callback of
+ * that operation reports it. */
 static void
 writer_failed(void *arg, enum bk_status status)
 {
@@ -360,9 +361,10 @@ bk_named_log_first_ledger(struct bk_named_log_writer *w)
 		read_last_ledger(w, on_last_ledger_read);
 }
 
-/* Receive the result of closing the current ledger for a rollover. If all
- * entries are acknowledged and only the metadata update failed, a recovery can
- * close the ledger later. */
+/* Receive the result of closing the current ledger for a rollover, and create
+ * the next ledger. If the close failed but all entries are acknowledged, only
+ * the metadata update is missing. In that case the writer may retry, by closing
+ * the ledger through a recovery. */
 static void
 rolled(void *arg, enum bk_status status)
 {

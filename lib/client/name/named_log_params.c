@@ -4,7 +4,8 @@
 #include <string.h>
 #include <sys/param.h>
 
-/* The range of the automatic rollover limits. */
+/* The lowest and highest size and age at which a writer normally starts a new
+ * ledger on its own. */
 #define ROLL_BYTES_MIN ((int64_t)64 << 10)
 #define ROLL_BYTES_MAX ((int64_t)1 << 30)
 #define ROLL_MS_MIN 1000
@@ -54,14 +55,15 @@ bk_named_log_user_limit(const struct bk_named_log_params *p,
 }
 
 /*
- * Return the size or age at which to roll over automatically, or 0 for never.
- * `keep` is the log's retention limit in the same unit, or 0 if it has none.
+ * Return the size or age at which to start a new ledger automatically, or 0 for
+ * never. `keep` is the log's retention limit in the same unit, or 0 if it has
+ * none. The result is normally keep / LEDGERS_PER_LIMIT.
  *
- * A log that also keeps only `keep_count` ledgers needs larger ones. Older
- * programs count every ledger against that limit, and would delete data too
- * early if the ledgers were small. With 1 GB and 5 ledgers to keep, for
- * example, the result is 250 MB, so that the 4 closed ledgers hold the whole 1
- * GB.
+ * If the log also limits its number of ledgers to `keep_count`, the ledgers
+ * must be large enough for keep_count - 1 of them to hold `keep`. Older
+ * programs count every ledger against `keep_count`, and would delete data too
+ * early if the ledgers were smaller. With 1 GB and 5 ledgers to keep, for
+ * example, the result is 250 MB, so that the 4 closed ledgers hold 1 GB.
  */
 static int64_t
 share_of(int64_t keep, int64_t keep_count, int64_t min, int64_t max)

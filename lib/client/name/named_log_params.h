@@ -22,9 +22,10 @@ struct bk_ledger_params bk_named_log_ledger_params(
 struct bk_roll_limit bk_named_log_user_limit(const struct bk_named_log_params *,
     const struct bk_chain *);
 /* Return the size and age at which the writer starts a new ledger on its own.
- * These limits apply where the user has set none. If a truncation has requested
- * a rollover, the size limit may be 1 byte. `free_space` is the free disk space
- * of the ledger's fullest bookie. */
+ * These limits apply where the user has set none. If the log's metadata
+ * requests a rollover (c->roll_requested), the size limit may be 1 byte, so
+ * that any data triggers the rollover. `free_space` is the free disk space of
+ * the ledger's fullest bookie. */
 struct bk_roll_limit bk_named_log_automatic_limit(
     const struct bk_named_log_params *p, const struct bk_chain *c,
     int64_t free_space);

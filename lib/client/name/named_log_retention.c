@@ -25,7 +25,8 @@
 
 #define BATCH_MAX 256
 
-/* The part of a ledger's metadata that the limits need. */
+/* The part of a ledger's metadata that is needed to apply the retention
+ * policy. */
 struct summary {
 	struct retention_scan *scan;
 	int64_t ledger_id;
@@ -41,8 +42,8 @@ struct summary {
 	bool in_stream;
 	/* when the metadata store created the ledger's node */
 	int64_t created_ms;
-	/* how much earlier the writer's recorded creation time is than
-	 * created_ms; see begun_ms() */
+	/* created_ms minus the creation time that the writer recorded, or 0 if
+	 * the writer's time is not earlier; see begun_ms() */
 	int64_t lag_ms;
 };
 
@@ -70,15 +71,18 @@ struct retention_scan {
 	 * read */
 	int64_t now_ms;
 	int64_t expired_ms; /* start time of the ledger at position `keep` */
-	/* the lag_ms in the previous ledger's summary; see begun_ms() */
+	/* the `lag_ms` field of the previous ledger's summary, which begun_ms()
+	 * compares with that of the current ledger */
 	int64_t lag_ms;
 
 	/* the summaries of batch_len ledgers, from position batch_first on */
 	struct summary batch[BATCH_MAX];
 	uint64_t batch_first;
 	size_t batch_len;
-	size_t next_len;        /* maximum length of the next batch */
-	size_t requested, read; /* progress of reading the batch */
+	size_t next_len; /* maximum length of the next batch */
+	/* The numbers of ledgers in `batch` whose metadata has been requested,
+	 * and whose metadata has arrived. */
+	size_t requested, read;
 };
 
 static void run_scan(struct retention_scan *scan);
@@ -150,8 +154,8 @@ abandon_batch(struct retention_scan *scan, enum bk_status status)
 	}
 }
 
-/* Request the metadata of one ledger of the batch, and look up the next
- * ledger. */
+/* Receive the id of one ledger of the batch that is being read. Request that
+ * ledger's metadata, and look up the id of the next ledger. */
 static void
 on_ledger_found(void *arg, enum bk_status status,
     const struct bk_named_log_ledger *ledger)
@@ -178,8 +182,9 @@ on_ledger_found(void *arg, enum bk_status status,
 		    on_ledger_found, scan);
 }
 
-/* Read the metadata of the ledger being examined, and of the ledgers that the
- * current limit would examine next. */
+/* Read the metadata of a batch of ledgers, starting with the ledger being
+ * examined. For the age limit, the batch extends towards newer ledgers. For the
+ * other limits, it extends towards older ones. */
 static void
 read_batch(struct retention_scan *scan)
 {
@@ -198,7 +203,8 @@ read_batch(struct retention_scan *scan)
 	    scan);
 }
 
-/* The functions below apply the limits, one after the other. */
+/* The functions below apply the retention limits on count, age and size, one
+ * after the other. */
 
 static void
 begin_stream(struct retention_scan *scan)
@@ -362,8 +368,9 @@ is_usable(const struct retention_scan *scan, const struct summary *s)
 }
 
 /* Examine ledgers until the scan ends or has to wait for the metadata store. If
- * another process is truncating the log, leave the expired ledgers to the next
- * scan. */
+ * a ledger disappears from the log because another process is truncating it,
+ * end the scan and report no ledger as expired. A later scan will find any that
+ * remain. */
 static void
 run_scan(struct retention_scan *scan)
 {

@@ -110,9 +110,10 @@ probe(struct bk_named_log_writer *w)
 	    w);
 }
 
-/* Handle an age limit that has passed while no entry was added: restart its
- * clock instead of rolling over. Also delete expired ledgers. That normally
- * happens at a rollover, which an idle writer never reaches. */
+/* Handle an age limit that has passed while the ledger is empty: restart the
+ * age measurement instead of starting a new ledger. Also delete expired
+ * ledgers. They are normally deleted when a new ledger starts, and an idle
+ * writer starts none. */
 static void
 continue_idle(struct bk_named_log_writer *w, int64_t now)
 {

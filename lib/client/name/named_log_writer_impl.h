@@ -30,13 +30,13 @@ enum bk_roll_cause {
 	/* the roll-size or roll-time that the user set was reached */
 	ROLL_SETTING,
 	ROLL_AUTOMATIC, /* an automatic size or age limit was reached */
-	/* the caller called bk_named_log_writer_roll() or set
-	 * params.continues */
+	/* the caller asked for a new ledger through bk_named_log_writer_roll(),
+	 * or reopened the log with params.continues set */
 	ROLL_REQUEST,
 };
 
-/* The entries added since a point in time, and the size and age at which they
- * cause a rollover. */
+/* Measures the data added and the time passed since the last restart, and holds
+ * the size and age at which the writer starts a new ledger. */
 struct bk_roll_meter {
 	struct bk_roll_limit limit;
 	int64_t began;
@@ -72,14 +72,16 @@ struct bk_named_log_writer {
 	/* metadata of the log's last closed ledger, if has_previous is true */
 	struct bk_ledger_meta previous;
 	bool has_previous;
-	/* true if the caller requested a rollover after describe() was last
-	 * called */
+	/* True if bk_named_log_writer_roll() was called after describe() last
+	 * supplied custom metadata. The newest ledger's custom metadata is then
+	 * outdated, so another ledger must be started. */
 	bool outdated;
 
-	/* Progress towards the next rollover. `ledger` measures the current
-	 * ledger against the automatic limits. `run` measures it together with
-	 * the ledgers that it continues (see BK_RUN_KEY) against the limits
-	 * that the user set. */
+	/* Progress towards the next rollover. `ledger` measures only the
+	 * current ledger, and holds the automatic size and age limits. `run`
+	 * holds the limits that the user set. It keeps counting across
+	 * automatic rollovers, so it measures a series of ledgers; see
+	 * BK_RUN_KEY. */
 	struct bk_roll_meter ledger, run;
 	/* Position in the log of the first ledger of the current series of
 	 * ledgers, which retention counts as one. The later ledgers of the
@@ -90,7 +92,8 @@ struct bk_named_log_writer {
 	bool probe_pending;
 	/* true if an automatic rollover is due, but could not be started */
 	bool postponed;
-	/* ends the steps PROBING and RETRYING, and checks the age limits */
+	/* Timer for the time limit of the PROBING step, the delay of the
+	 * RETRYING step, and the age at which a new ledger is due. */
 	struct bk_timer *timer;
 	/* the step of the rollover to repeat after RETRYING or PAUSED */
 	void (*retry)(struct bk_named_log_writer *w);
@@ -100,8 +103,8 @@ struct bk_named_log_writer {
 	int64_t waits_since;
 
 	bool trimming; /* the retention policy is being applied */
-	/* true if the retention policy must be applied again, because a ledger
-	 * was appended meanwhile */
+	/* true if a ledger was appended while the retention policy was being
+	 * applied, so that the policy must be applied again */
 	bool trim_again;
 	/* keeps the struct allocated while uncancellable operations are
 	 * pending */

@@ -20,7 +20,8 @@
 /* How long to retry releasing the lock. After that, the lock remains until the
  * metadata store session ends. */
 #define RELEASE_TIMEOUT (5 * BK_SECOND)
-/* A node version that makes a change fail with a version conflict. */
+/* A version that no metadata node has in practice. A compare-and-set with it
+ * fails with a version conflict, which makes the code read the node again. */
 #define STALE_VERSION (INT32_MAX - 1)
 
 static void append(struct bk_writer_lock *lock);
