@@ -45,8 +45,8 @@ enum bk_verdict {
 	/* so many replicas lack the entry that it cannot have been
 	 * acknowledged */
 	BK_VERDICT_ABSENT,
-	/* all reads have finished, but too many failed to tell whether the
-	 * entry exists */
+	/* All reads have finished, but so many failed that it is unknown
+	 * whether the entry exists. */
 	BK_VERDICT_UNDECIDED
 };
 
