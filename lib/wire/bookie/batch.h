@@ -30,7 +30,8 @@
 /* An uncompressed batch of one entry is at most this much larger than the
  * entry. */
 #define BK_BATCH_OVERHEAD_MAX 96
-/* The digest type of an opaque batch. */
+/* The digest type of an opaque batch. Such a batch keeps each entry's digest as
+ * part of its payload, because the digest cannot be recomputed. */
 #define BK_BATCH_OPAQUE 0
 /* The value of time_ms when it is unknown at what time an entry was added. */
 #define BK_TIME_UNKNOWN 0
@@ -48,8 +49,9 @@ struct bk_batch_header {
 };
 
 struct bk_batch_entry {
-	/* In an opaque batch, header.length is meaningless, and `payload` is all of
-	 * the entry after its ledger id, entry id and LAC. */
+	/* If the batch keeps the entries' digests (BK_BATCH_OPAQUE),
+	 * header.length is meaningless. `payload` then holds everything after
+	 * the entry's ledger id, entry id and LAC. */
 	struct bk_entry_header header;
 	struct bk_bytes payload;
 	int64_t time_ms; /* Unix time, or BK_TIME_UNKNOWN. */
@@ -82,10 +84,11 @@ int bk_batch_entry_parse(struct bk_bytes entry, int64_t time_ms,
 /* Append the entry to `out` in BookKeeper's format. Return 0, or -1 if out of
  * memory. */
 int bk_batch_entry_rebuild(const struct bk_batch_entry *e, struct bk_buf *out);
-/* Verify an entry of an opened batch with its ledger's digest. On BK_OK, *e has
- * the entry's real header and payload, even if the batch is opaque; they may
- * point into `scratch`. Do not add such an entry to another batch. Otherwise
- * return BK_EDIGEST or BK_ENOMEM. */
+/* Verify an entry of an opened batch, using the digest type and key of its
+ * ledger. Return BK_OK, BK_EDIGEST or BK_ENOMEM. On BK_OK, *e has the entry's
+ * real header and payload, even if the batch stored the digest as part of the
+ * payload. They may point into `scratch`. Do not add the resulting *e to
+ * another batch. */
 enum bk_status bk_batch_entry_verify(const struct bk_digester *d,
     struct bk_batch_entry *e, struct bk_buf *scratch);
 
@@ -93,7 +96,8 @@ enum bk_status bk_batch_entry_verify(const struct bk_digester *d,
 
 /* A batch under construction. Zero the struct to initialize it. */
 struct bk_batch_builder {
-	/* The entries added so far. Only count, first and last are public. */
+	/* Describes the entries added so far. Callers may use only the fields
+	 * count, first and last. */
 	struct bk_batch_header header;
 	struct bk_buf payloads, lengths, runs;
 	struct bk_batch_entry previous;

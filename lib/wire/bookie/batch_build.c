@@ -76,8 +76,9 @@ start_run(struct bk_batch_builder *b, const struct bk_batch_entry *e)
 	struct bk_batch_header *h = &b->header;
 
 	/*
-	 * Reserve space for the description of the new run, and for the entry
-	 * count of the previous run, which is not written yet.
+	 * A run is a series of consecutive entries with the same LAC and time.
+	 * Reserve space to describe the new run, and to finish the previous run
+	 * by appending its entry count.
 	 */
 	if (bk_buf_reserve(&b->runs, BATCH_RUN_MAX + BATCH_VARINT_MAX) == NULL)
 		return (-1);

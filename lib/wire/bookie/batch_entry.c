@@ -1,7 +1,9 @@
 /* batch_entry.c - converts between BookKeeper's entries and batch entries. */
 #include "wire/bookie/batch.h"
 
-/* The size of an entry's ledger id, entry id and LAC. */
+/* Offset in an entry just after its ledger id, entry id and LAC. A batch that
+ * must keep an entry's digest (an opaque batch) stores everything from this
+ * offset on as payload. */
 #define OPAQUE_AT 24
 
 int

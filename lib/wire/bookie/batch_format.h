@@ -54,8 +54,9 @@ batch_checksum(const uint8_t *batch, size_t size)
 }
 
 /*
- * Each run of entries is encoded as differences from the entry before it.
- * Return the imaginary entry that precedes the first run.
+ * A batch encodes each run of consecutive entries as differences from the
+ * preceding entry. The first run has no preceding entry, so return the made-up
+ * entry that serves as its base.
  */
 static inline struct bk_batch_entry
 batch_origin(const struct bk_batch_header *h)

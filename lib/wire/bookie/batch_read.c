@@ -9,7 +9,8 @@
 #include <limits.h>
 #include <zstd.h>
 
-/* The largest body of a batch with several entries. */
+/* The largest uncompressed body, in bytes, of a batch that has more than one
+ * entry. */
 #define SHARED_BODY_MAX \
 	(BK_BATCH_PAYLOAD_MAX + BATCH_TRAILER + \
 	    BK_BATCH_COUNT_MAX * (BATCH_RUN_MAX + BATCH_VARINT_MAX))
@@ -82,7 +83,8 @@ bk_batch_reader_fini(struct bk_batch_reader *r)
 	*r = (struct bk_batch_reader){0};
 }
 
-/* Read a length. Most lengths have one byte, which this handles inline. */
+/* Read a payload length, which is a varint. The common one-byte case is handled
+ * inline. */
 static inline uint64_t
 get_length(struct bk_cursor *c)
 {
@@ -99,9 +101,10 @@ get_changed(struct bk_cursor *c, int64_t from)
 }
 
 /*
- * Read the description of the next run of consecutive entries. Afterwards,
- * r->entry has the run's last add confirmed and time. Its entry id and ledger
- * length are the values just before the run's first entry.
+ * Decode the description of the next run, which is a series of consecutive
+ * entries with the same last add confirmed and time. Store those two values in
+ * r->entry. Set its entry id and ledger length to the values just before the
+ * run's first entry.
  */
 static void
 start_run(struct bk_batch_reader *r)
@@ -127,7 +130,8 @@ restart(struct bk_batch_reader *r)
 	r->run_left = 0;
 }
 
-/* Return whether the lengths add up to the size of the payloads. */
+/* Return whether the entry lengths in the batch's table add up to the total
+ * size of its payloads. */
 static bool
 check_lengths(struct bk_batch_reader *r)
 {
@@ -192,9 +196,9 @@ split_body(struct bk_batch_reader *r, struct bk_bytes body)
 	return (check_lengths(r) && check_runs(r));
 }
 
-/* Replace *body with its decompressed form. zstd writes straight into the
- * buffer and allocates no window, so it uses no more memory than the header
- * claims, whatever the compressed data says. */
+/* Replace *body with its decompressed form. zstd writes straight into a buffer
+ * of the size given in the batch header, and allocates no window of its own.
+ * Malicious compressed data therefore cannot make it use more memory. */
 static enum bk_status
 decompress(struct bk_batch_reader *r, struct bk_zstd *z, struct bk_bytes *body)
 {

@@ -127,9 +127,10 @@ struct bk_response {
 	 * -1 (the last entry).
 	 */
 	int64_t entry_id;
-	/* READ: the entry. READ_LAC: the last entry. LIST: the availability
-	 * list. BATCH_READ: the entries, each preceded by its size as an
-	 * i32. */
+	/* The returned data, which depends on the operation. For READ it is the
+	 * requested entry, and for READ_LAC the last entry. For LIST it is the
+	 * encoded list of stored entry ids. For BATCH_READ it is the entries,
+	 * each preceded by its size as an i32. */
 	struct bk_bytes body;
 	int64_t max_lac;
 	int64_t lac_time_ms; /* Unix time of the last LAC update */

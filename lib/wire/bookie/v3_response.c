@@ -4,8 +4,9 @@
 
 #include <string.h>
 
-/* Decode a field that depends on the operation. The caller handles the common
- * fields: 1 (status), 2 (ledger id) and 3 (entry id). */
+/* Decode a response field whose meaning depends on the operation. The caller
+ * handles the fields that all operations share: 1 (status), 2 (ledger id) and 3
+ * (entry id). */
 static void
 decode_optional(struct bk_response *resp, const struct bk_pb_field *f)
 {
@@ -59,7 +60,8 @@ decode_info(struct bk_response *resp, const struct bk_pb_field *f)
 	}
 }
 
-/* Decode the sub-message, and store its own status, if any, in *status. */
+/* Decode the operation-specific sub-message of a response. If the sub-message
+ * has a status field of its own, store that status in *status. */
 static enum bk_status
 decode_message(struct bk_bytes bytes, struct bk_response *resp,
     enum bk_status *status)

@@ -33,11 +33,11 @@ struct bk_envelope {
 	    *unwrap_response)(struct bk_bytes frame, struct bk_bytes *message);
 };
 
-/* The bookie protocol uses AUTH messages with the plugin name
- * "bk-channel-1". */
+/* Carries the encryption handshake in the bookie protocol, as AUTH messages
+ * with the plugin name "bk-channel-1". */
 extern const struct bk_envelope bk_bookie_envelope;
-/* The hub protocol uses extension fields in an empty PUBLISH and its
- * response. */
+/* Carries the encryption handshake in the hub protocol, in extension fields of
+ * an empty PUBLISH and its response. */
 extern const struct bk_envelope bk_hub_envelope;
 
 #endif

@@ -80,7 +80,8 @@ int bk_hub_message_put(const struct bk_hub_message *m, struct bk_buf *out);
 enum bk_status bk_hub_message_decode(struct bk_bytes bytes,
     struct bk_hub_message *m);
 
-/* Return whether an encoded Message was first published in the named region. */
+/* Return whether an encoded Message was first published in the named region. A
+ * region is a cluster of hubs. */
 bool bk_hub_message_from_region(struct bk_bytes bytes, const char *region);
 /* Append one region's sequence id to `vector`, the encoded remoteComponents of
  * a message id. Return 0, or -1 when out of memory. */
@@ -120,7 +121,8 @@ bool bk_hub_header_encrypted(struct bk_bytes header);
  * BK_HUB_FILTER. options is an encoded Map. */
 bool bk_hub_filter_passes(struct bk_bytes options, struct bk_bytes header);
 
-/* Hedwig's SubscriptionPreferences. `options` is an encoded Map. */
+/* The preferences of a subscription (Hedwig's SubscriptionPreferences).
+ * `options` holds key-value pairs, as an encoded protobuf Map message. */
 struct bk_hub_prefs {
 	bool has_options, has_bound, has_filter, has_window;
 	struct bk_bytes options;
@@ -149,7 +151,7 @@ enum bk_hub_seek {
 	 * in seek_to, in ms. */
 	BK_SEEK_TIME,
 };
-/* Our extension flags in SUBSCRIBE and CLOSE. */
+/* Flags that this project adds to Hedwig's SUBSCRIBE and CLOSE requests. */
 enum {
 	BK_SUB_LIVE = 1, /* deliver without a durable subscription */
 	/* Deliver no messages; only create, reposition or query the
@@ -204,8 +206,9 @@ enum bk_hub_query {
 	BK_QUERY_TOPICS,        /* one page of the topics that this hub owns */
 	BK_QUERY_SET_RETENTION, /* set a topic's retention policy */
 	/* Tell a hub that it no longer owns `shard`, because the sending hub
-	 * took the shard over in `epoch`. If `epoch` is 0, the query is only a
-	 * heartbeat. */
+	 * has taken the shard over. `epoch` is the ownership counter of that
+	 * takeover. If `epoch` is 0, the query is only a heartbeat between
+	 * hubs. */
 	BK_QUERY_LOST,
 	/* Cross-region replication; see region_wire.h in hub-relay. */
 	BK_QUERY_FOLLOW,
@@ -251,8 +254,9 @@ struct bk_hub_request {
 
 	/* Fields for PUBLISH. */
 	struct bk_hub_message message;
-	/* Extension: the sending client's id, or 0. SUBSCRIBE requests have
-	 * this field too. */
+	/* Extension: the id of the client that sends the request, or 0. With
+	 * `number`, it lets a hub detect a resent message. SUBSCRIBE requests
+	 * have this field too. */
 	uint64_t producer;
 	/* Extension: the message's sequence number, counted from 1 for each
 	 * producer and topic. */
@@ -272,8 +276,9 @@ struct bk_hub_request {
 	struct bk_bytes more;
 	uint32_t nmore;
 	/*
-	 * Extension: ask the hub to report, in the response field `not_kept`,
-	 * if nothing will retain the message.
+	 * Extension: ask the hub to set the response field `not_kept` if the
+	 * topic has neither a subscriber nor a retention policy, so that the
+	 * message will not be kept.
 	 */
 	bool asks_kept;
 
@@ -290,8 +295,10 @@ struct bk_hub_request {
 	uint64_t consumed; /* CONSUME: the last message id consumed */
 
 	/*
-	 * Extensions for standby and shared subscribers: the BK_ROLE_* flags,
-	 * and the acknowledgements of a worker. See hedwig_consumer.h.
+	 * Extensions for subscribers that wait for a subscription or share one.
+	 * `role` holds the BK_ROLE_* flags. In a CONSUME for a shared
+	 * subscription, `outcomes` lists the messages that are acknowledged or
+	 * handed back. See hedwig_consumer.h.
 	 */
 	unsigned role;
 	struct bk_bytes outcomes;
@@ -311,18 +318,19 @@ struct bk_hub_request {
 	uint32_t shard;
 	uint64_t epoch; /* for BK_QUERY_LOST */
 	/*
-	 * Credit that the client grants: bytes for BK_QUERY_CREDIT, and
-	 * messages for BK_QUERY_HEARTBEAT.
+	 * How much the hub may deliver. For BK_QUERY_CREDIT, this is a number
+	 * of additional bytes. For BK_QUERY_HEARTBEAT, it is the limit on
+	 * unacknowledged messages from shared subscriptions.
 	 */
 	uint64_t grant;
 	/* For a listing: the `next` field of the previous page, or 0 for the
 	 * first page. For BK_QUERY_TOPIC: 1 if the client does not need
 	 * bk_hub_topic_state.first, which can be slow to find. */
 	uint64_t cursor;
-	/* The encoded parameters of a query that a hub of another region sends
-	 * for replication. Used with BK_QUERY_OWNERS, BK_QUERY_FOLLOW,
-	 * BK_QUERY_INTEREST and BK_QUERY_CONFIRM. BK_QUERY_MATCH has its
-	 * parameters here too. */
+	/* The encoded parameters of a query. A hub of another region sets this
+	 * field in the replication queries BK_QUERY_OWNERS, BK_QUERY_FOLLOW,
+	 * BK_QUERY_INTEREST and BK_QUERY_CONFIRM. A client sets it in
+	 * BK_QUERY_MATCH. */
 	struct bk_bytes relay;
 };
 
@@ -367,13 +375,16 @@ struct bk_hub_response {
 	/* Extension: one big-endian u64 id for each message of a batch. If it
 	 * is empty, the ids are consecutive and start at `id`. */
 	struct bk_bytes ids;
-	/* Extension. For a PUBLISH: the topic has neither a subscriber nor
-	 * retention. For a SUBSCRIBE with BK_SEEK_TIME: messages stored since
-	 * that time may have been removed. */
+	/* Extension: warns that messages are not retained. In the response to a
+	 * PUBLISH, it means that the topic has neither a subscriber nor a
+	 * retention policy. In the response to a SUBSCRIBE with BK_SEEK_TIME,
+	 * it means that some messages stored since the requested time may have
+	 * been removed already. */
 	bool not_kept;
 
-	/* Fields for SUBSCRIBE. has_prefs means that a subscribeResponse is
-	 * present. */
+	/* Fields for the response to a SUBSCRIBE. has_prefs is true if the
+	 * response includes Hedwig's subscribeResponse sub-message, which
+	 * carries the preferences. */
 	bool has_prefs;
 	struct bk_hub_prefs prefs;
 	/* Extension: the ids of the last consumed and the last published
@@ -454,9 +465,12 @@ struct bk_hub_topic_state {
 };
 enum bk_hub_sub_kind {
 	BK_KIND_NAMED,
-	/* Created because a stored pattern matches the topic. */
+	/* A subscription that the hub created because the topic matches a
+	 * stored pattern. */
 	BK_KIND_MATCHED,
-	BK_KIND_PATTERN, /* the stored pattern itself, which is in `topic` */
+	/* not a subscription to one topic, but a stored pattern; the `topic`
+	 * field holds the pattern */
+	BK_KIND_PATTERN,
 };
 struct bk_hub_sub_state {
 	struct bk_bytes name;

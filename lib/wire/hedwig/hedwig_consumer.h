@@ -28,8 +28,10 @@ enum {
 	 * subscription may have become available.
 	 */
 	BK_ROLE_STANDBY = 1,
-	/* In a SUBSCRIBE: share the subscription with other workers. In a
-	 * CONSUME: the request has `outcomes` instead of a position. */
+	/* In a SUBSCRIBE: share the subscription with other clients (workers),
+	 * which each get some of its messages. In a CONSUME: the request lists
+	 * individual messages in `outcomes` instead of giving a consumed
+	 * position. */
 	BK_ROLE_WORKER = 2,
 };
 
@@ -59,7 +61,9 @@ bk_hub_outcome_put(struct bk_buf *outcomes, uint64_t id, bool returned)
 	return (bk_buf_put_varint(outcomes, id << 1 | returned));
 }
 
-/* Read the next outcome. Return false at the end, or if it is malformed. */
+/* Decode the next item that bk_hub_outcome_put() wrote: a message id, and
+ * whether that message was handed back instead of acknowledged. Return false at
+ * the end of the list or at a malformed item. */
 static inline bool
 bk_hub_outcome_next(struct bk_cursor *outcomes, uint64_t *id, bool *returned)
 {

@@ -163,11 +163,11 @@ same_start(const uint8_t *a, const uint8_t *b, size_t n)
 }
 
 /*
- * Decode the first message in full, and recognize the following ones by their
- * trailer, which is everything after the body. Within a run, the trailers
- * differ only in the low byte of the message id, so the loop compares them
- * instead of decoding them. Three comparisons cover a trailer: the bytes before
- * the id, the word that starts at the id, and the last word.
+ * Decode the first message in full. Check the following messages by comparing
+ * their trailer, the encoded fields after the body, with the first message's
+ * trailer. That is faster than decoding them. In a run, only the low byte of
+ * the message id may differ. The comparison has three parts: the bytes before
+ * the id, the 8 bytes that start at the id, and the last 8 bytes.
  */
 void
 bk_hub_run_peek(struct bk_cursor batch, struct bk_hub_run *run)
@@ -188,8 +188,9 @@ bk_hub_run_peek(struct bk_cursor batch, struct bk_hub_run *run)
 	run->trailer = len = (size_t)(p - first);
 	run->bodies[0] = m.body;
 	/*
-	 * Find the offset of the id in the trailer. It follows the region field
-	 * (2 bytes plus the name), two tags and one length byte.
+	 * Compute the offset of the message id in the trailer, the bytes after
+	 * the body. The id follows the region field (2 bytes plus the name),
+	 * two protobuf tags and one length byte.
 	 */
 	id_at = 2 + m.region.len + 3;
 	if (len - id_at <= 8 || len - id_at > 16)

@@ -15,9 +15,10 @@
 #define BK_HUB_DELIVERY_BYTES ((size_t)64 << 10)
 
 /*
- * Return how many bytes of delivery credit a frame with `payload` bytes uses.
- * The extra 512 bytes account for the memory that a client needs for each
- * subscription in use.
+ * Return how much a frame with `payload` bytes counts against the bytes that a
+ * hub may deliver on a connection (its credit). Each frame costs 512 extra
+ * bytes, because the client may have to allocate the state of a subscription to
+ * handle it.
  */
 static inline size_t
 bk_hub_delivery_cost(size_t payload)
@@ -48,16 +49,18 @@ bool bk_hub_deliveries_next(struct bk_cursor *batch, struct bk_bytes *encoded,
 struct bk_hub_run {
 	uint64_t first; /* id of the first message */
 	size_t n;
-	size_t trailer; /* encoded bytes after each body */
+	/* size of the encoded fields that follow the body in each message */
+	size_t trailer;
 	struct bk_bytes bodies[BK_HUB_RUN_MAX];
 };
 
 /*
- * Decode the run of similar messages at the start of `batch`. This is several
- * times as fast as calling bk_hub_deliveries_next() for each message. Only
- * messages without a header and without ids from other regions can be in a run.
- * run->n is 0 if the first message does not qualify or is malformed. The run
- * may end before the last message that would qualify.
+ * Decode consecutive messages at the start of `batch` that differ only in their
+ * bodies and ids (a run). This is several times as fast as calling
+ * bk_hub_deliveries_next() for each message. Only messages without a header and
+ * without ids from other regions qualify. run->n is 0 if the first message does
+ * not qualify or is malformed. The function may stop early, even though the
+ * next message would qualify.
  */
 void bk_hub_run_peek(struct bk_cursor batch, struct bk_hub_run *run);
 /*

@@ -14,9 +14,11 @@
 
 #include "wire/hedwig/hedwig.h"
 
-/* The flags of a request. */
+/* Flags of a BK_QUERY_MATCH request. */
 enum {
-	BK_MATCH_LIVE = 1, /* do not store the pattern */
+	/* only list the matching topics; do not store the pattern or create
+	 * subscriptions */
+	BK_MATCH_LIVE = 1,
 	/*
 	 * Also report matching topics that are created later, until the
 	 * connection closes.
@@ -30,23 +32,29 @@ enum {
 	BK_MATCH_FORCE = 8,   /* take the pattern over from other clients */
 	BK_MATCH_REMOVE = 16, /* delete the pattern and its subscriptions */
 	/*
-	 * Before it reconnected, the client was a standby, waiting for another
-	 * client to stop watching the pattern.
+	 * The client is repeating its query, and so far has only been waiting
+	 * for another client to stop watching the pattern. A hub that has just
+	 * opened the shard keeps such a client waiting for a while, so that the
+	 * active client can reconnect first.
 	 */
 	BK_MATCH_STANDBY = 32,
 };
 
 #define BK_MATCH_END UINT32_MAX
 
-/* The parameters, which are encoded in bk_hub_request.relay. */
+/* The parameters of BK_QUERY_MATCH, which are encoded in
+ * bk_hub_request.relay. */
 struct bk_hub_match_request {
 	uint64_t id; /* identifies the requester across connections */
 	/*
-	 * The position in the list of matching topics. With BK_MATCH_WATCH, the
-	 * hub remembers the position, and restarts the list when `generation`
-	 * changes. Without that flag, `cursor` is the cursor of the previous
-	 * page, 0 to request the first page, or BK_MATCH_END to request an
-	 * empty page.
+	 * Where to continue in the list of matching topics.
+	 *
+	 * With BK_MATCH_WATCH, the hub remembers the position itself. The
+	 * client changes `generation` to make the list start again.
+	 *
+	 * Without that flag, `cursor` gives the position. It is 0 for the first
+	 * page, and otherwise the `cursor` field of the previous page.
+	 * BK_MATCH_END requests an empty page.
 	 */
 	uint64_t generation, cursor;
 	unsigned flags;
@@ -60,7 +68,7 @@ int bk_hub_match_request_put(const struct bk_hub_match_request *m,
 enum bk_status bk_hub_match_request_decode(struct bk_bytes bytes,
     struct bk_hub_match_request *m);
 
-/* The flags of a page. */
+/* Flags in a page of matching topics (struct bk_hub_match_page). */
 enum {
 	BK_PAGE_MORE = 1, /* another page can be requested at once */
 	BK_PAGE_NEW = 2,  /* the topics were created after the watch began */

@@ -11,13 +11,16 @@
 #include "wire/hedwig/hedwig.h"
 
 #define BK_HUB_PUBLISH_MAX 4096 /* most messages in one PUBLISH */
-#define BK_HUB_ITEM_HEAD 8      /* size of the two lengths of an item */
+/* bytes of the body length and header length that start each item */
+#define BK_HUB_ITEM_HEAD 8
 
-/* Append an item. Return 0, or -1 when out of memory. */
+/* Append one message to the items of a batched PUBLISH. Return 0, or -1 when
+ * out of memory. */
 int bk_hub_item_put(struct bk_buf *items, struct bk_bytes body,
     struct bk_bytes header);
-/* Check untrusted items and count them. Return BK_OK, BK_EPROTO if they are
- * malformed, or BK_EBADREQ if they exceed a limit. */
+/* Validate and count the untrusted items (encoded messages) of a batched
+ * PUBLISH. Return BK_OK, BK_EPROTO if they are malformed, or BK_EBADREQ if they
+ * exceed a limit. */
 enum bk_status bk_hub_items_check(struct bk_bytes items, uint32_t *count);
 
 /*

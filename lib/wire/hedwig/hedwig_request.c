@@ -7,7 +7,8 @@
 
 #define PARTS (F_REQ_CLOSE - F_REQ_PUBLISH + 1)
 
-/* Fields of the outer PubSubRequest that are checked after it has been read. */
+/* Fields of the top-level PubSubRequest message that can be validated only
+ * after the whole message has been read. */
 struct outer {
 	bool has_version, has_type, has_txn;
 	uint64_t query;
@@ -192,7 +193,8 @@ subscribe_decode(struct bk_bytes part, struct bk_hub_request *r)
 	return (bk_cursor_done(&c) ? BK_OK : BK_EPROTO);
 }
 
-/* Decode CONSUME, or a sub-message that holds only the subscriber id. */
+/* Decode the sub-message of a request that holds only a subscriber id. For a
+ * CONSUME, also decode the consumed message id. */
 static enum bk_status
 subscriber_decode(struct bk_bytes part, struct bk_hub_request *r)
 {

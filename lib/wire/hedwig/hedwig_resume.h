@@ -16,10 +16,12 @@
  */
 #define BK_HUB_RESUME_MAX 1024
 
-/* Append an item. Return 0, or -1 when out of memory. */
+/* Append a topic and the id of the last message received from it to the list of
+ * a bulk SUBSCRIBE. Return 0, or -1 when out of memory. */
 int bk_hub_resume_put(struct bk_buf *list, struct bk_bytes topic,
     uint64_t seen);
-/* Read the next item. Return false at the end or at a malformed item. */
+/* Read the next topic and its last received message id from the list of a bulk
+ * SUBSCRIBE. Return false at the end or at a malformed item. */
 bool bk_hub_resume_next(struct bk_cursor *list, struct bk_bytes *topic,
     uint64_t *seen);
 
