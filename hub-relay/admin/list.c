@@ -60,7 +60,8 @@ list_print(struct bk_buf *out)
 	bk_buf_consume(out, bk_buf_len(out));
 }
 
-/* Append a name, with escapes only on a terminal. */
+/* Append a name to `out`. Escape its special characters only if the output goes
+ * to a terminal. */
 static void
 put_name(struct bk_buf *out, struct bk_bytes name, bool on_terminal)
 {
@@ -239,9 +240,10 @@ list_query(struct query *a, const struct bk_hub_request *r)
 	if (bk_hub_send_query(a->hubs->hub, NULL, r, on_response, a) == -1)
 		return (BK_ENOMEM);
 	status = bk_await(&a->wait, a->hubs->loop);
-	/* BK_EOUTCOME means that no response arrived, although the request may
-	 * have taken effect. That doubt matters only for a deletion. The other
-	 * queries change nothing, so report them as BK_EUNREACHABLE. */
+	/* BK_EOUTCOME means that no response arrived, so the request may or may
+	 * not have taken effect. That matters only for a deletion. Other
+	 * queries change nothing, so report their failure as
+	 * BK_EUNREACHABLE. */
 	if (status == BK_EOUTCOME && r->query != BK_QUERY_DELETE)
 		return (BK_EUNREACHABLE);
 	return (status);

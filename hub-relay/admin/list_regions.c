@@ -103,7 +103,8 @@ owns_shard(const struct bk_hub_owners *owners, const char *address)
 	return (false);
 }
 
-/* Wait until a hub has responded or no longer owns a shard. */
+/* Wait for one hub's response to a status query. Stop waiting if that hub no
+ * longer owns any shard. */
 static enum bk_status
 await_report(struct query *a, const struct report *report)
 {
@@ -168,8 +169,9 @@ query_hubs(const struct options *o, struct query *a,
 		return (
 		    bk_session_fail(status, "cannot read the list of hubs"));
 	hubs = strndup((const char *)owners.hubs.data, owners.hubs.len);
-	/* Allocate one report per hub. Each address takes at least two bytes,
-	 * including its newline, which bounds the number of hubs. */
+	/* Allocate one report per hub. owners.hubs lists one address per line,
+	 * and a line has at least two bytes. Half of its length is therefore an
+	 * upper bound on the number of hubs. */
 	reports = calloc(owners.hubs.len / 2 + 1, sizeof(*reports));
 	status = hubs != NULL && reports != NULL ?
 	    collect_reports(a, hubs, reports, totals) :
