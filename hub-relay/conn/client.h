@@ -100,10 +100,11 @@ struct client_streams *client_streams(struct client *c);
 void client_end(struct client *c, const char *why);
 
 /*
- * Probe the connection, so that a peer that vanished without closing it is
- * detected within seconds. Also set consumer.contested, so that the hub closes
- * the connection if the peer's heartbeats stop. Call this when a second client
- * requests a subscription that this client holds.
+ * Check whether the client is still alive. Call this when a second client
+ * requests a subscription that this client is using. The function probes the
+ * connection, so that a peer that vanished without closing it is detected
+ * within seconds. It also sets consumer.contested, which makes the hub close
+ * the connection if the peer's heartbeats stop.
  */
 void client_probe(struct client *c);
 

@@ -43,9 +43,10 @@ struct consumer {
 	 */
 	bool attaches;
 	/*
-	 * The monotonic times at which to tell this standby to subscribe again.
-	 * standby.c sets them with its delays SOON and LATER. 0 means that no
-	 * such notification is due.
+	 * Two deadlines, in monotonic time, at which to tell this standby to
+	 * subscribe again. `soon` follows an event after a short delay. `later`
+	 * follows after a delay that lets a disconnected consumer reconnect
+	 * first. 0 means that the deadline is not set.
 	 */
 	int64_t soon, later;
 	LIST_ENTRY(client) waiting;
@@ -59,7 +60,8 @@ struct consumer {
 	 * have not acknowledged. */
 	size_t held_bytes;
 	uint32_t nheld;
-	uint32_t credit; /* the limit on `nheld` */
+	/* Maximum number of unacknowledged messages (`nheld`). */
+	uint32_t credit;
 };
 
 /* The buffer and callbacks that replace the socket of an internal client, which
@@ -68,7 +70,8 @@ struct internal_client {
 	struct bk_buf out;
 	/* Implements client_full(). */
 	bool (*is_full)(void *arg);
-	/* Called after frames were appended to `out`, and by client_end(). */
+	/* Called after frames were appended to `out`, and when client_end()
+	 * ends the client. */
 	void (*changed)(void *arg);
 	/* Implements client_all_peers(). */
 	bool (*all_peers)(void *arg, client_test_fn *test, void *test_arg);
@@ -110,7 +113,8 @@ struct server {
 	struct client_list all;
 	size_t nhubs; /* connections from other hubs */
 	struct server_counters counters;
-	/* Version of the peers file that was applied last. */
+	/* The version of the peers file (the access rules) that the server
+	 * applied last. It is compared after a reload to detect a change. */
 	uint64_t peers_generation;
 };
 
