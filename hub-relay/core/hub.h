@@ -44,10 +44,10 @@ struct hub {
 	 * disks are full, it writes the snapshots and the copies of needed
 	 * entries that let the hub delete old ledgers. */
 	struct bk_client *reserve;
-	/* A ledger client that adds read-only bookies to an ensemble if too few
-	 * are writable, or NULL. It lets a shard start a new ledger while one
-	 * of its bookies is full. The old ledger can then be deleted, which
-	 * frees space on that bookie. */
+	/* A second ledger client, or NULL. If too few bookies are writable for
+	 * an ensemble, it fills the ensemble with read-only bookies. A shard
+	 * can thus start a new ledger while one of its bookies is full. The old
+	 * ledger can then be deleted, which frees space on that bookie. */
 	struct bk_client *degraded;
 	struct bk_region region;
 	struct bk_trust *trust; /* known peers and their keys */

@@ -37,8 +37,9 @@
 /* A string's reference count has one byte. When the count overflows, this many
  * references move to a separate hash table. */
 #define CARRY 128
-/* Reference count of a string whose true count was lost for lack of memory.
- * Such a string is never freed. */
+/* A special value of the one-byte reference count. It means that the count
+ * overflowed and no memory was available to record the excess. Such a string is
+ * never freed. */
 #define UNCOUNTED 255
 #define CELL_UNITS_MAX ((CELL_HEAD + LONG_TEXT - 1 + UNIT - 1) / UNIT)
 
@@ -50,8 +51,9 @@ struct long_text {
 
 struct ref_overflow {
 	uint32_t number;
-	/* The references that do not fit into the string's one-byte count,
-	 * divided by CARRY; at least 1. */
+	/* The part of a string's reference count that does not fit into its
+	 * one-byte counter, in units of CARRY references. The value is at least
+	 * 1. */
 	uint32_t carries;
 	UT_hash_handle hh;
 };
@@ -309,9 +311,9 @@ carry(struct intern_table *n, uint32_t number)
 	return (true);
 }
 
-/* Remove CARRY references from the string's overflow count, so that the caller
- * can add them to the one-byte count. Return false if the string has no
- * overflow count. */
+/* Move CARRY references out of a string's entry in the overflow table, so that
+ * the caller can add them to the string's one-byte reference count. Return
+ * false if the string has no such entry. */
 static bool
 borrow(struct intern_table *n, uint32_t number)
 {

@@ -25,8 +25,9 @@
 #include "wire/hedwig/hedwig.h"
 
 struct region_msg {
-	/* Name of the sender's region. It is set in OWNERS and FOLLOW requests,
-	 * and in the response to FOLLOW. */
+	/* Name of the sender's region. It is set in a FOLLOW request, in the
+	 * response to FOLLOW, and in a request for the list of shard owners
+	 * (BK_QUERY_OWNERS). */
 	struct bk_bytes region;
 	/* The sending region's instance id: 32 hex digits that change when the
 	 * region is restored from a backup. */
@@ -44,10 +45,12 @@ struct region_msg {
 	/* A position in the log that is being replicated. Ledger 0 means no
 	 * position. */
 	uint32_t ledger, entry;
-	/* The ownership epoch and the owning hub of the shard that is being
-	 * replicated, or 0 if unknown. The response to a FOLLOW request reports
-	 * the current values. The requester repeats them in its next FOLLOW
-	 * request, so that a restore from a backup can be detected. */
+	/* `term` is the epoch of the shard that is being replicated, a number
+	 * that grows whenever a hub acquires that shard. `owner` identifies the
+	 * hub that owns it. Both are 0 if unknown. The response to a FOLLOW
+	 * request reports the current values. The requester repeats them in its
+	 * next FOLLOW request, so that the source can detect that it was
+	 * restored from a backup. */
 	uint64_t term, owner;
 	/* In the response to FOLLOW: the responding hub's level of protocol
 	 * extensions. From level 1 on, that hub accepts patterns in INTEREST
@@ -57,9 +60,9 @@ struct region_msg {
 	 * number of the last INTEREST request that the frame's sender has
 	 * applied. */
 	uint64_t number;
-	/* In an INTEREST request: the topic list continues in the next request.
-	 * In a response: messages may be missing from the stream at this
-	 * point. */
+	/* This flag has two meanings. In an INTEREST request, it says that the
+	 * list of topics continues in the next request. In a response, it says
+	 * that messages may be missing from the stream at this point. */
 	bool more;
 	struct bk_bytes items; /* concatenated encoded items */
 };
@@ -91,12 +94,14 @@ struct region_status {
 	struct bk_bytes name;
 	struct bk_bytes state; /* "up", or a description of the problem */
 	uint32_t shards;       /* shards that this hub owns */
-	uint32_t followed;     /* owned shards that replicate from the region */
-	uint64_t received;     /* messages stored from the region */
-	uint64_t repeated;     /* duplicate messages received from the region */
-	uint64_t sent;         /* messages sent to the region */
-	/* Replication lag: for how long messages published in this region have
-	 * been waiting for the remote region to confirm them. */
+	/* Number of this hub's shards that are replicating from the remote
+	 * region. */
+	uint32_t followed;
+	uint64_t received; /* messages stored from the region */
+	uint64_t repeated; /* duplicate messages received from the region */
+	uint64_t sent;     /* messages sent to the region */
+	/* Replication lag in ms: how long the remote region has left messages
+	 * unconfirmed that were published in the local region. */
 	int64_t lag_ms;
 	/* Upper bound on the messages that were never sent to the region
 	 * because it lagged by more than --peer-keep or --peer-keep-size. */

@@ -16,12 +16,14 @@
 
 #define TABLE_NONE UINT32_MAX
 
-/* Return the string that belongs to a number in the table. */
+/* A callback that returns the string which the table maps to `number`. The
+ * table itself stores no strings. */
 typedef struct bk_bytes table_text_fn(const void *owner, uint32_t number);
 
 struct table_part {
 	uint32_t *numbers;
-	/* One hash byte per slot; stored after `numbers` in the same
+	/* For each slot, one byte that marks the slot as unused or holds part
+	 * of its string's hash. The array follows `numbers` in the same
 	 * allocation. */
 	uint8_t *tags;
 	uint32_t nslots;
