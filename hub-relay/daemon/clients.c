@@ -27,9 +27,10 @@ list_bookies(const struct bk_session *s, const char **ids, size_t max,
 	return (n);
 }
 
-/* List the bookies that the ledger client hub.degraded may use. Include
- * read-only bookies if necessary, but only as long as the writable bookies can
- * still form an ack quorum for each entry. */
+/* List the bookies that hub.degraded may use. That ledger client fills an
+ * ensemble with read-only bookies if too few are writable. Include only so many
+ * read-only bookies that the writable ones can still form an ack quorum for
+ * each entry. */
 static size_t
 list_for_degraded(void *arg, const char **ids, size_t max)
 {

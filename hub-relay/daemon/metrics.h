@@ -4,8 +4,9 @@
 
 #include "tool/report/metrics.h"
 
-/* Add the metrics of the struct relay `relay` to `m`. Add nothing if the hub
- * has not started yet. This function is a bk_metrics_cb. */
+/* Add the hub's metrics to `m`, or nothing if the hub has not started yet.
+ * `relay` points to the daemon's struct relay. This function is a
+ * bk_metrics_cb. */
 void relay_metrics(void *relay, struct bk_metrics *m);
 
 #endif

@@ -30,7 +30,7 @@
 /* Time limit for sending the last responses. */
 #define STOP_LIMIT (2 * BK_SECOND)
 #define IDLE_CHECK_MAX BK_SECOND
-/* Time limit for reclaiming space before an idle exit. */
+/* Time limit for freeing log space before an exit caused by --idle-exit. */
 #define RECLAIM_LIMIT (30 * BK_SECOND)
 
 /* Functions that shut the hub down. */
@@ -78,8 +78,9 @@ stop(struct relay *r)
 	server_notify_hubs(r->server);
 }
 
-/* Start or continue freeing log space before an idle exit, because no hub may
- * run for a long time afterwards. Return true when the hub may exit. */
+/* Start or continue freeing log space before the hub exits because of
+ * --idle-exit. Only a running hub frees that space, and none may run for a long
+ * time afterwards. Return true when the hub may exit. */
 static bool
 reclaim_before_exit(struct relay *r)
 {
@@ -119,7 +120,7 @@ relay_check_idle(void *arg)
 	stop(r);
 }
 
-/* Callbacks from the hub's parts. */
+/* Callbacks through which the hub's modules report events to the daemon. */
 
 static void
 on_bookies(void *arg)
@@ -208,9 +209,10 @@ on_failed(void *arg, enum bk_status status)
 /*
  * Return why the hub is not ready, for GET /ready, or NULL if it is ready.
  *
- * Scripts may compare these reasons, so do not reword them here or in
- * ownership_problem(). For the same reason, do not reword the link states that
- * --list regions prints, which come from region/ and network/request.c.
+ * Do not reword these texts or those of ownership_problem(), because users'
+ * scripts may compare them. Scripts may also compare the connection states that
+ * --list regions prints, so do not reword those either. They are defined in
+ * region/ and network/request.c.
  */
 static const char *
 not_ready_reason(void *arg)

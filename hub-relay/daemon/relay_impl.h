@@ -21,7 +21,8 @@ struct relay {
 	struct bk_sockets web_sockets;
 	struct bk_web *web;
 	struct hub hub;
-	/* The clients that hub.reserve and hub.degraded point to. */
+	/* The two ledger clients that may write to read-only bookies.
+	 * hub.reserve and hub.degraded point to them. */
 	struct bk_client reserve, degraded;
 	struct bk_hub_info self;
 	struct server *server;
@@ -31,7 +32,8 @@ struct relay {
 	struct bk_timer *idle;  /* timer for the --idle-exit check */
 	struct bk_timer *limit; /* timeout for releasing the shards */
 	struct bk_watchdog *watchdog;
-	/* When the hub began to reclaim space for an idle exit, or 0. */
+	/* When the hub began to free log space before exiting because of
+	 * --idle-exit, or 0. */
 	int64_t reclaim_since;
 	bool is_ready;
 	bool is_drained;

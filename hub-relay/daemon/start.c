@@ -31,9 +31,9 @@
 #define REGION "standalone" /* Hedwig's default region name */
 #define PORT "4080"
 
-/* The key that hashes topics to shards in a new region. It is not secret, since
- * every client receives it. Regions must share the key to replicate from each
- * other. */
+/* The key of the hash function that assigns topics to shards in a new region.
+ * The key is not secret, since every client receives it. Two regions can
+ * replicate from each other only if they use the same key. */
 #define SHARD_KEY "bk topics shards"
 #define REGION_LIMIT (10 * BK_SECOND)
 /* File descriptors reserved for uses other than client connections. */
@@ -46,9 +46,9 @@ fail(const char *what)
 	return (EX_OSERR);
 }
 
-/* Create the hub's directory in an embedded cluster, and return the socket
- * address where clients look for the hub. On failure, log the error, set
- * *status and return NULL. */
+/* For an embedded cluster (a "local:" cluster in a directory on this machine),
+ * create the hub's directory and return the socket address where clients look
+ * for the hub. On failure, log the error, set *status and return NULL. */
 static char *
 local_address(int *status)
 {
@@ -160,7 +160,8 @@ set_up_clients(struct relay *r)
 
 	relay_derive_clients(r);
 	r->hub.session->client.thread_loop = r->hub.session->loop;
-	/* Most messages are deleted soon, so speed matters more than size. */
+	/* Compress log entries at the fast level. Most messages are deleted
+	 * soon, so speed matters more than the compressed size. */
 	r->hub.session->client.compress_fast = true;
 	return (status);
 }
@@ -186,7 +187,8 @@ watch_signals(struct relay *r)
 		0);
 }
 
-/* Functions that open the region. */
+/* Functions that read, create or update the region's node in the metadata
+ * store. */
 
 /* Wait for a call to the metadata store; give up after REGION_LIMIT. */
 static enum bk_status
