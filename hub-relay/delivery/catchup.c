@@ -23,13 +23,16 @@
 #include <sys/param.h>
 
 #define READING_MAX 64
-/* Maximum number of sessions that share_messages() checks per call. */
+/* After one session has read messages from the log, share_messages() checks at
+ * most this many sessions of the topic to see whether they need the same
+ * messages. */
 #define SHARE_MAX 64
 #define KEPT_MAX 4096
 /*
- * A session that is blocked or queued normally keeps its struct catchup. If the
- * struct has space for more than KEPT_HITS_MAX index hits, it is kept only
- * while the hub has at most KEPT_FEW catchup structs in total.
+ * A session that must pause its catch-up normally keeps its read position
+ * (struct catchup). To limit memory use, a large struct is kept only while the
+ * hub has at most KEPT_FEW of these structs in total. A struct is large if it
+ * has space for more than KEPT_HITS_MAX index results.
  */
 #define KEPT_HITS_MAX 128
 #define KEPT_FEW 16
@@ -53,7 +56,8 @@ struct catchup {
 	struct index_hit *hits;
 	size_t n, i, size;
 	/*
-	 * Index of the first of `hits` whose log entry has not been requested.
+	 * The log entries of hits[0] to hits[ahead - 1] have already been
+	 * requested. Read-ahead continues at hits[ahead].
 	 */
 	size_t ahead;
 	size_t entries; /* number of entries that have been sent */
@@ -65,13 +69,13 @@ struct catchup {
 	bool early;
 	enum bk_status early_status;
 	/*
-	 * All hits are used up, and the session is waiting for the pending
-	 * request for more.
+	 * The session has read every log entry in `hits`, and waits for the
+	 * index lookup that returns the next entries.
 	 */
 	bool awaits_hits;
-	/* Where to continue in the entry of hits[i]. The offset is valid only
-	 * if the entry still has `len` bytes, because compaction may have
-	 * shortened it. */
+	/* Where to continue decoding the log entry at hits[i] after the session
+	 * was blocked. `len` is the size that the entry had then. If compaction
+	 * has shortened the entry since, `offset` is invalid. */
 	struct {
 		size_t len, offset;
 		uint32_t left;
@@ -126,9 +130,10 @@ catchup_stop(struct sub_session *a)
 	arm_timer(a->deliver);
 }
 
-/* Pause a session's catch-up, and keep its struct catchup if the limits allow.
- * No entry read may be pending, and the caller must then change the session's
- * state. */
+/* Pause a session's reading from the log. Keep its read position (struct
+ * catchup), unless the hub already holds too many such structs. No read of a
+ * log entry may be pending. The caller must change the session's state
+ * afterwards. */
 static void
 suspend(struct sub_session *a)
 {
@@ -438,9 +443,10 @@ use_entry(struct sub_session *a, enum bk_status status,
 		return (false);
 	} else {
 		c->entries++;
-		/* Evict the entries of a long backlog first, so that they do
-		 * not displace the rest of the cache. The next read then also
-		 * reuses memory that is in the CPU cache. */
+		/* If the only lagging session is reading a long backlog, let
+		 * the cache evict this entry first. The backlog then does not
+		 * displace other entries. The next read also reuses this
+		 * entry's memory, which is still in the CPU cache. */
 		if (c->entries > AHEAD_MAX && a->deliver->nbehind == 1)
 			log_demote(a->deliver->log, c->hits[c->i].pos);
 	}
@@ -485,8 +491,9 @@ add_hits(struct catchup *c, const struct index_hit *hits, size_t n)
 	return (0);
 }
 
-/* Receive the index hits that read_ahead() requested. The session may have
- * become blocked since then. */
+/* Receive the result of the index lookup that read_ahead() started: the next
+ * log entries that hold the topic's messages. Flow control may have blocked the
+ * session in the meantime. */
 static void
 on_early_hits(void *arg, enum bk_status status, const struct index_hit *hits,
     size_t n)

@@ -133,7 +133,7 @@ deliver_start(struct deliver *d, uint32_t number, uint64_t generation)
 	struct sub_session *a;
 
 	if (number > d->used)
-		return; /* the session has ended and the pool has shrunk */
+		return; /* the session has ended, and its memory was freed */
 	a = session_at(d, number);
 	if (a->state != SESSION_WAITING || a->generation != generation)
 		return;
@@ -403,8 +403,9 @@ offer(struct sub_session *a, const struct run *r)
 }
 
 /*
- * For each of the `n` runs, prefetch the next session that will get its
- * messages into the CPU cache. Return how many runs have such a session.
+ * Prefetch subscriber sessions into the CPU cache. A run is a sequence of
+ * messages of one topic. For each of the `n` runs, prefetch the next session
+ * that will get its messages. Return how many runs have such a session.
  */
 static size_t
 prefetch_sessions(const struct deliver *d, const struct run *runs, size_t n)

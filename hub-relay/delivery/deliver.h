@@ -79,24 +79,29 @@ struct session_params {
 	 * number. Pass the value to deliver_start(). */
 	uint64_t generation;
 };
-/* Return the session of a subscriber on a topic, or NULL if it is not
- * connected. This recreates the session of a parked subscription. */
+/* Return the session of a subscriber on a topic, or NULL if the subscriber is
+ * not connected. If the session was freed because the subscription was idle,
+ * this function recreates it. */
 struct sub_session *deliver_find(struct deliver *d, uint32_t topic,
     uint32_t subscriber);
 /* Return the client that is connected to a subscription, or NULL. Unlike
- * deliver_find(), this creates no session. */
+ * deliver_find(), this does not recreate the session of an idle
+ * subscription. */
 const struct client *deliver_client_of(const struct deliver *d, uint32_t topic,
     struct sub *sub);
-/* Return true if deliver_find() would return a session, without creating it. */
+/* Return true if a client is connected to the subscription. Unlike
+ * deliver_find(), this does not recreate the session of an idle
+ * subscription. */
 bool deliver_is_connected(const struct deliver *d, uint32_t topic,
     struct sub *sub);
 struct client *session_client(const struct sub_session *a);
 uint32_t session_client_id(const struct sub_session *a);
 uint32_t session_subscriber(const struct sub_session *a);
 /*
- * Return a topic's session after `a`, or its first one if `a` is NULL. Return
- * NULL after the last. Idle subscriptions, which have no session, are skipped.
- * So are the placeholders that deliver_evict() leaves.
+ * Iterate over a topic's sessions: return the session after `a`, or the first
+ * one if `a` is NULL. Return NULL after the last. The iteration skips idle
+ * subscriptions, which have no session, and the placeholder sessions that
+ * deliver_evict() creates.
  */
 struct sub_session *deliver_next(const struct deliver *d, uint32_t topic,
     const struct sub_session *a);
@@ -140,9 +145,10 @@ uint64_t deliver_position(struct sub_session *a);
 /* Return how many messages a session has consumed since its position was last
  * appended to the shard's log. */
 uint32_t deliver_unlogged(const struct sub_session *a);
-/* Call deliver_logged() when a session's position is appended to the log. It
- * returns the number of messages that the record covers. Pass that number to
- * deliver_saved() when the record is stored. */
+/* Call deliver_logged() when a session's consume position is appended to the
+ * log. It returns how many messages were consumed since the previously logged
+ * position. Pass that number to deliver_saved() once the bookies have stored
+ * the record. */
 uint32_t deliver_logged(struct sub_session *a);
 void deliver_saved(struct sub_session *a, uint32_t messages);
 /* While `throttled` is true, send nothing to sessions whose latest consume

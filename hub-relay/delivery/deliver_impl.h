@@ -32,7 +32,9 @@ enum session_state {
 	/* A placeholder, which records that another client took over this
 	 * connection's subscription. */
 	SESSION_EVICTED,
-	SESSION_DETACHED, /* detached, but still in the catch-up queue */
+	/* The subscriber has left, but the session cannot be freed until it
+	 * leaves the catch-up queue. */
+	SESSION_DETACHED,
 };
 
 /* The ids of the messages that were sent to a session and are not consumed yet.
@@ -81,8 +83,9 @@ struct sub_session {
 	/* Number of this session's consume positions that are appended to the
 	 * log but not stored yet. */
 	uint16_t logged;
-	/* Delivery attempt number of the session's first message. The value is
-	 * sent with that message and then set to 0. */
+	/* How many times delivery of the session's first message has been
+	 * attempted, including this attempt. The value is sent with that
+	 * message and then set to 0. */
 	uint16_t delivery;
 	uint8_t state;
 	uint8_t failures; /* failed log reads since a message was last sent */
@@ -106,8 +109,8 @@ struct idle {
 	struct bk_hub_table open;
 	size_t count; /* subscriptions in the groups of open connections */
 	/*
-	 * Some session may have become idle, so idle_tick() must look for
-	 * sessions to free.
+	 * A subscriber may have consumed all of its messages, so idle_tick()
+	 * must look for idle sessions and free them.
 	 */
 	bool sweep_due;
 };
@@ -134,7 +137,7 @@ struct deliver {
 	/* `count` is the number of sessions in the hash table. `evicted` is how
 	 * many of them are in state SESSION_EVICTED. */
 	size_t count, evicted;
-	bool released; /* a session was freed since session_table_trim() */
+	bool released; /* a session was freed since the pool was last shrunk */
 	struct idle idle;
 
 	/* The catch-up queue and the counts of sessions that are reading or
@@ -142,7 +145,9 @@ struct deliver {
 	struct bk_timer *catchup_timer;
 	uint32_t queue_first, queue_last;
 	unsigned reading, retries;
-	uint32_t nbehind; /* sessions for which session_is_behind() is true */
+	/* Number of sessions that are blocked or are catching up from the
+	 * log. */
+	uint32_t nbehind;
 	bool timer_armed, throttled, limit_waived;
 	struct bk_log_ratelimit unreadable;
 };
@@ -182,18 +187,19 @@ client_stalled(struct client *c)
 
 /* session_table.c */
 
-/* Allocate a zeroed session with a number. Return NULL when out of memory. */
+/* Allocate a zeroed session from the pool and set its `number`. Return NULL
+ * when out of memory. */
 struct sub_session *session_table_alloc(struct deliver *d);
 void session_table_release(struct sub_session *a);
 int session_table_add(struct sub_session *a);
 void session_table_remove(struct sub_session *a);
-/* Look up a subscriber's session. If `evicted` is NULL, return the current
- * session. Otherwise `evicted` is a connection that may have lost the
- * subscription to another client; return its SESSION_EVICTED placeholder.
- * Return NULL if there is no match. */
+/* Look up a subscriber's session on a topic, and return NULL if there is none.
+ * If `evicted` is NULL, look for the current session. Otherwise look for the
+ * SESSION_EVICTED placeholder which records that the connection `evicted` lost
+ * the subscription to another client. */
 struct sub_session *session_table_find(const struct deliver *d, uint32_t topic,
     uint32_t subscriber, const struct client *evicted);
-/* Shrink the pool if most of it is unused. */
+/* Shrink the pool of sessions if most of it is unused. */
 void session_table_trim(struct deliver *d);
 void session_table_fini(struct deliver *d);
 
@@ -212,11 +218,13 @@ struct sub_session *idle_wake(struct deliver *d, uint32_t topic,
     uint32_t subscriber);
 /* Recreate the sessions that idle_park() freed for a topic's subscriptions. */
 void idle_wake_topic(struct deliver *d, uint32_t topic);
-/* If d->idle.sweep_due is set, call idle_park() for every session. */
+/* Free the sessions that have become idle, by calling idle_park() for each
+ * session. Do nothing unless d->idle.sweep_due is set. */
 void idle_tick(struct deliver *d);
 /*
- * Each of these functions handles the idle subscriptions, which have no
- * session, on behalf of the corresponding deliver_*() function.
+ * The deliver_*() functions handle the subscriptions that have a session. They
+ * call the functions below to do the same work for idle subscriptions, which
+ * have no session.
  */
 void idle_client_closed(struct client *c);
 void idle_notice_all(struct deliver *d, const char *text);
@@ -241,7 +249,8 @@ void window_free(struct sub_session *a);
 
 /* deliver.c */
 
-/* Free a session without changing its count of delivery attempts. */
+/* Free a session. Unlike deliver_detach(), this never decrements the
+ * subscription's count of delivery attempts. */
 void session_free(struct sub_session *a);
 /* Send messages of a session's topic until flow control stops the session. `m`
  * holds `n` messages in id order, and `n` is at most DELIVER_MAX. Skip those
@@ -300,7 +309,8 @@ int catchup_init(struct deliver *d);
 void catchup_enqueue(struct sub_session *a);
 /* Cancel a session's reads and free its struct catchup, if it has one. */
 void catchup_stop(struct sub_session *a);
-/* Queue the sessions whose last read failed. */
+/* Put the sessions whose last log read failed back into the catch-up queue, so
+ * that they retry the read. */
 void catchup_retry(struct deliver *d);
 
 #endif

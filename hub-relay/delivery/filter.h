@@ -11,7 +11,8 @@
 
 struct filter;
 
-/* Return true if name is BK_HUB_FILTER, or is empty, which means no filter. */
+/* Return true if the hub supports the filter with this name. The supported
+ * names are BK_HUB_FILTER and the empty name, which means no filter. */
 bool filter_known(struct bk_bytes name);
 /* Create a filter from an encoded Map, which is copied. Return NULL when out of
  * memory. */

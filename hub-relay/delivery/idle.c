@@ -21,7 +21,8 @@ struct idle_group {
 	LIST_ENTRY(idle_group) on_client;
 	struct deliver *deliver;
 	struct client *client; /* NULL once the connection has closed */
-	/* Identifies this group in the `idle` field of a struct sub. */
+	/* Number of this group. Each subscription in the group stores the
+	 * number in sub.idle. */
 	uint32_t number;
 	uint32_t count;       /* subscriptions that refer to this group */
 	uint32_t next_unused; /* next group in the free list */
@@ -30,7 +31,8 @@ struct idle_group {
 	bool filtered, is_remote;
 };
 
-/* Return the nonzero key of a group in the table idle.open. */
+/* Return the hash table key (for idle.open) of the group that holds a
+ * subscriber's idle subscriptions on connection `c`. The key is never 0. */
 static uint64_t
 group_hash(const struct client *c, uint32_t subscriber)
 {
@@ -56,7 +58,8 @@ group_matches(const struct idle_group *g, const struct session_params *p)
 	    (!p->filtered || bk_bytes_equal(group_options(g), p->options)));
 }
 
-/* Return the first group of the free list, or NULL when out of memory. */
+/* Return the first unused struct idle_group from the free list, or NULL when
+ * out of memory. */
 static struct idle_group *
 first_unused(struct idle *idle)
 {
@@ -103,7 +106,8 @@ group_new(struct deliver *d, const struct session_params *p, uint64_t hash)
 	return (g);
 }
 
-/* Disconnect all subscriptions of a group from their connection. */
+/* Mark a group of idle subscriptions as closed, and remove it from its
+ * connection. All subscriptions of the group then count as disconnected. */
 static void
 group_close(struct idle_group *g)
 {
@@ -137,9 +141,10 @@ group_leave(struct idle_group *g, struct sub *sub)
 	idle->unused = g->number;
 }
 
-/* Return the group of a parked subscription, or NULL if the subscription is not
- * parked or its connection has closed. In the latter case, also take back the
- * delivery attempt that attaching counted, because no message was sent. */
+/* Return the group of a parked subscription (one that is connected but has no
+ * session). Return NULL if the subscription is not parked or its connection has
+ * closed. If the connection has closed, also decrement the count of delivery
+ * attempts: attaching incremented it, but no message was sent. */
 static struct idle_group *
 group_of(const struct deliver *d, struct sub *sub)
 {
@@ -214,8 +219,9 @@ idle_park(struct sub_session *a)
 		session_free(a);
 }
 
-/* Recreate the session of a parked subscription. When out of memory, close the
- * connection, so that the subscriber attaches again, and return NULL. */
+/* Recreate the session that was freed when a subscription became idle. When out
+ * of memory, return NULL and close the connection, so that the subscriber
+ * attaches again. */
 static struct sub_session *
 wake(struct idle_group *g, uint32_t topic, struct sub *sub)
 {
@@ -236,9 +242,10 @@ wake(struct idle_group *g, uint32_t topic, struct sub *sub)
 		client_end(g->client, "out of memory");
 	} else {
 		/*
-		 * The subscription was idle, so any message that it has not
-		 * consumed is still to be passed to deliver_messages(). The
-		 * session therefore need not read from the log.
+		 * The session need not catch up from the log. The subscription
+		 * was idle, so it has consumed every message that was delivered
+		 * so far. Newer messages will reach it through
+		 * deliver_messages().
 		 */
 		a->behind = false;
 		a->catchup = NULL;

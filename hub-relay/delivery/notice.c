@@ -63,9 +63,10 @@ notice_gap(struct sub_session *a, uint64_t last)
 	struct bk_bytes topic = topics_name(d->topics, a->topic);
 	char why[200];
 
-	/* Report nothing if the session is already past the missing ids. Also
-	 * report nothing if its connection has closed. Messages are no longer
-	 * sent to such a session, so a gap in its ids does not prove a loss. */
+	/* Report nothing if the session is already past the missing ids, or if
+	 * its connection has closed. The hub stops sending to a closed
+	 * connection, so ids can then be missing although no message was
+	 * lost. */
 	if (last < a->next || client_out(a->client) == NULL)
 		return;
 	/*

@@ -13,7 +13,8 @@
 
 #define BUCKETS_FIRST 64
 #define TRIM_MIN 64 /* a pool with fewer sessions is not worth shrinking */
-/* Bytes in two cache lines, which CPUs fetch as a pair. */
+/* The size of a session in bytes. It equals two cache lines, which CPUs fetch
+ * as a pair. */
 #define SESSION_SIZE 128
 
 _Static_assert(sizeof(void *) < 8 || sizeof(struct sub_session) == SESSION_SIZE,

@@ -50,8 +50,9 @@ push(struct sparse *s, uint64_t id)
 	return (0);
 }
 
-/* Start keeping a list of the ids that were sent but not consumed. Until now a
- * count was enough, but the ids are about to have a gap. */
+/* Start keeping a list of the ids that were sent but not consumed. While those
+ * ids are consecutive, a count describes them. Call this before messages are
+ * skipped, which leaves a gap in the ids. */
 static int
 track_ids(struct sub_session *a)
 {
