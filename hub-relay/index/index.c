@@ -93,9 +93,10 @@ sort_pass(const struct head *from, struct head *to, size_t n, int shift)
 		to[at[(from[i].topic >> shift) & (RADIX - 1)]++] = from[i];
 }
 
-/* For each topic, find its newest element in ix->items. Store the results in
- * `heads`, sorted by topic, and return how many there are. `heads` must have
- * space for 2 * ix->n elements. */
+/* For each topic, find its newest element in the in-memory index (ix->items).
+ * Store the results in `heads`, sorted by topic, and return how many there are.
+ * The sort needs scratch space, so `heads` must have room for 2 * ix->n
+ * elements. */
 static size_t
 find_heads(const struct index *ix, struct head *heads)
 {
@@ -142,9 +143,10 @@ put_topic(const struct index *ix, struct segment_writer *w, struct head head,
 	return (0);
 }
 
-/* Return the total size of the messages of the topics in `heads`. Unlike
- * ix->bytes, this excludes removed topics. Otherwise a reclamation pass would
- * attribute their bytes to the remaining topics. */
+/* Return the total size of the indexed messages of the topics in `heads`.
+ * Unlike ix->bytes, the result excludes removed topics. If it included them,
+ * the code that frees log space would count their bytes as belonging to the
+ * remaining topics. */
 static uint32_t
 bytes_of(const struct index *ix, const struct head *heads, size_t n)
 {
@@ -235,7 +237,8 @@ close_items(struct index *ix, struct bk_shard_position end, uint32_t number)
 
 		if (!topics_has(ix->topics, item->topic) ||
 		    (t = topics_at(ix->topics, item->topic))->recent != i + 1) {
-			/* Mark the element: its topic was removed. */
+			/* The element's topic was removed. A size of 0 marks
+			 * the element, so that the next loop drops it. */
 			item->bytes = 0;
 			continue;
 		}

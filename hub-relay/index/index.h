@@ -91,9 +91,10 @@ struct index_walk *index_walk_new(struct index *ix, uint32_t topic,
     uint64_t from);
 void index_walk_next(struct index_walk *w, index_walk_cb *cb, void *arg);
 void index_walk_free(struct index_walk *w);
-/* Make the walk ignore messages below `id` if it has to scan a segment whose
- * index record is lost. Topic numbers are reused, so a scan for lower ids could
- * find the messages of an earlier topic with the same number. */
+/* If a segment's index record is lost, the walk reads that segment's log
+ * entries directly. Make the walk ignore messages with ids below `id` in that
+ * case. Topic numbers are reused, so those messages could belong to a removed
+ * topic with the same number. */
 void index_walk_limit(struct index_walk *w, uint64_t id);
 
 /*

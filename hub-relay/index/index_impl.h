@@ -17,7 +17,8 @@ struct item {
 	uint32_t before;
 	struct bk_shard_position pos;
 	uint64_t first;
-	uint32_t more; /* last message id minus `first` */
+	/* Id of the topic's last message in the entry, minus `first`. */
+	uint32_t more;
 	uint32_t bytes;
 };
 
@@ -42,7 +43,7 @@ struct index {
 	size_t nsegments, segments_size;
 	uint32_t first;
 
-	struct walk_queue due; /* walks waiting for walk_timer */
+	struct walk_queue due; /* index lookups that walk_timer will continue */
 	struct bk_timer *walk_timer;
 };
 

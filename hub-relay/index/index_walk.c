@@ -36,7 +36,8 @@
 /* A segment whose messages are yet to be returned. */
 struct pending_segment {
 	uint32_t number;
-	/* The topic's previous segment, or 0 if it is unknown. */
+	/* The previous segment that has messages of the topic, or 0 if it is
+	 * unknown. */
 	uint32_t before;
 };
 
@@ -58,18 +59,22 @@ struct index_walk {
 	size_t npending;
 	/*
 	 * True if the search may jump back over segments ("probe"). Topic
-	 * numbers are reused, so a jump may land on messages of an earlier
-	 * topic with the same number. The walk recognizes such messages only by
-	 * their ids being below `from`, so it must not jump if it started at id
-	 * 0.
+	 * numbers are reused, so a jump may land on messages of a removed topic
+	 * that had the same number. The walk can recognize such messages only
+	 * because their ids are below its starting id `from`. A walk that
+	 * started at id 0 must therefore not jump.
 	 */
 	bool may_probe;
-	unsigned links;  /* links followed, up to LINKS_BEFORE_PROBE */
-	unsigned misses; /* consecutive probes that did not find the topic */
+	/* Number of steps to the topic's previous segment so far; stops at
+	 * LINKS_BEFORE_PROBE. */
+	unsigned links;
+	/* Consecutive jumps to an older segment that did not find the topic
+	 * there. */
+	unsigned misses;
 	/*
-	 * If the search jumped back to segment `back`, this is the segment at
-	 * which to continue should `back` have no message of the topic.
-	 * Otherwise it is 0.
+	 * The search can jump back over segments to `back`, which may have no
+	 * message of the topic. In that case the search continues at segment
+	 * `fallback`. The field is 0 if `back` was not reached by a jump.
 	 */
 	uint32_t fallback;
 	struct log_read *read;
@@ -260,9 +265,9 @@ on_record(void *arg, enum bk_status status, const struct log_entry *entry)
 	} else if (!found && searching) {
 		search_older(w);
 	} else if (!found) {
-		/* Reclamation has removed the topic from this segment's index.
-		 * It frees a topic's oldest messages first, so older segments
-		 * have none of them either. */
+		/* This segment's index no longer lists the topic, because its
+		 * messages were freed. A topic's oldest messages are freed
+		 * first, so the search can skip all older segments too. */
 		skip_through(w, w->reading);
 		advance(w);
 	} else if (w->back == 0 || far_enough(w, row)) {
@@ -336,8 +341,8 @@ collect_open(struct index_walk *w)
 	complete(w, w->nhits > 0 ? BK_OK : BK_ENOENTRY);
 }
 
-/* Return true if the in-memory index reaches back to the next message id that
- * the walk needs. The walk then does not have to read an index record from the
+/* Return true if the in-memory index contains the next message that the walk
+ * needs, so that the walk does not have to read an index record from the
  * log. */
 static bool
 open_suffices(const struct index_walk *w, uint32_t recent)

@@ -171,9 +171,11 @@ add_obsolete(struct reclaim *r, int64_t ledger_id)
 /*
  * Return whether a sequence of consecutive ledgers should be replaced by one
  * copy of their needed data. That is worthwhile if it frees at least as many
- * bytes as it writes, or if it merges many small ledgers. Unless the result of
- * a merge is tiny, it must be at least twice as large as its largest input.
- * This keeps long-lived messages from being copied over and over.
+ * bytes as it writes, or if it merges many small ledgers.
+ *
+ * A merge has one more condition: unless the merged ledger is tiny, it must
+ * hold at least twice as much needed data as the largest ledger that it
+ * replaces. Otherwise long-lived messages would be copied again in every merge.
  */
 static bool
 is_worth_copying(const struct reclaim *r, const struct run *run)
@@ -260,8 +262,8 @@ copy_next(struct reclaim *r)
 	positions =
 	    (struct copy_table){r->survey.live.positions + run.first_live,
 		run.nlive};
-	/* Make the next pass examine the same part of the log, which may have
-	 * more ledgers worth copying. */
+	/* Make the next reclamation pass examine the same part of the log
+	 * again, because that part may have more ledgers worth copying. */
 	r->from = r->survey.start;
 	r->result.more = true;
 	r->copy = (struct bk_shard_ledger){.first = g[run.first].first,

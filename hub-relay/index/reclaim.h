@@ -62,7 +62,8 @@ void reclaim_free(struct reclaim *r);
  * may run at a time. A failed pass loses no message. */
 void reclaim_run(struct reclaim *r, uint32_t ledger, bk_done_cb *done,
     void *arg);
-/* Set the mode of later passes. The initial mode is all zeros. */
+/* Set the options for all following reclamation passes. Initially, every field
+ * of the mode is zero. */
 void reclaim_set_mode(struct reclaim *r, struct reclaim_mode mode);
 /* Return the result of the last pass, which must have succeeded. */
 struct reclaim_result reclaim_result(const struct reclaim *r);

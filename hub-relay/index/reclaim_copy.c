@@ -46,7 +46,8 @@ end(struct copier *c, enum bk_status status)
 
 /* Functions that remove unneeded records from an entry. */
 
-/* Set *kept to the number of log entries in `row` that hold needed messages.
+/* `row` lists the log entries that hold one topic's messages in an index
+ * segment. Set *kept to the number of those entries that are still needed.
  * Return true if there are any. */
 static bool
 count_live(const struct reclaim *r, struct segment_row row, uint32_t *kept)

@@ -12,7 +12,8 @@ struct usage {
 	size_t live;       /* bytes of the messages that are still needed */
 	uint64_t messages; /* number of messages that are still needed */
 	size_t dead;       /* bytes that compaction would free */
-	/* The entries that are still needed, as a range of survey.live. */
+	/* This ledger's needed entries are the `nlive` elements of survey.live
+	 * that start at index `first_live`. */
 	size_t first_live, nlive;
 	bool deleted; /* the current pass deletes the ledger without a copy */
 };
@@ -31,7 +32,8 @@ struct survey {
 	struct log_read *read;
 	struct index_scan scan; /* used for a segment whose index is lost */
 	bool scan_found_live;
-	/* One element for each ledger in the shard's node, in that order. */
+	/* The usage of each ledger, in the order of the ledger list in the
+	 * shard's metadata. */
 	struct usage *ledgers;
 	size_t n, size;
 	size_t measured; /* number of ledgers whose length has been looked up */
@@ -76,8 +78,9 @@ struct reclaim {
 	struct bk_shard_ledger copy;
 };
 
-/* Return the number of the first ledger that must not be reclaimed, because a
- * replay or the caller of reclaim_run() needs it. */
+/* Return the number of the first ledger that must not be reclaimed. That ledger
+ * and all later ones are needed to replay the log, or are kept at the request
+ * of the caller of reclaim_run(). */
 static inline uint32_t
 reclaim_end(const struct reclaim *r)
 {

@@ -116,7 +116,7 @@ count_hit(struct reclaim *r, uint32_t topic, const struct index_hit *hit,
 	return (true);
 }
 
-/* Functions that measure the ledgers. */
+/* Functions that determine the needed and unneeded bytes of each ledger. */
 
 static void measure_next(struct reclaim *r);
 
@@ -127,9 +127,9 @@ is_in_tail(const struct reclaim *r, const struct bk_shard_ledger *g)
 	    r->from == 0 && g->first >= claim_at(r->claim)->snapshot.ledger);
 }
 
-/* Return the size that is left of `length` bytes when only `now` of the
- * original `before` items remain, assuming items of equal size. Return `length`
- * if `before` is unknown (not positive). */
+/* Scale `length` bytes by the fraction `now` / `before`. This estimates the
+ * size that is left when only `now` of the original `before` items remain.
+ * Return `length` if `before` is unknown (not positive). */
 static size_t
 remaining_share(int64_t length, uint64_t now, int64_t before)
 {
@@ -226,8 +226,8 @@ measure_next(struct reclaim *r)
 	reclaim_surveyed(r, BK_OK);
 }
 
-/* s->live is the sorted list of the log entries that are still needed. Record
- * for each ledger which part of that list refers to the ledger's entries. */
+/* s->live is the sorted list of the log entries that are still needed. For each
+ * ledger, record the range of that list which holds the ledger's entries. */
 static void
 assign_positions(struct reclaim *r)
 {
@@ -288,10 +288,10 @@ finish(struct reclaim *r)
 }
 
 /*
- * Finish examining the current segment. If it has needed messages, mark the log
- * entry that holds its index record as needed too. Otherwise mark the segment
- * as reclaimed. A segment in the ledgers that this pass must not touch always
- * counts as needed.
+ * Finish examining the current index segment. If it has needed messages, mark
+ * the log entry that holds its index record as needed too. Otherwise mark the
+ * segment as reclaimed. A segment that starts in ledger reclaim_end() or later
+ * must not be reclaimed, so it always counts as needed.
  */
 static void
 finish_segment(struct reclaim *r, bool needed)
@@ -382,9 +382,10 @@ on_index(void *arg, enum bk_status status, const struct log_entry *entry)
 			return;
 		status = BK_ENOMEM;
 	} else if (status == BK_ENOENTRY) {
-		/* The index record is already deleted. An earlier owner of the
-		 * shard reclaimed the segment, but did not record that in a
-		 * snapshot. */
+		/* The log entry with this segment's index record no longer
+		 * exists. An earlier owner of the shard freed the segment, but
+		 * did not record that in a snapshot. Mark the segment as
+		 * reclaimed now. */
 		index_reclaimed(r->index, number);
 	} else if (status == BK_OK && !segment_in_entry(entry, number, &st)) {
 		status = BK_EBADMETA;
@@ -400,11 +401,15 @@ on_index(void *arg, enum bk_status status, const struct log_entry *entry)
 }
 
 /*
- * Return true if the search should stop before the index segment that starts in
- * `ledger`. Among the ledgers that may be reclaimed, it stops when it reaches
- * its work limits. Beyond those ledgers, it normally continues, in order to
- * measure the rest of the log. It stops there only if the caller of
- * reclaim_run() is keeping ledgers that are older than the snapshot.
+ * Return true if the search for needed messages should stop before the index
+ * segment that starts in `ledger`.
+ *
+ * - If that ledger may be reclaimed, stop once the search has reached one of
+ *   its work limits.
+ * - Otherwise continue, in order to measure how much of the remaining log is
+ *   needed. The exception is when the caller of reclaim_run() keeps ledgers
+ *   that are older than the snapshot, because replacing the newer ledgers would
+ *   then free nothing.
  */
 static bool
 stops_before(const struct reclaim *r, uint32_t ledger)

@@ -44,7 +44,8 @@ bool segment_in_entry(const struct log_entry *entry, uint32_t number,
  * segment. */
 struct segment_row {
 	uint32_t topic;
-	/* The previous segment that has messages of this topic, or 0. */
+	/* The previous index segment that has messages of this topic, or 0 if
+	 * there is none. */
 	uint32_t before;
 	uint32_t left; /* entries not yet decoded */
 	struct bk_cursor at;
