@@ -191,9 +191,10 @@ handover_flush(struct handover_queue *m, uint32_t shard)
 		refuse_if_damaged(m, shard);
 		return;
 	}
-	/* Move all requests to a local list before serving them. A request that
-	 * is served while the shard's queue is not empty would be queued
-	 * again. */
+	/* Move all requests to a local list before serving them. While the
+	 * shard's queue is not empty, every request for the shard is appended
+	 * to it, so serving directly from the queue would requeue each
+	 * request. */
 	while ((h = TAILQ_FIRST(list)) != NULL) {
 		dequeue(m, h);
 		TAILQ_INSERT_TAIL(&ready, h, of_shard);

@@ -67,7 +67,7 @@ serve_lost(struct client *c, const struct bk_hub_request *r)
 
 /* List the topics of shard r->shard. If this hub does not own that shard, use
  * the next higher shard that it owns. If there is none, send an empty last page
- * whose shard number is out of range. */
+ * whose shard number is one beyond the last shard. */
 static void
 serve_topics(struct client *c, struct bk_hub_request *r)
 {
@@ -184,7 +184,8 @@ is_permitted(struct client *c, const struct bk_hub_request *r)
 	case BK_QUERY_NONE:
 		return (bk_server_conn_has_right(&c->server_conn,
 		    publishes ? BK_MAY_PUBLISH : BK_MAY_SUBSCRIBE, r->topic));
-	case BK_QUERY_MATCH: /* match_serve() applies the client's rights */
+	/* For BK_QUERY_MATCH, match_serve() checks the permissions itself. */
+	case BK_QUERY_MATCH:
 	case BK_QUERY_HEARTBEAT:
 	case BK_QUERY_OWNERS:
 	case BK_QUERY_CREDIT:

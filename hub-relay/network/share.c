@@ -200,8 +200,8 @@ leave(struct worker *w, bool orderly)
 
 /*
  * Refuse and remove a new worker whose position or filter conflicts with that
- * of the existing workers. If the worker is a standby, it is notified when the
- * last of them has left.
+ * of the existing workers. A standby (`is_standby`) is a client that waits for
+ * the subscription. It is notified when all existing workers have left.
  */
 static void
 refuse(struct worker *w, bool is_standby)
@@ -522,9 +522,11 @@ share_serve(struct client *c, const struct bk_hub_request *r)
 		return (true);
 	}
 	/*
-	 * Leave all but a worker's ordinary SUBSCRIBE to the shard. In
-	 * particular, BK_SUB_CHECK must not add a worker, because such a
-	 * request needs only the permission to publish.
+	 * Only an ordinary SUBSCRIBE from a worker joins a shared subscription.
+	 * Return false for every other request, so that the shard serves it. In
+	 * particular, a request with BK_SUB_CHECK must not join. It needs only
+	 * the permission to publish, so its client may not be allowed to read
+	 * messages.
 	 */
 	if (!is_worker || r->op != BK_HUB_SUBSCRIBE ||
 	    (r->sub_flags & (BK_SUB_LIVE | BK_SUB_QUIET | BK_SUB_CHECK)) != 0)

@@ -145,9 +145,10 @@ dispatch_add(struct share *g, const struct bk_hub_response *delivery)
 }
 
 /*
- * Report the queue as full until it is at most half full. The shard then
- * delivers many messages at once, which matters because each read from the log
- * may need an index lookup.
+ * Return true if the shard should pause delivery to a shared subscription. A
+ * full queue keeps counting as full until half of it has drained. The shard can
+ * then deliver many messages at once, which is cheaper because each read from
+ * the log may need an index lookup.
  */
 bool
 dispatch_is_full(void *arg)
@@ -236,8 +237,9 @@ share_client_resume(struct client *c)
 	}
 }
 
-/* Remove the acknowledged messages at the start of the ring. Return the id of
- * the last one, or 0. */
+/* Remove the acknowledged messages from the start of g->ring, which lists the
+ * messages in id order. Return the id of the last removed message, or 0 if none
+ * was removed. */
 static uint64_t
 advance(struct share *g)
 {

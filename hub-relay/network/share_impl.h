@@ -12,9 +12,9 @@
 #include "wire/hedwig/hedwig_consumer.h"
 
 /*
- * Delivery pauses when this many messages have been sent, counting from the
- * oldest unacknowledged one. After a failover, all of these messages may be
- * delivered again; see hub-sub(1).
+ * A shared subscription pauses delivery when the newest sent message is this
+ * many messages ahead of the oldest unacknowledged one. The limit bounds how
+ * many messages are delivered again after a failover; see hub-sub(1).
  */
 #define SHARE_GAP_MAX 100000
 
@@ -26,12 +26,14 @@ struct worker {
 	struct client *client;
 	TAILQ_ENTRY(worker) in_share, in_queue;
 	LIST_ENTRY(worker) on_client;
-	/* The encoded SUBSCRIBE. It is empty once the worker has joined. */
+	/* The worker's encoded SUBSCRIBE request. The buffer is empty once the
+	 * shard has accepted the request. */
 	struct bk_buf request;
 	uint64_t txn_id; /* transaction id of the worker's SUBSCRIBE */
 	struct shared_messages held; /* messages sent and not acknowledged */
-	/* The queue that the worker is in: share.turns or consumer.stalled.
-	 * NULL until the worker has joined. */
+	/* The queue that the worker is in: share.turns if it can take a
+	 * message, or consumer.stalled if its connection cannot. NULL until the
+	 * worker's SUBSCRIBE has been accepted. */
 	struct workers *queue;
 };
 
@@ -47,8 +49,11 @@ struct share {
 	/* The worker whose SUBSCRIBE the shard is serving, or NULL. */
 	struct worker *joining;
 	bool requested; /* a SUBSCRIBE was forwarded and awaits its response */
-	bool attached;  /* `cursor` is attached to the subscription */
-	bool scheduled; /* this struct is in the queue shares.due */
+	/* The internal client `cursor` is attached to the subscription. */
+	bool attached;
+	/* This shared subscription has pending work, and is in the queue
+	 * shares.due. */
+	bool scheduled;
 	TAILQ_ENTRY(share) due;
 	struct bk_buf filter; /* the options of the filter in use, as a Map */
 
@@ -95,10 +100,12 @@ int dispatch_add(struct share *g, const struct bk_hub_response *delivery);
 bool dispatch_is_full(void *arg);
 /* Start assigning messages to a worker that has joined. */
 void dispatch_start(struct worker *w);
-/* Send the queued messages to workers, and let the shard deliver more. */
+/* Assign the queued messages to workers that can accept them. If the queue then
+ * has space, let the shard resume delivery. */
 void dispatch_run(struct share *g);
-/* Apply a worker's encoded outcomes, each of which acknowledges or returns one
- * message. Return the new consume position, or 0 if it has not changed. */
+/* Apply a worker's report on its messages. `outcomes` is an encoded list, in
+ * which each element either acknowledges a message or returns it for
+ * redelivery. Return the new consume position, or 0 if it has not changed. */
 uint64_t dispatch_outcomes(struct worker *w, struct bk_bytes outcomes);
 /*
  * Requeue the unacknowledged messages of a worker that is leaving, so that

@@ -24,7 +24,8 @@
 #include <stdlib.h>
 #include <sys/ioctl.h>
 
-/* The name hash of a connection that has used several subscriber names. */
+/* The value of consumer.name for a connection that has used several subscriber
+ * names. It matches every name. */
 #define ANY_NAME UINT64_MAX
 /*
  * The delay before standbys are told that a subscription is free. It lets one
@@ -34,8 +35,9 @@
 /* The time that a consumer has to reconnect before a standby takes over. */
 #define LATER (3 * BK_SECOND)
 /*
- * If a socket holds this many unread bytes, its buffer may be too full to
- * receive a heartbeat, so the client does not count as silent.
+ * The hub assumes that a socket with this many unread bytes may be too full to
+ * receive another heartbeat. It does not disconnect such a client for missing
+ * heartbeats.
  */
 #define UNREAD_MAX 4096
 
@@ -49,7 +51,8 @@ struct standbys {
 	int64_t wake_due; /* when the timer `wake` fires, or BK_FOREVER */
 };
 
-/* The functions below notify standbys. */
+/* Functions that tell standbys (clients that wait for a subscription in use) to
+ * subscribe again. */
 
 static void
 arm(struct standbys *all, int64_t due)
@@ -91,9 +94,10 @@ on_wake(void *arg)
 	}
 }
 
-/* Schedule a notification of the standbys that use the subscriber name with the
- * hash `name`. `how` has WAKE_* flags. WAKE_IF_MISSING selects the standbys that
- * cannot create the subscription themselves. */
+/* Schedule a notification that tells standbys to subscribe again. It goes to
+ * the standbys whose subscriber name has the hash `name`. `how` has WAKE_*
+ * flags. With WAKE_IF_MISSING, only standbys that cannot create the
+ * subscription themselves are notified. */
 static void
 wake(struct standbys *all, uint64_t name, unsigned how)
 {
@@ -122,9 +126,10 @@ observe_subscribe(struct client *c, const struct bk_hub_request *r,
 
 	k->name = k->name == 0 || k->name == name ? name : ANY_NAME;
 	/*
-	 * A forced SUBSCRIBE replaces the subscription's consumer. Make the
-	 * standbys subscribe again. Refusing them marks the new consumer as
-	 * contested, which ensures that they are notified when it leaves.
+	 * A forced SUBSCRIBE replaces the subscription's consumer. The hub
+	 * notifies standbys only when a consumer that is marked as contested
+	 * leaves, and the new consumer has no such mark. Make the standbys
+	 * subscribe again, because refusing their requests sets the mark.
 	 */
 	if (r->force)
 		wake(all, name, WAKE_LATER);
@@ -175,10 +180,13 @@ standby_client_closed(struct client *c, bool orderly)
 /* The functions below detect frozen consumers. */
 
 /*
- * Return true if the client may have sent heartbeats that the hub has not read
- * because reading from the connection is paused. If the only reason for the
- * pause is that the client does not read its output, return true only if more
- * input has arrived or the socket may be full.
+ * Return true if the client may have sent heartbeats that the hub has not read,
+ * because the hub has paused reading from the connection.
+ *
+ * One reason for a pause is that the client does not read its responses, as
+ * happens when it is frozen. If that is the only reason, return true only if
+ * the socket has received more input since the last check, or may be too full
+ * to receive any.
  */
 static bool
 has_unread_heartbeats(struct client *c)

@@ -1,6 +1,7 @@
 /*
- * standby.h - tells standbys when a subscription may have become available, and
- * closes the connections of frozen consumers.
+ * standby.h - notifies standbys, which are clients that wait for a subscription
+ * in use, when the subscription may have become available. This module also
+ * closes the connections of consumers whose heartbeats have stopped.
  */
 #ifndef HUB_STANDBY_H
 #define HUB_STANDBY_H
