@@ -63,7 +63,7 @@ ownership_error(const struct ownership *o, uint32_t shard)
 	return (bk_clock_now() < s->error_until ? s->error : NULL);
 }
 
-/* Callbacks of the shard. */
+/* Callbacks through which an open shard reports its events. */
 
 static void
 on_opened(void *arg, enum bk_status status)

@@ -31,7 +31,8 @@ end_scan(struct ownership *o, enum bk_status status)
 	q->running = false;
 	q->wait = REPEAT_TICKS;
 	if (status != BK_OK)
-		/* Makes orphans_tick() repeat the failed scan. */
+		/* The scan failed. Forget that any scan took place, so that
+		 * orphans_tick() starts another. */
 		q->scanned = 0;
 }
 

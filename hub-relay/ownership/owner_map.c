@@ -102,10 +102,11 @@ hub_index(const struct ownership *o, const char *id)
 	return (NOBODY);
 }
 
-/* Return the index of a shard's owner in the list of hubs, or NOBODY. After
- * this hub has lost a shard, the result is NOBODY until the shard's metadata
- * has been read again. If this hub failed to open the shard, return this hub's
- * index, so that clients connect here and learn the reason. */
+/* Return the index of a shard's owner in the list of hubs, or NOBODY if no
+ * reachable hub is known to serve the shard. For example, the result is NOBODY
+ * after this hub has lost the shard, until it reads the shard's metadata again.
+ * If this hub failed to open the shard, return this hub's own index, so that
+ * clients connect to it and get the error. */
 static uint16_t
 owner_index(const struct slot *s)
 {

@@ -24,14 +24,15 @@ struct ownership;
 enum ownership_state {
 	OWNER_SELF,
 	OWNER_OTHER, /* another hub owns the shard */
-	/* The owner is unknown; queue the request until the settled()
-	 * callback. */
+	/* The shard's owner is unknown. The caller should queue the request,
+	 * and retry it when the settled() callback is called for the shard. */
 	OWNER_CHANGING,
 };
 
 struct ownership_events {
-	/* Called once, when this hub is registered, has checked every shard,
-	 * and serves the shards that it acquired. */
+	/* Called once, at the end of startup. This hub is then registered, has
+	 * looked up the owner of every shard, and serves the shards that it
+	 * acquired. */
 	void (*ready)(void *arg);
 	/* A shard's owner may be known now, so its queued requests should be
 	 * retried. */
@@ -69,10 +70,11 @@ void ownership_refresh(struct ownership *o, uint32_t shard);
  * use the addresses that hubs advertise to remote regions. Return 0, or -1 when
  * out of memory. */
 int ownership_map(struct ownership *o, bool outside, struct bk_buf *result);
-/* Handle another hub's report that it has owned a shard since `epoch`. This hub
- * verifies the report in the metadata store. If the store is unreachable, this
- * hub disconnects the shard's subscribers as a precaution. If the report was
- * wrong, the subscribers reconnect here. */
+/* Handle another hub's report that it has acquired a shard. `epoch` is the
+ * shard's ownership counter after that acquisition. This hub verifies the
+ * report in the metadata store. If the store is unreachable, this hub
+ * disconnects the shard's subscribers as a precaution. If the report was wrong,
+ * they simply reconnect to this hub. */
 void ownership_hint(struct ownership *o, uint32_t shard, uint64_t epoch);
 /* Register this hub again and reread the metadata of all shards. Call this
  * after the session with the metadata store has been replaced. */

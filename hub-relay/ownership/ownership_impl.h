@@ -42,8 +42,9 @@ struct slot {
 	/* The pending read of the shard's metadata node also sets a watch. */
 	bool sets_watch;
 
-	/* The attempt to record this hub as the shard's owner (claim.h). The
-	 * field becomes NULL when the claim is passed to shard_open(). */
+	/* This hub's attempt to record itself as the shard's owner in the
+	 * metadata store (claim.h). After a successful attempt, shard_open()
+	 * takes over the struct, and this field becomes NULL. */
 	struct claim *claim;
 	struct shard *shard;
 	/* Id of the shard's previous owner, which must still be told that it
@@ -70,11 +71,13 @@ struct orphan_scan {
 	 * first. */
 	int64_t *ids;
 	size_t n;
-	/* How many shards this hub had acquired (hub_counters.taken) at the
-	 * last scan for orphaned ledgers, and at the last call of
+	/* Two earlier values of hub_counters.taken, the number of shards that
+	 * this hub has acquired. `scanned` is the value at the last scan for
+	 * orphaned ledgers, and `taken` is the value at the last call of
 	 * orphans_tick(). */
 	uint64_t scanned, taken;
-	unsigned wait; /* seconds until a scan may start */
+	/* Seconds until the next scan for orphaned ledgers may start. */
+	unsigned wait;
 };
 
 struct ownership {
@@ -85,7 +88,9 @@ struct ownership {
 	void *arg;
 	struct bk_hub_list *list;
 	struct peers *peers;
-	unsigned trim_ticks; /* seconds for which to keep trimming the heap */
+	/* Seconds for which the hub will keep returning freed memory to the
+	 * system. */
+	unsigned trim_ticks;
 	struct bk_timer *timer;
 	size_t ntaking; /* shards being claimed or opened */
 	size_t nunchecked;
@@ -113,14 +118,15 @@ struct ownership {
 	bool read_only_logged;
 	bool is_stalled; /* the writes of a shard have stalled */
 	bool is_drained;
-	/* A rebalancing releases shards in two batches. This field is true
-	 * while the second batch has yet to be released. */
+	/* A rebalancing releases shards in two batches; see
+	 * ownership_balance(). This field is true while the second batch has
+	 * yet to be released. */
 	bool second_batch_due;
 	/* The warning about advertising a loopback address has been logged. */
 	bool is_warned;
 	bool probing;
-	/* Runs ownership_probe() sooner than the regular check, which is once a
-	 * second. */
+	/* A timer that checks the metadata store (ownership_probe()) without
+	 * waiting for the regular check, which runs once a second. */
 	struct bk_timer *probe_timer;
 	bool reclaiming; /* the hub is serving a request to reclaim space */
 	struct orphan_scan orphans;
@@ -128,7 +134,8 @@ struct ownership {
 	 * decoded. */
 	struct bk_log_ratelimit unreadable;
 	struct bk_pins pins; /* pending calls to the metadata store */
-	bk_done_cb *left;    /* set by ownership_leave() */
+	/* The callback that was passed to ownership_leave(). */
+	bk_done_cb *left;
 	void *left_arg;
 	char address[sizeof(((struct bk_hub_info *)0)->unix_path) + 8];
 	struct slot slots[]; /* one per shard */
@@ -164,8 +171,8 @@ void ownership_decide_all(struct ownership *o);
  * ownerless shard, it waits so that hubs with a higher priority can acquire the
  * shard first. This call restarts that wait. */
 void slot_changed(struct slot *s);
-/* Record that the hub's startup need not wait for this shard any longer. Call
- * ready() when no shard is left to wait for. */
+/* Record that the hub's startup need not wait for this shard any longer. If it
+ * was the last such shard, this function calls the ready() callback. */
 void slot_mark_checked(struct slot *s);
 
 /* If a rebalancing is due, release the shards that are now assigned to other

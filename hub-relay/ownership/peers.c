@@ -146,10 +146,10 @@ on_frame(void *arg, uint8_t *payload, size_t len)
 	return (true);
 }
 
-/* A connection to a peer has ended. Reconnect immediately to test the peer: a
- * refused connection proves that it is dead. Wait for the next heartbeat
- * instead if authentication failed, or if the peer never responded on this
- * connection. */
+/* A connection to a peer has ended. Reconnect immediately, because a refused
+ * connection proves that the peer is dead. In two cases, delay the reconnect
+ * until the next heartbeat: if authentication failed, or if the peer never
+ * responded on the connection that ended. */
 static void
 on_end(void *arg, enum bk_conn_end why, const char *what)
 {

@@ -22,8 +22,8 @@ struct peers;
 struct peers_events {
 	/* A peer's state has changed; see peers_state(). */
 	void (*changed)(void *arg, const char *id);
-	/* A peer has responded on a new connection, so pending notifications
-	 * can be sent. */
+	/* A peer has responded on a new connection. The hub can now tell that
+	 * peer about any shards that it has taken over from the peer. */
 	void (*connected)(void *arg, const char *id);
 	/* A peer has acknowledged the notification that this hub took over one
 	 * of its shards. */
