@@ -26,9 +26,10 @@ struct cached_entry {
 };
 
 /* Return a new key that identifies one log's entries in the cache. A shard gets
- * a new key each time it is acquired, so that its old cached entries are
- * ignored. They could be wrong if the metadata was restored from a backup,
- * because log positions are then used again. */
+ * a new key each time this hub acquires it, so that entries cached during an
+ * earlier ownership are ignored. Those entries could be stale: after the
+ * metadata is restored from a backup, the same log positions are used for new
+ * entries. */
 uint32_t cache_new_key(struct cache *c);
 /* Return the counter of the bytes that are sent to the bookies but not yet
  * acknowledged. All logs that use the cache share this counter. */

@@ -75,8 +75,8 @@ destroy(struct claim *c)
 	free(c);
 }
 
-/* Every metadata callback calls this first. If the claim was freed in the
- * meantime, destroy it and return false. */
+/* Every callback from the metadata store calls this first. If claim_free() was
+ * called while the request was pending, free the claim now and return false. */
 static bool
 check_alive(struct claim *c)
 {
@@ -98,7 +98,7 @@ finish_acquire(struct claim *c, enum bk_status status)
 		taken(arg, BK_OK, c);
 		return;
 	}
-	c->freed = true; /* finish_step() then destroys the claim */
+	c->freed = true; /* makes finish_step() free the claim */
 	taken(arg, status == BK_EFENCED ? BK_EVERSION : status, NULL);
 }
 
@@ -434,8 +434,9 @@ void
 claim_set_term_start(struct claim *c, struct bk_shard_position before)
 {
 	c->at.terms[c->at.nterms - 1].before = before;
-	/* Also update c->next, the version of the shard's metadata that may be
-	 * being written. It replaces c->at when that write finishes. */
+	/* c->next is the new content of the shard's metadata node while a write
+	 * is in progress. Update it too, because it replaces c->at when that
+	 * write finishes. */
 	if (c->next.nterms > 0)
 		c->next.terms[c->next.nterms - 1].before = before;
 }

@@ -46,10 +46,10 @@ const struct bk_shard *claim_at(const struct claim *c);
 
 /*
  * Estimate how many milliseconds the metadata store's clock is ahead of the
- * local clock. The result is negative if the store's clock is behind. Its
- * magnitude is never larger than the true difference. The estimate uses the
- * time of the last metadata write, so call this right after the shard is
- * acquired.
+ * local clock. The result is negative if the store's clock is behind. The
+ * estimate may be closer to 0 than the true difference, but never further from
+ * 0. It uses the store's timestamp of the last metadata write, so call this
+ * right after the shard is acquired.
  */
 int64_t claim_clock_offset(const struct claim *c);
 

@@ -51,8 +51,9 @@ log_out(struct log *l)
 {
 	if (bk_buf_len(&l->out) > 0)
 		return (&l->out);
-	/* While the log is busy, allocate a whole entry at once, so that the
-	 * buffer is neither grown nor shrunk. */
+	/* While several entries are in flight, the next entry will probably be
+	 * full. Allocate its whole buffer at once, so that the buffer does not
+	 * have to be resized later. */
 	if (l->nsent > 1 && l->out.data == NULL &&
 	    (l->out.data = malloc(LOG_ENTRY_SIZE + SHRINK_ABOVE)) != NULL)
 		l->out.cap = LOG_ENTRY_SIZE + SHRINK_ABOVE;

@@ -84,17 +84,17 @@ struct bk_env *log_env(const struct log *l);
 /* Set the ledger size at which the log rolls over. */
 void log_roll_at(struct log *l, size_t bytes);
 /*
- * Switch the log to a new ledger, which the client `c` writes. Appends may
- * continue meanwhile. Return false if a ledger is already being created.
+ * Switch the log to a new ledger, which the ledger client `c` writes. Appends
+ * may continue meanwhile. Return false if a ledger is already being created.
  *
  * `cb` gets BK_OK once all entries of the old ledger are stored and later ones
- * go to the new ledger. If no ledger can be created, it gets the error. It is
+ * go to the new ledger. If no ledger can be created, `cb` gets the error. It is
  * not called after log_close() or a failure of the log.
  *
  * `c` may be hub.reserve, the client that can still write when the bookies are
- * read-only, but only if all appended records are stored. log_is_writable()
- * then returns false until the creation fails or log_end_reserve() closes the
- * new ledger.
+ * read-only. All appended records must be stored before such a call. While the
+ * log uses that client, log_is_writable() returns false. The use ends when the
+ * creation fails or log_end_reserve() closes the new ledger.
  */
 bool log_roll(struct log *l, struct bk_client *c, bk_done_cb *cb, void *arg);
 bool log_uses_reserve(const struct log *l);
@@ -134,9 +134,10 @@ uint64_t log_stored(const struct log *l);  /* number of records stored */
 /* Return true if so much data waits for the bookies that the caller should stop
  * reading from publishers. */
 bool log_full(const struct log *l);
-/* Return true if the bookie registry suggests that a write would succeed:
- * enough bookies are writable for a new ledger, or the open ledger keeps its
- * ack quorum. */
+/* Return true if a write would probably succeed, according to the bookie
+ * registry. That is the case if enough bookies are writable to create a new
+ * ledger, or if enough bookies of the open ledger are writable to form an ack
+ * quorum. */
 bool log_is_writable(const struct log *l);
 
 /*
@@ -145,9 +146,10 @@ bool log_is_writable(const struct log *l);
  * returns. Return a handle for log_read_cancel(), or NULL when out of memory.
  * The handle is valid until the callback.
  *
- * BK_ENOENTRY means that the entry was reclaimed or never existed. With
- * BK_ENOENTRY and LOG_LOST, only entry->pos is set. The same status applies to
- * all positions from `pos` through entry->pos, so a scan can skip them.
+ * The status BK_ENOENTRY means that the entry was deleted to free space or
+ * never existed. With that status or with LOG_LOST, only entry->pos is set. It
+ * is then the last of the consecutive positions, starting at `pos`, that would
+ * give the same status. A sequential scan can skip all of them.
  */
 struct log_read;
 typedef void log_read_cb(void *arg, enum bk_status status,

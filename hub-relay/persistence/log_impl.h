@@ -44,15 +44,18 @@ struct log {
 	 * records. */
 	struct bk_buf out;
 	uint32_t nrecords;
-	bool needs_version_2; /* applies to the entry in `out` */
-	int64_t since;        /* when the first record was appended to `out` */
+	/* The entry being built in `out` must use format version 2. */
+	bool needs_version_2;
+	int64_t since; /* when the first record was appended to `out` */
 	uint64_t tickets, stored;
 
 	struct entry_queue waiting; /* complete entries that are not sent yet */
 	size_t waiting_bytes;
 	struct entry_queue sent; /* entries in flight to the current ledger */
 	unsigned nsent;
-	size_t *hub_in_flight; /* bytes in `sent`, over all logs of the hub */
+	/* Points to the number of bytes that all logs of the hub have in
+	 * flight. */
+	size_t *hub_in_flight;
 	bool was_full;
 
 	struct log_ledger *current, *next;
@@ -64,8 +67,9 @@ struct log {
 	 * when the bookies are read-only.
 	 */
 	bool uses_reserve;
-	/* The arguments of a log_roll() that is in progress, and its result if
-	 * it has one. */
+	/* The next fields hold the arguments of a log_roll() call that is in
+	 * progress. Once roll_ended is true, roll_status is the result of that
+	 * call. */
 	struct bk_client *roll_client;
 	bk_done_cb *rolled;
 	void *rolled_arg;

@@ -49,9 +49,10 @@ on_writer_failed(void *arg, enum bk_status status)
 {
 	struct log_ledger *g = arg;
 
-	/* Either the shard's next owner or an operator's tool may have fenced
-	 * the ledger. Report BK_ECLOSED, because callers would take BK_EFENCED
-	 * as proof that the shard has a new owner. */
+	/* The writer reports BK_EFENCED both if the shard's next owner fenced
+	 * the ledger and if an operator's tool did. Callers of the log take
+	 * BK_EFENCED as proof that the shard has a new owner, so report
+	 * BK_ECLOSED instead. */
 	if (g->state != LEDGER_CLOSING)
 		log_fail(g->log, status == BK_EFENCED ? BK_ECLOSED : status);
 }

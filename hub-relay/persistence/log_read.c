@@ -25,8 +25,9 @@ struct log_read {
 	log_read_cb *cb;
 	void *arg;
 	struct source *source; /* NULL once the read is complete */
-	/* The read is in the tree source.reads, not in the queue
-	 * source.waiting. */
+	/* True if the read is in source.reads, the tree that is sorted by entry
+	 * id. False if it is in the queue source.waiting, because its ledger is
+	 * not open yet. */
 	bool sorted;
 	int64_t ledger_id; /* the ledger that is being read */
 	/* Entry id in the ledger `ledger_id`; valid if `sorted` is true. */
@@ -50,8 +51,9 @@ struct source {
 	int64_t ledger_id;
 	struct bk_reader *reader;
 	bool copy;
-	/* Reads can start: the ledger is open, and `table` is loaded if the
-	 * ledger is a compacted copy of other ledgers. */
+	/* Reads can start, because the ledger is open. If the ledger was
+	 * written by compaction, its table of original log positions (`table`)
+	 * has been loaded too. */
 	bool ready;
 	/* Compaction copies the needed entries of several ledgers into a new
 	 * one. For such a ledger, this table gives the original log position of
@@ -357,8 +359,9 @@ insert_read(struct log_read *r)
 		return;
 	}
 	/* Do not request an entry that an operator has declared lost. The
-	 * bookie would notice that the entry is missing and would mark the
-	 * ledger as damaged (in limbo) again. */
+	 * bookie would notice that the entry is missing. It would then mark the
+	 * ledger as possibly incomplete ("in limbo") again, although the
+	 * operator has already accepted the loss. */
 	if (r->entry_id <= bk_reader_lac(s->reader) &&
 	    log_lost_through(s->reader, r->entry_id) >= 0) {
 		complete_read(r, LOG_LOST, NULL);
@@ -476,8 +479,9 @@ log_next_pos(const struct log *l, struct bk_shard_position pos)
 	return (next);
 }
 
-/* Start a read on the ledger that now holds its position. missing_ledger is the
- * id of a ledger that was just found to be deleted, or -1. */
+/* Start a read on the ledger that currently holds the requested log position.
+ * If the read is being retried because its previous ledger was deleted,
+ * missing_ledger is the id of that ledger. Otherwise it is -1. */
 static void
 submit(struct log_read *r, int64_t missing_ledger)
 {

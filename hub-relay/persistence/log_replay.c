@@ -30,8 +30,9 @@ struct replay {
 	size_t i; /* index of the current ledger in the shard's ledger list */
 	/* The first position not yet passed to each(). */
 	struct bk_shard_position next;
-	/* Id of the entry being read. If it is greater than next.entry, the
-	 * entries from next.entry to the one before it are lost. */
+	/* Id of the ledger entry that is being read. Normally it equals
+	 * next.entry. If it is greater, the entries from next.entry to `entry`
+	 * - 1 are lost. */
 	int64_t entry;
 	/* Bytes in the ledger up to and including the last entry read. */
 	int64_t length;
@@ -96,8 +97,9 @@ report(struct replay *r, const struct log_entry *entry)
 }
 
 /* Report the loss of all entries from r->next to the end of ledger number
- * `last`. Their size is unknown. Estimate it generously, because a ledger can
- * grow beyond its rollover size. */
+ * `last`. The report needs an upper bound on the lost bytes, but their true
+ * number is unknown. Assume more than the rollover size for each ledger,
+ * because a ledger can grow beyond that size. */
 static bool
 report_lost_ledgers(struct replay *r, uint32_t last)
 {

@@ -15,12 +15,14 @@
 #define ENTRY_VERSION_PLAIN 1
 #define ENTRY_VERSION 2
 #define NUMBERS_MAX 10 /* maximum numeric fields per record */
-/* How many bytes ahead get_similar() prefetches into the CPU cache. */
+/* How many bytes ahead of the current record the decoder prefetches into the
+ * CPU cache. */
 #define PREFETCH_BYTES 2048
 /*
- * get_similar() compares SIMILAR_WORDS 8-byte words at the start of a record's
- * fields. SIMILAR_BYTES is the size of those words plus the record's type and
- * length.
+ * get_similar() avoids decoding a message's numeric fields by comparing their
+ * first SIMILAR_WORDS 8-byte words with those of the previous message.
+ * SIMILAR_BYTES is the input that this comparison may read: those words, plus
+ * the record's type and length.
  */
 #define SIMILAR_WORDS 4
 #define SIMILAR_BYTES (1 + BK_VARINT_MAX + 8 * SIMILAR_WORDS)
@@ -211,8 +213,9 @@ get_fields(struct bk_bytes bytes, struct record *r)
 
 /* A faster alternative to get_fields() for a REC_MSG. Decode the record at p
  * and return the position after it. Return NULL if the record has another type,
- * is malformed or extends beyond `limit`. Other record types' fields are not
- * cleared, and `producer` and `number` are set only if `numbered` is true. */
+ * is malformed or extends beyond `limit`. The fields of `r` that a REC_MSG does
+ * not use keep their old values. r->producer and r->number are set only if
+ * `numbered` is true. */
 static inline __attribute__((always_inline)) const uint8_t *
 get_message(const uint8_t *p, const uint8_t *limit, bool numbered,
     struct record *r)
@@ -284,12 +287,14 @@ varint_length(const uint8_t *p)
 
 /*
  * Decode up to `max` further messages into `m`, as long as they have the same
- * topic, time and field sizes as m[-1]. Return how many were decoded. The
- * encoded record of m[-1] starts at `previous`. The messages of one request
- * have the same topic and time, and their numeric fields nearly always have the
- * same sizes. The loop therefore compares these fields with those of m[-1]
- * instead of decoding them. The mask leaves out the low seven bits of the id,
- * and the values of the producer and the sequence number.
+ * topic, time and field sizes as the preceding message m[-1]. Return how many
+ * were decoded. The encoded record of m[-1] starts at `previous`.
+ *
+ * This is a fast path for the messages of one request, which have the same
+ * topic and time, and nearly always numeric fields of the same sizes. The loop
+ * compares the encoded fields with those of m[-1] instead of decoding them. A
+ * bit mask excludes the bits that may differ: the low seven bits of the id, and
+ * the values of the producer and the sequence number.
  */
 static size_t
 get_similar(struct entry_reader *e, const uint8_t *previous, struct record *m,
