@@ -44,7 +44,8 @@ struct remote_topic {
 	uint8_t name[];
 };
 
-/* A received message that is not yet known to be stored in this region. */
+/* A message from the remote region that the local shard has not yet confirmed
+ * as stored. */
 struct unconfirmed {
 	STAILQ_ENTRY(unconfirmed) next;
 	uint64_t pos;
@@ -59,8 +60,9 @@ struct stream {
 	int64_t due;
 	struct remote_topic *topics;
 	STAILQ_HEAD(, unconfirmed) unconfirmed;
-	/* Number of messages received. Apache's hubs report no log position, so
-	 * this count is used as the position. */
+	/* Number of messages received from the remote region. The local shard
+	 * expects a position in the remote log, but Apache's hubs report none,
+	 * so this count serves as the position. */
 	uint64_t pos;
 	uint64_t number;
 	/* The local shard's request to start replication (FOLLOW) has not been
@@ -82,9 +84,10 @@ struct hedwig_bridge {
 	struct bk_log_ratelimit misnamed;
 };
 
-/* Pass the pending response, with any received messages, to the sink (the local
- * receiving end of replication). This runs at the end of the loop iteration, so
- * that the sink is never called from inside one of its own requests. */
+/* Pass the pending response, with any received messages, to the sink, which is
+ * the local shard's receiving end of replication. This function runs at the end
+ * of the loop iteration. The sink is therefore never reentered while it is
+ * sending a request to the bridge. */
 
 static void
 flush_stream(void *arg)
@@ -184,9 +187,9 @@ on_message(void *arg, const struct bk_hub_response *delivery)
 	return (!t->is_paused);
 }
 
-/* Mark a remote subscription as ended. The status BK_EBADREQ comes only from
- * hub-relay, never from an Apache hub. It therefore means that the remote
- * region has switched to hub-relay, and that this bridge is no longer
+/* Mark a subscription in the remote region as ended. An Apache hub never causes
+ * the status BK_EBADREQ, but hub-relay does. That status therefore means that
+ * the remote region now runs hub-relay, and that this bridge is no longer
  * needed. */
 static void
 on_sub_ended(void *arg, enum bk_status status)
@@ -246,8 +249,8 @@ subscribe(struct remote_topic *t)
 	t->sub = bk_hub_subscribe(j->client, &p, &sub_events, t);
 }
 
-/* Return true if ZooKeeper accepts a topic name. Other names crash Apache's
- * hubs. */
+/* Return true if a topic name is valid as a ZooKeeper node name. Apache's hubs
+ * crash on a topic name that is not. */
 static bool
 is_valid_zk_name(struct bk_bytes name)
 {

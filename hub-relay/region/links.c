@@ -29,9 +29,10 @@
  * current list. After this many such lists in a row, the hub accepts the lower
  * version, because the remote region was probably recreated or restored. */
 #define OLDER_MAX 5
-/* The first stream id. A stream's transaction id is derived from its id. This
- * value is large enough that the result never equals the transaction ids used
- * between local hubs, which are PEERS_HEARTBEAT and the shard numbers. */
+/* The id of the first replication stream. A stream's transaction id is derived
+ * from its stream id. Starting this high keeps those transaction ids distinct
+ * from the ones that hubs of the same region use, which are PEERS_HEARTBEAT and
+ * the shard numbers. */
 #define FIRST_STREAM_ID (UINT64_C(1) << 20)
 #define SHARD_BITS 16
 
@@ -264,9 +265,11 @@ drop_unused_links(struct region_links *rl)
 			link_free(k);
 }
 
-/* Record which remote hub owns each shard, unless the list is outdated. A list
- * omits the owner of a shard that is still being opened, so a later list with
- * the same version may add missing owners. */
+/* Record which remote hub owns each shard, according to the list `o`. Ignore a
+ * list whose version is older than the current one, unless OLDER_MAX such lists
+ * arrive in a row. Accept a list with the same version, because it may name
+ * owners that the earlier list omitted while they were still opening their
+ * shards. */
 static void
 update_owners(struct region_links *rl, const struct bk_hub_owners *o)
 {
@@ -341,9 +344,9 @@ links_receive(struct link *k, const struct bk_hub_response *r)
 	s = &rl->streams[shard];
 	if (s->sink == NULL || s->txn_id != r->txn_id ||
 	    !repl_sink_receive(s->sink, r))
-		/* This frame needs no more handling: its stream was replaced
-		 * earlier or has just ended. Keep the connection open for the
-		 * other streams. */
+		/* Ignore the rest of this frame, because its replication stream
+		 * was replaced earlier or has just ended. Return true to keep
+		 * the connection open for the other streams. */
 		return (true);
 	if (repl_sink_is_full(s->sink) && !k->is_paused) {
 		k->is_paused = true;

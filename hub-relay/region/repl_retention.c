@@ -99,8 +99,8 @@ is_apache(const struct replication *rp, const struct region_state *f)
 	return (r != NULL && r->is_apache);
 }
 
-/* Return a region's configuration if the log must be retained for it, or else
- * NULL. */
+/* If the log must be retained for the remote region `f`, return that region's
+ * configuration. Otherwise return NULL. */
 static struct remote *
 retained_remote(const struct replication *rp, const struct region_state *f)
 {
@@ -153,10 +153,11 @@ exceeds_limits(const struct replication *rp, const struct region_state *f,
 	size_t size =
 	    rp->hub->ledger_size != 0 ? rp->hub->ledger_size : LOG_LEDGER_SIZE;
 
-	/* Count the ledgers that the remote region has yet to confirm. Skip the
-	 * ledgers before f->mark_ledger, which was the newest ledger when the
-	 * region last had all messages. Those ledgers hold nothing to
-	 * replicate, although f->confirmed may not have advanced past them. */
+	/* Count the ledgers that are kept for the remote region, which are
+	 * those that it has not confirmed. Do not count the ledgers before
+	 * f->mark_ledger, which was the newest ledger when the region was last
+	 * up to date. They hold nothing left to replicate, even if f->confirmed
+	 * still points into them. */
 	for (size_t i = 0; i < node->nledgers; i++)
 		ledgers += node->ledgers[i].first >= f->confirmed.ledger &&
 		    node->ledgers[i].first >= f->mark_ledger;

@@ -35,8 +35,9 @@ struct repl_sink {
 	void *arg;
 	bool is_open;        /* the remote hub has agreed to replicate */
 	bool knows_patterns; /* the remote hub accepts requests for patterns */
-	/* The remote shard has been acquired again since the last contact, and
-	 * its new epoch and owner are not yet recorded in the local log. */
+	/* The remote shard has changed owner or was reopened since the last
+	 * contact. Its new epoch and owner are not yet recorded in the local
+	 * log. */
 	bool is_new_term;
 	struct bk_shard_position received;
 
@@ -46,11 +47,12 @@ struct repl_sink {
 	/* The remote hub has yet to acknowledge the last INTEREST request. */
 	bool is_sent;
 	/*
-	 * When a topic becomes wanted, the remote hub must go back in its log
-	 * to send the messages that it skipped. These fields hold the positions
-	 * to go back to. `sent_at` is for the topics in the outstanding
-	 * INTEREST request. `wanted_at` is for the topics that still wait in
-	 * `wanted`.
+	 * When the local region starts to want a topic, the remote hub must
+	 * reread part of its log to send the messages of that topic that it
+	 * skipped. These fields hold the remote log positions at which it must
+	 * start. `sent_at` applies to the topics in the outstanding INTEREST
+	 * request. `wanted_at` applies to the topics in `wanted`, which are not
+	 * requested yet.
 	 */
 	struct bk_shard_position sent_at, wanted_at;
 	struct bk_buf wanted;
@@ -100,8 +102,9 @@ send_request(struct repl_sink *f, enum bk_hub_query what,
 	f->events->send(f->arg, &r);
 }
 
-/* Return how many bytes from the start of `wanted` go into the next request:
- * about CHUNK_SIZE, without splitting an item. */
+/* `wanted` is an encoded list of topics to request from the remote hub. Return
+ * how many bytes from its start go into the next request: about CHUNK_SIZE,
+ * without splitting an item. */
 static size_t
 chunk_size(const struct bk_buf *wanted)
 {
@@ -342,7 +345,8 @@ report_gap(const struct repl_sink *f)
 	shard_notify_subscribers(f->rp->shard, why);
 }
 
-/* Handle a frame of the stream. Return false if it is malformed. */
+/* Handle a frame of replicated messages from the remote hub. Return false if it
+ * is malformed. */
 static bool
 receive_items(struct repl_sink *f, const struct region_msg *r)
 {
@@ -478,9 +482,9 @@ repl_sinks_tick(struct replication *rp)
 			f->ticket = log_tickets(rp->log);
 }
 
-/* Before freeing the sink, save how far it has read the remote log. If the
- * remote region is later restored from an older backup, its log will end before
- * the saved position. That reveals the loss of messages. */
+/* Before freeing the sink, save how far it has read the remote log. The saved
+ * position also lets the hub detect lost messages: if the remote region is
+ * later restored from an older backup, its log ends before that position. */
 void
 repl_sink_free(struct repl_sink *f)
 {

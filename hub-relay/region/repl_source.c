@@ -42,7 +42,8 @@ repl_source_end(struct repl_source *f, enum bk_hub_code code, const char *why)
 
 /* Functions that send frames to the remote region. */
 
-/* Encode a message and send it as a frame of the stream. */
+/* Encode `relay`, a message of the replication protocol, and send it to the
+ * remote region as one frame. */
 void
 repl_source_send(struct repl_source *f, const struct region_msg *relay)
 {
@@ -97,10 +98,10 @@ add_message(struct repl_source *f, const struct record *r)
 		return (0);
 	item.topic = topics_name(topics, r->topic);
 	sent = interest_find(f->interest, item.topic);
-	/* If the remote region requested this topic only through a pattern,
-	 * there is no record of which messages were sent, so send them all. The
-	 * remote region drops any duplicates, and soon requests the topic by
-	 * name. */
+	/* `sent` is the id of the topic's last sent message. It is NULL if the
+	 * remote region has not requested the topic by name. In that case, send
+	 * every message if a requested pattern matches the topic. The remote
+	 * region drops any duplicates, and soon requests the topic by name. */
 	if (sent != NULL ? r->id <= *sent :
 			   !patterns_match(&f->patterns, item.topic))
 		return (0);

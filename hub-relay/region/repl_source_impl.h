@@ -43,8 +43,8 @@ struct repl_source {
 	 * the messages of newly wanted topics. */
 	struct bk_shard_position rescan_end;
 	struct bk_shard_position reported;
-	/* The previous log read returned LOG_LOST. The remote region has been
-	 * told of that gap, so lost entries that follow directly are not
+	/* The previous log read found lost entries, and the remote region has
+	 * been told of that gap. If the next entries are lost too, they are not
 	 * reported again. */
 	bool in_gap;
 	struct log_read *read;

@@ -21,10 +21,11 @@
 #define TOO_MANY_PATTERNS \
 	"more than 65536 patterns are requested for replication"
 #define MALFORMED "no region speaks like that"
-/* Limit on the patterns that a remote shard may request. PATTERNS_MAX, the
- * limit on stored patterns, would be too low. The remote shard also requests
- * the patterns of connected clients that store none, once for each subscribe
- * permission of the client. TOO_MANY_PATTERNS states this value. */
+/* Limit on the patterns that a remote shard may request. It must be well above
+ * PATTERNS_MAX, the limit on stored patterns, because the remote shard also
+ * requests the patterns that its clients watch without storing them. Each of
+ * those counts once for every subscribe permission of its client. If this value
+ * changes, update the number in the text TOO_MANY_PATTERNS. */
 #define WANTED_PATTERNS_MAX (16 * PATTERNS_MAX)
 
 static struct repl_source *
@@ -61,9 +62,9 @@ refuse(struct repl_source *f, const char *why)
 	repl_source_end(f, BK_HUB_UNEXPECTED, why);
 }
 
-/* Return true if the request names this region's current instance id. A restore
- * from a backup changes that id, which invalidates the log positions that other
- * regions have saved. */
+/* Return true if the request names the local region's current instance id. A
+ * restore from a backup changes that id, which invalidates the log positions
+ * that remote regions have saved. */
 static bool
 is_same_instance(const struct replication *rp, const struct region_msg *req)
 {
@@ -108,11 +109,13 @@ has_same_history(const struct replication *rp, const struct region_msg *req)
 }
 
 /*
- * Return the log position after which the stream to a remote region starts. A
- * region that was restored from a backup may request old entries again. Entries
- * identify topics by number, so an old entry cannot be sent if one of its
- * numbers may since have been given to another topic. In that case, return a
- * later position and set *gap to true.
+ * Return the log position after which the stream to a remote region starts.
+ * This is normally the position that the region requests.
+ *
+ * A region that was restored from a backup may request old entries again. Log
+ * entries identify topics by number, and topic numbers are reused. An entry
+ * that is too old could therefore be attributed to the wrong topic. In that
+ * case, skip such entries by returning a later position, and set *gap to true.
  */
 static struct bk_shard_position
 start_position(const struct replication *rp, const struct region_state *region,
@@ -218,9 +221,10 @@ handle_follow(struct replication *rp, struct client *c, uint64_t txn_id,
 		send_accept(f, gap);
 }
 
-/* Return true if the local topic's last id is at least item->last, the last id
- * that the remote region received from this region. A lower id means that this
- * region has lost messages, for example in a restore from a backup. */
+/* item->last is the id of the topic's last message that the remote region has
+ * received from the local region. Return true if the local topic has reached
+ * that id. If it has not, the local region has lost messages, for example in a
+ * restore from a backup. */
 static bool
 has_messages_up_to(const struct replication *rp, const struct region_item *item)
 {

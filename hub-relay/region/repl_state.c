@@ -63,9 +63,9 @@ regions_by_producer(const struct region_set *rs, uint64_t producer)
 	return (f);
 }
 
-/* Return true if `producer` is the producer id with which older versions of the
- * hub marked this region's messages in the log. They used the first 8 bytes of
- * the region's instance id. */
+/* Return true if a log record's `producer` id marks a message from the remote
+ * region `f` in the format of older hub versions. Those versions used the first
+ * 8 bytes of the region's instance id as the producer id. */
 static bool
 is_former_id(const struct region_state *f, uint64_t producer)
 {

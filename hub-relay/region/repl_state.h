@@ -20,16 +20,16 @@ struct region_state {
 	LIST_ENTRY(region_state) next;
 	char name[BK_REGION_NAME_MAX + 1];
 
-	/* The next fields describe replication from the remote region to this
-	 * one. */
+	/* The next fields describe replication from the remote region to the
+	 * local region. */
 	/* The remote region's instance id, which changes when that region is
 	 * restored from a backup; "" before the first contact. */
 	char instance[33];
 	/* Producer id that marks the region's messages in the local log; 0
 	 * before the first contact. */
 	uint64_t id;
-	/* This region has stored the messages of the remote log up to this
-	 * position. */
+	/* The local shard has stored the messages of the remote region's log up
+	 * to this position in that log. */
 	struct bk_shard_position from;
 	/* The remote shard's ownership epoch and owning hub at the last
 	 * contact, or 0 if unknown. */
@@ -47,18 +47,19 @@ struct region_state {
 	uint64_t *last;
 	uint32_t nlast;
 
-	/* The next fields describe replication from this region to the remote
-	 * one. */
+	/* The next fields describe replication from the local region to the
+	 * remote region. */
 	/* The remote region has stored the local log up to this position. */
 	struct bk_shard_position confirmed;
 	/* When the remote region began to lag (Unix time in ms), or 0 if it is
 	 * not lagging. */
 	int64_t behind_ms;
-	/* The count of locally published messages (replication.npublished) at
-	 * the last time when the remote region had confirmed all of them. */
+	/* The value of replication.npublished, the count of locally published
+	 * messages, when the remote region was last up to date. The difference
+	 * from the current count is the region's backlog. */
 	uint64_t mark;
-	/* The newest ledger of the local log when `mark` was set, or 0 if
-	 * unknown. */
+	/* The newest ledger of the local log when the remote region was last up
+	 * to date, or 0 if unknown. */
 	uint32_t mark_ledger;
 	/* The remote region has received messages that the local log no longer
 	 * has, as after a restore from a backup. Replication to the region is
@@ -88,10 +89,10 @@ struct region_state *regions_by_producer(const struct region_set *rs,
  * hub wrote. */
 struct region_state *regions_source(const struct region_set *rs,
     const struct record *m);
-/* Record a remote region's new instance id, which it gets when it is restored
- * from a backup. The saved message ids and the position in its log are reset.
- * Duplicates from before the restore are then recognized by their
- * timestamps. */
+/* Record the new instance id that a remote region got when it was restored from
+ * a backup. This resets the position in that region's log, and the ids of the
+ * newest messages received from it. Messages that the region sends again are
+ * then recognized as duplicates by their timestamps; see former_ms. */
 void region_renew(struct region_state *f, struct bk_bytes instance);
 
 /* Return the id, in the remote region, of the newest message that a topic has

@@ -42,10 +42,11 @@ replay_state(void *arg, const struct record *r)
 	const struct region_state *f = regions_find(&rp->regions, r->name);
 
 	/* A region counts as lagging if it has not confirmed rp->published, the
-	 * position of the last locally published message. That message may
-	 * precede the snapshot, so the replay may not have seen it. If the
-	 * saved state says that the region was lagging, use the current log
-	 * position instead. */
+	 * position of the last locally published message. The replay does not
+	 * see that message if it precedes the snapshot, and rp->published is
+	 * then unset. If the saved state says that the region was lagging, set
+	 * rp->published to the current end of the log, so that the region still
+	 * counts as lagging. */
 	if (f != NULL && f->behind_ms != 0 && rp->published.ledger == 0)
 		rp->published = rp->marks->head;
 	return (status);

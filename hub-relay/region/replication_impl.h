@@ -30,7 +30,8 @@ struct replication {
 	struct repl_source_list sources;
 	LIST_HEAD(, repl_sink) sinks;
 
-	/* The last entry of the ledger before the current one. */
+	/* Position of the last entry in the ledger that precedes the log's
+	 * current ledger. */
 	struct bk_shard_position previous_end;
 	/* The last stored entry that may hold a locally published message. */
 	struct bk_shard_position published;
@@ -65,11 +66,13 @@ void repl_sources_end(struct replication *rp, const char *why);
 void repl_sinks_changed(void *arg, uint32_t topic, bool wanted);
 void repl_sinks_pattern_changed(void *arg, const struct pattern *p,
     bool wanted);
-/* For each incoming stream whose position is now stored in the local log,
- * confirm that position to the remote region. */
+/* Call this when the local log is stored up to sequence number `ticket`. Each
+ * incoming stream records in the local log how far it has read the remote log.
+ * If that record is now stored, send the remote region a CONFIRM for that
+ * position. */
 void repl_sinks_stored(struct replication *rp, uint64_t ticket);
-/* For each incoming stream that has advanced, append its new position to the
- * local log. */
+/* For each incoming stream that has read further in the remote log, append its
+ * new read position to the local log. */
 void repl_sinks_tick(struct replication *rp);
 /* Free all incoming streams, and call their ended() callbacks with BK_HUB_OK,
  * which means that the local shard has stopped serving. */
