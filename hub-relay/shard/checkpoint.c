@@ -57,9 +57,10 @@ write_snapshot(struct shard *s)
 	match_save(s);
 	tries_save(s);
 	cp->last = log_tickets(s->log);
-	/* Make later records start a new log entry. cp->logged, the log growth
-	 * since this snapshot, counts whole entries and would otherwise miss
-	 * those records. */
+	/* End the current log entry, so that later records do not share it with
+	 * the snapshot. cp->logged measures the log's growth since the snapshot
+	 * in whole entries, and would not count records in the snapshot's last
+	 * entry. */
 	log_end_entry(s->log);
 	bk_buf_fini(&s->scratch2);
 }

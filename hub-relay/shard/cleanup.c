@@ -25,8 +25,8 @@
 #include "hub-relay/core/remote.h"
 #include "hub-relay/persistence/copy_table.h"
 
-/* Minimum seconds between two reclamation passes, and also between two
- * rollovers. */
+/* Minimum seconds between two passes that free log space, and also between two
+ * switches to a new ledger (rollovers). */
 #define TICKS 10
 /* Seconds between reclamation passes while the log does not grow. Passes are
  * still needed then, because messages also expire by age. */
@@ -176,11 +176,15 @@ on_rolled(void *arg, enum bk_status status)
 		checkpoint_request(s);
 }
 
-/* Return true if a rollover should be skipped because of a lagging remote
- * region. The log is retained for a region that lags far behind, so a rollover
- * would free nothing. With --peer-keep-size, skip the rollover even for a small
- * lag. That limit counts every ledger at its maximum size, so extra ledgers
- * would make the shard reach the limit too early. */
+/*
+ * Return true if the shard should not start a new ledger to free space, because
+ * a remote region lags. The old ledgers must be kept for a region that lags far
+ * behind, so a new ledger would free nothing.
+ *
+ * With --peer-keep-size, return true even for a small lag. That limit counts
+ * every kept ledger at its maximum size, so additional ledgers would make the
+ * shard reach the limit too early.
+ */
 static bool
 is_kept_for_region(const struct shard *s)
 {
@@ -192,8 +196,9 @@ is_kept_for_region(const struct shard *s)
 		pos_compare(floor, s->cleanup.heads[1]) <= 0));
 }
 
-/* Return the ledger client with which to create the shard's next ledger. The
- * choice depends on how many bookies are writable. */
+/* Return the ledger client that creates the shard's next ledger: hub.reserve if
+ * the shard is read-only, hub.degraded if too few bookies are writable for a
+ * full ensemble, and otherwise the normal client. */
 static struct bk_client *
 client_for_roll(const struct shard *s)
 {

@@ -36,8 +36,9 @@ struct deferred {
 	struct bk_buf frame; /* the encoded request */
 	struct deferral deferral;
 	bool for_first;
-	/* The sequence number of the newest log record and the topic's last
-	 * message id when the request arrived. */
+	/* Two values from the time when the request arrived: `ticket` is the
+	 * sequence number of the newest log record, and `last` is the topic's
+	 * last message id. */
 	uint64_t ticket, last;
 	struct index_walk *walk;
 	void *job; /* see defer_for_job() */
@@ -141,9 +142,9 @@ defer_busy(struct shard *s, struct client *c, const struct bk_hub_request *r,
     const struct deferral *deferral)
 {
 	/* A standby is a client that waits to be notified when the subscription
-	 * becomes free. Refuse its request at once. If the refusal waited for
-	 * pending log writes, that notification could arrive before the
-	 * refusal. */
+	 * becomes free. Send its refusal at once, without waiting for pending
+	 * log writes. Otherwise the notification that the subscription is free
+	 * could overtake the refusal. */
 	if ((r->role & BK_ROLE_STANDBY) != 0 && r->mode != BK_HUB_CREATE)
 		client_respond(c,
 		    &(struct bk_hub_response){.code = BK_HUB_BUSY,
@@ -194,10 +195,11 @@ is_reserved(const struct shard *s, uint32_t topic, uint32_t subscriber)
 	    (slot != NULL && now < (int64_t)slot->value));
 }
 
-/* The clients of this toolkit, which set r->producer, print a warning if a
- * request gets no response for two seconds. A reservation can last longer than
- * that, so respond to them with BK_HUB_BUSY after RESERVED_TIMEOUT. They then
- * keep retrying until after the reservation has expired. */
+/* Clients of this toolkit, recognized by a nonzero r->producer, print a warning
+ * if a request gets no response for two seconds. A subscription can stay
+ * reserved for its previous subscriber for longer than that. Such a client
+ * therefore gets BK_HUB_BUSY after RESERVED_TIMEOUT, and then repeats its
+ * request until the reservation has expired. */
 void
 defer_reserved(struct shard *s, struct client *c,
     const struct bk_hub_request *r, const struct deferral *deferral)

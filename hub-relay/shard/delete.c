@@ -31,11 +31,13 @@ struct deletion {
 	uint32_t topic;
 	bool blocking;   /* publishing to the topic is refused */
 	int64_t expires; /* when the shard stops waiting, in monotonic ns */
-	/* The topic's last message id, and the sequence number of the newest log
-	 * record, when the wait began. */
+	/* Two values from the start of the wait for the remote regions: `last`
+	 * is the topic's last message id, and `ticket` is the sequence number
+	 * of the newest log record. */
 	uint64_t last, ticket;
-	/* The end of the log once record `ticket` was stored; valid if `stored`
-	 * is true. */
+	/* `stored` becomes true once the bookies have stored the log record
+	 * with sequence number `ticket`. `end` is then the end of the log,
+	 * which the remote regions must reach before the topic is deleted. */
 	struct bk_shard_position end;
 	bool stored;
 };
@@ -56,8 +58,9 @@ delete_fini(struct shard *s)
 		deletion_free(d);
 }
 
-/* Return a topic's pending deletion, or NULL. Free the expired deletions that
- * the search passes. */
+/* Return a topic's pending deletion, or NULL. While searching the list, also
+ * free any deletion that has expired because its client stopped repeating the
+ * request. */
 static struct deletion *
 deletion_find(struct shard *s, uint32_t topic)
 {

@@ -16,10 +16,11 @@
 /* What a REC_PATTERN log record does. The value is stored in the record's field
  * `id`. */
 enum action {
-	/* The record changes nothing. It follows each snapshot of a shard that
-	 * once had patterns but has none now. Its purpose is to make releases
-	 * without pattern support refuse the shard. They could not read the
-	 * log's older entries, which use format version 2. */
+	/* The record changes nothing. It is written after each snapshot of a
+	 * shard that once had patterns but has none now. The record makes older
+	 * versions of the hub, which lack pattern support, refuse the shard.
+	 * Those versions could not read the earlier log entries that hold
+	 * patterns, because such entries use format version 2. */
 	PATTERN_NONE,
 	PATTERN_ADDED,
 	/* The record repeats a pattern after a snapshot, or changes its
@@ -281,8 +282,9 @@ match_replay(struct shard *s, const struct record *r)
 	p = put_pattern(s, subscriber, glob, grant,
 	    bk_cursor_bytes(&c, bk_cursor_left(&c)));
 	intern_unref(s->hub->names, subscriber);
-	/* Create the subscriptions of a new pattern. After lost log entries, do
-	 * so for any pattern, because the record that added it may be lost. */
+	/* Create the pattern's subscriptions if the pattern is new. If the
+	 * replay has found lost entries, create them even for an existing
+	 * pattern, because the record that added the pattern may be lost. */
 	if (p == NULL ||
 	    ((r->id == PATTERN_ADDED || s->replay.lost.ledger != 0) &&
 		add_subscriptions(s, p) == -1))
@@ -290,7 +292,8 @@ match_replay(struct shard *s, const struct record *r)
 	return (BK_OK);
 }
 
-/* Functions that remove and recreate the idle topics of patterns. */
+/* Functions that remove idle topics whose only subscribers come from patterns,
+ * and recreate those topics on demand. */
 
 void
 match_prepare(struct shard *s, const struct bk_hub_request *r)
@@ -301,9 +304,9 @@ match_prepare(struct shard *s, const struct bk_hub_request *r)
 		(void)shard_topic(s, r->topic);
 }
 
-/* Return true if each connected subscriber of a topic has asked to be told of
- * new topics with a pattern that matches this topic. Idle subscribers that have
- * no session object are not checked. */
+/* Return true if every connected subscriber of a topic watches a pattern that
+ * matches the topic, and so would be told if the topic were recreated. Idle
+ * subscribers that have no session object are not checked. */
 static bool
 are_sessions_watching(const struct shard *s, uint32_t topic)
 {

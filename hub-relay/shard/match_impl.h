@@ -21,7 +21,8 @@ struct matching {
 	LIST_HEAD(, watcher) watchers;
 	size_t nwatchers;
 	uint64_t serials; /* counter that gives each watcher a unique number */
-	/* A pattern was stored in the shard's log at some time. */
+	/* The shard has stored a pattern in its log at least once, even if it
+	 * has no pattern now. */
 	bool is_logged;
 };
 
@@ -62,21 +63,24 @@ bool match_covers(const struct shard *s, uint32_t subscriber,
  * report the topic to the clients that watch a matching pattern. Call this for
  * every new topic, even in a replay. Return 0, or -1 when out of memory. */
 int match_topic(struct shard *s, uint32_t topic);
-/* Create the topic of a SUBSCRIBE if a stored pattern selects it, so that the
- * request finds the pattern's subscription. */
+/* If the topic of a SUBSCRIBE does not exist and a stored pattern selects it,
+ * create the topic. That also creates the pattern's subscription, to which the
+ * request can then attach. */
 void match_prepare(struct shard *s, const struct bk_hub_request *r);
-/* Return true if only patterns keep a topic in use, and none of their
- * subscribers has a message to receive. */
+/* Return true if a topic is idle although it has subscribers: all of them
+ * subscribed through a pattern, and none has a message left to receive. */
 bool match_is_idle(const struct shard *s, uint32_t topic);
-/* End the subscriber sessions of an idle topic that is about to be removed.
- * Return false if the topic must stay. It must stay if a subscriber would not
- * be told when the topic is recreated, or if a session that cannot be ended yet
- * still refers to it. */
+/* Prepare the removal of an idle topic by ending its subscriber sessions.
+ * Return false if the topic must not be removed, which has two possible
+ * reasons. A connected subscriber does not watch a matching pattern, and so
+ * would not learn when the topic is recreated. Or a session that cannot be
+ * ended yet still refers to the topic. */
 bool match_release(struct shard *s, uint32_t topic);
 enum bk_status match_replay(struct shard *s, const struct record *r);
 /* Append the stored patterns to the log, directly after a snapshot. */
 void match_save(struct shard *s);
-/* Return true if match_save() may have written this record. */
+/* Return true if `r` is a kind of record that match_save() writes after a
+ * snapshot. Such a record does not count as a change of the shard. */
 bool match_is_saved(const struct record *r);
 void match_fini(struct shard *s);
 

@@ -29,9 +29,9 @@ forbid(const struct match_query *q)
 		.forbidden = true});
 }
 
-/* Add to q->allowed one pattern for each of the client's subscribe rights,
- * which limits the requested glob to that right's topics. Return false when out
- * of memory. */
+/* Restrict the requested glob to the topics that the client may read. For each
+ * subscribe permission of the client, add to q->allowed a pattern that combines
+ * the glob with that permission. Return false when out of memory. */
 static bool
 limit_to_rights(struct match_query *q)
 {
@@ -71,8 +71,9 @@ find_stored(const struct match_query *q)
 	return (p);
 }
 
-/* Return true if one of the client's rights covers every topic of a stored
- * pattern. */
+/* Return true if the client may remove the stored pattern `p`. That requires
+ * one subscribe permission that covers every topic which the pattern can
+ * select. */
 static bool
 may_remove(const struct match_query *q, const struct pattern *p)
 {
@@ -150,9 +151,10 @@ store_one(const struct match_query *q, const struct pattern *allowed)
 	return (false);
 }
 
-/* Check that the request's mode (create or attach) fits whether the pattern
- * exists, and store the pattern. On failure, send the error and return false. A
- * request that only attaches and lists the topics changes nothing. */
+/* Store the pattern of a query. The request fails if its mode is CREATE and the
+ * pattern exists, or if its mode is ATTACH and the pattern does not exist. On
+ * failure, send the error and return false. An ATTACH request without
+ * BK_MATCH_WATCH only lists topics, so it stores nothing. */
 static bool
 store(const struct match_query *q)
 {

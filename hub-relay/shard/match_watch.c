@@ -46,14 +46,18 @@ struct watcher {
 	struct client *client;
 	uint64_t id, generation;
 	uint64_t serial; /* unique in the shard; not 0 */
-	/* While this watcher waits for a stored pattern, the shard checks that
-	 * the pattern's current user is still connected. This is the `serial`
-	 * of the watcher that was checked last, or 0. */
+	/* While this watcher waits for a stored pattern that another watcher is
+	 * using, the shard probes that watcher's connection to see whether it
+	 * is still alive. This field is the `serial` of the watcher that was
+	 * probed last, or 0. It prevents repeated probes of the same
+	 * watcher. */
 	uint64_t probed;
 	unsigned flags;      /* BK_MATCH_* */
 	uint32_t subscriber; /* interned name */
-	/* One pattern with the watched glob for each of the client's subscribe
-	 * rights; never empty. A change of the rights closes the connection. */
+	/* The topics that this watcher may see. The list has one pattern for
+	 * each of the client's subscribe permissions, which combines that
+	 * permission with the watched glob. It is never empty. If the
+	 * permissions change, the hub closes the connection. */
 	struct pattern_list allowed;
 	/* The next topic number to examine, or TOPIC_NONE once all existing
 	 * topics have been listed. */
@@ -134,7 +138,7 @@ send_notice(struct shard *s, struct watcher *w, enum bk_hub_event event)
 		.subscriber = intern_text(s->hub->names, w->subscriber)});
 }
 
-/* Functions that give a stored pattern to one client at a time. */
+/* Functions that let only one client at a time use a stored pattern. */
 
 static bool
 watches_stored(const struct watcher *w, uint32_t subscriber,
@@ -196,7 +200,8 @@ acquire(struct shard *s, struct watcher *w, bool force)
 	}
 }
 
-/* Return the watcher of a query. Create one if there is none, or if the client
+/* Return the watcher, which is the state of a client that watches a pattern,
+ * for the query `q`. Create a new watcher if there is none, or if the client
  * has reconnected or restarted the listing. Return NULL when out of memory or
  * if there are too many watchers. */
 static struct watcher *

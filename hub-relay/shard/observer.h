@@ -27,8 +27,9 @@ struct shard_marks {
 	struct bk_shard_position topics_valid;
 };
 
-/* The parts of a shard that its observer may use. claim and log become invalid
- * after ended(); the others stay valid until destroy(). */
+/* The components of a shard that its observer may use. `claim` and `log` become
+ * invalid after the ended() callback. The other fields stay valid until the
+ * destroy() callback. */
 struct shard_parts {
 	struct hub *hub;
 	struct claim *claim;
@@ -99,12 +100,13 @@ struct shard_observer {
 	struct bk_shard_position (*retention_floor)(void *arg);
 	/*
 	 * The shard is being released or has failed. `why` is the reason to
-	 * send to remote hubs. This is called a second time if the release
-	 * fails.
+	 * send to remote hubs. If the release itself fails, this callback is
+	 * called a second time.
 	 *
 	 * A release still writes a final snapshot, so stored(), save(),
 	 * topic_removed() and retention_floor() may be called afterwards. Those
-	 * callbacks must then not use the claim or the log directly.
+	 * callbacks must then not use the `claim` and `log` pointers from
+	 * struct shard_parts.
 	 */
 	void (*ended)(void *arg, const char *why);
 };

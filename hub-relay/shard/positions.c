@@ -14,10 +14,11 @@
 
 #include <stdlib.h>
 
-/* A position is logged early after this many consumed messages. The value is
- * large because each such record costs the bookies a sync. It is below
- * UNSTORED_MAX, the number at which delivery pauses, so that delivery continues
- * while the record is being stored. */
+/* Consume positions are normally logged once a second, but a position is logged
+ * at once after this many consumed messages. The value is large because each
+ * such record costs the bookies a sync. It is below UNSTORED_MAX, the number at
+ * which delivery pauses, so that delivery continues while the record is being
+ * stored. */
 #define POSITION_STEP 7000
 #define FIRST_SIZE 64
 
@@ -230,8 +231,9 @@ positions_stored(struct shard *s, uint64_t ticket)
 	deliver_throttle(s->deliver, false);
 }
 
-/* Append the changed consume positions to the log. If the bookies have not yet
- * stored the positions from an earlier call, throttle delivery. */
+/* Append the changed consume positions to the log. Throttle delivery if the
+ * bookies have stored none of the pending positions for more than half of
+ * UNSTORED_AGE. */
 void
 positions_tick(struct shard *s)
 {

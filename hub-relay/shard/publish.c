@@ -179,8 +179,8 @@ publish_resent(struct shard *s, struct client *c, struct batch *b)
 }
 
 /* Return true if a subscriber, pattern or retention policy may need the topic's
- * messages. A remote region counts as a subscriber, because it may ask for them
- * later. */
+ * messages. Also return true if any remote region is configured, because that
+ * region may request the messages later. */
 static bool
 is_kept(const struct shard *s, uint32_t topic)
 {

@@ -97,9 +97,9 @@ query_topic(struct shard *s, struct client *c, const struct bk_hub_request *r,
 }
 
 /* Send one page of topic names, with a cursor for the next page. The cursor is
- * the next topic number plus 1, because 0 marks the end of the list. After the
- * shard's last topic, the cursor refers to the next shard, which another hub
- * may own. */
+ * the next topic number plus 1, because a cursor of 0 marks the end of the
+ * list. The shard's last page tells the client to continue with the next shard,
+ * which another hub may own. */
 static void
 query_topics(struct shard *s, struct client *c, const struct bk_hub_request *r)
 {

@@ -227,8 +227,9 @@ apply(struct shard *s, const struct record *r, struct bk_shard_position pos)
 		return (BK_EBADMETA);
 	switch (r->type) {
 	case REC_FORGET:
-		/* The topic may have been deleted while in use, so its number
-		 * must not be reused yet; see delete.c. */
+		/* The topic may have been deleted while it was in use. Block
+		 * the reuse of its number for two snapshots, as delete.c does
+		 * for a live deletion. */
 		shard_forget_topic(s, r->topic);
 		topics_hold(s->topics, r->topic);
 		return (BK_OK);
@@ -276,10 +277,10 @@ replay_entry(void *arg, const struct log_entry *entry)
 		    apply_before_snapshot(s, &r, entry->pos) :
 		    apply(s, &r, entry->pos);
 	}
-	/* Count only entries that changed the shard toward the next snapshot.
-	 * If the snapshot itself and the replication state after it counted,
-	 * every new owner would write another snapshot of an unchanged
-	 * shard. */
+	/* The next snapshot is due once checkpoint.logged is large enough. Add
+	 * only entries that changed the shard's state. Do not add the snapshot
+	 * itself or the state saved directly after it, or every new owner would
+	 * write another snapshot of an unchanged shard. */
 	if (changed)
 		s->checkpoint.logged += entry->payload.len;
 	if (p->status == BK_ENOENTRY)

@@ -18,8 +18,8 @@
  * log's own limit is not enough, because error responses fill this queue
  * without adding to the log. */
 #define QUEUED_MAX ((size_t)8 << 20)
-/* The two highest bits of response.what give its kind, and the rest is a
- * value. */
+/* The mask for the two highest bits of response.what, which give the kind of a
+ * queued response. The meaning of the other 62 bits depends on the kind. */
 #define KIND UINT64_C(0xc000000000000000)
 /* A response to PUBLISH. The remaining bits of response.what are the message
  * id. */
@@ -29,7 +29,8 @@
 #define FRAME UINT64_C(0x4000000000000000)
 /* This kind of queue element starts delivery to a subscriber session instead of
  * sending a response. The remaining bits of response.what are the session's
- * generation, which detects that its session number has been reused. */
+ * generation. That unique value distinguishes the session from a later one with
+ * the same session number. */
 #define START UINT64_C(0x8000000000000000)
 
 struct response {

@@ -16,10 +16,12 @@ struct resume {
 	struct shard *s;
 	const struct bk_hub_request *r;
 	struct session_params params;
-	/* The value of sub.prefs that `params` was computed for, or -1. */
+	/* `params` holds the session settings for one set of subscription
+	 * preferences. This field identifies that set (a value of sub.prefs),
+	 * or is -1 before the first subscription. */
 	int32_t prefs;
-	/* The request does not change the preferences that `prefs`
-	 * identifies. */
+	/* True if the request would leave the preferences identified by `prefs`
+	 * unchanged. */
 	bool same_prefs;
 	uint32_t guess; /* the likely number of the next topic */
 };

@@ -31,13 +31,14 @@
 	"entries that were lost; if so, its position and unread " \
 	"messages are lost too"
 
-/* What a replay that has met lost entries knows about one topic number. */
+/* The state of one topic number, which a replay tracks once it has found lost
+ * log entries. */
 struct topic_history {
 	/* The topic's last message id before the first lost entry. */
 	uint64_t last_known;
-	/* Only a topic without subscriptions and without a retention policy can
-	 * be removed. This is the earliest offset in the replayed log at which
-	 * this topic may have been in that state. */
+	/* The earliest offset in the replayed log at which this topic may have
+	 * had neither a subscription nor a retention policy. The topic cannot
+	 * have been removed before that offset. */
 	uint64_t idle_from;
 	/* No record has mentioned the topic since the last lost entry. */
 	bool unseen;
@@ -91,11 +92,15 @@ start_history(struct replay *p, uint32_t topic, uint64_t last)
  * entries end.
  *
  * A topic is removed only if it stays unused between two snapshots, which are
- * at least SNAPSHOT_DISTANCE bytes apart. A shorter loss therefore cannot hide
- * a removal. If the topic was still in use before the loss, a removal is
- * possible only if the shard's newest snapshot is lost too. The first snapshot
- * in a ledger may come sooner. If the newest snapshot is lost, any loss can
- * therefore hide the removal of a topic that was already unused.
+ * normally at least SNAPSHOT_DISTANCE bytes apart. A loss counts as long if it
+ * ends at least that many bytes after the topic may have become unused. There
+ * are two cases:
+ *
+ * - The topic was in use before the loss. It can have been removed only if the
+ *   loss is long and the shard's newest snapshot is lost too.
+ * - The topic was already unused. It can have been removed if the loss is long.
+ *   If the newest snapshot is lost, even a short loss is enough, because the
+ *   first snapshot in a ledger may come sooner than usual.
  */
 static void
 check_reuse(struct shard *s, uint32_t topic, uint64_t end)
@@ -122,9 +127,10 @@ salvage_gap(struct shard *s, const struct log_entry *gap)
 	bool first = p->lost.ledger == 0;
 
 	/* check_reuse() assumes that snapshots are at least SNAPSHOT_DISTANCE
-	 * bytes apart, but a change of owner writes one sooner. If the previous
-	 * loss was in an earlier ledger, the owner may have changed since.
-	 * Allow for the extra snapshot by treating this loss as longer. */
+	 * bytes apart, but a change of the shard's owner writes an extra
+	 * snapshot. If the previous lost entry was in an earlier ledger, the
+	 * owner may have changed since then. Allow for that extra snapshot by
+	 * treating this loss as SNAPSHOT_DISTANCE bytes longer. */
 	if (!first && p->lost.ledger != gap->pos.ledger)
 		end += SNAPSHOT_DISTANCE;
 	p->lost = gap->pos;
@@ -187,8 +193,9 @@ restore_topic(struct shard *s, uint32_t topic, uint64_t consumed)
 	return (restore_subscription(s, topic, bk_text_bytes(FOUND), consumed));
 }
 
-/* Remove a topic if it exists. It may still have subscriptions, because the
- * records that removed them may be lost. */
+/* Remove a topic that a later log record shows to be gone, if it still exists
+ * in memory. The topic may still have subscriptions, because the records that
+ * removed them may be lost. */
 static void
 forget_stale(struct shard *s, uint32_t topic)
 {

@@ -382,8 +382,9 @@ shard_open(struct hub *hub, struct claim *claim,
 	return (s);
 }
 
-/* Free the shard's parts in dependency order. The log must outlive the parts
- * that read it, and s->claim must outlive the log. */
+/* Free the shard's components in dependency order. The log must outlive the
+ * components that read it. The record of this hub's ownership (s->claim) must
+ * outlive the log. */
 void
 shard_free(struct shard *s)
 {

@@ -52,9 +52,9 @@ const char *shard_error(const struct shard *s);
 void shard_request(struct shard *s, struct client *c,
     const struct bk_hub_request *r);
 /* Set how many times a subscription's oldest unconsumed message has been
- * delivered. The code for shared subscriptions counts deliveries itself, and
- * calls this after it has detached from the subscription. The next CLOSE
- * request or snapshot stores the count. */
+ * delivered. A shared subscription (network/share.c) counts the deliveries to
+ * its workers itself, and reports the count with this function after its last
+ * worker has left. The next CLOSE request or snapshot stores the count. */
 void shard_set_tries(struct shard *s, struct bk_bytes topic,
     struct bk_bytes subscriber, uint32_t tries);
 /* Return true if so many records or responses wait for the bookies that the

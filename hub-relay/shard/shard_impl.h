@@ -71,7 +71,8 @@ struct sub_key {
 struct pending_position {
 	uint64_t ticket;
 	struct sub_key of;
-	/* Messages consumed since the previous logged position. */
+	/* Number of messages that the subscriber consumed between the
+	 * previously logged consume position and this one. */
 	uint32_t messages;
 };
 struct positions {
@@ -79,9 +80,9 @@ struct positions {
 	size_t nmoved, moved_size;
 	struct pending_position *ring;
 	size_t first, n, size;
-	/* Start of the current wait for the bookies to store a consume position
-	 * from `ring`. The wait restarts whenever a position is stored. If it
-	 * lasts too long, delivery is throttled. */
+	/* When the shard began to wait for the bookies to store the next
+	 * consume position in `ring`. The time is reset whenever a position is
+	 * stored. If the wait lasts too long, delivery is throttled. */
 	int64_t since;
 };
 
@@ -103,7 +104,8 @@ struct checkpoint {
 	 * start. */
 	struct bk_shard_position pos;
 	bool requested; /* see checkpoint_request() */
-	/* Checkpoint_request() caused the snapshot that is being stored. */
+	/* The snapshot that is being stored was requested with
+	 * checkpoint_request(). */
 	bool on_request;
 	/* The snapshot's position is being saved in the metadata store. */
 	bool committing;
@@ -162,9 +164,10 @@ struct unused_topics {
 	/* The topics marked as idle were last used at or before this log
 	 * position. */
 	struct bk_shard_position end;
-	/* Sequence number of the newest log record at the previous check for
-	 * unused topics. Once that record is stored, this field becomes 0 and
-	 * `checked` is set to the end of the log. */
+	/* `checked` is a log position that comes after every record appended
+	 * before the previous check for unused topics. It is known only once
+	 * those records are stored. Until then, `ticket` is the sequence number
+	 * of the last such record; afterwards `ticket` is 0. */
 	uint64_t ticket;
 	struct bk_shard_position checked;
 	/* Enough topics are idle to justify a snapshot that removes them. */
@@ -176,12 +179,14 @@ struct unused_topics {
 struct watermarks {
 	uint64_t *first;
 	uint32_t n;
-	uint64_t others; /* the watermark of all other topic numbers */
-	uint64_t hash;   /* hash of all watermarks */
-	/* Messages are kept for a slow subscriber without a stored subscription
-	 * only for a limited time and log growth. Both limits count from these
-	 * values, which shard.ticks and cleanup.stored_bytes had when all such
-	 * subscribers were last up to date. */
+	/* The watermark of every topic number from `n` upwards. */
+	uint64_t others;
+	uint64_t hash; /* hash of all watermarks */
+	/* The values of shard.ticks and cleanup.stored_bytes when all
+	 * subscribers without a stored subscription were last up to date. If
+	 * such a subscriber falls behind, its messages are kept only for a
+	 * limited time and a limited growth of the log. Both limits are
+	 * measured from these values. */
 	unsigned free_tick;
 	uint64_t free_bytes;
 };
@@ -198,15 +203,19 @@ struct cleanup {
 	/* Sequence number of the newest log record when the last reclamation
 	 * pass began. */
 	uint64_t ticket;
-	/* Hash of the topics' low watermarks and of the log's state, taken when
-	 * a reclamation pass last began at the start of the log. A new pass is
-	 * skipped while the hash is unchanged. */
+	/* Hash of the state that decides what can be freed: the topics' low
+	 * watermarks, the length of the log and the needs of remote regions. It
+	 * is saved whenever a reclamation pass starts at the beginning of the
+	 * log. While the hash is unchanged, a new pass would free nothing and
+	 * is skipped. */
 	uint64_t seen;
 	bool due;       /* the next pass must run even if nothing has changed */
 	bool more;      /* part of the log remains to be examined */
 	bool requested; /* see shard_reclaim() */
-	bool rolled;    /* a rollover was tried since shard_reclaim() */
-	unsigned pass_tick; /* shard.ticks at the last pass */
+	/* A switch to a new ledger was tried since the last call of
+	 * shard_reclaim(). */
+	bool rolled;
+	unsigned pass_tick; /* shard.ticks at the last reclamation pass */
 	unsigned roll_tick; /* shard.ticks at the last rollover */
 	/* The end of the log when the last two reclamation passes began, newest
 	 * first. */
@@ -254,7 +263,8 @@ struct shard {
 	/* The subscriptions that are held for a subscriber that may reconnect.
 	 * Each value is the time when that reservation expires. */
 	struct bk_hub_table reservations;
-	/* When the last entry of `reservations` expires. */
+	/* The time when the last of the subscription reservations in
+	 * `reservations` expires. */
 	int64_t reserved_until;
 	struct bk_timer *retry_timer;
 	struct checkpoint checkpoint;
@@ -318,12 +328,13 @@ void replay_fini(struct shard *s);
 /* A log replay callback that searches for the newest complete snapshot, and
  * stores its position in s->start. */
 void salvage_search(void *arg, const struct log_entry *entry);
-/* Handle a run of lost entries in a replay: every topic skips the message ids
- * that those entries could have used. Return BK_OK or BK_ENOMEM. */
+/* Handle consecutive lost entries that a replay has found. Every topic skips
+ * the message ids that those entries could have used, so that no id is assigned
+ * twice. Return BK_OK or BK_ENOMEM. */
 enum bk_status salvage_gap(struct shard *s, const struct log_entry *gap);
-/* In a replay that has met lost entries, recreate the topic or subscription
- * that a record refers to if it is missing. Return BK_OK, BK_ENOMEM, or
- * BK_ENOENTRY if the record must be ignored. */
+/* Once a replay has found lost entries, a later record may refer to a topic or
+ * subscription whose creation was lost. Recreate that topic or subscription.
+ * Return BK_OK, BK_ENOMEM, or BK_ENOENTRY if the record must be ignored. */
 enum bk_status salvage_record(struct shard *s, const struct record *r);
 /* If a SUBSCRIBE names an unknown subscription and the shard recently lost log
  * entries, warn the client that the subscription may have been lost with
@@ -358,7 +369,8 @@ bool responses_full(const struct shard *s);
 /* Send the queued responses that wait only for records with sequence numbers up
  * to `ticket`. */
 void responses_stored(struct shard *s, uint64_t ticket);
-/* Free the memory of an empty queue that a burst has enlarged. */
+/* If the queue of responses is empty, free the memory that it gained during a
+ * burst of requests. */
 void responses_trim(struct shard *s);
 /* Replace all queued responses with BK_HUB_DOWN, because their records may be
  * lost. */
@@ -369,7 +381,9 @@ void responses_fini(struct shard *s);
 struct deferral {
 	int64_t since; /* when the request arrived */
 	uint64_t txn_id;
-	uint32_t topic; /* the topic that the fields below describe */
+	/* Number of the request's topic, to which the search results below
+	 * apply. */
+	uint32_t topic;
 	bool has_first;
 	/* The topic's oldest retained message id; valid if has_first is
 	 * true. */
@@ -437,8 +451,8 @@ void tries_log(struct shard *s, uint32_t topic, struct sub *sub);
 /* Append the delivery attempt counts of all messages to the log. Call this
  * after a snapshot, which does not contain them. */
 void tries_save(struct shard *s);
-/* During a replay, restore a message's delivery attempt count from a REC_OPEN
- * record, if the record has such a count. */
+/* During a replay, restore how many times a consumer has tried to process one
+ * message. Do nothing if the REC_OPEN record `r` has no such count. */
 void tries_replay(struct shard *s, const struct record *r, struct sub *sub);
 void tries_fini(struct shard *s);
 
@@ -486,12 +500,15 @@ void defer_reserved(struct shard *s, struct client *c,
  * again. */
 void defer_for_first_id(struct shard *s, struct client *c,
     const struct bk_hub_request *r, uint32_t topic);
-/* Defer a request while the asynchronous `job` works on it. The job must end by
- * calling deferred_resume(), which serves the request again, or
- * deferred_free(). Both call free_job(), which is also called if the shard
- * stops first. If `job` is NULL because its allocation failed, or if the
- * request cannot be deferred, refuse the request, free the job and return
- * NULL. */
+/*
+ * Defer a request while an asynchronous `job`, such as a search of the log,
+ * works on it. When the job ends, it must call deferred_resume() to serve the
+ * request again, or deferred_free() to discard it. Both functions call
+ * free_job(). The shard also calls free_job() if it stops before the job ends.
+ *
+ * If `job` is NULL because its allocation failed, or if the request cannot be
+ * deferred, refuse the request, free the job and return NULL.
+ */
 struct deferred *defer_for_job(struct shard *s, struct client *c,
     const struct bk_hub_request *r, void (*free_job)(void *job), void *job);
 void deferred_resume(struct deferred *h, const struct deferral *result);
@@ -508,7 +525,8 @@ void deferred_fini(struct shard *s);
 
 /* Return true if any appended record is not stored yet. */
 bool has_unstored_records(const struct shard *s);
-/* Update is_read_only from the bookie registry. */
+/* Set s->is_read_only according to whether the bookie registry lists enough
+ * writable bookies. */
 void health_update(struct shard *s);
 /* Check whether writes are stalled and whether the shard is read-only. Call
  * this once a second. Return false if the check has failed the shard, which the
@@ -530,8 +548,9 @@ void checkpoint_request(struct shard *s);
 /* unused.c */
 
 /* Remove the topics that are marked as idle. Call this directly before a
- * snapshot. If `regular` is true, also mark the remaining unused topics as
- * idle, so that the next snapshot can remove them. */
+ * snapshot. `regular` is false for a snapshot that checkpoint_request() caused.
+ * If `regular` is true, also mark the other unused topics as idle, so that the
+ * next snapshot can remove them. */
 void unused_remove(struct shard *s, bool regular);
 /* Mark the topics that have been unused for a long time. Call this once a
  * second. */
@@ -564,11 +583,10 @@ uint64_t watermark_first_needed(const struct shard *s, uint32_t topic);
 int watermarks_compute(struct shard *s);
 /* Remove the messages that are no longer needed from the index in memory. */
 void watermarks_prune(struct shard *s);
-/* Return the lowest of three message ids: `limit`, the topic's oldest
- * unconsumed id, and the oldest id recorded for its retention policy. The
- * result is the oldest id that is known to belong to this topic. Topic numbers
- * are reused, so older messages with this number may belong to a removed
- * topic. */
+/* Return the oldest message id that is known to belong to this topic. Topic
+ * numbers are reused, so older messages with this number may belong to a
+ * removed topic. The result is the lowest of three ids: `limit`, the topic's
+ * oldest unconsumed id, and the oldest id recorded for its retention policy. */
 uint64_t watermark_oldest_id(const struct shard *s, uint32_t topic,
     uint64_t limit);
 

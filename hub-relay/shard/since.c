@@ -21,8 +21,10 @@ struct search {
 	struct client *client;
 	struct deferral result;
 	int64_t time_ms;
-	uint64_t low, high; /* the result is in this range, inclusive */
-	bool saw_older;     /* message `low` - 1 is known to precede time_ms */
+	/* The id that the search will find is in this range, inclusive. */
+	uint64_t low, high;
+	/* The message with id `low` - 1 is known to be older than time_ms. */
+	bool saw_older;
 };
 
 static void
@@ -99,8 +101,9 @@ on_lookup(struct lookup *l, enum bk_status status)
 	if (status == BK_OK) {
 		narrow(q);
 	} else if (status == BK_ENOENTRY || status == LOG_LOST) {
-		/* This message's time is unknown. Start no later than its id,
-		 * so that no wanted message is skipped. */
+		/* The message with id l->id cannot be read, so its time is
+		 * unknown. Treat it as new enough, so that the search does not
+		 * skip a message that the subscriber wants. */
 		q->high = l->id;
 	} else {
 		fail(q, status);

@@ -34,7 +34,8 @@ struct request {
 	struct sub *sub;
 	bool is_transient, quiet, is_native;
 	uint64_t consumed; /* consume position at which delivery starts */
-	bool incomplete;   /* see deferral.incomplete */
+	/* A seek by time may have missed messages that were already deleted. */
+	bool incomplete;
 };
 
 bool
@@ -385,9 +386,9 @@ store(struct request *q)
  * because the record that created it already has the flag. Nothing is appended
  * either if the subscription is already open and has consumed every message.
  *
- * A read-only shard cannot append, so it only counts the attempt. The missing
- * flag does little harm: it is needed only to accept a client that repeats the
- * request with which it created the subscription.
+ * A read-only shard cannot append, so it counts the attempt but does not set
+ * SUB_OPEN. That does little harm. The flag is needed only to accept a client
+ * that repeats its CREATE request after a lost connection; see validate().
  */
 static void
 mark_open(const struct request *q, bool created)
@@ -477,9 +478,9 @@ apply_subscribe(struct request *q)
 		    bk_hub_prefs_decode(topics_prefs(q->s->topics, q->sub),
 			&prefs) != BK_OK)
 			return (false);
-		/* If all messages are consumed, reset the count of delivery
-		 * attempts, because the next message has not been published
-		 * yet. */
+		/* The count of delivery attempts refers to the first unconsumed
+		 * message. If all messages are consumed, that message does not
+		 * exist yet, so reset the count. */
 		if (q->consumed >= topics_at(q->s->topics, q->topic)->last)
 			q->sub->tries = 0;
 		tries = q->sub->tries;
@@ -496,11 +497,11 @@ apply_subscribe(struct request *q)
 	return (true);
 }
 
-/* Return true if some subscription keeps every message of the topic until it is
- * consumed. Such a subscription must belong to a local subscriber, and have
- * neither a filter nor a limit on its backlog (message bound). For a client
- * that may not subscribe, a retention policy on the topic also makes the result
- * true. */
+/* Serve the check that BK_SUB_CHECK requests: return true if some subscription
+ * keeps every message of the topic until it is consumed. Such a subscription
+ * must belong to a local subscriber, and have neither a filter nor a limit on
+ * its backlog (message bound). If the requesting client is not permitted to
+ * subscribe, also return true if the topic has a retention policy. */
 static bool
 is_retained(const struct request *q)
 {

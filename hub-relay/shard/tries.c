@@ -160,7 +160,8 @@ tries_prune(struct shard *s, uint32_t topic, struct sub *sub)
 	}
 }
 
-/* The functions below serve requests. */
+/* Functions that serve the requests with which a consumer queries or reports
+ * how often it has tried to process a message. */
 
 static struct sub *
 sub_of(const struct shard *s, const struct bk_hub_request *r, uint32_t *topic)

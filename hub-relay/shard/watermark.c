@@ -19,8 +19,8 @@
 #define TRANSIENT_TICKS 600
 #define TRANSIENT_BYTES LOG_LEDGER_SIZE
 
-/* Return the lowest message id that some subscription has not consumed, or
- * `first` if that is lower. */
+/* Return the oldest message id that any subscription of the topic still has to
+ * consume. If the argument `first` is lower than that id, return `first`. */
 static uint64_t
 first_unconsumed(const struct shard *s, uint32_t topic, uint64_t first)
 {
