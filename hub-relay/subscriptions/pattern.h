@@ -32,7 +32,8 @@ struct pattern {
 };
 LIST_HEAD(pattern_list, pattern);
 
-/* Return true if a glob or grant has at most BK_TOPIC_MAX bytes and no NUL. */
+/* Return true if `text` is valid as a pattern's `glob` or `grant`: it has at
+ * most BK_TOPIC_MAX bytes and contains no NUL. */
 bool pattern_text_valid(struct bk_bytes text);
 /* Add a pattern, whose glob and grant must be valid. Return NULL when out of
  * memory. */
@@ -46,8 +47,9 @@ struct pattern *patterns_find(const struct pattern_list *l, uint32_t subscriber,
 bool pattern_matches(const struct pattern *p, struct bk_bytes topic);
 /* Return true if any pattern of the list selects the topic. */
 bool patterns_match(const struct pattern_list *l, struct bk_bytes topic);
-/* Return true if the literal prefixes of a pattern's glob and grant conflict,
- * so that no topic can match both. */
+/* Return true if a pattern can select no topic. That is the case if its glob
+ * and its grant (the glob of the topics that the subscriber may read) start
+ * with conflicting literal text. */
 bool pattern_is_empty(const struct pattern *p);
 
 #endif

@@ -14,10 +14,10 @@
 /* A topic with this many producers forgets an idle producer to add a new
  * one. */
 #define PER_TOPIC 16
-/* A producer that published within this many seconds is not forgotten to make
- * room for another. It may have more messages in flight. The hub would refuse
- * those as out of order if it had no record of the producer's previous
- * message. */
+/* A producer that published within this many seconds is not evicted to make
+ * room for another, because it may have more messages in flight. Without a
+ * record of the producer's previous message, the hub would refuse those
+ * messages as out of order. */
 #define ACTIVE_S 10
 #define PER_TOPIC_MAX 1024 /* hard limit on producers per topic */
 #define EXPIRY_S 600       /* seconds that an idle producer is remembered */

@@ -35,7 +35,8 @@ bool producers_seen(const struct producers *p, uint32_t topic,
 /* Record the id of a stored message. Return 0, or -1 when out of memory. */
 int producers_record(struct producers *p, uint32_t topic, uint64_t producer,
     uint64_t number, uint64_t id, int64_t now_ms);
-/* Return true if neither this sequence number nor any higher one was stored. */
+/* Return true if `number` is higher than every sequence number that was stored
+ * for this producer and topic. */
 bool producers_all_new(const struct producers *p, uint32_t topic,
     uint64_t producer, uint64_t number);
 /* Record the ids of `count` stored messages that have consecutive sequence

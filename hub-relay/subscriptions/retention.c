@@ -10,8 +10,9 @@
 #include <string.h>
 
 #define MARKS 32
-/* A new sample of a topic's history is taken after about 1/STEPS of the age or
- * size that its retention policy allows. */
+/* The sampling interval. A topic's history gets a new sample whenever about
+ * 1/STEPS of the retention policy's age limit has passed, or 1/STEPS of its
+ * size limit has been published. */
 #define STEPS 16
 
 /* A sample of a topic's history. At time_ms, the topic had received the
@@ -155,9 +156,10 @@ retention_oldest_id(const struct retention *k, uint32_t topic)
 
 	if (q == NULL || q->n == 0)
 		return (UINT64_MAX);
-	/* If the first sample has 0 bytes, it was taken when the retention
-	 * policy was set. Its id is that of the last message before the policy,
-	 * so the recorded history starts at the next id. */
+	/* Return the oldest id that the samples cover. A sample with 0 bytes
+	 * was taken when the retention policy was set, and has the id of the
+	 * last message before that. If the first sample is of that kind, the
+	 * history starts at the next id. */
 	return (q->marks[0].id + (q->marks[0].bytes == 0));
 }
 
@@ -174,9 +176,9 @@ retention_forget(struct retention *k, uint32_t topic)
 }
 
 /* Return how many of a topic's samples, starting with the oldest, have expired
- * by age. Counting stops at the first unexpired sample. A sample with a time in
- * the future does not stop it, because that time results from a clock
- * change. */
+ * by age. Counting stops at the first unexpired sample, unless that sample's
+ * time is in the future. Such a time results from a change of the clock, and
+ * must not delay the expiry of later samples. */
 static uint32_t
 count_expired(const struct topic_marks *q, int64_t age_ms, int64_t now_ms)
 {
@@ -233,10 +235,12 @@ retention_all_older(const struct retention *k, uint32_t topic, uint64_t first,
 	for (uint32_t i = 0; i < q->n; i++) {
 		const struct mark *m = &q->marks[i];
 
-		/* A sample with 0 bytes was taken when the policy was set. The
-		 * ids of a new topic start above topics_floor(), so if the
-		 * sample's id is no higher, assume that the topic had no
-		 * messages before the policy. */
+		/* Look for a sample that covers all ids below `first` and is
+		 * older than time_ms. The sample taken when the policy was set,
+		 * which has 0 bytes, may have any time if the topic was still
+		 * empty then. Assume that the topic was empty if the sample's
+		 * id is at most topics_floor(), above which the ids of a new
+		 * topic start. */
 		if (m->id + 1 >= first &&
 		    (m->time_ms < time_ms ||
 			(m->bytes == 0 && m->id <= topics_floor(k->topics))))

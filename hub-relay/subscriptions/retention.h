@@ -24,15 +24,15 @@ void retention_free(struct retention *k);
 int retention_record(struct retention *k, uint32_t topic, uint64_t id,
     int64_t time_ms, size_t bytes);
 void retention_forget(struct retention *k, uint32_t topic);
-/* Return the oldest message id that was recorded for the topic, or UINT64_MAX
- * if none was. An id is recorded even if the policy limits only the message
- * count. */
+/* Return the oldest message id in the history that this module has recorded for
+ * the topic, or UINT64_MAX if there is no history. Every topic with a retention
+ * policy has a history, even if the policy limits only the message count. */
 uint64_t retention_oldest_id(const struct retention *k, uint32_t topic);
 /* Return the oldest message id that the topic's policy retains. */
 uint64_t retention_first_id(struct retention *k, uint32_t topic,
     int64_t now_ms);
-/* Return true if the recorded history shows that the topic has no message below
- * the id `first` that was stored at or after time_ms. */
+/* Return true if the recorded history shows that all of the topic's messages
+ * with ids below `first` were stored before time_ms. */
 bool retention_all_older(const struct retention *k, uint32_t topic,
     uint64_t first, int64_t time_ms);
 

@@ -210,8 +210,8 @@ put_run(struct bk_buf *out, struct run *before, struct run r)
 }
 
 /* Sequence numbers are encoded as ranges of consecutive numbers (runs), each
- * relative to the previous range. The first range is encoded relative to this
- * constant. */
+ * relative to the previous range. The first range has no predecessor, so this
+ * constant takes its place. */
 static const struct run initial_run = {.count = 1};
 
 int

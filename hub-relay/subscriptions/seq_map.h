@@ -36,8 +36,8 @@ uint64_t seq_map_last(const struct seq_map *n);
  * ids. Return 0, or -1 when out of memory. */
 int seq_map_add(struct seq_map *n, uint64_t number, uint64_t id,
     uint32_t count);
-/* Forget each range of sequence numbers that lies entirely before the last
- * DEDUP_WINDOW numbers. */
+/* Forget the ranges of sequence numbers that are too old for deduplication. A
+ * range is too old if it contains none of the newest DEDUP_WINDOW numbers. */
 void seq_map_trim(struct seq_map *n);
 
 /* seq_map_put() appends the encoded map to `out` and returns 0, or -1 when out

@@ -52,6 +52,7 @@ enum snapshot_item {
 
 #define NAME_SLOT_BITS 14
 #define NAME_SLOTS (1 << NAME_SLOT_BITS)
-#define PREFS_SLOTS 1024 /* slot 0 is not used */
+/* Preferences are numbered from 1; slot 0 means no preferences. */
+#define PREFS_SLOTS 1024
 
 #endif

@@ -27,8 +27,9 @@ struct snapshot_loader {
 	uint64_t npieces;
 	bool done;
 	uint32_t names[NAME_SLOTS]; /* interned name in each slot, or 0 */
-	/* True if the loader owns a reference to names[slot]. The first
-	 * subscription that uses the name takes over that reference. */
+	/* True if the loader owns a reference to the interned subscriber name
+	 * in names[slot]. The first subscription that uses the name takes over
+	 * that reference. */
 	bool holds_ref[NAME_SLOTS];
 	uint16_t prefs[PREFS_SLOTS];
 	bool has_prefs[PREFS_SLOTS];
@@ -37,7 +38,8 @@ struct snapshot_loader {
 	 * references to its name and preferences. */
 	struct loaded_sub *subs;
 	size_t nsubs, nput, subs_cap;
-	struct bk_buf saved; /* data for extra() */
+	/* The snapshot's opaque data, collected for the extra() callback. */
+	struct bk_buf saved;
 };
 
 struct snapshot_loader *

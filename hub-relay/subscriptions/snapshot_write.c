@@ -8,7 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Maximum varints per item, including the length of a string. */
+/* Maximum number of varints in one snapshot item, counting the length prefix of
+ * a string as one. */
 #define NUMBERS_MAX 5
 #define EXTRA_MAX (64 << 10)
 /* Multiplier of the hash function that maps an interned subscriber name to its

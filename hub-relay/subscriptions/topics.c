@@ -12,9 +12,10 @@
  * 4000 names. */
 #define PARTS 16
 #define CAPACITY_MIN 32
-/* Consume positions are stored as 32-bit offsets from topic.base. For a new
- * topic, topic.base is set this far below the last message id. An offset can
- * then refer to both earlier and later messages. */
+/* Consume positions are stored as unsigned 32-bit offsets from topic.base. For
+ * a new topic, topic.base is set this far below the last message id. That id is
+ * then in the middle of the range of offsets, so positions both before and
+ * after it can be stored. */
 #define REACH (1ULL << 31)
 
 uint32_t

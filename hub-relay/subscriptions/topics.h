@@ -26,16 +26,17 @@ struct topic {
 	uint64_t base; /* message id that each sub.consumed is relative to */
 	union {
 		uint32_t name; /* offset of the name in topics_part.text */
-		/* If `used` is false: how many more calls of topics_age_holds()
-		 * are needed before this topic number may be reused. */
+		/* For a removed topic (`used` is false): its number must not be
+		 * reused until topics_age_holds() has been called this many
+		 * more times. */
 		uint32_t hold;
 	};
 	/* Index of the topic's first subscription in the array
 	 * topics_part.subs, which several topics share. */
 	uint32_t subs;
 	uint32_t nsubs : 26;
-	/* Some connected subscriber may have no session object; see
-	 * sub.idle. */
+	/* The topic may have a connected subscriber that is idle and whose
+	 * session object was freed; see sub.idle. */
 	bool has_idle : 1;
 	bool used : 1;
 	bool has_policy : 1; /* has a retention policy */
@@ -59,7 +60,8 @@ struct sub {
 	uint32_t name; /* interned subscriber name */
 	/* Consume position minus topic.base; use topics_consumed(). */
 	uint32_t consumed;
-	/* Number of the interned preferences; use topics_prefs(). */
+	/* A number that identifies the subscription's preferences, which are
+	 * stored once per distinct value. topics_prefs() returns them. */
 	uint16_t prefs;
 	/* How many times delivery of the first unconsumed message was
 	 * attempted; stops at 255. */
@@ -117,9 +119,10 @@ int topics_put(struct topics *t, uint32_t number, struct bk_bytes name,
 /* Remove a topic and its subscriptions, and raise topics_floor() to its last
  * id. */
 void topics_forget(struct topics *t, uint32_t number);
-/* Keep topics_add() from reusing the number of a removed topic until
- * topics_age_holds() has been called twice. A call does not count while a
- * subscriber session still refers to the number. */
+/* Delay the reuse of a removed topic's number. After topics_hold(),
+ * topics_add() does not reuse the number until topics_age_holds() has been
+ * called twice. A call of topics_age_holds() does not count while a subscriber
+ * session still refers to the number. */
 void topics_hold(struct topics *t, uint32_t number);
 void topics_age_holds(struct topics *t);
 struct topic *topics_at(const struct topics *t, uint32_t number);
@@ -182,10 +185,12 @@ struct id_range {
 struct id_range topics_skipped(const struct topics *t, uint32_t number);
 /*
  * Record that a topic skipped a range of message ids because log entries were
- * lost. Only one range is kept per topic, so a second call extends the first
- * range. The ids of existing messages between the two ranges then count as
- * skipped too. A retention limit by message count may therefore keep too many
- * messages, but never too few. Return 0, or -1 when out of memory.
+ * lost. Return 0, or -1 when out of memory.
+ *
+ * Only one range is kept per topic, so a second call extends the first range.
+ * The existing messages between the two ranges then count as skipped too.
+ * Skipped ids do not count toward a retention limit on the number of messages.
+ * Such a limit may therefore keep too many messages, but never too few.
  */
 int topics_skip(struct topics *t, uint32_t number, struct id_range range);
 /* Shorten the topic's range of skipped message ids, so that it ends before the

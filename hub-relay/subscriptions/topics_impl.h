@@ -8,9 +8,9 @@
 #define PREFS_MAX 65536
 
 struct prefs_kind {
-	/* The number that identifies the encoded preferences in the intern
-	 * table. In an unused element, this field holds the index of the next
-	 * unused element, or 0. */
+	/* The number of the encoded preferences in the table of interned
+	 * strings. If this array element is unused, the field instead links the
+	 * free list: it holds the index of the next unused element, or 0. */
 	uint32_t name;
 	uint32_t uses;
 };

@@ -37,8 +37,8 @@ topics_subs(const struct topics *t, uint32_t number)
 		topics_part_of(t, number)->subs + topic->subs);
 }
 
-/* Return the index of the topic's first subscription whose interned name is not
- * less than `name`. */
+/* A topic's subscriptions are sorted by the number of their interned subscriber
+ * name. Return the index of the first one whose number is at least `name`. */
 static uint32_t
 index_of(const struct topics *t, uint32_t number, uint32_t name)
 {
@@ -86,8 +86,8 @@ copy_subs(const struct topics *t, uint32_t number, struct sub *to, uint32_t at)
 
 /* Compact the subscriptions in t->parts[part] into a new array with space for
  * `need` more. `grows` is the number of a topic that is about to get a
- * subscription, or TOPIC_NONE. That topic's subscriptions are put last, next to
- * the free space. */
+ * subscription, or TOPIC_NONE. That topic's subscriptions are put at the end of
+ * the array, so that they can grow into the free space. */
 static int
 move_subs(struct topics *t, uint32_t part, uint32_t grows, uint32_t need)
 {
