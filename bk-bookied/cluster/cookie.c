@@ -30,7 +30,7 @@ struct check {
 	bool stored; /* The metadata store has this bookie's cookie. */
 	size_t ndirs;
 	size_t nwith;        /* Number of directories with a cookie. */
-	const char *without; /* A directory without a cookie, or NULL. */
+	const char *without; /* One directory that has no cookie, or NULL. */
 	bool is_empty;       /* The directory `without` has no data. */
 	const char *data;    /* A directory that holds data, or NULL. */
 };
@@ -43,8 +43,9 @@ dir_at(const struct cookie_subject *s, size_t i)
 				       s->ledger_dirs[i - s->njournal_dirs]);
 }
 
-/* Join `dirs` into a cookie's directory list: "A,B", or "2\tA\tB" if `counted`
- * is true. Return NULL if memory runs out. */
+/* Join `dirs` into a cookie's directory list. The names are separated by commas
+ * ("A,B"). If `counted` is true, they are separated by tabs and preceded by
+ * their count ("2\tA\tB"). Return NULL if memory runs out. */
 static char *
 join(const char *const *dirs, size_t n, bool counted)
 {
@@ -91,7 +92,8 @@ build_expected(struct check *k)
 
 /*
  * Return whether each name in `list`, a cookie's directory list, refers to the
- * directory at the same position in `dirs`; see bk_config_means_dir().
+ * directory at the same position in `dirs`. A name need not be spelled exactly
+ * like its directory; see bk_config_means_dir().
  */
 static bool
 list_matches_dirs(const char *list, const char *separator,
@@ -100,9 +102,10 @@ list_matches_dirs(const char *list, const char *separator,
 	for (size_t i = 0; i < n; i++) {
 		struct bk_bytes name = {(const uint8_t *)list, 0};
 
-		/* A cookie may hold the unparsed value of a configuration line
-		 * "data = DIR", which can start with "=" and a tab. Do not
-		 * treat that tab as a separator between directory names. */
+		/* A directory name in a cookie may be the unparsed rest of a
+		 * configuration line such as "data = DIR", so it can start with
+		 * "=" and a tab. Skip these leading characters, so that the tab
+		 * is not taken for the separator between two names. */
 		name.len = strspn(list, "=: \t");
 		name.len +=
 		    strcspn(list + name.len, i + 1 < n ? separator : "");
@@ -114,8 +117,8 @@ list_matches_dirs(const char *list, const char *separator,
 	return (true);
 }
 
-/* Return whether cookie `c` matches the expected cookie. A directory name in
- * `c` may be the unparsed text of a configuration value. For example, "=
+/* Return whether cookie `c` matches the cookie that this bookie expects. A
+ * directory name in `c` may still include the "=" of its configuration line: "=
  * /srv/bk" matches the directory /srv/bk. */
 static bool
 matches(const struct check *k, const struct bk_cookie *c, const char **why)

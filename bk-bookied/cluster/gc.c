@@ -62,13 +62,15 @@ struct gc {
 	 * ledgers. */
 	struct ids missing;
 	/* The ledgers from `missing` for which an individual lookup also found
-	 * no metadata. A ledger goes in `suspect` if the metadata store may
-	 * have lost it (see history.h), and otherwise in `absent`. */
+	 * no metadata. `suspect` holds the ledgers whose metadata may have been
+	 * lost by accident (see history.h). `absent` holds the other ledgers,
+	 * which were presumably deleted. */
 	struct ids absent, suspect;
 	/* is_in_use[i] is true if a named log or a hub still refers to the i-th
 	 * ledger in `absent`. */
 	bool *is_in_use;
-	struct ids before; /* The previous pass's `absent` list. */
+	/* The ledgers that the previous pass found deleted. */
+	struct ids before;
 	/* Number of local ledger ids that have been compared with the cluster's
 	 * list of ledgers. */
 	size_t merged;
@@ -96,10 +98,11 @@ struct gc {
 
 /*
  * Return whether the next pass should start early because the disks are filling
- * up. `idle` is the time since the last pass, in ns. A read-only bookie pauses
- * less between passes, because writers may be waiting for space. Each pass that
- * finds no deleted ledger lengthens the pause, because a disk can stay full for
- * months.
+ * up. `idle` is the time since the last pass, in ns.
+ *
+ * A read-only bookie waits less between passes, because writers may be waiting
+ * for space. A disk can stay nearly full for months, so the wait grows with
+ * each consecutive pass that finds no deleted ledger.
  */
 static bool
 must_hurry(const struct gc *g, int64_t idle)
@@ -354,9 +357,10 @@ on_in_use_listed(void *arg, enum bk_status status)
 
 static void look_up_next(struct gc *g);
 
-/* Return whether the operator has allowed this pass to remove the ledgers that
- * are normally kept as a precaution. gc_confirm() applies only to passes that
- * started after the gc_run() call. */
+/* Return whether the operator has allowed this pass to remove ledgers whose
+ * metadata may have been lost by accident. The permission, given through
+ * gc_confirm(), does not apply to a pass that was already running when gc_run()
+ * was called. */
 static bool
 is_confirmed(const struct gc *g)
 {
@@ -496,9 +500,10 @@ on_timer(void *arg)
 }
 
 /*
- * Start a pass at once, because a restore of the metadata store may have lost
- * the metadata of some ledgers. Those ledgers are marked as suspect (see
- * history.h), and the pass unmarks each one that still has metadata.
+ * Called when the metadata store may have been restored from a backup, and some
+ * local ledgers were therefore marked as suspect: their metadata may have been
+ * lost. Start a pass at once. It clears the mark of each ledger that still has
+ * metadata.
  */
 static void
 on_suspected(void *arg)

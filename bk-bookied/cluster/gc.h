@@ -51,8 +51,9 @@ struct gc_found {
 	size_t held;
 	uint64_t held_bytes;
 	/*
-	 * Why the `held` ledgers are kept: the metadata was "restored",
-	 * "removed", "replaced" or "damaged". "none" if no ledger is kept.
+	 * Why the ledgers counted in `held` are kept. The value says what
+	 * happened to the cluster's metadata: "restored", "removed", "replaced"
+	 * or "damaged". It is "none" if no ledger is kept.
 	 */
 	const char *held_why;
 };

@@ -14,8 +14,9 @@ struct node {
 	char text[24];
 };
 
-/* This variable is static because the metadata store can still respond after a
- * signal has ended the wait. */
+/* This variable is static because a signal can interrupt the wait for the
+ * metadata store. The callback then writes to the variable after the waiting
+ * function has returned. */
 static struct bk_await response;
 
 static void

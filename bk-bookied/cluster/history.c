@@ -60,9 +60,10 @@ struct suspects {
 /* The content of a history node. */
 struct node {
 	int64_t sequence; /* 0 if the node does not exist. */
-	/* The creation time of the cluster's INSTANCEID node. If this time
-	 * changes, the cluster was deleted and loaded from a dump, even if the
-	 * history node survived. */
+	/* The creation time of the cluster's INSTANCEID node in the metadata
+	 * store. A changed time shows that the cluster's metadata was deleted
+	 * and reloaded from a dump. This detects a reload even if the dump
+	 * included the latest history node. */
 	int64_t created_ms;
 	int64_t highest; /* The highest local ledger id, or -1. */
 	struct suspects suspects;
@@ -74,18 +75,21 @@ struct history {
 	void *arg;
 	struct bk_timer *retry;
 	char path[BK_PATH_MAX + 1];
-	/* The content that the next update will write. Its sequence number is
-	 * incremented just before the write. */
+	/* The content that the next update will write to the history node.
+	 * next.sequence is incremented just before the write. */
 	struct node next;
-	/* The lowest acceptable sequence number in the stored node. A lower
+	/* The lowest acceptable sequence number in the history node. A lower
 	 * number means that the metadata store was restored from a backup. */
 	int64_t expected;
-	/* Ids of new local ledgers. `sent` is covered by the node update in
-	 * progress, and `unsent` waits for the next update. */
+	/* Id ranges of the new local ledgers that the history node does not
+	 * reflect yet. The update in progress covers the ledgers in `sent`. The
+	 * ledgers in `unsent` wait for the next update. */
 	struct range sent, unsent;
-	int32_t version; /* Version of the stored node; -1 if it is missing. */
-	/* The creation time of the INSTANCEID node, as read by the current
-	 * check. */
+	/* Metadata store version of the history node, or -1 if the node does
+	 * not exist. */
+	int32_t version;
+	/* The creation time of the cluster's INSTANCEID node in the metadata
+	 * store, as read by the current check for a restore. */
 	int64_t created_ms;
 	enum bk_status status; /* The first error of the current check. */
 	bk_done_cb *cb;        /* The callback of history_check(), or NULL. */
@@ -93,9 +97,10 @@ struct history {
 	/* history_check() was called, but the check has not started yet. */
 	bool is_requested;
 	bool was_read; /* At least one check has succeeded. */
-	/* The connection has not been interrupted since the last check. */
+	/* The connection to the metadata store has not been interrupted since
+	 * the last check for a restore. */
 	bool is_continuous;
-	bool is_dirty; /* `next` needs to be written. */
+	bool is_dirty; /* `next` has yet to be written to the history node. */
 	bool is_busy;
 	bool is_stopped;
 };
@@ -116,7 +121,8 @@ suspects_add(struct suspects *s, struct range r)
 	s->ranges[s->n++] = r;
 }
 
-/* Functions that encode and decode the node and the local file. */
+/* Functions that encode and decode the history node and the local file
+ * HISTORY. */
 
 static void
 node_encode(const struct node *n, char text[TEXT_SIZE])
@@ -131,7 +137,8 @@ node_encode(const struct node *n, char text[TEXT_SIZE])
 		    n->suspects.ranges[i].high);
 }
 
-/* Consume one number and its separator. Return false if there is none. */
+/* Parse one number at *text, and advance *text past the number and its
+ * separator. Return false if there is no valid number. */
 static bool
 take_number(char **text, int64_t *value)
 {
@@ -178,7 +185,9 @@ file_open(const struct history *h, int flags)
 	return (open(path, flags | O_CLOEXEC, 0600));
 }
 
-/* Set h->expected and h->unsent from the local file, if it is valid. */
+/* Read the local file HISTORY. If it is valid, load the history node's last
+ * confirmed sequence number into h->expected, and the id range of the newer
+ * ledgers into h->unsent. */
 static void
 file_read(struct history *h)
 {
@@ -199,10 +208,11 @@ file_read(struct history *h)
 }
 
 /*
- * Save the sequence number in the local file, with the ids of the new ledgers
- * that the history node does not cover yet. The file is overwritten in place,
- * which works on a full disk. Errors are ignored, because a restore can also be
- * detected from the highest ledger id in the history node.
+ * Write the local file HISTORY. It holds the last confirmed sequence number of
+ * the history node, and the id range of the ledgers created since that update.
+ * The file is overwritten in place, which works on a full disk. Errors are
+ * ignored, because a restore can also be detected from the highest ledger id in
+ * the history node.
  */
 static void
 file_write(const struct history *h)
@@ -222,7 +232,7 @@ file_write(const struct history *h)
 	(void)close(fd);
 }
 
-/* Functions that update the node. */
+/* Functions that update the history node in the metadata store. */
 
 static void
 on_written(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
@@ -270,7 +280,7 @@ write_node(struct history *h)
 		    on_written, h);
 }
 
-/* Functions that check the node. */
+/* Functions that check the history node for signs of a restore. */
 
 /* Set h->next.highest to the highest id of the local ledgers. */
 static enum bk_status
@@ -288,7 +298,8 @@ find_highest(struct history *h)
 	return (BK_OK);
 }
 
-/* Add the local ledgers with ids above `known` to h->unsent. */
+/* Record that the local ledgers with ids above `known` are newer than the last
+ * update of the history node, by adding them to h->unsent. */
 static void
 unsent_add_above(struct history *h, int64_t known)
 {
@@ -298,8 +309,9 @@ unsent_add_above(struct history *h, int64_t known)
 }
 
 /*
- * Mark the ledgers in h->unsent as suspect, which means that their metadata may
- * have been lost. Skip the ledgers with ids below `low`.
+ * Mark the ledgers that are newer than the history node (h->unsent) as suspect,
+ * which means that their metadata may have been lost. Skip the ledgers with ids
+ * below `low`.
  */
 static void
 suspect_unsent(struct history *h, int64_t low)
@@ -342,10 +354,10 @@ has_jumped(int64_t counter, int64_t id)
 }
 
 /*
- * For a bookie without a history node, mark as suspect the local ledgers whose
- * metadata may have been lost. A ledger is suspect if the cluster's id counter
- * has not issued its id yet. All ledgers are suspect if has_jumped() shows that
- * the counter was advanced after a restore.
+ * Receive the cluster's ledger id counter, for a bookie that has no history
+ * node. Mark a local ledger as suspect (its metadata may have been lost) if the
+ * counter has not issued the ledger's id yet. If the counter was advanced after
+ * a restore, it proves nothing, so mark all local ledgers.
  */
 static void
 on_first_counter(void *arg, enum bk_status status, int64_t counter)
@@ -362,11 +374,14 @@ on_first_counter(void *arg, enum bk_status status, int64_t counter)
 }
 
 /*
- * Decide whether the metadata of the new ledgers in h->unsent may have been
- * lost, and mark such ledgers as suspect. A ledger is safe if the cluster's id
- * counter has already issued its id, unless has_jumped() shows that the counter
- * was advanced after a restore. With 31-bit ledger ids such an advance cannot
- * be recognized, so every ledger in h->unsent is suspect.
+ * Receive the cluster's ledger id counter, and use it to judge the ledgers in
+ * h->unsent, which are too new to be recorded in the history node. Mark a
+ * ledger as suspect (its metadata may have been lost) if the counter has not
+ * issued its id yet.
+ *
+ * Mark all of these ledgers if the counter was advanced after a restore. Also
+ * mark all of them if the cluster uses 31-bit ledger ids, because such an
+ * advance then cannot be recognized.
  */
 static void
 on_counter(void *arg, enum bk_status status, int64_t counter)
@@ -472,7 +487,8 @@ read_node(struct history *h)
 	bk_meta_get(tree->meta, h->path, BK_NO_WATCH, on_node, h);
 }
 
-/* Start the next read or write of the node, if one is needed. */
+/* Start the next read or write of the bookie's history node in the metadata
+ * store, if one is needed. */
 static void
 advance(struct history *h)
 {
@@ -544,9 +560,10 @@ history_ledger_added(struct history *h, int64_t ledger_id)
 		h->next.highest = ledger_id;
 	else
 		/*
-		 * Save this ledger's id in the local file. After a crash,
-		 * ledgers with ids above the history node's `highest` value are
-		 * recognized as new, but this ledger's id is too low for that.
+		 * Save this ledger's id in the local file, so that the ledger
+		 * is still known to be new after a crash. A ledger with an id
+		 * above `highest` needs no such write, because its id alone
+		 * shows that it is newer than the history node.
 		 */
 		file_write(h);
 	h->is_dirty = true;
@@ -599,8 +616,9 @@ enum bk_status
 history_rename(struct bk_loop *loop, const struct bk_tree *tree,
     const char *old_id, const char *new_id)
 {
-	/* This variable is static because the metadata store can still respond
-	 * after a signal has ended the wait. */
+	/* This variable is static because a signal can interrupt the wait for
+	 * the metadata store. The callback then writes to the variable after
+	 * this function has returned. */
 	static struct bk_await w;
 	char path[BK_PATH_MAX + 1];
 	enum bk_status status;

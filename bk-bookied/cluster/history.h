@@ -52,14 +52,16 @@ void history_free(struct history *h);
  * check may be outstanding. The check succeeds even if the store is full.
  */
 void history_check(struct history *h, bk_done_cb *cb, void *arg);
-/* Report a new local ledger, or a new connection to the metadata store. */
+/* Call history_ledger_added() when this bookie creates a ledger, and
+ * history_reconnected() after each reconnection to the metadata store. */
 void history_ledger_added(struct history *h, int64_t ledger_id);
 void history_reconnected(struct history *h);
 
 bool history_is_suspect(const struct history *h, int64_t ledger_id);
 /*
- * Mark only the ledgers in `kept` as suspect, and unmark all others. `local`
- * lists the local ledgers, and `kept` must be a subset of `local`.
+ * Replace the set of suspect ledgers, whose metadata may have been lost, with
+ * the ledgers in `kept`. `local` lists all local ledgers, and must include
+ * every ledger in `kept`.
  */
 void history_narrow(struct history *h, struct ids local, struct ids kept);
 

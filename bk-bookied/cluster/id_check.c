@@ -24,7 +24,8 @@ struct check {
 	const struct bk_tree *tree;
 	int64_t *ids; /* Local ledger ids, in ascending order. */
 	size_t n;
-	/* Number of ledgers looked up so far, starting with the highest id. */
+	/* Number of ledgers whose metadata has been looked up so far. The
+	 * lookups start with the highest id in `ids`. */
 	size_t lookups;
 	int64_t counter;
 	bk_done_cb *done;

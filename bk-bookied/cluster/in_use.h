@@ -1,9 +1,9 @@
 /*
  * in_use.h - lists the ledgers that named logs and hub shards refer to.
  *
- * A program that deletes such a ledger first removes the reference to it. A
- * ledger that is still referred to but has no metadata has therefore lost its
- * metadata by mistake.
+ * Programs remove the reference to such a ledger before they delete the ledger.
+ * So if a ledger is still referred to but has no metadata, it was not deleted
+ * on purpose: its metadata was lost.
  */
 #ifndef BOOKIE_IN_USE_H
 #define BOOKIE_IN_USE_H

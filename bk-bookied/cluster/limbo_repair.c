@@ -47,8 +47,9 @@ struct limbo_repair {
 	int64_t *ids;
 	size_t n, cap, at;
 	bool all;
-	/* If `all` is true, the number of ledgers found so far whose ensembles
-	 * include this bookie. Their ids are at the start of `ids`. */
+	/* Used only while every ledger of the cluster is being checked. This
+	 * counts the ledgers found so far that have this bookie in an ensemble.
+	 * Their ids are at the start of `ids`. */
 	size_t named;
 
 	/* The ledger that is being checked. */
@@ -159,8 +160,10 @@ find_entry(struct limbo_repair *s)
 	return (false);
 }
 
-/* Process the result of a read. Return false if the entry is missing, in which
- * case the ledger is marked as under-replicated. */
+/* Process the result of reading entry s->entry, and return whether the check of
+ * this ledger continues. If the entry is missing or unreadable and is not
+ * recorded as permanently lost, mark the ledger as under-replicated and return
+ * false. */
 static bool
 check_entry(struct limbo_repair *s, struct store_entry *entry)
 {

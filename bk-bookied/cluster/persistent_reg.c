@@ -138,7 +138,8 @@ on_exists(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		    (struct bk_bytes){l->payload, l->len}, BK_ANY_VERSION,
 		    on_set, l);
 	else if (status == BK_OK || is_lost(status))
-		/* Retry until the previous run's ephemeral node has expired. */
+		/* The ephemeral registration node from the bookie's previous
+		 * run may still exist. Retry until it has expired. */
 		retry_later(l);
 	else
 		on_set(l, status, NULL);

@@ -49,10 +49,11 @@ const char *session_store_dir(const struct session *s);
 /* Return whether the metadata store is currently reachable. */
 bool session_is_connected(const struct session *s);
 
-/* Register the bookie, and register it again whenever the session expires. If
- * `stays` is true, the registration outlives the session. This function runs
- * the event loop until the bookie is registered, or until a registration from
- * the bookie's previous run is found. The result is as for session_open(). */
+/* Register the bookie in the metadata store, and register it again whenever the
+ * metadata session expires. If `stays` is true, the registration remains after
+ * the session ends. This function runs the event loop until the bookie is
+ * registered, or until a registration from the bookie's previous run is found.
+ * The result is as for session_open(). */
 enum bk_status session_register(struct session *s, const char *bookie_id,
     const struct bk_service_info *info, bool readonly, bool stays);
 /* Move the bookie between the lists of writable and read-only bookies. */
