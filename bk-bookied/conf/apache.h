@@ -12,7 +12,8 @@ struct paths;
  * name of one such file and return the exit status. Nothing is created or
  * changed. */
 int apache_check_dir(const char *dir);
-/* Apply apache_check_dir() to every journal and data directory. */
+/* Check that no journal or data directory holds a file written by Apache's
+ * bookie. The result is as for apache_check_dir(). */
 int apache_check(const struct paths *p);
 
 #endif

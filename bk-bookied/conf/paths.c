@@ -136,9 +136,10 @@ resolve_configured(struct paths *p, const struct options *o)
 {
 	if (o->data.n == 0 && o->journal.n == 0)
 		bk_usage("--cluster requires --data");
-	/* After an idle exit, the service manager restarts the bookie when a
-	 * client connects. Clients connect only to registered bookies, so the
-	 * bookie must stay registered while it is not running. */
+	/* A bookie that exits when idle is restarted by the service manager
+	 * when a client connects. Clients connect only to registered bookies,
+	 * so --stay-listed must keep the bookie registered while it is not
+	 * running. */
 	if (o->idle_exit > 0 && !o->stay_listed &&
 	    strncmp(bk_common.cluster, "local:", 6) != 0)
 		bk_usage("--idle-exit requires --stay-listed with a ZooKeeper "
