@@ -1,7 +1,9 @@
 /*
- * idle.c - checks periodically whether the bookie is idle. With the embedded
- * metadata store, each check also looks for session files that belong to no
- * registered bookie.
+ * idle.c - checks periodically whether the bookie is idle.
+ *
+ * With the embedded metadata store, each check also looks for connected
+ * clients. Every metadata session has a file, so a session file that belongs to
+ * no registered bookie reveals a client.
  */
 #include "bk-bookied/daemon/idle.h"
 #include "base/dir.h"
@@ -107,9 +109,10 @@ is_bookie(const struct idle *i, uint64_t session)
 {
 	size_t n;
 
-	/* Check for this bookie's own session first. With --stay-listed, this
-	 * session is not in `peers`: that list holds the sessions that own
-	 * registration nodes, and a persistent node has no owner. */
+	/* Check for this bookie's own metadata session first, because `peers`
+	 * may omit it. `peers` holds the sessions that own ephemeral
+	 * registration nodes, and with --stay-listed the bookie's node is
+	 * persistent and has no owner. */
 	if (session == bk_meta_session(i->config.tree->meta))
 		return (true);
 	for (n = 0; n < i->npeers; n++)
@@ -173,8 +176,9 @@ check_sessions(struct idle *i)
 	    bk_clock_now() - i->used < i->config.time)
 		seen_unused(i);
 	else if (take_lock(i))
-		/* Repeat the idle check, now that new clients are blocked by
-		 * start.lock. */
+		/* Repeat the idle check, because a client may have connected
+		 * just before start.lock was taken. The lock now keeps new
+		 * clients out. */
 		list_bookies(i);
 	else
 		schedule_check(i);

@@ -26,7 +26,8 @@ probe_heartbeat(void *arg)
 	return ((struct bk_web_reply){200, "text/plain", "OK\n"});
 }
 
-/* Unlike /ready, this probe succeeds while the bookie is read-only. */
+/* Report whether the bookie is ready, as Apache's bookie does. Unlike GET
+ * /ready, this probe succeeds while the bookie is read-only. */
 static struct bk_web_reply
 probe_is_ready(void *arg)
 {

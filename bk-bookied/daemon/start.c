@@ -126,7 +126,8 @@ bind_sockets(struct bookie *b)
 	    &b->sockets, &b->web_sockets));
 }
 
-/* Start the HTTP server early, so that /ready can report the startup. */
+/* Start the HTTP server early, so that GET /ready can report that the bookie is
+ * still starting. */
 static int
 open_web(struct bookie *b)
 {
@@ -138,9 +139,9 @@ open_web(struct bookie *b)
 	return (EX_OSERR);
 }
 
-/* After a reconnection, check again whether the metadata store has lost ledgers
- * or would reissue their ids. It may have been restored from a backup while the
- * connection was down. */
+/* After reconnecting to the metadata store, check again whether it has lost
+ * ledger metadata or would reissue the ids of existing ledgers. The store may
+ * have been restored from a backup while the connection was down. */
 static void
 on_reconnected(void *arg)
 {
@@ -250,9 +251,10 @@ ballast(const struct bookie *b)
 	return (session_is_local(b->session) ? MIB : 64 * MIB);
 }
 
-/* Return how many file descriptors entry logs may use. `all` is the process's
- * descriptor limit. The same number is set aside for other files, and the
- * remaining descriptors are for connections. */
+/* Return how many file descriptors entry logs may use: a quarter of `all`, the
+ * process's descriptor limit, but at most LOGS_OPEN_MAX. start_server() sets
+ * aside an equal number for other files, and leaves the remaining descriptors
+ * for connections. */
 static size_t
 log_descriptors(long all)
 {
@@ -369,8 +371,10 @@ start_server(struct bookie *b)
 	return (0);
 }
 
-/* Start watching for admin commands and flags. This step precedes registration,
- * because the flags decide whether the bookie registers as read-only. */
+/* Start watching the metadata store for admin commands and for admin flags, the
+ * operator's persistent settings for this bookie. This step precedes
+ * registration, because the flags decide whether the bookie registers as
+ * read-only. */
 static int
 start_admin_commands(struct bookie *b)
 {
