@@ -6,10 +6,10 @@
 #include <sodium.h>
 #include <stdlib.h>
 
-/* Each ledger may have only a limited number of extents in the cache. That
- * limit lies between LEDGER_MIN and LEDGER_MAX. It stops one busy ledger from
- * evicting all others, and keeps the hash chains short. A sequential reader
- * needs two extents. */
+/* Bounds on the number of extents that one ledger may have in the cache; see
+ * ledger_max(). The per-ledger limit stops a busy ledger from evicting the
+ * extents of all other ledgers, and keeps the hash chains short. A sequential
+ * reader needs only two cached extents. */
 #define LEDGER_MIN 8
 #define LEDGER_MAX 64
 /* One ledger may use 1/16 of the cache, but at least LEDGER_MIN and at most

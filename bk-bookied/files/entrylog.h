@@ -62,7 +62,8 @@ uint64_t entrylog_bytes(const struct entrylog *w);
  * -1 with errno set: EBADMSG if it is damaged, ENOTSUP if its version is newer.
  */
 int entrylog_read_header(int fd, uint32_t number, uint32_t *seed);
-/* Apply entrylog_read_header() to the log with this number in dir. */
+/* Open entry log `number` in `dir`, and store its checksum seed in *seed. The
+ * result is as for entrylog_read_header(). */
 int entrylog_seed(const char *dir, uint32_t number, uint32_t *seed);
 
 /* Examine the log at offset. Return 1 and set *location if an extent seems to

@@ -27,7 +27,9 @@ void fileset_unref(struct fileset *set);
  */
 struct fileset *fileset_with(const struct fileset *set, struct index *file);
 
-/* Apply index_find() to every file. Results from newer files come first. */
+/* Search every index file in the set for the ledger's extents that overlap the
+ * entry ids `first` to `last`. Extents from newer files come first in `found`.
+ * The other arguments and the result are as for index_find(). */
 int fileset_find(const struct fileset *set, int64_t ledger_id, int64_t first,
     int64_t last, uint32_t min_log, bool may_wait, struct index_entries *found,
     struct index_damage *damage);

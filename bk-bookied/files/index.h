@@ -87,7 +87,8 @@ void index_entries_fini(struct index_entries *r);
  * set (EBADMSG for damage). */
 int index_entries_of_log(const struct index *ix, uint32_t log,
     struct index_entries *found);
-/* Sort the entries, and pass each one to index_writer_entry(). */
+/* Sort the index entries in `entries`, and add them to the file being
+ * written. */
 int index_writer_entries(struct index_writer *w, struct index_entries *entries);
 /* Sort index files by their highest log number, newest first. */
 void index_sort(struct index **files, size_t n);

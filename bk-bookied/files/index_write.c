@@ -46,10 +46,11 @@ struct index_writer {
 	/* The ledger whose index entries are being written. */
 	int64_t ledger_id;
 	/*
-	 * For each finished page of that ledger, the page number (u32) and the
-	 * highest entry id (u64). first_overlapping_page() searches `reaches`
-	 * from the byte offset `reach_at`. The pages listed before that offset
-	 * cannot overlap any page that is still to be written.
+	 * One record for each finished page of the ledger being written: the
+	 * page number (u32) and the page's highest entry id (u64).
+	 * first_overlapping_page() searches these records from byte offset
+	 * `reach_at`. The pages recorded before that offset cannot overlap any
+	 * page that is still to be written.
 	 */
 	struct bk_buf reaches;
 	size_t reach_at;
@@ -167,8 +168,9 @@ first_overlapping_page(struct index_writer *w, int64_t ledger_id, int64_t first)
 	return (w->npages);
 }
 
-/* Record that the current page lists the ledger's entries up to id `reach`, for
- * use by first_overlapping_page(). */
+/* Record that `reach` is the highest entry id of this ledger on the current
+ * page. first_overlapping_page() later uses these records to find the pages
+ * whose id ranges overlap. */
 static int
 note_reach(struct index_writer *w, int64_t ledger_id, int64_t reach)
 {

@@ -61,9 +61,9 @@ read_bytes(const struct log_handle *use, bool may_wait, struct loaded_extent *x)
 	return (0);
 }
 
-/* Read the first `len` bytes of an extent, and verify them with check(). The
- * `batch` member of the result covers all of those bytes. Return NULL with
- * errno set on failure. */
+/* Read the first `len` bytes of an extent, and verify them with check(). In the
+ * result, `batch` points to all bytes read, including the extent's header.
+ * Return NULL with errno set on failure. */
 static struct loaded_extent *
 read_checked(struct logs *logs, const struct index_entry *location, size_t len,
     bool may_wait,
@@ -169,9 +169,10 @@ const struct bk_batch_entry *
 loaded_extent_find(struct loaded_extent *x, int64_t entry_id)
 {
 	/*
-	 * Seek only if the previous search does not already give the result. A
-	 * search for a missing id leaves the reader at the next entry. Seeking
-	 * that entry again would decode the batch from its start.
+	 * Avoid a seek if the reader's position from the previous call already
+	 * gives the result. After a search for a missing id, the reader is at
+	 * the next existing entry. Seeking to that same entry would decode the
+	 * batch again from its start.
 	 */
 	if (x->current == NULL || entry_id < x->sought ||
 	    entry_id > x->current->header.entry_id)

@@ -132,9 +132,10 @@ search_file(struct lookup *l, const struct index *file,
 }
 
 /*
- * Add the entry ids of extent `newer` to x->superseded. If the ids have gaps
- * and the extent cannot be read, add its whole id range. Return -1 if memory
- * runs out or the read would block.
+ * Record in x->superseded that extent `newer` has newer copies of some entries
+ * of `x`. If the ids in `newer` have gaps, read the extent to find its exact
+ * ids. If it is unreadable, record its whole id range. Return -1 if memory runs
+ * out or the read would block.
  */
 static int
 add_superseded(const struct lookup *l, const struct index_entry *newer,
@@ -153,8 +154,8 @@ add_superseded(const struct lookup *l, const struct index_entry *newer,
 
 /*
  * Search the first `nfiles` index files for newer copies of the entries in
- * extent `x`, and record their ids in x->superseded. If the index cannot be
- * read, record all ids of the extent.
+ * extent `x`, and record their ids in x->superseded. If an index file cannot be
+ * read, assume that every entry of `x` has a newer copy.
  */
 static int
 find_superseded(const struct lookup *l, size_t nfiles, struct loaded_extent *x,
@@ -239,9 +240,10 @@ lookup_batches(const struct lookup *l, const struct loaded_extent *found,
 	if (r == -1 || end >= last || found->batch.len >= max_size)
 		return (r);
 	/*
-	 * List the candidate extents, so that the loop can stop where two of
-	 * them overlap. An overlap beyond entry id `last` may go unnoticed.
-	 * That is harmless, because the client ignores entries after `last`.
+	 * List the following extents. The loop below stops where two extents
+	 * overlap, because one of them then holds outdated entries. An overlap
+	 * beyond entry id `last` may go unnoticed. That is harmless, because
+	 * the client ignores entries after `last`.
 	 */
 	list_range(l, end + 1, last, &list);
 	for (size_t i = 0; r == 0 && i < list.n; i++) {

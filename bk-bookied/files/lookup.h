@@ -24,9 +24,9 @@ struct lookup {
 	/* If false, the lookup reads only data that is in the page cache. */
 	bool may_wait;
 	/*
-	 * The caller wants the entry batch in its stored form. The batch is
-	 * then decompressed only if its entry ids have gaps, to check that it
-	 * contains the entry.
+	 * True if the caller wants the entry batch as it is stored, possibly
+	 * compressed. The lookup then decompresses the batch only if its entry
+	 * ids have gaps, to check that it contains the requested entry.
 	 */
 	bool is_raw;
 	struct bk_zstd *zstd; /* Belongs to the thread that runs the lookup. */
@@ -61,10 +61,14 @@ enum lookup_result lookup_entry(struct lookup *l, struct loaded_extent **found);
 int lookup_batches(const struct lookup *l, const struct loaded_extent *found,
     int64_t last, size_t max_size, struct bk_buf *out);
 
-/* Return whether newer, intact extents hold all entries of a damaged extent.
- * This may block on the disk. The damaged extent's entry ids are unreadable,
- * so only the entry counts are compared. The result can therefore be wrong if
- * the ids have gaps, and must not be used to discard data. */
+/*
+ * Return whether newer, intact extents hold all entries of a damaged extent.
+ * This may block on the disk.
+ *
+ * The exact entry ids of the damaged extent cannot be read, so only the numbers
+ * of entries are compared. The result can be wrong if the ids have gaps, so
+ * never use it to decide that data can be discarded.
+ */
 bool lookup_is_repaired(const struct fileset *set, struct logs *logs,
     const struct index_entry *damaged);
 
