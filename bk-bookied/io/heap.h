@@ -6,7 +6,8 @@
 
 #define HEAP_HUGE_PAGE ((size_t)2 * 1024 * 1024)
 
-/* Prepare for heap_trim(). Call this before any thread starts. */
+/* Configure malloc so that heap_trim() can return freed memory to the system.
+ * Call this before any thread starts. */
 void heap_init(void);
 /* Return the free pages of the heap to the system. */
 void heap_trim(void);

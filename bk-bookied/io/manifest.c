@@ -25,7 +25,8 @@
 #define SEQUENCE_AT 24
 #define CHECKSUM_AT 28
 #define BLOCK_SLOTS ((uint32_t)(DISK_BLOCK / SLOT))
-/* Number of free manifest slots that are reserved for journal segments. */
+/* Adding an entry log must leave this many manifest slots free, so that journal
+ * segments can still be added when the manifest cannot grow. */
 #define SEGMENT_RESERVE 32
 
 struct header {
@@ -42,9 +43,9 @@ struct manifest {
 	struct header header;
 	struct manifest_file *files; /* Indexed by slot. */
 	uint32_t nfiles;
-	/* The lowest slot that may be free, and the highest file number of each
-	 * kind. These hints avoid searching the table when files are added in
-	 * ascending order. */
+	/* Hints that avoid searching `files` when files are added in ascending
+	 * order. `first_free` is the lowest slot that may be free. `highest`
+	 * holds the highest file number for each kind of file. */
 	uint32_t first_free;
 	uint64_t highest[MANIFEST_LOG + 1];
 };

@@ -60,9 +60,9 @@ int manifest_sync(struct manifest *m);
 /* Remove the record of a file, if there is one. This needs no disk space. */
 int manifest_remove(struct manifest *m, enum manifest_kind kind,
     uint64_t number);
-/* Record that the journal batch at `offset` in segment `f` is synced. `f` must
- * already be in the manifest. Every add waits for this call, so it neither
- * locks nor syncs the manifest. */
+/* Record in the manifest that the journal batch at `offset` in segment `f` is
+ * synced. `f` must already be in the manifest. This call delays the response to
+ * every add, so to stay fast it neither locks nor syncs the manifest. */
 int manifest_note_batch(struct manifest *m, const struct manifest_file *f,
     uint64_t offset);
 

@@ -14,8 +14,9 @@ struct window {
 	int fd;
 	uint64_t size; /* Size of the file. */
 	size_t step;   /* Bytes per read. */
-	/* Two buffers. Each has space for `step` bytes that are carried over from
-	 * the other buffer, followed by `step` bytes that are read. */
+	/* The current buffer and the spare one. The second half of each buffer
+	 * receives one read of `step` bytes. The first half holds up to `step`
+	 * unconsumed bytes that are copied from the other buffer. */
 	uint8_t *buffer, *spare;
 	const uint8_t *bytes; /* The `len` bytes at file offset `start`. */
 	uint64_t start;
