@@ -166,8 +166,9 @@ find_newer(struct compact *c, const struct index_entry *r)
 	return (is_live);
 }
 
-/* Fill in x->superseded from the extents in c->newer. An unreadable or missing
- * extent cannot replace any entry. */
+/* Record in x->superseded which entries of extent `x` have a newer copy in one
+ * of the extents in c->newer. Ignore a newer extent that is unreadable or
+ * missing, so that the older copies are kept. */
 static int
 find_superseded(struct compact *c, struct loaded_extent *x)
 {

@@ -8,15 +8,15 @@
 struct merging {
 	const struct merge *m;
 	struct index_writer *out;
-	/* Of the extents written so far that have no gaps in their entry ids,
-	 * the one with the highest last id. An older extent within its id range
-	 * is redundant and is dropped. */
+	/* `cover` is used to detect redundant extents. Among the gap-free
+	 * extents written so far, it has the highest last entry id. An older
+	 * extent whose ids lie within the range of `cover` is dropped. */
 	struct index_entry cover;
 	struct pause pause;
 };
 
-/* Return whether a newer extent that was already written has all entries of
- * r. */
+/* Return whether extent `r` is redundant, because a newer extent that was
+ * already written to the merged index has all its entries. */
 static bool
 is_covered(const struct merging *g, const struct index_entry *r)
 {

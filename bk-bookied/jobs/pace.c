@@ -8,8 +8,8 @@
 /* A flush may write this many bytes for each byte that clients add to the
  * active memtable in the meantime. */
 #define SPEEDUP 2
-/* A flush may write this many bytes per millisecond on top of the allowance
- * that SPEEDUP gives it. */
+/* A flush may write this many bytes per millisecond, in addition to SPEEDUP
+ * bytes for each byte that clients add. */
 #define MIN_RATE (16 * 1024)
 /* If the memtable has not grown for this long, adds are taken to have stopped,
  * and the flush runs at full speed. */

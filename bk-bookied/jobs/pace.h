@@ -6,9 +6,9 @@
  * makes each sync many times slower.
  *
  * A paced flush may write twice as many bytes as the active memtable receives,
- * plus a fixed amount per millisecond. It therefore ends before that memtable
- * is half full, if the disk is fast enough. When adds stop, the flush runs at
- * full speed.
+ * plus a fixed amount per millisecond. If the disk is fast enough, the flush
+ * therefore ends before the active memtable is half full. When adds stop, the
+ * flush runs at full speed.
  */
 #ifndef BOOKIE_PACE_H
 #define BOOKIE_PACE_H
@@ -23,7 +23,9 @@ struct pace {
 
 	/* After pace_begin(), only the flushing thread uses the fields
 	 * below. */
-	size_t initial, seen; /* The first and the latest value of `filled`. */
+	/* Size of the active memtable when the flush began (`initial`) and when
+	 * it was last checked (`seen`). */
+	size_t initial, seen;
 	int64_t began;
 	/* Unless the memtable grows again, the flush runs at full speed from
 	 * this time on. */

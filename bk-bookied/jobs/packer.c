@@ -3,13 +3,13 @@
 
 #include <errno.h>
 
-/* An entry batch is written as it is if it has LARGE_BYTES before compression,
- * or LARGE_COUNT entries. Merging it with its neighbours would gain too
- * little. */
+/* An entry batch is written unchanged if it has at least LARGE_BYTES bytes
+ * before compression, or at least LARGE_COUNT entries. Merging such a batch
+ * with its neighbours would save too little space. */
 #define LARGE_BYTES (16 * 1024)
 #define LARGE_COUNT (BK_BATCH_COUNT_MAX / 2)
-/* After random-looking data has failed to shrink, compression is not tried for
- * this many further random-looking extents. */
+/* If an extent looks like random data and compression fails to shrink it, the
+ * next SKIPS extents that look random are written uncompressed. */
 #define SKIPS 32
 /* Data looks random, and so incompressible, if a sample of SAMPLE bytes has
  * about RANDOM_VALUES distinct byte values or more. Random data has about 221,

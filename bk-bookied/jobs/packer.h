@@ -10,7 +10,8 @@
 
 #include "bk-bookied/files/entrylog.h"
 
-/* To initialize a packer, zero the struct and set its first four members. */
+/* To initialize a packer, zero the struct and set `log`, `compresses`,
+ * `written` and `arg`. */
 struct packer {
 	struct entrylog *log;
 	bool compresses;

@@ -21,9 +21,10 @@ struct counting {
 	const struct tombstones *tombstones;
 	/* Index into u->logs of the log that find() returned last. */
 	size_t last;
-	/* `previous` is the live extent that was visited last. If it is smaller
-	 * than FRAGMENT_MAX and has not been added to its log's `fragments`
-	 * yet, `uncounted` points to that log. */
+	/* `previous` is the live extent that was visited last. A small extent
+	 * counts toward its log's `fragments` only if a neighbouring extent is
+	 * small too. While `previous` is small and has not been counted,
+	 * `uncounted` points to its log; otherwise `uncounted` is NULL. */
 	struct index_entry previous;
 	struct log_usage *uncounted;
 	struct pause pause;

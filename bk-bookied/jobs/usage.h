@@ -16,8 +16,9 @@ struct log_usage {
 	uint32_t extents; /* Number of live extents. */
 	uint64_t bytes;   /* Size of the file. */
 	uint64_t live;    /* Bytes of live extents and current states. */
-	/* Bytes of the small extents that compaction could merge with a small
-	 * extent of another log. */
+	/* Total size of this log's small extents that have a small neighbour of
+	 * the same ledger in another log. Compaction could merge such
+	 * extents. */
 	uint64_t fragments;
 	/* The log holds the current state (master key, fence) of some ledger,
 	 * so it must be kept. */
