@@ -120,7 +120,8 @@ release_unused(struct journal *j)
 	}
 }
 
-/* Choose the next batch number, above any number that may still be on disk. */
+/* Return the number for the first batch that this run writes. It must be higher
+ * than the number of any batch that may still be on disk. */
 static uint64_t
 first_number(const struct journal *j, const struct journal_config *config,
     const struct journal_replay_info *found)

@@ -192,8 +192,8 @@ bool journal_full(const struct journal *j);
  * files. Those files become reusable after a flush, and need no additional disk
  * space. */
 bool journal_can_recycle(const struct journal *j);
-/* Return the monotonic time since which the journal has been waiting for one
- * write or for an empty segment, or 0 if it is not waiting. */
+/* Return the monotonic time at which the journal began to wait for the write in
+ * progress or for an empty segment. Return 0 if it is not waiting. */
 int64_t journal_blocked_since(const struct journal *j);
 /* Copy the histogram of sync latencies since startup, in nanoseconds. */
 void journal_sync_latency(const struct journal *j, struct bk_hist *times);

@@ -13,8 +13,10 @@
 /* The batches that were written since the last journal_begin_flush(). */
 struct unflushed {
 	uint64_t bytes;
-	size_t segments; /* Number of segments that these batches started. */
-	int64_t since;   /* Time of the first batch. */
+	/* Number of new segments that were started for the unflushed
+	 * batches. */
+	size_t segments;
+	int64_t since; /* Time of the first batch. */
 	/* journal_tick() has found that the memtable should be flushed. */
 	bool is_overdue;
 };
@@ -38,7 +40,9 @@ struct journal {
 	uint64_t reported; /* Last position passed to synced(). */
 	uint64_t checkpoint;
 	bool full;
-	bool refused; /* An append was refused, so a capacity() event is due. */
+	/* An append was refused, so capacity() must be called once it can be
+	 * retried. */
+	bool refused;
 	bool failed;
 
 	/* The remaining fields are for journal_space.c. */
@@ -65,15 +69,19 @@ bool journal_can_hold(struct journal *j, size_t len, bool reserve);
 
 /* Functions in journal_space.c. */
 
-/* Set the size limits and count the replayed batches. */
+/* Initialize the journal's size limits, and count the replayed batches as
+ * unflushed. */
 void journal_space_init(struct journal *j);
-/* Record that the batches have grown by this many bytes. */
+/* Record that `bytes` more bytes were appended to the journal. The count
+ * determines when a memtable flush is needed. */
 void journal_count_written(struct journal *j, uint64_t bytes);
 /* Recycle the segments whose records are all durable and flushed to entry logs.
  * The segment being written is recycled too, but only if the journal is lightly
  * loaded or full. */
 void journal_release_segments(struct journal *j);
-/* Recompute j->full, j->lacking and j->blocked_since. */
+/* Recompute whether the journal is full (j->full), whether a refused record
+ * still lacks space (j->lacking), and since when appends have been blocked
+ * (j->blocked_since). */
 void journal_update_full(struct journal *j);
 
 #endif

@@ -11,10 +11,10 @@
 
 #include "bk-bookied/io/disk.h"
 
-/* The journal needs a flush when its unflushed batches take 1/DISK_SHARE of the
- * disk, or 1/FREE_SHARE of the space not used by other files, whichever is
- * less. The maximum segment size is that limit divided by
- * SEGMENTS_PER_SHARE. */
+/* The journal requests a memtable flush when its unflushed batches reach a size
+ * limit. That limit is the smaller of 1/DISK_SHARE of the disk size and
+ * 1/FREE_SHARE of the space available to the journal (the free space plus its
+ * own segments). A segment may be at most 1/SEGMENTS_PER_SHARE of the limit. */
 #define DISK_SHARE 32
 #define FREE_SHARE 8
 #define SEGMENTS_PER_SHARE 4
@@ -26,7 +26,8 @@
 /* The journal counts as quiet (lightly loaded) if, within this time, it writes
  * fewer bytes than a segment of the minimum size holds. */
 #define QUIET_AFTER (15 * BK_SECOND)
-/* A record waits at most this long for a flush. */
+/* The journal requests a memtable flush once its oldest unflushed record is
+ * this old. */
 #define FLUSH_AFTER (300 * BK_SECOND)
 
 static uint64_t
@@ -35,8 +36,8 @@ clamp(uint64_t n, uint64_t min, uint64_t max)
 	return (n < min ? min : n > max ? max : n);
 }
 
-/* Get the size of the smallest journal disk, and the free bytes of the journal
- * disk that has the most. */
+/* Measure the journal disks. Set *size to the size of the smallest disk, and
+ * *avail to the largest amount of free space on any one disk. */
 static void
 measure_disks(const struct journal *j, uint64_t *size, uint64_t *avail)
 {
@@ -63,8 +64,9 @@ live_size(const struct journal *j)
 	return (bytes);
 }
 
-/* Adapt j->flush_limit, the journal growth that triggers a memtable flush, and
- * the maximum segment size to the free disk space. */
+/* Recompute two limits from the free disk space: the maximum segment size, and
+ * j->flush_limit, the number of unflushed journal bytes that triggers a
+ * memtable flush. */
 static void
 update_limits(struct journal *j)
 {
@@ -143,9 +145,9 @@ journal_tick(struct journal *j)
 	    (now - j->unflushed.since >= FLUSH_AFTER ||
 		(j->is_quiet && live_size(j) > j->size_min));
 	journal_release_segments(j);
-	/* Forget the size of a refused record. Otherwise one large record would
-	 * keep the journal marked as full, although smaller records still
-	 * fit. */
+	/* j->lacking is the size of a record that was refused for lack of
+	 * space. Clear it. Otherwise one large record would keep the journal
+	 * marked as full, although smaller records still fit. */
 	if (j->is_quiet && j->full && !journal_can_recycle(j))
 		j->lacking = 0;
 	if (j->is_quiet && j->lacking == 0)

@@ -40,8 +40,9 @@ struct replay {
 };
 
 /* Describe the damage to segment `s` in r->why. Return BK_EDAMAGE to stop the
- * replay, or BK_OK if accept_damage is set. Make s->last nonzero, so that the
- * segment is kept until the next checkpoint. */
+ * replay, or BK_OK if accept_damage is set. Also make s->last nonzero, which
+ * marks the segment as holding records, so that it is kept until the next
+ * checkpoint. */
 static enum bk_status __attribute__((format(printf, 4, 5)))
 damage(struct replay *r, struct segment *s, uint64_t offset, const char *fmt,
     ...)
@@ -119,8 +120,8 @@ replay_part(struct replay *r, struct segment *s, uint64_t number,
 		r->part_kind = record->kind;
 		r->part_begins = s;
 	}
-	/* Ignore the continuation of a record whose start was in a segment that
-	 * has since been recycled. */
+	/* Ignore this part of a split record. The record's first part was in a
+	 * segment that has since been recycled. */
 	if (!r->has_part)
 		return (BK_OK);
 	if (bk_buf_len(&r->part) + payload.len > JOURNAL_RECORD_MAX ||

@@ -29,10 +29,10 @@ enum {
 #define SEGMENT_SIZE_MAX ((uint64_t)1024 * 1024 * 1024)
 
 /*
- * Format versions of a segment, which all have the same layout. A version of
- * SEGMENT_VERSION_LISTED or later shows that the bookie keeps a manifest. A
- * segment of SEGMENT_VERSION may also hold entries with timestamps and entry
- * batches, which older programs would wrongly skip.
+ * Format versions of a segment. All versions have the same layout. A version of
+ * SEGMENT_VERSION_LISTED or later shows that the bookie keeps a manifest.
+ * SEGMENT_VERSION also shows that the segment may hold timestamped entries and
+ * entry batches, which older programs would wrongly skip.
  */
 enum {
 	SEGMENT_VERSION_UNLISTED = 1,

@@ -291,9 +291,10 @@ has_enough(const struct spares *p, size_t count)
 	    ready_bytes(p, usable(p, false)) >= p->wanted);
 }
 
-/* Return a spare segment that should be removed to shrink the pool, or NULL.
- * The pool never shrinks below its reserve, so unwanted segments are replaced
- * one at a time. */
+/* While the pool is being trimmed, return a spare segment that should be
+ * removed because it is oversized, holds old records or is not needed. Return
+ * NULL if there is none. Also return NULL while fewer than READY_WANTED
+ * segments are ready, so that trimming never uses up the reserve. */
 static struct segment *
 find_surplus(const struct spares *p)
 {
@@ -313,8 +314,9 @@ is_worth_keeping(const struct spares *p, const struct segment *s)
 {
 	if (has_enough(p, READY_MAX))
 		return (false);
-	/* Keep the segment if the disk is full or the reserve is incomplete,
-	 * because creating a replacement might fail. */
+	/* Keep the segment if the disk is full or fewer than SPARES_RESERVE
+	 * spare segments are ready, because creating a replacement might
+	 * fail. */
 	if (p->full || (p->nready < SPARES_RESERVE && s->size >= p->size))
 		return (true);
 	return (
@@ -412,10 +414,11 @@ thread_main(void *arg)
 		bool made = work_once(p);
 
 		/*
-		 * Call changed() only if there is something to report. The lock
-		 * must be released for the call, so a wakeup sent meanwhile
-		 * would be lost and wait_for_work() below would sleep despite
-		 * it.
+		 * Call changed() only if there is something to report, because
+		 * the call requires releasing the lock. If another thread
+		 * signalled the condition variable at that moment, the signal
+		 * would be lost, and wait_for_work() below would sleep although
+		 * there is work.
 		 */
 		if (made || p->full || p->error[0] != '\0') {
 			(void)pthread_mutex_unlock(&p->lock);

@@ -72,12 +72,12 @@ uint64_t spares_capacity(struct spares *p, bool reserve, size_t *n);
 void spares_request(struct spares *p, uint64_t bytes);
 /* Change the maximum size of new and recycled segments. */
 void spares_limit(struct spares *p, uint64_t size_max);
-/* Shrink the pool to SPARES_RESERVE + 1 segments of the minimum size that hold
- * no old records. */
+/* Shrink the pool to SPARES_RESERVE + 1 segments of the minimum size. Recycled
+ * segments are replaced too, so that no old records remain in the pool. */
 void spares_trim(struct spares *p);
-/* Return whether the pool can get more empty segments without more free disk
- * space. `will_release` is true if the caller has used segments that it will
- * return to the pool. */
+/* Return whether the pool can get more empty segments even if no disk space is
+ * freed, for example by recycling. Pass true for `will_release` if the caller
+ * holds filled segments that it will later pass to spares_release(). */
 bool spares_can_refill(struct spares *p, bool will_release);
 /* Return whether the last attempt to create a segment failed for lack of disk
  * space, memory or descriptors. */

@@ -186,9 +186,9 @@ write_slot(struct syncer *y, struct slot *slot)
 		set_error(y, s, "sync");
 		return (FAILED);
 	}
-	/* Ignore a full disk here. The manifest then keeps the offset of an
-	 * earlier batch. That is safe, because startup checks only that the
-	 * recorded batch still exists. */
+	/* Ignore a full disk here. The manifest then still records an earlier
+	 * batch as the last synced one. That is safe, because startup checks
+	 * only that the recorded batch exists. */
 	if (manifest_note_batch(y->manifest, &s->listed, slot->offset) == -1 &&
 	    !disk_is_full(errno)) {
 		set_error(y, s, "update the manifest");
@@ -358,8 +358,9 @@ syncer_write_now(struct syncer *y, struct slot *slot)
 	int64_t began = bk_clock_now();
 	enum outcome outcome;
 
-	/* Only the event loop thread submits batches, so the syncer thread
-	 * cannot become busy after this check. */
+	/* This check cannot become outdated. Only the calling (event loop)
+	 * thread submits batches, so an idle syncer thread stays idle until
+	 * this function returns. */
 	if (!may_write_now(y))
 		return (false);
 	outcome = write_slot(y, slot);
