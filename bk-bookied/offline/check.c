@@ -77,9 +77,10 @@ add_bad_log(struct check *c, struct bad_log log)
 		c->bad_logs[c->nbad_logs++] = log;
 }
 
-/* Continue the failed scan of a log, skipping the damaged extents that have
- * intact, newer copies. Return whether other damage remains, and if so store
- * its offset and errno in *log. */
+/* The scan of an entry log stopped at a damaged extent. Continue it, skipping
+ * each damaged extent whose entries have intact, newer copies. Return whether
+ * the log has any other damage, and if so store its offset and errno in
+ * *log. */
 static bool
 has_other_damage(const struct check *c, struct bad_log *log)
 {

@@ -20,9 +20,9 @@ bool offline_requested(const struct options *o);
 int offline_run(struct options *o, const struct bk_inherited *in);
 
 /*
- * --check: verify all files, log each problem and return 1 if there is any. The
- * caller must hold the directory locks for this function, for wipe_run() and
- * for upgrade_run().
+ * --check: verify all files and log each problem. Return 1 if any problem was
+ * found. The caller must hold the directory locks, as it must for wipe_run()
+ * and upgrade_run().
  */
 int check_run(const struct paths *p);
 /* Log each file that does not match the manifest. Return 1 if any file was

@@ -173,9 +173,9 @@ rebuild_run(const struct options *o, const struct paths *p)
 		return (status);
 	status = process_dirs(o, CHECK_LOGS, p);
 	/*
-	 * Keep the index files if a file that the manifest lists is missing or
-	 * damaged. Only the index can tell which ledgers had entries in a lost
-	 * log.
+	 * Do not rebuild the index files if a file that the manifest lists is
+	 * missing or damaged. Only the existing index can tell which ledgers
+	 * had entries in a lost entry log.
 	 */
 	if (status == EX_OK && !o->accept_damage &&
 	    (status = check_manifest(p)) != EX_OK)
