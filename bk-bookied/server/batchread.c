@@ -11,8 +11,8 @@
 
 #include <stdlib.h>
 
-/* Bytes counted against the size limit for the response header. This is the
- * length of the longest possible header. */
+/* The response header counts as this many bytes toward the size limit of a
+ * BATCH_READ response. This is the length of the longest possible header. */
 #define RESPONSE_HEADER 36
 #define ENTRY_HEAD 4
 

@@ -40,14 +40,17 @@ struct client {
 	struct bk_buf deferred;
 	int64_t since;          /* Arrival time of the deferred request. */
 	struct poll_list polls; /* The client's waiting long polls. */
-	/* Bytes of this client that are included in server.queued_bytes. */
+	/* The part of server.queued_bytes that is due to this client's unsent
+	 * responses. */
 	size_t counted;
 	/* Bytes of the BATCH_READ responses that are still being assembled. */
 	size_t assembling;
-	/* Length of the largest response body since the output was last empty.
-	 * A body stays in memory until its last byte is sent. */
+	/* Length of the largest response body queued since the connection's
+	 * output was last empty. It matters for memory accounting, because a
+	 * whole body stays in memory until its last byte is sent. */
 	size_t largest;
-	/* The number of unsent bytes, and the time at which it last changed. */
+	/* `unsent` is the number of response bytes that are not sent yet.
+	 * `progress_at` is the time at which that number last changed. */
 	size_t unsent;
 	int64_t progress_at;
 	TAILQ_ENTRY(client) all; /* Link in server.all or server.closed. */
@@ -81,8 +84,9 @@ struct server {
 	size_t max_queued_bytes;
 	struct bk_timer *sweep;
 	bool sweep_scheduled;
-	uint64_t
-	    add_requests; /* Unlike counts.adds, this counts a batch once. */
+	/* Number of add requests. An entry batch counts as one request here,
+	 * whereas counts.adds counts its entries. */
+	uint64_t add_requests;
 	struct read_share read_share;
 	struct bk_timer *resume; /* Calls client_resume_readers(). */
 	bool resume_scheduled;

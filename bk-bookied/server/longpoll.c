@@ -203,9 +203,9 @@ on_next_entry(const struct fetch *f, struct store_entry *entry)
 	respond_entry(c, &f->req, &resp, entry, response_position(c, &f->req));
 }
 
-/* Check the peer's permission again, and respond to a long poll. `lac_time_ms`
- * is the time of the ledger change that ended the wait, or 0 if the wait ended
- * for another reason. */
+/* Respond to a long poll. Check the peer's permission again first, because it
+ * may have changed during the wait. `lac_time_ms` is the time of the ledger
+ * change that ended the wait, or 0 if the wait ended for another reason. */
 static void
 respond_poll(struct client *c, const struct bk_request *req,
     int64_t lac_time_ms)

@@ -8,7 +8,8 @@
  */
 #include "bk-bookied/server/client.h"
 
-/* Response bytes that a connection may queue even above the server's limit. */
+/* Each connection may queue this many response bytes even while the server's
+ * total of unsent bytes exceeds its limit. */
 #define ALLOWANCE ((size_t)32 * 1024)
 #define SWEEP_INTERVAL (50 * BK_MS)
 /* When memory is short, a connection may be closed if its peer has read no

@@ -6,14 +6,15 @@
 
 /* A client counts as a backlog reader if this many of its reads arrive at once. */
 #define BULK_READS 16
-/* Backlog reads may take 1/COST of the event loop's time. */
+/* Clients that read a backlog may together use 1/COST of the event loop's
+ * time. */
 #define COST 8
 /* Bounds on how long a backlog reader is paused. A pause shorter than PAUSE_MIN
  * is skipped. */
 #define PAUSE_MIN (2 * BK_MS)
 #define PAUSE_MAX (20 * BK_MS)
-/* Reads are slowed down while at least one add request arrives per ADD_INTERVAL, on
- * average over SAMPLE_PERIOD. */
+/* Backlog readers are slowed down only while add requests are frequent: at
+ * least one per ADD_INTERVAL, averaged over SAMPLE_PERIOD. */
 #define ADD_INTERVAL (BK_MS / 10)
 #define SAMPLE_PERIOD (20 * BK_MS)
 

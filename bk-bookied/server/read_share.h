@@ -23,9 +23,10 @@ struct read_share {
 	bool has_many_adds; /* The last sample showed a high rate of adds. */
 };
 
-/* Charge the time from `began` to `now`, in which the bookie served `reads`
- * requests of one client. `adds` is the number of add requests that the bookie has
- * received since it started. Return how long the client must pause, or 0. */
+/* Record that the event loop spent the time from `began` to `now` on `reads`
+ * read requests of one client. `adds` is the number of add requests that the
+ * bookie has received since it started. Return how long the client must pause,
+ * in ns, or 0 for no pause. */
 int64_t read_share_charge(struct read_share *r, unsigned reads, uint64_t adds,
     int64_t began, int64_t now);
 

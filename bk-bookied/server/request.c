@@ -57,9 +57,9 @@ refuse_tls(struct client *c, const struct bk_request *req)
 	return (SERVED);
 }
 
-/* Close the connection after an unsupported operation. Clients that send such
- * operations recover from a closed connection, but not from an error
- * response. */
+/* Handle an unsupported operation by closing the connection. No error response
+ * is sent, because the clients that use such operations can recover only from a
+ * closed connection. */
 static enum served
 unsupported(struct client *c, const struct bk_request *req)
 {
@@ -71,7 +71,8 @@ unsupported(struct client *c, const struct bk_request *req)
 /* Flags that describe an operation. */
 enum {
 	OF_LEDGER = 1, /* The request names a ledger. */
-	/* The response may be large, so refuse the request under overload. */
+	/* The response may hold entries and so be large. Such a request is
+	 * refused while the server is overloaded. */
 	FOR_ENTRIES = 2,
 	FOR_WRITERS = 4, /* The peer needs permission to add. */
 	FOR_READERS = 8, /* The peer needs permission to read. */

@@ -95,9 +95,10 @@ send_durable(struct client *c, int64_t now)
 			client_account(c);
 			return;
 		}
-		/* Write at once. If the event loop has synced the journal
-		 * itself, a scheduled write would wait for the next
-		 * iteration. */
+		/* Write the responses to the socket now. If the event loop
+		 * thread performed this journal sync itself, the current loop
+		 * iteration is already ending, and a scheduled write would have
+		 * to wait for the next one. */
 		bk_conn_push(c->peer.conn);
 	}
 	bk_buf_consume(&h->bytes, nready);
@@ -267,7 +268,8 @@ release_entry(void *arg)
 	free(lent);
 }
 
-/* Count the entries of a response's batches, up to the requested number. */
+/* Return the number of entries in the batches of a read response, but no more
+ * than the request asked for. */
 static uint64_t
 count_entries(const struct bk_request *req, struct bk_bytes batches)
 {
@@ -292,8 +294,9 @@ respond_entry(struct client *c, const struct bk_request *req,
 	resp->present |= BK_RESP_BODY;
 	if ((req->flags & BK_REQ_BATCHES) != 0) {
 		resp->present |= BK_RESP_BATCHES;
-		/* Count the entries returned, minus the one that was counted
-		 * when the request arrived. */
+		/* Add the returned entries to the read statistics. Subtract 1,
+		 * because the request was already counted as one read when it
+		 * arrived. */
 		c->server->counts.reads += count_entries(req, entry->bytes) - 1;
 	}
 	resp->body = entry->bytes;

@@ -18,10 +18,10 @@
 struct client;
 struct server;
 
-/* The most journal positions that one connection tracks for its delayed
- * responses. Normally only a few positions are unsynced. If there are more,
- * some responses wait for a later position than they need, which only delays
- * them. */
+/* The most distinct journal positions for which one connection's responses can
+ * wait. Normally only a few positions are unsynced at a time. Beyond this
+ * limit, some responses wait for a later position than they need, which is safe
+ * but delays them. */
 #define PENDING_MARKS 8
 
 /* A connection's encoded responses that wait for a journal sync. Once the

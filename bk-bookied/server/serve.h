@@ -19,7 +19,9 @@ struct latency;
 
 struct server_config {
 	struct bk_trust *trust; /* Trusted peers; NULL disables encryption. */
-	const struct bk_tree *tree; /* Used to look up the names of ledgers. */
+	/* Metadata tree, used to look up the named log to which a ledger
+	 * belongs. */
+	const struct bk_tree *tree;
 	size_t max_connections;
 	size_t max_frame; /* The frame limit; 0 selects BK_FRAME_DEFAULT. */
 	/* The limit on unsent response bytes. Near it, the server closes the
@@ -46,7 +48,8 @@ void server_free(struct server *s);
 /* Return the connection set, which accepts and counts connections. */
 struct bk_conn_set *server_connections(struct server *s);
 
-/* The owner of the ledger storage forwards its events to these functions. */
+/* Call these functions when the ledger storage delivers its synced(),
+ * capacity() and ledger_changed() events. */
 void server_synced(struct server *s, uint64_t position);
 void server_capacity(struct server *s);
 void server_ledger_changed(struct server *s, int64_t ledger_id, bool fenced,
