@@ -53,10 +53,11 @@ duplicate_compare(struct bk_bytes stored, struct bk_bytes added)
 	 * stored copy. */
 	if (added_at != 0)
 		return (DUPLICATE_REPLACES);
-	/* Neither entry has a valid CRC, so the digest may be an HMAC. If the
-	 * entries differ only in the header and the bytes that an HMAC would
-	 * occupy, they probably have the same payload. That is not certain, so
-	 * store the new entry instead of treating it as already stored. */
+	/* Neither entry has a valid CRC, so their digests may be HMACs, which
+	 * the bookie cannot verify. If the entries differ only in the header
+	 * and in the bytes where an HMAC would be, they probably have the same
+	 * payload. Because that is not certain, the new entry replaces the
+	 * stored one instead of being skipped as a duplicate. */
 	if (equal_from(stored, added, BK_ENTRY_HEADER) ||
 	    (equal_from(stored, added, BK_ENTRY_OVERHEAD_MAX) &&
 		memcmp(stored.data, added.data, BK_ENTRY_HEADER) != 0))

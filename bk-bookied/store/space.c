@@ -32,8 +32,8 @@
  * of a memtable flush. */
 #define ROOMY (UINT64_C(4) << 30)
 #define BALLAST_SHARE 3
-/* A disk counts as nearly full if this many memtable flushes would raise its
- * usage to `low_mark`, the threshold of --disk-resume. */
+/* A disk counts as nearly full if this many more memtable flushes would raise
+ * its usage to the --disk-resume threshold (`low_mark`). */
 #define TIGHT_FLUSHES 4
 
 struct dir_state {
@@ -46,8 +46,8 @@ struct dir_state {
 	/* Size of the ballast file, which reserves disk space, or 0 if there is
 	 * no such file. */
 	uint64_t ballast;
-	/* Size of the ballast file that was deleted to free space, until that
-	 * file is recreated. */
+	/* If the ballast file was deleted to free disk space and has not been
+	 * recreated yet, this is its former size. */
 	uint64_t released;
 	uint64_t total, avail;
 	/* Fraction of the disk in use, ignoring the blocks reserved for
@@ -220,7 +220,8 @@ update_full(struct space *sp, struct dir_state *p)
 		make_ballast(sp, p);
 }
 
-/* The bookie is read-only while all data directories are full. */
+/* Update sp->is_readonly and the message that explains it. The bookie is
+ * read-only while all data directories are full. */
 static void
 update_mode(struct space *sp)
 {

@@ -230,7 +230,8 @@ create_components(struct store *s, size_t open_logs)
 		-1);
 }
 
-/* Return the highest journal position that the index files cover. */
+/* Return the journal position up to which all records have been flushed. Each
+ * index file records such a position, and the highest one applies. */
 static uint64_t
 flushed_position(const struct store *s)
 {
@@ -287,8 +288,9 @@ open_journal(struct store *s, const struct store_config *c,
 		(void)snprintf(s->verify.why, sizeof(s->verify.why), "%s", why);
 		status = store_accept_loss(s, BK_EDAMAGE, why_text);
 	}
-	/* If data was lost, put all ledgers in limbo. This must follow the
-	 * replay, because a replayed journal record can clear limbo_all. */
+	/* If data was lost, mark all ledgers as possibly missing entries (in
+	 * limbo). Do this after the replay, because a replayed journal record
+	 * can clear limbo_all. */
 	if (s->has_loss)
 		s->limbo_all = true;
 	return (status);
@@ -374,8 +376,9 @@ open_all(struct store *s, const struct store_config *c,
 	 * when that changes. */
 	s->was_full = store_why_full(s) != NULL;
 	store_advance_now(s);
-	/* If commit_loss() could not flush because the disks were full, retry
-	 * the flush in the background. */
+	/* If startup found data loss, commit_loss() tried to flush the
+	 * resulting limbo flags. If that failed because the disks were full,
+	 * retry the flush in the background. */
 	if (s->has_loss && memtable_count(s->active) > 0)
 		(void)store_freeze(s);
 	store_flush_if_due(s);

@@ -32,20 +32,23 @@ struct store_config {
 	const char *const *ledger_dirs;
 	size_t nledger_dirs;
 	/* Maximum size of a memtable. Two memtables may exist at the same time.
-	 * A memtable is flushed earlier if the journal needs that or a data
-	 * disk is small. */
+	 * A memtable is flushed before it reaches this size if the journal must
+	 * free space, or if a data disk is small. */
 	size_t memtable_bytes;
-	size_t journal_max;   /* Maximum size of a journal segment. */
-	size_t ballast_bytes; /* Reserved space per data directory. */
-	/* Use a ballast file smaller than ballast_bytes on a small data
-	 * disk. */
+	size_t journal_max; /* Maximum size of a journal segment. */
+	/* Size of each data directory's ballast file, which reserves disk
+	 * space. */
+	size_t ballast_bytes;
+	/* If true, the ballast file (reserved disk space) is made smaller than
+	 * ballast_bytes when a data disk is small. */
 	bool limits_ballast;
 	double high_mark; /* Disk usage (0 to 1) that forces read-only mode. */
 	double low_mark;  /* Disk usage below which writing resumes. */
 	/* Start even if data was lost, and put all ledgers in limbo. */
 	bool accept_damage;
-	/* The metadata store's copy of the manifest's generation counter. A
-	 * manifest with a lower value was restored from an old backup. */
+	/* The metadata store's copy of the manifest's generation counter, which
+	 * grows while the bookie runs. If the manifest has a lower value, the
+	 * directories were restored from an old backup. */
 	uint64_t generation;
 	uint64_t compact_rate; /* Compaction I/O in bytes/s; 0 is unlimited. */
 	int64_t scrub_every;   /* Scrub period in ns; 0 disables scrubbing. */
@@ -61,8 +64,8 @@ struct store_events {
 	void (*synced)(void *arg, uint64_t position);
 	/* A change that failed with BK_ECANCELED may now be retried. */
 	void (*capacity)(void *arg);
-	/* A full or hung disk has made the bookie read-only, or no longer
-	 * does. `why` describes the change. */
+	/* Called when a full or hung disk makes the bookie read-only, and again
+	 * when the bookie becomes writable. `why` describes the change. */
 	void (*mode)(void *arg, bool readonly, const char *why);
 	/* The journal or the storage failed permanently. The bookie must exit
 	 * immediately, without sending another response. */
@@ -74,9 +77,9 @@ struct store_events {
 	/* Some ledgers with ids from `low` to `high` entered limbo, that is,
 	 * may have lost entries. The callback may be NULL. */
 	void (*entered_limbo)(void *arg, int64_t low, int64_t high);
-	/* The manifest's generation counter was durably incremented. This is
-	 * also called from store_open() and store_close(). If this callback is
-	 * NULL, the generation is never incremented. */
+	/* Called after the manifest's generation counter has been durably
+	 * incremented, including during store_open() and store_close(). If this
+	 * callback is NULL, the counter is never incremented. */
 	void (*advanced)(void *arg, uint64_t generation);
 	/* A request has created a ledger on this bookie. May be NULL. */
 	void (*ledger_added)(void *arg, int64_t ledger_id);
@@ -149,9 +152,9 @@ enum bk_status store_fence(struct store *s, int64_t ledger_id,
 enum bk_status store_write_lac(struct store *s, struct bk_bytes master_key,
     struct bk_bytes packet, uint64_t *position);
 
-/* Return the journal position that must be durable before a FORCE
- * request is answered: that of the ledger's last change, or 0 if that change is
- * already durable. */
+/* Return the journal position that must be durable before the bookie responds
+ * to a FORCE request for this ledger. The result is the position of the
+ * ledger's last change, or 0 if that change is already durable. */
 uint64_t store_force(struct store *s, int64_t ledger_id);
 
 /* The in-memory state of a ledger, as returned by store_ledger(). */
@@ -173,9 +176,9 @@ size_t store_explicit_lac(struct store *s, int64_t ledger_id,
 
 /* The result of a read. The bytes are valid until store_entry_release(). */
 struct store_entry {
-	/* BK_OK, BK_ENOLEDGER, BK_ENOENTRY, BK_EBADREQ, BK_EIO,
-	 * BK_EUNKNOWNSTATE (not found, but the ledger is in limbo) or
-	 * BK_ETOOMANY (too many queued reads). */
+	/* BK_OK, BK_ENOLEDGER, BK_ENOENTRY, BK_EBADREQ, BK_EIO, BK_ETOOMANY
+	 * (too many queued reads) or BK_EUNKNOWNSTATE (the entry was not found,
+	 * but this bookie may have lost it). */
 	enum bk_status status;
 	struct bk_bytes bytes;
 	void *owner; /* Keeps `bytes` valid; callers must not use it. */
@@ -223,8 +226,8 @@ int store_used_ids(struct store *s, int64_t **ids, size_t *n);
 /* Return the bytes that a ledger's entries occupy. This may block on the disk. */
 uint64_t store_ledger_bytes(struct store *s, int64_t ledger_id);
 /* Remove a ledger whose metadata was deleted. A fenced ledger stays fenced for
- * 7 days, so that its old writer cannot resume. Each request that the fence
- * refuses restarts that period. */
+ * 7 days, so that its old writer cannot resume. The 7 days start again whenever
+ * a request is refused because of the fence. */
 enum bk_status store_remove(struct store *s, int64_t ledger_id);
 
 /* List the ledgers in limbo, which are those that may have lost entries. *all
@@ -232,9 +235,10 @@ enum bk_status store_remove(struct store *s, int64_t ledger_id);
  * if memory runs out. */
 int store_limbo_list(const struct store *s, int64_t **ids, size_t *n,
     bool *all);
-/* Narrow the limbo state (may have lost entries) from all ledgers, even unknown
- * ones, to the ledgers stored on this bookie and those in `ids`. Return -1 if
- * the call must be retried. */
+/* Call this while all ledgers are in limbo (may have lost entries), including
+ * ledgers that this bookie has no record of. Afterwards, only the ledgers
+ * stored on this bookie and the ledgers in `ids` are in limbo. Return -1 if the
+ * call must be retried. */
 int store_limbo_narrow(struct store *s, const int64_t *ids, size_t n);
 /* Take a closed ledger out of limbo. The caller must have verified that this
  * bookie has all the entries that it should have. Return -1 if the call must be
@@ -285,7 +289,8 @@ struct store_scrubbing {
 	bool is_running;
 	uint64_t passes;      /* Scrub passes completed since startup. */
 	uint64_t done, total; /* Progress of the current pass, in bytes. */
-	/* Places found damaged in the current or last scrub pass. */
+	/* Number of damaged file locations that the current or last scrub pass
+	 * found. */
 	uint64_t damaged;
 	int64_t every; /* Scrub period in ns. */
 };

@@ -100,9 +100,10 @@ struct incoming {
 	struct bk_bytes bytes;
 	int64_t entry_id;
 	int64_t time_ms;
-	/* A memtable holds the same entry, so nothing needs to be written. This is
-	 * never set for a flushed entry, because the comparison may have used a
-	 * cached copy, and the copy on disk may be damaged. */
+	/* True if a memtable already holds an identical entry, so that nothing
+	 * needs to be written. An entry that matches a flushed entry is written
+	 * again: the comparison may have used a cached copy, while the copy on
+	 * disk is damaged. */
 	bool is_stored;
 };
 
@@ -164,7 +165,9 @@ check_duplicate(struct store *s, const struct store_add *add,
 
 /* Functions that add a single entry. */
 
-/* Record that the active memtable has received ids from `first` to `last`. */
+/* Update the ledger's last entry id after entries `first` to `last` were added
+ * to the active memtable. If an id is not above the previous last id, also
+ * record that the memtable may hold a newer copy of a stored entry. */
 static void
 note_ids(struct store *s, struct ledger *l, int64_t first, int64_t last)
 {
@@ -277,9 +280,10 @@ overlaps_older(struct store *s, const struct ledger *l,
 	return (overlaps);
 }
 
-/* Apply check_duplicate() to each entry of the batch s->added. If a stored
- * entry has a different timestamp, clear *is_whole: the batch must then be
- * added entry by entry to keep that timestamp. */
+/* Compare each entry of the batch s->added with the stored entry of the same
+ * id, if there is one. Return BK_OK, or the error status to send. If a stored
+ * entry has a different timestamp, set *is_whole to false. The caller must then
+ * add the batch entry by entry, to keep the stored timestamp. */
 static enum bk_status
 check_batch(struct store *s, const struct store_add *add,
     const struct ledger *l, bool *is_whole)
@@ -375,8 +379,9 @@ store_add(struct store *s, const struct store_add *add, uint64_t *position)
 	s->stats.adds += add->is_batch ? s->added.header.count : 1;
 	s->stats.add_bytes +=
 	    add->is_batch ? rebuilt_size(&s->added) : add->entry.len;
-	/* Byte 16 is the offset of the LAC in an entry, and also of the highest
-	 * LAC in a batch. */
+	/* Read the last add confirmed (LAC) from byte offset 16. An entry
+	 * stores its LAC there, and a batch stores the highest LAC of its
+	 * entries. */
 	store_raise_lac(s, l, (int64_t)bk_be64_get(head + 16));
 	return (BK_OK);
 }

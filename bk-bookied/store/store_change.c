@@ -10,9 +10,9 @@
 #include <errno.h>
 #include <string.h>
 
-/* A deleted ledger stays fenced for a limited time, which each refused request
- * extends. To limit journal writes, extensions are at least this many seconds
- * apart. */
+/* A deleted ledger stays fenced for a limited time, and each request that is
+ * refused because of the fence extends that time. To limit journal writes, two
+ * extensions are at least this many seconds apart. */
 #define FENCE_RENEWAL_STEP (INT64_C(24) * 3600)
 
 #define PACKET_HEAD 16

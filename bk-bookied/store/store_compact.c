@@ -56,14 +56,15 @@ is_number_usable(const struct store *s)
 	    (s->frozen == NULL || memtable_number(s->frozen) > number));
 }
 
-/* Reserve a number for the output log. The number becomes usable once all
- * memtables with lower log numbers are flushed. */
+/* Reserve a log number for the compaction's output. Compaction may use that
+ * number only after all memtables with lower log numbers have been flushed, so
+ * flush the active memtable unless it is empty. */
 static void
 reserve_number(struct store *s)
 {
 	if (s->frozen != NULL)
-		/* A flush is still running. A later call reserves the log
-		 * number. */
+		/* A flush is still running, so leave the reservation to a later
+		 * call. */
 		return;
 	s->tasks->number = s->next_log++;
 	if (memtable_count(s->active) == 0)
@@ -249,8 +250,8 @@ task_compact_due(void *arg)
 		next_step(t->s, c);
 }
 
-/* Return whether compaction is paused or backing off, and if so set its
- * timer. */
+/* Return whether compaction is paused or is waiting to retry after a failure.
+ * If so, set the compaction timer to the end of the wait. */
 static bool
 is_postponed(struct store_tasks *t)
 {

@@ -192,8 +192,9 @@ by_number(const void *a, const void *b)
 	return (*x < *y ? -1 : *x > *y);
 }
 
-/* Choose as many of the candidates as one compaction can copy. Return the
- * number of bytes that it will free. */
+/* Choose as many of the candidate logs in `list` as one compaction can copy,
+ * and store their numbers in `old`. Return the number of bytes that compacting
+ * them will free. */
 static uint64_t
 take_logs(struct store *s, struct compact_config *c, uint32_t *old,
     struct log_usage **list, size_t n)
@@ -230,10 +231,11 @@ choose_logs(struct store *s, struct compact_config *c, uint32_t *old)
 	if (small || dead >= minimum_gain(s))
 		gain = take_logs(s, c, old, list, n);
 	if (gain == 0 && dead > 0 && dead >= minimum_gain(s)) {
-		/* The free space is too small to compact any log that has dead
-		 * data. Delete the ballast file to gain space, and choose
-		 * again. Also schedule a retry, because other programs may free
-		 * space too. */
+		/* The disk has too little free space to compact any log that
+		 * holds obsolete data. Delete the ballast file, which reserves
+		 * space for this purpose, and choose the logs again. Also
+		 * schedule a retry, because other programs may free space
+		 * too. */
 		c->nold = 0;
 		space_release(s->space, c->dir);
 		gain = take_logs(s, c, old, list, n);

@@ -4,10 +4,10 @@
  *
  * An entry batch in a memtable is decompressed into the extent cache, so that a
  * sequential reader decompresses it only once. The cache is keyed by log number
- * and offset. For such a batch, the key is the number of the log that the
- * memtable will become, and the batch's reference in the memtable. That key
- * cannot collide with a real extent, because the log does not exist until the
- * flush, and the flush clears the cache.
+ * and offset, which such a batch does not have yet. It uses the number of the
+ * log to which the memtable will be flushed, and its memtable reference as the
+ * offset. This key cannot collide with that of a real extent: the log does not
+ * exist until the flush, and the flush clears the cache.
  */
 #include "bk-bookied/store/store_impl.h"
 

@@ -26,8 +26,8 @@
 #define FLUSH_OVERHEAD (UINT64_C(256) * 1024)
 
 /* Call ledgers_age() whenever the journal position has advanced by this much.
- * struct ledger stores only the low 32 bits of a position, so old positions
- * must be updated before they become ambiguous. */
+ * struct ledger stores only the low 32 bits of a position, and ledgers_age()
+ * replaces old values before they could be mistaken for recent ones. */
 #define AGE_EVERY (UINT64_C(1) << 30)
 /* Entries in memtables are located by 32-bit references, which keep growing
  * from one memtable to the next. Once they pass this limit, they restart from
@@ -76,10 +76,15 @@ install_flushed(struct store *s, uint32_t number, const char *dir,
 	return (0);
 }
 
-/* Flush a memtable, and add the new entry log to the manifest. The flush also
- * stores which ledgers are in limbo. The manifest's flag that puts all ledgers
- * in limbo is then no longer needed, and is cleared except during journal
- * replay. After a failure, *dir is the directory that could not be written. */
+/*
+ * Flush a memtable, and add the new entry log to the manifest. After a failure,
+ * *dir is the directory that could not be written.
+ *
+ * The manifest has a flag that puts all ledgers in limbo (marks them as
+ * possibly missing entries) at the next start. The flush stores the ledgers'
+ * limbo state itself, so this function clears that flag, except during journal
+ * replay.
+ */
 static int
 write_files(struct store *s, const struct memtable *m, const char **dir,
     uint64_t position, struct pace *pace, struct flushed *flushed)
@@ -91,8 +96,8 @@ write_files(struct store *s, const struct memtable *m, const char **dir,
 		*dir = s->dirs[0];
 		return (-1);
 	}
-	/* If this fails, the next start puts all ledgers in limbo again, which
-	 * is safe. */
+	/* Ignore a failure to clear the flag. The next start then marks all
+	 * ledgers as possibly missing entries again, which is safe. */
 	if (s->journal != NULL)
 		(void)manifest_set_limbo(s->manifest, false);
 	return (0);
@@ -251,12 +256,13 @@ clear_stale_ref(void *arg, struct ledger *l)
 /*
  * Create the memtable that follows the active one.
  *
- * Each ledger's `newest` field holds a 32-bit reference to its newest memtable
- * entry. References wrap around at REF_LIMIT, after which a stale one could
- * point to an unrelated entry. So at a wrap, this function clears every
- * `newest` that points outside the active memtable. It does so again on the
- * next call, when the remaining references from before the wrap have become
- * stale.
+ * Memtable entries are located by 32-bit references, which restart from the
+ * beginning after REF_LIMIT. A ledger's `newest` field may still hold a
+ * reference into a flushed memtable, and after the restart that reference could
+ * point to an unrelated entry. At a restart, this function therefore clears
+ * every `newest` field that points outside the active memtable. The next call
+ * does the same, to clear the references into the last memtable from before the
+ * restart.
  */
 static struct memtable *
 next_memtable(struct store *s)

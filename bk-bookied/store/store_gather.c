@@ -6,13 +6,14 @@
  */
 #include "bk-bookied/store/store_impl.h"
 
-/* One response covers at most this many ids. */
+/* The most entry ids that one response may span. */
 #define RANGE_MAX (1 << 18)
-/* The response ends after this many absent ids in a row. Fewer are normal if the
- * ensemble is larger than the write quorum. */
+/* A response ends after this many consecutive entry ids that the bookie does
+ * not store. Shorter gaps are normal, because a bookie holds only some of a
+ * ledger's entries if the ensemble is larger than the write quorum. */
 #define GAP_MAX 64
-/* One response packs at most this many entries, which limits the time for which
- * it occupies the event loop. */
+/* The most entries that are packed into new batches for one response. This
+ * limits the event loop time that building a response takes. */
 #define PACKED_MAX BK_BATCH_COUNT_MAX
 
 struct gather {
@@ -23,9 +24,9 @@ struct gather {
 	struct bk_batch_builder builder;
 	int64_t last; /* The highest id in the response, or -1. */
 	uint32_t npacked;
-	/* The memtable reference of the last batch that was found unsuitable
-	 * for sending unchanged. It saves checking that batch again for each
-	 * entry. */
+	/* The memtable reference of the last batch that could not be sent
+	 * unchanged. Remembering it avoids checking the batch again for each of
+	 * its entries. */
 	uint32_t unfit;
 };
 
@@ -65,8 +66,8 @@ store_drop_rewritten(const struct store *s, const struct ledger *l,
 	batches->end -= rest.len;
 }
 
-/* Return whether `more` bytes fit into the response. The first entry always
- * does. */
+/* Return whether `more` bytes fit into the response. The first entry of a
+ * response is accepted whatever its size. */
 static bool
 has_space(const struct gather *g, size_t more)
 {

@@ -22,7 +22,8 @@
 #include "loop/core/worker.h"
 
 /* A fenced ledger stays fenced for this many seconds (7 days) after it is
- * deleted. Each request that the fence refuses restarts that period. */
+ * deleted. The period starts again whenever a request is refused because of the
+ * fence. */
 #define STORE_FENCE_RETENTION (INT64_C(7) * 24 * 3600)
 
 /* The size of a buffer for a one-line error description. */
@@ -63,7 +64,8 @@ struct store {
 	char **dirs;
 	size_t ndirs;
 
-	/* The record of the files that must exist. */
+	/* The manifest lists the journal segments and entry logs that must
+	 * exist. */
 	struct manifest *manifest;
 	struct verify verify;
 	bool accept_damage;
@@ -75,8 +77,8 @@ struct store {
 
 	/* The in-memory state of all ledgers. */
 	struct ledgers *ledgers;
-	/* All ledgers may have lost entries, even those that are not in
-	 * `ledgers`. */
+	/* True if any ledger may have lost entries on this bookie, even a
+	 * ledger that is not in the table `ledgers`. */
 	bool limbo_all;
 
 	/* Fields for the journal. */
@@ -94,13 +96,15 @@ struct store {
 	uint64_t frozen_position;
 	size_t memtable_bytes; /* Maximum size of `active`. */
 	size_t flush_bytes;    /* Size at which `active` is flushed. */
-	/* A change failed with BK_ECANCELED, so a capacity() event is due. */
+	/* A change failed with BK_ECANCELED, so the capacity() callback must be
+	 * called once the change can be retried. */
 	bool wants_capacity;
 
 	bool compresses; /* Flushes and compactions compress entries. */
 	/* Compression context for the event loop thread. */
 	struct bk_zstd zstd;
-	/* The batch that is being added, and one of its entries. */
+	/* `added` reads the entry batch that is being added. `added_entry` is a
+	 * buffer for one of that batch's entries. */
 	struct bk_batch_reader added;
 	struct bk_buf added_entry;
 
@@ -123,8 +127,8 @@ struct store {
 	bool is_readonly; /* The operator has made the bookie read-only. */
 	bool was_full;    /* The disks were full at the last mode() event. */
 	bool was_stalled; /* A stall of adds has been logged. */
-	/* Why adds have been blocked for so long that the bookie became
-	 * read-only, or NULL. */
+	/* If adds have been blocked for so long that the bookie became
+	 * read-only, this message gives the cause. Otherwise it is NULL. */
 	const char *long_stall;
 	/* The message that explains why the journal is full. */
 	char journal_full[512];
@@ -179,8 +183,10 @@ bool store_in_limbo(const struct store *s, const struct ledger *l);
 int store_set_limbo(struct store *s, int64_t ledger_id, bool limbo);
 /* Put the stored ledgers with ids from low to high in limbo. */
 void store_limbo_range(struct store *s, int64_t low, int64_t high);
-/* After replay, put ledgers without a master key in limbo, and write all limbo
- * flags to the memtable. Return false if memory runs out. */
+/* Call this after journal replay. Put each ledger that has no master key in
+ * limbo (mark it as possibly missing entries). Then write all limbo flags to
+ * the memtable, so that the next flush stores them. Return false if memory runs
+ * out. */
 bool store_save_limbo(struct store *s);
 
 /* Functions in store_change.c. */
@@ -190,10 +196,11 @@ bool store_save_limbo(struct store *s);
 uint64_t store_append(struct store *s, enum journal_kind kind,
     int64_t ledger_id, struct bk_bytes rest, bool reserve);
 
-/* Like store_append(), but the record consists of `pieces` only. */
+/* Append a journal record that is the concatenation of `pieces`. Unlike
+ * store_append(), this does not prepend a ledger id. */
 uint64_t store_append_pieces(struct store *s, enum journal_kind kind,
     const struct bk_bytes *pieces, size_t npieces, bool reserve);
-/* Map the errno of a failed journal append to the status of the response. */
+/* Return the response status for a failed journal append, based on errno. */
 enum bk_status store_append_error(struct store *s);
 /* Handle a change that ran out of memory: return BK_ECANCELED, so that the
  * caller retries after the capacity() event. */
@@ -223,8 +230,9 @@ bool store_batch_fits(const struct store *s, const struct ledger *l,
  * true. Call memtable_prepare_batch() just before. */
 void store_insert_batch(struct store *s, struct ledger *l,
     const struct bk_batch_header *h, struct bk_bytes batch);
-/* Convert an entry of a batch to BookKeeper's format, using s->added_entry as
- * the buffer. The result's data is NULL if memory runs out. */
+/* Convert one entry of a batch to BookKeeper's format for a single entry. The
+ * returned bytes are stored in s->added_entry. Their `data` pointer is NULL if
+ * memory runs out. */
 struct bk_bytes store_rebuild(struct store *s, const struct bk_batch_entry *e);
 
 /* store_replay.c: apply a replayed journal record. Return false on ENOMEM. */
@@ -268,15 +276,15 @@ void store_advance_if_due(struct store *s);
 
 /* Functions in store_flush.c. */
 
-/* Return NULL if memory runs out. */
+/* Create the state for memtable flushes. Return NULL if memory runs out. */
 struct store_flush *store_flush_new(struct store *s);
 void store_flush_free(struct store_flush *f);
 /* Make sure that the active memtable and the journal are below their limits,
  * freezing the memtable if they are not. Return false if the previous flush is
  * still running or memory runs out. */
 bool store_ensure_capacity(struct store *s);
-/* Start a flush if a limit is reached, or if a flush would let the journal
- * release old segments. */
+/* Start a flush if the active memtable or the journal has reached its size
+ * limit, or if a flush would let the journal release old segments. */
 void store_flush_if_due(struct store *s);
 /* Return the monotonic time since which adds have had to wait for a flush, or 0
  * if they need not wait. */
@@ -286,11 +294,12 @@ int64_t store_flush_blocked_since(const struct store *s);
 bool store_flush_is_stuck(const struct store *s);
 /* Record that a deleted ledger has entries in the memtable that is being
  * flushed. `ref` locates the ledger's newest entry in that memtable. If the
- * flush fails and is retried, it skips those entries, provided that the
- * deletion is durable by then. */
+ * flush fails, its retry omits the ledger's entries, provided that the deletion
+ * has been synced to the journal by then. */
 void store_flush_exclude(struct store *s, uint32_t ref);
-/* Freeze the active memtable and start to flush it, even if it is not full. No
- * other flush may be in progress. Return false if memory runs out. */
+/* Freeze the active memtable (replace it with an empty one) and start to flush
+ * it, even if it is not full. No other flush may be in progress. Return false
+ * if memory runs out. */
 bool store_freeze(struct store *s);
 /* Flush a memtable on the calling thread. See flush_memtable() for `position`.
  * Return 0 on success, 1 if the disks are full, or -1 after another error.
@@ -329,7 +338,9 @@ struct copy {
 	/* A reference to the extent or batch that has the entry, or NULL. */
 	struct loaded_extent *extent;
 };
-/* Return the frozen memtable if it can hold entries of the ledger, or NULL. */
+/* Return the memtable that is being flushed. Return NULL if there is none, or
+ * if it predates a deletion of ledger `l` and so holds no valid entries of that
+ * ledger. */
 const struct memtable *store_frozen_for(const struct store *s,
     const struct ledger *l);
 /* Search the memtables. Return 1 and fill in *copy if they have the entry, 0 if
@@ -359,8 +370,9 @@ int64_t store_range_end(const struct ledger *l, int64_t entry_id,
  * out. */
 int store_gather(struct store *s, const struct ledger *l, struct copy *first,
     const struct store_range *range, struct bk_buf *out);
-/* `batches` holds entry batches that were read from disk. Truncate it before
- * the first batch for which a memtable may hold a newer copy of an entry. */
+/* `batches` holds entry batches that were read from disk. If a memtable may
+ * hold a newer copy of an entry in one of these batches, remove that batch and
+ * all later ones from `batches`. */
 void store_drop_rewritten(const struct store *s, const struct ledger *l,
     struct bk_buf *batches);
 
@@ -386,8 +398,9 @@ void store_trim_if_due(struct store *s);
 
 /* Return why changes are refused for lack of disk space, or NULL. */
 const char *store_why_full(const struct store *s);
-/* Deliver the mode() event if a full or hung disk has made the bookie read-only,
- * or no longer does. Log the start and the end of a stall. */
+/* Call the mode() callback if a full or hung disk has made the bookie
+ * read-only, or if the bookie has become writable again. Also log when adds
+ * become blocked and when they resume. */
 void store_report_mode(struct store *s);
 
 /* Functions in store.c. */

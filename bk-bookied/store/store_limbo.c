@@ -193,9 +193,9 @@ store_limbo_narrow(struct store *s, const int64_t *ids, size_t n)
 	return (r == 0 ? store_set_limbo(s, STATE_ALL, false) : -1);
 }
 
-/* Fence the ledger before it leaves limbo, because an earlier fence may have
- * been lost. If the ledger has no master key, this bookie holds none of its
- * data, so remove the ledger instead. */
+/* Take a ledger out of limbo. Fence it first, because the bookie may have lost
+ * an earlier fence along with the entries. If the ledger has no master key,
+ * this bookie holds none of its data, so remove the ledger instead. */
 int
 store_limbo_end(struct store *s, int64_t ledger_id)
 {

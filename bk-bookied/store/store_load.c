@@ -271,10 +271,11 @@ sort_logs(struct loader *st)
 
 /*
  * Check an entry log against its manifest record `f`. `log` is NULL if the file
- * was not found. If the log is lost but its index exists, only the ledgers in
- * that index are affected. The record then stays in the manifest until no
- * ledger needs the log, so that the loss is still detected if the index is lost
- * too.
+ * was not found.
+ *
+ * If the log is lost but its index file exists, only the ledgers in that index
+ * are affected. The manifest then keeps the record until no ledger needs the
+ * log. The loss can thus still be detected if the index file is lost later.
  */
 static enum bk_status
 check_log(struct loader *st, const struct manifest_file *f,
@@ -310,11 +311,11 @@ check_log(struct loader *st, const struct manifest_file *f,
 		return (BK_OK);
 	}
 	/*
-	 * This entry log has no index. Rebuilding the index scans the log and
-	 * detects any corruption, so do not report corruption here. The scan
-	 * cannot detect that a different, valid log has replaced the file. A
-	 * changed checksum seed reveals that case, which is treated as data
-	 * loss.
+	 * This entry log has no index. The index will be rebuilt by a scan that
+	 * detects any corruption, so do not report corruption here. However,
+	 * the scan would not notice if the file had been replaced by a
+	 * different, valid log. Such a log has a different checksum seed than
+	 * the manifest records, so treat a changed seed as data loss.
 	 */
 	if (status == BK_EDAMAGE && log != NULL &&
 	    (entrylog_seed(log->dir, log->low, &seed) == -1 || seed == f->seed))
@@ -561,7 +562,8 @@ load_ledgers(struct loader *st)
 	return (status);
 }
 
-/* Choose a next log number above every number that has been used. */
+/* Set the number of the next entry log to one more than the highest number in
+ * the manifest, the log files and the index files. */
 static void
 set_next_log(struct loader *st)
 {

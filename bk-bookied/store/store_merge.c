@@ -171,9 +171,12 @@ find_run(const struct store *s)
 /*
  * Return whether to merge all index files in order to drop the tombstones of
  * deleted ledgers. Only a merge that includes the oldest file can drop
- * tombstones, and ordinary merges include that file less often as the index
- * grows. A larger index requires more tombstones, which bounds the merge cost
- * per deleted ledger.
+ * tombstones, and ordinary merges rarely include that file once the index is
+ * large.
+ *
+ * To bound the merge cost per deleted ledger, the expired tombstones must
+ * number at least TOMBSTONES_MIN, at least one per entry log, and at least half
+ * of the ledger table.
  */
 static bool
 has_many_tombstones(const struct store *s, const struct tombstones *tombstones)

@@ -64,8 +64,9 @@ store_journal_disk(const struct store *s, int64_t *total, int64_t *free_bytes)
 	space_journal_usage(s->space, total, free_bytes);
 }
 
-/* Return why a bookie that was full or stalled is writable again. The journal
- * can recover on a full disk, by recycling its segments. */
+/* Return the message that explains why the bookie is writable again after a
+ * full or hung disk. The journal's disk may still be nearly full, because the
+ * journal can recover by recycling its segments. */
 static const char *
 why_recovered(const struct store *s, bool was_full)
 {

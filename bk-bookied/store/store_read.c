@@ -7,9 +7,10 @@
  * urgent disk read in progress. Further reads queue behind it, and usually find
  * their entry in the extent that it loaded.
  *
- * Readers of a backlog must not delay adds. The reader thread therefore loads all
- * extents for a read of batches, and the next extent for a sequential reader, for
- * which the kernel would also start to read ahead.
+ * Clients that read a backlog must not delay adds, so two kinds of read always
+ * use the reader thread. The first is a read of entry batches. The second is a
+ * sequential reader's load of its next extent, which would also make the kernel
+ * start to read ahead.
  */
 #include "bk-bookied/store/store_impl.h"
 
@@ -41,7 +42,8 @@ struct read_job {
 	UT_hash_handle hh;
 	uint64_t key; /* Hash key: 2 * ledger_id, plus 1 for urgent reads. */
 	int64_t ledger_id;
-	/* Queued reads; the job is serving the first. */
+	/* The queued reads. The disk read in progress is for the first of
+	 * them. */
 	struct waiter_list waiters;
 	struct fileset *set;
 	struct lookup lookup;
@@ -360,7 +362,9 @@ result_found(struct read_job *g, const struct ledger *l, const struct waiter *w,
 		result_take(s, &g->batches, entry);
 		return;
 	}
-	/* Cache the extent only if no flush can have superseded its entries. */
+	/* Cache the extent only if the set of index files is unchanged.
+	 * Otherwise a flush during the read may have stored newer copies of the
+	 * extent's entries. */
 	if (g->set == s->set && loaded_extent_open(g->found, &s->zstd) == 0)
 		store_cache_extent(s, g->found);
 	result_extent(s, l, w, g->found, entry);
@@ -383,10 +387,11 @@ serve_first(struct read_job *g)
 	else if (g->set != s->set &&
 	    (g->result != LOOKUP_FOUND || w->wants_batches))
 		/*
-		 * The set of index files changed during the read, so leave the
-		 * read queued for a retry. A merge or compaction may have moved
-		 * the entry, or a flush may have superseded other entries in
-		 * the batches that were read.
+		 * The set of index files changed during the disk read, so the
+		 * result may be outdated. Leave the read queued for a retry. A
+		 * merge or compaction may have moved the entry, or a flush may
+		 * have stored newer copies of other entries in the batches that
+		 * were read.
 		 */
 		return;
 	else {

@@ -10,16 +10,18 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* After counting the live data in the entry logs, wait this many times as long
- * as the count took before counting again. */
+/* The pause between two counts of the live data in the entry logs includes
+ * COUNT_SHARE times the duration of the last count. This limits the time spent
+ * on counting. */
 #define COUNT_SHARE 20
 
 struct counting {
 	struct task task; /* This member must be the first. */
 	struct usage usage;
 	size_t removed;
-	/* Bytes of the removed logs, except those that compaction already
-	 * counted as freed. */
+	/* Total size of the logs that this task removed. Logs that compaction
+	 * replaced are excluded, because compaction has already counted them as
+	 * freed. */
 	uint64_t freed;
 	int64_t took;
 };

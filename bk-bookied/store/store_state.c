@@ -22,9 +22,9 @@ bool
 store_was_removed(const struct store *s, const struct ledger *l,
     uint32_t min_log)
 {
-	/* Deleting a ledger raises its min_log, so an increase reveals a
-	 * deletion. A decrease does not, because an index merge can reset
-	 * min_log to 0. */
+	/* Deleting a ledger raises its min_log, so a higher value reveals a
+	 * deletion. A lower value does not indicate one: it only means that an
+	 * index merge has reset min_log to 0. */
 	return (l == NULL || l->deleted || store_min_log(s, l) > min_log);
 }
 

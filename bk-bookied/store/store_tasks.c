@@ -94,9 +94,10 @@ task_end(struct task *c)
 	c->s->tasks->is_busy = false;
 }
 
-/* Start the next background task that is due. Only one runs at a time, because
- * a compaction reserves a number for its output log. A concurrent index merge
- * could produce a file whose range of log numbers includes that number. */
+/* Start the next background task that is due. Only one task runs at a time.
+ * Otherwise an index merge could produce a file whose range of log numbers
+ * includes the number that a running compaction has reserved for its output
+ * log. */
 void
 task_start_next(struct store *s)
 {

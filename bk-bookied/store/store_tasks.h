@@ -42,10 +42,11 @@ struct store_tasks {
 	size_t nbad_logs;
 	bool is_requested; /* An operator requested compaction. */
 	/*
-	 * The operator's request also combines entry logs that consist of small
-	 * extents, even if there are only two. This applies to the first
-	 * compaction only. Each compaction starts with a flush that can create
-	 * another such log, so the request might otherwise never finish.
+	 * If true, the compaction that an operator requested also combines
+	 * entry logs that consist of small extents, even if there are only two
+	 * such logs. Only the request's first compaction does this. Each
+	 * compaction starts with a flush that can create another such log, so
+	 * the request might otherwise never finish.
 	 */
 	bool merges_fragments;
 	struct compacting *compacting; /* The running compaction, or NULL. */
@@ -59,7 +60,8 @@ struct task {
 	struct store *s;
 	struct fileset *set;
 	struct tombstones tombstones;
-	/* `tombstones` omits some deletion because it is not durable yet. */
+	/* True if `tombstones` omits a deleted ledger because the deletion has
+	 * not been synced to the journal yet. */
 	bool is_partial;
 	int error; /* The errno of a failure, or 0. */
 };
