@@ -120,10 +120,10 @@ void ledgers_raise_last(struct ledgers *t, struct ledger *l, int64_t entry_id);
 void ledgers_age(struct ledgers *t, uint64_t filling, uint64_t synced);
 
 /*
- * Return the journal position of the ledger's last change. If that change is
- * already durable, the result may instead be another position that is also
- * durable. `filling` is the newest journal position, as returned by
- * journal_filling().
+ * Return the journal position of the ledger's last change. The ledger stores
+ * only the low 32 bits, and the high bits are derived from `filling`, the
+ * result of journal_filling(). If the change is already durable, the result may
+ * be a different position that is also durable.
  */
 static inline uint64_t
 ledger_changed_at(const struct ledger *l, uint64_t filling)

@@ -35,9 +35,11 @@
  */
 #define STRIDE (NEIGHBOURS + 1)
 #define CACHE_LINE 64
-/* Cache lines to prefetch for one entry; enough for a typical line of text. */
+/* Number of CPU cache lines to prefetch for one entry. This is enough for an
+ * entry that holds a typical line of text. */
 #define PREFETCH_LINES 4
-/* Hash table probes to prefetch; enough for most insertions. */
+/* Number of hash table slots to prefetch along a probe sequence. Most
+ * insertions examine no more than this. */
 #define PREFETCH_PROBES 6
 #define PREFETCH_CELLS 8 /* How many entries ahead collect() prefetches. */
 
@@ -233,8 +235,9 @@ reserve(struct memtable *m, size_t size)
 }
 
 /* Add the buffer that reserve_big() allocated for a large entry to m->chunks,
- * and return the entry's reference. cell_at() assumes that each array element
- * covers CHUNK bytes, so a larger buffer takes several elements. */
+ * and return the entry's reference. cell_at() converts a reference to an index
+ * into m->chunks by assuming CHUNK bytes per element. A buffer larger than
+ * CHUNK is therefore followed by empty placeholder elements. */
 static uint32_t
 place_big(struct memtable *m)
 {

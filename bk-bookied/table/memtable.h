@@ -51,8 +51,8 @@ uint32_t memtable_number(const struct memtable *m);
  * flushed.
  */
 void memtable_renumber(struct memtable *m, uint32_t number);
-/* Return the `base` to pass to memtable_new() for the next memtable. It is the
- * first item reference that this memtable does not use. */
+/* Return the first item reference (arena position) that this memtable does not
+ * use. Pass it to memtable_new() as the `base` of the next memtable. */
 uint32_t memtable_end(const struct memtable *m);
 /* memtable_bytes() returns the memory in use, and memtable_count() the number
  * of entries, batches and states. The unused part of the last 1 MiB chunk is not
@@ -91,10 +91,10 @@ int memtable_prepare_batch(struct memtable *m, const struct bk_batch_header *h);
 uint32_t memtable_put_batch(struct memtable *m, const struct bk_batch_header *h,
     struct bk_bytes batch, uint32_t previous);
 /*
- * Record, or return, whether the memtable has a rewrite. A rewrite is an entry
- * whose id is not higher than all ids that its ledger had before. Without a
- * rewrite, no entry in the memtable duplicates an older entry, either in memory
- * or on disk.
+ * A rewrite is an added entry whose id is not above its ledger's previous last
+ * entry id. memtable_note_rewrite() records that the memtable has one, and
+ * memtable_has_rewrites() tests for that. If a memtable has no rewrite, none of
+ * its entries duplicates an older entry in memory or on disk.
  */
 void memtable_note_rewrite(struct memtable *m);
 bool memtable_has_rewrites(const struct memtable *m);

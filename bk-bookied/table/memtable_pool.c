@@ -13,8 +13,9 @@
 #include <stdlib.h>
 #include <sys/mman.h>
 
-/* In bulk mode, pool_take() maps as many chunks at once as the memtable already
- * has, up to this limit. */
+/* In bulk mode, which is used for journal replay, pool_take() maps several
+ * chunks at once. It maps as many as the memtable already has, but at most
+ * BULK_CHUNKS. */
 #define BULK_CHUNKS 32
 
 struct memtable_pool *
