@@ -23,7 +23,8 @@
 #include <unistd.h>
 
 #define BATCH (BK_BATCH_HEAD + BK_BATCH_MAX + BK_BATCH_TAIL)
-#define BATCHES 4      /* Maximum encrypted blocks per send(2) call. */
+/* Maximum number of encrypted batches per send(2) call. */
+#define BATCHES 4
 #define FIRST_MAX 4096 /* Frame size limit before authentication. */
 #define TLS_READ_BYTES (sizeof(shared) / 2)
 
@@ -141,8 +142,8 @@ bk_secure_refuse(struct bk_secure *s, const char *fmt, ...)
 static bool
 reject_client(struct bk_secure *s, struct bk_bytes frame)
 {
-	/* If the response cannot be queued, the client only sees the connection
-	 * close. */
+	/* Ignore a failure to queue the refusal. The client then sees the
+	 * connection close without an explanation. */
 	(void)s->how->envelope->wrap_response(frame, (struct bk_bytes){NULL, 0},
 	    &s->unsent);
 	return (false);
@@ -209,8 +210,9 @@ handshake_declined(struct bk_secure *s)
 	    bk_trust_transport(s->how->trust, s->how->name) ==
 		BK_TRANSPORT_ENCRYPTED) {
 		/* The peers file lists a key for this peer, which makes
-		 * encryption mandatory. A "plain" line would not override that,
-		 * so the message does not suggest one. */
+		 * encryption mandatory. Unlike the message below, this one does
+		 * not suggest adding a "plain" line to the peers file, because
+		 * such a line would have no effect. */
 		(void)bk_secure_refuse(s,
 		    "the peer does not offer encryption, although %s "
 		    "lists a key for it",
@@ -370,9 +372,9 @@ read_handshake(struct bk_secure *s, int fd)
 		       bk_inq_read(s->in, fd, on_first_frames, s);
 	s->in->max_frame = max_frame;
 	/* A first frame larger than FIRST_MAX cannot be a handshake message. If
-	 * it is within the normal frame limit, the client is not using
-	 * encryption. Reject the client without waiting for the rest of the
-	 * frame. */
+	 * its length is within the normal frame limit, it is an ordinary
+	 * request from a client that does not use encryption. Reject the client
+	 * without waiting for the rest of the frame. */
 	if (r == BK_INQ_OVERSIZE && s->stage == START &&
 	    bk_be32_get(bk_buf_head(&s->in->buffered)) < max_frame) {
 		refuse_plain(s);

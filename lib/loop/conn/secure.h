@@ -24,9 +24,9 @@ struct bk_security {
 	 * TLS certificate must list. */
 	const char *host;
 	bool accepts;
-	/* If true, the peers file must list a peer as "plain" to allow an
-	 * unencrypted connection. If false, such connections are also allowed
-	 * when no peers file is configured. */
+	/* If true, an unencrypted connection is allowed only if the peers file
+	 * marks the peer as "plain". If false, it is also allowed when no peers
+	 * file is configured. */
 	bool strict;
 };
 

@@ -39,8 +39,9 @@ bool bk_secure_tls_is_listed(const struct bk_secure *s);
 
 /* On a client, queue the START_TLS request. Returns 0, or -1 with errno. */
 int bk_secure_tls_request(struct bk_secure *s);
-/* On a server, handle the first frame and return true if it is a START_TLS
- * request that TLS applies to. Otherwise do nothing and return false. */
+/* On a server, examine the client's first frame. If it is a START_TLS request
+ * and the server offers TLS, handle it and return true. Otherwise do nothing
+ * and return false. */
 bool bk_secure_tls_on_request(struct bk_secure *s, struct bk_bytes frame);
 /* On a client, handle the response to START_TLS. */
 void bk_secure_tls_on_response(struct bk_secure *s, struct bk_bytes frame);
