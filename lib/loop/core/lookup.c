@@ -153,10 +153,10 @@ configure(struct evdns_base *dns, int server)
 	/* Ignore a missing resolv.conf, because the hosts file still works. */
 	(void)evdns_base_resolv_conf_parse(dns, DNS_OPTIONS_ALL,
 	    bk_resolv_conf);
-	/* Make evdns resend its request every second and keep trying beyond
-	 * LOOKUP_TIMEOUT. A silent server then hits our own timeout, instead of
-	 * being reported by evdns like a server that responded with an
-	 * error. */
+	/* Make evdns resend its request every second, and keep trying for
+	 * longer than LOOKUP_TIMEOUT. If a name server never responds,
+	 * LOOKUP_TIMEOUT then expires first. Otherwise evdns would report the
+	 * silence in the same way as an error response. */
 	(void)evdns_base_set_option(dns, "timeout", "1");
 	(void)evdns_base_set_option(dns, "attempts", "10");
 	(void)evdns_base_set_option(dns, "max-timeouts", "255");
