@@ -14,7 +14,7 @@ bucket_of(const struct bk_rpc_call_index *index, int64_t ledger_id,
 {
 	uint64_t h;
 
-	/* A simple hash is enough. The ids come from this client's own
+	/* An unkeyed hash is enough. The ids come from this client's own
 	 * requests, so a peer cannot force collisions. */
 	h = (uint64_t)ledger_id * UINT64_C(0x9e3779b97f4a7c15);
 	h ^= (uint64_t)entry_id + (uint64_t)op;

@@ -36,9 +36,10 @@ struct bk_rpc_call {
 	 * NULL. */
 	struct bk_link *index;
 	/*
-	 * The number of report_failed_calls() runs that had started when this
-	 * request failed. If the request fails during a run, the number tells
-	 * that run to leave the request for the next one.
+	 * The value of bk_rpc.round when this request failed. That counter
+	 * counts the runs of report_failed_calls(). A run uses the value to
+	 * recognize requests that failed during the run itself, and leaves them
+	 * for the next run.
 	 */
 	unsigned round;
 	bool is_v2;

@@ -137,10 +137,10 @@ match_response(const struct bk_link *link, const struct bk_response *resp)
 	return (call);
 }
 
-/* Return whether an EUA (unauthorized) response means that the bookie requires
- * authentication, rather than that the ledger password is wrong. This is the
- * case if the request carried no password, or if a v3 response lacks the ledger
- * id. */
+/* Return whether a BK_EUA (unauthorized) response means that the bookie refuses
+ * this client. The same status is also used for a wrong ledger password. The
+ * client is being refused if the request carried no password, or if a v3
+ * response lacks the request's ledger id. */
 static bool
 is_auth_failure(const struct bk_rpc_call *call, const struct bk_response *resp)
 {
@@ -178,8 +178,8 @@ reject_response(struct bk_link *link)
 {
 	if (bk_loop_later(rpc_of(link)->loop, drop_broken, link) == 0)
 		link->broken = true;
-	/* Returning false makes the connection close, even if bk_loop_later()
-	 * failed above. */
+	/* Return false from the frame callback, which closes the connection.
+	 * That happens even if bk_loop_later() failed above. */
 	return (false);
 }
 
