@@ -24,9 +24,10 @@ struct bk_blocking_task {
 
 static _Thread_local struct bk_blocking_task *current;
 
-/* The helper thread's main loop: once per interval, run the task if the lock is
- * free. The helper uses trylock instead of waiting, so the unlock in
- * bk_blocking_begin() never needs a system call to wake it. */
+/* The helper thread's main loop. Once per interval, run the task if the lock is
+ * free, which means that the owning thread is in a blocking call. The helper
+ * never waits for the lock. A waiter would have to be woken by a system call
+ * each time bk_blocking_begin() releases the lock. */
 static void *
 run_helper(void *arg)
 {

@@ -32,8 +32,9 @@ bk_dir_sync_parent(const char *path)
 }
 
 /* Create one directory and sync its parent. The parent is synced even if the
- * directory already exists, because its creator may have been killed before the
- * sync. A failed sync is an error only for a new directory. */
+ * directory already exists, because the process that created it may have been
+ * killed before syncing. A failed sync is an error only if this call created
+ * the directory. */
 static int
 make_one(const char *path, mode_t mode, bool *made)
 {

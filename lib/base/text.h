@@ -25,7 +25,8 @@ enum bk_comments {
 	/* A comment starts at the word "//", or at any word that begins with
 	 * "#" or ";". */
 	BK_COMMENTS_CONFIG,
-	/* A comment starts at a word that consists only of "#" characters. */
+	/* A comment starts at a word that consists only of "#" characters. A
+	 * word such as "#tag" does not start a comment. */
 	BK_COMMENTS_SPACED,
 };
 

@@ -137,8 +137,9 @@ bk_text_word(char **rest, const char *separators, char *found)
 	next = end + quote_length(end);
 	next += bk_text_blanks(next);
 	*found = '\0';
-	/* Consume a separator, except for a colon that starts the next word, as
-	 * in "listen :3181". */
+	/* Consume the separator after the word, if there is one. A colon that
+	 * follows a blank and starts the next word, as in "listen :3181",
+	 * belongs to that word and is not a separator. */
 	if (*next != '\0' && strchr(separators, *next) != NULL &&
 	    !(*next == ':' && next > end &&
 		(isalnum((unsigned char)next[1]) || next[1] == ':')))

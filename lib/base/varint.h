@@ -37,9 +37,10 @@ bk_varint_get(const uint8_t *p, const uint8_t *end, uint64_t *v)
 	if (end - p >= 8) {
 		memcpy(&word, p, sizeof(word));
 		word = le64toh(word);
-		/* Handle varints of one and two bytes with separate branches.
-		 * The CPU can then predict where the next field starts, without
-		 * waiting for `word` to be loaded. */
+		/* Fast paths for varints of one and two bytes. Each returns a
+		 * constant length, so branch prediction lets the CPU start on
+		 * the next field before this one has been loaded from
+		 * memory. */
 		if ((word & 0x80) == 0) {
 			*v = word & 0x7f;
 			return (p + 1);
