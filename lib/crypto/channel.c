@@ -35,7 +35,9 @@ struct bk_channel {
 	struct bk_noise noise;
 	const struct bk_identity *self;
 	uint8_t peer[BK_PUBLIC_KEY];
-	/* Decryption key, kept only until the peer's stream header arrives. */
+	/* The key for decrypting the peer's data. It is needed only to
+	 * initialize `receiving`, once the header of the peer's encrypted
+	 * stream has arrived. */
 	uint8_t recv_key[BK_NOISE_KEY];
 	stream sending, receiving;
 	uint64_t sent; /* Plaintext bytes sent with the current key. */
@@ -169,8 +171,9 @@ write_next(struct bk_channel *c, uint8_t out[BK_HANDSHAKE_MAX])
 	return (bk_noise_write(&c->noise, id, out));
 }
 
-/* Check that the Ed25519 key in the payload corresponds to the X25519 key that
- * Noise authenticated. */
+/* Check that the peer's Ed25519 identity key, which it sent as the handshake
+ * payload, converts to the X25519 key that the Noise handshake authenticated.
+ * This proves that the peer owns the identity key. */
 static int
 verify_identity(struct bk_channel *c, size_t len)
 {

@@ -38,12 +38,13 @@ enum bk_digest_type {
 #define BK_FRAME_MIN 5242880
 #define BK_FRAME_DEFAULT 5253120
 #define BK_FRAME_MAX (128 * 1024 * 1024)
-/* How many bytes longer than its entry an add request or a read response is in
- * protocol v2. Like Apache's bookie, our bookie accepts an entry if its size
- * plus this overhead is within max-frame-size. */
+/* The bytes that version 2 of the bookie protocol adds to an entry in an add
+ * request or a read response. Like Apache's bookie, our bookie accepts an entry
+ * if its size plus this overhead is within the setting max-frame-size. */
 #define BK_V2_OVERHEAD 28
-/* How many bytes a frame may exceed max-frame-size by. Protocol v3 has more
- * overhead than v2, and needs this slack to carry the largest allowed entry. */
+/* A frame may exceed the setting max-frame-size by this many bytes. The limit
+ * on an entry's size is computed for protocol version 2. Version 3 has larger
+ * headers, and needs the extra bytes to carry an entry of that size. */
 #define BK_FRAME_SLACK 1024
 /* The largest entry that the storage formats can hold. This limit does not
  * depend on max-frame-size, so that stored entries stay readable if that
@@ -59,7 +60,9 @@ enum bk_digest_type {
 /* The digest settings of one ledger. The struct may be copied. */
 struct bk_digester {
 	enum bk_digest_type type;
-	size_t size;                  /* Digest size: 8, 20, 4 or 0 bytes. */
+	/* Digest size in bytes: 8 for CRC32, 20 for HMAC, 4 for CRC32C and 0
+	 * for the dummy digest. */
+	size_t size;
 	uint8_t mac_key[BK_KEY_SIZE]; /* Used only for HMAC. */
 };
 
@@ -104,10 +107,10 @@ enum bk_status bk_entry_verify(const struct bk_digester *d,
     struct bk_bytes entry, int64_t ledger_id, int64_t entry_id,
     struct bk_entry_header *h, struct bk_bytes *payload);
 
-/* An explicit LAC packet carries a ledger's last add confirmed entry id, for
- * when the writer has no new entry to send it in. bk_lac_encode() writes such a
- * packet and returns its size. bk_lac_verify() checks the packet and returns
- * BK_OK or BK_EDIGEST. */
+/* A writer normally tells bookies its last add confirmed (LAC) entry id in the
+ * header of its next entry. A writer with no new entry sends an explicit LAC
+ * packet instead. bk_lac_encode() writes such a packet and returns its size.
+ * bk_lac_verify() checks the packet and returns BK_OK or BK_EDIGEST. */
 size_t bk_lac_encode(const struct bk_digester *d, int64_t ledger_id,
     int64_t lac, uint8_t out[BK_LAC_PACKET_MAX]);
 enum bk_status bk_lac_verify(const struct bk_digester *d,

@@ -44,8 +44,8 @@ struct bk_keyring {
 	uint8_t sender[BK_ENCRYPT_SENDER_SIZE];
 	uint64_t number;     /* Counter part of the last nonce. */
 	uint32_t missing_id; /* After BK_ENOKEY, the id of the missing key. */
-	/* The result of the last call that returned a plaintext or
-	 * ciphertext. */
+	/* Holds the plaintext or ciphertext that the last encryption or
+	 * decryption call returned to its caller. */
 	struct bk_buf text;
 	struct bk_buf ad;
 };

@@ -109,8 +109,8 @@ encrypt_and_hash(struct bk_noise *n, const uint8_t *data, size_t len,
 	return (len);
 }
 
-/* Consume one field of a message and write its len bytes of plaintext to
- * out. */
+/* Consume the next field of a handshake message from *from, and decrypt it if a
+ * key is established. Write its `len` bytes of plaintext to `out`. */
 static int
 decrypt_and_hash(struct bk_noise *n, struct bk_bytes *from, size_t len,
     uint8_t *out)

@@ -45,8 +45,8 @@ static struct {
 	FUNCTIONS(POINTER)
 } ssl;
 
-/* The BIO method through which OpenSSL reads and writes a session's buffers.
- * NULL until the library is loaded. */
+/* The OpenSSL I/O callbacks (BIO method) through which OpenSSL reads and writes
+ * a TLS session's memory buffers. NULL until the library is loaded. */
 static BIO_METHOD *buffers;
 
 struct bk_tls {

@@ -93,9 +93,9 @@ parse_line(struct lines *l, char *rest, const char **missing)
 
 	if (copy == NULL)
 		return (-1);
-	/* Try parsing a copy of the line as "NAME=KEY", and treat "=" as a
-	 * separator only if that works. A name may itself contain "=", as in
-	 * "CN=web1". */
+	/* Decide whether "=" separates the name from the key, as in "NAME=KEY",
+	 * or is part of the name, as in "CN=web1 tls". Treat it as a separator
+	 * only if a copy of the line parses that way. */
 	separators = parse_peer(&at, "=", &line) != NULL ? "=" : "";
 	free(copy);
 	*missing = "expected NAME followed by a public key, 'plain' or 'tls'";

@@ -78,9 +78,10 @@ const char *bk_trust_file(const struct bk_trust *t);
 /* Return the TLS state, valid until the next reload, or NULL if TLS is off. */
 struct bk_tls *bk_trust_tls(const struct bk_trust *t);
 
-/* How to connect to a peer, according to the peers file: the peer is not
- * listed, is listed as "plain" (unencrypted), or is listed with a key, which
- * requires encryption. Lines of the kind "tls" are ignored here. */
+/* How to connect to a peer, according to the peers file. The peer is either not
+ * listed, listed as "plain" (unencrypted), or listed with a public key, which
+ * requires encryption. Lines of the form "NAME tls" do not affect this value;
+ * bk_trust_find_tls() looks those up. */
 enum bk_transport {
 	BK_TRANSPORT_UNLISTED,
 	BK_TRANSPORT_PLAIN,
@@ -98,8 +99,9 @@ bool bk_trust_expects(const struct bk_trust *t, const char *name,
  * next reload. */
 const struct bk_peer_line *bk_trust_find(const struct bk_trust *t,
     const char *address, const uint8_t *key);
-/* Return the first "tls" line that matches `name`, or NULL. No line matches a
- * name that is NULL or empty. The result is valid until the next reload. */
+/* Return the first line of the form "NAME tls" in the peers file whose NAME
+ * matches `name`, or NULL. No line matches a name that is NULL or empty. The
+ * result is valid until the next reload. */
 const struct bk_peer_line *bk_trust_find_tls(const struct bk_trust *t,
     const char *name);
 
