@@ -160,8 +160,9 @@ int
 bk_advertise_test(const char *configured)
 {
 	char host[256];
-	/* The port is optional in --advertise. A default of 0 would make the
-	 * parser require it, so pass a dummy value. */
+	/* bk_advertise_parse() takes `port` as the default port, and requires
+	 * an explicit port if that is 0. The port is optional in --advertise,
+	 * so pass a nonzero dummy value. */
 	uint16_t port = 1;
 
 	if (configured == NULL ||

@@ -16,7 +16,8 @@ struct bk_trust;
 
 #define BK_REJECT_LOGS 8
 
-/* The rate limit for logging one particular reason for rejecting a peer. */
+/* Limits how often rejected peers are logged. Each distinct reason for
+ * rejection has its own instance of this struct. */
 struct bk_reject_log {
 	uint32_t hash; /* Hash of the text of the reason. */
 	struct bk_log_ratelimit limit;

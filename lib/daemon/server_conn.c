@@ -74,9 +74,9 @@ reject_log(struct bk_conn_set *set, const char *what)
 	return (&unused->limit);
 }
 
-/* Rejected peers and protocol errors are logged with separate rate limits.
- * Otherwise frequent protocol errors could suppress the message that explains
- * how to authorize a rejected peer. */
+/* Log why a connection ended. Rejected peers and protocol errors have separate
+ * rate limits. With one limit, frequent protocol errors could suppress the
+ * message that explains how to authorize a rejected peer. */
 void
 bk_server_conn_log_end(struct bk_server_conn *c, enum bk_conn_end why,
     const char *what)

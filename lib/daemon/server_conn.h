@@ -25,10 +25,10 @@ struct bk_server_conn {
 	struct bk_security security;
 	bool is_local; /* True if the connection uses a Unix socket. */
 	const struct bk_peer_line *line;
-	/* `line` caches the peer's line of the peers file. This is the value
-	 * that bk_trust_generation() had at that lookup, or 0 before the first
-	 * lookup. If the value has changed since, the file was reloaded and
-	 * `line` is invalid. */
+	/* The value of bk_trust_generation() when the peer's entry in the peers
+	 * file was looked up and cached in `line`, or 0 before the first
+	 * lookup. If the current value differs, the file has changed and `line`
+	 * must be looked up again. */
 	uint64_t generation;
 };
 

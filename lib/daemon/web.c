@@ -125,9 +125,9 @@ compose_live(struct bk_web *web)
 	return (line_page(HTTP_OK, "live"));
 }
 
-/* Compose and cache the replies of all additional endpoints (struct
- * bk_web_probe). The returned page is empty, because callers use the cached
- * replies. */
+/* Compose and cache the replies of all additional HTTP endpoints that the
+ * daemon has registered (struct bk_web_probe). The returned page is empty and
+ * unused, because the HTTP thread sends the cached replies. */
 static struct page
 compose_probes(struct bk_web *web)
 {
