@@ -43,7 +43,8 @@ struct bk_admin_inbox {
 	uint64_t next_id;
 	/* The admin flags that were last reported to the bookie. */
 	unsigned flags;
-	/* The admin flags that the current listing of nodes has found. */
+	/* The admin flags whose nodes were found in the latest listing of the
+	 * bookie's command and flag nodes. */
 	unsigned listed_flags;
 	bool busy, again, stopped;
 };
@@ -253,10 +254,11 @@ drop_withdrawn(struct bk_admin_inbox *o)
 }
 
 /* Handle the result of checking whether the bookie's cookie (its identity
- * record) exists. Treat a missing cookie as if the retire flag were set.
- * Decommissioning a bookie ends by deleting its cookie and then its retire
- * flag. A bookie that is still running must then stay read-only: without a
- * cookie it cannot restart, so it could not serve new entries later. */
+ * record) exists. If the cookie is missing, report the retire flag as set,
+ * which keeps the bookie read-only. Decommissioning ends by deleting the cookie
+ * and then the retire flag, and the bookie may still be running at that point.
+ * It must not accept new entries, because it cannot restart without a cookie,
+ * and those entries would become unreadable. */
 static void
 on_cookie(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {

@@ -235,9 +235,10 @@ on_created(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	if (status == BK_OK) {
 		(void)strlcpy(g->path, reply->path, sizeof(g->path));
 		g->began = g->seen = bk_meta_now(g->tree->meta);
-		/* Increment the count of pending requests. Otherwise a call
-		 * below that fails immediately could bring the count to zero
-		 * and free `g`. */
+		/* Count one extra pending request until the two calls below
+		 * have returned. Either call can fail immediately and end the
+		 * command, and `g` would then be freed if no request were
+		 * pending. */
 		g->pending++;
 		read_node(g);
 		if (!g->ended)

@@ -146,9 +146,9 @@ bk_admin_remove_bookie(const struct bk_tree *tree, const char *bookie_id,
 struct retiring_op {
 	const struct bk_tree *tree;
 	char **ids;
-	/* `ids` has `n` elements, and `at` is the index of the next bookie to
-	 * check. The first `found` elements are the bookies found to have the
-	 * retire flag. */
+	/* `ids` lists `n` bookies, and `at` is the index of the next bookie
+	 * whose flags will be read. The ids of the bookies that have the retire
+	 * flag are moved to the front of `ids`, and `found` counts them. */
 	size_t n, at, found;
 	bk_ids_cb *cb;
 	void *arg;

@@ -44,8 +44,9 @@ struct bk_registration {
 	bk_done_cb *state;
 	void *arg;
 	bool closing;
-	/* Progress of unregistering: 1 while the bookie's read-only node is
-	 * being deleted, and 2 while its writable node is being deleted. */
+	/* The step that unregistering has reached. In step 1, the bookie's node
+	 * in the read-only list is deleted. In step 2, its node in the writable
+	 * list is deleted. */
 	int unregister_step;
 	bk_done_cb *done;
 	void *done_arg;

@@ -266,10 +266,11 @@ on_service(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	} else if (b != NULL && status == BK_ENONODE && !f->readonly) {
 		fetch_service(r, f->id, true);
 	} else if (b != NULL && status != BK_ECANCELED) {
-		/* Read the bookie's service info again after a delay. Do so
-		 * even if neither the writable nor the read-only list had its
-		 * node: the bookie may have registered between those two reads,
-		 * and no watch would report that. */
+		/* The read failed, so try again after a delay. Retry even if
+		 * the bookie's node was missing from both the writable and the
+		 * read-only list. The bookie may have registered between the
+		 * two reads, and a read of a missing node sets no watch that
+		 * would report this. */
 		r->pauses++;
 		bk_meta_pause(r->tree->meta, RETRY_DELAY, on_fetch_again, f);
 		f = NULL;

@@ -59,15 +59,16 @@ struct bk_cookie {
 	int layout_version;
 	char *bookie_id;
 	char *journal_dirs; /* comma-separated paths */
-	/* The number of directories and then their paths, separated by tabs. */
+	/* The bookie's ledger directories as one string: their count and then
+	 * their paths, separated by tabs. */
 	char *ledger_dirs;
 	/* The index directories, in the same format as ledger_dirs, or NULL. */
 	char *index_dirs;
 	char *instance_id; /* the cluster's instance id, or NULL */
 };
 void bk_cookie_fini(struct bk_cookie *c);
-/* Append the cookie to `out` in format version 5. Return 0, or -1 with errno
- * set to ENOMEM. */
+/* Append the cookie to `out`, in version 5 of Apache BookKeeper's cookie
+ * format. Return 0, or -1 with errno set to ENOMEM. */
 int bk_cookie_encode(const struct bk_cookie *c, struct bk_buf *out);
 /* Decode a cookie of version 3 (plain lines) or later (protobuf text) into an
  * uninitialized c. Return BK_OK, BK_EBADMETA or BK_ENOMEM. After BK_OK, free c

@@ -201,8 +201,9 @@ bytes_of(const struct bk_buf *b)
 	return ((struct bk_bytes){bk_buf_head(b), bk_buf_len(b)});
 }
 
-/* Encode the chain record `b` into `out`. Set *same to whether the record `a`
- * has the same encoding. */
+/* Encode the new chain record `b` into `out`. Set *same to true if the old
+ * record `a` has the same encoding, in which case the record need not be
+ * written. */
 static enum bk_status
 encode_chains(const struct bk_chain *a, const struct bk_chain *b,
     struct bk_buf *out, bool *same)

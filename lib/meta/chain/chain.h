@@ -37,9 +37,9 @@ struct bk_chain {
 	/* Position, in the log's list of ledgers, of the oldest ledger that
 	 * truncation has not removed. */
 	uint64_t first;
-	/* How many of the ledgers directly before position `first` may still
-	 * exist. Truncation has removed them from the log, but has not finished
-	 * deleting them. */
+	/* The number of ledgers that truncation has removed from the log but
+	 * may not have deleted yet. They are at the positions directly before
+	 * `first`. */
 	uint64_t undeleted;
 	/* How many ledgers were ever added. This is also the position of the
 	 * next ledger. */
@@ -50,9 +50,10 @@ struct bk_chain {
 	/* The replication settings for new ledgers of the log. */
 	int32_t ensemble_size, write_quorum, ack_quorum;
 	int64_t deleted_ms; /* When the log was deleted (wall clock), or 0. */
-	/* Limits on the age, size and number of ledgers that the log retains
-	 * (keep_*), and the size and age at which the writer starts a new
-	 * ledger (roll_*). 0 means not set. */
+	/* Retention and rollover settings, each 0 if not set. The keep_*
+	 * members limit the age, total size and number of the ledgers that the
+	 * log retains. The roll_* members are the size and age at which the
+	 * writer closes its ledger and starts a new one. */
 	int64_t keep_age_ms, keep_bytes, keep_count;
 	int64_t roll_bytes, roll_age_ms;
 	/* Asks the log's writer to close the last ledger and start a new one.
@@ -61,10 +62,12 @@ struct bk_chain {
 	int32_t roll_requested;
 };
 
-/* Reasons for asking a log's writer to start a new ledger. The writer ignores
- * BK_ROLL_FOR_TRUNCATION while its ledger is empty, or if the log has a limit
- * on its number of ledgers. It obeys BK_ROLL_FOR_REPAIR in those cases too. The
- * writer of a byte stream ignores both requests. */
+/* Reasons for asking a named log's writer to close its ledger and start a new
+ * one: so that the old ledger can be removed by truncation, or so that it can
+ * be repaired. The writer ignores BK_ROLL_FOR_TRUNCATION while its ledger is
+ * empty, or if the log has a limit on its number of ledgers. These exceptions
+ * do not apply to BK_ROLL_FOR_REPAIR. A writer that stores its input as one
+ * byte stream ignores both requests. */
 enum { BK_ROLL_FOR_TRUNCATION = 1, BK_ROLL_FOR_REPAIR };
 
 /* Append the encoded record to out. Return 0, or -1 with errno set to ENOMEM,
@@ -111,19 +114,20 @@ int bk_chain_lock_path(const struct bk_tree *t, int64_t chain_id,
  * ledgers with certain log names. */
 #define BK_NAME_KEY "bk.name"
 /*
- * A log can be limited to a number of ledgers, and rollovers that the user did
- * not configure must not count towards that limit. A ledger that such an
- * automatic rollover starts is called a continuation of the previous ledger. A
- * ledger and its continuations form a "run", which counts as one ledger.
+ * The key in a ledger's custom metadata that marks the ledger as a continuation
+ * of the previous ledger in its named log.
  *
- * Each continuation has this key in its custom metadata. The value is the
- * position of the run's first ledger in the log's list of ledgers.
+ * A user can limit how many ledgers a log retains. A writer sometimes starts a
+ * new ledger although the user configured no rollover, and that ledger must not
+ * count towards the limit. It is therefore marked as a continuation. A ledger
+ * and its continuations form a "run", which counts as one ledger. The key's
+ * value is the position of the run's first ledger in the log's list of ledgers.
  */
 #define BK_RUN_KEY "bk.run"
-/* A byte stream can span several ledgers of a named log. Each of its ledgers
- * except the first has this key in its custom metadata. As long as the
- * retention policy keeps such a ledger, it also keeps the earlier ledgers of
- * the stream. */
+/* The key in a ledger's custom metadata that marks the ledger as a later part
+ * of one byte stream, such as a large file, that spans several ledgers of a
+ * named log. As long as the retention policy keeps such a ledger, it also keeps
+ * the earlier ledgers of the stream, so that the stream stays complete. */
 #define BK_STREAM_KEY "bk.stream"
 
 /* A snapshot of a chain (a named log's list of ledgers), with the node versions

@@ -64,8 +64,8 @@ put_field(const struct bk_chain *c, const struct field *f, struct bk_buf *out)
 	const char *at = (const char *)c + f->offset;
 	int64_t v;
 
-	/* Printing through an int64_t is safe, because every field is between 0
-	 * and INT64_MAX. */
+	/* Read each field as a signed integer. That is safe for the unsigned
+	 * fields too, because no value exceeds INT64_MAX. */
 	v = f->type == FIELD_I32 ? *(const int32_t *)at : *(const int64_t *)at;
 	if (v == 0 && f->offset != offsetof(struct bk_chain, id))
 		return (0);

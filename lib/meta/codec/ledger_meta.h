@@ -67,8 +67,9 @@ struct bk_ledger_meta {
 	size_t ncustom;
 };
 
-/* Initialize the metadata of an open ledger in format 3, with no fragments,
- * CRC32C and an empty password. New metadata always has a password field. */
+/* Initialize m as the metadata of an open ledger in format 3, with no fragments
+ * and the digest type CRC32C. The password is empty rather than absent, so the
+ * encoded metadata has a password field. */
 void bk_ledger_meta_init(struct bk_ledger_meta *m);
 /* Free the memory that m owns, and initialize it again. */
 void bk_ledger_meta_fini(struct bk_ledger_meta *m);

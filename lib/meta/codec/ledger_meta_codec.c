@@ -36,7 +36,8 @@ split_header(struct bk_bytes data, int *version, struct bk_bytes *body)
 	return (0);
 }
 
-/* Reset the last entry and length unless the ledger is closed. */
+/* Set the last entry id to -1 and the length to 0 unless the ledger is closed.
+ * These fields have a meaning only in a closed ledger. */
 static void
 clear_end_unless_closed(struct bk_ledger_meta *m)
 {

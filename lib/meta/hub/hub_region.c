@@ -12,11 +12,12 @@
 struct open_op {
 	struct bk_tree_call call;
 	struct bk_region region; /* The record that is passed to cb. */
-	/* The encoded record to store if the node is missing. If this is empty,
-	 * the node is not created. */
+	/* The encoded region record (the settings that all hubs share) to store
+	 * if the region's node is missing. If this buffer is empty, the node is
+	 * not created. */
 	struct bk_buf record;
-	/* True once a create has succeeded or found the node present. No
-	 * further create is attempted. */
+	/* True once an attempt to create the region's node has succeeded or has
+	 * found that the node exists. No further attempt is made. */
 	bool made;
 	char path[BK_PATH_MAX + 1];
 	bk_region_cb *cb;

@@ -90,9 +90,10 @@ bk_shard_find(const struct bk_shard *s, uint32_t number)
 	return (&s->ledgers[low]);
 }
 
-/* Check the invariants of a shard. Each of its ledgers covers a range of
- * sequence numbers. These ranges must ascend, must not overlap, and must be
- * below s->next. The position s->snapshot must be in one of those ledgers. */
+/* Return whether a shard's list of ledgers is consistent. Each ledger covers a
+ * range of sequence numbers within the shard. These ranges must ascend, must
+ * not overlap, and must be below s->next, the next unused number. The position
+ * of the latest snapshot, s->snapshot, must be in one of the listed ledgers. */
 static bool
 valid(const struct bk_shard *s)
 {

@@ -36,14 +36,16 @@ bool bk_hub_id_valid(const char *id);
 
 struct bk_region {
 	char name[BK_REGION_NAME_MAX + 1];
-	/* A random id in hex, chosen when the region is created. */
+	/* A random id in hex that identifies this region (a cluster of hubs).
+	 * It is chosen when the region is created. */
 	char instance[33];
 	/* Key of the hash function that maps topics to shards. */
 	uint8_t key[16];
 	uint32_t nshards;
 };
-/* Return the shard of a topic: the SipHash-2-4 of its name with r->key, read as
- * a big-endian number, modulo r->nshards. */
+/* Return the number of the shard (group of topics) to which a topic belongs.
+ * The topic's name is hashed with SipHash-2-4 and the key r->key. The hash is
+ * read as a big-endian number and taken modulo r->nshards. */
 uint32_t bk_region_shard(const struct bk_region *r, struct bk_bytes topic);
 /* The encoders in this file append to `out`. They return 0, or -1 with errno
  * set to ENOMEM, or to EINVAL for a value that the decoder would reject. The
@@ -67,8 +69,8 @@ struct bk_hub_info {
 	/* The hub's TCP address as "HOST:PORT", to which other hubs redirect
 	 * clients, or "". */
 	char tcp[280];
-	/* The address that hubs in other regions connect to. If it is "", they
-	 * use `tcp`. */
+	/* The address at which hubs of other regions (linked clusters) reach
+	 * this hub. If it is "", they use the address in `tcp`. */
 	char outside[280];
 	char unix_path[1024]; /* Unix socket path, or "" */
 	/* The name of the host on which the hub runs. It is shown to users, and
@@ -102,19 +104,21 @@ struct bk_shard_position {
 	uint32_t entry;
 };
 
-/* A term is a period during which one hub owned a shard. A shard keeps a list
- * of its recent terms. If the current list contradicts an earlier copy of the
- * list, the shard has since been restored from a backup. The first term that
- * differs shows where the two histories diverge. */
+/* A term is a period during which one hub owned a shard (a group of topics).
+ * The shard's node lists its recent terms, so that a restore from a backup can
+ * be detected. After a restore, the list contradicts a copy of the list that
+ * was saved earlier. The first term that differs shows from where on the
+ * shard's log has changed. */
 struct bk_shard_term {
 	uint64_t epoch;
-	uint64_t owner; /* the owning hub's id, as a number */
+	/* The id of the hub that owned the shard, parsed as a number. */
+	uint64_t owner;
 	struct bk_shard_position
 	    before; /* the shard's last log entry before this term, if known */
 };
 
-/* The maximum number of ledgers in one shard. The list of a shard's ledgers
- * must fit into one metadata node. */
+/* The maximum number of ledgers in one shard. The limit keeps the list of a
+ * shard's ledgers small enough for one metadata node. */
 #define BK_SHARD_LEDGERS_MAX 20000
 /* How many terms a shard records. A term is a period during which one hub owned
  * the shard. The oldest term is dropped first. */
@@ -137,7 +141,7 @@ struct bk_shard {
 	int64_t loss_ms;
 	struct bk_shard_ledger *ledgers;
 	size_t nledgers;
-	/* The shard's most recent periods of ownership. */
+	/* The most recent periods during which one hub owned the shard. */
 	struct bk_shard_term terms[BK_SHARD_TERMS_MAX];
 	size_t nterms;
 };
@@ -151,8 +155,9 @@ enum bk_status bk_shard_decode(struct bk_bytes text, struct bk_shard *s);
 /* Make `owner` the shard's owner, increment the epoch, and record the new
  * period of ownership in s->terms. */
 void bk_shard_next_term(struct bk_shard *s, const char *owner);
-/* Return the shard's ledger whose range of sequence numbers, `first` to `last`,
- * contains `number`. Return NULL if there is none. */
+/* Find a ledger of the shard by its sequence number within the shard. A ledger
+ * that compaction created covers a whole range of these numbers, from `first`
+ * to `last`. Return NULL if no ledger covers `number`. */
 const struct bk_shard_ledger *bk_shard_find(const struct bk_shard *s,
     uint32_t number);
 

@@ -15,7 +15,8 @@ static const struct bk_bytes no_data = {NULL, 0};
 
 struct cluster_call {
 	struct bk_tree_call call;
-	/* The same pointer as call.tree, but not const. */
+	/* The tree being opened or created. This is the same pointer as
+	 * call.tree, but not const, so that tree->layout can be set. */
 	struct bk_tree *tree;
 	/* True if the stored layout must equal tree->layout. */
 	bool layout_required;
@@ -82,9 +83,9 @@ check_root(void *arg)
 	    bk_tree_call_then(op, create_layout), op);
 }
 
-/* In a corrupt metadata store, an existing node can appear to be missing. If
- * the LAYOUT node is not found, check the store's integrity before creating the
- * node. */
+/* Handle the result of reading the LAYOUT node. If the node is not found, check
+ * the integrity of the metadata store before creating it. In a corrupt store,
+ * an existing node can appear to be missing. */
 static void
 on_layout(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {

@@ -61,7 +61,9 @@ bk_idgen_is_long(const struct bk_tree *tree)
 	    tree->layout == BK_LAYOUT_LONG);
 }
 
-/* Return the number in a name such as "HOB-0000000001", or -1. */
+/* Parse the name of an id generator node, such as "HOB-0000000001". Return its
+ * number, which gives the high-order bits (HOB) of the ledger ids that the node
+ * generates. Return -1 for any other name. */
 static int64_t
 high_of(const char *name)
 {
@@ -124,9 +126,10 @@ create_high(struct new_id *op, int64_t high)
 	    on_high_created, op);
 }
 
-/* Delete the old "HOB-N" children of idgen-long, whose id ranges are used up.
- * Keep the newest HIGH_KEPT. A node that a client is still using has children,
- * so its deletion fails harmlessly. */
+/* Delete old id generator nodes, whose ranges of ledger ids are used up. These
+ * are the children "HOB-N" of the node "idgen-long", except for the HIGH_KEPT
+ * newest. A generator node that a client is still using has children, so its
+ * deletion fails harmlessly. */
 static void
 delete_old_highs(const struct bk_tree *tree, const struct bk_meta_reply *reply)
 {

@@ -35,7 +35,8 @@ struct bk_tree {
 	struct bk_meta *meta;
 	char root[BK_PATH_MAX + 1];
 	enum bk_layout layout;
-	/* How long to retry after lost responses, in ns; 0 means 30 s. */
+	/* How long to keep retrying a request whose response from the metadata
+	 * store was lost, in ns. 0 means 30 s. */
 	int64_t retry_timeout;
 };
 
@@ -87,17 +88,18 @@ void bk_ledger_new_id(const struct bk_tree *tree, bk_id_cb *cb, void *arg);
 
 /* Read the ledger id that would be generated next, without consuming it. */
 void bk_id_counter_read(const struct bk_tree *tree, bk_id_cb *cb, void *arg);
-/* Advance the ledger id counter past the id `used`. Some extra ids are skipped,
- * because higher ids may be in use without the caller's knowledge. The counter
- * never moves back. cb gets the new value. If the new value would exceed the
- * ids that the cluster's layout supports, cb gets BK_ETOOBIG before this
- * function returns. */
+/* Advance the ledger id counter past the id `used`, so that this id is not
+ * generated again. Some further ids are skipped, because higher ids may be in
+ * use without the caller's knowledge. The counter never moves back. cb gets the
+ * counter's new value. If that value would exceed the ids that the cluster's
+ * layout supports, cb gets BK_ETOOBIG before this function returns. */
 void bk_id_counter_advance(const struct bk_tree *tree, int64_t used,
     bk_id_cb *cb, void *arg);
-/* Return the highest ledger id that the cluster can plausibly have generated
- * since a backup, with a generous margin. `counter` is the id counter in that
- * backup. A higher id was probably chosen by a user. Do not advance the counter
- * past such an id, because that could use up most of the remaining ids. */
+/* Return an upper limit for the ledger ids that the cluster can have generated
+ * since a backup was made. `counter` is the value of the id counter in that
+ * backup, and the limit is far above it. A ledger with an even higher id was
+ * probably numbered by a user. When restoring, do not advance the counter past
+ * such an id, because that could use up most of the remaining ids. */
 int64_t bk_id_counter_reach(const struct bk_tree *tree, int64_t counter);
 
 /*
@@ -149,10 +151,11 @@ void bk_ledger_update(const struct bk_tree *tree, int64_t ledger_id,
 void bk_ledger_remove(const struct bk_tree *tree, int64_t ledger_id,
     bk_done_cb *cb, void *arg);
 
-/* Record that the user is forcing the deletion of a ledger that a named log or
- * a hub still uses. Without this record, the bookies' garbage collection keeps
- * the entries of such a ledger. bk_ledger_was_forced() reports BK_OK if the
- * record exists, and BK_ENONODE if it does not. */
+/* bk_ledger_mark_forced() creates a marker node, which records that the user is
+ * forcing the deletion of a ledger that a named log or a hub still uses.
+ * Without the marker, the bookies' garbage collection would keep the entries of
+ * such a ledger. bk_ledger_was_forced() reports BK_OK if the marker exists, and
+ * BK_ENONODE if it does not. */
 void bk_ledger_mark_forced(const struct bk_tree *tree, int64_t ledger_id,
     bk_done_cb *cb, void *arg);
 void bk_ledger_was_forced(const struct bk_tree *tree, int64_t ledger_id,

@@ -17,9 +17,10 @@ struct update {
 	const struct bk_ledger_meta
 	    *result; /* The metadata to pass to cb; NULL on error. */
 	int64_t id;
-	struct bk_ledger_meta m;    /* last metadata read */
+	struct bk_ledger_meta m;    /* The metadata as it was last read. */
 	struct bk_ledger_meta next; /* metadata being written */
-	int32_t version;            /* node version of m */
+	/* Version of the node from which `m` was read. */
+	int32_t version;
 	bk_update_fn *decide;
 	bk_ledger_meta_cb *cb;
 	void *arg;

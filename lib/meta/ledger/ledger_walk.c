@@ -40,9 +40,9 @@ struct level {
 struct walk {
 	const struct bk_tree *tree;
 	const struct shape *shape;
-	/* The hierarchical layout has both 10-digit and 19-digit ledger paths,
-	 * which are walked one after the other. This is the path format to walk
-	 * after the current format, or NULL. */
+	/* The path format to list after `shape` is finished, or NULL. The
+	 * hierarchical layout needs two passes, because it has both 10-digit
+	 * and 19-digit ledger paths. */
 	const struct shape *then;
 	struct level levels[LEVELS_MAX];
 	int depth; /* depth of the directory being read */
@@ -75,7 +75,8 @@ finish(struct walk *w, enum bk_status status)
 	free(w);
 }
 
-/* Parse a name that must have exactly this many digits, or return -1. */
+/* Parse a node name that consists of exactly `digits` decimal digits. Return
+ * its value, or -1 for any other name. */
 static int64_t
 component_value(const char *name, int digits)
 {
@@ -158,9 +159,10 @@ save_level(struct walk *w, const struct bk_meta_reply *reply)
 	return (BK_OK);
 }
 
-/* Return whether the layout would store the ledger `id` in the directory being
- * read. If not, the node is not a ledger, although its name looks like one.
- * This happens if the id is out of range or has the wrong number of digits. */
+/* Return whether the directory being read is where the cluster's layout stores
+ * the ledger `id`. If it is not, the node found there only has a name like a
+ * ledger's, and must be ignored. This happens if the id is out of range or is
+ * written with the wrong number of digits. */
 static bool
 is_canonical_path(const struct walk *w, int64_t id)
 {

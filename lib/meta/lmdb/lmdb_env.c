@@ -187,9 +187,10 @@ small_map_fits(void)
  * Open the LMDB environment. After ENOMEM, retry with a smaller memory map,
  * because the address space may be limited.
  *
- * If even the smallest map fails although there is address space for it, report
- * a corrupt store. LMDB enlarges the map to the size recorded in the store's
- * file, so the failure means that the recorded size is impossibly large.
+ * If LMDB fails even with the smallest map, although a map of that size fits
+ * into the address space, report a corrupt store. LMDB never maps less than the
+ * size recorded in the store's file, so that recorded size must be impossibly
+ * large.
  */
 static int
 open_env(struct bk_lmdb *s)

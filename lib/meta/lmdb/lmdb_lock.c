@@ -22,10 +22,11 @@
 #define SLEEP_MIN (50 * (BK_MS / 1000))
 #define SLEEP_MAX (2 * BK_MS)
 
-/* The two bytes of the file "writer" that are locked with fcntl(). WRITE_BYTE
- * is the writer lock itself. A process must hold QUEUE_BYTE while it waits for
- * WRITE_BYTE. A process that has just written must therefore queue behind the
- * waiting process, and cannot starve it by retaking the lock at once. */
+/* The offsets of two bytes in the file "writer", which are locked separately
+ * with fcntl(). The lock on WRITE_BYTE is the writer lock itself. The lock on
+ * QUEUE_BYTE provides fairness: a process must hold it while it waits for
+ * WRITE_BYTE. A process that has just released WRITE_BYTE therefore cannot
+ * retake it ahead of a process that is already waiting. */
 enum { WRITE_BYTE, QUEUE_BYTE };
 
 static int

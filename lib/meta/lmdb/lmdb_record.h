@@ -77,7 +77,8 @@ enum bk_status bk_lmdb_node_put_header(struct bk_lmdb_txn *tx, const char *path,
 /* Decode a node record and verify its checksum. */
 enum bk_status bk_lmdb_node_decode(const struct bk_lmdb_key *key,
     struct bk_bytes value, struct bk_lmdb_node *node);
-/* Return a node's contribution to the checksum of the whole tree. */
+/* Return the hash of one node. The checksum of the whole tree is the XOR of
+ * these hashes. */
 uint64_t bk_lmdb_node_hash(const char *path, int32_t version,
     struct bk_bytes data);
 /* Record a watch event for `path`. The commit appends the transaction's events

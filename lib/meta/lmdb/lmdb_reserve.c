@@ -10,9 +10,10 @@
 #define KIB INT64_C(1024)
 #define RESERVE (2048 * KIB)
 #define REFILL_BELOW (1536 * KIB)
-/* If less disk space than this is left, only deletions may use it. Deletions
- * also append to the store's change log, so the amount includes space for that
- * log at its maximum length. */
+/* If less disk space than this is left, the store refuses new data and keeps
+ * the space for deleting nodes. Each deletion also appends to the store's
+ * change log, so the amount includes space for that log at its maximum
+ * length. */
 #define SAVED (768 * KIB)
 
 /* Allocate disk blocks for the first `size` bytes of a file, without changing
@@ -42,8 +43,9 @@ bk_lmdb_reserve(struct bk_lmdb *store)
 	if (left >= REFILL_BELOW || allocate(fd, st.st_size + RESERVE) ||
 	    fstatvfs(fd, &fs) == -1)
 		return (true);
-	/* `left` can be negative on a file system that compresses files, where
-	 * a file occupies fewer bytes than its size. */
+	/* `left` is the space allocated beyond the end of the file. It comes
+	 * out negative on a file system that compresses files, because a file
+	 * there occupies fewer bytes than its size. */
 	if (left < 0)
 		left = 0;
 	return ((uint64_t)left + (uint64_t)fs.f_bavail * fs.f_frsize >= SAVED);

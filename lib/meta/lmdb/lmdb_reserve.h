@@ -11,8 +11,9 @@
 #include "meta/lmdb/lmdb_store.h"
 
 /* Preallocate disk space for the store, if the disk has room. Return false if
- * so little space is left that only deletions may use it. The caller must hold
- * the writer lock. */
+ * the disk is nearly full. The caller must then refuse new data, so that the
+ * remaining space suffices for deleting nodes. The caller must hold the writer
+ * lock. */
 bool bk_lmdb_reserve(struct bk_lmdb *store);
 
 #endif

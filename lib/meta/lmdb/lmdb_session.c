@@ -90,8 +90,9 @@ create_file(struct bk_lmdb *store, struct bk_lmdb_session *s)
 			continue;
 		if (s->fd == -1)
 			return (bk_lmdb_status(errno));
-		/* Another process may have removed the file as stale before we
-		 * locked it. In that case, try again. */
+		/* Between its creation and locking, another process may have
+		 * mistaken the file for a leftover and removed it. Its link
+		 * count is then 0, and a new file must be created. */
 		if (lock_file(s->fd) == 0 && fstat(s->fd, &st) == 0 &&
 		    st.st_nlink > 0)
 			return (BK_OK);
@@ -202,11 +203,15 @@ bk_lmdb_reap(struct bk_lmdb_txn *tx)
 	}
 }
 
-/* Return whether a session file is no longer needed, because its session has no
- * record in the store. A file that still has its temporary name also counts as
- * unneeded: if a process is just creating it, that process detects the removal
- * and creates another file. Before removing a file, the caller must also check
- * that it is unlocked. */
+/*
+ * Return whether a file in the directory "sessions" is a leftover, because its
+ * session has no record in the store. The caller removes such a file if it is
+ * also unlocked.
+ *
+ * A file that still has its temporary name counts as a leftover too. Removing
+ * it is safe even if a process is just creating it, because that process
+ * detects the removal and creates another file.
+ */
 static bool
 is_orphan(struct bk_lmdb_txn *tx, const char *name)
 {

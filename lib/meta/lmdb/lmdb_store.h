@@ -45,8 +45,9 @@ struct bk_lmdb {
 	 * for deletions. The writer lock protects this field. */
 	bool is_short;
 	MDB_dbi dbi;
-	/* Locked together with the writer lock. That lock is a per-process file
-	 * lock, so it does not exclude other threads of this process. */
+	/* Excludes the other threads of this process while one thread holds the
+	 * writer lock. The writer lock alone cannot do that, because it is a
+	 * file lock that belongs to the whole process. */
 	pthread_mutex_t mutex;
 	sigset_t mask; /* signal mask to restore on unlock */
 };

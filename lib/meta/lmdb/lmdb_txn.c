@@ -358,8 +358,9 @@ fire_record(struct bk_bytes record, struct bk_watches *watches)
 	}
 }
 
-/* Compare a node with its state when the watch was set. Return the event that
- * the watch missed, or -1. */
+/* Find out whether a watch should have fired, by comparing its node with the
+ * state that the node had when the watch was set. Return the event to fire, or
+ * -1 if there is none. */
 static int
 missed_event(void *arg, const struct bk_watch_entry *entry)
 {

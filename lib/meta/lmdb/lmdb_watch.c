@@ -25,9 +25,9 @@
  * repeatedly, at intervals that double from PROBE_FIRST to PROBE_LAST. */
 #define PROBE_FIRST BK_MS
 #define PROBE_LAST BK_SECOND
-/* A commit can be on disk but not yet visible to LMDB's readers. If that lasts
- * for more than this many timer ticks, assume that the writing process died
- * while committing. */
+/* A process that dies at the very end of a commit leaves the commit on disk but
+ * invisible to LMDB's readers. If a commit stays invisible for more than this
+ * many polls, assume that its writer has died. */
 #define HIDDEN_TICKS 2
 
 bool

@@ -213,9 +213,10 @@ run_job(struct bk_job *job)
 	}
 }
 
-/* Complete a batch that was submitted to the worker thread. If the store is
- * closing, the batch is still committed, but lmdb_close() completes its calls
- * with BK_ECANCELED. */
+/* Handle the end of a batch of writes that was submitted to the worker thread.
+ * If the worker stopped before running the batch, commit it here. If the store
+ * is being closed, do not report the results, because lmdb_close() completes
+ * the batch's calls with BK_ECANCELED. */
 static void
 on_job_done(struct bk_job *job)
 {

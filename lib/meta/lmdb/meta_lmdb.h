@@ -47,8 +47,8 @@ struct meta_lmdb {
 	bool reap;
 
 	struct bk_watches watches;
-	/* Sequence number of the last change that was checked against the
-	 * watches. */
+	/* Sequence number of the last change to the store for which the
+	 * matching watches have been fired. */
 	uint64_t seen;
 	struct bk_lmdb_notify *notify;
 	bool no_inotify; /* True if inotify is unavailable. */

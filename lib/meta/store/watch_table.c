@@ -112,10 +112,11 @@ find_entry(struct bk_watch_path *p, enum bk_watch_kind kind,
 	return (NULL);
 }
 
-/* Return the entry of a disabled watch with the same path and kind, for reuse
- * by a new watch. A disabled watch stays in the table because the ZooKeeper
- * server still holds it. The server merges the disabled watch with the new
- * watch, so they must count as one watch in the table too. */
+/* Store a new watch in the entry of a disabled watch with the same path and
+ * kind. Return that entry, or NULL if there is none. A disabled watch has no
+ * callback, but stays in the table because the ZooKeeper server still holds it.
+ * The server keeps only one watch per path and kind, so the table must not
+ * count the new watch as a second one. */
 static struct bk_watch_entry *
 reuse_disabled(struct bk_watch_path *p, enum bk_watch_kind kind,
     const struct bk_watch *watch)

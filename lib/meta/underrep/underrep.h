@@ -97,7 +97,8 @@ void bk_underrep_set_switch(const struct bk_tree *tree, int64_t until_ms,
 
 /* Read or set the number of seconds that the auditor waits before it starts
  * repairs after one bookie is lost. The read reports BK_ENONODE if the delay
- * was never set. Setting the same value again makes the auditor start an audit
+ * was never set. As a special case, setting the delay to the value that it
+ * already has makes the auditor search for under-replicated ledgers
  * immediately. */
 typedef void bk_underrep_delay_cb(void *arg, enum bk_status status,
     int64_t seconds);

@@ -240,9 +240,10 @@ count_votes(struct bk_election *e)
 	bk_meta_children(e->tree->meta, path, BK_NO_WATCH, on_votes, e);
 }
 
-/* The response to creating our vote node was lost, so search for a vote that
- * this session owns. Creating a second vote is unsafe: the lowest number wins,
- * so the second vote would wait forever for our own first vote to disappear. */
+/* Search for a vote node that this session owns, after the response to creating
+ * that node was lost. Simply creating another node is unsafe. If the first node
+ * exists, it has a lower sequence number, and this process would wait forever
+ * for its own first node to disappear. */
 
 static void find_own_vote(struct bk_election *e);
 

@@ -17,9 +17,9 @@
  * ledger id. */
 #define LEVELS 4
 
-/* Build the path of a ledger's under-replication mark. If `components` is
- * LEVELS or less, build the path of the mark's ancestor at that depth
- * instead. */
+/* Build the path of the node that marks a ledger as under-replicated, or of one
+ * of its ancestors. If `components` is LEVELS or less, the path ends after that
+ * many directory levels. Otherwise it is the full path of the node. */
 static void
 mark_path(const struct bk_tree *tree, int64_t id, int components,
     char path[BK_PATH_MAX + 1])

@@ -181,10 +181,12 @@ bk_underrep_switch(const struct bk_tree *tree, int64_t now_ms,
 	bk_meta_exists(tree->meta, path, BK_NO_WATCH, on_disable, op);
 }
 
-/* Do the second step of disabling or enabling repair. Two nodes are involved:
- * "disable", and a node with the time at which "disable" expires. Disabling
- * writes the expiry node first, and enabling deletes it last. A crash between
- * the steps therefore cannot leave repair disabled forever. */
+/* Do the last step of disabling or enabling ledger repair. Repair is disabled
+ * while the node "disable" exists, and a second node holds the time at which
+ * repair resumes. Disabling writes the time first and creates "disable" here.
+ * Enabling deletes "disable" first and deletes the time here. In this order, a
+ * crash cannot leave "disable" without a time, which would disable repair
+ * forever. */
 static void
 write_second_node(void *arg, enum bk_status status)
 {
@@ -229,8 +231,8 @@ bk_underrep_set_switch(const struct bk_tree *tree, int64_t until_ms,
 		delete_node(tree, DISABLE, write_second_node, op);
 }
 
-/* The state of reading a number from a node. It holds the callback that
- * receives the number. */
+/* The caller's callback and its argument, saved while a number is being read
+ * from a metadata node. */
 
 struct number {
 	bk_id_cb *cb;

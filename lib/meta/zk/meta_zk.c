@@ -26,9 +26,10 @@ bk_zk_deliver_events(struct meta_zk *m)
 	bk_meta_leave(&m->q);
 }
 
-/* Set how long a new call may wait for a connection. Its deadline is one
- * session timeout from now, or one second after the deadline for the first
- * connection if that deadline is later. */
+/* Set the deadline until which a newly queued call may wait for a connection.
+ * It is normally one session timeout from now. If the first connection is still
+ * being made and may take longer than that, the call waits until one second
+ * after that connection's deadline. */
 static void
 on_enqueued(struct bk_meta_queue *q, struct bk_meta_call *call)
 {

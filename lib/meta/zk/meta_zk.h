@@ -37,14 +37,15 @@ struct meta_zk {
 	/* The deadline for the first connection; BK_FOREVER once that has
 	 * succeeded. */
 	int64_t connect_deadline;
-	/* Extra time (ns) that is added to the deadlines for connecting and for
-	 * calls while ZooKeeper may be electing a leader. It applies if
-	 * `majority_seen` is true. */
+	/* Extra time (ns) to wait for a connection or a call while ZooKeeper
+	 * may be electing a leader. It is granted only if most ZooKeeper
+	 * servers were found running; see `majority_seen`. */
 	int64_t election_grace;
-	/* True if a probe during the current outage found most ZooKeeper
-	 * servers running, so that a leader election may soon end the outage.
-	 * The flag stays true if a later probe fails, because servers drop
-	 * their connections when an election starts. */
+	/* True if a probe during the current outage found ZooKeeper running on
+	 * most servers. They are then probably electing a leader, so timeouts
+	 * are extended by `election_grace`. A later failed probe does not clear
+	 * the flag, because servers drop their connections when an election
+	 * starts. */
 	bool majority_seen;
 
 	/* Nesting depth of the calls into the ZooKeeper client that are in
@@ -63,9 +64,11 @@ struct meta_zk {
 	/* The reason why bk_zk_verify() found the open connection unusable, or
 	 * NULL. */
 	const char *rejected;
-	int64_t verify_due; /* when to check a rejected connection again */
-	char instance[64];  /* the cluster's instance id, or "" if unknown */
-	uint64_t session;   /* id of the last working session, or 0 */
+	/* When bk_zk_verify() may check a connection again after finding it
+	 * unusable. */
+	int64_t verify_due;
+	char instance[64]; /* the cluster's instance id, or "" if unknown */
+	uint64_t session;  /* id of the last working session, or 0 */
 	/* The error that made the store fail permanently, or BK_OK. */
 	enum bk_status failed;
 	bool failure_reported;
@@ -93,7 +96,8 @@ struct meta_zk {
 	struct bk_timer *timer;
 	/* Fires periodically while there is no connection. */
 	struct bk_timer *tick;
-	/* When to probe the servers, unless connected by then. */
+	/* When to probe the ZooKeeper servers next, if there is still no
+	 * connection. */
 	int64_t probe_due;
 
 	/* Calls to send again. They are sent before any new calls. */

@@ -109,9 +109,10 @@ process(struct meta_zk *m, int events)
 		bk_zk_next_server(m, rc);
 }
 
-/* Return whether the ZooKeeper client has not run for a while and has input
- * waiting on its socket. The client must read that input before it checks its
- * timeouts, or it would drop a healthy connection. */
+/* Return whether input is waiting on the socket of a ZooKeeper client that has
+ * not run for a sixth of the session timeout. The client must then read that
+ * input before it checks its timeouts. Otherwise it would conclude that the
+ * server is silent, and drop a healthy connection. */
 static bool
 has_input(const struct meta_zk *m)
 {

@@ -27,11 +27,11 @@ struct server {
 	enum bk_zk_health health;
 	int64_t probed; /* when the last probe finished */
 	int error;      /* The errno value, if `health` is BK_ZK_UNREACHABLE. */
-	/* If `health` is BK_ZK_CLOSING, the number of connections from this
-	 * machine to the server. It helps to diagnose a server that has reached
-	 * its per-client connection limit. The lowest count from consecutive
-	 * probes is kept, so that short-lived connection attempts do not
-	 * inflate it. */
+	/* If the server closes connections without responding (BK_ZK_CLOSING),
+	 * this is the number of connections from this machine to the server. A
+	 * high number suggests that the server's per-client connection limit is
+	 * reached. The lowest count from consecutive probes is kept, so that
+	 * short-lived connection attempts do not inflate it. */
 	unsigned connections;
 	/* If `health` is BK_ZK_SERVING but the server keeps refusing our
 	 * connection attempts, the times of the first and the latest
@@ -56,8 +56,8 @@ struct bk_zk_hosts {
 	/* The server of the current connection attempt. NULL before the first
 	 * attempt. */
 	struct server *chosen;
-	/* The index of `chosen`, if the `servers` arrays of all hosts are
-	 * counted as one array. */
+	/* The round-robin position of the server `chosen`: the index of its
+	 * host times ADDRESSES_MAX, plus its index in that host's `servers`. */
 	size_t position;
 	char chosen_text[INET6_ADDRSTRLEN + 8];
 	size_t n;
@@ -306,9 +306,10 @@ bk_zk_hosts_failed(struct bk_zk_hosts *h, bool refused)
 		s->first_refusal = s->last_refusal;
 }
 
-/* Return how long a working server has been refusing all our connection
- * attempts. Count only up to the last probe that found it serving, because
- * refusals after that may just mean that the server has stopped serving. */
+/* Return for how long (ns) a server has refused all our connection attempts
+ * although probes found it serving requests. The period ends at the last
+ * refusal or the last probe, whichever came first. Refusals after the last
+ * probe do not count, because the server may have stopped serving since. */
 static int64_t
 refusing_for(const struct server *s)
 {
@@ -349,8 +350,9 @@ bk_zk_hosts_survey(const struct bk_zk_hosts *h)
 		s = best_server(host);
 		running += s != NULL && s->health >= BK_ZK_NOT_SERVING;
 	}
-	/* If only one host name is configured, it may resolve to all servers of
-	 * the ensemble, so count each of its addresses as a separate ZooKeeper
+	/* The check for a running majority normally counts one server per
+	 * configured host name. A single configured name, however, may resolve
+	 * to all servers of the ensemble, so count each of its addresses as a
 	 * server. */
 	if (h->n == 1) {
 		members = survey.nservers;

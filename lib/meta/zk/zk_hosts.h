@@ -43,8 +43,9 @@ void bk_zk_hosts_failed(struct bk_zk_hosts *h, bool refused);
 struct bk_zk_survey {
 	size_t nservers; /* Number of server addresses. */
 	bool complete;   /* True if a probe has finished for every address. */
-	/* True if a probe found some server serving requests, but not the
-	 * server to which the client is connecting. */
+	/* True if the client should switch servers. A probe found another
+	 * server serving requests, and the server to which the client is
+	 * connecting is not known to be serving. */
 	bool has_better;
 	/* True if there are several servers, and ZooKeeper is running on more
 	 * than half of them. */

@@ -25,8 +25,8 @@ struct bk_zk_ephemeral;
 struct bk_zk_ephemerals {
 	/* Hash table (uthash) of the ephemeral nodes, keyed by path. */
 	struct bk_zk_ephemeral *paths;
-	/* Total size of the paths, including those of nodes still being
-	 * created. */
+	/* Total length in bytes of the paths of the session's ephemeral nodes,
+	 * including nodes that are still being created. */
 	size_t bytes;
 };
 

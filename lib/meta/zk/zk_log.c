@@ -15,9 +15,10 @@
 #define REMEMBERED 16
 #define INTERVAL (60 * BK_SECOND)
 
-/* A recently logged message of the ZooKeeper client. Its log callback has no
- * context argument, so all client handles in a thread share one table of recent
- * messages. */
+/* A recently logged message of the ZooKeeper client, remembered in order to
+ * suppress repetitions. All client handles in a thread share one table of these
+ * messages, because the client's log callback has no argument that identifies
+ * the handle. */
 struct recent_message {
 	uint64_t hash; /* 0 if the slot is unused */
 	int64_t since; /* when the message was last logged */

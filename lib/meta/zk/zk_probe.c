@@ -142,9 +142,10 @@ on_connected(void *arg, int fd, int error)
 	struct bk_zk_probe *p = arg;
 
 	p->dial = NULL;
-	/* ZooKeeper resets a connection that it refuses, and the reset can
-	 * arrive before the connect call has completed. Treat that as a server
-	 * that closes connections, not as an unreachable server. */
+	/* ZooKeeper refuses a client by resetting its connection, and the reset
+	 * can arrive before connect() has completed. Report a reset as
+	 * BK_ZK_CLOSING, not BK_ZK_UNREACHABLE, because the server was
+	 * reached. */
 	if (fd == -1) {
 		finish(p,
 		    error == ECONNRESET || error == EPIPE ? BK_ZK_CLOSING :
@@ -189,8 +190,10 @@ bk_zk_probe_new(struct bk_loop *loop, const char *address, uint16_t port,
 	return (p);
 }
 
-/* Count the established connections to a peer in a table such as /proc/net/tcp.
- * The table shows an address as n words of 32 bits in hexadecimal. */
+/* Count the established TCP connections to one address and port. `table` is the
+ * path of a kernel table such as /proc/net/tcp. The address is given in
+ * `words`, as `n` 32-bit words, because the table prints addresses word by word
+ * in hexadecimal. */
 static unsigned
 count_in(const char *table, const uint32_t *words, size_t n, uint16_t port)
 {
@@ -213,9 +216,9 @@ count_in(const char *table, const uint32_t *words, size_t n, uint16_t port)
 unsigned
 bk_zk_count_connections(const char *address, uint16_t port)
 {
-	/* Also count connections to the IPv4-mapped IPv6 address
-	 * (::ffff:a.b.c.d), because Java clients use it to reach an IPv4
-	 * server. */
+	/* Start with the IPv4-mapped IPv6 prefix (::ffff:a.b.c.d). Java clients
+	 * reach an IPv4 server through such an address, so connections to it
+	 * must be counted too. */
 	uint32_t words[4] = {0, 0, htonl(0xffff), 0};
 	unsigned count = 0;
 

@@ -190,7 +190,8 @@ add_auth(struct meta_zk *m)
 	return (r);
 }
 
-/* Create the client, unless it exists or no server has an address yet. */
+/* Create the ZooKeeper client handle. Do nothing if the handle already exists,
+ * or if no server's host name has been resolved yet. */
 static void
 open_client(void *arg)
 {
@@ -254,7 +255,8 @@ check_session_timeout(struct meta_zk *m, int64_t now)
 
 /* After a permanent failure, close the ZooKeeper client and fail the queued
  * calls. This function runs from a timer, because the client cannot be closed
- * from its own callbacks. Calls that are queued later make it run again. */
+ * from its own callbacks. If more calls are queued later, the function runs
+ * again and fails them too. */
 static void
 end_failed(struct meta_zk *m)
 {
@@ -281,8 +283,9 @@ bk_zk_fail(struct meta_zk *m, enum bk_status status, const char *reason)
 	bk_timer_set(m->tick, 0);
 }
 
-/* End a connection attempt that takes too long. The time limit doubles each
- * time, so that the client also reaches an ensemble that is merely slow. */
+/* Abandon a connection attempt that takes too long, so that the next server is
+ * tried. Each time m->attempt_timeout expires, it is doubled, so that the
+ * client can still connect if all servers are slow. */
 static void
 check_attempt(struct meta_zk *m, const struct bk_zk_survey *survey, int64_t now)
 {
@@ -300,10 +303,11 @@ check_attempt(struct meta_zk *m, const struct bk_zk_survey *survey, int64_t now)
 }
 
 /* Return whether to treat the session as expired although no server has
- * reported an expiry. A server that was restored from a backup reports none; it
- * just disconnects each client that has seen a newer transaction. The session
- * counts as expired once a working server has refused it for a whole session
- * timeout. */
+ * reported an expiry. This is needed if ZooKeeper was restored from a backup. A
+ * restored server disconnects every client that has seen a transaction newer
+ * than the backup, and never tells it that its session is gone. The session
+ * therefore counts as expired once a working server has refused it for a whole
+ * session timeout. */
 static bool
 is_session_refused(const struct meta_zk *m, const struct bk_zk_survey *survey)
 {
