@@ -29,11 +29,13 @@ struct hubs {
 	struct bk_hub_events events; /* The caller's callbacks. */
 	void *arg;
 	struct addresses found;
-	/* Used if the hubs are listed in a cluster's metadata store. */
+	/* These members are used only if the hubs' addresses are looked up in a
+	 * cluster's metadata store. */
 	struct bk_cluster_uri uri;
 	struct bk_hubs_lookup *lookup;
 	char lookup_error[1200]; /* Why the last lookup found no hub, or "". */
-	/* Used if a local hub is started on demand. */
+	/* These members are used only if the program starts a local hub on
+	 * demand. */
 	struct bk_local local;
 	struct bk_starter *starter;
 	/* True once listing the hubs or starting the local hub has finished. */
@@ -150,9 +152,10 @@ on_lookup(void *arg, enum bk_status status, const struct bk_hub_list *list,
 	done(h, status);
 }
 
-/* Return how long to keep retrying the initial lookup of hubs, given that the
- * latest attempt ended with `status`. 0 means no retry. `limit` is what this
- * function returned for the previous attempt, or 0. */
+/* Return the time limit (ns) for retrying the program's first lookup of hubs,
+ * or 0 for no retry. The limit depends on `status`, the result of the latest
+ * attempt. `limit` is the limit that applied before that attempt, or 0. An
+ * outage of the metadata store never shortens it. */
 static int64_t
 retry_limit(const struct bk_hubs_config *c, enum bk_status status,
     int64_t limit)

@@ -24,22 +24,23 @@
 
 struct bk_hubs_config {
 	const char *hub;       /* The value of --hub, or NULL. */
-	const char *cluster;   /* See struct bk_session_config. */
-	const char *auth_file; /* See struct bk_session_config. */
+	const char *cluster;   /* Cluster URI, or NULL for the local cluster. */
+	const char *auth_file; /* File with ZooKeeper credentials, or NULL. */
 	/* The next three members are passed to the hub client; see struct
 	 * bk_hub_config. */
 	int64_t timeout;
 	size_t window_messages;
 	size_t window_bytes;
-	/* Selects how long to wait if the metadata store lists no hub: for the
-	 * time in the member `timeout` if true, and for the time in `wait` if
-	 * false. */
+	/* Selects how long to wait for a hub to appear if the metadata store
+	 * lists none. If true, the limit is the member `timeout`. If false, it
+	 * is the member `wait`. */
 	bool await_hub;
-	/* The limit of --wait in ns, or 0: how long to wait for the metadata
-	 * store and a listed hub. If it is set, the end of an outage is logged
-	 * even without -v. */
+	/* How long (ns) to wait for the metadata store to be reachable and to
+	 * list a hub. This is the value of --wait, or 0. If it is not 0, the
+	 * end of an outage is logged even without -v. */
 	int64_t wait;
-	/* Only find the addresses; start no hub and create no client. */
+	/* If true, bk_hubs_open() only looks up the addresses of the hubs. It
+	 * starts no local hub and creates no hub client. */
 	bool look;
 };
 

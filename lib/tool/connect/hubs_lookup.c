@@ -34,10 +34,11 @@
 /* Bounds of the pause before a lookup is repeated. */
 #define PAUSE_MIN (200 * BK_MS)
 #define PAUSE_MAX (3 * BK_SECOND)
-/* If no lookup has run for this long, the next lookup starts without a
- * delay. */
+/* Repeated lookups are delayed by a growing pause. The pause is reset to zero
+ * once no lookup has run for this long. */
 #define IDLE_RESET (10 * BK_SECOND)
-/* The time that a lookup may take in addition to the connect timeout. */
+/* Time limit for reading the list of hubs. It is added to the timeout for
+ * connecting to the metadata store. */
 #define READ_TIMEOUT (BK_META_ELECTION_GRACE + BK_META_TIMEOUT)
 
 struct bk_hubs_lookup {
@@ -51,12 +52,13 @@ struct bk_hubs_lookup {
 	struct bk_timer *timer;
 	int64_t pause;      /* The pause before the next lookup. */
 	int64_t idle_since; /* When the last lookup ended. */
-	/* These apply while the lookup waits for a slot, one of the locks that
-	 * limit concurrent lookups. They are the delay before the next attempt
-	 * to take a slot, and the time at which the lookup proceeds without
-	 * one. */
+	/* Only SLOTS lookups may run on a host at once, and each must hold one
+	 * of that many locks. While this lookup waits for a lock, `slot_pause`
+	 * is the delay before its next attempt. At `slot_deadline`, it stops
+	 * waiting and proceeds without a lock. */
 	int64_t slot_pause, slot_deadline;
-	/* The socket that holds this lookup's lock (slot), or -1. */
+	/* The socket that holds one of the host-wide locks that limit
+	 * concurrent lookups, or -1 if this lookup holds no lock. */
 	int slot;
 	struct bk_tree tree; /* tree.meta is NULL while disconnected. */
 	bool connected;
@@ -112,9 +114,10 @@ disconnect(struct bk_hubs_lookup *l)
 	l->idle_since = bk_clock_now();
 }
 
-/* End the lookup. This function may run in a callback of the metadata store,
- * which must not close the store, so it sets a timer that disconnects later. If
- * `reason` is NULL, the standard message for `status` is used. */
+/* Record the result of the lookup, and set a timer that disconnects from the
+ * metadata store. Disconnecting is deferred because this function may run
+ * inside a callback of that store. If `reason` is NULL, the standard message
+ * for `status` is used. */
 static void
 finish(struct bk_hubs_lookup *l, enum bk_status status, const char *reason)
 {
@@ -177,9 +180,9 @@ on_tree(void *arg, enum bk_status status)
 		finish(l, BK_ENOMEM, NULL);
 }
 
-/* Continue the lookup after syncing with the metadata store. A failed sync
- * needs no handling here, because the next request then fails with the same
- * error. */
+/* Handle the response to a sync request, which makes later reads see the latest
+ * writes, and open the cluster's metadata. Ignore a failed sync, because the
+ * next request then fails with the same error. */
 static void
 on_synced(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 {

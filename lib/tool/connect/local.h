@@ -21,8 +21,8 @@
 #include <sys/types.h>
 
 #define BK_LOCAL_BOOKIES 3
-/* The number that identifies the local hub. Local bookies are numbered from
- * 1. */
+/* Functions in this header identify a local daemon by a number. The hub has
+ * this number, and the bookies are numbered from 1. */
 #define BK_LOCAL_HUB 0
 
 struct bk_local {
@@ -63,7 +63,8 @@ void bk_local_unlock(struct bk_local *l);
  * bk_local_open() failed. */
 void bk_local_close(struct bk_local *l);
 
-/* Return whether the bookie or hub with this number listens on its socket. */
+/* Return whether a local daemon is listening on its socket. `number` is a
+ * bookie's number, starting at 1, or BK_LOCAL_HUB. */
 bool bk_local_is_up(const struct bk_local *l, int number);
 
 /* bk_starter_new() starts the local bookies that are not running, or the local

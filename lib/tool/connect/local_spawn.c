@@ -51,8 +51,10 @@ exec_found(char *const *argv)
 	(void)execvp(argv[0], argv);
 }
 
-/* Return the option that passes the caller's compression setting to a daemon.
- * For the default, return NULL, which ends the argument list. */
+/* Return the last command-line argument for a local daemon. That is
+ * "--compression=none" if this program has compression turned off. Otherwise
+ * return NULL, which ends the argument list and leaves the daemon at its
+ * default. */
 static const char *
 compression_option(void)
 {
@@ -110,7 +112,8 @@ open_log(const char *dir, int number)
 	return (fd);
 }
 
-/* Duplicate fd to a number above READY_FD. Returns -1 if fd is -1. */
+/* Duplicate fd to a number above READY_FD, so that setting up the daemon's
+ * descriptors 0 to READY_FD cannot overwrite it. Returns -1 if fd is -1. */
 static int
 dup_above(int fd)
 {
@@ -163,9 +166,11 @@ clean_environment(void)
 	*kept = NULL;
 }
 
-/* Detach from the calling program and its service. This resets the signals,
- * session, umask, working directory and descriptors. The daemon keeps the rest
- * of the environment, which locates the state directory and the libraries. */
+/* Detach this process, which will run the daemon, from the calling program and
+ * from any systemd service that the caller belongs to. This resets the signals,
+ * session, umask, working directory and descriptors, and removes the
+ * environment variables that apply only to the caller. The other variables are
+ * kept, because they locate the state directory and the libraries. */
 static int
 detach(const char *dir, int number, int report)
 {

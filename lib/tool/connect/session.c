@@ -53,9 +53,9 @@ connected(struct bk_session_impl *in, enum bk_status status)
 	bk_await_done(&in->connected, status);
 }
 
-/* Handle a lost or failed connection to the store. While the session is
- * opening, the reason is saved for the error message. Later it is logged once
- * per outage. */
+/* Handle a lost or failed connection to the metadata store. While
+ * bk_session_open() is still running, save the reason for its error message.
+ * After it has succeeded, log the reason as a warning, once per outage. */
 static void
 not_connected(struct bk_session_impl *in, enum bk_status status,
     const char *reason, bool for_good)
@@ -102,8 +102,8 @@ fail(const struct bk_session_impl *in, enum bk_status status, const char *why)
 	return (status);
 }
 
-/* Select the embedded store in the state directory, because no cluster is
- * configured. */
+/* Use the embedded metadata store in the user's state directory. This is the
+ * default if no cluster is configured. */
 static enum bk_status
 find_local(struct bk_session_impl *in)
 {
@@ -260,8 +260,8 @@ open_once(const struct bk_session_config *config, struct bk_session **session)
 	return (status);
 }
 
-/* The state of keep_error(), which filters log messages while opening a session
- * is retried. */
+/* The state of keep_error(), the log filter that suppresses repeated messages
+ * while the program keeps trying to connect to its cluster. */
 struct attempts {
 	pthread_t thread;
 	bool repeated;

@@ -27,10 +27,10 @@ struct bk_session_config {
 	 * configured, setting `need_bookies` also creates the store. */
 	bool create;
 	int64_t timeout; /* Metadata store timeout (ns); 0 means 10 s. */
-	/* The limit of --wait in ns, or 0: how long bk_session_open() keeps
-	 * retrying during an outage. A nonzero value also logs the end of each
-	 * metadata store outage, even without -v. Set it only in a program that
-	 * logs to standard error. */
+	/* How long (ns) bk_session_open() keeps retrying while the metadata
+	 * store is unavailable. This is the value of --wait, or 0 for no
+	 * retries. If it is not 0, the end of each outage is logged even
+	 * without -v. Set it only in a program that logs to standard error. */
 	int64_t wait;
 	/* ZooKeeper session timeout (ns); 0 means 10 s. */
 	int64_t session_timeout;
@@ -48,8 +48,9 @@ struct bk_session {
 	struct bk_meta *meta;
 	struct bk_tree tree;
 	struct bk_registry *registry; /* NULL unless config.bookies is set. */
-	/* Timers and bookie connections. The connections work only if
-	 * `registry` is not NULL. */
+	/* The timers and bookie connections that the ledger client uses.
+	 * Bookies can be reached only if `registry` is not NULL, because the
+	 * registry supplies their addresses. */
 	struct bk_env *env;
 	struct bk_client client;
 	/*
@@ -88,7 +89,7 @@ enum bk_status bk_session_open(const struct bk_session_config *config,
  * succeed later. */
 bool bk_waiting_can_help(enum bk_status status);
 /* Free the session, which may be NULL. Any reader, writer or metadata operation
- * that is still active must be able to handle BK_ECANCELED. */
+ * that is still active may have its callback called with BK_ECANCELED. */
 void bk_session_close(struct bk_session *s);
 
 /* Restart the local bookies after all have become unreachable. The loop calls

@@ -28,8 +28,8 @@ bk_session_of(struct bk_session *s)
 	return ((struct bk_session_impl *)s);
 }
 
-/* The bookie-related steps of opening and closing a session
- * (session_bookies.c). */
+/* These functions, in session_bookies.c, set up and close a session's access to
+ * the bookies. */
 enum bk_status bk_session_open_bookies(struct bk_session_impl *in);
 enum bk_status bk_session_open_client(struct bk_session_impl *in);
 void bk_session_close_bookies(struct bk_session_impl *in);

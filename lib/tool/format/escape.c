@@ -49,7 +49,8 @@ bk_put_escaped(struct bk_buf *out, struct bk_bytes name)
 		} else if (*p < ' ' || *p == 0x7f || (*p > 0x7f && !is_utf8)) {
 			r = bk_buf_printf(out, "\\x%02x", *p);
 		} else if (*p == 0xc2 && p[1] < 0xa0) {
-			/* U+0080 to U+009F are control characters too. */
+			/* Also escape the control characters U+0080 to U+009F,
+			 * which UTF-8 encodes as C2 80 to C2 9F. */
 			r = bk_buf_printf(out, "\\xc2\\x%02x", p[1]);
 			i++;
 		} else {

@@ -81,17 +81,21 @@ int bk_put_number(struct bk_buf *out, int64_t n);
 int bk_put_time(struct bk_buf *out, int64_t ms);
 int bk_put_hex(struct bk_buf *out, struct bk_bytes bytes);
 int bk_put_base64(struct bk_buf *out, struct bk_bytes bytes);
-/* Append a name. Backslashes, control characters and invalid UTF-8 are written
- * as backslash escapes, such as \n or \xNN. */
+/* Append a name, such as that of a topic, in a form that is safe to print.
+ * Backslashes, control characters and invalid UTF-8 are written as backslash
+ * escapes, such as \n or \xNN. */
 int bk_put_escaped(struct bk_buf *out, struct bk_bytes name);
 /* Append a quoted JSON string. Invalid UTF-8 becomes U+FFFD. */
 int bk_json_string(struct bk_buf *out, struct bk_bytes text);
-/* Append the text `before` and the member "KEY":"NAME". If the name is not
- * valid UTF-8, also append its exact bytes as "KEY_b64":"BASE64". */
+/* Append the literal text `before`, and then a JSON member with the key `key`
+ * and the string value `name`. If `name` is not valid UTF-8, also append a
+ * second member with the exact bytes in base64. Its key is `key` followed by
+ * "_b64". */
 int bk_json_name(struct bk_buf *out, const char *before, const char *key,
     struct bk_bytes name);
-/* Append the members "ts":MS,"time":"ISO", with a comma after each. Appends
- * nothing if `ms` is 0, which stands for an unknown time. */
+/* Append the time `ms`, in milliseconds since the epoch, as two JSON members:
+ * "ts" with the number and "time" with its ISO 8601 form. A comma follows each.
+ * Appends nothing if `ms` is 0, which stands for an unknown time. */
 int bk_json_time(struct bk_buf *out, int64_t ms);
 /* Append "payload":"TEXT" if the payload is valid UTF-8, and
  * "payload_b64":"BASE64" otherwise. */

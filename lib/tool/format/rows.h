@@ -1,8 +1,9 @@
 /*
  * rows.h - prints a command's result as rows on standard output. A terminal
  * gets aligned columns with a header and sizes with units, and other outputs
- * get tab-separated values. -J selects one JSON object per row, and -o a format string. These
- * functions exit the program when out of memory.
+ * get tab-separated values. The option -J selects one JSON object per row
+ * instead, and -o selects a format string. These functions exit the program
+ * when out of memory.
  */
 #ifndef BK_ROWS_H
 #define BK_ROWS_H

@@ -112,9 +112,10 @@ bk_splitter_eof(struct bk_splitter *c)
 	c->eof = true;
 }
 
-/* Consume `head` bytes of framing, `len` bytes of payload and `tail` bytes of
- * framing, and point *cut at the payload. That pointer stays valid, because
- * consuming input does not move the data in the buffer. */
+/* Return the next entry in *cut and consume it from the buffer. The entry
+ * consists of a length prefix of `head` bytes, a payload of `len` bytes and a
+ * delimiter of `tail` bytes. cut->payload points into the buffer and stays
+ * valid, because consuming input does not move the data. */
 static enum bk_status
 emit_entry(struct bk_splitter *c, struct bk_split_entry *cut, size_t head,
     size_t len, size_t tail, bool ended)
@@ -185,8 +186,9 @@ next_delim(struct bk_splitter *c, struct bk_split_entry *cut)
 		len = bk_buf_len(&c->buf);
 		if (end != NULL)
 			len = (size_t)(end - bk_buf_head(&c->buf));
-		/* The last bytes of an incomplete entry may be the start of a
-		 * delimiter, so they do not count toward the size limit yet. */
+		/* Check the entry against the size limit. If no delimiter was
+		 * found yet, the last delim_len - 1 bytes may turn out to be
+		 * the start of one, so allow that many extra bytes. */
 		if (len >
 		    s->max + (end != NULL || c->eof ? 0 : s->delim_len - 1))
 			return (too_big(c, cut));

@@ -62,7 +62,8 @@ int bk_frame_put(const struct bk_framing_spec *spec, struct bk_bytes payload,
  * remaining entries. */
 struct bk_splitter;
 
-/* Returns NULL when out of memory. spec is copied. */
+/* Create a splitter that divides a stream into entries as `spec` describes.
+ * spec is copied. Returns NULL when out of memory. */
 struct bk_splitter *bk_splitter_new(const struct bk_framing_spec *spec);
 void bk_splitter_free(struct bk_splitter *c);
 /* Return the space for the next read and set *len to its size, which is at

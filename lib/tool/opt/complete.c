@@ -31,9 +31,10 @@ static bk_complete_source_fn *cluster_source;
 static const char *prefix;
 static struct bk_buf output;
 
-/* Maps the placeholders in option tables and usage lines to kinds of completion
- * candidates. NAME and LEDGER are completed only as operands, because they have
- * other meanings as option values. */
+/* Maps a placeholder in the help text, such as FILE, to the kind of shell
+ * completions to offer for it. The placeholders NAME and LEDGER stand for a
+ * named log and a ledger only as operands, so option values with those
+ * placeholders are not completed. */
 static const struct {
 	const char *word;
 	bool operand_only;
@@ -79,8 +80,8 @@ bk_complete_begin(const char *typed)
 	(void)alarm(TIMEOUT_SECONDS);
 }
 
-/* The candidates are printed together at the end, so that a timeout cannot
- * leave a misleading partial list. */
+/* Print all collected completion candidates and exit. Nothing is printed
+ * earlier, so that a timeout cannot leave a misleading partial list. */
 void
 bk_complete_end(void)
 {
@@ -90,7 +91,8 @@ bk_complete_end(void)
 	exit(bk_close_stdout());
 }
 
-/* A lower-case word in a usage line is a keyword, not a placeholder. */
+/* Return whether a word in a usage line is a literal keyword. Keywords are in
+ * lower case, and placeholders such as FILE are in upper case. */
 static bool
 is_literal(const char *word)
 {
@@ -156,15 +158,17 @@ operand_word(const char *usage, int n, char word[WORD_MAX_BYTES])
 /* The result of parsing the command line up to the word that is being
  * completed. */
 struct typed {
-	/* The option that takes the next word as its value. */
+	/* An option whose value is still missing, so that the next word on the
+	 * command line is that value. NULL if there is no such option. */
 	struct bk_opt *waits;
 	int operands;
 	bool ended; /* "--" has ended the options. */
 };
 
 /*
- * Set an option from the command line that is being completed. Options such as
- * --cluster determine which cluster is asked for completion candidates.
+ * Apply an option that the user has already typed on the command line being
+ * completed. This is needed because options such as --cluster determine which
+ * cluster is asked for completion candidates.
  */
 static void
 apply_value(struct bk_opt *o, const char *text)

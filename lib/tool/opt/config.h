@@ -23,7 +23,8 @@
 struct bk_config_line {
 	const char *name;  /* The setting's name as the user wrote it. */
 	const char *value; /* NULL if the line has a name but no value. */
-	/* The value before parsing, including any "=", quotes and CRs. */
+	/* The value exactly as it was written, including any "=", quotes and
+	 * carriage returns. */
 	const char *literal;
 	/* "FILE:LINE", or the name of the environment variable. */
 	const char *where;
@@ -53,8 +54,9 @@ bool bk_config_variable(const char *variable, struct bk_config_line *line);
  * *why. */
 int bk_config_set(struct bk_opt *o, const struct bk_config_line *line,
     enum bk_opt_origin origin, const char **why);
-/* Return whether the raw text of a config value, such as "= /srv/bk", names the
- * directory `dir` once it is parsed. */
+/* Return whether a setting's value as written in a config file, such as "=
+ * /srv/bk", denotes the directory `dir` after parsing has removed any "=" and
+ * quotes. */
 bool bk_config_means_dir(struct bk_bytes literal, const char *dir);
 
 /* Get the path of the user's config file, or "" if there is no home
@@ -77,8 +79,8 @@ struct bk_setting {
 };
 /* An upper bound on the number of settings, for sizing arrays. */
 #define BK_SETTINGS_MAX 64
-/* The smallest "memory" setting that a bookie accepts. Hubs accept the lower
- * minimum that is listed in bk_settings. */
+/* The smallest value of the setting "memory" that a bookie accepts, in bytes.
+ * Hubs accept smaller values, down to the minimum in the table bk_settings. */
 #define BK_BOOKIE_MEMORY_MIN (2 << 20)
 
 /* All settings, sorted by name and terminated by a NULL name. */

@@ -23,8 +23,9 @@ bk_config_variable(const char *variable, struct bk_config_line *line)
 
 	if (text == NULL)
 		return (false);
-	/* Remove quotes and a trailing CR. A variable often contains them if it
-	 * was loaded from a file. */
+	/* Remove quotes and a trailing carriage return from the value. An
+	 * environment variable often contains them if it was set from a file,
+	 * such as a DOS text file. */
 	if ((value = bk_text_unquote(bk_opt_keep(text), &why)) == NULL)
 		value = text;
 	*line = (struct bk_config_line){variable, value, text, variable};

@@ -57,8 +57,9 @@ set_count(int *value, const char *text, bool again)
 	return (0);
 }
 
-/* The value array of a list option. Like all option values, it is never
- * freed. */
+/* One allocated array of values for an option that may be repeated. Like all
+ * option values, the array is never freed. `next` links all these arrays, so
+ * that they stay reachable. */
 struct kept {
 	struct kept *next;
 	const char *values[];
@@ -314,9 +315,10 @@ bk_opt_fill(const struct bk_program *p)
 	return (parse_environment(p) == -1 ? -1 : bk_config_apply(p));
 }
 
-/* Open /dev/null on each closed standard descriptor, so that no other file gets
- * its number. The access mode is the opposite of the normal use, so that I/O
- * still fails as on a closed descriptor. */
+/* Open /dev/null on each of the descriptors 0 to 2 that is closed, so that no
+ * file opened later gets that number. Standard input is opened write-only and
+ * the two outputs read-only. Using them then still fails with EBADF, as if they
+ * were closed. */
 static void
 reserve_standard_descriptors(void)
 {

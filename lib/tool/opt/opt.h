@@ -20,8 +20,9 @@ enum bk_opt_kind {
 	BK_OPT_INT,   /* int64_t within min..max */
 	BK_OPT_SIZE,  /* int64_t bytes: 64k 1M 2G */
 	BK_OPT_TIME,  /* int64_t ns: 100ms 5s 10m 30d; no unit means seconds */
-	/* const char *, for an optional value as in --raw[=SIZE]. It is "" if
-	 * the value is omitted. Such an option has no short form. */
+	/* const char *, for an option whose value is optional, such as
+	 * --raw[=SIZE]. The variable is set to "" if the option is given
+	 * without a value. Such an option has no short form. */
 	BK_OPT_OPTTEXT,
 	BK_OPT_LIST, /* struct bk_opt_list: may be repeated */
 };

@@ -16,18 +16,22 @@ void bk_opt_table(const struct bk_program *p) __attribute__((noreturn));
  * the config files. Returns 0, or -1 after logging an error. */
 int bk_opt_fill(const struct bk_program *p);
 
-/* Returns a copy that is never freed, or NULL if text is NULL. */
+/* Return a copy of an option's text that stays allocated until the program
+ * exits. Returns NULL if text is NULL. */
 char *bk_opt_keep(const char *text);
 /* Returns `path` with a leading "~" or "~USER" replaced by the home
  * directory. */
 const char *bk_opt_expand_home(const char *path);
 /*
- * Like bk_opt_set(), but first expands "~" in paths and trims blanks in address
- * lists. A directory option is rejected if its value looks like a typing error.
- * `literal` is the unparsed value from a config file or environment variable,
- * or NULL for the command line. Release 0.1.0 used that unparsed text as the
- * directory name, so the option is also rejected if `literal` names a different
- * directory that holds data.
+ * Set an option from text that a user typed. This works like bk_opt_set(), but
+ * first expands "~" in paths and trims blanks in address lists. A directory
+ * name is rejected if it looks like a typing error.
+ *
+ * `literal` is the value exactly as written in a config file or environment
+ * variable, with any quotes or "=". It is NULL for the command line. Release
+ * 0.1.0 used that exact text as the directory name. If data exists under that
+ * old name, the value is rejected, so that the program does not start without
+ * its data.
  */
 int bk_opt_set_typed(struct bk_opt *o, const char *value, const char *literal,
     enum bk_opt_origin origin, const char *where, const char **why);

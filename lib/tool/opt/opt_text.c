@@ -80,10 +80,10 @@ find_misplaced(const char *dir, const char *literal, const char *marker)
 	struct stat old, now;
 	char path[PATH_MAX];
 
-	/* Data can be in the wrong directory only if the unparsed value,
-	 * `literal`, differs from the parsed one, `dir`. `literal` is empty for
-	 * a config line without blanks, such as "data=DIR", and then names no
-	 * directory. */
+	/* There is nothing to check if the unparsed value, `literal`, equals
+	 * the parsed directory name, `dir`. The same holds if `literal` is
+	 * empty, which happens for a config line without blanks, such as
+	 * "data=DIR". */
 	if (*literal == '\0' || strcmp(dir, literal) == 0)
 		return (NULL);
 	for (size_t i = 0; i < 2; i++) {
@@ -103,8 +103,9 @@ find_misplaced(const char *dir, const char *literal, const char *marker)
 	return (NULL);
 }
 
-/* Return whether `dir` looks like a comma-separated list of directories. A
- * comma in the name of an existing directory does not count. */
+/* Return whether `dir` looks like a comma-separated list of directories rather
+ * than one path. Return false if the last comma is part of the name of a
+ * directory that exists. */
 static bool
 has_new_comma(const char *dir)
 {

@@ -86,7 +86,8 @@ is_bare_number(const char *text)
 	    point == strrchr(text, '.'));
 }
 
-/* Parse the SECONDS of "@SECONDS". */
+/* Parse a Unix time that the user wrote as "@SECONDS", and store it in *ms in
+ * milliseconds. */
 static int
 parse_epoch(const char *text, int64_t *ms, const char **why)
 {
@@ -154,8 +155,9 @@ local_time(time_t t)
 	return (tm);
 }
 
-/* Set *midnight to the Unix time of 00:00 UTC on the day that `f` specifies.
- * The caller applies the time zone. */
+/* Set *midnight to the Unix time of 00:00 UTC on the calendar day that the
+ * parsed fields `f` specify. The caller adds the time of day and applies the
+ * time zone. */
 static int
 find_day(const struct bk_date_fields *f, time_t now, time_t *midnight,
     const char **why)
@@ -203,9 +205,11 @@ from_local(const struct bk_date_fields *f, time_t wall, time_t *t,
 	char before[16], after[16];
 	int matches = 0;
 
-	/* Try the UTC offsets from after and before a possible clock change. If
-	 * both fit, *t ends up as the earlier time, because the offset from
-	 * before the change is tried last. */
+	/* offsets[0] is the UTC offset a day earlier, and offsets[1] the offset
+	 * a day later. They differ around a clock change, so test which of them
+	 * gives the requested local time. If both do, that time occurs twice.
+	 * *t is then the first occurrence, because offsets[0] is tested
+	 * last. */
 	*t = wall - offsets[0];
 	for (int i = offsets[0] != offsets[1]; i >= 0; i--) {
 		struct tm tm = local_time(wall - offsets[i]);

@@ -123,7 +123,8 @@ scan_fraction(struct scanner *s)
 		s->f->ms += scale * take_number(s, 1);
 }
 
-/* Scan "3:00", "03:00:00.5", "3 pm" or, if `compact`, "030000". */
+/* Parse a time of day such as "3:00", "03:00:00.5" or "3 pm". If `compact` is
+ * true, expect a time without colons, such as "030000". */
 static bool
 scan_clock(struct scanner *s, bool compact)
 {
@@ -163,7 +164,8 @@ scan_clock(struct scanner *s, bool compact)
 	return (true);
 }
 
-/* Store a date, and scan a time of day that is attached to it. */
+/* Store the parsed year, month and day. Then parse a time of day if one follows
+ * without a space, as in "2026-12-24t03:00". */
 static bool
 finish_date(struct scanner *s, int year, int month, int day)
 {
@@ -331,7 +333,8 @@ scan_part(struct scanner *s)
 	return (scan_word(s));
 }
 
-/* Return whether the parsed fields identify exactly one day. */
+/* Return whether the parsed date fields are sufficient and consistent, so that
+ * they identify exactly one day. */
 static bool
 is_complete(struct scanner *s)
 {

@@ -85,7 +85,8 @@ put_header(struct bk_metrics *m, const char *name, const char *suffix,
 	    suffix, help, m->prefix, name, suffix, kind);
 }
 
-/* Append {label="which"}, with the value escaped. */
+/* Append a Prometheus label, {NAME="VALUE"}. `label` is the name, and `which`
+ * is the value, which is escaped. */
 static void
 put_label(struct bk_metrics *m, const char *label, const char *which)
 {

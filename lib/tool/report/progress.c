@@ -45,8 +45,9 @@ struct bk_progress {
 	bool drawn;
 };
 
-/* The fields of a progress line. The table below lists their combinations from
- * widest to narrowest. */
+/* Flags for the fields of a progress line. shapes[] lists the combinations of
+ * fields from widest to narrowest, and the first one that fits the terminal is
+ * drawn. */
 enum { TARGET = 1, COUNT = 2, SIZE = 4, PERCENT = 8, RATE = 16, LEFT = 32 };
 static const unsigned shapes[] = {
     TARGET | COUNT | SIZE | RATE | LEFT,

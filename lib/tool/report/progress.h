@@ -17,8 +17,8 @@
 struct bk_progress_state {
 	/* Units processed (such as entries), and the total to process. */
 	uint64_t n, total;
-	/* Partial progress to add to `n`. For example, two half-processed
-	 * ledgers count as 1.0. */
+	/* The progress of units that are only partly processed, which is added
+	 * to `n`. For example, two half-processed ledgers count as 1.0. */
 	double part;
 	/* Bytes processed, and the total to process. If known, they are used to
 	 * estimate the remaining time. */

@@ -24,16 +24,17 @@ struct bk_async_stdout {
 	int fd;
 	int own;     /* A private non-blocking descriptor for a pipe, or -1. */
 	mode_t mode; /* file type of fd */
-	/* An epoll descriptor that becomes readable when the reader closes its
-	 * end, or -1. */
+	/* An epoll descriptor that becomes readable when the process reading
+	 * our output closes its end of the pipe or socket. -1 if unused. */
 	int hangup;
 	struct bk_fd *hangup_watch;
 	struct bk_fd *writable; /* Waits until fd is writable. */
 	struct bk_timer *flush_timer;
 	struct bk_buf buf;
 	size_t high;
-	/* Three byte counters: written to fd, known to have been read from the
-	 * other end, and synced to disk. */
+	/* Byte counts of the output. `written` bytes were written to fd,
+	 * `consumed` bytes are known to have been read by the receiving
+	 * process, and `synced` bytes were synced to disk. */
 	int64_t written, consumed, synced;
 	bool reset; /* see bk_async_stdout_was_reset() */
 	bool flush_scheduled;
@@ -216,8 +217,10 @@ write_buf(const struct bk_async_stdout *o)
 	return (-1);
 }
 
-/* Remove `n` written bytes from the buffer. Unlike bk_buf_consume(), keep the
- * memory of an empty buffer of the usual size, because it is soon refilled. */
+/* Remove `n` written bytes from the buffer. bk_buf_consume() may free the
+ * memory of a buffer that becomes empty, although this buffer is soon refilled.
+ * Keep the memory instead, unless it has grown to more than twice the
+ * high-water mark. */
 static void
 drop_written(struct bk_async_stdout *o, size_t n)
 {

@@ -20,8 +20,9 @@
 
 /* Reading pauses when this many bytes wait for standard output. */
 #define OUTPUT_MAX 1048576
-/* ops.next() does not wait for the event loop between reads. Return to the loop
- * after this many bytes, so that sending overlaps with reading. */
+/* Maximum bytes of input to take from the callback ops.next() in one iteration
+ * of the event loop. That callback reads without returning to the loop, so
+ * without this limit nothing would be sent until the reading stops. */
 #define SLICE_BYTES (120 * 1024)
 /* Maximum number of lines passed to one call of ops.extend(). */
 #define EXTEND_MAX 256
@@ -80,9 +81,10 @@ queue_item(struct bk_ingest *f, int64_t ledger_id, int64_t id)
 	return (0);
 }
 
-/* Pass the buffered lines that follow the last item to ops.extend(), which adds
- * them in bulk. If it accepts none, skip this step for the next items, because
- * each attempt scans the same lines again. Return -1 if out of memory. */
+/* Fast path for input lines. Offer the buffered lines that follow the item just
+ * added to ops.extend(), which adds many lines in one call. If it accepts none,
+ * skip the fast path for a while, because each attempt would search the same
+ * buffer for line ends again. Return -1 if out of memory. */
 static int
 extend(struct bk_ingest *f)
 {
@@ -123,9 +125,10 @@ pump(void *arg)
 	int64_t ledger_id = 0, id = 0;
 	uint64_t limit = f->bytes_waiting + SLICE_BYTES;
 
-	/* After a signal, keep reading even if the standard output buffer is
-	 * full. The buffer cannot grow much, because reading stops at the end
-	 * of the current entry or message. */
+	/* A full standard output buffer normally pauses reading. After a
+	 * signal, keep reading anyway, so that the program can finish. The
+	 * buffer cannot grow much, because reading then stops at the end of the
+	 * current entry or message. */
 	while (!f->closing &&
 	    (f->out == NULL || f->signo != 0 ||
 		!bk_async_stdout_full(f->out))) {

@@ -1,13 +1,13 @@
 /*
  * ingest.h - the main loop of bk-add and hub-pub. It reads items (entries or
- * messages) from the input and passes them to a target, which stores them.
- * Items stay pending until the target acknowledges them, and can then be
- * printed on standard output.
+ * messages) from the input and passes them to a destination, a named log or
+ * topic. Items stay pending until the destination acknowledges them, and can
+ * then be printed on standard output.
  *
  * The run ends at the end of the input, when storing fails, or on a signal. It
  * then waits for the items in flight. Exit status 0 means that all input is
- * stored, except for the unread part of a stream that SIGTERM leaves to a
- * successor process.
+ * stored. There is one exception: after SIGTERM, unread input may remain in a
+ * pipe or socket, for a restarted process to read.
  *
  * Call bk_ingest_new(), bk_ingest_start(), bk_ingest_opened(), bk_ingest_run(),
  * bk_ingest_finish() and bk_ingest_free() in that order, before freeing the
@@ -45,10 +45,11 @@ struct bk_ingest_opts {
 	bool tee;
 };
 
-/* Fill the rest of *spec from the options. The caller has already set `target`,
- * `what`, input.item and the input files. `max` is the size limit of an entry
- * or message. `tokens` lists the letters allowed after "%" in a format string.
- * Exits on a usage error. */
+/* Fill the remaining members of *spec from the command-line options in `given`.
+ * The caller must already have set spec->target, spec->what, spec->input.item
+ * and the input files. `max` is the size limit of an entry or message. `tokens`
+ * lists the letters allowed after "%" in a format string. Exits on a usage
+ * error. */
 void bk_ingest_configure(const struct bk_ingest_opts *given, size_t max,
     const char *tokens, struct bk_ingest_spec *spec);
 
@@ -66,9 +67,10 @@ struct bk_ingest_ops {
 	 */
 	int (*add)(void *arg, const struct bk_input_item *item,
 	    int64_t *ledger_id, int64_t *id);
-	/* Fast path: called right after a successful add(), with the input
-	 * lines that follow that item. Adds as many of them as fit into the
-	 * current batch, like bk_writer_extend(). May be NULL. */
+	/* Optional fast path, which may be NULL. It is called right after a
+	 * successful add(), and `more` holds the input lines that follow the
+	 * added item. Like bk_writer_extend(), it adds as many of the lines as
+	 * fit into the batch being built for sending. */
 	void (*extend)(void *arg, struct bk_payloads *more);
 	/* Called when no more entries or messages will be added, even after a
 	 * failure. The implementation must call done() once none is in
@@ -77,16 +79,19 @@ struct bk_ingest_ops {
 	/* Supplies the values for the -o format, for the stored entry or
 	 * message that is being printed. */
 	bk_value_fn *value;
-	/* Called when a signal stops the program, so that it can stop waiting
-	 * for the destination. It must not call bk_ingest functions, and may
-	 * run on another thread before bk_ingest_start(). May be NULL. */
+	/* Called when a signal asks the program to stop, so that the program
+	 * can cut short any long wait for its named log or topic. The callback
+	 * must not call bk_ingest functions. Until bk_ingest_start() is called,
+	 * it may run on another thread. May be NULL. */
 	void (*stop)(void *arg);
-	/* If not NULL, this function supplies the items in place of
-	 * bk_input_next(). After BK_INPUT_WAIT, call bk_ingest_resume() when
-	 * there is more input. After stop(), it must end the input. */
+	/* An optional source of entries or messages, which replaces
+	 * bk_input_next(). If it returns BK_INPUT_WAIT, the program must call
+	 * bk_ingest_resume() once more input is available. After the callback
+	 * stop() has been called, this function must end the input. */
 	enum bk_input_result (*next)(void *arg, struct bk_input_item *item);
-	/* Used only with next(). Returns whether the program is stopping with
-	 * unread input that it should have stored. */
+	/* Called at the end of the run, and only if the callback next()
+	 * supplies the input. Returns whether input remains that the program
+	 * should have stored but has not read. */
 	bool (*has_rest)(void *arg);
 };
 
@@ -135,10 +140,12 @@ struct bk_pending_items *bk_ingest_pending(const struct bk_ingest *f);
  * If a newer one is acknowledged first, the caller sets its `stored` flag and
  * removes it later. */
 void bk_ingest_pop(struct bk_ingest *f);
-/* Like bk_ingest_pop(), for the `n` oldest items. */
+/* Remove the `n` oldest entries or messages from the pending queue, as `n`
+ * calls of bk_ingest_pop() would. */
 void bk_ingest_pop_many(struct bk_ingest *f, size_t n);
-/* Drop all items that were read but are not acknowledged, because ops.next() is
- * about to continue at a different position. */
+/* Drop all entries or messages that were read but are not acknowledged. Call
+ * this before the input callback ops.next() continues at a different position
+ * of its input. */
 void bk_ingest_discard(struct bk_ingest *f);
 
 /* Run the event loop until ops.close() has completed, or until the grace period

@@ -54,10 +54,11 @@ save_pending(struct bk_ingest *f)
 	}
 }
 
-/* Report a failure to close the ledger or publisher. It is an error if some
- * input is unacknowledged. It is also an error if acknowledged entries may be
- * lost, because the ledger was deleted, has unreadable metadata or was closed
- * without those entries. Otherwise it is a warning. */
+/* Report a failure to close the destination (a named log or topic). Log an
+ * error if some input is unacknowledged. Also log an error if acknowledged
+ * entries may be lost, because the ledger was deleted, has unreadable metadata
+ * or was closed without those entries. In all other cases, log only a
+ * warning. */
 static void
 check_close(struct bk_ingest *f)
 {
@@ -147,9 +148,10 @@ drain_wait(void *arg, int fd)
 	int64_t idle = BK_FOREVER, now;
 	struct stat st;
 
-	/* Make the input saved so far visible, by renaming the temporary file
-	 * to the --unacked file now. Waiting for the end of the copy is not
-	 * enough, because an idle input may never end. */
+	/* If the input stays idle for DRAIN_IDLE, rename the temporary file to
+	 * the --unacked file now, so that the user can see the input saved so
+	 * far. The rename normally happens at the end of the input, but an idle
+	 * input may never end. */
 	if (f->signo == 0 &&
 	    !bk_interrupt_wait(fd, POLLIN, bk_clock_now() + DRAIN_IDLE))
 		bk_unacked_publish(f->unacked);
@@ -162,9 +164,10 @@ drain_wait(void *arg, int fd)
 			idle = now + DRAIN_IDLE;
 		if (f->stop_requested && f->drain_deadline == 0)
 			f->drain_deadline = now + DRAIN_TOTAL;
-		/* Stop waiting for more input after a timeout. For a terminal
-		 * or other character device, stop at once, because its input
-		 * may never end. */
+		/* After a signal, stop copying the input once it has been idle
+		 * for DRAIN_IDLE or the copy has taken DRAIN_TOTAL. For a
+		 * terminal or other character device, stop at once, because its
+		 * input may never end. */
 		if (now >= idle ||
 		    (f->stop_requested && now >= f->drain_deadline) ||
 		    (fstat(fd, &st) == 0 && S_ISCHR(st.st_mode)))
@@ -181,10 +184,11 @@ is_success(const struct bk_ingest *f)
 
 /*
  * Return whether to back up the previous content of the --unacked file before
- * replacing it. That content may be the input of this run, and any part that
- * was not read would be lost. Reading may be incomplete if the first input file
- * was unreadable, if an input pipe was empty, or if a signal interrupted the
- * reading of a pipe.
+ * replacing it. That content may be the input of this run, as in "cat FILE |
+ * bk-add --unacked FILE". Any part that did not reach this program would then
+ * be lost. A backup is therefore made if the first input file was unreadable,
+ * if an input pipe delivered nothing, or if a signal interrupted the reading of
+ * a pipe.
  */
 static bool
 may_need_previous(const struct bk_ingest *f)
@@ -196,10 +200,10 @@ may_need_previous(const struct bk_ingest *f)
 	    (status == EX_NOINPUT || status == EX_IOERR ||
 		(f->reads_pipe && !f->has_rest)))
 		return (true);
-	/* Treat a pipe as incompletely read after a signal such as SIGINT,
-	 * which may also have killed the process that writes to the pipe. Check
-	 * the signal queue too, because this process may not have handled the
-	 * signal yet. */
+	/* A signal such as SIGINT may also have killed the process that writes
+	 * to the input pipe, before it had written everything. Make the backup
+	 * in that case. Also check for a signal that is queued but not handled
+	 * yet. */
 	return (f->reads_pipe && (f->signo != 0 || poll(&signals, 1, 0) == 1));
 }
 
@@ -243,14 +247,15 @@ bk_ingest_finish(struct bk_ingest *f)
 	if (f->output_error != 0 && f->output_error != EPIPE)
 		bk_log(BK_LOG_ERROR, "standard output: %s",
 		    strerror(f->output_error));
-	/* Save the unread input if that has not been done yet. The first
-	 * attempt is skipped when the run appears successful, but a write to
-	 * standard output may have failed since then. */
+	/* Call save_unread() again, because the call above is skipped if the
+	 * run appears successful. A failed write to standard output since then
+	 * makes the run a failure, so the unread input must go to the --unacked
+	 * file. The call does nothing if that file is already closed. */
 	return (saved && save_unread(f) ? exit_status(f) : EX_IOERR);
 }
 
-/* The input to save if the program exits before it calls bk_ingest_new(), or
- * NULL. */
+/* The input that the exit handler copies to the --unacked file if the program
+ * exits before it calls bk_ingest_new(). NULL if there is nothing to copy. */
 
 static const struct bk_ingest_spec *exit_spec;
 

@@ -21,9 +21,11 @@ struct bk_ingest {
 	 * ops.add(). */
 	struct bk_input_item next_item;
 	bool has_next_item;
-	size_t extend_pause; /* Items to add before ops.extend() is retried. */
-	bool opened;         /* True once the named log or topic is open. */
-	bool closing;        /* True once ops.add() will not be called again. */
+	/* How many more items must be added one at a time before the bulk
+	 * callback ops.extend() is tried again. */
+	size_t extend_pause;
+	bool opened;  /* True once the named log or topic is open. */
+	bool closing; /* True once ops.add() will not be called again. */
 	bool done;
 	/* True once a signal has asked the program to stop. SIGPIPE and SIGXFSZ
 	 * do not count, because failed writes cause them. */

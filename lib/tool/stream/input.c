@@ -471,10 +471,11 @@ is_stdin(const struct stat *st)
 	    in.st_ino == st->st_ino);
 }
 
-/* Return whether a pipe may hold input that would be lost when this process
- * exits. This applies to a shell process substitution, <(command). It also
- * applies to a FIFO that still holds data after its writer has exited. fd is -1
- * if the pipe is not open yet. */
+/* Return whether the pipe `file` may hold unread input that would be lost when
+ * this process exits. That is true of the pipe of a shell process substitution,
+ * <(command). It is also true of a FIFO that still holds data after its writer
+ * has exited. It is never true of standard input. `fd` is the pipe's
+ * descriptor, or -1 if the pipe is not open yet. */
 static bool
 stream_has_rest(const char *file, int fd, const struct stat *st)
 {
@@ -512,8 +513,8 @@ source_has_rest(const struct bk_input *in, size_t source)
 		return (true);
 	if (is_stream(&st))
 		return (stream_has_rest(file, is_open ? in->fd : -1, &st));
-	/* With --whole, each file is one entry or message, even if the file is
-	 * empty. */
+	/* With --whole, even an empty file counts as remaining input, because
+	 * each file is one entry or message. */
 	if (in->spec->framing.how == BK_FRAME_WHOLE)
 		return (true);
 	return (is_open ? !is_at_end(in->fd) : size_of(file) != 0);

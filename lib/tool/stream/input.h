@@ -41,8 +41,9 @@ enum bk_input_result {
 struct bk_input_item {
 	struct bk_split_entry cut;
 	size_t source; /* Index of the input source. */
-	/* The splitter that produced this item, if the caller may take the
-	 * following lines directly from it; otherwise NULL. */
+	/* If not NULL, the buffer from which this item was split. For speed,
+	 * the caller may take the following lines directly from it with
+	 * bk_splitter_peek(). */
 	struct bk_splitter *splitter;
 };
 
@@ -59,14 +60,15 @@ int bk_input_start(struct bk_input *in, struct bk_loop *loop,
  * ready() callback is next called. */
 enum bk_input_result bk_input_next(struct bk_input *in,
     struct bk_input_item *item);
-/* Advance the line number by `n`, after the caller has taken that many lines
- * directly from the last item's splitter. */
+/* Add `n` to the input's line number, which diagnostics show. Call this after
+ * taking `n` lines with bk_splitter_skip() instead of bk_input_next(). */
 void bk_input_count(struct bk_input *in, size_t n);
 /* bk_input_size() returns the total input size in bytes, or 0 unless all
  * sources are regular files. bk_input_read() returns the bytes read so far. */
 uint64_t bk_input_size(const struct bk_input *in);
 uint64_t bk_input_read(const struct bk_input *in);
-/* Return the exit status for the error after BK_INPUT_BAD, or 0. */
+/* Return the exit status for the input error that made bk_input_next() return
+ * BK_INPUT_BAD, or 0 if there was no error. */
 int bk_input_exit(const struct bk_input *in);
 /* Stop reading at the end of the current entry or message, so that another
  * process can continue with the rest of the input. */
@@ -98,10 +100,12 @@ struct bk_input_drain_ops {
 
 /*
  * Pass the remaining raw input, which bk_input_next() has not returned, to
- * ops->put(). If a source is unreadable, log an error and skip it;
- * bk_input_exit() then reports the failure. If `hand_over` is true, skip any
- * input that another process can still read. A message is logged if that leaves
- * data in a pipe or socket.
+ * ops->put(). If an input file is unreadable, log an error and skip it;
+ * bk_input_exit() then reports the failure.
+ *
+ * If `hand_over` is true, pass on only the input that would otherwise be lost,
+ * and leave unread any input that another process can still read. A message is
+ * logged if data is left in a pipe or socket.
  */
 void bk_input_drain(struct bk_input *in, bool hand_over,
     const struct bk_input_drain_ops *ops, void *arg);

@@ -66,7 +66,8 @@ bk_pending_push(struct bk_pending_items *p, const struct bk_input_item *item,
 }
 
 /* Copy the payloads of `lines` into the queue. The lines must lie in one
- * buffer, in ascending order of address. */
+ * buffer, in ascending order of address, because the space to reserve is
+ * computed from the addresses of the first and last line. */
 static int
 keep_lines(struct bk_pending_items *p, const struct bk_bytes *lines, size_t n)
 {

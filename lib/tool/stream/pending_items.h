@@ -42,10 +42,10 @@ void bk_pending_free(struct bk_pending_items *p);
  * memory. */
 int bk_pending_push(struct bk_pending_items *p,
     const struct bk_input_item *item, int64_t ledger_id, int64_t id);
-/* Append `n` lines from bk_splitter_peek(), where `n` is at least 1. The lines
- * must directly follow the newest queued item, both in the input and in that
- * item's ledger. Returns 0, or -1 when out of memory, with the queue
- * unchanged. */
+/* Append `n` input lines, at least 1, to the queue as separate items. The lines
+ * come from bk_splitter_peek(). They must directly follow the newest queued
+ * item in the input, and must have the next entry ids in that item's ledger.
+ * Returns 0, or -1 when out of memory, with the queue unchanged. */
 int bk_pending_extend(struct bk_pending_items *p, const struct bk_bytes *lines,
     size_t n);
 /* bk_pending_first() returns the oldest entry or message in the queue, or NULL.
@@ -55,7 +55,8 @@ struct bk_pending_item *bk_pending_first(const struct bk_pending_items *p);
 struct bk_bytes bk_pending_payload(const struct bk_pending_items *p);
 /* Remove the `n` oldest items. Return the total length of their payloads. */
 uint64_t bk_pending_pop(struct bk_pending_items *p, size_t n);
-/* Like bk_pending_payload(), for any item in the queue. */
+/* Return the payload of any item in the queue. It is empty unless the queue
+ * stores payloads. */
 struct bk_bytes bk_pending_payload_of(const struct bk_pending_items *p,
     const struct bk_pending_item *item);
 
@@ -67,8 +68,8 @@ bk_pending_at(const struct bk_pending_items *p, uint64_t n)
 	return (&p->ring[(p->first + (n - p->popped)) & (p->cap - 1)]);
 }
 
-/* Return how many entries or messages have ever been pushed onto the queue, or
- * popped from it. */
+/* bk_pending_pushed() returns how many entries or messages were ever added to
+ * the queue. bk_pending_popped() returns how many were ever removed. */
 static inline uint64_t
 bk_pending_pushed(const struct bk_pending_items *p)
 {

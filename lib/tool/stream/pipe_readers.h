@@ -5,9 +5,9 @@
 #include <stdbool.h>
 
 /* Return whether standard input is an unnamed pipe and this process is its only
- * reader, according to /proc. Returns false if the descriptors of the parent
- * process are not visible, because the parent may be a privileged supervisor
- * that keeps the pipe open. */
+ * reader, according to /proc. If /proc hides the descriptors of the parent
+ * process, return false. The parent may then be a supervisor that runs as root
+ * and keeps the pipe open for reading. */
 bool bk_is_sole_reader(void);
 /* Return whether standard output is an unnamed pipe that another process reads
  * as its standard input, as in a shell pipeline. This program's parent does not

@@ -30,8 +30,8 @@ struct bk_unacked {
 	struct stat old; /* The file's status when it was opened. */
 	/* The --unacked path with symbolic links resolved. */
 	char target[PATH_MAX];
-	/* The temporary file that fd writes to, or "" if fd is the file
-	 * itself. */
+	/* Path of the temporary file that `fd` writes to, or "" if `fd` writes
+	 * directly to the --unacked file. */
 	char temporary[TEMPORARY_MAX];
 	/* True if the temporary file can be renamed over `target`. The two
 	 * files must be in the same directory and have the same owner and
@@ -42,7 +42,8 @@ struct bk_unacked {
 	int error; /* errno of the first failure */
 	/* Index of the input file whose data was written last. */
 	size_t source;
-	/* The last bytes written, for checking whether they are a delimiter. */
+	/* The last bytes written. They show whether the data from one input
+	 * file ended with a delimiter. */
 	char tail[BK_DELIM_MAX];
 	size_t tail_len; /* Bytes in `tail`, at most the delimiter's length. */
 };
@@ -84,8 +85,9 @@ bk_unacked_open(const char *path, const struct bk_input_spec *input)
 	u->old_fd = -1;
 	if (u->regular && u->old.st_size > 0)
 		u->old_fd = open(path, O_RDONLY | O_CLOEXEC);
-	/* Check again that `path` is not an input file. The first check misses
-	 * an input file that did not exist until `path` was created above. */
+	/* Check again that the --unacked file is not also an input file. The
+	 * earlier check could not detect this if the file did not exist until
+	 * it was created above. */
 	if (!is_input(path, input))
 		return (u);
 	(void)bk_unacked_close(u, false);
@@ -112,8 +114,10 @@ open_in_tmpdir(char name[TEMPORARY_MAX])
 	    "/unacked.XXXXXX"));
 }
 
-/* Open the file that receives the new content. The path is looked up again
- * because the file may have been moved or deleted during a long run. */
+/* Open the file to which the unacknowledged input is written. That is a
+ * temporary file if the --unacked file is a regular file that holds data, and
+ * otherwise the --unacked file itself. Its path is looked up again because the
+ * file may have been moved or deleted during a long run. */
 static int
 open_output(struct bk_unacked *u)
 {
