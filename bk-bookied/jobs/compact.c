@@ -31,8 +31,8 @@ struct source {
 	bool is_bad;
 	bool at_end;
 	uint32_t offset;
-	struct index_entry
-	    next; /* The extent at `offset`, unless `at_end` is true. */
+	/* The extent at `offset`, unless `at_end` is true. */
+	struct index_entry next;
 };
 
 struct compact {
@@ -41,8 +41,8 @@ struct compact {
 	struct entrylog *log;
 	struct packer packer;
 	struct index_entries written;
-	struct index_entries
-	    newer; /* Newer extents that overlap the current one. */
+	/* Newer extents that overlap the current one. */
+	struct index_entries newer;
 	struct compacted result;
 	uint64_t read; /* Bytes read in the current step. */
 };

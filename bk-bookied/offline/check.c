@@ -44,8 +44,8 @@ struct bad_log {
 struct check {
 	struct bad_log *bad_logs;
 	size_t nbad_logs;
-	struct index_entries
-	    repaired; /* Damaged extents that have newer copies. */
+	/* Damaged extents that have newer copies. */
+	struct index_entries repaired;
 	struct logs *logs;
 	struct index **files;
 	size_t nfiles;

@@ -50,10 +50,9 @@ struct store_trim {
 	/* The totals at the last store_trim_if_due(): `work` is the bytes added
 	 * and read, and `flushes` is the number of memtable flushes. */
 	uint64_t work, flushes;
-	uint32_t
-	    /* Number of consecutive calls of store_trim_if_due() that found the
+	/* Number of consecutive calls of store_trim_if_due() that found the
 	     * load light. */
-	    light;
+	uint32_t light;
 };
 
 struct store {

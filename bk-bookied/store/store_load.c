@@ -50,8 +50,8 @@ struct loader {
 	struct found_files logs, indexes;
 	struct index **files; /* The open index files, newest first. */
 	size_t nfiles;
-	struct found_file
-	    *rebuilding;      /* The log whose index is being rebuilt. */
+	/* The log whose index is being rebuilt. */
+	struct found_file *rebuilding;
 	uint32_t last_listed; /* The highest log number in the manifest. */
 	char *why;
 };

@@ -28,10 +28,9 @@ struct read_errors {
 	bool unanswered;       /* A bookie did not respond. */
 	/* A registered bookie did not respond, so the entry may exist there. */
 	bool may_exist;
-	bool
-	    /* Access control, SASL or TLS prevented a read from a bookie, so the
+	/* Access control, SASL or TLS prevented a read from a bookie, so the
 	 * entry may exist there. */
-	    refused;
+	bool refused;
 };
 
 static const char *

@@ -53,8 +53,8 @@ struct bk_conn_set {
 	struct bk_listener *listeners[BK_LISTEN_MAX];
 	size_t nlisteners;
 	bool is_full; /* True while `max` is reached and accepting is paused. */
-	struct bk_log_ratelimit
-	    protocol_log; /* Limits log lines about protocol errors. */
+	/* Limits log lines about protocol errors. */
+	struct bk_log_ratelimit protocol_log;
 	struct bk_reject_log reject_logs[BK_REJECT_LOGS];
 	/* Limits log lines about reaching the connection limit. */
 	struct bk_log_ratelimit limit_log;

@@ -26,11 +26,11 @@ struct sim_process {
 	struct bk_env *env;
 	struct bk_tree tree;
 	struct bk_client client;
-	struct sim_event
-	    bookies_changed; /* Reports a change of the bookie list. */
+	/* Reports a change of the bookie list. */
+	struct sim_event bookies_changed;
 	bool living;
-	bool
-	    writer_failed; /* Its writer failed and must not update metadata. */
+	/* Its writer failed and must not update metadata. */
+	bool writer_failed;
 };
 
 struct sim_cluster {

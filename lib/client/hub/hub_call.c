@@ -220,8 +220,8 @@ skips_shard(const struct bk_hub_call *c, const struct bk_hub_response *r)
 	    bk_hub_topics_page_decode(r->result, &page) != BK_OK)
 		return (false);
 	wanted = c->other.request->shard;
-	/* the listing has ended, which is correct only if the last shard was
-	 * requested */
+	/* If page.next is 0, the listing has ended. That is correct only if the
+	 * last shard was requested. */
 	if (page.next == 0)
 		return (page.shard != wanted ||
 		    wanted + 1 < c->route->hub->nshards);

@@ -266,8 +266,8 @@ enum bk_hub_region {
 /* The state of a client that consumes durable subscriptions; see
  * hub_consumer.h. */
 struct bk_hub_consumer {
-	struct bk_blocking_task
-	    *task; /* NULL if the client is not a consumer */
+	/* NULL if the client is not a consumer */
+	struct bk_blocking_task *task;
 	unsigned role;
 	void (*retry)(void *arg);
 	void *arg;

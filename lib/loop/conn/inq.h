@@ -13,8 +13,8 @@
 #include <sys/types.h>
 
 struct bk_inq {
-	struct bk_buf
-	    buffered;     /* Undelivered input; starts at a length prefix. */
+	/* Undelivered input; starts at a length prefix. */
+	struct bk_buf buffered;
 	size_t max_frame; /* Frame size limit, including the length prefix. */
 	uint64_t frames;  /* Total frames delivered. */
 };

@@ -38,8 +38,8 @@ struct bk_link {
 	struct bk_conn *conn;
 	struct bk_security security;
 	struct bk_buf waiting; /* Output buffered while connecting. */
-	struct bk_rpc_call_queue
-	    calls; /* Outstanding requests, in sending order. */
+	/* Outstanding requests, in sending order. */
+	struct bk_rpc_call_queue calls;
 	struct bk_rpc_call_index index; /* The outstanding v2 requests. */
 	enum bk_status why;             /* Status of the last failure. */
 	int64_t connected_at;

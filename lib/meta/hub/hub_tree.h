@@ -113,8 +113,8 @@ struct bk_shard_term {
 	uint64_t epoch;
 	/* The id of the hub that owned the shard, parsed as a number. */
 	uint64_t owner;
-	struct bk_shard_position
-	    before; /* the shard's last log entry before this term, if known */
+	/* the shard's last log entry before this term, if known */
+	struct bk_shard_position before;
 };
 
 /* The maximum number of ledgers in one shard. The limit keeps the list of a

@@ -14,8 +14,8 @@
 
 struct update {
 	struct bk_tree_call call;
-	const struct bk_ledger_meta
-	    *result; /* The metadata to pass to cb; NULL on error. */
+	/* The metadata to pass to cb; NULL on error. */
+	const struct bk_ledger_meta *result;
 	int64_t id;
 	struct bk_ledger_meta m;    /* The metadata as it was last read. */
 	struct bk_ledger_meta next; /* metadata being written */

@@ -42,8 +42,8 @@ int bk_delim_parse(const char *text, char out[BK_DELIM_MAX], size_t *len);
 
 /* One entry from the input stream. */
 struct bk_split_entry {
-	struct bk_bytes
-	    payload;     /* Valid until the next bk_splitter_reserve(). */
+	/* Valid until the next bk_splitter_reserve(). */
+	struct bk_bytes payload;
 	uint64_t number; /* Line or frame number of the entry, starting at 1. */
 	/* False if no delimiter follows this data in the input. That is the
 	 * case for an unterminated last line. It is also the case for all but
