@@ -49,7 +49,8 @@ bookie_failures_report(struct bookie_failures *l, int64_t now,
 	if (spare != NULL)
 		(void)snprintf(what, sizeof(what), "replaced by %s", spare);
 	else
-		(void)snprintf(what, sizeof(what), "continuing without it");
+		(void)snprintf(what, sizeof(what),
+		    "continuing with the remaining bookies");
 	if (l->nknown == 0)
 		l->began = now;
 	l->latest = now;

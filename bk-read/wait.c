@@ -143,7 +143,9 @@ void
 reading_progressed(struct reading *r)
 {
 	if (r->outage.logged)
-		bk_log(BK_LOG_WARNING, "%s: the outage is over; continuing",
+		bk_log(BK_LOG_WARNING,
+		    "%s: the outage is over: the cluster responds again, and "
+		    "reading continues",
 		    r->source);
 	r->outage = (struct outage){0};
 }

@@ -206,8 +206,9 @@ parse_lines(struct ack_fd *a)
 		if (!parse_line(a, cut.payload))
 			bk_log_ratelimited(&a->bad, bk_clock_now(),
 			    BK_LOG_WARNING,
-			    "descriptor %d: line %llu: '%.*s' is not the "
-			    "id of a message that awaits acknowledgement",
+			    "descriptor %d: line %llu: '%.*s' is not the id "
+			    "of a message that awaits acknowledgement; "
+			    "ignoring this line of --ack input",
 			    a->fd, (unsigned long long)cut.number,
 			    (int)(cut.payload.len < 60 ? cut.payload.len : 60),
 			    cut.payload.len > 0 ?

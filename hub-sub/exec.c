@@ -281,8 +281,10 @@ may_proceed(struct job *j)
 	} else {
 		bk_log_ratelimited(&j->e->losses, bk_clock_now(),
 		    BK_LOG_WARNING,
-		    "%.*s: message %llu: this process was disconnected and no "
-		    "longer holds the message; abandoning it",
+		    "%.*s: message %llu: skipped, because another consumer "
+		    "may have received the message while this process was "
+		    "disconnected; the hub will deliver it again unless it "
+		    "was acknowledged",
 		    (int)t->len, (char *)t->name,
 		    (unsigned long long)j->message.id);
 		if (claim == CLAIM_CONSUMED)

@@ -30,7 +30,8 @@ hint_no_subscription(const struct topic *t)
 		return;
 	t->run->hinted_match = true;
 	bk_log(BK_LOG_WARNING,
-	    "%.*s: this is a literal topic name; use --match for a pattern",
+	    "%.*s: '*' is not a wildcard in a topic name; use --match for a "
+	    "pattern",
 	    (int)t->len, (const char *)t->name);
 }
 
@@ -49,7 +50,7 @@ hint_moved(const struct topic *t, uint64_t consumed)
 	else if (t->run->skipping == WARNINGS_MAX + 1)
 		bk_log(BK_LOG_WARNING,
 		    "--since also skipped unacknowledged messages in other "
-		    "topics, which are not listed");
+		    "topics; further warnings of this kind are suppressed");
 }
 
 void

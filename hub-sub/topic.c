@@ -334,7 +334,8 @@ warn_incomplete(const struct topic *t, uint64_t removed)
 	else if (t->run->incomplete == WARNINGS_MAX + 1)
 		bk_log(BK_LOG_WARNING,
 		    "--since may also miss messages that are no longer "
-		    "retained in other topics, which are not listed");
+		    "retained in other topics; further warnings of this kind "
+		    "are suppressed");
 }
 
 /* End --peek for a topic that does not exist. That is not an error, because the

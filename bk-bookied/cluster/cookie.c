@@ -84,7 +84,9 @@ build_expected(struct check *k)
 	if (k->expected.bookie_id == NULL || k->expected.journal_dirs == NULL ||
 	    k->expected.ledger_dirs == NULL ||
 	    (s->instance_id != NULL && k->expected.instance_id == NULL)) {
-		bk_log(BK_LOG_ERROR, "cookie: out of memory");
+		bk_log(BK_LOG_ERROR,
+		    "cannot prepare the bookie's cookie (identity record): "
+		    "out of memory");
 		return (BK_ENOMEM);
 	}
 	return (BK_OK);

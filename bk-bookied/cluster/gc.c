@@ -173,7 +173,7 @@ pass_publish(struct gc *g)
 		    c->held,
 		    strcmp(c->held_why, "restored") == 0 ?
 			"the metadata may have been restored from a backup" :
-			"named logs or hubs still use them");
+			"named logs or hubs still use these ledgers");
 }
 
 /* End a pass. If the pass ran to completion (`whole`), remember the ledgers

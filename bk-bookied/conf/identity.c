@@ -102,7 +102,8 @@ identity_find(struct identity *i, const struct identity_subject *subject,
 		return (-1);
 	if (tcp == 1 &&
 	    add_endpoint(&i->info, "bookie-rpc", host, port) == -1) {
-		*why = "the advertised host is too long";
+		*why = "the advertised host name is too long; set a shorter "
+		       "name with --advertise";
 		return (-1);
 	}
 	return (choose_id(i, subject, host, port, why));

@@ -135,7 +135,9 @@ on_mode(void *arg, bool readonly, const char *why)
 {
 	struct bookie *b = arg;
 
-	bk_log(BK_LOG_WARNING, readonly ? "read-only: %s" : "writable: %s",
+	bk_log(BK_LOG_WARNING,
+	    readonly ? "the bookie is read-only: %s" :
+		       "the bookie is writable: %s",
 	    why);
 	update_mode(b);
 }

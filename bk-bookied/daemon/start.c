@@ -301,7 +301,7 @@ open_store(struct bookie *b)
 		store_set_readonly(b->store, true);
 	}
 	if (store_readonly(b->store, &why))
-		bk_log(BK_LOG_WARNING, "read-only: %s", why);
+		bk_log(BK_LOG_WARNING, "the bookie is read-only: %s", why);
 	return (0);
 }
 

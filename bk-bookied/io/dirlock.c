@@ -25,8 +25,10 @@ describe_owner(int fd, const char *dir, char *why, size_t why_size)
 	n = disk_read(fd, pid, sizeof(pid) - 1, 0);
 	pid[n > 0 ? n : 0] = '\0';
 	pid[strcspn(pid, "\n")] = '\0';
-	(void)snprintf(why, why_size, "%s: in use by pid %s", dir,
-	    pid[0] != '\0' ? pid : "unknown");
+	(void)snprintf(why, why_size,
+	    "%s: cannot lock the directory: in use by pid %s; stop that "
+	    "process first",
+	    dir, pid[0] != '\0' ? pid : "unknown");
 }
 
 static void

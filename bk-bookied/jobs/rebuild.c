@@ -150,7 +150,7 @@ rebuild_index(const char *dir, uint32_t number, int (*damaged)(void *arg),
 	if (ix != NULL)
 		bk_log(BK_LOG_WARNING,
 		    "%s/%s: the index was missing and has been rebuilt from "
-		    "the entry log (%zu extents)",
+		    "the entry log (%zu index records)",
 		    dir, name, r.locations.n);
 out:
 	index_entries_fini(&r.locations);

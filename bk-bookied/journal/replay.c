@@ -78,7 +78,8 @@ failed(struct replay *r, const struct segment *s, const char *doing)
 static enum bk_status
 no_memory(struct replay *r)
 {
-	(void)snprintf(r->why, SEGMENT_WHY, "journal: out of memory");
+	(void)snprintf(r->why, SEGMENT_WHY,
+	    "cannot replay the journal: out of memory");
 	return (BK_ENOMEM);
 }
 

@@ -206,8 +206,10 @@ check_stored(const struct adding *a, struct offline_meta *m)
 		return (status);
 	if (!is_old_or_new(a, &stored))
 		status = refuse(a->old.bookie_id,
-		    "the bookie's cookie in the metadata store does not "
-		    "match its directories",
+		    "cannot add the directory: the bookie's cookie in the "
+		    "metadata store does not match its directories; give the "
+		    "same --data and --journal options that the bookie runs "
+		    "with",
 		    EX_CONFIG);
 	bk_cookie_fini(&stored);
 	return (status);

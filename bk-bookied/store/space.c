@@ -125,8 +125,9 @@ drop_ballast(struct dir_state *p)
 	p->ballast = 0;
 	if (disk_remove(p->dir, FILENAME_BALLAST) == -1)
 		bk_log(BK_LOG_WARNING,
-		    "%s/%s: cannot remove the ballast file: %s", p->dir,
-		    FILENAME_BALLAST, strerror(errno));
+		    "%s/%s: disk full, and cannot remove the ballast file to "
+		    "free its reserved space: %s",
+		    p->dir, FILENAME_BALLAST, strerror(errno));
 	else
 		bk_log(BK_LOG_WARNING,
 		    "%s: disk full; removed the ballast file to free its "

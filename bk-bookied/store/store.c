@@ -320,7 +320,8 @@ commit_loss(struct store *s)
 {
 	int r = store_flush_active(s, s->last_position);
 	const char *why =
-	    "cannot flush the replayed journal; correct the error and start again";
+	    "cannot write the journal's entries to the data directories; "
+	    "correct the error above and start the bookie again";
 	enum bk_status status = BK_ESYS;
 
 	if (r == 1)

@@ -122,8 +122,9 @@ set_mode(struct bk_session *s, const char *id, bool readonly)
 	bk_log(BK_LOG_ERROR, "bookie %s: %s", id,
 	    readonly ? "did not become read-only; check that it is a "
 		       "bk-bookied and accepts admin commands" :
-		       "still read-only after the read-only flag "
-		       "was cleared; see its log for the cause");
+		       "still read-only after the read-only flag was "
+		       "cleared; see the bookie's log for the cause, such as "
+		       "a full disk");
 	return (EX_UNAVAILABLE);
 }
 

@@ -179,7 +179,8 @@ scan_ledgers(struct bk_session *s, struct scan *scan)
 
 	if (status != BK_OK)
 		return (bk_session_fail(status,
-		    "cannot find the ledgers of the bookie"));
+		    "cannot list the ledgers to find those stored on the "
+		    "bookie"));
 	scan->newest = n > 0 ? scan->ids[n - 1] : -1;
 	scan->progress.total = n;
 	progress = bk_progress_new(s->loop, &work);

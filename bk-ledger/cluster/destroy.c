@@ -151,8 +151,9 @@ destroy_cluster(struct bk_session *s, const char *id, bool yes, bool dry_run)
 		return (bk_session_fail(status, "cluster"));
 	if (strcmp(instance.text, id) != 0) {
 		bk_log(BK_LOG_ERROR,
-		    "cluster %s: its id is not %s; run 'bk-ledger "
-		    "cluster' to see the id",
+		    "cluster %s: not destroyed, because --id %s does not "
+		    "match the cluster's id; run 'bk-ledger cluster' to see "
+		    "the id",
 		    s->tree.root, id);
 		return (EX_NOPERM);
 	}

@@ -213,21 +213,23 @@ report_conflict(struct bk_session *s, const char *kind, const char *key,
 		name = ownership_chain_name(s, strtoll(key, NULL, 10));
 	if (strcmp(kind, "name") == 0)
 		bk_log(BK_LOG_ERROR,
-		    "named log %s: not restored, because a different log "
-		    "now has this name",
+		    "named log %s: not restored, because a different log now "
+		    "has this name; to restore the dumped log, load the "
+		    "dump into an empty store",
 		    key);
 	else if (name != NULL && was_truncated(n))
 		bk_log(BK_LOG_ERROR,
-		    "named log %s (%s %s): not restored, because the "
-		    "log's oldest ledgers were removed by truncation "
-		    "after the dump was taken; those ledgers can now be "
-		    "read only by ledger id; see bk-operate(7)",
-		    name, kind, key);
+		    "named log %s was not restored: it was truncated after "
+		    "the dump was taken, and loading does not undo that; "
+		    "read the removed ledgers with 'bk-read LEDGER_ID'; see "
+		    "bk-operate(7)",
+		    name);
 	else if (name != NULL)
 		bk_log(BK_LOG_ERROR,
-		    "named log %s (%s %s): differs from the dump and was not "
-		    "restored; to restore it, load the dump into an empty "
-		    "store",
+		    "named log %s was not restored: its current metadata "
+		    "differs from the dump (line '%s %s') and is never "
+		    "overwritten; to restore the log, load the dump into an "
+		    "empty store",
 		    name, kind, key);
 	else
 		bk_log(BK_LOG_ERROR,

@@ -145,7 +145,7 @@ find_owner(struct bk_session *s, int64_t ledger_id,
 	if (ownership_chain_is_orphan(s, chain))
 		return (NULL);
 	if ((name = ownership_chain_name(s, chain)) == NULL)
-		return ("a name that cannot be read");
+		return (OWNERSHIP_UNREADABLE);
 	if ((status = named_log_ledgers(s, name, &ledgers, &n)) != BK_OK)
 		return (status == BK_ENONAME ? NULL : name);
 	for (i = 0; i < n; i++)

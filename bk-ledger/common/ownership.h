@@ -12,6 +12,10 @@
 
 #include "tool/connect/session.h"
 
+/* The owner of a ledger whose named log has unreadable metadata. "bk-ledger
+ * owner" prints this text, so it must not change. */
+#define OWNERSHIP_UNREADABLE "a name that cannot be read"
+
 /* Find out what uses a ledger. Set *owner to the name of a named log, to a
  * description of another owner, or to NULL if the ledger is unused. The text is
  * valid until the next call. Fail only if the ledger's own metadata cannot be

@@ -117,7 +117,10 @@ report_locked(struct bk_session *s, const struct job *j)
 
 	bk_underrep_lock_owner(&s->tree, j->ledger_id, await_text, &owner);
 	(void)bk_await(&owner.wait, s->loop);
-	bk_log(BK_LOG_ERROR, "ledger %" PRId64 ": being repaired by %s",
+	bk_log(BK_LOG_ERROR,
+	    "ledger %" PRId64
+	    ": already being repaired by %s; try again when that repair has "
+	    "finished",
 	    j->ledger_id, owner.text);
 	return (EX_TEMPFAIL);
 }

@@ -46,6 +46,8 @@ delete_ledger(struct bk_session *s, int64_t id)
 	if (status != BK_OK && (status != BK_EBADMETA || !opt.force))
 		return (bk_session_fail(status, "ledger %lld", (long long)id));
 	if (owner != NULL && !opt.force) {
+		if (strcmp(owner, OWNERSHIP_UNREADABLE) == 0)
+			owner = "a named log whose metadata is unreadable";
 		bk_log(BK_LOG_ERROR,
 		    "ledger %lld: in use by %s; use --force to delete it "
 		    "anyway",

@@ -178,7 +178,7 @@ watch_signals(struct relay *r)
 		r->signals[i] =
 		    bk_signal_new(loop, watched[i], relay_signal, r);
 		if (r->signals[i] == NULL)
-			return (fail("cannot watch signals"));
+			return (fail("cannot install signal handlers"));
 	}
 	r->idle = bk_timer_new(loop, relay_check_idle, r);
 	r->limit = bk_timer_new(loop, relay_stop_server, r);

@@ -104,8 +104,9 @@ redirect(struct client *c, const struct bk_hub_request *r, const char *address)
 	if (address[0] == '\0' ||
 	    (!c->server_conn.is_local && strncmp(address, "unix:", 5) == 0)) {
 		client_respond_code(c, r->txn_id, BK_HUB_DOWN,
-		    "the topic's owner has no address that this client "
-		    "can use");
+		    "the hub that owns the topic has no address that this "
+		    "client can use; check the --listen and --advertise "
+		    "options of that hub");
 		return;
 	}
 	c->server->counters.redirects++;

@@ -282,7 +282,9 @@ slot_lose(struct slot *s)
 {
 	struct ownership *o = s->ownership;
 
-	bk_log(BK_LOG_WARNING, "shard %u: another hub has taken ownership",
+	bk_log(BK_LOG_WARNING,
+	    "shard %u: another hub has taken ownership of this group of "
+	    "topics; their clients will reconnect to that hub",
 	    slot_number(s));
 	o->hub->counters.lost++;
 	s->retake_after = bk_clock_now() + AFTER_LOSS;

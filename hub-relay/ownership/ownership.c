@@ -307,7 +307,8 @@ ownership_hint(struct ownership *o, uint32_t shard, uint64_t epoch)
 	slot_read(s);
 	if (s->state == SLOT_OURS && o->store_silence >= CUT_OFF_TICKS)
 		shard_end_subscribers(s->shard,
-		    "another hub may own the topic");
+		    "the hub cannot reach the metadata store and stopped "
+		    "delivery, because another hub may own the topic by now");
 }
 
 /* Warn if this hub advertises a loopback address while hubs run on several

@@ -143,8 +143,8 @@ on_node(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	}
 	if (status == BK_EBADMETA || status == BK_ENEWER) {
 		bk_log_ratelimited(&o->unreadable, bk_clock_now(), BK_LOG_ERROR,
-		    "shard %u: cannot read its node in the metadata "
-		    "store: %s",
+		    "shard %u: topics are unavailable, because the shard's "
+		    "record in the metadata store cannot be read: %s",
 		    slot_number(s), bk_status_text(status));
 		slot_set_error(s, status, "");
 		/* Do not let this unreadable shard delay the startup, because

@@ -20,17 +20,17 @@ link_explain(const char *why)
 		return ("the remote server sent an invalid response; check "
 			"the address in --peer");
 	if (strcmp(why, "no such address") == 0)
-		return ("cannot start a connection to this address; check "
-			"the address in --peer");
+		return (
+		    "cannot start a connection to the remote hub; check the "
+		    "address in --peer");
 	if (strcmp(why, "does not answer") == 0)
 		return ("the remote hub is not responding");
 	if (strcmp(why, "the region there has another name") == 0)
 		return ("the region at that address has another name; use "
 			"its --region name in --peer");
 	if (strcmp(why, "its topics are spread otherwise over its shards") == 0)
-		return ("its topics are spread over a different number of "
-			"shards; both regions must be created with the same "
-			"--shards");
+		return ("the two regions assign topics to shards differently; "
+			"both regions must be created with the same --shards");
 	if (strcmp(why, "no --peer of that name here") == 0)
 		return ("the remote hub has no --peer option for the local "
 			"region; add that option to the remote hubs");
@@ -46,8 +46,9 @@ link_explain(const char *why)
 	if (strcmp(why,
 		"it was restored, and lacks messages that were sent "
 		"here: start a hub there with --restored") == 0)
-		return ("it was restored from a backup and lacks messages "
-			"that it had already replicated; stop all its hubs, "
-			"then start the first one with --restored");
+		return (
+		    "the remote region was restored from a backup and lacks "
+		    "messages that it had already sent; stop all hubs of "
+		    "that region, then start the first one with --restored");
 	return (why);
 }

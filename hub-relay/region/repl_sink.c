@@ -266,9 +266,9 @@ handle_accept(struct repl_sink *f, const struct region_msg *r)
 	}
 	if (r->more)
 		bk_log(BK_LOG_WARNING,
-		    "region %s: shard %u: the remote region cannot resume "
-		    "replication at the last message received; the local "
-		    "region may lack some of its messages",
+		    "region %s: shard %u: messages from that region may be "
+		    "missing in the local region, because replication could "
+		    "not resume where it had stopped",
 		    f->remote->name, claim_shard(f->rp->claim));
 	f->is_open = true;
 	f->knows_patterns = r->features >= BK_HUB_LEVEL_1;

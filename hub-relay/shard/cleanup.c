@@ -63,7 +63,9 @@ step_failed(struct shard *s, enum bk_status status)
 	 * store. Those problems affect all shards, and the hub reports them
 	 * once. */
 	if (status != BK_ENOTENOUGH && !bk_response_lost(status))
-		bk_log(BK_LOG_WARNING, "shard %u: cannot reclaim log space: %s",
+		bk_log(BK_LOG_WARNING,
+		    "shard %u: cannot free the disk space of messages that "
+		    "are no longer needed: %s",
 		    claim_shard(s->claim), bk_status_text(status));
 }
 

@@ -136,10 +136,13 @@ store_one(const struct match_query *q, const struct pattern *allowed)
 		return (true);
 	if (!bk_hub_prefs_fit(&merged))
 		refuse(q, BK_HUB_MALFORMED,
-		    "the subscription has too many options");
+		    "cannot subscribe: the subscription's options exceed the "
+		    "size limit; use fewer options");
 	else if (p == NULL && s->matching.nstored >= PATTERNS_MAX)
 		refuse(q, BK_HUB_MALFORMED,
-		    "the region stores too many patterns; unsubscribe some");
+		    "cannot subscribe: the hubs store too many topic "
+		    "patterns; remove unused patterns with 'hub-sub "
+		    "--unsubscribe --match'");
 	else if (s->is_read_only)
 		client_respond_code(q->c, q->txn_id, BK_HUB_DOWN, NOT_WRITABLE);
 	else if (!match_store(s, q->subscriber, allowed,

@@ -318,7 +318,8 @@ watch_respond(struct match_query *q)
 		ok = list_watched(q->s, w, &page, &names);
 	} else {
 		respond_code(q->s, q->c, q->txn_id, BK_HUB_DOWN,
-		    "too many clients are subscribed to patterns");
+		    "cannot subscribe: too many clients are subscribed to "
+		    "topic patterns; stop some 'hub-sub --match' processes");
 		return;
 	}
 	page.names = bk_buf_content(&names);

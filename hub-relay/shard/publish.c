@@ -143,8 +143,9 @@ store_or_refuse(struct shard *s, struct client *c, struct batch *b, uint32_t n)
 		client_respond_code(c, txn_id, BK_HUB_DOWN, NOT_WRITABLE);
 	else if (overtakes(s, b))
 		respond_code(s, c, txn_id, BK_HUB_DOWN,
-		    "the producer's previous message was not stored; "
-		    "resend it first");
+		    "message refused to preserve the order: the publisher's "
+		    "previous message was not stored and must be resent "
+		    "first");
 	else if ((id = store(s, b, n)) == 0)
 		client_respond_code(c, txn_id, BK_HUB_DOWN, NO_MEMORY);
 	return (id);
@@ -208,7 +209,9 @@ publish(struct shard *s, struct client *c, const struct bk_hub_request *r)
 
 	if (s->observer->reserves_producer(s->observer_arg, r->producer)) {
 		client_respond_code(c, r->txn_id, BK_HUB_MALFORMED,
-		    "the producer id is reserved for a remote region");
+		    "cannot publish: the client's producer id is reserved "
+		    "for replication from a remote region; use another "
+		    "producer id");
 		return;
 	}
 	if (b.topic == TOPIC_NONE) {

@@ -189,7 +189,8 @@ serve_query(struct shard *s, struct client *c, const struct bk_hub_request *r,
 		break;
 	default:
 		respond_code(s, c, r->txn_id, BK_HUB_MALFORMED,
-		    "this query is not supported for a topic");
+		    "the hub does not support the requested type of query "
+		    "for a topic");
 		break;
 	}
 }

@@ -143,8 +143,9 @@ validate(const struct request *q)
 	}
 	if (should_use_replication(q)) {
 		refuse(q, BK_HUB_MALFORMED,
-		    "this region does not run Apache Hedwig; use log "
-		    "replication instead of a subscription");
+		    "subscription refused: the requesting hub tried Apache "
+		    "Hedwig's replication protocol on a hub-relay; it will "
+		    "switch to hub-relay's protocol automatically");
 		return (false);
 	}
 	if (q->topic == TOPIC_NONE &&
@@ -168,7 +169,8 @@ validate(const struct request *q)
 	}
 	if (q->sub != NULL && has_too_many_options(q)) {
 		refuse(q, BK_HUB_MALFORMED,
-		    "the subscription has too many options");
+		    "cannot subscribe: the subscription's options exceed the "
+		    "size limit; use fewer options");
 		return (false);
 	}
 	return (true);

@@ -23,8 +23,10 @@ add(struct bk_sockets *s, int fd, const char *requested)
 
 	if (requested == NULL || bk_addr_unix_path(requested) == NULL) {
 		if (bk_listen_name(fd, name, sizeof(name)) == -1) {
-			bk_log(BK_LOG_ERROR, "socket %d: %s", fd,
-			    strerror(errno));
+			bk_log(BK_LOG_ERROR,
+			    "cannot get the address of the listening socket "
+			    "on descriptor %d: %s",
+			    fd, strerror(errno));
 			return (EX_OSERR);
 		}
 		requested = name;
@@ -121,10 +123,9 @@ bk_sockets_open(struct bk_sockets *s, const struct bk_opt_list *requested,
 		    "in sockets");
 	if (status == 0 && s->n == 0) {
 		bk_log(BK_LOG_ERROR,
-		    "no inherited socket is for clients: the socket "
-		    "names 'metrics' and 'admin' are reserved; have "
-		    "systemd pass a socket with another "
-		    "FileDescriptorName");
+		    "systemd passed no socket for client connections: the "
+		    "socket names 'metrics' and 'admin' are reserved; have "
+		    "systemd pass a socket with another FileDescriptorName");
 		status = EX_CONFIG;
 	}
 	if (status != 0)

@@ -49,7 +49,9 @@ bk_daemon_preinit(const char *program, struct bk_inherited *in)
 
 	if (bk_inherited_find(in, &why) != 0) {
 		bk_log_init(program, BK_LOG_INFO, true);
-		bk_log(BK_LOG_ERROR, "inherited sockets: %s", why);
+		bk_log(BK_LOG_ERROR,
+		    "cannot use the sockets passed by systemd or inetd: %s",
+		    why);
 		exit(EX_CONFIG);
 	}
 	/* In inetd's wait mode, standard error is the listening socket, and

@@ -15,7 +15,7 @@ normalize() {
 # Print the message of each entry in the manual page. The caller of a parser puts
 # the rejected 'VALUE' before the reason, so that prefix is removed.
 manual_entries() {
-	sed -n 's/^\.It "\(.*\)"$/\1/p' "$top/man/bk-trouble.7" |
+	sed -n 's/^\.It "\([^"]*\)"\( Bq ".*"\)\{0,1\}$/\1/p' "$top/man/bk-trouble.7" |
 	    sed "s/^'VALUE' //" | sed 's/\\(dq/"/g; s/\\e/\\/g'
 }
 

@@ -158,7 +158,8 @@ refuse_plain(struct bk_secure *s)
 		    "--tls-client-auth requires");
 	else
 		(void)bk_secure_refuse(s,
-		    "the peer does not use encryption, and %s does not allow that",
+		    "the peer does not use encryption, and %s has no 'plain' "
+		    "line that allows this peer to connect unencrypted",
 		    file(s));
 }
 

@@ -444,8 +444,8 @@ on_racks(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	if (status == BK_OK && reply->data.len > 0 &&
 	    (r->racks = bk_rack_map_decode(reply->data)) == NULL)
 		bk_log(BK_LOG_WARNING,
-		    "metadata node %s: not a valid Pulsar rack map; "
-		    "placing replicas without it",
+		    "metadata node %s: not a valid Pulsar rack map; placing "
+		    "replicas by the racks that the bookies advertise",
 		    r->racks_path);
 	request_done(r, BK_OK);
 }

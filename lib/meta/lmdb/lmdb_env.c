@@ -118,8 +118,10 @@ bk_lmdb_strerror(int rc)
 	/* LMDB identifies its readers by pid. It returns EAGAIN if a process in
 	 * another pid namespace has the same pid as this one. */
 	if (rc == EAGAIN)
-		return ("the metadata store is in use from another pid "
-			"namespace");
+		return (
+		    "cannot use the embedded metadata store: a process in "
+		    "another pid namespace (container) has it open; run all "
+		    "programs in one container, or use ZooKeeper");
 	return (mdb_strerror(rc));
 }
 

@@ -242,8 +242,9 @@ bk_lmdb_watch_start(struct meta_lmdb *m, const char **why)
 		return (status);
 	}
 	if (bk_lmdb_foreign_namespace(&tx)) {
-		*why = "the metadata store is in use from another pid "
-		       "namespace";
+		*why = "cannot use the embedded metadata store: a process in "
+		       "another pid namespace (container) has it open; run all "
+		       "programs in one container, or use ZooKeeper";
 		status = BK_ECONFIG;
 	}
 	m->seen = tx.state.zxid;

@@ -98,8 +98,9 @@ batch_reason(struct meta_lmdb *m)
 		    m->store->dir, bk_lmdb_lock_owner(m->store));
 	else if (m->batch.status == BK_ECONFIG)
 		(void)snprintf(reason, sizeof(reason),
-		    "%s: the metadata store is in use from another pid "
-		    "namespace",
+		    "%s: cannot use the embedded metadata store: a process "
+		    "in another pid namespace (container) has it open; run "
+		    "all programs in one container, or use ZooKeeper",
 		    m->store->dir);
 	else
 		(void)snprintf(reason, sizeof(reason), "%s: %s", m->store->dir,

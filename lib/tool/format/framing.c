@@ -82,7 +82,8 @@ bk_window_parse(const char *text, size_t *items, size_t *bytes)
 	if (comma != NULL && bk_parse_size(comma + 1, &size, &why) == -1)
 		return (why);
 	if (bk_parse_count(number, &n, &why) == -1)
-		return ("is not N or N,BYTES");
+		return ("is not N or N,BYTES (a count and an optional size "
+			"limit, as in 1000,16M)");
 	if (n < 1 || n > WINDOW_ITEMS_MAX)
 		return ("needs a count from 1 to 1000000");
 	if (size < 1)

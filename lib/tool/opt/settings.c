@@ -154,6 +154,7 @@ bk_setting_refusal(const struct bk_setting *s, const char *value,
 {
 	if (s == NULL || strcasecmp(value, s->builtin) != 0)
 		return (why);
-	return ("is only a description of the default; to get the default, "
-		"omit the setting");
+	return (
+	    "is not a valid value, although 'bk-ledger config' displays the "
+	    "default that way; to get the default, omit the setting");
 }

@@ -266,7 +266,7 @@ replace_consumer() {
 	[ "$(cut -d ' ' -f 1 ran | paste -sd,)" = first,next ]
 	[ "$(sub -s y --lag dead)" = 0 ]
 	grep -q 'disconnected because this process was suspended' a.log
-	grep -q 'no longer holds the message' a.log
+	grep -q 'another consumer may have received the message' a.log
 }
 
 # bats test_tags=slow

@@ -55,7 +55,7 @@ add() {
 	bk-ledger truncate -y --count 1 a
 	bk-ledger delete -y b
 	run -73 bk-ledger load <saved
-	[[ $output = *'named log a (chain '*'not restored'* ]]
+	[[ $output = *'named log a was not restored: it was truncated'* ]]
 	[ "$(bk-read a)" = two ]
 	[ "$(bk-read b)" = other ]
 	id=$(bk-ledger list | grep 'a$' | grep -vxF "$(bk-ledger list a)" | cut -f 1)

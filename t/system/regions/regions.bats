@@ -153,7 +153,7 @@ is_linked_except_one_shard() {
 	in_region fra start_hub fra-h1 --region fra --shards 8 \
 	    --peers-file plain --peer "ams=$ams"
 	wait_until 60 grep -q \
-	    'region fra: cannot replicate .*: its topics are spread' ams-h1.log
+	    'region fra: cannot replicate .*: the two regions assign topics' ams-h1.log
 	in_region ams hub-relay --list regions | grep -q '^fra	its topics are spread'
 	in_region ams start ams-h2 with-dns w hub-relay --region ams --shards 16 \
 	    --listen "127.0.0.1:$(free_port)" --peers-file plain \
@@ -242,7 +242,7 @@ is_caught_up() {
 	printf 'next from ams\n%.0s' 1 2 3 4 5 | in_region ams hub-pub news
 	kill -CONT "${pid[fra-h1]}"
 	wait_until 60 grep -q \
-	    'region ams: cannot replicate .*: it was restored' fra-h1.log
+	    'region ams: cannot replicate .*: the remote region was restored' fra-h1.log
 	stop ams-h1
 	stop ams-b
 	start_ams --restored

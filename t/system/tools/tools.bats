@@ -125,7 +125,7 @@ offers() {
 	[ "$stderr" = "bk-add: config:1: ensemble: is less than 1" ]
 	echo 'window x' >config
 	run --separate-stderr -78 hub-pub -C config t </dev/null
-	[ "$stderr" = "hub-pub: config:1: window: 'x' is not N or N,BYTES" ]
+	[[ $stderr = "hub-pub: config:1: window: 'x' is not N or N,BYTES ("* ]]
 	echo 'digest x' >config
 	run --separate-stderr -78 bk-ledger create -C config
 	[[ $stderr = *"config:1: digest: 'x' is not crc32c, crc32, hmac or dummy" ]]
