@@ -153,6 +153,7 @@ remove_topic(struct shard *s, uint32_t topic)
 		end_session(s, topic, a, "the topic has been deleted");
 	s->observer->interest_changed(s->observer_arg, topic, false);
 	s->hub->counters.unsubscribed += nsubs;
+	watermarks_note_removal(s, topic);
 	shard_forget_topic(s, topic);
 	topics_hold(s->topics, topic);
 	s->cleanup.due = true;

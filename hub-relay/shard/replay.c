@@ -230,6 +230,7 @@ apply(struct shard *s, const struct record *r, struct bk_shard_position pos)
 		/* The topic may have been deleted while it was in use. Block
 		 * the reuse of its number for two snapshots, as delete.c does
 		 * for a live deletion. */
+		watermarks_note_removal(s, r->topic);
 		shard_forget_topic(s, r->topic);
 		topics_hold(s->topics, r->topic);
 		return (BK_OK);

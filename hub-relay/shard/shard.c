@@ -405,6 +405,7 @@ shard_free(struct shard *s)
 	replay_fini(s);
 	free_workers(s);
 	free(s->watermarks.first);
+	free(s->watermarks.removed);
 	retention_free(s->retention);
 	producers_free(s->producers);
 	topics_free(s->topics);

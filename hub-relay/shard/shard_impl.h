@@ -182,6 +182,10 @@ struct watermarks {
 	/* The watermark of every topic number from `n` upwards. */
 	uint64_t others;
 	uint64_t hash; /* hash of all watermarks */
+	/* removed[topic] is the last message id of the removed topic that most
+	 * recently had this number, or 0 if that is unknown. */
+	uint64_t *removed;
+	size_t nremoved;
 	/* The values of shard.ticks and cleanup.stored_bytes when all
 	 * subscribers without a stored subscription were last up to date. If
 	 * such a subscriber falls behind, its messages are kept only for a
@@ -581,6 +585,12 @@ uint64_t watermark_first_needed(const struct shard *s, uint32_t topic);
 /* Compute each topic's low watermark, its oldest needed message id, from the
  * consume positions in memory. Return 0, or -1 when out of memory. */
 int watermarks_compute(struct shard *s);
+/* Record that a topic is about to be removed. The index identifies topics only by
+ * number, so the retention policy of the next topic with this number would
+ * otherwise keep the old messages too. Snapshots do not store this record, and
+ * nothing is recorded if memory runs out. The old messages then take up space
+ * until that policy expires a message of the new topic. */
+void watermarks_note_removal(struct shard *s, uint32_t topic);
 /* Remove the messages that are no longer needed from the index in memory. */
 void watermarks_prune(struct shard *s);
 /* Return the oldest message id that is known to belong to this topic. Topic

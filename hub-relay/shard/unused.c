@@ -45,6 +45,7 @@ remove_topic(struct shard *s, uint32_t topic)
 {
 	(void)shard_put(s,
 	    &(struct record){.type = REC_FORGET, .topic = topic});
+	watermarks_note_removal(s, topic);
 	shard_forget_topic(s, topic);
 }
 

@@ -9,9 +9,11 @@
  */
 #include "hub-relay/shard/shard_impl.h"
 
+#include "base/array.h"
 #include "hub-relay/subscriptions/bound.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 /* If a subscriber without a stored subscription stops reading, its messages are
  * kept until TRANSIENT_TICKS seconds have passed or the log has grown by
@@ -46,6 +48,7 @@ watermark_oldest_id(const struct shard *s, uint32_t topic, uint64_t limit)
 uint64_t
 watermark_first_needed(const struct shard *s, uint32_t topic)
 {
+	const struct watermarks *w = &s->watermarks;
 	const struct topic *t = topics_at(s->topics, topic);
 	uint64_t first = first_unconsumed(s, topic, t->last + 1);
 	uint64_t bound = bound_first(s->topics, topic), id;
@@ -58,10 +61,25 @@ watermark_first_needed(const struct shard *s, uint32_t topic)
 		 * message is removed only if it has expired by both clocks. */
 		id = retention_first_id(s->retention, topic,
 		    shard_clock_ms(s) - s->ahead_ms);
+		if (topic < w->nremoved && id <= w->removed[topic])
+			id = w->removed[topic] + 1;
 		if (id < first)
 			first = id;
 	}
 	return (first);
+}
+
+void
+watermarks_note_removal(struct shard *s, uint32_t topic)
+{
+	struct watermarks *w = &s->watermarks;
+	size_t before = w->nremoved;
+
+	if (BK_ARRAY_RESERVE(w->removed, w->nremoved, (size_t)topic + 1) == -1)
+		return;
+	memset(w->removed + before, 0,
+	    (w->nremoved - before) * sizeof(*w->removed));
+	w->removed[topic] = topics_at(s->topics, topic)->last;
 }
 
 uint64_t

@@ -141,6 +141,29 @@ answer() {
 	sub -s x -c 150 t1 | cmp - <(seq -f '%01000g' 150)
 }
 
+# The hub gives a deleted topic's number to a new topic after two snapshots, and it
+# writes a snapshot after each MiB.
+# bats test_tags=store:local
+@test "a new topic's retention rule does not keep the messages of a deleted topic" {
+	local i
+	region 1 --shards 1
+	seq -f '%01000g' 12000 | hub-pub t0
+	bk-ledger list -o '%l\n' >before
+	[ -s before ]
+	delete t0 -y
+	hub-sub -s x -y --unsubscribe t1
+	hub-sub -s y -y --unsubscribe t1
+	for i in {1..4}; do
+		seq -f '%01000g' 1200 | hub-pub t1
+		hub-pub "new$i" --keep 1d
+		hub-pub "new$i" -m "$i"
+	done
+	bk-ledger compact
+	bk-ledger list -o '%l\n' >after
+	run -1 grep -Fxf before after
+	[ "$(sub --peek --match 'new*' | sort -n | xargs)" = '1 2 3 4' ]
+}
+
 link_regions() {
 	two_regions
 	start_region_hub ams h1 --peer "fra=$fra" --shards 1
