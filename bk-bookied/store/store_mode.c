@@ -94,9 +94,12 @@ store_report_mode(struct store *s)
 	s->long_stall = s->was_full ? NULL : why_stalled(s, READONLY_AFTER);
 	if (why == NULL)
 		why = s->long_stall;
-	if ((why != NULL) != was_unwritable)
-		s->events.mode(s->arg, why != NULL || s->is_readonly,
+	if ((why != NULL) != was_unwritable) {
+		if (why == NULL && s->is_readonly)
+			why = "set by the operator";
+		s->events.mode(s->arg, why != NULL,
 		    why != NULL ? why : why_recovered(s, was_full));
+	}
 	report_stall(s);
 }
 

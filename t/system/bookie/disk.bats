@@ -120,6 +120,18 @@ has_acked() {
 	[ "$(bk-read open)" = "$(seq 1 1000)" ]
 }
 
+@test "a bookie that the operator made read-only says so when its disk recovers" {
+	small_disk 48m
+	start_bookie b1 --memory 2M --journal-size 1M --ballast 4M --read-only
+	fill_disk
+	wait_until 60 grep -q 'the bookie is read-only: .*/b1/' b1.log
+	rm "$disk/fill"
+	# The bookie logs its mode at startup and at each of the two changes.
+	wait_until 60 awk '/the bookie is / { n++ } END { exit n < 3 }' b1.log
+	[[ $(grep 'the bookie is ' b1.log | tail -n 1) = *'read-only: set by the operator' ]]
+	mode_is read-only
+}
+
 # The bookie has default settings, so its memory is larger than the disk.
 # bats test_tags=slow
 @test "a small full disk is freed after a crash by deleting the ledgers" {
