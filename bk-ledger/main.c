@@ -23,7 +23,7 @@ static const struct command commands[] = {
 	command_status},
     {"list", "list ledgers or named logs", command_list},
     {"show", "show the metadata of a ledger or named log", command_show},
-    {"du", "show the disk usage of each named log", command_du},
+    {"du", "show log sizes or, with --disk, disk usage", command_du},
     {"owner", "show the named log or hub shard that owns a ledger",
 	command_owner},
     {"create", "create an empty ledger or a named log", command_create},

@@ -1,5 +1,5 @@
 /*
- * du.c - "bk-ledger du": prints the disk usage of each named log.
+ * du.c - "bk-ledger du": prints the size of each named log.
  *
  * The usage of a ledger is its length times its write quorum. An open ledger
  * counts as 0, because its metadata has no length yet. With --disk, the bookies
@@ -15,6 +15,7 @@
 
 #include "base/array.h"
 #include "base/log.h"
+#include "tool/format/format.h"
 #include "tool/format/rows.h"
 #include "tool/opt/common.h"
 
@@ -160,6 +161,24 @@ measure(struct usage_list *sh)
 	return (EX_OK);
 }
 
+/* Exit with a usage error if the format has a token that needs --disk.
+ * bk_rows_open() reports any other error in the format. */
+static void
+check_format(void)
+{
+	const char *text = opt.style.format, *why;
+	struct bk_format *f;
+	bool uses_disk;
+
+	if (opt.disk || text == NULL ||
+	    (f = bk_format_parse(text, "nsNLd", &why)) == NULL)
+		return;
+	uses_disk = bk_format_uses(f, 'd');
+	bk_format_free(f);
+	if (uses_disk)
+		bk_usage("format '%s': %%d needs --disk", text);
+}
+
 int
 command_du(int argc, char **argv)
 {
@@ -173,14 +192,15 @@ command_du(int argc, char **argv)
 	struct bk_program program = {.name = "bk-ledger",
 	    .command = "du",
 	    .usage = "[OPTION...] [NAME...]",
-	    .purpose = "show the disk usage of each named log, summed over all "
-		       "bookies",
+	    .purpose = "show each named log's uncompressed size; --disk "
+		       "adds its disk usage",
 	    .examples = examples,
 	    .opts = opts};
 	int i = bk_opt_parse(&program, argc, argv), k, status = EX_OK, code;
 	struct usage_list sh = {.n = 0};
 	struct bk_rows *o;
 
+	check_format();
 	operand_require_names(argv + i, argc - i);
 	sh.s = connect_cluster(opt.disk ? NEED_ALL_BOOKIES : NEED_STORE);
 	if (sh.s == NULL)

@@ -222,6 +222,9 @@ lock_owner() {
 	[ "$output" = $'numbers\t392\t2\n\t5\t1' ]
 	[ "$(bk-ledger du -o '%n %L\n' numbers)" = "numbers 196" ]
 	run -66 bk-ledger du nobody
+	run -64 bk-ledger du -o '%d\n' numbers
+	[[ $output = *'%d needs --disk'* ]]
+	[ "$(bk-ledger du -o '%%d' numbers)" = %d ]
 }
 
 @test "deleting a named log deletes its ledgers and frees the name" {
