@@ -86,13 +86,13 @@ dead_letter_publish(const struct topic *t, const struct bk_hub_message *m,
 
 void
 dead_letter_log_move(struct dead_letter_log *log, const struct topic *t,
-    uint64_t id, uint32_t tries)
+    uint64_t id, uint32_t tries, const char *result)
 {
 	log->moved++;
 	bk_log(BK_LOG_WARNING,
-	    "%.*s: message %" PRIu64 ": try %u did not succeed; moved the "
-	    "message to dead-letter topic %s (%" PRIu64 " moved in total)",
-	    (int)t->len, (const char *)t->name, id, tries,
+	    "%.*s: message %" PRIu64 ": try %u did not succeed (%s); moved "
+	    "the message to dead-letter topic %s (%" PRIu64 " moved in total)",
+	    (int)t->len, (const char *)t->name, id, tries, result,
 	    t->run->o->dead_letter, log->moved);
 }
 

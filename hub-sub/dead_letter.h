@@ -27,9 +27,9 @@ int dead_letter_retain(const struct run *r, bk_hub_done_cb *cb, void *arg);
 int dead_letter_publish(const struct topic *t, const struct bk_hub_message *m,
     void *tag);
 /* Log that the message `id` was moved to the dead-letter topic after `tries`
- * tries. */
+ * tries. `result` describes how the last try ended. */
 void dead_letter_log_move(struct dead_letter_log *log, const struct topic *t,
-    uint64_t id, uint32_t tries);
+    uint64_t id, uint32_t tries, const char *result);
 /* Log that the message `id` could not be moved to the dead-letter topic. */
 void dead_letter_log_error(struct dead_letter_log *log, const struct topic *t,
     uint64_t id, const char *why);

@@ -60,6 +60,9 @@ struct job {
 	/* true if the next retry publishes the message to the dead-letter topic
 	 * instead of rerunning the command */
 	bool dead;
+	/* true if the message's last try ran in this process, so that `command`
+	 * holds its result; valid only if `dead` is true */
+	bool has_result;
 	size_t size; /* bytes allocated for this job */
 	uint8_t content[];
 };
@@ -337,6 +340,7 @@ void
 exec_published(void *arg, void *tag, enum bk_status status, uint64_t id)
 {
 	struct job *j = tag;
+	char result[64] = "result unknown";
 
 	(void)arg;
 	(void)id;
@@ -344,8 +348,10 @@ exec_published(void *arg, void *tag, enum bk_status status, uint64_t id)
 		dead_letter_failed(j, bk_status_text(status));
 		return;
 	}
+	if (j->has_result)
+		command_describe(&j->command, result, sizeof(result));
 	dead_letter_log_move(&j->e->dead_letters, j->topic, j->message.id,
-	    j->tries);
+	    j->tries, result);
 	acknowledge(j);
 }
 
@@ -477,6 +483,7 @@ on_command_ended(struct command *c)
 		store_tries(j, 0, false);
 		acknowledge(j);
 	} else if (is_dead(j, code == EX_DATAERR)) {
+		j->has_result = true;
 		start_dead_letter(j);
 	} else if (!e->dropping && claim_is_lost(j->topic, j->message.id)) {
 		/* Another process may have the message now. Make the job READY,

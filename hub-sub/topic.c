@@ -91,7 +91,8 @@ reason(const struct run *r, enum bk_status status)
 			    "--since, --seek or a different --where; omit "
 			    "that option or use --force");
 		return ("the subscription is in use by another process; use "
-			"--force to take it over");
+			"--shared in every process to share it, or --force to "
+			"take it over");
 	case BK_EFENCED:
 		return ("another process took over the subscription");
 	case BK_EBADVERSION:
@@ -495,8 +496,11 @@ on_ended(void *arg, enum bk_status status)
 			bk_hub_sub_resume(t->sub);
 		return;
 	}
-	if (!end_if_released(t, status))
-		fail(t, status);
+	if (end_if_released(t, status))
+		return;
+	topic_report(t->run, topic_name(t), status,
+	    status == BK_ENOENTRY ? "the subscription no longer exists" : NULL);
+	end_topic(t, bk_status_exit(status));
 }
 
 /* Handle a notice that the hub has lost the messages with ids above `received`,

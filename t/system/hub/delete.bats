@@ -95,6 +95,7 @@ answer() {
 		await $name
 		[ "$status" -eq 66 ]
 		grep -q 't0: the topic has been deleted' $name.log
+		grep -q 'the subscription no longer exists' $name.log
 	done
 	hub-pub t0 -m new
 	stop evicted KILL

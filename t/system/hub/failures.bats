@@ -84,7 +84,7 @@ dead_letters() {
 	ran_is '1 1,1 2,1 3,2 1,2 2,2 3,3 1'
 	[ "$(dead_letters)" = 1,2 ]
 	[ "$(sub -s x --lag t)" = 0 ]
-	grep -q 't: message 1: try 3 did not succeed; moved the message' log
+	grep -q 't: message 1: try 3 did not succeed (exit status 1); moved' log
 }
 
 @test "every move to the dead-letter topic is logged, with the total" {
@@ -92,7 +92,16 @@ dead_letters() {
 	publish_backlog 6
 	sub -s x -c 6 "${give_up[@]}" 1 t -- sh -c 'exit $((64 + HUB_ID % 2))' 2>log
 	[ "$(grep -c 'moved the message to dead-letter topic dead' log)" -eq 6 ]
+	grep -q 'message 5: .*(exit status 65)' log
 	grep -q 'message 6: .*(6 moved in total)' log
+}
+
+@test "a move to the dead-letter topic reports no result for a try of an earlier run" {
+	minimal_region
+	publish_backlog 1
+	run -1 sub -s x --once t -- false
+	run -65 sub -s x --once "${give_up[@]}" 1 t -- true
+	[[ $output = *'try 1 did not succeed (result unknown); moved'* ]]
 }
 
 @test "hub-sub says once why it retries the dead-letter topic's own messages" {
@@ -121,6 +130,7 @@ dead_letters() {
 	run -124 sub -s x --once --timeout 100ms t -- "${hang[@]}"
 	sub -s x -c 1 --timeout 100ms "${give_up[@]}" 3 t -- "${hang[@]}" 2>log
 	grep -q 'command sh: timed out after 100ms; retrying' log
+	grep -q 'did not succeed (timed out after 100ms); moved' log
 	[ "$(dead_letters)" = 1 ]
 }
 

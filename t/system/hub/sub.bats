@@ -297,7 +297,7 @@ is_connected() {
 	wait_until 60 grep -qx one first.out
 	run --separate-stderr -75 timeout 60 hub-sub -s x t
 	[ "$(said)" = "hub-sub: t: x: the subscription is in use by another \
-process; use --force to take it over" ]
+process; use --shared in every process to share it, or --force to take it over" ]
 	start stand-by hub-sub -s x --wait t
 	start second hub-sub -s x --force t
 	await first
