@@ -9,12 +9,15 @@
 #include "t/powerloss/subject.h"
 
 #include <err.h>
+#include <fcntl.h>
 #include <glob.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #define REQUESTS 1200
 #define IDLE_SEGMENTS 3 /* Number of segments in a shrunken journal. */
@@ -83,6 +86,20 @@ await_shrink(const struct workspace *s, const struct paths *p)
 	}
 }
 
+/* Kill the bookie at a moment when its recording is complete; see shim.c. Return
+ * its wait status. */
+static int
+kill_recorded(const struct workspace *s, pid_t pid)
+{
+	int fd = open(s->recording, O_RDONLY | O_CLOEXEC), status;
+
+	if (fd == -1 || flock(fd, LOCK_EX) == -1)
+		err(1, "%s", s->recording);
+	status = process_stop(pid, SIGKILL);
+	(void)close(fd);
+	return (status);
+}
+
 static void
 record_run(struct workspace *s, int64_t first_ledger, uint64_t seed, int signo,
     bool pauses)
@@ -105,7 +122,8 @@ record_run(struct workspace *s, int64_t first_ledger, uint64_t seed, int signo,
 	if (!served)
 		errx(1, "the bookie failed to serve the load; see %s/log",
 		    s->dir);
-	status = process_stop(pid, signo);
+	status =
+	    signo == SIGKILL ? kill_recorded(s, pid) : process_stop(pid, signo);
 	wire_close(&c);
 	if (signo == SIGTERM && status != 0)
 		errx(1, "the bookie exited with wait status 0x%x",

@@ -14,6 +14,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
@@ -69,8 +70,27 @@ resolve(int at, const char *path, char full[PATH_MAX])
 	return (full);
 }
 
+/* Keep other threads from recording, and the test from killing this process. The
+ * test takes the file lock before it sends SIGKILL. */
 static void
-record(struct log_record r, const char *path, const char *path2,
+lock_recording(void)
+{
+	(void)pthread_mutex_lock(&lock);
+	while (log_fd != -1 && flock(log_fd, LOCK_EX) == -1 && errno == EINTR)
+		continue;
+}
+
+static void
+unlock_recording(void)
+{
+	if (log_fd != -1)
+		(void)flock(log_fd, LOCK_UN);
+	(void)pthread_mutex_unlock(&lock);
+}
+
+/* Append a record. The caller has called lock_recording(). */
+static void
+append(struct log_record r, const char *path, const char *path2,
     const void *bytes)
 {
 	struct iovec iov[4] = {{&r, sizeof(r)}};
@@ -82,10 +102,17 @@ record(struct log_record r, const char *path, const char *path2,
 	iov[2] = (struct iovec){(char *)(uintptr_t)path2, r.path2_len};
 	iov[3] = (struct iovec){(void *)(uintptr_t)bytes, r.len};
 	want = (ssize_t)(sizeof(r) + r.path_len + r.path2_len + r.len);
-	(void)pthread_mutex_lock(&lock);
 	if (syscall(SYS_writev, log_fd, iov, 4) != want)
 		abort();
-	(void)pthread_mutex_unlock(&lock);
+}
+
+static void
+record(struct log_record r, const char *path, const char *path2,
+    const void *bytes)
+{
+	lock_recording();
+	append(r, path, path2, bytes);
+	unlock_recording();
 }
 
 static bool
@@ -329,7 +356,9 @@ fsync(int fd)
 	return (sync_any(fd, SYS_fsync));
 }
 
-/* Changes to names are recorded after the call, and only if it succeeded. */
+/* Changes to names are recorded after the call, and only if it succeeded. Each
+ * function locks the recording before the call, and name_changed() unlocks it.
+ * Otherwise SIGKILL could leave a change unrecorded. */
 
 static int
 name_changed(int rc, enum log_kind kind, const char *path, const char *path2)
@@ -340,7 +369,8 @@ name_changed(int rc, enum log_kind kind, const char *path, const char *path2)
 	if (path2 != NULL)
 		own2 = below(path2);
 	if (rc == 0 && own != NULL)
-		record((struct log_record){.kind = kind}, own, own2, NULL);
+		append((struct log_record){.kind = kind}, own, own2, NULL);
+	unlock_recording();
 	errno = error;
 	return (rc);
 }
@@ -348,6 +378,7 @@ name_changed(int rc, enum log_kind kind, const char *path, const char *path2)
 int
 rename(const char *from, const char *to)
 {
+	lock_recording();
 	return (name_changed((int)syscall(SYS_rename, from, to), LOG_RENAME,
 	    from, to));
 }
@@ -355,6 +386,7 @@ rename(const char *from, const char *to)
 int
 unlink(const char *path)
 {
+	lock_recording();
 	return (name_changed((int)syscall(SYS_unlink, path), LOG_UNLINK, path,
 	    NULL));
 }
@@ -362,6 +394,7 @@ unlink(const char *path)
 int
 mkdir(const char *path, mode_t mode)
 {
+	lock_recording();
 	return (name_changed((int)syscall(SYS_mkdir, path, mode), LOG_MKDIR,
 	    path, NULL));
 }
@@ -371,6 +404,7 @@ renameat(int at, const char *from, int at2, const char *to)
 {
 	char full[PATH_MAX], full2[PATH_MAX];
 
+	lock_recording();
 	return (name_changed((int)syscall(SYS_renameat, at, from, at2, to),
 	    LOG_RENAME, resolve(at, from, full), resolve(at2, to, full2)));
 }
@@ -380,6 +414,7 @@ unlinkat(int at, const char *path, int flags)
 {
 	char full[PATH_MAX];
 
+	lock_recording();
 	return (name_changed((int)syscall(SYS_unlinkat, at, path, flags),
 	    LOG_UNLINK, resolve(at, path, full), NULL));
 }
@@ -389,6 +424,7 @@ mkdirat(int at, const char *path, mode_t mode)
 {
 	char full[PATH_MAX];
 
+	lock_recording();
 	return (name_changed((int)syscall(SYS_mkdirat, at, path, mode),
 	    LOG_MKDIR, resolve(at, path, full), NULL));
 }
