@@ -18,6 +18,7 @@
 #include <assert.h>
 #include <errno.h>
 #include <pthread.h>
+#include <stdarg.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -118,15 +119,16 @@ ready_bytes(const struct spares *p, size_t n)
 /* Functions for the background thread, which does not hold the lock during disk
  * I/O. */
 
-static void
-fail(struct spares *p, const char *doing, const char *dir)
+static void __attribute__((format(printf, 2, 3)))
+fail(struct spares *p, const char *fmt, ...)
 {
-	const char *why = strerror(errno);
+	va_list ap;
 
+	va_start(ap, fmt);
 	(void)pthread_mutex_lock(&p->lock);
-	(void)snprintf(p->error, sizeof(p->error),
-	    "journal: %.128s: cannot %s: %s", dir, doing, why);
+	(void)vsnprintf(p->error, sizeof(p->error), fmt, ap);
 	(void)pthread_mutex_unlock(&p->lock);
+	va_end(ap);
 }
 
 /* Return whether the error may go away, so that a retry makes sense. */
@@ -170,7 +172,8 @@ commit(struct spares *p, struct segment *s)
 	} else {
 		/* Do not delete the segment: the failed manifest update may
 		 * have reached the disk, and a listed file must exist. */
-		fail(p, "update the manifest", s->dir);
+		fail(p, "journal: %.128s: cannot update the manifest: %s",
+		    s->dir, strerror(errno));
 		segment_free(s);
 	}
 	errno = error;
@@ -221,7 +224,8 @@ create_in_next_dir(struct spares *p, uint64_t size, uint64_t number)
 		    segment_version(p), &p->stop);
 		s = commit(p, s);
 		if (s == NULL && errno != ECANCELED && !is_transient(errno)) {
-			fail(p, "create a segment", dir);
+			fail(p, "journal: %.128s: cannot create a segment: %s",
+			    dir, strerror(errno));
 			return (NULL);
 		}
 		if (s == NULL && disk_is_exhausted(errno))
@@ -251,7 +255,8 @@ unlist_segment(struct spares *p, const struct segment *s)
 	int r = manifest_remove(p->config.manifest, MANIFEST_SEGMENT, s->epoch);
 
 	if (r == -1 && !disk_is_full(errno))
-		fail(p, "update the manifest", s->dir);
+		fail(p, "journal: %.128s: cannot update the manifest: %s",
+		    s->dir, strerror(errno));
 	return (r);
 }
 
@@ -268,10 +273,12 @@ recycle_or_remove(struct spares *p, struct segment *s, uint64_t number,
 		s->version = segment_version(p);
 		if (segment_recycle(s, p->next_epoch++, number) == 0)
 			return (commit(p, s));
-		fail(p, "recycle a segment", dir);
+		fail(p, "journal: %.128s: cannot recycle a segment: %s", dir,
+		    strerror(errno));
 		segment_free(s);
 	} else if (segment_remove(s) == -1) {
-		fail(p, "remove a segment", dir);
+		fail(p, "journal: %.128s: cannot remove a segment: %s", dir,
+		    strerror(errno));
 	}
 	return (NULL);
 }

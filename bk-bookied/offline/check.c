@@ -160,7 +160,7 @@ report_bad_logs(struct check *c)
 			continue;
 		report_damage(c, log->dir, name, log->offset,
 		    log->is_shortened && log->error == EBADMSG ?
-			"damaged; the file is truncated" :
+			"the entry log is damaged: the file is truncated" :
 			error_text(log->error));
 	}
 }

@@ -173,7 +173,8 @@ scan(struct scanning *s, const char *dir, uint32_t number)
 		bk_log(BK_LOG_ERROR, "%s: offset %" PRIu64 ": %s", path,
 		    what.offset,
 		    errno == EBADMSG ?
-			"damaged; the rest of the file is not shown" :
+			"the entry log is damaged at this offset; the rest "
+			"of the file is not shown" :
 			strerror(errno));
 		status = errno == EBADMSG ? 1 : EX_IOERR;
 	} else if (s->live == NULL)

@@ -71,7 +71,8 @@ overload_sweep(void *arg)
 		if (is_stalled(c, now))
 			client_events.end(c, BK_CONN_STALLED,
 			    "the peer does not read its responses, and other "
-			    "clients need the memory");
+			    "clients need the memory that buffers "
+			    "those responses");
 	}
 	s->sweep_scheduled = false;
 	overload_check(s);

@@ -79,13 +79,18 @@ report_problems(const char *bookie, const char *text)
 	char why[REPLY_FIELD_SIZE] = "";
 
 	(void)reply_field(text, "held_why", why);
-	if (held > 0 &&
-	    (strcmp(why, "replaced") == 0 || strcmp(why, "damaged") == 0))
+	if (held > 0 && strcmp(why, "replaced") == 0)
 		bk_log(BK_LOG_ERROR,
-		    "bookie %s: garbage collection was skipped, because the "
-		    "metadata store was %s; see RESTORING METADATA in "
-		    "bk-operate(7)",
-		    bookie, why);
+		    "bookie %s: garbage collection was skipped, because "
+		    "the metadata store is empty or belongs to another "
+		    "cluster; see RESTORING METADATA in bk-operate(7)",
+		    bookie);
+	else if (held > 0 && strcmp(why, "damaged") == 0)
+		bk_log(BK_LOG_ERROR,
+		    "bookie %s: garbage collection was skipped, because "
+		    "the metadata store is damaged; see RESTORING "
+		    "METADATA in bk-operate(7)",
+		    bookie);
 	else if (held > 0)
 		bk_log(BK_LOG_ERROR,
 		    "bookie %s: kept the data of %" PRId64 " ledgers as a "

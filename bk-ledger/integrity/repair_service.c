@@ -69,7 +69,8 @@ log_scan_result(struct service *s, const char *what, enum bk_status status,
 {
 	if (status != BK_OK) {
 		bk_log(BK_LOG_WARNING,
-		    "%s of all ledgers failed: %s; trying again", what,
+		    "cannot scan the ledgers for missing replicas: %s; "
+		    "trying again",
 		    bk_status_text(status));
 		return;
 	}

@@ -63,7 +63,7 @@ report_store(struct health *h, enum bk_status status, const char *reason)
 
 	health_summary(h, HEALTH_METADATA, "cannot be used");
 	health_problem(h, HEALTH_METADATA, "%s",
-	    reason[0] != '\0' ? reason : bk_status_text(status));
+	    reason[0] != '\0' ? reason : bk_status_brief(status));
 	if (strstr(reason, "'bk-ledger cluster init'") != NULL) {
 		health_fix_ledger(h, "cluster init", NULL,
 		    "if the URI is right");
@@ -169,7 +169,7 @@ check_all(struct health *h)
 	if (status == BK_EUNREACHABLE && bk_common.cluster == NULL) {
 		health_summary(h, HEALTH_BOOKIES, "none can be started");
 		health_problem(h, HEALTH_BOOKIES, "%s",
-		    reason[0] != '\0' ? reason : bk_status_text(status));
+		    reason[0] != '\0' ? reason : bk_status_brief(status));
 		health_fix(h, "man bk-trouble",
 		    "has the remedy for this error");
 	} else if (status != BK_OK) {

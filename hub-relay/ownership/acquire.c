@@ -51,7 +51,7 @@ slot_set_error(struct slot *s, enum bk_status status, const char *text)
 		return;
 	(void)snprintf(s->error, sizeof(s->error),
 	    "shard %u: cannot be served: %s", slot_number(s),
-	    text[0] != '\0' ? text : bk_status_text(status));
+	    text[0] != '\0' ? text : bk_status_brief(status));
 	s->error_until = bk_clock_now() + ERROR_LIFETIME;
 }
 

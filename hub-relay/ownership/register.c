@@ -58,7 +58,10 @@ ownership_register(struct ownership *o)
 	 * registrations are left out of the list of hubs. This hub then notices
 	 * that it is not listed, and registers again. */
 	if (bk_hub_info_encode(&o->self, &text) == -1)
-		bk_log(BK_LOG_ERROR, "hub %s: out of memory", o->self.id);
+		bk_log(BK_LOG_ERROR,
+		    "hub %s: cannot register in the metadata store: out "
+		    "of memory",
+		    o->self.id);
 	(void)bk_hub_path(o->tree, o->self.id, path);
 	bk_pin(&o->pins);
 	bk_meta_create_path(o->tree->meta, path, bk_buf_content(&text),

@@ -38,7 +38,7 @@ log_set_error(struct log *l, int64_t ledger_id, enum bk_status status)
 {
 	(void)snprintf(l->error, sizeof(l->error),
 	    "ledger %" PRId64 ": %s; run 'bk-ledger check --deep %" PRId64 "'",
-	    ledger_id, bk_status_text(status), ledger_id);
+	    ledger_id, bk_status_brief(status), ledger_id);
 }
 
 const char *

@@ -190,7 +190,8 @@ match_serve(struct shard *s, struct client *c, const struct bk_hub_request *r)
 
 	if (bk_hub_match_request_decode(r->relay, &q.m) != BK_OK ||
 	    q.glob.len == 0 || !pattern_text_valid(q.glob)) {
-		refuse(&q, BK_HUB_MALFORMED, "malformed request");
+		refuse(&q, BK_HUB_MALFORMED,
+		    "malformed request for a topic pattern");
 		return;
 	}
 	q.subscriber = intern_string(s->hub->names, q.m.subscriber);

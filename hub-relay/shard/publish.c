@@ -143,9 +143,9 @@ store_or_refuse(struct shard *s, struct client *c, struct batch *b, uint32_t n)
 		client_respond_code(c, txn_id, BK_HUB_DOWN, NOT_WRITABLE);
 	else if (overtakes(s, b))
 		respond_code(s, c, txn_id, BK_HUB_DOWN,
-		    "message refused to preserve the order: the publisher's "
-		    "previous message was not stored and must be resent "
-		    "first");
+		    "the hub refused the message, because the "
+		    "publisher's previous message was not stored and "
+		    "must be resent first");
 	else if ((id = store(s, b, n)) == 0)
 		client_respond_code(c, txn_id, BK_HUB_DOWN, NO_MEMORY);
 	return (id);

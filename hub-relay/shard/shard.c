@@ -476,7 +476,7 @@ shard_serve(struct shard *s, struct client *c, const struct bk_hub_request *r,
 		break;
 	default:
 		client_respond_code(c, r->txn_id, BK_HUB_MALFORMED,
-		    "unsupported operation");
+		    "the hub does not support this type of request");
 		break;
 	}
 }

@@ -87,6 +87,12 @@ const char *bk_status_name(enum bk_status status);
  * without a full stop. An invalid status also has a message. */
 const char *bk_status_text(enum bk_status status);
 
+/* Return the message without the explanation in parentheses that some messages
+ * end with. Use it for text that can reach the standard output of
+ * `bk-ledger status` or `hub-relay --list regions`, which scripts may compare.
+ * The result is valid until the next call in the same thread. */
+const char *bk_status_brief(enum bk_status status);
+
 /* Return the exit status for this result: 0 for BK_OK, and otherwise one of the
  * sysexits.h codes 64 to 78. */
 int bk_status_exit(enum bk_status status);

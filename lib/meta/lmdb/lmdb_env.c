@@ -279,7 +279,7 @@ first_commit(struct bk_lmdb *s, const char **why)
 		status = bk_lmdb_format(s);
 		if (status != BK_OK)
 			return (bk_lmdb_refuse(why, status, "%s: %s", s->dir,
-			    bk_status_text(status)));
+			    bk_status_brief(status)));
 	}
 	if (fsync(s->dir_fd) == -1)
 		return (bk_lmdb_refuse_errno(why, s->dir, ""));

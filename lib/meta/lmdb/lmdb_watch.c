@@ -238,7 +238,7 @@ bk_lmdb_watch_start(struct meta_lmdb *m, const char **why)
 		return (BK_ENOMEM);
 	status = bk_lmdb_begin(&tx, m->store, false);
 	if (status != BK_OK) {
-		*why = bk_status_text(status);
+		*why = bk_status_brief(status);
 		return (status);
 	}
 	if (bk_lmdb_foreign_namespace(&tx)) {

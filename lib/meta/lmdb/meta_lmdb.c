@@ -89,7 +89,7 @@ static const char *
 batch_reason(struct meta_lmdb *m)
 {
 	static _Thread_local char reason[600];
-	const char *what = bk_status_text(m->batch.status);
+	const char *what = bk_status_brief(m->batch.status);
 
 	if (m->batch.status == BK_EHELD)
 		(void)snprintf(reason, sizeof(reason),

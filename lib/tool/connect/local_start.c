@@ -73,23 +73,39 @@ bk_starter_free(struct bk_starter *st)
 	free(st);
 }
 
+/* Log each daemon that is not running. Bit i of `up` is set if the daemon of
+ * st->launches[i] is running. */
 static void
 report(const struct bk_starter *st, int up)
 {
-	char what[64], name[16];
+	enum bk_severity severity = up == 0 ? BK_LOG_ERROR : BK_LOG_WARNING;
+	const char *dir = st->local->dir;
+	char name[16];
 
 	for (int i = 0; i < st->nlaunches; i++) {
+		const struct launch *b = &st->launches[i];
+
 		if ((up & 1 << i) != 0)
 			continue;
-		(void)snprintf(what, sizeof(what),
-		    "did not start: exit status %d", st->launches[i].status);
-		bk_log(up == 0 ? BK_LOG_ERROR : BK_LOG_WARNING,
-		    "%s%s %s; see %s/%s.log", st->local->hub ? "" : "bookie ",
-		    bk_local_name(st->launches[i].number, name),
-		    st->launches[i].status == 0 ?
-			"exited immediately after starting" :
-			what,
-		    st->local->dir, st->local->hub ? "hub" : "bookie");
+		if (st->local->hub && b->status == 0)
+			bk_log(severity,
+			    "hub exited immediately after starting; "
+			    "see %s/hub.log",
+			    dir);
+		else if (st->local->hub)
+			bk_log(severity,
+			    "hub did not start: exit status %d; see %s/hub.log",
+			    b->status, dir);
+		else if (b->status == 0)
+			bk_log(severity,
+			    "bookie %s exited immediately after starting; "
+			    "see %s/bookie.log",
+			    bk_local_name(b->number, name), dir);
+		else
+			bk_log(severity,
+			    "bookie %s did not start: exit status %d; "
+			    "see %s/bookie.log",
+			    bk_local_name(b->number, name), b->status, dir);
 	}
 }
 

@@ -166,7 +166,7 @@ open_store(struct bk_session_impl *in)
 	if (status != BK_OK)
 		return (fail(in, status,
 		    in->reason[0] != '\0' ? in->reason :
-					    bk_status_text(status)));
+					    bk_status_brief(status)));
 	return (BK_OK);
 }
 
@@ -212,7 +212,7 @@ open_tree(struct bk_session_impl *in)
 		    "the ledger layout in the cluster URI differs from "
 		    "the one that the metadata store records in its "
 		    "LAYOUT node"));
-	return (fail(in, status, bk_status_text(status)));
+	return (fail(in, status, bk_status_brief(status)));
 }
 
 static enum bk_status
@@ -385,18 +385,15 @@ bk_session_status_text(const struct bk_session *s, enum bk_status status)
 	if ((status != BK_ENOTENOUGH && status != BK_EOUTCOME) ||
 	    s->registry == NULL)
 		return (bk_status_text(status));
-	if (status == BK_ENOTENOUGH && c->unresponsive) {
-		(void)snprintf(text, sizeof(text),
-		    "%s: the chosen bookies are overloaded or do not respond; "
-		    "run 'bk-ledger status'",
-		    bk_status_text(status));
-		return (text);
-	}
+	if (status == BK_ENOTENOUGH && c->unresponsive)
+		return ("not enough bookies: the chosen bookies are "
+			"overloaded or do not respond; run 'bk-ledger status'");
 	for (size_t i = 0; i < bk_registry_count(s->registry); i++)
 		readonly += !bk_registry_at(s->registry, i)->writable;
 	len = status == BK_ENOTENOUGH && c->needed != 0 ?
-	    snprintf(text, sizeof(text), "%s: %d needed, %d writable",
-		bk_status_text(status), c->needed, c->writable) :
+	    snprintf(text, sizeof(text),
+		"not enough bookies: %d needed, %d writable", c->needed,
+		c->writable) :
 	    snprintf(text, sizeof(text), "%s", bk_status_text(status));
 	if (readonly > 0)
 		(void)snprintf(text + len, sizeof(text) - (size_t)len,

@@ -188,7 +188,7 @@ watch_bookies(struct bk_session_impl *in)
 	status = bk_session_await(in, &in->step);
 	if (status != BK_OK)
 		bk_log(BK_LOG_ERROR, "cannot list the bookies: %s",
-		    bk_status_text(status));
+		    bk_status_brief(status));
 	return (status);
 }
 

@@ -125,8 +125,8 @@ set_number(struct bk_opt *o, const char *text, const char **why)
 	if (n < min || n > max) {
 		*why = reason;
 		print_number(limit, o->kind, n < min ? min : max);
-		(void)snprintf(reason, sizeof(reason), "is %s than %s",
-		    n < min ? "less" : "more", limit);
+		(void)snprintf(reason, sizeof(reason),
+		    n < min ? "is less than %s" : "is more than %s", limit);
 		return (-1);
 	}
 	*(int64_t *)o->value = n;

@@ -126,22 +126,22 @@ find_ambiguity(const char *dir)
 	if (*dir == '\0' || access(dir, F_OK) == 0)
 		return (NULL);
 	if (*dir == '~' || strchr(dir, '$') != NULL)
-		return ("is ambiguous: $VARIABLE is not expanded, nor is "
-			"~USER for an unknown user; write the full path, or "
-			"create the directory first if the name is meant "
-			"literally");
+		return ("is not an existing directory; $VARIABLE is not "
+			"expanded, nor is ~USER for an unknown user; write "
+			"the full path, or create the directory first if the "
+			"name is meant literally");
 	if (has_new_comma(dir) || strstr(dir, "; ") != NULL ||
 	    strstr(dir, ";/") != NULL || strstr(dir, ":/") != NULL ||
 	    strstr(dir, " /") != NULL)
-		return ("is ambiguous: it looks like several directories; "
-			"write one per line, or create the directory first "
-			"if it is one name");
+		return ("looks like a list of several directories; repeat "
+			"the setting for each directory, or create the "
+			"directory first if this is a single name");
 	if (strpbrk(dir, "\"\\") != NULL ||
 	    strchr(",;'", dir[strlen(dir) - 1]) != NULL)
-		return ("is ambiguous: a quote, backslash or final "
-			"punctuation mark would be part of the name; remove "
-			"that character, or create the directory first if "
-			"the name is correct");
+		return ("is not an existing directory, and seems to contain "
+			"a stray quote, backslash, comma or semicolon; "
+			"remove that character, or create the directory "
+			"first if the character is part of the name");
 	return (NULL);
 }
 

@@ -223,8 +223,9 @@ from_local(const struct bk_date_fields *f, time_t wall, time_t *t,
 	}
 	if (matches == 0 && f->zone[0] != '\0')
 		return (refuse(why,
-		    "is ambiguous: the abbreviation is not that of the local "
-		    "zone at that time; write UTC or an offset such as +01:00"));
+		    "has a time zone abbreviation that the local time "
+		    "zone does not use at that time; write UTC or an "
+		    "offset such as +01:00"));
 	/* If only a date was given, accept it even if a clock change repeats or
 	 * skips its midnight. *t is then the first moment of that day. */
 	if (matches == 1 || f->hour == -1)
@@ -232,10 +233,13 @@ from_local(const struct bk_date_fields *f, time_t wall, time_t *t,
 	print_offset(before, offsets[0]);
 	print_offset(after, offsets[1]);
 	(void)snprintf(problem, sizeof(problem),
-	    "%s; add the offset from UTC, %s before the change or %s after it",
 	    matches == 0 ?
-		"does not exist: a clock change skips this local time" :
-		"is ambiguous: a clock change repeats this local time",
+		"does not exist: a clock change skips this local "
+		"time; add the offset from UTC, %s before the change "
+		"or %s after it" :
+		"is ambiguous: a clock change repeats this local "
+		"time; add the offset from UTC, %s before the change "
+		"or %s after it",
 	    before, after);
 	return (refuse(why, problem));
 }

@@ -175,7 +175,7 @@ forge() {
 	bk-ledger close "$copy"
 	run --separate-stderr -76 bk-read --seal key "$copy"
 	[ "$stderr" = "bk-read: $copy: ledger $copy entry 0: decryption failed:\
- the data was modified or moved" ]
+ the data was modified, or copied from another log or topic" ]
 }
 
 @test "messages are encrypted from hub-pub to hub-sub, except for their headers" {
