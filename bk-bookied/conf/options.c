@@ -160,6 +160,8 @@ parse(struct options *o, bool again)
 		bk_usage("give only one of --inspect, --check, "
 			 "--rebuild-index, --add-dir, --wipe, --init and "
 			 "--upgrade");
+	if (o->dry_run && (o->init || o->upgrade))
+		bk_usage("--dry-run cannot be used with --init or --upgrade");
 	return (0);
 }
 

@@ -136,6 +136,15 @@ first_log() {
 	[[ $stderr == *"already exists"* ]]
 }
 
+@test "--init and --upgrade refuse --dry-run instead of ignoring it" {
+	local mode
+	for mode in --init --upgrade; do
+		run -64 run_mode --listen "127.0.0.1:$(free_port)" $mode -n
+		[[ $output == *"--dry-run cannot be used with"* ]]
+		[ ! -e b1/data/current ]
+	done
+}
+
 @test "--add-dir adds a data directory, which later starts require" {
 	fill_bookie
 	run -0 --separate-stderr run_mode --add-dir "$dir/b1/more"
