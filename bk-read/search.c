@@ -131,11 +131,11 @@ classify(const struct scan *s, int64_t distance, enum side *side)
 }
 
 /*
- * Like classify(), but copes with entries that have no timestamp. If the entry
- * at *distance has no timestamp, searches for the next entry that has one, up
- * to but excluding the distance `limit`. The search first takes growing steps
- * and then bisects. It stops early at any entry outside the time window; *side
- * is then OUTSIDE, and *distance is the distance of that entry.
+ * Like classify(), but copes with entries that have no timestamp. *distance and
+ * `limit` count entries from s->origin. If the entry at *distance has no timestamp,
+ * this function searches the later entries before `limit` for one that has, first
+ * in growing steps and then by bisection. *distance and *side describe the last
+ * entry that it examined. The search stops early at any entry that is OUTSIDE.
  */
 static enum bk_status
 classify_near(const struct scan *s, int64_t *distance, int64_t limit,
