@@ -165,11 +165,13 @@ test_unusable_servers(void)
 	test_failure(at, &impatient, BK_ESTORE, at,
 	    "the server closed the connection without responding");
 	fake_stop();
+	/* ZooKeeper's client reads the start of these texts as a length above 1 GB.
+	 * With sanitizers, allocating that much can take seconds. */
 	at = fake_start(http, sizeof(http) - 1);
-	test_failure(at, &impatient, BK_ESTORE, at, "not a ZooKeeper server");
+	test_failure(at, &some, BK_ESTORE, at, "not a ZooKeeper server");
 	fake_stop();
 	at = fake_start(no_quorum, sizeof(no_quorum) - 1);
-	test_failure(at, &impatient, BK_ESTORE, at,
+	test_failure(at, &some, BK_ESTORE, at,
 	    "the ZooKeeper server is running but not serving requests");
 	fake_stop();
 	at = fake_start(alert, sizeof(alert) - 1);
