@@ -125,7 +125,8 @@ bk_pipeline_stop(struct bk_pipeline *p)
 	p->env->ops->timer_stop(p->resume);
 }
 
-/* Double the capacity of the ring. */
+/* Double the capacity of the ring buffer that holds the pipeline's units
+ * (groups of entries). */
 static int
 grow(struct bk_pipeline *p)
 {

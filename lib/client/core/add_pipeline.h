@@ -60,8 +60,9 @@ struct bk_pipeline_member {
 	 * Sending a request to an idle bookie also sets it, so that idle time
 	 * does not count as silence. */
 	uint32_t active;
-	/* when the state last became BK_MEMBER_UP, in units of
-	 * BK_PIPELINE_TICK */
+	/* When the state last became BK_MEMBER_UP, in units of
+	 * BK_PIPELINE_TICK. Time before this does not count towards a late
+	 * response. */
 	uint32_t joined;
 	/* when overdue adds were last resent to the bookie, or when it joined
 	 * the ensemble, in units of BK_PIPELINE_TICK */
@@ -169,8 +170,10 @@ struct bk_pipeline {
 	unsigned flags; /* flags of each ADD request */
 	uint8_t key[BK_KEY_SIZE];
 	struct bk_digester digester;
-	bool stamps; /* see struct bk_pipeline_config */
-	/* timestamp given to the last entry, in Unix milliseconds */
+	/* true if the pipeline sets each entry's timestamp when it is added */
+	bool stamps;
+	/* timestamp given to the last entry, in Unix milliseconds; kept so that
+	 * timestamps never decrease */
 	int64_t time_ms;
 
 	struct bk_packer *packer;
@@ -383,7 +386,8 @@ bk_unit_write_sets(const struct bk_unit *u)
 
 void bk_unit_free(struct bk_unit *u);
 void bk_unit_free_bodies(struct bk_unit *u);
-/* Free the unit's encoded data if no current or future request needs it. */
+/* Free the encoded data of a unit (a group of entries) if no current or future
+ * request needs that data. */
 void bk_unit_shrink(struct bk_unit *u);
 /* Append a unit (a group of entries) to the pipeline's ring buffer. Return 0,
  * or -1 if out of memory. */
@@ -397,10 +401,11 @@ void bk_pipeline_report_drained(struct bk_pipeline *p);
 /* Acknowledge, in order, the pending units (groups of entries) that an ack
  * quorum of bookies has stored. */
 void bk_pipeline_advance(struct bk_pipeline *p);
-/* Remove the oldest acknowledged units from the ring, once no bookie still
- * needs them. */
+/* Free the oldest acknowledged units (groups of entries). Stop at the first
+ * unit that is still in flight or is kept for a replacement bookie. */
 void bk_pipeline_trim(struct bk_pipeline *p);
-/* Start the periodic timer if the ring holds entries or a bookie is down. */
+/* Start the periodic timer if the pipeline holds entries or a bookie is
+ * down. */
 void bk_pipeline_start_ticker(struct bk_pipeline *p);
 /* Send a bookie the entries that it lacks, up to its limit of bytes in
  * flight. */

@@ -43,7 +43,8 @@
 static void member_up(struct bk_pipeline_member *m);
 static void throttle(struct bk_pipeline_member *m, int64_t number);
 
-/* Return the number of ticks after which a response is late. */
+/* Return request_timeout in units of BK_PIPELINE_TICK, rounded up. A response
+ * that takes longer is late. */
 static uint32_t
 late_ticks(const struct bk_pipeline *p)
 {
@@ -143,8 +144,8 @@ check_connection(struct bk_pipeline_member *m, const struct bk_response *resp)
 	p->events->unverified(p->arg);
 }
 
-/* Return the number of the unit that contains `entry_id`. That unit must be in
- * the ring. */
+/* Return the number of the unit (group of entries) that contains `entry_id`.
+ * The pipeline must still hold that unit. */
 static int64_t
 find_unit(const struct bk_pipeline *p, int64_t entry_id)
 {
@@ -180,8 +181,8 @@ on_add_response(void *arg, const struct bk_response *resp)
 		bk_pipeline_trim(p);
 }
 
-/* Send a bookie its part of a unit. Return false if the bookie cannot take more
- * requests now. */
+/* Send a bookie its share of the entries in `u`. Return false if the bookie
+ * cannot take more requests now. */
 static bool
 send_one(struct bk_pipeline_member *m, struct bk_unit *u)
 {

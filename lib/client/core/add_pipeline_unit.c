@@ -82,7 +82,8 @@ send_unit(struct bk_unit *u)
 		bk_pipeline_send(&p->members[i]);
 }
 
-/* Move the encoded batches from the job to the unit, and send them. */
+/* Called when a job has finished encoding the batches of a unit (a group of
+ * entries). Move the batches into the unit and send them to the bookies. */
 static void
 on_packed(void *arg)
 {
@@ -157,7 +158,8 @@ entry_size(const struct bk_pipeline *p, const struct bk_batch_entry *e)
 	return (BK_ENTRY_HEADER + p->digester.size + e->payload.len);
 }
 
-/* Add an entry to the batches of its write set. */
+/* Add an entry to the batch of each bookie that must store it. If the job has
+ * only one batch, all bookies share that batch. */
 static int
 add_to_batches(const struct bk_pipeline *p, struct bk_pack_job *job,
     const struct bk_batch_entry *e)

@@ -16,7 +16,8 @@
 #define BK_AIMD_RETRIES 20 /* retries of one request; about 5 s in total */
 
 struct bk_aimd {
-	size_t now; /* current limit, from 1 to max */
+	/* current limit on the requests in flight, from 1 to `max` */
+	size_t now;
 	size_t max;
 };
 

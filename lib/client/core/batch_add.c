@@ -43,7 +43,9 @@ struct bk_batch_call {
 	TAILQ_ENTRY(bk_batch_call) link;
 	bool queued;
 	struct bk_batch_reader reader;
-	struct add *adds; /* One per entry; NULL until the batch is opened. */
+	/* One single-entry add for each entry of the batch. NULL until the
+	 * batch has been decoded. */
+	struct add *adds;
 	/* Index in `adds` at which to look for the next entry to send. Earlier
 	 * entries are stored or in flight. */
 	uint32_t cursor;
@@ -60,10 +62,12 @@ struct bk_fallback {
 	struct bk_client *c;
 	struct bk_peer *peer;
 	size_t calls;
-	TAILQ_HEAD(, bk_batch_call) queue; /* The calls with unsent entries. */
+	/* The batches that still have entries to send to this bookie. */
+	TAILQ_HEAD(, bk_batch_call) queue;
 	struct bk_aimd limit;
 	size_t inflight, inflight_bytes;
-	int backoffs;           /* Backoffs since an add last succeeded. */
+	/* The number of pauses for overload since an add last succeeded. */
+	int backoffs;
 	struct bk_timer *timer; /* Sends the queued entries. */
 	bool scheduled, paused;
 	struct bk_zstd zstd;

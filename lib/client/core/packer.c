@@ -17,10 +17,11 @@
  * it to a worker costs more than it saves. */
 #define BULK_BYTES ((size_t)24 * 1024)
 
-/* The working memory of one thread. */
+/* The state and buffers of one thread that encodes batches. */
 struct bk_pack_worker {
 	struct bk_worker_thread *thread;
-	int jobs; /* Jobs that are queued or running. */
+	/* The number of jobs that are queued or running on this thread. */
+	int jobs;
 	struct bk_zstd zstd;
 	struct bk_buf scratch;
 };

@@ -14,7 +14,7 @@
 #include "loop/core/worker.h"
 #include "wire/bookie/batch.h"
 
-/* One batch of a job. */
+/* One batch of entries that a struct bk_pack_job builds and encodes. */
 struct bk_pack {
 	struct bk_batch_builder builder;
 	/* The encoded batch, from malloc(). It is NULL if the builder was empty
