@@ -318,9 +318,9 @@ bk_hub_sub_consume_now(struct bk_hub_sub *s)
 		bk_hub_sub_schedule_consume(s);
 }
 
-/* Send the pending CONSUME requests and deliver the buffered messages of the
- * queued subscriptions. A subscription that is queued meanwhile waits for the
- * next event loop iteration. */
+/* For each subscription in h->deferred, send its pending CONSUME request and
+ * deliver its buffered messages. A subscription that joins the list meanwhile
+ * waits for the next event loop iteration. */
 static void
 run_deferred(void *arg)
 {

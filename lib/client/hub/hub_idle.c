@@ -134,7 +134,8 @@ reserve_bytes(struct bk_hub_idle_set *set, size_t need)
 	return (0);
 }
 
-/* Find or add the record of a topic. Return NULL if out of memory. */
+/* Find or add the record that stores a parked (idle) subscription to `topic`.
+ * Return NULL if out of memory. */
 static struct record *
 record_get(struct bk_hub_route *r, struct bk_bytes topic)
 {

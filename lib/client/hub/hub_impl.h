@@ -54,7 +54,9 @@ enum bk_hub_kind {
 struct bk_hub_call {
 	uint64_t txn; /* transaction id; never reused */
 	enum bk_hub_kind kind;
-	bool tried; /* an earlier attempt may have taken effect */
+	/* true if the hub may already have executed an earlier attempt of this
+	 * request */
+	bool tried;
 	/* error to pass to the callback of this failed request */
 	enum bk_status status;
 	struct bk_hub_route *route;
@@ -122,9 +124,13 @@ struct bk_hub_sub {
 	struct bk_buf *buffered; /* frames received while paused, or NULL */
 	/* id of the last message that was delivered or buffered */
 	uint64_t seen;
-	uint64_t reported; /* highest message id whose loss has been logged */
+	/* id of the last message that the hub has reported lost; used to log
+	 * each loss only once */
+	uint64_t reported;
 	uint64_t consumed;
-	uint64_t position; /* see bk_hub_session.position */
+	/* id of the last consumed message, as the hub reported it when the
+	 * subscription was attached */
+	uint64_t position;
 	uint64_t seek_to;
 	uint8_t state; /* enum bk_sub_state */
 	uint8_t mode, seek, flags;
@@ -135,12 +141,14 @@ struct bk_hub_sub {
 	uint32_t session; /* see bk_hub_session.number */
 	bool force : 1;
 	bool requested : 1; /* a SUBSCRIBE has been sent at least once */
-	bool ready : 1;     /* ready() has been called */
+	/* true once the application's ready() callback has been called */
+	bool ready : 1;
 	bool paused : 1;
 	bool is_deferred : 1;
 	/* true if the hub reported that it may have lost the subscription */
 	bool lost : 1;
-	bool consume_due : 1; /* a CONSUME has to be sent */
+	/* true if a CONSUME request must be sent to acknowledge messages */
+	bool consume_due : 1;
 	/* true if a pause has ended and the messages buffered during it have
 	 * yet to be delivered */
 	bool resumed : 1;
@@ -208,9 +216,11 @@ struct bk_hub_route {
 	struct bk_hub_routes *queue;
 	int64_t due; /* end of the backoff */
 	/* The remaining fields are used only with Java hubs. */
-	unsigned redirects;         /* consecutive redirects */
-	struct bk_hub_link *target; /* target of a pending redirect */
-	/* hub that last redirected these requests to another hub */
+	unsigned redirects; /* consecutive redirects */
+	/* hub named by a redirect that has yet to be followed */
+	struct bk_hub_link *target;
+	/* hub that sent the last redirect; the redirected requests name it in
+	 * their triedServers field */
 	struct bk_hub_link *tried;
 	size_t topic_len;
 	uint8_t topic[];
@@ -266,15 +276,18 @@ enum bk_hub_region {
 /* The state of a client that consumes durable subscriptions; see
  * hub_consumer.h. */
 struct bk_hub_consumer {
-	/* NULL if the client is not a consumer */
+	/* task that sends heartbeats while the event loop is blocked; NULL if
+	 * the client is not a consumer */
 	struct bk_blocking_task *task;
 	unsigned role;
 	void (*retry)(void *arg);
 	void *arg;
 	/* version of the shard-to-hub map when bk_hub_consumer_update() last
-	 * ran */
+	 * ran; used to detect that a shard may have moved */
 	uint64_t version;
-	uint32_t credit; /* see bk_hub_set_credit() */
+	/* most unacknowledged messages that each hub may assign to this
+	 * client */
+	uint32_t credit;
 	/* counts the hubs that bk_hub_suspend() has suspended, to give each
 	 * suspension a serial number */
 	uint64_t suspensions;
@@ -302,7 +315,9 @@ struct bk_hub {
 	/* true if a publish got EAGAIN and writable() has yet to be called */
 	bool starved;
 	uint64_t producer;
-	struct bk_hub_table numbers; /* sequence numbers by topic hash */
+	/* each topic's last sequence number and count of unacknowledged
+	 * messages, by topic hash */
+	struct bk_hub_table numbers;
 	/* template for outgoing PUBLISH requests, kept to avoid initializing a
 	 * new struct for each request */
 	struct bk_hub_request publish;
@@ -324,8 +339,11 @@ struct bk_hub {
 	struct bk_hub_idle idle;
 	LIST_HEAD(, bk_hub_match) matches;
 	unsigned requested; /* SUBSCRIBE requests in flight */
-	unsigned nbusy;     /* subscriptions in state BK_SUB_BUSY */
-	int64_t busy_due;   /* when the busy subscriptions are retried */
+	/* number of subscriptions that wait because another connection uses
+	 * them */
+	unsigned nbusy;
+	/* when the subscriptions in state BK_SUB_BUSY send SUBSCRIBE again */
+	int64_t busy_due;
 	/* Subscriptions that must send a CONSUME or deliver buffered messages
 	 * at the end of this event loop iteration. */
 	struct bk_hub_deferred deferred;
@@ -488,7 +506,7 @@ void bk_hub_route_progressed(struct bk_hub_route *r);
  * pending requests are resent after a backoff. `c` is NULL if the refused
  * request was a SUBSCRIBE. */
 void bk_hub_route_refused(struct bk_hub_route *r, struct bk_hub_call *c);
-/* End a route's backoff and resend its pending requests. */
+/* End the backoff of the request queue `r`, and resend its pending requests. */
 void bk_hub_route_resume(struct bk_hub_route *r);
 /* Send a route's requests over `link` from now on, after a reconnect or a move
  * to another hub. Resend the pending requests and subscribe again. */

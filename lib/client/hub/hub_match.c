@@ -36,9 +36,12 @@ struct match_shard {
 	struct bk_buf request;
 	/* topic names received but not yet read by the application */
 	struct bk_buf names;
-	uint64_t generation; /* incremented to restart the listing */
-	uint64_t cursor;     /* where the next page begins */
-	int64_t due;         /* when to send a query, or BK_FOREVER */
+	/* incremented each time the listing of this shard's topics restarts */
+	uint64_t generation;
+	/* position in the shard's topic list at which the next query
+	 * continues */
+	uint64_t cursor;
+	int64_t due; /* when to send a query, or BK_FOREVER */
 	/* true if `names` lists newly created topics */
 	bool is_new;
 	/* true if the shard's hub is known to support patterns, or if that need
@@ -71,9 +74,13 @@ struct bk_hub_match {
 	/* number of shards whose hubs have yet to confirm that they support
 	 * patterns */
 	uint32_t unchecked;
-	uint32_t reading; /* the shard that is being read */
-	size_t unread;    /* shards with unread names */
-	bool found;       /* some shard had the pattern that is being removed */
+	/* index of the shard from which bk_hub_match_next() takes topic
+	 * names */
+	uint32_t reading;
+	/* number of shards with topic names that the application has yet to
+	 * read */
+	size_t unread;
+	bool found; /* some shard had the pattern that is being removed */
 	bool ended;
 	enum bk_status status;
 	char why[200];
@@ -136,7 +143,7 @@ free_shards(struct bk_hub_match *m)
 	m->unread = 0;
 }
 
-/* The functions below handle responses. */
+/* The functions below handle the hubs' responses to topic pattern queries. */
 
 static bool
 may_wait(const struct bk_hub_match *m)
@@ -307,7 +314,7 @@ bk_hub_matches_lost(const struct bk_hub_route *route)
 	}
 }
 
-/* The functions below send queries. */
+/* The functions below send the topic pattern query to each shard. */
 
 static void
 send_query(struct match_shard *s)

@@ -33,7 +33,8 @@
  * bits, and the count of unacknowledged messages in the low bits. Adding this
  * constant to such a value increments both. */
 #define ONE_MESSAGE (PENDING_MASK + 1 + 1)
-/* most bytes in a batch of several messages */
+/* limit on the size in bytes of a PUBLISH request that carries several
+ * messages */
 #define BATCH_BYTES 65536
 /* If bk_hub_publish_more() gets at least this many messages, it allocates the
  * memory for a full batch at once. */
@@ -107,8 +108,8 @@ items_of(const struct bk_hub_call *c)
 	    bk_buf_len(&c->content) - c->topic_len});
 }
 
-/* Return a request with one message and no sequence number, or NULL if out of
- * memory. */
+/* Allocate a PUBLISH request that holds one message and has no sequence number
+ * yet. Return NULL if out of memory. */
 static struct bk_hub_call *
 call_new(struct bk_hub *h, struct bk_bytes topic, struct bk_bytes body,
     struct bk_bytes header, void *tag)
@@ -185,7 +186,8 @@ join(struct bk_hub *h, struct bk_hub_call *c, struct bk_bytes body,
 	return (0);
 }
 
-/* Queue a message. Return 0, or -1 if out of memory. */
+/* Add a message to the queued PUBLISH request for its topic if possible, or
+ * else queue a new request. Return 0, or -1 if out of memory. */
 static int
 enqueue(struct bk_hub *h, struct bk_bytes topic, struct bk_bytes body,
     struct bk_bytes header, void *tag)

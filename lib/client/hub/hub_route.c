@@ -175,7 +175,8 @@ bk_hub_route_unthrottle(struct bk_hub *h)
 	}
 }
 
-/* The functions below add requests to a route and remove them. */
+/* The functions below add requests to a route (request queue) and remove
+ * them. */
 
 void
 bk_hub_route_start_timeout(struct bk_hub_route *r)
