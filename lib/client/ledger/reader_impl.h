@@ -23,9 +23,12 @@ struct bk_replica {
 	struct bk_peer *peer; /* NULL if the bookie id is malformed */
 	/* true if a read has failed since the last successful one */
 	bool failing;
-	/* time of the last failure, in units of BK_READER_TICK */
+	/* When a read from this bookie last failed, in units of BK_READER_TICK.
+	 * The bookie is tried last for a while afterwards. */
 	uint32_t failed;
-	/* time of the last successful read, in units of BK_READER_TICK */
+	/* When a read from this bookie last succeeded, in units of
+	 * BK_READER_TICK. Its pending requests do not count as stalled shortly
+	 * after a success. */
 	uint32_t good;
 	bool batches; /* true once the bookie has returned a batch */
 	/* true once the reader has tested whether the bookie returns batches */
@@ -84,9 +87,13 @@ struct bk_fetch {
 struct bk_window {
 	TAILQ_HEAD(, bk_fetch) fetches; /* sorted by entry_id */
 	size_t count;
-	size_t bytes;    /* sum of the fetches' sizes */
-	size_t nbackoff; /* fetches in state BK_FETCH_BACKOFF */
-	/* adaptive limit on `count`, which falls when a bookie is overloaded */
+	/* total bytes that the fetches hold or are expected to hold */
+	size_t bytes;
+	/* number of fetches that are waiting to retry after a bookie reported
+	 * overload */
+	size_t nbackoff;
+	/* adaptive limit on the number of fetches; it falls when a bookie is
+	 * overloaded */
 	struct bk_aimd limit;
 	size_t max_bytes;
 	/* Adaptive limit on `bytes`, applied when starting a fetch of several
@@ -100,7 +107,9 @@ struct bk_window {
 	 * supply. `scan` is the next fetch to examine. */
 	uint64_t unclaimed[BK_LANES_MAX];
 	struct bk_fetch *scan;
-	bool stale; /* true if `unclaimed` and `scan` must be recomputed */
+	/* true if the search for the next entry to fetch (`unclaimed` and
+	 * `scan`) is outdated and must start again */
+	bool stale;
 };
 
 /* The state of the active bk_reader_read(); see reader_range.c. */
@@ -112,12 +121,13 @@ struct bk_range {
 	bool to_the_end;
 	int64_t head; /* next entry to deliver */
 	int64_t last;
-	/* id of the entry whose failed read last caused the metadata to be
-	 * reread */
+	/* Id of the last entry whose failed read caused the metadata to be
+	 * reread, or -1. A second failure of that entry ends the read. */
 	int64_t refreshed;
 	/* true if no entry has arrived since a bookie reported overload */
 	bool stuck;
-	/* when `stuck` became true, in units of BK_READER_TICK */
+	/* when the current overload began (`stuck` became true), in units of
+	 * BK_READER_TICK */
 	uint32_t stuck_since;
 	struct bk_replica *only;
 	struct bk_keyring *keyring; /* decryption keys, or NULL */
@@ -153,9 +163,12 @@ struct bk_follow {
 	void *arg;
 	struct bk_poll *polls; /* one per bookie of the last fragment */
 	int npolls;
-	int32_t version;     /* metadata version that `polls` was built from */
-	int64_t pause;       /* delay before the bookies are polled again */
-	bool poll_scheduled; /* poll_timer is running */
+	/* ledger metadata version from which `polls` was built; a different
+	 * version makes the reader rebuild `polls` */
+	int32_t version;
+	int64_t pause; /* delay before the bookies are polled again */
+	/* true while `poll_timer` is set to poll the bookies again */
+	bool poll_scheduled;
 	struct bk_timer *poll_timer;
 	struct bk_timer *deadline;
 	bool deleted;
@@ -243,7 +256,8 @@ bool bk_fetch_moved(struct bk_fetch *f);
 
 /* The functions below are in reader_fetch.c. Each may change f->state, so the
  * caller must check the state afterwards. */
-/* Start a fetch. Call bk_replicas_order() first. */
+/* Start fetching the entry f->entry_id from its first replica. Call
+ * bk_replicas_order() first, to choose the order of the replicas. */
 void bk_fetch_start(struct bk_fetch *f);
 /* Choose the order of the replicas again, and retry the fetch from the first
  * replica. */
@@ -263,7 +277,8 @@ void bk_window_open(struct bk_reader *r, const struct bk_read_options *o);
  * that have entries after the end of the read, because the next read probably
  * needs them. */
 void bk_window_close(struct bk_reader *r, bool keep);
-/* Start as many fetches as the limits allow. Return 0, or -1 if out of memory. */
+/* Start fetching the undelivered entries of the current read, as far as the
+ * read-ahead limits allow. Return 0, or -1 if out of memory. */
 int bk_window_fill(struct bk_reader *r);
 /* Update a fetch that has received its response: replace its expected range of
  * entries and its expected size with the actual ones. */
@@ -271,7 +286,8 @@ void bk_window_arrived(struct bk_fetch *f);
 /* Make later read requests smaller after a timeout, in case the link to the
  * bookie is slow. */
 void bk_window_timed_out(struct bk_window *w, struct bk_replica *rep);
-/* Cancel and free a fetch. */
+/* Cancel a fetch's read requests, remove the fetch from the read-ahead window
+ * and free it. */
 void bk_window_drop(struct bk_fetch *f);
 
 /* Return the bit mask 1 << (entry_id % w->nlanes). A fetch is expected to

@@ -201,7 +201,8 @@ head_failed(struct bk_reader *r, const struct bk_fetch *f)
 		finish(r, absent ? BK_ENOENTRY : f->status);
 }
 
-/* If the ledger has been closed, cut the range off at its last entry. */
+/* If the ledger has been closed, make the current read end no later than the
+ * ledger's last entry. */
 static void
 clamp(struct bk_reader *r)
 {

@@ -23,9 +23,10 @@ struct bk_read_unit {
 	size_t nbatches;
 	/* the response's entry, if `nbatches` is 0 */
 	struct bk_batch_entry single;
-	/* the batch that was opened last, or NULL */
+	/* decoder of the batch that was searched last, or NULL */
 	struct bk_batch_reader *batch;
-	size_t offset; /* offset in `bytes` of the batch that was opened last */
+	/* offset in `bytes` of the batch that `batch` is decoding */
+	size_t offset;
 };
 
 /* Initialize *u from a successful response to a read of `entry_id`, without

@@ -35,7 +35,8 @@
 /* The functions below track which entry ids each fetch is expected to supply
  * (its claim). */
 
-/* Return the last id of the fragment that has `entry_id`. */
+/* Return the last entry id of the fragment that contains `entry_id`, or
+ * INT64_MAX if that is the ledger's last fragment. */
 static int64_t
 fragment_end(const struct bk_ledger_meta *m, int64_t entry_id)
 {
@@ -134,7 +135,8 @@ next_to_fetch(struct bk_window *w, uint64_t head)
 	return (id);
 }
 
-/* The functions below start fetches. */
+/* The functions below start fetches, which read entries from the bookies ahead
+ * of their delivery. */
 
 static size_t
 budget_of(const struct bk_window *w)
@@ -222,8 +224,9 @@ insert(struct bk_window *w, struct bk_fetch *f)
 	w->bytes += f->size;
 }
 
-/* Retry the fetches that overloaded bookies rejected, as far as the current
- * limit allows. A fetch of the next entry is always retried. */
+/* Retry the fetches that overloaded bookies rejected, as far as the limit on
+ * concurrent fetches allows. Always retry the fetch of the next entry to
+ * deliver. */
 static void
 retry_overloaded(struct bk_reader *r)
 {

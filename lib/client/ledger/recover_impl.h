@@ -17,7 +17,8 @@ struct bk_recover_request {
 	uint64_t ticket; /* handle of the pending request, or 0 */
 };
 
-/* The search for one entry on its replicas; see recover_read.c. */
+/* The state of reading one entry from its replicas, to find out whether the
+ * entry exists; see recover_read.c. */
 struct bk_recover_fetch {
 	struct bk_recovery *rec;
 	int64_t entry_id;
@@ -37,7 +38,8 @@ struct bk_recover_fetch {
 	uint8_t *copy;
 };
 
-/* The batches that one bookie returned last; see recover_batch.c. */
+/* The batches of entries in one bookie's latest read response. They are kept so
+ * that later entries need no request; see recover_batch.c. */
 struct bk_recover_batches {
 	/* the encoded batches; `reader` decodes the first of them */
 	struct bk_buf bytes;
@@ -52,8 +54,9 @@ enum bk_recover_phase {
 	BK_RECOVER_READ, /* reading entries and writing them back */
 	/* waiting until all recovered entries are written back */
 	BK_RECOVER_ADD,
-	BK_RECOVER_LENGTH, /* reading the ledger length */
-	BK_RECOVER_CLOSE,  /* setting the state to CLOSED */
+	/* reading the last entry, whose header has the ledger length */
+	BK_RECOVER_LENGTH,
+	BK_RECOVER_CLOSE, /* setting the state to CLOSED */
 };
 
 struct bk_recovery {
@@ -63,11 +66,13 @@ struct bk_recovery {
 	struct bk_credential credential;
 	bk_recover_cb *cb;
 	void *arg;
-	int64_t deadline;        /* no new attempt starts after this time */
-	bool lose;               /* accept data loss; see bk_recover_lossy() */
-	struct bk_timer *begin;  /* starts each attempt */
-	struct bk_timer *step;   /* runs the next step from the event loop */
-	struct bk_timer *ticker; /* runs while reads are pending */
+	int64_t deadline;       /* no new attempt starts after this time */
+	bool lose;              /* accept data loss; see bk_recover_lossy() */
+	struct bk_timer *begin; /* starts each attempt */
+	/* runs the next step of the recovery from the event loop */
+	struct bk_timer *step;
+	/* periodic timer that detects slow replicas while reads are pending */
+	struct bk_timer *ticker;
 	struct bk_timer *grace;
 
 	/* The remaining fields describe one attempt and are reset for the
@@ -75,7 +80,8 @@ struct bk_recovery {
 	enum bk_recover_phase phase;
 	enum bk_status failure; /* error that ends the attempt */
 	struct bk_ledger_keys ledger;
-	/* the metadata when the state became IN_RECOVERY */
+	/* copy of the ledger metadata, taken when this attempt found or set the
+	 * state IN_RECOVERY; it lists the bookies to fence and read */
 	struct bk_ledger_meta meta;
 	struct bk_lac_query *fence;
 	struct bk_lac_result found;
@@ -92,14 +98,17 @@ struct bk_recovery {
 	/* bit mask of the bookies that do not return batches; their entries
 	 * have no timestamps */
 	uint64_t plain;
-	struct bk_recover_batches *batches; /* one per bookie */
+	/* array with the batches of entries that each bookie returned last */
+	struct bk_recover_batches *batches;
 	/* entry id of the latest bulk read, which asks for an entry and those
 	 * after it; -1 if there has been none */
 	int64_t bulk_for;
 	struct bk_zstd zstd;
 	struct bk_buf scratch;
 	int64_t head, next; /* entries in [head, next) are being read */
-	size_t estimate;    /* expected size of an entry */
+	/* expected size of an entry in bytes, used to limit how many entries
+	 * are read ahead */
+	size_t estimate;
 	/* Id of an entry that enough replicas have reported missing, or -1. The
 	 * other replicas get a grace period to return it. */
 	int64_t grace_for;
@@ -123,7 +132,7 @@ struct bk_recovery {
 };
 
 /* recover.c */
-/* Schedule the next step to run from the event loop. */
+/* Schedule the next step of the recovery to run from the event loop. */
 void bk_recover_step(struct bk_recovery *rec);
 /* Fail the current recovery attempt. Later, from the event loop, the recovery
  * starts again or reports the error. */

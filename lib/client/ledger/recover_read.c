@@ -316,8 +316,8 @@ rank(const struct bk_recovery *rec, int position)
 	return ((int)(rec->plain >> position & 1));
 }
 
-/* Start reading an entry. Replicas of equal rank are tried in write set
- * order. */
+/* Start reading an entry from its replicas, in the order of priority that
+ * rank() gives. Replicas of equal priority are tried in write set order. */
 static void
 start_fetch(struct bk_recovery *rec, int64_t entry_id)
 {
@@ -362,7 +362,8 @@ fetch_from_batches(struct bk_recovery *rec, int64_t entry_id)
 	return (false);
 }
 
-/* Return whether another read fits within the memory limits. */
+/* Return whether the recovery may start reading another entry. The entries
+ * being read and those being written back must stay within their limits. */
 static bool
 can_read_ahead(struct bk_recovery *rec)
 {

@@ -32,8 +32,11 @@
 struct read {
 	struct bk_scan *scan;
 	enum { UNSENT, PENDING, DONE } state;
-	int64_t first; /* The requested entry. */
-	int64_t last;  /* The highest entry that the response has. */
+	/* The id of the entry that this read requests. */
+	int64_t first;
+	/* The highest entry id in the response. It equals `first` until the
+	 * response arrives. */
+	int64_t last;
 	uint64_t ticket;
 	int64_t sent_at;
 	enum bk_status status;
@@ -41,7 +44,9 @@ struct read {
 	bool batches;
 	/* The part of the response body that is not yet consumed. */
 	struct bk_buf body;
-	size_t size; /* The size of the response body when it arrived. */
+	/* The full size of the response body, which counts towards the scan's
+	 * `buffered` total. */
+	size_t size;
 };
 
 struct bk_scan {
@@ -49,15 +54,22 @@ struct bk_scan {
 	struct bk_env *env;
 	struct bk_peer *peer; /* NULL if the bookie id is malformed. */
 	struct bk_timer *timer;
-	bool waiting; /* The caller waits for config.ready. */
-	size_t work;  /* Bytes verified since the scan last yielded. */
+	/* True if the caller is waiting for the config.ready() callback. */
+	bool waiting;
+	/* Bytes verified since the scan last yielded to the event loop; see
+	 * WORK_BYTES. */
+	size_t work;
 
 	struct read queue[WINDOW];
 	size_t head, count;
-	size_t pending;  /* Reads in state PENDING. */
+	/* The number of reads that are awaiting a response. */
+	size_t pending;
 	size_t buffered; /* Bytes in all responses in the queue. */
-	size_t estimate; /* The size of the latest response. */
-	/* The lowest entry id that no queued read is expected to return. */
+	/* The size of the latest response, in bytes. Pending reads are assumed
+	 * to return as much, in order to limit the read-ahead. */
+	size_t estimate;
+	/* The entry id from which read-ahead continues. It follows the entries
+	 * that the queued reads are expected to return. */
 	int64_t next;
 	int64_t range_bytes;
 	struct bk_aimd limit;
@@ -342,7 +354,8 @@ verify_batched(struct bk_scan *s, struct read *r, int64_t entry_id)
 	return (true);
 }
 
-/* Make the read that covers the entry the head of the queue. */
+/* Move the read for `entry_id` to the head of the queue, by dropping the reads
+ * of earlier entries. Queue such a read if there is none. Then read ahead. */
 static void
 advance(struct bk_scan *s, int64_t entry_id)
 {

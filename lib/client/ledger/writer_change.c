@@ -216,7 +216,9 @@ permanent_error(const struct bk_writer *w)
 	return (BK_OK);
 }
 
-/* Fail the writer if it has lacked an ack quorum for too long. */
+/* Fail the writer if too few bookies have been up for an ack quorum for
+ * replace_timeout. Do not wait that long if a bookie is down because of a TLS,
+ * SASL or permission error. */
 static void
 check_quorum(struct bk_writer *w)
 {

@@ -34,7 +34,8 @@ struct bk_writer {
 	int32_t version;
 	struct bk_digester digester;
 	struct bk_keyring *keyring; /* encryption keys, or NULL */
-	struct bk_buf encrypted;    /* space for an encrypted payload */
+	/* buffer for the encrypted payload of the entry being added */
+	struct bk_buf encrypted;
 	struct bk_pipeline pipeline;
 	struct bk_ledger_watch *watch;
 	struct bk_change change;
@@ -43,8 +44,9 @@ struct bk_writer {
 	/* true while the metadata is being read to confirm that the ledger is
 	 * still open */
 	bool verifying;
-	/* start time of the metadata read that confirms that the ledger is
-	 * still open */
+	/* Start time of the metadata read that checks that the ledger is still
+	 * open. If it is open, the responses on older connections count towards
+	 * ack quorums. */
 	int64_t verify_time;
 
 	struct bk_writer_events events;
@@ -53,26 +55,29 @@ struct bk_writer {
 	/* keeps the struct allocated while a callback that may free the writer
 	 * runs */
 	struct bk_pins pins;
-	int64_t length;        /* payload bytes of all entries added */
-	int64_t reported;      /* last entry passed to acked() */
+	int64_t length; /* payload bytes of all entries added */
+	/* id of the last entry that the acked() callback has reported */
+	int64_t reported;
 	enum bk_status status; /* error that stopped the writer, or BK_OK */
 	bool reported_failure;
 	bool wants_capacity;
 
-	/* highest LAC that the bookies have been sent, in an entry's header or
-	 * in a request of its own */
+	/* Highest LAC sent in an entry's header, or stored by an ack quorum in
+	 * an explicit LAC request. An idle writer sends its LAC only if that is
+	 * higher. */
 	int64_t shared;
 	/* LAC that the idle writer is sending, or is about to send, to the
 	 * bookies */
 	int64_t lac_sent;
-	int lac_stored; /* number of bookies that stored lac_sent */
+	/* number of bookies that have stored the LAC `lac_sent` */
+	int lac_stored;
 	struct bk_lac_push *pushes;
 	struct bk_timer *idle;
 
 	bool closing; /* bk_writer_close() has been called */
 	bool close_running;
-	/* true if another client closed the ledger and kept every acknowledged
-	 * entry */
+	/* True if another client closed the ledger and kept every acknowledged
+	 * entry. bk_writer_close() then reports EFENCED instead of ECLOSED. */
 	bool recovered;
 	bool closed; /* this writer has stored the state CLOSED */
 	/* true once close_status holds the result of closing */

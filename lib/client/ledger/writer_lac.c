@@ -92,7 +92,8 @@ bk_writer_schedule_lac(struct bk_writer *w)
 	    bk_pipeline_pending(&w->pipeline) > 0 || w->c->wire_version == 2 ||
 	    w->closed)
 		return;
-	/* Responses for an earlier LAC must not count for this one. */
+	/* Cancel the requests that carry an earlier LAC, so that their
+	 * responses do not count as storing the new LAC. */
 	for (int i = 0; i < w->pipeline.quorum.write_quorum; i++) {
 		bk_env_cancel(w->c->env, &w->pushes[i].ticket);
 		w->pushes[i].done = false;
