@@ -178,7 +178,9 @@ set_number(struct bk_ledger_meta *m, const char *key, int64_t n)
 	return (bk_ledger_meta_set_custom(m, key, text, strlen(text)));
 }
 
-/* Set the custom metadata of the next ledger in `m`. */
+/* Fill `m` with the custom metadata of the next ledger: the keys from the
+ * application's describe() callback, and the keys that link the ledger to its
+ * named log. */
 static enum bk_status
 describe(struct bk_named_log_writer *w, struct bk_ledger_meta *m)
 {

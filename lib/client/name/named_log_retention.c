@@ -70,7 +70,10 @@ struct retention_scan {
 	/* current time, by the metadata store's clock once that has been
 	 * read */
 	int64_t now_ms;
-	int64_t expired_ms; /* start time of the ledger at position `keep` */
+	/* Start time of the ledger at position `keep`. The age limit ignores a
+	 * later ledger with an earlier start time, which must come from a wrong
+	 * clock. */
+	int64_t expired_ms;
 	/* the `lag_ms` field of the previous ledger's summary, which begun_ms()
 	 * compares with that of the current ledger */
 	int64_t lag_ms;
@@ -99,7 +102,8 @@ finish(struct retention_scan *scan, enum bk_status status)
 	free(scan);
 }
 
-/* The functions below read a batch of ledger metadata. */
+/* The functions below read the metadata of several ledgers (a batch) in
+ * parallel. */
 
 static void
 summary_done(struct summary *s, enum bk_status status)

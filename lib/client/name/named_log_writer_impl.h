@@ -35,8 +35,8 @@ enum bk_roll_cause {
 	ROLL_REQUEST,
 };
 
-/* Measures the data added and the time passed since the last restart, and holds
- * the size and age at which the writer starts a new ledger. */
+/* Tracks when a new ledger is due. It holds a size and an age limit, and
+ * measures the data added and the time passed against them. */
 struct bk_roll_meter {
 	struct bk_roll_limit limit;
 	int64_t began;
@@ -69,7 +69,8 @@ struct bk_named_log_writer {
 	struct bk_writer *writer; /* writer of the current ledger */
 	/* the error that `writer` has reported, or BK_OK */
 	enum bk_status writer_status;
-	/* metadata of the log's last closed ledger, if has_previous is true */
+	/* Metadata of the log's last closed ledger, for the describe()
+	 * callback. Valid only if has_previous is true. */
 	struct bk_ledger_meta previous;
 	bool has_previous;
 	/* True if bk_named_log_writer_roll() was called after describe() last
@@ -126,13 +127,16 @@ void bk_named_log_trim(struct bk_named_log_writer *w);
 
 /* The functions below are in named_log_rollover.c. */
 
-/* Use the limits in `settings` from now on. `arg` is the writer. */
+/* Recompute the size and age at which the writer starts a new ledger, from the
+ * named log's current `settings`. `arg` is the writer. */
 bk_writer_lock_settings_cb bk_named_log_use_settings;
 /* Start measuring the size and age of a new ledger. */
 void bk_named_log_reset_meters(struct bk_named_log_writer *w);
 /* Count an added entry, and start a rollover if a size limit is reached. */
 void bk_named_log_count_entry(struct bk_named_log_writer *w, size_t len);
-/* The callback of the writer's timer. */
+/* Timer callback. Depending on the writer's step, check whether a new ledger is
+ * due, postpone a rollover because the metadata store has not responded, or
+ * retry a failed step of a rollover. */
 void bk_named_log_on_timer(void *arg);
 
 /* The functions below are in named_log_next.c. */

@@ -65,7 +65,8 @@ still_owned(const struct bk_writer_lock *lock,
 	    strcmp(at->chain.lock_owner, lock->self) == 0);
 }
 
-/* The functions below watch the log's settings. */
+/* The functions below watch the named log's metadata, and report changes of its
+ * settings to the lock owner. */
 
 static void watch_settings(struct bk_writer_lock *lock);
 
