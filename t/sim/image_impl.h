@@ -58,8 +58,12 @@ struct image {
 	uint64_t capacity;
 	bool full;
 	uint64_t used;
-	uint64_t numbers; /* The last directory number assigned. */
-	uint64_t now;     /* Change counter. */
+	/*
+	 * The last number assigned to a directory. These numbers identify
+	 * directories, as inode numbers do.
+	 */
+	uint64_t numbers;
+	uint64_t now; /* Change counter. */
 	LIST_HEAD(, name) names;
 	LIST_HEAD(, dir) dirs;
 	uint64_t groups;

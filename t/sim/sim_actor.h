@@ -111,7 +111,10 @@ struct sim_reader {
 	const char *from; /* The bookie that served the last entry. */
 };
 void sim_reader_start(struct sim_reader *a);
-/* Start reading with a reader that was opened with hold set. */
+/*
+ * Let a reader begin to read. This is needed only if its `hold` field made it
+ * wait after opening the ledger.
+ */
 void sim_reader_go(struct sim_reader *a);
 void sim_reader_stop(struct sim_reader *a);
 

@@ -61,7 +61,10 @@ struct sim_bookie_faults {
 	unsigned busy;          /* ETOOMANY responses per 1000 requests. */
 	unsigned broken;        /* EIO responses per 1000 requests. */
 	unsigned drop_response; /* Dropped responses per 1000 requests. */
-	/* The in-memory model ignores the following fields. */
+	/*
+	 * The remaining faults apply only to bookies that run the real
+	 * bk-bookied code. The in-memory bookie model ignores them.
+	 */
 	unsigned sync_fails;   /* Fatal failures per 1000 syncs. */
 	unsigned corrupt_read; /* Bit flips per 1000 read responses. */
 	unsigned full;         /* SIM_FULL_* bits. */

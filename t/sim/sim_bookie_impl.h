@@ -7,7 +7,10 @@
 
 #include <bsd/sys/queue.h>
 
-/* A response that is sent when the change with this number is durable. */
+/*
+ * A response that waits for a sync. It is sent once the change with sequence
+ * number `number` is durable.
+ */
 struct pending_response {
 	TAILQ_ENTRY(pending_response) link;
 	uint64_t number;

@@ -26,17 +26,26 @@ struct sim_process {
 	struct bk_env *env;
 	struct bk_tree tree;
 	struct bk_client client;
-	/* Reports a change of the bookie list. */
+	/*
+	 * Scheduled when a bookie registers or unregisters, to notify `client`
+	 * that the list of bookies has changed.
+	 */
 	struct sim_event bookies_changed;
 	bool living;
-	/* Its writer failed and must not update metadata. */
+	/*
+	 * This process's ledger writer has failed, so any further update of
+	 * ledger metadata by the process violates an invariant.
+	 */
 	bool writer_failed;
 };
 
 struct sim_cluster {
 	struct sim *sim;
 	struct sim_net *net;
-	struct bk_env *world; /* The env of the metadata store. */
+	/*
+	 * The environment (clock and timers) that the metadata store runs in.
+	 */
+	struct bk_env *world;
 	struct mem_store *store;
 	int nbookies;
 	struct sim_bookie *bookies[SIM_BOOKIES_MAX];

@@ -19,8 +19,10 @@ struct request {
 	struct process *process;
 	struct bk_peer *peer;
 	uint64_t ticket;
-	struct sim_event event; /* The timeout or a pending failure. */
-	enum bk_status status;  /* The status that event reports. */
+	/* Fires to fail the request, on a timeout or a simulated error. */
+	struct sim_event event;
+	/* The status with which the request fails when `event` fires. */
+	enum bk_status status;
 	enum bk_op op;
 	int64_t ledger_id, entry_id;
 	bk_reply_cb *cb;

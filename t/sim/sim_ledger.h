@@ -25,10 +25,18 @@ struct sim_entry {
 struct sim_ledger {
 	SLIST_ENTRY(sim_ledger) link;
 	int64_t ledger_id;
-	uint64_t number; /* Number of the change that created it. */
+	/*
+	 * Sequence number of the change that created this ledger. A power
+	 * failure that undoes that change removes the ledger.
+	 */
+	uint64_t number;
 	uint8_t key[64];
 	size_t key_len;
-	uint64_t fence; /* Number of the change that fenced it, or 0. */
+	/*
+	 * Sequence number of the change that fenced this ledger, or 0 if the
+	 * ledger is not fenced.
+	 */
+	uint64_t fence;
 	int64_t lac;
 	uint8_t packet[BK_LAC_PACKET_MAX];
 	size_t packet_len;
@@ -36,14 +44,18 @@ struct sim_ledger {
 	size_t count, capacity;
 };
 
-/* A zeroed structure is empty. */
+/* All ledgers of one bookie. Initialize the structure to zero. */
 struct sim_ledgers {
 	SLIST_HEAD(, sim_ledger) list;
-	uint64_t last; /* number of the last change */
+	/* Sequence number of the latest change to any of these ledgers. */
+	uint64_t last;
 };
 
 void sim_ledgers_free(struct sim_ledgers *s);
-/* Undo all changes whose number is greater than cut. */
+/*
+ * Simulate the loss of unsynced data: undo all changes whose sequence number is
+ * greater than `cut`.
+ */
 void sim_ledgers_cut(struct sim_ledgers *s, uint64_t cut);
 /* Simulate a restart: drop explicit LACs and recompute each LAC from the
  * entries. */

@@ -25,11 +25,15 @@ struct tracked_request {
 	uint64_t process;
 	uint64_t txn_id;
 	int64_t ledger_id, entry_id;
-	int64_t *ids; /* The entries of a batch. */
+	/* For a batch add, the ids of the entries in the batch. */
+	int64_t *ids;
 	size_t nids;
 };
 
-/* A zeroed structure is empty. */
+/*
+ * The entries and fences that one bookie has acknowledged. Initialize the
+ * structure to zero.
+ */
 struct acks {
 	struct ledger_acks *first;
 	LIST_HEAD(, tracked_request) requests;

@@ -50,7 +50,11 @@ struct bk_conn {
 	struct bk_buf out;
 	bool paused;
 	bool finishing;
-	bool is_due; /* send_out() is scheduled. */
+	/*
+	 * A call of send_out(), which transmits the frames in `out`, is already
+	 * scheduled on the loop.
+	 */
+	bool is_due;
 	struct loop_task end;
 };
 

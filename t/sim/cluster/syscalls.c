@@ -59,7 +59,11 @@ enum { FIRST = 1 << 20, DESCRIPTORS = 4096 };
 struct descriptor {
 	struct file *file; /* NULL for a directory. */
 	char *dir;
-	unsigned kind; /* The file's SIM_FULL_* bit, or 0. */
+	/*
+	 * The SIM_FULL_* bit for this kind of file (journal, entry log or
+	 * index), or 0. It selects the disk-full fault that affects the file.
+	 */
+	unsigned kind;
 	struct image *disk;
 };
 static struct descriptor table[DESCRIPTORS];
@@ -293,7 +297,10 @@ __wrap_posix_fallocate(int fd, off_t offset, off_t len)
 	return (__wrap_fallocate(fd, 0, offset, len) == 0 ? 0 : errno);
 }
 
-/* Only lock files are truncated, and their contents do not matter. */
+/*
+ * Replace ftruncate() by a check of the descriptor. The bookie truncates only
+ * lock files, whose contents do not matter.
+ */
 int
 __wrap_ftruncate(int fd, off_t len)
 {
@@ -326,7 +333,9 @@ __wrap_mkdir(const char *path, mode_t mode)
 	return (d != NULL ? image_make_dir(d, path) : -1);
 }
 
-/* Supports only directories. */
+/*
+ * Replace stat(). Only directories are found; any other path fails with ENOENT.
+ */
 int
 __wrap_stat(const char *path, struct stat *st)
 {

@@ -152,7 +152,10 @@ __wrap_pthread_cond_wait(pthread_cond_t *c, pthread_mutex_t *m)
 	return (wait_until(c, m, INT64_MAX));
 }
 
-/* Assumes that the condition variable uses the monotonic clock. */
+/*
+ * Replace pthread_cond_timedwait(). `until` is taken as a time on the monotonic
+ * clock, whichever clock the condition variable was given.
+ */
 int
 __wrap_pthread_cond_timedwait(pthread_cond_t *c, pthread_mutex_t *m,
     const struct timespec *until)

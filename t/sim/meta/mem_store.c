@@ -229,7 +229,7 @@ mem_is_write(const struct event *e)
 	    e->kind == CALL_REMOVE || e->kind == CALL_MULTI);
 }
 
-/* A request arrives at the server. */
+/* Handle a request that has arrived at the simulated server. */
 static void
 arrive(struct event *e)
 {
