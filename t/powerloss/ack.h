@@ -11,7 +11,8 @@
 
 struct ack {
 	enum {
-		ACK_ENTRY, /* Entry id is stored. */
+		/* The entry with the entry id `id` is stored. */
+		ACK_ENTRY,
 		ACK_FENCE, /* The ledger is fenced. */
 		ACK_LAC,   /* The explicit LAC is at least id. */
 	} kind;

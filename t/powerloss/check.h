@@ -16,7 +16,11 @@ void check_failed(const char *fmt, ...)
 
 /* Where a bookie's files are. */
 struct bookie_dirs {
-	const char *journal, *ledgers; /* Their "current" subdirectories. */
+	/*
+	 * The "current" subdirectories of the bookie's journal directory and
+	 * ledger directory.
+	 */
+	const char *journal, *ledgers;
 };
 
 /* Open ledger storage in this process. Check that it has everything

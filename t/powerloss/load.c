@@ -43,7 +43,10 @@ mix(uint64_t x)
 	return (x ^ x >> 33);
 }
 
-/* Most entries are small, some are longer than an extent. */
+/*
+ * Derive a payload size from the random value `x`. Most payloads are small, but
+ * a few exceed an extent, the unit in which a bookie writes entry logs.
+ */
 static size_t
 payload_len(uint64_t x)
 {

@@ -13,14 +13,25 @@
 #include <stdint.h>
 
 enum log_kind {
-	LOG_OPEN = 1, /* path; file; flags */
-	LOG_WRITE,    /* file, offset, bytes; flags: LOG_DURABLE */
-	LOG_GROW,     /* file; offset is the minimum size */
-	LOG_TRUNCATE, /* file; offset is the new size */
+	/*
+	 * `path` was opened, and has the inode number `file`. The flag
+	 * LOG_TRUNCATES means that opening emptied the file.
+	 */
+	LOG_OPEN = 1,
+	/*
+	 * The record's data was written to `file` at `offset`. The flag
+	 * LOG_DURABLE means that the write needs no separate sync.
+	 */
+	LOG_WRITE,
+	/* `file` was extended to at least `offset` bytes. */
+	LOG_GROW,
+	/* The size of `file` was set to `offset` bytes. */
+	LOG_TRUNCATE,
 	/* Start of a sync of the file or directory `path`. The offset field
 	 * holds a number that identifies the sync. */
 	LOG_SYNC,
-	LOG_SYNCED, /* End of a sync, with the same fields. */
+	/* End of a sync. The fields are those of its LOG_SYNC record. */
+	LOG_SYNCED,
 	LOG_RENAME, /* path, path2 */
 	LOG_UNLINK, /* path */
 	LOG_MKDIR,  /* path */

@@ -106,7 +106,7 @@ recording_bytes(const struct recording *r, size_t n)
 	return (r->starts[n]);
 }
 
-/* Replay on the simulated disk. */
+/* The state of replaying a recording on the simulated disk. */
 
 struct machine {
 	struct image *disk;
@@ -115,7 +115,11 @@ struct machine {
 		struct file *file;
 	} files[FILES];
 	size_t nfiles;
-	uint64_t *marks; /* The image_mark() of each sync, by number. */
+	/*
+	 * Indexed by a sync's number in the recording: the image_mark() taken
+	 * when that sync began. The sync covers only earlier changes.
+	 */
+	uint64_t *marks;
 	size_t nmarks;
 };
 
@@ -227,7 +231,7 @@ play(struct machine *m, const struct log_record *rec, const char *text)
 	}
 }
 
-/* Export to a real directory. */
+/* Functions that copy the simulated disk's files to a real directory. */
 
 static void
 make_dir(void *arg, const char *path)

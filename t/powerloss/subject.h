@@ -39,9 +39,12 @@ struct subject {
 	void (*record)(struct workspace *s, uint64_t seed);
 	/* Load s->acks from the file of a saved recording. */
 	void (*load_acks)(struct workspace *s);
-	/* Return "" if the files under s->root contain all acknowledged data,
+	/*
+	 * Return "" if the files under s->root contain all acknowledged data,
 	 * and otherwise a description of the failure. `thorough` requests an
-	 * additional, slower check. It is set once per `every` disk states. */
+	 * additional, slower check. The caller sets it in one of every N calls,
+	 * where N is the member `every`.
+	 */
 	const char *(*check)(struct workspace *s, const struct recording *r,
 	    const struct cut *cut, bool thorough);
 	size_t every;
