@@ -34,7 +34,10 @@ struct rig {
 	bool lost, released;
 	/* Set by the test: release the shard as soon as it starts opening. */
 	bool release_at_once;
-	/* The shard has called its drained() callback. */
+	/*
+	 * The shard has called its drained() callback, which tells paused
+	 * clients to resume after backpressure or a failure.
+	 */
 	bool was_drained;
 	/*
 	 * Set by the test: the shard number. Each simulated region has one

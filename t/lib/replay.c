@@ -352,7 +352,10 @@ add_verdict(struct run *run, const char *word)
  * result of a case. */
 #define SHOWN 400
 
-/* Append a frame to the verdict in hex, with its variable fields normalized. */
+/*
+ * Append a frame in hex to the verdict, the text that reports the result of the
+ * current case. Fields that vary between bookies get fixed values.
+ */
 static void
 add_frame_verdict(struct run *run, const struct frame *f)
 {
