@@ -39,7 +39,11 @@
 #define TICK (BK_SECOND / 1000)
 
 struct op {
-	int64_t number; /* Position of the add in the run. */
+	/*
+	 * Sequence number of the add within the benchmark run. The ledger id
+	 * and the entry id are derived from it.
+	 */
+	int64_t number;
 	int64_t started;
 	int responses, oks;
 	bool counted;

@@ -275,7 +275,7 @@ connect_all(const char *address)
 	}
 }
 
-/* The requests of each phase. */
+/* Functions that build the requests of each benchmark phase. */
 
 /* Names for the request being built. */
 static struct name topic_name, subscriber_name;
