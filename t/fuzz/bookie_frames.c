@@ -44,7 +44,9 @@ struct peer {
 	struct bk_buf sent, got;
 };
 
-/* One pass over the whole input. */
+/*
+ * The state of one pass, in which the whole fuzzer input is sent to the server.
+ */
 struct pass {
 	struct peer peers[CONNS];
 	size_t step; /* Maximum number of bytes per write. */
