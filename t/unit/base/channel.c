@@ -51,7 +51,10 @@ static struct randombytes_implementation chosen = {
     .buf = random_bytes,
 };
 
-/* The published Noise test vector. */
+/*
+ * Return the bytes of a field of the published Noise test vector. The field is
+ * the nth line, counting from 0, that starts with `name`.
+ */
 
 static uint8_t *
 value(char **lines, const char *name, size_t nth, size_t *len)

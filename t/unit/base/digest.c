@@ -149,7 +149,10 @@ test_invalid_entries(enum bk_digest_type type)
 	    bk_digest_name(type));
 }
 
-/* The expected digests are for ledger 1 with LAC 0. */
+/*
+ * Test the packets that carry an explicit LAC, with each digest type. The
+ * expected digests are for ledger 1 with LAC 0.
+ */
 static void
 test_lac_packets(void)
 {

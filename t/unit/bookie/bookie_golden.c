@@ -119,7 +119,10 @@ next_section(char **lines)
 	return (lines);
 }
 
-/* Replay the cases up to the next section heading, and return that line. */
+/*
+ * Replay the cases up to the next section heading of the capture. Return the
+ * position of that heading in `lines`, or the end of `lines`.
+ */
 static char **
 replay_section(struct place *p, char **lines, bool keep_open, int counts[2])
 {

@@ -16,7 +16,10 @@
 #define FILE_SIZE (5 * STEP + 100)
 #define CHUNKS 20
 
-/* Return whether the window shows `data` from offset `from` to its end. */
+/*
+ * Return whether reading through the read-ahead buffer `w`, from offset `from`
+ * to the end of the file, yields the same bytes as `data`.
+ */
 static bool
 window_shows(struct window *w, const uint8_t *data, size_t from)
 {

@@ -312,7 +312,7 @@ test_superseded_entries(void)
 	st_fini(&f);
 }
 
-/* Crashing at the n-th disk call. */
+/* The number of modifying disk calls until crash_at() exits the process. */
 
 static atomic_int calls_left;
 

@@ -24,7 +24,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define LAST_BATCH 99 /* Ledger of the entry in the last batch. */
+/* Id of the ledger whose entry is in the last journal batch. */
+#define LAST_BATCH 99
 
 /* The acknowledged entries. */
 static const struct {

@@ -146,7 +146,10 @@ test_queued_batches(struct journal_fixture *f)
 	f->config.segment_min = f->config.segment_max = 64 * 1024;
 }
 
-/* Poll until journal_full() returns full; no event reports that change. */
+/*
+ * Poll until the result of journal_full() equals `full`, for at most 30
+ * seconds. Polling is needed because no callback reports the change.
+ */
 static void
 run_until_full(struct journal_fixture *f, bool full)
 {

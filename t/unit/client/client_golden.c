@@ -84,7 +84,10 @@ corrupt_code(const struct world *w, const struct bk_request *req,
 	bk_be32_put(frame, (uint32_t)(head - 4));
 }
 
-/* Apply the rules that modify a v2 response in place. */
+/*
+ * Corrupt a protocol v2 response in place, as the current test case's
+ * corruption rule prescribes.
+ */
 static void
 corrupt_v2(const struct world *w, const struct bk_request *req, uint8_t *frame,
     size_t *len)
@@ -415,7 +418,8 @@ java_name(enum bk_op op, enum bk_status status)
 	if (op == BK_OP_ADD)
 		return ("NotEnoughBookies");
 	if (op == BK_OP_READ_LAC && status == BK_ENOENTRY)
-		return (""); /* success, with nothing confirmed */
+		/* Java reports success here, with no entry confirmed. */
+		return ("");
 	switch (status) {
 	case BK_ENOENTRY:
 	case BK_ENOLEDGER:

@@ -87,7 +87,10 @@ test_closed_ledger(unsigned version, int e, int qw, int qa)
 	end(&w, "closed");
 }
 
-/* Protocol v2 has no explicit LAC, so the last entries appear unconfirmed. */
+/*
+ * Read a ledger that is still open. Protocol v2 has no explicit LAC, so with v2
+ * the reader treats the last entries as unconfirmed and stops before them.
+ */
 static void
 test_open_ledger(unsigned version)
 {
@@ -469,7 +472,7 @@ test_single_bookie(void)
 	end(&w, "one bookie");
 }
 
-/* Make every bookie reject this many of 1000 requests as overloaded. */
+/* Make every bookie reject `refused` out of 1000 requests as overloaded. */
 static void
 all_busy(struct world *w, unsigned refused)
 {

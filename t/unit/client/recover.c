@@ -382,7 +382,10 @@ test_unreachable_last_entry(void)
 	sim_writer_more(&w.a, 101);
 	while (sim_writer_member(&w.a, 0) == first)
 		sim_cluster_advance(w.c, BK_MS / 10);
-	/* Restart the replacement so that it never receives entry 100. */
+	/*
+	 * Stop the writer and restart the replacement bookie, so that this
+	 * bookie never receives entry 100.
+	 */
 	sim_writer_stop(&w.a);
 	sim_cluster_kill(w.c, 1 - first, true, false);
 	sim_cluster_advance(w.c, BK_SECOND);

@@ -41,7 +41,10 @@ setup(struct world *w)
 	warnings = 0;
 }
 
-/* Run several passes, and return the number of entries on bookie 0. */
+/*
+ * Run the refill task for 50 simulated seconds, and return how many of the
+ * ledger's entries bookie 0 then has.
+ */
 static int
 refill(struct world *w)
 {

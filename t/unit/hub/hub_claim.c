@@ -5,7 +5,10 @@
  */
 #include "t/lib/fixtures/hub_owner.h"
 
-/* A change that appends one ledger to the node. */
+/*
+ * Append one ledger to the shard metadata `s`. The tests submit this function
+ * as an update of the shard's metadata node.
+ */
 static bool
 add_one(void *arg, struct bk_shard *s)
 {

@@ -124,8 +124,10 @@ stop_hubs(void)
 
 /* Normalizing responses. */
 
-/* Remove a word and the value that follows it from text, except for the first
- * keep bytes. */
+/*
+ * Find `word` in `text`, and remove it together with the value that follows it
+ * up to the next space. Keep the first `keep` bytes of the match.
+ */
 static void
 cut(char *text, const char *word, size_t keep)
 {

@@ -152,7 +152,10 @@ stop(void *arg, uint32_t topic, uint64_t producer, struct bk_bytes body)
 	return (-1);
 }
 
-/* The random sequence numbers have gaps and arrive out of order. */
+/*
+ * Save and reload a state that was built from random producer sequence numbers,
+ * which have gaps and arrive out of order.
+ */
 static void
 test_save_and_load(void)
 {

@@ -66,7 +66,11 @@ struct message {
 struct run {
 	struct sim_cluster *c;
 	struct rig hubs[HUBS];
-	int nhubs, serving; /* serving is the newest hub that has opened */
+	/*
+	 * The number of hubs started, and the index of the newest hub that has
+	 * opened the shard.
+	 */
+	int nhubs, serving;
 	struct publisher pubs[PUBLISHERS];
 	struct subscriber subs[TOPICS * SUBSCRIBERS];
 	struct message got[TOPICS][PUBLISHERS * MESSAGES + 1];

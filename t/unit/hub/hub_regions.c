@@ -72,7 +72,7 @@ hub(struct side *s)
 	return (&s->hubs[s->n - 1]);
 }
 
-/* The connection between the regions. */
+/* Functions that simulate the connection between the two regions. */
 
 static void
 on_send(void *arg, struct bk_hub_request *r)
@@ -211,7 +211,7 @@ replace_hub(struct run *run, struct side *s, bool in_order)
 	open_hub(run, s, r->region, r->number);
 }
 
-/* The random events. */
+/* Functions that perform the actions that a run chooses at random. */
 
 static void
 publish_there(struct run *run, int topic, bool wait)
@@ -437,7 +437,10 @@ run_history(uint64_t seed, bool verbose)
 	return (good);
 }
 
-/* Return a copy of the source shard's node, which the caller must free. */
+/*
+ * Back up the metadata node of the source region's shard. Store the node's path
+ * in `path`, and return a copy of its data, which the caller must free.
+ */
 static char *
 backup(struct run *run, char path[BK_PATH_MAX + 1])
 {

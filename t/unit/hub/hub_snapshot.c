@@ -279,7 +279,10 @@ test_empty(void)
 	state_fini(&b);
 }
 
-/* The expected bytes follow bk-disk(5). */
+/*
+ * Compare a snapshot with handwritten bytes in the format that bk-disk(5)
+ * specifies.
+ */
 static void
 test_format(void)
 {

@@ -137,7 +137,7 @@ publish_big(struct client *c, const char *topic, int n)
 		free(rig_next(c));
 }
 
-/* Return the number of ledgers in the shard's node. */
+/* Return the number of ledgers that the shard's metadata node lists. */
 static size_t
 ledgers(const struct rig *r)
 {

@@ -133,7 +133,7 @@ test_fenced(void)
 	world_end(&w);
 }
 
-/* Return true if the shard's node names an owner. */
+/* Return true if the shard's metadata node names a hub as its owner. */
 static bool
 is_owned(const struct world *w)
 {

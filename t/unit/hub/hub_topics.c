@@ -250,7 +250,10 @@ struct run {
 	struct topics *topics;
 	struct model_topic model[NTOPICS];
 	uint64_t floor;
-	/* Random changes currently affect only this many of the topics. */
+	/*
+	 * Random changes affect only the topics with an index below this value,
+	 * which itself changes at random during the run.
+	 */
 	unsigned busy;
 };
 

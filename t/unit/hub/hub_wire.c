@@ -277,7 +277,7 @@ test_malformed(void)
 	}
 }
 
-/* The extensions of this implementation. */
+/* Tests of the protocol extensions, which Apache Hedwig does not have. */
 
 static void
 test_request_extensions(void)

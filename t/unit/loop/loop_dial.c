@@ -134,7 +134,10 @@ test_name_servers(struct dialing *d)
 	    "a canceled lookup does not call back");
 }
 
-/* The listener does not accept, so that the test can fill its backlog. */
+/*
+ * Test connecting to a Unix socket. The listener leaves connections unaccepted,
+ * so that the test can fill its backlog.
+ */
 static void
 test_unix(struct dialing *d)
 {

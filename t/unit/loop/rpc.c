@@ -20,11 +20,15 @@
 
 /* How the mock bookie handles a request. */
 enum behavior {
-	RESPOND,     /* Respond OK, with the version and entry in the body. */
-	HOLD,        /* Keep the request without responding. */
-	BACKWARDS,   /* Respond to four requests in reverse order. */
-	REFUSE,      /* Respond with the configured error status. */
-	BARE,        /* Send a v3 error without the operation's message. */
+	RESPOND,   /* Respond OK, with the version and entry in the body. */
+	HOLD,      /* Keep the request without responding. */
+	BACKWARDS, /* Respond to four requests in reverse order. */
+	REFUSE,    /* Respond with the configured error status. */
+	/*
+	 * Send a v3 error response that has a status but lacks the nested
+	 * message for the operation.
+	 */
+	BARE,
 	DISCONNECT,  /* Close the connection. */
 	RAW,         /* Send the configured raw bytes. */
 	WRONG_ENTRY, /* Respond OK for a different entry. */

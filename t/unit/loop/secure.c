@@ -132,7 +132,7 @@ end_fini(struct end *e)
 	bk_buf_fini(&e->got);
 }
 
-/* A connected pair of TCP sockets. */
+/* Create a connected pair of TCP sockets on the loopback interface. */
 static void
 tcp_pair(int fds[2])
 {

@@ -19,7 +19,8 @@ struct bookie {
 	char verb[40], arg[40];
 	unsigned flags;
 	int standing_calls;
-	bool prompt; /* respond from within the callback */
+	/* If true, on_command() responds to each admin command at once. */
+	bool prompt;
 };
 
 static void

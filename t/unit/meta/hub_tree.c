@@ -116,7 +116,10 @@ test_invalid_shards(void)
 	}
 }
 
-/* The shard has the maximum number of ledgers, each with the longest line. */
+/*
+ * Check that the largest possible shard metadata fits in a node. It lists the
+ * maximum number of ledgers, with numbers that take the most digits.
+ */
 static void
 test_largest_shard(void)
 {

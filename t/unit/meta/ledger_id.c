@@ -131,8 +131,11 @@ same_steps(struct steps *ours, struct steps *java)
 		is_str(ours->lines[i], java->lines[i], "step %zu", i);
 }
 
-/* Java deletes its sequential node asynchronously, so the steps are sorted
- * before they are compared. */
+/*
+ * Compare the metadata writes that generate a ledger id with those recorded
+ * from Java. Both lists are sorted first, because Java deletes its sequential
+ * node asynchronously, so the order of its writes varies.
+ */
 static void
 test_generated_ids_match_java(void)
 {

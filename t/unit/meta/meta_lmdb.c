@@ -125,7 +125,11 @@ close_client(void *arg)
 	meta_client_close(arg);
 }
 
-/* The close usually comes before the worker thread has picked up the batch. */
+/*
+ * Close the client right after it submits a write, and check that the write is
+ * committed. The close usually comes before the worker thread has picked up the
+ * batch that contains the write.
+ */
 static void
 test_close_with_submitted_batch(void)
 {
