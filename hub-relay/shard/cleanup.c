@@ -69,7 +69,8 @@ step_failed(struct shard *s, enum bk_status status)
 		    claim_shard(s->claim), bk_status_text(status));
 }
 
-/* Functions that run a reclamation pass. */
+/* Functions that run a reclamation pass, which frees log space by deleting or
+ * compacting ledgers. */
 
 /* Return true if the part of the log that a replay needs (the tail) consists of
  * a snapshot and nothing else. */
@@ -114,8 +115,9 @@ cleanup_stored(struct shard *s, uint64_t ticket)
 	    s);
 }
 
-/* Start a reclamation pass, unless nothing has changed since the previous
- * pass. */
+/* Start a pass that frees log space, unless nothing has changed since the
+ * previous pass. With `delete_only`, the pass deletes unneeded ledgers but
+ * compacts none. */
 static void
 begin_pass(struct shard *s, bool delete_only)
 {

@@ -29,7 +29,8 @@
 struct deletion {
 	LIST_ENTRY(deletion) next;
 	uint32_t topic;
-	bool blocking;   /* publishing to the topic is refused */
+	/* The shard refuses publishes to the topic until the deletion ends. */
+	bool blocking;
 	int64_t expires; /* when the shard stops waiting, in monotonic ns */
 	/* Two values from the start of the wait for the remote regions: `last`
 	 * is the topic's last message id, and `ticket` is the sequence number

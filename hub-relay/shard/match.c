@@ -172,7 +172,8 @@ match_fini(struct shard *s)
 		free_pattern(s, p);
 }
 
-/* Functions that write and replay the log. */
+/* Functions that append pattern changes to the shard's log, and apply those
+ * records during a replay. */
 
 static void
 put_record(struct shard *s, const struct record *r)

@@ -45,7 +45,9 @@ struct watcher {
 	LIST_ENTRY(watcher) next;
 	struct client *client;
 	uint64_t id, generation;
-	uint64_t serial; /* unique in the shard; not 0 */
+	/* Nonzero number that identifies this watcher among all watchers of the
+	 * shard. */
+	uint64_t serial;
 	/* While this watcher waits for a stored pattern that another watcher is
 	 * using, the shard probes that watcher's connection to see whether it
 	 * is still alive. This field is the `serial` of the watcher that was
@@ -62,7 +64,9 @@ struct watcher {
 	/* The next topic number to examine, or TOPIC_NONE once all existing
 	 * topics have been listed. */
 	uint32_t cursor;
-	bool is_waiting; /* another client has the stored pattern */
+	/* This client gets no topics yet, because another client is using the
+	 * same stored pattern. */
+	bool is_waiting;
 	/* The client has received all matching topics, and must be notified of
 	 * the next new topic. */
 	bool is_current;
@@ -240,7 +244,7 @@ get_watcher(struct match_query *q)
 	return (w);
 }
 
-/* Functions that list topics. */
+/* Functions that list the topics that match a client's pattern. */
 
 /* Append a topic's name to `names` if the topic exists and matches. Return
  * false when out of memory. */

@@ -19,7 +19,8 @@
 #include "hub-relay/subscriptions/pattern.h"
 #include "hub-relay/subscriptions/topics.h"
 
-/* Log positions that the shard keeps up to date for its observer. */
+/* Positions in the shard's log that the shard keeps up to date for its
+ * observer, the cross-region replication code. */
 struct shard_marks {
 	struct bk_shard_position head; /* the last stored entry */
 	/* Topic numbers are reused. In log records before this position, a
@@ -38,7 +39,8 @@ struct shard_parts {
 	const struct shard_marks *marks;
 };
 
-/* The result of retention_floor() if the observer needs no part of the log. */
+/* The value that retention_floor() returns if cross-region replication needs no
+ * part of the shard's log. */
 #define RETAIN_NOTHING ((struct bk_shard_position){UINT32_MAX, UINT32_MAX})
 
 struct shard_observer {

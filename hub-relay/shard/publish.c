@@ -17,11 +17,11 @@
 
 #define NO_MEMORY "the hub is out of memory"
 
-/* The progress through the messages of one request. */
+/* An iterator over the messages of one PUBLISH request. */
 struct batch {
 	const struct bk_hub_request *request;
 	uint32_t topic;
-	uint32_t left;   /* messages not handled yet */
+	uint32_t left;   /* number of messages not handled yet */
 	uint64_t number; /* sequence number of the next message */
 	struct bk_hub_message next;
 	struct bk_bytes rest; /* the encoded messages that follow `next` */

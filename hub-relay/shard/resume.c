@@ -23,7 +23,9 @@ struct resume {
 	/* True if the request would leave the preferences identified by `prefs`
 	 * unchanged. */
 	bool same_prefs;
-	uint32_t guess; /* the likely number of the next topic */
+	/* The topic number to try first for the next name in the request: the
+	 * previous topic's number plus 1. */
+	uint32_t guess;
 };
 
 /* Look up a topic. Clients mostly list topics in the order in which they were

@@ -78,8 +78,8 @@ unsigned shard_stalled_ticks(const struct shard *s);
  * it. The lost() callback follows with BK_ETIMEOUT. */
 void shard_abandon(struct shard *s);
 
-/* Return true if an Apache client subscribes to one of the shard's topics on a
- * connection that also carries another subscription. */
+/* Return true if an Apache Hedwig client subscribes to one of the shard's
+ * topics on a connection that also carries another subscription. */
 bool shard_shares_conn(const struct shard *s);
 
 /* Close the connections of all of the shard's subscribers. */

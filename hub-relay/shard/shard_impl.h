@@ -88,7 +88,9 @@ struct positions {
 
 struct tries {
 	LIST_HEAD(, try_list) lists;
-	struct bk_hub_table table; /* finds the list of a subscription */
+	/* Hash table that maps a subscription to its list of per-message try
+	 * counts. */
+	struct bk_hub_table table;
 };
 
 struct deferred;
@@ -96,14 +98,16 @@ LIST_HEAD(deferred_list, deferred);
 
 struct checkpoint {
 	uint64_t logged; /* log bytes since the last snapshot */
-	uint64_t size;   /* size of the last snapshot */
+	uint64_t size;   /* size of the last snapshot, in bytes */
 	/* Sequence number of the last record of the snapshot being stored, or 0
 	 * if no snapshot is being stored. */
 	uint64_t last;
 	/* The log position at which a replay from the newest snapshot must
 	 * start. */
 	struct bk_shard_position pos;
-	bool requested; /* see checkpoint_request() */
+	/* checkpoint_request() has asked for a snapshot, which has not been
+	 * started yet. */
+	bool requested;
 	/* The snapshot that is being stored was requested with
 	 * checkpoint_request(). */
 	bool on_request;
@@ -112,7 +116,10 @@ struct checkpoint {
 	/* Sequence number of the index record being stored, or 0 if there is
 	 * none. */
 	uint64_t index;
-	void (*done)(struct shard *s); /* set by checkpoint_last() */
+	/* Callback of checkpoint_last(), or NULL. It is called once the final
+	 * snapshot is complete, so that the release of the shard can
+	 * continue. */
+	void (*done)(struct shard *s);
 };
 
 /* A message that the bookies had not yet stored when a snapshot was taken. The
@@ -179,9 +186,12 @@ struct unused_topics {
 struct watermarks {
 	uint64_t *first;
 	uint32_t n;
-	/* The watermark of every topic number from `n` upwards. */
+	/* The low watermark that applies to all topic numbers of `n` or more,
+	 * which the array `first` does not cover. */
 	uint64_t others;
-	uint64_t hash; /* hash of all watermarks */
+	/* Hash of all topics' low watermarks, used to detect that any of them
+	 * has changed. */
+	uint64_t hash;
 	/* removed[topic] is the last message id of the removed topic that most
 	 * recently had this number, or 0 if that is unknown. */
 	uint64_t *removed;
@@ -199,8 +209,10 @@ struct cleanup {
 	struct reclaim *reclaim;
 	enum {
 		CLEANUP_IDLE,
-		CLEANUP_WAITING, /* waiting for record `ticket` to be stored */
-		CLEANUP_PASS,    /* a reclamation pass is running */
+		/* The next reclamation pass waits until the log record with
+		 * sequence number `ticket` is stored. */
+		CLEANUP_WAITING,
+		CLEANUP_PASS, /* a reclamation pass is running */
 		/* A new ledger and a snapshot are being written. */
 		CLEANUP_ROLLING,
 	} step;
@@ -213,14 +225,22 @@ struct cleanup {
 	 * log. While the hash is unchanged, a new pass would free nothing and
 	 * is skipped. */
 	uint64_t seen;
-	bool due;       /* the next pass must run even if nothing has changed */
-	bool more;      /* part of the log remains to be examined */
-	bool requested; /* see shard_reclaim() */
+	bool due; /* the next pass must run even if nothing has changed */
+	/* The last reclamation pass examined only a part of the log, so another
+	 * pass must continue from there. */
+	bool more;
+	/* shard_reclaim() was called, so log space is being freed without
+	 * the usual delays. */
+	bool requested;
 	/* A switch to a new ledger was tried since the last call of
 	 * shard_reclaim(). */
 	bool rolled;
-	unsigned pass_tick; /* shard.ticks at the last reclamation pass */
-	unsigned roll_tick; /* shard.ticks at the last rollover */
+	/* Time of the last reclamation pass, in seconds since the shard
+	 * opened. */
+	unsigned pass_tick;
+	/* Time of the last switch to a new ledger, in seconds since the shard
+	 * opened. */
+	unsigned roll_tick;
 	/* The end of the log when the last two reclamation passes began, newest
 	 * first. */
 	struct bk_shard_position heads[2];
@@ -243,8 +263,12 @@ struct shard {
 	void *arg;
 	enum shard_state state;
 	bool opened;
-	bool is_read_only; /* see shard_is_read_only(); updated once a second */
-	unsigned stalled;  /* see shard_stalled_ticks() */
+	/* Too few bookies are writable, so requests that need a log write are
+	 * refused. The flag is updated once a second. */
+	bool is_read_only;
+	/* Number of consecutive seconds in which the bookies have stored none
+	 * of the pending records. */
+	unsigned stalled;
 	/* Number of records that the log had stored at the previous one-second
 	 * tick. */
 	uint64_t stored;
@@ -278,8 +302,9 @@ struct shard {
 	/* When a replay last found lost entries (Unix time in ms), or 0. The
 	 * time is saved in the shard's metadata with the next snapshot. */
 	int64_t loss_ms;
-	char error[128]; /* see shard_error() */
-	unsigned ticks;  /* seconds since the shard opened */
+	/* Reason and remedy if the log could not be replayed, or "". */
+	char error[128];
+	unsigned ticks; /* seconds since the shard opened */
 	struct unused_topics unused;
 	/* The topic deletions that are waiting for remote regions. */
 	LIST_HEAD(, deletion) deletions;
@@ -291,7 +316,9 @@ struct shard {
 	void *observer_arg;
 	struct bk_buf scratch, scratch2; /* temporary buffers for encoding */
 
-	bk_done_cb *released; /* set by shard_release() */
+	/* Callback of shard_release(), called when the release has succeeded or
+	 * failed. NULL if no release has been requested. */
+	bk_done_cb *released;
 	void *released_arg;
 	size_t subscriptions;
 };
@@ -368,7 +395,8 @@ void start_when_stored(struct shard *s, uint32_t session, uint64_t generation);
  * notifications, so an error closes its connection instead. */
 void end_session(struct shard *s, uint32_t topic, struct sub_session *a,
     const char *error);
-/* Return true if so many responses are queued that backpressure is needed. */
+/* Return true if so many responses are queued that the hub should stop reading
+ * requests. */
 bool responses_full(const struct shard *s);
 /* Send the queued responses that wait only for records with sequence numbers up
  * to `ticket`. */
@@ -556,8 +584,8 @@ void checkpoint_request(struct shard *s);
  * If `regular` is true, also mark the other unused topics as idle, so that the
  * next snapshot can remove them. */
 void unused_remove(struct shard *s, bool regular);
-/* Mark the topics that have been unused for a long time. Call this once a
- * second. */
+/* Mark the topics that have been unused for a long time as idle, so that the
+ * next snapshot removes them. Call this once a second. */
 void unused_tick(struct shard *s);
 
 /* cleanup.c */

@@ -34,7 +34,8 @@ struct request {
 	struct sub *sub;
 	bool is_transient, quiet, is_native;
 	uint64_t consumed; /* consume position at which delivery starts */
-	/* A seek by time may have missed messages that were already deleted. */
+	/* The request seeks to a time, and some messages since that time may
+	 * already have been deleted. The response tells the client so. */
 	bool incomplete;
 };
 

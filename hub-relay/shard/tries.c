@@ -97,7 +97,8 @@ list_new(struct shard *s, uint32_t topic, struct sub *sub)
 	return (l);
 }
 
-/* Return the index of the first item whose id is at least `id`. */
+/* Return the index of the first try count in `l` whose message id is at least
+ * `id`, or l->n if there is none. */
 static size_t
 search(const struct try_list *l, uint64_t id)
 {
@@ -207,7 +208,8 @@ tries_report(struct shard *s, const struct bk_hub_request *r)
 		position_flush(s, topic, sub->name);
 }
 
-/* The functions below write and replay the log. */
+/* Functions that append try counts to the shard's log, and restore them during
+ * a replay. */
 
 void
 tries_log(struct shard *s, uint32_t topic, struct sub *sub)
