@@ -10,8 +10,10 @@
 
 #include "hub-relay/subscriptions/topics.h"
 
-/* Return the oldest message id that the message bounds of the topic's
- * subscriptions keep, or 0 if the bounds exclude no message. */
+/* A subscription's message bound limits its backlog to the newest N messages.
+ * Return the oldest message id within the largest bound of the topic's
+ * subscriptions. Return 0 if a subscription has no bound, or if no message is
+ * outside the largest bound. */
 uint64_t bound_first(const struct topics *t, uint32_t topic);
 
 /* Return a subscription's consume position after skipping the messages that the

@@ -40,7 +40,8 @@ struct producer {
 };
 
 struct producers {
-	/* All producers, in no order and without holes. */
+	/* Array of all producers. It is unsorted, and its first `n` elements
+	 * are all in use. */
 	struct producer *items;
 	uint32_t n, cap;
 	uint32_t *heads; /* first producer of each topic, or NONE */
@@ -51,7 +52,9 @@ struct producers {
 	 * force collisions. */
 	uint64_t secret[2];
 	uint32_t cursor; /* where producers_expire() continues */
-	bool keep_idle;  /* see producers_keep_idle() */
+	/* Do not evict idle producers until the next producers_expire(), unless
+	 * a topic reaches PER_TOPIC_MAX producers. */
+	bool keep_idle;
 };
 
 struct producers *

@@ -59,7 +59,9 @@ retention_free(struct retention *k)
 	free(k);
 }
 
-/* Return the index where a topic is or would be inserted. */
+/* Return the index of a topic's history in the array that is sorted by topic
+ * number. If the topic has no history, return the index at which to insert
+ * it. */
 static size_t
 lower_bound(const struct retention *k, uint32_t topic)
 {

@@ -17,7 +17,8 @@ struct run {
 	uint32_t count;
 };
 
-/* runs[start] to runs[end - 1] are valid, in ascending order. */
+/* A producer's ranges of consecutive sequence numbers, except the newest range.
+ * runs[start] to runs[end - 1] are in use, in ascending order. */
 struct older_runs {
 	uint32_t start, end, cap;
 	struct run runs[];

@@ -20,8 +20,10 @@ struct seq_map {
 	/* The newest run of consecutive sequence numbers. Number `first` + i
 	 * has message id `id` + i, for each i below `count`. */
 	uint64_t first, id;
-	struct older_runs *older; /* NULL if there is only one run */
-	uint32_t count;           /* length of the newest run; at least 1 */
+	/* The earlier runs of consecutive sequence numbers, or NULL if there is
+	 * only the newest run. */
+	struct older_runs *older;
+	uint32_t count; /* length of the newest run; at least 1 */
 };
 
 void seq_map_init(struct seq_map *n, uint64_t first, uint64_t id,

@@ -193,8 +193,9 @@ struct id_range topics_skipped(const struct topics *t, uint32_t number);
  * Such a limit may therefore keep too many messages, but never too few.
  */
 int topics_skip(struct topics *t, uint32_t number, struct id_range range);
-/* Shorten the topic's range of skipped message ids, so that it ends before the
- * id `from`. */
+/* Shorten the range of message ids that the topic skipped after a loss of log
+ * entries, so that the range ends before `from`. Call this when a message with
+ * id `from` turns out to exist. */
 void topics_unskip(struct topics *t, uint32_t number, uint64_t from);
 /* Return the id of the oldest of the topic's newest `count` messages, not
  * counting skipped ids. Return 0 if the topic has at most `count` messages. */

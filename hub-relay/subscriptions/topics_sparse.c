@@ -17,7 +17,9 @@
 #define FAR UINT32_MAX
 
 struct far_position {
-	uint64_t key; /* topic number and subscriber name */
+	/* The topic number in the upper 32 bits, and the number of the interned
+	 * subscriber name in the lower 32 bits. */
+	uint64_t key;
 	uint64_t id;
 	UT_hash_handle hh;
 };
