@@ -249,7 +249,8 @@ close_items(struct index *ix, struct bk_shard_position end, uint32_t number)
 	ix->n = ix->bytes = 0;
 	for (i = covered; i < n; i++)
 		if (ix->items[i].bytes != 0)
-			/* Cannot fail, because the array does not grow. */
+			/* push() cannot fail here, because it only adds back an
+			 * element for which the array already has space. */
 			(void)push(ix, &ix->items[i]);
 	if (ix->n == 0) {
 		free(ix->items);

@@ -61,7 +61,8 @@ struct index_segment {
 	/* Log position of the segment's REC_INDEX. The ledger is 0 if the
 	 * segment was reclaimed. */
 	struct bk_shard_position pos;
-	uint32_t low; /* ledger of the segment's first message */
+	/* Number of the ledger that holds the segment's first message. */
+	uint32_t low;
 };
 uint32_t index_first(const struct index *ix);
 uint32_t index_end(const struct index *ix);

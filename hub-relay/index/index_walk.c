@@ -44,7 +44,9 @@ struct pending_segment {
 struct index_walk {
 	struct index *ix;
 	TAILQ_ENTRY(index_walk) entry;
-	bool due; /* queued in ix->due */
+	/* The walk is in the queue ix->due, waiting for the event loop to
+	 * advance it. */
+	bool due;
 	uint32_t topic;
 	uint64_t from;
 	/* Lowest id to accept when scanning a segment whose index is lost. */
@@ -65,8 +67,9 @@ struct index_walk {
 	 * started at id 0 must therefore not jump.
 	 */
 	bool may_probe;
-	/* Number of steps to the topic's previous segment so far; stops at
-	 * LINKS_BEFORE_PROBE. */
+	/* How many links from a segment to the topic's previous segment the
+	 * walk has followed. At LINKS_BEFORE_PROBE, counting stops and the walk
+	 * may start to jump further back. */
 	unsigned links;
 	/* Consecutive jumps to an older segment that did not find the topic
 	 * there. */
@@ -78,7 +81,8 @@ struct index_walk {
 	 */
 	uint32_t fallback;
 	struct log_read *read;
-	uint32_t reading; /* segment whose record is being read */
+	/* Number of the segment whose index record is being read. */
+	uint32_t reading;
 	struct index_scan scan;
 	/* Each index record names the previous segment that has messages of the
 	 * topic. This flag means that such a record was lost, so older segments

@@ -287,7 +287,8 @@ reclaim_copied(struct reclaim *r, enum bk_status status, int64_t ledger_id)
 		claim_change(r->claim, replace_in_node, on_replaced, r);
 }
 
-/* The functions below are the steps of a reclamation pass. */
+/* Functions that start a reclamation pass and move it from one step to the
+ * next. */
 
 void
 reclaim_surveyed(struct reclaim *r, enum bk_status status)

@@ -21,8 +21,10 @@ struct usage {
 /* The result of searching the index for messages that are still needed
  * ("live"). */
 struct survey {
-	uint32_t start; /* first segment examined */
-	uint32_t next;  /* next segment to examine */
+	/* Number of the first index segment that this search examined. */
+	uint32_t start;
+	/* Number of the next index segment to examine. */
+	uint32_t next;
 	/* Every ledger whose number is greater than `above` and less than
 	 * `below` was examined completely. */
 	uint32_t above, below;
@@ -30,7 +32,9 @@ struct survey {
 	 * that hold needed messages. */
 	unsigned nlive, nexamined;
 	struct log_read *read;
-	struct index_scan scan; /* used for a segment whose index is lost */
+	/* Reads a segment's log entries directly if the segment's index record
+	 * is lost. */
+	struct index_scan scan;
 	bool scan_found_live;
 	/* The usage of each ledger, in the order of the ledger list in the
 	 * shard's metadata. */
@@ -55,7 +59,9 @@ struct reclaim {
 	void *watermark_arg;
 	struct bk_weakref *weakref;
 	struct bk_timer *begin;
-	bk_done_cb *done; /* set while a pass is running */
+	/* Callback of reclaim_run(), called when the reclamation pass ends.
+	 * NULL if no pass is running. */
+	bk_done_cb *done;
 	void *done_arg;
 
 	struct reclaim_mode mode;

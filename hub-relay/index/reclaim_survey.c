@@ -21,7 +21,8 @@
 /* One reclamation pass examines at most this many segments that hold needed
  * messages. */
 #define LIVE_MAX 128
-#define EXAMINED_MAX 4096 /* maximum segments examined in one pass */
+/* One reclamation pass examines at most this many index segments. */
+#define EXAMINED_MAX 4096
 #define POSITIONS_MAX ((size_t)4 * COPY_ENTRIES_MAX)
 
 static void examine_next(struct reclaim *r);
@@ -56,7 +57,7 @@ compare_positions(const void *a, const void *b)
 	    *(const struct bk_shard_position *)b));
 }
 
-/* Sort the positions and remove duplicates. */
+/* Sort the log positions in `t` and remove duplicates. */
 static void
 sort_positions(struct copy_table *t)
 {
@@ -247,7 +248,8 @@ assign_positions(struct reclaim *r)
 	}
 }
 
-/* Functions that examine the index. */
+/* Functions that search the message index for messages that are still
+ * needed. */
 
 /*
  * Count a hit (a topic's messages in one log entry) from the in-memory index.

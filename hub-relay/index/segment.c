@@ -1,4 +1,4 @@
-/* segment.c - encodes and decodes the index of a segment. */
+/* segment.c - encodes and decodes the index record of one log segment. */
 #include "hub-relay/index/segment.h"
 
 #define VERSION 1

@@ -23,8 +23,9 @@
 
 struct segment {
 	uint32_t number;
-	uint32_t low; /* ledger of the segment's first message */
-	/* position of the segment's last message */
+	/* Number of the ledger that holds the segment's first message. */
+	uint32_t low;
+	/* Log position of the segment's last message. */
 	struct bk_shard_position end;
 	uint32_t bytes; /* approximate size of the segment's messages */
 	uint32_t ntopics;
