@@ -27,7 +27,8 @@
 struct change {
 	STAILQ_ENTRY(change) entry;
 	claim_change_fn *change;
-	bk_done_cb *cb; /* NULL if cancelled */
+	/* Receives the result of the change; NULL after claim_cancel(). */
+	bk_done_cb *cb;
 	void *arg;
 };
 
@@ -50,7 +51,8 @@ struct claim {
 	 * unknown. */
 	int64_t written_ms;
 	bool releasing; /* the write that gives up ownership is in progress */
-	bool busy;      /* a request or a callback is in progress */
+	/* A request to the metadata store or a callback is in progress. */
+	bool busy;
 	bool outcome_unknown; /* a response to the current write was lost */
 	bool fenced;
 	bool closed; /* the metadata store was closed */

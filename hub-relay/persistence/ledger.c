@@ -50,7 +50,8 @@ ledger_create(struct bk_client *c, const struct claim *claim, uint64_t messages,
 	bk_writer_create(c, &p, events, arg, cb, cb_arg);
 }
 
-/* Return the number that a key of the custom metadata holds, or -1. */
+/* Return the number that is stored under `key` in a ledger's custom metadata,
+ * or -1 if the value is missing or is not a number. */
 static int64_t
 custom_number(const struct bk_ledger_meta *m, const char *key)
 {

@@ -235,7 +235,8 @@ log_acked(struct log *l, int64_t last_entry)
 		log_wake(l);
 }
 
-/* Work that is deferred to the end of a loop iteration. */
+/* Functions that run at the end of a loop iteration, after log_wake() was
+ * called. */
 
 static void
 notify_closed(struct log *l)

@@ -125,7 +125,8 @@ void log_replay_from(struct log *l, struct bk_shard_position from,
  * fit. A record may have up to BK_HUB_FRAME_MAX bytes. */
 struct bk_buf *log_out(struct log *l);
 uint64_t log_put(struct log *l);
-/* Use format version 2 for the entry that will hold the next record. */
+/* Use format version 2 for the entry that will hold the next record. A
+ * REC_PATTERN record requires that version. */
 void log_require_version_2(struct log *l);
 /* Finish the current entry, so that the next record starts a new one. */
 void log_end_entry(struct log *l);

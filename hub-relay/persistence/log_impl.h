@@ -11,7 +11,8 @@
 
 /* A ledger that this log has open for writing. */
 struct log_ledger {
-	LIST_ENTRY(log_ledger) link; /* in log.closing */
+	/* Links the ledger into log.closing while it is being closed. */
+	LIST_ENTRY(log_ledger) link;
 	/* NULL if the log was freed while this ledger was being created. */
 	struct log *log;
 	struct bk_writer *writer;
@@ -81,14 +82,19 @@ struct log {
 	uint64_t nreads;             /* reads started so far */
 	/* Finished reads whose callback has not been called yet. */
 	struct read_queue completed;
-	char error[128]; /* see log_error() */
+	/* Description of the last failed read or replay, which log_error()
+	 * returns. */
+	char error[128];
 
-	/* Runs the work that log_wake() schedules. */
+	/* Timer that completes reads and sends entries at the end of a loop
+	 * iteration; log_wake() starts it. */
 	struct bk_timer *wake_timer;
 	bool armed;
 	enum bk_status status; /* the failure that ended the log, or BK_OK */
 	bool end_reported;
-	bk_done_cb *closed; /* set by log_close() */
+	/* Callback of log_close(), called once the ledgers are closed or the
+	 * log has failed. NULL if no close is pending. */
+	bk_done_cb *closed;
 	void *closed_arg;
 	struct bk_pins pins; /* delays freeing the log during callbacks */
 };
@@ -109,7 +115,8 @@ struct log_ledger *log_ledger(struct log *l);
 void log_ledgers_close(struct log *l);
 bool log_ledgers_open(const struct log *l);
 void log_ledgers_free(struct log *l);
-/* Report the entries of the current ledger up to last_entry as stored. */
+/* Handle the bookies' acknowledgement of the current ledger's entries up to
+ * last_entry: report those entries as stored, and send more entries. */
 void log_acked(struct log *l, int64_t last_entry);
 
 /* log_damage.c */
@@ -117,7 +124,7 @@ void log_acked(struct log *l, int64_t last_entry);
  * the last entry id of that range. Otherwise return -1. If the end of the
  * ledger was declared lost, the range ends at UINT32_MAX. */
 int64_t log_lost_through(const struct bk_reader *reader, int64_t entry);
-/* Set the text that log_error() returns. */
+/* Describe a failed read of a ledger, for log_error() to return. */
 void log_set_error(struct log *l, int64_t ledger_id, enum bk_status status);
 
 /* log_replay.c */

@@ -24,7 +24,9 @@ struct log_read {
 	struct bk_shard_position pos;
 	log_read_cb *cb;
 	void *arg;
-	struct source *source; /* NULL once the read is complete */
+	/* The open ledger that serves this read; NULL once the read is
+	 * complete. */
+	struct source *source;
 	/* True if the read is in source.reads, the tree that is sorted by entry
 	 * id. False if it is in the queue source.waiting, because its ledger is
 	 * not open yet. */
@@ -32,7 +34,9 @@ struct log_read {
 	int64_t ledger_id; /* the ledger that is being read */
 	/* Entry id in the ledger `ledger_id`; valid if `sorted` is true. */
 	int64_t entry_id;
-	uint64_t number; /* submission order, starting at 1 */
+	/* Sequence number of this read among all reads of the log, starting at
+	 * 1. */
+	uint64_t number;
 	union {
 		TAILQ_ENTRY(log_read) queue;
 		RB_ENTRY(log_read) tree;
@@ -64,7 +68,9 @@ struct source {
 	struct read_queue waiting;
 	struct read_tree reads; /* pending reads, ordered by entry id */
 	bool reading;
-	bool paused;  /* the reader waits for the next loop iteration */
+	/* Reading is paused until the next loop iteration, so that the event
+	 * loop can serve subscribers. */
+	bool paused;
 	size_t burst; /* bytes read since the last pause */
 	int64_t next; /* next entry id to read */
 	int64_t last; /* last entry id of the range that is being read */
@@ -84,7 +90,7 @@ RB_GENERATE(read_tree, log_read, link.tree, by_entry)
 static void submit(struct log_read *r, int64_t missing_ledger);
 static void read_next_run(struct source *s);
 
-/* Functions that complete reads. */
+/* Functions that record the result of a read and call its callback. */
 
 static void
 complete_read(struct log_read *r, enum bk_status status, struct cached_entry *k)
@@ -146,7 +152,7 @@ log_reads_complete(struct log *l)
 		log_wake(l);
 }
 
-/* Functions that manage the open ledgers. */
+/* Functions that manage the ledgers that are open for reading. */
 
 static void
 source_free(struct source *s)
@@ -264,8 +270,9 @@ on_entry(void *arg, const struct bk_read_entry *e)
 
 	s->next = e->entry_id + 1;
 	r = RB_NFIND(read_tree, &s->reads, &from);
+	/* Skip the entry if its read was cancelled. */
 	if (r == NULL || r->entry_id != e->entry_id)
-		return (true); /* the read was cancelled */
+		return (true);
 	if (s->copy && e->payload.len <= ENTRY_HEAD) {
 		complete_entry(s, e->entry_id,
 		    e->payload.len == COPY_LOST_SIZE ? LOG_LOST : BK_ENOENTRY,
