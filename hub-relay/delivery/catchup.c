@@ -60,7 +60,9 @@ struct catchup {
 	 * requested. Read-ahead continues at hits[ahead].
 	 */
 	size_t ahead;
-	size_t entries; /* number of entries that have been sent */
+	/* Number of log entries whose messages were sent during this catch-up.
+	 * Read-ahead grows with this number. */
+	size_t entries;
 	/*
 	 * The next batch of index hits (log entries with messages of the topic)
 	 * is requested before the current batch is used up. `early` is true
@@ -335,8 +337,9 @@ on_read_ahead(void *arg, enum bk_status status, const struct log_entry *entry)
 	(void)entry;
 }
 
-/* Request a session's next entries, so that they are cached when it needs them.
- * The read-ahead distance grows with the number of entries already sent. */
+/* Start reading the log entries that a session will need next, so that they are
+ * cached in time. The more entries the session has already been sent, the more
+ * are read ahead. */
 static void
 read_ahead(struct sub_session *a)
 {
@@ -353,8 +356,10 @@ read_ahead(struct sub_session *a)
 		c->early = true;
 		index_walk_next(c->walk, on_early_hits, a);
 	}
+	/* Request entries in batches: do nothing while more than `distance` / 2
+	 * upcoming entries are already requested. */
 	if (c->ahead > c->i + 1 + distance / 2)
-		return; /* refill once half of the read-ahead is used */
+		return;
 	for (; c->ahead < c->n && c->ahead <= c->i + distance; c->ahead++)
 		(void)log_read(d->log, c->hits[c->ahead].pos, on_read_ahead,
 		    NULL);

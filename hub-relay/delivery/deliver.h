@@ -199,7 +199,7 @@ size_t deliver_behind(const struct deliver *d);
  */
 uint64_t deliver_first_unsent(const struct deliver *d, uint32_t topic,
     bool blocked);
-/* Return the memory use in bytes. */
+/* Return the bytes of memory that the delivery state uses. */
 size_t deliver_bytes(const struct deliver *d);
 
 #endif

@@ -23,12 +23,15 @@
 
 enum session_state {
 	SESSION_FREE,
-	SESSION_WAITING, /* waiting for deliver_start() */
+	/* Delivery has not begun. deliver_start() begins it once the response
+	 * to the SUBSCRIBE has been sent. */
+	SESSION_WAITING,
 	SESSION_LIVE,
 	SESSION_BLOCKED, /* stopped by flow control */
 	SESSION_QUEUED,  /* waiting in the catch-up queue */
 	SESSION_READING, /* catching up from the log */
-	SESSION_RETRY,   /* a read failed; retried at the next tick */
+	/* A log read failed; catchup_retry() will retry it within a second. */
+	SESSION_RETRY,
 	/* A placeholder, which records that another client took over this
 	 * connection's subscription. */
 	SESSION_EVICTED,
@@ -52,16 +55,20 @@ struct sub_session {
 	struct deliver *deliver;
 	struct client *client;
 	union {
-		uint64_t generation; /* valid in SESSION_WAITING */
+		/* Unique value that deliver_start() checks, because session
+		 * numbers are reused. Valid only in SESSION_WAITING. */
+		uint64_t generation;
 		/* The catch-up state, or NULL; valid in every state except
 		 * SESSION_WAITING. It always exists in SESSION_READING, and may
 		 * be kept in SESSION_BLOCKED and SESSION_QUEUED. */
 		struct catchup *catchup;
 	};
 	struct filter *filter; /* NULL if there is no filter */
-	struct sparse *sparse; /* NULL if the sent ids have no gaps */
-	uint64_t next;         /* first id not yet sent or skipped */
-	uint64_t sent;         /* last id sent */
+	/* The ids of the sent but unconsumed messages. NULL unless `window` is
+	 * nonzero and those ids may have gaps. */
+	struct sparse *sparse;
+	uint64_t next; /* first id not yet sent or skipped */
+	uint64_t sent; /* last id sent */
 
 	uint32_t number;
 	uint32_t topic, subscriber;
@@ -91,7 +98,9 @@ struct sub_session {
 	uint8_t failures; /* failed log reads since a message was last sent */
 	bool behind : 1, moved : 1, is_transient : 1, is_native : 1,
 	    is_remote : 1, paused : 1;
-	bool waits; /* is in its connection's `waiting` queue */
+	/* The session is queued until its connection has output buffer space
+	 * and delivery credit again. */
+	bool waits;
 };
 
 /*
@@ -101,7 +110,9 @@ struct sub_session {
 struct idle {
 	struct idle_group **groups; /* indexed by group number minus 1 */
 	uint32_t ngroups;
-	uint32_t unused; /* number of the first free group, or 0 */
+	/* Number of the first element of `groups` that is free for reuse, or 0
+	 * if there is none. */
+	uint32_t unused;
 	/*
 	 * A hash table of the groups whose connection is open, keyed by
 	 * connection and subscriber.
@@ -124,7 +135,9 @@ struct deliver {
 	struct index *index;
 	struct deliver_events events;
 	void *arg;
-	int64_t now_ms; /* cached result of events.clock() */
+	/* The current time in ms from events.clock(), cached for measuring the
+	 * delivery lag of a batch of messages. */
+	int64_t now_ms;
 
 	/* The pool of sessions, indexed by session number. Numbers start at
 	 * 1. */
@@ -140,8 +153,10 @@ struct deliver {
 	bool released; /* a session was freed since the pool was last shrunk */
 	struct idle idle;
 
-	/* The catch-up queue and the counts of sessions that are reading or
-	 * retrying. */
+	/* The next fields manage the sessions that must catch up from the log.
+	 * queue_first and queue_last are the ends of their queue. `reading`
+	 * counts the sessions that are reading, and `retries` those that must
+	 * retry a failed read. */
 	struct bk_timer *catchup_timer;
 	uint32_t queue_first, queue_last;
 	unsigned reading, retries;
@@ -236,10 +251,11 @@ void idle_fini(struct deliver *d);
 
 /* Return true if flow control allows sending a message to the session now. */
 bool window_open(const struct sub_session *a);
-/* Return how many more messages the session's window allows, at most `max`. */
+/* Return how many more messages may be sent before the session reaches its
+ * limit on unconsumed messages. The result is at most `max`. */
 size_t window_capacity(const struct sub_session *a, size_t max);
-/* Count a sent message against the session's window. Return 0, or -1 when out
- * of memory. */
+/* Record that message `id` was sent, and count it toward the session's limit on
+ * unconsumed messages. Return 0, or -1 when out of memory. */
 int window_sent(struct sub_session *a, uint64_t id);
 /* Skip messages, so that `id` is the next one to send. Return 0, or -1 when out
  * of memory. */

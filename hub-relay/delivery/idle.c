@@ -27,7 +27,9 @@ struct idle_group {
 	uint32_t count;       /* subscriptions that refer to this group */
 	uint32_t next_unused; /* next group in the free list */
 	uint32_t subscriber, client_id, window;
-	uint32_t options; /* interned options of the filter, or 0 */
+	/* The encoded options of the message filter, as the number of an
+	 * interned string, or 0. */
+	uint32_t options;
 	bool filtered, is_remote;
 };
 
