@@ -42,9 +42,7 @@ struct sim_process {
 struct sim_cluster {
 	struct sim *sim;
 	struct sim_net *net;
-	/*
-	 * The environment (clock and timers) that the metadata store runs in.
-	 */
+	/* The metadata store's environment (clock and timers). */
 	struct bk_env *world;
 	struct mem_store *store;
 	int nbookies;

@@ -68,7 +68,7 @@ struct run {
 	struct rig hubs[HUBS];
 	/*
 	 * The number of hubs started, and the index of the newest hub that has
-	 * opened the shard.
+	 * opened the shard, or -1 while no hub is serving.
 	 */
 	int nhubs, serving;
 	struct publisher pubs[PUBLISHERS];
