@@ -31,8 +31,9 @@ struct check {
 	size_t ndirs;
 	size_t nwith;        /* Number of directories with a cookie. */
 	const char *without; /* One directory that has no cookie, or NULL. */
-	bool is_empty;       /* The directory `without` has no data. */
-	const char *data;    /* A directory that holds data, or NULL. */
+	/* The directory in `without` has neither a cookie nor data. */
+	bool is_empty;
+	const char *data; /* A directory that holds data, or NULL. */
 };
 
 /* Return directory number i, counting the journal directories first. */

@@ -53,9 +53,13 @@ struct gc {
 	int64_t interval;
 	bool may_hurry;
 	int64_t began, ended; /* The start and the end of the last pass. */
-	/* The storage's count of added bytes when the last pass began. */
+	/* The ledger storage's total of added entry bytes when the last pass
+	 * began. must_hurry() subtracts it from the current total to see how
+	 * fast the disks are filling up. */
 	uint64_t added;
-	/* Number of consecutive passes that have found no deleted ledger. */
+	/* Number of consecutive passes that have found no deleted ledger. The
+	 * higher it is, the less often a nearly full disk causes an early
+	 * pass. */
 	int64_t nempty;
 	struct ids local;
 	/* Local ledgers that are not in the metadata store's list of
@@ -69,12 +73,15 @@ struct gc {
 	/* is_in_use[i] is true if a named log or a hub still refers to the i-th
 	 * ledger in `absent`. */
 	bool *is_in_use;
-	/* The ledgers that the previous pass found deleted. */
+	/* The ledgers that the previous pass found deleted. A ledger is removed
+	 * only if two consecutive passes find it deleted. */
 	struct ids before;
 	/* Number of local ledger ids that have been compared with the cluster's
 	 * list of ledgers. */
 	size_t merged;
-	size_t at;              /* Current index into `missing` or `absent`. */
+	/* Index of the ledger being processed: in `missing` while metadata is
+	 * looked up, and then in `absent` while ledgers are removed. */
+	size_t at;
 	struct gc_found counts; /* The results of the running pass. */
 	struct gc_found found;
 	bool is_started;
@@ -210,7 +217,8 @@ pass_end(struct gc *g, bool whole)
 	schedule(g);
 }
 
-/* Return whether the pass can continue. Otherwise end the pass. */
+/* Return whether the garbage collection pass can continue after a step that
+ * returned `status`. If it cannot, end the pass. */
 static bool
 pass_continues(struct gc *g, enum bk_status status, const char *what)
 {

@@ -11,8 +11,8 @@
 
 struct gc;
 
-/* The objects that config points to must outlive the collector. Return NULL if
- * memory runs out. */
+/* Create the garbage collector; gc_start() starts it. The objects that `config`
+ * points to must outlive the collector. Return NULL if memory runs out. */
 struct gc *gc_open(struct bk_loop *loop, const struct history_config *config);
 /*
  * Set the time between garbage collection passes, in ns. If `may_hurry` is
@@ -28,8 +28,8 @@ void gc_start(struct gc *g, bk_done_cb *cb, void *arg);
 /* Stop the collector, so that the ledger storage can be closed. A running pass
  * ends at its next callback. */
 void gc_stop(struct gc *g);
-/* Call this only after the metadata store is closed, so that no callback is
- * outstanding. g may be NULL. */
+/* Free the garbage collector `g`, which may be NULL. Close the metadata store
+ * first, so that no callback is outstanding. */
 void gc_free(struct gc *g);
 /*
  * Return the object that detects a restore of the metadata store (see

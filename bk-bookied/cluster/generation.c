@@ -1,4 +1,7 @@
-/* generation.c - read and write a bookie's generation in the metadata store. */
+/*
+ * generation.c - reads and writes the metadata store's copy of the manifest
+ * generation, a counter that reveals restored backups.
+ */
 #include "bk-bookied/cluster/generation.h"
 
 #include "base/log.h"

@@ -57,9 +57,12 @@ struct suspects {
 	size_t n;
 };
 
-/* The content of a history node. */
+/* The content of the history node, which the bookie keeps in the metadata store
+ * to detect a restore from a backup. */
 struct node {
-	int64_t sequence; /* 0 if the node does not exist. */
+	/* Incremented by each update of the history node; 0 if that node does
+	 * not exist. */
+	int64_t sequence;
 	/* The creation time of the cluster's INSTANCEID node in the metadata
 	 * store. A changed time shows that the cluster's metadata was deleted
 	 * and reloaded from a dump. This detects a reload even if the dump
@@ -94,9 +97,12 @@ struct history {
 	enum bk_status status; /* The first error of the current check. */
 	bk_done_cb *cb;        /* The callback of history_check(), or NULL. */
 	void *cb_arg;
-	/* history_check() was called, but the check has not started yet. */
+	/* history_check() has requested a check for a restore of the metadata
+	 * store, but the check has not started yet. */
 	bool is_requested;
-	bool was_read; /* At least one check has succeeded. */
+	/* At least one check for a restore of the metadata store has read the
+	 * history node since the bookie started. */
+	bool was_read;
 	/* The connection to the metadata store has not been interrupted since
 	 * the last check for a restore. */
 	bool is_continuous;

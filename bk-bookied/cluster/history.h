@@ -27,7 +27,9 @@ struct history_config {
 	struct store *store;
 	const char *bookie_id;
 	const char *instance_id; /* The cluster's instance id, or NULL. */
-	const char *dir;         /* The directory of the file HISTORY. */
+	/* The directory of HISTORY, the local file that records the last
+	 * confirmed update of the history node. */
+	const char *dir;
 };
 
 /*
@@ -43,7 +45,7 @@ struct history *history_new(struct bk_loop *loop,
  * the history node is still sent to the metadata store.
  */
 void history_stop(struct history *h);
-/* Call this only after the metadata store is closed. h may be NULL. */
+/* Free `h`, which may be NULL. Close the metadata store first. */
 void history_free(struct history *h);
 
 /*

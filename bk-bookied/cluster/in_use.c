@@ -1,4 +1,7 @@
-/* in_use.c - reads all named logs and then all hub shards, one at a time. */
+/*
+ * in_use.c - finds the ledgers in use by reading the metadata of each named log
+ * and then of each hub shard.
+ */
 #include "bk-bookied/cluster/in_use.h"
 
 #include "meta/chain/chain.h"
@@ -17,7 +20,8 @@ struct listing {
 	/* All named logs have been read, and the hub shards are being read
 	 * now. */
 	bool is_shards;
-	/* The names of the unread nodes, each terminated by a NUL. */
+	/* The names of the metadata nodes (named logs or hub shards) that have
+	 * yet to be read. Each name ends with a NUL. */
 	struct bk_buf unread;
 	struct bk_chain chain; /* The named log being read. */
 	uint64_t page;
@@ -106,7 +110,8 @@ on_shard(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	read_next(l, status);
 }
 
-/* Continue with the next node. `status` is the result for the previous node. */
+/* Read the metadata of the next named log or hub shard. `status` is the result
+ * of the previous read. */
 static void
 read_next(struct listing *l, enum bk_status status)
 {

@@ -130,8 +130,9 @@ mark_underreplicated(struct limbo_repair *s)
 
 /* Functions that read the entries that this bookie should have. */
 
-/* Advance s->entry to the next entry assigned to this bookie, starting at the
- * current one. Return false at the end of the ledger. */
+/* Advance s->entry to the next entry that the ledger's metadata assigns to this
+ * bookie; s->entry itself may qualify. Return false at the end of the
+ * ledger. */
 static bool
 find_entry(struct limbo_repair *s)
 {

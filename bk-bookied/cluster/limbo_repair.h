@@ -25,12 +25,13 @@ struct limbo_repair_config {
  * NULL if memory runs out. */
 struct limbo_repair *limbo_repair_new(struct bk_loop *loop,
     const struct limbo_repair_config *config);
-/* Schedule another check because more ledgers entered limbo. s may be NULL. */
+/* Schedule another check, because more ledgers have entered limbo (this bookie
+ * may have lost their entries). `s` may be NULL. */
 void limbo_repair_wake(struct limbo_repair *s);
 /* Stop the checks, so that the ledger storage can be closed. s may be NULL. */
 void limbo_repair_stop(struct limbo_repair *s);
-/* Call this only after the metadata store is closed, so that no callback is
- * outstanding. s may be NULL. */
+/* Free `s`, which may be NULL. Close the metadata store first, so that no
+ * callback is outstanding. */
 void limbo_repair_free(struct limbo_repair *s);
 
 #endif

@@ -21,8 +21,10 @@ struct persistent_reg {
 	size_t len;
 	bool readonly; /* The bookie should be listed as read-only. */
 	bool is_busy;  /* An update of the registration is in progress. */
-	bool again;    /* `readonly` changed, so the update must be repeated. */
-	bool refused;  /* The metadata store is refusing writes. */
+	/* `readonly` changed during an update of the registration, so the
+	 * update must be repeated. */
+	bool again;
+	bool refused; /* The metadata store is refusing writes. */
 	bk_done_cb *state;
 	void *arg;
 };

@@ -24,13 +24,18 @@ struct session {
 	struct bk_meta *meta;
 	struct bk_tree tree;
 	char *instance;
-	struct bk_await connected; /* The wait for the first connection. */
-	bool was_connected;        /* The first connection attempt has ended. */
+	/* Startup blocks on this until the first attempt to connect to the
+	 * metadata store has ended. */
+	struct bk_await connected;
+	bool was_connected; /* The first connection attempt has ended. */
 	int64_t lost; /* Monotonic time of the disconnect; 0 if connected. */
 	struct bk_registration *registration;
-	/* With --stay-listed, this field is used instead of `registration`. */
+	/* The registration that remains after the bookie exits. With
+	 * --stay-listed, it is used instead of `registration`. */
 	struct persistent_reg *persistent_reg;
-	struct bk_await registered; /* The wait for the first registration. */
+	/* Startup blocks on this until the first attempt to register the bookie
+	 * has ended. */
+	struct bk_await registered;
 	bool was_registered; /* The first registration attempt has ended. */
 	bool is_closing;
 	void (*deregistered)(void *arg);

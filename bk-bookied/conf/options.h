@@ -13,7 +13,8 @@
 struct options {
 	struct bk_opt_list journal; /* Journal directories. */
 	struct bk_opt_list data;
-	const char *advertise; /* HOST or HOST:PORT */
+	/* The address to advertise to clients: HOST or HOST:PORT. */
+	const char *advertise;
 	const char *id;
 	const char *rack;
 	bool read_only;
@@ -44,7 +45,8 @@ struct options {
 	int64_t max_connections;
 	int64_t session_timeout; /* Metadata session timeout, in ns. */
 
-	const char *keygen; /* Key file to create. */
+	/* --keygen: generate a key for --key-file in this file, and exit. */
+	const char *keygen;
 	bool test;
 	/* Offline commands, which run instead of the server. At most one is
 	 * set. */

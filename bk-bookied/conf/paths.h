@@ -13,9 +13,11 @@
 struct options;
 
 struct paths {
-	char *cluster;          /* The cluster, in BK_CLUSTER syntax. */
-	bool is_local;          /* The cluster uses the embedded store. */
-	const char *id;         /* The configured id, or NULL. */
+	char *cluster; /* The cluster, in BK_CLUSTER syntax. */
+	bool is_local; /* The cluster uses the embedded store. */
+	/* The bookie id from --id, or NULL. A bookie that uses the default
+	 * directories has a default id. */
+	const char *id;
 	char *listen;           /* The default listen address. */
 	char **journal;         /* Journal directories as configured. */
 	char **journal_current; /* DIR/current for each journal directory. */

@@ -36,7 +36,7 @@ struct admin_commands *admin_commands_new(struct bk_loop *loop,
     void *ready_arg);
 /* Stop executing commands and using the ledger storage. o may be NULL. */
 void admin_commands_stop(struct admin_commands *o);
-/* Call this only after the metadata store is closed. o may be NULL. */
+/* Free `o`, which may be NULL. Close the metadata store first. */
 void admin_commands_free(struct admin_commands *o);
 
 #endif

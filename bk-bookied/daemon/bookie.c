@@ -142,8 +142,9 @@ on_mode(void *arg, bool readonly, const char *why)
 	update_mode(b);
 }
 
-/* No response may be sent after a storage failure, so skip the orderly
- * shutdown. */
+/* Exit immediately when the ledger storage fails. An orderly shutdown would
+ * send the outstanding responses, and no response may be sent after such a
+ * failure. */
 static void
 on_store_failed(void *arg, const char *what)
 {

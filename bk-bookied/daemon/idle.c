@@ -28,14 +28,18 @@
 
 struct peer_bookie {
 	uint64_t session;
-	char dir[256]; /* Directory of the peer's admin socket, or "". */
+	/* The directory that holds the other bookie's admin socket, or "" if it
+	 * is unknown. */
+	char dir[256];
 };
 
 struct idle {
 	struct idle_config config;
 	struct bk_timer *timer;
 	int64_t used; /* Monotonic time of the last activity, in ns. */
-	int lock;     /* Descriptor of the held start.lock, or -1. */
+	/* Descriptor of the file start.lock while this bookie has it locked to
+	 * keep new clients out, or -1. */
+	int lock;
 	/* take_lock() has succeeded, so new clients of the local cluster must
 	 * wait before they connect. */
 	bool clients_excluded;
@@ -186,7 +190,8 @@ check_sessions(struct idle *i)
 
 static void read_next_bookie(struct idle *i);
 
-/* Record the directory of another bookie's Unix socket. */
+/* Store in f->dir the directory of the Unix socket that another bookie
+ * advertises. That bookie's admin socket is expected in the same directory. */
 static void
 note_dir(struct peer_bookie *f, const struct bk_service_info *info)
 {

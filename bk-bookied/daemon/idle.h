@@ -29,8 +29,9 @@ struct idle_config {
 	void *arg;
 };
 
-/* The objects that config points to must outlive the result. Return NULL if
- * memory runs out. */
+/* Start checking periodically whether the bookie is idle. The objects that
+ * `config` points to must outlive the returned object. Return NULL if memory
+ * runs out. */
 struct idle *idle_new(struct bk_loop *loop, const struct idle_config *config);
 /* Stop the periodic checks. */
 void idle_stop(struct idle *i);

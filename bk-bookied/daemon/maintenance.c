@@ -19,7 +19,8 @@
 /* The longest pause between two checks of whether a compaction has finished.
  * The pause grows by 1 ms after each check. */
 #define POLL_MAX (200 * BK_MS)
-/* Report progress on every Nth check of a running compaction. */
+/* A running compaction is polled until it ends. On every PROGRESS_EVERY-th
+ * poll, send a progress report for each waiting admin command. */
 #define PROGRESS_EVERY 25
 #define WAITING_MAX 32
 

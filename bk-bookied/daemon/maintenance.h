@@ -24,7 +24,8 @@ struct gc;
 struct store;
 struct maintenance;
 
-/* Return NULL if memory runs out. */
+/* Create the object that executes the "compact" and "scrub" admin commands.
+ * Return NULL if memory runs out. */
 struct maintenance *maintenance_new(struct bk_loop *loop, struct store *store,
     struct gc *gc);
 /* Stop polling the ledger storage. Commands in progress get no reply. */

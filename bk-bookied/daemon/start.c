@@ -37,7 +37,7 @@
 #define CONNECT_LIMIT (10 * BK_SECOND)
 /* Time limit for receiving the rest of a partial frame. */
 #define FRAME_LIMIT (30 * BK_SECOND)
-/* Time limit for a client that does not read its responses. */
+/* A connection is closed if its client reads no response data for this long. */
 #define WRITE_LIMIT (60 * BK_SECOND)
 #define QUEUED_BYTES_LIMIT (256 * MIB)
 #define GC_INTERVAL (600 * BK_SECOND)

@@ -44,7 +44,8 @@ struct bad_log {
 struct check {
 	struct bad_log *bad_logs;
 	size_t nbad_logs;
-	/* Damaged extents that have newer copies. */
+	/* The damaged extents whose entries have intact, newer copies, so that
+	 * no data is lost. */
 	struct index_entries repaired;
 	struct logs *logs;
 	struct index **files;

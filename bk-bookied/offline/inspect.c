@@ -1,4 +1,7 @@
-/* inspect.c - lists a bookie's files, and dispatches on the kind of file. */
+/*
+ * inspect.c - lists a bookie's files for --inspect, or prints one file in the
+ * way that suits its type.
+ */
 #include "bk-bookied/offline/inspect.h"
 
 #include "base/log.h"
@@ -17,7 +20,8 @@
 #include <sys/stat.h>
 #include <sysexits.h>
 
-/* Return the kind of a file according to its name. */
+/* Return the type of a file, such as "index" or "journal", judging by its
+ * name. */
 
 static const char *
 kind_of(const char *name)

@@ -1,6 +1,7 @@
 /*
- * inspect_log.c - prints the extents and ledger states in an entry log or an
- * index file.
+ * inspect_log.c - prints the contents of an entry log or an index file. These
+ * are extents (runs of one ledger's entries) and ledger state records, which
+ * say for example whether a ledger is fenced.
  */
 #include "bk-bookied/offline/inspect.h"
 
@@ -56,7 +57,8 @@ put_number(struct row *row, const char *kind, const char *name, int64_t n)
 	row_end(row);
 }
 
-/* Functions that look up a log's extents in the index files. */
+/* Functions that search the index files for the extents of one entry log, so
+ * that --live prints only the indexed extents. */
 
 static void
 log_read_error(const char *dir, const char *name)

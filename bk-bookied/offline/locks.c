@@ -1,4 +1,7 @@
-/* locks.c - locks each of a bookie's directories once. */
+/*
+ * locks.c - locks a bookie's directories for an offline command. A directory
+ * that is configured twice is locked only once.
+ */
 #include "bk-bookied/offline/locks.h"
 
 #include "base/log.h"

@@ -22,7 +22,7 @@
 #include <string.h>
 #include <sysexits.h>
 
-/* Scan a log for damage. Return 0 or an exit status. */
+/* Scan an entry log for damage. Return 0 or an exit status. */
 static int
 check_log(const char *dir, const char *name, uint32_t number)
 {

@@ -55,17 +55,18 @@ struct client {
 	int64_t progress_at;
 	TAILQ_ENTRY(client) all; /* Link in server.all or server.closed. */
 	TAILQ_ENTRY(client) with_pending; /* Link in server.with_pending. */
-	/* Link in the list of clients that have a deferred request; see
-	 * `waits`. */
+	/* Link in the list that `waits` points to, while this client has a
+	 * request that waits to be retried. */
 	TAILQ_ENTRY(client) waiting;
 	/* The list on which the client waits to retry its deferred request:
 	 * server.waiting (for storage capacity) or server.awaiting_name (for a
 	 * ledger's name). NULL if no request is deferred. */
 	struct client_list *waits;
 	bool has_pending;
-	bool has_added;    /* The client has sent at least one add. */
-	bool is_broken;    /* No more responses can be sent. */
-	bool is_finishing; /* The last responses are being sent. */
+	bool has_added; /* The client has sent at least one add. */
+	bool is_broken; /* No more responses can be sent. */
+	/* The connection closes once its queued output has been sent. */
+	bool is_finishing;
 	bool is_closed;
 };
 
@@ -95,7 +96,9 @@ struct server {
 	struct ledger_names *names;
 	struct server_counts counts;
 	struct latency latency;
-	bool free_scheduled; /* free_closed() is scheduled. */
+	/* A call of free_closed(), which frees the clients in `closed`, is
+	 * scheduled for the end of the loop iteration. */
+	bool free_scheduled;
 };
 
 /* A connection is not read while it has more unsent response bytes than

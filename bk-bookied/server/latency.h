@@ -17,8 +17,12 @@
 struct latency {
 	/* Monotonic time in ns at which the last batch of requests arrived. */
 	int64_t arrival;
-	bool in_batch;  /* A batch of requests is being handled. */
-	unsigned reads; /* Reads completed so far in the current batch. */
+	/* The server is handling a batch, that is, the requests that arrived
+	 * together on one connection. */
+	bool in_batch;
+	/* Number of reads completed so far in the current batch. Their latency
+	 * is recorded together when the batch ends. */
+	unsigned reads;
 	struct bk_hist add, read; /* Latencies in ns. */
 };
 

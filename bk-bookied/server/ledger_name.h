@@ -12,11 +12,12 @@
 
 struct ledger_names;
 
-/* known(arg) is called from the event loop whenever a lookup completes. Return
- * NULL if memory runs out. */
+/* Create the cache that maps ledgers to named logs. known(arg) is called from
+ * the event loop whenever a lookup completes. Return NULL if memory runs
+ * out. */
 struct ledger_names *ledger_names_new(const struct bk_tree *tree,
     void (*known)(void *arg), void *arg);
-/* Call this only after the metadata store is closed. n may be NULL. */
+/* Free `n`, which may be NULL. Close the metadata store first. */
 void ledger_names_free(struct ledger_names *n);
 
 /*

@@ -315,7 +315,8 @@ longpolls_ledger_changed(struct longpolls *l, int64_t ledger_id, bool fenced,
 		l->is_scheduled = true;
 }
 
-/* Register a poll with its ledger. Return -1 if memory runs out. */
+/* Make a long poll wait for its ledger to change. Return -1 if memory runs
+ * out. */
 static int
 poll_wait(struct longpolls *l, struct client *c, const struct bk_request *req)
 {

@@ -25,12 +25,13 @@ struct longpoll;
 struct longpolls;
 TAILQ_HEAD(poll_list, longpoll);
 
-/* Handle a READ that has previous_lac set and does not fence. */
+/* Handle a long poll: a non-fencing READ that may wait until the ledger's LAC
+ * exceeds the request's previous_lac. */
 void longpoll_read(struct client *c, const struct bk_request *req);
 
-/* Return NULL if memory runs out. */
+/* Create an empty set of waiting long polls. Return NULL if memory runs out. */
 struct longpolls *longpolls_new(struct bk_loop *loop);
-/* All polls must have been dropped first. */
+/* Free the set of long polls. Call longpolls_drop() for every client first. */
 void longpolls_free(struct longpolls *l);
 /* Record that a ledger's LAC advanced, or that the ledger was fenced or
  * deleted. Its polls are checked at the end of the loop iteration, so this

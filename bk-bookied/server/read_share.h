@@ -12,12 +12,14 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* A zeroed structure is ready for use. Times are monotonic, in ns. */
+/* The state that throttles clients that read a backlog of entries. A zeroed
+ * structure is ready for use. Times are monotonic, in ns. */
 struct read_share {
 	/* The time until which backlog readers must pause to make up for the
 	 * loop time that they have used. */
 	int64_t spent_until;
-	/* The bookie had received `sampled_adds` add requests at the time `sampled_at`. */
+	/* The last sample for measuring the rate of adds: by the time
+	 * `sampled_at`, the bookie had received `sampled_adds` add requests. */
 	int64_t sampled_at;
 	uint64_t sampled_adds;
 	bool has_many_adds; /* The last sample showed a high rate of adds. */

@@ -9,7 +9,8 @@
 
 static const char auth_disabled[] = "AuthDisabledPlugin";
 
-/* Respond once all earlier changes to the ledger are durable. */
+/* Handle BK_OP_FORCE: respond once all earlier changes to the ledger are
+ * durable. */
 static enum served
 force_ledger(struct client *c, const struct bk_request *req)
 {

@@ -145,7 +145,9 @@ buffer_for(struct client *c, uint64_t position)
 	return (&c->pending.bytes);
 }
 
-/* Send or queue the response that was just appended to buffer_for(). */
+/* Finish a response that was just appended to the buffer from buffer_for().
+ * Send it if the journal is durable up to `position`, and otherwise hold it
+ * back until then. */
 static void
 submit(struct client *c, uint64_t position)
 {

@@ -38,7 +38,9 @@ struct pending_responses {
 	} marks[PENDING_MARKS];
 	unsigned first;
 	unsigned n;
-	uint64_t released; /* Total bytes passed on to the connection. */
+	/* Total bytes ever moved from `bytes` to the connection's output. This
+	 * is the offset of the first byte that is still pending. */
+	uint64_t released;
 };
 
 void pending_init(struct pending_responses *h);

@@ -30,7 +30,8 @@ struct server_config {
 	size_t max_queued_bytes;
 	/* Time limit in ns for receiving the rest of a partial frame. */
 	int64_t frame_timeout;
-	/* Time limit in ns for a client that does not read its responses. */
+	/* A connection is closed if its client reads no response data for this
+	 * many nanoseconds. */
 	int64_t write_timeout;
 };
 
@@ -39,7 +40,7 @@ struct server_counts {
 	uint64_t responses_ok, responses_failed;
 };
 
-/* Return NULL if memory runs out. */
+/* Create the protocol server. Return NULL if memory runs out. */
 struct server *server_new(struct bk_loop *loop, struct store *store,
     const struct server_config *config);
 /* Close all connections immediately and free s, which may be NULL. */
