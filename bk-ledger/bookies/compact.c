@@ -69,8 +69,9 @@ put_row(struct bk_rows *o, const char *bookie, const char *text)
 	bk_rows_emit(o);
 }
 
-/* Report problems in a bookie's reply. Return exit status 1 if there are
- * any. */
+/* Log the problems in a bookie's reply to a "compact" command: ledgers that
+ * garbage collection had to keep, and corrupt entry logs. Return exit status 1
+ * if there are any. */
 static int
 report_problems(const char *bookie, const char *text)
 {

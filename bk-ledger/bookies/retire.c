@@ -33,7 +33,9 @@ struct retirement {
 	struct bk_session *session;
 	const char *bookie;
 	struct retire_check check;
-	int64_t flag_set_ms; /* When the retire flag was set. */
+	/* When the bookie's retire flag was set. If the stored time changes,
+	 * another process has cleared the flag and set it again. */
+	int64_t flag_set_ms;
 	/* True if the bookie's files may be erased, because the bookie has
 	 * reported that it keeps no ledger whose metadata may have been lost.
 	 * It is used only for a bookie of the local cluster. */

@@ -44,14 +44,22 @@ struct scan {
 	 * to the front. */
 	int64_t *ids;
 	size_t n;
-	int64_t newest; /* The highest ledger id, or -1. */
+	/* The highest ledger id in the cluster, or -1. That ledger's ensemble
+	 * size is the fallback for the size that writers need. */
+	int64_t newest;
 
-	/* The remaining members are used only if `loads` is not NULL. */
+	/* The members below serve to check that the remaining bookies can take
+	 * over the ledgers. They are unused if `loads` is NULL, which means
+	 * that the ledgers are only being listed. */
 	bool is_down; /* The retiring bookie is not registered. */
 	struct bookie_list bookies;
-	struct load *loads;     /* One for each element of `bookies`. */
-	double bytes;           /* Estimate of the data to be copied. */
-	struct disk_usage disk; /* The closed ledgers that are to be copied. */
+	struct load *loads; /* One for each element of `bookies`. */
+	/* Estimated uncompressed size of the data to be copied off the retiring
+	 * bookie. */
+	double bytes;
+	/* The closed ledgers that are to be copied. Their disk usage gives the
+	 * compression ratio for the check of free space. */
+	struct disk_usage disk;
 	/* The first ledger that lacks a spare bookie, and the first that lacks
 	 * a running bookie to copy from. Each is -1 if there is none. */
 	int64_t no_spare, no_source;

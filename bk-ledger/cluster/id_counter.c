@@ -7,8 +7,9 @@
 
 #include <sysexits.h>
 
-/* After a restore from a backup, the ledger id counter skips a number of blocks
- * of 2^32 ids. The number is the time in milliseconds modulo BLOCKS. */
+/* After a restore from a backup, the ledger id counter skips N blocks of 2^32
+ * ids each. N is the wall-clock time in milliseconds modulo BLOCKS, so it
+ * differs between restores. */
 #define BLOCKS 16384
 /* The ledger id counter skips blocks of ids (see BLOCKS) only while it is below
  * this value. The limit keeps ids under 2^53, above which many JSON parsers

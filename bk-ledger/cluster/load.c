@@ -50,7 +50,8 @@ struct line {
 struct loading {
 	STAILQ_HEAD(, line) lines;
 	uint64_t complete; /* Number of well-formed, untruncated lines. */
-	/* Number of lines that the dump's first line announces, or 0. */
+	/* The total number of lines in the dump according to its first line, or
+	 * 0 if it is unknown. It reveals a truncated dump. */
 	int64_t expected;
 	uint64_t number;    /* Number of the line being loaded. */
 	uint64_t read, bad; /* Lines read, and how many were malformed. */

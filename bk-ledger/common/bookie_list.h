@@ -15,7 +15,9 @@ struct bookie_item {
 	bool has_cookie;
 	bool registered, writable;
 	bool responded; /* The disk space query got a response. */
-	bool refused;   /* The connection failed. */
+	/* The disk space query could not connect to the bookie, so the bookie
+	 * is shown as down. */
+	bool refused;
 	/* The bookie is running, but access control, SASL or TLS rejected the
 	 * query. */
 	bool denied;

@@ -1,4 +1,4 @@
-/* connection.c - the start and the end of a subcommand's cluster session. */
+/* connection.c - opens and closes a subcommand's session with the cluster. */
 #include "bk-ledger/common/connection.h"
 
 #include "tool/opt/common.h"

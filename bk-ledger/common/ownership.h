@@ -12,8 +12,8 @@
 
 #include "tool/connect/session.h"
 
-/* The owner of a ledger whose named log has unreadable metadata. "bk-ledger
- * owner" prints this text, so it must not change. */
+/* The text that stands in for a ledger's owner if the metadata of its named log
+ * is unreadable. "bk-ledger owner" prints this text, so it must not change. */
 #define OWNERSHIP_UNREADABLE "a name that cannot be read"
 
 /* Find out what uses a ledger. Set *owner to the name of a named log, to a

@@ -19,7 +19,8 @@ struct repair_state {
 	/* Seconds that a bookie may be down before it counts as lost; -1 if not
 	 * set. */
 	int64_t delay_s;
-	/* When the replicas of all ledgers were last checked, or -1. */
+	/* Wall-clock time at which the replicas of all ledgers were last
+	 * checked, or -1 if it is unknown. */
 	int64_t checked_ms;
 };
 

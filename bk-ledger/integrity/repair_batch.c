@@ -19,7 +19,9 @@
 #include <unistd.h>
 
 #define EXIT_DATA_LOSS 1 /* Exit status if an entry has no intact replica. */
-#define STOP_INTERVAL (250 * BK_MS) /* Time between calls of must_stop(). */
+/* The time between two calls of options->must_stop(), which says whether to
+ * abort the repairs. */
+#define STOP_INTERVAL (250 * BK_MS)
 
 struct job {
 	struct bk_await wait;
@@ -38,9 +40,11 @@ struct batch {
 	/* Array with one element per concurrent repair (options->jobs). */
 	struct job *jobs;
 	struct bk_progress *progress;
-	size_t ended;          /* Ledgers finished, including failures. */
-	int64_t copied;        /* Bytes copied for the finished ledgers. */
-	int64_t stop_check_at; /* When must_stop() is called next. */
+	size_t ended;   /* Ledgers finished, including failures. */
+	int64_t copied; /* Bytes copied for the finished ledgers. */
+	/* When to ask options->must_stop() again whether to abort the
+	 * repairs. */
+	int64_t stop_check_at;
 };
 
 const char *

@@ -26,7 +26,8 @@ struct disk_share {
 	/* The value passed to disk_usage_add(), by which the caller identifies
 	 * the ledger. */
 	size_t tag;
-	size_t bookie; /* An index into disk_usage.bookies. */
+	/* The index of the bookie in disk_usage.bookies. */
+	size_t bookie;
 	int64_t uncompressed;
 	/* The disk space that the bookie reported, or an estimate if it
 	 * reported none. */

@@ -74,7 +74,7 @@ checked(void *arg, enum bk_status status, struct check_result *result)
 	bk_await_done(&l->wait, status);
 }
 
-/* Check one ledger and append it to the map. */
+/* Check the replicas of one ledger, and append the result to m->parts. */
 static enum bk_status
 check_ledger(struct bk_session *s, struct map *m, int64_t ledger_id)
 {

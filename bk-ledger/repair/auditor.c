@@ -29,9 +29,13 @@ struct auditor {
 	bool is_auditor;
 	struct bk_timer *timer; /* Starts the auditor's next operation. */
 	bool busy;              /* An operation is in progress. */
-	bool recount; /* The bookies that are down must be recounted. */
+	/* The registered bookies may have changed, so the auditor must count
+	 * again how many bookies are down. */
+	bool recount;
 
-	int64_t delay; /* Nanoseconds before a down bookie counts as lost. */
+	/* Nanoseconds before a down bookie counts as lost. This is delay_s if
+	 * that is set and valid, and options->delay otherwise. */
+	int64_t delay;
 	/* The cluster's setting for how many seconds a bookie may be down
 	 * before it counts as lost, or -1. */
 	int64_t delay_s;
@@ -46,7 +50,8 @@ struct auditor {
 	int64_t due;
 	bool audit_requested; /* An immediate audit was requested. */
 	int64_t next_audit;
-	/* Time of the next full check; 0 if not known yet. */
+	/* When to start the next check of the replicas of all ledgers; 0 until
+	 * the time of the previous check has been read. */
 	int64_t next_check;
 	struct audit *audit;
 	struct full_check *check;

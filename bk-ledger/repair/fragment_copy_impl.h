@@ -30,8 +30,10 @@ struct copy_count {
 
 /* The bookie that receives the entries of one ensemble position. */
 struct copy_target {
-	struct bk_peer *peer; /* NULL if the position needs no entries. */
-	bool replacement;     /* The bookie is not yet in the ensemble. */
+	/* The target bookie, or NULL if no entries must be copied for this
+	 * ensemble position. */
+	struct bk_peer *peer;
+	bool replacement; /* The bookie is not yet in the ensemble. */
 	struct bk_batch_builder builder; /* Entries that are not yet sent. */
 	/* The entries and bytes to add to the copy's totals once the batch in
 	 * `builder` is stored. */
@@ -74,7 +76,9 @@ struct fragment_copy {
 	struct bk_zstd zstd;
 	LIST_HEAD(, copy_write) writes; /* The batches in flight. */
 	size_t nwrites, write_bytes;
-	struct bk_aimd limit; /* Adaptive limit on nwrites. */
+	/* The limit on writes in flight (nwrites). It grows while the target
+	 * bookies respond quickly, and shrinks when they are slow. */
+	struct bk_aimd limit;
 };
 
 static inline bool
@@ -112,9 +116,12 @@ bool copy_read(struct fragment_copy *p, struct bk_scan **from);
 /* Prepare to write to the target bookies. Return 0, or -1 if out of memory. */
 int copy_targets_init(struct fragment_copy *p);
 void copy_targets_fini(struct fragment_copy *p);
-/* Return whether there is capacity for more writes. */
+/* Return whether another write to a target bookie may start. That is so if both
+ * the number and the total size of the writes in flight are below their
+ * limits. */
 bool copy_may_write(const struct fragment_copy *p);
-/* Return the size of an entry in BookKeeper's format. */
+/* Return the uncompressed size of an entry in bytes, including its header and
+ * digest. */
 int64_t copy_entry_size(const struct fragment_copy *p,
     const struct bk_scan_result *r);
 /* Return the maximum size of one batch under the rate limit, in uncompressed

@@ -1,5 +1,6 @@
 /*
- * full_check.c - checks one ledger at a time, to keep the load on bookies low.
+ * full_check.c - checks the replicas of all ledgers. It checks one ledger at a
+ * time, to keep the load on the bookies low.
  */
 #include "bk-ledger/repair/full_check.h"
 

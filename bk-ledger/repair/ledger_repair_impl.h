@@ -66,7 +66,9 @@ struct ledger_repair {
 	/* The ledger is open, and a bookie of its last fragment is lost. */
 	bool open_member_lost;
 	bool unresponsive; /* A registered bookie does not respond. */
-	bool retry_spare;  /* A write failed, so try another spare bookie. */
+	/* A write to a target bookie failed, so the repair tries again with
+	 * another spare bookie. */
+	bool retry_spare;
 	struct bk_recovery *recovery;
 
 	/* State of the fragment being repaired. targets[i] is the bookie that
@@ -76,7 +78,8 @@ struct ledger_repair {
 	struct bk_runs lost;
 };
 
-/* Continue with the current phase in the next loop iteration. */
+/* Schedule the repair's current phase (r->phase) to continue in the next event
+ * loop iteration. */
 void ledger_repair_continue(struct ledger_repair *r);
 const struct fragment *ledger_repair_fragment(const struct ledger_repair *r);
 /* Return the id of the bookie at this ensemble position of the current

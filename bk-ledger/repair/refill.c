@@ -40,7 +40,9 @@ struct refill {
 	int64_t *ids;      /* All ledgers, in ascending order. */
 	/* settled[i] is true if ids[i] needs no more checks. */
 	bool *settled;
-	size_t n, at; /* The pass is visiting ids[at]. */
+	/* `n` is the length of `ids`, and ids[at] is the ledger that the
+	 * current pass is checking. */
+	size_t n, at;
 	struct bk_log_ratelimit unreadable_log, failure_log;
 
 	/* The members below describe the ledger that is being checked. */
@@ -61,7 +63,8 @@ end_pass(struct refill *r)
 	    r->options.interval + (pause < PAUSE_MAX ? pause : PAUSE_MAX));
 }
 
-/* Continue the pass, unless `status` shows that the metadata store failed. */
+/* Schedule the next step of the pass over all ledgers. End the pass instead if
+ * `status` shows that the metadata store or its session has failed. */
 static void
 proceed(struct refill *r, enum bk_status status)
 {

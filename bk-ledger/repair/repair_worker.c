@@ -41,8 +41,12 @@ struct repair_worker {
 	void *arg;
 	struct bk_timer *timer;
 	bool scanning; /* A scan is in progress. */
-	bool walked;   /* The scan has listed all ledgers to repair. */
-	bool again;    /* Start the next scan without waiting. */
+	/* The running scan has finished listing the under-replicated ledgers,
+	 * so their repair jobs may start. */
+	bool walked;
+	/* The worker was woken during a scan for under-replicated ledgers, so
+	 * the next scan starts without a pause. */
+	bool again;
 	bool off;
 	struct job jobs[REPAIR_WORKER_JOBS_MAX];
 	int busy;

@@ -22,7 +22,9 @@ struct replica_check_bookie {
 	struct bk_runs have;
 	uint64_t ticket; /* Handle of the pending entry list request, or 0. */
 	struct bk_scan *scan;
-	int64_t next; /* The lowest entry that may still have to be read. */
+	/* The id of the first entry that the check may still have to read from
+	 * this bookie. */
+	int64_t next;
 };
 
 struct replica_check {

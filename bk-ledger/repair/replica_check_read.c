@@ -90,8 +90,8 @@ record_error(struct replica_check_bookie *b, int64_t entry,
 			f->members[position].all = true;
 		break;
 	default:
-		/* Any other error marks the bookie as unresponsive in every
-		 * fragment. */
+		/* Any error that the cases above do not handle marks the bookie
+		 * as unresponsive in every fragment. */
 		b->unresponsive = true;
 		replica_check_record_refusal(b, status);
 		break;

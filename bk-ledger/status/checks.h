@@ -12,7 +12,8 @@
 #include "bk-ledger/common/ensemble_need.h"
 #include "bk-ledger/status/health.h"
 
-/* What the checks know about the cluster. */
+/* The cluster state and the report, which all checks of "bk-ledger status"
+ * share. */
 struct survey {
 	struct bk_session *session;
 	struct health *health;
@@ -25,16 +26,18 @@ struct survey {
 	struct collection_query *queries;
 };
 
-/* These checks are in bookie_checks.c. */
+/* Check that the bookies run, have free disk space, and reclaim the space of
+ * deleted ledgers (bookie_checks.c). */
 enum bk_status check_bookies(struct survey *v);
 enum bk_status check_disk(struct survey *v);
 enum bk_status check_collection(struct survey *v);
 
-/* These checks are in repair_checks.c. */
+/* Check that no ledger lacks replicas, and that automatic repair runs
+ * (repair_checks.c). */
 enum bk_status check_replicas(struct survey *v);
 enum bk_status check_repair(struct survey *v);
 
-/* This check is in hub_check.c. */
+/* Check that a cluster with topics has hubs that respond (hub_check.c). */
 enum bk_status check_hubs(struct survey *v);
 
 #endif

@@ -235,7 +235,8 @@ print_buf(const struct bk_buf *b)
 		(void)fwrite(bk_buf_head(b), 1, bk_buf_len(b), stdout);
 }
 
-/* Print a column, aligned on a terminal and followed by a tab otherwise. */
+/* Print one column of a report line. On a terminal, pad it to `width`
+ * characters; otherwise follow it with a tab. */
 static void
 print_column(const struct health *h, const char *text, int width)
 {

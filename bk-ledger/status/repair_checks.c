@@ -27,7 +27,7 @@
  * again. */
 #define RESUME_MS 60000
 
-/* What is known about one ledger. */
+/* The result of checking the replicas of one ledger. */
 enum verdict { UNCHECKED, INTACT, UNDER_REPLICATED, NO_COPY, CORRUPT_METADATA };
 
 struct slot {
@@ -78,7 +78,8 @@ on_checked(void *arg, enum bk_status status, struct check_result *c)
 	check_result_free(c);
 }
 
-/* Check the ledgers, newest first, until the time is up. */
+/* Check the replicas of the ledgers, newest first, and store the results in
+ * `verdicts`. Stop after CHECK_TIMEOUT. */
 static void
 check_ledgers(const struct survey *v, enum verdict *verdicts)
 {
