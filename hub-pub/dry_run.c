@@ -1,4 +1,7 @@
-/* dry_run.c - parses and counts the input and lists the hubs (-n). */
+/*
+ * dry_run.c - the dry run of hub-pub (-n), which counts the messages in the
+ * input and lists the hubs, without publishing.
+ */
 #include "hub-pub/message.h"
 #include "hub-pub/publish.h"
 

@@ -20,8 +20,10 @@ struct publish {
 	/* True once the hub client exists and the main thread has taken over
 	 * signal handling. */
 	bool running;
-	bool failed;      /* a failure has been reported */
-	bool sent;        /* true once a hub may have stored a message */
+	bool failed; /* a failure has been reported */
+	/* True once any publish has ended with a status other than
+	 * BK_EUNREACHABLE, so a hub may have stored a message. */
+	bool sent;
 	bk_done_cb *done; /* called after the last response, or NULL */
 	void *done_arg;
 
@@ -35,7 +37,8 @@ struct publish {
 	struct bk_buf headers;
 };
 
-/* The code that reads the input calls the functions below. */
+/* The functions below are the callbacks through which the input reader
+ * (bk_ingest) publishes messages. */
 
 /* Publish one piece of input, such as a line. The request is tagged with the
  * piece's sequence number, so that on_published() can match the result to the
@@ -157,7 +160,8 @@ stop(void *arg)
 		bk_hub_limit_timeout(p->hubs->hub, BK_HUB_TIMEOUT);
 }
 
-/* The hub client calls the functions below. */
+/* The functions below handle the results and events that the hub client
+ * reports. */
 
 static void
 fail(struct publish *p, enum bk_status status)

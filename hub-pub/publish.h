@@ -1,6 +1,6 @@
 /*
- * publish.h - the tasks of hub-pub. Each reports its own errors and returns the
- * exit status.
+ * publish.h - the modes of hub-pub, with one function for each. Each function
+ * reports its own errors and returns the exit status.
  */
 #ifndef PUB_PUBLISH_H
 #define PUB_PUBLISH_H
@@ -9,7 +9,8 @@
 
 /* Publish the input. */
 int publish(const struct options *o);
-/* Parse and count the input and list the hubs, without publishing. */
+/* Perform a dry run (-n): count the messages in the input and list the hubs,
+ * without publishing. */
 int dry_run(const struct options *o);
 /* Publish a test message and print the milliseconds until its delivery. Return
  * 1 if it does not arrive. */
