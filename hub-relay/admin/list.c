@@ -1,10 +1,10 @@
 /*
  * list.c - lists hubs, topics and subscriptions.
  *
- * Hubs are listed from the metadata store, without starting any. Topics and
- * subscriptions are fetched page by page, so there may be millions. Each page
- * comes from the current owner of its shard, so a list stays complete while
- * shards move.
+ * The list of hubs comes from the metadata store, so no hub is started for it.
+ * There may be millions of topics and subscriptions, so they are fetched page
+ * by page. Each page comes from the current owner of its shard, so a list stays
+ * complete while shards move.
  */
 #include "hub-relay/admin/list_impl.h"
 

@@ -23,8 +23,9 @@
 
 /* The status of one remote region, summed over the hubs queried so far. */
 struct region_total {
-	/* The summed counters. all.name and all.state are unused; the fields
-	 * below hold those strings. */
+	/* The region's counters, summed over the hubs. The members all.name and
+	 * all.state are unused, because this struct keeps its own copies of
+	 * those strings. */
 	struct region_status all;
 	char name[BK_REGION_NAME_MAX + 1];
 	char state[256];
@@ -35,7 +36,7 @@ struct region_totals {
 	size_t n;
 };
 
-/* The query to one hub. */
+/* A status query that was sent to one hub, and its result. */
 struct report {
 	struct region_totals *totals;
 	const char *address;
