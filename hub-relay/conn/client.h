@@ -32,7 +32,9 @@ struct client_streams {
 	 * to save memory; see delivery/idle.c.
 	 */
 	LIST_HEAD(, idle_group) idle;
-	bool watches; /* the client has watched a pattern for new topics */
+	/* True once the client has asked to be told of new topics that match a
+	 * pattern. */
+	bool watches;
 	/* Replication streams to a remote region. */
 	struct repl_source_list sources;
 	/*

@@ -28,13 +28,19 @@ enum {
 /* What the hub knows about a connection as a consumer of durable subscriptions;
  * see network/standby.c and network/share.c. */
 struct consumer {
-	uint64_t name; /* hash of the subscriber name, or 0 */
-	/* Another client has requested one of this connection's subscriptions,
-	 * or the connection is a worker of a shared subscription. */
+	/* Hash of the connection's subscriber name. It is 0 before the first
+	 * name is seen, and ANY_NAME if the connection has used several. */
+	uint64_t name;
+	/* True if another client has requested one of this connection's
+	 * subscriptions, or the connection is a worker of a shared
+	 * subscription. The hub closes such a connection if its heartbeats
+	 * stop. */
 	bool contested;
 	bool beats;       /* the client sends heartbeats */
 	unsigned silence; /* seconds since the client last sent anything */
-	int unread;       /* unread bytes in the socket at the last check */
+	/* Unread bytes in the socket at the last heartbeat check. While reading
+	 * is paused, an increase shows that the client is alive. */
+	int unread;
 	bool is_standby;
 	/*
 	 * Every SUBSCRIBE that the client sent as a standby had the mode
@@ -44,9 +50,10 @@ struct consumer {
 	bool attaches;
 	/*
 	 * Two deadlines, in monotonic time, at which to tell this standby to
-	 * subscribe again. `soon` follows an event after a short delay. `later`
-	 * follows after a delay that lets a disconnected consumer reconnect
-	 * first. 0 means that the deadline is not set.
+	 * subscribe again. One or both are set when a subscription may have
+	 * become available. `soon` has a short delay. `later` has a delay that
+	 * lets a disconnected consumer reconnect first. 0 means that the
+	 * deadline is not set.
 	 */
 	int64_t soon, later;
 	LIST_ENTRY(client) waiting;
@@ -60,7 +67,8 @@ struct consumer {
 	 * have not acknowledged. */
 	size_t held_bytes;
 	uint32_t nheld;
-	/* Maximum number of unacknowledged messages (`nheld`). */
+	/* Limit on `nheld`, the number of messages that the connection's
+	 * workers have not acknowledged. */
 	uint32_t credit;
 };
 
@@ -89,7 +97,9 @@ struct client {
 	/* Bytes of this client's requests that wait for a shard to change
 	 * owner. */
 	size_t queued;
-	bool is_ended; /* client_end() has been called */
+	/* True once client_end() has begun to close the connection. No more
+	 * output is accepted. */
+	bool is_ended;
 	/*
 	 * The peer has closed its side of the connection, but may still be
 	 * waiting for responses.
